@@ -114,6 +114,7 @@ nav:
           - Command behavior: reference/cli-behavior.md
           - Apply file format: reference/apply.md
           - Console: reference/console.md
+          - Client properties: reference/client-properties.md
       - Applications:
           - Client errors: reference/client-errors.md
           - Groups: reference/groups.md

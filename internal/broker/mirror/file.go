@@ -17,8 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/pattern"
 	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/auth"
-	"github.com/brolga-io/brolga/internal/model/auth/oauth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -116,7 +115,7 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 		o.RequestTimeout = millis(ms)
 	}
 	s.Connect = func(address string, buffer func(int) ([]byte, error), charge func(int) error) (Conn, error) {
-		dial, err := f.dialer(props, o.ClientID)
+		dial, err := f.dialer(props, o.ClientID, address)
 		if err != nil {
 			return nil, fmt.Errorf("invalid %s.properties: %w", name, err)
 		}
@@ -170,51 +169,35 @@ func (c singleConn) Close() error {
 	return c.Conn.Close()
 }
 
-func (f Files) dialer(props config.Properties, clientID string) (_ peer.Dial, err error) {
-	protocol := strings.ToUpper(cmp.Or(strings.TrimSpace(props["security.protocol"]), "PLAINTEXT"))
-	if !slices.Contains([]string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}, protocol) {
-		return nil, errors.New("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
+// dialer does not use the JAAS file in KAFKA_OPTS, whose credentials are for this broker's own cluster.
+func (f Files) dialer(props config.Properties, clientID, address string) (peer.Dial, error) {
+	host := clientsecurity.OperatorHost()
+	host.ReadFile = f.System.File
+	settings, err := clientsecurity.Translate(props, host)
+	if err != nil {
+		return nil, err
 	}
 	security := peer.Security{ClientID: clientID}
-	if strings.HasSuffix(protocol, "SSL") {
-		settings, err := auth.LoadTLS(func(key string) (string, bool) {
-			value, set := props[key]
-			return value, set
-		}, f.System.File)
-		if err != nil {
-			return nil, err
-		}
-		security.TLS = settings.Client
+	if settings.TLS != nil {
+		security.TLS = settings.TLS.Client
 	}
-	if strings.HasPrefix(protocol, "SASL") {
-		security.Login, err = loginOf(props)
+	if settings.Login != nil {
+		security.Login, err = peerLogin(settings.Login, address)
 	}
 	return security.Wrap(f.Dial), err
 }
 
-func loginOf(props config.Properties) (*peer.Login, error) {
-	mechanism := strings.TrimSpace(props["sasl.mechanism"])
-	if !slices.Contains(auth.Mechanisms, mechanism) {
-		return nil, fmt.Errorf("sasl.mechanism must be one of %s", strings.Join(auth.Mechanisms, ", "))
-	}
-	entry, err := auth.ParseJAAS(props["sasl.jaas.config"])
-	if err != nil { // the error may quote a part of the password
-		return nil, errors.New(`sasl.jaas.config must have the form: <login module> required username="..." password="...";`)
-	}
-	if err := entry.Check(mechanism); err != nil {
-		return nil, err
-	}
-	login := &peer.Login{Mechanism: mechanism, User: entry.Options["username"], Password: entry.Options["password"]}
+func peerLogin(l *clientsecurity.Login, address string) (*peer.Login, error) {
 	switch {
-	case mechanism == auth.OAuthBearer:
-		settings := oauth.Settings{Get: func(key string) string { return props[key] }, Options: entry.Options, Now: time.Now}
-		login.Token, err = settings.Token()
-	case login.User == "" || login.Password == "":
-		err = errors.New("sasl.jaas.config needs a username and a password")
-	case strings.EqualFold(entry.Options["tokenauth"], "true"):
-		err = errors.New("a mirror cannot use a delegation token: create a user for it")
+	case l.DelegationToken:
+		return nil, errors.New("a mirror cannot use a delegation token: create a user for it")
+	case l.Password != "":
+		return &peer.Login{Mechanism: l.Mechanism, User: l.User, Password: l.Password}, nil
 	}
-	return login, err
+	return &peer.Login{Mechanism: l.Mechanism, Message: func(ctx context.Context) ([]byte, error) {
+		_, message, err := l.SASL().Authenticate(ctx, address)
+		return message, err
+	}}, nil
 }
 
 // filter matches the names that one of its expressions matches entirely.

@@ -198,14 +198,17 @@ func openFile(name, text string) error {
 
 func TestInvalidConnectionFilesAreRejectedWithoutQuotingSecrets(t *testing.T) {
 	const sasl = validFile + "security.protocol=SASL_PLAINTEXT\n"
+	const token = sasl + "sasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config=" + auth.ScramModule +
+		" required username=a password=hunter2 tokenauth=true;"
 	for text, want := range map[string]string{
 		validFile:               "<nil>",
 		"bootstrap.servers=a:1": "must list what may be copied",
 		"bootstrap.servers=a:1\nmirror.topics=.*":                                         "must list what may be copied",
 		validFile + "bootstrap.servers=hunter2":                                           "host:port",
-		validFile + "security.protocol=TLS":                                               "security.protocol must be",
-		sasl + "sasl.mechanism=GSSAPI":                                                    "sasl.mechanism must be",
-		sasl + "sasl.mechanism=PLAIN\nsasl.jaas.config=" + auth.PlainModule + " hunter2;": "must have the form",
+		validFile + "security.protocol=TLS":                                               "security.protocol: String must be",
+		sasl + "sasl.mechanism=GSSAPI":                                                    "is not supported: use PLAIN",
+		sasl + "sasl.mechanism=PLAIN\nsasl.jaas.config=" + auth.PlainModule + " hunter2;": "expected 'required'",
+		token: "cannot use a delegation token",
 	} {
 		if got := fmt.Sprint(openFile("m", text)); !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
 			t.Errorf("%q: got %s, want %s", text, got, want)

@@ -16,6 +16,8 @@ type Login struct {
 	Mechanism, User, Password string
 	// Token returns an OAUTHBEARER token, which is used instead of User and Password.
 	Token func(context.Context) (string, error)
+	// Message, if set, replaces the credentials. It returns the only message of OAUTHBEARER or AWS_MSK_IAM.
+	Message func(context.Context) ([]byte, error)
 }
 
 // ErrLogin indicates that authentication failed. It does not imply that the other node is unhealthy.
@@ -24,13 +26,9 @@ var ErrLogin = errors.New("authentication failed")
 // Do authenticates on a new connection and returns the session lifetime, or 0 if it is unlimited. The caller must set a
 // deadline on nc.
 func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) {
-	var token string
-	if l.Mechanism == auth.OAuthBearer {
-		ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
-		defer cancel()
-		if token, err = l.Token(ctx); err != nil {
-			return 0, fmt.Errorf("%w: %w", ErrLogin, err)
-		}
+	message, err := l.message()
+	if err != nil {
+		return 0, fmt.Errorf("%w: %w", ErrLogin, err)
 	}
 	x := exchange{nc: nc, clientID: clientID, in: frameReader{maxBytes: maxLoginResponseBytes}}
 	var handshake wire.SaslHandshakeResponse
@@ -58,15 +56,31 @@ func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) 
 	switch l.Mechanism {
 	case auth.Plain:
 		_, err = send(auth.PlainToken(l.User, l.Password))
+	case auth.MSKIAM:
+		_, err = send(message)
 	case auth.OAuthBearer:
 		var rejection []byte
-		if rejection, err = send(auth.BearerMessage(token)); err == nil && len(rejection) > 0 {
+		if rejection, err = send(message); err == nil && len(rejection) > 0 {
 			_, err = send(auth.BearerRejected)
 		}
 	default:
 		err = l.doScram(send)
 	}
 	return life, err
+}
+
+// message returns nil for the mechanisms that use a password.
+func (l Login) message() ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
+	defer cancel()
+	switch {
+	case l.Message != nil:
+		return l.Message(ctx)
+	case l.Mechanism == auth.OAuthBearer:
+		token, err := l.Token(ctx)
+		return auth.BearerMessage(token), err
+	}
+	return nil, nil
 }
 
 func (l Login) doScram(send func([]byte) ([]byte, error)) error {

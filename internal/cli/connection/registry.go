@@ -52,9 +52,9 @@ func NewRegistryWithTimeout(props Props, now func() time.Time, timeout time.Dura
 	switch source, info := get("basic.auth.credentials.source"), get("basic.auth.user.info"); {
 	case o.BearerToken != "":
 	case source == "SASL_INHERIT":
-		entry, err := jaasEntry(props, props["sasl.mechanism"])
+		entry, err := Host().JAAS(props, props["sasl.mechanism"])
 		if err != nil {
-			return nil, err
+			return nil, ConfigError(err.Error())
 		}
 		if entry.Options["username"] != "" {
 			o.Login = url.UserPassword(entry.Options["username"], entry.Options["password"])

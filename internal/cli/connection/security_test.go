@@ -59,7 +59,7 @@ func TestToolsReadJAASFile(t *testing.T) {
 	}
 	t.Setenv("KAFKA_OPTS", "-Duser=file -Djava.security.auth.login.config="+path)
 	for inline, want := range map[string]string{"": "file", auth.PlainModule + ` required username="inline";`: "inline"} {
-		if entry, err := jaasEntry(Props{"sasl.jaas.config": inline}, auth.Plain); err != nil || entry.Options["username"] != want {
+		if entry, err := Host().JAAS(Props{"sasl.jaas.config": inline}, auth.Plain); err != nil || entry.Options["username"] != want {
 			t.Errorf("got %v, %v, want the user %s", entry, err, want)
 		}
 	}

@@ -56,10 +56,8 @@ func AddServiceProfile(env *process.Env, cmd *cobra.Command, propertyFlag, prefi
 			return err
 		}
 		err = cmd.Flag("bootstrap-server").Value.Set(props[serversKey])
-		for key, value := range props {
-			if cmdline.IsSecurity(key) {
-				err = cmp.Or(err, cmd.Flag(propertyFlag).Value.Set(prefix+key+"="+value))
-			}
+		for key, value := range cmdline.Security(props) {
+			err = cmp.Or(err, cmd.Flag(propertyFlag).Value.Set(prefix+key+"="+value))
 		}
 		if registry := cmd.Flag("schema-registry"); err == nil && registry != nil && props[registryKey] != "" {
 			return setRegistry(registry, props)

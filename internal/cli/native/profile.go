@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // ProfileCommand returns `brolga profile`.
@@ -114,10 +115,7 @@ func (c *Call) newProfile() (connection.Props, error) {
 		return nil, err
 	}
 	props[serversKey] = expanded[serversKey]
-	if expanded["sasl.mechanism"] == auth.OAuthBearer { // checking it would contact the identity provider
-		expanded["security.protocol"] = strings.TrimPrefix(protocolOf(expanded), "SASL_")
-	}
-	_, securityErr := connection.SecurityOptions(expanded, nil)
+	_, securityErr := clientsecurity.Translate(expanded, connection.Host())
 	_, registryErr := connection.NewRegistry(expanded, c.Env.Now)
 	return props, cmp.Or(securityErr, registryErr)
 }

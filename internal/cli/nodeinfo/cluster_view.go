@@ -56,7 +56,7 @@ func (a *ConnectionArgs) ReadProps() (connection.Props, error) {
 	if a.CommandConfig == "" {
 		return connection.Props{}, nil
 	}
-	props, err := connection.ReadProps(a.CommandConfig)
+	props, err := connection.LoadProps(a.CommandConfig)
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read %s: %w", a.CommandConfig, err)
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/client/failure"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // DialFunc has the signature of net.Dialer.DialContext.
@@ -20,7 +22,7 @@ type DialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 const dialTimeout = 3 * time.Second
 
 // dialer wraps a dial function with TLS if secure is set. A nil dial function means the default dialer.
-func dialer(dial DialFunc, secure *tls.Config) DialFunc {
+func dialer(dial DialFunc, secure *auth.TLS) DialFunc {
 	if secure == nil {
 		return dial
 	}
@@ -36,19 +38,9 @@ func dialer(dial DialFunc, secure *tls.Config) DialFunc {
 		if err != nil {
 			return nil, err
 		}
-		config := secure.Clone()
-		if config.ServerName == "" {
-			config.ServerName = host
-		}
-		if verify := config.VerifyConnection; verify != nil {
-			config.VerifyConnection = func(state tls.ConnectionState) error {
-				state.ServerName = host // empty for IP addresses, which are not sent in SNI
-				return verify(state)
-			}
-		}
 		handshakeCtx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
-		tlsConn := tls.Client(conn, config)
+		tlsConn := tls.Client(conn, secure.Client(host))
 		if err := tlsConn.HandshakeContext(handshakeCtx); err != nil {
 			conn.Close()
 			return nil, err
@@ -57,9 +49,10 @@ func dialer(dial DialFunc, secure *tls.Config) DialFunc {
 	}
 }
 
-// TLSDialer wraps a dial function, which may be nil, with TLS as configured by Java client properties.
+// TLSDialer wraps a dial function, which may be nil, with TLS as configured by Java client properties. These can name
+// files, so only the operator may choose their keys.
 func TLSDialer(dial DialFunc, props map[string]string) (DialFunc, error) {
-	secure, err := tlsConfig(props)
+	secure, err := clientsecurity.OperatorHost().LoadTLS(props)
 	if err != nil {
 		return nil, err
 	}

@@ -4,17 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // Login holds a user's SASL credentials.
@@ -36,42 +31,10 @@ type Tokens interface {
 // send the password to the broker.
 var LoginMechanisms = []string{"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"}
 
-func (l *Login) option() kgo.Opt {
-	switch l.Mechanism {
-	case auth.OAuthBearer:
-		return kgo.SASL(bearer{l})
-	case "SCRAM-SHA-512":
-		return kgo.SASL(scram.Auth{User: l.User, Pass: l.Password}.AsSha512Mechanism())
-	case "SCRAM-SHA-256":
-		return kgo.SASL(scram.Auth{User: l.User, Pass: l.Password}.AsSha256Mechanism())
-	}
-	return kgo.SASL(plain.Auth{User: l.User, Pass: l.Password}.AsMechanism())
-}
-
-// bearer is the client side of SASL/OAUTHBEARER (RFC 7628).
-type bearer struct{ login *Login }
-
-// Name implements sasl.Mechanism.
-func (bearer) Name() string { return auth.OAuthBearer }
-
-// Authenticate implements sasl.Mechanism. It sends the user's name as the authorization ID, which a broker rejects unless
-// it derives the same principal from the token. The console can therefore rely on the name.
-func (b bearer) Authenticate(context.Context, string) (sasl.Session, []byte, error) {
-	token, err := b.login.Tokens.Token()
-	name := strings.NewReplacer("=", "=3D", ",", "=2C").Replace(b.login.User)
-	if err == nil && strings.Contains(name+token, "\x01") {
-		err = kerr.SaslAuthenticationFailed
-	}
-	return b, []byte("n,a=" + name + ",\x01auth=Bearer " + token + "\x01\x01"), err
-}
-
-// Challenge implements sasl.Session. A broker sends a challenge only to reject the token, and reports the failure once
-// the client has acknowledged it.
-func (bearer) Challenge(challenge []byte) (done bool, response []byte, err error) {
-	if len(challenge) == 0 {
-		return true, nil, nil
-	}
-	return false, auth.BearerRejected, nil
+// settings sends the user's name even with a token, so that the brokers confirm it and the console can rely on it.
+func (l *Login) settings() *clientsecurity.Login {
+	token := func(context.Context) (string, error) { return l.Tokens.Token() }
+	return &clientsecurity.Login{Mechanism: l.Mechanism, User: l.User, Password: l.Password, Token: token}
 }
 
 // ErrMechanism is the ErrLogin for a SASL mechanism that the cluster has not enabled.

@@ -3,9 +3,7 @@ package connpool
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,7 +21,7 @@ import (
 type Options struct {
 	Name      string   // for error messages
 	Bootstrap []string // host:port
-	// Properties holds Java client properties, such as security.protocol. They may refer to files only if FromOperator is true.
+	// Properties holds Java client properties, such as security.protocol. See VisitorSecurity for those that are not FromOperator.
 	Properties   map[string]string
 	FromOperator bool
 	// Security, if set, replaces Properties with ready-made client options.
@@ -40,7 +38,7 @@ type Pool struct {
 	Admin         *kadm.Client
 	ClientOptions []kgo.Opt // for creating additional clients
 	Producers     *records.Producers
-	TLS           *tls.Config // nil unless Options.Properties enable TLS
+	DialTLS       DialFunc // connects to another server with the brokers' TLS settings; nil unless Options.Properties enable TLS
 
 	search     *kgo.Client // see SearchClient
 	searchOnce sync.Once
@@ -53,11 +51,11 @@ const maxResponseBytes = 128 << 20
 
 // Open validates the options and creates the clients, which connect when they are first used.
 func Open(o Options, now func() time.Time) (*Pool, error) {
-	security, secure, err := SecurityOptions(o.Properties, o.FromOperator)
+	security, err := o.security()
 	if err != nil {
 		return nil, err
 	}
-	p := &Pool{TLS: secure}
+	p := &Pool{DialTLS: dialer(nil, security.TLS)}
 	p.ClientOptions = append([]kgo.Opt{
 		kgo.SeedBrokers(o.Bootstrap...),
 		kgo.ClientID(adminapi.ConsoleClientID),
@@ -70,11 +68,14 @@ func Open(o Options, now func() time.Time) (*Pool, error) {
 		kgo.MetadataMinAge(100 * time.Millisecond),
 		kgo.ConnIdleTimeout(3 * time.Minute), // keeps connections open between idle polls
 		kgo.BrokerMaxReadBytes(maxResponseBytes),
-	}, slices.Concat(security, o.Security)...)
+	}, o.Security...)
 	if o.Login != nil {
-		p.ClientOptions = append(p.ClientOptions, o.Login.option())
+		security.Login = o.Login.settings()
 	}
-	if dial := dialer(o.Dial, secure); dial != nil {
+	if security.Login != nil {
+		p.ClientOptions = append(p.ClientOptions, kgo.SASL(security.Login.SASL()))
+	}
+	if dial := dialer(o.Dial, security.TLS); dial != nil {
 		p.ClientOptions = append(p.ClientOptions, kgo.Dialer(dial))
 	}
 	if p.Client, err = kgo.NewClient(append(adminapi.ClientOptions(), p.ClientOptions...)...); err != nil {

@@ -20,10 +20,10 @@ func TestStoreFilesAreOnlyForOperators(t *testing.T) {
 		"security.protocol": "SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": trust,
 		"ssl.keystore.type": "PEM", "ssl.keystore.location": store,
 	}
-	if _, _, err := SecurityOptions(props, false); err == nil {
+	if _, err := VisitorSecurity(props); err == nil {
 		t.Error("a file name was accepted from a user")
 	}
-	_, secure, err := SecurityOptions(props, true)
+	security, err := Options{Properties: props, FromOperator: true}.security()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func TestStoreFilesAreOnlyForOperators(t *testing.T) {
 		return (&net.Dialer{}).DialContext(ctx, network, l.Addr().String())
 	}
 	for host, valid := range map[string]bool{"localhost": true, "other.example": false, "192.0.2.1": false} {
-		nc, err := dialer(plain, secure)(t.Context(), "tcp", host+":1")
+		nc, err := dialer(plain, security.TLS)(t.Context(), "tcp", host+":1")
 		if err == nil {
 			_, err = nc.Read(make([]byte, 1))
 			nc.Close()

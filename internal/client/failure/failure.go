@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/base/wording"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // Error codes of our own. All other codes are Kafka error names.
@@ -79,6 +80,8 @@ func Explain(err error) (f *Error, ok bool) {
 	switch {
 	case errors.As(err, &own):
 		return own, true
+	case errors.As(err, new(clientsecurity.CredentialsError)):
+		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "Cannot log in: " + wording.Clip(err.Error(), 500)}, true
 	case errors.As(err, &rejection):
 		f = ofKafka(rejection.Code)
 		f.Message = cmp.Or(wording.Clip(rejection.Message, 1000), f.Message)

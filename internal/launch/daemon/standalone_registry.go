@@ -57,6 +57,7 @@ func registryCommand(run func(config.Properties) error) *cobra.Command {
 // settings for the brokers. The result receives the properties that flags set.
 func addPropertyFlags(cmd *cobra.Command, serversKey, clientPrefix, listener string, run func(config.Properties) error) config.Properties {
 	var security config.Properties
+	var servers string
 	overrides := config.Properties{}
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(_ *cobra.Command, args []string) (err error) {
@@ -69,6 +70,9 @@ func addPropertyFlags(cmd *cobra.Command, serversKey, clientPrefix, listener str
 		for key, value := range security {
 			props[clientPrefix+key] = value
 		}
+		if props[serversKey] == "" && servers != "" {
+			props[serversKey] = servers
+		}
 		maps.Copy(props, overrides)
 		return run(props)
 	}
@@ -76,7 +80,7 @@ func addPropertyFlags(cmd *cobra.Command, serversKey, clientPrefix, listener str
 	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of brokers ("+serversKey+")",
 		func(v string) error { overrides[serversKey] = v; return nil })
 	f.Func("command-config", "client properties `file` with the security settings for the brokers",
-		func(v string) (err error) { security, err = cmdline.ReadSecurity(v); return err })
+		func(v string) (err error) { security, servers, err = cmdline.ReadSecurity(v); return err })
 	f.Func("listener", "`URL` to listen on (listeners; default "+listener+")",
 		func(v string) error { overrides["listeners"] = v; return nil })
 	f.Func("metrics-listener", "`URL` at which Prometheus can scrape the metrics ("+metricsKey+"; default none)",
@@ -149,7 +153,8 @@ func (u unread) takeSecurity(prefix string, families ...string) connection.Props
 	for key, value := range u {
 		name, ok := strings.CutPrefix(key, prefix)
 		family, _, _ := strings.Cut(name, ".")
-		if _, known := config.Broker(name); ok && slices.Contains(families, family) && (known || name == "sasl.mechanism") {
+		_, known := config.Broker(name)
+		if ok && slices.Contains(families, family) && (known || slices.Contains(config.ClientSecurityKeys, name)) {
 			found[name] = value
 			delete(u, key)
 		}

@@ -42,7 +42,7 @@ func (s *secrets) declare(cmd *cobra.Command) {
 func (s *secrets) declareForClient(cmd *cobra.Command) {
 	s.declare(cmd)
 	cmd.Flags().Func("command-config", "client properties `file` with security settings, instead of the directories", func(v string) error {
-		props, err := cmdline.ReadSecurity(v)
+		props, _, err := cmdline.ReadSecurity(v)
 		if err == nil {
 			s.commandConfig, err = connection.SecurityOptions(connection.Props(props), nil)
 		}

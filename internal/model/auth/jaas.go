@@ -21,6 +21,7 @@ const (
 	PlainModule = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	ScramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
 	OAuthModule = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
+	IAMModule   = "software.amazon.msk.auth.iam.IAMLoginModule"
 )
 
 // moduleOf returns the login module of a SASL mechanism.
@@ -30,6 +31,8 @@ func moduleOf(mechanism string) string {
 		return PlainModule
 	case OAuthBearer:
 		return OAuthModule
+	case MSKIAM:
+		return IAMModule
 	}
 	return ScramModule
 }
@@ -99,7 +102,7 @@ func (t *jaasText) entry(module jaasToken) (JAAS, error) {
 		switch {
 		case key.kind == jaasEnd:
 			return JAAS{}, errJAASEnd
-		case key.is(';') && !slices.Contains([]string{PlainModule, ScramModule, OAuthModule}, module.text):
+		case key.is(';') && !slices.Contains([]string{PlainModule, ScramModule, OAuthModule, IAMModule}, module.text):
 			return JAAS{}, fmt.Errorf("the login module %s %w", module.text, errJAASModule)
 		case key.is(';'):
 			return entry, nil
@@ -122,6 +125,16 @@ func (e JAAS) Check(mechanism string) error {
 	}
 	return nil
 }
+
+// CheckClient is like Check, but the modules of PLAIN and SCRAM serve either mechanism, because both only hold a name and a password.
+func (e JAAS) CheckClient(mechanism string) error {
+	if holdsPassword(e.Module) && holdsPassword(moduleOf(mechanism)) {
+		return nil
+	}
+	return e.Check(mechanism)
+}
+
+func holdsPassword(module string) bool { return module == PlainModule || module == ScramModule }
 
 // String formats the entry so that ParseJAAS can parse it. The text contains passwords.
 func (e JAAS) String() string {

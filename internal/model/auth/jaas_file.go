@@ -97,7 +97,7 @@ func (f *JAASFile) Server(listener, mechanism string) (JAAS, error) {
 func (f *JAASFile) Client(mechanism string) (JAAS, error) {
 	section := f.sections["KafkaClient"]
 	entry, err := f.entry(section, mechanism)
-	if err != nil || entry.Module != "" || mechanism == OAuthBearer {
+	if err != nil || entry.Module != "" || !holdsPassword(moduleOf(mechanism)) {
 		return entry, err
 	}
 	// In Java, the modules of PLAIN and SCRAM both provide the user name and password for either mechanism.

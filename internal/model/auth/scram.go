@@ -21,9 +21,10 @@ const (
 	ScramSHA256 = "SCRAM-SHA-256"
 	ScramSHA512 = "SCRAM-SHA-512"
 	OAuthBearer = "OAUTHBEARER"
+	MSKIAM      = "AWS_MSK_IAM" // only for logging in to Amazon MSK
 )
 
-// Mechanisms lists the supported mechanisms in the order of Kafka's documentation.
+// Mechanisms lists the mechanisms that a listener supports, in the order of Kafka's documentation.
 var Mechanisms = []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer}
 
 // ScramNumber returns the number of a SCRAM mechanism in Kafka's metadata records, or 0 for

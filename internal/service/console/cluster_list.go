@@ -117,7 +117,7 @@ func checkNewCluster(in *view.NewCluster) error {
 		}
 	}
 	in.BootstrapServers = servers
-	_, _, err := connpool.SecurityOptions(in.Properties, false)
+	_, err := connpool.VisitorSecurity(in.Properties)
 	return err
 }
 

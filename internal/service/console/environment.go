@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/connectors"
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/service/console/login"
 )
@@ -60,10 +61,7 @@ func (o *Options) HasReadOnlyCluster() bool {
 // kafkaUICluster returns the cluster whose settings start with prefix.
 func kafkaUICluster(s kafkaui.Settings, prefix string) (ClusterOptions, error) {
 	o := ClusterOptions{Source: sampler.SourceEnvironment, ReadOnly: s.On(prefix + "READONLY")}
-	for _, server := range splitServers(s.Get(prefix + "BOOTSTRAPSERVERS")) {
-		_, address, _ := strings.Cut(server, "://") // Java clients ignore the name of a listener
-		o.Bootstrap = append(o.Bootstrap, cmp.Or(address, server))
-	}
+	o.Bootstrap = splitServers(s.Get(prefix + "BOOTSTRAPSERVERS"))
 	if len(o.Bootstrap) == 0 {
 		return o, fmt.Errorf("%sBOOTSTRAPSERVERS is not set", prefix)
 	}
@@ -112,11 +110,12 @@ func kafkaUITLS(s kafkaui.Settings, cluster, service string) map[string]string {
 func UseClusterLogin(o *ClusterOptions) {
 	const protocol, mechanism = "security.protocol", "sasl.mechanism"
 	below, ok := strings.CutPrefix(strings.ToUpper(o.Properties[protocol]), "SASL_")
-	if !ok {
+	only := strings.ToUpper(o.Properties[mechanism])
+	if !ok || only != "" && !slices.Contains(auth.Mechanisms, only) { // opening the cluster explains what such a mechanism lacks
 		return
 	}
 	o.Protocol, o.Mechanisms = "SASL_"+below, connpool.LoginMechanisms
-	if only := strings.ToUpper(o.Properties[mechanism]); only != "" {
+	if only != "" {
 		o.Mechanisms = []string{only}
 	}
 	delete(o.Properties, mechanism)
@@ -124,6 +123,10 @@ func UseClusterLogin(o *ClusterOptions) {
 	o.Properties[protocol] = below
 }
 
-func splitServers(list string) []string {
-	return strings.Fields(strings.ReplaceAll(list, ",", " "))
+func splitServers(list string) (addresses []string) {
+	for server := range strings.FieldsSeq(strings.ReplaceAll(list, ",", " ")) {
+		_, address, _ := strings.Cut(server, "://") // Java clients ignore the name of a listener
+		addresses = append(addresses, cmp.Or(address, server))
+	}
+	return addresses
 }

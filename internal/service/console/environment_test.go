@@ -11,7 +11,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/brolga-io/brolga/internal/client/connpool"
+	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/oauth/oauthtest"
 	"github.com/brolga-io/brolga/internal/model/config/kafkaui"
 	"github.com/brolga-io/brolga/internal/service/console/view"
 )
@@ -124,6 +128,35 @@ func TestConnectUsesTheTrustStore(t *testing.T) {
 func TestJAASQuotes(t *testing.T) {
 	const p = "KAFKA_CLUSTERS_0_PROPERTIES_"
 	for _, user := range []string{`"a"`, `'a'`, `a`} {
-		newKafkaUI(t, p+"SECURITY_PROTOCOL=SASL_PLAINTEXT", p+"SASL_MECHANISM=PLAIN", p+"SASL_JAAS_CONFIG=m required username="+user+";")
+		newKafkaUI(t, p+"SECURITY_PROTOCOL=SASL_PLAINTEXT", p+"SASL_MECHANISM=PLAIN",
+			p+"SASL_JAAS_CONFIG="+auth.PlainModule+" required password=b username="+user+";")
+	}
+}
+
+func TestKafkaUIVariablesForHostedClusters(t *testing.T) {
+	const k, handler = "KAFKA_CLUSTERS_0_PROPERTIES_", "software.amazon.msk.auth.iam.IAMClientCallbackHandler"
+	t.Setenv("AWS_ACCESS_KEY_ID", "KEY")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	t.Setenv("AWS_REGION", "eu-west-1")
+	for want, variables := range map[string][]string{
+		"/eu-west-1/kafka-cluster/": {
+			k + "SASL_MECHANISM=AWS_MSK_IAM", k + "SASL_JAAS_CONFIG=" + auth.IAMModule + " required;",
+			k + "SASL_CLIENT_CALLBACK_HANDLER_CLASS=" + handler,
+		},
+		"pool=p": {
+			k + "SASL_MECHANISM=OAUTHBEARER", k + "SASL_JAAS_CONFIG=" + auth.OAuthModule + " required clientId=a clientSecret=a extension_pool=p;",
+			k + "SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL=" + oauthtest.Start(t, time.Hour).TokenURL(),
+		},
+	} {
+		addresses, logins := startHostileBroker(t)
+		clusters, err := environmentClusters(append(variables,
+			"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS="+addresses[0], k+"SECURITY_PROTOCOL=SASL_PLAINTEXT"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = connpool.CheckLogin(t.Context(), clusters[0].Connection())
+		if got := strings.Join(logins(), " "); !strings.Contains(got, want) {
+			t.Errorf("sent %q, %v, want %s", got, err, want)
+		}
 	}
 }

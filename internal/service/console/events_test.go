@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/manage"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
+	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
 func (w *testEnv) eventSentences() (all []string) {
@@ -48,7 +49,7 @@ func TestHistoryOfARemoteClusterIsFiltered(t *testing.T) {
 		root := o.Clusters[0]
 		root.Mechanisms, root.Properties = nil, map[string]string{
 			"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "SCRAM-SHA-256",
-			"sasl.jaas.config": `x required username="root" password="pw";`,
+			"sasl.jaas.config": auth.PlainModule + ` required username="root" password="pw";`,
 		}
 		o.Clusters[0].CollectAs = &root
 	})

@@ -42,7 +42,8 @@ type arguments struct {
 	registryCA    string
 	// commandConfigs holds the properties from --command-config, by the index of their cluster.
 	commandConfigs map[int]config.Properties
-	invalid        error // the first invalid option of a cluster
+	fileServers    string // bootstrap.servers of the last such file
+	invalid        error  // the first invalid option of a cluster
 }
 
 // Command returns `brolga console`, which serves a standalone console for remote clusters until a stop signal.
@@ -143,29 +144,36 @@ func (a *arguments) setLagWarning(v string) error {
 	return nil
 }
 
-func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
-	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of a cluster; repeat for each", func(v string) error {
-		servers := splitServers(v)
-		if len(servers) == 0 {
-			return errors.New("must not be empty")
-		}
-		a.Clusters = append(a.Clusters, ClusterOptions{
-			Name: servers[0], Source: sampler.SourceCommandLine, Bootstrap: servers, Properties: map[string]string{},
-		})
-		return nil
+func (a *arguments) addCluster(list string) error {
+	servers := splitServers(list)
+	if len(servers) == 0 {
+		return errors.New("must not be empty")
+	}
+	a.Clusters = append(a.Clusters, ClusterOptions{
+		Name: servers[0], Source: sampler.SourceCommandLine, Bootstrap: servers, Properties: map[string]string{},
 	})
+	return nil
+}
+
+// ensureCluster adds the cluster that --command-config names, unless there already is a cluster. It reports whether there is one now.
+func (a *arguments) ensureCluster() bool {
+	return len(a.Clusters) > 0 || a.addCluster(a.fileServers) == nil
+}
+
+func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
+	f.FuncP("bootstrap-server", "b", "comma-separated `host:port` list of a cluster; repeat for each", a.addCluster)
 	f.Func("command-config", "client properties `file` with the security settings of the preceding cluster", func(v string) (err error) {
 		i := max(0, len(a.Clusters)-1) // as in the other commands, it may come before --bootstrap-server
 		if _, given := a.commandConfigs[i]; given {
 			return errors.New("the cluster already has a file; put each one after its --bootstrap-server")
 		}
-		a.commandConfigs[i], err = cmdline.ReadSecurity(v)
+		a.commandConfigs[i], a.fileServers, err = cmdline.ReadSecurity(v)
 		return err
 	})
 	add := func(name, usage string, set func(o *ClusterOptions, v string) error) {
 		f.Func(name, usage, func(v string) error {
 			err := errors.New("must follow --bootstrap-server")
-			if len(a.Clusters) > 0 {
+			if a.ensureCluster() {
 				err = set(&a.Clusters[len(a.Clusters)-1], v)
 			}
 			if err != nil && a.invalid == nil {
@@ -204,7 +212,7 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 	f.BoolVar(&a.registryLogin, "schema-registry-login", false, "send each user's own password or token to the schema registry")
 	add("history-config", "client properties `file` of the user that collects the preceding cluster's history",
 		func(o *ClusterOptions, v string) error {
-			props, err := cmdline.ReadSecurity(v)
+			props, _, err := cmdline.ReadSecurity(v)
 			o.CollectAs = &ClusterOptions{Properties: props}
 			return err
 		})
@@ -217,8 +225,8 @@ func (a *arguments) complete(f *pflag.FlagSet, environ []string, getenv func(str
 		return a.invalid
 	}
 	for i, props := range a.commandConfigs {
-		if i >= len(a.Clusters) {
-			return errors.New("--command-config requires --bootstrap-server")
+		if !a.ensureCluster() {
+			return errors.New("--command-config requires --bootstrap-server, unless the file sets bootstrap.servers")
 		}
 		maps.Copy(props, a.Clusters[i].Properties) // --property overrides the file
 		a.Clusters[i].Properties = props

@@ -3,7 +3,6 @@ package sampler
 import (
 	"bufio"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/base/web"
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/monitor/history"
 )
 
@@ -46,10 +46,10 @@ type metricsSource struct {
 	allUntil atomic.Int64
 }
 
-func newMetricsSource(secure *tls.Config) *metricsSource {
+func newMetricsSource(dialTLS connpool.DialFunc) *metricsSource {
 	return &metricsSource{urls: map[int32]string{}, http: http.Client{Timeout: scrapeTimeout,
 		Transport: web.LimitedTransport{MaxBytes: 32 << 20, System: "the metrics endpoint", Advice: "check its URL", Next: &http.Transport{
-			DialContext: (&net.Dialer{Timeout: scrapeTimeout}).DialContext, TLSClientConfig: secure, IdleConnTimeout: 2 * time.Minute,
+			DialContext: (&net.Dialer{Timeout: scrapeTimeout}).DialContext, DialTLSContext: dialTLS, IdleConnTimeout: 2 * time.Minute,
 			MaxIdleConnsPerHost: 1,
 		}},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}

@@ -84,7 +84,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k.Ends = newPoller(time.Second, unwatchedInterval, k.fetchEnds)
 	k.Groups = newPoller(time.Second, unwatchedInterval, k.fetchGroups)
 	k.LogDirs = newPoller(5*time.Second, time.Minute, k.fetchLogDirs)
-	k.metrics = newMetricsSource(pool.TLS)
+	k.metrics = newMetricsSource(pool.DialTLS)
 	k.BrokerMetrics = newPoller(watchedSampleInterval, unwatchedInterval, k.fetchBrokerMetrics)
 	k.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { k.Changes.Add(1) }
 	k.Transactions = newPoller(time.Second, 0, k.fetchTransactions)

@@ -2,7 +2,7 @@ package cmdline
 
 import (
 	"fmt"
-	"maps"
+	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -32,21 +32,29 @@ func Normalize(flags *pflag.FlagSet, args []string) []string {
 	return args
 }
 
-// ReadSecurity returns the security.protocol, ssl.* and sasl.* properties of a --command-config file, with config providers
-// resolved. It omits the others, such as timeouts, so that the file of the other tools can be used unchanged.
-func ReadSecurity(path string) (config.Properties, error) {
+// ReadSecurity returns the Security and the bootstrap.servers of a --command-config file, with config providers resolved.
+func ReadSecurity(path string) (security config.Properties, servers string, _ error) {
 	props, err := config.ParseFile(path)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if props, err = props.Resolve(config.Sources{Env: os.LookupEnv, File: os.ReadFile}); err != nil {
-		return nil, fmt.Errorf("failed to read %s: %w", path, err)
+		return nil, "", fmt.Errorf("failed to read %s: %w", path, err)
 	}
-	maps.DeleteFunc(props, func(key, _ string) bool { return !IsSecurity(key) })
-	return props, nil
+	return Security(props), props["bootstrap.servers"], nil
 }
 
-// IsSecurity reports whether a client property configures TLS or SASL.
-func IsSecurity(key string) bool {
-	return key == "security.protocol" || strings.HasPrefix(key, "ssl.") || strings.HasPrefix(key, "sasl.")
+// Security returns the client properties that configure TLS and SASL. It omits the others, such as timeouts, so that a service accepts
+// the file of any other client. It logs a warning for those that may be misspelled security settings.
+func Security(props map[string]string) config.Properties {
+	security := config.Properties{}
+	for key, value := range props {
+		switch family, _, _ := strings.Cut(key, "."); {
+		case slices.Contains(config.ClientSecurityKeys, key):
+			security[key] = strings.TrimSpace(value)
+		case family == "ssl", family == "sasl", family == "security":
+			slog.Warn("Ignoring an unknown client property", "key", key)
+		}
+	}
+	return security
 }

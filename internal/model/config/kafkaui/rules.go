@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // Parts of patterns.
@@ -19,14 +21,6 @@ const (
 	related = `KAFKA(CLUSTERS\d|CONFIGSANITIZER|ADMINCLIENT|POLLING|INTERNALTOPIC)|AUTH(TYPE=|ENABLED=|OAUTH2)|RBAC|DYNAMICCONFIG|` +
 		`SPRING(SECURITY|LDAP|CONFIG)|SERVER(SSL|SERVLET|REACTIVE)|MANAGEMENT|WEBCLIENT|MCPENABLED|INTEGRATIONODD`
 )
-
-// clientProperties are the client properties that the console applies.
-var clientProperties = []string{
-	"security.protocol", "sasl.mechanism", "sasl.jaas.config", "ssl.protocol", "ssl.enabled.protocols", "ssl.cipher.suites",
-	"ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type", "ssl.truststore.certificates",
-	"ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.type", "ssl.keystore.certificate.chain", "ssl.keystore.key",
-	"ssl.key.password", "ssl.endpoint.identification.algorithm",
-}
 
 // rule decides about the settings that match a pattern of Settings.find, unless any setting matches a second one. They are ignored or
 // refused for a reason, or else applied.
@@ -58,9 +52,9 @@ func rules() []rule {
 			refuse: "sessions end after one idle hour. Remove it to accept that"},
 		{match: `SPRINGCONFIG\w+=(.*(configtree:|vault:|[*[])|(.*[,;] *)?configserver:)`,
 			refuse: "the console reads only named files. List them in SPRING_CONFIG_ADDITIONAL_LOCATION"},
-		{match: cluster + `PROPERTIESSASL(MECHANISM=(GSSAPI|AWS)|JAASCONFIG=\S*(OAuthBearer|Krb5)LoginModule)`,
-			refuse: "the console lacks this mechanism. Use PLAIN, SCRAM or a key store, or remove it if the cluster has no SASL"},
-		{match: cluster + `(NAME|BOOTSTRAPSERVERS|PROPERTIES(` + keyOf(strings.Join(clientProperties, "|")) + `)|SSL` + store + `)=`},
+		{match: cluster + `PROPERTIESSASL(MECHANISM=GSSAPI|JAASCONFIG=\S*Krb5LoginModule)`,
+			refuse: "the console lacks this mechanism. Use PLAIN, SCRAM, OAUTHBEARER or a key store, or remove it if the cluster has no SASL"},
+		{match: cluster + `(NAME|BOOTSTRAPSERVERS|PROPERTIES(` + keyOf(strings.Join(config.ClientSecurityKeys, "|")) + `)|SSL` + store + `)=`},
 		{match: cluster + `(SCHEMAREGISTRY(AUTH(USERNAME|PASSWORD)|SSL` + store + `)?|(KEY)?SCHEMANAMETEMPLATE|DEFAULT(KEY|VALUE)SERDE)=`},
 		{match: cluster + `(KAFKACONNECT\d+(NAME|ADDRESS|USERNAME|PASSWORD|` + store + `)=|(READONLY|SSLVERIFY(SSL)?)=(` + on + `|` + off + `))`},
 		{match: `(SPRINGSECURITYUSER(NAME|PASSWORD)|DYNAMICCONFIG(ENABLED|PATH)|SERVERSERVLETCONTEXTPATH)=`},

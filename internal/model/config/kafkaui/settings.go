@@ -68,7 +68,7 @@ func (s Settings) List(name string) (prefixes []string) {
 // Properties returns the client properties of a family, such as "ssl.", from the settings that have prefix in its place.
 func (s Settings) Properties(prefix, family string) map[string]string {
 	found := map[string]string{}
-	for _, property := range clientProperties {
+	for _, property := range config.ClientSecurityKeys {
 		rest, inFamily := strings.CutPrefix(property, family)
 		if setting, set := s[keyOf(prefix+rest)]; set && inFamily {
 			found[property] = setting.Value

@@ -6,14 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/model/adminapi"
-	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/service/registry"
 )
 
@@ -35,34 +32,9 @@ func (c credentials) classify(err error) error {
 }
 
 func (c credentials) sasl() sasl.Mechanism {
-	switch c.mechanism {
-	case auth.OAuthBearer:
-		return bearer(c.secret)
-	case auth.ScramSHA512:
-		return scram.Auth{User: c.user, Pass: c.secret}.AsSha512Mechanism()
-	case auth.ScramSHA256:
-		return scram.Auth{User: c.user, Pass: c.secret}.AsSha256Mechanism()
-	}
-	return plain.Auth{User: c.user, Pass: c.secret}.AsMechanism()
-}
-
-// bearer is SASL/OAUTHBEARER. Unlike the library's mechanism, it reports a rejected token as a failed authentication.
-type bearer string
-
-// Name implements sasl.Mechanism.
-func (bearer) Name() string { return auth.OAuthBearer }
-
-// Authenticate implements sasl.Mechanism.
-func (b bearer) Authenticate(context.Context, string) (sasl.Session, []byte, error) {
-	return b, auth.BearerMessage(string(b)), nil
-}
-
-// Challenge implements sasl.Session.
-func (bearer) Challenge(challenge []byte) (done bool, _ []byte, _ error) {
-	if len(challenge) > 0 {
-		return false, nil, kerr.SaslAuthenticationFailed
-	}
-	return true, nil, nil
+	token := func(context.Context) (string, error) { return c.secret, nil }
+	login := clientsecurity.Login{Mechanism: c.mechanism, User: c.user, Password: c.secret, Token: token}
+	return login.SASL()
 }
 
 func (k *Cluster) connect(login credentials) (*kgo.Client, error) {

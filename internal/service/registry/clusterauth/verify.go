@@ -45,7 +45,9 @@ func (k *Cluster) VerifyToken(ctx context.Context, token string) (principal stri
 }
 
 // Bearer returns the SASL mechanism that presents a token.
-func Bearer(token string) sasl.Mechanism { return bearer(token) }
+func Bearer(token string) sasl.Mechanism {
+	return credentials{mechanism: auth.OAuthBearer, secret: token}.sasl()
+}
 
 // withSeed calls f with a new connection to each seed broker in turn, until one accepts or rejects the login.
 func (k *Cluster) withSeed(ctx context.Context, login credentials, f func(context.Context, *kgo.Broker) error) error {

@@ -1,0 +1,114 @@
+package clientsecurity
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/model/auth"
+)
+
+const mskBroker = "b-1.shop.abc123.c2.kafka.eu-west-1.amazonaws.com:9098"
+
+func writeFile(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// isolateAWS replaces the AWS settings of this machine with a container role. Its keys are ROLE1, which has expired, and then ROLE2.
+func isolateAWS(t *testing.T) {
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
+			t.Setenv(name, "")
+		}
+	}
+	t.Setenv("HOME", t.TempDir())
+	var issued atomic.Int64
+	role := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		n := issued.Add(1)
+		expires := time.Now().Add(time.Duration(n-1)*time.Hour - time.Minute)
+		fmt.Fprintf(w, `{"AccessKeyId":"ROLE%d","SecretAccessKey":"s","Token":"t","Expiration":%q}`, n, expires.Format(time.RFC3339))
+	}))
+	t.Cleanup(role.Close)
+	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", role.URL)
+}
+
+// The signatures are those of SigV4QueryAuth in botocore 1.45, for 2000-01-01 (the start of a synctest bubble) and a validity of 300 s.
+func TestIAMSignatureEqualsThatOfAWS(t *testing.T) {
+	isolateAWS(t)
+	t.Setenv("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret/key+1")
+	t.Setenv("AWS_REGION", "ap-south-1")
+	for _, c := range []struct{ address, token, want string }{
+		{mskBroker, "session/token+ =", "ac996c14c40a1aa85b7a6215e5ffe3128bfe9ff6756aa3fbe2ce6a0047c4fb0b"},
+		{"boot-abc.c1.kafka-serverless.us-east-2.amazonaws.com:9098", "", "09c4770cfaed82a87d6b5c2d0be8c5b4f2a2b14be084a14000f975d25f7d5432"},
+		{"kafka.internal:9098", "", "4ea5883574434c12d9356f7e228cf45295584694d9c478ce2430294906091077"},
+	} {
+		t.Setenv("AWS_SESSION_TOKEN", c.token)
+		for _, props := range []map[string]string{
+			saslProps(auth.MSKIAM, auth.IAMModule, "", clientHandlerKey+"="+iamHandler),
+			saslProps(auth.OAuthBearer, auth.OAuthModule, "", loginHandlerKey+"="+iamBearerHandler, clientHandlerKey+"="+iamBearerHandler),
+		} {
+			synctest.Test(t, func(t *testing.T) {
+				var sent map[string]string
+				err := json.Unmarshal([]byte(firstMessage(t, mustLogin(t, props), c.address)), &sent)
+				if err != nil || sent["x-amz-signature"] != c.want || sent["x-amz-security-token"] != c.token {
+					t.Errorf("sent %v, %v, want the signature %s", sent, err, c.want)
+				}
+			})
+		}
+	}
+}
+
+func TestIAMCredentialsAreRenewed(t *testing.T) {
+	isolateAWS(t)
+	l := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, "awsDebugCreds=true"))
+	for _, key := range []string{"ROLE1/", "ROLE2/", "ROLE2/"} {
+		if got := firstMessage(t, l, mskBroker); !strings.Contains(got, key) {
+			t.Errorf("sent %s, want the key %s", got, key)
+		}
+	}
+	if _, _, err := l.SASL().Authenticate(t.Context(), "kafka.internal:9098"); !strings.Contains(fmt.Sprint(err), "set AWS_REGION") {
+		t.Errorf("without a region: %v", err)
+	}
+}
+
+func TestIAMNeverFallsBackToAnotherIdentity(t *testing.T) {
+	isolateAWS(t)
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", writeFile(t, "[app]\naws_access_key_id=APP\naws_secret_access_key=s\n"+
+		"[reader]\naws_access_key_id=ADMIN\naws_secret_access_key=s\n"))
+	t.Setenv("AWS_CONFIG_FILE", writeFile(t, "[default]\nrole_arn=r\n[profile reader]\nrole_arn=r\nsource_profile=reader\n[profile empty]\n"))
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "s")
+	for _, c := range []struct{ options, profile, key, want string }{
+		{"awsProfileName=app", "reader", "ENV", "APP/"},
+		{"", "app", "", "APP/"},
+		{"", "app", "ENV", "ENV/"},
+		{"awsProfileName=typo", "", "ENV", "no credentials were found in the AWS profile typo"},
+		{"", "empty", "", "no credentials were found in the AWS profile empty"},
+		{"awsProfileName=reader", "", "", "reader assumes a role"},
+		{"", "", "", "default assumes a role"},
+	} {
+		t.Setenv("AWS_PROFILE", c.profile)
+		t.Setenv("AWS_ACCESS_KEY_ID", c.key)
+		var sent []byte
+		s, err := Translate(saslProps(auth.MSKIAM, auth.IAMModule, c.options), OperatorHost())
+		if err == nil {
+			_, sent, err = s.Login.SASL().Authenticate(t.Context(), mskBroker)
+		}
+		if got := fmt.Sprint(string(sent), err); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
