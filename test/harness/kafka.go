@@ -50,7 +50,11 @@ func (k apacheKafka) command(t testing.TB, dir string, props map[string]string) 
 	if _, err := os.Stat(filepath.Join(dir, "data", "meta.properties")); err != nil {
 		FormatKafka(t, "-t", proctest.ClusterID, "-c", file)
 	}
-	return java(t, "broker", brokerClass, file)
+	cmd := java(t, "broker", brokerClass, file)
+	if keys := all["sasl.oauthbearer.jwks.endpoint.url"]; keys != "" {
+		cmd.Args = slices.Insert(cmd.Args, 1, "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="+keys)
+	}
+	return cmd
 }
 
 // KafkaRelease is a release of Apache Kafka, identified by its profile in test/compat/java/pom.xml.
