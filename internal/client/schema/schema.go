@@ -252,6 +252,16 @@ func (s *Schema) DecodePlain(payload []byte, message []int) (_ []byte, err error
 	return s.format.Decode(payload, message, true)
 }
 
+// DecodeChecked is DecodePlain for a Protobuf schema and a payload that may be of another type. It fails if a field does not fit its
+// declaration, or if the payload has only undeclared fields. Otherwise it lists up to 20 of those in the member "@unknownFields".
+func (s *Schema) DecodeChecked(payload []byte, message []int) (_ []byte, err error) {
+	defer finish(&err)
+	if err := checkSize(payload); err != nil {
+		return nil, err
+	}
+	return s.format.(*protobuf.Schema).DecodeChecked(payload, message, true, true)
+}
+
 // Rows returns a new decoder that converts payloads to the rows of a table, with the types in docs/reference/tables.md. It fails
 // if the schema needs more than column.MaxColumns columns. A row has at most MaxValues values and MaxRecordSize bytes, and stays
 // valid when the decoder is used again.

@@ -58,6 +58,8 @@ type Decoder struct {
 	Locate func() *Registry
 	// Strict also reports a problem for data of the size of a long or a UUID, where the registry could have settled the format.
 	Strict bool
+	// ValueType, if set, is the named type that Part applies to values instead of detecting a format. A schema ID takes precedence.
+	ValueType *Encoder
 
 	lookups map[lookupKey]*lookup
 	bytes   int
@@ -99,10 +101,10 @@ func NewDecoder(r *Registry, topic string) *Decoder {
 	return &Decoder{registry: r, topic: topic, Wait: PageWait, lookups: map[lookupKey]*lookup{}, failed: map[budgetKey]int{}}
 }
 
-// Decoded is a key or a value in Confluent's wire format. Either Text or Problem is set.
+// Decoded is a key or a value in Confluent's wire format or of a named type. Either Text or Problem is set.
 type Decoded struct {
 	Text    []byte        // JSON
-	Schema  *RecordSchema // nil if the data has no schema ID
+	Schema  *RecordSchema // nil if the data has neither a schema ID nor a named type
 	Problem string        // why the data was not decoded
 	// Temporary is true if the registry has not answered, so that a new Decoder may succeed.
 	Temporary bool
@@ -112,8 +114,8 @@ type Decoded struct {
 
 // Editable returns JSON that Encoder converts back to the same data, or nil.
 func (d Decoded) Editable() []byte {
-	if d.Text == nil {
-		return nil
+	if d.Text == nil || d.writer.Schema == nil {
+		return d.Text
 	}
 	text, _ := serde.Convert(d.writer.Payload, func(b []byte) ([]byte, error) { return d.writer.Schema.DecodeEditable(b, d.writer.Message) })
 	return text

@@ -5,5 +5,5 @@
 // different credentials never share one.
 //
 // Responses are untrusted: their size is limited, redirects are not followed, and only the registry's own error
-// messages are shown to users. Errors are of type *failure.Error.
+// messages are shown to users. Errors of a Registry are of type *failure.Error.
 package codec

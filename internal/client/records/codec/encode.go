@@ -16,12 +16,13 @@ import (
 	"github.com/brolga-io/brolga/internal/client/schema"
 )
 
-// Encoder serializes JSON with one registered schema.
+// Encoder serializes JSON with one registered schema, or as a named type: a Protobuf message that is written without a schema ID.
 type Encoder struct {
 	schema   *schema.Schema
 	id       schema.ID
 	message  []int
 	inHeader bool
+	named    bool
 }
 
 // Encoder fetches the selected schema. topicSubject selects the context in which an ID is looked up.
@@ -118,8 +119,14 @@ func (e *Encoder) Encode(r *kgo.Record, key bool) error {
 		return failure.Invalid(field, fmt.Sprintf("At most %d MiB of JSON can be serialized with a schema.", serde.MaxInputBytes>>20))
 	}
 	payload, err := serde.Convert(*data, func(text []byte) ([]byte, error) { return e.schema.EncodePlain(text, e.message) })
-	if err != nil {
+	if err != nil && e.named {
+		return failure.Invalid(field, fmt.Sprintf("The %s must be JSON for the message %s. %s", field, e.Message(), Sentence(err.Error())))
+	} else if err != nil {
 		return failure.Invalid(field, fmt.Sprintf("The %s does not match the schema. %s", field, Sentence(err.Error())))
+	}
+	if e.named {
+		*data = payload
+		return nil
 	}
 	id := e.schema.Type().AppendID(nil, e.id, e.message)
 	if e.inHeader {

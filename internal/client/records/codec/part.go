@@ -15,7 +15,7 @@ type Part struct {
 	// Value has no Format, and the stored bytes as its Text, if the part is null, empty or could not be decoded.
 	serde.Value
 	Problem string   // set if a selected deserializer failed, or a schema could not be applied
-	Framed  *Decoded // nil unless the part is in Confluent's wire format
+	Framed  *Decoded // nil unless the part is in Confluent's wire format or has a named type
 }
 
 // Undecoded returns the Part of bytes to which no deserializer is applied.
@@ -63,7 +63,9 @@ func (d *Decoder) Part(r *kgo.Record, key bool, deserializer string) Part {
 		return Deserialize(raw, deserializer)
 	}
 	framed, ok := d.Decode(r, key, detects(deserializer))
-	if !ok {
+	if !ok && !key && d.ValueType != nil {
+		framed = d.ValueType.Decode(raw)
+	} else if !ok {
 		return Deserialize(raw, deserializer)
 	}
 	p := Part{Raw: raw, Value: serde.Value{Text: raw}, Problem: framed.Problem, Framed: &framed}

@@ -242,7 +242,7 @@ type SubjectVersion struct {
 }
 
 // RecordSchema identifies the schema of a key or a value. When producing, id or guid takes precedence over subject and
-// version.
+// version. Protobuf that was decoded without a schema ID has only type and message.
 type RecordSchema struct {
 	ID       int        `json:"id,omitempty"`
 	GUID     string     `json:"guid,omitempty"`
@@ -252,3 +252,6 @@ type RecordSchema struct {
 	Message  string     `json:"message,omitempty" doc:"Full name of the Protobuf message. When producing, the default is the first one."`
 	InHeader bool       `json:"inHeader,omitempty" doc:"Whether the schema is identified by a header rather than by a prefix of the data."`
 }
+
+// HasID reports whether the data has a schema ID or GUID. s may be nil.
+func (s *RecordSchema) HasID() bool { return s != nil && (s.ID != 0 || s.GUID != "") }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -22,16 +23,29 @@ import (
 // Decode converts a record to Protobuf's JSON mapping, including fields with zero values. If plain is set, fields have
 // their declared names instead of their JSON names. An Any of a type that the schema lacks shows its value in base64.
 func (s *Schema) Decode(payload []byte, index []int, plain bool) ([]byte, error) {
+	return s.DecodeChecked(payload, index, plain, false)
+}
+
+// DecodeChecked is Decode with, if check is set, the checks of schema.Schema.DecodeChecked.
+func (s *Schema) DecodeChecked(payload []byte, index []int, plain, check bool) ([]byte, error) {
 	descriptor, err := s.message(index)
 	if err != nil {
 		return nil, err
 	}
-	d := decoder{scanner: scanner{budget: new(limit.Budget), types: s.types}}
+	d := decoder{scanner: scanner{budget: new(limit.Budget), types: s.types, check: check}}
 	message, err := d.unmarshal(descriptor, payload)
 	if err != nil {
 		return nil, cleanError(err)
 	}
-	return d.marshal(message, plain)
+	text, err := d.marshal(message, plain)
+	if err != nil || len(d.unknown) == 0 {
+		return text, err
+	}
+	unknown, _ := json.Marshal(d.unknown) // strings can always be encoded
+	if len(message.GetUnknown()) == len(payload) || !bytes.HasPrefix(text, []byte(`{"`)) {
+		return nil, fmt.Errorf("the type does not declare the fields %s", unknown)
+	}
+	return fmt.Appendf(nil, `{"@unknownFields":%s,%s`, unknown, text[1:]), nil
 }
 
 // marshal converts a prepared message to JSON.

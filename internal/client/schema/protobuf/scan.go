@@ -32,11 +32,13 @@ func (s *Schema) CanRead(writer *Schema, payload []byte, index []int) error {
 // scanner walks the wire format without building messages. It bounds the cost of a later Unmarshal, and optionally
 // checks each field against a reader's declaration.
 type scanner struct {
-	budget *limit.Budget
-	types  *dynamicpb.Types // resolves extensions; may be nil
-	depth  int
-	memory int           // estimates the bytes that the scanned values need after Unmarshal
-	row    *rows.Builder // if set, fields without a column are noted in it, and integers must fit their types
+	budget  *limit.Budget
+	types   *dynamicpb.Types // resolves extensions; may be nil
+	depth   int
+	memory  int           // estimates the bytes that the scanned values need after Unmarshal
+	row     *rows.Builder // if set, fields without a column are noted in it, and integers must fit their types
+	check   bool          // declared fields must have their wire types, and integers must fit
+	unknown []string      // with check, the first 20 undeclared fields
 }
 
 // valueCost makes a full budget last for limit.Values values.
@@ -100,7 +102,13 @@ func (s *scanner) message(reader, writer protoreflect.MessageDescriptor, data []
 		}
 		written := s.field(writer, number)
 		if written != nil && !accepts(written, typ) {
+			if s.check {
+				return limit.InField(string(written.Name()), fmt.Errorf("a value of wire type %d is not of type %s", typ, describe(written)))
+			}
 			written = nil
+		}
+		if written == nil && s.check && len(s.unknown) < 20 {
+			s.unknown = append(s.unknown, fmt.Sprintf("%s.%d", limit.Abbreviate(string(writer.FullName())), number))
 		}
 		if s.row != nil && (written == nil || written.IsExtension()) {
 			s.row.Partial = true
@@ -201,7 +209,7 @@ func (s *scanner) numbers(read, written protoreflect.FieldDescriptor, data []byt
 		if !s.budget.Spend(1) {
 			return s.budget.Err()
 		}
-		if s.row != nil && overflows(written.Kind(), data) {
+		if (s.row != nil || s.check) && overflows(written.Kind(), data) {
 			return fmt.Errorf("the value is out of range for %s", describe(written))
 		}
 		if read != nil && (read.Kind() != written.Kind() || read.Enum() != nil) {
