@@ -150,5 +150,6 @@ func CommandLine(words ...string) string {
 func (c *Command) AddSearch(filter, search string, d records.Deserializers) *Command {
 	c.AddIf(filter != "", "--filter", filter).AddIf(search != "", "--search", search)
 	c.AddIf(d.KeyDeserializer != "", "--key-deserializer", string(d.KeyDeserializer))
+	c.AddIf(d.ProtoSubject != "", "--proto-subject", d.ProtoSubject, "--value-message", d.ValueMessage)
 	return c.AddIf(d.ValueDeserializer != "", "--value-deserializer", string(d.ValueDeserializer))
 }

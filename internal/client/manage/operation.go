@@ -41,7 +41,8 @@ func RiskSentences(risks ...string) (sentences []string) {
 // NewCluster returns the Cluster for a sampler. registry is nil if there is none.
 func NewCluster(k *sampler.Cluster, registry *codec.Registry) *Cluster {
 	return &Cluster{Cluster: k, Records: &records.Cluster{
-		Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Registry: registry, Deserializers: k.Deserializers, Now: k.Now,
+		Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Registry: registry, Deserializers: k.Deserializers, Types: k.Types,
+		Now: k.Now,
 	}}
 }
 

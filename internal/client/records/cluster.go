@@ -81,7 +81,11 @@ type Cluster struct {
 	Registry      *codec.Registry // nil if there is none
 	// Deserializers apply to the queries that name none.
 	Deserializers Deserializers
-	Now           func() time.Time
+	// Types take precedence over Deserializers. The first one that matches applies.
+	Types []codec.TopicType
+	// CheckSubject fails unless the caller may read a subject of Registry. It is required for queries that name one.
+	CheckSubject func(ctx context.Context, subject string) error
+	Now          func() time.Time
 
 	nextPartition atomic.Uint64 // round-robin counter for records without a key
 }

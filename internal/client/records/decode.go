@@ -2,6 +2,7 @@ package records
 
 import (
 	"cmp"
+	"context"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,12 +20,32 @@ type Decoder struct {
 	raw        bool // Decode leaves records as they are
 }
 
-// NewDecoder returns a decoder for the records of a topic. It fails if a deserializer is unknown.
-func NewDecoder(k *Cluster, topic string, in Deserializers) (Decoder, error) {
+// NewDecoder returns a decoder for the records of a topic. It fails if a deserializer, a subject or a message is unknown.
+func NewDecoder(ctx context.Context, k *Cluster, topic string, in Deserializers) (d Decoder, err error) {
 	key := cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)
-	value := cmp.Or(in.ValueDeserializer, k.Deserializers.ValueDeserializer)
-	d := Decoder{key: key, value: value, Schemas: codec.NewDecoder(k.Registry, topic)}
-	return d, cmp.Or(key.check("keyDeserializer"), value.check("valueDeserializer"))
+	d = Decoder{key: key, value: in.ValueDeserializer, Schemas: codec.NewDecoder(k.Registry, topic)}
+	d.Schemas.ValueType = k.TypeOf(topic)
+	if in.ProtoSubject != "" {
+		if err = k.CheckSubject(ctx, in.ProtoSubject); err == nil {
+			d.Schemas.ValueType, err = k.Registry.NamedType(ctx, in.ProtoSubject, in.ValueMessage)
+		}
+	} else if in.ValueMessage != "" {
+		err = failure.Invalid("protoSubject", "Name the subject that defines the Protobuf message.")
+	}
+	if d.Schemas.ValueType == nil {
+		d.value = cmp.Or(d.value, k.Deserializers.ValueDeserializer)
+	}
+	return d, cmp.Or(err, d.key.check("keyDeserializer"), d.value.check("valueDeserializer"))
+}
+
+// TypeOf returns the named type that is configured for the values of a topic, or nil.
+func (k *Cluster) TypeOf(topic string) *codec.Encoder {
+	for _, t := range k.Types {
+		if t.Topics.MatchString(topic) {
+			return t.Type
+		}
+	}
+	return nil
 }
 
 func (d Deserializer) check(field string) error {
@@ -100,7 +121,7 @@ func (d DecodedRecord) ForFilter() *filter.Record {
 	return f
 }
 
-// schemaProblem returns why a key or value with a schema ID was not decoded, or "".
+// schemaProblem returns why a key or value with a schema ID or a named type was not decoded, or "".
 func (d DecodedRecord) schemaProblem() string {
 	for _, p := range []*codec.Part{&d.Value, &d.Key} {
 		if p.Problem != "" && p.Schema() != nil {

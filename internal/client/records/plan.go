@@ -45,7 +45,7 @@ func (k *Cluster) Plan(ctx context.Context, topic string, q MessageQuery) (*Plan
 		return nil, err
 	}
 	p := &Plan{k: k, Topic: t, Query: q}
-	if p.Decoder, err = NewDecoder(k, t.Name, q.Deserializers); err != nil {
+	if p.Decoder, err = NewDecoder(ctx, k, t.Name, q.Deserializers); err != nil {
 		return nil, err
 	}
 	if p.Filter, err = CompileFilter(q.Filter, q.Search); err != nil {

@@ -28,8 +28,9 @@ type Selection struct {
 	Partitions     []int32
 	Filter, Search string
 	Deserializers
-	Uncommitted bool // include aborted and open transactions
-	Raw         bool // apply the filter to the stored bytes
+	ValueType   *codec.Encoder // the named type of values without a schema ID
+	Uncommitted bool           // include aborted and open transactions
+	Raw         bool           // apply the filter to the stored bytes
 	// KeepUndecodable selects the records that might match the filter if they could be decoded.
 	KeepUndecodable bool
 	// Offset and UntilOffset apply to each partition. Like Since and Until, the first is inclusive and the second exclusive.
@@ -84,6 +85,7 @@ func (k *Cluster) NewReader(ctx context.Context, in Selection, o ReaderOptions) 
 	}
 	r := &Reader{k: k, o: o, in: in, p: p, warned: map[string]bool{}}
 	p.Decoder.Schemas.Wait, p.Decoder.Schemas.Locate = o.Patience, r.locateRegistry
+	p.Decoder.Schemas.ValueType = in.ValueType
 	p.patience, p.Decoder.raw = o.Patience, in.Raw
 	p.exact, p.Decoder.Schemas.Strict = true, true
 	for _, partition := range slices.Sorted(maps.Keys(p.Bounds)) {
@@ -372,7 +374,7 @@ func (r *Reader) Decode(record *kgo.Record, key bool) Decoded {
 			r.warn("Some binary data looks like the format " + p.Format + ", and is decoded as such. See --raw and the deserializer flags.")
 		}
 		return Decoded{Text: p.Text, Deserializer: p.Format}
-	case p.Schema() != nil && r.noRegistry != nil:
+	case p.Schema().HasID() && r.noRegistry != nil:
 		p.Problem = fmt.Sprintf("Data that appears to have a schema is not decoded: %v.", r.noRegistry)
 		r.warn(p.Problem)
 		if decoder.detects() {

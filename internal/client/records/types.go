@@ -166,6 +166,8 @@ func (PayloadKind) Values() []string { return []string{"empty", "json", "text", 
 type Deserializers struct {
 	KeyDeserializer   Deserializer `json:"keyDeserializer,omitempty" doc:"Default: auto, unless the cluster is configured with another."`
 	ValueDeserializer Deserializer `json:"valueDeserializer,omitempty" doc:"Default: auto, unless the cluster is configured with another."`
+	ValueMessage      string       `json:"valueMessage,omitempty" doc:"Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject."`
+	ProtoSubject      string       `json:"protoSubject,omitempty" doc:"The subject whose latest version defines valueMessage."`
 }
 
 // Deserializer is the name of a deserializer. auto detects the format of each record.

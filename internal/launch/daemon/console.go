@@ -41,10 +41,11 @@ func RunConsole(args []string, stdout, stderr io.Writer) int {
 	return native.Run(env, ConsoleCommand(env), args)
 }
 
-// consoleServices are the external services that the console uses with this node's cluster.
+// consoleServices are the external services and the Protobuf types that the console uses with this node's cluster.
 type consoleServices struct {
 	connect  []connectors.Cluster
 	registry codec.Config
+	types    []codec.TopicType
 }
 
 // consoleOptions returns the settings of the console that need no running node.
@@ -74,6 +75,9 @@ func consoleOptions(cfg *config.Static) (o console.Options, services consoleServ
 	}
 	if services.registry, err = codec.ParseURLs(cfg.String("console.schema.registry.url")); err != nil {
 		return o, services, fmt.Errorf("Invalid value for configuration console.schema.registry.url: %w", err)
+	}
+	if services.types, err = console.ReadProtobufTypes(cfg.List("console.protobuf.types")); err != nil {
+		return o, services, fmt.Errorf("Invalid value for configuration console.protobuf.types: %w", err)
 	}
 	return o, services, nil
 }
@@ -136,7 +140,7 @@ func (n *instance) serveConsole() error {
 	if ok {
 		// A read-only cluster may be this node's own under another name.
 		own.ReadOnly = o.HasReadOnlyCluster() && !n.cfg.IsSet("console.read.only")
-		own.Connect, own.Registry = services.connect, services.registry
+		own.Connect, own.Registry, own.Types = services.connect, services.registry, services.types
 		if n.registry != nil && !own.Registry.Configured() {
 			own.Registry = n.builtInRegistry(access.Listener)
 		}

@@ -69,6 +69,8 @@ var brolgaKeys = []Def{
 	{Name: "console.oidc.token", Type: String, Default: "access", Rule: Rule{Kind: OneOf, Values: []string{"access", "id"}},
 		Importance: Low, Own: true,
 		Doc: "Which of the user's tokens the console presents to the brokers: the access token or the ID token."},
+	{Name: "console.protobuf.types", Type: List, Null: true, Importance: Low, Own: true,
+		Doc: "Topics whose values are Protobuf without a schema ID, each as TOPIC=MESSAGE:PATH, where PATH is a .proto file or a directory."},
 	{Name: "console.read.only", Type: Boolean, Default: "false", Importance: Medium, Own: true,
 		Doc: "Whether the web console is read-only."},
 	{Name: "console.schema.registry.url", Type: Password, Null: true, Importance: Low, Own: true,

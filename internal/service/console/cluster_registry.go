@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/base/pattern"
 	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
@@ -90,4 +92,31 @@ func kafkaUISerde(name string) records.Deserializer {
 		"schemaregistry": serde.Schema, "string": serde.String, "int32": serde.Int, "int64": serde.Long, "uuidbinary": serde.UUID,
 		"hex": serde.Hex, "messagepack": serde.MessagePack,
 	}[strings.ToLower(name)]
+}
+
+// ReadProtobufTypes compiles the types of values that the operator has listed as TOPIC=MESSAGE:PATH. In TOPIC, * matches any characters.
+func ReadProtobufTypes(list []string) ([]codec.TopicType, error) {
+	var types []kafkaui.ProtobufType
+	for _, entry := range list {
+		topic, rest, _ := strings.Cut(entry, "=")
+		message, path, _ := strings.Cut(rest, ":")
+		if topic == "" || path == "" {
+			return nil, fmt.Errorf("invalid Protobuf type %q: expected TOPIC=MESSAGE:PATH", entry)
+		}
+		topics := strings.ReplaceAll(regexp.QuoteMeta(topic), `\*`, ".*")
+		types = append(types, kafkaui.ProtobufType{Message: kafkaui.Setting{Name: topic, Value: message}, Paths: []string{path}, Topics: topics})
+	}
+	return compileTypes(types)
+}
+
+func compileTypes(list []kafkaui.ProtobufType) (types []codec.TopicType, _ error) {
+	for _, t := range list {
+		topics, badPattern := pattern.Compile("^(?:" + t.Topics + ")$")
+		named, err := codec.ReadNamedType(t.Paths, t.Message.Value)
+		if err = cmp.Or(err, badPattern); err != nil {
+			return nil, fmt.Errorf("invalid Protobuf type for %s: %w", t.Message, err)
+		}
+		types = append(types, codec.TopicType{Topics: topics, Type: named})
+	}
+	return types, nil
 }

@@ -52,7 +52,9 @@ func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (
 	if err != nil {
 		return nil, err
 	}
-	return &cluster{Cluster: manage.NewCluster(k, registry)}, nil
+	opened := &cluster{Cluster: manage.NewCluster(k, registry)}
+	opened.Records.CheckSubject = opened.checkSubject
+	return opened, nil
 }
 
 // clusters is the console's list of clusters. Clusters added by users are persisted in the state file.

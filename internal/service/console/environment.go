@@ -26,6 +26,9 @@ func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
 		if err != nil {
 			return err
 		}
+		if k.Types, err = compileTypes(s.ProtobufTypes(prefix)); err != nil {
+			return err
+		}
 		if len(k.Mechanisms) > 0 && o.UsersFile != "" {
 			return fmt.Errorf("KAFKA_CONSOLE_USERS_FILE is not supported: users log in with their own credentials for cluster %s. "+
 				"Remove it, or set %sPROPERTIES_SASL_JAAS_CONFIG", k.Name, prefix)

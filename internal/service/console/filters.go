@@ -62,7 +62,7 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	decoder, err := records.NewDecoder(k.Records, t.Name, in.Deserializers)
+	decoder, err := records.NewDecoder(c, k.Records, t.Name, in.Deserializers)
 	if err != nil {
 		return nil, err
 	}

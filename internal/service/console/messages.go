@@ -122,7 +122,7 @@ func (c *call) fullMessage(q view.FullMessage) (records.Message, error) {
 	if err != nil {
 		return records.Message{}, err
 	}
-	decoder, err := records.NewDecoder(k.Records, t.Name, q.Deserializers)
+	decoder, err := records.NewDecoder(c, k.Records, t.Name, q.Deserializers)
 	if err != nil {
 		return records.Message{}, err
 	}

@@ -29,7 +29,11 @@ func (c *call) produce(in view.Produce) (records.Produced, error) {
 	if err != nil {
 		return records.Produced{}, err
 	}
-	encoder := &recordEncoder{c: c, k: k}
+	d, err := records.NewDecoder(c, k.Records, t.Name, records.Deserializers{ValueMessage: in.ValueMessage, ProtoSubject: in.ProtoSubject})
+	if err != nil {
+		return records.Produced{}, err
+	}
+	encoder := &recordEncoder{c: c, k: k, named: d.Schemas.ValueType}
 	batch, err := c.newRecords(k, t, in, encoder)
 	if err != nil {
 		return records.Produced{}, err

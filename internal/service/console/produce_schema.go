@@ -23,9 +23,10 @@ type recordEncoder struct {
 	k        *cluster
 	registry *registryAccess // nil until it is needed
 	encoders map[codec.RecordSchema]*codec.Encoder
+	named    *codec.Encoder // the type of the values that name no schema, or nil
 }
 
-// encode serializes the parts of r for which m names a schema. Parts that are kept from another record are not changed.
+// encode serializes the parts of r that have a schema or a named type. Parts that are kept from another record are not changed.
 func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
 	for _, part := range []struct {
 		name   codec.PayloadPart
@@ -42,7 +43,13 @@ func (e *recordEncoder) encode(m view.NewMessage, r *kgo.Record) error {
 			return err
 		}
 	}
-	return nil
+	if e.named == nil || m.ValueSchema != nil || keeps(m, codec.PartValue) {
+		return nil
+	}
+	if m.Encoding == records.EncodingBase64 && !json.Valid(r.Value) && e.named.Decode(r.Value).Problem == "" {
+		return nil // already serialized; base64 alone does not say so, because it applies to all parts
+	}
+	return e.named.Encode(r, false)
 }
 
 func keeps(m view.NewMessage, part codec.PayloadPart) bool {

@@ -78,7 +78,15 @@ func (k *cluster) consumeCommand(topic string, q records.MessageQuery) *manage.C
 	if q.Until != nil {
 		line.Add("--until", manage.TimeFlag(*q.Until))
 	}
+	k.addType(line, topic, q.Deserializers)
 	return line.AddSearch(q.Filter, q.Search, q.Deserializers).AddIf(q.Isolation != records.ReadCommitted, "--isolation", "read_uncommitted")
+}
+
+// addType adds the type that is configured for a topic. The command runs elsewhere, so it looks for the files in its own directory.
+func (k *cluster) addType(line *manage.Command, topic string, d records.Deserializers) {
+	if named := k.Records.TypeOf(topic); named != nil && d.ProtoSubject == "" {
+		line.Add("--value-message", named.Message(), "--proto", ".")
+	}
 }
 
 // messagesCommand returns the command that prints what the Records tab shows.
@@ -111,6 +119,7 @@ func (k *cluster) redriveCommand(topic string, in records.Redrive) string {
 		return ""
 	}
 	line := k.RegistryCommand("redrive").On(topic).AddSearch(filter, in.Search, in.Deserializers)
+	k.addType(line, topic, in.Deserializers)
 	line.AddIf(in.Again, "--again").AddIf(in.ByKey, "--repartition").AddIf(in.IgnoreTimestamps, "--ignore-timestamps")
 	return line.Add("--yes").String()
 }

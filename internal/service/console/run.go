@@ -40,6 +40,7 @@ type arguments struct {
 	auditFile     string
 	registryLogin bool
 	registryCA    string
+	ignored       []string // warnings about Kafka UI's settings
 	// commandConfigs holds the properties from --command-config, by the index of their cluster.
 	commandConfigs map[int]config.Properties
 	fileServers    string // bootstrap.servers of the last such file
@@ -53,6 +54,11 @@ func Command(stdout, stderr io.Writer) *cobra.Command {
 
 func (a *arguments) serve(stdout, stderr io.Writer) error {
 	a.Log = slog.New(slog.NewTextHandler(stderr, nil))
+	for _, warning := range a.ignored {
+		if strings.Contains(strings.ToLower(warning), "protobuf") { // the container image reports the others
+			a.Log.Warn(warning)
+		}
+	}
 	if a.StateFile != "" {
 		a.HistoryDir = filepath.Dir(a.StateFile)
 		if err := os.MkdirAll(a.HistoryDir, 0o700); err != nil {
@@ -209,6 +215,12 @@ func (a *arguments) addClusterFlags(f *pflag.FlagSet) {
 			o.Registry.PublicURLs = public.URLs
 			return err
 		})
+	add("protobuf-type", "type of the preceding cluster's values that have no schema ID, as `TOPIC=MESSAGE:PATH`",
+		func(o *ClusterOptions, v string) error {
+			types, err := ReadProtobufTypes([]string{v})
+			o.Types = append(o.Types, types...)
+			return err
+		})
 	f.BoolVar(&a.registryLogin, "schema-registry-login", false, "send each user's own password or token to the schema registry")
 	add("history-config", "client properties `file` of the user that collects the preceding cluster's history",
 		func(o *ClusterOptions, v string) error {
@@ -287,6 +299,7 @@ func (a *arguments) applyEnvironment(f *pflag.FlagSet, environ []string) error {
 		}
 	}
 	a.BasePath = s.BasePath()
+	a.ignored, _ = s.Check() // ApplyKafkaUI returns the error
 	if err = cmp.Or(err, a.ApplyKafkaUI(s)); err != nil || len(a.Clusters) == 0 {
 		return err
 	}
@@ -298,7 +311,9 @@ func (a *arguments) applyEnvironment(f *pflag.FlagSet, environ []string) error {
 		first.Registry, err = codec.ParseURLs(urls)
 		first.Registry.TLS = trust
 	}
-	return err
+	types, badType := ReadProtobufTypes(config.SplitList(s.Get("KAFKA_CONSOLE_PROTOBUF_TYPES")))
+	first.Types = append(first.Types, types...)
+	return cmp.Or(err, badType)
 }
 
 // completeCluster derives the settings of a cluster on the command line from one another.

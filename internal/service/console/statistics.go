@@ -51,7 +51,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	if err != nil {
 		return err
 	}
-	decoder, err := records.NewDecoder(k.Records, t.Name, q.Deserializers)
+	decoder, err := records.NewDecoder(c, k.Records, t.Name, q.Deserializers)
 	if err != nil {
 		return err
 	}

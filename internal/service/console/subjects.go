@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -78,6 +79,15 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 		a.metadata, _ = k.Metadata(c)
 	}
 	return a, nil
+}
+
+// checkSubject implements records.Cluster.CheckSubject. ctx must be the call.
+func (k *cluster) checkSubject(ctx context.Context, subject string) error {
+	a, err := ctx.(*call).registryOf(k)
+	if err == nil && !a.visible(subject) {
+		return a.denied
+	}
+	return err
 }
 
 // findSubject returns the registry and the subject in the request path, which is "" for the routes without one.
@@ -174,6 +184,7 @@ func (c *call) topicSubjects() (view.TopicSubjects, error) {
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { topic, _ := a.topicOf(name); return topic != t.Name })
 	v.Registry, v.KeySubject, v.ValueSubject = a.restrict(a.Describe(c, "")), a.SubjectOf(t.Name, true), a.SubjectOf(t.Name, false)
+	v.ValueNamed = k.Records.TypeOf(t.Name) != nil
 	if len(names) > maxSubjectPage {
 		names = slices.DeleteFunc(names, func(name string) bool { return name == v.KeySubject || name == v.ValueSubject })[:maxSubjectPage-2]
 		names = append(names, v.KeySubject, v.ValueSubject)

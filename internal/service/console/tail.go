@@ -16,7 +16,6 @@ import (
 	"github.com/brolga-io/brolga/internal/client/jsontype"
 	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 	"github.com/brolga-io/brolga/internal/client/records"
-	"github.com/brolga-io/brolga/internal/client/records/codec"
 	"github.com/brolga-io/brolga/internal/client/records/filter"
 	"github.com/brolga-io/brolga/internal/client/records/rangeread"
 	"github.com/brolga-io/brolga/internal/service/console/view"
@@ -227,7 +226,11 @@ func (t *tail) fetch(ctx context.Context) error {
 		return err
 	}
 	if k != t.k { // discard the schemas that were loaded with the old permissions
-		t.k, t.query.Decoder.Schemas = k, codec.NewDecoder(k.Records.Registry, t.topic)
+		decoder, err := records.NewDecoder(t.c, k.Records, t.topic, t.query.Query.Deserializers)
+		if err != nil {
+			return err
+		}
+		t.k, t.query.Decoder = k, decoder
 	}
 	t.addRecovered(ctx, topic)
 	skipped := maps.Clone(t.query.Unavailable)

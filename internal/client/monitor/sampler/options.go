@@ -51,6 +51,8 @@ type Options struct {
 	Registry codec.Config
 	// Deserializers apply to the requests that name none.
 	Deserializers records.Deserializers
+	// Types are the Protobuf types of the topics whose records have no schema ID.
+	Types []codec.TopicType
 	// Listeners holds the advertised listeners of the broker in this process. The note of each is the listener name.
 	Listeners []Advertised
 	// LocalBrokers lists the brokers on this machine, whose metrics are reachable on localhost.

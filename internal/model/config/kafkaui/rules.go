@@ -27,10 +27,17 @@ const (
 type rule struct{ match, unless, ignore, refuse string }
 
 // rules returns the rules in order of precedence.
-func rules() []rule {
+func (s Settings) rules() []rule {
+	const protobuf = `PROTOBUF(FILE(S\d*|SDIR)?|MESSAGENAME(BYTOPIC:[^=]+)?)=`
+	serdes := "(" + strings.Join(s.protobufSerdes(cluster), "|") + ")"
 	return []rule{
 		{match: `[^=]*=$`},
 		{match: replaced + cluster, ignore: "a source of higher precedence lists the clusters"},
+		{match: cluster + `(\w*PROTOBUFMESSAGENAMEFORKEY|DEFAULTKEYSERDE=ProtobufFile$)|` + serdes + `TOPICKEYSPATTERN=`,
+			ignore: "the console applies Protobuf types only to values"},
+		{match: cluster + `(\w*PROTOBUFFILE|DEFAULTVALUESERDE=ProtobufFile$)`, unless: cluster + `\w*PROTOBUFMESSAGENAME(BYTOPIC[^=]+)?=.`,
+			ignore: "neither protobufMessageName nor protobufMessageNameByTopic names a type"},
+		{match: cluster + protobuf + `|` + serdes + `((CLASS)?NAME=|TOPICVALUESPATTERN=|PROPERTIES` + protobuf + `)`},
 		{match: cluster + `(METRICS|JMX|KSQL|ZOOKEEPER|SERDE)`, ignore: "the console does not use JMX, ksqlDB, ZooKeeper or custom serdes"},
 		{match: `SPRINGSECURITYUSER|SERVERREACTIVESESSION`, unless: loginForm, ignore: "AUTH_TYPE is not LOGIN_FORM"},
 		{match: `(SPRINGSECURITYUSER|` + cluster + `)\w+=.*` + placeholder, refuse: "it has a placeholder without a value. Set that variable"},
@@ -64,8 +71,8 @@ func rules() []rule {
 			ignore: "the console has no such setting"},
 		{match: cluster + `\w*(SSL|SASL|SECUR|AUTH|READONLY)`,
 			refuse: "the console has no such security setting. See docs/reference/console.md for those that it has"},
-		{match: `KAFKACONSOLE(CONNECTURLS|SCHEMAREGISTRYURL)=`, unless: cluster, ignore: "no cluster is configured"},
-		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|SCHEMAREGISTRYURL)=`},
+		{match: `KAFKACONSOLE(CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`, unless: cluster, ignore: "no cluster is configured"},
+		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`},
 		{match: `KAFKACONSOLEOIDC(CAFILE|CLIENTID|CLIENTSECRET|ISSUERURL|PARAMETERS|REDIRECTURL|REQUIRED|SCOPES|TOKEN)=`},
 		{match: `KAFKACONSOLE\w+=` + off, ignore: "the console has no such setting"},
 		{match: `KAFKACONSOLE(OIDC|USERS|USERFILE|ALLOWED|READ|AUTH|SSL|TLS)`, refuse: "the console has no such setting. Check its spelling"},
@@ -76,7 +83,7 @@ func rules() []rule {
 // Check returns warnings about the settings that the console ignores, or an error for a protection that it cannot apply.
 func (s Settings) Check() (warnings []string, _ error) {
 	undecided := maps.Clone(s)
-	for _, r := range rules() {
+	for _, r := range s.rules() {
 		keys := undecided.find(r.match)
 		switch {
 		case len(keys) == 0 || r.unless != "" && s.has(r.unless):

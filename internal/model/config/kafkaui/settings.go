@@ -33,6 +33,12 @@ func (s Setting) String() string { return strings.TrimSuffix(s.Name+" in "+s.Sou
 type Settings map[string]Setting
 
 func keyOf(name string) string {
+	if m := byTopic().FindStringSubmatch(name); m != nil { // the case and the punctuation of a topic matter
+		if m[2] == "_" { // Spring's rule for environment variables
+			m[3] = strings.ToLower(strings.ReplaceAll(m[3], "_", "."))
+		}
+		return keyOf(m[1]) + ":" + m[3]
+	}
 	return strings.ToUpper(strings.Join(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("._-[]", r) }), ""))
 }
 

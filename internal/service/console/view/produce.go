@@ -9,10 +9,12 @@ import (
 
 // Produce contains the records to produce.
 type Produce struct {
-	Messages    []NewMessage        `json:"messages"`
-	Compression records.Compression `json:"compression,omitempty" doc:"Default: none."`
-	Acks        Acks                `json:"acks,omitempty" doc:"Default: all."`
-	Copies      int                 `json:"copies,omitempty" doc:"Number of times to produce each record. Default: 1."`
+	Messages     []NewMessage        `json:"messages"`
+	Compression  records.Compression `json:"compression,omitempty" doc:"Default: none."`
+	Acks         Acks                `json:"acks,omitempty" doc:"Default: all."`
+	Copies       int                 `json:"copies,omitempty" doc:"Number of times to produce each record. Default: 1."`
+	ValueMessage string              `json:"valueMessage,omitempty" doc:"Values without valueSchema are JSON, and are serialized as this Protobuf message without a schema ID. Default: the type that is configured for the topic, if any."`
+	ProtoSubject string              `json:"protoSubject,omitempty" doc:"The subject whose latest version defines valueMessage."`
 }
 
 // NewMessage is a record to produce. An absent or null key or value is Kafka's null. The parts listed in Keep are

@@ -143,6 +143,7 @@ type TopicSubjects struct {
 	KeySubject   string         `json:"keySubject" doc:"Name of the subject for keys, which may not exist."`
 	ValueSubject string         `json:"valueSubject" doc:"Name of the subject for values, which may not exist."`
 	Subjects     []SubjectRow   `json:"subjects" doc:"Those two subjects if they exist, and those named <topic>-<namespace>.<record>. At most 100."`
+	ValueNamed   bool           `json:"valueNamed,omitempty" doc:"Whether the values are configured as Protobuf without a schema ID."`
 }
 
 // SchemaCheck is a schema to check against the newest records of a topic.

@@ -136,6 +136,10 @@ export interface Deserializers {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export type Deserializer = "auto" | "string" | "short" | "int" | "long" | "float" | "double" | "uuid" | "msgpack" | "cbor" | "hex" | "schema";
@@ -851,6 +855,10 @@ export interface MessageQuery {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export type Position = "newest" | "oldest" | "offset" | "time";
@@ -1027,6 +1035,10 @@ export interface ExportQuery {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
   /** Default: ndjson. */
   format?: ExportFormat;
   /** Export the original bytes. Search and filter still use the decoded text. */
@@ -1051,6 +1063,10 @@ export interface TailQuery {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export interface TailEvent {
@@ -1116,6 +1132,10 @@ export interface CommandQuery {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
   /** Print new records instead. */
   follow?: boolean;
 }
@@ -1133,6 +1153,10 @@ export interface FullMessage {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export interface Produce {
@@ -1143,6 +1167,10 @@ export interface Produce {
   acks?: Acks;
   /** Number of times to produce each record. Default: 1. */
   copies?: number;
+  /** Values without valueSchema are JSON, and are serialized as this Protobuf message without a schema ID. Default: the type that is configured for the topic, if any. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export interface NewMessage {
@@ -1255,6 +1283,10 @@ export interface CopyRange {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
   /** Destination topic, which must exist. */
   to: string;
   /** Write to the same partition instead of the one for the key. */
@@ -1356,6 +1388,10 @@ export interface FilterCheck {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export interface Sample {
@@ -1390,6 +1426,10 @@ export interface DeadLetterQuery {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export interface DeadLetterPage {
@@ -1454,6 +1494,10 @@ export interface Redrive {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export interface RedriveEvent {
@@ -1518,6 +1562,10 @@ export interface StatisticsQuery {
   keyDeserializer?: Deserializer;
   /** Default: auto, unless the cluster is configured with another. */
   valueDeserializer?: Deserializer;
+  /** Full name of the Protobuf message of values without a schema ID. It replaces the detection of auto. Requires protoSubject. */
+  valueMessage?: string;
+  /** The subject whose latest version defines valueMessage. */
+  protoSubject?: string;
 }
 
 export interface StatisticsEvent {
@@ -3157,6 +3205,8 @@ export interface TopicSubjects {
   valueSubject: string;
   /** Those two subjects if they exist, and those named <topic>-<namespace>.<record>. At most 100. */
   subjects: SubjectRow[];
+  /** Whether the values are configured as Protobuf without a schema ID. */
+  valueNamed?: boolean;
 }
 
 export interface SchemaCheck {

@@ -77,9 +77,9 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
 /** Less common options. The deserializers apply to the list, live tail, search, columns and export. */
 function Options({ topic, view, set }: Pick<Props, "topic" | "view" | "set">) {
   const selected = view.deserializers;
-  const { id, defaults } = useCluster();
+  const { id, defaults, schemaRegistry } = useCluster();
   const effective = (param: keyof Deserializers) => selected[param] ?? defaults[param] ?? "auto";
-  const [key, value] = [effective("keyDeserializer"), effective("valueDeserializer")];
+  const [key, value] = [effective("keyDeserializer"), effective("valueDeserializer").replace("auto", selected.valueMessage ?? "auto")];
   const field = (label: string, param: keyof Deserializers) => (
     <Field label={label}>
       <select
@@ -98,12 +98,30 @@ function Options({ topic, view, set }: Pick<Props, "topic" | "view" | "set">) {
       </select>
     </Field>
   );
+  const nameType = (form: FormData) => {
+    const type = { protoSubject: String(form.get("subject")).trim(), valueMessage: String(form.get("message")).trim() };
+    storeDeserializers(id, topic, { ...selected, ...type, valueDeserializer: "auto" });
+    set({ ...type, valueDeserializer: "auto" });
+  };
   const committed = view.isolation === "read_committed";
   const changed = [(key !== "auto" || value !== "auto") && `${key} / ${value}`, committed && "committed"].filter(Boolean).join(", ");
   return (
     <Popover label={changed ? `Options: ${changed}` : "Options"} name="Options">
       {field("Key deserializer", "keyDeserializer")}
       {field("Value deserializer", "valueDeserializer")}
+      {(schemaRegistry || selected.protoSubject) && (
+        <form className="stack tight" action={nameType}>
+          <Field label="Protobuf message" hint="For values without a schema ID">
+            <input className="input" name="message" placeholder="shop.Order" defaultValue={selected.valueMessage} />
+          </Field>
+          <Field label="Defined in subject">
+            <input className="input" name="subject" defaultValue={selected.protoSubject} />
+          </Field>
+          <button type="submit" className="btn small">
+            Use this type
+          </button>
+        </form>
+      )}
       {view.position !== "live" && (
         <Field label="Records per page">
           <select className="input" value={view.limit} onChange={(e) => set({ limit: e.target.value })}>

@@ -8,6 +8,7 @@ import { useLoad } from "../../lib/load.ts";
 import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Term } from "../../parts/Term.tsx";
+import { readDeserializers } from "./deserializers.ts";
 import { HeaderFields } from "./HeaderFields.tsx";
 import { emptyPart, noPart, type Part, partOf, withSchema } from "./part.ts";
 import { PartField } from "./PartField.tsx";
@@ -30,16 +31,17 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   const subjects = useLoad(`topic-subjects/${id}/${topic}/${schemaRegistry}`, async (signal) =>
     schemaRegistry ? get<TopicSubjects>(api(id, `/topics/${seg(topic)}/subjects`), {}, signal) : undefined,
   ).data;
+  const { protoSubject, valueMessage } = readDeserializers(id, topic, new URLSearchParams(location.search));
   useEffect(() => {
-    if (subjects && !template) setDraft((d) => withDefaultSchemas(d, subjects));
-  }, [subjects, template]);
+    if (subjects && !template) setDraft((d) => withDefaultSchemas(d, subjects, Boolean(valueMessage)));
+  }, [subjects, template, valueMessage]);
   const toggleSchema = (part: PayloadPart) =>
     schemaRegistry ? () => patch({ [part]: toggled(draft[part], part, subjects?.[`${part}Subject`] ?? "", template) }) : undefined;
   const messages = useMemo(() => messagesOf(draft), [draft]);
   const copies = Math.max(1, Math.floor(Number(draft.copies) || 1));
   const total = (messages?.length ?? 0) * copies;
   const problem = total > limits.produceMessages ? `At most ${limits.produceMessages} records per request.` : undefined;
-  const body: Produce = { messages: messages ?? [], copies, compression: draft.compression as Compression };
+  const body: Produce = { messages: messages ?? [], copies, compression: draft.compression as Compression, protoSubject, valueMessage };
   const path = api(id, `/topics/${seg(topic)}/messages`);
   const source = (part: string) => draft.from && address(`${path}/${draft.from.partition}/${draft.from.offset}/${part}`);
   const { text, hex } = draft.value;
@@ -124,11 +126,11 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   );
 }
 
-/** Selects the topic's subjects for the parts that the user has not filled in yet. */
-function withDefaultSchemas(d: Draft, v: TopicSubjects): Draft {
+/** Selects the topic's subjects for the parts that the user has not filled in yet, unless they are Protobuf without a schema ID. */
+function withDefaultSchemas(d: Draft, v: TopicSubjects, named: boolean): Draft {
   const choose = (p: Part, subject: string) =>
     p.schema === undefined && p.text === "" && v.subjects.some((s) => s.name === subject && !s.problem) ? withSchema(p, subject) : p;
-  return { ...d, key: choose(d.key, v.keySubject), value: choose(d.value, v.valueSubject) };
+  return { ...d, key: choose(d.key, v.keySubject), value: named || v.valueNamed ? d.value : choose(d.value, v.valueSubject) };
 }
 
 /** Turns a part's schema on or off. A part of an existing record switches between its decoded form and its bytes. */

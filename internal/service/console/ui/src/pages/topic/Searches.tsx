@@ -21,6 +21,8 @@ const parts = [
   "fields",
   "keyDeserializer",
   "valueDeserializer",
+  "protoSubject",
+  "valueMessage",
 ];
 
 const only = (query: URLSearchParams) =>

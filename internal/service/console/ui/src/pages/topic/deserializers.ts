@@ -1,10 +1,6 @@
-import type { Deserializer } from "../../api/types.ts";
+import type { Deserializer, Deserializers } from "../../api/types.ts";
 
-/** The deserializers that the server applies to a topic. An absent one means the cluster's default. */
-export interface Deserializers {
-  keyDeserializer?: Deserializer;
-  valueDeserializer?: Deserializer;
-}
+export type { Deserializers };
 
 export const deserializerLabels: Record<Deserializer, string> = {
   auto: "Auto-detect",
@@ -35,11 +31,13 @@ export function readDeserializers(cluster: string, topic: string, query?: URLSea
     const name = query?.get(param) ?? stored.get(param);
     return name && Object.hasOwn(deserializerLabels, name) ? (name as Deserializer) : undefined;
   };
-  return { keyDeserializer: read("keyDeserializer"), valueDeserializer: read("valueDeserializer") };
+  const text = (param: string) => (query?.get(param) ?? stored.get(param)) || undefined;
+  const type = { protoSubject: text("protoSubject"), valueMessage: text("valueMessage") };
+  return { keyDeserializer: read("keyDeserializer"), valueDeserializer: read("valueDeserializer"), ...type };
 }
 
 export function storeDeserializers(cluster: string, topic: string, d: Deserializers): void {
-  const query = new URLSearchParams({ keyDeserializer: d.keyDeserializer ?? "", valueDeserializer: d.valueDeserializer ?? "" });
+  const query = new URLSearchParams(Object.entries(d).filter(([, value]) => value));
   try {
     localStorage.setItem(storageKey(cluster, topic), query.toString());
   } catch {

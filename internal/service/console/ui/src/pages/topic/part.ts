@@ -49,7 +49,8 @@ export function partOf(p: Payload, lines: boolean): Part {
   if (p.null) return { ...noPart, kept: true };
   if (p.schema && p.editable) {
     const json = parseJson(p.editable);
-    return { text: json ? prettyJson(json) : p.editable, hex: false, none: true, kept: true, schema: p.schema };
+    const schema = p.schema.id || p.schema.guid ? p.schema : undefined; // otherwise the server applies the topic's named type
+    return { text: json ? prettyJson(json) : p.editable, hex: false, none: true, kept: true, schema };
   }
   const binary = p.encoding === "base64";
   if (p.truncated || p.size > (binary ? maxBinaryBytes : maxTextBytes))

@@ -1,0 +1,65 @@
+package kafkaui
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/model/config"
+)
+
+// byTopic splits the name of an entry in a map of topics into the map, the separator and the topic.
+var byTopic = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)^(.*?protobuf.*?by[-_]?topic)(_|\.?\[|\.)(.+?)]?$`)
+})
+
+// ProtobufType assigns a message to the values of the topics whose whole name matches a regular expression.
+type ProtobufType struct {
+	Message Setting
+	Paths   []string // .proto files and directories
+	Topics  string
+}
+
+// protobufSerdes returns the key prefixes of the ProtobufFile serdes of the clusters that match a pattern.
+func (s Settings) protobufSerdes(clusters string) (prefixes []string) {
+	for _, key := range s.find(clusters + `SERDE\d+(NAME=ProtobufFile|CLASSNAME=.*\.builtin\.ProtobufFileSerde)$`) {
+		prefixes = append(prefixes, strings.TrimSuffix(strings.TrimSuffix(key, "NAME"), "CLASS"))
+	}
+	return prefixes
+}
+
+// ProtobufTypes translates the ProtobufFile serdes of the cluster whose settings start with prefix. The first type that matches a topic
+// applies.
+func (s Settings) ProtobufTypes(prefix string) []ProtobufType {
+	prefix = keyOf(prefix)
+	serdes := s.protobufSerdes(prefix)
+	if len(serdes) == 0 {
+		serdes = []string{prefix}
+	}
+	var types, defaults []ProtobufType
+	for _, serde := range serdes {
+		properties := serde + "PROPERTIESPROTOBUF"
+		if !s.has(properties) { // early versions have them among the cluster's own settings
+			properties = prefix + "PROTOBUF"
+		}
+		var paths []string
+		for _, key := range s.find(properties + `FILE(S\d*)?=.`) {
+			paths = append(paths, config.SplitList(s[key].Value)...)
+		}
+		if dir := s.Get(properties + "FILESDIR"); dir != "" { // as in Kafka UI, it replaces the files
+			paths = []string{dir}
+		}
+		name := properties + "MESSAGENAME"
+		for _, key := range s.find(name + `BYTOPIC:[^=]+=.`) {
+			types = append(types, ProtobufType{s[key], paths, regexp.QuoteMeta(strings.TrimPrefix(key, name+"BYTOPIC:"))})
+		}
+		if s.Get(name) != "" {
+			types = append(types, ProtobufType{s[name], paths, cmp.Or(s.Get(serde+"TOPICVALUESPATTERN"), ".*")})
+		}
+		if s.Get(name) != "" && s.Get(prefix+"DEFAULTVALUESERDE") == s.Get(serde+"NAME") {
+			defaults = append(defaults, ProtobufType{s[name], paths, ".*"})
+		}
+	}
+	return append(types, defaults...)
+}
