@@ -24,8 +24,9 @@ import (
 )
 
 // selectionFlags adds the flags that consume and redrive share.
-func selectionFlags(env *process.Env, cmd *cobra.Command, in *records.Selection) {
+func selectionFlags(env *process.Env, cmd *cobra.Command, in *records.Selection, named *namedType) {
 	flags := cmd.Flags()
+	named.addFlags(flags)
 	flags.Var(&flagtype.ParsedFlag{Parse: func(text string) error {
 		_, err := filter.Compile(text)
 		if in.Filter != "" {
@@ -62,7 +63,7 @@ func reader(c action.Call, topic string, in records.Selection) (*records.Reader,
 		flagtype.ValueOr(in.Offset, 0) > flagtype.ValueOr(in.UntilOffset, math.MaxInt64) {
 		return nil, native.Usagef("the range ends before it starts")
 	}
-	if err := action.Excludes("raw", "key-deserializer", "value-deserializer")(c.Call); err != nil {
+	if err := action.Excludes("raw", "key-deserializer", "value-deserializer", "value-message")(c.Call); err != nil {
 		return nil, err
 	}
 	in.Topic = topic
@@ -76,6 +77,7 @@ func reader(c action.Call, topic string, in records.Selection) (*records.Reader,
 // consumer is an invocation of brolga consume.
 type consumer struct {
 	selection        records.Selection
+	named            namedType
 	selector         action.Selector
 	count, tail      *int64
 	follow, nested   bool
@@ -128,7 +130,7 @@ func ConsumeCommand(env *process.Env) *cobra.Command {
 		"start with this `number` of each topic's newest records; 0 with --follow prints only new ones")
 	s.selector.AddFlag(cmd)
 	flags.BoolVar(&s.nested, "nested", false, "with --json, print keys and values that are JSON objects or arrays as such, not as strings")
-	selectionFlags(env, cmd, &s.selection)
+	selectionFlags(env, cmd, &s.selection, &s.named)
 	flags.Var(&flagtype.ParsedFlag{Parse: s.setFormat}, "format",
 		"`template` for each record: %k key, %v value, %p partition, %o offset, %d timestamp, %h{%k=%v } headers, \\n line break")
 	flags.StringVarP(&s.group, "group", "g", "", "continue at the offsets of this consumer `group`, and commit new ones")
@@ -153,7 +155,10 @@ func (s *consumer) setFormat(template string) (err error) {
 }
 
 // open creates a reader for each topic.
-func (s *consumer) open() error {
+func (s *consumer) open() (err error) {
+	if s.selection.ValueType, err = s.named.load(s.Call); err != nil {
+		return err
+	}
 	for _, topic := range s.topics {
 		selection := s.selection
 		if len(s.topics) > 1 {

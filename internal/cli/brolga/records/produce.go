@@ -35,6 +35,7 @@ type producer struct {
 	headers                                      []kgo.RecordHeader
 	partition                                    *int64
 	keys, values                                 serializer
+	named                                        namedType
 	options                                      records.ProducerOptions
 	tombstone, repartition, newTimestamps, force bool
 	raw                                          bool
@@ -56,7 +57,8 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 		Long: "Write one record for each line of standard input to an existing topic. Keys are assigned to partitions as by the Java " +
 			"producer. The command stops at the first line that is invalid or rejected, and says how many records it has written.\n\n" +
 			"If the schema registry has the subject TOPIC-value, each value must be JSON that matches its latest version, and is serialized " +
-			"with it. The same applies to keys and TOPIC-key. --raw writes the bytes as they are.\n\n" +
+			"with it. The same applies to keys and TOPIC-key. --raw writes the bytes as they are. A Protobuf schema's first " +
+			"message is the default. With --proto or --proto-subject, JSON values are serialized as --value-message, without a schema ID.\n\n" +
 			`With --input json, each line is a record such as {"key": "k", "value": "v"}, optionally with headers, a partition and a ` +
 			"timestamp. The output of brolga consume --json and of kcat -J is recognized without that flag. The former is reproduced " +
 			"byte for byte, unless it has to be serialized with the topic's schema.",
@@ -66,7 +68,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 			"brolga produce customers --key alice --tombstone",
 		Run: action.Connected(p.run, action.AtMostOne("key", "key-separator"),
 			action.AtMostOne("value", "value-file", "tombstone", "key-separator"),
-			action.AtMostOne("partition", "repartition"), p.checkFlags, p.readValueFile),
+			action.AtMostOne("partition", "repartition"), action.Excludes("value-schema", "proto", "proto-subject"), p.checkFlags, p.readValueFile),
 	})
 	literal := func(into *[]byte) pflag.Value {
 		return &flagtype.ParsedFlag{Parse: func(text string) error {
@@ -92,7 +94,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 	flags.BoolVar(&p.raw, "raw", false, "write keys and values as they are, even if the topic has a schema")
 	flags.Var(schemaFlag(&p.values.selected), "value-schema", "serialize JSON values with this `schema`: latest, an ID, or SUBJECT[:VERSION]")
 	flags.Var(schemaFlag(&p.keys.selected), "key-schema", "serialize JSON keys with this `schema`")
-	flags.StringVar(&p.values.message, "value-message", "", "full `name` of the Protobuf message of the values (default: the first)")
+	p.named.addFlags(flags)
 	flags.StringVar(&p.keys.message, "key-message", "", "full `name` of the Protobuf message of the keys")
 	flagtype.ChoiceFlag(env, cmd, &p.options.Compression, "compression", "compression `codec`", records.Compression("").Values()...)
 	flagtype.ChoiceFlag(env, cmd, &p.options.Acks, "acks", "the `replicas` that must have a record", "all", "leader")

@@ -20,6 +20,7 @@ type serializer struct {
 	part     string              // "key" or "value"
 	selected *codec.RecordSchema // nil unless a flag selects the schema
 	message  string
+	named    *codec.Encoder // if set, the type to write without a schema ID, whatever the topic's schema
 
 	encoder  *codec.Encoder // nil without a schema
 	subject  string         // the topic's
@@ -34,7 +35,12 @@ type serializer struct {
 func (s *serializer) isKey() bool { return s.part == "key" }
 
 // findSchemas fetches the schemas that the flags select and, unless --raw is given, otherwise those of the topic.
-func (p *producer) findSchemas(topic string) error {
+func (p *producer) findSchemas(topic string) (err error) {
+	if p.named.paths == nil && p.named.subject == "" {
+		p.values.message = p.named.message
+	} else if p.values.named, err = p.named.load(p.Call); err != nil {
+		return err
+	}
 	selected := false
 	for _, s := range []*serializer{&p.keys, &p.values} {
 		if s.message != "" {
@@ -126,7 +132,7 @@ func (p *producer) serialize(r *parsedRecord) error {
 
 // checkKeptID verifies that a key or a value that is copied with its schema ID still decodes to the same text. was may be nil.
 func (p *producer) checkKeptID(r *kgo.Record, s *serializer, was *records.Original) error {
-	if !was.HasSchema() {
+	if !was.HasSchema() || !was.Schema.HasID() || s.named != nil {
 		return nil
 	}
 	if decoded, _ := p.decoder.Decode(r, s.isKey(), false); decoded.Problem == "" && was.IsText(decoded.Text) {
@@ -139,11 +145,20 @@ func (p *producer) checkKeptID(r *kgo.Record, s *serializer, was *records.Origin
 // serialize converts *data, which is the key or the value of r. was may be nil.
 func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *records.Original) (err error) {
 	text := *data
+	wasNamed := was.HasSchema() && !was.Schema.HasID()
 	switch {
 	case text == nil && s.selected == nil:
 		return nil
+	case s.named != nil && wasNamed && was.Schema.Message == s.named.Message() && was.IsText(text):
+		*data, err = bytesFor(was, s.part, text) // keeps any unknown fields
+		return err
+	case s.named != nil:
+		return plain(s.named.Encode(r, false))
 	case s.unknown != nil:
 		return s.unknown
+	case s.decoder != nil && wasNamed:
+		return fmt.Errorf("the %[1]s has no schema ID, but the topic has the subject %[2]s; to copy it as it is, add --raw, "+
+			"or to add the ID, --%[1]s-schema latest", s.part, s.subject)
 	}
 	*data, err = bytesFor(was, s.part, text)
 	if s.encoder == nil || err == nil && s.hasTopicSchema(r, was) {

@@ -129,7 +129,7 @@ func bytesFor(o *records.Original, part string, text []byte) ([]byte, error) {
 		return text, nil
 	case !o.IsText(text) || o.Bytes == nil:
 		return nil, fmt.Errorf("the %[1]s was edited after it was decoded; serialize it with --%[1]s-schema, or remove %[1]sOriginal to "+
-			"write it as text", part)
+			"write it as text. A Protobuf value without a schema ID needs --value-message and --proto instead", part)
 	}
 	return o.Bytes, nil
 }

@@ -30,6 +30,7 @@ type redriveCount struct {
 // RedriveCommand returns brolga redrive.
 func RedriveCommand(env *process.Env) *cobra.Command {
 	var selection records.Selection
+	var named namedType
 	var in records.Redrive
 	var untracked bool
 	var to string
@@ -44,7 +45,10 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 		Example: "brolga redrive orders-dlq --dry-run\nbrolga redrive orders-dlq --since 2h --search TimeoutException\n\n# One record\n" +
 			"brolga redrive orders-dlq --filter 'partition == 0 && offset == 42' --yes\n\n# Dead letters that an application wrote itself\n" +
 			"brolga redrive failed-orders --to orders",
-		Run: action.Connected(func(c action.Call, args []string) error {
+		Run: action.Connected(func(c action.Call, args []string) (err error) {
+			if selection.ValueType, err = named.load(c); err != nil {
+				return err
+			}
 			var warnings []string
 			if to != "" {
 				if _, err := c.Cluster.Topic(to); err != nil {
@@ -77,7 +81,7 @@ func RedriveCommand(env *process.Env) *cobra.Command {
 			})
 		}),
 	})
-	selectionFlags(env, cmd, &selection)
+	selectionFlags(env, cmd, &selection, &named)
 	cmd.Flags().StringVar(&to, "to", "", "send the records to this `topic`, whatever their headers say")
 	native.CompleteFlag(env, cmd, "to", native.Topics)
 	cmd.Flags().BoolVar(&in.Again, "again", false, "include records that have already been redriven")
