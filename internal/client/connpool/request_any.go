@@ -1,10 +1,14 @@
 package connpool
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"net"
 	"reflect"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -50,4 +54,72 @@ func copyRequest(req kmsg.Request) kmsg.Request {
 	c := reflect.New(reflect.TypeOf(req).Elem())
 	c.Elem().Set(reflect.ValueOf(req).Elem())
 	return c.Interface().(kmsg.Request)
+}
+
+// Optional sends the requests that hosted clusters reject: DescribeLogDirs, DescribeQuorum, and DescribeConfigs for a broker.
+type Optional func(context.Context, kmsg.Request) (kmsg.Response, error)
+
+// Request returns failure.ErrWithheld if the broker rejects the request, or if it twice closes the connection and then answers
+// another request. Authorization errors stay in the response.
+func (send Optional) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	for range 2 {
+		resp, err := send(ctx, copyRequest(req))
+		if !closed(err) {
+			return resp, cmp.Or(err, checkWithheld(req, resp))
+		}
+		if _, pingErr := send(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}); pingErr != nil {
+			return nil, err
+		}
+	}
+	return nil, failure.ErrWithheld
+}
+
+// RequestOptional is like Optional.Request for a request that is split among the brokers.
+func (p *Pool) RequestOptional(ctx context.Context, req kmsg.Request) []kgo.ResponseShard {
+	shards := p.Client.RequestSharded(ctx, req)
+	for i, s := range shards {
+		shards[i].Err = cmp.Or(s.Err, checkWithheld(s.Req, s.Resp))
+		if closed(s.Err) {
+			shards[i].Resp, shards[i].Err = Optional(p.Client.Broker(int(s.Meta.NodeID)).Request).Request(ctx, s.Req)
+		}
+	}
+	return shards
+}
+
+func closed(err error) bool {
+	var network net.Error
+	timeout := errors.As(err, &network) && network.Timeout()
+	return kgo.IsRetryableBrokerErr(err) && !timeout || errors.As(err, new(*kgo.ErrFirstReadEOF))
+}
+
+// checkWithheld returns failure.ErrWithheld for a response that is empty or has an error code that no outage causes.
+func checkWithheld(req kmsg.Request, resp kmsg.Response) error {
+	var code int16
+	var empty bool
+	switch r := resp.(type) {
+	case *kmsg.DescribeLogDirsResponse:
+		code, empty = r.ErrorCode, len(r.Dirs) == 0 && req.(*kmsg.DescribeLogDirsRequest).Topics == nil
+		if code == 0 && len(r.Dirs) > 0 {
+			code = r.Dirs[0].ErrorCode // before version 3, only directories have error codes
+			if code == kerr.ClusterAuthorizationFailed.Code {
+				return failure.ErrWithheld
+			}
+		}
+	case *kmsg.DescribeQuorumResponse:
+		code, empty = r.ErrorCode, len(r.Topics) == 0 || len(r.Topics[0].Partitions) == 0
+		if code == 0 && !empty {
+			code = r.Topics[0].Partitions[0].ErrorCode
+		}
+	case *kmsg.DescribeConfigsResponse:
+		asked := req.(*kmsg.DescribeConfigsRequest).Resources[0]
+		empty = len(r.Resources) == 0
+		if !empty && asked.ResourceType == kmsg.ConfigResourceTypeBroker {
+			code = r.Resources[0].ErrorCode
+			empty = len(r.Resources[0].Configs) == 0 && asked.ResourceName != "" && len(asked.ConfigNames) == 0
+		}
+	}
+	if code == 0 && empty || code == kerr.PolicyViolation.Code || code == kerr.InvalidRequest.Code || code == kerr.UnsupportedVersion.Code {
+		return failure.ErrWithheld
+	}
+	return nil
 }

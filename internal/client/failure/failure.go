@@ -102,6 +102,9 @@ func Explain(err error) (f *Error, ok bool) {
 			Hint:    advice + "Check the Overview page.", CommandHint: advice + "Run brolga doctor."}, true
 	case errors.Is(err, context.Canceled):
 		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut, Message: "The request was canceled."}, true
+	case errors.Is(err, ErrWithheld):
+		return &Error{Status: http.StatusNotImplemented, Code: "UNSUPPORTED_VERSION",
+			Message: "The cluster does not provide this information.", Hint: "Hosted clusters often hide it."}, true
 	case Unsupported(err):
 		return &Error{Status: http.StatusNotImplemented, Code: "UNSUPPORTED_VERSION",
 			Message: "The brokers in this cluster do not support this request."}, true
@@ -159,6 +162,14 @@ func Denied(err error) bool {
 	}
 	f, ok := Explain(err)
 	return ok && f.Status == http.StatusForbidden
+}
+
+// ErrWithheld indicates that a working broker rejects a request for information, as those of hosted clusters do.
+var ErrWithheld = errors.New("the cluster does not provide this information")
+
+// Hidden reports whether err means that information is denied, unsupported or withheld. None of these is a sign of an outage.
+func Hidden(err error) bool {
+	return err != nil && (Denied(err) || Unsupported(err) || errors.Is(err, ErrWithheld))
 }
 
 // OfBroker converts a Kafka error code to an error, using the broker's error message if there is one. It returns nil

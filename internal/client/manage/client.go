@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -53,7 +54,13 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 	// The console gives up quickly, because it polls again. A command has only one attempt.
 	patient := []kgo.Opt{
 		kgo.DialTimeout(10 * time.Second), kgo.RequestTimeoutOverhead(10 * time.Second),
-		kgo.RequestRetries(math.MaxInt32), kgo.RetryTimeout(o.Timeout / 4),
+		kgo.RequestRetries(math.MaxInt32),
+		kgo.RetryTimeoutFn(func(key int16) time.Duration {
+			if key == kmsg.DescribeLogDirs.Int16() {
+				return time.Second / 2 // a hosted cluster may close the connection every time
+			}
+			return o.Timeout / 4
+		}),
 	}
 	k, err := sampler.OpenManual(sampler.Options{Security: slices.Concat(o.Kafka, patient)}, o.Now)
 	if err != nil {

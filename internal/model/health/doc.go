@@ -8,7 +8,7 @@
 //
 // Invariants. Every observation is a Sample with a time and a maximum age. A missing or expired
 // sample never contributes to a healthy result: it produces the finding StatusUnknown. A sample that
-// the observer is not authorized to take is listed in Report.Unchecked.
+// the observer is not authorized to take, or that the cluster hides, is listed in Report.Unchecked.
 //
 // Concurrency. The package performs no I/O, reads no clock and has no mutable state.
 package health

@@ -13,7 +13,8 @@ import (
 // evaluation is a Report under construction.
 type evaluation struct {
 	Report
-	now time.Time
+	hidden bool // a missing permission does not explain all of Unchecked
+	now    time.Time
 }
 
 func (e *evaluation) add(f Finding) { e.Findings = append(e.Findings, f) }
@@ -22,7 +23,8 @@ func (e *evaluation) add(f Finding) { e.Findings = append(e.Findings, f) }
 // checked. Otherwise it records why the sample is unavailable.
 func use[T any](e *evaluation, source string, s Sample[T], findings ...Name) (value T, ok bool) {
 	switch {
-	case s.Denied:
+	case s.Denied || s.Hidden:
+		e.hidden = e.hidden || !s.Denied
 		e.Unchecked = append(e.Unchecked, source)
 	case s.MaxAge == 0:
 	case s.At.IsZero() || e.now.Sub(s.At) > s.MaxAge:
@@ -128,8 +130,11 @@ func (e *evaluation) summarize(brokers, partitions int) {
 	}
 	e.Summary = "Healthy: " + state
 	if len(e.Unchecked) > 0 {
-		e.Summary = fmt.Sprintf("No problems found: %s online. Not authorized to check %s.",
-			wording.Count(brokers, "broker"), joinAnd(e.Unchecked))
+		reason := "Not authorized to check"
+		if e.hidden {
+			reason = "The cluster does not allow checking"
+		}
+		e.Summary = fmt.Sprintf("No problems found: %s online. %s %s.", wording.Count(brokers, "broker"), reason, joinAnd(e.Unchecked))
 	}
 }
 

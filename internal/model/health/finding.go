@@ -150,7 +150,7 @@ type Report struct {
 	Backup string
 	// Checked lists the findings whose observations were available. The absence of any other means nothing.
 	Checked []Name
-	// Unchecked names the observations that the observer is not authorized to collect.
+	// Unchecked names the observations that the observer is not authorized to collect, or that the cluster hides.
 	Unchecked []string
 	// Stale lists the observations that are missing or have expired.
 	Stale []Stale

@@ -9,6 +9,7 @@ type Sample[T any] struct {
 	At     time.Time     // when Value was observed; zero if it never was
 	MaxAge time.Duration // age after which Value is disregarded
 	Denied bool          // the observer is not authorized to collect the value
+	Hidden bool          // the cluster rejects the request for the value, as hosted clusters do
 }
 
 // Current returns a sample that was taken at the time of the evaluation.

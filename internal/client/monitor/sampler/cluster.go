@@ -49,9 +49,6 @@ type Cluster struct {
 	isBrolga            atomic.Bool  // the brokers have the Admin API
 	watchedUntil        atomic.Int64 // Unix time in nanoseconds
 	startOffsetsChanged atomic.Bool
-	noQuorum            atomic.Bool // the cluster is older than KRaft
-	// quorumDeniedUntil is in nanoseconds since 1970; see DeniedPause.
-	quorumDeniedUntil atomic.Int64
 
 	grants             *Poller[grants]
 	chartsWatchedUntil atomic.Int64    // Unix time in nanoseconds

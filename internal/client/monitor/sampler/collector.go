@@ -147,7 +147,7 @@ func (k *Cluster) takeSnapshot(ctx context.Context) snapshot {
 	if g := k.Groups.Newest.Load(); g != nil && !g.At.Before(begun) {
 		s.groups = g
 	}
-	if d := k.LogDirs.Newest.Load(); d != nil && !d.at.Before(begun) && !d.denied() {
+	if d := k.LogDirs.Newest.Load(); d != nil && !d.at.Before(begun) {
 		s.dirs = d
 	}
 	if m := k.BrokerMetrics.Newest.Load(); m != nil && !m.At.Before(begun) {

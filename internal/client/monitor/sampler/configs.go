@@ -31,8 +31,11 @@ func (k *Cluster) DescribeConfigs(
 	if len(req.Resources) == 0 {
 		return all, denied
 	}
-	for _, shard := range k.Client.RequestSharded(ctx, req) {
+	for _, shard := range k.RequestOptional(ctx, req) {
 		if shard.Err != nil {
+			for _, r := range req.Resources {
+				k.Denials.Record(key(r.ResourceName), k.Now(), shard.Err)
+			}
 			return all, shard.Err
 		}
 		for _, r := range shard.Resp.(*kmsg.DescribeConfigsResponse).Resources {

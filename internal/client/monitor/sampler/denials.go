@@ -1,6 +1,7 @@
 package sampler
 
 import (
+	"errors"
 	"maps"
 	"sync"
 	"time"
@@ -11,6 +12,9 @@ import (
 // DeniedPause is how long a poll is suspended after an authorization failure. Brokers log every
 // denial, and repeated ones would bury those that operators need to see.
 const DeniedPause = 5 * time.Minute
+
+// withheldPause is the same for failure.ErrWithheld. It is short, because a faulty network can also close connections.
+const withheldPause = 30 * time.Second
 
 // maxDenials bounds the memory of Denials.
 const maxDenials = 20_000
@@ -43,9 +47,12 @@ func (d *Denials) Recent(key DenialKey, now time.Time) error {
 	return nil
 }
 
-// Record remembers err if it is an authorization failure.
+// Record remembers err if it is an authorization failure or failure.ErrWithheld.
 func (d *Denials) Record(key DenialKey, now time.Time, err error) {
-	if !failure.Denied(err) {
+	pause := DeniedPause
+	if errors.Is(err, failure.ErrWithheld) {
+		pause = withheldPause
+	} else if !failure.Denied(err) {
 		return
 	}
 	d.mu.Lock()
@@ -56,5 +63,15 @@ func (d *Denials) Record(key DenialKey, now time.Time, err error) {
 	if d.recent == nil || len(d.recent) >= maxDenials {
 		d.recent = map[DenialKey]denial{}
 	}
-	d.recent[key] = denial{err, now.Add(DeniedPause)}
+	d.recent[key] = denial{err, now.Add(pause)}
+}
+
+// unlessDenied calls request and records its error, or returns the error of a recent denial.
+func (k *Cluster) unlessDenied(key DenialKey, request func() error) error {
+	err := k.Denials.Recent(key, k.Now())
+	if err == nil {
+		err = request()
+		k.Denials.Record(key, k.Now(), err)
+	}
+	return err
 }

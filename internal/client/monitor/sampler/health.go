@@ -325,8 +325,10 @@ func (p *Probe) logDirs() health.Sample[[]health.LogDir] {
 		if e.id != unknownBroker && e.responds() && !e.describeDenied {
 			s.Value = append(s.Value, e.dirs...)
 			s.At = slices.MinFunc([]time.Time{s.At, e.dirsAt}, time.Time.Compare)
+			s.Hidden = s.Hidden || e.dirsHidden
 		}
 	}
+	s.Hidden = s.Hidden && len(s.Value) == 0 // one broker must not hide the failed disk of another
 	return s
 }
 

@@ -3,7 +3,6 @@ package sampler
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
 // LogDirs is an immutable snapshot of the log directories of all brokers.
@@ -45,35 +45,28 @@ type ReplicaLog struct {
 // ReplicaSize holds a replica's size in bytes and its offset lag.
 type ReplicaSize struct{ Bytes, Lag int64 }
 
-// denied reports whether every broker rejected the request as unauthorized.
-func (d *LogDirs) denied() bool {
-	for _, b := range d.Brokers {
-		if !errors.Is(b.Err, kerr.ClusterAuthorizationFailed) {
-			return false
-		}
-	}
-	return len(d.Brokers) > 0
-}
-
 // fetchLogDirs requests the log directories of all brokers.
 func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
-	if prev != nil && prev.denied() && k.Now().Sub(prev.at) < DeniedPause {
+	key, m := DenialKey{Request: "DescribeLogDirs"}, k.Meta.Newest.Load()
+	if prev != nil && len(prev.Sizes) == 0 && k.Denials.Recent(key, k.Now()) != nil {
 		return prev, nil
 	}
-	req := kmsg.NewPtrDescribeLogDirsRequest()
 	d := &LogDirs{
 		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[clusterinfo.TopicPartition]map[int32]ReplicaSize{},
 	}
 	var failed error
-	for _, shard := range k.Client.RequestSharded(ctx, req) {
-		id := shard.Meta.NodeID
-		if shard.Err != nil {
+	for _, shard := range k.RequestOptional(ctx, kmsg.NewPtrDescribeLogDirsRequest()) {
+		b := BrokerDirs{Err: shard.Err}
+		if shard.Err == nil {
+			resp := shard.Resp.(*kmsg.DescribeLogDirsResponse)
+			b = BrokerDirs{Err: kerr.ErrorForCode(resp.ErrorCode), Dirs: d.addBroker(shard.Meta.NodeID, resp)}
+		} else if !failure.Hidden(shard.Err) {
 			failed = shard.Err
-			d.Brokers[id] = BrokerDirs{Err: shard.Err}
-			continue
 		}
-		resp := shard.Resp.(*kmsg.DescribeLogDirsResponse)
-		d.Brokers[id] = BrokerDirs{Err: kerr.ErrorForCode(resp.ErrorCode), Dirs: d.addBroker(id, resp)}
+		if failure.Denied(b.Err) || m != nil && m.Partitions > 0 { // without partitions, an empty response proves nothing
+			k.Denials.Record(key, k.Now(), b.Err)
+		}
+		d.Brokers[shard.Meta.NodeID] = b
 	}
 	if len(d.Sizes) == 0 && failed != nil {
 		return nil, failed

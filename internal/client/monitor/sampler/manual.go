@@ -79,14 +79,19 @@ func (k *Cluster) LoadEnds(ctx context.Context, topics ...string) (*Ends, error)
 }
 
 // LoadUsage requests the offsets of the topics of the latest LoadTopics, and the sizes of all replicas. A snapshot that it fails to get
-// in full is nil, whose methods report everything as unknown. unanswered is set if the cause is not a missing permission.
+// in full is nil, whose methods report everything as unknown. unanswered is set unless the cluster only hides the sizes.
 func (k *Cluster) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswered bool) {
 	e, _ := k.fetchEnds(ctx, nil)
 	d, err := k.fetchLogDirs(ctx, nil)
-	if err != nil || slices.ContainsFunc(slices.Collect(maps.Values(d.Brokers)), func(b BrokerDirs) bool { return b.Err != nil }) {
-		return e, nil, err != nil || !d.denied()
+	if err != nil {
+		return e, nil, true
 	}
-	return e, d, false
+	for _, b := range d.Brokers {
+		if b.Err != nil {
+			d, unanswered = nil, unanswered || !failure.Hidden(b.Err)
+		}
+	}
+	return e, d, unanswered
 }
 
 // LoadGroups requests the metadata of all topics, and the members and offsets of the named groups or, without names, of all

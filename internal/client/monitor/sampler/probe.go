@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -168,7 +167,8 @@ func (p *Probe) quorum() health.Sample[health.Quorum] {
 		return s
 	}
 	s.At, s.Denied = p.At, e.describeDenied
-	if !e.noController && !e.describeDenied {
+	s.Hidden = e.quorumHidden
+	if !s.Hidden && !e.noController && !e.describeDenied {
 		s.Value.Leader = e.controller
 	}
 	for _, v := range e.quorum.CurrentVoters {
@@ -248,12 +248,14 @@ type endpoint struct {
 	configsDenied    bool                 // no DESCRIBE_CONFIGS permission on the cluster
 	deniedUntil      time.Time            // when to request the permissions again
 
+	quorumHidden bool // the broker rejects DescribeQuorum
 	noController bool
 	controller   int32
 	quorum       kmsg.DescribeQuorumResponseTopicPartition // zero if unknown
 	quorumAt     time.Time                                 // when it was requested
 
 	dirs         []health.LogDir
+	dirsHidden   bool // the broker rejects DescribeLogDirs
 	dirsAt       time.Time
 	reserve      *int64                 // log.dir.reserve.bytes; nil until it has been requested
 	store        *health.ObjectStore    // nil if the broker uses neither tiered storage nor backups
@@ -280,7 +282,7 @@ func (e *endpoint) isBetterSource(other *endpoint) bool {
 		return other.noController
 	case e.quorum.LeaderEpoch != other.quorum.LeaderEpoch:
 		return e.quorum.LeaderEpoch > other.quorum.LeaderEpoch
-	case len(e.live) != len(other.live) && e.describeDenied:
+	case len(e.live) != len(other.live) && (e.describeDenied || e.quorumHidden):
 		return len(e.live) < len(other.live) // an isolated broker does not learn that it has been fenced
 	}
 	return other.id == unknownBroker && e.id != unknownBroker
@@ -306,14 +308,10 @@ func attempt(ctx context.Context, retry bool, request func(context.Context) erro
 	if kgo.IsRetryableBrokerErr(err) && !isTimeout(err) {
 		err = request(requestCtx) // the connection was closed, for example by an earlier timeout
 	}
-	if err != nil && retry && ctx.Err() == nil && !isUnsupported(err) && !failure.Denied(err) {
+	if err != nil && retry && ctx.Err() == nil && !failure.Hidden(err) {
 		return attempt(ctx, false, request)
 	}
 	return err
-}
-
-func isUnsupported(err error) bool {
-	return failure.Unsupported(err) || errors.Is(err, kerr.UnsupportedVersion)
 }
 
 func isTimeout(err error) bool {

@@ -65,7 +65,11 @@ func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 			if err := callIfSupported(ctx, e.broker, adminapi.ReplicaStatusOperation, &e.replicas); err != nil {
 				return err
 			}
-			return e.describeLogDirs(ctx, k)
+			err := k.unlessDenied(DenialKey{"DescribeLogDirs", e.address}, func() error { return e.describeLogDirs(ctx, k) })
+			if e.dirsHidden = failure.Hidden(err); e.dirsHidden {
+				e.dirs, e.dirsAt = nil, k.Now()
+			}
+			return err
 		})
 	}
 	age := started.Sub(e.storeAt)
@@ -77,12 +81,16 @@ func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 
 // checkController determines whether the broker can reach an active controller.
 func (e *endpoint) checkController(ctx context.Context, k *Cluster, retry bool) {
-	switch err := attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, k) }); {
+	err := k.unlessDenied(DenialKey{"DescribeQuorum", e.address}, func() error {
+		return attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, k) })
+	})
+	e.quorumHidden = false
+	switch {
 	case err == nil:
-	case isUnsupported(err):
+	case failure.Unsupported(err):
 		e.noController = e.controller < 0 // with ZooKeeper, the metadata names the controller
-	case failure.Denied(err):
-		e.describeDenied, e.deniedUntil = true, k.Now().Add(DeniedPause)
+	case failure.Hidden(err):
+		e.quorumHidden = true
 	default:
 		e.ping(ctx, k, false) // the broker itself may have failed in the meantime
 		e.noController = e.responds()
@@ -169,7 +177,14 @@ func (e *endpoint) describeLogDirs(ctx context.Context, k *Cluster) error {
 	}
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	req.Topics = []kmsg.DescribeLogDirsRequestTopic{}
-	resp, err := req.RequestWith(ctx, e.broker)
+	resp, err := req.RequestWith(ctx, connpool.Optional(e.broker.Request))
+	if err == nil && resp.ErrorCode == 0 && len(resp.Dirs) == 0 {
+		// The broker either hides its directories, or lists only those of the requested partitions.
+		awaitCondition(ctx, probeTimeout/2, func() bool { return k.Meta.Newest.Load() != nil })
+		if m := k.Meta.Newest.Load(); m != nil && m.Partitions > 0 {
+			resp, err = kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, connpool.Optional(e.broker.Request))
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -233,8 +248,10 @@ func (e *endpoint) readReserve(ctx context.Context) error {
 	req.Resources = []kmsg.DescribeConfigsRequestResource{
 		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(e.id)), ConfigNames: []string{key}},
 	}
-	resp, err := req.RequestWith(ctx, e.broker)
-	if err != nil {
+	resp, err := req.RequestWith(ctx, connpool.Optional(e.broker.Request))
+	if failure.Hidden(err) {
+		resp = &kmsg.DescribeConfigsResponse{}
+	} else if err != nil {
 		return err
 	}
 	reserve := int64(-1)

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
@@ -19,7 +19,7 @@ func (k *Cluster) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumRespo
 }
 
 func describeQuorum(
-	ctx context.Context, send func(context.Context, kmsg.Request) (kmsg.Response, error),
+	ctx context.Context, send connpool.Optional,
 ) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
 	var none kmsg.DescribeQuorumResponseTopicPartition
 	req := kmsg.NewPtrDescribeQuorumRequest()
@@ -27,30 +27,25 @@ func describeQuorum(
 	t.Topic = metadataTopic
 	t.Partitions = append(t.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req.Topics = append(req.Topics, t)
-	response, err := send(ctx, req)
+	resp, err := req.RequestWith(ctx, send)
 	if err != nil {
 		return nil, none, err
 	}
-	resp := response.(*kmsg.DescribeQuorumResponse)
 	if err := failure.OfBroker(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, none, err
 	}
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, none, kerr.UnknownTopicOrPartition
-	}
-	p := resp.Topics[0].Partitions[0]
+	p := resp.Topics[0].Partitions[0] // send rejects an empty response
 	return resp, p, failure.OfBroker(p.ErrorCode, p.ErrorMessage)
 }
 
 // activeController returns the leader of the quorum, or -1 if there is none or it is unknown. The
 // controller in the metadata is only correct with ZooKeeper; otherwise it is a random broker (KIP-590).
 func (k *Cluster) activeController(ctx context.Context, m *kmsg.MetadataResponse) int32 {
-	switch p := k.Probes.Newest.Load(); {
-	case p != nil && k.Now().Sub(p.At) <= maxProbeAge:
+	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.At) <= maxProbeAge {
 		return p.quorum().Value.Leader
-	case k.noQuorum.Load():
-		return m.ControllerID
-	case k.Now().UnixNano() < k.quorumDeniedUntil.Load():
+	}
+	key := DenialKey{Request: "DescribeQuorum"}
+	if k.Denials.Recent(key, k.Now()) != nil {
 		return -1
 	}
 	const timeout = 2 * time.Second
@@ -60,11 +55,9 @@ func (k *Cluster) activeController(ctx context.Context, m *kmsg.MetadataResponse
 	switch {
 	case err == nil:
 		return p.LeaderID
-	case isUnsupported(err):
-		k.noQuorum.Store(true)
+	case failure.Unsupported(err):
 		return m.ControllerID
-	case failure.Denied(err):
-		k.quorumDeniedUntil.Store(k.Now().Add(DeniedPause).UnixNano())
 	}
+	k.Denials.Record(key, k.Now(), err)
 	return -1
 }
