@@ -19,6 +19,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -224,12 +225,12 @@ func (t *ClusterView) LocalServerArgs(broker int32) *LocalArgs {
 // describe only its own configuration.
 func identifyBroker(ctx context.Context, b kmsg.Requestor, ids []int32) (int32, bool) {
 	for _, id := range ids {
-		resp, err := b.Request(ctx, describeConfigsRequest(id, "node.id"))
+		resp, err := b.Request(ctx, describeConfigsRequest(id, "node.id", "broker.id"))
 		if err != nil {
 			return 0, false
 		}
 		for _, r := range resp.(*kmsg.DescribeConfigsResponse).Resources {
-			if r.ErrorCode == 0 {
+			if r.ErrorCode == 0 && len(r.Configs) > 0 { // a hosted cluster may return an empty list for any broker
 				return id, true
 			}
 		}
@@ -249,16 +250,17 @@ func describeConfigsRequest(broker int32, names ...string) *kmsg.DescribeConfigs
 
 // BrokerConfigs returns the effective configuration of a running broker.
 func (t *ClusterView) BrokerConfigs(broker int32, names ...string) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
-	target := *t.Client
-	if target.Only != nil && broker != t.Self {
-		target.Only = t.Broker(int(broker))
+	target := t.Only
+	if target == nil || broker != t.Self {
+		target = t.Broker(int(broker))
 	}
-	resp, err := adminclient.Call[*kmsg.DescribeConfigsResponse](&target, "describeConfigs", describeConfigsRequest(broker, names...))
+	var resp *kmsg.DescribeConfigsResponse
+	err := t.Retry("describeConfigs", func(ctx context.Context) (err error) {
+		resp, err = describeConfigsRequest(broker, names...).RequestWith(ctx, connpool.Optional(target.Request))
+		return err
+	})
 	if err != nil {
 		return nil, err
-	}
-	if len(resp.Resources) == 0 {
-		return nil, fmt.Errorf("Broker %d returned no configuration", broker)
 	}
 	r := resp.Resources[0]
 	if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {

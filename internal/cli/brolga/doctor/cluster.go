@@ -7,12 +7,14 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/adminclient"
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/nodeinfo"
+	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
@@ -37,21 +39,22 @@ func (d *doctor) diagnoseCluster() error {
 	d.report.About = fmt.Sprintf("Cluster %s at %s", t.Cluster.ID, d.connection.Servers)
 	d.skipUnavailableBrokers(t)
 	outage := health.Evaluate(d.observed)
+	d.report.Unchecked = outage.Unchecked
 	lost := unreachableBrokers(t)
 	if err := d.readTopics(t); err != nil {
 		d.addIncomplete(err)
 	}
 	for _, n := range t.Cluster.Nodes {
 		if lost[n.ID] && n.ID != t.Self {
-			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n))
+			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n, protocolOf(t.Props)))
 			continue
 		}
-		if err := d.diagnoseBroker(t, n); err != nil {
-			level := serious
-			if java.HasCode(err, wire.ClusterAuthorizationFailed) {
-				level = unknown
-			}
-			d.addFinding(level, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
+		err := d.diagnoseBroker(t, n)
+		if failure.Hidden(err) || java.HasCode(err, wire.ClusterAuthorizationFailed) || adminclient.IsUnsupported(err) {
+			d.report.Unchecked = append(d.report.Unchecked, "broker configs")
+			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n, protocolOf(t.Props)))
+		} else if err != nil {
+			d.addFinding(serious, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
 				d.tool("kafka-configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", n.ID))
 		}
 	}
@@ -62,7 +65,7 @@ func (d *doctor) diagnoseCluster() error {
 		d.checkRoute(r, t.Self)
 	}
 	checks := []func(*nodeinfo.ClusterView) error{d.diagnoseTopics, d.diagnoseFeatures}
-	if outage.Find(health.NoQuorum) == nil && outage.Find(health.BrokerIsolated) == nil {
+	if slices.Contains(outage.Checked, health.NoQuorum) && outage.Find(health.NoQuorum) == nil && outage.Find(health.BrokerIsolated) == nil {
 		checks = append(checks, d.diagnoseQuorum)
 	}
 	if len(lost) == 0 {
@@ -113,6 +116,9 @@ func (d *doctor) diagnoseBroker(t *nodeinfo.ClusterView, n adminclient.Node) err
 		if e.Value != nil {
 			values[e.Name] = *e.Value
 		}
+	}
+	if values["log.dirs"]+values["log.dir"] == "" {
+		return failure.ErrWithheld // the cluster lists only some configs, and the others must not count as unset
 	}
 	s := &nodeSettings{get: func(key string) string { return values[key] }, brokerCount: len(t.Cluster.Nodes) + len(t.Fenced),
 		brokerIDs: []int32{n.ID}, hasOffsetsTopic: d.hasTopic("__consumer_offsets")}
@@ -181,7 +187,7 @@ func (d *doctor) brokerRoutes(values map[string]string, n adminclient.Node) []*c
 	props["listeners"] = withoutListeners(props["listeners"], props["controller.listener.names"])
 	cfg, err := config.Load(props, nil)
 	if err != nil {
-		return []*clientRoute{unnamedRoute(n)}
+		return []*clientRoute{unnamedRoute(n, "PLAINTEXT")}
 	}
 	return routesOf(cfg, n.Host)
 }
@@ -189,8 +195,8 @@ func (d *doctor) brokerRoutes(values map[string]string, n adminclient.Node) []*c
 const unnamed = "?"
 
 // unnamedRoute returns the address in the metadata for a broker whose listeners are unknown.
-func unnamedRoute(n adminclient.Node) *clientRoute {
-	return &clientRoute{Listener: unnamed, Protocol: "PLAINTEXT", Broker: n.ID, Address: net.JoinHostPort(n.Host, fmt.Sprint(n.Port)),
+func unnamedRoute(n adminclient.Node, protocol string) *clientRoute {
+	return &clientRoute{Listener: unnamed, Protocol: protocol, Broker: n.ID, Address: net.JoinHostPort(n.Host, fmt.Sprint(n.Port)),
 		used: true}
 }
 
@@ -259,6 +265,9 @@ func (d *doctor) checkRoute(r *clientRoute, self int32) {
 func (d *doctor) diagnoseQuorum(t *nodeinfo.ClusterView) error {
 	sent := d.env.Now()
 	q, err := t.DescribeQuorum()
+	if adminclient.IsUnsupported(err) {
+		d.report.Unchecked = append(d.report.Unchecked, "controllers")
+	}
 	if err != nil {
 		return err
 	}

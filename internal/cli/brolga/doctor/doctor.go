@@ -55,6 +55,7 @@ type doctor struct {
 		Backup    string         `json:"backup,omitempty"`
 		Listeners []*clientRoute `json:"listeners"`
 		Findings  []*finding     `json:"findings"`
+		Unchecked []string       `json:"unchecked,omitempty"`
 	}
 }
 
@@ -109,6 +110,7 @@ func (d *doctor) run() error {
 		return err
 	}
 	d.addHealthFindings()
+	d.report.Unchecked = slices.Compact(d.report.Unchecked) // each broker adds its configs
 	order := []string{serious, unknown, warning, notice}
 	slices.SortStableFunc(d.report.Findings, func(a, b *finding) int { return slices.Index(order, a.Level) - slices.Index(order, b.Level) })
 	if err := d.print(); err != nil {
@@ -142,6 +144,9 @@ func (d *doctor) print() error {
 	}
 	if d.report.Backup != "" && !strings.Contains(d.report.Health, strings.TrimSuffix(d.report.Backup[1:], ".")) {
 		d.env.Outln(d.report.Backup) // unless the summary has it as a finding
+	}
+	if len(d.report.Unchecked) > 0 {
+		d.env.Outln("Hidden from this user, and not checked: " + strings.Join(d.report.Unchecked, ", ") + ".")
 	}
 	d.printRoutes()
 	if len(d.report.Findings) == 0 {

@@ -23,6 +23,7 @@ import (
 type report struct {
 	Listeners []clientRoute
 	Findings  []finding
+	Unchecked []string
 }
 
 func runDoctor(t *testing.T, args ...string) (int, report) {
@@ -300,11 +301,13 @@ WARNING  It is slow (brokers 1, 2)
 	}
 }
 
-func TestMissingPermissionIsNotSerious(t *testing.T) {
+func TestMissingPermissionIsNotAFinding(t *testing.T) {
 	t.Parallel()
 	b := clitest.StartBroker(t, 1, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:root")
 	_, r := runDoctor(t, "--bootstrap-server", b.Bootstrap)
-	r.finding(t, unknown, "Failed to read the broker configuration")
+	if len(r.Findings) > 0 || !slices.Contains(r.Unchecked, "broker configs") {
+		t.Errorf("got %+v, want no findings and unchecked broker configs", r)
+	}
 }
 
 func TestDoctorRecognizesARunningSecuredNode(t *testing.T) {

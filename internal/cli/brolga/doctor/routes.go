@@ -107,9 +107,7 @@ func unreachableBrokers(t *nodeinfo.ClusterView) map[int32]bool {
 	lost := map[int32]bool{}
 	var routes []*clientRoute
 	for _, n := range t.Cluster.Nodes {
-		r := unnamedRoute(n)
-		r.Protocol = protocolOf(t.Props)
-		routes = append(routes, r)
+		routes = append(routes, unnamedRoute(n, protocolOf(t.Props)))
 	}
 	followRoutes(routes, t.Props)
 	for _, r := range routes {

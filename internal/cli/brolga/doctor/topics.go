@@ -57,8 +57,11 @@ func (d *doctor) hasTopic(name string) bool { return slices.Contains(d.topics, n
 // diagnoseTopics examines all partitions.
 func (d *doctor) diagnoseTopics(t *nodeinfo.ClusterView) error {
 	settings, err := readTopicSettings(t, d.topics)
-	if err != nil {
+	if err != nil && !adminclient.IsUnsupported(err) {
 		return err
+	}
+	if slices.ContainsFunc(d.topics, func(name string) bool { return settings[name].minISR == 0 }) {
+		d.report.Unchecked = append(d.report.Unchecked, "topic configs")
 	}
 	d.checkMinISR(d.partitions, settings)
 	var unclean []string

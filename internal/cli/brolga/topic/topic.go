@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -77,6 +78,10 @@ func listTopics(c action.Call, selector *action.Selector, args []string, interna
 	if c.Wide() {
 		header = append(header, "RECORDS", "SIZE")
 		usage, err = c.Cluster.TopicUsage(names...)
+		sized := func(u manage.TopicUsage) bool { return u.Bytes != nil }
+		if err == nil && len(usage) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(usage)), sized) {
+			c.Warn("The sizes are not shown, because the cluster hides them from this user or replicas are out of sync.")
+		}
 	}
 	var all []topicSummary
 	var rows [][]string
@@ -175,7 +180,7 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	switch {
 	case err == nil:
 		d.Configs = &configs
-	case action.HasCode(err, kerr.TopicAuthorizationFailed) && !allConfigs:
+	case !allConfigs && (action.HasCode(err, kerr.TopicAuthorizationFailed) || action.HasCode(err, kerr.UnsupportedVersion)):
 		c.Warn("The configs are not shown. " + err.Error())
 	default:
 		incomplete = fmt.Errorf("failed to read the configs: %w", err)
