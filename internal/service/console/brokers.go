@@ -70,7 +70,7 @@ func (k *cluster) brokerRows(m *clusterinfo.Metadata) []view.BrokerRow {
 
 func addDirs(row *view.BrokerRow, b sampler.BrokerDirs) {
 	row.LogDirs = len(b.Dirs)
-	if b.Err != nil {
+	if b.Err != nil && !failure.Hidden(b.Err) {
 		f, _ := failure.Explain(b.Err)
 		row.Problem = f.Message
 	}

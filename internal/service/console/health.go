@@ -54,7 +54,7 @@ func explainOutage(r health.Report, err error) error {
 
 // verdict converts a health report for the API.
 func (k *cluster) verdict(r health.Report) view.Verdict {
-	v := view.Verdict{Status: history.LevelGood, Sentence: r.Summary}
+	v := view.Verdict{Status: history.LevelGood, Sentence: r.Summary, Unchecked: r.Unchecked}
 	if len(r.Unchecked) > 0 {
 		v.Status = history.LevelInfo
 	}

@@ -47,6 +47,7 @@ type Verdict struct {
 	Findings []manage.Finding `json:"findings" doc:"Findings, most severe first."`
 
 	StaleSince *jsontype.Millis `json:"staleSince,omitempty" doc:"Set if the metadata is outdated: the time of the last sample, or 0 if there is none."`
+	Unchecked  []string         `json:"unchecked,omitempty" doc:"What the cluster hides from this user, such as controllers or log directories."`
 }
 
 // BrokerState is the observed state of a broker; see health.BrokerState.

@@ -222,6 +222,8 @@ export interface Verdict {
   findings: Finding[];
   /** Set if the metadata is outdated: the time of the last sample, or 0 if there is none. */
   staleSince?: number;
+  /** What the cluster hides from this user, such as controllers or log directories. */
+  unchecked?: string[];
 }
 
 export type Level = "good" | "info" | "warning" | "bad" | "unknown";

@@ -66,12 +66,13 @@ export function Section({ title, aside, end, children }: { title: string; aside?
 
 /** Renders loaded data, a loading indicator, or an error with a retry button. */
 export function Show<T>({ of, children }: { of: Loaded<T>; children: (data: T) => ReactNode }) {
+  const unsupported = of.error?.code === "SECURITY_DISABLED" || of.error?.code === "UNSUPPORTED_VERSION";
   return (
     <>
       {of.error && (
-        <Note level={of.error.code === "SECURITY_DISABLED" ? "info" : "bad"}>
+        <Note level={unsupported || of.error.denied ? "info" : "bad"} alert={!unsupported}>
           {of.error.message} {of.error.hint}{" "}
-          {of.error.code !== "SECURITY_DISABLED" && (
+          {!unsupported && (
             <button type="button" className="btn small" onClick={of.reload}>
               Retry
             </button>

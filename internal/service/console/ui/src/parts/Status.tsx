@@ -18,9 +18,9 @@ export function Status({ level, children, pill = false }: { level: Level; childr
 }
 
 /** An inline notice with a severity level. */
-export function Note({ level, children }: { level: Level; children: ReactNode }) {
+export function Note({ level, alert = level === "bad", children }: { level: Level; alert?: boolean; children: ReactNode }) {
   return (
-    <div className={`${css.note} ${css[level]}`} role={level === "bad" ? "alert" : undefined}>
+    <div className={`${css.note} ${css[level]}`} role={alert ? "alert" : undefined}>
       <Icon name={icons[level]} />
       <div className={css.body}>{children}</div>
     </div>

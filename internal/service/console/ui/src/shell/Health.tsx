@@ -46,6 +46,12 @@ export function HealthBanner() {
   );
 }
 
+/** Explains the missing sizes on a cluster that hides its log directories. */
+export function HiddenSizes() {
+  const hidden = useLiveness().verdict?.unchecked?.includes("log directories");
+  return hidden && <p className="muted">Disks and sizes are unknown, because the cluster hides its log directories from this user.</p>;
+}
+
 /** Adds a notice and removes all green indicators while the page shows the last known state. */
 export function StaleGuard({ children }: { children: ReactNode }) {
   const liveness = useLiveness();

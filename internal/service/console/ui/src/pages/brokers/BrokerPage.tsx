@@ -16,7 +16,7 @@ import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
 import { BrokerStatus } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
-import { useLiveness } from "../../shell/Health.tsx";
+import { HiddenSizes, useLiveness } from "../../shell/Health.tsx";
 import { Address } from "./Address.tsx";
 
 const MetricsTab = lazy(() => import("./MetricsTab.tsx"));
@@ -86,6 +86,7 @@ function Health({ broker: b }: { broker: Broker }) {
           ["Free space", bytes(b.freeBytes)],
         ]}
       />
+      <HiddenSizes />
     </>
   );
 }
@@ -101,7 +102,7 @@ function LogDirs({ broker: b }: { broker: Broker }) {
   if (b.logDirList.length === 0)
     return (
       <Empty title="No log directory data">
-        Failed to describe the log directories. The broker must be online, and you need DESCRIBE on the cluster.
+        The broker must be online, and you need DESCRIBE on the cluster. Hosted clusters often hide their log directories.
       </Empty>
     );
   return (

@@ -13,6 +13,7 @@ import { PlainTable } from "../../parts/Plain.tsx";
 import { BrokerStatus } from "../../parts/Sampled.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
+import { HiddenSizes } from "../../shell/Health.tsx";
 import { ReassignmentList } from "./ReassignmentList.tsx";
 import { ReassignDialog } from "./ReassignDialog.tsx";
 import { Address } from "./Address.tsx";
@@ -57,6 +58,7 @@ export default function BrokersPage() {
                 <Row key={b.id} broker={b} />
               ))}
             </PlainTable>
+            <HiddenSizes />
             <InternalPartitions />
             <QuorumSection />
             <ReassignmentList />

@@ -22,7 +22,7 @@ export function ReassignmentList() {
       {live.error ? (
         <p className="muted">{live.error.message}</p>
       ) : moves.length === 0 ? (
-        <p className="muted">No reassignments are in progress.</p>
+        <p className="muted">No reassignments are in progress. This covers the topics that you may describe.</p>
       ) : (
         <PlainTable
           label="Reassignments in progress"

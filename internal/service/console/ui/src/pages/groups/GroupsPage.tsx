@@ -104,7 +104,8 @@ export default function GroupsPage() {
             "No matching groups."
           ) : (
             <Empty title="No consumer groups" guide="use/consumer-groups">
-              The consumers of a group share the partitions of a topic. A group is created when a consumer connects with a group ID.
+              The consumers of a group share the partitions of a topic. A group is created when a consumer connects with a group ID. Groups
+              that you may not describe are hidden.
             </Empty>
           )
         }

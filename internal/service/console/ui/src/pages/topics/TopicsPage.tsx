@@ -15,6 +15,7 @@ import { Page } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
+import { HiddenSizes } from "../../shell/Health.tsx";
 import { BulkDialog } from "./BulkDialog.tsx";
 import { CreateTopic } from "./CreateTopic.tsx";
 import { Name } from "../../parts/Name.tsx";
@@ -119,7 +120,8 @@ export function TopicsPage() {
             "No matching topics. Clear the search to see all topics."
           ) : (
             <Empty title="No topics yet" guide="tutorials/first-steps">
-              A topic is a named log of records. Create one, or produce to a new topic if auto.create.topics.enable is true.
+              A topic is a named log of records. Create one, or produce to a new topic if auto.create.topics.enable is true. Topics that you
+              may not describe are hidden.
             </Empty>
           )
         }
@@ -138,6 +140,7 @@ export function TopicsPage() {
       {bulk && bulk !== "delete" && (
         <BulkDialog action={bulk} topics={[...selected].sort()} onClose={() => setBulk(undefined)} onDone={() => setSelected(new Set())} />
       )}
+      <HiddenSizes />
     </Page>
   );
 }

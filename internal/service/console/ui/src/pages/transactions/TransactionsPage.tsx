@@ -76,7 +76,7 @@ export default function TransactionsPage() {
         <Empty title={filter.all ? "No transactional IDs" : "No open transactions"} guide="explanation/guarantees">
           <p>
             A transaction writes to several partitions atomically. Consumers with <code>isolation.level=read_committed</code> receive all of
-            its records or none, and cannot read past it while it is open.
+            its records or none, and cannot read past it while it is open. Transactional IDs that you may not describe are hidden.
           </p>
         </Empty>
       ) : (
