@@ -63,6 +63,7 @@ nav:
           - Brokers in tests: use/embedded.md
           - Fault injection: use/fault-injection.md
           - Containers: use/containers.md
+          - Use brolga with your Kafka cluster: use/your-kafka-cluster.md
           - Migrating from Kafka: use/moving-from-kafka.md
   - Operating brolga:
       - Set up:
