@@ -345,10 +345,12 @@ func TestCancelRevertsMovesAndRestoresTheThrottle(t *testing.T) {
 func TestCancelKeepsAMoveThatMinISRDependsOn(t *testing.T) {
 	runBalancing(t, &Cluster{}, 6, 0, func(b balancing) {
 		b.fill("bulk", []int32{1, 4, 5})
-		plan := b.start(adminapi.Decommission, adminapi.MinThrottle, 5)
+		plan := b.start(adminapi.Decommission, adminapi.MinThrottle, 4, 5)
 		b.awaitCopying()
 		b.Members[3].Stop()
 		b.Members[4].Stop()
+		target := b.newestImage().TopicByName("bulk").Partition(0).Replicas[:3]
+		b.Members[slices.Max(target)-1].Stop() // without one of its two new replicas, the move cannot end
 		_, err := b.client.SetThrottle(context.Background(), plan.ID, 1<<20)
 		b.must(err)
 		isr := func() []int32 { return b.newestImage().TopicByName("bulk").Partition(0).ISR }
