@@ -26,6 +26,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth/authtest"
 	"github.com/brolga-io/brolga/internal/model/auth/oauth"
 	"github.com/brolga-io/brolga/internal/model/auth/oauth/oauthtest"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/test/harness"
 )
@@ -43,7 +44,7 @@ const (
 type securityProbe struct {
 	name  string
 	tls   *tls.Config
-	login *peer.Login
+	login *clientsecurity.Login
 	want  string
 }
 
@@ -67,7 +68,7 @@ func (p securityProbe) outcome(t *testing.T, address string) string {
 	}
 	var life time.Duration
 	if p.login != nil {
-		if life, err = p.login.Do(nc, "probe"); err != nil {
+		if life, err = peer.LogIn(nc, "", "probe", p.login); err != nil {
 			return clientRejected
 		}
 	}
@@ -101,7 +102,7 @@ func tlsCases(t *testing.T, dir string) (global []string, cases []securityCase) 
 	const aes128, aes256 = tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
 	none, trustsOther := &tls.Certificate{}, client(&admin, v12)
 	trustsOther.RootCAs = otherRoots
-	password := &peer.Login{Mechanism: auth.ScramSHA256, User: "admin", Password: "pw"}
+	password := &clientsecurity.Login{Mechanism: auth.ScramSHA256, User: "admin", Password: "pw"}
 	const scram = "scram-sha-256.sasl.jaas.config=" + auth.ScramModule + " required;"
 	return []string{
 			"ssl.keystore.type=PEM", "ssl.keystore.location=" + file("node.pem"), "ssl.truststore.type=PEM",
@@ -211,7 +212,7 @@ func passwordCases() (global []string, cases []securityCase) {
 	const scram = "scram-sha-256.sasl.jaas.config=" + auth.ScramModule + ` required username="hidden" password="pw";`
 	const plain = "plain.sasl.jaas.config=" + auth.PlainModule + ` required username="hidden" password="pw" user_admin="pw";`
 	as := func(mechanism, user, password, want string) securityProbe {
-		login := &peer.Login{Mechanism: mechanism, User: user, Password: password}
+		login := &clientsecurity.Login{Mechanism: mechanism, User: user, Password: password}
 		return securityProbe{mechanism + " " + user + " " + password, nil, login, want}
 	}
 	const sasl, sha256 = "SASL_PLAINTEXT", auth.ScramSHA256
@@ -242,7 +243,7 @@ func tokenCases(t *testing.T, p, other *oauthtest.Provider) (global []string, ca
 		if err != nil {
 			t.Fatal(err)
 		}
-		login := &peer.Login{Mechanism: auth.OAuthBearer, Token: func(context.Context) (string, error) { return token, nil }}
+		login := &clientsecurity.Login{Mechanism: auth.OAuthBearer, Token: func(context.Context) (string, error) { return token, nil }}
 		return securityProbe{name, nil, login, want}
 	}
 	signed := func(by *oauthtest.Provider, claim string, value any, want string) securityProbe {

@@ -78,7 +78,7 @@ func FuzzLoginOrder(f *testing.F) {
 // loginStep returns the frame for a step.
 func loginStep(c *client, step byte) []byte {
 	token := func(password string) []byte {
-		return c.encode(&wire.SaslAuthenticateRequest{AuthBytes: auth.PlainToken("alice", password)}, 1)
+		return c.encode(&wire.SaslAuthenticateRequest{AuthBytes: []byte("\x00alice\x00" + password)}, 1)
 	}
 	handshake := func(mechanism string, version int16) []byte {
 		return c.encode(&wire.SaslHandshakeRequest{Mechanism: mechanism}, version)
@@ -99,7 +99,7 @@ func loginStep(c *client, step byte) []byte {
 	case sendWrongPassword:
 		return token("wrong")
 	case sendRawPassword:
-		bare := auth.PlainToken("alice", "pw")
+		bare := []byte("\x00alice\x00pw")
 		return append(binary.BigEndian.AppendUint32(nil, uint32(len(bare))), bare...)
 	case sendMetadata:
 		return c.encode(&wire.MetadataRequest{}, 9)

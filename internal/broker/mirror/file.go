@@ -115,7 +115,7 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 		o.RequestTimeout = millis(ms)
 	}
 	s.Connect = func(address string, buffer func(int) ([]byte, error), charge func(int) error) (Conn, error) {
-		dial, err := f.dialer(props, o.ClientID, address)
+		dial, err := f.dialer(props, o.ClientID)
 		if err != nil {
 			return nil, fmt.Errorf("invalid %s.properties: %w", name, err)
 		}
@@ -170,34 +170,21 @@ func (c singleConn) Close() error {
 }
 
 // dialer does not use the JAAS file in KAFKA_OPTS, whose credentials are for this broker's own cluster.
-func (f Files) dialer(props config.Properties, clientID, address string) (peer.Dial, error) {
+func (f Files) dialer(props config.Properties, clientID string) (peer.Dial, error) {
 	host := clientsecurity.OperatorHost()
 	host.ReadFile = f.System.File
 	settings, err := clientsecurity.Translate(props, host)
 	if err != nil {
 		return nil, err
 	}
-	security := peer.Security{ClientID: clientID}
+	if settings.Login != nil && settings.Login.DelegationToken {
+		return nil, errors.New("a mirror cannot use a delegation token: create a user for it")
+	}
+	security := peer.Security{ClientID: clientID, Login: settings.Login}
 	if settings.TLS != nil {
 		security.TLS = settings.TLS.Client
 	}
-	if settings.Login != nil {
-		security.Login, err = peerLogin(settings.Login, address)
-	}
-	return security.Wrap(f.Dial), err
-}
-
-func peerLogin(l *clientsecurity.Login, address string) (*peer.Login, error) {
-	switch {
-	case l.DelegationToken:
-		return nil, errors.New("a mirror cannot use a delegation token: create a user for it")
-	case l.Password != "":
-		return &peer.Login{Mechanism: l.Mechanism, User: l.User, Password: l.Password}, nil
-	}
-	return &peer.Login{Mechanism: l.Mechanism, Message: func(ctx context.Context) ([]byte, error) {
-		_, message, err := l.SASL().Authenticate(ctx, address)
-		return message, err
-	}}, nil
+	return security.Wrap(f.Dial), nil
 }
 
 // filter matches the names that one of its expressions matches entirely.

@@ -18,7 +18,7 @@ func (r *testNode) withGroups(groups string) *rawClient {
 	bearer, err := oauth.UnsecuredToken(claims, time.Now())
 	mustEqual(c.t, err, nil)
 	c.roundTrip(handshake(auth.OAuthBearer), 1, &wire.SaslHandshakeResponse{})
-	c.roundTrip(token(string(auth.BearerMessage(bearer))), 1, &wire.SaslAuthenticateResponse{})
+	c.roundTrip(token("n,,\x01auth=Bearer "+bearer+"\x01\x01"), 1, &wire.SaslAuthenticateResponse{})
 	return c
 }
 

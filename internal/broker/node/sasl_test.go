@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
@@ -184,7 +185,7 @@ func TestNodesAuthenticateWithoutMetadata(t *testing.T) {
 	n := start(t, t.TempDir(), withLogins()...)
 	defer n.stop()
 	for password, right := range map[string]bool{"secret": true, "wrong": false} {
-		_, err := peer.Login{Mechanism: auth.ScramSHA256, User: "node", Password: password}.Do(n.raw().c, "test")
+		_, err := peer.LogIn(n.raw().c, "", "test", &clientsecurity.Login{Mechanism: auth.ScramSHA256, User: "node", Password: password})
 		if (err == nil) != right {
 			t.Errorf("%s: %v", password, err)
 		}

@@ -7,26 +7,19 @@ import (
 	"net"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
-
-// Login holds the SASL credentials with which a node authenticates to other nodes.
-type Login struct {
-	Mechanism, User, Password string
-	// Token returns an OAUTHBEARER token, which is used instead of User and Password.
-	Token func(context.Context) (string, error)
-	// Message, if set, replaces the credentials. It returns the only message of OAUTHBEARER or AWS_MSK_IAM.
-	Message func(context.Context) ([]byte, error)
-}
 
 // ErrLogin indicates that authentication failed. It does not imply that the other node is unhealthy.
 var ErrLogin = errors.New("authentication failed")
 
-// Do authenticates on a new connection and returns the session lifetime, or 0 if it is unlimited. The caller must set a
-// deadline on nc.
-func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) {
-	message, err := l.message()
+// LogIn authenticates on a new connection to an address, and returns the session lifetime, or 0 if it is unlimited. The caller must set
+// a deadline on nc.
+func LogIn(nc net.Conn, address, clientID string, l *clientsecurity.Login) (life time.Duration, _ error) {
+	ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
+	defer cancel()
+	session, message, err := l.Authenticate(ctx, address)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrLogin, err)
 	}
@@ -38,68 +31,24 @@ func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) 
 	if handshake.ErrorCode != wire.None {
 		return 0, fmt.Errorf("%w: %s: %w (enabled mechanisms: %v)", ErrLogin, l.Mechanism, handshake.ErrorCode, handshake.Mechanisms)
 	}
-	send := func(token []byte) ([]byte, error) {
+	for done := false; !done; {
 		var resp wire.SaslAuthenticateResponse
-		if err := x.roundTrip(&wire.SaslAuthenticateRequest{AuthBytes: token}, authenticateVersion, &resp); err != nil {
-			return nil, err
+		if err := x.roundTrip(&wire.SaslAuthenticateRequest{AuthBytes: message}, authenticateVersion, &resp); err != nil {
+			return 0, err
 		}
 		if resp.ErrorCode != wire.None {
 			reason := resp.ErrorCode.Error()
 			if resp.ErrorMessage != nil {
 				reason = *resp.ErrorMessage
 			}
-			return nil, fmt.Errorf("%w: %s", ErrLogin, reason)
+			return 0, fmt.Errorf("%w: %s", ErrLogin, reason)
 		}
 		life = time.Duration(resp.SessionLifetimeMs) * time.Millisecond
-		return resp.AuthBytes, nil
-	}
-	switch l.Mechanism {
-	case auth.Plain:
-		_, err = send(auth.PlainToken(l.User, l.Password))
-	case auth.MSKIAM:
-		_, err = send(message)
-	case auth.OAuthBearer:
-		var rejection []byte
-		if rejection, err = send(message); err == nil && len(rejection) > 0 {
-			_, err = send(auth.BearerRejected)
-		}
-	default:
-		err = l.doScram(send)
-	}
-	return life, err
-}
-
-// message returns nil for the mechanisms that use a password.
-func (l Login) message() ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
-	defer cancel()
-	switch {
-	case l.Message != nil:
-		return l.Message(ctx)
-	case l.Mechanism == auth.OAuthBearer:
-		token, err := l.Token(ctx)
-		return auth.BearerMessage(token), err
-	}
-	return nil, nil
-}
-
-func (l Login) doScram(send func([]byte) ([]byte, error)) error {
-	client, err := auth.NewScramClient(l.Mechanism, l.User, l.Password)
-	if err != nil {
-		return err
-	}
-	for challenge := []byte(nil); ; {
-		token, err := client.Step(challenge)
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrLogin, err)
-		}
-		if token == nil {
-			return nil
-		}
-		if challenge, err = send(token); err != nil {
-			return err
+		if done, message, err = session.Challenge(resp.AuthBytes); err != nil {
+			return 0, fmt.Errorf("%w: %w", ErrLogin, err)
 		}
 	}
+	return life, nil
 }
 
 const (

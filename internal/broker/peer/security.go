@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // Security holds the TLS and SASL settings of outgoing connections.
 type Security struct {
 	// TLS returns the settings for a connection to a host. It is nil without TLS, as Login is without SASL.
 	TLS      func(host string) *tls.Config
-	Login    *Login
+	Login    *clientsecurity.Login
 	ClientID string
 }
 
@@ -55,6 +57,6 @@ func (s Security) authenticate(address string, nc net.Conn) (net.Conn, error) {
 	if s.Login == nil {
 		return nc, nil
 	}
-	life, err := s.Login.Do(nc, s.ClientID)
+	life, err := LogIn(nc, address, s.ClientID, s.Login)
 	return Limited(nc, life), err
 }

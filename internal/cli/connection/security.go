@@ -34,5 +34,5 @@ func SecurityOptions(props Props, wrap func(dialFunc) dialFunc) ([]kgo.Opt, erro
 	if err := s.Login.Prefetch(context.Background()); err != nil {
 		return nil, ConfigError(err.Error())
 	}
-	return append(opts, kgo.SASL(s.Login.SASL())), nil
+	return append(opts, kgo.SASL(s.Login)), nil
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/client/manage/resources"
 	"github.com/brolga-io/brolga/internal/model/auth/provision"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 const defaultMechanism = "SCRAM-SHA-512"
@@ -198,11 +198,7 @@ func (c Cluster) authenticate(ctx context.Context, u user, mechanism string) err
 	if mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism); len(mechanisms) == 0 {
 		return kerr.UnsupportedSaslMechanism
 	}
-	credentials := scram.Auth{User: u.Name, Pass: u.password}
-	login := credentials.AsSha512Mechanism()
-	if login.Name() != mechanism {
-		login = credentials.AsSha256Mechanism()
-	}
+	login := &clientsecurity.Login{Mechanism: mechanism, User: u.Name, Password: u.password}
 	// The dialer includes TLS. The other options are left out, because their hooks would report the failed attempt.
 	dial := c.Kafka.OptValue(kgo.Dialer).(func(context.Context, string, string) (net.Conn, error))
 	seeds := c.Kafka.OptValue(kgo.SeedBrokers).([]string)

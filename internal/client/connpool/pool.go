@@ -73,7 +73,7 @@ func Open(o Options, now func() time.Time) (*Pool, error) {
 		security.Login = o.Login.settings()
 	}
 	if security.Login != nil {
-		p.ClientOptions = append(p.ClientOptions, kgo.SASL(security.Login.SASL()))
+		p.ClientOptions = append(p.ClientOptions, kgo.SASL(security.Login))
 	}
 	if dial := dialer(o.Dial, security.TLS); dial != nil {
 		p.ClientOptions = append(p.ClientOptions, kgo.Dialer(dial))

@@ -106,9 +106,3 @@ func tokenText(s string) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '-' && r != '_' && r != '.'
 	})
 }
-
-// BearerMessage returns the client's first message.
-func BearerMessage(token string) []byte { return []byte("n,,\x01auth=Bearer " + token + "\x01\x01") }
-
-// BearerRejected is the message with which a client acknowledges that its token was rejected.
-var BearerRejected = []byte{1}

@@ -13,7 +13,7 @@ func TestBearerMessages(t *testing.T) {
 		"n,,\x01auth=Bearer a.b-_C9\x01\x01":                       "/a.b-_C9",
 		"n,a=x=2Cy=3D,\x01auth=bearer  t\x01\x01":                  "x,y=/t",
 		"n,,\x01host=h\x01auth=Bearer t\x01trace=a b=c\x01\x01":    "/t",
-		string(BearerMessage("t")):                                 "/t",
+		"n,,\x01auth=Bearer t\x01\x01":                             "/t",
 		"":                                                         "",
 		"\x01":                                                     "",
 		"n,,\x01auth=Bearer t\x01":                                 "",

@@ -28,25 +28,25 @@ func scramOf(t testing.TB, mechanism, password, salt string) ScramCredential {
 // login runs a SCRAM exchange between a client and a server. change may modify the client's messages.
 func login(t *testing.T, s *ScramServer, mechanism, user, password string, change func(step int, token string) string) (string, error) {
 	t.Helper()
-	c := must(NewScramClient(mechanism, user, password))(t)
+	c := must(scramHash(mechanism).NewClientUnprepped(user, password, ""))(t).NewConversation()
 	var response []byte
 	for step := range 3 {
-		token, err := c.Step(response)
+		token, err := c.Step(string(response))
 		if err != nil {
 			return "", err
 		}
-		if token == nil {
+		if c.Done() {
 			t.Fatal("the client has ended before the server")
 		}
 		if change != nil {
-			token = []byte(change(step, string(token)))
+			token = change(step, token)
 		}
 		var user string
-		if response, user, err = s.Step(token); err != nil {
+		if response, user, err = s.Step([]byte(token)); err != nil {
 			return "", err
 		}
 		if user != "" {
-			if rest, err := c.Step(response); rest != nil || err != nil {
+			if rest, err := c.Step(string(response)); !c.Valid() || err != nil {
 				t.Errorf("the client does not believe the server: %q, %v", rest, err)
 			}
 			return user, nil
@@ -133,20 +133,6 @@ func TestScramRejectsReplayedExchange(t *testing.T) {
 	}
 }
 
-// TestScramClientLimitsItsWork verifies that the client rejects iteration counts that are too low or too high.
-func TestScramClientLimitsItsWork(t *testing.T) {
-	for iterations, accepted := range map[string]bool{
-		"1": false, "4095": false, "4096": true, "2000000000": false, "99999999999999999999": false,
-	} {
-		c := must(NewScramClient(ScramSHA256, "alice", "pw"))(t)
-		first := must(c.Step(nil))(t)
-		_, nonce, _ := strings.Cut(string(first), ",r=")
-		if _, err := c.Step([]byte("r=" + nonce + "x,s=c2FsdA==,i=" + iterations)); (err == nil) != accepted {
-			t.Errorf("%s iterations: %v", iterations, err)
-		}
-	}
-}
-
 // TestFakeSaltIsStable verifies that a user gets the same salt and iteration count on every attempt, whether or not
 // the user exists. Unknown users get the iteration counts of real users.
 func TestFakeSaltIsStable(t *testing.T) {
@@ -195,9 +181,6 @@ func TestPlainRejectsImpersonationAndMalformedMessages(t *testing.T) {
 			t.Errorf("%.20q: %q, %v", token, got, err)
 		}
 	}
-	if token := PlainToken("alice", "pw"); string(token) != "\x00alice\x00pw" {
-		t.Errorf("%q", token)
-	}
 }
 
 func FuzzLogins(f *testing.F) {
@@ -216,22 +199,6 @@ func FuzzLogins(f *testing.F) {
 		}
 		if user, err := (PlainUsers{"a": {}}).Check(first); err == nil {
 			t.Errorf("%q logged in", user)
-		}
-	})
-}
-
-// FuzzScramClient verifies that a server cannot authenticate to a client without knowing the password.
-func FuzzScramClient(f *testing.F) {
-	f.Add([]byte("x,s=c2FsdA==,i=4096"), []byte("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="))
-	f.Add([]byte(",s=,i=0,m=x"), []byte("e=other-error"))
-	f.Fuzz(func(t *testing.T, first, last []byte) {
-		c := must(NewScramClient(ScramSHA256, "alice", "pw"))(t)
-		_, nonce, _ := strings.Cut(string(must(c.Step(nil))(t)), ",r=")
-		if _, err := c.Step(append([]byte("r="+nonce), first...)); err != nil {
-			return
-		}
-		if rest, err := c.Step(last); err == nil {
-			t.Errorf("%q is believed, and answered with %q", last, rest)
 		}
 	})
 }

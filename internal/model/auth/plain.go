@@ -50,9 +50,6 @@ func (u PlainUsers) Check(token []byte) (string, error) {
 	return name, nil
 }
 
-// PlainToken returns the message that a client sends.
-func PlainToken(user, password string) []byte { return []byte("\x00" + user + "\x00" + password) }
-
 // LoginError is an authentication failure. Its text is sent to the client.
 type LoginError struct {
 	text string

@@ -9,7 +9,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/xdg-go/scram"
@@ -212,40 +211,4 @@ func (s *ScramServer) finishRepeatedNonce(message string) (response string, vali
 		return "", false
 	}
 	return "v=" + base64.StdEncoding.EncodeToString(sign(s.credential.ServerKey)), true
-}
-
-// ScramClient is the client side of a SCRAM exchange.
-type ScramClient struct{ conversation *scram.ClientConversation }
-
-// NewScramClient starts an exchange.
-func NewScramClient(mechanism, user, password string) (*ScramClient, error) {
-	// Kafka stores user names and passwords as typed, without the normalization of RFC 4013.
-	client, err := scramHash(mechanism).NewClientUnprepped(user, password, "")
-	if err != nil {
-		return nil, err
-	}
-	return &ScramClient{client.NewConversation()}, nil
-}
-
-// maxIterations limits the work that a server can demand from a client. Kafka allows at most 16,384 iterations; a
-// million take half a second.
-const maxIterations = 1_000_000
-
-// Step processes the server's response, which is empty at first, and returns the next message.
-// It returns nil when the server has proved that it knows the password too.
-func (c *ScramClient) Step(response []byte) ([]byte, error) {
-	if _, count, ok := strings.Cut(string(response), ",i="); ok {
-		count, _, _ = strings.Cut(count, ",")
-		if n, err := strconv.Atoi(count); err != nil || n > maxIterations {
-			return nil, fmt.Errorf("the server requested %s iterations; the maximum is %d", count, maxIterations)
-		}
-	}
-	text, err := c.conversation.Step(string(response))
-	if err != nil {
-		return nil, err
-	}
-	if c.conversation.Done() {
-		return nil, nil
-	}
-	return []byte(text), nil
 }

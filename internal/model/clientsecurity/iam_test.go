@@ -80,7 +80,7 @@ func TestIAMCredentialsAreRenewed(t *testing.T) {
 			t.Errorf("sent %s, want the key %s", got, key)
 		}
 	}
-	if _, _, err := l.SASL().Authenticate(t.Context(), "kafka.internal:9098"); !strings.Contains(fmt.Sprint(err), "set AWS_REGION") {
+	if _, _, err := l.Authenticate(t.Context(), "kafka.internal:9098"); !strings.Contains(fmt.Sprint(err), "set AWS_REGION") {
 		t.Errorf("without a region: %v", err)
 	}
 }
@@ -105,7 +105,7 @@ func TestIAMNeverFallsBackToAnotherIdentity(t *testing.T) {
 		var sent []byte
 		s, err := Translate(saslProps(auth.MSKIAM, auth.IAMModule, c.options), OperatorHost())
 		if err == nil {
-			_, sent, err = s.Login.SASL().Authenticate(t.Context(), mskBroker)
+			_, sent, err = s.Login.Authenticate(t.Context(), mskBroker)
 		}
 		if got := fmt.Sprint(string(sent), err); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got %s", c, got)

@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-// Login holds SASL credentials. It is safe for concurrent use.
+// Login holds SASL credentials. It implements sasl.Mechanism, and is safe for concurrent use.
 type Login struct {
 	Mechanism string
 	// User and Password are for PLAIN and SCRAM. With OAUTHBEARER, User is the optional authorization ID, which a broker rejects unless
@@ -70,63 +70,30 @@ func (l *Login) awsKeys(ctx context.Context) (aws.Auth, error) {
 	return aws.Auth{AccessKey: keys.AccessKeyID, SecretKey: keys.SecretAccessKey, SessionToken: keys.SessionToken, UserAgent: "brolga"}, nil
 }
 
-// SASL returns the mechanism for a franz-go client. Each authentication uses a current token or current AWS credentials.
-func (l *Login) SASL() sasl.Mechanism {
-	password := scram.Auth{User: l.User, Pass: l.Password, IsToken: l.DelegationToken}
+// Name returns the mechanism.
+func (l *Login) Name() string { return l.Mechanism }
+
+// Authenticate starts an exchange with the broker at host:port, with a current token or current AWS credentials.
+func (l *Login) Authenticate(ctx context.Context, address string) (sasl.Session, []byte, error) {
 	switch l.Mechanism {
 	case auth.OAuthBearer:
-		return bearer{l}
+		return l.startBearer(ctx)
 	case auth.MSKIAM:
-		return iam{l}
-	case auth.ScramSHA256:
-		return boundedScram{Mechanism: password.AsSha256Mechanism()}
-	case auth.ScramSHA512:
-		return boundedScram{Mechanism: password.AsSha512Mechanism()}
+		return l.startIAM(ctx, address)
+	case auth.Plain:
+		return plain.Auth{User: l.User, Pass: l.Password}.AsMechanism().Authenticate(ctx, address)
 	}
-	return plain.Auth{User: l.User, Pass: l.Password}.AsMechanism()
+	password := scram.Auth{User: l.User, Pass: l.Password, IsToken: l.DelegationToken}
+	mechanism := password.AsSha512Mechanism()
+	if l.Mechanism == auth.ScramSHA256 {
+		mechanism = password.AsSha256Mechanism()
+	}
+	session, message, err := mechanism.Authenticate(ctx, address)
+	return scramSession{session}, message, err
 }
 
-// bearer is SASL/OAUTHBEARER (RFC 7628). Unlike the library's mechanism, it reports a rejected token as a failed authentication.
-type bearer struct{ login *Login }
-
-// Name implements sasl.Mechanism.
-func (bearer) Name() string { return auth.OAuthBearer }
-
-// Authenticate implements sasl.Mechanism.
-func (b bearer) Authenticate(ctx context.Context, _ string) (sasl.Session, []byte, error) {
-	token, err := b.login.token(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	if strings.Contains(b.login.User+token, "\x01") {
-		return nil, nil, kerr.SaslAuthenticationFailed
-	}
-	header := "n,,"
-	if b.login.User != "" {
-		header = "n,a=" + strings.NewReplacer("=", "=3D", ",", "=2C").Replace(b.login.User) + ","
-	}
-	fields := append([]string{header, "auth=Bearer " + token}, b.login.Extensions...)
-	return b, []byte(strings.Join(fields, "\x01") + "\x01\x01"), nil
-}
-
-// Challenge implements sasl.Session. A broker sends a challenge only to reject the token, and reports the failure once
-// the client has acknowledged it.
-func (bearer) Challenge(challenge []byte) (done bool, response []byte, err error) {
-	if len(challenge) == 0 {
-		return true, nil, nil
-	}
-	return false, auth.BearerRejected, nil
-}
-
-// iam is the library's AWS_MSK_IAM, with errors that say what to do.
-type iam struct{ login *Login }
-
-// Name implements sasl.Mechanism.
-func (iam) Name() string { return auth.MSKIAM }
-
-// Authenticate implements sasl.Mechanism.
-func (m iam) Authenticate(ctx context.Context, address string) (sasl.Session, []byte, error) {
-	keys, err := m.login.awsKeys(ctx)
+func (l *Login) startIAM(ctx context.Context, address string) (sasl.Session, []byte, error) {
+	keys, err := l.awsKeys(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -137,23 +104,45 @@ func (m iam) Authenticate(ctx context.Context, address string) (sasl.Session, []
 	return session, message, nil
 }
 
-// boundedScram rejects a server that asks for a million iterations or more, which the library would compute without any way to
-// interrupt it. Kafka's maximum is 16,384.
-type boundedScram struct {
-	sasl.Mechanism
-	session sasl.Session
+func (l *Login) startBearer(ctx context.Context) (sasl.Session, []byte, error) {
+	token, err := l.token(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if strings.Contains(l.User+token, "\x01") {
+		return nil, nil, kerr.SaslAuthenticationFailed
+	}
+	header := "n,,"
+	if l.User != "" {
+		header = "n,a=" + strings.NewReplacer("=", "=3D", ",", "=2C").Replace(l.User) + ","
+	}
+	fields := append([]string{header, "auth=Bearer " + token}, l.Extensions...)
+	return bearerSession{}, []byte(strings.Join(fields, "\x01") + "\x01\x01"), nil
 }
 
-// Authenticate implements sasl.Mechanism.
-func (m boundedScram) Authenticate(ctx context.Context, address string) (sasl.Session, []byte, error) {
-	session, message, err := m.Mechanism.Authenticate(ctx, address)
-	return boundedScram{session: session}, message, err
+// bearerSession is SASL/OAUTHBEARER (RFC 7628). Unlike the library's, it reports a rejected token as a failed authentication.
+type bearerSession struct{}
+
+// Challenge implements sasl.Session. A broker sends a challenge only to reject the token, and reports the failure once
+// the client has acknowledged it.
+func (bearerSession) Challenge(challenge []byte) (done bool, response []byte, err error) {
+	if len(challenge) == 0 {
+		return true, nil, nil
+	}
+	return false, []byte{1}, nil
 }
+
+// scramSession protects the library's session from a hostile server.
+type scramSession struct{ sasl.Session }
 
 // Challenge implements sasl.Session.
-func (m boundedScram) Challenge(challenge []byte) (done bool, response []byte, err error) {
-	if regexp.MustCompile(`,i=[^,]{7}`).Match(challenge) {
-		return false, nil, fmt.Errorf("the server asks for too many SCRAM iterations: %w", kerr.SaslAuthenticationFailed)
+func (s scramSession) Challenge(challenge []byte) (done bool, response []byte, err error) {
+	if regexp.MustCompile(`,i=[^,]{7}`).Match(challenge) { // hashing cannot be interrupted; Kafka's maximum is 16,384
+		return false, nil, fmt.Errorf("the server requested a million SCRAM iterations or more: %w", kerr.SaslAuthenticationFailed)
 	}
-	return m.session.Challenge(challenge)
+	if done, response, err = s.Session.Challenge(challenge); err != nil {
+		reason, _, _ := strings.Cut(err.Error(), ";") // the rest is a signature that is derived from the password
+		return false, nil, fmt.Errorf("%.200s: %w", reason, kerr.SaslAuthenticationFailed)
+	}
+	return done, response, nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/oauth"
@@ -40,7 +41,7 @@ func mustLogin(t *testing.T, props map[string]string) *Login {
 
 func firstMessage(t *testing.T, l *Login, address string) string {
 	t.Helper()
-	_, message, err := l.SASL().Authenticate(t.Context(), address)
+	_, message, err := l.Authenticate(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,15 +135,46 @@ func TestZeroHostLendsNothing(t *testing.T) {
 	}
 }
 
-func TestServerCannotDemandEndlessHashing(t *testing.T) {
-	l := &Login{Mechanism: auth.ScramSHA256, User: "a", Password: "b"}
-	for iterations, want := range map[string]error{"16384": nil, "1000000": kerr.SaslAuthenticationFailed} {
-		session, first, _ := l.SASL().Authenticate(t.Context(), "a:1")
-		_, nonce, _ := strings.Cut(string(first), ",r=")
-		if _, _, err := session.Challenge([]byte("r=" + nonce + "x,s=c2FsdA==,i=" + iterations)); !errors.Is(err, want) {
-			t.Errorf("%s iterations: got %v, want %v", iterations, err, want)
+func startScram(t *testing.T) (_ sasl.Session, nonce string) {
+	l := &Login{Mechanism: auth.ScramSHA256, User: "alice", Password: "pw"}
+	session, first, _ := l.Authenticate(t.Context(), "a:1")
+	_, nonce, _ = strings.Cut(string(first), ",r=")
+	return session, nonce
+}
+
+func TestScramErrorQuotesNoSignature(t *testing.T) {
+	c, nonce := startScram(t)
+	c.Challenge([]byte("r=" + nonce + "x,s=c2FsdA==,i=4096"))
+	if _, _, err := c.Challenge([]byte("v=x")); !errors.Is(err, kerr.SaslAuthenticationFailed) || strings.Contains(err.Error(), "=") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// TestScramClientLimitsItsWork verifies that the client rejects iteration counts that are too low or too high.
+func TestScramClientLimitsItsWork(t *testing.T) {
+	for iterations, accepted := range map[string]bool{
+		"1": false, "4095": false, "4096": true, "2000000000": false, "99999999999999999999": false,
+	} {
+		c, nonce := startScram(t)
+		if _, _, err := c.Challenge([]byte("r=" + nonce + "x,s=c2FsdA==,i=" + iterations)); (err == nil) != accepted {
+			t.Errorf("%s iterations: %v", iterations, err)
 		}
 	}
+}
+
+// FuzzScramClient verifies that a server cannot authenticate to a client without knowing the password.
+func FuzzScramClient(f *testing.F) {
+	f.Add([]byte("x,s=c2FsdA==,i=4096"), []byte("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="))
+	f.Add([]byte(",s=,i=0,m=x"), []byte("e=other-error"))
+	f.Fuzz(func(t *testing.T, first, last []byte) {
+		c, nonce := startScram(t)
+		if _, _, err := c.Challenge(append([]byte("r="+nonce), first...)); err != nil {
+			return
+		}
+		if _, rest, err := c.Challenge(last); err == nil {
+			t.Errorf("%q is believed, and answered with %q", last, rest)
+		}
+	})
 }
 
 func FuzzTranslate(f *testing.F) {

@@ -22,6 +22,7 @@ import (
 	"github.com/brolga-io/brolga/internal/broker/server/security"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/authtest"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -40,7 +41,7 @@ func TestNodeCredentialIsValidOnlyWhereNodesUseIt(t *testing.T) {
 	for _, listener := range []string{"IN", "OUT", "NEXT"} {
 		for _, mechanism := range []string{auth.ScramSHA256, auth.ScramSHA512} {
 			nc := must(net.Dial("tcp", n.Address(listener)))(t)
-			_, err := peer.Login{Mechanism: mechanism, User: "node", Password: "pw"}.Do(nc, "test")
+			_, err := peer.LogIn(nc, "", "test", &clientsecurity.Login{Mechanism: mechanism, User: "node", Password: "pw"})
 			nc.Close()
 			if want := listener != "OUT" && mechanism == auth.ScramSHA256; (err == nil) != want {
 				t.Errorf("%s on %s: got %v, want success: %t", mechanism, listener, err, want)
@@ -100,7 +101,7 @@ func TestServerReadsJAASFile(t *testing.T) {
 	cfg := &config.Effective{Static: must(config.LoadFrom(config.Standalone(), withOAuth("sasl.enabled.mechanisms=PLAIN"), env))(t)}
 	s := must(security.Open(func() *config.Effective { return cfg }, slog.New(slog.DiscardHandler)))(t)
 	defer s.Close()
-	must(s.Logins("SASL_PLAINTEXT").Plain.Check(auth.PlainToken("app", "secret")))(t)
+	must(s.Logins("SASL_PLAINTEXT").Plain.Check([]byte("\x00app\x00secret")))(t)
 }
 
 func TestDynamicConfigsCannotEscalateOrCrash(t *testing.T) {

@@ -3,9 +3,9 @@ package security
 import (
 	"time"
 
-	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/model/auth"
 	"github.com/brolga-io/brolga/internal/model/auth/oauth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // tokenSettings returns the configuration of OAUTHBEARER on a listener. Its keys may have the
@@ -25,7 +25,7 @@ func (s *Listeners) loadTokens(next *auth.Logins, l *listenerLogins, settings oa
 		if err != nil {
 			return err
 		}
-		l.own = &peer.Login{Mechanism: auth.OAuthBearer, Token: token}
+		l.own = &clientsecurity.Login{Mechanism: auth.OAuthBearer, Token: token}
 	}
 	if !listens {
 		return nil

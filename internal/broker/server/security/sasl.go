@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
 )
 
@@ -18,7 +18,7 @@ import (
 // listener on other nodes.
 type listenerLogins struct {
 	current   *auth.Logins
-	own       *peer.Login
+	own       *clientsecurity.Login
 	nodeUsers []string // the users as which nodes authenticate with a password
 	closeKeys func()   // stops the key refresh of current.Tokens
 }
@@ -162,7 +162,7 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 		return nil
 	}
 	if own {
-		l.own = &peer.Login{Mechanism: mechanism, User: user, Password: password}
+		l.own = &clientsecurity.Login{Mechanism: mechanism, User: user, Password: password}
 	}
 	if forNodes {
 		l.nodeUsers = append(l.nodeUsers, user)

@@ -33,8 +33,7 @@ func (c credentials) classify(err error) error {
 
 func (c credentials) sasl() sasl.Mechanism {
 	token := func(context.Context) (string, error) { return c.secret, nil }
-	login := clientsecurity.Login{Mechanism: c.mechanism, User: c.user, Password: c.secret, Token: token}
-	return login.SASL()
+	return &clientsecurity.Login{Mechanism: c.mechanism, User: c.user, Password: c.secret, Token: token}
 }
 
 func (k *Cluster) connect(login credentials) (*kgo.Client, error) {
