@@ -1,3 +1,3 @@
-// Package base contains general helpers, such as clocks, file systems, HTTP servers, logging and rate limits. They know nothing about
-// topics or the Kafka protocol, and import none of the other directories.
+// Package base contains general helpers, such as clocks, file systems, HTTP servers, logging and rate limits. They implement no part of
+// the Kafka protocol, and import none of the other directories.
 package base

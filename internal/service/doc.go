@@ -1,4 +1,4 @@
 // Package service contains the servers that are Kafka clients: the console, the HTTP proxy, the schema registry and the table writer.
-// They use the Kafka protocol even inside a broker's process, so each can also run alone, and with Apache Kafka. They never import broker.
+// They use the Kafka protocol even inside a broker's process, so each can also run alone. They never import broker.
 // Code that a service shares with the commands belongs in client.
 package service

@@ -3,9 +3,12 @@ package connection
 import (
 	"context"
 	"os"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
 
+	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
@@ -34,5 +37,18 @@ func SecurityOptions(props Props, wrap func(dialFunc) dialFunc) ([]kgo.Opt, erro
 	if err := s.Login.Prefetch(context.Background()); err != nil {
 		return nil, ConfigError(err.Error())
 	}
-	return append(opts, kgo.SASL(s.Login)), nil
+	return append(opts, kgo.SASL(patientLogin{s.Login})), nil
+}
+
+// patientLogin waits out an outage of the source of its credentials, because a failed login is fatal to producers and consumers.
+type patientLogin struct{ *clientsecurity.Login }
+
+// Authenticate implements sasl.Mechanism. It waits for up to two minutes, the default of delivery.timeout.ms.
+func (l patientLogin) Authenticate(ctx context.Context, address string) (sasl.Session, []byte, error) {
+	for end := time.Now().Add(2 * time.Minute); l.Prefetch(ctx) != nil && time.Now().Before(end); {
+		if err := sched.Sleep(ctx, time.Second); err != nil {
+			return nil, nil, err
+		}
+	}
+	return l.Login.Authenticate(ctx, address)
 }

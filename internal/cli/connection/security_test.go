@@ -1,12 +1,17 @@
 package connection
 
 import (
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 func TestSecurityConfigErrors(t *testing.T) {
@@ -62,5 +67,22 @@ func TestToolsReadJAASFile(t *testing.T) {
 		if entry, err := Host().JAAS(Props{"sasl.jaas.config": inline}, auth.Plain); err != nil || entry.Options["username"] != want {
 			t.Errorf("got %v, %v, want the user %s", entry, err, want)
 		}
+	}
+}
+
+func TestLoginWaitsOutAnOutageOfTheProvider(t *testing.T) {
+	for outage, ok := range map[time.Duration]bool{0: true, time.Minute: true, time.Hour: false} {
+		synctest.Test(t, func(t *testing.T) {
+			recovery := time.Now().Add(outage)
+			login := patientLogin{&clientsecurity.Login{Mechanism: auth.OAuthBearer, Token: func(context.Context) (string, error) {
+				if time.Now().Before(recovery) {
+					return "", errors.New("unavailable")
+				}
+				return "token", nil
+			}}}
+			if _, _, err := login.Authenticate(t.Context(), "a:1"); (err == nil) != ok {
+				t.Errorf("after an outage of %v: %v", outage, err)
+			}
+		})
 	}
 }

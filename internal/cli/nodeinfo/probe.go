@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/cli/connection"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // probeStepTimeout is the timeout for each step of a probe. Clients wait longer, but a broker that is this slow is
@@ -97,8 +98,10 @@ func (p *ProbeResult) explain(err error) {
 	}
 	p.rejected = true
 	switch rejection := connection.AuthenticationError(err); {
+	case errors.As(err, new(clientsecurity.CredentialsError)):
+		p.Failure = "is reachable, but this client cannot log in: " + err.Error()
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
-		p.Failure = "rejected the credentials (" + rejection.Text + "): check the user, the password and the SASL mechanism"
+		p.Failure = "rejected the credentials (" + rejection.Text + "): check the user, its password or token, and the SASL mechanism"
 	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):
 		p.Failure = "does not accept this SASL mechanism: choose another one, or connect without SASL"
 	case rejection != nil:

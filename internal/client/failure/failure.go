@@ -86,6 +86,8 @@ func Explain(err error) (f *Error, ok bool) {
 		f = ofKafka(rejection.Code)
 		f.Message = cmp.Or(wording.Clip(rejection.Message, 1000), f.Message)
 		return f, true
+	case errors.Is(err, kerr.SaslAuthenticationFailed): // the client has added the broker's reason
+		return &Error{Status: http.StatusBadRequest, Code: kerr.SaslAuthenticationFailed.Message, Message: wording.Clip(err.Error(), 500)}, true
 	case errors.As(err, &kafka):
 		return ofKafka(kafka), true
 	case errors.Is(err, ErrStalled):

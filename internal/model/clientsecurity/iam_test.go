@@ -34,7 +34,7 @@ func isolateAWS(t *testing.T) {
 			t.Setenv(name, "")
 		}
 	}
-	t.Setenv("HOME", t.TempDir())
+	t.Setenv("HOME", os.DevNull)
 	var issued atomic.Int64
 	role := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		n := issued.Add(1)
@@ -74,7 +74,7 @@ func TestIAMSignatureEqualsThatOfAWS(t *testing.T) {
 
 func TestIAMCredentialsAreRenewed(t *testing.T) {
 	isolateAWS(t)
-	l := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, "awsDebugCreds=true"))
+	l := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, "awsDebugCreds=true awsProfileName=default"))
 	for _, key := range []string{"ROLE1/", "ROLE2/", "ROLE2/"} {
 		if got := firstMessage(t, l, mskBroker); !strings.Contains(got, key) {
 			t.Errorf("sent %s, want the key %s", got, key)

@@ -214,21 +214,16 @@ func (h Host) tokenLogin(p properties, options map[string]string) (_ *Login, err
 
 // iamLogin takes the options of MSKCredentialProvider in AWS's library aws-msk-iam-auth.
 func (h Host) iamLogin(options map[string]string) (_ *Login, err error) {
-	profile := options["awsProfileName"]
 	for _, option := range slices.Sorted(maps.Keys(options)) {
 		switch option {
 		case "awsProfileName":
 		case "awsDebugCreds", "awsMaxRetries", "awsMaxBackOffTimeMs", "awsStsRegion": // they do not select an identity
-		case "awsAddDefaultProviders":
-			if profile == "" && options[option] != "true" {
-				return nil, invalidJAAS("%s=false requires awsProfileName", option)
-			}
 		default:
 			return nil, invalidJAAS("the option %s is not supported. To use another identity, run this process with its IAM role, "+
 				"or select a profile with awsProfileName", option)
 		}
 	}
 	l := &Login{Mechanism: auth.MSKIAM}
-	l.AWS, err = h.AWS(profile)
+	l.AWS, err = h.AWS(options["awsProfileName"])
 	return l, err
 }

@@ -77,7 +77,7 @@ func TestErrorsNameTheSettingAndNoSecret(t *testing.T) {
 		{"extension_a is not", saslProps(auth.OAuthBearer, auth.OAuthModule, client+`extension_a="b\001auth=hunter2"`, endpoint)},
 		{"awsRoleArn is not supported", saslProps(auth.MSKIAM, auth.IAMModule, `awsRoleArn="r" awsRoleSecretAccessKey="hunter2"`)},
 		{"awsRoleArn is not supported", saslProps(auth.OAuthBearer, auth.OAuthModule, `awsRoleArn="r"`, loginHandlerKey+"="+iamBearerHandler)},
-		{"requires awsProfileName", saslProps(auth.MSKIAM, auth.IAMModule, `awsAddDefaultProviders="false"`)},
+		{"awsAddDefaultProviders is not", saslProps(auth.MSKIAM, auth.IAMModule, `awsAddDefaultProviders="false"`)},
 	} {
 		_, err := Translate(c.props, OperatorHost())
 		if got := fmt.Sprint(err); !strings.Contains(got, c.want) || strings.Contains(got, "hunter2") {

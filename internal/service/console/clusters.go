@@ -133,7 +133,7 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 	var all []ClusterOptions
 	for _, c := range saved.Clusters {
 		if _, err := connpool.VisitorSecurity(c.Properties); err != nil { // earlier releases accepted malformed JAAS lines
-			cs.s.log.Warn("Ignoring a saved cluster with invalid properties; add it again", "cluster", wording.Clip(c.Name, 100), "err", err)
+			cs.s.log.Warn("Dropping a saved cluster with invalid properties; add it again", "cluster", wording.Clip(c.Name, 100), "err", err)
 			continue
 		}
 		o, err := cs.addedOptions(c.NewCluster)

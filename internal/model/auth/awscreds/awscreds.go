@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -37,12 +38,16 @@ func Default(region string) *credentials.Credentials {
 // ForProfile is like Default, but never replaces the selected identity with another. If name or AWS_PROFILE selects a profile, there
 // is no fallback, and a profile that assumes a role is an error. It makes no request.
 func ForProfile(name string) (*credentials.Credentials, error) {
+	if name == "default" && len(profileKeys(name)) == 0 {
+		name = "" // Kafka UI's examples name this profile, also where the credentials come from a role
+	}
 	if keys, _ := new(credentials.EnvAWS).Retrieve(); name == "" && !keys.SignerType.IsAnonymous() {
 		return Default(""), nil
 	}
 	name = cmp.Or(name, os.Getenv("AWS_PROFILE"))
-	if err := checkNoRole(cmp.Or(name, "default")); err != nil {
-		return nil, err
+	if profile := cmp.Or(name, "default"); slices.Contains(profileKeys(profile), "role_arn") { // minio-go would ignore it
+		return nil, fmt.Errorf("the AWS profile %s assumes a role (role_arn), which is not supported: run this process with that role, "+
+			"or select a profile whose credential_process assumes it", profile)
 	}
 	if name == "" {
 		return Default(""), nil
@@ -51,20 +56,15 @@ func ForProfile(name string) (*credentials.Credentials, error) {
 	return credentials.New(&providerChain{providers: only, places: "the AWS profile " + name}), nil
 }
 
-// checkNoRole rejects a profile with role_arn, which minio-go ignores.
-func checkNoRole(profile string) error {
-	home, _ := os.UserHomeDir() // without one, the default files do not exist
-	files, err := ini.LooseLoad(
-		cmp.Or(os.Getenv("AWS_CONFIG_FILE"), filepath.Join(home, ".aws", "config")),
-		cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(home, ".aws", "credentials")))
-	if err != nil { // it may quote a line with a secret
-		return errors.New("failed to read the AWS config and credentials files: check their permissions and syntax")
+// profileKeys returns the names of a profile's settings in the files that this process can read.
+func profileKeys(profile string) (keys []string) {
+	for variable, name := range map[string]string{"AWS_CONFIG_FILE": "config", "AWS_SHARED_CREDENTIALS_FILE": "credentials"} {
+		path := cmp.Or(os.Getenv(variable), filepath.Join(os.Getenv("HOME"), ".aws", name))
+		if file, err := ini.LoadSources(ini.LoadOptions{SkipUnrecognizableLines: true}, path); err == nil {
+			keys = slices.Concat(keys, file.Section(profile).KeyStrings(), file.Section("profile "+profile).KeyStrings())
+		}
 	}
-	if files.Section(profile).HasKey("role_arn") || files.Section("profile "+profile).HasKey("role_arn") {
-		return fmt.Errorf("the AWS profile %s assumes a role (role_arn), which is not supported: run this process with that role, "+
-			"or select a profile whose credential_process assumes it", profile)
-	}
-	return nil
+	return keys
 }
 
 // providerChain uses the first provider that has credentials. Unlike minio-go's chain, it fails if there is none instead

@@ -67,7 +67,7 @@ func (s Settings) rules() []rule {
 		{match: `(SPRINGSECURITYUSER(NAME|PASSWORD)|DYNAMICCONFIG(ENABLED|PATH)|SERVERSERVLETCONTEXTPATH)=`},
 		{match: `SPRINGCONFIG(NAME|(ADDITIONAL)?LOCATION)=|SPRINGCONFIGIMPORT=(optional:)?(file:)?[^:]*$`},
 		{match: cluster + `READONLY=`, refuse: "its value is not a Boolean. Use true or false"},
-		{match: cluster + `\w+=(PLAINTEXT$|` + off + `)|` + cluster + `\w*PROPERTIES(\w+(MS|SECONDS|MANAGERALGORITHM)=|SASLLOGINREFRESH)`,
+		{match: cluster + `\w+=(PLAINTEXT$|` + off + `)|` + cluster + `\w*PROPERTIES(\w+(MS|SECONDS|MANAGERALGORITHM)=|SASLOAUTHBEARERJWKS)`,
 			ignore: "the console has no such setting"},
 		{match: cluster + `\w*(SSL|SASL|SECUR|AUTH|READONLY)`,
 			refuse: "the console has no such security setting. See docs/reference/console.md for those that it has"},
