@@ -17,6 +17,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 )
 
 // Client is a connection to a cluster that logs the same warnings as the Java client of its
@@ -138,6 +139,9 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 func AuthenticationError(err error) *java.Exception {
 	if authErr := (*java.Exception)(nil); errors.As(err, &authErr) {
 		return authErr
+	}
+	if errors.As(err, new(clientsecurity.CredentialsError)) {
+		return &java.Exception{Class: java.ErrorsPackage + "SaslAuthenticationException", Text: err.Error(), Cause: err}
 	}
 	failed := kerr.SaslAuthenticationFailed
 	if !errors.Is(err, failed) {

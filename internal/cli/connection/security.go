@@ -2,6 +2,7 @@ package connection
 
 import (
 	"context"
+	"log/slog"
 	"os"
 	"time"
 
@@ -45,10 +46,13 @@ type patientLogin struct{ *clientsecurity.Login }
 
 // Authenticate implements sasl.Mechanism. It waits for up to two minutes, the default of delivery.timeout.ms.
 func (l patientLogin) Authenticate(ctx context.Context, address string) (sasl.Session, []byte, error) {
-	for end := time.Now().Add(2 * time.Minute); l.Prefetch(ctx) != nil && time.Now().Before(end); {
-		if err := sched.Sleep(ctx, time.Second); err != nil {
-			return nil, nil, err
-		}
+	err := l.Prefetch(ctx)
+	if err != nil && ctx.Err() == nil {
+		slog.Warn("Failed to renew the credentials; retrying", "err", err)
+	}
+	end := time.Now().Add(2 * time.Minute)
+	for err != nil && time.Now().Before(end) && sched.Sleep(ctx, time.Second) == nil {
+		err = l.Prefetch(ctx)
 	}
 	return l.Login.Authenticate(ctx, address)
 }

@@ -112,3 +112,19 @@ func TestIAMNeverFallsBackToAnotherIdentity(t *testing.T) {
 		}
 	}
 }
+
+func TestMalformedAWSFileIsNeitherQuotedNorSkipped(t *testing.T) {
+	isolateAWS(t)
+	running := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, "awsProfileName=app"))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", writeFile(t, "[default]\naws_access_key_id=A\naws_secret_access_key hunter2\n"))
+	errs := []error{running.Prefetch(t.Context())}
+	for _, options := range []string{"", "awsProfileName=default"} {
+		_, err := Translate(saslProps(auth.MSKIAM, auth.IAMModule, options), OperatorHost())
+		errs = append(errs, err)
+	}
+	for i, err := range errs {
+		if got := fmt.Sprint(err); !strings.Contains(got, "check its permissions and syntax") || strings.Contains(got, "hunter2") {
+			t.Errorf("case %d: %s", i, got)
+		}
+	}
+}

@@ -117,18 +117,22 @@ func (l *Login) startBearer(ctx context.Context) (sasl.Session, []byte, error) {
 		header = "n,a=" + strings.NewReplacer("=", "=3D", ",", "=2C").Replace(l.User) + ","
 	}
 	fields := append([]string{header, "auth=Bearer " + token}, l.Extensions...)
-	return bearerSession{}, []byte(strings.Join(fields, "\x01") + "\x01\x01"), nil
+	return &bearerSession{}, []byte(strings.Join(fields, "\x01") + "\x01\x01"), nil
 }
 
 // bearerSession is SASL/OAUTHBEARER (RFC 7628). Unlike the library's, it reports a rejected token as a failed authentication.
-type bearerSession struct{}
+type bearerSession struct{ rejected bool }
 
 // Challenge implements sasl.Session. A broker sends a challenge only to reject the token, and reports the failure once
 // the client has acknowledged it.
-func (bearerSession) Challenge(challenge []byte) (done bool, response []byte, err error) {
-	if len(challenge) == 0 {
+func (s *bearerSession) Challenge(challenge []byte) (done bool, response []byte, err error) {
+	switch {
+	case s.rejected:
+		return false, nil, kerr.SaslAuthenticationFailed
+	case len(challenge) == 0:
 		return true, nil, nil
 	}
+	s.rejected = true
 	return false, []byte{1}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -38,33 +39,38 @@ func Default(region string) *credentials.Credentials {
 // ForProfile is like Default, but never replaces the selected identity with another. If name or AWS_PROFILE selects a profile, there
 // is no fallback, and a profile that assumes a role is an error. It makes no request.
 func ForProfile(name string) (*credentials.Credentials, error) {
-	if name == "default" && len(profileKeys(name)) == 0 {
-		name = "" // Kafka UI's examples name this profile, also where the credentials come from a role
-	}
 	if keys, _ := new(credentials.EnvAWS).Retrieve(); name == "" && !keys.SignerType.IsAnonymous() {
 		return Default(""), nil
 	}
 	name = cmp.Or(name, os.Getenv("AWS_PROFILE"))
-	if profile := cmp.Or(name, "default"); slices.Contains(profileKeys(profile), "role_arn") { // minio-go would ignore it
+	profile := cmp.Or(name, "default")
+	switch settings, err := profileSettings(profile); {
+	case err != nil:
+		return nil, err
+	case slices.Contains(settings, "role_arn"): // minio-go would ignore it
 		return nil, fmt.Errorf("the AWS profile %s assumes a role (role_arn), which is not supported: run this process with that role, "+
 			"or select a profile whose credential_process assumes it", profile)
-	}
-	if name == "" {
+	case name == "":
+		return Default(""), nil
+	case name == "default" && len(settings) == 0 && os.Getenv("AWS_PROFILE") == "": // Kafka UI's examples name it even for a role
 		return Default(""), nil
 	}
 	only := []credentials.Provider{&credentials.FileAWSCredentials{Profile: name}}
 	return credentials.New(&providerChain{providers: only, places: "the AWS profile " + name}), nil
 }
 
-// profileKeys returns the names of a profile's settings in the files that this process can read.
-func profileKeys(profile string) (keys []string) {
+// profileSettings returns the names of a profile's settings. Unlike minio-go's, its errors do not quote a line, which may be a secret.
+func profileSettings(profile string) (names []string, _ error) {
 	for variable, name := range map[string]string{"AWS_CONFIG_FILE": "config", "AWS_SHARED_CREDENTIALS_FILE": "credentials"} {
-		path := cmp.Or(os.Getenv(variable), filepath.Join(os.Getenv("HOME"), ".aws", name))
-		if file, err := ini.LoadSources(ini.LoadOptions{SkipUnrecognizableLines: true}, path); err == nil {
-			keys = slices.Concat(keys, file.Section(profile).KeyStrings(), file.Section("profile "+profile).KeyStrings())
+		path := cmp.Or(os.Getenv(variable), filepath.Join(cmp.Or(os.Getenv("HOME"), "/"), ".aws", name))
+		switch file, err := ini.Load(path); {
+		case err == nil:
+			names = slices.Concat(names, file.Section(profile).KeyStrings(), file.Section("profile "+profile).KeyStrings())
+		case !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR):
+			return nil, fmt.Errorf("failed to read %s: check its permissions and syntax, or set %s", path, variable)
 		}
 	}
-	return keys
+	return names, nil
 }
 
 // providerChain uses the first provider that has credentials. Unlike minio-go's chain, it fails if there is none instead
@@ -82,6 +88,10 @@ func (c *providerChain) RetrieveWithCredContext(cc *credentials.CredContext) (va
 		if value, err = p.RetrieveWithCredContext(cc); err == nil && value.AccessKeyID != "" && value.SecretAccessKey != "" {
 			c.current = p
 			return value, nil
+		}
+		if file, ok := p.(*credentials.FileAWSCredentials); ok {
+			_, unreadable := profileSettings(file.Profile)
+			err = cmp.Or(unreadable, err)
 		}
 	}
 	// The cause is not wrapped, because it would look like an error of the store or the broker.
