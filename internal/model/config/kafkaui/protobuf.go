@@ -54,10 +54,12 @@ func (s Settings) ProtobufTypes(prefix string) []ProtobufType {
 		for _, key := range s.find(name + `BYTOPIC:[^=]+=.`) {
 			types = append(types, ProtobufType{s[key], paths, regexp.QuoteMeta(strings.TrimPrefix(key, name+"BYTOPIC:"))})
 		}
-		if s.Get(name) != "" {
-			types = append(types, ProtobufType{s[name], paths, cmp.Or(s.Get(serde+"TOPICVALUESPATTERN"), ".*")})
+		topics := s.Get(serde + "TOPICVALUESPATTERN")
+		otherFormats := s.has(prefix + `(DEFAULTVALUESERDE|SERDE\d+TOPICVALUESPATTERN)=.`)
+		if s.Get(name) != "" && (topics != "" || !otherFormats) {
+			types = append(types, ProtobufType{s[name], paths, cmp.Or(topics, ".*")})
 		}
-		if s.Get(name) != "" && s.Get(prefix+"DEFAULTVALUESERDE") == s.Get(serde+"NAME") {
+		if s.Get(name) != "" && s.Get(prefix+"DEFAULTVALUESERDE") == cmp.Or(s.Get(serde+"NAME"), "ProtobufFile") {
 			defaults = append(defaults, ProtobufType{s[name], paths, ".*"})
 		}
 	}

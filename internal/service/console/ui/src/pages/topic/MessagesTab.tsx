@@ -1,11 +1,11 @@
-import { useRef, useState } from "react";
+import { useEffect, useRef, useState } from "react";
 import { address, seg } from "../../api/client.ts";
 import type { Message, Produced } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { messageId } from "../../lib/message.ts";
 import { useQuery } from "../../lib/url.ts";
 import { CopyDialog } from "./CopyDialog.tsx";
-import { readDeserializers } from "./deserializers.ts";
+import { readDeserializers, storeDeserializers } from "./deserializers.ts";
 import { LiveTail } from "./LiveTail.tsx";
 import { MessageControls } from "./MessageControls.tsx";
 import { MessagePages } from "./MessagePages.tsx";
@@ -31,6 +31,9 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const [generation, setGeneration] = useState(0);
   const [copying, setCopying] = useState(false);
   const view = readView(query, rememberedFields(topic), readDeserializers(id, topic, query));
+  useEffect(() => {
+    if (query.get("valueMessage")) storeDeserializers(id, topic, view.deserializers); // Produce needs a link's type on the other tabs too
+  });
   const selected = query.get("message") ?? "";
   // Opening a record pushes a history entry; moving between records replaces it.
   const open = (m: Message) => set({ message: messageId(m) }, selected !== "", selected ? history.state : { opened: true });

@@ -50,7 +50,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
     : !hex && !draft.eachLine && /^\s*[[{]/.test(text)
       ? parseJson(text)
         ? "Valid JSON"
-        : "Invalid JSON; it will be sent as text"
+        : "Invalid JSON; it will be sent as text, unless the topic has a Protobuf type"
       : undefined;
   return (
     <ChangeDialog<Produced>
@@ -85,7 +85,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
             rows={8}
             first
             source={source("value")}
-            hint={json}
+            hint={valueMessage && !draft.value.schema ? `JSON, which is serialized as ${valueMessage} without a schema ID` : json}
             error={fieldError(dryRun, "messages.0.value")}
             onToggleSchema={toggleSchema("value")}
           />
@@ -130,7 +130,11 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
 function withDefaultSchemas(d: Draft, v: TopicSubjects, named: boolean): Draft {
   const choose = (p: Part, subject: string) =>
     p.schema === undefined && p.text === "" && v.subjects.some((s) => s.name === subject && !s.problem) ? withSchema(p, subject) : p;
-  return { ...d, key: choose(d.key, v.keySubject), value: named || v.valueNamed ? d.value : choose(d.value, v.valueSubject) };
+  return {
+    ...d,
+    key: choose(d.key, v.keySubject),
+    value: named || v.valueNamed ? { ...d.value, schema: undefined } : choose(d.value, v.valueSubject),
+  };
 }
 
 /** Turns a part's schema on or off. A part of an existing record switches between its decoded form and its bytes. */
