@@ -14,7 +14,7 @@ type GroupRow struct {
 	State       string           `json:"state" doc:"Group state, such as Stable, Empty or PreparingRebalance."`
 	Protocol    string           `json:"protocol" doc:"Protocol type, such as consumer or connect."`
 	Coordinator int32            `json:"coordinator" doc:"-1 if unknown."`
-	Members     int              `json:"members"`
+	Members     int              `json:"members" doc:"-1 if they are hidden, because they read a topic that the user may not describe."`
 	Topics      int              `json:"topics"`
 	Lag         jsontype.Int64   `json:"lag" doc:"Total lag; -1 if it is unknown or the group has no committed offsets."`
 	TimeBehind  *jsontype.Millis `json:"timeBehind,omitempty" doc:"Age of the oldest unconsumed record; absent if unknown."`

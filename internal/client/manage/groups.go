@@ -278,7 +278,7 @@ func (c *Operation) NoResponseYet() error {
 // GroupRow summarizes a group, with its lag behind the end offsets e.
 func (k *Cluster) GroupRow(s *sampler.Group, e *sampler.Ends) GroupRow {
 	return GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
-		Members: len(s.Members), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Trend(""),
+		Members: s.MemberCount(), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Trend(""),
 		Wait: waitMillis(s.Wait("")), Finding: k.GroupFinding(s, "")}
 }
 

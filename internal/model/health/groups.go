@@ -153,7 +153,7 @@ func (g Group) Explain() string {
 	facts = append(facts, g.explainCommits(w, len(late) > 0))
 	if g.Members == 0 {
 		facts = append(facts, "It has no members.")
-	} else {
+	} else if g.Members > 0 { // -1 if they are hidden
 		facts = append(facts, fmt.Sprintf("It has %s, %s %s.", wording.Count(g.Members, "member"),
 			pick(g.Members, "client", "including"), strings.Join(g.Clients, ", ")))
 	}

@@ -72,7 +72,8 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 	case len(all) > 0 && v.Lag <= 0:
 		return all
 	case v.Lag < 0:
-		add(history.LevelInfo, "no_offsets", "", "The group has no committed offsets: it has not committed yet, or it stores them externally.")
+		add(history.LevelInfo, "no_offsets", "",
+			"No committed offsets: the group has not committed yet, stores them externally, or reads topics that are hidden from you.")
 		return all
 	case v.Lag == 0:
 		add(history.LevelGood, "caught_up", "", "The group is caught up.")
@@ -86,9 +87,9 @@ func lagReasons(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		}
 	}
 	switch {
-	case len(s.Members) == 0 && s.Kind == sampler.KindStreams:
+	case s.MemberCount() == 0 && s.Kind == sampler.KindStreams:
 		add(history.LevelInfo, "no_members", "Start an instance with this application.id.", "The group has no active members.")
-	case len(s.Members) == 0:
+	case s.MemberCount() == 0:
 		add(history.LevelInfo, "no_members", "Start a consumer with this group.id.", "The group has no active members.")
 	case strings.Contains(s.State, "Rebalance") || s.State == "Assigning" || s.State == "Reconciling":
 		idle = 0

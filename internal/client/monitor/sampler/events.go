@@ -139,7 +139,8 @@ func (k *Cluster) onGroups(was, now *Groups) {
 	}
 	for _, name := range now.Names {
 		g, before := now.Groups[name], was.Get(name)
-		if before != nil && len(g.Members) != len(before.Members) && !before.At.IsZero() && !g.At.IsZero() {
+		if before != nil && len(g.Members) != len(before.Members) && !before.At.IsZero() && !g.At.IsZero() &&
+			!before.membersHidden && !g.membersHidden {
 			b.AddGroup(history.MembersChanged, name,
 				fmt.Sprintf("Group %s has %s (previously %d).", name, wording.Count(len(g.Members), "member"), len(before.Members)))
 		}

@@ -3,10 +3,13 @@ package sampler
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // Every poll lists all groups, but a cluster can have too many to describe them all each time.
@@ -107,6 +110,10 @@ func (k *Cluster) describeGroups(ctx context.Context, g, prev *Groups, names []s
 	for _, name := range names {
 		s := g.Groups[name]
 		s.asked, s.skipped = g.At, false
+		if s.membersHidden = errors.Is(s.err, kerr.TopicAuthorizationFailed); s.membersHidden {
+			s.Members = nil
+			continue // its offsets can still be polled
+		}
 		k.Denials.Record(GroupDenial(name), g.At, s.err)
 	}
 }

@@ -32,27 +32,36 @@ type Groups struct {
 
 // Group describes a consumer, share or streams group.
 type Group struct {
-	Name         string
-	Kind         string // classic, consumer, share, streams, or "" if the broker does not report the type
-	State        string
-	ProtocolType string
-	Assignor     string
-	Epoch        *int32
-	Coordinator  int32
-	Members      []Member
-	Topology     *Topology // nil unless this is a streams group that has been described
-	Commits      map[clusterinfo.TopicPartition]Commit
-	At           time.Time // when Members and Commits were requested
-	Progress     GroupProgress
-	err          error
-	unlisted     bool      // carried over from the previous snapshot
-	skipped      bool      // listed, but not described in this poll
-	viewed       bool      // a page has recently shown it
-	asked        time.Time // of the latest poll that tried to describe it
+	Name          string
+	Kind          string // classic, consumer, share, streams, or "" if the broker does not report the type
+	State         string
+	ProtocolType  string
+	Assignor      string
+	Epoch         *int32
+	Coordinator   int32
+	Members       []Member
+	Topology      *Topology // nil unless this is a streams group that has been described
+	Commits       map[clusterinfo.TopicPartition]Commit
+	At            time.Time // when Members and Commits were requested
+	Progress      GroupProgress
+	err           error
+	membersHidden bool      // they are assigned a topic that the user may not describe
+	unlisted      bool      // carried over from the previous snapshot
+	skipped       bool      // listed, but not described in this poll
+	viewed        bool      // a page has recently shown it
+	asked         time.Time // of the latest poll that tried to describe it
 }
 
 // Problem returns the error of the latest request for the group, or nil.
 func (s *Group) Problem() error { return s.err }
+
+// MemberCount returns the number of members, or -1 if they are hidden.
+func (s *Group) MemberCount() int {
+	if s.membersHidden {
+		return -1
+	}
+	return len(s.Members)
+}
 
 // unavailable reports whether the latest request for the group failed for a reason other than authorization.
 func (s *Group) unavailable() bool { return s.err != nil && !failure.Denied(s.err) }

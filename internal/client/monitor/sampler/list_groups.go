@@ -93,7 +93,7 @@ func (k *Cluster) addListedGroups(ctx context.Context, g, prev *Groups) (respond
 				ProtocolType: l.ProtocolType, Coordinator: shard.Meta.NodeID}
 			if was := prev.Get(l.Group); was != nil {
 				s.Commits, s.At = was.Commits, was.At
-				s.Progress, s.asked = was.Progress, was.asked
+				s.Progress, s.asked, s.membersHidden = was.Progress, was.asked, was.membersHidden
 				if (was.Kind == "streams") == (s.Kind == "streams") { // only an empty group can change to or from this type
 					s.Members, s.Topology, s.Assignor = was.Members, was.Topology, was.Assignor
 				}

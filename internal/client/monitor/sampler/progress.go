@@ -130,7 +130,7 @@ func (k *Cluster) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
 // confirm returns those of another observer's waits which this one may see, and which its own offsets do not refute.
 // The members are its own, which are more recent.
 func (s *Group) confirm(found health.Group) health.Group {
-	found.Members, found.Clients = len(s.Members), s.clients()
+	found.Members, found.Clients = s.MemberCount(), s.clients()
 	found.Waits = slices.DeleteFunc(slices.Clone(found.Waits), func(w health.Wait) bool {
 		c, visible := s.Commits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}]
 		return !visible || c.Offset >= w.End || w.Stopped > 0 && c.Offset > w.Committed
@@ -195,7 +195,7 @@ func (s *Group) measure(was *Group, e *Ends) {
 	} else {
 		now.growth = now.growth.add(s.At, now.growth.last()+growth)
 	}
-	if len(s.Members) > 0 {
+	if s.MemberCount() != 0 {
 		now.active = s.At
 		if !maps.Equal(s.memberIDs(), was.memberIDs()) {
 			now.rebalances = now.rebalances.add(s.At, 0)
@@ -234,7 +234,7 @@ func (s *Group) report(firstRecord recordFinder) {
 	now := &s.Progress
 	recent := func(t time.Time) bool { return s.At.Sub(t) < now.window() }
 	now.growth = now.growth.since(s.At.Add(-now.window()))
-	r := health.Group{Name: s.Name, Type: s.Kind, Limit: now.limit, Members: len(s.Members), Committing: recent(now.committed),
+	r := health.Group{Name: s.Name, Type: s.Kind, Limit: now.limit, Members: s.MemberCount(), Committing: recent(now.committed),
 		Abandoned: s.At.Sub(cmp.Or(now.active, now.firstSeen)) >= abandonedAfter}
 	if s.Name == adminapi.TableGroup { // tables have findings of their own, and the offsets of a stopped one stay behind
 		r.Limit = -1

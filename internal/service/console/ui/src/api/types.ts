@@ -765,6 +765,7 @@ export interface GroupRow {
   protocol: string;
   /** -1 if unknown. */
   coordinator: number;
+  /** -1 if they are hidden, because they read a topic that the user may not describe. */
   members: number;
   topics: number;
   /** Total lag; -1 if it is unknown or the group has no committed offsets. */
@@ -1670,6 +1671,7 @@ export interface Group {
   protocol: string;
   /** -1 if unknown. */
   coordinator: number;
+  /** -1 if they are hidden, because they read a topic that the user may not describe. */
   members: number;
   topics: number;
   /** Total lag; -1 if it is unknown or the group has no committed offsets. */

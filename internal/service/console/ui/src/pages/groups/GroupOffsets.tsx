@@ -89,7 +89,7 @@ export function GroupOffsets({ offsets, onSkip }: { offsets: GroupOffset[]; onSk
       minWidth={940}
       phoneColumns={["topic", "partition", "lag", "skip"]}
       height="480px"
-      empty="No committed offsets."
+      empty="No committed offsets in the topics that you may describe."
     />
   );
 }

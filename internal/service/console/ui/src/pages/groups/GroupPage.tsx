@@ -85,7 +85,7 @@ export default function GroupPage({ group }: { group: string }) {
             <LagChart group={g} />
             <Section
               title="Members"
-              aside={<span className="muted">{g.memberList.length === 0 ? "no active members" : count(g.memberList.length)}</span>}
+              aside={<span className="muted">{g.members === 0 ? "no active members" : g.members > 0 && count(g.members)}</span>}
             >
               <Members group={g} />
             </Section>

@@ -94,7 +94,7 @@ function columns(cluster: string): Column<GroupRow>[] {
       cell: (g) => (g.finding ? <GroupFinding finding={g.finding} /> : <GroupState state={g.state} stale={g.staleSince !== undefined} />),
     },
     { id: "type", title: "Type", width: "72px", sortable: true, cell: (g) => g.type || g.protocol || "–" },
-    { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => count(g.members) },
+    { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => (g.members < 0 ? "–" : count(g.members)) },
     { id: "topics", title: "Topics", width: "56px", num: true, sortable: true, cell: (g) => count(g.topics) },
     {
       id: "lag",
