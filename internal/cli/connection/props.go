@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -76,6 +77,11 @@ func ReadPropsOption(set *joptsimple.OptionSet, o *joptsimple.Option) (Props, er
 		return nil, err
 	}
 	return ReadProps(path)
+}
+
+// Protocol returns security.protocol in upper case, or its default.
+func (p Props) Protocol() string {
+	return strings.ToUpper(cmp.Or(strings.TrimSpace(p["security.protocol"]), "PLAINTEXT"))
 }
 
 // Merge copies other into p, replacing existing keys, and returns p.

@@ -27,11 +27,7 @@ func SecurityOptions(props Props, wrap func(dialFunc) dialFunc) ([]kgo.Opt, erro
 	if err != nil {
 		return nil, ConfigError(err.Error())
 	}
-	var secure secureHost
-	if s.TLS != nil {
-		secure = s.TLS.Client
-	}
-	opts, err := dialOptions(props, secure, wrap)
+	opts, err := dialOptions(props, s.TLS, wrap)
 	if err != nil || s.Login == nil {
 		return opts, err
 	}

@@ -11,12 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
 // dialOptions returns the options for new connections: TLS if secure is not nil, and the socket buffer sizes from the
 // properties. Sizes that are not set are left to the operating system, which performs better than Java's fixed
 // defaults. If wrap is not nil, it wraps the dialer.
-func dialOptions(props Props, secure secureHost, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
+func dialOptions(props Props, secure *auth.TLS, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
 	n := Numbers{Props: props}
 	receive := n.Int("receive.buffer.bytes", -1, -1)
 	send := n.Int("send.buffer.bytes", -1, -1)
@@ -33,14 +34,11 @@ func dialOptions(props Props, secure secureHost, wrap func(dialFunc) dialFunc) (
 	return []kgo.Opt{kgo.Dialer(wrap(d.dial))}, nil
 }
 
-// secureHost returns the TLS settings for a host, or nil for plaintext.
-type secureHost func(host string) *tls.Config
-
 // bufferedDialer connects with the given socket buffer sizes. Negative sizes leave the choice
 // to the system.
 type bufferedDialer struct {
 	receiveBytes, sendBytes int
-	secure                  secureHost
+	secure                  *auth.TLS
 }
 
 func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -63,7 +61,7 @@ func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net
 		conn.Close()
 		return nil, err
 	}
-	secure := tls.Client(conn, d.secure(host))
+	secure := tls.Client(conn, d.secure.Client(host))
 	if err := secure.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, handshakeError(err)

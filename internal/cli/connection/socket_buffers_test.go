@@ -1,7 +1,6 @@
 package connection
 
 import (
-	"crypto/tls"
 	"io"
 	"log"
 	"net"
@@ -12,13 +11,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
 func TestDialOptions(t *testing.T) {
-	plainly := func(string) *tls.Config { return &tls.Config{} }
+	plainly := &auth.TLS{}
 	for _, c := range []struct {
 		props Props
-		tls   secureHost
+		tls   *auth.TLS
 		want  int
 		wrong string
 	}{
@@ -76,10 +76,10 @@ func TestUntrustedCertificate(t *testing.T) {
 	broker.Config.ErrorLog = log.New(io.Discard, "", 0)
 	broker.StartTLS()
 	defer broker.Close()
-	d := &bufferedDialer{secure: func(host string) *tls.Config { return &tls.Config{ServerName: host} }}
+	d := &bufferedDialer{secure: &auth.TLS{}}
 	_, err := d.dial(t.Context(), "tcp", broker.Listener.Addr().String())
 	if java.ExceptionClass(err) != java.ErrorsPackage+"SslAuthenticationException" ||
-		!strings.Contains(err.Error(), "SSL handshake failed: tls: failed to verify certificate") {
+		!strings.Contains(err.Error(), "SSL handshake failed: x509: certificate signed by unknown authority") {
 		t.Errorf("%v", err)
 	}
 	broker.Close()

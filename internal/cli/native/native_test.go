@@ -34,7 +34,7 @@ type shell struct {
 func newShell(t *testing.T) *shell {
 	s := &shell{t: t, home: t.TempDir()}
 	s.try = func(c *Call) error {
-		c.Env.Outf("<%s %s>%s", c.Target.Servers, protocolOf(c.Target.Props), c.Target.Props["sasl.jaas.config"])
+		c.Env.Outf("<%s %s>%s", c.Target.Servers, c.Target.Props.Protocol(), c.Target.Props["sasl.jaas.config"])
 		return nil
 	}
 	t.Chdir(t.TempDir())

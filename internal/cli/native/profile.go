@@ -182,7 +182,7 @@ func listProfiles(c *Call, _ []string) error {
 			mark = "*"
 		}
 		views = append(views, v)
-		rows = append(rows, []string{name, mark, v.Servers, protocolOf(v.Properties), v.User})
+		rows = append(rows, []string{name, mark, v.Servers, v.Properties.Protocol(), v.User})
 	}
 	return c.Print(views, func() {
 		if len(rows) == 0 {

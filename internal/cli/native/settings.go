@@ -104,7 +104,7 @@ func (c *Call) Resolve(local bool) error {
 		return err
 	}
 	if props[serversKey] == "" && !local {
-		props[serversKey], c.Defaulted = c.defaultServer(protocolOf(props)), true
+		props[serversKey], c.Defaulted = c.defaultServer(props.Protocol()), true
 	}
 	c.Target = nodeinfo.ConnectionArgs{Servers: props[serversKey], CommandConfig: file, Props: props}
 	c.registryProps = maps.Clone(props)
@@ -289,15 +289,11 @@ func (c *Call) applyTLS(props connection.Props) error {
 	case c.flag("tls") == "false" && ca+certificate != "":
 		return Usagef("--tls=false contradicts the other --tls flags")
 	case c.flag("tls") == "false":
-		props["security.protocol"] = strings.Replace(protocolOf(props), "SSL", "PLAINTEXT", 1)
+		props["security.protocol"] = strings.Replace(props.Protocol(), "SSL", "PLAINTEXT", 1)
 	case c.flag("tls")+ca+certificate != "":
-		props["security.protocol"] = strings.Replace(protocolOf(props), "PLAINTEXT", "SSL", 1)
+		props["security.protocol"] = strings.Replace(props.Protocol(), "PLAINTEXT", "SSL", 1)
 	}
 	return nil
-}
-
-func protocolOf(props connection.Props) string {
-	return strings.ToUpper(cmp.Or(props["security.protocol"], "PLAINTEXT"))
 }
 
 func (c *Call) applySASL(props connection.Props) error {
@@ -319,7 +315,7 @@ func (c *Call) applySASL(props connection.Props) error {
 		login.Module = auth.PlainModule
 	}
 	props["sasl.mechanism"], props["sasl.jaas.config"] = mechanism, login.String()
-	props["security.protocol"] = "SASL_" + strings.TrimPrefix(protocolOf(props), "SASL_")
+	props["security.protocol"] = "SASL_" + strings.TrimPrefix(props.Protocol(), "SASL_")
 	return nil
 }
 

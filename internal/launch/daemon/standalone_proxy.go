@@ -204,7 +204,7 @@ func takeProxyRegistry(u unread) (o schemaclient.Options, err error) {
 		}
 	}
 	if settings := u.takeSecurity("schema.registry.", "ssl"); len(settings) > 0 {
-		if o.TLS, err = auth.LoadTLS(func(key string) (string, bool) { v, ok := settings[key]; return v, ok }, os.ReadFile); err != nil {
+		if o.TLS, err = connection.Host().LoadTLS(settings); err != nil {
 			return o, fmt.Errorf("Invalid schema.registry.ssl settings: %w", err)
 		}
 	}

@@ -102,7 +102,7 @@ func TestStoresThatKafkaAccepts(t *testing.T) {
 	}
 	// chain.p12 has a key, its certificate and the issuer, which is not marked as trusted.
 	for file, want := range map[string]int{"node.p12": 1, "node.jks": 1, "mixed.p12": 2, "chain.p12": 1} {
-		if trusted, err := ParseTrustStore(testFile(t, file), "secret"); len(trusted) != want {
+		if trusted, err := trustedIn(testFile(t, file), "secret"); len(trusted) != want {
 			t.Errorf("%s: got %d certificates and %v, want %d", file, len(trusted), err, want)
 		}
 	}

@@ -85,13 +85,9 @@ func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
 	return own, nil
 }
 
-// ParseTrustStore returns the trusted certificates in a store. The format is PEM, PKCS12 or
+// parseTrustStore returns the trusted certificates in a store. The format is PEM, PKCS12 or
 // JKS. As in Java, the certificate of a private key in the store is trusted, but not its issuers. Certificates that
 // cannot be parsed are skipped; it is an error if none is left.
-func ParseTrustStore(store []byte, password string) ([]*x509.Certificate, error) {
-	return parseTrustStore(store, password, func(error) {})
-}
-
 func parseTrustStore(store []byte, password string, skipped func(error)) ([]*x509.Certificate, error) {
 	var encoded [][]byte
 	var err error

@@ -20,7 +20,7 @@ func testFile(t testing.TB, name string) []byte {
 
 // TestStores verifies that the same key is loaded from each of the stores created with keytool and openssl.
 func TestStores(t *testing.T) {
-	want, err := ParseTrustStore(testFile(t, "trust.pem"), "")
+	want, err := trustedIn(testFile(t, "trust.pem"), "")
 	if err != nil || len(want) != 1 {
 		t.Fatal(want, err)
 	}
@@ -40,11 +40,11 @@ func TestStores(t *testing.T) {
 		}
 	}
 	for _, tc := range []struct{ file, password string }{{"trust.p12", "secret"}, {"trust.jks", "secret"}, {"trust.jks", ""}} {
-		if trusted, err := ParseTrustStore(testFile(t, tc.file), tc.password); err != nil || len(trusted) != 1 || !trusted[0].Equal(want[0]) {
+		if trusted, err := trustedIn(testFile(t, tc.file), tc.password); err != nil || len(trusted) != 1 || !trusted[0].Equal(want[0]) {
 			t.Errorf("%s with %q: %v, %v", tc.file, tc.password, trusted, err)
 		}
 	}
-	if _, err := ParseTrustStore(testFile(t, "trust.jks"), "wrong"); err == nil {
+	if _, err := trustedIn(testFile(t, "trust.jks"), "wrong"); err == nil {
 		t.Error("a trust store opens with a wrong password")
 	}
 	for _, b := range [][]byte{nil, []byte("nothing"), testFile(t, "trust.pem"), testFile(t, "trust.jks")} {
@@ -72,14 +72,14 @@ func FuzzStores(f *testing.F) {
 		if own, err := ParseKeyStore(store, password, ""); err == nil && (own.Leaf == nil || own.PrivateKey == nil) {
 			t.Error("a key store without key or certificate")
 		}
-		if trusted, err := ParseTrustStore(store, password); err == nil && len(trusted) == 0 {
+		if trusted, err := trustedIn(store, password); err == nil && len(trusted) == 0 {
 			t.Error("an empty trust store")
 		}
 	})
 }
 
 func FuzzDistinguishedName(f *testing.F) {
-	block, err := ParseTrustStore(testFile(f, "trust.pem"), "")
+	block, err := trustedIn(testFile(f, "trust.pem"), "")
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -101,7 +101,7 @@ func TestCertificateNameCannotInjectAnotherName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := x509.ParseCertificate(must(ParseTrustStore(testFile(t, "trust.pem"), ""))(t)[0].Raw)
+	own, err := x509.ParseCertificate(must(trustedIn(testFile(t, "trust.pem"), ""))(t)[0].Raw)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,4 +124,8 @@ func must[T any](v T, err error) func(testing.TB) T {
 		}
 		return v
 	}
+}
+
+func trustedIn(store []byte, password string) ([]*x509.Certificate, error) {
+	return parseTrustStore(store, password, func(error) {})
 }

@@ -46,13 +46,13 @@ func (d *doctor) diagnoseCluster() error {
 	}
 	for _, n := range t.Cluster.Nodes {
 		if lost[n.ID] && n.ID != t.Self {
-			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n, protocolOf(t.Props)))
+			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n, t.Props.Protocol()))
 			continue
 		}
 		err := d.diagnoseBroker(t, n)
 		if failure.Hidden(err) || java.HasCode(err, wire.ClusterAuthorizationFailed) || adminclient.IsUnsupported(err) {
 			d.report.Unchecked = append(d.report.Unchecked, "broker configs")
-			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n, protocolOf(t.Props)))
+			d.report.Listeners = append(d.report.Listeners, unnamedRoute(n, t.Props.Protocol()))
 		} else if err != nil {
 			d.addFinding(serious, []int32{n.ID}, "Failed to read the broker configuration: "+firstLine(err),
 				d.tool("kafka-configs")+fmt.Sprintf(" --describe --all --entity-type brokers --entity-name %d", n.ID))

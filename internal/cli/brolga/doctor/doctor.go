@@ -189,7 +189,7 @@ func (d *doctor) tool(name string) string {
 	command := adminclient.BrolgaCommand(name) + " --bootstrap-server " + cmp.Or(d.connection.Servers, "HOST:PORT")
 	if d.connection.CommandConfig != "" {
 		command += " --command-config " + shellWords([]string{d.connection.CommandConfig})
-	} else if cmp.Or(d.connection.Props["security.protocol"], "PLAINTEXT") != "PLAINTEXT" {
+	} else if d.connection.Props.Protocol() != "PLAINTEXT" {
 		command += " --command-config client.properties" // Kafka's tools do not read profiles
 	}
 	return command

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -102,7 +101,7 @@ func (d *doctor) diagnoseControllers(cfg *nodeinfo.LocalConfig) (health.Contact,
 // It prefers the inter-broker listener, because the other brokers can be reached on that one too.
 func (d *doctor) ownAddress(cfg *nodeinfo.LocalConfig) (found string) {
 	props, _ := d.connection.ReadProps() // diagnoseCluster reports the error
-	protocol := cmp.Or(props["security.protocol"], config.Plaintext.String())
+	protocol := props.Protocol()
 	listening := false
 	for _, r := range d.report.Listeners {
 		l := listenerNamed(cfg, r.Listener)

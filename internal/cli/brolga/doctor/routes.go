@@ -45,19 +45,12 @@ func followRoutes(routes []*clientRoute, props connection.Props) {
 	var all sync.WaitGroup
 	for _, r := range routes {
 		own := props
-		if !strings.EqualFold(r.Protocol, protocolOf(props)) {
+		if !strings.EqualFold(r.Protocol, props.Protocol()) {
 			own = nil
 		}
 		all.Go(func() { r.path = nodeinfo.Probe(context.Background(), r.Address, own) })
 	}
 	all.Wait()
-}
-
-func protocolOf(props connection.Props) string {
-	if p := props["security.protocol"]; p != "" {
-		return p
-	}
-	return "PLAINTEXT"
 }
 
 // explain sets Reached and Result from the result of the probe.
@@ -107,7 +100,7 @@ func unreachableBrokers(t *nodeinfo.ClusterView) map[int32]bool {
 	lost := map[int32]bool{}
 	var routes []*clientRoute
 	for _, n := range t.Cluster.Nodes {
-		routes = append(routes, unnamedRoute(n, protocolOf(t.Props)))
+		routes = append(routes, unnamedRoute(n, t.Props.Protocol()))
 	}
 	followRoutes(routes, t.Props)
 	for _, r := range routes {

@@ -121,7 +121,7 @@ const oldestMetadataVersion = 9
 
 func (a *assessment) checkConnection() {
 	props := a.source.props
-	if !strings.HasSuffix(strings.ToUpper(props["security.protocol"]), "SSL") {
+	if !strings.HasSuffix(props.Protocol(), "SSL") {
 		a.add(warning, "source", "The connection is not encrypted.", "Use a listener with security.protocol=SASL_SSL or SSL.")
 	}
 	for _, key := range []string{adminapi.MirrorTopicsKey, adminapi.MirrorGroupsKey} {
