@@ -346,11 +346,10 @@ func TestCancelKeepsAMoveThatMinISRDependsOn(t *testing.T) {
 	runBalancing(t, &Cluster{}, 6, 0, func(b balancing) {
 		b.fill("bulk", []int32{1, 4, 5})
 		plan := b.start(adminapi.Decommission, adminapi.MinThrottle, 4, 5)
-		b.awaitCopying()
+		move := b.awaitCopying().Moving[0]
 		b.Members[3].Stop()
 		b.Members[4].Stop()
-		target := b.newestImage().TopicByName("bulk").Partition(0).Replicas[:3]
-		b.Members[slices.Max(target)-1].Stop() // without one of its two new replicas, the move cannot end
+		b.Members[slices.Max(move.To)-1].Stop() // without one of its two new replicas, the move cannot end
 		_, err := b.client.SetThrottle(context.Background(), plan.ID, 1<<20)
 		b.must(err)
 		isr := func() []int32 { return b.newestImage().TopicByName("bulk").Partition(0).ISR }

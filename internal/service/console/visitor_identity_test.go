@@ -47,7 +47,7 @@ func startHostileBroker(t *testing.T) (addresses []string, stolen func() []strin
 
 func TestVisitorCannotBorrowTheHostsIdentity(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "jaas.conf")
-	if err := os.WriteFile(file, []byte("KafkaClient { "+auth.PlainModule+` required username="host" password="host"; };`), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("KafkaClient { "+auth.PlainModule+` required username="host" password="pw"; };`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("KAFKA_OPTS", "-Dsecret=host -Djava.security.auth.login.config="+file)
