@@ -115,7 +115,8 @@ func TestIAMNeverFallsBackToAnotherIdentity(t *testing.T) {
 
 func TestMalformedAWSFileIsNeitherQuotedNorSkipped(t *testing.T) {
 	isolateAWS(t)
-	running := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, "awsProfileName=app"))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", writeFile(t, "[default]\naws_access_key_id=A\naws_secret_access_key=s\n"))
+	running := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, ""))
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", writeFile(t, "[default]\naws_access_key_id=A\naws_secret_access_key hunter2\n"))
 	errs := []error{running.Prefetch(t.Context())}
 	for _, options := range []string{"", "awsProfileName=default"} {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"syscall"
 	"time"
@@ -36,27 +37,26 @@ func Default(region string) *credentials.Credentials {
 	})
 }
 
-// ForProfile is like Default, but never replaces the selected identity with another. If name or AWS_PROFILE selects a profile, there
-// is no fallback, and a profile that assumes a role is an error. It makes no request.
+// ForProfile is like Default, but never replaces the selected identity with another. Once it has selected a profile, there is
+// no fallback, and a profile that assumes a role is an error. It makes no request.
 func ForProfile(name string) (*credentials.Credentials, error) {
 	if keys, _ := new(credentials.EnvAWS).Retrieve(); name == "" && !keys.SignerType.IsAnonymous() {
 		return Default(""), nil
 	}
-	name = cmp.Or(name, os.Getenv("AWS_PROFILE"))
-	profile := cmp.Or(name, "default")
-	switch settings, err := profileSettings(profile); {
+	profile := cmp.Or(name, os.Getenv("AWS_PROFILE"), "default")
+	settings, err := profileSettings(profile)
+	hasIdentity := slices.ContainsFunc(settings, regexp.MustCompile(`^(aws_|sso_|credential_)`).MatchString)
+	switch {
 	case err != nil:
 		return nil, err
 	case slices.Contains(settings, "role_arn"): // minio-go would ignore it
 		return nil, fmt.Errorf("the AWS profile %s assumes a role (role_arn), which is not supported: run this process with that role, "+
 			"or select a profile whose credential_process assumes it", profile)
-	case name == "":
-		return Default(""), nil
-	case name == "default" && len(settings) == 0 && os.Getenv("AWS_PROFILE") == "": // Kafka UI's examples name it even for a role
+	case !hasIdentity && profile == "default" && os.Getenv("AWS_PROFILE") == "": // Kafka UI's examples name it even for a role
 		return Default(""), nil
 	}
-	only := []credentials.Provider{&credentials.FileAWSCredentials{Profile: name}}
-	return credentials.New(&providerChain{providers: only, places: "the AWS profile " + name}), nil
+	only := []credentials.Provider{&credentials.FileAWSCredentials{Profile: profile}}
+	return credentials.New(&providerChain{providers: only, places: "the AWS profile " + profile}), nil
 }
 
 // profileSettings returns the names of a profile's settings. Unlike minio-go's, its errors do not quote a line, which may be a secret.
