@@ -378,7 +378,7 @@ func (cl *Client) Resume(r *records.Reader, group string) error {
 		switch {
 		case s.Kind == sampler.KindShare:
 			return nil, failure.Invalid("group", "Group "+group+" is a share group. Use kafka-console-share-consumer.")
-		case len(s.Members) > 0:
+		case s.MemberCount() != 0:
 			return nil, NonEmptyGroup(s)
 		}
 		return s, nil

@@ -155,8 +155,12 @@ func (c *Operation) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.
 
 // NonEmptyGroup returns the error for an operation that requires a group without active members.
 func NonEmptyGroup(s *sampler.Group) error {
+	members := "members"
+	if s.MemberCount() > 0 {
+		members = wording.Count(s.MemberCount(), "member")
+	}
 	return &failure.Error{Status: 409, Code: kerr.NonEmptyGroup.Message,
-		Message: fmt.Sprintf("Group %s has %s.", s.Name, wording.Count(len(s.Members), "member")),
+		Message: fmt.Sprintf("Group %s has %s.", s.Name, members),
 		Hint:    "Stop the consumers first. Their next commit would overwrite the change."}
 }
 
@@ -342,7 +346,7 @@ func (c *Operation) DeleteGroups(in DeleteGroups) (BulkResult, error) {
 		switch s := g.Get(name); {
 		case s == nil:
 			problems[name] = failure.NotFound("Group not found.")
-		case len(s.Members) > 0:
+		case s.MemberCount() != 0:
 			problems[name] = NonEmptyGroup(s)
 		default:
 			free = append(free, name)

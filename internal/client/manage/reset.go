@@ -51,14 +51,14 @@ func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
 		return ResetResult{}, err
 	}
 	result := r.result()
-	if len(s.Members) > 0 {
+	if s.MemberCount() != 0 {
 		busy := NonEmptyGroup(s).(*failure.Error)
 		result.Blocked = busy.Message + " " + busy.Hint
 	}
 	switch {
 	case c.DryRun:
 		return result, nil
-	case len(s.Members) > 0:
+	case s.MemberCount() != 0:
 		return ResetResult{}, NonEmptyGroup(s)
 	}
 	return result, r.commit(&result)

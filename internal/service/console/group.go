@@ -80,7 +80,7 @@ func (c *call) deleteGroup() (jsontype.Done, error) {
 	}
 	done := jsontype.Done{DryRun: c.DryRun, Command: k.BrolgaCommand("group", "delete").On(s.Name).Add("--yes").String(),
 		Message: fmt.Sprintf("Group %s was deleted.", s.Name)}
-	if len(s.Members) > 0 {
+	if s.MemberCount() != 0 {
 		return jsontype.Done{}, manage.NonEmptyGroup(s)
 	}
 	if c.DryRun {

@@ -23,6 +23,12 @@ func TestGroupThatReadsAHiddenTopic(t *testing.T) {
 		resp.Groups = []kmsg.DescribeGroupsResponseGroup{{Group: "g", ErrorCode: kerr.TopicAuthorizationFailed.Code}}
 		return resp, nil, true
 	})
+	w.fake.ControlKey(kmsg.ListGroups.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.KeepControl()
+		resp := req.ResponseKind().(*kmsg.ListGroupsResponse)
+		resp.Groups = []kmsg.ListGroupsResponseGroup{{Group: "g", GroupState: "Stable"}}
+		return resp, nil, true
+	})
 	admin, err := kadm.NewOptClient(kgo.SeedBrokers(w.fake.ListenAddrs()...))
 	if err != nil {
 		t.Fatal(err)

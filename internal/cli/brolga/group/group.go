@@ -41,7 +41,7 @@ type groupSummary struct {
 }
 
 func summarizeGroup(g manage.GroupState) groupSummary {
-	s := groupSummary{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, MemberCount: new(int64(g.Members)),
+	s := groupSummary{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, MemberCount: action.Known(jsontype.Int64(g.Members)),
 		Lag: action.Known(g.Lag), WaitMs: g.Wait, Finding: g.Finding}
 	switch {
 	case g.Problem != nil:

@@ -62,7 +62,7 @@ type TopicValues struct {
 type GroupValues struct {
 	Group, Topic   string
 	Lag, Committed float64
-	Members        int // of the whole group
+	Members        int // of the whole group; -1 if unknown, which is stored as math.MaxUint16
 }
 
 // seriesKey identifies a topic (Group is empty) or a group's position in a topic.

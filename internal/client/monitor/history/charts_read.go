@@ -119,7 +119,7 @@ func (s *Store) Groups(v *Viewer, now time.Time, period time.Duration, names ...
 				c.times = append(c.times, p.at)
 				appendValue(&c.lag, c.current.Lag, c.present)
 				appendValue(&c.committed, c.current.Committed, c.present)
-				appendValue(&c.members, float64(c.current.Members), c.present && c.current.Lag >= 0)
+				appendValue(&c.members, float64(c.current.Members), c.present && c.current.Lag >= 0 && c.current.Members < math.MaxUint16)
 			}
 			c.current, c.present = GroupValues{}, false
 		}

@@ -249,7 +249,7 @@ func (s *Group) chartValues(earlier *Group, e *Ends) []history.GroupValues {
 			continue // the topic was deleted
 		}
 		v, ends := byTopic[p.Topic], e.Get(p.Topic, p.Partition)
-		v.Group, v.Topic, v.Members = s.Name, p.Topic, len(s.Members)
+		v.Group, v.Topic, v.Members = s.Name, p.Topic, s.MemberCount()
 		lag, ok := c.Lag(ends)
 		if !ok || ends.Err != nil || s.err != nil || v.Lag < 0 {
 			v.Lag, v.Committed = history.Unknown, history.Unknown

@@ -112,6 +112,9 @@ func (k *Cluster) describeGroups(ctx context.Context, g, prev *Groups, names []s
 		s.asked, s.skipped = g.At, false
 		if s.membersHidden = errors.Is(s.err, kerr.TopicAuthorizationFailed); s.membersHidden {
 			s.Members = nil
+			if s.Kind != KindStreams { // for those, the error explains the missing topology
+				s.err = nil
+			}
 			continue // its offsets can still be polled
 		}
 		k.Denials.Record(GroupDenial(name), g.At, s.err)

@@ -57,7 +57,7 @@ func (s *Group) Problem() error { return s.err }
 
 // MemberCount returns the number of members, or -1 if they are hidden.
 func (s *Group) MemberCount() int {
-	if s.membersHidden {
+	if s.membersHidden && s.State != "Empty" {
 		return -1
 	}
 	return len(s.Members)

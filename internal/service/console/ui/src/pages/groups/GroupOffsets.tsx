@@ -1,5 +1,5 @@
 import { Link } from "wouter";
-import type { GroupOffset } from "../../api/types.ts";
+import type { Group, GroupOffset } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration, memberHost, rate } from "../../lib/format.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
@@ -8,8 +8,9 @@ import { Status } from "../../parts/Status.tsx";
 import { Name } from "../../parts/Name.tsx";
 
 /** Lists a group's committed offsets by partition. */
-export function GroupOffsets({ offsets, onSkip }: { offsets: GroupOffset[]; onSkip: (o: GroupOffset) => void }) {
+export function GroupOffsets({ group, onSkip }: { group: Group; onSkip: (o: GroupOffset) => void }) {
   const { id } = useCluster();
+  const noOwner = group.members < 0 ? "hidden" : "unassigned";
   const columns: Column<GroupOffset>[] = [
     {
       id: "topic",
@@ -47,12 +48,12 @@ export function GroupOffsets({ offsets, onSkip }: { offsets: GroupOffset[]; onSk
       cell: (o) =>
         o.problem || o.late ? (
           <Status level="warning">
-            <span title={o.problem}>{o.problem ?? `late: ${o.clientId ?? "unassigned"}`}</span>
+            <span title={o.problem}>{o.problem ?? `late: ${o.clientId ?? noOwner}`}</span>
           </Status>
         ) : o.clientId ? (
           `${o.clientId} ${memberHost(o.host ?? "")}`
         ) : (
-          <span className="muted">unassigned</span>
+          <span className="muted">{noOwner}</span>
         ),
     },
     {
@@ -83,8 +84,8 @@ export function GroupOffsets({ offsets, onSkip }: { offsets: GroupOffset[]; onSk
     <DataTable
       label="Offsets by partition"
       columns={columns}
-      total={offsets.length}
-      row={(i) => offsets[i]}
+      total={group.offsets.length}
+      row={(i) => group.offsets[i]}
       rowKey={(o) => `${o.topic}/${o.partition}`}
       minWidth={940}
       phoneColumns={["topic", "partition", "lag", "skip"]}

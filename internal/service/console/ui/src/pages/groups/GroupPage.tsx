@@ -93,7 +93,7 @@ export default function GroupPage({ group }: { group: string }) {
               <ShareQueue group={g} />
             ) : (
               <Section title="Partitions">
-                <GroupOffsets offsets={g.offsets} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
+                <GroupOffsets group={g} onSkip={(o) => setQuery({ skip: `${o.topic}:${o.partition}` })} />
               </Section>
             )}
           </>

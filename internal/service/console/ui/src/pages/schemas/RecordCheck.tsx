@@ -152,7 +152,7 @@ function Result({ topic, part, result: r, newTab }: { topic: string; part: Paylo
               <li key={g.name}>
                 {link(to.group(id, g.name), g.name)}{" "}
                 <span className="muted">
-                  {plural(g.members, "member")}
+                  {g.members < 0 ? "hidden members" : plural(g.members, "member")}
                   {g.lag !== "-1" && `, lag ${count(g.lag)}`}
                 </span>
               </li>
