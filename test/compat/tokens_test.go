@@ -99,14 +99,14 @@ func TestClientsWithTokens(t *testing.T) {
 }
 
 // TestClientsReauthenticate verifies that clients stay connected across session expiry by re-authenticating on the same
-// connection (KIP-368). Token sessions expire with the token, and password sessions after connections.max.reauth.ms.
-// Tokens are accepted for twice their lifetime, so that a slow machine can refresh them in time.
+// connection (KIP-368). Only the sessions are short: a Java client whose first token expires during its startup never requests another.
+// TestSessionEndsWithOAuthToken in package node covers the expiry of tokens, with an injected clock.
 func TestClientsReauthenticate(t *testing.T) {
 	t.Parallel()
-	const life = 4 * time.Second
-	p := oauthtest.Start(t, life)
+	p := oauthtest.Start(t, time.Hour)
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, append(checked(p), "sasl.enabled.mechanisms=OAUTHBEARER,PLAIN",
-		fmt.Sprintf("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=%d", life.Milliseconds()),
+		"listener.name.sasl_plaintext.oauthbearer.connections.max.reauth.ms=8000",
+		"listener.name.sasl_plaintext.plain.connections.max.reauth.ms=8000",
 		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule `+
 			`required user_plain-java="x" user_plain-librdkafka="x" user_plain-franz="x";`)...)
 	address := at["SASL_PLAINTEXT"]

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/broker/peer"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/model/auth/oauth/oauthtest"
 	"github.com/brolga-io/brolga/internal/model/clientsecurity"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/wire"
@@ -154,6 +155,40 @@ func TestExpiredSessionRequiresReauthenticationAsSameUser(t *testing.T) {
 		t.Fatalf("another user takes the connection over: %+v", resp)
 	}
 	other.mustBeClosed("another user")
+}
+
+// TestSessionEndsWithOAuthToken verifies that a connection outlives its token only if it re-authenticates with a newer one.
+func TestSessionEndsWithOAuthToken(t *testing.T) {
+	t.Parallel()
+	dir, clock, provider := t.TempDir(), &skippingClock{}, oauthtest.Start(t, time.Hour)
+	logins := withLogins("sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,OAUTHBEARER", "sasl.oauthbearer.jwks.endpoint.url="+provider.KeysURL(),
+		"sasl.oauthbearer.expected.audience="+oauthtest.Audience, "sasl.oauthbearer.expected.issuer="+provider.URL,
+		"connections.max.idle.ms=86400000")
+	cfg := must(config.Load(config.Standalone(), settings(dir, logins...)))(t)
+	o := Options{Log: slog.New(slog.DiscardHandler), Space: diskspace.Fake, Clock: clock}
+	n := &testNode{must(Start(t.Context(), cfg, o))(t), t, dir, &logText{}}
+	defer n.stop()
+	authenticate := func(c *rawClient) {
+		t.Helper()
+		claims := provider.Claims("alice")
+		claims["exp"] = clock.Now().Add(time.Hour).Unix()
+		var resp wire.SaslAuthenticateResponse
+		c.roundTrip(handshake(auth.OAuthBearer), 1, &wire.SaslHandshakeResponse{})
+		c.roundTrip(token("n,,\x01auth=Bearer "+must(provider.Sign(claims))(t)+"\x01\x01"), 1, &resp)
+		mustEqual(t, resp.ErrorCode, wire.None)
+		lifetime := time.Duration(resp.SessionLifetimeMs) * time.Millisecond
+		mustEqual(t, lifetime.Round(10*time.Minute), time.Hour)
+	}
+	expired, renewed := n.raw(), n.raw()
+	authenticate(expired)
+	authenticate(renewed)
+	clock.skipped.Store(int64(50 * time.Minute))
+	expired.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+	authenticate(renewed)
+	clock.skipped.Store(int64(61 * time.Minute))
+	renewed.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+	expired.send(&wire.MetadataRequest{}, 9)
+	expired.mustBeClosed("a request after the token has expired")
 }
 
 // TestRawSASLTokens verifies that after SaslHandshake v0, tokens are exchanged without request headers.
