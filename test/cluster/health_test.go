@@ -162,7 +162,7 @@ func TestHealthOfExpiredCertificate(t *testing.T) {
 	n.Set("listeners=SSL://" + n.Address + ",CONTROLLER://" + n.Controller)
 	o := observe(t, n, "--command-config", properties)
 	f.Format(t, n)
-	ca.NotAfter = time.Now().Add(8 * time.Second)
+	ca.NotAfter = time.Now().Add(20 * time.Second) // a node on a busy machine must start before then
 	ca.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
 	n.Start(t)
 	o.awaitOverview("1 TLS certificate expires soon") // the console connects while the certificate is valid

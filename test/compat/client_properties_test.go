@@ -61,6 +61,7 @@ func startKafkaWithLogins(t *testing.T) (*harness.Broker, map[string][]string) {
 			"bootstrap.servers="+mutual, "security.protocol=SSL", "ssl.keystore.type=PEM", "ssl.keystore.location="+dir+"/app.pem"),
 		"oauth": login("OAUTHBEARER", auth.OAuthModule+" required clientId='app' clientSecret='app' extension_logicalCluster='lkc-1';",
 			"sasl.oauthbearer.token.endpoint.url="+provider.TokenURL(), "sasl.oauthbearer.header.urlencode=true",
+			"sasl.login.refresh.window.factor=0.5", // leaves a busy broker several seconds to validate each token
 			"sasl.login.callback.handler.class="+oauthPackage+"OAuthBearerLoginCallbackHandler"),
 	}
 }

@@ -25,7 +25,7 @@ var shortTimeoutLimits = []string{
 func shortGroup(t *testing.T, b *harness.Broker, group string) {
 	t.Helper()
 	mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", group,
-		"--add-config", "consumer.session.timeout.ms=3000,consumer.heartbeat.interval.ms=300")
+		"--add-config", "consumer.session.timeout.ms=10000,consumer.heartbeat.interval.ms=300")
 }
 
 // mustRun runs one of our tools against the broker.

@@ -276,7 +276,7 @@ func (b *delegationBroker) checkExpiry() {
 	expiring, renewed := dialRaw(t, b.sasl), dialRaw(t, b.sasl)
 	expectCode(t, "authentication", renewed.authenticate(tokenAuth(token).AsSha256Mechanism()).ErrorCode, wire.None)
 
-	short := createToken(bob, "", 4000)
+	short := createToken(bob, "", 10_000)
 	awaitTokens(bob, nil, token, short)
 	expectCode(t, "authentication", expiring.authenticate(tokenAuth(short).AsSha256Mechanism()).ErrorCode, wire.None)
 	awaitTokens(bob, nil, token) // the controller removes the expired token

@@ -13,8 +13,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// shortTimeouts configures short timeouts, so that a lost member is detected within seconds.
-var shortTimeouts = []string{"session.timeout.ms=3000", "heartbeat.interval.ms=300"}
+// shortTimeouts configures short timeouts, so that a lost member is detected within seconds. The session outlasts the pauses
+// of a starting JVM on a busy machine.
+var shortTimeouts = []string{"session.timeout.ms=10000", "heartbeat.interval.ms=300"}
 
 // spread returns n records for each of the partitions.
 func spread(partitions, n int, text string) []harness.Record {

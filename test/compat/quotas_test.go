@@ -362,9 +362,10 @@ func (q quotaCheck) connections(t *testing.T) {
 func TestClientsUnderQuotas(t *testing.T) {
 	harness.NotInProfile(t, "the profile's user quotas take precedence over those of this test")
 	t.Parallel()
-	const count = 200
-	var records []harness.Record
-	for i := range count {
+	const count = 100
+	// The first record alone exceeds the quota of both windows, so that even a slow client is throttled.
+	records := harness.Lines(strings.Repeat("0", 150_000))
+	for i := 1; i < count; i++ {
 		records = append(records, harness.Text("", fmt.Sprintf("%01000d", i)))
 	}
 	for _, client := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka()} {

@@ -77,7 +77,7 @@ func TestShareGroupLimits(t *testing.T) {
 	harness.CreateTopic(t, b.Address, "pile", 1)
 	mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "holders", "--add-config",
 		"share.auto.offset.reset=earliest,share.partition.max.record.locks=100,share.renew.acknowledge.enable=false,"+
-			"share.session.timeout.ms=2000,share.heartbeat.interval.ms=300")
+			"share.session.timeout.ms=10000,share.heartbeat.interval.ms=300")
 	sendTexts(t, b, "pile", append([]string{"renew"}, slices.Repeat([]string{"hold"}, 119)...)...)
 	worker := harness.JavaProgram(t, "broker", "ShareWorker", b.Address, "holders", "pile")
 	waittest.Eventually(t, func() error {

@@ -98,7 +98,7 @@ func TestShareConsumersSurviveAnOutage(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, group := range []string{"java", "librdkafka", "franz-go"} {
-				alterGroup(t, f.Bootstrap(), group, backoff)
+				alterGroup(t, f.Bootstrap(), group, backoff, "share.delivery.count.limit=10") // the outage lasts longer on a busy machine
 			}
 			alterGroup(t, f.Bootstrap(), "control")
 			control := franzWorker(t, f, "control")

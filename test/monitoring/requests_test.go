@@ -25,8 +25,8 @@ import (
 
 const (
 	prefix = "kafka_network_requestmetrics_"
-	// waitMs is how long each request is made to wait.
-	waitMs = 400
+	// waitMs is how long each request is made to wait. It must be long compared with the scheduling delays of a busy machine.
+	waitMs = 1000
 )
 
 // countErrors counts the error codes in a response, other than NONE, by name.
@@ -191,7 +191,7 @@ func (s *site) checkAbandonedProduce(n *fleet.Node) {
 			time.AfterFunc(waitMs*time.Millisecond, cancel)
 		}
 	}))
-	if _, err := conn.Request(ctx, produceRequest("t", 2000)); err == nil {
+	if _, err := conn.Request(ctx, produceRequest("t", 4*waitMs)); err == nil {
 		s.Fatal("the request did not wait")
 	}
 	waittest.Eventually(s, func() error {

@@ -37,6 +37,7 @@ public class WordCount {
         props.put("repartition.purge.interval.ms", "500");
         props.put("consumer.auto.offset.reset", "earliest");
         props.put("consumer.session.timeout.ms", "6000");
+        props.put("consumer.heartbeat.interval.ms", "300");
 
         StreamsBuilder builder = new StreamsBuilder();
         KStream<String, String> lines = builder.stream(args[3]);
