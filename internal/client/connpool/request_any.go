@@ -22,14 +22,18 @@ const anyBrokerTimeout = 1500 * time.Millisecond
 // RequestAny sends a request that any broker can handle. It tries the brokers in turn, starting with the last one that
 // responded.
 func (p *Pool) RequestAny(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	brokers := append(p.Client.DiscoveredBrokers(), p.Client.SeedBrokers()...)
-	last := p.lastBroker.Load()
+	discovered, last := p.Client.DiscoveredBrokers(), p.lastBroker.Load()
+	firstContact := len(discovered) == 0 && last == nil
+	brokers := append(discovered, p.Client.SeedBrokers()...)
 	if last != nil {
 		brokers = append([]*kgo.Broker{last}, brokers...)
 	}
 	var failed error
-	for _, b := range brokers {
+	for i, b := range brokers {
 		requestCtx, cancel := context.WithTimeout(ctx, anyBrokerTimeout)
+		if firstContact && i == len(brokers)-1 {
+			requestCtx = ctx // logging in to a distant cluster takes longer, and there is no other broker to try
+		}
 		resp, err := b.Request(requestCtx, copyRequest(req))
 		cancel()
 		if err == nil {

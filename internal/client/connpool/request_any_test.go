@@ -1,11 +1,19 @@
 package connpool
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/base/sched"
 )
 
 // The client sets the version of a request and may still read it after a timeout, so attempts must not share one.
@@ -28,4 +36,23 @@ func TestRequestAnySendsACopy(t *testing.T) {
 	if req.GetVersion() != 0 || resp.GetVersion() == 0 {
 		t.Errorf("the caller's request has version %d, and the response version %d", req.GetVersion(), resp.GetVersion())
 	}
+}
+
+// Logging in to a distant cluster takes about eight round trips.
+func TestRequestAnyWaitsForTheFirstConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return nil, cmp.Or(sched.Sleep(ctx, 2*time.Second), error(kerr.SaslAuthenticationFailed))
+		}
+		for _, servers := range [][]string{{"a:1"}, {"a:1", "b:1", "c:1"}} {
+			k, err := Open(Options{Bootstrap: servers, Dial: slow}, time.Now)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := k.RequestAny(t.Context(), kmsg.NewPtrMetadataRequest()); !errors.Is(err, kerr.SaslAuthenticationFailed) {
+				t.Errorf("%s: got %v, want the result of the login", servers, err)
+			}
+			k.Close()
+		}
+	})
 }
