@@ -58,7 +58,7 @@ func (k *Cluster) IsWaiting(ctx context.Context, s *Group, h BlockingTransaction
 	switch {
 	case !ok:
 		return h.Stable == 0 && s.isAssigned(h.TopicPartition) // there is nothing to commit yet
-	case len(s.Members) == 0 || c.Offset > h.Stable || c.Offset >= h.End:
+	case s.MemberCount() == 0 || c.Offset > h.Stable || c.Offset >= h.End:
 		return false
 	case c.Offset == h.Stable:
 		return true
