@@ -3,6 +3,7 @@ package kafkaui
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -64,4 +65,12 @@ func (s Settings) ProtobufTypes(prefix string) []ProtobufType {
 		}
 	}
 	return append(types, defaults...)
+}
+
+// unusedMessageNames returns the keys of the protobufMessageName settings that apply to no topic.
+func (s Settings) unusedMessageNames() []string {
+	return slices.DeleteFunc(s.find(cluster+`\w*PROTOBUFMESSAGENAME=.`), func(key string) bool {
+		types := s.ProtobufTypes(regexp.MustCompile(cluster).FindString(key))
+		return slices.ContainsFunc(types, func(t ProtobufType) bool { return t.Message == s[key] })
+	})
 }

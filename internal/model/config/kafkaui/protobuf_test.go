@@ -28,7 +28,7 @@ kafka.clusters:
 		{[]string{serde + "NAME=ProtobufFile", serde + "PROPERTIES_PROTOBUFFILES=/x,/y", serde + "PROPERTIES_PROTOBUFMESSAGENAMEBYTOPIC_A_B=A"},
 			`a\.b=A[/x /y]`, ""},
 		{[]string{k + "NAME=k", k + "PROTOBUFFILE=/x", k + "PROTOBUFMESSAGENAME=A"}, ".*=A[/x]", ""},
-		{[]string{k + "DEFAULTVALUESERDE=String", k + "PROTOBUFFILE=/x", k + "PROTOBUFMESSAGENAME=A"}, "", ""},
+		{[]string{k + "DEFAULTVALUESERDE=String", k + "PROTOBUFFILE=/x", k + "PROTOBUFMESSAGENAME=A"}, "", "applies to no topic"},
 		{[]string{k + "PROTOBUFFILE=/x"}, "", "names a type"},
 		{[]string{serde + "NAME=Custom", serde + "PROPERTIES_PROTOBUFMESSAGENAME=A"}, "", "PROTOBUFMESSAGENAME because"},
 	} {
