@@ -91,7 +91,7 @@ func ProduceCommand(env *process.Env) *cobra.Command {
 	flagtype.ChoiceFlag(env, cmd, &p.input, "input", "`format` of standard input", inputLines, inputJSON)
 	flags.BoolVar(&p.repartition, "repartition", false, "ignore the partitions in JSON records")
 	flags.BoolVar(&p.newTimestamps, "new-timestamps", false, "ignore the timestamps in JSON records")
-	flags.BoolVar(&p.raw, "raw", false, "write keys and values as they are, even if the topic has a schema")
+	flags.BoolVar(&p.raw, "raw", false, "write keys and values as they are, unless another flag selects a schema")
 	flags.Var(schemaFlag(&p.values.selected), "value-schema", "serialize JSON values with this `schema`: latest, an ID, or SUBJECT[:VERSION]")
 	flags.Var(schemaFlag(&p.keys.selected), "key-schema", "serialize JSON keys with this `schema`")
 	p.named.addFlags(flags)
