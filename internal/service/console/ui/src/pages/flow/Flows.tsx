@@ -150,7 +150,7 @@ function Group({ group: g, rows, exact }: { group: FlowGroup; rows: number; exac
   const measured = g.clients.every((c) => c.rate && !c.shared);
   const about = [
     g.type === "share" || g.type === "streams" ? `${g.type} group` : "",
-    g.clients.length === 0 && g.state !== "Stable" ? "no members" : g.state === "Stable" ? "" : g.state,
+    g.clients.length === 0 && g.state === "Empty" ? "no members" : g.state === "Stable" ? "" : g.state,
     (!measured || (g.clients.length === 0 && g.committed > 0)) && `commits ${rate(g.committed, " records")}`,
   ].filter(Boolean);
   return (

@@ -14,6 +14,7 @@ import { NotFound, Page } from "../../parts/Page.tsx";
 import { Sampled } from "../../parts/Sampled.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
+import { HiddenSizes } from "../../shell/Health.tsx";
 import { AccessCheck } from "../access/AccessCheck.tsx";
 import { ConfigTab } from "./ConfigTab.tsx";
 import { DeleteRecordsDialog } from "./DeleteRecordsDialog.tsx";
@@ -80,6 +81,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
           {live.error.message} {live.error.hint}
         </Note>
       )}
+      <HiddenSizes />
       <Tabs
         label="Topic tabs"
         tabs={[
