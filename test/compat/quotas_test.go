@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -362,10 +363,9 @@ func (q quotaCheck) connections(t *testing.T) {
 func TestClientsUnderQuotas(t *testing.T) {
 	harness.NotInProfile(t, "the profile's user quotas take precedence over those of this test")
 	t.Parallel()
-	const count = 100
-	// The first record alone exceeds the quota of both windows, so that even a slow client is throttled.
-	records := harness.Lines(strings.Repeat("0", 150_000))
-	for i := 1; i < count; i++ {
+	const count = 200
+	var records []harness.Record
+	for i := range count {
 		records = append(records, harness.Text("", fmt.Sprintf("%01000d", i)))
 	}
 	for _, client := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka()} {
@@ -379,6 +379,10 @@ func TestClientsUnderQuotas(t *testing.T) {
 			admin := dialRude(t, b.Address, "admin")
 			setQuota(t, admin, "user", "producer_byte_rate", 70_000)
 			setQuota(t, admin, "user", "consumer_byte_rate", 70_000)
+			records := slices.Clone(records)
+			if client.Name() == "java" { // a cold JVM may send more slowly than the quota, so one record exceeds it
+				records[0] = harness.Text("", strings.Repeat("0", 150_000))
+			}
 			harness.Send(t, client, b.Address, harness.To("t"), records)
 			for i, value := range harness.Values(client.Consume(t, b.Address, "g", []string{"t"}, count)) {
 				if value != string(records[i].Value) {

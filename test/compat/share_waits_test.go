@@ -100,7 +100,7 @@ func TestShareConsumersSurviveAnOutage(t *testing.T) {
 			for _, group := range []string{"java", "librdkafka", "franz-go"} {
 				alterGroup(t, f.Bootstrap(), group, backoff, "share.delivery.count.limit=10") // the outage lasts longer on a busy machine
 			}
-			alterGroup(t, f.Bootstrap(), "control")
+			alterGroup(t, f.Bootstrap(), "control", "share.delivery.count.limit=10")
 			control := franzWorker(t, f, "control")
 			workers := map[string]*harness.Output{
 				"java":       harness.JavaProgram(t, "broker", "ShareWorker", f.Bootstrap(), "java", "jobs").Stdout,
