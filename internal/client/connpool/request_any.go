@@ -23,17 +23,16 @@ const anyBrokerTimeout = 1500 * time.Millisecond
 // responded.
 func (p *Pool) RequestAny(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	discovered, last := p.Client.DiscoveredBrokers(), p.lastBroker.Load()
-	firstContact := len(discovered) == 0 && last == nil
+	if len(discovered) == 0 && last == nil {
+		return p.requestSeeds(ctx, req)
+	}
 	brokers := append(discovered, p.Client.SeedBrokers()...)
 	if last != nil {
 		brokers = append([]*kgo.Broker{last}, brokers...)
 	}
 	var failed error
-	for i, b := range brokers {
+	for _, b := range brokers {
 		requestCtx, cancel := context.WithTimeout(ctx, anyBrokerTimeout)
-		if firstContact && i == len(brokers)-1 {
-			requestCtx = ctx // logging in to a distant cluster takes longer, and there is no other broker to try
-		}
 		resp, err := b.Request(requestCtx, copyRequest(req))
 		cancel()
 		if err == nil {
@@ -49,6 +48,41 @@ func (p *Pool) RequestAny(ctx context.Context, req kmsg.Request) (kmsg.Response,
 	return nil, failed
 }
 
+// requestSeeds also tries the bootstrap servers in turn, but keeps waiting for the earlier ones, because logging in to a distant cluster
+// takes longer than anyBrokerTimeout.
+func (p *Pool) requestSeeds(ctx context.Context, req kmsg.Request) (_ kmsg.Response, failed error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type result struct {
+		from *kgo.Broker
+		resp kmsg.Response
+		err  error
+	}
+	seeds := p.Client.SeedBrokers()
+	results := make(chan result, len(seeds))
+	for next, failures := 0, 0; failures < len(seeds); next++ {
+		if next < len(seeds) {
+			go func(b *kgo.Broker, req kmsg.Request) {
+				resp, err := b.Request(ctx, req)
+				results <- result{b, resp, err}
+			}(seeds[next], copyRequest(req))
+		}
+		select {
+		case <-time.After(anyBrokerTimeout):
+		case r := <-results:
+			if r.err == nil {
+				p.lastBroker.CompareAndSwap(nil, r.from)
+			}
+			if r.err == nil || failure.Unsupported(r.err) {
+				return r.resp, r.err
+			}
+			failed = r.err
+			failures++
+		}
+	}
+	return nil, failed
+}
+
 // Prefer makes RequestAny start with a broker.
 func (p *Pool) Prefer(id int32) { p.lastBroker.Store(p.Client.Broker(int(id))) }
 
@@ -60,7 +94,7 @@ func copyRequest(req kmsg.Request) kmsg.Request {
 	return c.Interface().(kmsg.Request)
 }
 
-// Optional sends the requests that hosted clusters reject: DescribeLogDirs, DescribeQuorum, and DescribeConfigs for a broker.
+// Optional sends the requests that hosted clusters reject, such as DescribeLogDirs, DescribeQuorum, and DescribeConfigs for a broker.
 type Optional func(context.Context, kmsg.Request) (kmsg.Response, error)
 
 // Request returns failure.ErrWithheld if the broker rejects the request, or if it twice closes the connection and then answers

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -55,4 +56,30 @@ func TestRequestAnyWaitsForTheFirstConnection(t *testing.T) {
 			k.Close()
 		}
 	})
+}
+
+func TestSlowBootstrapServerIsNotAbandonedForADeadOne(t *testing.T) {
+	fake, err := kfake.NewCluster(kfake.NumBrokers(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fake.Close()
+	nextTried, markTried := context.WithCancel(t.Context())
+	defer markTried()
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address == "dead:1" {
+			markTried()
+			return nil, syscall.ECONNREFUSED
+		}
+		<-nextTried.Done()
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	k, err := Open(Options{Bootstrap: append(fake.ListenAddrs(), "dead:1"), Dial: dial}, time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer k.Close()
+	if _, err := k.RequestAny(t.Context(), kmsg.NewPtrMetadataRequest()); err != nil {
+		t.Error(err)
+	}
 }
