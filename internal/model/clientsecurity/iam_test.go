@@ -129,3 +129,19 @@ func TestMalformedAWSFileIsNeitherQuotedNorSkipped(t *testing.T) {
 		}
 	}
 }
+
+func TestRoleIsUsedOnlyIfTheDefaultProfileHasNoIdentity(t *testing.T) {
+	isolateAWS(t)
+	for setting, want := range map[string]string{
+		"login_session=arn": "profile default", "AWS_ACCESS_KEY_ID=A": "profile default", "web_identity_token_file=f": "profile default",
+		"ROLE_ARN=r": "profile default", "region=eu-west-1": "IAM role", "aws_account_id=1": "IAM role",
+		"credential_source=Ec2InstanceMetadata": "IAM role",
+	} {
+		t.Setenv("AWS_CONFIG_FILE", writeFile(t, "[default]\n"+setting))
+		t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1:1")
+		err := mustLogin(t, saslProps(auth.MSKIAM, auth.IAMModule, "awsProfileName=default")).Prefetch(t.Context())
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want a search in the %s", setting, err, want)
+		}
+	}
+}

@@ -45,7 +45,8 @@ func ForProfile(name string) (*credentials.Credentials, error) {
 	}
 	profile := cmp.Or(name, os.Getenv("AWS_PROFILE"), "default")
 	settings, err := profileSettings(profile)
-	hasIdentity := slices.ContainsFunc(settings, regexp.MustCompile(`^(aws_|sso_|credential_)`).MatchString)
+	identity := regexp.MustCompile(`(?i)^(aws_(access|secret|session|security)_|sso_|login_|web_identity_|role_arn|credential_process)`)
+	hasIdentity := slices.ContainsFunc(settings, identity.MatchString)
 	switch {
 	case err != nil:
 		return nil, err
