@@ -67,10 +67,14 @@ func (s Settings) ProtobufTypes(prefix string) []ProtobufType {
 	return append(types, defaults...)
 }
 
-// unusedMessageNames returns the keys of the protobufMessageName settings that apply to no topic.
-func (s Settings) unusedMessageNames() []string {
-	return slices.DeleteFunc(s.find(cluster+`\w*PROTOBUFMESSAGENAME=.`), func(key string) bool {
+// unusedMessageNames returns a pattern for the protobufMessageName settings of clusters and of the given serdes that apply to no topic.
+func (s Settings) unusedMessageNames(serdes string) string {
+	var unused []string
+	for _, key := range s.find("(" + cluster + "|" + serdes + "PROPERTIES)PROTOBUFMESSAGENAME=.") {
 		types := s.ProtobufTypes(regexp.MustCompile(cluster).FindString(key))
-		return slices.ContainsFunc(types, func(t ProtobufType) bool { return t.Message == s[key] })
-	})
+		if !slices.ContainsFunc(types, func(t ProtobufType) bool { return t.Message == s[key] }) {
+			unused = append(unused, regexp.QuoteMeta(key))
+		}
+	}
+	return "(" + strings.Join(unused, "|") + ")="
 }

@@ -30,7 +30,8 @@ kafka.clusters:
 		{[]string{k + "NAME=k", k + "PROTOBUFFILE=/x", k + "PROTOBUFMESSAGENAME=A"}, ".*=A[/x]", ""},
 		{[]string{k + "DEFAULTVALUESERDE=String", k + "PROTOBUFFILE=/x", k + "PROTOBUFMESSAGENAME=A"}, "", "applies to no topic"},
 		{[]string{k + "PROTOBUFFILE=/x"}, "", "names a type"},
-		{[]string{serde + "NAME=Custom", serde + "PROPERTIES_PROTOBUFMESSAGENAME=A"}, "", "PROTOBUFMESSAGENAME because"},
+		{[]string{serde + "NAME=Custom", serde + "PROPERTIES_PROTOBUFMESSAGENAME=A"}, "", "PROTOBUFMESSAGENAME because the console does not"},
+		{[]string{`SPRING_APPLICATION_JSON={"kafka.clusters.0.protobufMessageName=(": "A"}`}, "", "Ignoring"},
 	} {
 		s, err := Load(c.environ)
 		if err != nil {

@@ -37,7 +37,7 @@ func (s Settings) rules() []rule {
 			ignore: "the console applies Protobuf types only to values"},
 		{match: cluster + `(\w*PROTOBUFFILE|DEFAULTVALUESERDE=ProtobufFile$)`, unless: cluster + `\w*PROTOBUFMESSAGENAME(BYTOPIC[^=]+)?=.`,
 			ignore: "neither protobufMessageName nor protobufMessageNameByTopic names a type"},
-		{match: "(" + strings.Join(s.unusedMessageNames(), "|") + ")=",
+		{match: s.unusedMessageNames(serdes),
 			ignore: "it applies to no topic. Give the ProtobufFile serde a topicValuesPattern, or make it the defaultValueSerde"},
 		{match: cluster + protobuf + `|` + serdes + `((CLASS)?NAME=|TOPICVALUESPATTERN=|PROPERTIES` + protobuf + `)`},
 		{match: cluster + `(METRICS|JMX|KSQL|ZOOKEEPER|SERDE)`, ignore: "the console does not use JMX, ksqlDB, ZooKeeper or custom serdes"},
