@@ -1,38 +1,56 @@
 package sampler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
 // addShareMembers fills in the members of share groups (KIP-932). Several members may be assigned the same partition.
 func (k *Cluster) addShareMembers(ctx context.Context, g *Groups, names []string) {
-	described, err := k.Admin.DescribeShareGroups(ctx, names...)
-	for _, name := range names {
-		s := g.Groups[name]
-		d, ok := described[name]
-		if !ok || d.Err != nil {
-			s.err = errors.Join(err, d.Err)
+	for _, shard := range k.Client.RequestSharded(ctx, &kmsg.ShareGroupDescribeRequest{GroupIDs: names}) {
+		if shard.Err != nil {
+			for _, name := range shard.Req.(*kmsg.ShareGroupDescribeRequest).GroupIDs {
+				g.Groups[name].err = shard.Err
+			}
 			continue
 		}
-		s.State, s.Assignor, s.Epoch = d.GroupState, d.Assignor, &d.GroupEpoch
-		s.Members = make([]Member, 0, len(d.Members))
-		for _, m := range d.Members {
-			member := Member{
-				ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: &m.MemberEpoch, Subscribed: m.SubscribedTopicNames,
-				Assigned: sortedPartitions(m.Assignment),
+		for _, d := range shard.Resp.(*kmsg.ShareGroupDescribeResponse).Groups {
+			if slices.Contains(names, d.GroupID) {
+				g.Groups[d.GroupID].setShare(d)
 			}
-			if m.RackID != nil {
-				member.Rack = *m.RackID
-			}
-			s.Members = append(s.Members, member)
 		}
 	}
+}
+
+func (s *Group) setShare(d kmsg.ShareGroupDescribeResponseGroup) {
+	if s.err = kerr.ErrorForCode(d.ErrorCode); s.err != nil {
+		return
+	}
+	s.State, s.Assignor, s.Epoch = d.GroupState, d.Assignor, &d.GroupEpoch
+	s.Members = make([]Member, 0, len(d.Members))
+	for _, m := range d.Members {
+		member := Member{
+			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: &m.MemberEpoch, Subscribed: m.SubscribedTopicNames,
+			Assigned: sortedPartitions(m.Assignment.TopicPartitions),
+		}
+		if m.RackID != nil {
+			member.Rack = *m.RackID
+		}
+		s.Members = append(s.Members, member)
+	}
+	slices.SortFunc(s.Members, compareMembers)
+}
+
+func compareMembers(a, b Member) int {
+	return cmp.Compare(cmp.Or(a.Instance, a.ID), cmp.Or(b.Instance, b.ID))
 }
 
 // addShareOffsets stores the share-partition start offsets as the committed offsets, because all earlier records are
@@ -70,11 +88,13 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 	}
 }
 
-func sortedPartitions(set kadm.TopicsSet) []clusterinfo.TopicPartition {
-	var all []clusterinfo.TopicPartition
-	for topic, partitions := range set {
-		for p := range partitions {
-			all = append(all, clusterinfo.TopicPartition{Topic: topic, Partition: p})
+func sortedPartitions[T kmsg.AssignmentTopicPartition | kmsg.ShareGroupDescribeResponseGroupMemberAssignmentTopicPartition](
+	assignment []T,
+) (all []clusterinfo.TopicPartition) {
+	for _, topic := range assignment {
+		t := kmsg.AssignmentTopicPartition(topic)
+		for _, p := range t.Partitions {
+			all = append(all, clusterinfo.TopicPartition{Topic: t.Topic, Partition: p})
 		}
 	}
 	slices.SortFunc(all, clusterinfo.ComparePartitions)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 	"github.com/brolga-io/brolga/internal/client/failure"
@@ -135,11 +136,7 @@ func (k *Cluster) addMembers(ctx context.Context, g *Groups, names []string) {
 		}
 	}
 	if len(modern) > 0 {
-		described, err := k.Admin.DescribeConsumerGroups(ctx, modern...)
-		for _, name := range modern {
-			d, ok := described[name]
-			g.Groups[name].setConsumer(d, ok, err)
-		}
+		k.addConsumerMembers(ctx, g, modern)
 	}
 }
 
@@ -201,9 +198,25 @@ func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok
 	}
 }
 
-func (s *Group) setConsumer(d kadm.DescribedConsumerGroup, ok bool, err error) {
-	if !ok || d.Err != nil {
-		s.err = errors.Join(err, d.Err)
+// addConsumerMembers does not use kadm, which fails the whole request if one group reads a hidden topic.
+func (k *Cluster) addConsumerMembers(ctx context.Context, g *Groups, names []string) {
+	for _, shard := range k.Client.RequestSharded(ctx, &kmsg.ConsumerGroupDescribeRequest{Groups: names}) {
+		if shard.Err != nil {
+			for _, name := range shard.Req.(*kmsg.ConsumerGroupDescribeRequest).Groups {
+				g.Groups[name].err = shard.Err
+			}
+			continue
+		}
+		for _, d := range shard.Resp.(*kmsg.ConsumerGroupDescribeResponse).Groups {
+			if slices.Contains(names, d.Group) {
+				g.Groups[d.Group].setConsumer(d)
+			}
+		}
+	}
+}
+
+func (s *Group) setConsumer(d kmsg.ConsumerGroupDescribeResponseGroup) {
+	if s.err = kerr.ErrorForCode(d.ErrorCode); s.err != nil {
 		return
 	}
 	s.State, s.Assignor, s.Epoch = d.State, d.AssignorName, &d.Epoch
@@ -216,13 +229,14 @@ func (s *Group) setConsumer(d kadm.DescribedConsumerGroup, ok bool, err error) {
 		if m.RackID != nil {
 			member.Rack = *m.RackID
 		}
-		member.Assigned, member.Target = sortedPartitions(m.Assignment), sortedPartitions(m.TargetAssignment)
+		member.Assigned, member.Target = sortedPartitions(m.Assignment.TopicPartitions), sortedPartitions(m.TargetAssignment.TopicPartitions)
 		member.Epoch, member.Subscribed = &m.MemberEpoch, m.SubscribedTopics
 		if m.SubscribedTopicRegex != nil && *m.SubscribedTopicRegex != "" {
 			member.Subscribed = append(slices.Clone(member.Subscribed), *m.SubscribedTopicRegex)
 		}
 		s.Members = append(s.Members, member)
 	}
+	slices.SortFunc(s.Members, compareMembers)
 }
 
 // addCommits fills in the committed offsets and commit rates of the named groups.
