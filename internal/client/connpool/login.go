@@ -65,3 +65,12 @@ func CheckLogin(ctx context.Context, o Options) error {
 	}
 	return err
 }
+
+// HasAuthorizer reports whether a broker has an authorizer. Any Kafka broker reveals that, to any user.
+func HasAuthorizer(ctx context.Context, broker kmsg.Requestor) (bool, error) {
+	req := kmsg.NewPtrDescribeACLsRequest()
+	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeCluster, kmsg.ACLResourcePatternTypeLiteral
+	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
+	resp, err := req.RequestWith(ctx, broker)
+	return err == nil && resp.ErrorCode != kerr.SecurityDisabled.Code, err
+}

@@ -25,13 +25,13 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/connection"
 	"github.com/brolga-io/brolga/internal/cli/native"
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/schema/schemaclient"
 	"github.com/brolga-io/brolga/internal/model/config"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/metrics"
 	"github.com/brolga-io/brolga/internal/service/registry"
-	"github.com/brolga-io/brolga/internal/service/registry/clusterauth"
 	"github.com/brolga-io/brolga/internal/service/tables"
 )
 
@@ -108,7 +108,7 @@ func detectSecured(security connection.Props) func(context.Context, *kgo.Client)
 	secured := strings.HasPrefix(security["security.protocol"], "SASL_") || certificate != ""
 	return func(ctx context.Context, kafka *kgo.Client) (_ bool, err error) {
 		if !secured {
-			secured, err = clusterauth.HasAuthorizer(ctx, kafka)
+			secured, err = connpool.HasAuthorizer(ctx, kafka)
 		}
 		return secured, err
 	}

@@ -1,9 +1,12 @@
 package console
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -11,23 +14,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
 )
 
 func TestGroupThatReadsAHiddenTopic(t *testing.T) {
 	t.Parallel()
 	w := newTestEnv(t)
 	w.topic("t", 1)
-	w.fake.ControlKey(kmsg.DescribeGroups.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
-		w.fake.KeepControl()
-		resp := req.ResponseKind().(*kmsg.DescribeGroupsResponse)
+	respond(w, func(_ kmsg.Request, resp *kmsg.DescribeGroupsResponse) {
 		resp.Groups = []kmsg.DescribeGroupsResponseGroup{{Group: "g", ErrorCode: kerr.TopicAuthorizationFailed.Code}}
-		return resp, nil, true
 	})
-	w.fake.ControlKey(kmsg.ListGroups.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
-		w.fake.KeepControl()
-		resp := req.ResponseKind().(*kmsg.ListGroupsResponse)
+	respond(w, func(_ kmsg.Request, resp *kmsg.ListGroupsResponse) {
 		resp.Groups = []kmsg.ListGroupsResponseGroup{{Group: "g", GroupState: "Stable"}}
-		return resp, nil, true
 	})
 	admin, err := kadm.NewOptClient(kgo.SeedBrokers(w.fake.ListenAddrs()...))
 	if err != nil {
@@ -48,4 +46,100 @@ func TestGroupThatReadsAHiddenTopic(t *testing.T) {
 			return nil
 		})
 	}
+}
+
+// respond makes the fake cluster fill in every response of type R.
+func respond[R kmsg.Response](w *testEnv, fill func(kmsg.Request, R)) {
+	var kind R
+	w.fake.ControlKey(kind.Key(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		w.fake.KeepControl()
+		resp := req.ResponseKind().(R)
+		fill(req, resp)
+		return resp, nil, true
+	})
+}
+
+func TestHiddenMembersOfOneGroupDoNotHideThoseOfOthers(t *testing.T) {
+	t.Parallel()
+	codes := map[string]int16{"hidden": kerr.TopicAuthorizationFailed.Code, "visible": 0}
+	for _, kind := range []string{"consumer", "share"} {
+		w := newTestEnv(t)
+		respond(w, func(req kmsg.Request, resp *kmsg.ConsumerGroupDescribeResponse) {
+			for _, name := range req.(*kmsg.ConsumerGroupDescribeRequest).Groups {
+				resp.Groups = append(resp.Groups, kmsg.ConsumerGroupDescribeResponseGroup{
+					Group: name, ErrorCode: codes[name], Members: make([]kmsg.ConsumerGroupDescribeResponseGroupMember, 2),
+				})
+			}
+		})
+		respond(w, func(req kmsg.Request, resp *kmsg.ShareGroupDescribeResponse) {
+			for _, name := range req.(*kmsg.ShareGroupDescribeRequest).GroupIDs {
+				resp.Groups = append(resp.Groups, kmsg.ShareGroupDescribeResponseGroup{
+					GroupID: name, ErrorCode: codes[name], Members: make([]kmsg.ShareGroupDescribeResponseGroupMember, 2),
+				})
+			}
+		})
+		respond(w, func(kmsg.Request, *kmsg.OffsetFetchResponse) {})
+		respond(w, func(req kmsg.Request, resp *kmsg.DescribeShareGroupOffsetsResponse) {
+			for _, g := range req.(*kmsg.DescribeShareGroupOffsetsRequest).Groups {
+				resp.Groups = append(resp.Groups, kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: g.GroupID})
+			}
+		})
+		respond(w, func(_ kmsg.Request, resp *kmsg.ListGroupsResponse) {
+			for name := range codes {
+				resp.Groups = append(resp.Groups, kmsg.ListGroupsResponseGroup{Group: name, GroupState: "Stable", GroupType: kind})
+			}
+		})
+		var list string
+		waittest.Eventually(t, func() error {
+			_, body := w.send("GET", "groups", nil)
+			if list = string(body); !strings.Contains(list, `"members":-1`) {
+				return fmt.Errorf("%s groups: got %s, want hidden members", kind, list)
+			}
+			return nil
+		})
+		if !strings.Contains(list, `"members":2`) {
+			t.Errorf("%s groups: got %s, want two members in the visible one", kind, list)
+		}
+	}
+}
+
+func TestHiddenTransactionBlocksAGroupWithHiddenMembers(t *testing.T) {
+	t.Parallel()
+	clock := &fakeClock{}
+	w := newTestEnv(t, clock.use)
+	respond(w, func(kmsg.Request, *kmsg.ListTransactionsResponse) {})
+	respond(w, func(_ kmsg.Request, resp *kmsg.DescribeACLsResponse) {
+		resp.ErrorCode = kerr.ClusterAuthorizationFailed.Code
+	})
+	respond(w, func(_ kmsg.Request, resp *kmsg.DescribeGroupsResponse) {
+		resp.Groups = []kmsg.DescribeGroupsResponseGroup{{Group: "g", ErrorCode: kerr.TopicAuthorizationFailed.Code}}
+	})
+	w.topic("t", 1)
+	w.fill("t", 1, 3, func(int) string { return "x" })
+	w.consume("g", "t", 3)
+	producer := w.client(kgo.TransactionalID("hidden"), kgo.TransactionTimeout(10*time.Minute))
+	if err := errors.Join(producer.BeginTransaction(), producer.ProduceSync(t.Context(), &kgo.Record{Topic: "t"}).FirstErr()); err != nil {
+		t.Fatal(err)
+	}
+	k := w.s.clusters.find("fake")
+	openAfter := func(wait time.Duration) []*sampler.Transaction {
+		waittest.Until(t, "transactions are sampled", func() bool { return k.LatestTransactions(t.Context()) != nil })
+		for range 2 {
+			k.AwaitRefresh(t.Context(), k.Ends)
+			k.AwaitRefresh(t.Context(), k.Transactions)
+			clock.forward(wait)
+		}
+		return k.Transactions.Newest.Load().Open
+	}
+	if open := openAfter(10 * time.Second); len(open) != 0 {
+		t.Fatalf("a transaction that may be active is reported as hanging: %+v", open[0])
+	}
+	waittest.Until(t, "the group is reported as blocked", func() bool {
+		clock.forward(200 * time.Millisecond)
+		_, body := w.send("GET", "overview", nil)
+		return strings.Contains(string(body), "transaction is blocking group g")
+	})
+	waittest.Until(t, "it is hanging after transaction.max.timeout.ms", func() bool {
+		return slices.ContainsFunc(openAfter(15*time.Minute), (*sampler.Transaction).Hanging)
+	})
 }

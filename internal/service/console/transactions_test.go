@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -153,6 +154,7 @@ func TestHangingTransaction(t *testing.T) {
 	w := newTestEnv(t, clock.use)
 	w.topic("t", 2)
 	w.begin("lost", "t", 0, 1)
+	respond(w, func(_ kmsg.Request, resp *kmsg.DescribeACLsResponse) { resp.ErrorCode = kerr.SecurityDisabled.Code })
 	w.fake.ControlKey(kmsg.ListTransactions.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		w.fake.KeepControl()
 		return req.ResponseKind(), nil, true

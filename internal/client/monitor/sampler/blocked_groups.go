@@ -82,14 +82,16 @@ func (k *Cluster) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (
 // unread returns the assigned partitions that may have records that the group has not read.
 func (s *Group) unread(e *Ends) []clusterinfo.TopicPartition {
 	var all []clusterinfo.TopicPartition
-	for _, m := range s.Members {
-		for _, p := range m.Assigned {
-			if ends := e.Get(p.Topic, p.Partition); ends.Err == nil && s.Commits[p].Offset < ends.End {
-				all = append(all, p)
-			}
-		}
+	if s.MemberCount() < 0 {
+		all = slices.Collect(maps.Keys(s.Commits)) // the assignment is hidden
 	}
-	return all
+	for _, m := range s.Members {
+		all = append(all, m.Assigned...)
+	}
+	return slices.DeleteFunc(all, func(p clusterinfo.TopicPartition) bool {
+		ends := e.Get(p.Topic, p.Partition)
+		return ends.Err != nil || s.Commits[p].Offset >= ends.End
+	})
 }
 
 func (k *Cluster) addBlockedGroups(

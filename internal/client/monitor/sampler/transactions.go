@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
@@ -90,6 +91,7 @@ func (k *Cluster) fetchTransactions(ctx context.Context, prev *Transactions) (*T
 	if !t.TooOld {
 		t.combine(known, prev, k.findOpenProducers(ctx, t.stableOffsets), k.coordinatorsOnline())
 		k.findHangingIDs(ctx, t)
+		k.omitHidden(ctx, t)
 	}
 	slices.SortFunc(t.Open, func(a, b *Transaction) int { return cmp.Compare(a.Producer, b.Producer) })
 	return t, nil
@@ -339,6 +341,26 @@ func (k *Cluster) findHangingIDs(ctx context.Context, t *Transactions) {
 		if s := withoutID[f.Producer]; s != nil {
 			s.ID, s.State, s.Coordinator = f.ID, f.State, f.Coordinator
 		}
+	}
+}
+
+// omitHidden removes the transactions that may only seem to hang because ACLs hide their IDs. With an authorizer, a producer that no
+// coordinator lists must have been idle for transaction.max.timeout.ms, as for kafka-transactions find-hanging.
+func (k *Cluster) omitHidden(ctx context.Context, t *Transactions) {
+	recent := func(p TransactionPartition) bool { return t.At.UnixMilli()-p.Last <= k.MaxTransactionMs.Load() }
+	uncertain := func(s *Transaction) bool { return s.Coordinator < 0 && slices.ContainsFunc(s.Partitions, recent) }
+	if !slices.ContainsFunc(t.Open, uncertain) {
+		return
+	}
+	err := k.unlessDenied(DenialKey{Request: "DescribeAcls"}, func() error {
+		secured, err := connpool.HasAuthorizer(ctx, connpool.Optional(k.RequestAny))
+		if secured {
+			return kerr.ClusterAuthorizationFailed // pauses the requests, which the broker may log as denied
+		}
+		return err
+	})
+	if err != nil {
+		t.Open = slices.DeleteFunc(t.Open, uncertain)
 	}
 }
 

@@ -7,10 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/client/connpool"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
@@ -59,17 +58,8 @@ func askBroker(ctx context.Context, broker *kgo.Broker, q adminapi.PermissionsQu
 	if !adminapi.IsUnsupported(err) {
 		return answer, err
 	}
-	if has, err := HasAuthorizer(ctx, broker); has || err != nil {
+	if has, err := connpool.HasAuthorizer(ctx, broker); has || err != nil {
 		return nil, cmp.Or(err, errCannotEnforce)
 	}
 	return &adminapi.Permissions{}, nil
-}
-
-// HasAuthorizer reports whether a broker has an authorizer. Any Kafka broker reveals that, to any user.
-func HasAuthorizer(ctx context.Context, broker kmsg.Requestor) (bool, error) {
-	req := kmsg.NewPtrDescribeACLsRequest()
-	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeCluster, kmsg.ACLResourcePatternTypeLiteral
-	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	resp, err := req.RequestWith(ctx, broker)
-	return err == nil && resp.ErrorCode != kerr.SecurityDisabled.Code, err
 }
