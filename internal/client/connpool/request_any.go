@@ -73,7 +73,7 @@ func (p *Pool) requestSeeds(ctx context.Context, req kmsg.Request) (_ kmsg.Respo
 			if r.err == nil {
 				p.lastBroker.CompareAndSwap(nil, r.from)
 			}
-			if r.err == nil || failure.Unsupported(r.err) {
+			if r.err == nil || failure.Unsupported(r.err) || errors.Is(r.err, kerr.SaslAuthenticationFailed) {
 				return r.resp, r.err
 			}
 			failed = r.err

@@ -42,10 +42,13 @@ func TestRequestAnySendsACopy(t *testing.T) {
 // Logging in to a distant cluster takes about eight round trips.
 func TestRequestAnyWaitsForTheFirstConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		slow := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		slow := func(ctx context.Context, _, address string) (net.Conn, error) {
+			if address == "frozen:1" {
+				return nil, cmp.Or(sched.Sleep(ctx, time.Minute), context.DeadlineExceeded)
+			}
 			return nil, cmp.Or(sched.Sleep(ctx, 2*time.Second), error(kerr.SaslAuthenticationFailed))
 		}
-		for _, servers := range [][]string{{"a:1"}, {"a:1", "b:1", "c:1"}} {
+		for _, servers := range [][]string{{"a:1"}, {"a:1", "b:1", "c:1"}, {"frozen:1", "a:1"}, {"a:1", "frozen:1"}} {
 			k, err := Open(Options{Bootstrap: servers, Dial: slow}, time.Now)
 			if err != nil {
 				t.Fatal(err)
