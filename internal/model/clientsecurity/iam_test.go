@@ -89,7 +89,7 @@ func TestIAMNeverFallsBackToAnotherIdentity(t *testing.T) {
 	isolateAWS(t)
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", writeFile(t, "[app]\naws_access_key_id=APP\naws_secret_access_key=s\n"+
 		"[reader]\naws_access_key_id=ADMIN\naws_secret_access_key=s\n"))
-	t.Setenv("AWS_CONFIG_FILE", writeFile(t, "[default]\nrole_arn=r\n[profile reader]\nrole_arn=r\nsource_profile=reader\n[profile empty]\n"))
+	t.Setenv("AWS_CONFIG_FILE", writeFile(t, "[default]\nrole_arn=r\n[profile reader]\nROLE_ARN=r\nsource_profile=reader\n[profile empty]\n"))
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "s")
 	for _, c := range []struct{ options, profile, key, want string }{
 		{"awsProfileName=app", "reader", "ENV", "APP/"},
@@ -134,7 +134,7 @@ func TestRoleIsUsedOnlyIfTheDefaultProfileHasNoIdentity(t *testing.T) {
 	isolateAWS(t)
 	for setting, want := range map[string]string{
 		"login_session=arn": "profile default", "AWS_ACCESS_KEY_ID=A": "profile default", "web_identity_token_file=f": "profile default",
-		"ROLE_ARN=r": "profile default", "region=eu-west-1": "IAM role", "aws_account_id=1": "IAM role",
+		"region=eu-west-1": "IAM role", "aws_account_id=1": "IAM role",
 		"credential_source=Ec2InstanceMetadata": "IAM role",
 	} {
 		t.Setenv("AWS_CONFIG_FILE", writeFile(t, "[default]\n"+setting))

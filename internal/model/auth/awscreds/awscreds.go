@@ -45,7 +45,7 @@ func ForProfile(name string) (*credentials.Credentials, error) {
 	}
 	profile := cmp.Or(name, os.Getenv("AWS_PROFILE"), "default")
 	settings, err := profileSettings(profile)
-	identity := regexp.MustCompile(`(?i)^(aws_(access|secret|session|security)_|sso_|login_|web_identity_|role_arn|credential_process)`)
+	identity := regexp.MustCompile(`^(aws_(access|secret|session|security)_|sso_|login_|web_identity_|credential_process)`)
 	hasIdentity := slices.ContainsFunc(settings, identity.MatchString)
 	switch {
 	case err != nil:
@@ -64,7 +64,7 @@ func ForProfile(name string) (*credentials.Credentials, error) {
 func profileSettings(profile string) (names []string, _ error) {
 	for variable, name := range map[string]string{"AWS_CONFIG_FILE": "config", "AWS_SHARED_CREDENTIALS_FILE": "credentials"} {
 		path := cmp.Or(os.Getenv(variable), filepath.Join(cmp.Or(os.Getenv("HOME"), "/"), ".aws", name))
-		switch file, err := ini.Load(path); {
+		switch file, err := ini.LoadSources(ini.LoadOptions{InsensitiveKeys: true}, path); {
 		case err == nil:
 			names = slices.Concat(names, file.Section(profile).KeyStrings(), file.Section("profile "+profile).KeyStrings())
 		case !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR):
