@@ -76,5 +76,5 @@ func (s Settings) unusedMessageNames(serdes string) string {
 			unused = append(unused, regexp.QuoteMeta(key))
 		}
 	}
-	return "(" + strings.Join(unused, "|") + ")="
+	return `\b(` + strings.Join(unused, "|") + ")=" // \b excludes the shell's variable _, whose key is empty
 }

@@ -33,7 +33,7 @@ kafka.clusters:
 		{[]string{serde + "NAME=Custom", serde + "PROPERTIES_PROTOBUFMESSAGENAME=A"}, "", "PROTOBUFMESSAGENAME because the console does not"},
 		{[]string{`SPRING_APPLICATION_JSON={"kafka.clusters.0.protobufMessageName=(": "A"}`}, "", "Ignoring"},
 	} {
-		s, err := Load(c.environ)
+		s, err := Load(append(c.environ, "_=/bin/brolga"))
 		if err != nil {
 			t.Fatal(err)
 		}
