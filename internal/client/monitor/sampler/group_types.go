@@ -50,7 +50,8 @@ func (s *Group) setShare(d kmsg.ShareGroupDescribeResponseGroup) {
 }
 
 func compareMembers(a, b Member) int {
-	return cmp.Compare(cmp.Or(a.Instance, a.ID), cmp.Or(b.Instance, b.ID))
+	const dynamic = "\xff" // sorts after every instance ID
+	return cmp.Or(cmp.Compare(cmp.Or(a.Instance, dynamic), cmp.Or(b.Instance, dynamic)), cmp.Compare(a.ID, b.ID))
 }
 
 // addShareOffsets stores the share-partition start offsets as the committed offsets, because all earlier records are
