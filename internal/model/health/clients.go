@@ -32,6 +32,9 @@ func (b BlockedGroup) Remedy() string {
 	if b.Hanging {
 		return reason + "This one is hanging and will not time out: abort it with kafka-transactions."
 	}
+	if b.Producer >= 0 && b.TransactionalID == "" {
+		return reason + "Either ACLs hide this one's ID or it is hanging: run kafka-transactions find-hanging as a super user."
+	}
 	return reason + "Commit or abort it in the producer, or terminate it with kafka-transactions."
 }
 

@@ -3,7 +3,6 @@ package console
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
-	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/service/console/view"
 )
 
 func TestGroupThatReadsAHiddenTopic(t *testing.T) {
@@ -121,25 +120,18 @@ func TestHiddenTransactionBlocksAGroupWithHiddenMembers(t *testing.T) {
 	if err := errors.Join(producer.BeginTransaction(), producer.ProduceSync(t.Context(), &kgo.Record{Topic: "t"}).FirstErr()); err != nil {
 		t.Fatal(err)
 	}
-	k := w.s.clusters.find("fake")
-	openAfter := func(wait time.Duration) []*sampler.Transaction {
-		waittest.Until(t, "transactions are sampled", func() bool { return k.LatestTransactions(t.Context()) != nil })
-		for range 2 {
-			k.AwaitRefresh(t.Context(), k.Ends)
-			k.AwaitRefresh(t.Context(), k.Transactions)
-			clock.forward(wait)
-		}
-		return k.Transactions.Newest.Load().Open
-	}
-	if open := openAfter(10 * time.Second); len(open) != 0 {
-		t.Fatalf("a transaction that may be active is reported as hanging: %+v", open[0])
+	var open []view.Transaction
+	waittest.Until(t, "the transaction is listed", func() bool {
+		open = get[view.TransactionPage](w, "GET", "transactions", nil).Transactions
+		clock.forward(200 * time.Millisecond)
+		return len(open) == 1
+	})
+	if s := open[0]; s.Hanging || s.PartitionList[0].Hanging || s.State != "Ongoing" {
+		t.Errorf("a transaction that may be active: %+v", s)
 	}
 	waittest.Until(t, "the group is reported as blocked", func() bool {
 		clock.forward(200 * time.Millisecond)
 		_, body := w.send("GET", "overview", nil)
-		return strings.Contains(string(body), "transaction is blocking group g")
-	})
-	waittest.Until(t, "it is hanging after transaction.max.timeout.ms", func() bool {
-		return slices.ContainsFunc(openAfter(15*time.Minute), (*sampler.Transaction).Hanging)
+		return strings.Contains(string(body), "open transaction is blocking group g") && strings.Contains(string(body), "ACLs hide")
 	})
 }

@@ -124,7 +124,7 @@ func transactionView(
 		v.Began = &began
 	}
 	for _, p := range s.Partitions {
-		row := view.TransactionPartition{Topic: p.Topic, Partition: p.Partition, Hanging: p.Hanging != nil}
+		row := view.TransactionPartition{Topic: p.Topic, Partition: p.Partition, Hanging: p.Hanging != nil && !s.MayBeHidden}
 		if p.From >= 0 {
 			from := jsontype.Int64(p.From)
 			row.From = &from

@@ -37,6 +37,7 @@ type Transaction struct {
 	TimeoutMs   int32
 	Began       int64 // Unix time in milliseconds, or -1 if unknown
 	Partitions  []TransactionPartition
+	MayBeHidden bool // no coordinator lists it, either because it is hanging or because ACLs hide its ID
 }
 
 // TransactionPartition is a partition that is part of a transaction.
@@ -91,7 +92,6 @@ func (k *Cluster) fetchTransactions(ctx context.Context, prev *Transactions) (*T
 	if !t.TooOld {
 		t.combine(known, prev, k.findOpenProducers(ctx, t.stableOffsets), k.coordinatorsOnline())
 		k.findHangingIDs(ctx, t)
-		k.omitHidden(ctx, t)
 	}
 	slices.SortFunc(t.Open, func(a, b *Transaction) int { return cmp.Compare(a.Producer, b.Producer) })
 	return t, nil
@@ -342,16 +342,16 @@ func (k *Cluster) findHangingIDs(ctx context.Context, t *Transactions) {
 			s.ID, s.State, s.Coordinator = f.ID, f.State, f.Coordinator
 		}
 	}
+	hidden := k.mayHideIDs(ctx)
+	for _, s := range withoutID {
+		if hidden && s.ID == "" {
+			s.State, s.MayBeHidden = Ongoing, true
+		}
+	}
 }
 
-// omitHidden removes the transactions that may only seem to hang because ACLs hide their IDs. With an authorizer, a producer that no
-// coordinator lists must have been idle for transaction.max.timeout.ms, as for kafka-transactions find-hanging.
-func (k *Cluster) omitHidden(ctx context.Context, t *Transactions) {
-	recent := func(p TransactionPartition) bool { return t.At.UnixMilli()-p.Last <= k.MaxTransactionMs.Load() }
-	uncertain := func(s *Transaction) bool { return s.Coordinator < 0 && slices.ContainsFunc(s.Partitions, recent) }
-	if !slices.ContainsFunc(t.Open, uncertain) {
-		return
-	}
+// mayHideIDs is false only if the cluster is known to have no authorizer.
+func (k *Cluster) mayHideIDs(ctx context.Context) bool {
 	err := k.unlessDenied(DenialKey{Request: "DescribeAcls"}, func() error {
 		secured, err := connpool.HasAuthorizer(ctx, connpool.Optional(k.RequestAny))
 		if secured {
@@ -359,14 +359,12 @@ func (k *Cluster) omitHidden(ctx context.Context, t *Transactions) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Open = slices.DeleteFunc(t.Open, uncertain)
-	}
+	return err != nil
 }
 
 // Hanging reports whether the transaction is open in a partition but unknown to its coordinator.
 func (s *Transaction) Hanging() bool {
-	return slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool { return p.Hanging != nil })
+	return !s.MayBeHidden && slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool { return p.Hanging != nil })
 }
 
 // Get returns the open transaction of a producer, or nil.

@@ -35,7 +35,7 @@ type TransactionPage struct {
 
 // Transaction is the open or last transaction of a producer.
 type Transaction struct {
-	ID            string                 `json:"id" doc:"Transactional ID; empty if no coordinator tracks the producer."`
+	ID            string                 `json:"id" doc:"Transactional ID; empty if it is hidden, or if no coordinator tracks the producer."`
 	State         string                 `json:"state" doc:"Transaction state, such as Ongoing, PrepareCommit or CompleteAbort; empty if no coordinator tracks the producer."`
 	Hanging       bool                   `json:"hanging" doc:"Whether the transaction is open in some partitions but not tracked by any coordinator."`
 	Coordinator   int32                  `json:"coordinator" doc:"-1 if there is none."`

@@ -2004,7 +2004,7 @@ export interface TransactionPage {
 }
 
 export interface Transaction {
-  /** Transactional ID; empty if no coordinator tracks the producer. */
+  /** Transactional ID; empty if it is hidden, or if no coordinator tracks the producer. */
   id: string;
   /** Transaction state, such as Ongoing, PrepareCommit or CompleteAbort; empty if no coordinator tracks the producer. */
   state: string;

@@ -37,8 +37,10 @@ export function BlockingTransactions({ topic, blockers }: { topic: string; block
       {all.slice(0, maxShown).map(([t, partitions]) => (
         <p key={t.producerId}>
           {partitions.length === 1 ? `Partition ${partitions[0]} is` : `${describePartitions(partitions)} are`} blocked by{" "}
-          <Link href={to.transaction(id, t.producerId)}>{t.id ? `transaction ${t.id}` : "a hanging transaction"}</Link> of producer{" "}
-          {t.producerId}
+          <Link href={to.transaction(id, t.producerId)}>
+            {t.id ? `transaction ${t.id}` : t.hanging ? "a hanging transaction" : "a transaction"}
+          </Link>{" "}
+          of producer {t.producerId}
           {t.began !== undefined && <>, open for {duration(Math.max(0, t.asOf - t.began))}</>}. <code>read_committed</code> consumers cannot
           advance until it completes.
         </p>

@@ -25,6 +25,11 @@ export function AbortDialog({ transaction: t, onClose }: { transaction: Transact
               The transaction is hanging in {plural(hanging, "partition")}. Its records there will be aborted, and{" "}
               <code>read_committed</code> consumers will skip them.
             </p>
+          ) : !t.id ? (
+            <p>
+              No coordinator lists this transaction: either it is hanging, or ACLs hide its ID from you. Abort it only if a super user
+              cannot see its ID either, because aborting part of an active transaction breaks its atomicity.
+            </p>
           ) : (
             <p>
               The transaction's records in {plural(t.partitions, "partition")} will be aborted, and <code>read_committed</code> consumers

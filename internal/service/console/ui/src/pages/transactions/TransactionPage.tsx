@@ -81,11 +81,11 @@ function Summary({ transaction: t }: { transaction: Transaction }) {
     <Facts
       facts={[
         ["Open for", duration(openFor(t))],
-        [t.hanging ? "Last write" : "Start time", time(t.began, zone)],
+        [t.hanging || !t.id ? "Last write" : "Start time", time(t.began, zone)],
         ["Timeout", t.timeoutMs > 0 ? duration(t.timeoutMs) : "–"],
         ["Producer ID", t.producerId],
         ["Epoch", t.epoch < 0 ? "–" : t.epoch],
-        ["Coordinator", t.coordinator < 0 ? "none" : `broker ${t.coordinator}`],
+        ["Coordinator", t.coordinator < 0 ? (t.hanging ? "none" : "hidden or none") : `broker ${t.coordinator}`],
       ]}
     />
   );
