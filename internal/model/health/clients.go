@@ -33,7 +33,8 @@ func (b BlockedGroup) Remedy() string {
 		return reason + "This one is hanging and will not time out: abort it with kafka-transactions."
 	}
 	if b.Producer >= 0 && b.TransactionalID == "" {
-		return reason + "Either ACLs hide this one's ID or it is hanging: run kafka-transactions find-hanging as a super user."
+		return reason + "Either ACLs hide this one's ID or it is hanging: run kafka-transactions list as a super user. " +
+			"It is hanging if its producer is missing there too."
 	}
 	return reason + "Commit or abort it in the producer, or terminate it with kafka-transactions."
 }

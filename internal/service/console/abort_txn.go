@@ -41,7 +41,7 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 		return view.AbortedTransaction{}, transactionEnded()
 	}
 	var done view.AbortedTransaction
-	if s.Hanging() || s.MayBeHidden {
+	if s.Hanging() {
 		done, err = c.abortHanging(k, s)
 	} else {
 		done, err = c.abortAtCoordinator(k, s)

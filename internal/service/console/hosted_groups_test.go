@@ -126,7 +126,7 @@ func TestHiddenTransactionBlocksAGroupWithHiddenMembers(t *testing.T) {
 		clock.forward(200 * time.Millisecond)
 		return len(open) == 1
 	})
-	if s := open[0]; s.Hanging || s.PartitionList[0].Hanging || s.State != "Ongoing" {
+	if s := open[0]; s.Hanging || s.PartitionList[0].Hanging || !s.PartitionList[0].HoldsUp || s.State != "Ongoing" {
 		t.Errorf("a transaction that may be active: %+v", s)
 	}
 	waittest.Until(t, "the group is reported as blocked", func() bool {

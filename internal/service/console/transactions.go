@@ -117,8 +117,9 @@ func transactionView(
 	s *sampler.Transaction, t *sampler.Transactions, topic string, maxPartitions int,
 	blocking map[clusterinfo.TopicPartition]sampler.BlockingTransaction, waitCtx map[clusterinfo.TopicPartition][]string,
 ) view.Transaction {
-	v := view.Transaction{ID: s.ID, State: s.State, Hanging: s.Hanging(), Coordinator: s.Coordinator, ProducerID: jsontype.Int64(s.Producer),
+	v := view.Transaction{ID: s.ID, State: s.State, Coordinator: s.Coordinator, ProducerID: jsontype.Int64(s.Producer),
 		Epoch: s.Epoch, TimeoutMs: jsontype.Millis(s.TimeoutMs), Partitions: len(s.Partitions), AsOf: jsontype.Millis(t.At.UnixMilli())}
+	v.Hanging = s.Hanging() && !s.MayBeHidden
 	if s.Began >= 0 {
 		began := jsontype.Millis(s.Began)
 		v.Began = &began

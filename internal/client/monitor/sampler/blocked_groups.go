@@ -113,7 +113,8 @@ func (k *Cluster) addBlockedGroups(
 		for _, p := range partitions {
 			h := held[p]
 			open := max(time.Duration(h.OpenMs)*time.Millisecond, b.At.Sub(b.stable[p].since))
-			if open < blockingAfter && h.Transaction != nil || !k.IsWaiting(ctx, s, h) {
+			startKnown := h.Transaction != nil && !h.Transaction.MayBeHidden
+			if open < blockingAfter && startKnown || !k.IsWaiting(ctx, s, h) {
 				continue
 			}
 			if open < blockingAfter {
@@ -125,7 +126,7 @@ func (k *Cluster) addBlockedGroups(
 				found.Producer = t.Producer
 				found.TransactionalID = t.ID
 				found.Open = open
-				found.Hanging = t.Hanging()
+				found.Hanging = t.Hanging() && !t.MayBeHidden
 			}
 			i := slices.IndexFunc(b.Groups[first:], func(other health.BlockedGroup) bool { return other.Producer == found.Producer })
 			if i < 0 {

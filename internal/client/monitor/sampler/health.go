@@ -150,8 +150,8 @@ func (k *Cluster) hasRecentSamples() bool {
 		(len(k.Connect) == 0 || k.connectors.sampled(now, awaitLimit))
 }
 
-// Diagnose observes a cluster that has not been started, until the result is conclusive or eight
-// seconds have passed. That is too short to measure the waits of groups, so it asks the brokers about them.
+// Diagnose observes a cluster that has not been started, until the result is conclusive, usually for at most eight
+// seconds. That is too short to measure the waits of groups, so it asks the brokers about them.
 func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 	const limit = 8 * time.Second
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
@@ -161,8 +161,11 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 	k.startHealth()
 	k.Touch()
 	awaitCondition(ctx, limit, func() bool {
+		return k.hasRecentSamples() && k.Probes.Newest.Load().conclusive(k.Meta.Newest.Load())
+	})
+	awaitCondition(ctx, blockingAfter+3*time.Second, func() bool { // the age of a hidden transaction has to be observed
 		b := k.Blocked.Newest.Load()
-		return k.hasRecentSamples() && k.Probes.Newest.Load().conclusive(k.Meta.Newest.Load()) && (b == nil || !b.undecided)
+		return b == nil || !b.undecided
 	})
 	if health.Evaluate(k.ObserveBrokers()).Find(health.BrokerIsolated) != nil {
 		k.AwaitRefresh(ctx, k.Meta) // the metadata may have come from the isolated broker

@@ -362,9 +362,9 @@ func (k *Cluster) mayHideIDs(ctx context.Context) bool {
 	return err != nil
 }
 
-// Hanging reports whether the transaction is open in a partition but unknown to its coordinator.
+// Hanging reports whether the transaction is open in a partition but not listed by its coordinator. See also MayBeHidden.
 func (s *Transaction) Hanging() bool {
-	return !s.MayBeHidden && slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool { return p.Hanging != nil })
+	return slices.ContainsFunc(s.Partitions, func(p TransactionPartition) bool { return p.Hanging != nil })
 }
 
 // Get returns the open transaction of a producer, or nil.
