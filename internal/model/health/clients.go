@@ -72,6 +72,8 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 		f.Command = describeProducers(oldest.Partitions[0]) // no coordinator lists it
 	case oldest.TransactionalID != "":
 		subject = "open transaction " + oldest.TransactionalID + " is"
+	case oldest.Producer >= 0:
+		f.Command = describeProducers(oldest.Partitions[0]) // this user cannot list it
 	}
 	f.Summary = subject + " blocking " + pick(f.Count, "group "+oldest.Group, wording.Count(f.Count, "group"))
 	if oldest.Producer >= 0 {
