@@ -163,6 +163,7 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 	awaitCondition(ctx, limit, func() bool {
 		return k.hasRecentSamples() && k.Probes.Newest.Load().conclusive(k.Meta.Newest.Load())
 	})
+	k.resampleWithoutDeadSeeds(ctx)
 	awaitCondition(ctx, blockingAfter+3*time.Second, func() bool { // the age of a hidden transaction has to be observed
 		b := k.Blocked.Newest.Load()
 		return b == nil || !b.undecided
@@ -180,6 +181,19 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 	o.GroupsUnwatched, o.GroupsTruncated = reported.Unwatched, reported.Truncated
 	o.Groups.Value = slices.SortedFunc(maps.Values(reported.Groups), func(a, b health.Group) int { return cmp.Compare(a.Name, b.Name) })
 	return o
+}
+
+// resampleWithoutDeadSeeds repeats the first samples if a bootstrap address belongs to no running broker. The client sends some of its
+// lookups there, which leaves gaps that no finding explains.
+func (k *Cluster) resampleWithoutDeadSeeds(ctx context.Context) {
+	dead := func(e *endpoint) bool { return e.id == unknownBroker && !e.responds() }
+	p := k.Probes.Newest.Load()
+	if p == nil || p.source == nil || !slices.ContainsFunc(p.sortedEndpoints(), dead) {
+		return
+	}
+	_ = k.Client.UpdateSeedBrokers(p.source.address) // valid, because it has responded
+	k.AwaitRefresh(ctx, k.Ends, k.Groups)
+	k.AwaitRefresh(ctx, k.Blocked)
 }
 
 // ObserveBrokers returns only the latest samples of the brokers and the quorum. Its cost does not depend

@@ -1,0 +1,43 @@
+package testcluster
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/client/monitor/sampler"
+	"github.com/brolga-io/brolga/internal/model/health"
+)
+
+// The start of a transaction is hidden with its ID, and its last write is always recent while its producer is busy.
+func TestDoctorFindsGroupBlockedByHiddenTransaction(t *testing.T) {
+	secured := []string{
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found=true",
+	}
+	runObserved(t, secured, func(c *Cluster, _ *healthObserver) {
+		const host = "10.0.2.1"
+		ctx := context.Background()
+		acls := kadm.NewACLs().TransactionalIDs("shop").ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpAll)
+		_, err := c.Admin().CreateACLs(ctx, acls.Allow("User:*").Deny("User:*").DenyHosts(host))
+		c.noError(err)
+		defer c.consume("g", kgo.GreedyAutoCommit())()
+		producer := c.Client(kgo.TransactionalID("shop"), kgo.TransactionTimeout(10*time.Minute))
+		c.noError(producer.BeginTransaction())
+		defer repeat(time.Second, func(ctx context.Context) { producer.ProduceSync(ctx, &kgo.Record{Topic: "t", Key: []byte("k")}) })()
+		time.Sleep(10 * time.Second)
+		live, refused := c.Members[0].Address(), "10.0.2.1:1"
+		for _, bootstrap := range [][]string{{live}, {live, refused}, {refused, live}} {
+			o := sampler.Options{Bootstrap: bootstrap, Dial: c.Net.dialer(host)}
+			k, err := sampler.Open(ctx, "test", o, slog.New(slog.DiscardHandler), time.Now)
+			c.noError(err)
+			if got := health.Evaluate(k.Diagnose(ctx)).Summary; got != "An open transaction is blocking group g." {
+				t.Errorf("%s: %s", bootstrap, got)
+			}
+			k.Close()
+		}
+	})
+}
