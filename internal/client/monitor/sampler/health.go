@@ -188,7 +188,7 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 func (k *Cluster) resampleWithoutDeadSeeds(ctx context.Context) {
 	dead := func(e *endpoint) bool { return e.id == unknownBroker && !e.responds() }
 	p := k.Probes.Newest.Load()
-	if p == nil || p.source == nil || !slices.ContainsFunc(p.sortedEndpoints(), dead) {
+	if p == nil || p.source == nil || p.source.noController || !slices.ContainsFunc(p.sortedEndpoints(), dead) {
 		return
 	}
 	_ = k.Client.UpdateSeedBrokers(p.source.address) // valid, because it has responded
