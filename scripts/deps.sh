@@ -27,6 +27,7 @@
 #   readers   pyiceberg and DuckDB in test/tables/python/venv
 #   spark     Spark and Iceberg's REST catalog in test/tables/java/target
 #   debezium  Debezium in test/tables/java/target; PostgreSQL in bin/tools/postgresql; needs micromamba
+#   registry  an OCI registry in bin/tools/registry
 #   prometheus  Prometheus and promtool in bin/tools/prometheus
 #   spin      the Spin model checker and a C compiler
 #   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba
@@ -273,6 +274,19 @@ install_debezium() {
   profiles ../tables/java debezium
   conda_tool postgresql postgresql=17
 }
+
+# Debian's docker-registry package is unpacked instead of installed, because installing it starts a server.
+registry_server() { # directory
+  local dir=$1
+  rm -rf "$dir"
+  mkdir -p "$dir"
+  (cd "$dir" && { apt-get download -qq docker-registry 2>/dev/null || { apt-get update -qq && apt-get download -qq docker-registry; }; })
+  dpkg-deb -x "$dir"/*.deb "$dir/debian"
+  mv "$dir/debian/usr/bin/docker-registry" "$dir/"
+  rm -rf "$dir/debian" "$dir"/*.deb
+}
+
+install_registry() { once "$root/bin/tools/registry/.stamp" debian registry_server "$root/bin/tools/registry"; }
 
 # Debian's prometheus package is unpacked instead of installed, because installing it starts a server.
 prometheus_tools() { # directory

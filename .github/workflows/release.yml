@@ -17,8 +17,7 @@ jobs:
         run: |
           grep -qxF "const Source = \"${GITHUB_REF_NAME#v}\"" internal/base/version/build.go ||
             { echo "::error::Set Source in internal/base/version/build.go to ${GITHUB_REF_NAME#v} before tagging"; exit 1; }
-          grep -qxF "appVersion: ${GITHUB_REF_NAME#v}" deploy/helm/brolga/Chart.yaml ||
-            { echo "::error::Set appVersion in deploy/helm/brolga/Chart.yaml to ${GITHUB_REF_NAME#v} before tagging"; exit 1; }
+          scripts/publish-chart.sh check "$GITHUB_REF_NAME"
 
   ci:
     needs: version
@@ -38,7 +37,7 @@ jobs:
     timeout-minutes: 45
     permissions:
       contents: write # the draft release
-      packages: write # the image
+      packages: write # the image and the chart
       id-token: write # signs the attestations
       attestations: write
     steps:
@@ -59,6 +58,7 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ secrets.GITHUB_TOKEN }}
+      - run: helm lint --strict deploy/helm/brolga # tries the runner's Helm before anything is pushed
       - run: scripts/goreleaser.sh install
       - run: scripts/goreleaser.sh release --clean
         env:
@@ -80,3 +80,14 @@ jobs:
           subject-name: ghcr.io/brolga-io/brolga
           subject-digest: ${{ steps.image.outputs.digest }}
           push-to-registry: true
+      # The chart is last, so that it never refers to an image that is missing.
+      - name: Push the chart
+        id: chart
+        run: |
+          digest=$(scripts/publish-chart.sh push "$GITHUB_REF_NAME")
+          echo "digest=$digest" >>"$GITHUB_OUTPUT"
+      - name: Attest the chart
+        uses: actions/attest-build-provenance@v3
+        with:
+          subject-name: ghcr.io/brolga-io/charts/brolga
+          subject-digest: ${{ steps.chart.outputs.digest }}
