@@ -41,19 +41,20 @@ jobs:
       id-token: write # signs the attestations
       attestations: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           fetch-depth: 0 # GoReleaser reads the tags
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version: ">=1.26.10 <1.27.0"
           check-latest: true # go.mod names the oldest release, which lacks security fixes
       - run: make vulncheck # with the toolchain that builds the release
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 20
-      - uses: docker/setup-qemu-action@v3 # the arm64 image runs a script during its build
-      - uses: docker/login-action@v3
+      # The arm64 image runs a script during its build.
+      - uses: docker/setup-qemu-action@c7c53464625b32c7a7e944ae62b3e17d2b600130 # v3.7.0
+      - uses: docker/login-action@c94ce9fb468520275223c153574b00df6fe4bcc9 # v3.7.0
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
@@ -65,7 +66,7 @@ jobs:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
           BUILDX_NO_DEFAULT_ATTESTATIONS: "1" # docker manifest cannot combine images that have attestations
       - name: Attest the archives, the packages and the SBOMs
-        uses: actions/attest-build-provenance@v3
+        uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
         with:
           subject-checksums: dist/SHA256SUMS
       - name: Find the digest of the image that was pushed
@@ -75,7 +76,7 @@ jobs:
             '.[] | select(.type == "Docker Manifest" and .name == $name) | .extra.Digest' dist/artifacts.json)
           echo "digest=$digest" >>"$GITHUB_OUTPUT"
       - name: Attest the image
-        uses: actions/attest-build-provenance@v3
+        uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
         with:
           subject-name: ghcr.io/brolga-io/brolga
           subject-digest: ${{ steps.image.outputs.digest }}
@@ -87,7 +88,7 @@ jobs:
           digest=$(scripts/publish-chart.sh push "$GITHUB_REF_NAME")
           echo "digest=$digest" >>"$GITHUB_OUTPUT"
       - name: Attest the chart
-        uses: actions/attest-build-provenance@v3
+        uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
         with:
           subject-name: ghcr.io/brolga-io/charts/brolga
           subject-digest: ${{ steps.chart.outputs.digest }}

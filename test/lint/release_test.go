@@ -30,3 +30,17 @@ func TestReleaseIsBuiltWithPatchedGo(t *testing.T) {
 		}
 	}
 }
+
+// TestPublishingActionsArePinned verifies that nobody can run code with the release's permissions by moving an action's tag.
+func TestPublishingActionsArePinned(t *testing.T) {
+	_, job, found := strings.Cut(readTracked(t, ".github/workflows/release.yml"), "\n  publish:\n")
+	if !found {
+		t.Fatal("the release workflow has no publish job")
+	}
+	pinned := regexp.MustCompile(`@[0-9a-f]{40} # v[\d.]+$`)
+	for _, action := range regexp.MustCompile(`uses: .+`).FindAllString(job, -1) {
+		if !pinned.MatchString(action) {
+			t.Errorf("%s: write ACTION@COMMIT # VERSION", action)
+		}
+	}
+}
