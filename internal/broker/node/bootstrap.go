@@ -18,7 +18,7 @@ func (n *Node) bootstrapOptions() bootstrap.Options {
 	logins := &api.Logins{Of: n.security.Logins, Image: metadata.Empty}
 	return bootstrap.Options{
 		Config: n.cfg, FS: n.o.FS, Log: n.log, ClusterID: n.o.ClusterID, Peer: conn,
-		Serve: n.serveBootstrap, Authenticate: logins.Serve,
+		Serve: n.serveBootstrap, Authenticate: logins.Serve, AwaitControllers: n.o.AutoFormatted,
 	}
 }
 

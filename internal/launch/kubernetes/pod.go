@@ -260,7 +260,7 @@ func (p *pod) openKeyStore(context.Context) error {
 }
 
 // findQuorum determines whether a controller joins a running quorum that is growing. A broker without data waits for a
-// controller instead, because the server would exit without a cluster ID, and Kubernetes delays each restart further.
+// controller instead, because the server would exit if it could not register, and Kubernetes delays each restart further.
 func (p *pod) findQuorum(ctx context.Context) error {
 	if p.diagnostic {
 		return nil

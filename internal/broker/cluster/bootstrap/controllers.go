@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +19,7 @@ import (
 )
 
 const (
-	// discoveryTimeout is how long an unformatted node tries to learn its cluster ID, and discoveryBackoff is the delay between
+	// discoveryTimeout is how long an unformatted node waits for a first response, and discoveryBackoff is the delay between
 	// attempts.
 	discoveryTimeout = 3 * time.Second
 	discoveryBackoff = 200 * time.Millisecond
@@ -140,10 +141,12 @@ func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]cont
 	}
 }
 
-// discoverClusterID queries the configured controllers for their cluster ID, and returns "" if none responds in time. It
-// keeps waiting while controllers are starting for the first time.
+// discoverClusterID queries the configured controllers for their cluster ID. It fails if they reject this node, or if none
+// responds in time. It keeps waiting for one that was starting, which closes its listener until it has opened its metadata log.
 func (o Options) discoverClusterID(ctx context.Context) (string, error) {
-	for lastContact := time.Now(); ; {
+	o.Peer.ConnectTimeout = max(o.Peer.ConnectTimeout, peer.RejectionTimeout) // a busy controller is slow to authenticate
+	wait := o.AwaitControllers
+	for nextReport := time.Now().Add(discoveryTimeout); ; {
 		controllers := o.queryControllers(o.configuredControllers())
 		if err := o.checkJoin(controllers, ""); err != nil {
 			return "", err
@@ -153,11 +156,23 @@ func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 				o.Log.Info("Learned the cluster ID from a controller", "clusterId", c.ClusterID, "controller", c.address)
 				return c.ClusterID, nil
 			}
-			if c.ClusterID == "" {
-				lastContact = time.Now()
-			}
+			wait = wait || c.ClusterID == ""
 		}
-		if time.Since(lastContact) > discoveryTimeout || sched.Sleep(ctx, discoveryBackoff) != nil {
+		if time.Now().After(nextReport) {
+			contact := o.Contact()
+			switch {
+			case contact.Rejected && len(controllers) == 0:
+				return "", fmt.Errorf("This node has no data and cannot join the cluster (%s). %s", contact.Answers, contact.Remedy)
+			case !wait && !contact.HasLeader:
+				return "", fmt.Errorf("No readable meta.properties files found, and no controller reported a cluster ID (tried %s). Start "+
+					"the controllers, or correct their addresses in this node's configuration. To start this node before them, format the data "+
+					"directory %s with kafka-storage format --cluster-id <id> --config <file>, using the same ID on every node",
+					contact.Answers, filepath.Clean(o.Config.LogDirs()[0]))
+			}
+			o.Log.Warn("This node has no data and is waiting for a controller to report the cluster ID", "controllers", contact.Answers)
+			nextReport = time.Now().Add(logInterval)
+		}
+		if sched.Sleep(ctx, discoveryBackoff) != nil {
 			return "", ctx.Err()
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"path/filepath"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
@@ -39,6 +38,8 @@ type Options struct {
 	Log    *slog.Logger
 	// ClusterID is the cluster ID that the operator has configured, or "".
 	ClusterID string
+	// AwaitControllers makes a node without a cluster ID wait even if no controller responds, because pods start in any order.
+	AwaitControllers bool
 	// Peer configures connections to other controllers.
 	Peer peer.Options
 	// Serve opens the controller listeners and passes their requests to h until stop is called. It is used by a voter
@@ -62,7 +63,7 @@ type Identity struct {
 }
 
 // Identify returns the identity of a node, from its data directories or else from the configuration or the other
-// controllers. A voter without data waits until the cluster has an ID; if ctx ends first, the error is ctx.Err().
+// controllers. A node without data may wait until the cluster has an ID; if ctx ends first, the error is ctx.Err().
 // Other errors explain to the operator what to do.
 func Identify(ctx context.Context, o Options) (Identity, error) {
 	plan, planErr := clusterrestore.ReadPlan(o.FS, o.Config.MetadataLogDir())
@@ -144,17 +145,8 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 		id, err := o.agreeOnClusterID(ctx)
 		return Identity{ClusterID: id, New: true}, err
 	}
-	if id, err := o.discoverClusterID(ctx); id != "" || err != nil {
-		return Identity{ClusterID: id, New: true}, err
-	}
-	contact := o.Contact()
-	if contact.Rejected {
-		return Identity{}, fmt.Errorf("This node has no data and cannot join the cluster (%s). %s", contact.Answers, contact.Remedy)
-	}
-	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller reported a cluster ID (tried %s). Start "+
-		"the controllers, or correct their addresses in this node's configuration. To start this node before them, format the data "+
-		"directory %s with kafka-storage format --cluster-id <id> --config <file>, using the same ID on every node",
-		contact.Answers, filepath.Clean(dirs[0]))
+	id, err := o.discoverClusterID(ctx)
+	return Identity{ClusterID: id, New: true}, err
 }
 
 // hasNoLogs reports whether no directory contains a log. In that case, it is safe to complete a first start that was
