@@ -362,6 +362,19 @@
   reason: Kafka has made the same change since 4.4 (KAFKA-20785).
   patterns:
     - {field: 'EndTxn\.ErrorCode', kafka: INVALID_TXN_STATE, brolga: PRODUCER_FENCED, request: 'v5 \{Committed:true'}
+- name: fenced-end
+  section: Producers
+  brolga: >-
+    Version 5 of EndTxn with the previous epoch gets `PRODUCER_FENCED` if a producer that predates KIP-890 has since ended a transaction
+    with the current epoch.
+  kafka: It treats the request as a retry for that transaction. If the outcomes match, it reports success and returns the current epoch.
+  reason: A fenced producer must not get the outcome of its successor's transaction, or its successor's epoch.
+  patterns:
+    - field: 'EndTxn\.ErrorCode'
+      kafka: 'NONE|INVALID_TXN_STATE'
+      brolga: PRODUCER_FENCED
+      request: 'the next epoch has ended a transaction without a bump'
+      extent: response
 - name: duplicate-timestamp
   section: Producers
   brolga: The response to a duplicate batch has a log append time only if the topic uses `LogAppendTime`.
@@ -369,6 +382,11 @@
   reason: The producer would report it as the timestamp of every record.
   patterns:
     - {field: 'Produce\..*\.LogAppendTimeMs', kafka: 'T\+\d+', brolga: '-1'}
+    - field: 'Produce\..*\.LogAppendTimeMs'
+      kafka: now # a producer snapshot has only the producer's last timestamp, which can be that of a transaction marker
+      brolga: '-1'
+      request: 'stored with CreateTime'
+      history: '(?s)EndTxn.*The brokers restart'
 - name: replaced-connection
   section: Producers
   brolga: If a producer that predates KIP-890 has used a newer connection, a transaction request on an older one closes that connection.

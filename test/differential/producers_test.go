@@ -23,8 +23,10 @@ type producer struct {
 	sequences       map[string]int32 // partition → the next sequence number
 	previous        map[string]int32 // partition → the first sequence number of the last accepted batch
 	written         map[string]bool  // partition → whether the transaction, to which it may belong, has records in it
+	createTime      map[string]bool  // partition → whether the last appended batch got no log append time
 	open            bool             // a request may have begun a transaction
 	bumpedItself    bool             // the last epoch bump was not that of a new instance
+	keptEpoch       int16            // the last epoch in which an EndTxn ended a transaction without a bump
 }
 
 func (p *producer) restart(id int64, epoch int16) {
@@ -33,6 +35,7 @@ func (p *producer) restart(id int64, epoch int16) {
 	p.sequences = map[string]int32{}
 	p.previous = map[string]int32{}
 	p.written = map[string]bool{}
+	p.createTime = map[string]bool{}
 }
 
 func (p *producer) add(topic string, index int32) {
@@ -131,6 +134,9 @@ func (c *call) produce(p *producer) wire.Request {
 		if options.BaseSequence < next {
 			c.remarks = append(c.remarks, "repeats a sequence")
 		}
+		if options.BaseSequence < next && p.createTime[partition] {
+			c.remarks = append(c.remarks, "stored with CreateTime")
+		}
 		if options.BaseSequence > next && p.transactionalID != "" {
 			c.remarks = append(c.remarks, "skips a sequence")
 		}
@@ -141,6 +147,9 @@ func (c *call) produce(p *producer) wire.Request {
 			notWritten := slices.Contains(invalidBatch, code) || code == wire.None && options.BaseSequence < next
 			if notWritten && options.Transactional && req.TransactionalId != nil && c.version >= 12 {
 				c.followUp = addRejectedPartition(p.number, name, index, options.ProducerEpoch)
+			}
+			if code == wire.None && options.BaseSequence >= next {
+				p.createTime[partition] = resp.Responses[0].PartitionResponses[0].LogAppendTimeMs == batch.NoTimestamp
 			}
 			if code == wire.None && options.ProducerEpoch == p.epoch {
 				p.written[partition] = p.written[partition] || options.Transactional
@@ -246,7 +255,14 @@ func endTxn(c *call) wire.Request {
 	if slices.Contains(slices.Collect(maps.Values(p.written)), false) {
 		c.remarks = append(c.remarks, "a partition has no records")
 	}
+	if c.version >= 5 && req.ProducerEpoch == p.keptEpoch-1 {
+		c.remarks = append(c.remarks, "the next epoch has ended a transaction without a bump")
+		return req // it changes nothing on either broker, so the producer ignores the response
+	}
 	onResponse(c, func(resp *wire.EndTxnResponse) {
+		if resp.ErrorCode == wire.None && c.version < 5 && p.open {
+			p.keptEpoch = req.ProducerEpoch
+		}
 		if resp.ErrorCode == wire.None {
 			clear(p.written)
 			p.open = false

@@ -74,6 +74,22 @@ func TestZombieDoesNotAbort(t *testing.T) {
 	})
 }
 
+// If its successor does not bump the epoch, a fenced producer's EndTxn has the epoch of a retry. Kafka reports success.
+func TestZombieDoesNotGetTheOutcomeOfItsSuccessor(t *testing.T) {
+	for _, commit := range []bool{false, true} {
+		withEnv(t, func(w *testEnv) {
+			zombie := w.init("x")
+			now := w.init("x")
+			w.want("the successor", now, Producer{zombie.ID, zombie.Epoch + 1})
+			w.wantCode("add", w.add("x", now, Partition{"a", 0}), wire.None)
+			_, code := w.c.End(1, "x", now, commit, false)
+			w.wantCode("end by the successor", code, wire.None)
+			_, code = w.c.End(1, "x", zombie, commit, true)
+			w.wantCode("end by the zombie", code, wire.ProducerFenced)
+		})
+	}
+}
+
 // A client that missed the response to its InitProducerId gets the same producer again, also from another coordinator
 // (KAFKA-20357), until a new instance fences it.
 func TestInitProducerIDRetry(t *testing.T) {
