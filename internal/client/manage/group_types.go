@@ -236,7 +236,7 @@ type WaitingRecord struct {
 	Topic     string          `json:"topic"`
 	Partition int32           `json:"partition"`
 	Offset    jsontype.Int64  `json:"offset"`
-	Skippable bool            `json:"skippable" doc:"Whether commits have stopped. False for a share group, which moves on by itself."`
+	Skippable bool            `json:"skippable" doc:"Whether commits have stopped. False for a share group, which advances automatically."`
 	Wait      jsontype.Millis `json:"wait" doc:"How long the record has been seen waiting."`
 	Limit     jsontype.Millis `json:"limit" doc:"The group's lag.warning.ms; negative if there is none."`
 	Deleted   jsontype.Int64  `json:"deleted,omitempty" doc:"Number of offsets that were deleted before the group committed them."`

@@ -299,7 +299,7 @@ func (s *Group) waitIn(p clusterinfo.TopicPartition, firstRecord recordFinder) (
 	if b.paced {
 		w.Offset = w.Committed
 	}
-	if s.Kind != KindShare { // which continues at the log start offset by itself
+	if s.Kind != KindShare { // which advances automatically to the log start offset
 		w.Deleted = max(0, b.start-w.Committed)
 	}
 	if still := s.At.Sub(b.moved); still >= min(window, w.Duration/2) && s.Name != adminapi.TableGroup {

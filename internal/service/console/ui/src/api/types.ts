@@ -270,7 +270,7 @@ export interface WaitingRecord {
   topic: string;
   partition: number;
   offset: Int64;
-  /** Whether commits have stopped. False for a share group, which moves on by itself. */
+  /** Whether commits have stopped. False for a share group, which advances automatically. */
   skippable: boolean;
   /** How long the record has been seen waiting. */
   wait: number;
