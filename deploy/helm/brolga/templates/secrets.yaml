@@ -1,19 +1,22 @@
 {{- /*
-Generated Secrets outlive the release, like the volumes, and an upgrade or a new installation reuses them. They are immutable
-because helm template cannot look them up: applying its output again then fails instead of replacing the credentials.
+Generated credentials outlive the release, like the volumes, and an upgrade or a new installation reuses them. helm template
+cannot look them up, so its output is immutable: applying it again then fails instead of replacing the credentials. Online,
+the objects that applications mount are mutable, because a kubelet never rereads an immutable object that is in use, even after
+it has been replaced. Kubernetes does not allow an immutable object to become mutable.
 */ -}}
-{{- define "brolga.generatedSecret" -}}
+{{- define "brolga.secret" -}}
 apiVersion: v1
 kind: Secret
-immutable: true
 metadata:
-  name: {{ last . }}
-  {{- include "brolga.metadata" (first .) | nindent 2 }}
-  annotations:
-    helm.sh/resource-policy: keep
+  name: {{ .name }}
+  {{- include "brolga.metadata" .root | nindent 2 }}
+  annotations: {{ ternary "{helm.sh/resource-policy: keep}" "{}" .keep }}
+immutable: {{ .immutable }}
 {{- end -}}
 
 {{- $name := include "brolga.fullname" . -}}
+{{- /* Online, even an empty list has a kind. Helm can list Secrets, because it stores its releases in them. */ -}}
+{{- $offline := empty (lookup "v1" "Secret" .Release.Namespace "") -}}
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
 {{- $data := (lookup "v1" "Secret" .Release.Namespace (include "brolga.caSecret" .)).data }}
 {{- if .Values.tls.caSecret }}
@@ -24,7 +27,7 @@ metadata:
 {{- $data = dict "tls.crt" (b64enc $ca.Cert) "tls.key" (b64enc $ca.Key) }}
 {{- end }}
 ---
-{{ include "brolga.generatedSecret" (list . (printf "%s-ca" $name)) }}
+{{ include "brolga.secret" (dict "root" . "name" (printf "%s-ca" $name) "keep" true "immutable" true) }}
 type: kubernetes.io/tls
 data:
   {{- toYaml $data | nindent 2 }}
@@ -33,7 +36,7 @@ data:
 # The certificate that clients trust, without the key.
 apiVersion: v1
 kind: ConfigMap
-immutable: {{ empty .Values.tls.caSecret }}
+immutable: {{ or (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-ca" $name)).immutable $offline }}
 metadata:
   name: {{ $name }}-ca
   {{- include "brolga.metadata" . | nindent 2 }}
@@ -55,7 +58,7 @@ data:
 {{- fail (printf "the certificate authority has changed: also delete the Secret %s" .certificate) }}
 {{- end }}
 ---
-{{ include "brolga.generatedSecret" (list $ .certificate) }}
+{{ include "brolga.secret" (dict "root" $ "name" .certificate "keep" false "immutable" true) }}
 type: kubernetes.io/tls
 data:
   {{- toYaml $issued | nindent 2 }}
@@ -66,7 +69,7 @@ data:
 {{- $secret := include "brolga.authSecret" . }}
 {{- $new := dict "node-password" (randAlphaNum 32 | b64enc) "admin-password" (randAlphaNum 32 | b64enc) }}
 ---
-{{ include "brolga.generatedSecret" (list . $secret) }}
+{{ include "brolga.secret" (dict "root" . "name" $secret "keep" true "immutable" true) }}
 data:
   {{- (lookup "v1" "Secret" .Release.Namespace $secret).data | default $new | toYaml | nindent 2 }}
 {{- end }}
@@ -74,10 +77,11 @@ data:
 {{- range (include "brolga.users" . | fromJsonArray) }}
 {{- if not .existingSecret }}
 {{- $secret := include "brolga.userSecret" (list $ .) }}
+{{- $installed := lookup "v1" "Secret" $.Release.Namespace $secret }}
 {{- $new := dict "username" (b64enc .name) "password" (randAlphaNum 32 | b64enc) }}
 ---
-{{ include "brolga.generatedSecret" (list $ $secret) }}
+{{ include "brolga.secret" (dict "root" $ "name" $secret "keep" true "immutable" (or $installed.immutable $offline)) }}
 data:
-  {{- (lookup "v1" "Secret" $.Release.Namespace $secret).data | default $new | toYaml | nindent 2 }}
+  {{- $installed.data | default $new | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}
