@@ -181,12 +181,15 @@ metadata:
   {{- include "brolga.metadata" . | nindent 2 }}
   annotations:
     helm.sh/resource-policy: keep
+    {{- /* A claim's class cannot change. It keeps the requested one, because a rollback could not remove a default that was filled in. */}}
+    {{- $existing := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $service.name }}
+    {{- $class := ternary .Values.persistence.storageClass (dig "spec" "storageClassName" "" $existing) (empty $existing) }}
+    {{- $class = dig "metadata" "annotations" "brolga.io/storage-class" $class $existing }}
+    {{- $class = dig "persistence" "storageClass" "" $service | default $class }}
+    brolga.io/storage-class: {{ $class | quote }}
 spec:
   accessModes: [ReadWriteOnce]
-  {{- /* The class of a claim cannot change, so an existing one does not follow that of the brokers. */}}
-  {{- $existing := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $service.name }}
-  {{- $class := ternary .Values.persistence.storageClass (dig "spec" "storageClassName" "" $existing) (empty $existing) }}
-  {{- with dig "persistence" "storageClass" "" $service | default $class }}
+  {{- with $class }}
   storageClassName: {{ . | quote }}
   {{- end }}
   resources:
