@@ -46,7 +46,7 @@ tls:
   # A Secret with the tls.crt and tls.key of a certificate authority, which replaces the generated one. Any further certificates
   # in tls.crt are trusted too. To change it, see docs/operate/credentials.md.
   caSecret: ""
-  # Additional names and IP addresses for the certificates that the pods issue.
+  # Additional names and IP addresses for the certificates that the pods issue. With NodePort, list the bootstrap addresses.
   extraHosts: []
 
 auth:

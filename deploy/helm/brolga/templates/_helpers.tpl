@@ -141,7 +141,7 @@ imagePullPolicy: {{ .pullPolicy }}
 {{- end }}
 {{- end -}}
 
-{{/* Takes (dict "root" $ "job" bool "optional" bool). A Job gets neither a private key nor the administrator's password. */}}
+{{/* Takes (dict "root" $ "job" bool "optional" bool "user" name). A Job gets no private key, and one password, by default the nodes'. */}}
 {{- define "brolga.secretVolumes" -}}
 {{- $values := .root.Values -}}
 {{- if $values.tls.enabled }}
@@ -162,7 +162,7 @@ imagePullPolicy: {{ .pullPolicy }}
     secretName: {{ include "brolga.authSecret" .root | quote }}
     optional: {{ .optional }}
     {{- if .job }}
-    {{- $user := include "brolga.nodeUsers" .root | splitList "," | first }}
+    {{- $user := .user | default (include "brolga.nodeUsers" .root | splitList "," | first) }}
     items:
       - key: {{ $user }}-password
         path: {{ $user }}-password
