@@ -30,7 +30,8 @@
 #   registry  an OCI registry in bin/tools/registry
 #   prometheus  Prometheus and promtool in bin/tools/prometheus
 #   spin      the Spin model checker and a C compiler
-#   helm      prometheus; Helm and a Kubernetes control plane in bin/tools/helm; needs micromamba
+#   helm      prometheus; Helm and kubectl in bin/tools/helm; needs micromamba
+#   kubernetes  helm and network; kind, Kubernetes' servers, containerd and BusyBox in bin/tools/kubernetes
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
 set -euo pipefail
@@ -275,15 +276,22 @@ install_debezium() {
   conda_tool postgresql postgresql=17
 }
 
-# Debian's docker-registry package is unpacked instead of installed, because installing it starts a server.
+# unpack DIRECTORY PACKAGE… extracts Debian packages to DIRECTORY/debian. Installing them would start servers.
+unpack() {
+  local dir=$1 deb
+  shift
+  (cd "$dir" && { apt-get download -qq "$@" 2>/dev/null || { apt-get update -qq && apt-get download -qq "$@"; }; })
+  for deb in "$dir"/*.deb; do dpkg-deb -x "$deb" "$dir/debian"; done
+  rm "$dir"/*.deb
+}
+
 registry_server() { # directory
   local dir=$1
   rm -rf "$dir"
   mkdir -p "$dir"
-  (cd "$dir" && { apt-get download -qq docker-registry 2>/dev/null || { apt-get update -qq && apt-get download -qq docker-registry; }; })
-  dpkg-deb -x "$dir"/*.deb "$dir/debian"
+  unpack "$dir" docker-registry
   mv "$dir/debian/usr/bin/docker-registry" "$dir/"
-  rm -rf "$dir/debian" "$dir"/*.deb
+  rm -rf "$dir/debian"
 }
 
 install_registry() { once "$root/bin/tools/registry/.stamp" debian registry_server "$root/bin/tools/registry"; }
@@ -306,11 +314,25 @@ prometheus_tools() { # directory
 install_prometheus() { once "$root/bin/tools/prometheus/.stamp" debian prometheus_tools "$root/bin/tools/prometheus"; }
 
 install_helm() {
-  local dir=$root/bin/tools/helm versions=(kubernetes-helm=4.2 kubernetes-server=1.34 kubernetes-client=1.34 etcd=3.4)
+  local dir=$root/bin/tools/helm versions=(kubernetes-helm=4.2 kubernetes-client=1.34)
   once "$dir/.stamp" "${versions[*]}" conda_packages "$dir" "${versions[@]}"
   install_prometheus
   ln -sf ../../prometheus/promtool "$dir/bin/"
-  install_docker
+}
+
+kubernetes_tools() { # directory package…
+  local dir=$1
+  conda_packages "$@"
+  unpack "$dir" containerd runc containernetworking-plugins busybox-static
+  find "$dir/debian" -type f -regex '.*/s?bin/[^/]*' -exec mv -t "$dir/bin" {} +
+}
+
+install_kubernetes() {
+  local dir=$root/bin/tools/kubernetes versions=(kubernetes-kind=0.30 kubernetes-server=1.34 etcd=3.4 coredns=1)
+  install_network
+  install_helm
+  program openssl openssl
+  once "$dir/.stamp" "${versions[*]}" kubernetes_tools "$dir" "${versions[@]}"
 }
 
 [ $# -gt 0 ] || set -- lint site clients browser network docker s3 azure readers

@@ -80,7 +80,7 @@ release_check_profiles() {
 release_check_apps() { external ./test/apps -timeout 55m; }
 release_check_tables() { BROLGA_TEST_FULL=1 external ./internal/service/tables ./test/tables -parallel 2 -timeout 85m; }
 release_check_images() { external ./test/docker -timeout 55m; }
-release_check_helm() { external ./test/helm -timeout 55m; }
+release_check_helm() { external ./test/helm -exec "'$PWD/scripts/kubernetes.sh'" -parallel 3 -timeout 55m; }
 
 release_check_packages() {
   make dist || return

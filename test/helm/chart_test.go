@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -180,26 +181,28 @@ func TestUsersPatternNamesAllUsersOfTheChart(t *testing.T) {
 
 // TestAPIServer needs no running pods. Each installation also checks the pod templates against the Pod Security Standard.
 func TestAPIServer(t *testing.T) {
-	base := startControlPlane(t)
-	base.kubectl("apply", "--filename", "test/helm/testdata/servicemonitor-crd.yaml")
-	base.kubectl("wait", "--for", "condition=established", "crd", "--all")
-	subtest := func(name string, test func(c *controlPlane)) {
+	t.Parallel()
+	subtest := func(name string, test func(c *namespace)) {
 		t.Run(name, func(t *testing.T) {
-			c := *base
-			c.T = t
-			test(&c)
-			c.helm("uninstall", "brolga", "--ignore-not-found")
-			c.kubectl("delete", "secrets,configmaps", "--all")
+			c := newNamespace(t)
+			c.kubectl("create", "quota", "no-pods", "--hard", "pods=0")
+			test(c)
 		})
 	}
 	subtest("accepts every option", acceptsEveryOption)
-	subtest("reports a privileged pod", func(c *controlPlane) {
+	subtest("reports a privileged pod", func(c *namespace) {
 		_, err := c.tryHelm("install", "brolga", chart, "--set", "securityContext.allowPrivilegeEscalation=true")
 		wantError(c.T, err, "would violate PodSecurity")
 	})
 	subtest("keeps generated secrets", keepsGeneratedSecrets)
+	subtest("protects the output of helm template", protectsRenderedSecrets)
 	subtest("does not undo a rotation", keepsRotatedSecrets)
-	subtest("rejects breaking changes", func(c *controlPlane) {
+	subtest("rolls back to the first revision", func(c *namespace) {
+		c.helm("install", "brolga", chart)
+		c.helm(upgrade("minReadySeconds=1")...)
+		c.helm("rollback", "brolga", "1", "--no-hooks")
+	})
+	subtest("rejects breaking changes", func(c *namespace) {
 		c.helm("install", "brolga", chart)
 		for change, want := range map[string]string{
 			"controllers.dedicated=true": "cannot be changed after the installation",
@@ -221,8 +224,15 @@ func TestAPIServer(t *testing.T) {
 	})
 }
 
-func acceptsEveryOption(c *controlPlane) {
+func acceptsEveryOption(c *namespace) {
 	const everything = "test/helm/testdata/everything.yaml"
+	const definitions = "test/helm/testdata/servicemonitor-crd.yaml"
+	c.kubectl("create", "--filename", definitions)
+	c.Cleanup(func() {
+		c.helm("uninstall", "brolga", "--ignore-not-found")
+		c.kubectl("delete", "--filename", definitions)
+	})
+	c.kubectl("wait", "--for", "condition=established", "--filename", definitions)
 	for _, values := range []string{chart + "/examples/development.yaml", chart + "/examples/production.yaml", everything} {
 		// Unlike Helm, kubectl rejects unknown and duplicate fields, and it also submits the hook.
 		_, err := c.tryKubectl(c.helm("template", "brolga", chart, "--values", values), "create", "--dry-run=server", "--filename", "-")
@@ -242,12 +252,11 @@ func acceptsEveryOption(c *controlPlane) {
 }
 
 // keepsRotatedSecrets upgrades with a values file that predates a rotation.
-func keepsRotatedSecrets(c *controlPlane) {
+func keepsRotatedSecrets(c *namespace) {
 	c.helm("install", "brolga", chart)
 	ca := c.secret("brolga-ca")
 	c.kubectl("create", "secret", "tls", "next", "--cert", c.write("ca.crt", string(ca["tls.crt"])),
 		"--key", c.write("ca.key", string(ca["tls.key"])))
-	c.kubectl("delete", "configmap", "brolga-ca")
 	const auth, authority = "auth.existingSecret=next", "tls.caSecret=next"
 	c.helm(upgrade(auth, authority)...)
 	for kept, forgotten := range map[string]string{auth: authority, authority: auth} {
@@ -257,7 +266,7 @@ func keepsRotatedSecrets(c *controlPlane) {
 	c.helm("upgrade", "brolga", chart, "--set", auth+","+authority)
 }
 
-func keepsGeneratedSecrets(c *controlPlane) {
+func keepsGeneratedSecrets(c *namespace) {
 	values := []string{"brolga", chart, "--set", "users[0].name=shop"}
 	secrets := func() map[string]map[string][]byte {
 		return map[string]map[string][]byte{"ca": c.secret("brolga-ca"), "auth": c.secret("brolga-auth"), "user": c.secret("brolga-user-shop")}
@@ -278,14 +287,60 @@ func keepsGeneratedSecrets(c *controlPlane) {
 	c.helm("uninstall", "brolga")
 	c.helm(append([]string{"install"}, values...)...)
 	unchanged("a new installation")
-	rendered := c.helm(append([]string{"template", "--show-only", "templates/secrets.yaml"}, values...)...)
-	_, err := c.tryKubectl(rendered, "apply", "--server-side", "--force-conflicts", "--filename", "-")
-	wantError(c.T, err, "immutable")
-	unchanged("applying the output of helm template")
+	wantMutable(c, "ConfigMap/brolga-ca", "Secret/brolga-user-brolga-console", "Secret/brolga-user-shop")
+
+	// As documented, the output of helm template replaces the mutable objects, but not the nodes' credentials.
+	wantError(c.T, applyTemplate(c, values), "immutable")
+	replaced := secrets()
+	for name, wantKept := range map[string]bool{"ca": true, "auth": true, "user": false} {
+		if kept := reflect.DeepEqual(first[name], replaced[name]); kept != wantKept {
+			c.Errorf("after applying the output of helm template, the %s Secret is kept: %v", name, kept)
+		}
+	}
+	wantMutable(c)
+	first = replaced
+	c.kubectl("delete", "configmap", "brolga-ca")
+	c.helm(append([]string{"upgrade"}, values...)...)
+	unchanged("the documented repair")
+	wantMutable(c, "ConfigMap/brolga-ca")
+
+	c.kubectl("patch", "configmap", "brolga-ca", "--patch", `{"immutable": true}`)
+	c.helm(append([]string{"upgrade"}, values...)...)
+	wantMutable(c)
 
 	// With existing Secrets, the output is reproducible.
 	values = append(values, "--set", "tls.existingSecret=a,auth.existingSecret=b,users[0].existingSecret=c,console.existingSecret=d")
 	if render := append([]string{"template"}, values...); c.helm(render...) != c.helm(render...) { //nolint:staticcheck // two runs
 		c.Error("helm template has random output with existing Secrets")
+	}
+}
+
+// protectsRenderedSecrets applies the output of helm template twice, as a GitOps tool would.
+func protectsRenderedSecrets(c *namespace) {
+	values := []string{"brolga", chart, "--set", "users[0].name=shop"}
+	data := func() string {
+		return c.kubectl("get", "configmaps,secrets", "--selector", instance, "--output", "jsonpath={..data}")
+	}
+	c.check(applyTemplate(c, values))
+	before := data()
+	wantError(c.T, applyTemplate(c, values), "immutable")
+	if data() != before {
+		c.Error("the credentials were replaced")
+	}
+}
+
+func applyTemplate(c *namespace, values []string) error {
+	rendered := c.helm(append([]string{"template", "--show-only", "templates/secrets.yaml"}, values...)...)
+	_, err := c.tryKubectl(rendered, "apply", "--server-side", "--force-conflicts", "--filename", "-")
+	return err
+}
+
+// wantMutable checks that exactly these of the objects with credentials are mutable.
+func wantMutable(c *namespace, want ...string) {
+	c.Helper()
+	out := c.kubectl("get", "configmaps,secrets", "--selector", instance, "--field-selector", "metadata.name!=brolga-provision",
+		"--output", "go-template={{range .items}}{{if not .immutable}}{{.kind}}/{{.metadata.name}} {{end}}{{end}}")
+	if got := strings.Fields(out); !slices.Equal(got, want) {
+		c.Errorf("the mutable objects are %v, want %v", got, want)
 	}
 }

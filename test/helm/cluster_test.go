@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -50,13 +49,20 @@ func startCombined(t *testing.T) *release {
 }
 
 func TestCombinedNodes(t *testing.T) {
+	t.Parallel()
 	r := startCombined(t)
-	first := r.metadata()
+	first, nodes, racks := r.metadata(), r.nodes(), map[string]bool{}
 	for _, b := range first.Brokers {
-		want := fmt.Sprint("zone-", b.NodeID)
-		if b.Rack == nil || *b.Rack != want || !strings.HasPrefix(b.Host, fmt.Sprint("brolga-", b.NodeID)) {
-			t.Errorf("got broker %+v, want rack %s", b, want)
+		name := fmt.Sprint("brolga-", b.NodeID)
+		want := nodes[r.pod(name).Spec.NodeName].zone
+		if b.Rack == nil || *b.Rack != want || racks[want] || !strings.HasPrefix(b.Host, name) {
+			t.Errorf("got broker %+v, want it alone in rack %s", b, want)
 		}
+		racks[want] = true
+	}
+	r.check(r.helmTest())
+	if before, after := first.Topics.Names(), r.metadata().Topics.Names(); !slices.Equal(before, after) {
+		t.Errorf("helm test changed the topics from %v to %v", before, after)
 	}
 	checkInitialResources(r)
 	r.check(r.post("https://"+r.fqdn("brolga-console")+":8080/api/v1/login", object{"user": "admin", "password": r.password}))
@@ -64,7 +70,7 @@ func TestCombinedNodes(t *testing.T) {
 	r.check(r.post(registry+"/subjects/orders-value/versions", object{"schema": `"string"`}))
 	_, err := httpGet(r.web(), "https://brolga:8081/subjects")
 	wantError(t, err, "401")
-	if out := r.exec("brolga-1", "brolga", "config", "--changed"); !strings.Contains(out, "zone-1") {
+	if out := r.exec("brolga-1", "brolga", "config", "--changed"); !strings.Contains(out, nodes[r.pod("brolga-1").Spec.NodeName].zone) {
 		t.Errorf("brolga config does not show the pod's configuration:\n%s", out)
 	}
 	if allowed := r.kubectl("get", "poddisruptionbudget", "brolga", "--output", "jsonpath={.status.disruptionsAllowed}"); allowed != "1" {
@@ -73,21 +79,12 @@ func TestCombinedNodes(t *testing.T) {
 	verify := r.load()
 
 	t.Log("rolling update, at first with an invalid value")
-	var order []string
-	r.locked(func() {
-		r.beforeEnd = func(pod string) {
-			order = append(order, pod)
-			if err := r.inSync(); err != nil {
-				t.Errorf("%s is stopped too early: %v", pod, err)
-			}
-		}
-	})
+	stopped := r.watchStops()
 	r.helm(upgrade(`config.log\.retention\.hours=forever`)...)
 	r.awaitCrash("brolga-2 exited with 1", "log.retention.hours")
 	r.helm(upgrade(`config.log\.retention\.hours=24`)...)
 	r.awaitRollout()
-	r.locked(func() { r.beforeEnd = nil })
-	if !slices.Equal(order, []string{"brolga-2", "brolga-1", "brolga-0"}) {
+	if order := stopped(); !slices.Equal(order, []string{"brolga-2", "brolga-2", "brolga-1", "brolga-0"}) {
 		t.Errorf("the update replaced %v", order)
 	}
 
@@ -95,8 +92,7 @@ func TestCombinedNodes(t *testing.T) {
 	replaceVolumeSlowly(r)
 
 	t.Log("new installation on the same volumes")
-	r.helm("uninstall", "brolga")
-	r.kubectl("wait", "pods", "--all", "--for", "delete", "--timeout", waittest.Timeout.String())
+	r.uninstall()
 	r.install()
 	r.awaitRollout()
 	r.awaitProvisioning()
@@ -153,11 +149,10 @@ func replaceVolumeSlowly(r *release) {
 	r.check(err)
 	r.loseVolume("brolga-0")
 	waittest.EventuallyEvery(r.T, pollInterval, func() error {
-		ip := r.container("brolga-0").ip
 		if _, err := httpGet(r.web(), "http://"+r.fqdn("brolga-0.brolga-headless")+":9404/readyz"); err != nil {
 			return err
 		}
-		reason, err := httpGet(http.DefaultClient, "http://"+ip+":9405/readyz")
+		reason, err := httpGet(r.web(), "http://"+r.fqdn("brolga-0.brolga-headless")+":9405/readyz")
 		if err == nil {
 			r.Fatal("the pod is ready before it has caught up")
 		}
@@ -166,7 +161,7 @@ func replaceVolumeSlowly(r *release) {
 		}
 		return nil
 	})
-	if !r.container("brolga-1").ready || !r.container("brolga-2").ready {
+	if !r.pod("brolga-1").container().Ready || !r.pod("brolga-2").container().Ready {
 		r.Error("a healthy pod was taken out of service")
 	}
 	r.awaitEviction("brolga-1", false)
@@ -199,17 +194,25 @@ func (r *release) awaitEviction(pod string, allowed bool) {
 
 // TestDevelopmentNodeGrows installs the development example, turns it into three combined nodes, and back.
 func TestDevelopmentNodeGrows(t *testing.T) {
+	t.Parallel()
 	r := newRelease(t, "--values", chart+"/examples/development.yaml", "--set", "topics[0].name=orders")
 	r.install()
 	r.connect(nil, nil)
 	r.awaitRollout()
 	r.awaitProvisioning()
+	r.check(r.helmTest())
 	r.check(r.post("http://"+r.fqdn("brolga")+":8081/subjects/orders-value/versions", object{"schema": `"string"`}))
 	verify := r.load()
-	r.helm(upgrade("replicas=3", "external.enabled=true", "external.type=NodePort", "external.allowUnauthenticated=true")...)
+	r.helm(upgrade("replicas=3", "external.enabled=true", "external.type=NodePort", "external.firstNodePort=30080",
+		"external.allowUnauthenticated=true")...)
 	r.awaitRollout()
 	r.awaitVoters(0, 1, 2)
-	checkExternal(r, map[string]string{"192.0.2.10:31090": "brolga-0", "192.0.2.11:31091": "brolga-1", "192.0.2.12:31092": "brolga-2"})
+	routes := map[string]string{}
+	for i := range 3 {
+		address := fmt.Sprint(r.pod(fmt.Sprint("brolga-", i)).Status.HostIP, ":", 30080+i)
+		routes[address] = address
+	}
+	checkExternal(r, routes)
 	r.loseVolume("brolga-1")
 	r.awaitRollout()
 	r.awaitVoters(0, 1, 2)
@@ -241,9 +244,10 @@ func (r *release) replicasOn(broker int32) (n int) {
 
 // TestFourthBroker follows the documentation to add a broker and to remove it, after three attempts that skip a step.
 func TestFourthBroker(t *testing.T) {
+	t.Parallel()
 	r := startCombined(t)
 	verify := r.load()
-	first := r.container("brolga-0").id
+	first := r.pod("brolga-0").container().ContainerID
 	r.helm(append(upgrade("replicas=4"), "--wait")...)
 	r.cluster("rebalance")
 	if r.replicasOn(3) == 0 {
@@ -257,10 +261,11 @@ func TestFourthBroker(t *testing.T) {
 	r.helm("rollback", "brolga", "2") // Helm has left the release in the state pending-rollback
 
 	t.Log("kubectl scale bypasses the check, and can be undone")
-	for _, replicas := range []string{"3", "4"} {
-		r.kubectl("scale", "statefulset", "brolga", "--replicas", replicas)
-		r.awaitRollout()
-	}
+	r.kubectl("scale", "statefulset", "brolga", "--replicas", "3")
+	r.awaitRollout()
+	wantError(t, r.helmTest(), "brolga-test")
+	r.kubectl("scale", "statefulset", "brolga", "--replicas", "4")
+	r.awaitRollout()
 	r.check(r.inSync())
 
 	r.cluster("decommission", "3")
@@ -281,7 +286,7 @@ func TestFourthBroker(t *testing.T) {
 	r.kubectl("delete", "statefulset", "brolga", "--cascade=orphan")
 	r.helm(upgrade("persistence.size=20Gi")...)
 	r.awaitRollout()
-	if r.replicasOn(3) > 0 || r.container("brolga-0").id != first {
+	if r.replicasOn(3) > 0 || r.pod("brolga-0").container().ContainerID != first {
 		t.Error("the removed broker still has replicas, or a pod was restarted")
 	}
 	verify()
@@ -289,6 +294,7 @@ func TestFourthBroker(t *testing.T) {
 
 // TestQuorumRecovery follows the documentation after two of three volumes have been lost.
 func TestQuorumRecovery(t *testing.T) {
+	t.Parallel()
 	r := startCombined(t)
 	r.load()()
 	before, err := r.admin.ListEndOffsets(t.Context(), "orders")
@@ -322,11 +328,11 @@ func offsetsOf(listed kadm.ListedOffsets) map[int32]int64 {
 	return offsets
 }
 
-// checkExternal produces through the external listeners. routes maps each address that must be advertised to its pod.
+// checkExternal produces through the external listeners. routes maps each address that must be advertised to the one to dial.
 func checkExternal(r *release, routes map[string]string) {
 	r.Helper()
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		return r.dial(ctx, network, routes[address]+"-external:9094")
+		return r.dial(ctx, network, routes[address])
 	}
 	want := slices.Sorted(maps.Keys(routes))
 	client := r.client("admin", r.password, kgo.SeedBrokers(want...), r.secured(dial))
@@ -345,6 +351,7 @@ func checkExternal(r *release, routes map[string]string) {
 
 // TestDedicatedControllers uses existing Secrets, as cert-manager and a GitOps tool would provide them.
 func TestDedicatedControllers(t *testing.T) {
+	t.Parallel()
 	r := newRelease(t, "--set", "replicas=2,controllers.dedicated=true,tls.existingSecret=my-tls,auth.existingSecret=my-auth",
 		"--set", "topics[0].name=orders,users[0].name=shop,users[0].existingSecret=my-shop,auth.superUsers={shop}",
 		"--set-json", `external={"enabled": true, "host": "kafka-{ordinal}.example.com", "port": 443}`)
@@ -359,7 +366,10 @@ func TestDedicatedControllers(t *testing.T) {
 	r.awaitProvisioning()
 	r.awaitVoters(3000, 3001, 3002)
 	r.check(r.client("shop", "shop-secret").ProduceSync(r.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
-	checkExternal(r, map[string]string{"kafka-0.example.com:443": "brolga-0", "kafka-1.example.com:443": "brolga-1"})
+	checkExternal(r, map[string]string{
+		"kafka-0.example.com:443": "brolga-0-external:443", "kafka-1.example.com:443": "brolga-1-external:443",
+	})
+	r.check(r.helmTest())
 	verify := r.load()
 
 	r.loseVolume("brolga-controller-0")
@@ -390,17 +400,10 @@ func createCertificate(r *release, secret string, hosts ...string) []byte {
 func (r *release) wantRejected(reason string, args ...string) {
 	r.Helper()
 	specs := func() string { return r.kubectl("get", "statefulsets", "--output", "jsonpath={.items[*].spec}") }
-	before, logs := specs(), ""
+	before := specs()
 	_, err := r.tryHelm(args...)
 	wantError(r.T, err, "check-scale")
-	r.locked(func() {
-		for pod, text := range r.logs {
-			if strings.Contains(pod, "check-scale") {
-				logs += text
-				delete(r.logs, pod)
-			}
-		}
-	})
+	logs := r.kubectl("logs", "job/brolga-check-scale")
 	if !strings.Contains(logs, reason) || specs() != before {
 		r.Fatalf("want a rejection with %q and no change, got:\n%s", reason, logs)
 	}
@@ -408,18 +411,20 @@ func (r *release) wantRejected(reason string, args ...string) {
 
 // TestLoadBalancer verifies that a broker waits for the address of its load balancer, and that its certificate includes it.
 func TestLoadBalancer(t *testing.T) {
+	t.Parallel()
 	r := newRelease(t, "--set", "replicas=1,persistence.enabled=false,external.enabled=true,topics[0].name=orders")
 	r.install()
 	r.connectGenerated()
 	waittest.EventuallyEvery(t, pollInterval, func() error {
-		if logs, err := run("", "docker", "logs", r.container("brolga-0").id); !strings.Contains(logs, "has no external address yet") {
+		if logs, err := r.tryKubectl("", "logs", "brolga-0"); !strings.Contains(logs, "has no external address yet") {
 			return fmt.Errorf("%v: %s", err, logs)
 		}
 		return nil
 	})
+	wantError(t, r.helmTest(), "brolga-test")
 	status := object{"status": object{"loadBalancer": object{"ingress": []object{{"ip": "203.0.113.7"}}}}}
 	r.check(r.call("PATCH", r.path("services/brolga-0-external/status"), status, nil))
 	r.awaitRollout()
 	r.awaitProvisioning()
-	checkExternal(r, map[string]string{"203.0.113.7:9094": "brolga-0"})
+	checkExternal(r, map[string]string{"203.0.113.7:9094": "brolga-0-external:9094"})
 }

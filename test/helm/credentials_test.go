@@ -4,7 +4,6 @@ package helm
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -23,12 +22,13 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestCredentialRotation executes the documented rotation of both passwords and of the authority while an application produces.
+// TestCredentialRotation executes the documented rotation of the passwords and of the authority while an application produces.
 func TestCredentialRotation(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("docs/operate/credentials.md")
 	_, section, _ := strings.Cut(string(text), "\n## Kubernetes\n")
 	blocks := regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindAllStringSubmatch(section, -1)
-	if len(blocks) != 4 {
+	if len(blocks) != 5 {
 		t.Fatalf("found %d blocks of commands: %v", len(blocks), err)
 	}
 	r := newRelease(t, "--set", "topics[0].name=orders,topics[0].partitions=6,users[0].name=shop,auth.superUsers={shop}")
@@ -36,22 +36,15 @@ func TestCredentialRotation(t *testing.T) {
 	r.connectGenerated()
 	r.awaitRollout()
 	r.awaitProvisioning()
-	oldAdmin, oldNode, oldRoots := r.password, string(r.secret("brolga-auth")["node-password"]), r.roots
+	oldAdmin, oldNode, oldRoots := r.password, string(r.secret("brolga-auth")["node-password"]), r.roots.Load()
 	shop := string(r.secret("brolga-user-shop")["password"])
 	r.admin = kadm.NewClient(r.client("shop", shop))
 	var committed kadm.Offsets
 	committed.AddOffset("orders", 0, 1, -1)
 	r.check(r.admin.CommitAllOffsets(t.Context(), "readers", committed))
-	r.locked(func() {
-		r.beforeEnd = func(pod string) {
-			if !regexp.MustCompile(`^brolga-\d$`).MatchString(pod) {
-				return
-			}
-			if err := r.inSync(); err != nil {
-				t.Errorf("%s is stopped while the cluster is degraded: %v", pod, err)
-			}
-		}
-	})
+	r.apply(fmt.Sprintf(application, r.pod("brolga-0").Spec.NodeName, required(t, "BROLGA_TEST_IMAGE")))
+	r.awaitRollout()
+	stopped := r.watchStops()
 	verify := r.loadAs("shop", shop)
 
 	_, err = r.tryExec("brolga-0", slices.Concat([]string{"brolga", "user", "set-password", "admin", "--password-file", "/etc/hostname"},
@@ -70,13 +63,23 @@ func TestCredentialRotation(t *testing.T) {
 
 	r.shell(blocks[0][1] + blocks[2][1])
 	r.trustConfigMap()
+	r.restartApplication()
 	authority, _, _ := strings.Cut(blocks[2][1], "\n\n")
 	r.shell(blocks[0][1] + authority + "\n" + blocks[3][1])
 	if n := r.trustConfigMap(); n != 1 {
 		t.Errorf("the ConfigMap has %d authorities", n)
 	}
-	r.locked(func() { r.beforeEnd = nil })
+	if names := stopped(); len(names) != 6*3 {
+		t.Errorf("six rolling updates stopped %v", names)
+	}
 	r.awaitRollout()
+	r.exec("deployment/shop", "sh", "-c", applicationLogin)
+	r.check(r.helmTest())
+	secrets := r.kubectl("get", "secrets", "--selector", "owner!=helm", "--output", "jsonpath={..metadata.name}")
+	inUse := regexp.MustCompile(`^brolga-auth-2 brolga-ca-3 brolga-console-tls-\w+ brolga-user-brolga-console brolga-user-shop$`)
+	if !inUse.MatchString(secrets) {
+		t.Errorf("the rotations have left the Secrets %s", secrets)
+	}
 	r.wantLogin(true, "admin", newAdmin, 9092)
 	conn, err := r.dial(t.Context(), "tcp", "brolga:9092")
 	r.check(err)
@@ -89,6 +92,45 @@ func TestCredentialRotation(t *testing.T) {
 	if o, _ := offsets.Lookup("orders", 0); err != nil || o.At != 1 {
 		t.Errorf("the group's offset is %d: %v", o.At, err)
 	}
+
+	t.Log("the application's password")
+	r.shell(blocks[0][1] + blocks[4][1])
+	r.wantLogin(false, "shop", shop, 9092)
+	r.restartApplication()
+}
+
+// application reads its credentials when it starts. It stays on one Kubernetes node, whose kubelet therefore keeps them in its cache.
+const application = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop}
+spec:
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata: {labels: {app: shop}}
+    spec:
+      nodeName: %s
+      enableServiceLinks: false
+      securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
+      containers:
+        - name: shop
+          image: %s
+          command: [sh, -c, "trap 'exit 0' TERM; cp /ca/ca.crt /tmp; sleep 1d & wait"]
+          env: [{name: BROLGA_SASL_PASSWORD, valueFrom: {secretKeyRef: {name: brolga-user-shop, key: password}}}]
+          resources: {requests: {cpu: 100m}}
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: ca, mountPath: /ca}]
+      volumes: [{name: ca, configMap: {name: brolga-ca}}]
+`
+
+const applicationLogin = "brolga topic list --bootstrap-server brolga:9092 --tls-ca /tmp/ca.crt --sasl-user shop"
+
+// restartApplication performs a rolling restart, after which the application must be able to log in.
+func (r *release) restartApplication() {
+	r.Helper()
+	r.kubectl("rollout", "restart", "deployment/shop")
+	r.awaitRollout()
+	r.exec("deployment/shop", "sh", "-c", applicationLogin)
 }
 
 // shell runs commands in the test's directory.
@@ -105,9 +147,7 @@ func (r *release) shell(commands string) {
 // trustConfigMap makes all clients trust the authorities in the ConfigMap, and returns their number.
 func (r *release) trustConfigMap() int {
 	text := r.kubectl("get", "configmap", "brolga-ca", "--output", `jsonpath={.data.ca\.crt}`)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(text))
-	r.locked(func() { r.roots = roots })
+	r.trust([]byte(text))
 	return strings.Count(text, "BEGIN CERTIFICATE")
 }
 

@@ -13,10 +13,12 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,36 +26,99 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // release is an installation of the chart whose pods run.
 type release struct {
-	*kubelet
-	values   []string       // arguments of helm install
-	roots    *x509.CertPool // nil without TLS
-	password string         // of admin, "" without authentication
+	*namespace
+	watch    *podWatch
+	values   []string                      // arguments of helm install
+	roots    atomic.Pointer[x509.CertPool] // nil without TLS; they change during a rotation
+	password string                        // of admin, "" without authentication
 	admin    *kadm.Client
 }
+
+// testPolicy opens the controller's and the probes' ports to the tests, for a cluster that enforces the chart's NetworkPolicy.
+const testPolicy = `
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: tests}
+spec:
+  podSelector: {}
+  ingress: [{ports: [{port: 9093}, {port: 9405}]}]
+`
 
 // newRelease prepares a release whose pods use an ID that the image does not know.
 func newRelease(t *testing.T, values ...string) *release {
 	t.Helper()
-	values = append(values, "--set", "image.repository=brolga/brolga,image.tag=helm-test,minReadySeconds=0",
-		"--set", "podSecurityContext.runAsUser=1000730000,podSecurityContext.runAsGroup=4242,podSecurityContext.fsGroup=4343")
-	return &release{kubelet: startKubelet(startControlPlane(t)), values: values}
+	r := &release{namespace: newNamespace(t)}
+	image := regexp.MustCompile(`^(.+):([^:/]+)$`).FindStringSubmatch(required(t, "BROLGA_TEST_IMAGE"))
+	if image == nil {
+		t.Fatal("BROLGA_TEST_IMAGE must have the form REPOSITORY:TAG")
+	}
+	r.values = slices.Concat(values, []string{
+		"--set-string", "image.repository=" + image[1] + ",image.tag=" + image[2], "--set", "minReadySeconds=0",
+		"--set", "podSecurityContext.runAsUser=1000730000,podSecurityContext.runAsGroup=4242,podSecurityContext.fsGroup=4343",
+	})
+	r.apply(testPolicy)
+	r.watch = watchPods(r.namespace)
+	t.Cleanup(func() {
+		if t.Failed() {
+			r.logPods()
+			return
+		}
+		r.uninstall() // while the watch still sees the exit codes
+	})
+	return r
 }
 
-func (r *release) install() {
+func (r *release) logPods() {
+	r.Log(r.tryKubectl("", "get", "pods", "--output", "wide"))
+	r.Log(r.tryKubectl("", "events", "--types", "Warning"))
+	r.Log(r.tryKubectl("", "logs", "--selector", instance, "--prefix", "--ignore-errors", "--tail", "40"))
+}
+
+// install returns Helm's output, with the chart's notes.
+func (r *release) install() string {
 	r.Helper()
-	r.helm(append([]string{"install", "brolga", chart}, r.values...)...)
+	return r.helm(append([]string{"install", "brolga", chart}, r.values...)...)
+}
+
+func (r *release) uninstall() {
+	r.Helper()
+	r.helm("uninstall", "brolga")
+	r.kubectl("delete", "job", "brolga-check-scale", "--ignore-not-found") // a failed hook stays for an hour
+	r.awaitNoPod("brolga-")
+}
+
+// helmTest runs helm test, which must leave nothing behind, whatever its result.
+func (r *release) helmTest() error {
+	r.Helper()
+	objects := func() string {
+		return r.kubectl("get", "jobs,secrets,configmaps,services,persistentvolumeclaims", "--output", "name")
+	}
+	before := objects()
+	_, err := r.tryHelm("test", "brolga")
+	r.awaitNoPod("brolga-test")
+	if after := objects(); after != before {
+		r.Errorf("helm test changed the objects from\n%s\nto\n%s", before, after)
+	}
+	return err
+}
+
+// trust makes all clients trust these authorities only.
+func (r *release) trust(ca []byte) {
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	r.roots.Store(roots)
 }
 
 // connect creates the administrator's client.
 func (r *release) connect(ca, password []byte) {
 	if ca != nil {
-		r.roots = x509.NewCertPool()
-		r.roots.AppendCertsFromPEM(ca)
+		r.trust(ca)
 	}
 	r.password = string(password)
 	r.admin = kadm.NewClient(r.client("admin", r.password))
@@ -69,8 +134,7 @@ func (r *release) connectGenerated() {
 func (r *release) secured(dial func(context.Context, string, string) (net.Conn, error)) kgo.Opt {
 	return kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
-		var roots *x509.CertPool
-		r.locked(func() { roots = r.roots }) // they change during a rotation
+		roots := r.roots.Load()
 		if err != nil || roots == nil {
 			return conn, err
 		}
@@ -93,8 +157,21 @@ func (r *release) client(user, password string, opts ...kgo.Opt) *kgo.Client {
 
 // web returns an HTTP client for the names in the cluster's DNS.
 func (r *release) web() *http.Client {
-	transport := &http.Transport{DialContext: r.dial, TLSClientConfig: &tls.Config{RootCAs: r.roots}, DisableKeepAlives: true}
-	return &http.Client{Transport: transport}
+	transport := &http.Transport{DialContext: r.dial, TLSClientConfig: &tls.Config{RootCAs: r.roots.Load()}, DisableKeepAlives: true}
+	return &http.Client{Transport: transport, Timeout: waittest.Timeout}
+}
+
+func httpGet(client *http.Client, url string) (string, error) {
+	resp, err := client.Get(url)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s: %s", url, resp.Status, body)
+	}
+	return string(body), err
 }
 
 // post sends JSON to the console or the schema registry.
@@ -116,11 +193,32 @@ func (r *release) awaitRollout() {
 	r.Helper()
 	r.awaitAll("statefulsets")
 	r.awaitAll("deployments")
+	waittest.EventuallyEvery(r.T, pollInterval, r.podsAreReachable)
+}
+
+// podsAreReachable returns an error if a server is stopping or not ready, or if DNS still has the previous address of a node.
+func (r *release) podsAreReachable() error {
+	for name, p := range r.pods() {
+		if p.Spec.RestartPolicy == "Always" && (p.stopping() || !p.container().Ready) {
+			return fmt.Errorf("%s is not ready", name)
+		}
+		if err := p.probeLiveness(); err != nil {
+			return err
+		}
+		if p.Metadata.Labels["brolga.io/node"] == "" {
+			continue
+		}
+		if addresses, err := net.LookupHost(r.fqdn(name + ".brolga-headless")); !slices.Equal(addresses, []string{p.Status.PodIP}) {
+			return fmt.Errorf("%s resolves to %v instead of %s: %v", name, addresses, p.Status.PodIP, err)
+		}
+	}
+	return nil
 }
 
 func (r *release) awaitAll(kind string) {
 	r.Helper()
-	waittest.EventuallyEvery(r.T, pollInterval, func() error {
+	// A rolling update replaces up to five pods in turn.
+	waittest.WithinEvery(r.T, 3*waittest.Timeout, pollInterval, func() error {
 		var list struct {
 			Items []struct {
 				Metadata struct{ Generation int }
@@ -128,7 +226,7 @@ func (r *release) awaitAll(kind string) {
 				Status   struct{ ObservedGeneration, Replicas, ReadyReplicas, UpdatedReplicas int }
 			}
 		}
-		err := r.call("GET", "/apis/apps/v1/namespaces/"+r.namespace+"/"+kind, nil, &list)
+		err := r.call("GET", "/apis/apps/v1/namespaces/"+r.name+"/"+kind, nil, &list)
 		for _, s := range list.Items {
 			n, status := s.Spec.Replicas, s.Status
 			if status.ObservedGeneration != s.Metadata.Generation ||
@@ -145,8 +243,7 @@ func (r *release) awaitCrash(texts ...string) {
 	r.Helper()
 	crash := ""
 	waittest.EventuallyEvery(r.T, pollInterval, func() error {
-		r.locked(func() { crash, r.crashes = strings.Join(r.crashes, ""), nil })
-		if crash == "" {
+		if crash = r.watch.takeCrash(); crash == "" {
 			return errors.New("no container has exited")
 		}
 		return nil
@@ -166,7 +263,7 @@ func (r *release) awaitProvisioning() {
 
 // tryExec is kubectl exec.
 func (r *release) tryExec(pod string, words ...string) (string, error) {
-	return run("", append([]string{"docker", "exec", r.container(pod).id}, words...)...)
+	return r.tryKubectl("", append([]string{"exec", pod, "--"}, words...)...)
 }
 
 func (r *release) exec(pod string, words ...string) string {
@@ -211,12 +308,43 @@ func (r *release) metadata() kadm.Metadata {
 // inSync returns an error if a partition is under-replicated.
 func (r *release) inSync() error {
 	topics, err := r.admin.ListTopicsWithInternal(r.Context())
+	return errors.Join(err, othersInSync(topics, ""))
+}
+
+// othersInSync returns an error if a replica outside one pod is not in sync.
+func othersInSync(topics kadm.TopicDetails, pod string) (err error) {
 	topics.EachPartition(func(p kadm.PartitionDetail) {
-		if len(p.ISR) < len(p.Replicas) {
-			err = errors.Join(err, fmt.Errorf("%s-%d has the ISR %v of %v", p.Topic, p.Partition, p.ISR, p.Replicas))
+		for _, id := range p.Replicas {
+			if !slices.Contains(p.ISR, id) && pod != fmt.Sprint("brolga-", id) {
+				err = errors.Join(err, fmt.Errorf("%s-%d has the ISR %v of %v", p.Topic, p.Partition, p.ISR, p.Replicas))
+			}
 		}
 	})
 	return err
+}
+
+// watchStops fails the test if Kubernetes stops a broker while another is not in sync. The returned function ends the check, and
+// lists the stopped brokers' pods in order.
+func (r *release) watchStops() (stopped func() []string) {
+	var names []string
+	r.watch.setOnStop(func(p pod) {
+		if p.Metadata.Labels["app.kubernetes.io/component"] != "broker" {
+			return
+		}
+		names = append(names, p.Metadata.Name)
+		var topics kadm.TopicDetails
+		err := waittest.Poll(r.Context(), waittest.Timeout, pollInterval, func() (err error) {
+			topics, err = r.admin.ListTopicsWithInternal(r.Context())
+			return err
+		})
+		if err = errors.Join(err, othersInSync(topics, p.Metadata.Name)); err != nil {
+			r.Errorf("%s is stopped too early: %v", p.Metadata.Name, err)
+		}
+	})
+	return func() []string {
+		r.watch.setOnStop(nil)
+		return names
+	}
 }
 
 // loseVolume replaces a pod and its volume.
@@ -225,7 +353,7 @@ func (r *release) loseVolume(pod string) {
 	r.kubectl("delete", "persistentvolumeclaim", "data-"+pod, "--wait=false")
 	r.replacePods(pod)
 	waittest.EventuallyEvery(r.T, pollInterval, func() error {
-		if r.container(pod).id == "" {
+		if r.pod(pod).container().State.Running == nil {
 			return fmt.Errorf("%s is not running", pod)
 		}
 		return nil
@@ -233,7 +361,7 @@ func (r *release) loseVolume(pod string) {
 }
 
 // load produces numbered records of 1 KB to the topic orders. The returned function stops it, and verifies that every
-// acknowledged record can be read.
+// record was acknowledged and is read exactly once.
 func (r *release) load() (verify func()) { return r.loadAs("admin", r.password) }
 
 // loadAs is load for another user.
@@ -246,7 +374,7 @@ func (r *release) loadAs(user, password string) (verify func()) {
 	var running sync.WaitGroup
 	acknowledged := map[string]bool{}
 	running.Go(func() {
-		for i := 0; i < maxRecords && (i == 0 || i%10 != 0 || pause(ctx)); i++ {
+		for i := 0; i < maxRecords && (i == 0 || i%10 != 0 || sched.Sleep(ctx, 500*time.Millisecond) == nil); i++ {
 			producer.Produce(r.Context(), &kgo.Record{Key: fmt.Append(nil, i), Value: make([]byte, 1000)}, func(record *kgo.Record, err error) {
 				mu.Lock()
 				defer mu.Unlock()
@@ -268,7 +396,12 @@ func (r *release) loadAs(user, password string) (verify func()) {
 		r.Logf("%d records were acknowledged", len(acknowledged))
 		consumer := r.client(user, password, kgo.ConsumeTopics("orders"))
 		for len(acknowledged) > 0 && reading.Err() == nil {
-			consumer.PollFetches(reading).EachRecord(func(record *kgo.Record) { delete(acknowledged, string(record.Key)) })
+			consumer.PollFetches(reading).EachRecord(func(record *kgo.Record) {
+				if record.Key != nil && !acknowledged[string(record.Key)] {
+					r.Errorf("record %s is a duplicate", record.Key)
+				}
+				delete(acknowledged, string(record.Key))
+			})
 		}
 		if len(acknowledged) > 0 {
 			r.Errorf("%d acknowledged records are missing", len(acknowledged))

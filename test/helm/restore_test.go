@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -24,11 +25,13 @@ const instance = "app.kubernetes.io/instance=brolga"
 // TestRestoreCluster follows the documentation after the loss of all volumes and Secrets, and then replaces a volume of the restored
 // cluster, which must keep its newer records.
 func TestRestoreCluster(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ name, values, brokers string }{
 		{"combined", "replicas=4", "0,1,2,3"},
 		{"dedicated", "replicas=2,controllers.dedicated=true", "0,1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			r := newRelease(t, "--set", c.values+",schemaRegistry.enabled=true,schemaRegistry.replicas=1")
 			r.values = append(r.values, "--values", r.write("values.yaml", initialResources), "--set", r.startStore())
 			r.install()
@@ -46,8 +49,7 @@ func TestRestoreCluster(t *testing.T) {
 			oldID, oldPassword := r.metadata().Cluster, string(r.secret("brolga-user-shop")["password"])
 
 			t.Log("disaster")
-			r.helm("uninstall", "brolga")
-			r.kubectl("wait", "pods", "--all", "--for", "delete", "--timeout", waittest.Timeout.String())
+			r.uninstall()
 			r.kubectl("delete", "persistentvolumeclaims,secrets,configmaps", "--selector", instance)
 
 			restoreAsDocumented(r, c.brokers)
@@ -68,7 +70,7 @@ func TestRestoreCluster(t *testing.T) {
 			r.check(r.post("https://"+r.fqdn("brolga-console")+":8080/api/v1/login", object{"user": "admin", "password": r.password}))
 			r.check(r.client("shop", oldPassword).ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
 			newPassword := string(r.secret("brolga-user-shop")["password"])
-			_, err := run(newPassword, slices.Concat([]string{"docker", "exec", "-i", r.container("brolga-0").id,
+			_, err := r.tryKubectl(newPassword, slices.Concat([]string{"exec", "--stdin", "brolga-0", "--",
 				"brolga", "user", "set-password", "shop", "--password-file", "-"}, asAdmin)...)
 			r.check(err)
 			waittest.EventuallyEvery(t, pollInterval, func() error { return r.client("shop", newPassword).Ping(t.Context()) })
@@ -111,11 +113,15 @@ func restoreAsDocumented(r *release, brokers string) {
 	r.awaitProvisioning()
 }
 
-// startStore starts an S3 server on the pods' network, and returns the values that select it.
+// startStore starts an S3 server at the address from which the tests reach the cluster, and returns the values that select it.
 func (r *release) startStore() string {
 	binary, err := s3.Binary(".")
 	r.check(err)
-	store := &s3.Server{Binary: binary, Dir: r.TempDir(), Address: fmt.Sprint(r.gateway, ":", harness.FreePort(r.T))}
+	conn, err := r.dial(r.Context(), "tcp", "kubernetes.default.svc.cluster.local:443")
+	r.check(err)
+	defer conn.Close()
+	host := conn.LocalAddr().(*net.TCPAddr).IP
+	store := &s3.Server{Binary: binary, Dir: r.TempDir(), Address: fmt.Sprint(host, ":", harness.FreePort(r.T))}
 	r.check(store.Start(r.Context()))
 	r.Cleanup(func() { store.Kill() })
 	r.kubectl("create", "secret", "generic", "brolga-s3",

@@ -52,6 +52,7 @@ func TestHTTPProxyHasNoCredentials(t *testing.T) {
 
 // TestStandaloneServices moves the console and the schema registry out of the brokers, adds the HTTP proxy, uses them, and kills them.
 func TestStandaloneServices(t *testing.T) {
+	t.Parallel()
 	r := newRelease(t, "--set", `schemaRegistry.enabled=true,config.audit\.log\.file=/tmp/audit.log`)
 	r.values = append(r.values, "--values", r.write("values.yaml", initialResources), "--set", "standaloneServices=false")
 	r.install()
@@ -98,21 +99,21 @@ func TestStandaloneServices(t *testing.T) {
 	r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component=console")
 	r.awaitRollout()
 
-	broker := r.container("brolga-0").id
+	broker := r.pod("brolga-0").container().ContainerID
 	for _, component := range []string{"console", "schema-registry"} {
 		user, selector := "brolga-"+component, "app.kubernetes.io/component="+component
 		own := r.client(user, string(r.secret("brolga-user-" + user)["password"]), kgo.ConsumeTopics("orders"))
 		wantError(t, own.PollFetches(t.Context()).Err(), "TOPIC_AUTHORIZATION_FAILED")
 		own.Close()
 		for pod := range strings.FieldsSeq(r.kubectl("get", "pods", "--selector", selector, "--output", "jsonpath={..metadata.name}")) {
-			_, err := run("", "docker", "kill", r.container(pod).id)
-			r.check(err)
-			r.awaitCrash(pod + " exited with 137")
+			// The first process of a container ignores SIGKILL from inside it. The shell can die with the container.
+			r.tryExec(pod, "sh", "-c", "kill -ABRT 1")
+			r.awaitCrash(pod + " exited with 2")
 		}
 	}
 	r.check(r.client("shop", password).ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
 	verify()
-	if r.container("brolga-0").id != broker {
+	if r.pod("brolga-0").container().ContainerID != broker {
 		t.Error("a broker was restarted")
 	}
 	r.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component in (console,schema-registry)")
