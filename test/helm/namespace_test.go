@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 			os.Unsetenv(name)
 		}
 	}
-	os.Exit(m.Run())
+	proctest.Main(m)
 }
 
 // tool returns the path of a program from scripts/deps.sh. HELM selects another release of Helm.

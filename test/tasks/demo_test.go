@@ -4,14 +4,12 @@ package tasks
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
-	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -23,7 +21,6 @@ func TestDemo(t *testing.T) {
 	t.Parallel()
 	port, console := harness.FreePorts(t, 4), "http://"+freeAddress(t)
 	w := &twin{shell: newShell(t, fmt.Sprintf("localhost:%d", port)), user: newShell(t, "127.0.0.1:1"), api: console + "/api/v1"}
-	w.env = append(w.env, diskspace.FakeVariable+"="+os.Getenv(diskspace.FakeVariable)) // a nearly full disk would add a finding
 	w.exits(1, "brolga lab --demo --secure", "does not support --secure")
 	w.exits(1, "brolga lab --demo --registry-port 0", "needs the schema registry")
 	arguments := fmt.Sprintf(`lab --demo --brokers 2 --dir "it's" --port %d --controller-port %d --registry-port %d --http-proxy-port 0 `+

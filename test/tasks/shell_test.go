@@ -16,6 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/model/auth"
+	"github.com/brolga-io/brolga/internal/storage/logdir/diskspace"
 	"github.com/brolga-io/brolga/test/harness"
 )
 
@@ -48,6 +49,7 @@ func start(t *testing.T, launch func(testing.TB, ...string) *harness.Broker) she
 func newShell(t *testing.T, address string) shell {
 	return shell{t, address, t.TempDir(), []string{
 		"PATH=" + os.Getenv("PATH"), "BINARY=" + harness.Binary(t), "BROLGA_BOOTSTRAP_SERVER=" + address, "BROLGA_CONFIG_DIR=" + t.TempDir(),
+		diskspace.FakeVariable + "=" + os.Getenv(diskspace.FakeVariable), // a nearly full disk would add a finding
 	}}
 }
 

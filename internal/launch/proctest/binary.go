@@ -43,14 +43,14 @@ func Main(m interface{ Run() int }) {
 // the checkout.
 func Binary() (string, error) {
 	preventCaching()
+	if built.dir == "" { // the result would depend on the host's free space and the user's profiles
+		return "", errors.New("TestMain must call proctest.Main")
+	}
 	if path := os.Getenv("BROLGA"); path != "" {
 		if _, err := os.Stat(path); err != nil {
 			return "", fmt.Errorf("invalid BROLGA: %w", err)
 		}
 		return path, nil
-	}
-	if built.dir == "" {
-		return "", errors.New("TestMain must call proctest.Main")
 	}
 	path := filepath.Join(built.dir, "brolga")
 	built.once.Do(func() { built.err = build(path) })
