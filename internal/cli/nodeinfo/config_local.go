@@ -63,7 +63,7 @@ type LocalConfig struct {
 // LoadLocal reads the file, or a container's environment variables, and applies the overrides.
 func LoadLocal(env *process.Env, a *LocalArgs) (*LocalConfig, error) {
 	c := &LocalConfig{Given: true, source: map[string]string{}, From: map[string]string{}}
-	props, args, err := c.properties(env, a)
+	props, fromContainer, err := c.properties(env, a)
 	if err != nil {
 		return nil, err
 	}
@@ -72,8 +72,8 @@ func LoadLocal(env *process.Env, a *LocalArgs) (*LocalConfig, error) {
 		key, _, _ := strings.Cut(o, "=")
 		c.source[key], c.From[key] = FromCommandLine, ""
 	}
-	if env.ServerConfig != nil && args != nil {
-		c.Static, err = env.ServerConfig(args)
+	if env.ServerConfig != nil && !fromContainer {
+		c.Static, err = env.ServerConfig(a.ServerArgs())
 	} else {
 		c.Static, err = config.LoadFrom(props, a.Overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 	}
@@ -92,32 +92,31 @@ func LoadLocal(env *process.Env, a *LocalArgs) (*LocalConfig, error) {
 	return c, nil
 }
 
-// properties returns the configuration before overrides are applied, and the equivalent server arguments. The arguments
-// are nil if the configuration comes from the container environment.
-func (c *LocalConfig) properties(env *process.Env, a *LocalArgs) (config.Properties, []string, error) {
+// properties returns the configuration before overrides are applied, and whether it comes from the container environment.
+func (c *LocalConfig) properties(env *process.Env, a *LocalArgs) (config.Properties, bool, error) {
 	if a.File != "" {
 		props, err := readPropertiesFile(a.File)
 		c.About = a.File
 		for key := range props {
 			c.source[key], c.From[key] = FromFile, a.File
 		}
-		return props, a.ServerArgs(), err
+		return props, false, err
 	}
 	if env.ContainerConfig != nil {
 		props, variables, err := env.ContainerConfig()
 		if err != nil {
-			return nil, nil, fmt.Errorf("Invalid container environment: %w", err)
+			return nil, false, fmt.Errorf("Invalid container environment: %w", err)
 		}
 		if props != nil {
 			c.About = "the container environment"
 			for key, variable := range variables {
 				c.source[key], c.From[key] = FromEnvironment, variable
 			}
-			return props, nil, nil
+			return props, true, nil
 		}
 	}
 	c.About, c.Given = "the built-in defaults", len(a.Overrides) > 0
-	return config.Standalone(), a.ServerArgs(), nil
+	return config.Standalone(), false, nil
 }
 
 func readPropertiesFile(name string) (config.Properties, error) {
