@@ -74,6 +74,10 @@ func (a *Client) Retry(name string, try func(context.Context) error) error {
 }
 
 func isRetriable(err error) bool {
+	// Kafka returns this error while it aborts the transaction of a fenced producer. It is retriable in Java, but not in franz-go.
+	if errors.Is(err, kerr.ConcurrentTransactions) {
+		return true
+	}
 	var k *kerr.Error
 	var network *net.OpError
 	return errors.As(err, &k) && k.Retriable || errors.As(err, &network) && network.Op == "dial"
