@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/client/schema"
@@ -20,7 +21,9 @@ const (
 	// maxExamples and maxExampleBytes limit the examples of a Problem.
 	maxExamples     = 3
 	maxExampleBytes = 1 << 10
-	otherReasons    = "other reasons"
+	// groupsPerRequest limits the size of a response.
+	groupsPerRequest = 500
+	otherReasons     = "other reasons"
 )
 
 // Report is the result of checking a schema against records.
@@ -126,19 +129,28 @@ func truncate(s string) string {
 
 // ConsumerGroups returns the sorted names of the groups that consume a topic: consumer groups that have committed offsets
 // for it or a member that is assigned to it, and share groups with a member that subscribes to it. Groups that the client
-// may not describe are omitted.
+// may not describe are omitted. It fails if the coordinator of another group is unavailable.
 func ConsumerGroups(ctx context.Context, admin *kadm.Client, topic string) ([]string, error) {
 	all, err := admin.ListGroups(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("failed to list groups: %w", err)
 	}
 	found := map[string]bool{}
-	for names := range slices.Chunk(all.Groups(), 500) {
+	var undecided []string
+	for names := range slices.Chunk(all.Groups(), groupsPerRequest) {
 		for name, r := range admin.FetchManyOffsets(ctx, names...) {
-			if len(r.Fetched[topic]) > 0 {
+			switch {
+			case errors.Is(r.Err, kerr.GroupAuthorizationFailed): // describing it would make kadm drop the other groups
+			case r.Err != nil && !errors.Is(r.Err, kerr.GroupIDNotFound): // a share group may be reported as not found
+				return nil, fmt.Errorf("failed to fetch the offsets of group %s: %w", name, r.Err)
+			case len(r.Fetched[topic]) > 0:
 				found[name] = true
+			default:
+				undecided = append(undecided, name)
 			}
 		}
+	}
+	for names := range slices.Chunk(undecided, groupsPerRequest) {
 		// Each call fails for groups of the other types, and for brokers that lack the API.
 		classic, _ := admin.DescribeGroups(ctx, names...)
 		for name, g := range classic {
