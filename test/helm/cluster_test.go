@@ -399,11 +399,16 @@ func createCertificate(r *release, secret string, hosts ...string) []byte {
 // wantRejected runs a Helm command that the scale-down check must reject for a reason, without changing a StatefulSet.
 func (r *release) wantRejected(reason string, args ...string) {
 	r.Helper()
+	r.wantRejectedBy("check-scale", reason, args...)
+}
+
+func (r *release) wantRejectedBy(hook, reason string, args ...string) {
+	r.Helper()
 	specs := func() string { return r.kubectl("get", "statefulsets", "--output", "jsonpath={.items[*].spec}") }
 	before := specs()
 	_, err := r.tryHelm(args...)
-	wantError(r.T, err, "check-scale")
-	logs := r.kubectl("logs", "job/brolga-check-scale")
+	wantError(r.T, err, hook)
+	logs := r.kubectl("logs", "job/brolga-"+hook)
 	if !strings.Contains(logs, reason) || specs() != before {
 		r.Fatalf("want a rejection with %q and no change, got:\n%s", reason, logs)
 	}

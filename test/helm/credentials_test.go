@@ -97,6 +97,19 @@ func TestCredentialRotation(t *testing.T) {
 	r.shell(blocks[0][1] + blocks[4][1])
 	r.wantLogin(false, "shop", shop, 9092)
 	r.restartApplication()
+
+	t.Log("a rollback does not restore retired credentials")
+	for revision, reason := range map[string]string{
+		"1": "brolga-auth has been deleted",
+		"4": "brolga-ca has been deleted",
+		"7": "brolga-user-shop has been changed",
+	} {
+		r.wantRejectedBy("check-secrets", reason, "rollback", "brolga", revision)
+	}
+	r.shell(regexp.MustCompile("kubectl delete .*").FindString(r.kubectl("logs", "job/brolga-check-secrets")))
+	r.helm("upgrade", "brolga", chart, "--reuse-values")
+	r.helm("rollback", "brolga", "8")
+	r.restartApplication()
 }
 
 // application reads its credentials when it starts. It stays on one Kubernetes node, whose kubelet therefore keeps them in its cache.

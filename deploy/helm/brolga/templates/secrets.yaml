@@ -17,6 +17,14 @@ immutable: {{ .immutable }}
 {{- $name := include "brolga.fullname" . -}}
 {{- /* Online, even an empty list has a kind. Helm can list Secrets, because it stores its releases in them. */ -}}
 {{- $offline := empty (lookup "v1" "Secret" .Release.Namespace "") -}}
+{{- /* For brolga.checkSecrets: a key of each Secret with credentials, and its value if a rollback could overwrite it. */ -}}
+{{- $used := dict -}}
+{{- if and .Values.tls.enabled .Values.tls.existingSecret }}
+{{- $_ := set $used .Values.tls.existingSecret (dict "key" "tls.crt") }}
+{{- end }}
+{{- if .Values.auth.enabled }}
+{{- $_ := set $used (include "brolga.authSecret" .) (dict "key" "admin-password") }}
+{{- end }}
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
 {{- $data := (lookup "v1" "Secret" .Release.Namespace (include "brolga.caSecret" .)).data }}
 {{- if .Values.tls.caSecret }}
@@ -32,6 +40,7 @@ type: kubernetes.io/tls
 data:
   {{- toYaml $data | nindent 2 }}
 {{- end }}
+{{- $_ := set $used (include "brolga.caSecret" .) (dict "key" "tls.crt" "value" (get $data "tls.crt")) }}
 ---
 # The certificate that clients trust, without the key.
 apiVersion: v1
@@ -79,9 +88,16 @@ data:
 {{- $secret := include "brolga.userSecret" (list $ .) }}
 {{- $installed := lookup "v1" "Secret" $.Release.Namespace $secret }}
 {{- $new := dict "username" (b64enc .name) "password" (randAlphaNum 32 | b64enc) }}
+{{- $data := $installed.data | default $new }}
+{{- $_ := set $used $secret (dict "key" "password" "value" $data.password) }}
 ---
 {{ include "brolga.secret" (dict "root" $ "name" $secret "keep" true "immutable" (or $installed.immutable $offline)) }}
 data:
-  {{- $installed.data | default $new | toYaml | nindent 2 }}
+  {{- toYaml $data | nindent 2 }}
 {{- end }}
+{{- end }}
+
+{{- if and $used (not $offline) }}
+---
+{{ include "brolga.checkSecrets" (dict "root" . "secrets" $used) }}
 {{- end }}
