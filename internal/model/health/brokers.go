@@ -138,7 +138,8 @@ func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, serv
 		}
 		e.add(Finding{Name: NoQuorum, Count: 1, Summary: "no quorum of controllers",
 			Cause: service + " There is no active controller that responds, usually because a majority of the controllers is " +
-				"down or unreachable. Partition leaders cannot be elected and metadata cannot be changed.",
+				"down or unreachable. Partition leaders cannot be elected and metadata cannot be changed. " +
+				"A new producer may have to wait, because producer IDs come from the controller.",
 			Remedy: "Start the stopped controllers or repair the network between them. " + diagnoseNode})
 		return
 	}
