@@ -81,7 +81,7 @@ func TestKafkaDumpsOurGroups(t *testing.T) {
 	if err := admin.CommitAllOffsets(t.Context(), "committed", commit); err != nil {
 		t.Fatal(err)
 	}
-	member := harness.Join(t, harness.Java(), b.Address, "joined", []string{"read"}, append(shortTimeouts, "client.id=reader")...)
+	member := harness.Join(t, harness.Java(), b.Address, "joined", []string{"read"}, "client.id=reader", "session.timeout.ms=30000")
 	awaitShares(t, []*harness.Member{member}, 3)
 	described, err := admin.DescribeGroups(t.Context(), "joined")
 	if err != nil {
@@ -167,7 +167,7 @@ func dumpedGroup(t *testing.T, records map[string]groupRecord, want kadm.Describ
 	}
 	m, d := g.Members[0], want.Members[0]
 	if m.MemberID != d.MemberID || g.Leader != d.MemberID || m.ClientID != "reader" || m.ClientHost != d.ClientHost ||
-		m.SessionTimeout != 3000 {
+		m.SessionTimeout != 30_000 {
 		t.Errorf("the member is %+v, was described as %+v", m, d)
 	}
 	if !slices.Equal(m.Subscription.Topics, []string{"read"}) {
