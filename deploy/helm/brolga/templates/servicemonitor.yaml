@@ -69,7 +69,7 @@ spec:
         # The nodes export the other findings, which would otherwise alert twice.
         - action: keep
           sourceLabels: [finding]
-          regex: "|group_.*|connect.*|status_unknown"
+          regex: "|group_.*|connect.*|writes_rejected|status_unknown"
       {{- end }}
 {{- end }}
 {{- end }}
