@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/client/failure"
 	"github.com/brolga-io/brolga/internal/client/schema"
 )
 
@@ -151,25 +152,47 @@ func ConsumerGroups(ctx context.Context, admin *kadm.Client, topic string) ([]st
 		}
 	}
 	for names := range slices.Chunk(undecided, groupsPerRequest) {
-		// Each call fails for groups of the other types, and for brokers that lack the API.
-		classic, _ := admin.DescribeGroups(ctx, names...)
-		for name, g := range classic {
-			if _, ok := g.AssignedPartitions()[topic]; ok {
-				found[name] = true
-			}
-		}
-		consumer, _ := admin.DescribeConsumerGroups(ctx, names...)
-		for name, g := range consumer {
-			if _, ok := g.AssignedPartitions()[topic]; ok {
-				found[name] = true
-			}
-		}
-		share, _ := admin.DescribeShareGroups(ctx, names...)
-		for name, g := range share {
-			if slices.Contains(g.SubscribedTopics(), topic) {
-				found[name] = true
-			}
+		if err := findByMembers(ctx, admin, topic, names, found); err != nil {
+			return nil, fmt.Errorf("failed to describe groups: %w", err)
 		}
 	}
 	return slices.Sorted(maps.Keys(found)), ctx.Err()
+}
+
+// findByMembers adds to found those of the named groups whose members consume a topic.
+func findByMembers(ctx context.Context, admin *kadm.Client, topic string, names []string, found map[string]bool) error {
+	classic, classicErr := admin.DescribeGroups(ctx, names...)
+	consumer, consumerErr := admin.DescribeConsumerGroups(ctx, names...)
+	share, shareErr := admin.DescribeShareGroups(ctx, names...)
+	errs := []error{classicErr, consumerErr, shareErr}
+	for _, name := range names {
+		classicGroup, consumerGroup, shareGroup := classic[name], consumer[name], share[name]
+		errs = append(errs, classicGroup.Err, consumerGroup.Err, shareGroup.Err)
+		topics := slices.Concat(classicGroup.AssignedPartitions().Topics(), consumerGroup.AssignedPartitions().Topics(),
+			shareGroup.SubscribedTopics())
+		if slices.Contains(topics, topic) {
+			found[name] = true
+		}
+	}
+	denied := false
+	for _, err := range errs {
+		switch {
+		case err == nil, errors.Is(err, kerr.GroupIDNotFound): // each request finds only the groups of one type
+		case failure.Unsupported(err), errors.Is(err, kerr.UnsupportedVersion): // the cluster has no groups of that type
+		case errors.As(err, new(*kadm.AuthError)):
+			denied = true
+		default:
+			return err
+		}
+	}
+	if !denied || len(names) == 1 {
+		return nil
+	}
+	// A group is denied if the client may not describe one of its topics, and kadm then drops the other groups too.
+	for half := range slices.Chunk(names, (len(names)+1)/2) {
+		if err := findByMembers(ctx, admin, topic, half, found); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package schemaclient
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -40,6 +41,50 @@ func TestConsumerGroupsWithUnreadableOffsets(t *testing.T) {
 			defer admin.Close()
 			if groups, err := ConsumerGroups(t.Context(), admin, "orders"); !errors.Is(err, want) {
 				t.Errorf("got %v, %v; want the error %v", groups, err, want)
+			}
+		})
+	}
+}
+
+// TestConsumerGroupsWithFailedDescription verifies that the failure of one group never silently hides a consumer.
+func TestConsumerGroupsWithFailedDescription(t *testing.T) {
+	for failure, want := range map[*kerr.Error]error{
+		kerr.CoordinatorLoadInProgress: kerr.CoordinatorLoadInProgress,
+		kerr.TopicAuthorizationFailed:  nil,
+		kerr.GroupIDNotFound:           nil,
+		kerr.UnsupportedVersion:        nil,
+	} {
+		t.Run(failure.Message, func(t *testing.T) {
+			cluster := kfake.MustCluster(kfake.NumBrokers(1))
+			defer cluster.Close()
+			groups := []kmsg.ShareGroupDescribeResponseGroup{
+				{GroupID: "audit", ErrorCode: failure.Code},
+				{GroupID: "billing", Members: []kmsg.ShareGroupDescribeResponseGroupMember{{SubscribedTopicNames: []string{"orders"}}}},
+			}
+			cluster.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
+				cluster.KeepControl()
+				switch resp := req.ResponseKind().(type) {
+				case *kmsg.ListGroupsResponse:
+					resp.Groups = []kmsg.ListGroupsResponseGroup{{Group: "audit"}, {Group: "billing"}}
+					return resp, nil, true
+				case *kmsg.ShareGroupDescribeResponse:
+					for _, g := range groups {
+						if slices.Contains(req.(*kmsg.ShareGroupDescribeRequest).GroupIDs, g.GroupID) {
+							resp.Groups = append(resp.Groups, g)
+						}
+					}
+					return resp, nil, true
+				}
+				return nil, nil, false
+			})
+			admin, err := kadm.NewOptClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.RequestRetries(0))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer admin.Close()
+			got, err := ConsumerGroups(t.Context(), admin, "orders")
+			if !errors.Is(err, want) || err == nil && !slices.Equal(got, []string{"billing"}) {
+				t.Errorf("got %v, %v; want the error %v, or else the group billing", got, err, want)
 			}
 		})
 	}
