@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertCommand, close, visit, withPage } from "./page.mjs";
+import { run } from "./tool.mjs";
 
 after(close);
 
@@ -116,6 +117,35 @@ test("search and filter run on the server", { timeout: 180_000 }, async (t) => {
     await box.fill("keyed");
     await page.getByText("Case-insensitive search in key, value and headers").waitFor();
     await page.getByText(/^10 found/).waitFor();
+  });
+});
+
+test("deleted records leave the list without a refresh", { timeout: 180_000 }, async (t) => {
+  await run("topics", ["--create", "--topic", "cleared", "--partitions", "1"]);
+  await run("console-producer", ["--topic", "cleared"], ["older", "newer"]);
+  await withPage(t, {}, async (page) => {
+    const dialog = page.getByRole("dialog");
+    const record = (value) => page.getByRole("table", { name: "Records", exact: true }).getByText(value, { exact: true });
+    const choose = async (name) => {
+      await page.getByRole("button", { name: "More" }).click();
+      await page.getByRole("menuitem", { name }).click();
+    };
+    await visit(page, "topics/cleared/messages", "cleared");
+    await record("older").waitFor();
+
+    await choose("Delete records…");
+    await dialog.getByLabel("First offset to keep").fill("1");
+    await dialog.getByRole("button", { name: "Delete", exact: true }).click();
+    await dialog.waitFor({ state: "detached" });
+    await record("older").waitFor({ state: "detached" });
+    await record("newer").waitFor();
+    assert.equal(await record("older").count(), 0);
+
+    await choose("Purge…");
+    await dialog.getByLabel("Type cleared to confirm").fill("cleared");
+    await dialog.getByRole("button", { name: "Purge", exact: true }).click();
+    await dialog.waitFor({ state: "detached" });
+    await page.getByText("No records yet.").waitFor();
   });
 });
 

@@ -11,7 +11,7 @@ import { TimeInput } from "../../parts/TimeInput.tsx";
 type Mode = "offset" | "time" | "all";
 
 /** Previews and deletes the records at the start of partitions. */
-export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClose: () => void }) {
+export function DeleteRecordsDialog({ topic: t, onClose, onDone }: { topic: Topic; onClose: () => void; onDone: () => void }) {
   const { id } = useCluster();
   const [mode, setMode] = useState<Mode>("offset");
   const [partition, setPartition] = useState("0");
@@ -24,6 +24,7 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
       action="Delete"
       danger
       onClose={onClose}
+      onDone={onDone}
       fields={["offset"]}
       change={body && { method: "POST", path: api(id, `/topics/${seg(t.name)}/delete-records`), body }}
     >

@@ -40,6 +40,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
   const [query, set] = useQuery();
   const [open, setOpen] = useState<Open>();
   const [written, setWritten] = useState<Produced>();
+  const [deletions, setDeletions] = useState(0); // the key of the tabs that list records, so that they reload
   const [hasDeadLetters, setHasDeadLetters] = useState(false);
   const live = useLive<Topic>({ kind: "topic", cluster: id, topic });
   const t = live.data;
@@ -102,7 +103,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       {written && <ProduceResult topic={topic} result={written} onClose={() => setWritten(undefined)} />}
       {tab === "messages" && (
         <OnDeadLetter value={setHasDeadLetters}>
-          <MessagesTab topic={topic} partitions={t?.partitions ?? 0} written={written} onWritten={setWritten} />
+          <MessagesTab key={deletions} topic={topic} partitions={t?.partitions ?? 0} written={written} onWritten={setWritten} />
         </OnDeadLetter>
       )}
       {tab === "statistics" && (
@@ -112,7 +113,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       )}
       {tab === "dead-letters" && (
         <Suspense fallback={null}>
-          <DeadLettersTab topic={topic} />
+          <DeadLettersTab key={deletions} topic={topic} />
         </Suspense>
       )}
       {tab === "schemas" && (
@@ -134,7 +135,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       {query.get("produce") && (
         <ProduceDialog topic={topic} partitions={t?.partitions ?? 0} onClose={() => set({ produce: null })} onDone={setWritten} />
       )}
-      {open && t && <Dialogs open={open} topic={t} onClose={() => setOpen(undefined)} />}
+      {open && t && <Dialogs open={open} topic={t} onClose={() => setOpen(undefined)} onDeleted={() => setDeletions(deletions + 1)} />}
     </Page>
   );
 }
@@ -169,7 +170,7 @@ function Summary({ topic: t }: { topic: Topic }) {
   );
 }
 
-function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClose: () => void }) {
+function Dialogs({ open, topic: t, onClose, onDeleted }: { open: Open; topic: Topic; onClose: () => void; onDeleted: () => void }) {
   const { id } = useCluster();
   const [, navigate] = useLocation();
   const [value, setValue] = useState("");
@@ -210,7 +211,7 @@ function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClos
         </ChangeDialog>
       );
     case "records":
-      return <DeleteRecordsDialog topic={t} onClose={onClose} />;
+      return <DeleteRecordsDialog topic={t} onClose={onClose} onDone={onDeleted} />;
     case "purge":
       return (
         <ChangeDialog
@@ -220,6 +221,7 @@ function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClos
           confirm={t.name}
           onClose={onClose}
           change={{ method: "POST", path: `${path}/purge` }}
+          onDone={onDeleted}
         >
           <p>All records in this topic will be permanently deleted. The topic will be kept, and its offsets will not be reset.</p>
         </ChangeDialog>
