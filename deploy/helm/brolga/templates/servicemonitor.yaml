@@ -66,7 +66,7 @@ spec:
           regex: brolga
           targetLabel: cluster
           replacement: {{ $cluster }}
-        # The nodes export the other findings, which would otherwise alert twice.
+        # The other alerts use the nodes' metrics, and would otherwise fire twice.
         - action: keep
           sourceLabels: [finding]
           regex: "|group_.*|connect.*|writes_rejected|status_unknown"
