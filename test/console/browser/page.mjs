@@ -83,9 +83,14 @@ export async function inTheme(page, theme) {
 /** Fails with a list of the page's WCAG AA violations. */
 export async function assertAccessible(page, what) {
   await page.evaluate(axe);
-  const result = await page.evaluate(() =>
-    globalThis.axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"] }),
-  );
+  const result = await page.evaluate(async () => {
+    // axe checks the whole document, but reports a control that has scrolled partly under the top bar as too small.
+    const position = { left: scrollX, top: scrollY };
+    scrollTo(0, 0);
+    const found = await globalThis.axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"] });
+    scrollTo(position);
+    return found;
+  });
   const broken = result.violations.map(
     (v) =>
       `${v.id}: ${v.help}\n${v.nodes
