@@ -1,7 +1,6 @@
 package commitlog
 
-// LateTxn describes a hanging transaction: one that has been open so long that its coordinator must have lost track of
-// it.
+// LateTxn describes an open transaction whose latest record timestamp is so old that it may be hanging.
 type LateTxn struct {
 	ProducerID    int64
 	FirstOffset   int64

@@ -40,7 +40,8 @@ func (d *Dirs) logRetained(p *partition, done *commitlog.RetentionResult) {
 	}
 }
 
-// logLate logs a hanging transaction once, and reports whether there is one.
+// logLate logs a late transaction once, and reports whether there is one. Only the coordinator knows whether it is hanging: a
+// healthy transaction with old record timestamps is late too, and aborting it by offset loses records that it then commits.
 func (d *Dirs) logLate(p *partition, nowMs int64) bool {
 	if d.cfg.LateTransactionMs <= 0 {
 		return false
@@ -48,8 +49,9 @@ func (d *Dirs) logLate(p *partition, nowMs int64) bool {
 	t, found := p.log.LateTransaction(nowMs - d.cfg.LateTransactionMs)
 	if found && p.loggedLate != t.FirstOffset+1 {
 		p.loggedLate = t.FirstOffset + 1
-		d.cfg.Logger.Warn(fmt.Sprintf("A hanging transaction is blocking read_committed consumers. To abort it, run kafka-transactions "+
-			"abort --topic %s --partition %d --start-offset %d", p.tp.Topic, p.tp.Partition, t.FirstOffset),
+		d.cfg.Logger.Warn(fmt.Sprintf("An open transaction has old record timestamps, and may be hanging and blocking read_committed "+
+			"consumers. Only if kafka-transactions find-hanging --topic %[1]s --partition %[2]d lists it, run kafka-transactions "+
+			"abort --topic %[1]s --partition %[2]d --start-offset %[3]d", p.tp.Topic, p.tp.Partition, t.FirstOffset),
 			"producerId", t.ProducerID, "lastTimestamp", time.UnixMilli(t.LastTimestamp).UTC().Format(time.RFC3339))
 	}
 	return found

@@ -61,7 +61,7 @@ func TestRetentionIsLogged(t *testing.T) {
 }
 
 // TestHangingTransactionIsLogged verifies that a hanging transaction is counted, and logged once with instructions for
-// aborting it.
+// confirming and then aborting it.
 func TestHangingTransactionIsLogged(t *testing.T) {
 	var out bytes.Buffer
 	w := newTestEnv(t)
@@ -78,7 +78,8 @@ func TestHangingTransactionIsLogged(t *testing.T) {
 	if _, err := l.Append(0, b.Build(nil), commitlog.AppendCheck{}); err != nil {
 		t.Fatal(err)
 	}
-	const line = "kafka-transactions abort --topic orders --partition 0 --start-offset 1"
+	const line = "Only if kafka-transactions find-hanging --topic orders --partition 0 lists it, run " +
+		"kafka-transactions abort --topic orders --partition 0 --start-offset 1"
 	for _, step := range []struct {
 		after       int64
 		late, lines int
