@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
@@ -147,12 +148,15 @@ func TestLeaderChanges(t *testing.T) {
 		waittest.WithinEvery(t, patience, 200*time.Millisecond, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second) // a frozen broker does not respond
 			defer cancel()
-			topics, err := kadm.NewClient(p.plain).ListTopics(ctx, p.name)
-			first := topics[p.name].Partitions[0]
-			if len(first.ISR) != inSync || first.Leader < 0 {
-				return errors.Join(err, fmt.Errorf("partition 0 is %+v, want %d replicas in sync", first, inSync))
+			// Both clients must see the change: franz-go retries a frozen coordinator until its metadata no longer lists the broker.
+			for _, client := range []*kgo.Client{p.plain, p.transactional} {
+				topics, err := kadm.NewClient(client).ListTopics(ctx, p.name)
+				first := topics[p.name].Partitions[0]
+				if len(first.ISR) != inSync || first.Leader < 0 {
+					return errors.Join(err, fmt.Errorf("partition 0 is %+v, want %d replicas in sync", first, inSync))
+				}
+				leader = c.Node(first.Leader)
 			}
-			leader = c.Node(first.Leader)
 			return nil
 		})
 		return leader
