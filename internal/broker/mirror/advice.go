@@ -12,6 +12,6 @@ const (
 	reverseAdvice = "repeat brolga mirror create NAME --reverse with the same options"
 	// An abort by offset ends a transaction in one partition, and its producer can still commit the others.
 	transactionAdvice = "wait until it ends; if its producer is gone, run kafka-transactions forceTerminateTransaction --transactionalId ID " +
-		"in the source; abort by offset only what kafka-transactions find-hanging lists"
+		"in the source; abort by offset only what kafka-transactions find-hanging lists for a super user"
 	statusAdvice = "run brolga mirror status NAME to see the mirror's topics and their remedies"
 )

@@ -204,9 +204,9 @@ var stateRemedies = []remedy{
 		name: "terminate a transaction that spans topics", records: "0:a 1:b", offset: 1,
 		advice: []string{
 			"run kafka-transactions forceTerminateTransaction --transactionalId ID in the source",
-			"abort by offset only what kafka-transactions find-hanging lists",
+			"abort by offset only what kafka-transactions find-hanging lists for a super user",
 		},
-		variants: []string{"confirm it with kafka-transactions find-hanging and end it with kafka-transactions abort"},
+		variants: []string{"confirm it as a super user with kafka-transactions find-hanging and end it with kafka-transactions abort"},
 		runbook:  []string{"kafka-transactions forceTerminateTransaction", "kafka-transactions find-hanging"},
 		follow: func(s *scene) {
 			s.source.createTopic("credit", 1)

@@ -50,8 +50,8 @@ func (d *Dirs) logLate(p *partition, nowMs int64) bool {
 	if found && p.loggedLate != t.FirstOffset+1 {
 		p.loggedLate = t.FirstOffset + 1
 		d.cfg.Logger.Warn(fmt.Sprintf("An open transaction has old record timestamps, and may be hanging and blocking read_committed "+
-			"consumers. Only if kafka-transactions find-hanging --topic %[1]s --partition %[2]d lists it, run kafka-transactions "+
-			"abort --topic %[1]s --partition %[2]d --start-offset %[3]d", p.tp.Topic, p.tp.Partition, t.FirstOffset),
+			"consumers. Only if kafka-transactions find-hanging --topic %[1]s --partition %[2]d lists it for a super user, run "+
+			"kafka-transactions abort --topic %[1]s --partition %[2]d --start-offset %[3]d", p.tp.Topic, p.tp.Partition, t.FirstOffset),
 			"producerId", t.ProducerID, "lastTimestamp", time.UnixMilli(t.LastTimestamp).UTC().Format(time.RFC3339))
 	}
 	return found

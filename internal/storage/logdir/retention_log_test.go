@@ -78,7 +78,7 @@ func TestHangingTransactionIsLogged(t *testing.T) {
 	if _, err := l.Append(0, b.Build(nil), commitlog.AppendCheck{}); err != nil {
 		t.Fatal(err)
 	}
-	const line = "Only if kafka-transactions find-hanging --topic orders --partition 0 lists it, run " +
+	const line = "Only if kafka-transactions find-hanging --topic orders --partition 0 lists it for a super user, run " +
 		"kafka-transactions abort --topic orders --partition 0 --start-offset 1"
 	for _, step := range []struct {
 		after       int64

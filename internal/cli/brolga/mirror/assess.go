@@ -295,7 +295,7 @@ func (a *assessment) checkTransactions(topic kadm.TopicDetail, before map[int32]
 		a.add(kind, "partition "+log.String(), fmt.Sprintf("The transaction of producer %d at offset %d %s; its first record is %s old. "+
 			"It delays all group offsets and the promotion.", first.ProducerID, first.Offset, verdict,
 			wording.FormatDuration(a.env.Now().Sub(first.Timestamp))),
-			"If it does not end, confirm it with kafka-transactions find-hanging and end it with kafka-transactions abort.")
+			"If it does not end, confirm it as a super user with kafka-transactions find-hanging and end it with kafka-transactions abort.")
 	}
 	return nil
 }
