@@ -76,6 +76,22 @@ func (s *S3) again(ctx context.Context, r *retrier, err error) bool {
 	return r.again(ctx, 1, retryPeriod)
 }
 
+// statusClientDisconnected is the nonstandard status of a server that believes that the client has closed the connection.
+const statusClientDisconnected = 499
+
+// reconnectingTransport stops reusing a connection that the server has abandoned. After an upload has stalled for 30 seconds, MinIO
+// may keep the connection open but reject every further request on it. Retries would keep such a connection alive forever.
+type reconnectingTransport struct{ next *http.Transport }
+
+// RoundTrip implements http.RoundTripper.
+func (t reconnectingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := t.next.RoundTrip(r)
+	if err == nil && resp.StatusCode == statusClientDisconnected {
+		t.next.CloseIdleConnections() // the same stall may have affected the others
+	}
+	return resp, err
+}
+
 // finalReadError reports whether reading the same successful response again would fail in the same way.
 func finalReadError(err error) bool {
 	return errors.Is(err, ErrShort) || errors.Is(err, ErrTooLarge) || errors.Is(err, errRangeIgnored)
@@ -84,7 +100,7 @@ func finalReadError(err error) bool {
 func transientStatus(status int) bool {
 	switch status {
 	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway,
-		http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		http.StatusServiceUnavailable, http.StatusGatewayTimeout, statusClientDisconnected:
 		return true
 	}
 	return false

@@ -47,6 +47,30 @@ func TestBrokenResponsesAreRepeated(t *testing.T) {
 	}
 }
 
+func TestAbandonedConnectionIsReplaced(t *testing.T) {
+	t.Parallel()
+	for name, body := range map[string]string{"empty": "", "with a body": "<Error><Code>ClientDisconnected</Code></Error>"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h, _ := fakeS3(t)
+			var abandoned atomic.Value // the client's address on the first connection
+			s := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				switch {
+				case abandoned.CompareAndSwap(nil, r.RemoteAddr):
+					w.WriteHeader(http.StatusServiceUnavailable)
+				case abandoned.Load() == r.RemoteAddr:
+					w.WriteHeader(499)
+					fmt.Fprint(w, body)
+				default:
+					h.ServeHTTP(w, r)
+				}
+			}), nil)
+			must(t, s.Put(t.Context(), "x", []byte{1}))
+			must(t, s.Get(t.Context(), "x", 0, []byte{0}))
+		})
+	}
+}
+
 func TestWithRetriesOutlastsOnlyTransientErrors(t *testing.T) {
 	t.Parallel()
 	for name, request := range map[string]func(context.Context, Store) error{
@@ -67,7 +91,7 @@ func TestWithRetriesOutlastsOnlyTransientErrors(t *testing.T) {
 				}
 			}), nil)
 			must(t, s.Put(t.Context(), "x", []byte{1}))
-			for code, want := range map[int32]error{http.StatusServiceUnavailable: nil, http.StatusForbidden: ErrDenied} {
+			for code, want := range map[int32]error{http.StatusServiceUnavailable: nil, 499: nil, http.StatusForbidden: ErrDenied} {
 				failures.Store(httpAttempts)
 				status.Store(code)
 				if err := request(WithRetries(t.Context()), s); !errors.Is(err, want) {

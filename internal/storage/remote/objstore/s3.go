@@ -83,7 +83,7 @@ func NewS3(o S3Options) (*S3, error) {
 	}
 	s.transport.MaxIdleConnsPerHost = idleConnections
 	s.transport.ResponseHeaderTimeout = 0 // every request has its own deadline
-	options.Transport = limited(s.transport, "the object store")
+	options.Transport = limited(reconnectingTransport{s.transport}, "the object store")
 	if o.PathStyle != nil {
 		options.BucketLookup = minio.BucketLookupDNS
 		if *o.PathStyle {
