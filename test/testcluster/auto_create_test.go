@@ -111,3 +111,30 @@ func TestTopicsAreCreatedOnceAFrozenControllerIsReplaced(t *testing.T) {
 		}
 	})
 }
+
+// The synctest bubble fails this test if a goroutine is still waiting after the nodes have stopped.
+func TestTopicCreationEndsWithTheNode(t *testing.T) {
+	Run(t, 1, 3, nil, func(c *Cluster) {
+		controller := c.active()
+		broker := c.Members[slices.IndexFunc(c.Members, func(m *Member) bool { return m != controller })]
+		dial := func(address string, timeout time.Duration) (net.Conn, error) {
+			return c.Net.Dial("10.0.2.1", address, timeout)
+		}
+		conn := peer.NewConn(peer.Options{Dial: dial, RequestTimeout: time.Minute}, func() (string, bool) { return broker.Address(), true })
+		defer conn.Close()
+		create := func(topic string) {
+			req := &wire.MetadataRequest{AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: &topic}}}
+			c.noError(conn.RoundTrip(req, 12, new(wire.MetadataResponse)))
+		}
+
+		c.Net.Delay(controller.Host, broker.Host, 50*time.Millisecond)
+		broker.HangDisk() // the broker receives the controller's responses, but no metadata
+		create("first")   // times out, so the next creation starts in the background
+		create("second")
+		time.Sleep(500 * time.Millisecond)
+		if controller.image().TopicByName("second") == nil || broker.image().TopicByName("second") != nil {
+			c.T.Fatal("only the controller should know the topic")
+		}
+		broker.Kill()
+	})
+}

@@ -40,10 +40,14 @@ type publisher struct {
 
 	mu      sync.Mutex
 	changed chan struct{} // closed when applied changes
+
+	stop    func()        // closes stopped; may be called more than once
+	stopped chan struct{} // closed when the node has stopped
 }
 
 func newPublisher(log *slog.Logger) *publisher {
-	p := &publisher{log: log, next: metadata.Empty(), changed: make(chan struct{})}
+	p := &publisher{log: log, next: metadata.Empty(), changed: make(chan struct{}), stopped: make(chan struct{})}
+	p.stop = sync.OnceFunc(func() { close(p.stopped) })
 	p.ready = func(*metadata.Image) bool { return true }
 	p.editor = metadata.NewEditor(p.next)
 	p.image.Store(p.next)
@@ -159,7 +163,7 @@ func (p *publisher) NextChange() <-chan struct{} {
 	return p.changed
 }
 
-// Await waits until cond is true for the applied image or the timeout expires, and returns the latest applied image.
+// Await waits until cond is true for the applied image, the timeout expires or the node has stopped. It returns the latest applied image.
 func (p *publisher) Await(timeout time.Duration, cond func(*metadata.Image) bool) *metadata.Image {
 	late := time.NewTimer(timeout)
 	defer late.Stop()
@@ -171,6 +175,8 @@ func (p *publisher) Await(timeout time.Duration, cond func(*metadata.Image) bool
 		}
 		select {
 		case <-changed:
+		case <-p.stopped:
+			return p.applied.Load()
 		case <-late.C:
 			return p.applied.Load()
 		}

@@ -96,6 +96,9 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 // written last, and only if all logs were synced. That has no time limit, so Close blocks while a disk hangs.
 func (n *Node) Close() error {
 	begin := time.Now()
+	if n.publisher != nil {
+		defer n.publisher.stop() // a topic creation that outlasted its request may still be waiting for metadata
+	}
 	n.space.Stop() // writes that are waiting for disk space would block the shutdown
 	if n.balancer != nil {
 		n.balancer.Stop()
