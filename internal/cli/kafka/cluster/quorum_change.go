@@ -67,15 +67,14 @@ func (t *quorumTool) changeVoter(id int32, directory wire.UUID, add bool, send f
 	})
 }
 
-// unregister removes the registration of a controller that has just left the quorum.
+// unregister removes the registration of a controller that has just left the quorum. A missing registration counts as success even
+// on the first call, because the client library repeats a request whose response was lost without telling us.
 func (t *quorumTool) unregister(id int32) error {
-	var repeated bool
 	return t.repeat(func(a *adminclient.Client) error {
 		err := unregisterController(a, id)
-		if repeated && java.HasCode(err, wire.ControllerIdNotRegistered) {
+		if java.HasCode(err, wire.ControllerIdNotRegistered) {
 			return nil
 		}
-		repeated = true
 		return err
 	})
 }
