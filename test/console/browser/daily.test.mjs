@@ -40,6 +40,7 @@ test("offsets can be set for a new group, and groups can be deleted in bulk", { 
     await visit(page, "groups?q=bulk", "Consumer groups");
     await page.getByRole("checkbox", { name: "Select bulk-1" }).check();
     await page.getByRole("button", { name: "Select all 2" }).click();
+    await page.getByText("2 groups selected").waitFor(); // the button fetches the names first
     await page.getByRole("button", { name: "Delete…" }).click();
     const dialog = page.getByRole("dialog");
     await assertCommand(dialog, /brolga group delete bulk-1 bulk-2/);
