@@ -132,10 +132,17 @@ const growthTimeout = 4 * time.Minute
 // awaitGrowth waits until each non-empty partition of a topic has more committed records.
 func awaitGrowth(t *testing.T, f *fleet.Fleet, topic, when string) {
 	t.Helper()
+	awaitGrowthWith(t, f, topic, when, func() {})
+}
+
+// awaitGrowthWith is like awaitGrowth, but calls supervise before each check.
+func awaitGrowthWith(t *testing.T, f *fleet.Fleet, topic, when string, supervise func()) {
+	t.Helper()
 	admin := f.Admin(t)
 	defer admin.Close()
 	var first map[int32]int64
 	waittest.Within(t, growthTimeout, func() error {
+		supervise()
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		offsets, err := admin.ListCommittedOffsets(ctx, topic)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,6 +46,12 @@ func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *harness.Process
 	return func() *harness.Process { return logOnFailure(t, harness.MirrorMaker(t, properties)) }
 }
 
+// committedTooEarly matches the output of a Java producer that has sent EndTxn before the records of its transaction. Its Sender
+// checks for unsent batches before it takes the lock of the TransactionManager, so it can miss an entire short transaction.
+// Kafka 4.4 also rejects such a commit, and the task then stops for good. The first line shows that batches were incomplete, so a
+// broker that rejected a valid commit would not match.
+var committedTooEarly = regexp.MustCompile(`Aborting producer batches due to fatal error.*\n\S+\.InvalidTxnStateException: `)
+
 // TestMirrorMaker verifies that a three-broker brolga cluster and an Apache Kafka cluster mirror records in both
 // directions exactly once, even if MirrorMaker is killed.
 func TestMirrorMaker(t *testing.T) {
@@ -55,18 +62,38 @@ func TestMirrorMaker(t *testing.T) {
 	run := mirror(t, here, there)
 	p := run()
 	stopOrders, stopPayments := feed(t, here, numbers("orders")), feed(t, there, numbers("payments"))
+	restarted := false
+	supervise := func() {
+		if !committedTooEarly.MatchString(p.Stdout.String() + p.Stderr.String()) {
+			return
+		}
+		if restarted {
+			t.Fatal("a second commit was rejected, which the producer's rare race does not explain")
+		}
+		t.Log("restarting MirrorMaker, because its producer committed a transaction before sending the records")
+		restarted = true
+		p.Kill()
+		p = run()
+	}
 	checkProgress := func(when string) {
 		t.Helper()
-		awaitGrowth(t, there, "here.orders", when)
-		awaitGrowth(t, here, "there.payments", when)
+		awaitGrowthWith(t, there, "here.orders", when, supervise)
+		awaitGrowthWith(t, here, "there.payments", when, supervise)
 	}
 	killEachWhile(t, here, checkProgress)
 	p.Kill()
 	p = run()
 	checkProgress("after the program was killed")
 	orders, payments := stopOrders(), stopPayments()
-	waittest.Eventually(t, func() error { return checkOnceEach(t, there, "here.orders", orders) })
-	waittest.Eventually(t, func() error { return checkOnceEach(t, here, "there.payments", payments) })
+	awaitCopy := func(f *fleet.Fleet, topic string, records int) {
+		t.Helper()
+		waittest.Within(t, growthTimeout, func() error {
+			supervise()
+			return checkOnceEach(t, f, topic, records)
+		})
+	}
+	awaitCopy(there, "here.orders", orders)
+	awaitCopy(here, "there.payments", payments)
 	p.Kill() // no more records are expected
 	for _, err := range []error{checkOnceEach(t, there, "here.orders", orders), checkOnceEach(t, here, "there.payments", payments)} {
 		if err != nil {
