@@ -173,6 +173,18 @@ func awaitGrowthWith(t *testing.T, f *fleet.Fleet, topic, when string, supervise
 // awaitInSync waits until all replicas are in sync, so that the next kill leaves two replicas in the ISR.
 func awaitInSync(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
+	awaitPartitions(t, f, func(p kadm.PartitionDetail) bool { return len(p.ISR) == len(p.Replicas) })
+}
+
+// awaitPreferredLeaders waits until leadership has moved back to the brokers that were restarted.
+func awaitPreferredLeaders(t *testing.T, f *fleet.Fleet) {
+	t.Helper()
+	awaitPartitions(t, f, func(p kadm.PartitionDetail) bool { return p.Leader == p.Replicas[0] })
+}
+
+// awaitPartitions waits until every partition, including those of internal topics, meets a condition.
+func awaitPartitions(t *testing.T, f *fleet.Fleet, ready func(kadm.PartitionDetail) bool) {
+	t.Helper()
 	admin := f.Admin(t)
 	defer admin.Close()
 	waittest.Eventually(t, func() error {
@@ -182,8 +194,8 @@ func awaitInSync(t *testing.T, f *fleet.Fleet) {
 		}
 		for _, topic := range topics.Sorted() {
 			for _, p := range topic.Partitions.Sorted() {
-				if len(p.ISR) != len(p.Replicas) {
-					return fmt.Errorf("%s-%d: ISR is %v, replicas are %v", topic.Topic, p.Partition, p.ISR, p.Replicas)
+				if !ready(p) {
+					return fmt.Errorf("%s-%d: leader is %d, ISR is %v, replicas are %v", topic.Topic, p.Partition, p.Leader, p.ISR, p.Replicas)
 				}
 			}
 		}

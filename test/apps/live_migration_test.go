@@ -61,9 +61,11 @@ func TestLiveMigration(t *testing.T) {
 }
 
 // verifyMirror requires that brolga mirror verify finds no difference. An election leaves the purged repartition topic unverified,
-// because it has no record to compare. If that happens during the comparison, the command asks to be run again.
+// because it has no record to compare. The elections that follow a restart must therefore come first, or they would undo the
+// verification. If a new leader checks its copy during the comparison, the command asks to be run again.
 func verifyMirror(t *testing.T, f *fleet.Fleet, file string) {
 	t.Helper()
+	awaitPreferredLeaders(t, f)
 	output, err := f.TryMirror(t, 0, "verify "+file)
 	noDifference := strings.Contains(output, "The comparison is incomplete.")
 	if noDifference && strings.Contains(output, "-repartition became unverified during the comparison") {
