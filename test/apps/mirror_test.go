@@ -48,7 +48,7 @@ func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *harness.Process
 
 // committedTooEarly matches the output of a Java producer that has sent EndTxn before the records of its transaction. Its Sender
 // checks for unsent batches before it takes the lock of the TransactionManager, so it can miss an entire short transaction.
-// Kafka 4.4 also rejects such a commit, and the task then stops for good. The first line shows that batches were incomplete, so a
+// Kafka 4.4 also rejects such a commit, which fails the task. The "Aborting" line is logged only if batches are incomplete, so a
 // broker that rejected a valid commit would not match.
 var committedTooEarly = regexp.MustCompile(`Aborting producer batches due to fatal error.*\n\S+\.InvalidTxnStateException: `)
 
@@ -87,7 +87,7 @@ func TestMirrorMaker(t *testing.T) {
 	orders, payments := stopOrders(), stopPayments()
 	awaitCopy := func(f *fleet.Fleet, topic string, records int) {
 		t.Helper()
-		waittest.Within(t, growthTimeout, func() error {
+		waittest.Eventually(t, func() error {
 			supervise()
 			return checkOnceEach(t, f, topic, records)
 		})
