@@ -45,16 +45,16 @@ func isolateAWS(t *testing.T) {
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", role.URL)
 }
 
-// The signatures are those of SigV4QueryAuth in botocore 1.45, for 2000-01-01 (the start of a synctest bubble) and a validity of 300 s.
+// The signatures are those of SigV4QueryAuth in botocore 1.45, for 2000-01-01 (the start of a synctest bubble) and a validity of 900 s.
 func TestIAMSignatureEqualsThatOfAWS(t *testing.T) {
 	isolateAWS(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret/key+1")
 	t.Setenv("AWS_REGION", "ap-south-1")
 	for _, c := range []struct{ address, token, want string }{
-		{mskBroker, "session/token+ =", "ac996c14c40a1aa85b7a6215e5ffe3128bfe9ff6756aa3fbe2ce6a0047c4fb0b"},
-		{"boot-abc.c1.kafka-serverless.us-east-2.amazonaws.com:9098", "", "09c4770cfaed82a87d6b5c2d0be8c5b4f2a2b14be084a14000f975d25f7d5432"},
-		{"kafka.internal:9098", "", "4ea5883574434c12d9356f7e228cf45295584694d9c478ce2430294906091077"},
+		{mskBroker, "session/token+ =", "5a47c6ededbc29ceed38817a93b15c03fe580e6a55986b517f3cd525efc86e81"},
+		{"boot-abc.c1.kafka-serverless.us-east-2.amazonaws.com:9098", "", "a3d8aa858c5bb5612bb69a07b6e69ba79c68b313d3b58b303bf75ddc10997e9f"},
+		{"kafka.internal:9098", "", "0770d495bdf295815bfab067a10b53cffd4b3680841738c6a12b40eda0633772"},
 	} {
 		t.Setenv("AWS_SESSION_TOKEN", c.token)
 		for _, props := range []map[string]string{
