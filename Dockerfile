@@ -6,7 +6,7 @@
 # GO_IMAGE can be any image with Go, and BASE any Debian-based image. Set GOPROXY and GOSUMDB to
 # use a module mirror, and BROLGA_VERSION and BROLGA_COMMIT to override what `brolga version`
 # reports. The file avoids cache mounts so that it also builds without BuildKit.
-ARG GO_VERSION=1.26
+ARG GO_VERSION=1.27
 ARG GO_IMAGE=golang:${GO_VERSION}-alpine
 ARG BASE=debian:bookworm-slim
 

@@ -46,7 +46,7 @@ jobs:
           fetch-depth: 0 # GoReleaser reads the tags
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
-          go-version: ">=1.26.10 <1.27.0"
+          go-version: ">=1.27.5 <1.28.0"
           check-latest: true # go.mod names the oldest release, which lacks security fixes
       - run: make vulncheck # with the toolchain that builds the release
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0

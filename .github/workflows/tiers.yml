@@ -37,7 +37,7 @@ jobs:
           fetch-depth: 0 # the upgrade tests build earlier commits
       - uses: actions/setup-go@v6
         with:
-          go-version: ">=1.26.10 <1.27.0"
+          go-version: ">=1.27.5 <1.28.0"
           check-latest: true # go.mod names the oldest release, which lacks security fixes
       - uses: actions/setup-node@v5
         with:

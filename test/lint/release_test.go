@@ -10,7 +10,7 @@ import (
 // TestReleaseIsBuiltWithPatchedGo verifies that the job that publishes a release installs the latest patch release of Go, and
 // checks it for vulnerabilities before building anything.
 func TestReleaseIsBuiltWithPatchedGo(t *testing.T) {
-	const oldestPatched = "go1.26.10"
+	const oldestPatched = "go1.27.5"
 	_, job, _ := strings.Cut(readTracked(t, ".github/workflows/release.yml"), "\n  publish:\n")
 	steps, _, found := strings.Cut(job, "- run: scripts/goreleaser.sh release")
 	if !found {
