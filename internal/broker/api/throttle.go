@@ -154,7 +154,7 @@ func (a *API) throttleForwarded(c *Call, resp wire.Message, out *server.Response
 // fetchQuota applies consumer_byte_rate to one Fetch or ShareFetch.
 //
 // As in Kafka, a Fetch response that would exceed the quota is replaced with an empty one and is not charged. The next
-// fetch on that connection is then admitted unconditionally, because it has waited for its bytes. Kafka checks it again, which
+// fetch on that connection may then exceed the quota, because it has waited for its bytes. Kafka repeats the same check, which
 // starves a consumer whose next batch is larger than the whole burst.
 type fetchQuota struct {
 	limit   quota.Limit
@@ -177,9 +177,11 @@ func (a *API) beginFetchQuota(c *Call) *fetchQuota {
 
 // admit charges the records of a Fetch response, and reports whether they may be sent.
 func (q *fetchQuota) admit(bytes int) bool {
+	tryCharge := q.limit.TryCharge
 	if q.waited {
-		q.limit.Record(bytes)
-	} else if wait := q.limit.TryCharge(bytes); wait > 0 {
+		tryCharge = q.limit.TryChargeAfterWait
+	}
+	if wait := tryCharge(bytes); wait > 0 {
 		q.throttle(wait)
 		return false
 	}
@@ -200,7 +202,7 @@ func (q *fetchQuota) restrictShareFetch(req *wire.ShareFetchRequest) {
 	allowed, exceeded := q.limit.Allowance()
 	req.MaxBytes = min(req.MaxBytes, allowed)
 	req.MinBytes = min(req.MinBytes, allowed)
-	if exceeded && !q.waited {
+	if exceeded && (!q.waited || q.limit.TryChargeAfterWait(0) > 0) {
 		req.MaxRecords, req.MaxWaitMs = 0, 0
 	}
 }

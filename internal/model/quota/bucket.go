@@ -1,6 +1,9 @@
 package quota
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // window describes how usage is measured. All times in this file are in seconds on a monotonic clock.
 type window struct {
@@ -15,6 +18,9 @@ type window struct {
 // span is the period over which the reported rates are averaged.
 func (w *window) span() float64 { return max(w.burst, w.sample) }
 
+// length is the quota window, after which usage expires.
+func (w *window) length() float64 { return w.burst + w.sample }
+
 // bucket is a leaky bucket that holds the usage of the clients that share a quota.
 //
 // Kafka throttles a client if its average rate over the last samples, and over at least all but one of them, exceeds the
@@ -22,6 +28,8 @@ func (w *window) span() float64 { return max(w.burst, w.sample) }
 // a busy period starts with the first charge to an empty bucket, and the usage in the period may be at most
 // rate × max(burst, length of the period). The throttle time is the excess divided by the rate, as in Kafka. The period
 // lasts for as long as the client is being throttled, so a sustained load runs at an even rate instead of in bursts.
+//
+// As in Kafka, usage expires with the quota window, even if it has not been paid for; see expire.
 type bucket struct {
 	rule entity  // the entity whose quota applies
 	rate float64 // units per second
@@ -34,10 +42,21 @@ type bucket struct {
 	// joined is the number of new connections that were recently admitted in debt; see Limit.Join.
 	joined float64
 
+	// samples has the usage that has not expired, oldest first.
+	samples []sample
+	// forgiven is set from the expiry of a debt until the next throttle time or busy period.
+	forgiven bool
+
 	lastUsed       float64
 	throttledUntil float64 // end of the latest throttle time, or 0
 
 	used, throttles, throttleTime recent
+}
+
+// sample is the usage in one interval of quota.window.size.seconds.
+type sample struct {
+	last  float64 // time of the latest charge
+	units float64
 }
 
 // advance drains the bucket until now.
@@ -47,14 +66,40 @@ func (b *bucket) advance(w *window, now float64) {
 	b.joined = max(b.joined-elapsed/w.span(), 0)
 	b.updated = now
 	if b.backlog <= 0 && (w.refills || now >= b.busyUntil) {
-		b.backlog, b.started = 0, now
+		b.backlog, b.started, b.forgiven = 0, now, false
 	}
+}
+
+// expire forgives the debt from before the quota window. The connections that ran it up stay muted, but it delays no others.
+// A token bucket keeps its debt, as in Kafka.
+func (b *bucket) expire(w *window) {
+	b.samples = slices.DeleteFunc(b.samples, func(s sample) bool { return b.updated-s.last >= w.length() })
+
+	if unexpired := b.unexpired(); !w.refills && duration(b.backlog-unexpired) > 0 {
+		b.backlog, b.forgiven = unexpired, true
+		// The time that those connections still wait must not turn into credit.
+		b.busyUntil = min(b.busyUntil, b.updated+w.sample)
+	}
+}
+
+// unexpired returns the usage in the quota window, as the time that it takes to drain.
+func (b *bucket) unexpired() float64 {
+	var units float64
+	for _, s := range b.samples {
+		units += s.units
+	}
+	return units / b.rate
 }
 
 // debt returns the throttle time, or the negated time's worth of quota that is still available.
 func (b *bucket) debt(w *window) float64 {
 	if w.refills {
 		return b.backlog - w.burst
+	}
+
+	// A client within its quota does not inherit the busy period of a forgiven debt. One above it continues at an even rate.
+	if b.forgiven && b.unexpired() <= w.burst {
+		return b.unexpired() - w.burst
 	}
 	return b.backlog - max(w.burst-(b.updated-b.started), 0)
 }
@@ -63,6 +108,12 @@ func (b *bucket) debt(w *window) float64 {
 func (b *bucket) add(w *window, units float64) {
 	b.backlog = min(b.backlog+units/b.rate, maxBacklog)
 	b.used.add(w.span(), b.updated, units)
+
+	if last := len(b.samples) - 1; last >= 0 && int64(b.samples[last].last/w.sample) == int64(b.updated/w.sample) {
+		units += b.samples[last].units
+		b.samples = b.samples[:last]
+	}
+	b.samples = append(b.samples, sample{b.updated, units})
 }
 
 // maxBacklog is the longest throttle time that a response can express.
@@ -71,7 +122,7 @@ const maxBacklog = math.MaxInt32 / 1000
 // throttled records that a client has to wait.
 func (b *bucket) throttled(w *window, wait float64) {
 	b.throttledUntil = max(b.throttledUntil, b.updated+wait)
-	b.busyUntil = b.throttledUntil + w.sample
+	b.busyUntil, b.forgiven = max(b.busyUntil, b.updated+wait+w.sample), false
 	b.throttles.add(w.span(), b.updated, 1)
 	b.throttleTime.add(w.span(), b.updated, wait)
 }

@@ -53,6 +53,24 @@ func (l *Limit) TryCharge(units int) time.Duration {
 	return wait
 }
 
+// TryChargeAfterWait is like TryCharge for a connection that has waited out its throttle time, and may therefore exceed the quota.
+// If many connections have waited at once, they could run up a debt that expires before it is paid. So they wait again unless the usage
+// can drain within the quota window. A batch that is larger than the burst never could, and counts as the burst.
+func (l *Limit) TryChargeAfterWait(units int) time.Duration {
+	p := l.pool
+	if p == nil {
+		return 0
+	}
+	b := p.lock(l)
+	defer p.mu.Unlock()
+
+	if b.backlog+min(float64(units)/b.rate, p.burst) > p.length() {
+		return p.throttleLocked(b, b.backlog)
+	}
+	b.add(&p.window, float64(units))
+	return 0
+}
+
 // ChargeTime records the time spent on a request and returns the throttle time, which is at most one sample (KIP-124). If
 // throttle is false, the time only counts against later requests.
 func (l *Limit) ChargeTime(took time.Duration, throttle bool) time.Duration {
@@ -63,8 +81,6 @@ func (l *Limit) ChargeTime(took time.Duration, throttle bool) time.Duration {
 	b := p.lock(l)
 	defer p.mu.Unlock()
 	b.add(&p.window, took.Seconds()*100)
-	// Capped throttle times may never repay the debt. Like Kafka, forget it after the last sample.
-	b.backlog = min(b.backlog, p.burst+p.sample)
 	if !throttle {
 		return 0
 	}

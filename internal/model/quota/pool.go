@@ -45,6 +45,8 @@ func (p *pool) lock(l *Limit) *bucket {
 		b.rule = l.rule.clone()
 		b.setRate(l.rate)
 	}
+	// Sweeps do not expire debts: a scrape of the metrics would end the busy period of a client that is waiting.
+	b.expire(&p.window)
 	b.lastUsed = now
 	return b
 }

@@ -116,7 +116,7 @@ func TestAchievedRate(t *testing.T) {
 							time.Sleep(l.Charge(size))
 						} else if wait := l.TryCharge(size); wait > 0 {
 							time.Sleep(wait)
-							l.Record(size)
+							want(t, "throttle time after waiting", l.TryChargeAfterWait(size), 0)
 						}
 					}
 					if ratio := float64(total) / 30 / rate; math.Abs(ratio-1) > 0.04 {
