@@ -71,7 +71,7 @@ var clientErrors = map[wire.ErrorCode]clientError{
 	wire.UnsupportedVersion: {repeated, "UnsupportedVersionException", "Check the client's version and protocol settings."},
 
 	wire.MessageTooLarge: {repeated, "RecordTooLargeException, MSG_SIZE_TOO_LARGE",
-		"Raise the topic's max.message.bytes, or send smaller records or batches (batch.size)."},
+		"Send smaller records or batches (batch.size), or raise the topic's max.message.bytes, which limits their compressed size."},
 	wire.RecordListTooLarge: {repeated, "RecordBatchTooLargeException", "Raise the topic's segment.bytes, or lower batch.size."},
 	wire.InvalidRecord:      {repeated, "InvalidRecordException", "Change the records that the producer sends."},
 	wire.CorruptMessage:     {repeated, "CorruptRecordException, INVALID_MSG", "Check the producer's records and library."},
@@ -290,7 +290,7 @@ func (a *API) recordClose(c *server.Conn) {
 	case stateOf(c).clientID == nil: // the peer may not be a Kafka client
 	case errors.Is(err, server.ErrSASLRequired) && loginOf(c).lastMechanism == "":
 		mismatch("does not use SASL")
-	case errors.Is(err, errNotServed):
+	case errors.Is(err, server.ErrUnsupportedRequest):
 		a.Logins.record(c, wire.UnsupportedVersion, "", asSentence(err.Error()))
 	}
 }

@@ -123,7 +123,7 @@ func (r *produceRun) Stage(frame []byte) error {
 		return err
 	}
 	if row := r.api.produceRow; q.version < row.min || q.version > row.max {
-		return fmt.Errorf("%w: Produce version %d", errNotServed, q.version)
+		return fmt.Errorf("%w: Produce version %d", server.ErrUnsupportedRequest, q.version)
 	}
 	if r.api.listenerKind(r.conn.Listener()) != wire.BrokerListener {
 		return errListener

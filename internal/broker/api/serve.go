@@ -9,10 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-var (
-	errNotServed = errors.New("unsupported API or version")
-	errListener  = errors.New("API not enabled on this listener")
-)
+var errListener = errors.New("API not enabled on this listener")
 
 // Connected implements server.Handler.
 func (a *API) Connected(c *server.Conn) {
@@ -124,7 +121,7 @@ func (a *API) rowFor(c *Call) (*served, error) {
 	h := &c.Header
 	r := a.rows[h.APIKey]
 	if r == nil {
-		return nil, fmt.Errorf("%w: key %d version %d", errNotServed, h.APIKey, h.APIVersion)
+		return nil, fmt.Errorf("%w: key %d version %d", server.ErrUnsupportedRequest, h.APIKey, h.APIVersion)
 	}
 	api, _ := wire.LookupAPI(h.APIKey)
 	kind := a.listenerKind(c.Conn.Listener())
@@ -140,5 +137,5 @@ func (a *API) rowFor(c *Call) (*served, error) {
 	if h.APIKey == wire.APIKeyApiVersions {
 		return nil, nil
 	}
-	return nil, fmt.Errorf("%w: %s version %d", errNotServed, api.Name, h.APIVersion)
+	return nil, fmt.Errorf("%w: %s version %d", server.ErrUnsupportedRequest, api.Name, h.APIVersion)
 }

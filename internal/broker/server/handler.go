@@ -38,6 +38,10 @@ var ErrNotReady = errors.New("request is not ready to be staged")
 // ErrSASLRequired is returned by Handler.Serve if a client sends a request instead of authenticating.
 var ErrSASLRequired = errors.New("unexpected request before authentication")
 
+// ErrUnsupportedRequest is wrapped by a Handler's error for an API or version that it does not serve. That error is logged, and should
+// name both.
+var ErrUnsupportedRequest = errors.New("unsupported API or version")
+
 // Run is a sequence of staged requests from one connection that are committed together. The server calls Stage one or
 // more times, then Commit, and finally OnQueued.
 type Run interface {
