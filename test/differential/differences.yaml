@@ -26,7 +26,7 @@
   section: Clusters
   brolga: >-
     A produced batch may [decompress](limits.md#compressed-batches) to at most 64 MiB or 100 times its size, whichever is more
-    (`OutputCap`). Beyond that, it gets `INVALID_RECORD`.
+    (`OutputCap`). Beyond that, it gets `MESSAGE_TOO_LARGE`, on which Java's producer splits it and retries.
   kafka: The decompressed size of a batch is not limited.
   reason: A small batch must not be able to use much memory or CPU time.
 - name: quotas
@@ -119,6 +119,13 @@
       brolga: INVALID_RECORD
       request: 'cut stream|foreign stream|wrong count|damaged records'
       extent: response
+- name: malformed-batches
+  section: Errors
+  brolga: >-
+    A produced batch is rejected if it has wrong offset deltas, the LogAppendTime bit, a reserved attribute bit, a repeated xerial header
+    in its Snappy data, a wrong LZ4 content size or an empty LZ4 block.
+  kafka: It accepts them.
+  reason: They are malformed, and clients may read them differently or not at all.
 - name: malformed-requests
   section: Errors
   brolga: >-

@@ -79,7 +79,11 @@ func TestProduceRejectsDecompressionBombs(t *testing.T) {
 			cpu := cpuTime(t) - begin
 			runtime.ReadMemStats(&after)
 			got := resp.Responses[0].PartitionResponses[0].ErrorCode
-			if got != wire.InvalidRecord && got != wire.MessageTooLarge {
+			want := wire.MessageTooLarge
+			if codec == batch.Snappy { // its claim is false, so splitting the batch would not help
+				want = wire.InvalidRecord
+			}
+			if got != want {
 				t.Errorf("%s bomb, version %d: %v", name, version, got.Name())
 			}
 			if n := after.TotalAlloc - before.TotalAlloc; n > 16<<20 {

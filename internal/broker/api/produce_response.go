@@ -135,7 +135,7 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 			"unavailable or not configured. See the broker's log.")
 	}
 	var rejected *batch.Error
-	if !errors.As(err, &rejected) || rejected.Kind == batch.TooLarge {
+	if !errors.As(err, &rejected) || (rejected.Kind == batch.TooLarge && !rejected.OverLimit) {
 		return r.appendMessage(r.appendLength(b, 0), "")
 	}
 	b = r.appendLength(b, len(rejected.Records))

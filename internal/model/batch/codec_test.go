@@ -168,7 +168,7 @@ func TestMaxOutputLimitsARawSnappyBlock(t *testing.T) {
 	o := lenient
 	o.MaxOutput = OrdinaryOutput
 	before := allocated()
-	if e := wantKind(t, "snappy", b, o, InvalidRecord); !e.OverLimit || allocated()-before > 1<<20 {
+	if e := wantKind(t, "snappy", b, o, TooLarge); !e.OverLimit || allocated()-before > 1<<20 {
 		t.Errorf("%v after allocating %d bytes", e, allocated()-before)
 	}
 }

@@ -3,6 +3,7 @@ package batch
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"slices"
@@ -28,12 +29,16 @@ const OrdinaryOutput = 4 << 20
 
 var errOutputCap = errors.New("decompressed records exceed the limit")
 
+// decompressError classifies the failure of a decoder. Too much output is TooLarge, on which Java's producer splits the batch and retries.
 func decompressError(codec Codec, cause error, maxOutput int64) error {
-	if !errors.Is(cause, errOutputCap) {
-		return errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, cause)
+	e := errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, cause)
+	switch {
+	case errors.Is(cause, errOutputCap):
+		e.Message += fmt.Sprintf(" of %d bytes", maxOutput)
+		fallthrough
+	case errors.Is(cause, errLargeZstd):
+		e.Kind, e.OverLimit = TooLarge, true
 	}
-	e := errorf(InvalidRecord, "Failed to decompress records (%s): %v of %d bytes; use smaller batches", codec, cause, maxOutput)
-	e.OverLimit = true
 	return e
 }
 

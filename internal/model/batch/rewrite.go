@@ -1,5 +1,7 @@
 package batch
 
+import "cmp"
+
 // Helpers for compaction, which rewrites a batch with fewer records, a new base timestamp, or only a header. The base
 // offset, last offset, producer fields and leader epoch never change.
 
@@ -23,29 +25,66 @@ func AppendEmpty(dst []byte, h Header) []byte {
 }
 
 // SetDeleteHorizon sets the time from which the batch's tombstones may be removed (KIP-534).
-// It replaces the base timestamp, so the records need new deltas: see AppendRebased.
+// It replaces the base timestamp, so the records need new deltas: see Rewrite.
 func (h *Header) SetDeleteHorizon(ms int64) {
 	h.Attributes |= attrDeleteHorizon
 	h.BaseTimestamp = ms
 }
 
-// AppendRebased appends the valid, uncompressed records in b with shift added to their
-// timestamp deltas.
-func AppendRebased(dst, b []byte, shift int64) []byte {
-	for len(b) > 0 {
-		body, rest, ok := cutRecord(b)
-		if !ok {
-			panic("BUG: rebasing records that were not validated")
-		}
-		delta, i := varlong(body, 1)
-		delta += shift
-		dst = appendVarint(dst, int64(len(body)-(i-1)+varintSize(delta)))
-		dst = append(dst, body[0])
-		dst = appendVarint(dst, delta)
-		dst = append(dst, body[i:]...)
-		b = rest
+// Rewrite returns a batch with the header to, and those records of the stored batch b for whose zero-based index keep is true. h is the
+// header of b. The records keep their timestamps, even if to has another base timestamp. They are streamed, with the limits of
+// Walker.OpenStored, and the result reuses buf.
+func Rewrite(buf []byte, h *Header, b []byte, to Header, keep func(index int) bool) ([]byte, error) {
+	var w Walker
+	err := w.OpenStored(h, b)
+	if err != nil {
+		return nil, err
 	}
-	return dst
+	defer w.Close()
+
+	// Each chunk becomes at least one Snappy block, so small records are gathered in the buffer of an idle window.
+	gathered := windows.Get().(*window)
+	defer windows.Put(gathered)
+
+	out := sliceWriter{append(buf[:0], b[:HeaderSize]...)}
+	out.compress(func(yield func([]byte) bool) {
+		chunk := gathered.buf[:0]
+		var r RecordSummary
+		for i := 0; err == nil && w.Next(&r); i++ {
+			if !keep(i) {
+				continue
+			}
+
+			var rest []byte
+			chunk, rest = appendRebased(chunk, r.Raw, h.BaseTimestamp-to.BaseTimestamp)
+			if len(chunk)+len(rest) < windowSize/2 {
+				chunk = append(chunk, rest...)
+				continue
+			}
+			yield(chunk) // compress never stops early
+			yield(rest)
+			chunk = chunk[:0]
+
+			// The producer may have compressed the records far better, for example with a larger window.
+			err = checkBudget("A compacted batch", len(out.b), len(b))
+		}
+		yield(chunk)
+	}, to.Codec(), DefaultLevel)
+
+	to.BatchLength = int32(len(out.b) - logOverhead)
+	PutHeader(out.b, to)
+	return out.b, cmp.Or(err, w.Err())
+}
+
+// appendRebased appends a valid record up to its timestamp delta, to which it adds shift. rest is the remainder of the record.
+func appendRebased(dst, record []byte, shift int64) (_, rest []byte) {
+	body, _, _ := cutRecord(record)
+	delta, end := varlong(body, 1)
+	delta, rest = delta+shift, body[end:]
+
+	dst = appendVarint(dst, int64(1+varintSize(delta)+len(rest)))
+	dst = append(dst, body[0]) // attributes
+	return appendVarint(dst, delta), rest
 }
 
 // Recompress returns the valid batch b, recompressed with codec, and updates its header h. It does not buffer the decompressed records,

@@ -49,8 +49,11 @@ type Walker struct {
 	err  error
 }
 
-// Open positions the walker at the start of the complete batch b, whose header is h. It does not check the CRC.
-func (w *Walker) Open(h *Header, b []byte) error {
+// Open positions the walker at the start of the complete batch b, whose header is h. It does not check the CRC. The records may
+// decompress to at most OutputCap.
+func (w *Walker) Open(h *Header, b []byte) error { return w.open(h, b, OutputCap(len(b))) }
+
+func (w *Walker) open(h *Header, b []byte, maxOutput int64) error {
 	*w = Walker{h: *h, left: h.Count, last: -1}
 	switch {
 	case h.Count < 0:
@@ -64,7 +67,7 @@ func (w *Walker) Open(h *Header, b []byte) error {
 		return errorf(UnsupportedCompression, "Unknown compression type id: %d", h.Codec())
 	}
 	var err error
-	w.win, err = openWindow(h.Codec(), b[HeaderSize:], OutputCap(len(b)))
+	w.win, err = openWindow(h.Codec(), b[HeaderSize:], maxOutput)
 	return err
 }
 
@@ -92,11 +95,31 @@ func (w *Walker) Next(r *RecordSummary) bool {
 	if !ok {
 		return false
 	}
-	if !r.decode(body) || r.OffsetDelta <= w.last || r.OffsetDelta > w.h.LastOffsetDelta {
+	if !r.decode(body) || !w.advance(r.OffsetDelta) {
 		w.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", w.h.Count-w.left, w.h.Count)
 		return false
 	}
-	w.last = r.OffsetDelta
+	return true
+}
+
+// skip moves past the next record without buffering it, and reports whether it is valid. The batch must have another record.
+func (w *Walker) skip(r *recordInfo) bool {
+	if w.win != nil {
+		ok, err := w.win.scan(r, 0)
+		return ok && err == nil && w.advance(r.offsetDelta)
+	}
+
+	body, rest, ok := cutRecord(w.rest)
+	w.rest = rest
+	return ok && walkRecord(body, r) && w.advance(r.offsetDelta)
+}
+
+// advance counts a record, unless its offset is out of order.
+func (w *Walker) advance(offsetDelta int32) bool {
+	if offsetDelta <= w.last || offsetDelta > w.h.LastOffsetDelta {
+		return false
+	}
+	w.last = offsetDelta
 	w.left--
 	return true
 }

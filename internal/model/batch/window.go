@@ -6,6 +6,8 @@ import (
 	"io"
 	"slices"
 	"sync"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // windowSize is how much decompressed data is kept at a time. For a larger record the window
@@ -22,6 +24,7 @@ type window struct {
 	output    int64 // bytes decompressed so far
 	maxOutput int64
 	eof       bool
+	stored    bool // see Walker.OpenStored
 }
 
 var windows = sync.Pool{New: func() any { return &window{buf: make([]byte, 0, windowSize)} }}
@@ -51,6 +54,14 @@ func (w *window) next() ([]byte, error) {
 		if body, rest, ok := cutRecord(w.buf[w.pos:]); ok {
 			w.start, w.pos = w.pos, len(w.buf)-len(rest)
 			return body, nil
+		}
+
+		if size, lengthBytes := varint(w.buf[w.pos:], 0); w.stored && lengthBytes > 0 && int(size) > cap(w.buf)-lengthBytes {
+			if err := checkBudget("A record", int(size), int(w.d.src.Size())); err != nil {
+				return nil, err
+			}
+			// Growing by doubling, as fill does, could take three times the budget.
+			w.buf, w.pos = append(make([]byte, 0, int(size)+windowSize), w.buf[w.pos:]...), 0
 		}
 		if err := w.moreOfRecord(); err != nil {
 			return nil, err
@@ -98,10 +109,14 @@ func (w *window) fill() error {
 	n, err := w.d.Read(w.buf[len(w.buf):cap(w.buf)])
 	w.buf = w.buf[:len(w.buf)+n]
 	w.output += int64(n)
+
+	// gzip takes padding for the header of another stream. Like Java, a reader of stored batches ends there. If the stream was truncated
+	// instead, records are missing, which is still an error.
+	padded := w.stored && (errors.Is(err, gzip.ErrHeader) || errors.Is(err, io.ErrUnexpectedEOF))
 	switch {
 	case w.output > w.maxOutput:
 		return decompressError(w.d.codec, errOutputCap, w.maxOutput)
-	case errors.Is(err, io.EOF):
+	case errors.Is(err, io.EOF), padded:
 		w.eof = true
 	case err != nil:
 		return decompressError(w.d.codec, err, w.maxOutput)

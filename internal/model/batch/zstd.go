@@ -30,6 +30,7 @@ type zstdReader struct {
 	src       []byte
 	maxOutput int64
 	produced  bool // the batch comes from a client
+	stored    bool // see Walker.OpenStored
 	out       io.Reader
 	read      int64 // bytes that Read has returned
 
@@ -38,6 +39,8 @@ type zstdReader struct {
 	stream  *zstd.Decoder // from zstdStreams, in step 2
 	large   *[]byte       // set in step 3, while the reader holds largeZstd
 }
+
+var errLargeZstd = errors.New("with a window above 8 MiB, the records may have at most 64 MiB; use smaller batches or a level below 20")
 
 var zstdStreams = sync.Pool{New: func() any { return newZstdDecoder(usualZstdWindow) }}
 
@@ -83,9 +86,15 @@ func (z *zstdReader) openLarge() error {
 		return err
 	}
 	if z.produced {
-		return errors.New("with a window above 8 MiB, the records may have at most 64 MiB; use smaller batches or a level below 20")
+		return errLargeZstd
 	}
-	d := newZstdDecoder(maxZstdWindow)
+
+	*z.large = nil // the window takes its place
+	maxWindow := int64(maxZstdWindow)
+	if z.stored {
+		maxWindow = min(maxWindow, max(storedBudget(), usualZstdWindow))
+	}
+	d := newZstdDecoder(uint64(maxWindow))
 	z.out = d
 	return d.Reset(bytes.NewReader(z.src))
 }

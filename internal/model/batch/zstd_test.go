@@ -86,7 +86,7 @@ func TestLargeZstdBatchesShareOneBuffer(t *testing.T) {
 	defer largeZstd.Unlock()
 	ordinary := lenient
 	ordinary.MaxOutput = OrdinaryOutput
-	if e := wantKind(t, "large", large, ordinary, InvalidRecord); !e.OverLimit {
+	if e := wantKind(t, "large", large, ordinary, TooLarge); !e.OverLimit {
 		t.Error(e)
 	}
 	plain = sample(None, 3, 1<<20)
@@ -107,7 +107,7 @@ func TestLargeZstdBufferDoesNotFollowTheLimit(t *testing.T) {
 	}
 	plain = sample(None, 65, 1<<20)
 	huge := javaZstd(27, plain[HeaderSize:])
-	wantKind(t, "larger than the buffer", packed(Zstd, plain, huge), rules, InvalidRecord)
+	wantKind(t, "larger than the buffer", packed(Zstd, plain, huge), rules, TooLarge)
 	if _, err := Decompress(Zstd, huge, rules.MaxOutput); err != nil {
 		t.Errorf("a stored batch is unreadable: %v", err)
 	}

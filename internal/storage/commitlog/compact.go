@@ -47,7 +47,7 @@ type Compactor struct {
 	chunk  int64
 	read   []byte
 	write  []byte // backing storage for cleaned.buf
-	kept   []byte // retained records of the current batch
+	kept   []byte // a bit for each record of the current batch, which is set if it is retained
 	built  []byte // the current batch, rebuilt from the retained records
 	walker batch.Walker
 	ahead  *prefetchReader

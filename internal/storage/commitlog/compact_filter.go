@@ -54,19 +54,7 @@ func (o *cleanedSegment) control(h *batch.Header, raw []byte, keepEmpty bool) er
 	case h.Count == 0, idle && p.purge(h):
 		return o.empty(h, raw, keepEmpty)
 	case idle && !p.hasHorizon(h):
-		w := &p.walker
-		if err := w.Open(h, raw); err != nil {
-			return err
-		}
-		defer w.Close()
-		p.kept = p.kept[:0]
-		for r := (batch.RecordSummary{}); w.Next(&r); {
-			p.kept = append(p.kept, r.Raw...)
-		}
-		if err := w.Err(); err != nil {
-			return err
-		}
-		return o.rewritten(h, raw, *h, true)
+		return o.rewritten(h, raw, *h, true, func(int) bool { return true })
 	}
 	return o.verbatim(h, raw)
 }
@@ -74,43 +62,53 @@ func (o *cleanedSegment) control(h *batch.Header, raw []byte, keepEmpty bool) er
 // filter copies the records of a batch that are not superseded by a later record.
 func (o *cleanedSegment) filter(h *batch.Header, raw []byte, keepEmpty bool) error {
 	p := o.p
-	w := &p.walker
-	if err := w.Open(h, raw); err != nil {
-		return err
-	}
-	defer w.Close()
-	p.kept = p.kept[:0]
-	to := *h
-	to.Count = 0
-	latest := batch.NoTimestamp
-	tombstones := false
-	for records := p.ahead.next(w, h, p.keys); len(records) > 0; records = p.ahead.next(w, h, p.keys) {
-		for i := range records {
-			r := &records[i]
-			if !p.keep(h, r, p.ahead.keys[i]) {
-				continue
-			}
-			p.kept = append(p.kept, r.Raw...)
-			to.Count++
-			latest = max(latest, h.BaseTimestamp+r.TimestampDelta)
-			tombstones = tombstones || !r.HasValue
-		}
-	}
-	if err := w.Err(); err != nil {
+	to, tombstones, err := p.selectRecords(h, raw)
+	if err != nil {
 		return err
 	}
 	if to.Count == 0 {
 		return o.empty(h, raw, keepEmpty)
 	}
+
 	// A batch that extends beyond the key map gets its delete horizon in the next compaction.
 	horizon := tombstones && !p.hasHorizon(h) && h.LastOffset() <= p.latest
 	if to.Count == h.Count && !horizon {
 		return o.verbatim(h, raw)
 	}
+	return o.rewritten(h, raw, to, horizon, func(index int) bool { return p.kept[index/8]&(1<<(index%8)) != 0 })
+}
+
+// selectRecords marks the retained records of a batch in p.kept, and returns their header and whether any is a tombstone. It does not
+// copy them, because they can be thousands of times larger than the batch.
+func (p *compactionPass) selectRecords(h *batch.Header, raw []byte) (to batch.Header, tombstones bool, err error) {
+	w := &p.walker
+	if err := w.OpenStored(h, raw); err != nil {
+		return to, false, err
+	}
+	defer w.Close()
+
+	to = *h
+	to.Count, p.kept = 0, p.kept[:0]
+	index, latest := 0, batch.NoTimestamp
+	for records := p.ahead.next(w, h, p.keys); len(records) > 0; records = p.ahead.next(w, h, p.keys) {
+		for i := range records {
+			if index%8 == 0 {
+				p.kept = append(p.kept, 0)
+			}
+			if r := &records[i]; p.keep(h, r, p.ahead.keys[i]) {
+				p.kept[index/8] |= 1 << (index % 8)
+				to.Count++
+				latest = max(latest, h.BaseTimestamp+r.TimestampDelta)
+				tombstones = tombstones || !r.HasValue
+			}
+			index++
+		}
+	}
+
 	if !h.LogAppendTime() {
 		to.MaxTimestamp = latest
 	}
-	return o.rewritten(h, raw, to, horizon)
+	return to, tombstones, w.Err()
 }
 
 // keep reports whether record r of batch h is retained.
@@ -161,18 +159,17 @@ func (o *cleanedSegment) empty(h *batch.Header, raw []byte, keep bool) error {
 	return o.addBuilt()
 }
 
-// rewritten replaces raw with a batch built from the header to and the records in p.kept. If horizon is set, the batch
+// rewritten replaces raw with a batch built from the header to and the records that keep selects. If horizon is set, the batch
 // gets a delete horizon of delete.retention.ms from now.
-func (o *cleanedSegment) rewritten(h *batch.Header, raw []byte, to batch.Header, horizon bool) error {
+func (o *cleanedSegment) rewritten(h *batch.Header, raw []byte, to batch.Header, horizon bool, keep func(index int) bool) (err error) {
 	p := o.p
-	records := p.kept
 	if horizon {
 		to.SetDeleteHorizon(saturatingAdd(p.nowMs, p.cfg.DeleteRetentionMs))
-		n := len(p.kept)
-		p.kept = batch.AppendRebased(p.kept, p.kept[:n:n], h.BaseTimestamp-to.BaseTimestamp)
-		records = p.kept[n:]
 	}
-	p.built = batch.AppendBatch(p.built[:0], to, records, batch.DefaultLevel)
+	if p.built, err = batch.Rewrite(p.built, h, raw, to, keep); err != nil {
+		return err
+	}
+
 	if len(p.built) > len(raw) && o.size+int64(len(p.built))+p.remainingBytes > maxSegmentBytes {
 		// Positions are 32 bits wide, so keep the original batch rather than overflow the segment.
 		return o.verbatim(h, raw)

@@ -43,7 +43,7 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(h *batch.He
 				return p.l.corrupt(s, pos, next, "CRC mismatch")
 			}
 			if err := visit(&h, raw); err != nil {
-				return p.decodeError(s, pos, err)
+				return p.decodeError(s, pos, h.BaseOffset, err)
 			}
 			b = b[h.Size():]
 			pos += int64(h.Size())
@@ -64,12 +64,13 @@ func (p *compactionPass) buffer(n int64) []byte {
 	return p.read[:n]
 }
 
-// decodeError adds the file position to a batch decoding error.
-func (p *compactionPass) decodeError(s *segment, pos int64, err error) error {
+// decodeError adds the file position and the offset of a batch to an error in decoding it. The error ends the compaction: if the
+// batch were skipped, purging a later tombstone would bring back its keys.
+func (p *compactionPass) decodeError(s *segment, pos, offset int64, err error) error {
 	if e := (*batch.Error)(nil); errors.As(err, &e) {
 		// The CRC is valid, so every replica has the same batch. Leave seg unset, so that MarkCorrupt does not start a
 		// repair.
-		return &CorruptError{File: p.l.path(s.base, logSuffix), Position: pos, Offset: s.base, Reason: e.Message}
+		return &CorruptError{File: p.l.path(s.base, logSuffix), Position: pos, Offset: offset, Reason: e.Message}
 	}
 	return err
 }
@@ -128,7 +129,7 @@ func (p *compactionPass) mapBatch(txns *cleanedTxns, h *batch.Header, raw []byte
 		return nil
 	}
 	w := &p.walker
-	if err := w.Open(h, raw); err != nil {
+	if err := w.OpenStored(h, raw); err != nil {
 		return err
 	}
 	defer w.Close()

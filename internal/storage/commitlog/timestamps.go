@@ -19,7 +19,7 @@ type TimestampedOffset struct {
 }
 
 // OffsetForTime returns the first record at or after the log start offset whose timestamp is at least ts; ok is false
-// if there is none.
+// if there is none. If a batch cannot be read, the result may be earlier than that record, but never later; see batch.FindRecord.
 func (l *Log) OffsetForTime(ts int64) (found TimestampedOffset, ok bool, err error) {
 	return l.withRetry(func() (TimestampedOffset, bool, error) { return l.offsetForTime(ts) })
 }
@@ -215,17 +215,8 @@ func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool
 		if err := vfs.ReadFull(f.f, b, at); err != nil {
 			return found, false, l.storage("read segment in", err)
 		}
-		if found, ok := firstMatch(b, from, match); ok {
-			return found, true, nil
+		if offset, timestamp, ok := batch.FindRecord(&h, b, from, match); ok {
+			return TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: h.PartitionLeaderEpoch}, true, nil
 		}
 	}
-}
-
-// firstMatch returns the first matching record in a batch. A batch that cannot be decompressed is skipped.
-func firstMatch(b []byte, from int64, match func(ts int64) bool) (TimestampedOffset, bool) {
-	offset, timestamp, found := batch.FindRecord(b, func(offset, timestamp int64) bool { return offset >= from && match(timestamp) })
-	if h, err := batch.ParseHeader(b); found && err == nil {
-		return TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: h.PartitionLeaderEpoch}, true
-	}
-	return TimestampedOffset{}, false
 }

@@ -30,10 +30,7 @@ func (l Log) OffsetForTime(ctx context.Context, ts int64) (found commitlog.Times
 			if b.maxTimestamp < ts {
 				continue
 			}
-			err := a.scan(e, b, ts, func(r commitlog.TimestampedOffset) bool {
-				found, ok = r, true
-				return false
-			})
+			found, ok, err = a.search(e, b, ts, func(t int64) bool { return t >= ts })
 			if err != nil || ok {
 				return found, ok, err
 			}
@@ -72,9 +69,9 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 		for i, b := range f.from(l.p.StartOffset) {
 			if i > 0 {
 				largest = max(largest, b.maxTimestamp)
-			} else if err := a.scan(e, b, 0, func(r commitlog.TimestampedOffset) bool {
-				largest = max(largest, r.Timestamp)
-				return true
+			} else if _, _, err := a.search(e, b, 0, func(t int64) bool {
+				largest = max(largest, t)
+				return false // to see all records
 			}); err != nil {
 				return found, false, err
 			}
@@ -86,30 +83,28 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 	return l.OffsetForTime(ctx, largest)
 }
 
-// scan calls fn for the records of a block that are at or after the log start offset and have a timestamp of at least ts,
-// until it returns false. As in the local log, a batch that cannot be decompressed is skipped.
-func (a access) scan(e *entry, b block, ts int64, fn func(commitlog.TimestampedOffset) bool) error {
+// search returns the first record of a block that is at or after the log start offset and whose timestamp satisfies match. It skips the
+// batches that are older than ts. See batch.FindRecord for a batch that cannot be read.
+func (a access) search(e *entry, b block, ts int64, match func(int64) bool) (found commitlog.TimestampedOffset, ok bool, err error) {
 	it, data, err := a.pinBlocks(e, []block{b}, 0, false)
 	if err != nil {
-		return err
+		return found, false, err
 	}
 	defer a.s.cache.unpin(it, false)
+
 	for len(data) > 0 {
 		h, raw, rest, err := batch.Next(data)
 		if err != nil {
-			return damage(corrupt("invalid batch header"), e.base, b.end)
+			return found, false, damage(corrupt("invalid batch header"), e.base, b.end)
 		}
 		data = rest
+
 		if h.MaxTimestamp < ts || h.NextOffset() <= a.p.StartOffset {
 			continue
 		}
-		r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
-		for err == nil && r.Next() {
-			if rec := r.Record(); rec.Offset >= a.p.StartOffset && rec.Timestamp >= ts &&
-				!fn(commitlog.TimestampedOffset{Offset: rec.Offset, Timestamp: rec.Timestamp, LeaderEpoch: h.PartitionLeaderEpoch}) {
-				return nil
-			}
+		if offset, timestamp, ok := batch.FindRecord(&h, raw, a.p.StartOffset, match); ok {
+			return commitlog.TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: h.PartitionLeaderEpoch}, true, nil
 		}
 	}
-	return nil
+	return found, false, nil
 }
