@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/model/metrics"
+	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
 // ObserveClientsWith sets the function that adds consumer groups and connectors to the observations
@@ -116,6 +117,7 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 				health.ReplicaProblem{Name: name, Broker: n.cfg.NodeID(), Partition: fmt.Sprintf("%s-%d", p.Topic(), p.Number()), Detail: detail})
 		}
 	}
+	uncleanable := n.dirs.Cleaner().Uncleanable
 	n.replicas.All(func(p *replica.Partition) {
 		found := p.Problems()
 		if found.Corrupt != nil {
@@ -126,6 +128,9 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 		}
 		if found.Rebuild != nil {
 			add(health.RebuildBlocked, p, found.Rebuild.Error())
+		}
+		if err := uncleanable[commitlog.TopicPartition{Topic: p.Topic(), Partition: p.Number()}]; err != nil {
+			add(health.CompactionStuck, p, err.Error())
 		}
 		if files := found.LostFiles; len(files) == 1 {
 			add(health.LostRecords, p, files[0])

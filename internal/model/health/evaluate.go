@@ -45,7 +45,7 @@ func Evaluate(o Observations) Report {
 	dirs, _ := use(e, "log directories", o.LogDirs, LogDirOffline, DiskFull, DiskLow)
 	stores, _ := use(e, "object stores", o.ObjectStores, RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy)
-	replicas, _ := use(e, "replicas", o.Replicas, ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost)
+	replicas, _ := use(e, "replicas", o.Replicas, ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost, CompactionStuck)
 	mirrors, _ := use(e, "mirrors", o.Mirrors,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
 	memory, _ := use(e, "memory limits", o.Memory, MemoryLimit)

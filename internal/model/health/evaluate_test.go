@@ -172,6 +172,7 @@ var faults = []struct {
 	{replicaProblem(ReplicaCorrupt), "Records are missing or corrupt on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(SchemasLost), "The schema registry has lost schemas.", "cannot be decoded: detail"},
 	{replicaProblem(CoordinatorFailed), "A coordinator has failed to load on broker 2.", "t-0 on broker 2: detail"},
+	{replicaProblem(CompactionStuck), "Compaction has stopped for partitions on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(RebuildBlocked), "Replicas cannot be rebuilt on broker 2.", "t-0 on broker 2: detail"},
 	{replicaProblem(LostRecords), "Copies of removed records are kept on broker 2.", "t-0 on broker 2: detail"},
 	{stick, "Group g is late at t-2, offset 1297.", "Offset 1297 of t-2 has waited at least 3 minutes for group g to commit it; the limit " +
@@ -314,6 +315,7 @@ func TestEveryFindingHasAlertRuleAndDocumentation(t *testing.T) {
 	// Reachability depends on the observer, so these rules cannot use the finding's own series.
 	derived := map[Name]string{ClusterUnreachable: "up{", BrokerUnreachable: "up{", BrokerIsolated: `{finding="no_quorum"}`}
 	derived[ReplicaCorrupt] = "brolga_replica_corrupt_replicas" // names the broker
+	derived[CompactionStuck] = "uncleanable_partitions_count"
 	for _, name := range Names() {
 		severity := name.Severity()
 		if severity == Unknown {

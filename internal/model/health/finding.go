@@ -28,6 +28,7 @@ const (
 	SchemasLost         Name = "schemas_lost"
 	LostRecords         Name = "lost_records"
 	RebuildBlocked      Name = "rebuild_blocked"
+	CompactionStuck     Name = "compaction_stuck"
 	RemoteDataLost      Name = "remote_data_lost"
 	StorageUnavailable  Name = "storage_unavailable"
 	ControllerDown      Name = "controller_down"
@@ -77,7 +78,8 @@ func Names() []Name {
 	return []Name{
 		ClusterUnreachable, CertificateExpired, BrokerDown, NoQuorum, BrokerIsolated, BrokerUnreachable, LogDirOffline, DiskFull,
 		OfflinePartitions, UnderMinISR, ReplicaCorrupt, CoordinatorFailed, SchemasLost, RemoteDataLost, StorageUnavailable,
-		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, MemoryLimit, UploadsLagging, StorageGCSuspended,
+		ControllerDown, BrokerFenced, RebuildBlocked, UnderReplicated, LostRecords, DiskLow, CompactionStuck, MemoryLimit,
+		UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy, CertificateExpiring,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale,
 		GroupBlocked, GroupLate, GroupLateWithoutMembers, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull,

@@ -6,7 +6,8 @@ import (
 
 // ReplicaProblem is a problem that a broker has with one of its replicas.
 type ReplicaProblem struct {
-	// Name is CoordinatorFailed, ReplicaCorrupt, RebuildBlocked, LostRecords or SchemasLost. Every broker reports the last one.
+	// Name is CoordinatorFailed, ReplicaCorrupt, RebuildBlocked, LostRecords, CompactionStuck or SchemasLost. Every broker reports the
+	// last one.
 	Name      Name   `json:"name"`
 	Broker    int32  `json:"broker"`
 	Partition string `json:"partition"` // TOPIC-N
@@ -26,6 +27,9 @@ func (e *evaluation) checkReplicas(all []ReplicaProblem) {
 				"The rebuild continues automatically."},
 		{Name: LostRecords, Summary: "copies of removed records are kept on ",
 			Remedy: "Read the .lost files as described in docs/operate/corruption.md, produce what you need again, and delete them."},
+		{Name: CompactionStuck, Summary: "compaction has stopped for partitions on ",
+			Remedy: "They keep growing. Resolve the cause as described under KafkaCompactionStuck in docs/operate/runbook.md, " +
+				"and restart the broker."},
 	} {
 		var causes problems
 		for _, p := range all {

@@ -59,7 +59,7 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	gone := func(p *partition) bool { return d.partitions[p.tp] != p }
-	maps.DeleteFunc(c.state.uncleanable, func(p *partition, _ error) bool { return gone(p) })
+	maps.DeleteFunc(c.state.uncleanable, func(p *partition, _ error) bool { return gone(p) || !p.log.Config().Compact })
 	maps.DeleteFunc(c.idle, func(p *partition, _ struct{}) bool { return gone(p) || p.log.Loaded() })
 	maps.DeleteFunc(c.postponed, func(_ *partition, ms int64) bool { return d.now()-ms >= noSpaceDelayMs || d.now() < ms })
 	if d.watermarks == nil {

@@ -500,7 +500,7 @@ groups:
       - alert: KafkaCompactionStuck
         expr: sum by (cluster, namespace, service, job, instance) (kafka_log_logcleanermanager_uncleanable_partitions_count) > 0
         for: 10m
-        labels: {severity: warning}
+        labels: {severity: warning, finding: compaction_stuck}
         annotations:
           summary: "{{ or $labels.cluster $labels.namespace $labels.job }}: {{ $labels.instance }} cannot compact {{ $value }} partitions"
           runbook: "docs/operate/runbook.md#kafkacompactionstuck"
