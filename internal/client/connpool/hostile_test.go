@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/base/sched/waittest"
+	"github.com/brolga-io/brolga/internal/client/failure"
 )
 
 // A visitor of the console can name any server. Before 1.15.1, kmsg counted through all the tagged fields that a response announced,
@@ -17,8 +18,12 @@ func TestDecodingStopsAtTheEndOfAResponse(t *testing.T) {
 	begin := time.Now()
 	for range 1000 {
 		resp := kmsg.ApiVersionsResponse{Version: 3}
-		if err := resp.ReadFrom(body); err == nil {
+		err := resp.ReadFrom(body)
+		if err == nil {
 			t.Fatal("the response was accepted")
+		}
+		if _, explained := failure.Explain(err); !explained {
+			t.Fatalf("%v is reported as an internal error", err)
 		}
 		if time.Since(begin) > waittest.Timeout {
 			t.Fatal("decoding continues after the end of the response")

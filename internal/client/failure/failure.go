@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -110,6 +111,9 @@ func Explain(err error) (f *Error, ok bool) {
 	case Unsupported(err):
 		return &Error{Status: http.StatusNotImplemented, Code: "UNSUPPORTED_VERSION",
 			Message: "The brokers in this cluster do not support this request."}, true
+	case strings.Contains(err.Error(), "response did not contain enough data"): // kmsg does not export this error
+		return &Error{Status: http.StatusBadGateway, Code: CodeOffline,
+			Message: "The server sent a malformed response. Check that its address is that of a Kafka listener."}, true
 	case Unreachable(err):
 		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "The cluster is unreachable: " + reachProblem(err),
 			Hint:        "Check that the brokers are running and that the console can reach their advertised addresses.",
