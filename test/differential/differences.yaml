@@ -124,7 +124,7 @@
   brolga: >-
     A produced batch is rejected if it has wrong offset deltas, the LogAppendTime bit, a reserved attribute bit, a repeated xerial header
     in its Snappy data, a wrong LZ4 content size or an empty LZ4 block.
-  kafka: It accepts them.
+  kafka: It accepts them, except for an empty block before the first record.
   reason: They are malformed, and clients may read them differently or not at all.
 - name: malformed-requests
   section: Errors

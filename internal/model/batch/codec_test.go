@@ -149,10 +149,12 @@ func TestOnlyLZ4FramesThatJavaReadsAreAccepted(t *testing.T) {
 			t.Errorf("option %d: %v", i, err)
 		}
 	}
+	blocks := appendCompressed(nil, records, LZ4, DefaultLevel)[7:]
 	for name, stream := range map[string][]byte{
 		"legacy":        frame(records, lz4.LegacyOption(true)),
+		"empty block":   append([]byte("\x04\x22\x4d\x18\x60\x40\x82\x01\x00\x00\x00\x00"), blocks...),
 		"two frames":    append(frame(records[:100]), frame(records[100:])...),
-		"linked blocks": append([]byte("\x04\x22\x4d\x18\x40\x40\xc0"), appendCompressed(nil, records, LZ4, DefaultLevel)[7:]...),
+		"linked blocks": append([]byte("\x04\x22\x4d\x18\x40\x40\xc0"), blocks...),
 	} {
 		b := packed(LZ4, plain, stream)
 		wantKind(t, name, b, lenient, InvalidRecord)

@@ -160,6 +160,9 @@ func isKafkaLZ4(b []byte) bool {
 		if size == 0 {
 			return at+4+4*flag(contentChecksum) == int64(len(b))
 		}
+		if binary.LittleEndian.Uint32(b[at:]) == 1 {
+			return false // a compressed block of one byte is empty, and Java fails on one that precedes a record
+		}
 		at += 4 + size + 4*flag(blockChecksums)
 	}
 	return false
