@@ -13,22 +13,28 @@ import (
 
 // Contact queries the configured controllers and those at more addresses, to explain why the node cannot join them. It includes the
 // node's own listener, which reveals a certificate that the others reject. Only Config and Peer must be set.
-func (o Options) Contact(more ...string) (result health.Contact) {
+func (o Options) Contact(more ...string) health.Contact {
 	addresses := slices.Concat(o.configuredControllers(), more)
 	for _, v := range o.Config.Voters() {
 		addresses = append(addresses, addressOf(v))
 	}
 	slices.Sort(addresses)
+
 	o.Peer.ConnectTimeout = max(o.Peer.ConnectTimeout, peer.RejectionTimeout)
+	return o.contactOf(o.queryAll(slices.Compact(addresses)))
+}
+
+// contactOf summarizes the results of queryAll.
+func (o Options) contactOf(results []controller) (result health.Contact) {
 	var answers []string
 	var peerAnswered, peerHasLeader bool
-	for _, c := range o.queryAll(slices.Compact(addresses)) {
+	for _, c := range results {
 		answer := fmt.Sprintf("answers, knows a leader: %t", c.LeaderID >= 0)
 		var failed *net.OpError
 		switch {
 		case c.err != nil:
 			answer = c.err.Error()
-			isSilent := peer.Refused(c.err) || errors.As(c.err, &failed) && failed.Op == "dial"
+			isSilent := peer.Refused(c.err) || (errors.As(c.err, &failed) && failed.Op == "dial")
 			peerAnswered = peerAnswered || !isSilent
 			result.Rejected = result.Rejected || peer.Rejected(c.err)
 		case c.NodeID == o.Config.NodeID() && len(c.Members) > 0: // an observer reports neither
@@ -40,7 +46,8 @@ func (o Options) Contact(more ...string) (result health.Contact) {
 		answers = append(answers, c.address+": "+answer)
 	}
 	result.Answers = strings.Join(answers, "; ")
-	result.HasLeader = result.HasLeader || !result.Running && peerHasLeader
+	result.HasLeader = result.HasLeader || (!result.Running && peerHasLeader)
+
 	switch {
 	case result.Rejected:
 		result.Remedy = "A login or a certificate was rejected. Correct the key store, the trust store, the password or super.users. " +

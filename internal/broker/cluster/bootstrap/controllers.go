@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -41,6 +42,11 @@ type controller struct {
 	err error // set only by queryAll
 }
 
+// answered reports whether the controller responded, even with an error code, and did not reject this node.
+func (c controller) answered() bool {
+	return c.err == nil || (errors.As(c.err, new(wire.ErrorCode)) && !peer.Rejected(c.err))
+}
+
 // hasLog reports whether the controller has a usable metadata log.
 func (c controller) hasLog() bool { return c.LastIndex > 0 && !c.Rejoining }
 
@@ -65,7 +71,12 @@ func (o Options) queryAll(addresses []string) []controller {
 
 // queryControllers returns the responses of the controllers at these addresses, the most authoritative first.
 func (o Options) queryControllers(addresses []string) []controller {
-	all := slices.DeleteFunc(o.queryAll(addresses), func(c controller) bool { return c.err != nil })
+	return byAuthority(o.queryAll(addresses))
+}
+
+// byAuthority returns the successful results of queryAll, the most authoritative first.
+func byAuthority(results []controller) []controller {
+	all := slices.DeleteFunc(slices.Clone(results), func(c controller) bool { return c.err != nil })
 	rank := func(c controller) int {
 		return slices.Index([]bool{c.Active, c.LeaderID >= 0, c.hasLog(), true}, true)
 	}
@@ -142,12 +153,19 @@ func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]cont
 }
 
 // discoverClusterID queries the configured controllers for their cluster ID. It fails if they reject this node, or if none
-// responds in time. It keeps waiting for one that was starting, which closes its listener until it has opened its metadata log.
+// responds in time. Once one has answered, it keeps waiting even if that one falls silent: a controller that is starting closes
+// its listener until it has opened its metadata log.
 func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 	o.Peer.ConnectTimeout = max(o.Peer.ConnectTimeout, peer.RejectionTimeout) // a busy controller is slow to authenticate
 	wait := o.AwaitControllers
 	for nextReport := time.Now().Add(discoveryTimeout); ; {
-		controllers := o.queryControllers(o.configuredControllers())
+		// An unreachable controller can delay a query past the deadline, and another may start meanwhile. Only a query that
+		// began after the deadline shows that none answers.
+		overdue := time.Now().After(nextReport)
+		results := o.queryAll(o.configuredControllers())
+		wait = wait || slices.ContainsFunc(results, controller.answered)
+
+		controllers := byAuthority(results)
 		if err := o.checkJoin(controllers, ""); err != nil {
 			return "", err
 		}
@@ -156,14 +174,14 @@ func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 				o.Log.Info("Learned the cluster ID from a controller", "clusterId", c.ClusterID, "controller", c.address)
 				return c.ClusterID, nil
 			}
-			wait = wait || c.ClusterID == ""
 		}
-		if time.Now().After(nextReport) {
-			contact := o.Contact()
+
+		if overdue {
+			contact := o.contactOf(results)
 			switch {
 			case contact.Rejected && len(controllers) == 0:
 				return "", fmt.Errorf("This node has no data and cannot join the cluster (%s). %s", contact.Answers, contact.Remedy)
-			case !wait && !contact.HasLeader:
+			case !wait:
 				return "", fmt.Errorf("No readable meta.properties files found, and no controller reported a cluster ID (tried %s). Start "+
 					"the controllers, or correct their addresses in this node's configuration. To start this node before them, format the data "+
 					"directory %s with kafka-storage format --cluster-id <id> --config <file>, using the same ID on every node",
@@ -172,6 +190,7 @@ func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 			o.Log.Warn("This node has no data and is waiting for a controller to report the cluster ID", "controllers", contact.Answers)
 			nextReport = time.Now().Add(logInterval)
 		}
+
 		if sched.Sleep(ctx, discoveryBackoff) != nil {
 			return "", ctx.Err()
 		}

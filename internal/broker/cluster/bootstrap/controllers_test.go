@@ -25,6 +25,7 @@ type fakeController struct {
 	state quorum.PeerState
 	login time.Duration
 	err   error
+	code  wire.ErrorCode // of its responses
 }
 
 func (f fakeController) dial(timeout time.Duration) (net.Conn, error) {
@@ -50,7 +51,9 @@ func (f fakeController) dial(timeout time.Duration) (net.Conn, error) {
 			return
 		}
 		response := wire.AppendResponseHeader(nil, h.APIKey, h.APIVersion, h.CorrelationID)
-		response = f.state.Wire().Append(response, h.APIVersion)
+		body := f.state.Wire()
+		body.ErrorCode = f.code
+		response = body.Append(response, h.APIVersion)
 		_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(response))), response...))
 	}()
 	return client, nil
@@ -82,6 +85,9 @@ func TestNewBrokerWaitsForTheClusterID(t *testing.T) {
 		"slow first start": {minutes: []fakeController{starting, down, leader}},
 		"pod":              {minutes: []fakeController{down, leader}, await: true},
 		"stopped":          {minutes: []fakeController{starting, down}, wantErr: context.DeadlineExceeded.Error()},
+		"error response":   {minutes: []fakeController{{code: wire.InvalidRequest}, down, leader}},
+		"no answer":        {minutes: []fakeController{down}, wantErr: "no controller reported a cluster ID"},
+		"not authorized":   {minutes: []fakeController{{code: wire.ClusterAuthorizationFailed}}, wantErr: "was rejected"},
 		"rejected login":   {minutes: []fakeController{down, rejecting}, await: true, wantErr: "was rejected"},
 		"other voters":     {minutes: []fakeController{down, foreign}, await: true, wantErr: "has the voters [7]"},
 	} {
@@ -109,4 +115,40 @@ func TestNewBrokerWaitsForTheClusterID(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The third controller starts while the broker's first query is still waiting for the two that are down.
+func TestNewBrokerWaitsForAControllerThatAnswersLate(t *testing.T) {
+	const id = "MkU3OEVBNTcwNTJENDM2Qg"
+	cfg, err := config.Load(config.Standalone(), []string{"log.dirs=/a", "process.roles=broker", "node.id=4",
+		"listeners=PLAINTEXT://localhost:9092", "controller.listener.names=CONTROLLER", "controller.quorum.voters=1@a:1,2@b:1,3@c:1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		o := Options{Config: cfg, FS: vfstest.NewMem(), Log: slog.New(slog.DiscardHandler)}
+		o.Peer.Dial = func(address string, timeout time.Duration) (net.Conn, error) {
+			third := fakeController{state: quorum.PeerState{NodeID: 3, LeaderID: -1, Members: ConfiguredVoters(cfg)}}
+			switch {
+			case address != "c:1":
+				time.Sleep(timeout + time.Millisecond)
+				return nil, os.ErrDeadlineExceeded
+			case time.Since(began) < time.Second:
+				return nil, syscall.ECONNREFUSED
+			case time.Since(began) > time.Minute:
+				third.state.ClusterID = id
+			}
+			return third.dial(timeout)
+		}
+
+		got, err := Identify(t.Context(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got.ClusterID != id {
+			t.Errorf("the cluster ID is %q, want %q", got.ClusterID, id)
+		}
+	})
 }
