@@ -7,6 +7,11 @@
   brolga: Failed brokers are [detected sooner](../operate/failover.md#failover-times).
   kafka: They are detected when their session expires.
   reason: Partitions are unavailable for a shorter time.
+- name: expired-authority
+  section: Clusters
+  brolga: An expired certificate authority is not trusted. A node does not start if that authority issued the certificate of a listener between nodes, and the error names the expired certificate.
+  kafka: The node starts, because Java does not check the dates of an authority in the trust store.
+  reason: Go checks every certificate of a chain, so the nodes could not connect to each other. [Replace the authority](../operate/credentials.md#the-certificate-authority) before it expires.
 - name: all-brokers-fenced
   section: Clusters
   brolga: If all brokers are fenced, Metadata lists them anyway, with no leaders and the controller ID -1. DescribeCluster still omits them or marks them as fenced.

@@ -244,13 +244,20 @@ func (t *TLS) verify(chain []*x509.Certificate, host string) error {
 	for _, c := range chain[1:] {
 		o.Intermediates.AddCert(c)
 	}
+
 	own := chain[0]
-	if _, err := own.Verify(o); errors.As(err, new(x509.UnknownAuthorityError)) {
+	var invalid x509.CertificateInvalidError
+	switch _, err := own.Verify(o); {
+	case errors.As(err, &invalid): // Go's message does not say which certificate of the chain it means
+		return fmt.Errorf("invalid certificate %q: %w", invalid.Cert.Subject, err)
+	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return fmt.Errorf("%w; add the authority's certificate to the trust store (ssl.truststore.location)", err)
-	} else if err != nil {
+	case err != nil:
 		return err
 	}
-	if !t.checkHost || len(own.DNSNames)+len(own.IPAddresses) == 0 && strings.EqualFold(own.Subject.CommonName, host) {
+
+	matchesCommonName := len(own.DNSNames)+len(own.IPAddresses) == 0 && strings.EqualFold(own.Subject.CommonName, host)
+	if !t.checkHost || matchesCommonName {
 		return nil
 	}
 	return own.VerifyHostname(host)
