@@ -4,6 +4,7 @@ package docker
 
 import (
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -76,5 +77,56 @@ func TestFilesOfOtherImagesAreRead(t *testing.T) {
 		if r := run(t, "", "docker", "run", "--rm", "brolga/brolga", "sh", "-ec", script); !strings.Contains(r.stdout+r.stderr, want) {
 			t.Errorf("%s: want %q in:\n%s%s", script, want, r.stdout, r.stderr)
 		}
+	}
+}
+
+// startContainer runs `docker run` with these arguments in the background until the end of the test, and returns the container's ID.
+func startContainer(t *testing.T, args ...string) string {
+	t.Helper()
+	id := strings.TrimSpace(must(t, append([]string{"docker", "run", "--detach"}, args...)...))
+	t.Cleanup(func() {
+		if t.Failed() {
+			logs, _ := exec.Command("docker", "logs", "--tail", "40", id).CombinedOutput()
+			t.Logf("%s", logs)
+		}
+		exec.Command("docker", "rm", "--force", "--volumes", id).Run()
+	})
+	return id
+}
+
+func TestMetricsOfASecuredNodeArePrivate(t *testing.T) {
+	const (
+		class    = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+		secured  = "export KAFKA_AUTHORIZER_CLASS_NAME=" + class + " KAFKA_SUPER_USERS=User:ANONYMOUS; "
+		appended = `printf 'authorizer.class.name=` + class + `\nsuper.users=User:ANONYMOUS\n' >>/etc/kafka/server.properties; `
+		steps    = "/etc/confluent/docker/"
+		server   = "kafka-server-start /etc/kafka/server.properties"
+	)
+	for name, c := range map[string]struct {
+		script string
+		open   bool
+	}{
+		"unsecured":               {steps + "run", true},
+		"secured":                 {secured + steps + "run", false},
+		"opened":                  {secured + "KAFKA_METRICS_LISTENER=http://0.0.0.0:9404 " + steps + "run", true},
+		"secured after configure": {steps + "configure; " + appended + steps + "launch", false},
+		"unsecured file":          {server, true},
+		"secured file":            {appended + server, false},
+		"opened file":             {appended + server + " --override metrics.listener=http://0.0.0.0:9404", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			id := startContainer(t, "brolga/brolga", "sh", "-ec", c.script)
+			awaitHealthy(t, id)
+
+			scrape := runInContainer(t, id, "", "sh", "-c", "curl -fsS http://$(hostname -i):9404/metrics")
+			if open := scrape.code == 0; open != c.open {
+				t.Errorf("the metrics are open: %t, want %t. %s", open, c.open, scrape.stderr)
+			}
+			if advised := strings.Contains(must(t, "docker", "logs", id), "Metrics are on loopback"); advised == c.open {
+				t.Errorf("the log has advice: %t", advised)
+			}
+			must(t, "docker", "exec", id, "sh", "-c", "curl -fsS http://$(hostname -i):8080/readyz")
+		})
 	}
 }

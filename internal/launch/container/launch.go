@@ -33,6 +33,7 @@ func (c *container) launch() error {
 		c.code = c.Console(consoleArguments(c.env), c.Stdout, c.Stderr)
 		return nil
 	}
+
 	if c.edited != "" {
 		return fmt.Errorf("Editing %s is not supported, because it is generated. Append lines to it, or set KAFKA_ variables", c.edited)
 	}
@@ -51,6 +52,7 @@ func (c *container) launch() error {
 	if err := c.storeUsers(); err != nil {
 		return err
 	}
+
 	s := Options{Signals: c.signals}
 	s.Levels, _ = levels(c.env)
 	ending := make(chan struct{})
@@ -64,8 +66,12 @@ func (c *container) launch() error {
 	if c.kind == ZooKeeperReplacement {
 		s.Listen = newFourLetterHandler(c.properties).listen(strings.TrimLeft(c.env["ZOOKEEPER_CLIENT_PORT"], "0"))
 	}
+
 	c.println("===> Launching kafka ... ")
 	args := []string{c.file}
+	if c.properties["metrics.listener"] == privateMetrics { // a script may have secured the node after the file was written
+		args = append(args, "--override", "metrics.listener="+privateMetrics)
+	}
 	if file := c.env["BROLGA_APPLY"]; file != "" {
 		args = append(args, "--apply", file)
 	}

@@ -16,6 +16,7 @@ const (
 	dataDir          = "/var/lib/kafka/data"
 	consoleListen    = "http://0.0.0.0:8080"
 	metricsListen    = "http://0.0.0.0:9404"
+	privateMetrics   = "http://127.0.0.1:9404"
 	controllers      = "CONTROLLER"
 	zooKeeperClients = "CLIENTS"
 )
@@ -70,6 +71,22 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 		put("tables.listener", "http://0.0.0.0:8181")
 	}
 	return p, nil
+}
+
+// isSecured reports whether a node has an authorizer, or a listener that authenticates.
+func isSecured(cfg *config.Static) bool {
+	names := slices.Clone(cfg.ControllerListenerNames())
+	for _, l := range cfg.Listeners() {
+		names = append(names, l.Name)
+	}
+
+	return cfg.String("authorizer.class.name") != "" || slices.ContainsFunc(names, func(name string) bool {
+		protocol := cfg.ListenerProtocol(name)
+		if protocol == config.SSL {
+			return !switchedOff(cfg.String(cfg.ListenerKey(name, "", "ssl.client.auth")))
+		}
+		return protocol != config.Plaintext
+	})
 }
 
 // isRemote reports whether other hosts can connect to a listener.

@@ -145,3 +145,39 @@ func FuzzSettingsIn(f *testing.F) {
 		}
 	})
 }
+
+func TestMetricsOfASecuredNodeArePrivate(t *testing.T) {
+	const (
+		authorizer = "KAFKA_AUTHORIZER_CLASS_NAME=org.apache.kafka.metadata.authorizer.StandardAuthorizer "
+		listeners  = "KAFKA_LISTENERS=PLAINTEXT://:9092,B://:9094 KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=PLAINTEXT:PLAINTEXT,B:"
+		broker     = " KAFKA_PROCESS_ROLES=broker KAFKA_NODE_ID=1 KAFKA_CONTROLLER_QUORUM_VOTERS=2@c:1 KAFKA_CONTROLLER_LISTENER_NAMES=C " +
+			"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:9092"
+	)
+	for _, c := range []struct{ env, want string }{
+		{"", metricsListen},
+		{"ZOOKEEPER_CLIENT_PORT=2181", metricsListen},
+		{authorizer, privateMetrics},
+		{authorizer + "KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND=true", privateMetrics},
+		{authorizer + "KAFKA_METRICS_LISTENER=", privateMetrics},
+		{authorizer + "KAFKA_METRICS_LISTENER=" + metricsListen, metricsListen},
+		{authorizer + "KAFKA_CFG_METRICS_LISTENER=none", "none"},
+		{listeners + "SASL_PLAINTEXT", privateMetrics},
+		{listeners + "SSL", metricsListen},
+		{listeners + "SSL KAFKA_SSL_CLIENT_AUTH=requested", privateMetrics},
+		{listeners + "SSL KAFKA_LISTENER_NAME_B_SSL_CLIENT_AUTH=required", privateMetrics},
+		{listeners + "PLAINTEXT,UNUSED:SASL_SSL KAFKA_SSL_CLIENT_AUTH=required", metricsListen},
+		{listeners + "PLAINTEXT,C:PLAINTEXT" + broker, metricsListen},
+		{listeners + "PLAINTEXT,C:SASL_PLAINTEXT" + broker, privateMetrics},
+	} {
+		p, _, err := Configuration(strings.Fields(c.env))
+		if got := p["metrics.listener"]; got != c.want {
+			t.Errorf("%s: got %q (%v), want %s", c.env, got, err, c.want)
+		}
+
+		b := &fakeContainer{}
+		Run([]string{"configure"}, b.host(strings.Fields(c.env)...))
+		if advised := strings.Contains(b.stdout.String(), "set KAFKA_METRICS_LISTENER="); advised != (c.want == privateMetrics) {
+			t.Errorf("%s: the log has advice: %t", c.env, advised)
+		}
+	}
+}

@@ -217,6 +217,7 @@ func (c *container) readProperties() error {
 	if c.properties != nil {
 		return nil
 	}
+
 	at := nodeContext{hostname: c.hostname, dataDir: c.mounts.brokerDir(isFormatted), zooKeeperDir: c.zooKeeperDir}
 	if at.zooKeeperDir == "" {
 		at.zooKeeperDir = c.mounts.dir(zooKeeperVolumes)
@@ -230,6 +231,7 @@ func (c *container) readProperties() error {
 		return err
 	}
 	at.storedID, at.formatted = s.nodeID, s.clusterID != ""
+
 	p, err := properties(c.env, c.kind, at)
 	if err := cmp.Or(err, c.checkProtections()); err != nil {
 		return err
@@ -244,9 +246,17 @@ func (c *container) readProperties() error {
 			return err
 		}
 	}
-	if _, err := config.LoadFrom(maps.Clone(p), nil, system); err != nil {
+
+	cfg, err := config.LoadFrom(maps.Clone(p), nil, system)
+	if err != nil {
 		return c.translation.withUserNames(err)
 	}
+	if isSecured(cfg) && propertiesOf(c.env)["metrics.listener"] == "" {
+		p["metrics.listener"] = privateMetrics
+		c.info("Metrics are on loopback because this node is secured, and they reveal topic and group names without a login. " +
+			"For Prometheus and the consoles of other nodes, set KAFKA_METRICS_LISTENER=" + metricsListen + " (metrics.listener)")
+	}
+
 	resolved, err := config.Properties(p).Resolve(system)
 	if err != nil {
 		return err
