@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/base/sched/waittest"
 )
 
 // expect runs a shell command in a service, and checks that its output contains want.
@@ -58,9 +60,10 @@ func TestAuthorizerFile(t *testing.T) {
 // TestFilesOfOtherImagesAreRead runs the start scripts of Compose files, which write to the original images' paths.
 func TestFilesOfOtherImagesAreRead(t *testing.T) {
 	const (
-		sasl = "export KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:9092,PLAINTEXT://:9094; "
-		jaas = `echo 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_shop="own"; };' >`
-		show = "/opt/bitnami/scripts/kafka/setup.sh; cat /opt/bitnami/kafka/config/server.properties"
+		sasl  = "export KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:9092,PLAINTEXT://:9094; "
+		jaas  = `echo 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_shop="own"; };' >`
+		audit = "export KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1 KAFKA_CLUSTERS_0_AUDIT_TOPICAUDITENABLED=true; "
+		show  = "/opt/bitnami/scripts/kafka/setup.sh; cat /opt/bitnami/kafka/config/server.properties"
 	)
 	for script, want := range map[string]string{
 		sasl + show: "no default passwords",
@@ -72,6 +75,8 @@ func TestFilesOfOtherImagesAreRead(t *testing.T) {
 		"touch /etc/confluent/docker/kafka.properties.template; " + show:                                 "template is not supported",
 		"KAFKA_LISTENERS=SSL://:9092,PLAINTEXT://:9094 /etc/confluent/docker/launch":                     "requires a certificate",
 		sasl + "kafka-server-start.sh /opt/kafka/config/server.properties":                               "LISTENERS is not applied",
+		audit + "kafka-server-start /etc/kafka/server.properties":                                        "need audit.log.file",
+		"KAFKA_OPTS=-javaagent:/jmx_prometheus_javaagent.jar=7071:/a.yml " + show:                        "port 9404",
 		"grep -c BEGIN /etc/ssl/certs/ca-certificates.crt && echo trusted":                               "trusted",
 	} {
 		if r := run(t, "", "docker", "run", "--rm", "brolga/brolga", "sh", "-ec", script); !strings.Contains(r.stdout+r.stderr, want) {
@@ -127,6 +132,32 @@ func TestMetricsOfASecuredNodeArePrivate(t *testing.T) {
 				t.Errorf("the log has advice: %t", advised)
 			}
 			must(t, "docker", "exec", id, "sh", "-c", "curl -fsS http://$(hostname -i):8080/readyz")
+		})
+	}
+}
+
+// awaitLog waits until the standard output of a container contains want.
+func awaitLog(t *testing.T, container, want string) {
+	t.Helper()
+	waittest.Eventually(t, func() error {
+		if !strings.Contains(must(t, "docker", "logs", container), want) {
+			return fmt.Errorf("the log lacks %q", want)
+		}
+		return nil
+	})
+}
+
+func TestKafkaUIAuditsToStandardOutput(t *testing.T) {
+	for name, variable := range map[string]string{"console": "SERVER_PORT=8080", "broker": "KAFKA_NODE_ID=1"} {
+		t.Run(name, func(t *testing.T) {
+			id := startContainer(t, "-e", variable, "-e", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=localhost:9092",
+				"-e", "KAFKA_CLUSTERS_0_AUDIT_TOPICAUDITENABLED=true", "-e", "AUTH_TYPE=LOGIN_FORM", "-e", "SPRING_SECURITY_USER_PASSWORD=pw",
+				"brolga/brolga")
+			awaitHealthy(t, id)
+			awaitLog(t, id, "WARN Ignoring KAFKA_CLUSTERS_0_AUDIT_TOPICAUDITENABLED")
+
+			must(t, "docker", "exec", id, "curl", "-fsS", "--json", `{"user":"user","password":"pw"}`, "http://localhost:8080/api/v1/login")
+			awaitLog(t, id, `"event":`)
 		})
 	}
 }

@@ -66,6 +66,9 @@ func propertiesOf(e Environ) map[string]string {
 	return p
 }
 
+// exporterAgent matches the JVM option that loads jmx_exporter, by the name of its jar or by its argument, port:file.yml.
+const exporterAgent = `-javaagent:\S*(prometheus|jmx.?exporter|\d:\S+\.ya?ml)`
+
 // ignored returns the variables that have no effect.
 func ignored(e Environ) []string {
 	var set []string

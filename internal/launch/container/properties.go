@@ -35,6 +35,7 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 	if kind == ZooKeeperReplacement {
 		return zooKeeperProperties(e, at)
 	}
+
 	p := propertiesOf(e)
 	put := func(key, value string) { // sets the key unless the environment already does
 		if p[key] == "" {
@@ -47,6 +48,7 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 	if p["log.dirs"] == "" && p["log.dir"] == "" {
 		p["log.dirs"] = at.dataDir
 	}
+
 	delete(p, "zookeeper.connect")
 	switch kind {
 	case ZooKeeperBroker:
@@ -59,6 +61,7 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 		}
 		singleProperties(p)
 	}
+
 	if kind == KRaft && !isBroker(e) {
 		put("console.listener", "none")
 	}
@@ -69,6 +72,11 @@ func properties(e Environ, kind Kind, at nodeContext) (map[string]string, error)
 	put("metrics.listener", metricsListen)
 	if p["tables.url"] != "" {
 		put("tables.listener", "http://0.0.0.0:8181")
+	}
+
+	ui, _ := e.kafkaUI() // checkServices reports the error
+	if ui.Audits() && ui.NamesClusters() && p["console.listener"] != "none" {
+		put("audit.log.file", "/dev/stdout")
 	}
 	return p, nil
 }

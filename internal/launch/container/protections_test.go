@@ -22,6 +22,7 @@ func TestNodeAppliesOrNamesEachProtection(t *testing.T) {
 		zooKeeper  = "ZOOKEEPER_CLIENT_PORT=2181|"
 		broker     = "KAFKA_ZOOKEEPER_CONNECT=zoo1|KAFKA_LISTENERS=PLAINTEXT://:9092|"
 		authorizer = "KAFKA_CFG_AUTHORIZER_CLASS_NAME=kafka.security.authorizer.AclAuthorizer|"
+		audit      = "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1|KAFKA_CLUSTERS_0_AUDIT_CONSOLEAUDITENABLED=true|"
 		sasl       = "KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:9092,PLAINTEXT://:9094|"
 	)
 	jaas := tempFile(t, `KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_shop="own"; };`)
@@ -41,6 +42,11 @@ func TestNodeAppliesOrNamesEachProtection(t *testing.T) {
 		{env: "KAFKA_MOUNTED_CONF_DIR=/other", refused: "KAFKA_MOUNTED_CONF_DIR"},
 		{env: "KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.authenticate=true", warning: "no JMX port"},
 		{env: "KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.authenticate=false"},
+		{env: "KAFKA_OPTS=-Xmx1g -javaagent:/jmx_prometheus_javaagent-1.0.jar=7071:/rules", warning: "port 9404"},
+		{env: zooKeeper + "EXTRA_ARGS=-javaagent:/a.jar=7071:/a.yml|KAFKA_METRICS_LISTENER=http://:9407", warning: ":9407"},
+		{env: "KAFKA_OPTS=-javaagent:/jolokia.jar=port=8778"},
+		{env: broker + audit, property: "audit.log.file=/dev/stdout"},
+		{env: broker + audit + "KAFKA_AUDIT_LOG_FILE=/a", property: "audit.log.file=/a"},
 		{env: "KAFKA_OPTS=-Xmx1g -Dcom.sun.net.ssl.checkRevocation=true", refused: "checkRevocation in KAFKA_OPTS"},
 		{env: "KAFKA_CFG_SSL_CLIENT_AUTH=required|KAFKA_SSL_CLIENT_AUTH=none", refused: "KAFKA_CFG_SSL_CLIENT_AUTH"},
 		{env: "ALLOW_PLAINTEXT_LISTENER=no", refused: "ALLOW_PLAINTEXT_LISTENER"},

@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"os/user"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -152,6 +153,7 @@ func (c *container) configure() error {
 		c.println("Running in KRaft mode...")
 	}
 	c.println("This container is a " + string(c.kind) + ".")
+
 	for _, note := range c.translation.notes {
 		c.log("WARN", note)
 	}
@@ -161,9 +163,17 @@ func (c *container) configure() error {
 	if without := ignored(c.env); without != nil {
 		c.info("Ignoring JVM settings because brolga does not run on the JVM: " + strings.Join(without, ", "))
 	}
+	agent := regexp.MustCompile(exporterAgent)
+	for _, name := range c.env.names() {
+		if agent.MatchString(c.env[name]) {
+			c.log("WARN", "Ignoring the jmx_exporter agent in "+name+", so its scrapes will fail. Scrape brolga's metrics.listener "+
+				"instead, which on a node is "+c.env.or("KAFKA_METRICS_LISTENER", "port 9404"))
+		}
+	}
 	if _, invalid := levels(c.env); invalid != nil {
 		c.info("Ignoring invalid log level settings: " + strings.Join(invalid, ", "))
 	}
+
 	if c.kind.isClient() {
 		return nil
 	}
@@ -175,6 +185,7 @@ func (c *container) configure() error {
 		return err
 	}
 	text.WriteString(generatedEnd + c.additions)
+
 	c.file = propertiesFile
 	err := errors.ErrUnsupported
 	if c.kind != ZooKeeperReplacement && c.mounts.writes(c.file) {

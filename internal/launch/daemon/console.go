@@ -61,6 +61,7 @@ func consoleOptions(cfg *config.Static) (o console.Options, services consoleServ
 		StateFile: filepath.Join(cfg.LogDirs()[0], consoleClusters), UsersFile: cfg.String("console.users.file"),
 		HistoryDir: cfg.LogDirs()[0], SSO: ssoConfig(cfg),
 	}
+
 	if ui, err := kafkaui.Load(os.Environ()); ui.NamesClusters() {
 		if err := cmp.Or(err, o.ApplyKafkaUI(ui)); err != nil {
 			return o, services, err
@@ -68,8 +69,12 @@ func consoleOptions(cfg *config.Static) (o console.Options, services consoleServ
 		if host := ui.Get("SERVER_ADDRESS"); address.IsWildcard() && !(web.Address{Host: host}).IsWildcard() {
 			return o, services, errors.New("SERVER_ADDRESS is not supported: this console is part of a broker. Use KAFKA_CONSOLE_LISTENER")
 		}
+		if ui.Audits() && cfg.String("audit.log.file") == "" { // the node was not started by the image's entry point
+			return o, services, errors.New("Kafka UI's audit settings need audit.log.file on this node. Set it, for example to /dev/stdout")
+		}
 		o.BasePath = cmp.Or(o.BasePath, ui.BasePath())
 	}
+
 	if services.connect, err = connectors.ParseList(cfg.String("console.connect.urls")); err != nil {
 		return o, services, fmt.Errorf("Invalid value for configuration console.connect.urls: %w", err)
 	}

@@ -160,3 +160,20 @@ func TestKafkaUIVariablesForHostedClusters(t *testing.T) {
 		}
 	}
 }
+
+func TestAuditSettingsOfKafkaUI(t *testing.T) {
+	for variables, want := range map[string]string{
+		"TOPICAUDITENABLED=true":                         "/dev/stdout",
+		"CONSOLEAUDITENABLED=true":                       "/dev/stdout",
+		"CONSOLEAUDITENABLED=false":                      "",
+		"TOPICAUDITENABLED=true KAFKA_AUDIT_LOG_FILE=/a": "/a",
+	} {
+		a, err := parseArguments(nil, strings.Fields("KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1 KAFKA_CLUSTERS_0_AUDIT_"+variables), os.Getenv)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a.auditFile != want {
+			t.Errorf("%s: the audit file is %q, want %q", variables, a.auditFile, want)
+		}
+	}
+}

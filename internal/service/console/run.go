@@ -298,11 +298,16 @@ func (a *arguments) applyEnvironment(f *pflag.FlagSet, environ []string) error {
 			}
 		}
 	}
+	if s.Audits() {
+		a.auditFile = cmp.Or(a.auditFile, "/dev/stdout")
+	}
+
 	a.BasePath = s.BasePath()
 	a.ignored, _ = s.Check() // ApplyKafkaUI returns the error
 	if err = cmp.Or(err, a.ApplyKafkaUI(s)); err != nil || len(a.Clusters) == 0 {
 		return err
 	}
+
 	first := &a.Clusters[0]
 	connect, err := connectors.ParseList(s.Get("KAFKA_CONSOLE_CONNECT_URLS"))
 	first.Connect = append(first.Connect, connect...)

@@ -15,6 +15,7 @@ const (
 	on          = `(true|yes|on|1)$`
 	off         = `(false|no|off|0)$`
 	loginForm   = `AUTHTYPE=LOGIN_FORM$`
+	auditOn     = cluster + `AUDIT\w*ENABLED=` + on
 	placeholder = `\$\{[^{}]+\}`
 	replaced    = "REPLACED" // precedes the key of a setting whose list has been replaced
 	// Other variables have nothing to do with Kafka UI.
@@ -30,6 +31,14 @@ type rule struct{ match, unless, ignore, refuse string }
 func (s Settings) rules() []rule {
 	const protobuf = `PROTOBUF(FILE(S\d*|SDIR)?|MESSAGENAME(BYTOPIC:[^=]+)?)=`
 	serdes := "(" + strings.Join(s.protobufSerdes(cluster), "|") + ")"
+
+	audits := "$" // matches no setting
+	for _, key := range s.find(auditOn) {
+		prefix, _, _ := strings.Cut(key, "AUDIT")
+		audits += "|" + prefix
+	}
+	audits = "(" + audits + ")AUDIT" // the audit settings of the clusters that enable auditing
+
 	return []rule{
 		{match: `[^=]*=$`},
 		{match: replaced + cluster, ignore: "a source of higher precedence lists the clusters"},
@@ -54,7 +63,10 @@ func (s Settings) rules() []rule {
 		{match: cluster + `MASKING`, refuse: "the console does not mask records. Use ACLs to deny reading those topics"},
 		{match: `KAFKACONFIGSANITIZERPATTERNS`, unless: `KAFKACONFIGSANITIZERENABLED=` + off,
 			refuse: "the console has its own rules for hiding secrets. Move other secrets to a config provider"},
-		{match: cluster + `AUDIT\w*ENABLED=` + on, refuse: "the console has its own audit log. Use KAFKA_AUDIT_LOG_FILE, such as /dev/stdout"},
+		{match: audits + `REQUIREAUDITTOPIC=` + on, refuse: "the console writes no audit topic. Remove it to audit to standard output"},
+		{match: audits + `(CONSOLEAUDITENABLED=` + on + `|LEVEL=ALTER.?ONLY$)`},
+		{match: audits + `LEVEL=`, refuse: "the audit log records logins and changes, but not reads. Use ALTER_ONLY"},
+		{match: audits, ignore: "the audit log goes to standard output or KAFKA_AUDIT_LOG_FILE, and never to a topic"},
 		{match: `SERVERSSL(ENABLED|KEYSTORE|CERTIFICATE|BUNDLE)=|SERVERSSLCLIENTAUTH=need`, unless: `SERVERSSLENABLED=` + off,
 			refuse: "the console does not read Spring's TLS settings. Use a TLS proxy, or brolga console --certificate"},
 		{match: `SERVERREACTIVESESSIONTIMEOUT=(PT)?([1-5]?\dM|([12]?\d{1,3}|3[0-5]\d\d)S?)$`, // less than an hour

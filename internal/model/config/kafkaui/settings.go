@@ -86,6 +86,9 @@ func (s Settings) Properties(prefix, family string) map[string]string {
 // LoginForm reports whether AUTH_TYPE asks for a login with a password.
 func (s Settings) LoginForm() bool { return s.has(loginForm) }
 
+// Audits reports whether auditing is enabled for any cluster.
+func (s Settings) Audits() bool { return s.has(auditOn) }
+
 // NamesClusters reports whether the settings contain the address of a cluster.
 func (s Settings) NamesClusters() bool { return s.has(cluster + "BOOTSTRAPSERVERS=.") }
 
