@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/broker/node"
 	"github.com/brolga-io/brolga/internal/cli"
+	"github.com/brolga-io/brolga/internal/cli/brolga/health"
 	"github.com/brolga-io/brolga/internal/cli/process"
 	"github.com/brolga-io/brolga/internal/launch/container"
 	"github.com/brolga-io/brolga/internal/launch/daemon"
@@ -26,6 +27,7 @@ func main() {
 	env.InspectNode = node.Inspect
 	if container.InContainer() {
 		env.ContainerConfig = containerConfig
+		health.RecordStart(os.Args)
 	}
 	os.Exit(cli.Run(env, os.Args[0], os.Args[1:], launchers(env)...))
 }

@@ -70,6 +70,7 @@ for argument in "$@"; do
   [ -n "$secured" ] && [ -f "$argument" ] && grep -qsx "# The image's defaults" "$argument" || continue
   if [ -z "$(printf '%s\n' "$@" | cat - "$argument" | security)" ]; then
     echo "$secured is not applied by kafka-server-start, which reads only $argument. Run /etc/confluent/docker/run instead" >&2
+    touch /dev/shm/brolga-started # tells the health check that this container is meant to run a node
     exit 1
   fi
 done

@@ -33,7 +33,8 @@ func Command(env *process.Env) *cobra.Command {
 	cmd := native.New(env, native.Spec{
 		Use: "health [URL]", Short: "Exit with 0 if the local node is ready for clients",
 		Long: `Asks a node's metrics listener whether the node is ready for clients, and prints the reason if it is not. The
-default URL is $KAFKA_METRICS_LISTENER or http://localhost:9404. Profiles do not apply. To check a whole cluster, use brolga doctor.`,
+default URL is $KAFKA_METRICS_LISTENER or http://localhost:9404. Profiles do not apply. To check a whole cluster, use brolga doctor.
+Without a URL, it also succeeds in a container that only holds the tools.`,
 		Example: `brolga health
 brolga health http://broker-2:9404`,
 		Args: cobra.MaximumNArgs(1),
@@ -62,7 +63,9 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 		address = args[0]
 	}
 	console, _ := kafkaui.Load(os.Environ()) // with an unreadable file, no console is running
-	check := func() error {
+	ownContainer := len(args) == 0 && env.ContainerConfig != nil
+
+	probe := func() error {
 		const timeout = 5 * time.Second
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
@@ -79,6 +82,14 @@ func checkHealth(env *process.Env, args []string, watch time.Duration) error {
 		}
 		return err
 	}
+	check := func() error {
+		err := probe()
+		if err != nil && ownContainer && holdsOnlyTools("/proc", startMarker) {
+			return nil
+		}
+		return err
+	}
+
 	err := check()
 	if watch > 0 {
 		err = watchHealth(err, watch, check)
