@@ -161,3 +161,31 @@ func TestKafkaUIAuditsToStandardOutput(t *testing.T) {
 		})
 	}
 }
+
+func TestChartsReportPrivateMetrics(t *testing.T) {
+	p := upAs(t, "private", "test/docker/testdata/private-metrics.yml")
+	p.awaitAll()
+	awaitProblem := func(want bool) {
+		t.Helper()
+		waittest.Eventually(t, func() error {
+			charts := p.do("exec", "-T", "kafka1", "curl", "-fsS", "http://localhost:8080/api/v1/clusters/brolga/history")
+			if strings.Contains(charts, "KAFKA_METRICS_LISTENER") != want {
+				return fmt.Errorf("the charts are %s", charts)
+			}
+			return nil
+		})
+	}
+	awaitProblem(true)
+
+	t.Setenv("SECOND_METRICS", "http://0.0.0.0:9404")
+	p.do("up", "--detach", "kafka2")
+	p.awaitAll()
+	waittest.Eventually(t, func() error {
+		metrics := p.do("exec", "-T", "kafka1", "curl", "-sS", "http://localhost:8080/api/v1/clusters/brolga/brokers/2/metrics")
+		if !strings.Contains(metrics, `"known":true`) {
+			return fmt.Errorf("the second broker's metrics are %s", metrics)
+		}
+		return nil
+	})
+	awaitProblem(false)
+}

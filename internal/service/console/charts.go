@@ -19,16 +19,22 @@ func (c *call) clusterHistory(q view.HistoryQuery) (history.ClusterHistory, erro
 	if err != nil {
 		return history.ClusterHistory{}, err
 	}
+
 	viewer := c.viewer(k)
 	h := k.Store.Cluster(viewer, k.Now(), period)
 	k.markHistory(&h)
-	switch {
+
+	metrics := k.Collecting().BrokerMetrics
+	switch newest := metrics.Newest.Load(); {
 	case !viewer.DescribeConfigs:
 		h.LatencyProblem = failure.Need(auth.DescribeConfigs.String(), "the cluster")
 	case k.Source == sampler.SourceAdded:
 		h.LatencyProblem = "Broker metrics are not read from clusters that were added in the console."
-	case k.Collecting().BrokerMetrics.Problem() != nil:
+	case metrics.Problem() != nil:
 		h.LatencyProblem = "No broker has a metrics.listener that the console can reach. Apache Kafka does not support this setting."
+	case newest != nil && newest.Missing:
+		h.LatencyProblem = "The console cannot reach the metrics of some brokers, so latency omits them, and bytes in and out are unknown. " +
+			"Set their metrics.listener (KAFKA_METRICS_LISTENER in a container) to an address that it can reach."
 	}
 	return h, nil
 }

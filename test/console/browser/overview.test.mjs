@@ -46,3 +46,14 @@ test("the top bar and the page are aligned at every width", { timeout: 180_000 }
     }
   });
 });
+
+test("charts with data say that they lack some brokers", { timeout: 180_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    const latencyProblem = "Some brokers are missing.";
+    const lines = ["recordsIn", "recordsOut", "lag", "logGrowth", "bytesIn", "bytesOut", "produceMs", "fetchMs"].map((name) => [name, [1]]);
+    const json = { ...Object.fromEntries(lines), times: [Date.now()], latencyProblem };
+    await page.route(/\/history\?/, (route) => route.fulfill({ json }));
+    await visit(page, "overview", "Overview");
+    await page.getByText(latencyProblem, { exact: true }).waitFor();
+  });
+});

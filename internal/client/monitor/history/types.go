@@ -100,5 +100,5 @@ type ClusterHistory struct {
 	ProduceMs  []float64         `json:"produceMs" doc:"Highest p99 Produce request time among the brokers that report it."`
 	FetchMs    []float64         `json:"fetchMs" doc:"Highest p99 Fetch request time, excluding the time spent waiting for data."`
 
-	LatencyProblem string `json:"latencyProblem,omitempty" doc:"Why the brokers' metrics are unavailable."`
+	LatencyProblem string `json:"latencyProblem,omitempty" doc:"Why the brokers' metrics are unavailable or incomplete."`
 }

@@ -40,7 +40,7 @@ type Samples map[string]float64
 type metricsSource struct {
 	http http.Client
 	mu   sync.Mutex
-	urls map[int32]string // by broker ID; "" if the broker has no reachable metrics listener
+	urls map[int32]string // by broker ID; "" if the broker has no metrics listener
 	// allUntil is the Unix time in nanoseconds until which all metrics are scraped. With 10,000 partitions, that costs
 	// a broker about 20% of a core.
 	allUntil atomic.Int64
@@ -109,6 +109,7 @@ func (k *Cluster) metricsURL(ctx context.Context, b clusterinfo.Broker) (string,
 	if known {
 		return address, nil
 	}
+
 	const key = "metrics.listener"
 	id := strconv.Itoa(int(b.ID))
 	all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{key})
@@ -118,8 +119,12 @@ func (k *Cluster) metricsURL(ctx context.Context, b clusterinfo.Broker) (string,
 	for _, c := range all[id] {
 		if c.Name == key && c.Value != nil {
 			address = metricsAddress(*c.Value, b.Host, slices.Contains(k.LocalBrokers, b.ID))
+			if address == "" && *c.Value != web.Off {
+				return "", nil // not cached, because the charts ask the operator to change it
+			}
 		}
 	}
+
 	s.mu.Lock()
 	s.urls[b.ID] = address
 	s.mu.Unlock()

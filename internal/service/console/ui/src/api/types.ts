@@ -378,7 +378,7 @@ export interface ClusterHistory {
   produceMs: number[];
   /** Highest p99 Fetch request time, excluding the time spent waiting for data. */
   fetchMs: number[];
-  /** Why the brokers' metrics are unavailable. */
+  /** Why the brokers' metrics are unavailable or incomplete. */
   latencyProblem?: string;
 }
 

@@ -7,6 +7,7 @@ import { bytes, compact, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { type Marker, smooth, withGaps } from "../../lib/series.ts";
 import { Show } from "../../parts/Page.tsx";
+import { Note } from "../../parts/Status.tsx";
 import { TimeChart } from "../../parts/TimeChart.tsx";
 import css from "./Overview.module.css";
 
@@ -41,6 +42,7 @@ function ChartGrid({ history: h, markers }: { history: ClusterHistory; markers: 
       latency: [line("produce (total time)", h.produceMs), line("fetch (local time)", h.fetchMs)],
     };
   }, [h]);
+  const hasLatency = [...h.produceMs, ...h.fetchMs].some((v) => v >= 0); // an empty chart shows the problem itself
   const unlabeled = markers.map((m) => ({ ...m, label: "" })); // the first chart names them for all
   const common = { times: h.times, height: 148, markers: unlabeled, empty: "No data for this period." };
   return (
@@ -63,6 +65,11 @@ function ChartGrid({ history: h, markers }: { history: ClusterHistory; markers: 
         {...common}
         empty={`No latency data. ${h.latencyProblem ?? "The brokers received no produce or fetch requests."}`}
       />
+      {hasLatency && h.latencyProblem && (
+        <div className={css.chartsNote}>
+          <Note level="info">{h.latencyProblem}</Note>
+        </div>
+      )}
     </div>
   );
 }
