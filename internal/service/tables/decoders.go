@@ -106,7 +106,7 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 // findEnvelope is like find for a JSON object. The decoder is nil unless the object is Kafka Connect's envelope.
 func (ds *decoders) findEnvelope(object jsonrows.Object) (*decoder, []byte, error) {
 	text, payload := object.Envelope()
-	if text == nil {
+	if !jsonrows.StartsObject(text) {
 		return nil, nil, nil
 	}
 	ds.makeRoom()

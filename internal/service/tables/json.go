@@ -35,7 +35,13 @@ func (r *rows) addJSON(e entry) error {
 	} else if err != nil {
 		return r.addRaw(e, err)
 	}
+
 	d, payload, err := r.values.findEnvelope(object)
+	if schema, content := object.Envelope(); jsonrows.IsNull(content) {
+		// Connect also accepts a schema that exceeds our limits, and null for data without a schema.
+		e.tombstone = d != nil || err != nil || jsonrows.IsNull(schema)
+	}
+
 	switch {
 	case err != nil:
 		return r.addRaw(e, err)
@@ -68,7 +74,7 @@ func (r *rows) startInference(room int) {
 func (r *rows) inferAhead() {
 	for _, record := range r.following {
 		object, _ := jsonrows.Scan(record.Value)
-		if schema, _ := object.Envelope(); schema == nil && schemaclient.DataOf(record, false).Header == nil {
+		if schema, _ := object.Envelope(); !jsonrows.StartsObject(schema) && schemaclient.DataOf(record, false).Header == nil {
 			r.inferred.Row(object)
 		}
 	}

@@ -88,7 +88,7 @@ type rows struct {
 type entry struct {
 	*kgo.Record
 	key       key
-	tombstone bool
+	tombstone bool // the value is null, or is JSON that Kafka Connect reads as null
 }
 
 func newRows(t *iceberg.Table, p *progress, l limits, keys, values *decoders, rawJSON bool) (_ *rows, err error) {
@@ -103,6 +103,7 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 	if unreadable != nil {
 		return r.addRaw(entry{Record: record}, unreadable)
 	}
+
 	began := time.Now()
 	r.keys.waited, r.values.waited = 0, 0
 	defer func() { r.busy += time.Since(began) - r.keys.waited - r.values.waited }()
@@ -110,6 +111,7 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 	if err != nil {
 		return err
 	}
+
 	e := entry{Record: record, key: key, tombstone: record.Value == nil}
 	d, payload, err := r.values.find(ctx, record)
 	switch _, failed := errors.AsType[registryError](err); {
@@ -119,6 +121,8 @@ func (r *rows) add(ctx context.Context, record *kgo.Record, unreadable error) er
 		return r.addDecoded(e, d, payload)
 	case err == nil && jsonrows.StartsObject(record.Value):
 		return r.addJSON(e)
+	case err == nil && !r.rawJSON && jsonrows.IsNull(record.Value):
+		e.tombstone = true
 	}
 	return r.addRaw(e, err)
 }
@@ -178,7 +182,7 @@ func (r *rows) write(record entry, row column.Row, schema iceberg.Schema, bindin
 	headers, headersErr := headersOf(record.Record)
 	reason := errors.Join(row.Unfit, timestampErr, headersErr)
 	var value, message, typeName column.Value
-	if row.Partial || reason != nil {
+	if row.Partial || reason != nil || record.tombstone {
 		value = bytesValue(record.Value)
 	}
 	if reason != nil {
@@ -187,6 +191,7 @@ func (r *rows) write(record entry, row column.Row, schema iceberg.Schema, bindin
 	if row.Type != "" {
 		typeName = textValue(limit.Truncate(row.Type, maxTypeName))
 	}
+
 	r.buffer = append(r.buffer[:0], convert.Int(int64(record.Partition)), convert.Int(record.Offset), timestamp, bytesValue(record.Key),
 		headers, value, message, bytesValue(record.key.text), typeName, convert.Bool(record.tombstone))
 	r.buffer = append(r.buffer, row.Values...)
@@ -194,6 +199,7 @@ func (r *rows) write(record entry, row column.Row, schema iceberg.Schema, bindin
 	if err := r.appendBuffer(schema, binding); err != nil {
 		return err
 	}
+
 	r.progress.addKeyForm(record.key.form)
 	if reason != nil {
 		r.progress.ErrorRows++

@@ -16,6 +16,8 @@ import (
 type history struct {
 	// Tracked is set only while the table is empty. Earlier builds drop it when they commit, so it proves that none has added rows.
 	Tracked bool `json:"tracked,omitempty"`
+	// JSONTombstones is set only while the table has no JSON rows. Builds that take JSON's null for a value drop it when they commit.
+	JSONTombstones bool `json:"jsonTombstones,omitempty"`
 	// BeganLate is set if the topic had lost records before the table began.
 	BeganLate bool `json:"beganLate,omitempty"`
 	WasReset  bool `json:"wasReset,omitempty"`
@@ -23,8 +25,9 @@ type history struct {
 	Expired bool `json:"expired,omitempty"`
 }
 
-// track starts the history of a table that has never had rows.
+// track starts the history of a table that has never had rows, or never any of JSON.
 func (p *progress) track() {
+	p.JSONTombstones = p.JSONTombstones || !p.JSONColumns
 	if !p.Tracked && p.AppendedMs == 0 {
 		p.Tracked = true
 		p.BeganLate = slices.ContainsFunc(p.Positions, func(at position) bool { return at.Offset > 0 })
@@ -42,6 +45,7 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p 
 			t.fields = append(t.fields, f)
 		}
 	}
+
 	if pathBytes(t.fields, 0) > maxPathBytes {
 		contents.View = &adminapi.TableView{Warnings: []string{"The names of the nested columns are too long to join them in a view."}}
 		contents.Omissions = append(contents.Omissions, contents.View.Warnings...)
@@ -51,6 +55,7 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p 
 	all.members(scope{}, t.fields)
 	contents.Splits = all.splits
 	contents.View = &adminapi.TableView{DuckDB: t.query(&joiner{dialect: duckDB()}), Spark: t.query(&forSpark)}
+
 	warn := func(applies bool, text string) {
 		if applies {
 			contents.View.Warnings = append(contents.View.Warnings, text)
@@ -63,10 +68,13 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p 
 	warn(p.Lost, "The table replaces one that was lost, so keys may be missing.")
 	warn(len(p.KeyForms) > 1, "The keys have more than one form or set of field names ("+strings.Join(p.KeyForms, " / ")+
 		"), so a key may appear once in each, and keys of different types may be confused.")
-	warn(p.RawJSONRows > 0, "Some JSON has no columns. In those rows, only tombstones delete keys, and Debezium's op='d' does not.")
+	warn(p.RawJSONRows > 0, "Some JSON has no columns. In those rows, only tombstones delete keys, and Debezium's op='d' and "+
+		"flattened deletes do not.")
+	warn(p.JSONColumns && !p.JSONTombstones, "An earlier build has copied JSON, and did not treat the value null or a null payload as a "+
+		"tombstone. The view may still show keys that were deleted in that way, as by Debezium's ExtractNewRecordState.")
 	warn(t.errorRows, "The table has error rows, so values may be null, and changes may be missed. See the column kafka_error.")
 	warn(!p.Tracked, "Rows of an earlier build may lack kafka_key_text and kafka_tombstone. Their keys are compared as bytes, their "+
-		"JSON has no columns, and those without any data count as tombstones.")
+		"JSON has no columns and deletes no keys, and those without any data count as tombstones.")
 }
 
 // maxPathBytes limits the full names of all nested columns together, and with them the SQL, which repeats each a few times.

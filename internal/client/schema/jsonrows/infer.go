@@ -39,6 +39,9 @@ func trimStart(data []byte) []byte {
 // StartsObject reports whether data begins as a JSON object does.
 func StartsObject(data []byte) bool { return bytes.HasPrefix(trimStart(data), []byte("{")) }
 
+// IsNull reports whether data is the JSON value null.
+func IsNull(data []byte) bool { return string(bytes.TrimRight(trimStart(data), " \t\r\n")) == "null" }
+
 // Scan splits an object without building a tree. The result aliases data. The error is ErrNotObject or wraps limit.ErrExceeded.
 func Scan(data []byte) (Object, error) {
 	if !StartsObject(data) {
@@ -73,13 +76,13 @@ func Scan(data []byte) (Object, error) {
 	return object, nil
 }
 
-// Envelope returns the members schema and payload if there are no others and the former is an object, and otherwise nil.
+// Envelope returns the members schema and payload if there are no others, and otherwise nil.
 func (o Object) Envelope() (schema, payload []byte) {
 	if len(o) != 2 {
 		return nil, nil
 	}
 	for i, m := range o {
-		if other := o[1-i]; string(m.Name) == `"schema"` && m.Value[0] == '{' && string(other.Name) == `"payload"` {
+		if other := o[1-i]; string(m.Name) == `"schema"` && string(other.Name) == `"payload"` {
 			return m.Value, other.Value
 		}
 	}

@@ -1,0 +1,68 @@
+package tables
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+)
+
+func TestJSONNullsAreTombstones(t *testing.T) {
+	cases := []struct {
+		value     string
+		tombstone bool
+	}{
+		{"null", true},
+		{" null\r\n", true},
+		{`{"schema":{"type":"struct","optional":true,"fields":[{"field":"price","type":"double"}]},"payload":null}`, true},
+		{`{"payload": null , "schema": {"type":"string"}}`, true},
+		{`{"schema":null,"payload":null}`, true},
+		{`{"payload":null,"schema":{"type":"struct","fields":[` + numbered(`{"field":"f%d","type":"int8"}`, 1001) + `]}}`, true},
+		{`"null"`, false},
+		{"nullable", false},
+		{`{"payload":null}`, false},
+		{`{"schema":null,"payload":1}`, false},
+		{`{"schema":"v2","payload":null}`, false},
+		{`{"schema":{"version":2},"payload":null}`, false},
+	}
+	for _, rawJSON := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			f := withFakeBroker(t)
+			f.rawJSON = rawJSON
+			for _, c := range cases {
+				f.sendValues(c.value)
+			}
+
+			got := f.sales(f.writer(nil))
+			for i, c := range cases {
+				if want := c.tombstone && !rawJSON; got[i].Tombstone != want {
+					t.Errorf("%.80s with table.json.columns=%t: kafka_tombstone is %t", c.value, !rawJSON, got[i].Tombstone)
+				}
+				if got[i].Value != c.value {
+					t.Errorf("%.80s: kafka_value is %.80q", c.value, got[i].Value)
+				}
+			}
+		})
+	}
+}
+
+func TestTheViewWarnsOfDeletesInAnEarlierBuildsJSON(t *testing.T) {
+	for earlierValue, want := range map[string]bool{"text": false, `{"price":1}`: true, envelope("price", "double", "1"): true} {
+		synctest.Test(t, func(t *testing.T) {
+			f := withFakeBroker(t)
+			warnsAfter := func(value string) bool {
+				f.sendValues(value)
+				f.sales(f.writer(nil))
+				return strings.Contains(fmt.Sprint(must(f.warehouse.Describe(t.Context(), orders)).View.Warnings), "may still show")
+			}
+			if warnsAfter(earlierValue) {
+				t.Errorf("%s: a new table has the warning", earlierValue)
+			}
+
+			f.rewrite(func(p *progress) { p.JSONTombstones = false }) // as an earlier build commits it
+			if got := warnsAfter(`{"price":2}`); got != want {
+				t.Errorf("%s: the view warns: %t, want %t", earlierValue, got, want)
+			}
+		})
+	}
+}
