@@ -76,6 +76,11 @@ func inferredCases() []rowCase {
 		rowsOf("", "{id decimal(38,0), id double}", `{"id":18446744073709551615}`, "[18446744073709551615]", `{"id":-7}`, "[-7]",
 			`{"id":7.0}`, "[7]", `{"id":`+strings.Repeat("9", 39)+`}`,
 			"[NULL] field id: "+strings.Repeat("9", 39)+" does not fit a decimal with precision 38 and scale 0", `{"id":0.5}`, "[NULL 0.5]"),
+		rowsOf("", "{t timestamptz, t timestamp, t string}", `{"t":"1970-01-01T00:00:01Z"}`, "[1000000]",
+			`{"t":"1970-01-01T00:00:01"}`, "[NULL 1000000]", `{"t":"soon"}`, "[NULL NULL soon]",
+			`{"t":"1970-01-01T01:00:00\u002B01:00"}`, "[0 NULL NULL]"),
+		rowsOf("", "{t string}", `{"t":"soon"}`, "[soon]", `{"t":"1970-01-01T00:00:01Z"}`, "[1970-01-01T00:00:01Z]"),
+		rowsOf("", "{t json, t timestamp}", `{"t":["19700101T000001"]}`, `[["19700101T000001"]]`, `{"t":"19700101T000001"}`, "[NULL 1000000]"),
 	}
 }
 
@@ -89,6 +94,40 @@ func TestInferredRows(t *testing.T) {
 			wantText(t, pair[0], showRow(t, in.Fields, row), pair[1])
 		}
 		wantText(t, "the columns", showType(column.Type{Kind: column.Struct, Fields: in.Fields}), c.columns)
+	}
+}
+
+// inferMember returns the columns and the row for an object whose only member, v, has a JSON text.
+func inferMember(t *testing.T, text string) string {
+	object, err := jsonrows.Scan([]byte(`{"v":` + text + `}`))
+	wantError(t, err, "")
+	in := jsonrows.NewInference(nil, 1)
+	row := in.Row(object)
+	return showType(column.Type{Kind: column.Struct, Fields: in.Fields}) + " " + showRow(t, in.Fields, row)
+}
+
+func TestInferredTimes(t *testing.T) {
+	for want, texts := range map[string][]string{
+		"{v timestamptz} [1717156800000000]": {
+			"2024-05-31T12:00:00Z", "2024-05-31t12:00:00z", "2024-05-31T17:30:00+05:30", "2024-05-31T08:30:00.000-0330",
+			"2024-05-31T14:00:00+02", "2024-05-31T12:00:00-00:00", "20240531T120000Z", "20240531T110000-0100",
+		},
+		"{v timestamp} [1717156800500000]":     {"2024-05-31T12:00:00.5", "2024-05-31T12:00:00,5000009", "20240531T120000.50"},
+		"{v timestamptz} [-1]":                 {"1969-12-31T23:59:59.999999999999Z"},
+		"{v timestamptz} [-62135596800000000]": {"0001-01-01T00:00:00Z"},
+		"{v timestamp} [253402300799999999]":   {"9999-12-31T23:59:59.9999999"},
+	} {
+		for _, text := range texts {
+			wantText(t, text, inferMember(t, `"`+text+`"`), want)
+		}
+	}
+
+	for _, text := range []string{
+		"", "2024-05-31", "12:00:00", "1717156800", "2024-05-31T12:00", "2024-05-31 12:00:00", "2024-05-31T1:00:00Z", "2024-05-31T12:00:00.Z",
+		"2016-12-31T23:59:60Z", "2023-02-29T12:00:00Z", "2024-05-31T24:00:00", "2024-05-31T12:00:00+24:00", "2024-05-31T12:00:00+01:60",
+		"2024-05-31T12:00:00Z started", "0001-01-01T00:00:00+01:00", "9999-12-31T23:59:59-01:00",
+	} {
+		wantText(t, text, inferMember(t, `"`+text+`"`), "{v string} ["+text+"]")
 	}
 }
 

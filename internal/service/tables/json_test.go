@@ -66,3 +66,28 @@ func TestTheViewWarnsOfDeletesInAnEarlierBuildsJSON(t *testing.T) {
 		})
 	}
 }
+
+func TestAFieldsFirstColumnDecidesWhereLaterRoundsPutTimes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		const noon = `"2024-05-31T12:00:00Z"`
+		for _, value := range []string{
+			envelope("declared", "string", noon), `{"note":"soon","at":` + noon + `}`, `{"at":"never"}`,
+			fmt.Sprintf(`{"declared":%s,"note":%[1]s,"at":%[1]s}`, noon),
+		} {
+			f.sendValues(value)
+			f.sales(f.writer(nil))
+		}
+
+		f.expectColumns("declared string", "note string", "at timestamptz", "at_string string")
+		type sibling struct {
+			Text string `parquet:"at_string,optional"`
+		}
+		if got := fmt.Sprint(readRows[sibling](f, f.table())); strings.Contains(got, "2024") {
+			t.Errorf("at_string has a time: %s", got)
+		}
+		if got := fmt.Sprint(must(f.warehouse.Describe(t.Context(), orders)).Splits); !strings.Contains(got, "at and at_string") {
+			t.Errorf("got the splits %s", got)
+		}
+	})
+}

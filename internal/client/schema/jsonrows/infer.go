@@ -95,7 +95,9 @@ const maxExactInteger = 1 << 53
 var (
 	largeInteger = rows.Decimal{Precision: column.MaxPrecision}
 	// inferredKinds has the kinds of columns that a member can get. A Decimal is a largeInteger.
-	inferredKinds = []column.Kind{column.String, column.Double, column.Boolean, column.JSON, column.Decimal}
+	inferredKinds = []column.Kind{
+		column.String, column.Double, column.Boolean, column.JSON, column.Decimal, column.Timestamp, column.TimestampTZ,
+	}
 
 	errNoRoom = errors.New("the table has no room for a column of this value's type")
 )
@@ -173,7 +175,13 @@ func (in *Inference) set(name, text []byte) error {
 			return jsontree.ErrRepeatedName
 		}
 	}
+
 	kind, value, err := infer(text, in.find(fields, column.Double) < 0 && in.find(fields, column.Decimal) >= 0)
+	// A field that began as a string keeps its times there, so that free text and the tables of earlier builds do not split.
+	if kind == column.String && in.find(fields, column.String) != 0 {
+		kind, value = inferTime(value)
+	}
+
 	switch at := in.find(fields, kind); {
 	case err != nil || !value.Valid:
 		return err
