@@ -1,24 +1,57 @@
 package datafile
 
 import (
+	"math"
+
+	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/brolga-io/brolga/internal/client/schema/column"
 	"github.com/brolga-io/brolga/internal/service/tables/iceberg"
 )
 
-// maxDescribed is the number of top-level fields with statistics in the manifests, which keeps those of wide tables small.
+// maxDescribed is the number of top-level fields with statistics in the manifests, which keeps those of wide tables small. Later
+// timestamps have them too, up to twice that number in all, because a record may have its time in any position.
 const maxDescribed = 32
 
-// describe derives from a file's footer the statistics with which engines skip it.
-func describe(root *node, footer *format.FileMetaData) iceberg.DataFile {
+// doubleRange has the extremes of a column of doubles. Both are NaN if any value is.
+type doubleRange struct {
+	least, most float64
+	started     bool
+}
+
+func (r *doubleRange) add(f float64) {
+	if !r.started {
+		*r = doubleRange{f, f, true}
+	}
+	r.least, r.most = min(r.least, f), max(r.most, f)
+}
+
+// bounds returns nil unless all engines read the bounds alike. They disagree on the order of NaN, and on whether -0 is less than 0.
+// A wider range would not do, because Spark answers min and max from the bounds.
+func (r *doubleRange) bounds() (lower, upper []byte) {
+	if math.IsNaN(r.least) || r.least == 0 || r.most == 0 {
+		return nil, nil
+	}
+	return parquet.DoubleValue(r.least).Bytes(), parquet.DoubleValue(r.most).Bytes()
+}
+
+// describe returns the statistics with which engines skip a closed file.
+func (w *Writer) describe() iceberg.DataFile {
+	footer := w.file.File().Metadata()
 	var values, nulls []iceberg.Stat[int64]
 	var lower, upper []iceberg.Stat[[]byte]
-	for _, n := range root.children[:min(len(root.children), maxDescribed)] {
-		if n.children != nil {
+	for i, n := range w.root.children {
+		isTime := n.Type.Kind == column.Timestamp || n.Type.Kind == column.TimestampTZ
+		described := i < maxDescribed || (isTime && len(values) < 2*maxDescribed)
+		if n.children != nil || !described {
 			continue
 		}
+
 		total := combine(&n, footer.RowGroups)
+		if n.Type.Kind == column.Double { // the footer has no bounds for it
+			total.MinValue, total.MaxValue = w.doubles[n.first].bounds()
+		}
 		values = append(values, iceberg.Stat[int64]{FieldID: n.ID, Value: footer.NumRows})
 		nulls = append(nulls, iceberg.Stat[int64]{FieldID: n.ID, Value: total.NullCount})
 		if total.MinValue != nil && hasBounds(n.Type.Kind) {
@@ -26,6 +59,7 @@ func describe(root *node, footer *format.FileMetaData) iceberg.DataFile {
 			upper = append(upper, iceberg.Stat[[]byte]{FieldID: n.ID, Value: total.MaxValue})
 		}
 	}
+
 	return iceberg.DataFile{
 		Format: "PARQUET", Rows: footer.NumRows, ValueCounts: &values, NullCounts: &nulls, LowerBounds: &lower, UpperBounds: &upper,
 	}
@@ -34,7 +68,7 @@ func describe(root *node, footer *format.FileMetaData) iceberg.DataFile {
 // hasBounds reports whether Parquet and Iceberg encode the bounds of a kind alike, and the kind cannot widen. Not all engines can
 // read the bounds of an int that has become a long.
 func hasBounds(k column.Kind) bool {
-	return k == column.Long || k == column.Date || k == column.Timestamp || k == column.TimestampTZ
+	return k == column.Long || k == column.Double || k == column.Date || k == column.Timestamp || k == column.TimestampTZ
 }
 
 // combine returns the statistics of a column across row groups.

@@ -53,6 +53,8 @@ type Writer struct {
 	file *parquet.GenericWriter[any]
 	size int64 // of the file, after the last batch
 
+	doubles []doubleRange // by column
+
 	batch                   [][]parquet.Value // by column
 	rowStart                []int             // by column, where the current row starts in the batch
 	rowValues               int
@@ -74,7 +76,9 @@ func NewWriter(schema iceberg.Schema, limit int64) *Writer {
 	w.batch = make([][]parquet.Value, w.root.end)
 	w.rowStart = make([]int, w.root.end)
 	w.longest = make([]int, w.root.end)
+	w.doubles = make([]doubleRange, w.root.end)
 	w.pageSize = pageBytes / max(w.root.end, 16)
+
 	layout := parquet.NewSchema("table", newGroup(w.root.children))
 	// Spark's vectorized reader supports only version 1 pages and their encodings.
 	options := []parquet.WriterOption{
@@ -223,12 +227,15 @@ func (w *Writer) writeColumn(index int, values []parquet.Value) error {
 	for i, v := range values {
 		if v.Kind() == parquet.ByteArray {
 			data += len(v.ByteArray())
+		} else if v.Kind() == parquet.Double { // a null has no kind
+			w.doubles[index].add(v.Double())
 		}
 		if v.RepetitionLevel() == 0 {
 			rowStart = i
 		}
 		longest = max(longest, i-rowStart)
 	}
+
 	paged := min(data+len(values)*pageValueBytes, w.pageSize) // a write ends at most one page
 	w.retained += int64((longest-w.longest[index])*listItemBytes + paged*pageIndexBytes/w.pageSize)
 	w.longest[index] = longest
@@ -309,7 +316,7 @@ func (w *Writer) Close() (iceberg.DataFile, []byte, error) {
 	if err := errors.Join(w.Flush(), w.file.Close()); err != nil {
 		return iceberg.DataFile{}, nil, err
 	}
-	file := describe(&w.root, w.file.File().Metadata())
+	file := w.describe()
 	file.Bytes = int64(w.out.Len())
 	return file, w.out.Bytes(), nil
 }
