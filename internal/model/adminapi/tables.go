@@ -52,10 +52,12 @@ type TableContents struct {
 	Columns []TableColumn `json:"columns,omitempty"`
 	Splits  []TableSplit  `json:"splits,omitempty"`
 	View    *TableView    `json:"view,omitempty"`
+	// TakenNames is set with Columns. It has a warning for each field whose column could not get the field's name.
+	TakenNames []string `json:"takenNames,omitempty"`
 }
 
 // OmitColumns removes the columns and everything that is derived from them.
-func (c *TableContents) OmitColumns() { c.Columns, c.Splits, c.View = nil, nil, nil }
+func (c *TableContents) OmitColumns() { c.Columns, c.Splits, c.View, c.TakenNames = nil, nil, nil, nil }
 
 // TableProgress is what only a table's writer knows.
 type TableProgress struct {

@@ -53,7 +53,7 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p 
 	}
 	all, forSpark := joiner{dialect: duckDB()}, joiner{dialect: spark()}
 	all.members(scope{}, t.fields)
-	contents.Splits = all.splits
+	contents.Splits, contents.TakenNames = all.splits, all.takenNames
 	contents.View = &adminapi.TableView{DuckDB: t.query(&joiner{dialect: duckDB()}), Spark: t.query(&forSpark)}
 
 	warn := func(applies bool, text string) {
@@ -229,8 +229,9 @@ type scope struct {
 // joiner writes the expressions that join split columns, and notes what it finds.
 type joiner struct {
 	dialect
-	splits  []adminapi.TableSplit
-	omitted bool // a column was left out because of its name
+	splits     []adminapi.TableSplit
+	takenNames []string
+	omitted    bool // a column was left out because of its name
 }
 
 // members returns the columns of a struct, and whether they need any join. A joined column has the name of its first part.
@@ -240,6 +241,8 @@ func (j *joiner) members(s scope, columns []iceberg.Field) (all []output, change
 			j.omitted = true
 			continue
 		}
+
+		j.noteTakenName(s, parts[0], columns)
 		if sql := j.join(s, parts); sql != "" {
 			all = append(all, output{parts[0].Name, sql})
 			changed = true
@@ -253,6 +256,23 @@ func (j *joiner) members(s scope, columns []iceberg.Field) (all []output, change
 		}
 	}
 	return all, changed
+}
+
+// noteTakenName adds a warning if a field's first column has a suffix, because a query for the field's name then reads something else.
+func (j *joiner) noteTakenName(s scope, first iceberg.Field, columns []iceberg.Field) {
+	field, _ := first.Origin()
+	preferred := iceberg.PreferredName(field)
+	if !strings.HasPrefix(first.Name, preferred+"_") {
+		return
+	}
+
+	reason := "reserved"
+	if i := iceberg.IndexOfName(columns, preferred); i >= 0 {
+		other, _ := columns[i].Origin()
+		reason = fmt.Sprintf("taken: the field %q is in the column %s", other, s.path+columns[i].Name)
+	}
+	j.takenNames = append(j.takenNames,
+		fmt.Sprintf("The field %q is in the column %s, because its name is %s.", field, s.path+first.Name, reason))
 }
 
 func groupByField(columns []iceberg.Field) (groups [][]iceberg.Field) {

@@ -65,6 +65,35 @@ func TestSimilarNamesAreNoSplit(t *testing.T) {
 	}
 }
 
+func TestATakenNameIsAnnounced(t *testing.T) {
+	number := func(name string) column.Field { return fieldOfKind(name, column.Int) }
+	const taken = ", because its name is taken: the field "
+	for want, fields := range map[string][]column.Field{
+		"": {number("a.b"), number(""), number("n"), fieldOfKind("n", column.JSON)},
+
+		`The field "price" is in the column price_int` + taken + `"Price" is in the column Price.`: {number("Price"), number("price")},
+		`The field "a_b" is in the column a_b_int` + taken + `"a.b" is in the column a_b.`:         {number("a.b"), number("a_b")},
+		`The field "a.b" is in the column a_b_int` + taken + `"a_b" is in the column a_b.`:         {number("a_b"), number("a.b")},
+		`The field "kafka_key" is in the column kafka_key_int, because its name is reserved.`:      {number("kafka_key")},
+		`The field "n_int" is in the column n_int_int` + taken + `"n" is in the column n_int.`: {
+			fieldOfKind("n", column.String), number("n"), number("n_int"),
+		},
+		`The field "n" is in the column items[].n_int` + taken + `"N" is in the column items[].N.`: {
+			fieldOfKind("items", column.List, fieldOfKind("element", column.Struct, number("N"), number("n"))),
+		},
+	} {
+		contents := describeFields(t, progress{}, fields...)
+		if got := strings.Join(contents.TakenNames, "\n"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+
+		contents.OmitColumns()
+		if contents.TakenNames != nil {
+			t.Errorf("a user who may not read the topic sees %q", contents.TakenNames)
+		}
+	}
+}
+
 func TestOnlyDebeziumsOpDeletes(t *testing.T) {
 	kinds := map[string]column.Kind{"op": column.String, "user": column.String, "ts_ms": column.Long}
 	for names, want := range map[string]bool{

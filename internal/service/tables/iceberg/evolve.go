@@ -154,21 +154,32 @@ func holdsJSON(t column.Type) bool {
 	return t.Kind == column.JSON
 }
 
-// freeName returns the name for a field's new column. Engines ignore case, and take a dot for a path into a struct.
-func freeName(columns []Field, f column.Field, topLevel bool) string {
-	base := strings.Map(func(r rune) rune {
+// PreferredName returns the name that a field's column gets unless it is taken. Engines take a dot for a path into a struct.
+func PreferredName(field string) string {
+	return strings.Map(func(r rune) rune {
 		if r == '.' || unicode.IsControl(r) {
 			return '_'
 		}
 		return r
-	}, cmp.Or(f.Name, "_"))
+	}, cmp.Or(field, "_"))
+}
+
+// IndexOfName returns the index of the column that a name selects in engines, which ignore case, or -1.
+func IndexOfName(columns []Field, name string) int {
+	name = strings.ToLower(name)
+	return slices.IndexFunc(columns, func(c Field) bool { return strings.ToLower(c.Name) == name })
+}
+
+// freeName returns the name for a field's new column.
+func freeName(columns []Field, f column.Field, topLevel bool) string {
+	base := PreferredName(f.Name)
 	taken := func(name string) bool {
-		name = strings.ToLower(name)
-		return topLevel && isReserved(name) || slices.ContainsFunc(columns, func(c Field) bool { return strings.ToLower(c.Name) == name })
+		return (topLevel && isReserved(strings.ToLower(name))) || IndexOfName(columns, name) >= 0
 	}
 	if !taken(base) {
 		return base
 	}
+
 	base += "_" + string(f.Type.Kind)
 	name := base
 	for n := 2; taken(name); n++ {
