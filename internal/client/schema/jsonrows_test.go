@@ -131,6 +131,31 @@ func TestInferredTimes(t *testing.T) {
 	}
 }
 
+func TestJSONTextIsReadableByEveryEngine(t *testing.T) {
+	nested := func(n int) string { return strings.Repeat("[", n) + strings.Repeat("]", n) }
+	number := func(n int) string { return "[0, " + strings.Repeat("9", n) + "]" }
+	name := func(n int) string { return `{"a":1, "` + strings.Repeat("n", n) + `":1}` }
+	for _, text := range []string{
+		`["\ud83d\ude00", "\\ud83d", "\u0000", 1e999, {"a":1,"a":2}]`, nested(1000), number(1000), name(50_000),
+		`{"long":"` + strings.Repeat("9", 60_000) + `"}`,
+	} {
+		wantText(t, "readable JSON", inferMember(t, text), "{v json} ["+text+"]")
+	}
+
+	const encoding, limits = "not valid UTF-8", "the JSON has more than"
+	for text, want := range map[string]string{
+		`["cut \ud83d"]`: encoding, `{"\uDE00":1}`: encoding, `["\ud83d\u0041"]`: encoding, "[\"\xed\xa0\xbd\"]": encoding,
+		nested(1001): limits, number(1001): limits, name(50_001): limits,
+	} {
+		if got := inferMember(t, text); !strings.Contains(got, want) {
+			t.Errorf("%.30s: got %.100s, want %q", text, got, want)
+		}
+	}
+	if _, got := checkRows(t, parse(t, schema.JSON, "{}"), []byte(name(50_001))); !strings.Contains(got, limits) {
+		t.Errorf("a long name with a schema: got %.100s", got)
+	}
+}
+
 func FuzzInferredRows(f *testing.F) {
 	for _, c := range inferredCases() {
 		for pair := range slices.Chunk(c.records, 2) {

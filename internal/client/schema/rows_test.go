@@ -12,6 +12,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/brolga-io/brolga/internal/client/schema"
 	"github.com/brolga-io/brolga/internal/client/schema/column"
 	"github.com/brolga-io/brolga/internal/client/schema/jsonrows"
@@ -51,7 +53,8 @@ func showValue(t testing.TB, typ column.Type, v column.Value) string {
 	case column.Float, column.Double:
 		text, valid = fmt.Sprint(v.Float), typ.Kind == column.Double || math.IsNaN(v.Float) || float64(float32(v.Float)) == v.Float
 	case column.String, column.JSON:
-		text, valid = string(v.Bytes), utf8.Valid(v.Bytes) && (typ.Kind == column.String || json.Valid(v.Bytes))
+		text = string(v.Bytes)
+		valid = utf8.Valid(v.Bytes) && (typ.Kind == column.String || jsontext.Value(v.Bytes).IsValid(jsontext.AllowDuplicateNames(true)))
 	case column.Binary:
 		text = fmt.Sprintf("%x", v.Bytes)
 	case column.Decimal:

@@ -76,11 +76,13 @@ func columnOf(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
 	case slices.Contains([]string{"union", "record", "array", "map"}, n.kind):
 		return rows.Primitive(column.JSON, func(in *rowInput) (column.Value, error) {
 			in.out, in.replaced = nil, false
-			err := in.value(n)
-			if err == nil && in.replaced {
-				err = rows.ErrUTF8
+			if err := in.value(n); err != nil {
+				return column.Value{}, err
 			}
-			return rows.JSON(in.out), err
+			if in.replaced {
+				return column.Value{}, rows.ErrUTF8
+			}
+			return rows.JSON(in.out)
 		}), nil
 	}
 	return logicalColumn(n, scalarColumn(n)), nil

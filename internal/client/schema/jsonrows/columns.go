@@ -174,7 +174,10 @@ func readJSON(v *jsontree.Value) (column.Value, error) {
 	if v == nil {
 		return column.Value{}, nil
 	}
-	return rows.JSON(jsontree.Style{}.Append(nil, v)), checkValid(v)
+	if err := checkValid(v); err != nil {
+		return column.Value{}, err
+	}
+	return rows.JSON(jsontree.Style{}.Append(nil, v))
 }
 
 // maxSchemaNodes bounds the memory for parsing an envelope's schema. It leaves 50 JSON values for each column of a full table.

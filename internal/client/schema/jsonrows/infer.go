@@ -210,7 +210,7 @@ func infer(text []byte, preferDecimal bool) (column.Kind, column.Value, error) {
 		contents, err := unquote(text)
 		return column.String, rows.Bytes(contents), err
 	case '{', '[':
-		value, err := rows.Text(text)
+		value, err := rows.JSON(text)
 		return column.JSON, value, err
 	}
 	return inferNumber(string(text), preferDecimal)

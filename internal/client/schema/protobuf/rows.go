@@ -70,8 +70,12 @@ func (r *rowReader) readJSON(v protoreflect.Value) (column.Value, error) {
 	if err := r.row.Reserve((r.decoder.names - before) * rows.JSONExpansion); err != nil {
 		return column.Value{}, err
 	}
+
 	text, err := r.decoder.marshal(v.Message().Interface(), true)
-	return rows.JSON(text), err
+	if err != nil {
+		return column.Value{}, err
+	}
+	return rows.JSON(text)
 }
 
 // field returns a column that reads a field from its message.

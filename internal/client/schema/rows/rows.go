@@ -264,11 +264,3 @@ func Text(b []byte) (column.Value, error) {
 	}
 	return Bytes(b), nil
 }
-
-// JSON returns the value for compact JSON text. JSON's null is the column's null.
-func JSON(text []byte) column.Value {
-	if string(text) == "null" {
-		return column.Value{}
-	}
-	return Bytes(text)
-}
