@@ -110,19 +110,22 @@ func (ds *decoders) findEnvelope(object jsonrows.Object) (*decoder, []byte, erro
 		return nil, nil, nil
 	}
 	ds.makeRoom()
-	d, known := ds.envelopes[string(text)]
-	if !known {
-		d = &decoder{label: "Kafka Connect schema"}
-		d.Decoder, d.err = jsonrows.Connect(text)
-		ds.bytes += d.size() + 2*len(text)
-		ds.envelopes[string(text)] = d
+	if d := ds.envelopes[string(text)]; d != nil {
+		return d, payload, nil
 	}
-	switch {
-	case errors.Is(d.err, jsonrows.ErrNotConnect):
+
+	// A rejected schema is not cached, because its text can be as large as a record.
+	const label = "Kafka Connect schema"
+	columns, err := jsonrows.Connect(text)
+	if errors.Is(err, jsonrows.ErrNotConnect) {
 		return nil, nil, nil
-	case d.err != nil:
-		return nil, nil, fmt.Errorf("%s: %w", d.label, d.err)
+	} else if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", label, err)
 	}
+
+	d := &decoder{Decoder: columns, label: label}
+	ds.bytes += d.size() + 2*len(text)
+	ds.envelopes[string(text)] = d
 	return d, payload, nil
 }
 

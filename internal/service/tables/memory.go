@@ -25,6 +25,14 @@ func limitsFor(target int64) limits {
 	}
 }
 
+// pausedRecord identifies a record that did not fit in memory, and the circumstances that decided so.
+type pausedRecord struct {
+	fingerprint
+	tableUUID string
+	rawJSON   bool
+	limits    limits
+}
+
 // pausedError says what does not fit in the writer's memory. Unlike after a blockedError, the table is still maintained.
 type pausedError string
 

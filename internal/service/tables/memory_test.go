@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/client/schema/jsonrows"
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/health"
 	"github.com/brolga-io/brolga/internal/service/tables/iceberg"
@@ -110,6 +112,72 @@ func TestARecordThatDoesNotFitPausesItsPartition(t *testing.T) {
 				t.Errorf("%s, with more memory: got %+v", phase, status)
 			}
 		})
+	}
+}
+
+func TestAPausedRecordIsDecodedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		f.sendBatch(f.avroList(`"int"`, 50_000))
+		w := f.writer(nil)
+		w.limits.decoding = 1 << 20
+		first := f.reach(w, adminapi.TableBlocked)
+
+		f.onLookup = func() { t.Error("the record's schema was needed again") }
+		if again := f.reach(w, adminapi.TableBlocked); again.Problem != first.Problem {
+			t.Errorf("got %q, want %q", again.Problem, first.Problem)
+		}
+	})
+}
+
+func TestAPausedEnvelopeIsCopiedOnceJSONColumnsAreOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := withFakeBroker(t)
+		f.want = []string{envelope("price", "double", "["+numbered("%d", 20_000)+"]")}
+		f.sendValues(f.want...)
+		w := f.writer(nil)
+		w.limits.decoding = 1 << 20
+		f.reach(w, adminapi.TableBlocked)
+
+		f.rawJSON = true
+		f.expectExact(w)
+	})
+}
+
+func TestRejectedEnvelopeSchemasAreNotCached(t *testing.T) {
+	for _, size := range []int{1, 3 << 20} {
+		var cache decoders
+		cache.findEnvelope(must(jsonrows.Scan([]byte(`{"payload":1,"schema":{"doc":"` + strings.Repeat("x", size) + `"}}`))))
+		if len(cache.envelopes) > 0 {
+			t.Errorf("a schema with %d bytes of documentation is cached", size)
+		}
+	}
+}
+
+func TestCachedEnvelopeSchemasAreAccountedFor(t *testing.T) {
+	liveHeap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	for opening, closing := range map[string]string{
+		`"type":"struct","fields":[{"field":"n",`: "}]", `"type":"array","items":{`: "}", `"type":"map","keys":{"type":"string"},"values":{`: "}",
+	} {
+		field := `{"field":"f%d",` + strings.Repeat(opening, 11) + `"type":"string"` + strings.Repeat(closing, 11) + "}"
+		cache, before := decoders{maxBytes: 1 << 30}, liveHeap()
+		for width := 70; width < 80; width++ {
+			text := `{"payload":{},"schema":{"type":"struct","fields":[` + numbered(field, width) + `]}}`
+			if d, _, err := cache.findEnvelope(must(jsonrows.Scan([]byte(text)))); d == nil {
+				t.Fatalf("%s was rejected: %v", opening, err)
+			}
+		}
+
+		if used := liveHeap() - before; used > cache.bytes {
+			t.Errorf("%s: the cache holds %d bytes, but counts %d", opening, used, cache.bytes)
+		}
+		runtime.KeepAlive(&cache)
 	}
 }
 

@@ -27,12 +27,14 @@ const (
 // errDisabled ends the round of a table that is no longer this writer's.
 var errDisabled = errors.New("the table was stopped or has another writer")
 
-// round copies the next records of a topic with one commit. Nothing of it is used by the next round.
+// round copies the next records of a topic with one commit. The next round uses nothing of it but paused.
 type round struct {
 	w        *Writer
 	source   *source
 	rawJSON  bool          // see Topic
 	busyTime time.Duration // at most maxBusyTime
+	// paused is the job's.
+	paused map[int32]pausedRecord
 	// table is the latest version that the round knows, or nil.
 	table *iceberg.Table
 	// verified is set once the table is known to belong to the source.
@@ -193,7 +195,7 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 		if time.Since(began) > maxReadTime { // each record may need a request to the registry
 			err = errRoundFull
 		} else if err = r.makeRoom(ctx); err == nil {
-			err = r.rows.add(ctx, record, c.unreadable)
+			err = r.addRecord(ctx, record, c.unreadable)
 		}
 		if errors.Is(err, column.ErrMemory) {
 			if pause := pausedAt(r.source.name, partition, record.Offset); r.pause == nil || pause.Error() < r.pause.Error() {
@@ -205,6 +207,7 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 		}
 		last, next = record, record.Offset+1
 	}
+
 	if last != nil && c.unreadable == nil {
 		r.progress.LastRecords[partition] = fingerprintOf(last)
 	}
@@ -213,6 +216,21 @@ func (r *round) addChunk(ctx context.Context, partition int32, c *chunk) (err er
 	}
 	if next > r.progress.Positions[partition].Offset {
 		r.progress.Positions[partition] = c.positionAt(next)
+	}
+	return err
+}
+
+// addRecord is like rows.add, but does not decode a record again that has paused its partition. Each attempt would fill the memory.
+func (r *round) addRecord(ctx context.Context, record *kgo.Record, unreadable error) error {
+	identify := func() pausedRecord { return pausedRecord{fingerprintOf(record), r.table.UUID, r.rawJSON, r.w.limits} }
+	if earlier, paused := r.paused[record.Partition]; paused && earlier == identify() {
+		return column.ErrMemory
+	}
+	delete(r.paused, record.Partition)
+
+	err := r.rows.add(ctx, record, unreadable)
+	if errors.Is(err, column.ErrMemory) {
+		r.paused[record.Partition] = identify()
 	}
 	return err
 }

@@ -80,6 +80,8 @@ type job struct {
 	published         string        // the progress that the group has
 	failures          int           // consecutive rounds
 	maintenanceFailed bool          // since the last complete cleanup
+	// paused has the record at which each partition waits for more memory.
+	paused map[int32]pausedRecord
 }
 
 // precedes reports whether j is visited before other. It lets a small table overtake large ones.
@@ -160,7 +162,7 @@ func (w *Writer) updateJobsLocked() {
 		j := w.jobs[topic.Name]
 		if j == nil {
 			starting := adminapi.TableProgress{State: adminapi.TableStarting, Lag: -1}
-			j = &job{status: adminapi.Table{Topic: topic.Name, TableProgress: starting}, fresh: time.Now()}
+			j = &job{status: adminapi.Table{Topic: topic.Name, TableProgress: starting}, fresh: time.Now(), paused: map[int32]pausedRecord{}}
 		}
 		j.topic = topic
 		jobs[topic.Name] = j

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/client/schema/jsontree"
 	"github.com/brolga-io/brolga/internal/client/schema/limit"
+	"github.com/brolga-io/brolga/internal/client/schema/rows"
 )
 
 var errTruncated = errors.New("the record ends unexpectedly")
@@ -167,6 +168,9 @@ type decoder struct {
 	exact    bool // even if plain is set, a union of several types names its branch
 	replaced bool // out has U+FFFD in place of invalid UTF-8; set only if exact is
 	out      []byte
+
+	row      *rows.Builder // if set, accounts for the memory of out
+	reserved int           // the length of out that row knows of
 }
 
 func (d *decoder) value(n *node) error {
@@ -174,6 +178,7 @@ func (d *decoder) value(n *node) error {
 		return d.budget.Err()
 	}
 	defer d.budget.Leave()
+
 	var err error
 	switch n.kind {
 	case "union":
@@ -207,8 +212,14 @@ func (d *decoder) value(n *node) error {
 	default:
 		err = d.leaf(n)
 	}
+
 	if err == nil && len(d.out) > limit.RecordSize {
 		return limit.Errorf("the record is larger than %d bytes as JSON", limit.RecordSize)
+	}
+	if err == nil && d.row != nil {
+		// Names and nulls take no bytes of the payload, so its size does not bound the text. A buffer exists twice while it grows.
+		err = d.row.Reserve(2 * (len(d.out) - d.reserved))
+		d.reserved = len(d.out)
 	}
 	return err
 }

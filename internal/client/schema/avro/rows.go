@@ -42,7 +42,7 @@ func (s *Schema) Rows([]int) (*column.Decoder, error) {
 		return v, in.end()
 	}
 	return rows.Decoder(b, root, func(payload []byte) (*rowInput, error) {
-		return &rowInput{decoder: decoder{input: newInput(s.root, payload), plain: true, exact: true}}, nil
+		return &rowInput{decoder: decoder{input: newInput(s.root, payload), plain: true, exact: true, row: b}}, nil
 	})
 }
 
@@ -75,7 +75,7 @@ func columnOf(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
 		}), err
 	case slices.Contains([]string{"union", "record", "array", "map"}, n.kind):
 		return rows.Primitive(column.JSON, func(in *rowInput) (column.Value, error) {
-			in.out, in.replaced = nil, false
+			in.out, in.reserved, in.replaced = nil, 0, false
 			if err := in.value(n); err != nil {
 				return column.Value{}, err
 			}
@@ -112,6 +112,9 @@ func recordColumn(b *rows.Builder, n *node, path rows.Path) (rowColumn, error) {
 	return c.Connect(n.name), err
 }
 
+// seenKeyBytes estimates an entry in the set of a map's keys.
+const seenKeyBytes = 48
+
 var errRepeatedKey = rows.Unfit(errors.New("the map has this key twice"))
 
 func mapColumn(b *rows.Builder, n *node, value rowColumn) rowColumn {
@@ -126,7 +129,7 @@ func mapColumn(b *rows.Builder, n *node, value rowColumn) rowColumn {
 			}
 			seen[string(name)] = true
 			in.key = name
-			if err := key.Add(b, in); err != nil {
+			if err := cmp.Or(b.Reserve(seenKeyBytes), key.Add(b, in)); err != nil {
 				return err
 			}
 			return value.Add(b, in)

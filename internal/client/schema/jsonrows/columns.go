@@ -32,11 +32,19 @@ var (
 	Any     = rows.Primitive(column.JSON, readJSON)
 )
 
+// Estimates of the memory for a tree.
+const (
+	textCopies  = 3   // the text, and two more of a string while its escapes are replaced
+	nodeBytes   = 100 // a jsontree.Value, and its place in its parent
+	memberBytes = 140 // in addition for a member of an object: its name, and its entry in the index
+)
+
 // Decoder returns the decoder for the root of a schema.
 func Decoder(row *rows.Builder, root Column) (*column.Decoder, error) {
 	return rows.Decoder(row, root, func(payload []byte) (*jsontree.Value, error) {
-		const nodeBytes = 80
-		if err := row.Reserve(len(payload) + min(maxNodes(payload), limit.Values)*nodeBytes); err != nil {
+		nodes := min(maxNodes(payload), limit.Values)
+		members := min(bytes.Count(payload, []byte(":")), nodes)
+		if err := row.Reserve(len(payload)*textCopies + nodes*nodeBytes + members*memberBytes); err != nil {
 			return nil, err
 		}
 		return jsontree.ParseExact(string(payload))

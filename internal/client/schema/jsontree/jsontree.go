@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/brolga-io/brolga/internal/client/schema/limit"
 )
@@ -118,6 +119,12 @@ func StripComments(text string) string {
 	return out.String() + text[start:]
 }
 
+// These errors do not quote the input, so that all Invalid values of a tree share their texts.
+var (
+	errUTF8         = errors.New("the string is not valid UTF-8")
+	errNumberLength = limit.Errorf("a number has more than %d digits", limit.NumberLength)
+)
+
 // parser reads text that is known to be valid JSON.
 type parser struct {
 	text   string
@@ -138,39 +145,19 @@ func (p *parser) string() (string, error) {
 	end := closingQuote(p.text, p.pos)
 	quoted := p.text[p.pos : end+1]
 	p.pos = end + 1
-	if p.exact && (!utf8.ValidString(quoted) || hasLoneSurrogate(quoted)) {
-		return "", errors.New("the string is not valid UTF-8")
+	if p.exact && !utf8.ValidString(quoted) {
+		return "", errUTF8
 	}
 	if !strings.Contains(quoted, `\`) {
 		return quoted[1 : len(quoted)-1], nil
 	}
-	var s string
-	err := json.Unmarshal([]byte(quoted), &s)
-	return s, err
-}
 
-// hasLoneSurrogate reports whether a string literal has an escape that encoding/json would replace with U+FFFD.
-func hasLoneSurrogate(quoted string) bool {
-	const size = len(`\u0000`)
-	escaped := func(i int) rune {
-		if !strings.HasPrefix(quoted[i:], `\u`) {
-			return 0
-		}
-		unit, _ := strconv.ParseUint(quoted[i+2:i+size], 16, 16)
-		return rune(unit)
+	// With an error, the result is complete, but has U+FFFD for half of a surrogate pair.
+	contents, err := jsontext.AppendUnquote(make([]byte, 0, len(quoted)), quoted)
+	if err != nil && p.exact {
+		return "", errUTF8
 	}
-	for i := 0; i < len(quoted); i++ {
-		if quoted[i] != '\\' {
-			continue
-		}
-		if first := escaped(i); utf16.IsSurrogate(first) {
-			if i += size; utf16.DecodeRune(first, escaped(i)) == utf8.RuneError {
-				return true
-			}
-		}
-		i++
-	}
-	return false
+	return string(contents), nil
 }
 
 func (p *parser) value() (*Value, error) {
@@ -250,7 +237,7 @@ func CheckNumber(text string) error {
 		exponent, _ = strconv.Atoi(text[i+1:]) // saturates on overflow
 	}
 	if len(text) > limit.NumberLength || exponent > limit.NumberLength || exponent < -limit.NumberLength {
-		return limit.Errorf("the number %s has more than %d digits", limit.Truncate(text, 30), limit.NumberLength)
+		return errNumberLength
 	}
 	return nil
 }

@@ -48,6 +48,7 @@ const valueCost = limit.Steps / limit.Values
 const (
 	messageBytes = 400 // a dynamic message has two maps
 	valueBytes   = 32
+	fieldBytes   = 48 // in addition for a field's entries in those maps
 )
 
 func wireType(kind protoreflect.Kind) protowire.Type {
@@ -165,6 +166,10 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 		return 0, s.budget.Err()
 	}
 	s.memory += valueBytes
+	if written != nil && !written.IsList() {
+		s.memory += fieldBytes
+	}
+
 	data = data[:size]
 	switch typ {
 	case protowire.BytesType:
@@ -179,6 +184,7 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 		}
 		return 0, fmt.Errorf("a value of type %s cannot be read as %s", describe(written), describe(read))
 	}
+
 	var reader, writer protoreflect.MessageDescriptor
 	if read != nil {
 		reader = read.Message()

@@ -27,8 +27,9 @@ func JSON(text []byte) (column.Value, error) {
 	if string(text) == "null" {
 		return column.Value{}, nil
 	}
-	if len(text) <= maxJSONNumberBytes && !bytes.Contains(text, []byte(`\u`)) { // only its encoding can be wrong
-		return Text(text)
+	// A short text cannot reach a limit, and this check allocates no decoder.
+	if len(text) <= maxJSONNumberBytes && jsontext.Value(text).IsValid(jsontext.AllowDuplicateNames(true)) {
+		return Bytes(text), nil
 	}
 
 	decoder := jsontext.NewDecoder(bytes.NewBuffer(slices.Clip(text)), jsontext.AllowDuplicateNames(true))
