@@ -106,7 +106,7 @@ func (d TableDescription) Warnings() (all []string) {
 		for _, gap := range t.Gaps {
 			add("The table has a gap: ", gap.String())
 		}
-		all = slices.Concat(all, t.Omissions, t.TakenNames)
+		all = append(all, t.Omissions...)
 		for _, split := range t.Splits {
 			add("", split.String())
 		}
@@ -144,7 +144,7 @@ func (d TableDescription) Views() []TableQuery {
 // ViewWarnings returns the reasons why the view may differ from the current state of the topic's keys. The table must have a view.
 func (d TableDescription) ViewWarnings() []string {
 	t := d.Table
-	all := slices.Concat(t.View.Warnings, t.Omissions, t.TakenNames)
+	all := slices.Concat(t.View.Warnings, t.Omissions)
 	if t.Retention {
 		all = append(all, "table.retention.ms drops or has dropped old rows, so keys that have not changed since are missing.")
 	}

@@ -46,18 +46,16 @@ type TableContents struct {
 	Lost bool `json:"lost,omitempty"`
 	// Retention is set in a description if the table has table.retention.ms, or if that has ever dropped rows.
 	Retention bool `json:"retention,omitempty"`
-	// Omissions says, in a description, why columns may lack values that the records have.
+	// Omissions says, in a description, why columns may lack values that the records have. It may name fields.
 	Omissions []string `json:"omissions,omitempty"`
 	// Columns, Splits and View are set only in the description of a single table.
 	Columns []TableColumn `json:"columns,omitempty"`
 	Splits  []TableSplit  `json:"splits,omitempty"`
 	View    *TableView    `json:"view,omitempty"`
-	// TakenNames is set with Columns. It has a warning for each field whose column could not get the field's name.
-	TakenNames []string `json:"takenNames,omitempty"`
 }
 
 // OmitColumns removes the columns and everything that is derived from them.
-func (c *TableContents) OmitColumns() { c.Columns, c.Splits, c.View, c.TakenNames = nil, nil, nil, nil }
+func (c *TableContents) OmitColumns() { c.Columns, c.Splits, c.View, c.Omissions = nil, nil, nil, nil }
 
 // TableProgress is what only a table's writer knows.
 type TableProgress struct {

@@ -53,7 +53,8 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p 
 	}
 	all, forSpark := joiner{dialect: duckDB()}, joiner{dialect: spark()}
 	all.members(scope{}, t.fields)
-	contents.Splits, contents.TakenNames = all.splits, all.takenNames
+	contents.Splits = all.splits
+	contents.Omissions = append(contents.Omissions, all.takenNames...)
 	contents.View = &adminapi.TableView{DuckDB: t.query(&joiner{dialect: duckDB()}), Spark: t.query(&forSpark)}
 
 	warn := func(applies bool, text string) {

@@ -83,13 +83,13 @@ func TestATakenNameIsAnnounced(t *testing.T) {
 		},
 	} {
 		contents := describeFields(t, progress{}, fields...)
-		if got := strings.Join(contents.TakenNames, "\n"); got != want {
+		if got := strings.Join(contents.Omissions, "\n"); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 
 		contents.OmitColumns()
-		if contents.TakenNames != nil {
-			t.Errorf("a user who may not read the topic sees %q", contents.TakenNames)
+		if contents.Omissions != nil {
+			t.Errorf("a user who may not read the topic sees %q", contents.Omissions)
 		}
 	}
 }
