@@ -85,27 +85,62 @@ func (s *shop) awaitView(query, want string) {
 	})
 }
 
-func TestDebeziumTutorial(t *testing.T) {
-	harness.FullOnly(t)
-	const page = "docs/tutorials/debezium.md"
-	s := newShop(t)
-	connectPort := fmt.Sprint(harness.FreePort(t))
+const debeziumTutorial = "docs/tutorials/debezium.md"
+
+// open follows the tutorial until the table has its first rows, with further settings for the connector. next returns the remaining
+// code blocks in turn.
+func (s *shop) open(settings ...string) (next func() string) {
+	connectPort := fmt.Sprint(harness.FreePort(s.t))
 	addresses := strings.NewReplacer("localhost:9092", s.Bootstrap(), "8083", connectPort, "5433", s.port)
-	blocks := harness.CodeBlocks(t, page)
-	next := func() string {
+	blocks := harness.CodeBlocks(s.t, debeziumTutorial)
+	next = func() string {
 		text := addresses.Replace(blocks[0].Text)
 		blocks = blocks[1:]
 		return text
 	}
+
 	s.serve(next(), s.port)
 	s.await("pg_isready -h localhost -p "+s.port+" || true", "accepting")
 	s.shell(next())
-	for _, name := range []string{"/worker.properties", "/shop.properties"} {
-		check(t, os.WriteFile(s.dir+name, []byte(next()), 0o600))
-	}
+
+	check(s.t, os.WriteFile(s.dir+"/worker.properties", []byte(next()), 0o600))
+	check(s.t, os.WriteFile(s.dir+"/shop.properties", []byte(next()+"\n"+strings.Join(settings, "\n")), 0o600))
 	s.shell(next())
 	s.serve(next(), connectPort)
 	s.await(next(), `current +3 +0 `)
+	return next
+}
+
+func TestFlattenedDebezium(t *testing.T) {
+	harness.FullOnly(t)
+	// Without a schema, a decimal would be base64.
+	for schemas, decimals := range map[string]string{"true": "precise", "false": "string"} {
+		t.Run("schemas="+schemas, func(t *testing.T) {
+			s := newShop(t)
+			const converter = "org.apache.kafka.connect.json.JsonConverter"
+			s.open("transforms=flatten", "transforms.flatten.type=io.debezium.transforms.ExtractNewRecordState",
+				"key.converter="+converter, "key.converter.schemas.enable="+schemas,
+				"value.converter="+converter, "value.converter.schemas.enable="+schemas, "decimal.handling.mode="+decimals)
+
+			s.psql(`INSERT INTO orders SELECT n, nullif('pizza ' || n % 5, 'pizza 0'), n / 7.0 FROM generate_series(100, 299) n;
+				UPDATE orders SET total = total / -3 WHERE id % 2 = 0;
+				DELETE FROM orders WHERE id % 3 = 0;
+				UPDATE orders SET id = id + 5000 WHERE id % 7 = 0;
+				INSERT INTO orders VALUES (3, 'back again', NULL);`)
+			s.awaitView("SELECT id::INT, pizza, total FROM shop_public_orders_current ORDER BY id", s.psql("SELECT * FROM orders ORDER BY id"))
+
+			const deletes = `SELECT count(kafka_value) > 0 FROM lake.kafka."shop.public.orders" WHERE kafka_tombstone`
+			if got := s.run("sql", s.view("shop.public.orders", "duckdb")+deletes); got != "| True |\n" {
+				t.Errorf("Debezium has sent no delete with a value: %s", got)
+			}
+		})
+	}
+}
+
+func TestDebeziumTutorial(t *testing.T) {
+	harness.FullOnly(t)
+	s := newShop(t)
+	next := s.open()
 	s.shell(next())
 	s.await(next(), `(?s)after.total and after.total_decimal.*current +11 +0 `)
 	if warnings := s.shell(next()); warnings != "" {
@@ -113,7 +148,7 @@ func TestDebeziumTutorial(t *testing.T) {
 	}
 	query := next()
 	const source = "SELECT * FROM orders ORDER BY id"
-	text, err := os.ReadFile("../../" + page)
+	text, err := os.ReadFile("../../" + debeziumTutorial)
 	check(t, err)
 	got := s.run("sql", s.shell("cat view.sql")+query)
 	if want := s.psql(source); got != want || !strings.Contains(string(text), "---|\n"+got+"\n") {

@@ -83,8 +83,9 @@ func TestGuideAndOfferedQueries(t *testing.T) {
 	s := newStudent(t)
 	s.run("sh", `brolga topic create orders
 		brolga produce orders --key 7 --value '{"id":7,"pizza":"funghi","price":9.5,"ordered":1717156800000,"address":{"city":"Oslo"}}'
-		brolga produce orders --key 8 --value '{"id":8,"pizza":"funghi","price":9}'`)
-	s.follow("docs/use/tables.md", `\| funghi \| 18.5 \|\n\| 7 \| 2024-05-31 12:00:00 \| Oslo \|.*were deleted.*table.enable`)
+		brolga produce orders --key 8 --value '{"id":8,"pizza":"funghi","price":9,"time":"2024-05-31T12:30:00Z"}'`)
+	s.follow("docs/use/tables.md",
+		`\| funghi \| 18.5 \|\n\| 1 \|\n\| 7 \| 2024-05-31 12:00:00 \| Oslo \|.*\n\| funghi \|\n.*were deleted.*table.enable`)
 
 	s.run("sh", "brolga topic create shop.big-orders; brolga produce shop.big-orders --value ada; brolga table create shop.big-orders")
 	var table struct{ Queries []struct{ Text string } }

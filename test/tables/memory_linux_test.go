@@ -138,3 +138,52 @@ func TestHeavyTablesFitASmallBroker(t *testing.T) {
 		p.expect(direct, "kafka_partition,kafka_offset", "kafka_error IS NULL", want)
 	}
 }
+
+// TestCraftedEnvelopesFitASmallBroker copies oversized schemas beside a record whose tree is far larger than its text.
+func TestCraftedEnvelopesFitASmallBroker(t *testing.T) {
+	harness.FullOnly(t)
+	const limitMiB = 256
+	t.Setenv("GOMEMLIMIT", fmt.Sprint(limitMiB*2/3, "MiB"))
+	c := newCluster(t)
+	b := harness.Start(t, c.tableSettings()...)
+	c.Fleet = fleet.External(b.Address)
+	p := c.createTopic("crafted")
+
+	list := func(format string, n int) string {
+		items := make([]string, n)
+		for i := range items {
+			items[i] = strings.ReplaceAll(format, "#", fmt.Sprint(i))
+		}
+		return strings.Join(items, ",")
+	}
+	deep := strings.Repeat(`"type":"struct","fields":[{"field":"n",`, 11) + `"type":"string"` + strings.Repeat("}]", 11)
+	start := `{"schema":{"type":"struct","fields":[{"field":"l","type":"array","items":{"type":"struct","fields":[` +
+		list(`{"field":"c#",`+deep+"}", 900) + `]}}]},`
+	undeclared := list("{"+list(`"\n#":1000000000000000000000e999`, 17)+"}", 27_700)
+	records := []*kgo.Record{
+		kgo.StringRecord(start + `"payload":{}}`),
+		kgo.StringRecord(start + `"payload":{"l":[` + list("{}", 380) + `],"z":[` + undeclared + `]}}`),
+	}
+	oversized := func(size int) []byte {
+		return []byte(`{"schema":{"doc":"` + strings.Repeat("x", size) + `"},"payload":1}`)
+	}
+	key, value := oversized(8<<20), oversized(16<<20-100)
+	for range 12 {
+		records = append(records, &kgo.Record{Partition: 1, Key: key}, &kgo.Record{Partition: 2, Value: value})
+	}
+
+	producer := c.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1), kgo.ProducerBatchMaxBytes(17<<20),
+		kgo.ProducerBatchCompression(kgo.ZstdCompression()), kgo.DefaultProduceTopic(p.name))
+	for _, record := range records {
+		check(t, producer.ProduceSync(t.Context(), record).FirstErr())
+	}
+	(&student{cluster: c}).run("sh", "brolga topic alter crafted --yes --set "+enable)
+	p.ends = [partitions]int64{1, 12, 12} // the large tree pauses its partition
+	p.await()
+
+	peak := peakMiB(t, b.Pid())
+	t.Logf("the peak was %d MiB", peak)
+	if peak > limitMiB {
+		t.Errorf("the broker has used more than %d MiB", limitMiB)
+	}
+}

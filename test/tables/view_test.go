@@ -101,6 +101,8 @@ func TestViewHasTheCurrentState(t *testing.T) {
 		}},
 		{"flattened", "__deleted", "a,false", []change{
 			{0, 1, "a", `{"__deleted":"false"}`}, {0, 1, "b", `{"__deleted":"true"}`}, {0, 1, "c", `{"__op":"d"}`},
+			{0, 1, "d", `{"__deleted":"false"}`}, {0, 1, "d", "null"},
+			{0, 1, "e", `{"__deleted":"false"}`}, {0, 1, "e", `{"schema":{"type":"string","optional":true},"payload":null}`},
 		}},
 		{
 			"splits", "n, r.n, element_at(numbers, 1), element_at(items, 1).n, prices['k'], named['k'].n, element1 IS NULL, topic_rank",
