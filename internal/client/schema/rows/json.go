@@ -27,9 +27,10 @@ func JSON(text []byte) (column.Value, error) {
 	if string(text) == "null" {
 		return column.Value{}, nil
 	}
-	// A short text cannot reach a limit, and this check allocates no decoder.
-	if len(text) <= maxJSONNumberBytes && jsontext.Value(text).IsValid(jsontext.AllowDuplicateNames(true)) {
-		return Bytes(text), nil
+
+	// Most texts need no second parse: they are too short to reach a limit, and have no escape that could be a surrogate.
+	if len(text) <= maxJSONNumberBytes && !bytes.Contains(text, []byte(`\ud`)) && !bytes.Contains(text, []byte(`\uD`)) {
+		return Text(text)
 	}
 
 	decoder := jsontext.NewDecoder(bytes.NewBuffer(slices.Clip(text)), jsontext.AllowDuplicateNames(true))
