@@ -55,7 +55,10 @@ type TableContents struct {
 }
 
 // OmitColumns removes the columns and everything that is derived from them.
-func (c *TableContents) OmitColumns() { c.Columns, c.Splits, c.View, c.Omissions = nil, nil, nil, nil }
+func (c *TableContents) OmitColumns() {
+	c.Columns, c.Splits, c.View = nil, nil, nil
+	c.Omissions = nil
+}
 
 // TableProgress is what only a table's writer knows.
 type TableProgress struct {
