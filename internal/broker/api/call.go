@@ -122,9 +122,9 @@ type connState struct {
 
 	// The remaining fields are used only while the cluster has client quotas.
 	held           *heldProduce
-	hasProduced    bool // a Produce request has been received
-	prepaid        bool // the next Produce request has already been charged
-	fetchThrottled bool // the last fetch was throttled
+	hasProduced    bool          // a Produce request has been received
+	prepaid        bool          // the next Produce request has already been charged
+	fetchThrottled time.Duration // the throttle times since the last admitted fetch
 	fetchTurns     replica.Turns
 }
 

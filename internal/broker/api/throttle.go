@@ -157,10 +157,11 @@ func (a *API) throttleForwarded(c *Call, resp wire.Message, out *server.Response
 // fetch on that connection may then exceed the quota, because it has waited for its bytes. Kafka repeats the same check, which
 // starves a consumer whose next batch is larger than the whole burst.
 type fetchQuota struct {
-	limit   quota.Limit
-	call    *Call
-	waited  bool // the connection has been muted for its previous fetch
-	charged int
+	limit    quota.Limit
+	call     *Call
+	waited   time.Duration // how long the connection has been muted since its last admitted fetch
+	charged  int
+	withheld bool // admit has refused the records
 }
 
 // beginFetchQuota returns nil if the client has no quota.
@@ -171,18 +172,22 @@ func (a *API) beginFetchQuota(c *Call) *fetchQuota {
 	}
 	st := stateOf(c.Conn)
 	q := &fetchQuota{limit: l, call: c, waited: st.fetchThrottled}
-	st.fetchThrottled = false
+	st.fetchThrottled = 0
 	return q
 }
 
 // admit charges the records of a Fetch response, and reports whether they may be sent.
 func (q *fetchQuota) admit(bytes int) bool {
-	tryCharge := q.limit.TryCharge
-	if q.waited {
-		tryCharge = q.limit.TryChargeAfterWait
+	var wait time.Duration
+	if q.waited > 0 {
+		wait = q.limit.TryChargeAfterWait(bytes, q.waited)
+	} else {
+		wait = q.limit.TryCharge(bytes)
 	}
-	if wait := tryCharge(bytes); wait > 0 {
+
+	if wait > 0 {
 		q.throttle(wait)
+		q.withheld = true
 		return false
 	}
 	q.charged = bytes
@@ -190,11 +195,16 @@ func (q *fetchQuota) admit(bytes int) bool {
 }
 
 func (q *fetchQuota) throttle(wait time.Duration) {
-	q.call.quotas.throttle, stateOf(q.call.Conn).fetchThrottled = wait, wait > 0
+	q.call.quotas.throttle, stateOf(q.call.Conn).fetchThrottled = wait, q.waited+wait
 }
 
-// end charges the rest of the encoded response.
-func (q *fetchQuota) end(out *server.Response) { q.limit.Record(out.Len() - q.charged) }
+// end charges the rest of the encoded response. One without its records is free, or many waiting consumers could use up their quota
+// by asking.
+func (q *fetchQuota) end(out *server.Response) {
+	if !q.withheld {
+		q.limit.Record(out.Len() - q.charged)
+	}
+}
 
 // restrictShareFetch limits a ShareFetch to the quota. Acquired records cannot be withheld, because they would be locked
 // without being delivered. A request over the quota therefore acquires none, but its acknowledgements are applied.
@@ -202,7 +212,7 @@ func (q *fetchQuota) restrictShareFetch(req *wire.ShareFetchRequest) {
 	allowed, exceeded := q.limit.Allowance()
 	req.MaxBytes = min(req.MaxBytes, allowed)
 	req.MinBytes = min(req.MinBytes, allowed)
-	if exceeded && (!q.waited || q.limit.TryChargeAfterWait(0) > 0) {
+	if exceeded && !q.admit(0) {
 		req.MaxRecords, req.MaxWaitMs = 0, 0
 	}
 }
@@ -212,5 +222,11 @@ func (q *fetchQuota) chargeShareFetch(got *share.Fetch) {
 	for i := range got.Parts {
 		q.charged += got.Parts[i].Records.Len()
 	}
+
+	if q.withheld { // it keeps the throttle time that admit has set
+		q.limit.Record(q.charged)
+		return
+	}
+	q.waited = 0
 	q.throttle(q.limit.Charge(q.charged))
 }

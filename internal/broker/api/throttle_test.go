@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -375,4 +377,33 @@ func TestAlterClientQuotas(t *testing.T) {
 	check(wire.ClusterAuthorizationFailed)
 	n.apply(allow(3, int8(auth.Cluster), auth.ClusterName, auth.AlterConfigs))
 	check(wire.None)
+}
+
+func TestManyWaitingConsumersGetTheirWholeQuota(t *testing.T) {
+	withQuotas(t, func(t *testing.T, b *dataBroker) {
+		const rate, duration = 2000, 3 * time.Minute
+		b.client().produceThrottle(1600)
+		b.setQuota(quota.Fetch, rate)
+
+		var fetched atomic.Int64
+		var consumers sync.WaitGroup
+		end := time.Now().Add(duration)
+		for range 30 {
+			c := b.client()
+			consumers.Go(func() {
+				for time.Now().Before(end) {
+					var resp wire.FetchResponse
+					c.roundTrip(fetchFrom("t", 0, 0), 12, &resp)
+					for _, topic := range resp.Responses {
+						fetched.Add(int64(len(topic.Partitions[0].Records)))
+					}
+				}
+			})
+		}
+		consumers.Wait()
+
+		if ratio := float64(fetched.Load()) / duration.Seconds() / rate; ratio < 0.9 || ratio > 1.1 {
+			t.Errorf("the rate is %.3f of the quota", ratio)
+		}
+	})
 }

@@ -71,7 +71,7 @@ func TestReconnectingConsumersStayWithinTheQuota(t *testing.T) {
 				consumers.Go(func() {
 					wait := l.TryCharge(1000)
 					time.Sleep(wait)
-					if wait == 0 || l.TryChargeAfterWait(1000) == 0 {
+					if wait == 0 || l.TryChargeAfterWait(1000, wait) == 0 {
 						fetched.Add(1000)
 					}
 				})
@@ -81,6 +81,47 @@ func TestReconnectingConsumersStayWithinTheQuota(t *testing.T) {
 		}
 
 		if rate := float64(fetched.Load()) / time.Since(begin).Seconds(); rate > 1000 {
+			t.Errorf("the consumers fetched %.0f bytes per second, with a quota of 1000", rate)
+		}
+	})
+}
+
+// fetch waits, as a consumer does, until a batch is admitted.
+func fetch(l *Limit, bytes int) {
+	var waited time.Duration
+	for wait := l.TryCharge(bytes); wait > 0; wait = l.TryChargeAfterWait(bytes, waited) {
+		time.Sleep(wait)
+		waited += wait
+	}
+}
+
+func TestConsumersThatShareAQuotaTakeTurns(t *testing.T) {
+	inBubble(t, func(t *testing.T, f *fixture) {
+		f.set("user", Fetch, 1000)
+		l := f.limit(Fetch, "u", "c")
+
+		var consumers sync.WaitGroup
+		var fetched atomic.Int64
+		begin := time.Now()
+		for i := range 24 { // one batch for each takes 29 s
+			bytes := 900
+			if i == 0 {
+				bytes = 8000
+			}
+			consumers.Go(func() {
+				for time.Sleep(time.Duration(i) * 37 * time.Millisecond); time.Since(begin) < 10*time.Minute; {
+					asked := time.Now()
+					fetch(l, bytes)
+					fetched.Add(int64(bytes))
+					if waited := time.Since(asked); waited > time.Minute {
+						t.Errorf("consumer %d waited %v for a batch", i, waited)
+					}
+				}
+			})
+		}
+		consumers.Wait()
+
+		if rate := float64(fetched.Load()) / time.Since(begin).Seconds(); rate < 950 || rate > 1050 {
 			t.Errorf("the consumers fetched %.0f bytes per second, with a quota of 1000", rate)
 		}
 	})

@@ -53,10 +53,10 @@ func (l *Limit) TryCharge(units int) time.Duration {
 	return wait
 }
 
-// TryChargeAfterWait is like TryCharge for a connection that has waited out its throttle time, and may therefore exceed the quota.
-// If many connections have waited at once, they could run up a debt that expires before it is paid. So they wait again unless the usage
-// can drain within the quota window. A batch that is larger than the burst never could, and counts as the burst.
-func (l *Limit) TryChargeAfterWait(units int) time.Duration {
+// TryChargeAfterWait is like TryCharge for a connection that has waited out throttle times of this total, and may therefore exceed the
+// quota. If many have waited at once, they could run up a debt that expires before it is paid. So they wait again while the debt
+// is too large, whatever the size of their batches.
+func (l *Limit) TryChargeAfterWait(units int, waited time.Duration) time.Duration {
 	p := l.pool
 	if p == nil {
 		return 0
@@ -64,8 +64,12 @@ func (l *Limit) TryChargeAfterWait(units int) time.Duration {
 	b := p.lock(l)
 	defer p.mu.Unlock()
 
-	if b.backlog+min(float64(units)/b.rate, p.burst) > p.length() {
-		return p.throttleLocked(b, b.backlog)
+	// The allowed debt grows with the wait, to at most half of the window, so the connection that has waited longest returns first.
+	// A queue would be fair too, but the places of closed connections would be another debt.
+	seniority := waited.Seconds() / (waited + time.Minute).Seconds()
+	allowed := seniority * p.length() / 2
+	if wait := b.debt(&p.window) - allowed; wait > p.sample { // shorter waits would make consumers poll the broker
+		return p.throttleLocked(b, wait)
 	}
 	b.add(&p.window, float64(units))
 	return 0

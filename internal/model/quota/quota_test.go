@@ -114,9 +114,8 @@ func TestAchievedRate(t *testing.T) {
 						time.Sleep(100 * time.Microsecond)
 						if !withhold {
 							time.Sleep(l.Charge(size))
-						} else if wait := l.TryCharge(size); wait > 0 {
-							time.Sleep(wait)
-							want(t, "throttle time after waiting", l.TryChargeAfterWait(size), 0)
+						} else {
+							fetch(l, size)
 						}
 					}
 					if ratio := float64(total) / 30 / rate; math.Abs(ratio-1) > 0.04 {
