@@ -14,7 +14,6 @@ package api
 // of them from the response). Clients cannot write to internal topics, regardless of their client ID.
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/broker/api/flow"
@@ -123,7 +122,7 @@ func (r *produceRun) Stage(frame []byte) error {
 		return err
 	}
 	if row := r.api.produceRow; q.version < row.min || q.version > row.max {
-		return fmt.Errorf("%w: Produce version %d", server.ErrUnsupportedRequest, q.version)
+		return row.versionError("Produce", q.version)
 	}
 	if r.api.listenerKind(r.conn.Listener()) != wire.BrokerListener {
 		return errListener

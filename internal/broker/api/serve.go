@@ -137,5 +137,14 @@ func (a *API) rowFor(c *Call) (*served, error) {
 	if h.APIKey == wire.APIKeyApiVersions {
 		return nil, nil
 	}
-	return nil, fmt.Errorf("%w: %s version %d", server.ErrUnsupportedRequest, api.Name, h.APIVersion)
+	return nil, r.versionError(api.Name, h.APIVersion)
+}
+
+// versionError returns the error for a version that the row does not serve.
+func (r *served) versionError(apiName string, version int16) error {
+	kind := server.ErrUnsupportedRequest
+	if version >= 0 && version < r.min {
+		kind = server.ErrOutdatedRequest
+	}
+	return fmt.Errorf("%w: %s version %d", kind, apiName, version)
 }

@@ -26,3 +26,18 @@ func TestLogNamesTheVersionOfAnOutdatedRequest(t *testing.T) {
 		conn.Close()
 	}
 }
+
+// A client could flood the log if each of its versions gave a different line.
+func TestLogOmitsAnInventedVersion(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir())
+	defer n.stop()
+
+	conn := must(net.Dial("tcp", n.address()))(t)
+	defer conn.Close()
+	must(conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, &kmsg.FetchRequest{Version: 999}, 1)))(t)
+	waittest.Until(t, "the log line", func() bool { return strings.Contains(n.text.String(), "unsupported API or version") })
+	if strings.Contains(n.text.String(), "version 999") {
+		t.Errorf("the log has the version:\n%s", n.text)
+	}
+}

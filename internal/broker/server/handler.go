@@ -1,6 +1,9 @@
 package server
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // Handler processes the requests of all connections. Its methods are never called concurrently for the same connection.
 type Handler interface {
@@ -38,9 +41,12 @@ var ErrNotReady = errors.New("request is not ready to be staged")
 // ErrSASLRequired is returned by Handler.Serve if a client sends a request instead of authenticating.
 var ErrSASLRequired = errors.New("unexpected request before authentication")
 
-// ErrUnsupportedRequest is wrapped by a Handler's error for an API or version that it does not serve. That error is logged, and should
-// name both.
+// ErrUnsupportedRequest is wrapped by a Handler's error for an API or version that it does not serve.
 var ErrUnsupportedRequest = errors.New("unsupported API or version")
+
+// ErrOutdatedRequest is the ErrUnsupportedRequest for a version that Kafka has removed. Only this error's text is logged: there are few
+// such versions, so a client cannot use them to defeat the suppression of repeated lines.
+var ErrOutdatedRequest = fmt.Errorf("%w", ErrUnsupportedRequest)
 
 // Run is a sequence of staged requests from one connection that are committed together. The server calls Stage one or
 // more times, then Commit, and finally OnQueued.

@@ -256,8 +256,10 @@ func (s *Server) logClose(c *Conn, err error) {
 		s.log.Info("Failed authentication (SSL handshake failed)", "listener", c.listener, "from", c.ip, "err", handshake.err)
 	case errors.Is(err, ErrSASLRequired):
 		s.log.Info("Closed connection: the listener requires SASL; check the client's security.protocol", "listener", c.listener, "from", c.ip)
+	case errors.Is(err, ErrOutdatedRequest):
+		s.log.Info("Closed connection: outdated request; upgrade the client", "err", err, "listener", c.listener, "from", c.ip)
 	case errors.Is(err, ErrUnsupportedRequest):
-		s.log.Info("Closed connection: check the client's version and protocol settings", "err", err, "listener", c.listener, "from", c.ip)
+		s.log.Info("Closed connection: unsupported API or version; see brolga client-errors", "listener", c.listener, "from", c.ip)
 	case errors.As(err, &tooLarge):
 		s.log.Warn("Closed connection: the request exceeds a limit; some limits are lower on a node with less than 1 GiB of memory",
 			"limit", tooLarge.Limit, "max", tooLarge.Max, "listener", c.listener, "from", c.ip)
