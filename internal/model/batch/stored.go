@@ -16,10 +16,10 @@ const maxStoredOutput = 1 << 30
 // result of Rewrite. It is a quarter of the heap target, or of 1 GiB if there is none.
 func storedBudget() int64 { return cmp.Or(fair.HeapTarget(), 1<<30) / 4 }
 
-// checkBudget returns an error if a buffer of size bytes is too large for a stored batch of batchSize bytes. OutputCap is allowed on any
-// node, because a producer could otherwise stop compaction with a valid batch.
+// checkBudget returns an error if a buffer of size bytes is too large for a stored batch of batchSize bytes. Even a small node allows
+// 64 MiB more than the batch itself, because it accepts that from any producer.
 func checkBudget(what string, size, batchSize int) error {
-	if int64(size) <= OutputCap(batchSize) || int64(size) <= storedBudget() {
+	if size <= batchSize+minOutputCap || int64(size) <= storedBudget() {
 		return nil
 	}
 	return errorf(TooLarge, "%s of %d bytes exceeds the memory budget", what, size)

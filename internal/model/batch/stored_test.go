@@ -79,7 +79,7 @@ func TestStoredBatchMayHavePadding(t *testing.T) {
 }
 
 func TestUnreadableBatchIsNeverSkipped(t *testing.T) {
-	plain, large, largeRecords := numbered(5, 10), numbered(5, 14<<20), numbered(1, 65<<20)
+	plain, large, largeRecords := numbered(5, 10), numbered(5, 14<<20), numbered(1, 66<<20)
 	stream := appendCompressed(nil, plain[HeaderSize:], Gzip, DefaultLevel)
 	unreadable := map[string][]byte{
 		"truncated":    packed(Gzip, plain, stream[:12]),
@@ -87,7 +87,8 @@ func TestUnreadableBatchIsNeverSkipped(t *testing.T) {
 		"bad record":   packed(None, plain, bytes.Repeat([]byte{1}, 50)),
 		"large window": packed(Zstd, large, javaZstd(27, large[HeaderSize:])),
 	}
-	largeRecord := packed(Zstd, largeRecords, javaZstd(23, largeRecords[HeaderSize:]))
+	// With its padding, this batch is within OutputCap.
+	largeRecord := packed(Gzip, largeRecords, append(appendCompressed(nil, largeRecords[HeaderSize:], Gzip, 1), make([]byte, 1<<20)...))
 
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 30))
 	for _, b := range [][]byte{unreadable["large window"], largeRecord} {

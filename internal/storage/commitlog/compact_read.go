@@ -2,6 +2,7 @@ package commitlog
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/brolga-io/brolga/internal/base/vfs"
 	"github.com/brolga-io/brolga/internal/model/batch"
@@ -68,6 +69,9 @@ func (p *compactionPass) buffer(n int64) []byte {
 // batch were skipped, purging a later tombstone would bring back its keys.
 func (p *compactionPass) decodeError(s *segment, pos, offset int64, err error) error {
 	if e := (*batch.Error)(nil); errors.As(err, &e) {
+		if e.Kind == batch.TooLarge {
+			return fmt.Errorf("failed to read the batch at offset %d: %w", offset, err)
+		}
 		// The CRC is valid, so every replica has the same batch. Leave seg unset, so that MarkCorrupt does not start a
 		// repair.
 		return &CorruptError{File: p.l.path(s.base, logSuffix), Position: pos, Offset: offset, Reason: e.Message}
