@@ -144,6 +144,17 @@ func TestDecodersReserveWhatTheyAllocate(t *testing.T) {
 	}
 }
 
+// Debezium writes a database's JSON column as one string.
+func TestPunctuationInAStringReservesNoValues(t *testing.T) {
+	decoder, err := jsonrows.Connect([]byte(`{"type":"string"}`))
+	wantError(t, err, "")
+	payload := fmt.Appendf(nil, "%q", generateJSON("map", "1", 3))
+
+	decoder.MaxMemory = 5 * int64(len(payload))
+	_, err = decoder.Decode(payload)
+	wantError(t, err, "")
+}
+
 // JSON without a schema reserves nothing, so its memory must follow from the size of the record, which the table writer limits.
 func TestInferenceAllocatesInProportionToTheRecord(t *testing.T) {
 	for _, container := range []string{"array", "map"} {

@@ -3,7 +3,6 @@
 package jsonrows
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/base64"
 	"errors"
@@ -42,18 +41,17 @@ const (
 // Decoder returns the decoder for the root of a schema.
 func Decoder(row *rows.Builder, root Column) (*column.Decoder, error) {
 	return rows.Decoder(row, root, func(payload []byte) (*jsontree.Value, error) {
-		nodes := min(maxNodes(payload), limit.Values)
-		members := min(bytes.Count(payload, []byte(":")), nodes)
-		if err := row.Reserve(len(payload)*textCopies + nodes*nodeBytes + members*memberBytes); err != nil {
+		if err := row.Reserve(len(payload) * textCopies); err != nil {
 			return nil, err
 		}
-		return jsontree.ParseExact(string(payload))
-	})
-}
 
-// maxNodes returns an upper bound for the number of values below the root of a JSON text.
-func maxNodes(text []byte) int {
-	return bytes.Count(text, []byte(",")) + bytes.Count(text, []byte("[")) + bytes.Count(text, []byte("{"))
+		text := string(payload)
+		nodes, members := jsontree.Count(text)
+		if err := row.Reserve(min(nodes, limit.Values)*nodeBytes + min(members, limit.Values)*memberBytes); err != nil {
+			return nil, err
+		}
+		return jsontree.ParseExact(text)
+	})
 }
 
 // Struct is like rows.Struct for objects. A member with any other name makes the row partial.
@@ -191,6 +189,8 @@ func readJSON(v *jsontree.Value) (column.Value, error) {
 // maxSchemaNodes bounds the memory for parsing an envelope's schema. It leaves 50 JSON values for each column of a full table.
 const maxSchemaNodes = 50 * column.MaxColumns
 
+var errSchemaSize = limit.Errorf("the schema has more than %d bytes or %d values", limit.SchemaSize, maxSchemaNodes)
+
 // ErrNotConnect means that a JSON text is not a schema of Kafka Connect.
 var ErrNotConnect = errors.New("not a Kafka Connect schema")
 
@@ -198,10 +198,15 @@ var ErrNotConnect = errors.New("not a Kafka Connect schema")
 // those of the same schema in Avro. A null stays null, even if its field has a default. The error is ErrNotConnect or wraps
 // limit.ErrExceeded.
 func Connect(schema []byte) (*column.Decoder, error) {
-	if len(schema) > limit.SchemaSize || maxNodes(schema) > maxSchemaNodes {
-		return nil, limit.Errorf("the schema has more than %d bytes or %d values", limit.SchemaSize, maxSchemaNodes)
+	if len(schema) > limit.SchemaSize {
+		return nil, errSchemaSize
 	}
-	tree, err := jsontree.Parse(string(schema))
+	text := string(schema)
+	if nodes, _ := jsontree.Count(text); nodes > maxSchemaNodes {
+		return nil, errSchemaSize
+	}
+
+	tree, err := jsontree.Parse(text)
 	if err != nil {
 		return nil, ErrNotConnect
 	}
@@ -212,6 +217,7 @@ func Connect(schema []byte) (*column.Decoder, error) {
 	} else if err != nil {
 		return nil, ErrNotConnect
 	}
+
 	read, name := root.Read, tree.Get("name").Str()
 	root.Read = func(v *jsontree.Value) (column.Value, error) {
 		row.Type = name

@@ -82,6 +82,21 @@ func checkDepth(text string) error {
 	return nil
 }
 
+// Count returns an upper bound for the number of values below the root of a JSON text, and the number of members of its objects.
+func Count(text string) (values, members int) {
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case '"':
+			i = closingQuote(text, i)
+		case ',', '[', '{':
+			values++
+		case ':':
+			members++
+		}
+	}
+	return values, members
+}
+
 // closingQuote returns the position of the quote that ends the string at text[i], or len(text).
 func closingQuote(text string, i int) int {
 	for i++; i < len(text) && text[i] != '"'; i++ {
