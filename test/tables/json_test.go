@@ -142,15 +142,17 @@ func TestEnginesReadAllJSONText(t *testing.T) {
 	readable := []string{
 		`"\ud83d\ude00"`, `"\u0000\uffff"`, "1e99999999999", "-0", `{"":1,"":2}`, nested(999), strings.Repeat("9", 1000), name(50_000),
 	}
-	unreadable := []string{`"\ud83d"`, `{"\ude00":1}`, "\"\xff\"", nested(1000), strings.Repeat("9", 1001), name(50_001)}
+	repaired := []string{`"\ud83d"`, `{"\ude00":1}`}
+	unreadable := []string{"\"\xff\"", nested(1000), strings.Repeat("9", 1001), name(50_001)}
 	var values []string
-	for _, member := range slices.Concat(readable, unreadable) {
+	for _, member := range slices.Concat(readable, repaired, unreadable) {
 		values = append(values, `{"doc":{"member":`+member+`,"k":"v"}}`)
 	}
 	s.createTopic("texts", enable).copyValues(values...)
 
 	const query = "SELECT concat_ws(' ', count(doc), count(%s), count(kafka_error)) AS counts FROM lake.kafka.texts"
-	want := fmt.Sprint(len(readable), len(readable), len(unreadable))
+	kept := len(readable) + len(repaired)
+	want := fmt.Sprint(kept, kept, len(repaired)+len(unreadable))
 	if got := s.run("sql", s.view("texts", "duckdb")+fmt.Sprintf(query, "doc->>'k'")); got != "| "+want+" |\n" {
 		t.Errorf("DuckDB: got %s, want %s", got, want)
 	}

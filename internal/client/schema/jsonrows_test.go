@@ -144,7 +144,7 @@ func TestJSONTextIsReadableByEveryEngine(t *testing.T) {
 
 	const encoding, limits = "not valid UTF-8", "the JSON has more than"
 	for text, want := range map[string]string{
-		`["cut \ud83d"]`: encoding, `{"\uDE00":1}`: encoding, `["\ud83d\u0041"]`: encoding, "[\"\xed\xa0\xbd\"]": encoding,
+		"[\"\\ud83d\xff\"]": encoding, `["\ud83d",` + nested(1000) + "]": limits, "[\"\xed\xa0\xbd\"]": encoding,
 		nested(1001): limits, number(1001): limits, name(50_001): limits,
 	} {
 		if got := inferMember(t, text); !strings.Contains(got, want) {
@@ -153,6 +153,17 @@ func TestJSONTextIsReadableByEveryEngine(t *testing.T) {
 	}
 	if _, got := checkRows(t, parse(t, schema.JSON, "{}"), []byte(name(50_001))); !strings.Contains(got, limits) {
 		t.Errorf("a long name with a schema: got %.100s", got)
+	}
+}
+
+func TestHalfOfASurrogatePairKeepsTheRestOfANestedValue(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"k":1, "s":"cut \ud83d"}`:    `{"k":1, "s":"cut \ufffd"}`,
+		`{"\uDE00":1}`:                 `{"\ufffd":1}`,
+		`["\ud83d\u0041\\ud83d"]`:      `["\ufffd\u0041\\ud83d"]`,
+		`["\ud83d\ud83d\ude00\ude00"]`: `["\ufffd\ud83d\ude00\ufffd"]`,
+	} {
+		wantText(t, text, inferMember(t, text), "{v json} ["+want+"] field v: half of a surrogate pair was replaced with U+FFFD")
 	}
 }
 
@@ -165,6 +176,7 @@ func FuzzInferredRows(f *testing.F) {
 	for _, text := range []string{"{", "{}{}", `{"a":1,}`, `{"a"}`, `{1:2}`, `{"a":NaN}`, `{"a":1]`, "[]", "{\"\xff\":[\"\xff\"]}"} {
 		f.Add(text)
 	}
+	f.Add(`{"a":["\ud83d\ude00\\\ud83d"]}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		data := []byte(text)
 		object, err := jsonrows.Scan(data)

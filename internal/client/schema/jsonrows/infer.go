@@ -183,7 +183,7 @@ func (in *Inference) set(name, text []byte) error {
 	}
 
 	switch at := in.find(fields, kind); {
-	case err != nil || !value.Valid:
+	case !value.Valid, err != nil && !errors.Is(err, errSurrogateReplaced):
 		return err
 	case at >= 0:
 		in.values[fields[at]] = value
@@ -196,7 +196,7 @@ func (in *Inference) set(name, text []byte) error {
 		in.addField(string(name), kind)
 		in.values[len(in.values)-1] = value
 	}
-	return nil
+	return err
 }
 
 // infer converts the JSON text of a member.
@@ -210,7 +210,7 @@ func infer(text []byte, preferDecimal bool) (column.Kind, column.Value, error) {
 		contents, err := unquote(text)
 		return column.String, rows.Bytes(contents), err
 	case '{', '[':
-		value, err := rows.JSON(text)
+		value, err := inferNested(text)
 		return column.JSON, value, err
 	}
 	return inferNumber(string(text), preferDecimal)
