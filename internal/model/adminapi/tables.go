@@ -48,6 +48,8 @@ type TableContents struct {
 	Retention bool `json:"retention,omitempty"`
 	// Omissions says, in a description, why columns may lack values that the records have. It may name fields.
 	Omissions []string `json:"omissions,omitempty"`
+	// GeneralOmissions has those of the Omissions that reveal nothing about fields, for OmitColumns.
+	GeneralOmissions []string `json:"-"`
 	// Columns, Splits and View are set only in the description of a single table.
 	Columns []TableColumn `json:"columns,omitempty"`
 	Splits  []TableSplit  `json:"splits,omitempty"`
@@ -57,7 +59,7 @@ type TableContents struct {
 // OmitColumns removes the columns and everything that is derived from them.
 func (c *TableContents) OmitColumns() {
 	c.Columns, c.Splits, c.View = nil, nil, nil
-	c.Omissions = nil
+	c.Omissions = c.GeneralOmissions
 }
 
 // TableProgress is what only a table's writer knows.

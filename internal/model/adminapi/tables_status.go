@@ -9,7 +9,7 @@ import (
 )
 
 // TableStatusOperation takes a TableQuery and returns a TableStatus. It covers the topics that the caller may DESCRIBE, and Columns,
-// Splits, View, Omissions and LastError require READ.
+// Splits, View, LastError and the Omissions that name fields require READ.
 const TableStatusOperation = "tables.status"
 
 // MaxTables limits each list in a TableStatus.

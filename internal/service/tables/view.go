@@ -49,12 +49,15 @@ func describeColumns(contents *adminapi.TableContents, schema iceberg.Schema, p 
 	if pathBytes(t.fields, 0) > maxPathBytes {
 		contents.View = &adminapi.TableView{Warnings: []string{"The names of the nested columns are too long to join them in a view."}}
 		contents.Omissions = append(contents.Omissions, contents.View.Warnings...)
+		contents.GeneralOmissions = contents.Omissions
 		return
 	}
+
 	all, forSpark := joiner{dialect: duckDB()}, joiner{dialect: spark()}
 	all.members(scope{}, t.fields)
 	contents.Splits = all.splits
-	contents.Omissions = append(contents.Omissions, all.takenNames...)
+	contents.GeneralOmissions = contents.Omissions
+	contents.Omissions = slices.Concat(contents.Omissions, all.takenNames)
 	contents.View = &adminapi.TableView{DuckDB: t.query(&joiner{dialect: duckDB()}), Spark: t.query(&forSpark)}
 
 	warn := func(applies bool, text string) {

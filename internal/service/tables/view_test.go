@@ -94,6 +94,20 @@ func TestATakenNameIsAnnounced(t *testing.T) {
 	}
 }
 
+func TestOmissionsWithoutNamesNeedNoReadPermission(t *testing.T) {
+	contents := adminapi.TableContents{Omissions: []string{"general"}}
+	schema, _, err := iceberg.Schema{}.Union(append(kafkaFields(), fieldOfKind("N", column.Int), fieldOfKind("n", column.Int)), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	describeColumns(&contents, schema, &progress{})
+
+	contents.OmitColumns()
+	if got := strings.Join(contents.Omissions, "\n"); got != "general" {
+		t.Errorf("got %q, want only the general omission", got)
+	}
+}
+
 func TestOnlyDebeziumsOpDeletes(t *testing.T) {
 	kinds := map[string]column.Kind{"op": column.String, "user": column.String, "ts_ms": column.Long}
 	for names, want := range map[string]bool{
