@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -161,7 +162,9 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 	go n.registrar.Run(n.publisher, n.fail)
 	go n.assigner.Run()
 	go n.runRecordDurability()
-	late := time.NewTimer(startupTimeout(n.cfg))
+
+	timeout := cmp.Or(n.o.joinTimeout, startupTimeout(n.cfg))
+	late := time.NewTimer(timeout)
 	defer late.Stop()
 	var fetched int64
 	for {
@@ -178,6 +181,7 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 		if n.registrar.Unfenced(image) {
 			return nil
 		}
+
 		select {
 		case <-changed:
 		case err := <-n.failed:
@@ -185,14 +189,24 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-late.C:
-			if now := n.metadataLog.FetchedBytes(); now > fetched {
-				fetched = now // the node is still catching up, which may take arbitrarily long on a slow link
-				late.Reset(startupTimeout(n.cfg))
-				continue
+			now := n.metadataLog.FetchedBytes()
+			catchingUp := now > fetched // this may take arbitrarily long on a slow link
+			if !catchingUp && !n.waitsForQuorum() {
+				return fmt.Errorf("The broker failed to join the cluster within %s. %s", timeout, n.registrar.Advice())
 			}
-			return fmt.Errorf("The broker failed to join the cluster within %s. %s", startupTimeout(n.cfg), n.registrar.Advice())
+			fetched = now
+			late.Reset(timeout)
 		}
 	}
+}
+
+// waitsForQuorum reports whether a broker with a new disk outwaits the default timeout, because it reaches a controller but no leader.
+func (n *Node) waitsForQuorum() bool {
+	limited := n.cfg.IsSet("initial.broker.registration.timeout.ms") || n.cfg.IsSet("server.max.startup.time.ms")
+	if limited || !n.identity.MayFormat {
+		return false
+	}
+	return n.metadataLog.Status().LeaderID < 0 && n.bootstrapOptions().Contact().Reached
 }
 
 // durationOr returns the value of a key in milliseconds if it is set, and defaultMs if not.

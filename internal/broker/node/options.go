@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
 	"github.com/brolga-io/brolga/internal/base/vfs"
@@ -54,6 +55,8 @@ type Options struct {
 	AutoFormatted bool
 	// SecretUsers are the users whose passwords the caller sets from a Kubernetes Secret at every start.
 	SecretUsers []string
+
+	joinTimeout time.Duration // replaces startupTimeout in tests
 }
 
 func (o Options) withDefaults() Options {

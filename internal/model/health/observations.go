@@ -185,6 +185,8 @@ type Contact struct {
 	Rejected, Running bool
 	// HasLeader is set if the node knows a leader or, unless it is Running, if any controller does.
 	HasLeader bool
+	// Reached is set if another controller answered without rejecting the node.
+	Reached bool
 }
 
 // BlockedGroup is a group that waits at the last stable offset of some partitions.

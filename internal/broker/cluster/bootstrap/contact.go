@@ -37,10 +37,11 @@ func (o Options) contactOf(results []controller) (result health.Contact) {
 			isSilent := peer.Refused(c.err) || (errors.As(c.err, &failed) && failed.Op == "dial")
 			peerAnswered = peerAnswered || !isSilent
 			result.Rejected = result.Rejected || peer.Rejected(c.err)
+			result.Reached = result.Reached || c.answered()
 		case c.NodeID == o.Config.NodeID() && len(c.Members) > 0: // an observer reports neither
 			result.Running, result.HasLeader = true, c.LeaderID >= 0
 		default:
-			peerAnswered = true
+			peerAnswered, result.Reached = true, true
 			peerHasLeader = peerHasLeader || c.LeaderID >= 0
 		}
 		answers = append(answers, c.address+": "+answer)
