@@ -112,6 +112,14 @@ func TestSecureComposeFile(t *testing.T) {
 			t.Errorf("%s without a login: %s", url, resp.Status)
 		}
 	}
+
+	for node, port := range map[string]string{"kafka1": "9404", "kafka2": "9405", "kafka3": "9406"} {
+		r := runInContainer(t, "kafka-console", "", "curl", "-s", node+":9404/metrics", node+":"+port+"/metrics")
+		if r.stdout != "" {
+			t.Errorf("another container can read the metrics of %s", node)
+		}
+	}
+
 	topics := func(bin, at, config string) []string {
 		return []string{
 			bin, "--bootstrap-server", at, "--command-config", config, "--create", "--topic", "t" + strings.ReplaceAll(at, ":", ""),
