@@ -31,7 +31,8 @@ func (c *call) clusterHistory(q view.HistoryQuery) (history.ClusterHistory, erro
 	case k.Source == sampler.SourceAdded:
 		h.LatencyProblem = "Broker metrics are not read from clusters that were added in the console."
 	case metrics.Problem() != nil:
-		h.LatencyProblem = "No broker has a metrics.listener that the console can reach. Apache Kafka does not support this setting."
+		h.LatencyProblem = "No broker has a metrics.listener that the console can reach. In a secured container, set " +
+			"KAFKA_METRICS_LISTENER. Apache Kafka does not support this setting."
 	case newest != nil && newest.Missing:
 		h.LatencyProblem = "The console cannot reach the metrics of some brokers, so latency omits them, and bytes in and out are unknown. " +
 			"Set their metrics.listener (KAFKA_METRICS_LISTENER in a container) to an address that it can reach."
