@@ -64,7 +64,7 @@ func (s Settings) rules() []rule {
 		{match: `KAFKACONFIGSANITIZERPATTERNS`, unless: `KAFKACONFIGSANITIZERENABLED=` + off,
 			refuse: "the console has its own rules for hiding secrets. Move other secrets to a config provider"},
 		{match: audits + `REQUIREAUDITTOPIC=` + on, refuse: "the console writes no audit topic. Remove it to audit to standard output"},
-		{match: audits + `(CONSOLEAUDITENABLED=` + on + `|LEVEL=ALTER.?ONLY$)`},
+		{match: audits + `(CONSOLEAUDITENABLED=` + on + `|\w*ENABLED=` + off + `|LEVEL=ALTER.?ONLY$)`},
 		{match: audits + `LEVEL=`, refuse: "the audit log records logins and changes, but not reads. Use ALTER_ONLY"},
 		{match: audits, ignore: "the audit log goes to standard output or KAFKA_AUDIT_LOG_FILE, and never to a topic"},
 		{match: `SERVERSSL(ENABLED|KEYSTORE|CERTIFICATE|BUNDLE)=|SERVERSSLCLIENTAUTH=need`, unless: `SERVERSSLENABLED=` + off,
