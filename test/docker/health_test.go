@@ -14,6 +14,7 @@ func TestToolContainerIsHealthy(t *testing.T) {
 	for name, args := range map[string][]string{
 		"sleep":                 {"brolga/brolga", "sleep", "600"},
 		"tail":                  {"--init", "--read-only", "--entrypoint", "tail", "brolga/brolga", "-f", "/dev/null"},
+		"help":                  {"brolga/brolga", "sh", "-c", "brolga server -h; exec sleep 600"},
 		"terminal":              {"-it", "brolga/brolga", "bash"},
 		"tools":                 {"-e", "KAFKA_BROKER_ID=ignored", "brolga/brolga", "sh", "-c", "cub; kafka-topics.sh --version; sleep 600"},
 		"Bitnami's entry point": {"brolga/brolga", "/entrypoint.sh", "sleep", "600"},

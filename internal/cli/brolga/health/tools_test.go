@@ -14,7 +14,7 @@ func TestHoldsOnlyTools(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -27,12 +27,23 @@ func TestHoldsOnlyTools(t *testing.T) {
 	write("7/cwd/entry", "#!/bin/sh\nexec /usr/bin/brolga container run\n")
 	write("7/cwd/later.sh", "sleep 10\n./entry\n")
 	write("7/cwd/topics.sh", "# Replaces old.sh.\nbrolga topic create orders || ./topics.sh\n")
+	write("7/cwd/scripts/init.sh", ". $(dirname $0)/env.sh\n. $HERE/env.sh\n")
+	write("7/cwd/scripts/env.sh", "TOPIC=orders\n")
+	write("7/cwd/scripts/launch", "brolga container launch\n")
+	write("7/cwd/app.log", "Started by kafka-server-start.sh\n")
+	t.Setenv("PATH", filepath.Join(proc, "bin"))
 	t.Setenv("START", "./entry")
 	for command, want := range map[string]bool{
 		"sleep infinity":                         true,
 		"sh -c echo run the tools; sleep 600":    true,
 		"sh topics.sh":                           true,
 		"brolga container cub kafka-ready 1 30":  true,
+		"sh scripts/init.sh":                     true,
+		"tail -f app.log":                        true,
+		"sh -c sleep 10; cd scripts; ./launch":   false,
+		"sh -c D=scripts; sleep 10; $D/launch":   false,
+		"sh -c sleep 1; /testcontainers_start":   false,
+		"kafka-run-class kafka.Kafka a":          false,
 		"brolga server":                          false,
 		"brolga console":                         false,
 		"sh -c sleep 10 && kafka-server-start a": false,
@@ -46,6 +57,12 @@ func TestHoldsOnlyTools(t *testing.T) {
 		if got := holdsOnlyTools(proc, marker); got != want {
 			t.Errorf("%s: got %t, want %t", command, got, want)
 		}
+	}
+
+	write("7/cmdline", "sh\x00-c\x00sleep 10 && run")
+	write("bin/run", "brolga container run\n")
+	if holdsOnlyTools(proc, marker) {
+		t.Error("a container whose start script is on the PATH holds only tools")
 	}
 
 	write("7/cmdline", "")
