@@ -141,9 +141,9 @@ func (a *API) rowFor(c *Call) (*served, error) {
 }
 
 // versionError returns the error for a version that the row does not serve.
-func (r *served) versionError(apiName string, version int16) error {
+func (s *served) versionError(apiName string, version int16) error {
 	kind := server.ErrUnsupportedRequest
-	if version >= 0 && version < r.min {
+	if version >= 0 && version < s.min {
 		kind = server.ErrOutdatedRequest
 	}
 	return fmt.Errorf("%w: %s version %d", kind, apiName, version)
