@@ -168,6 +168,10 @@ type tlsConn struct {
 	limited *limitedConn
 }
 
+// HandshakeContext leaves the handshake to ConnectionState. Since Go 1.27, package http would otherwise call the method of tls.Conn,
+// and report a failure in its own way.
+func (*tlsConn) HandshakeContext(context.Context) error { return nil }
+
 // ConnectionState performs the handshake. Package http calls it once, before it reads the first request.
 func (c *tlsConn) ConnectionState() tls.ConnectionState {
 	_ = c.SetDeadline(time.Now().Add(headerTimeout)) // fails only if the connection is closed
