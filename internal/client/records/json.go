@@ -133,7 +133,7 @@ func NewJSONRecord(r *kgo.Record, key, value Decoded, nesting Nesting) *JSONReco
 	return j
 }
 
-// jsonField returns the field for a key or a value, and its encoding. If NestExact changes the spacing, it updates d.
+// jsonField returns the field for a key or a value, and its encoding. If NestExact changes the spacing or the escapes, it updates d.
 func jsonField(d *Decoded, nesting Nesting) (field any, encoding string) {
 	switch {
 	case nesting == NestNone || !isObjectOrArray(d.Text):
@@ -143,10 +143,15 @@ func jsonField(d *Decoded, nesting Nesting) (field any, encoding string) {
 	case !serde.IsText(d.Text) || !IsUnicode(d.Text):
 		return EncodeBytes(d.Text)
 	}
+
 	var compact bytes.Buffer
 	_ = json.Compact(&compact, d.Text) // the text is valid
-	if compact.Len() != len(d.Text) {  // an exact copy needs the original spacing
-		d.Text = compact.Bytes()
+	// Since Go 1.27, the encoder escapes these separators even in a RawMessage.
+	printed := bytes.ReplaceAll(compact.Bytes(), []byte("\u2028"), []byte(`\u2028`))
+	printed = bytes.ReplaceAll(printed, []byte("\u2029"), []byte(`\u2029`))
+
+	if !bytes.Equal(printed, d.Text) { // an exact copy needs the original bytes
+		d.Text = printed
 		d.Deserializer = cmp.Or(d.Deserializer, "json")
 	}
 	return json.RawMessage(d.Text), ""

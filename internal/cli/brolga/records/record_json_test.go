@@ -56,7 +56,7 @@ func TestInvalidJSONRecords(t *testing.T) {
 
 // FuzzJSONRecord parses arbitrary bytes as a line, and checks that they survive a round trip as each part of a record.
 func FuzzJSONRecord(f *testing.F) {
-	for _, line := range append(invalidRecords, "", `\ud83d`, "{ \"a\": \"<\u2028\" }\n", `"text"`) {
+	for _, line := range append(invalidRecords, "", `\ud83d`, "{ \"a\": \"<\u2028\" }\n", "[\"\u2029\"]", "[   \"\u2028\"]", `"text"`) {
 		f.Add([]byte(line))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

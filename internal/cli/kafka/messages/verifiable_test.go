@@ -25,7 +25,8 @@ func TestEventWriter(t *testing.T) {
 {"timestamp":1795395723045,"name":"producer_send_success","key":null,"value":"<\"\ufffd>","offset":-1,"topic":"t","partition":2}
 {"timestamp":1795395723045,"name":"rate","A":1.0,"B":"NaN","C":"Infinity"}
 `
-	if got := stdout.String(); got != want {
+	// Go 1.26 escapes the replacement character, and 1.27 does not. Both are the same JSON.
+	if got := strings.ReplaceAll(stdout.String(), "\ufffd", `\ufffd`); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
 }
