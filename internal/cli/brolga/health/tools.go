@@ -90,7 +90,7 @@ func startsServer(commands string, dirs []string, seen map[string]bool) bool {
 }
 
 // findFile returns the file or directory that a word most likely names, or nil if there is none.
-func findFile(word string, dirs []string) (string, os.FileInfo) {
+func findFile(word string, dirs []string) (dir string, dirInfo os.FileInfo) {
 	name := filepath.Base(word) // the rest may be a variable, as in $DIR/env.sh
 	paths := []string{word}
 	if strings.HasSuffix(name, ".sh") || name == "run" { // on the PATH, ordinary words such as "service" would name the system's scripts
@@ -102,9 +102,13 @@ func findFile(word string, dirs []string) (string, os.FileInfo) {
 	}
 
 	for _, path := range paths {
-		if info, err := os.Stat(path); err == nil {
+		switch info, err := os.Stat(path); {
+		case err != nil:
+		case !info.IsDir(): // a file wins, or the directory /run would hide ${DIR}/run
 			return path, info
+		case dirInfo == nil:
+			dir, dirInfo = path, info
 		}
 	}
-	return "", nil
+	return dir, dirInfo
 }

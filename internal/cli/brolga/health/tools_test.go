@@ -30,6 +30,8 @@ func TestHoldsOnlyTools(t *testing.T) {
 	write("7/cwd/scripts/init.sh", ". $(dirname $0)/env.sh\n. $HERE/env.sh\n")
 	write("7/cwd/scripts/env.sh", "TOPIC=orders\n")
 	write("7/cwd/scripts/launch", "brolga container launch\n")
+	write("7/cwd/scripts/run", "brolga container run\n")
+	write("7/cwd/run/lock", "")
 	write("7/cwd/app.log", "Started by kafka-server-start.sh\n")
 	t.Setenv("PATH", filepath.Join(proc, "bin"))
 	t.Setenv("START", "./entry")
@@ -44,6 +46,8 @@ func TestHoldsOnlyTools(t *testing.T) {
 		"sh -c D=scripts; sleep 10; $D/launch":   false,
 		"sh -c sleep 1; /testcontainers_start":   false,
 		"kafka-run-class kafka.Kafka a":          false,
+		"sh -c sleep 10; cd scripts; ./run":      false,
+		"sh -c D=scripts; sleep 10; ${D}/run":    false,
 		"brolga server":                          false,
 		"brolga console":                         false,
 		"sh -c sleep 10 && kafka-server-start a": false,
