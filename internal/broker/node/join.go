@@ -167,6 +167,7 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 	late := time.NewTimer(timeout)
 	defer late.Stop()
 	var fetched int64
+	var waitedForQuorum bool
 	for {
 		changed := n.publisher.NextChange()
 		image := n.publisher.Applied()
@@ -191,10 +192,12 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 		case <-late.C:
 			now := n.metadataLog.FetchedBytes()
 			catchingUp := now > fetched // this may take arbitrarily long on a slow link
-			if !catchingUp && !n.waitsForQuorum() {
+			// A wait for the quorum is followed by one more timeout: the controller may be restarting, or a leader may just have been elected.
+			waitsForQuorum := n.waitsForQuorum()
+			if !catchingUp && !waitsForQuorum && !waitedForQuorum {
 				return fmt.Errorf("The broker failed to join the cluster within %s. %s", timeout, n.registrar.Advice())
 			}
-			fetched = now
+			fetched, waitedForQuorum = now, waitsForQuorum
 			late.Reset(timeout)
 		}
 	}
