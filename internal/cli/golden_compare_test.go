@@ -202,10 +202,23 @@ func (r *replay) anonymize(s string) string {
 // normalize removes insignificant differences. It is also applied to the recordings, so that a new rule does not
 // require recording them again.
 func normalize(s string) string {
+	s = alignGroupStates(s)
 	for _, n := range normalizers {
 		s = n.pattern.ReplaceAllString(s, n.with)
 	}
 	return collapseRepeats(hashOrder.ReplaceAllStringFunc(s, sortList))
+}
+
+// alignGroupStates pads a list of groups as if its longest random name had five digits. In one run of a hundred, none has.
+func alignGroupStates(s string) string {
+	digits := 0
+	for _, m := range regexp.MustCompile(`(?m)^console-consumer-(\d{1,5}) +\w+ *$`).FindAllStringSubmatch(s, -1) {
+		digits = max(digits, len(m[1]))
+	}
+	if digits == 0 {
+		return s
+	}
+	return regexp.MustCompile(`(?m)^(\S+)( +\w+ +)$`).ReplaceAllString(s, "${1}"+strings.Repeat(" ", 5-digits)+"${2}")
 }
 
 // trimTrace removes the empty line at the end of a Java stack trace.
