@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.brolga.junit.BrolgaExtension;
 import io.brolga.junit.Fault;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,9 +45,9 @@ class RestaurantTest {
 
     @Test
     void anOrderSurvivesAnOutage() throws Exception {
-        kafka.partitionsFor("orders"); // without metadata, send would block until the broker is back
         BROLGA.stopNodes();
-        var sent = kafka.send("orders", "soup");
+        // A producer that reaches no broker discards its metadata, and send then blocks until one is back.
+        var sent = CompletableFuture.supplyAsync(() -> kafka.send("orders", "soup").join());
         assertThrows(TimeoutException.class, () -> sent.get(1, SECONDS));
 
         BROLGA.startNodes();
