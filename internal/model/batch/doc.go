@@ -3,7 +3,8 @@
 //
 // # Invariants
 //
-//   - No input causes a panic, or an allocation of more than a small multiple of its size or of the given limit.
+//   - No input causes a panic, or an allocation of more than a small multiple of its size or of the given limit. For
+//     [Walker.OpenStored], that limit follows from the heap target of the process.
 //   - A valid batch is re-encoded only for compaction or recompression. Otherwise only its base offset, leader epoch,
 //     maximum timestamp and CRC are modified, in place.
 //   - Validating an uncompressed batch does not allocate.

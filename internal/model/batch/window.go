@@ -11,7 +11,7 @@ import (
 )
 
 // windowSize is how much decompressed data is kept at a time. For a larger record the window
-// grows as its bytes arrive.
+// grows as its bytes arrive or, in a stored batch, to its declared size at once.
 const windowSize = 64 << 10
 
 // window splits a decompressed stream into records without buffering all of it. Even a single record is not fully
@@ -71,7 +71,7 @@ func (w *window) next() ([]byte, error) {
 
 // moreOfRecord calls more for the incomplete record that starts at pos, unless no amount of data could complete it.
 func (w *window) moreOfRecord() error {
-	if n, i := varint(w.buf, w.pos); i > 0 && n < 0 || i < 0 && len(w.buf)-w.pos >= binary.MaxVarintLen32 {
+	if n, i := varint(w.buf, w.pos); (i > 0 && n < 0) || (i < 0 && len(w.buf)-w.pos >= binary.MaxVarintLen32) {
 		return errorf(InvalidRecord, "Invalid record size: it is negative or malformed")
 	}
 	return w.more()

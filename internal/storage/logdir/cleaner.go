@@ -203,7 +203,7 @@ func (c *cleaners) handleError(p *partition, err error) (proceed bool) {
 	return true
 }
 
-// markUncleanable marks a log as uncleanable until the process restarts.
+// markUncleanable marks a log as uncleanable until the process restarts, or its topic is no longer compacted.
 func (c *cleaners) markUncleanable(p *partition, err error) {
 	c.mu.Lock()
 	if c.state.uncleanable == nil {
