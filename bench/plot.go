@@ -43,7 +43,7 @@ func (t *comparison) plots() (plots []plot) {
 			k, _ := o.values(i, kafkaValues)
 			f, _ := o.values(i, baselineValues)
 			row := plotRow{r, medianOrNaN(b), medianOrNaN(k), medianOrNaN(f)}
-			if !drawable(row.brolga) || !drawable(row.kafka) && !drawable(row.baseline) {
+			if !drawable(row.brolga) || (!drawable(row.kafka) && !drawable(row.baseline)) {
 				continue
 			}
 			// Three-broker rows follow all single-broker rows, so the family may already exist.

@@ -190,7 +190,7 @@ func (s *suite) createPartitions(ctx context.Context, partitions int) (err error
 		responses, requestErr := s.admin.UpdatePartitions(ctx, partitions, s.config.Topic)
 		err = errors.Join(requestErr, responses.Error())
 	}
-	if errors.Is(err, kerr.TopicAlreadyExists) || s.config.Partitions > 0 && errors.Is(err, kerr.InvalidPartitions) {
+	if errors.Is(err, kerr.TopicAlreadyExists) || (s.config.Partitions > 0 && errors.Is(err, kerr.InvalidPartitions)) {
 		return nil // an earlier attempt timed out but succeeded
 	}
 	return err

@@ -216,7 +216,7 @@ func TestLogIsShownOnlyAfterAFailure(t *testing.T) {
 		for _, f := range slices.Backward(r.cleanups) {
 			f()
 		}
-		if shown := strings.Contains(r.output, "Kafka Server started"); shown != failed || !failed && r.output != "" {
+		if shown := strings.Contains(r.output, "Kafka Server started"); shown != failed || (!failed && r.output != "") {
 			t.Errorf("failed = %t, output %q", failed, r.output)
 		}
 	}

@@ -26,7 +26,7 @@ func TestLedgerDetectsViolations(t *testing.T) {
 			l.committed(1, 10)
 			c.do(l)
 			err := l.err()
-			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("found %v, want %q", err, c.want)
 			}
 		})

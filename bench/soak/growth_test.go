@@ -118,7 +118,7 @@ func TestEvaluateAll(t *testing.T) {
 		}), ""},
 	} {
 		got := bad(test.samples)
-		if test.want == "" && len(got) > 0 || test.want != "" && (len(got) != 1 || got[0] != test.want) {
+		if (test.want == "" && len(got) > 0) || (test.want != "" && (len(got) != 1 || got[0] != test.want)) {
 			t.Errorf("%s: %q", name, got)
 		}
 	}

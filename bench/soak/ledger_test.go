@@ -19,7 +19,7 @@ func TestLedgerKept(t *testing.T) {
 		"all missing": {nil, "2 of 2"},
 	} {
 		err := l.checkKept(test.found)
-		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
+		if (test.want == "" && err != nil) || (test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want))) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -81,7 +81,7 @@ func TestLedgerKeys(t *testing.T) {
 		"a key is lost":               {map[string]string{"k": "2"}, `open is "", not "1"`},
 	} {
 		err := l.checkKeys(test.found)
-		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
+		if (test.want == "" && err != nil) || (test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want))) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

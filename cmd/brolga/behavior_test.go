@@ -263,7 +263,7 @@ func (s step) check(t *testing.T, state func() string) {
 		flags += " --yes"
 	}
 	expectJSON := func(flags string) {
-		if r := run(line + flags); r.code != s.code && s.code != anyCode || !json.Valid([]byte(r.stdout)) || r.stdout == "null\n" {
+		if r := run(line + flags); (r.code != s.code && s.code != anyCode) || !json.Valid([]byte(r.stdout)) || r.stdout == "null\n" {
 			t.Errorf("brolga %s%s must print JSON and exit with %d: %+v", s.line, flags, s.code, r)
 		}
 	}

@@ -142,7 +142,7 @@ func TestExamplesParse(t *testing.T) {
 					err = errors.Join(cmd.Flags().ParseAll(args, setUnlessProfile), cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups())
 					args = cmd.Flags().Args()
 				}
-				if err = errors.Join(err, cmd.ValidateArgs(args)); err != nil || cmd.HasSubCommands() && len(args) > 0 {
+				if err = errors.Join(err, cmd.ValidateArgs(args)); err != nil || (cmd.HasSubCommands() && len(args) > 0) {
 					t.Errorf("%s: the example %q is invalid: %v", owner.CommandPath(), line, err)
 				}
 			}

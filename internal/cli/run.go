@@ -17,7 +17,7 @@ import (
 // name, by the first argument. more is as for Root.
 func Run(env *process.Env, program string, args []string, more ...*cobra.Command) int {
 	if t, ok := find(program); ok && strings.HasPrefix(filepath.Base(program), "kafka-") {
-		if len(args) == 0 || args[0] != cobra.ShellCompRequestCmd && args[0] != cobra.ShellCompNoDescRequestCmd {
+		if len(args) == 0 || (args[0] != cobra.ShellCompRequestCmd && args[0] != cobra.ShellCompNoDescRequestCmd) {
 			return t.start(env, args)
 		}
 		args = slices.Insert(slices.Clone(args), 1, t.name) // a completion request from the shell

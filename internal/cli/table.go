@@ -99,7 +99,7 @@ func KafkaTools() map[string]string {
 func find(name string) (tool, bool) {
 	name = strings.TrimSuffix(filepath.Base(name), ".sh")
 	for _, t := range tools() {
-		if name == t.name || !t.noShort && name == strings.TrimPrefix(t.name, "kafka-") {
+		if name == t.name || (!t.noShort && name == strings.TrimPrefix(t.name, "kafka-")) {
 			return t, true
 		}
 	}

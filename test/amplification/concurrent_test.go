@@ -165,7 +165,7 @@ func (n *node) withstand(a attack, duration time.Duration) {
 	large := !slices.Contains(n.overrides, withoutAccounts) // the backstop may delay anyone's large requests
 	pace := time.NewTicker(100 * time.Millisecond)
 	defer pace.Stop()
-	for end := time.Now().Add(duration); time.Now().Before(end) || a.completes && int(finished.Load()) < len(conns); <-pace.C {
+	for end := time.Now().Add(duration); time.Now().Before(end) || (a.completes && int(finished.Load()) < len(conns)); <-pace.C {
 		if err := n.serveNeighbor(large); err != nil {
 			heap := n.retained()
 			n.kill()

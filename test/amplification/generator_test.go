@@ -48,7 +48,7 @@ func note(sites *[]string, site string) {
 
 // inflates reports whether something at or below a site is inflated, or the sites are only being collected.
 func (g *generator) inflates(site string) bool {
-	return g.text == survey || g.index == 0 && strings.HasPrefix(g.text, site) || strings.HasPrefix(g.list, site)
+	return g.text == survey || (g.index == 0 && strings.HasPrefix(g.text, site)) || strings.HasPrefix(g.list, site)
 }
 
 // survey is the text site of a shape that inflates nothing, but includes all optional parts.

@@ -86,7 +86,7 @@ func (t target) shapes(seed uint64) (all []shape) {
 			for _, list := range sites.lists {
 				// A string is repeated for the elements of a list that is beside or below it.
 				parent := strings.TrimSuffix(text, path.Ext(text))
-				if parent == "path" || strings.HasPrefix(list, parent) || strings.HasSuffix(list, "#") && strings.HasPrefix(list, "body") {
+				if parent == "path" || strings.HasPrefix(list, parent) || (strings.HasSuffix(list, "#") && strings.HasPrefix(list, "body")) {
 					add(text, list, 1)
 				}
 			}

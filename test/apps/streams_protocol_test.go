@@ -119,7 +119,7 @@ func awaitTasks(t *testing.T, f *fleet.Fleet, members int) {
 				for _, ids := range tasks {
 					for _, partition := range ids.Partitions {
 						task := fmt.Sprintf("%s_%d", ids.SubtopologyID, partition)
-						if exclusive && role[task] || copies[m.ProcessID+task] {
+						if (exclusive && role[task]) || copies[m.ProcessID+task] {
 							t.Fatalf("task %s is assigned twice: %+v", task, g.Members)
 						}
 						role[task], copies[m.ProcessID+task] = true, true

@@ -51,7 +51,7 @@ func wantOutput(t *testing.T, code int, line string, texts ...string) string {
 	r := harness.BrolgaTools().WithEnv("BROLGA_USER_PASSWORD=the-new-password").Run(t, "", "brolga", strings.Fields(line)...)
 	output := r.Stdout + r.Stderr
 	for _, text := range texts {
-		if code >= 0 && r.Code != code || !strings.Contains(output, text) {
+		if (code >= 0 && r.Code != code) || !strings.Contains(output, text) {
 			t.Errorf("brolga %s: want exit code %d and %q, got %d:\n%s", line, code, text, r.Code, output)
 		}
 	}

@@ -90,7 +90,7 @@ func (o *observedNode) await(prefix string, names ...health.Name) view.Overview 
 			found = append(found, f.Name)
 		}
 	}
-	if len(found) < len(names) || !slices.Equal(found[:len(names)], names) || len(names) == 0 && len(found) > 0 {
+	if len(found) < len(names) || !slices.Equal(found[:len(names)], names) || (len(names) == 0 && len(found) > 0) {
 		o.t.Errorf("doctor found %v, want %v\n%s", found, names, r.Stdout)
 	}
 	return v

@@ -48,9 +48,9 @@ func (g *avroGenerator) schema(seed uint64, depth int, inUnion bool) avroType {
 	children := r.Uint64()
 	kind := g.pick(r, 10)
 	switch {
-	case depth >= 4 || kind < 3 && depth > 0 || kind == 3 && inUnion:
+	case depth >= 4 || (kind < 3 && depth > 0) || (kind == 3 && inUnion):
 		return g.primitive(r)
-	case kind == 3 || kind == 4 && !inUnion:
+	case kind == 3 || (kind == 4 && !inUnion):
 		return g.union(r, children, depth)
 	case kind == 5:
 		item := g.schema(children, depth+1, false)

@@ -49,7 +49,7 @@ func TestClientReleases(t *testing.T) {
 			pushes := !strings.HasPrefix(client.Name(), "librdkafka-2.3.")
 			waittest.Eventually(t, func() error {
 				n := harness.Scrape(t, url).Sum("brolga_client_telemetry_pushes_total")
-				if read := len(member.Records(t)); read < len(want) || pushes && n < 2 {
+				if read := len(member.Records(t)); read < len(want) || (pushes && n < 2) {
 					return fmt.Errorf("%d records and %v pushes", read, n)
 				}
 				return nil

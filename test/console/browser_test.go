@@ -61,7 +61,7 @@ func runBrowser(t *testing.T, file string, env ...string) {
 			}
 		})
 	}
-	if n == 0 || err != nil && !t.Failed() {
+	if n == 0 || (err != nil && !t.Failed()) {
 		t.Errorf("the browser's tests did not run: %v\n%s", err, out)
 	}
 }

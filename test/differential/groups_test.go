@@ -108,7 +108,7 @@ func joinGroup(c *call) wire.Request {
 	// In a consumer group, Kafka's member IDs are entirely random, but a member may bring its own.
 	ownID := c.hasConsumers(m.groupID)
 	wasStatic := m.instanceID != nil && (req.GroupInstanceId == nil || c.version < 5)
-	if ownID && (req.MemberId == "" && c.version < 4 || wasStatic) {
+	if ownID && ((req.MemberId == "" && c.version < 4) || wasStatic) {
 		req.MemberId = c.clientID
 	}
 	subscription := wire.ConsumerProtocolSubscription{Topics: c.subscription(), GenerationId: m.epoch}

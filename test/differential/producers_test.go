@@ -144,7 +144,7 @@ func (c *call) produce(p *producer) wire.Request {
 		req.TransactionalId = mostly(c, nullable(p.transactionalID), nullable(p.transactionalID), nil)
 		onResponse(c, func(resp *wire.ProduceResponse) {
 			code := resp.Responses[0].PartitionResponses[0].ErrorCode
-			notWritten := slices.Contains(invalidBatch, code) || code == wire.None && options.BaseSequence < next
+			notWritten := slices.Contains(invalidBatch, code) || (code == wire.None && options.BaseSequence < next)
 			if notWritten && options.Transactional && req.TransactionalId != nil && c.version >= 12 {
 				c.followUp = addRejectedPartition(p.number, name, index, options.ProducerEpoch)
 			}

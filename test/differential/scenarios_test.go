@@ -44,7 +44,7 @@ func everyMember(kind string, builders ...builder) action {
 		for _, build := range builders {
 			for number := 1; number <= membersPerKind; number++ {
 				m := s.sides[kafka].clients.members[stateKey(s.prefix+"g", fmt.Sprint(kind, number))]
-				if m != nil && (m.epoch > 0 || kind == classic && m.id != "") {
+				if m != nil && (m.epoch > 0 || (kind == classic && m.id != "")) {
 					s.send(build, choices{actor: number, careful: true})
 				}
 			}

@@ -160,7 +160,7 @@ const (
 )
 
 func (c *call) configResource() (resourceType int8, name string, table []configChoices) {
-	if c.group != "" || c.topic == "" && c.oneIn(3) {
+	if c.group != "" || (c.topic == "" && c.oneIn(3)) {
 		return groupResource, c.groupID(), groupConfigs
 	}
 	return topicResource, c.topicName(), topicConfigs

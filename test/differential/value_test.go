@@ -279,7 +279,7 @@ func (v *value) identity() string {
 		if child == nil || child.String() == "" || child.text == "null" {
 			continue
 		}
-		if field == "TopicId" && len(parts) > 0 || field == "ProducerId" && len(parts) > 0 {
+		if (field == "TopicId" && len(parts) > 0) || (field == "ProducerId" && len(parts) > 0) {
 			continue
 		}
 		parts = append(parts, child.String())

@@ -71,7 +71,7 @@ func (files Files) Kinds() map[string]string {
 		}
 		add("last", names[len(names)-1])
 		isLog := strings.HasSuffix(pattern, ".log")
-		if len(names) > 2 || len(names) == 2 && !isLog {
+		if len(names) > 2 || (len(names) == 2 && !isLog) {
 			add("middle", names[(len(names)-1)/2])
 		}
 		if isLog && len(names) > 1 {

@@ -180,7 +180,7 @@ func (w *walk) wantLogin(accepted bool, login sasl.Mechanism) {
 	for _, server := range servers {
 		waittest.Eventually(w.T, func() error { // a deletion reaches the nodes asynchronously
 			err := w.client(login, kgo.SeedBrokers(w.local(server+":9092"))).Ping(w.Context())
-			if accepted && err == nil || !accepted && errors.Is(err, kerr.SaslAuthenticationFailed) {
+			if (accepted && err == nil) || (!accepted && errors.Is(err, kerr.SaslAuthenticationFailed)) {
 				return nil
 			}
 			return fmt.Errorf("%s: %s login: %v, want accepted=%v", server, login.Name(), err, accepted)

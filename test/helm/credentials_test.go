@@ -171,7 +171,7 @@ func (r *release) wantLogin(accepted bool, user, password string, port int) {
 		seed := kgo.SeedBrokers(fmt.Sprintf("%s:%d", r.fqdn(fmt.Sprintf("brolga-%d.brolga-headless", i)), port))
 		waittest.EventuallyEvery(r.T, pollInterval, func() error {
 			_, err := r.client(user, password, seed).SeedBrokers()[0].Request(r.Context(), kmsg.NewPtrDescribeQuorumRequest())
-			if accepted && err == nil || !accepted && errors.Is(err, kerr.SaslAuthenticationFailed) {
+			if (accepted && err == nil) || (!accepted && errors.Is(err, kerr.SaslAuthenticationFailed)) {
 				return nil
 			}
 			return fmt.Errorf("brolga-%d: login of %s: %v, want accepted=%v", i, user, err, accepted)

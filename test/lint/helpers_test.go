@@ -14,7 +14,7 @@ func TestWaitingIsNotReimplemented(t *testing.T) {
 			continue
 		}
 		for _, decl := range s.syntax.Decls {
-			if f, ok := decl.(*ast.FuncDecl); ok && (f.Name.Name == "eventually" || takesCondition(f) && polls(f)) {
+			if f, ok := decl.(*ast.FuncDecl); ok && (f.Name.Name == "eventually" || (takesCondition(f) && polls(f))) {
 				t.Errorf("%s: use package waittest instead of %s", s.at(f), f.Name.Name)
 			}
 		}
@@ -50,7 +50,7 @@ func polls(f *ast.FuncDecl) bool {
 // TestProcessesAreStartedByProctest verifies that no test or benchmark has its own way to tie a process to its parent.
 func TestProcessesAreStartedByProctest(t *testing.T) {
 	for _, s := range sources(t) {
-		if !s.test() && !strings.HasPrefix(s.path, "bench/") || s.internalPackage() == "launch/proctest" {
+		if (!s.test() && !strings.HasPrefix(s.path, "bench/")) || s.internalPackage() == "launch/proctest" {
 			continue
 		}
 		for n := range ast.Preorder(s.syntax) {

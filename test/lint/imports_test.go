@@ -183,7 +183,7 @@ func TestRulesAndDiagramMatchTheTree(t *testing.T) {
 			continue
 		}
 		top, rest, _ := strings.Cut(pkg, "/")
-		if dir, row := brokerDirectory(pkg); below[top] == nil || dir != "" && row < 0 {
+		if dir, row := brokerDirectory(pkg); below[top] == nil || (dir != "" && row < 0) {
 			t.Errorf("%s: the import rules do not know this directory", s.path)
 		}
 		if top != "cli" && rest != "" && !s.test() {

@@ -36,7 +36,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 			}
 			receiver := types.ExprString(e.X)
 			isOperation := pkg == "service/console" && (receiver == "c" || receiver == "(*call)") // embeds a manage.Operation
-			if request.MatchString(types.ExprString(e)) || method.MatchString(e.Sel.Name) && !allowed.MatchString(receiver) && !isOperation {
+			if request.MatchString(types.ExprString(e)) || (method.MatchString(e.Sel.Name) && !allowed.MatchString(receiver) && !isOperation) {
 				t.Errorf("%s: use package manage instead of %s", s.at(e), types.ExprString(e))
 			}
 		}
@@ -46,7 +46,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 // TestSharedCodeServesNoHTTPRequests verifies that the code that the commands share with the console cannot depend on an HTTP request.
 func TestSharedCodeServesNoHTTPRequests(t *testing.T) {
 	for _, s := range sources(t) {
-		if pkg := s.internalPackage(); pkg != "client/manage" && pkg != "client/records" || s.test() {
+		if pkg := s.internalPackage(); (pkg != "client/manage" && pkg != "client/records") || s.test() {
 			continue
 		}
 		for n := range ast.Preorder(s.syntax) {

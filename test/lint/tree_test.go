@@ -29,7 +29,7 @@ type source struct {
 // shard/shardtest. torture is a program with tests of its own.
 func (s source) test() bool {
 	return strings.HasSuffix(s.path, "_test.go") || strings.HasSuffix(filepath.Dir(s.path), "test") ||
-		strings.HasPrefix(s.path, "test/") && !strings.HasPrefix(s.path, "test/torture/")
+		(strings.HasPrefix(s.path, "test/") && !strings.HasPrefix(s.path, "test/torture/"))
 }
 
 // imports reports whether the file imports a package.

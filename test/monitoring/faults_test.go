@@ -160,7 +160,7 @@ func TestAlertsForNetworkFaults(t *testing.T) {
 		go func() { _, _ = io.Copy(near, far) }() // ends with the connections
 		for head := make([]byte, 6); err == nil; {
 			_, err = io.ReadFull(near, head)
-			if err != nil || dropAll.Load() || dropHeartbeats.Load() && int16(binary.BigEndian.Uint16(head[4:])) == wire.APIKeyBrokerHeartbeat {
+			if err != nil || dropAll.Load() || (dropHeartbeats.Load() && int16(binary.BigEndian.Uint16(head[4:])) == wire.APIKeyBrokerHeartbeat) {
 				return
 			}
 			_, err = io.CopyN(far, io.MultiReader(bytes.NewReader(head), near), int64(binary.BigEndian.Uint32(head))+4)

@@ -56,7 +56,7 @@ func TestMirror(t *testing.T) {
 	// A restored cluster skips the IDs that it may have issued after its backup.
 	checkNext := func(id, previous int) {
 		t.Helper()
-		if skipped := id - previous - 1; skipped < 0 || skipped > 0 && harness.Profile() != "restored" {
+		if skipped := id - previous - 1; skipped < 0 || (skipped > 0 && harness.Profile() != "restored") {
 			t.Errorf("schema ID %d follows %d", id, previous)
 		}
 	}

@@ -293,7 +293,7 @@ func (c *cluster) checkRoutes(cause *regexp.Regexp) {
 				defer cancel()
 				began := time.Now()
 				status, text := c.call(ctx, strings.ToUpper(method), path, cmp.Or(bodies[route.OperationID], "{}"))
-				if status == 0 || status >= http.StatusBadGateway && !cause.MatchString(text) {
+				if status == 0 || (status >= http.StatusBadGateway && !cause.MatchString(text)) {
 					c.t.Errorf("%s %s does not name the cause: %d %.600s", method, path, status, text)
 				}
 				c.t.Logf("%.1f s: %s: %d %.120q", time.Since(began).Seconds(), route.OperationID, status, text)

@@ -55,7 +55,7 @@ func (a *admin) create(s topicSpec, then func()) {
 		return resp, err
 	}, func(response any) {
 		resp, _ := response.(*wire.CreateTopicsResponse)
-		if resp == nil || resp.Topics[0].ErrorCode != wire.None && resp.Topics[0].ErrorCode != wire.TopicAlreadyExists {
+		if resp == nil || (resp.Topics[0].ErrorCode != wire.None && resp.Topics[0].ErrorCode != wire.TopicAlreadyExists) {
 			if resp != nil {
 				a.w.note("failed to create topic %s: %v", s.name, resp.Topics[0].ErrorCode)
 			}

@@ -290,7 +290,7 @@ func (t *teller) serveChangelog(p *process) any {
 		req.IsolationLevel = readCommitted
 		d := &p.serveConsumer(req).Responses[0].Partitions[0]
 		err := committedRecords(d, next, func(_ batch.Header, r batch.Record) { values[string(r.Key)] = slices.Clone(r.Value) }, &next)
-		if _, remote := part.Remote(); err != nil || d.ErrorCode != wire.None || next == before && !remote {
+		if _, remote := part.Remote(); err != nil || d.ErrorCode != wire.None || (next == before && !remote) {
 			return nil
 		}
 		if next == before {
@@ -358,7 +358,7 @@ func (t *teller) transact() bool {
 		}
 	}
 	if !t.produce(steadyTopic, int32(t.rng.IntN(2)), debits) || !t.produce(creditsTopic, int32(t.rng.IntN(2)), credits) ||
-		!t.produce(balancesTopic, t.number, changes) || !t.commitOffset(next) || !t.w.stopped && t.rng.IntN(30) == 0 {
+		!t.produce(balancesTopic, t.number, changes) || !t.commitOffset(next) || (!t.w.stopped && t.rng.IntN(30) == 0) {
 		return false
 	}
 	t.sleep(0, 40*time.Millisecond)

@@ -122,7 +122,7 @@ func (b *backups) weight(id wire.UUID) int {
 func (b *backups) count(saved *savedBackup) {
 	c, compacted := saved.cut, false
 	for _, p := range c.parts {
-		compacted = compacted || isCompacted(p.topic) && len(p.entries) < p.log.search(p.end)
+		compacted = compacted || (isCompacted(p.topic) && len(p.entries) < p.log.search(p.end))
 		for i, o := range p.outcomes() {
 			if e := p.entries[i]; o == undecided && len(e.records) > 0 {
 				if saved.pending++; c.prepared[e.ProducerID] {

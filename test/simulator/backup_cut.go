@@ -50,7 +50,7 @@ func (c *cut) part(topic string, number int32) *cutPart {
 // the others aborted.
 func (c *cut) visible(p *cutPart, fn func(batch.Record)) {
 	for i, o := range p.outcomes() {
-		if e := p.entries[i]; o == committed || o == undecided && c.prepared[e.ProducerID] {
+		if e := p.entries[i]; o == committed || (o == undecided && c.prepared[e.ProducerID]) {
 			for _, r := range e.records {
 				if r.Offset >= p.start {
 					fn(r)
@@ -144,7 +144,7 @@ func (c *cut) checkCompacted(p *cutPart) {
 	present, last := map[int64]bool{}, int64(-1)
 	for i, e := range p.entries {
 		k := full.search(e.BaseOffset)
-		if e.BaseOffset <= last || k == len(full) || e.ProducerID != full[k].ProducerID || e.marker != undecided && e.marker != full[k].marker {
+		if e.BaseOffset <= last || k == len(full) || e.ProducerID != full[k].ProducerID || (e.marker != undecided && e.marker != full[k].marker) {
 			c.fail("B2 content", "%v has %s, which was not committed there", p, p.describe(i))
 			return
 		}
@@ -213,7 +213,7 @@ func (c *cut) checkInstant(elected map[leaderTerm]int) {
 	of, omitted := c.firstOmitted()
 	for _, p := range c.parts {
 		i := p.log.search(p.end) - 1
-		if omitted == nil || i < 0 || p.topic == lossyTopic && c.w.backups.params.lossyReplicas == 1 {
+		if omitted == nil || i < 0 || (p.topic == lossyTopic && c.w.backups.params.lossyReplicas == 1) {
 			continue
 		}
 		last := p.log.entries[i]

@@ -46,7 +46,7 @@ func (w *simulation) checkCompacted() {
 			continue
 		}
 		key := w.clients.keys[p.Value]
-		if last, ok := newest[key]; !ok || last.offset < p.Offset || last.offset == p.Offset && last.value != p.Value {
+		if last, ok := newest[key]; !ok || last.offset < p.Offset || (last.offset == p.Offset && last.value != p.Value) {
 			w.fail("I22 compaction: %s was acknowledged for key %s at offset %d, but the latest record is %v", p.Value, key, p.Offset, last)
 		}
 	}

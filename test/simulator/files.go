@@ -91,7 +91,7 @@ func losePower(mem *vfstest.Mem, rng *rand.Rand) *vfstest.Mem {
 		h ^= h >> 32
 		return float64(h%(1<<20)) / (1 << 20)
 	}
-	kept := func(c float64) bool { return mode == 1 || mode > 1 && c < keep }
+	kept := func(c float64) bool { return mode == 1 || (mode > 1 && c < keep) }
 	return mem.CrashClone(vfstest.CrashOptions{
 		KeepChange: func(c vfstest.Change) bool { return kept(chance(c.Name+">"+c.NewName, int64(c.Op), 0)) },
 		KeepWrite: func(name string, off int64, n int) int {

@@ -217,7 +217,7 @@ func (s *script) readCopies() (all []copied) {
 			for _, r := range c.records {
 				value := string(r.Value)
 				one, posted := bank.postings[value]
-				if posted && !bank.txns[one.txn].requested || strings.HasPrefix(value, abortedValue) || strings.HasPrefix(value, hangingValue) {
+				if (posted && !bank.txns[one.txn].requested) || strings.HasPrefix(value, abortedValue) || strings.HasPrefix(value, hangingValue) {
 					s.w.fail("M8 aborts: a consumer receives %s at %v@%d", value, c.partitionName, r.Offset)
 				}
 			}

@@ -63,7 +63,7 @@ func (n *network) delay() time.Duration {
 
 // lost reports whether a message sent now is lost.
 func (n *network) lost(from, to int32) bool {
-	return n.cut[link{from, to}] || n.loss > 0 && n.rng.Float64() < n.loss
+	return n.cut[link{from, to}] || (n.loss > 0 && n.rng.Float64() < n.loss)
 }
 
 // send delivers a message to whichever process is running on the destination node when the message arrives.

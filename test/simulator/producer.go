@@ -121,7 +121,7 @@ func (p *producer) pump() {
 		return
 	}
 	for i, s := range p.queue {
-		if s.inFlight || p.retrying && i > 0 {
+		if s.inFlight || (p.retrying && i > 0) {
 			continue
 		}
 		if s.tries > 0 && (p.w.now() > s.giveUp || !p.idempotent) {

@@ -55,7 +55,7 @@ func (r *record) at(name string, id wire.UUID, number int32) history.Partition {
 
 // image records a sample of a node's metadata images in the history.
 func (r *record) image(p *process, source string, image *metadata.Image) {
-	if r.w.backups != nil || r.w.mirror != nil || (image.EndOffset()/entryOffsets)%16 != 0 && !r.w.stopped {
+	if r.w.backups != nil || r.w.mirror != nil || ((image.EndOffset()/entryOffsets)%16 != 0 && !r.w.stopped) {
 		return
 	}
 	h := sha256.New()
@@ -130,7 +130,7 @@ func (r *record) dump(p *process, when string, final bool) {
 		return
 	}
 	for _, part := range p.replicas.Sorted() {
-		if part.Log() == nil || part.Topic() == keyedTopic || replica.IsInternal(part.Topic()) && !final {
+		if part.Log() == nil || part.Topic() == keyedTopic || (replica.IsInternal(part.Topic()) && !final) {
 			continue
 		}
 		one := history.Replica{Partition: r.at(part.Topic(), part.TopicID(), part.Number()), Node: p.node.id, When: when, Final: final}

@@ -147,14 +147,14 @@ func (r *sharedRecords) acksCompleted(s *shareSession, at sharedPartition, resul
 		case rejected:
 			r.rejected(results[i : i+1])
 			continue
-		case err != nil || rec.recordState == accepted || rec.recordState == archived || rec.recordState == maybeAcknowledged && !d.open:
+		case err != nil || rec.recordState == accepted || rec.recordState == archived || (rec.recordState == maybeAcknowledged && !d.open):
 			continue // records below the start offset may be acknowledged again
 		case (d.late || rec.by.ended) && rec.count >= shareDeliveries:
 			continue // the record may have been archived when its lock expired or its holder's session ended
 		case d.kind == renewRecord && d.stillOwned && rec.by != s &&
 			(rec.last.at >= renewedUntil || s.ended || rec.last.epoch != d.acquired.epoch):
 			continue // the renewed lock ended while the response was waiting for the coordinator
-		case !d.stillOwned || rec.by != s && d.kind != releaseRecord:
+		case !d.stillOwned || (rec.by != s && d.kind != releaseRecord):
 			r.w.fail("I30 one lock: acknowledgement type %d from %s for %v@%d was accepted, but %s holds the "+
 				"lock", d.kind, s.member, r.at(at), d.offset, rec.by.member)
 			continue

@@ -71,7 +71,7 @@ func (s *summary) checkEffects(t *testing.T) {
 		}
 	}
 	// In a tiered run, the records of three topics may be deleted or lost, and then do not count as acknowledged.
-	if tiered := s.tier.Uploads > 0; !tiered && s.acked*2 < s.sent || s.acked*3 < s.sent {
+	if tiered := s.tier.Uploads > 0; (!tiered && s.acked*2 < s.sent) || s.acked*3 < s.sent {
 		t.Errorf("only %d of %d records were acknowledged", s.acked, s.sent)
 	}
 	if s.txnsEnded*2 < s.txns {

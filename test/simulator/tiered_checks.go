@@ -39,7 +39,7 @@ func (t *tier) proposed(p *process, req *wire.UpdateRemoteLogsRequest) {
 				newest = max(newest, b.maxTimestamp)
 			}
 		}
-		if ms := t.params.retentionMs; ms > 0 && p.wallMs()-newest > ms || ms == 0 && kept >= t.retentionBytes() {
+		if ms := t.params.retentionMs; (ms > 0 && p.wallMs()-newest > ms) || (ms == 0 && kept >= t.retentionBytes()) {
 			l.allow(next.StartOffset)
 		}
 	}

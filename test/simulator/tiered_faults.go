@@ -194,7 +194,7 @@ func (t *tier) operate() {
 	t.w.after(time.Second, nil, "operator", t.operate)
 	for _, l := range t.logs {
 		topic := t.image.TopicByID(l.key.TopicID)
-		if l.topic != toggledTopic && l.topic != shortTopic && l.damage == nil || topic.Partition(0).Leader < 0 {
+		if (l.topic != toggledTopic && l.topic != shortTopic && l.damage == nil) || topic.Partition(0).Leader < 0 {
 			continue
 		}
 		p := t.w.node(topic.Partition(0).Leader).proc

@@ -119,7 +119,7 @@ func (t *tier) outstanding(p *process, topic *metadata.Topic, number int32) stri
 	switch {
 	case leads && segments[len(segments)-1].Base > pointer.EndOffset:
 		return fmt.Sprintf("has closed segments %v beyond the remote end %d", segments, pointer.EndOffset)
-	case part.Log().StartOffset() < pointer.StartOffset || leads && part.Log().StartOffset() > pointer.StartOffset:
+	case part.Log().StartOffset() < pointer.StartOffset || (leads && part.Log().StartOffset() > pointer.StartOffset):
 		return fmt.Sprintf("starts at %d, but the pointer at %d", part.Log().StartOffset(), pointer.StartOffset)
 	case len(segments) > 1 && segments[0].End <= pointer.EndOffset && following >= int64(t.params.localBytes):
 		return fmt.Sprintf("has not evicted the first of %v; the remote end is %d", segments, pointer.EndOffset)

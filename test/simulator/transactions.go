@@ -225,7 +225,7 @@ func committedRecords(d *wire.FetchResponsePartitionData, from int64, fn func(ba
 				delete(skipped, h.ProducerID)
 			}
 		}
-		if h.IsControl() || h.IsTransactional() && skipped[h.ProducerID] {
+		if h.IsControl() || (h.IsTransactional() && skipped[h.ProducerID]) {
 			*next = max(*next, h.LastOffset()+1)
 			return nil
 		}

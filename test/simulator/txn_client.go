@@ -200,7 +200,7 @@ func (t *txnClient) add(number int32, then func()) {
 		switch {
 		case ok && a.code == wire.None:
 			then()
-		case t.w.now() > t.until || ok && !a.code.Retriable():
+		case t.w.now() > t.until || (ok && !a.code.Retriable()):
 			t.broken()
 		default:
 			t.retry(func() { t.add(number, then) })
@@ -247,7 +247,7 @@ func (t *txnClient) send(req *produceRequest, place int) {
 				r := &t.w.seen.h.Produces[place]
 				r.Ended, r.Outcome, r.Offset = t.w.now(), history.OK, got.offset
 				t.next()
-			case t.w.now() > t.until || ok && !got.code.Retriable():
+			case t.w.now() > t.until || (ok && !got.code.Retriable()):
 				t.broken()
 			default:
 				t.retry(func() { t.send(req, place) })
@@ -348,7 +348,7 @@ func (t *txnClient) end(commit bool) {
 			}
 			t.w.note("%s/%d: transaction %d completed, committed=%v", t.id, t.instance, one.Number, commit)
 			t.waitForNext()
-		case t.w.now() > t.until || ok && !a.code.Retriable():
+		case t.w.now() > t.until || (ok && !a.code.Retriable()):
 			t.broken() // the outcome is unknown
 		default:
 			t.retry(func() { t.end(commit) })

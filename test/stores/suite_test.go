@@ -101,7 +101,7 @@ func (s *suite) through(t *testing.T, h func(http.ResponseWriter, *http.Request,
 // fails checks that err is want, or any error if want is nil, and that it neither reveals a secret nor misreports an object.
 func (s *suite) fails(t *testing.T, what string, err, want error) {
 	t.Helper()
-	if err == nil || want != nil && !errors.Is(err, want) {
+	if err == nil || (want != nil && !errors.Is(err, want)) {
 		t.Errorf("%s: got %v, want an error (%v)", what, err, want)
 		return
 	}

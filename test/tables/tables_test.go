@@ -207,7 +207,7 @@ func TestExternalCatalog(t *testing.T) {
 
 	// A merge of the file that a delete file refers to would bring its rows back.
 	last := p.ends[0] - 1
-	p.deleted = func(r *kgo.Record) bool { return r.Offset == 0 || r.Partition == 0 && r.Offset == last }
+	p.deleted = func(r *kgo.Record) bool { return r.Offset == 0 || (r.Partition == 0 && r.Offset == last) }
 	run(alter+"SET TBLPROPERTIES ('write.delete.mode' = 'merge-on-read')",
 		fmt.Sprint("DELETE FROM lake.kafka.orders WHERE kafka_partition = 0 AND kafka_offset = ", last))
 	for range 22 {

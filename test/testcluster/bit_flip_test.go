@@ -92,7 +92,7 @@ func uncheckable(b []byte, at int) bool {
 	for next := 0; next+batch.HeaderSize <= len(b); next += 12 + int(binary.BigEndian.Uint32(b[next+8:])) {
 		last = next
 	}
-	return at >= last && at < last+8 || at >= last+12 && at < last+16
+	return (at >= last && at < last+8) || (at >= last+12 && at < last+16)
 }
 
 // makeLeader makes a member the leader of all partitions of the topic by changing the order of

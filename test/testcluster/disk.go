@@ -40,7 +40,7 @@ func newDisk(files *vfstest.Mem) *disk {
 // the bubble's clock.
 func (d *disk) before(op vfstest.Op, name string) error {
 	d.mu.Lock()
-	dead, wait, stalled := d.dead || d.broken != "" && strings.HasPrefix(name, d.broken), d.slow, d.stalled
+	dead, wait, stalled := d.dead || (d.broken != "" && strings.HasPrefix(name, d.broken)), d.slow, d.stalled
 	sync := op == vfstest.OpSync && (strings.HasSuffix(name, ".log") || strings.Contains(name, "raft-state"))
 	if sync && !dead && (wait > 0 || stalled != nil) {
 		d.held++

@@ -144,7 +144,7 @@ func (s *sweepState) faults(kind, file string) []string {
 		_, io := ioFaults[fault]
 		row := path.Join(s.name, kind, fault)
 		selected := full() || crc32.ChecksumIEEE([]byte(row))%sweepSample == 0 || slices.Contains(sweepRegressions, row)
-		return !selected || !io && s.versions.Damage(file, fault) == nil
+		return !selected || (!io && s.versions.Damage(file, fault) == nil)
 	})
 }
 

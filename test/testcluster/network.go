@@ -219,7 +219,7 @@ func (n *Network) dialLocked(host, address string, waited time.Duration) (*conn,
 	to := hostOf(address)
 	l := n.listeners[address]
 	there, back := link{host, to}, link{to, host}
-	if n.cut[there] || n.cut[back] || n.down[to] || n.down[host] || n.paused[host] || l != nil && n.controllerCutLocked(there, l.addr.Port) {
+	if n.cut[there] || n.cut[back] || n.down[to] || n.down[host] || n.paused[host] || (l != nil && n.controllerCutLocked(there, l.addr.Port)) {
 		return nil, -1, nil
 	}
 	if latency := 2*n.base + n.delay[there] + n.delay[back]; waited < latency {

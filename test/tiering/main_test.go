@@ -160,7 +160,7 @@ func (c cluster) await(code int, want string, args ...string) {
 		cmd := exec.CommandContext(c.Context(), harness.Binary(c), slices.Concat(args, []string{"--bootstrap-server", c.Bootstrap()})...)
 		out, _ := cmd.CombinedOutput()
 		missing := slices.ContainsFunc(strings.Split(want, "|"), func(s string) bool { return !strings.Contains(string(out), s) })
-		if got := cmd.ProcessState.ExitCode(); missing || code >= 0 && got != code {
+		if got := cmd.ProcessState.ExitCode(); missing || (code >= 0 && got != code) {
 			return fmt.Errorf("%v exited with %d, want %d and %q:\n%s", args, got, code, want, out)
 		}
 		return nil

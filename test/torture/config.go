@@ -89,7 +89,7 @@ func (o *options) unavailableReason(family string) string {
 			return "clock and file I/O faults require a binary built with -tags faults (-tagged)"
 		}
 	case "outage":
-		if o.roles == combined || o.roles == "" && o.nodes != 0 {
+		if o.roles == combined || (o.roles == "" && o.nodes != 0) {
 			return "an outage of the controllers requires -roles dedicated"
 		}
 	case "scarce":
@@ -156,7 +156,7 @@ func (o *options) config() config {
 	}
 	if s.roles = o.roles; s.roles == "" {
 		s.roles = combined
-		if s.allowsSingleRoles() && rng.IntN(3) == 0 || s.has("outage") {
+		if (s.allowsSingleRoles() && rng.IntN(3) == 0) || s.has("outage") {
 			s.roles = dedicated
 		}
 	}

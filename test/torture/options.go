@@ -90,7 +90,7 @@ func absBinary(name string) (string, error) {
 }
 
 func (o *options) check() error {
-	if o.seconds < 5 || o.nodes != 0 && (o.nodes < 3 || o.nodes > 7) || o.rounds < 1 || o.parallel < 1 {
+	if o.seconds < 5 || (o.nodes != 0 && (o.nodes < 3 || o.nodes > 7)) || o.rounds < 1 || o.parallel < 1 {
 		return errors.New("invalid flags: at least 5 seconds, 3 to 7 nodes and at least 1 round are required")
 	}
 	if o.durability != "" && o.durability != "os" && o.durability != "fsync" {

@@ -54,7 +54,7 @@ func runWithRetry(ctx context.Context, o *options, seed uint64) int {
 			fmt.Fprintln(os.Stderr, "torture:", err)
 			code = harnessError
 		}
-		if code == passed && !o.keep || ctx.Err() != nil {
+		if (code == passed && !o.keep) || ctx.Err() != nil {
 			err = os.RemoveAll(dir)
 		} else {
 			fmt.Printf("seed %d: data kept in %s\n", seed, dir)

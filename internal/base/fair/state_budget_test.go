@@ -86,7 +86,7 @@ func TestRestartsGiveNoNewShare(t *testing.T) {
 		b := NewStateBudget(testCapacity)
 		b.Add(ByKind("loaded"), loaded)
 		added := fill(b, ByUser("mallory"), Create)
-		if restarts > 0 && added > testCapacity/8 || fill(b, ByUser("alice"), Create) < testCapacity/100 {
+		if (restarts > 0 && added > testCapacity/8) || fill(b, ByUser("alice"), Create) < testCapacity/100 {
 			t.Fatalf("after %d restarts, mallory added %d bytes: %+v", restarts, added, b.Usage())
 		}
 		loaded += added

@@ -48,7 +48,7 @@ func TestLimitedTransportNeverTruncates(t *testing.T) {
 		body, err := io.ReadAll(iotest.OneByteReader(resp.Body))
 		resp.Body.Close()
 		const want = "the response of the server exceeds the limit of 1600 bytes or 100 values; fix it"
-		if c.fits && (err != nil || string(body) != c.body) || !c.fits && (err == nil || err.Error() != want) {
+		if (c.fits && (err != nil || string(body) != c.body)) || (!c.fits && (err == nil || err.Error() != want)) {
 			t.Errorf("%s: read %d bytes: %v", name, len(body), err)
 		}
 	}

@@ -110,7 +110,7 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 	}
 	sets := false
 	for key, value := range changes {
-		sets = sets || value != nil && config.IsListenerStoreKey(key)
+		sets = sets || (value != nil && config.IsListenerStoreKey(key))
 	}
 	var reason string
 	switch own := name == strconv.Itoa(int(a.BrokerID)); {

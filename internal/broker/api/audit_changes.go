@@ -85,7 +85,7 @@ func (a *API) isAudited(c *Call, req wire.Request) bool {
 		return req.GenerationIdOrMemberEpoch < 0 && !ownTable
 	case *wire.LeaveGroupRequest: // a member that leaves names only itself, by its ID
 		return len(req.Members) > 1 || slices.ContainsFunc(req.Members, func(m wire.LeaveGroupRequestMemberIdentity) bool {
-			return m.MemberId == "" || m.Reason != nil && strings.Contains(*m.Reason, "admin")
+			return m.MemberId == "" || (m.Reason != nil && strings.Contains(*m.Reason, "admin"))
 		})
 	case *wire.WriteTxnMarkersRequest:
 		return !a.fromNode(c)
@@ -318,7 +318,7 @@ func (s *changeAudit) outcome(response reflect.Value, r *auditedResource) (outco
 		fields := errorFieldsOf(response.Type())
 		fields.codes = nil // only says that the request as a whole was accepted
 		fields.each(response, count)
-		succeeded = succeeded || first == wire.None && whole.IsValid()
+		succeeded = succeeded || (first == wire.None && whole.IsValid())
 	case len(r.results) > 0:
 		fields := errorFieldsOf(r.results[0].Type())
 		for _, result := range r.results {

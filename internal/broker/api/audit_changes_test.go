@@ -101,7 +101,7 @@ func TestMirrorEventsShowWhetherAnythingChanged(t *testing.T) {
 	} {
 		req := &wire.AdminRequest{Operation: adminapi.MirrorPromoteOperation, Arguments: []byte(arguments)}
 		b.client().roundTrip(req, 0, &wire.DocumentResponse{})
-		if got := events.take(); !strings.Contains(got, string(want)) || want == "" && got != "" {
+		if got := events.take(); !strings.Contains(got, string(want)) || (want == "" && got != "") {
 			t.Errorf("%s: got %q, want the outcome %q", arguments, got, want)
 		}
 	}

@@ -71,7 +71,7 @@ func authorizeOffsetForLeaderEpoch(
 // authorizeMetadata omits topics that the client may not describe if it requests all of them. For
 // topics named in the request, it returns an error. Topics that would be created require CREATE.
 func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.MetadataResponse, func(*wire.MetadataResponse)) {
-	all := req.Topics == nil || c.Version == 0 && len(req.Topics) == 0
+	all := req.Topics == nil || (c.Version == 0 && len(req.Topics) == 0)
 	type requestTopic = wire.MetadataRequestTopic
 	var denied []requestTopic
 	padded := false

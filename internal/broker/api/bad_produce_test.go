@@ -222,7 +222,7 @@ func TestProduceChecksProducerSequenceAndEpoch(t *testing.T) {
 						bld.Append(recordMs, nil, []byte("v"))
 					}
 					got := b.client().produce(version, produceTo("t", 0, 1, bld.Build(nil)))
-					if got.ErrorCode != s.want || s.want == 0 && got.BaseOffset != next {
+					if got.ErrorCode != s.want || (s.want == 0 && got.BaseOffset != next) {
 						t.Errorf("%s, version %d: %v at %d, want %v at %d", s.row, version, got.ErrorCode.Name(), got.BaseOffset, s.want.Name(), next)
 					}
 					if got.ErrorCode == 0 {

@@ -64,7 +64,7 @@ func TestBalancingRequiresThePermissionOfTheOperation(t *testing.T) {
 			b.apply(allow(byte(i+1), cluster, auth.ClusterName, granted))
 			for _, req := range balanceRequests() {
 				want := wire.ClusterAuthorizationFailed
-				if granted == auth.Alter || granted == auth.Describe && req.Operation == adminapi.BalanceStatusOperation {
+				if granted == auth.Alter || (granted == auth.Describe && req.Operation == adminapi.BalanceStatusOperation) {
 					want = wire.PolicyViolation
 				}
 				var resp wire.DocumentResponse

@@ -95,7 +95,7 @@ func (l *denialLog) record(d denial, nowMs int64) {
 		own = slices.Delete(own, i, i+1)
 	} else {
 		// Producers that live for one record number their client IDs, and the entries of a large fleet are evicted before they repeat.
-		if d.isRejectedWrite() || len(own) == maxDenialsPerPrincipal && clientErrors[d.code].persistMs == repeated {
+		if d.isRejectedWrite() || (len(own) == maxDenialsPerPrincipal && clientErrors[d.code].persistMs == repeated) {
 			d.continueFrom(own)
 		}
 		l.makeRoom(owner)
@@ -167,7 +167,7 @@ func (l *denialLog) largestOwner() denialOwner {
 			best = &host
 			ofHosts += len(entries)
 		}
-		if len(entries) > len(best.entries) || len(entries) == len(best.entries) && entries[0].lastMs < best.entries[0].lastMs {
+		if len(entries) > len(best.entries) || (len(entries) == len(best.entries) && entries[0].lastMs < best.entries[0].lastMs) {
 			*best = candidate{owner, entries}
 		}
 	}
@@ -258,7 +258,7 @@ func (a *API) describeDenial(c *Call, d *denial) adminapi.Denial {
 		}
 	}
 	since := c.NowMs - adminapi.FailingWindowMs
-	harmless := entry.Allowed || isOwnClient(d.clientID) || d.splittable && d.wrote(time.UnixMilli(since))
+	harmless := entry.Allowed || isOwnClient(d.clientID) || (d.splittable && d.wrote(time.UnixMilli(since)))
 	if d.isRejectedWrite() && d.lastMs > since {
 		since = c.NowMs - rejectionWindowMs
 	}

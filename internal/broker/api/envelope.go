@@ -45,7 +45,7 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	inner.Version = inner.Header.APIVersion
 	r := a.rows[inner.Header.APIKey]
 	switch {
-	case r == nil || r.servedBy == servedLocally && r.key != wire.APIKeyAdmin:
+	case r == nil || (r.servedBy == servedLocally && r.key != wire.APIKeyAdmin):
 		return nil, wire.InvalidRequest
 	case inner.Version < r.min || inner.Version > r.max:
 		return nil, wire.UnsupportedVersion

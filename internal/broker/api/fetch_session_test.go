@@ -124,7 +124,7 @@ func TestFetchSessionsAreValidatedAndBounded(t *testing.T) {
 				t.Helper()
 				var resp wire.FetchResponse
 				c.roundTrip(req, version, &resp)
-				if resp.ErrorCode != want || want != 0 && (resp.SessionId != 0 || len(resp.Responses) > 0) {
+				if resp.ErrorCode != want || (want != 0 && (resp.SessionId != 0 || len(resp.Responses) > 0)) {
 					t.Errorf("version %d, %s: %v, session %d, %d topics; want %v",
 						version, what, resp.ErrorCode.Name(), resp.SessionId, len(resp.Responses), want.Name())
 				}

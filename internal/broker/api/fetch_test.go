@@ -143,8 +143,8 @@ func TestInvalidIsolationLevelIsRejected(t *testing.T) {
 			req.IsolationLevel = 7
 			var resp wire.FetchResponse
 			c.roundTrip(req, version, &resp)
-			if version < 7 && resp.Responses[0].Partitions[0].ErrorCode != wire.InvalidRequest ||
-				version >= 7 && resp.ErrorCode != wire.InvalidRequest {
+			if (version < 7 && resp.Responses[0].Partitions[0].ErrorCode != wire.InvalidRequest) ||
+				(version >= 7 && resp.ErrorCode != wire.InvalidRequest) {
 				t.Errorf("version %d: %+v, want INVALID_REQUEST", version, resp)
 			}
 			req.IsolationLevel = 1

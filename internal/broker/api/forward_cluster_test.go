@@ -113,8 +113,8 @@ func TestBrokerCreatesItsOwnTopics(t *testing.T) {
 	var resp wire.MetadataResponse
 	name := "wanted"
 	b.client().roundTrip(&wire.MetadataRequest{AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: &name}}}, 12, &resp)
-	if len(resp.Topics) != 1 || resp.Topics[0].ErrorCode != wire.UnknownTopicOrPartition &&
-		resp.Topics[0].ErrorCode != wire.LeaderNotAvailable {
+	if len(resp.Topics) != 1 || (resp.Topics[0].ErrorCode != wire.UnknownTopicOrPartition &&
+		resp.Topics[0].ErrorCode != wire.LeaderNotAvailable) {
 		t.Fatalf("%+v", resp)
 	}
 	again := &wire.CreateTopicsRequest{Topics: []wire.CreateTopicsRequestCreatableTopic{{Name: name, NumPartitions: 1, ReplicationFactor: 1}}}

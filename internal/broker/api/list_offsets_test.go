@@ -74,7 +74,7 @@ func TestListOffsets(t *testing.T) {
 					}
 					continue
 				}
-				if got.ErrorCode != 0 || got.Offset != tc.offset || got.Timestamp != tc.found || version >= 4 && got.LeaderEpoch != tc.epoch {
+				if got.ErrorCode != 0 || got.Offset != tc.offset || got.Timestamp != tc.found || (version >= 4 && got.LeaderEpoch != tc.epoch) {
 					t.Errorf("version %d timestamp %d: %+v, want %+v", version, tc.timestamp, got, tc)
 				}
 			}

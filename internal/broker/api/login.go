@@ -152,7 +152,7 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 	if sasl == nil {
 		s.record(c, wire.IllegalSaslState, "", "The client uses SASL, but listener "+c.Listener()+" does not.")
 	}
-	if sasl == nil || c.Open() && !l.expires {
+	if sasl == nil || (c.Open() && !l.expires) {
 		// On a listener without SASL the client is already considered authenticated. As in Kafka, the connection stays
 		// open.
 		resp.ErrorCode = wire.IllegalSaslState

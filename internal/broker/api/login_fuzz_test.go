@@ -60,9 +60,9 @@ func FuzzLoginOrder(f *testing.F) {
 					shaken = step
 				}
 			case sendPassword:
-				in = in || responded && shaken == handshakePlain
+				in = in || (responded && shaken == handshakePlain)
 			case sendRawPassword:
-				in = in || responded && shaken == handshakePlainV0
+				in = in || (responded && shaken == handshakePlainV0)
 			case sendMetadata, sendRecords:
 				if responded != in {
 					t.Fatalf("after the steps %v: logged in %v, served %v", steps[:i+1], in, responded)

@@ -41,7 +41,7 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 	denyByDefault := a.Authorizer != nil && !a.Authorizer.AllowIfNoACL
 	canHaveACLs := !a.Config().Static.Bool(config.ReplacesZooKeeperKey) || c.Image.ACLIndex().Len() > 0
 	result = adminapi.Permissions{
-		Principal: q.Principal.String(), Authorizer: denyByDefault || a.Authorizer != nil && canHaveACLs, DenyByDefault: denyByDefault,
+		Principal: q.Principal.String(), Authorizer: denyByDefault || (a.Authorizer != nil && canHaveACLs), DenyByDefault: denyByDefault,
 		Cluster: allowed(clusterOperations, auth.Cluster, auth.ClusterName),
 	}
 	for _, name := range query.Topics {

@@ -184,7 +184,7 @@ const freeProduceParts = 128
 func (r *produceRun) tryReserve() bool {
 	q := &r.req
 	r.elements += q.elements
-	return r.elements <= freeProduceParts || q.elements <= q.limit && r.conn.Memory().TryReserve(int64(q.elements)*elementCost)
+	return r.elements <= freeProduceParts || (q.elements <= q.limit && r.conn.Memory().TryReserve(int64(q.elements)*elementCost))
 }
 
 // reserve waits for the memory of a request that was not ready, and parses it.

@@ -35,7 +35,7 @@ func (a *API) groupWaits(c *Call, q adminapi.GroupWaitsQuery) (result adminapi.G
 	var groups, others []health.Group
 	groups, result.Watched = a.GroupWaits()
 	for _, g := range groups {
-		if q.Group != "" && g.Name != q.Group || !a.isAllowed(c, auth.Describe, auth.Group, g.Name) {
+		if (q.Group != "" && g.Name != q.Group) || !a.isAllowed(c, auth.Describe, auth.Group, g.Name) {
 			continue
 		}
 		g = g.Restrict(func(topic string) bool { return a.isAllowed(c, auth.Describe, auth.Topic, topic) })

@@ -50,7 +50,7 @@ func TestQueuesAreFilteredByPermissions(t *testing.T) {
 		var got adminapi.QueueStatuses
 		call(adminapi.QueueStatusOperation, &got)
 		for i, s := range got.Statuses {
-			if (s != nil) != (i == 0) || s != nil && s.Ready != 1 {
+			if (s != nil) != (i == 0) || (s != nil && s.Ready != 1) {
 				t.Errorf("%+v: got %+v", query.Queues[i], s)
 			}
 		}
@@ -110,7 +110,7 @@ func TestDescribeOnAGroupRevealsOnlyItsLagLimit(t *testing.T) {
 			b.client().roundTrip(&wire.DescribeConfigsRequest{Resources: []wire.DescribeConfigsRequestDescribeConfigsResource{
 				{ResourceType: c.kind, ResourceName: c.name, ConfigurationKeys: c.keys},
 			}}, 4, &resp)
-			if got := resp.Results[0]; got.ErrorCode != c.want || c.want == wire.None && (len(got.Configs) != 1 || got.Configs[0].Name != limit) {
+			if got := resp.Results[0]; got.ErrorCode != c.want || (c.want == wire.None && (len(got.Configs) != 1 || got.Configs[0].Name != limit)) {
 				t.Errorf("%+v: got %+v", c, got)
 			}
 		}

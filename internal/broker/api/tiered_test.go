@@ -155,7 +155,7 @@ func TestRemoteOffsetLookupsRunConcurrently(t *testing.T) {
 				t.Errorf("%+v: the request took %v", c, time.Since(begin))
 			}
 			for i, got := range resp.Topics[0].Partitions {
-				if i > 0 && got.ErrorCode != c.want || (i == 0 || c.want == wire.None) && got.Offset != 0 {
+				if (i > 0 && got.ErrorCode != c.want) || ((i == 0 || c.want == wire.None) && got.Offset != 0) {
 					t.Errorf("%+v: %+v", c, got)
 				}
 			}

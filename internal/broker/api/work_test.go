@@ -39,7 +39,7 @@ func TestEveryAPIIsChargedItsWork(t *testing.T) {
 			return nil
 		}
 		c.roundTrip(wire.NewRequest(key), r.max, wire.NewResponse(key))
-		if got := <-charged; got < work*9/10 || key == wire.APIKeyOffsetCommit && got > 25*work {
+		if got := <-charged; got < work*9/10 || (key == wire.APIKeyOffsetCommit && got > 25*work) {
 			t.Errorf("%s is charged %v for %v of work", api.Name, got, work)
 		}
 	}

@@ -173,7 +173,7 @@ func (a *attempt) run() error {
 	// stop records an error and reports whether the attempt should be abandoned.
 	stop := func(err error) bool {
 		failure = cmp.Or(failure, err, a.ctx.Err())
-		return failure != nil && !a.last || a.ctx.Err() != nil
+		return (failure != nil && !a.last) || a.ctx.Err() != nil
 	}
 	if err := a.uploadBacklog(); errors.Is(err, errMoreBacklog) {
 		return err
@@ -261,7 +261,7 @@ func (a *attempt) uploadBacklog() error {
 func (a *attempt) keep(entries []entry) {
 	from := &a.job.from
 	for _, e := range entries {
-		from.unsaved = from.unsaved || !e.Log.Empty() && e.Log.Manifest != from.entries[e.Key].Log.Manifest
+		from.unsaved = from.unsaved || (!e.Log.Empty() && e.Log.Manifest != from.entries[e.Key].Log.Manifest)
 		from.entries[e.Key] = e
 	}
 }

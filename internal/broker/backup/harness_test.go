@@ -164,7 +164,7 @@ func (c *cluster) event(name string) error {
 func (c *cluster) on(event string, n int64, fn func() error) {
 	var seen atomic.Int64
 	c.hook.Store(new(func(name string) error {
-		if name != event || seen.Add(1) > n && n >= 0 {
+		if name != event || (seen.Add(1) > n && n >= 0) {
 			return nil
 		}
 		return fn()
@@ -344,7 +344,7 @@ func (c *cluster) complete(attempts int) adminapi.BackupJob {
 // incomplete takes a backup that must fail for the given reason.
 func (c *cluster) incomplete(reason string) {
 	c.t.Helper()
-	if j := c.take("name"); !strings.Contains(j.Error, reason) || j.Backup != nil && (j.Backup.Complete || j.Backup.Named) {
+	if j := c.take("name"); !strings.Contains(j.Error, reason) || (j.Backup != nil && (j.Backup.Complete || j.Backup.Named)) {
 		c.t.Fatalf("job %+v with backup %+v, want the error %q", j, j.Backup, reason)
 	}
 }

@@ -154,7 +154,7 @@ func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
 	m.mu.Lock()
 	collectionDue := m.collectionDue // the next generation would invalidate the uploads
 	m.mu.Unlock()
-	if ctx.Err() == nil && (last || j.from.unsaved && (collectionDue || errors.Is(err, errMoreBacklog))) {
+	if ctx.Err() == nil && (last || (j.from.unsaved && (collectionDue || errors.Is(err, errMoreBacklog)))) {
 		if failure := a.save(false); failure != nil {
 			return fmt.Errorf("%v; also failed to save an incomplete backup: %w", err, failure)
 		}

@@ -275,7 +275,7 @@ func (src source) mismatch(p metadata.RemoteLog) string {
 
 // extendPrevious extends the manifest of a previous backup. It returns false if that is impossible or wasteful.
 func (src source) extendPrevious(e *entry) (extended bool, err error) {
-	if p := e.Log; p.Empty() || p.EndOffset <= src.Pin.Start || src.HasRemote && p.EndOffset <= src.Remote.EndOffset {
+	if p := e.Log; p.Empty() || p.EndOffset <= src.Pin.Start || (src.HasRemote && p.EndOffset <= src.Remote.EndOffset) {
 		return false, nil // routine, for example because Kafka Streams purges its repartition topics
 	}
 	if reason := src.mismatch(e.Log); reason != "" {

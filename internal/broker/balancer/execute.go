@@ -230,7 +230,7 @@ func (s *step) accepts(id int32, m move) bool {
 	case !reported: // its first report is due within a second
 		s.progressing = true
 		return false
-	case in.replicas >= maxPerBroker || in.replicas >= minPerBroker && bytes/batchSeconds > s.job.Throttle:
+	case in.replicas >= maxPerBroker || (in.replicas >= minPerBroker && bytes/batchSeconds > s.job.Throttle):
 		return false
 	case report.free >= 0 && bytes > report.free-report.free/10:
 		if in.replicas == 0 {

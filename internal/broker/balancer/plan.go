@@ -206,7 +206,7 @@ func (b *Balancer) newModel(planned *plan, image *metadata.Image, s *survey, bro
 			switch draining := overlap(part.Replicas, drain); {
 			case resized && p.Reassigning():
 				m.reassigning = append(m.reassigning, id)
-			case p.Reassigning() || !m.DrainOnly && (len(p.ISR) < len(p.Replicas) || p.Leader == metadata.NoLeader):
+			case p.Reassigning() || (!m.DrainOnly && (len(p.ISR) < len(p.Replicas) || p.Leader == metadata.NoLeader)):
 				m.unhealthy++
 			case (draining || resized) && p.Leader == metadata.NoLeader:
 				m.leaderless = append(m.leaderless, id)

@@ -80,7 +80,7 @@ func stale(reason string) error {
 // startPlan executes a plan that a client has confirmed.
 func (b *Balancer) startPlan(id, principal string) error {
 	image, err := b.latest()
-	if err != nil || id != "" && loadJob(image).id() == id { // a repeated request
+	if err != nil || (id != "" && loadJob(image).id() == id) { // a repeated request
 		return err
 	}
 	b.mu.Lock()

@@ -227,7 +227,7 @@ func repeats(ids []int32) bool {
 func (d *decision) mayJoinISR(p *metadata.Partition, members []isrMember) bool {
 	return !slices.ContainsFunc(members, func(m isrMember) bool {
 		b := d.image.Broker(m.BrokerId)
-		if b == nil || !b.Active() || m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch {
+		if b == nil || !b.Active() || (m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch) {
 			return true
 		}
 		removed := d.leaving(b.ID) || !b.HasOnlineDir(p.Directory(b.ID))

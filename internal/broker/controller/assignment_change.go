@@ -41,7 +41,7 @@ func (c *partitionChange) setAssignment(r *wire.PartitionChangeRecord) {
 	if !slices.Equal(c.removing, c.from.RemovingReplicas) {
 		r.RemovingReplicas = notNull(c.removing)
 	}
-	if !c.d.directories() || r.Replicas == nil && c.moved == metadata.NoLeader {
+	if !c.d.directories() || (r.Replicas == nil && c.moved == metadata.NoLeader) {
 		return
 	}
 	dirs := make([]wire.UUID, len(c.replicas))

@@ -119,13 +119,13 @@ func CheckNewBackup(image *metadata.Image, name string) *wire.Error {
 			named++
 		}
 	}
-	if len(all) >= MaxBackups || name != "" && named >= MaxNamedBackups {
+	if len(all) >= MaxBackups || (name != "" && named >= MaxNamedBackups) {
 		return &wire.Error{Code: wire.PolicyViolation, Message: "The cluster has too many backups. Delete some with brolga backup delete."}
 	}
 	return nil
 }
 
-func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
+func isLetter(c byte) bool { return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }
 
 func (d *decision) removeBackup(_ int32, q BackupID) (StorageCommit, *apiError) {
 	if _, ok := d.image.Backup(q.ID); ok {

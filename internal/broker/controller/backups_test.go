@@ -18,7 +18,7 @@ func (f *tieredFixture) callBackup(operation string, arguments any, want wire.Er
 		}}
 	var result StorageCommit
 	err := client.Call(operation, arguments, &result)
-	if want != wire.None && !errors.Is(err, want) || want == wire.None && (err != nil || result.EndOffset != f.log.End()) {
+	if (want != wire.None && !errors.Is(err, want)) || (want == wire.None && (err != nil || result.EndOffset != f.log.End())) {
 		f.t.Fatalf("%s returned %+v and %v, want %v at offset %d", operation, result, err, want, f.log.End())
 	}
 }

@@ -287,7 +287,7 @@ func TestDirectoryFails(t *testing.T) {
 	}
 	for id, p := range f.image().TopicByName("t").Partitions() {
 		inISR := len(p.ISR) == 2
-		if want := id%2 == 0; inISR != want || !want && p.Leader != 2 {
+		if want := id%2 == 0; inISR != want || (!want && p.Leader != 2) {
 			t.Errorf("partition %d: %s", id, partitionState(p))
 		}
 	}

@@ -80,7 +80,7 @@ func (d *decision) checkChange(caller Caller, a *alteration, c configChange) *ap
 	case broker && c.key == cordonedDirsKey && caller.Broker == NoBroker && !isSubset(a.old[c.key], c.value):
 		return reject(wire.InvalidConfig, "When updating %s via controllers,  the new value must be a subset of the current configuration value.",
 			cordonedDirsKey)
-	case broker && (c.key == durabilityKey || strings.HasPrefix(c.key, "balancer.") && c.value != nil) && a.resource.Name != "":
+	case broker && (c.key == durabilityKey || (strings.HasPrefix(c.key, "balancer.") && c.value != nil)) && a.resource.Name != "":
 		return reject(wire.InvalidConfig, "%s is a cluster-wide setting: change it with --entity-default, not for a single "+
 			"broker.", c.key)
 	case broker && c.key == durabilityKey && c.value == nil:

@@ -76,7 +76,7 @@ func (e Edit) ElectPreferred(t *metadata.Topic, partition int32) {
 // they have all acknowledged records.
 func (e Edit) Revert(t *metadata.Topic, partition int32, original []int32) bool {
 	c := e.change(t, partition)
-	if c.cancelReassignment(t.Name) != nil || len(c.isr) < len(c.from.ISR) && len(c.isr) < c.effectiveMinISR() {
+	if c.cancelReassignment(t.Name) != nil || (len(c.isr) < len(c.from.ISR) && len(c.isr) < c.effectiveMinISR()) {
 		return false
 	}
 	slices.SortStableFunc(c.replicas, func(a, b int32) int { return slices.Index(original, a) - slices.Index(original, b) })

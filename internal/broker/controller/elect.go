@@ -181,7 +181,7 @@ func (c *partitionChange) lastLeader() int32 {
 // valid reports whether the broker can lead without losing records. ELR members are only considered if the ISR is
 // empty.
 func (c *partitionChange) valid(b int32) bool {
-	has := slices.Contains(c.isr, b) || len(c.isr) == 0 && slices.Contains(c.eligible, b)
+	has := slices.Contains(c.isr, b) || (len(c.isr) == 0 && slices.Contains(c.eligible, b))
 	return has && c.acceptable(b)
 }
 
@@ -214,7 +214,7 @@ func (c *partitionChange) updateLastKnownLeader(r *wire.PartitionChangeRecord, l
 	known := c.from.LastKnownELR
 	switch {
 	case !c.elr:
-	case leader >= 0 && len(known) > 0 || slices.Contains(known, c.wiped):
+	case (leader >= 0 && len(known) > 0) || slices.Contains(known, c.wiped):
 		r.LastKnownElr = []int32{}
 	case leader >= 0 || len(known) > 0 || c.hasSingleReplica():
 	case c.from.Leader >= 0 && c.from.Leader != c.wiped:

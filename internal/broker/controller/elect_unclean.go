@@ -126,7 +126,7 @@ func (a *uncleanCandidate) empty() bool { return a.reported && a.log.end <= 0 }
 func (a *uncleanCandidate) outranks(b *uncleanCandidate) bool {
 	switch {
 	case a.reported != b.reported:
-		return a.reported && !a.empty() || b.empty()
+		return (a.reported && !a.empty()) || b.empty()
 	case a.log.lastEpoch != b.log.lastEpoch && a.log.lastEpoch >= 0 && b.log.lastEpoch >= 0:
 		return a.log.lastEpoch > b.log.lastEpoch
 	}
@@ -208,7 +208,7 @@ func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, 
 		}
 		outranked = outranked || better
 		missing = missing || !a.reported || better
-		missingReachable = missingReachable || a.reachable && (!a.reported || better)
+		missingReachable = missingReachable || (a.reachable && (!a.reported || better))
 	}
 	if c.requested { // an explicit request does not wait for brokers that are down
 		c.d.awaitsLogEnds = c.d.awaitsLogEnds || missingReachable
@@ -230,7 +230,7 @@ func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, 
 	}
 	// If unclean elections are disabled, require reports from at least min.insync.replicas logs, and never elect based
 	// on a single empty log, whose directory may have been deleted.
-	if c.unclean || !outranked && known >= c.effectiveMinISR() && (known > 1 || !best.empty()) {
+	if c.unclean || (!outranked && known >= c.effectiveMinISR() && (known > 1 || !best.empty())) {
 		return false
 	}
 	if !e.warned {

@@ -11,7 +11,7 @@ import (
 // acknowledged records. It returns true if the changes do not all fit into the batch.
 func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadata.Partition) bool) (more bool) {
 	return d.changeLeavingBroker(broker, func(p *metadata.Partition) bool {
-		has := p.Leader == broker || slices.Contains(p.ISR, broker) || !intact && slices.Contains(p.ELR, broker)
+		has := p.Leader == broker || slices.Contains(p.ISR, broker) || (!intact && slices.Contains(p.ELR, broker))
 		return has && match(p)
 	}, func(c *partitionChange) {
 		c.leavingBroker = broker

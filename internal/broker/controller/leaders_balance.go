@@ -65,7 +65,7 @@ func (d *decision) preferLeaders() (more bool) {
 func (d *decision) electPreferred(wanted func(id int32) bool) (more bool) {
 	d.batchLimit = maxElectionsPerBatch
 	return d.changePartitions(func(p *metadata.Partition) bool {
-		return p.Leader != p.PreferredReplica() && wanted(p.PreferredReplica()) || d.inMaintenance(p.Leader)
+		return (p.Leader != p.PreferredReplica() && wanted(p.PreferredReplica())) || d.inMaintenance(p.Leader)
 	}, func(c *partitionChange) { c.preferred, c.unclean = true, false })
 }
 

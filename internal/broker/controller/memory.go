@@ -92,7 +92,7 @@ func (d *decision) admitConfigs(a *alteration) *apiError {
 	}
 	bytes := a.resource.ConfigBytes(a.after())
 	growth := bytes - a.resource.ConfigBytes(a.old)
-	if growth <= 0 || a.resource.Type == metadata.TopicResource && bytes <= usualTopicConfigBytes {
+	if growth <= 0 || (a.resource.Type == metadata.TopicResource && bytes <= usualTopicConfigBytes) {
 		return nil
 	}
 	charged, _ := d.Stored.Share(configsOwner())

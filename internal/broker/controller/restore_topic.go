@@ -121,7 +121,7 @@ func (d *decision) checkTopicRestore(r *TopicRestore) *apiError {
 		return reject(wire.InvalidTopicException, "The name %s is reserved for an internal topic.", r.Name)
 	case len(r.Logs) > maxNewPartitions:
 		return reject(wire.PolicyViolation, "A topic with more than %d partitions cannot be created in one step.", maxNewPartitions)
-	case r.ReplicationFactor < 1 || !r.ValidateOnly && (r.TopicID.IsZero() || d.image.TopicByID(r.TopicID) != nil):
+	case r.ReplicationFactor < 1 || (!r.ValidateOnly && (r.TopicID.IsZero() || d.image.TopicByID(r.TopicID) != nil)):
 		return reject(wire.InvalidRequest, "Invalid replication factor or topic ID.")
 	}
 	for b := range d.image.Brokers() {

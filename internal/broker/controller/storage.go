@@ -76,7 +76,7 @@ func (d *decision) updateRemoteLog(broker int32, u *wire.RemoteLogUpdate) wire.E
 		return wire.InvalidUpdateVersion
 	case oldest >= 0 && oldest < generation-1:
 		return wire.InvalidUpdateVersion
-	case !next.Valid() || next.Manifest.Generation > generation || !exists && !next.Empty():
+	case !next.Valid() || next.Manifest.Generation > generation || (!exists && !next.Empty()):
 		return wire.InvalidRequest
 	case next.StartOffset < current.StartOffset || next.EndOffset < current.EndOffset:
 		return wire.InvalidRequest

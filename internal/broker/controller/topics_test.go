@@ -33,7 +33,7 @@ func TestTopicNameCollision(t *testing.T) {
 			want = want || metricName(n) == metricName(requested)
 		}
 		got := colliding(image, "", requested)
-		if (got != "") != want || want && (!taken[got] || metricName(got) != metricName(requested)) {
+		if (got != "") != want || (want && (!taken[got] || metricName(got) != metricName(requested))) {
 			t.Fatalf("%q among %v: %q", requested, taken, got)
 		}
 	})

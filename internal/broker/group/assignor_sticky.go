@@ -213,7 +213,7 @@ func (a *taskAssigner) assignActive() {
 	quota, extra := len(a.tasks)/len(a.threads), len(a.tasks)%len(a.threads)
 	offer := func(task *placement, t *thread) bool {
 		switch {
-		case t == nil || len(task.copies) > 0 || t.load > quota || t.load == quota && extra == 0:
+		case t == nil || len(task.copies) > 0 || t.load > quota || (t.load == quota && extra == 0):
 			return false
 		case t.load == quota:
 			extra--

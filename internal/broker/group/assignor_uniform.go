@@ -86,7 +86,7 @@ func (u *uniformBuilder) keep(p *peers) {
 			had = u.sortRackLocalFirst(had, m.rack)
 		}
 		for _, had := range had {
-			if len(u.parts[i]) > p.quota || len(u.parts[i]) == p.quota && rest == 0 {
+			if len(u.parts[i]) > p.quota || (len(u.parts[i]) == p.quota && rest == 0) {
 				break
 			}
 			_, wanted := slices.BinarySearchFunc(p.topics, had.topic, compareIDs)

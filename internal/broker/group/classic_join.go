@@ -90,7 +90,7 @@ func (g *classicGroup) hasCapacityFor(j *joinRequest) bool {
 	case empty:
 		return true
 	case preparingRebalance:
-		return mem != nil && mem.join != nil || g.awaitingJoin < g.m.config.MaxSize
+		return (mem != nil && mem.join != nil) || g.awaitingJoin < g.m.config.MaxSize
 	}
 	return mem != nil || g.members.len() < g.m.config.MaxSize
 }

@@ -32,7 +32,7 @@ func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 // unless it is new and therefore cannot send heartbeats yet.
 func (m *member) expired(t *shard.Operation) {
 	g := m.group
-	if g.members.byID[m.id] != m || !m.isNew && (m.join != nil || m.sync != nil) {
+	if g.members.byID[m.id] != m || (!m.isNew && (m.join != nil || m.sync != nil)) {
 		return
 	}
 	g.m.log.Info("Removing member because its session expired", "group", g.id, "member", m.id)

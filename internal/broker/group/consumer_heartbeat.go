@@ -201,7 +201,7 @@ func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) hear
 	// Resend the assignment until the member reports it. After a lost response, librdkafka retries without sending a
 	// full request.
 	session.unacked = !mem.current.partitions.same(had.partitions) ||
-		session.unacked && !(h.hasReported && h.reported.same(mem.current.partitions))
+		(session.unacked && !(h.hasReported && h.reported.same(mem.current.partitions)))
 	if full || h.MemberEpoch != had.epoch || session.unacked {
 		resp.Assignment = responseAssignment(mem.current.partitions)
 	}
@@ -215,7 +215,7 @@ func (c *groupChange) subscribe(mem *consumerMember, h *consumerHeartbeat, chang
 	matched := h.resolved != nil && mem.meta.SubscribedTopicRegex != nil
 	// As in Kafka, explicitly named topics are assigned before those matched by the regular expression.
 	namesFirst := matched && joins && alone && len(mem.meta.SubscribedTopicNames) > 0
-	if matched && !namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved) || changed {
+	if (matched && !namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved)) || changed {
 		c.dropRegexes()
 		c.newEpoch()
 	}

@@ -136,7 +136,7 @@ func (h *consumerHeartbeat) unchanged(old *wire.ConsumerGroupMemberMetadataValue
 	regex := h.SubscribedTopicRegex
 	return (h.RebalanceTimeoutMs == -1 || h.RebalanceTimeoutMs == old.RebalanceTimeoutMs) &&
 		same(h.InstanceId, old.InstanceId) && same(h.RackId, old.RackId) && same(h.ServerAssignor, old.ServerAssignor) &&
-		(same(regex, old.SubscribedTopicRegex) || *regex == "" && old.SubscribedTopicRegex == nil) &&
+		(same(regex, old.SubscribedTopicRegex) || (*regex == "" && old.SubscribedTopicRegex == nil)) &&
 		(h.SubscribedTopicNames == nil || slices.Equal(h.SubscribedTopicNames, old.SubscribedTopicNames) ||
 			slices.Equal(sortedNames(h.SubscribedTopicNames), old.SubscribedTopicNames))
 }
@@ -149,7 +149,7 @@ func sameSubscription(a, b *wire.ConsumerGroupMemberMetadataValue) bool {
 }
 
 func differs(a, b *string) bool {
-	return (a == nil) != (b == nil) || a != nil && *a != *b
+	return (a == nil) != (b == nil) || (a != nil && *a != *b)
 }
 
 // leaveConsumer removes a leaving member. A static member that leaves temporarily keeps its partitions until its

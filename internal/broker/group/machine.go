@@ -105,7 +105,7 @@ func (m *machine) Loaded(int64) {
 	members := 0
 	var active []string // sorted below, for determinism
 	for id, gs := range m.state.groups {
-		if gs.consumer != nil || gs.exists && gs.meta != nil && len(gs.meta.Members) > 0 {
+		if gs.consumer != nil || (gs.exists && gs.meta != nil && len(gs.meta.Members) > 0) {
 			active = append(active, id)
 		}
 	}

@@ -119,7 +119,7 @@ func (m *machine) storeMirrored(t *shard.Operation, q *MirroredOffsets) (result 
 		}
 		old, exists := gs.offsets.find(o.Topic, o.Partition)
 		// Clocks decide only where the topic ID cannot: a reversed topic has offsets from before it was mirrored.
-		exists = exists && sameTopic(old.topicID, topic.ID) && (old.commitMs >= topic.StartedMs || !mirror.Reverse && !old.topicID.IsZero())
+		exists = exists && sameTopic(old.topicID, topic.ID) && (old.commitMs >= topic.StartedMs || (!mirror.Reverse && !old.topicID.IsZero()))
 		unchanged := exists && old.offset == o.Offset && old.metadata == string(o.Metadata)
 		newer := exists && old.stamp.After(q.Stamp)
 		switch {
@@ -188,5 +188,5 @@ func (m *machine) countMirrored(gs *groupState, mirror string) map[string]int {
 // starts when it stops.
 func (m *machine) keptForMirror(name string, nowMs int64) bool {
 	topic, _ := m.topics().Mirror(name)
-	return topic.State.Attached() || topic.State == metadata.MirrorStopped && nowMs-topic.StoppedMs < m.config.OffsetsRetentionMs
+	return topic.State.Attached() || (topic.State == metadata.MirrorStopped && nowMs-topic.StoppedMs < m.config.OffsetsRetentionMs)
 }

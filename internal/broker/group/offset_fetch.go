@@ -76,7 +76,7 @@ func (c *Coordinator) startFetch(
 func (m *machine) checkFetch(req *wire.OffsetFetchRequestGroup) wire.ErrorCode {
 	g := m.modernGroup(req.GroupId)
 	// Admin clients and some consumers do not send a member epoch.
-	if g == nil || g.share != nil || lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0 {
+	if g == nil || g.share != nil || (lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0) {
 		return wire.None
 	}
 	if req.MemberId == nil {

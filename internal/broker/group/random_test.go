@@ -90,7 +90,7 @@ func (g *classicGroup) inconsistency() string {
 		return fmt.Sprintf("roster %+v, want %+v", r, fresh)
 	case joining != g.awaitingJoin || unsynced != g.awaitingSync:
 		return fmt.Sprintf("%d join and %d are unsynced, counted %d and %d", joining, unsynced, g.awaitingJoin, g.awaitingSync)
-	case (g.leader != nil) != (r.len() > 0) || g.leader != nil && !slices.Contains(r.list, g.leader):
+	case (g.leader != nil) != (r.len() > 0) || (g.leader != nil && !slices.Contains(r.list, g.leader)):
 		return fmt.Sprintf("leader %v of %d members", g.leader, r.len())
 	case g.state == empty && r.len() > 0:
 		return fmt.Sprintf("%d members", r.len())

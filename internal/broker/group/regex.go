@@ -45,7 +45,7 @@ func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
 		if v := g.regexes[*regex]; v != nil {
 			ageMs := m.Runtime.SteadyMs() - v.Timestamp
 			// The age is negative if the previous coordinator's clock was ahead.
-			if ageMs >= 0 && (ageMs < regexPauseMs || ageMs < m.config.ConsumerRegexRefreshMs && v.Version >= m.topicsVersion) {
+			if ageMs >= 0 && (ageMs < regexPauseMs || (ageMs < m.config.ConsumerRegexRefreshMs && v.Version >= m.topicsVersion)) {
 				return ""
 			}
 		}

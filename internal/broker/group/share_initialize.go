@@ -174,7 +174,7 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 		t.Append(sharedTopicsRecord(g.id, next))
 	}
 	c.epoch = max(c.epoch, resp.laterEpoch)
-	if done && len(g.members) > 0 || resp.laterEpoch >= g.epoch {
+	if (done && len(g.members) > 0) || resp.laterEpoch >= g.epoch {
 		c.newEpoch()
 		c.scheduleTarget()
 	}

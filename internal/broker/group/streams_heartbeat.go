@@ -122,7 +122,7 @@ func (g *streamsGroup) heartbeat(t *shard.Operation, h *streamsHeartbeat) stream
 	c.members[mem.id] = &mem
 	replaces := !isNew && g.members[mem.id] == nil
 	// A target assignment that is being computed has the tasks of a replaced static member under its old ID.
-	outdated := c.updateStreamsMember(&mem, h) || replaces && g.m.assigning[g.id] || c.hash() != g.topicsHash ||
+	outdated := c.updateStreamsMember(&mem, h) || (replaces && g.m.assigning[g.id]) || c.hash() != g.topicsHash ||
 		!slices.Equal(settings.assignmentConfigs(), g.streams.configs)
 	session := g.touch(&mem)
 	session.storeOffsets(h, configured)
@@ -143,7 +143,7 @@ func (g *streamsGroup) heartbeat(t *shard.Operation, h *streamsHeartbeat) stream
 	resp := c.streamsResponse(&mem, h, settings, configured)
 	session.expect(resp.HeartbeatIntervalMs, t)
 	// A member reports its tasks after a failed request. Any difference may be due to a lost response.
-	if h.MemberEpoch == joinEpoch || changed || h.hasReported && !h.reported.same(mem.current.partitions) {
+	if h.MemberEpoch == joinEpoch || changed || (h.hasReported && !h.reported.same(mem.current.partitions)) {
 		resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks = taskLists[wire.StreamsGroupHeartbeatResponseTaskIds](
 			g.streams.topology, mem.current.partitions)
 	}
@@ -181,7 +181,7 @@ func (c *groupChange) updateStreamsMember(mem *consumerMember, h *streamsHeartbe
 	}
 	mem.streams, mem.meta = next, commonMeta(next)
 	c.t.Append(c.memberRecords().member(c.id, mem))
-	if old == nil && next.UserEndpoint != nil || old != nil && !sameEndpoint(old.UserEndpoint, next.UserEndpoint) {
+	if (old == nil && next.UserEndpoint != nil) || (old != nil && !sameEndpoint(old.UserEndpoint, next.UserEndpoint)) {
 		c.endpointsChanged()
 	}
 	if old != nil && old.ProcessId != next.ProcessId && h.MemberEpoch == joinEpoch {
@@ -234,7 +234,7 @@ func (c *groupChange) streamsResponse(
 			"Configure them via 'client.tag.<tagKey>' in your Streams config.", strings.Join(missing, ", "))
 	}
 	// A joining member may have the same epoch from an earlier incarnation of the group.
-	if h.EndpointInformationEpoch != s.endpointEpoch || h.MemberEpoch == joinEpoch && len(c.endpoints()) > 0 {
+	if h.EndpointInformationEpoch != s.endpointEpoch || (h.MemberEpoch == joinEpoch && len(c.endpoints()) > 0) {
 		resp.PartitionsByUserEndpoint = c.endpoints()
 	}
 	resp.TopologyDescriptionRequired = settings.KeepDescription && !stale && t.description == nil && !t.descriptionFailed

@@ -187,7 +187,7 @@ func sameAssignorInput(a, b *wire.StreamsGroupMemberMetadataValue) bool {
 }
 
 func sameEndpoint(a, b *wire.StreamsGroupMemberMetadataValueEndpoint) bool {
-	return a == b || a != nil && b != nil && *a == *b
+	return a == b || (a != nil && b != nil && *a == *b)
 }
 
 func sameStreamsMeta(a, b *wire.StreamsGroupMemberMetadataValue) bool {

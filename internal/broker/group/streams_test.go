@@ -285,7 +285,7 @@ func (w *testEnv) checkCompactedStreamsGroup(rng *rand.Rand) {
 		}
 		s, keepTombstones := newState(), rng.IntN(2) == 0
 		for i, r := range records {
-			if i >= end || last[string(r.Key)] == i && (r.Value != nil || keepTombstones) {
+			if i >= end || (last[string(r.Key)] == i && (r.Value != nil || keepTombstones)) {
 				if _, err := s.apply(int64(i), r); err != nil {
 					w.t.Fatal(err)
 				}

@@ -135,7 +135,7 @@ func (m *machine) deleteTopics(t *shard.Operation) {
 // those of a new topic with the same name are kept.
 func deleteTopic(groupID string, gs *groupState, topic *deletedTopic, batch *tombstones) {
 	for partition, c := range gs.offsets[topic.name] {
-		gone := c.topicID == topic.id || c.topicID.IsZero() && !topic.replaced
+		gone := c.topicID == topic.id || (c.topicID.IsZero() && !topic.replaced)
 		if gone && !batch.offset(groupID, topic.name, partition) {
 			return
 		}

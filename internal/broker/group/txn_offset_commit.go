@@ -107,7 +107,7 @@ func (m *machine) guarded(t *shard.Txn, begin bool) bool {
 // new epoch belongs to the next transaction and is kept.
 func (m *machine) dropGuard(marker *shard.Txn) {
 	g, ok := m.guards[marker.ProducerID]
-	if ok && (g.epoch < marker.ProducerEpoch || g.epoch == marker.ProducerEpoch && !marker.Bumped) {
+	if ok && (g.epoch < marker.ProducerEpoch || (g.epoch == marker.ProducerEpoch && !marker.Bumped)) {
 		delete(m.guards, marker.ProducerID)
 	}
 }

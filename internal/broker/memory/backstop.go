@@ -107,7 +107,7 @@ func (s *Accounts) WatchHeap(heap Heap, threshold int64, stop <-chan struct{}) {
 		if excess > 0 {
 			// Far above the threshold, the memory may be spread over so many connections that none holds much.
 			critical := excess > threshold/criticalDivisor
-			if s.shed(excess, substantialBytes) || critical && s.shed(excess/unchargedFactor, 0) {
+			if s.shed(excess, substantialBytes) || (critical && s.shed(excess/unchargedFactor, 0)) {
 				backoff.Reset()
 			}
 			if !sched.SleepUnless(stop, backoff.Next()) {

@@ -151,7 +151,7 @@ func (m *Meter) try(n, margin int64) bool {
 
 // TryOptional charges n bytes for a buffer that only makes the connection faster, if memory is plentiful.
 func (m *Meter) TryOptional(n int64) bool {
-	return m == nil || !m.Overdrawn() && m.try(n, optionalMargin)
+	return m == nil || (!m.Overdrawn() && m.try(n, optionalMargin))
 }
 
 // Scarce reports whether the user's requests hold more memory than they leave free.

@@ -164,7 +164,7 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 			if err := cmp.Or(l.describeGroups(chunk), l.keep(chunk)); err != nil {
 				return err
 			}
-			chunk = slices.DeleteFunc(slices.Clone(chunk), func(g *sourceGroup) bool { return g.err != nil || !wanted(g.name) && !g.hidden })
+			chunk = slices.DeleteFunc(slices.Clone(chunk), func(g *sourceGroup) bool { return g.err != nil || (!wanted(g.name) && !g.hidden) })
 			consumers := slices.DeleteFunc(slices.Clone(chunk), (*sourceGroup).shares)
 			if err := cmp.Or(l.fetchOffsets(consumers, stable, named), l.keep(consumers)); err != nil {
 				return err

@@ -167,7 +167,7 @@ func (c *copier) step(image *metadata.Image) time.Duration {
 	var due []*progress
 	c.m.locked(func() {
 		for _, p := range c.led {
-			if p.task == nil && !now.Before(p.retryAt) || p.task != nil && review {
+			if (p.task == nil && !now.Before(p.retryAt)) || (p.task != nil && review) {
 				due = append(due, p)
 			}
 		}
@@ -243,7 +243,7 @@ func (c *copier) assign(image *metadata.Image, due []*progress) {
 		c.m.locked(func() {
 			switch {
 			case p.task != nil:
-				if !permitted || errors.Is(err, errRecreated) || err == nil && t.source.epoch > p.task.source.epoch {
+				if !permitted || errors.Is(err, errRecreated) || (err == nil && t.source.epoch > p.task.source.epoch) {
 					p.task.canceled.Store(true)
 				}
 			case err != nil:

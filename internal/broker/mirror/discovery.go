@@ -118,7 +118,7 @@ func (c *coordinator) syncTopic(q controller.MirrorSourceTopic, s *sourceTopic, 
 			have, set := local[key]
 			same = same && set && have == value
 		}
-		if err := s.continues(t, mt); err != nil || same && mt.Overrides == q.Overrides && !mt.Outdated {
+		if err := s.continues(t, mt); err != nil || (same && mt.Overrides == q.Overrides && !mt.Outdated) {
 			return 0, err
 		}
 		if mt.SourceID.IsZero() && !c.confirmed(t, read) {

@@ -101,7 +101,7 @@ func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, t
 			source = r.SourceOffsets
 		}
 	}
-	if failure != nil || source == nil && len(local) > 0 {
+	if failure != nil || (source == nil && len(local) > 0) {
 		return append(losses, issue{Reason: "groups may have offsets that have been deleted in the source, or that they committed here"})
 	}
 	for _, name := range sortedKeys(local) {
@@ -152,7 +152,7 @@ func (m *Manager) awaitWritable(names []string, timeout time.Duration) (obstacle
 
 // recordLosses describes the records that the failover of a topic may lose.
 func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
-	if t.State == adminapi.MirrorReversing || t.State == adminapi.MirrorStopped && !t.Failover {
+	if t.State == adminapi.MirrorReversing || (t.State == adminapi.MirrorStopped && !t.Failover) {
 		return nil
 	}
 	add := func(format string, args ...any) { losses = append(losses, topicIssue(t.Topic, format, args...)) }

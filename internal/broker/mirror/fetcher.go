@@ -85,7 +85,7 @@ func (f *fetcher) finish(t *task) {
 	stillLeads := func(s *sourceTopic) bool {
 		return s.err == nil && s.id == t.sourceID && int(t.number) < len(s.partitions) && s.partitions[t.number] == t.source
 	}
-	if isFatal(t.err) || errors.Is(t.err, errShorter) && f.client.unanimous(t.topic, stillLeads) {
+	if isFatal(t.err) || (errors.Is(t.err, errShorter) && f.client.unanimous(t.topic, stillLeads)) {
 		problem := controller.MirrorProblem{MirrorLeader: t.leader(), Cause: fmt.Sprintf("partition %d: %v", t.number, t.err)}
 		problem.SourceLost = t.sourceID.IsZero() && errors.Is(t.err, errDiverged) // without IDs, this is how a quick re-creation looks
 		f.m.fail(t.topic, problem)

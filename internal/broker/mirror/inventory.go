@@ -41,7 +41,7 @@ func (c *coordinator) recordInventory(def *metadata.Mirror, v *view, s *snapshot
 		groups = append(groups, g.name)
 		// A source that is going down no longer lists all of its groups.
 		offline := g.unlisted && g.err != nil && !errors.Is(g.err, wire.GroupAuthorizationFailed)
-		if g.shares() || offline && slices.Contains(i.ShareGroups, g.name) {
+		if g.shares() || (offline && slices.Contains(i.ShareGroups, g.name)) {
 			shareGroups = append(shareGroups, g.name)
 		}
 	}

@@ -173,7 +173,7 @@ const maxQuotaDelay = 5 * time.Minute
 func (l *link) obey(throttleMs int32) {
 	for left := min(millis(int64(throttleMs)), maxQuotaDelay); left > 0 && l.usable(); left -= pollInterval {
 		l.release()
-		if !l.m.o.Sched.Sleep(l.m.ctx, min(left, pollInterval)) || l.abandoned != nil && l.abandoned() {
+		if !l.m.o.Sched.Sleep(l.m.ctx, min(left, pollInterval)) || (l.abandoned != nil && l.abandoned()) {
 			l.close()
 		}
 	}

@@ -29,7 +29,7 @@ func (c *coordinator) recordOmitted(v *view) error {
 		s := v.topics[name]
 		_, mt := localTopic(image, name)
 		return s.internal || !c.client.topics.matches(name) || !def.MatchesTopic(name) ||
-			mt.Mirror == c.name && (!mt.SourceLost && !s.replaces(&mt) || mt.State == metadata.MirrorReversing)
+			(mt.Mirror == c.name && ((!mt.SourceLost && !s.replaces(&mt)) || mt.State == metadata.MirrorReversing))
 	})
 	starts, ends := c.client.offsets(v, names, logStart), c.client.offsets(v, names, logEnd)
 	omitted := map[string]int64{}
@@ -103,7 +103,7 @@ func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirr
 			return true
 		}
 		recreated := func(s *sourceTopic) bool {
-			return s.err == nil && (release.SourceID.IsZero() || !s.id.IsZero() && s.id != release.SourceID)
+			return s.err == nil && (release.SourceID.IsZero() || (!s.id.IsZero() && s.id != release.SourceID))
 		}
 		return !recreated(v.topics[name]) || !c.client.unanimous(name, recreated)
 	})

@@ -284,7 +284,7 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 	h, err := p.source.header(t, offset)
 	// After a gap, the batch is a later one that says nothing about the age.
 	expired := h.BaseOffset > offset || h.MaxTimestamp < p.m.o.Sched.WallMs()-retention.RetentionMs
-	if err != nil || retention.Delete && retention.RetentionMs >= 0 && expired {
+	if err != nil || (retention.Delete && retention.RetentionMs >= 0 && expired) {
 		return err
 	}
 	return errors.New("an earlier retention setting or a repair has deleted records; " + recopyAdvice + "; if they are not needed, " +

@@ -180,7 +180,7 @@ func TestEveryRejectionNamesARemedy(t *testing.T) {
 		}
 		coded := slices.Contains([]string{"reject", "wire.Errorf"}, types.ExprString(call.Fun))
 		isInternal := func(start string) bool { return strings.HasPrefix(text, start) }
-		if !coded && !regexp.MustCompile(`^[A-Z]|\.$`).MatchString(text) || slices.ContainsFunc(internalRejections, isInternal) {
+		if (!coded && !regexp.MustCompile(`^[A-Z]|\.$`).MatchString(text)) || slices.ContainsFunc(internalRejections, isInternal) {
 			return true
 		}
 		rejections++

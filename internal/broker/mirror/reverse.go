@@ -26,7 +26,7 @@ func (c *client) origin(topic string) (origin adminapi.MirrorTopic, err error) {
 func (c *client) reversible(image *metadata.Image, names []string) (candidates []adminapi.MirrorTopic, obstacles []issue, _ error) {
 	for _, name := range names {
 		t, mt := localTopic(image, name)
-		if t == nil || mt.Mirror == c.name && mt.State.Copy() {
+		if t == nil || (mt.Mirror == c.name && mt.State.Copy()) {
 			continue
 		}
 		switch origin, err := c.origin(name); {
@@ -110,7 +110,8 @@ func (o *operation) reverse(names []string) ([]issue, error) {
 func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacles []issue, permanent bool) {
 	r := c.m.gather(PeerRequest{Topic: origin.Topic})
 	t, mt := localTopic(r.image, origin.Topic)
-	if t == nil || t.ID.String() != origin.SourceTopicID || !dryRun && mt.State != metadata.MirrorReversing && mt.State != metadata.Mirroring {
+	if t == nil || t.ID.String() != origin.SourceTopicID ||
+		(!dryRun && mt.State != metadata.MirrorReversing && mt.State != metadata.Mirroring) {
 		return []issue{topicIssue(origin.Topic, "it has been deleted or changed by another command; run the command again")}, true
 	}
 	if mt.State == metadata.Mirroring {

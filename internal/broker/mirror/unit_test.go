@@ -64,7 +64,7 @@ func FuzzFetchedRecords(f *testing.F) {
 		next := int64(5)
 		for i, part := range [][]byte{dense, sparse} {
 			err := batch.ForEach(part, func(h batch.Header, raw []byte) error {
-				if h.BaseOffset < next || h.NextOffset() > 100 || i == 0 && h.NextOffset() != next+int64(h.Count) {
+				if h.BaseOffset < next || h.NextOffset() > 100 || (i == 0 && h.NextOffset() != next+int64(h.Count)) {
 					t.Errorf("part %d accepts %+v after offset %d", i, h, next)
 				}
 				next = h.NextOffset()
@@ -273,7 +273,7 @@ func TestLagInSecondsStaysAccurateUnderSteadyLag(t *testing.T) {
 	for second := range int64(5000) {
 		now := time.Unix(second, 0)
 		p.observe(reading{at: now, end: second}, second-600)
-		if lag := now.Sub(p.caughtUp).Seconds(); second >= 600 && (lag < 600 || lag > 660) || len(p.ahead) > maxReadings {
+		if lag := now.Sub(p.caughtUp).Seconds(); (second >= 600 && (lag < 600 || lag > 660)) || len(p.ahead) > maxReadings {
 			t.Fatalf("after %d seconds, the lag is %v with %d readings", second, lag, len(p.ahead))
 		}
 	}

@@ -34,7 +34,7 @@ func withoutSockets(listeners []config.Listener) (all []boundListener) {
 func (n *Node) bind(all []boundListener, skip func(address string) bool) error {
 	for i, l := range all {
 		address := net.JoinHostPort(l.Host, strconv.Itoa(l.Port))
-		if l.socket != nil || skip != nil && skip(address) {
+		if l.socket != nil || (skip != nil && skip(address)) {
 			continue
 		}
 		socket, err := n.o.Listen(address)

@@ -136,7 +136,7 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 			}
 			b.start(t, fs)
 			for topic, end := range b.ends() {
-				if served := end == 1; served == b.inBad[topic] || !served && end != -1 {
+				if served := end == 1; served == b.inBad[topic] || (!served && end != -1) {
 					t.Errorf("%s ends at %d; it was in the broken directory: %v", topic, end, b.inBad[topic])
 				}
 				if place, ok := b.dirs.Describe(commitlog.TopicPartition{Topic: topic}); ok && b.inBad[topic] && place.Dir != b.bad {

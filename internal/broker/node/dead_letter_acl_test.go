@@ -44,7 +44,7 @@ func TestAllowEveryoneIsDescribedOnlyByName(t *testing.T) {
 		}}}
 		shown := false
 		for _, row := range roundTrip(n, req, 4, &wire.DescribeConfigsResponse{}).Results[0].Configs {
-			shown = shown || row.Name == key && row.Value != nil && *row.Value == "true"
+			shown = shown || (row.Name == key && row.Value != nil && *row.Value == "true")
 		}
 		mustEqual(t, shown, keys != nil)
 	}

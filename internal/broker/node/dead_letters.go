@@ -65,7 +65,7 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 // awaitsMirror reports whether a topic is or may become a read-only copy. Consumers move before their topics are promoted, so their dead
 // letters must wait instead of being dropped.
 func awaitsMirror(image *metadata.Image, topic string) bool {
-	return image.MirrorState(topic).Attached() || image.TopicByName(topic) == nil && image.ReservedByMirror(topic)
+	return image.MirrorState(topic).Attached() || (image.TopicByName(topic) == nil && image.ReservedByMirror(topic))
 }
 
 // create creates a missing dead-letter topic if the cluster allows it.

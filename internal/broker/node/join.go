@@ -133,7 +133,7 @@ func (n *Node) prepareRegistration() error {
 	}
 	n.registrar = membership.NewRegistrar(membership.RegistrarOptions{
 		Log: n.log, Channel: n.channel, Image: n.publisher.Image, Request: n.registration(), OfflineDirs: n.offlineDirs,
-		CordonedDirs: n.cordonedDirs, WantsFence: func() bool { return !n.listening.Load() || n.hanging != nil && n.hanging.Hangs.Load() },
+		CordonedDirs: n.cordonedDirs, WantsFence: func() bool { return !n.listening.Load() || (n.hanging != nil && n.hanging.Hangs.Load()) },
 		Wake: n.heartbeatWanted, RegisteredAs: n.noteRegistration,
 		Interval:    n.durationOr("broker.heartbeat.interval.ms", heartbeatMs),
 		Session:     n.durationOr("broker.session.timeout.ms", sessionMs),

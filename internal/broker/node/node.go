@@ -256,7 +256,7 @@ func (n *Node) Address(listener string) string {
 			continue
 		}
 		host := l.Host
-		if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+		if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
 			host = "localhost"
 		}
 		return net.JoinHostPort(host, strconv.Itoa(l.port()))

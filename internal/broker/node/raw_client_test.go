@@ -74,7 +74,7 @@ func (c *rawClient) roundTrip(req wire.Request, version int16, resp wire.Message
 func (c *rawClient) mustBeClosed(what string) {
 	c.t.Helper()
 	n, err := c.c.Read(make([]byte, 1))
-	if n != 0 || !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
+	if n != 0 || (!errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET)) {
 		c.t.Errorf("%s: read %d bytes, %v; want a closed connection", what, n, err)
 	}
 }

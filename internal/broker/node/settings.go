@@ -147,7 +147,7 @@ func (n *Node) logIneffectiveConfigs(image *metadata.Image, d *metadata.Delta) {
 	for _, r := range d.Configs {
 		before := d.From.Config(r.Type, r.Name)
 		for name, value := range image.Config(r.Type, r.Name) {
-			if was, set := before[name]; set && was == value || r.Type != metadata.GroupResource {
+			if was, set := before[name]; (set && was == value) || r.Type != metadata.GroupResource {
 				continue
 			}
 			if reason, ok := config.NoEffect("group." + name); ok && !slices.Contains(idle[reason], name) {

@@ -88,7 +88,7 @@ func (n *Node) logConfig() *commitlog.Config {
 // explainDiskError adds advice to a failed file operation. Other errors are returned unchanged.
 func explainDiskError(err error) error {
 	const advice = "Check the mount and the files' permissions, repair or replace the disk if it has failed, and restart the node"
-	if !errors.Is(err, commitlog.ErrStorage) && !errors.Is(err, syscall.EIO) || strings.Contains(err.Error(), advice) {
+	if (!errors.Is(err, commitlog.ErrStorage) && !errors.Is(err, syscall.EIO)) || strings.Contains(err.Error(), advice) {
 		return err
 	}
 	return fmt.Errorf("%w. %s", err, advice)

@@ -105,7 +105,7 @@ func Rejected(err error) bool {
 	var alert *net.OpError // crypto/tls does not export the type of a received alert
 	return errors.Is(err, ErrLogin) || errors.Is(err, wire.ClusterAuthorizationFailed) ||
 		errors.As(err, new(x509.HostnameError)) || errors.As(err, new(x509.UnknownAuthorityError)) ||
-		errors.As(err, new(x509.CertificateInvalidError)) || errors.As(err, &alert) && alert.Op == "remote error"
+		errors.As(err, new(x509.CertificateInvalidError)) || (errors.As(err, &alert) && alert.Op == "remote error")
 }
 
 // NotSent reports whether a failed request was definitely not sent.

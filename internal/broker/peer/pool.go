@@ -60,7 +60,7 @@ func (p *Pool) acquire(target poolTarget, key string) (*connGroup, *Conn) {
 		g = &connGroup{inFlight: map[string]int{}}
 		p.groups[target] = g
 	}
-	for !p.closed && (g.inFlight[key] >= maxConnsPerKey || len(g.idle) == 0 && len(g.all) >= p.maxConns) {
+	for !p.closed && (g.inFlight[key] >= maxConnsPerKey || (len(g.idle) == 0 && len(g.all) >= p.maxConns)) {
 		p.released.Wait()
 	}
 	if p.closed {

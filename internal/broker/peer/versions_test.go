@@ -61,7 +61,7 @@ func TestVersionsAreNegotiated(t *testing.T) {
 		conn := NewConn(Options{Dial: serveVersions(t, c.lowest, c.highest, &requested), Negotiate: true}, at("x"))
 		for range 2 {
 			err := conn.RoundTrip(&wire.FindCoordinatorRequest{}, ours.MaxVersion, &wire.FindCoordinatorResponse{})
-			if rejected := errors.Is(err, ErrVersion); rejected != (c.want < 0) || err != nil && !rejected {
+			if rejected := errors.Is(err, ErrVersion); rejected != (c.want < 0) || (err != nil && !rejected) {
 				t.Errorf("%d to %d: %v", c.lowest, c.highest, err)
 			}
 		}

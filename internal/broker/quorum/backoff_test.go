@@ -148,7 +148,7 @@ func TestDeleteDelay(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 			n.fill(epoch, 300, 3)
 			n.snapshot()
-			if second := deleted(); (first > 0) != (delay > 0) || delay == 0 && second > 0 || delay > 0 && second >= first+5 {
+			if second := deleted(); (first > 0) != (delay > 0) || (delay == 0 && second > 0) || (delay > 0 && second >= first+5) {
 				t.Errorf("delay %d: %d deleted segments on disk, %d later", delay, first, second)
 			}
 			n.close()

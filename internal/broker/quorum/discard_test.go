@@ -102,7 +102,7 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 					t.Fatal(err)
 				}
 				left, err := b.fs.ReadDir(metadataDir)
-				if err != nil || began && len(left) != 1 {
+				if err != nil || (began && len(left) != 1) {
 					t.Errorf("killed at operation %d, %s: %v are left, %v", at, kind, left, err)
 				}
 				if len(left) > 1 { // Discard had not started, or had already finished

@@ -66,7 +66,7 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 		// Different terms are expected unless the entry is committed locally and the peer is a current leader or has a
 		// higher term.
 		local := q.table.fingerprint(index)
-		if local != remote && (local>>32 == remote>>32 || index <= committed && (remote>>32 > local>>32 || q.isCurrent(peer, index))) {
+		if local != remote && (local>>32 == remote>>32 || (index <= committed && (remote>>32 > local>>32 || q.isCurrent(peer, index)))) {
 			return diverged("has different records at offset %d", q.table.endOffset(index-1))
 		}
 	}

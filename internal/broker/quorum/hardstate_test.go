@@ -30,7 +30,7 @@ func TestHardStateRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, found, err := loadHardState(fs.CrashClone(vfstest.CrashOptions{}), "d")
-	if err != nil || found != false && !reflect.DeepEqual(got, want) {
+	if err != nil || (found != false && !reflect.DeepEqual(got, want)) {
 		t.Fatalf("got %+v, found %v (%v)", got, found, err)
 	}
 	// The entry for the directory itself was never synced.

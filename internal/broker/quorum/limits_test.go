@@ -49,7 +49,7 @@ func (s *stallInjector) inject(op vfstest.Op, name string) error {
 	s.mu.Lock()
 	held := s.held
 	s.mu.Unlock()
-	if held != nil && strings.HasSuffix(name, s.only) && (slices.Contains(s.ops, op) || s.ops == nil && op == vfstest.OpSync) {
+	if held != nil && strings.HasSuffix(name, s.only) && (slices.Contains(s.ops, op) || (s.ops == nil && op == vfstest.OpSync)) {
 		<-held
 	}
 	return nil

@@ -153,7 +153,7 @@ func (q *Quorum) Read(from int64, fn func(offset int64, r shard.Record) error) (
 // log. It returns nil if no snapshot is needed or none exists.
 func (q *Quorum) snapshotForLocked(from int64) *snapshotHeader {
 	n := len(q.snapshots)
-	if n == 0 || from > 0 && from >= q.table.anchor.endOffset {
+	if n == 0 || (from > 0 && from >= q.table.anchor.endOffset) {
 		return nil
 	}
 	return &q.snapshots[n-1]

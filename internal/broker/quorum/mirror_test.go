@@ -263,7 +263,7 @@ func TestObserverRejectsInvalidBatches(t *testing.T) {
 				ob := mustOpen(t, Options{FS: vfstest.NewMem(), Dir: metadataDir, NodeID: 20, DirectoryID: dir, RaftID: JoinedRaftID(dir),
 					Source: &badSource{linkSource{c: c, closed: make(chan struct{})}, corrupt}, Logger: quiet(t)})
 				time.Sleep(3 * time.Second)
-				if ob.q.HighWatermark() != 0 && name != "half a batch" || ob.failure() != nil {
+				if (ob.q.HighWatermark() != 0 && name != "half a batch") || ob.failure() != nil {
 					t.Errorf("the observer has %d, failed: %v", ob.q.HighWatermark(), ob.failure())
 				}
 			})

@@ -35,7 +35,7 @@ func (q *Quorum) awaitsAdmissionLocked() bool { return q.hard.Lost && q.admissio
 
 // mayVoteLocked reports whether this controller may respond to candidates.
 func (q *Quorum) mayVoteLocked() bool {
-	return !q.hard.Lost || q.admission.index > 0 && q.applied >= q.admission.index
+	return !q.hard.Lost || (q.admission.index > 0 && q.applied >= q.admission.index)
 }
 
 // mayCampaignLocked reports whether this controller may start an election.

@@ -67,7 +67,7 @@ func (c *cluster) mustHaveRejoined(values ...string) {
 		}
 		for _, other := range c.nodes {
 			m := members(other.q.Members()).find(id)
-			if bound, ok := other.q.hard.Bindings[id]; m.Learner || m.DirectoryID != n.opts.DirectoryID || ok && bound != m.DirectoryID {
+			if bound, ok := other.q.hard.Bindings[id]; m.Learner || m.DirectoryID != n.opts.DirectoryID || (ok && bound != m.DirectoryID) {
 				c.t.Errorf("controller %d knows controller %d as %+v, bound to %v", other.opts.NodeID, n.opts.NodeID, m, bound)
 			}
 		}

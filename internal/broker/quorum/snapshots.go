@@ -80,7 +80,7 @@ func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 		return nil, fmt.Errorf("%w: %v", ErrSnapshotPosition, id)
 	}
 	conf := q.confAtLocked(p.index)
-	if n := len(q.snapshots); n > 0 && q.snapshots[n-1].Index >= p.index || len(conf.members) == 0 {
+	if n := len(q.snapshots); (n > 0 && q.snapshots[n-1].Index >= p.index) || len(conf.members) == 0 {
 		q.mu.Unlock()
 		return nil, nil
 	}

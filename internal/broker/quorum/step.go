@@ -40,7 +40,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	if m.GetTo() != q.opts.RaftID || m.GetFrom() == q.opts.RaftID {
 		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(m.GetFrom()), q.members.name(m.GetTo()))
 	}
-	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || m.GetTerm() < q.admission.term && q.hard.Lost {
+	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || (m.GetTerm() < q.admission.term && q.hard.Lost) {
 		return ErrStarting
 	}
 	// The history is checked first, because identifyLocked may durably bind the raft ID to the sender's directory.

@@ -286,14 +286,14 @@ func (q *Quorum) followLocked(leader *PeerState) {
 		return
 	}
 	me := leader.Member(q.opts.NodeID)
-	switch incomplete := q.hard.Lost || q.isFreshLocked() && q.survey.unverified; {
+	switch incomplete := q.hard.Lost || (q.isFreshLocked() && q.survey.unverified); {
 	case leader.Term < q.hard.Term && !incomplete:
 		q.checkOwnLogLocked(leader)
 	case me == nil || me.RaftID != q.opts.RaftID:
 		if incomplete {
 			q.failLocked(ErrNotMember)
 		}
-	case me.Vacant() || !me.DirectoryID.IsZero() && me.DirectoryID != q.opts.DirectoryID:
+	case me.Vacant() || (!me.DirectoryID.IsZero() && me.DirectoryID != q.opts.DirectoryID):
 		q.handleLostEntriesLocked("its node ID is registered in the quorum with a different directory ID")
 	default:
 		q.checkOwnLogLocked(leader)
@@ -374,7 +374,7 @@ func (q *Quorum) releaseInTurnLocked(t surveyResult) {
 }
 
 // isNewer reports whether a log that ends at a is more up to date than one that ends at b, by raft's rules.
-func isNewer(a, b position) bool { return a.term > b.term || a.term == b.term && a.index > b.index }
+func isNewer(a, b position) bool { return a.term > b.term || (a.term == b.term && a.index > b.index) }
 
 func (q *Quorum) campaignAfterLocked(d time.Duration) {
 	if q.state != raft.StateLeader {

@@ -18,7 +18,7 @@ func (s *Set) ReportCorrupt(tp commitlog.TopicPartition, err error) {
 // CorruptReplicas returns the number of replicas on this broker that are known to be corrupt.
 func (s *Set) CorruptReplicas() (n int) {
 	s.All(func(p *Partition) {
-		if p.unopenable || p.log != nil && p.log.Corrupt() {
+		if p.unopenable || (p.log != nil && p.log.Corrupt()) {
 			n++
 		}
 	})

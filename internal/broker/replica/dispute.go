@@ -54,7 +54,7 @@ func (p *Partition) proposeDispute(role *followerRole, partitionEpoch int32) {
 	s.isr.start()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.follow.Load() != role || p.pending != nil && !p.pending.withdrawn {
+	if p.follow.Load() != role || (p.pending != nil && !p.pending.withdrawn) {
 		return
 	}
 	s.log.Warn("Requesting leadership, because the leader lacks committed records",

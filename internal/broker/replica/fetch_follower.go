@@ -146,7 +146,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	// This is read after the position has been recorded, so that the response includes any advance that this fetch has caused.
 	r.HighWatermark = p.HighWatermark()
 	end := p.log.EndOffset()
-	if fp.offset >= end || limit <= 0 && !first {
+	if fp.offset >= end || (limit <= 0 && !first) {
 		return nil
 	}
 	throttled := p.throttles(f.replica)

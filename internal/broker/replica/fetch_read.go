@@ -171,7 +171,7 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 			return r.Diverging, err
 		}
 	}
-	if offset < r.LogStart || offset > p.log.EndOffset() && !p.isCopy() {
+	if offset < r.LogStart || (offset > p.log.EndOffset() && !p.isCopy()) {
 		if offset > 0 {
 			r.Missed = max(0, r.LogStart-offset)
 		}

@@ -365,7 +365,7 @@ func (l *lab) decide(topic wire.UUID, d *wire.AlterPartitionRequestPartitionData
 	r.TopicId, r.PartitionId, r.LeaderRecoveryState = topic, d.PartitionIndex, d.LeaderRecoveryState
 	for _, s := range d.NewIsrWithEpochs {
 		b := l.image.Broker(s.BrokerId)
-		if b == nil || b.Fenced || s.BrokerEpoch != -1 && s.BrokerEpoch != b.Epoch {
+		if b == nil || b.Fenced || (s.BrokerEpoch != -1 && s.BrokerEpoch != b.Epoch) {
 			return wire.IneligibleReplica, nil
 		}
 		r.Isr = append(r.Isr, s.BrokerId)

@@ -278,7 +278,7 @@ func (p *Partition) LastBatches(n, maxBytes int) (batches [][]byte, _ error) {
 			return nil, err
 		}
 		maxBytes -= len(b)
-		if b == nil || maxBytes < 0 && len(batches) > 0 {
+		if b == nil || (maxBytes < 0 && len(batches) > 0) {
 			break
 		}
 		batches, end = append(batches, b), h.BaseOffset

@@ -232,7 +232,7 @@ func TestMirrorServesConsumersOfTheSource(t *testing.T) {
 				req.Topics[0].Partitions[0].LastFetchedEpoch = 7
 			}
 			l.fetch(1, req, func(r []FetchResult) {
-				if !errors.Is(r[0].Err, wantErr) || r[0].Diverging != diverging || diverging && r[0].EndOffset != 1 {
+				if !errors.Is(r[0].Err, wantErr) || r[0].Diverging != diverging || (diverging && r[0].EndOffset != 1) {
 					t.Errorf("fetch at %d: %+v", offset, r[0])
 				}
 			})

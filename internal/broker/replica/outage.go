@@ -57,7 +57,7 @@ func (p *Partition) allFollowersLocked(l *leadership, ok func(*remoteReplica) bo
 
 // inMaximalISRLocked reports whether a replica is in the ISR or has been proposed for it.
 func (p *Partition) inMaximalISRLocked(l *leadership, id int32) bool {
-	return slices.Contains(l.isr, id) || p.pending != nil && p.pending.joining == id
+	return slices.Contains(l.isr, id) || (p.pending != nil && p.pending.joining == id)
 }
 
 // lastFetchMsLocked returns when r last fetched this partition in this leader epoch, or never. An incremental fetch counts although it
@@ -74,7 +74,7 @@ func (p *Partition) lastFetchMsLocked(r *remoteReplica) int64 {
 // HoldsLease reports whether this leader may assume that it has not been replaced. See DESIGN.md for when that is wrong.
 func (p *Partition) HoldsLease() bool {
 	l := p.lead.Load()
-	return l != nil && l.unreplicated || p.topic.set.Alive()
+	return (l != nil && l.unreplicated) || p.topic.set.Alive()
 }
 
 // Confirmable reports whether a call of Confirm can be expected to succeed. Below min.insync.replicas, a replica outside the ISR may have

@@ -103,7 +103,7 @@ func (r *remoteReplica) full() bool       { return r.condition&wire.ReplicaDiskF
 
 // caughtUp reports whether the replica has reached offset end or was caught up within the last lagMs.
 func (r *remoteReplica) caughtUp(end, nowMs, lagMs int64) bool {
-	return r.endOffset >= end || r.caughtUpMs != never && nowMs-r.caughtUpMs <= lagMs
+	return r.endOffset >= end || (r.caughtUpMs != never && nowMs-r.caughtUpMs <= lagMs)
 }
 
 // recordEndLocked records a new log end offset on the leader. A replica that had reached the previous end offset was

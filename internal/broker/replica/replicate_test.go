@@ -177,7 +177,7 @@ func TestFetchersChangeAtRunTime(t *testing.T) {
 			for i := range topics {
 				l.mustProduce(1, fmt.Sprint("t", i), fmt.Sprint("with ", n))
 			}
-			if got := len(set.fetchers.byKey); n > 0 && (got > n || n > 1 && got < 2) {
+			if got := len(set.fetchers.byKey); n > 0 && (got > n || (n > 1 && got < 2)) {
 				t.Errorf("%d fetchers, %d wanted", got, n)
 			}
 		}

@@ -198,7 +198,7 @@ var errPartialRebuild = errors.New("the replacement lacks records that the repli
 
 // mayReplaceWith reports whether a rebuilt log can replace p's. The caller holds applyMu.
 func (p *Partition) mayReplaceWith(replacement *commitlog.Log) bool {
-	return replacement.LocalStartOffset() == replacement.StartOffset() || p.remote.Load() != nil && !p.confirmed.Load()
+	return replacement.LocalStartOffset() == replacement.StartOffset() || (p.remote.Load() != nil && !p.confirmed.Load())
 }
 
 // Prepared implements shard.Preparer. A coordinator must not load its state before the replica has downloaded all of it.
@@ -206,7 +206,7 @@ func (s *shardLog) Prepared(retry func()) bool {
 	p := s.p
 	prepared := func() bool {
 		r := p.remote.Load()
-		return r == nil || p.lead.Load() != nil && p.hasAll(r)
+		return r == nil || (p.lead.Load() != nil && p.hasAll(r))
 	}
 	if prepared() {
 		return true
@@ -231,7 +231,7 @@ func (s *shardLog) Prepared(retry func()) bool {
 // suspendRetention returns a copy of the settings without time and size limits, if the topic has been restored and its
 // retention has not been resumed, or if it may be the last copy of a mirrored topic.
 func suspendRetention(c *topicConfig, img *metadata.Image, topic string) *topicConfig {
-	if t := img.TopicByName(topic); t == nil || !img.RetentionSuspended(t.ID) && !img.MirrorSuspendsRetention(t.ID) {
+	if t := img.TopicByName(topic); t == nil || (!img.RetentionSuspended(t.ID) && !img.MirrorSuspendsRetention(t.ID)) {
 		return c
 	}
 	suspended := *c

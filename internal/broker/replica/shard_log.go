@@ -64,7 +64,7 @@ func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, er
 		return 0, fmt.Errorf("%w: %d bytes exceeds the limit of %d", shard.ErrTooLarge, len(b), shard.MaxBatchBytes)
 	}
 	info, err := s.p.log.Append(epoch, b, check)
-	if kept := s.KeptBytes(); cap(s.buf) > kept || s.builder != nil && s.builder.Size() > kept {
+	if kept := s.KeptBytes(); cap(s.buf) > kept || (s.builder != nil && s.builder.Size() > kept) {
 		s.builder, s.buf = nil, nil
 	}
 	if err != nil {

@@ -36,7 +36,7 @@ func (p *Partition) readRemote(q clientRead) (commitlog.Slice, []commitlog.Abort
 	}
 	for {
 		r := p.remote.Load()
-		if q.offset < p.log.StartOffset() || r != nil && q.offset < r.StartOffset {
+		if q.offset < p.log.StartOffset() || (r != nil && q.offset < r.StartOffset) {
 			return commitlog.Slice{}, nil, ErrOffsetOutOfRange
 		}
 		if r == nil && q.offset >= p.log.LocalStartOffset() && !p.log.Corrupt() {

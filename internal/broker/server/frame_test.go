@@ -37,7 +37,7 @@ func TestFrameBufferSplitsAnyStream(t *testing.T) {
 		got := 0
 		for len(stream) > 0 {
 			space := in.free()
-			if len(space) == 0 || len(in.buf.b) > smallBytes && in.mem.Held() != int64(len(in.buf.b)) {
+			if len(space) == 0 || (len(in.buf.b) > smallBytes && in.mem.Held() != int64(len(in.buf.b))) {
 				t.Fatalf("%d of %d bytes are free, and %d are charged", len(space), len(in.buf.b), in.mem.Held())
 			}
 			n := min(rapid.IntRange(1, 100_000).Draw(t, "read"), len(space), len(stream))
@@ -91,7 +91,7 @@ func TestBufferClasses(t *testing.T) {
 	var p bufferPool
 	for _, n := range []int{0, 1, 512, 513, 4096, readBufBytes, readBufBytes + 1, 1 << 20, maxPooledBytes, maxPooledBytes + 1} {
 		b := p.get(n)
-		if len(b.b) < n || n > 512 && len(b.b) >= 2*n && n <= maxPooledBytes {
+		if len(b.b) < n || (n > 512 && len(b.b) >= 2*n && n <= maxPooledBytes) {
 			t.Errorf("%d bytes requested, %d granted", n, len(b.b))
 		}
 		b.b = b.b[:0]

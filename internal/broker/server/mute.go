@@ -87,7 +87,7 @@ func (s *Server) rejectOverQuota(nc net.Conn, listener string) bool {
 		return false
 	}
 	s.logRejected(listener, from, "connection_creation_rate")
-	if n := int(s.delayedCloses.Add(1)); n > maxDelayedCloses || s.cfg.MaxOpen > 0 && n > s.cfg.MaxOpen/32 {
+	if n := int(s.delayedCloses.Add(1)); n > maxDelayedCloses || (s.cfg.MaxOpen > 0 && n > s.cfg.MaxOpen/32) {
 		delay = 0
 	}
 	s.conns.Go(func() {

@@ -255,7 +255,7 @@ func (q *responseQueue) fail() {
 func (q *responseQueue) waitBelow(n int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for !q.broken && (q.responses.len() >= n || n == 1 && q.writing) {
+	for !q.broken && (q.responses.len() >= n || (n == 1 && q.writing)) {
 		q.changed.Wait()
 	}
 	return !q.broken

@@ -32,7 +32,7 @@ func TestRing(t *testing.T) {
 					t.Fatalf("element %d is %v", n, got)
 				}
 			}
-			if r.at(r.next) != nil || popped > 0 && r.at(popped-1) != nil {
+			if r.at(r.next) != nil || (popped > 0 && r.at(popped-1) != nil) {
 				t.Fatal("an element outside of the ring was found")
 			}
 		}

@@ -45,7 +45,7 @@ func (c *Conn) overdue(nowMs int64, cfg *Config) string {
 	switch phase(v & (1<<phaseBits - 1)) {
 	case phaseFirst:
 		ageMs = c.clientTimeMs(ageMs)
-		if ageMs > cfg.FirstRequestTimeout.Milliseconds() || (c.reserved || c.unadmitted.Load()) && ageMs > reservedGraceMs {
+		if ageMs > cfg.FirstRequestTimeout.Milliseconds() || ((c.reserved || c.unadmitted.Load()) && ageMs > reservedGraceMs) {
 			return "timed out waiting for the first request"
 		}
 	case phaseParked:

@@ -93,7 +93,7 @@ func (w *peerWatch) run() {
 		)
 		err := w.raw.Read(func(epoll uintptr) bool {
 			n, failed = syscall.EpollWait(int(epoll), events, 0)
-			return n > 0 || failed != nil && failed != syscall.EINTR
+			return n > 0 || (failed != nil && failed != syscall.EINTR)
 		})
 		if err != nil || failed != nil {
 			return // the watcher was closed

@@ -13,7 +13,7 @@ var errSuperseded = errors.New("superseded by a leadership change")
 func (s *Shard) Lead(epoch int32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.dead != nil || s.target.lead && epoch <= s.target.epoch {
+	if s.dead != nil || (s.target.lead && epoch <= s.target.epoch) {
 		return
 	}
 	s.target = target{gen: s.target.gen + 1, lead: true, epoch: epoch}

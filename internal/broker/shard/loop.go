@@ -24,7 +24,7 @@ func (s *Shard) runLoop(steps int) {
 			s.mu.Unlock()
 			break
 		}
-		if len(s.queue) > steps || steps != unlimited && s.target.gen != s.readyGen {
+		if len(s.queue) > steps || (steps != unlimited && s.target.gen != s.readyGen) {
 			s.mu.Unlock()
 			s.rt.spawn(s)
 			break

@@ -68,7 +68,7 @@ func (p *Partitions[M]) PartitionFor(id string) int32 {
 func (p *Partitions[M]) Elected(number, epoch int32, log Log) {
 	p.mu.Lock()
 	old := p.byNumber[number]
-	if p.closed || old != nil && old.leads && epoch <= old.epoch {
+	if p.closed || (old != nil && old.leads && epoch <= old.epoch) {
 		p.mu.Unlock()
 		return
 	}
@@ -147,7 +147,7 @@ func (p *Partitions[M]) At(number int32) (*Partition[M], wire.ErrorCode) {
 		return nil, wire.CoordinatorNotAvailable
 	}
 	part := p.byNumber[number]
-	if part == nil || part.Shard.lease != nil && !part.Shard.lease.Confirmable() {
+	if part == nil || (part.Shard.lease != nil && !part.Shard.lease.Confirmable()) {
 		return nil, wire.NotCoordinator
 	}
 	return part, wire.None

@@ -66,7 +66,7 @@ func (a *acquirer) batch(b batchSpan) bool {
 	// Archive any gap before the batch; compaction has removed those offsets.
 	a.archive(a.seen, b.first-1)
 	a.seen = max(a.seen, b.last+1)
-	if b.skipped || b.marker && r.wasDelivered(b.first) {
+	if b.skipped || (b.marker && r.wasDelivered(b.first)) {
 		a.archive(b.first, b.last)
 		return false
 	}

@@ -191,7 +191,7 @@ func (p *partition) readPatiently(offset, end int64) (b []byte, next int64, _ er
 			b, err = records.Bytes()
 			records.Release()
 		}
-		if err == nil || errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset {
+		if err == nil || (errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset) {
 			return b, records.NextOffset, err
 		}
 		if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {

@@ -108,7 +108,7 @@ func (m *machine) initialize(t *shard.Operation, k stateKey, it *item) item {
 		return *failure
 	}
 	s := m.states[k]
-	if s != nil && s.stateEpoch > it.stateEpoch || s == nil && m.ended[k].epoch >= it.stateEpoch && m.ended[k].epoch > 0 {
+	if (s != nil && s.stateEpoch > it.stateEpoch) || (s == nil && m.ended[k].epoch >= it.stateEpoch && m.ended[k].epoch > 0) {
 		return fenced(it, wire.FencedStateEpoch)
 	}
 	if failure := m.unknown(it); failure != nil {

@@ -100,7 +100,7 @@ func (p *partition) closeIfIdleLocked() {
 
 // tracksWaitsLocked reports whether closing the partition would shorten a backoff or restart a delay, which are not persisted.
 func (p *partition) tracksWaitsLocked() bool {
-	if p.r == nil || p.delay.ms == 0 && p.r.count(waiting) == 0 {
+	if p.r == nil || (p.delay.ms == 0 && p.r.count(waiting) == 0) {
 		return false
 	}
 	epoch, _, _, _ := p.source.Readable(false)

@@ -408,7 +408,7 @@ func (w *randomRecords) compare() {
 		next = s.last + 1
 		for i := s.first; i <= s.last; i++ {
 			if o := &w.log[i]; !w.missing[i] &&
-				(o.state != s.state || o.count != s.count || s.state == acquired && (o.owner != s.owner || o.deadlineMs != s.deadlineMs)) {
+				(o.state != s.state || o.count != s.count || (s.state == acquired && (o.owner != s.owner || o.deadlineMs != s.deadlineMs))) {
 				w.t.Errorf("%d should be in state %d after %d deliveries", i, o.state, o.count)
 			}
 		}

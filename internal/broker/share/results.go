@@ -66,12 +66,12 @@ func resultsOf[B ackBatch](batches []B, renews bool) []result {
 	for _, b := range batches {
 		b := wire.ShareFetchRequestAcknowledgementBatch(b)
 		n := int64(len(b.AcknowledgeTypes))
-		if b.FirstOffset < next || b.LastOffset < b.FirstOffset || n != 1 && n != b.LastOffset-b.FirstOffset+1 {
+		if b.FirstOffset < next || b.LastOffset < b.FirstOffset || (n != 1 && n != b.LastOffset-b.FirstOffset+1) {
 			return nil
 		}
 		next = b.LastOffset + 1
 		for i, kind := range b.AcknowledgeTypes {
-			if kind < int8(gap) || kind > int8(renew) || kind == int8(renew) && !renews {
+			if kind < int8(gap) || kind > int8(renew) || (kind == int8(renew) && !renews) {
 				return nil
 			}
 			q := result{b.FirstOffset + int64(i), b.FirstOffset + int64(i), resultKind(kind)}

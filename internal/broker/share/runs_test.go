@@ -40,7 +40,7 @@ func TestRunsMerge(t *testing.T) {
 func checkRuns(t *rapid.T, rs stateBatches, records map[int64]stateBatch) {
 	n := 0
 	for i, r := range rs {
-		if i > 0 && (r.first <= rs[i-1].last || r.first == rs[i-1].last+1 && r.state == rs[i-1].state && r.count == rs[i-1].count) {
+		if i > 0 && (r.first <= rs[i-1].last || (r.first == rs[i-1].last+1 && r.state == rs[i-1].state && r.count == rs[i-1].count)) {
 			t.Fatalf("runs overlap or are not joined: %v", rs)
 		}
 		for offset := r.first; offset <= r.last; offset++ {

@@ -300,7 +300,7 @@ func (s *session) rotate() {
 func (s *session) pruneDropped() {
 	s.parts = slices.DeleteFunc(s.parts, func(q *part) bool {
 		q.tried = false
-		if !q.dropped || q.p != nil && q.p.holds(s.m) {
+		if !q.dropped || (q.p != nil && q.p.holds(s.m)) {
 			return false
 		}
 		if q.p != nil {

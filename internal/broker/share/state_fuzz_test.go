@@ -43,7 +43,7 @@ func FuzzReplay(f *testing.F) {
 		}
 		for k, s := range got {
 			for i, r := range s.runs {
-				if r.first > r.last || i > 0 && r.first <= s.runs[i-1].last {
+				if r.first > r.last || (i > 0 && r.first <= s.runs[i-1].last) {
 					t.Fatalf("runs %v", s.runs)
 				}
 			}

@@ -181,7 +181,7 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.r == nil || p.delay.ms == 0 && p.r.count(waiting) == 0 {
+	if p.r == nil || (p.delay.ms == 0 && p.r.count(waiting) == 0) {
 		return nil
 	}
 	c, topic := p.config(), p.source.Topic()

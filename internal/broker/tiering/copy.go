@@ -34,7 +34,7 @@ type copier struct {
 // copiesLocked reports whether this broker has to copy the source or release the hold. That is the task of the storage
 // coordinator or, if there is none, of the unfenced broker with the lowest ID.
 func (m *Manager) copiesLocked() bool {
-	if r := m.image.Restore(); r.Lazy || !r.NeedsSource() && r.HoldID.IsZero() {
+	if r := m.image.Restore(); r.Lazy || (!r.NeedsSource() && r.HoldID.IsZero()) {
 		return false
 	}
 	if id, ok := m.image.StorageCoordinator(); ok {

@@ -205,7 +205,7 @@ func (b *broker) UpdateRemoteLogs(req *wire.UpdateRemoteLogsRequest) (*wire.Upda
 		switch p := b.image.TopicByID(key.TopicID).Partition(key.Partition); {
 		case p.Leader != req.BrokerId || p.LeaderEpoch != u.LeaderEpoch:
 			resp.Results[i] = wire.FencedLeaderEpoch
-		case next.Version != current.Version || u.OldestGeneration >= 0 && u.OldestGeneration < b.image.Storage().Generation-1:
+		case next.Version != current.Version || (u.OldestGeneration >= 0 && u.OldestGeneration < b.image.Storage().Generation-1):
 			resp.Results[i] = wire.InvalidUpdateVersion
 		case !next.Valid() || next.StartOffset < current.StartOffset || next.EndOffset < current.EndOffset:
 			b.t.Errorf("invalid update from %+v to %+v", current, next)

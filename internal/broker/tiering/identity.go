@@ -159,7 +159,7 @@ func (s *identifiedStore) identify(ctx context.Context, state metadata.Storage) 
 
 // restarts reports whether a broker has gone down or registered again, either of which may mean that it gets another storage.url.
 func restarts(before, now *metadata.Broker) bool {
-	return now != nil && (before == nil || before.Epoch != now.Epoch || now.Fenced && !before.Fenced)
+	return now != nil && (before == nil || before.Epoch != now.Epoch || (now.Fenced && !before.Fenced))
 }
 
 // expire makes the next call of renew take effect.

@@ -325,7 +325,7 @@ func (m *Manager) trackLocked(mt *metadata.Topic, numbers []int32) {
 	t := m.topics[mt.ID]
 	if t == nil || numbers == nil {
 		isTiered := config.IsTiered(m.image.Config(metadata.TopicResource, mt.Name))
-		if isTiered && !m.usesStoreLocked() || !isTiered && m.image.RemoteLogCount() == 0 {
+		if (isTiered && !m.usesStoreLocked()) || (!isTiered && m.image.RemoteLogCount() == 0) {
 			m.dropLocked(mt.ID)
 			return
 		}

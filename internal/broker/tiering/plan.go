@@ -37,7 +37,7 @@ func (l *layout) older(timestampMs, limitMs int64) bool {
 
 // breaches reports whether retention removes the oldest segment, given its largest timestamp and the bytes after it.
 func (l *layout) breaches(limit limits, timestampMs, following int64) bool {
-	return limit.bytes >= 0 && following >= limit.bytes || l.older(timestampMs, limit.ms)
+	return (limit.bytes >= 0 && following >= limit.bytes) || l.older(timestampMs, limit.ms)
 }
 
 // localOnly returns the segments with records beyond the remote end, and the total size of those records. The first
@@ -114,7 +114,7 @@ func (l *layout) evictable(p *policy) (below int64, roll bool) {
 	for i := range l.segments {
 		s := &l.segments[i]
 		following -= s.Bytes
-		unwanted := s.End <= l.start || s.End <= l.lastStable && l.breaches(p.local, s.MaxTimestampMs, following)
+		unwanted := s.End <= l.start || (s.End <= l.lastStable && l.breaches(p.local, s.MaxTimestampMs, following))
 		if l.active(s) {
 			return below, unwanted && s.Bytes > 0
 		}

@@ -28,7 +28,7 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 	for id := range image.SuspendedTopics() {
 		t := image.TopicByID(id)
 		s := m.o.Settings(image, t.Name)
-		if !s.Delete || s.RetentionMs < 0 && s.RetentionBytes < 0 {
+		if !s.Delete || (s.RetentionMs < 0 && s.RetentionBytes < 0) {
 			continue
 		}
 		for number, p := range t.Partitions() {

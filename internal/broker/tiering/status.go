@@ -174,7 +174,7 @@ func (m *Manager) Status(q adminapi.StorageStatusQuery) adminapi.StorageStatus {
 		s := &all[i]
 		row := m.describe(image, s)
 		status.BacklogBytes += s.report.backlog.bytes
-		if (s.topic == q.Topic || q.Topic == "" && row.Problem != "") && len(status.Partitions) < adminapi.MaxStoragePartitions {
+		if (s.topic == q.Topic || (q.Topic == "" && row.Problem != "")) && len(status.Partitions) < adminapi.MaxStoragePartitions {
 			status.Partitions = append(status.Partitions, row)
 		}
 		if !s.leads || s.restoring {

@@ -41,7 +41,7 @@ func (m *Manager) probe() {
 	if first || restored || h.Err != nil || before != nil || idle || m.identity.verify(m.ctx, 0) != nil {
 		if err := m.check(); err != nil && m.ctx.Err() == nil {
 			next = failingProbeInterval
-			if first || h.Err == nil && before == nil {
+			if first || (h.Err == nil && before == nil) {
 				m.o.Log.Error("The object store failed a test; uploads and reads of remote records will fail", "url", m.url(), "err", err)
 			}
 		}
@@ -155,7 +155,7 @@ func (m *Manager) UsesStore() bool {
 func (m *Manager) url() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if r := m.image.Restore(); r.Lazy || r.NeedsSource() && m.o.Store == nil {
+	if r := m.image.Restore(); r.Lazy || (r.NeedsSource() && m.o.Store == nil) {
 		return r.SourceURL
 	}
 	return m.config.URL

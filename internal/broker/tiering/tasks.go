@@ -68,7 +68,7 @@ func (m *Manager) poolOf(kind taskKind) *pool {
 // claimLocked marks a kind of task as busy, unless it already is or is backing off.
 func (m *Manager) claimLocked(p *partition, kind taskKind) bool {
 	s := &p.tasks[kind]
-	if s.busy || p.suspended || s.failures > 0 && m.o.Sched.Now().Before(s.retryAt) {
+	if s.busy || p.suspended || (s.failures > 0 && m.o.Sched.Now().Before(s.retryAt)) {
 		return false
 	}
 	s.busy, s.planned = true, p.scanned

@@ -45,7 +45,7 @@ func (m *machine) end(t *shard.Operation, q *endRequest) {
 	switch {
 	case q.bumps && tx.status.isPreparing():
 		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Operation) { m.end(t, q) })
-	case tx.status == ongoing || q.bumps && !q.commit:
+	case tx.status == ongoing || (q.bumps && !q.commit):
 		if q.bumps && tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID {
 			q.reply.Fail(errNeedsID)
 			return

@@ -66,7 +66,7 @@ func (a *Client) Retry(name string, try func(context.Context) error) error {
 		if err == nil {
 			return nil
 		}
-		again := isRetriable(err) || !a.Connected.Load() && kgo.IsRetryableBrokerErr(err)
+		again := isRetriable(err) || (!a.Connected.Load() && kgo.IsRetryableBrokerErr(err))
 		if !again || sched.Sleep(ctx, backoff.Next()) != nil {
 			return a.explain(ctx, name, err)
 		}
@@ -80,7 +80,7 @@ func isRetriable(err error) bool {
 	}
 	var k *kerr.Error
 	var network *net.OpError
-	return errors.As(err, &k) && k.Retriable || errors.As(err, &network) && network.Op == "dial"
+	return (errors.As(err, &k) && k.Retriable) || (errors.As(err, &network) && network.Op == "dial")
 }
 
 // Send sends a request once, to a.Only if that is set. Use it within Retry.

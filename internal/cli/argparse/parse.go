@@ -221,7 +221,7 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 		values = []string{value}
 	default:
 		for _, word := range rest {
-			if isOption(word) || len(values) == 1 && !a.Many {
+			if isOption(word) || (len(values) == 1 && !a.Many) {
 				break
 			}
 			values = append(values, word)

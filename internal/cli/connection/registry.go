@@ -59,7 +59,7 @@ func NewRegistryWithTimeout(props Props, now func() time.Time, timeout time.Dura
 		if entry.Options["username"] != "" {
 			o.Login = url.UserPassword(entry.Options["username"], entry.Options["password"])
 		}
-	case source == "USER_INFO" || source == "" && info != "":
+	case source == "USER_INFO" || (source == "" && info != ""):
 		user, password, ok := strings.Cut(info, ":")
 		if !ok {
 			return nil, ConfigError("Invalid value for configuration basic.auth.user.info: expected user:password")

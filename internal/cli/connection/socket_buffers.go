@@ -73,7 +73,7 @@ func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net
 // unchanged, so that they are retried.
 func handshakeError(err error) error {
 	var network net.Error
-	if errors.Is(err, io.EOF) || errors.As(err, &network) && !isAlert(err) {
+	if errors.Is(err, io.EOF) || (errors.As(err, &network) && !isAlert(err)) {
 		return err
 	}
 	return &java.Exception{Class: java.ErrorsPackage + "SslAuthenticationException", Text: "SSL handshake failed: " + err.Error(), Cause: err}

@@ -48,7 +48,7 @@ func ParseDateFormat(pattern string) (DateFormat, error) {
 	return f, nil
 }
 
-func isASCIILetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
+func isASCIILetter(c byte) bool { return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }
 
 func (f DateFormat) literal(text string) DateFormat {
 	if len(f) > 0 && f[len(f)-1].letter == 0 {

@@ -87,5 +87,5 @@ func isClosing(c rune) bool {
 func isDash(c rune) bool { return unicode.Is(unicode.Pd, c) }
 
 func isWordChar(c rune) bool {
-	return c == '\'' || c != ' ' && c != '\t' && c != '\n' && !isOpening(c) && !isClosing(c) && !isDash(c)
+	return c == '\'' || (c != ' ' && c != '\t' && c != '\n' && !isOpening(c) && !isClosing(c) && !isDash(c))
 }

@@ -41,7 +41,7 @@ func Double(f float64, bits int) string {
 	case math.IsInf(f, 0):
 		return strings.TrimPrefix(strconv.FormatFloat(f, 'g', -1, bits), "+") + "inity"
 	}
-	if abs := math.Abs(f); f == 0 || abs >= 1e-3 && abs < 1e7 {
+	if abs := math.Abs(f); f == 0 || (abs >= 1e-3 && abs < 1e7) {
 		return withPoint(strconv.FormatFloat(f, 'f', -1, bits))
 	}
 	mantissa, exponent, _ := strings.Cut(strconv.FormatFloat(f, 'e', -1, bits), "e")

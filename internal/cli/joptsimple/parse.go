@@ -100,7 +100,7 @@ func (p *Parser) addOption(set *OptionSet, o *Option, value string, hasValue boo
 	if o.argument == optionalArgument {
 		// A numeric value may start with a dash. If the option takes a number and the next word is not one, that word
 		// is not the option's value.
-		if len(rest) == 0 || !o.fits(rest[0]) || !o.isNumber() && looksLikeOption(rest[0]) {
+		if len(rest) == 0 || !o.fits(rest[0]) || (!o.isNumber() && looksLikeOption(rest[0])) {
 			return 0, nil
 		}
 	} else if len(rest) == 0 {

@@ -193,7 +193,7 @@ func (c *Call) registryAt(address string) (*schemaclient.Client, error) {
 
 // exposesPassword reports whether credentials for u would cross the network unencrypted, or u has its own.
 func exposesPassword(u *url.URL) bool {
-	return u.User != nil || u.Scheme != "https" && !nodeinfo.Loopback(net.JoinHostPort(u.Hostname(), "0"))
+	return u.User != nil || (u.Scheme != "https" && !nodeinfo.Loopback(net.JoinHostPort(u.Hostname(), "0")))
 }
 
 // builtInRegistry asks the brokers for the address of a registry.

@@ -43,7 +43,7 @@ func (c *Call) Report(err error) int {
 	}
 	stopped := c.Env.Stopped()
 	_, silent := errors.AsType[*process.ExitError](err)
-	if silent || stopped != nil && isOnlyCancellation(err) {
+	if silent || (stopped != nil && isOnlyCancellation(err)) {
 		return process.ExitCode(cmp.Or(stopped, err))
 	}
 	// Package admin words its timeouts like Java's client.

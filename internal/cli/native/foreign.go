@@ -95,7 +95,7 @@ func PassThrough(cmd *cobra.Command, run func(args []string) int) *cobra.Command
 				return err
 			}
 		}
-		if cmd.Flags().Changed("help") || len(args) > 0 && (args[0] == "--help" || args[0] == "-h") {
+		if cmd.Flags().Changed("help") || (len(args) > 0 && (args[0] == "--help" || args[0] == "-h")) {
 			return cmd.Help()
 		}
 		return Exit(run(args))

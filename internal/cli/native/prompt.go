@@ -42,7 +42,7 @@ func (c *Call) ConfirmAt(place, question string) (proceed bool, err error) {
 
 // canAsk reports whether the user can see the plan and answer. With --json, the plan is on standard error.
 func (c *Call) canAsk() bool {
-	return c.Env.Console || c.JSON && c.Env.Stdin == os.Stdin && term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))
+	return c.Env.Console || (c.JSON && c.Env.Stdin == os.Stdin && term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd())))
 }
 
 func (c *Call) clusterName() string {

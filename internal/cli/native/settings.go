@@ -75,7 +75,7 @@ func AddConnectionFlags(env *process.Env, cmd *cobra.Command, to Connect) {
 func (c *Call) Resolve(local bool) error {
 	named := c.flag("profile") != ""
 	variable := c.Getenv
-	if named || local && c.flag("bootstrap-server") == "" { // --profile is a flag, so it overrides the environment
+	if named || (local && c.flag("bootstrap-server") == "") { // --profile is a flag, so it overrides the environment
 		variable = func(string) string { return "" }
 	}
 	props, file, err := c.givenProps(variable)

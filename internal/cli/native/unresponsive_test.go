@@ -41,7 +41,7 @@ func TestOnlyAnUnresponsiveBrokerIsAvoided(t *testing.T) {
 						_, err = conn.Read(make([]byte, 1))
 					}
 					op, _ := errors.AsType[*net.OpError](err)
-					if c.avoided && (op == nil || op.Op != "dial" || time.Since(began) != want) || !c.avoided && err != nil {
+					if (c.avoided && (op == nil || op.Op != "dial" || time.Since(began) != want)) || (!c.avoided && err != nil) {
 						t.Errorf("got %v after %v", err, time.Since(began))
 					}
 				}

@@ -155,7 +155,7 @@ collect:
 			if p.rejected {
 				summary = "Authentication failed"
 			}
-			if p.rejected || p.answered && found.Rejection == nil {
+			if p.rejected || (p.answered && found.Rejection == nil) {
 				found.Rejection = &health.Failure{Kind: health.FailedRejected, Address: p.address, Detail: p.Failure}
 			}
 			reasons = append(reasons, p.address+" "+p.Failure)

@@ -199,7 +199,7 @@ func (c *LocalConfig) AddSources(running []Setting) {
 		if s.Source != fromStatic || c.source[s.Name] == "" {
 			continue
 		}
-		if v, _, ok := c.Get(s.Name); s.Sensitive || ok && s.Value != nil && v == *s.Value {
+		if v, _, ok := c.Get(s.Name); s.Sensitive || (ok && s.Value != nil && v == *s.Value) {
 			s.Source, s.From = c.source[s.Name], c.From[s.Name]
 		} else if ok {
 			s.Note = c.About + " sets " + v + ", which takes effect after a restart"

@@ -173,7 +173,7 @@ func (p *ProbeResult) fetchMetadata(ctx context.Context, security []kgo.Opt, ste
 // ResolvedText lists the IP addresses of a host name.
 func (p *ProbeResult) ResolvedText() string {
 	host, _, _ := net.SplitHostPort(p.address)
-	if len(p.Resolved) == 0 || len(p.Resolved) == 1 && p.Resolved[0] == host {
+	if len(p.Resolved) == 0 || (len(p.Resolved) == 1 && p.Resolved[0] == host) {
 		return ""
 	}
 	return " (" + strings.Join(p.Resolved, ", ") + ")"
@@ -191,5 +191,5 @@ func Loopback(address string) bool {
 		return false
 	}
 	ip := net.ParseIP(host)
-	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
+	return strings.EqualFold(host, "localhost") || (ip != nil && ip.IsLoopback())
 }

@@ -15,7 +15,7 @@ func Escape(text, keep string) string {
 	for text != "" {
 		r, size := utf8.DecodeRuneInString(text)
 		char := text[:size]
-		unsafe := unicode.In(r, unicode.Cc, unicode.Bidi_Control) || r == utf8.RuneError && size == 1
+		unsafe := unicode.In(r, unicode.Cc, unicode.Bidi_Control) || (r == utf8.RuneError && size == 1)
 		if unsafe && !strings.Contains(keep, char) {
 			char = strings.Trim(strconv.Quote(char), `"`)
 		}

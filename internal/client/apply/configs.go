@@ -94,7 +94,7 @@ func (p *Plan) compareConfigs(kind kmsg.ConfigResourceType, name string, want ma
 	for _, key := range sortedKeys(have.Dynamic) {
 		_, listed := want[key]
 		_, err := checkConfig(kind, key, have.Dynamic[key])
-		if listed || err != nil || isToolState(key) || name == "" && key == minISR {
+		if listed || err != nil || isToolState(key) || (name == "" && key == minISR) {
 			continue
 		}
 		prunesGroups := kind == kmsg.ConfigResourceTypeGroupConfig && slices.Contains(p.options.Prune, Groups)

@@ -117,7 +117,7 @@ func (e *exporter) warnAboutSettings(ctx context.Context, subjects []string) err
 				return err
 			}
 		}
-		if _, isSubject := slices.BinarySearch(subjects, scope); isSubject || scope == "" && settings["compatibilityLevel"] == "BACKWARD" {
+		if _, isSubject := slices.BinarySearch(subjects, scope); isSubject || (scope == "" && settings["compatibilityLevel"] == "BACKWARD") {
 			delete(settings, "compatibilityLevel")
 		}
 		var omitted []string

@@ -38,7 +38,7 @@ func TestFilesOutsideTheTreeAreNotRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, path := range []string{"repo/c.yaml", "link/c.yaml"} {
-				if _, err := (Loader{}).Load(path); (err == nil) != inside || err != nil && !strings.Contains(err.Error(), "--allow-dir") {
+				if _, err := (Loader{}).Load(path); (err == nil) != inside || (err != nil && !strings.Contains(err.Error(), "--allow-dir")) {
 					t.Errorf("%s in %s: got %v", name, path, err)
 				}
 			}

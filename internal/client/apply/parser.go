@@ -241,7 +241,7 @@ func (o *object) settings(field string, convert func(key, value string) (string,
 	for _, key := range sortedKeys(inner.fields) {
 		value := resolve(new(inner.fields[key]))
 		items := []*yaml.Node{value}
-		if value.Kind == yaml.SequenceNode || value.ShortTag() == "!!str" && value.Value == "" {
+		if value.Kind == yaml.SequenceNode || (value.ShortTag() == "!!str" && value.Value == "") {
 			items = value.Content
 		}
 		var parts []string

@@ -152,7 +152,7 @@ func (o Options) check(f *File) error {
 		switch {
 		case kind == Schemas:
 			return errors.New("schemas cannot be pruned, because records may still refer to them")
-		case !f.has(kind) && (kind != Configs || !f.has(Topics) && !f.has(Groups)):
+		case !f.has(kind) && (kind != Configs || (!f.has(Topics) && !f.has(Groups))):
 			return fmt.Errorf("cannot prune %s: %s has no %[1]s section; to delete all of them, add an empty one", kind, f.name)
 		}
 	}
@@ -165,7 +165,7 @@ func (p *Plan) notef(format string, args ...any) {
 
 // skips reports whether CreateOnly excludes a change, and adds a note if so.
 func (p *Plan) skips(c *Change) bool {
-	if !p.options.CreateOnly || c.Action == Create && c.Risk == "" {
+	if !p.options.CreateOnly || (c.Action == Create && c.Risk == "") {
 		return false
 	}
 	p.notef("Left the existing %s %s unchanged; the file would change %s.", c.Resource, c.Name, strings.Join(c.Details, "; "))

@@ -84,7 +84,7 @@ func (c Cluster) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 		for _, part := range entry.Entity {
 			name := *cmp.Or(part.Name, new(defaultEntity))
 			field := q.Entity.parts()[part.Type]
-			if field == nil || name == "" || name == defaultEntity && part.Name != nil {
+			if field == nil || name == "" || (name == defaultEntity && part.Name != nil) {
 				return nil, fmt.Errorf("a file cannot describe the quota of the %s named %q; remove it with kafka-configs", part.Type, name)
 			}
 			*field = name

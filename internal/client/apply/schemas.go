@@ -126,7 +126,7 @@ func (p *parser) link(ref *reference, all []*schemaEntry, from int) {
 	}
 	subject := ref.qualified(all[from])
 	for i, candidate := range slices.Backward(all) {
-		if candidate.Subject != subject || ref.Label != "" && ref.Label != candidate.Label {
+		if candidate.Subject != subject || (ref.Label != "" && ref.Label != candidate.Label) {
 			continue
 		}
 		if i < from {

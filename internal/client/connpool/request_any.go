@@ -127,7 +127,7 @@ func (p *Pool) RequestOptional(ctx context.Context, req kmsg.Request) []kgo.Resp
 func closed(err error) bool {
 	var network net.Error
 	timeout := errors.As(err, &network) && network.Timeout()
-	return kgo.IsRetryableBrokerErr(err) && !timeout || errors.As(err, new(*kgo.ErrFirstReadEOF))
+	return (kgo.IsRetryableBrokerErr(err) && !timeout) || errors.As(err, new(*kgo.ErrFirstReadEOF))
 }
 
 // checkWithheld returns failure.ErrWithheld for a response that is empty or has an error code that no outage causes.
@@ -156,7 +156,7 @@ func checkWithheld(req kmsg.Request, resp kmsg.Response) error {
 			empty = len(r.Resources[0].Configs) == 0 && asked.ResourceName != "" && len(asked.ConfigNames) == 0
 		}
 	}
-	if code == 0 && empty || code == kerr.PolicyViolation.Code || code == kerr.InvalidRequest.Code || code == kerr.UnsupportedVersion.Code {
+	if (code == 0 && empty) || code == kerr.PolicyViolation.Code || code == kerr.InvalidRequest.Code || code == kerr.UnsupportedVersion.Code {
 		return failure.ErrWithheld
 	}
 	return nil

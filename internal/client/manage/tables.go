@@ -86,7 +86,7 @@ func queryTables(ctx context.Context, kafka *kgo.Client, topic string) (list Tab
 			continue
 		}
 		list.Tables = append(list.Tables, s.Tables...)
-		if source < 0 || s.Leader || !statuses[source].Leader && s.Refusal == "" {
+		if source < 0 || s.Leader || (!statuses[source].Leader && s.Refusal == "") {
 			source = i
 		}
 	}

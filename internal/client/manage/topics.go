@@ -258,7 +258,7 @@ func (k *Cluster) awaitTopic(ctx context.Context, name string) {
 		if m == nil || ctx.Err() != nil {
 			return
 		}
-		if t := m.Topics[name]; t != nil && (t.Problem == nil && t.Offline == 0 || failure.Denied(t.Problem)) {
+		if t := m.Topics[name]; t != nil && ((t.Problem == nil && t.Offline == 0) || failure.Denied(t.Problem)) {
 			break
 		}
 		if sched.Sleep(ctx, backoff.Next()) != nil {

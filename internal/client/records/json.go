@@ -91,7 +91,7 @@ func (h *JSONHeaders) UnmarshalJSON(data []byte) error {
 		second, _ := in.Token()
 		name, hasName := first.(string)
 		value, hasValue := second.(string)
-		if !hasName || !hasValue && second != nil {
+		if !hasName || (!hasValue && second != nil) {
 			return invalid
 		}
 		header := JSONHeader{Name: &name}

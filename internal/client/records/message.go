@@ -71,7 +71,7 @@ func trimPartialRune(b []byte) []byte {
 // textKind distinguishes JSON from other text. Above one megabyte it checks only the first byte.
 func textKind(b []byte) PayloadKind {
 	const enough = 1 << 20
-	if len(b) > enough && (b[0] == '{' || b[0] == '[') || len(b) <= enough && filter.LooksLikeJSON(b) {
+	if (len(b) > enough && (b[0] == '{' || b[0] == '[')) || (len(b) <= enough && filter.LooksLikeJSON(b)) {
 		return KindJSON
 	}
 	return KindText

@@ -117,7 +117,7 @@ func (t Type) AppendID(b []byte, id ID, message []int) []byte {
 	switch {
 	case t != Protobuf:
 		return b
-	case len(message) == 0 || len(message) == 1 && message[0] == 0:
+	case len(message) == 0 || (len(message) == 1 && message[0] == 0):
 		return append(b, 0)
 	}
 	b = binary.AppendVarint(b, int64(len(message)))

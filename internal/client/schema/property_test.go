@@ -192,7 +192,7 @@ func (v version) protoSchema(seed uint64) string {
 			label, typ := v.pick(r, labels...), v.pick(r, types...)
 			field := fmt.Sprintf(" %s%d = %d;", v.pick(r, "a", "b"), number, number)
 			switch {
-			case label == "absent" || label == "required" && (typ == "M" || typ == message):
+			case label == "absent" || (label == "required" && (typ == "M" || typ == message)):
 			case label == "oneof":
 				oneof += typ + field
 			case label == "map":

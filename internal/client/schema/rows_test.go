@@ -84,7 +84,8 @@ func showValue(t testing.TB, typ column.Type, v column.Value) string {
 }
 
 func measureType(t testing.TB, typ column.Type) (columns, depth int) {
-	if typ.Kind == column.Struct && len(typ.Fields) == 0 || typ.Scale < 0 || typ.Scale > typ.Precision || typ.Precision > column.MaxPrecision {
+	if (typ.Kind == column.Struct && len(typ.Fields) == 0) ||
+		typ.Scale < 0 || typ.Scale > typ.Precision || typ.Precision > column.MaxPrecision {
 		t.Fatalf("invalid type %s", showType(typ))
 	}
 	for _, f := range typ.Fields {

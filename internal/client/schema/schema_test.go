@@ -30,7 +30,7 @@ func encode(t testing.TB, s *schema.Schema, json string, message ...int) []byte 
 // wantError checks that err contains want, or that there is no error if want is empty.
 func wantError(t testing.TB, err error, want string) {
 	t.Helper()
-	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+	if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 		t.Errorf("got the error %v, want %q", err, want)
 	}
 }

@@ -30,11 +30,11 @@ func (t *translation) fromHostAndPort(o containerHost) error {
 		}
 	}
 	kind := t.kind()
-	if source != "" || t.defaults || kind == ZooKeeperBroker && !t.env.has("KAFKA_ADVERTISED_LISTENERS") && !t.env.has("KAFKA_LISTENERS") {
+	if source != "" || t.defaults || (kind == ZooKeeperBroker && !t.env.has("KAFKA_ADVERTISED_LISTENERS") && !t.env.has("KAFKA_LISTENERS")) {
 		t.fromSample()
 	}
-	if t.env.has("KAFKA_ADVERTISED_LISTENERS") || kind == KRaft && !isBroker(t.env) ||
-		source == "" && kind != ZooKeeperBroker && !t.defaults || t.env.has("KAFKA_LISTENERS") && source == "" {
+	if t.env.has("KAFKA_ADVERTISED_LISTENERS") || (kind == KRaft && !isBroker(t.env)) ||
+		(source == "" && kind != ZooKeeperBroker && !t.defaults) || (t.env.has("KAFKA_LISTENERS") && source == "") {
 		return nil
 	}
 	port, err := t.portOf("KAFKA_PORT")

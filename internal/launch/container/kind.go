@@ -68,7 +68,7 @@ func KindOf(e Environ) Kind {
 		return ConsoleOnly
 	case !client || configuresBroker(e):
 		return Single
-	case console && (ui.Recognized() || unreadable != nil && !e.has("SPRING_CONFIG_LOCATION")): // applications have that variable too
+	case console && (ui.Recognized() || (unreadable != nil && !e.has("SPRING_CONFIG_LOCATION"))): // applications have that variable too
 		return ConsoleOnly
 	case len(e.matching(proxyPrefix+"(ZOOKEEPER_CONNECT|HOST_NAME|LISTENERS)$")) > 0:
 		return ProxyOnly

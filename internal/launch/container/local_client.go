@@ -40,7 +40,7 @@ func localListener(p map[string]string) (name, address string) {
 			continue
 		}
 		interBroker := strings.EqualFold(n, p["inter.broker.listener.name"]) ||
-			p["inter.broker.listener.name"] == "" && strings.EqualFold(protocols[n], p["security.inter.broker.protocol"])
+			(p["inter.broker.listener.name"] == "" && strings.EqualFold(protocols[n], p["security.inter.broker.protocol"]))
 		if address == "" || interBroker {
 			name, address = n, at
 		}
@@ -56,7 +56,7 @@ func clientOf(p map[string]string, listener string) map[string]string {
 	client := map[string]string{}
 	prefix := "listener.name." + listener + "."
 	for key, value := range p {
-		if strings.HasPrefix(key, "ssl.") && client[key] == "" || strings.HasPrefix(key, "config.providers") {
+		if (strings.HasPrefix(key, "ssl.") && client[key] == "") || strings.HasPrefix(key, "config.providers") {
 			client[key] = value
 		}
 		if own, ok := strings.CutPrefix(key, prefix); ok && strings.HasPrefix(own, "ssl.") {

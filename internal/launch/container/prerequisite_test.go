@@ -60,7 +60,7 @@ func TestPrerequisites(t *testing.T) {
 		b := &fakeContainer{}
 		code := Run(strings.Fields(c.command), b.host("SET=x", "UNSET="))
 		if output := b.stdout.String() + b.stderr.String(); code != c.code || !strings.Contains(output, c.output) ||
-			c.output == "" && output != "" {
+			(c.output == "" && output != "") {
 			t.Errorf("%s: %d %q", c.command, code, output)
 		}
 	}

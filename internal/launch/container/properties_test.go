@@ -148,7 +148,7 @@ func TestWritePropertiesRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := config.Parse(&text)
-		if err != nil || len(p) > 0 && !reflect.DeepEqual(map[string]string(got), p) {
+		if err != nil || (len(p) > 0 && !reflect.DeepEqual(map[string]string(got), p)) {
 			t.Errorf("%q came back as %q (%v)", p, got, err)
 		}
 	})

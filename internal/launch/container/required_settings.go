@@ -37,7 +37,7 @@ func check(e Environ, kind Kind) error {
 func rejectQuotes(e Environ) error {
 	for _, name := range e.names() {
 		key, ok := propertyOf(name)
-		if d, known := config.Broker(key); !ok || !known && name != zooKeeperConnect || d.Sensitive() {
+		if d, known := config.Broker(key); !ok || (!known && name != zooKeeperConnect) || d.Sensitive() {
 			continue
 		}
 		value := strings.TrimSpace(e[name])

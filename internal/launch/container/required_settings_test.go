@@ -35,7 +35,7 @@ func TestCheck(t *testing.T) {
 	} {
 		e := ParseEnviron(c.env)
 		err := check(e, KindOf(e))
-		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
+		if (c.want == "" && err != nil) || (c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want))) {
 			t.Errorf("%v: %v, want %q", c.env, err, c.want)
 		}
 	}

@@ -38,8 +38,8 @@ func (e Environ) kafkaUI() (kafkaui.Settings, error) {
 func (c *container) checkServices() error {
 	ui, unreadable := c.env.kafkaUI()
 	warnings := ui.Unused()
-	broker := c.kind == Single || c.kind == ZooKeeperBroker || c.kind == KRaft && isBroker(c.env)
-	if c.kind == ConsoleOnly || broker && ui.NamesClusters() && c.env["KAFKA_CONSOLE_LISTENER"] != "none" {
+	broker := c.kind == Single || c.kind == ZooKeeperBroker || (c.kind == KRaft && isBroker(c.env))
+	if c.kind == ConsoleOnly || (broker && ui.NamesClusters() && c.env["KAFKA_CONSOLE_LISTENER"] != "none") {
 		var err error
 		if warnings, err = ui.Check(); unreadable != nil || err != nil {
 			return cmp.Or(unreadable, err)

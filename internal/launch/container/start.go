@@ -347,7 +347,7 @@ func (c *container) clusterID(s storedIdentity) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if v := cfg.Voters(); cfg.IsStandalone() || len(v) == 1 && v[0].ID == cfg.NodeID() {
+	if v := cfg.Voters(); cfg.IsStandalone() || (len(v) == 1 && v[0].ID == cfg.NodeID()) {
 		if c.scramUsers != nil {
 			return bootstrap.NewUUID().String(), nil // only kafka-storage can add users
 		}

@@ -238,7 +238,7 @@ func (t *translation) fromUnprefixed() {
 		delete(t.env, "BROKER_ID")
 	}
 	for _, d := range unprefixed {
-		if detected = detected || d.distinctive && t.env.has(d.variable); detected && d.is != "" {
+		if detected = detected || (d.distinctive && t.env.has(d.variable)); detected && d.is != "" {
 			t.rename(d.variable, d.is)
 		}
 	}

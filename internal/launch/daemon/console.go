@@ -141,7 +141,7 @@ func (n *instance) serveConsole() error {
 	}
 	own, ok := n.ownCluster(access)
 	// The console cannot verify passwords if it cannot connect to this node's cluster.
-	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
+	o.Locked = o.Locked || (!ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == "")
 	if ok {
 		// A read-only cluster may be this node's own under another name.
 		own.ReadOnly = o.HasReadOnlyCluster() && !n.cfg.IsSet("console.read.only")
@@ -232,13 +232,13 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 		}
 		advertised := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 		o.Bootstrap = []string{advertised}
-		if access.Mode == config.ConsoleClusterLogin || access.Mode == config.ConsoleAnonymous && o.Authorizer != nil {
+		if access.Mode == config.ConsoleClusterLogin || (access.Mode == config.ConsoleAnonymous && o.Authorizer != nil) {
 			o.Visit = n.userDialerFactory(advertised, name)
 		} else {
 			o.Dial = n.dialOwn(advertised, name)
 		}
 	}
-	if o.Visit != nil || o.Authorizer != nil && access.Mode != config.ConsoleLocked {
+	if o.Visit != nil || (o.Authorizer != nil && access.Mode != config.ConsoleLocked) {
 		o.CollectAs = n.collectAs(collector, b)
 	}
 	return o, len(o.Bootstrap) > 0

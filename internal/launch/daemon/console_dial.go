@@ -158,7 +158,7 @@ func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 	}
 	return slices.ContainsFunc(hosts, func(host string) bool {
 		addrs, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // the console cannot reach a host that it cannot resolve
-		return slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == to.Addr() || isLocal(a) && isLocal(to.Addr()) })
+		return slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == to.Addr() || (isLocal(a) && isLocal(to.Addr())) })
 	})
 }
 

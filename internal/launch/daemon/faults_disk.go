@@ -99,7 +99,7 @@ func (d *faultyDisk) clear() int64 {
 func (d *faultyDisk) before(op vfstest.Op, name string) error {
 	f := d.fault.Load()
 	if f == nil || !slices.Contains(f.ops, op) ||
-		f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic) {
+		(f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic)) {
 		return nil
 	}
 	switch {

@@ -193,7 +193,7 @@ func checkNoSchemas(options []kgo.Opt) error {
 	ctx, cancel := context.WithTimeout(context.Background(), schemaTimeout)
 	defer cancel()
 	resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new(registry.Topic)}}}).RequestWith(ctx, kafka)
-	if err != nil || len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == kerr.UnknownTopicOrPartition.Code {
+	if err != nil || (len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == kerr.UnknownTopicOrPartition.Code) {
 		return err
 	}
 	return errors.New("a key or value may have a schema ID; set schema.registry.url to the registry, or to none to copy it undecoded")

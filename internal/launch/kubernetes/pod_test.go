@@ -39,7 +39,7 @@ func must(t *testing.T, err error) {
 // wantError checks that err contains text or, if text is empty, that it is nil.
 func wantError(t *testing.T, err error, text string) {
 	t.Helper()
-	if (err == nil) != (text == "") || err != nil && !strings.Contains(err.Error(), text) {
+	if (err == nil) != (text == "") || (err != nil && !strings.Contains(err.Error(), text)) {
 		t.Errorf("got error %v, want %q", err, text)
 	}
 }

@@ -288,7 +288,7 @@ func TestChangedBrokerCountIsExplained(t *testing.T) {
 		if err != nil {
 			out.WriteString(err.Error())
 		}
-		if got := out.String(); (err != nil) != (brokers == 1) || !strings.Contains(got, want) || want == "" && got != "" {
+		if got := out.String(); (err != nil) != (brokers == 1) || !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%d brokers after 3: got %q and the error %v, want %q", brokers, got, err, want)
 		}
 	}

@@ -42,7 +42,7 @@ func (q DenialsQuery) Matches(d *Denial) bool {
 	is := func(kind auth.ResourceType, name string) bool {
 		return name != "" && d.ResourceName == name && d.ResourceType == int8(kind)
 	}
-	selected := q.Topic == "" && q.Group == "" || is(auth.Topic, q.Topic) || is(auth.Group, q.Group)
+	selected := (q.Topic == "" && q.Group == "") || is(auth.Topic, q.Topic) || is(auth.Group, q.Group)
 	return selected && (q.AllErrors || d.Operation != 0) && (!q.OnlyRecent || len(d.AgesMs) > 0)
 }
 
@@ -169,7 +169,7 @@ func (m *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Re
 	if err == nil && m.Query.Controller {
 		err = query("the active controller", brokers[m.nodes[0]], true)
 	}
-	maps.DeleteFunc(m.byKey, func(_ DenialKey, d Denial) bool { return !m.Query.Matches(&d) || d.Routine && d.Count < FailingCount })
+	maps.DeleteFunc(m.byKey, func(_ DenialKey, d Denial) bool { return !m.Query.Matches(&d) || (d.Routine && d.Count < FailingCount) })
 	return slices.SortedFunc(maps.Values(m.byKey), func(a, b Denial) int {
 		return cmp.Or(cmp.Compare(b.LastMs, a.LastMs), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.ResourceName, b.ResourceName))
 	}), err

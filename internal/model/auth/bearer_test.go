@@ -32,7 +32,7 @@ func TestBearerMessages(t *testing.T) {
 		"n,,\x01auth=Bearer t\x01\x01n,,\x01auth=Bearer u\x01\x01": "",
 	} {
 		user, token, err := parseBearer(message)
-		if got := user + "/" + token; (err == nil) != (want != "") || err == nil && got != want {
+		if got := user + "/" + token; (err == nil) != (want != "") || (err == nil && got != want) {
 			t.Errorf("%q: %q, %v, want %q", message, got, err, want)
 		}
 	}
@@ -61,7 +61,7 @@ func TestBearerExchange(t *testing.T) {
 			response = append(response, e.Response...)
 		}
 		if user != want.user || string(response) != want.response || (err == nil) != (want.err == "") ||
-			err != nil && !strings.HasPrefix(err.Error(), want.err) {
+			(err != nil && !strings.HasPrefix(err.Error(), want.err)) {
 			t.Errorf("%q: %q, %q, %v", message, response, user, err)
 		}
 		if err == nil && x.UntilMs() != 1234 {

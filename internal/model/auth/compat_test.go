@@ -44,7 +44,7 @@ func TestScramAcceptsOnlyTheRepeatedNonce(t *testing.T) {
 		s, first := begin()
 		message, verifier := final(first, c.before, c.password)
 		response, user, err := s.Step(message)
-		if (user == "alice") != c.accepted || c.accepted && string(response) != verifier {
+		if (user == "alice") != c.accepted || (c.accepted && string(response) != verifier) {
 			t.Errorf("%+v: got %q, %q, %v", c, response, user, err)
 		}
 		other, _ := begin()

@@ -124,7 +124,7 @@ func decidingRule(by *rule, others []rule, q *Request) *rule {
 func hasACLs(names *node[aclCounts], name string) bool {
 	for n, rest := names, name; n != nil && strings.HasPrefix(rest, n.label); {
 		rest = rest[len(n.label):]
-		if n.value.prefixed > 0 || rest == "" && n.value.literal > 0 {
+		if n.value.prefixed > 0 || (rest == "" && n.value.literal > 0) {
 			return true
 		}
 		if rest == "" {

@@ -203,7 +203,7 @@ func (t *jaasText) skip() {
 }
 
 func jaasLetter(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("-_$.", c) >= 0 || c >= 0x80
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || strings.IndexByte("-_$.", c) >= 0 || c >= 0x80
 }
 
 // quoted parses a quoted string with Java's escape sequences. It must end on the same line.

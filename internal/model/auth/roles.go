@@ -109,7 +109,7 @@ func (x *Index) eachMembership(p *Principal, yield func(Membership) bool) {
 
 // HasMemberships reports whether a principal belongs to any group or role.
 func (x *Index) HasMemberships(p *Principal) bool {
-	return p.Groups.Encode() != "" || x.roles != nil && len(x.DirectRoles(*p)) > 0
+	return p.Groups.Encode() != "" || (x.roles != nil && len(x.DirectRoles(*p)) > 0)
 }
 
 // ACLPrincipals returns the set of principals whose ACLs apply to p: itself, User:*, its groups and its roles.

@@ -150,7 +150,7 @@ func (r *nameRule) expand(b *strings.Builder, name string, at []int) bool {
 				return false
 			}
 			i += len(word) + 2
-		case !isDigit(next) || group >= groups && groups == 1:
+		case !isDigit(next) || (group >= groups && groups == 1):
 			return false
 		case group >= groups:
 			b.WriteByte(c) // Kafka treats the reference as a literal if the pattern has other groups

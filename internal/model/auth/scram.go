@@ -168,12 +168,12 @@ func (s *ScramServer) Step(token []byte) (response []byte, user string, err erro
 	} else if final && err != nil {
 		text, valid = s.finishRepeatedNonce(string(token))
 	}
-	if err != nil && !valid || !first && !final {
+	if (err != nil && !valid) || (!first && !final) {
 		return nil, "", errRejected
 	}
 	name, authzID := s.conversation.Username(), s.conversation.AuthzID()
 	switch {
-	case name == "" || authzID != "" && authzID != name:
+	case name == "" || (authzID != "" && authzID != name):
 		return nil, "", errRejected
 	case !s.conversation.Done():
 		return []byte(text), "", nil

@@ -88,7 +88,7 @@ func TestReplacedCertificates(t *testing.T) {
 		{certified(t, "node", "a"), false, true, ""},
 	} {
 		if err := tc.next.Replaces(old, tc.names, tc.hosts); (err == nil) != (tc.want == "") ||
-			err != nil && !strings.Contains(err.Error(), tc.want) {
+			(err != nil && !strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%v, %v: %v, want %q", tc.names, tc.hosts, err, tc.want)
 		}
 	}
@@ -121,7 +121,7 @@ func TestClientsAreNeverVerifiedWithPublicAuthorities(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := loaded.Server(); (err != nil) != rejected || rejected && !strings.Contains(err.Error(), "ssl.truststore.location") {
+		if _, err := loaded.Server(); (err != nil) != rejected || (rejected && !strings.Contains(err.Error(), "ssl.truststore.location")) {
 			t.Errorf("ssl.client.auth=%s: %v", clientAuth, err)
 		}
 	}

@@ -65,7 +65,7 @@ func (b *Builder) Append(timestamp int64, key, value []byte, headers ...RecordHe
 // AppendAt adds a record at an offset greater than that of the previous record. Gaps are allowed, as in a compacted
 // log.
 func (b *Builder) AppendAt(offset, timestamp int64, key, value []byte, headers ...RecordHeader) {
-	if offset <= b.lastOffset && b.count > 0 || offset < b.opts.BaseOffset {
+	if (offset <= b.lastOffset && b.count > 0) || offset < b.opts.BaseOffset {
 		panic("BUG: batch offsets must increase")
 	}
 	if b.count == 0 {

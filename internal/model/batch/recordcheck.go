@@ -101,7 +101,7 @@ func (c *recordCheck) checkRecord(i int32, r *recordInfo) bool {
 	if ts > c.maxTimestamp {
 		c.maxTimestamp = ts
 	}
-	if ts < c.lo || ts > c.hi || c.o.RequireKeys && !r.hasKey {
+	if ts < c.lo || ts > c.hi || (c.o.RequireKeys && !r.hasKey) {
 		c.suspect = true
 	}
 	return true

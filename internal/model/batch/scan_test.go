@@ -55,7 +55,7 @@ func TestScanAgreesWithWalkRecord(t *testing.T) {
 		if gotOK && err != nil {
 			t.Fatalf("records were read successfully, but with error: %v", err)
 		}
-		if gotOK != wantOK || wantOK && got != want {
+		if gotOK != wantOK || (wantOK && got != want) {
 			t.Fatalf("scan: %v %+v, %v; walk: %v %+v", gotOK, got, err, wantOK, want)
 		}
 		if cap(w.buf) > 16*windowSize {

@@ -136,7 +136,7 @@ func splitHostPort(s string) (host string, port int, ok bool) {
 // isHostRune reports whether Kafka allows r in a host name. Unreplaced placeholders, such as <your-ip> or $HOST, fail
 // this check.
 func isHostRune(r rune) bool {
-	return '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || strings.ContainsRune("-%._", r)
+	return ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') || strings.ContainsRune("-%._", r)
 }
 
 // portConflict returns an error message if listeners conflict on a port, or "".

@@ -54,7 +54,7 @@ func NoEffect(name string) (reason string, ok bool) {
 
 // matchesAny reports whether a key is among names, in which one that ends with a dot is a prefix.
 func matchesAny(names []string, key string) bool {
-	return slices.ContainsFunc(names, func(n string) bool { return n == key || strings.HasSuffix(n, ".") && strings.HasPrefix(key, n) })
+	return slices.ContainsFunc(names, func(n string) bool { return n == key || (strings.HasSuffix(n, ".") && strings.HasPrefix(key, n)) })
 }
 
 // WithoutEffect returns the given keys that have no effect, sorted and grouped by reason.

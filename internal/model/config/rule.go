@@ -124,7 +124,7 @@ func (r Rule) checkList(name string, items []string) error {
 
 // checkThrottledReplicas accepts *, nothing, or partition:broker pairs.
 func checkThrottledReplicas(name string, items []string) error {
-	if len(items) == 0 || len(items) == 1 && items[0] == "*" {
+	if len(items) == 0 || (len(items) == 1 && items[0] == "*") {
 		return nil
 	}
 	for _, s := range items {

@@ -160,7 +160,7 @@ func TestTablesAreSorted(t *testing.T) {
 				t.Errorf("%s: documentation %q is not one short sentence", d.Name, d.Doc)
 			}
 			if d.HasDefault() {
-				if got, err := d.Parse(d.Default); err != nil || got != d.Default && d.Name != "sasl.kerberos.principal.to.local.rules" {
+				if got, err := d.Parse(d.Default); err != nil || (got != d.Default && d.Name != "sasl.kerberos.principal.to.local.rules") {
 					t.Errorf("%s: default %q parses as %q, %v", d.Name, d.Default, got, err)
 				}
 			}

@@ -76,7 +76,7 @@ func (s *Static) checkStorage() error {
 	}
 	if endpoint := s.String("storage.s3.endpoint"); endpoint != "" {
 		u, err := url.Parse(endpoint)
-		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" ||
+		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" ||
 			!strings.EqualFold(strings.TrimSuffix(endpoint, "/"), u.Scheme+"://"+u.Host) {
 			return invalid("Invalid value for configuration storage.s3.endpoint: expected http://host[:port] or https://host[:port].")
 		}

@@ -51,7 +51,7 @@ func TestStorageSettings(t *testing.T) {
 			continue
 		}
 		got, ok := s.StorageLocation()
-		if ok != (c.want != StorageLocation{}) || ok && got != c.want || s.Bool(storageEnableKey) != ok {
+		if ok != (c.want != StorageLocation{}) || (ok && got != c.want) || s.Bool(storageEnableKey) != ok {
 			t.Errorf("%s: got %+v, %t, want %+v", c.settings, got, ok, c.want)
 		}
 	}

@@ -48,7 +48,7 @@ func (s *Static) checkTableCatalog() error {
 	}
 	for _, key := range []string{prefix + "url", prefix + "token.url"} {
 		u, err := url.Parse(s.String(key))
-		if s.String(key) != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil) {
+		if s.String(key) != "" && (err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil) {
 			return invalid("Invalid value for configuration ", key, ": expected http[s]://host[:port][/path], without credentials.")
 		}
 	}
@@ -87,6 +87,6 @@ func DropTableConfigs(overrides map[string]string) bool {
 func MatchesTopic(patterns []string, topic string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		prefix, wildcard := strings.CutSuffix(pattern, "*")
-		return topic == pattern || wildcard && strings.HasPrefix(topic, prefix)
+		return topic == pattern || (wildcard && strings.HasPrefix(topic, prefix))
 	})
 }

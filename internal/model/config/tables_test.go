@@ -28,7 +28,7 @@ func TestTableSettingsAreValidated(t *testing.T) {
 		{catalog + "tables.catalog.client.id=a tables.catalog.client.secret=b tables.catalog.token=t", "not both"},
 	} {
 		_, err := Load(Standalone(), strings.Fields(c[0]))
-		if (err == nil) != (c[1] == "") || err != nil && !strings.Contains(err.Error(), c[1]) {
+		if (err == nil) != (c[1] == "") || (err != nil && !strings.Contains(err.Error(), c[1])) {
 			t.Errorf("%s: got %v, want %q", c[0], err, c[1])
 		}
 	}

@@ -95,7 +95,7 @@ func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
 		// A listener prefix may have any number of segments: in a container, SASL_SSL in an environment variable name
 		// becomes sasl.ssl.
 		for at := 0; at < len(lower); at++ {
-			if at > 0 && (lower[at-1] != '.' || !strings.HasPrefix(lower, "listener")) || EditDistance(lower[at:], candidate) > 2 {
+			if (at > 0 && (lower[at-1] != '.' || !strings.HasPrefix(lower, "listener"))) || EditDistance(lower[at:], candidate) > 2 {
 				continue
 			}
 			for _, l := range s.listeners {

@@ -38,7 +38,7 @@ func ExpandUnits(key, value string) (string, error) {
 		keyUnit = "bytes"
 	}
 	match := quantity.FindStringSubmatch(value)
-	if match == nil || units[keyUnit] == 0 || def.Type != Int && def.Type != Long {
+	if match == nil || units[keyUnit] == 0 || (def.Type != Int && def.Type != Long) {
 		return value, nil
 	}
 	size := units[strings.ToLower(match[2])]

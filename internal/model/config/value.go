@@ -75,7 +75,7 @@ func (d Def) parseDouble(value string) (string, error) {
 // one digit before the point and an exponent.
 func formatDouble(f float64) string {
 	abs := math.Abs(f)
-	if f == 0 || abs >= 1e-3 && abs < 1e7 {
+	if f == 0 || (abs >= 1e-3 && abs < 1e7) {
 		s := strconv.FormatFloat(f, 'f', -1, 64)
 		if !strings.Contains(s, ".") {
 			s += ".0"

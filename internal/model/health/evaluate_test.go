@@ -215,7 +215,7 @@ func TestEvaluate(t *testing.T) {
 		fault.inject(&o)
 		r := Evaluate(o)
 		if r.Summary != fault.summary || (len(r.Findings) == 0) != (fault.cause == "") ||
-			fault.cause != "" && !strings.Contains(r.Findings[0].Cause, fault.cause) {
+			(fault.cause != "" && !strings.Contains(r.Findings[0].Cause, fault.cause)) {
 			t.Errorf("want %q with cause %q, got %+v", fault.summary, fault.cause, r)
 		}
 		for _, f := range r.Findings {

@@ -22,7 +22,7 @@ func (e *evaluation) checkPartitions(degraded []Partition) {
 				f.Topics = append(f.Topics, p.Topic)
 			}
 			for _, id := range p.Replicas {
-				if (p.Leader < 0 && f.Name == OfflinePartitions || !slices.Contains(p.ISR, id)) && !slices.Contains(f.Brokers, id) {
+				if ((p.Leader < 0 && f.Name == OfflinePartitions) || !slices.Contains(p.ISR, id)) && !slices.Contains(f.Brokers, id) {
 					f.Brokers = append(f.Brokers, id)
 				}
 			}

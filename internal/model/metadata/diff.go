@@ -23,8 +23,8 @@ func Diff(from, to *Image) *Delta {
 	d.Features = diffFeatures(from.features, to.features)
 	d.ACLs = diffKeys(from.acls.all(), to.acls.all(), compareUUIDs, func(a, b *ACL) bool { return *a == *b })
 	d.ScramCredentials = diffKeys(from.scram.all(), to.scram.all(), compareScramKeys, func(a, b *ScramCredential) bool {
-		return a == b || a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
-			bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey)
+		return a == b || (a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
+			bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey))
 	})
 	d.ClientQuotas = len(diffKeys(from.quotas.all(), to.quotas.all(), cmp.Compare, func(a, b *ClientQuota) bool {
 		return a == b || maps.Equal(a.Values, b.Values)

@@ -114,7 +114,7 @@ func (e *Editor) clearELR(r *wire.ClearElrRecord) error {
 
 func (e *Editor) clearTopicELR(t *Topic) {
 	for p, part := range t.Partitions() {
-		if len(part.ISR) == 0 || len(part.ELR) == 0 && len(part.LastKnownELR) == 0 {
+		if len(part.ISR) == 0 || (len(part.ELR) == 0 && len(part.LastKnownELR) == 0) {
 			continue
 		}
 		next, place := *part, *part.Placement

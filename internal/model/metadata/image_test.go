@@ -112,8 +112,8 @@ func checkDelta(t *rapid.T, delta *Delta, from, to *Image) {
 		!includes(delta.ACLs, diff.ACLs) || !includes(delta.ScramCredentials, diff.ScramCredentials) {
 		t.Fatalf("the delta %+v lacks something of %+v", delta, diff)
 	}
-	if diff.ClientQuotas && !delta.ClientQuotas || diff.DelegationTokens && !delta.DelegationTokens ||
-		diff.ProducerIDs && !delta.ProducerIDs {
+	if (diff.ClientQuotas && !delta.ClientQuotas) || (diff.DelegationTokens && !delta.DelegationTokens) ||
+		(diff.ProducerIDs && !delta.ProducerIDs) {
 		t.Fatalf("the delta %+v lacks something of %+v", delta, diff)
 	}
 }

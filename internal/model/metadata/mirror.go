@@ -316,7 +316,7 @@ func (i *Image) MirrorSuspendsRetention(topicID wire.UUID) bool {
 		return false
 	}
 	m := i.Mirror(t.Mirror)
-	return t.Cause != "" || t.Outdated || t.Unreachable || t.State == MirrorStopping || m != nil && m.Unreachable
+	return t.Cause != "" || t.Outdated || t.Unreachable || t.State == MirrorStopping || (m != nil && m.Unreachable)
 }
 
 // MirrorCoordinator returns the broker that coordinates all mirrors: the unfenced one with the lowest ID.

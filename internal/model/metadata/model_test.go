@@ -172,7 +172,7 @@ func (m *model) applyRest(r wire.Record) {
 		m.brokers[r.Id] = with(m.brokers[r.Id], func(b *wire.RegisterBrokerRecord) { b.Fenced = false })
 	case *wire.BrokerRegistrationChangeRecord:
 		m.brokers[r.BrokerId] = with(m.brokers[r.BrokerId], func(b *wire.RegisterBrokerRecord) {
-			b.Fenced = b.Fenced && r.Fenced != -1 || r.Fenced == 1
+			b.Fenced = (b.Fenced && r.Fenced != -1) || r.Fenced == 1
 			b.InControlledShutdown = b.InControlledShutdown || r.InControlledShutdown == 1
 			if len(r.LogDirs) > 0 {
 				b.LogDirs = r.LogDirs

@@ -37,6 +37,6 @@ func InvalidTopicNameReason(name string) string {
 }
 
 func topicNameByte(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' ||
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
 		c == '.' || c == '_' || c == '-'
 }

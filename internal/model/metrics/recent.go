@@ -75,7 +75,7 @@ func (r *Recent) averageAndMax(now time.Time) (average, longest float64) {
 		return math.NaN(), math.NaN()
 	}
 	longest = s.now.max
-	if s.now.count == 0 || s.before.count > 0 && s.before.max > longest {
+	if s.now.count == 0 || (s.before.count > 0 && s.before.max > longest) {
 		longest = s.before.max
 	}
 	return (s.now.sum + s.before.sum) / count, longest

@@ -220,8 +220,8 @@ func (p *planner) narrowGaps() {
 	p.sweeps((*broker).excessBytes, func(from, to *broker) bool {
 		gap := from.excessBytes() - to.excessBytes()
 		over, under := from.excessBytes() > 0, to.excessBytes() < 0
-		urgent := over && from.bytesOff(tolerance) || under && to.bytesOff(tolerance)
-		if gap <= from.margin(goal) || !(over && from.bytesOff(band) || under && to.bytesOff(band)) {
+		urgent := (over && from.bytesOff(tolerance)) || (under && to.bytesOff(tolerance))
+		if gap <= from.margin(goal) || !((over && from.bytesOff(band)) || (under && to.bytesOff(band))) {
 			return false
 		}
 		list, blocked := p.candidates(from, to, max(p.significant(), gap/10), 0.9*gap)
@@ -247,7 +247,7 @@ func (p *planner) narrowGaps() {
 // nearest returns the replica of a sorted, non-empty list whose size is closest to size.
 func nearest(list []replica, size float64) replica {
 	i := firstAtLeast(list, size)
-	if i == len(list) || i > 0 && size-float64(list[i-1].bytes) <= float64(list[i].bytes)-size {
+	if i == len(list) || (i > 0 && size-float64(list[i-1].bytes) <= float64(list[i].bytes)-size) {
 		i--
 	}
 	return list[i]

@@ -18,7 +18,7 @@ func (p *planner) countLeaders() {
 func (p *planner) balanceLeaders(changedOnly bool) {
 	p.countLeaders()
 	fixed := func(part int) bool {
-		return p.partitions[part].Pinned || len(p.replicas[part]) < 2 || changedOnly && !p.changed[part]
+		return p.partitions[part].Pinned || len(p.replicas[part]) < 2 || (changedOnly && !p.changed[part])
 	}
 	s := leaderSpread{planner: p, counts: make([]int, len(p.brokers)), led: make([][]int, len(p.brokers))}
 	for _, t := range p.topics {
@@ -55,7 +55,7 @@ func (p *planner) balanceLeaders(changedOnly bool) {
 			}
 			to := p.brokers[replicas[at]]
 			give, take := float64(from.Leaders)-share, share-float64(to.Leaders)
-			if from.State != Active || from.Leaders-to.Leaders < 2 || max(give, take) <= goal*share || sweep == 0 && min(give, take) <= 0 {
+			if from.State != Active || from.Leaders-to.Leaders < 2 || max(give, take) <= goal*share || (sweep == 0 && min(give, take) <= 0) {
 				continue
 			}
 			led[key(part, from.index)]--

@@ -296,7 +296,7 @@ func TestPlansKeepTheInvariants(t *testing.T) {
 				loads[id-1].Bytes += after.Bytes
 				loads[id-1].Replicas++
 				added, state := !slices.Contains(before.Replicas, id), in.Brokers[id-1].State
-				if slices.Contains(after.Replicas[:j], id) || added && state != Active || state == Draining && !failed && !before.Pinned {
+				if slices.Contains(after.Replicas[:j], id) || (added && state != Active) || (state == Draining && !failed && !before.Pinned) {
 					t.Fatalf("partition %d moves from %v to %v", i, before.Replicas, after.Replicas)
 				}
 				if added {
@@ -311,7 +311,7 @@ func TestPlansKeepTheInvariants(t *testing.T) {
 				}
 			}
 			if !forced && (len(after.Replicas) != len(before.Replicas) || rackCount(in, after.Replicas) < rackCount(in, before.Replicas) ||
-				in.DrainOnly && !slices.Equal(before.Replicas, after.Replicas)) {
+				(in.DrainOnly && !slices.Equal(before.Replicas, after.Replicas))) {
 				t.Fatalf("partition %d moves from %v to %v", i, before.Replicas, after.Replicas)
 			}
 			if !failed && !before.Pinned && len(after.Replicas) < before.ReplicationFactor {

@@ -114,6 +114,6 @@ const epsilon = 1e-4
 
 // countOff reports whether count is outside the tolerance around share, rounded outward to whole numbers.
 func countOff(count int, share float64) bool {
-	return count == 0 && share > 1-epsilon ||
+	return (count == 0 && share > 1-epsilon) ||
 		float64(count) < math.Floor(share*(1-tolerance)+epsilon) || float64(count) > math.Ceil(share*(1+tolerance)-epsilon)
 }

@@ -90,7 +90,7 @@ func (p *planner) keepsSpread(part int, from, to *broker) bool {
 		return true
 	}
 	left, reached := p.onBroker(t, from)-1, p.onBroker(t, to)+1
-	return float64(reached-left)-t.share(to)+t.share(from) <= 1+epsilon || !countOff(left, t.share(from)) && !countOff(reached, t.share(to))
+	return float64(reached-left)-t.share(to)+t.share(from) <= 1+epsilon || (!countOff(left, t.share(from)) && !countOff(reached, t.share(to)))
 }
 
 // holding is what an active broker has of the topic that is being spread.
@@ -153,7 +153,7 @@ func (p *planner) spreadTopic(all []*holding) {
 					break
 				}
 				pair := [2]int32{from.index, to.index}
-				if blocked[to.rack] || exhausted[pair] || p.steps == start && !from.off() && !to.off() {
+				if blocked[to.rack] || exhausted[pair] || (p.steps == start && !from.off() && !to.off()) {
 					continue
 				}
 				if p.handOver(from, to) {

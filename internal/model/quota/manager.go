@@ -167,7 +167,7 @@ func (m *Manager) AdmitConnection(from netip.Addr, interBroker bool) time.Durati
 	}
 	l := t.Limit(Connection, ipName(from), "")
 	p := l.pool
-	if p == nil || interBroker && l.rule.userMatch == byDefault {
+	if p == nil || (interBroker && l.rule.userMatch == byDefault) {
 		return 0
 	}
 	b := p.lock(&l)

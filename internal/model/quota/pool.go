@@ -60,7 +60,7 @@ func (e entity) clone() entity {
 // createLocked adds a bucket. If the pool is full of buckets that are in use, the clients that match the same default
 // entity share one, so that inventing client IDs can neither exhaust the memory nor erase a debt.
 func (p *pool) createLocked(l *Limit, now float64) *bucket {
-	if since := now - p.swept; since >= keepIdle || since >= 1 && len(p.buckets) >= maxBuckets {
+	if since := now - p.swept; since >= keepIdle || (since >= 1 && len(p.buckets) >= maxBuckets) {
 		p.sweepLocked(now)
 	}
 	key := l.key

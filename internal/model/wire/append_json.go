@@ -99,7 +99,7 @@ func jsonFloat(dst []byte, v float64) []byte {
 		return append(dst, `"Infinity"`...)
 	case math.IsInf(v, -1):
 		return append(dst, `"-Infinity"`...)
-	case abs == 0 || abs >= 1e-3 && abs < 1e7:
+	case abs == 0 || (abs >= 1e-3 && abs < 1e7):
 		return append(dst, withPoint(strconv.FormatFloat(v, 'f', -1, 64))...)
 	}
 	mantissa, exponent, _ := strings.Cut(strconv.FormatFloat(v, 'e', -1, 64), "e")

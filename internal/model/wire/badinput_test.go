@@ -142,7 +142,7 @@ func TestArrayLimit(t *testing.T) {
 		body := append(AppendInt32(nil, int32(n)), make([]byte, n)...)
 		r := NewReader(body)
 		s := r.int8s(nil, false, false)
-		if ok := r.Err() == nil; ok != (n <= MaxArrayLength) || ok && len(s) != n {
+		if ok := r.Err() == nil; ok != (n <= MaxArrayLength) || (ok && len(s) != n) {
 			t.Errorf("%d elements: %d, %v", n, len(s), r.Err())
 		}
 	}

@@ -8,7 +8,7 @@ type MirrorStamp struct {
 
 // After reports whether s is from a later snapshot than other.
 func (s MirrorStamp) After(other MirrorStamp) bool {
-	return s.Version > other.Version || s.Version == other.Version && s.Snapshot > other.Snapshot
+	return s.Version > other.Version || (s.Version == other.Version && s.Snapshot > other.Snapshot)
 }
 
 const (

@@ -175,7 +175,7 @@ func TestRecordConstructors(t *testing.T) {
 		found := constructors[info.kind] == nil
 		for _, construct := range constructors[info.kind] {
 			record := construct(int16(info.key))
-			found = found || record != nil && reflect.TypeOf(record).Elem().Name() == info.name
+			found = found || (record != nil && reflect.TypeOf(record).Elem().Name() == info.name)
 		}
 		if !found {
 			t.Errorf("%s of type %d is not constructed", info.name, info.key)

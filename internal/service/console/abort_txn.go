@@ -37,7 +37,7 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 		return view.AbortedTransaction{}, err
 	}
 	s := t.Get(id)
-	if s == nil || s.Epoch != in.Epoch || !s.Hanging() && in.Began != nil && int64(*in.Began) != s.Began {
+	if s == nil || s.Epoch != in.Epoch || (!s.Hanging() && in.Began != nil && int64(*in.Began) != s.Began) {
 		return view.AbortedTransaction{}, transactionEnded()
 	}
 	var done view.AbortedTransaction
@@ -134,7 +134,7 @@ func (k *cluster) awaitEnd(ctx context.Context, s *sampler.Transaction) bool {
 	for sched.Sleep(waitCtx, pause) == nil {
 		now := sampler.Transaction{ID: s.ID, Coordinator: s.Coordinator, State: s.State, Epoch: s.Epoch}
 		k.DescribeTransactions(waitCtx, []*sampler.Transaction{&now})
-		if !now.Open() || now.State == sampler.Ongoing && now.Epoch != s.Epoch {
+		if !now.Open() || (now.State == sampler.Ongoing && now.Epoch != s.Epoch) {
 			return true
 		}
 	}

@@ -60,8 +60,8 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	}
 	a.index = new(auth.Index).Change(nil, all).ChangeRoles(nil, a.members)
 	for _, acl := range all {
-		if acl.ResourceType == a.resource && (acl.PatternType == auth.Prefixed && strings.HasPrefix(a.name, acl.ResourceName) ||
-			acl.PatternType == auth.Literal && (acl.ResourceName == a.name || acl.ResourceName == auth.Wildcard)) {
+		if acl.ResourceType == a.resource && ((acl.PatternType == auth.Prefixed && strings.HasPrefix(a.name, acl.ResourceName)) ||
+			(acl.PatternType == auth.Literal && (acl.ResourceName == a.name || acl.ResourceName == auth.Wildcard))) {
 			a.relevant = append(a.relevant, acl)
 		}
 	}

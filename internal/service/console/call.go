@@ -172,7 +172,7 @@ func (c *call) visibleClusters() []*cluster {
 // viewOf returns the caller's view of k, which may be nil. Every request must obtain its cluster through viewOf.
 func (c *call) viewOf(k *cluster) (*cluster, error) {
 	switch {
-	case k == nil || k.Owner != "" && k.Owner != c.identity.name:
+	case k == nil || (k.Owner != "" && k.Owner != c.identity.name):
 	case k.anonymous != nil:
 		return k.anonymous.at(c.identity.ip)
 	case len(k.Mechanisms) > 0:

@@ -63,7 +63,7 @@ func (k *cluster) addresses(all []sampler.Advertised) (host, inside string) {
 
 func isLoopback(host string) bool {
 	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }
 
 // reachability describes which clients can reach a host, judging by its name or address alone.

@@ -190,7 +190,7 @@ func (j *copyJob) run(s *records.Scan) error {
 		}
 		j.count++
 		j.batch = append(j.batch, j.record(r))
-		if len(j.batch) < copyBatch && j.limiter == nil || len(j.batch) < 1 {
+		if (len(j.batch) < copyBatch && j.limiter == nil) || len(j.batch) < 1 {
 			return nil
 		}
 		return j.flush(client, s)

@@ -68,7 +68,7 @@ func (c *call) collectDenials(q view.DenialQuery, query adminapi.DenialsQuery) (
 	search := strings.ToLower(q.Search)
 	matched := slices.DeleteFunc(all, func(d adminapi.Denial) bool {
 		text := strings.ToLower(strings.Join([]string{d.Principal, d.Host, d.ResourceName, d.ClientID, d.Error, d.PrintedAs}, "\n"))
-		return !strings.Contains(text, search) || q.HideConsole && d.Console
+		return !strings.Contains(text, search) || (q.HideConsole && d.Console)
 	})
 	v.Matched = len(matched)
 	for _, d := range matched[:min(len(matched), pageSize)] {

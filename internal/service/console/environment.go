@@ -36,7 +36,7 @@ func (o *Options) ApplyKafkaUI(s kafkaui.Settings) (err error) {
 		o.Clusters = append(o.Clusters, k)
 	}
 	// A visitor could add a read-only cluster again under another name.
-	o.FixedClusters = s.Off("DYNAMIC_CONFIG_ENABLED") || o.HasReadOnlyCluster() && !s.On("DYNAMIC_CONFIG_ENABLED")
+	o.FixedClusters = s.Off("DYNAMIC_CONFIG_ENABLED") || (o.HasReadOnlyCluster() && !s.On("DYNAMIC_CONFIG_ENABLED"))
 	if !s.LoginForm() {
 		return nil
 	}
@@ -114,7 +114,7 @@ func UseClusterLogin(o *ClusterOptions) {
 	const protocol, mechanism = "security.protocol", "sasl.mechanism"
 	below, ok := strings.CutPrefix(strings.ToUpper(o.Properties[protocol]), "SASL_")
 	only := strings.ToUpper(o.Properties[mechanism])
-	if !ok || only != "" && !slices.Contains(auth.Mechanisms, only) { // opening the cluster explains what such a mechanism lacks
+	if !ok || (only != "" && !slices.Contains(auth.Mechanisms, only)) { // opening the cluster explains what such a mechanism lacks
 		return
 	}
 	o.Protocol, o.Mechanisms = "SASL_"+below, connpool.LoginMechanisms

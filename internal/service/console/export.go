@@ -174,7 +174,7 @@ func text(v any) string { return fmt.Sprint(v) }
 // attachment returns a Content-Disposition value that makes a browser save the response as a file.
 func attachment(name string) string {
 	clean := strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r) {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || strings.ContainsRune("._-", r) {
 			return r
 		}
 		return '_'

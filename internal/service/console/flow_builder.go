@@ -105,7 +105,7 @@ func (b *flowBuilder) client(parts []flowPart, all map[adminapi.FlowClient][]flo
 		IdleMs:  jsontype.Millis(first.IdleMs),
 		Console: first.API == adminapi.FlowFetch && first.ClientID == adminapi.ConsoleClientID,
 	}
-	v.Partial = !b.complete || first.Combined == "" && mayHaveOverflowed(parts, all)
+	v.Partial = !b.complete || (first.Combined == "" && mayHaveOverflowed(parts, all))
 	lag, known := int64(0), !v.Partial
 	for _, p := range parts {
 		v.IdleMs = min(v.IdleMs, jsontype.Millis(p.IdleMs))

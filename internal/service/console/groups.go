@@ -97,8 +97,8 @@ func (k *cluster) groupRows(g *sampler.Groups, e *sampler.Ends, q view.GroupQuer
 			states = append(states, s.State)
 		}
 		topics := s.Topics()
-		inState := q.State == "" || strings.EqualFold(q.State, s.State) || q.State == "late" && strings.HasPrefix(k.GroupFinding(s, ""), "late")
-		if !containsAll(name, words) || !inState || q.Type != "" && q.Type != s.Kind || q.Topic != "" && !slices.Contains(topics, q.Topic) {
+		inState := q.State == "" || strings.EqualFold(q.State, s.State) || (q.State == "late" && strings.HasPrefix(k.GroupFinding(s, ""), "late"))
+		if !containsAll(name, words) || !inState || (q.Type != "" && q.Type != s.Kind) || (q.Topic != "" && !slices.Contains(topics, q.Topic)) {
 			continue
 		}
 		row := k.GroupRow(s, e)

@@ -62,7 +62,7 @@ func (c *call) requireClusterAlter(deniedMessage string) error {
 func (c *call) requireLabControl(action view.LabVerb) error {
 	err := c.requireClusterAlter("You need ALTER on the cluster to control the lab.")
 	var denied *failure.Error
-	if err == nil || errors.As(err, &denied) || action != view.LabStart && action != view.LabResume {
+	if err == nil || errors.As(err, &denied) || (action != view.LabStart && action != view.LabResume) {
 		return err
 	}
 	if k, _ := c.viewOf(c.s.clusters.secured()); k != nil && k.lastAlterAllowed.Load() {

@@ -44,7 +44,7 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocked []health.
 		return all
 	}
 	all = slices.DeleteFunc(all, func(f manage.Finding) bool {
-		return f.Code == "behind" || f.Code == "caught_up" || f.Code == "no_members" && own.Status == history.LevelWarning
+		return f.Code == "behind" || f.Code == "caught_up" || (f.Code == "no_members" && own.Status == history.LevelWarning)
 	})
 	return slices.Insert(all, 0, own)
 }

@@ -105,7 +105,7 @@ func (c *call) receiveBody() error {
 		}
 	}
 	values := int64(web.CountJSONValues(b.Bytes()))
-	if values*bodyValueCost > userMemory || limit != maxBodyBytes && values > maxBodyValues {
+	if values*bodyValueCost > userMemory || (limit != maxBodyBytes && values > maxBodyValues) {
 		return tooLarge("The request has too many elements. Split it into smaller requests.")
 	}
 	c.body = b.Bytes()

@@ -49,7 +49,7 @@ func FuzzPaths(f *testing.F) {
 		if to.row == nil {
 			return
 		}
-		if !known || to.row.Method != method && method != "HEAD" {
+		if !known || (to.row.Method != method && method != "HEAD") {
 			t.Fatalf("%s %q leads to %s", method, path, to.row.ID)
 		}
 		for _, name := range to.row.Names() {

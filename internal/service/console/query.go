@@ -34,7 +34,7 @@ func fillQuery(v reflect.Value, values url.Values) error {
 		}
 		name, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
 		given := values[name]
-		if len(given) == 0 || given[0] == "" && len(given) == 1 {
+		if len(given) == 0 || (given[0] == "" && len(given) == 1) {
 			continue
 		}
 		if err := setField(v.Field(i), given); err != nil {

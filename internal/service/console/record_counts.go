@@ -55,7 +55,7 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 			candidates = append(candidates, r)
 		}
 	}
-	if len(candidates) == 0 || k.Unrestricted && m.Topics["__transaction_state"] == nil {
+	if len(candidates) == 0 || (k.Unrestricted && m.Topics["__transaction_state"] == nil) {
 		return
 	}
 	cache, now := &k.markers, k.Now()
@@ -73,7 +73,7 @@ func (k *cluster) markExactCounts(ctx context.Context, rows []manage.TopicRow) {
 		if last.absent {
 			maxAge = sampler.LiveAge
 		}
-		if known && last.topicID == t.ID && (now.Sub(last.at) < maxAge || last.absent && last.records == r.Records) {
+		if known && last.topicID == t.ID && (now.Sub(last.at) < maxAge || (last.absent && last.records == r.Records)) {
 			continue
 		}
 		cache.results[r.Name] = markerResult{topicID: t.ID, records: r.Records, at: now}
@@ -131,7 +131,7 @@ func (k *cluster) topicsWithoutMarkers(ctx context.Context, topics []*clusterinf
 		for _, t := range shard.Resp.(*kmsg.DescribeProducersResponse).Topics {
 			for _, p := range t.Partitions {
 				first, e := recent[clusterinfo.TopicPartition{Topic: t.Topic, Partition: p.Partition}], ends.Get(t.Topic, p.Partition)
-				allRecent := e.Start == e.End || first.Err == nil && first.Offset == e.Start
+				allRecent := e.Start == e.End || (first.Err == nil && first.Offset == e.Start)
 				if p.ErrorCode == 0 && allRecent && !slices.ContainsFunc(p.ActiveProducers, transactional) {
 					unchecked[t.Topic]--
 				}

@@ -377,7 +377,7 @@ func defaultStateFile() string {
 func hashPassword(in io.Reader, stdout io.Writer) error {
 	line, err := bufio.NewReader(in).ReadString('\n')
 	password := strings.TrimRight(line, "\r\n")
-	if err != nil && !errors.Is(err, io.EOF) || password == "" {
+	if (err != nil && !errors.Is(err, io.EOF)) || password == "" {
 		return errors.New("No password was provided on standard input.")
 	}
 	hash, err := login.HashPassword([]byte(password))

@@ -54,7 +54,7 @@ func (s *sharedSearches) allow(now func() time.Time, user string) bool {
 	s.usersMu.Lock()
 	defer s.usersMu.Unlock()
 	limiter := s.users[user]
-	if limiter != nil && limiter.Available() == 0 || !s.changes.Allow() {
+	if (limiter != nil && limiter.Available() == 0) || !s.changes.Allow() {
 		return false
 	}
 	if limiter == nil {

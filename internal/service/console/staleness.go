@@ -121,7 +121,7 @@ func (k *cluster) markOverview(m *clusterinfo.Metadata, r health.Report, v *view
 	if records.Stale && v.Records == 0 {
 		v.Records = -1
 	}
-	if g := k.Groups.Newest.Load(); g == nil || g.Incomplete && v.Groups == 0 {
+	if g := k.Groups.Newest.Load(); g == nil || (g.Incomplete && v.Groups == 0) {
 		v.Groups = -1
 	}
 	v.BytesIncomplete = bytes.Stale

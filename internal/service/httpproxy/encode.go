@@ -237,7 +237,7 @@ func registryError(err error) *apiError {
 		return own
 	case rejected && (response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden):
 		return fail(codeForbidden, "The schema registry denied access: %v", err)
-	case schemaclient.IsOutage(err) || rejected && response.StatusCode >= http.StatusInternalServerError:
+	case schemaclient.IsOutage(err) || (rejected && response.StatusCode >= http.StatusInternalServerError):
 		return fail(codeRegistryFailed, "The schema registry is unavailable: %v", err)
 	case !rejected || response.ErrorCode == sr.ErrInvalidSchema.Code:
 		return fail(codeInvalidSchema, "Invalid schema: %v", err)

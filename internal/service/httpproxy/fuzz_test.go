@@ -63,7 +63,7 @@ func FuzzProduceV2(f *testing.F) {
 		records := req.records
 		err = req.encode(&encoder{format: formatBinary}, &encoder{format: formatJSON})
 		for _, r := range records {
-			if r.Value != nil && !json.Valid(r.Value) || r.Partition < anyPartition {
+			if (r.Value != nil && !json.Valid(r.Value)) || r.Partition < anyPartition {
 				t.Fatalf("got %+v", r)
 			}
 		}

@@ -130,7 +130,7 @@ func (h *pollAttempt) attempt(deadline time.Time) (done bool, _ error) {
 
 // note keeps the first permanent error, or else the first temporary one.
 func (h *pollAttempt) note(err error) {
-	if err != nil && (h.problem == nil || explain(h.problem).temporary() && !explain(err).temporary()) {
+	if err != nil && (h.problem == nil || (explain(h.problem).temporary() && !explain(err).temporary())) {
 		h.problem = err
 	}
 }
@@ -308,7 +308,7 @@ type polledRecord struct {
 func (h *pollAttempt) add(t *topic, p *partitionPosition, f fetched) error {
 	for _, r := range f.records {
 		size := int64(len(r.Key) + len(r.Value))
-		if h.full = h.full || h.count > 0 && (h.bytes+size > h.maxBytes || len(h.body) > maxPollBytes); h.full {
+		if h.full = h.full || (h.count > 0 && (h.bytes+size > h.maxBytes || len(h.body) > maxPollBytes)); h.full {
 			return nil
 		}
 		key, err := h.embed(r, true)

@@ -76,7 +76,7 @@ func (q *selection) parseStart(query url.Values) error {
 }
 
 // startsAtEnd reports whether the start depends on the time of the request.
-func (q *selection) startsAtEnd() bool { return q.from == latest || q.offset != nil && *q.offset < 0 }
+func (q *selection) startsAtEnd() bool { return q.from == latest || (q.offset != nil && *q.offset < 0) }
 
 func (q *selection) parseFilter(query url.Values) (err error) {
 	if filters := query["filter"]; len(filters) > 0 {

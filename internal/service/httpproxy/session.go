@@ -90,7 +90,7 @@ func (s *Server) evictSessionLocked(user string) bool {
 	var victim *session
 	full := s.sessionSlots.Used() >= s.sessionSlots.total
 	for key, ss := range s.sessions {
-		if ss.users == 0 && (key.user == user || full && victim == nil) {
+		if ss.users == 0 && (key.user == user || (full && victim == nil)) {
 			victim = ss
 		}
 	}

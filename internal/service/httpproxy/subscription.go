@@ -159,7 +159,7 @@ func (in *instance) onLost(context.Context, *kgo.Client, map[string][]int32) {
 }
 
 func (in *instance) forgetPositions(committed bool) {
-	in.lost = in.lost || in.processing && !committed
+	in.lost = in.lost || (in.processing && !committed)
 	in.processing = false
 	in.revoking = false
 	in.pending = nil
@@ -202,7 +202,7 @@ func (in *instance) groupError(ss *session) error {
 		in.rejected = nil
 	}
 	for _, name := range in.topics {
-		if assigned[name] != nil || in.awaited[name] && len(assigned) > 0 {
+		if assigned[name] != nil || (in.awaited[name] && len(assigned) > 0) {
 			continue
 		}
 		switch _, err := ss.topic(name, metadataAge); {

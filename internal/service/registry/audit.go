@@ -30,7 +30,7 @@ func (g *Gate) auditClient(user User, from netip.Addr) logging.Client {
 // auditChange records a request that has changed something or failed to. Serializers register existing schemas all the time,
 // which is not a change.
 func (c *call) auditChange(result any, err error) {
-	if c.o.Audit == nil || !c.changed && (err == nil || !c.mayChange) {
+	if c.o.Audit == nil || (!c.changed && (err == nil || !c.mayChange)) {
 		return
 	}
 	fields := []slog.Attr{slog.String("path", logging.Clip(c.r.URL.RequestURI()))}

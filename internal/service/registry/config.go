@@ -232,7 +232,7 @@ func completeRuleSet(rules *store.RuleSet, validate bool) error {
 
 func isRuleName(name string) bool {
 	for i, r := range name {
-		if !unicode.IsLetter(r) && r != '_' && (i == 0 || !unicode.IsDigit(r) && r != '-') {
+		if !unicode.IsLetter(r) && r != '_' && (i == 0 || (!unicode.IsDigit(r) && r != '-')) {
 			return false
 		}
 	}

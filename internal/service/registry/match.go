@@ -35,7 +35,7 @@ func (k *candidate) matches(d *store.Digests) bool {
 		return false
 	}
 	// For Avro, neither the order of properties and aliases nor the inlining of references ever matters.
-	return d.Canonical == k.digests.Canonical || (k.loose || k.content.Type == schema.Avro) && d.Normalized == k.digests.Normalized
+	return d.Canonical == k.digests.Canonical || ((k.loose || k.content.Type == schema.Avro) && d.Normalized == k.digests.Normalized)
 }
 
 // isStored reports whether the candidate's subject already has its schema.
@@ -59,7 +59,7 @@ func (c *call) admit(k *candidate, source schema.Source, importing bool, invalid
 	} else {
 		return err
 	}
-	if importing && slices.Contains([]schema.Type{schema.Avro, schema.Protobuf, schema.JSON}, source.Type) || c.isStored(k) {
+	if (importing && slices.Contains([]schema.Type{schema.Avro, schema.Protobuf, schema.JSON}, source.Type)) || c.isStored(k) {
 		return nil
 	}
 	if k.parsed != nil && isOff(k.config.ValidateNewSchemas) {
@@ -93,7 +93,7 @@ func isSerialized(content *store.Content) bool {
 // writes entries as text. The configuration normalize is irrelevant, because the sender does not know of it.
 func (c *call) skipsMapEntries(content *store.Content) bool {
 	if isSerialized(content) {
-		return c.isClient("javascript") || c.isClient("java") && c.flag("normalize")
+		return c.isClient("javascript") || (c.isClient("java") && c.flag("normalize"))
 	}
 	return c.flag("normalize") && !strings.HasSuffix(content.Text, countedNote)
 }

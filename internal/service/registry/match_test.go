@@ -106,8 +106,8 @@ func protobufSubmission(r *rand.Rand, normalize bool) (s submission) {
 		file := must(compiler.Compile(context.Background(), "e.proto"))[0]
 		s.Text = base64.StdEncoding.EncodeToString(must(proto.Marshal(protodesc.ToFileDescriptorProto(file))))
 	}
-	countsEntries := s.client == "python" || s.client == "java" && !normalize
-	order = slices.DeleteFunc(order, func(name string) bool { return name == "map" && !countsEntries || name == "group" && !descriptor })
+	countsEntries := s.client == "python" || (s.client == "java" && !normalize)
+	order = slices.DeleteFunc(order, func(name string) bool { return (name == "map" && !countsEntries) || (name == "group" && !descriptor) })
 	s.samples = []sample{{nil, "\x1a\x02\x08\x07", fmt.Sprintf(`"date":{%q:7`, field)}}
 	for _, name := range []string{"credit", "debit"} {
 		s.samples = append(s.samples, sample{[]int{0, slices.Index(order, name)}, "\x08\x01", fmt.Sprintf(`{%q:%q}`, name, aliases[0])})

@@ -130,7 +130,7 @@ func (c *call) deleteMode() (any, error) {
 			return nil, subjectNotFound(scope)
 		}
 		for _, other := range c.store.ModeScopes() {
-			if other == scope || recursive && store.InScope(scope, other) {
+			if other == scope || (recursive && store.InScope(scope, other)) {
 				records = append(records, c.store.DeleteMode(other)...)
 			}
 		}
@@ -151,7 +151,7 @@ func (c *call) listContexts() (any, error) {
 		}
 	}
 	return page(c, slices.DeleteFunc(c.store.Contexts(), func(context string) bool {
-		return !all && !visible[context] || !strings.HasPrefix(context, c.query.Get("contextPrefix"))
+		return (!all && !visible[context]) || !strings.HasPrefix(context, c.query.Get("contextPrefix"))
 	})), nil
 }
 

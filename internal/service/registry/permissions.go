@@ -56,7 +56,7 @@ func (c *call) allows(q auth.Request) bool {
 
 // isUnrestricted reports whether no ACLs apply to the user.
 func (c *call) isUnrestricted() bool {
-	return c.user.Source == nil && c.o.Authorize == nil || c.granted.Unrestricted
+	return (c.user.Source == nil && c.o.Authorize == nil) || c.granted.Unrestricted
 }
 
 // withPermissions repeats a handler until it has run with all the permissions that it checks. The cluster is asked only

@@ -67,12 +67,12 @@ func (c *call) prepare(req *schemaRequest, subject string, adding bool) (*candid
 	k := &candidate{subject: subject, config: c.effectiveConfig(subject), content: req.Content}
 	importing, previous := c.effectiveMode(subject) == modeImport, c.find(subject, latest, false)
 	if strings.TrimSpace(req.Text) == "" {
-		if previous == nil || !adding || importing || req.Metadata == nil && req.RuleSet == nil {
+		if previous == nil || !adding || importing || (req.Metadata == nil && req.RuleSet == nil) {
 			return nil, fail(codeInvalidSchema, "Empty schema")
 		}
 		k.content.Type, k.content.Text, k.content.References = previous.Type, previous.Text(), previous.References
 	}
-	normalize := c.flag("normalize") || k.config.Normalize != nil && *k.config.Normalize
+	normalize := c.flag("normalize") || (k.config.Normalize != nil && *k.config.Normalize)
 	// A serialized descriptor has qualified type names where the text may not, so only the normalized forms can be equal.
 	serialized := isSerialized(&k.content)
 	k.loose = !importing && (normalize || serialized)
@@ -175,16 +175,16 @@ func (c *call) existing(req *schemaRequest, k *candidate, versions []*store.Vers
 		if err := c.ctx.Err(); err != nil {
 			return nil, err
 		}
-		if v.Type != k.content.Type || len(k.content.References) > 0 && !sameReferences(v.References, k.content.References, k.loose) ||
-			pinned != "" && pinned != cmp.Or(v.Metadata().Property(versionProperty), strconv.Itoa(int(v.Number))) {
+		if v.Type != k.content.Type || (len(k.content.References) > 0 && !sameReferences(v.References, k.content.References, k.loose)) ||
+			(pinned != "" && pinned != cmp.Or(v.Metadata().Property(versionProperty), strconv.Itoa(int(v.Number)))) {
 			continue
 		}
 		d, err := c.digests(c.ctx, v)
 		if err != nil {
 			return nil, err
 		}
-		if k.matches(d) && (annotatedAs(v, &k.content) || literal && annotatedAs(v, &req.Content)) && !c.isShadowed(v, d) {
-			if !annotated || identical(v.Metadata(), req.Metadata) && identical(v.RuleSet(), req.RuleSet) {
+		if k.matches(d) && (annotatedAs(v, &k.content) || (literal && annotatedAs(v, &req.Content))) && !c.isShadowed(v, d) {
+			if !annotated || (identical(v.Metadata(), req.Metadata) && identical(v.RuleSet(), req.RuleSet)) {
 				return v, nil
 			}
 			if v.Metadata().Property(versionProperty) != pinned && annotatedAs(v, &req.Content) && identical(v.RuleSet(), req.RuleSet) {

@@ -257,7 +257,7 @@ func (c *call) listSchemas() (any, error) {
 	}
 	var found []*store.Version
 	for _, subject := range c.store.Subjects() {
-		if !matches(subject) && len(aliases[subject]) == 0 || !c.canSee(subject) {
+		if (!matches(subject) && len(aliases[subject]) == 0) || !c.canSee(subject) {
 			continue
 		}
 		versions := filterDeleted(c.store.Versions(subject), c.flag("deleted"))

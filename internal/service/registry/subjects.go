@@ -47,7 +47,7 @@ func checkName(scope string) error {
 	context, name := store.Split(scope)
 	if _, inner := store.Split(name); inner != name || len(scope) > maxSubjectBytes || !utf8.ValidString(scope) ||
 		strings.ContainsFunc(scope, unicode.IsControl) || name == "__GLOBAL" || name == "__EMPTY" || name == "*" ||
-		context == store.AnyContext || context == store.GlobalContext && name != "" {
+		context == store.AnyContext || (context == store.GlobalContext && name != "") {
 		return invalidSubject(scope)
 	}
 	return nil
@@ -60,7 +60,7 @@ func (c *call) versionNumber() (int32, error) {
 		return latest, nil
 	}
 	n, err := strconv.ParseInt(text, 10, 32)
-	if err != nil || n < 1 && n != latest {
+	if err != nil || (n < 1 && n != latest) {
 		return 0, fail(codeInvalidVersion, "The specified version '%s' is not a valid version id. Allowed values are between [1, 2^31-1] "+
 			`and the string "latest"`, limit.Truncate(text, 100))
 	}
@@ -137,7 +137,7 @@ func (c *call) listSubjects() (any, error) {
 	matches, all, onlyDeleted := c.subjectPrefix(store.AnyContext), c.flag("deleted"), c.flag("deletedOnly")
 	return page(c, slices.DeleteFunc(c.store.Subjects(), func(subject string) bool {
 		deleted := c.find(subject, latest, false) == nil
-		return !matches(subject) || onlyDeleted && !deleted || !onlyDeleted && !all && deleted || !c.canSee(subject)
+		return !matches(subject) || (onlyDeleted && !deleted) || (!onlyDeleted && !all && deleted) || !c.canSee(subject)
 	})), nil
 }
 

@@ -71,12 +71,12 @@ func (ds *decoders) find(ctx context.Context, record *kgo.Record) (*decoder, []b
 	data := schemaclient.DataOf(record, ds.forKeys)
 	id, _, framed := schema.Unframe(data.Bytes, data.Header)
 	// Registries count from 1, and a small big-endian number starts with five zeros.
-	if data.Bytes == nil || !framed || !id.IsGUID() && id.Number <= 0 {
+	if data.Bytes == nil || !framed || (!id.IsGUID() && id.Number <= 0) {
 		return nil, nil, nil
 	}
 	// Serializers rarely put a GUID before the data, but many binary formats start with the same byte. Each would cost a lookup.
 	// So would each key that is a binary number.
-	if ds.forKeys || id.IsGUID() && data.Header == nil {
+	if ds.forKeys || (id.IsGUID() && data.Header == nil) {
 		if exists, err := ds.hasSubject(ctx); !exists {
 			return nil, nil, err
 		}
@@ -130,7 +130,7 @@ func (ds *decoders) findEnvelope(object jsonrows.Object) (*decoder, []byte, erro
 }
 
 func (ds *decoders) makeRoom() {
-	if ds.lookups == nil || ds.bytes > ds.maxBytes && len(ds.lookups)+len(ds.envelopes) > 1 {
+	if ds.lookups == nil || (ds.bytes > ds.maxBytes && len(ds.lookups)+len(ds.envelopes) > 1) {
 		ds.lookups, ds.envelopes, ds.bytes = map[schema.ID]*lookup{}, map[string]*decoder{}, 0
 	}
 }
@@ -152,7 +152,7 @@ func (ds *decoders) hasSubject(ctx context.Context) (bool, error) {
 	if err != nil && !schemaclient.IsNotFound(err) {
 		return false, registryError{fmt.Errorf("failed to query the schema registry: %w", err)}
 	}
-	ds.subject = new(client != nil && (err == nil || ds.forKeys && client.shared))
+	ds.subject = new(client != nil && (err == nil || (ds.forKeys && client.shared)))
 	return *ds.subject, nil
 }
 

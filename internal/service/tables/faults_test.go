@@ -69,7 +69,7 @@ func disturbRequest(t *testing.T, target int, disturb func(*fixture) objstoretes
 	f.produce(2)
 	requests := 0
 	w := f.writer(func(op objstoretest.Op, name string) objstoretest.Fault {
-		if os.Getenv("BROLGA_TEST_FULL") != "" || op == objstoretest.Put && strings.HasSuffix(name, ".metadata.json") {
+		if os.Getenv("BROLGA_TEST_FULL") != "" || (op == objstoretest.Put && strings.HasSuffix(name, ".metadata.json")) {
 			if requests++; requests == target {
 				return disturb(f)
 			}

@@ -313,7 +313,7 @@ func TestASmallTableWaitsForOnlyOneLargeTable(t *testing.T) {
 		for range 300 {
 			time.Sleep(time.Second)
 			for _, status := range w.Status() {
-				if status.Behind || status.Topic == orders && status.StaleMs > (w.o.Interval+visitTime).Milliseconds() {
+				if status.Behind || (status.Topic == orders && status.StaleMs > (w.o.Interval+visitTime).Milliseconds()) {
 					t.Fatalf("got %+v", status)
 				}
 			}

@@ -88,8 +88,8 @@ func TestBadRecordsBecomeErrorRows(t *testing.T) {
 	rows := f.rows(f.table())
 	for i, c := range cases {
 		got := rows[i]
-		kept := got.Value == nil && c.record.Value == nil || got.Value != nil && c.record.Value != nil && *got.Value == string(c.record.Value)
-		if !kept || !strings.Contains(got.Error, c.reason) || c.reason == "" && got.Error != "" {
+		kept := (got.Value == nil && c.record.Value == nil) || (got.Value != nil && c.record.Value != nil && *got.Value == string(c.record.Value))
+		if !kept || !strings.Contains(got.Error, c.reason) || (c.reason == "" && got.Error != "") {
 			t.Errorf("got %+v, want the bytes and the reason %q", got, c.reason)
 		}
 	}

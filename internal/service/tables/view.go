@@ -154,7 +154,7 @@ func (t viewSource) query(j *joiner) string {
 			live += " AND CAST(" + j.identifier(c.Name) + " AS STRING) IS DISTINCT FROM 'd'"
 		case field == "__deleted":
 			live += " AND CAST(" + j.identifier(c.Name) + " AS STRING) IS DISTINCT FROM 'true'"
-		case (op != nil && c.Name == "ts_us" || c.Name == "__ts_us") && !c.Type.IsNested(): // a key can move within a millisecond
+		case ((op != nil && c.Name == "ts_us") || c.Name == "__ts_us") && !c.Type.IsNested(): // a key can move within a millisecond
 			tie = j.identifier(c.Name)
 		}
 	}
@@ -174,7 +174,7 @@ func (t viewSource) selectList(j *joiner, after *iceberg.Field) string {
 		unwrapped, _ = j.members(scope{sql: "r." + j.identifier(after.Name) + "."}, after.Type.Fields)
 		fields = slices.DeleteFunc(slices.Clone(fields), func(c iceberg.Field) bool {
 			field, _ := c.Origin()
-			return c.ID == after.ID || inEnvelope(field) && field != "after"
+			return c.ID == after.ID || (inEnvelope(field) && field != "after")
 		})
 		if len(unwrapped) > 0 && !t.oldRows && !t.errorRows { // otherwise, they explain the rows whose other columns are null
 			kafka = nil

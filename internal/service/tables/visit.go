@@ -136,7 +136,7 @@ func (w *Writer) report(j *job, r *round, began time.Time, err error) adminapi.T
 		status.State, status.CurrentAsOfMs = adminapi.TableCurrent, began.UnixMilli()
 		j.fresh = began
 	}
-	if status.Problem != "" && status.State != before.State || paused && status.Problem != before.Problem {
+	if (status.Problem != "" && status.State != before.State) || (paused && status.Problem != before.Problem) {
 		w.o.Log.Warn("Failed to copy records to a table", "topic", status.Topic, "err", err)
 	} else if status.Problem == "" && before.Problem != "" {
 		w.o.Log.Info("Records are being copied to the table again", "topic", status.Topic)

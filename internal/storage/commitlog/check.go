@@ -175,7 +175,7 @@ func (c *checker) checkEpochs() {
 		}
 	}
 	for i, e := range c.l.epochs.entries {
-		if e.start > c.l.next || i > 0 && e.start < c.l.start.Load() {
+		if e.start > c.l.next || (i > 0 && e.start < c.l.start.Load()) {
 			c.add(fmt.Errorf("leader epoch %d starts at offset %d, outside the log", e.epoch, e.start))
 		}
 	}
@@ -227,6 +227,6 @@ func sameProducer(p, q *producer, compacted bool) bool {
 	if compacted && q.epoch < p.epoch {
 		return true
 	}
-	epochs := q.coordinatorEpoch == p.coordinatorEpoch || compacted && q.coordinatorEpoch < p.coordinatorEpoch
+	epochs := q.coordinatorEpoch == p.coordinatorEpoch || (compacted && q.coordinatorEpoch < p.coordinatorEpoch)
 	return epochs && p.epoch == q.epoch && p.lastSeq() == q.lastSeq() && p.txnFirstOffset == q.txnFirstOffset
 }

@@ -235,7 +235,7 @@ func (f *compactRun) compare(l *Log, what string) {
 		f.t.Fatalf("%s: %v", what, err)
 	}
 	// Only a first segment that was never synced may be missing.
-	if start := l.StartOffset(); start > f.start && f.synced > f.start || start < f.startSaved {
+	if start := l.StartOffset(); (start > f.start && f.synced > f.start) || start < f.startSaved {
 		f.t.Fatalf("%s: log start offset is %d, want %d (checkpointed %d, durable %d)", what, start, f.start, f.startSaved, f.synced)
 	}
 	stable, err := l.LastStableOffset(l.EndOffset())

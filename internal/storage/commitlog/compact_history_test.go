@@ -95,7 +95,7 @@ func TestKAFKA9826CompactionHandlesLogStartInActiveSegment(t *testing.T) {
 			t.Fatal(err)
 		}
 		d, err := l.CleanableRange(Unknown, 9, w.nowMs)
-		if err != nil || d.From != start || d.To < d.From || d.DirtyBytes < 0 || start > 6 && d.DirtyBytes != 0 {
+		if err != nil || d.From != start || d.To < d.From || d.DirtyBytes < 0 || (start > 6 && d.DirtyBytes != 0) {
 			t.Fatalf("start %d: %+v %v", start, d, err)
 		}
 		w.compact(l, Unknown)

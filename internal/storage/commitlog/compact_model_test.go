@@ -149,7 +149,7 @@ func (m *compactModel) check(t *rapid.T) {
 	}
 	for producer, seq := range m.seq {
 		p := m.l.producers.byID[producer]
-		if seq > 0 && (p == nil || p.n > 0 && p.lastSeq() != seq-1) {
+		if seq > 0 && (p == nil || (p.n > 0 && p.lastSeq() != seq-1)) {
 			t.Fatalf("producer %d: %+v, sent up to %d", producer, p, seq-1)
 		}
 	}

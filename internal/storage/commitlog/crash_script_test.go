@@ -168,7 +168,7 @@ func (f *randomRun) truncateAbove() error {
 	if err != nil {
 		return err
 	}
-	if f.again.base >= to || f.again.raw != nil && f.again.base == Unknown {
+	if f.again.base >= to || (f.again.raw != nil && f.again.base == Unknown) {
 		// The truncated batches are lost, so the producer restarts with a new epoch.
 		f.again = idempotentBatch{epoch: f.again.epoch + 1, base: Unknown}
 	}

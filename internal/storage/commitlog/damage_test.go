@@ -170,7 +170,7 @@ func checkFault(w *testEnv, name string, clean bool, want []string, epochs []Epo
 		got, err = committedView(l, l.StartOffset())
 	}
 	switch {
-	case len(got) > len(want) || !slices.Equal(got, want[:len(got)]) || err == nil && len(got) < len(want):
+	case len(got) > len(want) || !slices.Equal(got, want[:len(got)]) || (err == nil && len(got) < len(want)):
 		return fmt.Errorf("read %d of %d batches, or wrong ones, with the error %w", len(got), len(want), err)
 	case strings.HasSuffix(name, logSuffix) && errors.Is(err, ErrCorrupt):
 		return checkAcceptedLoss(w, want)
@@ -204,7 +204,7 @@ func checkAcceptedLoss(w *testEnv, want []string) error {
 	w.must(plan.Apply())
 	want = slices.DeleteFunc(slices.Clone(want), func(raw string) bool {
 		h, _ := batch.ParseHeader([]byte(raw))
-		return plan.Lost[0].From <= h.BaseOffset && h.BaseOffset < plan.Lost[0].To ||
+		return (plan.Lost[0].From <= h.BaseOffset && h.BaseOffset < plan.Lost[0].To) ||
 			slices.ContainsFunc(plan.Aborted, func(t AbortedTxn) bool { return t.FirstOffset == h.BaseOffset })
 	})
 	l, err := w.withDisk(w.mem.CrashClone(vfstest.CrashOptions{})).tryOpen(recoveryPoint(damageEnd))
@@ -283,7 +283,7 @@ func TestMissingSegmentsNeverRaiseTheStartOffset(t *testing.T) {
 		w.deleteSegment(bases[0])
 		w.deleteSegment(bases[1])
 		l := w.open(recoveryPoint(damageEnd), func(o *Options) { o.Salvage = salvage })
-		if _, to := l.MissingPrefix(); l.StartOffset() != 0 || salvage && l.EndOffset() != 0 || !salvage && to != bases[2] {
+		if _, to := l.MissingPrefix(); l.StartOffset() != 0 || (salvage && l.EndOffset() != 0) || (!salvage && to != bases[2]) {
 			t.Errorf("salvage %v: the log is [%d, %d), and missing below %d", salvage, l.StartOffset(), l.EndOffset(), to)
 		}
 	}

@@ -121,7 +121,7 @@ func (l *Log) correctEpochsLocked() error {
 	}
 	old := l.epochs.entries
 	evicted := slices.DeleteFunc(slices.Clone(old), func(e epochEntry) bool {
-		return e.start >= list[0].base || len(local.entries) > 0 && e.epoch > local.entries[0].epoch
+		return e.start >= list[0].base || (len(local.entries) > 0 && e.epoch > local.entries[0].epoch)
 	})
 	unwritten := slices.DeleteFunc(slices.Clone(old), func(e epochEntry) bool { return e.start < l.end.Load() })
 	l.epochs.entries = nil

@@ -63,7 +63,7 @@ func (c *epochCache) truncateEnd(end int64) {
 // up to it.
 func (c *epochCache) truncateStart(start int64) {
 	i := sort.Search(len(c.entries), func(i int) bool { return c.entries[i].start > start })
-	if i == 0 || i == 1 && c.entries[0].start == start {
+	if i == 0 || (i == 1 && c.entries[0].start == start) {
 		return
 	}
 	c.entries = append([]epochEntry{{c.entries[i-1].epoch, start}}, c.entries[i:]...)

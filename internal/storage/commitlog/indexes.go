@@ -79,7 +79,7 @@ func (l *Log) writeIndexes(s *segment, ix *indexes, seal bool) error {
 	if seal {
 		ix.times.maybeAppend(ix.max)
 	}
-	if n := len(ix.offsets.pending); n > 0 || seal && ix.offsets.onDisk == 0 {
+	if n := len(ix.offsets.pending); n > 0 || (seal && ix.offsets.onDisk == 0) {
 		b := make([]byte, 0, n*offsetEntrySize)
 		for _, e := range ix.offsets.pending {
 			b = e.encode(b)
@@ -90,7 +90,7 @@ func (l *Log) writeIndexes(s *segment, ix *indexes, seal bool) error {
 		ix.offsets.onDisk += n
 		ix.offsets.pending = ix.offsets.pending[:0]
 	}
-	if n := len(ix.times.pending); n > 0 || seal && ix.times.onDisk == 0 {
+	if n := len(ix.times.pending); n > 0 || (seal && ix.times.onDisk == 0) {
 		b := make([]byte, 0, n*timeEntrySize)
 		for _, e := range ix.times.pending {
 			b = e.encode(b)

@@ -273,7 +273,7 @@ func TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets(t *testing.T) {
 	}
 	w.env.FS = w.mem
 	l = w.open(recoveryPoint(0))
-	if aborted, err := l.AbortedTxns(0, l.EndOffset()); err != nil || l.EndOffset() == 2 && len(aborted) != 1 {
+	if aborted, err := l.AbortedTxns(0, l.EndOffset()); err != nil || (l.EndOffset() == 2 && len(aborted) != 1) {
 		t.Errorf("after recovery to %d: %+v %v", l.EndOffset(), aborted, err)
 	}
 	w.append(l, 0, records(1, 1, w.nowMs))

@@ -205,7 +205,7 @@ func isDataBatch(r io.ReaderAt, from, to int64) bool {
 	p := newHeaderScanner(r, from, to)
 	defer p.free()
 	h, err := p.next()
-	mayBeMarker := h.IsControl() || h.HasProducerID() && h.BaseSequence == batch.NoSequence
+	mayBeMarker := h.IsControl() || (h.HasProducerID() && h.BaseSequence == batch.NoSequence)
 	return err == nil && p.pos == to && !mayBeMarker
 }
 

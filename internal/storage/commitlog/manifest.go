@@ -205,7 +205,7 @@ func (l *Log) decodeSnapshot(offset int64, b []byte) (*producers, error) {
 	}
 	// Only its name ties an unlisted snapshot to an offset. State from a later one would make new batches look like duplicates.
 	for _, p := range ps.byID {
-		if p.n > 0 && p.last().lastOffset >= offset || p.txnFirstOffset >= offset {
+		if (p.n > 0 && p.last().lastOffset >= offset) || p.txnFirstOffset >= offset {
 			return nil, errBadSnapshot
 		}
 	}

@@ -55,7 +55,7 @@ func FuzzAppendMirrored(f *testing.F) {
 		if _, err := l.AppendMirrored(3, mirroredAt(0)); err != nil {
 			t.Fatal(err)
 		}
-		if end, err := l.AppendMirrored(3, bytes.Clone(b)); end < 2 || err != nil && l.next != 2 {
+		if end, err := l.AppendMirrored(3, bytes.Clone(b)); end < 2 || (err != nil && l.next != 2) {
 			t.Fatalf("the log ends at %d: %v", end, err)
 		}
 		if _, err := l.AppendReset(4); err != nil {

@@ -185,7 +185,7 @@ func (mc *machine) offsetForTime(rt *rapid.T) {
 	}
 	got, ok, err := mc.l.OffsetForTime(ts)
 	mc.ok(rt, err)
-	if ok != found || ok && got.Offset != want {
+	if ok != found || (ok && got.Offset != want) {
 		rt.Fatalf("offset for time %d: %+v %v, want %d %v", ts, got, ok, want, found)
 	}
 	// Deleted records at the start of a segment may still hide the largest timestamp of the rest,
@@ -193,7 +193,7 @@ func (mc *machine) offsetForTime(rt *rapid.T) {
 	if mc.m.start == 0 {
 		got, ok, err = mc.l.MaxTimestamp()
 		mc.ok(rt, err)
-		if ok != (maxAt >= 0) || ok && (got.Offset != maxAt || got.Timestamp != maxTs) {
+		if ok != (maxAt >= 0) || (ok && (got.Offset != maxAt || got.Timestamp != maxTs)) {
 			rt.Fatalf("max timestamp: %+v %v, want %d at %d", got, ok, maxTs, maxAt)
 		}
 	}

@@ -152,7 +152,7 @@ func (l *Log) pruneSnapshotsLocked() error {
 	kept := l.snapshots[:0]
 	for i, off := range l.snapshots {
 		at := segmentFor(list, off)
-		if i >= len(l.snapshots)-2 || at >= 0 && list[at].base == off {
+		if i >= len(l.snapshots)-2 || (at >= 0 && list[at].base == off) {
 			kept = append(kept, off)
 			continue
 		}

@@ -163,7 +163,7 @@ func (p *producer) checkSequence(h *batch.Header) error {
 		return nil
 	}
 	last := p.lastSeq()
-	if int64(h.BaseSequence) == int64(last)+1 || h.BaseSequence == 0 && last == math.MaxInt32 {
+	if int64(h.BaseSequence) == int64(last)+1 || (h.BaseSequence == 0 && last == math.MaxInt32) {
 		return nil
 	}
 	return fmt.Errorf("producer %d sent sequence %d, but its last sequence is %d: "+

@@ -93,7 +93,7 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 	// The tail is read before the list. A roll stores them in the opposite order, so the list includes the segment that end is
 	// in.
 	end, active, activeSize := l.tail()
-	if q.offset > end || q.offset < l.start.Load() && !q.pinned {
+	if q.offset > end || (q.offset < l.start.Load() && !q.pinned) {
 		return Slice{}, ErrOffsetOutOfRange
 	}
 	bound := min(q.maxOffset, end)
@@ -218,7 +218,7 @@ func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64,
 		return v.size, v.end, nil
 	}
 	to, next = pos+int64(first.Size()), first.NextOffset()
-	if next > v.bound || to-pos > q.maxBytes && !q.minOne {
+	if next > v.bound || (to-pos > q.maxBytes && !q.minOne) {
 		return pos, q.offset, nil
 	}
 	limit := pos + q.maxBytes

@@ -127,8 +127,8 @@ func TestReadBounds(t *testing.T) {
 		{-1, 100, 12, true, 0, 0, ErrOffsetOutOfRange},
 	} {
 		s, err := l.Read(c.offset, c.maxBytes, c.bound, c.minOne)
-		if !errors.Is(err, c.err) || err == nil &&
-			(int64(s.Len()) != c.n*int64(one) || c.n > 0 && (s.FirstOffset != c.first || s.NextOffset != c.first+3*c.n)) {
+		if !errors.Is(err, c.err) || (err == nil &&
+			(int64(s.Len()) != c.n*int64(one) || (c.n > 0 && (s.FirstOffset != c.first || s.NextOffset != c.first+3*c.n)))) {
 			t.Errorf("%+v: %d bytes [%d, %d) %v", c, s.Len(), s.FirstOffset, s.NextOffset, err)
 		}
 		s.Release()

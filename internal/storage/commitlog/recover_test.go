@@ -288,7 +288,7 @@ func TestAuxiliaryFiles(t *testing.T) {
 		probe, _ := newAuxEnv(t, clean)
 		entries, _ := probe.mem.ReadDir(testDir)
 		for _, e := range entries {
-			if _, suffix, ok := parseOffsetName(e.Name()); !ok && e.Name() == epochCheckpointName || ok && suffix != logSuffix {
+			if _, suffix, ok := parseOffsetName(e.Name()); (!ok && e.Name() == epochCheckpointName) || (ok && suffix != logSuffix) {
 				aux = append(aux, e.Name())
 			}
 		}

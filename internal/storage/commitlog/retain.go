@@ -42,7 +42,7 @@ func (l *Log) prepareRetention(nowMs, highWatermark int64) error {
 	if err != nil && list == l.segments.Load() { // otherwise a segment may have been replaced while it was read
 		return l.mapClosedError(err)
 	}
-	if len(old) == 0 || end <= l.recoveryPoint.Load() && !l.mustSyncSegments() {
+	if len(old) == 0 || (end <= l.recoveryPoint.Load() && !l.mustSyncSegments()) {
 		return nil
 	}
 	return l.Sync()
@@ -92,7 +92,7 @@ func (l *Log) deletable(nowMs, highWatermark int64, done *RetentionResult) (old 
 		if i+1 < len(list) {
 			next = list[i+1].base
 		}
-		if next > highWatermark || s.size.Load() == 0 && i == len(list)-1 {
+		if next > highWatermark || (s.size.Load() == 0 && i == len(list)-1) {
 			return old, end, nil
 		}
 		total -= s.size.Load()

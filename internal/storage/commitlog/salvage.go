@@ -168,7 +168,7 @@ func (l *Log) isRestored(name string, onlyCopy bool) bool {
 	if err != nil || offset > l.EndOffset() {
 		return false
 	}
-	return strings.HasSuffix(name, keptSuffix) || !onlyCopy && l.hasBatchesOf(name, offset)
+	return strings.HasSuffix(name, keptSuffix) || (!onlyCopy && l.hasBatchesOf(name, offset))
 }
 
 // hasBatchesOf reports whether no other records have taken the offsets of the intact batches below end in a file. It returns false if

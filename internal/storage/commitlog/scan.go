@@ -232,7 +232,7 @@ func (sc *scan) add(s *segment, h *batch.Header, pos int64) {
 	s.ix.Load().addBatch(s.base, h, pos, sc.l.Config().IndexIntervalBytes)
 	sc.l.recordEpochLocked(h)
 	sc.epoch = max(sc.epoch, h.PartitionLeaderEpoch)
-	sc.sawControlBatch = sc.sawControlBatch || h.IsControl() && h.HasProducerID()
+	sc.sawControlBatch = sc.sawControlBatch || (h.IsControl() && h.HasProducerID())
 	sc.next = h.NextOffset()
 }
 

@@ -57,7 +57,7 @@ func (l *Log) offsetForTime(ts int64) (found TimestampedOffset, ok bool, err err
 			continue
 		}
 		found, ok, err = l.searchTime(s, max(start, after), min(size, s.size.Load()), func(t int64) bool { return t >= ts })
-		if err != nil || ok && found.Offset < end {
+		if err != nil || (ok && found.Offset < end) {
 			return found, ok, err
 		}
 	}
@@ -134,7 +134,7 @@ func (l *Log) maxTimestamp() (found TimestampedOffset, ok bool, err error) {
 	slices.SortStableFunc(list, func(a, b *segment) int { return cmp.Compare(tops[b].timestamp, tops[a].timestamp) })
 	for _, s := range list {
 		top := tops[s]
-		if top.timestamp < 0 || ok && top.timestamp <= found.Timestamp {
+		if top.timestamp < 0 || (ok && top.timestamp <= found.Timestamp) {
 			break
 		}
 		at, has, err := l.largestIn(s, top)

@@ -166,7 +166,7 @@ func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
 		return nil, l.storage("read transaction index in", err)
 	}
 	entries, ok := decodeTxnIndex(b, s.base)
-	if !ok || l.env.VerifyFiles && txnChecksum(0, b) != s.txnSum.Load() {
+	if !ok || (l.env.VerifyFiles && txnChecksum(0, b) != s.txnSum.Load()) {
 		return l.rebuildTxnIndex(s)
 	}
 	if len(entries) <= maxKeptTxns {
@@ -264,7 +264,7 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 		}
 	}
 	for _, s := range l.segmentList() {
-		if s.size.Load() == 0 || indexed[s.base] && !aborted[s.base] {
+		if s.size.Load() == 0 || (indexed[s.base] && !aborted[s.base]) {
 			continue
 		}
 		info, err := l.env.FS.Stat(l.path(s.base, txnSuffix))

@@ -113,7 +113,7 @@ func TestCopyVerifiedAcrossChunks(t *testing.T) {
 			return true, nil
 		})
 		s.Release()
-		if c.batch < 5 && !errors.Is(err, ErrCorrupt) || c.batch == 5 && (err != nil || reported != len(good)) {
+		if (c.batch < 5 && !errors.Is(err, ErrCorrupt)) || (c.batch == 5 && (err != nil || reported != len(good))) {
 			t.Errorf("%+v: got %v after %d bytes", c, err, reported)
 		}
 	}

@@ -87,7 +87,7 @@ func whileStopped(fsys vfs.FS, dir string, f func(points, starts offsets, foreig
 	if err != nil && !errors.Is(err, errBadCheckpoint) {
 		return err
 	}
-	return f(points, starts, foreign || starts == nil && foreignPoints)
+	return f(points, starts, foreign || (starts == nil && foreignPoints))
 }
 
 // markIncomplete keeps a stopped broker from claiming to have all its records, so that the controller prefers any replica that does.

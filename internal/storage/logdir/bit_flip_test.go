@@ -235,7 +235,7 @@ func TestFlippedBytes(t *testing.T) {
 						counts[kind] = map[outcome]int{}
 					}
 					counts[kind][v]++
-					if v == silent && !mayBeSilent(kind) || v == detectedByCRC && kind != ".log" {
+					if (v == silent && !mayBeSilent(kind)) || (v == detectedByCRC && kind != ".log") {
 						t.Errorf("%s, byte %d: %s\n%+v\n%+v", name, at, v, was, is)
 					}
 				}

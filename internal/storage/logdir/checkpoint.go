@@ -57,7 +57,7 @@ func parseCheckpoint(b []byte) (offsets, error) {
 	version, b, _ := bytes.Cut(b, newline)
 	count, b, ok := bytes.Cut(b, newline)
 	n, err := strconv.Atoi(string(bytes.TrimSpace(count)))
-	if err != nil || !ok && n != 0 || string(bytes.TrimSpace(version)) != "0" || n != lines(b) {
+	if err != nil || (!ok && n != 0) || string(bytes.TrimSpace(version)) != "0" || n != lines(b) {
 		return nil, errBadCheckpoint
 	}
 	if hasChecksum(b) {

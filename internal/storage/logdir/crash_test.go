@@ -297,7 +297,7 @@ func (f *crashRun) check(d *Dirs, p commitlog.TopicPartition, want *guarantee, w
 	if err := l.Check(); err != nil {
 		f.t.Fatalf("%s: %v", what, err)
 	}
-	if end := l.EndOffset(); end < want.synced || end > want.end && p != f.busy {
+	if end := l.EndOffset(); end < want.synced || (end > want.end && p != f.busy) {
 		f.t.Fatalf("%s: log end offset is %d, synced %d, appended %d", what, end, want.synced, want.end)
 	}
 	if start := l.StartOffset(); start < want.start {

@@ -96,7 +96,7 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, home DirA
 	case p == nil:
 		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
 	case p.log == nil || p.log.Size() == 0:
-	case id != UUID{} || (home.OnlyReplica || home.MayHaveData) && (p.log.RecoveryPoint() != 0 || p.dir.keptWrites()):
+	case id != UUID{} || ((home.OnlyReplica || home.MayHaveData) && (p.log.RecoveryPoint() != 0 || p.dir.keptWrites())):
 		d.cfg.Logger.Warn("Restoring the topic ID in a missing or corrupt partition.metadata file; check the disk",
 			"topic", tp.Topic, "partition", tp.Partition)
 	default:

@@ -106,10 +106,10 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 			return err
 		}
 	}
-	dd.foreign = foreign[logStartName] || dd.startOffsets == nil && foreign[recoveryPointName]
+	dd.foreign = foreign[logStartName] || (dd.startOffsets == nil && foreign[recoveryPointName])
 	// The start offsets are written before the high watermarks. If they were lost, the manifests may lack the latest ones, so
 	// the replicas must learn them from their leaders before they lead.
-	dd.replaced = dd.replaced || dd.startOffsets == nil && dd.watermarks != nil
+	dd.replaced = dd.replaced || (dd.startOffsets == nil && dd.watermarks != nil)
 	return nil
 }
 

@@ -53,7 +53,7 @@ func TestDuplicatePartition(t *testing.T) {
 				home.Dir = d.dirs[c.named].id
 			}
 			l, err := d.Create(tp("a", 0), c.requested, home, nil)
-			if !errors.Is(err, c.want) || err == nil && l.EndOffset() != c.end {
+			if !errors.Is(err, c.want) || (err == nil && l.EndOffset() != c.end) {
 				t.Fatalf("%v, %v", l, err)
 			}
 			var aside []string

@@ -11,7 +11,7 @@ import (
 // Report handles an error returned by a log. A storage error takes the log's whole directory offline, and other errors
 // are ignored. A missing file in a closed log is also ignored, because a deletion or rebuild has renamed its directory.
 func (d *Dirs) Report(l *commitlog.Log, err error) {
-	if !errors.Is(err, commitlog.ErrStorage) || errors.Is(err, fs.ErrNotExist) && l.Closed() {
+	if !errors.Is(err, commitlog.ErrStorage) || (errors.Is(err, fs.ErrNotExist) && l.Closed()) {
 		return
 	}
 	if dd := d.dirOf(l); dd != nil {

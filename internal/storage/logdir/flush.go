@@ -144,7 +144,7 @@ func (d *Dirs) selectDirty(dd *dataDir, budget int) (logs []*commitlog.Log) {
 	var candidates []dirtyLog
 	for l, sinceMs := range dirty {
 		// A log that has moved goes to syncEach, because flushPaced would skip it.
-		if next-sinceMs >= l.Config().FlushMs || l.UnflushedBytes() >= maxUnflushed || budget > 0 && d.dirOf(l) != dd {
+		if next-sinceMs >= l.Config().FlushMs || l.UnflushedBytes() >= maxUnflushed || (budget > 0 && d.dirOf(l) != dd) {
 			logs = append(logs, l)
 		} else if budget > 0 {
 			if sinceMs > next {

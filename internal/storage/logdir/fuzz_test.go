@@ -33,7 +33,7 @@ func FuzzMetaProperties(f *testing.F) {
 	f.Add([]byte("#\nversion=0\nbroker.id=0\ncluster.id=x"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, err := parseMeta(b)
-		if err == nil && (m.NodeID < 0 || m.ClusterID == "" || reservedID(m.DirectoryID) && m.DirectoryID != (UUID{})) {
+		if err == nil && (m.NodeID < 0 || m.ClusterID == "" || (reservedID(m.DirectoryID) && m.DirectoryID != (UUID{}))) {
 			t.Fatalf("%+v", m)
 		}
 	})

@@ -90,7 +90,7 @@ func (d *Dirs) intactSince(dd *dataDir) int64 {
 	switch {
 	case dd.clean:
 		return dd.brokerEpoch
-	case last == nil || !last.Fsync && (!dd.allSynced || last.Machine == "" || last.Machine != dd.machine):
+	case last == nil || (!last.Fsync && (!dd.allSynced || last.Machine == "" || last.Machine != dd.machine)):
 		return UnknownBrokerEpoch
 	}
 	return last.BrokerEpoch
@@ -114,7 +114,7 @@ func (d *Dirs) checkReplaced(dd *dataDir) error {
 	dd.files = vfs.FileIdentity(info)
 	switch {
 	case dd.clean: // a clean shutdown leaves a recovery point checkpoint and an incarnation file with the same epoch
-		dd.replaced = dd.replaced || dd.recoveryPoints == nil || dd.previous != nil && dd.previous.BrokerEpoch != dd.brokerEpoch
+		dd.replaced = dd.replaced || dd.recoveryPoints == nil || (dd.previous != nil && dd.previous.BrokerEpoch != dd.brokerEpoch)
 	case dd.previous != nil && dd.previous.Files != "": // a copy of a running broker's directory has a valid epoch, so compare file identities
 		dd.replaced = dd.replaced || dd.previous.Files != dd.files
 	}
@@ -152,7 +152,7 @@ func (p *partition) lostRecords(killed bool) bool {
 		return false
 	}
 	r := p.log.Recovered()
-	return p.watermark > p.log.EndOffset() || r.LostTo > r.LostFrom || killed && r.TruncatedBytes > 0 && !r.Torn
+	return p.watermark > p.log.EndOffset() || r.LostTo > r.LostFrom || (killed && r.TruncatedBytes > 0 && !r.Torn)
 }
 
 // Crashed reports whether a directory with partitions was not shut down cleanly.

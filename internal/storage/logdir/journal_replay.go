@@ -23,7 +23,7 @@ var journalRow = commitlog.TopicPartition{Topic: "brolga:journal"}
 // hasJournal reports whether dir has a journal, or should have one according to its recovery points.
 func hasJournal(fsys vfs.FS, dir string, points offsets, clean bool) bool {
 	_, listed := points[journalRow]
-	return listed && !clean || journal.Exists(fsys, dir)
+	return (listed && !clean) || journal.Exists(fsys, dir)
 }
 
 // readJournal reads the journal of dir. foreign indicates that Kafka or an earlier release has written the checkpoints.
@@ -201,7 +201,7 @@ func openPending(dir string, o commitlog.Options) (*commitlog.Log, error) {
 	journaled := o.Journaled
 	o.Journaled = func(offset int64) bool {
 		p, err := pending()
-		return err == nil && p.From <= offset && offset < p.End || journaled != nil && journaled(offset)
+		return (err == nil && p.From <= offset && offset < p.End) || (journaled != nil && journaled(offset))
 	}
 	log, err := commitlog.Open(dir, o)
 	if err != nil || !log.Loaded() {

@@ -146,7 +146,7 @@ func AddHiddenDirectoryID(fsys vfs.FS, dir string, id UUID) error {
 func SameClusterID(a, b string) bool {
 	x, okA := ParseID(a)
 	y, okB := ParseID(b)
-	return a == b || okA && okB && x == y
+	return a == b || (okA && okB && x == y)
 }
 
 // check verifies that a directory belongs to this cluster and node.

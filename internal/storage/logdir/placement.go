@@ -78,7 +78,7 @@ func (d *Dirs) leastUsed() *dataDir {
 		dd.mu.Lock()
 		n := dd.count
 		dd.mu.Unlock()
-		if best == nil || bestCordoned && !cordoned || bestCordoned == cordoned && n < bestCount {
+		if best == nil || (bestCordoned && !cordoned) || (bestCordoned == cordoned && n < bestCount) {
 			best, bestCount, bestCordoned = dd, n, cordoned
 		}
 	}

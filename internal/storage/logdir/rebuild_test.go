@@ -54,7 +54,7 @@ func TestRebuildSurvivesCrashes(t *testing.T) {
 		end = w.get(d, tp("t", 0)).EndOffset()
 		topicID, err := d.TopicID(tp("t", 0))
 		cleaned := d.partitions[tp("t", 0)].cleanedTo()
-		if end != 5 && end != 8 || end == 8 && cleaned != commitlog.Unknown || topicID != id(1) || err != nil {
+		if (end != 5 && end != 8) || (end == 8 && cleaned != commitlog.Unknown) || topicID != id(1) || err != nil {
 			t.Fatalf("crash %d: end offset %d, cleaned to %d, topic id %v: %v", i, end, cleaned, topicID, err)
 		}
 		w.end(d, tp("t", 0), end)

@@ -53,7 +53,7 @@ func (d *Dirs) registering() UUID {
 			return UUID{}
 		}
 		was, ok := ParseID(dd.previous.Registering)
-		if !ok || i > 0 && was != id {
+		if !ok || (i > 0 && was != id) {
 			return UUID{}
 		}
 		id = was

@@ -146,7 +146,7 @@ func (w *testEnv) checkAfterDeletion(disk vfs.FS, deleted bool, what string) {
 		topicID, err := d.TopicID(p)
 		w.must(err)
 		end := w.get(d, p).EndOffset()
-		if old := topicID == id(2); p.Topic == "wide" && (old && (deleted || end != 4) || !old && end > 1) {
+		if old := topicID == id(2); p.Topic == "wide" && ((old && (deleted || end != 4)) || (!old && end > 1)) {
 			w.t.Fatalf("%s: %s has topic ID %v and ends at %d", what, p, topicID, end)
 		}
 	}

@@ -104,7 +104,7 @@ func TestStraysDoNotMakeDirectoryIncomplete(t *testing.T) {
 		if err := d.SyncAll(); err != nil {
 			t.Fatal(err)
 		}
-		if got := d.PreviousBrokerEpoch(); got != 7 || finished && len(d.All()) != 1 {
+		if got := d.PreviousBrokerEpoch(); got != 7 || (finished && len(d.All()) != 1) {
 			t.Errorf("killed after %d changes: the previous broker epoch is %d, and the logs are %v", limit, got, d.All())
 		}
 		w.close(d, true)

@@ -88,7 +88,7 @@ func TestMetadataFromSnapshots(t *testing.T) {
 				write(t, files, file, b)
 			}
 			err := Metadata(h, files, "/data", int32(node), node == 0)
-			if later := errors.Is(err, ErrStartsAtSnapshot); err != nil && !later || later != (node == 1 && c.later) {
+			if later := errors.Is(err, ErrStartsAtSnapshot); (err != nil && !later) || later != (node == 1 && c.later) {
 				t.Errorf("%s: node %d: %v", name, node, err)
 			}
 		}

@@ -59,7 +59,7 @@ func Isolation(h *History) []string {
 		t := &h.Txns[i]
 		seen := t.visible(committed)
 		switch {
-		case t.Asked == 0 || t.Outcome == OK && !t.Commits:
+		case t.Asked == 0 || (t.Outcome == OK && !t.Commits):
 			if seen > 0 {
 				f.add("transaction %d of %s was not committed, and %d of its %d records are read", t.Number, t.ID, seen, len(t.Values))
 			}

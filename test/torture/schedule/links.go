@@ -61,7 +61,7 @@ func linkFault(name string, choose func(rng *rand.Rand) proxy.Fault) kind {
 		scope := rng.IntN(3)
 		for _, n := range w.Cluster.Nodes {
 			for _, l := range listeners() {
-				if scope == 0 && n.ID == node || scope == 1 && l == listener || scope == 2 {
+				if (scope == 0 && n.ID == node) || (scope == 1 && l == listener) || scope == 2 {
 					fronts = append(fronts, Front(l, n.ID))
 				}
 			}

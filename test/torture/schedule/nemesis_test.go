@@ -66,7 +66,7 @@ func TestEventClassification(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, e := range runFaults(t, 3, c.fault)[:3] {
-				if e.Missed != c.missed || !e.Missed && e.Effective != c.bit {
+				if e.Missed != c.missed || (!e.Missed && e.Effective != c.bit) {
 					t.Errorf("%+v", e)
 				}
 			}

@@ -270,7 +270,7 @@ func (r *Rejection) txnOffsetCommit(q *wire.TxnOffsetCommitRequest, resp *wire.T
 }
 
 func (r *Rejection) metadata(q *wire.MetadataRequest, resp *wire.MetadataResponse) {
-	if q.Topics == nil || r.Version == 0 && len(q.Topics) == 0 { // all topics
+	if q.Topics == nil || (r.Version == 0 && len(q.Topics) == 0) { // all topics
 		failed := map[string]bool{}
 		for t := range r.Image.Topics() {
 			failed[t.Name] = r.Fails(Target{Topic: t.Name})

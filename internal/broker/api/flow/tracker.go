@@ -198,7 +198,7 @@ func (t *Tracker) sweepLocked(nowMs int64) {
 			continue
 		}
 		u := c.key.client.Value().user()
-		expired := nowMs-last > retentionMs || c.key.detail == perClient && t.full[u]
+		expired := nowMs-last > retentionMs || (c.key.detail == perClient && t.full[u])
 		if !expired || !c.lastMs.CompareAndSwap(last, removed) {
 			continue
 		}

@@ -91,7 +91,7 @@ func checkStructure(b []byte, message protoreflect.MessageDescriptor, depth int,
 		value := b[:n]
 		b = b[n:]
 		field := message.Fields().ByNumber(number)
-		if field == nil || !field.IsList() && field.Message() == nil {
+		if field == nil || (!field.IsList() && field.Message() == nil) {
 			continue
 		}
 		if *budget--; *budget < 0 || depth == 0 {
@@ -165,7 +165,7 @@ func (c *converter) add(metric, suffix string, kind pointKind, value float64, at
 	if math.IsNaN(value) || math.IsInf(value, 0) {
 		return // the Java client reports these for an average or a maximum without samples
 	}
-	if len(c.points) >= maxInstanceSeries || metric == "" || len(metric) > maxNameBytes || suffix != "" && value < 0 {
+	if len(c.points) >= maxInstanceSeries || metric == "" || len(metric) > maxNameBytes || (suffix != "" && value < 0) {
 		c.dropped++
 		return
 	}

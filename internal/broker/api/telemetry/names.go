@@ -32,7 +32,7 @@ func seriesName(metric, suffix string) string {
 // sanitize replaces the characters that are not valid in a Prometheus name with underscores.
 func sanitize(name string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') {
 			return r
 		}
 		return '_'

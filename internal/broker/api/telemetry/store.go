@@ -128,7 +128,7 @@ func (s *store) reserve(a *account, units int) bool {
 			}
 		}
 		oldest := victim.instances.Front()
-		if oldest == nil || victim == a && oldest.Value.(*instance).session != noSession {
+		if oldest == nil || (victim == a && oldest.Value.(*instance).session != noSession) {
 			return false
 		}
 		s.remove(oldest.Value.(*instance))

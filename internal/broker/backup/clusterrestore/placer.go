@@ -19,7 +19,7 @@ type placer struct {
 func newPlacer(source *metadata.Image, brokers []int32) *placer {
 	p := &placer{brokers: brokers, keep: slices.Equal(SourceBrokers(source), brokers)}
 	for b := range source.Brokers() {
-		p.ignoresRacks = p.ignoresRacks || b.Rack != nil && !p.keep && len(brokers) > 1
+		p.ignoresRacks = p.ignoresRacks || (b.Rack != nil && !p.keep && len(brokers) > 1)
 	}
 	return p
 }

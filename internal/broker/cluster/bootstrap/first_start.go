@@ -65,7 +65,7 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 			waitsFor = fmt.Sprintf("controller.quorum.voters lists the controllers %v on this node but %v on controller %d; it must be the "+
 				"same on all controllers", idsOf(o.Config.Voters()), quorum.NodeIDs(c.Members), c.NodeID)
 		case c.ClusterID == "":
-		case c.LeaderID < 0 && (c.Rejoining || c.hasLog() && !c.NeverContacted(self)):
+		case c.LeaderID < 0 && (c.Rejoining || (c.hasLog() && !c.NeverContacted(self))):
 			u.rejoining.Store(true)
 			return "", fmt.Sprintf("the controller at %s belongs to cluster %s, whose quorum has no leader. Start the other voters, or "+
 				"mount this node's disk", c.address, c.ClusterID)

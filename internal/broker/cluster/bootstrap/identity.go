@@ -164,7 +164,7 @@ func (o Options) hasNoLogs() bool {
 // Such a node may format itself.
 func isWholeQuorum(cfg *config.Static) bool {
 	v := cfg.Voters()
-	return cfg.IsStandalone() || len(v) == 1 && v[0].ID == cfg.NodeID()
+	return cfg.IsStandalone() || (len(v) == 1 && v[0].ID == cfg.NodeID())
 }
 
 // ownDirs returns the data directories and the metadata directory, without duplicates.

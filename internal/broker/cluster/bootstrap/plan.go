@@ -95,7 +95,7 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 		if members != nil && !slices.Equal(quorum.NodeIDs(members), configured) {
 			return Plan{}, o.votersChanged(quorum.NodeIDs(members))
 		}
-		if members == nil && (len(configured) == 0 || len(configured) == 1 && (stored.HadPeers || stored.Rejoining)) {
+		if members == nil && (len(configured) == 0 || (len(configured) == 1 && (stored.HadPeers || stored.Rejoining))) {
 			return Plan{}, fmt.Errorf("Node %d has already started joining a static quorum of several controllers: restore "+
 				"controller.quorum.voters", self)
 		}
@@ -150,7 +150,7 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 		if !c.hasLog() || c.ClusterID != id.ClusterID || !o.hasConfiguredVoters(c) {
 			continue
 		}
-		if m := c.Member(self); m == nil || m.RaftID != p.RaftID || !p.Static && m.DirectoryID != dir.ID {
+		if m := c.Member(self); m == nil || m.RaftID != p.RaftID || (!p.Static && m.DirectoryID != dir.ID) {
 			o.Log.Warn("The cluster already has a quorum, in which this node's metadata directory is not a voter", "controller", c.address)
 			return Plan{Observer: true}, nil
 		}

@@ -95,7 +95,7 @@ func TestKRaftVersionIsKept(t *testing.T) {
 		for range 2 { // the second import reads the result of the first
 			f.check(f.start(f.fs))
 			s := load(t, f.fs)
-			if s.Mode.Dynamic != dynamic || dynamic && len(s.Members[0].Endpoints) != 1 || s.image.Controller(2) != nil {
+			if s.Mode.Dynamic != dynamic || (dynamic && len(s.Members[0].Endpoints) != 1) || s.image.Controller(2) != nil {
 				t.Errorf("dynamic is %v: got %+v", dynamic, s.Stored)
 			}
 			f.write(stateFile, `{"leaderEpoch":9}`)

@@ -32,7 +32,7 @@ func (r *ControllerRegistrar) Run() {
 		changed := r.image.NextChange()
 		image := r.image.Applied()
 		c := image.Controller(r.request.ControllerId)
-		seen = seen || c != nil && c.IncarnationID == r.request.IncarnationId
+		seen = seen || (c != nil && c.IncarnationID == r.request.IncarnationId)
 		var again <-chan time.Time
 		if (c == nil || !seen) && metadata.ControllersRegister(image.Feature(metadata.MetadataVersion)) {
 			again = time.After(controllerRegistrationPause)

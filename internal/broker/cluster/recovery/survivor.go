@@ -83,7 +83,7 @@ func (s *survivor) read() (err error) {
 	if s.members = s.stored.Members; s.members == nil {
 		s.members = formatted
 	}
-	s.dynamic = s.stored.Mode.Dynamic || formatted != nil || len(s.cfg.Voters()) == 0 && !s.cfg.IsStandalone()
+	s.dynamic = s.stored.Mode.Dynamic || formatted != nil || (len(s.cfg.Voters()) == 0 && !s.cfg.IsStandalone())
 	return err
 }
 

@@ -58,7 +58,7 @@ func TestSecondNodeUser(t *testing.T) {
 		s, err := openBroker(t, "listeners=PLAINTEXT://:9092,CLIENT://:9094", "sasl.enabled.mechanisms=SCRAM-SHA-512",
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
 			"sasl.mechanism.controller.protocol=SCRAM-SHA-512", "listener.name.controller."+entry, "listener.name.client."+entry)
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %q", options, err, want)
 		}
 		if err == nil && (len(s.Logins("CONTROLLER").NodeCredentials["SCRAM-SHA-512"]) != 2 || len(s.Logins("CLIENT").NodeCredentials) != 0) {

@@ -28,7 +28,7 @@ func TestNodesAuthenticateWithTokens(t *testing.T) {
 		nc := must(net.Dial("tcp", n.Address("SASL_PLAINTEXT")))(t)
 		life, err := n.Security().LogIn("SASL_PLAINTEXT", nc)
 		nc.Close()
-		if (err == nil) != right || right && (life < 50*time.Minute || life > time.Hour) {
+		if (err == nil) != right || (right && (life < 50*time.Minute || life > time.Hour)) {
 			t.Errorf("%s: %v, %v", more, life, err)
 		}
 	}
@@ -56,7 +56,7 @@ func withOAuth(more ...string) []string {
 func TestOAuthKeysReachPackageOAuth(t *testing.T) {
 	t.Parallel()
 	for _, d := range config.BrokerDefs() {
-		if !strings.HasPrefix(d.Name, "sasl.oauthbearer.") && !strings.HasPrefix(d.Name, "sasl.login.") || d.Type == config.Class {
+		if (!strings.HasPrefix(d.Name, "sasl.oauthbearer.") && !strings.HasPrefix(d.Name, "sasl.login.")) || d.Type == config.Class {
 			continue
 		}
 		want := "7"

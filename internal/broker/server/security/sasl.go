@@ -144,7 +144,7 @@ func (s *Listeners) nodeMechanism(name string) string {
 func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth.JAAS, own, forNodes bool) error {
 	for option, value := range entry.Options {
 		isPassword := option == "password" || option == "secondPassword"
-		accepted := mechanism == auth.Plain && strings.HasPrefix(option, "user_") || mechanism != auth.Plain && forNodes && isPassword
+		accepted := (mechanism == auth.Plain && strings.HasPrefix(option, "user_")) || (mechanism != auth.Plain && forNodes && isPassword)
 		if accepted && config.HasPlaceholder(value) {
 			return fmt.Errorf("the option %s contains an unresolved placeholder, which would become the password: set config.providers, or "+
 				"specify the password directly", option)

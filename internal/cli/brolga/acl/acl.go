@@ -167,7 +167,7 @@ func (f *aclFlags) described(c action.Call) (acls []manage.ACL, _ error) {
 
 // selects reports whether an ACL has exactly the values of the flags that were given, other than --deny.
 func (f *aclFlags) selects(a manage.ACL) bool {
-	onResource := f.cluster && a.Resource == "CLUSTER" || a.Pattern == f.pattern() && slices.Contains(f.names[a.Resource], a.Name)
+	onResource := (f.cluster && a.Resource == "CLUSTER") || (a.Pattern == f.pattern() && slices.Contains(f.names[a.Resource], a.Name))
 	if !f.cluster && len(f.names) == 0 {
 		onResource = !f.prefixed || a.Pattern == manage.PatternPrefixed
 	}
@@ -184,7 +184,7 @@ var impliedBy = map[manage.ACLOperation][]manage.ACLOperation{
 func (f *aclFlags) covers(a manage.ACL) bool {
 	for _, name := range f.names[a.Resource] {
 		prefixed := a.Pattern == manage.PatternPrefixed
-		if prefixed && strings.HasPrefix(name, a.Name) || !prefixed && a.Name == auth.Wildcard {
+		if (prefixed && strings.HasPrefix(name, a.Name)) || (!prefixed && a.Name == auth.Wildcard) {
 			a.Name, a.Pattern = name, manage.PatternLiteral
 		}
 	}
@@ -223,7 +223,7 @@ func aclList(env *process.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !f.covers(a) || f.deny && a.Permission != manage.PermissionDeny })
+			acls = slices.DeleteFunc(acls, func(a manage.ACL) bool { return !f.covers(a) || (f.deny && a.Permission != manage.PermissionDeny) })
 			var rows [][]string
 			for _, a := range acls {
 				rows = append(rows, action.Row(aclCells(a)...))

@@ -145,8 +145,8 @@ func (b *backups) listStore() error {
 		l := listedBackup{StorageID: e.StorageID.String(), ClusterID: e.ClusterID, Export: e.Export, Topics: e.Topics,
 			Partitions: e.Partitions, Bytes: e.Bytes,
 			Backup: adminapi.Backup{ID: e.ID.String(), Name: e.ListedName(), Named: e.Name != "", TimeMs: e.TimeMs, Complete: e.Complete}}
-		l.Damaged = errors.Is(e.Err, catalog.ErrDamaged) || strings.TrimRight(status.URL, "/") == strings.TrimRight(store.URL, "/") &&
-			slices.ContainsFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == l.ID && r.Damaged })
+		l.Damaged = errors.Is(e.Err, catalog.ErrDamaged) || (strings.TrimRight(status.URL, "/") == strings.TrimRight(store.URL, "/") &&
+			slices.ContainsFunc(status.Backups, func(r adminapi.Backup) bool { return r.ID == l.ID && r.Damaged }))
 		if e.Err != nil {
 			l.Error, problems = e.Err.Error(), append(problems, fmt.Sprintf("Backup %s is unreadable: %v.", l.Name, e.Err))
 		}

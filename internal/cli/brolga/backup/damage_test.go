@@ -105,7 +105,7 @@ func (c *storeCluster) expectState(name string, records int, intact bool) {
 		fetches := consumer.PollFetches(ctx)
 		must(t, fetches.Err())
 		for r := range fetches.RecordsAll() {
-			if r.Attrs.IsControl() != (next == records) || next < records && string(r.Value) != fmt.Sprint(next) {
+			if r.Attrs.IsControl() != (next == records) || (next < records && string(r.Value) != fmt.Sprint(next)) {
 				t.Fatalf("record %d of %s is %q", next, name, r.Value)
 			}
 			next++
@@ -161,7 +161,7 @@ func (c *storeCluster) harm(name string, harm func(content, earlier []byte) []by
 	// With one intact copy of the descriptor, the periodic check may be the first to repair the other.
 	repairable := name == "published" || name == "descriptor"
 	if code, output := runTool(runBackup, "verify"+c.server); !strings.Contains(output, name+": ") ||
-		!repairable && (code != 1 || !strings.Contains(output, "Take a new backup")) {
+		(!repairable && (code != 1 || !strings.Contains(output, "Take a new backup"))) {
 		t.Fatalf("%s: verify exited with %d:\n%s", name, code, output)
 	}
 	c.expectState(name, records, repairable)

@@ -178,7 +178,7 @@ func retry[T any](b *balancing, request func(context.Context) (*T, error)) (*T, 
 	for {
 		result, err := request(ctx)
 		var rejected *wire.Error
-		if err == nil || errors.As(err, &rejected) && rejected.Code != wire.NotController && rejected.Code != wire.RequestTimedOut {
+		if err == nil || (errors.As(err, &rejected) && rejected.Code != wire.NotController && rejected.Code != wire.RequestTimedOut) {
 			return result, err
 		}
 		if sched.Sleep(ctx, 250*time.Millisecond) != nil {

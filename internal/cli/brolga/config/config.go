@@ -121,7 +121,7 @@ func (a *configArgs) startupArgs(t *nodeinfo.ClusterView, broker int32) *nodeinf
 // matchesName reports whether a key matches one of the names on the command line.
 func (a *configArgs) matchesName(key string) bool {
 	for _, n := range a.names {
-		if fits, err := path.Match(n, key); err == nil && fits || strings.Contains(key, n) {
+		if fits, err := path.Match(n, key); (err == nil && fits) || strings.Contains(key, n) {
 			return true
 		}
 	}

@@ -17,7 +17,7 @@ import (
 func (d *doctor) diagnoseCapacity(t *nodeinfo.ClusterView) error {
 	for _, full := range d.observed.LogDirs.Value {
 		problem := full.Problem()
-		if problem != health.DiskFull && problem != health.DiskLow || d.extraFixes[problem] != nil {
+		if (problem != health.DiskFull && problem != health.DiskLow) || d.extraFixes[problem] != nil {
 			continue
 		}
 		dirs, err := t.DescribeLogDirs([]int32{full.Broker})

@@ -84,7 +84,7 @@ brolga doctor server.properties`,
 		ReportsOutages: true,
 		Local: func(c *native.Call, args []string) bool {
 			selected := c.Getenv("BROLGA_BOOTSTRAP_SERVER")+c.Getenv("BROLGA_PROFILE") != ""
-			return len(args)+len(d.local.Overrides) > 0 || env.ContainerConfig != nil && !selected
+			return len(args)+len(d.local.Overrides) > 0 || (env.ContainerConfig != nil && !selected)
 		},
 		Run: func(c *native.Call, _ []string) error {
 			d.cli, d.env, d.connection = c, c.Env, c.Target

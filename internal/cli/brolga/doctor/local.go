@@ -31,7 +31,7 @@ func (d *doctor) diagnoseLocal() error {
 	s := &nodeSettings{get: cfg.String, set: func(key, value string) []string { return d.setLocally(cfg, key, value) }}
 	s.setStatic = func(key, value string, _ bool) []string { return s.set(key, value) }
 	s.inContainer = func(string) bool { return d.env.ContainerConfig != nil } // checkDirectory inspects the file system instead
-	if cfg.IsStandalone() || len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) && cfg.HasRole(config.RoleController) {
+	if cfg.IsStandalone() || (len(cfg.Voters()) == 1 && cfg.HasRole(config.RoleBroker) && cfg.HasRole(config.RoleController)) {
 		s.brokerCount = 1
 	}
 	running := d.diagnoseRoutes(cfg)
@@ -84,7 +84,7 @@ func (d *doctor) diagnoseControllers(cfg *nodeinfo.LocalConfig) (health.Contact,
 	// It is normal that no controller answers before the first start, or while the only one is stopped.
 	isAlone := cfg.HasRole(config.RoleController) && len(cfg.Voters())+len(cfg.BootstrapControllers()) <= 1
 	isKafka := logdir.CheckNotKafka(vfs.OS, []string{cfg.MetadataLogDir()}) != nil // Kafka's controllers do not support the query
-	expectsLeader := contact.Running || !isAlone && !isKafka && logdir.HoldsMetadataLog(vfs.OS, cfg.MetadataLogDir())
+	expectsLeader := contact.Running || (!isAlone && !isKafka && logdir.HoldsMetadataLog(vfs.OS, cfg.MetadataLogDir()))
 	switch {
 	case err != nil:
 		d.addFinding(warning, nil, "Failed to load the node's credentials: "+firstLine(err), "# Correct them, or run this as the node's user.")

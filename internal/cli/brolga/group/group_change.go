@@ -43,7 +43,7 @@ func groupResetOffsets(env *process.Env) *cobra.Command {
 	targetFlags := slices.Sorted(maps.Keys(targets))
 	checkSkip := func(*native.Call) error {
 		onePartition := len(in.Scope) == 1 && len(in.Scope[0].Partitions) == 1
-		if through != nil && !onePartition || through == nil && deadLetters != "" {
+		if (through != nil && !onePartition) || (through == nil && deadLetters != "") {
 			return native.Usagef("skipping records requires --skip-through and one partition, as in --topic orders:2")
 		}
 		return nil

@@ -80,7 +80,7 @@ func (s settings) value(name string) string {
 	switch {
 	case len(s[name]) > 0:
 		return strings.Join(s[name], " or ")
-	case s == nil || known && !def.Own && !def.Internal:
+	case s == nil || (known && !def.Own && !def.Internal):
 		return unknown
 	}
 	return cmp.Or(def.Default, notSet) // Kafka lists the other keys if they are set
@@ -117,10 +117,10 @@ func (a *assessment) checkSettings() (err error) {
 		reason, ignored := config.NoEffect(name)
 		there, here := a.sourceSettings.value(name), a.localSettings.value(name)
 		switch {
-		case config.IsAuthorizerKey(name) || !known && there == notSet: // compareAuthorizers reports the former
+		case config.IsAuthorizerKey(name) || (!known && there == notSet): // compareAuthorizers reports the former
 		case !known:
 			foreign = append(foreign, name)
-		case there == unknown || here == unknown || !isKnown(there) && !isKnown(here):
+		case there == unknown || here == unknown || (!isKnown(there) && !isKnown(here)):
 			unread = append(unread, name)
 		case ignored && there != cmp.Or(def.Default, notSet):
 			a.add(warning, "setting "+name, "It is "+there+" in the source, but "+reason+".", "Check that no application depends on it.")

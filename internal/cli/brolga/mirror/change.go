@@ -30,7 +30,7 @@ func (t *tool) change(operation string, arguments any) (*adminapi.MirrorResult, 
 	defer cancel()
 	for {
 		result, err := adminapi.ChangeMirror(ctx, conn.Client.Client, operation, arguments)
-		if err == nil || !errors.Is(err, wire.NotCoordinator) && !failure.BrokerLost(err) && !errors.As(err, new(net.Error)) {
+		if err == nil || (!errors.Is(err, wire.NotCoordinator) && !failure.BrokerLost(err) && !errors.As(err, new(net.Error))) {
 			return result, err
 		}
 		if sched.Sleep(ctx, 250*time.Millisecond) != nil {

@@ -257,7 +257,7 @@ func (c *cluster) subscriptions(g kadm.ListedGroup) ([]string, error) {
 			return described.SubscribedTopics(), cmp.Or(err, described.Error())
 		}
 		classic, err := c.admin.DescribeGroups(ctx, g.Group)
-		if err != nil || !hasMembers(g) || classic.Error() == nil && classic[g.Group].State != "Dead" {
+		if err != nil || !hasMembers(g) || (classic.Error() == nil && classic[g.Group].State != "Dead") {
 			return classic.JoinTopics(), err
 		}
 		described, err := c.admin.DescribeConsumerGroups(ctx, g.Group)

@@ -136,7 +136,7 @@ func (f *findings) compareRoles(kind severity, source, destination *cluster, ent
 		f.addList(kind, role, "In the destination, its ACLs would not apply to ", missing, "Add them with brolga role add "+name+" MEMBER.")
 		f.addList(kind, role, "In the destination, its ACLs also apply to ", extra,
 			"Unless that is intended, run brolga role remove "+name+" MEMBER.")
-		escaped = escaped || denies[role] && len(missing) > 0
+		escaped = escaped || (denies[role] && len(missing) > 0)
 	}
 	return escaped, nil
 }

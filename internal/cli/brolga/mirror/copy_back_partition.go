@@ -92,7 +92,7 @@ func (p *returningPartition) checkSource(current bounds) error {
 	records := p.source.read(p.sourceEnd, current.end, committedAndMarkers)
 	err := records.each(func(r *kgo.Record) error {
 		// A commit marker alone belongs to a transaction that a failover aborted in the destination.
-		if !r.Attrs.IsControl() || !p.begun && bytes.Equal(r.Key, batch.AppendControlKey(nil, batch.ControlCommit)) {
+		if !r.Attrs.IsControl() || (!p.begun && bytes.Equal(r.Key, batch.AppendControlKey(nil, batch.ControlCommit))) {
 			return p.foreignWrite(r.Offset)
 		}
 		return nil

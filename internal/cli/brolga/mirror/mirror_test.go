@@ -113,7 +113,7 @@ func TestComparison(t *testing.T) {
 				configs: topicConfigs{values: map[string]string{"cleanup.policy": c.policy}},
 			}
 			err := compared.run()
-			if (err == nil) != (c.want == "") || err != nil && (!errors.As(err, new(mismatch)) || !strings.Contains(err.Error(), c.want)) {
+			if (err == nil) != (c.want == "") || (err != nil && (!errors.As(err, new(mismatch)) || !strings.Contains(err.Error(), c.want))) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})
@@ -147,7 +147,7 @@ func TestCountBackRejectsCompactedRecords(t *testing.T) {
 	destination := startFake(t, "a=0 - a=1 b=2 b=3").log
 	for source, want := range map[string]int64{"a=0 a=1 b=2 b=3": 2, "a=0 a=1 - b=3": -1} {
 		p := returningPartition{source: startFake(t, source).log, destination: destination, stop: 1, sourceEnd: 4, progress: progress{Next: 5}}
-		if got, err := p.translate(3); (err != nil) != (want < 0) || err == nil && got != want {
+		if got, err := p.translate(3); (err != nil) != (want < 0) || (err == nil && got != want) {
 			t.Errorf("%s: got %d, %v, want %d", source, got, err, want)
 		}
 	}

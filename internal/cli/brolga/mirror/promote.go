@@ -166,7 +166,7 @@ func (t *tool) addHidden(source *cluster, mirror string, plan *adminapi.MirrorRe
 			return err
 		}
 		omits := func(p adminapi.PlannedTopic) bool {
-			uses := slices.Contains(subscribed, p.Topic) || len(offsets[p.Topic]) > 0 && !slices.Contains(unselected.Groups, g.Group)
+			uses := slices.Contains(subscribed, p.Topic) || (len(offsets[p.Topic]) > 0 && !slices.Contains(unselected.Groups, g.Group))
 			return uses && p.State == adminapi.MirrorMirroring && !slices.Contains(p.Groups, g.Group)
 		}
 		if slices.ContainsFunc(plan.Plan, omits) {

@@ -177,9 +177,9 @@ func pairUp(left, right *cursor, visit func(l, r *kgo.Record) error) error {
 	for {
 		err := cmp.Or(left.err, right.err)
 		switch {
-		case err != nil || l == nil && r == nil:
+		case err != nil || (l == nil && r == nil):
 			return err
-		case r == nil || l != nil && l.Offset < r.Offset:
+		case r == nil || (l != nil && l.Offset < r.Offset):
 			err = visit(l, nil)
 			l = left.next()
 		case l == nil || r.Offset < l.Offset:

@@ -147,7 +147,7 @@ func (v *verification) compareTopics(found *findings) (pending bool, err error) 
 			v.copied[name] = c
 		}
 		found.addError("topic "+name, err)
-		pending = pending || c.mirroring() && (err == nil && len(found.all) > before || c.copy.Topic == "")
+		pending = pending || (c.mirroring() && ((err == nil && len(found.all) > before) || c.copy.Topic == ""))
 	}
 	return pending, nil
 }
@@ -342,7 +342,9 @@ func (v *verification) compareGroups() error {
 			if len(offsets) == 0 {
 				delete(awaited, group)
 			}
-			offsets.Each(func(o kadm.Offset) { pending = pending || v.copied[o.Topic].mirroring() && !v.copied[o.Topic].behind() })
+			offsets.Each(func(o kadm.Offset) {
+				pending = pending || (v.copied[o.Topic].mirroring() && !v.copied[o.Topic].behind())
+			})
 		}
 		return pending, nil
 	})
@@ -392,7 +394,7 @@ func (v *verification) compareGroup(group string, awaited kadm.Offsets, found *f
 			found.addError("group "+group, mismatchf("The offsets for %s-%d have different metadata.", first.Topic, first.Partition))
 			continue
 		}
-		if !remains || exists && lowest <= got.At && got.At <= max(first.At, last.At) {
+		if !remains || (exists && lowest <= got.At && got.At <= max(first.At, last.At)) {
 			awaited.Delete(first.Topic, first.Partition)
 			continue
 		}
@@ -434,7 +436,7 @@ func (v *verification) compareACLs() {
 	applies := func(a acl) bool {
 		return a.covers(kmsg.ACLResourceTypeTopic, topics) || a.covers(kmsg.ACLResourceTypeGroup, v.groups)
 	}
-	wanted := where(originals, func(a acl) bool { return applies(a) || len(v.topics) == 0 && a.Resource != kmsg.ACLResourceTypeTopic })
+	wanted := where(originals, func(a acl) bool { return applies(a) || (len(v.topics) == 0 && a.Resource != kmsg.ACLResourceTypeTopic) })
 	for _, a := range without(wanted, copies) {
 		v.add(difference, subject, "Only the source has "+a.String()+".",
 			"Unless it only keeps moved clients away from the source, run brolga mirror copy-access.")

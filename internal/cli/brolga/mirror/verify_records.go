@@ -88,7 +88,7 @@ func (c *comparison) walk(end int64, v visibility, visit func(original, copied *
 			// The clusters apply retention at different times, because their segments differ.
 			full, err := isFull()
 			retention := c.configs.number("retention.ms")
-			if err != nil || full || retention >= 0 && c.now().Sub(original.Timestamp).Milliseconds() > retention {
+			if err != nil || full || (retention >= 0 && c.now().Sub(original.Timestamp).Milliseconds() > retention) {
 				c.expired = true
 				return err
 			}

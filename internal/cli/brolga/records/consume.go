@@ -59,7 +59,7 @@ func offsetFlag(into **int64) pflag.Value {
 }
 
 func reader(c action.Call, topic string, in records.Selection) (*records.Reader, error) {
-	if in.Since != nil && in.Until != nil && *in.Since > *in.Until ||
+	if (in.Since != nil && in.Until != nil && *in.Since > *in.Until) ||
 		flagtype.ValueOr(in.Offset, 0) > flagtype.ValueOr(in.UntilOffset, math.MaxInt64) {
 		return nil, native.Usagef("the range ends before it starts")
 	}
@@ -240,7 +240,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 	}
 	key, value := records.Decoded{Text: r.Key}, records.Decoded{Text: r.Value}
 	// A table shows the keys too, but must not fail where a pipe would succeed.
-	needsKey := s.JSON || s.format != nil || s.group != "" && s.selection.Filter+s.selection.Search != ""
+	needsKey := s.JSON || s.format != nil || (s.group != "" && s.selection.Filter+s.selection.Search != "")
 	var keyLacks, valueLacks string
 	if !s.selection.Raw {
 		value = s.readerOf[r.Topic].Decode(r, false)
@@ -250,7 +250,7 @@ func (s *consumer) print(r *kgo.Record) (more bool, err error) {
 		key = s.readerOf[r.Topic].Decode(r, true)
 		keyLacks = s.lackedSubject(r, key, true)
 	}
-	if needsKey && s.failed(key) || s.failed(value) {
+	if (needsKey && s.failed(key)) || s.failed(value) {
 		s.undecodable++
 		if s.group != "" {
 			return false, fmt.Errorf("the group stays at offset %d of partition %d of %s: %w", r.Offset, r.Partition, r.Topic, s.decodingError())

@@ -61,7 +61,7 @@ func (s *consumer) lackedSubject(r *kgo.Record, d records.Decoded, key bool) str
 	if key {
 		deserializer = s.selection.KeyDeserializer
 	}
-	if d.Text == nil || d.Problem != "" || deserializer != "" && deserializer != serde.Auto {
+	if d.Text == nil || d.Problem != "" || (deserializer != "" && deserializer != serde.Auto) {
 		return ""
 	}
 	subject := schema.TopicSubject(r.Topic, key)

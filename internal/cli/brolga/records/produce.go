@@ -173,7 +173,7 @@ func (p *producer) run(c action.Call, args []string) (err error) {
 		}
 	}
 	var result records.Produced
-	if p.value != nil || p.tombstone && p.key != nil {
+	if p.value != nil || (p.tombstone && p.key != nil) {
 		r := &kgo.Record{Value: p.value, Partition: records.AnyPartition}
 		if err = p.prepare(&parsedRecord{Record: r}); err == nil {
 			_, err = p.out.Write(c.Env.UntilGraceExpires(), []*kgo.Record{r}, &result)

@@ -161,7 +161,7 @@ func (s *serializer) serialize(r *kgo.Record, data *[]byte, was *records.Origina
 			"or to add the ID, --%[1]s-schema latest", s.part, s.subject)
 	}
 	*data, err = bytesFor(was, s.part, text)
-	if s.encoder == nil || err == nil && s.hasTopicSchema(r, was) {
+	if s.encoder == nil || (err == nil && s.hasTopicSchema(r, was)) {
 		return err
 	}
 	if *data, err = textFor(was, s.encoder, s.part, text); err != nil {

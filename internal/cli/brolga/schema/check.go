@@ -110,7 +110,7 @@ func (t *tool) check(subject, path string, f checkFlags) error {
 	} else {
 		result.print(t.env)
 	}
-	if !result.Compatible || result.Records != nil && result.Records.Unreadable > 0 {
+	if !result.Compatible || (result.Records != nil && result.Records.Unreadable > 0) {
 		return native.Exit(native.ExitFailure)
 	}
 	return err

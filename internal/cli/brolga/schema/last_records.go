@@ -58,7 +58,7 @@ func lastRecords(ctx context.Context, cluster *adminclient.Client, topic string,
 		}
 		slices.SortFunc(records, newestFirst)
 		tails = slices.DeleteFunc(tails, func(t *partitionTail) bool {
-			return t.next <= t.start || len(records) >= n && t.oldest != nil && newestFirst(t.oldest, records[n-1]) >= 0
+			return t.next <= t.start || (len(records) >= n && t.oldest != nil && newestFirst(t.oldest, records[n-1]) >= 0)
 		})
 	}
 	return records[:min(n, len(records))], nil

@@ -121,7 +121,7 @@ brolga schema get --id 7`,
 	}, func(args []string) (err error) {
 		var d schemaclient.Definition
 		switch byID := t.cli.Cmd.Flags().Changed("id"); {
-		case byID == (len(args) == 1) || byID && t.cli.Cmd.Flags().Changed("version"):
+		case byID == (len(args) == 1) || (byID && t.cli.Cmd.Flags().Changed("version")):
 			return native.Usagef("Specify either a subject or --id.")
 		case byID:
 			d, err = t.registry.Definition(t.ctx, schema.ID{Number: id}, "")

@@ -79,7 +79,7 @@ func (t *tool) listUnusable() error {
 		response, rejected := errors.AsType[*sr.ResponseError](err)
 		problem := "cannot be decoded or evolved"
 		switch {
-		case unreachable || rejected && response.StatusCode >= http.StatusInternalServerError:
+		case unreachable || (rejected && response.StatusCode >= http.StatusInternalServerError):
 			return err
 		case rejected && !schemaclient.IsNotFound(err):
 			problem = "could not be checked"

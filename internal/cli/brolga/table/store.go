@@ -40,7 +40,7 @@ func withConfigFlag(cmd *cobra.Command) *cobra.Command {
 func locate(c action.Call, topic string) (d manage.TableDescription, settings map[string]string, err error) {
 	d, err = manage.DescribeTable(c.Context(), c.Cluster.Kafka(), topic)
 	file, _ := c.Cmd.Flags().GetString("config")
-	if file == "" || err != nil && !adminapi.IsUnsupported(err) {
+	if file == "" || (err != nil && !adminapi.IsUnsupported(err)) {
 		return d, d.Settings.Configs, err
 	}
 	own, err := readSettings(file)

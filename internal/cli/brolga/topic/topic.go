@@ -187,7 +187,7 @@ func describeTopic(c action.Call, name string, allConfigs bool) (any, error) {
 	}
 	for _, entry := range list.Configs {
 		isRetention := slices.Contains([]string{"cleanup.policy", "retention.ms", "retention.bytes"}, entry.Name)
-		if allConfigs || entry.Source == "topic" || isRetention && c.Wide() {
+		if allConfigs || entry.Source == "topic" || (isRetention && c.Wide()) {
 			configs[entry.Name] = entry.Value
 			configRows = append(configRows, action.Row(entry.Name, *cmp.Or(entry.Value, new("-")), entry.Source))
 		}

@@ -127,7 +127,7 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 		return joptsimple.Usage("With --producer you must specify a --topic")
 	case has(o.idempotent) && !has(o.producer):
 		return joptsimple.Usage("The --idempotent option is only available if --producer is set")
-	case has(o.consumer) && (!has(o.topic) || !has(o.group) || !has(o.producer) && (has(o.cluster) || has(o.transactionalID))):
+	case has(o.consumer) && (!has(o.topic) || !has(o.group) || (!has(o.producer) && (has(o.cluster) || has(o.transactionalID)))):
 		return joptsimple.Usage("With --consumer you must specify a --topic and a --group and no --cluster or " +
 			"--transactional-id option should be specified.")
 	}
@@ -152,7 +152,7 @@ func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
 		}
 	}
 	take(kmsg.ACLResourceTypeTopic, o.topic)
-	if kind == kmsg.ACLResourcePatternTypeLiteral && o.set.Has(o.cluster) || o.set.Has(o.idempotent) {
+	if (kind == kmsg.ACLResourcePatternTypeLiteral && o.set.Has(o.cluster)) || o.set.Has(o.idempotent) {
 		all = append(all, clusterPattern)
 	}
 	take(kmsg.ACLResourceTypeGroup, o.group)

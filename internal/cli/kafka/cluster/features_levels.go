@@ -53,7 +53,7 @@ func parseRelease(text string, unstable bool) (int16, error) {
 		name := releaseOf(level)
 		names = append(names, name)
 		release, _, _ := strings.Cut(name, "-")
-		if name == text || release == short && stable {
+		if name == text || (release == short && stable) {
 			found = level
 		}
 	}

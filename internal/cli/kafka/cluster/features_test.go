@@ -18,7 +18,7 @@ func TestFeatureLevel(t *testing.T) {
 		"group.version=1=2":    "Can't parse feature=level string group.version=1=2: unable to parse 1=2 as a short.",
 	} {
 		name, _, err := featureLevel(text)
-		if want == "" && (err != nil || name != "group.version") || want != "" && (err == nil || err.Error() != want) {
+		if (want == "" && (err != nil || name != "group.version")) || (want != "" && (err == nil || err.Error() != want)) {
 			t.Errorf("%q: %q, %v", text, name, err)
 		}
 	}

@@ -96,7 +96,7 @@ func TestParseDirectoryID(t *testing.T) {
 		"AAAAAAAAAAAAAAAAAAAAAAAAB": "Input string with prefix `AAAAAAAAAAAAAAAAAAAAAAAA` is too long to be decoded as a base64 UUID",
 	} {
 		_, err := parseDirectoryID(text)
-		if got := ""; err != nil && err.Error() != want || err == nil && got != want {
+		if got := ""; (err != nil && err.Error() != want) || (err == nil && got != want) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -12,7 +12,7 @@ func TestScramNeedsPassword(t *testing.T) {
 		"password=": "Password must not be empty", "iterations=4096,password=": "Password must not be empty", "password=a": "",
 	} {
 		_, err := scramUpsertion("u", "SCRAM-SHA-256", value)
-		if got := fmt.Sprint(err); want == "" && err != nil || want != "" && !strings.HasSuffix(got, want) {
+		if got := fmt.Sprint(err); (want == "" && err != nil) || (want != "" && !strings.HasSuffix(got, want)) {
 			t.Errorf("%s: %s, want %q", value, got, want)
 		}
 	}

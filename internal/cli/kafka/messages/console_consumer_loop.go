@@ -117,7 +117,7 @@ func (c *consoleConsumer) startPositions(
 		}
 	}
 	timestamp := c.conf.reset.EpochOffset().Offset
-	if len(unknown) == 0 || timestamp != adminclient.LatestOffset && timestamp != adminclient.EarliestOffset {
+	if len(unknown) == 0 || (timestamp != adminclient.LatestOffset && timestamp != adminclient.EarliestOffset) {
 		return offsets, nil
 	}
 	a := &adminclient.Client{Client: c.client, Timeout: adminclient.DefaultAPITimeout}

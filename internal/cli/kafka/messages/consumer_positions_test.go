@@ -55,7 +55,7 @@ func TestConsumerConfigErrors(t *testing.T) {
 	}
 	for policy, offset := range map[string]int64{"earliest": -2, "latest": -1, "by_duration:PT0S": 0} {
 		o, err := resetOffset(env, policy)
-		if err != nil || offset < 0 && o.EpochOffset().Offset != offset {
+		if err != nil || (offset < 0 && o.EpochOffset().Offset != offset) {
 			t.Errorf("%s: %v, %v", policy, o, err)
 		}
 	}

@@ -37,7 +37,7 @@ func TestProducerClasses(t *testing.T) {
 		{"interceptor.classes=com.example.Audit", "Ignoring interceptor.classes", 0, []int64{0, 0, 6}},
 	} {
 		code, stderr, counts := produce(c.property)
-		if code != c.code || !slices.Equal(counts, c.counts) || !strings.Contains(stderr, c.stderr) || c.stderr == "" && stderr != "" {
+		if code != c.code || !slices.Equal(counts, c.counts) || !strings.Contains(stderr, c.stderr) || (c.stderr == "" && stderr != "") {
 			t.Errorf("%s: exit code %d, records per partition %v, stderr %q", c.property, code, counts, stderr)
 		}
 	}

@@ -198,7 +198,7 @@ func matchingPartitions(a *adminclient.Client, filter partitionFilter, noInterna
 	}
 	var partitions []adminclient.TopicPartition
 	for _, topic := range resp.Topics {
-		if topic.Topic == nil || noInternal && topic.IsInternal {
+		if topic.Topic == nil || (noInternal && topic.IsInternal) {
 			continue
 		}
 		for _, p := range topic.Partitions {

@@ -36,10 +36,10 @@ func (r describeReport) text(topic *describedTopic) string {
 
 func (r describeReport) wanted(topic *describedTopic, p describedPartition) bool {
 	minISR := topic.minISR()
-	return r.set.Has(r.underReplicated) && p.replicationFactor() > len(p.isr) ||
-		r.set.Has(r.unavailable) && (p.leader < 0 || !slices.Contains(r.live, p.leader)) ||
-		r.set.Has(r.underMinISR) && (p.leader < 0 || len(p.isr) < minISR) ||
-		r.set.Has(r.atMinISR) && len(p.isr) == minISR
+	return (r.set.Has(r.underReplicated) && p.replicationFactor() > len(p.isr)) ||
+		(r.set.Has(r.unavailable) && (p.leader < 0 || !slices.Contains(r.live, p.leader))) ||
+		(r.set.Has(r.underMinISR) && (p.leader < 0 || len(p.isr) < minISR)) ||
+		(r.set.Has(r.atMinISR) && len(p.isr) == minISR)
 }
 
 func (d *describedTopic) hasOverrides() bool {

@@ -97,7 +97,7 @@ func (t *topicsTool) matchingTopics() ([]string, error) {
 	}
 	noInternal := t.set.Has(t.excludeInternal)
 	return slices.DeleteFunc(all, func(name string) bool {
-		return !keep(name) || noInternal && isInternalTopic(name)
+		return !keep(name) || (noInternal && isInternalTopic(name))
 	}), nil
 }
 

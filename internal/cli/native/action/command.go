@@ -70,7 +70,7 @@ func rejectEmptyFlags(c *native.Call) (err error) {
 func Given(c *native.Call, flags ...string) []string {
 	return slices.DeleteFunc(slices.Clone(flags), func(name string) bool {
 		f := c.Cmd.Flag(name)
-		return !f.Changed || f.Value.Type() == "bool" && f.Value.String() == "false"
+		return !f.Changed || (f.Value.Type() == "bool" && f.Value.String() == "false")
 	})
 }
 

@@ -124,10 +124,10 @@ func (c Cluster) mayActAsNode(ctx context.Context, name string) (bool, error) {
 	// An ACL for all users says nothing about this one.
 	isOwn := func(a adminapi.ACL) bool {
 		role, isRole := strings.CutPrefix(a.Principal, auth.RoleType+":")
-		return a.Principal == answer.Principal || isRole && slices.Contains(answer.Roles, role)
+		return a.Principal == answer.Principal || (isRole && slices.Contains(answer.Roles, role))
 	}
 	if !answer.Allowed {
 		return slices.ContainsFunc(answer.Conditional, isOwn), nil
 	}
-	return answer.Reason == adminapi.ReasonSuperUser || answer.Rule != nil && isOwn(*answer.Rule), nil
+	return answer.Reason == adminapi.ReasonSuperUser || (answer.Rule != nil && isOwn(*answer.Rule)), nil
 }

@@ -211,7 +211,7 @@ func (s *Store) Attribute(at time.Time, author Author, change Change, names []st
 		if e.At < now-attributionWindow {
 			break
 		}
-		if e.Cause == nil || (e.Kind == EventGroup) != (change == GroupDeleted) || e.Kind != EventGroup && e.Kind != EventTopic {
+		if e.Cause == nil || (e.Kind == EventGroup) != (change == GroupDeleted) || (e.Kind != EventGroup && e.Kind != EventTopic) {
 			continue
 		}
 		subjects := slices.Collect(maps.Keys(e.Counts))
@@ -284,7 +284,7 @@ func (l *eventLog) trim(now jsontype.Millis) {
 		l.all = slices.DeleteFunc(l.all, func(e *event) bool {
 			left--
 			routine := e.Kind == EventGroup || e.Kind == EventTopic || e.Kind == EventChange
-			if n <= maxEvents && weight <= maxEventWeight || routineOnly && (!routine || left < keepNewest) {
+			if (n <= maxEvents && weight <= maxEventWeight) || (routineOnly && (!routine || left < keepNewest)) {
 				return false
 			}
 			n, weight = n-1, weight-e.weight()

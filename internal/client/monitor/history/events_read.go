@@ -18,8 +18,8 @@ func (s *Store) Events(v *Viewer, now time.Time, q EventQuery) EventPage {
 	defer s.mu.Unlock()
 	oldest := millis(now.Add(-Retention))
 	for _, e := range slices.Backward(s.events.all) {
-		if e.At < oldest || q.Before > 0 && e.ID >= q.Before || q.Kind != "" && e.Kind != q.Kind ||
-			q.Topic != "" && e.Topic != q.Topic && e.Counts[q.Topic] == nil || q.Group != "" && e.Group != q.Group {
+		if e.At < oldest || (q.Before > 0 && e.ID >= q.Before) || (q.Kind != "" && e.Kind != q.Kind) ||
+			(q.Topic != "" && e.Topic != q.Topic && e.Counts[q.Topic] == nil) || (q.Group != "" && e.Group != q.Group) {
 			continue
 		}
 		shown, ok := e.render(v)
@@ -48,7 +48,7 @@ func (v *Viewer) seesSubject(topic string) bool {
 
 // render returns the part of an event that a viewer may see, or false if there is none.
 func (e *event) render(v *Viewer) (Event, bool) {
-	if e.Topic != "" && !v.Topic(e.Topic) || e.Group != "" && !v.Group(e.Group) || e.Restricted && !v.Everything {
+	if (e.Topic != "" && !v.Topic(e.Topic)) || (e.Group != "" && !v.Group(e.Group)) || (e.Restricted && !v.Everything) {
 		return Event{}, false
 	}
 	if e.Kind == EventController && !v.Describe {
@@ -57,7 +57,7 @@ func (e *event) render(v *Viewer) (Event, bool) {
 	shown := e.Event
 	switch {
 	case e.Author == nil:
-	case *e.Author == v.Author || v.Alter && v.Everything:
+	case *e.Author == v.Author || (v.Alter && v.Everything):
 		shown.User = e.Author.User
 	case e.Kind == EventChange:
 		return Event{}, false

@@ -86,7 +86,7 @@ func TestDamagedRecordsAreSkipped(t *testing.T) {
 			}
 			h := s.Cluster(alice(), at(20), time.Hour)
 			for j, rate := range h.RecordsIn {
-				if rate != Unknown && rate != float64(h.Times[j]-millis(epoch))/5000 || len(damaged) == len(intact) && len(h.Times) < 2 {
+				if (rate != Unknown && rate != float64(h.Times[j]-millis(epoch))/5000) || (len(damaged) == len(intact) && len(h.Times) < 2) {
 					t.Fatalf("damage at byte %d: got rates %v", i, h.RecordsIn)
 				}
 			}

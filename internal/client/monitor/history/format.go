@@ -181,8 +181,8 @@ func parseRecord(line []byte) (record, bool) {
 	if err != nil || uint32(want) != crc32.ChecksumIEEE(text) || json.Unmarshal(text, &r) != nil {
 		return record{}, false
 	}
-	if r.Point != nil && (r.Point.Since < 0 || r.Point.Since > r.Point.At) ||
-		r.Event != nil && slices.Contains(slices.Collect(maps.Values(r.Event.Counts)), nil) {
+	if (r.Point != nil && (r.Point.Since < 0 || r.Point.Since > r.Point.At)) ||
+		(r.Event != nil && slices.Contains(slices.Collect(maps.Values(r.Event.Counts)), nil)) {
 		return record{}, false
 	}
 	return r, true

@@ -119,9 +119,9 @@ func (k *Cluster) addBlockedGroups(
 			t, open := h.Transaction, max(time.Duration(h.OpenMs)*time.Millisecond, b.At.Sub(b.stable[p].since))
 			// For a transaction that ACLs may hide, OpenMs counts from its last record. It is not hanging while its producer writes.
 			mayHang := t != nil && t.Hanging() && (!t.MayBeHidden || h.OpenMs >= blockingAfter.Milliseconds())
-			due := mayHang || limit >= 0 && open > limit
+			due := mayHang || (limit >= 0 && open > limit)
 			startKnown := t != nil && !t.MayBeHidden
-			if !due && startKnown || !k.isWaiting(ctx, s, h) {
+			if (!due && startKnown) || !k.isWaiting(ctx, s, h) {
 				continue
 			}
 			if !due {

@@ -35,7 +35,7 @@ func (k *Cluster) BlockingTransactions(t *Transactions, e *Ends) map[clusterinfo
 	}
 	for _, s := range t.Open {
 		ms := t.At.UnixMilli() - s.Began
-		if s.Began < 0 || ms < blockingAfter.Milliseconds() && !s.Hanging() {
+		if s.Began < 0 || (ms < blockingAfter.Milliseconds() && !s.Hanging()) {
 			continue
 		}
 		for _, p := range s.Partitions {

@@ -187,7 +187,7 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 	if s.groups != nil {
 		for _, name := range s.groups.Names {
 			g := s.groups.Groups[name]
-			if g.At.IsZero() && g.err == nil || g.unavailable() && len(g.Commits) == 0 {
+			if (g.At.IsZero() && g.err == nil) || (g.unavailable() && len(g.Commits) == 0) {
 				sample.Known.Groups = false // its offsets have not been fetched
 			}
 			sample.Groups = append(sample.Groups, g.chartValues(previous.groups.Get(name), s.ends)...)
@@ -199,7 +199,7 @@ func (s snapshot) sampleSince(previous snapshot) history.Sample {
 // isNew reports whether a partition of t was created after m was requested.
 func isNew(m *clusterinfo.Metadata, t *clusterinfo.Topic, partition int) bool {
 	before := m.Topics[t.Name]
-	return before == nil || before.ID != t.ID || partition >= len(before.Partitions) && before.Problem == nil
+	return before == nil || before.ID != t.ID || (partition >= len(before.Partitions) && before.Problem == nil)
 }
 
 // recordRate returns the records appended to a topic per second since an earlier response, or history.Unknown.

@@ -20,7 +20,7 @@ type Staleness struct {
 
 // With returns the staleness of a value that is derived from both.
 func (s Staleness) With(other Staleness) Staleness {
-	if !s.Stale || other.Stale && other.Since.Before(s.Since) {
+	if !s.Stale || (other.Stale && other.Since.Before(s.Since)) {
 		return other
 	}
 	return s
@@ -119,7 +119,7 @@ func (f *Freshness) UserTopics() Staleness {
 
 // uniform reports whether all partitions have the same staleness, so that none has to be examined.
 func (f *Freshness) uniform() bool {
-	return f.meta == nil || len(f.meta.Degraded) == 0 && len(f.silent) == 0 && (f.ends == nil || !f.ends.failed)
+	return f.meta == nil || (len(f.meta.Degraded) == 0 && len(f.silent) == 0 && (f.ends == nil || !f.ends.failed))
 }
 
 // End returns the staleness of a partition's offsets and rate, or the zero value if it does not exist.
@@ -142,7 +142,7 @@ func (f *Freshness) GroupList() Staleness {
 
 // Commits returns the staleness of a group's state, members and committed offsets.
 func (f *Freshness) Commits(g *Group) Staleness {
-	if g.unavailable() || f.broker(g.Coordinator).Stale || f.age(f.k.Groups.SampledAt()).Stale || g.skipped && f.age(g.At).Stale {
+	if g.unavailable() || f.broker(g.Coordinator).Stale || f.age(f.k.Groups.SampledAt()).Stale || (g.skipped && f.age(g.At).Stale) {
 		return Staleness{true, g.At}
 	}
 	return Staleness{}

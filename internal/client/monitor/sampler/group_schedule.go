@@ -54,7 +54,7 @@ func (v *viewedGroups) recent(now time.Time) map[string]time.Time {
 // isActive reports whether a group has members, had some when it was last described, or has recently committed without any.
 func (s *Group) isActive() bool {
 	committing := !s.At.IsZero() && s.At.Sub(s.Progress.committed) < idleGroupInterval
-	return s.State != "Empty" && s.State != "Dead" || len(s.Members) > 0 || committing
+	return (s.State != "Empty" && s.State != "Dead") || len(s.Members) > 0 || committing
 }
 
 // dueGroups returns the groups that a poll should describe, the most urgent first.

@@ -287,7 +287,7 @@ func (k *Cluster) RespondingBootstrap() string {
 	var best *endpoint
 	if p := k.Probes.Newest.Load(); p != nil {
 		for _, address := range k.Bootstrap {
-			if e := p.endpoints[address]; e.responds() && (best == nil || best.noController && !e.noController) {
+			if e := p.endpoints[address]; e.responds() && (best == nil || (best.noController && !e.noController)) {
 				best = e
 			}
 		}

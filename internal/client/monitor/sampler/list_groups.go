@@ -35,7 +35,7 @@ func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
 	g.leaders = k.offsetsLeaders(ctx)
 	g.Incomplete = failed != nil ||
 		slices.ContainsFunc(g.leaders, func(id int32) bool { return !slices.Contains(responded, id) }) ||
-		prev.Incomplete && !slices.Equal(g.leaders, prev.leaders) // a new leader may not know of its election yet
+		(prev.Incomplete && !slices.Equal(g.leaders, prev.leaders)) // a new leader may not know of its election yet
 	for name, err := range missing {
 		k.Denials.Record(GroupDenial(name), g.At, err)
 		if err == nil {

@@ -63,7 +63,7 @@ func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, er
 		} else if !failure.Hidden(shard.Err) {
 			failed = shard.Err
 		}
-		if failure.Denied(b.Err) || m != nil && m.Partitions > 0 { // without partitions, an empty response proves nothing
+		if failure.Denied(b.Err) || (m != nil && m.Partitions > 0) { // without partitions, an empty response proves nothing
 			k.Denials.Record(key, k.Now(), b.Err)
 		}
 		d.Brokers[shard.Meta.NodeID] = b

@@ -213,7 +213,7 @@ func (p *Probe) observe(b clusterinfo.Broker) health.Broker {
 	o := health.Broker{ID: b.ID, Fenced: !b.Online}
 	e := p.endpoints[b.Address()]
 	switch {
-	case e == nil || e.forbidden() || !b.Online && e.id != b.ID:
+	case e == nil || e.forbidden() || (!b.Online && e.id != b.ID):
 	case e.err != nil:
 		o.Failure = classify(e.address, e.err)
 		o.SeenByController = b.Online && p.lastFetch(b.ID).Sub(e.failingSince) > fetchSlack

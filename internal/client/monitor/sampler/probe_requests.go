@@ -73,7 +73,7 @@ func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 		})
 	}
 	age := started.Sub(e.storeAt)
-	if e.id != unknownBroker && (age >= time.Minute || e.store != nil && (age >= slowProbeInterval || e.testingStore)) {
+	if e.id != unknownBroker && (age >= time.Minute || (e.store != nil && (age >= slowProbeInterval || e.testingStore))) {
 		_ = attempt(ctx, false, func(ctx context.Context) error { return e.readStorageStatus(ctx, k) }) // the last sample expires
 	}
 	e.checkController(ctx, k, hadController)

@@ -135,7 +135,7 @@ func (s *Group) confirm(found health.Group) health.Group {
 	found.Members, found.Clients = s.MemberCount(), s.clients()
 	found.Waits = slices.DeleteFunc(slices.Clone(found.Waits), func(w health.Wait) bool {
 		c, visible := s.Commits[clusterinfo.TopicPartition{Topic: w.Topic, Partition: w.Partition}]
-		return !visible || c.Offset >= w.End || w.Stopped > 0 && c.Offset > w.Committed
+		return !visible || c.Offset >= w.End || (w.Stopped > 0 && c.Offset > w.Committed)
 	})
 	return found
 }
@@ -166,7 +166,7 @@ func (s *Group) measure(was *Group, e *Ends) {
 		b, tracked := was.Progress.backlogs[p]
 		before, known := was.Commits[p]
 		ends := e.Get(p.Topic, p.Partition)
-		if ends.End < 0 || len(subscribed) > 0 && !subscribed[p.Topic] {
+		if ends.End < 0 || (len(subscribed) > 0 && !subscribed[p.Topic]) {
 			continue
 		}
 		if !was.At.IsZero() && (!known || c.Offset != before.Offset) {
@@ -178,7 +178,7 @@ func (s *Group) measure(was *Group, e *Ends) {
 		}
 		done, end := c.progress(ends.End)
 		id := e.meta.Topics[p.Topic].ID
-		continues := known && (!tracked || b.topicID == id && c.Offset >= before.Offset && end >= b.end && b.paced == c.paced())
+		continues := known && (!tracked || (b.topicID == id && c.Offset >= before.Offset && end >= b.end && b.paced == c.paced()))
 		if continues {
 			growth += max(0, end-done) - (b.end - b.done)
 		}

@@ -329,7 +329,7 @@ func simulate(t *testing.T, scenarios map[string]scenario) {
 					if warned && finding != late && finding != empty && finding != health.GroupAbandoned {
 						t.Fatalf("the warning has become %q after %d s", finding, s.now)
 					}
-					warned = warned || (finding == late || finding == empty) && s.group.Wait("") > limit*11/10
+					warned = warned || ((finding == late || finding == empty) && s.group.Wait("") > limit*11/10)
 					s.checkWaits(t, last)
 				}
 				slices.Sort(seen)

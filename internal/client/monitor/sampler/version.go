@@ -116,7 +116,7 @@ func guessRelease(apis *kmsg.ApiVersionsResponse) string {
 		kversion.FromString(name).EachMaxKeyVersion(func(key, version int16) {
 			before, existed := previous.LookupMaxKeyVersion(key)
 			supported, ok := broker.LookupMaxKeyVersion(key)
-			found = found || existed && ok && before < version && version <= supported
+			found = found || (existed && ok && before < version && version <= supported)
 		})
 		if found {
 			return name

@@ -88,8 +88,11 @@ func (k *Cluster) remoteViewer(ctx context.Context) *history.Viewer {
 	}
 	cluster := func(op auth.Operation) bool { return p.clusterOps&(1<<op) != 0 }
 	return &history.Viewer{
-		Topic:    func(name string) bool { return m != nil && m.Topics[name] != nil || p.topics[name].allowed },
-		Group:    func(name string) bool { s := g.Get(name); return s != nil && !s.At.IsZero() || p.groups[name].allowed },
+		Topic: func(name string) bool { return (m != nil && m.Topics[name] != nil) || p.topics[name].allowed },
+		Group: func(name string) bool {
+			s := g.Get(name)
+			return (s != nil && !s.At.IsZero()) || p.groups[name].allowed
+		},
 		Describe: cluster(auth.Describe), DescribeConfigs: cluster(auth.DescribeConfigs), Alter: cluster(auth.Alter),
 	}
 }

@@ -147,7 +147,7 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 	}
 	if d.registry == nil {
 		out.Problem = fmt.Sprintf("The data appears to use schema %s, but this cluster has no schema registry configured.", id)
-		return out, strength == explicit || strength == likely && (len(data.Bytes) != 16 || d.Strict && !isUUID(data.Bytes))
+		return out, strength == explicit || (strength == likely && (len(data.Bytes) != 16 || (d.Strict && !isUUID(data.Bytes))))
 	}
 	data.Subject = d.registry.SubjectOf(d.topic, key)
 	l, problem := d.find(lookupKey{id, data.Subject}, budgetKey{key, strength})
@@ -156,11 +156,11 @@ func (d *Decoder) Decode(r *kgo.Record, key, detect bool) (out Decoded, ok bool)
 		tried := d.lookups[lookupKey{id, data.Subject}]
 		out.Temporary = tried == nil || !tried.counted || schemaclient.IsOutage(tried.err)
 		unsettled := d.Strict && d.outage != "" && !id.IsGUID() && id.Number < maxLikelyID
-		return out, unsettled || strength == explicit || strength == likely && !isUUID(data.Bytes)
+		return out, unsettled || strength == explicit || (strength == likely && !isUUID(data.Bytes))
 	}
 	own := d.decodeWith(l, data, &out)
 	if out.Text == nil {
-		return out, strength == explicit || strength == likely && !isUUID(data.Bytes)
+		return out, strength == explicit || (strength == likely && !isUUID(data.Bytes))
 	}
 	// Every long between 2^24 and 2^32 starts with a small ID, and its last three bytes are often valid data.
 	return out, own || strength == explicit || len(data.Bytes) != 8
@@ -210,7 +210,7 @@ func (d *Decoder) find(k lookupKey, budget budgetKey) (found *lookup, problem st
 		clear(d.failed)
 	}
 	mayStart := d.waited < d.Wait && d.failed[budget] < budget.evidence.maxFailures()
-	if mayStart && (l == nil || l.counted && now.Sub(l.started) > retryAfter) {
+	if mayStart && (l == nil || (l.counted && now.Sub(l.started) > retryAfter)) {
 		if d.bytes += 1 << 10; d.bytes > maxDecoderBytes {
 			clear(d.lookups)
 			d.bytes = 0

@@ -59,7 +59,7 @@ func TestReadNamedTypeExplainsMistakes(t *testing.T) {
 		{"testdata/proto," + other, "shop.Order", "name only one"},
 	} {
 		_, err := ReadNamedType(strings.Split(c.paths, ","), c.message)
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s in %s: got %v, want %q", c.message, c.paths, err, c.want)
 		}
 	}

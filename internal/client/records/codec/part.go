@@ -59,7 +59,7 @@ func (d *Decoder) Part(r *kgo.Record, key bool, deserializer string) Part {
 	if key {
 		raw = r.Key
 	}
-	if raw == nil || !detects(deserializer) && deserializer != serde.Schema {
+	if raw == nil || (!detects(deserializer) && deserializer != serde.Schema) {
 		return Deserialize(raw, deserializer)
 	}
 	framed, ok := d.Decode(r, key, detects(deserializer))

@@ -159,7 +159,7 @@ func Explain(err error) error {
 	response, rejected := errors.AsType[*sr.ResponseError](err)
 	network, unreachable := errors.AsType[*url.Error](err)
 	switch text := Sentence(err.Error()); {
-	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) || unreachable && network.Timeout():
+	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) || (unreachable && network.Timeout()):
 		f.Status, f.Code, f.Message = http.StatusGatewayTimeout, failure.CodeTimedOut, "The schema registry did not respond in time."
 	case unreachable:
 		f.Message = "The schema registry is unavailable: " + wording.Clip(network.Err.Error(), 300) + "."

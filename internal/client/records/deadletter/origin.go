@@ -116,6 +116,6 @@ func number(b []byte, size int) int64 {
 func Without(headers []kgo.RecordHeader) []kgo.RecordHeader {
 	f, ok := latest(headers)
 	return slices.DeleteFunc(slices.Clone(headers), func(h kgo.RecordHeader) bool {
-		return ok && (strings.HasPrefix(h.Key, f.prefix) || f.more != "" && strings.HasPrefix(h.Key, f.more))
+		return ok && (strings.HasPrefix(h.Key, f.prefix) || (f.more != "" && strings.HasPrefix(h.Key, f.more)))
 	})
 }

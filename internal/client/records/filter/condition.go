@@ -138,7 +138,7 @@ type truthNode struct{ a operand }
 func (n truthNode) test(r *Record) (bool, error) {
 	hit := false
 	err := n.a.each(r, func(v value) bool {
-		hit = v.kind == boolean && v.bool || v.kind == textual && v.text == "true"
+		hit = (v.kind == boolean && v.bool) || (v.kind == textual && v.text == "true")
 		return !hit
 	})
 	return hit, err

@@ -87,7 +87,7 @@ func (s *scanner) walkObject(path []step, fn func([]byte) bool) (more bool, err 
 func (s *scanner) walkArray(path []step, fn func([]byte) bool) (more bool, err error) {
 	more = true
 	err = s.elements(']', func(n int) error {
-		if !more || path[0].index != anyIndex && path[0].index != n {
+		if !more || (path[0].index != anyIndex && path[0].index != n) {
 			return s.skip()
 		}
 		var err error
@@ -225,7 +225,7 @@ func unquote(quoted []byte) string {
 func LooksLikeJSON(b []byte) bool {
 	s := &scanner{b: b}
 	s.space()
-	if s.i >= len(b) || b[s.i] != '{' && b[s.i] != '[' || !utf8.Valid(b) {
+	if s.i >= len(b) || (b[s.i] != '{' && b[s.i] != '[') || !utf8.Valid(b) {
 		return false
 	}
 	if s.skip() != nil {

@@ -49,7 +49,7 @@ func lex(src string) ([]token, error) {
 			}
 			all = append(all, t)
 			i += t.len
-		case c >= '0' && c <= '9' || c == '-' && i+1 < len(r) && r[i+1] >= '0' && r[i+1] <= '9':
+		case (c >= '0' && c <= '9') || (c == '-' && i+1 < len(r) && r[i+1] >= '0' && r[i+1] <= '9'):
 			t, err := lexNumber(r, i)
 			if err != nil {
 				return nil, err
@@ -112,7 +112,8 @@ func lexText(r []rune, from int) (token, error) {
 func lexNumber(r []rune, from int) (token, error) {
 	i := from + 1
 	for i < len(r) &&
-		(unicode.IsDigit(r[i]) || strings.ContainsRune(".eE_", r[i]) || strings.ContainsRune("+-", r[i]) && strings.ContainsRune("eE", r[i-1])) {
+		(unicode.IsDigit(r[i]) || strings.ContainsRune(".eE_", r[i]) ||
+			(strings.ContainsRune("+-", r[i]) && strings.ContainsRune("eE", r[i-1]))) {
 		i++
 	}
 	text := strings.ReplaceAll(string(r[from:i]), "_", "")

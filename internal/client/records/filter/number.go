@@ -76,7 +76,7 @@ func scanNumber(b []byte, i int) (int, bool) {
 		i++
 	}
 	n := digits(b, i)
-	if n == i || b[i] == '0' && n > i+1 {
+	if n == i || (b[i] == '0' && n > i+1) {
 		return i, false
 	}
 	i = n

@@ -69,7 +69,7 @@ func (n orNode) test(r *Record) (bool, error) {
 	if err2 == nil && b {
 		return true, nil
 	}
-	if errors.Is(err, ErrUndecoded) || err != nil && !IsUndecided(err2) {
+	if errors.Is(err, ErrUndecoded) || (err != nil && !IsUndecided(err2)) {
 		return false, err
 	}
 	return false, err2
@@ -118,7 +118,7 @@ func Anywhere(text string) *Program {
 }
 
 func (n anywhereNode) occursIn(b []byte) bool {
-	return containsFold(b, n.lower) || n.binary != nil && bytes.Contains(b, n.binary) && !serde.IsText(b)
+	return containsFold(b, n.lower) || (n.binary != nil && bytes.Contains(b, n.binary) && !serde.IsText(b))
 }
 
 // And returns a program that matches if both a and b match. A nil program matches everything.

@@ -105,7 +105,7 @@ func TestRangeIsCompleteOrFails(t *testing.T) {
 			got, err := (&Reader{Topic: topic, Patience: 5 * time.Second}).ReadAll(t.Context(), Position{End: 10})
 			failed, _ := errors.AsType[*failure.ReadError](err)
 			switch {
-			case !errors.Is(err, c.err) || err != nil && failed.Offset != 5 || topic.refreshes != c.refreshes:
+			case !errors.Is(err, c.err) || (err != nil && failed.Offset != 5) || topic.refreshes != c.refreshes:
 				t.Errorf("%s: %v after %d refreshes", name, err, topic.refreshes)
 			case err == nil && (len(got) != 2 || got[0].Offset != 4 || got[1].Offset != 8):
 				t.Errorf("%s: %d records", name, len(got))

@@ -37,7 +37,7 @@ func candidates(data []byte) []builtin {
 		names = append(names, MessagePack)
 	}
 	major := data[0] >> 5
-	if major == cborMap || len(data) > 3 && string(data[:3]) == cborMagic {
+	if major == cborMap || (len(data) > 3 && string(data[:3]) == cborMagic) {
 		names = append(names, CBOR)
 	}
 	if len(data) == 16 && data[8]>>6 == 0b10 { // the variant of RFC 9562

@@ -105,7 +105,7 @@ func FuzzDeserialize(f *testing.F) {
 			d, _ := Lookup(name)
 			v, err := d.Deserialize(data)
 			structured := v.Format == MessagePack || v.Format == CBOR
-			if err == nil && (!utf8.Valid(v.Text) || structured && !json.Valid(v.Text)) {
+			if err == nil && (!utf8.Valid(v.Text) || (structured && !json.Valid(v.Text))) {
 				t.Errorf("%s(%x) = %q", name, data, v.Text)
 			}
 		}

@@ -73,7 +73,7 @@ func promotable(reader, writer string) bool {
 func namesMatch(reader, writer *node, budget *limit.Budget) bool {
 	_, r := splitName(reader.name)
 	_, w := splitName(writer.name)
-	return r == w || budget.Spend(len(reader.aliases)/8) && slices.Contains(reader.aliases, writer.name)
+	return r == w || (budget.Spend(len(reader.aliases)/8) && slices.Contains(reader.aliases, writer.name))
 }
 
 // writerFields returns the fields of writer that have the name or one of the aliases of f.

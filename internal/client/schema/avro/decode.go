@@ -82,8 +82,8 @@ func (in *input) scalar(n *node) (number int64, b []byte, err error) {
 		}
 	case "int", "long", "enum":
 		number, err = in.long()
-		if err == nil && (n.kind == "int" && number != int64(int32(number)) ||
-			n.kind == "enum" && (number < 0 || number >= int64(len(n.symbols)))) {
+		if err == nil && ((n.kind == "int" && number != int64(int32(number))) ||
+			(n.kind == "enum" && (number < 0 || number >= int64(len(n.symbols))))) {
 			err = fmt.Errorf("%d is out of range for %s", number, n.label())
 		}
 	case "float":
@@ -229,7 +229,7 @@ func (d *decoder) union(n *node) error {
 	if err != nil {
 		return err
 	}
-	if d.plain && (!d.exact || n.onlyBranch() != nil) || branch.kind == "null" {
+	if (d.plain && (!d.exact || n.onlyBranch() != nil)) || branch.kind == "null" {
 		return d.value(branch)
 	}
 	d.out = jsontree.AppendKey(append(d.out, '{'), branch.label())

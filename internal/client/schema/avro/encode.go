@@ -62,12 +62,12 @@ func accepts(n *node, v *jsontree.Value) bool {
 		return v.Kind == jsontree.Bool
 	case "int", "long":
 		layout, _ := n.temporal()
-		return v.Kind == jsontree.Number || v.Kind == jsontree.String && layout != ""
+		return v.Kind == jsontree.Number || (v.Kind == jsontree.String && layout != "")
 	case "float", "double":
 		return v.Kind == jsontree.Number || slices.Contains([]string{"NaN", "Infinity", "-Infinity"}, v.Str())
 	case "bytes", "fixed":
 		_, _, decimal := n.decimal()
-		return v.Kind == jsontree.String || v.Kind == jsontree.Number && decimal
+		return v.Kind == jsontree.String || (v.Kind == jsontree.Number && decimal)
 	case "string", "enum":
 		return v.Kind == jsontree.String
 	case "array":
@@ -143,7 +143,7 @@ func (e *encoder) integer(n *node, v *jsontree.Value) error {
 			return fmt.Errorf("expected a number or a %s such as %s, found %s", n.logicalType(), exampleTime().Format(layout), v.Describe())
 		}
 	}
-	if !ok || n.kind == "int" && number != int64(int32(number)) {
+	if !ok || (n.kind == "int" && number != int64(int32(number))) {
 		return mismatch(n, v)
 	}
 	e.out = binary.AppendVarint(e.out, number)
@@ -256,7 +256,7 @@ func (e *encoder) branch(n *node, v *jsontree.Value) error {
 		if err != nil {
 			e.out = e.out[:start]
 			e.budget.Spend(10)
-			if first == nil || errors.Is(err, limit.ErrExceeded) && !errors.Is(first, limit.ErrExceeded) {
+			if first == nil || (errors.Is(err, limit.ErrExceeded) && !errors.Is(first, limit.ErrExceeded)) {
 				first = err
 			}
 		}
@@ -272,7 +272,7 @@ func (e *encoder) branch(n *node, v *jsontree.Value) error {
 	for _, kinds := range [][]string{nil, {"double"}, {"float"}} {
 		for i, branch := range n.branches {
 			rounds := branch.kind == "double" || branch.kind == "float"
-			if (kinds == nil && !rounds || slices.Contains(kinds, branch.kind)) && e.budget.Err() == nil && accepts(branch, v) && try(i, v) {
+			if ((kinds == nil && !rounds) || slices.Contains(kinds, branch.kind)) && e.budget.Err() == nil && accepts(branch, v) && try(i, v) {
 				return nil
 			}
 		}

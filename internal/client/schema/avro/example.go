@@ -94,7 +94,7 @@ func exampleScalar(n *node) string {
 		text, _ := formatLogical(n, 0, []byte{0})
 		return text
 	}
-	if n.binaryUUID() || n.kind == "string" && n.logicalType() == "uuid" {
+	if n.binaryUUID() || (n.kind == "string" && n.logicalType() == "uuid") {
 		return `"00000000-0000-4000-8000-000000000000"`
 	}
 	switch n.kind {

@@ -21,7 +21,7 @@ func (n *node) logicalType() string { return n.source.Get("logicalType").Str() }
 
 // decimal returns the parameters of a valid decimal type. The specification says to ignore an invalid one.
 func (n *node) decimal() (precision, scale int, ok bool) {
-	if n.logicalType() != "decimal" || n.kind != "bytes" && n.kind != "fixed" || n.size > maxDecimalSize {
+	if n.logicalType() != "decimal" || (n.kind != "bytes" && n.kind != "fixed") || n.size > maxDecimalSize {
 		return 0, 0, false
 	}
 	precision, _ = strconv.Atoi(n.source.Get("precision").Describe())
@@ -31,7 +31,7 @@ func (n *node) decimal() (precision, scale int, ok bool) {
 			return 0, 0, false
 		}
 	}
-	if precision > math.MaxInt32 || n.kind == "fixed" && float64(precision) > math.Log10(2)*float64(8*n.size-1) {
+	if precision > math.MaxInt32 || (n.kind == "fixed" && float64(precision) > math.Log10(2)*float64(8*n.size-1)) {
 		return 0, 0, false
 	}
 	return precision, scale, precision > 0 && scale >= 0 && scale <= min(precision, limit.NumberLength/2)
@@ -85,7 +85,7 @@ func formatLogical(n *node, number int64, b []byte) (string, bool) {
 		return `"` + formatUUID(b) + `"`, true
 	}
 	layout, unit := n.temporal()
-	if layout == "" || layout == timeLayout && (number < 0 || number >= int64(24*time.Hour/unit)) {
+	if layout == "" || (layout == timeLayout && (number < 0 || number >= int64(24*time.Hour/unit))) {
 		return "", false
 	}
 	t := time.Unix(number*int64(unit/time.Second), 0)
@@ -117,7 +117,7 @@ func parseTemporal(text, layout string, unit time.Duration) (int64, bool) {
 func parseDecimal(n *node, v *jsontree.Value) ([]byte, error) {
 	precision, scale, _ := n.decimal()
 	b, ok := rows.Decimal{Precision: precision, Scale: scale}.Unscaled(v.Text, n.size)
-	if !ok || n.kind == "fixed" && len(b) > n.size {
+	if !ok || (n.kind == "fixed" && len(b) > n.size) {
 		return nil, fmt.Errorf("%s does not fit a decimal with precision %d and scale %d", v.Describe(), precision, scale)
 	}
 	return b, nil

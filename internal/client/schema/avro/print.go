@@ -139,7 +139,7 @@ func (p *printer) node(n *node, namespace string) {
 		p.raw("}")
 	case p.shallow:
 		p.string(n.name)
-	case p.defined[n] || n.imported && !p.resolved:
+	case p.defined[n] || (n.imported && !p.resolved):
 		// A name without a namespace is also looked up in the null namespace, so Java writes no leading dot.
 		name := relativeName(n.name, namespace)
 		if name[0] == '.' && p.named[namespace+name] == nil {

@@ -120,7 +120,7 @@ func (r *resolver) match(reader, writer *node) (*node, error) {
 		if reader.kind == "union" && (c.kind == "enum" || c.kind == "fixed") && !r.sameFullName(c, writer) {
 			continue
 		}
-		if best == nil && (c.kind == writer.kind && namesMatch(c, writer, &r.budget) || promotable(c.kind, writer.kind)) {
+		if best == nil && ((c.kind == writer.kind && namesMatch(c, writer, &r.budget)) || promotable(c.kind, writer.kind)) {
 			best = c
 		}
 	}
@@ -137,7 +137,7 @@ func (r *resolver) match(reader, writer *node) (*node, error) {
 
 // sameFullName reports whether the writer's full name is the reader's name or one of its aliases.
 func (r *resolver) sameFullName(reader, writer *node) bool {
-	return reader.name == writer.name || r.budget.Spend(len(reader.aliases)/8) && slices.Contains(reader.aliases, writer.name)
+	return reader.name == writer.name || (r.budget.Spend(len(reader.aliases)/8) && slices.Contains(reader.aliases, writer.name))
 }
 
 func (r *resolver) record(reader, writer *node) error {

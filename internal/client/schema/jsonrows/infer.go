@@ -219,7 +219,7 @@ func infer(text []byte, preferDecimal bool) (column.Kind, column.Value, error) {
 // inferNumber chooses a double unless that would round an integer. With preferDecimal, every integer that fits is a decimal.
 func inferNumber(text string, preferDecimal bool) (column.Kind, column.Value, error) {
 	double, err := parseFloat(text, 64)
-	if err != nil || math.Abs(double.Float) < maxExactInteger && !preferDecimal {
+	if err != nil || (math.Abs(double.Float) < maxExactInteger && !preferDecimal) {
 		return column.Double, double, err
 	}
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && (preferDecimal || n > maxExactInteger || n < -maxExactInteger) {

@@ -140,7 +140,7 @@ func (c *checker) compare(r, w *shape, types typeSet) []problem {
 			if len(problems) == 0 {
 				return nil
 			}
-			if closest == nil || part.form == r.form && !w.explicit {
+			if closest == nil || (part.form == r.form && !w.explicit) {
 				closest = problems
 			}
 		}
@@ -181,7 +181,7 @@ func (c *checker) valid(s *lib.Schema, v any) (valid, known bool) {
 // values checks a writer that has a finite set of values, by validating each one.
 func (c *checker) values(r, w *shape, types typeSet) []problem {
 	for _, value := range enumValues(w.schema) {
-		if written, known := c.valid(w.schema, value); !written && known || typeOf(value)&types == 0 {
+		if written, known := c.valid(w.schema, value); (!written && known) || typeOf(value)&types == 0 {
 			continue
 		}
 		if read, known := c.valid(r.schema, value); read && known {
@@ -249,7 +249,7 @@ func (c *checker) alternatives(r, w *shape, types typeSet) []problem {
 func (c *checker) union(r, w *shape, types typeSet) []problem {
 	for t := typeSet(1); t <= types; t <<= 1 {
 		if t&types != 0 && !slices.ContainsFunc(r.parts, func(part *shape) bool {
-			return !c.budget.Spend(1) || part.types&t != 0 && len(c.check(part, w, t)) == 0
+			return !c.budget.Spend(1) || (part.types&t != 0 && len(c.check(part, w, t)) == 0)
 		}) {
 			return fail("TYPE_CHANGED")
 		}
@@ -279,7 +279,7 @@ func (c *checker) conjunction(r, w *shape, types typeSet) (problems []problem) {
 
 func (c *checker) negated(r, w *shape, types typeSet) []problem {
 	excluded := c.shapeOf(r.schema.Not)
-	if excluded.types&types == 0 || w.form == negation && len(c.check(c.shapeOf(w.schema.Not), excluded, types)) == 0 {
+	if excluded.types&types == 0 || (w.form == negation && len(c.check(c.shapeOf(w.schema.Not), excluded, types)) == 0) {
 		return nil
 	}
 	return []problem{{"NOT_TYPE_EXTENDED", "/not"}}

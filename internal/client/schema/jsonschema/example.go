@@ -97,7 +97,7 @@ func (g *generator) valid(all []*lib.Schema, v any) bool {
 	}
 	return !slices.ContainsFunc(all, func(s *lib.Schema) bool {
 		g.unsupported = nil
-		return g.validate(s, v) != nil && g.unsupported == nil || g.budget.Err() != nil
+		return (g.validate(s, v) != nil && g.unsupported == nil) || g.budget.Err() != nil
 	})
 }
 

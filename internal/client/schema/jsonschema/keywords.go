@@ -68,7 +68,7 @@ func numbers(r, w *lib.Schema) (problems []problem) {
 	bound := func(keyword, name string, sign int, read, written, other *big.Rat, otherMayEqual bool) {
 		switch {
 		case read == nil, written != nil && read.Cmp(written)*sign >= 0:
-		case other != nil && (read.Cmp(other)*sign > 0 || otherMayEqual && read.Cmp(other) == 0):
+		case other != nil && (read.Cmp(other)*sign > 0 || (otherMayEqual && read.Cmp(other) == 0)):
 		case written == nil:
 			problems = append(problems, problem{name + "_ADDED", "/" + keyword})
 		case sign > 0:

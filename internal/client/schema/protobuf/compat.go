@@ -176,7 +176,7 @@ func (c *checker) field(read, written protoreflect.FieldDescriptor) string {
 		return "FIELD_NAMED_TYPE_CHANGED"
 	case family(read.Kind()) != family(written.Kind()):
 		return "FIELD_SCALAR_KIND_CHANGED"
-	case numeric(read) && read.Cardinality() != written.Cardinality() && (labeled(read) && labeled(written) || written.IsPacked()):
+	case numeric(read) && read.Cardinality() != written.Cardinality() && ((labeled(read) && labeled(written)) || written.IsPacked()):
 		return "FIELD_NUMERIC_LABEL_CHANGED"
 	case read.Cardinality() == protoreflect.Required && written.Cardinality() != protoreflect.Required:
 		return "REQUIRED_FIELD_ADDED"

@@ -78,7 +78,7 @@ func standardize(text string) string {
 			continue
 		}
 		quoted := token[0] == '"' || token[0] == '\''
-		reserving = token != ";" && (reserving || previous == "reserved" && (quoted || numberPattern().MatchString(token)))
+		reserving = token != ";" && (reserving || (previous == "reserved" && (quoted || numberPattern().MatchString(token))))
 		replacement := token
 		switch {
 		case quoted: // Wire drops the backslash of an unknown escape, and allows line breaks

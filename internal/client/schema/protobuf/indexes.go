@@ -88,7 +88,7 @@ func (s *Schema) CountsMapEntries() bool { return countsEntries(s.file.Messages(
 func countsEntries(messages protoreflect.MessageDescriptors) bool {
 	preceded := false
 	for _, m := range all(messages) {
-		if preceded && addressable(m) || countsEntries(m.Messages()) {
+		if (preceded && addressable(m)) || countsEntries(m.Messages()) {
 			return true
 		}
 		preceded = preceded || m.IsMapEntry()

@@ -65,7 +65,7 @@ func checkText(text string, budget *limit.Budget) error {
 }
 
 func wordByte(c byte) bool {
-	return c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+	return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }
 
 // chargeNames charges the cost of linking a file. Every element stores its full name, and a reference is looked up in

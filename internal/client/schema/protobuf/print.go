@@ -179,7 +179,7 @@ func (p *printer) definitions(messages protoreflect.MessageDescriptors, enums pr
 	groups := groupsOf(fields)
 	explicit := p.explicitEntries(messages, groups)
 	written := slices.DeleteFunc(all(messages), func(m protoreflect.MessageDescriptor) bool {
-		return groups[m] || m.IsMapEntry() && m.Index() >= explicit
+		return groups[m] || (m.IsMapEntry() && m.Index() >= explicit)
 	})
 	p.section(len(written) + enums.Len())
 	for _, message := range written {
@@ -344,7 +344,7 @@ func (p *printer) shadowed(name string, inner, outer protoreflect.FullName, incl
 		candidate := scope.Append(protoreflect.Name(name))
 		found, _ := p.files.FindDescriptorByName(candidate)
 		field, isField := found.(protoreflect.FieldDescriptor)
-		if p.packages[candidate] || p.symbols[candidate] != nil || found != nil && (!isField || includeFields || field.IsExtension()) {
+		if p.packages[candidate] || p.symbols[candidate] != nil || (found != nil && (!isField || includeFields || field.IsExtension())) {
 			return true
 		}
 	}

@@ -71,7 +71,7 @@ func numeric(field protoreflect.FieldDescriptor) bool {
 
 // accepts reports whether a field can be read from a value of the given wire type.
 func accepts(field protoreflect.FieldDescriptor, typ protowire.Type) bool {
-	return typ == wireType(field.Kind()) || typ == protowire.BytesType && field.IsList() && numeric(field)
+	return typ == wireType(field.Kind()) || (typ == protowire.BytesType && field.IsList() && numeric(field))
 }
 
 func (s *scanner) field(m protoreflect.MessageDescriptor, number protowire.Number) protoreflect.FieldDescriptor {
@@ -178,7 +178,7 @@ func (s *scanner) value(read, written protoreflect.FieldDescriptor, number proto
 		s.budget.Spend(size / 64) // each enclosing group has read these bytes to find its end
 		data, _ = protowire.ConsumeGroup(number, data)
 	}
-	if read != nil && (!accepts(read, typ) || written != nil && !sameEncoding(read, written)) {
+	if read != nil && (!accepts(read, typ) || (written != nil && !sameEncoding(read, written))) {
 		if written == nil {
 			return 0, fmt.Errorf("a value of wire type %d cannot be read as %s", typ, describe(read))
 		}
@@ -275,8 +275,8 @@ func integer(kind protoreflect.Kind, raw uint64) string {
 // sameEncoding reports whether the bytes of one field mean the same to another. A bytes field can hold a message.
 func sameEncoding(a, b protoreflect.FieldDescriptor) bool {
 	x, y := a.Kind(), b.Kind()
-	return family(x) == family(y) || x == protoreflect.BytesKind && y == protoreflect.MessageKind ||
-		x == protoreflect.MessageKind && y == protoreflect.BytesKind
+	return family(x) == family(y) || (x == protoreflect.BytesKind && y == protoreflect.MessageKind) ||
+		(x == protoreflect.MessageKind && y == protoreflect.BytesKind)
 }
 
 // family returns one representative of each set of types that Protobuf's language guide calls compatible.

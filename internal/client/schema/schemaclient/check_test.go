@@ -83,7 +83,7 @@ func TestConsumerGroupsWithFailedDescription(t *testing.T) {
 			}
 			defer admin.Close()
 			got, err := ConsumerGroups(t.Context(), admin, "orders")
-			if !errors.Is(err, want) || err == nil && !slices.Equal(got, []string{"billing"}) {
+			if !errors.Is(err, want) || (err == nil && !slices.Equal(got, []string{"billing"})) {
 				t.Errorf("got %v, %v; want the error %v, or else the group billing", got, err, want)
 			}
 		})

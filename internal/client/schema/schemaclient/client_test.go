@@ -45,7 +45,7 @@ func TestConcurrentCallersShareASchema(t *testing.T) {
 			}
 			close(ready)
 			synctest.Wait()
-			if got[1] == nil || !firstGivesUp && got[0] != got[1] {
+			if got[1] == nil || (!firstGivesUp && got[0] != got[1]) {
 				t.Errorf("if the first caller gives up (%v), the callers get %p and %p", firstGivesUp, got[0], got[1])
 			}
 		})

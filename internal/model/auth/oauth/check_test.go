@@ -211,7 +211,7 @@ func FuzzTokens(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, token string) {
-		if user, _, err := c.Check(token); err == nil && (user.Name == "" || !verifies(r.Public(), token) && !verifies(e.Public(), token)) {
+		if user, _, err := c.Check(token); err == nil && (user.Name == "" || (!verifies(r.Public(), token) && !verifies(e.Public(), token))) {
 			t.Errorf("%q logs in as %q", token, user.Name)
 		}
 		if user, untilMs, err := u.Check(token); err == nil && (user.Name == "" || untilMs <= at.UnixMilli()) {

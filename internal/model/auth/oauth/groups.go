@@ -36,7 +36,7 @@ func principalOf(claims map[string]any, userClaim, groupsClaim string) (auth.Pri
 func groupNames(claims map[string]any, claim string) ([]string, error) {
 	// OpenID Connect's distributed claims, and Microsoft Entra's marker for a user with too many groups.
 	distributed, _ := claims["_claim_names"].(map[string]any)
-	if distributed[claim] != nil || claim == "groups" && claims["hasgroups"] != nil {
+	if distributed[claim] != nil || (claim == "groups" && claims["hasgroups"] != nil) {
 		return nil, errors.New("the provider left the groups out of the token; configure it to send only those that the cluster uses")
 	}
 	switch value := claims[claim].(type) {

@@ -224,7 +224,7 @@ func TestUnsafeSettingsAreRejected(t *testing.T) {
 		if err == nil {
 			end()
 		}
-		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
+		if (err == nil) != (tc.want == "") || (err != nil && !strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%v %v: %v, want %q", tc.values, tc.options, err, tc.want)
 		}
 	}

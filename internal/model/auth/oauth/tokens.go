@@ -111,7 +111,7 @@ func (t *Tokens) retrieve(ctx context.Context, retry bool) (string, error) {
 	for {
 		token, err := t.request(ctx)
 		var status *statusError
-		if err == nil || errors.As(err, &status) && status.code < 500 && status.code != http.StatusRequestTimeout {
+		if err == nil || (errors.As(err, &status) && status.code < 500 && status.code != http.StatusRequestTimeout) {
 			return token, err
 		}
 		if !retry || sched.Sleep(ctx, backoff.Next()) != nil {

@@ -43,7 +43,7 @@ kafka.clusters:
 		}
 		warnings, err := s.Check()
 		warned := strings.Join(warnings, "\n")
-		if strings.Join(got, " ") != c.want || err != nil || !strings.Contains(warned, c.warning) || c.warning == "" && warned != "" {
+		if strings.Join(got, " ") != c.want || err != nil || !strings.Contains(warned, c.warning) || (c.warning == "" && warned != "") {
 			t.Errorf("%s: got %s, %q, %v", c.environ, got, warnings, err)
 		}
 	}

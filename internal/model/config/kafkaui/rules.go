@@ -100,7 +100,7 @@ func (s Settings) Check() (warnings []string, _ error) {
 	for _, r := range s.rules() {
 		keys := undecided.find(r.match)
 		switch {
-		case len(keys) == 0 || r.unless != "" && s.has(r.unless):
+		case len(keys) == 0 || (r.unless != "" && s.has(r.unless)):
 			continue
 		case r.refuse != "":
 			return nil, fmt.Errorf("%s is not supported: %s", s[keys[0]], r.refuse)

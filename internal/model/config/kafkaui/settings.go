@@ -95,7 +95,7 @@ func (s Settings) NamesClusters() bool { return s.has(cluster + "BOOTSTRAPSERVER
 // Recognized reports whether there are settings that other programs are unlikely to have.
 func (s Settings) Recognized() bool {
 	return s.has(cluster+"|DYNAMICCONFIGENABLED=.|"+loginForm) || s["AUTHTYPE"].Source != "" ||
-		s.has("AUTHTYPE=(LDAP|OAUTH2)$") && s.has("SPRINGLDAP|AUTHOAUTH2")
+		(s.has("AUTHTYPE=(LDAP|OAUTH2)$") && s.has("SPRINGLDAP|AUTHOAUTH2"))
 }
 
 // Listener returns the URL on which a container that only runs the console listens.

@@ -53,7 +53,7 @@ func (f *field) defaultsToNil() bool {
 	case f.array:
 		return false
 	}
-	return f.kind == kindBytes && f.nullable.empty() || f.kind == kindString && f.pointer()
+	return (f.kind == kindBytes && f.nullable.empty()) || (f.kind == kindString && f.pointer())
 }
 
 // defaultLiteral returns the Go literal for a non-nil default.

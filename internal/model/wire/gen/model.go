@@ -162,7 +162,7 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 		}
 	}
 	f.external = f.kind == kindRecords && r.def.Type == "response"
-	f.errors = f.kind == kindInt16 && (!f.array && strings.HasSuffix(f.goName, "ErrorCode") || d.EntityType == "errorCode")
+	f.errors = f.kind == kindInt16 && ((!f.array && strings.HasSuffix(f.goName, "ErrorCode")) || d.EntityType == "errorCode")
 	return f, f.check()
 }
 

@@ -72,8 +72,8 @@ func loadJar(name string) ([]definition, error) {
 	defer jar.Close()
 	var found []definition
 	for _, f := range jar.File {
-		if path.Ext(f.Name) != ".json" || !strings.Contains(path.Dir(f.Name)+"/", "message/") &&
-			!strings.Contains(path.Dir(f.Name)+"/", "metadata/") {
+		if path.Ext(f.Name) != ".json" || (!strings.Contains(path.Dir(f.Name)+"/", "message/") &&
+			!strings.Contains(path.Dir(f.Name)+"/", "metadata/")) {
 			continue
 		}
 		d, err := loadDefinition(f)

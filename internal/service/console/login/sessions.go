@@ -127,7 +127,7 @@ func (s *sessions[V]) dropOldestLocked() {
 	}
 	var oldest *Session[V]
 	for _, n := range s.byToken {
-		if oldest == nil || count[n.User] > count[oldest.User] || count[n.User] == count[oldest.User] && n.until.Before(oldest.until) {
+		if oldest == nil || count[n.User] > count[oldest.User] || (count[n.User] == count[oldest.User] && n.until.Before(oldest.until)) {
 			oldest = n
 		}
 	}

@@ -88,7 +88,7 @@ func (p *Provider) Check() error {
 func (p *Provider) discover() (*endpoints, error) {
 	p.discovery.Lock()
 	defer p.discovery.Unlock()
-	if age := p.now().Sub(p.discoveredAt); age >= discoveryAge || p.discoveryErr != nil && age >= retryInterval {
+	if age := p.now().Sub(p.discoveredAt); age >= discoveryAge || (p.discoveryErr != nil && age >= retryInterval) {
 		p.discovered, p.discoveryErr = p.fetchEndpoints()
 		p.discoveredAt = p.now()
 	}
@@ -120,7 +120,7 @@ func (p *Provider) fetchEndpoints() (*endpoints, error) {
 	}
 	// The library's automatic detection would send a rejected code twice and report only the second error.
 	at.AuthStyle = oauth2.AuthStyleInHeader
-	if p.config.ClientSecret == "" || len(metadata.AuthMethods) > 0 && !slices.Contains(metadata.AuthMethods, "client_secret_basic") {
+	if p.config.ClientSecret == "" || (len(metadata.AuthMethods) > 0 && !slices.Contains(metadata.AuthMethods, "client_secret_basic")) {
 		at.AuthStyle = oauth2.AuthStyleInParams
 	}
 	scopes := slices.DeleteFunc(slices.Clone(p.config.Scopes), func(s string) bool { return s == oidc.ScopeOpenID })

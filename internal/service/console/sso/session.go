@@ -158,7 +158,7 @@ func (s *Session) renew(t tokens) (tokens, error) {
 		return t, err
 	}
 	renewed, err := p.readTokens(response, id, t)
-	if err == nil && (renewed.user != s.User || id != nil && id.Subject != s.subject) {
+	if err == nil && (renewed.user != s.User || (id != nil && id.Subject != s.subject)) {
 		err = errors.New("the refreshed token belongs to a different user")
 	}
 	if err != nil {

@@ -85,7 +85,7 @@ func (r Admin) level(ctx context.Context, subject string, params ...sr.Param) (v
 		Level view.Compatibility `json:"compatibilityLevel"`
 	}
 	err := r.Get(ctx, schemaclient.SettingPath("config", subject), &config, params...)
-	if schemaclient.IsNotFound(err) || !slices.Contains(config.Level.Values(), string(config.Level)) && err == nil {
+	if schemaclient.IsNotFound(err) || (!slices.Contains(config.Level.Values(), string(config.Level)) && err == nil) {
 		return "", nil
 	}
 	return config.Level, err

@@ -42,7 +42,7 @@ func TestSizes(t *testing.T) {
 	var s Sizes
 	for i := range int64(10_000) {
 		s.Add(i)
-		if b := bucketOf(i); upperBound(b) < i || b > 0 && upperBound(b-1) >= i {
+		if b := bucketOf(i); upperBound(b) < i || (b > 0 && upperBound(b-1) >= i) {
 			t.Fatalf("%d is in bucket %d, up to %d", i, b, upperBound(b))
 		}
 	}

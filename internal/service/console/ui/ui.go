@@ -53,7 +53,7 @@ func (p *Pages) Serve(w http.ResponseWriter, r *http.Request, name, prefix strin
 	if name != index && fs.ValidPath(name) && !compressed(name) && p.file(w, r, name, asset) {
 		return true
 	}
-	if asset || path.Ext(name) != "" && fs.ValidPath(name) && strings.Contains(path.Ext(name), "js") {
+	if asset || (path.Ext(name) != "" && fs.ValidPath(name) && strings.Contains(path.Ext(name), "js")) {
 		return false
 	}
 	return p.page(w, r, prefix)

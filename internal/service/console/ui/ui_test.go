@@ -69,7 +69,7 @@ func TestContentEncoding(t *testing.T) {
 			continue
 		}
 		if !ok || h.Get("Content-Encoding") != c.encoding || h.Get("Content-Type") != c.kind || h.Get("Cache-Control") != c.cache ||
-			c.body != "" && w.Body.String() != c.body {
+			(c.body != "" && w.Body.String() != c.body) {
 			t.Errorf("%s for %q: %v %q %v", c.path, c.accepts, ok, w.Body, h)
 		}
 	}

@@ -32,7 +32,7 @@ func (k *Cluster) ask(ctx context.Context, client *kgo.Client, q adminapi.Permis
 	for attempt := range len(seeds) + 1 { // the first attempt may only discover that its connection was closed
 		i := (first + attempt) % len(seeds)
 		answer, err = askBroker(ctx, seeds[i], q)
-		if errors.Is(err, errCannotEnforce) || err == nil && answer.Authorizer {
+		if errors.Is(err, errCannotEnforce) || (err == nil && answer.Authorizer) {
 			k.openAt.Store(nil)
 		} else if err == nil {
 			k.openAt.Store(new(k.o.Now()))

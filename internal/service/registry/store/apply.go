@@ -108,7 +108,7 @@ func (s *Store) apply(r *kgo.Record, d *decoded) error {
 			c.changedAt = r.Offset
 		}
 	}
-	if s.has(k) || k.kind == noopRecord && k.subject != "" {
+	if s.has(k) || (k.kind == noopRecord && k.subject != "") {
 		s.recharge(k, chargeOf(k, raw))
 	}
 	return nil

@@ -81,7 +81,7 @@ func (k key) append(b []byte) []byte {
 
 // parseObject validates a JSON object. Loading uses gjson, because encoding/json is several times slower.
 func parseObject(text string) (gjson.Result, error) {
-	if len(text) > maxDepth && strings.Count(text, "[")+strings.Count(text, "{") > maxDepth && !json.Valid([]byte(text)) ||
+	if (len(text) > maxDepth && strings.Count(text, "[")+strings.Count(text, "{") > maxDepth && !json.Valid([]byte(text))) ||
 		!gjson.Valid(text) {
 		return gjson.Result{}, errMalformed
 	}

@@ -122,7 +122,7 @@ func (l *Log) keepCheckpoint() {
 		}
 		v := l.snapshot()
 		// A mirrored topic gets no checkpoint, so that deleting it to copy it again does not count as a loss.
-		if !v.cluster.Reserves || v.cluster.Mirrored || v.settled == done || v.settled.EndOffset == 0 && v.cluster.EndOffset == 0 {
+		if !v.cluster.Reserves || v.cluster.Mirrored || v.settled == done || (v.settled.EndOffset == 0 && v.cluster.EndOffset == 0) {
 			continue
 		}
 		err := l.checkpoint(l.ctx, &v, false)

@@ -254,7 +254,7 @@ func isPermanent(err error) bool {
 		err = kerr.ErrorForCode(int16(code))
 	}
 	var code *kerr.Error
-	return errors.Is(err, errClosed) || errors.As(err, &code) && !code.Retriable
+	return errors.Is(err, errClosed) || (errors.As(err, &code) && !code.Retriable)
 }
 
 // Status describes the topic as of the last time it was read.

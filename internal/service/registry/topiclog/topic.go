@@ -92,8 +92,8 @@ func (l *Log) locate(ctx context.Context, client *kgo.Client) error {
 			found.leader, found.leaderEpoch = p.Leader, p.LeaderEpoch
 		}
 	}
-	recreated := found.id != before.id || !before.exists && found.id == [16]byte{}
-	if found.leader < 0 || !recreated && found.leaderEpoch < before.leaderEpoch {
+	recreated := found.id != before.id || (!before.exists && found.id == [16]byte{})
+	if found.leader < 0 || (!recreated && found.leaderEpoch < before.leaderEpoch) {
 		return kerr.LeaderNotAvailable
 	}
 	configured, err := l.describe(ctx, client.Broker(int(found.leader)))

@@ -98,7 +98,7 @@ func (l *Log) TakeOver(ctx context.Context, repairs func() []Record) error {
 		if reason := v.unfit(l.o.Topic); reason != "" {
 			return nil, ReadOnlyError(reason)
 		}
-		if needed = needed || v.readOnly(l.o.Topic) != ""; !needed || v.exists && v.owned && !v.trimmed {
+		if needed = needed || v.readOnly(l.o.Topic) != ""; !needed || (v.exists && v.owned && !v.trimmed) {
 			return nil, nil
 		}
 		if v.exists && v.orphaned { // the repairs must be based on the new topic

@@ -245,7 +245,7 @@ func FuzzValidate(f *testing.F) {
 		v.register(t, number(1), schema.Avro, orderSchema, "shop.Order")
 		b := build(batch.None, batch.Record{Value: value, Headers: []batch.RecordHeader{{Key: schema.ValueHeader, Value: header}}})
 		id, _, ok := schema.Unframe(value, header)
-		if err := v.Validate("t", values(config.RecordNameStrategy), b); (err == nil) != (value == nil || ok && id == number(1)) {
+		if err := v.Validate("t", values(config.RecordNameStrategy), b); (err == nil) != (value == nil || (ok && id == number(1))) {
 			t.Errorf("value %q with header %q: %v", value, header, err)
 		}
 	})

@@ -147,7 +147,7 @@ func (b *builtIn) commit(ctx context.Context, c *Change) (*Table, error) {
 	t, err := b.write(ctx, c.base.name, highest(c.base.versions)+1, c.apply())
 	if errors.Is(err, ErrConflict) {
 		current, err := b.Load(ctx, c.base.name)
-		if errors.Is(err, ErrDropped) || err == nil && current.UUID != c.base.UUID {
+		if errors.Is(err, ErrDropped) || (err == nil && current.UUID != c.base.UUID) {
 			return nil, ErrDropped
 		}
 	}

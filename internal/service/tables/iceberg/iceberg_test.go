@@ -61,7 +61,7 @@ func TestUnion(t *testing.T) {
 			for _, f := range versions {
 				before := must(json.Marshal(s))
 				next, _, err := s.Union([]column.Field{f}, s.ID+1)
-				if err != nil || pass == 1 && next.ID != s.ID || !slices.Equal(before, must(json.Marshal(s))) {
+				if err != nil || (pass == 1 && next.ID != s.ID) || !slices.Equal(before, must(json.Marshal(s))) {
 					t.Errorf("%s: a known field or a union has changed the schema: %v", want, err)
 				}
 				s = Schema{lastColumnID: next.lastColumnID}

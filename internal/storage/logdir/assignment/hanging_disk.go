@@ -99,7 +99,7 @@ func (h *HangingDisk) check() bool {
 	if max(syncs, others) == probeChecks {
 		h.Probe() // the metadata may be on the same disk
 	}
-	return max(others, metaOthers) >= h.limit || metaSyncs >= 2*h.limit || syncs >= h.limit && h.Syncs()
+	return max(others, metaOthers) >= h.limit || metaSyncs >= 2*h.limit || (syncs >= h.limit && h.Syncs())
 }
 
 func (h *HangingDisk) logState(hangs bool) {

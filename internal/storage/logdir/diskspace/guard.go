@@ -167,7 +167,7 @@ func (g *Guard) Spaces() []metrics.DirSpace {
 func (g *Guard) dirOf(path string) *dir {
 	for _, d := range g.dirs {
 		rest, ok := strings.CutPrefix(path, d.path)
-		if ok && (rest == "" || rest[0] == '/' || d.path == "/") || d.path == "." && !filepath.IsAbs(path) {
+		if (ok && (rest == "" || rest[0] == '/' || d.path == "/")) || (d.path == "." && !filepath.IsAbs(path)) {
 			return d
 		}
 	}
@@ -226,7 +226,7 @@ func (g *Guard) check() {
 				u, ok = g.measure(d)
 			}
 		}
-		d.starved = d.waiting > 0 || d.starved && !complete
+		d.starved = d.waiting > 0 || (d.starved && !complete)
 		g.updateLocked(d, u, ok)
 		d.mu.Unlock()
 	}
@@ -247,7 +247,7 @@ func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
 		return true, false
 	}
 	size := min(want, have+u.Usable/2)
-	if size < want && size-have < minStep || size == 0 {
+	if (size < want && size-have < minStep) || size == 0 {
 		return size >= want, false
 	}
 	f, err := g.o.FS.Open(path, os.O_CREATE|os.O_RDWR, 0o644)
@@ -272,7 +272,7 @@ func (g *Guard) updateLocked(d *dir, u vfs.Usage, known bool) {
 	reserve := g.reserve(u)
 	step := min(max(reserve/10, minStep), maxStep)
 	wasFull := d.full.Load()
-	full := d.starved || u.Usable < reserve || wasFull && u.Usable-step < reserve
+	full := d.starved || u.Usable < reserve || (wasFull && u.Usable-step < reserve)
 	// Limit the bytes admitted before the next check, so that they fit in the ballast if another process fills the
 	// disk.
 	d.budget.Store(min(g.ballastSize(d, u)/4, max((u.Usable-reserve)/2, minStep/4)))
@@ -290,7 +290,7 @@ func (g *Guard) updateLocked(d *dir, u vfs.Usage, known bool) {
 		g.o.Log.Warn("Disk is running out of space; produce requests will be rejected when free space falls below "+
 			"log.dir.reserve.bytes", attrs...)
 	}
-	d.warned = above < warnAbove || d.warned && above < warnAbove+warnAbove/4
+	d.warned = above < warnAbove || (d.warned && above < warnAbove+warnAbove/4)
 }
 
 // releaseBallast frees up to bytes on the volume of d, and reports whether it freed any.

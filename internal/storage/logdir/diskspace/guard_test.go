@@ -167,7 +167,7 @@ func TestWriteWaitsWithoutBallast(t *testing.T) {
 			} else {
 				m.leave(5 * mib)
 			}
-			if err := <-done; vfs.IsNoSpace(err) != stop || err != nil && !stop {
+			if err := <-done; vfs.IsNoSpace(err) != stop || (err != nil && !stop) {
 				t.Errorf("stopped: %v; the write returned %v", stop, err)
 			}
 		})

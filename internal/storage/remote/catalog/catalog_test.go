@@ -212,7 +212,7 @@ func TestSelect(t *testing.T) {
 		"2026-01-30": -1, "yesterday": -1, "2026-01-31T25:00": -1,
 	} {
 		e, err := catalog.Select(list(t, store), at)
-		if want < 0 && !errors.Is(err, catalog.ErrNotFound) || want >= 0 && (err != nil || e.ListedName() != names[want]) {
+		if (want < 0 && !errors.Is(err, catalog.ErrNotFound)) || (want >= 0 && (err != nil || e.ListedName() != names[want])) {
 			t.Errorf("%q: got %s, %v; want backup %d", at, e.ListedName(), err, want)
 		}
 	}

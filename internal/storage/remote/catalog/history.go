@@ -44,7 +44,7 @@ func Histories(ctx context.Context, store objstore.Store, entries []Entry, selec
 		}
 		other := slices.MaxFunc(unknown, func(a, b Entry) int { return cmp.Compare(a.TimeMs, b.TimeMs) })
 		tokens, err := Objects(ctx, store, OwnerPrefix(last.StorageID))
-		if err != nil || len(tokens) == 0 && mayHaveExpired(other, d) {
+		if err != nil || (len(tokens) == 0 && mayHaveExpired(other, d)) {
 			return nil, err
 		}
 		more, err := Histories(ctx, store, unknown, selected)

@@ -57,7 +57,7 @@ func (v *Verifier) download(ctx context.Context, storageID wire.UUID, s remotelo
 	err = v.w.download(ctx, s, func([]byte) error { return nil })
 	v.w.mu.Lock()
 	defer v.w.mu.Unlock()
-	if errors.Is(err, remotelog.ErrCorrupt) || err == nil && v.w.o.Quick {
+	if errors.Is(err, remotelog.ErrCorrupt) || (err == nil && v.w.o.Quick) {
 		v.corrupt[key] = err
 	}
 	return err
@@ -99,7 +99,7 @@ func (v *Verifier) UpdateMarkers(ctx context.Context, storageID wire.UUID) error
 	}
 	for _, o := range slices.SortedFunc(maps.Keys(marked), func(a, b remotelog.Object) int { return bytes.Compare(a.ID[:], b.ID[:]) }) {
 		verdict, downloaded := v.corrupt[objectKey{storageID, o}]
-		if _, exists := sizes[o]; !exists || downloaded && verdict == nil {
+		if _, exists := sizes[o]; !exists || (downloaded && verdict == nil) {
 			if err := v.w.store.Delete(ctx, markerName(storageID, o)); err != nil {
 				return err
 			}

@@ -122,7 +122,7 @@ func (c *Collector) readDescriptor(ctx context.Context, r *reference) (*catalog.
 		var err error
 		published, err = catalog.ReadObject(ctx, store, c.storageID, r.object)
 		r.found, r.damaged = !errors.Is(err, catalog.ErrNotFound), errors.Is(err, catalog.ErrDamaged)
-		if !r.registered || err != nil && r.found && !r.damaged {
+		if !r.registered || (err != nil && r.found && !r.damaged) {
 			return published, err
 		}
 	}
@@ -146,7 +146,7 @@ type logObjects struct {
 // objectsOf returns the objects that the partitions of a backup need, with duplicates.
 func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previous loggedObjects) (objects []remotelog.Object, _ error) {
 	changed := slices.DeleteFunc(slices.Clone(d.Partitions), func(p catalog.Partition) bool {
-		return p.Log.Empty() || previous[p.Key] != nil && previous[p.Key].log == p.Log
+		return p.Log.Empty() || (previous[p.Key] != nil && previous[p.Key].log == p.Log)
 	})
 	read := make([]*logObjects, len(changed))
 	err := c.o.Sched.Parallel(len(changed), concurrency, func(i int) error {

@@ -94,7 +94,7 @@ func (c *Collector) backedUp(ctx context.Context, image *metadata.Image, publish
 			return false
 		}
 		for key, remote := range image.RemoteLogs() {
-			if p := d.Partition(key); p == nil && !image.Restoring(key.TopicID, key.Partition) || p != nil && p.Excluded && !remote.Empty() {
+			if p := d.Partition(key); (p == nil && !image.Restoring(key.TopicID, key.Partition)) || (p != nil && p.Excluded && !remote.Empty()) {
 				return false
 			}
 		}

@@ -92,7 +92,7 @@ func NewAzure(o AzureOptions) (*Azure, error) {
 func parseAzureEndpoint(endpoint, account string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSuffix(endpoint, "/"))
 	valid := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && !strings.ContainsAny(endpoint, "@?#")
-	if valid && (u.Path == "/"+account || u.Path == "" && strings.HasPrefix(u.Host, account+".")) {
+	if valid && (u.Path == "/"+account || (u.Path == "" && strings.HasPrefix(u.Host, account+"."))) {
 		return u, nil
 	}
 	// The endpoint is omitted, because it may contain a SAS token.

@@ -144,7 +144,7 @@ func (id *azureIdentity) authorize(r *http.Request) error {
 
 func (id *azureIdentity) renew() (any, error) {
 	token := id.token.Load()
-	if token != nil && time.Until(token.Expiry) > tokenMargin || time.Since(id.fetched) < tokenRetry {
+	if (token != nil && time.Until(token.Expiry) > tokenMargin) || time.Since(id.fetched) < tokenRetry {
 		return nil, id.err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)

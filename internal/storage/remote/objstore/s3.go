@@ -69,7 +69,7 @@ const (
 // NewS3 returns a store on an S3-compatible server. It does not contact the server or look for credentials.
 func NewS3(o S3Options) (*S3, error) {
 	endpoint, err := url.Parse(cmp.Or(o.Endpoint, "https://s3.amazonaws.com"))
-	if err != nil || endpoint.Host == "" || endpoint.Scheme != "http" && endpoint.Scheme != "https" {
+	if err != nil || endpoint.Host == "" || (endpoint.Scheme != "http" && endpoint.Scheme != "https") {
 		return nil, errors.New("invalid S3 endpoint: expected http://host[:port] or https://host[:port]")
 	}
 	s := &S3{bucket: o.Bucket, timeout: o.Timeout}

@@ -168,7 +168,7 @@ func (a access) entries(m *manifest, from int64, match func(*span) bool) iter.Se
 				continue
 			}
 			entries, err := a.page(&m.pages[i])
-			if err != nil && !yield(nil, err) || !each(entries) {
+			if (err != nil && !yield(nil, err)) || !each(entries) {
 				return
 			}
 		}

@@ -262,7 +262,7 @@ func (c *cache) prefetch(key itemKey, create func(cached func(itemKey) bool) *it
 		c.removeLocked(stale)
 	}
 	throttled := c.o.Throttle != nil && it.class != section
-	if throttled && int64(c.o.Throttle.Available()) < it.size || !c.reserveLocked(it, true) {
+	if (throttled && int64(c.o.Throttle.Available()) < it.size) || !c.reserveLocked(it, true) {
 		return false
 	}
 	if throttled {

@@ -126,7 +126,7 @@ func FuzzObjectName(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		if o, ok := ParseObject(testStorageID, s); ok && (o.Name(testStorageID) != s || o.Generation < 0) || !ok && s == name {
+		if o, ok := ParseObject(testStorageID, s); (ok && (o.Name(testStorageID) != s || o.Generation < 0)) || (!ok && s == name) {
 			t.Errorf("parsed %q as %+v, %t", s, o, ok)
 		}
 	})

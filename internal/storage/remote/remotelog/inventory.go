@@ -141,7 +141,7 @@ func (v *Inventory) readDamaged(ctx context.Context, o Object) (*damagedObject, 
 	}
 	start, tail := make([]byte, len(descriptorMagic)), make([]byte, min(size, tailBytes))
 	err := v.s.store.Get(ctx, name, 0, start)
-	if errors.Is(err, ErrMissing) || err == nil && string(start) == descriptorMagic {
+	if errors.Is(err, ErrMissing) || (err == nil && string(start) == descriptorMagic) {
 		return nil, nil
 	} else if err == nil {
 		err = v.s.store.Get(ctx, name, size-int64(len(tail)), tail)

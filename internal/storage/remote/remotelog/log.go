@@ -239,7 +239,7 @@ func (l Log) FindDamage(ctx context.Context, below, scrubBytes int64) (found *Da
 			if e.base >= below {
 				break
 			}
-			err = a.scrub(e, scrubBytes > 0 || known != nil && known.From < e.end && known.To > e.base)
+			err = a.scrub(e, scrubBytes > 0 || (known != nil && known.From < e.end && known.To > e.base))
 			scrubBytes -= e.bytes
 		}
 		d, damaged := errors.AsType[*DamageError](err)

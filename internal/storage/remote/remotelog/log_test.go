@@ -91,7 +91,7 @@ func checkQuery(t *testing.T, p *partition, l Log, q Query) {
 	first.Release()
 	fits := first.Len() > 0 && (first.Len() <= q.MaxBytes || q.MinOneBatch)
 	if fits != (len(got.Bytes) > 0) || len(got.Bytes) > max(q.MaxBytes, first.Len()) || got.NextOffset > q.MaxOffset ||
-		!bytes.Equal(got.Bytes, p.want(q.Offset, got.NextOffset)) || fits && got.FirstOffset != first.FirstOffset {
+		!bytes.Equal(got.Bytes, p.want(q.Offset, got.NextOffset)) || (fits && got.FirstOffset != first.FirstOffset) {
 		t.Fatalf("%+v returned %d bytes for [%d, %d); the first batch has %d", q, len(got.Bytes), got.FirstOffset, got.NextOffset, first.Len())
 	}
 	want, err := p.src.AbortedTxns(q.Offset, got.NextOffset)

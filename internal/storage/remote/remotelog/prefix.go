@@ -32,7 +32,7 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	newest := entries[first]
 	for bytes := newest.bytes; first > 0 && len(entries)-first < maxPrefixSegments; first-- {
 		e := entries[first-1]
-		if bytes += e.bytes; bytes > maxBytes || e.maxTimestamp >= 0 && newest.maxTimestamp-e.maxTimestamp > maxMs {
+		if bytes += e.bytes; bytes > maxBytes || (e.maxTimestamp >= 0 && newest.maxTimestamp-e.maxTimestamp > maxMs) {
 			break
 		}
 	}

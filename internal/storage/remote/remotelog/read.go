@@ -55,7 +55,7 @@ func (l Log) Read(q Query, ready func()) (Records, error) {
 	switch {
 	case q.Offset < l.p.StartOffset || q.Offset >= l.p.EndOffset:
 		return none, fmt.Errorf("offset %d: %w", q.Offset, ErrNotCovered)
-	case q.Offset >= q.MaxOffset || q.MaxBytes < batch.HeaderSize && !q.MinOneBatch:
+	case q.Offset >= q.MaxOffset || (q.MaxBytes < batch.HeaderSize && !q.MinOneBatch):
 		return none, nil
 	}
 	found, err := l.access(l.s.ctx, cachedOnly).locate(&q)
@@ -169,7 +169,7 @@ func (f *located) records(q *Query, c *cache) (Records, error) {
 		isFirst := to == from
 		if h.NextOffset() <= q.Offset {
 			from += len(raw)
-		} else if h.NextOffset() > q.MaxOffset || to+len(raw)-from > q.MaxBytes && !(isFirst && q.MinOneBatch) {
+		} else if h.NextOffset() > q.MaxOffset || (to+len(raw)-from > q.MaxBytes && !(isFirst && q.MinOneBatch)) {
 			break
 		} else {
 			r.NextOffset = h.NextOffset()

@@ -72,7 +72,7 @@ func (l Log) readAhead(offset int64, r *Records) {
 		}
 		// The first footer beyond the window is downloaded too, so that the window does not stall at a segment boundary.
 		f, err := a.footer(e)
-		if err != nil && !l.prefetchSection(e.footer(), footerDecoder(*e)) || window <= 0 {
+		if (err != nil && !l.prefetchSection(e.footer(), footerDecoder(*e))) || window <= 0 {
 			return
 		}
 		if err != nil {

@@ -110,7 +110,7 @@ func (r *repairer) run() (metadata.RemoteLog, error) {
 	}
 	patches, err := r.planPatches()
 	extended := r.p != unchanged && r.start < r.p.EndOffset
-	if err != nil || r.o.DryRun || len(patches) == 0 && len(r.plan.Found) == 0 && !extended {
+	if err != nil || r.o.DryRun || (len(patches) == 0 && len(r.plan.Found) == 0 && !extended) {
 		return unchanged, err
 	}
 	return r.write(patches)

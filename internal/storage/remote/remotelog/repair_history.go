@@ -106,7 +106,7 @@ func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
 func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
 	for _, w := range r.o.Inventory.damaged {
 		follows := !p.Empty() && linkIn(w.Object) == linkTo(locationOf(p.Manifest).Object)
-		if w.Generation < generation || w.key != r.key && !(w.key.TopicID.IsZero() && follows) || r.localHistory().end > p.EndOffset {
+		if w.Generation < generation || (w.key != r.key && !(w.key.TopicID.IsZero() && follows)) || r.localHistory().end > p.EndOffset {
 			continue
 		}
 		remains, err := r.salvage(w.Object, p.EndOffset, math.MaxInt64)
@@ -138,7 +138,7 @@ func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.
 
 // continues reports whether an upload extends the pointer without contradicting the local log.
 func (r *repairer) continues(h head) (bool, error) {
-	if h.p.EndOffset <= r.p.EndOffset || h.p.LastEpoch < r.p.LastEpoch || r.o.Leading && h.p.EndOffset > r.o.HighWatermark {
+	if h.p.EndOffset <= r.p.EndOffset || h.p.LastEpoch < r.p.LastEpoch || (r.o.Leading && h.p.EndOffset > r.o.HighWatermark) {
 		return false, nil
 	}
 	upload := r.open(h.p)

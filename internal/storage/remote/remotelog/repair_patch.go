@@ -149,7 +149,7 @@ func (p *patch) advance(to int64) {
 }
 
 func (p *patch) add(h batch.Header, raw []byte) error {
-	if len(p.b.data) > 0 && len(p.b.data)+len(raw) > p.s.o.SegmentBytes || len(p.b.footer.aborted) == maxSegmentAborts {
+	if (len(p.b.data) > 0 && len(p.b.data)+len(raw) > p.s.o.SegmentBytes) || len(p.b.footer.aborted) == maxSegmentAborts {
 		if err := p.flush(); err != nil {
 			return err
 		}

@@ -153,7 +153,7 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 	for _, w := range r.o.Inventory.damaged {
 		follows := slices.ContainsFunc(r.segments, func(s segment) bool { return !s.ID.IsZero() && linkTo(s.Object) == linkIn(w.Object) })
 		known := slices.ContainsFunc(r.segments, func(s segment) bool { return s.Object == w.Object })
-		if len(r.unlinked) > 0 && !known && (w.key == r.key || w.key.TopicID.IsZero() && follows) {
+		if len(r.unlinked) > 0 && !known && (w.key == r.key || (w.key.TopicID.IsZero() && follows)) {
 			r.copies = append(r.copies, r.agreeing(r.readDamaged(w.Object, r.isUnlinked)))
 		}
 	}

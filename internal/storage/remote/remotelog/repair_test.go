@@ -197,12 +197,12 @@ func (p *partition) sweep(rng *rand.Rand, local int) {
 
 	plan := p.repair(o)
 	got, err := p.readCommitted(1 << 20)
-	if !slices.Equal(got, committed[:min(len(got), len(committed))]) || err == nil && len(got) < len(committed) ||
-		err != nil && len(plan.Lost) == 0 || local == 1 && len(plan.Lost) > 0 {
+	if !slices.Equal(got, committed[:min(len(got), len(committed))]) || (err == nil && len(got) < len(committed)) ||
+		(err != nil && len(plan.Lost) == 0) || (local == 1 && len(plan.Lost) > 0) {
 		p.t.Fatalf("before accepting a loss, read %v, %v; want %v; plan %+v", got, err, committed, plan)
 	}
 	if !p.repaired && len(harmed) == 1 && flipped &&
-		(len(plan.Lost) > 1 || len(plan.Lost) == 1 && plan.Lost[0].To > plan.Lost[0].From+1 || plan.Aborted != nil) {
+		(len(plan.Lost) > 1 || (len(plan.Lost) == 1 && plan.Lost[0].To > plan.Lost[0].From+1) || plan.Aborted != nil) {
 		p.t.Errorf("one flipped bit costs %+v", plan)
 	}
 	o.Accept, p.repaired = plan.Lost, true

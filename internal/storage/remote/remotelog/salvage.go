@@ -72,7 +72,7 @@ func (r *remains) contradicts(e *entry) bool {
 		})
 	}
 	complete := len(r.runs) == 1 && r.runs[0].from <= e.base && r.runs[0].to == e.end
-	return size > e.bytes || newest > e.maxTimestamp || complete && (size != e.bytes || newest != e.maxTimestamp)
+	return size > e.bytes || newest > e.maxTimestamp || (complete && (size != e.bytes || newest != e.maxTimestamp))
 }
 
 // findSection returns the position of a section, or len(object). No record can imitate one, because the object ID was chosen later.
@@ -142,7 +142,7 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 // fills reports whether the runs are in order, have a total of size bytes and end at the offset end.
 func fills(runs []scannedRun, size int, base, end int64) bool {
 	for i, r := range runs {
-		if i > 0 && r.from < base || i == 0 && r.from < base && r.batches == 1 && len(runs) > 1 {
+		if (i > 0 && r.from < base) || (i == 0 && r.from < base && r.batches == 1 && len(runs) > 1) {
 			return false
 		}
 		base = r.to
@@ -160,7 +160,7 @@ func confirmedRuns(runs []scannedRun, base, end int64) (confirmed []run) {
 	for _, r := range runs {
 		first, last := r.position == 0, r.final && r.to == end
 		fits := (first || r.from >= next) && r.to > next && (last || r.to <= limit)
-		if fits && (r.batches > 1 || last || first && (r.from == base || r.to == end || base < 0)) {
+		if fits && (r.batches > 1 || last || (first && (r.from == base || r.to == end || base < 0))) {
 			confirmed = append(confirmed, r.run)
 			next = r.to
 		}

@@ -87,7 +87,7 @@ func (s StoredSegment) verify(object []byte) (*footer, error) {
 		for len(data) > 0 {
 			h, raw, _, err := batch.Next(data)
 			// Only the first batch may start early, after DeleteRecords.
-			if err != nil || h.NextOffset() <= next || h.BaseOffset < next && next != f.base {
+			if err != nil || h.NextOffset() <= next || (h.BaseOffset < next && next != f.base) {
 				return nil, corrupt("the batches are out of order")
 			}
 			next, data = h.NextOffset(), data[len(raw):]

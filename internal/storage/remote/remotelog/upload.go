@@ -203,7 +203,7 @@ func (b *builder) index(at int, to int64) (more bool, err error) {
 	for at < len(b.data) {
 		h, raw, _, err := batch.Next(b.data[at:])
 		// The CRC does not cover offsets. Only the first batch may start early, after DeleteRecords.
-		if err != nil || h.BaseOffset < f.end && at > 0 || h.NextOffset() <= f.end || h.NextOffset() > to {
+		if err != nil || (h.BaseOffset < f.end && at > 0) || h.NextOffset() <= f.end || h.NextOffset() > to {
 			return false, fmt.Errorf("%w: invalid batch header after offset %d", commitlog.ErrCorrupt, f.end)
 		}
 		t, aborted, err := b.producers.Apply(&h, raw)
