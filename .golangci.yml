@@ -15,7 +15,6 @@ linters:
   enable:
     - depguard
     - errcheck
-    - funlen
     - gocheckcompilerdirectives
     - gochecknoinits
     - govet
@@ -37,9 +36,6 @@ linters:
       exclude-functions:
         - (net.Conn).SetReadDeadline
         - (net.Conn).SetWriteDeadline
-    funlen:
-      lines: 120
-      statements: -1
     lll:
       line-length: 140
     nolintlint:
@@ -51,7 +47,7 @@ linters:
           arguments: [disable-stuttering-check]
         - name: package-comments
         - name: file-length-limit
-          arguments: [{ max: 600 }]
+          arguments: [{ max: 600, skipComments: true, skipBlankLines: true }]
     staticcheck:
       checks:
         - all

@@ -18,7 +18,7 @@ type row struct {
 type versions struct{ min, max int16 }
 
 // table returns all supported APIs.
-func table() []row { //nolint:funlen // it has one row for each API
+func table() []row {
 	return []row{
 		{wire.APIKeyProduce, versions{3, 13}, servedLocally, nil}, // Produce is staged, see produce.go
 		{wire.APIKeyFetch, versions{4, 18}, servedLocally, fetch},
