@@ -97,6 +97,7 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 	if r == nil {
 		r = &produceRun{api: a}
 	}
+
 	r.conn, r.out = c, out
 	r.lightTurn = decoderTurn{a.lightDecoders, r}
 	r.heavyTurn = decoderTurn{a.heavyDecoders, r}
@@ -104,6 +105,7 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 	r.mayWrite, r.mayTransact = writeDecision{}, writeDecision{}
 	r.begin = time.Now()
 	r.quotas.table = a.Quotas.Table()
+
 	if a.Faults != nil {
 		return faultRun{r}
 	}
@@ -115,6 +117,8 @@ func (r *produceRun) Stage(frame []byte) error {
 	q, st := &r.req, stateOf(r.conn)
 	reserved := st.reservedParts
 	st.reservedParts = 0
+
+	// A version that Kafka has removed may not parse. It is reported below as unsupported, not as malformed.
 	if err := r.parse(frame, max(reserved, maxKeptProduceParts)); err != nil && q.version >= r.api.produceRow.min {
 		return err
 	}
@@ -127,26 +131,33 @@ func (r *produceRun) Stage(frame []byte) error {
 	if r.api.listenerKind(r.conn.Listener()) != wire.BrokerListener {
 		return errListener
 	}
+
+	// These waits can be long, and earlier requests are waiting for Commit. After ErrNotReady, the server commits those,
+	// lets Prepare do the waiting, and stages this frame again.
 	limited := r.quotas.table != nil
 	if limited && r.mustHold(len(frame)) {
-		return server.ErrNotReady
+		return server.ErrNotReady // a new connection must not evade an exhausted quota
 	}
 	if q.elements > reserved && !r.tryReserve() {
-		return server.ErrNotReady
+		return server.ErrNotReady // there is no memory for its partitions yet
 	}
 	if q.transactional != nil && !r.prepared() {
-		return server.ErrNotReady
+		return server.ErrNotReady // the coordinator has yet to verify the transaction
 	}
 	defer r.clearPrepared()
+
 	r.count++
 	r.recorded = 0
 	r.api.produceRow.received(r.api.Metrics, q.version)
+
 	if q.acks == acksNone {
 		if limited {
 			r.throttle(len(frame))
 		}
 		return r.stageWithoutResponse()
 	}
+
+	// The response is encoded now, as if Commit will succeed. Commit overwrites the entries for which it does not.
 	responseIndex := r.out.Next()
 	b := r.appendHead(r.out.Begin())
 	for i := range q.topics {
@@ -157,6 +168,7 @@ func (r *produceRun) Stage(frame []byte) error {
 		}
 		b = r.appendNoTags(b)
 	}
+
 	var throttleMs int32
 	if limited {
 		throttleMs = r.throttle(len(frame))
@@ -190,6 +202,7 @@ func (r *produceRun) tryReserve() bool {
 // reserve waits for the memory of a request that was not ready, and parses it.
 func (r *produceRun) reserve(frame []byte) error {
 	q := &r.req
+	// The first pass only counts the elements, so that nothing is allocated for them before the reservation.
 	if err := r.parse(frame, 0); err != nil {
 		return err
 	}
@@ -198,6 +211,7 @@ func (r *produceRun) reserve(frame []byte) error {
 			return err
 		}
 	}
+
 	stateOf(r.conn).reservedParts = q.elements
 	q.parse(frame, q.elements)
 	return nil
@@ -263,6 +277,7 @@ func (r *produceRun) stageWithResponse(b []byte, t *produceTopic, j, responseInd
 		r.countRejected(t, j, err)
 		return r.appendRejected(b, t, p.index, err)
 	}
+	// In the partition's entry, the error code follows the four bytes of its index.
 	r.recordStaged(part, len(p.records), responseIndex, len(b)+4)
 	return r.appendStaged(b, p.index, &r.at)
 }
@@ -277,6 +292,7 @@ func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, 
 		r.dirty = append(r.dirty, dirtyPartition{part: part, topic: r.topic.ID, clientID: clientID})
 		n++
 	}
+
 	traffic := &r.dirty[n-1].traffic
 	traffic.Batches++
 	traffic.Records += r.at.LastOffset - r.at.BaseOffset + 1
@@ -286,6 +302,7 @@ func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, 
 		duplicates.Records += r.at.LastOffset - r.at.BaseOffset + 1
 		duplicates.Bytes += int64(size)
 	}
+
 	r.staged = append(r.staged, stagedPart{
 		part: part, dirty: n - 1, required: r.at.Required(), epoch: r.at.Epoch, acks: r.req.promisedAcks(&r.at),
 		responseIndex: responseIndex, errorAt: errorAt, waitMs: r.req.waitMs(), version: r.req.version,
@@ -303,6 +320,7 @@ func (r *produceRun) Commit() error {
 			counter.Add(d.traffic.Records-d.duplicates.Records, d.traffic.Bytes-d.duplicates.Bytes)
 		}
 	}
+
 	// The session or the leadership may have ended after a batch was staged, while a later one waited.
 	alive := len(r.staged) > 0 && r.api.Replicas.Alive()
 	var failed error
@@ -319,11 +337,13 @@ func (r *produceRun) Commit() error {
 			r.errorCounts.add(code)
 			r.rewriteAsError(s, code)
 		case s.acks == acksAll, s.acks == acksOne && (!alive || epoch != s.epoch):
+			// Without a session or in a new epoch, another leader may never get the batch, so acks=1 waits like acks=all.
 			r.completeOrWait(s)
 		default:
 			r.errorCounts.none++
 		}
 	}
+
 	if r.count > 0 {
 		r.measure()
 	}
@@ -341,11 +361,14 @@ func (r *produceRun) measure() {
 	row.api.Local.ObserveN(local, r.count)
 	row.addErrors(&r.errorCounts)
 	r.out.Measure(&row.meter, r.begin.Add(-st.prepareTime), local)
-	if unanswered := r.count - int64(r.out.Next()); unanswered > 0 { // acks=0
+
+	// Requests with acks=0 have no response, so the server records nothing for them.
+	if unanswered := r.count - int64(r.out.Next()); unanswered > 0 {
 		row.api.Remote.ObserveN(st.prepareTime, unanswered)
 		row.api.Send.ObserveN(0, unanswered)
 		row.api.Total.ObserveN(st.prepareTime+local, unanswered)
 	}
+
 	r.count = 0
 	r.errorCounts = errorCounts{}
 	st.prepareTime = 0
@@ -376,6 +399,7 @@ func (r *produceRun) OnQueued() {
 // maxKeptProduceParts is the number of partitions whose memory a run keeps for the next one.
 const maxKeptProduceParts = 4096
 
+// recycle returns the run to the pool, without its references to frames, partitions and the connection.
 func (r *produceRun) recycle() {
 	a := r.api
 	clear(r.req.topics)
@@ -389,6 +413,8 @@ func (r *produceRun) recycle() {
 	r.elements = 0
 	r.req.clientID, r.req.transactional = nil, nil
 	r.staged, r.dirty = r.staged[:0], r.dirty[:0]
+
+	// One large request must not leave its slices in the pool.
 	if cap(r.req.parts) > maxKeptProduceParts || cap(r.req.topics) > maxKeptProduceParts || cap(r.staged) > maxKeptProduceParts {
 		*r = produceRun{api: a}
 	}

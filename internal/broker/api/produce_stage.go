@@ -30,6 +30,7 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 	if err := q.check(t, j); err != nil {
 		return nil, err
 	}
+
 	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RejectZstd: q.version < 7, Schemas: r.api.Schemas}
 	o.LightTurn, o.HeavyTurn = &r.lightTurn, &r.heavyTurn
 	if q.transactional != nil {
@@ -81,10 +82,13 @@ func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, err
 		short := *t
 		short.name, t = t.name[:maxQuotedName], &short
 	}
+
 	part, err := r.lookup(t, index)
 	if r.api.Authorizer == nil {
 		return part, err
 	}
+
+	// A denial takes precedence over the result of the lookup, so that an unauthorized client cannot tell which topics exist.
 	if r.req.transactional != nil && !r.mayUseTransactionalID() {
 		return nil, wire.TransactionalIdAuthorizationFailed
 	}
@@ -124,10 +128,13 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 	if last.known && last.name == name {
 		return last.allowed
 	}
+
 	q := auth.Request{
 		Principal: r.conn.Principal(), Host: r.conn.RemoteAddr().Addr().Unmap().WithZone(""), Operation: auth.Write, Resource: kind, Name: name,
 	}
 	v := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &q)
+
+	// One request can name thousands of topics, so only the first denials are reported.
 	denials := last.denials
 	if !v.Allowed {
 		denials++
@@ -138,12 +145,14 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 	if v.Allowed || denials <= maxLoggedDenials {
 		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &q, v)
 	}
+
 	*last = writeDecision{name, true, v.Allowed, denials}
 	return v.Allowed
 }
 
 // lookup returns the partition without authorizing the request.
 func (r *produceRun) lookup(t *produceTopic, index int32) (*replica.Partition, error) {
+	// Consecutive partitions usually belong to one topic, so the last one is tried first.
 	topic := r.topic
 	byID := r.req.version >= produceTopicIDFrom
 	switch {
@@ -157,6 +166,7 @@ func (r *produceRun) lookup(t *produceTopic, index int32) (*replica.Partition, e
 	if topic == nil {
 		return nil, r.missing(t, index)
 	}
+
 	if topic.Internal {
 		return nil, wire.InvalidTopicException
 	}
@@ -164,6 +174,7 @@ func (r *produceRun) lookup(t *produceTopic, index int32) (*replica.Partition, e
 	if part == nil || part.Gone() {
 		return nil, r.missing(t, index)
 	}
+
 	r.topic = topic
 	return part, nil
 }

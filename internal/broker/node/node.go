@@ -162,6 +162,8 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		metrics: metrics.New(time.Now), durability: newDurability(), stored: newStateBudget(cfg),
 		tables: tableIndex{enabled: map[string]config.TopicSettings{}},
 	}
+
+	// All components get the guard's file system, so that it sees every write that fails on a full disk.
 	n.space = diskspace.New(diskspace.Options{
 		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry}, Space: n.o.Space,
 		Dirs:         append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),
@@ -169,8 +171,10 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	})
 	n.o.FS = n.space.FS()
 	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
+
 	maxFiles := maxPartitionFiles(fair.HeapTarget())
 	n.descriptors = budgetDescriptors(cmp.Or(o.DescriptorLimit, descriptorLimit()), maxFiles, len(cfg.ControllerListeners()) > 0)
+	// The connections of the services in this process are taken from the descriptors of the Kafka clients.
 	if cfg.String("schema.registry.listener") != web.Off { // it has as many connections as the console
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
 	}
@@ -181,6 +185,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		n.descriptors.proxy = min(n.descriptors.clients/4+2, 4096)
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.proxy)
 	}
+
 	n.effective.Store(&config.Effective{Static: cfg})
 	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
 	n.cachedShareBufferBytes.Store(cachedBufferBytes(n.effective.Load(), shareBufferKey))
@@ -188,7 +193,9 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		n.log.Info(fmt.Sprintf("Ignoring unknown configuration keys: %v", ignored))
 	}
 	n.logIneffective("Static configuration", maps.Keys(cfg.Set()))
+
 	n.watchDisks()
+	// Close also handles a node that has completed only some of these steps.
 	for _, step := range []func() error{
 		ctx.Err, n.openSecurity, func() error { return n.preflight(ctx) }, n.openAudit,
 		n.openStorage, n.listen, n.build, func() error { return n.join(ctx) }, n.serve, n.serveMetrics,

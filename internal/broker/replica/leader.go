@@ -88,11 +88,13 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		p.reviewISR() // another replica may have space
 		return ErrDiskFull
 	}
+
 	var h batch.Header
 	if b, err = p.prepareBatch(l, &h, b, &o); err != nil {
 		return err
 	}
 	p.log.AwaitDescriptors()
+
 	// The batch may have waited for its turn, a registry or a file descriptor.
 	current, alive, err := p.writable(o.AllAcks)
 	if err != nil {
@@ -101,6 +103,7 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	if current.epoch != l.epoch {
 		return ErrNotLeader
 	}
+
 	at.Epoch, at.MustReplicate = l.epoch, !alive
 	at.AppendInfo, err = p.log.Stage(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &h,
 		NotFirst: p.rejected.blocks(&h, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
@@ -115,13 +118,16 @@ func (p *Partition) writable(allAcks bool) (l *leadership, alive bool, err error
 	if l, err = p.leaderFor(-1); err != nil {
 		return nil, false, err
 	}
+
 	alive = p.topic.set.Alive()
 	if !alive && !p.servesWithoutSession(l) {
 		return nil, false, ErrNotLeader
 	}
+
 	if err := l.mirror.checkWritable(); err != nil {
 		return nil, false, err
 	}
+	// Without a session, acks=1 waits for replication too (see Staged.MustReplicate), so the same minimum applies.
 	if (allAcks || !alive) && len(l.isr) < l.minISR {
 		return nil, false, ErrNotEnoughReplicas
 	}
@@ -141,6 +147,7 @@ func (p *Partition) prepareBatch(l *leadership, h *batch.Header, b []byte, o *St
 		BeforeMaxMs:    cfg.TimestampBeforeMaxMs,
 		AfterMaxMs:     cfg.TimestampAfterMaxMs,
 	}
+
 	if o.LightTurn == nil {
 		o.LightTurn, o.HeavyTurn = noTurn{}, noTurn{}
 	}
@@ -148,12 +155,14 @@ func (p *Partition) prepareBatch(l *leadership, h *batch.Header, b []byte, o *St
 	if err != nil {
 		return nil, err
 	}
+
 	if l.schemas != nil && o.Schemas != nil {
 		err = o.Schemas.Validate(p.topic.Name, l.schemas, b, turn)
 		if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
 			err = fmt.Errorf("%w: %v", ErrSchemaValidation, err)
 		}
 	}
+
 	// As in Kafka, a batch that already uses the topic's codec is left unchanged, regardless of its level.
 	if err != nil || l.compression == nil || l.compression.codec == h.Codec() {
 		return b, err
@@ -168,12 +177,14 @@ func validateInTurn(h *batch.Header, b []byte, rules *batch.ValidateOptions, o *
 	if !batch.ClaimsCompression(b) {
 		return noTurn{}, batch.ValidateTo(h, b, rules)
 	}
+
 	attempt := func(turn sync.Locker, maxOutput int64) (sync.Locker, error) {
 		turn.Lock()
 		defer turn.Unlock()
 		rules.MaxOutput = maxOutput
 		return turn, batch.ValidateTo(h, b, rules)
 	}
+
 	// Only decoding reveals the size. A batch that proves to be large starts over, so that it holds no decoder while it waits.
 	if len(b) <= batch.OrdinaryOutput {
 		turn, err := attempt(o.LightTurn, batch.OrdinaryOutput)
@@ -202,6 +213,7 @@ func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, need
 	if err != nil || !h.HasProducerID() || h.IsControl() {
 		return 0, 0, false
 	}
+
 	p.log.AwaitDescriptors()
 	needed, err = p.log.Guard(l.epoch, &h)
 	return h.ProducerID, h.ProducerEpoch, needed && err == nil
@@ -220,6 +232,7 @@ func (p *Partition) Commit() error {
 	if err := p.log.Commit(); err != nil {
 		return p.report(err)
 	}
+
 	p.advance()
 	p.syncSoon()
 	return nil

@@ -20,6 +20,7 @@ func (p *Partition) initWatermark() int64 {
 		p.syncSoon()
 		return max(p.watermark.Load(), start)
 	}
+
 	hw := min(max(p.topic.set.checkpointed(p), start), end)
 	if hw != unknownOffset {
 		// mu is not held, so another goroutine may already have set and advanced the high watermark.
@@ -38,6 +39,7 @@ func (p *Partition) advance() {
 		p.mu.Unlock()
 		return
 	}
+
 	// Followers are notified even if the high watermark stays, because it cannot advance until they have fetched.
 	if !l.unreplicated {
 		p.notifyFeedsLocked()
@@ -46,15 +48,18 @@ func (p *Partition) advance() {
 		p.mu.Unlock()
 		return
 	}
+
 	p.wakeFetchesLocked()
 	for w := p.feedEntries; w != nil; w = w.next {
 		w.feed.queueWatermark(w)
 	}
+
 	watermark := p.watermark.Load()
 	waiting := len(p.produces.list) > 0
 	code := l.commitErrorCode()
 	listener, watchers := p.onCommit, p.watchers
 	p.mu.Unlock()
+
 	// The callbacks run without mu, because they may call back into the partition. Those of concurrent calls can therefore run
 	// in any order.
 	if waiting {
@@ -84,15 +89,19 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 	if len(l.isr) < l.minISR {
 		return false
 	}
+
 	hw := p.ackedEnd()
 	for i := range p.remotes {
 		if r := &p.remotes[i]; r.ackedOffset < hw && p.waitsForLocked(l, r) {
 			hw = r.ackedOffset
 		}
 	}
+
+	// While a backup takes its checkpoint, the high watermark must not pass the offset that it has recorded.
 	if m := p.mark; m != nil && hw > m.End && m.holds() {
 		hw = m.End
 	}
+
 	if hw <= p.watermark.Load() {
 		return false
 	}
@@ -110,6 +119,7 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 	if r.deposedMs != never {
 		return true
 	}
+
 	s := p.topic.set
 	return !r.full() && r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
 }
@@ -121,6 +131,7 @@ func (p *Partition) followWatermark(role *followerRole, leaders, end int64) {
 	if hw <= p.watermark.Load() {
 		return
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// The fetcher checked the role without mu. If this broker has become the leader since, only its ISR may move the high
@@ -128,6 +139,7 @@ func (p *Partition) followWatermark(role *followerRole, leaders, end int64) {
 	if p.follow.Load() != role || hw <= p.watermark.Load() {
 		return
 	}
+
 	p.watermark.Store(hw)
 	p.wakeFetchesLocked()
 }

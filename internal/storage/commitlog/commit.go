@@ -14,6 +14,7 @@ func (l *Log) Commit() error {
 	err := l.commitLocked()
 	syncNow := err == nil && l.loadedState != nil && l.flush.records >= l.Config().FlushMessages
 	l.mu.Unlock()
+
 	// The fsync runs without mu, so that other producers can append meanwhile.
 	if syncNow {
 		return l.Sync()
@@ -39,6 +40,7 @@ func (l *Log) commitLocked() error {
 	case l.loadedState == nil || len(l.staged.bufs) == 0:
 		return nil
 	}
+
 	list := l.segmentList()
 	s := list[len(list)-1]
 	h, err := l.openLog(s)
@@ -52,6 +54,7 @@ func (l *Log) commitLocked() error {
 		return l.failLocked("append to", err)
 	}
 	h.tail.Load().add(l.staged.bufs, size, l.staged.bytes)
+
 	// Update the transaction index before advancing the log end, so that a read_committed reader that sees the marker
 	// also finds the aborted transaction.
 	if len(l.staged.aborted) > 0 {
@@ -64,14 +67,17 @@ func (l *Log) commitLocked() error {
 			return err
 		}
 	}
+
 	if l.flush.bytes == 0 && l.env.Dirty != nil {
 		l.env.Dirty(l)
 	}
 	l.flush.bytes += l.staged.bytes
 	l.flush.sinceSnapshot += l.staged.bytes
+
 	size += l.staged.bytes
 	l.staged.reset()
 	l.publish(l.next, s, size)
+
 	// Readers also search the pending entries, so publishing the batches need not wait for this write.
 	if ix := s.ix.Load(); ix.shouldFlush() {
 		if err := l.writeIndexes(s, ix, false); err != nil {
@@ -90,8 +96,10 @@ func (l *Log) maybeRollLocked(cfg *Config, h *batch.Header, lastOffset int64) er
 	if err != nil {
 		return err
 	}
+
 	ix := s.ix.Load()
 	size := s.size.Load() + l.staged.bytes
+	// The indexes store offsets in 32 bits, relative to the segment's base offset.
 	_, fits := relative(s.base, lastOffset)
 	full := false
 	if size > 0 {
@@ -101,6 +109,7 @@ func (l *Log) maybeRollLocked(cfg *Config, h *batch.Header, lastOffset int64) er
 	if fits && !full {
 		return nil
 	}
+
 	base := l.next
 	if _, ok := relative(base, lastOffset); !ok {
 		base = lastOffset - int64(h.LastOffsetDelta) // compaction left a gap in the follower's log
@@ -128,6 +137,7 @@ func (l *Log) segmentMs(base int64, cfg *Config) int64 {
 	if jitter <= 0 {
 		return segmentMs
 	}
+
 	// The fraction is an FNV-1a hash of the directory, seeded with the base offset, so it is the same for every append.
 	const goldenRatio, fnvPrime = 0x9e3779b97f4a7c15, 0x100000001b3
 	hash := uint64(base) * goldenRatio

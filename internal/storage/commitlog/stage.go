@@ -73,12 +73,14 @@ func (s *staged) reset() {
 func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.checkWritableLocked(); err != nil {
 		return AppendInfo{}, err
 	}
 	if err := l.checkEpochLocked(epoch); err != nil {
 		return AppendInfo{}, err
 	}
+
 	h, err := check.header(b)
 	if err != nil || h.Size() != len(b) {
 		return AppendInfo{}, fmt.Errorf("%w: %w", ErrInvalidBatch, orSize(err))
@@ -87,6 +89,7 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 	if err := checkSize(cfg, len(b), check.Origin); err != nil {
 		return AppendInfo{}, err
 	}
+
 	var marker *markerInfo
 	if err := l.loadProducersLocked(); err != nil {
 		return AppendInfo{}, err
@@ -95,10 +98,12 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 		if err := l.loadRecentBatchesLocked(&h, check.Origin); err != nil {
 			return AppendInfo{}, err
 		}
+
 		// Duplicates are detected before the sequence check, which would reject a retry as out of order.
 		if dup := l.duplicateLocked(&h, check.Origin); dup != nil {
 			return l.duplicateInfo(dup), nil
 		}
+
 		mustBeKnown := check.NotFirst || (check.FromZero && h.BaseSequence > 0)
 		if mustBeKnown && l.producers.byID[h.ProducerID] == nil {
 			return AppendInfo{}, fmt.Errorf("unknown producer %d cannot start at sequence %d: "+
@@ -116,6 +121,7 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 			}
 		}
 	}
+
 	// The roll precedes the update of the producer state, because the snapshot that it writes must not include this batch.
 	if err := l.maybeRollLocked(cfg, &h, l.next+int64(h.LastOffsetDelta)); err != nil {
 		return AppendInfo{}, err
@@ -186,6 +192,7 @@ func (l *Log) duplicateInfo(m *batchMeta) AppendInfo {
 	return info
 }
 
+// checkProducerLocked checks a batch against its producer's state, and returns its content if it is a transaction marker.
 func (l *Log) checkProducerLocked(h *batch.Header, b []byte, check *AppendCheck) (*markerInfo, error) {
 	own := check.Origin == Client || check.Origin == Coordinator
 	if own {
@@ -193,6 +200,7 @@ func (l *Log) checkProducerLocked(h *batch.Header, b []byte, check *AppendCheck)
 			return nil, err
 		}
 	}
+
 	if !h.IsControl() {
 		return nil, nil
 	}
@@ -203,6 +211,7 @@ func (l *Log) checkProducerLocked(h *batch.Header, b []byte, check *AppendCheck)
 	if !ok {
 		return nil, nil
 	}
+
 	if own {
 		l.dropGuardLocked(h, check.Bumped)
 		if err := l.producers.checkMarker(h, m, check.Bumped); err != nil {
@@ -217,6 +226,7 @@ func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, h *batch.Header, 
 	if l.next > math.MaxInt64-int64(h.LastOffsetDelta)-1 {
 		return AppendInfo{}, fmt.Errorf("%w: offset overflow", ErrInvalidBatch)
 	}
+
 	info := AppendInfo{BaseOffset: l.next, LastOffset: l.next + int64(h.LastOffsetDelta),
 		LogAppendTimeMs: batch.NoTimestamp, LogStartOffset: l.start.Load()}
 	batch.SetBaseOffset(b, l.next)
@@ -227,6 +237,7 @@ func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, h *batch.Header, 
 		h.MaxTimestamp = info.LogAppendTimeMs
 	}
 	h.BaseOffset, h.PartitionLeaderEpoch = l.next, epoch
+
 	l.addLocked(b, h, marker)
 	return info, nil
 }
@@ -235,6 +246,7 @@ func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, h *batch.Header, 
 func (l *Log) addLocked(b []byte, h *batch.Header, marker *markerInfo) {
 	list := l.segmentList()
 	s := list[len(list)-1]
+
 	l.recordEpochLocked(h)
 	if h.Count == 0 {
 		s.hasEmptyBatch.Store(true)
@@ -244,6 +256,7 @@ func (l *Log) addLocked(b []byte, h *batch.Header, marker *markerInfo) {
 		l.updateProducersLocked(h, marker)
 		l.chargeProducersLocked()
 	}
+
 	l.staged.add(b)
 	l.next = h.NextOffset()
 	l.flush.records += int64(h.LastOffsetDelta) + 1
