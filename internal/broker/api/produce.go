@@ -114,19 +114,19 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 
 // Stage implements server.Run.
 func (r *produceRun) Stage(frame []byte) error {
-	q, st := &r.req, stateOf(r.conn)
-	reserved := st.reservedParts
-	st.reservedParts = 0
+	req, state := &r.req, stateOf(r.conn)
+	reserved := state.reservedParts
+	state.reservedParts = 0
 
 	// A version that Kafka has removed may not parse. It is reported below as unsupported, not as malformed.
-	if err := r.parse(frame, max(reserved, maxKeptProduceParts)); err != nil && q.version >= r.api.produceRow.min {
+	if err := r.parse(frame, max(reserved, maxKeptProduceParts)); err != nil && req.version >= r.api.produceRow.min {
 		return err
 	}
 	if err := r.recordClient(); err != nil {
 		return err
 	}
-	if row := r.api.produceRow; q.version < row.min || q.version > row.max {
-		return row.versionError("Produce", q.version)
+	if row := r.api.produceRow; req.version < row.min || req.version > row.max {
+		return row.versionError("Produce", req.version)
 	}
 	if r.api.listenerKind(r.conn.Listener()) != wire.BrokerListener {
 		return errListener
@@ -134,24 +134,24 @@ func (r *produceRun) Stage(frame []byte) error {
 
 	// These waits can be long, and earlier requests are waiting for Commit. After ErrNotReady, the server commits those,
 	// lets Prepare do the waiting, and stages this frame again.
-	limited := r.quotas.table != nil
-	if limited && r.mustHold(len(frame)) {
+	hasQuotas := r.quotas.table != nil
+	if hasQuotas && r.mustHold(len(frame)) {
 		return server.ErrNotReady // a new connection must not evade an exhausted quota
 	}
-	if q.elements > reserved && !r.tryReserve() {
+	if req.elements > reserved && !r.tryReserve() {
 		return server.ErrNotReady // there is no memory for its partitions yet
 	}
-	if q.transactional != nil && !r.prepared() {
+	if req.transactional != nil && !r.prepared() {
 		return server.ErrNotReady // the coordinator has yet to verify the transaction
 	}
 	defer r.clearPrepared()
 
 	r.count++
 	r.recorded = 0
-	r.api.produceRow.received(r.api.Metrics, q.version)
+	r.api.produceRow.received(r.api.Metrics, req.version)
 
-	if q.acks == acksNone {
-		if limited {
+	if req.acks == acksNone {
+		if hasQuotas {
 			r.throttle(len(frame))
 		}
 		return r.stageWithoutResponse()
@@ -160,21 +160,21 @@ func (r *produceRun) Stage(frame []byte) error {
 	// The response is encoded now, as if Commit will succeed. Commit overwrites the entries for which it does not.
 	responseIndex := r.out.Next()
 	b := r.appendHead(r.out.Begin())
-	for i := range q.topics {
-		t := &q.topics[i]
-		b = r.appendTopic(b, t)
-		for j := range q.parts[t.first : t.first+t.count] {
-			b = r.stageWithResponse(b, t, j, responseIndex)
+	for i := range req.topics {
+		topic := &req.topics[i]
+		b = r.appendTopic(b, topic)
+		for j := range req.parts[topic.first : topic.first+topic.count] {
+			b = r.stageWithResponse(b, topic, j, responseIndex)
 		}
 		b = r.appendNoTags(b)
 	}
 
 	var throttleMs int32
-	if limited {
+	if hasQuotas {
 		throttleMs = r.throttle(len(frame))
 	}
 	b = r.appendTail(b, throttleMs)
-	r.out.End(b, q.waitMs(), int16(wire.RequestTimedOut))
+	r.out.End(b, req.waitMs(), int16(wire.RequestTimedOut))
 	return nil
 }
 
@@ -201,19 +201,19 @@ func (r *produceRun) tryReserve() bool {
 
 // reserve waits for the memory of a request that was not ready, and parses it.
 func (r *produceRun) reserve(frame []byte) error {
-	q := &r.req
+	req := &r.req
 	// The first pass only counts the elements, so that nothing is allocated for them before the reservation.
 	if err := r.parse(frame, 0); err != nil {
 		return err
 	}
-	if len(frame) > smallRequestBytes && q.elements > freeProduceParts {
-		if err := r.conn.Memory().Reserve(int64(q.elements) * elementCost); err != nil {
+	if len(frame) > smallRequestBytes && req.elements > freeProduceParts {
+		if err := r.conn.Memory().Reserve(int64(req.elements) * elementCost); err != nil {
 			return err
 		}
 	}
 
-	stateOf(r.conn).reservedParts = q.elements
-	q.parse(frame, q.elements)
+	stateOf(r.conn).reservedParts = req.elements
+	req.parse(frame, req.elements)
 	return nil
 }
 
@@ -312,12 +312,12 @@ func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, 
 // Commit implements server.Run.
 func (r *produceRun) Commit() error {
 	for i := range r.dirty {
-		d := &r.dirty[i]
-		d.err = d.part.Commit()
-		d.part.Count(d.traffic)
-		if d.err == nil {
-			counter := r.api.beginFlow(r.conn, d.clientID, r.begin).Counter(flow.Produce, d.topic)
-			counter.Add(d.traffic.Records-d.duplicates.Records, d.traffic.Bytes-d.duplicates.Bytes)
+		dirty := &r.dirty[i]
+		dirty.err = dirty.part.Commit()
+		dirty.part.Count(dirty.traffic)
+		if dirty.err == nil {
+			counter := r.api.beginFlow(r.conn, dirty.clientID, r.begin).Counter(flow.Produce, dirty.topic)
+			counter.Add(dirty.traffic.Records-dirty.duplicates.Records, dirty.traffic.Bytes-dirty.duplicates.Bytes)
 		}
 	}
 
@@ -325,20 +325,20 @@ func (r *produceRun) Commit() error {
 	alive := len(r.staged) > 0 && r.api.Replicas.Alive()
 	var failed error
 	for i := range r.staged {
-		s := &r.staged[i]
-		err := r.dirty[s.dirty].err
-		epoch, _ := s.part.Leads()
+		staged := &r.staged[i]
+		err := r.dirty[staged.dirty].err
+		epoch, _ := staged.part.Leads()
 		switch {
-		case s.acks == acksNone && err != nil:
-			r.errorCounts.add(produceErrorCode(s.version, err))
+		case staged.acks == acksNone && err != nil:
+			r.errorCounts.add(produceErrorCode(staged.version, err))
 			failed = err
 		case err != nil:
-			code := produceErrorCode(s.version, err)
+			code := produceErrorCode(staged.version, err)
 			r.errorCounts.add(code)
-			r.rewriteAsError(s, code)
-		case s.acks == acksAll, s.acks == acksOne && (!alive || epoch != s.epoch):
+			r.rewriteAsError(staged, code)
+		case staged.acks == acksAll, staged.acks == acksOne && (!alive || epoch != staged.epoch):
 			// Without a session or in a new epoch, another leader may never get the batch, so acks=1 waits like acks=all.
-			r.completeOrWait(s)
+			r.completeOrWait(staged)
 		default:
 			r.errorCounts.none++
 		}
@@ -356,22 +356,22 @@ func (r *produceRun) Commit() error {
 
 // measure records what is known about the run's requests. The server records the rest when it has sent their responses.
 func (r *produceRun) measure() {
-	row, st := r.api.produceRow, stateOf(r.conn)
+	row, state := r.api.produceRow, stateOf(r.conn)
 	local := time.Since(r.begin)
 	row.api.Local.ObserveN(local, r.count)
 	row.addErrors(&r.errorCounts)
-	r.out.Measure(&row.meter, r.begin.Add(-st.prepareTime), local)
+	r.out.Measure(&row.meter, r.begin.Add(-state.prepareTime), local)
 
 	// Requests with acks=0 have no response, so the server records nothing for them.
 	if unanswered := r.count - int64(r.out.Next()); unanswered > 0 {
-		row.api.Remote.ObserveN(st.prepareTime, unanswered)
+		row.api.Remote.ObserveN(state.prepareTime, unanswered)
 		row.api.Send.ObserveN(0, unanswered)
-		row.api.Total.ObserveN(st.prepareTime+local, unanswered)
+		row.api.Total.ObserveN(state.prepareTime+local, unanswered)
 	}
 
 	r.count = 0
 	r.errorCounts = errorCounts{}
-	st.prepareTime = 0
+	state.prepareTime = 0
 }
 
 // completeOrWait completes the response to an acks=all batch if the batch is committed, and otherwise leaves its error

@@ -14,31 +14,31 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// stagePart stages the batch for the j-th partition of topic t and stores its position in r.at.
-func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, error) {
-	q := &r.req
-	p := &q.parts[t.first+j]
-	part, err := r.find(t, p.index)
+// stagePart stages the batch for the j-th partition of a topic and stores its position in r.at.
+func (r *produceRun) stagePart(topic *produceTopic, j int) (*replica.Partition, error) {
+	req := &r.req
+	entry := &req.parts[topic.first+j]
+	part, err := r.find(topic, entry.index)
 	if r.api.Faults != nil {
-		if injected := r.injectedError(t, p, part); injected != nil {
+		if injected := r.injectedError(topic, entry, part); injected != nil {
 			return nil, injected
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := q.check(t, j); err != nil {
+	if err := req.check(topic, j); err != nil {
 		return nil, err
 	}
 
-	o := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: q.acks == acksAll, RejectZstd: q.version < 7, Schemas: r.api.Schemas}
-	o.LightTurn, o.HeavyTurn = &r.lightTurn, &r.heavyTurn
-	if q.transactional != nil {
-		if err := r.transactional(part, p.records, &o); err != nil {
+	opts := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: req.acks == acksAll, RejectZstd: req.version < 7, Schemas: r.api.Schemas}
+	opts.LightTurn, opts.HeavyTurn = &r.lightTurn, &r.heavyTurn
+	if req.transactional != nil {
+		if err := r.transactional(part, entry.records, &opts); err != nil {
 			return nil, err
 		}
 	}
-	return part, part.Stage(p.records, o, &r.at)
+	return part, part.Stage(entry.records, opts, &r.at)
 }
 
 // decoderTurn is a connection's turn to use a decoder. More decoders than cores would add only memory.
@@ -76,14 +76,14 @@ func (q *produceRequest) check(t *produceTopic, j int) error {
 var errNoBatch = &batch.Error{Kind: batch.InvalidRecord, Message: "Produce requests must contain exactly one record batch per partition"}
 
 // find returns the partition to append to, if the client is authorized.
-func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, error) {
-	if len(t.name) > maxQuotedName {
+func (r *produceRun) find(topic *produceTopic, index int32) (*replica.Partition, error) {
+	if len(topic.name) > maxQuotedName {
 		// The name is too long to be valid. Truncating it bounds the work for each of its partitions.
-		short := *t
-		short.name, t = t.name[:maxQuotedName], &short
+		short := *topic
+		short.name, topic = topic.name[:maxQuotedName], &short
 	}
 
-	part, err := r.lookup(t, index)
+	part, err := r.lookup(topic, index)
 	if r.api.Authorizer == nil {
 		return part, err
 	}
@@ -96,7 +96,7 @@ func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, err
 	if err == nil {
 		name = part.Topic()
 	} else {
-		name = r.topicName(t)
+		name = r.topicName(topic)
 	}
 	if name != "" && !r.authorizeWrite(auth.Topic, name) { // an unknown topic ID has no name to authorize
 		return nil, wire.TopicAuthorizationFailed
@@ -129,42 +129,42 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 		return last.allowed
 	}
 
-	q := auth.Request{
+	request := auth.Request{
 		Principal: r.conn.Principal(), Host: r.conn.RemoteAddr().Addr().Unmap().WithZone(""), Operation: auth.Write, Resource: kind, Name: name,
 	}
-	v := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &q)
+	verdict := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &request)
 
 	// One request can name thousands of topics, so only the first denials are reported.
 	denials := last.denials
-	if !v.Allowed {
+	if !verdict.Allowed {
 		denials++
 		if denials <= maxLoggedDenials {
-			r.api.denials.add(q, wire.APIKeyProduce, string(r.req.clientID[:min(len(r.req.clientID), maxDenialClientID)]), r.conn.NowMs())
+			r.api.denials.add(request, wire.APIKeyProduce, string(r.req.clientID[:min(len(r.req.clientID), maxDenialClientID)]), r.conn.NowMs())
 		}
 	}
-	if v.Allowed || denials <= maxLoggedDenials {
-		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &q, v)
+	if verdict.Allowed || denials <= maxLoggedDenials {
+		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &request, verdict)
 	}
 
-	*last = writeDecision{name, true, v.Allowed, denials}
-	return v.Allowed
+	*last = writeDecision{name, true, verdict.Allowed, denials}
+	return verdict.Allowed
 }
 
 // lookup returns the partition without authorizing the request.
-func (r *produceRun) lookup(t *produceTopic, index int32) (*replica.Partition, error) {
+func (r *produceRun) lookup(requested *produceTopic, index int32) (*replica.Partition, error) {
 	// Consecutive partitions usually belong to one topic, so the last one is tried first.
 	topic := r.topic
 	byID := r.req.version >= produceTopicIDFrom
 	switch {
-	case topic != nil && byID && topic.ID == t.id:
-	case topic != nil && !byID && topic.Name == string(t.name):
+	case topic != nil && byID && topic.ID == requested.id:
+	case topic != nil && !byID && topic.Name == string(requested.name):
 	case byID:
-		topic = r.api.Replicas.TopicByID(t.id)
+		topic = r.api.Replicas.TopicByID(requested.id)
 	default:
-		topic = r.api.Replicas.TopicByName(t.name)
+		topic = r.api.Replicas.TopicByName(requested.name)
 	}
 	if topic == nil {
-		return nil, r.missing(t, index)
+		return nil, r.missing(requested, index)
 	}
 
 	if topic.Internal {
@@ -172,7 +172,7 @@ func (r *produceRun) lookup(t *produceTopic, index int32) (*replica.Partition, e
 	}
 	part := topic.Partition(index)
 	if part == nil || part.Gone() {
-		return nil, r.missing(t, index)
+		return nil, r.missing(requested, index)
 	}
 
 	r.topic = topic

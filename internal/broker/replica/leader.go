@@ -53,14 +53,14 @@ func (s *Staged) Required() int64 { return s.LastOffset + 1 }
 
 // Stage validates a client's batch, assigns its offsets in place, and stores the result in at. b must not be modified
 // until Commit returns. Stage returns one of this package's errors or a *batch.Error; on error, nothing is staged.
-func (p *Partition) Stage(b []byte, o StageOptions, at *Staged) error {
-	err := p.stage(b, o, at)
+func (p *Partition) Stage(b []byte, opts StageOptions, at *Staged) error {
+	err := p.stage(b, opts, at)
 	if err != nil {
-		p.rejected.record(b, o.NowMs, err)
-		n := p.topic.counts
-		n.ProduceRequests.Inc()
-		n.FailedProduce.Inc()
-		n.BytesRejected.Add(int64(len(b)))
+		p.rejected.record(b, opts.NowMs, err)
+		counts := p.topic.counts
+		counts.ProduceRequests.Inc()
+		counts.FailedProduce.Inc()
+		counts.BytesRejected.Add(int64(len(b)))
 	}
 	return err
 }
@@ -79,8 +79,8 @@ func (p *Partition) Count(t Traffic) {
 }
 
 // stage implements Stage, without updating metrics.
-func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
-	l, _, err := p.writable(o.AllAcks)
+func (p *Partition) stage(b []byte, opts StageOptions, at *Staged) error {
+	leader, _, err := p.writable(opts.AllAcks)
 	if err != nil {
 		return err
 	}
@@ -89,110 +89,110 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		return ErrDiskFull
 	}
 
-	var h batch.Header
-	if b, err = p.prepareBatch(l, &h, b, &o); err != nil {
+	var header batch.Header
+	if b, err = p.prepareBatch(leader, &header, b, &opts); err != nil {
 		return err
 	}
 	p.log.AwaitDescriptors()
 
 	// The batch may have waited for its turn, a registry or a file descriptor.
-	current, alive, err := p.writable(o.AllAcks)
+	current, alive, err := p.writable(opts.AllAcks)
 	if err != nil {
 		return err
 	}
-	if current.epoch != l.epoch {
+	if current.epoch != leader.epoch {
 		return ErrNotLeader
 	}
 
-	at.Epoch, at.MustReplicate = l.epoch, !alive
-	at.AppendInfo, err = p.log.Stage(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &h,
-		NotFirst: p.rejected.blocks(&h, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
+	at.Epoch, at.MustReplicate = leader.epoch, !alive
+	at.AppendInfo, err = p.log.Stage(leader.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &header,
+		NotFirst: p.rejected.blocks(&header, opts.NowMs), Guarded: opts.Guarded, FromZero: opts.FromZero})
 	if err == nil {
-		p.rejected.forget(&h)
+		p.rejected.forget(&header)
 	}
 	return p.report(err)
 }
 
 // writable returns the leader role if clients may write now, and whether the broker has a session.
-func (p *Partition) writable(allAcks bool) (l *leadership, alive bool, err error) {
-	if l, err = p.leaderFor(-1); err != nil {
+func (p *Partition) writable(allAcks bool) (leader *leadership, alive bool, err error) {
+	if leader, err = p.leaderFor(-1); err != nil {
 		return nil, false, err
 	}
 
 	alive = p.topic.set.Alive()
-	if !alive && !p.servesWithoutSession(l) {
+	if !alive && !p.servesWithoutSession(leader) {
 		return nil, false, ErrNotLeader
 	}
 
-	if err := l.mirror.checkWritable(); err != nil {
+	if err := leader.mirror.checkWritable(); err != nil {
 		return nil, false, err
 	}
 	// Without a session, acks=1 waits for replication too (see Staged.MustReplicate), so the same minimum applies.
-	if (allAcks || !alive) && len(l.isr) < l.minISR {
+	if (allAcks || !alive) && len(leader.isr) < leader.minISR {
 		return nil, false, ErrNotEnoughReplicas
 	}
-	return l, alive, nil
+	return leader, alive, nil
 }
 
-// prepareBatch validates b, and returns it as the topic stores it, with its header in h. It holds no lock of the partition.
-func (p *Partition) prepareBatch(l *leadership, h *batch.Header, b []byte, o *StageOptions) ([]byte, error) {
+// prepareBatch validates b, and returns it as the topic stores it, and fills in its header. It holds no lock of the partition.
+func (p *Partition) prepareBatch(leader *leadership, header *batch.Header, b []byte, opts *StageOptions) ([]byte, error) {
 	cfg := p.log.Config()
 	rules := batch.ValidateOptions{
 		MaxBytes:       int(cfg.MaxMessageBytes),
 		RequireKeys:    cfg.Compact,
-		RejectZstd:     o.RejectZstd,
+		RejectZstd:     opts.RejectZstd,
 		MaxRecordBytes: int(cfg.MaxRecordBytes),
 		LogAppendTime:  cfg.LogAppendTime,
-		NowMs:          o.NowMs,
+		NowMs:          opts.NowMs,
 		BeforeMaxMs:    cfg.TimestampBeforeMaxMs,
 		AfterMaxMs:     cfg.TimestampAfterMaxMs,
 	}
 
-	if o.LightTurn == nil {
-		o.LightTurn, o.HeavyTurn = noTurn{}, noTurn{}
+	if opts.LightTurn == nil {
+		opts.LightTurn, opts.HeavyTurn = noTurn{}, noTurn{}
 	}
-	turn, err := validateInTurn(h, b, &rules, o)
+	turn, err := validateInTurn(header, b, &rules, opts)
 	if err != nil {
 		return nil, err
 	}
 
-	if l.schemas != nil && o.Schemas != nil {
-		err = o.Schemas.Validate(p.topic.Name, l.schemas, b, turn)
+	if leader.schemas != nil && opts.Schemas != nil {
+		err = opts.Schemas.Validate(p.topic.Name, leader.schemas, b, turn)
 		if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
 			err = fmt.Errorf("%w: %v", ErrSchemaValidation, err)
 		}
 	}
 
 	// As in Kafka, a batch that already uses the topic's codec is left unchanged, regardless of its level.
-	if err != nil || l.compression == nil || l.compression.codec == h.Codec() {
+	if err != nil || leader.compression == nil || leader.compression.codec == header.Codec() {
 		return b, err
 	}
-	o.HeavyTurn.Lock()
-	defer o.HeavyTurn.Unlock()
-	return batch.Recompress(h, b, l.compression.codec, l.compression.level, rules.MaxBytes)
+	opts.HeavyTurn.Lock()
+	defer opts.HeavyTurn.Unlock()
+	return batch.Recompress(header, b, leader.compression.codec, leader.compression.level, rules.MaxBytes)
 }
 
 // validateInTurn validates b, and returns the turn that it takes to read its records again.
-func validateInTurn(h *batch.Header, b []byte, rules *batch.ValidateOptions, o *StageOptions) (sync.Locker, error) {
+func validateInTurn(header *batch.Header, b []byte, rules *batch.ValidateOptions, opts *StageOptions) (sync.Locker, error) {
 	if !batch.ClaimsCompression(b) {
-		return noTurn{}, batch.ValidateTo(h, b, rules)
+		return noTurn{}, batch.ValidateTo(header, b, rules)
 	}
 
 	attempt := func(turn sync.Locker, maxOutput int64) (sync.Locker, error) {
 		turn.Lock()
 		defer turn.Unlock()
 		rules.MaxOutput = maxOutput
-		return turn, batch.ValidateTo(h, b, rules)
+		return turn, batch.ValidateTo(header, b, rules)
 	}
 
 	// Only decoding reveals the size. A batch that proves to be large starts over, so that it holds no decoder while it waits.
 	if len(b) <= batch.OrdinaryOutput {
-		turn, err := attempt(o.LightTurn, batch.OrdinaryOutput)
+		turn, err := attempt(opts.LightTurn, batch.OrdinaryOutput)
 		if e, invalid := errors.AsType[*batch.Error](err); !invalid || !e.OverLimit {
 			return turn, err
 		}
 	}
-	return attempt(o.HeavyTurn, 0)
+	return attempt(opts.HeavyTurn, 0)
 }
 
 // noTurn is a sync.Locker that never waits.

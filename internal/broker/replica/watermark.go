@@ -34,17 +34,17 @@ func (p *Partition) initWatermark() int64 {
 func (p *Partition) advance() {
 	// The role is read under mu, so that the ISR, the pending change and the followers' offsets belong together.
 	p.mu.Lock()
-	l := p.lead.Load()
-	if l == nil {
+	leader := p.lead.Load()
+	if leader == nil {
 		p.mu.Unlock()
 		return
 	}
 
 	// Followers are notified even if the high watermark stays, because it cannot advance until they have fetched.
-	if !l.unreplicated {
+	if !leader.unreplicated {
 		p.notifyFeedsLocked()
 	}
-	if !p.raiseLocked(l) {
+	if !p.raiseLocked(leader) {
 		p.mu.Unlock()
 		return
 	}
@@ -56,7 +56,7 @@ func (p *Partition) advance() {
 
 	watermark := p.watermark.Load()
 	waiting := len(p.produces.list) > 0
-	code := l.commitErrorCode()
+	code := leader.commitErrorCode()
 	listener, watchers := p.onCommit, p.watchers
 	p.mu.Unlock()
 
@@ -85,27 +85,27 @@ func (p *Partition) notifyFeedsLocked() {
 
 // raiseLocked raises the high watermark to the lowest acknowledged offset among the replicas that it must wait for. The
 // high watermark does not advance while the committed ISR is smaller than min.insync.replicas (KIP-966).
-func (p *Partition) raiseLocked(l *leadership) (moved bool) {
-	if len(l.isr) < l.minISR {
+func (p *Partition) raiseLocked(leader *leadership) (moved bool) {
+	if len(leader.isr) < leader.minISR {
 		return false
 	}
 
-	hw := p.ackedEnd()
+	watermark := p.ackedEnd()
 	for i := range p.remotes {
-		if r := &p.remotes[i]; r.ackedOffset < hw && p.waitsForLocked(l, r) {
-			hw = r.ackedOffset
+		if r := &p.remotes[i]; r.ackedOffset < watermark && p.waitsForLocked(leader, r) {
+			watermark = r.ackedOffset
 		}
 	}
 
 	// While a backup takes its checkpoint, the high watermark must not pass the offset that it has recorded.
-	if m := p.mark; m != nil && hw > m.End && m.holds() {
-		hw = m.End
+	if m := p.mark; m != nil && watermark > m.End && m.holds() {
+		watermark = m.End
 	}
 
-	if hw <= p.watermark.Load() {
+	if watermark <= p.watermark.Load() {
 		return false
 	}
-	p.watermark.Store(hw)
+	p.watermark.Store(watermark)
 	return true
 }
 
@@ -126,9 +126,9 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 
 // followWatermark raises a follower's high watermark to the leader's, capped at its own log end offset. It never lowers
 // it.
-func (p *Partition) followWatermark(role *followerRole, leaders, end int64) {
-	hw := min(leaders, end)
-	if hw <= p.watermark.Load() {
+func (p *Partition) followWatermark(role *followerRole, leaderWatermark, end int64) {
+	watermark := min(leaderWatermark, end)
+	if watermark <= p.watermark.Load() {
 		return
 	}
 
@@ -136,11 +136,11 @@ func (p *Partition) followWatermark(role *followerRole, leaders, end int64) {
 	defer p.mu.Unlock()
 	// The fetcher checked the role without mu. If this broker has become the leader since, only its ISR may move the high
 	// watermark.
-	if p.follow.Load() != role || hw <= p.watermark.Load() {
+	if p.follow.Load() != role || watermark <= p.watermark.Load() {
 		return
 	}
 
-	p.watermark.Store(hw)
+	p.watermark.Store(watermark)
 	p.wakeFetchesLocked()
 }
 

@@ -42,18 +42,18 @@ func (l *Log) commitLocked() error {
 	}
 
 	list := l.segmentList()
-	s := list[len(list)-1]
-	h, err := l.openLog(s)
+	active := list[len(list)-1]
+	handle, err := l.openLog(active)
 	if err != nil {
 		return l.failLocked("open segment in", err)
 	}
-	size := s.size.Load()
-	_, err = vfs.WriteAtv(h.f, l.staged.bufs, size)
-	h.release()
+	size := active.size.Load()
+	_, err = vfs.WriteAtv(handle.f, l.staged.bufs, size)
+	handle.release()
 	if err != nil {
 		return l.failLocked("append to", err)
 	}
-	h.tail.Load().add(l.staged.bufs, size, l.staged.bytes)
+	handle.tail.Load().add(l.staged.bufs, size, l.staged.bytes)
 
 	// Update the transaction index before advancing the log end, so that a read_committed reader that sees the marker
 	// also finds the aborted transaction.
@@ -63,7 +63,7 @@ func (l *Log) commitLocked() error {
 		defer l.txnMu.Unlock()
 	}
 	for i := range l.staged.aborted {
-		if err := l.appendTxnLocked(s, &l.staged.aborted[i]); err != nil {
+		if err := l.appendTxnLocked(active, &l.staged.aborted[i]); err != nil {
 			return err
 		}
 	}
@@ -76,11 +76,11 @@ func (l *Log) commitLocked() error {
 
 	size += l.staged.bytes
 	l.staged.reset()
-	l.publish(l.next, s, size)
+	l.publish(l.next, active, size)
 
 	// Readers also search the pending entries, so publishing the batches need not wait for this write.
-	if ix := s.ix.Load(); ix.shouldFlush() {
-		if err := l.writeIndexes(s, ix, false); err != nil {
+	if ix := active.ix.Load(); ix.shouldFlush() {
+		if err := l.writeIndexes(active, ix, false); err != nil {
 			return l.failLocked("write index in", err)
 		}
 	}
@@ -90,21 +90,21 @@ func (l *Log) commitLocked() error {
 // maxSegmentBytes is the largest segment that 32-bit positions can address.
 const maxSegmentBytes = math.MaxInt32
 
-// maybeRollLocked rolls the active segment if it cannot take batch h, whose last offset will be lastOffset.
-func (l *Log) maybeRollLocked(cfg *Config, h *batch.Header, lastOffset int64) error {
-	s, err := l.activeLocked()
+// maybeRollLocked rolls the active segment if it cannot take the batch, whose last offset will be lastOffset.
+func (l *Log) maybeRollLocked(cfg *Config, header *batch.Header, lastOffset int64) error {
+	active, err := l.activeLocked()
 	if err != nil {
 		return err
 	}
 
-	ix := s.ix.Load()
-	size := s.size.Load() + l.staged.bytes
+	ix := active.ix.Load()
+	size := active.size.Load() + l.staged.bytes
 	// The indexes store offsets in 32 bits, relative to the segment's base offset.
-	_, fits := relative(s.base, lastOffset)
+	_, fits := relative(active.base, lastOffset)
 	full := false
 	if size > 0 {
-		tooLarge := size+int64(h.Size()) > min(cfg.SegmentBytes, maxSegmentBytes)
-		full = tooLarge || l.segmentAge(ix, cfg, h.MaxTimestamp) > l.segmentMs(s.base, cfg) || ix.fullLocked(cfg.SegmentIndexBytes)
+		tooLarge := size+int64(header.Size()) > min(cfg.SegmentBytes, maxSegmentBytes)
+		full = tooLarge || l.segmentAge(ix, cfg, header.MaxTimestamp) > l.segmentMs(active.base, cfg) || ix.fullLocked(cfg.SegmentIndexBytes)
 	}
 	if fits && !full {
 		return nil
@@ -112,7 +112,7 @@ func (l *Log) maybeRollLocked(cfg *Config, h *batch.Header, lastOffset int64) er
 
 	base := l.next
 	if _, ok := relative(base, lastOffset); !ok {
-		base = lastOffset - int64(h.LastOffsetDelta) // compaction left a gap in the follower's log
+		base = lastOffset - int64(header.LastOffsetDelta) // compaction left a gap in the follower's log
 	}
 	return l.rollLocked(base)
 }

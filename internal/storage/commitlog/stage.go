@@ -81,8 +81,8 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 		return AppendInfo{}, err
 	}
 
-	h, err := check.header(b)
-	if err != nil || h.Size() != len(b) {
+	header, err := check.header(b)
+	if err != nil || header.Size() != len(b) {
 		return AppendInfo{}, fmt.Errorf("%w: %w", ErrInvalidBatch, orSize(err))
 	}
 	cfg := l.Config()
@@ -94,39 +94,39 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 	if err := l.loadProducersLocked(); err != nil {
 		return AppendInfo{}, err
 	}
-	if h.HasProducerID() {
-		if err := l.loadRecentBatchesLocked(&h, check.Origin); err != nil {
+	if header.HasProducerID() {
+		if err := l.loadRecentBatchesLocked(&header, check.Origin); err != nil {
 			return AppendInfo{}, err
 		}
 
 		// Duplicates are detected before the sequence check, which would reject a retry as out of order.
-		if dup := l.duplicateLocked(&h, check.Origin); dup != nil {
+		if dup := l.duplicateLocked(&header, check.Origin); dup != nil {
 			return l.duplicateInfo(dup), nil
 		}
 
-		mustBeKnown := check.NotFirst || (check.FromZero && h.BaseSequence > 0)
-		if mustBeKnown && l.producers.byID[h.ProducerID] == nil {
+		mustBeKnown := check.NotFirst || (check.FromZero && header.BaseSequence > 0)
+		if mustBeKnown && l.producers.byID[header.ProducerID] == nil {
 			return AppendInfo{}, fmt.Errorf("unknown producer %d cannot start at sequence %d: "+
-				"%w", h.ProducerID, h.BaseSequence, ErrOutOfOrderSequence)
+				"%w", header.ProducerID, header.BaseSequence, ErrOutOfOrderSequence)
 		}
-		if marker, err = l.checkProducerLocked(&h, b, &check); err != nil {
+		if marker, err = l.checkProducerLocked(&header, b, &check); err != nil {
 			return AppendInfo{}, err
 		}
-		if check.Origin == Client && !l.admitsProducerLocked(h.ProducerID) {
+		if check.Origin == Client && !l.admitsProducerLocked(header.ProducerID) {
 			return AppendInfo{}, ErrTooManyProducers
 		}
-		if check.Origin == Client && h.IsTransactional() {
-			if err := l.checkBeginLocked(epoch, &h, check.Guarded); err != nil {
+		if check.Origin == Client && header.IsTransactional() {
+			if err := l.checkBeginLocked(epoch, &header, check.Guarded); err != nil {
 				return AppendInfo{}, err
 			}
 		}
 	}
 
 	// The roll precedes the update of the producer state, because the snapshot that it writes must not include this batch.
-	if err := l.maybeRollLocked(cfg, &h, l.next+int64(h.LastOffsetDelta)); err != nil {
+	if err := l.maybeRollLocked(cfg, &header, l.next+int64(header.LastOffsetDelta)); err != nil {
 		return AppendInfo{}, err
 	}
-	return l.assignLocked(cfg, epoch, b, &h, marker)
+	return l.assignLocked(cfg, epoch, b, &header, marker)
 }
 
 func (c *AppendCheck) header(b []byte) (batch.Header, error) {
@@ -193,18 +193,18 @@ func (l *Log) duplicateInfo(m *batchMeta) AppendInfo {
 }
 
 // checkProducerLocked checks a batch against its producer's state, and returns its content if it is a transaction marker.
-func (l *Log) checkProducerLocked(h *batch.Header, b []byte, check *AppendCheck) (*markerInfo, error) {
+func (l *Log) checkProducerLocked(header *batch.Header, b []byte, check *AppendCheck) (*markerInfo, error) {
 	own := check.Origin == Client || check.Origin == Coordinator
 	if own {
-		if err := l.producers.check(h, check.Origin); err != nil {
+		if err := l.producers.check(header, check.Origin); err != nil {
 			return nil, err
 		}
 	}
 
-	if !h.IsControl() {
+	if !header.IsControl() {
 		return nil, nil
 	}
-	m, timestampMs, ok, err := batch.ParseMarker(b)
+	marker, timestampMs, ok, err := batch.ParseMarker(b)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalidBatch, err)
 	}
@@ -213,53 +213,53 @@ func (l *Log) checkProducerLocked(h *batch.Header, b []byte, check *AppendCheck)
 	}
 
 	if own {
-		l.dropGuardLocked(h, check.Bumped)
-		if err := l.producers.checkMarker(h, m, check.Bumped); err != nil {
+		l.dropGuardLocked(header, check.Bumped)
+		if err := l.producers.checkMarker(header, marker, check.Bumped); err != nil {
 			return nil, err
 		}
 	}
-	return &markerInfo{m, timestampMs}, nil
+	return &markerInfo{marker, timestampMs}, nil
 }
 
 // assignLocked sets offset, epoch and timestamp in b and stages it.
-func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, h *batch.Header, marker *markerInfo) (AppendInfo, error) {
-	if l.next > math.MaxInt64-int64(h.LastOffsetDelta)-1 {
+func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, header *batch.Header, marker *markerInfo) (AppendInfo, error) {
+	if l.next > math.MaxInt64-int64(header.LastOffsetDelta)-1 {
 		return AppendInfo{}, fmt.Errorf("%w: offset overflow", ErrInvalidBatch)
 	}
 
-	info := AppendInfo{BaseOffset: l.next, LastOffset: l.next + int64(h.LastOffsetDelta),
+	info := AppendInfo{BaseOffset: l.next, LastOffset: l.next + int64(header.LastOffsetDelta),
 		LogAppendTimeMs: batch.NoTimestamp, LogStartOffset: l.start.Load()}
 	batch.SetBaseOffset(b, l.next)
 	batch.SetLeaderEpoch(b, epoch)
-	if cfg.LogAppendTime && !h.IsControl() {
+	if cfg.LogAppendTime && !header.IsControl() {
 		info.LogAppendTimeMs = l.env.Now()
 		batch.SetLogAppendTime(b, info.LogAppendTimeMs)
-		h.MaxTimestamp = info.LogAppendTimeMs
+		header.MaxTimestamp = info.LogAppendTimeMs
 	}
-	h.BaseOffset, h.PartitionLeaderEpoch = l.next, epoch
+	header.BaseOffset, header.PartitionLeaderEpoch = l.next, epoch
 
-	l.addLocked(b, h, marker)
+	l.addLocked(b, header, marker)
 	return info, nil
 }
 
 // addLocked stages a batch whose offsets are already assigned. The batch must fit in the active segment.
-func (l *Log) addLocked(b []byte, h *batch.Header, marker *markerInfo) {
+func (l *Log) addLocked(b []byte, header *batch.Header, marker *markerInfo) {
 	list := l.segmentList()
-	s := list[len(list)-1]
+	active := list[len(list)-1]
 
-	l.recordEpochLocked(h)
-	if h.Count == 0 {
-		s.hasEmptyBatch.Store(true)
+	l.recordEpochLocked(header)
+	if header.Count == 0 {
+		active.hasEmptyBatch.Store(true)
 	}
-	s.ix.Load().addBatch(s.base, h, s.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
-	if h.HasProducerID() {
-		l.updateProducersLocked(h, marker)
+	active.ix.Load().addBatch(active.base, header, active.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
+	if header.HasProducerID() {
+		l.updateProducersLocked(header, marker)
 		l.chargeProducersLocked()
 	}
 
 	l.staged.add(b)
-	l.next = h.NextOffset()
-	l.flush.records += int64(h.LastOffsetDelta) + 1
+	l.next = header.NextOffset()
+	l.flush.records += int64(header.LastOffsetDelta) + 1
 }
 
 func (l *Log) updateProducersLocked(h *batch.Header, marker *markerInfo) {
