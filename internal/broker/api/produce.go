@@ -115,10 +115,10 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 // Stage implements server.Run.
 func (r *produceRun) Stage(frame []byte) error {
 	req, state := &r.req, stateOf(r.conn)
-	reserved := state.reservedParts
+	reserved := state.reservedParts // nonzero if Prepare has already reserved memory for this frame
 	state.reservedParts = 0
 
-	// A version that Kafka has removed may not parse. It is reported below as unsupported, not as malformed.
+	// A version that Kafka has removed might fail to parse. It is reported below as unsupported, not as malformed.
 	if err := r.parse(frame, max(reserved, maxKeptProduceParts)); err != nil && req.version >= r.api.produceRow.min {
 		return err
 	}
@@ -157,7 +157,7 @@ func (r *produceRun) Stage(frame []byte) error {
 		return r.stageWithoutResponse()
 	}
 
-	// The response is encoded now, as if Commit will succeed. Commit overwrites the entries for which it does not.
+	// The response is encoded now, as if Commit will succeed. Commit patches the entries that fail or must wait for replication.
 	responseIndex := r.out.Next()
 	b := r.appendHead(r.out.Begin())
 	for i := range req.topics {
@@ -194,9 +194,14 @@ const freeProduceParts = 128
 
 // tryReserve reserves the memory for staging the current request. If it returns false, Prepare must wait for it.
 func (r *produceRun) tryReserve() bool {
-	q := &r.req
-	r.elements += q.elements
-	return r.elements <= freeProduceParts || (q.elements <= q.limit && r.conn.Memory().TryReserve(int64(q.elements)*elementCost))
+	req := &r.req
+	r.elements += req.elements
+	if r.elements <= freeProduceParts {
+		return true
+	}
+
+	parsedCompletely := req.elements <= req.limit
+	return parsedCompletely && r.conn.Memory().TryReserve(int64(req.elements)*elementCost)
 }
 
 // reserve waits for the memory of a request that was not ready, and parses it.
@@ -213,7 +218,7 @@ func (r *produceRun) reserve(frame []byte) error {
 	}
 
 	stateOf(r.conn).reservedParts = req.elements
-	req.parse(frame, req.elements)
+	req.parse(frame, req.elements) // it cannot fail, because the first pass has succeeded
 	return nil
 }
 
@@ -263,7 +268,7 @@ func (r *produceRun) stageWithoutResponse() error {
 				failed = err
 				continue
 			}
-			r.recordStaged(part, len(r.req.parts[t.first+j].records), -1, 0)
+			r.recordStaged(part, len(r.req.parts[t.first+j].records), -1, 0) // there is no response to patch
 		}
 	}
 	return failed
@@ -328,6 +333,8 @@ func (r *produceRun) Commit() error {
 		staged := &r.staged[i]
 		err := r.dirty[staged.dirty].err
 		epoch, _ := staged.part.Leads()
+		// Without a session or in a new epoch, another leader may never get the batch, so acks=1 waits like acks=all.
+		mayHaveLostLeadership := !alive || epoch != staged.epoch
 		switch {
 		case staged.acks == acksNone && err != nil:
 			r.errorCounts.add(produceErrorCode(staged.version, err))
@@ -336,8 +343,7 @@ func (r *produceRun) Commit() error {
 			code := produceErrorCode(staged.version, err)
 			r.errorCounts.add(code)
 			r.rewriteAsError(staged, code)
-		case staged.acks == acksAll, staged.acks == acksOne && (!alive || epoch != staged.epoch):
-			// Without a session or in a new epoch, another leader may never get the batch, so acks=1 waits like acks=all.
+		case staged.acks == acksAll, staged.acks == acksOne && mayHaveLostLeadership:
 			r.completeOrWait(staged)
 		default:
 			r.errorCounts.none++
@@ -415,7 +421,7 @@ func (r *produceRun) recycle() {
 	r.staged, r.dirty = r.staged[:0], r.dirty[:0]
 
 	// One large request must not leave its slices in the pool.
-	if cap(r.req.parts) > maxKeptProduceParts || cap(r.req.topics) > maxKeptProduceParts || cap(r.staged) > maxKeptProduceParts {
+	if max(cap(r.req.parts), cap(r.req.topics), cap(r.staged)) > maxKeptProduceParts {
 		*r = produceRun{api: a}
 	}
 	a.runs.Put(r)

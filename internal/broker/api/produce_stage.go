@@ -88,7 +88,7 @@ func (r *produceRun) find(topic *produceTopic, index int32) (*replica.Partition,
 		return part, err
 	}
 
-	// A denial takes precedence over the result of the lookup, so that an unauthorized client cannot tell which topics exist.
+	// A denial takes precedence over the result of the lookup, so that an unauthorized client cannot tell which topic names exist.
 	if r.req.transactional != nil && !r.mayUseTransactionalID() {
 		return nil, wire.TransactionalIdAuthorizationFailed
 	}
@@ -134,7 +134,7 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 	}
 	verdict := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &request)
 
-	// One request can name thousands of topics, so only the first denials are reported.
+	// One request can name thousands of topics, so only a run's first denials are reported.
 	denials := last.denials
 	if !verdict.Allowed {
 		denials++
@@ -146,7 +146,7 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &request, verdict)
 	}
 
-	*last = writeDecision{name, true, verdict.Allowed, denials}
+	*last = writeDecision{name: name, known: true, allowed: verdict.Allowed, denials: denials}
 	return verdict.Allowed
 }
 
@@ -166,10 +166,10 @@ func (r *produceRun) lookup(requested *produceTopic, index int32) (*replica.Part
 	if topic == nil {
 		return nil, r.missing(requested, index)
 	}
-
 	if topic.Internal {
 		return nil, wire.InvalidTopicException
 	}
+
 	part := topic.Partition(index)
 	if part == nil || part.Gone() {
 		return nil, r.missing(requested, index)

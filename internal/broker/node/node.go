@@ -163,7 +163,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		tables: tableIndex{enabled: map[string]config.TopicSettings{}},
 	}
 
-	// All components get the guard's file system, so that it sees every write that fails on a full disk.
+	// All components get the file system of n.space, which therefore sees every write that fails on a full disk.
 	n.space = diskspace.New(diskspace.Options{
 		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry}, Space: n.o.Space,
 		Dirs:         append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),
@@ -174,7 +174,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 
 	maxFiles := maxPartitionFiles(fair.HeapTarget())
 	n.descriptors = budgetDescriptors(cmp.Or(o.DescriptorLimit, descriptorLimit()), maxFiles, len(cfg.ControllerListeners()) > 0)
-	// The connections of the services in this process are taken from the descriptors of the Kafka clients.
+	// The schema registry, the table catalog and the HTTP proxy take their descriptors from the Kafka clients' share.
 	if cfg.String("schema.registry.listener") != web.Off { // it has as many connections as the console
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
 	}
@@ -189,12 +189,14 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n.effective.Store(&config.Effective{Static: cfg})
 	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
 	n.cachedShareBufferBytes.Store(cachedBufferBytes(n.effective.Load(), shareBufferKey))
+
 	if ignored := cfg.Ignored(); len(ignored) > 0 {
 		n.log.Info(fmt.Sprintf("Ignoring unknown configuration keys: %v", ignored))
 	}
 	n.logIneffective("Static configuration", maps.Keys(cfg.Set()))
 
 	n.watchDisks()
+
 	// Close also handles a node that has completed only some of these steps.
 	for _, step := range []func() error{
 		ctx.Err, n.openSecurity, func() error { return n.preflight(ctx) }, n.openAudit,

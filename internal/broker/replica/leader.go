@@ -105,8 +105,14 @@ func (p *Partition) stage(b []byte, opts StageOptions, at *Staged) error {
 	}
 
 	at.Epoch, at.MustReplicate = leader.epoch, !alive
-	at.AppendInfo, err = p.log.Stage(leader.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &header,
-		NotFirst: p.rejected.blocks(&header, opts.NowMs), Guarded: opts.Guarded, FromZero: opts.FromZero})
+	check := commitlog.AppendCheck{
+		Origin:   commitlog.Client,
+		Header:   &header,
+		NotFirst: p.rejected.blocks(&header, opts.NowMs),
+		Guarded:  opts.Guarded,
+		FromZero: opts.FromZero,
+	}
+	at.AppendInfo, err = p.log.Stage(leader.epoch, b, check)
 	if err == nil {
 		p.rejected.forget(&header)
 	}
@@ -134,7 +140,8 @@ func (p *Partition) writable(allAcks bool) (leader *leadership, alive bool, err 
 	return leader, alive, nil
 }
 
-// prepareBatch validates b, and returns it as the topic stores it, and fills in its header. It holds no lock of the partition.
+// prepareBatch validates b, fills in header, and returns the batch as the topic stores it, recompressed if necessary. It holds no lock
+// of the partition.
 func (p *Partition) prepareBatch(leader *leadership, header *batch.Header, b []byte, opts *StageOptions) ([]byte, error) {
 	cfg := p.log.Config()
 	rules := batch.ValidateOptions{
@@ -157,16 +164,19 @@ func (p *Partition) prepareBatch(leader *leadership, header *batch.Header, b []b
 	}
 
 	if leader.schemas != nil && opts.Schemas != nil {
-		err = opts.Schemas.Validate(p.topic.Name, leader.schemas, b, turn)
-		if _, invalid := errors.AsType[*batch.Error](err); err != nil && !invalid {
-			err = fmt.Errorf("%w: %v", ErrSchemaValidation, err)
+		if err := opts.Schemas.Validate(p.topic.Name, leader.schemas, b, turn); err != nil {
+			if _, invalid := errors.AsType[*batch.Error](err); !invalid {
+				err = fmt.Errorf("%w: %v", ErrSchemaValidation, err)
+			}
+			return b, err
 		}
 	}
 
 	// As in Kafka, a batch that already uses the topic's codec is left unchanged, regardless of its level.
-	if err != nil || leader.compression == nil || leader.compression.codec == header.Codec() {
-		return b, err
+	if leader.compression == nil || leader.compression.codec == header.Codec() {
+		return b, nil
 	}
+
 	opts.HeavyTurn.Lock()
 	defer opts.HeavyTurn.Unlock()
 	return batch.Recompress(header, b, leader.compression.codec, leader.compression.level, rules.MaxBytes)

@@ -97,7 +97,8 @@ func (p *Partition) raiseLocked(leader *leadership) (moved bool) {
 		}
 	}
 
-	// While a backup takes its checkpoint, the high watermark must not pass the offset that it has recorded.
+	// While a backup takes its checkpoint, the high watermark must not pass the offset that it has recorded. holds must come
+	// last, because it registers the partition for Resume.
 	if m := p.mark; m != nil && watermark > m.End && m.holds() {
 		watermark = m.End
 	}
@@ -120,8 +121,13 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 		return true
 	}
 
-	s := p.topic.set
-	return !r.full() && r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
+	// Any other replica counts only if it is about to join the ISR, so that it does not fall behind the high watermark before it
+	// is proposed.
+	if r.full() || r.ackedOffset == unknownOffset {
+		return false
+	}
+	set := p.topic.set
+	return r.caughtUp(p.seenEnd, set.monotonicMs(), set.lagMs()) && set.eligible(r)
 }
 
 // followWatermark raises a follower's high watermark to the leader's, capped at its own log end offset. It never lowers

@@ -47,6 +47,7 @@ func (l *Log) commitLocked() error {
 	if err != nil {
 		return l.failLocked("open segment in", err)
 	}
+
 	size := active.size.Load()
 	_, err = vfs.WriteAtv(handle.f, l.staged.bufs, size)
 	handle.release()
@@ -100,13 +101,13 @@ func (l *Log) maybeRollLocked(cfg *Config, header *batch.Header, lastOffset int6
 	ix := active.ix.Load()
 	size := active.size.Load() + l.staged.bytes
 	// The indexes store offsets in 32 bits, relative to the segment's base offset.
-	_, fits := relative(active.base, lastOffset)
+	_, offsetFits := relative(active.base, lastOffset)
 	full := false
 	if size > 0 {
 		tooLarge := size+int64(header.Size()) > min(cfg.SegmentBytes, maxSegmentBytes)
 		full = tooLarge || l.segmentAge(ix, cfg, header.MaxTimestamp) > l.segmentMs(active.base, cfg) || ix.fullLocked(cfg.SegmentIndexBytes)
 	}
-	if fits && !full {
+	if offsetFits && !full {
 		return nil
 	}
 

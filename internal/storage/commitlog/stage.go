@@ -49,7 +49,9 @@ func (s *staged) add(b []byte) {
 	s.bytes += int64(len(b))
 	if n := len(s.bufs); n > 0 {
 		last := s.bufs[n-1]
-		if end := len(last); cap(last)-end >= len(b) && &last[:end+1][end] == &b[0] {
+		end := len(last)
+		contiguous := cap(last)-end >= len(b) && &last[:end+1][end] == &b[0]
+		if contiguous {
 			s.bufs[n-1] = last[:end+len(b)]
 			return
 		}
@@ -106,8 +108,8 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 
 		mustBeKnown := check.NotFirst || (check.FromZero && header.BaseSequence > 0)
 		if mustBeKnown && l.producers.byID[header.ProducerID] == nil {
-			return AppendInfo{}, fmt.Errorf("unknown producer %d cannot start at sequence %d: "+
-				"%w", header.ProducerID, header.BaseSequence, ErrOutOfOrderSequence)
+			return AppendInfo{}, fmt.Errorf("unknown producer %d cannot start at sequence %d: %w",
+				header.ProducerID, header.BaseSequence, ErrOutOfOrderSequence)
 		}
 		if marker, err = l.checkProducerLocked(&header, b, &check); err != nil {
 			return AppendInfo{}, err
@@ -193,9 +195,11 @@ func (l *Log) duplicateInfo(m *batchMeta) AppendInfo {
 }
 
 // checkProducerLocked checks a batch against its producer's state, and returns its content if it is a transaction marker.
+// A marker also drops the producer's verification guard; see dropGuardLocked.
 func (l *Log) checkProducerLocked(header *batch.Header, b []byte, check *AppendCheck) (*markerInfo, error) {
-	own := check.Origin == Client || check.Origin == Coordinator
-	if own {
+	// A follower accepts what its leader has already checked.
+	needsCheck := check.Origin == Client || check.Origin == Coordinator
+	if needsCheck {
 		if err := l.producers.check(header, check.Origin); err != nil {
 			return nil, err
 		}
@@ -204,15 +208,15 @@ func (l *Log) checkProducerLocked(header *batch.Header, b []byte, check *AppendC
 	if !header.IsControl() {
 		return nil, nil
 	}
-	marker, timestampMs, ok, err := batch.ParseMarker(b)
+	marker, timestampMs, isMarker, err := batch.ParseMarker(b)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalidBatch, err)
 	}
-	if !ok {
+	if !isMarker {
 		return nil, nil
 	}
 
-	if own {
+	if needsCheck {
 		l.dropGuardLocked(header, check.Bumped)
 		if err := l.producers.checkMarker(header, marker, check.Bumped); err != nil {
 			return nil, err
