@@ -22,27 +22,32 @@ func anyUnknown(values ...int8) bool {
 // DescribeAcls (key 29), versions 1–3; v1: pattern types (KIP-290).
 func (a *API) describeAcls(c *Call, req *wire.DescribeAclsRequest) *wire.DescribeAclsResponse {
 	if anyUnknown(req.ResourceTypeFilter, req.PatternTypeFilter, req.Operation, req.PermissionType) {
-		return nil
+		return nil // closes the connection
 	}
+
 	resp := &wire.DescribeAclsResponse{}
 	resp.SetDefaults()
 	if a.Authorizer == nil {
 		resp.ErrorCode, resp.ErrorMessage = wire.SecurityDisabled, new("No Authorizer is configured on the broker")
 		return resp
 	}
+
 	f := metadata.ACLFilter{
 		ResourceType: req.ResourceTypeFilter, ResourceName: req.ResourceNameFilter, PatternType: req.PatternTypeFilter,
 		Principal: req.PrincipalFilter, Host: req.HostFilter, Operation: req.Operation, Permission: req.PermissionType,
 	}
+
+	// The response groups the ACLs by resource pattern.
 	type resource struct {
 		kind, pattern int8
 		name          string
 	}
-	at := map[resource]int{}
+	at := map[resource]int{} // index in resp.Resources
 	for acl := range c.Image.ACLs() {
 		if !f.Matches(acl) {
 			continue
 		}
+
 		r := resource{acl.ResourceType, acl.PatternType, acl.ResourceName}
 		i, known := at[r]
 		if !known {
@@ -52,6 +57,7 @@ func (a *API) describeAcls(c *Call, req *wire.DescribeAclsRequest) *wire.Describ
 				ResourceType: r.kind, ResourceName: r.name, PatternType: r.pattern,
 			})
 		}
+
 		resp.Resources[i].Acls = append(resp.Resources[i].Acls, wire.DescribeAclsResponseAclDescription{
 			Principal: acl.Principal, Host: acl.Host, Operation: acl.Operation, PermissionType: acl.Permission,
 		})
@@ -78,9 +84,10 @@ func (a *API) aclError(err error) (wire.ErrorCode, *string) {
 func (a *API) createAcls(c *Call, req *wire.CreateAclsRequest) *wire.CreateAclsResponse {
 	for i := range req.Creations {
 		if acl := &req.Creations[i]; anyUnknown(acl.ResourceType, acl.ResourcePatternType, acl.Operation, acl.PermissionType) {
-			return nil
+			return nil // closes the connection
 		}
 	}
+
 	var err error
 	if a.Authorizer != nil {
 		var resp *wire.CreateAclsResponse
@@ -89,6 +96,8 @@ func (a *API) createAcls(c *Call, req *wire.CreateAclsRequest) *wire.CreateAclsR
 			return resp
 		}
 	}
+
+	// There is no authorizer, or the request has failed as a whole.
 	resp := &wire.CreateAclsResponse{}
 	resp.SetDefaults()
 	code, message := a.aclError(err)
@@ -102,9 +111,10 @@ func (a *API) createAcls(c *Call, req *wire.CreateAclsRequest) *wire.CreateAclsR
 func (a *API) deleteAcls(c *Call, req *wire.DeleteAclsRequest) *wire.DeleteAclsResponse {
 	for i := range req.Filters {
 		if f := &req.Filters[i]; anyUnknown(f.ResourceTypeFilter, f.PatternTypeFilter, f.Operation, f.PermissionType) {
-			return nil
+			return nil // closes the connection
 		}
 	}
+
 	var err error
 	if a.Authorizer != nil {
 		var resp *wire.DeleteAclsResponse
@@ -113,6 +123,8 @@ func (a *API) deleteAcls(c *Call, req *wire.DeleteAclsRequest) *wire.DeleteAclsR
 			return resp
 		}
 	}
+
+	// There is no authorizer, or the request has failed as a whole.
 	resp := &wire.DeleteAclsResponse{}
 	resp.SetDefaults()
 	code, message := a.aclError(err)

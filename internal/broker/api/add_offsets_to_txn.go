@@ -19,12 +19,14 @@ func (a *API) addOffsetsToTxn(c *Call, req *wire.AddOffsetsToTxnRequest) *wire.A
 		resp.ErrorCode = wire.CoordinatorNotAvailable
 		return resp
 	}
+
 	code := a.Transactions.AddPartitions(clientConn(c), txn.Addition{
-		TransactionalID: req.TransactionalId, Producer: txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
-		Partitions: []txn.Partition{{Topic: metadata.OffsetsTopic, Number: a.Groups.PartitionFor(req.GroupId)}},
+		TransactionalID: req.TransactionalId,
+		Producer:        txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
+		Partitions:      []txn.Partition{{Topic: metadata.OffsetsTopic, Number: a.Groups.PartitionFor(req.GroupId)}},
 	})
 	if code == txn.Stale {
-		return nil
+		return nil // closes the connection, which the producer has replaced
 	}
 	resp.ErrorCode = code
 	return resp

@@ -19,6 +19,7 @@ func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *
 	if c.Version >= addPartitionsForLeaders {
 		return a.AddPartitionsForLeaders(req)
 	}
+
 	resp := &wire.AddPartitionsToTxnResponse{}
 	add, missing, anyMissing := a.partitionsToAdd(c, req.V3AndBelowTransactionalId,
 		txn.Producer{ID: req.V3AndBelowProducerId, Epoch: req.V3AndBelowProducerEpoch}, req.V3AndBelowTopics)
@@ -26,9 +27,10 @@ func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *
 	if !anyMissing {
 		code = a.Transactions.AddPartitions(clientConn(c), add)
 		if code == txn.Stale {
-			return nil
+			return nil // closes the connection, which the producer has replaced
 		}
 	}
+
 	codes := slices.Repeat([]wire.ErrorCode{code}, len(missing))
 	resp.ResultsByTopicV3AndBelow = addedResults(req.V3AndBelowTopics, missing, codes)
 	return resp
@@ -43,8 +45,9 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 		ResultsByTransaction: make([]wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult, len(req.Transactions)),
 	}
 	c := &Call{Image: a.Image()}
+
 	var adds []txn.Addition
-	var place []int
+	var place []int // for each addition, the index of its transaction in the request
 	for i := range req.Transactions {
 		q, out := &req.Transactions[i], &resp.ResultsByTransaction[i]
 		out.TransactionalId = q.TransactionalId
@@ -54,9 +57,11 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 			out.TopicResults = addedResults(q.Topics, missing, codes)
 			continue
 		}
+
 		add.VerifyOnly = q.VerifyOnly
 		adds, place = append(adds, add), append(place, i)
 	}
+
 	for i, codes := range a.Transactions.AddForLeaders(adds) {
 		q := &req.Transactions[place[i]]
 		resp.ResultsByTransaction[place[i]].TopicResults = addedResults(q.Topics, make([]bool, len(codes)), codes)
@@ -64,7 +69,8 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 	return resp
 }
 
-// addedResults builds the results of all partitions, in the order of the request.
+// addedResults builds the results of all partitions, in the order of the request. missing and codes have one element for each partition,
+// and a missing partition gets UNKNOWN_TOPIC_OR_PARTITION instead of its code.
 func addedResults(
 	topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic, missing []bool, codes []wire.ErrorCode,
 ) []wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult {

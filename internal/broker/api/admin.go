@@ -101,6 +101,7 @@ func topicOperation[A interface{ TopicName() string }, R any](servedBy nodeRole,
 		if !a.checkTopicAccess(c, op, topic) {
 			return none, wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the %s permission on topic %s.", c.principal(), op, topic)
 		}
+
 		return f(a, c, arguments)
 	})
 	return selfAuthorized(h)
@@ -130,6 +131,7 @@ func authorizeAdmin(a *API, c *Call, req *wire.AdminRequest) (*wire.DocumentResp
 	if ok {
 		op = h.permission
 	}
+
 	if h.checksAccess || a.checkClusterAccess(c, op) {
 		return nil, nil
 	}
@@ -147,15 +149,17 @@ func (a *API) admin(c *Call, req *wire.AdminRequest) *wire.DocumentResponse {
 		resp.ErrorCode, resp.ErrorMessage = controllerError(err)
 	default:
 		resp.ErrorCode, resp.ErrorMessage = wire.UnknownServerError, new(err.Error())
-		errors.As(err, &resp.ErrorCode)
+		errors.As(err, &resp.ErrorCode) // replaces the code only if the error wraps one
 	}
 	return resp
 }
 
+// configuredUsers implements adminapi.ConfiguredUsersOperation.
 func (a *API) configuredUsers(*Call, struct{}) (adminapi.ConfiguredUsers, error) {
 	return a.ConfiguredUsers, nil
 }
 
+// runAdminOperation runs an operation and returns its result as JSON.
 func (a *API) runAdminOperation(c *Call, req *wire.AdminRequest) ([]byte, error) {
 	h, ok := a.adminOperations[req.Operation]
 	switch {
@@ -170,6 +174,7 @@ func (a *API) runAdminOperation(c *Call, req *wire.AdminRequest) ([]byte, error)
 	case len(req.Arguments) > adminapi.MaxArgumentBytes:
 		return nil, wire.Errorf(wire.InvalidRequest, "The arguments exceed %d bytes.", adminapi.MaxArgumentBytes)
 	}
+
 	result, err := h.function.call(a, c, req.Arguments)
 	if err != nil {
 		return nil, err

@@ -14,6 +14,7 @@ func (a *API) alterClientQuotas(c *Call, req *wire.AlterClientQuotasRequest) *wi
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.AlterClientQuotasResponse{}
 	code, message := controllerError(err)
 	for i := range req.Entries {
@@ -26,18 +27,20 @@ func (a *API) alterClientQuotas(c *Call, req *wire.AlterClientQuotasRequest) *wi
 	return resp
 }
 
-// invalidQuotaHosts returns the names of IP entities that are neither addresses nor resolvable. A name that already has a
-// quota is valid, so that its quota can be deleted after the host is gone. All lookups share one timeout.
+// invalidQuotaHosts maps the names of IP entities to true if they are neither addresses nor resolvable. A name that already has a quota is
+// valid, so that its quota can be deleted after the host is gone. All lookups share one timeout.
 func (a *API) invalidQuotaHosts(c *Call, req *wire.AlterClientQuotasRequest) map[string]bool {
 	if c.controllerErr != nil {
 		return nil // an unauthorized client must not cause DNS queries
 	}
+
 	invalid := map[string]bool{}
 	for q := range c.Image.ClientQuotas() {
 		if len(q.Entity) == 1 && q.Entity[0].Type == quota.EntityIP && q.Entity[0].Name != nil {
 			invalid[*q.Entity[0].Name] = false
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), quota.LookupTimeout)
 	defer cancel()
 	for i := range req.Entries {

@@ -21,6 +21,7 @@ func (a *API) alterConfigs(c *Call, req *wire.AlterConfigsRequest) *wire.AlterCo
 		for _, entry := range r.Configs {
 			changes[entry.Name] = entry.Value
 		}
+
 		reason := stores.check(r.ResourceType, r.ResourceName, changes, true)
 		if reason != nil {
 			rejected = append(rejected, wire.AlterConfigsResponseAlterConfigsResourceResponse{
@@ -29,11 +30,13 @@ func (a *API) alterConfigs(c *Call, req *wire.AlterConfigsRequest) *wire.AlterCo
 		}
 		return reason == nil
 	})
+
 	resp := a.alterConfigsAtController(c, req)
 	resp.Responses = append(resp.Responses, rejected...)
 	return resp
 }
 
+// alterConfigsAtController runs the request on the active controller. If it fails as a whole, each resource gets the error.
 func (a *API) alterConfigsAtController(c *Call, req *wire.AlterConfigsRequest) *wire.AlterConfigsResponse {
 	resp := new(wire.AlterConfigsResponse)
 	err := a.callController(c, req, c.Version, resp, func() (err error) {
@@ -44,6 +47,7 @@ func (a *API) alterConfigsAtController(c *Call, req *wire.AlterConfigsRequest) *
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.AlterConfigsResponse{}
 	resp.SetDefaults()
 	code, message := controllerError(err)
@@ -65,6 +69,7 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 	if hasLoggers(req) {
 		return a.alterWithLoggers(c, req)
 	}
+
 	stores := storeCheck{a: a, c: c}
 	// The results keep the order of the request, which alterWithLoggers relies on.
 	valid := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}
@@ -72,7 +77,7 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 	for i, r := range req.Resources {
 		changes := map[string]*string{}
 		for _, op := range r.Configs {
-			changes[op.Name] = nil
+			changes[op.Name] = nil // to the check, any operation other than SET is a deletion
 			if op.ConfigOperation == opSet {
 				changes[op.Name] = op.Value
 			}
@@ -83,6 +88,7 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 			valid.Resources = append(valid.Resources, r)
 		}
 	}
+
 	resp := a.incrementalAlterAtController(c, &valid)
 	for i, r := range req.Resources {
 		if reason := rejected[i]; reason != nil {
@@ -97,7 +103,7 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 type storeCheck struct {
 	a    *API
 	c    *Call
-	done bool
+	done bool // CheckStores has been called
 }
 
 // check returns the reason why a change of a listener's key store or trust store is rejected, or nil. Only the node
@@ -108,12 +114,15 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 	if a.CheckStores == nil || kind != metadata.BrokerResource || name == "" {
 		return nil
 	}
+
 	sets := false
 	for key, value := range changes {
 		sets = sets || (value != nil && config.IsListenerStoreKey(key))
 	}
+
 	var reason string
 	switch own := name == strconv.Itoa(int(a.BrokerID)); {
+	// Nothing needs loading unless a store is set. A forwarded change of another node's stores is left to the forwarding broker.
 	case !sets, !own && c.forwarded != nil:
 		return nil
 	case !own:
@@ -132,6 +141,7 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 				proposed[key] = *value
 			}
 		}
+
 		err := a.CheckStores(proposed)
 		if err == nil {
 			return nil
@@ -141,6 +151,7 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 	return &reason
 }
 
+// incrementalAlterAtController is like alterConfigsAtController.
 func (a *API) incrementalAlterAtController(c *Call, req *wire.IncrementalAlterConfigsRequest) *wire.IncrementalAlterConfigsResponse {
 	resp := new(wire.IncrementalAlterConfigsResponse)
 	err := a.callController(c, req, incrementalAlterConfigsVersion, resp, func() (err error) {
@@ -151,6 +162,7 @@ func (a *API) incrementalAlterAtController(c *Call, req *wire.IncrementalAlterCo
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.IncrementalAlterConfigsResponse{}
 	resp.SetDefaults()
 	code, message := controllerError(err)

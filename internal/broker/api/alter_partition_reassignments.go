@@ -13,6 +13,7 @@ func (a *API) alterPartitionReassignments(c *Call, req *wire.AlterPartitionReass
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.AlterPartitionReassignmentsResponse{}
 	resp.SetDefaults()
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)

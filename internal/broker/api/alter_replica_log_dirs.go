@@ -18,6 +18,7 @@ func (a *API) alterReplicaLogDirs(c *Call, req *wire.AlterReplicaLogDirsRequest)
 		topicResult = wire.AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult
 		result      = wire.AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult
 	)
+
 	paths := make(map[topicPartition]string)
 	for i := range req.Dirs {
 		d := &req.Dirs[i]
@@ -27,6 +28,7 @@ func (a *API) alterReplicaLogDirs(c *Call, req *wire.AlterReplicaLogDirsRequest)
 			}
 		}
 	}
+
 	resp := &wire.AlterReplicaLogDirsResponse{}
 	resp.SetDefaults()
 	inOrder := slices.SortedFunc(maps.Keys(paths), func(x, y topicPartition) int {
@@ -42,7 +44,8 @@ func (a *API) alterReplicaLogDirs(c *Call, req *wire.AlterReplicaLogDirsRequest)
 	return resp
 }
 
-// moveReplica starts moving a replica and returns the error code.
+// moveReplica starts moving a replica and returns the error code. It distinguishes a partition that is not on this broker from one that
+// does not exist.
 func (a *API) moveReplica(c *Call, tp topicPartition, path string) wire.ErrorCode {
 	code := errorCode(a.MoveReplica(tp.topic, tp.partition, path))
 	if code == wire.ReplicaNotAvailable {

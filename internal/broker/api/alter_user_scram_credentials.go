@@ -10,9 +10,11 @@ func (a *API) alterUserScramCredentials(c *Call, req *wire.AlterUserScramCredent
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.AlterUserScramCredentialsResponse{}
 	resp.SetDefaults()
 	code, message := controllerError(err)
+	// The response has one result for each user, however many changes name it.
 	seen := make(map[string]bool, len(req.Deletions)+len(req.Upsertions))
 	reject := func(user string) {
 		if !seen[user] {
@@ -22,6 +24,7 @@ func (a *API) alterUserScramCredentials(c *Call, req *wire.AlterUserScramCredent
 			})
 		}
 	}
+
 	for i := range req.Deletions {
 		reject(req.Deletions[i].Name)
 	}

@@ -160,9 +160,9 @@ type API struct {
 	// Registry is nil unless the process runs a schema registry.
 	Registry atomic.Pointer[Registry]
 
-	rows       map[int16]*served
-	sorted     []*served // the rows, sorted by API key
-	produceRow *served   // cached for the produce hot path
+	rows       map[int16]*served // by API key
+	sorted     []*served         // the rows, sorted by API key
+	produceRow *served           // cached for the produce hot path
 	// metadataFetchRow replaces Fetch on controller listeners.
 	metadataFetchRow *served
 	features         []metadata.FeatureSpec
@@ -214,6 +214,7 @@ func New(o Options) *API {
 	if a.Metrics == nil {
 		a.Metrics = new(metrics.Requests)
 	}
+
 	for _, r := range table() {
 		if r.key < 0 || a.rows[r.key] != nil {
 			panic("BUG: duplicate API key in the table")
@@ -221,7 +222,10 @@ func New(o Options) *API {
 		api, _ := wire.LookupAPI(r.key)
 		a.rows[r.key] = &served{row: r, listeners: api.Listeners}
 	}
+
 	a.flows = flow.NewTracker(flow.DefaultMemory, time.Now())
+
+	// One user can take only half of the heavy decoders and of the searches, and a fraction of the threads.
 	a.pinned = fair.NewSemaphore[memory.Owner](maxPinned, maxPinnedPerClient)
 	light := int64(cmp.Or(a.LightDecoders, runtime.GOMAXPROCS(0)))
 	a.lightDecoders = fair.NewSemaphore[memory.Owner](light, light)
@@ -229,8 +233,11 @@ func New(o Options) *API {
 	a.heavyDecoders = fair.NewSemaphore[memory.Owner](2*heavy, heavy)
 	searches := max(heavy, minSearches)
 	a.searches = fair.NewSemaphore[memory.Owner](2*searches, searches)
+
 	a.metadataRepeats.seed = maphash.MakeSeed()
 	a.sorted = slices.SortedFunc(maps.Values(a.rows), func(x, y *served) int { return int(x.key) - int(y.key) })
+
+	// A controller listener serves Fetch in the same versions, but from the metadata log.
 	a.produceRow = a.rows[wire.APIKeyProduce]
 	fetchRow := a.rows[wire.APIKeyFetch].row
 	fetchRow.serve = typed(onCluster(auth.ClusterAction, (*API).fetchMetadata))

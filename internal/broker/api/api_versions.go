@@ -30,6 +30,7 @@ func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	if err := r.Err(); err != nil {
 		return err
 	}
+
 	resp := &wire.ApiVersionsResponse{}
 	resp.SetDefaults()
 	switch {
@@ -43,6 +44,7 @@ func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		st.softwareVersion = clipSoftware(req.ClientSoftwareVersion)
 		a.fillApiVersions(c, resp)
 	}
+
 	c.row.countError(resp.ErrorCode)
 	resp.ThrottleTimeMs = a.throttleTimeMs(c)
 	out.B = resp.Append(out.B, c.Version)
@@ -57,11 +59,13 @@ func (a *API) otherNode(c *Call, req *wire.ApiVersionsRequest) bool {
 	return *req.ClusterId != a.ClusterID || req.NodeId != a.BrokerID
 }
 
+// fillApiVersions adds the supported APIs and features, and the finalized feature levels, to a response.
 func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 	resp.ApiKeys = a.servedVersions(c)
 	features := a.listedFeatures(c.Image)
 	resp.SupportedFeatures = make([]wire.ApiVersionsResponseSupportedFeatureKey, 0, len(features))
 	resp.FinalizedFeatures = make([]wire.ApiVersionsResponseFinalizedFeatureKey, 0, len(features))
+
 	for _, f := range features {
 		if f.Min == 0 && c.Version < 4 {
 			continue // in these versions a minimum level of 0 means that the feature is missing
@@ -70,6 +74,7 @@ func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 			Name: f.Name, MinVersion: f.Min, MaxVersion: f.Max,
 		})
 	}
+
 	resp.FinalizedFeaturesEpoch = c.Image.Offset()
 	for _, f := range features {
 		level := c.Image.Feature(f.Name)
@@ -98,9 +103,11 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	kind := a.listenerKind(c.Conn.Listener())
 	node := stateOf(c.Conn).softwareName == wire.NodeSoftwareName
 	admin := stateOf(c.Conn).softwareName == wire.AdminSoftwareName
+
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
 	for _, r := range a.sorted {
 		key := r.key
+		// Private APIs are listed only to brolga's own software.
 		visible := key < wire.PrivateAPIKeys || node || (admin && key == wire.APIKeyAdmin)
 		if !r.listeners.Has(kind) || !visible {
 			continue
@@ -108,6 +115,7 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 		if isTelemetryAPI(key) && (a.Telemetry == nil || !a.Telemetry.Advertised()) {
 			continue
 		}
+
 		v := wire.ApiVersionsResponseApiVersion{ApiKey: key, MinVersion: r.min, MaxVersion: r.max}
 		if r.servedBy != servedLocally {
 			// The active controller handles this API and may run a different release.
@@ -116,6 +124,7 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 		if key == wire.APIKeyProduce {
 			v.MinVersion = produceAdvertisedMin
 		}
+
 		keys = append(keys, v)
 	}
 	return keys

@@ -29,10 +29,12 @@ func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.De
 			level = slog.LevelDebug
 		}
 	}
+
 	log, event := a.auditLog(), a.Events != nil && level == slog.LevelInfo
 	if !event && !log.Enabled(context.Background(), level) {
 		return
 	}
+
 	api, _ := wire.LookupAPI(key)
 	name := q.Name
 	if len(name) > maxLoggedName {
@@ -40,18 +42,25 @@ func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.De
 	}
 	host, rule := hostText(q.Host), ruleText(v)
 	fields := []slog.Attr{
-		slog.String("principal", q.Principal.String()), slog.String("verdict", word), slog.String("operation", q.Operation.String()),
-		slog.String("host", host), slog.String("listener", listener), slog.String("resourceType", q.Resource.String()),
+		slog.String("principal", q.Principal.String()),
+		slog.String("verdict", word),
+		slog.String("operation", q.Operation.String()),
+		slog.String("host", host),
+		slog.String("listener", listener),
+		slog.String("resourceType", q.Resource.String()),
 		slog.String("resourceName", name),
-		slog.String("request", api.Name), slog.String("rule", rule),
+		slog.String("request", api.Name),
+		slog.String("rule", rule),
 	}
+
 	if event {
 		a.Events.LogAttrs(context.Background(), slog.LevelInfo, "decision", fields...)
 	}
 	log.LogAttrs(context.Background(), level,
 		fmt.Sprintf("Principal = %s is %s operation = %s from host = %s on resource = %s:LITERAL:%s for request = "+
 			"%s with resourceRefCount = 1 based on rule %s",
-			q.Principal, word, q.Operation, host, q.Resource, name, api.Name, rule), slog.GroupAttrs(logging.AuditKey, fields...))
+			q.Principal, word, q.Operation, host, q.Resource, name, api.Name, rule),
+		slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
 // logLogin logs a successful authentication at DEBUG, because clients connect often. The audit file records every one.
@@ -60,6 +69,7 @@ func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, m
 	if !log && s.Events == nil {
 		return
 	}
+
 	host := hostText(from.Unmap().WithZone(""))
 	fields := []slog.Attr{
 		slog.String("principal", principal.String()), slog.String("verdict", "LoggedIn"), slog.String("host", host),
@@ -68,9 +78,11 @@ func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, m
 	if principal.Token {
 		fields = append(fields, slog.Bool("delegationToken", true))
 	}
+
 	if s.Events != nil {
 		s.Events.LogAttrs(context.Background(), slog.LevelInfo, "login", fields...)
 	}
+
 	if !log {
 		return
 	}
@@ -87,7 +99,7 @@ func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, m
 func AuditCertificates(events *slog.Logger, listener string) func(netip.Addr, auth.Principal, string) {
 	return func(from netip.Addr, p auth.Principal, subject string) {
 		by := logging.Client{Principal: p.String(), Host: hostText(from), Listener: listener}
-		if p == (auth.Principal{}) {
+		if p == (auth.Principal{}) { // the certificate was rejected
 			logging.AuditRejectedLogin(events, by, "SSL", subject)
 			return
 		}

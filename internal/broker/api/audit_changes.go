@@ -27,6 +27,7 @@ type changeAudit struct {
 	positional bool
 }
 
+// byName returns the description of an API whose results are matched with its changes by the name of the resource.
 func byName(results string, changes ...string) changeAudit {
 	return changeAudit{changes: changes, results: results}
 }
@@ -79,21 +80,25 @@ func (a *API) isAudited(c *Call, req wire.Request) bool {
 	if _, ok := changeAudits[req.APIKey()]; !ok {
 		return false
 	}
+
 	switch req := req.(type) {
 	case *wire.OffsetCommitRequest: // an offset reset is a commit from outside the group
+		// The commits of brolga's own table writer also come from outside its group. Any client can claim its name, so MayBeNode must agree.
 		ownTable := req.GroupId == adminapi.TableGroup && stateOf(c.Conn).softwareName == adminapi.TableGroup && a.MayBeNode(c.Conn)
 		return req.GenerationIdOrMemberEpoch < 0 && !ownTable
 	case *wire.LeaveGroupRequest: // a member that leaves names only itself, by its ID
 		return len(req.Members) > 1 || slices.ContainsFunc(req.Members, func(m wire.LeaveGroupRequestMemberIdentity) bool {
 			return m.MemberId == "" || (m.Reason != nil && strings.Contains(*m.Reason, "admin"))
 		})
-	case *wire.WriteTxnMarkersRequest:
+	case *wire.WriteTxnMarkersRequest: // a marker that does not come from a coordinator is an administrator's
 		return !a.fromNode(c)
 	case *wire.AdminRequest:
 		permission := a.adminOperations[req.Operation].permission
+		// These operations require ALTER, but change nothing.
 		readOnly := []string{adminapi.BackupTopicsOperation, adminapi.RestorePlanOperation, adminapi.RestoreExpiryOperation}
 		return (permission == auth.Alter || permission == auth.AlterConfigs) && !slices.Contains(readOnly, req.Operation)
 	}
+
 	dryRun := reflect.ValueOf(req).Elem().FieldByName("ValidateOnly")
 	return !dryRun.IsValid() || !dryRun.Bool()
 }
@@ -103,6 +108,8 @@ func (a *API) auditForwarded(c *Call, resp wire.Message) {
 	if a.Events == nil || resp == nil {
 		return
 	}
+
+	// The request was forwarded without being decoded.
 	req := wire.NewRequest(c.Header.APIKey)
 	if a.decode(c, &c.reader, req) == nil && a.isAudited(c, req) {
 		a.auditChange(c, req, resp)
@@ -126,22 +133,27 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 		a.auditAdmin(c, req, resp.(*wire.DocumentResponse))
 		return
 	}
+
 	spec := changeAudits[req.APIKey()]
 	api, _ := wire.LookupAPI(req.APIKey())
 	request, response := reflect.ValueOf(req).Elem(), reflect.ValueOf(resp).Elem()
+
 	rejected := 0
 	for _, r := range spec.resources(c.Image, request, response) {
 		outcome, code := spec.outcome(response, r)
+		// Rejected changes need no permission, so only the first ones get an event. The rest are counted in one event at the end.
 		if !outcome.MayHaveChanged() {
 			rejected++
 			if rejected > maxLoggedDenials {
 				continue
 			}
 		}
+
 		w := auditWriter{limit: documentLimit(outcome), accepted: outcome == logging.Succeeded}
 		if req.APIKey() == wire.APIKeyDeleteAcls && w.accepted {
 			w.limit = maxDeletedACLs
 		}
+
 		var fields []slog.Attr
 		if name := cmp.Or(r.name, a.changedToken(c, req, resp, outcome)); name != "" {
 			fields = append(fields, slog.String("resourceName", logging.Clip(name)))
@@ -151,11 +163,13 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 		fields = append(fields, slog.Any("result", w.document(response, []string{spec.results}, [][]reflect.Value{r.results})))
 		a.writeChange(c, api.Name, outcome, code, w.truncated, fields...)
 	}
+
 	if rejected > maxLoggedDenials {
 		a.writeChange(c, api.Name, logging.Failed, wire.None, false, slog.Int("omitted", rejected-maxLoggedDenials))
 	}
 }
 
+// documentLimit returns the size in bytes beyond which a document of an event is truncated.
 func documentLimit(outcome logging.Outcome) int {
 	if outcome.MayHaveChanged() {
 		return maxChangeDocument
@@ -173,6 +187,7 @@ func (a *API) auditAdmin(c *Call, req *wire.AdminRequest, resp *wire.DocumentRes
 			return
 		}
 	}
+
 	var fields []slog.Attr
 	add := func(name string, document []byte) {
 		if len(document) > documentLimit(outcome) {
@@ -183,9 +198,11 @@ func (a *API) auditAdmin(c *Call, req *wire.AdminRequest, resp *wire.DocumentRes
 	}
 	add("details", req.Arguments)
 	add("result", resp.Body)
+
 	a.writeChange(c, req.Operation, outcome, resp.ErrorCode, truncated, fields...)
 }
 
+// writeChange writes one event, with the client's identity in addition to the given fields.
 func (a *API) writeChange(c *Call, request string, outcome logging.Outcome, code wire.ErrorCode, truncated bool, fields ...slog.Attr) {
 	if code != wire.None {
 		fields = append(fields, slog.String("error", code.Name()))
@@ -196,7 +213,8 @@ func (a *API) writeChange(c *Call, request string, outcome logging.Outcome, code
 	if c.forwarded != nil {
 		fields = append(fields, slog.Int("forwardedBy", int(c.forwarded.broker)))
 	}
-	q := c.request(auth.Alter, auth.Cluster, auth.ClusterName)
+
+	q := c.request(auth.Alter, auth.Cluster, auth.ClusterName) // only its principal and host are used
 	if q.Principal.Token {
 		fields = append(fields, slog.Bool("delegationToken", true))
 	}
@@ -218,6 +236,7 @@ func (a *API) changedToken(c *Call, req wire.Request, resp wire.Message, outcome
 	if secret == nil || !outcome.MayHaveChanged() {
 		return ""
 	}
+
 	for t := range c.Image.DelegationTokens() {
 		if hmac.Equal(auth.TokenHMAC(a.Logins.TokenSecret, t.ID), secret) {
 			return t.ID
@@ -232,8 +251,10 @@ func (s *changeAudit) resources(image *metadata.Image, request, response reflect
 		name   string
 		number int64 // the position, or the type of a config resource
 	}
+
 	var all []*auditedResource
 	byKey := map[key]*auditedResource{}
+	// find returns the group of an entry, and creates it if necessary.
 	find := func(position int, entry reflect.Value) *auditedResource {
 		name := entryName(image, entry)
 		k := key{name: name}
@@ -248,6 +269,7 @@ func (s *changeAudit) resources(image *metadata.Image, request, response reflect
 		}
 		return byKey[k]
 	}
+
 	for n, field := range s.changes {
 		list := request.FieldByName(field)
 		for i := range list.Len() {
@@ -261,6 +283,7 @@ func (s *changeAudit) resources(image *metadata.Image, request, response reflect
 			r.results = append(r.results, list.Index(i))
 		}
 	}
+
 	if len(all) == 0 {
 		return []*auditedResource{{}}
 	}
@@ -278,11 +301,13 @@ func entryName(image *metadata.Image, entry reflect.Value) string {
 	if entry.Kind() == reflect.String {
 		return entry.String()
 	}
+
 	for _, field := range []string{"Name", "Topic", "TopicName", "ResourceName", "ResourceNameFilter", "GroupId", "User"} {
 		if name := text(entry.FieldByName(field)); name != "" {
 			return name
 		}
 	}
+
 	if field := entry.FieldByName("TopicId"); field.IsValid() {
 		id := field.Interface().(wire.UUID)
 		if t := image.TopicByID(id); t != nil {
@@ -290,6 +315,8 @@ func entryName(image *metadata.Image, entry reflect.Value) string {
 		}
 		return id.String()
 	}
+
+	// An entity of a client quota is named after its parts, such as "client-id=app,user=ada".
 	var parts []string
 	if entity := entry.FieldByName("Entity"); entity.IsValid() {
 		for _, part := range entity.Seq2() {
@@ -307,6 +334,7 @@ func (s *changeAudit) outcome(response reflect.Value, r *auditedResource) (outco
 		first = wire.ErrorCode(whole.Int())
 		return outcomeOf(first), first
 	}
+
 	var succeeded, unknown bool
 	count := func(code *wire.ErrorCode) {
 		first = cmp.Or(first, *code)
@@ -314,7 +342,7 @@ func (s *changeAudit) outcome(response reflect.Value, r *auditedResource) (outco
 		unknown = unknown || outcomeOf(*code) == logging.Unknown
 	}
 	switch {
-	case s.results == "":
+	case s.results == "": // the API has one event, so all nested codes count
 		fields := errorFieldsOf(response.Type())
 		fields.codes = nil // only says that the request as a whole was accepted
 		fields.each(response, count)
@@ -325,6 +353,7 @@ func (s *changeAudit) outcome(response reflect.Value, r *auditedResource) (outco
 			fields.each(result, count)
 		}
 	}
+
 	switch {
 	case unknown:
 		return logging.Unknown, first
@@ -336,6 +365,7 @@ func (s *changeAudit) outcome(response reflect.Value, r *auditedResource) (outco
 	return outcomeOf(first), first
 }
 
+// outcomeOf classifies the error code of a change.
 func outcomeOf(code wire.ErrorCode) logging.Outcome {
 	switch code {
 	case wire.None:

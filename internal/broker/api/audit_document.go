@@ -44,11 +44,13 @@ func (w *auditWriter) document(message reflect.Value, lists []string, entries []
 			list.Set(reflect.Append(reflect.Zero(list.Type()), entries[i]...))
 		}
 	}
+
 	w.b = w.b[:0]
 	w.value(selected)
 	return jsonText(w.b)
 }
 
+// value appends any field of a message as JSON.
 func (w *auditWriter) value(v reflect.Value) {
 	v = reflect.Indirect(v)
 	switch {
@@ -92,11 +94,14 @@ func (w *auditWriter) list(v reflect.Value) {
 	w.b = append(w.b, ']')
 }
 
+// object appends a struct, with the first letter of each field name in lower case.
 func (w *auditWriter) object(v reflect.Value) {
 	isACL := v.FieldByName("PermissionType").IsValid()
+	// In an ACL, ResourceType belongs to another enumeration. A resource precedes its configs, so isSecret can use its type.
 	if kind := v.FieldByName("ResourceType"); kind.IsValid() && !isACL {
 		w.brokerConfig = kind.Int() == int64(metadata.BrokerResource)
 	}
+
 	w.b = append(w.b, '{')
 	begin := len(w.b)
 	for i := range v.NumField() {
@@ -104,6 +109,7 @@ func (w *auditWriter) object(v reflect.Value) {
 		if w.omits(name, field) {
 			continue
 		}
+
 		if len(w.b) > begin {
 			w.b = append(w.b, ',')
 		}
@@ -111,7 +117,7 @@ func (w *auditWriter) object(v reflect.Value) {
 		switch {
 		case name == "Value" && field.Kind() == reflect.Pointer && w.isSecret(v.FieldByName("Name").String()):
 			w.scalar("[hidden]")
-		case field.Kind() == reflect.Int8:
+		case field.Kind() == reflect.Int8: // the protocol's enumerations
 			w.scalar(enumName(name, int8(field.Int()), isACL))
 		default:
 			w.value(field)
@@ -120,6 +126,7 @@ func (w *auditWriter) object(v reflect.Value) {
 	w.b = append(w.b, '}')
 }
 
+// omits reports whether a field is left out, because it may hold a secret, is empty or says nothing about the change.
 func (w *auditWriter) omits(name string, field reflect.Value) bool {
 	switch name {
 	case "ErrorMessage", "CommittedMetadata", "ThrottleTimeMs", "TimeoutMs", "ValidateOnly", "TopicConfigErrorCode":
@@ -160,8 +167,8 @@ var auditEnums = map[string]map[int8]string{
 func enumName(field string, value int8, isACL bool) string {
 	field = strings.TrimSuffix(field, "Filter")
 	switch {
-	case !isACL:
-	case value == 1:
+	case !isACL: // the special cases below apply only to ACLs
+	case value == 1: // in every enumeration of an ACL filter
 		return "ANY"
 	case field == "ResourceType":
 		return auth.ResourceType(value).String()

@@ -22,10 +22,12 @@ func authorized[Q, R any](check authorization[Q, R], method func(*API, *Call, *Q
 		if a.Authorizer == nil {
 			return method(a, c, req)
 		}
+
 		denied, finish := check(a, c, req)
 		if denied != nil {
 			return denied
 		}
+
 		resp := method(a, c, req)
 		if resp != nil && finish != nil {
 			finish(resp)
@@ -40,10 +42,12 @@ func onCluster[Q, R any, PR response[R]](op auth.Operation, method func(*API, *C
 	if _, ok := reflect.TypeFor[R]().FieldByName("ErrorCode"); !ok {
 		panic("BUG: a response without a top-level error code needs its own authorization")
 	}
+
 	return authorized(func(a *API, c *Call, _ *Q) (*R, func(*R)) {
 		if a.checkClusterAccess(c, op) {
 			return nil, nil
 		}
+
 		resp := new(R)
 		PR(resp).SetDefaults()
 		reflect.ValueOf(resp).Elem().FieldByName("ErrorCode").SetInt(int64(wire.ClusterAuthorizationFailed))
@@ -51,8 +55,8 @@ func onCluster[Q, R any, PR response[R]](op auth.Operation, method func(*API, *C
 	}, method)
 }
 
-// onController is like onCluster for APIs of the controller, whose handlers create the response to a
-// denied request themselves.
+// onController is like onCluster for APIs of the controller, whose handlers create the response to a denied request themselves. The
+// handler runs even after a denial, but API.controller then gives it a controller that rejects everything.
 func onController[Q, R any](op auth.Operation, method func(*API, *Call, *Q) *R) func(*API, *Call, *Q) *R {
 	return authorized(func(a *API, c *Call, _ *Q) (*R, func(*R)) {
 		if !a.checkClusterAccess(c, op) {
@@ -86,18 +90,23 @@ func (a *API) checkAccess(c *Call, op auth.Operation, kind auth.ResourceType, na
 	return a.decide(c, op, kind, name, true)
 }
 
-// hasClusterWideAccess is like may for a cluster permission that makes per-resource checks unnecessary. A denial is not
-// logged, because the caller then checks each resource.
+// hasClusterWideAccess is like checkClusterAccess for a permission that makes per-resource checks unnecessary. A denial is not logged,
+// because the caller then checks each resource.
 func (a *API) hasClusterWideAccess(c *Call, op auth.Operation) bool {
 	return a.decide(c, op, auth.Cluster, auth.ClusterName, false)
 }
 
+// decide reports whether the client may perform an operation, and logs the decision if it may. With logDenied, it also logs and records a
+// denial.
 func (a *API) decide(c *Call, op auth.Operation, kind auth.ResourceType, name string, logDenied bool) bool {
 	if a.Authorizer == nil {
 		return true
 	}
+
 	q := c.request(op, kind, name)
 	v := a.Authorizer.Decide(c.Image.ACLIndex(), &q)
+
+	// One request can name thousands of resources, so only its first denials are reported.
 	if !v.Allowed && logDenied {
 		c.logged++
 		if c.logged <= maxLoggedDenials {
@@ -114,7 +123,7 @@ func (a *API) checkClusterAccess(c *Call, op auth.Operation) bool {
 	return a.checkAccess(c, op, auth.Cluster, auth.ClusterName)
 }
 
-// authorizedOperations returns the bit field of the operations that the client may perform.
+// authorizedOperations returns the bit field of those of the given operations that the client may perform.
 func (a *API) authorizedOperations(c *Call, of []uint, kind auth.ResourceType, name string) int32 {
 	if a.Authorizer == nil {
 		return allOperations(of)

@@ -39,6 +39,7 @@ func (a *API) canDescribeTopic(c *Call, kind int8, key string, value *string) wi
 	return wire.None
 }
 
+// authorizeDescribeConfigs requires DESCRIBE_CONFIGS on each resource.
 func authorizeDescribeConfigs(
 	a *API, c *Call, req *wire.DescribeConfigsRequest,
 ) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {
@@ -49,6 +50,7 @@ func authorizeDescribeConfigs(
 		if onlyLagLimit && a.isAllowed(c, auth.Describe, auth.Group, r.ResourceName) {
 			return true
 		}
+
 		code := a.checkConfigsAccess(c, auth.DescribeConfigs, r.ResourceType, r.ResourceName)
 		if code != wire.None {
 			message := code.Error()
@@ -59,9 +61,11 @@ func authorizeDescribeConfigs(
 		}
 		return code == wire.None
 	})
+
 	return nil, func(resp *wire.DescribeConfigsResponse) { resp.Results = append(resp.Results, rows...) }
 }
 
+// authorizeAlterConfigs requires ALTER_CONFIGS on each resource, and WRITE on a dead-letter topic that it sets.
 func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wire.AlterConfigsResponse, func(*wire.AlterConfigsResponse)) {
 	var rows []wire.AlterConfigsResponseAlterConfigsResourceResponse
 	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
@@ -71,6 +75,7 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 				code = a.canDescribeTopic(c, r.ResourceType, config.Name, config.Value)
 			}
 		}
+
 		if code != wire.None {
 			message := code.Error()
 			rows = append(rows, wire.AlterConfigsResponseAlterConfigsResourceResponse{
@@ -79,6 +84,7 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 		}
 		return code == wire.None
 	})
+
 	return nil, func(resp *wire.AlterConfigsResponse) { resp.Responses = append(resp.Responses, rows...) }
 }
 
@@ -96,6 +102,7 @@ func authorizeIncrementalAlterConfigs(
 				code = a.canDescribeTopic(c, r.ResourceType, config.Name, config.Value)
 			}
 		}
+
 		if code != wire.None {
 			message := code.Error()
 			rows = append(rows, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{
@@ -104,6 +111,7 @@ func authorizeIncrementalAlterConfigs(
 		}
 		return code == wire.None
 	})
+
 	return nil, func(resp *wire.IncrementalAlterConfigsResponse) { resp.Responses = append(resp.Responses, rows...) }
 }
 
@@ -116,6 +124,7 @@ func authorizeDescribeCluster(
 		resp.SetDefaults()
 		return rejectCluster(resp, wire.ClusterAuthorizationFailed, wire.ClusterAuthorizationFailed.Error()), nil
 	}
+
 	return nil, func(resp *wire.DescribeClusterResponse) {
 		if req.IncludeClusterAuthorizedOperations && resp.ErrorCode == wire.None {
 			resp.ClusterAuthorizedOperations = a.clusterAuthorizedOperations(c)
@@ -123,12 +132,15 @@ func authorizeDescribeCluster(
 	}
 }
 
+// authorizeAlterReplicaLogDirs requires ALTER on the cluster. The response has no top-level error, so a denial is repeated for each
+// partition.
 func authorizeAlterReplicaLogDirs(
 	a *API, c *Call, req *wire.AlterReplicaLogDirsRequest,
 ) (*wire.AlterReplicaLogDirsResponse, func(*wire.AlterReplicaLogDirsResponse)) {
 	if a.checkClusterAccess(c, auth.Alter) {
 		return nil, nil
 	}
+
 	resp := &wire.AlterReplicaLogDirsResponse{}
 	for _, d := range req.Dirs {
 		for _, t := range d.Topics {

@@ -23,17 +23,20 @@ func onGroup[Q, R any, PR response[R]](
 	}, method)
 }
 
+// authorizeOffsetCommit requires READ on the group and on each topic.
 func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wire.OffsetCommitResponse, func(*wire.OffsetCommitResponse)) {
 	code := wire.TopicAuthorizationFailed
 	group := a.checkAccess(c, auth.Read, auth.Group, req.GroupId)
 	if !group {
 		code = wire.GroupAuthorizationFailed
 	}
+
 	kept, denied := splitAllowed(req.Topics, func(t *wire.OffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
 		return group && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
 	req.Topics = kept
+
 	finish := func(resp *wire.OffsetCommitResponse) {
 		for _, t := range denied {
 			row := wire.OffsetCommitResponseTopic{Name: t.Name, TopicId: t.TopicId}
@@ -43,9 +46,12 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 			resp.Topics = append(resp.Topics, row)
 		}
 	}
+
 	if group && (len(kept) > 0 || len(denied) == 0) {
 		return nil, finish
 	}
+
+	// Nothing is left to commit, so the handler is not called.
 	resp := &wire.OffsetCommitResponse{}
 	resp.SetDefaults()
 	finish(resp)
@@ -59,7 +65,8 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 		name = nameOf(c.Image, name, id)
 		return name == "" || a.isAllowed(c, auth.Describe, auth.Topic, name)
 	}
-	if c.Version < 8 {
+
+	if c.Version < 8 { // one group per request
 		if !a.checkAccess(c, auth.Describe, auth.Group, req.GroupId) {
 			resp := &wire.OffsetFetchResponse{ErrorCode: wire.GroupAuthorizationFailed}
 			for _, t := range req.Topics {
@@ -74,6 +81,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 			}
 			return resp, nil
 		}
+
 		all := req.Topics == nil
 		return nil, func(resp *wire.OffsetFetchResponse) {
 			kept, denied := splitAllowed(resp.Topics, func(t *wire.OffsetFetchResponseTopic) bool { return visible(t.Name, wire.UUID{}) })
@@ -92,6 +100,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 			}
 		}
 	}
+
 	groups, deniedGroups := splitAllowed(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
 		return a.checkAccess(c, auth.Describe, auth.Group, g.GroupId)
 	})
@@ -100,6 +109,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 		everything[i] = g.Topics == nil
 	}
 	req.Groups = groups
+
 	return nil, func(resp *wire.OffsetFetchResponse) {
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
@@ -118,6 +128,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 				}
 			}
 		}
+
 		for _, g := range deniedGroups {
 			resp.Groups = append(resp.Groups, wire.OffsetFetchResponseGroup{
 				GroupId: g.GroupId, ErrorCode: wire.GroupAuthorizationFailed, Topics: []wire.OffsetFetchResponseTopics{},
@@ -126,6 +137,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 	}
 }
 
+// authorizeFindCoordinator requires DESCRIBE on each group or transactional ID. Only brokers may look up share coordinators.
 func authorizeFindCoordinator(
 	a *API, c *Call, req *wire.FindCoordinatorRequest,
 ) (*wire.FindCoordinatorResponse, func(*wire.FindCoordinatorResponse)) {
@@ -138,12 +150,14 @@ func authorizeFindCoordinator(
 		code = wire.ClusterAuthorizationFailed
 		may = func(string) bool { return a.checkClusterAccess(c, auth.ClusterAction) }
 	}
-	if c.Version < 4 {
+
+	if c.Version < 4 { // one key per request
 		if may(req.Key) {
 			return nil, nil
 		}
 		return singleCoordinator(noCoordinator(req.Key, code, code.Error())), nil
 	}
+
 	kept, denied := splitAllowed(req.CoordinatorKeys, func(key *string) bool { return may(*key) })
 	req.CoordinatorKeys = kept
 	return nil, func(resp *wire.FindCoordinatorResponse) {
@@ -153,12 +167,15 @@ func authorizeFindCoordinator(
 	}
 }
 
+// authorizeDescribeGroups requires DESCRIBE on each group.
 func authorizeDescribeGroups(
 	a *API, c *Call, req *wire.DescribeGroupsRequest,
 ) (*wire.DescribeGroupsResponse, func(*wire.DescribeGroupsResponse)) {
 	kept, denied := splitAllowed(req.Groups, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.Groups = kept
+
 	return nil, func(resp *wire.DescribeGroupsResponse) {
+		// The handler reports all operations as authorized.
 		for i := range resp.Groups {
 			if g := &resp.Groups[i]; req.IncludeAuthorizedOperations && g.ErrorCode == wire.None {
 				g.AuthorizedOperations = a.authorizedOperations(c, groupOperations, auth.Group, g.GroupId)
@@ -173,10 +190,12 @@ func authorizeDescribeGroups(
 	}
 }
 
+// authorizeListGroups lists only the groups that the client may describe, unless it may describe the cluster.
 func authorizeListGroups(a *API, c *Call, _ *wire.ListGroupsRequest) (*wire.ListGroupsResponse, func(*wire.ListGroupsResponse)) {
 	if a.isAllowed(c, auth.Describe, auth.Cluster, auth.ClusterName) {
 		return nil, nil
 	}
+
 	return nil, func(resp *wire.ListGroupsResponse) {
 		resp.Groups, _ = splitAllowed(resp.Groups, func(g *wire.ListGroupsResponseListedGroup) bool {
 			return a.isAllowed(c, auth.Describe, auth.Group, g.GroupId)
@@ -184,6 +203,7 @@ func authorizeListGroups(a *API, c *Call, _ *wire.ListGroupsRequest) (*wire.List
 	}
 }
 
+// authorizeDeleteGroups requires DELETE on each group.
 func authorizeDeleteGroups(a *API, c *Call, req *wire.DeleteGroupsRequest) (*wire.DeleteGroupsResponse, func(*wire.DeleteGroupsResponse)) {
 	kept, denied := splitAllowed(req.GroupsNames, func(g *string) bool { return a.checkAccess(c, auth.Delete, auth.Group, *g) })
 	req.GroupsNames = kept
@@ -194,12 +214,15 @@ func authorizeDeleteGroups(a *API, c *Call, req *wire.DeleteGroupsRequest) (*wir
 	}
 }
 
+// authorizeOffsetDelete requires DELETE on the group and READ on each topic.
 func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wire.OffsetDeleteResponse, func(*wire.OffsetDeleteResponse)) {
 	if !a.checkAccess(c, auth.Delete, auth.Group, req.GroupId) {
 		return &wire.OffsetDeleteResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}
+
 	kept, denied := splitAllowed(req.Topics, func(t *wire.OffsetDeleteRequestTopic) bool { return a.checkTopicAccess(c, auth.Read, t.Name) })
 	req.Topics = kept
+
 	return nil, func(resp *wire.OffsetDeleteResponse) {
 		for _, t := range denied {
 			row := wire.OffsetDeleteResponseTopic{Name: t.Name}
@@ -213,11 +236,13 @@ func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wir
 	}
 }
 
+// authorizeConsumerGroupDescribe requires DESCRIBE on each group and on the topics that are assigned in it.
 func authorizeConsumerGroupDescribe(
 	a *API, c *Call, req *wire.ConsumerGroupDescribeRequest,
 ) (*wire.ConsumerGroupDescribeResponse, func(*wire.ConsumerGroupDescribeResponse)) {
 	kept, denied := splitAllowed(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
+
 	return nil, func(resp *wire.ConsumerGroupDescribeResponse) {
 		for i := range resp.Groups {
 			if g := &resp.Groups[i]; !a.canDescribeAssignedTopics(c, g) {

@@ -24,11 +24,13 @@ func nameOf(image *metadata.Image, name string, id wire.UUID) string {
 	return name
 }
 
+// authorizeListOffsets requires DESCRIBE on each topic.
 func authorizeListOffsets(a *API, c *Call, req *wire.ListOffsetsRequest) (*wire.ListOffsetsResponse, func(*wire.ListOffsetsResponse)) {
 	kept, denied := splitAllowed(req.Topics, func(t *wire.ListOffsetsRequestListOffsetsTopic) bool {
 		return a.checkTopicAccess(c, auth.Describe, t.Name)
 	})
 	req.Topics = kept
+
 	return nil, func(resp *wire.ListOffsetsResponse) {
 		for _, t := range denied {
 			row := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name}
@@ -50,10 +52,12 @@ func authorizeOffsetForLeaderEpoch(
 	if a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName) {
 		return nil, nil
 	}
+
 	kept, denied := splitAllowed(req.Topics, func(t *wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic) bool {
 		return a.checkTopicAccess(c, auth.Describe, t.Topic)
 	})
 	req.Topics = kept
+
 	return nil, func(resp *wire.OffsetForLeaderEpochResponse) {
 		for _, t := range denied {
 			row := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}
@@ -78,25 +82,30 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 	if !all {
 		kept, no := splitAllowed(req.Topics, func(t *requestTopic) bool {
 			name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
-			if name == "" {
+			if name == "" { // an unknown ID or an empty name, which the handler rejects
 				return true
 			}
 			if !a.checkTopicAccess(c, auth.Describe, name) {
 				return false
 			}
+
 			creates := c.Image.TopicByName(name) == nil && req.AllowAutoTopicCreation && a.Config().Static.Bool("auto.create.topics.enable")
 			return !creates || a.hasClusterWideAccess(c, auth.Create) || a.checkTopicAccess(c, auth.Create, name)
 		})
 		req.Topics, denied = kept, no
-		padded = len(kept) == 0 && c.Version == 0 // an empty list would mean all
+		// In version 0, an empty list would mean all topics. It gets a placeholder, whose result is removed from the response.
+		padded = len(kept) == 0 && c.Version == 0
 		if padded {
 			req.Topics = []requestTopic{{Name: new("")}}
 		}
 	}
+
 	return nil, func(resp *wire.MetadataResponse) {
+		// The handler reports all operations as authorized, on the cluster and on topics.
 		if req.IncludeClusterAuthorizedOperations && c.Version <= 10 {
 			resp.ClusterAuthorizedOperations = a.clusterAuthorizedOperations(c)
 		}
+
 		if padded {
 			resp.Topics = nil
 		}
@@ -105,17 +114,21 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 				return !a.isAllowed(c, auth.Describe, auth.Topic, *t.Name)
 			})
 		}
+
 		for i := range resp.Topics {
 			if t := &resp.Topics[i]; req.IncludeTopicAuthorizedOperations && t.ErrorCode == wire.None {
 				t.TopicAuthorizedOperations = a.authorizedOperations(c, topicOperations, auth.Topic, *t.Name)
 			}
 		}
+
 		for _, t := range denied {
 			resp.Topics = append(resp.Topics, noMetadataTopic(t.Name, t.TopicId, wire.TopicAuthorizationFailed))
 		}
 	}
 }
 
+// authorizeDescribeTopicPartitions requires DESCRIBE on each topic. A request for all topics becomes one for those that the client may
+// describe, so that the handler fills its pages only with them.
 func authorizeDescribeTopicPartitions(
 	a *API, c *Call, req *wire.DescribeTopicPartitionsRequest,
 ) (*wire.DescribeTopicPartitionsResponse, func(*wire.DescribeTopicPartitionsResponse)) {
@@ -128,16 +141,19 @@ func authorizeDescribeTopicPartitions(
 			}
 		}
 	}
+
 	kept, denied := splitAllowed(req.Topics, func(t *wire.DescribeTopicPartitionsRequestTopicRequest) bool {
 		return all || a.checkTopicAccess(c, auth.Describe, t.Name)
 	})
 	req.Topics = kept
+
 	finish := func(resp *response) {
 		for i := range resp.Topics {
 			if t := &resp.Topics[i]; t.ErrorCode == wire.None {
 				t.TopicAuthorizedOperations = a.authorizedOperations(c, topicOperations, auth.Topic, *t.Name)
 			}
 		}
+
 		for _, t := range denied {
 			if req.Cursor != nil && t.Name < req.Cursor.TopicName { // it was on an earlier page
 				continue
@@ -148,21 +164,27 @@ func authorizeDescribeTopicPartitions(
 			})
 		}
 	}
+
 	if len(kept) > 0 {
 		return nil, finish
 	}
-	resp := &response{} // an empty request would mean all
+
+	// The handler is not called, because an empty request would mean all topics.
+	resp := &response{}
 	resp.SetDefaults()
 	finish(resp)
 	return resp, nil
 }
 
+// authorizeCreateTopics requires CREATE on the cluster or on each topic. The response has the settings of a new topic only if the client
+// may describe its configs.
 func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, func(*wire.CreateTopicsResponse)) {
 	everywhere := a.hasClusterWideAccess(c, auth.Create)
 	kept, denied := splitAllowed(req.Topics, func(t *wire.CreateTopicsRequestCreatableTopic) bool {
 		return everywhere || a.checkTopicAccess(c, auth.Create, t.Name)
 	})
 	req.Topics = kept
+
 	return nil, func(resp *wire.CreateTopicsResponse) {
 		for i := range resp.Topics {
 			t := &resp.Topics[i]
@@ -173,18 +195,21 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 				t.ReplicationFactor = -1
 			}
 		}
+
 		for _, t := range denied {
 			resp.Topics = append(resp.Topics, notCreated(t.Name, wire.TopicAuthorizationFailed, new("Authorization failed.")))
 		}
 	}
 }
 
+// authorizeDeleteTopics requires DELETE on each topic.
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
 	// Deleting implies describing, but as in Kafka, an ACL that denies the latter prevents deletion by name. Unlike in Kafka, no
 	// permission on the cluster overrides the topic's ACLs.
 	byName := func(name *string) bool {
 		return a.checkTopicAccess(c, auth.Delete, *name) && a.checkTopicAccess(c, auth.Describe, *name)
 	}
+
 	names, deniedNames := splitAllowed(req.TopicNames, byName)
 	topics, denied := splitAllowed(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
 		name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
@@ -194,6 +219,7 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 		return name == "" || a.checkTopicAccess(c, auth.Delete, name)
 	})
 	req.TopicNames, req.Topics = names, topics
+
 	// Like Kafka, report a missing topic as unknown only if the client may describe it.
 	code := func(name *string) wire.ErrorCode {
 		if name != nil && c.Image.TopicByName(*name) == nil && a.isAllowed(c, auth.Describe, auth.Topic, *name) {
@@ -201,6 +227,7 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 		}
 		return wire.TopicAuthorizationFailed
 	}
+
 	return nil, func(resp *wire.DeleteTopicsResponse) {
 		for i := range deniedNames {
 			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{
@@ -215,6 +242,7 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 	}
 }
 
+// authorizeDeleteRecords requires DELETE on each topic.
 func authorizeDeleteRecords(
 	a *API, c *Call, req *wire.DeleteRecordsRequest,
 ) (*wire.DeleteRecordsResponse, func(*wire.DeleteRecordsResponse)) {
@@ -222,6 +250,7 @@ func authorizeDeleteRecords(
 		return a.checkTopicAccess(c, auth.Delete, t.Name)
 	})
 	req.Topics = kept
+
 	return nil, func(resp *wire.DeleteRecordsResponse) {
 		for _, t := range denied {
 			row := wire.DeleteRecordsResponseDeleteRecordsTopicResult{Name: t.Name}
@@ -235,6 +264,7 @@ func authorizeDeleteRecords(
 	}
 }
 
+// authorizeCreatePartitions requires ALTER on each topic.
 func authorizeCreatePartitions(
 	a *API, c *Call, req *wire.CreatePartitionsRequest,
 ) (*wire.CreatePartitionsResponse, func(*wire.CreatePartitionsResponse)) {
@@ -242,6 +272,7 @@ func authorizeCreatePartitions(
 		return a.checkTopicAccess(c, auth.Alter, t.Name)
 	})
 	req.Topics = kept
+
 	return nil, func(resp *wire.CreatePartitionsResponse) {
 		for _, t := range denied {
 			resp.Results = append(resp.Results, wire.CreatePartitionsResponseCreatePartitionsTopicResult{
@@ -251,6 +282,7 @@ func authorizeCreatePartitions(
 	}
 }
 
+// authorizeDescribeProducers requires READ on each topic.
 func authorizeDescribeProducers(
 	a *API, c *Call, req *wire.DescribeProducersRequest,
 ) (*wire.DescribeProducersResponse, func(*wire.DescribeProducersResponse)) {
@@ -258,6 +290,7 @@ func authorizeDescribeProducers(
 		return a.checkTopicAccess(c, auth.Read, t.Name)
 	})
 	req.Topics = kept
+
 	return nil, func(resp *wire.DescribeProducersResponse) {
 		for _, t := range denied {
 			row := wire.DescribeProducersResponseTopicResponse{Name: t.Name}

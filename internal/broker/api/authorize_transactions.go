@@ -9,12 +9,14 @@ func (a *API) checkTransactionAccess(c *Call, op auth.Operation, id string) bool
 	return a.checkAccess(c, op, auth.TransactionalID, id)
 }
 
+// authorizeInitProducerID requires WRITE on the transactional ID or, without one, the permission for idempotent writes.
 func authorizeInitProducerID(
 	a *API, c *Call, req *wire.InitProducerIdRequest,
 ) (*wire.InitProducerIdResponse, func(*wire.InitProducerIdResponse)) {
 	resp := &wire.InitProducerIdResponse{}
 	resp.SetDefaults()
 	resp.ProducerEpoch = noProducerEpoch
+
 	if req.TransactionalId != nil {
 		if a.checkTransactionAccess(c, auth.Write, *req.TransactionalId) {
 			return nil, nil
@@ -22,6 +24,7 @@ func authorizeInitProducerID(
 		resp.ErrorCode = wire.TransactionalIdAuthorizationFailed
 		return resp, nil
 	}
+
 	// WRITE on any topic includes idempotent writes (KIP-679).
 	if a.Authorizer.DecideAny(c.Image.ACLIndex(), c.request(auth.Write, auth.Topic, "")) || a.checkClusterAccess(c, auth.IdempotentWrite) {
 		return nil, nil
@@ -30,6 +33,8 @@ func authorizeInitProducerID(
 	return resp, nil
 }
 
+// authorizeAddPartitionsToTxn requires WRITE on the transactional ID and on every topic, or CLUSTER_ACTION in the versions that brokers
+// send.
 func authorizeAddPartitionsToTxn(
 	a *API, c *Call, req *wire.AddPartitionsToTxnRequest,
 ) (*wire.AddPartitionsToTxnResponse, func(*wire.AddPartitionsToTxnResponse)) {
@@ -39,10 +44,13 @@ func authorizeAddPartitionsToTxn(
 		}
 		return &wire.AddPartitionsToTxnResponse{ErrorCode: wire.ClusterAuthorizationFailed}, nil
 	}
+
 	whole := wire.None
 	if !a.checkTransactionAccess(c, auth.Write, req.V3AndBelowTransactionalId) {
 		whole = wire.TransactionalIdAuthorizationFailed
 	}
+
+	// One denied topic fails the whole request. The allowed ones then get OPERATION_NOT_ATTEMPTED.
 	codes := make([]wire.ErrorCode, len(req.V3AndBelowTopics))
 	any := whole != wire.None
 	for i, t := range req.V3AndBelowTopics {
@@ -58,6 +66,7 @@ func authorizeAddPartitionsToTxn(
 	if !any {
 		return nil, nil
 	}
+
 	resp := &wire.AddPartitionsToTxnResponse{}
 	for i, t := range req.V3AndBelowTopics {
 		row := wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult{Name: t.Name}
@@ -71,6 +80,7 @@ func authorizeAddPartitionsToTxn(
 	return resp, nil
 }
 
+// authorizeAddOffsetsToTxn requires WRITE on the transactional ID and READ on the group.
 func authorizeAddOffsetsToTxn(
 	a *API, c *Call, req *wire.AddOffsetsToTxnRequest,
 ) (*wire.AddOffsetsToTxnResponse, func(*wire.AddOffsetsToTxnResponse)) {
@@ -83,6 +93,7 @@ func authorizeAddOffsetsToTxn(
 	return nil, nil
 }
 
+// authorizeEndTxn requires WRITE on the transactional ID.
 func authorizeEndTxn(a *API, c *Call, req *wire.EndTxnRequest) (*wire.EndTxnResponse, func(*wire.EndTxnResponse)) {
 	if a.checkTransactionAccess(c, auth.Write, req.TransactionalId) {
 		return nil, nil
@@ -93,6 +104,7 @@ func authorizeEndTxn(a *API, c *Call, req *wire.EndTxnRequest) (*wire.EndTxnResp
 	return resp, nil
 }
 
+// authorizeTxnOffsetCommit requires WRITE on the transactional ID, and READ on the group and on each topic.
 func authorizeTxnOffsetCommit(
 	a *API, c *Call, req *wire.TxnOffsetCommitRequest,
 ) (*wire.TxnOffsetCommitResponse, func(*wire.TxnOffsetCommitResponse)) {
@@ -107,11 +119,13 @@ func authorizeTxnOffsetCommit(
 	if code == wire.None {
 		code = wire.TopicAuthorizationFailed
 	}
+
 	kept, denied := splitAllowed(req.Topics, func(t *wire.TxnOffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
 		return whole == wire.None && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
 	req.Topics = kept
+
 	finish := func(resp *wire.TxnOffsetCommitResponse) {
 		for _, t := range denied {
 			row := wire.TxnOffsetCommitResponseTopic{Name: t.Name, TopicId: t.TopicId}
@@ -121,19 +135,24 @@ func authorizeTxnOffsetCommit(
 			resp.Topics = append(resp.Topics, row)
 		}
 	}
+
 	if whole == wire.None && (len(kept) > 0 || len(denied) == 0) {
 		return nil, finish
 	}
+
+	// Nothing is left to commit, so the handler is not called.
 	resp := &wire.TxnOffsetCommitResponse{}
 	finish(resp)
 	return resp, nil
 }
 
+// authorizeDescribeTransactions requires DESCRIBE on each transactional ID, and omits the topics that the client may not describe.
 func authorizeDescribeTransactions(
 	a *API, c *Call, req *wire.DescribeTransactionsRequest,
 ) (*wire.DescribeTransactionsResponse, func(*wire.DescribeTransactionsResponse)) {
 	kept, denied := splitAllowed(req.TransactionalIds, func(id *string) bool { return a.checkTransactionAccess(c, auth.Describe, *id) })
 	req.TransactionalIds = kept
+
 	return nil, func(resp *wire.DescribeTransactionsResponse) {
 		for i := range resp.TransactionStates {
 			s := &resp.TransactionStates[i]
@@ -149,6 +168,7 @@ func authorizeDescribeTransactions(
 	}
 }
 
+// authorizeListTransactions lists only the transactional IDs that the client may describe.
 func authorizeListTransactions(
 	a *API, c *Call, _ *wire.ListTransactionsRequest,
 ) (*wire.ListTransactionsResponse, func(*wire.ListTransactionsResponse)) {
@@ -159,12 +179,14 @@ func authorizeListTransactions(
 	}
 }
 
+// authorizeWriteTxnMarkers requires ALTER or CLUSTER_ACTION on the cluster. As in Kafka, only a denial of the latter is logged.
 func authorizeWriteTxnMarkers(
 	a *API, c *Call, req *wire.WriteTxnMarkersRequest,
 ) (*wire.WriteTxnMarkersResponse, func(*wire.WriteTxnMarkersResponse)) {
 	if a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) || a.checkClusterAccess(c, auth.ClusterAction) {
 		return nil, nil
 	}
+
 	resp := &wire.WriteTxnMarkersResponse{}
 	for _, m := range req.Markers {
 		marker := wire.WriteTxnMarkersResponseWritableTxnMarkerResult{ProducerId: m.ProducerId}

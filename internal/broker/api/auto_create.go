@@ -8,7 +8,7 @@ import (
 )
 
 // autoCreate creates the missing topics of a Metadata request in a single controller operation. The response has the
-// new topics, or the reason why one could not be created.
+// new topics, or the reason why one could not be created. missing has their indexes in rows, which autoCreate updates.
 //
 // Kafka first returns UNKNOWN_TOPIC_OR_PARTITION and creates the topic some 50 ms later, and some clients depend on
 // that pause. With a shorter pause, a kafka-go consumer group that first gets this error and then finds the topic never
@@ -29,10 +29,13 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 	if len(create.Topics) == 0 {
 		return
 	}
+
 	resp, err := a.createNeeded(c, create, true)
 	if err != nil {
 		return // the client's retry triggers another attempt
 	}
+
+	// After any other error, the row keeps UNKNOWN_TOPIC_OR_PARTITION, unless the topic exists now.
 	rejected := make(map[string]wire.ErrorCode)
 	for i := range resp.Topics {
 		switch code := resp.Topics[i].ErrorCode; code {
@@ -42,6 +45,7 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 			rejected[resp.Topics[i].Name] = code
 		}
 	}
+
 	c.Image = a.Image()
 	for _, i := range missing {
 		name := *rows[i].Name
@@ -68,15 +72,18 @@ const (
 // it returns RequestTimedOut, and the creation continues in the background.
 func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest, asBroker bool) (*wire.CreateTopicsResponse, error) {
 	defer c.addRemoteTime(time.Now())
+
 	// Creations that are stuck at an earlier controller say nothing about the current one.
 	lateCreations := &a.lateCreations[int(max(c.Image.Epoch(), 0))%len(a.lateCreations)]
 	wait := creationWait
 	switch late := lateCreations.Load(); {
 	case late >= maxLateCreations:
 		return nil, wire.RequestTimedOut
-	case late > 0 || !a.Replicas.Alive():
+	case late > 0 || !a.Replicas.Alive(): // the controller is slow or unreachable, so waiting would only delay the client
 		wait = 0
 	}
+
+	// The creation may outlive the call, which is pooled.
 	detached := c.detach()
 	detached.asBroker = asBroker && a.Authorizer != nil // the client may lack permission to create the topic
 	resp, done := new(wire.CreateTopicsResponse), make(chan error, 1)
@@ -90,6 +97,7 @@ func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest, asBroker bool
 		}
 		done <- err
 	}()
+
 	select {
 	case err := <-done:
 		if err == nil {

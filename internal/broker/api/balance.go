@@ -41,7 +41,7 @@ func (a *API) balanceChanged(err error) (*adminapi.BalanceStatus, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer a.AwaitMetadata()
+	defer a.AwaitMetadata() // deferred, so that the status is read first
 	return a.Balancer.Status()
 }
 

@@ -22,6 +22,7 @@ func (a *API) brokerHeartbeat(c *Call, req *wire.BrokerHeartbeatRequest) *wire.B
 		resp.ErrorCode, _ = controllerError(err)
 		return resp
 	}
+
 	if resp.ErrorCode == wire.None {
 		a.heartbeats.record(c.Conn, brokerIncarnation{req.BrokerId, req.BrokerEpoch})
 	}
@@ -43,6 +44,7 @@ type heartbeatConns struct {
 // record records the connection of a heartbeat.
 func (h *heartbeatConns) record(conn *server.Conn, p brokerIncarnation) {
 	stateOf(conn).heartbeatSource = &p
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.conns == nil {
@@ -51,12 +53,13 @@ func (h *heartbeatConns) record(conn *server.Conn, p brokerIncarnation) {
 	h.conns[p.broker] = conn
 }
 
-// lost returns the broker process whose last heartbeat arrived on the closed connection.
+// lost forgets a closed connection. If it carried a broker's last heartbeat, lost returns that broker's process.
 func (h *heartbeatConns) lost(conn *server.Conn) (brokerIncarnation, bool) {
 	p := stateOf(conn).heartbeatSource
 	if p == nil {
 		return brokerIncarnation{}, false
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.conns[p.broker] != conn {

@@ -47,12 +47,12 @@ const (
 	shortPollMs = 500
 )
 
-// elementLimit returns the number of array elements that a request may have.
+// elementLimit returns the number of array elements that a request may have, unless it is a small one; see smallRequestBytes.
 func (a *API) elementLimit(c *Call) int {
 	switch key := c.Header.APIKey; {
 	case key == wire.APIKeyDescribeConfigs:
 		return a.scaled(maxDescribedConfigs)
-	case c.memory == nil:
+	case c.memory == nil: // a request of another node
 		return wire.MaxArrayLength
 	case key == wire.APIKeyMetadata:
 		return a.scaled(wire.MaxArrayLength)
@@ -65,7 +65,8 @@ func (a *API) scaled(limit int) int {
 	return int(int64(limit) * a.MaxReservation / DefaultMaxReservation)
 }
 
-// fromNode reports whether a request is an inter-node request.
+// fromNode reports whether a request is an inter-node request: the client claims to be a node or uses a controller listener, and has
+// CLUSTER_ACTION.
 func (a *API) fromNode(c *Call) bool {
 	node := stateOf(c.Conn).softwareName == wire.NodeSoftwareName || a.listenerKind(c.Conn.Listener()) == wire.ControllerListener
 	return node && c.forwarded == nil && a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName)
@@ -89,9 +90,11 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	if c.Header.APIKey == wire.APIKeyFetch {
 		perElement = fetchElementCost
 	}
+	// A fetch keeps its reservation while it waits for records, so it must leave more memory for its user's other requests.
 	c.memory.SetPolling(c.Header.APIKey == wire.APIKeyFetch || c.Header.APIKey == wire.APIKeyShareFetch)
 	defer c.memory.SetPolling(false)
-	body := *r
+
+	body := *r // a copy, from which decoding can start over
 	if size <= smallRequestBytes {
 		req.Decode(r, c.Version)
 		bytes := int64(r.Elements()) * perElement
@@ -100,18 +103,21 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		}
 		return c.decodeWhenReserved(bytes, r, body, req)
 	}
+
 	limit := a.elementLimit(c)
-	if c.memory == nil {
+	if c.memory == nil { // a request of another node
 		r.LimitElements(limit)
 		req.Decode(r, c.Version)
 		return r.Err()
 	}
+
 	// Group members wait for each other, so they must not hold a reservation. Their metadata is not copied, and the
 	// coordinator rejects it if it is too large.
 	member := c.Header.APIKey == wire.APIKeyJoinGroup || c.Header.APIKey == wire.APIKeySyncGroup
 	if most := a.scaled(maxDecodedBytes); size > most && !member {
 		return server.LimitError{Limit: "bytes in a request other than Produce", Max: most}
 	}
+
 	cost := func(elements int) int64 { return int64(elements)*perElement + int64(size)*byteCost }
 	// Reserving the worst case of one element per byte would make ordinary requests wait, so decoding starts with a guess.
 	before := c.memory.Reserved()
@@ -121,7 +127,7 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		if err == nil {
 			break
 		}
-		if r.Elements() <= guess {
+		if r.Elements() <= guess { // the guess was not the problem
 			return err
 		}
 		if guess == limit {
@@ -129,6 +135,8 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		}
 		c.memory.Shrink(before)
 	}
+
+	// The reservation was made for the guess, which may be too high.
 	if member {
 		c.memory.Shrink(before)
 	} else {
@@ -169,10 +177,12 @@ func (c *Call) reserveForPattern() (release func(), err error) {
 	return func() { c.memory.Shrink(before) }, c.reserve(pattern.MaxBytes)
 }
 
-// setClientID remembers the client ID of a connection. A long one is charged twice, because the data flow may keep an earlier one.
+// setClientID remembers the client ID of a connection. A long one is charged twice, because the data flow may keep an earlier one. It
+// fails if the user's account has no room for it.
 func setClientID(conn *server.Conn, id *string) error {
 	const freeBytes = 512
 	st := stateOf(conn)
+
 	if id != nil && len(*id) > max(freeBytes, st.longestClientID) {
 		if !conn.Open() {
 			return nil // it is kept only to save allocations
@@ -222,7 +232,7 @@ type namedPartition struct {
 	number       int32
 }
 
-// first filters out the partitions of a topic that were already seen, and returns the rest.
+// first removes the partitions of a topic that were already seen from numbers, in place, and marks the rest as seen.
 func (seen namedPartitions) first(topic namedPartition, numbers []int32) []int32 {
 	return slices.DeleteFunc(numbers, func(number int32) bool {
 		topic.number = number
@@ -252,6 +262,7 @@ func dropRepeatedPartitions(req wire.Request) {
 				t := &g.Topics[i]
 				t.PartitionIndexes = seen.first(namedPartition{group: g.GroupId, topic: t.Name, topicID: t.TopicId}, t.PartitionIndexes)
 			}
+			// A group without a topic list wants all of its offsets. The partition -1 stands for them.
 			return g.Topics == nil && len(seen.first(namedPartition{group: g.GroupId}, []int32{-1})) == 0
 		})
 	}
@@ -268,6 +279,7 @@ func dropRepeats(v reflect.Value) {
 		if list.Kind() != reflect.Slice || list.Len() <= maxRepeats {
 			continue
 		}
+
 		var h maphash.Hash
 		seen, kept := make(map[uint64]struct{}, list.Len()), 0
 		for j := range list.Len() {
@@ -283,6 +295,7 @@ func dropRepeats(v reflect.Value) {
 	}
 }
 
+// hashValue adds a field of a request to h, including everything that it points to.
 func hashValue(h *maphash.Hash, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:

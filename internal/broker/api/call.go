@@ -65,6 +65,7 @@ func (c *Call) partitionRows(n int) []wire.MetadataResponsePartition {
 		size := max(n, min(2*cap(c.rows), maxKeptRows))
 		c.rows = make([]wire.MetadataResponsePartition, 0, size)
 	}
+
 	from := len(c.rows)
 	c.rows = c.rows[:from+n]
 	return c.rows[from : from+n : from+n]

@@ -146,18 +146,21 @@ func isOwnClient(id string) bool {
 	return slices.Contains(own, id) || strings.HasPrefix(id, wire.NodeClientPrefix)
 }
 
-// recordErrors records the client errors in a response, or in a row of it, that concern a topic, a group or a transactional ID.
+// recordErrors records the client errors in a response, or in a row of it, that concern a topic, a group or a transactional ID. It must
+// run after the response's codes have been counted in c.errors, from which it removes those that need no further entry.
 func (a *API) recordErrors(c *Call, req wire.Request, row reflect.Value, fields errorFields) {
 	for _, i := range fields.codes {
 		code := wire.ErrorCode(row.Field(i).Int())
 		if c.errors.others[code] == 0 || c.logged >= maxLoggedDenials || !isClientError(req.APIKey(), code) {
 			continue
 		}
+
 		c.logged++
 		kind, name := failedResource(reflect.ValueOf(req).Elem(), row)
 		if kind == auth.Group || kind == auth.TransactionalID {
 			delete(c.errors.others, code) // each partition of the request repeats the error
 		}
+
 		if kind != 0 {
 			message, _ := textField(row, "ErrorMessage")
 			detail := cmp.Or(a.conflictingValues(req, code), asSentence(message))
@@ -169,6 +172,7 @@ func (a *API) recordErrors(c *Call, req wire.Request, row reflect.Value, fields 
 			a.denials.record(d, c.NowMs)
 		}
 	}
+
 	for _, n := range fields.nested {
 		for j := 0; n.slice && j < row.Field(n.field).Len(); j++ {
 			a.recordErrors(c, req, row.Field(n.field).Index(j), n.errorFields)
@@ -199,6 +203,7 @@ func textField(v reflect.Value, name string) (string, bool) {
 	return field.String(), true
 }
 
+// asSentence capitalizes a message and ends it with a period.
 func asSentence(s string) string {
 	if s == "" {
 		return ""
@@ -242,9 +247,11 @@ func (r *produceRun) countRejected(t *produceTopic, j int, err error) {
 	if r.recorded >= maxLoggedDenials || !isClientError(wire.APIKeyProduce, code) || isOwnClient(stringOrEmpty(clientID)) {
 		return
 	}
+
 	r.recorded++
 	q := (&Call{Conn: r.conn}).request(0, auth.Topic, r.topicName(t))
 	d := newDenial(q, wire.APIKeyProduce, stringOrEmpty(clientID), code, rejectionDetail(err))
+
 	header, _ := batch.ParseHeader(r.req.parts[t.first+j].records) // an invalid batch is not splittable
 	if code == wire.MessageTooLarge && header.Count > 1 && r.req.acks != acksNone && r.topic != nil {
 		d.splittable, d.wrote = true, r.api.beginFlow(r.conn, clientID, r.begin).Wrote(r.topic.ID)
@@ -278,6 +285,7 @@ func (a *API) recordClose(c *server.Conn) {
 		a.Logins.record(c, wrongProtocol, "", fmt.Sprintf("Listener %s uses %s, but the client %s.", c.Listener(), protocol, client))
 	}
 	notTLS, isNotTLS := errors.AsType[tls.RecordHeaderError](err)
+
 	switch {
 	case errors.Is(err, server.ErrUnexpectedTLS):
 		mismatch("uses TLS")
@@ -301,10 +309,12 @@ func (s *Logins) record(c *server.Conn, code wire.ErrorCode, user, detail string
 	if !ok { // the node has no API yet
 		return
 	}
+
 	q := auth.Request{Host: c.RemoteAddr().Addr().Unmap().WithZone(""), Name: c.Listener()}
 	if user != "" {
 		q.Resource, q.Name = auth.UserResource, user
 	}
+	// Unlike the other errors, an unsupported version can come from a client that has logged in.
 	if c.Open() && code == wire.UnsupportedVersion {
 		q.Principal = c.Principal()
 	}
@@ -314,6 +324,7 @@ func (s *Logins) record(c *server.Conn, code wire.ErrorCode, user, detail string
 // recordFailure records a failed login. It keeps only the name of an existing user, because any other may be a misplaced password.
 func (s *Logins) recordFailure(c *server.Conn, l *login) {
 	user := l.exchange.ClaimedUser()
+	// usable is left with the mechanisms for which the user has a password.
 	usable := slices.DeleteFunc([]string{auth.Plain, auth.ScramSHA256, auth.ScramSHA512}, func(mechanism string) bool {
 		_, exists := s.find(mechanism)(user)
 		if mechanism == auth.Plain {
@@ -321,6 +332,7 @@ func (s *Logins) recordFailure(c *server.Conn, l *login) {
 		}
 		return !exists
 	})
+
 	detail := "The " + l.mechanism + " password or authorization ID was not accepted."
 	if l.mechanism == auth.OAuthBearer { // the reason can quote the token
 		user, detail = "", "The token was rejected, for example for its expiry, issuer or audience. The broker's log has the reason."
@@ -338,6 +350,7 @@ func (a *API) recordOvertaken(c *Call, r *replica.FetchResult) {
 	if topic == nil || c.logged >= maxLoggedDenials || isOwnClient(c.ClientID()) {
 		return
 	}
+
 	c.logged++
 	detail := fmt.Sprintf("The consumer's offset in partition %d was %d below the oldest retained record.", r.Part.Number, r.Missed)
 	a.denials.record(newDenial(c.request(0, auth.Topic, topic.Name), wire.APIKeyFetch, c.ClientID(), wire.OffsetOutOfRange, detail), c.NowMs)

@@ -19,6 +19,7 @@ func (a *API) consumerGroupHeartbeat(c *Call, req *wire.ConsumerGroupHeartbeatRe
 	if c.Image.Feature(metadata.GroupVersion) < 1 || !slices.Contains(a.GroupProtocols, "consumer") {
 		return &wire.ConsumerGroupHeartbeatResponse{ErrorCode: wire.UnsupportedVersion}
 	}
+
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
 	client.ReserveForPattern = c.reserveForPattern
 	defer a.Groups.Use(req.GroupId, c.stateOwner())()

@@ -9,6 +9,7 @@ func (a *API) createPartitions(c *Call, req *wire.CreatePartitionsRequest) *wire
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.CreatePartitionsResponse{}
 	resp.SetDefaults()
 	code, message := controllerError(err)

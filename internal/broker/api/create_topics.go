@@ -15,6 +15,7 @@ func (a *API) createTopics(c *Call, req *wire.CreateTopicsRequest) *wire.CreateT
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.CreateTopicsResponse{}
 	resp.SetDefaults()
 	code, message := controllerError(err)

@@ -23,7 +23,7 @@ type cursor struct {
 
 func (c *cursor) left() int { return len(c.b) - c.at }
 
-// next returns the next n bytes, or nil.
+// next returns the next n bytes. If n is negative or exceeds what is left, it fails and returns nil.
 func (c *cursor) next(n int) []byte {
 	if n < 0 || n > len(c.b)-c.at {
 		c.bad = true
@@ -51,10 +51,11 @@ func (c *cursor) int32() int32 {
 
 // uvarint reads a varint of at most 32 bits.
 func (c *cursor) uvarint() uint32 {
-	if c.at < len(c.b) && c.b[c.at] < 0x80 {
+	if c.at < len(c.b) && c.b[c.at] < 0x80 { // the usual case of one byte
 		c.at++
 		return uint32(c.b[c.at-1])
 	}
+
 	v, n := binary.Uvarint(c.b[c.at:])
 	if n <= 0 || n > binary.MaxVarintLen32 || v > math.MaxUint32 {
 		c.next(-1)
@@ -69,7 +70,7 @@ func (c *cursor) uvarint() uint32 {
 func (c *cursor) length(fixedBytes int) int {
 	switch {
 	case c.flexible:
-		return int(c.uvarint()) - 1
+		return int(c.uvarint()) - 1 // 0 is null
 	case fixedBytes == stringLengthBytes:
 		return int(c.int16())
 	default:
@@ -93,16 +94,16 @@ func (c *cursor) nullableString() []byte {
 		return nil
 	}
 	if n > maxStringBytes {
-		n = -1
+		n = -1 // makes next fail
 	}
 	return c.next(n)
 }
 
 // string reads a string that must not be null.
 func (c *cursor) string() []byte {
-	n := c.length(stringLengthBytes)
+	n := c.length(stringLengthBytes) // next fails for null, which is -1
 	if n > maxStringBytes {
-		n = -1
+		n = -1 // makes next fail
 	}
 	return c.next(n)
 }
@@ -132,10 +133,11 @@ func (c *cursor) tags() {
 		return
 	}
 	n := c.uvarint()
-	if n > maxTagCount || int(n) > c.left()/2 {
+	if n > maxTagCount || int(n) > c.left()/2 { // a field has at least one byte each for its tag and its size
 		c.next(-1)
 		return
 	}
+
 	last := int64(-1)
 	for range n {
 		tag := int64(c.uvarint())

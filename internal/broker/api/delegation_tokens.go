@@ -26,7 +26,7 @@ func (a *API) allowsTokenRequests(c *Call) bool {
 	switch {
 	case c.principal().Token:
 		return false
-	case c.forwarded != nil, a.Logins.Of(c.Conn.Listener()) != nil:
+	case c.forwarded != nil, a.Logins.Of(c.Conn.Listener()) != nil: // the forwarding node has checked it, or the listener uses SASL
 		return true
 	}
 	return c.Conn.Encrypted() && !c.principal().Is(auth.Anonymous)
@@ -50,6 +50,7 @@ func mayEscapeGroupDeny(image *metadata.Image, owner auth.Principal, requester s
 	if owner.String() == requester || slices.ContainsFunc(auth.Mechanisms, hasCredential) {
 		return false
 	}
+
 	appliesToGroup := groupPrincipals(image)
 	for acl := range image.ACLs() {
 		if auth.Permission(acl.Permission) == auth.Deny && appliesToGroup(acl.Principal) {
@@ -70,6 +71,7 @@ func changeTokens[Q wire.Request, R any, PR response[R]](
 		}
 		return err
 	})
+
 	switch {
 	case err != nil:
 		code, _ := controllerError(err)
@@ -80,6 +82,7 @@ func changeTokens[Q wire.Request, R any, PR response[R]](
 	return forwarded, wire.None
 }
 
+// createDelegationToken creates a token for the client, or for another owner if the client has CREATE_TOKENS on that user.
 func (a *API) createDelegationToken(c *Call, req *wire.CreateDelegationTokenRequest) *wire.CreateDelegationTokenResponse {
 	requester := c.principal()
 	owner := controller.TokenOwner(requester, req)
@@ -99,6 +102,7 @@ func (a *API) createDelegationToken(c *Call, req *wire.CreateDelegationTokenRequ
 			return resp
 		}
 	}
+
 	return &wire.CreateDelegationTokenResponse{
 		ErrorCode: code, PrincipalType: owner.Type, PrincipalName: owner.Name,
 		TokenRequesterPrincipalType: requester.Type, TokenRequesterPrincipalName: requester.Name,
@@ -110,6 +114,7 @@ func (a *API) renewDelegationToken(c *Call, req *wire.RenewDelegationTokenReques
 	if !a.allowsTokenRequests(c) || c.principal().Groups.Reported() { // see losesGroups; only the controller can look up the owner
 		return &wire.RenewDelegationTokenResponse{ErrorCode: wire.DelegationTokenRequestNotAllowed, ExpiryTimestampMs: noTimestamp}
 	}
+
 	resp, code := changeTokens(a, c, req, (*controller.Controller).RenewDelegationToken)
 	if resp == nil {
 		return &wire.RenewDelegationTokenResponse{ErrorCode: code, ExpiryTimestampMs: noTimestamp}
@@ -121,6 +126,7 @@ func (a *API) expireDelegationToken(c *Call, req *wire.ExpireDelegationTokenRequ
 	if !a.allowsTokenRequests(c) {
 		return &wire.ExpireDelegationTokenResponse{ErrorCode: wire.DelegationTokenRequestNotAllowed, ExpiryTimestampMs: noTimestamp}
 	}
+
 	resp, code := changeTokens(a, c, req, (*controller.Controller).ExpireDelegationToken)
 	if resp == nil {
 		return &wire.ExpireDelegationTokenResponse{ErrorCode: code, ExpiryTimestampMs: noTimestamp}
@@ -140,10 +146,12 @@ func (a *API) describeDelegationToken(c *Call, req *wire.DescribeDelegationToken
 		resp.ErrorCode = wire.DelegationTokenAuthDisabled
 		return resp
 	}
+
 	owners := make(map[string]bool, len(req.Owners))
 	for _, o := range req.Owners {
 		owners[o.PrincipalType+":"+o.PrincipalName] = true
 	}
+
 	principal := c.principal().String()
 	for t := range c.Image.DelegationTokens() {
 		wanted := req.Owners == nil || owners[t.Owner] || owners[t.Requester] ||
@@ -155,6 +163,7 @@ func (a *API) describeDelegationToken(c *Call, req *wire.DescribeDelegationToken
 	return resp
 }
 
+// mayDescribeToken reports whether the client is involved in a token, or an ACL lets it see the token.
 func (a *API) mayDescribeToken(c *Call, principal string, t *metadata.DelegationToken) bool {
 	return t.Involves(principal) || a.isAllowed(c, auth.Describe, auth.DelegationToken, t.ID) ||
 		a.isAllowed(c, auth.DescribeTokens, auth.UserResource, t.Owner)

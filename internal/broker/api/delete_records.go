@@ -17,12 +17,15 @@ import (
 func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.DeleteRecordsResponse {
 	resp := &wire.DeleteRecordsResponse{}
 	resp.SetDefaults()
+
 	var moved []*replica.Partition
 	topics := make(map[string]int) // index in resp.Topics
 	for i := range req.Topics {
 		req.Topics[i].Partitions = lastEntries(req.Topics[i].Partitions)
 	}
+	// The tiered partitions are deleted here, all at once. The loop below deletes the others.
 	early := a.deleteTiered(c, req)
+
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		at, again := topics[t.Name]
@@ -31,6 +34,7 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 			topics[t.Name] = at
 			resp.Topics = append(resp.Topics, wire.DeleteRecordsResponseDeleteRecordsTopicResult{Name: t.Name})
 		}
+
 		for j, p := range t.Partitions {
 			d := early[&t.Partitions[j]]
 			if d == nil {
@@ -45,9 +49,11 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 			})
 		}
 	}
+
 	if err := a.Replicas.SaveStartOffsets(moved); err != nil {
 		failDeletions(resp, err)
 	}
+
 	until := time.Now().Add(time.Duration(req.TimeoutMs) * time.Millisecond)
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
@@ -74,7 +80,7 @@ func (a *API) deleteTiered(c *Call, req *wire.DeleteRecordsRequest) map[*wire.De
 			entry := &t.Partitions[j]
 			p, err := a.Replicas.Find(c.Image, t.Name, entry.PartitionIndex)
 			if err != nil {
-				continue
+				continue // deleteRecords repeats the lookup and reports the error
 			}
 			if _, tiered := p.Remote(); tiered {
 				d := new(deleteResult)
@@ -83,6 +89,7 @@ func (a *API) deleteTiered(c *Call, req *wire.DeleteRecordsRequest) map[*wire.De
 			}
 		}
 	}
+
 	concurrently(len(calls), func(i int) { calls[i]() })
 	return results
 }
@@ -90,10 +97,12 @@ func (a *API) deleteTiered(c *Call, req *wire.DeleteRecordsRequest) map[*wire.De
 // noOffset is the low watermark reported for a partition whose deletion failed.
 const noOffset int64 = -1
 
+// deleteRecordsBefore deletes the records of a partition below an offset, and returns the partition and its new start offset.
 func (a *API) deleteRecordsBefore(c *Call, topic string, number int32, before int64) (*replica.Partition, int64, error) {
 	if metadata.InternalTopic(topic) {
 		return nil, noOffset, wire.InvalidTopicException
 	}
+
 	p, err := a.Replicas.Find(c.Image, topic, number)
 	if err != nil {
 		return nil, noOffset, err
@@ -119,6 +128,7 @@ func (a *API) awaitDeleted(c *Call, topic string, d *wire.DeleteRecordsResponseD
 	if d.ErrorCode != wire.None {
 		return
 	}
+
 	p, err := a.Replicas.Find(c.Image, topic, d.PartitionIndex)
 	if err == nil {
 		d.LowWatermark, err = p.AwaitLowWatermark(d.LowWatermark, until, c.Conn.Stopping())

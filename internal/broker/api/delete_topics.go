@@ -12,6 +12,7 @@ func (a *API) deleteTopics(c *Call, req *wire.DeleteTopicsRequest) *wire.DeleteT
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.DeleteTopicsResponse{}
 	resp.SetDefaults()
 	code, message := controllerError(err)

@@ -22,30 +22,36 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 		return nil, wire.Errorf(wire.InvalidRequest,
 			"Unexpected broker id, expected %d or empty string, but received %s", d.a.BrokerID, name)
 	}
+
 	broker, stored := d.a.Config(), d.c.Image.Config(resourceBroker, name)
 	rows := []configRow{}
 	for _, def := range config.BrokerDefs() {
 		if !d.wanted(def) {
 			continue
 		}
+
 		value, source, set := broker.Get(def.Name)
 		if v, ok := stored[def.Name]; ok && source != config.SourceDynamicBroker {
 			// The key has no effect, but it is listed so that tools can delete it.
 			value, set = v, true
 			source = config.SourceDynamicBroker
 		}
+		// The configuration may leave the port to the system; see Registry.URL.
 		if r := d.a.Registry.Load(); r != nil && r.URL != "" && def.Name == "schema.registry.listener" {
 			value = r.URL
 		}
 		if def.DynamicOnly && source == config.SourceDefault {
 			continue
 		}
+
 		row := d.row(def, value, set)
 		row.ReadOnly = def.Update == config.ReadOnly
 		row.ConfigSource = int8(source)
 		d.synonyms(&row, broker.BrokerSynonyms(def.Name))
 		rows = append(rows, row)
 	}
+
+	// The keys without a definition follow. As above, a stored value is listed even if it has no effect.
 	chainOf := func(name string) []config.Synonym {
 		chain := broker.BrokerSynonyms(name)
 		if v, ok := stored[name]; ok && (len(chain) == 0 || chain[0].Source != config.SourceDynamicBroker) {
@@ -66,6 +72,7 @@ func (d configDescription) unknown(names []string) []configRow {
 		}
 		row := configRow{Name: name, ReadOnly: true, IsSensitive: true, ConfigSource: int8(config.SourceStaticBroker)}
 		d.synonyms(&row, []config.Synonym{{Name: name, Source: config.SourceStaticBroker}})
+
 		// `brolga secure --check` requests this key by name. It is omitted from a full listing, to match Kafka.
 		if name == "allow.everyone.if.no.acl.found" && len(d.keys) > 0 && d.a.Authorizer != nil {
 			value := strconv.FormatBool(d.a.Authorizer.AllowIfNoACL)
@@ -85,11 +92,13 @@ func (d configDescription) brokerDefaults() []configRow {
 		if !ok || (len(d.keys) > 0 && !slices.Contains(d.keys, def.Name)) {
 			continue
 		}
+
 		row := d.row(def, value, true)
 		row.ConfigSource = int8(config.SourceDynamicDefaultBroker)
 		d.synonyms(&row, []config.Synonym{{Name: def.Name, Value: value, Source: config.SourceDynamicDefaultBroker}})
 		rows = append(rows, row)
 	}
+
 	only := func(name string) []config.Synonym {
 		return []config.Synonym{{Name: name, Value: configs[name], Source: config.SourceDynamicDefaultBroker}}
 	}
@@ -109,6 +118,7 @@ func (d configDescription) custom(chainOf func(string) []config.Synonym, stored 
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
+
 	rows := make([]configRow, 0, len(names))
 	for _, name := range names {
 		chain := chainOf(name)
@@ -118,6 +128,7 @@ func (d configDescription) custom(chainOf func(string) []config.Synonym, stored 
 			row = d.row(def, chain[0].Value, true)
 			row.Documentation = nil
 		}
+
 		row.Name = name
 		row.ReadOnly = true
 		row.ConfigSource = chainSource(chain)

@@ -17,6 +17,7 @@ func (a *API) describeClientQuotas(c *Call, req *wire.DescribeClientQuotasReques
 	if err := checkQuotaFilter(req.Components); err != nil {
 		return &wire.DescribeClientQuotasResponse{ErrorCode: errorCode(err), ErrorMessage: new(err.Error())}
 	}
+
 	resp := &wire.DescribeClientQuotasResponse{ErrorMessage: noMessage(), Entries: []wire.DescribeClientQuotasResponseEntryData{}}
 	for q := range c.Image.ClientQuotas() {
 		if quotaMatches(q.Entity, req) {
@@ -56,6 +57,7 @@ func checkQuotaFilter(components []wire.DescribeClientQuotasRequestComponentData
 		}
 		seen[f.EntityType] = true
 	}
+
 	if seen["ip"] && len(seen) > 1 {
 		return wire.Errorf(wire.InvalidRequest,
 			"Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.")
@@ -63,6 +65,7 @@ func checkQuotaFilter(components []wire.DescribeClientQuotasRequestComponentData
 	return nil
 }
 
+// quotaMatches reports whether an entity matches the filter of a request, which must be valid.
 func quotaMatches(entity []metadata.QuotaPart, req *wire.DescribeClientQuotasRequest) bool {
 	for i := range req.Components {
 		f := &req.Components[i]
@@ -102,6 +105,7 @@ func quotaKeys(q *metadata.ClientQuota) []string {
 	if len(q.Values) >= len(order) {
 		order = []quota.Kind{quota.Produce, quota.Fetch, quota.Mutation, quota.Request}
 	}
+
 	rank := func(key string) int {
 		return slices.IndexFunc(order, func(k quota.Kind) bool { return k.Key() == key })
 	}

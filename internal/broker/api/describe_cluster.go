@@ -21,9 +21,11 @@ func (a *API) describeCluster(c *Call, req *wire.DescribeClusterRequest) *wire.D
 	resp.SetDefaults()
 	resp.Brokers = []wire.DescribeClusterResponseDescribeClusterBroker{}
 	resp.EndpointType = req.EndpointType
+
 	if a.listenerKind(c.Conn.Listener()) == wire.ControllerListener {
 		return a.describeControllers(c, req, resp)
 	}
+
 	switch req.EndpointType {
 	case endpointBrokers:
 	case endpointControllers:
@@ -32,6 +34,7 @@ func (a *API) describeCluster(c *Call, req *wire.DescribeClusterRequest) *wire.D
 	default:
 		return rejectCluster(resp, wire.UnsupportedEndpointType, "Unsupported endpoint type "+strconv.Itoa(int(req.EndpointType)))
 	}
+
 	resp.ClusterId = a.ClusterID
 	resp.ControllerId = a.anyAliveBroker(c.Image)
 	for b := range c.Image.Brokers() {
@@ -44,6 +47,7 @@ func (a *API) describeCluster(c *Call, req *wire.DescribeClusterRequest) *wire.D
 			})
 		}
 	}
+
 	if req.IncludeClusterAuthorizedOperations {
 		resp.ClusterAuthorizedOperations = allOperations(clusterOperations)
 	}
@@ -63,6 +67,7 @@ func (a *API) describeControllers(
 	default:
 		return rejectCluster(resp, wire.UnsupportedEndpointType, "Unsupported endpoint type "+strconv.Itoa(int(req.EndpointType)))
 	}
+
 	resp.ClusterId = a.ClusterID
 	quorum := a.Quorum()
 	resp.ControllerId = quorum.LeaderID
@@ -75,6 +80,7 @@ func (a *API) describeControllers(
 			}
 		}
 	}
+
 	if len(resp.Brokers) == 0 && quorum.LogEndOffset > 0 { // an existing cluster without a leader yet
 		for _, v := range quorum.Voters {
 			if len(v.Endpoints) > 0 {
@@ -84,6 +90,7 @@ func (a *API) describeControllers(
 			}
 		}
 	}
+
 	if req.IncludeClusterAuthorizedOperations {
 		resp.ClusterAuthorizedOperations = allOperations(clusterOperations)
 	}

@@ -27,6 +27,7 @@ const (
 func (a *API) describeConfigs(c *Call, req *wire.DescribeConfigsRequest) *wire.DescribeConfigsResponse {
 	resp := &wire.DescribeConfigsResponse{}
 	resp.SetDefaults()
+
 	var plain []configRow
 	for i := range req.Resources {
 		q := &req.Resources[i]
@@ -34,6 +35,7 @@ func (a *API) describeConfigs(c *Call, req *wire.DescribeConfigsRequest) *wire.D
 		row := wire.DescribeConfigsResponseDescribeConfigsResult{
 			ErrorMessage: noMessage(), ResourceType: q.ResourceType, ResourceName: q.ResourceName,
 		}
+
 		configs, err := d.describe(q)
 		if err != nil {
 			row.ErrorCode, row.ErrorMessage = errorCode(err), new(err.Error())
@@ -73,6 +75,7 @@ func (d configDescription) describe(q *wire.DescribeConfigsRequestDescribeConfig
 	return nil, wire.Errorf(wire.InvalidRequest, "Unsupported resource type: %d", q.ResourceType)
 }
 
+// topic describes a topic. If all keys are wanted, it starts from the cached rows and replaces only those that the topic overrides.
 func (d configDescription) topic(name string) ([]configRow, error) {
 	if fault := metadata.InvalidTopicNameReason(name); fault != "" {
 		return nil, wire.Errorf(wire.InvalidTopicException, "%s", fault)
@@ -80,16 +83,19 @@ func (d configDescription) topic(name string) ([]configRow, error) {
 	if d.c.Image.TopicByName(name) == nil {
 		return nil, wire.UnknownTopicOrPartition
 	}
+
 	overrides := d.c.Image.Config(resourceTopic, name)
 	if len(d.keys) > 0 {
 		return d.topicRows(overrides), nil
 	}
+
 	if *d.plain == nil {
 		*d.plain = d.topicRows(nil)
 	}
 	if len(overrides) == 0 {
 		return *d.plain, nil
 	}
+
 	rows := slices.Clone(*d.plain)
 	for i := range rows {
 		if _, own := overrides[rows[i].Name]; own {
@@ -105,6 +111,7 @@ func (d configDescription) topic(name string) ([]configRow, error) {
 	return rows, nil
 }
 
+// topicRows builds the rows of the wanted keys, without the cache.
 func (d configDescription) topicRows(overrides map[string]string) []configRow {
 	rows := []configRow{}
 	for _, def := range config.TopicDefs() {
@@ -121,6 +128,7 @@ func (d configDescription) topicRows(overrides map[string]string) []configRow {
 func (d configDescription) topicRow(def config.Def, overrides map[string]string) configRow {
 	broker := d.a.Config()
 	value, set := config.TopicValue(def, overrides, broker.Lookup)
+
 	row := d.row(def, value, set)
 	chain := broker.TopicSynonyms(def.Name, overrides)
 	row.ConfigSource = chainSource(chain)
@@ -132,6 +140,7 @@ func (d configDescription) group(name string) ([]configRow, error) {
 	if name == "" {
 		return nil, wire.Errorf(wire.InvalidRequest, "Group name must not be empty")
 	}
+
 	configs := d.c.Image.Config(resourceGroup, name)
 	broker := d.a.Config()
 	rows := []configRow{}
@@ -141,6 +150,7 @@ func (d configDescription) group(name string) ([]configRow, error) {
 		if !d.wanted(def) || omitted {
 			continue
 		}
+
 		row := d.row(def, value, set)
 		row.ConfigSource = int8(source)
 		d.synonyms(&row, broker.GroupSynonyms(def.Name, configs))
@@ -153,6 +163,7 @@ func (d configDescription) clientMetrics(name string) ([]configRow, error) {
 	if name == "" {
 		return nil, wire.Errorf(wire.InvalidRequest, "Client metrics subscription name must not be empty")
 	}
+
 	configs := d.c.Image.Config(resourceClientMetrics, name)
 	rows := []configRow{}
 	for _, def := range config.ClientMetricsDefs() {
@@ -163,6 +174,7 @@ func (d configDescription) clientMetrics(name string) ([]configRow, error) {
 		if v, ok := configs[def.Name]; ok {
 			value, source = v, config.SourceClientMetrics
 		}
+
 		row := d.row(def, value, true)
 		row.ConfigSource = int8(source)
 		// Kafka lists the default as a value, but not as a synonym.
@@ -187,6 +199,7 @@ func (d configDescription) row(def config.Def, value string, set bool) configRow
 	return row
 }
 
+// synonyms sets the synonyms of a row if the client has requested them. Those of a sensitive row have no values.
 func (d configDescription) synonyms(row *configRow, chain []config.Synonym) {
 	row.Synonyms = []wire.DescribeConfigsResponseDescribeConfigsSynonym{}
 	if !d.req.IncludeSynonyms {
@@ -202,6 +215,7 @@ func (d configDescription) synonyms(row *configRow, chain []config.Synonym) {
 	}
 }
 
+// wanted reports whether the request covers a key. Internal keys must be requested by name.
 func (d configDescription) wanted(def config.Def) bool {
 	if len(d.keys) > 0 {
 		return slices.Contains(d.keys, def.Name)

@@ -59,6 +59,7 @@ func wantedReplicas(req *wire.DescribeLogDirsRequest) func(topic string, partiti
 	if req.Topics == nil {
 		return func(string, int32) bool { return true }
 	}
+
 	wanted := make(map[string]map[int32]bool, len(req.Topics))
 	for i := range req.Topics {
 		t := &req.Topics[i]
@@ -77,6 +78,7 @@ func logDirTopics(replicas []LogDirReplica) []wire.DescribeLogDirsResponseDescri
 	slices.SortFunc(replicas, func(x, y LogDirReplica) int {
 		return cmp.Or(cmp.Compare(x.Topic, y.Topic), cmp.Compare(x.Partition, y.Partition))
 	})
+
 	var topics []wire.DescribeLogDirsResponseDescribeLogDirsTopic
 	for i, r := range replicas {
 		if i == 0 || r.Topic != replicas[i-1].Topic {

@@ -25,6 +25,7 @@ func (a *API) describeProducers(c *Call, req *wire.DescribeProducersRequest) *wi
 // maxQuotedName exceeds the length of any valid topic name.
 const maxQuotedName = 256
 
+// producersOf describes the producers of one partition.
 func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProducersResponsePartitionResponse {
 	row := wire.DescribeProducersResponsePartitionResponse{PartitionIndex: number}
 	// Truncate the name, because the error message repeats it for each partition.
@@ -37,11 +38,13 @@ func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProd
 		row.ErrorMessage = new(row.ErrorCode.Error())
 		return row
 	}
+
 	p, err := a.Replicas.Find(c.Image, topic, number)
 	if err != nil {
 		row.ErrorCode = errorCode(err)
 		return row
 	}
+
 	producers, err := p.Log().ActiveProducers()
 	row.ErrorCode = errorCode(err)
 	for _, s := range producers {

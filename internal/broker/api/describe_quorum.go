@@ -21,6 +21,7 @@ func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.Des
 		}
 		return resp
 	}
+
 	status := a.Quorum()
 	p := wire.DescribeQuorumResponsePartitionData{ErrorMessage: noMessage()}
 	if status.LeaderID != a.BrokerID {
@@ -32,6 +33,7 @@ func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.Des
 		p.Observers = append(quorumReplicas(status.Learners), quorumReplicas(status.Observers)...)
 		resp.Nodes = quorumNodes(status, c.Image)
 	}
+
 	resp.Topics = []wire.DescribeQuorumResponseTopicData{{
 		TopicName: metadata.ClusterMetadataTopic, Partitions: []wire.DescribeQuorumResponsePartitionData{p},
 	}}
@@ -41,11 +43,13 @@ func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.Des
 // noMessage returns the empty error message for responses in which Kafka sends "" instead of null on success.
 func noMessage() *string { return new(string) }
 
+// requestsMetadataLog reports whether a request names the metadata log's partition and nothing else.
 func requestsMetadataLog(req *wire.DescribeQuorumRequest) bool {
 	return len(req.Topics) == 1 && req.Topics[0].TopicName == metadata.ClusterMetadataTopic &&
 		len(req.Topics[0].Partitions) == 1 && req.Topics[0].Partitions[0].PartitionIndex == 0
 }
 
+// unknownQuorums returns the error entries for all partitions of a topic.
 func unknownQuorums(t *wire.DescribeQuorumRequestTopicData) wire.DescribeQuorumResponseTopicData {
 	row := wire.DescribeQuorumResponseTopicData{TopicName: t.TopicName}
 	for _, p := range t.Partitions {

@@ -15,6 +15,7 @@ func (a *API) describeTopicPartitions(c *Call, req *wire.DescribeTopicPartitions
 	if req.Cursor != nil {
 		page.from, page.fromPartition = req.Cursor.TopicName, req.Cursor.PartitionIndex
 	}
+
 	for _, name := range page.names(req) {
 		if !page.add(name) {
 			break
@@ -23,6 +24,7 @@ func (a *API) describeTopicPartitions(c *Call, req *wire.DescribeTopicPartitions
 	return resp
 }
 
+// partitionLimit returns the number of partitions on a page, which is at least 1.
 func (a *API) partitionLimit(req *wire.DescribeTopicPartitionsRequest) int {
 	limit := int(a.Config().Static.Int("max.request.partition.size.limit"))
 	if n := int(req.ResponsePartitionLimit); n < limit {
@@ -52,6 +54,7 @@ func (p *topicPage) names(req *wire.DescribeTopicPartitionsRequest) []string {
 		}
 		return names
 	}
+
 	for i := range req.Topics {
 		if name := req.Topics[i].Name; name >= p.from {
 			names = append(names, name)
@@ -67,6 +70,7 @@ func (p *topicPage) add(name string) bool {
 		p.resp.NextCursor = &wire.DescribeTopicPartitionsResponseCursor{TopicName: name}
 		return false
 	}
+
 	row := wire.DescribeTopicPartitionsResponseTopic{
 		Name: &name, IsInternal: metadata.InternalTopic(name), TopicAuthorizedOperations: noOperations,
 		Partitions: []wire.DescribeTopicPartitionsResponsePartition{},
@@ -80,7 +84,9 @@ func (p *topicPage) add(name string) bool {
 		p.resp.Topics = append(p.resp.Topics, row)
 		return true
 	}
+
 	row.TopicId, row.TopicAuthorizedOperations = t.ID, allOperations(topicOperations)
+
 	first := int32(0)
 	if name == p.from {
 		first = max(p.fromPartition, 0)
@@ -91,6 +97,7 @@ func (p *topicPage) add(name string) bool {
 		p.remaining--
 	}
 	p.resp.Topics = append(p.resp.Topics, row)
+
 	if last < t.PartitionCount() {
 		p.resp.NextCursor = &wire.DescribeTopicPartitionsResponseCursor{TopicName: name, PartitionIndex: int32(last)}
 		return false
@@ -106,11 +113,12 @@ func (p *topicPage) partition(index int32, part *metadata.Partition) wire.Descri
 		OfflineReplicas: p.view.offlineReplicas(part),
 	}
 	if code := p.view.leaderError(part); code != wire.None {
-		row.ErrorCode, row.LeaderId = code, -1
+		row.ErrorCode, row.LeaderId = code, -1 // no leader
 	}
 	return row
 }
 
+// orEmpty returns ids, or an empty list instead of a null one.
 func orEmpty(ids []int32) []int32 {
 	if ids == nil {
 		return []int32{}

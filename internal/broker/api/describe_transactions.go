@@ -18,12 +18,14 @@ func (a *API) describeTransactions(_ *Call, req *wire.DescribeTransactionsReques
 			resp.TransactionStates = append(resp.TransactionStates, row)
 			continue
 		}
+
 		d, code := a.Transactions.Describe(id)
 		row := wire.DescribeTransactionsResponseTransactionState{
 			ErrorCode: code, TransactionalId: id, TransactionState: d.State,
 			TransactionTimeoutMs: d.TimeoutMs, TransactionStartTimeMs: d.StartMs,
 			ProducerId: d.Producer.ID, ProducerEpoch: d.Producer.Epoch,
 		}
+
 		for _, p := range d.Partitions {
 			if last := len(row.Topics) - 1; last < 0 || row.Topics[last].Topic != p.Topic {
 				row.Topics = append(row.Topics, wire.DescribeTransactionsResponseTopicData{Topic: p.Topic})
@@ -43,9 +45,11 @@ func (a *API) describeTransactions(_ *Call, req *wire.DescribeTransactionsReques
 func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire.ListTransactionsResponse {
 	resp := &wire.ListTransactionsResponse{}
 	f := txn.Filter{States: req.StateFilters, ProducerIDs: req.ProducerIdFilters, MinDurationMs: req.DurationFilter}
+
 	var parsed *pattern.Pattern
 	var re *regexp.Regexp
 	if req.TransactionalIdPattern != nil && *req.TransactionalIdPattern != "" {
+		// The reservation is not released early, because the pattern is in use until the handler returns.
 		_, err := c.reserveForPattern()
 		if err != nil {
 			resp.ErrorCode = wire.CoordinatorLoadInProgress
@@ -60,16 +64,19 @@ func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire
 			return resp
 		}
 	}
+
 	resp.UnknownStateFilters = f.UnknownStates()
 	if len(resp.UnknownStateFilters) > 0 && len(resp.UnknownStateFilters) == len(f.States) {
 		return resp // nothing can match
 	}
+
 	found, code := a.Transactions.List(f)
 	resp.ErrorCode = code
 	for _, d := range found {
 		// Matching can be slow, so it does not run on the coordinator's loop.
 		switch {
-		case re == nil:
+		case re == nil: // no pattern
+		// The authorization removes such an ID from the response anyway. Skipping it here keeps it from failing the request.
 		case !a.isAllowed(c, auth.Describe, auth.TransactionalID, d.ID):
 			continue
 		case parsed.Steps(len(d.ID)) > pattern.MaxSteps:
@@ -77,6 +84,7 @@ func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire
 		case !re.MatchString(d.ID):
 			continue
 		}
+
 		resp.TransactionStates = append(resp.TransactionStates, wire.ListTransactionsResponseTransactionState{
 			TransactionalId: d.ID, ProducerId: d.Producer.ID, TransactionState: d.State,
 		})

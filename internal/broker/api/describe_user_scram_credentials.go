@@ -11,6 +11,7 @@ func (a *API) describeUserScramCredentials(
 ) *wire.DescribeUserScramCredentialsResponse {
 	resp := &wire.DescribeUserScramCredentialsResponse{ErrorMessage: noMessage()}
 	allUsers, credentials := scramCredentials(c)
+
 	requested := allUsers
 	count := make(map[string]int, len(req.Users))
 	if len(req.Users) > 0 {
@@ -22,6 +23,7 @@ func (a *API) describeUserScramCredentials(
 			}
 		}
 	}
+
 	for _, user := range requested {
 		row := scramRow{User: user, CredentialInfos: credentials[user]}
 		switch {

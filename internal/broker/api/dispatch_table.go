@@ -17,7 +17,8 @@ type row struct {
 // versions is a range of API versions, which includes both ends.
 type versions struct{ min, max int16 }
 
-// table returns all supported APIs.
+// table returns all supported APIs. A handler is built from the inside out: the method that serves the request, its authorization
+// (authorize.go), and typed, which decodes the request and encodes the response.
 func table() []row {
 	return []row{
 		{wire.APIKeyProduce, versions{3, 13}, servedLocally, nil}, // Produce is staged, see produce.go

@@ -1,6 +1,6 @@
 // Package api implements the Kafka APIs. Each API, or family of small APIs, has a file whose handlers authorize and
-// validate the request, call one component and build the response. dispatch_table.go lists the supported APIs, and errors.go is
-// the only place where a component's error is mapped to an error code.
+// validate the request, call one component and build the response. dispatch_table.go lists the supported APIs, and errors.go
+// maps the errors of partitions and of the controller to error codes. Throughout the package, a is the API and c the Call.
 //
 // The package does not access sockets or files and makes no decisions about the cluster. Its state is limited to
 // per-connection client information and caches.

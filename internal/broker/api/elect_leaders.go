@@ -14,6 +14,7 @@ func (a *API) electLeaders(c *Call, req *wire.ElectLeadersRequest) *wire.ElectLe
 		a.AwaitMetadata()
 		return resp
 	}
+
 	code, message := controllerError(err)
 	resp = &wire.ElectLeadersResponse{ErrorCode: code}
 	for i := range req.TopicPartitions {

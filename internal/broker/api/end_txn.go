@@ -17,11 +17,13 @@ const endTxnBumpsEpochVersion = 5
 func (a *API) endTxn(c *Call, req *wire.EndTxnRequest) *wire.EndTxnResponse {
 	resp := &wire.EndTxnResponse{}
 	resp.SetDefaults()
+
 	next, code := a.Transactions.End(clientConn(c), req.TransactionalId, txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
 		req.Committed, c.Version >= endTxnBumpsEpochVersion)
 	if code == txn.Stale {
-		return nil
+		return nil // closes the connection, which the producer has replaced
 	}
+
 	resp.ErrorCode = code
 	if code == wire.None {
 		resp.ProducerId, resp.ProducerEpoch = next.ID, next.Epoch

@@ -23,6 +23,7 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	if !a.Controller.IsActive() {
 		return nil, wire.NotController
 	}
+
 	from, err := parseForwarded(req.RequestPrincipal)
 	if err != nil {
 		return nil, wire.PrincipalDeserializationFailure
@@ -32,17 +33,22 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 		return nil, wire.InvalidRequest
 	}
 	from.host = addr.Unmap()
-	if from.principal == (auth.Principal{}) {
+	if from.principal == (auth.Principal{}) { // the broker acts on its own behalf; see Call.asBroker
 		from.principal, from.host = c.Conn.Principal(), c.Conn.RemoteAddr().Addr().Unmap()
 	}
+
 	inner := &Call{Conn: c.Conn, Image: c.Image, NowMs: c.NowMs, forwarded: &from, quotas: callQuotas{table: c.quotas.table}}
+	// The inner request is charged to its client, not to the broker that has sent the envelope.
 	inner.memory = a.Accounts.Open(inner.memoryOwner(), nil)
 	defer inner.memory.Close()
+
 	inner.reader.Reset(req.RequestData)
 	if err := inner.Header.Decode(&inner.reader); err != nil {
 		return nil, wire.InvalidRequest
 	}
 	inner.Version = inner.Header.APIVersion
+
+	// Admin is served locally as an API, but runAdminOperation decides for each operation whether it may be forwarded.
 	r := a.rows[inner.Header.APIKey]
 	switch {
 	case r == nil || (r.servedBy == servedLocally && r.key != wire.APIKeyAdmin):
@@ -50,6 +56,7 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	case inner.Version < r.min || inner.Version > r.max:
 		return nil, wire.UnsupportedVersion
 	}
+
 	var out server.Response
 	out.B = wire.AppendResponseHeader(nil, inner.Header.APIKey, inner.Version, inner.Header.CorrelationID)
 	begin := time.Now()
@@ -63,7 +70,8 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	if err != nil {
 		return nil, wire.InvalidRequest
 	}
-	if from.broker == controller.NoBroker {
+
+	if from.broker == controller.NoBroker { // a sender that does not identify itself, such as Kafka, expects no offset
 		return out.B, wire.None
 	}
 	return appendOffset(out.B, a.Image().EndOffset()), wire.None

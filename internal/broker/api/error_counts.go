@@ -19,6 +19,7 @@ type nestedErrors struct {
 	errorFields
 }
 
+// errorFieldsOf finds the error codes in a struct type.
 func errorFieldsOf(t reflect.Type) errorFields {
 	var e errorFields
 	for i := range t.NumField() {
@@ -89,6 +90,7 @@ func (s *served) countErrors(t *errorCounts) {
 	s.addErrors(t)
 }
 
+// addErrors is like countErrors, but counts nothing for an empty tally.
 func (s *served) addErrors(t *errorCounts) {
 	if t.none > 0 {
 		s.noErrors.Add(t.none)
@@ -116,10 +118,12 @@ func (c *Call) countEncoded(encoded []byte) (resp wire.Message, body int) {
 		return nil, 0
 	}
 	body = len(encoded) - r.Remaining()
+
 	resp.Decode(r, c.Version)
 	if r.Err() != nil {
 		return nil, 0
 	}
+
 	var tally errorCounts
 	value := reflect.ValueOf(resp).Elem()
 	fields := errorFieldsOf(value.Type())

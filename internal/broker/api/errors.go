@@ -15,6 +15,7 @@ func errorCode(err error) wire.ErrorCode {
 	if err == nil {
 		return wire.None
 	}
+
 	var code wire.ErrorCode
 	if errors.As(err, &code) {
 		return code

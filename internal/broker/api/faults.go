@@ -36,9 +36,11 @@ func (a *API) matchFault(c *Call, targets []fault.Target) *fault.Handle {
 // executeWithFaults is execute on a test broker.
 func (a *API) executeWithFaults(c *Call, frame []byte, header int, out *server.Response) error {
 	err := a.executeOrReject(c, frame, header, out)
+
 	st := stateOf(c.Conn)
 	rule := st.fault.rule
 	st.fault = connFault{}
+	// The request has taken effect, but the client loses its connection instead of getting the response.
 	if err == nil && rule != nil && rule.DropsResponse() {
 		return server.ErrClose
 	}
@@ -52,12 +54,14 @@ func (a *API) executeOrReject(c *Call, frame []byte, header int, out *server.Res
 	if key == wire.APIKeyFetch || !a.mayInject(c.Conn, key) { // only the handler knows the partitions of a fetch session
 		return a.execute(c, frame, header, out)
 	}
+
 	req, body := wire.NewRequest(key), c.reader
 	body.LimitElements(maxElements)
 	req.Decode(&body, c.Version)
 	if body.Err() != nil {
-		return a.execute(c, frame, header, out)
+		return a.execute(c, frame, header, out) // execute reports the error
 	}
+
 	targets := fault.Targets(req, c.Version, c.Image)
 	rule := a.matchFault(c, targets)
 	rejection := fault.Rejection{Version: c.Version, Image: c.Image}
@@ -65,14 +69,18 @@ func (a *API) executeOrReject(c *Call, frame []byte, header int, out *server.Res
 	if rule == nil || rule.Code() == wire.None {
 		return a.execute(c, frame, header, out)
 	}
+
 	rejection.Code, rejection.Fails = rule.Code(), rule.Fails
+	// The client gets a code that its version knows, unless the downgrade would turn the error into a success.
 	if known := downgradesOf(key).forVersion(c.Version, rule.Code()); known != wire.None {
 		rejection.Code = known
 	}
+
 	resp, start := wire.NewResponse(key), len(out.B)
 	resp.SetDefaults()
 	// A Metadata response lists the brokers even if all of its topics fail.
 	if key == wire.APIKeyMetadata || slices.ContainsFunc(targets, func(t fault.Target) bool { return !rule.Fails(t) }) {
+		// The request is decoded a second time, because Move removes the failing parts from it. Their errors are added below, from req.
 		rest := wire.NewRequest(key)
 		rest.Decode(&c.reader, c.Version)
 		rejection.Move(rest, wire.NewResponse(key))
@@ -87,6 +95,7 @@ func (a *API) executeOrReject(c *Call, frame []byte, header int, out *server.Res
 			return err
 		}
 	}
+
 	rejection.Move(req, resp)
 	out.B = resp.Append(out.B[:start], c.Version)
 	return nil
@@ -97,6 +106,7 @@ func (f *fetchCall) injectFault(c *Call) error {
 	if f.follower || !f.api.mayInject(c.Conn, wire.APIKeyFetch) {
 		return nil
 	}
+
 	var targets []fault.Target
 	f.fetch.EachPartition(func(topic string, partition int32) {
 		targets = append(targets, fault.Target{Topic: topic, Partition: partition})
@@ -105,10 +115,13 @@ func (f *fetchCall) injectFault(c *Call) error {
 	if rule == nil {
 		return nil
 	}
+
+	// These codes concern the session as a whole. Any other code fails the matching partitions.
 	code := rule.Code()
 	if code == wire.FetchSessionIdNotFound || code == wire.InvalidFetchSessionEpoch || code == wire.FetchSessionTopicIdError {
 		return code
 	}
+
 	f.fetch.Fail(func(topic string, partition int32) error {
 		if rule.Fails(fault.Target{Topic: topic, Partition: partition}) {
 			return code
@@ -129,11 +142,13 @@ func (r faultRun) Stage(frame []byte) error {
 		if rule := r.match(frame); rule != nil {
 			st.fault = connFault{rule: rule, restaging: true}
 			if r.quotas.table != nil {
-				r.mustHold(len(frame)) // a request is prepared only once
+				// The server prepares a request only once, so Prepare must also do any waiting for the quota.
+				r.mustHold(len(frame))
 			}
 			return server.ErrNotReady
 		}
 	}
+
 	rule := st.fault.rule
 	err := r.produceRun.Stage(frame)
 	st.fault = connFault{restaging: err == server.ErrNotReady}
@@ -143,11 +158,13 @@ func (r faultRun) Stage(frame []byte) error {
 	return err
 }
 
+// match returns the rule for a Produce request, or nil. It leaves the parsed request in r.req.
 func (r faultRun) match(frame []byte) *fault.Handle {
 	q := &r.req
 	if !r.api.mayInject(r.conn, wire.APIKeyProduce) || !q.parse(frame, maxElements) {
 		return nil
 	}
+
 	var targets []fault.Target
 	for i := range q.topics {
 		t := &q.topics[i]
@@ -173,6 +190,7 @@ func (r *produceRun) injectedError(t *produceTopic, p *producePart, part *replic
 	if rule == nil || !rule.Fails(fault.Target{Topic: r.topicName(t), Partition: p.index}) {
 		return nil
 	}
+	// The producer will retry the batch, so its later ones must not overtake it.
 	if part != nil && rule.Code().Retriable() {
 		part.RecordRejected(p.records, r.conn.NowMs())
 	}

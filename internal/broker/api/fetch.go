@@ -54,15 +54,18 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		f = &fetchCall{api: a}
 		f.reader.AliasStrings()
 	}
-	out.Owner = f
+	out.Owner = f // the server calls Release when it has finished with the response
+
 	f.image, f.nowMs = c.Image, c.NowMs
 	f.reader.Reset(r.Rest())
 	err := a.decode(c, &f.reader, &f.req)
-	f.large = c.memory.Reserved() > largeReservation
+	f.large = c.memory.Reserved() > largeReservation // set even after an error, because Release reads it
 	if err != nil {
 		return err
 	}
 	f.req.MaxWaitMs = c.limitWait(f.req.MaxWaitMs)
+
+	// An error in these steps fails the fetch as a whole. Unlike one from decode, it gets a response.
 	f.resp.SetDefaults()
 	err = f.check(c)
 	var limited *fetchQuota
@@ -75,6 +78,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	if a.Faults != nil && err == nil {
 		err = f.injectFault(c)
 	}
+
 	if err != nil {
 		f.reject(c.Version, fetchErrorCode(c.Version, err))
 		f.resp.ThrottleTimeMs = a.throttleTimeMs(c)
@@ -82,6 +86,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		f.countErrors(c)
 		return nil
 	}
+
 	if a.Authorizer != nil && !f.follower {
 		// Denied partitions stay in the fetch session and are authorized again for each request.
 		last, allowed := "", false // partitions of a topic are adjacent
@@ -92,6 +97,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 			return allowed
 		})
 	}
+
 	if limited != nil {
 		f.fetch.Throttle(limited.admit, &stateOf(c.Conn).fetchTurns)
 		defer limited.end(out)
@@ -100,8 +106,11 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		f.conn = c.Conn
 		f.fetch.Observe(f)
 	}
+
+	// Run reads the partitions and waits for records. It calls the functions that were set above.
 	f.fetch.Run(c.Conn.Stopping())
 	c.waited = f.fetch.Waited()
+
 	f.fill(c)
 	f.resp.ThrottleTimeMs = a.throttleTimeMs(c)
 	out.B = f.resp.Append(out.B, c.Version)
@@ -150,13 +159,14 @@ const (
 	readCommitted   = 1
 )
 
-// check rejects requests that are invalid as a whole.
+// check sets f.follower, and rejects requests that are invalid as a whole.
 func (f *fetchCall) check(c *Call) error {
 	replicaID := f.req.ReplicaId
 	if c.Version >= 15 {
 		replicaID = f.req.ReplicaState.ReplicaId
 	}
-	f.follower = replicaID >= 0
+	f.follower = replicaID >= 0 // consumers and tools send negative IDs
+
 	switch {
 	case f.follower && !f.api.checkClusterAccess(c, auth.ClusterAction):
 		return wire.ClusterAuthorizationFailed
@@ -189,6 +199,7 @@ func (f *fetchCall) reject(version int16, code wire.ErrorCode) {
 	if version >= 7 {
 		return
 	}
+
 	for i := range f.req.Topics {
 		t := &f.req.Topics[i]
 		to := f.topic(t.Topic, t.TopicId)
@@ -211,6 +222,7 @@ func (f *fetchCall) fill(c *Call) {
 		}
 		f.fillPartition(c, nextPartition(to), r)
 	}
+
 	if len(f.hints) > 0 {
 		for _, e := range nodeEndpoints(f.image, c.Conn.Listener(), f.hints) {
 			f.resp.NodeEndpoints = append(f.resp.NodeEndpoints, wire.FetchResponseNodeEndpoint{
@@ -221,6 +233,7 @@ func (f *fetchCall) fill(c *Call) {
 	}
 }
 
+// fillPartition converts the result for one partition.
 func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r *replica.FetchResult) {
 	p.PartitionIndex = r.Part.Number
 	p.HighWatermark = r.HighWatermark
@@ -231,10 +244,12 @@ func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r
 		p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = r.Epoch, r.EndOffset
 	}
 	r.FillTaggedFields(p)
+
 	p.RecordsSize = int32(r.Bytes)
 	if r.Bytes > 0 {
 		p.Records = nil // the records are sent from the file
 	}
+
 	if r.Err != nil {
 		p.ErrorCode = fetchErrorCode(c.Version, r.Err)
 		if p.ErrorCode == wire.NotLeaderOrFollower || p.ErrorCode == wire.FencedLeaderEpoch {
@@ -245,8 +260,9 @@ func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r
 		}
 		return
 	}
+
 	if f.req.IsolationLevel == readCommitted {
-		p.AbortedTransactions = noneAborted
+		p.AbortedTransactions = noneAborted // an empty list instead of null
 		for _, t := range r.Aborted {
 			p.AbortedTransactions = append(p.AbortedTransactions,
 				wire.FetchResponseAbortedTransaction{ProducerId: t.ProducerID, FirstOffset: t.FirstOffset})
@@ -266,7 +282,7 @@ func (f *fetchCall) addLeaderHint(c *Call, p *wire.FetchResponsePartitionData, r
 	}
 }
 
-// addFiles inserts the records into the encoded response.
+// addFiles inserts the records into the encoded response. fill has added one partition for each result, in the same order.
 func (f *fetchCall) addFiles(out *server.Response) {
 	i := 0
 	for t := range f.resp.Responses {
@@ -289,6 +305,7 @@ func (f *fetchCall) topic(name string, id wire.UUID) *wire.FetchResponseFetchabl
 	return t
 }
 
+// nextPartition appends a partition without records to a topic of the response, and reuses its memory.
 func nextPartition(t *wire.FetchResponseFetchableTopicResponse) *wire.FetchResponsePartitionData {
 	t.Partitions = grow(t.Partitions)
 	p := &t.Partitions[len(t.Partitions)-1]
@@ -322,9 +339,10 @@ func (f *fetchCall) Release() {
 		f.fetch.Finish(f.nowMs)
 		f.fetch = nil
 	}
+
 	f.image, f.conn = nil, nil
 	if f.large || cap(f.req.Topics) > maxKeptFetchTopics || cap(f.resp.Responses) > maxKeptFetchTopics {
-		return
+		return // its buffers are too large to keep
 	}
 	a.fetches.Put(f)
 }

@@ -37,29 +37,34 @@ func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse
 		resp.ErrorCode = wire.InvalidRequest
 		return resp
 	}
+
 	p := &req.Topics[0].Partitions[0]
 	maxBytes := max(1, min(int(req.MaxBytes), int(p.PartitionMaxBytes), maxMetadataFetch))
 	log, err := a.MetadataLog.FetchCommitted(p.FetchOffset, p.LastFetchedEpoch, maxBytes)
-	if err == nil && len(log.Batches) == 0 && log.Snapshot == nil && !log.Diverged {
+	if err == nil && len(log.Batches) == 0 && log.Snapshot == nil && !log.Diverged { // there is nothing to send yet
 		wait := min(time.Duration(req.MaxWaitMs)*time.Millisecond, maxMetadataWait)
 		a.MetadataLog.AwaitCommitted(p.FetchOffset, wait, c.Conn.Stopping())
 		log, err = a.MetadataLog.FetchCommitted(p.FetchOffset, p.LastFetchedEpoch, maxBytes)
 	}
+
 	part := metadataPart(&log)
 	if err != nil {
 		a.log.Error("Failed to read the metadata log for an observer", "err", err)
 		part = metadataPart(&quorum.Committed{})
 		part.ErrorCode = wire.KafkaStorageError
 	}
+
 	part.CurrentLeader.LeaderId, part.CurrentLeader.LeaderEpoch = a.MetadataLog.Leader()
 	resp.NodeEndpoints = a.leaderEndpoint(part.CurrentLeader.LeaderId)
 	a.MetadataLog.ObserverFetched(quorum.ObserverID{NodeID: replicaID(req), DirectoryID: p.ReplicaDirectoryId}, p.FetchOffset)
+
 	resp.Responses = []wire.FetchResponseFetchableTopicResponse{{
 		Topic: metadata.ClusterMetadataTopic, TopicId: metadataTopicID, Partitions: []wire.FetchResponsePartitionData{part},
 	}}
 	return resp
 }
 
+// isMetadataTopic reports whether the first topic of a request is __cluster_metadata. From version 13, topics have IDs instead of names.
 func isMetadataTopic(c *Call, req *wire.FetchRequest) bool {
 	if c.Version >= 13 {
 		return req.Topics[0].TopicId == metadataTopicID
@@ -67,6 +72,7 @@ func isMetadataTopic(c *Call, req *wire.FetchRequest) bool {
 	return req.Topics[0].Topic == metadata.ClusterMetadataTopic
 }
 
+// replicaID returns the sender's node ID, which moved to ReplicaState in version 15.
 func replicaID(req *wire.FetchRequest) int32 {
 	if req.ReplicaId >= 0 {
 		return req.ReplicaId
@@ -74,6 +80,7 @@ func replicaID(req *wire.FetchRequest) int32 {
 	return req.ReplicaState.ReplicaId
 }
 
+// metadataPart converts the result of reading the metadata log.
 func metadataPart(log *quorum.Committed) wire.FetchResponsePartitionData {
 	var p wire.FetchResponsePartitionData
 	p.SetDefaults()
@@ -94,6 +101,7 @@ func (a *API) leaderEndpoint(leader int32) []wire.FetchResponseNodeEndpoint {
 	if leader < 0 || a.ControllerAddress == nil {
 		return nil
 	}
+
 	address, ok := a.ControllerAddress(leader)
 	host, port, err := net.SplitHostPort(address)
 	number, err2 := strconv.ParseUint(port, 10, 16)

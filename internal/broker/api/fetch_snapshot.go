@@ -20,6 +20,7 @@ func (a *API) fetchSnapshot(_ *Call, req *wire.FetchSnapshotRequest) *wire.Fetch
 		resp.ErrorCode = wire.InconsistentClusterId
 		return resp
 	}
+
 	left := int(req.MaxBytes)
 	for i := range req.Topics {
 		t := &req.Topics[i]
@@ -37,6 +38,7 @@ func (a *API) fetchSnapshot(_ *Call, req *wire.FetchSnapshotRequest) *wire.Fetch
 // maxSnapshotPart limits the size of a response, regardless of the requested size.
 const maxSnapshotPart = 8 << 20
 
+// snapshotPart reads at most maxBytes of a snapshot, from the requested position.
 func (a *API) snapshotPart(
 	topic string, req *wire.FetchSnapshotRequestPartitionSnapshot, maxBytes int,
 ) wire.FetchSnapshotResponsePartitionSnapshot {
@@ -44,11 +46,13 @@ func (a *API) snapshotPart(
 	p.SetDefaults()
 	p.Index, p.Position = req.Partition, req.Position
 	p.SnapshotId = wire.FetchSnapshotResponseSnapshotId{EndOffset: req.SnapshotId.EndOffset, Epoch: req.SnapshotId.Epoch}
+
 	if topic != metadata.ClusterMetadataTopic || req.Partition != 0 || a.MetadataLog == nil {
 		p.ErrorCode = wire.UnknownTopicOrPartition
 		return p
 	}
 	p.CurrentLeader.LeaderId, p.CurrentLeader.LeaderEpoch = a.MetadataLog.Leader()
+
 	id := quorum.SnapshotID{EndOffset: req.SnapshotId.EndOffset, Epoch: req.SnapshotId.Epoch}
 	part, size, err := a.MetadataLog.ReadSnapshot(id, req.Position, min(max(maxBytes, 0), maxSnapshotPart))
 	switch {

@@ -43,6 +43,7 @@ func singleCoordinator(row wire.FindCoordinatorResponseCoordinator) *wire.FindCo
 	}
 }
 
+// coordinatorOf returns the coordinator of one key, at its address on the client's listener.
 func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordinatorResponseCoordinator {
 	var name string
 	var coordinator interface {
@@ -62,6 +63,7 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	default:
 		return noCoordinator(key, wire.InvalidRequest, fmt.Sprintf("Unknown coordinator type %d.", keyType))
 	}
+
 	topic := c.Image.TopicByName(name)
 	if topic == nil {
 		topic = a.createCoordinatorTopic(c, name)
@@ -69,6 +71,7 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	if topic == nil {
 		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
 	}
+
 	number := coordinator.PartitionFor(key)
 	p := topic.Partition(number)
 	if p.Leader == a.BrokerID && !coordinator.Leads(number) {
@@ -76,6 +79,7 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 		// the coordinator now would get NOT_COORDINATOR, which librdkafka reports to the application.
 		a.AwaitMetadata()
 	}
+
 	b := c.Image.Broker(p.Leader)
 	if b == nil || b.Fenced {
 		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
@@ -96,6 +100,7 @@ func (a *API) createCoordinatorTopic(c *Call, name string) *metadata.Topic {
 	if err != nil {
 		return nil
 	}
+
 	a.logNoCoordinators(resp)
 	c.Image = a.Image()
 	return c.Image.TopicByName(name)
@@ -113,6 +118,7 @@ func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 		if last, _ := a.noCoordinators.Swap(t.Name, reason); reason == "" || last == reason {
 			continue
 		}
+
 		users, factor := "consumer groups", "offsets.topic.replication.factor"
 		switch t.Name {
 		case metadata.TransactionTopic:
@@ -123,8 +129,7 @@ func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 		remedy := ""
 		if t.ErrorCode == wire.InvalidReplicationFactor {
 			remedy = fmt.Sprintf(" Start enough brokers for %s=%d, or lower it on every broker and restart them; 1 is sufficient for "+
-				"development.",
-				factor, a.Config().Static.Int(factor))
+				"development.", factor, a.Config().Static.Int(factor))
 		}
 		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", t.Name, users, reason, remedy))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// flowClient returns the identity under which a client's traffic is counted.
 func flowClient(conn *server.Conn, clientID *string) flow.Client {
 	st := stateOf(conn)
 	client := flow.Client{
@@ -37,9 +38,10 @@ func (f *fetchCall) ObserveResults(results []replica.FetchResult) {
 	var topic *metadata.Topic
 	for i := range results {
 		r := &results[i]
-		if r.Err != nil || r.Diverging || r.Preferred >= 0 {
+		if r.Err != nil || r.Diverging || r.Preferred >= 0 { // the consumer is told to look elsewhere, or gets an error
 			continue
 		}
+
 		id, from, to := r.Range()
 		if topic == nil || topic.ID != id {
 			topic = f.image.TopicByID(id)
@@ -47,9 +49,15 @@ func (f *fetchCall) ObserveResults(results []replica.FetchResult) {
 		if topic == nil || topic.Partition(r.Part.Number) == nil { // newer than the request's image
 			continue
 		}
+
 		session.Fetched(&flow.Read{
-			Topic: id, Partition: r.Part.Number, Partitions: topic.PartitionCount(), LeaderEpoch: topic.Partition(r.Part.Number).LeaderEpoch,
-			Records: to - from, Bytes: int64(r.Bytes), NextOffset: to,
+			Topic:       id,
+			Partition:   r.Part.Number,
+			Partitions:  topic.PartitionCount(),
+			LeaderEpoch: topic.Partition(r.Part.Number).LeaderEpoch,
+			Records:     to - from,
+			Bytes:       int64(r.Bytes),
+			NextOffset:  to,
 		})
 	}
 }
@@ -58,7 +66,7 @@ func (f *fetchCall) ObserveResults(results []replica.FetchResult) {
 func (a *API) admitShareReader(c *Call, topic string) bool {
 	allowed := a.checkTopicAccess(c, auth.Read, topic)
 	if t := c.Image.TopicByName(topic); allowed && t != nil {
-		a.beginFlow(c.Conn, c.Header.ClientID, time.Now()).Counter(flow.ShareFetch, t.ID)
+		a.beginFlow(c.Conn, c.Header.ClientID, time.Now()).Counter(flow.ShareFetch, t.ID) // creating the counter lists the client
 	}
 	return allowed
 }
@@ -71,6 +79,7 @@ func (a *API) countShareFetch(c *Call, got *share.Fetch) {
 		if len(p.Acquired) == 0 {
 			continue
 		}
+
 		var records int64
 		for _, acquired := range p.Acquired {
 			records += acquired.Last - acquired.First + 1

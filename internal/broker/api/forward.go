@@ -38,6 +38,7 @@ func (a *API) forwardRequest(r *served, c *Call, frame []byte, begin int, out *s
 		// versions.
 		return fmt.Errorf("the active controller does not support version %d of API key %d: %w", c.Version, r.key, err)
 	}
+
 	// Only the handler knows the structure of an error response.
 	c.controllerErr = err
 	return r.serve(a, c, &c.reader, out)
@@ -46,8 +47,8 @@ func (a *API) forwardRequest(r *served, c *Call, frame []byte, begin int, out *s
 // errBecameActive means that this process has become the active controller.
 var errBecameActive = errors.New("the active controller is in this process")
 
-// sendEnvelope sends the request, header and body, in an envelope to the active controller and
-// returns the response, header and body.
+// sendEnvelope sends the request, header and body, in an envelope to the active controller and returns the response, header and body. It
+// retries while there is no active controller, and returns errBecameActive if this process becomes it.
 func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 	from := forwarded{principal: c.principal(), broker: a.BrokerID}
 	if c.asBroker {
@@ -59,12 +60,14 @@ func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 		RequestPrincipal:  from.append(nil),
 		ClientHostAddress: c.Conn.RemoteAddr().Addr().Unmap().AsSlice(),
 	}
+
 	deadline := time.Now().Add(a.forwardTimeout())
 	backoff := sched.Backoff{Min: minForwardBackoff, Max: maxForwardBackoff}
 	for {
 		if a.Controller.IsActive() {
 			return nil, errBecameActive
 		}
+
 		reply, err := a.Forward(envelope)
 		switch {
 		case err == nil && reply.ErrorCode == wire.None:
@@ -72,13 +75,15 @@ func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 		case err == nil:
 			err = reply.ErrorCode
 		}
+
 		switch {
-		case errors.Is(err, wire.NotController):
+		case errors.Is(err, wire.NotController): // the request was not applied, so it is safe to retry
 		case !isCode(err):
 			return nil, fmt.Errorf("%w: %w", wire.RequestTimedOut, err) // the request may have been applied
 		default:
 			return nil, err
 		}
+
 		if time.Now().After(deadline) {
 			return nil, err
 		}
@@ -97,12 +102,13 @@ func (a *API) forwardTimeout() time.Duration {
 	return time.Duration(a.Config().Static.Int("request.timeout.ms")) * time.Millisecond
 }
 
-// callController sends a request that this broker built for the call c to the active controller and decodes the
-// response into resp. If the controller is in this process, it calls the function here instead.
+// callController sends a request that this broker built for the call c to the active controller and decodes the response into resp. If
+// this node does not forward the request (see shouldForward), it calls serveLocally instead and does not touch resp.
 func (a *API) callController(c *Call, req wire.Request, version int16, resp wire.Message, here func() error) error {
 	if !a.shouldForward(c) {
 		return here()
 	}
+
 	version = min(version, a.controllerServes(req.APIKey(), version))
 	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, ClientID: c.Header.ClientID}
 	reply, err := a.sendEnvelope(c, req.Append(h.Append(nil), version))
@@ -112,6 +118,7 @@ func (a *API) callController(c *Call, req wire.Request, version int16, resp wire
 	case err != nil:
 		return err
 	}
+
 	var r wire.Reader
 	r.Reset(reply)
 	if _, err := wire.DecodeResponseHeader(&r, req.APIKey(), version); err != nil {

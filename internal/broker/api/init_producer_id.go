@@ -24,8 +24,9 @@ func (a *API) initProducerID(c *Call, req *wire.InitProducerIdRequest) *wire.Ini
 	resp := &wire.InitProducerIdResponse{}
 	resp.SetDefaults()
 	resp.ProducerEpoch = noProducerEpoch
+
 	switch {
-	case (req.ProducerId == noProducerID) != (req.ProducerEpoch == noProducerEpoch):
+	case (req.ProducerId == noProducerID) != (req.ProducerEpoch == noProducerEpoch): // a producer sends both or neither
 		resp.ErrorCode = wire.InvalidRequest
 	case req.TransactionalId != nil && *req.TransactionalId == "":
 		resp.ErrorCode = wire.InvalidRequest

@@ -17,6 +17,7 @@ import (
 func (a *API) listConfigResources(c *Call, req *wire.ListConfigResourcesRequest) *wire.ListConfigResourcesResponse {
 	resp := &wire.ListConfigResourcesResponse{}
 	resp.SetDefaults()
+
 	kinds := req.ResourceTypes
 	switch {
 	case c.Version == 0:
@@ -24,6 +25,7 @@ func (a *API) listConfigResources(c *Call, req *wire.ListConfigResourcesRequest)
 	case len(kinds) == 0:
 		kinds = []int8{resourceTopic, resourceBroker, resourceBrokerLogger, resourceClientMetrics, resourceGroup}
 	}
+
 	for i, kind := range kinds {
 		if slices.Contains(kinds[:i], kind) {
 			continue

@@ -47,13 +47,16 @@ func timestampServed(timestamp int64, version int16) bool {
 func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	twice := duplicateOffsets(req)
 	unconfirmed := a.confirmLeaderships(c, req)
+
 	var remote []offsetLookup
 	resp := &wire.ListOffsetsResponse{}
 	resp.SetDefaults()
 	for i := range req.Topics {
 		t := &req.Topics[i]
-		topic := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name,
-			Partitions: make([]wire.ListOffsetsResponseListOffsetsPartitionResponse, len(t.Partitions))}
+		topic := wire.ListOffsetsResponseListOffsetsTopicResponse{
+			Name:       t.Name,
+			Partitions: make([]wire.ListOffsetsResponseListOffsetsPartitionResponse, len(t.Partitions)),
+		}
 		for j := range t.Partitions {
 			q, result := &t.Partitions[j], &topic.Partitions[j]
 			result.SetDefaults()
@@ -70,6 +73,7 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
+
 	if len(remote) > 0 {
 		a.lookUpRemote(c, req, remote)
 	}
@@ -85,6 +89,8 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 	if a.Replicas.Alive() {
 		return nil
 	}
+
+	// Every partition counts as unconfirmed until its followers have confirmed it.
 	unconfirmed = map[*replica.Partition]bool{}
 	for _, t := range req.Topics {
 		for _, q := range t.Partitions {
@@ -93,10 +99,12 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 			}
 		}
 	}
+
 	type outcome struct {
 		p   *replica.Partition
 		err error
 	}
+	// The channel has room for every outcome, so that a callback does not block after the timeout.
 	outcomes, pending := make(chan outcome, len(unconfirmed)), 0
 	for p := range unconfirmed {
 		if epoch, leads := p.Leads(); leads && p.Confirmable() {
@@ -104,6 +112,7 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 			p.Confirm(epoch, func(err error) { outcomes <- outcome{p, err} })
 		}
 	}
+
 	timeout := time.After(confirmTimeout)
 	for range pending {
 		select {
@@ -125,6 +134,7 @@ func (a *API) searchLocally(c *Call, l *offsetLookup, timestamp int64) {
 		_ = a.searches.Acquire(context.Background(), c.memory.Owner(), 1) // it fails only if the context ends
 		defer a.searches.Release(c.memory.Owner(), 1)
 	}
+
 	l.p.Log().AwaitDescriptors()
 	l.respond(l.p.OffsetFor(l.query))
 }
@@ -151,7 +161,8 @@ func (a *API) lookUpRemote(c *Call, req *wire.ListOffsetsRequest, lookups []offs
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	if c.Conn != nil {
+
+	if c.Conn != nil { // nil for an in-process request
 		stopping := c.Conn.Stopping()
 		go func() {
 			select {
@@ -161,6 +172,7 @@ func (a *API) lookUpRemote(c *Call, req *wire.ListOffsetsRequest, lookups []offs
 			}
 		}()
 	}
+
 	begin := time.Now()
 	concurrently(len(lookups), func(i int) {
 		l := &lookups[i]
@@ -183,6 +195,8 @@ func concurrently(n int, fn func(i int)) {
 			fn(i)
 		}
 	}
+
+	// The calling goroutine is one of the workers.
 	for range min(n, maxConcurrentPartitions) - 1 {
 		wg.Go(work)
 	}
@@ -210,6 +224,7 @@ func (a *API) offsetLookup(c *Call, req *wire.ListOffsetsRequest, topic string,
 		result.ErrorCode = wire.InvalidRequest
 		return offsetLookup{}
 	}
+
 	p, err := a.Replicas.Find(c.Image, topic, q.PartitionIndex)
 	result.ErrorCode = errorCode(err)
 	return offsetLookup{p: p, result: result, query: replica.OffsetQuery{
@@ -225,7 +240,7 @@ type topicPartition struct {
 	partition int32
 }
 
-// duplicateOffsets returns the partitions that are requested more than once.
+// duplicateOffsets maps each partition of a request to whether it is requested more than once.
 func duplicateOffsets(req *wire.ListOffsetsRequest) map[topicPartition]bool {
 	seen := make(map[topicPartition]bool)
 	for i := range req.Topics {

@@ -8,6 +8,7 @@ func (a *API) listPartitionReassignments(c *Call, req *wire.ListPartitionReassig
 	if err == nil {
 		return resp
 	}
+
 	resp = &wire.ListPartitionReassignmentsResponse{}
 	resp.SetDefaults()
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)

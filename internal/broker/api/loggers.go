@@ -46,6 +46,7 @@ func (d configDescription) loggers(broker string) ([]configRow, error) {
 	if int32(id) != d.a.BrokerID {
 		return nil, wire.Errorf(wire.InvalidRequest, "Unexpected broker id, expected %d but received %s", d.a.BrokerID, broker)
 	}
+
 	rows := []configRow{}
 	for name, level := range d.a.loggerLevels() {
 		if len(d.keys) > 0 && !slices.Contains(d.keys, name) {
@@ -65,6 +66,7 @@ type (
 	alteredRow      = wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse
 )
 
+// hasLoggers reports whether a request changes any log levels.
 func hasLoggers(req *wire.IncrementalAlterConfigsRequest) bool {
 	return slices.ContainsFunc(req.Resources, func(r alteredResource) bool { return r.ResourceType == resourceBrokerLogger })
 }
@@ -81,10 +83,12 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 			rest.Resources = append(rest.Resources, *r)
 		}
 	}
+
 	var others []alteredRow
 	if len(rest.Resources) > 0 {
 		others = a.incrementalAlterConfigs(c, &rest).Responses
 	}
+
 	resp := &wire.IncrementalAlterConfigsResponse{}
 	resp.SetDefaults()
 	for i := range req.Resources {
@@ -96,6 +100,7 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 			resp.Responses, others = append(resp.Responses, others[0]), others[1:]
 			continue
 		}
+
 		err := wire.Errorf(wire.InvalidRequest, "Each resource must appear at most once.")
 		if brokers[r.ResourceName] == 1 {
 			err = a.alterLoggers(r, req.ValidateOnly)
@@ -117,6 +122,7 @@ func (a *API) alterLoggers(r *alteredResource, validateOnly bool) error {
 	if validateOnly {
 		return nil
 	}
+
 	for i := range r.Configs {
 		op := &r.Configs[i]
 		if op.ConfigOperation == opSet {
@@ -138,6 +144,7 @@ const (
 	opSubtract = 3
 )
 
+// checkLoggers validates all changes to one broker's loggers.
 func (a *API) checkLoggers(r *alteredResource) error {
 	seen := make(map[string]bool, len(r.Configs))
 	var null []string
@@ -154,6 +161,7 @@ func (a *API) checkLoggers(r *alteredResource) error {
 	if len(null) > 0 {
 		return wire.Errorf(wire.InvalidRequest, "Null value not supported for : %s", strings.Join(null, ", "))
 	}
+
 	id, err := strconv.ParseInt(r.ResourceName, 10, 32)
 	switch {
 	case err != nil:
@@ -161,6 +169,7 @@ func (a *API) checkLoggers(r *alteredResource) error {
 	case int32(id) != a.BrokerID:
 		return wire.Errorf(wire.InvalidRequest, "Unexpected node id. Expected %d, but received %d", a.BrokerID, id)
 	}
+
 	levels := a.loggerLevels()
 	for i := range r.Configs {
 		if err := checkLogger(levels, &r.Configs[i]); err != nil {
@@ -170,6 +179,7 @@ func (a *API) checkLoggers(r *alteredResource) error {
 	return nil
 }
 
+// checkLogger validates one change. levels has the existing loggers.
 func checkLogger(levels map[string]string, op *wire.IncrementalAlterConfigsRequestAlterableConfig) error {
 	switch op.ConfigOperation {
 	case opAppend:
@@ -181,6 +191,7 @@ func checkLogger(levels map[string]string, op *wire.IncrementalAlterConfigsReque
 		return wire.Errorf(wire.InvalidRequest, "Unknown operation type %d is not allowed for the BROKER_LOGGER resource",
 			op.ConfigOperation)
 	}
+
 	_, exists := levels[op.Name]
 	switch {
 	case !exists:

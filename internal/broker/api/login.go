@@ -86,7 +86,8 @@ func (s *Logins) Admit(c *server.Conn, frame []byte, out *server.Response) (done
 		out.B = append(out.B, reply...)
 		return true, nil
 	}
-	switch key := int16(binary.BigEndian.Uint16(frame)); {
+
+	switch key := int16(binary.BigEndian.Uint16(frame)); { // a frame begins with its API key
 	case key == wire.APIKeySaslHandshake, key == wire.APIKeySaslAuthenticate:
 		return false, nil
 	case key == wire.APIKeyApiVersions && !l.versions && l.mechanism == "":
@@ -103,11 +104,13 @@ func (s *Logins) Serve(c *server.Conn, frame []byte, out *server.Response) error
 	if done, err := s.Admit(c, frame, out); done || err != nil {
 		return err
 	}
+
 	r := wire.NewReader(frame)
 	h, err := wire.DecodeRequestHeader(r)
 	if err != nil {
 		return err
 	}
+
 	out.B = wire.AppendResponseHeader(out.B, h.APIKey, h.APIVersion, h.CorrelationID)
 	switch h.APIKey {
 	case wire.APIKeySaslHandshake:
@@ -125,6 +128,7 @@ func (s *Logins) handshake(c *server.Conn, r *wire.Reader, version int16, out *s
 	if r.Err() != nil {
 		return r.Err()
 	}
+
 	resp, keepOpen := s.begin(c, &req, version)
 	out.B = resp.Append(out.B, version)
 	out.CloseAfter = !keepOpen
@@ -138,6 +142,7 @@ func (s *Logins) authenticate(c *server.Conn, r *wire.Reader, version int16, out
 	if r.Err() != nil {
 		return r.Err()
 	}
+
 	resp, keepOpen := s.next(c, &req)
 	out.B = resp.Append(out.B, version)
 	out.CloseAfter = !keepOpen
@@ -149,19 +154,21 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 	resp = &wire.SaslHandshakeResponse{Mechanisms: []string{}}
 	sasl := s.Of(c.Listener())
 	l := loginOf(c)
+
 	if sasl == nil {
 		s.record(c, wire.IllegalSaslState, "", "The client uses SASL, but listener "+c.Listener()+" does not.")
 	}
-	if sasl == nil || (c.Open() && !l.expires) {
+	if sasl == nil || (c.Open() && !l.expires) { // or the session cannot be renewed
 		// On a listener without SASL the client is already considered authenticated. As in Kafka, the connection stays
 		// open.
 		resp.ErrorCode = wire.IllegalSaslState
 		return resp, true
 	}
-	if l.mechanism != "" {
+	if l.mechanism != "" { // an exchange is already in progress
 		resp.ErrorCode = wire.IllegalSaslState
 		return resp, false
 	}
+
 	if c.Attached() { // the console may be reachable from hosts that cannot reach this listener
 		sasl = sasl.WithoutNodeCredential()
 	}
@@ -178,6 +185,7 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 		}
 		return resp, true
 	}
+
 	asked := "an unknown mechanism" // its name may be a misplaced password
 	if slices.Contains([]string{auth.Plain, auth.ScramSHA256, auth.ScramSHA512, auth.OAuthBearer, "GSSAPI"}, req.Mechanism) {
 		asked = req.Mechanism
@@ -199,13 +207,14 @@ func (s *Logins) next(c *server.Conn, req *wire.SaslAuthenticateRequest) (resp *
 		resp.ErrorCode, resp.ErrorMessage = wire.IllegalSaslState, &message
 		return resp, c.Open()
 	}
+
 	reply, err := s.step(c, l, req.AuthBytes)
 	if err != nil {
 		resp.ErrorCode, resp.ErrorMessage = wire.SaslAuthenticationFailed, new(err.Error())
 		return resp, false
 	}
 	resp.AuthBytes = reply
-	if l.expires && l.mechanism == "" {
+	if l.expires && l.mechanism == "" { // the exchange is complete, and has begun a session that expires
 		resp.SessionLifetimeMs = c.SessionEndMs() - c.NowMs()
 	}
 	return resp, true
@@ -216,16 +225,19 @@ func (s *Logins) step(c *server.Conn, l *login, token []byte) ([]byte, error) {
 	if l.rejected != nil {
 		return nil, l.rejected
 	}
+
 	reply, user, err := l.exchange.Step(token)
-	if err == nil && user != "" {
+	if err == nil && user != "" { // a user is returned only by the last step
 		reply, err = s.admitted(c, l, user, reply)
 	}
 	if err == nil {
 		return reply, nil
 	}
+
 	var rejected *auth.LoginError
-	errors.As(err, &rejected)
+	errors.As(err, &rejected) // other errors leave it nil
 	s.fail(c, err, rejected)
+	// Some mechanisms send a response first. The error then goes to the client's next message.
 	if rejected != nil && rejected.Response != nil {
 		l.rejected = err
 		return rejected.Response, nil
@@ -239,6 +251,7 @@ func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
 	if s.Metrics != nil {
 		s.Metrics.AuthenticationFailures.Inc()
 	}
+
 	if s.Log != nil {
 		details := []any{"listener", c.Listener(), "from", from, slog.Group(logging.AuditKey, "verdict", "Refused", "host", hostText(from))}
 		if rejected != nil && rejected.Reason != nil {
@@ -246,6 +259,7 @@ func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
 		}
 		s.Log.Info("Failed authentication: "+err.Error(), details...)
 	}
+
 	l := loginOf(c)
 	s.recordFailure(c, l)
 	logging.AuditRejectedLogin(s.Events, logging.Client{Host: hostText(from), Listener: c.Listener()}, l.mechanism, l.exchange.ClaimedUser())
@@ -266,6 +280,7 @@ func (s *Logins) admitted(c *server.Conn, l *login, user string, reply []byte) (
 	if err != nil {
 		return nil, err
 	}
+
 	again := l.lastMechanism != ""
 	if again {
 		switch {
@@ -277,16 +292,20 @@ func (s *Logins) admitted(c *server.Conn, l *login, user string, reply []byte) (
 			return nil, errReauthTooSoon
 		}
 	}
+
 	if l.rawTokens {
 		c.AcceptRawTokens(false)
 	}
+	// A value of 0 means no limit, for both the session's maximum life and the credential's expiry.
 	if life := s.Of(c.Listener()).LifeMs[l.mechanism]; life > 0 && (until == 0 || c.NowMs()+life < until) {
 		until = c.NowMs() + life
 	}
 	if l.mechanism == auth.OAuthBearer && !principal.Groups.Reported() {
 		s.warnOfIgnoredGroups(c.Listener())
 	}
+
 	s.logLogin(principal, c.RemoteAddr().Addr(), c.Listener(), l.mechanism, again)
+	// The exchange is over, so only what a re-authentication needs is kept.
 	*l = login{versions: true, lastMechanism: l.mechanism, doneMs: c.NowMs(), expires: until != 0}
 	c.LoggedIn(principal, until)
 	if s.Metrics != nil {
@@ -317,6 +336,7 @@ func (s *Logins) unknownUsers(mechanism string) auth.UnknownUsers {
 	if number == 0 {
 		return auth.UnknownUsers{}
 	}
+
 	image := s.Image()
 	fake := auth.UnknownUsers{Secret: []byte(processSecret())}
 	for b := range image.Brokers() {
@@ -327,6 +347,8 @@ func (s *Logins) unknownUsers(mechanism string) auth.UnknownUsers {
 		fake.Secret = id[:]
 		break
 	}
+
+	// Fake credentials imitate the iterations and salts of real ones, so that they do not reveal that a user is unknown.
 	const sampleSize = 100
 	var sample []auth.ScramCredential
 	for c := range image.ScramCredentials() {
@@ -337,6 +359,7 @@ func (s *Logins) unknownUsers(mechanism string) auth.UnknownUsers {
 			break
 		}
 	}
+
 	slices.SortStableFunc(sample, func(x, y auth.ScramCredential) int { return cmp.Or(x.Iterations-y.Iterations, len(x.Salt)-len(y.Salt)) })
 	for _, c := range sample {
 		fake.Iterations = append(fake.Iterations, c.Iterations)

@@ -30,6 +30,7 @@ func (f *failures) next(from netip.Addr, first time.Duration, nowMs int64) time.
 	if first <= 0 {
 		return 0
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	prefix := network(from)
@@ -38,6 +39,7 @@ func (f *failures) next(from netip.Addr, first time.Duration, nowMs int64) time.
 	if known && nowMs-last.atMs < failureExpiry.Milliseconds() {
 		delay = max(first, min(2*last.delay, maxFailureDelay))
 	}
+
 	if !known && len(f.last) >= maxFailures {
 		f.forget(nowMs)
 	}

@@ -36,6 +36,7 @@ func (s *Logins) identify(c *server.Conn, l *login, user string) (principal auth
 	if !l.exchange.UsesDelegationToken() {
 		return auth.Principal{Type: auth.UserType, Name: user, Groups: l.exchange.Groups()}, l.exchange.UntilMs(), nil
 	}
+
 	// The token may have been revoked since the exchange began.
 	t := s.validToken(user, c.NowMs())
 	if t == nil {
@@ -47,6 +48,7 @@ func (s *Logins) identify(c *server.Conn, l *login, user string) (principal auth
 	if mayEscapeGroupDeny(s.Image(), principal, t.Requester) {
 		return principal, 0, errOwnerGroupsUnknown
 	}
+
 	principal.Token = true
 	return principal, min(t.ExpiryTimeMs, t.MaxTimeMs), nil
 }

@@ -23,15 +23,18 @@ func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataRespons
 	resp.SetDefaults()
 	clusterID := a.ClusterID
 	resp.ClusterId = &clusterID
+
 	resp.Brokers = a.metadataBrokers(c, false)
 	resp.ControllerId = a.anyAliveBroker(c.Image)
 	if len(resp.Brokers) == 0 {
 		// librdkafka never reconnects after an empty list (confluentinc/librdkafka#5301). Also see clusterinfo.LiveBrokers.
 		resp.Brokers, resp.ControllerId = a.metadataBrokers(c, true), -1
 	}
+
 	if req.IncludeClusterAuthorizedOperations && c.Version <= 10 {
 		resp.ClusterAuthorizedOperations = allOperations(clusterOperations)
 	}
+
 	all := req.Topics == nil || (c.Version == 0 && len(req.Topics) == 0)
 	if all {
 		resp.Topics = make([]wire.MetadataResponseTopic, 0, c.Image.TopicCount())
@@ -57,11 +60,13 @@ func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataR
 			continue
 		}
 		seen[key] = struct{}{}
+
 		t, code := a.findMetadataTopic(c, key)
 		if t != nil {
 			out = append(out, a.metadataTopic(c, t, req))
 			continue
 		}
+
 		row := noMetadataTopic(q.Name, q.TopicId, code)
 		row.IsInternal = metadata.InternalTopic(key.name)
 		if code == wire.UnknownTopicOrPartition {
@@ -69,6 +74,7 @@ func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataR
 		}
 		out = append(out, row)
 	}
+
 	// Before v4 the field is absent and its default is true.
 	if len(missing) > 0 && req.AllowAutoTopicCreation && a.Config().Static.Bool("auto.create.topics.enable") {
 		a.autoCreate(c, req, out, missing)
@@ -82,6 +88,7 @@ type metadataTopicKey struct {
 	null bool
 }
 
+// findMetadataTopic returns a requested topic, or the error code for its entry.
 func (a *API) findMetadataTopic(c *Call, key metadataTopicKey) (*metadata.Topic, wire.ErrorCode) {
 	switch {
 	case c.Version < 12 && (key.null || !key.id.IsZero()):
@@ -94,6 +101,7 @@ func (a *API) findMetadataTopic(c *Call, key metadataTopicKey) (*metadata.Topic,
 	case key.null:
 		return nil, wire.InvalidRequest
 	}
+
 	if t := c.Image.TopicByName(key.name); t != nil {
 		return t, wire.None
 	}
@@ -103,6 +111,7 @@ func (a *API) findMetadataTopic(c *Call, key metadataTopicKey) (*metadata.Topic,
 	return nil, wire.UnknownTopicOrPartition
 }
 
+// metadataBrokers lists the brokers that have an endpoint on the client's listener.
 func (a *API) metadataBrokers(c *Call, withFenced bool) []wire.MetadataResponseBroker {
 	out := make([]wire.MetadataResponseBroker, 0, 4)
 	for b := range c.Image.Brokers() {
@@ -128,6 +137,7 @@ func (a *API) listsFenced(c *Call, b *metadata.Broker) bool {
 		time.Now().UnixMilli()-b.FencedMs < int64(a.Config().Static.Int("broker.session.timeout.ms"))
 }
 
+// metadataTopic describes a topic that exists. Its partitions are stored in the call's buffer.
 func (a *API) metadataTopic(c *Call, t *metadata.Topic, req *wire.MetadataRequest) wire.MetadataResponseTopic {
 	name := t.Name
 	row := wire.MetadataResponseTopic{
@@ -137,6 +147,7 @@ func (a *API) metadataTopic(c *Call, t *metadata.Topic, req *wire.MetadataReques
 	if req.IncludeTopicAuthorizedOperations {
 		row.TopicAuthorizedOperations = allOperations(topicOperations)
 	}
+
 	row.Partitions = c.partitionRows(t.PartitionCount())
 	view := brokerView{call: c}
 	for i := range row.Partitions {
@@ -147,7 +158,7 @@ func (a *API) metadataTopic(c *Call, t *metadata.Topic, req *wire.MetadataReques
 		}
 		code := view.leaderError(p)
 		if code != wire.None {
-			row.Partitions[i].ErrorCode, row.Partitions[i].LeaderId = code, -1
+			row.Partitions[i].ErrorCode, row.Partitions[i].LeaderId = code, -1 // no leader
 		}
 	}
 	return row

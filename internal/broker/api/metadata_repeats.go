@@ -42,6 +42,7 @@ func repeatedMetadata(serve handler) handler {
 		if l := a.limit(c, quota.Request); l.Applies() {
 			return serve(a, c, r, out) // the response has its own throttle time
 		}
+
 		unread := *r
 		request, kept := unread.Rest(), a.metadataRepeats.last.Load()
 		if kept != nil && kept.matches(c, request) {
@@ -49,10 +50,12 @@ func repeatedMetadata(serve handler) handler {
 			out.B = append(out.B, kept.response...)
 			return nil
 		}
+
 		begin, image := len(out.B), c.Image
 		if err := serve(a, c, r, out); err != nil {
 			return err
 		}
+
 		if c.Image != image {
 			return nil // a topic was created, so the response mixes two images
 		}
@@ -81,6 +84,7 @@ func (a *API) isCacheable(c *Call) bool {
 	return true
 }
 
+// record caches a response if the previous cacheable request was the same.
 func (m *metadataRepeats) record(c *Call, request, response []byte) {
 	if sum := maphash.Bytes(m.seed, request); m.lastHash.Swap(sum) != sum {
 		return

@@ -38,12 +38,16 @@ func changeMirror[A any](change func(Mirrors, context.Context, A) (adminapi.Mirr
 		if a.Mirrors == nil {
 			return adminapi.MirrorResult{}, errNoMirrors
 		}
+
 		defer c.addRemoteTime(time.Now())
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		stop := c.Conn.WatchPeer(cancel)
 		defer stop()
+
 		r, err := change(a.Mirrors, ctx, q)
+
+		// The client sees only the names that it may describe. A plan that would omit topics is rejected instead.
 		v := mirrorViewer{a, c}
 		r.Topics, r.Stopped = v.names(auth.Topic, r.Topics), v.topics(r.Stopped)
 		r.Obstacles, r.Warnings = v.masked(r.Obstacles), v.masked(r.Warnings)
@@ -78,6 +82,7 @@ func (a *API) exposure(c *Call) (reasons []string) {
 	if a.Authorizer.AllowIfNoACL {
 		reasons = append(reasons, "allow.everyone.if.no.acl.found is true, so every client can read the copies that have no ACLs")
 	}
+
 	const maxListed = 20
 	var grants []string
 	for acl := range c.Image.ACLs() {
@@ -90,6 +95,7 @@ func (a *API) exposure(c *Call) (reasons []string) {
 			grants = append(grants, fmt.Sprintf("an ACL lets %s read all copies", e.Principal))
 		}
 	}
+
 	slices.Sort(grants)
 	grants = slices.Compact(grants)
 	if len(grants) > maxListed {
@@ -98,15 +104,18 @@ func (a *API) exposure(c *Call) (reasons []string) {
 	return append(reasons, grants...)
 }
 
+// mirrorStatus implements adminapi.MirrorStatusOperation.
 func (a *API) mirrorStatus(c *Call, q adminapi.MirrorQuery) (adminapi.MirrorStatus, error) {
 	if a.Mirrors == nil {
 		return adminapi.MirrorStatus{}, errNoMirrors
 	}
+
 	status, err := a.Mirrors.Status(q)
 	v := mirrorViewer{a, c}
 	status.Unselected.Topics = v.names(auth.Topic, status.Unselected.Topics)
 	status.Unselected.Groups = v.names(auth.Group, status.Unselected.Groups)
 	status.Detached = v.topics(status.Detached)
+
 	for i := range status.Mirrors {
 		m := &status.Mirrors[i]
 		m.Topics = v.topics(m.Topics)
@@ -114,6 +123,7 @@ func (a *API) mirrorStatus(c *Call, q adminapi.MirrorQuery) (adminapi.MirrorStat
 		m.OffsetObstacles = v.masked(m.OffsetObstacles)
 		m.SkippedGroups = v.issues(m.SkippedGroups)
 		m.Conflicts, m.Warnings = v.issues(m.Conflicts), v.masked(m.Warnings)
+
 		if s := &m.Settings; !a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) { // filters contain names too
 			s.Topics, s.ExcludeTopics = v.filters(auth.Topic, s.Topics), v.filters(auth.Topic, s.ExcludeTopics)
 			s.Groups, s.ExcludeGroups = v.filters(auth.Group, s.Groups), v.filters(auth.Group, s.ExcludeGroups)
@@ -142,6 +152,7 @@ type mirrorViewer struct {
 	c *Call
 }
 
+// hides reports whether the caller may not describe a resource. An empty name refers to none.
 func (v mirrorViewer) hides(kind auth.ResourceType, name string) bool {
 	return name != "" && !v.a.isAllowed(v.c, auth.Describe, kind, name)
 }
@@ -188,6 +199,7 @@ func auditMirror(req *wire.AdminRequest, resp *wire.DocumentResponse) (outcome l
 	var r adminapi.MirrorResult
 	_ = json.Unmarshal(req.Arguments, &q) // the operation has decoded DryRun in the same way
 	_ = json.Unmarshal(resp.Body, &r)
+
 	switch {
 	case r.Done:
 		outcome = logging.Succeeded

@@ -18,7 +18,8 @@ const (
 	servedByBoth
 )
 
-// controller returns the controller that handles this request.
+// controller returns the controller that handles this request. If c.controllerErr is set, it is one that fails every request with that
+// error.
 func (a *API) controller(c *Call) *controller.Controller {
 	if c.controllerErr != nil {
 		return controller.Rejecting(c.controllerErr)

@@ -20,9 +20,10 @@ func (a *API) offsetForLeaderEpoch(c *Call, req *wire.OffsetForLeaderEpochReques
 			var result wire.OffsetForLeaderEpochResponseEpochEndOffset
 			result.SetDefaults()
 			result.Partition = q.Partition
+
 			p, err := a.Replicas.Find(c.Image, t.Topic, q.Partition)
 			switch {
-			case err != nil:
+			case err != nil: // reported below
 			case req.ReplicaId < 0:
 				result.LeaderEpoch, result.EndOffset, err = p.EndOfEpochForConsumer(q.CurrentLeaderEpoch, q.LeaderEpoch)
 			default:

@@ -14,6 +14,8 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 	if len(query.Topics) > adminapi.MaxPermissionsTopics {
 		return result, wire.Errorf(wire.InvalidRequest, "A request can name at most %d topics.", adminapi.MaxPermissionsTopics)
 	}
+
+	// The permissions are those of the caller, unless the query names another user or host.
 	q := c.request(auth.Describe, auth.Cluster, auth.ClusterName)
 	if other := auth.User(query.User); query.User != "" && !other.Is(q.Principal) {
 		if !a.checkClusterAccess(c, auth.Describe) {
@@ -28,6 +30,7 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 		}
 		q.Host = host.Unmap().WithZone("")
 	}
+
 	allowed := func(operations []uint, resource auth.ResourceType, name string) (bits int32) {
 		q.Resource, q.Name = resource, name
 		for _, op := range operations {
@@ -38,7 +41,9 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 		}
 		return bits
 	}
+
 	denyByDefault := a.Authorizer != nil && !a.Authorizer.AllowIfNoACL
+	// The controller that replaces ZooKeeper does not support ACLs; see aclError.
 	canHaveACLs := !a.Config().Static.Bool(config.ReplacesZooKeeperKey) || c.Image.ACLIndex().Len() > 0
 	result = adminapi.Permissions{
 		Principal: q.Principal.String(), Authorizer: denyByDefault || (a.Authorizer != nil && canHaveACLs), DenyByDefault: denyByDefault,

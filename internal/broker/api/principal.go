@@ -38,7 +38,8 @@ func (f forwarded) append(dst []byte) []byte {
 	dst = wire.AppendCompactString(dst, f.principal.Type)
 	dst = wire.AppendCompactString(dst, f.principal.Name)
 	dst = wire.AppendBool(dst, f.principal.Token)
-	tags := 1 + uint32(min(len(f.onBehalfOf), 1))
+
+	tags := 1 + uint32(min(len(f.onBehalfOf), 1)) // brokerTag, and onBehalfTag if it has a value
 	if f.principal.Groups.Reported() {
 		tags++
 	}
@@ -69,7 +70,9 @@ func parseForwarded(b []byte) (forwarded, error) {
 	if version := r.Int16(); version != principalVersion {
 		return forwarded{}, errPrincipal
 	}
+
 	f := forwarded{principal: auth.Principal{Type: r.CompactString(), Name: r.CompactString(), Token: r.Bool()}, broker: controller.NoBroker}
+
 	for n := r.UVarint(); n > 0 && r.Err() == nil; n-- {
 		tag, size := r.UVarint(), r.UVarint()
 		switch {
@@ -88,11 +91,12 @@ func parseForwarded(b []byte) (forwarded, error) {
 				}
 				f.principal.Groups = groups
 			}
-			for range size {
+			for range size { // skips the value, whether or not its tag is known
 				r.Int8()
 			}
 		}
 	}
+
 	if r.Err() != nil || r.Remaining() > 0 {
 		return forwarded{}, errPrincipal
 	}

@@ -211,6 +211,7 @@ func (r *produceRun) reserve(frame []byte) error {
 	if err := r.parse(frame, 0); err != nil {
 		return err
 	}
+	// A small request never waits for memory, even if its user has none left. Its size limits the number of its elements.
 	if len(frame) > smallRequestBytes && req.elements > freeProduceParts {
 		if err := r.conn.Memory().Reserve(int64(req.elements) * elementCost); err != nil {
 			return err

@@ -28,12 +28,14 @@ type grantedResource struct {
 
 // decide is authorizer.Decide for a WRITE request of the connection.
 func (g *writeGrants) decide(authorizer *auth.Authorizer, index *auth.Index, q *auth.Request) auth.Decision {
-	if !index.HasMemberships(&q.Principal) || len(q.Name) > maxGrantName {
+	if !index.HasMemberships(&q.Principal) || len(q.Name) > maxGrantName { // without groups or roles, a decision is cheap
 		return authorizer.Decide(index, q)
 	}
+
 	if g.index != index || g.principal != q.Principal {
 		*g = writeGrants{index, q.Principal, map[grantedResource]auth.Decision{}}
 	}
+
 	if v, ok := g.allowed[grantedResource{q.Resource, q.Name}]; ok {
 		return v
 	}
@@ -41,6 +43,7 @@ func (g *writeGrants) decide(authorizer *auth.Authorizer, index *auth.Index, q *
 	if !v.Allowed {
 		return v
 	}
+
 	if len(g.allowed) == maxWriteGrants {
 		for arbitrary := range g.allowed {
 			delete(g.allowed, arbitrary)

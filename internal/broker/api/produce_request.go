@@ -47,12 +47,15 @@ const (
 func (q *produceRequest) parse(frame []byte, limit int) bool {
 	q.topics, q.parts = q.topics[:0], q.parts[:0]
 	q.elements, q.limit = 0, limit
+
+	// The header begins with the API key (2 bytes), the version (2) and the correlation ID (4).
 	q.version = int16(binary.BigEndian.Uint16(frame[2:]))
 	q.correlationID = int32(binary.BigEndian.Uint32(frame[4:]))
 	c := cursor{b: frame, at: 8}
 	q.clientID = c.nullableString() // has a two-byte length in every header version
 	c.flexible = q.version >= produceFlexibleFrom
 	c.tags()
+
 	q.transactional = c.nullableString()
 	q.acks = c.int16()
 	q.timeoutMs = c.int32()
@@ -60,6 +63,7 @@ func (q *produceRequest) parse(frame []byte, limit int) bool {
 		q.readTopic(&c)
 	}
 	c.tags()
+
 	if c.bad {
 		return false
 	}
@@ -69,6 +73,7 @@ func (q *produceRequest) parse(frame []byte, limit int) bool {
 	return true
 }
 
+// readTopic reads a topic and its partitions. Beyond q.limit, it only counts them.
 func (q *produceRequest) readTopic(c *cursor) {
 	t := produceTopic{first: len(q.parts)}
 	if q.version >= produceTopicIDFrom {
@@ -76,12 +81,14 @@ func (q *produceRequest) readTopic(c *cursor) {
 	} else {
 		t.name = c.string()
 	}
+
 	t.count = c.array(5)
 	q.elements += 1 + t.count
 	if q.elements > maxElements {
 		c.next(-1)
 		return
 	}
+
 	for range t.count {
 		p := producePart{index: c.int32(), records: c.nullableBytes()}
 		c.tags()
@@ -135,6 +142,7 @@ func (t *produceTopic) same(u *produceTopic) bool {
 	return t.id == u.id && string(t.name) == string(u.name)
 }
 
+// markRepeatedOfMany is markRepeated with a map.
 func (q *produceRequest) markRepeatedOfMany() {
 	type key struct {
 		id    wire.UUID

@@ -21,6 +21,7 @@ const unknownOffset = -1
 
 func (r *produceRun) flexible() bool { return r.req.version >= produceFlexibleFrom }
 
+// appendHead appends the response header and the number of topics.
 func (r *produceRun) appendHead(b []byte) []byte {
 	b = wire.AppendInt32(b, r.req.correlationID)
 	b = r.appendNoTags(b)
@@ -35,6 +36,7 @@ func (r *produceRun) appendLength(b []byte, n int) []byte {
 	return wire.AppendInt32(b, int32(n))
 }
 
+// appendNoTags appends an empty list of tagged fields, if the version has them.
 func (r *produceRun) appendNoTags(b []byte) []byte {
 	if r.flexible() {
 		return append(b, 0)
@@ -42,6 +44,7 @@ func (r *produceRun) appendNoTags(b []byte) []byte {
 	return b
 }
 
+// appendTopic appends a topic's name or ID and the number of its partitions.
 func (r *produceRun) appendTopic(b []byte, t *produceTopic) []byte {
 	switch {
 	case r.req.version >= produceTopicIDFrom:
@@ -87,6 +90,7 @@ func (r *produceRun) rewriteAsError(s *stagedPart, code wire.ErrorCode) {
 	binary.BigEndian.PutUint64(b[s.errorAt+10:], uint64(unknown)) // log append time
 }
 
+// putCode overwrites the error code at a position in b.
 func putCode(b []byte, at int, code wire.ErrorCode) {
 	binary.BigEndian.PutUint16(b[at:], uint16(code))
 }
@@ -105,16 +109,18 @@ var rejectedPosition = replica.Staged{AppendInfo: replica.AppendInfo{
 func (r *produceRun) appendRejected(b []byte, t *produceTopic, index int32, err error) []byte {
 	code := produceErrorCode(r.req.version, err)
 	b = r.appendPart(b, index, code, &rejectedPosition)
+
 	if r.req.version >= 8 {
 		b = r.appendRecordErrors(b, t, index, err)
 	}
+
 	if !r.flexible() {
 		return b
 	}
 	if code == wire.NotLeaderOrFollower && r.req.version >= 10 {
 		return r.appendLeader(b, t, index)
 	}
-	return append(b, 0)
+	return append(b, 0) // no tagged fields
 }
 
 // appendRecordErrors appends the invalid records and an error message. As in Kafka, a batch
@@ -134,10 +140,12 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 		return r.appendMessage(r.appendLength(b, 0), "The topic requires schema validation, but the broker's schema registry is "+
 			"unavailable or not configured. See the broker's log.")
 	}
+
 	var rejected *batch.Error
 	if !errors.As(err, &rejected) || (rejected.Kind == batch.TooLarge && !rejected.OverLimit) {
 		return r.appendMessage(r.appendLength(b, 0), "")
 	}
+
 	b = r.appendLength(b, len(rejected.Records))
 	for _, e := range rejected.Records {
 		b = wire.AppendInt32(b, e.Index)
@@ -151,6 +159,7 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 	return r.appendMessage(b, rejected.Message)
 }
 
+// topicName returns the name of a requested topic, or "" for an unknown ID.
 func (r *produceRun) topicName(t *produceTopic) string {
 	if topic := r.image.TopicByID(t.id); topic != nil {
 		return topic.Name
@@ -174,13 +183,14 @@ func (r *produceRun) appendMessage(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
-// appendLeader appends the tagged field with the partition's leader, and adds that broker's
-// address to the response (KIP-951).
+// appendLeader appends a partition's tagged fields, with its leader if that would help the client, and adds that broker's address to the
+// response (KIP-951).
 func (r *produceRun) appendLeader(b []byte, t *produceTopic, index int32) []byte {
 	topic := r.image.TopicByID(t.id)
 	if r.req.version < produceTopicIDFrom {
 		topic = r.image.TopicByName(string(t.name))
 	}
+
 	if topic == nil || topic.Partition(index) == nil {
 		return append(b, 0)
 	}
@@ -188,13 +198,14 @@ func (r *produceRun) appendLeader(b []byte, t *produceTopic, index int32) []byte
 	if p.Leader == r.api.BrokerID {
 		return append(b, 0) // a hint that points back to this broker would not help
 	}
+
 	if !slices.Contains(r.hints, p.Leader) {
 		r.hints = append(r.hints, p.Leader)
 	}
 	b = append(b, 1, 0, 9) // one field, tag 0, size
 	b = wire.AppendInt32(b, p.Leader)
 	b = wire.AppendInt32(b, p.LeaderEpoch)
-	return append(b, 0)
+	return append(b, 0) // the leader's struct has no tagged fields
 }
 
 // appendTail appends the fields after the topics.
@@ -206,6 +217,7 @@ func (r *produceRun) appendTail(b []byte, throttleMs int32) []byte {
 	if len(r.hints) == 0 {
 		return append(b, 0)
 	}
+
 	endpoints := nodeEndpoints(r.image, r.conn.Listener(), r.hints)
 	r.hints = r.hints[:0]
 	var tag wire.ProduceResponse

@@ -19,6 +19,7 @@ func (r *produceRun) stagePart(topic *produceTopic, j int) (*replica.Partition, 
 	req := &r.req
 	entry := &req.parts[topic.first+j]
 	part, err := r.find(topic, entry.index)
+	// An injected error takes precedence over the one from find, so a rule also fails partitions that this broker does not have.
 	if r.api.Faults != nil {
 		if injected := r.injectedError(topic, entry, part); injected != nil {
 			return nil, injected

@@ -29,14 +29,17 @@ func (r *produceRun) limit(kind quota.Kind) quota.Limit {
 	return r.api.limit(&c, kind)
 }
 
-// mustHold reports whether the current request, of size bytes, must wait in Prepare.
+// mustHold applies the quota to the connection's first Produce request, of size bytes. If that request must wait, it is charged in
+// advance, its delay is left for Prepare, and the result is true. For later requests, it does nothing.
 func (r *produceRun) mustHold(size int) bool {
 	st := stateOf(r.conn)
 	if st.hasProduced {
 		return false
 	}
 	st.hasProduced = true
-	_ = r.recordClient() // Stage reports the error
+
+	// The quota depends on the client ID, which faultRun has not recorded yet. Stage reports any error.
+	_ = r.recordClient()
 	l := r.limit(quota.Produce)
 	wait := l.Join(size)
 	if wait > 0 {
@@ -56,9 +59,10 @@ func awaitHeld(c *server.Conn) {
 // throttle charges the current request, of size bytes, and mutes the connection if it exceeds a quota. It returns the throttle
 // time in milliseconds. As in Kafka, a request with acks=0 is exempt from request_percentage.
 func (r *produceRun) throttle(size int) int32 {
-	if st := stateOf(r.conn); st.prepaid {
+	if st := stateOf(r.conn); st.prepaid { // mustHold has charged its bytes
 		size, st.prepaid = 0, false
 	}
+
 	bytes := r.limit(quota.Produce)
 	wait := bytes.Charge(size)
 	r.quotas.time = quota.Limit{}
@@ -66,6 +70,7 @@ func (r *produceRun) throttle(size int) int32 {
 		r.quotas.time = r.limit(quota.Request)
 	}
 	wait = max(wait, r.chargeTime(true))
+
 	if wait > 0 {
 		r.conn.Mute(wait, r.quotas.table.Replaced())
 	}

@@ -29,7 +29,8 @@ type rejectedPart struct {
 	code wire.ErrorCode
 }
 
-// prepared reports whether the request can be staged.
+// prepared reports whether a transactional request can be staged: either Prepare has run for it, or none of its batches needs
+// verification.
 func (r *produceRun) prepared() bool {
 	st := stateOf(r.conn)
 	if st.prepared.done {
@@ -57,15 +58,17 @@ func (a *API) verificationEnabled() bool {
 func (r *produceRun) transactional(part *replica.Partition, records []byte, o *replica.StageOptions) error {
 	for _, rejected := range stateOf(r.conn).prepared.rejected {
 		if rejected.part == part {
+			// The producer will retry the batch, so its later ones must not overtake it.
 			if rejected.code == wire.NotEnoughReplicas {
 				part.RecordRejected(records, o.NowMs)
 			}
 			return rejected.code
 		}
 	}
+
 	o.Guarded = r.req.version >= produceAddsPartitionsVersion || r.api.verificationEnabled()
 	o.FromZero = r.req.version >= produceAddsPartitionsVersion
-	o.AllAcks = o.AllAcks || r.req.acks == acksOne
+	o.AllAcks = o.AllAcks || r.req.acks == acksOne // see promisedAcks
 	return nil
 }
 
@@ -80,11 +83,13 @@ func (a *API) unverifiedParts(q *produceRequest, r *produceRun) []unverifiedPart
 	if q.version < produceAddsPartitionsVersion && !a.verificationEnabled() {
 		return nil
 	}
+
 	var found []unverifiedPart
 	for i := range q.topics {
 		t := &q.topics[i]
 		for j := range q.parts[t.first : t.first+t.count] {
 			p := &q.parts[t.first+j]
+			// Staging reports the errors of the batches that are skipped here.
 			if !batch.ClaimsTransaction(p.records) || q.check(t, j) != nil {
 				continue
 			}
@@ -100,14 +105,17 @@ func (a *API) unverifiedParts(q *produceRequest, r *produceRun) []unverifiedPart
 	return found
 }
 
-// Prepare implements server.Handler.
+// Prepare implements server.Handler. It does all the waiting for which Stage has returned server.ErrNotReady.
 func (a *API) Prepare(c *server.Conn, frame []byte) error {
 	begin := time.Now()
 	defer func() { stateOf(c).prepareTime = time.Since(begin) }()
+
 	awaitHeld(c)
 	if rule := stateOf(c).fault.rule; rule != nil {
 		prepareFault(c, rule)
 	}
+
+	// This run stages nothing. It only parses the request, and finds and authorizes its partitions.
 	r := &produceRun{api: a, conn: c, image: a.Image()}
 	q := &r.req
 	if err := r.reserve(frame); err != nil {
@@ -116,6 +124,7 @@ func (a *API) Prepare(c *server.Conn, frame []byte) error {
 	if q.transactional == nil {
 		return nil // the request was only held by its memory, its quota or a fault
 	}
+
 	p := preparedProduce{done: true}
 	parts := a.unverifiedParts(q, r)
 	for len(parts) > 0 {
@@ -137,6 +146,7 @@ func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unverifie
 	for _, u := range parts {
 		add.Partitions = append(add.Partitions, txn.Partition{Topic: u.part.Topic(), Number: u.part.Number()})
 	}
+
 	for i, code := range a.Verifier.Verify(add) {
 		if code == wire.None {
 			parts[i].part.Verified(producer.ID, producer.Epoch)

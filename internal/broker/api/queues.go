@@ -9,10 +9,13 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// queueStatus implements adminapi.QueueStatusOperation. A queue that this broker does not lead, or that the caller may not describe, has a
+// nil status.
 func (a *API) queueStatus(c *Call, query adminapi.QueueQuery) (adminapi.QueueStatuses, error) {
 	if len(query.Queues) > adminapi.MaxQueues {
 		return adminapi.QueueStatuses{}, wire.Errorf(wire.InvalidRequest, "A query may name at most %d partitions.", adminapi.MaxQueues)
 	}
+
 	statuses := make([]*adminapi.QueueStatus, len(query.Queues))
 	for i, q := range query.Queues {
 		t := c.Image.TopicByName(q.Topic)
@@ -28,10 +31,12 @@ func (a *API) mayDescribeQueue(c *Call, group, topic string) bool {
 	return a.isAllowed(c, auth.Describe, auth.Group, group) && a.isAllowed(c, auth.Describe, auth.Topic, topic)
 }
 
+// groupWaits implements adminapi.GroupWaitsOperation. Groups with a warning come first, so that the limit drops the others.
 func (a *API) groupWaits(c *Call, q adminapi.GroupWaitsQuery) (result adminapi.GroupWaits, _ error) {
 	if a.GroupWaits == nil {
 		return result, nil
 	}
+
 	var groups, others []health.Group
 	groups, result.Watched = a.GroupWaits()
 	for _, g := range groups {
@@ -46,6 +51,7 @@ func (a *API) groupWaits(c *Call, q adminapi.GroupWaitsQuery) (result adminapi.G
 			others = append(others, g)
 		}
 	}
+
 	result.Groups = append(result.Groups, others...)
 	kept := min(len(result.Groups), adminapi.MaxGroupWaits)
 	result.Truncated = slices.ContainsFunc(result.Groups[kept:], func(g health.Group) bool { return g.Exceeds(g.Longest()) })

@@ -20,6 +20,7 @@ func (a *API) raftMessages(_ *Call, req *wire.RaftMessagesRequest) *wire.RaftMes
 		}
 		return state
 	}
+
 	code, message := a.receiveRaft(req)
 	resp := &wire.RaftMessagesResponse{ErrorCode: code}
 	if code != wire.None {
@@ -28,6 +29,7 @@ func (a *API) raftMessages(_ *Call, req *wire.RaftMessagesRequest) *wire.RaftMes
 	return resp
 }
 
+// receiveRaft passes the messages to the quorum, and returns the error code and message for the sender.
 func (a *API) receiveRaft(req *wire.RaftMessagesRequest) (wire.ErrorCode, string) {
 	switch {
 	case a.MetadataLog == nil:
@@ -38,10 +40,12 @@ func (a *API) receiveRaft(req *wire.RaftMessagesRequest) (wire.ErrorCode, string
 				"directory, or controller.quorum.voters has the wrong address",
 			req.NodeId, req.ClusterId, a.BrokerID, a.ClusterID)
 	}
+
 	if err := quorum.CheckSender(req, a.Image().BrolgaLevel()); err != nil {
 		a.log.Warn("Rejected the messages of a controller", "err", err)
 		return wire.UnsupportedVersion, err.Error()
 	}
+
 	err := a.MetadataLog.Receive(req)
 	switch {
 	case err == nil:

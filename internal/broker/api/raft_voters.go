@@ -55,6 +55,8 @@ func (a *API) checkVoterRequest(clusterID *string) error {
 	return nil
 }
 
+// addVoter adds a controller as a learner, and promotes it once it has caught up. If it does not within the request's timeout, addVoter
+// removes it again.
 func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 	if !a.MetadataLog.Mode().Dynamic {
 		return wire.Errorf(wire.UnsupportedVersion, "Cluster doesn't support adding voter because the kraft.version feature is 0")
@@ -65,10 +67,12 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 	if mode := c.Image.BrokerModes().Of(req.VoterId); mode.Leaving() { // with auto-join, the node would undo its removal
 		return wire.Errorf(wire.InvalidRequest, "Node %d is %s; see brolga cluster recommission", req.VoterId, mode)
 	}
+
 	m := quorum.Member{RaftID: quorum.JoinedRaftID(req.VoterDirectoryId), NodeID: req.VoterId, DirectoryID: req.VoterDirectoryId}
 	for _, l := range req.Listeners {
 		m.Endpoints = append(m.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}
+
 	for _, other := range a.MetadataLog.Members() {
 		if other.NodeID == m.NodeID && other.Vacant() { // quorum recovery reserved this slot for a node in controller.quorum.voters
 			if err := await(func(done func(error)) { a.MetadataLog.Remove(other.RaftID, done) }); err != nil {
@@ -80,15 +84,17 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 			return wire.Errorf(wire.DuplicateVoter, "The voter id for %d is already part of the set of voters", m.NodeID)
 		}
 	}
+
 	late := time.NewTimer(time.Duration(req.TimeoutMs) * time.Millisecond)
 	defer late.Stop()
 	err := await(func(done func(error)) { a.MetadataLog.AddLearner(m, done) })
+	// A learner that already exists is promoted in the same way as a new one.
 	for err == nil || errors.Is(err, quorum.ErrMemberExists) || errors.Is(err, quorum.ErrNotCaughtUp) {
 		err = a.promote(m.RaftID, req.AckWhenCommitted)
 		if !errors.Is(err, quorum.ErrNotCaughtUp) && !errors.Is(err, quorum.ErrChangePending) {
 			return err
 		}
-		err = quorum.ErrNotCaughtUp
+		err = quorum.ErrNotCaughtUp // a pending change is retried too
 		select {
 		case <-time.After(promotePause):
 		case <-c.Conn.Stopping():
@@ -124,6 +130,7 @@ func (a *API) removeVoter(id int32, dir wire.UUID) error {
 	if !status.Mode.Dynamic {
 		return wire.Errorf(wire.UnsupportedVersion, "Cluster doesn't support removing voter because the kraft.version feature is 0")
 	}
+
 	for _, m := range slices.Concat(status.Voters, status.Learners) {
 		if m.NodeID == id && m.DirectoryID == dir {
 			return await(func(done func(error)) { a.MetadataLog.Remove(m.RaftID, done) })
@@ -147,7 +154,7 @@ func (a *API) voterError(err error) (wire.ErrorCode, *string) {
 		return wire.None, nil
 	case errors.Is(err, wire.NotController):
 		code = wire.NotLeaderOrFollower
-	case errors.As(err, &code):
+	case errors.As(err, &code): // the error has its own code
 	case errors.Is(err, quorum.ErrStatic):
 		code = wire.UnsupportedVersion
 	case errors.Is(err, quorum.ErrLastVoter):

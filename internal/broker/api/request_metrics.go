@@ -43,6 +43,7 @@ func (s *served) received(m *metrics.Requests, version int16) {
 // count adds a request whose handler has returned to the metrics.
 func (a *API) count(c *Call, took time.Duration) {
 	waited := c.waited
+	// Most handlers do not measure their waits. All of their time counts as remote time.
 	if delegates(c.row.key) || c.row == a.metadataFetchRow {
 		waited = took
 	}

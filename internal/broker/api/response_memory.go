@@ -77,16 +77,19 @@ func (a *API) responseCost(c *Call, req wire.Request) (bytes int64) {
 	return bytes
 }
 
+// allTopicsCost estimates the memory of a response that describes every partition.
 func allTopicsCost(c *Call) int64 {
 	return int64(c.Image.TopicCount())*entryCost + int64(c.Image.PartitionCount())*partitionCost
 }
 
+// metadataCost estimates the memory of a Metadata response. It examines the requested topics only if that could make a difference.
 func metadataCost(c *Call, req *wire.MetadataRequest) (bytes int64) {
 	all := allTopicsCost(c)
 	wantsAll := req.Topics == nil || (c.Version == 0 && len(req.Topics) == 0)
 	if all <= smallResponseBytes || wantsAll {
 		return all
 	}
+
 	for _, q := range req.Topics {
 		t := c.Image.TopicByID(q.TopicId)
 		if t == nil && q.Name != nil {

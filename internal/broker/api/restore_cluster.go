@@ -26,10 +26,12 @@ func (a *API) restoreSpace(*Call, struct{}) (adminapi.RestoreSpace, error) {
 	return a.RestoreSpace(), nil
 }
 
+// restoreExpiry implements adminapi.RestoreExpiryOperation. The entry of a topic that the caller may not describe is left empty.
 func (a *API) restoreExpiry(c *Call, _ struct{}) (adminapi.RestoreExpiry, error) {
 	if a.Downloads == nil {
 		return adminapi.RestoreExpiry{}, wire.Errorf(wire.InvalidRequest, "This operation must be sent to a broker.")
 	}
+
 	result := a.Downloads.RestoreExpiry()
 	for i, t := range result.Topics {
 		if !a.isAllowed(c, auth.Describe, auth.Topic, t.Topic) {

@@ -31,11 +31,12 @@ func (a *API) backupTopics(c *Call, q adminapi.BackupQuery) (adminapi.BackupTopi
 	return result, err
 }
 
-// checkRestore requires the permissions that the caller would need to copy the topic as a client.
+// checkRestore requires the permissions that the caller would need to copy the topic as a client. It also fills in the default of q.As.
 func (a *API) checkRestore(c *Call, q *adminapi.RestoreTopic) error {
 	denied := func(op auth.Operation, topic string) error {
 		return wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the %s permission on topic %s.", c.principal(), op, topic)
 	}
+
 	q.As = cmp.Or(q.As, q.Topic)
 	switch {
 	case !a.checkTopicAccess(c, auth.Read, q.Topic):
@@ -60,6 +61,7 @@ func (a *API) restoreTopic(c *Call, q adminapi.RestoreTopic) (adminapi.RestoredT
 	if err := a.checkRestore(c, &q); err != nil {
 		return adminapi.RestoredTopic{}, err
 	}
+
 	readable := q.WithOffsets && a.checkTopicAccess(c, auth.Read, q.As)
 	result, err := a.TopicRestorer.Restore(q, func(group string) bool { return readable && a.isAllowed(c, auth.Read, auth.Group, group) })
 	if err == nil {

@@ -25,6 +25,7 @@ func (a *API) listRoles(c *Call, _ struct{}) (adminapi.Roles, error) {
 	if a.Authorizer == nil {
 		return adminapi.Roles{}, errRolesNeedAuthorizer()
 	}
+
 	byName := map[string]*adminapi.Role{}
 	role := func(name string) *adminapi.Role {
 		if byName[name] == nil {
@@ -32,19 +33,21 @@ func (a *API) listRoles(c *Call, _ struct{}) (adminapi.Roles, error) {
 		}
 		return byName[name]
 	}
+
 	for m := range c.Image.RoleMembers() {
 		r := role(m.Role)
 		r.Members = append(r.Members, m.Member)
 	}
 	for acl := range c.Image.ACLs() {
 		switch name, ok := strings.CutPrefix(acl.Principal, auth.RoleType+":"); {
-		case !ok:
+		case !ok: // not a role
 		case auth.Permission(acl.Permission) == auth.Deny:
 			role(name).Denies++
 		default:
 			role(name).Allows++
 		}
 	}
+
 	result := adminapi.Roles{Roles: []adminapi.Role{}}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		result.Roles = append(result.Roles, *byName[name])
@@ -70,11 +73,13 @@ func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi
 	if err != nil {
 		return adminapi.Explanation{}, wire.Errorf(wire.InvalidRequest, "Invalid arguments: %v.", err)
 	}
+
 	e := adminapi.Explanation{Principal: q.Principal.String(), Groups: slices.Collect(q.Principal.Groups.All())}
 	if a.Authorizer == nil {
 		e.Allowed, e.Reason = true, "No authorizer is configured, so everything is allowed."
 		return e, nil
 	}
+
 	index := c.Image.ACLIndex()
 	for m := range index.Memberships(q.Principal) {
 		if m.Type == auth.RoleType {
@@ -83,6 +88,7 @@ func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi
 	}
 	slices.Sort(e.Roles)
 	e.Roles = slices.Compact(e.Roles)
+
 	v := a.Authorizer.Decide(index, &q)
 	e.Allowed, e.Rule = v.Allowed, aclDocument(v.By)
 	switch {
@@ -102,13 +108,15 @@ func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi
 	return e, nil
 }
 
+// parseQuestion returns the request to explain. It is the caller's own, except for what the question replaces.
 func (c *Call) parseQuestion(question adminapi.AccessQuestion) (q auth.Request, err error) {
 	q = c.request(auth.Operation(question.Operation), auth.ResourceType(question.ResourceType), question.ResourceName)
 	if q.Operation < auth.Read || q.Operation > auth.TwoPhaseCommit || q.Resource < auth.Topic || q.Resource > auth.UserResource {
 		return q, errors.New("expected a single operation and a resource type")
 	}
+
 	if question.Principal != "" {
-		q.Host = netip.Addr{}
+		q.Host = netip.Addr{} // the caller's host says nothing about another principal
 		if q.Principal, err = auth.ParsePrincipal(question.Principal); err != nil {
 			return q, err
 		}
@@ -162,6 +170,7 @@ func (s *Logins) warnOfIgnoredGroups(listener string) {
 	if s.Log == nil || s.groupsChecked.Swap(image.ACLIndex()) == image.ACLIndex() {
 		return
 	}
+
 	named, appliesToGroup := false, groupPrincipals(image)
 	for acl := range image.ACLs() {
 		named = named || appliesToGroup(acl.Principal)

@@ -26,17 +26,20 @@ func (a *API) schemaAddress(c *Call, q adminapi.SchemaTopic) (result adminapi.Sc
 	if q.Topic != "" && !a.checkTopicAccess(c, auth.Describe, q.Topic) {
 		return result, wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the Describe permission on the topic.", c.principal())
 	}
+
 	result.Listener, _, _ = a.Config().Get("schema.registry.listener")
 	registry := a.Registry.Load()
 	if registry != nil && registry.URL != "" {
 		result.Listener = registry.URL
 	}
+
 	if q.Topic != "" {
 		result.Subjects = subjectsOf(c, registry, q.Topic)
 	}
 	return result, nil
 }
 
+// subjectsOf reports whether the registry has subjects for a topic. registry is nil if this process runs none.
 func subjectsOf(c *Call, registry *Registry, topic string) adminapi.Subjects {
 	if registry == nil && c.Image.TopicByName(metadata.SchemasTopic) == nil {
 		return adminapi.NoSubjects
@@ -44,6 +47,7 @@ func subjectsOf(c *Call, registry *Registry, topic string) adminapi.Subjects {
 	if registry == nil {
 		return adminapi.UnknownSubjects
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), subjectsTimeout)
 	defer cancel()
 	switch has, err := registry.HasSubjects(ctx, topic); {

@@ -25,6 +25,7 @@ func (a *API) Disconnected(c *server.Conn) {
 	if st, ok := c.State.(*connState); ok && a.Telemetry != nil {
 		a.Telemetry.Disconnected(&st.telemetry)
 	}
+	// The controller is told only if the broker has closed the connection, not if this node has.
 	if p, ok := a.heartbeats.lost(c); ok && c.PeerClosed() {
 		a.Controller.BrokerConnectionLost(p.broker, p.epoch)
 	}
@@ -32,7 +33,7 @@ func (a *API) Disconnected(c *server.Conn) {
 
 // Serve implements server.Handler: it decodes the header and calls the API's handler.
 func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
-	if !conn.Open() {
+	if !conn.Open() { // the client must authenticate first
 		if done, err := a.Logins.Admit(conn, frame, out); done || err != nil {
 			if h, invalid := wire.DecodeRequestHeader(wire.NewReader(frame)); !done && invalid == nil {
 				stateOf(conn).clientID = new(stringOrEmpty(h.ClientID)) // for recordClose
@@ -40,6 +41,7 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 			return err
 		}
 	}
+
 	c := a.newCall(conn, frame)
 	defer a.endCall(c)
 	if err := c.Header.Decode(&c.reader); err != nil {
@@ -49,6 +51,7 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 		return err
 	}
 	c.Version = c.Header.APIVersion
+
 	r, err := a.rowFor(c)
 	if err != nil {
 		return err
@@ -56,21 +59,26 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	if r == nil {
 		return a.unsupportedApiVersions(c, out)
 	}
+
 	c.Image = a.Image()
 	header := len(out.B)
 	out.B = wire.AppendResponseHeader(out.B, c.Header.APIKey, c.Version, c.Header.CorrelationID)
+
 	begin := time.Now()
 	c.row, c.waited = r, 0
 	out.Measure(r.measured(a.Metrics), begin)
+	// The table is nil if the cluster has no quotas.
 	c.quotas.table, c.quotas.work.begin = a.Quotas.Table(), begin
 	if c.quotas.table != nil {
 		a.beginWork(c, len(frame))
 	}
+
 	if a.Faults != nil {
 		err = a.executeWithFaults(c, frame, header, out)
 	} else {
 		err = a.execute(c, frame, header, out)
 	}
+
 	if r.key == wire.APIKeySaslHandshake || r.key == wire.APIKeySaslAuthenticate {
 		c.countEncoded(out.B[header:]) // Logins encodes these, and also runs without an API
 	}
@@ -92,16 +100,19 @@ func (a *API) execute(c *Call, frame []byte, header int, out *server.Response) e
 	return err
 }
 
+// newCall returns a pooled call for a frame. endCall must return it.
 func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 	c, _ := a.calls.Get().(*Call)
 	if c == nil {
 		c = &Call{}
 	}
+
 	c.Conn = conn
 	c.memory = conn.Memory()
 	c.NowMs = conn.NowMs()
 	c.forwarded = nil
 	c.controllerErr = nil
+	// Decoding the header reuses this client ID if it has not changed.
 	c.Header.ClientID, c.logged = stateOf(conn).clientID, 0
 	c.reader.Reset(frame)
 	return c
@@ -123,11 +134,13 @@ func (a *API) rowFor(c *Call) (*served, error) {
 	if r == nil {
 		return nil, fmt.Errorf("%w: key %d version %d", server.ErrUnsupportedRequest, h.APIKey, h.APIVersion)
 	}
+
 	api, _ := wire.LookupAPI(h.APIKey)
 	kind := a.listenerKind(c.Conn.Listener())
 	if !api.Listeners.Has(kind) {
 		return nil, fmt.Errorf("%w: %s", errListener, api.Name)
 	}
+
 	if h.APIKey == wire.APIKeyFetch && kind == wire.ControllerListener {
 		r = a.metadataFetchRow
 	}

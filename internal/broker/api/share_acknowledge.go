@@ -17,22 +17,28 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 	if code := a.checkShare(c, req.GroupId, req.MemberId); code != wire.None {
 		return &wire.ShareAcknowledgeResponse{ErrorCode: code}
 	}
+
 	results, lockMs, err := a.Shares.Acknowledge(req, func(topic string) bool { return a.checkTopicAccess(c, auth.Read, topic) })
 	resp := &wire.ShareAcknowledgeResponse{ErrorCode: errorCode(err)}
 	if err != nil {
 		return resp
 	}
+
 	resp.AcquisitionLockTimeoutMs = lockMs
 	var hints []int32
 	for _, r := range results {
-		row := wire.ShareAcknowledgeResponsePartitionData{PartitionIndex: r.Number, ErrorCode: errorCode(r.Err),
-			ErrorMessage: rejectionMessage(r.Err),
+		row := wire.ShareAcknowledgeResponsePartitionData{
+			PartitionIndex: r.Number,
+			ErrorCode:      errorCode(r.Err),
+			ErrorMessage:   rejectionMessage(r.Err),
 			// The zero value would be a valid broker ID.
-			CurrentLeader: wire.ShareAcknowledgeResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}}
+			CurrentLeader: wire.ShareAcknowledgeResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1},
+		}
 		if leader := a.newLeader(c, r.Topic, r.Number, row.ErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
 		}
+
 		n := len(resp.Responses)
 		if n == 0 || resp.Responses[n-1].TopicId != r.Topic {
 			resp.Responses = append(resp.Responses, wire.ShareAcknowledgeResponseShareAcknowledgeTopicResponse{TopicId: r.Topic})
@@ -40,6 +46,7 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 		}
 		resp.Responses[n-1].Partitions = append(resp.Responses[n-1].Partitions, row)
 	}
+
 	for _, e := range nodeEndpoints(c.Image, c.Conn.Listener(), hints) {
 		resp.NodeEndpoints = append(resp.NodeEndpoints, wire.ShareAcknowledgeResponseNodeEndpoint{
 			NodeId: e.id, Host: e.host, Port: e.port, Rack: e.rack,

@@ -25,6 +25,7 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		return err
 	}
 	req.MaxWaitMs = c.limitWait(req.MaxWaitMs)
+
 	var resp wire.ShareFetchResponse
 	resp.SetDefaults()
 	code := a.checkShare(c, req.GroupId, req.MemberId)
@@ -34,6 +35,7 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 			limited.restrictShareFetch(&req)
 			defer limited.end(out)
 		}
+
 		got, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.admitShareReader(c, topic) })
 		code = errorCode(err)
 		if err == nil {
@@ -44,12 +46,14 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 			if limited != nil {
 				limited.chargeShareFetch(got)
 			}
+
 			resp.ThrottleTimeMs = a.throttleTimeMs(c)
 			out.B = resp.Append(out.B, c.Version)
 			addShareFiles(out, &resp, got)
 			return nil
 		}
 	}
+
 	resp.ErrorCode, resp.ThrottleTimeMs = code, a.throttleTimeMs(c)
 	c.row.countError(code)
 	out.B = resp.Append(out.B, c.Version)
@@ -72,21 +76,30 @@ func (a *API) checkShare(c *Call, group, member *string) wire.ErrorCode {
 	return wire.None
 }
 
+// fillShareFetch builds the response and counts its error codes. It sorts the fetched parts into the order of the response.
 func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.Fetch) {
 	resp.AcquisitionLockTimeoutMs = got.LockMs
 	var tally errorCounts
 	var hints []int32
+
 	// The files are sent in the order of the parts, so the partitions of a topic must be adjacent.
 	slices.SortStableFunc(got.Parts, func(x, y share.FetchedPart) int { return bytes.Compare(x.Topic[:], y.Topic[:]) })
 	for i := range got.Parts {
 		p := &got.Parts[i]
-		row := wire.ShareFetchResponsePartitionData{PartitionIndex: p.Number, ErrorCode: errorCode(p.Err),
-			AcknowledgeErrorCode: errorCode(p.ResultErr), AcknowledgeErrorMessage: rejectionMessage(p.ResultErr), Records: noRecords,
-			CurrentLeader: wire.ShareFetchResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}}
+		row := wire.ShareFetchResponsePartitionData{
+			PartitionIndex:          p.Number,
+			ErrorCode:               errorCode(p.Err),
+			AcknowledgeErrorCode:    errorCode(p.ResultErr),
+			AcknowledgeErrorMessage: rejectionMessage(p.ResultErr),
+			Records:                 noRecords,
+			CurrentLeader:           wire.ShareFetchResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1},
+		}
+
 		tally.add(row.ErrorCode)
 		if row.AcknowledgeErrorCode != wire.None {
 			tally.add(row.AcknowledgeErrorCode)
 		}
+
 		if n := p.Records.Len(); n > 0 {
 			row.Records, row.RecordsSize = nil, int32(n) // the records are sent from the file
 		}
@@ -95,20 +108,24 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.
 				FirstOffset: q.First, LastOffset: q.Last, DeliveryCount: q.Count,
 			})
 		}
+
 		if leader := a.newLeader(c, p.Topic, p.Number, row.ErrorCode, row.AcknowledgeErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
 		}
+
 		if i == 0 || got.Parts[i-1].Topic != p.Topic {
 			resp.Responses = append(resp.Responses, wire.ShareFetchResponseShareFetchableTopicResponse{TopicId: p.Topic})
 		}
 		topic := &resp.Responses[len(resp.Responses)-1]
 		topic.Partitions = append(topic.Partitions, row)
 	}
+
 	if len(got.Parts) == 0 {
 		tally.add(wire.None)
 	}
 	c.row.countErrors(&tally)
+
 	for _, e := range nodeEndpoints(c.Image, c.Conn.Listener(), hints) {
 		resp.NodeEndpoints = append(resp.NodeEndpoints, wire.ShareFetchResponseNodeEndpoint{
 			NodeId: e.id, Host: e.host, Port: e.port, Rack: e.rack,

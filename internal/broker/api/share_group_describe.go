@@ -16,6 +16,7 @@ func (a *API) shareGroupDescribe(c *Call, req *wire.ShareGroupDescribeRequest) *
 		}
 		return resp
 	}
+
 	resp := a.Groups.ShareGroupDescribe(req)
 	if req.IncludeAuthorizedOperations {
 		for i := range resp.Groups {
@@ -35,11 +36,13 @@ func noShareGroup(id string, code wire.ErrorCode, message *string) (g wire.Share
 	return g
 }
 
+// authorizeShareGroupDescribe requires DESCRIBE on each group and on the topics that are assigned in it.
 func authorizeShareGroupDescribe(
 	a *API, c *Call, req *wire.ShareGroupDescribeRequest,
 ) (*wire.ShareGroupDescribeResponse, func(*wire.ShareGroupDescribeResponse)) {
 	kept, denied := splitAllowed(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
+
 	hidden := func(t wire.ShareGroupDescribeResponseTopicPartitions) bool {
 		return !a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
 	}

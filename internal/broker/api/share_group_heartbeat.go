@@ -21,9 +21,11 @@ func (a *API) shareGroupHeartbeat(c *Call, req *wire.ShareGroupHeartbeatRequest)
 		message := "Invalid member id in the request."
 		return &wire.ShareGroupHeartbeatResponse{ErrorCode: wire.InvalidRequest, ErrorMessage: &message}
 	}
-	if c.Image.TopicByName(metadata.ShareStateTopic) == nil && req.MemberEpoch >= 0 {
-		a.createCoordinatorTopic(c, metadata.ShareStateTopic)
+
+	if c.Image.TopicByName(metadata.ShareStateTopic) == nil && req.MemberEpoch >= 0 { // a negative epoch leaves the group
+		a.createCoordinatorTopic(c, metadata.ShareStateTopic) // if this fails, the next heartbeat tries again
 	}
+
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
 	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	return a.Groups.ShareGroupHeartbeat(client, req)

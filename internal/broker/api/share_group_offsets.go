@@ -24,6 +24,8 @@ func noShareOffsets(group string, code wire.ErrorCode) wire.DescribeShareGroupOf
 	return wire.DescribeShareGroupOffsetsResponseGroup{GroupId: group, ErrorCode: code, ErrorMessage: new(code.Error())}
 }
 
+// authorizeDescribeShareGroupOffsets requires DESCRIBE on each group and topic. A denied topic gets an error if the request names it, and
+// is omitted if the request is for all topics.
 func authorizeDescribeShareGroupOffsets(
 	a *API, c *Call, req *wire.DescribeShareGroupOffsetsRequest,
 ) (*wire.DescribeShareGroupOffsetsResponse, func(*wire.DescribeShareGroupOffsetsResponse)) {
@@ -31,7 +33,8 @@ func authorizeDescribeShareGroupOffsets(
 		return a.checkAccess(c, auth.Describe, auth.Group, g.GroupId)
 	})
 	req.Groups = kept
-	hidden := make([][]wire.DescribeShareGroupOffsetsRequestTopic, len(kept))
+
+	hidden := make([][]wire.DescribeShareGroupOffsetsRequestTopic, len(kept)) // the denied topics of each group
 	for i := range kept {
 		if g := &kept[i]; g.Topics != nil {
 			g.Topics, hidden[i] = splitAllowed(g.Topics, func(t *wire.DescribeShareGroupOffsetsRequestTopic) bool {
@@ -39,12 +42,14 @@ func authorizeDescribeShareGroupOffsets(
 			})
 		}
 	}
+
 	return nil, func(resp *wire.DescribeShareGroupOffsetsResponse) {
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
 			if g.ErrorCode != wire.None {
 				continue // as in Kafka, a group-level error has no topic results
 			}
+
 			g.Topics, _ = splitAllowed(g.Topics, func(t *wire.DescribeShareGroupOffsetsResponseTopic) bool {
 				return a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
 			})
@@ -59,6 +64,7 @@ func authorizeDescribeShareGroupOffsets(
 				g.Topics = append(g.Topics, row)
 			}
 		}
+
 		for _, g := range denied {
 			resp.Groups = append(resp.Groups, noShareOffsets(g.GroupId, wire.GroupAuthorizationFailed))
 		}
@@ -71,13 +77,16 @@ func (a *API) alterShareGroupOffsets(c *Call, req *wire.AlterShareGroupOffsetsRe
 		message := wire.UnsupportedVersion.Error()
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: wire.UnsupportedVersion, ErrorMessage: &message}
 	}
+
 	if c.Image.TopicByName(metadata.ShareStateTopic) == nil {
 		a.createCoordinatorTopic(c, metadata.ShareStateTopic)
 	}
+
 	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	return a.Groups.AlterShareGroupOffsets(req)
 }
 
+// authorizeAlterShareGroupOffsets requires READ on the group and on each topic.
 func authorizeAlterShareGroupOffsets(
 	a *API, c *Call, req *wire.AlterShareGroupOffsetsRequest,
 ) (*wire.AlterShareGroupOffsetsResponse, func(*wire.AlterShareGroupOffsetsResponse)) {
@@ -85,10 +94,12 @@ func authorizeAlterShareGroupOffsets(
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
 	}
+
 	kept, denied := splitAllowed(req.Topics, func(t *wire.AlterShareGroupOffsetsRequestTopic) bool {
 		return a.checkTopicAccess(c, auth.Read, t.TopicName)
 	})
 	req.Topics = kept
+
 	return nil, func(resp *wire.AlterShareGroupOffsetsResponse) {
 		if resp.ErrorCode != wire.None {
 			return // as in Kafka, a group-level error has no topic results
@@ -115,6 +126,7 @@ func (a *API) deleteShareGroupOffsets(c *Call, req *wire.DeleteShareGroupOffsets
 	return a.Groups.DeleteShareGroupOffsets(req)
 }
 
+// authorizeDeleteShareGroupOffsets requires DELETE on the group and READ on each topic.
 func authorizeDeleteShareGroupOffsets(
 	a *API, c *Call, req *wire.DeleteShareGroupOffsetsRequest,
 ) (*wire.DeleteShareGroupOffsetsResponse, func(*wire.DeleteShareGroupOffsetsResponse)) {
@@ -122,10 +134,12 @@ func authorizeDeleteShareGroupOffsets(
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.DeleteShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
 	}
+
 	kept, denied := splitAllowed(req.Topics, func(t *wire.DeleteShareGroupOffsetsRequestTopic) bool {
 		return a.checkTopicAccess(c, auth.Read, t.TopicName)
 	})
 	req.Topics = kept
+
 	return nil, func(resp *wire.DeleteShareGroupOffsetsResponse) {
 		if resp.ErrorCode != wire.None {
 			return // as in Kafka, a group-level error has no topic results

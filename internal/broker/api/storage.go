@@ -70,10 +70,13 @@ func errNoStorage() error {
 	return wire.Errorf(wire.InvalidRequest, "Tiered storage is disabled on this broker. Set storage.url.")
 }
 
+// replicaStatus implements adminapi.ReplicaStatusOperation. It hides the mirrored topics, queues, tables and certificates that the caller
+// may not describe.
 func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus, _ error) {
 	if a.ReplicaStatus != nil {
 		status = a.ReplicaStatus()
 	}
+
 	for i, p := range status.Mirrors {
 		issue := mirrorViewer{a, c}.masked([]adminapi.MirrorIssue{{Topic: p.Topic, Reason: p.Detail}})[0]
 		status.Mirrors[i].Topic, status.Mirrors[i].Detail = issue.Topic, issue.Reason
@@ -89,7 +92,7 @@ func (a *API) replicaStatus(c *Call, _ struct{}) (status adminapi.ReplicaStatus,
 }
 
 func (a *API) storageStatus(c *Call, q adminapi.StorageStatusQuery) (adminapi.StorageStatus, error) {
-	q.Test = true
+	q.Test = true // tests the store if it has not been used recently
 	if a.Tiering != nil {
 		return a.Tiering.Status(q), nil
 	}

@@ -19,6 +19,7 @@ func (a *API) streamsGroupDescribe(c *Call, req *wire.StreamsGroupDescribeReques
 		}
 		return resp
 	}
+
 	resp := a.Groups.StreamsGroupDescribe(req)
 	if req.IncludeAuthorizedOperations {
 		for i := range resp.Groups {
@@ -36,6 +37,7 @@ func authorizeStreamsGroupDescribe(
 ) (*wire.StreamsGroupDescribeResponse, func(*wire.StreamsGroupDescribeResponse)) {
 	kept, denied := splitAllowed(req.GroupIds, func(g *string) bool { return a.checkAccess(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
+
 	return nil, func(resp *wire.StreamsGroupDescribeResponse) {
 		for i := range resp.Groups {
 			if g := &resp.Groups[i]; !a.canDescribeTopology(c, g.Topology) {
@@ -44,6 +46,7 @@ func authorizeStreamsGroupDescribe(
 				g.ErrorMessage = &message
 			}
 		}
+
 		if len(denied) == 0 {
 			return
 		}

@@ -24,6 +24,7 @@ func (a *API) streamsGroupHeartbeat(c *Call, req *wire.StreamsGroupHeartbeatRequ
 	if problem := checkTopologyTopics(topologyTopics(req.Topology)); problem != "" {
 		return streamsHeartbeatError(wire.StreamsInvalidTopology, problem)
 	}
+
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
 	defer a.Groups.Use(req.GroupId, c.stateOwner())()
 	resp, missing := a.Groups.StreamsGroupHeartbeat(client, c.Version, req)
@@ -55,6 +56,7 @@ func topologyTopics(t *wire.StreamsGroupHeartbeatRequestTopology) []string {
 	if t == nil {
 		return nil
 	}
+
 	var names []string
 	seen := map[string]bool{}
 	add := func(name string) {
@@ -62,6 +64,7 @@ func topologyTopics(t *wire.StreamsGroupHeartbeatRequestTopology) []string {
 			names, seen[name] = append(names, name), true
 		}
 	}
+
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
 		for _, list := range [...][]string{s.SourceTopics, s.RepartitionSinkTopics} {
@@ -88,6 +91,7 @@ func checkTopologyTopics(names []string) string {
 			invalid = append(invalid, name)
 		}
 	}
+
 	switch {
 	case len(internal) > 0:
 		return "Use of Kafka internal topics " + strings.Join(internal, ",") + " in a Kafka Streams topology is prohibited."
@@ -105,6 +109,7 @@ func authorizeStreamsGroupHeartbeat(
 	if !a.checkAccess(c, auth.Read, auth.Group, req.GroupId) {
 		return streamsHeartbeatError(wire.GroupAuthorizationFailed, ""), nil
 	}
+
 	names := topologyTopics(req.Topology)
 	if problem := checkTopologyTopics(names); problem != "" {
 		return streamsHeartbeatError(wire.StreamsInvalidTopology, problem), nil

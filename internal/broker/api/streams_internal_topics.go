@@ -35,12 +35,14 @@ func (a *API) createInternalTopics(
 			}
 		}
 	}
+
 	var failure string
 	if len(denied) > 0 {
 		failure = "Unauthorized to CREATE on topics " + strings.Join(denied, ", ") + "."
 	} else {
 		failure = a.streamsCreations.run(groupID, func() string { return a.createAsClient(c, missing) })
 	}
+
 	for i := range resp.Status {
 		if s := &resp.Status[i]; s.StatusCode == topology.MissingInternalTopics && failure != "" {
 			s.StatusDetail += "; " + failure
@@ -57,11 +59,12 @@ func (a *API) createAsClient(c *Call, topics []wire.CreateTopicsRequestCreatable
 			return "Topic " + t.Name + " is not created, because a mirror may copy it. If it is new, exclude it with brolga mirror update."
 		}
 		partitions += int(t.NumPartitions)
-		if partitions > partitionsPerCreation && len(req.Topics) > 0 {
+		if partitions > partitionsPerCreation && len(req.Topics) > 0 { // the first topic is created whatever its size
 			break
 		}
 		req.Topics = append(req.Topics, t)
 	}
+
 	resp, err := a.createNeeded(c, req, false)
 	var failed []string
 	if err != nil {
@@ -76,9 +79,11 @@ func (a *API) createAsClient(c *Call, topics []wire.CreateTopicsRequestCreatable
 			}
 		}
 	}
+
 	if len(failed) == 0 {
 		return ""
 	}
+
 	text := strings.Join(failed[:min(len(failed), maxCreationErrors)], ", ")
 	if len(failed) > maxCreationErrors {
 		text += fmt.Sprintf(" and %d more", len(failed)-maxCreationErrors)
@@ -112,6 +117,7 @@ func (t *topicCreations) run(group string, create func() string) string {
 	t.mu.Unlock()
 
 	failure := create()
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.byGroup, group)
@@ -121,6 +127,7 @@ func (t *topicCreations) run(group string, create func() string) string {
 	return failure
 }
 
+// set stores the creation of a group. t.mu must be held.
 func (t *topicCreations) set(group string, c topicCreation) {
 	if t.byGroup == nil || len(t.byGroup) >= maxCreations {
 		t.byGroup = map[string]topicCreation{} // forgetting a creation only causes an early retry

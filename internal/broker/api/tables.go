@@ -20,9 +20,11 @@ func (a *API) tableStatus(c *Call, q adminapi.TableQuery) (status adminapi.Table
 	case a.TableStatus == nil:
 		return status, wire.Errorf(wire.InvalidRequest, "This node is not a broker.")
 	}
+
 	status = a.TableStatus(q, c.principal().String(), func(topic string) bool {
 		return (q.Topic == "" || q.Topic == topic) && a.isAllowed(c, auth.Describe, auth.Topic, topic)
 	})
+
 	for _, tables := range [][]adminapi.Table{status.Tables, status.Others} {
 		for i := range tables {
 			if !a.isAllowed(c, auth.Read, auth.Topic, tables[i].Topic) {

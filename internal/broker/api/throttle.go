@@ -52,6 +52,7 @@ func (a *API) throttleTimeMs(c *Call) int32 {
 	if q.table == nil {
 		return 0
 	}
+
 	q.throttle, q.reported = max(q.throttle, a.chargeTime(c, true)), true
 	if _, reports := strictMutationVersion(c.Header.APIKey); reports {
 		q.throttle = max(q.throttle, q.mutations.Throttle())
@@ -62,9 +63,10 @@ func (a *API) throttleTimeMs(c *Call) int32 {
 // endThrottled charges the rest of the request's time and mutes the connection if the request was throttled.
 func (a *API) endThrottled(c *Call) {
 	q := &c.quotas
-	if key := c.Header.APIKey; key == wire.APIKeySaslHandshake || key == wire.APIKeySaslAuthenticate {
+	if key := c.Header.APIKey; key == wire.APIKeySaslHandshake || key == wire.APIKeySaslAuthenticate { // authentication is not throttled
 		return
 	}
+
 	q.throttle = max(q.throttle, a.chargeTime(c, !q.reported))
 	if q.throttle > 0 {
 		c.Conn.Mute(q.throttle, q.table.Replaced())
@@ -117,6 +119,7 @@ func (c *Call) mutations() *quota.Mutations {
 		if c.forwarded != nil && c.forwarded.onBehalfOf != "" {
 			user = c.forwarded.onBehalfOf
 		}
+		// For an API that creates topics only as a side effect, since is 0, which makes the account strict.
 		since, _ := strictMutationVersion(c.Header.APIKey)
 		q.mutations = q.table.Mutations(user, c.ClientID(), c.Version >= since)
 	}
@@ -161,7 +164,7 @@ type fetchQuota struct {
 	call     *Call
 	waited   time.Duration // how long the connection has been muted since its last admitted fetch
 	charged  int
-	withheld bool // admit has refused the records
+	withheld bool // admit has rejected the records
 }
 
 // beginFetchQuota returns nil if the client has no quota.
@@ -170,6 +173,7 @@ func (a *API) beginFetchQuota(c *Call) *fetchQuota {
 	if !l.Applies() {
 		return nil
 	}
+
 	st := stateOf(c.Conn)
 	q := &fetchQuota{limit: l, call: c, waited: st.fetchThrottled}
 	st.fetchThrottled = 0
@@ -194,12 +198,13 @@ func (q *fetchQuota) admit(bytes int) bool {
 	return true
 }
 
+// throttle sets the throttle time of the response, and remembers for the next fetch how long the connection will have waited.
 func (q *fetchQuota) throttle(wait time.Duration) {
 	q.call.quotas.throttle, stateOf(q.call.Conn).fetchThrottled = wait, q.waited+wait
 }
 
-// end charges the rest of the encoded response. One without its records is free, or many waiting consumers could use up their quota
-// by asking.
+// end charges the rest of the encoded response. One without its records is free, or many waiting consumers could use up their quota with
+// requests alone.
 func (q *fetchQuota) end(out *server.Response) {
 	if !q.withheld {
 		q.limit.Record(out.Len() - q.charged)

@@ -22,6 +22,7 @@ func (v *brokerView) reachabilityError(id int32) wire.ErrorCode {
 	if s.known && s.id == id {
 		return s.code
 	}
+
 	s.known, s.id = true, id
 	s.code = wire.None
 	if b := v.call.Image.Broker(id); b == nil || b.Fenced {

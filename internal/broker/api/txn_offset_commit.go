@@ -22,6 +22,7 @@ func (a *API) txnOffsetCommit(c *Call, req *wire.TxnOffsetCommitRequest) *wire.T
 	if c.Version < txnOffsetsAdd && !a.verificationEnabled() {
 		return a.Groups.TxnOffsetCommit(c.Version, req, func(int32) wire.ErrorCode { return wire.None })
 	}
+
 	return a.Groups.TxnOffsetCommit(c.Version, req, func(partition int32) wire.ErrorCode {
 		code := a.Verifier.Verify(txn.Addition{
 			TransactionalID: req.TransactionalId, Producer: txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},

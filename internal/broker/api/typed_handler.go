@@ -18,20 +18,24 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 	errorFields := sync.OnceValue(func() errorFields { return errorFieldsOf(reflect.TypeFor[R]()) })
 	downgrades := downgradesOf(PQ(new(Q)).APIKey())
 	readOnly := isDescribeAPI(PQ(new(Q)).APIKey())
+
 	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
-		req, body := PQ(new(Q)), *r
+		req, body := PQ(new(Q)), *r // body is a copy, from which the request can be decoded again
 		if err := a.decode(c, r, req); err != nil {
 			return err
 		}
+
 		if readOnly {
 			dropRepeats(reflect.ValueOf(req).Elem())
-			if r.Elements() > maxRepeats*maxRepeats {
+			if r.Elements() > maxRepeats*maxRepeats { // as in dropRepeats, a short request is left as it is
 				dropRepeatedPartitions(req)
 			}
 		}
 		if err := a.reserveResponse(c, req); err != nil {
 			return err
 		}
+
+		// This is decided first, because the authorization and the handler may change the request.
 		audited := a.isAudited(c, req)
 		resp := method(a, c, req)
 		if resp == nil {
@@ -42,6 +46,7 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 			req.Decode(new(body), c.Version)
 			a.auditChange(c, req, resp)
 		}
+
 		fields := errorFields()
 		c.errors = errorCounts{}
 		fields.each(reflect.ValueOf(resp).Elem(), func(code *wire.ErrorCode) {
@@ -51,9 +56,11 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 			c.errors.add(*code)
 		})
 		c.row.countErrors(&c.errors)
+
 		if c.errors.others != nil && !isOwnClient(c.ClientID()) {
 			a.recordErrors(c, req, reflect.ValueOf(resp).Elem(), fields)
 		}
+
 		if c.quotas.table != nil {
 			a.setThrottleTime(c, resp)
 		}
@@ -62,6 +69,7 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 	}
 }
 
+// request and response are the pointer types of messages, so that typed can allocate them.
 type request[Q any] interface {
 	*Q
 	wire.Request

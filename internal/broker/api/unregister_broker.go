@@ -9,6 +9,7 @@ func (a *API) unregisterBroker(c *Call, req *wire.UnregisterBrokerRequest) *wire
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.UnregisterBrokerResponse{}
 	resp.SetDefaults()
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)

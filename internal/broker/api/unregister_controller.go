@@ -9,6 +9,7 @@ func (a *API) unregisterController(c *Call, req *wire.UnregisterControllerReques
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.UnregisterControllerResponse{}
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)
 	return resp

@@ -14,6 +14,7 @@ func (a *API) updateFeatures(c *Call, req *wire.UpdateFeaturesRequest) *wire.Upd
 		a.AwaitMetadata()
 		return resp
 	}
+
 	resp = &wire.UpdateFeaturesResponse{}
 	resp.SetDefaults()
 	resp.ErrorCode, resp.ErrorMessage = controllerError(err)

@@ -17,6 +17,7 @@ const voterDialTimeout = time.Second
 func (a *API) updateRaftVoter(c *Call, req *wire.UpdateRaftVoterRequest) *wire.UpdateRaftVoterResponse {
 	resp := &wire.UpdateRaftVoterResponse{}
 	resp.SetDefaults()
+
 	err := a.updateVoter(c, req)
 	var code wire.ErrorCode
 	switch {
@@ -28,6 +29,7 @@ func (a *API) updateRaftVoter(c *Call, req *wire.UpdateRaftVoterRequest) *wire.U
 	default: // another change is in progress, or leadership was lost
 		resp.ErrorCode = wire.RequestTimedOut
 	}
+
 	resp.CurrentLeader = a.currentLeader(c)
 	return resp
 }
@@ -41,6 +43,7 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 	if req.ClusterId != nil && *req.ClusterId != a.ClusterID {
 		return wire.InconsistentClusterId
 	}
+
 	leader, epoch := a.MetadataLog.Leader()
 	switch {
 	case req.CurrentLeaderEpoch < epoch:
@@ -50,11 +53,13 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 	case leader != a.BrokerID:
 		return wire.NotLeaderOrFollower
 	}
+
 	supported := req.KRaftVersionFeature
 	if req.VoterId < 0 || req.VoterDirectoryId.IsZero() || supported.MinSupportedVersion < 0 ||
 		supported.MaxSupportedVersion < max(supported.MinSupportedVersion, 1) || supported.MinSupportedVersion > 1 {
 		return wire.InvalidRequest
 	}
+
 	var endpoints []quorum.Endpoint
 	for _, l := range req.Listeners {
 		endpoints = append(endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
@@ -63,6 +68,7 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 	if own < 0 {
 		return wire.InvalidRequest // the other voters could not reach it
 	}
+
 	isRequester := func(r quorum.ReplicaStatus) bool {
 		return r.NodeID == req.VoterId && r.DirectoryID == req.VoterDirectoryId
 	}
@@ -77,6 +83,7 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 		_ = conn.Close()
 		return await(func(done func(error)) { a.MetadataLog.Update(status.Voters[i].RaftID, endpoints, done) })
 	}
+
 	if slices.ContainsFunc(status.Learners, isRequester) {
 		return wire.RequestTimedOut // retriable: a learner becomes a voter once it has caught up
 	}
@@ -89,6 +96,7 @@ func (a *API) currentLeader(c *Call) wire.UpdateRaftVoterResponseCurrentLeader {
 	if a.MetadataLog == nil {
 		return leader
 	}
+
 	leader.LeaderId, leader.LeaderEpoch = a.MetadataLog.Leader()
 	for _, m := range a.MetadataLog.Members() {
 		for _, e := range m.Endpoints {

@@ -38,10 +38,12 @@ func (a *API) beginWork(c *Call, requestBytes int) {
 	if l := a.limit(c, quota.Request); !l.Applies() || measuresWaits(key) {
 		return
 	}
+
 	w.delegated = delegatedPerRequest + time.Duration(requestBytes)*delegatedPerByte
 	if key == wire.APIKeyJoinGroup || key == wire.APIKeySyncGroup || key == wire.APIKeyShareFetch {
 		return // these wait for too long to occupy a thread, and record it
 	}
+
 	w.owner = c.memoryOwner()
 	w.pinned = a.pinned.TryAcquire(w.owner, 1)
 	if w.pinned {
@@ -50,6 +52,7 @@ func (a *API) beginWork(c *Call, requestBytes int) {
 	}
 }
 
+// endWork releases the thread of a pinned request.
 func (a *API) endWork(w *workMeter) {
 	if w.pinned {
 		runtime.UnlockOSThread()

@@ -19,7 +19,7 @@ const markersWait = 500 * time.Millisecond
 // The coordinator sends it to the leaders of a transaction's partitions to commit or abort the transaction.
 func (a *API) writeTxnMarkers(c *Call, req *wire.WriteTxnMarkersRequest) *wire.WriteTxnMarkersResponse {
 	if !a.markerConns.newest(c.ClientID(), stateOf(c.Conn).number) {
-		return nil
+		return nil // closes the connection
 	}
 	return a.WriteTxnMarkers(c.NowMs, req)
 }
@@ -34,9 +34,11 @@ type latestCoordinatorConns struct {
 // maxCoordinators limits the number of tracked client IDs.
 const maxCoordinators = 10_000
 
+// newest reports whether no later connection with the same client ID has sent markers, and if so remembers this one.
 func (n *latestCoordinatorConns) newest(name string, number uint64) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	if number < n.number[name] {
 		return false
 	}
@@ -65,13 +67,16 @@ func (w markerResults) Complete(ticket uint64, code int16) {
 func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wire.WriteTxnMarkersResponse {
 	resp := &wire.WriteTxnMarkersResponse{Markers: make([]wire.WriteTxnMarkersResponseWritableTxnMarkerResult, len(req.Markers))}
 	var codes []*wire.ErrorCode // the partitions' error codes, indexed by ticket
+
 	count := 0
 	for i := range req.Markers {
 		for j := range req.Markers[i].Topics {
 			count += len(req.Markers[i].Topics[j].PartitionIndexes)
 		}
 	}
+	// The channel has room for every result, so that Complete does not block, even after the timeout.
 	waits := make(markerResults, count)
+
 	for i := range req.Markers {
 		m, out := &req.Markers[i], &resp.Markers[i]
 		out.ProducerId = m.ProducerId
@@ -81,12 +86,14 @@ func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wi
 			t.Name = m.Topics[j].Name
 			t.Partitions = make([]wire.WriteTxnMarkersResponseWritableTxnMarkerPartitionResult, len(m.Topics[j].PartitionIndexes))
 			for k, number := range m.Topics[j].PartitionIndexes {
+				// The error code stays if no result arrives in time.
 				t.Partitions[k].PartitionIndex, t.Partitions[k].ErrorCode = number, wire.RequestTimedOut
 				codes = append(codes, &t.Partitions[k].ErrorCode)
 				a.writeMarker(m, t.Name, number, nowMs, waits, uint64(len(codes)-1))
 			}
 		}
 	}
+
 	late := time.NewTimer(markersWait)
 	defer late.Stop()
 	for range count {
@@ -104,7 +111,7 @@ func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wi
 func (a *API) writeMarker(
 	m *wire.WriteTxnMarkersRequestWritableTxnMarker, topic string, number int32, nowMs int64, waits markerResults, ticket uint64,
 ) {
-	bumped := m.TransactionVersion >= 2
+	bumped := m.TransactionVersion >= 2 // the marker has a higher epoch than the transaction (KIP-890)
 	if topic == metadata.OffsetsTopic {
 		marker := group.Marker{
 			ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult,
@@ -113,6 +120,7 @@ func (a *API) writeMarker(
 		a.Groups.EndTransaction(number, marker, func(code wire.ErrorCode) { waits.Complete(ticket, int16(code)) })
 		return
 	}
+
 	p, err := a.Replicas.Find(a.Image(), topic, number)
 	var required int64
 	var epoch int32
@@ -122,6 +130,7 @@ func (a *API) writeMarker(
 			CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped,
 		}, nowMs)
 	}
+
 	if err != nil {
 		waits.Complete(ticket, int16(errorCode(err)))
 		return
