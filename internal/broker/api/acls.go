@@ -32,7 +32,7 @@ func (a *API) describeAcls(c *Call, req *wire.DescribeAclsRequest) *wire.Describ
 		return resp
 	}
 
-	f := metadata.ACLFilter{
+	filter := metadata.ACLFilter{
 		ResourceType: req.ResourceTypeFilter, ResourceName: req.ResourceNameFilter, PatternType: req.PatternTypeFilter,
 		Principal: req.PrincipalFilter, Host: req.HostFilter, Operation: req.Operation, Permission: req.PermissionType,
 	}
@@ -42,19 +42,19 @@ func (a *API) describeAcls(c *Call, req *wire.DescribeAclsRequest) *wire.Describ
 		kind, pattern int8
 		name          string
 	}
-	at := map[resource]int{} // index in resp.Resources
+	positions := map[resource]int{} // index in resp.Resources
 	for acl := range c.Image.ACLs() {
-		if !f.Matches(acl) {
+		if !filter.Matches(acl) {
 			continue
 		}
 
-		r := resource{acl.ResourceType, acl.PatternType, acl.ResourceName}
-		i, known := at[r]
+		key := resource{acl.ResourceType, acl.PatternType, acl.ResourceName}
+		i, known := positions[key]
 		if !known {
 			i = len(resp.Resources)
-			at[r] = i
+			positions[key] = i
 			resp.Resources = append(resp.Resources, wire.DescribeAclsResponseDescribeAclsResource{
-				ResourceType: r.kind, ResourceName: r.name, PatternType: r.pattern,
+				ResourceType: key.kind, ResourceName: key.name, PatternType: key.pattern,
 			})
 		}
 

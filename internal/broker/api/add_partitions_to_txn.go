@@ -47,24 +47,25 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 	c := &Call{Image: a.Image()}
 
 	var adds []txn.Addition
-	var place []int // for each addition, the index of its transaction in the request
+	var positions []int // for each addition, the index of its transaction in the request
 	for i := range req.Transactions {
-		q, out := &req.Transactions[i], &resp.ResultsByTransaction[i]
-		out.TransactionalId = q.TransactionalId
-		add, missing, anyMissing := a.partitionsToAdd(c, q.TransactionalId, txn.Producer{ID: q.ProducerId, Epoch: q.ProducerEpoch}, q.Topics)
+		transaction, result := &req.Transactions[i], &resp.ResultsByTransaction[i]
+		result.TransactionalId = transaction.TransactionalId
+		add, missing, anyMissing := a.partitionsToAdd(c, transaction.TransactionalId,
+			txn.Producer{ID: transaction.ProducerId, Epoch: transaction.ProducerEpoch}, transaction.Topics)
 		if anyMissing {
 			codes := slices.Repeat([]wire.ErrorCode{wire.OperationNotAttempted}, len(missing))
-			out.TopicResults = addedResults(q.Topics, missing, codes)
+			result.TopicResults = addedResults(transaction.Topics, missing, codes)
 			continue
 		}
 
-		add.VerifyOnly = q.VerifyOnly
-		adds, place = append(adds, add), append(place, i)
+		add.VerifyOnly = transaction.VerifyOnly
+		adds, positions = append(adds, add), append(positions, i)
 	}
 
 	for i, codes := range a.Transactions.AddForLeaders(adds) {
-		q := &req.Transactions[place[i]]
-		resp.ResultsByTransaction[place[i]].TopicResults = addedResults(q.Topics, make([]bool, len(codes)), codes)
+		transaction := &req.Transactions[positions[i]]
+		resp.ResultsByTransaction[positions[i]].TopicResults = addedResults(transaction.Topics, make([]bool, len(codes)), codes)
 	}
 	return resp
 }
@@ -75,17 +76,17 @@ func addedResults(
 	topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic, missing []bool, codes []wire.ErrorCode,
 ) []wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult {
 	results := make([]wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult, len(topics))
-	k := 0
+	next := 0
 	for i := range topics {
 		results[i].Name = topics[i].Name
 		for _, number := range topics[i].Partitions {
-			code := codes[k]
-			if missing[k] {
+			code := codes[next]
+			if missing[next] {
 				code = wire.UnknownTopicOrPartition
 			}
 			results[i].ResultsByPartition = append(results[i].ResultsByPartition,
 				wire.AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult{PartitionIndex: number, PartitionErrorCode: code})
-			k++
+			next++
 		}
 	}
 	return results

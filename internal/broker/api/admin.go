@@ -126,16 +126,16 @@ func (f adminFunc[A, R]) call(a *API, c *Call, text []byte) (any, error) {
 
 // authorizeAdmin checks the operation's permission. An unknown operation requires DESCRIBE on the cluster.
 func authorizeAdmin(a *API, c *Call, req *wire.AdminRequest) (*wire.DocumentResponse, func(*wire.DocumentResponse)) {
-	op := auth.Describe
-	h, ok := a.adminOperations[req.Operation]
+	permission := auth.Describe
+	operation, ok := a.adminOperations[req.Operation]
 	if ok {
-		op = h.permission
+		permission = operation.permission
 	}
 
-	if h.checksAccess || a.checkClusterAccess(c, op) {
+	if operation.checksAccess || a.checkClusterAccess(c, permission) {
 		return nil, nil
 	}
-	message := fmt.Sprintf("%s needs the %s permission on the cluster.", c.principal(), op)
+	message := fmt.Sprintf("%s needs the %s permission on the cluster.", c.principal(), permission)
 	return &wire.DocumentResponse{ErrorCode: wire.ClusterAuthorizationFailed, ErrorMessage: &message}, nil
 }
 
@@ -161,21 +161,21 @@ func (a *API) configuredUsers(*Call, struct{}) (adminapi.ConfiguredUsers, error)
 
 // runAdminOperation runs an operation and returns its result as JSON.
 func (a *API) runAdminOperation(c *Call, req *wire.AdminRequest) ([]byte, error) {
-	h, ok := a.adminOperations[req.Operation]
+	operation, ok := a.adminOperations[req.Operation]
 	switch {
 	case !ok:
 		return nil, wire.Errorf(wire.UnsupportedVersion, "The broker does not support this operation. It may run an earlier release.")
-	case c.forwarded != nil && h.servedBy == servedLocally:
+	case c.forwarded != nil && operation.servedBy == servedLocally:
 		return nil, wire.Errorf(wire.InvalidRequest, "This operation cannot be forwarded.")
 	case c.controllerErr != nil:
 		return nil, c.controllerErr
-	case h.servedBy == servedByController && a.Balancer == nil: // this process has no controller
+	case operation.servedBy == servedByController && a.Balancer == nil: // this process has no controller
 		return nil, wire.NotController
 	case len(req.Arguments) > adminapi.MaxArgumentBytes:
 		return nil, wire.Errorf(wire.InvalidRequest, "The arguments exceed %d bytes.", adminapi.MaxArgumentBytes)
 	}
 
-	result, err := h.function.call(a, c, req.Arguments)
+	result, err := operation.function.call(a, c, req.Arguments)
 	if err != nil {
 		return nil, err
 	}

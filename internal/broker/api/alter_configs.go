@@ -16,16 +16,16 @@ import (
 func (a *API) alterConfigs(c *Call, req *wire.AlterConfigsRequest) *wire.AlterConfigsResponse {
 	stores := storeCheck{a: a, c: c}
 	var rejected []wire.AlterConfigsResponseAlterConfigsResourceResponse
-	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
+	req.Resources, _ = splitAllowed(req.Resources, func(resource *wire.AlterConfigsRequestAlterConfigsResource) bool {
 		changes := map[string]*string{}
-		for _, entry := range r.Configs {
+		for _, entry := range resource.Configs {
 			changes[entry.Name] = entry.Value
 		}
 
-		reason := stores.check(r.ResourceType, r.ResourceName, changes, true)
+		reason := stores.check(resource.ResourceType, resource.ResourceName, changes, true)
 		if reason != nil {
 			rejected = append(rejected, wire.AlterConfigsResponseAlterConfigsResourceResponse{
-				ErrorCode: wire.InvalidRequest, ErrorMessage: reason, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
+				ErrorCode: wire.InvalidRequest, ErrorMessage: reason, ResourceType: resource.ResourceType, ResourceName: resource.ResourceName,
 			})
 		}
 		return reason == nil
@@ -74,25 +74,27 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 	// The results keep the order of the request, which alterWithLoggers relies on.
 	valid := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}
 	rejected := map[int]*string{}
-	for i, r := range req.Resources {
+	for i, resource := range req.Resources {
 		changes := map[string]*string{}
-		for _, op := range r.Configs {
+		for _, op := range resource.Configs {
 			changes[op.Name] = nil // to the check, any operation other than SET is a deletion
 			if op.ConfigOperation == opSet {
 				changes[op.Name] = op.Value
 			}
 		}
-		if reason := stores.check(r.ResourceType, r.ResourceName, changes, false); reason != nil {
+		if reason := stores.check(resource.ResourceType, resource.ResourceName, changes, false); reason != nil {
 			rejected[i] = reason
 		} else {
-			valid.Resources = append(valid.Resources, r)
+			valid.Resources = append(valid.Resources, resource)
 		}
 	}
 
 	resp := a.incrementalAlterAtController(c, &valid)
-	for i, r := range req.Resources {
+	for i, resource := range req.Resources {
 		if reason := rejected[i]; reason != nil {
-			row := alteredRow{ErrorCode: wire.InvalidRequest, ErrorMessage: reason, ResourceType: r.ResourceType, ResourceName: r.ResourceName}
+			row := alteredRow{
+				ErrorCode: wire.InvalidRequest, ErrorMessage: reason, ResourceType: resource.ResourceType, ResourceName: resource.ResourceName,
+			}
 			resp.Responses = slices.Insert(resp.Responses, min(i, len(resp.Responses)), row)
 		}
 	}

@@ -21,10 +21,10 @@ func (a *API) alterReplicaLogDirs(c *Call, req *wire.AlterReplicaLogDirsRequest)
 
 	paths := make(map[topicPartition]string)
 	for i := range req.Dirs {
-		d := &req.Dirs[i]
-		for j := range d.Topics {
-			for _, number := range d.Topics[j].Partitions {
-				paths[topicPartition{d.Topics[j].Name, number}] = d.Path
+		dir := &req.Dirs[i]
+		for j := range dir.Topics {
+			for _, number := range dir.Topics[j].Partitions {
+				paths[topicPartition{dir.Topics[j].Name, number}] = dir.Path
 			}
 		}
 	}

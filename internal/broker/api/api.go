@@ -188,8 +188,8 @@ type API struct {
 }
 
 // New returns an API that serves everything in the table.
-func New(o Options) *API {
-	a := &API{Options: o, rows: make(map[int16]*served), features: metadata.Features(), adminOperations: adminOperations(), log: o.Log}
+func New(opts Options) *API {
+	a := &API{Options: opts, rows: make(map[int16]*served), features: metadata.Features(), adminOperations: adminOperations(), log: opts.Log}
 	if a.log == nil {
 		a.log = slog.New(slog.DiscardHandler)
 	}

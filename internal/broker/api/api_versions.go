@@ -24,10 +24,10 @@ import (
 const produceAdvertisedMin = 0
 
 // apiVersions handles ApiVersions. It does not use typed, because even an unsupported version gets a response.
-func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
+func apiVersions(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 	var req wire.ApiVersionsRequest
-	req.Decode(r, c.Version)
-	if err := r.Err(); err != nil {
+	req.Decode(body, c.Version)
+	if err := body.Err(); err != nil {
 		return err
 	}
 
@@ -39,9 +39,9 @@ func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	case a.otherNode(c, &req):
 		resp.ErrorCode = wire.RebootstrapRequired
 	default:
-		st := stateOf(c.Conn)
-		st.softwareName = clipSoftware(req.ClientSoftwareName)
-		st.softwareVersion = clipSoftware(req.ClientSoftwareVersion)
+		state := stateOf(c.Conn)
+		state.softwareName = clipSoftware(req.ClientSoftwareName)
+		state.softwareVersion = clipSoftware(req.ClientSoftwareVersion)
 		a.fillApiVersions(c, resp)
 	}
 
@@ -66,24 +66,24 @@ func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 	resp.SupportedFeatures = make([]wire.ApiVersionsResponseSupportedFeatureKey, 0, len(features))
 	resp.FinalizedFeatures = make([]wire.ApiVersionsResponseFinalizedFeatureKey, 0, len(features))
 
-	for _, f := range features {
-		if f.Min == 0 && c.Version < 4 {
+	for _, feature := range features {
+		if feature.Min == 0 && c.Version < 4 {
 			continue // in these versions a minimum level of 0 means that the feature is missing
 		}
 		resp.SupportedFeatures = append(resp.SupportedFeatures, wire.ApiVersionsResponseSupportedFeatureKey{
-			Name: f.Name, MinVersion: f.Min, MaxVersion: f.Max,
+			Name: feature.Name, MinVersion: feature.Min, MaxVersion: feature.Max,
 		})
 	}
 
 	resp.FinalizedFeaturesEpoch = c.Image.Offset()
-	for _, f := range features {
-		level := c.Image.Feature(f.Name)
-		if f.Name == metadata.KRaftVersion && a.QuorumMode != nil && a.QuorumMode().Dynamic {
+	for _, feature := range features {
+		level := c.Image.Feature(feature.Name)
+		if feature.Name == metadata.KRaftVersion && a.QuorumMode != nil && a.QuorumMode().Dynamic {
 			level = 1 // kraft.version is stored with the voters, not in the metadata
 		}
 		if level > 0 {
 			resp.FinalizedFeatures = append(resp.FinalizedFeatures, wire.ApiVersionsResponseFinalizedFeatureKey{
-				Name: f.Name, MinVersionLevel: level, MaxVersionLevel: level,
+				Name: feature.Name, MinVersionLevel: level, MaxVersionLevel: level,
 			})
 		}
 	}
@@ -101,31 +101,31 @@ func (a *API) listedFeatures(image *metadata.Image) []metadata.FeatureSpec {
 // servedVersions lists the APIs that the connection's listener serves, by key.
 func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	kind := a.listenerKind(c.Conn.Listener())
-	node := stateOf(c.Conn).softwareName == wire.NodeSoftwareName
-	admin := stateOf(c.Conn).softwareName == wire.AdminSoftwareName
+	isNode := stateOf(c.Conn).softwareName == wire.NodeSoftwareName
+	isAdmin := stateOf(c.Conn).softwareName == wire.AdminSoftwareName
 
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
-	for _, r := range a.sorted {
-		key := r.key
+	for _, row := range a.sorted {
+		key := row.key
 		// Private APIs are listed only to brolga's own software.
-		visible := key < wire.PrivateAPIKeys || node || (admin && key == wire.APIKeyAdmin)
-		if !r.listeners.Has(kind) || !visible {
+		visible := key < wire.PrivateAPIKeys || isNode || (isAdmin && key == wire.APIKeyAdmin)
+		if !row.listeners.Has(kind) || !visible {
 			continue
 		}
 		if isTelemetryAPI(key) && (a.Telemetry == nil || !a.Telemetry.Advertised()) {
 			continue
 		}
 
-		v := wire.ApiVersionsResponseApiVersion{ApiKey: key, MinVersion: r.min, MaxVersion: r.max}
-		if r.servedBy != servedLocally {
+		version := wire.ApiVersionsResponseApiVersion{ApiKey: key, MinVersion: row.min, MaxVersion: row.max}
+		if row.servedBy != servedLocally {
 			// The active controller handles this API and may run a different release.
-			v.MaxVersion = max(v.MinVersion, min(v.MaxVersion, a.controllerServes(key, v.MaxVersion)))
+			version.MaxVersion = max(version.MinVersion, min(version.MaxVersion, a.controllerServes(key, version.MaxVersion)))
 		}
 		if key == wire.APIKeyProduce {
-			v.MinVersion = produceAdvertisedMin
+			version.MinVersion = produceAdvertisedMin
 		}
 
-		keys = append(keys, v)
+		keys = append(keys, version)
 	}
 	return keys
 }

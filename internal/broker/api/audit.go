@@ -21,52 +21,52 @@ const (
 // logDecision logs an authorization decision at Kafka's levels: INFO if denied, DEBUG if allowed. Allowed changes are
 // also logged at INFO, because they are rare and needed for auditing. listener is the listener on which this node
 // received the request, which is the controller listener for forwarded requests.
-func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Decision) {
-	level, word := slog.LevelInfo, "Denied"
-	if v.Allowed {
-		word = "Allowed"
-		if !isAdminOperation(q.Operation) {
+func (a *API) logDecision(listener string, apiKey int16, req *auth.Request, decision auth.Decision) {
+	level, verdict := slog.LevelInfo, "Denied"
+	if decision.Allowed {
+		verdict = "Allowed"
+		if !isAdminOperation(req.Operation) {
 			level = slog.LevelDebug
 		}
 	}
 
-	log, event := a.auditLog(), a.Events != nil && level == slog.LevelInfo
-	if !event && !log.Enabled(context.Background(), level) {
+	log, writesEvent := a.auditLog(), a.Events != nil && level == slog.LevelInfo
+	if !writesEvent && !log.Enabled(context.Background(), level) {
 		return
 	}
 
-	api, _ := wire.LookupAPI(key)
-	name := q.Name
+	api, _ := wire.LookupAPI(apiKey)
+	name := req.Name
 	if len(name) > maxLoggedName {
 		name = strings.ToValidUTF8(name[:maxLoggedName], "") + "..."
 	}
-	host, rule := hostText(q.Host), ruleText(v)
+	host, rule := hostText(req.Host), ruleText(decision)
 	fields := []slog.Attr{
-		slog.String("principal", q.Principal.String()),
-		slog.String("verdict", word),
-		slog.String("operation", q.Operation.String()),
+		slog.String("principal", req.Principal.String()),
+		slog.String("verdict", verdict),
+		slog.String("operation", req.Operation.String()),
 		slog.String("host", host),
 		slog.String("listener", listener),
-		slog.String("resourceType", q.Resource.String()),
+		slog.String("resourceType", req.Resource.String()),
 		slog.String("resourceName", name),
 		slog.String("request", api.Name),
 		slog.String("rule", rule),
 	}
 
-	if event {
+	if writesEvent {
 		a.Events.LogAttrs(context.Background(), slog.LevelInfo, "decision", fields...)
 	}
 	log.LogAttrs(context.Background(), level,
 		fmt.Sprintf("Principal = %s is %s operation = %s from host = %s on resource = %s:LITERAL:%s for request = "+
 			"%s with resourceRefCount = 1 based on rule %s",
-			q.Principal, word, q.Operation, host, q.Resource, name, api.Name, rule),
+			req.Principal, verdict, req.Operation, host, req.Resource, name, api.Name, rule),
 		slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
 // logLogin logs a successful authentication at DEBUG, because clients connect often. The audit file records every one.
-func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, mechanism string, again bool) {
-	log := s.Audit != nil && s.Audit.Enabled(context.Background(), slog.LevelDebug)
-	if !log && s.Events == nil {
+func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, mechanism string, reauthenticated bool) {
+	debugEnabled := s.Audit != nil && s.Audit.Enabled(context.Background(), slog.LevelDebug)
+	if !debugEnabled && s.Events == nil {
 		return
 	}
 
@@ -83,11 +83,11 @@ func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, m
 		s.Events.LogAttrs(context.Background(), slog.LevelInfo, "login", fields...)
 	}
 
-	if !log {
+	if !debugEnabled {
 		return
 	}
 	what := "logged in"
-	if again {
+	if reauthenticated {
 		what += " again" // re-authentication (KIP-368)
 	}
 	s.Audit.LogAttrs(context.Background(), slog.LevelDebug,
@@ -113,13 +113,13 @@ func isAdminOperation(op auth.Operation) bool {
 }
 
 // ruleText describes the rule behind a decision, like Kafka's StandardAuthorizerData.
-func ruleText(v auth.Decision) string {
+func ruleText(decision auth.Decision) string {
 	switch {
-	case v.By != nil:
-		return "MatchingAcl(acl=" + v.By.String() + ")"
-	case !v.Allowed:
+	case decision.By != nil:
+		return "MatchingAcl(acl=" + decision.By.String() + ")"
+	case !decision.Allowed:
 		return "DefaultDeny"
-	case v.NoACLs:
+	case decision.NoACLs:
 		return "DefaultAllow"
 	}
 	return "SuperUser"

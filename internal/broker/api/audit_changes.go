@@ -139,8 +139,8 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 	request, response := reflect.ValueOf(req).Elem(), reflect.ValueOf(resp).Elem()
 
 	rejected := 0
-	for _, r := range spec.resources(c.Image, request, response) {
-		outcome, code := spec.outcome(response, r)
+	for _, resource := range spec.resources(c.Image, request, response) {
+		outcome, code := spec.outcome(response, resource)
 		// Rejected changes need no permission, so only the first ones get an event. The rest are counted in one event at the end.
 		if !outcome.MayHaveChanged() {
 			rejected++
@@ -149,19 +149,19 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 			}
 		}
 
-		w := auditWriter{limit: documentLimit(outcome), accepted: outcome == logging.Succeeded}
-		if req.APIKey() == wire.APIKeyDeleteAcls && w.accepted {
-			w.limit = maxDeletedACLs
+		writer := auditWriter{limit: documentLimit(outcome), accepted: outcome == logging.Succeeded}
+		if req.APIKey() == wire.APIKeyDeleteAcls && writer.accepted {
+			writer.limit = maxDeletedACLs
 		}
 
 		var fields []slog.Attr
-		if name := cmp.Or(r.name, a.changedToken(c, req, resp, outcome)); name != "" {
+		if name := cmp.Or(resource.name, a.changedToken(c, req, resp, outcome)); name != "" {
 			fields = append(fields, slog.String("resourceName", logging.Clip(name)))
 		}
-		fields = append(fields, slog.Any("details", w.document(request, spec.changes, r.changes[:])))
-		w.isResponse = true
-		fields = append(fields, slog.Any("result", w.document(response, []string{spec.results}, [][]reflect.Value{r.results})))
-		a.writeChange(c, api.Name, outcome, code, w.truncated, fields...)
+		fields = append(fields, slog.Any("details", writer.document(request, spec.changes, resource.changes[:])))
+		writer.isResponse = true
+		fields = append(fields, slog.Any("result", writer.document(response, []string{spec.results}, [][]reflect.Value{resource.results})))
+		a.writeChange(c, api.Name, outcome, code, writer.truncated, fields...)
 	}
 
 	if rejected > maxLoggedDenials {
@@ -189,15 +189,15 @@ func (a *API) auditAdmin(c *Call, req *wire.AdminRequest, resp *wire.DocumentRes
 	}
 
 	var fields []slog.Attr
-	add := func(name string, document []byte) {
+	addDocument := func(name string, document []byte) {
 		if len(document) > documentLimit(outcome) {
 			truncated = true
 		} else if json.Valid(document) {
 			fields = append(fields, slog.Any(name, jsonText(bytes.ToValidUTF8(document, []byte("?")))))
 		}
 	}
-	add("details", req.Arguments)
-	add("result", resp.Body)
+	addDocument("details", req.Arguments)
+	addDocument("result", resp.Body)
 
 	a.writeChange(c, req.Operation, outcome, resp.ErrorCode, truncated, fields...)
 }
@@ -214,11 +214,11 @@ func (a *API) writeChange(c *Call, request string, outcome logging.Outcome, code
 		fields = append(fields, slog.Int("forwardedBy", int(c.forwarded.broker)))
 	}
 
-	q := c.request(auth.Alter, auth.Cluster, auth.ClusterName) // only its principal and host are used
-	if q.Principal.Token {
+	client := c.request(auth.Alter, auth.Cluster, auth.ClusterName) // only its principal and host are used
+	if client.Principal.Token {
 		fields = append(fields, slog.Bool("delegationToken", true))
 	}
-	by := logging.Client{Principal: q.Principal.String(), Host: hostText(q.Host), Listener: c.Conn.Listener()}
+	by := logging.Client{Principal: client.Principal.String(), Host: hostText(client.Host), Listener: c.Conn.Listener()}
 	logging.AuditChange(a.Events, by, request, outcome, append(fields, slog.String("clientId", logging.Clip(c.ClientID())))...)
 }
 
@@ -252,7 +252,7 @@ func (s *changeAudit) resources(image *metadata.Image, request, response reflect
 		number int64 // the position, or the type of a config resource
 	}
 
-	var all []*auditedResource
+	var groups []*auditedResource
 	byKey := map[key]*auditedResource{}
 	// find returns the group of an entry, and creates it if necessary.
 	find := func(position int, entry reflect.Value) *auditedResource {
@@ -265,7 +265,7 @@ func (s *changeAudit) resources(image *metadata.Image, request, response reflect
 		}
 		if byKey[k] == nil {
 			byKey[k] = &auditedResource{name: name}
-			all = append(all, byKey[k])
+			groups = append(groups, byKey[k])
 		}
 		return byKey[k]
 	}
@@ -284,10 +284,10 @@ func (s *changeAudit) resources(image *metadata.Image, request, response reflect
 		}
 	}
 
-	if len(all) == 0 {
+	if len(groups) == 0 {
 		return []*auditedResource{{}}
 	}
-	return all
+	return groups
 }
 
 // entryName returns the name of the resource that an entry of a request or a response concerns.
@@ -328,10 +328,10 @@ func entryName(image *metadata.Image, entry reflect.Value) string {
 }
 
 // outcome combines the error codes that concern a resource, and returns the first error.
-func (s *changeAudit) outcome(response reflect.Value, r *auditedResource) (outcome logging.Outcome, first wire.ErrorCode) {
-	whole := response.FieldByName("ErrorCode")
-	if whole.IsValid() && whole.Int() != 0 {
-		first = wire.ErrorCode(whole.Int())
+func (s *changeAudit) outcome(response reflect.Value, resource *auditedResource) (outcome logging.Outcome, first wire.ErrorCode) {
+	topLevel := response.FieldByName("ErrorCode")
+	if topLevel.IsValid() && topLevel.Int() != 0 {
+		first = wire.ErrorCode(topLevel.Int())
 		return outcomeOf(first), first
 	}
 
@@ -346,10 +346,10 @@ func (s *changeAudit) outcome(response reflect.Value, r *auditedResource) (outco
 		fields := errorFieldsOf(response.Type())
 		fields.codes = nil // only says that the request as a whole was accepted
 		fields.each(response, count)
-		succeeded = succeeded || (first == wire.None && whole.IsValid())
-	case len(r.results) > 0:
-		fields := errorFieldsOf(r.results[0].Type())
-		for _, result := range r.results {
+		succeeded = succeeded || (first == wire.None && topLevel.IsValid())
+	case len(resource.results) > 0:
+		fields := errorFieldsOf(resource.results[0].Type())
+		for _, result := range resource.results {
 			fields.each(result, count)
 		}
 	}

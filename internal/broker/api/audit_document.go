@@ -51,23 +51,23 @@ func (w *auditWriter) document(message reflect.Value, lists []string, entries []
 }
 
 // value appends any field of a message as JSON.
-func (w *auditWriter) value(v reflect.Value) {
-	v = reflect.Indirect(v)
+func (w *auditWriter) value(field reflect.Value) {
+	field = reflect.Indirect(field)
 	switch {
-	case v.Kind() == reflect.Struct:
-		w.object(v)
-	case v.Kind() == reflect.Slice:
-		w.list(v)
-	case v.Kind() == reflect.String:
-		text := logging.Clip(v.String())
-		w.truncated = w.truncated || text != v.String()
+	case field.Kind() == reflect.Struct:
+		w.object(field)
+	case field.Kind() == reflect.Slice:
+		w.list(field)
+	case field.Kind() == reflect.String:
+		text := logging.Clip(field.String())
+		w.truncated = w.truncated || text != field.String()
 		w.scalar(text)
-	case v.Type() == reflect.TypeFor[wire.ErrorCode]():
-		w.scalar(wire.ErrorCode(v.Int()).Name())
-	case v.Type() == reflect.TypeFor[wire.UUID]():
-		w.scalar(v.Interface().(wire.UUID).String())
+	case field.Type() == reflect.TypeFor[wire.ErrorCode]():
+		w.scalar(wire.ErrorCode(field.Int()).Name())
+	case field.Type() == reflect.TypeFor[wire.UUID]():
+		w.scalar(field.Interface().(wire.UUID).String())
 	default:
-		w.scalar(v.Interface())
+		w.scalar(field.Interface())
 	}
 }
 
@@ -95,17 +95,17 @@ func (w *auditWriter) list(v reflect.Value) {
 }
 
 // object appends a struct, with the first letter of each field name in lower case.
-func (w *auditWriter) object(v reflect.Value) {
-	isACL := v.FieldByName("PermissionType").IsValid()
+func (w *auditWriter) object(message reflect.Value) {
+	isACL := message.FieldByName("PermissionType").IsValid()
 	// In an ACL, ResourceType belongs to another enumeration. A resource precedes its configs, so isSecret can use its type.
-	if kind := v.FieldByName("ResourceType"); kind.IsValid() && !isACL {
+	if kind := message.FieldByName("ResourceType"); kind.IsValid() && !isACL {
 		w.brokerConfig = kind.Int() == int64(metadata.BrokerResource)
 	}
 
 	w.b = append(w.b, '{')
 	begin := len(w.b)
-	for i := range v.NumField() {
-		name, field := v.Type().Field(i).Name, v.Field(i)
+	for i := range message.NumField() {
+		name, field := message.Type().Field(i).Name, message.Field(i)
 		if w.omits(name, field) {
 			continue
 		}
@@ -115,7 +115,7 @@ func (w *auditWriter) object(v reflect.Value) {
 		}
 		w.b = fmt.Appendf(w.b, `"%s%s":`, strings.ToLower(name[:1]), name[1:])
 		switch {
-		case name == "Value" && field.Kind() == reflect.Pointer && w.isSecret(v.FieldByName("Name").String()):
+		case name == "Value" && field.Kind() == reflect.Pointer && w.isSecret(message.FieldByName("Name").String()):
 			w.scalar("[hidden]")
 		case field.Kind() == reflect.Int8: // the protocol's enumerations
 			w.scalar(enumName(name, int8(field.Int()), isACL))

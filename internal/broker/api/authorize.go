@@ -103,20 +103,20 @@ func (a *API) decide(c *Call, op auth.Operation, kind auth.ResourceType, name st
 		return true
 	}
 
-	q := c.request(op, kind, name)
-	v := a.Authorizer.Decide(c.Image.ACLIndex(), &q)
+	req := c.request(op, kind, name)
+	decision := a.Authorizer.Decide(c.Image.ACLIndex(), &req)
 
 	// One request can name thousands of resources, so only its first denials are reported.
-	if !v.Allowed && logDenied {
+	if !decision.Allowed && logDenied {
 		c.logged++
 		if c.logged <= maxLoggedDenials {
-			a.denials.add(q, c.Header.APIKey, c.ClientID(), c.NowMs)
+			a.denials.add(req, c.Header.APIKey, c.ClientID(), c.NowMs)
 		}
 	}
-	if v.Allowed || (logDenied && c.logged <= maxLoggedDenials) {
-		a.logDecision(c.Conn.Listener(), c.Header.APIKey, &q, v)
+	if decision.Allowed || (logDenied && c.logged <= maxLoggedDenials) {
+		a.logDecision(c.Conn.Listener(), c.Header.APIKey, &req, decision)
 	}
-	return v.Allowed
+	return decision.Allowed
 }
 
 func (a *API) checkClusterAccess(c *Call, op auth.Operation) bool {
@@ -124,11 +124,13 @@ func (a *API) checkClusterAccess(c *Call, op auth.Operation) bool {
 }
 
 // authorizedOperations returns the bit field of those of the given operations that the client may perform.
-func (a *API) authorizedOperations(c *Call, of []uint, kind auth.ResourceType, name string) int32 {
+func (a *API) authorizedOperations(c *Call, operations []uint, kind auth.ResourceType, name string) int32 {
 	if a.Authorizer == nil {
-		return allOperations(of)
+		return allOperations(operations)
 	}
-	return allOperations(slices.DeleteFunc(slices.Clone(of), func(op uint) bool { return !a.isAllowed(c, auth.Operation(op), kind, name) }))
+	return allOperations(slices.DeleteFunc(slices.Clone(operations), func(op uint) bool {
+		return !a.isAllowed(c, auth.Operation(op), kind, name)
+	}))
 }
 
 // clusterAuthorizedOperations returns the authorized operations on the cluster, or 0 if the client may not describe it.

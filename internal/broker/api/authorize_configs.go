@@ -43,49 +43,49 @@ func (a *API) canDescribeTopic(c *Call, kind int8, key string, value *string) wi
 func authorizeDescribeConfigs(
 	a *API, c *Call, req *wire.DescribeConfigsRequest,
 ) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {
-	var rows []wire.DescribeConfigsResponseDescribeConfigsResult
-	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.DescribeConfigsRequestDescribeConfigsResource) bool {
+	var denied []wire.DescribeConfigsResponseDescribeConfigsResult
+	req.Resources, _ = splitAllowed(req.Resources, func(resource *wire.DescribeConfigsRequestDescribeConfigsResource) bool {
 		// A standalone console needs this config, but has only DESCRIBE on groups. The group.waits operation reveals it too.
-		onlyLagLimit := r.ResourceType == resourceGroup && slices.Equal(r.ConfigurationKeys, []string{"lag.warning.ms"})
-		if onlyLagLimit && a.isAllowed(c, auth.Describe, auth.Group, r.ResourceName) {
+		onlyLagLimit := resource.ResourceType == resourceGroup && slices.Equal(resource.ConfigurationKeys, []string{"lag.warning.ms"})
+		if onlyLagLimit && a.isAllowed(c, auth.Describe, auth.Group, resource.ResourceName) {
 			return true
 		}
 
-		code := a.checkConfigsAccess(c, auth.DescribeConfigs, r.ResourceType, r.ResourceName)
+		code := a.checkConfigsAccess(c, auth.DescribeConfigs, resource.ResourceType, resource.ResourceName)
 		if code != wire.None {
 			message := code.Error()
-			rows = append(rows, wire.DescribeConfigsResponseDescribeConfigsResult{
-				ErrorCode: code, ErrorMessage: &message, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
+			denied = append(denied, wire.DescribeConfigsResponseDescribeConfigsResult{
+				ErrorCode: code, ErrorMessage: &message, ResourceType: resource.ResourceType, ResourceName: resource.ResourceName,
 				Configs: []wire.DescribeConfigsResponseDescribeConfigsResourceResult{},
 			})
 		}
 		return code == wire.None
 	})
 
-	return nil, func(resp *wire.DescribeConfigsResponse) { resp.Results = append(resp.Results, rows...) }
+	return nil, func(resp *wire.DescribeConfigsResponse) { resp.Results = append(resp.Results, denied...) }
 }
 
 // authorizeAlterConfigs requires ALTER_CONFIGS on each resource, and WRITE on a dead-letter topic that it sets.
 func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wire.AlterConfigsResponse, func(*wire.AlterConfigsResponse)) {
-	var rows []wire.AlterConfigsResponseAlterConfigsResourceResponse
-	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
-		code := a.checkConfigsAccess(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
-		for _, config := range r.Configs {
+	var denied []wire.AlterConfigsResponseAlterConfigsResourceResponse
+	req.Resources, _ = splitAllowed(req.Resources, func(resource *wire.AlterConfigsRequestAlterConfigsResource) bool {
+		code := a.checkConfigsAccess(c, auth.AlterConfigs, resource.ResourceType, resource.ResourceName)
+		for _, config := range resource.Configs {
 			if code == wire.None {
-				code = a.canDescribeTopic(c, r.ResourceType, config.Name, config.Value)
+				code = a.canDescribeTopic(c, resource.ResourceType, config.Name, config.Value)
 			}
 		}
 
 		if code != wire.None {
 			message := code.Error()
-			rows = append(rows, wire.AlterConfigsResponseAlterConfigsResourceResponse{
-				ErrorCode: code, ErrorMessage: &message, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
+			denied = append(denied, wire.AlterConfigsResponseAlterConfigsResourceResponse{
+				ErrorCode: code, ErrorMessage: &message, ResourceType: resource.ResourceType, ResourceName: resource.ResourceName,
 			})
 		}
 		return code == wire.None
 	})
 
-	return nil, func(resp *wire.AlterConfigsResponse) { resp.Responses = append(resp.Responses, rows...) }
+	return nil, func(resp *wire.AlterConfigsResponse) { resp.Responses = append(resp.Responses, denied...) }
 }
 
 // authorizeIncrementalAlterConfigs runs on the broker that received the request, because that broker applies log level
@@ -93,26 +93,26 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 func authorizeIncrementalAlterConfigs(
 	a *API, c *Call, req *wire.IncrementalAlterConfigsRequest,
 ) (*wire.IncrementalAlterConfigsResponse, func(*wire.IncrementalAlterConfigsResponse)) {
-	var rows []wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse
-	req.Resources, _ = splitAllowed(req.Resources, func(r *wire.IncrementalAlterConfigsRequestAlterConfigsResource) bool {
-		code := a.checkConfigsAccess(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
-		for _, config := range r.Configs {
+	var denied []wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse
+	req.Resources, _ = splitAllowed(req.Resources, func(resource *wire.IncrementalAlterConfigsRequestAlterConfigsResource) bool {
+		code := a.checkConfigsAccess(c, auth.AlterConfigs, resource.ResourceType, resource.ResourceName)
+		for _, config := range resource.Configs {
 			const deleteOperation = 1
 			if code == wire.None && config.ConfigOperation != deleteOperation {
-				code = a.canDescribeTopic(c, r.ResourceType, config.Name, config.Value)
+				code = a.canDescribeTopic(c, resource.ResourceType, config.Name, config.Value)
 			}
 		}
 
 		if code != wire.None {
 			message := code.Error()
-			rows = append(rows, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{
-				ErrorCode: code, ErrorMessage: &message, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
+			denied = append(denied, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{
+				ErrorCode: code, ErrorMessage: &message, ResourceType: resource.ResourceType, ResourceName: resource.ResourceName,
 			})
 		}
 		return code == wire.None
 	})
 
-	return nil, func(resp *wire.IncrementalAlterConfigsResponse) { resp.Responses = append(resp.Responses, rows...) }
+	return nil, func(resp *wire.IncrementalAlterConfigsResponse) { resp.Responses = append(resp.Responses, denied...) }
 }
 
 // authorizeDescribeCluster allows all requests to brokers. Requests to controllers require ALTER, as in Kafka.

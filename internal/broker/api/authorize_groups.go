@@ -25,15 +25,15 @@ func onGroup[Q, R any, PR response[R]](
 
 // authorizeOffsetCommit requires READ on the group and on each topic.
 func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wire.OffsetCommitResponse, func(*wire.OffsetCommitResponse)) {
-	code := wire.TopicAuthorizationFailed
-	group := a.checkAccess(c, auth.Read, auth.Group, req.GroupId)
-	if !group {
-		code = wire.GroupAuthorizationFailed
+	deniedCode := wire.TopicAuthorizationFailed
+	groupAllowed := a.checkAccess(c, auth.Read, auth.Group, req.GroupId)
+	if !groupAllowed {
+		deniedCode = wire.GroupAuthorizationFailed
 	}
 
 	kept, denied := splitAllowed(req.Topics, func(t *wire.OffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
-		return group && (name == "" || a.checkTopicAccess(c, auth.Read, name))
+		return groupAllowed && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
 	req.Topics = kept
 
@@ -41,13 +41,13 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 		for _, t := range denied {
 			row := wire.OffsetCommitResponseTopic{Name: t.Name, TopicId: t.TopicId}
 			for _, p := range t.Partitions {
-				row.Partitions = append(row.Partitions, wire.OffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
+				row.Partitions = append(row.Partitions, wire.OffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: deniedCode})
 			}
 			resp.Topics = append(resp.Topics, row)
 		}
 	}
 
-	if group && (len(kept) > 0 || len(denied) == 0) {
+	if groupAllowed && (len(kept) > 0 || len(denied) == 0) {
 		return nil, finish
 	}
 
@@ -69,9 +69,9 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 	if c.Version < 8 { // one group per request
 		if !a.checkAccess(c, auth.Describe, auth.Group, req.GroupId) {
 			resp := &wire.OffsetFetchResponse{ErrorCode: wire.GroupAuthorizationFailed}
-			for _, t := range req.Topics {
-				row := wire.OffsetFetchResponseTopic{Name: t.Name}
-				for _, p := range t.PartitionIndexes {
+			for _, topic := range req.Topics {
+				row := wire.OffsetFetchResponseTopic{Name: topic.Name}
+				for _, p := range topic.PartitionIndexes {
 					metadata := ""
 					row.Partitions = append(row.Partitions, wire.OffsetFetchResponsePartition{
 						PartitionIndex: p, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata, ErrorCode: wire.GroupAuthorizationFailed,
@@ -82,20 +82,20 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 			return resp, nil
 		}
 
-		all := req.Topics == nil
+		wantsAll := req.Topics == nil
 		return nil, func(resp *wire.OffsetFetchResponse) {
-			kept, denied := splitAllowed(resp.Topics, func(t *wire.OffsetFetchResponseTopic) bool { return visible(t.Name, wire.UUID{}) })
+			kept, denied := splitAllowed(resp.Topics, func(topic *wire.OffsetFetchResponseTopic) bool { return visible(topic.Name, wire.UUID{}) })
 			resp.Topics = kept
-			for _, t := range denied {
-				for i := range t.Partitions {
+			for _, topic := range denied {
+				for i := range topic.Partitions {
 					metadata := ""
-					t.Partitions[i] = wire.OffsetFetchResponsePartition{
-						PartitionIndex: t.Partitions[i].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata,
+					topic.Partitions[i] = wire.OffsetFetchResponsePartition{
+						PartitionIndex: topic.Partitions[i].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata,
 						ErrorCode: wire.TopicAuthorizationFailed,
 					}
 				}
-				if !all {
-					resp.Topics = append(resp.Topics, t)
+				if !wantsAll {
+					resp.Topics = append(resp.Topics, topic)
 				}
 			}
 		}
@@ -104,27 +104,27 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 	groups, deniedGroups := splitAllowed(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
 		return a.checkAccess(c, auth.Describe, auth.Group, g.GroupId)
 	})
-	everything := make([]bool, len(groups)) // by index, because a group may be listed twice
+	groupWantsAll := make([]bool, len(groups)) // by index, because a group may be listed twice
 	for i, g := range groups {
-		everything[i] = g.Topics == nil
+		groupWantsAll[i] = g.Topics == nil
 	}
 	req.Groups = groups
 
 	return nil, func(resp *wire.OffsetFetchResponse) {
 		for i := range resp.Groups {
-			g := &resp.Groups[i]
-			kept, denied := splitAllowed(g.Topics, func(t *wire.OffsetFetchResponseTopics) bool { return visible(t.Name, t.TopicId) })
-			g.Topics = kept
-			for _, t := range denied {
-				for j := range t.Partitions {
+			group := &resp.Groups[i]
+			kept, denied := splitAllowed(group.Topics, func(topic *wire.OffsetFetchResponseTopics) bool { return visible(topic.Name, topic.TopicId) })
+			group.Topics = kept
+			for _, topic := range denied {
+				for j := range topic.Partitions {
 					metadata := ""
-					t.Partitions[j] = wire.OffsetFetchResponsePartitions{
-						PartitionIndex: t.Partitions[j].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata,
+					topic.Partitions[j] = wire.OffsetFetchResponsePartitions{
+						PartitionIndex: topic.Partitions[j].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata,
 						ErrorCode: wire.TopicAuthorizationFailed,
 					}
 				}
-				if !everything[i] {
-					g.Topics = append(g.Topics, t)
+				if !groupWantsAll[i] {
+					group.Topics = append(group.Topics, topic)
 				}
 			}
 		}
@@ -142,23 +142,23 @@ func authorizeFindCoordinator(
 	a *API, c *Call, req *wire.FindCoordinatorRequest,
 ) (*wire.FindCoordinatorResponse, func(*wire.FindCoordinatorResponse)) {
 	kind, code := auth.Group, wire.GroupAuthorizationFailed
-	may := func(key string) bool { return a.checkAccess(c, auth.Describe, kind, key) }
+	allowed := func(key string) bool { return a.checkAccess(c, auth.Describe, kind, key) }
 	switch req.KeyType {
 	case coordinatorTransaction:
 		kind, code = auth.TransactionalID, wire.TransactionalIdAuthorizationFailed
 	case coordinatorShare:
 		code = wire.ClusterAuthorizationFailed
-		may = func(string) bool { return a.checkClusterAccess(c, auth.ClusterAction) }
+		allowed = func(string) bool { return a.checkClusterAccess(c, auth.ClusterAction) }
 	}
 
 	if c.Version < 4 { // one key per request
-		if may(req.Key) {
+		if allowed(req.Key) {
 			return nil, nil
 		}
 		return singleCoordinator(noCoordinator(req.Key, code, code.Error())), nil
 	}
 
-	kept, denied := splitAllowed(req.CoordinatorKeys, func(key *string) bool { return may(*key) })
+	kept, denied := splitAllowed(req.CoordinatorKeys, func(key *string) bool { return allowed(*key) })
 	req.CoordinatorKeys = kept
 	return nil, func(resp *wire.FindCoordinatorResponse) {
 		for _, key := range denied {

@@ -75,12 +75,12 @@ func authorizeOffsetForLeaderEpoch(
 // authorizeMetadata omits topics that the client may not describe if it requests all of them. For
 // topics named in the request, it returns an error. Topics that would be created require CREATE.
 func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.MetadataResponse, func(*wire.MetadataResponse)) {
-	all := req.Topics == nil || (c.Version == 0 && len(req.Topics) == 0)
+	wantsAll := req.Topics == nil || (c.Version == 0 && len(req.Topics) == 0)
 	type requestTopic = wire.MetadataRequestTopic
 	var denied []requestTopic
 	padded := false
-	if !all {
-		kept, no := splitAllowed(req.Topics, func(t *requestTopic) bool {
+	if !wantsAll {
+		kept, rest := splitAllowed(req.Topics, func(t *requestTopic) bool {
 			name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
 			if name == "" { // an unknown ID or an empty name, which the handler rejects
 				return true
@@ -92,7 +92,7 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 			creates := c.Image.TopicByName(name) == nil && req.AllowAutoTopicCreation && a.Config().Static.Bool("auto.create.topics.enable")
 			return !creates || a.hasClusterWideAccess(c, auth.Create) || a.checkTopicAccess(c, auth.Create, name)
 		})
-		req.Topics, denied = kept, no
+		req.Topics, denied = kept, rest
 		// In version 0, an empty list would mean all topics. It gets a placeholder, whose result is removed from the response.
 		padded = len(kept) == 0 && c.Version == 0
 		if padded {
@@ -109,7 +109,7 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 		if padded {
 			resp.Topics = nil
 		}
-		if all {
+		if wantsAll {
 			resp.Topics = slices.DeleteFunc(resp.Topics, func(t wire.MetadataResponseTopic) bool {
 				return !a.isAllowed(c, auth.Describe, auth.Topic, *t.Name)
 			})
@@ -133,8 +133,8 @@ func authorizeDescribeTopicPartitions(
 	a *API, c *Call, req *wire.DescribeTopicPartitionsRequest,
 ) (*wire.DescribeTopicPartitionsResponse, func(*wire.DescribeTopicPartitionsResponse)) {
 	type response = wire.DescribeTopicPartitionsResponse
-	all := len(req.Topics) == 0
-	if all {
+	wantsAll := len(req.Topics) == 0
+	if wantsAll {
 		for t := range c.Image.Topics() {
 			if a.isAllowed(c, auth.Describe, auth.Topic, t.Name) {
 				req.Topics = append(req.Topics, wire.DescribeTopicPartitionsRequestTopicRequest{Name: t.Name})
@@ -143,7 +143,7 @@ func authorizeDescribeTopicPartitions(
 	}
 
 	kept, denied := splitAllowed(req.Topics, func(t *wire.DescribeTopicPartitionsRequestTopicRequest) bool {
-		return all || a.checkTopicAccess(c, auth.Describe, t.Name)
+		return wantsAll || a.checkTopicAccess(c, auth.Describe, t.Name)
 	})
 	req.Topics = kept
 
@@ -179,9 +179,9 @@ func authorizeDescribeTopicPartitions(
 // authorizeCreateTopics requires CREATE on the cluster or on each topic. The response has the settings of a new topic only if the client
 // may describe its configs.
 func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, func(*wire.CreateTopicsResponse)) {
-	everywhere := a.hasClusterWideAccess(c, auth.Create)
+	clusterWide := a.hasClusterWideAccess(c, auth.Create)
 	kept, denied := splitAllowed(req.Topics, func(t *wire.CreateTopicsRequestCreatableTopic) bool {
-		return everywhere || a.checkTopicAccess(c, auth.Create, t.Name)
+		return clusterWide || a.checkTopicAccess(c, auth.Create, t.Name)
 	})
 	req.Topics = kept
 
@@ -206,22 +206,22 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
 	// Deleting implies describing, but as in Kafka, an ACL that denies the latter prevents deletion by name. Unlike in Kafka, no
 	// permission on the cluster overrides the topic's ACLs.
-	byName := func(name *string) bool {
+	mayDeleteByName := func(name *string) bool {
 		return a.checkTopicAccess(c, auth.Delete, *name) && a.checkTopicAccess(c, auth.Describe, *name)
 	}
 
-	names, deniedNames := splitAllowed(req.TopicNames, byName)
+	names, deniedNames := splitAllowed(req.TopicNames, mayDeleteByName)
 	topics, denied := splitAllowed(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
 		name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
 		if name != "" && t.TopicId.IsZero() {
-			return byName(&name)
+			return mayDeleteByName(&name)
 		}
 		return name == "" || a.checkTopicAccess(c, auth.Delete, name)
 	})
 	req.TopicNames, req.Topics = names, topics
 
 	// Like Kafka, report a missing topic as unknown only if the client may describe it.
-	code := func(name *string) wire.ErrorCode {
+	deniedCode := func(name *string) wire.ErrorCode {
 		if name != nil && c.Image.TopicByName(*name) == nil && a.isAllowed(c, auth.Describe, auth.Topic, *name) {
 			return wire.UnknownTopicOrPartition
 		}
@@ -231,12 +231,12 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 	return nil, func(resp *wire.DeleteTopicsResponse) {
 		for i := range deniedNames {
 			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{
-				Name: &deniedNames[i], ErrorCode: code(&deniedNames[i]),
+				Name: &deniedNames[i], ErrorCode: deniedCode(&deniedNames[i]),
 			})
 		}
 		for _, t := range denied {
 			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{
-				Name: t.Name, TopicId: t.TopicId, ErrorCode: code(t.Name),
+				Name: t.Name, TopicId: t.TopicId, ErrorCode: deniedCode(t.Name),
 			})
 		}
 	}

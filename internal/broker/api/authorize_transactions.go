@@ -45,25 +45,25 @@ func authorizeAddPartitionsToTxn(
 		return &wire.AddPartitionsToTxnResponse{ErrorCode: wire.ClusterAuthorizationFailed}, nil
 	}
 
-	whole := wire.None
+	idCode := wire.None
 	if !a.checkTransactionAccess(c, auth.Write, req.V3AndBelowTransactionalId) {
-		whole = wire.TransactionalIdAuthorizationFailed
+		idCode = wire.TransactionalIdAuthorizationFailed
 	}
 
 	// One denied topic fails the whole request. The allowed ones then get OPERATION_NOT_ATTEMPTED.
 	codes := make([]wire.ErrorCode, len(req.V3AndBelowTopics))
-	any := whole != wire.None
+	anyDenied := idCode != wire.None
 	for i, t := range req.V3AndBelowTopics {
 		switch {
-		case whole != wire.None:
-			codes[i] = whole
+		case idCode != wire.None:
+			codes[i] = idCode
 		case a.checkTopicAccess(c, auth.Write, t.Name):
 			codes[i] = wire.OperationNotAttempted
 		default:
-			codes[i], any = wire.TopicAuthorizationFailed, true
+			codes[i], anyDenied = wire.TopicAuthorizationFailed, true
 		}
 	}
-	if !any {
+	if !anyDenied {
 		return nil, nil
 	}
 
@@ -108,21 +108,21 @@ func authorizeEndTxn(a *API, c *Call, req *wire.EndTxnRequest) (*wire.EndTxnResp
 func authorizeTxnOffsetCommit(
 	a *API, c *Call, req *wire.TxnOffsetCommitRequest,
 ) (*wire.TxnOffsetCommitResponse, func(*wire.TxnOffsetCommitResponse)) {
-	whole := wire.None
+	requestCode := wire.None
 	switch {
 	case !a.checkTransactionAccess(c, auth.Write, req.TransactionalId):
-		whole = wire.TransactionalIdAuthorizationFailed
+		requestCode = wire.TransactionalIdAuthorizationFailed
 	case !a.checkAccess(c, auth.Read, auth.Group, req.GroupId):
-		whole = wire.GroupAuthorizationFailed
+		requestCode = wire.GroupAuthorizationFailed
 	}
-	code := whole
-	if code == wire.None {
-		code = wire.TopicAuthorizationFailed
+	deniedCode := requestCode
+	if deniedCode == wire.None {
+		deniedCode = wire.TopicAuthorizationFailed
 	}
 
 	kept, denied := splitAllowed(req.Topics, func(t *wire.TxnOffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
-		return whole == wire.None && (name == "" || a.checkTopicAccess(c, auth.Read, name))
+		return requestCode == wire.None && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
 	req.Topics = kept
 
@@ -130,13 +130,13 @@ func authorizeTxnOffsetCommit(
 		for _, t := range denied {
 			row := wire.TxnOffsetCommitResponseTopic{Name: t.Name, TopicId: t.TopicId}
 			for _, p := range t.Partitions {
-				row.Partitions = append(row.Partitions, wire.TxnOffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
+				row.Partitions = append(row.Partitions, wire.TxnOffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: deniedCode})
 			}
 			resp.Topics = append(resp.Topics, row)
 		}
 	}
 
-	if whole == wire.None && (len(kept) > 0 || len(denied) == 0) {
+	if requestCode == wire.None && (len(kept) > 0 || len(denied) == 0) {
 		return nil, finish
 	}
 

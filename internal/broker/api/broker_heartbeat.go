@@ -42,29 +42,29 @@ type heartbeatConns struct {
 }
 
 // record records the connection of a heartbeat.
-func (h *heartbeatConns) record(conn *server.Conn, p brokerIncarnation) {
-	stateOf(conn).heartbeatSource = &p
+func (h *heartbeatConns) record(conn *server.Conn, source brokerIncarnation) {
+	stateOf(conn).heartbeatSource = &source
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.conns == nil {
 		h.conns = make(map[int32]*server.Conn)
 	}
-	h.conns[p.broker] = conn
+	h.conns[source.broker] = conn
 }
 
 // lost forgets a closed connection. If it carried a broker's last heartbeat, lost returns that broker's process.
 func (h *heartbeatConns) lost(conn *server.Conn) (brokerIncarnation, bool) {
-	p := stateOf(conn).heartbeatSource
-	if p == nil {
+	source := stateOf(conn).heartbeatSource
+	if source == nil {
 		return brokerIncarnation{}, false
 	}
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.conns[p.broker] != conn {
+	if h.conns[source.broker] != conn {
 		return brokerIncarnation{}, false
 	}
-	delete(h.conns, p.broker)
-	return *p, true
+	delete(h.conns, source.broker)
+	return *source, true
 }

@@ -84,8 +84,8 @@ func (a *API) isNodeListener(name string) bool {
 }
 
 // decode reserves the memory of a request and decodes it. The reservation lasts until the response has been built.
-func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
-	size := r.Remaining()
+func (a *API) decode(c *Call, reader *wire.Reader, req wire.Request) error {
+	size := reader.Remaining()
 	perElement := int64(elementCost)
 	if c.Header.APIKey == wire.APIKeyFetch {
 		perElement = fetchElementCost
@@ -94,40 +94,40 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	c.memory.SetPolling(c.Header.APIKey == wire.APIKeyFetch || c.Header.APIKey == wire.APIKeyShareFetch)
 	defer c.memory.SetPolling(false)
 
-	body := *r // a copy, from which decoding can start over
+	start := *reader // a copy, from which decoding can start over
 	if size <= smallRequestBytes {
-		req.Decode(r, c.Version)
-		bytes := int64(r.Elements()) * perElement
-		if bytes <= freeRequestBytes || r.Err() != nil || c.memory.TryReserve(bytes) {
-			return r.Err()
+		req.Decode(reader, c.Version)
+		bytes := int64(reader.Elements()) * perElement
+		if bytes <= freeRequestBytes || reader.Err() != nil || c.memory.TryReserve(bytes) {
+			return reader.Err()
 		}
-		return c.decodeWhenReserved(bytes, r, body, req)
+		return c.decodeWhenReserved(bytes, reader, start, req)
 	}
 
 	limit := a.elementLimit(c)
 	if c.memory == nil { // a request of another node
-		r.LimitElements(limit)
-		req.Decode(r, c.Version)
-		return r.Err()
+		reader.LimitElements(limit)
+		req.Decode(reader, c.Version)
+		return reader.Err()
 	}
 
 	// Group members wait for each other, so they must not hold a reservation. Their metadata is not copied, and the
 	// coordinator rejects it if it is too large.
-	member := c.Header.APIKey == wire.APIKeyJoinGroup || c.Header.APIKey == wire.APIKeySyncGroup
-	if most := a.scaled(maxDecodedBytes); size > most && !member {
-		return server.LimitError{Limit: "bytes in a request other than Produce", Max: most}
+	fromMember := c.Header.APIKey == wire.APIKeyJoinGroup || c.Header.APIKey == wire.APIKeySyncGroup
+	if maxBytes := a.scaled(maxDecodedBytes); size > maxBytes && !fromMember {
+		return server.LimitError{Limit: "bytes in a request other than Produce", Max: maxBytes}
 	}
 
 	cost := func(elements int) int64 { return int64(elements)*perElement + int64(size)*byteCost }
 	// Reserving the worst case of one element per byte would make ordinary requests wait, so decoding starts with a guess.
 	before := c.memory.Reserved()
 	for guess := min(size/bytesPerElement, limit); ; guess = min(4*guess, limit) {
-		body.LimitElements(guess)
-		err := c.decodeWhenReserved(cost(guess), r, body, req)
+		start.LimitElements(guess)
+		err := c.decodeWhenReserved(cost(guess), reader, start, req)
 		if err == nil {
 			break
 		}
-		if r.Elements() <= guess { // the guess was not the problem
+		if reader.Elements() <= guess { // the guess was not the problem
 			return err
 		}
 		if guess == limit {
@@ -137,10 +137,10 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	}
 
 	// The reservation was made for the guess, which may be too high.
-	if member {
+	if fromMember {
 		c.memory.Shrink(before)
 	} else {
-		c.memory.Shrink(before + cost(r.Elements()))
+		c.memory.Shrink(before + cost(reader.Elements()))
 	}
 	return nil
 }
@@ -149,17 +149,17 @@ func tooManyElements(limit int) error {
 	return server.LimitError{Limit: "array elements in a request", Max: limit}
 }
 
-// decodeWhenReserved reserves bytes, and then decodes body with r. While it waits, req holds nothing from an earlier attempt.
-func (c *Call) decodeWhenReserved(bytes int64, r *wire.Reader, body wire.Reader, req wire.Request) error {
-	*r = body
+// decodeWhenReserved reserves bytes, and then decodes with reader from start. While it waits, req holds nothing from an earlier attempt.
+func (c *Call) decodeWhenReserved(bytes int64, reader *wire.Reader, start wire.Reader, req wire.Request) error {
+	*reader = start
 	if !c.memory.TryReserve(bytes) {
 		reflect.ValueOf(req).Elem().SetZero()
 		if err := c.reserve(bytes); err != nil {
 			return err
 		}
 	}
-	req.Decode(r, c.Version)
-	return r.Err()
+	req.Decode(reader, c.Version)
+	return reader.Err()
 }
 
 // reserve waits until the user's account has bytes more for the request.
@@ -181,19 +181,19 @@ func (c *Call) reserveForPattern() (release func(), err error) {
 // fails if the user's account has no room for it.
 func setClientID(conn *server.Conn, id *string) error {
 	const freeBytes = 512
-	st := stateOf(conn)
+	state := stateOf(conn)
 
-	if id != nil && len(*id) > max(freeBytes, st.longestClientID) {
+	if id != nil && len(*id) > max(freeBytes, state.longestClientID) {
 		if !conn.Open() {
 			return nil // it is kept only to save allocations
 		}
-		if !conn.Memory().Admit(2 * int64(len(*id)-st.longestClientID)) {
+		if !conn.Memory().Admit(2 * int64(len(*id)-state.longestClientID)) {
 			conn.Memory().Account().CountRejection()
 			return memory.ErrExhausted
 		}
-		st.longestClientID = len(*id)
+		state.longestClientID = len(*id)
 	}
-	st.clientID = id
+	state.clientID = id
 	return nil
 }
 
@@ -273,20 +273,20 @@ const maxRepeats = 8
 
 // dropRepeats removes duplicate elements from the long arrays of a read-only request. Otherwise a request could name a
 // large group or topic many times and get a description for each.
-func dropRepeats(v reflect.Value) {
-	for i := range v.NumField() {
-		list := v.Field(i)
+func dropRepeats(req reflect.Value) {
+	for i := range req.NumField() {
+		list := req.Field(i)
 		if list.Kind() != reflect.Slice || list.Len() <= maxRepeats {
 			continue
 		}
 
-		var h maphash.Hash
+		var hash maphash.Hash
 		seen, kept := make(map[uint64]struct{}, list.Len()), 0
 		for j := range list.Len() {
-			h.Reset()
-			hashValue(&h, list.Index(j))
-			if _, ok := seen[h.Sum64()]; !ok { // the seed is random, so a client cannot force a collision
-				seen[h.Sum64()] = struct{}{}
+			hash.Reset()
+			hashValue(&hash, list.Index(j))
+			if _, ok := seen[hash.Sum64()]; !ok { // the seed is random, so a client cannot force a collision
+				seen[hash.Sum64()] = struct{}{}
 				list.Index(kept).Set(list.Index(j))
 				kept++
 			}

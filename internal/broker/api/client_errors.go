@@ -164,12 +164,12 @@ func (a *API) recordErrors(c *Call, req wire.Request, row reflect.Value, fields 
 		if kind != 0 {
 			message, _ := textField(row, "ErrorMessage")
 			detail := cmp.Or(a.conflictingValues(req, code), asSentence(message))
-			d := newDenial(c.request(0, kind, name), req.APIKey(), c.ClientID(), code, detail)
+			entry := newDenial(c.request(0, kind, name), req.APIKey(), c.ClientID(), code, detail)
 			// A client that needs a topic asks for its creation. Others check for it, or still remember one that a pattern has matched.
-			if m, ok := req.(*wire.MetadataRequest); ok && code == wire.UnknownTopicOrPartition {
-				d.onlyListed = !m.AllowAutoTopicCreation
+			if metadataReq, ok := req.(*wire.MetadataRequest); ok && code == wire.UnknownTopicOrPartition {
+				entry.onlyListed = !metadataReq.AllowAutoTopicCreation
 			}
-			a.denials.record(d, c.NowMs)
+			a.denials.record(entry, c.NowMs)
 		}
 	}
 
@@ -240,8 +240,8 @@ func (a *API) conflictingValues(req wire.Request, code wire.ErrorCode) string {
 	return ""
 }
 
-// countRejected counts the error of the j-th partition of t, and records it if the client must fix it.
-func (r *produceRun) countRejected(t *produceTopic, j int, err error) {
+// countRejected counts the error of the j-th partition of a topic, and records it if the client must fix it.
+func (r *produceRun) countRejected(topic *produceTopic, j int, err error) {
 	code, clientID := produceErrorCode(r.req.version, err), stateOf(r.conn).clientID
 	r.errorCounts.add(code)
 	if r.recorded >= maxLoggedDenials || !isClientError(wire.APIKeyProduce, code) || isOwnClient(stringOrEmpty(clientID)) {
@@ -249,15 +249,16 @@ func (r *produceRun) countRejected(t *produceTopic, j int, err error) {
 	}
 
 	r.recorded++
-	q := (&Call{Conn: r.conn}).request(0, auth.Topic, r.topicName(t))
-	d := newDenial(q, wire.APIKeyProduce, stringOrEmpty(clientID), code, rejectionDetail(err))
+	request := (&Call{Conn: r.conn}).request(0, auth.Topic, r.topicName(topic))
+	entry := newDenial(request, wire.APIKeyProduce, stringOrEmpty(clientID), code, rejectionDetail(err))
 
-	header, _ := batch.ParseHeader(r.req.parts[t.first+j].records) // an invalid batch is not splittable
+	header, _ := batch.ParseHeader(r.req.parts[topic.first+j].records) // an invalid batch is not splittable
 	if code == wire.MessageTooLarge && header.Count > 1 && r.req.acks != acksNone && r.topic != nil {
-		d.splittable, d.wrote = true, r.api.beginFlow(r.conn, clientID, r.begin).Wrote(r.topic.ID)
-		d.detail += fmt.Sprintf(" It has %d records. Java splits such a batch and sends it again, but other clients may drop it.", header.Count)
+		entry.splittable, entry.wrote = true, r.api.beginFlow(r.conn, clientID, r.begin).Wrote(r.topic.ID)
+		entry.detail += fmt.Sprintf(" It has %d records. Java splits such a batch and sends it again, but other clients may drop it.",
+			header.Count)
 	}
-	r.api.denials.record(d, r.conn.NowMs())
+	r.api.denials.record(entry, r.conn.NowMs())
 }
 
 // rejectionDetail says why a batch was rejected. It does not quote schema IDs, which are bytes of the record.
@@ -278,11 +279,11 @@ func rejectionDetail(err error) string {
 }
 
 // recordClose records the end of a connection if a setting of the client has caused it.
-func (a *API) recordClose(c *server.Conn) {
-	err := c.Cause()
+func (a *API) recordClose(conn *server.Conn) {
+	err := conn.Cause()
 	mismatch := func(client string) {
-		protocol := a.Config().Static.ListenerProtocol(c.Listener())
-		a.Logins.record(c, wrongProtocol, "", fmt.Sprintf("Listener %s uses %s, but the client %s.", c.Listener(), protocol, client))
+		protocol := a.Config().Static.ListenerProtocol(conn.Listener())
+		a.Logins.record(conn, wrongProtocol, "", fmt.Sprintf("Listener %s uses %s, but the client %s.", conn.Listener(), protocol, client))
 	}
 	notTLS, isNotTLS := errors.AsType[tls.RecordHeaderError](err)
 
@@ -294,72 +295,73 @@ func (a *API) recordClose(c *server.Conn) {
 			mismatch("does not use TLS")
 		}
 	case server.IsFailedHandshake(err):
-		a.Logins.record(c, failedHandshake, "", fmt.Sprintf("Listener %s: %v.", c.Listener(), err))
-	case stateOf(c).clientID == nil: // the peer may not be a Kafka client
-	case errors.Is(err, server.ErrSASLRequired) && loginOf(c).lastMechanism == "":
+		a.Logins.record(conn, failedHandshake, "", fmt.Sprintf("Listener %s: %v.", conn.Listener(), err))
+	case stateOf(conn).clientID == nil: // the peer may not be a Kafka client
+	case errors.Is(err, server.ErrSASLRequired) && loginOf(conn).lastMechanism == "":
 		mismatch("does not use SASL")
 	case errors.Is(err, server.ErrUnsupportedRequest):
-		a.Logins.record(c, wire.UnsupportedVersion, "", asSentence(err.Error()))
+		a.Logins.record(conn, wire.UnsupportedVersion, "", asSentence(err.Error()))
 	}
 }
 
 // record records a rejected connection or login. user is the name that the client has claimed, which is never charged for it.
-func (s *Logins) record(c *server.Conn, code wire.ErrorCode, user, detail string) {
-	st, ok := c.State.(*connState)
+func (s *Logins) record(conn *server.Conn, code wire.ErrorCode, user, detail string) {
+	state, ok := conn.State.(*connState)
 	if !ok { // the node has no API yet
 		return
 	}
 
-	q := auth.Request{Host: c.RemoteAddr().Addr().Unmap().WithZone(""), Name: c.Listener()}
+	request := auth.Request{Host: conn.RemoteAddr().Addr().Unmap().WithZone(""), Name: conn.Listener()}
 	if user != "" {
-		q.Resource, q.Name = auth.UserResource, user
+		request.Resource, request.Name = auth.UserResource, user
 	}
 	// Unlike the other errors, an unsupported version can come from a client that has logged in.
-	if c.Open() && code == wire.UnsupportedVersion {
-		q.Principal = c.Principal()
+	if conn.Open() && code == wire.UnsupportedVersion {
+		request.Principal = conn.Principal()
 	}
-	s.denials.record(newDenial(q, -1, stringOrEmpty(st.clientID), code, detail), time.Now().UnixMilli())
+	s.denials.record(newDenial(request, -1, stringOrEmpty(state.clientID), code, detail), time.Now().UnixMilli())
 }
 
 // recordFailure records a failed login. It keeps only the name of an existing user, because any other may be a misplaced password.
-func (s *Logins) recordFailure(c *server.Conn, l *login) {
-	user := l.exchange.ClaimedUser()
+func (s *Logins) recordFailure(conn *server.Conn, state *login) {
+	user := state.exchange.ClaimedUser()
 	// usable is left with the mechanisms for which the user has a password.
 	usable := slices.DeleteFunc([]string{auth.Plain, auth.ScramSHA256, auth.ScramSHA512}, func(mechanism string) bool {
 		_, exists := s.find(mechanism)(user)
 		if mechanism == auth.Plain {
-			_, exists = s.Of(c.Listener()).Plain[user]
+			_, exists = s.Of(conn.Listener()).Plain[user]
 		}
 		return !exists
 	})
 
-	detail := "The " + l.mechanism + " password or authorization ID was not accepted."
-	if l.mechanism == auth.OAuthBearer { // the reason can quote the token
+	detail := "The " + state.mechanism + " password or authorization ID was not accepted."
+	if state.mechanism == auth.OAuthBearer { // the reason can quote the token
 		user, detail = "", "The token was rejected, for example for its expiry, issuer or audience. The broker's log has the reason."
 	} else if len(usable) == 0 {
-		user, detail = "", "The "+l.mechanism+" login has an unknown user name or an invalid token."
-	} else if !slices.Contains(usable, l.mechanism) {
-		detail = fmt.Sprintf("The client's sasl.mechanism is %s, but the user has a password for %s.", l.mechanism, strings.Join(usable, ", "))
+		user, detail = "", "The "+state.mechanism+" login has an unknown user name or an invalid token."
+	} else if !slices.Contains(usable, state.mechanism) {
+		detail = fmt.Sprintf("The client's sasl.mechanism is %s, but the user has a password for %s.",
+			state.mechanism, strings.Join(usable, ", "))
 	}
-	s.record(c, wire.SaslAuthenticationFailed, user, detail)
+	s.record(conn, wire.SaslAuthenticationFailed, user, detail)
 }
 
 // recordOvertaken records that a consumer has asked for records that were deleted.
-func (a *API) recordOvertaken(c *Call, r *replica.FetchResult) {
-	topic := cmp.Or(c.Image.TopicByID(r.Part.ID), c.Image.TopicByName(r.Part.Name))
+func (a *API) recordOvertaken(c *Call, result *replica.FetchResult) {
+	topic := cmp.Or(c.Image.TopicByID(result.Part.ID), c.Image.TopicByName(result.Part.Name))
 	if topic == nil || c.logged >= maxLoggedDenials || isOwnClient(c.ClientID()) {
 		return
 	}
 
 	c.logged++
-	detail := fmt.Sprintf("The consumer's offset in partition %d was %d below the oldest retained record.", r.Part.Number, r.Missed)
+	detail := fmt.Sprintf("The consumer's offset in partition %d was %d below the oldest retained record.", result.Part.Number, result.Missed)
 	a.denials.record(newDenial(c.request(0, auth.Topic, topic.Name), wire.APIKeyFetch, c.ClientID(), wire.OffsetOutOfRange, detail), c.NowMs)
 }
 
 // SessionExpired records that a group has removed a silent member. Groups do not store users, so it is charged to the host.
-func (a *API) SessionExpired(e group.Expiry) {
-	host, _ := netip.ParseAddr(strings.TrimPrefix(e.Host, "/"))
-	detail := fmt.Sprintf("A member was removed, because it sent no heartbeat for its session timeout of %d ms.", e.TimeoutMs)
-	q := auth.Request{Host: host, Resource: auth.Group, Name: e.Group}
-	a.denials.record(newDenial(q, -1, e.ClientID, sessionExpired, detail), time.Now().UnixMilli())
+func (a *API) SessionExpired(expiry group.Expiry) {
+	host, _ := netip.ParseAddr(strings.TrimPrefix(expiry.Host, "/"))
+	detail := fmt.Sprintf("A member was removed, because it sent no heartbeat for its session timeout of %d ms.", expiry.TimeoutMs)
+	request := auth.Request{Host: host, Resource: auth.Group, Name: expiry.Group}
+	a.denials.record(newDenial(request, -1, expiry.ClientID, sessionExpired, detail), time.Now().UnixMilli())
 }

@@ -153,11 +153,11 @@ func (a *API) describeDelegationToken(c *Call, req *wire.DescribeDelegationToken
 	}
 
 	principal := c.principal().String()
-	for t := range c.Image.DelegationTokens() {
-		wanted := req.Owners == nil || owners[t.Owner] || owners[t.Requester] ||
-			slices.ContainsFunc(t.Renewers, func(r string) bool { return owners[r] })
-		if wanted && !c.losesGroups(t.Owner) && a.mayDescribeToken(c, principal, t) {
-			resp.Tokens = append(resp.Tokens, describeToken(t, a.Logins.TokenSecret))
+	for token := range c.Image.DelegationTokens() {
+		wanted := req.Owners == nil || owners[token.Owner] || owners[token.Requester] ||
+			slices.ContainsFunc(token.Renewers, func(r string) bool { return owners[r] })
+		if wanted && !c.losesGroups(token.Owner) && a.mayDescribeToken(c, principal, token) {
+			resp.Tokens = append(resp.Tokens, describeToken(token, a.Logins.TokenSecret))
 		}
 	}
 	return resp
@@ -169,16 +169,16 @@ func (a *API) mayDescribeToken(c *Call, principal string, t *metadata.Delegation
 		a.isAllowed(c, auth.DescribeTokens, auth.UserResource, t.Owner)
 }
 
-func describeToken(t *metadata.DelegationToken, secret string) wire.DescribeDelegationTokenResponseDescribedDelegationToken {
-	d := wire.DescribeDelegationTokenResponseDescribedDelegationToken{
-		TokenId: t.ID, Hmac: auth.TokenHMAC(secret, t.ID),
-		IssueTimestamp: t.IssueTimeMs, ExpiryTimestamp: t.ExpiryTimeMs, MaxTimestamp: t.MaxTimeMs,
+func describeToken(token *metadata.DelegationToken, secret string) wire.DescribeDelegationTokenResponseDescribedDelegationToken {
+	row := wire.DescribeDelegationTokenResponseDescribedDelegationToken{
+		TokenId: token.ID, Hmac: auth.TokenHMAC(secret, token.ID),
+		IssueTimestamp: token.IssueTimeMs, ExpiryTimestamp: token.ExpiryTimeMs, MaxTimestamp: token.MaxTimeMs,
 	}
-	d.PrincipalType, d.PrincipalName, _ = strings.Cut(t.Owner, ":")
-	d.TokenRequesterPrincipalType, d.TokenRequesterPrincipalName, _ = strings.Cut(t.Requester, ":")
-	d.Renewers = make([]wire.DescribeDelegationTokenResponseDescribedDelegationTokenRenewer, len(t.Renewers))
-	for i, renewer := range t.Renewers {
-		d.Renewers[i].PrincipalType, d.Renewers[i].PrincipalName, _ = strings.Cut(renewer, ":")
+	row.PrincipalType, row.PrincipalName, _ = strings.Cut(token.Owner, ":")
+	row.TokenRequesterPrincipalType, row.TokenRequesterPrincipalName, _ = strings.Cut(token.Requester, ":")
+	row.Renewers = make([]wire.DescribeDelegationTokenResponseDescribedDelegationTokenRenewer, len(token.Renewers))
+	for i, renewer := range token.Renewers {
+		row.Renewers[i].PrincipalType, row.Renewers[i].PrincipalName, _ = strings.Cut(renewer, ":")
 	}
-	return d
+	return row
 }

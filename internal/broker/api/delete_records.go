@@ -24,28 +24,28 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 		req.Topics[i].Partitions = lastEntries(req.Topics[i].Partitions)
 	}
 	// The tiered partitions are deleted here, all at once. The loop below deletes the others.
-	early := a.deleteTiered(c, req)
+	tiered := a.deleteTiered(c, req)
 
 	for i := range req.Topics {
-		t := &req.Topics[i]
-		at, again := topics[t.Name]
-		if !again {
-			at = len(resp.Topics)
-			topics[t.Name] = at
-			resp.Topics = append(resp.Topics, wire.DeleteRecordsResponseDeleteRecordsTopicResult{Name: t.Name})
+		topic := &req.Topics[i]
+		position, seen := topics[topic.Name]
+		if !seen {
+			position = len(resp.Topics)
+			topics[topic.Name] = position
+			resp.Topics = append(resp.Topics, wire.DeleteRecordsResponseDeleteRecordsTopicResult{Name: topic.Name})
 		}
 
-		for j, p := range t.Partitions {
-			d := early[&t.Partitions[j]]
-			if d == nil {
-				d = new(deleteResult)
-				d.part, d.start, d.err = a.deleteRecordsBefore(c, t.Name, p.PartitionIndex, p.Offset)
+		for j, entry := range topic.Partitions {
+			result := tiered[&topic.Partitions[j]]
+			if result == nil {
+				result = new(deleteResult)
+				result.part, result.start, result.err = a.deleteRecordsBefore(c, topic.Name, entry.PartitionIndex, entry.Offset)
 			}
-			if d.err == nil {
-				moved = append(moved, d.part)
+			if result.err == nil {
+				moved = append(moved, result.part)
 			}
-			putDeleted(&resp.Topics[at], wire.DeleteRecordsResponseDeleteRecordsPartitionResult{
-				PartitionIndex: p.PartitionIndex, LowWatermark: d.start, ErrorCode: errorCode(d.err),
+			putDeleted(&resp.Topics[position], wire.DeleteRecordsResponseDeleteRecordsPartitionResult{
+				PartitionIndex: entry.PartitionIndex, LowWatermark: result.start, ErrorCode: errorCode(result.err),
 			})
 		}
 	}
@@ -54,11 +54,11 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 		failDeletions(resp, err)
 	}
 
-	until := time.Now().Add(time.Duration(req.TimeoutMs) * time.Millisecond)
+	deadline := time.Now().Add(time.Duration(req.TimeoutMs) * time.Millisecond)
 	for i := range resp.Topics {
-		t := &resp.Topics[i]
-		for j := range t.Partitions {
-			a.awaitDeleted(c, t.Name, &t.Partitions[j], until)
+		topic := &resp.Topics[i]
+		for j := range topic.Partitions {
+			a.awaitDeleted(c, topic.Name, &topic.Partitions[j], deadline)
 		}
 	}
 	return resp
@@ -83,9 +83,11 @@ func (a *API) deleteTiered(c *Call, req *wire.DeleteRecordsRequest) map[*wire.De
 				continue // deleteRecords repeats the lookup and reports the error
 			}
 			if _, tiered := p.Remote(); tiered {
-				d := new(deleteResult)
-				results[entry] = d
-				calls = append(calls, func() { d.part, d.start, d.err = a.deleteRecordsBefore(c, t.Name, entry.PartitionIndex, entry.Offset) })
+				result := new(deleteResult)
+				results[entry] = result
+				calls = append(calls, func() {
+					result.part, result.start, result.err = a.deleteRecordsBefore(c, t.Name, entry.PartitionIndex, entry.Offset)
+				})
 			}
 		}
 	}
@@ -124,16 +126,16 @@ func failDeletions(resp *wire.DeleteRecordsResponse, err error) {
 }
 
 // awaitDeleted waits until every live replica has deleted the records, or until the client's timeout expires.
-func (a *API) awaitDeleted(c *Call, topic string, d *wire.DeleteRecordsResponseDeleteRecordsPartitionResult, until time.Time) {
-	if d.ErrorCode != wire.None {
+func (a *API) awaitDeleted(c *Call, topic string, result *wire.DeleteRecordsResponseDeleteRecordsPartitionResult, deadline time.Time) {
+	if result.ErrorCode != wire.None {
 		return
 	}
 
-	p, err := a.Replicas.Find(c.Image, topic, d.PartitionIndex)
+	p, err := a.Replicas.Find(c.Image, topic, result.PartitionIndex)
 	if err == nil {
-		d.LowWatermark, err = p.AwaitLowWatermark(d.LowWatermark, until, c.Conn.Stopping())
+		result.LowWatermark, err = p.AwaitLowWatermark(result.LowWatermark, deadline, c.Conn.Stopping())
 	}
-	d.ErrorCode = errorCode(err)
+	result.ErrorCode = errorCode(err)
 }
 
 // lastEntries keeps only the last entry for each partition.

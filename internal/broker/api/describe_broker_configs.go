@@ -31,14 +31,14 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 		}
 
 		value, source, set := broker.Get(def.Name)
-		if v, ok := stored[def.Name]; ok && source != config.SourceDynamicBroker {
+		if storedValue, ok := stored[def.Name]; ok && source != config.SourceDynamicBroker {
 			// The key has no effect, but it is listed so that tools can delete it.
-			value, set = v, true
+			value, set = storedValue, true
 			source = config.SourceDynamicBroker
 		}
 		// The configuration may leave the port to the system; see Registry.URL.
-		if r := d.a.Registry.Load(); r != nil && r.URL != "" && def.Name == "schema.registry.listener" {
-			value = r.URL
+		if registry := d.a.Registry.Load(); registry != nil && registry.URL != "" && def.Name == "schema.registry.listener" {
+			value = registry.URL
 		}
 		if def.DynamicOnly && source == config.SourceDefault {
 			continue
@@ -54,8 +54,8 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 	// The keys without a definition follow. As above, a stored value is listed even if it has no effect.
 	chainOf := func(name string) []config.Synonym {
 		chain := broker.BrokerSynonyms(name)
-		if v, ok := stored[name]; ok && (len(chain) == 0 || chain[0].Source != config.SourceDynamicBroker) {
-			chain = slices.Insert(chain, 0, config.Synonym{Name: name, Value: v, Source: config.SourceDynamicBroker})
+		if storedValue, ok := stored[name]; ok && (len(chain) == 0 || chain[0].Source != config.SourceDynamicBroker) {
+			chain = slices.Insert(chain, 0, config.Synonym{Name: name, Value: storedValue, Source: config.SourceDynamicBroker})
 		}
 		return chain
 	}

@@ -38,24 +38,24 @@ const (
 func checkQuotaFilter(components []wire.DescribeClientQuotasRequestComponentData) error {
 	seen := make(map[string]bool, len(components))
 	for i := range components {
-		f := &components[i]
+		filter := &components[i]
 		switch {
-		case f.EntityType == "":
+		case filter.EntityType == "":
 			return wire.Errorf(wire.InvalidRequest, "Invalid empty entity type.")
-		case seen[f.EntityType]:
-			return wire.Errorf(wire.InvalidRequest, "Entity type %s cannot appear more than once in the filter.", f.EntityType)
-		case f.EntityType != "user" && f.EntityType != "client-id" && f.EntityType != "ip":
-			return wire.Errorf(wire.UnsupportedVersion, "Unsupported entity type %s", f.EntityType)
-		case f.MatchType < matchExact || f.MatchType > matchSpecified:
-			return wire.Errorf(wire.InvalidRequest, "Unknown match type %d", f.MatchType)
-		case f.MatchType == matchExact && f.Match == nil:
+		case seen[filter.EntityType]:
+			return wire.Errorf(wire.InvalidRequest, "Entity type %s cannot appear more than once in the filter.", filter.EntityType)
+		case filter.EntityType != "user" && filter.EntityType != "client-id" && filter.EntityType != "ip":
+			return wire.Errorf(wire.UnsupportedVersion, "Unsupported entity type %s", filter.EntityType)
+		case filter.MatchType < matchExact || filter.MatchType > matchSpecified:
+			return wire.Errorf(wire.InvalidRequest, "Unknown match type %d", filter.MatchType)
+		case filter.MatchType == matchExact && filter.Match == nil:
 			return wire.Errorf(wire.InvalidRequest, "Request specified MATCH_TYPE_EXACT, but set match string to null.")
-		case f.MatchType == matchDefault && f.Match != nil:
+		case filter.MatchType == matchDefault && filter.Match != nil:
 			return wire.Errorf(wire.InvalidRequest, "Request specified MATCH_TYPE_DEFAULT, but also specified a match string.")
-		case f.MatchType == matchSpecified && f.Match != nil:
+		case filter.MatchType == matchSpecified && filter.Match != nil:
 			return wire.Errorf(wire.InvalidRequest, "Request specified MATCH_TYPE_SPECIFIED, but also specified a match string.")
 		}
-		seen[f.EntityType] = true
+		seen[filter.EntityType] = true
 	}
 
 	if seen["ip"] && len(seen) > 1 {
@@ -68,17 +68,17 @@ func checkQuotaFilter(components []wire.DescribeClientQuotasRequestComponentData
 // quotaMatches reports whether an entity matches the filter of a request, which must be valid.
 func quotaMatches(entity []metadata.QuotaPart, req *wire.DescribeClientQuotasRequest) bool {
 	for i := range req.Components {
-		f := &req.Components[i]
+		filter := &req.Components[i]
 		matches := func(p metadata.QuotaPart) bool {
 			switch {
-			case p.Type != f.EntityType:
+			case p.Type != filter.EntityType:
 				return false
-			case f.MatchType == matchDefault:
+			case filter.MatchType == matchDefault:
 				return p.Name == nil
-			case f.MatchType == matchSpecified:
+			case filter.MatchType == matchSpecified:
 				return true
 			}
-			return p.Name != nil && *p.Name == *f.Match
+			return p.Name != nil && *p.Name == *filter.Match
 		}
 		if !slices.ContainsFunc(entity, matches) {
 			return false

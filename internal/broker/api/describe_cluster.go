@@ -69,8 +69,8 @@ func (a *API) describeControllers(
 	}
 
 	resp.ClusterId = a.ClusterID
-	quorum := a.Quorum()
-	resp.ControllerId = quorum.LeaderID
+	status := a.Quorum()
+	resp.ControllerId = status.LeaderID
 	for controller := range c.Image.Controllers() {
 		for _, e := range controller.Endpoints {
 			if e.Name == c.Conn.Listener() {
@@ -81,8 +81,8 @@ func (a *API) describeControllers(
 		}
 	}
 
-	if len(resp.Brokers) == 0 && quorum.LogEndOffset > 0 { // an existing cluster without a leader yet
-		for _, v := range quorum.Voters {
+	if len(resp.Brokers) == 0 && status.LogEndOffset > 0 { // an existing cluster without a leader yet
+		for _, v := range status.Voters {
 			if len(v.Endpoints) > 0 {
 				resp.Brokers = append(resp.Brokers, wire.DescribeClusterResponseDescribeClusterBroker{
 					BrokerId: v.NodeID, Host: v.Endpoints[0].Host, Port: int32(v.Endpoints[0].Port),

@@ -30,13 +30,13 @@ func (a *API) describeConfigs(c *Call, req *wire.DescribeConfigsRequest) *wire.D
 
 	var plain []configRow
 	for i := range req.Resources {
-		q := &req.Resources[i]
-		d := configDescription{a: a, c: c, req: req, keys: q.ConfigurationKeys, plain: &plain}
+		resource := &req.Resources[i]
+		description := configDescription{a: a, c: c, req: req, keys: resource.ConfigurationKeys, plain: &plain}
 		row := wire.DescribeConfigsResponseDescribeConfigsResult{
-			ErrorMessage: noMessage(), ResourceType: q.ResourceType, ResourceName: q.ResourceName,
+			ErrorMessage: noMessage(), ResourceType: resource.ResourceType, ResourceName: resource.ResourceName,
 		}
 
-		configs, err := d.describe(q)
+		configs, err := description.describe(resource)
 		if err != nil {
 			row.ErrorCode, row.ErrorMessage = errorCode(err), new(err.Error())
 			configs = []wire.DescribeConfigsResponseDescribeConfigsResourceResult{}

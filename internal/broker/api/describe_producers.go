@@ -39,19 +39,19 @@ func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProd
 		return row
 	}
 
-	p, err := a.Replicas.Find(c.Image, topic, number)
+	part, err := a.Replicas.Find(c.Image, topic, number)
 	if err != nil {
 		row.ErrorCode = errorCode(err)
 		return row
 	}
 
-	producers, err := p.Log().ActiveProducers()
+	producers, err := part.Log().ActiveProducers()
 	row.ErrorCode = errorCode(err)
-	for _, s := range producers {
+	for _, producer := range producers {
 		row.ActiveProducers = append(row.ActiveProducers, wire.DescribeProducersResponseProducerState{
-			ProducerId: s.ProducerID, ProducerEpoch: int32(s.ProducerEpoch),
-			LastSequence: s.LastSequence, LastTimestamp: s.LastTimestamp,
-			CoordinatorEpoch: s.CoordinatorEpoch, CurrentTxnStartOffset: s.TxnStartOffset,
+			ProducerId: producer.ProducerID, ProducerEpoch: int32(producer.ProducerEpoch),
+			LastSequence: producer.LastSequence, LastTimestamp: producer.LastTimestamp,
+			CoordinatorEpoch: producer.CoordinatorEpoch, CurrentTxnStartOffset: producer.TxnStartOffset,
 		})
 	}
 	return row

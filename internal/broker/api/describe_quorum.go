@@ -23,19 +23,19 @@ func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.Des
 	}
 
 	status := a.Quorum()
-	p := wire.DescribeQuorumResponsePartitionData{ErrorMessage: noMessage()}
+	row := wire.DescribeQuorumResponsePartitionData{ErrorMessage: noMessage()}
 	if status.LeaderID != a.BrokerID {
-		p.ErrorCode, p.ErrorMessage = wire.NotLeaderOrFollower, new(wire.NotLeaderOrFollower.Error())
+		row.ErrorCode, row.ErrorMessage = wire.NotLeaderOrFollower, new(wire.NotLeaderOrFollower.Error())
 	} else {
-		p.LeaderId, p.LeaderEpoch = status.LeaderID, status.LeaderEpoch
-		p.HighWatermark = status.HighWatermark
-		p.CurrentVoters = quorumReplicas(status.Voters)
-		p.Observers = append(quorumReplicas(status.Learners), quorumReplicas(status.Observers)...)
+		row.LeaderId, row.LeaderEpoch = status.LeaderID, status.LeaderEpoch
+		row.HighWatermark = status.HighWatermark
+		row.CurrentVoters = quorumReplicas(status.Voters)
+		row.Observers = append(quorumReplicas(status.Learners), quorumReplicas(status.Observers)...)
 		resp.Nodes = quorumNodes(status, c.Image)
 	}
 
 	resp.Topics = []wire.DescribeQuorumResponseTopicData{{
-		TopicName: metadata.ClusterMetadataTopic, Partitions: []wire.DescribeQuorumResponsePartitionData{p},
+		TopicName: metadata.ClusterMetadataTopic, Partitions: []wire.DescribeQuorumResponsePartitionData{row},
 	}}
 	return resp
 }
@@ -74,19 +74,19 @@ func quorumReplicas(members []quorum.ReplicaStatus) []wire.DescribeQuorumRespons
 
 // quorumNodes lists the endpoints of the voters, from the quorum or, for a single controller,
 // from its registration.
-func quorumNodes(s quorum.Status, image *metadata.Image) []wire.DescribeQuorumResponseNode {
+func quorumNodes(status quorum.Status, image *metadata.Image) []wire.DescribeQuorumResponseNode {
 	var nodes []wire.DescribeQuorumResponseNode
-	for _, m := range s.Voters {
-		n := wire.DescribeQuorumResponseNode{NodeId: m.NodeID}
-		for _, e := range m.Endpoints {
-			n.Listeners = append(n.Listeners, wire.DescribeQuorumResponseListener{Name: e.Name, Host: e.Host, Port: e.Port})
+	for _, voter := range status.Voters {
+		node := wire.DescribeQuorumResponseNode{NodeId: voter.NodeID}
+		for _, e := range voter.Endpoints {
+			node.Listeners = append(node.Listeners, wire.DescribeQuorumResponseListener{Name: e.Name, Host: e.Host, Port: e.Port})
 		}
-		if registered := image.Controller(m.NodeID); registered != nil && len(m.Endpoints) == 0 {
+		if registered := image.Controller(voter.NodeID); registered != nil && len(voter.Endpoints) == 0 {
 			for _, e := range registered.Endpoints {
-				n.Listeners = append(n.Listeners, wire.DescribeQuorumResponseListener{Name: e.Name, Host: e.Host, Port: e.Port})
+				node.Listeners = append(node.Listeners, wire.DescribeQuorumResponseListener{Name: e.Name, Host: e.Host, Port: e.Port})
 			}
 		}
-		nodes = append(nodes, n)
+		nodes = append(nodes, node)
 	}
 	return nodes
 }

@@ -75,8 +75,8 @@ func (p *topicPage) add(name string) bool {
 		Name: &name, IsInternal: metadata.InternalTopic(name), TopicAuthorizedOperations: noOperations,
 		Partitions: []wire.DescribeTopicPartitionsResponsePartition{},
 	}
-	t := p.c.Image.TopicByName(name)
-	if t == nil {
+	topic := p.c.Image.TopicByName(name)
+	if topic == nil {
 		row.ErrorCode = wire.UnknownTopicOrPartition
 		if metadata.InvalidTopicNameReason(name) != "" {
 			row.ErrorCode = wire.InvalidTopicException
@@ -85,21 +85,21 @@ func (p *topicPage) add(name string) bool {
 		return true
 	}
 
-	row.TopicId, row.TopicAuthorizedOperations = t.ID, allOperations(topicOperations)
+	row.TopicId, row.TopicAuthorizedOperations = topic.ID, allOperations(topicOperations)
 
 	first := int32(0)
 	if name == p.from {
 		first = max(p.fromPartition, 0)
 	}
-	last := min(int(first)+p.remaining, t.PartitionCount())
-	for i := int(first); i < last; i++ {
-		row.Partitions = append(row.Partitions, p.partition(int32(i), t.Partition(int32(i))))
+	end := min(int(first)+p.remaining, topic.PartitionCount())
+	for i := int(first); i < end; i++ {
+		row.Partitions = append(row.Partitions, p.partition(int32(i), topic.Partition(int32(i))))
 		p.remaining--
 	}
 	p.resp.Topics = append(p.resp.Topics, row)
 
-	if last < t.PartitionCount() {
-		p.resp.NextCursor = &wire.DescribeTopicPartitionsResponseCursor{TopicName: name, PartitionIndex: int32(last)}
+	if end < topic.PartitionCount() {
+		p.resp.NextCursor = &wire.DescribeTopicPartitionsResponseCursor{TopicName: name, PartitionIndex: int32(end)}
 		return false
 	}
 	return true

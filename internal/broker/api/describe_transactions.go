@@ -19,14 +19,14 @@ func (a *API) describeTransactions(_ *Call, req *wire.DescribeTransactionsReques
 			continue
 		}
 
-		d, code := a.Transactions.Describe(id)
+		description, code := a.Transactions.Describe(id)
 		row := wire.DescribeTransactionsResponseTransactionState{
-			ErrorCode: code, TransactionalId: id, TransactionState: d.State,
-			TransactionTimeoutMs: d.TimeoutMs, TransactionStartTimeMs: d.StartMs,
-			ProducerId: d.Producer.ID, ProducerEpoch: d.Producer.Epoch,
+			ErrorCode: code, TransactionalId: id, TransactionState: description.State,
+			TransactionTimeoutMs: description.TimeoutMs, TransactionStartTimeMs: description.StartMs,
+			ProducerId: description.Producer.ID, ProducerEpoch: description.Producer.Epoch,
 		}
 
-		for _, p := range d.Partitions {
+		for _, p := range description.Partitions {
 			if last := len(row.Topics) - 1; last < 0 || row.Topics[last].Topic != p.Topic {
 				row.Topics = append(row.Topics, wire.DescribeTransactionsResponseTopicData{Topic: p.Topic})
 			}
@@ -44,10 +44,10 @@ func (a *API) describeTransactions(_ *Call, req *wire.DescribeTransactionsReques
 //	v2  filter by transactional ID pattern (KIP-1152)
 func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire.ListTransactionsResponse {
 	resp := &wire.ListTransactionsResponse{}
-	f := txn.Filter{States: req.StateFilters, ProducerIDs: req.ProducerIdFilters, MinDurationMs: req.DurationFilter}
+	filter := txn.Filter{States: req.StateFilters, ProducerIDs: req.ProducerIdFilters, MinDurationMs: req.DurationFilter}
 
 	var parsed *pattern.Pattern
-	var re *regexp.Regexp
+	var compiled *regexp.Regexp
 	if req.TransactionalIdPattern != nil && *req.TransactionalIdPattern != "" {
 		// The reservation is not released early, because the pattern is in use until the handler returns.
 		_, err := c.reserveForPattern()
@@ -57,7 +57,7 @@ func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire
 		}
 		parsed, err = pattern.Parse("^(?:" + *req.TransactionalIdPattern + ")$")
 		if err == nil {
-			re, err = parsed.Compile()
+			compiled, err = parsed.Compile()
 		}
 		if err != nil {
 			resp.ErrorCode = wire.InvalidRegularExpression
@@ -65,28 +65,28 @@ func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire
 		}
 	}
 
-	resp.UnknownStateFilters = f.UnknownStates()
-	if len(resp.UnknownStateFilters) > 0 && len(resp.UnknownStateFilters) == len(f.States) {
+	resp.UnknownStateFilters = filter.UnknownStates()
+	if len(resp.UnknownStateFilters) > 0 && len(resp.UnknownStateFilters) == len(filter.States) {
 		return resp // nothing can match
 	}
 
-	found, code := a.Transactions.List(f)
+	found, code := a.Transactions.List(filter)
 	resp.ErrorCode = code
-	for _, d := range found {
+	for _, transaction := range found {
 		// Matching can be slow, so it does not run on the coordinator's loop.
 		switch {
-		case re == nil: // no pattern
+		case compiled == nil: // no pattern
 		// The authorization removes such an ID from the response anyway. Skipping it here keeps it from failing the request.
-		case !a.isAllowed(c, auth.Describe, auth.TransactionalID, d.ID):
+		case !a.isAllowed(c, auth.Describe, auth.TransactionalID, transaction.ID):
 			continue
-		case parsed.Steps(len(d.ID)) > pattern.MaxSteps:
+		case parsed.Steps(len(transaction.ID)) > pattern.MaxSteps:
 			return &wire.ListTransactionsResponse{ErrorCode: wire.InvalidRegularExpression}
-		case !re.MatchString(d.ID):
+		case !compiled.MatchString(transaction.ID):
 			continue
 		}
 
 		resp.TransactionStates = append(resp.TransactionStates, wire.ListTransactionsResponseTransactionState{
-			TransactionalId: d.ID, ProducerId: d.Producer.ID, TransactionState: d.State,
+			TransactionalId: transaction.ID, ProducerId: transaction.Producer.ID, TransactionState: transaction.State,
 		})
 	}
 	return resp

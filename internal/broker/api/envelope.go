@@ -49,24 +49,24 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	inner.Version = inner.Header.APIVersion
 
 	// Admin is served locally as an API, but runAdminOperation decides for each operation whether it may be forwarded.
-	r := a.rows[inner.Header.APIKey]
+	row := a.rows[inner.Header.APIKey]
 	switch {
-	case r == nil || (r.servedBy == servedLocally && r.key != wire.APIKeyAdmin):
+	case row == nil || (row.servedBy == servedLocally && row.key != wire.APIKeyAdmin):
 		return nil, wire.InvalidRequest
-	case inner.Version < r.min || inner.Version > r.max:
+	case inner.Version < row.min || inner.Version > row.max:
 		return nil, wire.UnsupportedVersion
 	}
 
 	var out server.Response
 	out.B = wire.AppendResponseHeader(nil, inner.Header.APIKey, inner.Version, inner.Header.CorrelationID)
 	begin := time.Now()
-	inner.row, inner.waited = r, 0
-	r.measured(a.Metrics)
-	err = r.serve(a, inner, &inner.reader, &out)
+	inner.row, inner.waited = row, 0
+	row.measured(a.Metrics)
+	err = row.serve(a, inner, &inner.reader, &out)
 	took := time.Since(begin)
 	a.count(inner, took)
-	r.api.Send.Observe(0) // sending counts toward the envelope
-	r.api.Total.Observe(took)
+	row.api.Send.Observe(0) // sending counts toward the envelope
+	row.api.Total.Observe(took)
 	if err != nil {
 		return nil, wire.InvalidRequest
 	}

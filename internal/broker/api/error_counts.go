@@ -20,21 +20,21 @@ type nestedErrors struct {
 }
 
 // errorFieldsOf finds the error codes in a struct type.
-func errorFieldsOf(t reflect.Type) errorFields {
-	var e errorFields
-	for i := range t.NumField() {
-		field := t.Field(i).Type
+func errorFieldsOf(structType reflect.Type) errorFields {
+	var fields errorFields
+	for i := range structType.NumField() {
+		field := structType.Field(i).Type
 		switch {
-		case t.Field(i).Name == "TopicConfigErrorCode": // it would count every failed CreateTopics entry as a success too
+		case structType.Field(i).Name == "TopicConfigErrorCode": // it would count every failed CreateTopics entry as a success too
 		case field == reflect.TypeFor[wire.ErrorCode]():
-			e.codes = append(e.codes, i)
+			fields.codes = append(fields.codes, i)
 		case field.Kind() == reflect.Struct:
-			e.nest(i, false, field)
+			fields.nest(i, false, field)
 		case field.Kind() == reflect.Slice && field.Elem().Kind() == reflect.Struct:
-			e.nest(i, true, field.Elem())
+			fields.nest(i, true, field.Elem())
 		}
 	}
-	return e
+	return fields
 }
 
 // nest adds a field unless it contains no error codes.
@@ -63,20 +63,20 @@ func (t *errorCounts) add(code wire.ErrorCode) {
 	t.others[code]++
 }
 
-// each calls fn with every error code of a response v, which must be addressable.
-func (e *errorFields) each(v reflect.Value, fn func(code *wire.ErrorCode)) {
+// each calls fn with every error code of a response, which must be addressable.
+func (e *errorFields) each(value reflect.Value, fn func(code *wire.ErrorCode)) {
 	for _, i := range e.codes {
-		fn(v.Field(i).Addr().Interface().(*wire.ErrorCode))
+		fn(value.Field(i).Addr().Interface().(*wire.ErrorCode))
 	}
 	for i := range e.nested {
-		n := &e.nested[i]
-		field := v.Field(n.field)
-		if !n.slice {
-			n.each(field, fn)
+		nested := &e.nested[i]
+		field := value.Field(nested.field)
+		if !nested.slice {
+			nested.each(field, fn)
 			continue
 		}
 		for j := range field.Len() {
-			n.each(field.Index(j), fn)
+			nested.each(field.Index(j), fn)
 		}
 	}
 }
@@ -111,16 +111,16 @@ func (s *served) countError(code wire.ErrorCode) {
 
 // countEncoded counts the error codes of an encoded response with its header. It returns the response and the position of its
 // body, or nil if it is invalid.
-func (c *Call) countEncoded(encoded []byte) (resp wire.Message, body int) {
+func (c *Call) countEncoded(encoded []byte) (resp wire.Message, bodyAt int) {
 	resp = wire.NewResponse(c.Header.APIKey)
-	r := wire.NewReader(encoded)
-	if _, err := wire.DecodeResponseHeader(r, c.Header.APIKey, c.Version); err != nil || resp == nil {
+	reader := wire.NewReader(encoded)
+	if _, err := wire.DecodeResponseHeader(reader, c.Header.APIKey, c.Version); err != nil || resp == nil {
 		return nil, 0
 	}
-	body = len(encoded) - r.Remaining()
+	bodyAt = len(encoded) - reader.Remaining()
 
-	resp.Decode(r, c.Version)
-	if r.Err() != nil {
+	resp.Decode(reader, c.Version)
+	if reader.Err() != nil {
 		return nil, 0
 	}
 
@@ -129,5 +129,5 @@ func (c *Call) countEncoded(encoded []byte) (resp wire.Message, body int) {
 	fields := errorFieldsOf(value.Type())
 	fields.each(value, func(code *wire.ErrorCode) { tally.add(*code) })
 	c.row.countErrors(&tally)
-	return resp, body
+	return resp, bodyAt
 }

@@ -34,12 +34,12 @@ func (a *API) matchFault(c *Call, targets []fault.Target) *fault.Handle {
 }
 
 // executeWithFaults is execute on a test broker.
-func (a *API) executeWithFaults(c *Call, frame []byte, header int, out *server.Response) error {
-	err := a.executeOrReject(c, frame, header, out)
+func (a *API) executeWithFaults(c *Call, frame []byte, headerAt int, out *server.Response) error {
+	err := a.executeOrReject(c, frame, headerAt, out)
 
-	st := stateOf(c.Conn)
-	rule := st.fault.rule
-	st.fault = connFault{}
+	state := stateOf(c.Conn)
+	rule := state.fault.rule
+	state.fault = connFault{}
 	// The request has taken effect, but the client loses its connection instead of getting the response.
 	if err == nil && rule != nil && rule.DropsResponse() {
 		return server.ErrClose
@@ -49,17 +49,17 @@ func (a *API) executeWithFaults(c *Call, frame []byte, header int, out *server.R
 
 // executeOrReject executes the parts of a request that no rule fails, and adds the errors of the others to the response. It
 // works on encoded messages, so that it also covers forwarded requests and cached responses.
-func (a *API) executeOrReject(c *Call, frame []byte, header int, out *server.Response) error {
+func (a *API) executeOrReject(c *Call, frame []byte, headerAt int, out *server.Response) error {
 	key := c.Header.APIKey
 	if key == wire.APIKeyFetch || !a.mayInject(c.Conn, key) { // only the handler knows the partitions of a fetch session
-		return a.execute(c, frame, header, out)
+		return a.execute(c, frame, headerAt, out)
 	}
 
 	req, body := wire.NewRequest(key), c.reader
 	body.LimitElements(maxElements)
 	req.Decode(&body, c.Version)
 	if body.Err() != nil {
-		return a.execute(c, frame, header, out) // execute reports the error
+		return a.execute(c, frame, headerAt, out) // execute reports the error
 	}
 
 	targets := fault.Targets(req, c.Version, c.Image)
@@ -67,7 +67,7 @@ func (a *API) executeOrReject(c *Call, frame []byte, header int, out *server.Res
 	rejection := fault.Rejection{Version: c.Version, Image: c.Image}
 	c.Image, c.NowMs = a.Image(), c.Conn.NowMs() // there may have been a delay
 	if rule == nil || rule.Code() == wire.None {
-		return a.execute(c, frame, header, out)
+		return a.execute(c, frame, headerAt, out)
 	}
 
 	rejection.Code, rejection.Fails = rule.Code(), rule.Fails
@@ -86,7 +86,7 @@ func (a *API) executeOrReject(c *Call, frame []byte, header int, out *server.Res
 		rejection.Move(rest, wire.NewResponse(key))
 		encoded := rest.Append(nil, c.Version)
 		c.reader.Reset(encoded)
-		if err := a.execute(c, append(c.Header.Append(nil), encoded...), header, out); err != nil {
+		if err := a.execute(c, append(c.Header.Append(nil), encoded...), headerAt, out); err != nil {
 			return err
 		}
 		partial := wire.NewReader(slices.Clone(out.B[start:]))
@@ -137,10 +137,10 @@ type faultRun struct{ *produceRun }
 
 // Stage implements server.Run.
 func (r faultRun) Stage(frame []byte) error {
-	st := stateOf(r.conn)
-	if !st.fault.restaging {
+	state := stateOf(r.conn)
+	if !state.fault.restaging {
 		if rule := r.match(frame); rule != nil {
-			st.fault = connFault{rule: rule, restaging: true}
+			state.fault = connFault{rule: rule, restaging: true}
 			if r.quotas.table != nil {
 				// The server prepares a request only once, so Prepare must also do any waiting for the quota.
 				r.mustHold(len(frame))
@@ -149,9 +149,9 @@ func (r faultRun) Stage(frame []byte) error {
 		}
 	}
 
-	rule := st.fault.rule
+	rule := state.fault.rule
 	err := r.produceRun.Stage(frame)
-	st.fault = connFault{restaging: err == server.ErrNotReady}
+	state.fault = connFault{restaging: err == server.ErrNotReady}
 	if err == nil && rule != nil && rule.DropsResponse() {
 		return server.ErrClose
 	}
@@ -160,20 +160,20 @@ func (r faultRun) Stage(frame []byte) error {
 
 // match returns the rule for a Produce request, or nil. It leaves the parsed request in r.req.
 func (r faultRun) match(frame []byte) *fault.Handle {
-	q := &r.req
-	if !r.api.mayInject(r.conn, wire.APIKeyProduce) || !q.parse(frame, maxElements) {
+	req := &r.req
+	if !r.api.mayInject(r.conn, wire.APIKeyProduce) || !req.parse(frame, maxElements) {
 		return nil
 	}
 
 	var targets []fault.Target
-	for i := range q.topics {
-		t := &q.topics[i]
-		name := r.topicName(t)
-		for _, p := range q.parts[t.first : t.first+t.count] {
+	for i := range req.topics {
+		topic := &req.topics[i]
+		name := r.topicName(topic)
+		for _, p := range req.parts[topic.first : topic.first+topic.count] {
 			targets = append(targets, fault.Target{Topic: name, Partition: p.index})
 		}
 	}
-	return r.api.Faults.Match(wire.APIKeyProduce, string(q.clientID), targets)
+	return r.api.Faults.Match(wire.APIKeyProduce, string(req.clientID), targets)
 }
 
 // prepareFault does the waiting for a matched Produce request.

@@ -48,7 +48,7 @@ type fetchCall struct {
 
 // fetch handles Fetch. It does not use typed, because it reuses the request and response and sends records directly
 // from files.
-func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
+func fetch(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 	f, _ := a.fetches.Get().(*fetchCall)
 	if f == nil {
 		f = &fetchCall{api: a}
@@ -57,7 +57,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	out.Owner = f // the server calls Release when it has finished with the response
 
 	f.image, f.nowMs = c.Image, c.NowMs
-	f.reader.Reset(r.Rest())
+	f.reader.Reset(body.Rest())
 	err := a.decode(c, &f.reader, &f.req)
 	f.large = c.memory.Reserved() > largeReservation // set even after an error, because Release reads it
 	if err != nil {
@@ -125,12 +125,12 @@ func (f *fetchCall) limitToQuota(c *Call) *fetchQuota {
 		c.quotas = callQuotas{} // replication has its own throttles
 		return nil
 	}
-	q := f.api.beginFetchQuota(c)
-	if q != nil {
-		allowed, _ := q.limit.Allowance()
+	limited := f.api.beginFetchQuota(c)
+	if limited != nil {
+		allowed, _ := limited.limit.Allowance()
 		f.req.MaxBytes = min(f.req.MaxBytes, allowed)
 	}
-	return q
+	return limited
 }
 
 // fetchErrorCode returns the error code for a Fetch response of that version.
@@ -201,12 +201,12 @@ func (f *fetchCall) reject(version int16, code wire.ErrorCode) {
 	}
 
 	for i := range f.req.Topics {
-		t := &f.req.Topics[i]
-		to := f.topic(t.Topic, t.TopicId)
-		for j := range t.Partitions {
-			p := nextPartition(to)
-			p.PartitionIndex, p.ErrorCode = t.Partitions[j].Partition, code
-			p.HighWatermark = unknownOffset
+		requested := &f.req.Topics[i]
+		topic := f.topic(requested.Topic, requested.TopicId)
+		for j := range requested.Partitions {
+			row := nextPartition(topic)
+			row.PartitionIndex, row.ErrorCode = requested.Partitions[j].Partition, code
+			row.HighWatermark = unknownOffset
 		}
 	}
 }
@@ -214,13 +214,13 @@ func (f *fetchCall) reject(version int16, code wire.ErrorCode) {
 // fill builds the response from the results.
 func (f *fetchCall) fill(c *Call) {
 	f.resp.SessionId = f.fetch.SessionID()
-	var to *wire.FetchResponseFetchableTopicResponse
+	var topic *wire.FetchResponseFetchableTopicResponse
 	for i := range f.fetch.Results {
-		r := &f.fetch.Results[i]
-		if to == nil || to.Topic != r.Part.Name || to.TopicId != r.Part.ID {
-			to = f.topic(r.Part.Name, r.Part.ID)
+		result := &f.fetch.Results[i]
+		if topic == nil || topic.Topic != result.Part.Name || topic.TopicId != result.Part.ID {
+			topic = f.topic(result.Part.Name, result.Part.ID)
 		}
-		f.fillPartition(c, nextPartition(to), r)
+		f.fillPartition(c, nextPartition(topic), result)
 	}
 
 	if len(f.hints) > 0 {
@@ -234,49 +234,49 @@ func (f *fetchCall) fill(c *Call) {
 }
 
 // fillPartition converts the result for one partition.
-func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r *replica.FetchResult) {
-	p.PartitionIndex = r.Part.Number
-	p.HighWatermark = r.HighWatermark
-	p.LastStableOffset = r.LastStable
-	p.LogStartOffset = r.LogStart
-	p.PreferredReadReplica = r.Preferred
-	if r.Diverging {
-		p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = r.Epoch, r.EndOffset
+func (f *fetchCall) fillPartition(c *Call, row *wire.FetchResponsePartitionData, result *replica.FetchResult) {
+	row.PartitionIndex = result.Part.Number
+	row.HighWatermark = result.HighWatermark
+	row.LastStableOffset = result.LastStable
+	row.LogStartOffset = result.LogStart
+	row.PreferredReadReplica = result.Preferred
+	if result.Diverging {
+		row.DivergingEpoch.Epoch, row.DivergingEpoch.EndOffset = result.Epoch, result.EndOffset
 	}
-	r.FillTaggedFields(p)
+	result.FillTaggedFields(row)
 
-	p.RecordsSize = int32(r.Bytes)
-	if r.Bytes > 0 {
-		p.Records = nil // the records are sent from the file
+	row.RecordsSize = int32(result.Bytes)
+	if result.Bytes > 0 {
+		row.Records = nil // the records are sent from the file
 	}
 
-	if r.Err != nil {
-		p.ErrorCode = fetchErrorCode(c.Version, r.Err)
-		if p.ErrorCode == wire.NotLeaderOrFollower || p.ErrorCode == wire.FencedLeaderEpoch {
-			f.addLeaderHint(c, p, r)
+	if result.Err != nil {
+		row.ErrorCode = fetchErrorCode(c.Version, result.Err)
+		if row.ErrorCode == wire.NotLeaderOrFollower || row.ErrorCode == wire.FencedLeaderEpoch {
+			f.addLeaderHint(c, row, result)
 		}
-		if r.Missed > 0 {
-			f.api.recordOvertaken(c, r)
+		if result.Missed > 0 {
+			f.api.recordOvertaken(c, result)
 		}
 		return
 	}
 
 	if f.req.IsolationLevel == readCommitted {
-		p.AbortedTransactions = noneAborted // an empty list instead of null
-		for _, t := range r.Aborted {
-			p.AbortedTransactions = append(p.AbortedTransactions,
+		row.AbortedTransactions = noneAborted // an empty list instead of null
+		for _, t := range result.Aborted {
+			row.AbortedTransactions = append(row.AbortedTransactions,
 				wire.FetchResponseAbortedTransaction{ProducerId: t.ProducerID, FirstOffset: t.FirstOffset})
 		}
 	}
 }
 
 // addLeaderHint adds the partition's current leader to the response (KIP-951).
-func (f *fetchCall) addLeaderHint(c *Call, p *wire.FetchResponsePartitionData, r *replica.FetchResult) {
-	leader := f.fetch.Leader(r.Part)
+func (f *fetchCall) addLeaderHint(c *Call, row *wire.FetchResponsePartitionData, result *replica.FetchResult) {
+	leader := f.fetch.Leader(result.Part)
 	if c.Version < 16 || leader == nil || leader.Leader == f.api.BrokerID {
 		return // a hint that points back to this broker would not help
 	}
-	p.CurrentLeader.LeaderId, p.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
+	row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 	if !slices.Contains(f.hints, leader.Leader) {
 		f.hints = append(f.hints, leader.Leader)
 	}

@@ -38,28 +38,28 @@ func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse
 		return resp
 	}
 
-	p := &req.Topics[0].Partitions[0]
-	maxBytes := max(1, min(int(req.MaxBytes), int(p.PartitionMaxBytes), maxMetadataFetch))
-	log, err := a.MetadataLog.FetchCommitted(p.FetchOffset, p.LastFetchedEpoch, maxBytes)
-	if err == nil && len(log.Batches) == 0 && log.Snapshot == nil && !log.Diverged { // there is nothing to send yet
+	requested := &req.Topics[0].Partitions[0]
+	maxBytes := max(1, min(int(req.MaxBytes), int(requested.PartitionMaxBytes), maxMetadataFetch))
+	committed, err := a.MetadataLog.FetchCommitted(requested.FetchOffset, requested.LastFetchedEpoch, maxBytes)
+	if err == nil && len(committed.Batches) == 0 && committed.Snapshot == nil && !committed.Diverged { // there is nothing to send yet
 		wait := min(time.Duration(req.MaxWaitMs)*time.Millisecond, maxMetadataWait)
-		a.MetadataLog.AwaitCommitted(p.FetchOffset, wait, c.Conn.Stopping())
-		log, err = a.MetadataLog.FetchCommitted(p.FetchOffset, p.LastFetchedEpoch, maxBytes)
+		a.MetadataLog.AwaitCommitted(requested.FetchOffset, wait, c.Conn.Stopping())
+		committed, err = a.MetadataLog.FetchCommitted(requested.FetchOffset, requested.LastFetchedEpoch, maxBytes)
 	}
 
-	part := metadataPart(&log)
+	row := metadataPart(&committed)
 	if err != nil {
 		a.log.Error("Failed to read the metadata log for an observer", "err", err)
-		part = metadataPart(&quorum.Committed{})
-		part.ErrorCode = wire.KafkaStorageError
+		row = metadataPart(&quorum.Committed{})
+		row.ErrorCode = wire.KafkaStorageError
 	}
 
-	part.CurrentLeader.LeaderId, part.CurrentLeader.LeaderEpoch = a.MetadataLog.Leader()
-	resp.NodeEndpoints = a.leaderEndpoint(part.CurrentLeader.LeaderId)
-	a.MetadataLog.ObserverFetched(quorum.ObserverID{NodeID: replicaID(req), DirectoryID: p.ReplicaDirectoryId}, p.FetchOffset)
+	row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = a.MetadataLog.Leader()
+	resp.NodeEndpoints = a.leaderEndpoint(row.CurrentLeader.LeaderId)
+	a.MetadataLog.ObserverFetched(quorum.ObserverID{NodeID: replicaID(req), DirectoryID: requested.ReplicaDirectoryId}, requested.FetchOffset)
 
 	resp.Responses = []wire.FetchResponseFetchableTopicResponse{{
-		Topic: metadata.ClusterMetadataTopic, TopicId: metadataTopicID, Partitions: []wire.FetchResponsePartitionData{part},
+		Topic: metadata.ClusterMetadataTopic, TopicId: metadataTopicID, Partitions: []wire.FetchResponsePartitionData{row},
 	}}
 	return resp
 }
@@ -82,18 +82,18 @@ func replicaID(req *wire.FetchRequest) int32 {
 
 // metadataPart converts the result of reading the metadata log.
 func metadataPart(log *quorum.Committed) wire.FetchResponsePartitionData {
-	var p wire.FetchResponsePartitionData
-	p.SetDefaults()
-	p.HighWatermark = log.HighWatermark
-	p.LogStartOffset = log.LogStartOffset
-	p.Records = log.Batches
+	var row wire.FetchResponsePartitionData
+	row.SetDefaults()
+	row.HighWatermark = log.HighWatermark
+	row.LogStartOffset = log.LogStartOffset
+	row.Records = log.Batches
 	if log.Snapshot != nil {
-		p.SnapshotId = wire.FetchResponseSnapshotId{EndOffset: log.Snapshot.EndOffset, Epoch: log.Snapshot.Epoch}
+		row.SnapshotId = wire.FetchResponseSnapshotId{EndOffset: log.Snapshot.EndOffset, Epoch: log.Snapshot.Epoch}
 	}
 	if log.Diverged {
-		p.DivergingEpoch = wire.FetchResponseEpochEndOffset{Epoch: log.Diverging.Epoch, EndOffset: log.Diverging.EndOffset}
+		row.DivergingEpoch = wire.FetchResponseEpochEndOffset{Epoch: log.Diverging.Epoch, EndOffset: log.Diverging.EndOffset}
 	}
-	return p
+	return row
 }
 
 // leaderEndpoint returns the address of the active controller.
@@ -103,9 +103,9 @@ func (a *API) leaderEndpoint(leader int32) []wire.FetchResponseNodeEndpoint {
 	}
 
 	address, ok := a.ControllerAddress(leader)
-	host, port, err := net.SplitHostPort(address)
-	number, err2 := strconv.ParseUint(port, 10, 16)
-	if !ok || err != nil || err2 != nil {
+	host, port, splitErr := net.SplitHostPort(address)
+	number, portErr := strconv.ParseUint(port, 10, 16)
+	if !ok || splitErr != nil || portErr != nil {
 		return nil
 	}
 	return []wire.FetchResponseNodeEndpoint{{NodeId: leader, Host: host, Port: int32(number)}}

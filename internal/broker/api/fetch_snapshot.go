@@ -21,13 +21,13 @@ func (a *API) fetchSnapshot(_ *Call, req *wire.FetchSnapshotRequest) *wire.Fetch
 		return resp
 	}
 
-	left := int(req.MaxBytes)
+	bytesLeft := int(req.MaxBytes)
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		out := wire.FetchSnapshotResponseTopicSnapshot{Name: t.Name}
 		for j := range t.Partitions {
-			p := a.snapshotPart(t.Name, &t.Partitions[j], left)
-			left -= len(p.UnalignedRecords)
+			p := a.snapshotPart(t.Name, &t.Partitions[j], bytesLeft)
+			bytesLeft -= len(p.UnalignedRecords)
 			out.Partitions = append(out.Partitions, p)
 		}
 		resp.Topics = append(resp.Topics, out)
@@ -42,29 +42,29 @@ const maxSnapshotPart = 8 << 20
 func (a *API) snapshotPart(
 	topic string, req *wire.FetchSnapshotRequestPartitionSnapshot, maxBytes int,
 ) wire.FetchSnapshotResponsePartitionSnapshot {
-	var p wire.FetchSnapshotResponsePartitionSnapshot
-	p.SetDefaults()
-	p.Index, p.Position = req.Partition, req.Position
-	p.SnapshotId = wire.FetchSnapshotResponseSnapshotId{EndOffset: req.SnapshotId.EndOffset, Epoch: req.SnapshotId.Epoch}
+	var row wire.FetchSnapshotResponsePartitionSnapshot
+	row.SetDefaults()
+	row.Index, row.Position = req.Partition, req.Position
+	row.SnapshotId = wire.FetchSnapshotResponseSnapshotId{EndOffset: req.SnapshotId.EndOffset, Epoch: req.SnapshotId.Epoch}
 
 	if topic != metadata.ClusterMetadataTopic || req.Partition != 0 || a.MetadataLog == nil {
-		p.ErrorCode = wire.UnknownTopicOrPartition
-		return p
+		row.ErrorCode = wire.UnknownTopicOrPartition
+		return row
 	}
-	p.CurrentLeader.LeaderId, p.CurrentLeader.LeaderEpoch = a.MetadataLog.Leader()
+	row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = a.MetadataLog.Leader()
 
 	id := quorum.SnapshotID{EndOffset: req.SnapshotId.EndOffset, Epoch: req.SnapshotId.Epoch}
 	part, size, err := a.MetadataLog.ReadSnapshot(id, req.Position, min(max(maxBytes, 0), maxSnapshotPart))
 	switch {
 	case errors.Is(err, quorum.ErrSnapshotNotFound):
-		p.ErrorCode = wire.SnapshotNotFound
+		row.ErrorCode = wire.SnapshotNotFound
 	case err != nil:
 		a.log.Error("Failed to read a metadata snapshot", "snapshot", id.String(), "err", err)
-		p.ErrorCode = wire.UnknownServerError
+		row.ErrorCode = wire.UnknownServerError
 	case req.Position < 0 || req.Position >= size:
-		p.ErrorCode = wire.PositionOutOfRange
+		row.ErrorCode = wire.PositionOutOfRange
 	default:
-		p.Size, p.UnalignedRecords = size, part
+		row.Size, row.UnalignedRecords = size, part
 	}
-	return p
+	return row
 }

@@ -45,50 +45,50 @@ func singleCoordinator(row wire.FindCoordinatorResponseCoordinator) *wire.FindCo
 
 // coordinatorOf returns the coordinator of one key, at its address on the client's listener.
 func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordinatorResponseCoordinator {
-	var name string
+	var topicName string
 	var coordinator interface {
 		PartitionFor(key string) int32
 		Leads(partition int32) bool
 	}
 	switch keyType {
 	case coordinatorGroup:
-		name, coordinator = metadata.OffsetsTopic, a.Groups
+		topicName, coordinator = metadata.OffsetsTopic, a.Groups
 	case coordinatorTransaction:
-		name, coordinator = metadata.TransactionTopic, a.Transactions
+		topicName, coordinator = metadata.TransactionTopic, a.Transactions
 	case coordinatorShare:
 		if c.Version < 6 || !share.ValidKey(key) {
 			return noCoordinator(key, wire.InvalidRequest, wire.InvalidRequest.Error())
 		}
-		name, coordinator = metadata.ShareStateTopic, a.ShareStates
+		topicName, coordinator = metadata.ShareStateTopic, a.ShareStates
 	default:
 		return noCoordinator(key, wire.InvalidRequest, fmt.Sprintf("Unknown coordinator type %d.", keyType))
 	}
 
-	topic := c.Image.TopicByName(name)
+	topic := c.Image.TopicByName(topicName)
 	if topic == nil {
-		topic = a.createCoordinatorTopic(c, name)
+		topic = a.createCoordinatorTopic(c, topicName)
 	}
 	if topic == nil {
 		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
 	}
 
 	number := coordinator.PartitionFor(key)
-	p := topic.Partition(number)
-	if p.Leader == a.BrokerID && !coordinator.Leads(number) {
+	state := topic.Partition(number)
+	if state.Leader == a.BrokerID && !coordinator.Leads(number) {
 		// The topic was just created for another client, and its partitions are not loaded yet. A client directed to
 		// the coordinator now would get NOT_COORDINATOR, which librdkafka reports to the application.
 		a.AwaitMetadata()
 	}
 
-	b := c.Image.Broker(p.Leader)
-	if b == nil || b.Fenced {
+	broker := c.Image.Broker(state.Leader)
+	if broker == nil || broker.Fenced {
 		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
 	}
-	ep, ok := b.Endpoint(c.Conn.Listener())
+	endpoint, ok := broker.Endpoint(c.Conn.Listener())
 	if !ok {
 		return noCoordinator(key, wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
 	}
-	return wire.FindCoordinatorResponseCoordinator{Key: key, NodeId: b.ID, Host: ep.Host, Port: int32(ep.Port)}
+	return wire.FindCoordinatorResponseCoordinator{Key: key, NodeId: broker.ID, Host: endpoint.Host, Port: int32(endpoint.Port)}
 }
 
 // createCoordinatorTopic creates the topic and waits for the image that contains it. If it
@@ -110,28 +110,28 @@ func (a *API) createCoordinatorTopic(c *Call, name string) *metadata.Topic {
 // a retriable error and retry forever. Each reason is logged once.
 func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 	for i := range resp.Topics {
-		t := &resp.Topics[i]
+		topic := &resp.Topics[i]
 		reason := ""
-		if t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists {
-			reason = errorText(t.ErrorCode, t.ErrorMessage)
+		if topic.ErrorCode != wire.None && topic.ErrorCode != wire.TopicAlreadyExists {
+			reason = errorText(topic.ErrorCode, topic.ErrorMessage)
 		}
-		if last, _ := a.noCoordinators.Swap(t.Name, reason); reason == "" || last == reason {
+		if last, _ := a.noCoordinators.Swap(topic.Name, reason); reason == "" || last == reason {
 			continue
 		}
 
 		users, factor := "consumer groups", "offsets.topic.replication.factor"
-		switch t.Name {
+		switch topic.Name {
 		case metadata.TransactionTopic:
 			users, factor = "transactions", "transaction.state.log.replication.factor"
 		case metadata.ShareStateTopic:
 			users, factor = "share groups", "share.coordinator.state.topic.replication.factor"
 		}
 		remedy := ""
-		if t.ErrorCode == wire.InvalidReplicationFactor {
+		if topic.ErrorCode == wire.InvalidReplicationFactor {
 			remedy = fmt.Sprintf(" Start enough brokers for %s=%d, or lower it on every broker and restart them; 1 is sufficient for "+
 				"development.", factor, a.Config().Static.Int(factor))
 		}
-		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", t.Name, users, reason, remedy))
+		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", topic.Name, users, reason, remedy))
 	}
 }
 

@@ -37,26 +37,26 @@ func (f *fetchCall) ObserveResults(results []replica.FetchResult) {
 	session := f.api.beginFlow(f.conn, stateOf(f.conn).clientID, time.Now())
 	var topic *metadata.Topic
 	for i := range results {
-		r := &results[i]
-		if r.Err != nil || r.Diverging || r.Preferred >= 0 { // the consumer is told to look elsewhere, or gets an error
+		result := &results[i]
+		if result.Err != nil || result.Diverging || result.Preferred >= 0 { // the consumer is told to look elsewhere, or gets an error
 			continue
 		}
 
-		id, from, to := r.Range()
+		id, from, to := result.Range()
 		if topic == nil || topic.ID != id {
 			topic = f.image.TopicByID(id)
 		}
-		if topic == nil || topic.Partition(r.Part.Number) == nil { // newer than the request's image
+		if topic == nil || topic.Partition(result.Part.Number) == nil { // newer than the request's image
 			continue
 		}
 
 		session.Fetched(&flow.Read{
 			Topic:       id,
-			Partition:   r.Part.Number,
+			Partition:   result.Part.Number,
 			Partitions:  topic.PartitionCount(),
-			LeaderEpoch: topic.Partition(r.Part.Number).LeaderEpoch,
+			LeaderEpoch: topic.Partition(result.Part.Number).LeaderEpoch,
 			Records:     to - from,
-			Bytes:       int64(r.Bytes),
+			Bytes:       int64(result.Bytes),
 			NextOffset:  to,
 		})
 	}
@@ -72,19 +72,19 @@ func (a *API) admitShareReader(c *Call, topic string) bool {
 }
 
 // countShareFetch counts the records that a member of a share group has acquired.
-func (a *API) countShareFetch(c *Call, got *share.Fetch) {
+func (a *API) countShareFetch(c *Call, fetched *share.Fetch) {
 	session := a.beginFlow(c.Conn, c.Header.ClientID, time.Now())
-	for i := range got.Parts {
-		p := &got.Parts[i]
-		if len(p.Acquired) == 0 {
+	for i := range fetched.Parts {
+		part := &fetched.Parts[i]
+		if len(part.Acquired) == 0 {
 			continue
 		}
 
 		var records int64
-		for _, acquired := range p.Acquired {
+		for _, acquired := range part.Acquired {
 			records += acquired.Last - acquired.First + 1
 		}
-		session.Counter(flow.ShareFetch, p.Topic).Add(records, int64(p.Records.Len()))
+		session.Counter(flow.ShareFetch, part.Topic).Add(records, int64(part.Records.Len()))
 	}
 }
 

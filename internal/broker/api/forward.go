@@ -17,31 +17,31 @@ const (
 	maxForwardBackoff = 100 * time.Millisecond
 )
 
-// forwardRequest forwards the request to the active controller and relays its response unchanged (KIP-590). begin is
+// forwardRequest forwards the request to the active controller and relays its response unchanged (KIP-590). headerAt is
 // the start of the response header in out. While there is no active controller, the request waits for one, up to
 // request.timeout.ms.
-func (a *API) forwardRequest(r *served, c *Call, frame []byte, begin int, out *server.Response) error {
+func (a *API) forwardRequest(row *served, c *Call, frame []byte, headerAt int, out *server.Response) error {
 	reply, err := a.sendEnvelope(c, frame)
 	switch {
 	case err == nil:
-		out.B = append(out.B[:begin], reply...)
-		resp, body := c.countEncoded(reply)
+		out.B = append(out.B[:headerAt], reply...)
+		resp, bodyAt := c.countEncoded(reply)
 		a.auditForwarded(c, resp)
 		if resp != nil && c.quotas.table != nil {
-			a.throttleForwarded(c, resp, out, begin+body)
+			a.throttleForwarded(c, resp, out, headerAt+bodyAt)
 		}
 		return nil
 	case errors.Is(err, errBecameActive):
-		return r.serve(a, c, &c.reader, out)
+		return row.serve(a, c, &c.reader, out)
 	case errors.Is(err, wire.UnsupportedVersion):
 		// The active controller now runs an earlier release. As with Kafka, the client reconnects and renegotiates
 		// versions.
-		return fmt.Errorf("the active controller does not support version %d of API key %d: %w", c.Version, r.key, err)
+		return fmt.Errorf("the active controller does not support version %d of API key %d: %w", c.Version, row.key, err)
 	}
 
 	// Only the handler knows the structure of an error response.
 	c.controllerErr = err
-	return r.serve(a, c, &c.reader, out)
+	return row.serve(a, c, &c.reader, out)
 }
 
 // errBecameActive means that this process has become the active controller.
@@ -104,26 +104,26 @@ func (a *API) forwardTimeout() time.Duration {
 
 // callController sends a request that this broker built for the call c to the active controller and decodes the response into resp. If
 // this node does not forward the request (see shouldForward), it calls serveLocally instead and does not touch resp.
-func (a *API) callController(c *Call, req wire.Request, version int16, resp wire.Message, here func() error) error {
+func (a *API) callController(c *Call, req wire.Request, version int16, resp wire.Message, serveLocally func() error) error {
 	if !a.shouldForward(c) {
-		return here()
+		return serveLocally()
 	}
 
 	version = min(version, a.controllerServes(req.APIKey(), version))
-	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, ClientID: c.Header.ClientID}
-	reply, err := a.sendEnvelope(c, req.Append(h.Append(nil), version))
+	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, ClientID: c.Header.ClientID}
+	reply, err := a.sendEnvelope(c, req.Append(header.Append(nil), version))
 	switch {
 	case errors.Is(err, errBecameActive):
-		return here()
+		return serveLocally()
 	case err != nil:
 		return err
 	}
 
-	var r wire.Reader
-	r.Reset(reply)
-	if _, err := wire.DecodeResponseHeader(&r, req.APIKey(), version); err != nil {
+	var reader wire.Reader
+	reader.Reset(reply)
+	if _, err := wire.DecodeResponseHeader(&reader, req.APIKey(), version); err != nil {
 		return err
 	}
-	resp.Decode(&r, version)
-	return r.Err()
+	resp.Decode(&reader, version)
+	return reader.Err()
 }

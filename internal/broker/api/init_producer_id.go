@@ -32,11 +32,11 @@ func (a *API) initProducerID(c *Call, req *wire.InitProducerIdRequest) *wire.Ini
 		resp.ErrorCode = wire.InvalidRequest
 	case req.TransactionalId != nil:
 		defer a.Transactions.Use(*req.TransactionalId, c.stateOwner())()
-		got, code := a.Transactions.InitProducerID(clientConn(c), *req.TransactionalId, req.TransactionTimeoutMs,
+		producer, code := a.Transactions.InitProducerID(clientConn(c), *req.TransactionalId, req.TransactionTimeoutMs,
 			txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch})
 		resp.ErrorCode = code
 		if code == wire.None {
-			resp.ProducerId, resp.ProducerEpoch = got.ID, got.Epoch
+			resp.ProducerId, resp.ProducerEpoch = producer.ID, producer.Epoch
 		}
 	default:
 		id, err := a.ProducerIDs.Next()

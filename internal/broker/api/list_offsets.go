@@ -45,30 +45,30 @@ func timestampServed(timestamp int64, version int16) bool {
 }
 
 func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
-	twice := duplicateOffsets(req)
+	duplicates := duplicateOffsets(req)
 	unconfirmed := a.confirmLeaderships(c, req)
 
 	var remote []offsetLookup
 	resp := &wire.ListOffsetsResponse{}
 	resp.SetDefaults()
 	for i := range req.Topics {
-		t := &req.Topics[i]
+		requested := &req.Topics[i]
 		topic := wire.ListOffsetsResponseListOffsetsTopicResponse{
-			Name:       t.Name,
-			Partitions: make([]wire.ListOffsetsResponseListOffsetsPartitionResponse, len(t.Partitions)),
+			Name:       requested.Name,
+			Partitions: make([]wire.ListOffsetsResponseListOffsetsPartitionResponse, len(requested.Partitions)),
 		}
-		for j := range t.Partitions {
-			q, result := &t.Partitions[j], &topic.Partitions[j]
+		for j := range requested.Partitions {
+			entry, result := &requested.Partitions[j], &topic.Partitions[j]
 			result.SetDefaults()
-			result.PartitionIndex = q.PartitionIndex
-			if twice[topicPartition{t.Name, q.PartitionIndex}] {
+			result.PartitionIndex = entry.PartitionIndex
+			if duplicates[topicPartition{requested.Name, entry.PartitionIndex}] {
 				result.ErrorCode = wire.InvalidRequest
-			} else if l := a.offsetLookup(c, req, t.Name, q, result); unconfirmed[l.p] {
+			} else if lookup := a.offsetLookup(c, req, requested.Name, entry, result); unconfirmed[lookup.p] {
 				result.ErrorCode = wire.NotLeaderOrFollower
-			} else if l.p != nil && l.p.NeedsStore(q.Timestamp) {
-				remote = append(remote, l)
-			} else if l.p != nil {
-				a.searchLocally(c, &l, q.Timestamp)
+			} else if lookup.p != nil && lookup.p.NeedsStore(entry.Timestamp) {
+				remote = append(remote, lookup)
+			} else if lookup.p != nil {
+				a.searchLocally(c, &lookup, entry.Timestamp)
 			}
 		}
 		resp.Topics = append(resp.Topics, topic)
@@ -94,8 +94,8 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 	unconfirmed = map[*replica.Partition]bool{}
 	for _, t := range req.Topics {
 		for _, q := range t.Partitions {
-			if p, err := a.Replicas.Find(c.Image, t.Name, q.PartitionIndex); err == nil && q.Timestamp != replica.EarliestTimestamp {
-				unconfirmed[p] = true
+			if part, err := a.Replicas.Find(c.Image, t.Name, q.PartitionIndex); err == nil && q.Timestamp != replica.EarliestTimestamp {
+				unconfirmed[part] = true
 			}
 		}
 	}
@@ -106,10 +106,10 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 	}
 	// The channel has room for every outcome, so that a callback does not block after the timeout.
 	outcomes, pending := make(chan outcome, len(unconfirmed)), 0
-	for p := range unconfirmed {
-		if epoch, leads := p.Leads(); leads && p.Confirmable() {
+	for part := range unconfirmed {
+		if epoch, leads := part.Leads(); leads && part.Confirmable() {
 			pending++
-			p.Confirm(epoch, func(err error) { outcomes <- outcome{p, err} })
+			part.Confirm(epoch, func(err error) { outcomes <- outcome{part, err} })
 		}
 	}
 
@@ -129,14 +129,14 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 const minSearches = 4
 
 // searchLocally looks up an offset in the local log. A search by timestamp decompresses a batch, so those take turns.
-func (a *API) searchLocally(c *Call, l *offsetLookup, timestamp int64) {
+func (a *API) searchLocally(c *Call, lookup *offsetLookup, timestamp int64) {
 	if timestamp >= 0 || timestamp == replica.MaxTimestamp {
 		_ = a.searches.Acquire(context.Background(), c.memory.Owner(), 1) // it fails only if the context ends
 		defer a.searches.Release(c.memory.Owner(), 1)
 	}
 
-	l.p.Log().AwaitDescriptors()
-	l.respond(l.p.OffsetFor(l.query))
+	lookup.p.Log().AwaitDescriptors()
+	lookup.respond(lookup.p.OffsetFor(lookup.query))
 }
 
 // offsetLookup is the lookup for one partition of a ListOffsets request.
@@ -175,8 +175,8 @@ func (a *API) lookUpRemote(c *Call, req *wire.ListOffsetsRequest, lookups []offs
 
 	begin := time.Now()
 	concurrently(len(lookups), func(i int) {
-		l := &lookups[i]
-		l.respond(l.p.OffsetForContext(ctx, l.query))
+		lookup := &lookups[i]
+		lookup.respond(lookup.p.OffsetForContext(ctx, lookup.query))
 	})
 	c.waited += time.Since(begin)
 }
@@ -215,9 +215,9 @@ const listOffsetsVersion = 11
 // offsetLookup validates the request for one partition. If it is invalid, offsetLookup sets the error in result and returns
 // no partition.
 func (a *API) offsetLookup(c *Call, req *wire.ListOffsetsRequest, topic string,
-	q *wire.ListOffsetsRequestListOffsetsPartition, result *wire.ListOffsetsResponseListOffsetsPartitionResponse) offsetLookup {
+	entry *wire.ListOffsetsRequestListOffsetsPartition, result *wire.ListOffsetsResponseListOffsetsPartitionResponse) offsetLookup {
 	switch {
-	case !timestampServed(q.Timestamp, c.Version):
+	case !timestampServed(entry.Timestamp, c.Version):
 		result.ErrorCode = wire.UnsupportedVersion
 		return offsetLookup{}
 	case req.IsolationLevel != readUncommitted && req.IsolationLevel != readCommitted:
@@ -225,11 +225,11 @@ func (a *API) offsetLookup(c *Call, req *wire.ListOffsetsRequest, topic string,
 		return offsetLookup{}
 	}
 
-	p, err := a.Replicas.Find(c.Image, topic, q.PartitionIndex)
+	p, err := a.Replicas.Find(c.Image, topic, entry.PartitionIndex)
 	result.ErrorCode = errorCode(err)
 	return offsetLookup{p: p, result: result, query: replica.OffsetQuery{
-		Timestamp:     q.Timestamp,
-		LeaderEpoch:   q.CurrentLeaderEpoch,
+		Timestamp:     entry.Timestamp,
+		LeaderEpoch:   entry.CurrentLeaderEpoch,
 		CommittedOnly: req.IsolationLevel == readCommitted,
 		ToLogEnd:      req.ReplicaId != consumerReplicaID,
 	}}

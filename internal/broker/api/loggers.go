@@ -77,10 +77,10 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 	rest := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}
 	brokers := make(map[string]int) // occurrences of each broker in the request
 	for i := range req.Resources {
-		if r := &req.Resources[i]; r.ResourceType == resourceBrokerLogger {
-			brokers[r.ResourceName]++
+		if resource := &req.Resources[i]; resource.ResourceType == resourceBrokerLogger {
+			brokers[resource.ResourceName]++
 		} else {
-			rest.Resources = append(rest.Resources, *r)
+			rest.Resources = append(rest.Resources, *resource)
 		}
 	}
 
@@ -92,8 +92,8 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 	resp := &wire.IncrementalAlterConfigsResponse{}
 	resp.SetDefaults()
 	for i := range req.Resources {
-		r := &req.Resources[i]
-		if r.ResourceType != resourceBrokerLogger {
+		resource := &req.Resources[i]
+		if resource.ResourceType != resourceBrokerLogger {
 			if len(others) == 0 {
 				return nil // the controller's response does not match the request
 			}
@@ -102,10 +102,10 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 		}
 
 		err := wire.Errorf(wire.InvalidRequest, "Each resource must appear at most once.")
-		if brokers[r.ResourceName] == 1 {
-			err = a.alterLoggers(r, req.ValidateOnly)
+		if brokers[resource.ResourceName] == 1 {
+			err = a.alterLoggers(resource, req.ValidateOnly)
 		}
-		row := alteredRow{ErrorMessage: noMessage(), ResourceType: r.ResourceType, ResourceName: r.ResourceName}
+		row := alteredRow{ErrorMessage: noMessage(), ResourceType: resource.ResourceType, ResourceName: resource.ResourceName}
 		if err != nil {
 			row.ErrorCode, row.ErrorMessage = errorCode(err), new(err.Error())
 		}
@@ -115,16 +115,16 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 }
 
 // alterLoggers atomically changes the levels of one broker's loggers (Kafka's RuntimeLoggerManager).
-func (a *API) alterLoggers(r *alteredResource, validateOnly bool) error {
-	if err := a.checkLoggers(r); err != nil {
+func (a *API) alterLoggers(resource *alteredResource, validateOnly bool) error {
+	if err := a.checkLoggers(resource); err != nil {
 		return err
 	}
 	if validateOnly {
 		return nil
 	}
 
-	for i := range r.Configs {
-		op := &r.Configs[i]
+	for i := range resource.Configs {
+		op := &resource.Configs[i]
 		if op.ConfigOperation == opSet {
 			a.Loggers.Set(op.Name, *op.Value)
 			a.log.Warn("Updated the log level of " + op.Name + " to " + *op.Value)
@@ -145,11 +145,11 @@ const (
 )
 
 // checkLoggers validates all changes to one broker's loggers.
-func (a *API) checkLoggers(r *alteredResource) error {
-	seen := make(map[string]bool, len(r.Configs))
+func (a *API) checkLoggers(resource *alteredResource) error {
+	seen := make(map[string]bool, len(resource.Configs))
 	var null []string
-	for i := range r.Configs {
-		op := &r.Configs[i]
+	for i := range resource.Configs {
+		op := &resource.Configs[i]
 		if seen[op.Name] {
 			return wire.Errorf(wire.InvalidRequest, "Error due to duplicate config keys")
 		}
@@ -162,17 +162,17 @@ func (a *API) checkLoggers(r *alteredResource) error {
 		return wire.Errorf(wire.InvalidRequest, "Null value not supported for : %s", strings.Join(null, ", "))
 	}
 
-	id, err := strconv.ParseInt(r.ResourceName, 10, 32)
+	id, err := strconv.ParseInt(resource.ResourceName, 10, 32)
 	switch {
 	case err != nil:
-		return wire.Errorf(wire.InvalidRequest, "Node id must be an integer, but it is: %s", r.ResourceName)
+		return wire.Errorf(wire.InvalidRequest, "Node id must be an integer, but it is: %s", resource.ResourceName)
 	case int32(id) != a.BrokerID:
 		return wire.Errorf(wire.InvalidRequest, "Unexpected node id. Expected %d, but received %d", a.BrokerID, id)
 	}
 
 	levels := a.loggerLevels()
-	for i := range r.Configs {
-		if err := checkLogger(levels, &r.Configs[i]); err != nil {
+	for i := range resource.Configs {
+		if err := checkLogger(levels, &resource.Configs[i]); err != nil {
 			return err
 		}
 	}

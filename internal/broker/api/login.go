@@ -76,10 +76,10 @@ func loginOf(c *server.Conn) *login {
 
 // Admit handles a frame on an unauthenticated connection. If done is true, the frame was a token without a header and
 // its response is in out. Otherwise the frame is an ApiVersions or SASL request, which the caller may process.
-func (s *Logins) Admit(c *server.Conn, frame []byte, out *server.Response) (done bool, err error) {
-	l := loginOf(c)
-	if l.rawTokens {
-		reply, err := s.step(c, l, frame)
+func (s *Logins) Admit(conn *server.Conn, frame []byte, out *server.Response) (done bool, err error) {
+	state := loginOf(conn)
+	if state.rawTokens {
+		reply, err := s.step(conn, state, frame)
 		if err != nil {
 			return true, err // without a header the response cannot contain an error
 		}
@@ -90,8 +90,8 @@ func (s *Logins) Admit(c *server.Conn, frame []byte, out *server.Response) (done
 	switch key := int16(binary.BigEndian.Uint16(frame)); { // a frame begins with its API key
 	case key == wire.APIKeySaslHandshake, key == wire.APIKeySaslAuthenticate:
 		return false, nil
-	case key == wire.APIKeyApiVersions && !l.versions && l.mechanism == "":
-		l.versions = true
+	case key == wire.APIKeyApiVersions && !state.versions && state.mechanism == "":
+		state.versions = true
 		return false, nil
 	default:
 		return false, fmt.Errorf("%w: API key %d", server.ErrSASLRequired, key)
@@ -100,76 +100,76 @@ func (s *Logins) Admit(c *server.Conn, frame []byte, out *server.Response) (done
 
 // Serve handles requests on an unauthenticated connection, for listeners that run before the API exists. Any request
 // that is not part of authentication closes the connection.
-func (s *Logins) Serve(c *server.Conn, frame []byte, out *server.Response) error {
-	if done, err := s.Admit(c, frame, out); done || err != nil {
+func (s *Logins) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
+	if done, err := s.Admit(conn, frame, out); done || err != nil {
 		return err
 	}
 
-	r := wire.NewReader(frame)
-	h, err := wire.DecodeRequestHeader(r)
+	reader := wire.NewReader(frame)
+	header, err := wire.DecodeRequestHeader(reader)
 	if err != nil {
 		return err
 	}
 
-	out.B = wire.AppendResponseHeader(out.B, h.APIKey, h.APIVersion, h.CorrelationID)
-	switch h.APIKey {
+	out.B = wire.AppendResponseHeader(out.B, header.APIKey, header.APIVersion, header.CorrelationID)
+	switch header.APIKey {
 	case wire.APIKeySaslHandshake:
-		return s.handshake(c, r, h.APIVersion, out)
+		return s.handshake(conn, reader, header.APIVersion, out)
 	case wire.APIKeySaslAuthenticate:
-		return s.authenticate(c, r, h.APIVersion, out)
+		return s.authenticate(conn, reader, header.APIVersion, out)
 	}
 	return server.ErrSASLRequired
 }
 
 // handshake handles SaslHandshake.
-func (s *Logins) handshake(c *server.Conn, r *wire.Reader, version int16, out *server.Response) error {
+func (s *Logins) handshake(conn *server.Conn, body *wire.Reader, version int16, out *server.Response) error {
 	var req wire.SaslHandshakeRequest
-	req.Decode(r, version)
-	if r.Err() != nil {
-		return r.Err()
+	req.Decode(body, version)
+	if body.Err() != nil {
+		return body.Err()
 	}
 
-	resp, keepOpen := s.begin(c, &req, version)
+	resp, keepOpen := s.begin(conn, &req, version)
 	out.B = resp.Append(out.B, version)
 	out.CloseAfter = !keepOpen
 	return nil
 }
 
 // authenticate handles SaslAuthenticate.
-func (s *Logins) authenticate(c *server.Conn, r *wire.Reader, version int16, out *server.Response) error {
+func (s *Logins) authenticate(conn *server.Conn, body *wire.Reader, version int16, out *server.Response) error {
 	var req wire.SaslAuthenticateRequest
-	req.Decode(r, version)
-	if r.Err() != nil {
-		return r.Err()
+	req.Decode(body, version)
+	if body.Err() != nil {
+		return body.Err()
 	}
 
-	resp, keepOpen := s.next(c, &req)
+	resp, keepOpen := s.next(conn, &req)
 	out.B = resp.Append(out.B, version)
 	out.CloseAfter = !keepOpen
 	return nil
 }
 
 // begin starts a SASL exchange. keepOpen is false if the connection must be closed.
-func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version int16) (resp *wire.SaslHandshakeResponse, keepOpen bool) {
+func (s *Logins) begin(conn *server.Conn, req *wire.SaslHandshakeRequest, version int16) (resp *wire.SaslHandshakeResponse, keepOpen bool) {
 	resp = &wire.SaslHandshakeResponse{Mechanisms: []string{}}
-	sasl := s.Of(c.Listener())
-	l := loginOf(c)
+	sasl := s.Of(conn.Listener())
+	state := loginOf(conn)
 
 	if sasl == nil {
-		s.record(c, wire.IllegalSaslState, "", "The client uses SASL, but listener "+c.Listener()+" does not.")
+		s.record(conn, wire.IllegalSaslState, "", "The client uses SASL, but listener "+conn.Listener()+" does not.")
 	}
-	if sasl == nil || (c.Open() && !l.expires) { // or the session cannot be renewed
+	if sasl == nil || (conn.Open() && !state.expires) { // or the session cannot be renewed
 		// On a listener without SASL the client is already considered authenticated. As in Kafka, the connection stays
 		// open.
 		resp.ErrorCode = wire.IllegalSaslState
 		return resp, true
 	}
-	if l.mechanism != "" { // an exchange is already in progress
+	if state.mechanism != "" { // an exchange is already in progress
 		resp.ErrorCode = wire.IllegalSaslState
 		return resp, false
 	}
 
-	if c.Attached() { // the console may be reachable from hosts that cannot reach this listener
+	if conn.Attached() { // the console may be reachable from hosts that cannot reach this listener
 		sasl = sasl.WithoutNodeCredential()
 	}
 	resp.Mechanisms = sasl.Mechanisms
@@ -177,58 +177,59 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 		if m != req.Mechanism {
 			continue
 		}
-		l.mechanism, l.rawTokens = m, version == 0
-		l.exchange = sasl.Begin(m, s.find(m), s.unknownUsers(m))
-		l.exchange.AcceptDelegationTokens(s.findToken(c, m))
-		if l.rawTokens {
-			c.AcceptRawTokens(true)
+		state.mechanism, state.rawTokens = m, version == 0
+		state.exchange = sasl.Begin(m, s.find(m), s.unknownUsers(m))
+		state.exchange.AcceptDelegationTokens(s.findToken(conn, m))
+		if state.rawTokens {
+			conn.AcceptRawTokens(true)
 		}
 		return resp, true
 	}
 
-	asked := "an unknown mechanism" // its name may be a misplaced password
+	requested := "an unknown mechanism" // its name may be a misplaced password
 	if slices.Contains([]string{auth.Plain, auth.ScramSHA256, auth.ScramSHA512, auth.OAuthBearer, "GSSAPI"}, req.Mechanism) {
-		asked = req.Mechanism
+		requested = req.Mechanism
 	}
 	resp.ErrorCode = wire.UnsupportedSaslMechanism
-	s.record(c, resp.ErrorCode, "", fmt.Sprintf("The client uses %s, but the listener offers %s.", asked, strings.Join(sasl.Mechanisms, ", ")))
+	s.record(conn, resp.ErrorCode, "",
+		fmt.Sprintf("The client uses %s, but the listener offers %s.", requested, strings.Join(sasl.Mechanisms, ", ")))
 	return resp, false
 }
 
 // next performs the next step of a SASL exchange. keepOpen is false if the connection must be closed.
-func (s *Logins) next(c *server.Conn, req *wire.SaslAuthenticateRequest) (resp *wire.SaslAuthenticateResponse, keepOpen bool) {
+func (s *Logins) next(conn *server.Conn, req *wire.SaslAuthenticateRequest) (resp *wire.SaslAuthenticateResponse, keepOpen bool) {
 	resp = &wire.SaslAuthenticateResponse{AuthBytes: []byte{}}
-	l := loginOf(c)
-	if l.mechanism == "" {
+	state := loginOf(conn)
+	if state.mechanism == "" {
 		message := "SaslAuthenticate request received after successful authentication"
-		if !c.Open() {
+		if !conn.Open() {
 			message = "SaslAuthenticate request received before SaslHandshake"
 		}
 		resp.ErrorCode, resp.ErrorMessage = wire.IllegalSaslState, &message
-		return resp, c.Open()
+		return resp, conn.Open()
 	}
 
-	reply, err := s.step(c, l, req.AuthBytes)
+	reply, err := s.step(conn, state, req.AuthBytes)
 	if err != nil {
 		resp.ErrorCode, resp.ErrorMessage = wire.SaslAuthenticationFailed, new(err.Error())
 		return resp, false
 	}
 	resp.AuthBytes = reply
-	if l.expires && l.mechanism == "" { // the exchange is complete, and has begun a session that expires
-		resp.SessionLifetimeMs = c.SessionEndMs() - c.NowMs()
+	if state.expires && state.mechanism == "" { // the exchange is complete, and has begun a session that expires
+		resp.SessionLifetimeMs = conn.SessionEndMs() - conn.NowMs()
 	}
 	return resp, true
 }
 
 // step processes a token. The response to a failed authentication is delayed.
-func (s *Logins) step(c *server.Conn, l *login, token []byte) ([]byte, error) {
-	if l.rejected != nil {
-		return nil, l.rejected
+func (s *Logins) step(conn *server.Conn, state *login, token []byte) ([]byte, error) {
+	if state.rejected != nil {
+		return nil, state.rejected
 	}
 
-	reply, user, err := l.exchange.Step(token)
+	reply, user, err := state.exchange.Step(token)
 	if err == nil && user != "" { // a user is returned only by the last step
-		reply, err = s.admitted(c, l, user, reply)
+		reply, err = s.admitted(conn, state, user, reply)
 	}
 	if err == nil {
 		return reply, nil
@@ -236,34 +237,35 @@ func (s *Logins) step(c *server.Conn, l *login, token []byte) ([]byte, error) {
 
 	var rejected *auth.LoginError
 	errors.As(err, &rejected) // other errors leave it nil
-	s.fail(c, err, rejected)
+	s.fail(conn, err, rejected)
 	// Some mechanisms send a response first. The error then goes to the client's next message.
 	if rejected != nil && rejected.Response != nil {
-		l.rejected = err
+		state.rejected = err
 		return rejected.Response, nil
 	}
 	return nil, err
 }
 
 // fail logs a failed authentication and delays the response.
-func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
-	from := c.RemoteAddr().Addr().Unmap()
+func (s *Logins) fail(conn *server.Conn, err error, rejected *auth.LoginError) {
+	from := conn.RemoteAddr().Addr().Unmap()
 	if s.Metrics != nil {
 		s.Metrics.AuthenticationFailures.Inc()
 	}
 
 	if s.Log != nil {
-		details := []any{"listener", c.Listener(), "from", from, slog.Group(logging.AuditKey, "verdict", "Refused", "host", hostText(from))}
+		details := []any{"listener", conn.Listener(), "from", from, slog.Group(logging.AuditKey, "verdict", "Refused", "host", hostText(from))}
 		if rejected != nil && rejected.Reason != nil {
 			details = append(details, "err", rejected.Reason)
 		}
 		s.Log.Info("Failed authentication: "+err.Error(), details...)
 	}
 
-	l := loginOf(c)
-	s.recordFailure(c, l)
-	logging.AuditRejectedLogin(s.Events, logging.Client{Host: hostText(from), Listener: c.Listener()}, l.mechanism, l.exchange.ClaimedUser())
-	sched.SleepUnless(c.Stopping(), s.failures.next(from, s.FailureDelay, c.NowMs()))
+	state := loginOf(conn)
+	s.recordFailure(conn, state)
+	logging.AuditRejectedLogin(s.Events, logging.Client{Host: hostText(from), Listener: conn.Listener()},
+		state.mechanism, state.exchange.ClaimedUser())
+	sched.SleepUnless(conn.Stopping(), s.failures.next(from, s.FailureDelay, conn.NowMs()))
 }
 
 // Errors of re-authentication (KIP-368).
@@ -275,41 +277,41 @@ var (
 
 // admitted completes a successful authentication. The session expires with the client's credential or after
 // connections.max.reauth.ms, whichever comes first.
-func (s *Logins) admitted(c *server.Conn, l *login, user string, reply []byte) ([]byte, error) {
-	principal, until, err := s.identify(c, l, user)
+func (s *Logins) admitted(conn *server.Conn, state *login, user string, reply []byte) ([]byte, error) {
+	principal, untilMs, err := s.identify(conn, state, user)
 	if err != nil {
 		return nil, err
 	}
 
-	again := l.lastMechanism != ""
-	if again {
+	reauthenticated := state.lastMechanism != ""
+	if reauthenticated {
 		switch {
-		case !principal.Is(c.Principal()):
+		case !principal.Is(conn.Principal()):
 			return nil, errOtherPrincipal
-		case l.mechanism != l.lastMechanism:
+		case state.mechanism != state.lastMechanism:
 			return nil, errOtherMechanism
-		case c.NowMs()-l.doneMs < minReauthInterval.Milliseconds():
+		case conn.NowMs()-state.doneMs < minReauthInterval.Milliseconds():
 			return nil, errReauthTooSoon
 		}
 	}
 
-	if l.rawTokens {
-		c.AcceptRawTokens(false)
+	if state.rawTokens {
+		conn.AcceptRawTokens(false)
 	}
 	// A value of 0 means no limit, for both the session's maximum life and the credential's expiry.
-	if life := s.Of(c.Listener()).LifeMs[l.mechanism]; life > 0 && (until == 0 || c.NowMs()+life < until) {
-		until = c.NowMs() + life
+	if lifeMs := s.Of(conn.Listener()).LifeMs[state.mechanism]; lifeMs > 0 && (untilMs == 0 || conn.NowMs()+lifeMs < untilMs) {
+		untilMs = conn.NowMs() + lifeMs
 	}
-	if l.mechanism == auth.OAuthBearer && !principal.Groups.Reported() {
-		s.warnOfIgnoredGroups(c.Listener())
+	if state.mechanism == auth.OAuthBearer && !principal.Groups.Reported() {
+		s.warnOfIgnoredGroups(conn.Listener())
 	}
 
-	s.logLogin(principal, c.RemoteAddr().Addr(), c.Listener(), l.mechanism, again)
+	s.logLogin(principal, conn.RemoteAddr().Addr(), conn.Listener(), state.mechanism, reauthenticated)
 	// The exchange is over, so only what a re-authentication needs is kept.
-	*l = login{versions: true, lastMechanism: l.mechanism, doneMs: c.NowMs(), expires: until != 0}
-	c.LoggedIn(principal, until)
+	*state = login{versions: true, lastMechanism: state.mechanism, doneMs: conn.NowMs(), expires: untilMs != 0}
+	conn.LoggedIn(principal, untilMs)
 	if s.Metrics != nil {
-		s.Metrics.LoggedIn(again)
+		s.Metrics.LoggedIn(reauthenticated)
 	}
 	return reply, nil
 }
@@ -339,10 +341,10 @@ func (s *Logins) unknownUsers(mechanism string) auth.UnknownUsers {
 
 	image := s.Image()
 	fake := auth.UnknownUsers{Secret: []byte(processSecret())}
-	for b := range image.Brokers() {
-		id := b.IncarnationID // metadata versions before 3.7 have no directories
-		if len(b.LogDirs) > 0 {
-			id = slices.MinFunc(b.LogDirs, func(x, y wire.UUID) int { return bytes.Compare(x[:], y[:]) })
+	for broker := range image.Brokers() {
+		id := broker.IncarnationID // metadata versions before 3.7 have no directories
+		if len(broker.LogDirs) > 0 {
+			id = slices.MinFunc(broker.LogDirs, func(x, y wire.UUID) int { return bytes.Compare(x[:], y[:]) })
 		}
 		fake.Secret = id[:]
 		break
@@ -351,9 +353,9 @@ func (s *Logins) unknownUsers(mechanism string) auth.UnknownUsers {
 	// Fake credentials imitate the iterations and salts of real ones, so that they do not reveal that a user is unknown.
 	const sampleSize = 100
 	var sample []auth.ScramCredential
-	for c := range image.ScramCredentials() {
-		if c.Mechanism == number {
-			sample = append(sample, auth.ScramCredential{Salt: c.Salt, Iterations: int(c.Iterations)})
+	for credential := range image.ScramCredentials() {
+		if credential.Mechanism == number {
+			sample = append(sample, auth.ScramCredential{Salt: credential.Salt, Iterations: int(credential.Iterations)})
 		}
 		if len(sample) == sampleSize {
 			break
@@ -361,9 +363,9 @@ func (s *Logins) unknownUsers(mechanism string) auth.UnknownUsers {
 	}
 
 	slices.SortStableFunc(sample, func(x, y auth.ScramCredential) int { return cmp.Or(x.Iterations-y.Iterations, len(x.Salt)-len(y.Salt)) })
-	for _, c := range sample {
-		fake.Iterations = append(fake.Iterations, c.Iterations)
-		fake.Salts = append(fake.Salts, c.Salt)
+	for _, credential := range sample {
+		fake.Iterations = append(fake.Iterations, credential.Iterations)
+		fake.Salts = append(fake.Salts, credential.Salt)
 	}
 	return fake
 }

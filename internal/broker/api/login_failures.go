@@ -26,8 +26,8 @@ const (
 )
 
 // next records a failure and returns its delay.
-func (f *failures) next(from netip.Addr, first time.Duration, nowMs int64) time.Duration {
-	if first <= 0 {
+func (f *failures) next(from netip.Addr, initialDelay time.Duration, nowMs int64) time.Duration {
+	if initialDelay <= 0 {
 		return 0
 	}
 
@@ -35,9 +35,9 @@ func (f *failures) next(from netip.Addr, first time.Duration, nowMs int64) time.
 	defer f.mu.Unlock()
 	prefix := network(from)
 	last, known := f.last[prefix]
-	delay := first
+	delay := initialDelay
 	if known && nowMs-last.atMs < failureExpiry.Milliseconds() {
-		delay = max(first, min(2*last.delay, maxFailureDelay))
+		delay = max(initialDelay, min(2*last.delay, maxFailureDelay))
 	}
 
 	if !known && len(f.last) >= maxFailures {

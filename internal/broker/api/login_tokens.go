@@ -32,23 +32,23 @@ func (s *Logins) findToken(c *server.Conn, mechanism string) auth.ScramLookup {
 }
 
 // identify returns the principal of a completed exchange, and the time at which its credential expires or 0.
-func (s *Logins) identify(c *server.Conn, l *login, user string) (principal auth.Principal, untilMs int64, err error) {
-	if !l.exchange.UsesDelegationToken() {
-		return auth.Principal{Type: auth.UserType, Name: user, Groups: l.exchange.Groups()}, l.exchange.UntilMs(), nil
+func (s *Logins) identify(conn *server.Conn, state *login, user string) (principal auth.Principal, untilMs int64, err error) {
+	if !state.exchange.UsesDelegationToken() {
+		return auth.Principal{Type: auth.UserType, Name: user, Groups: state.exchange.Groups()}, state.exchange.UntilMs(), nil
 	}
 
 	// The token may have been revoked since the exchange began.
-	t := s.validToken(user, c.NowMs())
-	if t == nil {
-		return principal, 0, auth.InvalidCredentials(l.mechanism)
+	token := s.validToken(user, conn.NowMs())
+	if token == nil {
+		return principal, 0, auth.InvalidCredentials(state.mechanism)
 	}
-	if principal, err = auth.ParsePrincipal(t.Owner); err != nil || auth.IsGroupOrRole(t.Owner) {
+	if principal, err = auth.ParsePrincipal(token.Owner); err != nil || auth.IsGroupOrRole(token.Owner) {
 		return principal, 0, errors.New("the delegation token has an invalid owner")
 	}
-	if mayEscapeGroupDeny(s.Image(), principal, t.Requester) {
+	if mayEscapeGroupDeny(s.Image(), principal, token.Requester) {
 		return principal, 0, errOwnerGroupsUnknown
 	}
 
 	principal.Token = true
-	return principal, min(t.ExpiryTimeMs, t.MaxTimeMs), nil
+	return principal, min(token.ExpiryTimeMs, token.MaxTimeMs), nil
 }

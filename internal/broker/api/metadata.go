@@ -35,8 +35,8 @@ func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataRespons
 		resp.ClusterAuthorizedOperations = allOperations(clusterOperations)
 	}
 
-	all := req.Topics == nil || (c.Version == 0 && len(req.Topics) == 0)
-	if all {
+	wantsAll := req.Topics == nil || (c.Version == 0 && len(req.Topics) == 0)
+	if wantsAll {
 		resp.Topics = make([]wire.MetadataResponseTopic, 0, c.Image.TopicCount())
 		for t := range c.Image.Topics() {
 			resp.Topics = append(resp.Topics, a.metadataTopic(c, t, req))
@@ -50,36 +50,36 @@ func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataRespons
 // metadataNamed returns the topics that were requested by name or ID, and creates missing ones
 // if that is allowed.
 func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataResponseTopic {
-	out := make([]wire.MetadataResponseTopic, 0, len(req.Topics))
-	var missing []int // indexes in out
+	rows := make([]wire.MetadataResponseTopic, 0, len(req.Topics))
+	var missing []int // indexes in rows
 	seen := make(map[metadataTopicKey]struct{}, len(req.Topics))
 	for i := range req.Topics {
-		q := &req.Topics[i]
-		key := metadataTopicKey{name: stringOrEmpty(q.Name), id: q.TopicId, null: q.Name == nil}
+		requested := &req.Topics[i]
+		key := metadataTopicKey{name: stringOrEmpty(requested.Name), id: requested.TopicId, null: requested.Name == nil}
 		if _, dup := seen[key]; dup {
 			continue
 		}
 		seen[key] = struct{}{}
 
-		t, code := a.findMetadataTopic(c, key)
-		if t != nil {
-			out = append(out, a.metadataTopic(c, t, req))
+		topic, code := a.findMetadataTopic(c, key)
+		if topic != nil {
+			rows = append(rows, a.metadataTopic(c, topic, req))
 			continue
 		}
 
-		row := noMetadataTopic(q.Name, q.TopicId, code)
+		row := noMetadataTopic(requested.Name, requested.TopicId, code)
 		row.IsInternal = metadata.InternalTopic(key.name)
 		if code == wire.UnknownTopicOrPartition {
-			missing = append(missing, len(out))
+			missing = append(missing, len(rows))
 		}
-		out = append(out, row)
+		rows = append(rows, row)
 	}
 
 	// Before v4 the field is absent and its default is true.
 	if len(missing) > 0 && req.AllowAutoTopicCreation && a.Config().Static.Bool("auto.create.topics.enable") {
-		a.autoCreate(c, req, out, missing)
+		a.autoCreate(c, req, rows, missing)
 	}
-	return out
+	return rows
 }
 
 type metadataTopicKey struct {
@@ -138,25 +138,25 @@ func (a *API) listsFenced(c *Call, b *metadata.Broker) bool {
 }
 
 // metadataTopic describes a topic that exists. Its partitions are stored in the call's buffer.
-func (a *API) metadataTopic(c *Call, t *metadata.Topic, req *wire.MetadataRequest) wire.MetadataResponseTopic {
-	name := t.Name
+func (a *API) metadataTopic(c *Call, topic *metadata.Topic, req *wire.MetadataRequest) wire.MetadataResponseTopic {
+	name := topic.Name
 	row := wire.MetadataResponseTopic{
-		Name: &name, TopicId: t.ID, IsInternal: metadata.InternalTopic(t.Name),
+		Name: &name, TopicId: topic.ID, IsInternal: metadata.InternalTopic(topic.Name),
 		TopicAuthorizedOperations: noOperations,
 	}
 	if req.IncludeTopicAuthorizedOperations {
 		row.TopicAuthorizedOperations = allOperations(topicOperations)
 	}
 
-	row.Partitions = c.partitionRows(t.PartitionCount())
+	row.Partitions = c.partitionRows(topic.PartitionCount())
 	view := brokerView{call: c}
 	for i := range row.Partitions {
-		p := t.Partition(int32(i))
+		partition := topic.Partition(int32(i))
 		row.Partitions[i] = wire.MetadataResponsePartition{
-			PartitionIndex: int32(i), LeaderId: p.Leader, LeaderEpoch: p.LeaderEpoch,
-			ReplicaNodes: p.Replicas, IsrNodes: p.ISR, OfflineReplicas: view.offlineReplicas(p),
+			PartitionIndex: int32(i), LeaderId: partition.Leader, LeaderEpoch: partition.LeaderEpoch,
+			ReplicaNodes: partition.Replicas, IsrNodes: partition.ISR, OfflineReplicas: view.offlineReplicas(partition),
 		}
-		code := view.leaderError(p)
+		code := view.leaderError(partition)
 		if code != wire.None {
 			row.Partitions[i].ErrorCode, row.Partitions[i].LeaderId = code, -1 // no leader
 		}

@@ -38,21 +38,21 @@ const (
 
 // repeatedMetadata wraps the Metadata handler with the response cache.
 func repeatedMetadata(serve handler) handler {
-	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
+	return func(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 		if l := a.limit(c, quota.Request); l.Applies() {
-			return serve(a, c, r, out) // the response has its own throttle time
+			return serve(a, c, body, out) // the response has its own throttle time
 		}
 
-		unread := *r
-		request, kept := unread.Rest(), a.metadataRepeats.last.Load()
-		if kept != nil && kept.matches(c, request) {
-			c.row.countErrors(&kept.errors)
-			out.B = append(out.B, kept.response...)
+		unread := *body
+		request, cached := unread.Rest(), a.metadataRepeats.last.Load()
+		if cached != nil && cached.matches(c, request) {
+			c.row.countErrors(&cached.errors)
+			out.B = append(out.B, cached.response...)
 			return nil
 		}
 
 		begin, image := len(out.B), c.Image
-		if err := serve(a, c, r, out); err != nil {
+		if err := serve(a, c, body, out); err != nil {
 			return err
 		}
 

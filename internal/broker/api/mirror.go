@@ -34,7 +34,7 @@ var errNoMirrors = wire.Errorf(wire.InvalidRequest, "Only brokers serve the oper
 
 // changeMirror adapts a change. Its context ends if the client disconnects, so that an interrupted command does not take effect later.
 func changeMirror[A any](change func(Mirrors, context.Context, A) (adminapi.MirrorResult, error)) adminFunc[A, adminapi.MirrorResult] {
-	return func(a *API, c *Call, q A) (adminapi.MirrorResult, error) {
+	return func(a *API, c *Call, arguments A) (adminapi.MirrorResult, error) {
 		if a.Mirrors == nil {
 			return adminapi.MirrorResult{}, errNoMirrors
 		}
@@ -45,20 +45,20 @@ func changeMirror[A any](change func(Mirrors, context.Context, A) (adminapi.Mirr
 		stop := c.Conn.WatchPeer(cancel)
 		defer stop()
 
-		r, err := change(a.Mirrors, ctx, q)
+		result, err := change(a.Mirrors, ctx, arguments)
 
 		// The client sees only the names that it may describe. A plan that would omit topics is rejected instead.
-		v := mirrorViewer{a, c}
-		r.Topics, r.Stopped = v.names(auth.Topic, r.Topics), v.topics(r.Stopped)
-		r.Obstacles, r.Warnings = v.masked(r.Obstacles), v.masked(r.Warnings)
-		r.Offsets = slices.DeleteFunc(r.Offsets, func(o adminapi.MirrorOffset) bool { return v.hides(auth.Topic, o.Topic) })
-		for i, t := range r.Plan {
-			r.Plan[i].Groups = v.names(auth.Group, t.Groups)
+		viewer := mirrorViewer{a, c}
+		result.Topics, result.Stopped = viewer.names(auth.Topic, result.Topics), viewer.topics(result.Stopped)
+		result.Obstacles, result.Warnings = viewer.masked(result.Obstacles), viewer.masked(result.Warnings)
+		result.Offsets = slices.DeleteFunc(result.Offsets, func(o adminapi.MirrorOffset) bool { return viewer.hides(auth.Topic, o.Topic) })
+		for i, t := range result.Plan {
+			result.Plan[i].Groups = viewer.names(auth.Group, t.Groups)
 		}
-		if slices.ContainsFunc(r.Plan, func(t adminapi.PlannedTopic) bool { return v.hides(auth.Topic, t.Topic) }) {
+		if slices.ContainsFunc(result.Plan, func(t adminapi.PlannedTopic) bool { return viewer.hides(auth.Topic, t.Topic) }) {
 			return adminapi.MirrorResult{}, wire.Errorf(wire.TopicAuthorizationFailed, "You may not describe all selected topics. Narrow --topics.")
 		}
-		return r, err
+		return result, err
 	}
 }
 
@@ -86,13 +86,14 @@ func (a *API) exposure(c *Call) (reasons []string) {
 	const maxListed = 20
 	var grants []string
 	for acl := range c.Image.ACLs() {
-		e := acl.Entry()
-		reads := e.ResourceType == auth.Topic && e.Permission == auth.Allow && (e.Operation == auth.Read || e.Operation == auth.All)
+		entry := acl.Entry()
+		reads := entry.ResourceType == auth.Topic && entry.Permission == auth.Allow &&
+			(entry.Operation == auth.Read || entry.Operation == auth.All)
 		switch {
-		case reads && e.PatternType == auth.Prefixed:
-			grants = append(grants, fmt.Sprintf("an ACL lets %s read the copies whose names start with %s", e.Principal, e.ResourceName))
-		case reads && e.ResourceName == auth.Wildcard:
-			grants = append(grants, fmt.Sprintf("an ACL lets %s read all copies", e.Principal))
+		case reads && entry.PatternType == auth.Prefixed:
+			grants = append(grants, fmt.Sprintf("an ACL lets %s read the copies whose names start with %s", entry.Principal, entry.ResourceName))
+		case reads && entry.ResourceName == auth.Wildcard:
+			grants = append(grants, fmt.Sprintf("an ACL lets %s read all copies", entry.Principal))
 		}
 	}
 
@@ -105,28 +106,28 @@ func (a *API) exposure(c *Call) (reasons []string) {
 }
 
 // mirrorStatus implements adminapi.MirrorStatusOperation.
-func (a *API) mirrorStatus(c *Call, q adminapi.MirrorQuery) (adminapi.MirrorStatus, error) {
+func (a *API) mirrorStatus(c *Call, query adminapi.MirrorQuery) (adminapi.MirrorStatus, error) {
 	if a.Mirrors == nil {
 		return adminapi.MirrorStatus{}, errNoMirrors
 	}
 
-	status, err := a.Mirrors.Status(q)
-	v := mirrorViewer{a, c}
-	status.Unselected.Topics = v.names(auth.Topic, status.Unselected.Topics)
-	status.Unselected.Groups = v.names(auth.Group, status.Unselected.Groups)
-	status.Detached = v.topics(status.Detached)
+	status, err := a.Mirrors.Status(query)
+	viewer := mirrorViewer{a, c}
+	status.Unselected.Topics = viewer.names(auth.Topic, status.Unselected.Topics)
+	status.Unselected.Groups = viewer.names(auth.Group, status.Unselected.Groups)
+	status.Detached = viewer.topics(status.Detached)
 
 	for i := range status.Mirrors {
-		m := &status.Mirrors[i]
-		m.Topics = v.topics(m.Topics)
-		m.Groups = v.names(auth.Group, m.Groups)
-		m.OffsetObstacles = v.masked(m.OffsetObstacles)
-		m.SkippedGroups = v.issues(m.SkippedGroups)
-		m.Conflicts, m.Warnings = v.issues(m.Conflicts), v.masked(m.Warnings)
+		mirror := &status.Mirrors[i]
+		mirror.Topics = viewer.topics(mirror.Topics)
+		mirror.Groups = viewer.names(auth.Group, mirror.Groups)
+		mirror.OffsetObstacles = viewer.masked(mirror.OffsetObstacles)
+		mirror.SkippedGroups = viewer.issues(mirror.SkippedGroups)
+		mirror.Conflicts, mirror.Warnings = viewer.issues(mirror.Conflicts), viewer.masked(mirror.Warnings)
 
-		if s := &m.Settings; !a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) { // filters contain names too
-			s.Topics, s.ExcludeTopics = v.filters(auth.Topic, s.Topics), v.filters(auth.Topic, s.ExcludeTopics)
-			s.Groups, s.ExcludeGroups = v.filters(auth.Group, s.Groups), v.filters(auth.Group, s.ExcludeGroups)
+		if s := &mirror.Settings; !a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) { // filters contain names too
+			s.Topics, s.ExcludeTopics = viewer.filters(auth.Topic, s.Topics), viewer.filters(auth.Topic, s.ExcludeTopics)
+			s.Groups, s.ExcludeGroups = viewer.filters(auth.Group, s.Groups), viewer.filters(auth.Group, s.ExcludeGroups)
 		}
 	}
 	return status, err
@@ -195,18 +196,18 @@ func (v mirrorViewer) topics(topics []adminapi.MirrorTopic) []adminapi.MirrorTop
 
 // auditMirror returns the outcome of a change of a mirror that had no error, and whether it was only a dry run.
 func auditMirror(req *wire.AdminRequest, resp *wire.DocumentResponse) (outcome logging.Outcome, dryRun bool) {
-	var q adminapi.MirrorChange
-	var r adminapi.MirrorResult
-	_ = json.Unmarshal(req.Arguments, &q) // the operation has decoded DryRun in the same way
-	_ = json.Unmarshal(resp.Body, &r)
+	var change adminapi.MirrorChange
+	var result adminapi.MirrorResult
+	_ = json.Unmarshal(req.Arguments, &change) // the operation has decoded DryRun in the same way
+	_ = json.Unmarshal(resp.Body, &result)
 
 	switch {
-	case r.Done:
+	case result.Done:
 		outcome = logging.Succeeded
-	case r.Partial:
+	case result.Partial:
 		outcome = logging.Unknown
 	default:
 		outcome = logging.Failed
 	}
-	return outcome, q.DryRun && req.Operation != adminapi.MirrorVerifiedOperation
+	return outcome, change.DryRun && req.Operation != adminapi.MirrorVerifiedOperation
 }

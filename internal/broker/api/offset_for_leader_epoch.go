@@ -13,21 +13,21 @@ func (a *API) offsetForLeaderEpoch(c *Call, req *wire.OffsetForLeaderEpochReques
 	resp := &wire.OffsetForLeaderEpochResponse{}
 	resp.SetDefaults()
 	for i := range req.Topics {
-		t := &req.Topics[i]
-		topic := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}
-		for j := range t.Partitions {
-			q := &t.Partitions[j]
+		requested := &req.Topics[i]
+		topic := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: requested.Topic}
+		for j := range requested.Partitions {
+			entry := &requested.Partitions[j]
 			var result wire.OffsetForLeaderEpochResponseEpochEndOffset
 			result.SetDefaults()
-			result.Partition = q.Partition
+			result.Partition = entry.Partition
 
-			p, err := a.Replicas.Find(c.Image, t.Topic, q.Partition)
+			part, err := a.Replicas.Find(c.Image, requested.Topic, entry.Partition)
 			switch {
 			case err != nil: // reported below
 			case req.ReplicaId < 0:
-				result.LeaderEpoch, result.EndOffset, err = p.EndOfEpochForConsumer(q.CurrentLeaderEpoch, q.LeaderEpoch)
+				result.LeaderEpoch, result.EndOffset, err = part.EndOfEpochForConsumer(entry.CurrentLeaderEpoch, entry.LeaderEpoch)
 			default:
-				result.LeaderEpoch, result.EndOffset, err = p.EndOfEpoch(q.CurrentLeaderEpoch, q.LeaderEpoch)
+				result.LeaderEpoch, result.EndOffset, err = part.EndOfEpoch(entry.CurrentLeaderEpoch, entry.LeaderEpoch)
 			}
 			result.ErrorCode = errorCode(err)
 			topic.Partitions = append(topic.Partitions, result)

@@ -16,26 +16,26 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 	}
 
 	// The permissions are those of the caller, unless the query names another user or host.
-	q := c.request(auth.Describe, auth.Cluster, auth.ClusterName)
-	if other := auth.User(query.User); query.User != "" && !other.Is(q.Principal) {
+	request := c.request(auth.Describe, auth.Cluster, auth.ClusterName)
+	if other := auth.User(query.User); query.User != "" && !other.Is(request.Principal) {
 		if !a.checkClusterAccess(c, auth.Describe) {
 			return result, wire.Errorf(wire.ClusterAuthorizationFailed, "%s needs the DESCRIBE permission on the cluster.", c.principal())
 		}
-		q.Principal = other
+		request.Principal = other
 	}
 	if query.Host != "" {
 		host, err := netip.ParseAddr(query.Host)
 		if err != nil {
 			return result, wire.Errorf(wire.InvalidRequest, "The host must be an IP address.")
 		}
-		q.Host = host.Unmap().WithZone("")
+		request.Host = host.Unmap().WithZone("")
 	}
 
 	allowed := func(operations []uint, resource auth.ResourceType, name string) (bits int32) {
-		q.Resource, q.Name = resource, name
+		request.Resource, request.Name = resource, name
 		for _, op := range operations {
-			q.Operation = auth.Operation(op)
-			if a.Authorizer == nil || a.Authorizer.Decide(c.Image.ACLIndex(), &q).Allowed {
+			request.Operation = auth.Operation(op)
+			if a.Authorizer == nil || a.Authorizer.Decide(c.Image.ACLIndex(), &request).Allowed {
 				bits |= 1 << op
 			}
 		}
@@ -46,7 +46,7 @@ func (a *API) listPermissions(c *Call, query adminapi.PermissionsQuery) (result 
 	// The controller that replaces ZooKeeper does not support ACLs; see aclError.
 	canHaveACLs := !a.Config().Static.Bool(config.ReplacesZooKeeperKey) || c.Image.ACLIndex().Len() > 0
 	result = adminapi.Permissions{
-		Principal: q.Principal.String(), Authorizer: denyByDefault || (a.Authorizer != nil && canHaveACLs), DenyByDefault: denyByDefault,
+		Principal: request.Principal.String(), Authorizer: denyByDefault || (a.Authorizer != nil && canHaveACLs), DenyByDefault: denyByDefault,
 		Cluster: allowed(clusterOperations, auth.Cluster, auth.ClusterName),
 	}
 	for _, name := range query.Topics {

@@ -65,40 +65,43 @@ func appendTaggedText(dst []byte, tag uint32, text string) []byte {
 // parseForwarded is the inverse of forwarded.append. The broker is controller.NoBroker if the sender, for example a
 // Kafka broker, did not add it.
 func parseForwarded(b []byte) (forwarded, error) {
-	var r wire.Reader
-	r.Reset(b)
-	if version := r.Int16(); version != principalVersion {
+	var reader wire.Reader
+	reader.Reset(b)
+	if version := reader.Int16(); version != principalVersion {
 		return forwarded{}, errPrincipal
 	}
 
-	f := forwarded{principal: auth.Principal{Type: r.CompactString(), Name: r.CompactString(), Token: r.Bool()}, broker: controller.NoBroker}
+	from := forwarded{
+		principal: auth.Principal{Type: reader.CompactString(), Name: reader.CompactString(), Token: reader.Bool()},
+		broker:    controller.NoBroker,
+	}
 
-	for n := r.UVarint(); n > 0 && r.Err() == nil; n-- {
-		tag, size := r.UVarint(), r.UVarint()
+	for n := reader.UVarint(); n > 0 && reader.Err() == nil; n-- {
+		tag, size := reader.UVarint(), reader.UVarint()
 		switch {
-		case int64(size) > int64(r.Remaining()):
+		case int64(size) > int64(reader.Remaining()):
 			return forwarded{}, errPrincipal
 		case tag == brokerTag && size == brokerTagBytes:
-			f.broker = r.Int32()
+			from.broker = reader.Int32()
 		default:
-			switch value := b[len(b)-r.Remaining():][:size]; tag {
+			switch value := b[len(b)-reader.Remaining():][:size]; tag {
 			case onBehalfTag:
-				f.onBehalfOf = string(value)
+				from.onBehalfOf = string(value)
 			case groupsTag:
 				groups, err := auth.DecodeGroups(string(value))
 				if err != nil {
 					return forwarded{}, errPrincipal
 				}
-				f.principal.Groups = groups
+				from.principal.Groups = groups
 			}
 			for range size { // skips the value, whether or not its tag is known
-				r.Int8()
+				reader.Int8()
 			}
 		}
 	}
 
-	if r.Err() != nil || r.Remaining() > 0 {
+	if reader.Err() != nil || reader.Remaining() > 0 {
 		return forwarded{}, errPrincipal
 	}
-	return f, nil
+	return from, nil
 }

@@ -225,11 +225,11 @@ func (r *produceRun) reserve(frame []byte) error {
 
 // recordClient remembers the client ID.
 func (r *produceRun) recordClient() error {
-	st, id := stateOf(r.conn), r.req.clientID
+	state, id := stateOf(r.conn), r.req.clientID
 	switch {
 	case id == nil:
-		st.clientID = nil
-	case st.clientID == nil || *st.clientID != string(id):
+		state.clientID = nil
+	case state.clientID == nil || *state.clientID != string(id):
 		return setClientID(r.conn, new(string(id)))
 	}
 	return nil
@@ -261,31 +261,31 @@ func (q *produceRequest) waitMs() int32 {
 func (r *produceRun) stageWithoutResponse() error {
 	var failed error
 	for i := range r.req.topics {
-		t := &r.req.topics[i]
-		for j := range r.req.parts[t.first : t.first+t.count] {
-			part, err := r.stagePart(t, j)
+		topic := &r.req.topics[i]
+		for j := range r.req.parts[topic.first : topic.first+topic.count] {
+			part, err := r.stagePart(topic, j)
 			if err != nil {
-				r.countRejected(t, j, err)
+				r.countRejected(topic, j, err)
 				failed = err
 				continue
 			}
-			r.recordStaged(part, len(r.req.parts[t.first+j].records), -1, 0) // there is no response to patch
+			r.recordStaged(part, len(r.req.parts[topic.first+j].records), -1, 0) // there is no response to patch
 		}
 	}
 	return failed
 }
 
 // stageWithResponse stages one partition and appends its response.
-func (r *produceRun) stageWithResponse(b []byte, t *produceTopic, j, responseIndex int) []byte {
-	p := &r.req.parts[t.first+j]
-	part, err := r.stagePart(t, j)
+func (r *produceRun) stageWithResponse(b []byte, topic *produceTopic, j, responseIndex int) []byte {
+	entry := &r.req.parts[topic.first+j]
+	part, err := r.stagePart(topic, j)
 	if err != nil {
-		r.countRejected(t, j, err)
-		return r.appendRejected(b, t, p.index, err)
+		r.countRejected(topic, j, err)
+		return r.appendRejected(b, topic, entry.index, err)
 	}
 	// In the partition's entry, the error code follows the four bytes of its index.
-	r.recordStaged(part, len(p.records), responseIndex, len(b)+4)
-	return r.appendStaged(b, p.index, &r.at)
+	r.recordStaged(part, len(entry.records), responseIndex, len(b)+4)
+	return r.appendStaged(b, entry.index, &r.at)
 }
 
 // recordStaged records a newly staged batch of size bytes and marks its log as needing a commit. errorAt is the position
@@ -383,14 +383,14 @@ func (r *produceRun) measure() {
 
 // completeOrWait completes the response to an acks=all batch if the batch is committed, and otherwise leaves its error
 // code pending.
-func (r *produceRun) completeOrWait(s *stagedPart) {
-	code, known := s.part.Committed(s.required, s.epoch)
+func (r *produceRun) completeOrWait(staged *stagedPart) {
+	code, known := staged.part.Committed(staged.required, staged.epoch)
 	if known {
-		putCode(r.out.Bytes(), s.errorAt, code)
+		putCode(r.out.Bytes(), staged.errorAt, code)
 		r.errorCounts.add(code)
 		return
 	}
-	s.ticket, s.pending = r.out.AddPendingCode(s.responseIndex, s.errorAt), true
+	staged.ticket, staged.pending = r.out.AddPendingCode(staged.responseIndex, staged.errorAt), true
 }
 
 // OnQueued implements server.Run.

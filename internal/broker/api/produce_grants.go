@@ -27,21 +27,21 @@ type grantedResource struct {
 }
 
 // decide is authorizer.Decide for a WRITE request of the connection.
-func (g *writeGrants) decide(authorizer *auth.Authorizer, index *auth.Index, q *auth.Request) auth.Decision {
-	if !index.HasMemberships(&q.Principal) || len(q.Name) > maxGrantName { // without groups or roles, a decision is cheap
-		return authorizer.Decide(index, q)
+func (g *writeGrants) decide(authorizer *auth.Authorizer, index *auth.Index, request *auth.Request) auth.Decision {
+	if !index.HasMemberships(&request.Principal) || len(request.Name) > maxGrantName { // without groups or roles, a decision is cheap
+		return authorizer.Decide(index, request)
 	}
 
-	if g.index != index || g.principal != q.Principal {
-		*g = writeGrants{index, q.Principal, map[grantedResource]auth.Decision{}}
+	if g.index != index || g.principal != request.Principal {
+		*g = writeGrants{index, request.Principal, map[grantedResource]auth.Decision{}}
 	}
 
-	if v, ok := g.allowed[grantedResource{q.Resource, q.Name}]; ok {
-		return v
+	if decision, ok := g.allowed[grantedResource{request.Resource, request.Name}]; ok {
+		return decision
 	}
-	v := authorizer.Decide(index, q)
-	if !v.Allowed {
-		return v
+	decision := authorizer.Decide(index, request)
+	if !decision.Allowed {
+		return decision
 	}
 
 	if len(g.allowed) == maxWriteGrants {
@@ -50,6 +50,6 @@ func (g *writeGrants) decide(authorizer *auth.Authorizer, index *auth.Index, q *
 			break
 		}
 	}
-	g.allowed[grantedResource{q.Resource, strings.Clone(q.Name)}] = v
-	return v
+	g.allowed[grantedResource{request.Resource, strings.Clone(request.Name)}] = decision
+	return decision
 }

@@ -75,21 +75,21 @@ func (q *produceRequest) parse(frame []byte, limit int) bool {
 
 // readTopic reads a topic and its partitions. Beyond q.limit, it only counts them.
 func (q *produceRequest) readTopic(c *cursor) {
-	t := produceTopic{first: len(q.parts)}
+	topic := produceTopic{first: len(q.parts)}
 	if q.version >= produceTopicIDFrom {
-		copy(t.id[:], c.next(len(t.id)))
+		copy(topic.id[:], c.next(len(topic.id)))
 	} else {
-		t.name = c.string()
+		topic.name = c.string()
 	}
 
-	t.count = c.array(5)
-	q.elements += 1 + t.count
+	topic.count = c.array(5)
+	q.elements += 1 + topic.count
 	if q.elements > maxElements {
 		c.next(-1)
 		return
 	}
 
-	for range t.count {
+	for range topic.count {
 		p := producePart{index: c.int32(), records: c.nullableBytes()}
 		c.tags()
 		if c.bad {
@@ -101,7 +101,7 @@ func (q *produceRequest) readTopic(c *cursor) {
 	}
 	c.tags()
 	if q.elements <= q.limit {
-		q.topics = append(q.topics, t)
+		q.topics = append(q.topics, topic)
 	}
 }
 

@@ -125,7 +125,7 @@ func (r *produceRun) appendRejected(b []byte, t *produceTopic, index int32, err 
 
 // appendRecordErrors appends the invalid records and an error message. As in Kafka, a batch
 // that is too large has no message, because clients have their own.
-func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, err error) []byte {
+func (r *produceRun) appendRecordErrors(b []byte, topic *produceTopic, index int32, err error) []byte {
 	if errors.Is(err, replica.ErrDiskFull) {
 		return r.appendMessage(r.appendLength(b, 0), "The broker's disk is full (log.dir.reserve.bytes). Retry when space has been freed.")
 	}
@@ -147,11 +147,11 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 	}
 
 	b = r.appendLength(b, len(rejected.Records))
-	for _, e := range rejected.Records {
-		b = wire.AppendInt32(b, e.Index)
-		message := e.Message
+	for _, record := range rejected.Records {
+		b = wire.AppendInt32(b, record.Index)
+		message := record.Message
 		if message == batch.NoKey {
-			message = fmt.Sprintf("%s in topic partition %s-%d", message, r.topicName(t), index)
+			message = fmt.Sprintf("%s in topic partition %s-%d", message, r.topicName(topic), index)
 		}
 		b = r.appendMessage(b, message)
 		b = r.appendNoTags(b)
@@ -185,26 +185,26 @@ func (r *produceRun) appendMessage(b []byte, s string) []byte {
 
 // appendLeader appends a partition's tagged fields, with its leader if that would help the client, and adds that broker's address to the
 // response (KIP-951).
-func (r *produceRun) appendLeader(b []byte, t *produceTopic, index int32) []byte {
-	topic := r.image.TopicByID(t.id)
+func (r *produceRun) appendLeader(b []byte, requested *produceTopic, index int32) []byte {
+	topic := r.image.TopicByID(requested.id)
 	if r.req.version < produceTopicIDFrom {
-		topic = r.image.TopicByName(string(t.name))
+		topic = r.image.TopicByName(string(requested.name))
 	}
 
 	if topic == nil || topic.Partition(index) == nil {
 		return append(b, 0)
 	}
-	p := topic.Partition(index)
-	if p.Leader == r.api.BrokerID {
+	partition := topic.Partition(index)
+	if partition.Leader == r.api.BrokerID {
 		return append(b, 0) // a hint that points back to this broker would not help
 	}
 
-	if !slices.Contains(r.hints, p.Leader) {
-		r.hints = append(r.hints, p.Leader)
+	if !slices.Contains(r.hints, partition.Leader) {
+		r.hints = append(r.hints, partition.Leader)
 	}
 	b = append(b, 1, 0, 9) // one field, tag 0, size
-	b = wire.AppendInt32(b, p.Leader)
-	b = wire.AppendInt32(b, p.LeaderEpoch)
+	b = wire.AppendInt32(b, partition.Leader)
+	b = wire.AppendInt32(b, partition.LeaderEpoch)
 	return append(b, 0) // the leader's struct has no tagged fields
 }
 

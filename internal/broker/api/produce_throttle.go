@@ -32,18 +32,18 @@ func (r *produceRun) limit(kind quota.Kind) quota.Limit {
 // mustHold applies the quota to the connection's first Produce request, of size bytes. If that request must wait, it is charged in
 // advance, its delay is left for Prepare, and the result is true. For later requests, it does nothing.
 func (r *produceRun) mustHold(size int) bool {
-	st := stateOf(r.conn)
-	if st.hasProduced {
+	state := stateOf(r.conn)
+	if state.hasProduced {
 		return false
 	}
-	st.hasProduced = true
+	state.hasProduced = true
 
 	// The quota depends on the client ID, which faultRun has not recorded yet. Stage reports any error.
 	_ = r.recordClient()
-	l := r.limit(quota.Produce)
-	wait := l.Join(size)
+	limit := r.limit(quota.Produce)
+	wait := limit.Join(size)
 	if wait > 0 {
-		st.held = &heldProduce{wait, r.quotas.table.Replaced()}
+		state.held = &heldProduce{wait, r.quotas.table.Replaced()}
 	}
 	return wait > 0
 }
@@ -59,12 +59,12 @@ func awaitHeld(c *server.Conn) {
 // throttle charges the current request, of size bytes, and mutes the connection if it exceeds a quota. It returns the throttle
 // time in milliseconds. As in Kafka, a request with acks=0 is exempt from request_percentage.
 func (r *produceRun) throttle(size int) int32 {
-	if st := stateOf(r.conn); st.prepaid { // mustHold has charged its bytes
-		size, st.prepaid = 0, false
+	if state := stateOf(r.conn); state.prepaid { // mustHold has charged its bytes
+		size, state.prepaid = 0, false
 	}
 
-	bytes := r.limit(quota.Produce)
-	wait := bytes.Charge(size)
+	byteLimit := r.limit(quota.Produce)
+	wait := byteLimit.Charge(size)
 	r.quotas.time = quota.Limit{}
 	if r.req.acks != acksNone {
 		r.quotas.time = r.limit(quota.Request)
@@ -80,11 +80,11 @@ func (r *produceRun) throttle(size int) int32 {
 // chargeTime charges the run's time since the last charge. The time of the commit counts against the next request, because
 // the responses have been encoded by then.
 func (r *produceRun) chargeTime(throttle bool) time.Duration {
-	q := &r.quotas
-	if !q.time.Applies() {
+	quotas := &r.quotas
+	if !quotas.time.Applies() {
 		return 0
 	}
-	more := time.Since(r.begin) - q.charged
-	q.charged += more
-	return q.time.ChargeTime(more, throttle)
+	more := time.Since(r.begin) - quotas.charged
+	quotas.charged += more
+	return quotas.time.ChargeTime(more, throttle)
 }

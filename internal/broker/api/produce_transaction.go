@@ -32,8 +32,8 @@ type rejectedPart struct {
 // prepared reports whether a transactional request can be staged: either Prepare has run for it, or none of its batches needs
 // verification.
 func (r *produceRun) prepared() bool {
-	st := stateOf(r.conn)
-	if st.prepared.done {
+	state := stateOf(r.conn)
+	if state.prepared.done {
 		return true
 	}
 	return len(r.api.unverifiedParts(&r.req, r)) == 0
@@ -55,20 +55,20 @@ func (a *API) verificationEnabled() bool {
 
 // transactional sets the options for a transactional batch, or returns why the transaction
 // does not accept it.
-func (r *produceRun) transactional(part *replica.Partition, records []byte, o *replica.StageOptions) error {
+func (r *produceRun) transactional(part *replica.Partition, records []byte, opts *replica.StageOptions) error {
 	for _, rejected := range stateOf(r.conn).prepared.rejected {
 		if rejected.part == part {
 			// The producer will retry the batch, so its later ones must not overtake it.
 			if rejected.code == wire.NotEnoughReplicas {
-				part.RecordRejected(records, o.NowMs)
+				part.RecordRejected(records, opts.NowMs)
 			}
 			return rejected.code
 		}
 	}
 
-	o.Guarded = r.req.version >= produceAddsPartitionsVersion || r.api.verificationEnabled()
-	o.FromZero = r.req.version >= produceAddsPartitionsVersion
-	o.AllAcks = o.AllAcks || r.req.acks == acksOne // see promisedAcks
+	opts.Guarded = r.req.version >= produceAddsPartitionsVersion || r.api.verificationEnabled()
+	opts.FromZero = r.req.version >= produceAddsPartitionsVersion
+	opts.AllAcks = opts.AllAcks || r.req.acks == acksOne // see promisedAcks
 	return nil
 }
 
@@ -79,25 +79,25 @@ type unverifiedPart struct {
 }
 
 // unverifiedParts returns the partitions in which a request would begin a transaction.
-func (a *API) unverifiedParts(q *produceRequest, r *produceRun) []unverifiedPart {
-	if q.version < produceAddsPartitionsVersion && !a.verificationEnabled() {
+func (a *API) unverifiedParts(req *produceRequest, run *produceRun) []unverifiedPart {
+	if req.version < produceAddsPartitionsVersion && !a.verificationEnabled() {
 		return nil
 	}
 
 	var found []unverifiedPart
-	for i := range q.topics {
-		t := &q.topics[i]
-		for j := range q.parts[t.first : t.first+t.count] {
-			p := &q.parts[t.first+j]
+	for i := range req.topics {
+		topic := &req.topics[i]
+		for j := range req.parts[topic.first : topic.first+topic.count] {
+			entry := &req.parts[topic.first+j]
 			// Staging reports the errors of the batches that are skipped here.
-			if !batch.ClaimsTransaction(p.records) || q.check(t, j) != nil {
+			if !batch.ClaimsTransaction(entry.records) || req.check(topic, j) != nil {
 				continue
 			}
-			part, err := r.find(t, p.index)
+			part, err := run.find(topic, entry.index)
 			if err != nil {
 				continue
 			}
-			if id, epoch, needed := part.Guard(p.records); needed {
+			if id, epoch, needed := part.Guard(entry.records); needed {
 				found = append(found, unverifiedPart{part, txn.Producer{ID: id, Epoch: epoch}})
 			}
 		}
@@ -106,27 +106,27 @@ func (a *API) unverifiedParts(q *produceRequest, r *produceRun) []unverifiedPart
 }
 
 // Prepare implements server.Handler. It does all the waiting for which Stage has returned server.ErrNotReady.
-func (a *API) Prepare(c *server.Conn, frame []byte) error {
+func (a *API) Prepare(conn *server.Conn, frame []byte) error {
 	begin := time.Now()
-	defer func() { stateOf(c).prepareTime = time.Since(begin) }()
+	defer func() { stateOf(conn).prepareTime = time.Since(begin) }()
 
-	awaitHeld(c)
-	if rule := stateOf(c).fault.rule; rule != nil {
-		prepareFault(c, rule)
+	awaitHeld(conn)
+	if rule := stateOf(conn).fault.rule; rule != nil {
+		prepareFault(conn, rule)
 	}
 
 	// This run stages nothing. It only parses the request, and finds and authorizes its partitions.
-	r := &produceRun{api: a, conn: c, image: a.Image()}
-	q := &r.req
-	if err := r.reserve(frame); err != nil {
+	run := &produceRun{api: a, conn: conn, image: a.Image()}
+	req := &run.req
+	if err := run.reserve(frame); err != nil {
 		return err
 	}
-	if q.transactional == nil {
+	if req.transactional == nil {
 		return nil // the request was only held by its memory, its quota or a fault
 	}
 
-	p := preparedProduce{done: true}
-	parts := a.unverifiedParts(q, r)
+	prepared := preparedProduce{done: true}
+	parts := a.unverifiedParts(req, run)
 	for len(parts) > 0 {
 		producer, some := parts[0].producer, parts
 		rest := slices.IndexFunc(parts, func(u unverifiedPart) bool { return u.producer != producer })
@@ -134,15 +134,15 @@ func (a *API) Prepare(c *server.Conn, frame []byte) error {
 		if rest >= 0 { // clients do not mix producers in one request
 			some, parts = some[:rest], some[rest:]
 		}
-		a.verify(q, producer, some, &p)
+		a.verify(req, producer, some, &prepared)
 	}
-	stateOf(c).prepared = p
+	stateOf(conn).prepared = prepared
 	return nil
 }
 
 // verify checks with the coordinator the partitions in which a producer starts its transaction.
-func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unverifiedPart, p *preparedProduce) {
-	add := txn.Addition{TransactionalID: string(q.transactional), Producer: producer, VerifyOnly: q.version < produceAddsPartitionsVersion}
+func (a *API) verify(req *produceRequest, producer txn.Producer, parts []unverifiedPart, prepared *preparedProduce) {
+	add := txn.Addition{TransactionalID: string(req.transactional), Producer: producer, VerifyOnly: req.version < produceAddsPartitionsVersion}
 	for _, u := range parts {
 		add.Partitions = append(add.Partitions, txn.Partition{Topic: u.part.Topic(), Number: u.part.Number()})
 	}
@@ -152,7 +152,7 @@ func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unverifie
 			parts[i].part.Verified(producer.ID, producer.Epoch)
 			continue
 		}
-		p.rejected = append(p.rejected, rejectedPart{parts[i].part, unverifiedCode(code, q.version)})
+		prepared.rejected = append(prepared.rejected, rejectedPart{parts[i].part, unverifiedCode(code, req.version)})
 	}
 }
 

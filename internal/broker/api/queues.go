@@ -32,23 +32,23 @@ func (a *API) mayDescribeQueue(c *Call, group, topic string) bool {
 }
 
 // groupWaits implements adminapi.GroupWaitsOperation. Groups with a warning come first, so that the limit drops the others.
-func (a *API) groupWaits(c *Call, q adminapi.GroupWaitsQuery) (result adminapi.GroupWaits, _ error) {
+func (a *API) groupWaits(c *Call, query adminapi.GroupWaitsQuery) (result adminapi.GroupWaits, _ error) {
 	if a.GroupWaits == nil {
 		return result, nil
 	}
 
 	var groups, others []health.Group
 	groups, result.Watched = a.GroupWaits()
-	for _, g := range groups {
-		if (q.Group != "" && g.Name != q.Group) || !a.isAllowed(c, auth.Describe, auth.Group, g.Name) {
+	for _, group := range groups {
+		if (query.Group != "" && group.Name != query.Group) || !a.isAllowed(c, auth.Describe, auth.Group, group.Name) {
 			continue
 		}
-		g = g.Restrict(func(topic string) bool { return a.isAllowed(c, auth.Describe, auth.Topic, topic) })
-		g.Waits = g.Waits[:min(len(g.Waits), adminapi.MaxGroupWaits)]
-		if name, _ := g.Problem(); name != "" && name.Severity() == health.Warning {
-			result.Groups = append(result.Groups, g)
-		} else if len(g.Waits) > 0 {
-			others = append(others, g)
+		group = group.Restrict(func(topic string) bool { return a.isAllowed(c, auth.Describe, auth.Topic, topic) })
+		group.Waits = group.Waits[:min(len(group.Waits), adminapi.MaxGroupWaits)]
+		if name, _ := group.Problem(); name != "" && name.Severity() == health.Warning {
+			result.Groups = append(result.Groups, group)
+		} else if len(group.Waits) > 0 {
+			others = append(others, group)
 		}
 	}
 

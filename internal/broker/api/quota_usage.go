@@ -7,18 +7,20 @@ func (a *API) quotaUsage(*Call, struct{}) (adminapi.QuotaUsage, error) {
 	top, omitted := a.Quotas.Usage()
 	usage := adminapi.QuotaUsage{Omitted: omitted}
 	for i := range top {
-		u := &top[i]
-		b := adminapi.QuotaBucket{
-			Key: u.Kind.Key(), Entity: map[string]string{}, User: u.User, ClientID: u.ClientID, IP: u.IP, Rate: u.Rate, Limit: u.Limit,
-			Throttled: u.Throttled, ThrottleMs: u.ThrottleMs, RemainingMs: u.Remaining.Milliseconds(),
+		used := &top[i]
+		bucket := adminapi.QuotaBucket{
+			Key: used.Kind.Key(), Entity: map[string]string{},
+			User: used.User, ClientID: used.ClientID, IP: used.IP,
+			Rate: used.Rate, Limit: used.Limit,
+			Throttled: used.Throttled, ThrottleMs: used.ThrottleMs, RemainingMs: used.Remaining.Milliseconds(),
 		}
-		for _, p := range u.Entity {
-			b.Entity[p.Type] = ""
+		for _, p := range used.Entity {
+			bucket.Entity[p.Type] = ""
 			if p.Name != nil {
-				b.Entity[p.Type] = *p.Name
+				bucket.Entity[p.Type] = *p.Name
 			}
 		}
-		usage.Buckets = append(usage.Buckets, b)
+		usage.Buckets = append(usage.Buckets, bucket)
 	}
 	return usage, nil
 }

@@ -68,29 +68,29 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 		return wire.Errorf(wire.InvalidRequest, "Node %d is %s; see brolga cluster recommission", req.VoterId, mode)
 	}
 
-	m := quorum.Member{RaftID: quorum.JoinedRaftID(req.VoterDirectoryId), NodeID: req.VoterId, DirectoryID: req.VoterDirectoryId}
+	member := quorum.Member{RaftID: quorum.JoinedRaftID(req.VoterDirectoryId), NodeID: req.VoterId, DirectoryID: req.VoterDirectoryId}
 	for _, l := range req.Listeners {
-		m.Endpoints = append(m.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
+		member.Endpoints = append(member.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}
 
 	for _, other := range a.MetadataLog.Members() {
-		if other.NodeID == m.NodeID && other.Vacant() { // quorum recovery reserved this slot for a node in controller.quorum.voters
+		if other.NodeID == member.NodeID && other.Vacant() { // quorum recovery reserved this slot for a node in controller.quorum.voters
 			if err := await(func(done func(error)) { a.MetadataLog.Remove(other.RaftID, done) }); err != nil {
 				return err
 			}
 			continue
 		}
-		if other.NodeID == m.NodeID && (other.DirectoryID != m.DirectoryID || !other.Learner) {
-			return wire.Errorf(wire.DuplicateVoter, "The voter id for %d is already part of the set of voters", m.NodeID)
+		if other.NodeID == member.NodeID && (other.DirectoryID != member.DirectoryID || !other.Learner) {
+			return wire.Errorf(wire.DuplicateVoter, "The voter id for %d is already part of the set of voters", member.NodeID)
 		}
 	}
 
-	late := time.NewTimer(time.Duration(req.TimeoutMs) * time.Millisecond)
-	defer late.Stop()
-	err := await(func(done func(error)) { a.MetadataLog.AddLearner(m, done) })
+	timeout := time.NewTimer(time.Duration(req.TimeoutMs) * time.Millisecond)
+	defer timeout.Stop()
+	err := await(func(done func(error)) { a.MetadataLog.AddLearner(member, done) })
 	// A learner that already exists is promoted in the same way as a new one.
 	for err == nil || errors.Is(err, quorum.ErrMemberExists) || errors.Is(err, quorum.ErrNotCaughtUp) {
-		err = a.promote(m.RaftID, req.AckWhenCommitted)
+		err = a.promote(member.RaftID, req.AckWhenCommitted)
 		if !errors.Is(err, quorum.ErrNotCaughtUp) && !errors.Is(err, quorum.ErrChangePending) {
 			return err
 		}
@@ -99,12 +99,12 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 		case <-time.After(promotePause):
 		case <-c.Conn.Stopping():
 			return wire.RequestTimedOut
-		case <-late.C:
-			removed := await(func(done func(error)) { a.MetadataLog.Remove(m.RaftID, done) })
-			if removed != nil {
-				a.log.Warn("Failed to remove a controller that did not catch up; it remains a learner", "controller", m.NodeID, "err", removed)
+		case <-timeout.C:
+			removeErr := await(func(done func(error)) { a.MetadataLog.Remove(member.RaftID, done) })
+			if removeErr != nil {
+				a.log.Warn("Failed to remove a controller that did not catch up; it remains a learner", "controller", member.NodeID, "err", removeErr)
 			}
-			return wire.Errorf(wire.RequestTimedOut, "Controller %d did not catch up with the metadata log in time", m.NodeID)
+			return wire.Errorf(wire.RequestTimedOut, "Controller %d did not catch up with the metadata log in time", member.NodeID)
 		}
 	}
 	return err

@@ -69,68 +69,70 @@ func (a *API) changeRole(c *Call, q adminapi.RoleChange) (adminapi.RoleChanged, 
 
 // explainAccess implements adminapi.ExplainOperation.
 func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi.Explanation, error) {
-	q, err := c.parseQuestion(question)
+	request, err := c.parseQuestion(question)
 	if err != nil {
 		return adminapi.Explanation{}, wire.Errorf(wire.InvalidRequest, "Invalid arguments: %v.", err)
 	}
 
-	e := adminapi.Explanation{Principal: q.Principal.String(), Groups: slices.Collect(q.Principal.Groups.All())}
+	explanation := adminapi.Explanation{Principal: request.Principal.String(), Groups: slices.Collect(request.Principal.Groups.All())}
 	if a.Authorizer == nil {
-		e.Allowed, e.Reason = true, "No authorizer is configured, so everything is allowed."
-		return e, nil
+		explanation.Allowed, explanation.Reason = true, "No authorizer is configured, so everything is allowed."
+		return explanation, nil
 	}
 
 	index := c.Image.ACLIndex()
-	for m := range index.Memberships(q.Principal) {
+	for m := range index.Memberships(request.Principal) {
 		if m.Type == auth.RoleType {
-			e.Roles = append(e.Roles, m.Name)
+			explanation.Roles = append(explanation.Roles, m.Name)
 		}
 	}
-	slices.Sort(e.Roles)
-	e.Roles = slices.Compact(e.Roles)
+	slices.Sort(explanation.Roles)
+	explanation.Roles = slices.Compact(explanation.Roles)
 
-	v := a.Authorizer.Decide(index, &q)
-	e.Allowed, e.Rule = v.Allowed, aclDocument(v.By)
+	decision := a.Authorizer.Decide(index, &request)
+	explanation.Allowed, explanation.Rule = decision.Allowed, aclDocument(decision.By)
 	switch {
-	case a.Authorizer.IsSuper(q.Principal):
-		e.Reason = adminapi.ReasonSuperUser
-	case v.By != nil && !v.Allowed:
-		e.Reason = strings.TrimSpace("An ACL denies it, and DENY takes precedence over ALLOW. " + index.ExplainMembership(q.Principal, v.By))
-	case v.By != nil:
-		e.Reason = strings.TrimSpace("An ACL allows it. " + index.ExplainMembership(q.Principal, v.By))
-		e.Conditional = conditionalACLs(c.Image, &q, auth.Deny)
-	case v.Allowed:
-		e.Reason = "The resource has no ACLs, and allow.everyone.if.no.acl.found is true."
+	case a.Authorizer.IsSuper(request.Principal):
+		explanation.Reason = adminapi.ReasonSuperUser
+	case decision.By != nil && !decision.Allowed:
+		explanation.Reason = strings.TrimSpace("An ACL denies it, and DENY takes precedence over ALLOW. " +
+			index.ExplainMembership(request.Principal, decision.By))
+	case decision.By != nil:
+		explanation.Reason = strings.TrimSpace("An ACL allows it. " + index.ExplainMembership(request.Principal, decision.By))
+		explanation.Conditional = conditionalACLs(c.Image, &request, auth.Deny)
+	case decision.Allowed:
+		explanation.Reason = "The resource has no ACLs, and allow.everyone.if.no.acl.found is true."
 	default:
-		e.Reason = "No ACL allows it."
-		e.Conditional = conditionalACLs(c.Image, &q, auth.Allow)
+		explanation.Reason = "No ACL allows it."
+		explanation.Conditional = conditionalACLs(c.Image, &request, auth.Allow)
 	}
-	return e, nil
+	return explanation, nil
 }
 
 // parseQuestion returns the request to explain. It is the caller's own, except for what the question replaces.
-func (c *Call) parseQuestion(question adminapi.AccessQuestion) (q auth.Request, err error) {
-	q = c.request(auth.Operation(question.Operation), auth.ResourceType(question.ResourceType), question.ResourceName)
-	if q.Operation < auth.Read || q.Operation > auth.TwoPhaseCommit || q.Resource < auth.Topic || q.Resource > auth.UserResource {
-		return q, errors.New("expected a single operation and a resource type")
+func (c *Call) parseQuestion(question adminapi.AccessQuestion) (request auth.Request, err error) {
+	request = c.request(auth.Operation(question.Operation), auth.ResourceType(question.ResourceType), question.ResourceName)
+	if request.Operation < auth.Read || request.Operation > auth.TwoPhaseCommit ||
+		request.Resource < auth.Topic || request.Resource > auth.UserResource {
+		return request, errors.New("expected a single operation and a resource type")
 	}
 
 	if question.Principal != "" {
-		q.Host = netip.Addr{} // the caller's host says nothing about another principal
-		if q.Principal, err = auth.ParsePrincipal(question.Principal); err != nil {
-			return q, err
+		request.Host = netip.Addr{} // the caller's host says nothing about another principal
+		if request.Principal, err = auth.ParsePrincipal(question.Principal); err != nil {
+			return request, err
 		}
 	}
 	if len(question.Groups) > 0 {
-		if q.Principal.Groups, err = auth.NewGroups(question.Groups...); err != nil {
-			return q, err
+		if request.Principal.Groups, err = auth.NewGroups(question.Groups...); err != nil {
+			return request, err
 		}
 	}
 	if question.Host != "" {
-		q.Host, err = netip.ParseAddr(question.Host)
-		q.Host = q.Host.Unmap().WithZone("")
+		request.Host, err = netip.ParseAddr(question.Host)
+		request.Host = request.Host.Unmap().WithZone("")
 	}
-	return q, err
+	return request, err
 }
 
 // groupPrincipals returns a function that reports whether the principal of an ACL is a group, or a role that contains one.
@@ -145,18 +147,18 @@ func groupPrincipals(image *metadata.Image) func(principal string) bool {
 	return func(principal string) bool { return roles[principal] || strings.HasPrefix(principal, prefix) }
 }
 
-// conditionalACLs returns the ACLs with a permission that would apply to q with other groups or from another host.
-func conditionalACLs(image *metadata.Image, q *auth.Request, permission auth.Permission) (found []adminapi.ACL) {
-	own := image.ACLIndex().ACLPrincipals(q.Principal)
+// conditionalACLs returns the ACLs with a permission that would apply to a request with other groups or from another host.
+func conditionalACLs(image *metadata.Image, request *auth.Request, permission auth.Permission) (found []adminapi.ACL) {
+	own := image.ACLIndex().ACLPrincipals(request.Principal)
 	appliesToGroup := groupPrincipals(image)
-	filter := metadata.ResourceACLs(q.Resource, q.Name)
+	filter := metadata.ResourceACLs(request.Resource, request.Name)
 	for record := range image.ACLs() {
 		if !filter.Matches(record) || len(found) == maxConditionalACLs {
 			continue
 		}
 		acl := record.Entry()
 		mayApply := own[acl.Principal] || appliesToGroup(acl.Principal)
-		if mayApply && acl.Permission == permission && acl.Covers(q.Operation) {
+		if mayApply && acl.Permission == permission && acl.Covers(request.Operation) {
 			found = append(found, *aclDocument(&acl))
 		}
 	}

@@ -22,8 +22,8 @@ type Registry struct {
 const subjectsTimeout = 3 * time.Second
 
 // schemaAddress implements adminapi.SchemaAddressOperation.
-func (a *API) schemaAddress(c *Call, q adminapi.SchemaTopic) (result adminapi.SchemaAddress, _ error) {
-	if q.Topic != "" && !a.checkTopicAccess(c, auth.Describe, q.Topic) {
+func (a *API) schemaAddress(c *Call, query adminapi.SchemaTopic) (result adminapi.SchemaAddress, _ error) {
+	if query.Topic != "" && !a.checkTopicAccess(c, auth.Describe, query.Topic) {
 		return result, wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the Describe permission on the topic.", c.principal())
 	}
 
@@ -33,8 +33,8 @@ func (a *API) schemaAddress(c *Call, q adminapi.SchemaTopic) (result adminapi.Sc
 		result.Listener = registry.URL
 	}
 
-	if q.Topic != "" {
-		result.Subjects = subjectsOf(c, registry, q.Topic)
+	if query.Topic != "" {
+		result.Subjects = subjectsOf(c, registry, query.Topic)
 	}
 	return result, nil
 }

@@ -17,17 +17,17 @@ func (a *API) Connected(c *server.Conn) {
 }
 
 // Disconnected implements server.Handler.
-func (a *API) Disconnected(c *server.Conn) {
-	a.recordClose(c)
+func (a *API) Disconnected(conn *server.Conn) {
+	a.recordClose(conn)
 	if a.Shares != nil { // nil on a controller
-		a.Shares.Disconnected(c)
+		a.Shares.Disconnected(conn)
 	}
-	if st, ok := c.State.(*connState); ok && a.Telemetry != nil {
-		a.Telemetry.Disconnected(&st.telemetry)
+	if state, ok := conn.State.(*connState); ok && a.Telemetry != nil {
+		a.Telemetry.Disconnected(&state.telemetry)
 	}
 	// The controller is told only if the broker has closed the connection, not if this node has.
-	if p, ok := a.heartbeats.lost(c); ok && c.PeerClosed() {
-		a.Controller.BrokerConnectionLost(p.broker, p.epoch)
+	if source, ok := a.heartbeats.lost(conn); ok && conn.PeerClosed() {
+		a.Controller.BrokerConnectionLost(source.broker, source.epoch)
 	}
 }
 
@@ -35,8 +35,8 @@ func (a *API) Disconnected(c *server.Conn) {
 func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
 	if !conn.Open() { // the client must authenticate first
 		if done, err := a.Logins.Admit(conn, frame, out); done || err != nil {
-			if h, invalid := wire.DecodeRequestHeader(wire.NewReader(frame)); !done && invalid == nil {
-				stateOf(conn).clientID = new(stringOrEmpty(h.ClientID)) // for recordClose
+			if header, headerErr := wire.DecodeRequestHeader(wire.NewReader(frame)); !done && headerErr == nil {
+				stateOf(conn).clientID = new(stringOrEmpty(header.ClientID)) // for recordClose
 			}
 			return err
 		}
@@ -52,21 +52,21 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	}
 	c.Version = c.Header.APIVersion
 
-	r, err := a.rowFor(c)
+	row, err := a.rowFor(c)
 	if err != nil {
 		return err
 	}
-	if r == nil {
+	if row == nil {
 		return a.unsupportedApiVersions(c, out)
 	}
 
 	c.Image = a.Image()
-	header := len(out.B)
+	headerAt := len(out.B)
 	out.B = wire.AppendResponseHeader(out.B, c.Header.APIKey, c.Version, c.Header.CorrelationID)
 
 	begin := time.Now()
-	c.row, c.waited = r, 0
-	out.Measure(r.measured(a.Metrics), begin)
+	c.row, c.waited = row, 0
+	out.Measure(row.measured(a.Metrics), begin)
 	// The table is nil if the cluster has no quotas.
 	c.quotas.table, c.quotas.work.begin = a.Quotas.Table(), begin
 	if c.quotas.table != nil {
@@ -74,13 +74,13 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	}
 
 	if a.Faults != nil {
-		err = a.executeWithFaults(c, frame, header, out)
+		err = a.executeWithFaults(c, frame, headerAt, out)
 	} else {
-		err = a.execute(c, frame, header, out)
+		err = a.execute(c, frame, headerAt, out)
 	}
 
-	if r.key == wire.APIKeySaslHandshake || r.key == wire.APIKeySaslAuthenticate {
-		c.countEncoded(out.B[header:]) // Logins encodes these, and also runs without an API
+	if row.key == wire.APIKeySaslHandshake || row.key == wire.APIKeySaslAuthenticate {
+		c.countEncoded(out.B[headerAt:]) // Logins encodes these, and also runs without an API
 	}
 	a.count(c, time.Since(begin))
 	if c.quotas.table != nil {
@@ -89,13 +89,13 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	return err
 }
 
-// execute handles a request or forwards it to the controller. header is the start of the response header in out.
-func (a *API) execute(c *Call, frame []byte, header int, out *server.Response) error {
+// execute handles a request or forwards it to the controller. headerAt is the start of the response header in out.
+func (a *API) execute(c *Call, frame []byte, headerAt int, out *server.Response) error {
 	if !a.mustForward(c.row, c) {
 		return c.row.serve(a, c, &c.reader, out)
 	}
 	begin := time.Now()
-	err := a.forwardRequest(c.row, c, frame, header, out)
+	err := a.forwardRequest(c.row, c, frame, headerAt, out)
 	c.waited = time.Since(begin)
 	return err
 }
@@ -129,28 +129,28 @@ func (a *API) endCall(c *Call) {
 // rowFor returns the row that serves a request. It is nil for an unsupported version of
 // ApiVersions, which still gets a response.
 func (a *API) rowFor(c *Call) (*served, error) {
-	h := &c.Header
-	r := a.rows[h.APIKey]
-	if r == nil {
-		return nil, fmt.Errorf("%w: key %d version %d", server.ErrUnsupportedRequest, h.APIKey, h.APIVersion)
+	header := &c.Header
+	row := a.rows[header.APIKey]
+	if row == nil {
+		return nil, fmt.Errorf("%w: key %d version %d", server.ErrUnsupportedRequest, header.APIKey, header.APIVersion)
 	}
 
-	api, _ := wire.LookupAPI(h.APIKey)
+	api, _ := wire.LookupAPI(header.APIKey)
 	kind := a.listenerKind(c.Conn.Listener())
 	if !api.Listeners.Has(kind) {
 		return nil, fmt.Errorf("%w: %s", errListener, api.Name)
 	}
 
-	if h.APIKey == wire.APIKeyFetch && kind == wire.ControllerListener {
-		r = a.metadataFetchRow
+	if header.APIKey == wire.APIKeyFetch && kind == wire.ControllerListener {
+		row = a.metadataFetchRow
 	}
-	if h.APIVersion >= r.min && h.APIVersion <= r.max {
-		return r, nil
+	if header.APIVersion >= row.min && header.APIVersion <= row.max {
+		return row, nil
 	}
-	if h.APIKey == wire.APIKeyApiVersions {
+	if header.APIKey == wire.APIKeyApiVersions {
 		return nil, nil
 	}
-	return nil, r.versionError(api.Name, h.APIVersion)
+	return nil, row.versionError(api.Name, header.APIVersion)
 }
 
 // versionError returns the error for a version that the row does not serve.

@@ -26,22 +26,22 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 
 	resp.AcquisitionLockTimeoutMs = lockMs
 	var hints []int32
-	for _, r := range results {
+	for _, result := range results {
 		row := wire.ShareAcknowledgeResponsePartitionData{
-			PartitionIndex: r.Number,
-			ErrorCode:      errorCode(r.Err),
-			ErrorMessage:   rejectionMessage(r.Err),
+			PartitionIndex: result.Number,
+			ErrorCode:      errorCode(result.Err),
+			ErrorMessage:   rejectionMessage(result.Err),
 			// The zero value would be a valid broker ID.
 			CurrentLeader: wire.ShareAcknowledgeResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1},
 		}
-		if leader := a.newLeader(c, r.Topic, r.Number, row.ErrorCode); leader != nil {
+		if leader := a.newLeader(c, result.Topic, result.Number, row.ErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
 		}
 
 		n := len(resp.Responses)
-		if n == 0 || resp.Responses[n-1].TopicId != r.Topic {
-			resp.Responses = append(resp.Responses, wire.ShareAcknowledgeResponseShareAcknowledgeTopicResponse{TopicId: r.Topic})
+		if n == 0 || resp.Responses[n-1].TopicId != result.Topic {
+			resp.Responses = append(resp.Responses, wire.ShareAcknowledgeResponseShareAcknowledgeTopicResponse{TopicId: result.Topic})
 			n++
 		}
 		resp.Responses[n-1].Partitions = append(resp.Responses[n-1].Partitions, row)

@@ -19,9 +19,9 @@ import (
 // file, as in Fetch. A partition without records and without an error appears only in the response to the request that
 // adds it to the session. Difference from Kafka: the acquired ranges of a read_committed group include neither aborted
 // records nor control batches.
-func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
+func shareFetch(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 	var req wire.ShareFetchRequest
-	if err := a.decode(c, r, &req); err != nil {
+	if err := a.decode(c, body, &req); err != nil {
 		return err
 	}
 	req.MaxWaitMs = c.limitWait(req.MaxWaitMs)
@@ -36,20 +36,20 @@ func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 			defer limited.end(out)
 		}
 
-		got, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.admitShareReader(c, topic) })
+		fetched, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.admitShareReader(c, topic) })
 		code = errorCode(err)
 		if err == nil {
-			out.Owner = got
-			c.waited = got.Waited
-			a.fillShareFetch(c, &resp, got)
-			a.countShareFetch(c, got)
+			out.Owner = fetched
+			c.waited = fetched.Waited
+			a.fillShareFetch(c, &resp, fetched)
+			a.countShareFetch(c, fetched)
 			if limited != nil {
-				limited.chargeShareFetch(got)
+				limited.chargeShareFetch(fetched)
 			}
 
 			resp.ThrottleTimeMs = a.throttleTimeMs(c)
 			out.B = resp.Append(out.B, c.Version)
-			addShareFiles(out, &resp, got)
+			addShareFiles(out, &resp, fetched)
 			return nil
 		}
 	}
@@ -77,20 +77,20 @@ func (a *API) checkShare(c *Call, group, member *string) wire.ErrorCode {
 }
 
 // fillShareFetch builds the response and counts its error codes. It sorts the fetched parts into the order of the response.
-func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.Fetch) {
-	resp.AcquisitionLockTimeoutMs = got.LockMs
+func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, fetched *share.Fetch) {
+	resp.AcquisitionLockTimeoutMs = fetched.LockMs
 	var tally errorCounts
 	var hints []int32
 
 	// The files are sent in the order of the parts, so the partitions of a topic must be adjacent.
-	slices.SortStableFunc(got.Parts, func(x, y share.FetchedPart) int { return bytes.Compare(x.Topic[:], y.Topic[:]) })
-	for i := range got.Parts {
-		p := &got.Parts[i]
+	slices.SortStableFunc(fetched.Parts, func(x, y share.FetchedPart) int { return bytes.Compare(x.Topic[:], y.Topic[:]) })
+	for i := range fetched.Parts {
+		part := &fetched.Parts[i]
 		row := wire.ShareFetchResponsePartitionData{
-			PartitionIndex:          p.Number,
-			ErrorCode:               errorCode(p.Err),
-			AcknowledgeErrorCode:    errorCode(p.ResultErr),
-			AcknowledgeErrorMessage: rejectionMessage(p.ResultErr),
+			PartitionIndex:          part.Number,
+			ErrorCode:               errorCode(part.Err),
+			AcknowledgeErrorCode:    errorCode(part.ResultErr),
+			AcknowledgeErrorMessage: rejectionMessage(part.ResultErr),
 			Records:                 noRecords,
 			CurrentLeader:           wire.ShareFetchResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1},
 		}
@@ -100,28 +100,28 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.
 			tally.add(row.AcknowledgeErrorCode)
 		}
 
-		if n := p.Records.Len(); n > 0 {
+		if n := part.Records.Len(); n > 0 {
 			row.Records, row.RecordsSize = nil, int32(n) // the records are sent from the file
 		}
-		for _, q := range p.Acquired {
+		for _, acquired := range part.Acquired {
 			row.AcquiredRecords = append(row.AcquiredRecords, wire.ShareFetchResponseAcquiredRecords{
-				FirstOffset: q.First, LastOffset: q.Last, DeliveryCount: q.Count,
+				FirstOffset: acquired.First, LastOffset: acquired.Last, DeliveryCount: acquired.Count,
 			})
 		}
 
-		if leader := a.newLeader(c, p.Topic, p.Number, row.ErrorCode, row.AcknowledgeErrorCode); leader != nil {
+		if leader := a.newLeader(c, part.Topic, part.Number, row.ErrorCode, row.AcknowledgeErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
 		}
 
-		if i == 0 || got.Parts[i-1].Topic != p.Topic {
-			resp.Responses = append(resp.Responses, wire.ShareFetchResponseShareFetchableTopicResponse{TopicId: p.Topic})
+		if i == 0 || fetched.Parts[i-1].Topic != part.Topic {
+			resp.Responses = append(resp.Responses, wire.ShareFetchResponseShareFetchableTopicResponse{TopicId: part.Topic})
 		}
 		topic := &resp.Responses[len(resp.Responses)-1]
 		topic.Partitions = append(topic.Partitions, row)
 	}
 
-	if len(got.Parts) == 0 {
+	if len(fetched.Parts) == 0 {
 		tally.add(wire.None)
 	}
 	c.row.countErrors(&tally)
@@ -150,12 +150,12 @@ func (a *API) newLeader(c *Call, topic wire.UUID, number int32, codes ...wire.Er
 }
 
 // addShareFiles inserts the records into the encoded response.
-func addShareFiles(out *server.Response, resp *wire.ShareFetchResponse, got *share.Fetch) {
+func addShareFiles(out *server.Response, resp *wire.ShareFetchResponse, fetched *share.Fetch) {
 	i := 0
 	for t := range resp.Responses {
 		for p := range resp.Responses[t].Partitions {
 			if row := &resp.Responses[t].Partitions[p]; row.RecordsSize > 0 {
-				out.AddFile(row.RecordsAt, sharedRecords{&got.Parts[i]})
+				out.AddFile(row.RecordsAt, sharedRecords{&fetched.Parts[i]})
 			}
 			i++
 		}

@@ -45,12 +45,12 @@ func authorizeDescribeShareGroupOffsets(
 
 	return nil, func(resp *wire.DescribeShareGroupOffsetsResponse) {
 		for i := range resp.Groups {
-			g := &resp.Groups[i]
-			if g.ErrorCode != wire.None {
+			group := &resp.Groups[i]
+			if group.ErrorCode != wire.None {
 				continue // as in Kafka, a group-level error has no topic results
 			}
 
-			g.Topics, _ = splitAllowed(g.Topics, func(t *wire.DescribeShareGroupOffsetsResponseTopic) bool {
+			group.Topics, _ = splitAllowed(group.Topics, func(t *wire.DescribeShareGroupOffsetsResponseTopic) bool {
 				return a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
 			})
 			for _, t := range hidden[i] {
@@ -61,7 +61,7 @@ func authorizeDescribeShareGroupOffsets(
 						PartitionIndex: p, StartOffset: -1, Lag: -1, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,
 					})
 				}
-				g.Topics = append(g.Topics, row)
+				group.Topics = append(group.Topics, row)
 			}
 		}
 

@@ -128,9 +128,9 @@ func (t *topicCreations) run(group string, create func() string) string {
 }
 
 // set stores the creation of a group. t.mu must be held.
-func (t *topicCreations) set(group string, c topicCreation) {
+func (t *topicCreations) set(group string, creation topicCreation) {
 	if t.byGroup == nil || len(t.byGroup) >= maxCreations {
 		t.byGroup = map[string]topicCreation{} // forgetting a creation only causes an early retry
 	}
-	t.byGroup[strings.Clone(group)] = c
+	t.byGroup[strings.Clone(group)] = creation
 }

@@ -11,18 +11,18 @@ import (
 type TableStatusFunc func(q adminapi.TableQuery, user string, visible func(topic string) bool) adminapi.TableStatus
 
 // tableStatus implements adminapi.TableStatusOperation.
-func (a *API) tableStatus(c *Call, q adminapi.TableQuery) (status adminapi.TableStatus, _ error) {
+func (a *API) tableStatus(c *Call, query adminapi.TableQuery) (status adminapi.TableStatus, _ error) {
 	switch {
-	case q.Topic != "" && metadata.InvalidTopicNameReason(q.Topic) != "":
+	case query.Topic != "" && metadata.InvalidTopicNameReason(query.Topic) != "":
 		return status, wire.Errorf(wire.InvalidTopicException, "Invalid topic name.")
-	case q.Topic != "" && !a.checkTopicAccess(c, auth.Describe, q.Topic):
-		return status, wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the Describe permission on topic %s.", c.principal(), q.Topic)
+	case query.Topic != "" && !a.checkTopicAccess(c, auth.Describe, query.Topic):
+		return status, wire.Errorf(wire.TopicAuthorizationFailed, "%s needs the Describe permission on topic %s.", c.principal(), query.Topic)
 	case a.TableStatus == nil:
 		return status, wire.Errorf(wire.InvalidRequest, "This node is not a broker.")
 	}
 
-	status = a.TableStatus(q, c.principal().String(), func(topic string) bool {
-		return (q.Topic == "" || q.Topic == topic) && a.isAllowed(c, auth.Describe, auth.Topic, topic)
+	status = a.TableStatus(query, c.principal().String(), func(topic string) bool {
+		return (query.Topic == "" || query.Topic == topic) && a.isAllowed(c, auth.Describe, auth.Topic, topic)
 	})
 
 	for _, tables := range [][]adminapi.Table{status.Tables, status.Others} {
@@ -33,7 +33,7 @@ func (a *API) tableStatus(c *Call, q adminapi.TableQuery) (status adminapi.Table
 			}
 		}
 	}
-	if status.StoreError != "" && q.Topic == "" && !a.isAllowed(c, auth.Describe, auth.Cluster, auth.ClusterName) {
+	if status.StoreError != "" && query.Topic == "" && !a.isAllowed(c, auth.Describe, auth.Cluster, auth.ClusterName) {
 		status.StoreError = "failed to read the store; the cause requires the Describe permission on the cluster"
 	}
 	return status, nil

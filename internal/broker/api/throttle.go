@@ -48,28 +48,28 @@ func (a *API) isExempt(c *Call) bool {
 // throttleTimeMs charges the time spent on the request and returns the throttle time for its response. A handler calls it
 // once, just before it encodes the response.
 func (a *API) throttleTimeMs(c *Call) int32 {
-	q := &c.quotas
-	if q.table == nil {
+	quotas := &c.quotas
+	if quotas.table == nil {
 		return 0
 	}
 
-	q.throttle, q.reported = max(q.throttle, a.chargeTime(c, true)), true
+	quotas.throttle, quotas.reported = max(quotas.throttle, a.chargeTime(c, true)), true
 	if _, reports := strictMutationVersion(c.Header.APIKey); reports {
-		q.throttle = max(q.throttle, q.mutations.Throttle())
+		quotas.throttle = max(quotas.throttle, quotas.mutations.Throttle())
 	}
-	return int32(q.throttle.Milliseconds())
+	return int32(quotas.throttle.Milliseconds())
 }
 
 // endThrottled charges the rest of the request's time and mutes the connection if the request was throttled.
 func (a *API) endThrottled(c *Call) {
-	q := &c.quotas
+	quotas := &c.quotas
 	if key := c.Header.APIKey; key == wire.APIKeySaslHandshake || key == wire.APIKeySaslAuthenticate { // authentication is not throttled
 		return
 	}
 
-	q.throttle = max(q.throttle, a.chargeTime(c, !q.reported))
-	if q.throttle > 0 {
-		c.Conn.Mute(q.throttle, q.table.Replaced())
+	quotas.throttle = max(quotas.throttle, a.chargeTime(c, !quotas.reported))
+	if quotas.throttle > 0 {
+		c.Conn.Mute(quotas.throttle, quotas.table.Replaced())
 	}
 }
 
@@ -113,17 +113,17 @@ func strictMutationVersion(key int16) (version int16, ok bool) {
 // mutations returns the account that the controller charges for the call, or nil. Topics that are created automatically are
 // charged to the client that caused it, strictly; as in Kafka, the client just sees that the topic does not exist yet.
 func (c *Call) mutations() *quota.Mutations {
-	q := &c.quotas
-	if q.table != nil && q.mutations == nil {
+	quotas := &c.quotas
+	if quotas.table != nil && quotas.mutations == nil {
 		user := c.principal().Name
 		if c.forwarded != nil && c.forwarded.onBehalfOf != "" {
 			user = c.forwarded.onBehalfOf
 		}
 		// For an API that creates topics only as a side effect, since is 0, which makes the account strict.
 		since, _ := strictMutationVersion(c.Header.APIKey)
-		q.mutations = q.table.Mutations(user, c.ClientID(), c.Version >= since)
+		quotas.mutations = quotas.table.Mutations(user, c.ClientID(), c.Version >= since)
 	}
-	return q.mutations
+	return quotas.mutations
 }
 
 // throttleField returns the throttle time field of a response, which is not valid if the response has none.
@@ -140,9 +140,9 @@ func (a *API) setThrottleTime(c *Call, resp wire.Message) {
 	}
 }
 
-// throttleForwarded applies the throttle time in the active controller's response, whose body is at that position in out. It
+// throttleForwarded applies the throttle time in the active controller's response, whose body is at bodyAt in out. It
 // replaces that time if this broker's request quota requires a longer one.
-func (a *API) throttleForwarded(c *Call, resp wire.Message, out *server.Response, body int) {
+func (a *API) throttleForwarded(c *Call, resp wire.Message, out *server.Response, bodyAt int) {
 	field := throttleField(resp)
 	if !field.IsValid() {
 		return
@@ -150,7 +150,7 @@ func (a *API) throttleForwarded(c *Call, resp wire.Message, out *server.Response
 	c.quotas.throttle = time.Duration(field.Int()) * time.Millisecond
 	if ms := int64(a.throttleTimeMs(c)); ms > field.Int() {
 		field.SetInt(ms)
-		out.B = resp.Append(out.B[:body], c.Version)
+		out.B = resp.Append(out.B[:bodyAt], c.Version)
 	}
 }
 
@@ -169,15 +169,15 @@ type fetchQuota struct {
 
 // beginFetchQuota returns nil if the client has no quota.
 func (a *API) beginFetchQuota(c *Call) *fetchQuota {
-	l := a.limit(c, quota.Fetch)
-	if !l.Applies() {
+	limit := a.limit(c, quota.Fetch)
+	if !limit.Applies() {
 		return nil
 	}
 
-	st := stateOf(c.Conn)
-	q := &fetchQuota{limit: l, call: c, waited: st.fetchThrottled}
-	st.fetchThrottled = 0
-	return q
+	state := stateOf(c.Conn)
+	limited := &fetchQuota{limit: limit, call: c, waited: state.fetchThrottled}
+	state.fetchThrottled = 0
+	return limited
 }
 
 // admit charges the records of a Fetch response, and reports whether they may be sent.

@@ -18,19 +18,19 @@ type brokerView struct {
 
 // reachabilityError returns the error code if a client on this listener cannot reach the broker, and wire.None otherwise.
 func (v *brokerView) reachabilityError(id int32) wire.ErrorCode {
-	s := &v.seen[uint32(id)%uint32(len(v.seen))]
-	if s.known && s.id == id {
-		return s.code
+	slot := &v.seen[uint32(id)%uint32(len(v.seen))]
+	if slot.known && slot.id == id {
+		return slot.code
 	}
 
-	s.known, s.id = true, id
-	s.code = wire.None
+	slot.known, slot.id = true, id
+	slot.code = wire.None
 	if b := v.call.Image.Broker(id); b == nil || b.Fenced {
-		s.code = wire.LeaderNotAvailable
+		slot.code = wire.LeaderNotAvailable
 	} else if _, ok := b.Endpoint(v.call.Conn.Listener()); !ok {
-		s.code = wire.ListenerNotFound
+		slot.code = wire.ListenerNotFound
 	}
-	return s.code
+	return slot.code
 }
 
 // leaderError returns the error code if a client on this listener cannot reach the partition's leader (Kafka's

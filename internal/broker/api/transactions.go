@@ -16,11 +16,11 @@ func (a *API) partitionsToAdd(
 ) (add txn.Addition, missing []bool, anyMissing bool) {
 	add = txn.Addition{TransactionalID: id, Producer: producer}
 	for i := range topics {
-		t := c.Image.TopicByName(topics[i].Name)
+		topic := c.Image.TopicByName(topics[i].Name)
 		for _, number := range topics[i].Partitions {
-			gone := t == nil || t.Partition(number) == nil
+			unknown := topic == nil || topic.Partition(number) == nil
 			add.Partitions = append(add.Partitions, txn.Partition{Topic: topics[i].Name, Number: number})
-			missing, anyMissing = append(missing, gone), anyMissing || gone
+			missing, anyMissing = append(missing, unknown), anyMissing || unknown
 		}
 	}
 	return add, missing, anyMissing

@@ -19,15 +19,15 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 	downgrades := downgradesOf(PQ(new(Q)).APIKey())
 	readOnly := isDescribeAPI(PQ(new(Q)).APIKey())
 
-	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
-		req, body := PQ(new(Q)), *r // body is a copy, from which the request can be decoded again
-		if err := a.decode(c, r, req); err != nil {
+	return func(a *API, c *Call, reader *wire.Reader, out *server.Response) error {
+		req, start := PQ(new(Q)), *reader // start is a copy, from which the request can be decoded again
+		if err := a.decode(c, reader, req); err != nil {
 			return err
 		}
 
 		if readOnly {
 			dropRepeats(reflect.ValueOf(req).Elem())
-			if r.Elements() > maxRepeats*maxRepeats { // as in dropRepeats, a short request is left as it is
+			if reader.Elements() > maxRepeats*maxRepeats { // as in dropRepeats, a short request is left as it is
 				dropRepeatedPartitions(req)
 			}
 		}
@@ -43,7 +43,7 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 		}
 		if audited {
 			req = PQ(new(Q)) // authorization has removed the denied resources from the first copy
-			req.Decode(new(body), c.Version)
+			req.Decode(new(start), c.Version)
 			a.auditChange(c, req, resp)
 		}
 

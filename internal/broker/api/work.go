@@ -34,21 +34,21 @@ type workMeter struct {
 
 // beginWork starts the meter of a client that has a request quota. The same goroutine must call endWork.
 func (a *API) beginWork(c *Call, requestBytes int) {
-	key, w := c.Header.APIKey, &c.quotas.work
+	key, meter := c.Header.APIKey, &c.quotas.work
 	if l := a.limit(c, quota.Request); !l.Applies() || measuresWaits(key) {
 		return
 	}
 
-	w.delegated = delegatedPerRequest + time.Duration(requestBytes)*delegatedPerByte
+	meter.delegated = delegatedPerRequest + time.Duration(requestBytes)*delegatedPerByte
 	if key == wire.APIKeyJoinGroup || key == wire.APIKeySyncGroup || key == wire.APIKeyShareFetch {
 		return // these wait for too long to occupy a thread, and record it
 	}
 
-	w.owner = c.memoryOwner()
-	w.pinned = a.pinned.TryAcquire(w.owner, 1)
-	if w.pinned {
+	meter.owner = c.memoryOwner()
+	meter.pinned = a.pinned.TryAcquire(meter.owner, 1)
+	if meter.pinned {
 		runtime.LockOSThread()
-		w.cpuBegin = threadTime()
+		meter.cpuBegin = threadTime()
 	}
 }
 

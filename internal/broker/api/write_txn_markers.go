@@ -35,17 +35,17 @@ type latestCoordinatorConns struct {
 const maxCoordinators = 10_000
 
 // newest reports whether no later connection with the same client ID has sent markers, and if so remembers this one.
-func (n *latestCoordinatorConns) newest(name string, number uint64) bool {
+func (n *latestCoordinatorConns) newest(clientID string, number uint64) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
-	if number < n.number[name] {
+	if number < n.number[clientID] {
 		return false
 	}
 	if n.number == nil || len(n.number) >= maxCoordinators {
 		n.number = map[string]uint64{}
 	}
-	n.number[name] = number
+	n.number[clientID] = number
 	return true
 }
 
@@ -75,65 +75,65 @@ func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wi
 		}
 	}
 	// The channel has room for every result, so that Complete does not block, even after the timeout.
-	waits := make(markerResults, count)
+	results := make(markerResults, count)
 
 	for i := range req.Markers {
-		m, out := &req.Markers[i], &resp.Markers[i]
-		out.ProducerId = m.ProducerId
-		out.Topics = make([]wire.WriteTxnMarkersResponseWritableTxnMarkerTopicResult, len(m.Topics))
-		for j := range m.Topics {
-			t := &out.Topics[j]
-			t.Name = m.Topics[j].Name
-			t.Partitions = make([]wire.WriteTxnMarkersResponseWritableTxnMarkerPartitionResult, len(m.Topics[j].PartitionIndexes))
-			for k, number := range m.Topics[j].PartitionIndexes {
+		marker, result := &req.Markers[i], &resp.Markers[i]
+		result.ProducerId = marker.ProducerId
+		result.Topics = make([]wire.WriteTxnMarkersResponseWritableTxnMarkerTopicResult, len(marker.Topics))
+		for j := range marker.Topics {
+			topic := &result.Topics[j]
+			topic.Name = marker.Topics[j].Name
+			topic.Partitions = make([]wire.WriteTxnMarkersResponseWritableTxnMarkerPartitionResult, len(marker.Topics[j].PartitionIndexes))
+			for k, number := range marker.Topics[j].PartitionIndexes {
 				// The error code stays if no result arrives in time.
-				t.Partitions[k].PartitionIndex, t.Partitions[k].ErrorCode = number, wire.RequestTimedOut
-				codes = append(codes, &t.Partitions[k].ErrorCode)
-				a.writeMarker(m, t.Name, number, nowMs, waits, uint64(len(codes)-1))
+				topic.Partitions[k].PartitionIndex, topic.Partitions[k].ErrorCode = number, wire.RequestTimedOut
+				codes = append(codes, &topic.Partitions[k].ErrorCode)
+				a.writeMarker(marker, topic.Name, number, nowMs, results, uint64(len(codes)-1))
 			}
 		}
 	}
 
-	late := time.NewTimer(markersWait)
-	defer late.Stop()
+	timeout := time.NewTimer(markersWait)
+	defer timeout.Stop()
 	for range count {
 		select {
-		case done := <-waits:
+		case done := <-results:
 			*codes[done.ticket] = done.code
-		case <-late.C:
+		case <-timeout.C:
 			return resp
 		}
 	}
 	return resp
 }
 
-// writeMarker writes one marker and reports the result to waits.
+// writeMarker writes one marker and reports its error code to results.
 func (a *API) writeMarker(
-	m *wire.WriteTxnMarkersRequestWritableTxnMarker, topic string, number int32, nowMs int64, waits markerResults, ticket uint64,
+	req *wire.WriteTxnMarkersRequestWritableTxnMarker, topic string, number int32, nowMs int64, results markerResults, ticket uint64,
 ) {
-	bumped := m.TransactionVersion >= 2 // the marker has a higher epoch than the transaction (KIP-890)
+	bumped := req.TransactionVersion >= 2 // the marker has a higher epoch than the transaction (KIP-890)
 	if topic == metadata.OffsetsTopic {
 		marker := group.Marker{
-			ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult,
-			CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped,
+			ProducerID: req.ProducerId, ProducerEpoch: req.ProducerEpoch, Commit: req.TransactionResult,
+			CoordinatorEpoch: req.CoordinatorEpoch, Bumped: bumped,
 		}
-		a.Groups.EndTransaction(number, marker, func(code wire.ErrorCode) { waits.Complete(ticket, int16(code)) })
+		a.Groups.EndTransaction(number, marker, func(code wire.ErrorCode) { results.Complete(ticket, int16(code)) })
 		return
 	}
 
-	p, err := a.Replicas.Find(a.Image(), topic, number)
+	part, err := a.Replicas.Find(a.Image(), topic, number)
 	var required int64
 	var epoch int32
 	if err == nil {
-		required, epoch, err = p.AppendMarker(replica.Marker{
-			ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult,
-			CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped,
+		required, epoch, err = part.AppendMarker(replica.Marker{
+			ProducerID: req.ProducerId, ProducerEpoch: req.ProducerEpoch, Commit: req.TransactionResult,
+			CoordinatorEpoch: req.CoordinatorEpoch, Bumped: bumped,
 		}, nowMs)
 	}
 
 	if err != nil {
-		waits.Complete(ticket, int16(errorCode(err)))
+		results.Complete(ticket, int16(errorCode(err)))
 		return
 	}
-	p.Await(required, epoch, waits, ticket, nowMs, nowMs+markersWait.Milliseconds())
+	part.Await(required, epoch, results, ticket, nowMs, nowMs+markersWait.Milliseconds())
 }
