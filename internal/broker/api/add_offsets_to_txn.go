@@ -20,7 +20,7 @@ func (a *API) addOffsetsToTxn(c *Call, req *wire.AddOffsetsToTxnRequest) *wire.A
 		return resp
 	}
 
-	code := a.Transactions.AddPartitions(clientConn(c), txn.Addition{
+	code := a.Transactions.AddPartitions(connectionNumber(c), txn.Addition{
 		TransactionalID: req.TransactionalId,
 		Producer:        txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
 		Partitions:      []txn.Partition{{Topic: metadata.OffsetsTopic, Number: a.Groups.PartitionFor(req.GroupId)}},

@@ -21,11 +21,11 @@ func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *
 	}
 
 	resp := &wire.AddPartitionsToTxnResponse{}
-	add, missing, anyMissing := a.partitionsToAdd(c, req.V3AndBelowTransactionalId,
-		txn.Producer{ID: req.V3AndBelowProducerId, Epoch: req.V3AndBelowProducerEpoch}, req.V3AndBelowTopics)
+	producer := txn.Producer{ID: req.V3AndBelowProducerId, Epoch: req.V3AndBelowProducerEpoch}
+	add, missing, anyMissing := a.partitionsToAdd(c, req.V3AndBelowTransactionalId, producer, req.V3AndBelowTopics)
 	code := wire.OperationNotAttempted
 	if !anyMissing {
-		code = a.Transactions.AddPartitions(clientConn(c), add)
+		code = a.Transactions.AddPartitions(connectionNumber(c), add)
 		if code == txn.Stale {
 			return nil // closes the connection, which the producer has replaced
 		}
@@ -51,8 +51,8 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 	for i := range req.Transactions {
 		transaction, result := &req.Transactions[i], &resp.ResultsByTransaction[i]
 		result.TransactionalId = transaction.TransactionalId
-		add, missing, anyMissing := a.partitionsToAdd(c, transaction.TransactionalId,
-			txn.Producer{ID: transaction.ProducerId, Epoch: transaction.ProducerEpoch}, transaction.Topics)
+		producer := txn.Producer{ID: transaction.ProducerId, Epoch: transaction.ProducerEpoch}
+		add, missing, anyMissing := a.partitionsToAdd(c, transaction.TransactionalId, producer, transaction.Topics)
 		if anyMissing {
 			codes := slices.Repeat([]wire.ErrorCode{wire.OperationNotAttempted}, len(missing))
 			result.TopicResults = addedResults(transaction.Topics, missing, codes)
@@ -60,12 +60,14 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 		}
 
 		add.VerifyOnly = transaction.VerifyOnly
-		adds, positions = append(adds, add), append(positions, i)
+		adds = append(adds, add)
+		positions = append(positions, i)
 	}
 
 	for i, codes := range a.Transactions.AddForLeaders(adds) {
 		transaction := &req.Transactions[positions[i]]
-		resp.ResultsByTransaction[positions[i]].TopicResults = addedResults(transaction.Topics, make([]bool, len(codes)), codes)
+		noneMissing := make([]bool, len(codes))
+		resp.ResultsByTransaction[positions[i]].TopicResults = addedResults(transaction.Topics, noneMissing, codes)
 	}
 	return resp
 }

@@ -78,7 +78,7 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 		changes := map[string]*string{}
 		for _, op := range resource.Configs {
 			changes[op.Name] = nil // to the check, any operation other than SET is a deletion
-			if op.ConfigOperation == opSet {
+			if op.ConfigOperation == configSet {
 				changes[op.Name] = op.Value
 			}
 		}
@@ -117,40 +117,38 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 		return nil
 	}
 
-	sets := false
+	setsStore := false
 	for key, value := range changes {
-		sets = sets || (value != nil && config.IsListenerStoreKey(key))
+		setsStore = setsStore || (value != nil && config.IsListenerStoreKey(key))
 	}
-
-	var reason string
-	switch own := name == strconv.Itoa(int(a.BrokerID)); {
-	// Nothing needs loading unless a store is set. A forwarded change of another node's stores is left to the forwarding broker.
-	case !sets, !own && c.forwarded != nil:
+	isThisNode := name == strconv.Itoa(int(a.BrokerID))
+	switch {
+	case !setsStore:
 		return nil
-	case !own:
-		reason = fmt.Sprintf("Unexpected broker id, expected %d, but received %s", a.BrokerID, name)
+	case !isThisNode && c.forwarded != nil:
+		return nil // the forwarding broker is responsible for its own stores
+	case !isThisNode:
+		return new(fmt.Sprintf("Unexpected broker id, expected %d, but received %s", a.BrokerID, name))
 	case s.done:
-		reason = "Each resource must appear at most once."
-	default:
-		s.done = true
-		proposed := map[string]string{}
-		if !replace {
-			maps.Copy(proposed, a.Config().PerBroker)
-		}
-		for key, value := range changes {
-			delete(proposed, key)
-			if value != nil {
-				proposed[key] = *value
-			}
-		}
-
-		err := a.CheckStores(proposed)
-		if err == nil {
-			return nil
-		}
-		reason = err.Error()
+		return new("Each resource must appear at most once.")
 	}
-	return &reason
+
+	proposed := map[string]string{}
+	if !replace {
+		maps.Copy(proposed, a.Config().PerBroker)
+	}
+	for key, value := range changes {
+		delete(proposed, key)
+		if value != nil {
+			proposed[key] = *value
+		}
+	}
+
+	s.done = true
+	if err := a.CheckStores(proposed); err != nil {
+		return new(err.Error())
+	}
+	return nil
 }
 
 // incrementalAlterAtController is like alterConfigsAtController.

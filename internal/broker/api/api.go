@@ -176,7 +176,7 @@ type API struct {
 	lightDecoders    *fair.Semaphore[memory.Owner] // see decoderTurn
 	heavyDecoders    *fair.Semaphore[memory.Owner]
 	searches         *fair.Semaphore[memory.Owner] // see searchLocally
-	metadataRepeats  metadataRepeats
+	metadataCache    metadataCache
 	streamsCreations topicCreations
 	lateCreations    [4]atomic.Int32 // for the most recent controller epochs; see createNeeded
 	denials          denialLog
@@ -189,7 +189,14 @@ type API struct {
 
 // New returns an API that serves everything in the table.
 func New(opts Options) *API {
-	a := &API{Options: opts, rows: make(map[int16]*served), features: metadata.Features(), adminOperations: adminOperations(), log: opts.Log}
+	a := &API{
+		Options:         opts,
+		rows:            make(map[int16]*served),
+		features:        metadata.Features(),
+		adminOperations: adminOperations(),
+		log:             opts.Log,
+	}
+
 	if a.log == nil {
 		a.log = slog.New(slog.DiscardHandler)
 	}
@@ -234,11 +241,11 @@ func New(opts Options) *API {
 	searches := max(heavy, minSearches)
 	a.searches = fair.NewSemaphore[memory.Owner](2*searches, searches)
 
-	a.metadataRepeats.seed = maphash.MakeSeed()
+	a.metadataCache.seed = maphash.MakeSeed()
 	a.sorted = slices.SortedFunc(maps.Values(a.rows), func(x, y *served) int { return int(x.key) - int(y.key) })
+	a.produceRow = a.rows[wire.APIKeyProduce]
 
 	// A controller listener serves Fetch in the same versions, but from the metadata log.
-	a.produceRow = a.rows[wire.APIKeyProduce]
 	fetchRow := a.rows[wire.APIKeyFetch].row
 	fetchRow.serve = typed(onCluster(auth.ClusterAction, (*API).fetchMetadata))
 	a.metadataFetchRow = &served{row: fetchRow}

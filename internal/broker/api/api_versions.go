@@ -33,10 +33,11 @@ func apiVersions(a *API, c *Call, body *wire.Reader, out *server.Response) error
 
 	resp := &wire.ApiVersionsResponse{}
 	resp.SetDefaults()
+	softwareIsValid := validSoftware(req.ClientSoftwareName) && validSoftware(req.ClientSoftwareVersion)
 	switch {
-	case c.Version >= 3 && !(validSoftware(req.ClientSoftwareName) && validSoftware(req.ClientSoftwareVersion)):
+	case c.Version >= 3 && !softwareIsValid:
 		resp.ErrorCode = wire.InvalidRequest
-	case a.otherNode(c, &req):
+	case a.expectsOtherNode(c, &req):
 		resp.ErrorCode = wire.RebootstrapRequired
 	default:
 		state := stateOf(c.Conn)
@@ -51,8 +52,8 @@ func apiVersions(a *API, c *Call, body *wire.Reader, out *server.Response) error
 	return nil
 }
 
-// otherNode reports whether the client expected another cluster or node.
-func (a *API) otherNode(c *Call, req *wire.ApiVersionsRequest) bool {
+// expectsOtherNode reports whether the client expected another cluster or node.
+func (a *API) expectsOtherNode(c *Call, req *wire.ApiVersionsRequest) bool {
 	if req.ClusterId == nil || req.NodeId < 0 {
 		return false
 	}
@@ -107,7 +108,7 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	keys := make([]wire.ApiVersionsResponseApiVersion, 0, len(a.rows))
 	for _, row := range a.sorted {
 		key := row.key
-		// Private APIs are listed only to brolga's own software.
+		// Private APIs are listed only to clients that claim to be brolga's own software.
 		visible := key < wire.PrivateAPIKeys || isNode || (isAdmin && key == wire.APIKeyAdmin)
 		if !row.listeners.Has(kind) || !visible {
 			continue
@@ -119,7 +120,7 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 		version := wire.ApiVersionsResponseApiVersion{ApiKey: key, MinVersion: row.min, MaxVersion: row.max}
 		if row.servedBy != servedLocally {
 			// The active controller handles this API and may run a different release.
-			version.MaxVersion = max(version.MinVersion, min(version.MaxVersion, a.controllerServes(key, version.MaxVersion)))
+			version.MaxVersion = max(version.MinVersion, min(version.MaxVersion, a.controllerMaxVersion(key, version.MaxVersion)))
 		}
 		if key == wire.APIKeyProduce {
 			version.MinVersion = produceAdvertisedMin
@@ -130,9 +131,9 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	return keys
 }
 
-// controllerServes returns the highest version of an API that the active controller supports, or fallback if the
+// controllerMaxVersion returns the highest version of an API that the active controller supports, or fallback if the
 // controller is in this process or unknown.
-func (a *API) controllerServes(key, fallback int16) int16 {
+func (a *API) controllerMaxVersion(key, fallback int16) int16 {
 	if a.ControllerVersions == nil || a.Controller.IsActive() {
 		return fallback
 	}

@@ -30,7 +30,8 @@ func (a *API) logDecision(listener string, apiKey int16, req *auth.Request, deci
 		}
 	}
 
-	log, writesEvent := a.auditLog(), a.Events != nil && level == slog.LevelInfo
+	log := a.auditLog()
+	writesEvent := a.Events != nil && level == slog.LevelInfo
 	if !writesEvent && !log.Enabled(context.Background(), level) {
 		return
 	}

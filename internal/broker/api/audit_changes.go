@@ -99,8 +99,8 @@ func (a *API) isAudited(c *Call, req wire.Request) bool {
 		return (permission == auth.Alter || permission == auth.AlterConfigs) && !slices.Contains(readOnly, req.Operation)
 	}
 
-	dryRun := reflect.ValueOf(req).Elem().FieldByName("ValidateOnly")
-	return !dryRun.IsValid() || !dryRun.Bool()
+	validateOnly := reflect.ValueOf(req).Elem().FieldByName("ValidateOnly")
+	return !validateOnly.IsValid() || !validateOnly.Bool()
 }
 
 // auditForwarded records a request that the active controller has handled, so that the broker's log is complete too.
@@ -141,7 +141,7 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 	rejected := 0
 	for _, resource := range spec.resources(c.Image, request, response) {
 		outcome, code := spec.outcome(response, resource)
-		// Rejected changes need no permission, so only the first ones get an event. The rest are counted in one event at the end.
+		// Any client can cause rejected changes, so only the first ones get an event. The rest are counted in one event at the end.
 		if !outcome.MayHaveChanged() {
 			rejected++
 			if rejected > maxLoggedDenials {
@@ -169,7 +169,7 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 	}
 }
 
-// documentLimit returns the size in bytes beyond which a document of an event is truncated.
+// documentLimit returns the size in bytes beyond which a document of an event is truncated or omitted.
 func documentLimit(outcome logging.Outcome) int {
 	if outcome.MayHaveChanged() {
 		return maxChangeDocument
@@ -219,7 +219,8 @@ func (a *API) writeChange(c *Call, request string, outcome logging.Outcome, code
 		fields = append(fields, slog.Bool("delegationToken", true))
 	}
 	by := logging.Client{Principal: client.Principal.String(), Host: hostText(client.Host), Listener: c.Conn.Listener()}
-	logging.AuditChange(a.Events, by, request, outcome, append(fields, slog.String("clientId", logging.Clip(c.ClientID())))...)
+	fields = append(fields, slog.String("clientId", logging.Clip(c.ClientID())))
+	logging.AuditChange(a.Events, by, request, outcome, fields...)
 }
 
 // changedToken returns the ID of the delegation token that a request has changed, or "". Requests only have the secret HMAC.

@@ -128,9 +128,8 @@ func (a *API) authorizedOperations(c *Call, operations []uint, kind auth.Resourc
 	if a.Authorizer == nil {
 		return allOperations(operations)
 	}
-	return allOperations(slices.DeleteFunc(slices.Clone(operations), func(op uint) bool {
-		return !a.isAllowed(c, auth.Operation(op), kind, name)
-	}))
+	denied := func(op uint) bool { return !a.isAllowed(c, auth.Operation(op), kind, name) }
+	return allOperations(slices.DeleteFunc(slices.Clone(operations), denied))
 }
 
 // clusterAuthorizedOperations returns the authorized operations on the cluster, or 0 if the client may not describe it.

@@ -27,9 +27,9 @@ func (a *API) checkConfigsAccess(c *Call, op auth.Operation, kind int8, name str
 	return wire.None
 }
 
-// canDescribeTopic requires WRITE on the topic that a config sets as a group's dead-letter topic, because the broker writes
+// checkDeadLetterAccess requires WRITE on the topic that a config sets as a group's dead-letter topic, because the broker writes
 // there with its own identity. It returns the error code.
-func (a *API) canDescribeTopic(c *Call, kind int8, key string, value *string) wire.ErrorCode {
+func (a *API) checkDeadLetterAccess(c *Call, kind int8, key string, value *string) wire.ErrorCode {
 	if kind != resourceGroup || key != "errors.deadletterqueue.topic.name" || value == nil {
 		return wire.None
 	}
@@ -72,7 +72,7 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 		code := a.checkConfigsAccess(c, auth.AlterConfigs, resource.ResourceType, resource.ResourceName)
 		for _, config := range resource.Configs {
 			if code == wire.None {
-				code = a.canDescribeTopic(c, resource.ResourceType, config.Name, config.Value)
+				code = a.checkDeadLetterAccess(c, resource.ResourceType, config.Name, config.Value)
 			}
 		}
 
@@ -97,9 +97,8 @@ func authorizeIncrementalAlterConfigs(
 	req.Resources, _ = splitAllowed(req.Resources, func(resource *wire.IncrementalAlterConfigsRequestAlterConfigsResource) bool {
 		code := a.checkConfigsAccess(c, auth.AlterConfigs, resource.ResourceType, resource.ResourceName)
 		for _, config := range resource.Configs {
-			const deleteOperation = 1
-			if code == wire.None && config.ConfigOperation != deleteOperation {
-				code = a.canDescribeTopic(c, resource.ResourceType, config.Name, config.Value)
+			if code == wire.None && config.ConfigOperation != configDelete {
+				code = a.checkDeadLetterAccess(c, resource.ResourceType, config.Name, config.Value)
 			}
 		}
 

@@ -32,7 +32,7 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 	}
 
 	kept, denied := splitAllowed(req.Topics, func(t *wire.OffsetCommitRequestTopic) bool {
-		name := nameOf(c.Image, t.Name, t.TopicId)
+		name := topicNameOf(c.Image, t.Name, t.TopicId)
 		return groupAllowed && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
 	req.Topics = kept
@@ -47,7 +47,8 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 		}
 	}
 
-	if groupAllowed && (len(kept) > 0 || len(denied) == 0) {
+	allTopicsDenied := len(kept) == 0 && len(denied) > 0
+	if groupAllowed && !allTopicsDenied {
 		return nil, finish
 	}
 
@@ -58,49 +59,62 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 	return resp, nil
 }
 
-// authorizeOffsetFetch omits topics that the client may not describe if it requests all of them. For
+// authorizeOffsetFetch requires DESCRIBE on each group and topic. It omits denied topics if the client requests all of them. For
 // topics named in the request, it returns an error.
 func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.OffsetFetchResponse, func(*wire.OffsetFetchResponse)) {
-	visible := func(name string, id wire.UUID) bool {
-		name = nameOf(c.Image, name, id)
-		return name == "" || a.isAllowed(c, auth.Describe, auth.Topic, name)
+	if c.Version < 8 {
+		return authorizeOffsetsOfGroup(a, c, req)
+	}
+	return authorizeOffsetsOfGroups(a, c, req)
+}
+
+// maySeeOffsets reports whether the client may describe a topic in an OffsetFetch response.
+func (a *API) maySeeOffsets(c *Call, name string, id wire.UUID) bool {
+	name = topicNameOf(c.Image, name, id)
+	return name == "" || a.isAllowed(c, auth.Describe, auth.Topic, name)
+}
+
+// authorizeOffsetsOfGroup authorizes the versions of OffsetFetch that name one group.
+func authorizeOffsetsOfGroup(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.OffsetFetchResponse, func(*wire.OffsetFetchResponse)) {
+	if !a.checkAccess(c, auth.Describe, auth.Group, req.GroupId) {
+		resp := &wire.OffsetFetchResponse{ErrorCode: wire.GroupAuthorizationFailed}
+		for _, topic := range req.Topics {
+			row := wire.OffsetFetchResponseTopic{Name: topic.Name}
+			for _, p := range topic.PartitionIndexes {
+				metadata := ""
+				row.Partitions = append(row.Partitions, wire.OffsetFetchResponsePartition{
+					PartitionIndex: p, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata, ErrorCode: wire.GroupAuthorizationFailed,
+				})
+			}
+			resp.Topics = append(resp.Topics, row)
+		}
+		return resp, nil
 	}
 
-	if c.Version < 8 { // one group per request
-		if !a.checkAccess(c, auth.Describe, auth.Group, req.GroupId) {
-			resp := &wire.OffsetFetchResponse{ErrorCode: wire.GroupAuthorizationFailed}
-			for _, topic := range req.Topics {
-				row := wire.OffsetFetchResponseTopic{Name: topic.Name}
-				for _, p := range topic.PartitionIndexes {
-					metadata := ""
-					row.Partitions = append(row.Partitions, wire.OffsetFetchResponsePartition{
-						PartitionIndex: p, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata, ErrorCode: wire.GroupAuthorizationFailed,
-					})
+	// The topics are checked in the response, because a request for all of them does not name them.
+	wantsAll := req.Topics == nil
+	return nil, func(resp *wire.OffsetFetchResponse) {
+		kept, denied := splitAllowed(resp.Topics, func(topic *wire.OffsetFetchResponseTopic) bool {
+			return a.maySeeOffsets(c, topic.Name, wire.UUID{})
+		})
+		resp.Topics = kept
+		for _, topic := range denied {
+			for i := range topic.Partitions {
+				metadata := ""
+				topic.Partitions[i] = wire.OffsetFetchResponsePartition{
+					PartitionIndex: topic.Partitions[i].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata,
+					ErrorCode: wire.TopicAuthorizationFailed,
 				}
-				resp.Topics = append(resp.Topics, row)
 			}
-			return resp, nil
-		}
-
-		wantsAll := req.Topics == nil
-		return nil, func(resp *wire.OffsetFetchResponse) {
-			kept, denied := splitAllowed(resp.Topics, func(topic *wire.OffsetFetchResponseTopic) bool { return visible(topic.Name, wire.UUID{}) })
-			resp.Topics = kept
-			for _, topic := range denied {
-				for i := range topic.Partitions {
-					metadata := ""
-					topic.Partitions[i] = wire.OffsetFetchResponsePartition{
-						PartitionIndex: topic.Partitions[i].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata,
-						ErrorCode: wire.TopicAuthorizationFailed,
-					}
-				}
-				if !wantsAll {
-					resp.Topics = append(resp.Topics, topic)
-				}
+			if !wantsAll {
+				resp.Topics = append(resp.Topics, topic)
 			}
 		}
 	}
+}
 
+// authorizeOffsetsOfGroups authorizes the versions of OffsetFetch that have a list of groups.
+func authorizeOffsetsOfGroups(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.OffsetFetchResponse, func(*wire.OffsetFetchResponse)) {
 	groups, deniedGroups := splitAllowed(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
 		return a.checkAccess(c, auth.Describe, auth.Group, g.GroupId)
 	})
@@ -113,7 +127,9 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 	return nil, func(resp *wire.OffsetFetchResponse) {
 		for i := range resp.Groups {
 			group := &resp.Groups[i]
-			kept, denied := splitAllowed(group.Topics, func(topic *wire.OffsetFetchResponseTopics) bool { return visible(topic.Name, topic.TopicId) })
+			kept, denied := splitAllowed(group.Topics, func(topic *wire.OffsetFetchResponseTopics) bool {
+				return a.maySeeOffsets(c, topic.Name, topic.TopicId)
+			})
 			group.Topics = kept
 			for _, topic := range denied {
 				for j := range topic.Partitions {

@@ -12,9 +12,9 @@ func (a *API) checkTopicAccess(c *Call, op auth.Operation, name string) bool {
 	return a.checkAccess(c, op, auth.Topic, name)
 }
 
-// nameOf returns the name of a topic, or "" for an unknown ID. Unknown IDs need no authorization,
+// topicNameOf returns the name of a topic, or "" for an unknown ID. Unknown IDs need no authorization,
 // because the response reveals nothing.
-func nameOf(image *metadata.Image, name string, id wire.UUID) string {
+func topicNameOf(image *metadata.Image, name string, id wire.UUID) string {
 	if !id.IsZero() {
 		if t := image.TopicByID(id); t != nil {
 			return t.Name
@@ -80,8 +80,8 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 	var denied []requestTopic
 	padded := false
 	if !wantsAll {
-		kept, rest := splitAllowed(req.Topics, func(t *requestTopic) bool {
-			name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
+		req.Topics, denied = splitAllowed(req.Topics, func(t *requestTopic) bool {
+			name := topicNameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
 			if name == "" { // an unknown ID or an empty name, which the handler rejects
 				return true
 			}
@@ -89,12 +89,12 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 				return false
 			}
 
-			creates := c.Image.TopicByName(name) == nil && req.AllowAutoTopicCreation && a.Config().Static.Bool("auto.create.topics.enable")
-			return !creates || a.hasClusterWideAccess(c, auth.Create) || a.checkTopicAccess(c, auth.Create, name)
+			wouldCreate := c.Image.TopicByName(name) == nil && req.AllowAutoTopicCreation && a.Config().Static.Bool("auto.create.topics.enable")
+			return !wouldCreate || a.hasClusterWideAccess(c, auth.Create) || a.checkTopicAccess(c, auth.Create, name)
 		})
-		req.Topics, denied = kept, rest
+
 		// In version 0, an empty list would mean all topics. It gets a placeholder, whose result is removed from the response.
-		padded = len(kept) == 0 && c.Version == 0
+		padded = len(req.Topics) == 0 && c.Version == 0
 		if padded {
 			req.Topics = []requestTopic{{Name: new("")}}
 		}
@@ -212,7 +212,7 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 
 	names, deniedNames := splitAllowed(req.TopicNames, mayDeleteByName)
 	topics, denied := splitAllowed(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
-		name := nameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
+		name := topicNameOf(c.Image, stringOrEmpty(t.Name), t.TopicId)
 		if name != "" && t.TopicId.IsZero() {
 			return mayDeleteByName(&name)
 		}

@@ -26,7 +26,8 @@ func authorizeInitProducerID(
 	}
 
 	// WRITE on any topic includes idempotent writes (KIP-679).
-	if a.Authorizer.DecideAny(c.Image.ACLIndex(), c.request(auth.Write, auth.Topic, "")) || a.checkClusterAccess(c, auth.IdempotentWrite) {
+	writesAnyTopic := a.Authorizer.DecideAny(c.Image.ACLIndex(), c.request(auth.Write, auth.Topic, ""))
+	if writesAnyTopic || a.checkClusterAccess(c, auth.IdempotentWrite) {
 		return nil, nil
 	}
 	resp.ErrorCode = wire.ClusterAuthorizationFailed
@@ -121,7 +122,7 @@ func authorizeTxnOffsetCommit(
 	}
 
 	kept, denied := splitAllowed(req.Topics, func(t *wire.TxnOffsetCommitRequestTopic) bool {
-		name := nameOf(c.Image, t.Name, t.TopicId)
+		name := topicNameOf(c.Image, t.Name, t.TopicId)
 		return requestCode == wire.None && (name == "" || a.checkTopicAccess(c, auth.Read, name))
 	})
 	req.Topics = kept
@@ -136,7 +137,8 @@ func authorizeTxnOffsetCommit(
 		}
 	}
 
-	if requestCode == wire.None && (len(kept) > 0 || len(denied) == 0) {
+	allTopicsDenied := len(kept) == 0 && len(denied) > 0
+	if requestCode == wire.None && !allTopicsDenied {
 		return nil, finish
 	}
 

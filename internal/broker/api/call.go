@@ -41,41 +41,45 @@ type Call struct {
 
 	reader wire.Reader
 	memory *memory.Meter // nil for the requests of other nodes, which are not limited
-	logged int           // number of denials and other client errors for the request
+	logged int           // the request's denials and other client errors so far; see maxLoggedDenials
 
-	// rows is a buffer reused across Metadata responses. Clients refresh their metadata constantly, and a partition
+	// partitionBuffer is reused across Metadata responses. Clients refresh their metadata constantly, and a partition
 	// takes more memory here than in the encoded response.
-	rows []wire.MetadataResponsePartition
+	partitionBuffer []wire.MetadataResponsePartition
 }
 
 // detach returns a call for a request to the controller that may outlast c.
 func (c *Call) detach() *Call {
 	return &Call{
-		Conn: c.Conn, Header: wire.RequestHeader{ClientID: new(c.ClientID())}, Version: c.Version, Image: c.Image,
-		detachedAs: new(c.principal()), quotas: callQuotas{mutations: c.mutations()},
+		Conn:       c.Conn,
+		Header:     wire.RequestHeader{ClientID: new(c.ClientID())},
+		Version:    c.Version,
+		Image:      c.Image,
+		detachedAs: new(c.principal()),
+		quotas:     callQuotas{mutations: c.mutations()},
 	}
 }
 
-// maxKeptRows is the maximum capacity of Call.rows that is retained for reuse.
+// maxKeptRows is the maximum capacity of Call.partitionBuffer that is retained for reuse.
 const maxKeptRows = 4096
 
 // partitionRows returns n rows for the response. Their content is undefined.
 func (c *Call) partitionRows(n int) []wire.MetadataResponsePartition {
-	if n > cap(c.rows)-len(c.rows) {
-		size := max(n, min(2*cap(c.rows), maxKeptRows))
-		c.rows = make([]wire.MetadataResponsePartition, 0, size)
+	if n > cap(c.partitionBuffer)-len(c.partitionBuffer) {
+		size := max(n, min(2*cap(c.partitionBuffer), maxKeptRows))
+		c.partitionBuffer = make([]wire.MetadataResponsePartition, 0, size)
 	}
 
-	from := len(c.rows)
-	c.rows = c.rows[:from+n]
-	return c.rows[from : from+n : from+n]
+	from := len(c.partitionBuffer)
+	c.partitionBuffer = c.partitionBuffer[:from+n]
+	return c.partitionBuffer[from : from+n : from+n]
 }
 
 // resetRows resets the buffer for the next response.
 func (c *Call) resetRows() {
-	c.rows = c.rows[:0]
-	if cap(c.rows) > maxKeptRows {
-		c.rows = nil
+	c.partitionBuffer = c.partitionBuffer[:0]
+	if cap(c.partitionBuffer) > maxKeptRows {
+		c.partitionBuffer = nil
 	}
 }
 
@@ -107,19 +111,19 @@ func (c *Call) Host() string {
 
 // connState holds per-connection information about the client.
 type connState struct {
-	clientID        *string // from the last request; shared between requests
-	longestClientID int     // the length that has been charged
-	softwareName    string  // from ApiVersions 3 and later
-	softwareVersion string
-	heartbeatSource *brokerIncarnation // the broker process whose heartbeats use this connection, or nil
-	number          uint64             // increases with each new connection
-	fault           connFault
-	prepared        preparedProduce
-	reservedParts   int           // elements of the next Produce request, if Prepare has reserved their memory
-	prepareTime     time.Duration // how long the next run of Produce requests has waited in Prepare
-	grants          writeGrants
-	telemetry       telemetry.Session
-	flow            flow.Session
+	clientID         *string // from the last request; shared between requests
+	longestClientID  int     // the length that has been charged
+	softwareName     string  // from ApiVersions 3 and later
+	softwareVersion  string
+	heartbeatSource  *brokerIncarnation // the broker process whose heartbeats use this connection, or nil
+	number           uint64             // increases with each new connection
+	fault            connFault
+	prepared         preparedProduce
+	reservedElements int           // elements of the next Produce request, if Prepare has reserved their memory
+	prepareTime      time.Duration // how long the next run of Produce requests has waited in Prepare
+	grants           writeGrants
+	telemetry        telemetry.Session
+	flow             flow.Session
 
 	// The remaining fields are used only while the cluster has client quotas.
 	held           *heldProduce

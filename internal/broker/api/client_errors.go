@@ -42,11 +42,19 @@ const (
 	sessionExpired
 )
 
+// Placeholders in the description of a client error.
+const (
+	noOperation auth.Operation = 0  // it is not a failed authorization
+	noAPIKey                   = -1 // it is not the response to a request
+)
+
+// localErrorNames has the names of the codes that Kafka lacks.
 var localErrorNames = map[wire.ErrorCode]string{
 	wrongProtocol: "WRONG_SECURITY_PROTOCOL", failedHandshake: "SSL_HANDSHAKE_FAILED", pollTimeout: "MAX_POLL_EXCEEDED",
 	sessionExpired: "SESSION_EXPIRED",
 }
 
+// authorizationErrors has the code for a denial on each type of resource. The other types get CLUSTER_AUTHORIZATION_FAILED.
 var authorizationErrors = map[auth.ResourceType]wire.ErrorCode{
 	auth.Topic: wire.TopicAuthorizationFailed, auth.Group: wire.GroupAuthorizationFailed,
 	auth.TransactionalID: wire.TransactionalIdAuthorizationFailed, auth.UserResource: wire.DelegationTokenAuthorizationFailed,
@@ -164,7 +172,7 @@ func (a *API) recordErrors(c *Call, req wire.Request, row reflect.Value, fields 
 		if kind != 0 {
 			message, _ := textField(row, "ErrorMessage")
 			detail := cmp.Or(a.conflictingValues(req, code), asSentence(message))
-			entry := newDenial(c.request(0, kind, name), req.APIKey(), c.ClientID(), code, detail)
+			entry := newDenial(c.request(noOperation, kind, name), req.APIKey(), c.ClientID(), code, detail)
 			// A client that needs a topic asks for its creation. Others check for it, or still remember one that a pattern has matched.
 			if metadataReq, ok := req.(*wire.MetadataRequest); ok && code == wire.UnknownTopicOrPartition {
 				entry.onlyListed = !metadataReq.AllowAutoTopicCreation
@@ -173,9 +181,13 @@ func (a *API) recordErrors(c *Call, req wire.Request, row reflect.Value, fields 
 		}
 	}
 
-	for _, n := range fields.nested {
-		for j := 0; n.slice && j < row.Field(n.field).Len(); j++ {
-			a.recordErrors(c, req, row.Field(n.field).Index(j), n.errorFields)
+	for _, nested := range fields.nested {
+		if !nested.slice {
+			continue
+		}
+		rows := row.Field(nested.field)
+		for j := range rows.Len() {
+			a.recordErrors(c, req, rows.Index(j), nested.errorFields)
 		}
 	}
 }
@@ -242,19 +254,23 @@ func (a *API) conflictingValues(req wire.Request, code wire.ErrorCode) string {
 
 // countRejected counts the error of the j-th partition of a topic, and records it if the client must fix it.
 func (r *produceRun) countRejected(topic *produceTopic, j int, err error) {
-	code, clientID := produceErrorCode(r.req.version, err), stateOf(r.conn).clientID
+	code := produceErrorCode(r.req.version, err)
 	r.errorCounts.add(code)
-	if r.recorded >= maxLoggedDenials || !isClientError(wire.APIKeyProduce, code) || isOwnClient(stringOrEmpty(clientID)) {
+
+	clientID := stateOf(r.conn).clientID
+	if r.recordedErrors >= maxLoggedDenials || !isClientError(wire.APIKeyProduce, code) || isOwnClient(stringOrEmpty(clientID)) {
 		return
 	}
 
-	r.recorded++
-	request := (&Call{Conn: r.conn}).request(0, auth.Topic, r.topicName(topic))
+	r.recordedErrors++
+	request := (&Call{Conn: r.conn}).request(noOperation, auth.Topic, r.topicName(topic))
 	entry := newDenial(request, wire.APIKeyProduce, stringOrEmpty(clientID), code, rejectionDetail(err))
 
-	header, _ := batch.ParseHeader(r.req.parts[topic.first+j].records) // an invalid batch is not splittable
-	if code == wire.MessageTooLarge && header.Count > 1 && r.req.acks != acksNone && r.topic != nil {
-		entry.splittable, entry.wrote = true, r.api.beginFlow(r.conn, clientID, r.begin).Wrote(r.topic.ID)
+	header, _ := batch.ParseHeader(r.req.partitions[topic.first+j].records) // an invalid batch is not splittable
+	splittable := code == wire.MessageTooLarge && header.Count > 1 && r.req.acks != acksNone
+	if splittable && r.lastTopic != nil {
+		entry.splittable = true
+		entry.wrote = r.api.beginFlow(r.conn, clientID, r.begin).Wrote(r.lastTopic.ID)
 		entry.detail += fmt.Sprintf(" It has %d records. Java splits such a batch and sends it again, but other clients may drop it.",
 			header.Count)
 	}
@@ -315,11 +331,11 @@ func (s *Logins) record(conn *server.Conn, code wire.ErrorCode, user, detail str
 	if user != "" {
 		request.Resource, request.Name = auth.UserResource, user
 	}
-	// Unlike the other errors, an unsupported version can come from a client that has logged in.
+	// An unsupported version is not a failed login, so it is attributed to the client's principal if it has one.
 	if conn.Open() && code == wire.UnsupportedVersion {
 		request.Principal = conn.Principal()
 	}
-	s.denials.record(newDenial(request, -1, stringOrEmpty(state.clientID), code, detail), time.Now().UnixMilli())
+	s.denials.record(newDenial(request, noAPIKey, stringOrEmpty(state.clientID), code, detail), time.Now().UnixMilli())
 }
 
 // recordFailure records a failed login. It keeps only the name of an existing user, because any other may be a misplaced password.
@@ -327,21 +343,24 @@ func (s *Logins) recordFailure(conn *server.Conn, state *login) {
 	user := state.exchange.ClaimedUser()
 	// usable is left with the mechanisms for which the user has a password.
 	usable := slices.DeleteFunc([]string{auth.Plain, auth.ScramSHA256, auth.ScramSHA512}, func(mechanism string) bool {
-		_, exists := s.find(mechanism)(user)
+		_, exists := s.findUser(mechanism)(user)
 		if mechanism == auth.Plain {
 			_, exists = s.Of(conn.Listener()).Plain[user]
 		}
 		return !exists
 	})
 
-	detail := "The " + state.mechanism + " password or authorization ID was not accepted."
-	if state.mechanism == auth.OAuthBearer { // the reason can quote the token
+	var detail string
+	switch {
+	case state.mechanism == auth.OAuthBearer: // the reason can quote the token
 		user, detail = "", "The token was rejected, for example for its expiry, issuer or audience. The broker's log has the reason."
-	} else if len(usable) == 0 {
+	case len(usable) == 0:
 		user, detail = "", "The "+state.mechanism+" login has an unknown user name or an invalid token."
-	} else if !slices.Contains(usable, state.mechanism) {
+	case !slices.Contains(usable, state.mechanism):
 		detail = fmt.Sprintf("The client's sasl.mechanism is %s, but the user has a password for %s.",
 			state.mechanism, strings.Join(usable, ", "))
+	default:
+		detail = "The " + state.mechanism + " password or authorization ID was not accepted."
 	}
 	s.record(conn, wire.SaslAuthenticationFailed, user, detail)
 }
@@ -355,7 +374,8 @@ func (a *API) recordOvertaken(c *Call, result *replica.FetchResult) {
 
 	c.logged++
 	detail := fmt.Sprintf("The consumer's offset in partition %d was %d below the oldest retained record.", result.Part.Number, result.Missed)
-	a.denials.record(newDenial(c.request(0, auth.Topic, topic.Name), wire.APIKeyFetch, c.ClientID(), wire.OffsetOutOfRange, detail), c.NowMs)
+	entry := newDenial(c.request(noOperation, auth.Topic, topic.Name), wire.APIKeyFetch, c.ClientID(), wire.OffsetOutOfRange, detail)
+	a.denials.record(entry, c.NowMs)
 }
 
 // SessionExpired records that a group has removed a silent member. Groups do not store users, so it is charged to the host.
@@ -363,5 +383,5 @@ func (a *API) SessionExpired(expiry group.Expiry) {
 	host, _ := netip.ParseAddr(strings.TrimPrefix(expiry.Host, "/"))
 	detail := fmt.Sprintf("A member was removed, because it sent no heartbeat for its session timeout of %d ms.", expiry.TimeoutMs)
 	request := auth.Request{Host: host, Resource: auth.Group, Name: expiry.Group}
-	a.denials.record(newDenial(request, -1, expiry.ClientID, sessionExpired, detail), time.Now().UnixMilli())
+	a.denials.record(newDenial(request, noAPIKey, expiry.ClientID, sessionExpired, detail), time.Now().UnixMilli())
 }

@@ -23,11 +23,13 @@ type cursor struct {
 
 func (c *cursor) left() int { return len(c.b) - c.at }
 
+// fail marks the request as malformed, and skips the rest of it.
+func (c *cursor) fail() { c.bad, c.at = true, len(c.b) }
+
 // next returns the next n bytes. If n is negative or exceeds what is left, it fails and returns nil.
 func (c *cursor) next(n int) []byte {
 	if n < 0 || n > len(c.b)-c.at {
-		c.bad = true
-		c.at = len(c.b)
+		c.fail()
 		return nil
 	}
 	b := c.b[c.at : c.at+n : c.at+n]
@@ -58,7 +60,7 @@ func (c *cursor) uvarint() uint32 {
 
 	v, n := binary.Uvarint(c.b[c.at:])
 	if n <= 0 || n > binary.MaxVarintLen32 || v > math.MaxUint32 {
-		c.next(-1)
+		c.fail()
 		return 0
 	}
 	c.at += n
@@ -121,7 +123,7 @@ func (c *cursor) nullableBytes() []byte {
 func (c *cursor) array(minBytes int) int {
 	n := c.length(otherLengthBytes)
 	if n < 0 || n > c.left()/minBytes {
-		c.next(-1)
+		c.fail()
 		return 0
 	}
 	return n
@@ -134,7 +136,7 @@ func (c *cursor) tags() {
 	}
 	n := c.uvarint()
 	if n > maxTagCount || int(n) > c.left()/2 { // a field has at least one byte each for its tag and its size
-		c.next(-1)
+		c.fail()
 		return
 	}
 
@@ -143,7 +145,7 @@ func (c *cursor) tags() {
 		tag := int64(c.uvarint())
 		size := c.uvarint()
 		if tag <= last {
-			c.next(-1)
+			c.fail()
 		}
 		last = tag
 		c.next(int(size))

@@ -85,7 +85,7 @@ func (l *denialLog) record(d denial, nowMs int64) {
 	d.count, d.firstMs, d.lastMs = 1, nowMs, nowMs
 	owner := denialOwner{principal: d.request.Principal}
 	if owner.principal == auth.Anonymous || owner.principal == (auth.Principal{}) {
-		owner.host = network(q.Host)
+		owner.host = clientNetwork(q.Host)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

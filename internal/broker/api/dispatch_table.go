@@ -24,7 +24,7 @@ func table() []row {
 		{wire.APIKeyProduce, versions{3, 13}, servedLocally, nil}, // Produce is staged, see produce.go
 		{wire.APIKeyFetch, versions{4, 18}, servedLocally, fetch},
 		{wire.APIKeyListOffsets, versions{1, 11}, servedLocally, typed(authorized(authorizeListOffsets, (*API).listOffsets))},
-		{wire.APIKeyMetadata, versions{0, 13}, servedLocally, repeatedMetadata(typed(authorized(authorizeMetadata, (*API).metadata)))},
+		{wire.APIKeyMetadata, versions{0, 13}, servedLocally, withMetadataCache(typed(authorized(authorizeMetadata, (*API).metadata)))},
 		{wire.APIKeyOffsetCommit, versions{2, 10}, servedLocally, typed(authorized(authorizeOffsetCommit, (*API).offsetCommit))},
 		{wire.APIKeyOffsetFetch, versions{1, 10}, servedLocally, typed(authorized(authorizeOffsetFetch, (*API).offsetFetch))},
 		{wire.APIKeyFindCoordinator, versions{0, 6}, servedLocally, typed(authorized(authorizeFindCoordinator, (*API).findCoordinator))},

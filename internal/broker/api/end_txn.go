@@ -18,8 +18,9 @@ func (a *API) endTxn(c *Call, req *wire.EndTxnRequest) *wire.EndTxnResponse {
 	resp := &wire.EndTxnResponse{}
 	resp.SetDefaults()
 
-	next, code := a.Transactions.End(clientConn(c), req.TransactionalId, txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
-		req.Committed, c.Version >= endTxnBumpsEpochVersion)
+	producer := txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch}
+	bumpsEpoch := c.Version >= endTxnBumpsEpochVersion
+	next, code := a.Transactions.End(connectionNumber(c), req.TransactionalId, producer, req.Committed, bumpsEpoch)
 	if code == txn.Stale {
 		return nil // closes the connection, which the producer has replaced
 	}

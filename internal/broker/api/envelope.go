@@ -64,9 +64,9 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 	row.measured(a.Metrics)
 	err = row.serve(a, inner, &inner.reader, &out)
 	took := time.Since(begin)
-	a.count(inner, took)
-	row.api.Send.Observe(0) // sending counts toward the envelope
-	row.api.Total.Observe(took)
+	a.recordMetrics(inner, took)
+	row.metrics.Send.Observe(0) // sending counts toward the envelope
+	row.metrics.Total.Observe(took)
 	if err != nil {
 		return nil, wire.InvalidRequest
 	}

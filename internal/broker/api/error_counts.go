@@ -96,7 +96,7 @@ func (s *served) addErrors(t *errorCounts) {
 		s.noErrors.Add(t.none)
 	}
 	for code, n := range t.others {
-		s.api.Error(code.Name()).Add(n)
+		s.metrics.Error(code.Name()).Add(n)
 	}
 }
 
@@ -105,7 +105,7 @@ func (s *served) countError(code wire.ErrorCode) {
 	if code == wire.None {
 		s.noErrors.Inc()
 	} else {
-		s.api.Error(code.Name()).Inc()
+		s.metrics.Error(code.Name()).Inc()
 	}
 }
 

@@ -40,7 +40,7 @@ func (a *API) executeWithFaults(c *Call, frame []byte, headerAt int, out *server
 	state := stateOf(c.Conn)
 	rule := state.fault.rule
 	state.fault = connFault{}
-	// The request has taken effect, but the client loses its connection instead of getting the response.
+	// The request has been handled, but the client loses its connection instead of getting the response.
 	if err == nil && rule != nil && rule.DropsResponse() {
 		return server.ErrClose
 	}
@@ -132,7 +132,7 @@ func (f *fetchCall) injectFault(c *Call) error {
 }
 
 // faultRun is a produceRun on a test broker. It sends a matched request through Prepare, so that the requests before it are
-// committed and answered as usual.
+// committed and get their responses as usual.
 type faultRun struct{ *produceRun }
 
 // Stage implements server.Run.
@@ -143,7 +143,7 @@ func (r faultRun) Stage(frame []byte) error {
 			state.fault = connFault{rule: rule, restaging: true}
 			if r.quotas.table != nil {
 				// The server prepares a request only once, so Prepare must also do any waiting for the quota.
-				r.mustHold(len(frame))
+				r.holdFirstIfOverQuota(len(frame))
 			}
 			return server.ErrNotReady
 		}
@@ -169,7 +169,7 @@ func (r faultRun) match(frame []byte) *fault.Handle {
 	for i := range req.topics {
 		topic := &req.topics[i]
 		name := r.topicName(topic)
-		for _, p := range req.parts[topic.first : topic.first+topic.count] {
+		for _, p := range req.partitions[topic.first : topic.first+topic.count] {
 			targets = append(targets, fault.Target{Topic: name, Partition: p.index})
 		}
 	}
@@ -185,7 +185,7 @@ func prepareFault(c *server.Conn, rule *fault.Handle) {
 }
 
 // injectedError returns the error for a partition of the current request, or nil. part is nil if it was not found.
-func (r *produceRun) injectedError(t *produceTopic, p *producePart, part *replica.Partition) error {
+func (r *produceRun) injectedError(t *produceTopic, p *producePartition, part *replica.Partition) error {
 	rule := stateOf(r.conn).fault.rule
 	if rule == nil || !rule.Fails(fault.Target{Topic: r.topicName(t), Partition: p.index}) {
 		return nil

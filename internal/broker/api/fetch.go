@@ -27,6 +27,13 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// The first versions of Fetch that have a feature.
+const (
+	fetchTopLevelErrorFrom = 7
+	fetchReplicaStateFrom  = 15
+	fetchLeaderHintsFrom   = 16
+)
+
 // fetchCall is a Fetch in progress. It is pooled together with its buffers. It lives until the response has been sent,
 // because the records are sent directly from the log files.
 type fetchCall struct {
@@ -39,7 +46,7 @@ type fetchCall struct {
 	req    wire.FetchRequest
 	resp   wire.FetchResponse
 	fetch  *replica.Fetch
-	hints  []int32
+	hints  []int32 // the brokers that leader hints in the response refer to
 	// large is true if the request has so many partitions that its buffers are not reused.
 	large bool
 	// follower is true if the request comes from a broker.
@@ -65,20 +72,8 @@ func fetch(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 	}
 	f.req.MaxWaitMs = c.limitWait(f.req.MaxWaitMs)
 
-	// An error in these steps fails the fetch as a whole. Unlike one from decode, it gets a response.
 	f.resp.SetDefaults()
-	err = f.check(c)
-	var limited *fetchQuota
-	if err == nil {
-		if c.quotas.table != nil {
-			limited = f.limitToQuota(c)
-		}
-		f.fetch, err = a.Replicas.BeginFetch(c.Image, c.Version, &f.req, c.NowMs, c.memory.Account())
-	}
-	if a.Faults != nil && err == nil {
-		err = f.injectFault(c)
-	}
-
+	limited, err := f.begin(c)
 	if err != nil {
 		f.reject(c.Version, fetchErrorCode(c.Version, err))
 		f.resp.ThrottleTimeMs = a.throttleTimeMs(c)
@@ -89,10 +84,10 @@ func fetch(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 
 	if a.Authorizer != nil && !f.follower {
 		// Denied partitions stay in the fetch session and are authorized again for each request.
-		last, allowed := "", false // partitions of a topic are adjacent
+		lastTopic, allowed := "", false // partitions of a topic are adjacent
 		f.fetch.Restrict(func(topic string) bool {
-			if topic != last {
-				last, allowed = topic, a.checkTopicAccess(c, auth.Read, topic)
+			if topic != lastTopic {
+				lastTopic, allowed = topic, a.checkTopicAccess(c, auth.Read, topic)
 			}
 			return allowed
 		})
@@ -117,6 +112,28 @@ func fetch(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 	f.addFiles(out)
 	f.countErrors(c)
 	return nil
+}
+
+// begin checks the request and starts f.fetch. It returns the client's quota, or nil if it has none. An error fails the fetch as a
+// whole, but does not close the connection.
+func (f *fetchCall) begin(c *Call) (limited *fetchQuota, err error) {
+	if err := f.check(c); err != nil {
+		return nil, err
+	}
+	if c.quotas.table != nil {
+		limited = f.limitToQuota(c)
+	}
+
+	f.fetch, err = f.api.Replicas.BeginFetch(c.Image, c.Version, &f.req, c.NowMs, c.memory.Account())
+	if err != nil {
+		return nil, err
+	}
+
+	// Faults are matched only now, because a request in a session does not repeat its partitions.
+	if f.api.Faults != nil {
+		err = f.injectFault(c)
+	}
+	return limited, err
 }
 
 // limitToQuota limits the size of the response to the client's consumer_byte_rate. It returns nil if the client has none.
@@ -162,7 +179,7 @@ const (
 // check sets f.follower, and rejects requests that are invalid as a whole.
 func (f *fetchCall) check(c *Call) error {
 	replicaID := f.req.ReplicaId
-	if c.Version >= 15 {
+	if c.Version >= fetchReplicaStateFrom {
 		replicaID = f.req.ReplicaState.ReplicaId
 	}
 	f.follower = replicaID >= 0 // consumers and tools send negative IDs
@@ -196,7 +213,7 @@ func (f *fetchCall) isBroker(id int32) bool {
 // reject fails the whole request, with a top-level error or, before version 7, an error for every partition.
 func (f *fetchCall) reject(version int16, code wire.ErrorCode) {
 	f.resp.ErrorCode = code
-	if version >= 7 {
+	if version >= fetchTopLevelErrorFrom {
 		return
 	}
 
@@ -273,7 +290,7 @@ func (f *fetchCall) fillPartition(c *Call, row *wire.FetchResponsePartitionData,
 // addLeaderHint adds the partition's current leader to the response (KIP-951).
 func (f *fetchCall) addLeaderHint(c *Call, row *wire.FetchResponsePartitionData, result *replica.FetchResult) {
 	leader := f.fetch.Leader(result.Part)
-	if c.Version < 16 || leader == nil || leader.Leader == f.api.BrokerID {
+	if c.Version < fetchLeaderHintsFrom || leader == nil || leader.Leader == f.api.BrokerID {
 		return // a hint that points back to this broker would not help
 	}
 	row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch

@@ -33,7 +33,7 @@ func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse
 	case req.ClusterId != nil && *req.ClusterId != a.ClusterID:
 		resp.ErrorCode = wire.InconsistentClusterId
 		return resp
-	case len(req.Topics) != 1 || len(req.Topics[0].Partitions) != 1 || req.Topics[0].Partitions[0].Partition != 0 || !isMetadataTopic(c, req):
+	case !fetchesMetadataLog(c, req):
 		resp.ErrorCode = wire.InvalidRequest
 		return resp
 	}
@@ -41,16 +41,17 @@ func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse
 	requested := &req.Topics[0].Partitions[0]
 	maxBytes := max(1, min(int(req.MaxBytes), int(requested.PartitionMaxBytes), maxMetadataFetch))
 	committed, err := a.MetadataLog.FetchCommitted(requested.FetchOffset, requested.LastFetchedEpoch, maxBytes)
-	if err == nil && len(committed.Batches) == 0 && committed.Snapshot == nil && !committed.Diverged { // there is nothing to send yet
+	nothingToSend := len(committed.Batches) == 0 && committed.Snapshot == nil && !committed.Diverged
+	if err == nil && nothingToSend {
 		wait := min(time.Duration(req.MaxWaitMs)*time.Millisecond, maxMetadataWait)
 		a.MetadataLog.AwaitCommitted(requested.FetchOffset, wait, c.Conn.Stopping())
 		committed, err = a.MetadataLog.FetchCommitted(requested.FetchOffset, requested.LastFetchedEpoch, maxBytes)
 	}
 
-	row := metadataPart(&committed)
+	row := metadataLogPartition(&committed)
 	if err != nil {
 		a.log.Error("Failed to read the metadata log for an observer", "err", err)
-		row = metadataPart(&quorum.Committed{})
+		row = metadataLogPartition(&quorum.Committed{})
 		row.ErrorCode = wire.KafkaStorageError
 	}
 
@@ -64,9 +65,12 @@ func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse
 	return resp
 }
 
-// isMetadataTopic reports whether the first topic of a request is __cluster_metadata. From version 13, topics have IDs instead of names.
-func isMetadataTopic(c *Call, req *wire.FetchRequest) bool {
-	if c.Version >= 13 {
+// fetchesMetadataLog reports whether a request names the metadata log's partition and nothing else.
+func fetchesMetadataLog(c *Call, req *wire.FetchRequest) bool {
+	if len(req.Topics) != 1 || len(req.Topics[0].Partitions) != 1 || req.Topics[0].Partitions[0].Partition != 0 {
+		return false
+	}
+	if c.Version >= 13 { // topics have IDs instead of names
 		return req.Topics[0].TopicId == metadataTopicID
 	}
 	return req.Topics[0].Topic == metadata.ClusterMetadataTopic
@@ -80,8 +84,8 @@ func replicaID(req *wire.FetchRequest) int32 {
 	return req.ReplicaState.ReplicaId
 }
 
-// metadataPart converts the result of reading the metadata log.
-func metadataPart(log *quorum.Committed) wire.FetchResponsePartitionData {
+// metadataLogPartition converts the result of reading the metadata log.
+func metadataLogPartition(log *quorum.Committed) wire.FetchResponsePartitionData {
 	var row wire.FetchResponsePartitionData
 	row.SetDefaults()
 	row.HighWatermark = log.HighWatermark

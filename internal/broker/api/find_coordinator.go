@@ -115,7 +115,8 @@ func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 		if topic.ErrorCode != wire.None && topic.ErrorCode != wire.TopicAlreadyExists {
 			reason = errorText(topic.ErrorCode, topic.ErrorMessage)
 		}
-		if last, _ := a.noCoordinators.Swap(topic.Name, reason); reason == "" || last == reason {
+		last, _ := a.noCoordinators.Swap(topic.Name, reason)
+		if reason == "" || last == reason {
 			continue
 		}
 
@@ -128,8 +129,8 @@ func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 		}
 		remedy := ""
 		if topic.ErrorCode == wire.InvalidReplicationFactor {
-			remedy = fmt.Sprintf(" Start enough brokers for %s=%d, or lower it on every broker and restart them; 1 is sufficient for "+
-				"development.", factor, a.Config().Static.Int(factor))
+			remedy = fmt.Sprintf(" Start enough brokers for %s=%d, or lower it on every broker and restart them; "+
+				"1 is sufficient for development.", factor, a.Config().Static.Int(factor))
 		}
 		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", topic.Name, users, reason, remedy))
 	}

@@ -38,7 +38,7 @@ func (f *fetchCall) ObserveResults(results []replica.FetchResult) {
 	var topic *metadata.Topic
 	for i := range results {
 		result := &results[i]
-		if result.Err != nil || result.Diverging || result.Preferred >= 0 { // the consumer is told to look elsewhere, or gets an error
+		if result.Err != nil || result.Diverging || result.Preferred >= 0 { // the partition was not read
 			continue
 		}
 

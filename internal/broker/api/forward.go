@@ -69,18 +69,18 @@ func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 		}
 
 		reply, err := a.Forward(envelope)
-		switch {
-		case err == nil && reply.ErrorCode == wire.None:
-			return a.awaitResponseOffset(reply.ResponseData), nil
-		case err == nil:
+		if err == nil {
+			if reply.ErrorCode == wire.None {
+				return a.awaitResponseOffset(reply.ResponseData), nil
+			}
 			err = reply.ErrorCode
 		}
 
-		switch {
-		case errors.Is(err, wire.NotController): // the request was not applied, so it is safe to retry
-		case !isCode(err):
+		// Only NOT_CONTROLLER is retried, because it means that the request was not applied.
+		if !isCode(err) {
 			return nil, fmt.Errorf("%w: %w", wire.RequestTimedOut, err) // the request may have been applied
-		default:
+		}
+		if !errors.Is(err, wire.NotController) {
 			return nil, err
 		}
 
@@ -93,6 +93,7 @@ func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 	}
 }
 
+// isCode reports whether an error is or wraps an error code, as opposed to a failure of the connection.
 func isCode(err error) bool {
 	var code wire.ErrorCode
 	return errors.As(err, &code)
@@ -109,7 +110,7 @@ func (a *API) callController(c *Call, req wire.Request, version int16, resp wire
 		return serveLocally()
 	}
 
-	version = min(version, a.controllerServes(req.APIKey(), version))
+	version = min(version, a.controllerMaxVersion(req.APIKey(), version))
 	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, ClientID: c.Header.ClientID}
 	reply, err := a.sendEnvelope(c, req.Append(header.Append(nil), version))
 	switch {

@@ -9,7 +9,8 @@ import (
 )
 
 // The classic group protocol. Each handler passes the request to the group's coordinator, which responds once the
-// outcome is committed. As in Kafka, the connection is blocked in the meantime.
+// outcome is committed. As in Kafka, the connection is blocked in the meantime. A request that can store something calls Groups.Use, so
+// that the coordinator knows which user to charge for it; the deferred call is to the function that Use returns.
 
 // JoinGroup (key 11), versions 0–9.
 //
@@ -44,7 +45,8 @@ func (a *API) leaveGroup(c *Call, req *wire.LeaveGroupRequest) *wire.LeaveGroupR
 	// Java gives this reason (KIP-800), and then fails its commits without sending them.
 	if len(req.Members) == 1 && stringOrEmpty(req.Members[0].Reason) == "consumer poll timeout has expired." {
 		const detail = "The consumer left the group, because it did not poll in time."
-		a.denials.record(newDenial(c.request(0, auth.Group, req.GroupId), req.APIKey(), c.ClientID(), pollTimeout, detail), c.NowMs)
+		entry := newDenial(c.request(noOperation, auth.Group, req.GroupId), req.APIKey(), c.ClientID(), pollTimeout, detail)
+		a.denials.record(entry, c.NowMs)
 	}
 	return a.Groups.LeaveGroup(c.Version, req)
 }

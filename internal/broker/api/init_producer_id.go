@@ -32,7 +32,7 @@ func (a *API) initProducerID(c *Call, req *wire.InitProducerIdRequest) *wire.Ini
 		resp.ErrorCode = wire.InvalidRequest
 	case req.TransactionalId != nil:
 		defer a.Transactions.Use(*req.TransactionalId, c.stateOwner())()
-		producer, code := a.Transactions.InitProducerID(clientConn(c), *req.TransactionalId, req.TransactionTimeoutMs,
+		producer, code := a.Transactions.InitProducerID(connectionNumber(c), *req.TransactionalId, req.TransactionTimeoutMs,
 			txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch})
 		resp.ErrorCode = code
 		if code == wire.None {

@@ -58,15 +58,15 @@ func configResources(c *Call, kind int8) (names []string, known bool) {
 			}
 		}
 	case resourceClientMetrics, resourceGroup:
-		names = configured(c.Image, kind)
+		names = configuredResources(c.Image, kind)
 	default:
 		return nil, false
 	}
 	return names, true
 }
 
-// configured lists the resources of a type that have configs.
-func configured(image *metadata.Image, kind int8) []string {
+// configuredResources lists the resources of a type that have configs.
+func configuredResources(image *metadata.Image, kind int8) []string {
 	var names []string
 	for r := range image.Configs() {
 		if r.Type == kind {

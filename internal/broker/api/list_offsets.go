@@ -63,11 +63,17 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 			result.PartitionIndex = entry.PartitionIndex
 			if duplicates[topicPartition{requested.Name, entry.PartitionIndex}] {
 				result.ErrorCode = wire.InvalidRequest
-			} else if lookup := a.offsetLookup(c, req, requested.Name, entry, result); unconfirmed[lookup.p] {
+				continue
+			}
+
+			lookup := a.offsetLookup(c, req, requested.Name, entry, result)
+			switch {
+			case lookup.part == nil: // result has the error
+			case unconfirmed[lookup.part]:
 				result.ErrorCode = wire.NotLeaderOrFollower
-			} else if lookup.p != nil && lookup.p.NeedsStore(entry.Timestamp) {
+			case lookup.part.NeedsStore(entry.Timestamp):
 				remote = append(remote, lookup)
-			} else if lookup.p != nil {
+			default:
 				a.searchLocally(c, &lookup, entry.Timestamp)
 			}
 		}
@@ -90,7 +96,7 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 		return nil
 	}
 
-	// Every partition counts as unconfirmed until its followers have confirmed it.
+	// A partition counts as unconfirmed until its followers have confirmed it, unless only its earliest offset is requested.
 	unconfirmed = map[*replica.Partition]bool{}
 	for _, t := range req.Topics {
 		for _, q := range t.Partitions {
@@ -101,11 +107,12 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 	}
 
 	type outcome struct {
-		p   *replica.Partition
-		err error
+		part *replica.Partition
+		err  error
 	}
 	// The channel has room for every outcome, so that a callback does not block after the timeout.
-	outcomes, pending := make(chan outcome, len(unconfirmed)), 0
+	outcomes := make(chan outcome, len(unconfirmed))
+	pending := 0
 	for part := range unconfirmed {
 		if epoch, leads := part.Leads(); leads && part.Confirmable() {
 			pending++
@@ -117,7 +124,7 @@ func (a *API) confirmLeaderships(c *Call, req *wire.ListOffsetsRequest) (unconfi
 	for range pending {
 		select {
 		case o := <-outcomes:
-			unconfirmed[o.p] = o.err != nil
+			unconfirmed[o.part] = o.err != nil
 		case <-timeout:
 			return unconfirmed
 		}
@@ -135,13 +142,13 @@ func (a *API) searchLocally(c *Call, lookup *offsetLookup, timestamp int64) {
 		defer a.searches.Release(c.memory.Owner(), 1)
 	}
 
-	lookup.p.Log().AwaitDescriptors()
-	lookup.respond(lookup.p.OffsetFor(lookup.query))
+	lookup.part.Log().AwaitDescriptors()
+	lookup.respond(lookup.part.OffsetFor(lookup.query))
 }
 
 // offsetLookup is the lookup for one partition of a ListOffsets request.
 type offsetLookup struct {
-	p      *replica.Partition
+	part   *replica.Partition
 	query  replica.OffsetQuery
 	result *wire.ListOffsetsResponseListOffsetsPartitionResponse
 }
@@ -176,7 +183,7 @@ func (a *API) lookUpRemote(c *Call, req *wire.ListOffsetsRequest, lookups []offs
 	begin := time.Now()
 	concurrently(len(lookups), func(i int) {
 		lookup := &lookups[i]
-		lookup.respond(lookup.p.OffsetForContext(ctx, lookup.query))
+		lookup.respond(lookup.part.OffsetForContext(ctx, lookup.query))
 	})
 	c.waited += time.Since(begin)
 }
@@ -227,7 +234,7 @@ func (a *API) offsetLookup(c *Call, req *wire.ListOffsetsRequest, topic string,
 
 	p, err := a.Replicas.Find(c.Image, topic, entry.PartitionIndex)
 	result.ErrorCode = errorCode(err)
-	return offsetLookup{p: p, result: result, query: replica.OffsetQuery{
+	return offsetLookup{part: p, result: result, query: replica.OffsetQuery{
 		Timestamp:     entry.Timestamp,
 		LeaderEpoch:   entry.CurrentLeaderEpoch,
 		CommittedOnly: req.IsolationLevel == readCommitted,

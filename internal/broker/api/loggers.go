@@ -97,13 +97,16 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 			if len(others) == 0 {
 				return nil // the controller's response does not match the request
 			}
-			resp.Responses, others = append(resp.Responses, others[0]), others[1:]
+			resp.Responses = append(resp.Responses, others[0])
+			others = others[1:]
 			continue
 		}
 
-		err := wire.Errorf(wire.InvalidRequest, "Each resource must appear at most once.")
+		var err error
 		if brokers[resource.ResourceName] == 1 {
 			err = a.alterLoggers(resource, req.ValidateOnly)
+		} else {
+			err = wire.Errorf(wire.InvalidRequest, "Each resource must appear at most once.")
 		}
 		row := alteredRow{ErrorMessage: noMessage(), ResourceType: resource.ResourceType, ResourceName: resource.ResourceName}
 		if err != nil {
@@ -125,7 +128,7 @@ func (a *API) alterLoggers(resource *alteredResource, validateOnly bool) error {
 
 	for i := range resource.Configs {
 		op := &resource.Configs[i]
-		if op.ConfigOperation == opSet {
+		if op.ConfigOperation == configSet {
 			a.Loggers.Set(op.Name, *op.Value)
 			a.log.Warn("Updated the log level of " + op.Name + " to " + *op.Value)
 			continue
@@ -138,10 +141,10 @@ func (a *API) alterLoggers(resource *alteredResource, validateOnly bool) error {
 
 // Operations of IncrementalAlterConfigs.
 const (
-	opSet      = 0
-	opUnset    = 1
-	opAppend   = 2
-	opSubtract = 3
+	configSet      = 0
+	configDelete   = 1
+	configAppend   = 2
+	configSubtract = 3
 )
 
 // checkLoggers validates all changes to one broker's loggers.
@@ -154,7 +157,7 @@ func (a *API) checkLoggers(resource *alteredResource) error {
 			return wire.Errorf(wire.InvalidRequest, "Error due to duplicate config keys")
 		}
 		seen[op.Name] = true
-		if op.Value == nil && op.ConfigOperation != opUnset {
+		if op.Value == nil && op.ConfigOperation != configDelete {
 			null = append(null, op.Name)
 		}
 	}
@@ -182,11 +185,11 @@ func (a *API) checkLoggers(resource *alteredResource) error {
 // checkLogger validates one change. levels has the existing loggers.
 func checkLogger(levels map[string]string, op *wire.IncrementalAlterConfigsRequestAlterableConfig) error {
 	switch op.ConfigOperation {
-	case opAppend:
+	case configAppend:
 		return wire.Errorf(wire.InvalidRequest, "APPEND operation is not allowed for the BROKER_LOGGER resource")
-	case opSubtract:
+	case configSubtract:
 		return wire.Errorf(wire.InvalidRequest, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource")
-	case opSet, opUnset:
+	case configSet, configDelete:
 	default:
 		return wire.Errorf(wire.InvalidRequest, "Unknown operation type %d is not allowed for the BROKER_LOGGER resource",
 			op.ConfigOperation)
@@ -196,10 +199,10 @@ func checkLogger(levels map[string]string, op *wire.IncrementalAlterConfigsReque
 	switch {
 	case !exists:
 		return wire.Errorf(wire.InvalidConfig, "Logger %s does not exist!", op.Name)
-	case op.ConfigOperation == opSet && !slices.Contains(logLevels, *op.Value):
+	case op.ConfigOperation == configSet && !slices.Contains(logLevels, *op.Value):
 		return wire.Errorf(wire.InvalidConfig, "Cannot set the log level of %s to %s as it is not a supported log level. Valid log levels are %s",
 			op.Name, *op.Value, strings.Join(logLevels, ", "))
-	case op.ConfigOperation == opUnset && op.Name == rootLogger:
+	case op.ConfigOperation == configDelete && op.Name == rootLogger:
 		return wire.Errorf(wire.InvalidRequest, "Removing the log level of the root logger is not allowed")
 	}
 	return nil

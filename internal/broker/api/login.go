@@ -31,7 +31,7 @@ type Logins struct {
 	// Image returns the metadata, which contains the users.
 	Image func() *metadata.Image
 	// FailureDelay delays the response to a failed authentication (connection.failed.authentication.delay.ms). The
-	// delay grows with repeated failures; see failures.
+	// delay grows with repeated failures; see loginFailures.
 	FailureDelay time.Duration
 	// Log receives failed authentications, and Metrics counts all of them. Both may be nil.
 	Log     *slog.Logger
@@ -43,7 +43,7 @@ type Logins struct {
 	// TokenSecret is delegation.token.secret.key. If it is empty, delegation tokens are disabled.
 	TokenSecret string
 
-	failures         failures
+	failures         loginFailures
 	denials          denialLog                  // separate from the API's, because anyone can fill it
 	groupsChecked    atomic.Pointer[auth.Index] // the last index that warnOfIgnoredGroups has examined
 	tokenCredentials auth.TokenCredentials
@@ -51,11 +51,11 @@ type Logins struct {
 
 // login is the SASL state of a connection.
 type login struct {
-	versions  bool   // ApiVersions was received; it is allowed once before authentication
-	mechanism string // mechanism of the exchange in progress
-	exchange  *auth.Exchange
-	rejected  error // authentication has failed, but the client may send one more message
-	rawTokens bool  // tokens have no request header, because the client used version 0 of SaslHandshake
+	sawAPIVersions bool   // ApiVersions was received; it is allowed once before authentication
+	mechanism      string // mechanism of the exchange in progress
+	exchange       *auth.Exchange
+	rejected       error // authentication has failed, but the client may send one more message
+	rawTokens      bool  // tokens have no request header, because the client used version 0 of SaslHandshake
 	// lastMechanism is the mechanism of the last successful authentication, which completed at doneMs.
 	lastMechanism string
 	doneMs        int64
@@ -90,8 +90,8 @@ func (s *Logins) Admit(conn *server.Conn, frame []byte, out *server.Response) (d
 	switch key := int16(binary.BigEndian.Uint16(frame)); { // a frame begins with its API key
 	case key == wire.APIKeySaslHandshake, key == wire.APIKeySaslAuthenticate:
 		return false, nil
-	case key == wire.APIKeyApiVersions && !state.versions && state.mechanism == "":
-		state.versions = true
+	case key == wire.APIKeyApiVersions && !state.sawAPIVersions && state.mechanism == "":
+		state.sawAPIVersions = true
 		return false, nil
 	default:
 		return false, fmt.Errorf("%w: API key %d", server.ErrSASLRequired, key)
@@ -129,7 +129,7 @@ func (s *Logins) handshake(conn *server.Conn, body *wire.Reader, version int16, 
 		return body.Err()
 	}
 
-	resp, keepOpen := s.begin(conn, &req, version)
+	resp, keepOpen := s.beginExchange(conn, &req, version)
 	out.B = resp.Append(out.B, version)
 	out.CloseAfter = !keepOpen
 	return nil
@@ -143,14 +143,16 @@ func (s *Logins) authenticate(conn *server.Conn, body *wire.Reader, version int1
 		return body.Err()
 	}
 
-	resp, keepOpen := s.next(conn, &req)
+	resp, keepOpen := s.continueExchange(conn, &req)
 	out.B = resp.Append(out.B, version)
 	out.CloseAfter = !keepOpen
 	return nil
 }
 
-// begin starts a SASL exchange. keepOpen is false if the connection must be closed.
-func (s *Logins) begin(conn *server.Conn, req *wire.SaslHandshakeRequest, version int16) (resp *wire.SaslHandshakeResponse, keepOpen bool) {
+// beginExchange starts a SASL exchange. keepOpen is false if the connection must be closed.
+func (s *Logins) beginExchange(
+	conn *server.Conn, req *wire.SaslHandshakeRequest, version int16,
+) (resp *wire.SaslHandshakeResponse, keepOpen bool) {
 	resp = &wire.SaslHandshakeResponse{Mechanisms: []string{}}
 	sasl := s.Of(conn.Listener())
 	state := loginOf(conn)
@@ -158,9 +160,9 @@ func (s *Logins) begin(conn *server.Conn, req *wire.SaslHandshakeRequest, versio
 	if sasl == nil {
 		s.record(conn, wire.IllegalSaslState, "", "The client uses SASL, but listener "+conn.Listener()+" does not.")
 	}
-	if sasl == nil || (conn.Open() && !state.expires) { // or the session cannot be renewed
-		// On a listener without SASL the client is already considered authenticated. As in Kafka, the connection stays
-		// open.
+	if sasl == nil || (conn.Open() && !state.expires) {
+		// The client is already authenticated, as every client of a listener without SASL is considered to be, and has no session to
+		// renew. As in Kafka, the connection stays open.
 		resp.ErrorCode = wire.IllegalSaslState
 		return resp, true
 	}
@@ -173,13 +175,12 @@ func (s *Logins) begin(conn *server.Conn, req *wire.SaslHandshakeRequest, versio
 		sasl = sasl.WithoutNodeCredential()
 	}
 	resp.Mechanisms = sasl.Mechanisms
-	for _, m := range sasl.Mechanisms {
-		if m != req.Mechanism {
-			continue
-		}
-		state.mechanism, state.rawTokens = m, version == 0
-		state.exchange = sasl.Begin(m, s.find(m), s.unknownUsers(m))
-		state.exchange.AcceptDelegationTokens(s.findToken(conn, m))
+	if i := slices.Index(sasl.Mechanisms, req.Mechanism); i >= 0 {
+		mechanism := sasl.Mechanisms[i]
+		state.mechanism = mechanism
+		state.rawTokens = version == 0
+		state.exchange = sasl.Begin(mechanism, s.findUser(mechanism), s.unknownUsers(mechanism))
+		state.exchange.AcceptDelegationTokens(s.findToken(conn, mechanism))
 		if state.rawTokens {
 			conn.AcceptRawTokens(true)
 		}
@@ -196,8 +197,10 @@ func (s *Logins) begin(conn *server.Conn, req *wire.SaslHandshakeRequest, versio
 	return resp, false
 }
 
-// next performs the next step of a SASL exchange. keepOpen is false if the connection must be closed.
-func (s *Logins) next(conn *server.Conn, req *wire.SaslAuthenticateRequest) (resp *wire.SaslAuthenticateResponse, keepOpen bool) {
+// continueExchange performs the next step of a SASL exchange. keepOpen is false if the connection must be closed.
+func (s *Logins) continueExchange(
+	conn *server.Conn, req *wire.SaslAuthenticateRequest,
+) (resp *wire.SaslAuthenticateResponse, keepOpen bool) {
 	resp = &wire.SaslAuthenticateResponse{AuthBytes: []byte{}}
 	state := loginOf(conn)
 	if state.mechanism == "" {
@@ -229,7 +232,7 @@ func (s *Logins) step(conn *server.Conn, state *login, token []byte) ([]byte, er
 
 	reply, user, err := state.exchange.Step(token)
 	if err == nil && user != "" { // a user is returned only by the last step
-		reply, err = s.admitted(conn, state, user, reply)
+		reply, err = s.complete(conn, state, user, reply)
 	}
 	if err == nil {
 		return reply, nil
@@ -265,7 +268,9 @@ func (s *Logins) fail(conn *server.Conn, err error, rejected *auth.LoginError) {
 	s.recordFailure(conn, state)
 	logging.AuditRejectedLogin(s.Events, logging.Client{Host: hostText(from), Listener: conn.Listener()},
 		state.mechanism, state.exchange.ClaimedUser())
-	sched.SleepUnless(conn.Stopping(), s.failures.next(from, s.FailureDelay, conn.NowMs()))
+
+	delay := s.failures.next(from, s.FailureDelay, conn.NowMs())
+	sched.SleepUnless(conn.Stopping(), delay)
 }
 
 // Errors of re-authentication (KIP-368).
@@ -275,9 +280,9 @@ var (
 	errReauthTooSoon  = errors.New("Re-authentication attempted too soon")
 )
 
-// admitted completes a successful authentication. The session expires with the client's credential or after
+// complete finishes a successful authentication. The session expires with the client's credential or after
 // connections.max.reauth.ms, whichever comes first.
-func (s *Logins) admitted(conn *server.Conn, state *login, user string, reply []byte) ([]byte, error) {
+func (s *Logins) complete(conn *server.Conn, state *login, user string, reply []byte) ([]byte, error) {
 	principal, untilMs, err := s.identify(conn, state, user)
 	if err != nil {
 		return nil, err
@@ -299,7 +304,8 @@ func (s *Logins) admitted(conn *server.Conn, state *login, user string, reply []
 		conn.AcceptRawTokens(false)
 	}
 	// A value of 0 means no limit, for both the session's maximum life and the credential's expiry.
-	if lifeMs := s.Of(conn.Listener()).LifeMs[state.mechanism]; lifeMs > 0 && (untilMs == 0 || conn.NowMs()+lifeMs < untilMs) {
+	lifeMs := s.Of(conn.Listener()).LifeMs[state.mechanism]
+	if lifeMs > 0 && (untilMs == 0 || conn.NowMs()+lifeMs < untilMs) {
 		untilMs = conn.NowMs() + lifeMs
 	}
 	if state.mechanism == auth.OAuthBearer && !principal.Groups.Reported() {
@@ -308,7 +314,7 @@ func (s *Logins) admitted(conn *server.Conn, state *login, user string, reply []
 
 	s.logLogin(principal, conn.RemoteAddr().Addr(), conn.Listener(), state.mechanism, reauthenticated)
 	// The exchange is over, so only what a re-authentication needs is kept.
-	*state = login{versions: true, lastMechanism: state.mechanism, doneMs: conn.NowMs(), expires: untilMs != 0}
+	*state = login{sawAPIVersions: true, lastMechanism: state.mechanism, doneMs: conn.NowMs(), expires: untilMs != 0}
 	conn.LoggedIn(principal, untilMs)
 	if s.Metrics != nil {
 		s.Metrics.LoggedIn(reauthenticated)
@@ -316,8 +322,8 @@ func (s *Logins) admitted(conn *server.Conn, state *login, user string, reply []
 	return reply, nil
 }
 
-// find returns a function that looks up users in the metadata.
-func (s *Logins) find(mechanism string) auth.ScramLookup {
+// findUser returns a function that looks up users in the metadata.
+func (s *Logins) findUser(mechanism string) auth.ScramLookup {
 	return func(user string) (auth.ScramCredential, bool) {
 		c := s.Image().ScramCredential(metadata.ScramKey{User: user, Mechanism: auth.ScramNumber(mechanism)})
 		if c == nil {

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// failures computes the delay of the response to a failed authentication. It starts at
+// loginFailures computes the delay of the response to a failed authentication. It starts at
 // connection.failed.authentication.delay.ms and doubles with each further failure from the same address. This slows
 // down password guessing without delaying valid clients. It is safe for concurrent use.
-type failures struct {
+type loginFailures struct {
 	mu   sync.Mutex
 	last map[netip.Prefix]failure
 }
@@ -26,14 +26,14 @@ const (
 )
 
 // next records a failure and returns its delay.
-func (f *failures) next(from netip.Addr, initialDelay time.Duration, nowMs int64) time.Duration {
+func (f *loginFailures) next(from netip.Addr, initialDelay time.Duration, nowMs int64) time.Duration {
 	if initialDelay <= 0 {
 		return 0
 	}
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	prefix := network(from)
+	prefix := clientNetwork(from)
 	last, known := f.last[prefix]
 	delay := initialDelay
 	if known && nowMs-last.atMs < failureExpiry.Milliseconds() {
@@ -51,7 +51,7 @@ func (f *failures) next(from netip.Addr, initialDelay time.Duration, nowMs int64
 }
 
 // forget evicts expired entries and, if the map is still full, arbitrary ones.
-func (f *failures) forget(nowMs int64) {
+func (f *loginFailures) forget(nowMs int64) {
 	for prefix, last := range f.last {
 		if nowMs-last.atMs >= failureExpiry.Milliseconds() {
 			delete(f.last, prefix)
@@ -65,9 +65,9 @@ func (f *failures) forget(nowMs int64) {
 	}
 }
 
-// network returns the prefix that is treated as one client: a single IPv4 address, or an IPv6 /64, which one host
+// clientNetwork returns the prefix that is treated as one client: a single IPv4 address, or an IPv6 /64, which one host
 // typically owns.
-func network(a netip.Addr) netip.Prefix {
+func clientNetwork(a netip.Addr) netip.Prefix {
 	a = a.Unmap()
 	bits := a.BitLen()
 	if a.Is6() {

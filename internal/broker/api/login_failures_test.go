@@ -10,7 +10,7 @@ import (
 // TestAuthenticationFailureDelayGrows verifies that the delay after a failed authentication doubles per address up to one second and
 // resets after a minute without failures, and that the number of tracked addresses is limited.
 func TestAuthenticationFailureDelayGrows(t *testing.T) {
-	var f failures
+	var f loginFailures
 	const first = 100 * time.Millisecond
 	a, b := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 	for i, want := range []time.Duration{100, 200, 400, 800, 1000, 1000} {

@@ -133,8 +133,8 @@ func (a *API) metadataBrokers(c *Call, withFenced bool) []wire.MetadataResponseB
 // immediately.
 func (a *API) listsFenced(c *Call, b *metadata.Broker) bool {
 	name := stateOf(c.Conn).softwareName
-	return (name == "librdkafka" || strings.HasPrefix(name, "confluent-kafka-")) &&
-		time.Now().UnixMilli()-b.FencedMs < int64(a.Config().Static.Int("broker.session.timeout.ms"))
+	usesLibrdkafka := name == "librdkafka" || strings.HasPrefix(name, "confluent-kafka-")
+	return usesLibrdkafka && time.Now().UnixMilli()-b.FencedMs < int64(a.Config().Static.Int("broker.session.timeout.ms"))
 }
 
 // metadataTopic describes a topic that exists. Its partitions are stored in the call's buffer.

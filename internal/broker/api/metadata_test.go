@@ -86,7 +86,7 @@ func TestRepeatedMetadata(t *testing.T) {
 		}
 	}
 	check(1000)
-	kept := b.api.metadataRepeats.last.Load()
+	kept := b.api.metadataCache.last.Load()
 	if kept == nil {
 		t.Fatal("nothing is kept")
 	}
@@ -94,7 +94,7 @@ func TestRepeatedMetadata(t *testing.T) {
 		b.apply(partitionRecord(name, 1000, 1, 1))
 	}
 	check(1001)
-	if b.api.metadataRepeats.last.Load() == kept {
+	if b.api.metadataCache.last.Load() == kept {
 		t.Error("an old response is kept")
 	}
 	b.apply(&wire.FenceBrokerRecord{Id: 2, Epoch: 1})
@@ -143,12 +143,12 @@ func TestRepeatedMetadataOfLongRequest(t *testing.T) {
 	b := newDataBroker(t)
 	b.register(1)
 	b.topic("large", 1000)
-	req := &wire.MetadataRequest{Topics: slices.Repeat([]wire.MetadataRequestTopic{{Name: new("large")}}, maxRepeatBytes/20)}
+	req := &wire.MetadataRequest{Topics: slices.Repeat([]wire.MetadataRequestTopic{{Name: new("large")}}, maxCachedBytes/20)}
 	client := b.client()
 	for range 2 {
 		client.roundTrip(req, 12, new(wire.MetadataResponse))
 	}
-	if kept := b.api.metadataRepeats.last.Load(); kept != nil {
+	if kept := b.api.metadataCache.last.Load(); kept != nil {
 		t.Errorf("a request of %d bytes is kept", len(kept.request))
 	}
 }

@@ -39,7 +39,10 @@ func (f forwarded) append(dst []byte) []byte {
 	dst = wire.AppendCompactString(dst, f.principal.Name)
 	dst = wire.AppendBool(dst, f.principal.Token)
 
-	tags := 1 + uint32(min(len(f.onBehalfOf), 1)) // brokerTag, and onBehalfTag if it has a value
+	tags := uint32(1) // brokerTag
+	if f.onBehalfOf != "" {
+		tags++
+	}
 	if f.principal.Groups.Reported() {
 		tags++
 	}
@@ -84,7 +87,8 @@ func parseForwarded(b []byte) (forwarded, error) {
 		case tag == brokerTag && size == brokerTagBytes:
 			from.broker = reader.Int32()
 		default:
-			switch value := b[len(b)-reader.Remaining():][:size]; tag {
+			value := b[len(b)-reader.Remaining():][:size]
+			switch tag {
 			case onBehalfTag:
 				from.onBehalfOf = string(value)
 			case groupsTag:

@@ -32,26 +32,26 @@ type produceRun struct {
 	out   *server.StagedResponses
 	image *metadata.Image
 
-	req      produceRequest
-	elements int // topics and partitions of all requests so far
-	staged   []stagedPart
-	dirty    []dirtyPartition
-	hints    []int32        // leader hints of the current response
-	topic    *replica.Topic // topic of the last staged partition
-	at       replica.Staged // position of the last staged batch
+	req        produceRequest
+	elements   int // of all requests so far; an element is a topic or a partition
+	staged     []stagedBatch
+	dirty      []dirtyPartition
+	hints      []int32        // leader hints of the current response
+	lastTopic  *replica.Topic // topic of the last partition that was found
+	lastStaged replica.Staged // position of the last staged batch
 
 	mayWrite, mayTransact writeDecision // cached decisions, based on the run's image
 	quotas                produceQuotas
 	lightTurn, heavyTurn  decoderTurn
 
-	begin       time.Time
-	errorCounts errorCounts // error codes of the partitions, except the pending ones, which the server counts
-	count       int64       // number of requests
-	recorded    int         // number of client errors of the current request
+	begin          time.Time
+	errorCounts    errorCounts // error codes of the partitions, except the pending ones, which the server counts
+	requests       int64       // staged so far
+	recordedErrors int         // client errors that the current request has added to API.denials
 }
 
-// stagedPart is a staged batch whose response is written but not yet valid.
-type stagedPart struct {
+// stagedBatch is a staged batch whose response is written but not yet valid.
+type stagedBatch struct {
 	part          *replica.Partition
 	dirty         int   // index in produceRun.dirty
 	required      int64 // exclusive offset that must be committed for acks=all
@@ -115,11 +115,11 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 // Stage implements server.Run.
 func (r *produceRun) Stage(frame []byte) error {
 	req, state := &r.req, stateOf(r.conn)
-	reserved := state.reservedParts // nonzero if Prepare has already reserved memory for this frame
-	state.reservedParts = 0
+	reserved := state.reservedElements // nonzero if Prepare has already reserved memory for this frame
+	state.reservedElements = 0
 
 	// A version that Kafka has removed might fail to parse. It is reported below as unsupported, not as malformed.
-	if err := r.parse(frame, max(reserved, maxKeptProduceParts)); err != nil && req.version >= r.api.produceRow.min {
+	if err := r.parse(frame, max(reserved, maxKeptProduceElements)); err != nil && req.version >= r.api.produceRow.min {
 		return err
 	}
 	if err := r.recordClient(); err != nil {
@@ -135,19 +135,19 @@ func (r *produceRun) Stage(frame []byte) error {
 	// These waits can be long, and earlier requests are waiting for Commit. After ErrNotReady, the server commits those,
 	// lets Prepare do the waiting, and stages this frame again.
 	hasQuotas := r.quotas.table != nil
-	if hasQuotas && r.mustHold(len(frame)) {
+	if hasQuotas && r.holdFirstIfOverQuota(len(frame)) {
 		return server.ErrNotReady // a new connection must not evade an exhausted quota
 	}
 	if req.elements > reserved && !r.tryReserve() {
 		return server.ErrNotReady // there is no memory for its partitions yet
 	}
-	if req.transactional != nil && !r.prepared() {
+	if req.transactionalID != nil && !r.readyToStage() {
 		return server.ErrNotReady // the coordinator has yet to verify the transaction
 	}
 	defer r.clearPrepared()
 
-	r.count++
-	r.recorded = 0
+	r.requests++
+	r.recordedErrors = 0
 	r.api.produceRow.received(r.api.Metrics, req.version)
 
 	if req.acks == acksNone {
@@ -163,7 +163,7 @@ func (r *produceRun) Stage(frame []byte) error {
 	for i := range req.topics {
 		topic := &req.topics[i]
 		b = r.appendTopic(b, topic)
-		for j := range req.parts[topic.first : topic.first+topic.count] {
+		for j := range req.partitions[topic.first : topic.first+topic.count] {
 			b = r.stageWithResponse(b, topic, j, responseIndex)
 		}
 		b = r.appendNoTags(b)
@@ -178,7 +178,7 @@ func (r *produceRun) Stage(frame []byte) error {
 	return nil
 }
 
-// parse reads a request into r.req, and keeps at most the given number of its topics and partitions.
+// parse reads a request into r.req, and keeps at most the given number of its elements.
 func (r *produceRun) parse(frame []byte, elements int) error {
 	if !r.req.parse(frame, elements) {
 		return errMalformed
@@ -189,14 +189,14 @@ func (r *produceRun) parse(frame []byte, elements int) error {
 	return nil
 }
 
-// freeProduceParts is the number of topics and partitions in a run whose memory is not worth a reservation.
-const freeProduceParts = 128
+// freeProduceElements is the number of elements in a run whose memory is not worth a reservation.
+const freeProduceElements = 128
 
 // tryReserve reserves the memory for staging the current request. If it returns false, Prepare must wait for it.
 func (r *produceRun) tryReserve() bool {
 	req := &r.req
 	r.elements += req.elements
-	if r.elements <= freeProduceParts {
+	if r.elements <= freeProduceElements {
 		return true
 	}
 
@@ -211,14 +211,17 @@ func (r *produceRun) reserve(frame []byte) error {
 	if err := r.parse(frame, 0); err != nil {
 		return err
 	}
-	// A small request never waits for memory, even if its user has none left. Its size limits the number of its elements.
-	if len(frame) > smallRequestBytes && req.elements > freeProduceParts {
+
+	// A small request never waits for memory, so that it succeeds even if its user has none left. The size of a small frame bounds the
+	// number of its elements.
+	isSmall := len(frame) <= smallRequestBytes || req.elements <= freeProduceElements
+	if !isSmall {
 		if err := r.conn.Memory().Reserve(int64(req.elements) * elementCost); err != nil {
 			return err
 		}
 	}
 
-	stateOf(r.conn).reservedParts = req.elements
+	stateOf(r.conn).reservedElements = req.elements
 	req.parse(frame, req.elements) // it cannot fail, because the first pass has succeeded
 	return nil
 }
@@ -237,8 +240,8 @@ func (r *produceRun) recordClient() error {
 
 // promisedAcks returns the effective acks of a staged batch. Transactional requests always use acks=all: the coordinator
 // commits all acknowledged records, and a record that exists only on the leader could be lost before then.
-func (q *produceRequest) promisedAcks(at *replica.Staged) int16 {
-	if q.acks == acksOne && (q.transactional != nil || at.MustReplicate) {
+func (q *produceRequest) promisedAcks(staged *replica.Staged) int16 {
+	if q.acks == acksOne && (q.transactionalID != nil || staged.MustReplicate) {
 		return acksAll
 	}
 	return q.acks
@@ -262,14 +265,14 @@ func (r *produceRun) stageWithoutResponse() error {
 	var failed error
 	for i := range r.req.topics {
 		topic := &r.req.topics[i]
-		for j := range r.req.parts[topic.first : topic.first+topic.count] {
-			part, err := r.stagePart(topic, j)
+		for j := range r.req.partitions[topic.first : topic.first+topic.count] {
+			part, err := r.stagePartition(topic, j)
 			if err != nil {
 				r.countRejected(topic, j, err)
 				failed = err
 				continue
 			}
-			r.recordStaged(part, len(r.req.parts[topic.first+j].records), -1, 0) // there is no response to patch
+			r.recordStaged(part, len(r.req.partitions[topic.first+j].records), -1, 0) // there is no response to patch
 		}
 	}
 	return failed
@@ -277,15 +280,15 @@ func (r *produceRun) stageWithoutResponse() error {
 
 // stageWithResponse stages one partition and appends its response.
 func (r *produceRun) stageWithResponse(b []byte, topic *produceTopic, j, responseIndex int) []byte {
-	entry := &r.req.parts[topic.first+j]
-	part, err := r.stagePart(topic, j)
+	entry := &r.req.partitions[topic.first+j]
+	part, err := r.stagePartition(topic, j)
 	if err != nil {
 		r.countRejected(topic, j, err)
 		return r.appendRejected(b, topic, entry.index, err)
 	}
 	// In the partition's entry, the error code follows the four bytes of its index.
 	r.recordStaged(part, len(entry.records), responseIndex, len(b)+4)
-	return r.appendStaged(b, entry.index, &r.at)
+	return r.appendStaged(b, entry.index, &r.lastStaged)
 }
 
 // recordStaged records a newly staged batch of size bytes and marks its log as needing a commit. errorAt is the position
@@ -295,22 +298,22 @@ func (r *produceRun) recordStaged(part *replica.Partition, size, responseIndex, 
 	if n == 0 || r.dirty[n-1].part != part || r.dirty[n-1].clientID != clientID {
 		// The same partition may occur again later in the run. Committing it twice is cheaper than
 		// searching for it among thousands.
-		r.dirty = append(r.dirty, dirtyPartition{part: part, topic: r.topic.ID, clientID: clientID})
+		r.dirty = append(r.dirty, dirtyPartition{part: part, topic: r.lastTopic.ID, clientID: clientID})
 		n++
 	}
 
 	traffic := &r.dirty[n-1].traffic
 	traffic.Batches++
-	traffic.Records += r.at.LastOffset - r.at.BaseOffset + 1
+	traffic.Records += r.lastStaged.LastOffset - r.lastStaged.BaseOffset + 1
 	traffic.Bytes += int64(size)
-	if r.at.Duplicate {
+	if r.lastStaged.Duplicate {
 		duplicates := &r.dirty[n-1].duplicates
-		duplicates.Records += r.at.LastOffset - r.at.BaseOffset + 1
+		duplicates.Records += r.lastStaged.LastOffset - r.lastStaged.BaseOffset + 1
 		duplicates.Bytes += int64(size)
 	}
 
-	r.staged = append(r.staged, stagedPart{
-		part: part, dirty: n - 1, required: r.at.Required(), epoch: r.at.Epoch, acks: r.req.promisedAcks(&r.at),
+	r.staged = append(r.staged, stagedBatch{
+		part: part, dirty: n - 1, required: r.lastStaged.Required(), epoch: r.lastStaged.Epoch, acks: r.req.promisedAcks(&r.lastStaged),
 		responseIndex: responseIndex, errorAt: errorAt, waitMs: r.req.waitMs(), version: r.req.version,
 	})
 }
@@ -351,7 +354,7 @@ func (r *produceRun) Commit() error {
 		}
 	}
 
-	if r.count > 0 {
+	if r.requests > 0 {
 		r.measure()
 	}
 	if r.quotas.table != nil {
@@ -365,25 +368,25 @@ func (r *produceRun) Commit() error {
 func (r *produceRun) measure() {
 	row, state := r.api.produceRow, stateOf(r.conn)
 	local := time.Since(r.begin)
-	row.api.Local.ObserveN(local, r.count)
+	row.metrics.Local.ObserveN(local, r.requests)
 	row.addErrors(&r.errorCounts)
 	r.out.Measure(&row.meter, r.begin.Add(-state.prepareTime), local)
 
 	// Requests with acks=0 have no response, so the server records nothing for them.
-	if unanswered := r.count - int64(r.out.Next()); unanswered > 0 {
-		row.api.Remote.ObserveN(state.prepareTime, unanswered)
-		row.api.Send.ObserveN(0, unanswered)
-		row.api.Total.ObserveN(state.prepareTime+local, unanswered)
+	if withoutResponse := r.requests - int64(r.out.Next()); withoutResponse > 0 {
+		row.metrics.Remote.ObserveN(state.prepareTime, withoutResponse)
+		row.metrics.Send.ObserveN(0, withoutResponse)
+		row.metrics.Total.ObserveN(state.prepareTime+local, withoutResponse)
 	}
 
-	r.count = 0
+	r.requests = 0
 	r.errorCounts = errorCounts{}
 	state.prepareTime = 0
 }
 
 // completeOrWait completes the response to an acks=all batch if the batch is committed, and otherwise leaves its error
 // code pending.
-func (r *produceRun) completeOrWait(staged *stagedPart) {
+func (r *produceRun) completeOrWait(staged *stagedBatch) {
 	code, known := staged.part.Committed(staged.required, staged.epoch)
 	if known {
 		putCode(r.out.Bytes(), staged.errorAt, code)
@@ -403,26 +406,26 @@ func (r *produceRun) OnQueued() {
 	r.recycle()
 }
 
-// maxKeptProduceParts is the number of partitions whose memory a run keeps for the next one.
-const maxKeptProduceParts = 4096
+// maxKeptProduceElements is the number of elements whose memory a run keeps for the next one.
+const maxKeptProduceElements = 4096
 
 // recycle returns the run to the pool, without its references to frames, partitions and the connection.
 func (r *produceRun) recycle() {
 	a := r.api
 	clear(r.req.topics)
-	clear(r.req.parts)
+	clear(r.req.partitions)
 	clear(r.staged)
 	clear(r.dirty)
 	r.conn = nil
 	r.out = nil
 	r.image = nil
-	r.topic = nil
+	r.lastTopic = nil
 	r.elements = 0
-	r.req.clientID, r.req.transactional = nil, nil
+	r.req.clientID, r.req.transactionalID = nil, nil
 	r.staged, r.dirty = r.staged[:0], r.dirty[:0]
 
 	// One large request must not leave its slices in the pool.
-	if max(cap(r.req.parts), cap(r.req.topics), cap(r.staged)) > maxKeptProduceParts {
+	if max(cap(r.req.partitions), cap(r.req.topics), cap(r.staged)) > maxKeptProduceElements {
 		*r = produceRun{api: a}
 	}
 	a.runs.Put(r)

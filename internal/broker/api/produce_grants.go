@@ -33,7 +33,7 @@ func (g *writeGrants) decide(authorizer *auth.Authorizer, index *auth.Index, req
 	}
 
 	if g.index != index || g.principal != request.Principal {
-		*g = writeGrants{index, request.Principal, map[grantedResource]auth.Decision{}}
+		*g = writeGrants{index: index, principal: request.Principal, allowed: map[grantedResource]auth.Decision{}}
 	}
 
 	if decision, ok := g.allowed[grantedResource{request.Resource, request.Name}]; ok {

@@ -36,7 +36,7 @@ func FuzzProduceRequest(f *testing.F) {
 			return
 		}
 		if view.acks != want.Acks || view.timeoutMs != want.TimeoutMs || len(view.topics) != len(want.TopicData) ||
-			(view.transactional == nil) != (want.TransactionalId == nil) {
+			(view.transactionalID == nil) != (want.TransactionalId == nil) {
 			t.Fatalf("version %d: view %+v, decoder %+v", version, view, want)
 		}
 		for i, topic := range want.TopicData {
@@ -45,7 +45,7 @@ func FuzzProduceRequest(f *testing.F) {
 				t.Fatalf("version %d topic %d: view %+v, decoder %+v", version, i, got, topic)
 			}
 			for j, p := range topic.PartitionData {
-				part := view.parts[got.first+j]
+				part := view.partitions[got.first+j]
 				if part.index != p.Index || !bytes.Equal(part.records, p.Records) || (part.records == nil) != (p.Records == nil) {
 					t.Fatalf("version %d topic %d partition %d: view %+v, decoder %+v", version, i, j, part, p)
 				}

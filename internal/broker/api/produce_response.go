@@ -59,13 +59,13 @@ func (r *produceRun) appendTopic(b []byte, t *produceTopic) []byte {
 	return r.appendLength(b, t.count)
 }
 
-// appendPart appends the fields of a partition up to the log start offset.
-func (r *produceRun) appendPart(b []byte, index int32, code wire.ErrorCode, s *replica.Staged) []byte {
+// appendPartition appends the fields of a partition up to the log start offset.
+func (r *produceRun) appendPartition(b []byte, index int32, code wire.ErrorCode, s *replica.Staged) []byte {
 	b = wire.AppendInt32(b, index)
 	b = wire.AppendInt16(b, int16(code))
 	b = wire.AppendInt64(b, s.BaseOffset)
 	b = wire.AppendInt64(b, s.LogAppendTimeMs)
-	if r.req.version >= 5 {
+	if r.req.version >= produceLogStartFrom {
 		b = wire.AppendInt64(b, s.LogStartOffset)
 	}
 	return b
@@ -73,8 +73,8 @@ func (r *produceRun) appendPart(b []byte, index int32, code wire.ErrorCode, s *r
 
 // appendStaged appends the response for a batch that will be committed.
 func (r *produceRun) appendStaged(b []byte, index int32, s *replica.Staged) []byte {
-	b = r.appendPart(b, index, wire.None, s)
-	if r.req.version >= 8 {
+	b = r.appendPartition(b, index, wire.None, s)
+	if r.req.version >= produceRecordErrorsFrom {
 		b = r.appendLength(b, 0)
 		b = r.appendMessage(b, "")
 	}
@@ -82,7 +82,7 @@ func (r *produceRun) appendStaged(b []byte, index int32, s *replica.Staged) []by
 }
 
 // rewriteAsError turns the response for a staged batch into an error, because it was not committed.
-func (r *produceRun) rewriteAsError(s *stagedPart, code wire.ErrorCode) {
+func (r *produceRun) rewriteAsError(s *stagedBatch, code wire.ErrorCode) {
 	b := r.out.Bytes()
 	putCode(b, s.errorAt, code)
 	unknown := int64(unknownOffset)
@@ -108,16 +108,16 @@ var rejectedPosition = replica.Staged{AppendInfo: replica.AppendInfo{
 // appendRejected appends the response for a batch that was not staged.
 func (r *produceRun) appendRejected(b []byte, t *produceTopic, index int32, err error) []byte {
 	code := produceErrorCode(r.req.version, err)
-	b = r.appendPart(b, index, code, &rejectedPosition)
+	b = r.appendPartition(b, index, code, &rejectedPosition)
 
-	if r.req.version >= 8 {
+	if r.req.version >= produceRecordErrorsFrom {
 		b = r.appendRecordErrors(b, t, index, err)
 	}
 
 	if !r.flexible() {
 		return b
 	}
-	if code == wire.NotLeaderOrFollower && r.req.version >= 10 {
+	if code == wire.NotLeaderOrFollower && r.req.version >= produceLeaderHintsFrom {
 		return r.appendLeader(b, t, index)
 	}
 	return append(b, 0) // no tagged fields

@@ -14,10 +14,10 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// stagePart stages the batch for the j-th partition of a topic and stores its position in r.at.
-func (r *produceRun) stagePart(topic *produceTopic, j int) (*replica.Partition, error) {
+// stagePartition stages the batch for the j-th partition of a topic and stores its position in r.lastStaged.
+func (r *produceRun) stagePartition(topic *produceTopic, j int) (*replica.Partition, error) {
 	req := &r.req
-	entry := &req.parts[topic.first+j]
+	entry := &req.partitions[topic.first+j]
 	part, err := r.find(topic, entry.index)
 	// An injected error takes precedence over the one from find, so a rule also fails partitions that this broker does not have.
 	if r.api.Faults != nil {
@@ -32,14 +32,20 @@ func (r *produceRun) stagePart(topic *produceTopic, j int) (*replica.Partition, 
 		return nil, err
 	}
 
-	opts := replica.StageOptions{NowMs: r.conn.NowMs(), AllAcks: req.acks == acksAll, RejectZstd: req.version < 7, Schemas: r.api.Schemas}
-	opts.LightTurn, opts.HeavyTurn = &r.lightTurn, &r.heavyTurn
-	if req.transactional != nil {
-		if err := r.transactional(part, entry.records, &opts); err != nil {
+	opts := replica.StageOptions{
+		NowMs:      r.conn.NowMs(),
+		AllAcks:    req.acks == acksAll,
+		RejectZstd: req.version < produceZstdFrom,
+		Schemas:    r.api.Schemas,
+		LightTurn:  &r.lightTurn,
+		HeavyTurn:  &r.heavyTurn,
+	}
+	if req.transactionalID != nil {
+		if err := r.admitTransactional(part, entry.records, &opts); err != nil {
 			return nil, err
 		}
 	}
-	return part, part.Stage(entry.records, opts, &r.at)
+	return part, part.Stage(entry.records, opts, &r.lastStaged)
 }
 
 // decoderTurn is a connection's turn to use a decoder. More decoders than cores would add only memory.
@@ -58,7 +64,7 @@ func (t *decoderTurn) Unlock() { t.decoders.Release(t.run.conn.Memory().Owner(),
 
 // check rejects batches that are invalid regardless of the partition's state.
 func (q *produceRequest) check(t *produceTopic, j int) error {
-	p := &q.parts[t.first+j]
+	p := &q.partitions[t.first+j]
 	switch {
 	case q.acks < acksAll || q.acks > acksOne:
 		return wire.InvalidRequiredAcks
@@ -68,7 +74,7 @@ func (q *produceRequest) check(t *produceTopic, j int) error {
 		return wire.InvalidRequest
 	}
 	// The batch's transactional flag is authoritative, not the request's transactional ID.
-	if q.transactional == nil && batch.ClaimsTransaction(p.records) {
+	if q.transactionalID == nil && batch.ClaimsTransaction(p.records) {
 		return wire.TransactionalIdAuthorizationFailed
 	}
 	return nil
@@ -90,7 +96,7 @@ func (r *produceRun) find(topic *produceTopic, index int32) (*replica.Partition,
 	}
 
 	// A denial takes precedence over the result of the lookup, so that an unauthorized client cannot tell which topic names exist.
-	if r.req.transactional != nil && !r.mayUseTransactionalID() {
+	if r.req.transactionalID != nil && !r.mayUseTransactionalID() {
 		return nil, wire.TransactionalIdAuthorizationFailed
 	}
 	name := ""
@@ -107,10 +113,10 @@ func (r *produceRun) find(topic *produceTopic, index int32) (*replica.Partition,
 
 // mayUseTransactionalID authorizes the request's transactional ID. It copies the ID only if the last decision was for another one.
 func (r *produceRun) mayUseTransactionalID() bool {
-	if last := &r.mayTransact; last.known && last.name == string(r.req.transactional) {
+	if last := &r.mayTransact; last.known && last.name == string(r.req.transactionalID) {
 		return last.allowed
 	}
-	return r.authorizeWrite(auth.TransactionalID, string(r.req.transactional))
+	return r.authorizeWrite(auth.TransactionalID, string(r.req.transactionalID))
 }
 
 // writeDecision caches whether the client may write to the named resource.
@@ -133,39 +139,38 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 	request := auth.Request{
 		Principal: r.conn.Principal(), Host: r.conn.RemoteAddr().Addr().Unmap().WithZone(""), Operation: auth.Write, Resource: kind, Name: name,
 	}
-	verdict := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &request)
+	decision := stateOf(r.conn).grants.decide(r.api.Authorizer, r.image.ACLIndex(), &request)
 
 	// One request can name thousands of topics, so only a run's first denials are reported.
 	denials := last.denials
-	if !verdict.Allowed {
+	if !decision.Allowed {
 		denials++
 		if denials <= maxLoggedDenials {
 			r.api.denials.add(request, wire.APIKeyProduce, string(r.req.clientID[:min(len(r.req.clientID), maxDenialClientID)]), r.conn.NowMs())
 		}
 	}
-	if verdict.Allowed || denials <= maxLoggedDenials {
-		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &request, verdict)
+	if decision.Allowed || denials <= maxLoggedDenials {
+		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &request, decision)
 	}
 
-	*last = writeDecision{name: name, known: true, allowed: verdict.Allowed, denials: denials}
-	return verdict.Allowed
+	*last = writeDecision{name: name, known: true, allowed: decision.Allowed, denials: denials}
+	return decision.Allowed
 }
 
 // lookup returns the partition without authorizing the request.
 func (r *produceRun) lookup(requested *produceTopic, index int32) (*replica.Partition, error) {
-	// Consecutive partitions usually belong to one topic, so the last one is tried first.
-	topic := r.topic
-	byID := r.req.version >= produceTopicIDFrom
-	switch {
-	case topic != nil && byID && topic.ID == requested.id:
-	case topic != nil && !byID && topic.Name == string(requested.name):
-	case byID:
-		topic = r.api.Replicas.TopicByID(requested.id)
-	default:
+	// Consecutive partitions usually belong to one topic, so it is looked up only if it differs from the last one.
+	topic := r.lastTopic
+	if r.req.version >= produceTopicIDFrom {
+		if topic == nil || topic.ID != requested.id {
+			topic = r.api.Replicas.TopicByID(requested.id)
+		}
+	} else if topic == nil || topic.Name != string(requested.name) {
 		topic = r.api.Replicas.TopicByName(requested.name)
 	}
+
 	if topic == nil {
-		return nil, r.missing(requested, index)
+		return nil, r.lookupError(requested, index)
 	}
 	if topic.Internal {
 		return nil, wire.InvalidTopicException
@@ -173,29 +178,28 @@ func (r *produceRun) lookup(requested *produceTopic, index int32) (*replica.Part
 
 	part := topic.Partition(index)
 	if part == nil || part.Gone() {
-		return nil, r.missing(requested, index)
+		return nil, r.lookupError(requested, index)
 	}
 
-	r.topic = topic
+	r.lastTopic = topic
 	return part, nil
 }
 
-// missing returns the error for a partition that is not on this broker.
-func (r *produceRun) missing(t *produceTopic, index int32) error {
+// lookupError returns the error for a partition that is not on this broker.
+func (r *produceRun) lookupError(t *produceTopic, index int32) error {
 	if r.req.version >= produceTopicIDFrom {
 		_, err := r.api.Replicas.FindByID(r.image, t.id, index)
-		return notFound(err)
+		return secondLookupError(err)
 	}
-	if name := string(t.name); replica.IsInternal(name) {
+	if replica.IsInternal(string(t.name)) {
 		return wire.InvalidTopicException
 	}
 	_, err := r.api.Replicas.Find(r.image, string(t.name), index)
-	return notFound(err)
+	return secondLookupError(err)
 }
 
-// notFound returns the error of a second lookup. If the partition has appeared in the
-// meantime, the client should retry.
-func notFound(err error) error {
+// secondLookupError returns the error of a second lookup. If the partition has appeared in the meantime, the client should retry.
+func secondLookupError(err error) error {
 	if err == nil {
 		return wire.NotLeaderOrFollower
 	}

@@ -29,9 +29,9 @@ func (r *produceRun) limit(kind quota.Kind) quota.Limit {
 	return r.api.limit(&c, kind)
 }
 
-// mustHold applies the quota to the connection's first Produce request, of size bytes. If that request must wait, it is charged in
-// advance, its delay is left for Prepare, and the result is true. For later requests, it does nothing.
-func (r *produceRun) mustHold(size int) bool {
+// holdFirstIfOverQuota applies the quota to the connection's first Produce request, of size bytes. If that request must wait, it is
+// charged in advance, its delay is left for Prepare, and the result is true. For later requests, it does nothing.
+func (r *produceRun) holdFirstIfOverQuota(size int) bool {
 	state := stateOf(r.conn)
 	if state.hasProduced {
 		return false
@@ -43,7 +43,7 @@ func (r *produceRun) mustHold(size int) bool {
 	limit := r.limit(quota.Produce)
 	wait := limit.Join(size)
 	if wait > 0 {
-		state.held = &heldProduce{wait, r.quotas.table.Replaced()}
+		state.held = &heldProduce{wait: wait, lifted: r.quotas.table.Replaced()}
 	}
 	return wait > 0
 }
@@ -59,7 +59,7 @@ func awaitHeld(c *server.Conn) {
 // throttle charges the current request, of size bytes, and mutes the connection if it exceeds a quota. It returns the throttle
 // time in milliseconds. As in Kafka, a request with acks=0 is exempt from request_percentage.
 func (r *produceRun) throttle(size int) int32 {
-	if state := stateOf(r.conn); state.prepaid { // mustHold has charged its bytes
+	if state := stateOf(r.conn); state.prepaid { // holdFirstIfOverQuota has charged its bytes
 		size, state.prepaid = 0, false
 	}
 

@@ -21,27 +21,28 @@ const produceAddsPartitionsVersion = 12
 // preparedProduce is the result of Prepare for the request that is staged next.
 type preparedProduce struct {
 	done     bool
-	rejected []rejectedPart
+	rejected []rejectedPartition
 }
 
-type rejectedPart struct {
+// rejectedPartition is a partition for which the verification has failed.
+type rejectedPartition struct {
 	part *replica.Partition
 	code wire.ErrorCode
 }
 
-// prepared reports whether a transactional request can be staged: either Prepare has run for it, or none of its batches needs
+// readyToStage reports whether a transactional request can be staged: either Prepare has run for it, or none of its batches needs
 // verification.
-func (r *produceRun) prepared() bool {
+func (r *produceRun) readyToStage() bool {
 	state := stateOf(r.conn)
 	if state.prepared.done {
 		return true
 	}
-	return len(r.api.unverifiedParts(&r.req, r)) == 0
+	return len(r.api.unverifiedPartitions(&r.req, r)) == 0
 }
 
 // clearPrepared discards the result of Prepare once its request has been staged.
 func (r *produceRun) clearPrepared() {
-	if r.req.transactional != nil {
+	if r.req.transactionalID != nil {
 		stateOf(r.conn).prepared = preparedProduce{}
 	}
 }
@@ -53,9 +54,8 @@ func (a *API) verificationEnabled() bool {
 	return value != "false"
 }
 
-// transactional sets the options for a transactional batch, or returns why the transaction
-// does not accept it.
-func (r *produceRun) transactional(part *replica.Partition, records []byte, opts *replica.StageOptions) error {
+// admitTransactional sets the options for a batch of a transactional request, or returns why the transaction does not accept it.
+func (r *produceRun) admitTransactional(part *replica.Partition, records []byte, opts *replica.StageOptions) error {
 	for _, rejected := range stateOf(r.conn).prepared.rejected {
 		if rejected.part == part {
 			// The producer will retry the batch, so its later ones must not overtake it.
@@ -72,23 +72,23 @@ func (r *produceRun) transactional(part *replica.Partition, records []byte, opts
 	return nil
 }
 
-// unverifiedPart is a partition in which a request would begin a transaction.
-type unverifiedPart struct {
+// unverifiedPartition is a partition in which a request would begin a transaction.
+type unverifiedPartition struct {
 	part     *replica.Partition
 	producer txn.Producer
 }
 
-// unverifiedParts returns the partitions in which a request would begin a transaction.
-func (a *API) unverifiedParts(req *produceRequest, run *produceRun) []unverifiedPart {
+// unverifiedPartitions returns the partitions in which a request would begin a transaction.
+func (a *API) unverifiedPartitions(req *produceRequest, run *produceRun) []unverifiedPartition {
 	if req.version < produceAddsPartitionsVersion && !a.verificationEnabled() {
 		return nil
 	}
 
-	var found []unverifiedPart
+	var found []unverifiedPartition
 	for i := range req.topics {
 		topic := &req.topics[i]
-		for j := range req.parts[topic.first : topic.first+topic.count] {
-			entry := &req.parts[topic.first+j]
+		for j := range req.partitions[topic.first : topic.first+topic.count] {
+			entry := &req.partitions[topic.first+j]
 			// Staging reports the errors of the batches that are skipped here.
 			if !batch.ClaimsTransaction(entry.records) || req.check(topic, j) != nil {
 				continue
@@ -98,7 +98,7 @@ func (a *API) unverifiedParts(req *produceRequest, run *produceRun) []unverified
 				continue
 			}
 			if id, epoch, needed := part.Guard(entry.records); needed {
-				found = append(found, unverifiedPart{part, txn.Producer{ID: id, Epoch: epoch}})
+				found = append(found, unverifiedPartition{part, txn.Producer{ID: id, Epoch: epoch}})
 			}
 		}
 	}
@@ -121,28 +121,33 @@ func (a *API) Prepare(conn *server.Conn, frame []byte) error {
 	if err := run.reserve(frame); err != nil {
 		return err
 	}
-	if req.transactional == nil {
+	if req.transactionalID == nil {
 		return nil // the request was only held by its memory, its quota or a fault
 	}
 
 	prepared := preparedProduce{done: true}
-	parts := a.unverifiedParts(req, run)
+	parts := a.unverifiedPartitions(req, run)
 	for len(parts) > 0 {
-		producer, some := parts[0].producer, parts
-		rest := slices.IndexFunc(parts, func(u unverifiedPart) bool { return u.producer != producer })
-		parts = nil
-		if rest >= 0 { // clients do not mix producers in one request
-			some, parts = some[:rest], some[rest:]
+		// Clients do not mix producers in one request, so this normally takes all partitions at once.
+		producer := parts[0].producer
+		n := slices.IndexFunc(parts, func(u unverifiedPartition) bool { return u.producer != producer })
+		if n < 0 {
+			n = len(parts)
 		}
-		a.verify(req, producer, some, &prepared)
+		a.verify(req, producer, parts[:n], &prepared)
+		parts = parts[n:]
 	}
 	stateOf(conn).prepared = prepared
 	return nil
 }
 
 // verify checks with the coordinator the partitions in which a producer starts its transaction.
-func (a *API) verify(req *produceRequest, producer txn.Producer, parts []unverifiedPart, prepared *preparedProduce) {
-	add := txn.Addition{TransactionalID: string(req.transactional), Producer: producer, VerifyOnly: req.version < produceAddsPartitionsVersion}
+func (a *API) verify(req *produceRequest, producer txn.Producer, parts []unverifiedPartition, prepared *preparedProduce) {
+	add := txn.Addition{
+		TransactionalID: string(req.transactionalID),
+		Producer:        producer,
+		VerifyOnly:      req.version < produceAddsPartitionsVersion,
+	}
 	for _, u := range parts {
 		add.Partitions = append(add.Partitions, txn.Partition{Topic: u.part.Topic(), Number: u.part.Number()})
 	}
@@ -152,7 +157,7 @@ func (a *API) verify(req *produceRequest, producer txn.Producer, parts []unverif
 			parts[i].part.Verified(producer.ID, producer.Epoch)
 			continue
 		}
-		prepared.rejected = append(prepared.rejected, rejectedPart{parts[i].part, unverifiedCode(code, req.version)})
+		prepared.rejected = append(prepared.rejected, rejectedPartition{parts[i].part, unverifiedCode(code, req.version)})
 	}
 }
 

@@ -75,7 +75,7 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 
 	for _, other := range a.MetadataLog.Members() {
 		if other.NodeID == member.NodeID && other.Vacant() { // quorum recovery reserved this slot for a node in controller.quorum.voters
-			if err := await(func(done func(error)) { a.MetadataLog.Remove(other.RaftID, done) }); err != nil {
+			if err := awaitChange(func(done func(error)) { a.MetadataLog.Remove(other.RaftID, done) }); err != nil {
 				return err
 			}
 			continue
@@ -87,7 +87,7 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 
 	timeout := time.NewTimer(time.Duration(req.TimeoutMs) * time.Millisecond)
 	defer timeout.Stop()
-	err := await(func(done func(error)) { a.MetadataLog.AddLearner(member, done) })
+	err := awaitChange(func(done func(error)) { a.MetadataLog.AddLearner(member, done) })
 	// A learner that already exists is promoted in the same way as a new one.
 	for err == nil || errors.Is(err, quorum.ErrMemberExists) || errors.Is(err, quorum.ErrNotCaughtUp) {
 		err = a.promote(member.RaftID, req.AckWhenCommitted)
@@ -100,7 +100,7 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 		case <-c.Conn.Stopping():
 			return wire.RequestTimedOut
 		case <-timeout.C:
-			removeErr := await(func(done func(error)) { a.MetadataLog.Remove(member.RaftID, done) })
+			removeErr := awaitChange(func(done func(error)) { a.MetadataLog.Remove(member.RaftID, done) })
 			if removeErr != nil {
 				a.log.Warn("Failed to remove a controller that did not catch up; it remains a learner", "controller", member.NodeID, "err", removeErr)
 			}
@@ -133,14 +133,14 @@ func (a *API) removeVoter(id int32, dir wire.UUID) error {
 
 	for _, m := range slices.Concat(status.Voters, status.Learners) {
 		if m.NodeID == id && m.DirectoryID == dir {
-			return await(func(done func(error)) { a.MetadataLog.Remove(m.RaftID, done) })
+			return awaitChange(func(done func(error)) { a.MetadataLog.Remove(m.RaftID, done) })
 		}
 	}
 	return wire.Errorf(wire.VoterNotFound, "Cannot remove voter %d with directory id %s: it is not in the set of voters", id, dir)
 }
 
-// await waits for a quorum change to complete.
-func await(change func(done func(error))) error {
+// awaitChange waits for a quorum change to complete.
+func awaitChange(change func(done func(error))) error {
 	end := make(chan error, 1)
 	change(func(err error) { end <- err })
 	return <-end

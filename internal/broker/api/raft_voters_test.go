@@ -100,7 +100,7 @@ func TestUpdateRaftVoterOfALearner(t *testing.T) {
 	b.api.MetadataLog, b.api.Quorum, b.api.ClusterID = q, q.Status, "mine"
 	b.api.ControllerListeners = []string{listenerName}
 	learner := quorum.Member{RaftID: quorum.JoinedRaftID(wire.UUID{7}), NodeID: 2, DirectoryID: wire.UUID{7}}
-	if err := await(func(done func(error)) { q.AddLearner(learner, done) }); err != nil {
+	if err := awaitChange(func(done func(error)) { q.AddLearner(learner, done) }); err != nil {
 		t.Fatal(err)
 	}
 	for dir, want := range map[wire.UUID]wire.ErrorCode{{7}: wire.RequestTimedOut, {8}: wire.VoterNotFound} {

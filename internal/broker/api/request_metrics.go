@@ -14,7 +14,7 @@ type served struct {
 	row
 	listeners wire.Listeners
 	once      sync.Once
-	api       *metrics.API
+	metrics   *metrics.API
 	versions  []*metrics.Request // indexed by version - row.min
 	noErrors  *metrics.Counter
 	meter     server.Meter
@@ -24,14 +24,14 @@ type served struct {
 func (s *served) measured(m *metrics.Requests) *metrics.API {
 	s.once.Do(func() {
 		api, _ := wire.LookupAPI(s.key)
-		s.api = m.API(api.Name)
-		s.noErrors = s.api.Error(wire.None.Name())
-		s.meter = server.Meter{API: s.api, Completed: func(code int16) { s.countError(wire.ErrorCode(code)) }}
+		s.metrics = m.API(api.Name)
+		s.noErrors = s.metrics.Error(wire.None.Name())
+		s.meter = server.Meter{API: s.metrics, Completed: func(code int16) { s.countError(wire.ErrorCode(code)) }}
 		for v := s.min; v <= s.max; v++ {
-			s.versions = append(s.versions, s.api.Version(v))
+			s.versions = append(s.versions, s.metrics.Version(v))
 		}
 	})
-	return s.api
+	return s.metrics
 }
 
 // received counts a request.
@@ -40,20 +40,19 @@ func (s *served) received(m *metrics.Requests, version int16) {
 	s.versions[version-s.min].Requests.Inc()
 }
 
-// count adds a request whose handler has returned to the metrics.
-func (a *API) count(c *Call, took time.Duration) {
+// recordMetrics adds a request to the metrics when its handler has returned. Waiting counts as remote time, and the rest as local time.
+func (a *API) recordMetrics(c *Call, took time.Duration) {
 	waited := c.waited
-	// Most handlers do not measure their waits. All of their time counts as remote time.
-	if delegates(c.row.key) || c.row == a.metadataFetchRow {
+	if mostlyWaits(c.row.key) || c.row == a.metadataFetchRow {
 		waited = took
 	}
 	c.row.received(a.Metrics, c.Version)
-	c.row.api.Local.Observe(took - waited)
-	c.row.api.Remote.Observe(waited)
+	c.row.metrics.Local.Observe(took - waited)
+	c.row.metrics.Remote.Observe(waited)
 }
 
-// delegates reports whether the handler of an API does little but wait for a coordinator, the controller or other replicas.
-func delegates(key int16) bool {
+// mostlyWaits reports whether the handler of an API does little but wait for a coordinator, the controller or other replicas.
+func mostlyWaits(key int16) bool {
 	switch key {
 	case wire.APIKeyShareFetch, wire.APIKeyFindCoordinator, wire.APIKeySaslHandshake, wire.APIKeySaslAuthenticate,
 		wire.APIKeyDescribeDelegationToken, wire.APIKeyAlterReplicaLogDirs, wire.APIKeyFetchSnapshot:

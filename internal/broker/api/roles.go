@@ -112,8 +112,9 @@ func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi
 // parseQuestion returns the request to explain. It is the caller's own, except for what the question replaces.
 func (c *Call) parseQuestion(question adminapi.AccessQuestion) (request auth.Request, err error) {
 	request = c.request(auth.Operation(question.Operation), auth.ResourceType(question.ResourceType), question.ResourceName)
-	if request.Operation < auth.Read || request.Operation > auth.TwoPhaseCommit ||
-		request.Resource < auth.Topic || request.Resource > auth.UserResource {
+	isSingleOperation := request.Operation >= auth.Read && request.Operation <= auth.TwoPhaseCommit
+	isResourceType := request.Resource >= auth.Topic && request.Resource <= auth.UserResource
+	if !isSingleOperation || !isResourceType {
 		return request, errors.New("expected a single operation and a resource type")
 	}
 

@@ -25,7 +25,7 @@ func (a *API) Disconnected(conn *server.Conn) {
 	if state, ok := conn.State.(*connState); ok && a.Telemetry != nil {
 		a.Telemetry.Disconnected(&state.telemetry)
 	}
-	// The controller is told only if the broker has closed the connection, not if this node has.
+	// The controller is notified only if the broker has closed the connection, not if this node has.
 	if source, ok := a.heartbeats.lost(conn); ok && conn.PeerClosed() {
 		a.Controller.BrokerConnectionLost(source.broker, source.epoch)
 	}
@@ -34,8 +34,12 @@ func (a *API) Disconnected(conn *server.Conn) {
 // Serve implements server.Handler: it decodes the header and calls the API's handler.
 func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
 	if !conn.Open() { // the client must authenticate first
-		if done, err := a.Logins.Admit(conn, frame, out); done || err != nil {
-			if header, headerErr := wire.DecodeRequestHeader(wire.NewReader(frame)); !done && headerErr == nil {
+		done, err := a.Logins.Admit(conn, frame, out)
+		if done {
+			return err
+		}
+		if err != nil {
+			if header, headerErr := wire.DecodeRequestHeader(wire.NewReader(frame)); headerErr == nil {
 				stateOf(conn).clientID = new(stringOrEmpty(header.ClientID)) // for recordClose
 			}
 			return err
@@ -67,8 +71,8 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	begin := time.Now()
 	c.row, c.waited = row, 0
 	out.Measure(row.measured(a.Metrics), begin)
-	// The table is nil if the cluster has no quotas.
-	c.quotas.table, c.quotas.work.begin = a.Quotas.Table(), begin
+	c.quotas.table = a.Quotas.Table() // nil if the cluster has no quotas
+	c.quotas.work.begin = begin
 	if c.quotas.table != nil {
 		a.beginWork(c, len(frame))
 	}
@@ -82,9 +86,9 @@ func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error
 	if row.key == wire.APIKeySaslHandshake || row.key == wire.APIKeySaslAuthenticate {
 		c.countEncoded(out.B[headerAt:]) // Logins encodes these, and also runs without an API
 	}
-	a.count(c, time.Since(begin))
+	a.recordMetrics(c, time.Since(begin))
 	if c.quotas.table != nil {
-		a.endThrottled(c)
+		a.endQuotas(c)
 	}
 	return err
 }
@@ -112,8 +116,9 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 	c.NowMs = conn.NowMs()
 	c.forwarded = nil
 	c.controllerErr = nil
+	c.logged = 0
 	// Decoding the header reuses this client ID if it has not changed.
-	c.Header.ClientID, c.logged = stateOf(conn).clientID, 0
+	c.Header.ClientID = stateOf(conn).clientID
 	c.reader.Reset(frame)
 	return c
 }

@@ -34,7 +34,7 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 			// The zero value would be a valid broker ID.
 			CurrentLeader: wire.ShareAcknowledgeResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1},
 		}
-		if leader := a.newLeader(c, result.Topic, result.Number, row.ErrorCode); leader != nil {
+		if leader := a.leaderHint(c, result.Topic, result.Number, row.ErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
 		}

@@ -28,43 +28,49 @@ func shareFetch(a *API, c *Call, body *wire.Reader, out *server.Response) error 
 
 	var resp wire.ShareFetchResponse
 	resp.SetDefaults()
-	code := a.checkShare(c, req.GroupId, req.MemberId)
-	if code == wire.None {
-		limited := a.beginFetchQuota(c)
-		if limited != nil {
-			limited.restrictShareFetch(&req)
-			defer limited.end(out)
-		}
-
-		fetched, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.admitShareReader(c, topic) })
-		code = errorCode(err)
-		if err == nil {
-			out.Owner = fetched
-			c.waited = fetched.Waited
-			a.fillShareFetch(c, &resp, fetched)
-			a.countShareFetch(c, fetched)
-			if limited != nil {
-				limited.chargeShareFetch(fetched)
-			}
-
-			resp.ThrottleTimeMs = a.throttleTimeMs(c)
-			out.B = resp.Append(out.B, c.Version)
-			addShareFiles(out, &resp, fetched)
-			return nil
-		}
+	if code := a.checkShare(c, req.GroupId, req.MemberId); code != wire.None {
+		a.rejectShareFetch(c, &resp, code, out)
+		return nil
 	}
 
+	limited := a.beginFetchQuota(c)
+	if limited != nil {
+		limited.restrictShareFetch(&req)
+		defer limited.end(out)
+	}
+
+	fetched, err := a.Shares.Fetch(c.Conn, &req, func(topic string) bool { return a.admitShareReader(c, topic) })
+	if err != nil {
+		a.rejectShareFetch(c, &resp, errorCode(err), out)
+		return nil
+	}
+	out.Owner = fetched // the server releases it when it has finished with the response
+	c.waited = fetched.Waited
+
+	a.fillShareFetch(c, &resp, fetched)
+	a.countShareFetch(c, fetched)
+	if limited != nil {
+		limited.chargeShareFetch(fetched)
+	}
+
+	resp.ThrottleTimeMs = a.throttleTimeMs(c)
+	out.B = resp.Append(out.B, c.Version)
+	addShareFiles(out, &resp, fetched)
+	return nil
+}
+
+// rejectShareFetch encodes the response to a request that has failed as a whole.
+func (a *API) rejectShareFetch(c *Call, resp *wire.ShareFetchResponse, code wire.ErrorCode, out *server.Response) {
 	resp.ErrorCode, resp.ThrottleTimeMs = code, a.throttleTimeMs(c)
 	c.row.countError(code)
 	out.B = resp.Append(out.B, c.Version)
-	return nil
 }
 
 // checkShare rejects a request if share groups are disabled, the client may not read the group, or the member ID is
 // invalid.
 func (a *API) checkShare(c *Call, group, member *string) wire.ErrorCode {
 	switch {
-	case c.Image.Feature(metadata.ShareVersion) < 1:
+	case !servesShareGroups(c):
 		return wire.UnsupportedVersion
 	case group == nil:
 		return wire.InvalidRequest
@@ -109,7 +115,7 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, fetched *sh
 			})
 		}
 
-		if leader := a.newLeader(c, part.Topic, part.Number, row.ErrorCode, row.AcknowledgeErrorCode); leader != nil {
+		if leader := a.leaderHint(c, part.Topic, part.Number, row.ErrorCode, row.AcknowledgeErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
 		}
@@ -133,9 +139,9 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, fetched *sh
 	}
 }
 
-// newLeader returns the partition's current state as a leader hint. It returns nil unless one of the codes indicates a
+// leaderHint returns the partition's current state as a leader hint. It returns nil unless one of the codes indicates a
 // leader change and this broker is not the leader.
-func (a *API) newLeader(c *Call, topic wire.UUID, number int32, codes ...wire.ErrorCode) *metadata.Partition {
+func (a *API) leaderHint(c *Call, topic wire.UUID, number int32, codes ...wire.ErrorCode) *metadata.Partition {
 	for _, code := range codes {
 		if code != wire.NotLeaderOrFollower && code != wire.FencedLeaderEpoch {
 			continue

@@ -46,12 +46,14 @@ func authorizeShareGroupDescribe(
 	hidden := func(t wire.ShareGroupDescribeResponseTopicPartitions) bool {
 		return !a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
 	}
+	hasHiddenTopic := func(m wire.ShareGroupDescribeResponseMember) bool {
+		return slices.ContainsFunc(m.Assignment.TopicPartitions, hidden)
+	}
+
 	return nil, func(resp *wire.ShareGroupDescribeResponse) {
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
-			if slices.ContainsFunc(g.Members, func(m wire.ShareGroupDescribeResponseMember) bool {
-				return slices.ContainsFunc(m.Assignment.TopicPartitions, hidden)
-			}) {
+			if slices.ContainsFunc(g.Members, hasHiddenTopic) {
 				message := "The group has described topic(s) that the client is not authorized to describe."
 				*g = noShareGroup(g.GroupId, wire.TopicAuthorizationFailed, &message)
 			}

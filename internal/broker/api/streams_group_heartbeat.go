@@ -61,7 +61,8 @@ func topologyTopics(t *wire.StreamsGroupHeartbeatRequestTopology) []string {
 	seen := map[string]bool{}
 	add := func(name string) {
 		if len(names) <= topology.MaxTopics && !seen[name] {
-			names, seen[name] = append(names, name), true
+			names = append(names, name)
+			seen[name] = true
 		}
 	}
 

@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// TableStatusFunc answers a user's query about the topics that are visible. The caller may modify the elements of the result's lists.
+// TableStatusFunc responds to a user's query about the topics that are visible. The caller may modify the elements of the result's lists.
 type TableStatusFunc func(q adminapi.TableQuery, user string, visible func(topic string) bool) adminapi.TableStatus
 
 // tableStatus implements adminapi.TableStatusOperation.

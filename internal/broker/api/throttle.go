@@ -33,15 +33,15 @@ func (a *API) limit(c *Call, kind quota.Kind) quota.Limit {
 		return quota.Limit{}
 	}
 	l := c.quotas.table.Limit(kind, c.principal().Name, c.ClientID())
-	if l.Applies() && (!c.Conn.Open() || a.isExempt(c)) {
+	if l.Applies() && (!c.Conn.Open() || a.isExemptFromQuotas(c)) {
 		return quota.Limit{}
 	}
 	return l
 }
 
-// isExempt reports whether a request is inter-node traffic. The client's claim to be a node counts only on the listeners
+// isExemptFromQuotas reports whether a request is inter-node traffic. The client's claim to be a node counts only on the listeners
 // that nodes use, and only if it has CLUSTER_ACTION.
-func (a *API) isExempt(c *Call) bool {
+func (a *API) isExemptFromQuotas(c *Call) bool {
 	return a.fromNode(c) && a.isNodeListener(c.Conn.Listener())
 }
 
@@ -53,15 +53,16 @@ func (a *API) throttleTimeMs(c *Call) int32 {
 		return 0
 	}
 
-	quotas.throttle, quotas.reported = max(quotas.throttle, a.chargeTime(c, true)), true
-	if _, reports := strictMutationVersion(c.Header.APIKey); reports {
+	quotas.throttle = max(quotas.throttle, a.chargeTime(c, true))
+	quotas.reported = true
+	if _, mutates := strictMutationVersion(c.Header.APIKey); mutates {
 		quotas.throttle = max(quotas.throttle, quotas.mutations.Throttle())
 	}
 	return int32(quotas.throttle.Milliseconds())
 }
 
-// endThrottled charges the rest of the request's time and mutes the connection if the request was throttled.
-func (a *API) endThrottled(c *Call) {
+// endQuotas charges the rest of the request's time and mutes the connection if the request was throttled.
+func (a *API) endQuotas(c *Call) {
 	quotas := &c.quotas
 	if key := c.Header.APIKey; key == wire.APIKeySaslHandshake || key == wire.APIKeySaslAuthenticate { // authentication is not throttled
 		return
@@ -200,7 +201,8 @@ func (q *fetchQuota) admit(bytes int) bool {
 
 // throttle sets the throttle time of the response, and remembers for the next fetch how long the connection will have waited.
 func (q *fetchQuota) throttle(wait time.Duration) {
-	q.call.quotas.throttle, stateOf(q.call.Conn).fetchThrottled = wait, q.waited+wait
+	q.call.quotas.throttle = wait
+	stateOf(q.call.Conn).fetchThrottled = q.waited + wait
 }
 
 // end charges the rest of the encoded response. One without its records is free, or many waiting consumers could use up their quota with

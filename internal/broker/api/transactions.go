@@ -5,9 +5,9 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// clientConn returns the sequence number of the client's connection, for the coordinator. In the old transaction
+// connectionNumber returns the sequence number of the client's connection, for the coordinator. In the old transaction
 // protocol, epochs do not distinguish consecutive transactions, but a later connection has a higher number.
-func clientConn(c *Call) uint64 { return stateOf(c.Conn).number }
+func connectionNumber(c *Call) uint64 { return stateOf(c.Conn).number }
 
 // partitionsToAdd converts the topics of a request and returns which of their partitions do not
 // exist, in the same order.
@@ -20,7 +20,8 @@ func (a *API) partitionsToAdd(
 		for _, number := range topics[i].Partitions {
 			unknown := topic == nil || topic.Partition(number) == nil
 			add.Partitions = append(add.Partitions, txn.Partition{Topic: topics[i].Name, Number: number})
-			missing, anyMissing = append(missing, unknown), anyMissing || unknown
+			missing = append(missing, unknown)
+			anyMissing = anyMissing || unknown
 		}
 	}
 	return add, missing, anyMissing

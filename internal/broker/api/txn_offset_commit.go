@@ -6,9 +6,9 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// txnOffsetsAdd is the first version of TxnOffsetCommit that adds the group's partition to the
+// txnOffsetsAddFrom is the first version of TxnOffsetCommit that adds the group's partition to the
 // transaction, as AddOffsetsToTxn does for older clients.
-const txnOffsetsAdd = 5
+const txnOffsetsAddFrom = 5
 
 // TxnOffsetCommit (key 28), versions 0–6.
 //
@@ -19,16 +19,18 @@ const txnOffsetsAdd = 5
 //	v6  topic ids, STALE_MEMBER_EPOCH, GROUP_ID_NOT_FOUND (KIP-1319)
 func (a *API) txnOffsetCommit(c *Call, req *wire.TxnOffsetCommitRequest) *wire.TxnOffsetCommitResponse {
 	defer a.Groups.Use(req.GroupId, c.stateOwner())()
-	if c.Version < txnOffsetsAdd && !a.verificationEnabled() {
+	if c.Version < txnOffsetsAddFrom && !a.verificationEnabled() {
 		return a.Groups.TxnOffsetCommit(c.Version, req, func(int32) wire.ErrorCode { return wire.None })
 	}
 
 	return a.Groups.TxnOffsetCommit(c.Version, req, func(partition int32) wire.ErrorCode {
-		code := a.Verifier.Verify(txn.Addition{
-			TransactionalID: req.TransactionalId, Producer: txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
-			Partitions: []txn.Partition{{Topic: metadata.OffsetsTopic, Number: partition}}, VerifyOnly: c.Version < txnOffsetsAdd,
-		})[0]
-		return unverifiedOffsetsCode(code)
+		codes := a.Verifier.Verify(txn.Addition{
+			TransactionalID: req.TransactionalId,
+			Producer:        txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
+			Partitions:      []txn.Partition{{Topic: metadata.OffsetsTopic, Number: partition}},
+			VerifyOnly:      c.Version < txnOffsetsAddFrom,
+		})
+		return unverifiedOffsetsCode(codes[0])
 	})
 }
 

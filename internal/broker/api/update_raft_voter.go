@@ -55,8 +55,8 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 	}
 
 	supported := req.KRaftVersionFeature
-	if req.VoterId < 0 || req.VoterDirectoryId.IsZero() || supported.MinSupportedVersion < 0 ||
-		supported.MaxSupportedVersion < max(supported.MinSupportedVersion, 1) || supported.MinSupportedVersion > 1 {
+	supportsVersionOne := supported.MinSupportedVersion >= 0 && supported.MinSupportedVersion <= 1 && supported.MaxSupportedVersion >= 1
+	if req.VoterId < 0 || req.VoterDirectoryId.IsZero() || !supportsVersionOne {
 		return wire.InvalidRequest
 	}
 
@@ -81,7 +81,7 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 			return wire.RequestTimedOut
 		}
 		_ = conn.Close()
-		return await(func(done func(error)) { a.MetadataLog.Update(status.Voters[i].RaftID, endpoints, done) })
+		return awaitChange(func(done func(error)) { a.MetadataLog.Update(status.Voters[i].RaftID, endpoints, done) })
 	}
 
 	if slices.ContainsFunc(status.Learners, isRequester) {

@@ -18,7 +18,7 @@ const markersWait = 500 * time.Millisecond
 //
 // The coordinator sends it to the leaders of a transaction's partitions to commit or abort the transaction.
 func (a *API) writeTxnMarkers(c *Call, req *wire.WriteTxnMarkersRequest) *wire.WriteTxnMarkersResponse {
-	if !a.markerConns.newest(c.ClientID(), stateOf(c.Conn).number) {
+	if !a.markerConns.recordIfNewest(c.ClientID(), stateOf(c.Conn).number) {
 		return nil // closes the connection
 	}
 	return a.WriteTxnMarkers(c.NowMs, req)
@@ -34,8 +34,8 @@ type latestCoordinatorConns struct {
 // maxCoordinators limits the number of tracked client IDs.
 const maxCoordinators = 10_000
 
-// newest reports whether no later connection with the same client ID has sent markers, and if so remembers this one.
-func (n *latestCoordinatorConns) newest(clientID string, number uint64) bool {
+// recordIfNewest reports whether no later connection with the same client ID has sent markers, and if so remembers this one.
+func (n *latestCoordinatorConns) recordIfNewest(clientID string, number uint64) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 

@@ -232,8 +232,8 @@ type namedPartition struct {
 	number       int32
 }
 
-// first removes the partitions of a topic that were already seen from numbers, in place, and marks the rest as seen.
-func (seen namedPartitions) first(topic namedPartition, numbers []int32) []int32 {
+// dropSeen removes the partitions of a topic that were already seen from numbers, in place, and marks the rest as seen.
+func (seen namedPartitions) dropSeen(topic namedPartition, numbers []int32) []int32 {
 	return slices.DeleteFunc(numbers, func(number int32) bool {
 		topic.number = number
 		repeated := seen[topic]
@@ -250,20 +250,20 @@ func dropRepeatedPartitions(req wire.Request) {
 	case *wire.DescribeProducersRequest:
 		for i := range req.Topics {
 			t := &req.Topics[i]
-			t.PartitionIndexes = seen.first(namedPartition{topic: t.Name}, t.PartitionIndexes)
+			t.PartitionIndexes = seen.dropSeen(namedPartition{topic: t.Name}, t.PartitionIndexes)
 		}
 	case *wire.OffsetFetchRequest:
 		for i := range req.Topics {
 			t := &req.Topics[i]
-			t.PartitionIndexes = seen.first(namedPartition{topic: t.Name}, t.PartitionIndexes)
+			t.PartitionIndexes = seen.dropSeen(namedPartition{topic: t.Name}, t.PartitionIndexes)
 		}
 		req.Groups = slices.DeleteFunc(req.Groups, func(g wire.OffsetFetchRequestGroup) bool {
 			for i := range g.Topics {
 				t := &g.Topics[i]
-				t.PartitionIndexes = seen.first(namedPartition{group: g.GroupId, topic: t.Name, topicID: t.TopicId}, t.PartitionIndexes)
+				t.PartitionIndexes = seen.dropSeen(namedPartition{group: g.GroupId, topic: t.Name, topicID: t.TopicId}, t.PartitionIndexes)
 			}
 			// A group without a topic list wants all of its offsets. The partition -1 stands for them.
-			return g.Topics == nil && len(seen.first(namedPartition{group: g.GroupId}, []int32{-1})) == 0
+			return g.Topics == nil && len(seen.dropSeen(namedPartition{group: g.GroupId}, []int32{-1})) == 0
 		})
 	}
 }

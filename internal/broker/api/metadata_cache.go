@@ -12,16 +12,16 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// metadataRepeats caches the last large Metadata response that was requested twice in a row. When an application
+// metadataCache caches the last large Metadata response that was requested twice in a row. When an application
 // starts, hundreds of its clients request the same topics, and describing a thousand partitions costs more than
 // everything else that the broker does for a new connection.
-type metadataRepeats struct {
+type metadataCache struct {
 	seed     maphash.Seed
 	lastHash atomic.Uint64 // hash of the last request with a cacheable response
-	last     atomic.Pointer[metadataRepeat]
+	last     atomic.Pointer[cachedMetadata]
 }
 
-type metadataRepeat struct {
+type cachedMetadata struct {
 	image             weak.Pointer[metadata.Image] // weak, so that the cache does not retain an old image
 	listener          string
 	version           int16
@@ -32,19 +32,20 @@ type metadataRepeat struct {
 // Size limits of cached responses. Smaller ones are cheap to encode, and larger responses or requests take too much
 // memory.
 const (
-	minRepeatBytes = 4 << 10
-	maxRepeatBytes = 256 << 10
+	minCachedBytes = 4 << 10
+	maxCachedBytes = 256 << 10
 )
 
-// repeatedMetadata wraps the Metadata handler with the response cache.
-func repeatedMetadata(serve handler) handler {
+// withMetadataCache wraps the Metadata handler with the response cache.
+func withMetadataCache(serve handler) handler {
 	return func(a *API, c *Call, body *wire.Reader, out *server.Response) error {
 		if l := a.limit(c, quota.Request); l.Applies() {
 			return serve(a, c, body, out) // the response has its own throttle time
 		}
 
 		unread := *body
-		request, cached := unread.Rest(), a.metadataRepeats.last.Load()
+		request := unread.Rest()
+		cached := a.metadataCache.last.Load()
 		if cached != nil && cached.matches(c, request) {
 			c.row.countErrors(&cached.errors)
 			out.B = append(out.B, cached.response...)
@@ -59,14 +60,17 @@ func repeatedMetadata(serve handler) handler {
 		if c.Image != image {
 			return nil // a topic was created, so the response mixes two images
 		}
-		if size := len(out.B) - begin; size >= minRepeatBytes && max(size, len(request)) <= maxRepeatBytes && a.isCacheable(c) {
-			a.metadataRepeats.record(c, request, out.B[begin:])
+
+		size := len(out.B) - begin
+		worthCaching := size >= minCachedBytes && max(size, len(request)) <= maxCachedBytes
+		if worthCaching && a.isCacheable(c) {
+			a.metadataCache.record(c, request, out.B[begin:])
 		}
 		return nil
 	}
 }
 
-func (m *metadataRepeat) matches(c *Call, request []byte) bool {
+func (m *cachedMetadata) matches(c *Call, request []byte) bool {
 	return m.version == c.Version && bytes.Equal(m.request, request) && m.listener == c.Conn.Listener() && m.image.Value() == c.Image
 }
 
@@ -85,11 +89,11 @@ func (a *API) isCacheable(c *Call) bool {
 }
 
 // record caches a response if the previous cacheable request was the same.
-func (m *metadataRepeats) record(c *Call, request, response []byte) {
+func (m *metadataCache) record(c *Call, request, response []byte) {
 	if sum := maphash.Bytes(m.seed, request); m.lastHash.Swap(sum) != sum {
 		return
 	}
-	m.last.Store(&metadataRepeat{
+	m.last.Store(&cachedMetadata{
 		image: weak.Make(c.Image), listener: c.Conn.Listener(), version: c.Version,
 		request: bytes.Clone(request), response: bytes.Clone(response), errors: c.errors,
 	})
