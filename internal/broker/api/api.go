@@ -179,7 +179,7 @@ type API struct {
 	metadataCache    metadataCache
 	streamsCreations topicCreations
 	lateCreations    [4]atomic.Int32 // for the most recent controller epochs; see createNeeded
-	denials          denialLog
+	clientErrors     clientErrorLog
 	flows            *flow.Tracker
 	connections      atomic.Uint64 // number of accepted connections
 	log              *slog.Logger

@@ -12,10 +12,11 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// At most maxLoggedDenials denials are logged per request, and resource names are truncated to maxLoggedName bytes.
+// At most maxLoggedErrors denials and other client errors are logged per request, and resource names are truncated to maxLoggedName
+// bytes.
 const (
-	maxLoggedDenials = 20
-	maxLoggedName    = 512
+	maxLoggedErrors = 20
+	maxLoggedName   = 512
 )
 
 // logDecision logs an authorization decision at Kafka's levels: INFO if denied, DEBUG if allowed. Allowed changes are

@@ -144,7 +144,7 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 		// Any client can cause rejected changes, so only the first ones get an event. The rest are counted in one event at the end.
 		if !outcome.MayHaveChanged() {
 			rejected++
-			if rejected > maxLoggedDenials {
+			if rejected > maxLoggedErrors {
 				continue
 			}
 		}
@@ -164,8 +164,8 @@ func (a *API) auditChange(c *Call, req wire.Request, resp wire.Message) {
 		a.writeChange(c, api.Name, outcome, code, writer.truncated, fields...)
 	}
 
-	if rejected > maxLoggedDenials {
-		a.writeChange(c, api.Name, logging.Failed, wire.None, false, slog.Int("omitted", rejected-maxLoggedDenials))
+	if rejected > maxLoggedErrors {
+		a.writeChange(c, api.Name, logging.Failed, wire.None, false, slog.Int("omitted", rejected-maxLoggedErrors))
 	}
 }
 

@@ -109,11 +109,11 @@ func (a *API) decide(c *Call, op auth.Operation, kind auth.ResourceType, name st
 	// One request can name thousands of resources, so only its first denials are reported.
 	if !decision.Allowed && logDenied {
 		c.logged++
-		if c.logged <= maxLoggedDenials {
-			a.denials.add(req, c.Header.APIKey, c.ClientID(), c.NowMs)
+		if c.logged <= maxLoggedErrors {
+			a.clientErrors.recordDenial(req, c.Header.APIKey, c.ClientID(), c.NowMs)
 		}
 	}
-	if decision.Allowed || (logDenied && c.logged <= maxLoggedDenials) {
+	if decision.Allowed || (logDenied && c.logged <= maxLoggedErrors) {
 		a.logDecision(c.Conn.Listener(), c.Header.APIKey, &req, decision)
 	}
 	return decision.Allowed

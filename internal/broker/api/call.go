@@ -41,7 +41,7 @@ type Call struct {
 
 	reader wire.Reader
 	memory *memory.Meter // nil for the requests of other nodes, which are not limited
-	logged int           // the request's denials and other client errors so far; see maxLoggedDenials
+	logged int           // the request's denials and other client errors so far; see maxLoggedErrors
 
 	// partitionBuffer is reused across Metadata responses. Clients refresh their metadata constantly, and a partition
 	// takes more memory here than in the encoded response.

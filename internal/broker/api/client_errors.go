@@ -20,14 +20,14 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// clientError describes an error that the owner of a client must fix.
-type clientError struct {
+// clientErrorKind describes a kind of error that the owner of a client must fix.
+type clientErrorKind struct {
 	persistMs int64  // see adminapi.Denial
 	printedAs string // by Java and, if that differs from Kafka's name of the code, by librdkafka
 	advice    string
 }
 
-// Values of clientError.persistMs.
+// Values of clientErrorKind.persistMs.
 const (
 	repeated   = 0
 	persistent = 10_000 // for errors that one event, such as a fencing, causes in all the requests in flight
@@ -62,8 +62,8 @@ var authorizationErrors = map[auth.ResourceType]wire.ErrorCode{
 
 const fencedAdvice = "Give each producer its own transactional.id, and end each transaction within transaction.timeout.ms."
 
-// clientErrors has the errors that are recorded. TestEveryErrorCodeHasADecision says why each other code is not.
-var clientErrors = map[wire.ErrorCode]clientError{
+// clientErrorKinds has the errors that are recorded. TestEveryErrorCodeHasADecision says why each other code is not.
+var clientErrorKinds = map[wire.ErrorCode]clientErrorKind{
 	wire.TopicAuthorizationFailed:           {printedAs: "TopicAuthorizationException"},
 	wire.GroupAuthorizationFailed:           {printedAs: "GroupAuthorizationException"},
 	wire.ClusterAuthorizationFailed:         {printedAs: "ClusterAuthorizationException"},
@@ -138,7 +138,7 @@ func isClientError(apiKey int16, code wire.ErrorCode) bool {
 		return apiKey == wire.APIKeyConsumerGroupHeartbeat || apiKey == wire.APIKeyShareGroupHeartbeat ||
 			apiKey == wire.APIKeyStreamsGroupHeartbeat
 	default:
-		return clientErrors[code].advice != "" && apiKey != wire.APIKeyLeaveGroup
+		return clientErrorKinds[code].advice != "" && apiKey != wire.APIKeyLeaveGroup
 	}
 }
 
@@ -159,7 +159,7 @@ func isOwnClient(id string) bool {
 func (a *API) recordErrors(c *Call, req wire.Request, row reflect.Value, fields errorFields) {
 	for _, i := range fields.codes {
 		code := wire.ErrorCode(row.Field(i).Int())
-		if c.errors.others[code] == 0 || c.logged >= maxLoggedDenials || !isClientError(req.APIKey(), code) {
+		if c.errors.others[code] == 0 || c.logged >= maxLoggedErrors || !isClientError(req.APIKey(), code) {
 			continue
 		}
 
@@ -172,12 +172,12 @@ func (a *API) recordErrors(c *Call, req wire.Request, row reflect.Value, fields 
 		if kind != 0 {
 			message, _ := textField(row, "ErrorMessage")
 			detail := cmp.Or(a.conflictingValues(req, code), asSentence(message))
-			entry := newDenial(c.request(noOperation, kind, name), req.APIKey(), c.ClientID(), code, detail)
+			entry := newClientError(c.request(noOperation, kind, name), req.APIKey(), c.ClientID(), code, detail)
 			// A client that needs a topic asks for its creation. Others check for it, or still remember one that a pattern has matched.
 			if metadataReq, ok := req.(*wire.MetadataRequest); ok && code == wire.UnknownTopicOrPartition {
-				entry.onlyListed = !metadataReq.AllowAutoTopicCreation
+				entry.harmless = !metadataReq.AllowAutoTopicCreation
 			}
-			a.denials.record(entry, c.NowMs)
+			a.clientErrors.record(entry, c.NowMs)
 		}
 	}
 
@@ -240,7 +240,7 @@ func (a *API) conflictingValues(req wire.Request, code wire.ErrorCode) string {
 		return "The broker's " + setting("offset.metadata.max.bytes") + "."
 	case isJoin && code == wire.InconsistentGroupProtocol:
 		var offered []string
-		for _, p := range join.Protocols[:min(len(join.Protocols), maxLoggedDenials)] {
+		for _, p := range join.Protocols[:min(len(join.Protocols), maxLoggedErrors)] {
 			offered = append(offered, p.Name)
 		}
 		text := fmt.Sprintf("The client offers %s (%s).", strings.Join(offered, ", "), join.ProtocolType)
@@ -258,13 +258,13 @@ func (r *produceRun) countRejected(topic *produceTopic, j int, err error) {
 	r.errorCounts.add(code)
 
 	clientID := stateOf(r.conn).clientID
-	if r.recordedErrors >= maxLoggedDenials || !isClientError(wire.APIKeyProduce, code) || isOwnClient(stringOrEmpty(clientID)) {
+	if r.recordedErrors >= maxLoggedErrors || !isClientError(wire.APIKeyProduce, code) || isOwnClient(stringOrEmpty(clientID)) {
 		return
 	}
 
 	r.recordedErrors++
 	request := (&Call{Conn: r.conn}).request(noOperation, auth.Topic, r.topicName(topic))
-	entry := newDenial(request, wire.APIKeyProduce, stringOrEmpty(clientID), code, rejectionDetail(err))
+	entry := newClientError(request, wire.APIKeyProduce, stringOrEmpty(clientID), code, rejectionDetail(err))
 
 	header, _ := batch.ParseHeader(r.req.partitions[topic.first+j].records) // an invalid batch is not splittable
 	splittable := code == wire.MessageTooLarge && header.Count > 1 && r.req.acks != acksNone
@@ -274,7 +274,7 @@ func (r *produceRun) countRejected(topic *produceTopic, j int, err error) {
 		entry.detail += fmt.Sprintf(" It has %d records. Java splits such a batch and sends it again, but other clients may drop it.",
 			header.Count)
 	}
-	r.api.denials.record(entry, r.conn.NowMs())
+	r.api.clientErrors.record(entry, r.conn.NowMs())
 }
 
 // rejectionDetail says why a batch was rejected. It does not quote schema IDs, which are bytes of the record.
@@ -335,7 +335,7 @@ func (s *Logins) record(conn *server.Conn, code wire.ErrorCode, user, detail str
 	if conn.Open() && code == wire.UnsupportedVersion {
 		request.Principal = conn.Principal()
 	}
-	s.denials.record(newDenial(request, noAPIKey, stringOrEmpty(state.clientID), code, detail), time.Now().UnixMilli())
+	s.clientErrors.record(newClientError(request, noAPIKey, stringOrEmpty(state.clientID), code, detail), time.Now().UnixMilli())
 }
 
 // recordFailure records a failed login. It keeps only the name of an existing user, because any other may be a misplaced password.
@@ -368,14 +368,14 @@ func (s *Logins) recordFailure(conn *server.Conn, state *login) {
 // recordOvertaken records that a consumer has asked for records that were deleted.
 func (a *API) recordOvertaken(c *Call, result *replica.FetchResult) {
 	topic := cmp.Or(c.Image.TopicByID(result.Part.ID), c.Image.TopicByName(result.Part.Name))
-	if topic == nil || c.logged >= maxLoggedDenials || isOwnClient(c.ClientID()) {
+	if topic == nil || c.logged >= maxLoggedErrors || isOwnClient(c.ClientID()) {
 		return
 	}
 
 	c.logged++
 	detail := fmt.Sprintf("The consumer's offset in partition %d was %d below the oldest retained record.", result.Part.Number, result.Missed)
-	entry := newDenial(c.request(noOperation, auth.Topic, topic.Name), wire.APIKeyFetch, c.ClientID(), wire.OffsetOutOfRange, detail)
-	a.denials.record(entry, c.NowMs)
+	entry := newClientError(c.request(noOperation, auth.Topic, topic.Name), wire.APIKeyFetch, c.ClientID(), wire.OffsetOutOfRange, detail)
+	a.clientErrors.record(entry, c.NowMs)
 }
 
 // SessionExpired records that a group has removed a silent member. Groups do not store users, so it is charged to the host.
@@ -383,5 +383,5 @@ func (a *API) SessionExpired(expiry group.Expiry) {
 	host, _ := netip.ParseAddr(strings.TrimPrefix(expiry.Host, "/"))
 	detail := fmt.Sprintf("A member was removed, because it sent no heartbeat for its session timeout of %d ms.", expiry.TimeoutMs)
 	request := auth.Request{Host: host, Resource: auth.Group, Name: expiry.Group}
-	a.denials.record(newDenial(request, noAPIKey, expiry.ClientID, sessionExpired, detail), time.Now().UnixMilli())
+	a.clientErrors.record(newClientError(request, noAPIKey, expiry.ClientID, sessionExpired, detail), time.Now().UnixMilli())
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// otherErrors has the codes that are not in clientErrors, by reason.
+// otherErrors has the codes that are not in clientErrorKinds, by reason.
 var otherErrors = map[string][]wire.ErrorCode{
 	"success, or a step of a protocol that clients handle by themselves": {
 		wire.None, wire.IllegalGeneration, wire.RebalanceInProgress, wire.MemberIdRequired,
@@ -60,8 +60,8 @@ func TestEveryErrorCodeHasADecision(t *testing.T) {
 		others = append(others, codes...)
 	}
 	for code := wire.UnknownServerError; code.Known(); code++ {
-		if _, recorded := clientErrors[code]; recorded == slices.Contains(others, code) {
-			t.Errorf("%s must be in either clientErrors or otherErrors", code.Name())
+		if _, recorded := clientErrorKinds[code]; recorded == slices.Contains(others, code) {
+			t.Errorf("%s must be in either clientErrorKinds or otherErrors", code.Name())
 		}
 	}
 }
@@ -84,11 +84,11 @@ func TestWhichErrorsMakeAFailingClient(t *testing.T) {
 		"constant fencing": {wire.ProducerFenced, "app", []int64{13, 11, 9, 7, 5, 3, 1}, true},
 		"the console":      {wire.SaslAuthenticationFailed, adminapi.ConsoleClientID, []int64{3, 2, 1}, false},
 	} {
-		var l denialLog
+		var l clientErrorLog
 		for _, age := range c.secondsAgo {
-			l.record(newDenial(auth.Request{}, wire.APIKeyProduce, c.clientID, c.code, ""), now-age*time.Second.Milliseconds())
+			l.record(newClientError(auth.Request{}, wire.APIKeyProduce, c.clientID, c.code, ""), now-age*time.Second.Milliseconds())
 		}
-		if entry := new(API).describeDenial(&Call{NowMs: now}, &l.recent(now)[0]); entry.Failing() != c.failing {
+		if entry := new(API).describeClientError(&Call{NowMs: now}, &l.recent(now)[0]); entry.Failing() != c.failing {
 			t.Errorf("%s: %+v", name, entry)
 		}
 	}
@@ -97,12 +97,12 @@ func TestWhichErrorsMakeAFailingClient(t *testing.T) {
 func TestProducersWithChangingClientIDsAreFailing(t *testing.T) {
 	t.Parallel()
 	const now = 1_000_000
-	for apiKey, clients := range map[int16]int{wire.APIKeyProduce: 3, wire.APIKeyMetadata: maxDenialsPerPrincipal + 2} {
-		var l denialLog
+	for apiKey, clients := range map[int16]int{wire.APIKeyProduce: 3, wire.APIKeyMetadata: maxErrorsPerOwner + 2} {
+		var l clientErrorLog
 		for i := range clients {
-			l.record(newDenial(auth.Request{}, apiKey, fmt.Sprint("producer-", i), wire.InvalidTopicException, ""), now)
+			l.record(newClientError(auth.Request{}, apiKey, fmt.Sprint("producer-", i), wire.InvalidTopicException, ""), now)
 			all := l.recent(now)
-			if entry := new(API).describeDenial(&Call{NowMs: now}, &all[len(all)-1]); entry.Failing() != (i == clients-1) {
+			if entry := new(API).describeClientError(&Call{NowMs: now}, &all[len(all)-1]); entry.Failing() != (i == clients-1) {
 				t.Errorf("client %d of %d: %+v", i, clients, entry)
 			}
 		}
@@ -114,15 +114,15 @@ func TestProducersWithChangingClientIDsAreFailing(t *testing.T) {
 
 func TestLookupsOfMissingTopicsDoNotDisplaceErrors(t *testing.T) {
 	t.Parallel()
-	for hosts, victim := range map[int]auth.Principal{1: auth.Anonymous, 2 * maxDenials: {Type: "User", Name: "ada"}} {
-		var l denialLog
+	for hosts, victim := range map[int]auth.Principal{1: auth.Anonymous, 2 * maxClientErrors: {Type: "User", Name: "ada"}} {
+		var l clientErrorLog
 		host := func(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)}) }
-		l.record(newDenial(auth.Request{Principal: victim, Host: host(0)}, wire.APIKeyProduce, "app", wire.InvalidRecord, ""), 1)
-		for i := range 2 * maxDenials {
+		l.record(newClientError(auth.Request{Principal: victim, Host: host(0)}, wire.APIKeyProduce, "app", wire.InvalidRecord, ""), 1)
+		for i := range 2 * maxClientErrors {
 			q := auth.Request{Principal: auth.Anonymous, Host: host(i % hosts), Name: fmt.Sprint(i)}
-			l.record(newDenial(q, wire.APIKeyMetadata, "other", wire.UnknownTopicOrPartition, ""), 2)
+			l.record(newClientError(q, wire.APIKeyMetadata, "other", wire.UnknownTopicOrPartition, ""), 2)
 		}
-		if !slices.ContainsFunc(l.recent(2), func(d denial) bool { return d.code == wire.InvalidRecord }) {
+		if !slices.ContainsFunc(l.recent(2), func(d clientError) bool { return d.code == wire.InvalidRecord }) {
 			t.Errorf("%d hosts have displaced the entry", hosts)
 		}
 	}

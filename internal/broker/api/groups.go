@@ -45,8 +45,8 @@ func (a *API) leaveGroup(c *Call, req *wire.LeaveGroupRequest) *wire.LeaveGroupR
 	// Java gives this reason (KIP-800), and then fails its commits without sending them.
 	if len(req.Members) == 1 && stringOrEmpty(req.Members[0].Reason) == "consumer poll timeout has expired." {
 		const detail = "The consumer left the group, because it did not poll in time."
-		entry := newDenial(c.request(noOperation, auth.Group, req.GroupId), req.APIKey(), c.ClientID(), pollTimeout, detail)
-		a.denials.record(entry, c.NowMs)
+		entry := newClientError(c.request(noOperation, auth.Group, req.GroupId), req.APIKey(), c.ClientID(), pollTimeout, detail)
+		a.clientErrors.record(entry, c.NowMs)
 	}
 	return a.Groups.LeaveGroup(c.Version, req)
 }

@@ -44,7 +44,7 @@ type Logins struct {
 	TokenSecret string
 
 	failures         loginFailures
-	denials          denialLog                  // separate from the API's, because anyone can fill it
+	clientErrors     clientErrorLog             // separate from the API's, because anyone can fill it
 	groupsChecked    atomic.Pointer[auth.Index] // the last index that warnOfIgnoredGroups has examined
 	tokenCredentials auth.TokenCredentials
 }

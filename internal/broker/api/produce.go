@@ -47,7 +47,7 @@ type produceRun struct {
 	begin          time.Time
 	errorCounts    errorCounts // error codes of the partitions, except the pending ones, which the server counts
 	requests       int64       // staged so far
-	recordedErrors int         // client errors that the current request has added to API.denials
+	recordedErrors int         // client errors that the current request has added to API.clientErrors
 }
 
 // stagedBatch is a staged batch whose response is written but not yet valid.

@@ -145,11 +145,12 @@ func (r *produceRun) authorizeWrite(kind auth.ResourceType, name string) bool {
 	denials := last.denials
 	if !decision.Allowed {
 		denials++
-		if denials <= maxLoggedDenials {
-			r.api.denials.add(request, wire.APIKeyProduce, string(r.req.clientID[:min(len(r.req.clientID), maxDenialClientID)]), r.conn.NowMs())
+		if denials <= maxLoggedErrors {
+			clientID := r.req.clientID[:min(len(r.req.clientID), maxLoggedClientID)]
+			r.api.clientErrors.recordDenial(request, wire.APIKeyProduce, string(clientID), r.conn.NowMs())
 		}
 	}
-	if decision.Allowed || denials <= maxLoggedDenials {
+	if decision.Allowed || denials <= maxLoggedErrors {
 		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &request, decision)
 	}
 
