@@ -39,7 +39,7 @@ func (a *API) checkDeadLetterAccess(c *Call, kind int8, key string, value *strin
 	return wire.None
 }
 
-// authorizeDescribeConfigs requires DESCRIBE_CONFIGS on each resource.
+// authorizeDescribeConfigs requires DESCRIBE_CONFIGS on each resource, except for one config of groups.
 func authorizeDescribeConfigs(
 	a *API, c *Call, req *wire.DescribeConfigsRequest,
 ) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {

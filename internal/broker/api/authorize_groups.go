@@ -153,7 +153,7 @@ func authorizeOffsetsOfGroups(a *API, c *Call, req *wire.OffsetFetchRequest) (*w
 	}
 }
 
-// authorizeFindCoordinator requires DESCRIBE on each group or transactional ID. Only brokers may look up share coordinators.
+// authorizeFindCoordinator requires DESCRIBE on each group or transactional ID. Share coordinators require CLUSTER_ACTION.
 func authorizeFindCoordinator(
 	a *API, c *Call, req *wire.FindCoordinatorRequest,
 ) (*wire.FindCoordinatorResponse, func(*wire.FindCoordinatorResponse)) {
@@ -191,7 +191,7 @@ func authorizeDescribeGroups(
 	req.Groups = kept
 
 	return nil, func(resp *wire.DescribeGroupsResponse) {
-		// The handler reports all operations as authorized.
+		// The handler reports all operations as authorized, so its values are replaced.
 		for i := range resp.Groups {
 			if g := &resp.Groups[i]; req.IncludeAuthorizedOperations && g.ErrorCode == wire.None {
 				g.AuthorizedOperations = a.authorizedOperations(c, groupOperations, auth.Group, g.GroupId)

@@ -101,7 +101,7 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 	}
 
 	return nil, func(resp *wire.MetadataResponse) {
-		// The handler reports all operations as authorized, on the cluster and on topics.
+		// The handler reports all operations as authorized, on the cluster and on topics, so its values are replaced.
 		if req.IncludeClusterAuthorizedOperations && c.Version <= 10 {
 			resp.ClusterAuthorizedOperations = a.clusterAuthorizedOperations(c)
 		}
@@ -202,7 +202,7 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 	}
 }
 
-// authorizeDeleteTopics requires DELETE on each topic.
+// authorizeDeleteTopics requires DELETE on each topic, and also DESCRIBE if it is given by name.
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
 	// Deleting implies describing, but as in Kafka, an ACL that denies the latter prevents deletion by name. Unlike in Kafka, no
 	// permission on the cluster overrides the topic's ACLs.

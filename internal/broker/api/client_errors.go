@@ -45,7 +45,7 @@ const (
 // Placeholders in the description of a client error.
 const (
 	noOperation auth.Operation = 0  // it is not a failed authorization
-	noAPIKey                   = -1 // it is not the response to a request
+	noAPIKey                   = -1 // it is not attributed to an API
 )
 
 // localErrorNames has the names of the codes that Kafka lacks.

@@ -76,8 +76,8 @@ func (a *API) listTransactions(c *Call, req *wire.ListTransactionsRequest) *wire
 		// Matching can be slow, so it does not run on the coordinator's loop.
 		switch {
 		case compiled == nil: // no pattern
-		// The authorization removes such an ID from the response anyway. Skipping it here keeps it from failing the request.
 		case !a.isAllowed(c, auth.Describe, auth.TransactionalID, transaction.ID):
+			// The authorization removes such an ID from the response anyway. Skipping it here keeps it from failing the request.
 			continue
 		case parsed.Steps(len(transaction.ID)) > pattern.MaxSteps:
 			return &wire.ListTransactionsResponse{ErrorCode: wire.InvalidRegularExpression}

@@ -9,8 +9,8 @@ import (
 )
 
 // The classic group protocol. Each handler passes the request to the group's coordinator, which responds once the
-// outcome is committed. As in Kafka, the connection is blocked in the meantime. A request that can store something calls Groups.Use, so
-// that the coordinator knows which user to charge for it; the deferred call is to the function that Use returns.
+// outcome is committed. As in Kafka, the connection is blocked in the meantime. Joins, syncs and commits call Groups.Use, so that the
+// coordinator knows which user to charge for what they store; the deferred call is to the function that Use returns.
 
 // JoinGroup (key 11), versions 0–9.
 //

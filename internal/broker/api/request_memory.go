@@ -66,7 +66,7 @@ func (a *API) scaled(limit int) int {
 }
 
 // fromNode reports whether a request is an inter-node request: the client claims to be a node or uses a controller listener, and has
-// CLUSTER_ACTION.
+// CLUSTER_ACTION. A forwarded request is not one.
 func (a *API) fromNode(c *Call) bool {
 	node := stateOf(c.Conn).softwareName == wire.NodeSoftwareName || a.listenerKind(c.Conn.Listener()) == wire.ControllerListener
 	return node && c.forwarded == nil && a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName)
