@@ -119,7 +119,7 @@ type connState struct {
 	number           uint64             // increases with each new connection
 	fault            connFault
 	prepared         preparedProduce
-	reservedElements int           // elements of the next Produce request, if Prepare has reserved their memory
+	reservedElements int           // elements of the next Produce request, if Prepare has run for it
 	prepareTime      time.Duration // how long the next run of Produce requests has waited in Prepare
 	grants           writeGrants
 	telemetry        telemetry.Session

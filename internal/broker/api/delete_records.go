@@ -23,7 +23,7 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 	for i := range req.Topics {
 		req.Topics[i].Partitions = lastEntries(req.Topics[i].Partitions)
 	}
-	// The tiered partitions are deleted here, all at once. The loop below deletes the others.
+	// The records of tiered partitions are deleted here, concurrently. The loop below handles the other partitions.
 	tiered := a.deleteTiered(c, req)
 
 	for i := range req.Topics {

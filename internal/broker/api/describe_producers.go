@@ -25,7 +25,6 @@ func (a *API) describeProducers(c *Call, req *wire.DescribeProducersRequest) *wi
 // maxQuotedName exceeds the length of any valid topic name.
 const maxQuotedName = 256
 
-// producersOf describes the producers of one partition.
 func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProducersResponsePartitionResponse {
 	row := wire.DescribeProducersResponsePartitionResponse{PartitionIndex: number}
 	// Truncate the name, because the error message repeats it for each partition.

@@ -158,7 +158,7 @@ func (r faultRun) Stage(frame []byte) error {
 	return err
 }
 
-// match returns the rule for a Produce request, or nil. It leaves the parsed request in r.req.
+// match returns the rule for a Produce request, or nil. If there is one, r.req holds the parsed request.
 func (r faultRun) match(frame []byte) *fault.Handle {
 	req := &r.req
 	if !r.api.mayInject(r.conn, wire.APIKeyProduce) || !req.parse(frame, maxElements) {

@@ -250,7 +250,7 @@ func (f *fetchCall) fill(c *Call) {
 	}
 }
 
-// fillPartition converts the result for one partition.
+// fillPartition converts the result for one partition. It also records a client error if the consumer's records were deleted.
 func (f *fetchCall) fillPartition(c *Call, row *wire.FetchResponsePartitionData, result *replica.FetchResult) {
 	row.PartitionIndex = result.Part.Number
 	row.HighWatermark = result.HighWatermark

@@ -48,7 +48,7 @@ func (a *API) forwardRequest(row *served, c *Call, frame []byte, headerAt int, o
 var errBecameActive = errors.New("the active controller is in this process")
 
 // sendEnvelope sends the request, header and body, in an envelope to the active controller and returns the response, header and body. It
-// retries while there is no active controller, and returns errBecameActive if this process becomes it.
+// retries for request.timeout.ms while there is no active controller, and returns errBecameActive if this process becomes it.
 func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 	from := forwarded{principal: c.principal(), broker: a.BrokerID}
 	if c.asBroker {

@@ -115,7 +115,7 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 // Stage implements server.Run.
 func (r *produceRun) Stage(frame []byte) error {
 	req, state := &r.req, stateOf(r.conn)
-	reserved := state.reservedElements // nonzero if Prepare has already reserved memory for this frame
+	reserved := state.reservedElements // nonzero if Prepare has done any reserving that this frame needs
 	state.reservedElements = 0
 
 	// A version that Kafka has removed might fail to parse. It is reported below as unsupported, not as malformed.
@@ -139,7 +139,7 @@ func (r *produceRun) Stage(frame []byte) error {
 		return server.ErrNotReady // a new connection must not evade an exhausted quota
 	}
 	if req.elements > reserved && !r.tryReserve() {
-		return server.ErrNotReady // there is no memory for its partitions yet
+		return server.ErrNotReady // its memory is not available yet, or it was too large to parse without a reservation
 	}
 	if req.transactionalID != nil && !r.readyToStage() {
 		return server.ErrNotReady // the coordinator has yet to verify the transaction
