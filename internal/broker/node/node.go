@@ -163,7 +163,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		tables: tableIndex{enabled: map[string]config.TopicSettings{}},
 	}
 
-	// All components get the file system of n.space, which therefore sees every write that fails on a full disk.
+	// n.o.FS is replaced with the file system of n.space, which therefore sees the writes to it that fail on a full disk.
 	n.space = diskspace.New(diskspace.Options{
 		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry}, Space: n.o.Space,
 		Dirs:         append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),

@@ -195,7 +195,7 @@ func (l *Log) duplicateInfo(m *batchMeta) AppendInfo {
 }
 
 // checkProducerLocked checks a batch against its producer's state, and returns its content if it is a transaction marker.
-// A marker also drops the producer's verification guard; see dropGuardLocked.
+// On the leader, a marker also drops the verification guard of the transaction that it ends; see dropGuardLocked.
 func (l *Log) checkProducerLocked(header *batch.Header, b []byte, check *AppendCheck) (*markerInfo, error) {
 	// A follower accepts what its leader has already checked.
 	needsCheck := check.Origin == Client || check.Origin == Coordinator
