@@ -19,15 +19,18 @@ const maxCheckErrors = 20
 func (l *Log) Check() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.loadLocked(); err != nil {
 		return err
 	}
+	// Staged batches are already in the indexes and the producer state, so they must be in the file too.
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
 	if err := l.Corruption(); err != nil {
 		return err
 	}
+
 	c := &checker{l: l, epochs: epochCache{loaded: true}}
 	for i, s := range l.segmentList() {
 		if i > 0 && s.base < c.next {
@@ -41,6 +44,7 @@ func (l *Log) Check() error {
 	if list := l.segmentList(); len(list) > 0 && c.next != l.next {
 		c.add(fmt.Errorf("last batch ends at offset %d, but the log end offset is %d", c.next, l.next))
 	}
+
 	c.checkEpochs()
 	if err := c.checkProducers(); err != nil {
 		return err
@@ -51,8 +55,8 @@ func (l *Log) Check() error {
 // checker accumulates the errors found by Check.
 type checker struct {
 	l      *Log
-	next   int64
-	epochs epochCache
+	next   int64      // offset after the last batch that was checked
+	epochs epochCache // derived from the batch headers
 	errs   []error
 }
 
@@ -65,23 +69,27 @@ func (c *checker) add(err error) {
 // indexedBatch holds the properties of a batch that index entries are verified against.
 type indexedBatch struct {
 	pos        int64
-	base, last int64
-	maxSoFar   int64
-	max        int64
+	base, last int64 // its first and last offset
+	maxSoFar   int64 // largest timestamp in the segment up to and including this batch
+	max        int64 // its own largest timestamp
 }
 
+// segment checks the file, the batches and the indexes of s. It returns an error only if the check cannot continue, and passes
+// other findings to add.
 func (c *checker) segment(s *segment) error {
 	h, err := c.l.openLog(s)
 	if err != nil {
 		return c.l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	var batches []indexedBatch
 	largest := batch.NoTimestamp
 	size := s.size.Load()
 	if have, err := h.f.Size(); err != nil || have != size {
 		c.add(fmt.Errorf("segment %d: file has %d bytes, expected %d (%w)", s.base, have, size, err))
 	}
+
 	p := newHeaderScanner(h.f, 0, size)
 	defer p.free()
 	for {
@@ -93,6 +101,7 @@ func (c *checker) segment(s *segment) error {
 		if err != nil {
 			return c.l.corrupt(s, pos, c.next, err.Error())
 		}
+
 		raw := make([]byte, head.Size())
 		if err := vfs.ReadFull(h.f, raw, pos); err != nil {
 			return c.l.storage("read segment in", err)
@@ -100,6 +109,7 @@ func (c *checker) segment(s *segment) error {
 		if !batch.CheckCRC(raw) || checkOrder(s.base, c.next, &head) != nil {
 			return c.l.corrupt(s, pos, c.next, "batch is out of order or has an invalid CRC")
 		}
+
 		largest = max(largest, head.MaxTimestamp)
 		batches = append(batches, indexedBatch{pos, head.BaseOffset, head.LastOffset(), largest, head.MaxTimestamp})
 		c.next = head.NextOffset()
@@ -116,18 +126,22 @@ func (c *checker) indexes(s *segment, batches []indexedBatch) error {
 	if err != nil {
 		return err
 	}
+
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	offsets, times, err := c.l.entries(s, ix)
 	if err != nil {
 		return err
 	}
+
 	for _, e := range offsets {
 		i := slices.IndexFunc(batches, func(b indexedBatch) bool { return b.pos == int64(e.pos) })
+		// An entry written by Kafka may hold a later offset than its batch; see entryMatches.
 		if i < 0 || batches[i].last > s.base+int64(e.rel) {
 			c.add(fmt.Errorf("segment %d: offset index entry (%d, %d) does not point to a batch", s.base, s.base+int64(e.rel), e.pos))
 		}
 	}
+
 	for _, e := range times {
 		at := s.base + int64(e.rel)
 		i := slices.IndexFunc(batches, func(b indexedBatch) bool { return b.base <= at && at <= b.last })
@@ -135,6 +149,7 @@ func (c *checker) indexes(s *segment, batches []indexedBatch) error {
 			c.add(fmt.Errorf("segment %d: time index entry (%d, %d) does not match its batch", s.base, e.timestamp, at))
 		}
 	}
+
 	if n := len(batches); n > 0 && ix.max.timestamp != batches[n-1].maxSoFar {
 		c.add(fmt.Errorf("segment %d: indexed max timestamp is %d, expected %d", s.base, ix.max.timestamp, batches[n-1].maxSoFar))
 	}
@@ -150,6 +165,7 @@ func (l *Log) entries(s *segment, ix *indexes) (offsets []offsetEntry, times []t
 	for i := range ix.offsets.onDisk {
 		offsets = append(offsets, decodeOffsetEntry(b[i*offsetEntrySize:]))
 	}
+
 	if b, err = l.readIndexFile(&ix.times.file, s.base, timeSuffix); err != nil {
 		return nil, nil, err
 	}
@@ -166,6 +182,7 @@ func (c *checker) checkEpochs() {
 		c.add(err)
 		return
 	}
+
 	for _, e := range c.epochs.entries {
 		if e.start < c.l.start.Load() {
 			continue
@@ -174,6 +191,7 @@ func (c *checker) checkEpochs() {
 			c.add(fmt.Errorf("cached leader epoch at offset %d is %d, but the batch has epoch %d", e.start, got, e.epoch))
 		}
 	}
+
 	for i, e := range c.l.epochs.entries {
 		if e.start > c.l.next || (i > 0 && e.start < c.l.start.Load()) {
 			c.add(fmt.Errorf("leader epoch %d starts at offset %d, outside the log", e.epoch, e.start))
@@ -192,6 +210,7 @@ func (c *checker) checkProducers() error {
 	if len(list) == 0 {
 		return nil
 	}
+
 	ps, from, err := l.producersBefore(list[0].base)
 	if err != nil {
 		return err
@@ -200,6 +219,7 @@ func (c *checker) checkProducers() error {
 		// The batches between the snapshot and the log start were deleted, so compare only the remaining ones.
 		ps = newProducers(l.env.maxProducers())
 	}
+
 	r := replay{l: l, ps: ps, from: from}
 	for _, s := range list {
 		if err := r.segment(s, 0); err != nil {
@@ -209,6 +229,7 @@ func (c *checker) checkProducers() error {
 			return err
 		}
 	}
+
 	for id, p := range l.producers.byID {
 		q := ps.byID[id]
 		if q == nil {

@@ -14,6 +14,7 @@ func (l *Log) Close(clean bool) error {
 	// whose name is reused after Close.
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
+
 	var err error
 	if clean && l.loaded.Load() {
 		_ = l.restoreActive() // commitLocked returns the error
@@ -24,6 +25,7 @@ func (l *Log) Close(clean bool) error {
 		}
 		// Sync acquires syncing, which precedes mu in the lock order.
 		l.mu.Unlock()
+
 		if err == nil {
 			err = l.Sync()
 		}
@@ -34,6 +36,7 @@ func (l *Log) Close(clean bool) error {
 			err = nil
 		}
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.loadedState != nil {
@@ -41,6 +44,7 @@ func (l *Log) Close(clean bool) error {
 		l.manifest.writeMu.Lock()
 		defer l.manifest.writeMu.Unlock()
 	}
+
 	if l.loaded.Load() {
 		// Save the values that Checkpoints returns after the log is closed.
 		l.opts.recoveryPoint, l.opts.logStart = l.Checkpoints()
@@ -54,12 +58,14 @@ func (l *Log) Close(clean bool) error {
 			}
 		}
 	}
+
 	l.closed = true
-	l.chargeProducersLocked()
+	l.chargeProducersLocked() // releases the log's part of the budget, now that it is closed
 	l.loaded.Store(false)
 	if l.loadedState != nil {
 		l.staged = staged{}
 	}
+
 	// Another log may reuse the directory name, so in-flight readers must not open any more files.
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
@@ -85,19 +91,23 @@ func (l *Log) Quiesce() error {
 	if !l.loaded.Load() {
 		return nil
 	}
+	// Closing the descriptor of a deleted active segment would lose its records.
 	if err := l.restoreActive(); err != nil {
 		return err
 	}
+
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.closed || l.failed != nil {
-		return l.failed
+		return l.failed // nil if the log is only closed
 	}
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+
 	l.staged = staged{}
 	l.readHints.clear()
 	if err := l.completeIndexesLocked(); err != nil {

@@ -31,6 +31,7 @@ func (l *Log) Append(epoch int32, b []byte, check AppendCheck) (AppendInfo, erro
 	return info, l.Commit()
 }
 
+// commitLocked writes the staged batches to the active segment and publishes them. An error fails the log.
 func (l *Log) commitLocked() error {
 	// Another caller may have taken this caller's batches into its own write. An empty queue therefore means success only if
 	// the log has not failed.
@@ -54,6 +55,9 @@ func (l *Log) commitLocked() error {
 	if err != nil {
 		return l.failLocked("append to", err)
 	}
+
+	// Readers at the end of the log copy small batches from the tail cache, which saves each a system call. The cache is nil until
+	// there is such a reader, and is only memory, so it needs no reference to the file.
 	handle.tail.Load().add(l.staged.bufs, size, l.staged.bytes)
 
 	// Update the transaction index before advancing the log end, so that a read_committed reader that sees the marker
@@ -69,6 +73,7 @@ func (l *Log) commitLocked() error {
 		}
 	}
 
+	// The first write since the last Sync began puts the log on the owner's list of logs to flush. Later writes need not repeat that.
 	if l.flush.bytes == 0 && l.env.Dirty != nil {
 		l.env.Dirty(l)
 	}

@@ -43,10 +43,10 @@ type CompactorOptions struct {
 type Compactor struct {
 	keys   *keyMap
 	pace   func(int) error
-	await  func(<-chan struct{}) error
+	await  func(<-chan struct{}) error // CompactorOptions.AwaitPin
 	chunk  int64
-	read   []byte
-	write  []byte // backing storage for cleaned.buf
+	read   []byte // buffer for reading the sources
+	write  []byte // backing storage for cleanedSegment.buf
 	kept   []byte // a bit for each record of the current batch, which is set if it is retained
 	built  []byte // the current batch, rebuilt from the retained records
 	walker batch.Walker
@@ -61,8 +61,12 @@ func NewCompactor(o CompactorOptions) *Compactor {
 	if o.Chunk == 0 {
 		o.Chunk = compactChunk
 	}
+
 	return &Compactor{
-		keys: newKeyMap(o.MapBytes, o.MapLoad), pace: o.Pace, chunk: int64(max(o.Chunk, minCompactChunk)), ahead: new(prefetchReader),
+		keys:  newKeyMap(o.MapBytes, o.MapLoad),
+		pace:  o.Pace,
+		chunk: int64(max(o.Chunk, minCompactChunk)),
+		ahead: new(prefetchReader),
 		await: o.AwaitPin,
 	}
 }
@@ -91,6 +95,7 @@ type Compaction struct {
 func (c *Compactor) Compact(l *Log, d CleanableRange, nowMs int64) (Compaction, error) {
 	cut, cuts := l.truncatedTo.Load(), l.truncations.Load()
 	p := &compactionPass{Compactor: c, l: l, cleanable: d, nowMs: nowMs, cfg: l.Config()}
+
 	defer c.releaseBuffers()
 	err := p.run()
 	switch {
@@ -101,6 +106,7 @@ func (c *Compactor) Compact(l *Log, d CleanableRange, nowMs int64) (Compaction, 
 	case l.Closed():
 		err = ErrClosed
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
+		// The sources are read without a lock, so retention can remove one, and a truncation can make one look corrupt.
 		err = fmt.Errorf("%w: %w", ErrSegmentsChanged, err)
 	}
 	return p.done, err
@@ -125,39 +131,45 @@ type compactionPass struct {
 	nowMs          int64
 	latest         int64 // last offset whose key is in the map
 	txns           *cleanedTxns
-	last           map[int64]producerTail
-	epochStarts    map[int64]bool // the offsets at which one leader epoch follows another
-	remainingBytes int64          // bytes of the group that remain to be read
-	purged         int64          // offset after the last tombstone or marker purged from the group, or 0
+	last           map[int64]producerTail // keyed by producer ID
+	epochStarts    map[int64]bool         // the offsets at which one leader epoch follows another
+	remainingBytes int64                  // bytes of the group that remain to be read
+	purged         int64                  // offset after the last tombstone or marker purged from the group, or 0
 	done           Compaction
 }
 
+// run builds the key map, and then compacts the segments that it covers, group by group.
 func (p *compactionPass) run() error {
 	sources := p.sources()
 	p.done.Next = p.cleanable.From
 	if len(sources) == 0 || p.cleanable.From >= p.cleanable.To {
 		return nil
 	}
+
 	// Compacting around damage could purge the tombstones of records that come back when the file is restored.
 	if err := p.l.CheckFiles(); err != nil {
 		return err
 	}
+
 	if err := p.mapKeys(sources); err != nil {
 		return err
 	}
 	if p.latest < p.cleanable.From {
 		return fmt.Errorf("%w, at offset %d", ErrKeyMapTooSmall, p.cleanable.From)
 	}
-	// Collect up to dirt.To, which covers the rest of the segment in which the map filled up.
+
+	// Collect up to cleanable.To, which covers the rest of the segment in which the map filled up.
 	aborted, err := p.l.AbortedTxns(sources[0].base, p.cleanable.To)
 	if err != nil {
 		return err
 	}
 	p.txns = newCleanedTxns(aborted)
+
 	p.epochStarts = map[int64]bool{}
 	for i, e := range p.l.Epochs() {
-		p.epochStarts[e.StartOffset] = i > 0
+		p.epochStarts[e.StartOffset] = i > 0 // the first epoch follows none
 	}
+
 	for len(sources) > 0 && sources[0].base <= p.latest {
 		n, err := p.group(sources)
 		if err != nil {
@@ -168,6 +180,7 @@ func (p *compactionPass) run() error {
 		}
 		sources = sources[n:]
 	}
+
 	p.done.Next = p.latest + 1
 	return nil
 }
@@ -178,7 +191,7 @@ type source struct {
 	next int64 // base offset of the next segment
 }
 
-// sources returns the segments below dirt.To.
+// sources returns the sealed segments below cleanable.To. It omits those up to a damaged one that is below the log start offset.
 func (p *compactionPass) sources() []source {
 	var out []source
 	list := p.l.segmentList()
@@ -204,8 +217,9 @@ func (p *compactionPass) group(sources []source) (int, error) {
 		}
 		ix.mu.Lock()
 		offsets += int64(ix.offsets.len()) * offsetEntrySize
-		times += int64(ix.times.len()+1) * timeEntrySize
+		times += int64(ix.times.len()+1) * timeEntrySize // sealing adds a final entry
 		ix.mu.Unlock()
+
 		bytes += s.size.Load()
 		_, near := relative(sources[0].base, s.next-1)
 		fits := near && bytes <= p.cfg.SegmentBytes && offsets <= p.cfg.SegmentIndexBytes && times <= p.cfg.SegmentIndexBytes
@@ -221,15 +235,18 @@ func (p *compactionPass) replace(group []source) error {
 	if group[0].size.Load() == 0 {
 		return nil
 	}
+
 	var err error
 	// Recompute for each group, because the last batch of a producer that has since expired need not be retained.
 	if p.last, err = p.l.producerTails(); err != nil {
 		return err
 	}
+
 	p.remainingBytes, p.purged = 0, 0
 	for _, s := range group {
 		p.remainingBytes += s.size.Load()
 	}
+
 	out := newCleanedSegment(p, group)
 	for _, s := range group {
 		if err := p.eachBatch(s, 0, out.batch); err != nil {
@@ -238,8 +255,9 @@ func (p *compactionPass) replace(group []source) error {
 		}
 	}
 	if !out.changed {
-		return nil
+		return nil // a single segment from which nothing was removed stays in place
 	}
+
 	if err := out.finish(); err != nil {
 		out.discard()
 		return err
@@ -248,6 +266,7 @@ func (p *compactionPass) replace(group []source) error {
 		out.discard()
 		return err
 	}
+
 	p.done.Before += len(group)
 	p.done.After++
 	return nil

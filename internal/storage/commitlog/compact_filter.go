@@ -12,9 +12,11 @@ func (o *cleanedSegment) batch(h *batch.Header, raw []byte) error {
 	p.remainingBytes -= int64(len(raw))
 	p.done.ReadBytes += int64(len(raw))
 	p.done.Records += int64(h.Count)
+
 	// Always retain the header of a segment's last batch, so that the end of the segment can be distinguished from a
 	// lost tail.
 	keepEmpty := p.remainingBytes == 0 || (h.HasProducerID() && o.isProducerTail(h)) || p.atEpochBoundary(h)
+
 	if h.IsControl() {
 		return o.control(h, raw, keepEmpty)
 	}
@@ -22,7 +24,7 @@ func (o *cleanedSegment) batch(h *batch.Header, raw []byte) error {
 	case aborted, h.Count == 0:
 		return o.empty(h, raw, keepEmpty)
 	case h.BaseOffset > p.latest:
-		return o.verbatim(h, raw)
+		return o.verbatim(h, raw) // the key map does not reach this far
 	}
 	return o.filter(h, raw, keepEmpty)
 }
@@ -34,6 +36,7 @@ func (p *compactionPass) atEpochBoundary(h *batch.Header) bool {
 	return p.epochStarts[h.BaseOffset] || p.epochStarts[h.NextOffset()]
 }
 
+// isProducerTail reports whether h is the batch that preserves the state of an active producer.
 func (o *cleanedSegment) isProducerTail(h *batch.Header) bool {
 	last, ok := o.p.last[h.ProducerID]
 	return ok && last.needs(h)
@@ -50,10 +53,12 @@ func (o *cleanedSegment) control(h *batch.Header, raw []byte, keepEmpty bool) er
 	if marked != nil {
 		o.aborted = append(o.aborted, *marked)
 	}
+
 	switch {
 	case h.Count == 0, idle && p.purge(h):
 		return o.empty(h, raw, keepEmpty)
 	case idle && !p.hasHorizon(h):
+		// A marker without records first gets a delete horizon. A compaction after that time purges it.
 		return o.rewritten(h, raw, *h, true, func(int) bool { return true })
 	}
 	return o.verbatim(h, raw)
@@ -105,6 +110,7 @@ func (p *compactionPass) selectRecords(h *batch.Header, raw []byte) (to batch.He
 		}
 	}
 
+	// With LogAppendTime, MaxTimestamp is the timestamp of every record, and must stay.
 	if !h.LogAppendTime() {
 		to.MaxTimestamp = latest
 	}
@@ -116,12 +122,12 @@ func (p *compactionPass) keep(h *batch.Header, r *batch.RecordSummary, key keyHa
 	offset := h.BaseOffset + int64(r.OffsetDelta)
 	switch {
 	case offset > p.latest:
-		return true
+		return true // the key map does not reach this far
 	case r.Key == nil:
 		p.done.Keyless++
 		return false
 	case offset < p.keys.last(key):
-		return false
+		return false // superseded
 	}
 	return r.HasValue || !p.purge(h)
 }
@@ -134,6 +140,7 @@ func (p *compactionPass) hasHorizon(h *batch.Header) bool {
 
 // purge reports whether a tombstone or marker in batch h is due for removal and, if so, records the purged offset.
 func (p *compactionPass) purge(h *batch.Header) bool {
+	// In a batch with a delete horizon, BaseTimestamp holds that horizon (KIP-534).
 	if p.cleanable.NoPurge || !p.hasHorizon(h) || p.nowMs < h.BaseTimestamp {
 		return false
 	}
@@ -150,7 +157,7 @@ func (o *cleanedSegment) verbatim(h *batch.Header, raw []byte) error {
 // empty removes a batch, or keeps only its header.
 func (o *cleanedSegment) empty(h *batch.Header, raw []byte, keep bool) error {
 	if keep && h.Count == 0 {
-		return o.add(h, raw)
+		return o.add(h, raw) // it is only a header already
 	}
 	if err := o.change(); err != nil || !keep {
 		return err
@@ -166,6 +173,7 @@ func (o *cleanedSegment) rewritten(h *batch.Header, raw []byte, to batch.Header,
 	if horizon {
 		to.SetDeleteHorizon(saturatingAdd(p.nowMs, p.cfg.DeleteRetentionMs))
 	}
+
 	if p.built, err = batch.Rewrite(p.built, h, raw, to, keep); err != nil {
 		return err
 	}
@@ -174,6 +182,7 @@ func (o *cleanedSegment) rewritten(h *batch.Header, raw []byte, to batch.Header,
 		// Positions are 32 bits wide, so keep the original batch rather than overflow the segment.
 		return o.verbatim(h, raw)
 	}
+
 	if err := o.change(); err != nil {
 		return err
 	}
@@ -190,6 +199,7 @@ func (o *cleanedSegment) addBuilt() error {
 	return o.add(&h, o.p.built)
 }
 
+// saturatingAdd returns a+b, or math.MaxInt64 if that overflows upward.
 func saturatingAdd(a, b int64) int64 {
 	if s := a + b; b < 0 || s >= a {
 		return s

@@ -34,8 +34,11 @@ type keySlot struct {
 }
 
 func newKeyMap(maxBytes int64, load float64) *keyMap {
-	return &keyMap{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()},
-		load: load, maxSlots: max(maxBytes/keySlotSize, 2)}
+	return &keyMap{
+		seeds:    [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()},
+		load:     load,
+		maxSlots: max(maxBytes/keySlotSize, 2),
+	}
 }
 
 // reset empties the map for a range with at most maxKeys keys.
@@ -92,6 +95,7 @@ func (m *keyMap) put(key keyHash, offset int64) bool {
 		s.keyHash = key
 		m.n++
 	}
+
 	s.next = offset + 1
 	return true
 }
@@ -101,7 +105,7 @@ func (m *keyMap) last(key keyHash) int64 { return m.find(key).next - 1 }
 
 // homeSlot returns the slot at which probing for key starts.
 func homeSlot(key keyHash, slots int) int {
-	at, _ := bits.Mul64(key.a, uint64(slots))
+	at, _ := bits.Mul64(key.a, uint64(slots)) // the high word maps the hash to [0, slots) without a division
 	return int(at)
 }
 
@@ -125,12 +129,13 @@ func (m *keyMap) grow() bool {
 	have := int64(len(m.slots))
 	want := have * keyGrowth
 	if want > m.maxSlots/4 {
-		want = m.maxSlots - have
+		want = m.maxSlots - have // the last step takes all the memory that the old table leaves
 	}
-	want = min(want, int64(float64(m.maxKeys)/m.load)+2)
+	want = min(want, int64(float64(m.maxKeys)/m.load)+2) // more slots than this could never be filled
 	if m.capacity(int(want)) <= m.full {
 		return false
 	}
+
 	old := m.slots
 	m.slots = make([]keySlot, want)
 	m.full = m.capacity(len(m.slots))

@@ -22,7 +22,7 @@ type cleanedSegment struct {
 	p       *compactionPass
 	l       *Log
 	group   []source
-	changed bool
+	changed bool // the output differs from the source, and its file has been created
 
 	hasEmptyBatch bool
 
@@ -42,17 +42,20 @@ func newCleanedSegment(p *compactionPass, group []source) *cleanedSegment {
 
 // add appends a batch to the output.
 func (o *cleanedSegment) add(h *batch.Header, raw []byte) error {
+	// A merge of several segments is a change even if it removes nothing.
 	if len(o.group) > 1 {
 		if err := o.change(); err != nil {
 			return err
 		}
 	}
+
 	o.ix.addBatch(o.group[0].base, h, o.size, o.p.cfg.IndexIntervalBytes)
 	o.size += int64(len(raw))
 	o.hasEmptyBatch = o.hasEmptyBatch || h.Count == 0
 	if !o.changed {
-		return nil
+		return nil // change copies these bytes from the source if they are needed
 	}
+
 	if int64(len(o.buf)+len(raw)) > o.p.chunk {
 		if err := o.flush(); err != nil {
 			return err
@@ -68,6 +71,7 @@ func (o *cleanedSegment) change() error {
 	if o.changed {
 		return nil
 	}
+
 	if err := o.create(); err != nil {
 		return err
 	}
@@ -75,9 +79,11 @@ func (o *cleanedSegment) change() error {
 	if int64(cap(o.buf)) < o.p.chunk {
 		o.buf = make([]byte, 0, o.p.chunk)
 	}
+
 	if o.size == 0 {
 		return nil
 	}
+
 	src, err := o.l.openLog(o.group[0].segment)
 	if err != nil {
 		return o.l.storage("open segment in", err)
@@ -103,6 +109,7 @@ func (o *cleanedSegment) create() error {
 	if o.l.Closed() {
 		return ErrClosed
 	}
+
 	f, err := o.l.env.FS.Open(o.path(logSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return o.l.storage("create compacted segment in", err)
@@ -111,19 +118,23 @@ func (o *cleanedSegment) create() error {
 	return nil
 }
 
+// path returns the temporary path of the output's file with the given suffix.
 func (o *cleanedSegment) path(suffix string) string {
 	return o.l.path(o.group[0].base, suffix+cleanedSuffix)
 }
 
+// flush writes the buffered bytes, and then lets Pace throttle the compaction.
 func (o *cleanedSegment) flush() error {
 	if len(o.buf) == 0 {
 		return nil
 	}
+
 	if _, err := o.f.WriteAt(o.buf, o.written); vfs.IsNoSpace(err) {
 		return ErrNoSpaceToCompact
 	} else if err != nil {
 		return o.l.storage("write compacted segment in", err)
 	}
+
 	o.written += int64(len(o.buf))
 	o.p.done.WrittenBytes += int64(len(o.buf))
 	n := len(o.buf)
@@ -136,15 +147,18 @@ func (o *cleanedSegment) finish() error {
 	if err := o.flush(); err != nil {
 		return err
 	}
-	o.p.write = o.buf
+	o.p.write = o.buf // the next group reuses the buffer
+
 	o.ix.mu.Lock()
-	o.ix.times.maybeAppend(o.ix.max)
+	o.ix.times.maybeAppend(o.ix.max) // the final entry of a sealed segment
 	o.ix.mu.Unlock()
+
 	// This fsync can take long and uses only the descriptor, so it precedes the lock. The remaining steps use paths, which
 	// belong to this log only while layoutMu excludes Close.
 	if err := o.f.Sync(); err != nil {
 		return o.l.storage("sync compacted segment in", err)
 	}
+
 	o.l.layoutMu.RLock()
 	defer o.l.layoutMu.RUnlock()
 	if o.l.Closed() {
@@ -161,12 +175,14 @@ func (o *cleanedSegment) writeTxns() error {
 	if len(o.aborted) == 0 {
 		return nil
 	}
+
 	o.txns = true
 	b := encodeTxnIndex(o.aborted)
 	f, err := o.l.env.FS.Open(o.path(txnSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err
 	}
+
 	_, err = f.WriteAt(b, 0)
 	if err == nil {
 		err = f.Sync()
@@ -183,6 +199,7 @@ func (o *cleanedSegment) discard() {
 	if o.f == nil {
 		return
 	}
+
 	o.f.Close()
 	o.l.layoutMu.RLock()
 	defer o.l.layoutMu.RUnlock()

@@ -10,7 +10,7 @@ const lookahead = 64
 type prefetchReader struct {
 	records    [lookahead]batch.RecordSummary
 	keys       [lookahead]keyHash // hashes of the records that have a key
-	prefetched int64
+	prefetched int64              // sum of the results of keyMap.prefetch; never read
 }
 
 // next returns the next group of records, or none at the end of the batch. The records are valid until the next call.
@@ -19,6 +19,7 @@ func (a *prefetchReader) next(w *batch.Walker, h *batch.Header, keys *keyMap) []
 	if h.Codec() != batch.None {
 		most = 1 // decompressing the next record may overwrite the current one
 	}
+
 	n := 0
 	for n < most && w.Next(&a.records[n]) {
 		if key := a.records[n].Key; key != nil {
@@ -26,6 +27,7 @@ func (a *prefetchReader) next(w *batch.Walker, h *batch.Header, keys *keyMap) []
 		}
 		n++
 	}
+
 	if n > 1 {
 		a.prefetched += keys.prefetch(a.keys[:n])
 	}

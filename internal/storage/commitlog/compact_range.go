@@ -39,14 +39,16 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 	if err := l.Load(); err != nil {
 		return CleanableRange{}, err
 	}
+
 	d := CleanableRange{From: checkpoint}
 	start, end := l.start.Load(), l.end.Load()
 	if cut := l.truncatedTo.Load(); d.From > cut {
 		d.From, d.Reset = cut, true
 	}
 	if d.From < start || d.From > end {
-		d.From, d.Reset = start, checkpoint != Unknown
+		d.From, d.Reset = start, checkpoint != Unknown // a log that was never compacted has no checkpoint to replace
 	}
+
 	cfg := l.Config()
 	// A record may supersede another only once it is committed and synced. If a truncation or a power failure then removed it,
 	// its key would be left without either value.
@@ -56,12 +58,14 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 	if l.keepsSegments(cfg) {
 		return d, nil
 	}
+
 	for i := 0; i+1 < len(list) && list[i+1].base <= bound; i++ {
 		s, next := list[i], list[i+1].base
 		if next <= d.From {
 			d.CleanBytes += s.size.Load()
 			continue
 		}
+
 		recent, overdue, err := l.lags(s, cfg, nowMs)
 		if err != nil {
 			return CleanableRange{}, err
@@ -69,10 +73,12 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 		if recent {
 			break
 		}
+
 		d.DirtyBytes += s.size.Load()
 		d.Overdue = d.Overdue || overdue
 		d.To = next
 	}
+
 	d.Pinned = d.To > d.From && l.blockedByPin()
 	return d, nil
 }
@@ -83,6 +89,7 @@ func (l *Log) lags(s *segment, cfg *Config, nowMs int64) (recent, overdue bool, 
 	if cfg.MinCompactionLagMs <= 0 && cfg.MaxCompactionLagMs == math.MaxInt64 {
 		return false, false, nil
 	}
+
 	ix, err := l.indexesOf(s)
 	if err != nil {
 		return false, false, err
@@ -91,6 +98,7 @@ func (l *Log) lags(s *segment, cfg *Config, nowMs int64) (recent, overdue bool, 
 	if err != nil {
 		return false, false, err
 	}
+
 	ix.mu.Lock()
 	first := ix.firstMs
 	ix.mu.Unlock()
@@ -107,10 +115,12 @@ func (l *Log) MayCompact() (bool, error) {
 	if l.Unused() {
 		return false, nil
 	}
+
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
 		return false, l.mapClosedError(l.storage("list", err))
 	}
+
 	n := 0
 	for _, e := range entries {
 		if _, suffix, ok := parseOffsetName(e.Name()); ok && suffix == logSuffix {

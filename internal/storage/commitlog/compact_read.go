@@ -17,9 +17,10 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(h *batch.He
 		return p.l.storage("open segment in", err)
 	}
 	defer f.release()
+
 	size := s.size.Load()
 	next := s.base
-	want := p.chunk
+	want := p.chunk // size of the next read
 	for pos < size {
 		b := p.buffer(min(want, size-pos))
 		if err := vfs.ReadFull(f.f, b, pos); err != nil {
@@ -28,6 +29,7 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(h *batch.He
 		if err := p.pace(len(b)); err != nil {
 			return err
 		}
+
 		want = p.chunk
 		start := pos
 		for len(b) >= batch.HeaderSize {
@@ -36,9 +38,11 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(h *batch.He
 				return p.l.corrupt(s, pos, next, "invalid batch header")
 			}
 			if h.Size() > len(b) {
+				// The next read starts at this batch, and must hold all of it.
 				want = max(want, int64(h.Size()))
 				break
 			}
+
 			raw := b[:h.Size()]
 			if !batch.CheckCRC(raw) {
 				return p.l.corrupt(s, pos, next, "CRC mismatch")
@@ -46,10 +50,13 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(h *batch.He
 			if err := visit(&h, raw); err != nil {
 				return p.decodeError(s, pos, h.BaseOffset, err)
 			}
+
 			b = b[h.Size():]
 			pos += int64(h.Size())
 			next = h.NextOffset()
 		}
+
+		// The read yielded no batch and no reason for a larger read, so the file ends in less than a header.
 		if pos == start && want == p.chunk {
 			return p.l.corrupt(s, pos, next, "incomplete batch")
 		}
@@ -91,6 +98,7 @@ func (p *compactionPass) mapKeys(sources []source) error {
 		return err
 	}
 	txns := newCleanedTxns(aborted)
+
 	p.keys.reset(d.To - d.From)
 	p.latest = d.From - 1
 	visit := func(h *batch.Header, raw []byte) error {
@@ -101,9 +109,11 @@ func (p *compactionPass) mapKeys(sources []source) error {
 		if err := p.mapBatch(txns, h, raw); err != nil {
 			return err
 		}
+		// This is reached only if all keys of the batch fit, so a batch that filled the map counts as unmapped.
 		p.latest = h.LastOffset()
 		return nil
 	}
+
 	for _, s := range sources {
 		if s.next <= d.From {
 			continue
@@ -119,6 +129,7 @@ func (p *compactionPass) mapKeys(sources []source) error {
 		}
 		p.latest = s.next - 1 // skip any gap that compaction left at the end of the segment
 	}
+
 	p.done.MapUsed = float64(p.keys.n) / float64(max(len(p.keys.slots), 1))
 	return nil
 }
@@ -129,14 +140,17 @@ func (p *compactionPass) mapBatch(txns *cleanedTxns, h *batch.Header, raw []byte
 		_, _, err := txns.control(h, raw)
 		return err
 	}
+	// Aborted records stay out of the map, because they must not supersede committed ones.
 	if txns.data(h) || h.Count == 0 {
 		return nil
 	}
+
 	w := &p.walker
 	if err := w.OpenStored(h, raw); err != nil {
 		return err
 	}
 	defer w.Close()
+
 	for records := p.ahead.next(w, h, p.keys); len(records) > 0; records = p.ahead.next(w, h, p.keys) {
 		for i := range records {
 			r := &records[i]

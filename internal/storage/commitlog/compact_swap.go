@@ -18,10 +18,13 @@ import (
 func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
+
 	// The sources were read without a lock. This is the last chance to give up, because recovery completes any .swap file.
 	if err := l.checkGroupPresent(group); err != nil {
 		return err
 	}
+
+	// The sources leave the manifest before their files change, so that a crash does not look like damage.
 	l.mu.Lock()
 	for _, g := range group {
 		g.compacting = true
@@ -31,25 +34,29 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	if err := l.saveManifest(true); err != nil {
 		return err
 	}
+
 	base := group[0].base
 	if err := l.renameToSwap(o); err != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.failLocked("compact", err)
 	}
+
 	s := newSegment(base, o.size)
 	s.ix.Store(o.ix)
 	s.hasEmptyBatch.Store(o.hasEmptyBatch)
 	s.txnSum.Store(txnChecksum(0, encodeTxnIndex(o.aborted)))
 	h := l.env.FDs.add(o.f) // this reference keeps the file open until it has its final name
-	o.f = nil
+	o.f = nil               // the cache owns the file now, so discard must not close it
 	s.log.p.Store(h)
 	defer h.release()
+
 	// The sources are retired before the new file takes the name of the first. A reader could otherwise reopen that name and
 	// apply the old segment's positions to the new file.
 	if err := l.replaceGroup(group, s, o.p.purged); err != nil {
 		return err
 	}
+
 	err := l.completeSwap(group, o)
 	if err == nil {
 		err = l.writeSealed(s)
@@ -57,6 +64,7 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 	if err == nil {
 		err = l.saveManifest(true)
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
@@ -76,8 +84,10 @@ func (l *Log) checkGroupPresent(group []source) error {
 	if l.failed != nil {
 		return l.failed
 	}
+
 	list := l.segmentList()
 	at := slices.Index(list, group[0].segment)
+	// The group must be followed by another segment. A truncation can have made a source the active one.
 	if at < 0 || at+len(group) >= len(list) {
 		return ErrSegmentsChanged
 	}
@@ -108,16 +118,18 @@ func (l *Log) renameToSwap(o *cleanedSegment) error {
 }
 
 // replaceGroup replaces the group with s in the segment list and retires the old segments, so that they cannot reopen their
-// files. purged is the value of pass.purged.
+// files. purged is the value of compactionPass.purged.
 func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failed != nil {
 		return l.failed
 	}
+
 	// The indexes of the source segments must no longer be loaded or written.
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
+
 	old := l.segmentList()
 	at := slices.Index(old, group[0].segment)
 	list := slices.Concat(old[:at], []*segment{s}, old[at+len(group):])
@@ -145,6 +157,7 @@ func (l *Log) completeSwap(group []source, o *cleanedSegment) error {
 			}
 		}
 	}
+
 	// Only the .swap name tells recovery to remove the sources, so their removal must be durable before that name disappears.
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return err
@@ -152,10 +165,12 @@ func (l *Log) completeSwap(group []source, o *cleanedSegment) error {
 	if err := l.env.FS.Rename(l.path(base, logSuffix+swapSuffix), l.path(base, logSuffix)); err != nil {
 		return err
 	}
+
 	// While the log file is still a .swap, recovery would remove a transaction index under its final name as that of a source.
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil || !o.txns {
 		return err
 	}
+
 	if err := l.env.FS.Rename(l.path(base, txnSuffix+swapSuffix), l.path(base, txnSuffix)); err != nil {
 		return err
 	}

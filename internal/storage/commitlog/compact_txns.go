@@ -10,9 +10,9 @@ import (
 // cleanedTxns tracks transactions while a compaction reads batches in order (Kafka's CleanedTransactionMetadata). It
 // determines which batches were aborted and which markers have no records left.
 type cleanedTxns struct {
-	aborted   []AbortedTxn // not yet reached, sorted by first offset
-	open      map[int64]*activeAbortedTxn
-	committed map[int64]struct{} // producers with records since their last marker
+	aborted   []AbortedTxn                // not yet reached, sorted by first offset
+	open      map[int64]*activeAbortedTxn // keyed by producer ID
+	committed map[int64]struct{}          // producers with records since their last marker
 }
 
 // activeAbortedTxn is an aborted transaction that began before the current offset.
@@ -26,6 +26,7 @@ func newCleanedTxns(aborted []AbortedTxn) *cleanedTxns {
 	return &cleanedTxns{aborted: aborted, open: map[int64]*activeAbortedTxn{}, committed: map[int64]struct{}{}}
 }
 
+// enter opens the aborted transactions that begin at or before offset.
 func (c *cleanedTxns) enter(offset int64) {
 	for len(c.aborted) > 0 && c.aborted[0].FirstOffset <= offset {
 		t := c.aborted[0]
@@ -57,17 +58,20 @@ func (c *cleanedTxns) control(h *batch.Header, b []byte) (discard bool, kept *Ab
 	if h.Count == 0 {
 		return true, nil, nil // an earlier compaction retained the header to preserve the producer epoch
 	}
+
 	m, _, ok, err := batch.ParseMarker(b)
 	switch {
 	case err != nil || !ok:
 		return false, nil, err // other control records are retained
 	case h.ProducerID == ResetProducerID:
-		return false, nil, nil
+		return false, nil, nil // see ResetProducerID
 	case m.Commit:
 		_, met := c.committed[h.ProducerID]
 		delete(c.committed, h.ProducerID)
 		return !met, nil, nil
 	}
+
+	// The marker is an abort.
 	t := c.open[h.ProducerID]
 	delete(c.open, h.ProducerID)
 	if t != nil && t.batch {
@@ -90,6 +94,7 @@ func (l *Log) producerTails() (map[int64]producerTail, error) {
 	if err := l.loadProducersLocked(); err != nil {
 		return nil, err
 	}
+
 	out := make(map[int64]producerTail, len(l.producers.byID))
 	for id, p := range l.producers.byID {
 		last := producerTail{dataOffset: Unknown, epoch: p.epoch}

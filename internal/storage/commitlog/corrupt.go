@@ -22,6 +22,7 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 	if !errors.As(err, &e) || l.Closed() {
 		return false
 	}
+
 	if !l.loaded.Load() {
 		l.anyCorrupt.Store(true)
 		return !l.reportedUnopenable.Swap(true) // each load attempt creates new segment values
@@ -29,11 +30,13 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 	if e.seg == nil || !slices.Contains(l.segmentList(), e.seg) {
 		return false
 	}
+
 	l.anyCorrupt.Store(true)
 	e.seg.corrupt.CompareAndSwap(nil, e)
 	if e.seg.reported.Swap(true) {
 		return false
 	}
+
 	if e.End > 0 {
 		return true // the manifest reveals the damage again after a restart
 	}
@@ -74,13 +77,15 @@ func (l *Log) RecheckCorrupt() error {
 	if e := l.unreported.Load(); e != nil && l.unreported.CompareAndSwap(e, nil) {
 		return e
 	}
-	if !l.anyCorruptMarker.Load() || !l.anyCorruptMarker.Swap(false) {
+	if !l.anyCorruptMarker.Load() || !l.anyCorruptMarker.Swap(false) { // the Load avoids a write in the common case
 		return nil
 	}
+
 	entries, err := l.readDir()
 	if err != nil {
 		return err
 	}
+
 	list := l.segmentList()
 	for _, e := range entries {
 		base, suffix, _ := parseOffsetName(e.Name())
@@ -88,12 +93,14 @@ func (l *Log) RecheckCorrupt() error {
 		if !ok {
 			continue
 		}
+
 		pos, err := strconv.ParseInt(strings.TrimPrefix(position, "."), 10, 64)
 		if i := segmentFor(list, base); err == nil && i >= 0 && list[i].base == base {
 			if err := l.checkBatchAt(list[i], pos); err != nil {
-				return err
+				return err // the hint stays, so that the next restart finds the batch again
 			}
 		}
+
 		if err := l.removeIfExists(l.join(e.Name())); err != nil {
 			return l.storage("remove a corruption hint in", err)
 		}
@@ -102,20 +109,23 @@ func (l *Log) RecheckCorrupt() error {
 }
 
 // checkBatchAt verifies the batch in s that contains position pos, if any. The segment may have been rewritten since
-// pos was recorded, so the batch is located by scanning from the start.
+// pos was recorded, so unless an intact batch starts there, the batch is located by scanning from the start.
 func (l *Log) checkBatchAt(s *segment, pos int64) error {
 	v := segmentView{l: l, s: s, size: s.size.Load(), bound: noTruncation}
 	if pos < 0 || pos >= v.size {
 		return nil
 	}
+
 	h, err := l.openLog(s)
 	if err != nil {
 		return l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	if _, _, err := v.intactPrefix(h.f, pos, s.base, 0); !errors.Is(err, ErrCorrupt) {
 		return err
 	}
+
 	at, offset := int64(0), s.base
 	_, err = l.eachHeader(s, h.f, 0, v.size, func(b *batch.Header, start int64) {
 		if start <= pos {
@@ -133,7 +143,7 @@ func (l *Log) Corrupt() bool {
 	if !l.anyCorrupt.Load() {
 		return false
 	}
-	return !l.loaded.Load() || l.Corruption() != nil
+	return !l.loaded.Load() || l.Corruption() != nil // a log that cannot be loaded has no segments to check
 }
 
 // Corruption returns the first known corruption in the segments from the log start offset on, or nil. It neither loads nor
@@ -172,11 +182,13 @@ var verifyBuffers = sync.Pool{New: func() any { return new(verification) }}
 func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (to, next int64, err error) {
 	buf := verifyBuffers.Get().(*verification)
 	defer verifyBuffers.Put(buf)
+
 	limit := min(maxBytes, verifyBytes)
 	// Read one extra header. The CRC does not cover the base offset, so only the next batch can validate that of the
 	// last one.
 	b, err := buf.readAt(r, pos, min(limit+batch.HeaderSize, v.size-pos))
 	if n := peekBatchSize(b); err == nil && n > limit && n <= v.size-pos {
+		// The first batch is larger than the limit, and must be verified nevertheless.
 		limit = n
 		b = make([]byte, min(n+batch.HeaderSize, v.size-pos))
 		err = vfs.ReadFull(r, b, pos)
@@ -187,8 +199,10 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 	if err != nil {
 		return pos, offset, v.l.storage("read segment in", err)
 	}
+
 	to, next = pos, offset
 	epoch := batch.NoLeaderEpoch
+	// A conflict between two neighbors is blamed on the earlier one, whose offset or epoch may be too high.
 	for lastPos, lastOffset := pos, offset; to < v.size; {
 		rest := b[to-pos:]
 		h, err := batch.ParseHeader(rest)
@@ -204,12 +218,13 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 		case v.end > 0 && h.NextOffset() > v.end:
 			return to, next, v.l.corrupt(v.s, to, next, "batch offset is beyond the end of its segment")
 		case to-pos+int64(h.Size()) > limit || h.NextOffset() > v.bound:
-			return to, next, nil
+			return to, next, nil // only the header of this batch was needed
 		case !batch.CheckCRC(rest[:h.Size()]):
 			return to, next, v.l.corrupt(v.s, to, next, "CRC mismatch")
 		case h.Count == 0:
 			v.s.hasEmptyBatch.Store(true)
 		}
+
 		epoch = h.PartitionLeaderEpoch
 		lastPos, lastOffset = to, next
 		to, next = to+int64(h.Size()), h.NextOffset()
@@ -237,13 +252,16 @@ func (l *Log) CopyVerified(s *Slice, dst []byte, verified func(n int) (more bool
 		case err != nil:
 			return l.storage("read segment in", err)
 		}
+
 		copied += len(chunk)
 		n, end, reason := v.run(dst[intact:copied], s.seg.base, max(next, s.seg.base))
 		intact += n
 		next = end
+		// A partial batch is expected at the end of a chunk, but not at the end of the slice.
 		if reason != "" || (copied == s.n && intact < s.n) {
 			return l.corrupt(s.seg, s.pos+int64(intact), max(next, s.FirstOffset), cmp.Or(reason, "invalid batch header"))
 		}
+
 		if more, err := verified(intact); !more || err != nil {
 			return err
 		}

@@ -39,6 +39,7 @@ func (l *Log) checkSize(s *segment, end, size, want int64) error {
 	if size == want {
 		return nil
 	}
+
 	readable := size
 	if size > want {
 		readable = 0 // probably the version from before a compaction, which has records that were deleted since
@@ -64,14 +65,16 @@ func (l *Log) explainMissing(s *segment, err error) error {
 		return err
 	}
 	if _, dirErr := l.env.FS.Stat(l.Dir()); dirErr != nil {
-		return err
+		return err // the whole directory is gone or unreadable, which is not damage to one segment
 	}
+
 	// The log takes a segment out of the list, or retires it, before it removes the file.
 	list := l.segmentList()
 	i := slices.Index(list, s)
 	if i < 0 || i == len(list)-1 || s.log.retired() {
 		return err
 	}
+
 	l.markDamaged(s, list[i+1].base, 0, reasonMissing)
 	s.log.close(l) // an open descriptor would keep the disk space in use
 	return s.damage.Load()
@@ -85,6 +88,7 @@ func (l *Log) CheckFiles() (first error) {
 	if !l.env.VerifyFiles || !l.loaded.Load() {
 		return nil
 	}
+
 	list := l.segmentList()
 	for i := max(segmentFor(list, l.start.Load()), 0); i+1 < len(list); i++ {
 		if err := l.checkFile(list[i], list[i+1].base); first == nil {
@@ -94,6 +98,8 @@ func (l *Log) CheckFiles() (first error) {
 	return first
 }
 
+// checkFile returns ErrCorrupt if the sealed segment s, which should end at offset end, is damaged. It marks s if its file is
+// missing or has the wrong size.
 func (l *Log) checkFile(s *segment, end int64) error {
 	if e := s.damage.Load(); e != nil {
 		return e
@@ -112,16 +118,19 @@ func (l *Log) restoreActive() error {
 	if len(list) == 0 {
 		return nil
 	}
+
 	s := list[len(list)-1]
 	path := l.path(s.base, logSuffix)
 	if _, err := l.env.FS.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, active, _ := l.tail(); active != s || !l.loaded.Load() {
 		return nil // the log itself has removed the file
 	}
+
 	err := l.copyTail(s, 0, path)
 	if err == nil {
 		err = l.env.FS.SyncDir(l.Dir())
@@ -129,7 +138,7 @@ func (l *Log) restoreActive() error {
 	if err != nil {
 		return l.failLocked("restore the deleted active segment of", err)
 	}
-	s.log.close(l)
+	s.log.close(l) // the next use opens the new file
 	return nil
 }
 
@@ -141,11 +150,13 @@ func (l *Log) MissingPrefix() (from, to int64) {
 	if !l.loaded.Load() {
 		return 0, 0
 	}
+
 	from = l.start.Load()
 	to = from
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); i+1 < len(list); i++ {
 		s := list[i]
+		// checkFile runs for its side effect too: it is what marks a deleted file as missing.
 		if l.checkFile(s, list[i+1].base) == nil || !s.missing() {
 			break
 		}
@@ -167,12 +178,15 @@ func (v *segmentView) verifyLoaded(r io.ReaderAt, pos, to, offset int64) (intact
 	verified := v.s.verifiedSize.Load()
 	to = min(to, v.s.loadedSize)
 	intactTo, next = pos, offset
+
 	for to > verified && intactTo < to && err == nil {
 		from := intactTo
 		if intactTo, next, err = v.intactPrefix(r, from, next, to-from); err == nil && intactTo == from {
 			err = v.l.corrupt(v.s, from, next, "batch offset is out of order")
 		}
 	}
+
+	// verifiedSize describes a prefix of the segment, so it grows only if this range connects to it.
 	if pos <= verified && intactTo > verified {
 		v.s.verifiedSize.Store(intactTo)
 	}

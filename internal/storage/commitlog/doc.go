@@ -14,7 +14,7 @@
 //   - Offsets increase strictly from batch to batch. Only compaction leaves gaps.
 //   - A record becomes visible to readers only after it has been written to the segment file.
 //   - Data below the recovery point has been synced and is never dropped silently. Damage there is reported as
-//     [ErrCorrupt]; a torn tail above it is truncated.
+//     [ErrCorrupt]; a torn write above it is truncated.
 //   - Auxiliary files (indexes, snapshots and the epoch checkpoint) never override the batches. They are rebuilt from
 //     the batches when missing or invalid.
 //   - In a tiered log, the log start offset is never inferred from the segments. See [Log.AttachRemote].

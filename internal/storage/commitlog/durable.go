@@ -16,7 +16,7 @@ func (l *Log) DurableEnd() int64 {
 // Tail identifies the batches of a log from offset From, its durable end, to the exclusive offset End.
 type Tail struct {
 	From, End   int64
-	truncations int
+	truncations int // flushState.truncations when the batches were copied
 }
 
 // CopyTail reads the batches above DurableEnd into buf and passes them to add, which copies them to a journal. add is called with
@@ -35,16 +35,20 @@ func (l *Log) CopyTail(buf []byte, add func(t Tail, batches []byte) bool) (t Tai
 	if !ok || t.From == t.End {
 		return t, ok
 	}
+
 	// Read may acquire mu to repair an index.
 	s, err := l.Read(t.From, maxSegmentBytes, t.End, true)
 	defer s.Release()
 	if err != nil || s.NextOffset != t.End || s.Len() > len(buf) || s.CopyTo(buf) != nil {
 		return t, false
 	}
+
 	batches := buf[:s.Len()]
 	if h, err := batch.ParseHeader(batches); err != nil || h.BaseOffset != t.From {
 		return t, false
 	}
+
+	// mu was not held during the read. After a truncation, the copy would bring back removed batches.
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return t, !l.closed && l.flush.truncations == t.truncations && add(t, batches)
@@ -74,12 +78,15 @@ func (l *Log) syncSegmentsLocked() error {
 	if !l.mustSyncSegments() {
 		return nil
 	}
+
+	// A job takes only a few segments; see maxSyncFiles.
 	for point := l.recoveryPoint.Load(); ; {
 		job := &syncJob{l: l}
 		if err := l.collectDirtyLocked(job, point); err != nil {
 			job.release()
 			return l.failLocked("sync", err)
 		}
+
 		job.dir = !job.partial && l.flush.durable != l.flush.created
 		if err := job.run(); err != nil {
 			return l.failLocked("sync", err)
@@ -93,5 +100,6 @@ func (l *Log) syncSegmentsLocked() error {
 
 // mustSyncSegments reports whether syncSegmentsLocked has anything to do.
 func (l *Log) mustSyncSegments() bool {
+	// journaled is 0 unless the log has used a journal.
 	return l.journaled.Load() != 0 && l.end.Load() != l.recoveryPoint.Load()
 }

@@ -17,9 +17,8 @@ type Env struct {
 	ProducerIDExpirationMs int64
 	// ProducerIDExpiration, if set, overrides ProducerIDExpirationMs with a value that may change at run time.
 	ProducerIDExpiration func() int64
-	// MaxProducerIDs limits the number of producer IDs tracked per log; 0 means 100,000, or none if Stored is set.
-	// The least recently used IDs
-	// are evicted first.
+	// MaxProducerIDs limits the number of producer IDs tracked per log; 0 means 100,000, or no limit if Stored is set. The least
+	// recently used IDs are evicted first.
 	MaxProducerIDs int
 	// Stored, if set, limits the memory of the producer IDs of all logs.
 	Stored *fair.StateBudget

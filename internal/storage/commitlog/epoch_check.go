@@ -18,6 +18,7 @@ func (l *Log) checkLatestEpochLocked() error {
 	if c.unchecked == 0 || c.latestChecked || l.fence.Load() < 0 || !l.loaded.Load() {
 		return nil
 	}
+
 	if err := l.checkEpochAtLocked(min(c.unchecked, l.end.Load()) - 1); err != nil {
 		return err
 	}
@@ -37,12 +38,14 @@ func (l *Log) checkEpochsLocked(from int64) error {
 	if err := l.loadEpochsLocked(); err != nil {
 		return err
 	}
+
 	c := &l.epochs
 	for i := len(c.entries) - 1; i >= 0 && c.unchecked > max(from, 0); i-- {
 		start := c.entries[i].start
 		if start >= c.unchecked {
 			continue
 		}
+		// An epoch is right if its last and its first batch have it. A rebuild sets unchecked to 0, and leaves nothing to verify.
 		for _, offset := range []int64{c.unchecked - 1, start} {
 			if err := l.checkEpochAtLocked(offset); err != nil || c.unchecked == 0 {
 				return err
@@ -60,26 +63,32 @@ func (l *Log) checkEpochAtLocked(offset int64) error {
 	if i < 0 || !l.loaded.Load() || offset < l.start.Load() || offset >= l.end.Load() {
 		return nil
 	}
+
 	s := list[i]
 	f, err := l.openLog(s)
 	if err != nil {
 		return l.noteIfCorrupt(l.storage("open segment in", err))
 	}
 	defer f.release()
+
 	found, err := l.search(s, f.f, offset, s.size.Load())
 	h := &found.header
 	if err != nil || !found.ok || h.PartitionLeaderEpoch < 0 {
 		return l.noteIfCorrupt(err)
 	}
+
+	// If the partition has not reached the batch's epoch, the batch is wrong rather than the checkpoint.
 	if l.isFutureEpoch(h.PartitionLeaderEpoch) {
 		if h.NextOffset() == l.next {
 			l.epochs.truncateEnd(h.BaseOffset) // recovery may have taken the epoch from this batch
 		}
 		return l.noteIfCorrupt(l.corrupt(s, found.pos, h.BaseOffset, badEpoch(h)))
 	}
+
 	if epoch, _ := l.epochs.at(max(offset, h.BaseOffset)); epoch == h.PartitionLeaderEpoch {
 		return nil
 	}
+
 	l.epochs.unchecked = 0
 	return l.noteIfCorrupt(l.correctEpochsLocked())
 }
@@ -105,10 +114,12 @@ func (l *Log) correctEpochsLocked() error {
 		if err != nil {
 			return l.storage("open segment in", err)
 		}
+
 		var disorder error
 		_, err = l.eachHeader(s, f.f, 0, s.size.Load(), func(h *batch.Header, pos int64) {
 			epoch := h.PartitionLeaderEpoch
 			latest, _ := local.latest()
+			// eachHeader cannot be stopped, so the first conflict is remembered.
 			if disorder == nil && epoch >= 0 && (epoch < latest || l.isFutureEpoch(epoch)) {
 				disorder = l.corrupt(s, pos, h.BaseOffset, badEpoch(h))
 			}
@@ -119,15 +130,19 @@ func (l *Log) correctEpochsLocked() error {
 			return err
 		}
 	}
+
+	// The local batches say nothing about the epochs before the first segment or at the log end, so those entries are kept.
 	old := l.epochs.entries
 	evicted := slices.DeleteFunc(slices.Clone(old), func(e epochEntry) bool {
 		return e.start >= list[0].base || (len(local.entries) > 0 && e.epoch > local.entries[0].epoch)
 	})
 	unwritten := slices.DeleteFunc(slices.Clone(old), func(e epochEntry) bool { return e.start < l.end.Load() })
+
 	l.epochs.entries = nil
 	for _, e := range slices.Concat(evicted, local.entries, unwritten) {
 		l.epochs.assign(e.epoch, e.start)
 	}
+
 	l.epochs.truncateStart(l.start.Load())
 	l.flush.dirDirty = true // makes the next Sync write the checkpoint
 	return nil

@@ -27,12 +27,14 @@ func (l *Log) loadEpochsLocked() error {
 	if l.loadedState != nil && l.epochs.loaded {
 		return l.checkLatestEpochLocked()
 	}
+
 	if err := l.loadLocked(); err != nil {
 		return err
 	}
 	if l.epochs.loaded {
 		return l.checkLatestEpochLocked() // recovery has already filled it
 	}
+
 	if err := l.readEpochsLocked(l.end.Load()); err != nil {
 		return err
 	}
@@ -50,6 +52,7 @@ func (l *Log) readEpochsLocked(end int64) error {
 		l.epochs.onDisk = true
 		l.epochs.dirty = false
 		l.epochs.truncateEnd(end)
+		// The batches before the first entry may have epochs that the file lacks.
 		if err := l.completeEpochsLocked(end); err != nil {
 			return err
 		}
@@ -61,6 +64,7 @@ func (l *Log) readEpochsLocked(end int64) error {
 	default:
 		return l.storage("read epoch checkpoint in", err)
 	}
+
 	l.epochs.loaded = true
 	return nil
 }
@@ -73,6 +77,7 @@ func (l *Log) completeEpochsLocked(end int64) error {
 	if len(list) == 0 {
 		return nil
 	}
+
 	known := l.epochs.entries
 	if len(known) > 0 {
 		end = known[0].start
@@ -80,6 +85,7 @@ func (l *Log) completeEpochsLocked(end int64) error {
 	if end <= max(list[0].base, l.start.Load(), l.opts.logStart) {
 		return nil
 	}
+
 	l.epochs.entries = nil
 	if err := l.rebuildEpochsLocked(end); err != nil {
 		return err
@@ -90,11 +96,13 @@ func (l *Log) completeEpochsLocked(end int64) error {
 	return nil
 }
 
+// rebuildEpochsLocked adds the epochs of the batches below end to the cache. It skips damaged segments.
 func (l *Log) rebuildEpochsLocked(end int64) error {
 	for _, s := range l.segmentList() {
 		if s.base >= end {
 			break
 		}
+
 		h, err := l.openLog(s)
 		if errors.Is(err, ErrCorrupt) {
 			continue // the segment is marked as damaged
@@ -102,6 +110,7 @@ func (l *Log) rebuildEpochsLocked(end int64) error {
 		if err != nil {
 			return l.storage("open segment in", err)
 		}
+
 		err = l.assignFrom(s, h.f, end)
 		h.release()
 		if err != nil {
@@ -111,6 +120,7 @@ func (l *Log) rebuildEpochsLocked(end int64) error {
 	return nil
 }
 
+// assignFrom adds the epochs of the batches of s that start below end to the cache. The caller holds mu.
 func (l *Log) assignFrom(s *segment, r io.ReaderAt, end int64) error {
 	p := newHeaderScanner(r, 0, s.size.Load())
 	defer p.free()
@@ -124,6 +134,7 @@ func (l *Log) assignFrom(s *segment, r io.ReaderAt, end int64) error {
 		case err != nil:
 			return l.storage("read segment in", err)
 		}
+
 		next = h.NextOffset()
 		if h.BaseOffset < end {
 			l.epochs.assign(h.PartitionLeaderEpoch, h.BaseOffset)
@@ -139,6 +150,7 @@ func (l *Log) epochsToWriteLocked() []byte {
 	if !l.epochs.dirty || !l.epochs.loaded {
 		return nil
 	}
+
 	entries := l.epochs.entries
 	if n := len(entries); n > 0 && entries[n-1].start >= l.end.Load() {
 		entries = entries[:n-1]
@@ -146,13 +158,15 @@ func (l *Log) epochsToWriteLocked() []byte {
 	if len(entries) == 0 && !l.epochs.onDisk {
 		return nil
 	}
+
 	l.epochs.onDisk = true
 	// Sync writes the file without mu. Clearing dirty now, and not after the write, preserves a change that is made in
 	// between.
-	l.epochs.dirty = len(entries) != len(l.epochs.entries)
+	l.epochs.dirty = len(entries) != len(l.epochs.entries) // an omitted epoch must be written once it has records
 	return encodeEpochs(entries)
 }
 
+// encodeEpochs returns a checkpoint file: the version 0, the number of entries, and then a line with each epoch and its start offset.
 func encodeEpochs(entries []epochEntry) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "0\n%d\n", len(entries))
@@ -179,10 +193,12 @@ func parseEpochs(b []byte) ([]epochEntry, error) {
 	if len(lines) < 2 || strings.TrimSpace(lines[0]) != "0" {
 		return nil, errBadCheckpoint
 	}
+
 	n, err := strconv.Atoi(strings.TrimSpace(lines[1]))
 	if err != nil || n != len(lines)-2 {
 		return nil, errBadCheckpoint
 	}
+
 	entries := make([]epochEntry, 0, n)
 	for _, line := range lines[2:] {
 		f := strings.Fields(line)
@@ -194,6 +210,7 @@ func parseEpochs(b []byte) ([]epochEntry, error) {
 		if err1 != nil || err2 != nil || epoch < 0 || start < 0 {
 			return nil, errBadCheckpoint
 		}
+
 		e := epochEntry{int32(epoch), start}
 		if k := len(entries); k > 0 && (e.epoch <= entries[k-1].epoch || e.start <= entries[k-1].start) {
 			return nil, errBadCheckpoint

@@ -19,7 +19,7 @@ type epochCache struct {
 	onDisk  bool // the checkpoint file exists
 	// unchecked is the offset below which the entries have not been compared with the batches. See checkEpochsLocked.
 	unchecked     int64
-	latestChecked bool
+	latestChecked bool // checkLatestEpochLocked has run
 }
 
 // latest returns the newest epoch.
@@ -39,6 +39,7 @@ func (c *epochCache) assign(epoch int32, start int64) {
 	if last, ok := c.latest(); ok && epoch <= last {
 		return
 	}
+
 	n := len(c.entries)
 	for n > 0 && c.entries[n-1].start >= start {
 		n--
@@ -64,7 +65,7 @@ func (c *epochCache) truncateEnd(end int64) {
 func (c *epochCache) truncateStart(start int64) {
 	i := sort.Search(len(c.entries), func(i int) bool { return c.entries[i].start > start })
 	if i == 0 || (i == 1 && c.entries[0].start == start) {
-		return
+		return // no epoch starts before start
 	}
 	c.entries = append([]epochEntry{{c.entries[i-1].epoch, start}}, c.entries[i:]...)
 	c.dirty = true
@@ -80,6 +81,7 @@ func (c *epochCache) endOffset(epoch int32, end int64) (int32, int64) {
 	case epoch == last:
 		return epoch, end
 	}
+
 	i := sort.Search(len(c.entries), func(i int) bool { return c.entries[i].epoch > epoch })
 	switch {
 	case i == len(c.entries):
@@ -119,6 +121,7 @@ func (l *Log) EndOffsetForEpoch(epoch int32) (foundEpoch int32, endOffset int64)
 	if l.loadEpochsLocked() != nil {
 		return -1, -1
 	}
+
 	// The end of the newest epoch needs no check, so a follower that has caught up causes no I/O.
 	if _, end := l.epochs.endOffset(epoch, l.end.Load()); end >= 0 && end < l.epochs.unchecked && l.checkEpochsLocked(end-1) != nil {
 		return -1, -1
@@ -150,6 +153,7 @@ func (l *Log) Epochs() []EpochEntry {
 	if l.checkEpochsLocked(0) != nil {
 		return nil
 	}
+
 	out := make([]EpochEntry, len(l.epochs.entries))
 	for i, e := range l.epochs.entries {
 		out[i] = EpochEntry{e.epoch, e.start}

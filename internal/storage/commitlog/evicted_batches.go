@@ -24,6 +24,7 @@ const (
 // evictedBatches holds up to keptBatches headers per producer ID, oldest first.
 type evictedBatches map[int64][]batch.Header
 
+// add records a batch. Its signature is that of a visitor for eachHeader.
 func (e evictedBatches) add(h *batch.Header, _ int64) {
 	switch {
 	case h.ProducerID == ResetProducerID:
@@ -54,6 +55,7 @@ func decodeEvictedBatches(b []byte) evictedBatches {
 	if n < 0 || binary.BigEndian.Uint32(b[n:]) != crc32.Checksum(b[:n], castagnoli) {
 		return e
 	}
+
 	for header := range slices.Chunk(b[:n], batch.HeaderSize) {
 		if h, err := batch.ParseHeader(header); err == nil {
 			e.add(&h, 0)
@@ -62,6 +64,7 @@ func decodeEvictedBatches(b []byte) evictedBatches {
 	return e
 }
 
+// readEvictedBatches returns the contents of the file, or no batches if it is missing or damaged.
 func (l *Log) readEvictedBatches() (evictedBatches, error) {
 	b, err := vfs.ReadFile(l.env.FS, l.join(evictedBatchesName), maxSnapshotFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, vfs.ErrTooLarge) {
@@ -73,13 +76,16 @@ func (l *Log) readEvictedBatches() (evictedBatches, error) {
 // keepEvictedBatches adds the batches of s, which is about to be evicted, to the file. next is the following segment. The caller
 // holds layoutMu, and must sync the directory.
 func (l *Log) keepEvictedBatches(s, next *segment) error {
+	// The next segment was created when s stopped receiving batches, and createdMs is no earlier than that.
 	if ix := next.ix.Load(); ix != nil && l.env.Now()-ix.createdMs > retryWindowMs {
 		return nil
 	}
+
 	e, err := l.readEvictedBatches()
 	if err != nil {
 		return err
 	}
+
 	f, err := l.openLog(s)
 	if err == nil {
 		_, err = l.eachHeader(s, f.f, 0, s.size.Load(), e.add)
@@ -88,11 +94,14 @@ func (l *Log) keepEvictedBatches(s, next *segment) error {
 	if err != nil && !errors.Is(err, ErrCorrupt) { // eviction is what removes a corrupt segment
 		return l.storage("read segment in", err)
 	}
+
+	// Expired producers are dropped, which keeps the file from growing forever.
 	l.mu.Lock()
 	if l.producers != nil {
 		maps.DeleteFunc(e, func(id int64, _ []batch.Header) bool { return l.producers.byID[id] == nil })
 	}
 	l.mu.Unlock()
+
 	if len(e) == 0 {
 		return l.fail("remove the evicted batches in", l.removeIfExists(l.join(evictedBatchesName)))
 	}

@@ -24,7 +24,7 @@ type FDCache struct {
 	// mu guards open, hand and handle.slot. All logs share it, so files are opened and closed outside it.
 	mu   sync.Mutex
 	open []*handle
-	hand int
+	hand int // the clock hand, an index in open
 }
 
 // NewFDCache returns a cache that holds up to size descriptors (at least 8). It exceeds that size only while all of its files are
@@ -45,6 +45,8 @@ func (l *Log) AwaitDescriptors() {
 	if int(c.files.Load()) <= c.max {
 		return
 	}
+
+	// Only one client polls at a time. The others queue on the channel.
 	c.turn <- struct{}{}
 	for !c.trim() {
 		time.Sleep(overflowPoll)
@@ -132,11 +134,13 @@ func (c *FDCache) add(f vfs.File) *handle {
 	return c.insert(f)
 }
 
+// insert adds an open file that is already counted in files, and returns it with one reference for the caller.
 func (c *FDCache) insert(f vfs.File) *handle {
 	h := &handle{f: f, cache: c}
 	// The caller's reference is counted before the handle enters the cache, where another goroutine could evict and close it.
 	h.refs.Store(2)
 	h.used.Store(true)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	h.slot = len(c.open)
@@ -160,6 +164,7 @@ func (c *FDCache) trim() bool {
 func (c *FDCache) evict() *handle {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	// The first revolution may only clear the used flags. A single reference is the cache's own.
 	for range 2 * len(c.open) {
 		c.hand = (c.hand + 1) % len(c.open)
 		if h := c.open[c.hand]; !h.used.Swap(false) && h.refs.Load() == 1 {
@@ -170,6 +175,7 @@ func (c *FDCache) evict() *handle {
 	return nil
 }
 
+// dropLocked takes h out of open, and moves the last handle into its slot. The caller must release the cache's reference.
 func (c *FDCache) dropLocked(h *handle) {
 	last := len(c.open) - 1
 	c.open[h.slot] = c.open[last]
@@ -204,10 +210,12 @@ func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*ha
 	case h != nil && h.acquire():
 		return h, nil
 	}
+
 	h, err := l.env.FDs.openFile(l.env.FS, l.path(offset, suffix), os.O_RDWR|flag)
 	if err != nil {
 		return nil, err
 	}
+
 	// If two callers open the file concurrently, one descriptor is cached and the other is closed after use.
 	for {
 		old := c.p.Load()

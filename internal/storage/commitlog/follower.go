@@ -21,6 +21,8 @@ func (l *Log) AppendAsFollower(b []byte) (int, error) {
 	return l.appendFetchedLocked(b, 0, Unknown)
 }
 
+// appendFetchedLocked checks, stages and commits batches that already have their offsets, and returns their size. See
+// checkFetchedLocked for gapsFrom and purgedTo.
 func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, error) {
 	if err := l.commitLocked(); err != nil {
 		return 0, err
@@ -31,10 +33,12 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, erro
 	if err := l.loadProducersLocked(); err != nil {
 		return 0, err
 	}
+
 	start := l.start.Load()
 	if err := l.alignToFirstBatchLocked(b); err != nil {
 		return 0, err
 	}
+
 	// Staging changes the producer state, epochs and indexes and cannot be undone, so all batches are checked before the first
 	// is staged.
 	n, purged, err := l.checkFetchedLocked(b, gapsFrom, purgedTo)
@@ -47,6 +51,7 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, erro
 			return 0, err
 		}
 	}
+
 	if err := l.stageFetchedLocked(b[:n]); err != nil {
 		l.staged.reset()
 		return 0, err
@@ -54,6 +59,7 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, erro
 	if err := l.commitLocked(); err != nil {
 		return 0, err
 	}
+
 	// Aligning has lowered the log start offset. It is raised only now, because it must not exceed the log end offset.
 	if start > l.start.Load() {
 		return n, l.moveStartLocked(start)
@@ -71,6 +77,8 @@ func (l *Log) stageFetchedLocked(b []byte) error {
 		}
 		raw := b[:h.Size()]
 		b = b[h.Size():]
+
+		// The batch is not checked for this origin. The call only decodes a marker.
 		marker, err := l.checkProducerLocked(&h, raw, &AppendCheck{Origin: Replication})
 		if err != nil {
 			return err
@@ -90,6 +98,7 @@ func (l *Log) alignToFirstBatchLocked(b []byte) error {
 	if err != nil || h.BaseOffset >= l.next || h.LastOffset() < l.next {
 		return nil // checkFetchedLocked reports any error
 	}
+
 	for _, s := range l.segmentList() {
 		if s.size.Load() > 0 {
 			return nil
@@ -113,8 +122,9 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (size int, 
 			return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, next, err)
 		}
 		if h.Size() > len(b)-at {
-			break
+			break // a fetch response may end in a partial batch
 		}
+
 		raw := b[at : at+h.Size()]
 		switch {
 		case !batch.CheckCRC(raw):
@@ -129,6 +139,7 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (size int, 
 				return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, h.BaseOffset, err)
 			}
 		}
+
 		if h.BaseOffset > next || h.Count != h.LastOffsetDelta+1 {
 			if next < gapsFrom {
 				return 0, 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
@@ -139,6 +150,7 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (size int, 
 				purged = max(purged, purgedTo)
 			}
 		}
+
 		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
 		at += h.Size()
 	}

@@ -67,6 +67,7 @@ func (f *Future) Copy() error {
 	if err := f.l.Load(); err != nil {
 		return err
 	}
+
 	for {
 		// A round does not hold layoutMu, so a segment can vanish while it is copied. A read error counts only if the list is
 		// unchanged.
@@ -75,7 +76,7 @@ func (f *Future) Copy() error {
 		switch {
 		case err != nil && (f.l.segments.Load() == before || errors.Is(err, ErrTarget)):
 			return err
-		case err == nil && n < futureChunk:
+		case err == nil && n < futureChunk: // the round found little to copy
 			return f.copyLostFiles()
 		}
 	}
@@ -86,6 +87,7 @@ func (f *Future) round(list []*segment) (copied int64, err error) {
 	if err := f.removeStaleCopies(list); err != nil {
 		return 0, err
 	}
+
 	for i, s := range list {
 		n, err := f.copySegment(s, i < len(list)-1)
 		copied += n
@@ -102,7 +104,7 @@ func (f *Future) round(list []*segment) (copied int64, err error) {
 func (f *Future) updateProgress(list []*segment) {
 	var bytes int64
 	end := f.l.LocalStartOffset()
-	going := true
+	going := true // all earlier segments are fully copied
 	for i, s := range list {
 		c := f.copies[s]
 		if c == nil {
@@ -117,6 +119,7 @@ func (f *Future) updateProgress(list []*segment) {
 		}
 		going = going && c.size >= s.size.Load()
 	}
+
 	f.end.Store(end)
 	f.bytes.Store(bytes)
 }
@@ -127,6 +130,7 @@ func (f *Future) removeStaleCopies(list []*segment) error {
 	for _, s := range list {
 		have[s] = true
 	}
+
 	for s := range f.copies {
 		if have[s] {
 			continue
@@ -141,6 +145,7 @@ func (f *Future) removeStaleCopies(list []*segment) error {
 	return nil
 }
 
+// failed marks err, unless it is nil, as an error in the directory of the copy.
 func (f *Future) failed(err error) error {
 	if err == nil {
 		return nil
@@ -155,11 +160,13 @@ func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) 
 		c = &segmentCopy{end: s.base}
 		f.copies[s] = c
 	}
+
 	if c.complete {
 		return 0, nil
 	}
+
 	size := s.size.Load()
-	if c.size < size || c.size == 0 {
+	if c.size < size || c.size == 0 { // an empty segment needs a file too
 		if copied, err = f.copyBytes(s, c, size); err != nil {
 			return copied, err
 		}
@@ -167,10 +174,11 @@ func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) 
 	if !sealed {
 		return copied, nil
 	}
+
 	// The first read of a segment may truncate and rewrite its index files, which must not happen in the middle of the copy.
 	f.l.indexMu.Lock()
 	defer f.l.indexMu.Unlock()
-	for _, suffix := range segmentSuffixes[1:] {
+	for _, suffix := range segmentSuffixes[1:] { // all but the .log file
 		if _, err := f.copyFile(offsetName(s.base, suffix)); err != nil {
 			return copied, err
 		}
@@ -186,11 +194,13 @@ func (f *Future) copyBytes(s *segment, c *segmentCopy, size int64) (copied int64
 		return 0, f.l.storage("open segment in", err)
 	}
 	defer src.release()
+
 	dst, err := f.create(offsetName(s.base, logSuffix), c.size == 0)
 	if err != nil {
 		return 0, err
 	}
 	defer dst.Close()
+
 	if f.buf == nil {
 		f.buf = make([]byte, futureChunk)
 	}
@@ -199,15 +209,18 @@ func (f *Future) copyBytes(s *segment, c *segmentCopy, size int64) (copied int64
 		if err := vfs.ReadFull(src.f, b, c.size); err != nil {
 			return copied, f.l.storage("read segment in", err)
 		}
+
 		if err := c.advance(b); err != nil {
 			return copied, err
 		}
 		if cut := c.next - c.size; cut > 0 && cut < int64(len(b)) {
 			b = b[:cut] // the chunk ends inside a header
 		}
+
 		if _, err := dst.WriteAt(b, c.size); err != nil {
 			return copied, f.failed(err)
 		}
+
 		c.size += int64(len(b))
 		copied += int64(len(b))
 		if err := f.pace(len(b)); err != nil {
@@ -225,6 +238,7 @@ func (c *segmentCopy) advance(b []byte) error {
 		if at < 0 || at+batch.HeaderSize > int64(len(b)) {
 			return nil
 		}
+
 		h, err := batch.ParseHeader(b[at:])
 		if err != nil || h.BaseOffset < c.end || h.BaseOffset > math.MaxInt64-math.MaxInt32-1 {
 			return fmt.Errorf("%w: invalid batch header at position %d", ErrCorrupt, c.next)

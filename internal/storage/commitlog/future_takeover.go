@@ -25,12 +25,14 @@ func (f *Future) TakeOver(dir string, commit func() (taken bool, err error)) err
 	defer l.releaseSync()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+
 	list := l.segmentList()
 	if f.missing(list) > maxTakeOverBytes {
 		return ErrBehind
@@ -38,6 +40,7 @@ func (f *Future) TakeOver(dir string, commit func() (taken bool, err error)) err
 	if err := f.completeLocked(list); err != nil {
 		return err
 	}
+
 	taken, err := commit()
 	if taken {
 		l.switchDirLocked(dir, list)
@@ -63,6 +66,8 @@ func (f *Future) completeLocked(list []*segment) error {
 	if err := l.completeIndexesLocked(); err != nil {
 		return err
 	}
+
+	// Appends are blocked, so the last round is not throttled.
 	pace := f.pace
 	f.pace = func(int) error { return nil }
 	defer func() { f.pace = pace }()
@@ -72,9 +77,12 @@ func (f *Future) completeLocked(list []*segment) error {
 	if err := f.removeObsolete(list); err != nil {
 		return err
 	}
+
 	if err := l.saveManifestLocked(); err != nil {
 		return err
 	}
+
+	// round has copied the indexes of the sealed segments only.
 	names := []string{manifestName, evictedBatchesName, lossAcceptedName}
 	if n := len(list); n > 0 {
 		for _, suffix := range segmentSuffixes[1:] {
@@ -92,6 +100,7 @@ func (f *Future) completeLocked(list []*segment) error {
 			return err
 		}
 	}
+
 	if err := f.copyLostFiles(); err != nil {
 		return err
 	}
@@ -105,14 +114,17 @@ func (f *Future) completeLocked(list []*segment) error {
 // only.
 func (f *Future) writeEpochsLocked() error {
 	l := f.l
+
 	if err := l.loadEpochsLocked(); err != nil {
 		return err
 	}
+
 	b := l.epochsToWriteLocked()
 	if b == nil {
-		_, err := f.copyFile(epochCheckpointName)
+		_, err := f.copyFile(epochCheckpointName) // the file is up to date
 		return err
 	}
+
 	l.epochs.dirty = true // either directory may end up being used
 	return f.failed(vfs.WriteFileAtomic(l.env.FS, f.path(epochCheckpointName), b))
 }
@@ -123,10 +135,12 @@ func (f *Future) removeObsolete(list []*segment) error {
 	if err != nil {
 		return f.failed(err)
 	}
+
 	bases := make(map[int64]bool, len(list))
 	for _, s := range list {
 		bases[s.base] = true
 	}
+
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		ofCurrentSegment := isSegmentSuffix(suffix) && bases[offset]
@@ -146,6 +160,7 @@ func (f *Future) removeObsolete(list []*segment) error {
 func (l *Log) switchDirLocked(dir string, list []*segment) {
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
+
 	l.dir.Store(&dir)
 	moved := make([]*segment, len(list))
 	var tail *segment
@@ -157,12 +172,15 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	}
 	l.segments.Store(&moved)
 	l.publish(l.end.Load(), tail, size)
+
 	// The old values are retired after the new list is stored, because a read that finds a retired segment is retried only if
 	// the list has changed.
 	for _, s := range list {
 		l.retireSegment(s)
 	}
+
 	l.readHints.clear()
+	// The copy is fully synced, so nothing is dirty and the recovery point is the log end.
 	l.flush = flushState{truncations: l.flush.truncations, sinceSnapshot: l.flush.sinceSnapshot}
 	l.recoveryPoint.Store(l.end.Load())
 	// The files of these segments are removed with the old directory.
@@ -171,6 +189,7 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 
 func (f *Future) path(name string) string { return filepath.Join(f.dir, name) }
 
+// create opens a file of the copy for writing, and truncates it if empty is set.
 func (f *Future) create(name string, empty bool) (vfs.File, error) {
 	flag := os.O_CREATE | os.O_RDWR
 	if empty {
@@ -184,21 +203,24 @@ func (f *Future) create(name string, empty bool) (vfs.File, error) {
 func (f *Future) copyFile(name string) (bool, error) {
 	src, err := f.l.env.FS.Open(f.l.join(name), os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, f.failed(f.l.removeIfExists(f.path(name)))
+		return false, f.failed(f.l.removeIfExists(f.path(name))) // an earlier round may have copied it
 	}
 	if err != nil {
 		return false, f.l.storage("open", err)
 	}
 	defer src.Close()
+
 	size, err := src.Size()
 	if err != nil {
 		return false, f.l.storage("read", err)
 	}
+
 	dst, err := f.create(name, true)
 	if err != nil {
 		return false, err
 	}
 	defer dst.Close()
+
 	if f.buf == nil {
 		f.buf = make([]byte, futureChunk)
 	}
@@ -212,5 +234,6 @@ func (f *Future) copyFile(name string) (bool, error) {
 		}
 		at += int64(len(b))
 	}
+
 	return true, f.failed(dst.Datasync())
 }

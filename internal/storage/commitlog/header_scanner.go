@@ -47,10 +47,12 @@ func (p *headerScanner) next() (batch.Header, error) {
 	if p.pos >= p.end {
 		return batch.Header{}, io.EOF
 	}
+
 	b, err := p.peek()
 	if err != nil {
 		return batch.Header{}, err
 	}
+
 	h, err := batch.ParseHeader(b)
 	if err != nil || int64(h.Size()) > p.end-p.pos {
 		return h, errBadHeader
@@ -67,6 +69,7 @@ func (p *headerScanner) peek() ([]byte, error) {
 	if off := p.pos - p.bufAt; p.bufN > 0 && off >= 0 && off+batch.HeaderSize <= int64(p.bufN) {
 		return p.buf[off:p.bufN], nil
 	}
+
 	n := int(min(int64(len(p.buf)), p.end-p.pos))
 	p.bufN = 0
 	got, err := p.r.ReadAt(p.buf[:n], p.pos)
@@ -76,6 +79,7 @@ func (p *headerScanner) peek() ([]byte, error) {
 		}
 		return nil, err
 	}
+
 	p.bufAt, p.bufN = p.pos, got
 	return p.buf[:got], nil
 }

@@ -14,15 +14,18 @@ func (l *Log) indexesOf(s *segment) (*indexes, error) {
 	if ix := s.ix.Load(); ix != nil {
 		return ix, nil
 	}
+
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
 	if ix := s.ix.Load(); ix != nil {
 		return ix, nil
 	}
+
 	// Loading may rewrite the index files, and those of a retired segment may belong to its replacement by now.
 	if s.log.retired() {
 		return nil, l.storage("load index in", fs.ErrNotExist)
 	}
+
 	ix, _, err := l.loadIndexes(s, s.size.Load())
 	if err != nil {
 		return nil, err
@@ -46,6 +49,8 @@ func (l *Log) loadIndexes(s *segment, size int64) (*indexes, int64, error) {
 		return nil, 0, l.storage("open segment in", err)
 	}
 	defer h.release()
+
+	// Only the last entry is compared with its batch here. The others are checked when they are used.
 	if err := l.readOffsetIndex(s, ix, size); err != nil {
 		return nil, 0, err
 	}
@@ -54,14 +59,18 @@ func (l *Log) loadIndexes(s *segment, size int64) (*indexes, int64, error) {
 			return nil, 0, err
 		}
 	}
+
+	// The time index is validated against the end offset, which only the batches after the last entry reveal.
 	next, err := l.scanToEnd(s, h.f, int64(ix.offsets.last.pos), size)
 	if err != nil {
 		return nil, 0, err
 	}
+
 	from, err := l.readTimeIndex(s, h.f, ix, next, size)
 	if err != nil {
 		return nil, 0, err
 	}
+
 	ix.max = ix.times.last
 	if ix.firstMs, err = firstTimestamp(h.f, size); err != nil {
 		return nil, 0, l.storage("read segment in", err)
@@ -76,14 +85,16 @@ func (l *Log) loadIndexes(s *segment, size int64) (*indexes, int64, error) {
 // batches that were appended together.
 func entryMatches(r io.ReaderAt, base int64, e offsetEntry, size int64) bool {
 	if e.pos == 0 {
-		return true
+		return true // the index is empty
 	}
+
 	p := newHeaderScanner(r, int64(e.pos), size)
 	defer p.free()
 	h, err := p.next()
 	return err == nil && h.BaseOffset >= base && h.LastOffset() <= base+int64(e.rel)
 }
 
+// firstTimestamp returns the MaxTimestamp of the first batch, or Unknown if there is no valid one.
 func firstTimestamp(r io.ReaderAt, size int64) (int64, error) {
 	p := newHeaderScanner(r, 0, size)
 	defer p.free()
@@ -121,6 +132,7 @@ func (l *Log) eachHeader(s *segment, r io.ReaderAt, from, size int64, visit func
 		if errors.Is(err, io.EOF) {
 			return next, nil
 		}
+
 		if err == nil {
 			err = checkOrder(s.base, next, &h)
 		}
@@ -130,13 +142,14 @@ func (l *Log) eachHeader(s *segment, r io.ReaderAt, from, size int64, visit func
 		if err != nil {
 			return next, l.storage("read segment in", err)
 		}
+
 		visit(&h, at)
 		next = h.NextOffset()
 	}
 }
 
-// checkOrder returns an error unless batch h can follow a batch that ends before offset next. The fields that it checks
-// are not covered by the CRC.
+// checkOrder returns errBadHeader unless batch h can follow a batch that ends before offset next, in the segment with the given
+// base offset. The CRC covers neither the base offset nor the leader epoch.
 func checkOrder(base, next int64, h *batch.Header) error {
 	if _, ok := relative(base, h.LastOffset()); !ok || h.BaseOffset < next || h.PartitionLeaderEpoch < batch.NoLeaderEpoch {
 		return errBadHeader
@@ -144,6 +157,7 @@ func checkOrder(base, next int64, h *batch.Header) error {
 	return nil
 }
 
+// corrupt returns a CorruptError for the batch at position pos of s. It does not mark the segment; see MarkCorrupt.
 func (l *Log) corrupt(s *segment, pos, offset int64, reason string) error {
 	return &CorruptError{File: l.path(s.base, logSuffix), Position: pos, Offset: offset, Reason: reason, seg: s}
 }
@@ -155,6 +169,7 @@ func (l *Log) resetIndexes(s *segment, ix *indexes) error {
 			return l.storage("remove index in", err)
 		}
 	}
+
 	ix.offsets.file.close(l)
 	ix.times.file.close(l)
 	ix.offsets.onDisk, ix.offsets.last = 0, offsetEntry{}
@@ -180,6 +195,7 @@ func (l *Log) readTimeIndex(s *segment, r io.ReaderAt, ix *indexes, next, size i
 	if err != nil {
 		return 0, err
 	}
+
 	x := &ix.times
 	x.onDisk, x.last = validTimeEntries(b, next-1-s.base)
 	from, ok, err := l.checkTimeIndex(s, r, ix, size)
@@ -200,10 +216,12 @@ func (l *Log) checkTimeIndex(s *segment, r io.ReaderAt, ix *indexes, size int64)
 	if ix.times.onDisk == 0 || last == (timeEntry{}) { // a zero entry is preallocated space
 		return 0, false, nil
 	}
+
 	e, _, err := ix.offsets.find(l, s.base, func(e offsetEntry) bool { return e.rel <= last.rel })
 	if err != nil {
 		return 0, false, l.storage("read index in", err)
 	}
+
 	p := newHeaderScanner(r, int64(e.pos), size)
 	defer p.free()
 	for {
@@ -221,6 +239,7 @@ func (l *Log) checkTimeIndex(s *segment, r io.ReaderAt, ix *indexes, size int64)
 // GiB segment fit within this limit.
 const maxIndexFile = 64 << 20
 
+// readIndexFile returns the contents of an index file, up to maxIndexFile bytes, or nil if it does not exist.
 func (l *Log) readIndexFile(c *cachedFile, base int64, suffix string) ([]byte, error) {
 	h, err := c.acquire(l, base, suffix, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -230,6 +249,7 @@ func (l *Log) readIndexFile(c *cachedFile, base int64, suffix string) ([]byte, e
 		return nil, l.storage("open index in", err)
 	}
 	defer h.release()
+
 	size, err := h.f.Size()
 	if err != nil {
 		return nil, l.storage("read index in", err)

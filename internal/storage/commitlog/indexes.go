@@ -25,14 +25,19 @@ type indexes struct {
 }
 
 func newIndexes(nowMs int64) *indexes {
-	return &indexes{times: timeIndex{last: timeEntry{timestamp: -1}}, max: timeEntry{timestamp: -1},
-		firstMs: Unknown, createdMs: nowMs}
+	return &indexes{
+		times:     timeIndex{last: timeEntry{timestamp: -1}},
+		max:       timeEntry{timestamp: -1},
+		firstMs:   Unknown,
+		createdMs: nowMs,
+	}
 }
 
 // addBatch indexes batch h at position pos. It adds an entry for the first batch after every intervalBytes.
 func (ix *indexes) addBatch(base int64, h *batch.Header, pos, intervalBytes int64) {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
+
 	rel, _ := relative(base, h.LastOffset())
 	if h.MaxTimestamp > ix.max.timestamp {
 		ix.max = timeEntry{timestamp: h.MaxTimestamp, rel: rel}
@@ -40,7 +45,9 @@ func (ix *indexes) addBatch(base int64, h *batch.Header, pos, intervalBytes int6
 	if pos == 0 {
 		ix.firstMs = h.MaxTimestamp
 	}
+
 	if ix.bytesSince > intervalBytes {
+		// Loading rescans batches that are already indexed, and must not add their entries again.
 		if uint32(pos) > ix.offsets.last.pos && rel > ix.offsets.last.rel {
 			ix.offsets.append(offsetEntry{rel: rel, pos: uint32(pos)})
 		}
@@ -50,13 +57,14 @@ func (ix *indexes) addBatch(base int64, h *batch.Header, pos, intervalBytes int6
 	ix.bytesSince += int64(h.Size())
 }
 
-// fullLocked reports whether either index has reached segment.index.bytes. One time entry is
-// reserved for the end of the segment. The caller holds Log.mu.
+// fullLocked reports whether either index has reached segment.index.bytes. One time entry is reserved for the end of the
+// segment. Each call counts as one more batch in spareEntries. The caller holds Log.mu.
 func (ix *indexes) fullLocked(maxBytes int64) bool {
 	if ix.spareEntries > 0 && ix.spareLimitBytes == maxBytes {
 		ix.spareEntries--
 		return false
 	}
+
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	spare := min(maxBytes/offsetEntrySize-int64(ix.offsets.len()), maxBytes/timeEntrySize-1-int64(ix.times.len()))
@@ -76,9 +84,11 @@ func (ix *indexes) shouldFlush() bool {
 func (l *Log) writeIndexes(s *segment, ix *indexes, seal bool) error {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
+
 	if seal {
 		ix.times.maybeAppend(ix.max)
 	}
+
 	if n := len(ix.offsets.pending); n > 0 || (seal && ix.offsets.onDisk == 0) {
 		b := make([]byte, 0, n*offsetEntrySize)
 		for _, e := range ix.offsets.pending {
@@ -90,6 +100,7 @@ func (l *Log) writeIndexes(s *segment, ix *indexes, seal bool) error {
 		ix.offsets.onDisk += n
 		ix.offsets.pending = ix.offsets.pending[:0]
 	}
+
 	if n := len(ix.times.pending); n > 0 || (seal && ix.times.onDisk == 0) {
 		b := make([]byte, 0, n*timeEntrySize)
 		for _, e := range ix.times.pending {
@@ -104,12 +115,14 @@ func (l *Log) writeIndexes(s *segment, ix *indexes, seal bool) error {
 	return nil
 }
 
+// appendIndex writes b at position off of an index file. It creates the file even if b is empty.
 func (l *Log) appendIndex(c *cachedFile, base int64, suffix string, b []byte, off int64) error {
 	h, err := c.acquire(l, base, suffix, os.O_CREATE)
 	if err != nil {
 		return l.storage("open index in", err)
 	}
 	defer h.release()
+
 	if len(b) == 0 {
 		return nil
 	}

@@ -22,17 +22,20 @@ func newIntactScanner(r io.ReaderAt, base, pos, end int64) *intactScanner {
 
 // next returns the next intact batch and its position, or io.EOF.
 func (sc *intactScanner) next() (batch.Header, int64, error) {
-	const magicAt, crcFrom = 16, 21
+	const magicAt, crcFrom = 16, 21 // positions in a batch
 	p := sc.headers
+
+	// A damaged length cannot lead to the next batch, so every position is tried.
 	for pos := p.pos; ; pos++ {
 		p.pos = pos
 		b, err := p.peek()
 		if errors.Is(err, errBadHeader) {
-			err = io.EOF
+			err = io.EOF // less than a header is left
 		}
 		if err != nil {
 			return batch.Header{}, pos, err
 		}
+
 		if int8(b[magicAt]) != batch.Magic {
 			continue
 		}
@@ -40,6 +43,7 @@ func (sc *intactScanner) next() (batch.Header, int64, error) {
 		if err != nil || checkOrder(sc.base, sc.base, &h) != nil {
 			continue
 		}
+
 		sum := crc32.New(castagnoli)
 		if _, err := io.CopyBuffer(sum, io.NewSectionReader(p.r, pos+crcFrom, p.pos-pos-crcFrom), sc.buf); err != nil {
 			return h, pos, err
@@ -59,11 +63,13 @@ func (l *Log) mayHoldCommitted(list []*segment, at int64) (bool, error) {
 		if err != nil {
 			return false, l.storage("open segment in", err)
 		}
+
 		b, found := fullyWritten(h.f, at, s.size.Load())
 		for sc := newIntactScanner(h.f, s.base, at, s.size.Load()); err == nil && (!found || l.isJournaled(b.BaseOffset)); found = true {
 			b, _, err = sc.next()
 		}
 		h.release()
+
 		if !errors.Is(err, io.EOF) {
 			return err == nil, l.storage("read segment in", err)
 		}
@@ -81,6 +87,6 @@ func fullyWritten(r io.ReaderAt, pos, size int64) (batch.Header, bool) {
 		return h, false
 	}
 	var last [4]byte
-	n, _ := r.ReadAt(last[:], p.pos-int64(len(last)))
+	n, _ := r.ReadAt(last[:], p.pos-int64(len(last))) // a failed read shows in n
 	return h, n == len(last) && last != [4]byte{}
 }

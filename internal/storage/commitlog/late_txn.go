@@ -15,6 +15,7 @@ func (l *Log) LateTransaction(sinceMs int64) (t LateTxn, found bool) {
 	if l.loadedState == nil || l.producers == nil {
 		return t, false
 	}
+
 	for _, open := range l.producers.open {
 		if p := l.producers.byID[open.producerID]; p != nil && p.lastTimestamp < sinceMs {
 			return LateTxn{open.producerID, open.firstOffset, p.lastTimestamp}, true

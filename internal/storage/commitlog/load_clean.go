@@ -16,25 +16,29 @@ func (l *Log) loadCleanLocked() error {
 	if len(list) == 0 {
 		return l.loadEmptyLocked()
 	}
+
 	last := list[len(list)-1]
 	ix, end, err := l.loadIndexes(last, last.size.Load())
 	point := l.flushedLocked()
 	lacksFlushed := err == nil && point > end
+	// Recovery reports where flushed data is missing or damaged, or salvages the log.
 	if lacksFlushed || (errors.Is(err, ErrCorrupt) && point != Unknown) {
 		return l.recoverLocked()
 	}
 	if err != nil {
 		return err
 	}
+
 	if l.env.VerifyFiles && !l.opts.adopt && l.opts.recoveryPoint != Unknown && end > l.opts.recoveryPoint {
 		return l.recoverLocked()
 	}
 	if err := l.checkLastBatch(last, ix); err != nil {
 		return err
 	}
+
 	last.ix.Store(ix)
 	if start := l.savedStartLocked(); start > end {
-		return l.resetLocked(start)
+		return l.resetLocked(start) // all records are below the log start offset
 	}
 	l.publishLoadedLocked(end, end)
 	return nil
@@ -47,12 +51,14 @@ func (l *Log) checkLastBatch(s *segment, ix *indexes) error {
 		return l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	size := s.size.Load()
 	at, base := int64(-1), s.base // the position and offset of the last batch
 	_, err = l.eachHeader(s, h.f, int64(ix.offsets.last.pos), size, func(b *batch.Header, pos int64) { at, base = pos, b.BaseOffset })
 	if err != nil || at < 0 {
 		return err
 	}
+
 	raw := make([]byte, size-at)
 	if err := vfs.ReadFull(h.f, raw, at); err != nil {
 		return l.storage("read segment in", err)
@@ -81,11 +87,13 @@ func (l *Log) publishLoadedFromLocked(start, end, recoveryPoint int64) {
 		tail = list[len(list)-1]
 		size = tail.size.Load()
 	}
+
 	l.start.Store(start)
 	l.epochs.truncateStart(start)
 	if l.env.VerifyFiles {
 		l.epochs.unchecked = end
 	}
+
 	l.next = end
 	l.recoveryPoint.Store(min(recoveryPoint, end))
 	l.publish(end, tail, size)
@@ -107,6 +115,7 @@ func (l *Log) loadEmptyLocked() error {
 			start = point // offsets must never be reused
 		}
 	}
+
 	return l.resetLocked(start)
 }
 
@@ -119,17 +128,21 @@ func (l *Log) resetLocked(start int64) error {
 	if err := l.dropSnapshotsLocked(func(int64) bool { return true }); err != nil {
 		return err
 	}
+
+	// A checkpoint file may exist, so the next Sync must overwrite it even if there are no epochs.
 	l.epochs = epochCache{loaded: true, dirty: true, onDisk: true}
 	l.producers = newProducers(l.env.maxProducers())
 	l.updateTxnStateLocked()
 	if l.loaded.Load() {
 		l.opts.logStart = start
 	}
+
 	logStart := start
 	if l.tier != nil {
 		logStart = min(start, l.savedStartLocked()) // the loss of local segments does not delete remote records
 	}
 	l.publishLoadedFromLocked(logStart, start, start)
+
 	if start == 0 {
 		return nil
 	}

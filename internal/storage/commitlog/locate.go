@@ -24,15 +24,17 @@ const readHintCount = 8
 type readHintCache struct {
 	mu   sync.Mutex
 	ring *[readHintCount]readHint
-	at   int
+	at   int // index of the hint to replace next
 }
 
+// find returns the position in s at which a read from offset starts, if an earlier read ended there.
 func (x *readHintCache) find(s *segment, offset int64) (int64, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.ring == nil {
 		return 0, false
 	}
+
 	for i := range x.ring {
 		if h := &x.ring[i]; h.offset == offset && h.seg == s {
 			return h.pos, true
@@ -49,10 +51,11 @@ func (x *readHintCache) put(s *segment, from, offset, pos int64) {
 	if x.ring == nil {
 		x.ring = new([readHintCount]readHint)
 	}
+
 	i := x.at
 	for k := range x.ring {
 		switch h := &x.ring[k]; {
-		case h.seg != s:
+		case h.seg != s: // a hint for another segment never matches
 		case h.offset == offset:
 			h.pos = pos
 			return
@@ -60,6 +63,7 @@ func (x *readHintCache) put(s *segment, from, offset, pos int64) {
 			i = k
 		}
 	}
+
 	if i == x.at {
 		x.at = (x.at + 1) % readHintCount
 	}
@@ -77,10 +81,12 @@ func (l *Log) indexedPosition(s *segment, offset int64) (int64, error) {
 	if offset <= s.base {
 		return 0, nil
 	}
+
 	ix, err := l.indexesOf(s)
 	if err != nil {
 		return 0, err
 	}
+
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	e, _, err := ix.offsets.find(l, s.base, func(e offsetEntry) bool { return s.base+int64(e.rel) <= offset })
@@ -90,6 +96,7 @@ func (l *Log) indexedPosition(s *segment, offset int64) (int64, error) {
 // locate returns the first batch in the first size bytes of s that ends at or after offset; ok is false if there is
 // none. It rebuilds an invalid index, so the caller must not hold mu.
 func (l *Log) locate(s *segment, r io.ReaderAt, offset, size int64) (h batch.Header, pos int64, ok bool, err error) {
+	// The index of a segment that is known to be corrupt is left alone, because a rebuild needs intact batch headers.
 	found, err := l.search(s, r, offset, size)
 	if err == nil && found.badIndex && s.corrupt.Load() == nil {
 		err = l.storage("rebuild index in", l.reindex(s))
@@ -114,19 +121,23 @@ func (l *Log) search(s *segment, r io.ReaderAt, offset, size int64) (found searc
 			return found, nil
 		}
 	}
+
 	at, err := l.indexedPosition(s, offset)
 	if errors.Is(err, ErrCorrupt) {
 		at = 0 // the segment cannot be indexed, but the batches before the corrupt one can be read
 	} else if err != nil {
 		return searchResult{}, err
 	}
+
 	found, err = scanTo(r, at, size, offset)
+	// An entry that leads past offset or to an invalid header may be wrong itself. A scan from the start decides.
 	overshot := found.ok && found.pos == at && found.header.BaseOffset > offset
 	unexplained := errors.Is(err, errBadHeader) && s.corrupt.Load() == nil
 	if at > 0 && (overshot || unexplained) {
 		found, err = scanTo(r, 0, size, offset)
 		found.badIndex = true
 	}
+
 	if errors.Is(err, errBadHeader) {
 		return searchResult{}, l.corrupt(s, found.pos, offset, "invalid batch header")
 	}
@@ -142,11 +153,13 @@ func (l *Log) reindex(s *segment) error {
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
 	if s.log.retired() {
 		return fs.ErrNotExist
 	}
+
 	if old := s.ix.Load(); old != nil {
 		old.offsets.file.close(l)
 		old.times.file.close(l)
@@ -154,6 +167,7 @@ func (l *Log) reindex(s *segment) error {
 	if err := l.resetIndexes(s, newIndexes(0)); err != nil {
 		return err
 	}
+
 	ix, _, err := l.loadIndexes(s, s.size.Load())
 	if err != nil {
 		return err
@@ -183,6 +197,7 @@ func (l *Log) scanStart(s *segment, offset int64) (int64, error) {
 	if offset <= s.base {
 		return 0, nil
 	}
+
 	h, err := l.openLog(s)
 	if err != nil {
 		return 0, l.storage("open segment in", err)

@@ -34,7 +34,7 @@ type Options struct {
 	Journaled func(offset int64) bool
 }
 
-// Log is the log of a partition.
+// Log is the log of a partition. It is safe for concurrent use.
 type Log struct {
 	dir  atomic.Pointer[string] // changes when the log moves to another data directory
 	env  *Env
@@ -45,16 +45,16 @@ type Log struct {
 	unused             atomic.Bool              // the log is unloaded and has no segments
 	listing            atomic.Pointer[Overview] // cached directory listing of an unloaded log
 	loaded             atomic.Bool              // the fields below are valid
-	start              atomic.Int64
-	end                atomic.Int64 // log end offset visible to readers
+	start              atomic.Int64             // log start offset
+	end                atomic.Int64             // log end offset visible to readers
 	recoveryPoint      atomic.Int64
 	journaled          atomic.Int64 // see DurableEnd; changed under mu
 	fence              atomic.Int32 // lowest leader epoch that may append
 	segments           atomic.Pointer[[]*segment]
-	truncations        atomic.Int32 // number of truncations
-	truncatedTo        atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
-	readHints          readHintCache
-	txnState           atomic.Int32
+	truncations        atomic.Int32                 // number of truncations
+	truncatedTo        atomic.Int64                 // lowest truncation offset since the last compaction, or noTruncation
+	readHints          readHintCache                // see readHintCache
+	txnState           atomic.Int32                 // txnsUnknown, txnsNone or txnsSome
 	anyCorrupt         atomic.Bool                  // corruption has been found
 	unreported         atomic.Pointer[CorruptError] // see RecheckCorrupt
 	reportedUnopenable atomic.Bool                  // MarkCorrupt has reported that the log cannot be loaded
@@ -69,8 +69,8 @@ type Log struct {
 	// pub lets readers see the end offset and the size of the active segment change atomically.
 	pub       sync.Mutex
 	tailSeg   *segment // nil until the first segment is created
-	tailSize  int64
-	published int64
+	tailSize  int64    // size of tailSeg at the end offset
+	published int64    // log end offset
 
 	// retentionMu serializes EnforceRetention, so that segments are renamed in order. It is acquired before layoutMu.
 	retentionMu sync.Mutex
@@ -89,9 +89,9 @@ type Log struct {
 	mu     sync.Mutex
 	failed error // set once, by the first failed write
 	closed bool
-	hint   tierHint
-	pins   *Pin // linked list
-	charge *producerCharge
+	hint   tierHint        // see tierHint
+	pins   *Pin            // linked list
+	charge *producerCharge // nil until the first call to chargeProducersLocked
 	// syncing is non-nil while a sync is in progress and is closed when it completes. If layoutMu is needed, acquire it
 	// before waiting on syncing.
 	syncing      chan struct{}
@@ -127,7 +127,7 @@ type loadedState struct {
 type openState struct {
 	recoveryPoint, logStart    int64
 	watermark                  int64
-	clean, salvage, dirPending bool
+	clean, salvage, dirPending bool // dirPending is CreateOnFirstUse, until the directory has been created
 	adopt                      bool
 	journaled                  func(offset int64) bool
 }
@@ -178,7 +178,8 @@ func (l *Log) Err() error {
 func (l *Log) Fail(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_ = l.failLocked("use", err)
+	_ = l.failLocked("use", err) // returns the first failure, which later operations report
+
 	// Checkpoints takes no lock and switches to opts as soon as loaded is false, so opts must be current by then.
 	if l.loaded.Load() {
 		l.opts.recoveryPoint, l.opts.logStart = l.Checkpoints()

@@ -22,6 +22,7 @@ func (p *LossPlan) Apply() error {
 	if err := vfs.WriteFileAtomic(l.env.FS, l.join(lossAcceptedName), nil); err != nil {
 		return err
 	}
+
 	// A snapshot inside a gap may have transactions that nothing would ever end.
 	err := l.dropSnapshotsLocked(func(offset int64) bool {
 		return offset > p.End || slices.ContainsFunc(p.Lost, func(r OffsetRange) bool { return r.From < offset && offset < r.To })
@@ -29,21 +30,27 @@ func (p *LossPlan) Apply() error {
 	if err != nil {
 		return err
 	}
+
 	// A new active segment lets the manifest list all others, so that the next start need not recover them.
 	parts := p.parts
 	if n := len(parts); n == 0 || parts[n-1].base != p.End {
 		parts = append(parts, &lossPart{base: p.End, changed: true})
 	}
+
 	m := &manifest{start: p.Start, tail: p.End}
+	// The manifest is written last, because it may list only synced segments.
 	for i, part := range parts {
 		size, err := p.write(part)
 		if err != nil {
 			return l.storage("repair a segment in", err)
 		}
 		if i+1 < len(parts) {
-			m.sealed = append(m.sealed, sealedSegment{base: part.base, end: parts[i+1].base, size: size, firstCRC: Unknown, txnSum: part.txnSum})
+			m.sealed = append(m.sealed, sealedSegment{
+				base: part.base, end: parts[i+1].base, size: size, firstCRC: Unknown, txnSum: part.txnSum,
+			})
 		}
 	}
+
 	return vfs.WriteFileAtomic(l.env.FS, l.join(manifestName), m.encode())
 }
 
@@ -54,6 +61,7 @@ func (p *LossPlan) write(part *lossPart) (size int64, err error) {
 	if !part.changed {
 		return part.oldSize, l.syncFile(path)
 	}
+
 	old := newSegment(part.base, part.oldSize)
 	if part.oldSize > 0 {
 		err = l.copyTail(old, 0, l.path(part.base, fmt.Sprintf(".accepted-%d%s", l.env.Now(), lostSuffix)))
@@ -62,6 +70,8 @@ func (p *LossPlan) write(part *lossPart) (size int64, err error) {
 		size, err = p.writePieces(part, old, path+cleanedSuffix)
 	}
 	l.closeSegment(old)
+
+	// The old indexes have the positions of the old file. They are rebuilt when they are first needed.
 	for _, suffix := range [...]string{indexSuffix, timeSuffix} {
 		if err == nil {
 			err = l.removeIfExists(l.path(part.base, suffix))
@@ -79,12 +89,14 @@ func (p *LossPlan) write(part *lossPart) (size int64, err error) {
 	return size, err
 }
 
+// writePieces writes the pieces of a part to a new file at path, syncs it and returns its size. old is the existing segment.
 func (p *LossPlan) writePieces(part *lossPart, old *segment, path string) (size int64, err error) {
 	f, err := p.l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	w := io.NewOffsetWriter(f, 0)
 	for _, piece := range part.pieces {
 		size += int64(len(piece.raw)) + piece.to - piece.from
@@ -94,6 +106,7 @@ func (p *LossPlan) writePieces(part *lossPart, old *segment, path string) (size 
 			}
 			continue
 		}
+
 		src, err := p.l.openLog(old)
 		if err != nil {
 			return 0, err
@@ -104,5 +117,6 @@ func (p *LossPlan) writePieces(part *lossPart, old *segment, path string) (size 
 			return 0, err
 		}
 	}
+
 	return size, f.Sync()
 }

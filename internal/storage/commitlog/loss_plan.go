@@ -40,8 +40,8 @@ func (p *LossPlan) Empty() bool { return len(p.Lost)+len(p.Rewritten)+len(p.Unex
 type lossPart struct {
 	base    int64
 	oldSize int64 // size of the existing file, if any
-	txnSum  int64
-	changed bool
+	txnSum  int64 // see segment.txnSum
+	changed bool  // the file must be written from pieces
 	pieces  []lossPiece
 }
 
@@ -58,20 +58,22 @@ type lossPlanner struct {
 	epochs      epochCache
 	producers   *producers
 	undecided   []int64 // producers whose transactions still need an abort marker
-	flushed     int64
-	epoch       int32 // leader epoch of the last batch
-	timestampMs int64 // largest timestamp of the last batch
+	flushed     int64   // offset up to which the log is known to have been synced
+	epoch       int32   // leader epoch of the last batch
+	timestampMs int64   // largest timestamp of the last batch
 }
 
 // PlanLoss reads the whole log in dir, which must not be open, and returns what has been lost. It changes nothing.
 func PlanLoss(dir string, o Options) (*LossPlan, error) {
 	l := &Log{env: o.Env, loadedState: new(loadedState)}
 	l.dir.Store(&dir)
+
 	p := &lossPlanner{LossPlan: LossPlan{l: l}, epoch: batch.NoLeaderEpoch, timestampMs: batch.NoTimestamp}
 	files, err := p.readState(o)
 	if err != nil {
 		return nil, err
 	}
+
 	for i, f := range files {
 		limit := int64(math.MaxInt64)
 		if i+1 < len(files) {
@@ -85,6 +87,8 @@ func PlanLoss(dir string, o Options) (*LossPlan, error) {
 			return nil, l.storage("read segment in", err)
 		}
 	}
+
+	// Flushed offsets after the last intact batch are lost too, and each remaining abort marker needs an offset.
 	p.fillTo(max(p.flushed, p.Start))
 	p.fillTo(p.End + int64(len(p.undecided)))
 	return &p.LossPlan, nil
@@ -97,6 +101,7 @@ func (p *lossPlanner) readState(o Options) (files []logFile, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, e := range entries {
 		switch base, suffix, _ := parseOffsetName(e.Name()); {
 		case strings.HasSuffix(suffix, swapSuffix):
@@ -111,6 +116,7 @@ func (p *lossPlanner) readState(o Options) (files []logFile, err error) {
 			files = append(files, logFile{base, info.Size()})
 		}
 	}
+
 	if p.manifest, err = l.readManifest(entries); err != nil {
 		return nil, err
 	}
@@ -118,15 +124,18 @@ func (p *lossPlanner) readState(o Options) (files []logFile, err error) {
 	if p.manifest == nil || o.Adopt {
 		p.manifest = new(manifest)
 	}
+
 	p.Start = max(p.manifest.start, o.LogStartOffset, marker)
 	p.End = max(p.Start, p.manifest.first())
 	p.flushed = o.RecoveryPoint
 	if n := len(p.manifest.sealed); n > 0 {
 		p.flushed = max(p.flushed, p.manifest.sealed[n-1].end)
 	} else if len(files) > 0 && (tiered || o.Adopt) {
-		p.End = max(p.End, files[0].base)
+		p.End = max(p.End, files[0].base) // the offsets before the first segment are remote, or were deleted by another program
 	}
+
 	p.epochs.entries, _ = readEpochCheckpoint(l.env.FS, l.join(epochCheckpointName)) // the batches have the epochs too
+
 	// A transaction may have begun before the first segment, for example in records that are now remote.
 	first := p.End
 	for _, f := range files {
@@ -156,6 +165,7 @@ func (p *lossPlanner) addFile(f logFile, limit int64) error {
 	}
 	defer p.l.closeSegment(s)
 	defer file.release()
+
 	part := &lossPart{base: f.base, oldSize: f.size, txnSum: Unknown}
 	p.parts = append(p.parts, part)
 	p.End = f.base
@@ -164,10 +174,11 @@ func (p *lossPlanner) addFile(f logFile, limit int64) error {
 	if i := slices.IndexFunc(p.manifest.sealed, func(e sealedSegment) bool { return e.base == f.base }); i >= 0 {
 		entry = &p.manifest.sealed[i]
 	}
-	keptTo := int64(0)
+
+	keptTo := int64(0) // position after the last batch that was kept
 	keep := func(b *scannedBatch) error {
 		if b.pos > keptTo {
-			part.changed = true
+			part.changed = true // damaged bytes precede the batch
 			p.lose(b.BaseOffset, !isDataBatch(file.f, keptTo, b.pos))
 		}
 		keptTo = b.pos + int64(b.Size())
@@ -178,13 +189,14 @@ func (p *lossPlanner) addFile(f logFile, limit int64) error {
 			return err
 		}
 	}
+
 	part.changed = part.changed || keptTo < f.size
 	switch {
 	case part.changed:
 		p.Rewritten = append(p.Rewritten, offsetName(f.base, logSuffix))
 	case entry != nil && entry.size == f.size:
 		part.txnSum = entry.txnSum
-		p.End = min(entry.end, limit)
+		p.End = min(entry.end, limit) // the segment may end in a gap
 	case entry != nil:
 		p.Unexpected = append(p.Unexpected, offsetName(f.base, logSuffix))
 	}
@@ -226,7 +238,7 @@ func (p *lossPlanner) eachInOrder(sc *intactScanner, limit int64, keep func(*sca
 			return err
 		case !follows(&h, p.End, p.epoch) || h.NextOffset() > limit:
 			continue
-		case held == nil:
+		case held == nil: // nothing to confirm yet
 		case follows(&h, held.NextOffset(), held.PartitionLeaderEpoch):
 			if err := keep(held); err != nil {
 				return err
@@ -234,6 +246,7 @@ func (p *lossPlanner) eachInOrder(sc *intactScanner, limit int64, keep func(*sca
 		case held.BaseOffset == p.End && h.BaseOffset < held.NextOffset():
 			continue // held continues the log without a gap, so the new batch is the wrong one
 		}
+		// If no case applied, held conflicts with the new batch, and is dropped.
 		held = &scannedBatch{h, pos}
 	}
 }
@@ -256,14 +269,18 @@ func (p *lossPlanner) addBatch(s *segment, r io.ReaderAt, b *scannedBatch) error
 		p.lose(b.NextOffset(), b.IsControl())
 		return nil
 	}
+
 	part := p.parts[len(p.parts)-1]
+	// Consecutive batches of the existing file share one piece.
 	if n := len(part.pieces); n == 0 || part.pieces[n-1].raw != nil || part.pieces[n-1].to != b.pos {
 		part.pieces = append(part.pieces, lossPiece{from: b.pos})
 	}
 	part.pieces[len(part.pieces)-1].to = b.pos + int64(b.Size())
+
 	p.End = b.NextOffset()
 	p.epoch = max(p.epoch, b.PartitionLeaderEpoch)
 	p.timestampMs = b.MaxTimestamp
+
 	if !b.HasProducerID() {
 		return nil
 	}
@@ -276,7 +293,7 @@ func (p *lossPlanner) fillTo(end int64) {
 		if n := len(p.parts); n == 0 || p.parts[n-1].base != p.End {
 			p.parts = append(p.parts, &lossPart{base: p.End, txnSum: Unknown})
 		}
-		p.lose(min(end, p.End+math.MaxInt32), true)
+		p.lose(min(end, p.End+math.MaxInt32), true) // an index cannot address more offsets in one segment
 	}
 }
 
@@ -285,11 +302,13 @@ func (p *lossPlanner) lose(end int64, mayHaveMarkers bool) {
 	if end <= p.End {
 		return
 	}
+
 	if n := len(p.Lost); n > 0 && p.Lost[n-1].To == p.End {
 		p.Lost[n-1].To = end
 	} else {
 		p.Lost = append(p.Lost, OffsetRange{p.End, end})
 	}
+
 	if mayHaveMarkers {
 		p.findUndecided(end)
 	}
@@ -298,9 +317,10 @@ func (p *lossPlanner) lose(end int64, mayHaveMarkers bool) {
 		p.undecided = p.undecided[1:]
 		marker := batch.EndTxnMarker{CoordinatorEpoch: max(producer.coordinatorEpoch, 0)}
 		h := p.addNew(batch.BuildMarker(producer.id, producer.epoch, marker, p.timestampMs), p.End)
-		t, _ := p.producers.complete(&h, marker, p.timestampMs)
+		t, _ := p.producers.complete(&h, marker, p.timestampMs) // the transaction is known to be open
 		p.Aborted = append(p.Aborted, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
 	}
+
 	if p.End < end {
 		p.addNew(batch.AppendEmpty(nil, batch.Header{
 			MaxTimestamp: p.timestampMs, ProducerID: batch.NoProducerID, ProducerEpoch: batch.NoProducerEpoch, BaseSequence: batch.NoSequence,
@@ -317,6 +337,7 @@ func (p *lossPlanner) findUndecided(end int64) {
 			later = ps
 		}
 	}
+
 	p.undecided = nil
 	for _, t := range p.producers.open {
 		if !slices.ContainsFunc(later.open, func(o openTxn) bool { return o.producerID == t.producerID && o.firstOffset <= t.firstOffset }) {
@@ -331,10 +352,12 @@ func (p *lossPlanner) addNew(raw []byte, offset int64) batch.Header {
 	p.epoch = max(p.epoch, epoch)
 	batch.SetBaseOffset(raw, offset)
 	batch.SetLeaderEpoch(raw, p.epoch)
+
 	part := p.parts[len(p.parts)-1]
 	part.pieces = append(part.pieces, lossPiece{raw: raw})
 	part.changed = true
 	p.End = offset + 1
+
 	h, err := batch.ParseHeader(raw)
 	if err != nil {
 		panic("BUG: " + err.Error())

@@ -23,20 +23,24 @@ func (l *Log) SaveTail(offset int64, admit func(bytes int) bool) error {
 	if err := l.Load(); err != nil {
 		return err
 	}
+
 	offset = max(offset, l.start.Load())
 	list := l.segmentList()
 	list = slices.DeleteFunc(slices.Clone(list[max(segmentFor(list, offset), 0):]), (*segment).missing)
 	if len(list) == 0 {
 		return nil
 	}
+
 	at, _ := l.scanStart(list[0], offset) // a corrupt segment is copied from its start
-	bytes := -at
+	bytes := -at                          // the first segment is copied only from at on
 	for _, s := range list {
 		bytes += s.size.Load()
 	}
 	if !admit(int(bytes)) {
 		return ErrNoSpaceToCopy
 	}
+
+	// Some files may exist even if a later copy fails.
 	defer l.anyCopies.Store(true)
 	for _, s := range list {
 		if at < s.size.Load() {
@@ -65,6 +69,7 @@ func (l *Log) LostFiles() (paths []string) {
 	if !l.anyCopies.Load() {
 		return nil
 	}
+
 	entries, _ := l.readDir() // other operations report a failed disk
 	for _, e := range entries {
 		if IsLostFile(e.Name()) {

@@ -28,8 +28,8 @@ type manifestState struct {
 	// checkpointed recovery point stays below the marker, so that recovery would find it even without the index.
 	unlistedAbort atomic.Int64
 
-	snapshotMu sync.Mutex // no lock is acquired while it is held
-	snapshots  map[int64]uint32
+	snapshotMu sync.Mutex       // no lock is acquired while it is held
+	snapshots  map[int64]uint32 // checksums of the producer snapshots, by offset; guarded by snapshotMu
 }
 
 // Flush calls Sync and then updates the manifest if necessary. It is meant for a background flusher: acknowledgements wait
@@ -44,7 +44,7 @@ func (l *Log) Flush() error {
 	return l.saveManifest(false)
 }
 
-// markManifestOutdatedLocked asks the owner for a Flush.
+// markManifestOutdatedLocked requests a Flush from the owner.
 func (l *Log) markManifestOutdatedLocked() {
 	if !l.env.VerifyFiles {
 		return
@@ -63,6 +63,7 @@ func (l *Log) saveManifest(always bool) error {
 		l.mu.Unlock()
 		return err
 	}
+
 	write := l.prepareManifestLocked(l.describeLocked())
 	l.mu.Unlock()
 	return l.fail("write the manifest in", write())
@@ -72,6 +73,7 @@ func (l *Log) saveManifest(always bool) error {
 // of the segment list, then saves the manifest, and only then touches the file. A crash therefore never looks like damage.
 func (l *Log) saveManifestLocked() error { return l.writeManifestLocked(l.describeLocked()) }
 
+// writeManifestLocked durably writes m, while holding mu. An error fails the log.
 func (l *Log) writeManifestLocked(m *manifest) error {
 	if err := l.prepareManifestLocked(m)(); err != nil {
 		return l.failLocked("write the manifest in", err)
@@ -83,7 +85,9 @@ func (l *Log) writeManifestLocked(m *manifest) error {
 // it before acquiring any other lock.
 func (l *Log) prepareManifestLocked(m *manifest) (write func() error) {
 	state := &l.manifest
+	// A sealed segment that m does not list yet needs another Flush.
 	state.outdated = l.env.VerifyFiles && m.tail < l.activeBase()
+
 	var b []byte
 	// Without a manifest, a compacted log would not know after a restart that nothing has been purged from it.
 	if l.env.VerifyFiles && (state.written != 0 || !m.trivial() || (l.Config().Compact && l.next > 0)) {
@@ -93,6 +97,7 @@ func (l *Log) prepareManifestLocked(m *manifest) (write func() error) {
 	if changed {
 		state.written = hashManifest(b)
 	}
+
 	abort := state.unlistedAbort.Load()
 	// The lock is needed even without a change, because an earlier caller may still be writing this content.
 	state.writeMu.Lock()
@@ -103,7 +108,7 @@ func (l *Log) prepareManifestLocked(m *manifest) (write func() error) {
 				return err
 			}
 		}
-		state.unlistedAbort.CompareAndSwap(abort, 0)
+		state.unlistedAbort.CompareAndSwap(abort, 0) // a later abort remains unlisted
 		return nil
 	}
 }
@@ -121,6 +126,7 @@ func (l *Log) describeLocked() *manifest {
 		return m
 	}
 	m.history = &history{purgedTo: l.purgedTo.Load(), startEpoch: l.startEpochLocked()}
+
 	list := l.segmentList()
 	for i, s := range list {
 		// Damage to a segment without an entry is found again by the next load, as long as the tail does not pass it.
@@ -129,20 +135,25 @@ func (l *Log) describeLocked() *manifest {
 			m.tail, m.tailTxnSum = s.base, s.txnSum.Load()
 			break
 		}
+
 		if s.compacting {
 			continue
 		}
+
 		if s.entry == nil {
 			s.entry = &sealedSegment{base: s.base, end: list[i+1].base, size: s.size.Load(), firstCRC: Unknown}
+			// A file that cannot be opened is listed without its CRC.
 			if h, err := s.log.acquire(l, s.base, logSuffix, 0); err == nil {
 				s.entry.firstCRC = firstCRC(h.f, s.entry.size)
 				h.release()
 			}
 		}
+
 		entry := *s.entry
 		entry.txnSum = s.txnSum.Load()
 		m.sealed = append(m.sealed, entry)
 	}
+
 	l.manifest.snapshotMu.Lock()
 	defer l.manifest.snapshotMu.Unlock()
 	maps.DeleteFunc(l.manifest.snapshots, func(offset int64, _ uint32) bool {
@@ -182,6 +193,7 @@ func (l *Log) recordSnapshot(offset int64, b []byte) {
 	if !l.env.VerifyFiles {
 		return
 	}
+
 	state := &l.manifest
 	state.snapshotMu.Lock()
 	defer state.snapshotMu.Unlock()
@@ -199,10 +211,12 @@ func (l *Log) decodeSnapshot(offset int64, b []byte) (*producers, error) {
 	if known && sum != crc32.ChecksumIEEE(b) {
 		return nil, errBadSnapshot
 	}
+
 	ps, err := decodeProducers(b, l.env.maxProducers())
 	if err != nil || known {
 		return ps, err
 	}
+
 	// Only its name ties an unlisted snapshot to an offset. State from a later one would make new batches look like duplicates.
 	for _, p := range ps.byID {
 		if (p.n > 0 && p.last().lastOffset >= offset) || p.txnFirstOffset >= offset {

@@ -59,17 +59,19 @@ func (m *manifest) first() int64 {
 func (m *manifest) trivial() bool { return m.start == 0 && m.tail == 0 && m.tailTxnSum == 0 }
 
 func (m *manifest) encode() []byte {
-	values := []int64{1, m.start, m.tail, m.tailTxnSum, int64(len(m.sealed))}
+	values := []int64{1, m.start, m.tail, m.tailTxnSum, int64(len(m.sealed))} // version 1 unless there is a history
 	if h := m.history; h != nil {
 		values[0] = manifestVersion
 		values = append(values, h.purgedTo, int64(h.startEpoch))
 	}
+
 	for _, s := range m.sealed {
 		values = append(values, s.base, s.end, s.size, s.firstCRC, s.txnSum)
 	}
 	for _, offset := range slices.Sorted(maps.Keys(m.snapshots)) {
 		values = append(values, offset, int64(m.snapshots[offset]))
 	}
+
 	b := make([]byte, 0, 8*len(values)+crc32.Size)
 	for _, v := range values {
 		b = binary.BigEndian.AppendUint64(b, uint64(v))
@@ -83,10 +85,12 @@ func decodeManifest(b []byte) (*manifest, error) {
 	if n < 8*headerValues || n%8 != 0 || binary.BigEndian.Uint32(b[n:]) != crc32.Checksum(b[:n], castagnoli) {
 		return nil, errBadManifest
 	}
+
 	v := make([]int64, n/8)
 	for i := range v {
 		v[i] = int64(binary.BigEndian.Uint64(b[8*i:]))
 	}
+
 	m := &manifest{start: v[1], tail: v[2], tailTxnSum: v[3], snapshots: map[int64]uint32{}}
 	version, count := v[0], v[4]
 	v = v[headerValues:]
@@ -96,9 +100,11 @@ func decodeManifest(b []byte) (*manifest, error) {
 	} else if version != 1 {
 		return nil, errBadManifest
 	}
+
 	if m.start < 0 || count < 0 || count > int64(len(v)/segmentValues) {
 		return nil, errBadManifest
 	}
+
 	end := int64(0)
 	for range count {
 		s := sealedSegment{base: v[0], end: v[1], size: v[2], firstCRC: v[3], txnSum: v[4]}
@@ -109,6 +115,7 @@ func decodeManifest(b []byte) (*manifest, error) {
 		end = s.end
 		v = v[segmentValues:]
 	}
+
 	if m.tail < end || len(v)%2 != 0 {
 		return nil, errBadManifest
 	}
@@ -123,11 +130,12 @@ func (l *Log) readManifest(entries []fs.DirEntry) (*manifest, error) {
 	if !hasFile(entries, manifestName) {
 		return nil, nil
 	}
+
 	b, err := vfs.ReadFile(l.env.FS, l.join(manifestName), maxManifestFile)
 	if err != nil && !errors.Is(err, vfs.ErrTooLarge) {
 		return nil, l.storage("read the manifest in", err)
 	}
-	m, _ := decodeManifest(b)
+	m, _ := decodeManifest(b) // nil if it is malformed
 	return m, nil
 }
 

@@ -19,15 +19,17 @@ func (l *Log) compareFilesLocked(m *manifest) error {
 	case l.opts.adopt:
 		return l.trustTxnIndexes(l.segmentList())
 	case m == nil:
-		m = new(manifest)
+		m = new(manifest) // a missing manifest stands for one segment at offset 0 without aborts
 	default:
 		l.manifest.written = hashManifest(m.encode())
 		l.manifest.start = m.start
 		l.manifest.snapshots = m.snapshots
 	}
+
 	if n := len(m.sealed); n > 0 {
 		l.manifest.flushed = m.sealed[n-1].end
 	}
+
 	list := slices.Clone(l.segmentList())
 	if len(list) > 0 {
 		var err error
@@ -39,6 +41,7 @@ func (l *Log) compareFilesLocked(m *manifest) error {
 		}
 		l.segments.Store(&list)
 	}
+
 	if l.opts.salvage {
 		return l.salvageDamagedLocked(m)
 	}
@@ -61,18 +64,20 @@ func (l *Log) compareSealedLocked(m *manifest, list []*segment) ([]*segment, err
 		i := segmentFor(list, entry.base)
 		if i < 0 || list[i].base != entry.base {
 			if entry.end <= l.savedStartLocked() {
-				continue
+				continue // its records were deleted, so the file is not needed
 			}
 			i++
 			list = slices.Insert(list, i, l.newHole(entry.base, entry.end))
 		}
+
 		s := list[i]
 		s.entry = entry
 		s.txnSum.Store(entry.txnSum)
 		if s.damage.Load() != nil || l.checkSize(s, entry.end, s.size.Load(), entry.size) != nil {
 			continue
 		}
-		s.unconfirmed.Store(entry)
+		s.unconfirmed.Store(entry) // openLog compares the first CRC on first use
+
 		// A segment inside an intact one was merged into it by compaction, and has since been restored from a backup.
 		for i+1 < len(list) && list[i+1].base < entry.end {
 			base := list[i+1].base
@@ -95,11 +100,13 @@ func (l *Log) compareUnlistedLocked(m *manifest, list []*segment) ([]*segment, e
 		out = append(out, l.newHole(first, list[0].base))
 		l.manifest.flushed = list[0].base
 	}
+
 	for i, s := range list {
 		if n := len(out); n > 0 && out[n-1].entry != nil && max(start, m.tail) < s.base && s.base <= l.flushedLocked() {
 			out = append(out, l.newHole(m.tail, s.base))
 		}
 		out = append(out, s)
+
 		last := i == len(list)-1
 		switch {
 		case s.entry != nil:
@@ -112,8 +119,10 @@ func (l *Log) compareUnlistedLocked(m *manifest, list []*segment) ([]*segment, e
 		case last && s.base == m.tail && (l.opts.clean || m.tailTxnSum == 0):
 			s.txnSum.Store(m.tailTxnSum)
 		case s.size.Load() > 0:
-			s.txnSum.Store(Unknown)
+			s.txnSum.Store(Unknown) // rebuilt before its first use
 		}
+
+		// A flushed segment with live records must end where the next begins.
 		if last || list[i+1].base > l.flushedLocked() || list[i+1].base <= start {
 			continue
 		}
@@ -135,10 +144,12 @@ func (l *Log) holeAfterLocked(s *segment, next int64) (*segment, error) {
 		return nil, l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	from, err := l.indexedStart(s, h.f, next)
 	if err != nil {
 		return nil, err
 	}
+
 	end, err := l.scanToEnd(s, h.f, from, s.size.Load())
 	switch {
 	case errors.Is(err, ErrCorrupt), err == nil && end == s.base:
@@ -170,11 +181,13 @@ func (l *Log) trustTxnIndexes(list []*segment) error {
 
 // salvageDamagedLocked prepares a salvage, which may truncate any segment. It removes the segments from the first damaged one on.
 func (l *Log) salvageDamagedLocked(m *manifest) error {
+	// Segments leave the manifest before their files change.
 	if l.manifest.written != 0 {
 		if err := l.writeManifestLocked(&manifest{start: m.start, tail: m.first(), tailTxnSum: Unknown}); err != nil {
 			return err
 		}
 	}
+
 	list := l.segmentList()
 	for _, s := range list {
 		s.entry = nil
@@ -182,11 +195,14 @@ func (l *Log) salvageDamagedLocked(m *manifest) error {
 			h.release()
 		}
 	}
+
 	i := slices.IndexFunc(list, func(s *segment) bool { return s.damage.Load() != nil })
 	if i < 0 {
 		return nil
 	}
+
 	reason := list[i].damage.Load().Reason
+	// Placeholders have no file to keep or remove. Those that are dropped here are all at index i or later.
 	list = slices.DeleteFunc(list, (*segment).missing)
 	l.segments.Store(&list)
 	return l.truncateRecoveredLocked(list, i, -1, reason)
@@ -205,6 +221,7 @@ func (l *Log) finishManifestLocked() error {
 	if !l.env.VerifyFiles {
 		return nil
 	}
+
 	list := l.segmentList()
 	for _, s := range list {
 		s.loadedSize = s.size.Load()
@@ -212,6 +229,7 @@ func (l *Log) finishManifestLocked() error {
 	if n := len(list); n > 0 {
 		list[n-1].entry = nil // a crash may have lost its empty successor, which makes it the active segment again
 	}
+
 	l.manifest.start = 0
 	if err := l.saveManifestLocked(); err != nil {
 		return err
@@ -239,10 +257,12 @@ func (l *Log) matchesManifest(entries []fs.DirEntry, list []*segment) bool {
 	if !l.env.VerifyFiles {
 		return true
 	}
+
 	m, err := l.readManifest(entries)
 	if m == nil {
 		m = new(manifest)
 	}
+
 	n := len(list) - 1
 	return err == nil && n >= 0 && list[n].base == m.tail && slices.EqualFunc(list[:n], m.sealed, func(s *segment, e sealedSegment) bool {
 		return s.base == e.base && s.size.Load() == e.size

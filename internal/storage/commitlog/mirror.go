@@ -19,9 +19,10 @@ func (l *Log) AppendMirrored(epoch int32, b []byte) (end int64, err error) {
 		b, err = l.adoptBatchesLocked(b, epoch)
 	}
 	if err == nil {
-		_, err = l.appendFetchedLocked(b, 0, 0)
+		_, err = l.appendFetchedLocked(b, 0, 0) // no gap is rejected, and none counts as a purge
 	}
 	l.mu.Unlock()
+
 	if err == nil {
 		err = l.Commit() // applies flush.messages
 	}
@@ -38,6 +39,7 @@ func (l *Log) adoptBatchesLocked(b []byte, epoch int32) ([]byte, error) {
 	previous, _ := l.epochs.at(next - 1)
 	var filled []byte
 	copied, fillers := 0, 0
+
 	for at := 0; len(b)-at >= batch.HeaderSize; {
 		h, err := batch.ParseHeader(b[at:])
 		if err != nil || h.Size() > len(b)-at {
@@ -49,6 +51,7 @@ func (l *Log) adoptBatchesLocked(b []byte, epoch int32) ([]byte, error) {
 		if h.ProducerID == ResetProducerID && !h.IsControl() {
 			return nil, fmt.Errorf("%w at offset %d: its producer ID is reserved", ErrInvalidBatch, h.BaseOffset)
 		}
+
 		batch.SetLeaderEpoch(b[at:], epoch)
 		startsEpoch := at == 0 && previous != epoch
 		for next < h.BaseOffset && (h.LastOffset()-next > math.MaxInt32 || startsEpoch) {
@@ -59,14 +62,21 @@ func (l *Log) adoptBatchesLocked(b []byte, epoch int32) ([]byte, error) {
 			to := next + min(h.BaseOffset-next, math.MaxInt32)
 			filled = append(filled, b[copied:at]...)
 			filled = batch.AppendEmpty(filled, batch.Header{
-				BaseOffset: next, LastOffsetDelta: int32(to - next - 1), PartitionLeaderEpoch: epoch, MaxTimestamp: h.MaxTimestamp,
-				ProducerID: batch.NoProducerID, ProducerEpoch: batch.NoProducerEpoch, BaseSequence: batch.NoSequence,
+				BaseOffset:           next,
+				LastOffsetDelta:      int32(to - next - 1),
+				PartitionLeaderEpoch: epoch,
+				MaxTimestamp:         h.MaxTimestamp,
+				ProducerID:           batch.NoProducerID,
+				ProducerEpoch:        batch.NoProducerEpoch,
+				BaseSequence:         batch.NoSequence,
 			})
 			copied, next = at, to
 		}
+
 		next = h.NextOffset()
 		at += h.Size()
 	}
+
 	if fillers == 0 {
 		return b, nil
 	}
@@ -83,6 +93,7 @@ func (l *Log) AppendReset(epoch int32) (offset int64, err error) {
 	if err := l.loadProducersLocked(); err != nil {
 		return Unknown, err
 	}
+
 	var markers []byte
 	next, nowMs := l.next, l.env.Now()
 	add := func(marker []byte) {
@@ -91,11 +102,14 @@ func (l *Log) AppendReset(epoch int32) (offset int64, err error) {
 		markers = append(markers, marker...)
 		next++
 	}
+
 	for _, t := range l.producers.open {
 		p := l.producers.byID[t.producerID]
 		add(batch.BuildMarker(p.id, p.epoch, batch.EndTxnMarker{CoordinatorEpoch: p.coordinatorEpoch}, nowMs))
 	}
 	add(ResetMarker(nowMs))
+
+	// Stage rejects ResetProducerID, so the markers take the path of fetched batches.
 	_, err = l.appendFetchedLocked(markers, 0, 0)
 	return next - 1, err
 }

@@ -11,15 +11,13 @@ import (
 )
 
 // Names and suffixes of the files in a partition directory.
-
 const (
 	logSuffix      = ".log"
 	indexSuffix    = ".index"
 	timeSuffix     = ".timeindex"
 	txnSuffix      = ".txnindex"
 	snapshotSuffix = ".snapshot"
-	// deletedSuffix is appended to files that are removed after
-	// file.delete.delay.ms.
+	// deletedSuffix is appended to files that are removed after file.delete.delay.ms.
 	deletedSuffix = ".deleted"
 	// cleanedSuffix and swapSuffix mark the steps of a compaction.
 	cleanedSuffix = ".cleaned"
@@ -29,7 +27,8 @@ const (
 	partitionMetadataName = "partition.metadata"
 )
 
-// segmentSuffixes lists the suffixes of the files that make up a segment.
+// segmentSuffixes lists the suffixes of the files that make up a segment. logSuffix must be first, because callers take the
+// rest as the indexes.
 var segmentSuffixes = [...]string{logSuffix, indexSuffix, timeSuffix, txnSuffix}
 
 // offsetDigits is the width of the offset in a file name.
@@ -53,6 +52,7 @@ func parseOffsetName(name string) (offset int64, suffix string, ok bool) {
 			return 0, "", false
 		}
 	}
+
 	offset, err := strconv.ParseInt(name[:offsetDigits], 10, 64)
 	if err != nil {
 		return 0, "", false
@@ -68,6 +68,7 @@ func isLeftover(name string) bool {
 	if name == epochCheckpointName+vfs.TempSuffix || name == partitionMetadataName+vfs.TempSuffix || name == manifestName+vfs.TempSuffix {
 		return true
 	}
+
 	_, suffix, ok := parseOffsetName(name)
 	if !ok || !strings.HasSuffix(suffix, deletedSuffix) {
 		return false

@@ -45,9 +45,11 @@ func (x *offsetIndex) find(l *Log, base int64, below func(offsetEntry) bool) (e 
 		i := sort.Search(len(x.pending), func(i int) bool { return !below(x.pending[i]) })
 		return x.pending[i-1], true, nil
 	}
+
 	if x.onDisk == 0 {
 		return offsetEntry{}, false, nil
 	}
+
 	h, err := x.file.acquire(l, base, indexSuffix, 0)
 	if err != nil {
 		return offsetEntry{}, false, ignoreLostIndex(err)
@@ -62,6 +64,7 @@ func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (e offsetEnt
 	buf := headerScanners.Get().(*headerScanner) // borrowed for its buffer
 	defer headerScanners.Put(buf)
 	page := buf.buf[:indexBuffer*offsetEntrySize]
+
 	lo, hi := 0, n // below is true for entries before lo and false from hi on
 	for hi-lo > indexBuffer {
 		mid := lo + (hi-lo)/2
@@ -74,10 +77,12 @@ func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (e offsetEnt
 			hi = mid
 		}
 	}
+
 	b := page[:(hi-lo)*offsetEntrySize]
 	if err := vfs.ReadFull(f, b, int64(lo)*offsetEntrySize); err != nil {
 		return e, false, err
 	}
+
 	i := sort.Search(hi-lo, func(i int) bool { return !below(decodeOffsetEntry(b[i*offsetEntrySize:])) })
 	if i == 0 {
 		return e, false, nil

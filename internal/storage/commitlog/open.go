@@ -9,33 +9,46 @@ import (
 
 // Open opens or creates the log in dir, which must exist unless Options.CreateOnFirstUse is set. After a clean shutdown, or if
 // the log has no segments, loading is deferred until first use. Otherwise Open recovers the log: it verifies the
-// unsynced data, truncates a torn tail, and returns ErrCorrupt if it finds damage below the recovery point.
+// unsynced data, truncates a torn write, and returns ErrCorrupt if it finds damage below the recovery point.
 func Open(dir string, o Options) (*Log, error) {
-	l := &Log{env: o.Env, opts: openState{recoveryPoint: o.RecoveryPoint, logStart: o.LogStartOffset, watermark: o.HighWatermark,
-		clean: o.CleanShutdown, salvage: o.Salvage, dirPending: o.CreateOnFirstUse, adopt: o.Adopt}}
+	l := &Log{env: o.Env, opts: openState{
+		recoveryPoint: o.RecoveryPoint,
+		logStart:      o.LogStartOffset,
+		watermark:     o.HighWatermark,
+		clean:         o.CleanShutdown,
+		salvage:       o.Salvage,
+		dirPending:    o.CreateOnFirstUse,
+		adopt:         o.Adopt,
+	}}
 	l.dir.Store(&dir)
 	l.cfg.Store(o.Config)
-	l.fence.Store(-1)
+	l.fence.Store(-1) // no leader epoch is known yet
 	l.truncatedTo.Store(noTruncation)
+
 	empty := o.RecoveryPoint <= 0 && o.LogStartOffset <= 0 && !o.Salvage
+
 	if o.Adopt {
 		if err := l.forgetManifest(); err != nil {
 			return nil, err
 		}
 	}
+
 	if o.CleanShutdown && !o.Adopt {
+		// Without a checkpointed recovery point, only a listing could show that the log has no records.
 		l.unused.Store(empty && o.RecoveryPoint == 0)
 		return l, nil
 	}
+
 	entries, err := l.readDir()
 	if err != nil {
 		return nil, err
 	}
 	if empty && unusedDirectory(entries) {
-		l.opts.clean = true
+		l.opts.clean = true // there is nothing to recover on first use
 		l.unused.Store(true)
 		return l, nil
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.opts.journaled = o.Journaled
@@ -62,6 +75,7 @@ func (l *Log) Load() error {
 	return l.loadLocked()
 }
 
+// loadLocked loads the log unless it is loaded already. It returns an error instead if the log is closed or has failed.
 func (l *Log) loadLocked() error {
 	if l.loaded.Load() {
 		return nil
@@ -72,6 +86,7 @@ func (l *Log) loadLocked() error {
 	if l.failed != nil {
 		return l.failed
 	}
+
 	if l.opts.dirPending {
 		if err := l.env.MakeDir(l.Dir()); errors.Is(err, ErrClosed) {
 			return err
@@ -80,6 +95,7 @@ func (l *Log) loadLocked() error {
 		}
 		l.opts.dirPending = false
 	}
+
 	entries, err := l.readDir()
 	if err != nil {
 		return err
@@ -97,17 +113,20 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	if err != nil {
 		return err
 	}
+
 	l.recordSalvageFilesLocked(entries)
 	l.loadedState = new(loadedState)
 	// The marker must be known before recovery, which otherwise infers the log start offset from the first segment.
 	l.findMarkerLocked(entries)
+
 	list := make([]*segment, 0, len(files.logs))
 	for _, f := range files.logs {
 		list = append(list, newSegment(f.base, f.size))
 	}
 	l.segments.Store(&list)
-	l.flush.parentDirty = len(list) == 0
+	l.flush.parentDirty = len(list) == 0 // the directory of a log without segments may be new
 	l.snapshots = files.snapshots
+
 	l.restoreHistoryLocked(m)
 	err = l.compareFilesLocked(m)
 	if err == nil && l.opts.clean {
@@ -125,17 +144,19 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	if err == nil {
 		err = l.finishManifestLocked()
 	}
+
 	if err != nil {
 		l.undoLoad()
 		return err
 	}
+
 	// Readers skip mu once loaded is set, so it is set only after the last step that can fail.
 	l.loaded.Store(true)
 	l.unused.Store(false)
 	return nil
 }
 
-// undoLoad undoes a failed load.
+// undoLoad discards the in-memory state of a failed load, so that the next attempt starts afresh.
 func (l *Log) undoLoad() {
 	for _, s := range l.segmentList() {
 		l.closeSegment(s)
@@ -164,20 +185,22 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, m *manifest) (dirListing, err
 	if err != nil {
 		return dirListing{}, err
 	}
+
 	var d dirListing
 	var orphans []string
-	have := map[int64]bool{}
+	have := map[int64]bool{} // the base offsets whose index files are kept
 	if m != nil {
 		for _, s := range m.sealed {
 			have[s.base] = s.end > max(m.start, l.opts.logStart)
 		}
 	}
+
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		switch {
 		case isLeftover(e.Name()):
 			orphans = append(orphans, e.Name())
-		case !ok || e.IsDir():
+		case !ok || e.IsDir(): // not a segment or snapshot file
 		case suffix == logSuffix:
 			fi, err := e.Info()
 			if err != nil {
@@ -189,17 +212,20 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, m *manifest) (dirListing, err
 			d.snapshots = append(d.snapshots, offset)
 		}
 	}
+
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		if ok && isSegmentSuffix(suffix) && !have[offset] {
 			orphans = append(orphans, e.Name())
 		}
 	}
+
 	for _, name := range orphans {
 		if err := l.removeIfExists(l.Dir() + "/" + name); err != nil {
 			return dirListing{}, l.storage("remove leftover files in", err)
 		}
 	}
+
 	sort.Slice(d.logs, func(i, j int) bool { return d.logs[i].base < d.logs[j].base })
 	sort.Slice(d.snapshots, func(i, j int) bool { return d.snapshots[i] < d.snapshots[j] })
 	return d, nil

@@ -26,8 +26,10 @@ func ParseTopicPartition(dirName string) (TopicPartition, bool) {
 	if i <= 0 || i == len(dirName)-1 {
 		return TopicPartition{}, false
 	}
+
 	topic, digits := dirName[:i], dirName[i+1:]
 	p, err := strconv.ParseInt(digits, 10, 32)
+	// Formatting the number again rejects other spellings of it, such as "+3" and "03".
 	if err != nil || p < 0 || strconv.FormatInt(p, 10) != digits || !validTopicName(topic) {
 		return TopicPartition{}, false
 	}

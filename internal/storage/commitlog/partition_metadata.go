@@ -32,6 +32,7 @@ func ReadPartitionMetadata(fsys vfs.FS, dir string) (topicID string, err error) 
 	if err != nil {
 		return "", err
 	}
+
 	version := ""
 	for line := range strings.Lines(string(b)) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), ":")
@@ -42,6 +43,7 @@ func ReadPartitionMetadata(fsys vfs.FS, dir string) (topicID string, err error) 
 			topicID = strings.TrimSpace(value)
 		}
 	}
+
 	if version != "0" || len(topicID) != 22 {
 		return "", fmt.Errorf("%s: %w", path, ErrBadMetadata)
 	}

@@ -20,8 +20,8 @@ type Pin struct {
 
 	// Guarded by Log.mu.
 	next               *Pin
-	epochs             []EpochEntry // the history before the log start offset last advanced
-	blocking, released bool
+	epochs             []EpochEntry  // the history before the log start offset last advanced
+	blocking, released bool          // see Blocking and Release
 	truncatedTo        int64         // the lowest truncation offset, or noTruncation
 	done               chan struct{} // closed by Release; nil unless a compaction is waiting
 }
@@ -32,6 +32,7 @@ func (l *Log) Pin() (*Pin, error) {
 	defer l.layoutMu.RUnlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	p := &Pin{Log: l, Start: max(0, l.opts.logStart), truncatedTo: noTruncation}
 	if !l.Unused() {
 		if err := l.checkWritableLocked(); err != nil {
@@ -39,6 +40,7 @@ func (l *Log) Pin() (*Pin, error) {
 		}
 		p.Start = l.start.Load()
 	}
+
 	p.next = l.pins
 	l.pins = p
 	return p, nil
@@ -48,10 +50,12 @@ func (l *Log) Pin() (*Pin, error) {
 func (p *Pin) Release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.done != nil && !p.released {
 		close(p.done)
 	}
 	p.released = true
+
 	for at := &p.pins; *at != nil; at = &(*at).next {
 		if *at == p {
 			*at = p.next
@@ -84,7 +88,8 @@ func (p *Pin) Blocking() bool {
 	return p.blocking && !p.released
 }
 
-// blockedByPinLocked reports whether the log is pinned. It is called when there is something to delete or to compact.
+// blockedByPinLocked reports whether the log is pinned, and marks all its pins as Blocking. It must therefore be called only
+// when there is something to delete or to compact.
 func (l *Log) blockedByPinLocked() bool {
 	for p := l.pins; p != nil; p = p.next {
 		p.blocking = true
@@ -109,6 +114,7 @@ func (l *Log) truncatePinsLocked(offset int64) {
 func (l *Log) pinReleased() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if !l.blockedByPinLocked() {
 		return nil
 	}
@@ -129,6 +135,7 @@ func (l *Log) truncateEpochsLocked(start int64) {
 	l.epochs.truncateStart(start)
 }
 
+// epochsLocked returns the epochs that the pin has saved, followed by the newer ones of the log.
 func (p *Pin) epochsLocked() []EpochEntry {
 	all := slices.Clone(p.epochs)
 	for _, e := range p.Log.epochs.entries {
@@ -176,10 +183,13 @@ func (p *Pin) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool
 // eachSlice calls fn for consecutive slices of the offsets [from, to), until it returns false.
 func (p *Pin) eachSlice(from, to int64, fn func(*Slice) (more bool, err error)) error {
 	for from < to {
-		s, err := p.read(readQuery{offset: from, maxBytes: math.MaxInt32, maxOffset: to, minOne: true, pinned: from >= p.Start, sizeOnly: true})
+		s, err := p.read(readQuery{
+			offset: from, maxBytes: math.MaxInt32, maxOffset: to, minOne: true, pinned: from >= p.Start, sizeOnly: true,
+		})
 		if err != nil || s.Len() == 0 {
 			return err
 		}
+
 		more, err := fn(&s)
 		from = s.NextOffset
 		s.Release()
@@ -221,6 +231,7 @@ func (p *Pin) Dense(from, to int64) (bool, error) {
 			next = h.NextOffset()
 		}
 	})
+
 	if err != nil {
 		return false, fmt.Errorf("failed to look for compacted offsets: %w", err)
 	}

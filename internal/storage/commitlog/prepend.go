@@ -38,11 +38,13 @@ func (l *Log) Prepend(p *Prefix) error {
 			return fmt.Errorf("%w: %w", ErrRemoteState, err)
 		}
 	}
+
 	segments, err := l.splitPrefix(p)
 	if err != nil {
 		return err
 	}
 	segments[0].producers = p.Producers
+
 	// Going from newest to oldest keeps the local log contiguous after each step, and therefore after a crash.
 	for _, s := range slices.Backward(segments) {
 		for _, t := range p.Aborted {
@@ -59,18 +61,20 @@ func (l *Log) Prepend(p *Prefix) error {
 
 // prefixSegment is the content of a segment that Prepend creates.
 type prefixSegment struct {
-	base, end           int64
+	base, end           int64 // the segment holds the offsets [base, end)
 	size                int64
-	runs                [][]byte
+	runs                [][]byte // the contents of the .log file
 	ix                  *indexes
-	txnIndex, producers []byte
+	txnIndex, producers []byte // the contents of the .txnindex and .snapshot files, or nil
 	hasEmptyBatch       bool
 }
 
+// add appends a batch. If it is contiguous in memory with the previous one, the two share one run.
 func (s *prefixSegment) add(h *batch.Header, raw []byte, indexInterval int64) {
 	s.ix.addBatch(s.base, h, s.size, indexInterval)
 	s.size, s.end = s.size+int64(len(raw)), h.NextOffset()
 	s.hasEmptyBatch = s.hasEmptyBatch || h.Count == 0
+
 	if n := len(s.runs); n > 0 {
 		if last := s.runs[n-1]; cap(last)-len(last) >= len(raw) && &last[:len(last)+1][len(last)] == &raw[0] {
 			s.runs[n-1] = last[:len(last)+len(raw)]
@@ -87,11 +91,14 @@ func (l *Log) splitPrefix(p *Prefix) ([]*prefixSegment, error) {
 	if p.Base < 0 || p.Base >= p.End {
 		return nil, fmt.Errorf("%w: invalid offsets %d to %d", ErrRemoteState, p.Base, p.End)
 	}
+
 	interval := l.Config().IndexIntervalBytes
 	s := &prefixSegment{base: p.Base, end: p.Base, ix: newIndexes(l.env.Now())}
 	all := []*prefixSegment{s}
+
 	add := func(h *batch.Header, raw []byte) {
 		for h.LastOffset()-s.base > math.MaxInt32 {
+			// A segment must not be empty, so a gap that exceeds a whole index gets a segment with one empty batch.
 			if s.size == 0 {
 				filler, raw := l.emptyBatch(min(s.base+math.MaxInt32, h.BaseOffset-1))
 				s.add(&filler, raw, interval)
@@ -101,13 +108,16 @@ func (l *Log) splitPrefix(p *Prefix) ([]*prefixSegment, error) {
 		}
 		s.add(h, raw, interval)
 	}
+
 	for _, run := range p.Batches {
 		for len(run) > 0 {
 			h, raw, _, err := batch.Next(run)
 			if err != nil {
 				return nil, fmt.Errorf("%w: %w", ErrRemoteState, err)
 			}
+			// Next limits the capacity of its result, which would keep add from joining adjacent batches.
 			raw, run = run[:len(raw)], run[len(raw):]
+
 			if h.NextOffset() <= p.Base || h.BaseOffset >= p.End {
 				continue
 			}
@@ -120,6 +130,7 @@ func (l *Log) splitPrefix(p *Prefix) ([]*prefixSegment, error) {
 			add(&h, raw)
 		}
 	}
+
 	if s.end < p.End {
 		filler, raw := l.emptyBatch(p.End - 1)
 		add(&filler, raw)
@@ -145,6 +156,7 @@ func (l *Log) prependSegment(s *prefixSegment) error {
 	if err != nil {
 		return err
 	}
+
 	var at int64
 	for _, run := range s.runs {
 		if _, err = f.WriteAt(run, at); err != nil {
@@ -161,13 +173,15 @@ func (l *Log) prependSegment(s *prefixSegment) error {
 		err = l.storage("write downloaded segment in", err)
 	}
 
-	// The file was written without layoutMu, which would have blocked read_committed fetches for that time. The log may have
-	// been closed, moved or truncated since createPrefixFile checked it.
+	// The file was written without layoutMu, which would have blocked read_committed fetches for that time. The log may have been
+	// closed, moved or truncated since createPrefixFile checked it. A write error waits until that is known, because only then can
+	// the file be removed.
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	if l.Closed() {
 		return ErrClosed // the directory may belong to another log by now
 	}
+
 	if path != l.path(s.base, logSuffix+cleanedSuffix) {
 		return ErrSegmentsChanged // the log has moved, and its old directory is being removed
 	}
@@ -181,12 +195,14 @@ func (l *Log) prependSegment(s *prefixSegment) error {
 	return l.installPrefix(s, path)
 }
 
+// createPrefixFile creates the temporary file for s, if s directly precedes the first segment.
 func (l *Log) createPrefixFile(s *prefixSegment) (f vfs.File, path string, err error) {
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
 	if err := l.checkPrefixFits(s); err != nil {
 		return nil, "", err
 	}
+
 	path = l.path(s.base, logSuffix+cleanedSuffix)
 	if f, err = l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644); vfs.IsNoSpace(err) {
 		return nil, "", ErrNoSpaceToPrepend
@@ -204,6 +220,7 @@ func (l *Log) checkPrefixFits(s *prefixSegment) error {
 	if len(l.expired) > 0 {
 		return ErrSegmentsChanged // their files may have the name of s
 	}
+
 	if list := l.segmentList(); l.tier == nil || len(list) == 0 || list[0].base != s.end || l.needsRemoteStateLocked() {
 		return ErrSegmentsChanged
 	}
@@ -217,9 +234,11 @@ func (l *Log) installPrefix(p *prefixSegment, path string) error {
 	s.ix.Store(p.ix)
 	s.hasEmptyBatch.Store(p.hasEmptyBatch)
 	s.txnSum.Store(txnChecksum(0, p.txnIndex))
+
 	if p.producers != nil {
 		l.recordSnapshot(p.base, p.producers)
 	}
+
 	err := l.writePrefixIndexes(p, s)
 	if err == nil {
 		err = l.env.FS.SyncDir(l.Dir())
@@ -231,6 +250,7 @@ func (l *Log) installPrefix(p *prefixSegment, path string) error {
 		err = l.env.FS.SyncDir(l.Dir())
 	}
 	l.closeSegment(s)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
@@ -239,6 +259,7 @@ func (l *Log) installPrefix(p *prefixSegment, path string) error {
 	if l.failed != nil {
 		return l.failed
 	}
+
 	if i, found := slices.BinarySearch(l.snapshots, p.base); p.producers != nil && !found {
 		l.snapshots = slices.Insert(l.snapshots, i, p.base)
 	}
@@ -248,6 +269,7 @@ func (l *Log) installPrefix(p *prefixSegment, path string) error {
 	return nil
 }
 
+// writePrefixIndexes writes and syncs the transaction index and the producer snapshot of p, and writes the other indexes of s.
 func (l *Log) writePrefixIndexes(p *prefixSegment, s *segment) error {
 	for _, file := range []struct {
 		suffix  string
@@ -263,6 +285,7 @@ func (l *Log) writePrefixIndexes(p *prefixSegment, s *segment) error {
 			return err
 		}
 	}
+
 	return l.writeSealed(s)
 }
 
@@ -274,6 +297,7 @@ func (l *Log) SyncAll() error {
 		l.flush.dirDirty, l.flush.parentDirty = true, true
 	}
 	l.mu.Unlock()
+
 	if err != nil {
 		return err
 	}

@@ -24,14 +24,17 @@ func (l *Log) chargeProducersLocked() {
 	if l.env.Stored == nil || l.loadedState == nil {
 		return
 	}
+
 	n := 0
 	if !l.closed && l.producers != nil {
 		n = len(l.producers.byID)
 	}
+
 	if l.charge == nil {
 		tp, _ := ParseTopicPartition(filepath.Base(l.Dir())) // logs with other names share the topic ""
 		l.charge = &producerCharge{topic: fair.ByTopic(tp.Topic)}
 	}
+
 	if growth := n - l.charge.producers; growth != 0 {
 		l.env.Stored.Add(l.charge.topic, int64(growth)*producerBytes)
 		l.charge.producers = n

@@ -16,14 +16,16 @@ func (l *Log) loadProducersLocked() error {
 	if err := l.loadLocked(); err != nil || l.producers != nil {
 		return err
 	}
+
 	ps, from, err := l.newestSnapshotLocked()
 	if err != nil {
 		return err
 	}
 	if err := l.replayProducers(ps, from); err != nil {
-		l.unreplicated = nil
+		l.unreplicated = nil // the replay has added to it
 		return err
 	}
+
 	l.producers = ps
 	l.chargeProducersLocked()
 	l.updateTxnStateLocked()
@@ -53,6 +55,8 @@ func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 	if err != nil {
 		return nil, 0, l.storage("list", err)
 	}
+
+	// The entries are sorted by name, which is also by offset.
 	for i := len(entries) - 1; i >= 0; i-- {
 		off, suffix, ok := parseOffsetName(entries[i].Name())
 		if !ok || suffix != snapshotSuffix || off > offset {
@@ -61,9 +65,10 @@ func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 		if list := l.segmentList(); len(list) > 0 && off < list[0].base {
 			break // the markers that followed the snapshot may have been deleted, which would leave its transactions open forever
 		}
+
 		b, err := vfs.ReadFile(l.env.FS, l.path(off, snapshotSuffix), maxSnapshotFile)
 		if err != nil {
-			continue
+			continue // an older snapshot and a longer replay give the same state
 		}
 		if ps, err := l.decodeSnapshot(off, b); err == nil {
 			return ps, off, nil
@@ -89,10 +94,12 @@ func (r *replay) segment(s *segment, pos int64) error {
 		*r.ps = *newProducers(r.ps.max)
 		return nil
 	}
+
 	if err != nil {
 		return l.storage("open segment in", err)
 	}
 	defer f.release()
+
 	p := newHeaderScanner(f.f, pos, s.size.Load())
 	defer p.free()
 	for {
@@ -106,6 +113,7 @@ func (r *replay) segment(s *segment, pos int64) error {
 		case err != nil:
 			return l.storage("read segment in", err)
 		}
+
 		if h.BaseOffset < r.from || !h.HasProducerID() {
 			continue
 		}
@@ -115,11 +123,13 @@ func (r *replay) segment(s *segment, pos int64) error {
 	}
 }
 
+// batch applies one batch that has a producer ID. It reads the batch at position pos of f only if it is a control batch.
 func (r *replay) batch(s *segment, f io.ReaderAt, h *batch.Header, pos int64) error {
 	if !h.IsControl() {
 		r.ps.update(h)
 		return nil
 	}
+
 	if h.Size() > maxControlBatch {
 		return r.l.corrupt(s, pos, h.BaseOffset, "control batch too large")
 	}
@@ -127,6 +137,7 @@ func (r *replay) batch(s *segment, f io.ReaderAt, h *batch.Header, pos int64) er
 	if err := vfs.ReadFull(f, b, pos); err != nil {
 		return r.l.storage("read segment in", err)
 	}
+
 	m, timestampMs, ok, err := batch.ParseMarker(b)
 	if err != nil {
 		return r.l.corrupt(s, pos, h.BaseOffset, err.Error())
@@ -134,6 +145,7 @@ func (r *replay) batch(s *segment, f io.ReaderAt, h *batch.Header, pos int64) er
 	if !ok {
 		return nil
 	}
+
 	if t, ok := r.ps.complete(h, m, timestampMs); ok && r.completed != nil {
 		r.completed(t)
 	}

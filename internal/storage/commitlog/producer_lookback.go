@@ -27,6 +27,7 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 	if p.n == 0 || p.n == keptBatches || p.checkSequence(h) == nil || p.duplicate(h) != nil {
 		return nil
 	}
+
 	p.partial = false // search only once, even if no batches are found
 	before, missing := p.batches[0].firstOffset(), keptBatches-int(p.n)
 	var found []batchMeta // ascending
@@ -43,6 +44,8 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 		}
 		bytes += list[i].size.Load()
 	}
+
+	// If the search has passed the first segment, the remaining batches may have been evicted.
 	if i < 0 && len(found) < missing && l.tier != nil {
 		earlier, err := l.evictedBatchesOf(p, min(before, l.localStart()))
 		if err != nil {
@@ -50,6 +53,7 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 		}
 		found = append(earlier, found...)
 	}
+
 	found = found[max(0, len(found)-missing):]
 	known := append(found, p.batches[:p.n]...)
 	p.n = int8(copy(p.batches[:], known))
@@ -67,6 +71,7 @@ func (l *Log) batchesOf(s *segment, p *producer, before int64) (found []batchMet
 		return nil, false, l.storage("open segment in", err)
 	}
 	defer f.release()
+
 	scanner := newHeaderScanner(f.f, 0, s.size.Load())
 	defer scanner.free()
 	for {
@@ -77,6 +82,7 @@ func (l *Log) batchesOf(s *segment, p *producer, before int64) (found []batchMet
 		if err != nil {
 			return nil, false, l.storage("read segment in", err)
 		}
+
 		if h.LastOffset() >= before {
 			return found, reset, nil
 		}

@@ -35,10 +35,12 @@ func (l *Log) ReplayAt(offset int64) (*ProducerReplay, error) {
 	if err := l.Load(); err != nil {
 		return nil, err
 	}
+
 	ps, from, err := l.producersBefore(offset)
 	if err != nil {
 		return nil, err
 	}
+
 	list := l.segmentList()
 	r := replay{l: l, ps: ps, from: from}
 	for i := max(segmentFor(list, from), 0); i < len(list) && max(list[i].base, from) < offset; i++ {
@@ -56,6 +58,7 @@ func (r *replay) segmentBefore(s *segment, offset int64) error {
 		return r.l.storage("open segment in", err)
 	}
 	defer f.release()
+
 	p := newHeaderScanner(f.f, 0, s.size.Load())
 	defer p.free()
 	for {
@@ -85,6 +88,7 @@ func (r *ProducerReplay) Apply(h *batch.Header, b []byte) (t AbortedTxn, aborted
 		r.ps.update(h)
 		return t, false, nil
 	}
+
 	m, timestampMs, ok, err := batch.ParseMarker(b)
 	if err != nil || !ok {
 		return t, false, err
@@ -102,10 +106,13 @@ func (r *ProducerReplay) Snapshot() ([]byte, error) {
 	if r.l == nil {
 		return r.ps.encode(), nil
 	}
+
 	r.l.mu.Lock()
 	err := r.l.loadProducersLocked()
 	if err == nil {
-		maps.DeleteFunc(r.ps.byID, func(id int64, p *producer) bool { return p.txnFirstOffset == Unknown && r.l.producers.byID[id] == nil })
+		maps.DeleteFunc(r.ps.byID, func(id int64, p *producer) bool {
+			return p.txnFirstOffset == Unknown && r.l.producers.byID[id] == nil
+		})
 	}
 	r.l.mu.Unlock()
 	if err != nil {

@@ -33,12 +33,14 @@ func (ps *producers) encode() []byte {
 		all = append(all, p)
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].id < all[j].id })
+
 	be := binary.BigEndian
 	b := make([]byte, snapshotHeaderSize, snapshotHeaderSize+len(all)*snapshotEntrySize)
 	be.PutUint16(b, snapshotVersion)
 	be.PutUint32(b[6:], uint32(len(all)))
+
 	for _, p := range all {
-		m := batchMeta{lastOffset: -1, lastSeq: batch.NoSequence}
+		m := batchMeta{lastOffset: -1, lastSeq: batch.NoSequence} // a producer may have only a marker
 		if p.n > 0 {
 			m = *p.last()
 		}
@@ -51,6 +53,7 @@ func (ps *producers) encode() []byte {
 		b = be.AppendUint32(b, uint32(p.coordinatorEpoch))
 		b = be.AppendUint64(b, uint64(p.txnFirstOffset))
 	}
+
 	be.PutUint32(b[2:], crc32.Checksum(b[6:], castagnoli))
 	return b
 }
@@ -62,11 +65,13 @@ func decodeProducers(b []byte, max int) (*producers, error) {
 		be.Uint32(b[2:]) != crc32.Checksum(b[6:], castagnoli) {
 		return nil, errBadSnapshot
 	}
+
 	n := int64(be.Uint32(b[6:]))
 	b = b[snapshotHeaderSize:]
 	if n*snapshotEntrySize != int64(len(b)) {
 		return nil, errBadSnapshot
 	}
+
 	ps := newProducers(max)
 	for ; len(b) > 0; b = b[snapshotEntrySize:] {
 		p := &producer{
@@ -76,11 +81,16 @@ func decodeProducers(b []byte, max int) (*producers, error) {
 			coordinatorEpoch: int32(be.Uint32(b[34:])),
 			txnFirstOffset:   int64(be.Uint64(b[38:])),
 		}
-		m := batchMeta{lastSeq: int32(be.Uint32(b[10:])), lastOffset: int64(be.Uint64(b[14:])),
-			offsetDelta: int32(be.Uint32(b[22:])), timestamp: p.lastTimestamp}
+		m := batchMeta{
+			lastSeq:     int32(be.Uint32(b[10:])),
+			lastOffset:  int64(be.Uint64(b[14:])),
+			offsetDelta: int32(be.Uint32(b[22:])),
+			timestamp:   p.lastTimestamp,
+		}
 		if p.id < 0 || ps.byID[p.id] != nil || m.offsetDelta < 0 || p.txnFirstOffset < Unknown {
 			return nil, errBadSnapshot
 		}
+
 		if m.lastOffset >= 0 {
 			p.batches[0] = m
 			p.n = 1
@@ -92,6 +102,7 @@ func decodeProducers(b []byte, max int) (*producers, error) {
 		}
 		ps.put(p)
 	}
+
 	sort.Slice(ps.open, func(i, j int) bool { return ps.open[i].firstOffset < ps.open[j].firstOffset })
 	return ps, nil
 }
@@ -102,11 +113,13 @@ func (l *Log) writeSnapshotLocked() error {
 	if l.producers == nil || l.lastSnapshot() >= l.next {
 		return nil
 	}
+
 	path := l.path(l.next, snapshotSuffix)
 	f, err := l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return l.failLocked("create snapshot in", err)
 	}
+
 	b := l.producers.encode()
 	l.recordSnapshot(l.next, b)
 	_, err = f.WriteAt(b, 0)
@@ -116,6 +129,7 @@ func (l *Log) writeSnapshotLocked() error {
 	if err != nil {
 		return l.failLocked("write snapshot in", err)
 	}
+
 	l.flush.sinceSnapshot = 0
 	l.snapshots = append(l.snapshots, l.next)
 	return l.pruneSnapshotsLocked()
@@ -130,14 +144,16 @@ func (l *Log) syncSnapshotLocked(offset int64) error {
 	if err != nil {
 		return err
 	}
+
 	err = f.Sync()
 	if cerr := f.Close(); err == nil {
 		err = cerr
 	}
-	l.flush.dirDirty = true
+	l.flush.dirDirty = true // the file's directory entry must be synced too
 	return err
 }
 
+// lastSnapshot returns the offset of the newest snapshot, or Unknown. The caller holds mu.
 func (l *Log) lastSnapshot() int64 {
 	if n := len(l.snapshots); n > 0 {
 		return l.snapshots[n-1]
@@ -160,6 +176,7 @@ func (l *Log) pruneSnapshotsLocked() error {
 			return l.failLocked("remove snapshot in", err)
 		}
 	}
+
 	l.snapshots = kept
 	return nil
 }
@@ -195,6 +212,7 @@ func (l *Log) newestSnapshotLocked() (*producers, int64, error) {
 				return ps, off, nil
 			}
 		}
+
 		if err := l.removeIfExists(l.path(off, snapshotSuffix)); err != nil {
 			return nil, 0, l.storage("remove snapshot in", err)
 		}

@@ -24,7 +24,7 @@ func (m *batchMeta) firstOffset() int64 { return m.lastOffset - int64(m.offsetDe
 
 func (m *batchMeta) firstSeq() int32 {
 	if m.lastSeq < m.offsetDelta {
-		return math.MaxInt32 - (m.offsetDelta - m.lastSeq) + 1
+		return math.MaxInt32 - (m.offsetDelta - m.lastSeq) + 1 // the sequence wrapped around within the batch
 	}
 	return m.lastSeq - m.offsetDelta
 }
@@ -44,6 +44,7 @@ type producer struct {
 	batches          [keptBatches]batchMeta
 }
 
+// last returns the producer's newest batch, or nil if it has none in its current epoch.
 func (p *producer) last() *batchMeta {
 	if p.n == 0 {
 		return nil
@@ -63,6 +64,7 @@ func (p *producer) duplicate(h *batch.Header) *batchMeta {
 	if p.epoch != h.ProducerEpoch {
 		return nil
 	}
+
 	last := h.LastSequence()
 	for i := range p.batches[:p.n] {
 		if m := &p.batches[i]; m.lastSeq == last && m.firstSeq() == h.BaseSequence {
@@ -72,6 +74,7 @@ func (p *producer) duplicate(h *batch.Header) *batchMeta {
 	return nil
 }
 
+// add records the producer's newest batch, and forgets the oldest if there are keptBatches already.
 func (p *producer) add(m batchMeta) {
 	if p.n == keptBatches {
 		copy(p.batches[:], p.batches[1:])
@@ -99,7 +102,7 @@ type producers struct {
 	byID map[int64]*producer
 	// open holds the open transactions, sorted by first offset.
 	open []openTxn
-	max  int
+	max  int // number of producers at which get evicts some
 }
 
 // openTxn is a transaction that has records in the log but no marker yet.
@@ -133,13 +136,16 @@ func (ps *producers) check(h *batch.Header, origin Origin) error {
 		}
 		return nil // an unknown or expired producer may start at any sequence
 	}
+
 	if h.ProducerEpoch < p.epoch {
 		return fmt.Errorf("producer %d has epoch %d, but the current epoch is %d: "+
 			"%w", h.ProducerID, h.ProducerEpoch, p.epoch, ErrInvalidProducerEpoch)
 	}
+
 	if h.IsControl() {
 		return nil
 	}
+
 	if origin == Client {
 		if err := p.checkSequence(h); err != nil {
 			return err
@@ -151,10 +157,12 @@ func (ps *producers) check(h *batch.Header, origin Origin) error {
 	return nil
 }
 
+// checkSequence returns ErrOutOfOrderSequence unless h continues the producer's sequence, or starts a new epoch at 0.
 func (p *producer) checkSequence(h *batch.Header) error {
 	if p.epoch == batch.NoProducerEpoch {
 		return nil
 	}
+
 	if h.ProducerEpoch != p.epoch {
 		if h.BaseSequence != 0 {
 			return fmt.Errorf("producer %d sent sequence %d as the first of epoch %d: "+
@@ -162,6 +170,7 @@ func (p *producer) checkSequence(h *batch.Header) error {
 		}
 		return nil
 	}
+
 	last := p.lastSeq()
 	if int64(h.BaseSequence) == int64(last)+1 || (h.BaseSequence == 0 && last == math.MaxInt32) {
 		return nil
@@ -177,8 +186,13 @@ func (ps *producers) get(id int64) *producer {
 		if len(ps.byID) >= ps.max {
 			ps.evict()
 		}
-		p = &producer{id: id, epoch: batch.NoProducerEpoch, coordinatorEpoch: -1,
-			txnFirstOffset: Unknown, lastTimestamp: batch.NoTimestamp}
+		p = &producer{
+			id:               id,
+			epoch:            batch.NoProducerEpoch,
+			coordinatorEpoch: -1,
+			txnFirstOffset:   Unknown,
+			lastTimestamp:    batch.NoTimestamp,
+		}
 		ps.put(p)
 	}
 	return p
@@ -202,16 +216,15 @@ func (ps *producers) update(h *batch.Header) {
 	}
 }
 
-// checkMarker returns an error if the transaction marker m in the batch h must not be
-// appended.
+// checkMarker returns an error if the transaction marker m in the batch h must not be appended. bumped is AppendCheck.Bumped.
 func (ps *producers) checkMarker(h *batch.Header, m batch.EndTxnMarker, bumped bool) error {
 	p := ps.byID[h.ProducerID]
 	switch {
-	case p == nil:
+	case p == nil: // nothing is known that the marker could contradict
 	case p.coordinatorEpoch > m.CoordinatorEpoch:
 		return fmt.Errorf("marker for producer %d has coordinator epoch %d, but the current epoch is %d: %w",
 			h.ProducerID, m.CoordinatorEpoch, p.coordinatorEpoch, ErrCoordinatorFenced)
-	case p.epoch != h.ProducerEpoch:
+	case p.epoch != h.ProducerEpoch: // the epoch is newer, because check has rejected older ones
 	case p.txnFirstOffset != Unknown && bumped:
 		return fmt.Errorf("producer %d with epoch %d has already started its next transaction: "+
 			"%w", h.ProducerID, h.ProducerEpoch, ErrInvalidProducerEpoch)
@@ -228,14 +241,17 @@ func (ps *producers) complete(h *batch.Header, m batch.EndTxnMarker, timestampMs
 		ps.reset()
 		return t, false
 	}
+
 	p := ps.get(h.ProducerID)
 	p.setEpoch(h.ProducerEpoch)
 	p.coordinatorEpoch = m.CoordinatorEpoch
 	p.lastTimestamp = timestampMs
 	p.use(h.LastOffset())
+
 	if p.txnFirstOffset == Unknown {
 		return t, false
 	}
+
 	t = completedTxn{producerID: h.ProducerID, firstOffset: p.txnFirstOffset, lastOffset: h.LastOffset(), aborted: !m.Commit}
 	p.txnFirstOffset = Unknown
 	for i, o := range ps.open {
@@ -244,6 +260,7 @@ func (ps *producers) complete(h *batch.Header, m batch.EndTxnMarker, timestampMs
 			break
 		}
 	}
+
 	t.lastStable = t.lastOffset + 1
 	if len(ps.open) > 0 {
 		t.lastStable = ps.open[0].firstOffset
@@ -267,7 +284,7 @@ func (ps *producers) expire(uptimeMs, expirationMs int64) {
 }
 
 // evict removes the 10% of producers that wrote least recently, by log offset, so that a client that keeps allocating
-// new IDs cannot exhaust memory.
+// new IDs cannot exhaust memory. Producers with an open transaction are never removed.
 func (ps *producers) evict() {
 	idle := make([]*producer, 0, len(ps.byID))
 	for _, p := range ps.byID {
@@ -275,6 +292,7 @@ func (ps *producers) evict() {
 			idle = append(idle, p)
 		}
 	}
+
 	sort.Slice(idle, func(i, j int) bool { return idle[i].usedOffset < idle[j].usedOffset })
 	for _, p := range idle[:min(len(idle), ps.max/10+1)] {
 		delete(ps.byID, p.id)
@@ -292,8 +310,14 @@ type ProducerState struct {
 }
 
 func (p *producer) state() ProducerState {
-	return ProducerState{ProducerID: p.id, ProducerEpoch: p.epoch, LastSequence: p.lastSeq(),
-		LastTimestamp: p.lastTimestamp, CoordinatorEpoch: p.coordinatorEpoch, TxnStartOffset: p.txnFirstOffset}
+	return ProducerState{
+		ProducerID:       p.id,
+		ProducerEpoch:    p.epoch,
+		LastSequence:     p.lastSeq(),
+		LastTimestamp:    p.lastTimestamp,
+		CoordinatorEpoch: p.coordinatorEpoch,
+		TxnStartOffset:   p.txnFirstOffset,
+	}
 }
 
 // ActiveProducers returns the known producers, sorted by ID.
@@ -303,6 +327,7 @@ func (l *Log) ActiveProducers() ([]ProducerState, error) {
 	if err := l.loadProducersLocked(); err != nil {
 		return nil, err
 	}
+
 	out := make([]ProducerState, 0, len(l.producers.byID))
 	for _, p := range l.producers.byID {
 		out = append(out, p.state())

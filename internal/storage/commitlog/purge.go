@@ -36,6 +36,7 @@ func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOne
 		if err != nil || noOverlap {
 			return s, PurgeState{End: end, Version: int32(version / 2)}, err
 		}
+
 		s.Release()
 		runtime.Gosched()
 	}
@@ -62,6 +63,7 @@ func (l *Log) estimatePurgesLocked(m *manifest) {
 	}
 }
 
+// mayHaveGaps reports whether s has offset gaps or cannot be opened.
 func (l *Log) mayHaveGaps(s *segment) bool {
 	f, err := l.openLog(s)
 	if err != nil {

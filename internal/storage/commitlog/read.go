@@ -27,13 +27,16 @@ func (l *Log) BytesAt(offset, maxOffset int64) (int64, error) {
 	return int64(s.Len()), err
 }
 
+// read loads the log and calls readOnce, again if a concurrent change to the segments may have caused its error.
 func (l *Log) read(q readQuery) (Slice, error) {
 	if err := l.Load(); err != nil {
 		return Slice{}, err
 	}
+
 	for attempt := 0; ; attempt++ {
 		cuts, list := l.truncations.Load(), l.segments.Load()
 		s, err := l.readOnce(&q)
+
 		// Retry if the segment was deleted before it could be opened; the log start offset has advanced by then. Also
 		// retry if the segment was truncated during the read, which can make it look corrupt, or if Prepend may have
 		// added the offset.
@@ -52,17 +55,21 @@ func (l *Log) read(q readQuery) (Slice, error) {
 func (l *Log) ReadCommitted(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, []AbortedTxn, error) {
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
+
 	// A truncation may have removed a marker since the caller computed maxOffset.
 	stable, err := l.LastStableOffset(maxOffset)
 	if err != nil {
 		return Slice{}, nil, err
 	}
+
 	s, err := l.Read(offset, maxBytes, stable, minOneBatch)
 	if err != nil || s.Len() == 0 {
 		return s, nil, err
 	}
+
 	aborted, err := l.collectAborted(offset, s.NextOffset)
 	if lost, ok := errors.AsType[*lostOutcomeError](err); ok && lost.firstOffset > max(offset, s.FirstOffset) {
+		// The marker of a transaction in the slice may be in a damaged segment. The records before that transaction are still safe to return.
 		s.Release()
 		if s, err = l.Read(offset, maxBytes, lost.firstOffset, minOneBatch); err != nil {
 			return s, nil, err
@@ -89,6 +96,7 @@ type readQuery struct {
 	sizeOnly  bool // the records will not be used, so they need not be verified
 }
 
+// readOnce reads from the first segment that has a batch at or after the requested offset.
 func (l *Log) readOnce(q *readQuery) (Slice, error) {
 	// The tail is read before the list. A roll stores them in the opposite order, so the list includes the segment that end is
 	// in.
@@ -96,6 +104,7 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 	if q.offset > end || (q.offset < l.start.Load() && !q.pinned) {
 		return Slice{}, ErrOffsetOutOfRange
 	}
+
 	bound := min(q.maxOffset, end)
 	empty := Slice{FirstOffset: q.offset, NextOffset: q.offset}
 	list := l.segmentList()
@@ -106,6 +115,7 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 	case i < 0:
 		return Slice{}, l.belowFirstSegment(q.offset)
 	}
+
 	for ; i < len(list); i++ {
 		s := list[i]
 		v := segmentView{l: l, s: s, size: s.size.Load(), bound: bound}
@@ -116,12 +126,13 @@ func (l *Log) readOnce(q *readQuery) (Slice, error) {
 		case i+1 < len(list):
 			v.end = list[i+1].base
 		}
+
 		slice, found, err := v.readSegment(q)
 		if err != nil || found {
 			return slice, err
 		}
 		if e := s.damage.Load(); e != nil {
-			return Slice{}, e
+			return Slice{}, e // the rest of the segment is lost, and must not be skipped like a gap
 		}
 		// Compaction may have removed all batches between offset and the next segment.
 	}
@@ -141,6 +152,7 @@ type segmentView struct {
 func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 	h, err := v.l.openLog(v.s)
 	if e := v.s.damage.Load(); err != nil && e != nil && e.Position > 0 {
+		// The file is shorter than it should be, but the batches that it still has can be read.
 		v.size = e.Position
 		if h, err = v.s.log.acquire(v.l, v.s.base, logSuffix, 0); err != nil {
 			err = e
@@ -149,12 +161,14 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 	if err != nil {
 		return Slice{}, false, v.l.storage("open segment in", err)
 	}
-	keep := false
+
+	keep := false // whether the returned slice takes over the reference
 	defer func() {
 		if !keep {
 			h.release()
 		}
 	}()
+
 	marked := v.s.corrupt.Load() != nil
 	if pos, found := v.l.readHints.find(v.s, q.offset); found && !marked && !v.s.needsVerification(pos) && v.includesAll(pos, q) {
 		// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
@@ -162,9 +176,11 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 		keep = true
 		return Slice{h: h, seg: v.s, tail: h.cacheTail(), pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
 	}
+
+	// If no batch starts at the offset, one that an earlier process wrote may have a corrupt base offset; see checkSeek.
 	first, pos, ok, err := v.l.locate(v.s, h.f, q.offset, v.size)
 	switch {
-	case err != nil || v.s.loadedSize == 0:
+	case err != nil || v.s.loadedSize == 0: // this process wrote the whole segment, or the error is returned below
 	case !ok:
 		err = v.checkSeek(h.f, q.offset, v.size)
 	case first.BaseOffset != q.offset && v.s.needsVerification(pos):
@@ -176,7 +192,9 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 	if v.end > 0 && first.NextOffset() > v.end {
 		return Slice{}, false, v.l.corrupt(v.s, pos, q.offset, "batch offset is beyond the end of its segment")
 	}
+
 	to, next, err := v.endPosition(h.f, &first, pos, q)
+	// Where there is corruption, the batches are verified to find out how many of them can be returned.
 	if errors.Is(err, ErrCorrupt) || (marked && err == nil && to > pos) {
 		to, next, err = v.intactPrefix(h.f, pos, first.BaseOffset, q.maxBytes)
 		if to > pos {
@@ -186,16 +204,19 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 		var intactTo, intactNext int64
 		intactTo, intactNext, err = v.verifyLoaded(h.f, pos, to, first.BaseOffset)
 		if err != nil && intactTo > pos {
-			to, next = intactTo, intactNext
+			to, next = intactTo, intactNext // likewise
 			err = nil
 		}
 	}
 	if err != nil {
 		return Slice{}, false, err
 	}
+
 	if to == pos {
-		return Slice{FirstOffset: q.offset, NextOffset: q.offset}, true, nil
+		return Slice{FirstOffset: q.offset, NextOffset: q.offset}, true, nil // the first batch exceeds the size limit or the bound
 	}
+
+	// A reader that has reached its bound follows the tail; see readHintCache.put.
 	from := q.offset
 	if next >= v.bound {
 		from = Unknown
@@ -211,12 +232,13 @@ func (v *segmentView) includesAll(pos int64, q *readQuery) bool {
 	return v.end > 0 && v.bound >= v.end && pos < v.size && v.size-pos <= q.maxBytes
 }
 
-// endPosition returns the position at which a read from pos ends, and the offset
-// there.
+// endPosition returns the position at which a read from pos ends, and the offset there. first is the header at pos. If not even
+// that batch may be returned, the position is pos.
 func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64, q *readQuery) (to, next int64, err error) {
 	if v.includesAll(pos, q) {
 		return v.size, v.end, nil
 	}
+
 	to, next = pos+int64(first.Size()), first.NextOffset()
 	if next > v.bound || (to-pos > q.maxBytes && !q.minOne) {
 		return pos, q.offset, nil
@@ -225,6 +247,8 @@ func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64,
 	if to >= limit {
 		return to, next, nil
 	}
+
+	// The index spares a large read from scanning most of its headers.
 	at, err := v.skipAhead(to, limit)
 	if err != nil {
 		return 0, 0, err
@@ -235,6 +259,7 @@ func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64,
 			return to, next, err
 		}
 	}
+
 	at, n, err := v.skipBatches(r, to, limit)
 	if at > to {
 		return at, n, err
@@ -270,12 +295,14 @@ func (v *segmentView) skipBatches(r io.ReaderAt, from, limit int64) (to, next in
 // skipAhead returns the last indexed batch boundary before limit and the bound, or 0.
 func (v *segmentView) skipAhead(pos, limit int64) (int64, error) {
 	if limit-pos <= 2*v.l.Config().IndexIntervalBytes {
-		return 0, nil
+		return 0, nil // a scan of so few headers needs no index
 	}
+
 	ix, err := v.l.indexesOf(v.s)
 	if err != nil {
 		return 0, err
 	}
+
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	e, ok, err := ix.offsets.find(v.l, v.s.base, func(e offsetEntry) bool {

@@ -14,7 +14,7 @@ type Recovery struct {
 	ScannedBytes    int64  // bytes verified, starting at the recovery point
 	TruncatedBytes  int64  // bytes truncated above the recovery point
 	TruncatedReason string // why the first truncated batch was invalid
-	// Torn is set if the truncated tail was a single partial batch, as left by an interrupted write.
+	// Torn is set if recovery truncated only a torn write: a single partial batch at the end of the log.
 	Torn bool
 	// LostFrom and LostTo delimit the flushed offsets that were lost. The range is empty unless the log was salvaged.
 	LostFrom, LostTo int64
@@ -45,11 +45,13 @@ func (l *Log) recoverLocked() error {
 // cache.
 var errRecoverAgain = errors.New("recovery must be restarted")
 
+// recoverOnceLocked makes one attempt at recovery. It returns errRecoverAgain if another is needed.
 func (l *Log) recoverOnceLocked() error {
 	list := l.segmentList()
 	if len(list) == 0 {
 		return l.loadEmptyLocked()
 	}
+
 	point := list[0].base
 	if !l.opts.salvage {
 		point = max(l.flushedLocked(), point)
@@ -57,6 +59,7 @@ func (l *Log) recoverOnceLocked() error {
 	if err := l.checkFlushed(list, point); err != nil {
 		return err
 	}
+
 	sc := &scan{l: l, epoch: batch.NoLeaderEpoch, last: lastBatch{segment: -1}}
 	i := segmentFor(list, point)
 	sc.at = i
@@ -64,30 +67,36 @@ func (l *Log) recoverOnceLocked() error {
 	if err != nil {
 		return err
 	}
+
+	// The checkpoint supplies the epochs below the recovery point, and the scan adds the later ones.
 	if err := l.readEpochsLocked(sc.next); err != nil {
 		return err
 	}
 	if err := sc.run(list, i, from); err != nil {
 		return err
 	}
+
 	// Snapshots above the recovery point are valid if their CRC matches, because truncation removes them durably before
 	// their offsets are reused.
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > sc.next }); err != nil {
 		return err
 	}
+
 	// The removals must be durable before appends reuse the offsets, or a second crash could bring the old files back.
 	if l.flush.dirDirty {
 		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 			return l.storage("sync", err)
 		}
 	}
+
 	// A killed process may leave files whose directory entries have not been synced.
 	last := list[len(list)-1].base
 	l.flush.dirDirty = max(sc.next, last+1) > l.flushedLocked()
 	l.flush.parentDirty = l.flush.dirDirty
 	if l.flush.dirDirty {
-		l.flush.created++
+		l.flush.created++ // makes the next roll sync the directory, unless a Sync comes first
 	}
+
 	l.recovery.ScannedBytes = sc.scanned
 	if lost := l.flushedLocked(); l.opts.salvage && sc.next < lost {
 		l.recovery.LostFrom, l.recovery.LostTo = sc.next, lost
@@ -95,8 +104,9 @@ func (l *Log) recoverOnceLocked() error {
 			return err
 		}
 	}
+
 	if start := l.savedStartLocked(); sc.next < start {
-		return l.resetLocked(start)
+		return l.resetLocked(start) // all records are below the log start offset
 	}
 	// The recovery point does not advance: after a killed process, the verified batches may be only in the page cache.
 	l.publishLoadedLocked(sc.next, max(l.flushedLocked(), 0))
@@ -121,11 +131,13 @@ func (l *Log) recoveryStart(sc *scan, list []*segment, i int, point int64) (int6
 	if point == s.base {
 		return 0, l.keepIndexes(s, 0)
 	}
+
 	h, err := l.openLog(s)
 	if err != nil {
 		return 0, l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	from, err := l.indexedStart(s, h.f, point)
 	if err != nil {
 		return 0, err
@@ -134,6 +146,7 @@ func (l *Log) recoveryStart(sc *scan, list []*segment, i int, point int64) (int6
 	if err != nil {
 		return 0, err
 	}
+
 	if sc.next < point && (i == len(list)-1 || !l.mayEndInGapLocked(s, h.f, list[i+1].base-sc.next)) {
 		return 0, l.corrupt(s, s.size.Load(), sc.next, "the log ends below its recovery point")
 	}
@@ -146,11 +159,13 @@ func (l *Log) indexedStart(s *segment, r io.ReaderAt, point int64) (int64, error
 	if err := l.readOffsetIndex(s, ix, s.size.Load()); err != nil {
 		return 0, err
 	}
+
 	e, ok, err := ix.offsets.find(l, s.base, func(e offsetEntry) bool { return s.base+int64(e.rel) < point })
 	ix.offsets.file.close(l)
 	if err != nil || !ok {
 		return 0, l.storage("read index in", err)
 	}
+
 	if !entryMatches(r, s.base, e, s.size.Load()) {
 		return 0, nil
 	}
@@ -161,7 +176,7 @@ func (l *Log) indexedStart(s *segment, r io.ReaderAt, point int64) (int64, error
 func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, error) {
 	p := newHeaderScanner(r, from, s.size.Load())
 	defer p.free()
-	last, base := int64(-1), int64(0)
+	last, base := int64(-1), int64(0) // the position and offset of the last batch
 	for sc.next < point && p.pos < p.end {
 		at := p.pos
 		h, err := p.next()
@@ -174,10 +189,13 @@ func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, 
 		if err != nil {
 			return at, sc.l.storage("read segment in", err)
 		}
+
 		// The recovery point is the end of a batch, and only sealed segments are compacted.
 		if h.BaseOffset > sc.next && h.NextOffset() > point && sc.l.env.VerifyFiles && sc.at == len(sc.l.segmentList())-1 {
 			return at, sc.l.corrupt(s, at, sc.next, "the offset of the batch is beyond the recovery point")
 		}
+
+		// The predecessor of the first batch is unknown, because the scan started at an index entry or at the start of the segment.
 		if last >= 0 {
 			sc.last = lastBatch{segment: sc.at, pos: at, flushed: true, next: sc.next, epoch: sc.epoch}
 		}
@@ -185,6 +203,7 @@ func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, 
 		sc.next = h.NextOffset()
 		sc.epoch = h.PartitionLeaderEpoch
 	}
+
 	if last < 0 {
 		return p.pos, nil
 	}
@@ -225,6 +244,7 @@ func (l *Log) keepIndexes(s *segment, size int64) error {
 		s.ix.Store(ix)
 		return l.resetIndexes(s, ix)
 	}
+
 	ix, _, err := l.loadIndexes(s, size)
 	if err != nil {
 		return err
@@ -239,11 +259,12 @@ func (l *Log) recoverTxnIndexes(sc *scan, i int) error {
 	for ; i < len(list); i++ {
 		_, err := l.env.FS.Stat(l.path(list[i].base, txnSuffix))
 		if errors.Is(err, fs.ErrNotExist) && !sc.sawControlBatch {
-			continue
+			continue // it has no index, and there is no marker that could need one
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return l.storage("read transaction index in", err)
 		}
+
 		if _, err := l.rebuildTxnIndex(list[i]); err != nil {
 			return err
 		}

@@ -20,28 +20,33 @@ type deletedSegment struct {
 func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done RetentionResult, err error) {
 	l.retentionMu.Lock()
 	defer l.retentionMu.Unlock()
+
 	if err := l.prepareRetention(nowMs, highWatermark); err != nil {
 		return done, err
 	}
 	if done, err = l.expire(nowMs, highWatermark); err != nil {
 		return done, err
 	}
+
 	for more := true; more && err == nil; {
 		more, err = l.renameExpired(nowMs)
 	}
 	return done, err
 }
 
-// prepareRetention loads the indexes of the segments that can be deleted, and syncs them, without holding a lock.
+// prepareRetention loads the indexes of the segments that can be deleted, and syncs them. It does that before expire takes
+// layoutMu and mu, so that appends do not wait for it.
 func (l *Log) prepareRetention(nowMs, highWatermark int64) error {
 	if err := l.Load(); err != nil {
 		return err
 	}
+
 	list := l.segments.Load()
 	old, end, err := l.deletable(nowMs, highWatermark, new(RetentionResult))
 	if err != nil && list == l.segments.Load() { // otherwise a segment may have been replaced while it was read
 		return l.mapClosedError(err)
 	}
+
 	if len(old) == 0 || (end <= l.recoveryPoint.Load() && !l.mustSyncSegments()) {
 		return nil
 	}
@@ -54,12 +59,14 @@ func (l *Log) expire(nowMs, highWatermark int64) (done RetentionResult, err erro
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.checkWritableLocked(); err != nil {
 		return done, err
 	}
 	if err := l.commitLocked(); err != nil {
 		return done, err
 	}
+
 	old, end, err := l.deletable(nowMs, highWatermark, &done)
 	if point := l.recoveryPoint.Load(); err == nil && end > point {
 		// Sync skips expired segments. If a power failure left an unsynced one below the recovery point, it would look corrupt.
@@ -68,6 +75,7 @@ func (l *Log) expire(nowMs, highWatermark int64) (done RetentionResult, err erro
 	if err != nil || len(old) == 0 || l.blockedByPinLocked() {
 		return done, err
 	}
+
 	if err := l.expireOldestLocked(len(old)); err != nil {
 		return done, err
 	}
@@ -87,6 +95,7 @@ func (l *Log) deletable(nowMs, highWatermark int64, done *RetentionResult) (old 
 	for _, s := range list {
 		total += s.size.Load()
 	}
+
 	for i, s := range list {
 		next := l.end.Load()
 		if i+1 < len(list) {
@@ -95,6 +104,7 @@ func (l *Log) deletable(nowMs, highWatermark int64, done *RetentionResult) (old 
 		if next > highWatermark || (s.size.Load() == 0 && i == len(list)-1) {
 			return old, end, nil
 		}
+
 		total -= s.size.Load()
 		candidate := OldSegment{BaseOffset: s.base, Size: s.size.Load(), Left: total}
 		if err := l.checkRetention(&candidate, s, cfg, next, nowMs); err != nil {
@@ -107,6 +117,7 @@ func (l *Log) deletable(nowMs, highWatermark int64, done *RetentionResult) (old 
 			}
 			return old, end, nil
 		}
+
 		old = append(old, candidate)
 		end = next
 	}
@@ -118,10 +129,10 @@ func (l *Log) checkRetention(candidate *OldSegment, s *segment, cfg *Config, nex
 	switch {
 	case next <= l.start.Load():
 		candidate.Breach, candidate.Limit = StartOffsetBreach, l.start.Load()
-	case !cfg.Delete, l.keepsSegments(cfg):
+	case !cfg.Delete, l.keepsSegments(cfg): // only the log start offset applies
 	case cfg.RetentionBytes >= 0 && candidate.Left >= cfg.RetentionBytes:
 		candidate.Breach, candidate.Limit = SizeBreach, cfg.RetentionBytes
-	case cfg.RetentionMs < 0:
+	case cfg.RetentionMs < 0: // no time limit
 	default:
 		candidate.LargestTimestamp, candidate.ByFileTime, err = l.largestTimestamp(s)
 		if err == nil && nowMs-candidate.LargestTimestamp > cfg.RetentionMs {
@@ -135,6 +146,7 @@ func (l *Log) checkRetention(candidate *OldSegment, s *segment, cfg *Config, nex
 // modification time of its file. A damaged segment counts as being as old as the next intact one.
 func (l *Log) largestTimestamp(s *segment) (ts int64, ofFile bool, err error) {
 	ix, err := l.indexesOf(s)
+	// Damage explains the error of indexesOf, so that is checked afterwards.
 	if s.damage.Load() != nil {
 		list := l.segmentList()
 		if i := segmentFor(list, s.base) + 1; i < len(list) {
@@ -144,12 +156,14 @@ func (l *Log) largestTimestamp(s *segment) (ts int64, ofFile bool, err error) {
 	if err != nil {
 		return 0, false, err
 	}
+
 	ix.mu.Lock()
 	ts = ix.max.timestamp
 	ix.mu.Unlock()
 	if ts >= 0 {
 		return ts, false, nil
 	}
+
 	fi, err := l.env.FS.Stat(l.path(s.base, logSuffix))
 	if err != nil {
 		return 0, true, l.storage("stat segment in", err)
@@ -163,6 +177,7 @@ func (l *Log) expireOldestLocked(n int) error {
 	if err := l.persistProducersLocked(n); err != nil {
 		return err
 	}
+
 	list := l.segmentList()
 	if n == len(list) {
 		if err := l.rollLocked(l.next); err != nil {
@@ -170,12 +185,14 @@ func (l *Log) expireOldestLocked(n int) error {
 		}
 		list = l.segmentList()
 	}
+
 	if l.flush.dirDirty {
 		// The new segment and snapshot must be durable before anything is deleted.
 		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 			return l.failLocked("sync", err)
 		}
 	}
+
 	rest := append([]*segment(nil), list[n:]...)
 	// The start offset advances first, then the list changes, and then the files are renamed. A read that misses a file
 	// therefore sees a new list, is retried, and reports an offset out of range instead of a disk failure.
@@ -188,6 +205,7 @@ func (l *Log) expireOldestLocked(n int) error {
 	if err := l.saveManifestLocked(); err != nil {
 		return err
 	}
+
 	l.expired = append(l.expired, list[:n]...)
 	// Their snapshots are renamed with them. The next roll would otherwise remove them all under mu.
 	l.snapshots = slices.DeleteFunc(l.snapshots, l.isExpiredLocked)
@@ -205,6 +223,7 @@ func (l *Log) renameExpired(nowMs int64) (renamed bool, err error) {
 	// The lock keeps the directory from being closed or moved, and a truncation from reusing the names.
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
+
 	l.mu.Lock()
 	err = l.checkWritableLocked()
 	expired := l.expired
@@ -212,13 +231,15 @@ func (l *Log) renameExpired(nowMs int64) (renamed bool, err error) {
 	if err != nil || len(expired) == 0 || (l.env.Stopping != nil && l.env.Stopping()) {
 		return false, err
 	}
+
 	s := expired[0]
 	if err := l.renameDeleted(s); err != nil {
 		return false, l.fail("delete segment in", err)
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	expired[0] = nil
+	expired[0] = nil // lets the segment be collected
 	l.expired = expired[1:]
 	l.scheduleRemovalLocked(s, nowMs)
 	return true, nil
@@ -241,12 +262,14 @@ func (l *Log) persistProducersLocked(n int) error {
 	if err := l.loadProducersLocked(); err != nil {
 		return err
 	}
+
 	list := l.segmentList()
 	if n == len(list) || l.lastSnapshot() < list[n].base {
 		if err := l.writeSnapshotLocked(); err != nil {
 			return err
 		}
 	}
+
 	if err := l.syncSnapshotLocked(l.lastSnapshot()); err != nil {
 		return l.failLocked("sync snapshot in", err)
 	}
@@ -271,6 +294,7 @@ func (l *Log) renameDeleted(s *segment) error {
 			return err
 		}
 	}
+
 	return l.renameIfExists(l.path(s.base, snapshotSuffix), l.path(s.base, snapshotSuffix+deletedSuffix))
 }
 
@@ -278,6 +302,7 @@ func (l *Log) renameDeleted(s *segment) error {
 func (l *Log) scheduleRemovalLocked(s *segment, nowMs int64) {
 	l.flush.dirDirty = true
 	l.deletedSegments = append(l.deletedSegments, deletedSegment{base: s.base, atMs: nowMs + l.Config().FileDeleteDelayMs})
+	// If others are waiting, the owner already knows the time of the first.
 	if len(l.deletedSegments) == 1 {
 		l.reportDeleteDueLocked()
 	}
@@ -305,11 +330,13 @@ func (l *Log) takeDueLocked(nowMs int64) (due []deletedSegment) {
 	if l.loadedState == nil {
 		return nil
 	}
+
 	for len(l.deletedSegments) > 0 && l.deletedSegments[0].atMs <= nowMs {
 		due, l.deletedSegments = append(due, l.deletedSegments[0]), l.deletedSegments[1:]
 	}
+
 	if len(l.deletedSegments) == 0 {
-		l.deletedSegments = nil
+		l.deletedSegments = nil // frees the array
 	}
 	l.reportDeleteDueLocked()
 	return due
@@ -335,6 +362,7 @@ func (l *Log) AdvanceStartOffset(offset int64) error {
 			return err
 		}
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.checkWritableLocked(); err != nil {
@@ -343,6 +371,7 @@ func (l *Log) AdvanceStartOffset(offset int64) error {
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+
 	if offset > l.next {
 		return fmt.Errorf("start offset %d is above the log end offset %d: %w", offset, l.next, ErrOffsetOutOfRange)
 	}
@@ -352,6 +381,7 @@ func (l *Log) AdvanceStartOffset(offset int64) error {
 	return l.moveStartLocked(offset)
 }
 
+// moveStartLocked raises the log start offset, and drops the leader epochs below it.
 func (l *Log) moveStartLocked(offset int64) error {
 	if err := l.loadEpochsLocked(); err != nil {
 		return err
@@ -361,6 +391,7 @@ func (l *Log) moveStartLocked(offset int64) error {
 			return err
 		}
 	}
+
 	l.start.Store(offset)
 	l.truncateEpochsLocked(offset)
 	l.markManifestOutdatedLocked()

@@ -7,6 +7,7 @@ import "fmt"
 func (l *Log) BeginLeading(epoch int32) (start int64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.enterEpochLocked(epoch); err != nil {
 		return Unknown, err
 	}
@@ -18,6 +19,7 @@ func (l *Log) BeginLeading(epoch int32) (start int64, err error) {
 func (l *Log) BeginFollowing(epoch int32) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.enterEpochLocked(epoch); err != nil {
 		return Unknown, -1, err
 	}
@@ -36,6 +38,7 @@ func (l *Log) enterEpochLocked(epoch int32) error {
 		return err
 	}
 	l.FenceEpoch(epoch)
+
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
@@ -63,9 +66,11 @@ func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastE
 func (l *Log) ReplicatePurgedTo(epoch int32, b []byte, gapsFrom, purgedTo int64) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err = l.checkWritableLocked(); err != nil {
 		return Unknown, -1, err
 	}
+
 	// The check and the append share one critical section, so a late response from the old leader cannot land after
 	// BeginLeading or BeginFollowing has returned the log end offset.
 	if err = l.checkFenceLocked(epoch); err == nil {
@@ -98,11 +103,13 @@ func (l *Log) SkipToLeader(epoch int32, start LogStart) (skipped bool, err error
 	return skipped && err == nil, err
 }
 
+// truncateForLeader calls cut with layoutMu and mu held, unless the epoch is fenced. It returns the same values as Replicate.
 func (l *Log) truncateForLeader(epoch int32, cut func() error) (end int64, lastEpoch int32, err error) {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err = l.checkWritableLocked(); err != nil {
 		return Unknown, -1, err
 	}

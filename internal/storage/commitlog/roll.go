@@ -6,30 +6,35 @@ func (l *Log) rollLocked(base int64) error {
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+
 	if len(l.segmentList()) > 0 {
 		old, err := l.activeLocked()
 		if err != nil {
 			return err
 		}
 		if old.base == base && old.size.Load() == 0 {
-			return nil
+			return nil // the active segment is already the one that is wanted
 		}
 		if err := l.sealLocked(old); err != nil {
 			return err
 		}
 	}
+
+	// A snapshot at each segment boundary lets a truncation or an eviction find the producer state there.
 	if err := l.loadProducersLocked(); err != nil {
 		return err
 	}
 	if err := l.writeSnapshotLocked(); err != nil {
 		return err
 	}
+
 	if err := l.syncDirEntriesLocked(); err != nil {
 		return err
 	}
 	if _, err := l.createSegmentLocked(base); err != nil {
 		return err
 	}
+
 	l.markManifestOutdatedLocked()
 	if l.env.Rolled != nil && (l.Config().Compact || l.Config().Remote) {
 		l.env.Rolled(l)

@@ -46,6 +46,7 @@ func (l *Log) recordSalvageFilesLocked(entries []fs.DirEntry) {
 func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix string) error {
 	name := func(s *segment, at int64) string {
 		// An earlier copy from the same position may have other records, unless it is that of an interrupted salvage.
+		// Leading zeros make the name unique.
 		for position := strconv.FormatInt(at, 10); ; position = "0" + position {
 			path := l.path(s.base, fmt.Sprintf(".%s.%d%s", position, max(offset, 0), suffix))
 			if _, err := l.env.FS.Stat(path); err != nil || suffix == keptSuffix {
@@ -53,7 +54,9 @@ func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix strin
 			}
 		}
 	}
+
 	l.anySalvaged.Store(true)
+
 	// Go from newest to oldest, so that a crash leaves no gap. The corrupt batch is saved last, so it is detected again
 	// after a crash.
 	for i := len(list) - 1; i >= 0; i-- {
@@ -61,7 +64,9 @@ func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix strin
 		if s.size.Load() == 0 {
 			continue
 		}
+
 		var err error
+		// A segment that goes entirely is renamed. Only one that stays in part needs a copy.
 		if i > 0 || at < 0 {
 			l.closeSegment(s)
 			err = l.env.FS.Rename(l.path(s.base, logSuffix), name(s, 0))
@@ -96,11 +101,13 @@ func (l *Log) copyTail(s *segment, at int64, path string) error {
 		return err
 	}
 	defer src.release()
+
 	dst, err := l.env.FS.Open(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return err
 	}
 	defer dst.Close()
+
 	if _, err := io.Copy(io.NewOffsetWriter(dst, 0), io.NewSectionReader(src.f, at, s.size.Load()-at)); err != nil {
 		return err
 	}
@@ -116,6 +123,7 @@ func (l *Log) ReleaseSalvaged(onlyCopy bool) (lost []string, err error) {
 	if !l.anySalvaged.Load() || !l.anySalvaged.Swap(false) {
 		return nil, nil
 	}
+
 	entries, err := l.readDir()
 	// Records that had been flushed must be durable again before their copy is deleted.
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasSuffix(e.Name(), keptSuffix) }) {
@@ -124,11 +132,13 @@ func (l *Log) ReleaseSalvaged(onlyCopy bool) (lost []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	l.layoutMu.RLock() // prevent a directory move
 	defer l.layoutMu.RUnlock()
 	if l.Closed() {
 		return nil, ErrClosed
 	}
+
 	for _, e := range entries {
 		if !AwaitsRelease(e.Name()) {
 			continue
@@ -145,6 +155,7 @@ func (l *Log) ReleaseSalvaged(onlyCopy bool) (lost []string, err error) {
 			return lost, l.storage("release salvaged files in", err)
 		}
 	}
+
 	if len(lost) == 0 {
 		return nil, nil // a file that reappears after a crash is deleted again
 	}
@@ -163,11 +174,12 @@ func (l *Log) unusedLostPath(name string) string {
 // isRestored reports whether the log again has what it must have of a file that awaits release. Like any other records above the
 // high watermark, unflushed ones that the leader lacks count as uncommitted.
 func (l *Log) isRestored(name string, onlyCopy bool) bool {
-	fields := strings.Split(name, ".")
+	fields := strings.Split(name, ".") // the offset precedes the suffix
 	offset, err := strconv.ParseInt(fields[len(fields)-2], 10, 64)
 	if err != nil || offset > l.EndOffset() {
 		return false
 	}
+	// A salvage needs only the log to reach its old recovery point again.
 	return strings.HasSuffix(name, keptSuffix) || (!onlyCopy && l.hasBatchesOf(name, offset))
 }
 
@@ -179,16 +191,19 @@ func (l *Log) hasBatchesOf(name string, end int64) bool {
 		return false
 	}
 	defer f.Close()
+
 	size, err := f.Size()
 	if err != nil {
 		return false
 	}
+
 	base, _, _ := parseOffsetName(name)
 	for sc := newIntactScanner(f, base, 0, size); ; {
 		h, _, err := sc.next()
 		if err != nil || h.BaseOffset >= end {
 			return err == nil || errors.Is(err, io.EOF)
 		}
+
 		epoch := l.EpochAt(h.BaseOffset)
 		// Compaction can remove all batches of an epoch, whose offsets then seem to belong to an earlier one.
 		compacted := l.Config().Compact && epoch < h.PartitionLeaderEpoch

@@ -19,10 +19,10 @@ type scan struct {
 	l               *Log
 	next            int64 // offset after the last valid batch
 	epoch           int32 // leader epoch of the last valid batch
-	scanned         int64
-	sawControlBatch bool // a control batch was found
-	torn            bool // the file ends in a partial batch
-	at              int  // index of the current segment
+	scanned         int64 // bytes verified
+	sawControlBatch bool  // a control batch was found
+	torn            bool  // the file ends in a partial batch
+	at              int   // index of the current segment
 	last            lastBatch
 	buf             []byte
 }
@@ -58,13 +58,15 @@ func (sc *scan) run(list []*segment, i int, from int64) error {
 			}
 			if reason != "" {
 				sc.checkLastBatchConflict(s.base, batch.NoLeaderEpoch)
-				return sc.cut(list, i, -1, reason)
+				return sc.cut(list, i, -1, reason) // -1 removes the whole segment
 			}
+
 			sc.next, from = s.base, 0
 			if err := sc.l.keepIndexes(s, 0); err != nil {
 				return err
 			}
 		}
+
 		sc.at = i
 		good, reason, err := sc.segment(s, from)
 		if err != nil {
@@ -74,6 +76,8 @@ func (sc *scan) run(list []*segment, i int, from int64) error {
 			sc.l.recovery.Torn = sc.torn && i == len(list)-1
 			return sc.cut(list, i, good, reason)
 		}
+
+		// The scan has rebuilt the indexes in memory, and those of a sealed segment are complete.
 		if i < len(list)-1 {
 			if err := sc.l.writeIndexes(s, s.ix.Load(), true); err != nil {
 				return err
@@ -90,6 +94,7 @@ func (sc *scan) follows(prev, s *segment) (string, error) {
 	if s.base == sc.next {
 		return "", nil
 	}
+
 	if s.base > sc.next && sc.l.isJournaled(sc.next) {
 		return "the end of the previous segment is only in the journal", nil
 	}
@@ -103,6 +108,7 @@ func (sc *scan) follows(prev, s *segment) (string, error) {
 			return "", nil
 		}
 	}
+
 	reason := fmt.Sprintf("segment starts at %d, expected %d", s.base, sc.next)
 	if sc.l.opts.recoveryPoint == Unknown && !sc.l.opts.salvage {
 		// Without a recovery point, a lost tail cannot be distinguished from corruption.
@@ -119,10 +125,12 @@ func (sc *scan) segment(s *segment, from int64) (good int64, reason string, err 
 		return 0, "", sc.l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	size := s.size.Load()
 	if size > maxSegmentBytes {
 		return 0, "", sc.l.corrupt(s, maxSegmentBytes, sc.next, "segment larger than 2 GiB")
 	}
+
 	for pos := from; pos < size; {
 		n, reason, err := sc.chunk(s, h.f, pos, size)
 		if err != nil {
@@ -145,10 +153,13 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 	if err != nil {
 		return 0, "", err
 	}
+
 	if len(b) < batch.HeaderSize {
 		sc.torn = true
 		return 0, "incomplete batch header", nil
 	}
+
+	// The first batch is larger than the chunk. Either the file ends inside it, or it needs a larger read.
 	if h, err := batch.ParseHeader(b); err == nil && int64(h.Size()) > int64(len(b)) {
 		sc.torn = int64(h.Size()) > size-pos
 		if !sc.torn {
@@ -157,6 +168,7 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 			}
 		}
 	}
+
 	for len(b) >= batch.HeaderSize {
 		h, raw, rest, err := batch.Next(b)
 		if err != nil {
@@ -168,12 +180,15 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 			}
 			return 0, err.Error(), nil
 		}
+
 		if reason := sc.check(s, &h, raw); reason != "" {
+			// Only a batch that is intact in itself is evidence against its predecessor.
 			if batch.CheckCRC(raw) {
 				sc.checkLastBatchConflict(h.BaseOffset, h.PartitionLeaderEpoch)
 			}
 			return n, reason, nil
 		}
+
 		sc.add(s, &h, pos+n)
 		n += int64(len(raw))
 		b = rest
@@ -184,10 +199,11 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 // IsLegacy reports whether b starts with an intact message in format 0 or 1. Data written by old Kafka versions must
 // not be truncated as garbage.
 func IsLegacy(b []byte) bool {
-	const magicAt = 16
+	const magicAt = 16 // as in format 2
 	if len(b) <= magicAt || b[magicAt] > 1 {
 		return false
 	}
+
 	size := int64(binary.BigEndian.Uint32(b[8:]))
 	return size > 4 && 12+size <= int64(len(b)) &&
 		crc32.ChecksumIEEE(b[magicAt:12+size]) == binary.BigEndian.Uint32(b[12:])
@@ -198,11 +214,14 @@ func (sc *scan) readAt(r io.ReaderAt, pos, want int64) ([]byte, error) {
 	if int64(cap(sc.buf)) < want {
 		sc.buf = make([]byte, max(want, min(scanChunk, want*2)))
 	}
+
 	b := sc.buf[:want]
 	err := vfs.ReadFull(r, b, pos)
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		return b, err
 	}
+
+	// ReadFull does not report how much it has read.
 	n, err := r.ReadAt(b, pos)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
@@ -243,10 +262,12 @@ func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
 	if !sc.last.suspect {
 		return sc.l.truncateRecoveredLocked(list, i, at, reason)
 	}
+
 	s := list[sc.last.segment]
 	if sc.last.flushed {
-		return sc.l.corrupt(s, sc.last.pos, sc.last.next, reason)
+		return sc.l.corrupt(s, sc.last.pos, sc.last.next, reason) // flushed data is never truncated silently
 	}
+
 	if err := sc.l.truncateRecoveredLocked(list, sc.last.segment, sc.last.pos, reason); err != nil {
 		return err
 	}
@@ -259,6 +280,7 @@ func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason s
 	if err := l.keepDiscardedLocked(list[i:], at); err != nil {
 		return err
 	}
+
 	l.recovery.TruncatedReason = reason
 	keep := i
 	if at >= 0 {
@@ -269,6 +291,7 @@ func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason s
 			return err
 		}
 	}
+
 	for _, s := range list[keep:] {
 		l.recovery.TruncatedBytes += s.size.Load()
 	}
@@ -283,6 +306,7 @@ func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 	if !l.env.VerifyFiles {
 		return nil
 	}
+
 	if keep, err := l.mayHoldCommitted(list, max(at, 0)); !keep {
 		return err
 	}
@@ -298,6 +322,7 @@ func (l *Log) truncateFile(s *segment, size int64) error {
 		return l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	if err := h.f.Truncate(size); err != nil {
 		return l.storage("truncate segment in", err)
 	}
@@ -311,6 +336,7 @@ func (l *Log) dropSegmentsLocked(keep int) error {
 	if keep >= len(list) {
 		return nil
 	}
+
 	rest := append([]*segment(nil), list[:keep]...)
 	l.segments.Store(&rest)
 	return l.storage("remove segment in", l.removeSegments(list[keep:]))

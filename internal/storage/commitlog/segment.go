@@ -67,10 +67,12 @@ func (l *Log) openLog(s *segment) (*handle, error) {
 	if e := s.damage.Load(); e != nil {
 		return nil, e
 	}
+
 	h, err := s.log.acquire(l, s.base, logSuffix, 0)
 	if err != nil {
 		return nil, l.explainMissing(s, err)
 	}
+
 	if entry := s.unconfirmed.Load(); entry != nil {
 		if err := l.confirm(s, entry, h.f); err != nil {
 			h.release()
@@ -107,14 +109,17 @@ func (l *Log) createSegmentLocked(base int64) (*segment, error) {
 		return nil, l.failLocked("create segment in", err)
 	}
 	h.release()
+
 	for _, suffix := range segmentSuffixes[1:] {
 		if err := l.removeIfExists(l.path(base, suffix)); err != nil {
 			return nil, l.failLocked("remove old index in", err)
 		}
 	}
+
 	s.ix.Store(newIndexes(l.env.Now()))
 	l.flush.dirDirty = true
 	l.flush.created++
+
 	old := l.segmentList()
 	list := append(append(make([]*segment, 0, len(old)+1), old...), s)
 	// The list is stored before the tail is published; see readOnce.
@@ -132,16 +137,19 @@ func (l *Log) activeLocked() (*segment, error) {
 		}
 		return l.createSegmentLocked(l.next)
 	}
+
 	s := list[len(list)-1]
 	if s.ix.Load() != nil {
 		return s, nil
 	}
+
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
 	ix, next, err := l.loadIndexes(s, s.size.Load())
 	if err != nil {
 		return nil, err
 	}
+
 	// l.next was determined when the log was loaded and must match the segment.
 	if next != l.next {
 		return nil, l.corrupt(s, s.size.Load(), next, fmt.Sprintf("last batch does not end at the log end offset %d", l.next))
@@ -150,8 +158,7 @@ func (l *Log) activeLocked() (*segment, error) {
 	return s, nil
 }
 
-// segmentFor returns the index in list of the last segment that starts at or below offset, or
-// -1.
+// segmentFor returns the index in list of the last segment that starts at or below offset, or -1.
 func segmentFor(list []*segment, offset int64) int {
 	lo, hi := 0, len(list)
 	for lo < hi {

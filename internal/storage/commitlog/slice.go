@@ -19,10 +19,10 @@ type Slice struct {
 	mem      *memory // replaces h and seg in a MemorySlice
 	seg      *segment
 	tail     *tailCache // may have the batches; nil unless the reader follows the end of the log
-	pos      int64
-	n        int
-	kept     []extent // the contents, if OmitEmptyBatches has left holes in the n bytes
-	omitted  int      // the size of those holes
+	pos      int64      // position of the first batch in the file
+	n        int        // size in bytes, including omitted batches
+	kept     []extent   // the contents, if OmitEmptyBatches has left holes in the n bytes
+	omitted  int        // the size of those holes
 
 	// FirstOffset is the base offset of the first batch, or the requested offset if no records lie between the two.
 	// NextOffset is the offset after the last batch. In an empty slice, both equal the requested offset.
@@ -62,10 +62,12 @@ func (l *Log) Park(s *Slice, reader Reader) (fragile bool) {
 	if s.h == nil {
 		return false
 	}
+
 	s.parkedIn, s.reader = l, reader
 	if s.h.park() {
 		return false
 	}
+
 	s.h.release()
 	s.h = nil
 	return l.Config().Compact
@@ -83,6 +85,7 @@ func (r reopener) ReadAt(p []byte, pos int64) (int, error) {
 	if r.reader == ClientReader {
 		r.l.AwaitDescriptors()
 	}
+
 	h, err := r.seg.log.acquire(r.l, r.seg.base, logSuffix, 0) // the slice may be the intact part of a damaged segment
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, ErrSegmentRemoved
@@ -91,6 +94,7 @@ func (r reopener) ReadAt(p []byte, pos int64) (int, error) {
 		return 0, err
 	}
 	defer h.release()
+
 	// Another file can take the name once the segment has left the list, so this is checked after the file has been opened.
 	list := r.l.segmentList()
 	if i := segmentFor(list, r.seg.base); i < 0 || list[i] != r.seg {
@@ -116,6 +120,7 @@ func (s *Slice) Len() int { return s.n - s.omitted }
 
 // truncated reports whether the file may no longer hold the slice's batches. Check it after reading.
 func (s *Slice) truncated() bool {
+	// Each truncation replaces the segment value, so later ones are found by following the chain.
 	for seg := s.seg; seg != nil; {
 		cut := seg.cut.Load()
 		if cut == nil {
@@ -137,14 +142,17 @@ func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
 	if s.kept != nil {
 		return s.readKept(p, off)
 	}
+
 	short := int64(len(p)) > int64(s.n)-off
 	if short {
 		p = p[:int64(s.n)-off]
 	}
+
 	n, err := len(p), error(nil)
 	if !s.tail.read(p, s.pos+off) {
 		n, err = s.source().ReadAt(p, s.pos+off)
 	}
+
 	if s.truncated() {
 		return 0, ErrTruncated
 	}
@@ -203,6 +211,7 @@ func (s *Slice) Release() {
 		s.h.release()
 		s.h = nil
 	}
+
 	if m := s.mem; m != nil {
 		release := m.release
 		s.mem, *m = nil, memory{} // a copy of the slice must not read or release the bytes again

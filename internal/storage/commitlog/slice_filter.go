@@ -17,6 +17,7 @@ func (s *Slice) OmitEmptyBatches() (noRecords bool) {
 	if s.n == 0 || (s.seg != nil && !s.seg.hasEmptyBatch.Load()) {
 		return false
 	}
+
 	batches := s.Batches()
 	defer batches.Close()
 	var kept []extent
@@ -25,7 +26,7 @@ func (s *Slice) OmitEmptyBatches() (noRecords bool) {
 		h, end, err := batches.Next()
 		switch {
 		case err != nil:
-			end = s.n
+			end = s.n // keep the rest
 		case h.Size() == batch.HeaderSize && end < s.n: // unlike the count, a corrupt size cannot hide records unnoticed
 			if run.to > run.from {
 				kept = append(kept, run)
@@ -37,10 +38,13 @@ func (s *Slice) OmitEmptyBatches() (noRecords bool) {
 		}
 		run.to = int32(end)
 	}
+
+	// If only leading batches were omitted, the rest is still one range of the file.
 	if kept == nil {
 		s.Cut(int(run.from), s.n) // still suitable for sendfile
 		return noRecords
 	}
+
 	s.kept, s.omitted = append(kept, run), s.n
 	for _, e := range s.kept {
 		s.omitted -= int(e.to - e.from)
@@ -56,6 +60,7 @@ func (s *Slice) readKept(p []byte, off int64) (n int, _ error) {
 			off -= size
 			continue
 		}
+
 		part := p[n:min(len(p), n+int(size-off))]
 		if err := s.copyAt(part, int(e.from)+int(off)); err != nil {
 			return 0, err

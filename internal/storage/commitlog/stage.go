@@ -131,6 +131,7 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 	return l.assignLocked(cfg, epoch, b, &header, marker)
 }
 
+// header returns the header of b, and decodes it unless the caller has done so.
 func (c *AppendCheck) header(b []byte) (batch.Header, error) {
 	if c.Header != nil {
 		return *c.Header, nil
@@ -147,10 +148,12 @@ func orSize(err error) error {
 
 var errWrongSize = &batch.Error{Kind: batch.Corrupt, Message: "Record batch is corrupt (its length field does not match its size)"}
 
+// checkEpochLocked returns ErrStaleEpoch if epoch is older than the newest epoch in the log, or has been fenced.
 func (l *Log) checkEpochLocked(epoch int32) error {
 	if err := l.loadEpochsLocked(); err != nil {
 		return err
 	}
+
 	latest, _ := l.epochs.latest()
 	latest = max(latest, l.fence.Load())
 	if epoch < latest {
@@ -159,6 +162,7 @@ func (l *Log) checkEpochLocked(epoch int32) error {
 	return nil
 }
 
+// checkSize returns an error if a batch of size bytes exceeds a limit that applies to its origin.
 func checkSize(cfg *Config, size int, origin Origin) error {
 	if origin == Client && int64(size) > cfg.MaxMessageBytes { // coordinators enforce their own limit
 		return fmt.Errorf("batch of %d bytes, max.message.bytes is %d: %w", size, cfg.MaxMessageBytes, ErrMessageTooLarge)
@@ -175,6 +179,7 @@ type markerInfo struct {
 	timestampMs int64
 }
 
+// duplicateLocked returns the recent batch that h is a retry of, or nil. Only the data batches of clients have sequence numbers.
 func (l *Log) duplicateLocked(h *batch.Header, origin Origin) *batchMeta {
 	if origin != Client || h.IsControl() {
 		return nil
@@ -185,9 +190,15 @@ func (l *Log) duplicateLocked(h *batch.Header, origin Origin) *batchMeta {
 	return nil
 }
 
+// duplicateInfo returns the result of the original append for a retried batch.
 func (l *Log) duplicateInfo(m *batchMeta) AppendInfo {
-	info := AppendInfo{BaseOffset: m.firstOffset(), LastOffset: m.lastOffset, LogAppendTimeMs: batch.NoTimestamp,
-		LogStartOffset: l.start.Load(), Duplicate: true}
+	info := AppendInfo{
+		BaseOffset:      m.firstOffset(),
+		LastOffset:      m.lastOffset,
+		LogAppendTimeMs: batch.NoTimestamp,
+		LogStartOffset:  l.start.Load(),
+		Duplicate:       true,
+	}
 	if l.Config().LogAppendTime {
 		info.LogAppendTimeMs = m.timestamp
 	}
@@ -231,8 +242,12 @@ func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, header *batch.Hea
 		return AppendInfo{}, fmt.Errorf("%w: offset overflow", ErrInvalidBatch)
 	}
 
-	info := AppendInfo{BaseOffset: l.next, LastOffset: l.next + int64(header.LastOffsetDelta),
-		LogAppendTimeMs: batch.NoTimestamp, LogStartOffset: l.start.Load()}
+	info := AppendInfo{
+		BaseOffset:      l.next,
+		LastOffset:      l.next + int64(header.LastOffsetDelta),
+		LogAppendTimeMs: batch.NoTimestamp,
+		LogStartOffset:  l.start.Load(),
+	}
 	batch.SetBaseOffset(b, l.next)
 	batch.SetLeaderEpoch(b, epoch)
 	if cfg.LogAppendTime && !header.IsControl() {
@@ -266,6 +281,7 @@ func (l *Log) addLocked(b []byte, header *batch.Header, marker *markerInfo) {
 	l.flush.records += int64(header.LastOffsetDelta) + 1
 }
 
+// updateProducersLocked applies a staged batch to the producer state. Control batches other than markers change nothing.
 func (l *Log) updateProducersLocked(h *batch.Header, marker *markerInfo) {
 	switch {
 	case !h.IsControl():
@@ -280,7 +296,7 @@ func (l *Log) updateProducersLocked(h *batch.Header, marker *markerInfo) {
 		}
 		l.unreplicated = append(l.unreplicated, t)
 		if t.aborted {
-			l.staged.aborted = append(l.staged.aborted, t)
+			l.staged.aborted = append(l.staged.aborted, t) // commitLocked adds it to the transaction index
 		}
 		l.updateTxnStateLocked()
 	}

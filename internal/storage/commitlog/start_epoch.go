@@ -17,6 +17,7 @@ func (l *Log) Start() LogStart {
 	if l.loadEpochsLocked() != nil {
 		return LogStart{Offset: Unknown, Epoch: -1}
 	}
+
 	start := LogStart{Offset: l.start.Load(), Epoch: l.startEpochLocked()}
 	if entries := l.epochs.entries; len(entries) > 0 && entries[0].epoch < start.Epoch {
 		start.Epoch = -1 // a follower that adopted it would never match this log
@@ -58,7 +59,8 @@ func (l *Log) recoverStartEpochLocked() {
 	if start < l.next || l.knownStart.Offset == start || i < 0 {
 		return
 	}
-	l.knownStart = LogStart{Offset: start, Epoch: -1}
+
+	l.knownStart = LogStart{Offset: start, Epoch: -1} // so that a failed search is not repeated
 	f, err := l.openLog(list[i])
 	if err != nil {
 		return // nothing else needs these batches

@@ -28,6 +28,7 @@ func (l *Log) finishSwaps(entries []fs.DirEntry) (changed bool, err error) {
 	if len(cleaned)+len(swaps) == 0 {
 		return false, nil
 	}
+
 	var complete []string
 	for _, name := range swaps {
 		if offset, _, ok := parseOffsetName(name); !ok || offset >= minCleaned {
@@ -36,6 +37,7 @@ func (l *Log) finishSwaps(entries []fs.DirEntry) (changed bool, err error) {
 			complete = append(complete, name)
 		}
 	}
+
 	for _, name := range cleaned {
 		if err := l.removeIfExists(l.Dir() + "/" + name); err != nil {
 			return true, l.storage("remove unfinished compaction in", err)
@@ -55,6 +57,7 @@ func (l *Log) completeSwaps(names []string) error {
 			indexes = append(indexes, name)
 			continue
 		}
+
 		logs = append(logs, name)
 		next, err := l.swapEnd(base, name)
 		if err != nil {
@@ -64,6 +67,7 @@ func (l *Log) completeSwaps(names []string) error {
 			return err
 		}
 	}
+
 	for _, step := range [][]string{logs, indexes} {
 		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 			return l.storage("sync", err)
@@ -84,6 +88,7 @@ func (l *Log) swapEnd(base int64, name string) (int64, error) {
 		return 0, l.storage("open compacted segment in", err)
 	}
 	defer f.Close()
+
 	size, err := f.Size()
 	if err != nil {
 		return 0, l.storage("read compacted segment in", err)
@@ -97,6 +102,7 @@ func (l *Log) removeReplaced(base, next int64) error {
 	if err != nil {
 		return l.storage("list", err)
 	}
+
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		if ok && isSegmentSuffix(suffix) && offset >= base && offset < next {

@@ -68,6 +68,7 @@ func (l *Log) Sync() error {
 	// point while the directory or the epochs that the first has taken over are still unsynced.
 	l.acquireSync()
 	defer l.releaseSync()
+
 	// A job takes only a few segments. Those that are rolled meanwhile are left for the next Sync, so that this one ends.
 	job, err := l.beginSync()
 	for target := l.end.Load(); job != nil; job, err = l.beginSync() {
@@ -81,6 +82,7 @@ func (l *Log) Sync() error {
 // finishSync runs a job and advances the recovery point.
 func (l *Log) finishSync(job *syncJob) error {
 	err := job.run()
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed && errors.Is(err, fs.ErrNotExist) {
@@ -89,10 +91,12 @@ func (l *Log) finishSync(job *syncJob) error {
 	if err != nil {
 		return l.failLocked("sync", err)
 	}
+
 	l.flush.parentSyncing = false
 	if job.dir {
 		l.flush.durable = job.created
 	}
+
 	// Appends have continued during the fsyncs, so only job.end is known to be durable. After a truncation not even that is,
 	// because unsynced batches may have reused the offsets below it.
 	point := job.end
@@ -110,19 +114,20 @@ type syncJob struct {
 	l *Log
 	// The files are opened under Log.mu, so they can be synced even if their segments are deleted before the job runs.
 	files       []*handle // log files, oldest first, then their indexes
-	txns        []int64
-	epochs      []byte // new contents of the leader epoch checkpoint, or nil
-	dir, parent bool
-	end         int64
-	partial     bool // end is the base offset of a segment that is left for the next job
-	truncations int
-	created     int
+	txns        []int64   // base offsets of the segments whose transaction index must be synced
+	epochs      []byte    // new contents of the leader epoch checkpoint, or nil
+	dir, parent bool      // whether to sync the log's directory, and its parent with partition.metadata
+	end         int64     // the recovery point after the job
+	partial     bool      // end is the base offset of a segment that is left for the next job
+	truncations int       // flushState.truncations when the job began
+	created     int       // flushState.created when the job began
 }
 
 // beginSync writes any buffered state and collects the files to sync. It returns nil if there is nothing to sync.
 func (l *Log) beginSync() (*syncJob, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if l.closed {
 		return nil, ErrClosed
 	}
@@ -132,6 +137,7 @@ func (l *Log) beginSync() (*syncJob, error) {
 	if !l.loaded.Load() {
 		return nil, nil
 	}
+
 	if err := l.commitLocked(); err != nil {
 		return nil, err
 	}
@@ -139,17 +145,29 @@ func (l *Log) beginSync() (*syncJob, error) {
 	if end == l.recoveryPoint.Load() && l.flush.bytes == 0 && !l.flush.dirDirty {
 		return nil, nil
 	}
+
 	if l.flush.sinceSnapshot >= snapshotEvery {
 		if err := l.writeSnapshotLocked(); err != nil {
 			return nil, err
 		}
 	}
-	job := &syncJob{l: l, end: end, dir: l.flush.dirDirty, parent: l.flush.parentDirty, txns: l.flush.txnDirty,
-		truncations: l.flush.truncations, created: l.flush.created, epochs: l.epochsToWriteLocked()}
+
+	job := &syncJob{
+		l:           l,
+		end:         end,
+		dir:         l.flush.dirDirty,
+		parent:      l.flush.parentDirty,
+		txns:        l.flush.txnDirty,
+		truncations: l.flush.truncations,
+		created:     l.flush.created,
+		epochs:      l.epochsToWriteLocked(),
+	}
 	if err := l.collectDirtyLocked(job, l.recoveryPoint.Load()); err != nil {
 		job.release()
 		return nil, l.failLocked("open segment in", err)
 	}
+
+	// The job has taken over the dirty state. Changes from here on are left for the next one.
 	l.flush.dirDirty = false
 	l.flush.parentDirty = false
 	l.flush.parentSyncing = job.parent
@@ -172,10 +190,12 @@ func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 		if !active && list[i+1].base <= point {
 			continue
 		}
+
 		if len(job.files) >= maxSyncFiles {
 			job.end, job.partial = s.base, true
 			return nil
 		}
+
 		h, err := l.openLog(s)
 		if !active && errors.Is(err, ErrCorrupt) {
 			continue // the segment is marked as damaged
@@ -184,6 +204,7 @@ func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 			return err
 		}
 		job.files = append(job.files, h)
+
 		ix := s.ix.Load()
 		if ix == nil || (active && l.env.DeferIndexes != nil && l.env.DeferIndexes()) {
 			continue
@@ -191,6 +212,7 @@ func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 		if err := l.writeIndexes(s, ix, !active); err != nil {
 			return err
 		}
+
 		if active {
 			continue
 		}
@@ -201,6 +223,7 @@ func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 	return nil
 }
 
+// collectIndexes adds the index files of a sealed segment to the job, unless they are empty.
 func (l *Log) collectIndexes(job *syncJob, s *segment, ix *indexes) error {
 	if ix.offsets.onDisk > 0 {
 		h, err := ix.offsets.file.acquire(l, s.base, indexSuffix, os.O_CREATE)
@@ -219,19 +242,23 @@ func (l *Log) collectIndexes(job *syncJob, s *segment, ix *indexes) error {
 	return nil
 }
 
+// run writes the epoch checkpoint and syncs the job's files, in the order that DESIGN.md gives under "Durability ordering".
 func (j *syncJob) run() error {
 	defer j.release()
+
 	if j.epochs != nil {
 		if err := vfs.ReplaceFile(j.l.env.FS, filepath.Join(j.l.Dir(), epochCheckpointName), j.epochs); err != nil {
 			return err
 		}
 	}
+
 	for _, h := range j.files {
 		if err := h.f.Datasync(); err != nil {
 			return err
 		}
 	}
-	j.release()
+	j.release() // early, so that these descriptors are free before more files are opened
+
 	if j.parent {
 		if err := j.l.syncPartitionMetadata(); err != nil {
 			return err
@@ -242,12 +269,14 @@ func (j *syncJob) run() error {
 			return err
 		}
 	}
+
 	// One directory sync covers both the new files and the rename of the epoch checkpoint.
 	if j.dir || j.epochs != nil {
 		if err := j.l.env.FS.SyncDir(j.l.Dir()); err != nil {
 			return err
 		}
 	}
+
 	if j.parent {
 		return j.l.env.FS.SyncDir(filepath.Dir(j.l.Dir()))
 	}
@@ -278,6 +307,7 @@ func (l *Log) syncFile(name string) error {
 	if err != nil {
 		return err
 	}
+
 	err = f.Datasync()
 	if cerr := f.Close(); err == nil {
 		err = cerr
@@ -296,6 +326,7 @@ func (l *Log) lowerRecoveryPointLocked(offset int64) error {
 			return l.failLocked("truncate the journal of", err)
 		}
 	}
+
 	if offset >= l.recoveryPoint.Load() {
 		return nil
 	}

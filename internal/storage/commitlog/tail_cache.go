@@ -15,13 +15,15 @@ type tailCache struct {
 	buf []byte
 }
 
-// add records that bufs, of size bytes in total, were written at pos.
+// add records that bufs, of size bytes in total, were written at pos. It does nothing if c is nil.
 func (c *tailCache) add(bufs [][]byte, pos, size int64) {
 	if c == nil || size > tailCacheBytes {
 		return
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if pos != c.pos+int64(len(c.buf)) || pos+size > c.pos+tailCacheBytes {
 		c.pos, c.buf = pos, c.buf[:0]
 	}
@@ -35,6 +37,7 @@ func (c *tailCache) read(p []byte, pos int64) bool {
 	if c == nil {
 		return false
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if pos < c.pos || pos+int64(len(p)) > c.pos+int64(len(c.buf)) {

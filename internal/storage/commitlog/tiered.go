@@ -64,18 +64,23 @@ func (l *Log) localStart() int64 {
 func (l *Log) AttachRemote(start, end int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
+	// Loading would cost I/O for each of possibly thousands of empty partitions, so the marker waits for the first use.
 	if end == 0 && l.Unused() {
 		l.hint = hintAttached
 		l.tiered.Store(true)
 		return nil
 	}
+
 	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
+
 	if l.tier == nil {
 		if err := l.loadEpochsLocked(); err != nil {
 			return err
 		}
+
 		lowered := start < end && start < l.start.Load() && l.startIsInferred()
 		if lowered {
 			// Segments may have been lost together with the marker, which must not hide the remote records.
@@ -90,6 +95,7 @@ func (l *Log) AttachRemote(start, end int64) error {
 			}
 		}
 	}
+
 	l.tier.remoteStart, l.tier.remoteEnd = start, end
 	return nil
 }
@@ -106,6 +112,7 @@ func (l *Log) markLocked() error {
 	if err := vfs.WriteFile(l.env.FS, l.path(start, markerSuffix), nil); err != nil {
 		return l.failLocked("create the tiered storage marker in", err)
 	}
+
 	l.tier = &tierState{marker: start}
 	l.tiered.Store(true)
 	l.flush.dirDirty = true
@@ -120,6 +127,7 @@ func (l *Log) lowerMarkerLocked(start int64) error {
 	if l.tier == nil || l.tier.marker <= start {
 		return nil
 	}
+
 	if err := l.env.FS.Rename(l.path(l.tier.marker, markerSuffix), l.path(start, markerSuffix)); err != nil {
 		return l.failLocked("rename the tiered storage marker in", err)
 	}
@@ -133,11 +141,13 @@ func (l *Log) lowerMarkerLocked(start int64) error {
 func (l *Log) DetachRemote() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if !l.loaded.Load() {
 		l.hint = hintDetached
 		l.tiered.Store(false)
 		return nil
 	}
+
 	if l.tier == nil {
 		return nil
 	}
@@ -147,17 +157,20 @@ func (l *Log) DetachRemote() error {
 	return l.unmarkLocked()
 }
 
+// unmarkLocked durably removes the marker file, and raises the log start offset to the local start offset.
 func (l *Log) unmarkLocked() error {
 	// Without the marker, only the manifest can explain why the first segment is above the log start offset.
 	if err := l.saveManifestLocked(); err != nil {
 		return err
 	}
+
 	if err := l.removeIfExists(l.path(l.tier.marker, markerSuffix)); err != nil {
 		return l.failLocked("remove the tiered storage marker in", err)
 	}
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return l.failLocked("sync", err)
 	}
+
 	l.start.Store(l.localStart())
 	l.truncateEpochsLocked(l.start.Load())
 	l.tier = nil
@@ -173,6 +186,7 @@ func (l *Log) findMarkerLocked(entries []fs.DirEntry) {
 	}
 }
 
+// markerIn returns the offset in the name of the marker file, if the listing has one.
 func markerIn(entries []fs.DirEntry) (offset int64, ok bool) {
 	for _, e := range entries {
 		if offset, suffix, _ := parseOffsetName(e.Name()); suffix == markerSuffix {
@@ -228,6 +242,7 @@ func (l *Log) Segments() ([]SegmentInfo, error) {
 	if err := l.Load(); err != nil {
 		return nil, err
 	}
+
 	end, active, activeSize := l.tail()
 	list := l.segmentList()
 	out := make([]SegmentInfo, 0, len(list))
@@ -236,6 +251,7 @@ func (l *Log) Segments() ([]SegmentInfo, error) {
 		if s != active && i+1 < len(list) {
 			info.End, info.Bytes = list[i+1].base, s.size.Load()
 		}
+
 		var err error
 		if info.MaxTimestampMs, _, err = l.largestTimestamp(s); err != nil {
 			return nil, err
@@ -272,6 +288,7 @@ func (l *Log) Evict(below int64) (bytes int64, err error) {
 			return 0, err
 		}
 	}
+
 	for {
 		s, err := l.evictOldest(below)
 		if s == nil || err != nil {
@@ -286,9 +303,11 @@ func (l *Log) Evict(below int64) (bytes int64, err error) {
 func (l *Log) evictOldest(below int64) (*segment, error) {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
+
 	if ok, err := l.prepareEviction(below); !ok || err != nil {
 		return nil, err
 	}
+
 	list := l.segmentList()
 	if err := l.persistProducersAt(list[1].base); err != nil {
 		return nil, err
@@ -299,6 +318,7 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return nil, l.fail("sync", err)
 	}
+
 	l.mu.Lock()
 	ok, err := l.evictableLocked(below) // the log may have been detached in the meantime
 	if ok {
@@ -309,11 +329,13 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 	if !ok {
 		return nil, err
 	}
+
 	// The segment has left the list, so a read that misses its file is retried and gets ErrNotLocal. The rename syncs the
 	// directory, so it runs without mu.
 	if err = l.saveManifest(true); err == nil {
 		err = l.renameDeleted(list[0])
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
@@ -329,6 +351,7 @@ func (l *Log) evictableLocked(below int64) (bool, error) {
 	if err := l.checkWritableLocked(); err != nil || l.tier == nil || l.needsRemoteStateLocked() {
 		return false, err
 	}
+
 	if len(l.expired) > 0 {
 		return false, nil // older files must go first, or a crash would leave a hole
 	}
@@ -344,6 +367,7 @@ func (l *Log) prepareEviction(below int64) (bool, error) {
 	defer l.releaseSync()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if ok, err := l.evictableLocked(below); !ok {
 		return false, err
 	}
@@ -360,9 +384,11 @@ func (l *Log) persistProducersAt(offset int64) error {
 	if err != nil {
 		return err
 	}
+
 	if from == offset {
 		return l.fail("sync snapshot in", l.syncFile(l.path(offset, snapshotSuffix)))
 	}
+
 	// The snapshot of the roll was lost in a power failure.
 	r := replay{l: l, ps: ps, from: from}
 	list := l.segmentList()
@@ -371,6 +397,7 @@ func (l *Log) persistProducersAt(offset int64) error {
 			return err
 		}
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.saveSnapshotLocked(offset, ps)
@@ -393,6 +420,7 @@ func (l *Log) AbortedAfter(remoteEnd, to int64) ([]AbortedTxn, error) {
 	// An eviction between the check and the collection would silently omit aborted transactions.
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
+
 	if err := l.Load(); err != nil {
 		return nil, err
 	}

@@ -26,6 +26,7 @@ func (s *RemoteState) decode(maxProducers int) (epochs epochCache, ps *producers
 			epochs.assign(e.Epoch, e.StartOffset)
 		}
 	}
+
 	if len(s.Producers) == 0 {
 		return epochs, newProducers(maxProducers), nil
 	}
@@ -61,18 +62,20 @@ func (l *Log) SkipToRemote(epoch int32, start int64, state RemoteState) (skipped
 	return skipped && err == nil, err
 }
 
-// restore implements Restore if needed, which is called with mu held, returns true.
+// restore implements Restore and its conditional variants. It does nothing unless needed, which is called with mu held, returns true.
 func (l *Log) restore(epoch int32, start int64, state RemoteState, keep bool, needed func() bool) (kept int, err error) {
 	epochs, ps, err := state.decode(l.env.maxProducers())
 	if err != nil {
 		return 0, err
 	}
+
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	l.acquireSync() // Sync also writes the epoch checkpoint and the recovery point
 	defer l.releaseSync()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.enterEpochLocked(epoch); err != nil {
 		return 0, err
 	}
@@ -80,22 +83,26 @@ func (l *Log) restore(epoch int32, start int64, state RemoteState, keep bool, ne
 	if !needed() {
 		return 0, nil
 	}
+
 	if l.tier == nil {
 		if err := l.markLocked(); err != nil {
 			return 0, err
 		}
 	}
+
 	start = min(start, state.Offset)
 	if keep {
 		if kept, err = l.keepDivergedLocked(&epochs, state.Offset, start); err != nil {
 			return kept, err
 		}
 	}
+
 	startEpoch, _ := epochs.at(start - 1)
 	if err := l.restartLocked(LogStart{Offset: start, Epoch: startEpoch}); err != nil {
 		return kept, err
 	}
-	l.tier.checked, l.tier.lacking = true, false
+	l.tier.checked, l.tier.lacking = true, false // the state comes from the remote log, so none is missing
+
 	if start == state.Offset {
 		return kept, nil
 	}
@@ -115,20 +122,23 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, ps *producers) err
 	if err := errors.Join(l.syncPartitionMetadata(), l.env.FS.SyncDir(l.Dir())); err != nil {
 		return l.failLocked("sync", err)
 	}
+
 	empty := l.segmentList()[0]
 	l.closeSegment(empty)
 	l.segments.Store(&[]*segment{})
 	if err := l.env.FS.Rename(l.path(empty.base, logSuffix), l.path(offset, logSuffix)); err != nil {
 		return l.failLocked("rename segment in", err)
 	}
+
 	l.next = offset
 	l.epochs = epochCache{entries: epochs, loaded: true, onDisk: true}
 	l.producers = ps
 	l.updateTxnStateLocked()
-	l.recordPurgedLocked(offset)
+	l.recordPurgedLocked(offset) // nothing is known about purges among the remote records
 	if _, err := l.createSegmentLocked(offset); err != nil {
 		return err
 	}
+
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return l.failLocked("sync", err)
 	}
@@ -143,6 +153,7 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, ps *producers) err
 func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int, err error) {
 	end = min(end, l.next)
 	diverged := end
+	// Two histories can first differ only where one of them starts an epoch.
 	for _, e := range slices.Concat(remote.entries, l.epochs.entries) {
 		ours, ok := l.epochs.at(e.start)
 		if theirs, known := remote.at(e.start); ok && known && ours != theirs {
@@ -152,14 +163,17 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 	if diverged == end {
 		return 0, nil
 	}
+
 	list := l.segmentList()
+	// The files are about to disappear, which must not look like the loss of flushed or listed segments.
 	if err := l.lowerRecoveryPointLocked(min(start, l.start.Load(), list[0].base)); err != nil {
 		return 0, err
 	}
 	if err := l.saveManifestLocked(); err != nil {
 		return 0, err
 	}
-	l.truncatePinsLocked(-1)
+	l.truncatePinsLocked(-1) // no pinned offset stays valid
+
 	// Go from newest to oldest, so that a crash leaves no gap.
 	for _, s := range slices.Backward(list[max(segmentFor(list, diverged), 0):]) {
 		list = list[:len(list)-1]
@@ -171,11 +185,12 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 		} else {
 			err = l.removeIfExists(l.path(s.base, logSuffix))
 		}
+
 		if err == nil {
 			err = l.env.FS.SyncDir(l.Dir())
 		}
 		if err == nil {
-			err = l.removeSegments([]*segment{s})
+			err = l.removeSegments([]*segment{s}) // its remaining files
 		}
 		if err != nil {
 			return kept, l.failLocked("preserve the diverged records of", err)
@@ -195,6 +210,7 @@ func (l *Log) NeedsRemoteState() bool {
 	return l.checkWritableLocked() == nil && l.needsRemoteStateLocked()
 }
 
+// needsRemoteStateLocked implements NeedsRemoteState, and caches the result. If the files cannot be read, it returns true.
 func (l *Log) needsRemoteStateLocked() bool {
 	t, first := l.tier, l.localStart()
 	if t == nil {
@@ -203,6 +219,7 @@ func (l *Log) needsRemoteStateLocked() bool {
 	if first <= max(l.start.Load(), t.remoteStart) { // after a crash, the log start offset may be stale
 		t.checked, t.lacking = true, false
 	}
+
 	if !t.checked {
 		_, from, err := l.producersBefore(first)
 		if err != nil || l.loadEpochsLocked() != nil {
@@ -221,6 +238,7 @@ func (l *Log) RepairState(state RemoteState) error {
 	if err != nil {
 		return err
 	}
+
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	// A running Sync could overwrite the repaired epoch checkpoint with the contents that it collected earlier.
@@ -228,37 +246,43 @@ func (l *Log) RepairState(state RemoteState) error {
 	defer l.releaseSync()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.checkWritableLocked(); err != nil || !l.needsRemoteStateLocked() {
 		return err
 	}
 	if err := errors.Join(l.commitLocked(), l.loadEpochsLocked()); err != nil {
 		return err
 	}
+
 	theirs, _ := epochs.latest()
 	ours, known := l.epochs.at(state.Offset - 1)
 	if (known && ours != theirs) || state.Offset < l.localStart() || state.Offset > l.next {
 		return fmt.Errorf("%w: it ends at offset %d in leader epoch %d", ErrRemoteState, state.Offset, theirs)
 	}
+
 	for _, e := range l.epochs.entries {
 		epochs.assign(e.epoch, e.start)
 	}
 	epochs.truncateStart(l.start.Load())
 	l.epochs.entries, l.epochs.dirty = epochs.entries, true
+
 	// Later snapshots may have been derived from incomplete state.
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > state.Offset }); err != nil {
 		return l.failLocked("remove snapshot in", err)
 	}
-	l.producers, l.unreplicated = nil, nil
+	l.producers, l.unreplicated = nil, nil // loaded again on demand, from the repaired snapshot
 	l.updateTxnStateLocked()
 	if err := l.replayFromLocked(state.Offset, ps); err != nil {
 		return err
 	}
+
 	if err := l.saveEpochsLocked(l.epochsToWriteLocked()); err != nil {
 		return err
 	}
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 		return l.failLocked("sync", err)
 	}
+
 	l.tier.lacking = false
 	return l.saveManifestLocked()
 }
@@ -267,16 +291,19 @@ func (l *Log) RepairState(state RemoteState) error {
 // entries from that offset on, and then writes ps as a snapshot. That comes last, because it may be the snapshot whose
 // absence makes a restart repeat the repair.
 func (l *Log) replayFromLocked(offset int64, ps *producers) error {
+	// The replay changes ps, so the snapshot is written from a copy.
 	initial, err := decodeProducers(ps.encode(), ps.max)
 	if err != nil {
 		return err
 	}
+
 	var aborted []AbortedTxn
 	r := replay{l: l, ps: ps, from: offset, completed: func(t completedTxn) {
 		if t.aborted {
 			aborted = append(aborted, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
 		}
 	}}
+
 	list := l.segmentList()
 	for _, s := range list[segmentFor(list, offset):] {
 		old, err := l.readTxnIndex(s)
@@ -291,6 +318,7 @@ func (l *Log) replayFromLocked(offset int64, ps *producers) error {
 			return err
 		}
 	}
+
 	return l.saveSnapshotLocked(offset, initial)
 }
 
@@ -312,6 +340,7 @@ func (l *Log) saveSnapshotLocked(offset int64, ps *producers) error {
 	if err != nil {
 		return l.failLocked("create snapshot in", err)
 	}
+
 	b := ps.encode()
 	l.recordSnapshot(offset, b)
 	if _, err = f.WriteAt(b, 0); err == nil {
@@ -320,6 +349,7 @@ func (l *Log) saveSnapshotLocked(offset int64, ps *producers) error {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return l.failLocked("write snapshot in", err)
 	}
+
 	if i, found := slices.BinarySearch(l.snapshots, offset); !found {
 		l.snapshots = slices.Insert(l.snapshots, i, offset)
 	}

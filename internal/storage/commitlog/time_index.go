@@ -43,14 +43,17 @@ func (x *timeIndex) find(l *Log, base, ts int64) (e timeEntry, ok bool, err erro
 			return x.pending[i], true, nil
 		}
 	}
+
 	if x.onDisk == 0 {
 		return timeEntry{}, false, nil
 	}
+
 	h, err := x.file.acquire(l, base, timeSuffix, 0)
 	if err != nil {
 		return timeEntry{}, false, ignoreLostIndex(err)
 	}
 	defer h.release()
+
 	lo, hi := 0, x.onDisk
 	var b [timeEntrySize]byte
 	for lo < hi {

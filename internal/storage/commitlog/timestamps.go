@@ -36,10 +36,12 @@ func (l *Log) withRetry(search func() (TimestampedOffset, bool, error)) (found T
 	return found, ok, err
 }
 
+// offsetForTime makes one attempt at OffsetForTime.
 func (l *Log) offsetForTime(ts int64) (found TimestampedOffset, ok bool, err error) {
 	if err := l.Load(); err != nil {
 		return found, false, err
 	}
+
 	start := l.start.Load()
 	end, active, activeSize := l.tail()
 	list := l.segmentList()
@@ -56,6 +58,7 @@ func (l *Log) offsetForTime(ts int64) (found TimestampedOffset, ok bool, err err
 		if !late {
 			continue
 		}
+
 		found, ok, err = l.searchTime(s, max(start, after), min(size, s.size.Load()), func(t int64) bool { return t >= ts })
 		if err != nil || (ok && found.Offset < end) {
 			return found, ok, err
@@ -67,24 +70,29 @@ func (l *Log) offsetForTime(ts int64) (found TimestampedOffset, ok bool, err err
 // notBefore uses the time index to return a lower bound on the offset of the first record in s with a timestamp of at
 // least ts. late is false if s has no such record.
 func (l *Log) notBefore(s *segment, ts int64) (offset int64, late bool, err error) {
+	// If an entry does not match its batch, the index is rebuilt and searched once more.
 	for range 2 {
 		ix, err := l.indexesOf(s)
 		if err != nil {
 			return 0, false, err
 		}
+
 		ix.mu.Lock()
 		if ix.max.timestamp < ts {
 			ix.mu.Unlock()
 			return s.base, false, nil // without opening the index file
 		}
+		// No record up to the offset of an entry below ts can match.
 		e, ok, err := ix.times.find(l, s.base, ts-1)
 		ix.mu.Unlock()
 		if err != nil {
 			return 0, false, l.storage("read index in", err)
 		}
+
 		if !ok {
 			return s.base, true, nil
 		}
+
 		right, err := l.timeEntryMatches(s, e)
 		if err != nil || right {
 			return s.base + int64(e.rel) + 1, true, err
@@ -103,6 +111,7 @@ func (l *Log) timeEntryMatches(s *segment, e timeEntry) (bool, error) {
 		return false, l.storage("open segment in", err)
 	}
 	defer f.release()
+
 	h, _, ok, err := l.locate(s, f.f, s.base+int64(e.rel), s.size.Load())
 	return !ok || h.MaxTimestamp == e.timestamp, err
 }
@@ -113,14 +122,18 @@ func (l *Log) MaxTimestamp() (found TimestampedOffset, ok bool, err error) {
 	return l.withRetry(l.maxTimestamp)
 }
 
+// maxTimestamp makes one attempt at MaxTimestamp.
 func (l *Log) maxTimestamp() (found TimestampedOffset, ok bool, err error) {
 	if err := l.commitStaged(); err != nil {
 		return found, false, err
 	}
+
+	// Damaged segments below the log start offset have no records that count.
 	list := slices.DeleteFunc(slices.Clone(l.segmentList()), func(s *segment) bool {
 		e := s.damage.Load()
 		return e != nil && e.End <= l.start.Load()
 	})
+
 	tops := make(map[*segment]timeEntry, len(list))
 	for _, s := range list {
 		ix, err := l.indexesOf(s)
@@ -131,12 +144,16 @@ func (l *Log) maxTimestamp() (found TimestampedOffset, ok bool, err error) {
 		tops[s] = ix.max
 		ix.mu.Unlock()
 	}
+
+	// An index gives only an upper bound, because its record may have been deleted. The segments are searched in the order of
+	// their bounds, until none can have a larger timestamp.
 	slices.SortStableFunc(list, func(a, b *segment) int { return cmp.Compare(tops[b].timestamp, tops[a].timestamp) })
 	for _, s := range list {
 		top := tops[s]
 		if top.timestamp < 0 || (ok && top.timestamp <= found.Timestamp) {
 			break
 		}
+
 		at, has, err := l.largestIn(s, top)
 		if err != nil {
 			return found, false, err
@@ -157,11 +174,13 @@ func (l *Log) largestIn(s *segment, top timeEntry) (found TimestampedOffset, ok 
 	if ok || err != nil {
 		return found, ok, err
 	}
+
 	f, err := l.openLog(s)
 	if err != nil {
 		return found, false, l.storage("open segment in", err)
 	}
 	defer f.release()
+
 	largest := batch.NoTimestamp
 	_, err = l.eachHeader(s, f.f, 0, size, func(h *batch.Header, _ int64) {
 		if h.Count > 0 && h.LastOffset() >= from {
@@ -171,6 +190,7 @@ func (l *Log) largestIn(s *segment, top timeEntry) (found TimestampedOffset, ok 
 	if err != nil || largest < 0 {
 		return found, false, err
 	}
+
 	return l.searchTime(s, from, size, func(t int64) bool { return t >= largest })
 }
 
@@ -192,10 +212,12 @@ func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool
 		return found, false, l.storage("open segment in", err)
 	}
 	defer f.release()
+
 	pos, err := l.scanStart(s, from)
 	if err != nil {
 		return found, false, err
 	}
+
 	p := newHeaderScanner(f.f, pos, size)
 	defer p.free()
 	for {
@@ -211,6 +233,7 @@ func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool
 		case h.LastOffset() < from || !match(h.MaxTimestamp):
 			continue
 		}
+
 		b := make([]byte, h.Size())
 		if err := vfs.ReadFull(f.f, b, at); err != nil {
 			return found, false, l.storage("read segment in", err)

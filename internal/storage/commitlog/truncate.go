@@ -29,22 +29,26 @@ func (l *Log) TruncateTo(offset int64) error {
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	return l.truncateToLocked(offset)
 }
 
+// truncateToLocked implements TruncateTo. The caller also holds layoutMu.
 func (l *Log) truncateToLocked(offset int64) error {
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+
 	if offset < l.next && offset <= l.start.Load() {
 		return l.truncateFullyLocked(offset)
 	}
 	if offset < l.localStart() {
 		return l.truncateFullyLocked(l.start.Load()) // the producer state at offset was evicted
 	}
+
 	if err := l.loadEpochsLocked(); err != nil {
 		return err
 	}
@@ -53,6 +57,7 @@ func (l *Log) truncateToLocked(offset int64) error {
 		l.epochs.truncateEnd(l.next)
 		return nil
 	}
+
 	list := l.segmentList()
 	i := segmentFor(list, offset)
 	s := list[i]
@@ -60,6 +65,7 @@ func (l *Log) truncateToLocked(offset int64) error {
 	if err != nil {
 		return err
 	}
+
 	if start := l.start.Load(); end <= start {
 		return l.truncateFullyLocked(start) // the first batch started below the log start offset
 	}
@@ -74,11 +80,14 @@ func (l *Log) truncationPoint(s *segment, offset int64) (pos, end int64, err err
 		return 0, 0, l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	found, err := l.search(s, h.f, offset, s.size.Load())
 	if err != nil {
 		return 0, 0, err
 	}
 	pos = found.pos
+
+	// The new end offset is that of the preceding batch, which can be followed by a gap.
 	from, err := l.indexedPosition(s, offset-1)
 	if err != nil {
 		return 0, 0, err
@@ -87,14 +96,14 @@ func (l *Log) truncationPoint(s *segment, offset int64) (pos, end int64, err err
 	if errors.Is(err, errBadHeader) || from >= pos {
 		end, err = endBefore(s, h.f, 0, pos) // the index is invalid
 	}
+
 	if errors.Is(err, errBadHeader) {
 		return 0, 0, l.corrupt(s, pos, end, "invalid batch header")
 	}
 	return pos, end, l.storage("read segment in", err)
 }
 
-// endBefore returns the end offset of the batches of s between the batch boundaries from and
-// pos.
+// endBefore returns the end offset of the batches of s between the batch boundaries from and pos.
 func endBefore(s *segment, r io.ReaderAt, from, pos int64) (int64, error) {
 	p := newHeaderScanner(r, from, pos)
 	defer p.free()
@@ -117,9 +126,11 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	if err := l.lowerRecoveryPointLocked(end); err != nil {
 		return err
 	}
+
 	old := list[i]
 	s := old.successor(pos)
 	keep := append(append(make([]*segment, 0, i+1), list[:i]...), s)
+
 	// Readers do not hold mu, so the truncation is announced before any file changes. A reader that then sees missing or
 	// overwritten bytes also sees the cut or the new count, and does not report corruption.
 	old.cut.Store(&segmentCut{pos: pos, next: s})
@@ -129,6 +140,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	l.publish(end, s, pos)
 	l.readHints.clear()
 	l.closeSegment(old)
+
 	if err := l.saveManifestLocked(); err != nil {
 		return err
 	}
@@ -138,6 +150,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	if err := l.truncateFile(s, pos); err != nil {
 		return l.failLocked("truncate", err)
 	}
+
 	// A reader may be loading the indexes of s, which is already published.
 	l.indexMu.Lock()
 	err := l.keepIndexes(s, pos)
@@ -154,11 +167,13 @@ func (l *Log) afterTruncateLocked(s *segment, end int64) error {
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > end }); err != nil {
 		return l.failLocked("remove snapshot in", err)
 	}
-	l.producers, l.unreplicated = nil, nil
+
+	l.producers, l.unreplicated = nil, nil // loaded again on demand, from the remaining snapshots and batches
 	l.updateTxnStateLocked()
 	if err := l.truncateTxnIndex(s, end); err != nil {
 		return l.failLocked("truncate transaction index in", err)
 	}
+
 	// The removals must be durable before mu is released and the offsets are reused. Recovery would trust a snapshot of the
 	// old records if it reappeared.
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
@@ -195,6 +210,7 @@ func (l *Log) TruncateFullyAndStartAt(offset int64) error {
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
@@ -216,11 +232,13 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
+
 	list := slices.Concat(l.reclaimExpiredLocked(), l.segmentList())
 	from := offset
 	if len(list) > 0 {
 		from = min(from, list[0].base) // segments that survive a crash are verified again
 	}
+
 	if err := l.lowerRecoveryPointLocked(from); err != nil {
 		return err
 	}
@@ -230,6 +248,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.removeIfExists(l.join(evictedBatchesName)); err != nil {
 		return l.failLocked("remove the evicted batches in", err)
 	}
+
 	// Until the new segment exists, a lower start offset would look like the loss of the oldest segments.
 	oldStart := l.start.Load()
 	m := &manifest{start: max(oldStart, offset), tail: max(l.activeBase(), offset)}
@@ -237,6 +256,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.writeManifestLocked(m); err != nil {
 		return err
 	}
+
 	none := []*segment{}
 	l.recordTruncation(offset)
 	l.truncatePinsLocked(-1) // the records below offset disappear too
@@ -245,10 +265,13 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	l.start.Store(offset)
 	l.publish(offset, nil, 0)
 	l.readHints.clear()
+
 	s, err := l.replaceSegmentsLocked(list, offset)
 	if err != nil {
 		return err
 	}
+
+	// A checkpoint file may exist, so the next Sync must overwrite it even if there are no epochs.
 	l.epochs = epochCache{loaded: true, dirty: true, onDisk: true}
 	if err := l.dropSnapshotsLocked(func(int64) bool { return true }); err != nil {
 		return l.failLocked("remove snapshot in", err)
@@ -258,6 +281,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	}
 	l.producers = newProducers(l.env.maxProducers())
 	l.updateTxnStateLocked()
+
 	// The owner may checkpoint this value at any moment, so it is raised only after the new segment is durable.
 	l.recoveryPoint.Store(offset)
 	if offset < oldStart {
@@ -274,12 +298,15 @@ func (l *Log) replaceSegmentsLocked(list []*segment, offset int64) (*segment, er
 			others = append(others, s)
 			continue
 		}
+
+		// The new segment reuses this file, so slices of it must notice that it was emptied.
 		s.cut.Store(&segmentCut{})
 		if err := l.truncateFile(s, 0); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, l.failLocked("truncate", err)
 		}
 		l.closeSegment(s)
 	}
+
 	s, err := l.createSegmentLocked(offset)
 	if err != nil {
 		return nil, err

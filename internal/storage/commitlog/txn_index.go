@@ -25,8 +25,10 @@ type AbortedTxn struct {
 	LastStableOffset int64 // last stable offset after the marker
 }
 
+// encode returns t as an entry of version 0.
 func (t *AbortedTxn) encode() []byte {
 	be := binary.BigEndian
+
 	b := be.AppendUint16(make([]byte, 0, txnEntrySize), 0)
 	b = be.AppendUint64(b, uint64(t.ProducerID))
 	b = be.AppendUint64(b, uint64(t.FirstOffset))
@@ -56,6 +58,7 @@ func decodeTxnIndex(b []byte, base int64) (out []AbortedTxn, ok bool) {
 	if len(b)%txnEntrySize != 0 {
 		return nil, false
 	}
+
 	be := binary.BigEndian
 	out = make([]AbortedTxn, 0, len(b)/txnEntrySize)
 	for ; len(b) > 0; b = b[txnEntrySize:] {
@@ -65,6 +68,7 @@ func decodeTxnIndex(b []byte, base int64) (out []AbortedTxn, ok bool) {
 			LastOffset:       int64(be.Uint64(b[18:])),
 			LastStableOffset: int64(be.Uint64(b[26:])),
 		}
+
 		version := int16(be.Uint16(b))
 		negative := version < 0 || t.ProducerID < 0 || t.FirstOffset < 0 || t.LastStableOffset < 0
 		increases := len(out) == 0 || t.LastOffset > out[len(out)-1].LastOffset
@@ -94,12 +98,14 @@ func (l *Log) collectAborted(from, to int64) ([]AbortedTxn, error) {
 	var out []AbortedTxn
 	for i := max(segmentFor(list, from), 0); i < len(list); i++ {
 		entries, err := l.readTxnIndex(list[i])
+		// A damaged segment after the range matters only if a transaction from the range may have ended in it.
 		if err != nil && list[i].damage.Load() != nil && i > 0 && to <= list[i].base {
 			return out, l.checkDecidedBefore(list[i], to)
 		}
 		if err != nil {
 			return nil, err
 		}
+
 		for _, t := range entries {
 			if t.LastOffset >= from && t.FirstOffset < to {
 				out = append(out, t)
@@ -132,6 +138,7 @@ func (l *Log) checkDecidedBefore(s *segment, offset int64) error {
 		cached = &txnEntries{firstOpen: new(ps.firstUnstable())}
 		s.aborts.Store(cached)
 	}
+
 	if *cached.firstOpen < offset {
 		return &lostOutcomeError{s.damage.Load(), *cached.firstOpen}
 	}
@@ -156,6 +163,7 @@ func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
 	if cached := s.aborts.Load(); cached != nil && cached.known {
 		return cached.list, nil
 	}
+
 	l.txnMu.Lock()
 	defer l.txnMu.Unlock()
 	b, err := vfs.ReadFile(l.env.FS, l.path(s.base, txnSuffix), maxTxnIndex)
@@ -165,10 +173,12 @@ func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, l.storage("read transaction index in", err)
 	}
+
 	entries, ok := decodeTxnIndex(b, s.base)
 	if !ok || (l.env.VerifyFiles && txnChecksum(0, b) != s.txnSum.Load()) {
 		return l.rebuildTxnIndex(s)
 	}
+
 	if len(entries) <= maxKeptTxns {
 		s.aborts.Store(&txnEntries{known: true, list: entries})
 	}
@@ -183,14 +193,18 @@ func (l *Log) appendTxnLocked(s *segment, t *completedTxn) error {
 		return l.failLocked("open transaction index in", err)
 	}
 	defer f.Close()
+
 	size, err := f.Size()
 	if err != nil {
 		return l.failLocked("read transaction index in", err)
 	}
+
 	e := AbortedTxn{ProducerID: t.producerID, FirstOffset: t.firstOffset, LastOffset: t.lastOffset, LastStableOffset: t.lastStable}
 	if _, err := f.WriteAt(e.encode(), size-size%txnEntrySize); err != nil {
 		return l.failLocked("write transaction index in", err)
 	}
+
+	// Until the manifest has a checksum for this new index, its loss would look like a segment without aborts.
 	if s.txnSum.Load() == 0 && l.env.VerifyFiles {
 		l.manifest.unlistedAbort.Store(t.lastOffset)
 		l.markManifestOutdatedLocked()
@@ -207,6 +221,7 @@ func (l *Log) rebuildTxnIndex(s *segment) ([]AbortedTxn, error) {
 	if e := s.damage.Load(); e != nil {
 		return nil, e
 	}
+
 	var out []AbortedTxn
 	_, err := l.replayBefore(s.base, s.base+1, func(t completedTxn) {
 		if t.aborted && t.lastOffset >= s.base {
@@ -225,6 +240,7 @@ func (l *Log) replayBefore(snapshot, end int64, completed func(completedTxn)) (*
 	if err != nil {
 		return nil, err
 	}
+
 	r := replay{l: l, ps: ps, from: from, completed: completed}
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); i < len(list) && list[i].base < end; i++ {
@@ -254,6 +270,7 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 	if l.env.VerifyFiles && !l.opts.adopt {
 		return l.checkBareSegmentLocked(entries) // otherwise, the checksums reveal such damage
 	}
+
 	indexed, aborted := map[int64]bool{}, map[int64]bool{}
 	for _, e := range entries {
 		switch base, suffix, _ := parseOffsetName(e.Name()); suffix {
@@ -263,10 +280,12 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 			aborted[base] = true
 		}
 	}
+
 	for _, s := range l.segmentList() {
 		if s.size.Load() == 0 || (indexed[s.base] && !aborted[s.base]) {
 			continue
 		}
+
 		info, err := l.env.FS.Stat(l.path(s.base, txnSuffix))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return l.storage("read transaction index in", err)
@@ -274,6 +293,7 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 		if err == nil && info.Size()%txnEntrySize == 0 {
 			continue
 		}
+
 		if _, err := l.rebuildTxnIndex(s); err != nil {
 			return err
 		}
@@ -288,9 +308,11 @@ func (l *Log) checkBareSegmentLocked(entries []fs.DirEntry) error {
 	if len(list) != 1 || list[0].size.Load() == 0 || list[0].txnSum.Load() != 0 || l.manifest.written != 0 || l.opts.recoveryPoint == 0 {
 		return nil
 	}
+
 	if hasFile(entries, offsetName(list[0].base, indexSuffix)) {
 		return nil
 	}
+
 	_, err := l.rebuildTxnIndex(list[0])
 	if errors.Is(err, ErrCorrupt) { // the intact batches remain readable
 		list[0].txnSum.Store(Unknown)
@@ -305,6 +327,7 @@ func (l *Log) truncateTxnIndex(s *segment, end int64) error {
 	if err != nil {
 		return err
 	}
+
 	n := len(entries)
 	for n > 0 && entries[n-1].LastOffset >= end {
 		n--

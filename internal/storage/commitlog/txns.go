@@ -27,11 +27,14 @@ func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
 	if l.txnState.Load() == txnsNone {
 		return highWatermark, nil
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.loadProducersLocked(); err != nil {
 		return 0, err
 	}
+
+	// A transaction is decided once the high watermark has passed its marker.
 	n := 0
 	for _, t := range l.unreplicated {
 		if t.lastOffset >= highWatermark {
@@ -40,11 +43,13 @@ func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
 		}
 	}
 	l.unreplicated = l.unreplicated[:n]
+
 	lso := min(highWatermark, l.producers.firstUnstable())
 	for _, t := range l.unreplicated {
 		lso = min(lso, t.firstOffset)
 	}
 	l.updateTxnStateLocked()
+	// A transaction may have begun among records that have since been deleted.
 	return max(lso, min(l.start.Load(), highWatermark)), nil
 }
 
@@ -55,6 +60,7 @@ const (
 	txnsSome
 )
 
+// updateTxnStateLocked must be called when the open or unreplicated transactions change.
 func (l *Log) updateTxnStateLocked() {
 	state := txnsSome
 	if l.producers != nil && len(l.producers.open) == 0 && len(l.unreplicated) == 0 {
@@ -70,6 +76,7 @@ func (l *Log) OpenTransactions() (map[int64]int64, error) {
 	if err := l.loadProducersLocked(); err != nil {
 		return nil, err
 	}
+
 	open := make(map[int64]int64, len(l.producers.open))
 	for _, t := range l.producers.open {
 		open[t.producerID] = t.firstOffset

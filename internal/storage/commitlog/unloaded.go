@@ -29,10 +29,12 @@ func (l *Log) Overview() Overview {
 		}
 		return o
 	}
+
 	if l.Unused() {
 		start := max(0, l.opts.logStart)
 		return Overview{Start: start, End: start}
 	}
+
 	if o := l.listing.Load(); o != nil {
 		return *o
 	}
@@ -46,10 +48,12 @@ func (l *Log) Overview() Overview {
 func (l *Log) overviewFromListing() Overview {
 	recoveryPoint, start := l.Checkpoints()
 	o := Overview{Start: Unknown, End: recoveryPoint}
+
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
 		return o
 	}
+
 	for _, e := range entries {
 		base, suffix, ok := parseOffsetName(e.Name())
 		if !ok || suffix != logSuffix {
@@ -63,9 +67,10 @@ func (l *Log) overviewFromListing() Overview {
 			o.Bytes += fi.Size()
 		}
 	}
+
 	l.noteCopies(entries)
 	if marker, tiered := markerIn(entries); tiered {
-		o.Start = marker
+		o.Start = marker // the records before the first segment are remote
 	}
 	o.Start = max(o.Start, start)
 	return o

@@ -13,7 +13,7 @@ import (
 
 // verificationGuard tracks a pending or completed verification of a producer's next transaction.
 type verificationGuard struct {
-	epoch       int16
+	epoch       int16 // producer epoch
 	leaderEpoch int32
 	verified    bool
 }
@@ -26,6 +26,7 @@ const maxGuards = 10_000
 func (l *Log) Guard(leaderEpoch int32, h *batch.Header) (needed bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if err := l.checkWritableLocked(); err != nil {
 		return false, err
 	}
@@ -35,9 +36,11 @@ func (l *Log) Guard(leaderEpoch int32, h *batch.Header) (needed bool, err error)
 	if err := l.loadRecentBatchesLocked(h, Client); err != nil {
 		return false, err
 	}
+
 	if l.duplicateLocked(h, Client) != nil || l.producers.check(h, Client) != nil || l.producers.opened(h) || l.guardedLocked(leaderEpoch, h) {
 		return false, nil
 	}
+
 	if l.guards == nil {
 		l.guards = map[int64]verificationGuard{}
 	}
@@ -62,6 +65,7 @@ func (l *Log) Verified(producerID int64, producerEpoch int16) {
 	}
 }
 
+// guardedLocked reports whether the transaction that h would start has been verified in this leader epoch.
 func (l *Log) guardedLocked(leaderEpoch int32, h *batch.Header) bool {
 	g, ok := l.guards[h.ProducerID]
 	return ok && g.verified && g.epoch == h.ProducerEpoch && g.leaderEpoch == leaderEpoch
@@ -85,10 +89,11 @@ func (l *Log) checkBeginLocked(leaderEpoch int32, h *batch.Header, guarded bool)
 	if guarded && !l.guardedLocked(leaderEpoch, h) {
 		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrUnverifiedTxn)
 	}
+	// Producers with an open transaction cannot be evicted, so they may take only half of the limit.
 	if len(l.producers.open) >= max(l.producers.max/2, 1) {
 		return fmt.Errorf("%d: %w", len(l.producers.open), ErrTooManyTransactions)
 	}
-	delete(l.guards, h.ProducerID)
+	delete(l.guards, h.ProducerID) // a guard starts only one transaction
 	return nil
 }
 

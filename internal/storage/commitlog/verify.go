@@ -23,6 +23,7 @@ func (l *Log) Verify(pause func(n int) bool) error {
 	if !l.loaded.Load() && l.verifyUnloaded(pause) {
 		return nil
 	}
+
 	if err := l.Load(); errors.Is(err, ErrClosed) {
 		return nil
 	} else if err != nil {
@@ -31,6 +32,7 @@ func (l *Log) Verify(pause func(n int) bool) error {
 	if err := l.CheckFiles(); errors.Is(err, ErrStorage) { // damaged segments are reported below
 		return err
 	}
+
 	cuts := l.truncations.Load()
 	v := verification{l: l, pause: pause}
 	list := l.segmentList()
@@ -43,6 +45,7 @@ func (l *Log) Verify(pause func(n int) bool) error {
 				end = list[i+1].base
 			}
 		}
+
 		err := v.segment(s, size, end)
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // deleted concurrently
@@ -65,6 +68,7 @@ func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 	if err != nil {
 		return false
 	}
+
 	var list []*segment
 	for _, e := range entries {
 		if base, suffix, ok := parseOffsetName(e.Name()); ok && suffix == logSuffix {
@@ -78,6 +82,7 @@ func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 	if !l.matchesManifest(entries, list) {
 		return false
 	}
+
 	v := verification{l: l, pause: pause}
 	for i, s := range list {
 		end := int64(math.MaxInt64)
@@ -111,6 +116,7 @@ func (v *verification) segment(s *segment, size, end int64) error {
 		return v.l.storage("open segment in", err)
 	}
 	defer h.release()
+
 	next, want := s.base, int64(verifyBytes)
 	for pos := int64(0); pos < size; {
 		b, err := v.readAt(h.f, pos, min(want, size-pos))
@@ -120,6 +126,7 @@ func (v *verification) segment(s *segment, size, end int64) error {
 		if err != nil {
 			return v.l.storage("read segment in", err)
 		}
+
 		n, to, reason := v.run(b, s.base, next)
 		want = verifyBytes
 		if n == 0 && reason == "" { // the batch is larger than the buffer
@@ -134,6 +141,7 @@ func (v *verification) segment(s *segment, size, end int64) error {
 		if reason != "" {
 			return v.l.corrupt(s, pos+int64(n), to, reason)
 		}
+
 		next, pos = to, pos+int64(n)
 		if !v.pause(n) {
 			return errVerifyStopped
@@ -142,6 +150,7 @@ func (v *verification) segment(s *segment, size, end int64) error {
 	return nil
 }
 
+// readAt returns n bytes at pos, which are valid until the next call.
 func (v *verification) readAt(r io.ReaderAt, pos, n int64) ([]byte, error) {
 	if int64(cap(v.buf)) < n {
 		v.buf = make([]byte, n)
@@ -176,6 +185,7 @@ func (v *verification) run(b []byte, base, next int64) (n int, end int64, reason
 		case !batch.CheckCRC(raw):
 			return n, next, "CRC mismatch"
 		}
+
 		n += len(raw)
 		next = h.NextOffset()
 		v.epoch = max(v.epoch, h.PartitionLeaderEpoch)
