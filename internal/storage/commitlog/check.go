@@ -31,25 +31,25 @@ func (l *Log) Check() error {
 		return err
 	}
 
-	c := &checker{l: l, epochs: epochCache{loaded: true}}
-	for i, s := range l.segmentList() {
-		if i > 0 && s.base < c.next {
-			c.add(fmt.Errorf("segment %d starts below the previous segment's end offset %d", s.base, c.next))
+	check := &checker{l: l, epochs: epochCache{loaded: true}}
+	for i, seg := range l.segmentList() {
+		if i > 0 && seg.base < check.next {
+			check.add(fmt.Errorf("segment %d starts below the previous segment's end offset %d", seg.base, check.next))
 		}
-		c.next = s.base
-		if err := c.segment(s); err != nil {
+		check.next = seg.base
+		if err := check.segment(seg); err != nil {
 			return err
 		}
 	}
-	if list := l.segmentList(); len(list) > 0 && c.next != l.next {
-		c.add(fmt.Errorf("last batch ends at offset %d, but the log end offset is %d", c.next, l.next))
+	if list := l.segmentList(); len(list) > 0 && check.next != l.next {
+		check.add(fmt.Errorf("last batch ends at offset %d, but the log end offset is %d", check.next, l.next))
 	}
 
-	c.checkEpochs()
-	if err := c.checkProducers(); err != nil {
+	check.checkEpochs()
+	if err := check.checkProducers(); err != nil {
 		return err
 	}
-	return errors.Join(c.errs...)
+	return errors.Join(check.errs...)
 }
 
 // checker accumulates the errors found by Check.
@@ -74,62 +74,62 @@ type indexedBatch struct {
 	max        int64 // its own largest timestamp
 }
 
-// segment checks the file, the batches and the indexes of s. It returns an error only if the check cannot continue, and passes
+// segment checks the file, the batches and the indexes of seg. It returns an error only if the check cannot continue, and passes
 // other findings to add.
-func (c *checker) segment(s *segment) error {
-	h, err := c.l.openLog(s)
+func (c *checker) segment(seg *segment) error {
+	handle, err := c.l.openLog(seg)
 	if err != nil {
 		return c.l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
 	var batches []indexedBatch
 	largest := batch.NoTimestamp
-	size := s.size.Load()
-	if have, err := h.f.Size(); err != nil || have != size {
-		c.add(fmt.Errorf("segment %d: file has %d bytes, expected %d (%w)", s.base, have, size, err))
+	size := seg.size.Load()
+	if fileSize, err := handle.f.Size(); err != nil || fileSize != size {
+		c.add(fmt.Errorf("segment %d: file has %d bytes, expected %d (%w)", seg.base, fileSize, size, err))
 	}
 
-	p := newHeaderScanner(h.f, 0, size)
-	defer p.free()
+	scanner := newHeaderScanner(handle.f, 0, size)
+	defer scanner.free()
 	for {
-		pos := p.pos
-		head, err := p.next()
+		pos := scanner.pos
+		header, err := scanner.next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
-			return c.l.corrupt(s, pos, c.next, err.Error())
+			return c.l.corrupt(seg, pos, c.next, err.Error())
 		}
 
-		raw := make([]byte, head.Size())
-		if err := vfs.ReadFull(h.f, raw, pos); err != nil {
+		raw := make([]byte, header.Size())
+		if err := vfs.ReadFull(handle.f, raw, pos); err != nil {
 			return c.l.storage("read segment in", err)
 		}
-		if !batch.CheckCRC(raw) || checkOrder(s.base, c.next, &head) != nil {
-			return c.l.corrupt(s, pos, c.next, "batch is out of order or has an invalid CRC")
+		if !batch.CheckCRC(raw) || checkOrder(seg.base, c.next, &header) != nil {
+			return c.l.corrupt(seg, pos, c.next, "batch is out of order or has an invalid CRC")
 		}
 
-		largest = max(largest, head.MaxTimestamp)
-		batches = append(batches, indexedBatch{pos, head.BaseOffset, head.LastOffset(), largest, head.MaxTimestamp})
-		c.next = head.NextOffset()
-		if last, ok := c.epochs.latest(); !ok || head.PartitionLeaderEpoch > last {
-			c.epochs.assign(head.PartitionLeaderEpoch, head.BaseOffset)
+		largest = max(largest, header.MaxTimestamp)
+		batches = append(batches, indexedBatch{pos, header.BaseOffset, header.LastOffset(), largest, header.MaxTimestamp})
+		c.next = header.NextOffset()
+		if last, ok := c.epochs.latest(); !ok || header.PartitionLeaderEpoch > last {
+			c.epochs.assign(header.PartitionLeaderEpoch, header.BaseOffset)
 		}
 	}
-	return c.indexes(s, batches)
+	return c.indexes(seg, batches)
 }
 
 // indexes checks that every index entry points to a batch.
-func (c *checker) indexes(s *segment, batches []indexedBatch) error {
-	ix, err := c.l.indexesOf(s)
+func (c *checker) indexes(seg *segment, batches []indexedBatch) error {
+	index, err := c.l.indexesOf(seg)
 	if err != nil {
 		return err
 	}
 
-	ix.mu.Lock()
-	defer ix.mu.Unlock()
-	offsets, times, err := c.l.entries(s, ix)
+	index.mu.Lock()
+	defer index.mu.Unlock()
+	offsets, times, err := c.l.entries(seg, index)
 	if err != nil {
 		return err
 	}
@@ -137,42 +137,42 @@ func (c *checker) indexes(s *segment, batches []indexedBatch) error {
 	for _, e := range offsets {
 		i := slices.IndexFunc(batches, func(b indexedBatch) bool { return b.pos == int64(e.pos) })
 		// An entry written by Kafka may hold a later offset than its batch; see entryMatches.
-		if i < 0 || batches[i].last > s.base+int64(e.rel) {
-			c.add(fmt.Errorf("segment %d: offset index entry (%d, %d) does not point to a batch", s.base, s.base+int64(e.rel), e.pos))
+		if i < 0 || batches[i].last > seg.base+int64(e.rel) {
+			c.add(fmt.Errorf("segment %d: offset index entry (%d, %d) does not point to a batch", seg.base, seg.base+int64(e.rel), e.pos))
 		}
 	}
 
 	for _, e := range times {
-		at := s.base + int64(e.rel)
+		at := seg.base + int64(e.rel)
 		i := slices.IndexFunc(batches, func(b indexedBatch) bool { return b.base <= at && at <= b.last })
 		if i < 0 || batches[i].maxSoFar != e.timestamp || batches[i].max != e.timestamp {
-			c.add(fmt.Errorf("segment %d: time index entry (%d, %d) does not match its batch", s.base, e.timestamp, at))
+			c.add(fmt.Errorf("segment %d: time index entry (%d, %d) does not match its batch", seg.base, e.timestamp, at))
 		}
 	}
 
-	if n := len(batches); n > 0 && ix.max.timestamp != batches[n-1].maxSoFar {
-		c.add(fmt.Errorf("segment %d: indexed max timestamp is %d, expected %d", s.base, ix.max.timestamp, batches[n-1].maxSoFar))
+	if n := len(batches); n > 0 && index.max.timestamp != batches[n-1].maxSoFar {
+		c.add(fmt.Errorf("segment %d: indexed max timestamp is %d, expected %d", seg.base, index.max.timestamp, batches[n-1].maxSoFar))
 	}
 	return nil
 }
 
-// entries returns all index entries of s.
-func (l *Log) entries(s *segment, ix *indexes) (offsets []offsetEntry, times []timeEntry, err error) {
-	b, err := l.readIndexFile(&ix.offsets.file, s.base, indexSuffix)
+// entries returns all index entries of seg.
+func (l *Log) entries(seg *segment, index *indexes) (offsets []offsetEntry, times []timeEntry, err error) {
+	b, err := l.readIndexFile(&index.offsets.file, seg.base, indexSuffix)
 	if err != nil {
 		return nil, nil, err
 	}
-	for i := range ix.offsets.onDisk {
+	for i := range index.offsets.onDisk {
 		offsets = append(offsets, decodeOffsetEntry(b[i*offsetEntrySize:]))
 	}
 
-	if b, err = l.readIndexFile(&ix.times.file, s.base, timeSuffix); err != nil {
+	if b, err = l.readIndexFile(&index.times.file, seg.base, timeSuffix); err != nil {
 		return nil, nil, err
 	}
-	for i := range ix.times.onDisk {
+	for i := range index.times.onDisk {
 		times = append(times, decodeTimeEntry(b[i*timeEntrySize:]))
 	}
-	return append(offsets, ix.offsets.pending...), append(times, ix.times.pending...), nil
+	return append(offsets, index.offsets.pending...), append(times, index.times.pending...), nil
 }
 
 // checkEpochs compares the epoch cache with the batches. The cache may also contain epochs without batches, and the
@@ -211,43 +211,44 @@ func (c *checker) checkProducers() error {
 		return nil
 	}
 
-	ps, from, err := l.producersBefore(list[0].base)
+	state, from, err := l.producersBefore(list[0].base)
 	if err != nil {
 		return err
 	}
 	if from < list[0].base {
 		// The batches between the snapshot and the log start were deleted, so compare only the remaining ones.
-		ps = newProducers(l.env.maxProducers())
+		state = newProducers(l.env.maxProducers())
 	}
 
-	r := replay{l: l, ps: ps, from: from}
-	for _, s := range list {
-		if err := r.segment(s, 0); err != nil {
+	replayer := replay{l: l, ps: state, from: from}
+	for _, seg := range list {
+		if err := replayer.segment(seg, 0); err != nil {
 			return err
 		}
-		if _, err := l.readTxnIndex(s); err != nil {
+		if _, err := l.readTxnIndex(seg); err != nil {
 			return err
 		}
 	}
 
-	for id, p := range l.producers.byID {
-		q := ps.byID[id]
-		if q == nil {
+	for id, current := range l.producers.byID {
+		replayed := state.byID[id]
+		if replayed == nil {
 			continue // its batches were deleted, or it appears only in a later snapshot
 		}
-		if !sameProducer(p, q, l.Config().Compact) {
-			c.add(fmt.Errorf("producer %d: state is %+v, but replaying the log yields %+v", id, *p, *q))
+		if !sameProducer(current, replayed, l.Config().Compact) {
+			c.add(fmt.Errorf("producer %d: state is %+v, but replaying the log yields %+v", id, *current, *replayed))
 		}
 	}
 	return nil
 }
 
-// sameProducer reports whether the replayed state q is consistent with the current state p. Compaction removes markers
+// sameProducer reports whether a producer's replayed state is consistent with its current one. Compaction removes markers
 // that have no records left, so in a compacted log the replayed epochs may be lower.
-func sameProducer(p, q *producer, compacted bool) bool {
-	if compacted && q.epoch < p.epoch {
+func sameProducer(current, replayed *producer, compacted bool) bool {
+	if compacted && replayed.epoch < current.epoch {
 		return true
 	}
-	epochs := q.coordinatorEpoch == p.coordinatorEpoch || (compacted && q.coordinatorEpoch < p.coordinatorEpoch)
-	return epochs && p.epoch == q.epoch && p.lastSeq() == q.lastSeq() && p.txnFirstOffset == q.txnFirstOffset
+	epochs := replayed.coordinatorEpoch == current.coordinatorEpoch || (compacted && replayed.coordinatorEpoch < current.coordinatorEpoch)
+	return epochs && current.epoch == replayed.epoch && current.lastSeq() == replayed.lastSeq() &&
+		current.txnFirstOffset == replayed.txnFirstOffset
 }

@@ -69,8 +69,8 @@ func (l *Log) Close(clean bool) error {
 	// Another log may reuse the directory name, so in-flight readers must not open any more files.
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
-	for _, s := range l.segmentList() {
-		l.retireSegment(s)
+	for _, seg := range l.segmentList() {
+		l.retireSegment(seg)
 	}
 	l.readHints.clear()
 	return err
@@ -113,8 +113,8 @@ func (l *Log) Quiesce() error {
 	if err := l.completeIndexesLocked(); err != nil {
 		return err
 	}
-	for _, s := range l.segmentList() {
-		l.closeSegment(s)
+	for _, seg := range l.segmentList() {
+		l.closeSegment(seg)
 	}
 	return nil
 }
@@ -122,15 +122,15 @@ func (l *Log) Quiesce() error {
 // completeIndexesLocked writes the index entries of every segment. Like Kafka's LogSegment.close, it includes the final
 // time index entry of the active segment, even though more batches may follow.
 func (l *Log) completeIndexesLocked() error {
-	for _, s := range l.segmentList() {
-		ix := s.ix.Load()
-		if ix == nil || s.damage.Load() != nil {
+	for _, seg := range l.segmentList() {
+		index := seg.ix.Load()
+		if index == nil || seg.damage.Load() != nil {
 			continue
 		}
-		if err := l.writeIndexes(s, ix, true); err != nil {
+		if err := l.writeIndexes(seg, index, true); err != nil {
 			return l.failLocked("write index in", err)
 		}
-		ix.trim()
+		index.trim()
 	}
 	return nil
 }

@@ -85,8 +85,8 @@ func (l *Log) commitLocked() error {
 	l.publish(l.next, active, size)
 
 	// Readers also search the pending entries, so publishing the batches need not wait for this write.
-	if ix := active.ix.Load(); ix.shouldFlush() {
-		if err := l.writeIndexes(active, ix, false); err != nil {
+	if index := active.ix.Load(); index.shouldFlush() {
+		if err := l.writeIndexes(active, index, false); err != nil {
 			return l.failLocked("write index in", err)
 		}
 	}
@@ -103,14 +103,15 @@ func (l *Log) maybeRollLocked(cfg *Config, header *batch.Header, lastOffset int6
 		return err
 	}
 
-	ix := active.ix.Load()
+	index := active.ix.Load()
 	size := active.size.Load() + l.staged.bytes
 	// The indexes store offsets in 32 bits, relative to the segment's base offset.
 	_, offsetFits := relative(active.base, lastOffset)
 	full := false
 	if size > 0 {
 		tooLarge := size+int64(header.Size()) > min(cfg.SegmentBytes, maxSegmentBytes)
-		full = tooLarge || l.segmentAge(ix, cfg, header.MaxTimestamp) > l.segmentMs(active.base, cfg) || ix.fullLocked(cfg.SegmentIndexBytes)
+		full = tooLarge || l.segmentAge(index, cfg, header.MaxTimestamp) > l.segmentMs(active.base, cfg) ||
+			index.fullLocked(cfg.SegmentIndexBytes)
 	}
 	if offsetFits && !full {
 		return nil
@@ -125,14 +126,14 @@ func (l *Log) maybeRollLocked(cfg *Config, header *batch.Header, lastOffset int6
 
 // segmentAge returns the age of the segment when a batch with the given timestamp arrives. It uses record timestamps if
 // the segment has any.
-func (l *Log) segmentAge(ix *indexes, cfg *Config, timestampMs int64) int64 {
+func (l *Log) segmentAge(index *indexes, cfg *Config, timestampMs int64) int64 {
 	if cfg.LogAppendTime {
 		timestampMs = l.env.Now()
 	}
-	if ix.firstMs >= 0 {
-		return timestampMs - ix.firstMs
+	if index.firstMs >= 0 {
+		return timestampMs - index.firstMs
 	}
-	return l.env.Now() - ix.createdMs
+	return l.env.Now() - index.createdMs
 }
 
 // segmentMs returns segment.ms minus a per-segment fraction of segment.jitter.ms, so that logs created together do not

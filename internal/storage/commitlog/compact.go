@@ -54,20 +54,20 @@ type Compactor struct {
 }
 
 // NewCompactor returns a new Compactor. Large buffers are allocated on demand.
-func NewCompactor(o CompactorOptions) *Compactor {
-	if o.Pace == nil {
-		o.Pace = func(int) error { return nil }
+func NewCompactor(opts CompactorOptions) *Compactor {
+	if opts.Pace == nil {
+		opts.Pace = func(int) error { return nil }
 	}
-	if o.Chunk == 0 {
-		o.Chunk = compactChunk
+	if opts.Chunk == 0 {
+		opts.Chunk = compactChunk
 	}
 
 	return &Compactor{
-		keys:  newKeyMap(o.MapBytes, o.MapLoad),
-		pace:  o.Pace,
-		chunk: int64(max(o.Chunk, minCompactChunk)),
+		keys:  newKeyMap(opts.MapBytes, opts.MapLoad),
+		pace:  opts.Pace,
+		chunk: int64(max(opts.Chunk, minCompactChunk)),
 		ahead: new(prefetchReader),
-		await: o.AwaitPin,
+		await: opts.AwaitPin,
 	}
 }
 
@@ -85,31 +85,31 @@ type Compaction struct {
 	MapUsed      float64
 }
 
-// Compact removes records below d.To that are superseded by a later record with the same key, like Kafka's Cleaner. It
-// builds a map of the keys in [d.From, d.To), or of as many as fit, and then rewrites the segments up to that point
+// Compact removes records below cleanable.To that are superseded by a later record with the same key, like Kafka's Cleaner. It
+// builds a map of the keys in [cleanable.From, cleanable.To), or of as many as fit, and then rewrites the segments up to that point
 // group by group, omitting superseded records. After a crash, each group is either unchanged or fully compacted.
 // Offsets never change.
 //
 // Only one compaction may run on a log at a time. Compact returns ErrSegmentsChanged, ErrKeyMapTooSmall, ErrCorrupt,
 // ErrStorage, ErrClosed or the error from Pace.
-func (c *Compactor) Compact(l *Log, d CleanableRange, nowMs int64) (Compaction, error) {
-	cut, cuts := l.truncatedTo.Load(), l.truncations.Load()
-	p := &compactionPass{Compactor: c, l: l, cleanable: d, nowMs: nowMs, cfg: l.Config()}
+func (c *Compactor) Compact(l *Log, cleanable CleanableRange, nowMs int64) (Compaction, error) {
+	truncatedTo, truncations := l.truncatedTo.Load(), l.truncations.Load()
+	pass := &compactionPass{Compactor: c, l: l, cleanable: cleanable, nowMs: nowMs, cfg: l.Config()}
 
 	defer c.releaseBuffers()
-	err := p.run()
+	err := pass.run()
 	switch {
 	case err == nil:
 		// A truncation to a lower offset during the pass must remain recorded, so that the next CleanableRange resets the
 		// checkpoint.
-		l.truncatedTo.CompareAndSwap(cut, noTruncation)
+		l.truncatedTo.CompareAndSwap(truncatedTo, noTruncation)
 	case l.Closed():
 		err = ErrClosed
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ErrCorrupt) && truncations != l.truncations.Load():
 		// The sources are read without a lock, so retention can remove one, and a truncation can make one look corrupt.
 		err = fmt.Errorf("%w: %w", ErrSegmentsChanged, err)
 	}
-	return p.done, err
+	return pass.done, err
 }
 
 // releaseBuffers releases large buffers.
@@ -210,20 +210,20 @@ func (p *compactionPass) sources() []source {
 func (p *compactionPass) group(sources []source) (int, error) {
 	bytes := int64(0)
 	offsets, times := int64(0), int64(0)
-	for i, s := range sources {
-		ix, err := p.l.indexesOf(s.segment)
+	for i, src := range sources {
+		index, err := p.l.indexesOf(src.segment)
 		if err != nil {
 			return 0, err
 		}
-		ix.mu.Lock()
-		offsets += int64(ix.offsets.len()) * offsetEntrySize
-		times += int64(ix.times.len()+1) * timeEntrySize // sealing adds a final entry
-		ix.mu.Unlock()
+		index.mu.Lock()
+		offsets += int64(index.offsets.len()) * offsetEntrySize
+		times += int64(index.times.len()+1) * timeEntrySize // sealing adds a final entry
+		index.mu.Unlock()
 
-		bytes += s.size.Load()
-		_, near := relative(sources[0].base, s.next-1)
+		bytes += src.size.Load()
+		_, near := relative(sources[0].base, src.next-1)
 		fits := near && bytes <= p.cfg.SegmentBytes && offsets <= p.cfg.SegmentIndexBytes && times <= p.cfg.SegmentIndexBytes
-		if i > 0 && (!fits || s.base > p.latest || s.size.Load() == 0) {
+		if i > 0 && (!fits || src.base > p.latest || src.size.Load() == 0) {
 			return i, nil
 		}
 	}
@@ -243,13 +243,13 @@ func (p *compactionPass) replace(group []source) error {
 	}
 
 	p.remainingBytes, p.purged = 0, 0
-	for _, s := range group {
-		p.remainingBytes += s.size.Load()
+	for _, src := range group {
+		p.remainingBytes += src.size.Load()
 	}
 
 	out := newCleanedSegment(p, group)
-	for _, s := range group {
-		if err := p.eachBatch(s, 0, out.batch); err != nil {
+	for _, src := range group {
+		if err := p.eachBatch(src, 0, out.batch); err != nil {
 			out.discard()
 			return err
 		}

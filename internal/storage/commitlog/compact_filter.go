@@ -7,26 +7,26 @@ import (
 )
 
 // batch filters one batch (Kafka's checkBatchRetention and MemoryRecords.filterTo).
-func (o *cleanedSegment) batch(h *batch.Header, raw []byte) error {
-	p := o.p
-	p.remainingBytes -= int64(len(raw))
-	p.done.ReadBytes += int64(len(raw))
-	p.done.Records += int64(h.Count)
+func (o *cleanedSegment) batch(header *batch.Header, raw []byte) error {
+	pass := o.p
+	pass.remainingBytes -= int64(len(raw))
+	pass.done.ReadBytes += int64(len(raw))
+	pass.done.Records += int64(header.Count)
 
 	// Always retain the header of a segment's last batch, so that the end of the segment can be distinguished from a
 	// lost tail.
-	keepEmpty := p.remainingBytes == 0 || (h.HasProducerID() && o.isProducerTail(h)) || p.atEpochBoundary(h)
+	keepEmpty := pass.remainingBytes == 0 || (header.HasProducerID() && o.isProducerTail(header)) || pass.atEpochBoundary(header)
 
-	if h.IsControl() {
-		return o.control(h, raw, keepEmpty)
+	if header.IsControl() {
+		return o.control(header, raw, keepEmpty)
 	}
-	switch aborted := p.txns.data(h); {
-	case aborted, h.Count == 0:
-		return o.empty(h, raw, keepEmpty)
-	case h.BaseOffset > p.latest:
-		return o.verbatim(h, raw) // the key map does not reach this far
+	switch aborted := pass.txns.data(header); {
+	case aborted, header.Count == 0:
+		return o.empty(header, raw, keepEmpty)
+	case header.BaseOffset > pass.latest:
+		return o.verbatim(header, raw) // the key map does not reach this far
 	}
-	return o.filter(h, raw, keepEmpty)
+	return o.filter(header, raw, keepEmpty)
 }
 
 // atEpochBoundary reports whether h is the first or last batch of a leader epoch, other than at the start of the log. A replica
@@ -44,66 +44,66 @@ func (o *cleanedSegment) isProducerTail(h *batch.Header) bool {
 
 // control copies a control batch, unless it is a marker whose records were all removed at least delete.retention.ms
 // ago.
-func (o *cleanedSegment) control(h *batch.Header, raw []byte, keepEmpty bool) error {
-	p := o.p
-	idle, marked, err := p.txns.control(h, raw)
+func (o *cleanedSegment) control(header *batch.Header, raw []byte, keepEmpty bool) error {
+	pass := o.p
+	noRecords, abortedTxn, err := pass.txns.control(header, raw)
 	if err != nil {
 		return err
 	}
-	if marked != nil {
-		o.aborted = append(o.aborted, *marked)
+	if abortedTxn != nil {
+		o.aborted = append(o.aborted, *abortedTxn)
 	}
 
 	switch {
-	case h.Count == 0, idle && p.purge(h):
-		return o.empty(h, raw, keepEmpty)
-	case idle && !p.hasHorizon(h):
+	case header.Count == 0, noRecords && pass.purge(header):
+		return o.empty(header, raw, keepEmpty)
+	case noRecords && !pass.hasHorizon(header):
 		// A marker without records first gets a delete horizon. A compaction after that time purges it.
-		return o.rewritten(h, raw, *h, true, func(int) bool { return true })
+		return o.rewritten(header, raw, *header, true, func(int) bool { return true })
 	}
-	return o.verbatim(h, raw)
+	return o.verbatim(header, raw)
 }
 
 // filter copies the records of a batch that are not superseded by a later record.
-func (o *cleanedSegment) filter(h *batch.Header, raw []byte, keepEmpty bool) error {
-	p := o.p
-	to, tombstones, err := p.selectRecords(h, raw)
+func (o *cleanedSegment) filter(header *batch.Header, raw []byte, keepEmpty bool) error {
+	pass := o.p
+	filtered, tombstones, err := pass.selectRecords(header, raw)
 	if err != nil {
 		return err
 	}
-	if to.Count == 0 {
-		return o.empty(h, raw, keepEmpty)
+	if filtered.Count == 0 {
+		return o.empty(header, raw, keepEmpty)
 	}
 
 	// A batch that extends beyond the key map gets its delete horizon in the next compaction.
-	horizon := tombstones && !p.hasHorizon(h) && h.LastOffset() <= p.latest
-	if to.Count == h.Count && !horizon {
-		return o.verbatim(h, raw)
+	setHorizon := tombstones && !pass.hasHorizon(header) && header.LastOffset() <= pass.latest
+	if filtered.Count == header.Count && !setHorizon {
+		return o.verbatim(header, raw)
 	}
-	return o.rewritten(h, raw, to, horizon, func(index int) bool { return p.kept[index/8]&(1<<(index%8)) != 0 })
+	return o.rewritten(header, raw, filtered, setHorizon, func(index int) bool { return pass.kept[index/8]&(1<<(index%8)) != 0 })
 }
 
 // selectRecords marks the retained records of a batch in p.kept, and returns their header and whether any is a tombstone. It does not
 // copy them, because they can be thousands of times larger than the batch.
-func (p *compactionPass) selectRecords(h *batch.Header, raw []byte) (to batch.Header, tombstones bool, err error) {
-	w := &p.walker
-	if err := w.OpenStored(h, raw); err != nil {
-		return to, false, err
+func (p *compactionPass) selectRecords(header *batch.Header, raw []byte) (filtered batch.Header, tombstones bool, err error) {
+	walker := &p.walker
+	if err := walker.OpenStored(header, raw); err != nil {
+		return filtered, false, err
 	}
-	defer w.Close()
+	defer walker.Close()
 
-	to = *h
-	to.Count, p.kept = 0, p.kept[:0]
+	filtered = *header
+	filtered.Count, p.kept = 0, p.kept[:0]
 	index, latest := 0, batch.NoTimestamp
-	for records := p.ahead.next(w, h, p.keys); len(records) > 0; records = p.ahead.next(w, h, p.keys) {
+	for records := p.ahead.next(walker, header, p.keys); len(records) > 0; records = p.ahead.next(walker, header, p.keys) {
 		for i := range records {
 			if index%8 == 0 {
 				p.kept = append(p.kept, 0)
 			}
-			if r := &records[i]; p.keep(h, r, p.ahead.keys[i]) {
+			if r := &records[i]; p.keep(header, r, p.ahead.keys[i]) {
 				p.kept[index/8] |= 1 << (index % 8)
-				to.Count++
-				latest = max(latest, h.BaseTimestamp+r.TimestampDelta)
+				filtered.Count++
+				latest = max(latest, header.BaseTimestamp+r.TimestampDelta)
 				tombstones = tombstones || !r.HasValue
 			}
 			index++
@@ -111,15 +111,15 @@ func (p *compactionPass) selectRecords(h *batch.Header, raw []byte) (to batch.He
 	}
 
 	// With LogAppendTime, MaxTimestamp is the timestamp of every record, and must stay.
-	if !h.LogAppendTime() {
-		to.MaxTimestamp = latest
+	if !header.LogAppendTime() {
+		filtered.MaxTimestamp = latest
 	}
-	return to, tombstones, w.Err()
+	return filtered, tombstones, walker.Err()
 }
 
-// keep reports whether record r of batch h is retained.
-func (p *compactionPass) keep(h *batch.Header, r *batch.RecordSummary, key keyHash) bool {
-	offset := h.BaseOffset + int64(r.OffsetDelta)
+// keep reports whether record r of a batch is retained.
+func (p *compactionPass) keep(header *batch.Header, r *batch.RecordSummary, key keyHash) bool {
+	offset := header.BaseOffset + int64(r.OffsetDelta)
 	switch {
 	case offset > p.latest:
 		return true // the key map does not reach this far
@@ -129,7 +129,7 @@ func (p *compactionPass) keep(h *batch.Header, r *batch.RecordSummary, key keyHa
 	case offset < p.keys.last(key):
 		return false // superseded
 	}
-	return r.HasValue || !p.purge(h)
+	return r.HasValue || !p.purge(header)
 }
 
 // hasHorizon reports whether a batch has a delete horizon that applies. One from a mirror's source does not, because it may pass before
@@ -138,13 +138,13 @@ func (p *compactionPass) hasHorizon(h *batch.Header) bool {
 	return h.HasDeleteHorizon() && (!p.cfg.Mirrored || h.LastOffset() < p.cleanable.From)
 }
 
-// purge reports whether a tombstone or marker in batch h is due for removal and, if so, records the purged offset.
-func (p *compactionPass) purge(h *batch.Header) bool {
+// purge reports whether a tombstone or marker in the batch is due for removal and, if so, records the purged offset.
+func (p *compactionPass) purge(header *batch.Header) bool {
 	// In a batch with a delete horizon, BaseTimestamp holds that horizon (KIP-534).
-	if p.cleanable.NoPurge || !p.hasHorizon(h) || p.nowMs < h.BaseTimestamp {
+	if p.cleanable.NoPurge || !p.hasHorizon(header) || p.nowMs < header.BaseTimestamp {
 		return false
 	}
-	p.purged = h.NextOffset()
+	p.purged = header.NextOffset()
 	return true
 }
 
@@ -155,38 +155,40 @@ func (o *cleanedSegment) verbatim(h *batch.Header, raw []byte) error {
 }
 
 // empty removes a batch, or keeps only its header.
-func (o *cleanedSegment) empty(h *batch.Header, raw []byte, keep bool) error {
-	if keep && h.Count == 0 {
-		return o.add(h, raw) // it is only a header already
+func (o *cleanedSegment) empty(header *batch.Header, raw []byte, keep bool) error {
+	if keep && header.Count == 0 {
+		return o.add(header, raw) // it is only a header already
 	}
 	if err := o.change(); err != nil || !keep {
 		return err
 	}
-	o.p.built = batch.AppendEmpty(o.p.built[:0], *h)
+	o.p.built = batch.AppendEmpty(o.p.built[:0], *header)
 	return o.addBuilt()
 }
 
-// rewritten replaces raw with a batch built from the header to and the records that keep selects. If horizon is set, the batch
-// gets a delete horizon of delete.retention.ms from now.
-func (o *cleanedSegment) rewritten(h *batch.Header, raw []byte, to batch.Header, horizon bool, keep func(index int) bool) (err error) {
-	p := o.p
-	if horizon {
-		to.SetDeleteHorizon(saturatingAdd(p.nowMs, p.cfg.DeleteRetentionMs))
+// rewritten replaces raw with a batch built from the filtered header and the records that keep selects. If setHorizon is set,
+// the batch gets a delete horizon of delete.retention.ms from now.
+func (o *cleanedSegment) rewritten(
+	header *batch.Header, raw []byte, filtered batch.Header, setHorizon bool, keep func(index int) bool,
+) (err error) {
+	pass := o.p
+	if setHorizon {
+		filtered.SetDeleteHorizon(saturatingAdd(pass.nowMs, pass.cfg.DeleteRetentionMs))
 	}
 
-	if p.built, err = batch.Rewrite(p.built, h, raw, to, keep); err != nil {
+	if pass.built, err = batch.Rewrite(pass.built, header, raw, filtered, keep); err != nil {
 		return err
 	}
 
-	if len(p.built) > len(raw) && o.size+int64(len(p.built))+p.remainingBytes > maxSegmentBytes {
+	if len(pass.built) > len(raw) && o.size+int64(len(pass.built))+pass.remainingBytes > maxSegmentBytes {
 		// Positions are 32 bits wide, so keep the original batch rather than overflow the segment.
-		return o.verbatim(h, raw)
+		return o.verbatim(header, raw)
 	}
 
 	if err := o.change(); err != nil {
 		return err
 	}
-	p.done.Kept += int64(to.Count)
+	pass.done.Kept += int64(filtered.Count)
 	return o.addBuilt()
 }
 

@@ -84,19 +84,19 @@ func (m *keyMap) prefetch(keys []keyHash) (sum int64) {
 
 // put sets the last offset of key. Offsets must be increasing. It returns false if the key is new and the map is full.
 func (m *keyMap) put(key keyHash, offset int64) bool {
-	s := m.find(key)
-	if s.next == 0 {
+	slot := m.find(key)
+	if slot.next == 0 {
 		if m.n >= m.full {
 			if !m.grow() {
 				return false
 			}
-			s = m.find(key)
+			slot = m.find(key)
 		}
-		s.keyHash = key
+		slot.keyHash = key
 		m.n++
 	}
 
-	s.next = offset + 1
+	slot.next = offset + 1
 	return true
 }
 

@@ -41,7 +41,7 @@ func newCleanedSegment(p *compactionPass, group []source) *cleanedSegment {
 }
 
 // add appends a batch to the output.
-func (o *cleanedSegment) add(h *batch.Header, raw []byte) error {
+func (o *cleanedSegment) add(header *batch.Header, raw []byte) error {
 	// A merge of several segments is a change even if it removes nothing.
 	if len(o.group) > 1 {
 		if err := o.change(); err != nil {
@@ -49,9 +49,9 @@ func (o *cleanedSegment) add(h *batch.Header, raw []byte) error {
 		}
 	}
 
-	o.ix.addBatch(o.group[0].base, h, o.size, o.p.cfg.IndexIntervalBytes)
+	o.ix.addBatch(o.group[0].base, header, o.size, o.p.cfg.IndexIntervalBytes)
 	o.size += int64(len(raw))
-	o.hasEmptyBatch = o.hasEmptyBatch || h.Count == 0
+	o.hasEmptyBatch = o.hasEmptyBatch || header.Count == 0
 	if !o.changed {
 		return nil // change copies these bytes from the source if they are needed
 	}

@@ -14,14 +14,14 @@ type prefetchReader struct {
 }
 
 // next returns the next group of records, or none at the end of the batch. The records are valid until the next call.
-func (a *prefetchReader) next(w *batch.Walker, h *batch.Header, keys *keyMap) []batch.RecordSummary {
-	most := lookahead
-	if h.Codec() != batch.None {
-		most = 1 // decompressing the next record may overwrite the current one
+func (a *prefetchReader) next(walker *batch.Walker, header *batch.Header, keys *keyMap) []batch.RecordSummary {
+	limit := lookahead
+	if header.Codec() != batch.None {
+		limit = 1 // decompressing the next record may overwrite the current one
 	}
 
 	n := 0
-	for n < most && w.Next(&a.records[n]) {
+	for n < limit && walker.Next(&a.records[n]) {
 		if key := a.records[n].Key; key != nil {
 			a.keys[n] = keys.hash(key)
 		}

@@ -40,13 +40,13 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 		return CleanableRange{}, err
 	}
 
-	d := CleanableRange{From: checkpoint}
+	cleanable := CleanableRange{From: checkpoint}
 	start, end := l.start.Load(), l.end.Load()
-	if cut := l.truncatedTo.Load(); d.From > cut {
-		d.From, d.Reset = cut, true
+	if truncatedTo := l.truncatedTo.Load(); cleanable.From > truncatedTo {
+		cleanable.From, cleanable.Reset = truncatedTo, true
 	}
-	if d.From < start || d.From > end {
-		d.From, d.Reset = start, checkpoint != Unknown // a log that was never compacted has no checkpoint to replace
+	if cleanable.From < start || cleanable.From > end {
+		cleanable.From, cleanable.Reset = start, checkpoint != Unknown // a log that was never compacted has no checkpoint to replace
 	}
 
 	cfg := l.Config()
@@ -54,19 +54,19 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 	// its key would be left without either value.
 	bound := min(stable, l.recoveryPoint.Load())
 	list := l.segmentList()
-	d.To = d.From
+	cleanable.To = cleanable.From
 	if l.keepsSegments(cfg) {
-		return d, nil
+		return cleanable, nil
 	}
 
 	for i := 0; i+1 < len(list) && list[i+1].base <= bound; i++ {
-		s, next := list[i], list[i+1].base
-		if next <= d.From {
-			d.CleanBytes += s.size.Load()
+		seg, next := list[i], list[i+1].base
+		if next <= cleanable.From {
+			cleanable.CleanBytes += seg.size.Load()
 			continue
 		}
 
-		recent, overdue, err := l.lags(s, cfg, nowMs)
+		recent, overdue, err := l.lags(seg, cfg, nowMs)
 		if err != nil {
 			return CleanableRange{}, err
 		}
@@ -74,34 +74,34 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 			break
 		}
 
-		d.DirtyBytes += s.size.Load()
-		d.Overdue = d.Overdue || overdue
-		d.To = next
+		cleanable.DirtyBytes += seg.size.Load()
+		cleanable.Overdue = cleanable.Overdue || overdue
+		cleanable.To = next
 	}
 
-	d.Pinned = d.To > d.From && l.blockedByPin()
-	return d, nil
+	cleanable.Pinned = cleanable.To > cleanable.From && l.blockedByPin()
+	return cleanable, nil
 }
 
 // lags compares the age of a sealed segment's records with min.compaction.lag.ms and
 // max.compaction.lag.ms.
-func (l *Log) lags(s *segment, cfg *Config, nowMs int64) (recent, overdue bool, err error) {
+func (l *Log) lags(seg *segment, cfg *Config, nowMs int64) (recent, overdue bool, err error) {
 	if cfg.MinCompactionLagMs <= 0 && cfg.MaxCompactionLagMs == math.MaxInt64 {
 		return false, false, nil
 	}
 
-	ix, err := l.indexesOf(s)
+	index, err := l.indexesOf(seg)
 	if err != nil {
 		return false, false, err
 	}
-	largest, _, err := l.largestTimestamp(s)
+	largest, _, err := l.largestTimestamp(seg)
 	if err != nil {
 		return false, false, err
 	}
 
-	ix.mu.Lock()
-	first := ix.firstMs
-	ix.mu.Unlock()
+	index.mu.Lock()
+	first := index.firstMs
+	index.mu.Unlock()
 	recent = cfg.MinCompactionLagMs > 0 && largest > nowMs-cfg.MinCompactionLagMs
 	return recent, first > 0 && first < nowMs-cfg.MaxCompactionLagMs, nil
 }

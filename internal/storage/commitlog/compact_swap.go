@@ -15,7 +15,7 @@ import (
 //
 // Appends continue during the swap. Readers that have a source open finish reading it. Other readers access the new
 // segment through an open descriptor, so the renames do not affect them.
-func (l *Log) swapIn(group []source, o *cleanedSegment) error {
+func (l *Log) swapIn(group []source, out *cleanedSegment) error {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 
@@ -26,40 +26,40 @@ func (l *Log) swapIn(group []source, o *cleanedSegment) error {
 
 	// The sources leave the manifest before their files change, so that a crash does not look like damage.
 	l.mu.Lock()
-	for _, g := range group {
-		g.compacting = true
+	for _, src := range group {
+		src.compacting = true
 	}
-	l.recordPurgedLocked(o.p.purged) // durable before the swap, which a crash may complete
+	l.recordPurgedLocked(out.p.purged) // durable before the swap, which a crash may complete
 	l.mu.Unlock()
 	if err := l.saveManifest(true); err != nil {
 		return err
 	}
 
 	base := group[0].base
-	if err := l.renameToSwap(o); err != nil {
+	if err := l.renameToSwap(out); err != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.failLocked("compact", err)
 	}
 
-	s := newSegment(base, o.size)
-	s.ix.Store(o.ix)
-	s.hasEmptyBatch.Store(o.hasEmptyBatch)
-	s.txnSum.Store(txnChecksum(0, encodeTxnIndex(o.aborted)))
-	h := l.env.FDs.add(o.f) // this reference keeps the file open until it has its final name
-	o.f = nil               // the cache owns the file now, so discard must not close it
-	s.log.p.Store(h)
-	defer h.release()
+	seg := newSegment(base, out.size)
+	seg.ix.Store(out.ix)
+	seg.hasEmptyBatch.Store(out.hasEmptyBatch)
+	seg.txnSum.Store(txnChecksum(0, encodeTxnIndex(out.aborted)))
+	handle := l.env.FDs.add(out.f) // this reference keeps the file open until it has its final name
+	out.f = nil                    // the cache owns the file now, so discard must not close it
+	seg.log.p.Store(handle)
+	defer handle.release()
 
 	// The sources are retired before the new file takes the name of the first. A reader could otherwise reopen that name and
 	// apply the old segment's positions to the new file.
-	if err := l.replaceGroup(group, s, o.p.purged); err != nil {
+	if err := l.replaceGroup(group, seg, out.p.purged); err != nil {
 		return err
 	}
 
-	err := l.completeSwap(group, o)
+	err := l.completeSwap(group, out)
 	if err == nil {
-		err = l.writeSealed(s)
+		err = l.writeSealed(seg)
 	}
 	if err == nil {
 		err = l.saveManifest(true)
@@ -94,8 +94,8 @@ func (l *Log) checkGroupPresent(group []source) error {
 	if l.blockedByPinLocked() {
 		return errPinned
 	}
-	for i, g := range group {
-		if list[at+i] != g.segment {
+	for i, src := range group {
+		if list[at+i] != src.segment {
 			return ErrSegmentsChanged
 		}
 	}
@@ -104,22 +104,22 @@ func (l *Log) checkGroupPresent(group []source) error {
 
 // renameToSwap renames the output files to .swap. The log file is renamed last, because until then recovery treats all of
 // them as incomplete.
-func (l *Log) renameToSwap(o *cleanedSegment) error {
-	base := o.group[0].base
-	if o.txns {
-		if err := l.env.FS.Rename(o.path(txnSuffix), l.path(base, txnSuffix+swapSuffix)); err != nil {
+func (l *Log) renameToSwap(out *cleanedSegment) error {
+	base := out.group[0].base
+	if out.txns {
+		if err := l.env.FS.Rename(out.path(txnSuffix), l.path(base, txnSuffix+swapSuffix)); err != nil {
 			return err
 		}
 	}
-	if err := l.env.FS.Rename(o.path(logSuffix), l.path(base, logSuffix+swapSuffix)); err != nil {
+	if err := l.env.FS.Rename(out.path(logSuffix), l.path(base, logSuffix+swapSuffix)); err != nil {
 		return err
 	}
 	return l.env.FS.SyncDir(l.Dir())
 }
 
-// replaceGroup replaces the group with s in the segment list and retires the old segments, so that they cannot reopen their
+// replaceGroup replaces the group with seg in the segment list and retires the old segments, so that they cannot reopen their
 // files. purged is the value of compactionPass.purged.
-func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
+func (l *Log) replaceGroup(group []source, seg *segment, purged int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failed != nil {
@@ -132,7 +132,7 @@ func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
 
 	old := l.segmentList()
 	at := slices.Index(old, group[0].segment)
-	list := slices.Concat(old[:at], []*segment{s}, old[at+len(group):])
+	list := slices.Concat(old[:at], []*segment{seg}, old[at+len(group):])
 	if purged > 0 {
 		// The version is odd until the list has been replaced, so that ReadForReplica never returns the compacted batches with
 		// the purge state from before the compaction.
@@ -140,19 +140,19 @@ func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
 		defer l.purgeVersion.Add(1)
 	}
 	l.segments.Store(&list)
-	for _, g := range group {
-		l.retireSegment(g.segment)
+	for _, src := range group {
+		l.retireSegment(src.segment)
 	}
 	return nil
 }
 
 // completeSwap removes the source files and gives the .swap files their final names, as completeSwaps does after a
 // crash.
-func (l *Log) completeSwap(group []source, o *cleanedSegment) error {
+func (l *Log) completeSwap(group []source, out *cleanedSegment) error {
 	base := group[0].base
-	for _, g := range group {
+	for _, src := range group {
 		for _, suffix := range segmentSuffixes {
-			if err := l.removeIfExists(l.path(g.base, suffix)); err != nil {
+			if err := l.removeIfExists(l.path(src.base, suffix)); err != nil {
 				return err
 			}
 		}
@@ -167,7 +167,7 @@ func (l *Log) completeSwap(group []source, o *cleanedSegment) error {
 	}
 
 	// While the log file is still a .swap, recovery would remove a transaction index under its final name as that of a source.
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil || !o.txns {
+	if err := l.env.FS.SyncDir(l.Dir()); err != nil || !out.txns {
 		return err
 	}
 
@@ -179,13 +179,13 @@ func (l *Log) completeSwap(group []source, o *cleanedSegment) error {
 
 // writeSealed writes the indexes of a new sealed segment. They are not synced, because missing entries are rebuilt from
 // the batches.
-func (l *Log) writeSealed(s *segment) error {
+func (l *Log) writeSealed(seg *segment) error {
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
-	ix := s.ix.Load()
-	if err := l.writeIndexes(s, ix, true); err != nil {
+	index := seg.ix.Load()
+	if err := l.writeIndexes(seg, index, true); err != nil {
 		return err
 	}
-	ix.trim()
+	index.trim()
 	return nil
 }

@@ -38,42 +38,42 @@ func (c *cleanedTxns) enter(offset int64) {
 }
 
 // data processes a data batch and reports whether it was aborted.
-func (c *cleanedTxns) data(h *batch.Header) (aborted bool) {
-	c.enter(h.LastOffset())
-	if !h.IsTransactional() {
+func (c *cleanedTxns) data(header *batch.Header) (aborted bool) {
+	c.enter(header.LastOffset())
+	if !header.IsTransactional() {
 		return false
 	}
-	if t := c.open[h.ProducerID]; t != nil {
+	if t := c.open[header.ProducerID]; t != nil {
 		t.batch = true
 		return true
 	}
-	c.committed[h.ProducerID] = struct{}{}
+	c.committed[header.ProducerID] = struct{}{}
 	return false
 }
 
 // control processes control batch b. discard is true if the transaction has no records left. Otherwise, if the
 // transaction was aborted, kept is its transaction index entry.
-func (c *cleanedTxns) control(h *batch.Header, b []byte) (discard bool, kept *AbortedTxn, err error) {
-	c.enter(h.LastOffset())
-	if h.Count == 0 {
+func (c *cleanedTxns) control(header *batch.Header, b []byte) (discard bool, kept *AbortedTxn, err error) {
+	c.enter(header.LastOffset())
+	if header.Count == 0 {
 		return true, nil, nil // an earlier compaction retained the header to preserve the producer epoch
 	}
 
-	m, _, ok, err := batch.ParseMarker(b)
+	marker, _, ok, err := batch.ParseMarker(b)
 	switch {
 	case err != nil || !ok:
 		return false, nil, err // other control records are retained
-	case h.ProducerID == ResetProducerID:
+	case header.ProducerID == ResetProducerID:
 		return false, nil, nil // see ResetProducerID
-	case m.Commit:
-		_, met := c.committed[h.ProducerID]
-		delete(c.committed, h.ProducerID)
-		return !met, nil, nil
+	case marker.Commit:
+		_, hasRecords := c.committed[header.ProducerID]
+		delete(c.committed, header.ProducerID)
+		return !hasRecords, nil, nil
 	}
 
 	// The marker is an abort.
-	t := c.open[h.ProducerID]
-	delete(c.open, h.ProducerID)
+	t := c.open[header.ProducerID]
+	delete(c.open, header.ProducerID)
 	if t != nil && t.batch {
 		return false, &t.txn, nil
 	}

@@ -18,8 +18,8 @@ import (
 // the affected segment verifies its batches and stops before a corrupt one. MarkCorrupt returns false if the segment
 // was already marked, or if err does not describe corrupt bytes in a segment.
 func (l *Log) MarkCorrupt(err error) (first bool) {
-	var e *CorruptError
-	if !errors.As(err, &e) || l.Closed() {
+	var corruption *CorruptError
+	if !errors.As(err, &corruption) || l.Closed() {
 		return false
 	}
 
@@ -27,21 +27,21 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 		l.anyCorrupt.Store(true)
 		return !l.reportedUnopenable.Swap(true) // each load attempt creates new segment values
 	}
-	if e.seg == nil || !slices.Contains(l.segmentList(), e.seg) {
+	if corruption.seg == nil || !slices.Contains(l.segmentList(), corruption.seg) {
 		return false
 	}
 
 	l.anyCorrupt.Store(true)
-	e.seg.corrupt.CompareAndSwap(nil, e)
-	if e.seg.reported.Swap(true) {
+	corruption.seg.corrupt.CompareAndSwap(nil, corruption)
+	if corruption.seg.reported.Swap(true) {
 		return false
 	}
 
-	if e.End > 0 {
+	if corruption.End > 0 {
 		return true // the manifest reveals the damage again after a restart
 	}
 	// The file is only a hint for RecheckCorrupt. Without it, scrubbing or a read finds the batch again.
-	_ = vfs.WriteFile(l.env.FS, l.path(e.seg.base, "."+strconv.FormatInt(e.Position, 10)+corruptMarkerSuffix), nil)
+	_ = vfs.WriteFile(l.env.FS, l.path(corruption.seg.base, "."+strconv.FormatInt(corruption.Position, 10)+corruptMarkerSuffix), nil)
 	return true
 }
 
@@ -108,32 +108,32 @@ func (l *Log) RecheckCorrupt() error {
 	return nil
 }
 
-// checkBatchAt verifies the batch in s that contains position pos, if any. The segment may have been rewritten since
+// checkBatchAt verifies the batch in seg that contains position pos, if any. The segment may have been rewritten since
 // pos was recorded, so unless an intact batch starts there, the batch is located by scanning from the start.
-func (l *Log) checkBatchAt(s *segment, pos int64) error {
-	v := segmentView{l: l, s: s, size: s.size.Load(), bound: noTruncation}
-	if pos < 0 || pos >= v.size {
+func (l *Log) checkBatchAt(seg *segment, pos int64) error {
+	view := segmentView{l: l, s: seg, size: seg.size.Load(), bound: noTruncation}
+	if pos < 0 || pos >= view.size {
 		return nil
 	}
 
-	h, err := l.openLog(s)
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
-	if _, _, err := v.intactPrefix(h.f, pos, s.base, 0); !errors.Is(err, ErrCorrupt) {
+	if _, _, err := view.intactPrefix(handle.f, pos, seg.base, 0); !errors.Is(err, ErrCorrupt) {
 		return err
 	}
 
-	at, offset := int64(0), s.base
-	_, err = l.eachHeader(s, h.f, 0, v.size, func(b *batch.Header, start int64) {
+	at, offset := int64(0), seg.base
+	_, err = l.eachHeader(seg, handle.f, 0, view.size, func(header *batch.Header, start int64) {
 		if start <= pos {
-			at, offset = start, b.BaseOffset
+			at, offset = start, header.BaseOffset
 		}
 	})
 	if err == nil {
-		_, _, err = v.intactPrefix(h.f, at, offset, 0)
+		_, _, err = view.intactPrefix(handle.f, at, offset, 0)
 	}
 	return err
 }
@@ -150,8 +150,8 @@ func (l *Log) Corrupt() bool {
 // locks the log.
 func (l *Log) Corruption() error {
 	list := l.segmentList()
-	for _, s := range list[max(segmentFor(list, l.start.Load()), 0):] {
-		if e := s.corrupt.Load(); e != nil {
+	for _, seg := range list[max(segmentFor(list, l.start.Load()), 0):] {
+		if e := seg.corrupt.Load(); e != nil {
 			return e
 		}
 	}
@@ -205,29 +205,29 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 	// A conflict between two neighbors is blamed on the earlier one, whose offset or epoch may be too high.
 	for lastPos, lastOffset := pos, offset; to < v.size; {
 		rest := b[to-pos:]
-		h, err := batch.ParseHeader(rest)
+		header, err := batch.ParseHeader(rest)
 		switch {
-		case err != nil || int64(h.Size()) > v.size-to || checkOrder(v.s.base, v.s.base, &h) != nil:
+		case err != nil || int64(header.Size()) > v.size-to || checkOrder(v.s.base, v.s.base, &header) != nil:
 			return to, next, v.l.corrupt(v.s, to, next, "invalid batch header")
-		case to > pos && h.BaseOffset < next:
+		case to > pos && header.BaseOffset < next:
 			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, "batch offsets overlap")
-		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < epoch:
-			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, badEpoch(&h))
-		case to < v.s.loadedSize && v.l.isFutureEpoch(h.PartitionLeaderEpoch):
-			return to, next, v.l.corrupt(v.s, to, next, badEpoch(&h))
-		case v.end > 0 && h.NextOffset() > v.end:
+		case header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch < epoch:
+			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, badEpoch(&header))
+		case to < v.s.loadedSize && v.l.isFutureEpoch(header.PartitionLeaderEpoch):
+			return to, next, v.l.corrupt(v.s, to, next, badEpoch(&header))
+		case v.end > 0 && header.NextOffset() > v.end:
 			return to, next, v.l.corrupt(v.s, to, next, "batch offset is beyond the end of its segment")
-		case to-pos+int64(h.Size()) > limit || h.NextOffset() > v.bound:
+		case to-pos+int64(header.Size()) > limit || header.NextOffset() > v.bound:
 			return to, next, nil // only the header of this batch was needed
-		case !batch.CheckCRC(rest[:h.Size()]):
+		case !batch.CheckCRC(rest[:header.Size()]):
 			return to, next, v.l.corrupt(v.s, to, next, "CRC mismatch")
-		case h.Count == 0:
+		case header.Count == 0:
 			v.s.hasEmptyBatch.Store(true)
 		}
 
-		epoch = h.PartitionLeaderEpoch
+		epoch = header.PartitionLeaderEpoch
 		lastPos, lastOffset = to, next
-		to, next = to+int64(h.Size()), h.NextOffset()
+		to, next = to+int64(header.Size()), header.NextOffset()
 	}
 	return to, next, nil
 }
@@ -235,31 +235,31 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 // copyChunkBytes is small enough for a chunk to stay in the CPU's cache while it is verified and processed.
 const copyChunkBytes = 256 << 10
 
-// CopyVerified copies s, which Read returned, into dst and verifies its CRCs. It works in chunks and calls verified after
+// CopyVerified copies slice, which Read returned, into dst and verifies its CRCs. It works in chunks and calls verified after
 // each with the size of the batches that are intact so far. It stops early if verified returns false or an error.
 // It returns ErrCorrupt, ErrStorage, ErrTruncated or the error from verified.
-func (l *Log) CopyVerified(s *Slice, dst []byte, verified func(n int) (more bool, err error)) error {
-	var v verification
+func (l *Log) CopyVerified(slice *Slice, dst []byte, verified func(n int) (more bool, err error)) error {
+	var verifier verification
 	var intact int // bytes
 	var next int64 // the offset after them
-	for copied := 0; copied < s.n; {
-		chunk := dst[copied:min(copied+copyChunkBytes, s.n)]
-		switch err := s.copyAt(chunk, copied); {
+	for copied := 0; copied < slice.n; {
+		chunk := dst[copied:min(copied+copyChunkBytes, slice.n)]
+		switch err := slice.copyAt(chunk, copied); {
 		case errors.Is(err, ErrTruncated):
 			return fmt.Errorf("failed to read %s: %w", l.Dir(), err)
 		case errors.Is(err, io.ErrUnexpectedEOF):
-			return l.corrupt(s.seg, s.pos+int64(intact), max(next, s.FirstOffset), "file is shorter than expected")
+			return l.corrupt(slice.seg, slice.pos+int64(intact), max(next, slice.FirstOffset), "file is shorter than expected")
 		case err != nil:
 			return l.storage("read segment in", err)
 		}
 
 		copied += len(chunk)
-		n, end, reason := v.run(dst[intact:copied], s.seg.base, max(next, s.seg.base))
+		n, end, reason := verifier.run(dst[intact:copied], slice.seg.base, max(next, slice.seg.base))
 		intact += n
 		next = end
 		// A partial batch is expected at the end of a chunk, but not at the end of the slice.
-		if reason != "" || (copied == s.n && intact < s.n) {
-			return l.corrupt(s.seg, s.pos+int64(intact), max(next, s.FirstOffset), cmp.Or(reason, "invalid batch header"))
+		if reason != "" || (copied == slice.n && intact < slice.n) {
+			return l.corrupt(slice.seg, slice.pos+int64(intact), max(next, slice.FirstOffset), cmp.Or(reason, "invalid batch header"))
 		}
 
 		if more, err := verified(intact); !more || err != nil {

@@ -15,16 +15,16 @@ const reasonMissing = "the file is missing"
 
 // newHole returns a placeholder for the missing offsets [base, end).
 func (l *Log) newHole(base, end int64) *segment {
-	s := newSegment(base, 0)
-	s.txnSum.Store(Unknown)
-	l.markDamaged(s, end, 0, reasonMissing)
-	return s
+	seg := newSegment(base, 0)
+	seg.txnSum.Store(Unknown)
+	l.markDamaged(seg, end, 0, reasonMissing)
+	return seg
 }
 
-// markDamaged marks s, which should end at offset end. Read still serves the intact batches in its first readable bytes.
-func (l *Log) markDamaged(s *segment, end, readable int64, reason string) {
-	e := &CorruptError{File: l.path(s.base, logSuffix), Position: readable, Offset: s.base, End: end, Reason: reason, seg: s}
-	s.damage.CompareAndSwap(nil, e)
+// markDamaged marks seg, which should end at offset end. Read still serves the intact batches in its first readable bytes.
+func (l *Log) markDamaged(seg *segment, end, readable int64, reason string) {
+	e := &CorruptError{File: l.path(seg.base, logSuffix), Position: readable, Offset: seg.base, End: end, Reason: reason, seg: seg}
+	seg.damage.CompareAndSwap(nil, e)
 	l.noteCorrupt(e)
 }
 
@@ -34,8 +34,8 @@ func (s *segment) missing() bool {
 	return e != nil && e.Reason == reasonMissing
 }
 
-// checkSize marks s as damaged, and returns the error, unless its file has the expected size.
-func (l *Log) checkSize(s *segment, end, size, want int64) error {
+// checkSize marks seg as damaged, and returns the error, unless its file has the expected size.
+func (l *Log) checkSize(seg *segment, end, size, want int64) error {
 	if size == want {
 		return nil
 	}
@@ -44,23 +44,23 @@ func (l *Log) checkSize(s *segment, end, size, want int64) error {
 	if size > want {
 		readable = 0 // probably the version from before a compaction, which has records that were deleted since
 	}
-	l.markDamaged(s, end, readable, fmt.Sprintf("the file has %d bytes instead of %d", size, want))
-	return s.damage.Load()
+	l.markDamaged(seg, end, readable, fmt.Sprintf("the file has %d bytes instead of %d", size, want))
+	return seg.damage.Load()
 }
 
-// confirm compares the file of s with its entry in the manifest, on first use.
-func (l *Log) confirm(s *segment, entry *sealedSegment, r io.ReaderAt) error {
+// confirm compares the file of seg with its entry in the manifest, on first use.
+func (l *Log) confirm(seg *segment, entry *sealedSegment, r io.ReaderAt) error {
 	if crc := firstCRC(r, entry.size); crc != Unknown && entry.firstCRC != Unknown && crc != entry.firstCRC {
-		l.markDamaged(s, entry.end, 0, "the file does not start with the expected batch")
-		return s.damage.Load()
+		l.markDamaged(seg, entry.end, 0, "the file does not start with the expected batch")
+		return seg.damage.Load()
 	}
-	s.unconfirmed.Store(nil)
+	seg.unconfirmed.Store(nil)
 	return nil
 }
 
-// explainMissing handles the error of opening s. If the file was deleted by someone else, it marks s as damaged and returns
+// explainMissing handles the error of opening seg. If the file was deleted by someone else, it marks seg as damaged and returns
 // ErrCorrupt. Otherwise it returns err.
-func (l *Log) explainMissing(s *segment, err error) error {
+func (l *Log) explainMissing(seg *segment, err error) error {
 	if !l.env.VerifyFiles || !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -70,14 +70,14 @@ func (l *Log) explainMissing(s *segment, err error) error {
 
 	// The log takes a segment out of the list, or retires it, before it removes the file.
 	list := l.segmentList()
-	i := slices.Index(list, s)
-	if i < 0 || i == len(list)-1 || s.log.retired() {
+	i := slices.Index(list, seg)
+	if i < 0 || i == len(list)-1 || seg.log.retired() {
 		return err
 	}
 
-	l.markDamaged(s, list[i+1].base, 0, reasonMissing)
-	s.log.close(l) // an open descriptor would keep the disk space in use
-	return s.damage.Load()
+	l.markDamaged(seg, list[i+1].base, 0, reasonMissing)
+	seg.log.close(l) // an open descriptor would keep the disk space in use
+	return seg.damage.Load()
 }
 
 // CheckFiles verifies that the files of the sealed segments still exist and have their size, and returns ErrCorrupt for the
@@ -98,17 +98,17 @@ func (l *Log) CheckFiles() (first error) {
 	return first
 }
 
-// checkFile returns ErrCorrupt if the sealed segment s, which should end at offset end, is damaged. It marks s if its file is
+// checkFile returns ErrCorrupt if the sealed segment, which should end at offset end, is damaged. It marks seg if its file is
 // missing or has the wrong size.
-func (l *Log) checkFile(s *segment, end int64) error {
-	if e := s.damage.Load(); e != nil {
+func (l *Log) checkFile(seg *segment, end int64) error {
+	if e := seg.damage.Load(); e != nil {
 		return e
 	}
-	info, err := l.env.FS.Stat(l.path(s.base, logSuffix))
+	info, err := l.env.FS.Stat(l.path(seg.base, logSuffix))
 	if err != nil {
-		return l.storage("stat segment in", l.explainMissing(s, err))
+		return l.storage("stat segment in", l.explainMissing(seg, err))
 	}
-	return l.checkSize(s, end, info.Size(), s.size.Load())
+	return l.checkSize(seg, end, info.Size(), seg.size.Load())
 }
 
 // restoreActive writes the file of the active segment again if it was deleted while it was open. Appends to the deleted file
@@ -119,26 +119,26 @@ func (l *Log) restoreActive() error {
 		return nil
 	}
 
-	s := list[len(list)-1]
-	path := l.path(s.base, logSuffix)
+	seg := list[len(list)-1]
+	path := l.path(seg.base, logSuffix)
 	if _, err := l.env.FS.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, active, _ := l.tail(); active != s || !l.loaded.Load() {
+	if _, active, _ := l.tail(); active != seg || !l.loaded.Load() {
 		return nil // the log itself has removed the file
 	}
 
-	err := l.copyTail(s, 0, path)
+	err := l.copyTail(seg, 0, path)
 	if err == nil {
 		err = l.env.FS.SyncDir(l.Dir())
 	}
 	if err != nil {
 		return l.failLocked("restore the deleted active segment of", err)
 	}
-	s.log.close(l) // the next use opens the new file
+	seg.log.close(l) // the next use opens the new file
 	return nil
 }
 
@@ -155,9 +155,9 @@ func (l *Log) MissingPrefix() (from, to int64) {
 	to = from
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); i+1 < len(list); i++ {
-		s := list[i]
+		seg := list[i]
 		// checkFile runs for its side effect too: it is what marks a deleted file as missing.
-		if l.checkFile(s, list[i+1].base) == nil || !s.missing() {
+		if l.checkFile(seg, list[i+1].base) == nil || !seg.missing() {
 			break
 		}
 		to = list[i+1].base

@@ -25,33 +25,33 @@ type Tail struct {
 //
 // If ok is false, the caller must use Sync instead. That is the case if the batches do not fit in buf, span segments, follow a gap
 // or cannot be read, if the log's directory and topic ID are not durable yet, or if add returns false.
-func (l *Log) CopyTail(buf []byte, add func(t Tail, batches []byte) bool) (t Tail, ok bool) {
+func (l *Log) CopyTail(buf []byte, add func(tail Tail, batches []byte) bool) (tail Tail, ok bool) {
 	l.mu.Lock()
 	ok = l.loaded.Load() && l.failed == nil && !l.flush.parentDirty && !l.flush.parentSyncing
 	if ok {
-		t = Tail{From: l.DurableEnd(), End: l.end.Load(), truncations: l.flush.truncations}
+		tail = Tail{From: l.DurableEnd(), End: l.end.Load(), truncations: l.flush.truncations}
 	}
 	l.mu.Unlock()
-	if !ok || t.From == t.End {
-		return t, ok
+	if !ok || tail.From == tail.End {
+		return tail, ok
 	}
 
 	// Read may acquire mu to repair an index.
-	s, err := l.Read(t.From, maxSegmentBytes, t.End, true)
-	defer s.Release()
-	if err != nil || s.NextOffset != t.End || s.Len() > len(buf) || s.CopyTo(buf) != nil {
-		return t, false
+	slice, err := l.Read(tail.From, maxSegmentBytes, tail.End, true)
+	defer slice.Release()
+	if err != nil || slice.NextOffset != tail.End || slice.Len() > len(buf) || slice.CopyTo(buf) != nil {
+		return tail, false
 	}
 
-	batches := buf[:s.Len()]
-	if h, err := batch.ParseHeader(batches); err != nil || h.BaseOffset != t.From {
-		return t, false
+	batches := buf[:slice.Len()]
+	if header, err := batch.ParseHeader(batches); err != nil || header.BaseOffset != tail.From {
+		return tail, false
 	}
 
 	// mu was not held during the read. After a truncation, the copy would bring back removed batches.
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return t, !l.closed && l.flush.truncations == t.truncations && add(t, batches)
+	return tail, !l.closed && l.flush.truncations == tail.truncations && add(tail, batches)
 }
 
 // MarkJournaled advances DurableEnd to the end of a tail. It returns false, and does nothing, if the log has been truncated since

@@ -39,19 +39,19 @@ func (l *Log) checkEpochsLocked(from int64) error {
 		return err
 	}
 
-	c := &l.epochs
-	for i := len(c.entries) - 1; i >= 0 && c.unchecked > max(from, 0); i-- {
-		start := c.entries[i].start
-		if start >= c.unchecked {
+	cache := &l.epochs
+	for i := len(cache.entries) - 1; i >= 0 && cache.unchecked > max(from, 0); i-- {
+		start := cache.entries[i].start
+		if start >= cache.unchecked {
 			continue
 		}
 		// An epoch is right if its last and its first batch have it. A rebuild sets unchecked to 0, and leaves nothing to verify.
-		for _, offset := range []int64{c.unchecked - 1, start} {
-			if err := l.checkEpochAtLocked(offset); err != nil || c.unchecked == 0 {
+		for _, offset := range []int64{cache.unchecked - 1, start} {
+			if err := l.checkEpochAtLocked(offset); err != nil || cache.unchecked == 0 {
 				return err
 			}
 		}
-		c.unchecked = start
+		cache.unchecked = start
 	}
 	return nil
 }
@@ -64,28 +64,28 @@ func (l *Log) checkEpochAtLocked(offset int64) error {
 		return nil
 	}
 
-	s := list[i]
-	f, err := l.openLog(s)
+	seg := list[i]
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return l.noteIfCorrupt(l.storage("open segment in", err))
 	}
-	defer f.release()
+	defer handle.release()
 
-	found, err := l.search(s, f.f, offset, s.size.Load())
-	h := &found.header
-	if err != nil || !found.ok || h.PartitionLeaderEpoch < 0 {
+	found, err := l.search(seg, handle.f, offset, seg.size.Load())
+	header := &found.header
+	if err != nil || !found.ok || header.PartitionLeaderEpoch < 0 {
 		return l.noteIfCorrupt(err)
 	}
 
 	// If the partition has not reached the batch's epoch, the batch is wrong rather than the checkpoint.
-	if l.isFutureEpoch(h.PartitionLeaderEpoch) {
-		if h.NextOffset() == l.next {
-			l.epochs.truncateEnd(h.BaseOffset) // recovery may have taken the epoch from this batch
+	if l.isFutureEpoch(header.PartitionLeaderEpoch) {
+		if header.NextOffset() == l.next {
+			l.epochs.truncateEnd(header.BaseOffset) // recovery may have taken the epoch from this batch
 		}
-		return l.noteIfCorrupt(l.corrupt(s, found.pos, h.BaseOffset, badEpoch(h)))
+		return l.noteIfCorrupt(l.corrupt(seg, found.pos, header.BaseOffset, badEpoch(header)))
 	}
 
-	if epoch, _ := l.epochs.at(max(offset, h.BaseOffset)); epoch == h.PartitionLeaderEpoch {
+	if epoch, _ := l.epochs.at(max(offset, header.BaseOffset)); epoch == header.PartitionLeaderEpoch {
 		return nil
 	}
 
@@ -109,23 +109,23 @@ func (l *Log) correctEpochsLocked() error {
 	list := l.segmentList()
 	list = list[max(segmentFor(list, l.start.Load()), 0):]
 	var local epochCache
-	for _, s := range list {
-		f, err := l.openLog(s)
+	for _, seg := range list {
+		handle, err := l.openLog(seg)
 		if err != nil {
 			return l.storage("open segment in", err)
 		}
 
 		var disorder error
-		_, err = l.eachHeader(s, f.f, 0, s.size.Load(), func(h *batch.Header, pos int64) {
-			epoch := h.PartitionLeaderEpoch
+		_, err = l.eachHeader(seg, handle.f, 0, seg.size.Load(), func(header *batch.Header, pos int64) {
+			epoch := header.PartitionLeaderEpoch
 			latest, _ := local.latest()
 			// eachHeader cannot be stopped, so the first conflict is remembered.
 			if disorder == nil && epoch >= 0 && (epoch < latest || l.isFutureEpoch(epoch)) {
-				disorder = l.corrupt(s, pos, h.BaseOffset, badEpoch(h))
+				disorder = l.corrupt(seg, pos, header.BaseOffset, badEpoch(header))
 			}
-			local.assign(epoch, h.BaseOffset)
+			local.assign(epoch, header.BaseOffset)
 		})
-		f.release()
+		handle.release()
 		if err = errors.Join(disorder, err); err != nil {
 			return err
 		}

@@ -98,12 +98,12 @@ func (l *Log) completeEpochsLocked(end int64) error {
 
 // rebuildEpochsLocked adds the epochs of the batches below end to the cache. It skips damaged segments.
 func (l *Log) rebuildEpochsLocked(end int64) error {
-	for _, s := range l.segmentList() {
-		if s.base >= end {
+	for _, seg := range l.segmentList() {
+		if seg.base >= end {
 			break
 		}
 
-		h, err := l.openLog(s)
+		handle, err := l.openLog(seg)
 		if errors.Is(err, ErrCorrupt) {
 			continue // the segment is marked as damaged
 		}
@@ -111,8 +111,8 @@ func (l *Log) rebuildEpochsLocked(end int64) error {
 			return l.storage("open segment in", err)
 		}
 
-		err = l.assignFrom(s, h.f, end)
-		h.release()
+		err = l.assignFrom(seg, handle.f, end)
+		handle.release()
 		if err != nil {
 			return err
 		}
@@ -120,24 +120,24 @@ func (l *Log) rebuildEpochsLocked(end int64) error {
 	return nil
 }
 
-// assignFrom adds the epochs of the batches of s that start below end to the cache. The caller holds mu.
-func (l *Log) assignFrom(s *segment, r io.ReaderAt, end int64) error {
-	p := newHeaderScanner(r, 0, s.size.Load())
-	defer p.free()
-	for next := s.base; next < end; {
-		h, err := p.next()
+// assignFrom adds the epochs of the batches of seg that start below end to the cache. The caller holds mu.
+func (l *Log) assignFrom(seg *segment, r io.ReaderAt, end int64) error {
+	scanner := newHeaderScanner(r, 0, seg.size.Load())
+	defer scanner.free()
+	for next := seg.base; next < end; {
+		header, err := scanner.next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, errBadHeader):
-			return l.corrupt(s, p.pos, next, "invalid batch header")
+			return l.corrupt(seg, scanner.pos, next, "invalid batch header")
 		case err != nil:
 			return l.storage("read segment in", err)
 		}
 
-		next = h.NextOffset()
-		if h.BaseOffset < end {
-			l.epochs.assign(h.PartitionLeaderEpoch, h.BaseOffset)
+		next = header.NextOffset()
+		if header.BaseOffset < end {
+			l.epochs.assign(header.PartitionLeaderEpoch, header.BaseOffset)
 		}
 	}
 	return nil
@@ -201,12 +201,12 @@ func parseEpochs(b []byte) ([]epochEntry, error) {
 
 	entries := make([]epochEntry, 0, n)
 	for _, line := range lines[2:] {
-		f := strings.Fields(line)
-		if len(f) != 2 {
+		fields := strings.Fields(line)
+		if len(fields) != 2 {
 			return nil, errBadCheckpoint
 		}
-		epoch, err1 := strconv.ParseInt(f[0], 10, 32)
-		start, err2 := strconv.ParseInt(f[1], 10, 64)
+		epoch, err1 := strconv.ParseInt(fields[0], 10, 32)
+		start, err2 := strconv.ParseInt(fields[1], 10, 64)
 		if err1 != nil || err2 != nil || epoch < 0 || start < 0 {
 			return nil, errBadCheckpoint
 		}

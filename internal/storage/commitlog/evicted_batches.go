@@ -25,14 +25,14 @@ const (
 type evictedBatches map[int64][]batch.Header
 
 // add records a batch. Its signature is that of a visitor for eachHeader.
-func (e evictedBatches) add(h *batch.Header, _ int64) {
+func (e evictedBatches) add(header *batch.Header, _ int64) {
 	switch {
-	case h.ProducerID == ResetProducerID:
+	case header.ProducerID == ResetProducerID:
 		clear(e)
-	case h.HasProducerID() && !h.IsControl():
-		list := e[h.ProducerID]
-		if n := len(list); n == 0 || list[n-1].BaseOffset < h.BaseOffset { // a crash can make an eviction run twice
-			e[h.ProducerID] = append(list[max(0, n+1-keptBatches):], *h)
+	case header.HasProducerID() && !header.IsControl():
+		list := e[header.ProducerID]
+		if n := len(list); n == 0 || list[n-1].BaseOffset < header.BaseOffset { // a crash can make an eviction run twice
+			e[header.ProducerID] = append(list[max(0, n+1-keptBatches):], *header)
 		}
 	}
 }
@@ -73,23 +73,23 @@ func (l *Log) readEvictedBatches() (evictedBatches, error) {
 	return decodeEvictedBatches(b), nil
 }
 
-// keepEvictedBatches adds the batches of s, which is about to be evicted, to the file. next is the following segment. The caller
+// keepEvictedBatches adds the batches of seg, which is about to be evicted, to the file. next is the following segment. The caller
 // holds layoutMu, and must sync the directory.
-func (l *Log) keepEvictedBatches(s, next *segment) error {
-	// The next segment was created when s stopped receiving batches, and createdMs is no earlier than that.
-	if ix := next.ix.Load(); ix != nil && l.env.Now()-ix.createdMs > retryWindowMs {
+func (l *Log) keepEvictedBatches(seg, next *segment) error {
+	// The next segment was created when seg stopped receiving batches, and createdMs is no earlier than that.
+	if index := next.ix.Load(); index != nil && l.env.Now()-index.createdMs > retryWindowMs {
 		return nil
 	}
 
-	e, err := l.readEvictedBatches()
+	evicted, err := l.readEvictedBatches()
 	if err != nil {
 		return err
 	}
 
-	f, err := l.openLog(s)
+	handle, err := l.openLog(seg)
 	if err == nil {
-		_, err = l.eachHeader(s, f.f, 0, s.size.Load(), e.add)
-		f.release()
+		_, err = l.eachHeader(seg, handle.f, 0, seg.size.Load(), evicted.add)
+		handle.release()
 	}
 	if err != nil && !errors.Is(err, ErrCorrupt) { // eviction is what removes a corrupt segment
 		return l.storage("read segment in", err)
@@ -98,22 +98,22 @@ func (l *Log) keepEvictedBatches(s, next *segment) error {
 	// Expired producers are dropped, which keeps the file from growing forever.
 	l.mu.Lock()
 	if l.producers != nil {
-		maps.DeleteFunc(e, func(id int64, _ []batch.Header) bool { return l.producers.byID[id] == nil })
+		maps.DeleteFunc(evicted, func(id int64, _ []batch.Header) bool { return l.producers.byID[id] == nil })
 	}
 	l.mu.Unlock()
 
-	if len(e) == 0 {
+	if len(evicted) == 0 {
 		return l.fail("remove the evicted batches in", l.removeIfExists(l.join(evictedBatchesName)))
 	}
-	return l.fail("write the evicted batches in", vfs.ReplaceFile(l.env.FS, l.join(evictedBatchesName), e.encode()))
+	return l.fail("write the evicted batches in", vfs.ReplaceFile(l.env.FS, l.join(evictedBatchesName), evicted.encode()))
 }
 
 // evictedBatchesOf returns the evicted batches of p that end below offset before.
 func (l *Log) evictedBatchesOf(p *producer, before int64) (found []batchMeta, _ error) {
 	e, err := l.readEvictedBatches()
-	for _, h := range e[p.id] {
-		if h.ProducerEpoch == p.epoch && h.LastOffset() < before {
-			found = append(found, metaOf(&h))
+	for _, header := range e[p.id] {
+		if header.ProducerEpoch == p.epoch && header.LastOffset() < before {
+			found = append(found, metaOf(&header))
 		}
 	}
 	return found, err

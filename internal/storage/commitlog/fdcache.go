@@ -250,12 +250,12 @@ func (c *cachedFile) retired() bool { return c.p.Load() == retiredHandle }
 // close drops the cached descriptor. Existing references remain valid.
 func (c *cachedFile) close(l *Log) {
 	for {
-		h := c.p.Load()
-		if h == nil || h == retiredHandle {
+		handle := c.p.Load()
+		if handle == nil || handle == retiredHandle {
 			return
 		}
-		if c.p.CompareAndSwap(h, nil) {
-			l.env.FDs.remove(h)
+		if c.p.CompareAndSwap(handle, nil) {
+			l.env.FDs.remove(handle)
 			return
 		}
 	}

@@ -71,22 +71,22 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, erro
 func (l *Log) stageFetchedLocked(b []byte) error {
 	cfg := l.Config()
 	for len(b) > 0 {
-		h, err := batch.ParseHeader(b)
+		header, err := batch.ParseHeader(b)
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrInvalidBatch, err)
 		}
-		raw := b[:h.Size()]
-		b = b[h.Size():]
+		raw := b[:header.Size()]
+		b = b[header.Size():]
 
 		// The batch is not checked for this origin. The call only decodes a marker.
-		marker, err := l.checkProducerLocked(&h, raw, &AppendCheck{Origin: Replication})
+		marker, err := l.checkProducerLocked(&header, raw, &AppendCheck{Origin: Replication})
 		if err != nil {
 			return err
 		}
-		if err := l.maybeRollLocked(cfg, &h, h.LastOffset()); err != nil {
+		if err := l.maybeRollLocked(cfg, &header, header.LastOffset()); err != nil {
 			return err
 		}
-		l.addLocked(raw, &h, marker)
+		l.addLocked(raw, &header, marker)
 	}
 	return nil
 }
@@ -94,17 +94,17 @@ func (l *Log) stageFetchedLocked(b []byte) error {
 // alignToFirstBatchLocked rewinds an empty log to the start of the first batch in b if the log end offset lies inside
 // that batch. This happens when the leader's log starts in the middle of a batch.
 func (l *Log) alignToFirstBatchLocked(b []byte) error {
-	h, err := batch.ParseHeader(b)
-	if err != nil || h.BaseOffset >= l.next || h.LastOffset() < l.next {
+	header, err := batch.ParseHeader(b)
+	if err != nil || header.BaseOffset >= l.next || header.LastOffset() < l.next {
 		return nil // checkFetchedLocked reports any error
 	}
 
-	for _, s := range l.segmentList() {
-		if s.size.Load() > 0 {
+	for _, seg := range l.segmentList() {
+		if seg.size.Load() > 0 {
 			return nil
 		}
 	}
-	return l.truncateFullyLocked(h.BaseOffset)
+	return l.truncateFullyLocked(header.BaseOffset)
 }
 
 // checkFetchedLocked validates all complete batches in b and returns their total size. Gaps below gapsFrom are
@@ -117,42 +117,42 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (size int, 
 		if len(b)-at < batch.HeaderSize {
 			break
 		}
-		h, err := batch.ParseHeader(b[at:])
+		header, err := batch.ParseHeader(b[at:])
 		if err != nil {
 			return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, next, err)
 		}
-		if h.Size() > len(b)-at {
+		if header.Size() > len(b)-at {
 			break // a fetch response may end in a partial batch
 		}
 
-		raw := b[at : at+h.Size()]
+		raw := b[at : at+header.Size()]
 		switch {
 		case !batch.CheckCRC(raw):
-			return 0, 0, fmt.Errorf("%w at offset %d: CRC mismatch", ErrInvalidBatch, h.BaseOffset)
-		case h.BaseOffset < next:
-			return 0, 0, fmt.Errorf("batch at offset %d, log end offset %d: %w", h.BaseOffset, next, ErrUnexpectedOffset)
-		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < epoch:
+			return 0, 0, fmt.Errorf("%w at offset %d: CRC mismatch", ErrInvalidBatch, header.BaseOffset)
+		case header.BaseOffset < next:
+			return 0, 0, fmt.Errorf("batch at offset %d, log end offset %d: %w", header.BaseOffset, next, ErrUnexpectedOffset)
+		case header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch < epoch:
 			return 0, 0, fmt.Errorf("%w at offset %d: leader epoch %d follows epoch "+
-				"%d", ErrInvalidBatch, h.BaseOffset, h.PartitionLeaderEpoch, epoch)
-		case h.IsControl():
+				"%d", ErrInvalidBatch, header.BaseOffset, header.PartitionLeaderEpoch, epoch)
+		case header.IsControl():
 			if _, _, _, err := batch.ParseMarker(raw); err != nil {
-				return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, h.BaseOffset, err)
+				return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, header.BaseOffset, err)
 			}
 		}
 
-		if h.BaseOffset > next || h.Count != h.LastOffsetDelta+1 {
+		if header.BaseOffset > next || header.Count != header.LastOffsetDelta+1 {
 			if next < gapsFrom {
-				return 0, 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
+				return 0, 0, fmt.Errorf("offsets %d to %d: %w", next, header.LastOffset(), ErrGap)
 			}
 			if purgedTo == Unknown {
-				purged = h.NextOffset()
+				purged = header.NextOffset()
 			} else if next < purgedTo {
 				purged = max(purged, purgedTo)
 			}
 		}
 
-		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
-		at += h.Size()
+		next, epoch = header.NextOffset(), max(epoch, header.PartitionLeaderEpoch)
+		at += header.Size()
 	}
 	return at, purged, nil
 }

@@ -88,8 +88,8 @@ func (f *Future) round(list []*segment) (copied int64, err error) {
 		return 0, err
 	}
 
-	for i, s := range list {
-		n, err := f.copySegment(s, i < len(list)-1)
+	for i, seg := range list {
+		n, err := f.copySegment(seg, i < len(list)-1)
 		copied += n
 		if err != nil {
 			return copied, err
@@ -104,20 +104,20 @@ func (f *Future) round(list []*segment) (copied int64, err error) {
 func (f *Future) updateProgress(list []*segment) {
 	var bytes int64
 	end := f.l.LocalStartOffset()
-	going := true // all earlier segments are fully copied
-	for i, s := range list {
-		c := f.copies[s]
-		if c == nil {
+	contiguous := true // all earlier segments are fully copied
+	for i, seg := range list {
+		progress := f.copies[seg]
+		if progress == nil {
 			break
 		}
-		bytes += c.size
-		if going {
-			end = max(end, c.end)
-			if c.size >= s.size.Load() && i+1 < len(list) {
+		bytes += progress.size
+		if contiguous {
+			end = max(end, progress.end)
+			if progress.size >= seg.size.Load() && i+1 < len(list) {
 				end = max(end, list[i+1].base) // compaction leaves gaps
 			}
 		}
-		going = going && c.size >= s.size.Load()
+		contiguous = contiguous && progress.size >= seg.size.Load()
 	}
 
 	f.end.Store(end)
@@ -127,17 +127,17 @@ func (f *Future) updateProgress(list []*segment) {
 // removeStaleCopies deletes the copies of segments that are no longer in the log.
 func (f *Future) removeStaleCopies(list []*segment) error {
 	have := make(map[*segment]bool, len(list))
-	for _, s := range list {
-		have[s] = true
+	for _, seg := range list {
+		have[seg] = true
 	}
 
-	for s := range f.copies {
-		if have[s] {
+	for seg := range f.copies {
+		if have[seg] {
 			continue
 		}
-		delete(f.copies, s)
+		delete(f.copies, seg)
 		for _, suffix := range segmentSuffixes {
-			if err := f.l.removeIfExists(f.path(offsetName(s.base, suffix))); err != nil {
+			if err := f.l.removeIfExists(f.path(offsetName(seg.base, suffix))); err != nil {
 				return f.failed(err)
 			}
 		}
@@ -153,21 +153,21 @@ func (f *Future) failed(err error) error {
 	return fmt.Errorf("%w: %w", ErrTarget, err)
 }
 
-// copySegment copies the new bytes of s. If s is sealed, it also copies the indexes, which completes the segment.
-func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) {
-	c := f.copies[s]
-	if c == nil {
-		c = &segmentCopy{end: s.base}
-		f.copies[s] = c
+// copySegment copies the new bytes of seg. If seg is sealed, it also copies the indexes, which completes the segment.
+func (f *Future) copySegment(seg *segment, sealed bool) (copied int64, err error) {
+	progress := f.copies[seg]
+	if progress == nil {
+		progress = &segmentCopy{end: seg.base}
+		f.copies[seg] = progress
 	}
 
-	if c.complete {
+	if progress.complete {
 		return 0, nil
 	}
 
-	size := s.size.Load()
-	if c.size < size || c.size == 0 { // an empty segment needs a file too
-		if copied, err = f.copyBytes(s, c, size); err != nil {
+	size := seg.size.Load()
+	if progress.size < size || progress.size == 0 { // an empty segment needs a file too
+		if copied, err = f.copyBytes(seg, progress, size); err != nil {
 			return copied, err
 		}
 	}
@@ -179,23 +179,23 @@ func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) 
 	f.l.indexMu.Lock()
 	defer f.l.indexMu.Unlock()
 	for _, suffix := range segmentSuffixes[1:] { // all but the .log file
-		if _, err := f.copyFile(offsetName(s.base, suffix)); err != nil {
+		if _, err := f.copyFile(offsetName(seg.base, suffix)); err != nil {
 			return copied, err
 		}
 	}
-	c.complete = true
+	progress.complete = true
 	return copied, nil
 }
 
-// copyBytes copies the batches of s up to size and syncs them.
-func (f *Future) copyBytes(s *segment, c *segmentCopy, size int64) (copied int64, err error) {
-	src, err := f.l.openLog(s)
+// copyBytes copies the batches of seg up to size and syncs them.
+func (f *Future) copyBytes(seg *segment, progress *segmentCopy, size int64) (copied int64, err error) {
+	src, err := f.l.openLog(seg)
 	if err != nil {
 		return 0, f.l.storage("open segment in", err)
 	}
 	defer src.release()
 
-	dst, err := f.create(offsetName(s.base, logSuffix), c.size == 0)
+	dst, err := f.create(offsetName(seg.base, logSuffix), progress.size == 0)
 	if err != nil {
 		return 0, err
 	}
@@ -204,24 +204,24 @@ func (f *Future) copyBytes(s *segment, c *segmentCopy, size int64) (copied int64
 	if f.buf == nil {
 		f.buf = make([]byte, futureChunk)
 	}
-	for c.size < size {
-		b := f.buf[:min(futureChunk, size-c.size)]
-		if err := vfs.ReadFull(src.f, b, c.size); err != nil {
+	for progress.size < size {
+		b := f.buf[:min(futureChunk, size-progress.size)]
+		if err := vfs.ReadFull(src.f, b, progress.size); err != nil {
 			return copied, f.l.storage("read segment in", err)
 		}
 
-		if err := c.advance(b); err != nil {
+		if err := progress.advance(b); err != nil {
 			return copied, err
 		}
-		if cut := c.next - c.size; cut > 0 && cut < int64(len(b)) {
+		if cut := progress.next - progress.size; cut > 0 && cut < int64(len(b)) {
 			b = b[:cut] // the chunk ends inside a header
 		}
 
-		if _, err := dst.WriteAt(b, c.size); err != nil {
+		if _, err := dst.WriteAt(b, progress.size); err != nil {
 			return copied, f.failed(err)
 		}
 
-		c.size += int64(len(b))
+		progress.size += int64(len(b))
 		copied += int64(len(b))
 		if err := f.pace(len(b)); err != nil {
 			return copied, err
@@ -239,11 +239,11 @@ func (c *segmentCopy) advance(b []byte) error {
 			return nil
 		}
 
-		h, err := batch.ParseHeader(b[at:])
-		if err != nil || h.BaseOffset < c.end || h.BaseOffset > math.MaxInt64-math.MaxInt32-1 {
+		header, err := batch.ParseHeader(b[at:])
+		if err != nil || header.BaseOffset < c.end || header.BaseOffset > math.MaxInt64-math.MaxInt32-1 {
 			return fmt.Errorf("%w: invalid batch header at position %d", ErrCorrupt, c.next)
 		}
-		c.next += int64(h.Size())
-		c.end = h.NextOffset()
+		c.next += int64(header.Size())
+		c.end = header.NextOffset()
 	}
 }

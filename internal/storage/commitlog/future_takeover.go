@@ -50,9 +50,9 @@ func (f *Future) TakeOver(dir string, commit func() (taken bool, err error)) err
 
 // missing returns the number of bytes that remain to be copied.
 func (f *Future) missing(list []*segment) (bytes int64) {
-	for _, s := range list {
-		bytes += s.size.Load()
-		if c := f.copies[s]; c != nil {
+	for _, seg := range list {
+		bytes += seg.size.Load()
+		if c := f.copies[seg]; c != nil {
 			bytes -= c.size
 		}
 	}
@@ -137,8 +137,8 @@ func (f *Future) removeObsolete(list []*segment) error {
 	}
 
 	bases := make(map[int64]bool, len(list))
-	for _, s := range list {
-		bases[s.base] = true
+	for _, seg := range list {
+		bases[seg.base] = true
 	}
 
 	for _, e := range entries {
@@ -165,9 +165,9 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	moved := make([]*segment, len(list))
 	var tail *segment
 	var size int64
-	for i, s := range list {
-		size = s.size.Load()
-		tail = s.successor(size)
+	for i, seg := range list {
+		size = seg.size.Load()
+		tail = seg.successor(size)
 		moved[i] = tail
 	}
 	l.segments.Store(&moved)
@@ -175,8 +175,8 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 
 	// The old values are retired after the new list is stored, because a read that finds a retired segment is retried only if
 	// the list has changed.
-	for _, s := range list {
-		l.retireSegment(s)
+	for _, seg := range list {
+		l.retireSegment(seg)
 	}
 
 	l.readHints.clear()

@@ -53,12 +53,12 @@ func (p *headerScanner) next() (batch.Header, error) {
 		return batch.Header{}, err
 	}
 
-	h, err := batch.ParseHeader(b)
-	if err != nil || int64(h.Size()) > p.end-p.pos {
-		return h, errBadHeader
+	header, err := batch.ParseHeader(b)
+	if err != nil || int64(header.Size()) > p.end-p.pos {
+		return header, errBadHeader
 	}
-	p.pos += int64(h.Size())
-	return h, nil
+	p.pos += int64(header.Size())
+	return header, nil
 }
 
 // peek returns at least HeaderSize bytes at pos.

@@ -33,17 +33,17 @@ func newIndexes(nowMs int64) *indexes {
 	}
 }
 
-// addBatch indexes batch h at position pos. It adds an entry for the first batch after every intervalBytes.
-func (ix *indexes) addBatch(base int64, h *batch.Header, pos, intervalBytes int64) {
+// addBatch indexes the batch at position pos. It adds an entry for the first batch after every intervalBytes.
+func (ix *indexes) addBatch(base int64, header *batch.Header, pos, intervalBytes int64) {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 
-	rel, _ := relative(base, h.LastOffset())
-	if h.MaxTimestamp > ix.max.timestamp {
-		ix.max = timeEntry{timestamp: h.MaxTimestamp, rel: rel}
+	rel, _ := relative(base, header.LastOffset())
+	if header.MaxTimestamp > ix.max.timestamp {
+		ix.max = timeEntry{timestamp: header.MaxTimestamp, rel: rel}
 	}
 	if pos == 0 {
-		ix.firstMs = h.MaxTimestamp
+		ix.firstMs = header.MaxTimestamp
 	}
 
 	if ix.bytesSince > intervalBytes {
@@ -54,7 +54,7 @@ func (ix *indexes) addBatch(base int64, h *batch.Header, pos, intervalBytes int6
 		ix.times.maybeAppend(ix.max)
 		ix.bytesSince = 0
 	}
-	ix.bytesSince += int64(h.Size())
+	ix.bytesSince += int64(header.Size())
 }
 
 // fullLocked reports whether either index has reached segment.index.bytes. One time entry is reserved for the end of the
@@ -79,54 +79,54 @@ func (ix *indexes) shouldFlush() bool {
 	return len(ix.offsets.pending) >= indexBuffer || len(ix.times.pending) >= indexBuffer
 }
 
-// writeIndexes writes the pending index entries of s. If seal is set, it also adds the segment's final time index entry
+// writeIndexes writes the pending index entries of seg. If seal is set, it also adds the segment's final time index entry
 // and creates the files of empty indexes.
-func (l *Log) writeIndexes(s *segment, ix *indexes, seal bool) error {
-	ix.mu.Lock()
-	defer ix.mu.Unlock()
+func (l *Log) writeIndexes(seg *segment, index *indexes, seal bool) error {
+	index.mu.Lock()
+	defer index.mu.Unlock()
 
 	if seal {
-		ix.times.maybeAppend(ix.max)
+		index.times.maybeAppend(index.max)
 	}
 
-	if n := len(ix.offsets.pending); n > 0 || (seal && ix.offsets.onDisk == 0) {
+	if n := len(index.offsets.pending); n > 0 || (seal && index.offsets.onDisk == 0) {
 		b := make([]byte, 0, n*offsetEntrySize)
-		for _, e := range ix.offsets.pending {
+		for _, e := range index.offsets.pending {
 			b = e.encode(b)
 		}
-		if err := l.appendIndex(&ix.offsets.file, s.base, indexSuffix, b, int64(ix.offsets.onDisk)*offsetEntrySize); err != nil {
+		if err := l.appendIndex(&index.offsets.file, seg.base, indexSuffix, b, int64(index.offsets.onDisk)*offsetEntrySize); err != nil {
 			return err
 		}
-		ix.offsets.onDisk += n
-		ix.offsets.pending = ix.offsets.pending[:0]
+		index.offsets.onDisk += n
+		index.offsets.pending = index.offsets.pending[:0]
 	}
 
-	if n := len(ix.times.pending); n > 0 || (seal && ix.times.onDisk == 0) {
+	if n := len(index.times.pending); n > 0 || (seal && index.times.onDisk == 0) {
 		b := make([]byte, 0, n*timeEntrySize)
-		for _, e := range ix.times.pending {
+		for _, e := range index.times.pending {
 			b = e.encode(b)
 		}
-		if err := l.appendIndex(&ix.times.file, s.base, timeSuffix, b, int64(ix.times.onDisk)*timeEntrySize); err != nil {
+		if err := l.appendIndex(&index.times.file, seg.base, timeSuffix, b, int64(index.times.onDisk)*timeEntrySize); err != nil {
 			return err
 		}
-		ix.times.onDisk += n
-		ix.times.pending = ix.times.pending[:0]
+		index.times.onDisk += n
+		index.times.pending = index.times.pending[:0]
 	}
 	return nil
 }
 
 // appendIndex writes b at position off of an index file. It creates the file even if b is empty.
 func (l *Log) appendIndex(c *cachedFile, base int64, suffix string, b []byte, off int64) error {
-	h, err := c.acquire(l, base, suffix, os.O_CREATE)
+	handle, err := c.acquire(l, base, suffix, os.O_CREATE)
 	if err != nil {
 		return l.storage("open index in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
 	if len(b) == 0 {
 		return nil
 	}
-	if _, err := h.f.WriteAt(b, off); err != nil {
+	if _, err := handle.f.WriteAt(b, off); err != nil {
 		return l.storage("write index in", err)
 	}
 	return nil

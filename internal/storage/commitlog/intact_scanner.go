@@ -23,12 +23,12 @@ func newIntactScanner(r io.ReaderAt, base, pos, end int64) *intactScanner {
 // next returns the next intact batch and its position, or io.EOF.
 func (sc *intactScanner) next() (batch.Header, int64, error) {
 	const magicAt, crcFrom = 16, 21 // positions in a batch
-	p := sc.headers
+	scanner := sc.headers
 
 	// A damaged length cannot lead to the next batch, so every position is tried.
-	for pos := p.pos; ; pos++ {
-		p.pos = pos
-		b, err := p.peek()
+	for pos := scanner.pos; ; pos++ {
+		scanner.pos = pos
+		b, err := scanner.peek()
 		if errors.Is(err, errBadHeader) {
 			err = io.EOF // less than a header is left
 		}
@@ -39,17 +39,17 @@ func (sc *intactScanner) next() (batch.Header, int64, error) {
 		if int8(b[magicAt]) != batch.Magic {
 			continue
 		}
-		h, err := p.next()
-		if err != nil || checkOrder(sc.base, sc.base, &h) != nil {
+		header, err := scanner.next()
+		if err != nil || checkOrder(sc.base, sc.base, &header) != nil {
 			continue
 		}
 
 		sum := crc32.New(castagnoli)
-		if _, err := io.CopyBuffer(sum, io.NewSectionReader(p.r, pos+crcFrom, p.pos-pos-crcFrom), sc.buf); err != nil {
-			return h, pos, err
+		if _, err := io.CopyBuffer(sum, io.NewSectionReader(scanner.r, pos+crcFrom, scanner.pos-pos-crcFrom), sc.buf); err != nil {
+			return header, pos, err
 		}
-		if sum.Sum32() == h.CRC {
-			return h, pos, nil
+		if sum.Sum32() == header.CRC {
+			return header, pos, nil
 		}
 	}
 }
@@ -58,17 +58,18 @@ func (sc *intactScanner) next() (batch.Header, int64, error) {
 // than an interrupted write: it has an intact batch, or starts with one that was written to its end. Batches that the journal
 // will restore do not count.
 func (l *Log) mayHoldCommitted(list []*segment, at int64) (bool, error) {
-	for _, s := range list {
-		h, err := l.openLog(s)
+	for _, seg := range list {
+		handle, err := l.openLog(seg)
 		if err != nil {
 			return false, l.storage("open segment in", err)
 		}
 
-		b, found := fullyWritten(h.f, at, s.size.Load())
-		for sc := newIntactScanner(h.f, s.base, at, s.size.Load()); err == nil && (!found || l.isJournaled(b.BaseOffset)); found = true {
-			b, _, err = sc.next()
+		header, found := fullyWritten(handle.f, at, seg.size.Load())
+		for scanner := newIntactScanner(handle.f, seg.base, at, seg.size.Load()); err == nil &&
+			(!found || l.isJournaled(header.BaseOffset)); found = true {
+			header, _, err = scanner.next()
 		}
-		h.release()
+		handle.release()
 
 		if !errors.Is(err, io.EOF) {
 			return err == nil, l.storage("read segment in", err)
@@ -80,13 +81,13 @@ func (l *Log) mayHoldCommitted(list []*segment, at int64) (bool, error) {
 
 // fullyWritten returns the header at pos, and whether its batch is whole and does not end in the zeros of an unwritten block.
 func fullyWritten(r io.ReaderAt, pos, size int64) (batch.Header, bool) {
-	p := newHeaderScanner(r, pos, size)
-	defer p.free()
-	h, err := p.next()
+	scanner := newHeaderScanner(r, pos, size)
+	defer scanner.free()
+	header, err := scanner.next()
 	if err != nil {
-		return h, false
+		return header, false
 	}
 	var last [4]byte
-	n, _ := r.ReadAt(last[:], p.pos-int64(len(last))) // a failed read shows in n
-	return h, n == len(last) && last != [4]byte{}
+	n, _ := r.ReadAt(last[:], scanner.pos-int64(len(last))) // a failed read shows in n
+	return header, n == len(last) && last != [4]byte{}
 }

@@ -18,7 +18,7 @@ func (l *Log) loadCleanLocked() error {
 	}
 
 	last := list[len(list)-1]
-	ix, end, err := l.loadIndexes(last, last.size.Load())
+	index, end, err := l.loadIndexes(last, last.size.Load())
 	point := l.flushedLocked()
 	lacksFlushed := err == nil && point > end
 	// Recovery reports where flushed data is missing or damaged, or salvages the log.
@@ -32,11 +32,11 @@ func (l *Log) loadCleanLocked() error {
 	if l.env.VerifyFiles && !l.opts.adopt && l.opts.recoveryPoint != Unknown && end > l.opts.recoveryPoint {
 		return l.recoverLocked()
 	}
-	if err := l.checkLastBatch(last, ix); err != nil {
+	if err := l.checkLastBatch(last, index); err != nil {
 		return err
 	}
 
-	last.ix.Store(ix)
+	last.ix.Store(index)
 	if start := l.savedStartLocked(); start > end {
 		return l.resetLocked(start) // all records are below the log start offset
 	}
@@ -45,26 +45,28 @@ func (l *Log) loadCleanLocked() error {
 }
 
 // checkLastBatch checks the CRC of a segment's last batch.
-func (l *Log) checkLastBatch(s *segment, ix *indexes) error {
-	h, err := l.openLog(s)
+func (l *Log) checkLastBatch(seg *segment, index *indexes) error {
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
-	size := s.size.Load()
-	at, base := int64(-1), s.base // the position and offset of the last batch
-	_, err = l.eachHeader(s, h.f, int64(ix.offsets.last.pos), size, func(b *batch.Header, pos int64) { at, base = pos, b.BaseOffset })
+	size := seg.size.Load()
+	at, base := int64(-1), seg.base // the position and offset of the last batch
+	_, err = l.eachHeader(seg, handle.f, int64(index.offsets.last.pos), size, func(header *batch.Header, pos int64) {
+		at, base = pos, header.BaseOffset
+	})
 	if err != nil || at < 0 {
 		return err
 	}
 
 	raw := make([]byte, size-at)
-	if err := vfs.ReadFull(h.f, raw, at); err != nil {
+	if err := vfs.ReadFull(handle.f, raw, at); err != nil {
 		return l.storage("read segment in", err)
 	}
 	if !batch.CheckCRC(raw) {
-		return l.corrupt(s, at, base, "CRC mismatch in the last batch of a cleanly closed log")
+		return l.corrupt(seg, at, base, "CRC mismatch in the last batch of a cleanly closed log")
 	}
 	return nil
 }

@@ -27,8 +27,8 @@ type readHintCache struct {
 	at   int // index of the hint to replace next
 }
 
-// find returns the position in s at which a read from offset starts, if an earlier read ended there.
-func (x *readHintCache) find(s *segment, offset int64) (int64, bool) {
+// find returns the position in seg at which a read from offset starts, if an earlier read ended there.
+func (x *readHintCache) find(seg *segment, offset int64) (int64, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.ring == nil {
@@ -36,7 +36,7 @@ func (x *readHintCache) find(s *segment, offset int64) (int64, bool) {
 	}
 
 	for i := range x.ring {
-		if h := &x.ring[i]; h.offset == offset && h.seg == s {
+		if h := &x.ring[i]; h.offset == offset && h.seg == seg {
 			return h.pos, true
 		}
 	}
@@ -45,7 +45,7 @@ func (x *readHintCache) find(s *segment, offset int64) (int64, bool) {
 
 // put adds a hint in place of the oldest one. A reader of old records passes its first offset as from and replaces that hint
 // instead, so that it cannot evict the others. A reader of the tail passes Unknown, because followers and consumers share its hints.
-func (x *readHintCache) put(s *segment, from, offset, pos int64) {
+func (x *readHintCache) put(seg *segment, from, offset, pos int64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.ring == nil {
@@ -54,12 +54,12 @@ func (x *readHintCache) put(s *segment, from, offset, pos int64) {
 
 	i := x.at
 	for k := range x.ring {
-		switch h := &x.ring[k]; {
-		case h.seg != s: // a hint for another segment never matches
-		case h.offset == offset:
-			h.pos = pos
+		switch hint := &x.ring[k]; {
+		case hint.seg != seg: // a hint for another segment never matches
+		case hint.offset == offset:
+			hint.pos = pos
 			return
-		case h.offset == from:
+		case hint.offset == from:
 			i = k
 		}
 	}
@@ -67,7 +67,7 @@ func (x *readHintCache) put(s *segment, from, offset, pos int64) {
 	if i == x.at {
 		x.at = (x.at + 1) % readHintCount
 	}
-	x.ring[i] = readHint{seg: s, offset: offset, pos: pos}
+	x.ring[i] = readHint{seg: seg, offset: offset, pos: pos}
 }
 
 func (x *readHintCache) clear() {
@@ -76,30 +76,30 @@ func (x *readHintCache) clear() {
 	x.mu.Unlock()
 }
 
-// indexedPosition returns a batch boundary in s at or before offset.
-func (l *Log) indexedPosition(s *segment, offset int64) (int64, error) {
-	if offset <= s.base {
+// indexedPosition returns a batch boundary in seg at or before offset.
+func (l *Log) indexedPosition(seg *segment, offset int64) (int64, error) {
+	if offset <= seg.base {
 		return 0, nil
 	}
 
-	ix, err := l.indexesOf(s)
+	index, err := l.indexesOf(seg)
 	if err != nil {
 		return 0, err
 	}
 
-	ix.mu.Lock()
-	defer ix.mu.Unlock()
-	e, _, err := ix.offsets.find(l, s.base, func(e offsetEntry) bool { return s.base+int64(e.rel) <= offset })
+	index.mu.Lock()
+	defer index.mu.Unlock()
+	e, _, err := index.offsets.find(l, seg.base, func(e offsetEntry) bool { return seg.base+int64(e.rel) <= offset })
 	return int64(e.pos), l.storage("read index in", err)
 }
 
-// locate returns the first batch in the first size bytes of s that ends at or after offset; ok is false if there is
+// locate returns the first batch in the first size bytes of seg that ends at or after offset; ok is false if there is
 // none. It rebuilds an invalid index, so the caller must not hold mu.
-func (l *Log) locate(s *segment, r io.ReaderAt, offset, size int64) (h batch.Header, pos int64, ok bool, err error) {
+func (l *Log) locate(seg *segment, r io.ReaderAt, offset, size int64) (header batch.Header, pos int64, ok bool, err error) {
 	// The index of a segment that is known to be corrupt is left alone, because a rebuild needs intact batch headers.
-	found, err := l.search(s, r, offset, size)
-	if err == nil && found.badIndex && s.corrupt.Load() == nil {
-		err = l.storage("rebuild index in", l.reindex(s))
+	found, err := l.search(seg, r, offset, size)
+	if err == nil && found.badIndex && seg.corrupt.Load() == nil {
+		err = l.storage("rebuild index in", l.reindex(seg))
 	}
 	return found.header, found.pos, found.ok, err
 }
@@ -114,15 +114,15 @@ type searchResult struct {
 
 // search is like locate, but only bypasses an invalid index. An entry is trusted only if a valid batch that does not start
 // after offset is at its position.
-func (l *Log) search(s *segment, r io.ReaderAt, offset, size int64) (found searchResult, err error) {
-	if at, ok := l.readHints.find(s, offset); ok {
+func (l *Log) search(seg *segment, r io.ReaderAt, offset, size int64) (found searchResult, err error) {
+	if at, ok := l.readHints.find(seg, offset); ok {
 		found, err = scanTo(r, at, size, offset)
 		if err == nil && (!found.ok || found.header.BaseOffset <= offset) {
 			return found, nil
 		}
 	}
 
-	at, err := l.indexedPosition(s, offset)
+	at, err := l.indexedPosition(seg, offset)
 	if errors.Is(err, ErrCorrupt) {
 		at = 0 // the segment cannot be indexed, but the batches before the corrupt one can be read
 	} else if err != nil {
@@ -132,21 +132,21 @@ func (l *Log) search(s *segment, r io.ReaderAt, offset, size int64) (found searc
 	found, err = scanTo(r, at, size, offset)
 	// An entry that leads past offset or to an invalid header may be wrong itself. A scan from the start decides.
 	overshot := found.ok && found.pos == at && found.header.BaseOffset > offset
-	unexplained := errors.Is(err, errBadHeader) && s.corrupt.Load() == nil
+	unexplained := errors.Is(err, errBadHeader) && seg.corrupt.Load() == nil
 	if at > 0 && (overshot || unexplained) {
 		found, err = scanTo(r, 0, size, offset)
 		found.badIndex = true
 	}
 
 	if errors.Is(err, errBadHeader) {
-		return searchResult{}, l.corrupt(s, found.pos, offset, "invalid batch header")
+		return searchResult{}, l.corrupt(seg, found.pos, offset, "invalid batch header")
 	}
 	return found, l.storage("read segment in", err)
 }
 
-// reindex rebuilds the indexes of s from its batches.
-func (l *Log) reindex(s *segment) error {
-	// s may be the active segment. The new indexes are built from the file, so staged batches must be written first, and no
+// reindex rebuilds the indexes of seg from its batches.
+func (l *Log) reindex(seg *segment) error {
+	// seg may be the active segment. The new indexes are built from the file, so staged batches must be written first, and no
 	// batch may be added to the old indexes in the meantime.
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -156,54 +156,54 @@ func (l *Log) reindex(s *segment) error {
 
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
-	if s.log.retired() {
+	if seg.log.retired() {
 		return fs.ErrNotExist
 	}
 
-	if old := s.ix.Load(); old != nil {
+	if old := seg.ix.Load(); old != nil {
 		old.offsets.file.close(l)
 		old.times.file.close(l)
 	}
-	if err := l.resetIndexes(s, newIndexes(0)); err != nil {
+	if err := l.resetIndexes(seg, newIndexes(0)); err != nil {
 		return err
 	}
 
-	ix, _, err := l.loadIndexes(s, s.size.Load())
+	index, _, err := l.loadIndexes(seg, seg.size.Load())
 	if err != nil {
 		return err
 	}
-	s.ix.Store(ix)
+	seg.ix.Store(index)
 	return nil
 }
 
 // scanTo scans from a batch boundary to the first batch that ends at or after offset.
 func scanTo(r io.ReaderAt, from, size, offset int64) (searchResult, error) {
-	p := newHeaderScanner(r, from, size)
-	defer p.free()
+	scanner := newHeaderScanner(r, from, size)
+	defer scanner.free()
 	for {
-		pos := p.pos
-		h, err := p.next()
+		pos := scanner.pos
+		header, err := scanner.next()
 		if errors.Is(err, io.EOF) {
 			return searchResult{pos: pos}, nil
 		}
-		if err != nil || h.LastOffset() >= offset {
-			return searchResult{header: h, pos: pos, ok: err == nil}, err
+		if err != nil || header.LastOffset() >= offset {
+			return searchResult{header: header, pos: pos, ok: err == nil}, err
 		}
 	}
 }
 
-// scanStart returns a verified batch boundary in s from which a scan reaches the batch that contains offset.
-func (l *Log) scanStart(s *segment, offset int64) (int64, error) {
-	if offset <= s.base {
+// scanStart returns a verified batch boundary in seg from which a scan reaches the batch that contains offset.
+func (l *Log) scanStart(seg *segment, offset int64) (int64, error) {
+	if offset <= seg.base {
 		return 0, nil
 	}
 
-	h, err := l.openLog(s)
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return 0, l.storage("open segment in", err)
 	}
-	defer h.release()
-	found, err := l.search(s, h.f, offset, s.size.Load())
+	defer handle.release()
+	found, err := l.search(seg, handle.f, offset, seg.size.Load())
 	return found.pos, err
 }
 

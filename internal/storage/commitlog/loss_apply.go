@@ -37,7 +37,7 @@ func (p *LossPlan) Apply() error {
 		parts = append(parts, &lossPart{base: p.End, changed: true})
 	}
 
-	m := &manifest{start: p.Start, tail: p.End}
+	repaired := &manifest{start: p.Start, tail: p.End}
 	// The manifest is written last, because it may list only synced segments.
 	for i, part := range parts {
 		size, err := p.write(part)
@@ -45,13 +45,13 @@ func (p *LossPlan) Apply() error {
 			return l.storage("repair a segment in", err)
 		}
 		if i+1 < len(parts) {
-			m.sealed = append(m.sealed, sealedSegment{
+			repaired.sealed = append(repaired.sealed, sealedSegment{
 				base: part.base, end: parts[i+1].base, size: size, firstCRC: Unknown, txnSum: part.txnSum,
 			})
 		}
 	}
 
-	return vfs.WriteFileAtomic(l.env.FS, l.join(manifestName), m.encode())
+	return vfs.WriteFileAtomic(l.env.FS, l.join(manifestName), repaired.encode())
 }
 
 // write makes the file of a part durable and returns its size.
@@ -91,17 +91,17 @@ func (p *LossPlan) write(part *lossPart) (size int64, err error) {
 
 // writePieces writes the pieces of a part to a new file at path, syncs it and returns its size. old is the existing segment.
 func (p *LossPlan) writePieces(part *lossPart, old *segment, path string) (size int64, err error) {
-	f, err := p.l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	file, err := p.l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, f.Close()) }()
+	defer func() { err = errors.Join(err, file.Close()) }()
 
-	w := io.NewOffsetWriter(f, 0)
+	writer := io.NewOffsetWriter(file, 0)
 	for _, piece := range part.pieces {
 		size += int64(len(piece.raw)) + piece.to - piece.from
 		if piece.raw != nil {
-			if _, err := w.Write(piece.raw); err != nil {
+			if _, err := writer.Write(piece.raw); err != nil {
 				return 0, err
 			}
 			continue
@@ -111,12 +111,12 @@ func (p *LossPlan) writePieces(part *lossPart, old *segment, path string) (size 
 		if err != nil {
 			return 0, err
 		}
-		_, err = io.Copy(w, io.NewSectionReader(src.f, piece.from, piece.to-piece.from))
+		_, err = io.Copy(writer, io.NewSectionReader(src.f, piece.from, piece.to-piece.from))
 		src.release()
 		if err != nil {
 			return 0, err
 		}
 	}
 
-	return size, f.Sync()
+	return size, file.Sync()
 }

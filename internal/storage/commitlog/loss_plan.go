@@ -64,38 +64,38 @@ type lossPlanner struct {
 }
 
 // PlanLoss reads the whole log in dir, which must not be open, and returns what has been lost. It changes nothing.
-func PlanLoss(dir string, o Options) (*LossPlan, error) {
-	l := &Log{env: o.Env, loadedState: new(loadedState)}
+func PlanLoss(dir string, opts Options) (*LossPlan, error) {
+	l := &Log{env: opts.Env, loadedState: new(loadedState)}
 	l.dir.Store(&dir)
 
-	p := &lossPlanner{LossPlan: LossPlan{l: l}, epoch: batch.NoLeaderEpoch, timestampMs: batch.NoTimestamp}
-	files, err := p.readState(o)
+	planner := &lossPlanner{LossPlan: LossPlan{l: l}, epoch: batch.NoLeaderEpoch, timestampMs: batch.NoTimestamp}
+	files, err := planner.readState(opts)
 	if err != nil {
 		return nil, err
 	}
 
-	for i, f := range files {
+	for i, file := range files {
 		limit := int64(math.MaxInt64)
 		if i+1 < len(files) {
 			limit = files[i+1].base
 		}
-		if limit <= p.Start {
+		if limit <= planner.Start {
 			continue
 		}
-		p.fillTo(f.base)
-		if err := p.addFile(f, limit); err != nil {
+		planner.fillTo(file.base)
+		if err := planner.addFile(file, limit); err != nil {
 			return nil, l.storage("read segment in", err)
 		}
 	}
 
 	// Flushed offsets after the last intact batch are lost too, and each remaining abort marker needs an offset.
-	p.fillTo(max(p.flushed, p.Start))
-	p.fillTo(p.End + int64(len(p.undecided)))
-	return &p.LossPlan, nil
+	planner.fillTo(max(planner.flushed, planner.Start))
+	planner.fillTo(planner.End + int64(len(planner.undecided)))
+	return &planner.LossPlan, nil
 }
 
 // readState reads everything but the segments, which it returns.
-func (p *lossPlanner) readState(o Options) (files []logFile, err error) {
+func (p *lossPlanner) readState(opts Options) (files []logFile, err error) {
 	l := p.l
 	entries, err := l.readDir()
 	if err != nil {
@@ -121,16 +121,16 @@ func (p *lossPlanner) readState(o Options) (files []logFile, err error) {
 		return nil, err
 	}
 	marker, tiered := markerIn(entries)
-	if p.manifest == nil || o.Adopt {
+	if p.manifest == nil || opts.Adopt {
 		p.manifest = new(manifest)
 	}
 
-	p.Start = max(p.manifest.start, o.LogStartOffset, marker)
+	p.Start = max(p.manifest.start, opts.LogStartOffset, marker)
 	p.End = max(p.Start, p.manifest.first())
-	p.flushed = o.RecoveryPoint
+	p.flushed = opts.RecoveryPoint
 	if n := len(p.manifest.sealed); n > 0 {
 		p.flushed = max(p.flushed, p.manifest.sealed[n-1].end)
-	} else if len(files) > 0 && (tiered || o.Adopt) {
+	} else if len(files) > 0 && (tiered || opts.Adopt) {
 		p.End = max(p.End, files[0].base) // the offsets before the first segment are remote, or were deleted by another program
 	}
 
@@ -157,48 +157,48 @@ type scannedBatch struct {
 }
 
 // addFile adds the intact batches of a file, whose offsets must be below limit.
-func (p *lossPlanner) addFile(f logFile, limit int64) error {
-	s := newSegment(f.base, f.size)
-	file, err := p.l.openLog(s)
+func (p *lossPlanner) addFile(listed logFile, limit int64) error {
+	seg := newSegment(listed.base, listed.size)
+	handle, err := p.l.openLog(seg)
 	if err != nil {
 		return err
 	}
-	defer p.l.closeSegment(s)
-	defer file.release()
+	defer p.l.closeSegment(seg)
+	defer handle.release()
 
-	part := &lossPart{base: f.base, oldSize: f.size, txnSum: Unknown}
+	part := &lossPart{base: listed.base, oldSize: listed.size, txnSum: Unknown}
 	p.parts = append(p.parts, part)
-	p.End = f.base
+	p.End = listed.base
 
 	var entry *sealedSegment
-	if i := slices.IndexFunc(p.manifest.sealed, func(e sealedSegment) bool { return e.base == f.base }); i >= 0 {
+	if i := slices.IndexFunc(p.manifest.sealed, func(e sealedSegment) bool { return e.base == listed.base }); i >= 0 {
 		entry = &p.manifest.sealed[i]
 	}
 
 	keptTo := int64(0) // position after the last batch that was kept
-	keep := func(b *scannedBatch) error {
-		if b.pos > keptTo {
+	keep := func(scanned *scannedBatch) error {
+		if scanned.pos > keptTo {
 			part.changed = true // damaged bytes precede the batch
-			p.lose(b.BaseOffset, !isDataBatch(file.f, keptTo, b.pos))
+			p.lose(scanned.BaseOffset, !isDataBatch(handle.f, keptTo, scanned.pos))
 		}
-		keptTo = b.pos + int64(b.Size())
-		return p.addBatch(s, file.f, b)
+		keptTo = scanned.pos + int64(scanned.Size())
+		return p.addBatch(seg, handle.f, scanned)
 	}
-	if !belongsToAnotherLog(file.f, f, entry) {
-		if err := p.eachInOrder(newIntactScanner(file.f, f.base, 0, f.size), limit, keep); err != nil {
+	if !belongsToAnotherLog(handle.f, listed, entry) {
+		if err := p.eachInOrder(newIntactScanner(handle.f, listed.base, 0, listed.size), limit, keep); err != nil {
 			return err
 		}
 	}
 
-	part.changed = part.changed || keptTo < f.size
+	part.changed = part.changed || keptTo < listed.size
 	switch {
 	case part.changed:
-		p.Rewritten = append(p.Rewritten, offsetName(f.base, logSuffix))
-	case entry != nil && entry.size == f.size:
+		p.Rewritten = append(p.Rewritten, offsetName(listed.base, logSuffix))
+	case entry != nil && entry.size == listed.size:
 		part.txnSum = entry.txnSum
 		p.End = min(entry.end, limit) // the segment may end in a gap
 	case entry != nil:
-		p.Unexpected = append(p.Unexpected, offsetName(f.base, logSuffix))
+		p.Unexpected = append(p.Unexpected, offsetName(listed.base, logSuffix))
 	}
 	return nil
 }
@@ -222,13 +222,13 @@ func isDataBatch(r io.ReaderAt, from, to int64) bool {
 }
 
 // eachInOrder calls keep for the intact batches whose offset and leader epoch, which the CRC does not cover, fit their neighbors.
-func (p *lossPlanner) eachInOrder(sc *intactScanner, limit int64, keep func(*scannedBatch) error) error {
-	follows := func(h *batch.Header, offset int64, epoch int32) bool {
-		return h.BaseOffset >= offset && (h.PartitionLeaderEpoch < 0 || h.PartitionLeaderEpoch >= epoch)
+func (p *lossPlanner) eachInOrder(scanner *intactScanner, limit int64, keep func(*scannedBatch) error) error {
+	follows := func(header *batch.Header, offset int64, epoch int32) bool {
+		return header.BaseOffset >= offset && (header.PartitionLeaderEpoch < 0 || header.PartitionLeaderEpoch >= epoch)
 	}
 	var held *scannedBatch // kept once its successor has confirmed it
 	for {
-		h, pos, err := sc.next()
+		header, pos, err := scanner.next()
 		switch {
 		case errors.Is(err, io.EOF) && held != nil && !p.isMisplaced(held, limit):
 			return keep(held)
@@ -236,18 +236,18 @@ func (p *lossPlanner) eachInOrder(sc *intactScanner, limit int64, keep func(*sca
 			return nil
 		case err != nil:
 			return err
-		case !follows(&h, p.End, p.epoch) || h.NextOffset() > limit:
+		case !follows(&header, p.End, p.epoch) || header.NextOffset() > limit:
 			continue
 		case held == nil: // nothing to confirm yet
-		case follows(&h, held.NextOffset(), held.PartitionLeaderEpoch):
+		case follows(&header, held.NextOffset(), held.PartitionLeaderEpoch):
 			if err := keep(held); err != nil {
 				return err
 			}
-		case held.BaseOffset == p.End && h.BaseOffset < held.NextOffset():
+		case held.BaseOffset == p.End && header.BaseOffset < held.NextOffset():
 			continue // held continues the log without a gap, so the new batch is the wrong one
 		}
 		// If no case applied, held conflicts with the new batch, and is dropped.
-		held = &scannedBatch{h, pos}
+		held = &scannedBatch{header, pos}
 	}
 }
 
@@ -263,28 +263,28 @@ func (p *lossPlanner) isMisplaced(b *scannedBatch, limit int64) bool {
 }
 
 // addBatch appends an intact batch to the last part.
-func (p *lossPlanner) addBatch(s *segment, r io.ReaderAt, b *scannedBatch) error {
+func (p *lossPlanner) addBatch(seg *segment, r io.ReaderAt, scanned *scannedBatch) error {
 	if len(p.undecided) > 0 {
 		// The last gap had fewer offsets than there were transactions to abort. Their markers must precede any later one.
-		p.lose(b.NextOffset(), b.IsControl())
+		p.lose(scanned.NextOffset(), scanned.IsControl())
 		return nil
 	}
 
 	part := p.parts[len(p.parts)-1]
 	// Consecutive batches of the existing file share one piece.
-	if n := len(part.pieces); n == 0 || part.pieces[n-1].raw != nil || part.pieces[n-1].to != b.pos {
-		part.pieces = append(part.pieces, lossPiece{from: b.pos})
+	if n := len(part.pieces); n == 0 || part.pieces[n-1].raw != nil || part.pieces[n-1].to != scanned.pos {
+		part.pieces = append(part.pieces, lossPiece{from: scanned.pos})
 	}
-	part.pieces[len(part.pieces)-1].to = b.pos + int64(b.Size())
+	part.pieces[len(part.pieces)-1].to = scanned.pos + int64(scanned.Size())
 
-	p.End = b.NextOffset()
-	p.epoch = max(p.epoch, b.PartitionLeaderEpoch)
-	p.timestampMs = b.MaxTimestamp
+	p.End = scanned.NextOffset()
+	p.epoch = max(p.epoch, scanned.PartitionLeaderEpoch)
+	p.timestampMs = scanned.MaxTimestamp
 
-	if !b.HasProducerID() {
+	if !scanned.HasProducerID() {
 		return nil
 	}
-	return (&replay{l: p.l, ps: p.producers}).batch(s, r, &b.Header, b.pos)
+	return (&replay{l: p.l, ps: p.producers}).batch(seg, r, &scanned.Header, scanned.pos)
 }
 
 // fillTo adds segments for the missing offsets below end.
@@ -316,8 +316,8 @@ func (p *lossPlanner) lose(end int64, mayHaveMarkers bool) {
 		producer := p.producers.byID[p.undecided[0]]
 		p.undecided = p.undecided[1:]
 		marker := batch.EndTxnMarker{CoordinatorEpoch: max(producer.coordinatorEpoch, 0)}
-		h := p.addNew(batch.BuildMarker(producer.id, producer.epoch, marker, p.timestampMs), p.End)
-		t, _ := p.producers.complete(&h, marker, p.timestampMs) // the transaction is known to be open
+		header := p.addNew(batch.BuildMarker(producer.id, producer.epoch, marker, p.timestampMs), p.End)
+		t, _ := p.producers.complete(&header, marker, p.timestampMs) // the transaction is known to be open
 		p.Aborted = append(p.Aborted, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
 	}
 
@@ -333,8 +333,8 @@ func (p *lossPlanner) findUndecided(end int64) {
 	later := newProducers(0)
 	if i, _ := slices.BinarySearch(p.l.snapshots, end); i < len(p.l.snapshots) {
 		b, _ := vfs.ReadFile(p.l.env.FS, p.l.path(p.l.snapshots[i], snapshotSuffix), maxSnapshotFile) // decoding fails instead
-		if ps, err := decodeProducers(b, p.producers.max); err == nil {
-			later = ps
+		if state, err := decodeProducers(b, p.producers.max); err == nil {
+			later = state
 		}
 	}
 
@@ -358,9 +358,9 @@ func (p *lossPlanner) addNew(raw []byte, offset int64) batch.Header {
 	part.changed = true
 	p.End = offset + 1
 
-	h, err := batch.ParseHeader(raw)
+	header, err := batch.ParseHeader(raw)
 	if err != nil {
 		panic("BUG: " + err.Error())
 	}
-	return h
+	return header
 }

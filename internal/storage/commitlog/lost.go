@@ -33,8 +33,8 @@ func (l *Log) SaveTail(offset int64, admit func(bytes int) bool) error {
 
 	at, _ := l.scanStart(list[0], offset) // a corrupt segment is copied from its start
 	bytes := -at                          // the first segment is copied only from at on
-	for _, s := range list {
-		bytes += s.size.Load()
+	for _, seg := range list {
+		bytes += seg.size.Load()
 	}
 	if !admit(int(bytes)) {
 		return ErrNoSpaceToCopy
@@ -42,10 +42,10 @@ func (l *Log) SaveTail(offset int64, admit func(bytes int) bool) error {
 
 	// Some files may exist even if a later copy fails.
 	defer l.anyCopies.Store(true)
-	for _, s := range list {
-		if at < s.size.Load() {
-			name := l.path(max(s.base, offset), fmt.Sprintf(".truncated-%d%s", l.fence.Load(), lostSuffix))
-			if err := l.copyTail(s, at, name); err != nil {
+	for _, seg := range list {
+		if at < seg.size.Load() {
+			name := l.path(max(seg.base, offset), fmt.Sprintf(".truncated-%d%s", l.fence.Load(), lostSuffix))
+			if err := l.copyTail(seg, at, name); err != nil {
 				return l.storage("copy the tail of", err)
 			}
 		}

@@ -81,17 +81,17 @@ func (l *Log) writeManifestLocked(m *manifest) error {
 	return nil
 }
 
-// prepareManifestLocked returns a function that writes m, unless the file already has that content. The caller must call
+// prepareManifestLocked returns a function that writes the manifest, unless the file already has that content. The caller must call
 // it before acquiring any other lock.
-func (l *Log) prepareManifestLocked(m *manifest) (write func() error) {
+func (l *Log) prepareManifestLocked(current *manifest) (write func() error) {
 	state := &l.manifest
-	// A sealed segment that m does not list yet needs another Flush.
-	state.outdated = l.env.VerifyFiles && m.tail < l.activeBase()
+	// A sealed segment that is not listed yet needs another Flush.
+	state.outdated = l.env.VerifyFiles && current.tail < l.activeBase()
 
 	var b []byte
 	// Without a manifest, a compacted log would not know after a restart that nothing has been purged from it.
-	if l.env.VerifyFiles && (state.written != 0 || !m.trivial() || (l.Config().Compact && l.next > 0)) {
-		b = m.encode()
+	if l.env.VerifyFiles && (state.written != 0 || !current.trivial() || (l.Config().Compact && l.next > 0)) {
+		b = current.encode()
 	}
 	changed := b != nil && state.written != hashManifest(b)
 	if changed {
@@ -121,47 +121,47 @@ func hashManifest(b []byte) uint64 {
 
 // describeLocked returns the manifest for the current segments.
 func (l *Log) describeLocked() *manifest {
-	m := &manifest{start: l.start.Load(), tail: l.next}
+	current := &manifest{start: l.start.Load(), tail: l.next}
 	if !l.env.VerifyFiles {
-		return m
+		return current
 	}
-	m.history = &history{purgedTo: l.purgedTo.Load(), startEpoch: l.startEpochLocked()}
+	current.history = &history{purgedTo: l.purgedTo.Load(), startEpoch: l.startEpochLocked()}
 
 	list := l.segmentList()
-	for i, s := range list {
+	for i, seg := range list {
 		// Damage to a segment without an entry is found again by the next load, as long as the tail does not pass it.
-		unlistedDamage := s.entry == nil && s.damage.Load() != nil
+		unlistedDamage := seg.entry == nil && seg.damage.Load() != nil
 		if i == len(list)-1 || list[i+1].base > l.recoveryPoint.Load() || unlistedDamage {
-			m.tail, m.tailTxnSum = s.base, s.txnSum.Load()
+			current.tail, current.tailTxnSum = seg.base, seg.txnSum.Load()
 			break
 		}
 
-		if s.compacting {
+		if seg.compacting {
 			continue
 		}
 
-		if s.entry == nil {
-			s.entry = &sealedSegment{base: s.base, end: list[i+1].base, size: s.size.Load(), firstCRC: Unknown}
+		if seg.entry == nil {
+			seg.entry = &sealedSegment{base: seg.base, end: list[i+1].base, size: seg.size.Load(), firstCRC: Unknown}
 			// A file that cannot be opened is listed without its CRC.
-			if h, err := s.log.acquire(l, s.base, logSuffix, 0); err == nil {
-				s.entry.firstCRC = firstCRC(h.f, s.entry.size)
-				h.release()
+			if handle, err := seg.log.acquire(l, seg.base, logSuffix, 0); err == nil {
+				seg.entry.firstCRC = firstCRC(handle.f, seg.entry.size)
+				handle.release()
 			}
 		}
 
-		entry := *s.entry
-		entry.txnSum = s.txnSum.Load()
-		m.sealed = append(m.sealed, entry)
+		entry := *seg.entry
+		entry.txnSum = seg.txnSum.Load()
+		current.sealed = append(current.sealed, entry)
 	}
 
 	l.manifest.snapshotMu.Lock()
 	defer l.manifest.snapshotMu.Unlock()
 	maps.DeleteFunc(l.manifest.snapshots, func(offset int64, _ uint32) bool {
 		_, exists := slices.BinarySearch(l.snapshots, offset)
-		return !exists || offset < m.first() || offset > l.next
+		return !exists || offset < current.first() || offset > l.next
 	})
-	m.snapshots = maps.Clone(l.manifest.snapshots)
-	return m
+	current.snapshots = maps.Clone(l.manifest.snapshots)
+	return current
 }
 
 // firstCRC returns the CRC in the first batch header of a segment file, or Unknown.
@@ -170,11 +170,11 @@ func firstCRC(r io.ReaderAt, size int64) int64 {
 	if size < batch.HeaderSize || vfs.ReadFull(r, b[:], 0) != nil {
 		return Unknown
 	}
-	h, err := batch.ParseHeader(b[:])
+	header, err := batch.ParseHeader(b[:])
 	if err != nil {
 		return Unknown
 	}
-	return int64(h.CRC)
+	return int64(header.CRC)
 }
 
 // saveLowerStartLocked persists a log start offset that has decreased. Loading uses the higher of the values in the manifest
@@ -212,16 +212,16 @@ func (l *Log) decodeSnapshot(offset int64, b []byte) (*producers, error) {
 		return nil, errBadSnapshot
 	}
 
-	ps, err := decodeProducers(b, l.env.maxProducers())
+	state, err := decodeProducers(b, l.env.maxProducers())
 	if err != nil || known {
-		return ps, err
+		return state, err
 	}
 
 	// Only its name ties an unlisted snapshot to an offset. State from a later one would make new batches look like duplicates.
-	for _, p := range ps.byID {
+	for _, p := range state.byID {
 		if (p.n > 0 && p.last().lastOffset >= offset) || p.txnFirstOffset >= offset {
 			return nil, errBadSnapshot
 		}
 	}
-	return ps, nil
+	return state, nil
 }

@@ -86,43 +86,43 @@ func decodeManifest(b []byte) (*manifest, error) {
 		return nil, errBadManifest
 	}
 
-	v := make([]int64, n/8)
-	for i := range v {
-		v[i] = int64(binary.BigEndian.Uint64(b[8*i:]))
+	values := make([]int64, n/8)
+	for i := range values {
+		values[i] = int64(binary.BigEndian.Uint64(b[8*i:]))
 	}
 
-	m := &manifest{start: v[1], tail: v[2], tailTxnSum: v[3], snapshots: map[int64]uint32{}}
-	version, count := v[0], v[4]
-	v = v[headerValues:]
-	if version == manifestVersion && len(v) >= 2 && v[0] >= 0 {
-		m.history = &history{purgedTo: v[0], startEpoch: int32(v[1])}
-		v = v[2:]
+	decoded := &manifest{start: values[1], tail: values[2], tailTxnSum: values[3], snapshots: map[int64]uint32{}}
+	version, count := values[0], values[4]
+	values = values[headerValues:]
+	if version == manifestVersion && len(values) >= 2 && values[0] >= 0 {
+		decoded.history = &history{purgedTo: values[0], startEpoch: int32(values[1])}
+		values = values[2:]
 	} else if version != 1 {
 		return nil, errBadManifest
 	}
 
-	if m.start < 0 || count < 0 || count > int64(len(v)/segmentValues) {
+	if decoded.start < 0 || count < 0 || count > int64(len(values)/segmentValues) {
 		return nil, errBadManifest
 	}
 
 	end := int64(0)
 	for range count {
-		s := sealedSegment{base: v[0], end: v[1], size: v[2], firstCRC: v[3], txnSum: v[4]}
-		if s.base < end || s.end <= s.base || s.size < 0 {
+		sealed := sealedSegment{base: values[0], end: values[1], size: values[2], firstCRC: values[3], txnSum: values[4]}
+		if sealed.base < end || sealed.end <= sealed.base || sealed.size < 0 {
 			return nil, errBadManifest
 		}
-		m.sealed = append(m.sealed, s)
-		end = s.end
-		v = v[segmentValues:]
+		decoded.sealed = append(decoded.sealed, sealed)
+		end = sealed.end
+		values = values[segmentValues:]
 	}
 
-	if m.tail < end || len(v)%2 != 0 {
+	if decoded.tail < end || len(values)%2 != 0 {
 		return nil, errBadManifest
 	}
-	for pair := range slices.Chunk(v, 2) {
-		m.snapshots[pair[0]] = uint32(pair[1])
+	for pair := range slices.Chunk(values, 2) {
+		decoded.snapshots[pair[0]] = uint32(pair[1])
 	}
-	return m, nil
+	return decoded, nil
 }
 
 // readManifest returns the manifest among the log's directory entries, or nil if it is missing or malformed.

@@ -10,40 +10,40 @@ import (
 	"github.com/brolga-io/brolga/internal/base/vfs"
 )
 
-// compareFilesLocked compares the segments that were found with the manifest m, which may be nil. It marks those that differ,
+// compareFilesLocked compares the segments that were found with the saved manifest, which may be nil. It marks those that differ,
 // and inserts placeholders for the missing ones.
-func (l *Log) compareFilesLocked(m *manifest) error {
+func (l *Log) compareFilesLocked(saved *manifest) error {
 	switch {
 	case !l.env.VerifyFiles:
 		return nil
 	case l.opts.adopt:
 		return l.trustTxnIndexes(l.segmentList())
-	case m == nil:
-		m = new(manifest) // a missing manifest stands for one segment at offset 0 without aborts
+	case saved == nil:
+		saved = new(manifest) // a missing manifest stands for one segment at offset 0 without aborts
 	default:
-		l.manifest.written = hashManifest(m.encode())
-		l.manifest.start = m.start
-		l.manifest.snapshots = m.snapshots
+		l.manifest.written = hashManifest(saved.encode())
+		l.manifest.start = saved.start
+		l.manifest.snapshots = saved.snapshots
 	}
 
-	if n := len(m.sealed); n > 0 {
-		l.manifest.flushed = m.sealed[n-1].end
+	if n := len(saved.sealed); n > 0 {
+		l.manifest.flushed = saved.sealed[n-1].end
 	}
 
 	list := slices.Clone(l.segmentList())
 	if len(list) > 0 {
 		var err error
-		if list, err = l.compareSealedLocked(m, list); err != nil {
+		if list, err = l.compareSealedLocked(saved, list); err != nil {
 			return err
 		}
-		if list, err = l.compareUnlistedLocked(m, list); err != nil {
+		if list, err = l.compareUnlistedLocked(saved, list); err != nil {
 			return err
 		}
 		l.segments.Store(&list)
 	}
 
 	if l.opts.salvage {
-		return l.salvageDamagedLocked(m)
+		return l.salvageDamagedLocked(saved)
 	}
 	return nil
 }
@@ -57,10 +57,10 @@ func (l *Log) restoreHistoryLocked(m *manifest) {
 	}
 }
 
-// compareSealedLocked checks the segments for which m has an entry.
-func (l *Log) compareSealedLocked(m *manifest, list []*segment) ([]*segment, error) {
-	for k := range m.sealed {
-		entry := &m.sealed[k]
+// compareSealedLocked checks the segments for which the saved manifest has an entry.
+func (l *Log) compareSealedLocked(saved *manifest, list []*segment) ([]*segment, error) {
+	for k := range saved.sealed {
+		entry := &saved.sealed[k]
 		i := segmentFor(list, entry.base)
 		if i < 0 || list[i].base != entry.base {
 			if entry.end <= l.savedStartLocked() {
@@ -70,13 +70,13 @@ func (l *Log) compareSealedLocked(m *manifest, list []*segment) ([]*segment, err
 			list = slices.Insert(list, i, l.newHole(entry.base, entry.end))
 		}
 
-		s := list[i]
-		s.entry = entry
-		s.txnSum.Store(entry.txnSum)
-		if s.damage.Load() != nil || l.checkSize(s, entry.end, s.size.Load(), entry.size) != nil {
+		seg := list[i]
+		seg.entry = entry
+		seg.txnSum.Store(entry.txnSum)
+		if seg.damage.Load() != nil || l.checkSize(seg, entry.end, seg.size.Load(), entry.size) != nil {
 			continue
 		}
-		s.unconfirmed.Store(entry) // openLog compares the first CRC on first use
+		seg.unconfirmed.Store(entry) // openLog compares the first CRC on first use
 
 		// A segment inside an intact one was merged into it by compaction, and has since been restored from a backup.
 		for i+1 < len(list) && list[i+1].base < entry.end {
@@ -91,42 +91,42 @@ func (l *Log) compareSealedLocked(m *manifest, list []*segment) ([]*segment, err
 	return list, nil
 }
 
-// compareUnlistedLocked checks the segments for which m has no entry, as far as recovery does not. These are the newest
+// compareUnlistedLocked checks the segments for which the manifest has no entry, as far as recovery does not. These are the newest
 // ones, or all of them if the manifest was lost.
-func (l *Log) compareUnlistedLocked(m *manifest, list []*segment) ([]*segment, error) {
+func (l *Log) compareUnlistedLocked(saved *manifest, list []*segment) ([]*segment, error) {
 	start := l.savedStartLocked()
 	var out []*segment
-	if first := max(start, m.first()); l.tier == nil && list[0].base > first && first >= m.tail {
+	if first := max(start, saved.first()); l.tier == nil && list[0].base > first && first >= saved.tail {
 		out = append(out, l.newHole(first, list[0].base))
 		l.manifest.flushed = list[0].base
 	}
 
-	for i, s := range list {
-		if n := len(out); n > 0 && out[n-1].entry != nil && max(start, m.tail) < s.base && s.base <= l.flushedLocked() {
-			out = append(out, l.newHole(m.tail, s.base))
+	for i, seg := range list {
+		if n := len(out); n > 0 && out[n-1].entry != nil && max(start, saved.tail) < seg.base && seg.base <= l.flushedLocked() {
+			out = append(out, l.newHole(saved.tail, seg.base))
 		}
-		out = append(out, s)
+		out = append(out, seg)
 
 		last := i == len(list)-1
 		switch {
-		case s.entry != nil:
+		case seg.entry != nil:
 			continue
-		case s.base < m.tail: // a crash interrupted its deletion, compaction or download
+		case seg.base < saved.tail: // a crash interrupted its deletion, compaction or download
 			if err := l.trustTxnIndexes(list[i : i+1]); err != nil {
 				return nil, err
 			}
 			continue
-		case last && s.base == m.tail && (l.opts.clean || m.tailTxnSum == 0):
-			s.txnSum.Store(m.tailTxnSum)
-		case s.size.Load() > 0:
-			s.txnSum.Store(Unknown) // rebuilt before its first use
+		case last && seg.base == saved.tail && (l.opts.clean || saved.tailTxnSum == 0):
+			seg.txnSum.Store(saved.tailTxnSum)
+		case seg.size.Load() > 0:
+			seg.txnSum.Store(Unknown) // rebuilt before its first use
 		}
 
 		// A flushed segment with live records must end where the next begins.
 		if last || list[i+1].base > l.flushedLocked() || list[i+1].base <= start {
 			continue
 		}
-		hole, err := l.holeAfterLocked(s, list[i+1].base)
+		hole, err := l.holeAfterLocked(seg, list[i+1].base)
 		if err != nil {
 			return nil, err
 		}
@@ -137,66 +137,66 @@ func (l *Log) compareUnlistedLocked(m *manifest, list []*segment) ([]*segment, e
 	return out, nil
 }
 
-// holeAfterLocked returns a placeholder for the offsets between the last batch of s and next, or nil if there are none.
-func (l *Log) holeAfterLocked(s *segment, next int64) (*segment, error) {
-	h, err := l.openLog(s)
+// holeAfterLocked returns a placeholder for the offsets between the last batch of seg and next, or nil if there are none.
+func (l *Log) holeAfterLocked(seg *segment, next int64) (*segment, error) {
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return nil, l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
-	from, err := l.indexedStart(s, h.f, next)
+	from, err := l.indexedStart(seg, handle.f, next)
 	if err != nil {
 		return nil, err
 	}
 
-	end, err := l.scanToEnd(s, h.f, from, s.size.Load())
+	end, err := l.scanToEnd(seg, handle.f, from, seg.size.Load())
 	switch {
-	case errors.Is(err, ErrCorrupt), err == nil && end == s.base:
-		l.markDamaged(s, next, s.size.Load(), "the file is incomplete")
+	case errors.Is(err, ErrCorrupt), err == nil && end == seg.base:
+		l.markDamaged(seg, next, seg.size.Load(), "the file is incomplete")
 		return nil, nil
-	case err != nil || end >= next || l.mayEndInGapLocked(s, h.f, next-end):
+	case err != nil || end >= next || l.mayEndInGapLocked(seg, handle.f, next-end):
 		return nil, err
 	}
 	return l.newHole(end, next), nil
 }
 
-// mayEndInGapLocked reports whether compaction explains a gap after the last batch of s. Kafka's cleaner leaves such gaps, but
+// mayEndInGapLocked reports whether compaction explains a gap after the last batch of seg. Kafka's cleaner leaves such gaps, but
 // the manifest lists those segments. Here, only a follower does, when the gap is too large for an index.
-func (l *Log) mayEndInGapLocked(s *segment, r io.ReaderAt, gap int64) bool {
-	return (l.manifest.flushed == 0 || l.opts.salvage || gap > math.MaxInt32/2) && looksCompacted(s, r)
+func (l *Log) mayEndInGapLocked(seg *segment, r io.ReaderAt, gap int64) bool {
+	return (l.manifest.flushed == 0 || l.opts.salvage || gap > math.MaxInt32/2) && looksCompacted(seg, r)
 }
 
 // trustTxnIndexes accepts the transaction indexes of the segments as they are.
 func (l *Log) trustTxnIndexes(list []*segment) error {
-	for _, s := range list {
-		b, err := vfs.ReadFile(l.env.FS, l.path(s.base, txnSuffix), maxTxnIndex)
+	for _, seg := range list {
+		b, err := vfs.ReadFile(l.env.FS, l.path(seg.base, txnSuffix), maxTxnIndex)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, vfs.ErrTooLarge) {
 			return l.storage("read transaction index in", err)
 		}
-		s.txnSum.Store(txnChecksum(0, b))
+		seg.txnSum.Store(txnChecksum(0, b))
 	}
 	return nil
 }
 
 // salvageDamagedLocked prepares a salvage, which may truncate any segment. It removes the segments from the first damaged one on.
-func (l *Log) salvageDamagedLocked(m *manifest) error {
+func (l *Log) salvageDamagedLocked(saved *manifest) error {
 	// Segments leave the manifest before their files change.
 	if l.manifest.written != 0 {
-		if err := l.writeManifestLocked(&manifest{start: m.start, tail: m.first(), tailTxnSum: Unknown}); err != nil {
+		if err := l.writeManifestLocked(&manifest{start: saved.start, tail: saved.first(), tailTxnSum: Unknown}); err != nil {
 			return err
 		}
 	}
 
 	list := l.segmentList()
-	for _, s := range list {
-		s.entry = nil
-		if h, err := l.openLog(s); err == nil { // detects a file that belongs to another log
-			h.release()
+	for _, seg := range list {
+		seg.entry = nil
+		if handle, err := l.openLog(seg); err == nil { // detects a file that belongs to another log
+			handle.release()
 		}
 	}
 
-	i := slices.IndexFunc(list, func(s *segment) bool { return s.damage.Load() != nil })
+	i := slices.IndexFunc(list, func(seg *segment) bool { return seg.damage.Load() != nil })
 	if i < 0 {
 		return nil
 	}
@@ -223,8 +223,8 @@ func (l *Log) finishManifestLocked() error {
 	}
 
 	list := l.segmentList()
-	for _, s := range list {
-		s.loadedSize = s.size.Load()
+	for _, seg := range list {
+		seg.loadedSize = seg.size.Load()
 	}
 	if n := len(list); n > 0 {
 		list[n-1].entry = nil // a crash may have lost its empty successor, which makes it the active segment again
@@ -258,13 +258,14 @@ func (l *Log) matchesManifest(entries []fs.DirEntry, list []*segment) bool {
 		return true
 	}
 
-	m, err := l.readManifest(entries)
-	if m == nil {
-		m = new(manifest)
+	saved, err := l.readManifest(entries)
+	if saved == nil {
+		saved = new(manifest)
 	}
 
 	n := len(list) - 1
-	return err == nil && n >= 0 && list[n].base == m.tail && slices.EqualFunc(list[:n], m.sealed, func(s *segment, e sealedSegment) bool {
-		return s.base == e.base && s.size.Load() == e.size
-	})
+	return err == nil && n >= 0 && list[n].base == saved.tail &&
+		slices.EqualFunc(list[:n], saved.sealed, func(seg *segment, e sealedSegment) bool {
+			return seg.base == e.base && seg.size.Load() == e.size
+		})
 }

@@ -41,31 +41,31 @@ func (l *Log) adoptBatchesLocked(b []byte, epoch int32) ([]byte, error) {
 	copied, fillers := 0, 0
 
 	for at := 0; len(b)-at >= batch.HeaderSize; {
-		h, err := batch.ParseHeader(b[at:])
-		if err != nil || h.Size() > len(b)-at {
+		header, err := batch.ParseHeader(b[at:])
+		if err != nil || header.Size() > len(b)-at {
 			break // checkFetchedLocked reports any error
 		}
-		if h.BaseOffset < 0 || h.NextOffset() <= h.BaseOffset {
-			return nil, fmt.Errorf("%w: its offsets are %d to %d", ErrInvalidBatch, h.BaseOffset, h.LastOffset())
+		if header.BaseOffset < 0 || header.NextOffset() <= header.BaseOffset {
+			return nil, fmt.Errorf("%w: its offsets are %d to %d", ErrInvalidBatch, header.BaseOffset, header.LastOffset())
 		}
-		if h.ProducerID == ResetProducerID && !h.IsControl() {
-			return nil, fmt.Errorf("%w at offset %d: its producer ID is reserved", ErrInvalidBatch, h.BaseOffset)
+		if header.ProducerID == ResetProducerID && !header.IsControl() {
+			return nil, fmt.Errorf("%w at offset %d: its producer ID is reserved", ErrInvalidBatch, header.BaseOffset)
 		}
 
 		batch.SetLeaderEpoch(b[at:], epoch)
 		startsEpoch := at == 0 && previous != epoch
-		for next < h.BaseOffset && (h.LastOffset()-next > math.MaxInt32 || startsEpoch) {
+		for next < header.BaseOffset && (header.LastOffset()-next > math.MaxInt32 || startsEpoch) {
 			fillers++
 			if fillers > maxGapFillers {
-				return nil, fmt.Errorf("%w: offset %d is implausibly far beyond the previous batch", ErrInvalidBatch, h.BaseOffset)
+				return nil, fmt.Errorf("%w: offset %d is implausibly far beyond the previous batch", ErrInvalidBatch, header.BaseOffset)
 			}
-			to := next + min(h.BaseOffset-next, math.MaxInt32)
+			to := next + min(header.BaseOffset-next, math.MaxInt32)
 			filled = append(filled, b[copied:at]...)
 			filled = batch.AppendEmpty(filled, batch.Header{
 				BaseOffset:           next,
 				LastOffsetDelta:      int32(to - next - 1),
 				PartitionLeaderEpoch: epoch,
-				MaxTimestamp:         h.MaxTimestamp,
+				MaxTimestamp:         header.MaxTimestamp,
 				ProducerID:           batch.NoProducerID,
 				ProducerEpoch:        batch.NoProducerEpoch,
 				BaseSequence:         batch.NoSequence,
@@ -73,8 +73,8 @@ func (l *Log) adoptBatchesLocked(b []byte, epoch int32) ([]byte, error) {
 			copied, next = at, to
 		}
 
-		next = h.NextOffset()
-		at += h.Size()
+		next = header.NextOffset()
+		at += header.Size()
 	}
 
 	if fillers == 0 {
@@ -125,8 +125,8 @@ func (l *Log) BytesFrom(s *Slice) int64 {
 // BytesAfter returns the size of the segments that start after offset. It performs no I/O.
 func (l *Log) BytesAfter(offset int64) (bytes int64) {
 	list := l.segmentList()
-	for _, s := range list[segmentFor(list, offset)+1:] {
-		bytes += s.size.Load()
+	for _, seg := range list[segmentFor(list, offset)+1:] {
+		bytes += seg.size.Load()
 	}
 	return bytes
 }

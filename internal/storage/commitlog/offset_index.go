@@ -50,17 +50,17 @@ func (x *offsetIndex) find(l *Log, base int64, below func(offsetEntry) bool) (e 
 		return offsetEntry{}, false, nil
 	}
 
-	h, err := x.file.acquire(l, base, indexSuffix, 0)
+	handle, err := x.file.acquire(l, base, indexSuffix, 0)
 	if err != nil {
 		return offsetEntry{}, false, ignoreLostIndex(err)
 	}
-	defer h.release()
-	e, ok, err = searchEntries(h.f, x.onDisk, below)
+	defer handle.release()
+	e, ok, err = searchEntries(handle.f, x.onDisk, below)
 	return e, ok, ignoreLostIndex(err)
 }
 
 // searchEntries narrows the search to one page by reading single entries, and then searches that page in memory.
-func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (e offsetEntry, ok bool, err error) {
+func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (entry offsetEntry, ok bool, err error) {
 	buf := headerScanners.Get().(*headerScanner) // borrowed for its buffer
 	defer headerScanners.Put(buf)
 	page := buf.buf[:indexBuffer*offsetEntrySize]
@@ -69,7 +69,7 @@ func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (e offsetEnt
 	for hi-lo > indexBuffer {
 		mid := lo + (hi-lo)/2
 		if err := vfs.ReadFull(f, page[:offsetEntrySize], int64(mid)*offsetEntrySize); err != nil {
-			return e, false, err
+			return entry, false, err
 		}
 		if below(decodeOffsetEntry(page)) {
 			lo = mid
@@ -80,12 +80,12 @@ func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (e offsetEnt
 
 	b := page[:(hi-lo)*offsetEntrySize]
 	if err := vfs.ReadFull(f, b, int64(lo)*offsetEntrySize); err != nil {
-		return e, false, err
+		return entry, false, err
 	}
 
 	i := sort.Search(hi-lo, func(i int) bool { return !below(decodeOffsetEntry(b[i*offsetEntrySize:])) })
 	if i == 0 {
-		return e, false, nil
+		return entry, false, nil
 	}
 	return decodeOffsetEntry(b[(i-1)*offsetEntrySize:]), true, nil
 }

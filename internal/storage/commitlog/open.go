@@ -10,32 +10,32 @@ import (
 // Open opens or creates the log in dir, which must exist unless Options.CreateOnFirstUse is set. After a clean shutdown, or if
 // the log has no segments, loading is deferred until first use. Otherwise Open recovers the log: it verifies the
 // unsynced data, truncates a torn write, and returns ErrCorrupt if it finds damage below the recovery point.
-func Open(dir string, o Options) (*Log, error) {
-	l := &Log{env: o.Env, opts: openState{
-		recoveryPoint: o.RecoveryPoint,
-		logStart:      o.LogStartOffset,
-		watermark:     o.HighWatermark,
-		clean:         o.CleanShutdown,
-		salvage:       o.Salvage,
-		dirPending:    o.CreateOnFirstUse,
-		adopt:         o.Adopt,
+func Open(dir string, opts Options) (*Log, error) {
+	l := &Log{env: opts.Env, opts: openState{
+		recoveryPoint: opts.RecoveryPoint,
+		logStart:      opts.LogStartOffset,
+		watermark:     opts.HighWatermark,
+		clean:         opts.CleanShutdown,
+		salvage:       opts.Salvage,
+		dirPending:    opts.CreateOnFirstUse,
+		adopt:         opts.Adopt,
 	}}
 	l.dir.Store(&dir)
-	l.cfg.Store(o.Config)
+	l.cfg.Store(opts.Config)
 	l.fence.Store(-1) // no leader epoch is known yet
 	l.truncatedTo.Store(noTruncation)
 
-	empty := o.RecoveryPoint <= 0 && o.LogStartOffset <= 0 && !o.Salvage
+	empty := opts.RecoveryPoint <= 0 && opts.LogStartOffset <= 0 && !opts.Salvage
 
-	if o.Adopt {
+	if opts.Adopt {
 		if err := l.forgetManifest(); err != nil {
 			return nil, err
 		}
 	}
 
-	if o.CleanShutdown && !o.Adopt {
+	if opts.CleanShutdown && !opts.Adopt {
 		// Without a checkpointed recovery point, only a listing could show that the log has no records.
-		l.unused.Store(empty && o.RecoveryPoint == 0)
+		l.unused.Store(empty && opts.RecoveryPoint == 0)
 		return l, nil
 	}
 
@@ -51,7 +51,7 @@ func Open(dir string, o Options) (*Log, error) {
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.opts.journaled = o.Journaled
+	l.opts.journaled = opts.Journaled
 	defer func() { l.opts.journaled = nil }()
 	if err := l.loadFromLocked(entries); err != nil {
 		return nil, err
@@ -105,11 +105,11 @@ func (l *Log) loadLocked() error {
 
 // loadFromLocked loads the log. entries are the files in its directory.
 func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
-	m, err := l.readManifest(entries)
+	saved, err := l.readManifest(entries)
 	if err != nil {
 		return err
 	}
-	files, err := l.classifyFiles(entries, m)
+	files, err := l.classifyFiles(entries, saved)
 	if err != nil {
 		return err
 	}
@@ -127,15 +127,15 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	l.flush.parentDirty = len(list) == 0 // the directory of a log without segments may be new
 	l.snapshots = files.snapshots
 
-	l.restoreHistoryLocked(m)
-	err = l.compareFilesLocked(m)
+	l.restoreHistoryLocked(saved)
+	err = l.compareFilesLocked(saved)
 	if err == nil && l.opts.clean {
 		err = l.loadCleanLocked()
 	} else if err == nil {
 		err = l.recoverLocked()
 	}
 	if err == nil {
-		l.estimatePurgesLocked(m)
+		l.estimatePurgesLocked(saved)
 		err = l.repairTxnIndexesLocked(entries)
 	}
 	if err == nil {
@@ -158,8 +158,8 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 
 // undoLoad discards the in-memory state of a failed load, so that the next attempt starts afresh.
 func (l *Log) undoLoad() {
-	for _, s := range l.segmentList() {
-		l.closeSegment(s)
+	for _, seg := range l.segmentList() {
+		l.closeSegment(seg)
 	}
 	l.segments.Store(nil)
 	l.unreported.Store(nil)
@@ -175,8 +175,8 @@ type dirListing struct {
 type logFile struct{ base, size int64 }
 
 // classifyFiles classifies the directory entries, completes or rolls back interrupted compactions, and removes leftover
-// files. It keeps the indexes of missing segments that the manifest m lists, because their aborted transactions are still needed.
-func (l *Log) classifyFiles(entries []fs.DirEntry, m *manifest) (dirListing, error) {
+// files. It keeps the indexes of missing segments that the saved manifest lists, because their aborted transactions are still needed.
+func (l *Log) classifyFiles(entries []fs.DirEntry, saved *manifest) (dirListing, error) {
 	// Swaps are completed first, because they change which segments exist and therefore which indexes are orphans.
 	swapped, err := l.finishSwaps(entries)
 	if err == nil && swapped {
@@ -186,12 +186,12 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, m *manifest) (dirListing, err
 		return dirListing{}, err
 	}
 
-	var d dirListing
+	var listing dirListing
 	var orphans []string
 	have := map[int64]bool{} // the base offsets whose index files are kept
-	if m != nil {
-		for _, s := range m.sealed {
-			have[s.base] = s.end > max(m.start, l.opts.logStart)
+	if saved != nil {
+		for _, s := range saved.sealed {
+			have[s.base] = s.end > max(saved.start, l.opts.logStart)
 		}
 	}
 
@@ -202,14 +202,14 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, m *manifest) (dirListing, err
 			orphans = append(orphans, e.Name())
 		case !ok || e.IsDir(): // not a segment or snapshot file
 		case suffix == logSuffix:
-			fi, err := e.Info()
+			info, err := e.Info()
 			if err != nil {
 				return dirListing{}, l.storage("list", err)
 			}
-			d.logs = append(d.logs, logFile{offset, fi.Size()})
+			listing.logs = append(listing.logs, logFile{offset, info.Size()})
 			have[offset] = true
 		case suffix == snapshotSuffix:
-			d.snapshots = append(d.snapshots, offset)
+			listing.snapshots = append(listing.snapshots, offset)
 		}
 	}
 
@@ -226,9 +226,9 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, m *manifest) (dirListing, err
 		}
 	}
 
-	sort.Slice(d.logs, func(i, j int) bool { return d.logs[i].base < d.logs[j].base })
-	sort.Slice(d.snapshots, func(i, j int) bool { return d.snapshots[i] < d.snapshots[j] })
-	return d, nil
+	sort.Slice(listing.logs, func(i, j int) bool { return listing.logs[i].base < listing.logs[j].base })
+	sort.Slice(listing.snapshots, func(i, j int) bool { return listing.snapshots[i] < listing.snapshots[j] })
+	return listing, nil
 }
 
 func (l *Log) join(name string) string { return filepath.Join(l.Dir(), name) }

@@ -33,17 +33,17 @@ func (l *Log) Pin() (*Pin, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	p := &Pin{Log: l, Start: max(0, l.opts.logStart), truncatedTo: noTruncation}
+	pin := &Pin{Log: l, Start: max(0, l.opts.logStart), truncatedTo: noTruncation}
 	if !l.Unused() {
 		if err := l.checkWritableLocked(); err != nil {
 			return nil, err
 		}
-		p.Start = l.start.Load()
+		pin.Start = l.start.Load()
 	}
 
-	p.next = l.pins
-	l.pins = p
-	return p, nil
+	pin.next = l.pins
+	l.pins = pin
+	return pin, nil
 }
 
 // Release ends the pin. It may be called more than once.
@@ -183,16 +183,16 @@ func (p *Pin) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool
 // eachSlice calls fn for consecutive slices of the offsets [from, to), until it returns false.
 func (p *Pin) eachSlice(from, to int64, fn func(*Slice) (more bool, err error)) error {
 	for from < to {
-		s, err := p.read(readQuery{
+		slice, err := p.read(readQuery{
 			offset: from, maxBytes: math.MaxInt32, maxOffset: to, minOne: true, pinned: from >= p.Start, sizeOnly: true,
 		})
-		if err != nil || s.Len() == 0 {
+		if err != nil || slice.Len() == 0 {
 			return err
 		}
 
-		more, err := fn(&s)
-		from = s.NextOffset
-		s.Release()
+		more, err := fn(&slice)
+		from = slice.NextOffset
+		slice.Release()
 		if err != nil || !more {
 			return err
 		}
@@ -213,22 +213,22 @@ func (p *Pin) Bytes(from, to, limit int64) (bytes int64, err error) {
 // nothing there. It reads the headers of the batches.
 func (p *Pin) Dense(from, to int64) (bool, error) {
 	next := from
-	err := p.eachSlice(from, to, func(s *Slice) (bool, error) {
-		headers := newHeaderScanner(s.h.f, s.pos, s.pos+int64(s.n))
+	err := p.eachSlice(from, to, func(slice *Slice) (bool, error) {
+		headers := newHeaderScanner(slice.h.f, slice.pos, slice.pos+int64(slice.n))
 		defer headers.free()
 		for {
-			h, err := headers.next()
+			header, err := headers.next()
 			switch {
 			case errors.Is(err, io.EOF):
 				return true, nil
 			case errors.Is(err, errBadHeader):
-				return false, p.corrupt(s.seg, headers.pos, next, "invalid batch header")
+				return false, p.corrupt(slice.seg, headers.pos, next, "invalid batch header")
 			case err != nil:
 				return false, p.storage("read segment in", err)
-			case h.BaseOffset > next || h.Count != h.LastOffsetDelta+1:
+			case header.BaseOffset > next || header.Count != header.LastOffsetDelta+1:
 				return false, nil
 			}
-			next = h.NextOffset()
+			next = header.NextOffset()
 		}
 	})
 

@@ -27,32 +27,32 @@ type Prefix struct {
 var ErrNoSpaceToPrepend = errors.New("not enough disk space for the downloaded records")
 
 // Prepend durably inserts downloaded records before the first segment of a tiered log, which lowers the local start offset to
-// p.Base or just below. Appends continue meanwhile, but Prepend must not be called concurrently with itself. After a crash, each
+// prefix.Base or just below. Appends continue meanwhile, but Prepend must not be called concurrently with itself. After a crash, each
 // new segment is either absent or complete.
 //
-// Prepend returns ErrSegmentsChanged if the log no longer starts at p.End or needs RepairState first, ErrRemoteState if p is
+// Prepend returns ErrSegmentsChanged if the log no longer starts at prefix.End or needs RepairState first, ErrRemoteState if prefix is
 // malformed, ErrNoSpaceToPrepend, ErrClosed or ErrStorage.
-func (l *Log) Prepend(p *Prefix) error {
-	if p.Producers != nil {
-		if _, err := decodeProducers(p.Producers, l.env.maxProducers()); err != nil {
+func (l *Log) Prepend(prefix *Prefix) error {
+	if prefix.Producers != nil {
+		if _, err := decodeProducers(prefix.Producers, l.env.maxProducers()); err != nil {
 			return fmt.Errorf("%w: %w", ErrRemoteState, err)
 		}
 	}
 
-	segments, err := l.splitPrefix(p)
+	segments, err := l.splitPrefix(prefix)
 	if err != nil {
 		return err
 	}
-	segments[0].producers = p.Producers
+	segments[0].producers = prefix.Producers
 
 	// Going from newest to oldest keeps the local log contiguous after each step, and therefore after a crash.
-	for _, s := range slices.Backward(segments) {
-		for _, t := range p.Aborted {
-			if t.LastOffset >= s.base && t.LastOffset < s.end {
-				s.txnIndex = append(s.txnIndex, t.encode()...)
+	for _, part := range slices.Backward(segments) {
+		for _, t := range prefix.Aborted {
+			if t.LastOffset >= part.base && t.LastOffset < part.end {
+				part.txnIndex = append(part.txnIndex, t.encode()...)
 			}
 		}
-		if err := l.prependSegment(s); err != nil {
+		if err := l.prependSegment(part); err != nil {
 			return err
 		}
 	}
@@ -70,10 +70,10 @@ type prefixSegment struct {
 }
 
 // add appends a batch. If it is contiguous in memory with the previous one, the two share one run.
-func (s *prefixSegment) add(h *batch.Header, raw []byte, indexInterval int64) {
-	s.ix.addBatch(s.base, h, s.size, indexInterval)
-	s.size, s.end = s.size+int64(len(raw)), h.NextOffset()
-	s.hasEmptyBatch = s.hasEmptyBatch || h.Count == 0
+func (s *prefixSegment) add(header *batch.Header, raw []byte, indexInterval int64) {
+	s.ix.addBatch(s.base, header, s.size, indexInterval)
+	s.size, s.end = s.size+int64(len(raw)), header.NextOffset()
+	s.hasEmptyBatch = s.hasEmptyBatch || header.Count == 0
 
 	if n := len(s.runs); n > 0 {
 		if last := s.runs[n-1]; cap(last)-len(last) >= len(raw) && &last[:len(last)+1][len(last)] == &raw[0] {
@@ -84,55 +84,55 @@ func (s *prefixSegment) add(h *batch.Header, raw []byte, indexInterval int64) {
 	s.runs = append(s.runs, raw)
 }
 
-// splitPrefix arranges the batches of p in segments. There are several only if the offsets do not fit into one index.
+// splitPrefix arranges the batches of prefix in segments. There are several only if the offsets do not fit into one index.
 //
 // Recovery takes a gap at the end of a segment for lost records, so an empty batch fills any that compaction has left there.
-func (l *Log) splitPrefix(p *Prefix) ([]*prefixSegment, error) {
-	if p.Base < 0 || p.Base >= p.End {
-		return nil, fmt.Errorf("%w: invalid offsets %d to %d", ErrRemoteState, p.Base, p.End)
+func (l *Log) splitPrefix(prefix *Prefix) ([]*prefixSegment, error) {
+	if prefix.Base < 0 || prefix.Base >= prefix.End {
+		return nil, fmt.Errorf("%w: invalid offsets %d to %d", ErrRemoteState, prefix.Base, prefix.End)
 	}
 
 	interval := l.Config().IndexIntervalBytes
-	s := &prefixSegment{base: p.Base, end: p.Base, ix: newIndexes(l.env.Now())}
-	all := []*prefixSegment{s}
+	part := &prefixSegment{base: prefix.Base, end: prefix.Base, ix: newIndexes(l.env.Now())}
+	all := []*prefixSegment{part}
 
-	add := func(h *batch.Header, raw []byte) {
-		for h.LastOffset()-s.base > math.MaxInt32 {
+	add := func(header *batch.Header, raw []byte) {
+		for header.LastOffset()-part.base > math.MaxInt32 {
 			// A segment must not be empty, so a gap that exceeds a whole index gets a segment with one empty batch.
-			if s.size == 0 {
-				filler, raw := l.emptyBatch(min(s.base+math.MaxInt32, h.BaseOffset-1))
-				s.add(&filler, raw, interval)
+			if part.size == 0 {
+				filler, raw := l.emptyBatch(min(part.base+math.MaxInt32, header.BaseOffset-1))
+				part.add(&filler, raw, interval)
 			}
-			s = &prefixSegment{base: s.end, end: s.end, ix: newIndexes(l.env.Now())}
-			all = append(all, s)
+			part = &prefixSegment{base: part.end, end: part.end, ix: newIndexes(l.env.Now())}
+			all = append(all, part)
 		}
-		s.add(h, raw, interval)
+		part.add(header, raw, interval)
 	}
 
-	for _, run := range p.Batches {
+	for _, run := range prefix.Batches {
 		for len(run) > 0 {
-			h, raw, _, err := batch.Next(run)
+			header, raw, _, err := batch.Next(run)
 			if err != nil {
 				return nil, fmt.Errorf("%w: %w", ErrRemoteState, err)
 			}
 			// Next limits the capacity of its result, which would keep add from joining adjacent batches.
 			raw, run = run[:len(raw)], run[len(raw):]
 
-			if h.NextOffset() <= p.Base || h.BaseOffset >= p.End {
+			if header.NextOffset() <= prefix.Base || header.BaseOffset >= prefix.End {
 				continue
 			}
-			if s.size == 0 && h.BaseOffset < p.Base && p.Producers == nil {
-				s.base, s.end = h.BaseOffset, h.BaseOffset // the log start offset is inside this batch
+			if part.size == 0 && header.BaseOffset < prefix.Base && prefix.Producers == nil {
+				part.base, part.end = header.BaseOffset, header.BaseOffset // the log start offset is inside this batch
 			}
-			if h.BaseOffset < max(s.end, 0) || h.NextOffset() > p.End {
-				return nil, fmt.Errorf("%w: the batch at offset %d overlaps its neighbors", ErrRemoteState, h.BaseOffset)
+			if header.BaseOffset < max(part.end, 0) || header.NextOffset() > prefix.End {
+				return nil, fmt.Errorf("%w: the batch at offset %d overlaps its neighbors", ErrRemoteState, header.BaseOffset)
 			}
-			add(&h, raw)
+			add(&header, raw)
 		}
 	}
 
-	if s.end < p.End {
-		filler, raw := l.emptyBatch(p.End - 1)
+	if part.end < prefix.End {
+		filler, raw := l.emptyBatch(prefix.End - 1)
 		add(&filler, raw)
 	}
 	return all, nil
@@ -143,31 +143,31 @@ func (l *Log) emptyBatch(offset int64) (batch.Header, []byte) {
 	o := batch.NoProducer()
 	o.BaseOffset, o.LeaderEpoch = offset, l.EpochAt(offset)
 	raw := batch.NewBuilder(o).Build(nil)
-	h, err := batch.ParseHeader(raw)
+	header, err := batch.ParseHeader(raw)
 	if err != nil {
 		panic("BUG: " + err.Error())
 	}
-	return h, raw
+	return header, raw
 }
 
 // prependSegment writes a segment under the name of a compaction's output, which a restart removes, and then installs it.
-func (l *Log) prependSegment(s *prefixSegment) error {
-	f, path, err := l.createPrefixFile(s)
+func (l *Log) prependSegment(part *prefixSegment) error {
+	file, path, err := l.createPrefixFile(part)
 	if err != nil {
 		return err
 	}
 
 	var at int64
-	for _, run := range s.runs {
-		if _, err = f.WriteAt(run, at); err != nil {
+	for _, run := range part.runs {
+		if _, err = file.WriteAt(run, at); err != nil {
 			break
 		}
 		at += int64(len(run))
 	}
 	if err == nil {
-		err = f.Sync()
+		err = file.Sync()
 	}
-	if err = errors.Join(err, f.Close()); vfs.IsNoSpace(err) {
+	if err = errors.Join(err, file.Close()); vfs.IsNoSpace(err) {
 		err = ErrNoSpaceToPrepend
 	} else {
 		err = l.storage("write downloaded segment in", err)
@@ -182,46 +182,46 @@ func (l *Log) prependSegment(s *prefixSegment) error {
 		return ErrClosed // the directory may belong to another log by now
 	}
 
-	if path != l.path(s.base, logSuffix+cleanedSuffix) {
+	if path != l.path(part.base, logSuffix+cleanedSuffix) {
 		return ErrSegmentsChanged // the log has moved, and its old directory is being removed
 	}
 	if err == nil {
-		err = l.checkPrefixFits(s)
+		err = l.checkPrefixFits(part)
 	}
 	if err != nil {
 		_ = l.removeIfExists(path) // otherwise, the next start removes it
 		return err
 	}
-	return l.installPrefix(s, path)
+	return l.installPrefix(part, path)
 }
 
-// createPrefixFile creates the temporary file for s, if s directly precedes the first segment.
-func (l *Log) createPrefixFile(s *prefixSegment) (f vfs.File, path string, err error) {
+// createPrefixFile creates the temporary file for a new segment, if that directly precedes the first segment.
+func (l *Log) createPrefixFile(part *prefixSegment) (f vfs.File, path string, err error) {
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
-	if err := l.checkPrefixFits(s); err != nil {
+	if err := l.checkPrefixFits(part); err != nil {
 		return nil, "", err
 	}
 
-	path = l.path(s.base, logSuffix+cleanedSuffix)
+	path = l.path(part.base, logSuffix+cleanedSuffix)
 	if f, err = l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644); vfs.IsNoSpace(err) {
 		return nil, "", ErrNoSpaceToPrepend
 	}
 	return f, path, l.storage("create downloaded segment in", err)
 }
 
-// checkPrefixFits returns an error unless s directly precedes the first segment. The caller holds layoutMu.
-func (l *Log) checkPrefixFits(s *prefixSegment) error {
+// checkPrefixFits returns an error unless part directly precedes the first segment. The caller holds layoutMu.
+func (l *Log) checkPrefixFits(part *prefixSegment) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	if len(l.expired) > 0 {
-		return ErrSegmentsChanged // their files may have the name of s
+		return ErrSegmentsChanged // their files may have the name of part
 	}
 
-	if list := l.segmentList(); l.tier == nil || len(list) == 0 || list[0].base != s.end || l.needsRemoteStateLocked() {
+	if list := l.segmentList(); l.tier == nil || len(list) == 0 || list[0].base != part.end || l.needsRemoteStateLocked() {
 		return ErrSegmentsChanged
 	}
 	return nil
@@ -229,27 +229,27 @@ func (l *Log) checkPrefixFits(s *prefixSegment) error {
 
 // installPrefix makes the synced file at path the first segment. Its rename commits the change, so the transaction index and the
 // snapshot, which cannot be rebuilt without earlier records, become durable first. The caller holds layoutMu.
-func (l *Log) installPrefix(p *prefixSegment, path string) error {
-	s := newSegment(p.base, p.size)
-	s.ix.Store(p.ix)
-	s.hasEmptyBatch.Store(p.hasEmptyBatch)
-	s.txnSum.Store(txnChecksum(0, p.txnIndex))
+func (l *Log) installPrefix(part *prefixSegment, path string) error {
+	seg := newSegment(part.base, part.size)
+	seg.ix.Store(part.ix)
+	seg.hasEmptyBatch.Store(part.hasEmptyBatch)
+	seg.txnSum.Store(txnChecksum(0, part.txnIndex))
 
-	if p.producers != nil {
-		l.recordSnapshot(p.base, p.producers)
+	if part.producers != nil {
+		l.recordSnapshot(part.base, part.producers)
 	}
 
-	err := l.writePrefixIndexes(p, s)
+	err := l.writePrefixIndexes(part, seg)
 	if err == nil {
 		err = l.env.FS.SyncDir(l.Dir())
 	}
 	if err == nil {
-		err = l.env.FS.Rename(path, l.path(p.base, logSuffix))
+		err = l.env.FS.Rename(path, l.path(part.base, logSuffix))
 	}
 	if err == nil {
 		err = l.env.FS.SyncDir(l.Dir())
 	}
-	l.closeSegment(s)
+	l.closeSegment(seg)
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -260,33 +260,33 @@ func (l *Log) installPrefix(p *prefixSegment, path string) error {
 		return l.failed
 	}
 
-	if i, found := slices.BinarySearch(l.snapshots, p.base); p.producers != nil && !found {
-		l.snapshots = slices.Insert(l.snapshots, i, p.base)
+	if i, found := slices.BinarySearch(l.snapshots, part.base); part.producers != nil && !found {
+		l.snapshots = slices.Insert(l.snapshots, i, part.base)
 	}
 	// layoutMu does not exclude a roll, so the list is read and replaced under mu.
-	l.segments.Store(new(slices.Concat([]*segment{s}, l.segmentList())))
+	l.segments.Store(new(slices.Concat([]*segment{seg}, l.segmentList())))
 	l.markManifestOutdatedLocked()
 	return nil
 }
 
-// writePrefixIndexes writes and syncs the transaction index and the producer snapshot of p, and writes the other indexes of s.
-func (l *Log) writePrefixIndexes(p *prefixSegment, s *segment) error {
+// writePrefixIndexes writes and syncs the transaction index and the producer snapshot of part, and writes the other indexes of seg.
+func (l *Log) writePrefixIndexes(part *prefixSegment, seg *segment) error {
 	for _, file := range []struct {
 		suffix  string
 		content []byte
-	}{{txnSuffix, p.txnIndex}, {snapshotSuffix, p.producers}} {
+	}{{txnSuffix, part.txnIndex}, {snapshotSuffix, part.producers}} {
 		if file.content == nil {
 			continue
 		}
-		if err := vfs.WriteFile(l.env.FS, l.path(p.base, file.suffix), file.content); err != nil {
+		if err := vfs.WriteFile(l.env.FS, l.path(part.base, file.suffix), file.content); err != nil {
 			return err
 		}
-		if err := l.syncFile(l.path(p.base, file.suffix)); err != nil {
+		if err := l.syncFile(l.path(part.base, file.suffix)); err != nil {
 			return err
 		}
 	}
 
-	return l.writeSealed(s)
+	return l.writeSealed(seg)
 }
 
 // SyncAll is like Sync, but also syncs the directory entries that an earlier process may have left unsynced.

@@ -17,24 +17,24 @@ func (l *Log) loadProducersLocked() error {
 		return err
 	}
 
-	ps, from, err := l.newestSnapshotLocked()
+	state, from, err := l.newestSnapshotLocked()
 	if err != nil {
 		return err
 	}
-	if err := l.replayProducers(ps, from); err != nil {
+	if err := l.replayProducers(state, from); err != nil {
 		l.unreplicated = nil // the replay has added to it
 		return err
 	}
 
-	l.producers = ps
+	l.producers = state
 	l.chargeProducersLocked()
 	l.updateTxnStateLocked()
 	return nil
 }
 
-// replayProducers applies the batches at or after offset from to ps.
-func (l *Log) replayProducers(ps *producers, from int64) error {
-	r := replay{l: l, ps: ps, from: from, completed: func(t completedTxn) { l.unreplicated = append(l.unreplicated, t) }}
+// replayProducers applies the batches at or after offset from to state.
+func (l *Log) replayProducers(state *producers, from int64) error {
+	r := replay{l: l, ps: state, from: from, completed: func(t completedTxn) { l.unreplicated = append(l.unreplicated, t) }}
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); i < len(list); i++ {
 		pos, err := l.scanStart(list[i], from)
@@ -70,8 +70,8 @@ func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 		if err != nil {
 			continue // an older snapshot and a longer replay give the same state
 		}
-		if ps, err := l.decodeSnapshot(off, b); err == nil {
-			return ps, off, nil
+		if state, err := l.decodeSnapshot(off, b); err == nil {
+			return state, off, nil
 		}
 	}
 	return newProducers(l.env.maxProducers()), Unknown, nil
@@ -85,11 +85,11 @@ type replay struct {
 	completed func(t completedTxn) // called for each marker, if set
 }
 
-// segment replays s starting at the batch boundary pos.
-func (r *replay) segment(s *segment, pos int64) error {
+// segment replays seg starting at the batch boundary pos.
+func (r *replay) segment(seg *segment, pos int64) error {
 	l := r.l
-	f, err := l.openLog(s)
-	if e := s.damage.Load(); err != nil && e != nil && e.End <= l.start.Load() {
+	handle, err := l.openLog(seg)
+	if e := seg.damage.Load(); err != nil && e != nil && e.End <= l.start.Load() {
 		// The records were deleted. Any transaction that was open may have ended among them.
 		*r.ps = *newProducers(r.ps.max)
 		return nil
@@ -98,55 +98,55 @@ func (r *replay) segment(s *segment, pos int64) error {
 	if err != nil {
 		return l.storage("open segment in", err)
 	}
-	defer f.release()
+	defer handle.release()
 
-	p := newHeaderScanner(f.f, pos, s.size.Load())
-	defer p.free()
+	scanner := newHeaderScanner(handle.f, pos, seg.size.Load())
+	defer scanner.free()
 	for {
-		at := p.pos
-		h, err := p.next()
+		at := scanner.pos
+		header, err := scanner.next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, errBadHeader):
-			return l.corrupt(s, at, s.base, "invalid batch header")
+			return l.corrupt(seg, at, seg.base, "invalid batch header")
 		case err != nil:
 			return l.storage("read segment in", err)
 		}
 
-		if h.BaseOffset < r.from || !h.HasProducerID() {
+		if header.BaseOffset < r.from || !header.HasProducerID() {
 			continue
 		}
-		if err := r.batch(s, f.f, &h, at); err != nil {
+		if err := r.batch(seg, handle.f, &header, at); err != nil {
 			return err
 		}
 	}
 }
 
 // batch applies one batch that has a producer ID. It reads the batch at position pos of f only if it is a control batch.
-func (r *replay) batch(s *segment, f io.ReaderAt, h *batch.Header, pos int64) error {
-	if !h.IsControl() {
-		r.ps.update(h)
+func (r *replay) batch(seg *segment, f io.ReaderAt, header *batch.Header, pos int64) error {
+	if !header.IsControl() {
+		r.ps.update(header)
 		return nil
 	}
 
-	if h.Size() > maxControlBatch {
-		return r.l.corrupt(s, pos, h.BaseOffset, "control batch too large")
+	if header.Size() > maxControlBatch {
+		return r.l.corrupt(seg, pos, header.BaseOffset, "control batch too large")
 	}
-	b := make([]byte, h.Size())
+	b := make([]byte, header.Size())
 	if err := vfs.ReadFull(f, b, pos); err != nil {
 		return r.l.storage("read segment in", err)
 	}
 
-	m, timestampMs, ok, err := batch.ParseMarker(b)
+	marker, timestampMs, ok, err := batch.ParseMarker(b)
 	if err != nil {
-		return r.l.corrupt(s, pos, h.BaseOffset, err.Error())
+		return r.l.corrupt(seg, pos, header.BaseOffset, err.Error())
 	}
 	if !ok {
 		return nil
 	}
 
-	if t, ok := r.ps.complete(h, m, timestampMs); ok && r.completed != nil {
+	if t, ok := r.ps.complete(header, marker, timestampMs); ok && r.completed != nil {
 		r.completed(t)
 	}
 	return nil

@@ -17,24 +17,24 @@ const (
 	lookbackBytes    = 64 << 20
 )
 
-// loadRecentBatchesLocked loads the earlier batches of h's producer if its state came from a snapshot and h may be a duplicate of
-// one of them.
-func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
-	p := l.producers.byID[h.ProducerID]
-	if p == nil || !p.partial || origin != Client || h.IsControl() || p.epoch != h.ProducerEpoch {
+// loadRecentBatchesLocked loads the earlier batches of a batch's producer if its state came from a snapshot and the batch may be a
+// duplicate of one of them.
+func (l *Log) loadRecentBatchesLocked(header *batch.Header, origin Origin) error {
+	known := l.producers.byID[header.ProducerID]
+	if known == nil || !known.partial || origin != Client || header.IsControl() || known.epoch != header.ProducerEpoch {
 		return nil
 	}
-	if p.n == 0 || p.n == keptBatches || p.checkSequence(h) == nil || p.duplicate(h) != nil {
+	if known.n == 0 || known.n == keptBatches || known.checkSequence(header) == nil || known.duplicate(header) != nil {
 		return nil
 	}
 
-	p.partial = false // search only once, even if no batches are found
-	before, missing := p.batches[0].firstOffset(), keptBatches-int(p.n)
+	known.partial = false // search only once, even if no batches are found
+	before, missing := known.batches[0].firstOffset(), keptBatches-int(known.n)
 	var found []batchMeta // ascending
 	list := l.segmentList()
 	i, bytes := len(list)-1, int64(0)
 	for ; i >= 0 && len(found) < missing && (i >= len(list)-lookbackSegments || bytes < lookbackBytes); i-- {
-		earlier, reset, err := l.batchesOf(list[i], p, before)
+		earlier, reset, err := l.batchesOf(list[i], known, before)
 		if err != nil {
 			return err
 		}
@@ -47,7 +47,7 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 
 	// If the search has passed the first segment, the remaining batches may have been evicted.
 	if i < 0 && len(found) < missing && l.tier != nil {
-		earlier, err := l.evictedBatchesOf(p, min(before, l.localStart()))
+		earlier, err := l.evictedBatchesOf(known, min(before, l.localStart()))
 		if err != nil {
 			return err
 		}
@@ -55,27 +55,27 @@ func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 	}
 
 	found = found[max(0, len(found)-missing):]
-	known := append(found, p.batches[:p.n]...)
-	p.n = int8(copy(p.batches[:], known))
+	merged := append(found, known.batches[:known.n]...)
+	known.n = int8(copy(known.batches[:], merged))
 	return nil
 }
 
-// batchesOf returns up to keptBatches of the last batches of p in s that end below offset before. If a ResetMarker
-// precedes that offset in s, it sets reset and omits the batches before the marker.
-func (l *Log) batchesOf(s *segment, p *producer, before int64) (found []batchMeta, reset bool, _ error) {
-	f, err := l.openLog(s)
+// batchesOf returns up to keptBatches of a producer's last batches in seg that end below offset before. If a ResetMarker
+// precedes that offset in seg, it sets reset and omits the batches before the marker.
+func (l *Log) batchesOf(seg *segment, known *producer, before int64) (found []batchMeta, reset bool, _ error) {
+	handle, err := l.openLog(seg)
 	if errors.Is(err, ErrCorrupt) {
 		return nil, true, nil // the batches before a damaged segment are not the latest
 	}
 	if err != nil {
 		return nil, false, l.storage("open segment in", err)
 	}
-	defer f.release()
+	defer handle.release()
 
-	scanner := newHeaderScanner(f.f, 0, s.size.Load())
+	scanner := newHeaderScanner(handle.f, 0, seg.size.Load())
 	defer scanner.free()
 	for {
-		h, err := scanner.next()
+		header, err := scanner.next()
 		if errors.Is(err, io.EOF) || errors.Is(err, errBadHeader) {
 			return found, reset, nil // other code paths report the corruption
 		}
@@ -83,19 +83,19 @@ func (l *Log) batchesOf(s *segment, p *producer, before int64) (found []batchMet
 			return nil, false, l.storage("read segment in", err)
 		}
 
-		if h.LastOffset() >= before {
+		if header.LastOffset() >= before {
 			return found, reset, nil
 		}
-		if h.ProducerID == ResetProducerID {
+		if header.ProducerID == ResetProducerID {
 			found, reset = nil, true
 		}
-		if h.ProducerID != p.id || h.ProducerEpoch != p.epoch || h.IsControl() {
+		if header.ProducerID != known.id || header.ProducerEpoch != known.epoch || header.IsControl() {
 			continue
 		}
 		if len(found) == keptBatches {
 			found = append(found[:0], found[1:]...)
 		}
-		found = append(found, metaOf(&h))
+		found = append(found, metaOf(&header))
 	}
 }
 

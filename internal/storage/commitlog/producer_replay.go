@@ -36,65 +36,65 @@ func (l *Log) ReplayAt(offset int64) (*ProducerReplay, error) {
 		return nil, err
 	}
 
-	ps, from, err := l.producersBefore(offset)
+	state, from, err := l.producersBefore(offset)
 	if err != nil {
 		return nil, err
 	}
 
 	list := l.segmentList()
-	r := replay{l: l, ps: ps, from: from}
+	r := replay{l: l, ps: state, from: from}
 	for i := max(segmentFor(list, from), 0); i < len(list) && max(list[i].base, from) < offset; i++ {
 		if err := r.segmentBefore(list[i], offset); err != nil {
 			return nil, err
 		}
 	}
-	return &ProducerReplay{l, ps}, nil
+	return &ProducerReplay{l, state}, nil
 }
 
-// segmentBefore replays the batches of s that end at or below offset.
-func (r *replay) segmentBefore(s *segment, offset int64) error {
-	f, err := r.l.openLog(s)
+// segmentBefore replays the batches of seg that end at or below offset.
+func (r *replay) segmentBefore(seg *segment, offset int64) error {
+	handle, err := r.l.openLog(seg)
 	if err != nil {
 		return r.l.storage("open segment in", err)
 	}
-	defer f.release()
+	defer handle.release()
 
-	p := newHeaderScanner(f.f, 0, s.size.Load())
-	defer p.free()
+	scanner := newHeaderScanner(handle.f, 0, seg.size.Load())
+	defer scanner.free()
 	for {
-		at := p.pos
-		h, err := p.next()
+		at := scanner.pos
+		header, err := scanner.next()
 		switch {
-		case errors.Is(err, io.EOF), err == nil && h.NextOffset() > offset:
+		case errors.Is(err, io.EOF), err == nil && header.NextOffset() > offset:
 			return nil
 		case errors.Is(err, errBadHeader):
-			return r.l.corrupt(s, at, s.base, "invalid batch header")
+			return r.l.corrupt(seg, at, seg.base, "invalid batch header")
 		case err != nil:
 			return r.l.storage("read segment in", err)
-		case h.BaseOffset >= r.from && h.HasProducerID():
-			if err := r.batch(s, f.f, &h, at); err != nil {
+		case header.BaseOffset >= r.from && header.HasProducerID():
+			if err := r.batch(seg, handle.f, &header, at); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// Apply applies the next batch b, whose header is h. If b is a marker that aborts a transaction, Apply returns it.
-func (r *ProducerReplay) Apply(h *batch.Header, b []byte) (t AbortedTxn, aborted bool, err error) {
-	if !h.HasProducerID() {
-		return t, false, nil
+// Apply applies the next batch b, which has the given header. If b is a marker that aborts a transaction, Apply returns it.
+func (r *ProducerReplay) Apply(header *batch.Header, b []byte) (txn AbortedTxn, aborted bool, err error) {
+	if !header.HasProducerID() {
+		return txn, false, nil
 	}
-	if !h.IsControl() {
-		r.ps.update(h)
-		return t, false, nil
+	if !header.IsControl() {
+		r.ps.update(header)
+		return txn, false, nil
 	}
 
-	m, timestampMs, ok, err := batch.ParseMarker(b)
+	marker, timestampMs, ok, err := batch.ParseMarker(b)
 	if err != nil || !ok {
-		return t, false, err
+		return txn, false, err
 	}
-	c, ok := r.ps.complete(h, m, timestampMs)
-	return AbortedTxn{c.producerID, c.firstOffset, c.lastOffset, c.lastStable}, ok && c.aborted, nil
+	completed, ok := r.ps.complete(header, marker, timestampMs)
+	return AbortedTxn{completed.producerID, completed.firstOffset, completed.lastOffset, completed.lastStable}, ok && completed.aborted, nil
 }
 
 // FirstUnstable returns the first offset of the oldest open transaction, or math.MaxInt64.

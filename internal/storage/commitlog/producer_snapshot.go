@@ -40,15 +40,15 @@ func (ps *producers) encode() []byte {
 	be.PutUint32(b[6:], uint32(len(all)))
 
 	for _, p := range all {
-		m := batchMeta{lastOffset: -1, lastSeq: batch.NoSequence} // a producer may have only a marker
+		last := batchMeta{lastOffset: -1, lastSeq: batch.NoSequence} // a producer may have only a marker
 		if p.n > 0 {
-			m = *p.last()
+			last = *p.last()
 		}
 		b = be.AppendUint64(b, uint64(p.id))
 		b = be.AppendUint16(b, uint16(p.epoch))
-		b = be.AppendUint32(b, uint32(m.lastSeq))
-		b = be.AppendUint64(b, uint64(m.lastOffset))
-		b = be.AppendUint32(b, uint32(m.offsetDelta))
+		b = be.AppendUint32(b, uint32(last.lastSeq))
+		b = be.AppendUint64(b, uint64(last.lastOffset))
+		b = be.AppendUint32(b, uint32(last.offsetDelta))
 		b = be.AppendUint64(b, uint64(p.lastTimestamp))
 		b = be.AppendUint32(b, uint32(p.coordinatorEpoch))
 		b = be.AppendUint64(b, uint64(p.txnFirstOffset))
@@ -72,39 +72,39 @@ func decodeProducers(b []byte, max int) (*producers, error) {
 		return nil, errBadSnapshot
 	}
 
-	ps := newProducers(max)
+	state := newProducers(max)
 	for ; len(b) > 0; b = b[snapshotEntrySize:] {
-		p := &producer{
+		decoded := &producer{
 			id:               int64(be.Uint64(b)),
 			epoch:            int16(be.Uint16(b[8:])),
 			lastTimestamp:    int64(be.Uint64(b[26:])),
 			coordinatorEpoch: int32(be.Uint32(b[34:])),
 			txnFirstOffset:   int64(be.Uint64(b[38:])),
 		}
-		m := batchMeta{
+		last := batchMeta{
 			lastSeq:     int32(be.Uint32(b[10:])),
 			lastOffset:  int64(be.Uint64(b[14:])),
 			offsetDelta: int32(be.Uint32(b[22:])),
-			timestamp:   p.lastTimestamp,
+			timestamp:   decoded.lastTimestamp,
 		}
-		if p.id < 0 || ps.byID[p.id] != nil || m.offsetDelta < 0 || p.txnFirstOffset < Unknown {
+		if decoded.id < 0 || state.byID[decoded.id] != nil || last.offsetDelta < 0 || decoded.txnFirstOffset < Unknown {
 			return nil, errBadSnapshot
 		}
 
-		if m.lastOffset >= 0 {
-			p.batches[0] = m
-			p.n = 1
-			p.partial = true
-			p.usedOffset = m.lastOffset
+		if last.lastOffset >= 0 {
+			decoded.batches[0] = last
+			decoded.n = 1
+			decoded.partial = true
+			decoded.usedOffset = last.lastOffset
 		}
-		if p.txnFirstOffset != Unknown {
-			ps.open = append(ps.open, openTxn{firstOffset: p.txnFirstOffset, producerID: p.id})
+		if decoded.txnFirstOffset != Unknown {
+			state.open = append(state.open, openTxn{firstOffset: decoded.txnFirstOffset, producerID: decoded.id})
 		}
-		ps.put(p)
+		state.put(decoded)
 	}
 
-	sort.Slice(ps.open, func(i, j int) bool { return ps.open[i].firstOffset < ps.open[j].firstOffset })
-	return ps, nil
+	sort.Slice(state.open, func(i, j int) bool { return state.open[i].firstOffset < state.open[j].firstOffset })
+	return state, nil
 }
 
 // writeSnapshotLocked writes a snapshot of the producer state at the log end offset. The file is not synced. If its CRC
@@ -115,15 +115,15 @@ func (l *Log) writeSnapshotLocked() error {
 	}
 
 	path := l.path(l.next, snapshotSuffix)
-	f, err := l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	file, err := l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return l.failLocked("create snapshot in", err)
 	}
 
 	b := l.producers.encode()
 	l.recordSnapshot(l.next, b)
-	_, err = f.WriteAt(b, 0)
-	if cerr := f.Close(); err == nil {
+	_, err = file.WriteAt(b, 0)
+	if cerr := file.Close(); err == nil {
 		err = cerr
 	}
 	if err != nil {
@@ -137,7 +137,7 @@ func (l *Log) writeSnapshotLocked() error {
 
 // syncSnapshotLocked syncs a snapshot before the batches that it covers are deleted.
 func (l *Log) syncSnapshotLocked(offset int64) error {
-	f, err := l.env.FS.Open(l.path(offset, snapshotSuffix), os.O_RDWR, 0)
+	file, err := l.env.FS.Open(l.path(offset, snapshotSuffix), os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // an empty log has no snapshot
 	}
@@ -145,8 +145,8 @@ func (l *Log) syncSnapshotLocked(offset int64) error {
 		return err
 	}
 
-	err = f.Sync()
-	if cerr := f.Close(); err == nil {
+	err = file.Sync()
+	if cerr := file.Close(); err == nil {
 		err = cerr
 	}
 	l.flush.dirDirty = true // the file's directory entry must be synced too
@@ -202,18 +202,18 @@ func (l *Log) dropSnapshotsLocked(drop func(offset int64) bool) error {
 // removes unreadable ones.
 func (l *Log) newestSnapshotLocked() (*producers, int64, error) {
 	for n := len(l.snapshots); n > 0; n = len(l.snapshots) {
-		off := l.snapshots[n-1]
-		b, err := vfs.ReadFile(l.env.FS, l.path(off, snapshotSuffix), maxSnapshotFile)
+		offset := l.snapshots[n-1]
+		b, err := vfs.ReadFile(l.env.FS, l.path(offset, snapshotSuffix), maxSnapshotFile)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, vfs.ErrTooLarge) {
 			return nil, 0, l.storage("read snapshot in", err)
 		}
 		if err == nil {
-			if ps, err := l.decodeSnapshot(off, b); err == nil {
-				return ps, off, nil
+			if state, err := l.decodeSnapshot(offset, b); err == nil {
+				return state, offset, nil
 			}
 		}
 
-		if err := l.removeIfExists(l.path(off, snapshotSuffix)); err != nil {
+		if err := l.removeIfExists(l.path(offset, snapshotSuffix)); err != nil {
 			return nil, 0, l.storage("remove snapshot in", err)
 		}
 		l.snapshots = l.snapshots[:n-1]

@@ -59,15 +59,15 @@ func (p *producer) lastSeq() int32 {
 	return batch.NoSequence
 }
 
-// duplicate returns the retained batch that h duplicates, or nil.
-func (p *producer) duplicate(h *batch.Header) *batchMeta {
-	if p.epoch != h.ProducerEpoch {
+// duplicate returns the retained batch that the given one duplicates, or nil.
+func (p *producer) duplicate(header *batch.Header) *batchMeta {
+	if p.epoch != header.ProducerEpoch {
 		return nil
 	}
 
-	last := h.LastSequence()
+	last := header.LastSequence()
 	for i := range p.batches[:p.n] {
-		if m := &p.batches[i]; m.lastSeq == last && m.firstSeq() == h.BaseSequence {
+		if m := &p.batches[i]; m.lastSeq == last && m.firstSeq() == header.BaseSequence {
 			return m
 		}
 	}
@@ -127,56 +127,56 @@ const (
 	RaftLeader
 )
 
-// check returns an error if h must not be appended. It does not modify the state.
-func (ps *producers) check(h *batch.Header, origin Origin) error {
-	p := ps.byID[h.ProducerID]
-	if p == nil {
-		if h.ProducerID == ResetProducerID {
-			return fmt.Errorf("producer ID %d is reserved: %w", h.ProducerID, ErrInvalidProducerEpoch)
+// check returns an error if the batch must not be appended. It does not modify the state.
+func (ps *producers) check(header *batch.Header, origin Origin) error {
+	known := ps.byID[header.ProducerID]
+	if known == nil {
+		if header.ProducerID == ResetProducerID {
+			return fmt.Errorf("producer ID %d is reserved: %w", header.ProducerID, ErrInvalidProducerEpoch)
 		}
 		return nil // an unknown or expired producer may start at any sequence
 	}
 
-	if h.ProducerEpoch < p.epoch {
+	if header.ProducerEpoch < known.epoch {
 		return fmt.Errorf("producer %d has epoch %d, but the current epoch is %d: "+
-			"%w", h.ProducerID, h.ProducerEpoch, p.epoch, ErrInvalidProducerEpoch)
+			"%w", header.ProducerID, header.ProducerEpoch, known.epoch, ErrInvalidProducerEpoch)
 	}
 
-	if h.IsControl() {
+	if header.IsControl() {
 		return nil
 	}
 
 	if origin == Client {
-		if err := p.checkSequence(h); err != nil {
+		if err := known.checkSequence(header); err != nil {
 			return err
 		}
 	}
-	if p.txnFirstOffset != Unknown && !h.IsTransactional() {
-		return fmt.Errorf("producer %d: %w", h.ProducerID, ErrInvalidTxnState)
+	if known.txnFirstOffset != Unknown && !header.IsTransactional() {
+		return fmt.Errorf("producer %d: %w", header.ProducerID, ErrInvalidTxnState)
 	}
 	return nil
 }
 
-// checkSequence returns ErrOutOfOrderSequence unless h continues the producer's sequence, or starts a new epoch at 0.
-func (p *producer) checkSequence(h *batch.Header) error {
+// checkSequence returns ErrOutOfOrderSequence unless the batch continues the producer's sequence, or starts a new epoch at 0.
+func (p *producer) checkSequence(header *batch.Header) error {
 	if p.epoch == batch.NoProducerEpoch {
 		return nil
 	}
 
-	if h.ProducerEpoch != p.epoch {
-		if h.BaseSequence != 0 {
+	if header.ProducerEpoch != p.epoch {
+		if header.BaseSequence != 0 {
 			return fmt.Errorf("producer %d sent sequence %d as the first of epoch %d: "+
-				"%w", h.ProducerID, h.BaseSequence, h.ProducerEpoch, ErrOutOfOrderSequence)
+				"%w", header.ProducerID, header.BaseSequence, header.ProducerEpoch, ErrOutOfOrderSequence)
 		}
 		return nil
 	}
 
 	last := p.lastSeq()
-	if int64(h.BaseSequence) == int64(last)+1 || (h.BaseSequence == 0 && last == math.MaxInt32) {
+	if int64(header.BaseSequence) == int64(last)+1 || (header.BaseSequence == 0 && last == math.MaxInt32) {
 		return nil
 	}
 	return fmt.Errorf("producer %d sent sequence %d, but its last sequence is %d: "+
-		"%w", h.ProducerID, h.BaseSequence, last, ErrOutOfOrderSequence)
+		"%w", header.ProducerID, header.BaseSequence, last, ErrOutOfOrderSequence)
 }
 
 // get returns the state of id and creates it if needed.
@@ -205,67 +205,72 @@ func (ps *producers) put(p *producer) {
 	ps.byID[p.id] = p
 }
 
-// update applies data batch h, whose offsets must already be assigned.
-func (ps *producers) update(h *batch.Header) {
-	p := ps.get(h.ProducerID)
-	p.setEpoch(h.ProducerEpoch)
-	p.add(metaOf(h))
-	if h.IsTransactional() && p.txnFirstOffset == Unknown {
-		p.txnFirstOffset = h.BaseOffset
-		ps.open = append(ps.open, openTxn{firstOffset: h.BaseOffset, producerID: h.ProducerID})
+// update applies a data batch, whose offsets must already be assigned.
+func (ps *producers) update(header *batch.Header) {
+	p := ps.get(header.ProducerID)
+	p.setEpoch(header.ProducerEpoch)
+	p.add(metaOf(header))
+	if header.IsTransactional() && p.txnFirstOffset == Unknown {
+		p.txnFirstOffset = header.BaseOffset
+		ps.open = append(ps.open, openTxn{firstOffset: header.BaseOffset, producerID: header.ProducerID})
 	}
 }
 
-// checkMarker returns an error if the transaction marker m in the batch h must not be appended. bumped is AppendCheck.Bumped.
-func (ps *producers) checkMarker(h *batch.Header, m batch.EndTxnMarker, bumped bool) error {
-	p := ps.byID[h.ProducerID]
+// checkMarker returns an error if a transaction marker must not be appended. bumped is AppendCheck.Bumped.
+func (ps *producers) checkMarker(header *batch.Header, marker batch.EndTxnMarker, bumped bool) error {
+	known := ps.byID[header.ProducerID]
 	switch {
-	case p == nil: // nothing is known that the marker could contradict
-	case p.coordinatorEpoch > m.CoordinatorEpoch:
+	case known == nil: // nothing is known that the marker could contradict
+	case known.coordinatorEpoch > marker.CoordinatorEpoch:
 		return fmt.Errorf("marker for producer %d has coordinator epoch %d, but the current epoch is %d: %w",
-			h.ProducerID, m.CoordinatorEpoch, p.coordinatorEpoch, ErrCoordinatorFenced)
-	case p.epoch != h.ProducerEpoch: // the epoch is newer, because check has rejected older ones
-	case p.txnFirstOffset != Unknown && bumped:
+			header.ProducerID, marker.CoordinatorEpoch, known.coordinatorEpoch, ErrCoordinatorFenced)
+	case known.epoch != header.ProducerEpoch: // the epoch is newer, because check has rejected older ones
+	case known.txnFirstOffset != Unknown && bumped:
 		return fmt.Errorf("producer %d with epoch %d has already started its next transaction: "+
-			"%w", h.ProducerID, h.ProducerEpoch, ErrInvalidProducerEpoch)
-	case p.txnFirstOffset == Unknown && p.coordinatorEpoch == m.CoordinatorEpoch:
-		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrRepeatedMarker)
+			"%w", header.ProducerID, header.ProducerEpoch, ErrInvalidProducerEpoch)
+	case known.txnFirstOffset == Unknown && known.coordinatorEpoch == marker.CoordinatorEpoch:
+		return fmt.Errorf("producer %d epoch %d: %w", header.ProducerID, header.ProducerEpoch, ErrRepeatedMarker)
 	}
 	return nil
 }
 
-// complete applies transaction marker m and returns the transaction that it ends. ok is false if the producer had no
+// complete applies a transaction marker and returns the transaction that it ends. ok is false if the producer had no
 // open transaction in this log.
-func (ps *producers) complete(h *batch.Header, m batch.EndTxnMarker, timestampMs int64) (t completedTxn, ok bool) {
-	if h.ProducerID == ResetProducerID {
+func (ps *producers) complete(header *batch.Header, marker batch.EndTxnMarker, timestampMs int64) (txn completedTxn, ok bool) {
+	if header.ProducerID == ResetProducerID {
 		ps.reset()
-		return t, false
+		return txn, false
 	}
 
-	p := ps.get(h.ProducerID)
-	p.setEpoch(h.ProducerEpoch)
-	p.coordinatorEpoch = m.CoordinatorEpoch
-	p.lastTimestamp = timestampMs
-	p.use(h.LastOffset())
+	known := ps.get(header.ProducerID)
+	known.setEpoch(header.ProducerEpoch)
+	known.coordinatorEpoch = marker.CoordinatorEpoch
+	known.lastTimestamp = timestampMs
+	known.use(header.LastOffset())
 
-	if p.txnFirstOffset == Unknown {
-		return t, false
+	if known.txnFirstOffset == Unknown {
+		return txn, false
 	}
 
-	t = completedTxn{producerID: h.ProducerID, firstOffset: p.txnFirstOffset, lastOffset: h.LastOffset(), aborted: !m.Commit}
-	p.txnFirstOffset = Unknown
+	txn = completedTxn{
+		producerID:  header.ProducerID,
+		firstOffset: known.txnFirstOffset,
+		lastOffset:  header.LastOffset(),
+		aborted:     !marker.Commit,
+	}
+	known.txnFirstOffset = Unknown
 	for i, o := range ps.open {
-		if o.producerID == h.ProducerID {
+		if o.producerID == header.ProducerID {
 			ps.open = append(ps.open[:i], ps.open[i+1:]...)
 			break
 		}
 	}
 
-	t.lastStable = t.lastOffset + 1
+	txn.lastStable = txn.lastOffset + 1
 	if len(ps.open) > 0 {
-		t.lastStable = ps.open[0].firstOffset
+		txn.lastStable = ps.open[0].firstOffset
 	}
-	return t, true
+	return txn, true
 }
 
 // expire removes producers that have no open transaction and have been idle for expirationMs. Kafka's

@@ -30,14 +30,14 @@ func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOne
 		// This is a sequence lock with replaceGroup as the writer: the same even version before and after means that no purge
 		// overlapped the read.
 		version := l.purgeVersion.Load()
-		s, err := l.Read(offset, maxBytes, maxOffset, minOneBatch)
+		slice, err := l.Read(offset, maxBytes, maxOffset, minOneBatch)
 		end := min(l.purgedTo.Load(), l.end.Load())
 		noOverlap := version%2 == 0 && version == l.purgeVersion.Load()
 		if err != nil || noOverlap {
-			return s, PurgeState{End: end, Version: int32(version / 2)}, err
+			return slice, PurgeState{End: end, Version: int32(version / 2)}, err
 		}
 
-		s.Release()
+		slice.Release()
 		runtime.Gosched()
 	}
 }
@@ -45,15 +45,15 @@ func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOne
 // purgesUnknown is the value of Log.purgedTo while a log without a stored history is being loaded.
 const purgesUnknown = math.MaxInt64
 
-// estimatePurgesLocked raises PurgeState.End to the log end offset unless the manifest m, which may be nil, and the segments together
+// estimatePurgesLocked raises PurgeState.End to the log end offset unless the saved manifest, which may be nil, and the segments together
 // rule out any later purge.
-func (l *Log) estimatePurgesLocked(m *manifest) {
+func (l *Log) estimatePurgesLocked(saved *manifest) {
 	list := l.segmentList()
 	switch {
 	case l.purgedTo.Load() != purgesUnknown:
 		// Compaction lists a segment before it changes it. Gaps in an unlisted one can mean that the manifest is an old copy.
 		sealed := list[:max(len(list)-1, 0)]
-		if slices.ContainsFunc(sealed, func(s *segment) bool { return s.base >= m.tail && l.mayHaveGaps(s) }) {
+		if slices.ContainsFunc(sealed, func(seg *segment) bool { return seg.base >= saved.tail && l.mayHaveGaps(seg) }) {
 			l.recordPurgedLocked(l.next)
 		}
 	case !l.opts.clean && l.opts.recoveryPoint <= 0 && !slices.ContainsFunc(list, l.mayHaveGaps):
@@ -63,14 +63,14 @@ func (l *Log) estimatePurgesLocked(m *manifest) {
 	}
 }
 
-// mayHaveGaps reports whether s has offset gaps or cannot be opened.
-func (l *Log) mayHaveGaps(s *segment) bool {
-	f, err := l.openLog(s)
+// mayHaveGaps reports whether seg has offset gaps or cannot be opened.
+func (l *Log) mayHaveGaps(seg *segment) bool {
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return true
 	}
-	defer f.release()
-	return looksCompacted(s, f.f)
+	defer handle.release()
+	return looksCompacted(seg, handle.f)
 }
 
 // recordPurgedLocked raises PurgeState.End.

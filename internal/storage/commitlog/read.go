@@ -28,24 +28,24 @@ func (l *Log) BytesAt(offset, maxOffset int64) (int64, error) {
 }
 
 // read loads the log and calls readOnce, again if a concurrent change to the segments may have caused its error.
-func (l *Log) read(q readQuery) (Slice, error) {
+func (l *Log) read(query readQuery) (Slice, error) {
 	if err := l.Load(); err != nil {
 		return Slice{}, err
 	}
 
 	for attempt := 0; ; attempt++ {
-		cuts, list := l.truncations.Load(), l.segments.Load()
-		s, err := l.readOnce(&q)
+		truncations, list := l.truncations.Load(), l.segments.Load()
+		slice, err := l.readOnce(&query)
 
 		// Retry if the segment was deleted before it could be opened; the log start offset has advanced by then. Also
 		// retry if the segment was truncated during the read, which can make it look corrupt, or if Prepend may have
 		// added the offset.
 		listChanged := (errors.Is(err, fs.ErrNotExist) || err == ErrOffsetOutOfRange) && list != l.segments.Load()
-		truncated := errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load()
+		truncated := errors.Is(err, ErrCorrupt) && truncations != l.truncations.Load()
 		if (listChanged || truncated) && attempt < maxRereads {
 			continue
 		}
-		return s, l.mapClosedError(err)
+		return slice, l.mapClosedError(err)
 	}
 }
 
@@ -62,25 +62,25 @@ func (l *Log) ReadCommitted(offset int64, maxBytes int, maxOffset int64, minOneB
 		return Slice{}, nil, err
 	}
 
-	s, err := l.Read(offset, maxBytes, stable, minOneBatch)
-	if err != nil || s.Len() == 0 {
-		return s, nil, err
+	slice, err := l.Read(offset, maxBytes, stable, minOneBatch)
+	if err != nil || slice.Len() == 0 {
+		return slice, nil, err
 	}
 
-	aborted, err := l.collectAborted(offset, s.NextOffset)
-	if lost, ok := errors.AsType[*lostOutcomeError](err); ok && lost.firstOffset > max(offset, s.FirstOffset) {
+	aborted, err := l.collectAborted(offset, slice.NextOffset)
+	if lost, ok := errors.AsType[*lostOutcomeError](err); ok && lost.firstOffset > max(offset, slice.FirstOffset) {
 		// The marker of a transaction in the slice may be in a damaged segment. The records before that transaction are still safe to return.
-		s.Release()
-		if s, err = l.Read(offset, maxBytes, lost.firstOffset, minOneBatch); err != nil {
-			return s, nil, err
+		slice.Release()
+		if slice, err = l.Read(offset, maxBytes, lost.firstOffset, minOneBatch); err != nil {
+			return slice, nil, err
 		}
-		aborted, err = l.collectAborted(offset, s.NextOffset)
+		aborted, err = l.collectAborted(offset, slice.NextOffset)
 	}
 	if err != nil {
-		s.Release()
+		slice.Release()
 		return Slice{}, nil, err
 	}
-	return s, aborted, nil
+	return slice, aborted, nil
 }
 
 // maxRereads limits how many times a read is retried because segments were removed concurrently.
@@ -97,41 +97,41 @@ type readQuery struct {
 }
 
 // readOnce reads from the first segment that has a batch at or after the requested offset.
-func (l *Log) readOnce(q *readQuery) (Slice, error) {
+func (l *Log) readOnce(query *readQuery) (Slice, error) {
 	// The tail is read before the list. A roll stores them in the opposite order, so the list includes the segment that end is
 	// in.
 	end, active, activeSize := l.tail()
-	if q.offset > end || (q.offset < l.start.Load() && !q.pinned) {
+	if query.offset > end || (query.offset < l.start.Load() && !query.pinned) {
 		return Slice{}, ErrOffsetOutOfRange
 	}
 
-	bound := min(q.maxOffset, end)
-	empty := Slice{FirstOffset: q.offset, NextOffset: q.offset}
+	bound := min(query.maxOffset, end)
+	empty := Slice{FirstOffset: query.offset, NextOffset: query.offset}
 	list := l.segmentList()
-	i := segmentFor(list, q.offset)
+	i := segmentFor(list, query.offset)
 	switch {
-	case q.offset >= bound || len(list) == 0:
+	case query.offset >= bound || len(list) == 0:
 		return empty, nil
 	case i < 0:
-		return Slice{}, l.belowFirstSegment(q.offset)
+		return Slice{}, l.belowFirstSegment(query.offset)
 	}
 
 	for ; i < len(list); i++ {
-		s := list[i]
-		v := segmentView{l: l, s: s, size: s.size.Load(), bound: bound}
+		seg := list[i]
+		view := segmentView{l: l, s: seg, size: seg.size.Load(), bound: bound}
 		switch {
-		case s == active:
-			// s.size may have grown since tail was called. Only activeSize corresponds to end.
-			v.size, v.end = activeSize, end
+		case seg == active:
+			// seg.size may have grown since tail was called. Only activeSize corresponds to end.
+			view.size, view.end = activeSize, end
 		case i+1 < len(list):
-			v.end = list[i+1].base
+			view.end = list[i+1].base
 		}
 
-		slice, found, err := v.readSegment(q)
+		slice, found, err := view.readSegment(query)
 		if err != nil || found {
 			return slice, err
 		}
-		if e := s.damage.Load(); e != nil {
+		if e := seg.damage.Load(); e != nil {
 			return Slice{}, e // the rest of the segment is lost, and must not be skipped like a gap
 		}
 		// Compaction may have removed all batches between offset and the next segment.
@@ -149,12 +149,12 @@ type segmentView struct {
 }
 
 // readSegment reads from the view's segment. found is false if no batch in it ends at or after the requested offset.
-func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error) {
-	h, err := v.l.openLog(v.s)
+func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err error) {
+	handle, err := v.l.openLog(v.s)
 	if e := v.s.damage.Load(); err != nil && e != nil && e.Position > 0 {
 		// The file is shorter than it should be, but the batches that it still has can be read.
 		v.size = e.Position
-		if h, err = v.s.log.acquire(v.l, v.s.base, logSuffix, 0); err != nil {
+		if handle, err = v.s.log.acquire(v.l, v.s.base, logSuffix, 0); err != nil {
 			err = e
 		}
 	}
@@ -165,44 +165,46 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 	keep := false // whether the returned slice takes over the reference
 	defer func() {
 		if !keep {
-			h.release()
+			handle.release()
 		}
 	}()
 
 	marked := v.s.corrupt.Load() != nil
-	if pos, found := v.l.readHints.find(v.s, q.offset); found && !marked && !v.s.needsVerification(pos) && v.includesAll(pos, q) {
+	if pos, found := v.l.readHints.find(v.s, query.offset); found && !marked && !v.s.needsVerification(pos) && v.includesAll(pos, query) {
 		// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
 		v.l.readHints.put(v.s, Unknown, v.end, v.size)
 		keep = true
-		return Slice{h: h, seg: v.s, tail: h.cacheTail(), pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
+		return Slice{
+			h: handle, seg: v.s, tail: handle.cacheTail(), pos: pos, n: int(v.size - pos), FirstOffset: query.offset, NextOffset: v.end,
+		}, true, nil
 	}
 
 	// If no batch starts at the offset, one that an earlier process wrote may have a corrupt base offset; see checkSeek.
-	first, pos, ok, err := v.l.locate(v.s, h.f, q.offset, v.size)
+	first, pos, ok, err := v.l.locate(v.s, handle.f, query.offset, v.size)
 	switch {
 	case err != nil || v.s.loadedSize == 0: // this process wrote the whole segment, or the error is returned below
 	case !ok:
-		err = v.checkSeek(h.f, q.offset, v.size)
-	case first.BaseOffset != q.offset && v.s.needsVerification(pos):
-		err = v.checkSeek(h.f, q.offset, pos+int64(first.Size()))
+		err = v.checkSeek(handle.f, query.offset, v.size)
+	case first.BaseOffset != query.offset && v.s.needsVerification(pos):
+		err = v.checkSeek(handle.f, query.offset, pos+int64(first.Size()))
 	}
 	if err != nil || !ok {
 		return Slice{}, false, err
 	}
 	if v.end > 0 && first.NextOffset() > v.end {
-		return Slice{}, false, v.l.corrupt(v.s, pos, q.offset, "batch offset is beyond the end of its segment")
+		return Slice{}, false, v.l.corrupt(v.s, pos, query.offset, "batch offset is beyond the end of its segment")
 	}
 
-	to, next, err := v.endPosition(h.f, &first, pos, q)
+	to, next, err := v.endPosition(handle.f, &first, pos, query)
 	// Where there is corruption, the batches are verified to find out how many of them can be returned.
 	if errors.Is(err, ErrCorrupt) || (marked && err == nil && to > pos) {
-		to, next, err = v.intactPrefix(h.f, pos, first.BaseOffset, q.maxBytes)
+		to, next, err = v.intactPrefix(handle.f, pos, first.BaseOffset, query.maxBytes)
 		if to > pos {
 			err = nil // return the intact prefix; the next read reports the error
 		}
-	} else if err == nil && !q.sizeOnly && v.s.needsVerification(pos) {
+	} else if err == nil && !query.sizeOnly && v.s.needsVerification(pos) {
 		var intactTo, intactNext int64
-		intactTo, intactNext, err = v.verifyLoaded(h.f, pos, to, first.BaseOffset)
+		intactTo, intactNext, err = v.verifyLoaded(handle.f, pos, to, first.BaseOffset)
 		if err != nil && intactTo > pos {
 			to, next = intactTo, intactNext // likewise
 			err = nil
@@ -213,37 +215,37 @@ func (v *segmentView) readSegment(q *readQuery) (_ Slice, found bool, err error)
 	}
 
 	if to == pos {
-		return Slice{FirstOffset: q.offset, NextOffset: q.offset}, true, nil // the first batch exceeds the size limit or the bound
+		return Slice{FirstOffset: query.offset, NextOffset: query.offset}, true, nil // the first batch exceeds the size limit or the bound
 	}
 
 	// A reader that has reached its bound follows the tail; see readHintCache.put.
-	from := q.offset
+	from := query.offset
 	if next >= v.bound {
 		from = Unknown
 	}
 	v.l.readHints.put(v.s, from, next, to)
 	keep = true
-	return Slice{h: h, seg: v.s, pos: pos, n: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
+	return Slice{h: handle, seg: v.s, pos: pos, n: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
 }
 
 // includesAll reports whether a read from pos may return everything that follows, without
 // examining the batches.
-func (v *segmentView) includesAll(pos int64, q *readQuery) bool {
-	return v.end > 0 && v.bound >= v.end && pos < v.size && v.size-pos <= q.maxBytes
+func (v *segmentView) includesAll(pos int64, query *readQuery) bool {
+	return v.end > 0 && v.bound >= v.end && pos < v.size && v.size-pos <= query.maxBytes
 }
 
 // endPosition returns the position at which a read from pos ends, and the offset there. first is the header at pos. If not even
 // that batch may be returned, the position is pos.
-func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64, q *readQuery) (to, next int64, err error) {
-	if v.includesAll(pos, q) {
+func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64, query *readQuery) (to, next int64, err error) {
+	if v.includesAll(pos, query) {
 		return v.size, v.end, nil
 	}
 
 	to, next = pos+int64(first.Size()), first.NextOffset()
-	if next > v.bound || (to-pos > q.maxBytes && !q.minOne) {
-		return pos, q.offset, nil
+	if next > v.bound || (to-pos > query.maxBytes && !query.minOne) {
+		return pos, query.offset, nil
 	}
-	limit := pos + q.maxBytes
+	limit := pos + query.maxBytes
 	if to >= limit {
 		return to, next, nil
 	}
@@ -270,25 +272,25 @@ func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64,
 // skipBatches advances from a batch boundary past the batches that end within limit and v.bound, and returns the
 // position and offset after the last one. If none fits, it returns the base offset of the batch at from.
 func (v *segmentView) skipBatches(r io.ReaderAt, from, limit int64) (to, next int64, err error) {
-	p := newHeaderScanner(r, from, v.size)
-	defer p.free()
+	scanner := newHeaderScanner(r, from, v.size)
+	defer scanner.free()
 	to = from
 	for {
-		h, err := p.next()
+		header, err := scanner.next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return to, next, nil
 		case errors.Is(err, errBadHeader):
-			return 0, 0, v.l.corrupt(v.s, p.pos, next, "invalid batch header")
+			return 0, 0, v.l.corrupt(v.s, scanner.pos, next, "invalid batch header")
 		case err != nil:
 			return 0, 0, v.l.storage("read segment in", err)
-		case p.pos > limit || h.NextOffset() > v.bound:
+		case scanner.pos > limit || header.NextOffset() > v.bound:
 			if to == from {
-				next = h.BaseOffset
+				next = header.BaseOffset
 			}
 			return to, next, nil
 		}
-		to, next = p.pos, h.NextOffset()
+		to, next = scanner.pos, header.NextOffset()
 	}
 }
 
@@ -298,14 +300,14 @@ func (v *segmentView) skipAhead(pos, limit int64) (int64, error) {
 		return 0, nil // a scan of so few headers needs no index
 	}
 
-	ix, err := v.l.indexesOf(v.s)
+	index, err := v.l.indexesOf(v.s)
 	if err != nil {
 		return 0, err
 	}
 
-	ix.mu.Lock()
-	defer ix.mu.Unlock()
-	e, ok, err := ix.offsets.find(v.l, v.s.base, func(e offsetEntry) bool {
+	index.mu.Lock()
+	defer index.mu.Unlock()
+	e, ok, err := index.offsets.find(v.l, v.s.base, func(e offsetEntry) bool {
 		return int64(e.pos) <= limit && v.s.base+int64(e.rel) < v.bound
 	})
 	if err != nil || !ok || int64(e.pos) <= pos {

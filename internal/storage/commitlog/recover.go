@@ -60,25 +60,25 @@ func (l *Log) recoverOnceLocked() error {
 		return err
 	}
 
-	sc := &scan{l: l, epoch: batch.NoLeaderEpoch, last: lastBatch{segment: -1}}
+	recovery := &scan{l: l, epoch: batch.NoLeaderEpoch, last: lastBatch{segment: -1}}
 	i := segmentFor(list, point)
-	sc.at = i
-	from, err := l.recoveryStart(sc, list, i, point)
+	recovery.at = i
+	from, err := l.recoveryStart(recovery, list, i, point)
 	if err != nil {
 		return err
 	}
 
 	// The checkpoint supplies the epochs below the recovery point, and the scan adds the later ones.
-	if err := l.readEpochsLocked(sc.next); err != nil {
+	if err := l.readEpochsLocked(recovery.next); err != nil {
 		return err
 	}
-	if err := sc.run(list, i, from); err != nil {
+	if err := recovery.run(list, i, from); err != nil {
 		return err
 	}
 
 	// Snapshots above the recovery point are valid if their CRC matches, because truncation removes them durably before
 	// their offsets are reused.
-	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > sc.next }); err != nil {
+	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > recovery.next }); err != nil {
 		return err
 	}
 
@@ -91,26 +91,26 @@ func (l *Log) recoverOnceLocked() error {
 
 	// A killed process may leave files whose directory entries have not been synced.
 	last := list[len(list)-1].base
-	l.flush.dirDirty = max(sc.next, last+1) > l.flushedLocked()
+	l.flush.dirDirty = max(recovery.next, last+1) > l.flushedLocked()
 	l.flush.parentDirty = l.flush.dirDirty
 	if l.flush.dirDirty {
 		l.flush.created++ // makes the next roll sync the directory, unless a Sync comes first
 	}
 
-	l.recovery.ScannedBytes = sc.scanned
-	if lost := l.flushedLocked(); l.opts.salvage && sc.next < lost {
-		l.recovery.LostFrom, l.recovery.LostTo = sc.next, lost
-		if err := l.keepMissingLocked(sc.next, lost); err != nil {
+	l.recovery.ScannedBytes = recovery.scanned
+	if lost := l.flushedLocked(); l.opts.salvage && recovery.next < lost {
+		l.recovery.LostFrom, l.recovery.LostTo = recovery.next, lost
+		if err := l.keepMissingLocked(recovery.next, lost); err != nil {
 			return err
 		}
 	}
 
-	if start := l.savedStartLocked(); sc.next < start {
+	if start := l.savedStartLocked(); recovery.next < start {
 		return l.resetLocked(start) // all records are below the log start offset
 	}
 	// The recovery point does not advance: after a killed process, the verified batches may be only in the page cache.
-	l.publishLoadedLocked(sc.next, max(l.flushedLocked(), 0))
-	return l.recoverTxnIndexes(sc, i)
+	l.publishLoadedLocked(recovery.next, max(l.flushedLocked(), 0))
+	return l.recoverTxnIndexes(recovery, i)
 }
 
 // checkFlushed returns ErrCorrupt if a segment below the recovery point is empty.
@@ -125,140 +125,140 @@ func (l *Log) checkFlushed(list []*segment, point int64) error {
 
 // recoveryStart returns the position of the recovery point in segment i. Data before that point was flushed, so any
 // loss or damage there is corruption.
-func (l *Log) recoveryStart(sc *scan, list []*segment, i int, point int64) (int64, error) {
-	s := list[i]
-	sc.next = s.base
-	if point == s.base {
-		return 0, l.keepIndexes(s, 0)
+func (l *Log) recoveryStart(recovery *scan, list []*segment, i int, point int64) (int64, error) {
+	seg := list[i]
+	recovery.next = seg.base
+	if point == seg.base {
+		return 0, l.keepIndexes(seg, 0)
 	}
 
-	h, err := l.openLog(s)
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return 0, l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
-	from, err := l.indexedStart(s, h.f, point)
+	from, err := l.indexedStart(seg, handle.f, point)
 	if err != nil {
 		return 0, err
 	}
-	end, err := sc.scanUntil(s, h.f, from, point)
+	end, err := recovery.scanUntil(seg, handle.f, from, point)
 	if err != nil {
 		return 0, err
 	}
 
-	if sc.next < point && (i == len(list)-1 || !l.mayEndInGapLocked(s, h.f, list[i+1].base-sc.next)) {
-		return 0, l.corrupt(s, s.size.Load(), sc.next, "the log ends below its recovery point")
+	if recovery.next < point && (i == len(list)-1 || !l.mayEndInGapLocked(seg, handle.f, list[i+1].base-recovery.next)) {
+		return 0, l.corrupt(seg, seg.size.Load(), recovery.next, "the log ends below its recovery point")
 	}
-	return end, l.keepIndexes(s, end)
+	return end, l.keepIndexes(seg, end)
 }
 
 // indexedStart returns the position of a valid index entry below offset point, or 0 if there is none.
-func (l *Log) indexedStart(s *segment, r io.ReaderAt, point int64) (int64, error) {
-	ix := newIndexes(0)
-	if err := l.readOffsetIndex(s, ix, s.size.Load()); err != nil {
+func (l *Log) indexedStart(seg *segment, r io.ReaderAt, point int64) (int64, error) {
+	index := newIndexes(0)
+	if err := l.readOffsetIndex(seg, index, seg.size.Load()); err != nil {
 		return 0, err
 	}
 
-	e, ok, err := ix.offsets.find(l, s.base, func(e offsetEntry) bool { return s.base+int64(e.rel) < point })
-	ix.offsets.file.close(l)
+	e, ok, err := index.offsets.find(l, seg.base, func(e offsetEntry) bool { return seg.base+int64(e.rel) < point })
+	index.offsets.file.close(l)
 	if err != nil || !ok {
 		return 0, l.storage("read index in", err)
 	}
 
-	if !entryMatches(r, s.base, e, s.size.Load()) {
+	if !entryMatches(r, seg.base, e, seg.size.Load()) {
 		return 0, nil
 	}
 	return int64(e.pos), nil
 }
 
 // scanUntil skips the batches below point and returns the position after them.
-func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, error) {
-	p := newHeaderScanner(r, from, s.size.Load())
-	defer p.free()
-	last, base := int64(-1), int64(0) // the position and offset of the last batch
-	for sc.next < point && p.pos < p.end {
-		at := p.pos
-		h, err := p.next()
+func (sc *scan) scanUntil(seg *segment, r io.ReaderAt, from, point int64) (int64, error) {
+	scanner := newHeaderScanner(r, from, seg.size.Load())
+	defer scanner.free()
+	lastPos, lastOffset := int64(-1), int64(0) // the position and offset of the last batch
+	for sc.next < point && scanner.pos < scanner.end {
+		at := scanner.pos
+		header, err := scanner.next()
 		if err == nil {
-			err = checkOrder(s.base, sc.next, &h)
+			err = checkOrder(seg.base, sc.next, &header)
 		}
 		if errors.Is(err, errBadHeader) {
-			return at, sc.l.corrupt(s, at, sc.next, "invalid batch header below the recovery point")
+			return at, sc.l.corrupt(seg, at, sc.next, "invalid batch header below the recovery point")
 		}
 		if err != nil {
 			return at, sc.l.storage("read segment in", err)
 		}
 
 		// The recovery point is the end of a batch, and only sealed segments are compacted.
-		if h.BaseOffset > sc.next && h.NextOffset() > point && sc.l.env.VerifyFiles && sc.at == len(sc.l.segmentList())-1 {
-			return at, sc.l.corrupt(s, at, sc.next, "the offset of the batch is beyond the recovery point")
+		if header.BaseOffset > sc.next && header.NextOffset() > point && sc.l.env.VerifyFiles && sc.at == len(sc.l.segmentList())-1 {
+			return at, sc.l.corrupt(seg, at, sc.next, "the offset of the batch is beyond the recovery point")
 		}
 
 		// The predecessor of the first batch is unknown, because the scan started at an index entry or at the start of the segment.
-		if last >= 0 {
+		if lastPos >= 0 {
 			sc.last = lastBatch{segment: sc.at, pos: at, flushed: true, next: sc.next, epoch: sc.epoch}
 		}
-		last, base = at, h.BaseOffset
-		sc.next = h.NextOffset()
-		sc.epoch = h.PartitionLeaderEpoch
+		lastPos, lastOffset = at, header.BaseOffset
+		sc.next = header.NextOffset()
+		sc.epoch = header.PartitionLeaderEpoch
 	}
 
-	if last < 0 {
-		return p.pos, nil
+	if lastPos < 0 {
+		return scanner.pos, nil
 	}
 	// The length of each earlier batch is validated by the header that follows it. The length of the last one can be
 	// validated only by its CRC.
-	raw := make([]byte, p.pos-last)
-	if err := vfs.ReadFull(r, raw, last); err != nil {
-		return last, sc.l.storage("read segment in", err)
+	raw := make([]byte, scanner.pos-lastPos)
+	if err := vfs.ReadFull(r, raw, lastPos); err != nil {
+		return lastPos, sc.l.storage("read segment in", err)
 	}
 	if !batch.CheckCRC(raw) {
-		return last, sc.l.corrupt(s, last, base, "CRC mismatch in the last batch below the recovery point")
+		return lastPos, sc.l.corrupt(seg, lastPos, lastOffset, "CRC mismatch in the last batch below the recovery point")
 	}
-	return p.pos, nil
+	return scanner.pos, nil
 }
 
-// looksCompacted reports whether s has offset gaps, which only compaction creates. A compacted segment may also have a
+// looksCompacted reports whether seg has offset gaps, which only compaction creates. A compacted segment may also have a
 // gap at its end.
-func looksCompacted(s *segment, r io.ReaderAt) bool {
-	p := newHeaderScanner(r, 0, s.size.Load())
-	defer p.free()
-	for next := s.base; ; {
-		h, err := p.next()
+func looksCompacted(seg *segment, r io.ReaderAt) bool {
+	scanner := newHeaderScanner(r, 0, seg.size.Load())
+	defer scanner.free()
+	for next := seg.base; ; {
+		header, err := scanner.next()
 		if err != nil {
 			return false
 		}
-		if h.BaseOffset != next || h.Count != h.LastOffsetDelta+1 {
+		if header.BaseOffset != next || header.Count != header.LastOffsetDelta+1 {
 			return true
 		}
-		next = h.NextOffset()
+		next = header.NextOffset()
 	}
 }
 
-// keepIndexes loads the indexes of the first size bytes of s and drops the entries for the
+// keepIndexes loads the indexes of the first size bytes of seg and drops the entries for the
 // rest, which the scan adds again.
-func (l *Log) keepIndexes(s *segment, size int64) error {
+func (l *Log) keepIndexes(seg *segment, size int64) error {
 	if size == 0 {
-		ix := newIndexes(l.env.Now())
-		s.ix.Store(ix)
-		return l.resetIndexes(s, ix)
+		index := newIndexes(l.env.Now())
+		seg.ix.Store(index)
+		return l.resetIndexes(seg, index)
 	}
 
-	ix, _, err := l.loadIndexes(s, size)
+	index, _, err := l.loadIndexes(seg, size)
 	if err != nil {
 		return err
 	}
-	s.ix.Store(ix)
+	seg.ix.Store(index)
 	return nil
 }
 
 // recoverTxnIndexes rebuilds the transaction indexes of segment i and all later segments from their batches.
-func (l *Log) recoverTxnIndexes(sc *scan, i int) error {
+func (l *Log) recoverTxnIndexes(recovery *scan, i int) error {
 	list := l.segmentList()
 	for ; i < len(list); i++ {
 		_, err := l.env.FS.Stat(l.path(list[i].base, txnSuffix))
-		if errors.Is(err, fs.ErrNotExist) && !sc.sawControlBatch {
+		if errors.Is(err, fs.ErrNotExist) && !recovery.sawControlBatch {
 			continue // it has no index, and there is no marker that could need one
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

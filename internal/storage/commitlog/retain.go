@@ -17,21 +17,21 @@ type deletedSegment struct {
 // the log start offset, but none that reaches beyond highWatermark. Their files stay under a
 // .deleted name until RemoveDeleted removes them after file.delete.delay.ms. In a tiered log, only
 // the log start offset applies. Appends and reads wait only for a fixed number of file operations.
-func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done RetentionResult, err error) {
+func (l *Log) EnforceRetention(nowMs, highWatermark int64) (result RetentionResult, err error) {
 	l.retentionMu.Lock()
 	defer l.retentionMu.Unlock()
 
 	if err := l.prepareRetention(nowMs, highWatermark); err != nil {
-		return done, err
+		return result, err
 	}
-	if done, err = l.expire(nowMs, highWatermark); err != nil {
-		return done, err
+	if result, err = l.expire(nowMs, highWatermark); err != nil {
+		return result, err
 	}
 
 	for more := true; more && err == nil; {
 		more, err = l.renameExpired(nowMs)
 	}
-	return done, err
+	return result, err
 }
 
 // prepareRetention loads the indexes of the segments that can be deleted, and syncs them. It does that before expire takes
@@ -54,66 +54,66 @@ func (l *Log) prepareRetention(nowMs, highWatermark int64) error {
 }
 
 // expire takes the segments that can be deleted out of the log, and leaves their files to renameExpired.
-func (l *Log) expire(nowMs, highWatermark int64) (done RetentionResult, err error) {
+func (l *Log) expire(nowMs, highWatermark int64) (result RetentionResult, err error) {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	if err := l.checkWritableLocked(); err != nil {
-		return done, err
+		return result, err
 	}
 	if err := l.commitLocked(); err != nil {
-		return done, err
+		return result, err
 	}
 
-	old, end, err := l.deletable(nowMs, highWatermark, &done)
+	old, end, err := l.deletable(nowMs, highWatermark, &result)
 	if point := l.recoveryPoint.Load(); err == nil && end > point {
 		// Sync skips expired segments. If a power failure left an unsynced one below the recovery point, it would look corrupt.
-		old, _, err = l.deletable(nowMs, point, &done)
+		old, _, err = l.deletable(nowMs, point, &result)
 	}
 	if err != nil || len(old) == 0 || l.blockedByPinLocked() {
-		return done, err
+		return result, err
 	}
 
 	if err := l.expireOldestLocked(len(old)); err != nil {
-		return done, err
+		return result, err
 	}
-	done.Deleted = old
-	return done, nil
+	result.Deleted = old
+	return result, nil
 }
 
 // clockSkewMs is how far a producer's clock may run ahead before its timestamps are considered to be in the future.
 const clockSkewMs = 5_000
 
 // deletable returns the oldest segments that can be deleted, and the offset after them. If a future timestamp blocks further
-// deletion, it sets done.Future. The result is reliable only while layoutMu and mu are held.
-func (l *Log) deletable(nowMs, highWatermark int64, done *RetentionResult) (old []OldSegment, end int64, err error) {
+// deletion, it sets result.Future. The result is reliable only while layoutMu and mu are held.
+func (l *Log) deletable(nowMs, highWatermark int64, result *RetentionResult) (old []OldSegment, end int64, err error) {
 	cfg := l.Config()
 	list := l.segmentList()
 	var total int64
-	for _, s := range list {
-		total += s.size.Load()
+	for _, seg := range list {
+		total += seg.size.Load()
 	}
 
-	for i, s := range list {
+	for i, seg := range list {
 		next := l.end.Load()
 		if i+1 < len(list) {
 			next = list[i+1].base
 		}
-		if next > highWatermark || (s.size.Load() == 0 && i == len(list)-1) {
+		if next > highWatermark || (seg.size.Load() == 0 && i == len(list)-1) {
 			return old, end, nil
 		}
 
-		total -= s.size.Load()
-		candidate := OldSegment{BaseOffset: s.base, Size: s.size.Load(), Left: total}
-		if err := l.checkRetention(&candidate, s, cfg, next, nowMs); err != nil {
+		total -= seg.size.Load()
+		candidate := OldSegment{BaseOffset: seg.base, Size: seg.size.Load(), Left: total}
+		if err := l.checkRetention(&candidate, seg, cfg, next, nowMs); err != nil {
 			return old, end, err
 		}
 		if candidate.Breach == NoBreach {
 			// nowMs was read when the check started, and records may have been appended since.
 			if candidate.LargestTimestamp > max(nowMs, l.env.Now())+clockSkewMs {
-				done.Future = &candidate
+				result.Future = &candidate
 			}
 			return old, end, nil
 		}
@@ -124,8 +124,8 @@ func (l *Log) deletable(nowMs, highWatermark int64, done *RetentionResult) (old 
 	return old, end, nil
 }
 
-// checkRetention determines whether and why s can be deleted. next is the offset after s.
-func (l *Log) checkRetention(candidate *OldSegment, s *segment, cfg *Config, next, nowMs int64) (err error) {
+// checkRetention determines whether and why seg can be deleted. next is the offset after seg.
+func (l *Log) checkRetention(candidate *OldSegment, seg *segment, cfg *Config, next, nowMs int64) (err error) {
 	switch {
 	case next <= l.start.Load():
 		candidate.Breach, candidate.Limit = StartOffsetBreach, l.start.Load()
@@ -134,7 +134,7 @@ func (l *Log) checkRetention(candidate *OldSegment, s *segment, cfg *Config, nex
 		candidate.Breach, candidate.Limit = SizeBreach, cfg.RetentionBytes
 	case cfg.RetentionMs < 0: // no time limit
 	default:
-		candidate.LargestTimestamp, candidate.ByFileTime, err = l.largestTimestamp(s)
+		candidate.LargestTimestamp, candidate.ByFileTime, err = l.largestTimestamp(seg)
 		if err == nil && nowMs-candidate.LargestTimestamp > cfg.RetentionMs {
 			candidate.Breach, candidate.Limit = TimeBreach, cfg.RetentionMs
 		}
@@ -142,14 +142,14 @@ func (l *Log) checkRetention(candidate *OldSegment, s *segment, cfg *Config, nex
 	return err
 }
 
-// largestTimestamp returns the largest timestamp in s or, if its records have none, the
+// largestTimestamp returns the largest timestamp in seg or, if its records have none, the
 // modification time of its file. A damaged segment counts as being as old as the next intact one.
-func (l *Log) largestTimestamp(s *segment) (ts int64, ofFile bool, err error) {
-	ix, err := l.indexesOf(s)
+func (l *Log) largestTimestamp(seg *segment) (timestampMs int64, ofFile bool, err error) {
+	index, err := l.indexesOf(seg)
 	// Damage explains the error of indexesOf, so that is checked afterwards.
-	if s.damage.Load() != nil {
+	if seg.damage.Load() != nil {
 		list := l.segmentList()
-		if i := segmentFor(list, s.base) + 1; i < len(list) {
+		if i := segmentFor(list, seg.base) + 1; i < len(list) {
 			return l.largestTimestamp(list[i])
 		}
 	}
@@ -157,18 +157,18 @@ func (l *Log) largestTimestamp(s *segment) (ts int64, ofFile bool, err error) {
 		return 0, false, err
 	}
 
-	ix.mu.Lock()
-	ts = ix.max.timestamp
-	ix.mu.Unlock()
-	if ts >= 0 {
-		return ts, false, nil
+	index.mu.Lock()
+	timestampMs = index.max.timestamp
+	index.mu.Unlock()
+	if timestampMs >= 0 {
+		return timestampMs, false, nil
 	}
 
-	fi, err := l.env.FS.Stat(l.path(s.base, logSuffix))
+	info, err := l.env.FS.Stat(l.path(seg.base, logSuffix))
 	if err != nil {
 		return 0, true, l.storage("stat segment in", err)
 	}
-	return fi.ModTime().UnixMilli(), true, nil
+	return info.ModTime().UnixMilli(), true, nil
 }
 
 // expireOldestLocked removes the first n segments from the log. If that is all of them, it first rolls an empty segment
@@ -232,8 +232,8 @@ func (l *Log) renameExpired(nowMs int64) (renamed bool, err error) {
 		return false, err
 	}
 
-	s := expired[0]
-	if err := l.renameDeleted(s); err != nil {
+	seg := expired[0]
+	if err := l.renameDeleted(seg); err != nil {
 		return false, l.fail("delete segment in", err)
 	}
 
@@ -241,7 +241,7 @@ func (l *Log) renameExpired(nowMs int64) (renamed bool, err error) {
 	defer l.mu.Unlock()
 	expired[0] = nil // lets the segment be collected
 	l.expired = expired[1:]
-	l.scheduleRemovalLocked(s, nowMs)
+	l.scheduleRemovalLocked(seg, nowMs)
 	return true, nil
 }
 
@@ -249,8 +249,8 @@ func (l *Log) renameExpired(nowMs int64) (renamed bool, err error) {
 func (l *Log) reclaimExpiredLocked() []*segment {
 	expired := l.expired
 	l.expired = nil
-	for _, s := range expired {
-		l.snapshots = append(l.snapshots, s.base)
+	for _, seg := range expired {
+		l.snapshots = append(l.snapshots, seg.base)
 	}
 	slices.Sort(l.snapshots)
 	return expired
@@ -278,10 +278,10 @@ func (l *Log) persistProducersLocked(n int) error {
 
 // renameDeleted renames the files of a segment that is no longer in the list, and the snapshot at its start. Readers that have them
 // open are unaffected. The caller holds layoutMu.
-func (l *Log) renameDeleted(s *segment) error {
-	l.closeSegment(s)
+func (l *Log) renameDeleted(seg *segment) error {
+	l.closeSegment(seg)
 	for i, suffix := range segmentSuffixes {
-		if err := l.renameIfExists(l.path(s.base, suffix), l.path(s.base, suffix+deletedSuffix)); err != nil {
+		if err := l.renameIfExists(l.path(seg.base, suffix), l.path(seg.base, suffix+deletedSuffix)); err != nil {
 			return err
 		}
 		if i > 0 {
@@ -295,13 +295,13 @@ func (l *Log) renameDeleted(s *segment) error {
 		}
 	}
 
-	return l.renameIfExists(l.path(s.base, snapshotSuffix), l.path(s.base, snapshotSuffix+deletedSuffix))
+	return l.renameIfExists(l.path(seg.base, snapshotSuffix), l.path(seg.base, snapshotSuffix+deletedSuffix))
 }
 
-// scheduleRemovalLocked schedules the removal of the renamed files of s.
-func (l *Log) scheduleRemovalLocked(s *segment, nowMs int64) {
+// scheduleRemovalLocked schedules the removal of the renamed files of seg.
+func (l *Log) scheduleRemovalLocked(seg *segment, nowMs int64) {
 	l.flush.dirDirty = true
-	l.deletedSegments = append(l.deletedSegments, deletedSegment{base: s.base, atMs: nowMs + l.Config().FileDeleteDelayMs})
+	l.deletedSegments = append(l.deletedSegments, deletedSegment{base: seg.base, atMs: nowMs + l.Config().FileDeleteDelayMs})
 	// If others are waiting, the owner already knows the time of the first.
 	if len(l.deletedSegments) == 1 {
 		l.reportDeleteDueLocked()

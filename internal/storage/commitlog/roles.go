@@ -103,8 +103,8 @@ func (l *Log) SkipToLeader(epoch int32, start LogStart) (skipped bool, err error
 	return skipped && err == nil, err
 }
 
-// truncateForLeader calls cut with layoutMu and mu held, unless the epoch is fenced. It returns the same values as Replicate.
-func (l *Log) truncateForLeader(epoch int32, cut func() error) (end int64, lastEpoch int32, err error) {
+// truncateForLeader calls truncate with layoutMu and mu held, unless the epoch is fenced. It returns the same values as Replicate.
+func (l *Log) truncateForLeader(epoch int32, truncate func() error) (end int64, lastEpoch int32, err error) {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
@@ -114,7 +114,7 @@ func (l *Log) truncateForLeader(epoch int32, cut func() error) (end int64, lastE
 		return Unknown, -1, err
 	}
 	if err = l.checkFenceLocked(epoch); err == nil {
-		err = cut()
+		err = truncate()
 	}
 	return l.next, l.followerEpochLocked(), err
 }

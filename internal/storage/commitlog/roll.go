@@ -56,12 +56,12 @@ func (l *Log) syncDirEntriesLocked() error {
 }
 
 // sealLocked completes the index files of a segment that will receive no more batches.
-func (l *Log) sealLocked(s *segment) error {
-	ix := s.ix.Load()
-	if err := l.writeIndexes(s, ix, true); err != nil {
+func (l *Log) sealLocked(seg *segment) error {
+	index := seg.ix.Load()
+	if err := l.writeIndexes(seg, index, true); err != nil {
 		return l.failLocked("write index in", err)
 	}
-	ix.trim()
+	index.trim()
 	return nil
 }
 

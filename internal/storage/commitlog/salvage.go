@@ -44,11 +44,11 @@ func (l *Log) recordSalvageFilesLocked(entries []fs.DirEntry) {
 // keepSalvagedLocked durably saves the data that a truncation is about to remove: the first segment in list from
 // position at, and all later segments.
 func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix string) error {
-	name := func(s *segment, at int64) string {
+	name := func(seg *segment, at int64) string {
 		// An earlier copy from the same position may have other records, unless it is that of an interrupted salvage.
 		// Leading zeros make the name unique.
 		for position := strconv.FormatInt(at, 10); ; position = "0" + position {
-			path := l.path(s.base, fmt.Sprintf(".%s.%d%s", position, max(offset, 0), suffix))
+			path := l.path(seg.base, fmt.Sprintf(".%s.%d%s", position, max(offset, 0), suffix))
 			if _, err := l.env.FS.Stat(path); err != nil || suffix == keptSuffix {
 				return path
 			}
@@ -60,18 +60,18 @@ func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix strin
 	// Go from newest to oldest, so that a crash leaves no gap. The corrupt batch is saved last, so it is detected again
 	// after a crash.
 	for i := len(list) - 1; i >= 0; i-- {
-		s := list[i]
-		if s.size.Load() == 0 {
+		seg := list[i]
+		if seg.size.Load() == 0 {
 			continue
 		}
 
 		var err error
 		// A segment that goes entirely is renamed. Only one that stays in part needs a copy.
 		if i > 0 || at < 0 {
-			l.closeSegment(s)
-			err = l.env.FS.Rename(l.path(s.base, logSuffix), name(s, 0))
+			l.closeSegment(seg)
+			err = l.env.FS.Rename(l.path(seg.base, logSuffix), name(seg, 0))
 		} else {
-			err = l.copyTail(s, at, name(s, at))
+			err = l.copyTail(seg, at, name(seg, at))
 		}
 		if err == nil {
 			err = l.env.FS.SyncDir(l.Dir())
@@ -94,9 +94,9 @@ func (l *Log) keepMissingLocked(from, to int64) error {
 	return l.storage("record the missing offsets of", vfs.WriteFileAtomic(l.env.FS, path, nil))
 }
 
-// copyTail copies the bytes of s from position at to a new file and syncs it.
-func (l *Log) copyTail(s *segment, at int64, path string) error {
-	src, err := s.log.acquire(l, s.base, logSuffix, 0) // the segment may be damaged
+// copyTail copies the bytes of seg from position at to a new file and syncs it.
+func (l *Log) copyTail(seg *segment, at int64, path string) error {
+	src, err := seg.log.acquire(l, seg.base, logSuffix, 0) // the segment may be damaged
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (l *Log) copyTail(s *segment, at int64, path string) error {
 	}
 	defer dst.Close()
 
-	if _, err := io.Copy(io.NewOffsetWriter(dst, 0), io.NewSectionReader(src.f, at, s.size.Load()-at)); err != nil {
+	if _, err := io.Copy(io.NewOffsetWriter(dst, 0), io.NewSectionReader(src.f, at, seg.size.Load()-at)); err != nil {
 		return err
 	}
 	return dst.Sync()
@@ -186,28 +186,28 @@ func (l *Log) isRestored(name string, onlyCopy bool) bool {
 // hasBatchesOf reports whether no other records have taken the offsets of the intact batches below end in a file. It returns false if
 // the file cannot be read.
 func (l *Log) hasBatchesOf(name string, end int64) bool {
-	f, err := l.env.FS.Open(l.join(name), os.O_RDONLY, 0)
+	file, err := l.env.FS.Open(l.join(name), os.O_RDONLY, 0)
 	if err != nil {
 		return false
 	}
-	defer f.Close()
+	defer file.Close()
 
-	size, err := f.Size()
+	size, err := file.Size()
 	if err != nil {
 		return false
 	}
 
 	base, _, _ := parseOffsetName(name)
-	for sc := newIntactScanner(f, base, 0, size); ; {
-		h, _, err := sc.next()
-		if err != nil || h.BaseOffset >= end {
+	for scanner := newIntactScanner(file, base, 0, size); ; {
+		header, _, err := scanner.next()
+		if err != nil || header.BaseOffset >= end {
 			return err == nil || errors.Is(err, io.EOF)
 		}
 
-		epoch := l.EpochAt(h.BaseOffset)
+		epoch := l.EpochAt(header.BaseOffset)
 		// Compaction can remove all batches of an epoch, whose offsets then seem to belong to an earlier one.
-		compacted := l.Config().Compact && epoch < h.PartitionLeaderEpoch
-		if h.BaseOffset >= l.StartOffset() && epoch != h.PartitionLeaderEpoch && !compacted {
+		compacted := l.Config().Compact && epoch < header.PartitionLeaderEpoch
+		if header.BaseOffset >= l.StartOffset() && epoch != header.PartitionLeaderEpoch && !compacted {
 			return false
 		}
 	}

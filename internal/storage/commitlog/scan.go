@@ -50,25 +50,25 @@ func (sc *scan) checkLastBatchConflict(offset int64, epoch int32) {
 // run scans the log from position from in segment i, and truncates it at the first invalid batch or segment.
 func (sc *scan) run(list []*segment, i int, from int64) error {
 	for first := i; i < len(list); i++ {
-		s := list[i]
+		seg := list[i]
 		if i > first {
-			reason, err := sc.follows(list[i-1], s)
+			reason, err := sc.follows(list[i-1], seg)
 			if err != nil {
 				return err
 			}
 			if reason != "" {
-				sc.checkLastBatchConflict(s.base, batch.NoLeaderEpoch)
+				sc.checkLastBatchConflict(seg.base, batch.NoLeaderEpoch)
 				return sc.cut(list, i, -1, reason) // -1 removes the whole segment
 			}
 
-			sc.next, from = s.base, 0
-			if err := sc.l.keepIndexes(s, 0); err != nil {
+			sc.next, from = seg.base, 0
+			if err := sc.l.keepIndexes(seg, 0); err != nil {
 				return err
 			}
 		}
 
 		sc.at = i
-		good, reason, err := sc.segment(s, from)
+		good, reason, err := sc.segment(seg, from)
 		if err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func (sc *scan) run(list []*segment, i int, from int64) error {
 
 		// The scan has rebuilt the indexes in memory, and those of a sealed segment are complete.
 		if i < len(list)-1 {
-			if err := sc.l.writeIndexes(s, s.ix.Load(), true); err != nil {
+			if err := sc.l.writeIndexes(seg, seg.ix.Load(), true); err != nil {
 				return err
 			}
 		}
@@ -87,52 +87,52 @@ func (sc *scan) run(list []*segment, i int, from int64) error {
 	return nil
 }
 
-// follows returns why s cannot follow prev, or "". A segment is created at the end of the log,
+// follows returns why seg cannot follow prev, or "". A segment is created at the end of the log,
 // so a gap before it means that the tail of the previous one was lost, unless compaction
 // removed it.
-func (sc *scan) follows(prev, s *segment) (string, error) {
-	if s.base == sc.next {
+func (sc *scan) follows(prev, seg *segment) (string, error) {
+	if seg.base == sc.next {
 		return "", nil
 	}
 
-	if s.base > sc.next && sc.l.isJournaled(sc.next) {
+	if seg.base > sc.next && sc.l.isJournaled(sc.next) {
 		return "the end of the previous segment is only in the journal", nil
 	}
-	if s.base > sc.next {
-		h, err := sc.l.openLog(prev)
+	if seg.base > sc.next {
+		handle, err := sc.l.openLog(prev)
 		if err != nil {
 			return "", sc.l.storage("open segment in", err)
 		}
-		defer h.release()
-		if sc.l.mayEndInGapLocked(prev, h.f, s.base-sc.next) {
+		defer handle.release()
+		if sc.l.mayEndInGapLocked(prev, handle.f, seg.base-sc.next) {
 			return "", nil
 		}
 	}
 
-	reason := fmt.Sprintf("segment starts at %d, expected %d", s.base, sc.next)
+	reason := fmt.Sprintf("segment starts at %d, expected %d", seg.base, sc.next)
 	if sc.l.opts.recoveryPoint == Unknown && !sc.l.opts.salvage {
 		// Without a recovery point, a lost tail cannot be distinguished from corruption.
-		return "", sc.l.corrupt(s, 0, sc.next, reason)
+		return "", sc.l.corrupt(seg, 0, sc.next, reason)
 	}
 	return reason, nil
 }
 
-// segment verifies s from position from. It returns the position after the last valid batch, and the reason why the
+// segment verifies seg from position from. It returns the position after the last valid batch, and the reason why the
 // next batch is invalid, if any.
-func (sc *scan) segment(s *segment, from int64) (good int64, reason string, err error) {
-	h, err := sc.l.openLog(s)
+func (sc *scan) segment(seg *segment, from int64) (good int64, reason string, err error) {
+	handle, err := sc.l.openLog(seg)
 	if err != nil {
 		return 0, "", sc.l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
-	size := s.size.Load()
+	size := seg.size.Load()
 	if size > maxSegmentBytes {
-		return 0, "", sc.l.corrupt(s, maxSegmentBytes, sc.next, "segment larger than 2 GiB")
+		return 0, "", sc.l.corrupt(seg, maxSegmentBytes, sc.next, "segment larger than 2 GiB")
 	}
 
 	for pos := from; pos < size; {
-		n, reason, err := sc.chunk(s, h.f, pos, size)
+		n, reason, err := sc.chunk(seg, handle.f, pos, size)
 		if err != nil {
 			return pos, "", sc.l.storage("read segment in", err)
 		}
@@ -147,7 +147,7 @@ func (sc *scan) segment(s *segment, from int64) (good int64, reason string, err 
 
 // chunk reads a chunk at pos and verifies the complete batches in it, growing the read to cover at least one. It
 // returns the number of valid bytes.
-func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reason string, err error) {
+func (sc *scan) chunk(seg *segment, r io.ReaderAt, pos, size int64) (validBytes int64, reason string, err error) {
 	want := min(scanChunk, size-pos)
 	b, err := sc.readAt(r, pos, want)
 	if err != nil {
@@ -160,40 +160,40 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 	}
 
 	// The first batch is larger than the chunk. Either the file ends inside it, or it needs a larger read.
-	if h, err := batch.ParseHeader(b); err == nil && int64(h.Size()) > int64(len(b)) {
-		sc.torn = int64(h.Size()) > size-pos
+	if header, err := batch.ParseHeader(b); err == nil && int64(header.Size()) > int64(len(b)) {
+		sc.torn = int64(header.Size()) > size-pos
 		if !sc.torn {
-			if b, err = sc.readAt(r, pos, int64(h.Size())); err != nil {
+			if b, err = sc.readAt(r, pos, int64(header.Size())); err != nil {
 				return 0, "", err
 			}
 		}
 	}
 
 	for len(b) >= batch.HeaderSize {
-		h, raw, rest, err := batch.Next(b)
+		header, raw, rest, err := batch.Next(b)
 		if err != nil {
 			if IsLegacy(b) {
-				return 0, "", sc.l.corrupt(s, pos+n, sc.next, "message formats 0 and 1 are not supported")
+				return 0, "", sc.l.corrupt(seg, pos+validBytes, sc.next, "message formats 0 and 1 are not supported")
 			}
-			if n > 0 {
-				return n, "", nil // the batch may extend past the buffer, so read again from its start
+			if validBytes > 0 {
+				return validBytes, "", nil // the batch may extend past the buffer, so read again from its start
 			}
 			return 0, err.Error(), nil
 		}
 
-		if reason := sc.check(s, &h, raw); reason != "" {
+		if reason := sc.check(seg, &header, raw); reason != "" {
 			// Only a batch that is intact in itself is evidence against its predecessor.
 			if batch.CheckCRC(raw) {
-				sc.checkLastBatchConflict(h.BaseOffset, h.PartitionLeaderEpoch)
+				sc.checkLastBatchConflict(header.BaseOffset, header.PartitionLeaderEpoch)
 			}
-			return n, reason, nil
+			return validBytes, reason, nil
 		}
 
-		sc.add(s, &h, pos+n)
-		n += int64(len(raw))
+		sc.add(seg, &header, pos+validBytes)
+		validBytes += int64(len(raw))
 		b = rest
 	}
-	return n, "", nil
+	return validBytes, "", nil
 }
 
 // IsLegacy reports whether b starts with an intact message in format 0 or 1. Data written by old Kafka versions must
@@ -230,15 +230,15 @@ func (sc *scan) readAt(r io.ReaderAt, pos, want int64) ([]byte, error) {
 }
 
 // check returns the reason why the batch cannot follow the previous one, or "".
-func (sc *scan) check(s *segment, h *batch.Header, raw []byte) string {
+func (sc *scan) check(seg *segment, header *batch.Header, raw []byte) string {
 	switch {
-	case h.BaseOffset < sc.next:
-		return fmt.Sprintf("batch offset %d is below the expected offset %d", h.BaseOffset, sc.next)
-	case checkOrder(s.base, sc.next, h) != nil:
-		return fmt.Sprintf("invalid batch offset %d or leader epoch %d", h.BaseOffset, h.PartitionLeaderEpoch)
-	case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < sc.epoch:
+	case header.BaseOffset < sc.next:
+		return fmt.Sprintf("batch offset %d is below the expected offset %d", header.BaseOffset, sc.next)
+	case checkOrder(seg.base, sc.next, header) != nil:
+		return fmt.Sprintf("invalid batch offset %d or leader epoch %d", header.BaseOffset, header.PartitionLeaderEpoch)
+	case header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch < sc.epoch:
 		// These are stale bytes from before a truncation that were never overwritten.
-		return fmt.Sprintf("leader epoch %d follows epoch %d", h.PartitionLeaderEpoch, sc.epoch)
+		return fmt.Sprintf("leader epoch %d follows epoch %d", header.PartitionLeaderEpoch, sc.epoch)
 	case !batch.CheckCRC(raw):
 		return "CRC mismatch"
 	}
@@ -246,13 +246,13 @@ func (sc *scan) check(s *segment, h *batch.Header, raw []byte) string {
 }
 
 // add applies a valid batch to the indexes, the epoch cache and the scan state.
-func (sc *scan) add(s *segment, h *batch.Header, pos int64) {
+func (sc *scan) add(seg *segment, header *batch.Header, pos int64) {
 	sc.last = lastBatch{segment: sc.at, pos: pos, next: sc.next, epoch: sc.epoch}
-	s.ix.Load().addBatch(s.base, h, pos, sc.l.Config().IndexIntervalBytes)
-	sc.l.recordEpochLocked(h)
-	sc.epoch = max(sc.epoch, h.PartitionLeaderEpoch)
-	sc.sawControlBatch = sc.sawControlBatch || (h.IsControl() && h.HasProducerID())
-	sc.next = h.NextOffset()
+	seg.ix.Load().addBatch(seg.base, header, pos, sc.l.Config().IndexIntervalBytes)
+	sc.l.recordEpochLocked(header)
+	sc.epoch = max(sc.epoch, header.PartitionLeaderEpoch)
+	sc.sawControlBatch = sc.sawControlBatch || (header.IsControl() && header.HasProducerID())
+	sc.next = header.NextOffset()
 }
 
 // cut truncates the log after the last valid batch: it truncates segment i at position at (or removes it if at is -1)
@@ -263,9 +263,9 @@ func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
 		return sc.l.truncateRecoveredLocked(list, i, at, reason)
 	}
 
-	s := list[sc.last.segment]
+	seg := list[sc.last.segment]
 	if sc.last.flushed {
-		return sc.l.corrupt(s, sc.last.pos, sc.last.next, reason) // flushed data is never truncated silently
+		return sc.l.corrupt(seg, sc.last.pos, sc.last.next, reason) // flushed data is never truncated silently
 	}
 
 	if err := sc.l.truncateRecoveredLocked(list, sc.last.segment, sc.last.pos, reason); err != nil {
@@ -285,15 +285,15 @@ func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason s
 	keep := i
 	if at >= 0 {
 		keep = i + 1
-		s := list[i]
-		l.recovery.TruncatedBytes += s.size.Load() - at
-		if err := l.truncateFile(s, at); err != nil {
+		seg := list[i]
+		l.recovery.TruncatedBytes += seg.size.Load() - at
+		if err := l.truncateFile(seg, at); err != nil {
 			return err
 		}
 	}
 
-	for _, s := range list[keep:] {
-		l.recovery.TruncatedBytes += s.size.Load()
+	for _, seg := range list[keep:] {
+		l.recovery.TruncatedBytes += seg.size.Load()
 	}
 	return l.dropSegmentsLocked(keep)
 }
@@ -314,20 +314,20 @@ func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 	return l.keepSalvagedLocked(list, at, l.opts.watermark, unflushedSuffix)
 }
 
-// truncateFile truncates and syncs the log file of s, so that the removed bytes cannot
+// truncateFile truncates and syncs the log file of seg, so that the removed bytes cannot
 // reappear after new ones.
-func (l *Log) truncateFile(s *segment, size int64) error {
-	h, err := s.log.acquire(l, s.base, logSuffix, 0) // the segment may be damaged
+func (l *Log) truncateFile(seg *segment, size int64) error {
+	handle, err := seg.log.acquire(l, seg.base, logSuffix, 0) // the segment may be damaged
 	if err != nil {
 		return l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
-	if err := h.f.Truncate(size); err != nil {
+	if err := handle.f.Truncate(size); err != nil {
 		return l.storage("truncate segment in", err)
 	}
-	s.size.Store(size)
-	return l.storage("sync segment in", h.f.Sync())
+	seg.size.Store(size)
+	return l.storage("sync segment in", handle.f.Sync())
 }
 
 // dropSegmentsLocked removes the segments from index keep on.

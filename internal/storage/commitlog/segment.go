@@ -44,9 +44,9 @@ type segmentCut struct {
 }
 
 func newSegment(base, size int64) *segment {
-	s := &segment{base: base}
-	s.size.Store(size)
-	return s
+	seg := &segment{base: base}
+	seg.size.Store(size)
+	return seg
 }
 
 // successor returns a new value for the first size bytes of the file of s.
@@ -63,18 +63,18 @@ func (s *segment) successor(size int64) *segment {
 }
 
 // openLog returns a reference to the segment's .log file, or ErrCorrupt if the segment is damaged.
-func (l *Log) openLog(s *segment) (*handle, error) {
-	if e := s.damage.Load(); e != nil {
+func (l *Log) openLog(seg *segment) (*handle, error) {
+	if e := seg.damage.Load(); e != nil {
 		return nil, e
 	}
 
-	h, err := s.log.acquire(l, s.base, logSuffix, 0)
+	h, err := seg.log.acquire(l, seg.base, logSuffix, 0)
 	if err != nil {
-		return nil, l.explainMissing(s, err)
+		return nil, l.explainMissing(seg, err)
 	}
 
-	if entry := s.unconfirmed.Load(); entry != nil {
-		if err := l.confirm(s, entry, h.f); err != nil {
+	if entry := seg.unconfirmed.Load(); entry != nil {
+		if err := l.confirm(seg, entry, h.f); err != nil {
 			h.release()
 			return nil, err
 		}
@@ -82,19 +82,19 @@ func (l *Log) openLog(s *segment) (*handle, error) {
 	return h, nil
 }
 
-// closeSegment closes all descriptors of s.
-func (l *Log) closeSegment(s *segment) {
-	s.log.close(l)
-	if ix := s.ix.Load(); ix != nil {
+// closeSegment closes all descriptors of seg.
+func (l *Log) closeSegment(seg *segment) {
+	seg.log.close(l)
+	if ix := seg.ix.Load(); ix != nil {
 		ix.offsets.file.close(l)
 		ix.times.file.close(l)
 	}
 }
 
-// retireSegment permanently closes all descriptors of s. The caller holds indexMu.
-func (l *Log) retireSegment(s *segment) {
-	s.log.retire(l)
-	if ix := s.ix.Load(); ix != nil {
+// retireSegment permanently closes all descriptors of seg. The caller holds indexMu.
+func (l *Log) retireSegment(seg *segment) {
+	seg.log.retire(l)
+	if ix := seg.ix.Load(); ix != nil {
 		ix.offsets.file.retire(l)
 		ix.times.file.retire(l)
 	}
@@ -103,12 +103,12 @@ func (l *Log) retireSegment(s *segment) {
 // createSegmentLocked creates an empty active segment that starts at base. It discards any leftover files with the same
 // base offset.
 func (l *Log) createSegmentLocked(base int64) (*segment, error) {
-	s := newSegment(base, 0)
-	h, err := s.log.acquire(l, base, logSuffix, os.O_CREATE|os.O_TRUNC)
+	seg := newSegment(base, 0)
+	handle, err := seg.log.acquire(l, base, logSuffix, os.O_CREATE|os.O_TRUNC)
 	if err != nil {
 		return nil, l.failLocked("create segment in", err)
 	}
-	h.release()
+	handle.release()
 
 	for _, suffix := range segmentSuffixes[1:] {
 		if err := l.removeIfExists(l.path(base, suffix)); err != nil {
@@ -116,16 +116,16 @@ func (l *Log) createSegmentLocked(base int64) (*segment, error) {
 		}
 	}
 
-	s.ix.Store(newIndexes(l.env.Now()))
+	seg.ix.Store(newIndexes(l.env.Now()))
 	l.flush.dirDirty = true
 	l.flush.created++
 
 	old := l.segmentList()
-	list := append(append(make([]*segment, 0, len(old)+1), old...), s)
+	list := append(append(make([]*segment, 0, len(old)+1), old...), seg)
 	// The list is stored before the tail is published; see readOnce.
 	l.segments.Store(&list)
-	l.publish(l.next, s, 0)
-	return s, nil
+	l.publish(l.next, seg, 0)
+	return seg, nil
 }
 
 // activeLocked returns the active segment with its indexes loaded. It creates the first segment if there is none.
@@ -138,24 +138,24 @@ func (l *Log) activeLocked() (*segment, error) {
 		return l.createSegmentLocked(l.next)
 	}
 
-	s := list[len(list)-1]
-	if s.ix.Load() != nil {
-		return s, nil
+	seg := list[len(list)-1]
+	if seg.ix.Load() != nil {
+		return seg, nil
 	}
 
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
-	ix, next, err := l.loadIndexes(s, s.size.Load())
+	index, next, err := l.loadIndexes(seg, seg.size.Load())
 	if err != nil {
 		return nil, err
 	}
 
 	// l.next was determined when the log was loaded and must match the segment.
 	if next != l.next {
-		return nil, l.corrupt(s, s.size.Load(), next, fmt.Sprintf("last batch does not end at the log end offset %d", l.next))
+		return nil, l.corrupt(seg, seg.size.Load(), next, fmt.Sprintf("last batch does not end at the log end offset %d", l.next))
 	}
-	s.ix.Store(ix)
-	return s, nil
+	seg.ix.Store(index)
+	return seg, nil
 }
 
 // segmentFor returns the index in list of the last segment that starts at or below offset, or -1.

@@ -86,14 +86,14 @@ func (r reopener) ReadAt(p []byte, pos int64) (int, error) {
 		r.l.AwaitDescriptors()
 	}
 
-	h, err := r.seg.log.acquire(r.l, r.seg.base, logSuffix, 0) // the slice may be the intact part of a damaged segment
+	handle, err := r.seg.log.acquire(r.l, r.seg.base, logSuffix, 0) // the slice may be the intact part of a damaged segment
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, ErrSegmentRemoved
 	}
 	if err != nil {
 		return 0, err
 	}
-	defer h.release()
+	defer handle.release()
 
 	// Another file can take the name once the segment has left the list, so this is checked after the file has been opened.
 	list := r.l.segmentList()
@@ -101,7 +101,7 @@ func (r reopener) ReadAt(p []byte, pos int64) (int, error) {
 		r.seg.log.close(r.l)
 		return 0, ErrSegmentRemoved
 	}
-	return h.f.ReadAt(p, pos)
+	return handle.f.ReadAt(p, pos)
 }
 
 // source returns the file or memory that contains the slice.

@@ -25,15 +25,15 @@ func (s *Slice) Batches() Batches {
 
 // Next returns the next header and the position in the slice at which its batch ends. It returns io.EOF after the last
 // batch.
-func (b *Batches) Next() (h batch.Header, end int, err error) {
+func (b *Batches) Next() (header batch.Header, end int, err error) {
 	if b.scanner == nil {
-		return h, 0, io.EOF
+		return header, 0, io.EOF
 	}
-	h, err = b.scanner.next()
+	header, err = b.scanner.next()
 	if errors.Is(err, errBadHeader) {
 		err = fmt.Errorf("%w: invalid batch header at position %d", ErrCorrupt, b.scanner.pos)
 	}
-	return h, int(b.scanner.pos - b.begin), err
+	return header, int(b.scanner.pos - b.begin), err
 }
 
 // Close releases the iterator's buffer.

@@ -23,18 +23,18 @@ func (s *Slice) OmitEmptyBatches() (noRecords bool) {
 	var kept []extent
 	run := extent{} // the consecutive batches that are being kept
 	for int(run.to) < s.n {
-		h, end, err := batches.Next()
+		header, end, err := batches.Next()
 		switch {
 		case err != nil:
 			end = s.n // keep the rest
-		case h.Size() == batch.HeaderSize && end < s.n: // unlike the count, a corrupt size cannot hide records unnoticed
+		case header.Size() == batch.HeaderSize && end < s.n: // unlike the count, a corrupt size cannot hide records unnoticed
 			if run.to > run.from {
 				kept = append(kept, run)
 			}
 			run = extent{int32(end), int32(end)}
 			continue
 		case kept == nil && run.to == run.from:
-			s.FirstOffset, noRecords = h.BaseOffset, h.Size() == batch.HeaderSize
+			s.FirstOffset, noRecords = header.BaseOffset, header.Size() == batch.HeaderSize
 		}
 		run.to = int32(end)
 	}

@@ -179,13 +179,14 @@ type markerInfo struct {
 	timestampMs int64
 }
 
-// duplicateLocked returns the recent batch that h is a retry of, or nil. Only the data batches of clients have sequence numbers.
-func (l *Log) duplicateLocked(h *batch.Header, origin Origin) *batchMeta {
-	if origin != Client || h.IsControl() {
+// duplicateLocked returns the recent batch of which the given one is a retry, or nil. Only the data batches of clients
+// have sequence numbers.
+func (l *Log) duplicateLocked(header *batch.Header, origin Origin) *batchMeta {
+	if origin != Client || header.IsControl() {
 		return nil
 	}
-	if p := l.producers.byID[h.ProducerID]; p != nil {
-		return p.duplicate(h)
+	if p := l.producers.byID[header.ProducerID]; p != nil {
+		return p.duplicate(header)
 	}
 	return nil
 }
@@ -282,21 +283,21 @@ func (l *Log) addLocked(b []byte, header *batch.Header, marker *markerInfo) {
 }
 
 // updateProducersLocked applies a staged batch to the producer state. Control batches other than markers change nothing.
-func (l *Log) updateProducersLocked(h *batch.Header, marker *markerInfo) {
+func (l *Log) updateProducersLocked(header *batch.Header, marker *markerInfo) {
 	switch {
-	case !h.IsControl():
-		l.producers.update(h)
-		if h.IsTransactional() {
+	case !header.IsControl():
+		l.producers.update(header)
+		if header.IsTransactional() {
 			l.updateTxnStateLocked()
 		}
 	case marker != nil:
-		t, ok := l.producers.complete(h, marker.EndTxnMarker, marker.timestampMs)
+		txn, ok := l.producers.complete(header, marker.EndTxnMarker, marker.timestampMs)
 		if !ok {
 			return
 		}
-		l.unreplicated = append(l.unreplicated, t)
-		if t.aborted {
-			l.staged.aborted = append(l.staged.aborted, t) // commitLocked adds it to the transaction index
+		l.unreplicated = append(l.unreplicated, txn)
+		if txn.aborted {
+			l.staged.aborted = append(l.staged.aborted, txn) // commitLocked adds it to the transaction index
 		}
 		l.updateTxnStateLocked()
 	}

@@ -61,12 +61,12 @@ func (l *Log) recoverStartEpochLocked() {
 	}
 
 	l.knownStart = LogStart{Offset: start, Epoch: -1} // so that a failed search is not repeated
-	f, err := l.openLog(list[i])
+	handle, err := l.openLog(list[i])
 	if err != nil {
 		return // nothing else needs these batches
 	}
-	defer f.release()
-	if found, err := l.search(list[i], f.f, start-1, list[i].size.Load()); err == nil && found.ok {
+	defer handle.release()
+	if found, err := l.search(list[i], handle.f, start-1, list[i].size.Load()); err == nil && found.ok {
 		l.knownStart.Epoch = found.header.PartitionLeaderEpoch
 	}
 }

@@ -185,38 +185,38 @@ const maxSyncFiles = 4
 // segment is sealed; those of the active segment are verified during recovery.
 func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 	list := l.segmentList()
-	for i, s := range list {
+	for i, seg := range list {
 		active := i == len(list)-1
 		if !active && list[i+1].base <= point {
 			continue
 		}
 
 		if len(job.files) >= maxSyncFiles {
-			job.end, job.partial = s.base, true
+			job.end, job.partial = seg.base, true
 			return nil
 		}
 
-		h, err := l.openLog(s)
+		handle, err := l.openLog(seg)
 		if !active && errors.Is(err, ErrCorrupt) {
 			continue // the segment is marked as damaged
 		}
 		if err != nil {
 			return err
 		}
-		job.files = append(job.files, h)
+		job.files = append(job.files, handle)
 
-		ix := s.ix.Load()
-		if ix == nil || (active && l.env.DeferIndexes != nil && l.env.DeferIndexes()) {
+		index := seg.ix.Load()
+		if index == nil || (active && l.env.DeferIndexes != nil && l.env.DeferIndexes()) {
 			continue
 		}
-		if err := l.writeIndexes(s, ix, !active); err != nil {
+		if err := l.writeIndexes(seg, index, !active); err != nil {
 			return err
 		}
 
 		if active {
 			continue
 		}
-		if err := l.collectIndexes(job, s, ix); err != nil {
+		if err := l.collectIndexes(job, seg, index); err != nil {
 			return err
 		}
 	}
@@ -224,20 +224,20 @@ func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 }
 
 // collectIndexes adds the index files of a sealed segment to the job, unless they are empty.
-func (l *Log) collectIndexes(job *syncJob, s *segment, ix *indexes) error {
-	if ix.offsets.onDisk > 0 {
-		h, err := ix.offsets.file.acquire(l, s.base, indexSuffix, os.O_CREATE)
+func (l *Log) collectIndexes(job *syncJob, seg *segment, index *indexes) error {
+	if index.offsets.onDisk > 0 {
+		handle, err := index.offsets.file.acquire(l, seg.base, indexSuffix, os.O_CREATE)
 		if err != nil {
 			return err
 		}
-		job.files = append(job.files, h)
+		job.files = append(job.files, handle)
 	}
-	if ix.times.onDisk > 0 {
-		h, err := ix.times.file.acquire(l, s.base, timeSuffix, os.O_CREATE)
+	if index.times.onDisk > 0 {
+		handle, err := index.times.file.acquire(l, seg.base, timeSuffix, os.O_CREATE)
 		if err != nil {
 			return err
 		}
-		job.files = append(job.files, h)
+		job.files = append(job.files, handle)
 	}
 	return nil
 }
@@ -252,8 +252,8 @@ func (j *syncJob) run() error {
 		}
 	}
 
-	for _, h := range j.files {
-		if err := h.f.Datasync(); err != nil {
+	for _, handle := range j.files {
+		if err := handle.f.Datasync(); err != nil {
 			return err
 		}
 	}

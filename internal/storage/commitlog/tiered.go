@@ -246,18 +246,18 @@ func (l *Log) Segments() ([]SegmentInfo, error) {
 	end, active, activeSize := l.tail()
 	list := l.segmentList()
 	out := make([]SegmentInfo, 0, len(list))
-	for i, s := range list {
-		info := SegmentInfo{Base: s.base, End: end, Bytes: activeSize}
-		if s != active && i+1 < len(list) {
-			info.End, info.Bytes = list[i+1].base, s.size.Load()
+	for i, seg := range list {
+		info := SegmentInfo{Base: seg.base, End: end, Bytes: activeSize}
+		if seg != active && i+1 < len(list) {
+			info.End, info.Bytes = list[i+1].base, seg.size.Load()
 		}
 
 		var err error
-		if info.MaxTimestampMs, _, err = l.largestTimestamp(s); err != nil {
+		if info.MaxTimestampMs, _, err = l.largestTimestamp(seg); err != nil {
 			return nil, err
 		}
 		out = append(out, info)
-		if s == active {
+		if seg == active {
 			break // any later segment was created during this call
 		}
 	}
@@ -290,11 +290,11 @@ func (l *Log) Evict(below int64) (bytes int64, err error) {
 	}
 
 	for {
-		s, err := l.evictOldest(below)
-		if s == nil || err != nil {
+		seg, err := l.evictOldest(below)
+		if seg == nil || err != nil {
 			return bytes, err
 		}
-		bytes += s.size.Load()
+		bytes += seg.size.Load()
 	}
 }
 
@@ -380,7 +380,7 @@ func (l *Log) prepareEviction(below int64) (bool, error) {
 // persistProducersAt syncs the producer snapshot at a segment boundary. The caller holds layoutMu, and must sync the
 // directory.
 func (l *Log) persistProducersAt(offset int64) error {
-	ps, from, err := l.producersBefore(offset)
+	state, from, err := l.producersBefore(offset)
 	if err != nil {
 		return err
 	}
@@ -390,17 +390,17 @@ func (l *Log) persistProducersAt(offset int64) error {
 	}
 
 	// The snapshot of the roll was lost in a power failure.
-	r := replay{l: l, ps: ps, from: from}
+	replayer := replay{l: l, ps: state, from: from}
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); list[i].base < offset; i++ {
-		if err := r.segment(list[i], 0); err != nil {
+		if err := replayer.segment(list[i], 0); err != nil {
 			return err
 		}
 	}
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.saveSnapshotLocked(offset, ps)
+	return l.saveSnapshotLocked(offset, state)
 }
 
 // fail is like failLocked for a caller that does not hold mu. It ignores a nil error.

@@ -20,7 +20,7 @@ type RemoteState struct {
 var ErrRemoteState = errors.New("the state in the remote log does not match the local log")
 
 // decode returns the epochs and producers of s.
-func (s *RemoteState) decode(maxProducers int) (epochs epochCache, ps *producers, err error) {
+func (s *RemoteState) decode(maxProducers int) (epochs epochCache, state *producers, err error) {
 	for _, e := range s.Epochs {
 		if e.StartOffset < s.Offset {
 			epochs.assign(e.Epoch, e.StartOffset)
@@ -30,10 +30,10 @@ func (s *RemoteState) decode(maxProducers int) (epochs epochCache, ps *producers
 	if len(s.Producers) == 0 {
 		return epochs, newProducers(maxProducers), nil
 	}
-	if ps, err = decodeProducers(s.Producers, maxProducers); err != nil {
+	if state, err = decodeProducers(s.Producers, maxProducers); err != nil {
 		return epochs, nil, fmt.Errorf("%w: %w", ErrRemoteState, err)
 	}
-	return epochs, ps, nil
+	return epochs, state, nil
 }
 
 // Restore replaces the contents of the log by an empty tiered log that ends at state.Offset, with the leader epochs and
@@ -64,7 +64,7 @@ func (l *Log) SkipToRemote(epoch int32, start int64, state RemoteState) (skipped
 
 // restore implements Restore and its conditional variants. It does nothing unless needed, which is called with mu held, returns true.
 func (l *Log) restore(epoch int32, start int64, state RemoteState, keep bool, needed func() bool) (kept int, err error) {
-	epochs, ps, err := state.decode(l.env.maxProducers())
+	epochs, restored, err := state.decode(l.env.maxProducers())
 	if err != nil {
 		return 0, err
 	}
@@ -107,16 +107,16 @@ func (l *Log) restore(epoch int32, start int64, state RemoteState, keep bool, ne
 		return kept, nil
 	}
 	epochs.truncateStart(start)
-	return kept, l.skipToLocked(state.Offset, epochs.entries, ps)
+	return kept, l.skipToLocked(state.Offset, epochs.entries, restored)
 }
 
 // skipToLocked moves the end of an empty log to offset. The rename of its segment commits the change. Until then,
 // recovery discards the new snapshot and epochs, because they are beyond the log end.
-func (l *Log) skipToLocked(offset int64, epochs []epochEntry, ps *producers) error {
+func (l *Log) skipToLocked(offset int64, epochs []epochEntry, state *producers) error {
 	if err := l.saveEpochsLocked(encodeEpochs(epochs)); err != nil {
 		return err
 	}
-	if err := l.saveSnapshotLocked(offset, ps); err != nil {
+	if err := l.saveSnapshotLocked(offset, state); err != nil {
 		return err
 	}
 	if err := errors.Join(l.syncPartitionMetadata(), l.env.FS.SyncDir(l.Dir())); err != nil {
@@ -132,7 +132,7 @@ func (l *Log) skipToLocked(offset int64, epochs []epochEntry, ps *producers) err
 
 	l.next = offset
 	l.epochs = epochCache{entries: epochs, loaded: true, onDisk: true}
-	l.producers = ps
+	l.producers = state
 	l.updateTxnStateLocked()
 	l.recordPurgedLocked(offset) // nothing is known about purges among the remote records
 	if _, err := l.createSegmentLocked(offset); err != nil {
@@ -175,22 +175,22 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 	l.truncatePinsLocked(-1) // no pinned offset stays valid
 
 	// Go from newest to oldest, so that a crash leaves no gap.
-	for _, s := range slices.Backward(list[max(segmentFor(list, diverged), 0):]) {
+	for _, seg := range slices.Backward(list[max(segmentFor(list, diverged), 0):]) {
 		list = list[:len(list)-1]
 		l.segments.Store(new(slices.Clone(list)))
-		if s.size.Load() > 0 && !s.missing() {
+		if seg.size.Load() > 0 && !seg.missing() {
 			kept++
 			l.anyCopies.Store(true)
-			err = l.env.FS.Rename(l.path(s.base, logSuffix), l.path(s.base, fmt.Sprintf(".epoch-%d%s", l.fence.Load(), lostSuffix)))
+			err = l.env.FS.Rename(l.path(seg.base, logSuffix), l.path(seg.base, fmt.Sprintf(".epoch-%d%s", l.fence.Load(), lostSuffix)))
 		} else {
-			err = l.removeIfExists(l.path(s.base, logSuffix))
+			err = l.removeIfExists(l.path(seg.base, logSuffix))
 		}
 
 		if err == nil {
 			err = l.env.FS.SyncDir(l.Dir())
 		}
 		if err == nil {
-			err = l.removeSegments([]*segment{s}) // its remaining files
+			err = l.removeSegments([]*segment{seg}) // its remaining files
 		}
 		if err != nil {
 			return kept, l.failLocked("preserve the diverged records of", err)
@@ -212,29 +212,29 @@ func (l *Log) NeedsRemoteState() bool {
 
 // needsRemoteStateLocked implements NeedsRemoteState, and caches the result. If the files cannot be read, it returns true.
 func (l *Log) needsRemoteStateLocked() bool {
-	t, first := l.tier, l.localStart()
-	if t == nil {
+	tier, first := l.tier, l.localStart()
+	if tier == nil {
 		return false
 	}
-	if first <= max(l.start.Load(), t.remoteStart) { // after a crash, the log start offset may be stale
-		t.checked, t.lacking = true, false
+	if first <= max(l.start.Load(), tier.remoteStart) { // after a crash, the log start offset may be stale
+		tier.checked, tier.lacking = true, false
 	}
 
-	if !t.checked {
+	if !tier.checked {
 		_, from, err := l.producersBefore(first)
 		if err != nil || l.loadEpochsLocked() != nil {
 			return true
 		}
 		_, known := l.epochs.at(first - 1)
-		t.checked, t.lacking = true, from != first || !known
+		tier.checked, tier.lacking = true, from != first || !known
 	}
-	return t.lacking
+	return tier.lacking
 }
 
 // RepairState rebuilds the leader epochs, the producer state and the transaction indexes from the remote state at an
 // offset within the local log. Otherwise it returns ErrRemoteState.
 func (l *Log) RepairState(state RemoteState) error {
-	epochs, ps, err := state.decode(l.env.maxProducers())
+	epochs, restored, err := state.decode(l.env.maxProducers())
 	if err != nil {
 		return err
 	}
@@ -272,7 +272,7 @@ func (l *Log) RepairState(state RemoteState) error {
 	}
 	l.producers, l.unreplicated = nil, nil // loaded again on demand, from the repaired snapshot
 	l.updateTxnStateLocked()
-	if err := l.replayFromLocked(state.Offset, ps); err != nil {
+	if err := l.replayFromLocked(state.Offset, restored); err != nil {
 		return err
 	}
 
@@ -287,34 +287,34 @@ func (l *Log) RepairState(state RemoteState) error {
 	return l.saveManifestLocked()
 }
 
-// replayFromLocked replays the batches from offset onto ps, the producer state there. It replaces the transaction index
-// entries from that offset on, and then writes ps as a snapshot. That comes last, because it may be the snapshot whose
+// replayFromLocked replays the batches from offset onto state, the producer state there. It replaces the transaction index
+// entries from that offset on, and then writes state as a snapshot. That comes last, because it may be the snapshot whose
 // absence makes a restart repeat the repair.
-func (l *Log) replayFromLocked(offset int64, ps *producers) error {
-	// The replay changes ps, so the snapshot is written from a copy.
-	initial, err := decodeProducers(ps.encode(), ps.max)
+func (l *Log) replayFromLocked(offset int64, state *producers) error {
+	// The replay changes state, so the snapshot is written from a copy.
+	initial, err := decodeProducers(state.encode(), state.max)
 	if err != nil {
 		return err
 	}
 
 	var aborted []AbortedTxn
-	r := replay{l: l, ps: ps, from: offset, completed: func(t completedTxn) {
+	replayer := replay{l: l, ps: state, from: offset, completed: func(t completedTxn) {
 		if t.aborted {
 			aborted = append(aborted, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
 		}
 	}}
 
 	list := l.segmentList()
-	for _, s := range list[segmentFor(list, offset):] {
-		old, err := l.readTxnIndex(s)
+	for _, seg := range list[segmentFor(list, offset):] {
+		old, err := l.readTxnIndex(seg)
 		if err != nil {
 			return err
 		}
 		aborted = slices.DeleteFunc(slices.Clone(old), func(t AbortedTxn) bool { return t.LastOffset >= offset })
-		if err := r.segment(s, 0); err != nil {
+		if err := replayer.segment(seg, 0); err != nil {
 			return err
 		}
-		if err := l.writeTxnIndex(s, aborted); err != nil {
+		if err := l.writeTxnIndex(seg, aborted); err != nil {
 			return err
 		}
 	}
@@ -335,18 +335,18 @@ func (l *Log) saveEpochsLocked(b []byte) error {
 }
 
 // saveSnapshotLocked writes and syncs a producer snapshot. The caller must sync the directory.
-func (l *Log) saveSnapshotLocked(offset int64, ps *producers) error {
-	f, err := l.env.FS.Open(l.path(offset, snapshotSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+func (l *Log) saveSnapshotLocked(offset int64, state *producers) error {
+	file, err := l.env.FS.Open(l.path(offset, snapshotSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return l.failLocked("create snapshot in", err)
 	}
 
-	b := ps.encode()
+	b := state.encode()
 	l.recordSnapshot(offset, b)
-	if _, err = f.WriteAt(b, 0); err == nil {
-		err = f.Sync()
+	if _, err = file.WriteAt(b, 0); err == nil {
+		err = file.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err != nil {
+	if err = errors.Join(err, file.Close()); err != nil {
 		return l.failLocked("write snapshot in", err)
 	}
 

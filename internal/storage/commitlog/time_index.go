@@ -36,10 +36,10 @@ func (x *timeIndex) maybeAppend(e timeEntry) {
 	}
 }
 
-// find returns the last entry whose timestamp is at most ts.
-func (x *timeIndex) find(l *Log, base, ts int64) (e timeEntry, ok bool, err error) {
+// find returns the last entry whose timestamp is at most timestampMs.
+func (x *timeIndex) find(l *Log, base, timestampMs int64) (entry timeEntry, ok bool, err error) {
 	for i := len(x.pending) - 1; i >= 0; i-- {
-		if x.pending[i].timestamp <= ts {
+		if x.pending[i].timestamp <= timestampMs {
 			return x.pending[i], true, nil
 		}
 	}
@@ -48,27 +48,27 @@ func (x *timeIndex) find(l *Log, base, ts int64) (e timeEntry, ok bool, err erro
 		return timeEntry{}, false, nil
 	}
 
-	h, err := x.file.acquire(l, base, timeSuffix, 0)
+	handle, err := x.file.acquire(l, base, timeSuffix, 0)
 	if err != nil {
 		return timeEntry{}, false, ignoreLostIndex(err)
 	}
-	defer h.release()
+	defer handle.release()
 
 	lo, hi := 0, x.onDisk
 	var b [timeEntrySize]byte
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		if err := vfs.ReadFull(h.f, b[:], int64(mid)*timeEntrySize); err != nil {
+		if err := vfs.ReadFull(handle.f, b[:], int64(mid)*timeEntrySize); err != nil {
 			return timeEntry{}, false, ignoreLostIndex(err)
 		}
-		if got := decodeTimeEntry(b[:]); got.timestamp <= ts {
-			e, ok = got, true
+		if got := decodeTimeEntry(b[:]); got.timestamp <= timestampMs {
+			entry, ok = got, true
 			lo = mid + 1
 		} else {
 			hi = mid
 		}
 	}
-	return e, ok, nil
+	return entry, ok, nil
 }
 
 func decodeTimeEntry(b []byte) timeEntry {

@@ -37,7 +37,7 @@ func (l *Log) withRetry(search func() (TimestampedOffset, bool, error)) (found T
 }
 
 // offsetForTime makes one attempt at OffsetForTime.
-func (l *Log) offsetForTime(ts int64) (found TimestampedOffset, ok bool, err error) {
+func (l *Log) offsetForTime(timestampMs int64) (found TimestampedOffset, ok bool, err error) {
 	if err := l.Load(); err != nil {
 		return found, false, err
 	}
@@ -46,20 +46,20 @@ func (l *Log) offsetForTime(ts int64) (found TimestampedOffset, ok bool, err err
 	end, active, activeSize := l.tail()
 	list := l.segmentList()
 	for i := max(segmentFor(list, start), 0); i < len(list); i++ {
-		s := list[i]
-		size := s.size.Load()
-		if s == active {
+		seg := list[i]
+		size := seg.size.Load()
+		if seg == active {
 			size = activeSize
 		}
-		after, late, err := l.notBefore(s, ts)
+		after, mayMatch, err := l.notBefore(seg, timestampMs)
 		if err != nil {
 			return found, false, err
 		}
-		if !late {
+		if !mayMatch {
 			continue
 		}
 
-		found, ok, err = l.searchTime(s, max(start, after), min(size, s.size.Load()), func(t int64) bool { return t >= ts })
+		found, ok, err = l.searchTime(seg, max(start, after), min(size, seg.size.Load()), func(t int64) bool { return t >= timestampMs })
 		if err != nil || (ok && found.Offset < end) {
 			return found, ok, err
 		}
@@ -67,53 +67,53 @@ func (l *Log) offsetForTime(ts int64) (found TimestampedOffset, ok bool, err err
 	return found, false, nil
 }
 
-// notBefore uses the time index to return a lower bound on the offset of the first record in s with a timestamp of at
-// least ts. late is false if s has no such record.
-func (l *Log) notBefore(s *segment, ts int64) (offset int64, late bool, err error) {
+// notBefore uses the time index to return a lower bound on the offset of the first record in seg with a timestamp of at
+// least timestampMs. mayMatch is false if seg has no such record.
+func (l *Log) notBefore(seg *segment, timestampMs int64) (offset int64, mayMatch bool, err error) {
 	// If an entry does not match its batch, the index is rebuilt and searched once more.
 	for range 2 {
-		ix, err := l.indexesOf(s)
+		index, err := l.indexesOf(seg)
 		if err != nil {
 			return 0, false, err
 		}
 
-		ix.mu.Lock()
-		if ix.max.timestamp < ts {
-			ix.mu.Unlock()
-			return s.base, false, nil // without opening the index file
+		index.mu.Lock()
+		if index.max.timestamp < timestampMs {
+			index.mu.Unlock()
+			return seg.base, false, nil // without opening the index file
 		}
-		// No record up to the offset of an entry below ts can match.
-		e, ok, err := ix.times.find(l, s.base, ts-1)
-		ix.mu.Unlock()
+		// No record up to the offset of an entry below timestampMs can match.
+		entry, ok, err := index.times.find(l, seg.base, timestampMs-1)
+		index.mu.Unlock()
 		if err != nil {
 			return 0, false, l.storage("read index in", err)
 		}
 
 		if !ok {
-			return s.base, true, nil
+			return seg.base, true, nil
 		}
 
-		right, err := l.timeEntryMatches(s, e)
-		if err != nil || right {
-			return s.base + int64(e.rel) + 1, true, err
+		matches, err := l.timeEntryMatches(seg, entry)
+		if err != nil || matches {
+			return seg.base + int64(entry.rel) + 1, true, err
 		}
-		if err := l.reindex(s); err != nil {
+		if err := l.reindex(seg); err != nil {
 			return 0, false, err
 		}
 	}
-	return s.base, true, nil
+	return seg.base, true, nil
 }
 
 // timeEntryMatches reports whether e has the same timestamp as the batch at its offset. Staged batches are not checked.
-func (l *Log) timeEntryMatches(s *segment, e timeEntry) (bool, error) {
-	f, err := l.openLog(s)
+func (l *Log) timeEntryMatches(seg *segment, e timeEntry) (bool, error) {
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return false, l.storage("open segment in", err)
 	}
-	defer f.release()
+	defer handle.release()
 
-	h, _, ok, err := l.locate(s, f.f, s.base+int64(e.rel), s.size.Load())
-	return !ok || h.MaxTimestamp == e.timestamp, err
+	header, _, ok, err := l.locate(seg, handle.f, seg.base+int64(e.rel), seg.size.Load())
+	return !ok || header.MaxTimestamp == e.timestamp, err
 }
 
 // MaxTimestamp returns the first record with the largest timestamp of the log; ok is false if
@@ -129,69 +129,69 @@ func (l *Log) maxTimestamp() (found TimestampedOffset, ok bool, err error) {
 	}
 
 	// Damaged segments below the log start offset have no records that count.
-	list := slices.DeleteFunc(slices.Clone(l.segmentList()), func(s *segment) bool {
-		e := s.damage.Load()
+	list := slices.DeleteFunc(slices.Clone(l.segmentList()), func(seg *segment) bool {
+		e := seg.damage.Load()
 		return e != nil && e.End <= l.start.Load()
 	})
 
 	tops := make(map[*segment]timeEntry, len(list))
-	for _, s := range list {
-		ix, err := l.indexesOf(s)
+	for _, seg := range list {
+		index, err := l.indexesOf(seg)
 		if err != nil {
 			return found, false, err
 		}
-		ix.mu.Lock()
-		tops[s] = ix.max
-		ix.mu.Unlock()
+		index.mu.Lock()
+		tops[seg] = index.max
+		index.mu.Unlock()
 	}
 
 	// An index gives only an upper bound, because its record may have been deleted. The segments are searched in the order of
 	// their bounds, until none can have a larger timestamp.
 	slices.SortStableFunc(list, func(a, b *segment) int { return cmp.Compare(tops[b].timestamp, tops[a].timestamp) })
-	for _, s := range list {
-		top := tops[s]
+	for _, seg := range list {
+		top := tops[seg]
 		if top.timestamp < 0 || (ok && top.timestamp <= found.Timestamp) {
 			break
 		}
 
-		at, has, err := l.largestIn(s, top)
+		candidate, has, err := l.largestIn(seg, top)
 		if err != nil {
 			return found, false, err
 		}
-		if has && (!ok || at.Timestamp > found.Timestamp) {
-			found, ok = at, true
+		if has && (!ok || candidate.Timestamp > found.Timestamp) {
+			found, ok = candidate, true
 		}
 	}
 	return found, ok, nil
 }
 
-// largestIn returns the first record in s with the segment's largest timestamp; top is its index entry. If compaction
+// largestIn returns the first record in seg with the segment's largest timestamp; top is its index entry. If compaction
 // has removed that record and left only its batch header, largestIn scans all headers.
-func (l *Log) largestIn(s *segment, top timeEntry) (found TimestampedOffset, ok bool, err error) {
-	from := max(s.base, l.start.Load())
-	size := s.size.Load()
-	found, ok, err = l.searchTime(s, min(from, s.base+int64(top.rel)), size, func(t int64) bool { return t >= top.timestamp })
+func (l *Log) largestIn(seg *segment, top timeEntry) (found TimestampedOffset, ok bool, err error) {
+	from := max(seg.base, l.start.Load())
+	size := seg.size.Load()
+	found, ok, err = l.searchTime(seg, min(from, seg.base+int64(top.rel)), size, func(t int64) bool { return t >= top.timestamp })
 	if ok || err != nil {
 		return found, ok, err
 	}
 
-	f, err := l.openLog(s)
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return found, false, l.storage("open segment in", err)
 	}
-	defer f.release()
+	defer handle.release()
 
 	largest := batch.NoTimestamp
-	_, err = l.eachHeader(s, f.f, 0, size, func(h *batch.Header, _ int64) {
-		if h.Count > 0 && h.LastOffset() >= from {
-			largest = max(largest, h.MaxTimestamp)
+	_, err = l.eachHeader(seg, handle.f, 0, size, func(header *batch.Header, _ int64) {
+		if header.Count > 0 && header.LastOffset() >= from {
+			largest = max(largest, header.MaxTimestamp)
 		}
 	})
 	if err != nil || largest < 0 {
 		return found, false, err
 	}
 
-	return l.searchTime(s, from, size, func(t int64) bool { return t >= largest })
+	return l.searchTime(seg, from, size, func(t int64) bool { return t >= largest })
 }
 
 // commitStaged makes staged batches readable, because the indexes already contain them.
@@ -206,40 +206,40 @@ func (l *Log) commitStaged() error {
 
 // searchTime returns the first record at or after offset from whose timestamp satisfies match. It decodes only batches
 // whose MaxTimestamp satisfies match.
-func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool) (found TimestampedOffset, ok bool, err error) {
-	f, err := l.openLog(s)
+func (l *Log) searchTime(seg *segment, from, size int64, match func(ts int64) bool) (found TimestampedOffset, ok bool, err error) {
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return found, false, l.storage("open segment in", err)
 	}
-	defer f.release()
+	defer handle.release()
 
-	pos, err := l.scanStart(s, from)
+	pos, err := l.scanStart(seg, from)
 	if err != nil {
 		return found, false, err
 	}
 
-	p := newHeaderScanner(f.f, pos, size)
-	defer p.free()
+	scanner := newHeaderScanner(handle.f, pos, size)
+	defer scanner.free()
 	for {
-		at := p.pos
-		h, err := p.next()
+		at := scanner.pos
+		header, err := scanner.next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return found, false, nil
 		case errors.Is(err, errBadHeader):
-			return found, false, l.corrupt(s, at, from, "invalid batch header")
+			return found, false, l.corrupt(seg, at, from, "invalid batch header")
 		case err != nil:
 			return found, false, l.storage("read segment in", err)
-		case h.LastOffset() < from || !match(h.MaxTimestamp):
+		case header.LastOffset() < from || !match(header.MaxTimestamp):
 			continue
 		}
 
-		b := make([]byte, h.Size())
-		if err := vfs.ReadFull(f.f, b, at); err != nil {
+		b := make([]byte, header.Size())
+		if err := vfs.ReadFull(handle.f, b, at); err != nil {
 			return found, false, l.storage("read segment in", err)
 		}
-		if offset, timestamp, ok := batch.FindRecord(&h, b, from, match); ok {
-			return TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: h.PartitionLeaderEpoch}, true, nil
+		if offset, timestamp, ok := batch.FindRecord(&header, b, from, match); ok {
+			return TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: header.PartitionLeaderEpoch}, true, nil
 		}
 	}
 }

@@ -60,8 +60,8 @@ func (l *Log) truncateToLocked(offset int64) error {
 
 	list := l.segmentList()
 	i := segmentFor(list, offset)
-	s := list[i]
-	pos, end, err := l.truncationPoint(s, offset)
+	seg := list[i]
+	pos, end, err := l.truncationPoint(seg, offset)
 	if err != nil {
 		return err
 	}
@@ -72,51 +72,51 @@ func (l *Log) truncateToLocked(offset int64) error {
 	return l.truncateAtLocked(list, i, pos, end)
 }
 
-// truncationPoint returns the position of the first batch in s that contains or follows offset, and the log end offset
+// truncationPoint returns the position of the first batch in seg that contains or follows offset, and the log end offset
 // after truncating there.
-func (l *Log) truncationPoint(s *segment, offset int64) (pos, end int64, err error) {
-	h, err := l.openLog(s)
+func (l *Log) truncationPoint(seg *segment, offset int64) (pos, end int64, err error) {
+	handle, err := l.openLog(seg)
 	if err != nil {
 		return 0, 0, l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
-	found, err := l.search(s, h.f, offset, s.size.Load())
+	found, err := l.search(seg, handle.f, offset, seg.size.Load())
 	if err != nil {
 		return 0, 0, err
 	}
 	pos = found.pos
 
 	// The new end offset is that of the preceding batch, which can be followed by a gap.
-	from, err := l.indexedPosition(s, offset-1)
+	from, err := l.indexedPosition(seg, offset-1)
 	if err != nil {
 		return 0, 0, err
 	}
-	end, err = endBefore(s, h.f, from, pos)
+	end, err = endBefore(seg, handle.f, from, pos)
 	if errors.Is(err, errBadHeader) || from >= pos {
-		end, err = endBefore(s, h.f, 0, pos) // the index is invalid
+		end, err = endBefore(seg, handle.f, 0, pos) // the index is invalid
 	}
 
 	if errors.Is(err, errBadHeader) {
-		return 0, 0, l.corrupt(s, pos, end, "invalid batch header")
+		return 0, 0, l.corrupt(seg, pos, end, "invalid batch header")
 	}
 	return pos, end, l.storage("read segment in", err)
 }
 
-// endBefore returns the end offset of the batches of s between the batch boundaries from and pos.
-func endBefore(s *segment, r io.ReaderAt, from, pos int64) (int64, error) {
-	p := newHeaderScanner(r, from, pos)
-	defer p.free()
-	end := s.base
+// endBefore returns the end offset of the batches of seg between the batch boundaries from and pos.
+func endBefore(seg *segment, r io.ReaderAt, from, pos int64) (int64, error) {
+	scanner := newHeaderScanner(r, from, pos)
+	defer scanner.free()
+	end := seg.base
 	for {
-		h, err := p.next()
+		header, err := scanner.next()
 		if errors.Is(err, io.EOF) {
 			return end, nil
 		}
 		if err != nil {
 			return end, err
 		}
-		end = h.NextOffset()
+		end = header.NextOffset()
 	}
 }
 
@@ -128,16 +128,16 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	}
 
 	old := list[i]
-	s := old.successor(pos)
-	keep := append(append(make([]*segment, 0, i+1), list[:i]...), s)
+	seg := old.successor(pos)
+	keep := append(append(make([]*segment, 0, i+1), list[:i]...), seg)
 
 	// Readers do not hold mu, so the truncation is announced before any file changes. A reader that then sees missing or
 	// overwritten bytes also sees the cut or the new count, and does not report corruption.
-	old.cut.Store(&segmentCut{pos: pos, next: s})
+	old.cut.Store(&segmentCut{pos: pos, next: seg})
 	l.recordTruncation(end)
 	l.segments.Store(&keep)
 	l.next = end
-	l.publish(end, s, pos)
+	l.publish(end, seg, pos)
 	l.readHints.clear()
 	l.closeSegment(old)
 
@@ -147,22 +147,22 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	if err := l.removeSegments(list[i+1:]); err != nil {
 		return l.failLocked("remove segment in", err)
 	}
-	if err := l.truncateFile(s, pos); err != nil {
+	if err := l.truncateFile(seg, pos); err != nil {
 		return l.failLocked("truncate", err)
 	}
 
-	// A reader may be loading the indexes of s, which is already published.
+	// A reader may be loading the indexes of seg, which is already published.
 	l.indexMu.Lock()
-	err := l.keepIndexes(s, pos)
+	err := l.keepIndexes(seg, pos)
 	l.indexMu.Unlock()
 	if err != nil {
 		return l.failLocked("truncate indexes in", err)
 	}
-	return l.afterTruncateLocked(s, end)
+	return l.afterTruncateLocked(seg, end)
 }
 
 // afterTruncateLocked updates all derived state after a truncation to offset end.
-func (l *Log) afterTruncateLocked(s *segment, end int64) error {
+func (l *Log) afterTruncateLocked(seg *segment, end int64) error {
 	l.epochs.truncateEnd(end)
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > end }); err != nil {
 		return l.failLocked("remove snapshot in", err)
@@ -170,7 +170,7 @@ func (l *Log) afterTruncateLocked(s *segment, end int64) error {
 
 	l.producers, l.unreplicated = nil, nil // loaded again on demand, from the remaining snapshots and batches
 	l.updateTxnStateLocked()
-	if err := l.truncateTxnIndex(s, end); err != nil {
+	if err := l.truncateTxnIndex(seg, end); err != nil {
 		return l.failLocked("truncate transaction index in", err)
 	}
 
@@ -184,17 +184,17 @@ func (l *Log) afterTruncateLocked(s *segment, end int64) error {
 
 // removeSegments removes the files of truncated segments, newest first, so that a crash leaves no gap. The caller holds mu.
 func (l *Log) removeSegments(list []*segment) error {
-	for _, s := range slices.Backward(list) {
-		l.closeSegment(s)
+	for _, seg := range slices.Backward(list) {
+		l.closeSegment(seg)
 		// Unlinking a file takes time in proportion to its size, so a log that is in use leaves that to RemoveDeleted.
 		if l.loaded.Load() {
-			if err := l.renameIfExists(l.path(s.base, logSuffix), l.path(s.base, logSuffix+deletedSuffix)); err != nil {
+			if err := l.renameIfExists(l.path(seg.base, logSuffix), l.path(seg.base, logSuffix+deletedSuffix)); err != nil {
 				return err
 			}
-			l.scheduleRemovalLocked(s, l.env.Now())
+			l.scheduleRemovalLocked(seg, l.env.Now())
 		}
 		for _, suffix := range segmentSuffixes {
-			if err := l.removeIfExists(l.path(s.base, suffix)); err != nil {
+			if err := l.removeIfExists(l.path(seg.base, suffix)); err != nil {
 				return err
 			}
 		}
@@ -251,9 +251,9 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 
 	// Until the new segment exists, a lower start offset would look like the loss of the oldest segments.
 	oldStart := l.start.Load()
-	m := &manifest{start: max(oldStart, offset), tail: max(l.activeBase(), offset)}
-	m.history = &history{purgedTo: l.purgedTo.Load(), startEpoch: -1}
-	if err := l.writeManifestLocked(m); err != nil {
+	interim := &manifest{start: max(oldStart, offset), tail: max(l.activeBase(), offset)}
+	interim.history = &history{purgedTo: l.purgedTo.Load(), startEpoch: -1}
+	if err := l.writeManifestLocked(interim); err != nil {
 		return err
 	}
 
@@ -266,7 +266,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	l.publish(offset, nil, 0)
 	l.readHints.clear()
 
-	s, err := l.replaceSegmentsLocked(list, offset)
+	seg, err := l.replaceSegmentsLocked(list, offset)
 	if err != nil {
 		return err
 	}
@@ -276,7 +276,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.dropSnapshotsLocked(func(int64) bool { return true }); err != nil {
 		return l.failLocked("remove snapshot in", err)
 	}
-	if err := l.afterTruncateLocked(s, offset); err != nil {
+	if err := l.afterTruncateLocked(seg, offset); err != nil {
 		return err
 	}
 	l.producers = newProducers(l.env.maxProducers())
@@ -293,21 +293,21 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 // replaceSegmentsLocked replaces all segments by an empty one that begins at offset.
 func (l *Log) replaceSegmentsLocked(list []*segment, offset int64) (*segment, error) {
 	others := make([]*segment, 0, len(list))
-	for _, s := range list {
-		if s.base != offset {
-			others = append(others, s)
+	for _, seg := range list {
+		if seg.base != offset {
+			others = append(others, seg)
 			continue
 		}
 
 		// The new segment reuses this file, so slices of it must notice that it was emptied.
-		s.cut.Store(&segmentCut{})
-		if err := l.truncateFile(s, 0); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		seg.cut.Store(&segmentCut{})
+		if err := l.truncateFile(seg, 0); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, l.failLocked("truncate", err)
 		}
-		l.closeSegment(s)
+		l.closeSegment(seg)
 	}
 
-	s, err := l.createSegmentLocked(offset)
+	seg, err := l.createSegmentLocked(offset)
 	if err != nil {
 		return nil, err
 	}
@@ -317,5 +317,5 @@ func (l *Log) replaceSegmentsLocked(list []*segment, offset int64) (*segment, er
 	if err := l.removeSegments(others); err != nil {
 		return nil, l.failLocked("remove segment in", err)
 	}
-	return s, nil
+	return seg, nil
 }

@@ -62,7 +62,7 @@ func decodeTxnIndex(b []byte, base int64) (out []AbortedTxn, ok bool) {
 	be := binary.BigEndian
 	out = make([]AbortedTxn, 0, len(b)/txnEntrySize)
 	for ; len(b) > 0; b = b[txnEntrySize:] {
-		t := AbortedTxn{
+		txn := AbortedTxn{
 			ProducerID:       int64(be.Uint64(b[2:])),
 			FirstOffset:      int64(be.Uint64(b[10:])),
 			LastOffset:       int64(be.Uint64(b[18:])),
@@ -70,12 +70,12 @@ func decodeTxnIndex(b []byte, base int64) (out []AbortedTxn, ok bool) {
 		}
 
 		version := int16(be.Uint16(b))
-		negative := version < 0 || t.ProducerID < 0 || t.FirstOffset < 0 || t.LastStableOffset < 0
-		increases := len(out) == 0 || t.LastOffset > out[len(out)-1].LastOffset
-		if negative || t.LastOffset < max(base, t.FirstOffset) || !increases {
+		negative := version < 0 || txn.ProducerID < 0 || txn.FirstOffset < 0 || txn.LastStableOffset < 0
+		increases := len(out) == 0 || txn.LastOffset > out[len(out)-1].LastOffset
+		if negative || txn.LastOffset < max(base, txn.FirstOffset) || !increases {
 			return nil, false
 		}
-		out = append(out, t)
+		out = append(out, txn)
 	}
 	return out, true
 }
@@ -127,20 +127,20 @@ type lostOutcomeError struct {
 
 func (e *lostOutcomeError) Unwrap() error { return e.error }
 
-// checkDecidedBefore returns a lostOutcomeError unless all transactions that start below offset end before the damaged segment s.
-func (l *Log) checkDecidedBefore(s *segment, offset int64) error {
-	cached := s.aborts.Load()
+// checkDecidedBefore returns a lostOutcomeError unless all transactions that start below offset end before the damaged segment.
+func (l *Log) checkDecidedBefore(seg *segment, offset int64) error {
+	cached := seg.aborts.Load()
 	if cached == nil || cached.firstOpen == nil {
-		ps, err := l.replayBefore(s.base, s.base, nil)
+		state, err := l.replayBefore(seg.base, seg.base, nil)
 		if err != nil {
 			return err
 		}
-		cached = &txnEntries{firstOpen: new(ps.firstUnstable())}
-		s.aborts.Store(cached)
+		cached = &txnEntries{firstOpen: new(state.firstUnstable())}
+		seg.aborts.Store(cached)
 	}
 
 	if *cached.firstOpen < offset {
-		return &lostOutcomeError{s.damage.Load(), *cached.firstOpen}
+		return &lostOutcomeError{seg.damage.Load(), *cached.firstOpen}
 	}
 	return nil
 }
@@ -157,106 +157,106 @@ type txnEntries struct {
 // maxKeptTxns limits the number of cached entries per segment (32 bytes each).
 const maxKeptTxns = 4096
 
-// readTxnIndex returns the aborted transactions whose marker is in s. The caller must not modify the result. As in
+// readTxnIndex returns the aborted transactions whose marker is in seg. The caller must not modify the result. As in
 // Kafka, a missing file means that there are none. An index that is malformed or has the wrong checksum is rebuilt.
-func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
-	if cached := s.aborts.Load(); cached != nil && cached.known {
+func (l *Log) readTxnIndex(seg *segment) ([]AbortedTxn, error) {
+	if cached := seg.aborts.Load(); cached != nil && cached.known {
 		return cached.list, nil
 	}
 
 	l.txnMu.Lock()
 	defer l.txnMu.Unlock()
-	b, err := vfs.ReadFile(l.env.FS, l.path(s.base, txnSuffix), maxTxnIndex)
+	b, err := vfs.ReadFile(l.env.FS, l.path(seg.base, txnSuffix), maxTxnIndex)
 	if errors.Is(err, vfs.ErrTooLarge) {
-		return l.rebuildTxnIndex(s)
+		return l.rebuildTxnIndex(seg)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, l.storage("read transaction index in", err)
 	}
 
-	entries, ok := decodeTxnIndex(b, s.base)
-	if !ok || (l.env.VerifyFiles && txnChecksum(0, b) != s.txnSum.Load()) {
-		return l.rebuildTxnIndex(s)
+	entries, ok := decodeTxnIndex(b, seg.base)
+	if !ok || (l.env.VerifyFiles && txnChecksum(0, b) != seg.txnSum.Load()) {
+		return l.rebuildTxnIndex(seg)
 	}
 
 	if len(entries) <= maxKeptTxns {
-		s.aborts.Store(&txnEntries{known: true, list: entries})
+		seg.aborts.Store(&txnEntries{known: true, list: entries})
 	}
 	return entries, nil
 }
 
-// appendTxnLocked adds an aborted transaction to the index of s. The caller holds txnMu.
-func (l *Log) appendTxnLocked(s *segment, t *completedTxn) error {
-	s.aborts.Store(nil)
-	f, err := l.env.FS.Open(l.path(s.base, txnSuffix), os.O_CREATE|os.O_RDWR, 0o644)
+// appendTxnLocked adds an aborted transaction to the index of seg. The caller holds txnMu.
+func (l *Log) appendTxnLocked(seg *segment, txn *completedTxn) error {
+	seg.aborts.Store(nil)
+	file, err := l.env.FS.Open(l.path(seg.base, txnSuffix), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return l.failLocked("open transaction index in", err)
 	}
-	defer f.Close()
+	defer file.Close()
 
-	size, err := f.Size()
+	size, err := file.Size()
 	if err != nil {
 		return l.failLocked("read transaction index in", err)
 	}
 
-	e := AbortedTxn{ProducerID: t.producerID, FirstOffset: t.firstOffset, LastOffset: t.lastOffset, LastStableOffset: t.lastStable}
-	if _, err := f.WriteAt(e.encode(), size-size%txnEntrySize); err != nil {
+	entry := AbortedTxn{ProducerID: txn.producerID, FirstOffset: txn.firstOffset, LastOffset: txn.lastOffset, LastStableOffset: txn.lastStable}
+	if _, err := file.WriteAt(entry.encode(), size-size%txnEntrySize); err != nil {
 		return l.failLocked("write transaction index in", err)
 	}
 
 	// Until the manifest has a checksum for this new index, its loss would look like a segment without aborts.
-	if s.txnSum.Load() == 0 && l.env.VerifyFiles {
-		l.manifest.unlistedAbort.Store(t.lastOffset)
+	if seg.txnSum.Load() == 0 && l.env.VerifyFiles {
+		l.manifest.unlistedAbort.Store(txn.lastOffset)
 		l.markManifestOutdatedLocked()
 	}
-	s.txnSum.Store(txnChecksum(s.txnSum.Load(), e.encode()))
-	l.flush.txnDirty = append(l.flush.txnDirty, s.base)
+	seg.txnSum.Store(txnChecksum(seg.txnSum.Load(), entry.encode()))
+	l.flush.txnDirty = append(l.flush.txnDirty, seg.base)
 	l.flush.dirDirty = l.flush.dirDirty || size == 0 // a new file's directory entry must be synced too
 	return nil
 }
 
-// rebuildTxnIndex rebuilds the transaction index of s from the producer state before s and its batches. The caller holds
+// rebuildTxnIndex rebuilds the transaction index of seg from the producer state before seg and its batches. The caller holds
 // txnMu, unless the log is being loaded.
-func (l *Log) rebuildTxnIndex(s *segment) ([]AbortedTxn, error) {
-	if e := s.damage.Load(); e != nil {
+func (l *Log) rebuildTxnIndex(seg *segment) ([]AbortedTxn, error) {
+	if e := seg.damage.Load(); e != nil {
 		return nil, e
 	}
 
 	var out []AbortedTxn
-	_, err := l.replayBefore(s.base, s.base+1, func(t completedTxn) {
-		if t.aborted && t.lastOffset >= s.base {
+	_, err := l.replayBefore(seg.base, seg.base+1, func(t completedTxn) {
+		if t.aborted && t.lastOffset >= seg.base {
 			out = append(out, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
-	return out, l.writeTxnIndex(s, out)
+	return out, l.writeTxnIndex(seg, out)
 }
 
 // replayBefore replays the segments that start below end onto the latest snapshot at or before offset snapshot.
 func (l *Log) replayBefore(snapshot, end int64, completed func(completedTxn)) (*producers, error) {
-	ps, from, err := l.producersBefore(snapshot)
+	state, from, err := l.producersBefore(snapshot)
 	if err != nil {
 		return nil, err
 	}
 
-	r := replay{l: l, ps: ps, from: from, completed: completed}
+	r := replay{l: l, ps: state, from: from, completed: completed}
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); i < len(list) && list[i].base < end; i++ {
 		if err := r.segment(list[i], 0); err != nil {
 			return nil, err
 		}
 	}
-	return ps, nil
+	return state, nil
 }
 
-// writeTxnIndex replaces the transaction index of s. The caller holds txnMu, or both layoutMu and mu.
-func (l *Log) writeTxnIndex(s *segment, entries []AbortedTxn) error {
+// writeTxnIndex replaces the transaction index of seg. The caller holds txnMu, or both layoutMu and mu.
+func (l *Log) writeTxnIndex(seg *segment, entries []AbortedTxn) error {
 	b := encodeTxnIndex(entries)
-	s.aborts.Store(nil)
-	s.txnSum.Store(txnChecksum(0, b))
-	path := l.path(s.base, txnSuffix)
+	seg.aborts.Store(nil)
+	seg.txnSum.Store(txnChecksum(0, b))
+	path := l.path(seg.base, txnSuffix)
 	if len(entries) == 0 {
 		return l.storage("remove transaction index in", l.removeIfExists(path))
 	}
@@ -281,12 +281,12 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 		}
 	}
 
-	for _, s := range l.segmentList() {
-		if s.size.Load() == 0 || (indexed[s.base] && !aborted[s.base]) {
+	for _, seg := range l.segmentList() {
+		if seg.size.Load() == 0 || (indexed[seg.base] && !aborted[seg.base]) {
 			continue
 		}
 
-		info, err := l.env.FS.Stat(l.path(s.base, txnSuffix))
+		info, err := l.env.FS.Stat(l.path(seg.base, txnSuffix))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return l.storage("read transaction index in", err)
 		}
@@ -294,7 +294,7 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 			continue
 		}
 
-		if _, err := l.rebuildTxnIndex(s); err != nil {
+		if _, err := l.rebuildTxnIndex(seg); err != nil {
 			return err
 		}
 	}
@@ -321,9 +321,9 @@ func (l *Log) checkBareSegmentLocked(entries []fs.DirEntry) error {
 	return err
 }
 
-// truncateTxnIndex removes the entries of s whose marker is at or above end.
-func (l *Log) truncateTxnIndex(s *segment, end int64) error {
-	entries, err := l.readTxnIndex(s)
+// truncateTxnIndex removes the entries of seg whose marker is at or above end.
+func (l *Log) truncateTxnIndex(seg *segment, end int64) error {
+	entries, err := l.readTxnIndex(seg)
 	if err != nil {
 		return err
 	}
@@ -335,5 +335,5 @@ func (l *Log) truncateTxnIndex(s *segment, end int64) error {
 	if n == len(entries) {
 		return nil
 	}
-	return l.writeTxnIndex(s, entries[:n])
+	return l.writeTxnIndex(seg, entries[:n])
 }

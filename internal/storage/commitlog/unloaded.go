@@ -22,12 +22,12 @@ func (l *Log) Size() int64 { return l.Overview().Bytes }
 // and the result is cached.
 func (l *Log) Overview() Overview {
 	if l.loaded.Load() {
-		o := Overview{Start: l.start.Load(), End: l.end.Load()}
-		for _, s := range l.segmentList() {
-			o.Bytes += s.size.Load()
-			o.Segments++
+		overview := Overview{Start: l.start.Load(), End: l.end.Load()}
+		for _, seg := range l.segmentList() {
+			overview.Bytes += seg.size.Load()
+			overview.Segments++
 		}
-		return o
+		return overview
 	}
 
 	if l.Unused() {
@@ -35,23 +35,23 @@ func (l *Log) Overview() Overview {
 		return Overview{Start: start, End: start}
 	}
 
-	if o := l.listing.Load(); o != nil {
-		return *o
+	if overview := l.listing.Load(); overview != nil {
+		return *overview
 	}
-	o := l.overviewFromListing()
-	l.listing.Store(&o)
-	return o
+	overview := l.overviewFromListing()
+	l.listing.Store(&overview)
+	return overview
 }
 
 // overviewFromListing computes an Overview from the directory listing. After a clean close, the recovery point is the log end
 // offset.
 func (l *Log) overviewFromListing() Overview {
 	recoveryPoint, start := l.Checkpoints()
-	o := Overview{Start: Unknown, End: recoveryPoint}
+	overview := Overview{Start: Unknown, End: recoveryPoint}
 
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
-		return o
+		return overview
 	}
 
 	for _, e := range entries {
@@ -59,21 +59,21 @@ func (l *Log) overviewFromListing() Overview {
 		if !ok || suffix != logSuffix {
 			continue
 		}
-		o.Segments++
-		if o.Start == Unknown || base < o.Start {
-			o.Start = base
+		overview.Segments++
+		if overview.Start == Unknown || base < overview.Start {
+			overview.Start = base
 		}
-		if fi, err := e.Info(); err == nil {
-			o.Bytes += fi.Size()
+		if info, err := e.Info(); err == nil {
+			overview.Bytes += info.Size()
 		}
 	}
 
 	l.noteCopies(entries)
 	if marker, tiered := markerIn(entries); tiered {
-		o.Start = marker // the records before the first segment are remote
+		overview.Start = marker // the records before the first segment are remote
 	}
-	o.Start = max(o.Start, start)
-	return o
+	overview.Start = max(overview.Start, start)
+	return overview
 }
 
 // unusedDirectory reports whether a directory contains no files that need recovery.

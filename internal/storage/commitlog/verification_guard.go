@@ -23,7 +23,7 @@ const maxGuards = 10_000
 
 // Guard reports whether the batch would start a transaction that must be verified first. If so, the caller must call
 // Verified before staging the batch. Duplicates, and batches that will be rejected for another reason, need no guard.
-func (l *Log) Guard(leaderEpoch int32, h *batch.Header) (needed bool, err error) {
+func (l *Log) Guard(leaderEpoch int32, header *batch.Header) (needed bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -33,11 +33,12 @@ func (l *Log) Guard(leaderEpoch int32, h *batch.Header) (needed bool, err error)
 	if err := l.loadProducersLocked(); err != nil {
 		return false, err
 	}
-	if err := l.loadRecentBatchesLocked(h, Client); err != nil {
+	if err := l.loadRecentBatchesLocked(header, Client); err != nil {
 		return false, err
 	}
 
-	if l.duplicateLocked(h, Client) != nil || l.producers.check(h, Client) != nil || l.producers.opened(h) || l.guardedLocked(leaderEpoch, h) {
+	if l.duplicateLocked(header, Client) != nil || l.producers.check(header, Client) != nil ||
+		l.producers.opened(header) || l.guardedLocked(leaderEpoch, header) {
 		return false, nil
 	}
 
@@ -47,7 +48,7 @@ func (l *Log) Guard(leaderEpoch int32, h *batch.Header) (needed bool, err error)
 	if len(l.guards) >= maxGuards {
 		clear(l.guards)
 	}
-	l.guards[h.ProducerID] = verificationGuard{epoch: h.ProducerEpoch, leaderEpoch: leaderEpoch}
+	l.guards[header.ProducerID] = verificationGuard{epoch: header.ProducerEpoch, leaderEpoch: leaderEpoch}
 	return true, nil
 }
 
@@ -82,18 +83,18 @@ func (l *Log) dropGuardLocked(marker *batch.Header, bumped bool) {
 }
 
 // checkBeginLocked returns an error if a transactional batch would start a transaction but is not allowed to.
-func (l *Log) checkBeginLocked(leaderEpoch int32, h *batch.Header, guarded bool) error {
-	if l.producers.opened(h) {
+func (l *Log) checkBeginLocked(leaderEpoch int32, header *batch.Header, guarded bool) error {
+	if l.producers.opened(header) {
 		return nil
 	}
-	if guarded && !l.guardedLocked(leaderEpoch, h) {
-		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrUnverifiedTxn)
+	if guarded && !l.guardedLocked(leaderEpoch, header) {
+		return fmt.Errorf("producer %d epoch %d: %w", header.ProducerID, header.ProducerEpoch, ErrUnverifiedTxn)
 	}
 	// Producers with an open transaction cannot be evicted, so they may take only half of the limit.
 	if len(l.producers.open) >= max(l.producers.max/2, 1) {
 		return fmt.Errorf("%d: %w", len(l.producers.open), ErrTooManyTransactions)
 	}
-	delete(l.guards, h.ProducerID) // a guard starts only one transaction
+	delete(l.guards, header.ProducerID) // a guard starts only one transaction
 	return nil
 }
 

@@ -33,27 +33,27 @@ func (l *Log) Verify(pause func(n int) bool) error {
 		return err
 	}
 
-	cuts := l.truncations.Load()
-	v := verification{l: l, pause: pause}
+	truncations := l.truncations.Load()
+	verifier := verification{l: l, pause: pause}
 	list := l.segmentList()
 	var corrupt []error
-	for i, s := range list {
+	for i, seg := range list {
 		end, active, size := l.tail()
-		if s != active {
-			size = s.size.Load()
+		if seg != active {
+			size = seg.size.Load()
 			if i+1 < len(list) {
 				end = list[i+1].base
 			}
 		}
 
-		err := v.segment(s, size, end)
+		err := verifier.segment(seg, size, end)
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // deleted concurrently
-		case errors.Is(err, errVerifyStopped), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
+		case errors.Is(err, errVerifyStopped), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && truncations != l.truncations.Load():
 			return nil
 		case errors.Is(err, ErrCorrupt):
 			corrupt = append(corrupt, err)
-			v.epoch = 0 // the epoch itself may be corrupt
+			verifier.epoch = 0 // the epoch itself may be corrupt
 		case err != nil:
 			return errors.Join(append(corrupt, err)...)
 		}
@@ -72,25 +72,25 @@ func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 	var list []*segment
 	for _, e := range entries {
 		if base, suffix, ok := parseOffsetName(e.Name()); ok && suffix == logSuffix {
-			fi, err := e.Info()
+			info, err := e.Info()
 			if err != nil {
 				return false
 			}
-			list = append(list, newSegment(base, fi.Size()))
+			list = append(list, newSegment(base, info.Size()))
 		}
 	}
 	if !l.matchesManifest(entries, list) {
 		return false
 	}
 
-	v := verification{l: l, pause: pause}
-	for i, s := range list {
+	verifier := verification{l: l, pause: pause}
+	for i, seg := range list {
 		end := int64(math.MaxInt64)
 		if i+1 < len(list) {
 			end = list[i+1].base
 		}
-		err := v.segment(s, s.size.Load(), end)
-		l.closeSegment(s)
+		err := verifier.segment(seg, seg.size.Load(), end)
+		l.closeSegment(seg)
 		if err != nil {
 			return errors.Is(err, errVerifyStopped)
 		}
@@ -109,27 +109,27 @@ type verification struct {
 	epoch int32 // leader epoch of the last batch
 }
 
-// segment verifies the first size bytes of s, whose batches must not extend beyond offset end.
-func (v *verification) segment(s *segment, size, end int64) error {
-	h, err := v.l.openLog(s)
+// segment verifies the first size bytes of seg, whose batches must not extend beyond offset end.
+func (v *verification) segment(seg *segment, size, end int64) error {
+	handle, err := v.l.openLog(seg)
 	if err != nil {
 		return v.l.storage("open segment in", err)
 	}
-	defer h.release()
+	defer handle.release()
 
-	next, want := s.base, int64(verifyBytes)
+	next, want := seg.base, int64(verifyBytes)
 	for pos := int64(0); pos < size; {
-		b, err := v.readAt(h.f, pos, min(want, size-pos))
+		b, err := v.readAt(handle.f, pos, min(want, size-pos))
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			return v.l.corrupt(s, pos, next, "file is shorter than expected")
+			return v.l.corrupt(seg, pos, next, "file is shorter than expected")
 		}
 		if err != nil {
 			return v.l.storage("read segment in", err)
 		}
 
-		n, to, reason := v.run(b, s.base, next)
+		validBytes, to, reason := v.run(b, seg.base, next)
 		want = verifyBytes
-		if n == 0 && reason == "" { // the batch is larger than the buffer
+		if validBytes == 0 && reason == "" { // the batch is larger than the buffer
 			want = peekBatchSize(b)
 			if pos+want > size || want <= int64(len(b)) {
 				reason = "invalid batch header"
@@ -139,11 +139,11 @@ func (v *verification) segment(s *segment, size, end int64) error {
 			reason = fmt.Sprintf("batch ends at offset %d, beyond the segment's end offset %d", to, end)
 		}
 		if reason != "" {
-			return v.l.corrupt(s, pos+int64(n), to, reason)
+			return v.l.corrupt(seg, pos+int64(validBytes), to, reason)
 		}
 
-		next, pos = to, pos+int64(n)
-		if !v.pause(n) {
+		next, pos = to, pos+int64(validBytes)
+		if !v.pause(validBytes) {
 			return errVerifyStopped
 		}
 	}
@@ -169,26 +169,26 @@ func peekBatchSize(b []byte) int64 {
 
 // run verifies the complete batches in b. It returns the size of the valid ones, the offset after them, and the reason
 // why the next batch is invalid, if any.
-func (v *verification) run(b []byte, base, next int64) (n int, end int64, reason string) {
-	for len(b)-n >= batch.HeaderSize {
-		h, raw, _, err := batch.Next(b[n:])
+func (v *verification) run(b []byte, base, next int64) (validBytes int, end int64, reason string) {
+	for len(b)-validBytes >= batch.HeaderSize {
+		header, raw, _, err := batch.Next(b[validBytes:])
 		switch {
-		case err != nil && peekBatchSize(b[n:]) > int64(len(b)-n):
-			return n, next, "" // the batch extends past the buffer
+		case err != nil && peekBatchSize(b[validBytes:]) > int64(len(b)-validBytes):
+			return validBytes, next, "" // the batch extends past the buffer
 		case err != nil:
-			return n, next, err.Error()
-		case checkOrder(base, next, &h) != nil:
-			return n, next, fmt.Sprintf("batch has offset %d and leader epoch %d, expected offset "+
-				"%d", h.BaseOffset, h.PartitionLeaderEpoch, next)
-		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < v.epoch:
-			return n, next, fmt.Sprintf("leader epoch %d follows epoch %d", h.PartitionLeaderEpoch, v.epoch)
+			return validBytes, next, err.Error()
+		case checkOrder(base, next, &header) != nil:
+			return validBytes, next, fmt.Sprintf("batch has offset %d and leader epoch %d, expected offset "+
+				"%d", header.BaseOffset, header.PartitionLeaderEpoch, next)
+		case header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch < v.epoch:
+			return validBytes, next, fmt.Sprintf("leader epoch %d follows epoch %d", header.PartitionLeaderEpoch, v.epoch)
 		case !batch.CheckCRC(raw):
-			return n, next, "CRC mismatch"
+			return validBytes, next, "CRC mismatch"
 		}
 
-		n += len(raw)
-		next = h.NextOffset()
-		v.epoch = max(v.epoch, h.PartitionLeaderEpoch)
+		validBytes += len(raw)
+		next = header.NextOffset()
+		v.epoch = max(v.epoch, header.PartitionLeaderEpoch)
 	}
-	return n, next, ""
+	return validBytes, next, ""
 }
