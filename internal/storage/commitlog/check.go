@@ -37,7 +37,7 @@ func (l *Log) Check() error {
 			check.add(fmt.Errorf("segment %d starts below the previous segment's end offset %d", seg.base, check.next))
 		}
 		check.next = seg.base
-		if err := check.segment(seg); err != nil {
+		if err := check.checkSegment(seg); err != nil {
 			return err
 		}
 	}
@@ -74,23 +74,23 @@ type indexedBatch struct {
 	max        int64 // its own largest timestamp
 }
 
-// segment checks the file, the batches and the indexes of seg. It returns an error only if the check cannot continue, and passes
+// checkSegment checks the file, the batches and the indexes of seg. It returns an error only if the check cannot continue, and passes
 // other findings to add.
-func (c *checker) segment(seg *segment) error {
+func (c *checker) checkSegment(seg *segment) error {
 	handle, err := c.l.openLog(seg)
 	if err != nil {
-		return c.l.storage("open segment in", err)
+		return c.l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
 	var batches []indexedBatch
 	largest := batch.NoTimestamp
 	size := seg.size.Load()
-	if fileSize, err := handle.f.Size(); err != nil || fileSize != size {
+	if fileSize, err := handle.file.Size(); err != nil || fileSize != size {
 		c.add(fmt.Errorf("segment %d: file has %d bytes, expected %d (%w)", seg.base, fileSize, size, err))
 	}
 
-	scanner := newHeaderScanner(handle.f, 0, size)
+	scanner := newHeaderScanner(handle.file, 0, size)
 	defer scanner.free()
 	for {
 		pos := scanner.pos
@@ -99,29 +99,31 @@ func (c *checker) segment(seg *segment) error {
 			break
 		}
 		if err != nil {
-			return c.l.corrupt(seg, pos, c.next, err.Error())
+			return c.l.corruptErr(seg, pos, c.next, err.Error())
 		}
 
 		raw := make([]byte, header.Size())
-		if err := vfs.ReadFull(handle.f, raw, pos); err != nil {
-			return c.l.storage("read segment in", err)
+		if err := vfs.ReadFull(handle.file, raw, pos); err != nil {
+			return c.l.storageErr("read segment in", err)
 		}
 		if !batch.CheckCRC(raw) || checkOrder(seg.base, c.next, &header) != nil {
-			return c.l.corrupt(seg, pos, c.next, "batch is out of order or has an invalid CRC")
+			return c.l.corruptErr(seg, pos, c.next, "batch is out of order or has an invalid CRC")
 		}
 
 		largest = max(largest, header.MaxTimestamp)
-		batches = append(batches, indexedBatch{pos, header.BaseOffset, header.LastOffset(), largest, header.MaxTimestamp})
+		batches = append(batches, indexedBatch{
+			pos: pos, base: header.BaseOffset, last: header.LastOffset(), maxSoFar: largest, max: header.MaxTimestamp,
+		})
 		c.next = header.NextOffset()
 		if last, ok := c.epochs.latest(); !ok || header.PartitionLeaderEpoch > last {
 			c.epochs.assign(header.PartitionLeaderEpoch, header.BaseOffset)
 		}
 	}
-	return c.indexes(seg, batches)
+	return c.checkIndexes(seg, batches)
 }
 
-// indexes checks that every index entry points to a batch.
-func (c *checker) indexes(seg *segment, batches []indexedBatch) error {
+// checkIndexes checks that every index entry points to a batch.
+func (c *checker) checkIndexes(seg *segment, batches []indexedBatch) error {
 	index, err := c.l.indexesOf(seg)
 	if err != nil {
 		return err
@@ -129,7 +131,7 @@ func (c *checker) indexes(seg *segment, batches []indexedBatch) error {
 
 	index.mu.Lock()
 	defer index.mu.Unlock()
-	offsets, times, err := c.l.entries(seg, index)
+	offsets, times, err := c.l.indexEntries(seg, index)
 	if err != nil {
 		return err
 	}
@@ -156,8 +158,8 @@ func (c *checker) indexes(seg *segment, batches []indexedBatch) error {
 	return nil
 }
 
-// entries returns all index entries of seg.
-func (l *Log) entries(seg *segment, index *indexes) (offsets []offsetEntry, times []timeEntry, err error) {
+// indexEntries returns all index entries of seg.
+func (l *Log) indexEntries(seg *segment, index *indexes) (offsets []offsetEntry, times []timeEntry, err error) {
 	b, err := l.readIndexFile(&index.offsets.file, seg.base, indexSuffix)
 	if err != nil {
 		return nil, nil, err
@@ -220,9 +222,9 @@ func (c *checker) checkProducers() error {
 		state = newProducers(l.env.maxProducers())
 	}
 
-	replayer := replay{l: l, ps: state, from: from}
+	replayer := replay{l: l, state: state, from: from}
 	for _, seg := range list {
-		if err := replayer.segment(seg, 0); err != nil {
+		if err := replayer.replaySegment(seg, 0); err != nil {
 			return err
 		}
 		if _, err := l.readTxnIndex(seg); err != nil {
@@ -248,7 +250,10 @@ func sameProducer(current, replayed *producer, compacted bool) bool {
 	if compacted && replayed.epoch < current.epoch {
 		return true
 	}
-	epochs := replayed.coordinatorEpoch == current.coordinatorEpoch || (compacted && replayed.coordinatorEpoch < current.coordinatorEpoch)
-	return epochs && current.epoch == replayed.epoch && current.lastSeq() == replayed.lastSeq() &&
-		current.txnFirstOffset == replayed.txnFirstOffset
+
+	coordinatorCompacted := compacted && replayed.coordinatorEpoch < current.coordinatorEpoch
+	if replayed.coordinatorEpoch != current.coordinatorEpoch && !coordinatorCompacted {
+		return false
+	}
+	return current.epoch == replayed.epoch && current.lastSeq() == replayed.lastSeq() && current.txnFirstOffset == replayed.txnFirstOffset
 }

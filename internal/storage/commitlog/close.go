@@ -123,7 +123,7 @@ func (l *Log) Quiesce() error {
 // time index entry of the active segment, even though more batches may follow.
 func (l *Log) completeIndexesLocked() error {
 	for _, seg := range l.segmentList() {
-		index := seg.ix.Load()
+		index := seg.index.Load()
 		if index == nil || seg.damage.Load() != nil {
 			continue
 		}

@@ -50,7 +50,7 @@ func (l *Log) commitLocked() error {
 	}
 
 	size := active.size.Load()
-	_, err = vfs.WriteAtv(handle.f, l.staged.bufs, size)
+	_, err = vfs.WriteAtv(handle.file, l.staged.bufs, size)
 	handle.release()
 	if err != nil {
 		return l.failLocked("append to", err)
@@ -85,7 +85,7 @@ func (l *Log) commitLocked() error {
 	l.publish(l.next, active, size)
 
 	// Readers also search the pending entries, so publishing the batches need not wait for this write.
-	if index := active.ix.Load(); index.shouldFlush() {
+	if index := active.index.Load(); index.shouldFlush() {
 		if err := l.writeIndexes(active, index, false); err != nil {
 			return l.failLocked("write index in", err)
 		}
@@ -103,25 +103,35 @@ func (l *Log) maybeRollLocked(cfg *Config, header *batch.Header, lastOffset int6
 		return err
 	}
 
-	index := active.ix.Load()
-	size := active.size.Load() + l.staged.bytes
 	// The indexes store offsets in 32 bits, relative to the segment's base offset.
-	_, offsetFits := relative(active.base, lastOffset)
-	full := false
-	if size > 0 {
-		tooLarge := size+int64(header.Size()) > min(cfg.SegmentBytes, maxSegmentBytes)
-		full = tooLarge || l.segmentAge(index, cfg, header.MaxTimestamp) > l.segmentMs(active.base, cfg) ||
-			index.fullLocked(cfg.SegmentIndexBytes)
-	}
+	_, offsetFits := relativeOffset(active.base, lastOffset)
+	full := l.isFullLocked(active, cfg, header)
 	if offsetFits && !full {
 		return nil
 	}
 
 	base := l.next
-	if _, ok := relative(base, lastOffset); !ok {
+	if _, ok := relativeOffset(base, lastOffset); !ok {
 		base = lastOffset - int64(header.LastOffsetDelta) // compaction left a gap in the follower's log
 	}
 	return l.rollLocked(base)
+}
+
+// isFullLocked reports whether the active segment is too large or too old for the batch, or has a full index.
+func (l *Log) isFullLocked(active *segment, cfg *Config, header *batch.Header) bool {
+	index := active.index.Load()
+	size := active.size.Load() + l.staged.bytes
+	if size == 0 {
+		return false // a new segment would do no better
+	}
+
+	if tooLarge := size+int64(header.Size()) > min(cfg.SegmentBytes, maxSegmentBytes); tooLarge {
+		return true
+	}
+	if tooOld := l.segmentAge(index, cfg, header.MaxTimestamp) > l.segmentMs(active.base, cfg); tooOld {
+		return true
+	}
+	return index.fullLocked(cfg.SegmentIndexBytes)
 }
 
 // segmentAge returns the age of the segment when a batch with the given timestamp arrives. It uses record timestamps if

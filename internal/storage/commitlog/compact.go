@@ -41,16 +41,16 @@ type CompactorOptions struct {
 
 // Compactor compacts logs one at a time. It is not safe for concurrent use.
 type Compactor struct {
-	keys   *keyMap
-	pace   func(int) error
-	await  func(<-chan struct{}) error // CompactorOptions.AwaitPin
-	chunk  int64
-	read   []byte // buffer for reading the sources
-	write  []byte // backing storage for cleanedSegment.buf
-	kept   []byte // a bit for each record of the current batch, which is set if it is retained
-	built  []byte // the current batch, rebuilt from the retained records
-	walker batch.Walker
-	ahead  *prefetchReader
+	keys       *keyMap
+	pace       func(int) error
+	await      func(<-chan struct{}) error // CompactorOptions.AwaitPin
+	chunk      int64
+	read       []byte // buffer for reading the sources
+	write      []byte // backing storage for cleanedSegment.buf
+	kept       []byte // a bit for each record of the current batch, which is set if it is retained
+	built      []byte // the current batch, rebuilt from the retained records
+	walker     batch.Walker
+	prefetcher *prefetchReader
 }
 
 // NewCompactor returns a new Compactor. Large buffers are allocated on demand.
@@ -63,11 +63,11 @@ func NewCompactor(opts CompactorOptions) *Compactor {
 	}
 
 	return &Compactor{
-		keys:  newKeyMap(opts.MapBytes, opts.MapLoad),
-		pace:  opts.Pace,
-		chunk: int64(max(opts.Chunk, minCompactChunk)),
-		ahead: new(prefetchReader),
-		await: opts.AwaitPin,
+		keys:       newKeyMap(opts.MapBytes, opts.MapLoad),
+		pace:       opts.Pace,
+		chunk:      int64(max(opts.Chunk, minCompactChunk)),
+		prefetcher: new(prefetchReader),
+		await:      opts.AwaitPin,
 	}
 }
 
@@ -93,7 +93,8 @@ type Compaction struct {
 // Only one compaction may run on a log at a time. Compact returns ErrSegmentsChanged, ErrKeyMapTooSmall, ErrCorrupt,
 // ErrStorage, ErrClosed or the error from Pace.
 func (c *Compactor) Compact(l *Log, cleanable CleanableRange, nowMs int64) (Compaction, error) {
-	truncatedTo, truncations := l.truncatedTo.Load(), l.truncations.Load()
+	truncatedTo := l.truncatedTo.Load()
+	truncations := l.truncations.Load()
 	pass := &compactionPass{Compactor: c, l: l, cleanable: cleanable, nowMs: nowMs, cfg: l.Config()}
 
 	defer c.releaseBuffers()
@@ -109,7 +110,7 @@ func (c *Compactor) Compact(l *Log, cleanable CleanableRange, nowMs int64) (Comp
 		// The sources are read without a lock, so retention can remove one, and a truncation can make one look corrupt.
 		err = fmt.Errorf("%w: %w", ErrSegmentsChanged, err)
 	}
-	return pass.done, err
+	return pass.result, err
 }
 
 // releaseBuffers releases large buffers.
@@ -129,19 +130,19 @@ type compactionPass struct {
 	cfg            *Config
 	cleanable      CleanableRange
 	nowMs          int64
-	latest         int64 // last offset whose key is in the map
+	lastMapped     int64 // last offset whose key is in the map
 	txns           *cleanedTxns
-	last           map[int64]producerTail // keyed by producer ID
+	producerTails  map[int64]producerTail // keyed by producer ID
 	epochStarts    map[int64]bool         // the offsets at which one leader epoch follows another
 	remainingBytes int64                  // bytes of the group that remain to be read
-	purged         int64                  // offset after the last tombstone or marker purged from the group, or 0
-	done           Compaction
+	purgedTo       int64                  // offset after the last tombstone or marker purged from the group, or 0
+	result         Compaction
 }
 
 // run builds the key map, and then compacts the segments that it covers, group by group.
 func (p *compactionPass) run() error {
 	sources := p.sources()
-	p.done.Next = p.cleanable.From
+	p.result.Next = p.cleanable.From
 	if len(sources) == 0 || p.cleanable.From >= p.cleanable.To {
 		return nil
 	}
@@ -154,7 +155,7 @@ func (p *compactionPass) run() error {
 	if err := p.mapKeys(sources); err != nil {
 		return err
 	}
-	if p.latest < p.cleanable.From {
+	if p.lastMapped < p.cleanable.From {
 		return fmt.Errorf("%w, at offset %d", ErrKeyMapTooSmall, p.cleanable.From)
 	}
 
@@ -170,18 +171,18 @@ func (p *compactionPass) run() error {
 		p.epochStarts[e.StartOffset] = i > 0 // the first epoch follows none
 	}
 
-	for len(sources) > 0 && sources[0].base <= p.latest {
-		n, err := p.group(sources)
+	for len(sources) > 0 && sources[0].base <= p.lastMapped {
+		n, err := p.groupSize(sources)
 		if err != nil {
 			return err
 		}
-		if err := p.replace(sources[:n]); err != nil {
+		if err := p.compactGroup(sources[:n]); err != nil {
 			return err
 		}
 		sources = sources[n:]
 	}
 
-	p.done.Next = p.latest + 1
+	p.result.Next = p.lastMapped + 1
 	return nil
 }
 
@@ -205,9 +206,9 @@ func (p *compactionPass) sources() []source {
 	return out
 }
 
-// group returns how many leading sources to merge into one segment. Merging prevents compaction from leaving thousands
+// groupSize returns how many leading sources to merge into one segment. Merging prevents compaction from leaving thousands
 // of small files.
-func (p *compactionPass) group(sources []source) (int, error) {
+func (p *compactionPass) groupSize(sources []source) (int, error) {
 	bytes := int64(0)
 	offsets, times := int64(0), int64(0)
 	for i, src := range sources {
@@ -221,35 +222,37 @@ func (p *compactionPass) group(sources []source) (int, error) {
 		index.mu.Unlock()
 
 		bytes += src.size.Load()
-		_, near := relative(sources[0].base, src.next-1)
-		fits := near && bytes <= p.cfg.SegmentBytes && offsets <= p.cfg.SegmentIndexBytes && times <= p.cfg.SegmentIndexBytes
-		if i > 0 && (!fits || src.base > p.latest || src.size.Load() == 0) {
+		_, offsetsFit := relativeOffset(sources[0].base, src.next-1)
+		indexesFit := offsets <= p.cfg.SegmentIndexBytes && times <= p.cfg.SegmentIndexBytes
+		fits := offsetsFit && bytes <= p.cfg.SegmentBytes && indexesFit
+		unmapped := src.base > p.lastMapped
+		if i > 0 && (!fits || unmapped || src.size.Load() == 0) { // the first source is always taken
 			return i, nil
 		}
 	}
 	return len(sources), nil
 }
 
-// replace compacts the segments of a group into one.
-func (p *compactionPass) replace(group []source) error {
+// compactGroup compacts the segments of a group into one.
+func (p *compactionPass) compactGroup(group []source) error {
 	if group[0].size.Load() == 0 {
 		return nil
 	}
 
 	var err error
 	// Recompute for each group, because the last batch of a producer that has since expired need not be retained.
-	if p.last, err = p.l.producerTails(); err != nil {
+	if p.producerTails, err = p.l.producerTails(); err != nil {
 		return err
 	}
 
-	p.remainingBytes, p.purged = 0, 0
+	p.remainingBytes, p.purgedTo = 0, 0
 	for _, src := range group {
 		p.remainingBytes += src.size.Load()
 	}
 
 	out := newCleanedSegment(p, group)
 	for _, src := range group {
-		if err := p.eachBatch(src, 0, out.batch); err != nil {
+		if err := p.eachBatch(src, 0, out.filterBatch); err != nil {
 			out.discard()
 			return err
 		}
@@ -267,8 +270,8 @@ func (p *compactionPass) replace(group []source) error {
 		return err
 	}
 
-	p.done.Before += len(group)
-	p.done.After++
+	p.result.Before += len(group)
+	p.result.After++
 	return nil
 }
 

@@ -307,10 +307,10 @@ func replayBatches(b []byte, txns *cleanedTxns, state map[string]string, visit f
 			return fmt.Errorf("batch at %d: CRC mismatch", h.BaseOffset)
 		}
 		if h.IsControl() {
-			_, _, err := txns.control(&h, raw)
+			_, _, err := txns.onControlBatch(&h, raw)
 			return err
 		}
-		skip := txns.data(&h)
+		skip := txns.onDataBatch(&h)
 		r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 		if err != nil {
 			return err

@@ -6,27 +6,28 @@ import (
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
-// batch filters one batch (Kafka's checkBatchRetention and MemoryRecords.filterTo).
-func (o *cleanedSegment) batch(header *batch.Header, raw []byte) error {
-	pass := o.p
+// filterBatch filters one batch (Kafka's checkBatchRetention and MemoryRecords.filterTo).
+func (o *cleanedSegment) filterBatch(header *batch.Header, raw []byte) error {
+	pass := o.pass
 	pass.remainingBytes -= int64(len(raw))
-	pass.done.ReadBytes += int64(len(raw))
-	pass.done.Records += int64(header.Count)
+	pass.result.ReadBytes += int64(len(raw))
+	pass.result.Records += int64(header.Count)
 
 	// Always retain the header of a segment's last batch, so that the end of the segment can be distinguished from a
 	// lost tail.
-	keepEmpty := pass.remainingBytes == 0 || (header.HasProducerID() && o.isProducerTail(header)) || pass.atEpochBoundary(header)
+	endsSegment := pass.remainingBytes == 0
+	keepEmpty := endsSegment || (header.HasProducerID() && o.isProducerTail(header)) || pass.atEpochBoundary(header)
 
 	if header.IsControl() {
-		return o.control(header, raw, keepEmpty)
+		return o.filterControlBatch(header, raw, keepEmpty)
 	}
-	switch aborted := pass.txns.data(header); {
+	switch aborted := pass.txns.onDataBatch(header); {
 	case aborted, header.Count == 0:
-		return o.empty(header, raw, keepEmpty)
-	case header.BaseOffset > pass.latest:
-		return o.verbatim(header, raw) // the key map does not reach this far
+		return o.dropRecords(header, raw, keepEmpty)
+	case header.BaseOffset > pass.lastMapped:
+		return o.keepBatch(header, raw) // the key map does not reach this far
 	}
-	return o.filter(header, raw, keepEmpty)
+	return o.filterRecords(header, raw, keepEmpty)
 }
 
 // atEpochBoundary reports whether h is the first or last batch of a leader epoch, other than at the start of the log. A replica
@@ -38,15 +39,15 @@ func (p *compactionPass) atEpochBoundary(h *batch.Header) bool {
 
 // isProducerTail reports whether h is the batch that preserves the state of an active producer.
 func (o *cleanedSegment) isProducerTail(h *batch.Header) bool {
-	last, ok := o.p.last[h.ProducerID]
+	last, ok := o.pass.producerTails[h.ProducerID]
 	return ok && last.needs(h)
 }
 
-// control copies a control batch, unless it is a marker whose records were all removed at least delete.retention.ms
+// filterControlBatch copies a control batch, unless it is a marker whose records were all removed at least delete.retention.ms
 // ago.
-func (o *cleanedSegment) control(header *batch.Header, raw []byte, keepEmpty bool) error {
-	pass := o.p
-	noRecords, abortedTxn, err := pass.txns.control(header, raw)
+func (o *cleanedSegment) filterControlBatch(header *batch.Header, raw []byte, keepEmpty bool) error {
+	pass := o.pass
+	noRecords, abortedTxn, err := pass.txns.onControlBatch(header, raw)
 	if err != nil {
 		return err
 	}
@@ -56,31 +57,32 @@ func (o *cleanedSegment) control(header *batch.Header, raw []byte, keepEmpty boo
 
 	switch {
 	case header.Count == 0, noRecords && pass.purge(header):
-		return o.empty(header, raw, keepEmpty)
+		return o.dropRecords(header, raw, keepEmpty)
 	case noRecords && !pass.hasHorizon(header):
 		// A marker without records first gets a delete horizon. A compaction after that time purges it.
-		return o.rewritten(header, raw, *header, true, func(int) bool { return true })
+		return o.rewriteBatch(header, raw, *header, true, func(int) bool { return true })
 	}
-	return o.verbatim(header, raw)
+	return o.keepBatch(header, raw)
 }
 
-// filter copies the records of a batch that are not superseded by a later record.
-func (o *cleanedSegment) filter(header *batch.Header, raw []byte, keepEmpty bool) error {
-	pass := o.p
+// filterRecords copies the records of a batch that are not superseded by a later record.
+func (o *cleanedSegment) filterRecords(header *batch.Header, raw []byte, keepEmpty bool) error {
+	pass := o.pass
 	filtered, tombstones, err := pass.selectRecords(header, raw)
 	if err != nil {
 		return err
 	}
 	if filtered.Count == 0 {
-		return o.empty(header, raw, keepEmpty)
+		return o.dropRecords(header, raw, keepEmpty)
 	}
 
 	// A batch that extends beyond the key map gets its delete horizon in the next compaction.
-	setHorizon := tombstones && !pass.hasHorizon(header) && header.LastOffset() <= pass.latest
+	setHorizon := tombstones && !pass.hasHorizon(header) && header.LastOffset() <= pass.lastMapped
 	if filtered.Count == header.Count && !setHorizon {
-		return o.verbatim(header, raw)
+		return o.keepBatch(header, raw)
 	}
-	return o.rewritten(header, raw, filtered, setHorizon, func(index int) bool { return pass.kept[index/8]&(1<<(index%8)) != 0 })
+	isKept := func(index int) bool { return pass.kept[index/8]&(1<<(index%8)) != 0 }
+	return o.rewriteBatch(header, raw, filtered, setHorizon, isKept)
 }
 
 // selectRecords marks the retained records of a batch in p.kept, and returns their header and whether any is a tombstone. It does not
@@ -93,14 +95,16 @@ func (p *compactionPass) selectRecords(header *batch.Header, raw []byte) (filter
 	defer walker.Close()
 
 	filtered = *header
-	filtered.Count, p.kept = 0, p.kept[:0]
-	index, latest := 0, batch.NoTimestamp
-	for records := p.ahead.next(walker, header, p.keys); len(records) > 0; records = p.ahead.next(walker, header, p.keys) {
+	filtered.Count = 0
+	p.kept = p.kept[:0]
+	latest := batch.NoTimestamp
+	index := 0
+	for records := p.prefetcher.next(walker, header, p.keys); len(records) > 0; records = p.prefetcher.next(walker, header, p.keys) {
 		for i := range records {
 			if index%8 == 0 {
 				p.kept = append(p.kept, 0)
 			}
-			if r := &records[i]; p.keep(header, r, p.ahead.keys[i]) {
+			if r := &records[i]; p.keep(header, r, p.prefetcher.keys[i]) {
 				p.kept[index/8] |= 1 << (index % 8)
 				filtered.Count++
 				latest = max(latest, header.BaseTimestamp+r.TimestampDelta)
@@ -121,10 +125,10 @@ func (p *compactionPass) selectRecords(header *batch.Header, raw []byte) (filter
 func (p *compactionPass) keep(header *batch.Header, r *batch.RecordSummary, key keyHash) bool {
 	offset := header.BaseOffset + int64(r.OffsetDelta)
 	switch {
-	case offset > p.latest:
+	case offset > p.lastMapped:
 		return true // the key map does not reach this far
 	case r.Key == nil:
-		p.done.Keyless++
+		p.result.Keyless++
 		return false
 	case offset < p.keys.last(key):
 		return false // superseded
@@ -144,34 +148,34 @@ func (p *compactionPass) purge(header *batch.Header) bool {
 	if p.cleanable.NoPurge || !p.hasHorizon(header) || p.nowMs < header.BaseTimestamp {
 		return false
 	}
-	p.purged = header.NextOffset()
+	p.purgedTo = header.NextOffset()
 	return true
 }
 
-// verbatim copies a batch unchanged.
-func (o *cleanedSegment) verbatim(h *batch.Header, raw []byte) error {
-	o.p.done.Kept += int64(h.Count)
+// keepBatch copies a batch unchanged.
+func (o *cleanedSegment) keepBatch(h *batch.Header, raw []byte) error {
+	o.pass.result.Kept += int64(h.Count)
 	return o.add(h, raw)
 }
 
-// empty removes a batch, or keeps only its header.
-func (o *cleanedSegment) empty(header *batch.Header, raw []byte, keep bool) error {
+// dropRecords removes a batch, or keeps only its header.
+func (o *cleanedSegment) dropRecords(header *batch.Header, raw []byte, keep bool) error {
 	if keep && header.Count == 0 {
 		return o.add(header, raw) // it is only a header already
 	}
-	if err := o.change(); err != nil || !keep {
+	if err := o.startWriting(); err != nil || !keep {
 		return err
 	}
-	o.p.built = batch.AppendEmpty(o.p.built[:0], *header)
+	o.pass.built = batch.AppendEmpty(o.pass.built[:0], *header)
 	return o.addBuilt()
 }
 
-// rewritten replaces raw with a batch built from the filtered header and the records that keep selects. If setHorizon is set,
+// rewriteBatch replaces raw with a batch built from the filtered header and the records that keep selects. If setHorizon is set,
 // the batch gets a delete horizon of delete.retention.ms from now.
-func (o *cleanedSegment) rewritten(
+func (o *cleanedSegment) rewriteBatch(
 	header *batch.Header, raw []byte, filtered batch.Header, setHorizon bool, keep func(index int) bool,
 ) (err error) {
-	pass := o.p
+	pass := o.pass
 	if setHorizon {
 		filtered.SetDeleteHorizon(saturatingAdd(pass.nowMs, pass.cfg.DeleteRetentionMs))
 	}
@@ -182,23 +186,23 @@ func (o *cleanedSegment) rewritten(
 
 	if len(pass.built) > len(raw) && o.size+int64(len(pass.built))+pass.remainingBytes > maxSegmentBytes {
 		// Positions are 32 bits wide, so keep the original batch rather than overflow the segment.
-		return o.verbatim(header, raw)
+		return o.keepBatch(header, raw)
 	}
 
-	if err := o.change(); err != nil {
+	if err := o.startWriting(); err != nil {
 		return err
 	}
-	pass.done.Kept += int64(filtered.Count)
+	pass.result.Kept += int64(filtered.Count)
 	return o.addBuilt()
 }
 
 // addBuilt adds the batch in p.built.
 func (o *cleanedSegment) addBuilt() error {
-	h, err := batch.ParseHeader(o.p.built)
+	h, err := batch.ParseHeader(o.pass.built)
 	if err != nil {
 		panic("BUG: compaction built an unparsable batch: " + err.Error())
 	}
-	return o.add(&h, o.p.built)
+	return o.add(&h, o.pass.built)
 }
 
 // saturatingAdd returns a+b, or math.MaxInt64 if that overflows upward.

@@ -20,8 +20,8 @@ const (
 type keyMap struct {
 	seeds    [2]maphash.Seed
 	slots    []keySlot
-	n        int // used slots
-	full     int // maximum n for the current table
+	used     int // used slots
+	maxUsed  int // maximum n for the current table
 	load     float64
 	maxSlots int64 // limit across all tables
 	maxKeys  int64 // upper bound on the number of keys
@@ -49,14 +49,14 @@ func (m *keyMap) reset(maxKeys int64) {
 		m.slots = make([]keySlot, min(firstKeySlots, m.maxSlots))
 	}
 	clear(m.slots)
-	m.n, m.full = 0, m.capacity(len(m.slots))
+	m.used, m.maxUsed = 0, m.capacity(len(m.slots))
 }
 
 // release frees a large table.
 func (m *keyMap) release() {
 	if len(m.slots) > firstKeySlots {
 		m.slots = nil
-		m.n, m.full = 0, 0
+		m.used, m.maxUsed = 0, 0
 	}
 }
 
@@ -86,14 +86,14 @@ func (m *keyMap) prefetch(keys []keyHash) (sum int64) {
 func (m *keyMap) put(key keyHash, offset int64) bool {
 	slot := m.find(key)
 	if slot.next == 0 {
-		if m.n >= m.full {
+		if m.used >= m.maxUsed {
 			if !m.grow() {
 				return false
 			}
 			slot = m.find(key)
 		}
 		slot.keyHash = key
-		m.n++
+		m.used++
 	}
 
 	slot.next = offset + 1
@@ -132,13 +132,13 @@ func (m *keyMap) grow() bool {
 		want = m.maxSlots - have // the last step takes all the memory that the old table leaves
 	}
 	want = min(want, int64(float64(m.maxKeys)/m.load)+2) // more slots than this could never be filled
-	if m.capacity(int(want)) <= m.full {
+	if m.capacity(int(want)) <= m.maxUsed {
 		return false
 	}
 
 	old := m.slots
 	m.slots = make([]keySlot, want)
-	m.full = m.capacity(len(m.slots))
+	m.maxUsed = m.capacity(len(m.slots))
 	for i := range old {
 		if s := &old[i]; s.next != 0 {
 			*m.find(s.keyHash) = *s

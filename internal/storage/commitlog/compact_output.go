@@ -19,44 +19,43 @@ func IsCompactionOutput(name string) bool { return strings.HasSuffix(name, logSu
 // cleanedSegment is the output segment that replaces a group of segments. Its file has the suffix .cleaned until swapIn. If
 // the group has a single segment, nothing is written until the output first differs from it.
 type cleanedSegment struct {
-	p       *compactionPass
+	pass    *compactionPass
 	l       *Log
 	group   []source
 	changed bool // the output differs from the source, and its file has been created
 
 	hasEmptyBatch bool
 
-	f       vfs.File // nil until the output differs from the source
-	size    int64    // size of the segment so far
-	written int64    // bytes written to the file
-	buf     []byte   // bytes not yet written
-	ix      *indexes
-	aborted []AbortedTxn // aborted transactions whose markers are retained
-	txns    bool         // whether a transaction index was written
+	file        vfs.File // nil until the output differs from the source
+	size        int64    // size of the segment so far
+	written     int64    // bytes written to the file
+	buf         []byte   // bytes not yet written
+	index       *indexes
+	aborted     []AbortedTxn // aborted transactions whose markers are retained
+	hasTxnIndex bool         // whether a transaction index was written
 }
 
 func newCleanedSegment(p *compactionPass, group []source) *cleanedSegment {
-	o := &cleanedSegment{p: p, l: p.l, group: group, ix: newIndexes(p.l.env.Now()), buf: p.write[:0]}
-	return o
+	return &cleanedSegment{pass: p, l: p.l, group: group, index: newIndexes(p.l.env.Now()), buf: p.write[:0]}
 }
 
 // add appends a batch to the output.
 func (o *cleanedSegment) add(header *batch.Header, raw []byte) error {
 	// A merge of several segments is a change even if it removes nothing.
 	if len(o.group) > 1 {
-		if err := o.change(); err != nil {
+		if err := o.startWriting(); err != nil {
 			return err
 		}
 	}
 
-	o.ix.addBatch(o.group[0].base, header, o.size, o.p.cfg.IndexIntervalBytes)
+	o.index.addBatch(o.group[0].base, header, o.size, o.pass.cfg.IndexIntervalBytes)
 	o.size += int64(len(raw))
 	o.hasEmptyBatch = o.hasEmptyBatch || header.Count == 0
 	if !o.changed {
-		return nil // change copies these bytes from the source if they are needed
+		return nil // startWriting copies these bytes from the source if they are needed
 	}
 
-	if int64(len(o.buf)+len(raw)) > o.p.chunk {
+	if int64(len(o.buf)+len(raw)) > o.pass.chunk {
 		if err := o.flush(); err != nil {
 			return err
 		}
@@ -65,9 +64,9 @@ func (o *cleanedSegment) add(header *batch.Header, raw []byte) error {
 	return nil
 }
 
-// change is called before the output first differs from the source. It creates the file and copies the identical
+// startWriting is called before the output first differs from the source. It creates the file and copies the identical
 // prefix.
-func (o *cleanedSegment) change() error {
+func (o *cleanedSegment) startWriting() error {
 	if o.changed {
 		return nil
 	}
@@ -76,8 +75,8 @@ func (o *cleanedSegment) change() error {
 		return err
 	}
 	o.changed = true
-	if int64(cap(o.buf)) < o.p.chunk {
-		o.buf = make([]byte, 0, o.p.chunk)
+	if int64(cap(o.buf)) < o.pass.chunk {
+		o.buf = make([]byte, 0, o.pass.chunk)
 	}
 
 	if o.size == 0 {
@@ -86,13 +85,13 @@ func (o *cleanedSegment) change() error {
 
 	src, err := o.l.openLog(o.group[0].segment)
 	if err != nil {
-		return o.l.storage("open segment in", err)
+		return o.l.storageErr("open segment in", err)
 	}
 	defer src.release()
 	for o.written < o.size {
-		o.buf = o.buf[:min(o.p.chunk, o.size-o.written)]
-		if err := vfs.ReadFull(src.f, o.buf, o.written); err != nil {
-			return o.l.storage("read segment in", err)
+		o.buf = o.buf[:min(o.pass.chunk, o.size-o.written)]
+		if err := vfs.ReadFull(src.file, o.buf, o.written); err != nil {
+			return o.l.storageErr("read segment in", err)
 		}
 		if err := o.flush(); err != nil {
 			return err
@@ -112,9 +111,9 @@ func (o *cleanedSegment) create() error {
 
 	f, err := o.l.env.FS.Open(o.path(logSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
-		return o.l.storage("create compacted segment in", err)
+		return o.l.storageErr("create compacted segment in", err)
 	}
-	o.f = f
+	o.file = f
 	return nil
 }
 
@@ -129,17 +128,17 @@ func (o *cleanedSegment) flush() error {
 		return nil
 	}
 
-	if _, err := o.f.WriteAt(o.buf, o.written); vfs.IsNoSpace(err) {
+	if _, err := o.file.WriteAt(o.buf, o.written); vfs.IsNoSpace(err) {
 		return ErrNoSpaceToCompact
 	} else if err != nil {
-		return o.l.storage("write compacted segment in", err)
+		return o.l.storageErr("write compacted segment in", err)
 	}
 
 	o.written += int64(len(o.buf))
-	o.p.done.WrittenBytes += int64(len(o.buf))
+	o.pass.result.WrittenBytes += int64(len(o.buf))
 	n := len(o.buf)
 	o.buf = o.buf[:0]
-	return o.p.pace(n)
+	return o.pass.pace(n)
 }
 
 // finish flushes and syncs the output files.
@@ -147,16 +146,16 @@ func (o *cleanedSegment) finish() error {
 	if err := o.flush(); err != nil {
 		return err
 	}
-	o.p.write = o.buf // the next group reuses the buffer
+	o.pass.write = o.buf // the next group reuses the buffer
 
-	o.ix.mu.Lock()
-	o.ix.times.maybeAppend(o.ix.max) // the final entry of a sealed segment
-	o.ix.mu.Unlock()
+	o.index.mu.Lock()
+	o.index.times.maybeAppend(o.index.max) // the final entry of a sealed segment
+	o.index.mu.Unlock()
 
 	// This fsync can take long and uses only the descriptor, so it precedes the lock. The remaining steps use paths, which
 	// belong to this log only while layoutMu excludes Close.
-	if err := o.f.Sync(); err != nil {
-		return o.l.storage("sync compacted segment in", err)
+	if err := o.file.Sync(); err != nil {
+		return o.l.storageErr("sync compacted segment in", err)
 	}
 
 	o.l.layoutMu.RLock()
@@ -165,9 +164,9 @@ func (o *cleanedSegment) finish() error {
 		return ErrClosed
 	}
 	if err := o.writeTxns(); err != nil {
-		return o.l.storage("write transaction index in", err)
+		return o.l.storageErr("write transaction index in", err)
 	}
-	return o.l.storage("sync", o.l.env.FS.SyncDir(o.l.Dir()))
+	return o.l.storageErr("sync", o.l.env.FS.SyncDir(o.l.Dir()))
 }
 
 // writeTxns writes the transaction index of the new segment.
@@ -176,7 +175,7 @@ func (o *cleanedSegment) writeTxns() error {
 		return nil
 	}
 
-	o.txns = true
+	o.hasTxnIndex = true
 	b := encodeTxnIndex(o.aborted)
 	f, err := o.l.env.FS.Open(o.path(txnSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
@@ -196,11 +195,11 @@ func (o *cleanedSegment) writeTxns() error {
 // discard deletes the output if the directory still belongs to the log. Errors are ignored, because they have either
 // been reported already or will recur.
 func (o *cleanedSegment) discard() {
-	if o.f == nil {
+	if o.file == nil {
 		return
 	}
 
-	o.f.Close()
+	o.file.Close()
 	o.l.layoutMu.RLock()
 	defer o.l.layoutMu.RUnlock()
 	if o.l.Closed() {

@@ -66,7 +66,7 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 			continue
 		}
 
-		recent, overdue, err := l.lags(seg, cfg, nowMs)
+		recent, overdue, err := l.checkCompactionLag(seg, cfg, nowMs)
 		if err != nil {
 			return CleanableRange{}, err
 		}
@@ -83,9 +83,9 @@ func (l *Log) CleanableRange(checkpoint, highWatermark, nowMs int64) (CleanableR
 	return cleanable, nil
 }
 
-// lags compares the age of a sealed segment's records with min.compaction.lag.ms and
+// checkCompactionLag compares the age of a sealed segment's records with min.compaction.lag.ms and
 // max.compaction.lag.ms.
-func (l *Log) lags(seg *segment, cfg *Config, nowMs int64) (recent, overdue bool, err error) {
+func (l *Log) checkCompactionLag(seg *segment, cfg *Config, nowMs int64) (recent, overdue bool, err error) {
 	if cfg.MinCompactionLagMs <= 0 && cfg.MaxCompactionLagMs == math.MaxInt64 {
 		return false, false, nil
 	}
@@ -103,7 +103,8 @@ func (l *Log) lags(seg *segment, cfg *Config, nowMs int64) (recent, overdue bool
 	first := index.firstMs
 	index.mu.Unlock()
 	recent = cfg.MinCompactionLagMs > 0 && largest > nowMs-cfg.MinCompactionLagMs
-	return recent, first > 0 && first < nowMs-cfg.MaxCompactionLagMs, nil
+	overdue = first > 0 && first < nowMs-cfg.MaxCompactionLagMs
+	return recent, overdue, nil
 }
 
 // MayCompact reports whether the log has a segment besides the active one. It does not load
@@ -118,7 +119,7 @@ func (l *Log) MayCompact() (bool, error) {
 
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
-		return false, l.mapClosedError(l.storage("list", err))
+		return false, l.mapClosedError(l.storageErr("list", err))
 	}
 
 	n := 0

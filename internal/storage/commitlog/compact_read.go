@@ -14,7 +14,7 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(header *bat
 	seg := src.segment
 	handle, err := p.l.openLog(seg)
 	if err != nil {
-		return p.l.storage("open segment in", err)
+		return p.l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
@@ -23,8 +23,8 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(header *bat
 	want := p.chunk // size of the next read
 	for pos < size {
 		b := p.buffer(min(want, size-pos))
-		if err := vfs.ReadFull(handle.f, b, pos); err != nil {
-			return p.l.storage("read segment in", err)
+		if err := vfs.ReadFull(handle.file, b, pos); err != nil {
+			return p.l.storageErr("read segment in", err)
 		}
 		if err := p.pace(len(b)); err != nil {
 			return err
@@ -34,8 +34,11 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(header *bat
 		start := pos
 		for len(b) >= batch.HeaderSize {
 			header, err := batch.ParseHeader(b)
-			if err != nil || checkOrder(seg.base, next, &header) != nil || header.NextOffset() > src.next || int64(header.Size()) > size-pos {
-				return p.l.corrupt(seg, pos, next, "invalid batch header")
+			if err != nil || checkOrder(seg.base, next, &header) != nil {
+				return p.l.corruptErr(seg, pos, next, "invalid batch header")
+			}
+			if beyondSegment := header.NextOffset() > src.next || int64(header.Size()) > size-pos; beyondSegment {
+				return p.l.corruptErr(seg, pos, next, "invalid batch header")
 			}
 			if header.Size() > len(b) {
 				// The next read starts at this batch, and must hold all of it.
@@ -45,7 +48,7 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(header *bat
 
 			raw := b[:header.Size()]
 			if !batch.CheckCRC(raw) {
-				return p.l.corrupt(seg, pos, next, "CRC mismatch")
+				return p.l.corruptErr(seg, pos, next, "CRC mismatch")
 			}
 			if err := visit(&header, raw); err != nil {
 				return p.decodeError(seg, pos, header.BaseOffset, err)
@@ -56,9 +59,9 @@ func (p *compactionPass) eachBatch(src source, pos int64, visit func(header *bat
 			next = header.NextOffset()
 		}
 
-		// The read yielded no batch and no reason for a larger read, so the file ends in less than a header.
+		// If the read yielded no batch and no reason for a larger read, the file ends in less than a header.
 		if pos == start && want == p.chunk {
-			return p.l.corrupt(seg, pos, next, "incomplete batch")
+			return p.l.corruptErr(seg, pos, next, "incomplete batch")
 		}
 	}
 	return nil
@@ -100,9 +103,9 @@ func (p *compactionPass) mapKeys(sources []source) error {
 	txns := newCleanedTxns(aborted)
 
 	p.keys.reset(cleanable.To - cleanable.From)
-	p.latest = cleanable.From - 1
+	p.lastMapped = cleanable.From - 1
 	visit := func(header *batch.Header, raw []byte) error {
-		p.done.MapBytes += int64(len(raw))
+		p.result.MapBytes += int64(len(raw))
 		if header.LastOffset() < cleanable.From {
 			return nil
 		}
@@ -110,7 +113,7 @@ func (p *compactionPass) mapKeys(sources []source) error {
 			return err
 		}
 		// This is reached only if all keys of the batch fit, so a batch that filled the map counts as unmapped.
-		p.latest = header.LastOffset()
+		p.lastMapped = header.LastOffset()
 		return nil
 	}
 
@@ -127,21 +130,21 @@ func (p *compactionPass) mapKeys(sources []source) error {
 		} else if err != nil {
 			return err
 		}
-		p.latest = src.next - 1 // skip any gap that compaction left at the end of the segment
+		p.lastMapped = src.next - 1 // skip any gap that compaction left at the end of the segment
 	}
 
-	p.done.MapUsed = float64(p.keys.n) / float64(max(len(p.keys.slots), 1))
+	p.result.MapUsed = float64(p.keys.used) / float64(max(len(p.keys.slots), 1))
 	return nil
 }
 
 // mapBatch adds the keys of a batch to the map.
 func (p *compactionPass) mapBatch(txns *cleanedTxns, header *batch.Header, raw []byte) error {
 	if header.IsControl() {
-		_, _, err := txns.control(header, raw)
+		_, _, err := txns.onControlBatch(header, raw)
 		return err
 	}
 	// Aborted records stay out of the map, because they must not supersede committed ones.
-	if txns.data(header) || header.Count == 0 {
+	if txns.onDataBatch(header) || header.Count == 0 {
 		return nil
 	}
 
@@ -151,11 +154,11 @@ func (p *compactionPass) mapBatch(txns *cleanedTxns, header *batch.Header, raw [
 	}
 	defer walker.Close()
 
-	for records := p.ahead.next(walker, header, p.keys); len(records) > 0; records = p.ahead.next(walker, header, p.keys) {
+	for records := p.prefetcher.next(walker, header, p.keys); len(records) > 0; records = p.prefetcher.next(walker, header, p.keys) {
 		for i := range records {
 			r := &records[i]
 			offset := header.BaseOffset + int64(r.OffsetDelta)
-			if r.Key != nil && offset >= p.cleanable.From && !p.keys.put(p.ahead.keys[i], offset) {
+			if r.Key != nil && offset >= p.cleanable.From && !p.keys.put(p.prefetcher.keys[i], offset) {
 				return errMapFull
 			}
 		}

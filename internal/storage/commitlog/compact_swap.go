@@ -29,7 +29,7 @@ func (l *Log) swapIn(group []source, out *cleanedSegment) error {
 	for _, src := range group {
 		src.compacting = true
 	}
-	l.recordPurgedLocked(out.p.purged) // durable before the swap, which a crash may complete
+	l.recordPurgedLocked(out.pass.purgedTo) // durable before the swap, which a crash may complete
 	l.mu.Unlock()
 	if err := l.saveManifest(true); err != nil {
 		return err
@@ -43,17 +43,17 @@ func (l *Log) swapIn(group []source, out *cleanedSegment) error {
 	}
 
 	seg := newSegment(base, out.size)
-	seg.ix.Store(out.ix)
+	seg.index.Store(out.index)
 	seg.hasEmptyBatch.Store(out.hasEmptyBatch)
 	seg.txnSum.Store(txnChecksum(0, encodeTxnIndex(out.aborted)))
-	handle := l.env.FDs.add(out.f) // this reference keeps the file open until it has its final name
-	out.f = nil                    // the cache owns the file now, so discard must not close it
+	handle := l.env.FDs.add(out.file) // this reference keeps the file open until it has its final name
+	out.file = nil                    // the cache owns the file now, so discard must not close it
 	seg.log.p.Store(handle)
 	defer handle.release()
 
 	// The sources are retired before the new file takes the name of the first. A reader could otherwise reopen that name and
 	// apply the old segment's positions to the new file.
-	if err := l.replaceGroup(group, seg, out.p.purged); err != nil {
+	if err := l.replaceGroup(group, seg, out.pass.purgedTo); err != nil {
 		return err
 	}
 
@@ -106,7 +106,7 @@ func (l *Log) checkGroupPresent(group []source) error {
 // them as incomplete.
 func (l *Log) renameToSwap(out *cleanedSegment) error {
 	base := out.group[0].base
-	if out.txns {
+	if out.hasTxnIndex {
 		if err := l.env.FS.Rename(out.path(txnSuffix), l.path(base, txnSuffix+swapSuffix)); err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func (l *Log) renameToSwap(out *cleanedSegment) error {
 }
 
 // replaceGroup replaces the group with seg in the segment list and retires the old segments, so that they cannot reopen their
-// files. purged is the value of compactionPass.purged.
+// files. purged is the value of compactionPass.purgedTo.
 func (l *Log) replaceGroup(group []source, seg *segment, purged int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -167,7 +167,7 @@ func (l *Log) completeSwap(group []source, out *cleanedSegment) error {
 	}
 
 	// While the log file is still a .swap, recovery would remove a transaction index under its final name as that of a source.
-	if err := l.env.FS.SyncDir(l.Dir()); err != nil || !out.txns {
+	if err := l.env.FS.SyncDir(l.Dir()); err != nil || !out.hasTxnIndex {
 		return err
 	}
 
@@ -182,7 +182,7 @@ func (l *Log) completeSwap(group []source, out *cleanedSegment) error {
 func (l *Log) writeSealed(seg *segment) error {
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
-	index := seg.ix.Load()
+	index := seg.index.Load()
 	if err := l.writeIndexes(seg, index, true); err != nil {
 		return err
 	}

@@ -17,8 +17,8 @@ type cleanedTxns struct {
 
 // activeAbortedTxn is an aborted transaction that began before the current offset.
 type activeAbortedTxn struct {
-	txn   AbortedTxn
-	batch bool // whether any of its batches has been seen
+	txn        AbortedTxn
+	hasBatches bool // whether any of its batches has been seen
 }
 
 func newCleanedTxns(aborted []AbortedTxn) *cleanedTxns {
@@ -26,8 +26,8 @@ func newCleanedTxns(aborted []AbortedTxn) *cleanedTxns {
 	return &cleanedTxns{aborted: aborted, open: map[int64]*activeAbortedTxn{}, committed: map[int64]struct{}{}}
 }
 
-// enter opens the aborted transactions that begin at or before offset.
-func (c *cleanedTxns) enter(offset int64) {
+// advanceTo opens the aborted transactions that begin at or before offset.
+func (c *cleanedTxns) advanceTo(offset int64) {
 	for len(c.aborted) > 0 && c.aborted[0].FirstOffset <= offset {
 		t := c.aborted[0]
 		c.aborted = c.aborted[1:]
@@ -37,24 +37,24 @@ func (c *cleanedTxns) enter(offset int64) {
 	}
 }
 
-// data processes a data batch and reports whether it was aborted.
-func (c *cleanedTxns) data(header *batch.Header) (aborted bool) {
-	c.enter(header.LastOffset())
+// onDataBatch processes a data batch and reports whether it was aborted.
+func (c *cleanedTxns) onDataBatch(header *batch.Header) (aborted bool) {
+	c.advanceTo(header.LastOffset())
 	if !header.IsTransactional() {
 		return false
 	}
 	if t := c.open[header.ProducerID]; t != nil {
-		t.batch = true
+		t.hasBatches = true
 		return true
 	}
 	c.committed[header.ProducerID] = struct{}{}
 	return false
 }
 
-// control processes control batch b. discard is true if the transaction has no records left. Otherwise, if the
+// onControlBatch processes control batch b. discard is true if the transaction has no records left. Otherwise, if the
 // transaction was aborted, kept is its transaction index entry.
-func (c *cleanedTxns) control(header *batch.Header, b []byte) (discard bool, kept *AbortedTxn, err error) {
-	c.enter(header.LastOffset())
+func (c *cleanedTxns) onControlBatch(header *batch.Header, b []byte) (discard bool, kept *AbortedTxn, err error) {
+	c.advanceTo(header.LastOffset())
 	if header.Count == 0 {
 		return true, nil, nil // an earlier compaction retained the header to preserve the producer epoch
 	}
@@ -74,7 +74,7 @@ func (c *cleanedTxns) control(header *batch.Header, b []byte) (discard bool, kep
 	// The marker is an abort.
 	t := c.open[header.ProducerID]
 	delete(c.open, header.ProducerID)
-	if t != nil && t.batch {
+	if t != nil && t.hasBatches {
 		return false, &t.txn, nil
 	}
 	return true, nil, nil

@@ -41,7 +41,8 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 		return true // the manifest reveals the damage again after a restart
 	}
 	// The file is only a hint for RecheckCorrupt. Without it, scrubbing or a read finds the batch again.
-	_ = vfs.WriteFile(l.env.FS, l.path(corruption.seg.base, "."+strconv.FormatInt(corruption.Position, 10)+corruptMarkerSuffix), nil)
+	name := "." + strconv.FormatInt(corruption.Position, 10) + corruptMarkerSuffix
+	_ = vfs.WriteFile(l.env.FS, l.path(corruption.seg.base, name), nil)
 	return true
 }
 
@@ -102,7 +103,7 @@ func (l *Log) RecheckCorrupt() error {
 		}
 
 		if err := l.removeIfExists(l.join(e.Name())); err != nil {
-			return l.storage("remove a corruption hint in", err)
+			return l.storageErr("remove a corruption hint in", err)
 		}
 	}
 	return nil
@@ -111,29 +112,29 @@ func (l *Log) RecheckCorrupt() error {
 // checkBatchAt verifies the batch in seg that contains position pos, if any. The segment may have been rewritten since
 // pos was recorded, so unless an intact batch starts there, the batch is located by scanning from the start.
 func (l *Log) checkBatchAt(seg *segment, pos int64) error {
-	view := segmentView{l: l, s: seg, size: seg.size.Load(), bound: noTruncation}
+	view := segmentView{l: l, seg: seg, size: seg.size.Load(), bound: noTruncation}
 	if pos < 0 || pos >= view.size {
 		return nil
 	}
 
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return l.storage("open segment in", err)
+		return l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	if _, _, err := view.intactPrefix(handle.f, pos, seg.base, 0); !errors.Is(err, ErrCorrupt) {
+	if _, _, err := view.intactPrefix(handle.file, pos, seg.base, 0); !errors.Is(err, ErrCorrupt) {
 		return err
 	}
 
 	at, offset := int64(0), seg.base
-	_, err = l.eachHeader(seg, handle.f, 0, view.size, func(header *batch.Header, start int64) {
+	_, err = l.eachHeader(seg, handle.file, 0, view.size, func(header *batch.Header, start int64) {
 		if start <= pos {
 			at, offset = start, header.BaseOffset
 		}
 	})
 	if err == nil {
-		_, _, err = view.intactPrefix(handle.f, at, offset, 0)
+		_, _, err = view.intactPrefix(handle.file, at, offset, 0)
 	}
 	return err
 }
@@ -162,11 +163,11 @@ func (l *Log) Corruption() error {
 // skips these checks, because the bytes are sent directly from the file to the socket. VerifySlice returns ErrCorrupt
 // or ErrStorage.
 func (l *Log) VerifySlice(s *Slice) error {
-	if s.n == 0 {
+	if s.size == 0 {
 		return nil
 	}
-	v := segmentView{l: l, s: s.seg, size: s.pos + int64(s.n), bound: noTruncation}
-	_, _, err := v.intactPrefix(s.source(), s.pos, s.FirstOffset, int64(s.n))
+	v := segmentView{l: l, seg: s.seg, size: s.pos + int64(s.size), bound: noTruncation}
+	_, _, err := v.intactPrefix(s.source(), s.pos, s.FirstOffset, int64(s.size))
 	// This is checked after the read, because a truncation during the read makes intact batches look corrupt.
 	if s.truncated() || errors.Is(err, ErrSegmentRemoved) {
 		return nil // sending such a slice fails anyway
@@ -194,10 +195,10 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 		err = vfs.ReadFull(r, b, pos)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return pos, offset, v.l.corrupt(v.s, pos, offset, "file is shorter than expected")
+		return pos, offset, v.l.corruptErr(v.seg, pos, offset, "file is shorter than expected")
 	}
 	if err != nil {
-		return pos, offset, v.l.storage("read segment in", err)
+		return pos, offset, v.l.storageErr("read segment in", err)
 	}
 
 	to, next = pos, offset
@@ -207,22 +208,22 @@ func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (
 		rest := b[to-pos:]
 		header, err := batch.ParseHeader(rest)
 		switch {
-		case err != nil || int64(header.Size()) > v.size-to || checkOrder(v.s.base, v.s.base, &header) != nil:
-			return to, next, v.l.corrupt(v.s, to, next, "invalid batch header")
+		case err != nil || int64(header.Size()) > v.size-to || checkOrder(v.seg.base, v.seg.base, &header) != nil:
+			return to, next, v.l.corruptErr(v.seg, to, next, "invalid batch header")
 		case to > pos && header.BaseOffset < next:
-			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, "batch offsets overlap")
+			return lastPos, lastOffset, v.l.corruptErr(v.seg, lastPos, lastOffset, "batch offsets overlap")
 		case header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch < epoch:
-			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, badEpoch(&header))
-		case to < v.s.loadedSize && v.l.isFutureEpoch(header.PartitionLeaderEpoch):
-			return to, next, v.l.corrupt(v.s, to, next, badEpoch(&header))
+			return lastPos, lastOffset, v.l.corruptErr(v.seg, lastPos, lastOffset, badEpochReason(&header))
+		case to < v.seg.loadedSize && v.l.isFutureEpoch(header.PartitionLeaderEpoch):
+			return to, next, v.l.corruptErr(v.seg, to, next, badEpochReason(&header))
 		case v.end > 0 && header.NextOffset() > v.end:
-			return to, next, v.l.corrupt(v.s, to, next, "batch offset is beyond the end of its segment")
+			return to, next, v.l.corruptErr(v.seg, to, next, "batch offset is beyond the end of its segment")
 		case to-pos+int64(header.Size()) > limit || header.NextOffset() > v.bound:
 			return to, next, nil // only the header of this batch was needed
 		case !batch.CheckCRC(rest[:header.Size()]):
-			return to, next, v.l.corrupt(v.s, to, next, "CRC mismatch")
+			return to, next, v.l.corruptErr(v.seg, to, next, "CRC mismatch")
 		case header.Count == 0:
-			v.s.hasEmptyBatch.Store(true)
+			v.seg.hasEmptyBatch.Store(true)
 		}
 
 		epoch = header.PartitionLeaderEpoch
@@ -242,24 +243,24 @@ func (l *Log) CopyVerified(slice *Slice, dst []byte, verified func(n int) (more 
 	var verifier verification
 	var intact int // bytes
 	var next int64 // the offset after them
-	for copied := 0; copied < slice.n; {
-		chunk := dst[copied:min(copied+copyChunkBytes, slice.n)]
+	for copied := 0; copied < slice.size; {
+		chunk := dst[copied:min(copied+copyChunkBytes, slice.size)]
 		switch err := slice.copyAt(chunk, copied); {
 		case errors.Is(err, ErrTruncated):
 			return fmt.Errorf("failed to read %s: %w", l.Dir(), err)
 		case errors.Is(err, io.ErrUnexpectedEOF):
-			return l.corrupt(slice.seg, slice.pos+int64(intact), max(next, slice.FirstOffset), "file is shorter than expected")
+			return l.corruptErr(slice.seg, slice.pos+int64(intact), max(next, slice.FirstOffset), "file is shorter than expected")
 		case err != nil:
-			return l.storage("read segment in", err)
+			return l.storageErr("read segment in", err)
 		}
 
 		copied += len(chunk)
-		n, end, reason := verifier.run(dst[intact:copied], slice.seg.base, max(next, slice.seg.base))
+		n, end, reason := verifier.verifyBatches(dst[intact:copied], slice.seg.base, max(next, slice.seg.base))
 		intact += n
 		next = end
 		// A partial batch is expected at the end of a chunk, but not at the end of the slice.
-		if reason != "" || (copied == slice.n && intact < slice.n) {
-			return l.corrupt(slice.seg, slice.pos+int64(intact), max(next, slice.FirstOffset), cmp.Or(reason, "invalid batch header"))
+		if reason != "" || (copied == slice.size && intact < slice.size) {
+			return l.corruptErr(slice.seg, slice.pos+int64(intact), max(next, slice.FirstOffset), cmp.Or(reason, "invalid batch header"))
 		}
 
 		if more, err := verified(intact); !more || err != nil {

@@ -48,8 +48,8 @@ func (l *Log) checkSize(seg *segment, end, size, want int64) error {
 	return seg.damage.Load()
 }
 
-// confirm compares the file of seg with its entry in the manifest, on first use.
-func (l *Log) confirm(seg *segment, entry *sealedSegment, r io.ReaderAt) error {
+// confirmFile compares the file of seg with its entry in the manifest, on first use.
+func (l *Log) confirmFile(seg *segment, entry *sealedSegment, r io.ReaderAt) error {
 	if crc := firstCRC(r, entry.size); crc != Unknown && entry.firstCRC != Unknown && crc != entry.firstCRC {
 		l.markDamaged(seg, entry.end, 0, "the file does not start with the expected batch")
 		return seg.damage.Load()
@@ -106,7 +106,7 @@ func (l *Log) checkFile(seg *segment, end int64) error {
 	}
 	info, err := l.env.FS.Stat(l.path(seg.base, logSuffix))
 	if err != nil {
-		return l.storage("stat segment in", l.explainMissing(seg, err))
+		return l.storageErr("stat segment in", l.explainMissing(seg, err))
 	}
 	return l.checkSize(seg, end, info.Size(), seg.size.Load())
 }
@@ -175,20 +175,21 @@ func (s *segment) needsVerification(pos int64) bool {
 // If one is corrupt, it returns ErrCorrupt with the position and offset of that batch. Clients cannot do this for the broker:
 // the CRC does not cover offsets and leader epochs, and librdkafka does not check it by default.
 func (v *segmentView) verifyLoaded(r io.ReaderAt, pos, to, offset int64) (intactTo, next int64, err error) {
-	verified := v.s.verifiedSize.Load()
-	to = min(to, v.s.loadedSize)
+	verified := v.seg.verifiedSize.Load()
+	to = min(to, v.seg.loadedSize)
 	intactTo, next = pos, offset
 
 	for to > verified && intactTo < to && err == nil {
 		from := intactTo
-		if intactTo, next, err = v.intactPrefix(r, from, next, to-from); err == nil && intactTo == from {
-			err = v.l.corrupt(v.s, from, next, "batch offset is out of order")
+		intactTo, next, err = v.intactPrefix(r, from, next, to-from)
+		if err == nil && intactTo == from {
+			err = v.l.corruptErr(v.seg, from, next, "batch offset is out of order")
 		}
 	}
 
 	// verifiedSize describes a prefix of the segment, so it grows only if this range connects to it.
 	if pos <= verified && intactTo > verified {
-		v.s.verifiedSize.Store(intactTo)
+		v.seg.verifiedSize.Store(intactTo)
 	}
 	return intactTo, next, err
 }
@@ -196,12 +197,12 @@ func (v *segmentView) verifyLoaded(r io.ReaderAt, pos, to, offset int64) (intact
 // checkSeek verifies the order of the batches that precede position to, when a read found none that starts at its offset. A
 // corrupt base offset would otherwise make the read skip that batch.
 func (v *segmentView) checkSeek(r io.ReaderAt, offset, to int64) error {
-	from, err := v.l.indexedPosition(v.s, offset-1)
+	from, err := v.l.indexedPosition(v.seg, offset-1)
 	if err == nil && from < to {
-		_, err = v.l.scanToEnd(v.s, r, from, to)
+		_, err = v.l.scanToEnd(v.seg, r, from, to)
 	}
 	if errors.Is(err, ErrCorrupt) { // the index entry itself may be wrong
-		_, err = v.l.scanToEnd(v.s, r, 0, to)
+		_, err = v.l.scanToEnd(v.seg, r, 0, to)
 	}
 	return err
 }

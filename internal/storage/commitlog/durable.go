@@ -39,7 +39,10 @@ func (l *Log) CopyTail(buf []byte, add func(tail Tail, batches []byte) bool) (ta
 	// Read may acquire mu to repair an index.
 	slice, err := l.Read(tail.From, maxSegmentBytes, tail.End, true)
 	defer slice.Release()
-	if err != nil || slice.NextOffset != tail.End || slice.Len() > len(buf) || slice.CopyTo(buf) != nil {
+	if err != nil || slice.NextOffset != tail.End || slice.Len() > len(buf) {
+		return tail, false
+	}
+	if slice.CopyTo(buf) != nil {
 		return tail, false
 	}
 
@@ -87,7 +90,7 @@ func (l *Log) syncSegmentsLocked() error {
 			return l.failLocked("sync", err)
 		}
 
-		job.dir = !job.partial && l.flush.durable != l.flush.created
+		job.syncDir = !job.partial && l.flush.segmentsDurable != l.flush.segmentsCreated
 		if err := job.run(); err != nil {
 			return l.failLocked("sync", err)
 		}

@@ -15,7 +15,10 @@ import (
 // outdated checkpoint from a corrupt batch header.
 func (l *Log) checkLatestEpochLocked() error {
 	c := &l.epochs
-	if c.unchecked == 0 || c.latestChecked || l.fence.Load() < 0 || !l.loaded.Load() {
+	if c.unchecked == 0 || c.latestChecked {
+		return nil
+	}
+	if epochUnknown := l.fence.Load() < 0; epochUnknown || !l.loaded.Load() {
 		return nil
 	}
 
@@ -60,18 +63,21 @@ func (l *Log) checkEpochsLocked(from int64) error {
 func (l *Log) checkEpochAtLocked(offset int64) error {
 	list := l.segmentList()
 	i := segmentFor(list, offset)
-	if i < 0 || !l.loaded.Load() || offset < l.start.Load() || offset >= l.end.Load() {
+	if i < 0 || !l.loaded.Load() {
+		return nil
+	}
+	if offset < l.start.Load() || offset >= l.end.Load() {
 		return nil
 	}
 
 	seg := list[i]
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return l.noteIfCorrupt(l.storage("open segment in", err))
+		return l.noteIfCorrupt(l.storageErr("open segment in", err))
 	}
 	defer handle.release()
 
-	found, err := l.search(seg, handle.f, offset, seg.size.Load())
+	found, err := l.search(seg, handle.file, offset, seg.size.Load())
 	header := &found.header
 	if err != nil || !found.ok || header.PartitionLeaderEpoch < 0 {
 		return l.noteIfCorrupt(err)
@@ -82,7 +88,7 @@ func (l *Log) checkEpochAtLocked(offset int64) error {
 		if header.NextOffset() == l.next {
 			l.epochs.truncateEnd(header.BaseOffset) // recovery may have taken the epoch from this batch
 		}
-		return l.noteIfCorrupt(l.corrupt(seg, found.pos, header.BaseOffset, badEpoch(header)))
+		return l.noteIfCorrupt(l.corruptErr(seg, found.pos, header.BaseOffset, badEpochReason(header)))
 	}
 
 	if epoch, _ := l.epochs.at(max(offset, header.BaseOffset)); epoch == header.PartitionLeaderEpoch {
@@ -99,7 +105,7 @@ func (l *Log) isFutureEpoch(epoch int32) bool {
 	return l.env.VerifyFiles && fence >= 0 && epoch > fence
 }
 
-func badEpoch(h *batch.Header) string {
+func badEpochReason(h *batch.Header) string {
 	return fmt.Sprintf("leader epoch %d is out of order", h.PartitionLeaderEpoch)
 }
 
@@ -112,16 +118,16 @@ func (l *Log) correctEpochsLocked() error {
 	for _, seg := range list {
 		handle, err := l.openLog(seg)
 		if err != nil {
-			return l.storage("open segment in", err)
+			return l.storageErr("open segment in", err)
 		}
 
 		var disorder error
-		_, err = l.eachHeader(seg, handle.f, 0, seg.size.Load(), func(header *batch.Header, pos int64) {
+		_, err = l.eachHeader(seg, handle.file, 0, seg.size.Load(), func(header *batch.Header, pos int64) {
 			epoch := header.PartitionLeaderEpoch
 			latest, _ := local.latest()
 			// eachHeader cannot be stopped, so the first conflict is remembered.
 			if disorder == nil && epoch >= 0 && (epoch < latest || l.isFutureEpoch(epoch)) {
-				disorder = l.corrupt(seg, pos, header.BaseOffset, badEpoch(header))
+				disorder = l.corruptErr(seg, pos, header.BaseOffset, badEpochReason(header))
 			}
 			local.assign(epoch, header.BaseOffset)
 		})

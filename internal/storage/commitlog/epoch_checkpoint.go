@@ -57,12 +57,13 @@ func (l *Log) readEpochsLocked(end int64) error {
 			return err
 		}
 	case errors.Is(err, errBadCheckpoint), errors.Is(err, fs.ErrNotExist):
-		l.epochs.entries, l.epochs.onDisk = nil, errors.Is(err, errBadCheckpoint)
+		l.epochs.entries = nil
+		l.epochs.onDisk = errors.Is(err, errBadCheckpoint)
 		if err := l.rebuildEpochsLocked(end); err != nil {
 			return err
 		}
 	default:
-		return l.storage("read epoch checkpoint in", err)
+		return l.storageErr("read epoch checkpoint in", err)
 	}
 
 	l.epochs.loaded = true
@@ -108,10 +109,10 @@ func (l *Log) rebuildEpochsLocked(end int64) error {
 			continue // the segment is marked as damaged
 		}
 		if err != nil {
-			return l.storage("open segment in", err)
+			return l.storageErr("open segment in", err)
 		}
 
-		err = l.assignFrom(seg, handle.f, end)
+		err = l.assignEpochsFrom(seg, handle.file, end)
 		handle.release()
 		if err != nil {
 			return err
@@ -120,8 +121,8 @@ func (l *Log) rebuildEpochsLocked(end int64) error {
 	return nil
 }
 
-// assignFrom adds the epochs of the batches of seg that start below end to the cache. The caller holds mu.
-func (l *Log) assignFrom(seg *segment, r io.ReaderAt, end int64) error {
+// assignEpochsFrom adds the epochs of the batches of seg that start below end to the cache. The caller holds mu.
+func (l *Log) assignEpochsFrom(seg *segment, r io.ReaderAt, end int64) error {
 	scanner := newHeaderScanner(r, 0, seg.size.Load())
 	defer scanner.free()
 	for next := seg.base; next < end; {
@@ -130,9 +131,9 @@ func (l *Log) assignFrom(seg *segment, r io.ReaderAt, end int64) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, errBadHeader):
-			return l.corrupt(seg, scanner.pos, next, "invalid batch header")
+			return l.corruptErr(seg, scanner.pos, next, "invalid batch header")
 		case err != nil:
-			return l.storage("read segment in", err)
+			return l.storageErr("read segment in", err)
 		}
 
 		next = header.NextOffset()

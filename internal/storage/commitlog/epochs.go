@@ -123,9 +123,14 @@ func (l *Log) EndOffsetForEpoch(epoch int32) (foundEpoch int32, endOffset int64)
 	}
 
 	// The end of the newest epoch needs no check, so a follower that has caught up causes no I/O.
-	if _, end := l.epochs.endOffset(epoch, l.end.Load()); end >= 0 && end < l.epochs.unchecked && l.checkEpochsLocked(end-1) != nil {
-		return -1, -1
+	_, end := l.epochs.endOffset(epoch, l.end.Load())
+	if end >= 0 && end < l.epochs.unchecked {
+		if l.checkEpochsLocked(end-1) != nil {
+			return -1, -1
+		}
 	}
+
+	// The check may have corrected the epochs, so the lookup is repeated.
 	return l.epochs.endOffset(epoch, l.end.Load())
 }
 

@@ -68,7 +68,7 @@ func decodeEvictedBatches(b []byte) evictedBatches {
 func (l *Log) readEvictedBatches() (evictedBatches, error) {
 	b, err := vfs.ReadFile(l.env.FS, l.join(evictedBatchesName), maxSnapshotFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, vfs.ErrTooLarge) {
-		return nil, l.storage("read the evicted batches in", err)
+		return nil, l.storageErr("read the evicted batches in", err)
 	}
 	return decodeEvictedBatches(b), nil
 }
@@ -77,7 +77,7 @@ func (l *Log) readEvictedBatches() (evictedBatches, error) {
 // holds layoutMu, and must sync the directory.
 func (l *Log) keepEvictedBatches(seg, next *segment) error {
 	// The next segment was created when seg stopped receiving batches, and createdMs is no earlier than that.
-	if index := next.ix.Load(); index != nil && l.env.Now()-index.createdMs > retryWindowMs {
+	if index := next.index.Load(); index != nil && l.env.Now()-index.createdMs > retryWindowMs {
 		return nil
 	}
 
@@ -88,11 +88,11 @@ func (l *Log) keepEvictedBatches(seg, next *segment) error {
 
 	handle, err := l.openLog(seg)
 	if err == nil {
-		_, err = l.eachHeader(seg, handle.f, 0, seg.size.Load(), evicted.add)
+		_, err = l.eachHeader(seg, handle.file, 0, seg.size.Load(), evicted.add)
 		handle.release()
 	}
 	if err != nil && !errors.Is(err, ErrCorrupt) { // eviction is what removes a corrupt segment
-		return l.storage("read segment in", err)
+		return l.storageErr("read segment in", err)
 	}
 
 	// Expired producers are dropped, which keeps the file from growing forever.

@@ -64,7 +64,7 @@ func (c *FDCache) Len() int {
 // handle is a reference-counted open file. The cache holds one reference, and releasing the last reference closes the
 // file.
 type handle struct {
-	f      vfs.File
+	file   vfs.File
 	cache  *FDCache
 	refs   atomic.Int32
 	parked atomic.Int32 // the references that belong to parked slices
@@ -92,7 +92,7 @@ func (h *handle) acquire() bool {
 // release drops a reference. Errors from Close are ignored, because durability is established by Sync.
 func (h *handle) release() {
 	if h.refs.Add(-1) == 0 {
-		h.f.Close()
+		h.file.Close()
 		h.cache.files.Add(-1)
 	}
 }
@@ -136,7 +136,7 @@ func (c *FDCache) add(f vfs.File) *handle {
 
 // insert adds an open file that is already counted in files, and returns it with one reference for the caller.
 func (c *FDCache) insert(f vfs.File) *handle {
-	h := &handle{f: f, cache: c}
+	h := &handle{file: f, cache: c}
 	// The caller's reference is counted before the handle enters the cache, where another goroutine could evict and close it.
 	h.refs.Store(2)
 	h.used.Store(true)

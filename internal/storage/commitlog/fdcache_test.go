@@ -46,11 +46,11 @@ func TestReadersOfOneFileShareItsParkedDescriptor(t *testing.T) {
 	l := w.openWithSegments(6)
 	w.useUpParking(l)
 	for range 20 {
-		if w.park(l, 2, ClientReader).h == nil {
+		if w.park(l, 2, ClientReader).handle == nil {
 			t.Fatal("a slice gave up a file that stays open anyway")
 		}
 	}
-	if w.park(l, 4, ClientReader).h != nil {
+	if w.park(l, 4, ClientReader).handle != nil {
 		t.Error("parked slices keep more than half of the cache open")
 	}
 }

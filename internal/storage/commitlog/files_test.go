@@ -163,17 +163,17 @@ func TestCheckDetectsCorruption(t *testing.T) {
 	for name, spoil := range map[string]func(l *Log){
 		"epoch":    func(l *Log) { l.epochs.entries[1].start++ },
 		"producer": func(l *Log) { l.producers.byID[1].batches[0].lastSeq++; l.producers.byID[1].batches[1].lastSeq++ },
-		"index":    func(l *Log) { l.segmentList()[0].ix.Load().offsets.pending[0].pos++ },
-		"time":     func(l *Log) { l.segmentList()[0].ix.Load().times.pending[0].timestamp++ },
-		"max":      func(l *Log) { l.segmentList()[0].ix.Load().max.timestamp++ },
+		"index":    func(l *Log) { l.segmentList()[0].index.Load().offsets.pending[0].pos++ },
+		"time":     func(l *Log) { l.segmentList()[0].index.Load().times.pending[0].timestamp++ },
+		"max":      func(l *Log) { l.segmentList()[0].index.Load().max.timestamp++ },
 		"batch": func(l *Log) {
 			h, _ := l.openLog(l.segmentList()[0])
-			h.f.WriteAt([]byte{0xff}, 100)
+			h.file.WriteAt([]byte{0xff}, 100)
 			h.release()
 		},
 		"length": func(l *Log) {
 			h, _ := l.openLog(l.segmentList()[0])
-			h.f.WriteAt([]byte{0}, l.Size())
+			h.file.WriteAt([]byte{0}, l.Size())
 			h.release()
 		},
 		"end": func(l *Log) { l.next++ },

@@ -95,8 +95,11 @@ func (l *Log) stageFetchedLocked(b []byte) error {
 // that batch. This happens when the leader's log starts in the middle of a batch.
 func (l *Log) alignToFirstBatchLocked(b []byte) error {
 	header, err := batch.ParseHeader(b)
-	if err != nil || header.BaseOffset >= l.next || header.LastOffset() < l.next {
-		return nil // checkFetchedLocked reports any error
+	if err != nil {
+		return nil // checkFetchedLocked reports the error
+	}
+	if endsInsideBatch := header.BaseOffset < l.next && l.next <= header.LastOffset(); !endsInsideBatch {
+		return nil
 	}
 
 	for _, seg := range l.segmentList() {
@@ -132,15 +135,17 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom, purgedTo int64) (size int, 
 		case header.BaseOffset < next:
 			return 0, 0, fmt.Errorf("batch at offset %d, log end offset %d: %w", header.BaseOffset, next, ErrUnexpectedOffset)
 		case header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch < epoch:
-			return 0, 0, fmt.Errorf("%w at offset %d: leader epoch %d follows epoch "+
-				"%d", ErrInvalidBatch, header.BaseOffset, header.PartitionLeaderEpoch, epoch)
+			return 0, 0, fmt.Errorf("%w at offset %d: leader epoch %d follows epoch %d",
+				ErrInvalidBatch, header.BaseOffset, header.PartitionLeaderEpoch, epoch)
 		case header.IsControl():
 			if _, _, _, err := batch.ParseMarker(raw); err != nil {
 				return 0, 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, header.BaseOffset, err)
 			}
 		}
 
-		if header.BaseOffset > next || header.Count != header.LastOffsetDelta+1 {
+		gapBefore := header.BaseOffset > next
+		gapInside := header.Count != header.LastOffsetDelta+1
+		if gapBefore || gapInside {
 			if next < gapsFrom {
 				return 0, 0, fmt.Errorf("offsets %d to %d: %w", next, header.LastOffset(), ErrGap)
 			}

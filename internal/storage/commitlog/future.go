@@ -72,7 +72,7 @@ func (f *Future) Copy() error {
 		// A round does not hold layoutMu, so a segment can vanish while it is copied. A read error counts only if the list is
 		// unchanged.
 		before := f.l.segments.Load()
-		n, err := f.round(f.l.segmentList())
+		n, err := f.copyRound(f.l.segmentList())
 		switch {
 		case err != nil && (f.l.segments.Load() == before || errors.Is(err, ErrTarget)):
 			return err
@@ -82,8 +82,8 @@ func (f *Future) Copy() error {
 	}
 }
 
-// round copies the current contents of the segments and returns the number of bytes copied.
-func (f *Future) round(list []*segment) (copied int64, err error) {
+// copyRound copies the current contents of the segments and returns the number of bytes copied.
+func (f *Future) copyRound(list []*segment) (copied int64, err error) {
 	if err := f.removeStaleCopies(list); err != nil {
 		return 0, err
 	}
@@ -138,15 +138,15 @@ func (f *Future) removeStaleCopies(list []*segment) error {
 		delete(f.copies, seg)
 		for _, suffix := range segmentSuffixes {
 			if err := f.l.removeIfExists(f.path(offsetName(seg.base, suffix))); err != nil {
-				return f.failed(err)
+				return f.targetErr(err)
 			}
 		}
 	}
 	return nil
 }
 
-// failed marks err, unless it is nil, as an error in the directory of the copy.
-func (f *Future) failed(err error) error {
+// targetErr marks err, unless it is nil, as an error in the directory of the copy.
+func (f *Future) targetErr(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -191,7 +191,7 @@ func (f *Future) copySegment(seg *segment, sealed bool) (copied int64, err error
 func (f *Future) copyBytes(seg *segment, progress *segmentCopy, size int64) (copied int64, err error) {
 	src, err := f.l.openLog(seg)
 	if err != nil {
-		return 0, f.l.storage("open segment in", err)
+		return 0, f.l.storageErr("open segment in", err)
 	}
 	defer src.release()
 
@@ -206,8 +206,8 @@ func (f *Future) copyBytes(seg *segment, progress *segmentCopy, size int64) (cop
 	}
 	for progress.size < size {
 		b := f.buf[:min(futureChunk, size-progress.size)]
-		if err := vfs.ReadFull(src.f, b, progress.size); err != nil {
-			return copied, f.l.storage("read segment in", err)
+		if err := vfs.ReadFull(src.file, b, progress.size); err != nil {
+			return copied, f.l.storageErr("read segment in", err)
 		}
 
 		if err := progress.advance(b); err != nil {
@@ -218,7 +218,7 @@ func (f *Future) copyBytes(seg *segment, progress *segmentCopy, size int64) (cop
 		}
 
 		if _, err := dst.WriteAt(b, progress.size); err != nil {
-			return copied, f.failed(err)
+			return copied, f.targetErr(err)
 		}
 
 		progress.size += int64(len(b))
@@ -227,7 +227,7 @@ func (f *Future) copyBytes(seg *segment, progress *segmentCopy, size int64) (cop
 			return copied, err
 		}
 	}
-	return copied, f.failed(dst.Datasync())
+	return copied, f.targetErr(dst.Datasync())
 }
 
 // advance parses the batch headers in b, the next chunk to be copied, and updates c.next and c.end. A header that is
@@ -240,7 +240,8 @@ func (c *segmentCopy) advance(b []byte) error {
 		}
 
 		header, err := batch.ParseHeader(b[at:])
-		if err != nil || header.BaseOffset < c.end || header.BaseOffset > math.MaxInt64-math.MaxInt32-1 {
+		mayOverflow := header.BaseOffset > math.MaxInt64-math.MaxInt32-1
+		if err != nil || header.BaseOffset < c.end || mayOverflow {
 			return fmt.Errorf("%w: invalid batch header at position %d", ErrCorrupt, c.next)
 		}
 		c.next += int64(header.Size())

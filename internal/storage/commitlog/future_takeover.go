@@ -34,7 +34,7 @@ func (f *Future) TakeOver(dir string, commit func() (taken bool, err error)) err
 	}
 
 	list := l.segmentList()
-	if f.missing(list) > maxTakeOverBytes {
+	if f.remainingBytes(list) > maxTakeOverBytes {
 		return ErrBehind
 	}
 	if err := f.completeLocked(list); err != nil {
@@ -45,11 +45,11 @@ func (f *Future) TakeOver(dir string, commit func() (taken bool, err error)) err
 	if taken {
 		l.switchDirLocked(dir, list)
 	}
-	return f.failed(err)
+	return f.targetErr(err)
 }
 
-// missing returns the number of bytes that remain to be copied.
-func (f *Future) missing(list []*segment) (bytes int64) {
+// remainingBytes returns the number of bytes that remain to be copied.
+func (f *Future) remainingBytes(list []*segment) (bytes int64) {
 	for _, seg := range list {
 		bytes += seg.size.Load()
 		if c := f.copies[seg]; c != nil {
@@ -71,7 +71,7 @@ func (f *Future) completeLocked(list []*segment) error {
 	pace := f.pace
 	f.pace = func(int) error { return nil }
 	defer func() { f.pace = pace }()
-	if _, err := f.round(list); err != nil {
+	if _, err := f.copyRound(list); err != nil {
 		return err
 	}
 	if err := f.removeObsolete(list); err != nil {
@@ -82,7 +82,7 @@ func (f *Future) completeLocked(list []*segment) error {
 		return err
 	}
 
-	// round has copied the indexes of the sealed segments only.
+	// copyRound has copied the indexes of the sealed segments only.
 	names := []string{manifestName, evictedBatchesName, lossAcceptedName}
 	if n := len(list); n > 0 {
 		for _, suffix := range segmentSuffixes[1:] {
@@ -93,7 +93,7 @@ func (f *Future) completeLocked(list []*segment) error {
 		names = append(names, offsetName(offset, snapshotSuffix))
 	}
 	if l.tier != nil {
-		names = append(names, offsetName(l.tier.marker, markerSuffix))
+		names = append(names, offsetName(l.tier.marker, tieredMarkerSuffix))
 	}
 	for _, name := range names {
 		if _, err := f.copyFile(name); err != nil {
@@ -107,7 +107,7 @@ func (f *Future) completeLocked(list []*segment) error {
 	if err := f.writeEpochsLocked(); err != nil {
 		return err
 	}
-	return f.failed(l.env.FS.SyncDir(f.dir))
+	return f.targetErr(l.env.FS.SyncDir(f.dir))
 }
 
 // writeEpochsLocked writes the leader epochs, including those that the log keeps in memory
@@ -126,14 +126,14 @@ func (f *Future) writeEpochsLocked() error {
 	}
 
 	l.epochs.dirty = true // either directory may end up being used
-	return f.failed(vfs.WriteFileAtomic(l.env.FS, f.path(epochCheckpointName), b))
+	return f.targetErr(vfs.WriteFileAtomic(l.env.FS, f.path(epochCheckpointName), b))
 }
 
 // removeObsolete removes files that an earlier TakeOver copied and that a truncation may have made obsolete.
 func (f *Future) removeObsolete(list []*segment) error {
 	entries, err := f.l.env.FS.ReadDir(f.dir)
 	if err != nil {
-		return f.failed(err)
+		return f.targetErr(err)
 	}
 
 	bases := make(map[int64]bool, len(list))
@@ -149,7 +149,7 @@ func (f *Future) removeObsolete(list []*segment) error {
 			continue
 		}
 		if err := f.l.removeIfExists(f.path(e.Name())); err != nil {
-			return f.failed(err)
+			return f.targetErr(err)
 		}
 	}
 	return nil
@@ -196,23 +196,23 @@ func (f *Future) create(name string, empty bool) (vfs.File, error) {
 		flag |= os.O_TRUNC
 	}
 	file, err := f.l.env.FS.Open(f.path(name), flag, 0o644)
-	return file, f.failed(err)
+	return file, f.targetErr(err)
 }
 
 // copyFile copies and syncs a small file. It returns false if the file does not exist.
 func (f *Future) copyFile(name string) (bool, error) {
 	src, err := f.l.env.FS.Open(f.l.join(name), os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, f.failed(f.l.removeIfExists(f.path(name))) // an earlier round may have copied it
+		return false, f.targetErr(f.l.removeIfExists(f.path(name))) // an earlier round may have copied it
 	}
 	if err != nil {
-		return false, f.l.storage("open", err)
+		return false, f.l.storageErr("open", err)
 	}
 	defer src.Close()
 
 	size, err := src.Size()
 	if err != nil {
-		return false, f.l.storage("read", err)
+		return false, f.l.storageErr("read", err)
 	}
 
 	dst, err := f.create(name, true)
@@ -227,13 +227,13 @@ func (f *Future) copyFile(name string) (bool, error) {
 	for at := int64(0); at < size; {
 		b := f.buf[:min(futureChunk, size-at)]
 		if err := vfs.ReadFull(src, b, at); err != nil {
-			return false, f.l.storage("read", err)
+			return false, f.l.storageErr("read", err)
 		}
 		if _, err := dst.WriteAt(b, at); err != nil {
-			return false, f.failed(err)
+			return false, f.targetErr(err)
 		}
 		at += int64(len(b))
 	}
 
-	return true, f.failed(dst.Datasync())
+	return true, f.targetErr(dst.Datasync())
 }

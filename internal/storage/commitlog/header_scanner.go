@@ -84,8 +84,8 @@ func (p *headerScanner) peek() ([]byte, error) {
 	return p.buf[:got], nil
 }
 
-// relative returns offset relative to base, as stored in index files, and reports whether it is in range.
-func relative(base, offset int64) (uint32, bool) {
+// relativeOffset returns offset relative to base, as stored in index files, and reports whether it is in range.
+func relativeOffset(base, offset int64) (uint32, bool) {
 	rel := offset - base
 	return uint32(rel), rel >= 0 && rel <= math.MaxInt32
 }

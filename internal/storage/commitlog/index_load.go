@@ -11,19 +11,19 @@ import (
 
 // indexesOf returns the indexes of seg, loading them if necessary.
 func (l *Log) indexesOf(seg *segment) (*indexes, error) {
-	if index := seg.ix.Load(); index != nil {
+	if index := seg.index.Load(); index != nil {
 		return index, nil
 	}
 
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
-	if index := seg.ix.Load(); index != nil {
+	if index := seg.index.Load(); index != nil {
 		return index, nil
 	}
 
 	// Loading may rewrite the index files, and those of a retired segment may belong to its replacement by now.
 	if seg.log.retired() {
-		return nil, l.storage("load index in", fs.ErrNotExist)
+		return nil, l.storageErr("load index in", fs.ErrNotExist)
 	}
 
 	index, _, err := l.loadIndexes(seg, seg.size.Load())
@@ -35,7 +35,7 @@ func (l *Log) indexesOf(seg *segment) (*indexes, error) {
 	if werr := l.writeIndexes(seg, index, true); werr != nil && !errors.Is(werr, fs.ErrPermission) {
 		return nil, werr
 	}
-	seg.ix.Store(index)
+	seg.index.Store(index)
 	return index, nil
 }
 
@@ -46,7 +46,7 @@ func (l *Log) loadIndexes(seg *segment, size int64) (*indexes, int64, error) {
 	index := newIndexes(l.env.Now())
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return nil, 0, l.storage("open segment in", err)
+		return nil, 0, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
@@ -54,28 +54,28 @@ func (l *Log) loadIndexes(seg *segment, size int64) (*indexes, int64, error) {
 	if err := l.readOffsetIndex(seg, index, size); err != nil {
 		return nil, 0, err
 	}
-	if !entryMatches(handle.f, seg.base, index.offsets.last, size) {
+	if !entryMatches(handle.file, seg.base, index.offsets.last, size) {
 		if err := l.resetIndexes(seg, index); err != nil {
 			return nil, 0, err
 		}
 	}
 
 	// The time index is validated against the end offset, which only the batches after the last entry reveal.
-	next, err := l.scanToEnd(seg, handle.f, int64(index.offsets.last.pos), size)
+	next, err := l.scanToEnd(seg, handle.file, int64(index.offsets.last.pos), size)
 	if err != nil {
 		return nil, 0, err
 	}
 
-	from, err := l.readTimeIndex(seg, handle.f, index, next, size)
+	from, err := l.readTimeIndex(seg, handle.file, index, next, size)
 	if err != nil {
 		return nil, 0, err
 	}
 
 	index.max = index.times.last
-	if index.firstMs, err = firstTimestamp(handle.f, size); err != nil {
-		return nil, 0, l.storage("read segment in", err)
+	if index.firstMs, err = firstTimestamp(handle.file, size); err != nil {
+		return nil, 0, l.storageErr("read segment in", err)
 	}
-	if err := l.indexFrom(seg, handle.f, index, from, size); err != nil {
+	if err := l.indexFrom(seg, handle.file, index, from, size); err != nil {
 		return nil, 0, err
 	}
 	return index, next, nil
@@ -137,10 +137,10 @@ func (l *Log) eachHeader(seg *segment, r io.ReaderAt, from, size int64, visit fu
 			err = checkOrder(seg.base, next, &header)
 		}
 		if errors.Is(err, errBadHeader) {
-			return next, l.corrupt(seg, at, next, "invalid batch header")
+			return next, l.corruptErr(seg, at, next, "invalid batch header")
 		}
 		if err != nil {
-			return next, l.storage("read segment in", err)
+			return next, l.storageErr("read segment in", err)
 		}
 
 		visit(&header, at)
@@ -151,14 +151,15 @@ func (l *Log) eachHeader(seg *segment, r io.ReaderAt, from, size int64, visit fu
 // checkOrder returns errBadHeader unless batch h can follow a batch that ends before offset next, in the segment with the given
 // base offset. The CRC covers neither the base offset nor the leader epoch.
 func checkOrder(base, next int64, h *batch.Header) error {
-	if _, ok := relative(base, h.LastOffset()); !ok || h.BaseOffset < next || h.PartitionLeaderEpoch < batch.NoLeaderEpoch {
+	_, offsetFits := relativeOffset(base, h.LastOffset())
+	if !offsetFits || h.BaseOffset < next || h.PartitionLeaderEpoch < batch.NoLeaderEpoch {
 		return errBadHeader
 	}
 	return nil
 }
 
-// corrupt returns a CorruptError for the batch at position pos of seg. It does not mark the segment; see MarkCorrupt.
-func (l *Log) corrupt(seg *segment, pos, offset int64, reason string) error {
+// corruptErr returns a CorruptError for the batch at position pos of seg. It does not mark the segment; see MarkCorrupt.
+func (l *Log) corruptErr(seg *segment, pos, offset int64, reason string) error {
 	return &CorruptError{File: l.path(seg.base, logSuffix), Position: pos, Offset: offset, Reason: reason, seg: seg}
 }
 
@@ -166,7 +167,7 @@ func (l *Log) corrupt(seg *segment, pos, offset int64, reason string) error {
 func (l *Log) resetIndexes(seg *segment, index *indexes) error {
 	for _, suffix := range [...]string{indexSuffix, timeSuffix} {
 		if err := l.removeIfExists(l.path(seg.base, suffix)); err != nil {
-			return l.storage("remove index in", err)
+			return l.storageErr("remove index in", err)
 		}
 	}
 
@@ -219,7 +220,7 @@ func (l *Log) checkTimeIndex(seg *segment, r io.ReaderAt, index *indexes, size i
 
 	entry, _, err := index.offsets.find(l, seg.base, func(entry offsetEntry) bool { return entry.rel <= last.rel })
 	if err != nil {
-		return 0, false, l.storage("read index in", err)
+		return 0, false, l.storageErr("read index in", err)
 	}
 
 	scanner := newHeaderScanner(r, int64(entry.pos), size)
@@ -246,17 +247,17 @@ func (l *Log) readIndexFile(c *cachedFile, base int64, suffix string) ([]byte, e
 		return nil, nil
 	}
 	if err != nil {
-		return nil, l.storage("open index in", err)
+		return nil, l.storageErr("open index in", err)
 	}
 	defer handle.release()
 
-	size, err := handle.f.Size()
+	size, err := handle.file.Size()
 	if err != nil {
-		return nil, l.storage("read index in", err)
+		return nil, l.storageErr("read index in", err)
 	}
 	b := make([]byte, min(size, maxIndexFile))
-	if err := vfs.ReadFull(handle.f, b, 0); err != nil {
-		return nil, l.storage("read index in", err)
+	if err := vfs.ReadFull(handle.file, b, 0); err != nil {
+		return nil, l.storageErr("read index in", err)
 	}
 	return b, nil
 }
@@ -268,8 +269,8 @@ func (l *Log) truncateIndex(c *cachedFile, base int64, suffix string, have, want
 	}
 	handle, err := c.acquire(l, base, suffix, 0)
 	if err != nil {
-		return l.storage("open index in", err)
+		return l.storageErr("open index in", err)
 	}
 	defer handle.release()
-	return l.storage("truncate index in", handle.f.Truncate(want))
+	return l.storageErr("truncate index in", handle.file.Truncate(want))
 }

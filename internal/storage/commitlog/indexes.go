@@ -38,7 +38,7 @@ func (ix *indexes) addBatch(base int64, header *batch.Header, pos, intervalBytes
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 
-	rel, _ := relative(base, header.LastOffset())
+	rel, _ := relativeOffset(base, header.LastOffset())
 	if header.MaxTimestamp > ix.max.timestamp {
 		ix.max = timeEntry{timestamp: header.MaxTimestamp, rel: rel}
 	}
@@ -67,7 +67,9 @@ func (ix *indexes) fullLocked(maxBytes int64) bool {
 
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
-	spare := min(maxBytes/offsetEntrySize-int64(ix.offsets.len()), maxBytes/timeEntrySize-1-int64(ix.times.len()))
+	spareOffsets := maxBytes/offsetEntrySize - int64(ix.offsets.len())
+	spareTimes := maxBytes/timeEntrySize - 1 - int64(ix.times.len())
+	spare := min(spareOffsets, spareTimes)
 	ix.spareEntries, ix.spareLimitBytes = spare-1, maxBytes
 	return spare <= 0
 }
@@ -119,15 +121,15 @@ func (l *Log) writeIndexes(seg *segment, index *indexes, seal bool) error {
 func (l *Log) appendIndex(c *cachedFile, base int64, suffix string, b []byte, off int64) error {
 	handle, err := c.acquire(l, base, suffix, os.O_CREATE)
 	if err != nil {
-		return l.storage("open index in", err)
+		return l.storageErr("open index in", err)
 	}
 	defer handle.release()
 
 	if len(b) == 0 {
 		return nil
 	}
-	if _, err := handle.f.WriteAt(b, off); err != nil {
-		return l.storage("write index in", err)
+	if _, err := handle.file.WriteAt(b, off); err != nil {
+		return l.storageErr("write index in", err)
 	}
 	return nil
 }

@@ -45,7 +45,8 @@ func (sc *intactScanner) next() (batch.Header, int64, error) {
 		}
 
 		sum := crc32.New(castagnoli)
-		if _, err := io.CopyBuffer(sum, io.NewSectionReader(scanner.r, pos+crcFrom, scanner.pos-pos-crcFrom), sc.buf); err != nil {
+		covered := io.NewSectionReader(scanner.r, pos+crcFrom, scanner.pos-pos-crcFrom)
+		if _, err := io.CopyBuffer(sum, covered, sc.buf); err != nil {
 			return header, pos, err
 		}
 		if sum.Sum32() == header.CRC {
@@ -55,24 +56,26 @@ func (sc *intactScanner) next() (batch.Header, int64, error) {
 }
 
 // mayHoldCommitted reports whether the data that recovery is about to remove, from position at of the first segment on, is more
-// than an interrupted write: it has an intact batch, or starts with one that was written to its end. Batches that the journal
+// than a torn write: it has an intact batch, or starts with one that was written to its end. Batches that the journal
 // will restore do not count.
 func (l *Log) mayHoldCommitted(list []*segment, at int64) (bool, error) {
 	for _, seg := range list {
 		handle, err := l.openLog(seg)
 		if err != nil {
-			return false, l.storage("open segment in", err)
+			return false, l.storageErr("open segment in", err)
 		}
 
-		header, found := fullyWritten(handle.f, at, seg.size.Load())
-		for scanner := newIntactScanner(handle.f, seg.base, at, seg.size.Load()); err == nil &&
-			(!found || l.isJournaled(header.BaseOffset)); found = true {
+		// The loop ends at the first batch that the journal lacks, or with an error, which is io.EOF if there is no such batch.
+		header, found := fullyWritten(handle.file, at, seg.size.Load())
+		scanner := newIntactScanner(handle.file, seg.base, at, seg.size.Load())
+		for err == nil && (!found || l.isJournaled(header.BaseOffset)) {
 			header, _, err = scanner.next()
+			found = true
 		}
 		handle.release()
 
 		if !errors.Is(err, io.EOF) {
-			return err == nil, l.storage("read segment in", err)
+			return err == nil, l.storageErr("read segment in", err)
 		}
 		at = 0
 	}

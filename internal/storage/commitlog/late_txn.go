@@ -18,7 +18,7 @@ func (l *Log) LateTransaction(sinceMs int64) (t LateTxn, found bool) {
 
 	for _, open := range l.producers.open {
 		if p := l.producers.byID[open.producerID]; p != nil && p.lastTimestamp < sinceMs {
-			return LateTxn{open.producerID, open.firstOffset, p.lastTimestamp}, true
+			return LateTxn{ProducerID: open.producerID, FirstOffset: open.firstOffset, LastTimestamp: p.lastTimestamp}, true
 		}
 	}
 	return t, false

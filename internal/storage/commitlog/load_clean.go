@@ -29,14 +29,16 @@ func (l *Log) loadCleanLocked() error {
 		return err
 	}
 
-	if l.env.VerifyFiles && !l.opts.adopt && l.opts.recoveryPoint != Unknown && end > l.opts.recoveryPoint {
+	// A clean close checkpoints the log end offset as the recovery point, so a longer log has been changed since.
+	pointIsLogEnd := l.env.VerifyFiles && !l.opts.adopt && l.opts.recoveryPoint != Unknown
+	if pointIsLogEnd && end > l.opts.recoveryPoint {
 		return l.recoverLocked()
 	}
 	if err := l.checkLastBatch(last, index); err != nil {
 		return err
 	}
 
-	last.ix.Store(index)
+	last.index.Store(index)
 	if start := l.savedStartLocked(); start > end {
 		return l.resetLocked(start) // all records are below the log start offset
 	}
@@ -48,13 +50,13 @@ func (l *Log) loadCleanLocked() error {
 func (l *Log) checkLastBatch(seg *segment, index *indexes) error {
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return l.storage("open segment in", err)
+		return l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
 	size := seg.size.Load()
 	at, base := int64(-1), seg.base // the position and offset of the last batch
-	_, err = l.eachHeader(seg, handle.f, int64(index.offsets.last.pos), size, func(header *batch.Header, pos int64) {
+	_, err = l.eachHeader(seg, handle.file, int64(index.offsets.last.pos), size, func(header *batch.Header, pos int64) {
 		at, base = pos, header.BaseOffset
 	})
 	if err != nil || at < 0 {
@@ -62,11 +64,11 @@ func (l *Log) checkLastBatch(seg *segment, index *indexes) error {
 	}
 
 	raw := make([]byte, size-at)
-	if err := vfs.ReadFull(handle.f, raw, at); err != nil {
-		return l.storage("read segment in", err)
+	if err := vfs.ReadFull(handle.file, raw, at); err != nil {
+		return l.storageErr("read segment in", err)
 	}
 	if !batch.CheckCRC(raw) {
-		return l.corrupt(seg, at, base, "CRC mismatch in the last batch of a cleanly closed log")
+		return l.corruptErr(seg, at, base, "CRC mismatch in the last batch of a cleanly closed log")
 	}
 	return nil
 }
@@ -106,7 +108,8 @@ func (l *Log) loadEmptyLocked() error {
 	start := l.savedStartLocked()
 	if point := l.flushedLocked(); point > start {
 		if !l.opts.salvage {
-			return fmt.Errorf("%w: %w", &CorruptError{File: l.Dir(), Offset: start, End: point, Reason: "no segment files found"}, ErrNoSegments)
+			missing := &CorruptError{File: l.Dir(), Offset: start, End: point, Reason: "no segment files found"}
+			return fmt.Errorf("%w: %w", missing, ErrNoSegments)
 		}
 		l.recovery.LostFrom, l.recovery.LostTo = start, point
 		if err := l.keepMissingLocked(start, point); err != nil {

@@ -90,7 +90,7 @@ func (l *Log) indexedPosition(seg *segment, offset int64) (int64, error) {
 	index.mu.Lock()
 	defer index.mu.Unlock()
 	e, _, err := index.offsets.find(l, seg.base, func(e offsetEntry) bool { return seg.base+int64(e.rel) <= offset })
-	return int64(e.pos), l.storage("read index in", err)
+	return int64(e.pos), l.storageErr("read index in", err)
 }
 
 // locate returns the first batch in the first size bytes of seg that ends at or after offset; ok is false if there is
@@ -99,7 +99,7 @@ func (l *Log) locate(seg *segment, r io.ReaderAt, offset, size int64) (header ba
 	// The index of a segment that is known to be corrupt is left alone, because a rebuild needs intact batch headers.
 	found, err := l.search(seg, r, offset, size)
 	if err == nil && found.badIndex && seg.corrupt.Load() == nil {
-		err = l.storage("rebuild index in", l.reindex(seg))
+		err = l.storageErr("rebuild index in", l.reindex(seg))
 	}
 	return found.header, found.pos, found.ok, err
 }
@@ -139,9 +139,9 @@ func (l *Log) search(seg *segment, r io.ReaderAt, offset, size int64) (found sea
 	}
 
 	if errors.Is(err, errBadHeader) {
-		return searchResult{}, l.corrupt(seg, found.pos, offset, "invalid batch header")
+		return searchResult{}, l.corruptErr(seg, found.pos, offset, "invalid batch header")
 	}
-	return found, l.storage("read segment in", err)
+	return found, l.storageErr("read segment in", err)
 }
 
 // reindex rebuilds the indexes of seg from its batches.
@@ -160,7 +160,7 @@ func (l *Log) reindex(seg *segment) error {
 		return fs.ErrNotExist
 	}
 
-	if old := seg.ix.Load(); old != nil {
+	if old := seg.index.Load(); old != nil {
 		old.offsets.file.close(l)
 		old.times.file.close(l)
 	}
@@ -172,7 +172,7 @@ func (l *Log) reindex(seg *segment) error {
 	if err != nil {
 		return err
 	}
-	seg.ix.Store(index)
+	seg.index.Store(index)
 	return nil
 }
 
@@ -200,10 +200,10 @@ func (l *Log) scanStart(seg *segment, offset int64) (int64, error) {
 
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return 0, l.storage("open segment in", err)
+		return 0, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
-	found, err := l.search(seg, handle.f, offset, seg.size.Load())
+	found, err := l.search(seg, handle.file, offset, seg.size.Load())
 	return found.pos, err
 }
 

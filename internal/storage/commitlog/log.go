@@ -66,11 +66,11 @@ type Log struct {
 	purgedTo           atomic.Int64                 // PurgeState.End
 	tiered             atomic.Bool                  // see Tiered
 
-	// pub lets readers see the end offset and the size of the active segment change atomically.
-	pub       sync.Mutex
-	tailSeg   *segment // nil until the first segment is created
-	tailSize  int64    // size of tailSeg at the end offset
-	published int64    // log end offset
+	// tailMu lets readers see the end offset and the size of the active segment change atomically.
+	tailMu   sync.Mutex
+	tailSeg  *segment // nil until the first segment is created
+	tailSize int64    // size of tailSeg at the end offset
+	tailEnd  int64    // log end offset
 
 	// retentionMu serializes EnforceRetention, so that segments are renamed in order. It is acquired before layoutMu.
 	retentionMu sync.Mutex
@@ -84,14 +84,14 @@ type Log struct {
 	indexMu sync.Mutex // held while the indexes of a sealed segment are loaded
 
 	// mu guards the fields below. It is held across the write of a commit, which keeps the file in offset order, but not
-	// across the fsyncs of Sync. The lock order is layoutMu, syncing, mu, indexMu, indexes.mu. No lock is acquired while pub
-	// is held.
-	mu     sync.Mutex
-	failed error // set once, by the first failed write
-	closed bool
-	hint   tierHint        // see tierHint
-	pins   *Pin            // linked list
-	charge *producerCharge // nil until the first call to chargeProducersLocked
+	// across the fsyncs of Sync. The lock order is layoutMu, syncing, mu, indexMu, indexes.mu. No lock is acquired while
+	// tailMu is held.
+	mu       sync.Mutex
+	failed   error // set once, by the first failed write
+	closed   bool
+	tierHint tierHint        // see tierHint
+	pins     *Pin            // linked list
+	charge   *producerCharge // nil until the first call to chargeProducersLocked
 	// syncing is non-nil while a sync is in progress and is closed when it completes. If layoutMu is needed, acquire it
 	// before waiting on syncing.
 	syncing      chan struct{}
@@ -105,17 +105,17 @@ type loadedState struct {
 	// knownStart applies only while its offset is the log start offset.
 	knownStart LogStart
 	producers  *producers // loaded on demand
-	// unreplicated holds the completed transactions whose marker is at or above the last known high watermark. Their
+	// unreplicatedTxns holds the completed transactions whose marker is at or above the last known high watermark. Their
 	// outcome must not be visible to consumers yet.
-	unreplicated    []completedTxn
-	guards          map[int64]verificationGuard // keyed by producer ID
-	staged          staged
-	flush           flushState
-	snapshots       []int64    // offsets of the producer snapshots on disk, ascending
-	expired         []*segment // removed from the log by retention, but not renamed yet; ascending
-	deletedSegments []deletedSegment
-	recovery        Recovery
-	tier            *tierState // nil unless the log is tiered
+	unreplicatedTxns []completedTxn
+	guards           map[int64]verificationGuard // keyed by producer ID
+	staged           staged
+	flush            flushState
+	snapshots        []int64    // offsets of the producer snapshots on disk, ascending
+	expired          []*segment // removed from the log by retention, but not renamed yet; ascending
+	deletedSegments  []deletedSegment
+	recovery         Recovery
+	tier             *tierState // nil unless the log is tiered
 
 	// These fields have their own synchronization.
 	manifest manifestState
@@ -226,29 +226,29 @@ func (l *Log) segmentList() []*segment {
 
 // tail returns a consistent snapshot of the log end offset, the active segment and its size.
 func (l *Log) tail() (end int64, seg *segment, size int64) {
-	l.pub.Lock()
-	defer l.pub.Unlock()
-	return l.published, l.tailSeg, l.tailSize
+	l.tailMu.Lock()
+	defer l.tailMu.Unlock()
+	return l.tailEnd, l.tailSeg, l.tailSize
 }
 
 // publish makes all records below offset end visible to readers. size is the corresponding size of the active segment
 // seg.
 func (l *Log) publish(end int64, seg *segment, size int64) {
-	l.pub.Lock()
+	l.tailMu.Lock()
 	if seg != nil {
 		seg.size.Store(size)
 	}
-	l.published = end
+	l.tailEnd = end
 	l.tailSeg, l.tailSize = seg, size
-	l.pub.Unlock()
-	// Reads check their offset against published. Storing end last ensures that a read at a new EndOffset is in range.
+	l.tailMu.Unlock()
+	// Reads check their offset against tailEnd. Storing end last ensures that a read at a new EndOffset is in range.
 	l.end.Store(end)
 }
 
 // failLocked makes the log reject all further changes. It drops the staged batches, which must not be acknowledged.
 func (l *Log) failLocked(op string, err error) error {
 	if l.failed == nil {
-		l.failed = l.storage(op, err)
+		l.failed = l.storageErr(op, err)
 		if l.loadedState != nil {
 			l.staged.reset()
 		}

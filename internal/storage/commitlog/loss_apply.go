@@ -42,7 +42,7 @@ func (p *LossPlan) Apply() error {
 	for i, part := range parts {
 		size, err := p.write(part)
 		if err != nil {
-			return l.storage("repair a segment in", err)
+			return l.storageErr("repair a segment in", err)
 		}
 		if i+1 < len(parts) {
 			repaired.sealed = append(repaired.sealed, sealedSegment{
@@ -64,7 +64,8 @@ func (p *LossPlan) write(part *lossPart) (size int64, err error) {
 
 	old := newSegment(part.base, part.oldSize)
 	if part.oldSize > 0 {
-		err = l.copyTail(old, 0, l.path(part.base, fmt.Sprintf(".accepted-%d%s", l.env.Now(), lostSuffix)))
+		suffix := fmt.Sprintf(".accepted-%d%s", l.env.Now(), lostSuffix)
+		err = l.copyTail(old, 0, l.path(part.base, suffix))
 	}
 	if err == nil {
 		size, err = p.writePieces(part, old, path+cleanedSuffix)
@@ -111,7 +112,7 @@ func (p *LossPlan) writePieces(part *lossPart, old *segment, path string) (size 
 		if err != nil {
 			return 0, err
 		}
-		_, err = io.Copy(writer, io.NewSectionReader(src.f, piece.from, piece.to-piece.from))
+		_, err = io.Copy(writer, io.NewSectionReader(src.file, piece.from, piece.to-piece.from))
 		src.release()
 		if err != nil {
 			return 0, err

@@ -84,7 +84,7 @@ func PlanLoss(dir string, opts Options) (*LossPlan, error) {
 		}
 		planner.fillTo(file.base)
 		if err := planner.addFile(file, limit); err != nil {
-			return nil, l.storage("read segment in", err)
+			return nil, l.storageErr("read segment in", err)
 		}
 	}
 
@@ -113,14 +113,14 @@ func (p *lossPlanner) readState(opts Options) (files []logFile, err error) {
 			if err != nil {
 				return nil, err
 			}
-			files = append(files, logFile{base, info.Size()})
+			files = append(files, logFile{base: base, size: info.Size()})
 		}
 	}
 
 	if p.manifest, err = l.readManifest(entries); err != nil {
 		return nil, err
 	}
-	marker, tiered := markerIn(entries)
+	marker, tiered := tieredMarkerIn(entries)
 	if p.manifest == nil || opts.Adopt {
 		p.manifest = new(manifest)
 	}
@@ -144,7 +144,8 @@ func (p *lossPlanner) readState(opts Options) (files []logFile, err error) {
 		}
 	}
 	var at int64
-	if p.producers, at, err = l.producersBefore(first); at != first {
+	p.producers, at, err = l.producersBefore(first)
+	if at != first {
 		p.producers = newProducers(l.env.maxProducers())
 	}
 	return files, err
@@ -179,13 +180,13 @@ func (p *lossPlanner) addFile(listed logFile, limit int64) error {
 	keep := func(scanned *scannedBatch) error {
 		if scanned.pos > keptTo {
 			part.changed = true // damaged bytes precede the batch
-			p.lose(scanned.BaseOffset, !isDataBatch(handle.f, keptTo, scanned.pos))
+			p.addLoss(scanned.BaseOffset, !isDataBatch(handle.file, keptTo, scanned.pos))
 		}
 		keptTo = scanned.pos + int64(scanned.Size())
-		return p.addBatch(seg, handle.f, scanned)
+		return p.addBatch(seg, handle.file, scanned)
 	}
-	if !belongsToAnotherLog(handle.f, listed, entry) {
-		if err := p.eachInOrder(newIntactScanner(handle.f, listed.base, 0, listed.size), limit, keep); err != nil {
+	if !belongsToAnotherLog(handle.file, listed, entry) {
+		if err := p.eachInOrder(newIntactScanner(handle.file, listed.base, 0, listed.size), limit, keep); err != nil {
 			return err
 		}
 	}
@@ -226,6 +227,7 @@ func (p *lossPlanner) eachInOrder(scanner *intactScanner, limit int64, keep func
 	follows := func(header *batch.Header, offset int64, epoch int32) bool {
 		return header.BaseOffset >= offset && (header.PartitionLeaderEpoch < 0 || header.PartitionLeaderEpoch >= epoch)
 	}
+
 	var held *scannedBatch // kept once its successor has confirmed it
 	for {
 		header, pos, err := scanner.next()
@@ -247,7 +249,7 @@ func (p *lossPlanner) eachInOrder(scanner *intactScanner, limit int64, keep func
 			continue // held continues the log without a gap, so the new batch is the wrong one
 		}
 		// If no case applied, held conflicts with the new batch, and is dropped.
-		held = &scannedBatch{header, pos}
+		held = &scannedBatch{Header: header, pos: pos}
 	}
 }
 
@@ -256,17 +258,20 @@ func (p *lossPlanner) isMisplaced(b *scannedBatch, limit int64) bool {
 	if p.End >= p.flushed {
 		return false
 	}
+
 	epoch, known := p.epochs.at(b.BaseOffset)
-	shifted := limit == math.MaxInt64 && b.BaseOffset > p.End && p.End+int64(b.LastOffsetDelta)+1 == p.flushed
+	// A batch that follows a gap, but would end exactly at the recovery point without it, has a corrupt base offset.
+	inLastFile := limit == math.MaxInt64
+	shifted := inLastFile && b.BaseOffset > p.End && p.End+int64(b.LastOffsetDelta)+1 == p.flushed
 	epochTooHigh := known && b.NextOffset() <= p.flushed && b.PartitionLeaderEpoch > max(epoch, p.epoch)
 	return shifted || epochTooHigh
 }
 
 // addBatch appends an intact batch to the last part.
-func (p *lossPlanner) addBatch(seg *segment, r io.ReaderAt, scanned *scannedBatch) error {
+func (p *lossPlanner) addBatch(seg *segment, file io.ReaderAt, scanned *scannedBatch) error {
 	if len(p.undecided) > 0 {
 		// The last gap had fewer offsets than there were transactions to abort. Their markers must precede any later one.
-		p.lose(scanned.NextOffset(), scanned.IsControl())
+		p.addLoss(scanned.NextOffset(), scanned.IsControl())
 		return nil
 	}
 
@@ -284,7 +289,8 @@ func (p *lossPlanner) addBatch(seg *segment, r io.ReaderAt, scanned *scannedBatc
 	if !scanned.HasProducerID() {
 		return nil
 	}
-	return (&replay{l: p.l, ps: p.producers}).batch(seg, r, &scanned.Header, scanned.pos)
+	r := replay{l: p.l, state: p.producers}
+	return r.replayBatch(seg, file, &scanned.Header, scanned.pos)
 }
 
 // fillTo adds segments for the missing offsets below end.
@@ -293,12 +299,12 @@ func (p *lossPlanner) fillTo(end int64) {
 		if n := len(p.parts); n == 0 || p.parts[n-1].base != p.End {
 			p.parts = append(p.parts, &lossPart{base: p.End, txnSum: Unknown})
 		}
-		p.lose(min(end, p.End+math.MaxInt32), true) // an index cannot address more offsets in one segment
+		p.addLoss(min(end, p.End+math.MaxInt32), true) // an index cannot address more offsets in one segment
 	}
 }
 
-// lose records that the offsets below end are lost, and adds abort markers and an empty batch in their place.
-func (p *lossPlanner) lose(end int64, mayHaveMarkers bool) {
+// addLoss records that the offsets below end are lost, and adds abort markers and an empty batch in their place.
+func (p *lossPlanner) addLoss(end int64, mayHaveMarkers bool) {
 	if end <= p.End {
 		return
 	}
@@ -306,7 +312,7 @@ func (p *lossPlanner) lose(end int64, mayHaveMarkers bool) {
 	if n := len(p.Lost); n > 0 && p.Lost[n-1].To == p.End {
 		p.Lost[n-1].To = end
 	} else {
-		p.Lost = append(p.Lost, OffsetRange{p.End, end})
+		p.Lost = append(p.Lost, OffsetRange{From: p.End, To: end})
 	}
 
 	if mayHaveMarkers {
@@ -318,13 +324,18 @@ func (p *lossPlanner) lose(end int64, mayHaveMarkers bool) {
 		marker := batch.EndTxnMarker{CoordinatorEpoch: max(producer.coordinatorEpoch, 0)}
 		header := p.addNew(batch.BuildMarker(producer.id, producer.epoch, marker, p.timestampMs), p.End)
 		t, _ := p.producers.complete(&header, marker, p.timestampMs) // the transaction is known to be open
-		p.Aborted = append(p.Aborted, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
+		p.Aborted = append(p.Aborted, t.indexEntry())
 	}
 
 	if p.End < end {
-		p.addNew(batch.AppendEmpty(nil, batch.Header{
-			MaxTimestamp: p.timestampMs, ProducerID: batch.NoProducerID, ProducerEpoch: batch.NoProducerEpoch, BaseSequence: batch.NoSequence,
-		}), end-1)
+		// The empty batch takes the last lost offset, so that the segment does not end in a gap.
+		raw := batch.AppendEmpty(nil, batch.Header{
+			MaxTimestamp:  p.timestampMs,
+			ProducerID:    batch.NoProducerID,
+			ProducerEpoch: batch.NoProducerEpoch,
+			BaseSequence:  batch.NoSequence,
+		})
+		p.addNew(raw, end-1)
 	}
 }
 
@@ -340,7 +351,10 @@ func (p *lossPlanner) findUndecided(end int64) {
 
 	p.undecided = nil
 	for _, t := range p.producers.open {
-		if !slices.ContainsFunc(later.open, func(o openTxn) bool { return o.producerID == t.producerID && o.firstOffset <= t.firstOffset }) {
+		stillOpen := slices.ContainsFunc(later.open, func(o openTxn) bool {
+			return o.producerID == t.producerID && o.firstOffset <= t.firstOffset
+		})
+		if !stillOpen {
 			p.undecided = append(p.undecided, t.producerID)
 		}
 	}

@@ -46,12 +46,12 @@ func (l *Log) SaveTail(offset int64, admit func(bytes int) bool) error {
 		if at < seg.size.Load() {
 			name := l.path(max(seg.base, offset), fmt.Sprintf(".truncated-%d%s", l.fence.Load(), lostSuffix))
 			if err := l.copyTail(seg, at, name); err != nil {
-				return l.storage("copy the tail of", err)
+				return l.storageErr("copy the tail of", err)
 			}
 		}
 		at = 0
 	}
-	return l.storage("sync", l.env.FS.SyncDir(l.Dir()))
+	return l.storageErr("sync", l.env.FS.SyncDir(l.Dir()))
 }
 
 // noteCopies records whether a listing of the directory has files for LostFiles.

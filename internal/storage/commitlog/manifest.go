@@ -59,19 +59,23 @@ func (l *Log) markManifestOutdatedLocked() {
 // markManifestOutdatedLocked.
 func (l *Log) saveManifest(always bool) error {
 	l.mu.Lock()
-	if err := l.failed; err != nil || !l.loaded.Load() || (!always && !l.manifest.outdated) {
+	if err := l.failed; err != nil || !l.loaded.Load() {
 		l.mu.Unlock()
 		return err
 	}
+	if !always && !l.manifest.outdated {
+		l.mu.Unlock()
+		return nil
+	}
 
-	write := l.prepareManifestLocked(l.describeLocked())
+	write := l.prepareManifestLocked(l.buildManifestLocked())
 	l.mu.Unlock()
 	return l.fail("write the manifest in", write())
 }
 
 // saveManifestLocked durably updates the manifest. An operation that removes or changes a sealed segment first takes it out
 // of the segment list, then saves the manifest, and only then touches the file. A crash therefore never looks like damage.
-func (l *Log) saveManifestLocked() error { return l.writeManifestLocked(l.describeLocked()) }
+func (l *Log) saveManifestLocked() error { return l.writeManifestLocked(l.buildManifestLocked()) }
 
 // writeManifestLocked durably writes m, while holding mu. An error fails the log.
 func (l *Log) writeManifestLocked(m *manifest) error {
@@ -119,8 +123,8 @@ func hashManifest(b []byte) uint64 {
 	return h.Sum64()
 }
 
-// describeLocked returns the manifest for the current segments.
-func (l *Log) describeLocked() *manifest {
+// buildManifestLocked returns the manifest for the current segments.
+func (l *Log) buildManifestLocked() *manifest {
 	current := &manifest{start: l.start.Load(), tail: l.next}
 	if !l.env.VerifyFiles {
 		return current
@@ -131,7 +135,8 @@ func (l *Log) describeLocked() *manifest {
 	for i, seg := range list {
 		// Damage to a segment without an entry is found again by the next load, as long as the tail does not pass it.
 		unlistedDamage := seg.entry == nil && seg.damage.Load() != nil
-		if i == len(list)-1 || list[i+1].base > l.recoveryPoint.Load() || unlistedDamage {
+		isActive := i == len(list)-1
+		if isActive || list[i+1].base > l.recoveryPoint.Load() || unlistedDamage { // only synced segments are listed
 			current.tail, current.tailTxnSum = seg.base, seg.txnSum.Load()
 			break
 		}
@@ -144,7 +149,7 @@ func (l *Log) describeLocked() *manifest {
 			seg.entry = &sealedSegment{base: seg.base, end: list[i+1].base, size: seg.size.Load(), firstCRC: Unknown}
 			// A file that cannot be opened is listed without its CRC.
 			if handle, err := seg.log.acquire(l, seg.base, logSuffix, 0); err == nil {
-				seg.entry.firstCRC = firstCRC(handle.f, seg.entry.size)
+				seg.entry.firstCRC = firstCRC(handle.file, seg.entry.size)
 				handle.release()
 			}
 		}

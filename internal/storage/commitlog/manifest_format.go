@@ -94,10 +94,11 @@ func decodeManifest(b []byte) (*manifest, error) {
 	decoded := &manifest{start: values[1], tail: values[2], tailTxnSum: values[3], snapshots: map[int64]uint32{}}
 	version, count := values[0], values[4]
 	values = values[headerValues:]
-	if version == manifestVersion && len(values) >= 2 && values[0] >= 0 {
+	switch {
+	case version == manifestVersion && len(values) >= 2 && values[0] >= 0:
 		decoded.history = &history{purgedTo: values[0], startEpoch: int32(values[1])}
 		values = values[2:]
-	} else if version != 1 {
+	case version != 1:
 		return nil, errBadManifest
 	}
 
@@ -133,7 +134,7 @@ func (l *Log) readManifest(entries []fs.DirEntry) (*manifest, error) {
 
 	b, err := vfs.ReadFile(l.env.FS, l.join(manifestName), maxManifestFile)
 	if err != nil && !errors.Is(err, vfs.ErrTooLarge) {
-		return nil, l.storage("read the manifest in", err)
+		return nil, l.storageErr("read the manifest in", err)
 	}
 	m, _ := decodeManifest(b) // nil if it is malformed
 	return m, nil

@@ -82,7 +82,7 @@ func (l *Log) compareSealedLocked(saved *manifest, list []*segment) ([]*segment,
 		for i+1 < len(list) && list[i+1].base < entry.end {
 			base := list[i+1].base
 			if err := l.env.FS.Rename(l.path(base, logSuffix), l.path(base, ".stale"+lostSuffix)); err != nil {
-				return nil, l.storage("set aside a stale segment in", err)
+				return nil, l.storageErr("set aside a stale segment in", err)
 			}
 			l.anyCopies.Store(true)
 			list = slices.Delete(list, i+1, i+2)
@@ -96,13 +96,17 @@ func (l *Log) compareSealedLocked(saved *manifest, list []*segment) ([]*segment,
 func (l *Log) compareUnlistedLocked(saved *manifest, list []*segment) ([]*segment, error) {
 	start := l.savedStartLocked()
 	var out []*segment
+	// In an untiered log, a first segment above the expected start means that older files were lost. compareSealedLocked has
+	// dealt with the offsets below saved.tail.
 	if first := max(start, saved.first()); l.tier == nil && list[0].base > first && first >= saved.tail {
 		out = append(out, l.newHole(first, list[0].base))
 		l.manifest.flushed = list[0].base
 	}
 
 	for i, seg := range list {
-		if n := len(out); n > 0 && out[n-1].entry != nil && max(start, saved.tail) < seg.base && seg.base <= l.flushedLocked() {
+		// The segment after the listed ones must start at saved.tail. Above the flushed offsets, recovery checks that instead.
+		followsListed := len(out) > 0 && out[len(out)-1].entry != nil
+		if followsListed && max(start, saved.tail) < seg.base && seg.base <= l.flushedLocked() {
 			out = append(out, l.newHole(saved.tail, seg.base))
 		}
 		out = append(out, seg)
@@ -117,6 +121,7 @@ func (l *Log) compareUnlistedLocked(saved *manifest, list []*segment) ([]*segmen
 			}
 			continue
 		case last && seg.base == saved.tail && (l.opts.clean || saved.tailTxnSum == 0):
+			// The saved checksum is current after a clean close. After a crash, recovery indexes any aborts that it finds.
 			seg.txnSum.Store(saved.tailTxnSum)
 		case seg.size.Load() > 0:
 			seg.txnSum.Store(Unknown) // rebuilt before its first use
@@ -141,21 +146,21 @@ func (l *Log) compareUnlistedLocked(saved *manifest, list []*segment) ([]*segmen
 func (l *Log) holeAfterLocked(seg *segment, next int64) (*segment, error) {
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return nil, l.storage("open segment in", err)
+		return nil, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	from, err := l.indexedStart(seg, handle.f, next)
+	from, err := l.indexedStart(seg, handle.file, next)
 	if err != nil {
 		return nil, err
 	}
 
-	end, err := l.scanToEnd(seg, handle.f, from, seg.size.Load())
+	end, err := l.scanToEnd(seg, handle.file, from, seg.size.Load())
 	switch {
 	case errors.Is(err, ErrCorrupt), err == nil && end == seg.base:
 		l.markDamaged(seg, next, seg.size.Load(), "the file is incomplete")
 		return nil, nil
-	case err != nil || end >= next || l.mayEndInGapLocked(seg, handle.f, next-end):
+	case err != nil || end >= next || l.mayEndInGapLocked(seg, handle.file, next-end):
 		return nil, err
 	}
 	return l.newHole(end, next), nil
@@ -164,7 +169,8 @@ func (l *Log) holeAfterLocked(seg *segment, next int64) (*segment, error) {
 // mayEndInGapLocked reports whether compaction explains a gap after the last batch of seg. Kafka's cleaner leaves such gaps, but
 // the manifest lists those segments. Here, only a follower does, when the gap is too large for an index.
 func (l *Log) mayEndInGapLocked(seg *segment, r io.ReaderAt, gap int64) bool {
-	return (l.manifest.flushed == 0 || l.opts.salvage || gap > math.MaxInt32/2) && looksCompacted(seg, r)
+	mayBeCompacted := l.manifest.flushed == 0 || l.opts.salvage || gap > math.MaxInt32/2
+	return mayBeCompacted && looksCompacted(seg, r)
 }
 
 // trustTxnIndexes accepts the transaction indexes of the segments as they are.
@@ -172,7 +178,7 @@ func (l *Log) trustTxnIndexes(list []*segment) error {
 	for _, seg := range list {
 		b, err := vfs.ReadFile(l.env.FS, l.path(seg.base, txnSuffix), maxTxnIndex)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, vfs.ErrTooLarge) {
-			return l.storage("read transaction index in", err)
+			return l.storageErr("read transaction index in", err)
 		}
 		seg.txnSum.Store(txnChecksum(0, b))
 	}
@@ -249,7 +255,7 @@ func (l *Log) forgetManifest() error {
 	if err == nil {
 		err = l.env.FS.SyncDir(l.Dir())
 	}
-	return l.storage("remove the manifest in", err)
+	return l.storageErr("remove the manifest in", err)
 }
 
 // matchesManifest reports whether list, the segments of an unloaded log, agree with its manifest.
@@ -264,8 +270,10 @@ func (l *Log) matchesManifest(entries []fs.DirEntry, list []*segment) bool {
 	}
 
 	n := len(list) - 1
-	return err == nil && n >= 0 && list[n].base == saved.tail &&
-		slices.EqualFunc(list[:n], saved.sealed, func(seg *segment, e sealedSegment) bool {
-			return seg.base == e.base && seg.size.Load() == e.size
-		})
+	if err != nil || n < 0 || list[n].base != saved.tail {
+		return false
+	}
+	return slices.EqualFunc(list[:n], saved.sealed, func(seg *segment, e sealedSegment) bool {
+		return seg.base == e.base && seg.size.Load() == e.size
+	})
 }

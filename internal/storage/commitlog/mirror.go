@@ -37,7 +37,7 @@ func (l *Log) AppendMirrored(epoch int32, b []byte) (end int64, err error) {
 func (l *Log) adoptBatchesLocked(b []byte, epoch int32) ([]byte, error) {
 	next := l.next
 	previous, _ := l.epochs.at(next - 1)
-	var filled []byte
+	var filled []byte // b[:copied], with the empty batches inserted
 	copied, fillers := 0, 0
 
 	for at := 0; len(b)-at >= batch.HeaderSize; {
@@ -95,7 +95,8 @@ func (l *Log) AppendReset(epoch int32) (offset int64, err error) {
 	}
 
 	var markers []byte
-	next, nowMs := l.next, l.env.Now()
+	next := l.next
+	nowMs := l.env.Now()
 	add := func(marker []byte) {
 		batch.SetBaseOffset(marker, next)
 		batch.SetLeaderEpoch(marker, epoch)
@@ -116,7 +117,7 @@ func (l *Log) AppendReset(epoch int32) (offset int64, err error) {
 
 // BytesFrom returns the size of the log from the start of one of its slices on, or 0 for an empty slice. It performs no I/O.
 func (l *Log) BytesFrom(s *Slice) int64 {
-	if s.n == 0 {
+	if s.size == 0 {
 		return 0
 	}
 	return s.seg.size.Load() - s.pos + l.BytesAfter(s.seg.base)

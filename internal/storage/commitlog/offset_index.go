@@ -55,7 +55,7 @@ func (x *offsetIndex) find(l *Log, base int64, below func(offsetEntry) bool) (e 
 		return offsetEntry{}, false, ignoreLostIndex(err)
 	}
 	defer handle.release()
-	e, ok, err = searchEntries(handle.f, x.onDisk, below)
+	e, ok, err = searchEntries(handle.file, x.onDisk, below)
 	return e, ok, ignoreLostIndex(err)
 }
 

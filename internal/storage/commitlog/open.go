@@ -62,7 +62,7 @@ func Open(dir string, opts Options) (*Log, error) {
 // readDir lists the directory of the log.
 func (l *Log) readDir() ([]fs.DirEntry, error) {
 	entries, err := l.env.FS.ReadDir(l.Dir())
-	return entries, l.storage("list", err)
+	return entries, l.storageErr("list", err)
 }
 
 // Load loads the log if Open deferred that. Operations call it implicitly; an owner can call it to detect errors early.
@@ -91,7 +91,7 @@ func (l *Log) loadLocked() error {
 		if err := l.env.MakeDir(l.Dir()); errors.Is(err, ErrClosed) {
 			return err
 		} else if err != nil {
-			return l.storage("make", err)
+			return l.storageErr("make", err)
 		}
 		l.opts.dirPending = false
 	}
@@ -117,7 +117,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	l.recordSalvageFilesLocked(entries)
 	l.loadedState = new(loadedState)
 	// The marker must be known before recovery, which otherwise infers the log start offset from the first segment.
-	l.findMarkerLocked(entries)
+	l.findTieredMarkerLocked(entries)
 
 	list := make([]*segment, 0, len(files.logs))
 	for _, f := range files.logs {
@@ -129,17 +129,19 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 
 	l.restoreHistoryLocked(saved)
 	err = l.compareFilesLocked(saved)
-	if err == nil && l.opts.clean {
-		err = l.loadCleanLocked()
-	} else if err == nil {
-		err = l.recoverLocked()
+	if err == nil {
+		if l.opts.clean {
+			err = l.loadCleanLocked()
+		} else {
+			err = l.recoverLocked()
+		}
 	}
 	if err == nil {
 		l.estimatePurgesLocked(saved)
 		err = l.repairTxnIndexesLocked(entries)
 	}
 	if err == nil {
-		err = l.applyHintLocked()
+		err = l.applyTierHintLocked()
 	}
 	if err == nil {
 		err = l.finishManifestLocked()
@@ -204,9 +206,9 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, saved *manifest) (dirListing,
 		case suffix == logSuffix:
 			info, err := e.Info()
 			if err != nil {
-				return dirListing{}, l.storage("list", err)
+				return dirListing{}, l.storageErr("list", err)
 			}
-			listing.logs = append(listing.logs, logFile{offset, info.Size()})
+			listing.logs = append(listing.logs, logFile{base: offset, size: info.Size()})
 			have[offset] = true
 		case suffix == snapshotSuffix:
 			listing.snapshots = append(listing.snapshots, offset)
@@ -222,7 +224,7 @@ func (l *Log) classifyFiles(entries []fs.DirEntry, saved *manifest) (dirListing,
 
 	for _, name := range orphans {
 		if err := l.removeIfExists(l.Dir() + "/" + name); err != nil {
-			return dirListing{}, l.storage("remove leftover files in", err)
+			return dirListing{}, l.storageErr("remove leftover files in", err)
 		}
 	}
 

@@ -145,7 +145,7 @@ func (p *Pin) epochsLocked() []EpochEntry {
 		for len(all) > 0 && all[len(all)-1].StartOffset >= e.start {
 			all = all[:len(all)-1] // that epoch had no records
 		}
-		all = append(all, EpochEntry{e.epoch, e.start})
+		all = append(all, EpochEntry{Epoch: e.epoch, StartOffset: e.start})
 	}
 	return all
 }
@@ -176,7 +176,7 @@ func (p *Pin) End() int64 { return max(p.Start, p.end.Load()) }
 // Read is like Log.Read, but also serves the offsets between Start and the current log start offset.
 func (p *Pin) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, error) {
 	return p.read(readQuery{
-		offset: offset, maxBytes: int64(max(maxBytes, 0)), maxOffset: maxOffset, minOne: minOneBatch, pinned: offset >= p.Start,
+		offset: offset, maxBytes: int64(max(maxBytes, 0)), maxOffset: maxOffset, minOneBatch: minOneBatch, pinned: offset >= p.Start,
 	})
 }
 
@@ -184,7 +184,7 @@ func (p *Pin) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool
 func (p *Pin) eachSlice(from, to int64, fn func(*Slice) (more bool, err error)) error {
 	for from < to {
 		slice, err := p.read(readQuery{
-			offset: from, maxBytes: math.MaxInt32, maxOffset: to, minOne: true, pinned: from >= p.Start, sizeOnly: true,
+			offset: from, maxBytes: math.MaxInt32, maxOffset: to, minOneBatch: true, pinned: from >= p.Start, sizeOnly: true,
 		})
 		if err != nil || slice.Len() == 0 {
 			return err
@@ -214,7 +214,7 @@ func (p *Pin) Bytes(from, to, limit int64) (bytes int64, err error) {
 func (p *Pin) Dense(from, to int64) (bool, error) {
 	next := from
 	err := p.eachSlice(from, to, func(slice *Slice) (bool, error) {
-		headers := newHeaderScanner(slice.h.f, slice.pos, slice.pos+int64(slice.n))
+		headers := newHeaderScanner(slice.handle.file, slice.pos, slice.pos+int64(slice.size))
 		defer headers.free()
 		for {
 			header, err := headers.next()
@@ -222,9 +222,9 @@ func (p *Pin) Dense(from, to int64) (bool, error) {
 			case errors.Is(err, io.EOF):
 				return true, nil
 			case errors.Is(err, errBadHeader):
-				return false, p.corrupt(slice.seg, headers.pos, next, "invalid batch header")
+				return false, p.corruptErr(slice.seg, headers.pos, next, "invalid batch header")
 			case err != nil:
-				return false, p.storage("read segment in", err)
+				return false, p.storageErr("read segment in", err)
 			case header.BaseOffset > next || header.Count != header.LastOffsetDelta+1:
 				return false, nil
 			}

@@ -64,20 +64,24 @@ type prefixSegment struct {
 	base, end           int64 // the segment holds the offsets [base, end)
 	size                int64
 	runs                [][]byte // the contents of the .log file
-	ix                  *indexes
+	index               *indexes
 	txnIndex, producers []byte // the contents of the .txnindex and .snapshot files, or nil
 	hasEmptyBatch       bool
 }
 
 // add appends a batch. If it is contiguous in memory with the previous one, the two share one run.
 func (s *prefixSegment) add(header *batch.Header, raw []byte, indexInterval int64) {
-	s.ix.addBatch(s.base, header, s.size, indexInterval)
-	s.size, s.end = s.size+int64(len(raw)), header.NextOffset()
+	s.index.addBatch(s.base, header, s.size, indexInterval)
+	s.size += int64(len(raw))
+	s.end = header.NextOffset()
 	s.hasEmptyBatch = s.hasEmptyBatch || header.Count == 0
 
 	if n := len(s.runs); n > 0 {
-		if last := s.runs[n-1]; cap(last)-len(last) >= len(raw) && &last[:len(last)+1][len(last)] == &raw[0] {
-			s.runs[n-1] = last[:len(last)+len(raw)]
+		last := s.runs[n-1]
+		end := len(last)
+		contiguous := cap(last)-end >= len(raw) && &last[:end+1][end] == &raw[0]
+		if contiguous {
+			s.runs[n-1] = last[:end+len(raw)]
 			return
 		}
 	}
@@ -93,7 +97,7 @@ func (l *Log) splitPrefix(prefix *Prefix) ([]*prefixSegment, error) {
 	}
 
 	interval := l.Config().IndexIntervalBytes
-	part := &prefixSegment{base: prefix.Base, end: prefix.Base, ix: newIndexes(l.env.Now())}
+	part := &prefixSegment{base: prefix.Base, end: prefix.Base, index: newIndexes(l.env.Now())}
 	all := []*prefixSegment{part}
 
 	add := func(header *batch.Header, raw []byte) {
@@ -103,7 +107,7 @@ func (l *Log) splitPrefix(prefix *Prefix) ([]*prefixSegment, error) {
 				filler, raw := l.emptyBatch(min(part.base+math.MaxInt32, header.BaseOffset-1))
 				part.add(&filler, raw, interval)
 			}
-			part = &prefixSegment{base: part.end, end: part.end, ix: newIndexes(l.env.Now())}
+			part = &prefixSegment{base: part.end, end: part.end, index: newIndexes(l.env.Now())}
 			all = append(all, part)
 		}
 		part.add(header, raw, interval)
@@ -167,10 +171,11 @@ func (l *Log) prependSegment(part *prefixSegment) error {
 	if err == nil {
 		err = file.Sync()
 	}
-	if err = errors.Join(err, file.Close()); vfs.IsNoSpace(err) {
+	err = errors.Join(err, file.Close())
+	if vfs.IsNoSpace(err) {
 		err = ErrNoSpaceToPrepend
 	} else {
-		err = l.storage("write downloaded segment in", err)
+		err = l.storageErr("write downloaded segment in", err)
 	}
 
 	// The file was written without layoutMu, which would have blocked read_committed fetches for that time. The log may have been
@@ -207,7 +212,7 @@ func (l *Log) createPrefixFile(part *prefixSegment) (f vfs.File, path string, er
 	if f, err = l.env.FS.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644); vfs.IsNoSpace(err) {
 		return nil, "", ErrNoSpaceToPrepend
 	}
-	return f, path, l.storage("create downloaded segment in", err)
+	return f, path, l.storageErr("create downloaded segment in", err)
 }
 
 // checkPrefixFits returns an error unless part directly precedes the first segment. The caller holds layoutMu.
@@ -221,7 +226,9 @@ func (l *Log) checkPrefixFits(part *prefixSegment) error {
 		return ErrSegmentsChanged // their files may have the name of part
 	}
 
-	if list := l.segmentList(); l.tier == nil || len(list) == 0 || list[0].base != part.end || l.needsRemoteStateLocked() {
+	list := l.segmentList()
+	precedesFirst := len(list) > 0 && list[0].base == part.end
+	if l.tier == nil || !precedesFirst || l.needsRemoteStateLocked() {
 		return ErrSegmentsChanged
 	}
 	return nil
@@ -231,7 +238,7 @@ func (l *Log) checkPrefixFits(part *prefixSegment) error {
 // snapshot, which cannot be rebuilt without earlier records, become durable first. The caller holds layoutMu.
 func (l *Log) installPrefix(part *prefixSegment, path string) error {
 	seg := newSegment(part.base, part.size)
-	seg.ix.Store(part.ix)
+	seg.index.Store(part.index)
 	seg.hasEmptyBatch.Store(part.hasEmptyBatch)
 	seg.txnSum.Store(txnChecksum(0, part.txnIndex))
 
@@ -271,10 +278,11 @@ func (l *Log) installPrefix(part *prefixSegment, path string) error {
 
 // writePrefixIndexes writes and syncs the transaction index and the producer snapshot of part, and writes the other indexes of seg.
 func (l *Log) writePrefixIndexes(part *prefixSegment, seg *segment) error {
-	for _, file := range []struct {
+	files := []struct {
 		suffix  string
 		content []byte
-	}{{txnSuffix, part.txnIndex}, {snapshotSuffix, part.producers}} {
+	}{{txnSuffix, part.txnIndex}, {snapshotSuffix, part.producers}}
+	for _, file := range files {
 		if file.content == nil {
 			continue
 		}

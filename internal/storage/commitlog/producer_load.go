@@ -22,7 +22,7 @@ func (l *Log) loadProducersLocked() error {
 		return err
 	}
 	if err := l.replayProducers(state, from); err != nil {
-		l.unreplicated = nil // the replay has added to it
+		l.unreplicatedTxns = nil // the replay has added to it
 		return err
 	}
 
@@ -34,14 +34,14 @@ func (l *Log) loadProducersLocked() error {
 
 // replayProducers applies the batches at or after offset from to state.
 func (l *Log) replayProducers(state *producers, from int64) error {
-	r := replay{l: l, ps: state, from: from, completed: func(t completedTxn) { l.unreplicated = append(l.unreplicated, t) }}
+	r := replay{l: l, state: state, from: from, completed: func(t completedTxn) { l.unreplicatedTxns = append(l.unreplicatedTxns, t) }}
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); i < len(list); i++ {
 		pos, err := l.scanStart(list[i], from)
 		if err != nil {
 			return err
 		}
-		if err := r.segment(list[i], pos); err != nil {
+		if err := r.replaySegment(list[i], pos); err != nil {
 			return err
 		}
 	}
@@ -53,7 +53,7 @@ func (l *Log) replayProducers(state *producers, from int64) error {
 func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
-		return nil, 0, l.storage("list", err)
+		return nil, 0, l.storageErr("list", err)
 	}
 
 	// The entries are sorted by name, which is also by offset.
@@ -80,27 +80,27 @@ func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 // replay applies batches from the log to a producer state.
 type replay struct {
 	l         *Log
-	ps        *producers
+	state     *producers
 	from      int64                // batches below this offset are already applied
 	completed func(t completedTxn) // called for each marker, if set
 }
 
-// segment replays seg starting at the batch boundary pos.
-func (r *replay) segment(seg *segment, pos int64) error {
+// replaySegment replays seg starting at the batch boundary pos.
+func (r *replay) replaySegment(seg *segment, pos int64) error {
 	l := r.l
 	handle, err := l.openLog(seg)
 	if e := seg.damage.Load(); err != nil && e != nil && e.End <= l.start.Load() {
 		// The records were deleted. Any transaction that was open may have ended among them.
-		*r.ps = *newProducers(r.ps.max)
+		*r.state = *newProducers(r.state.max)
 		return nil
 	}
 
 	if err != nil {
-		return l.storage("open segment in", err)
+		return l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	scanner := newHeaderScanner(handle.f, pos, seg.size.Load())
+	scanner := newHeaderScanner(handle.file, pos, seg.size.Load())
 	defer scanner.free()
 	for {
 		at := scanner.pos
@@ -109,44 +109,44 @@ func (r *replay) segment(seg *segment, pos int64) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, errBadHeader):
-			return l.corrupt(seg, at, seg.base, "invalid batch header")
+			return l.corruptErr(seg, at, seg.base, "invalid batch header")
 		case err != nil:
-			return l.storage("read segment in", err)
+			return l.storageErr("read segment in", err)
 		}
 
 		if header.BaseOffset < r.from || !header.HasProducerID() {
 			continue
 		}
-		if err := r.batch(seg, handle.f, &header, at); err != nil {
+		if err := r.replayBatch(seg, handle.file, &header, at); err != nil {
 			return err
 		}
 	}
 }
 
-// batch applies one batch that has a producer ID. It reads the batch at position pos of f only if it is a control batch.
-func (r *replay) batch(seg *segment, f io.ReaderAt, header *batch.Header, pos int64) error {
+// replayBatch applies one batch that has a producer ID. It reads the batch at position pos of f only if it is a control batch.
+func (r *replay) replayBatch(seg *segment, f io.ReaderAt, header *batch.Header, pos int64) error {
 	if !header.IsControl() {
-		r.ps.update(header)
+		r.state.update(header)
 		return nil
 	}
 
 	if header.Size() > maxControlBatch {
-		return r.l.corrupt(seg, pos, header.BaseOffset, "control batch too large")
+		return r.l.corruptErr(seg, pos, header.BaseOffset, "control batch too large")
 	}
 	b := make([]byte, header.Size())
 	if err := vfs.ReadFull(f, b, pos); err != nil {
-		return r.l.storage("read segment in", err)
+		return r.l.storageErr("read segment in", err)
 	}
 
 	marker, timestampMs, ok, err := batch.ParseMarker(b)
 	if err != nil {
-		return r.l.corrupt(seg, pos, header.BaseOffset, err.Error())
+		return r.l.corruptErr(seg, pos, header.BaseOffset, err.Error())
 	}
 	if !ok {
 		return nil
 	}
 
-	if t, ok := r.ps.complete(header, marker, timestampMs); ok && r.completed != nil {
+	if t, ok := r.state.complete(header, marker, timestampMs); ok && r.completed != nil {
 		r.completed(t)
 	}
 	return nil

@@ -21,19 +21,30 @@ const (
 // duplicate of one of them.
 func (l *Log) loadRecentBatchesLocked(header *batch.Header, origin Origin) error {
 	known := l.producers.byID[header.ProducerID]
-	if known == nil || !known.partial || origin != Client || header.IsControl() || known.epoch != header.ProducerEpoch {
+	if known == nil || !known.partial {
 		return nil
 	}
-	if known.n == 0 || known.n == keptBatches || known.checkSequence(header) == nil || known.duplicate(header) != nil {
-		return nil
+	if origin != Client || header.IsControl() || known.epoch != header.ProducerEpoch {
+		return nil // such a batch is never treated as a duplicate
+	}
+	if known.n == 0 || known.n == keptBatches {
+		return nil // the epoch has no batches, or none is missing
+	}
+	if known.checkSequence(header) == nil || known.duplicate(header) != nil {
+		return nil // the known batches are enough to decide
 	}
 
 	known.partial = false // search only once, even if no batches are found
-	before, missing := known.batches[0].firstOffset(), keptBatches-int(known.n)
+	before := known.batches[0].firstOffset()
+	missing := keptBatches - int(known.n)
 	var found []batchMeta // ascending
+	var bytes int64
 	list := l.segmentList()
-	i, bytes := len(list)-1, int64(0)
-	for ; i >= 0 && len(found) < missing && (i >= len(list)-lookbackSegments || bytes < lookbackBytes); i-- {
+	i := len(list) - 1
+	for ; i >= 0 && len(found) < missing; i-- {
+		if i < len(list)-lookbackSegments && bytes >= lookbackBytes {
+			break
+		}
 		earlier, reset, err := l.batchesOf(list[i], known, before)
 		if err != nil {
 			return err
@@ -68,11 +79,11 @@ func (l *Log) batchesOf(seg *segment, known *producer, before int64) (found []ba
 		return nil, true, nil // the batches before a damaged segment are not the latest
 	}
 	if err != nil {
-		return nil, false, l.storage("open segment in", err)
+		return nil, false, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	scanner := newHeaderScanner(handle.f, 0, seg.size.Load())
+	scanner := newHeaderScanner(handle.file, 0, seg.size.Load())
 	defer scanner.free()
 	for {
 		header, err := scanner.next()
@@ -80,7 +91,7 @@ func (l *Log) batchesOf(seg *segment, known *producer, before int64) (found []ba
 			return found, reset, nil // other code paths report the corruption
 		}
 		if err != nil {
-			return nil, false, l.storage("read segment in", err)
+			return nil, false, l.storageErr("read segment in", err)
 		}
 
 		if header.LastOffset() >= before {

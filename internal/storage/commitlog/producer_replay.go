@@ -11,8 +11,8 @@ import (
 // ProducerReplay is the producer state of a log at an earlier offset. Tiered storage advances it batch by batch to
 // derive the snapshot and the aborted transactions of a remote segment. It is not safe for concurrent use.
 type ProducerReplay struct {
-	l  *Log // nil if the state is detached
-	ps *producers
+	l     *Log // nil if the state is detached
+	state *producers
 }
 
 // EmptyProducerSnapshot returns the contents of a snapshot file without producers.
@@ -24,7 +24,7 @@ func (l *Log) ResumeReplay(snapshot []byte) (*ProducerReplay, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ProducerReplay{l, ps}, nil
+	return &ProducerReplay{l: l, state: ps}, nil
 }
 
 // ReplayAt returns the state before the batch that contains offset, including the transactions that are open there.
@@ -42,24 +42,24 @@ func (l *Log) ReplayAt(offset int64) (*ProducerReplay, error) {
 	}
 
 	list := l.segmentList()
-	r := replay{l: l, ps: state, from: from}
+	r := replay{l: l, state: state, from: from}
 	for i := max(segmentFor(list, from), 0); i < len(list) && max(list[i].base, from) < offset; i++ {
-		if err := r.segmentBefore(list[i], offset); err != nil {
+		if err := r.replaySegmentBefore(list[i], offset); err != nil {
 			return nil, err
 		}
 	}
-	return &ProducerReplay{l, state}, nil
+	return &ProducerReplay{l: l, state: state}, nil
 }
 
-// segmentBefore replays the batches of seg that end at or below offset.
-func (r *replay) segmentBefore(seg *segment, offset int64) error {
+// replaySegmentBefore replays the batches of seg that end at or below offset.
+func (r *replay) replaySegmentBefore(seg *segment, offset int64) error {
 	handle, err := r.l.openLog(seg)
 	if err != nil {
-		return r.l.storage("open segment in", err)
+		return r.l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	scanner := newHeaderScanner(handle.f, 0, seg.size.Load())
+	scanner := newHeaderScanner(handle.file, 0, seg.size.Load())
 	defer scanner.free()
 	for {
 		at := scanner.pos
@@ -68,11 +68,11 @@ func (r *replay) segmentBefore(seg *segment, offset int64) error {
 		case errors.Is(err, io.EOF), err == nil && header.NextOffset() > offset:
 			return nil
 		case errors.Is(err, errBadHeader):
-			return r.l.corrupt(seg, at, seg.base, "invalid batch header")
+			return r.l.corruptErr(seg, at, seg.base, "invalid batch header")
 		case err != nil:
-			return r.l.storage("read segment in", err)
+			return r.l.storageErr("read segment in", err)
 		case header.BaseOffset >= r.from && header.HasProducerID():
-			if err := r.batch(seg, handle.f, &header, at); err != nil {
+			if err := r.replayBatch(seg, handle.file, &header, at); err != nil {
 				return err
 			}
 		}
@@ -85,7 +85,7 @@ func (r *ProducerReplay) Apply(header *batch.Header, b []byte) (txn AbortedTxn, 
 		return txn, false, nil
 	}
 	if !header.IsControl() {
-		r.ps.update(header)
+		r.state.update(header)
 		return txn, false, nil
 	}
 
@@ -93,24 +93,24 @@ func (r *ProducerReplay) Apply(header *batch.Header, b []byte) (txn AbortedTxn, 
 	if err != nil || !ok {
 		return txn, false, err
 	}
-	completed, ok := r.ps.complete(header, marker, timestampMs)
-	return AbortedTxn{completed.producerID, completed.firstOffset, completed.lastOffset, completed.lastStable}, ok && completed.aborted, nil
+	completed, ok := r.state.complete(header, marker, timestampMs)
+	return completed.indexEntry(), ok && completed.aborted, nil
 }
 
 // FirstUnstable returns the first offset of the oldest open transaction, or math.MaxInt64.
-func (r *ProducerReplay) FirstUnstable() int64 { return r.ps.firstUnstable() }
+func (r *ProducerReplay) FirstUnstable() int64 { return r.state.firstUnstable() }
 
 // Snapshot returns the state as the contents of a snapshot file. It first removes the producers that have since expired
 // in the log, unless they have an open transaction.
 func (r *ProducerReplay) Snapshot() ([]byte, error) {
 	if r.l == nil {
-		return r.ps.encode(), nil
+		return r.state.encode(), nil
 	}
 
 	r.l.mu.Lock()
 	err := r.l.loadProducersLocked()
 	if err == nil {
-		maps.DeleteFunc(r.ps.byID, func(id int64, p *producer) bool {
+		maps.DeleteFunc(r.state.byID, func(id int64, p *producer) bool {
 			return p.txnFirstOffset == Unknown && r.l.producers.byID[id] == nil
 		})
 	}
@@ -118,5 +118,5 @@ func (r *ProducerReplay) Snapshot() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.ps.encode(), nil
+	return r.state.encode(), nil
 }

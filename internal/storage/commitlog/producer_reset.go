@@ -30,14 +30,14 @@ func DetachedReplay(snapshot []byte) (*ProducerReplay, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ProducerReplay{ps: ps}, nil
+	return &ProducerReplay{state: ps}, nil
 }
 
 // Open returns the producers that have an open transaction, oldest transaction first.
 func (r *ProducerReplay) Open() []ProducerState {
-	open := make([]ProducerState, len(r.ps.open))
-	for i, t := range r.ps.open {
-		open[i] = r.ps.byID[t.producerID].state()
+	open := make([]ProducerState, len(r.state.open))
+	for i, t := range r.state.open {
+		open[i] = r.state.byID[t.producerID].state()
 	}
 	return open
 }

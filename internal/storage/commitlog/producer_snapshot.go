@@ -61,8 +61,10 @@ func (ps *producers) encode() []byte {
 // decodeProducers decodes a snapshot file. It returns errBadSnapshot for any input that encode could not have produced.
 func decodeProducers(b []byte, max int) (*producers, error) {
 	be := binary.BigEndian
-	if len(b) < snapshotHeaderSize || be.Uint16(b) != snapshotVersion ||
-		be.Uint32(b[2:]) != crc32.Checksum(b[6:], castagnoli) {
+	if len(b) < snapshotHeaderSize || be.Uint16(b) != snapshotVersion {
+		return nil, errBadSnapshot
+	}
+	if be.Uint32(b[2:]) != crc32.Checksum(b[6:], castagnoli) {
 		return nil, errBadSnapshot
 	}
 
@@ -168,7 +170,9 @@ func (l *Log) pruneSnapshotsLocked() error {
 	kept := l.snapshots[:0]
 	for i, off := range l.snapshots {
 		at := segmentFor(list, off)
-		if i >= len(l.snapshots)-2 || (at >= 0 && list[at].base == off) {
+		isRecent := i >= len(l.snapshots)-2
+		atBoundary := at >= 0 && list[at].base == off
+		if isRecent || atBoundary {
 			kept = append(kept, off)
 			continue
 		}
@@ -190,7 +194,7 @@ func (l *Log) dropSnapshotsLocked(drop func(offset int64) bool) error {
 			continue
 		}
 		if err := l.removeIfExists(l.path(off, snapshotSuffix)); err != nil {
-			return l.storage("remove snapshot in", err)
+			return l.storageErr("remove snapshot in", err)
 		}
 		l.flush.dirDirty = true
 	}
@@ -205,7 +209,7 @@ func (l *Log) newestSnapshotLocked() (*producers, int64, error) {
 		offset := l.snapshots[n-1]
 		b, err := vfs.ReadFile(l.env.FS, l.path(offset, snapshotSuffix), maxSnapshotFile)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, vfs.ErrTooLarge) {
-			return nil, 0, l.storage("read snapshot in", err)
+			return nil, 0, l.storageErr("read snapshot in", err)
 		}
 		if err == nil {
 			if state, err := l.decodeSnapshot(offset, b); err == nil {
@@ -214,7 +218,7 @@ func (l *Log) newestSnapshotLocked() (*producers, int64, error) {
 		}
 
 		if err := l.removeIfExists(l.path(offset, snapshotSuffix)); err != nil {
-			return nil, 0, l.storage("remove snapshot in", err)
+			return nil, 0, l.storageErr("remove snapshot in", err)
 		}
 		l.snapshots = l.snapshots[:n-1]
 	}

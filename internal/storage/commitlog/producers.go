@@ -138,8 +138,8 @@ func (ps *producers) check(header *batch.Header, origin Origin) error {
 	}
 
 	if header.ProducerEpoch < known.epoch {
-		return fmt.Errorf("producer %d has epoch %d, but the current epoch is %d: "+
-			"%w", header.ProducerID, header.ProducerEpoch, known.epoch, ErrInvalidProducerEpoch)
+		return fmt.Errorf("producer %d has epoch %d, but the current epoch is %d: %w",
+			header.ProducerID, header.ProducerEpoch, known.epoch, ErrInvalidProducerEpoch)
 	}
 
 	if header.IsControl() {
@@ -165,18 +165,20 @@ func (p *producer) checkSequence(header *batch.Header) error {
 
 	if header.ProducerEpoch != p.epoch {
 		if header.BaseSequence != 0 {
-			return fmt.Errorf("producer %d sent sequence %d as the first of epoch %d: "+
-				"%w", header.ProducerID, header.BaseSequence, header.ProducerEpoch, ErrOutOfOrderSequence)
+			return fmt.Errorf("producer %d sent sequence %d as the first of epoch %d: %w",
+				header.ProducerID, header.BaseSequence, header.ProducerEpoch, ErrOutOfOrderSequence)
 		}
 		return nil
 	}
 
 	last := p.lastSeq()
-	if int64(header.BaseSequence) == int64(last)+1 || (header.BaseSequence == 0 && last == math.MaxInt32) {
+	follows := int64(header.BaseSequence) == int64(last)+1
+	wraps := header.BaseSequence == 0 && last == math.MaxInt32
+	if follows || wraps {
 		return nil
 	}
-	return fmt.Errorf("producer %d sent sequence %d, but its last sequence is %d: "+
-		"%w", header.ProducerID, header.BaseSequence, last, ErrOutOfOrderSequence)
+	return fmt.Errorf("producer %d sent sequence %d, but its last sequence is %d: %w",
+		header.ProducerID, header.BaseSequence, last, ErrOutOfOrderSequence)
 }
 
 // get returns the state of id and creates it if needed.
@@ -226,8 +228,8 @@ func (ps *producers) checkMarker(header *batch.Header, marker batch.EndTxnMarker
 			header.ProducerID, marker.CoordinatorEpoch, known.coordinatorEpoch, ErrCoordinatorFenced)
 	case known.epoch != header.ProducerEpoch: // the epoch is newer, because check has rejected older ones
 	case known.txnFirstOffset != Unknown && bumped:
-		return fmt.Errorf("producer %d with epoch %d has already started its next transaction: "+
-			"%w", header.ProducerID, header.ProducerEpoch, ErrInvalidProducerEpoch)
+		return fmt.Errorf("producer %d with epoch %d has already started its next transaction: %w",
+			header.ProducerID, header.ProducerEpoch, ErrInvalidProducerEpoch)
 	case known.txnFirstOffset == Unknown && known.coordinatorEpoch == marker.CoordinatorEpoch:
 		return fmt.Errorf("producer %d epoch %d: %w", header.ProducerID, header.ProducerEpoch, ErrRepeatedMarker)
 	}

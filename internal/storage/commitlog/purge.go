@@ -70,7 +70,7 @@ func (l *Log) mayHaveGaps(seg *segment) bool {
 		return true
 	}
 	defer handle.release()
-	return looksCompacted(seg, handle.f)
+	return looksCompacted(seg, handle.file)
 }
 
 // recordPurgedLocked raises PurgeState.End.

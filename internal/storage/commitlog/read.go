@@ -17,24 +17,25 @@ import (
 // The first batch may start before offset; readers skip those records. The slice is empty at the log end or at
 // maxOffset. Read returns ErrOffsetOutOfRange, ErrNotLocal, ErrCorrupt, ErrStorage or ErrClosed.
 func (l *Log) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, error) {
-	return l.read(readQuery{offset: offset, maxBytes: int64(max(maxBytes, 0)), maxOffset: maxOffset, minOne: minOneBatch})
+	return l.read(readQuery{offset: offset, maxBytes: int64(max(maxBytes, 0)), maxOffset: maxOffset, minOneBatch: minOneBatch})
 }
 
 // BytesAt returns the size of the batches from offset up to maxOffset or the end of that segment, without reading them.
 func (l *Log) BytesAt(offset, maxOffset int64) (int64, error) {
-	s, err := l.read(readQuery{offset: offset, maxBytes: math.MaxInt32, maxOffset: maxOffset, minOne: true, sizeOnly: true})
+	s, err := l.read(readQuery{offset: offset, maxBytes: math.MaxInt32, maxOffset: maxOffset, minOneBatch: true, sizeOnly: true})
 	defer s.Release()
 	return int64(s.Len()), err
 }
 
-// read loads the log and calls readOnce, again if a concurrent change to the segments may have caused its error.
+// read loads the log and calls readOnce. It retries if a concurrent change to the segments may have caused the error.
 func (l *Log) read(query readQuery) (Slice, error) {
 	if err := l.Load(); err != nil {
 		return Slice{}, err
 	}
 
 	for attempt := 0; ; attempt++ {
-		truncations, list := l.truncations.Load(), l.segments.Load()
+		truncations := l.truncations.Load()
+		list := l.segments.Load()
 		slice, err := l.readOnce(&query)
 
 		// Retry if the segment was deleted before it could be opened; the log start offset has advanced by then. Also
@@ -88,12 +89,12 @@ const maxRereads = 100
 
 // readQuery holds the arguments of a Read.
 type readQuery struct {
-	offset    int64
-	maxBytes  int64
-	maxOffset int64
-	minOne    bool
-	pinned    bool // the offset may be below the log start offset
-	sizeOnly  bool // the records will not be used, so they need not be verified
+	offset      int64
+	maxBytes    int64
+	maxOffset   int64
+	minOneBatch bool
+	pinned      bool // the offset may be below the log start offset
+	sizeOnly    bool // the records will not be used, so they need not be verified
 }
 
 // readOnce reads from the first segment that has a batch at or after the requested offset.
@@ -118,7 +119,7 @@ func (l *Log) readOnce(query *readQuery) (Slice, error) {
 
 	for ; i < len(list); i++ {
 		seg := list[i]
-		view := segmentView{l: l, s: seg, size: seg.size.Load(), bound: bound}
+		view := segmentView{l: l, seg: seg, size: seg.size.Load(), bound: bound}
 		switch {
 		case seg == active:
 			// seg.size may have grown since tail was called. Only activeSize corresponds to end.
@@ -142,7 +143,7 @@ func (l *Log) readOnce(query *readQuery) (Slice, error) {
 // segmentView is the readable part of a segment.
 type segmentView struct {
 	l     *Log
-	s     *segment
+	seg   *segment
 	size  int64
 	bound int64 // no batch may extend beyond this offset
 	end   int64 // offset at position size, or 0 if unknown
@@ -150,16 +151,16 @@ type segmentView struct {
 
 // readSegment reads from the view's segment. found is false if no batch in it ends at or after the requested offset.
 func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err error) {
-	handle, err := v.l.openLog(v.s)
-	if e := v.s.damage.Load(); err != nil && e != nil && e.Position > 0 {
-		// The file is shorter than it should be, but the batches that it still has can be read.
+	handle, err := v.l.openLog(v.seg)
+	if e := v.seg.damage.Load(); err != nil && e != nil && e.Position > 0 {
+		// The file is incomplete, but the intact batches that it still has can be read.
 		v.size = e.Position
-		if handle, err = v.s.log.acquire(v.l, v.s.base, logSuffix, 0); err != nil {
+		if handle, err = v.seg.log.acquire(v.l, v.seg.base, logSuffix, 0); err != nil {
 			err = e
 		}
 	}
 	if err != nil {
-		return Slice{}, false, v.l.storage("open segment in", err)
+		return Slice{}, false, v.l.storageErr("open segment in", err)
 	}
 
 	keep := false // whether the returned slice takes over the reference
@@ -169,42 +170,50 @@ func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err er
 		}
 	}()
 
-	marked := v.s.corrupt.Load() != nil
-	if pos, found := v.l.readHints.find(v.s, query.offset); found && !marked && !v.s.needsVerification(pos) && v.includesAll(pos, query) {
-		// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
-		v.l.readHints.put(v.s, Unknown, v.end, v.size)
-		keep = true
-		return Slice{
-			h: handle, seg: v.s, tail: handle.cacheTail(), pos: pos, n: int(v.size - pos), FirstOffset: query.offset, NextOffset: v.end,
-		}, true, nil
+	// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
+	marked := v.seg.corrupt.Load() != nil
+	if pos, found := v.l.readHints.find(v.seg, query.offset); found && !marked {
+		if !v.seg.needsVerification(pos) && v.includesAll(pos, query) {
+			v.l.readHints.put(v.seg, Unknown, v.end, v.size)
+			keep = true
+			return Slice{
+				handle:      handle,
+				seg:         v.seg,
+				tail:        handle.cacheTail(),
+				pos:         pos,
+				size:        int(v.size - pos),
+				FirstOffset: query.offset,
+				NextOffset:  v.end,
+			}, true, nil
+		}
 	}
 
 	// If no batch starts at the offset, one that an earlier process wrote may have a corrupt base offset; see checkSeek.
-	first, pos, ok, err := v.l.locate(v.s, handle.f, query.offset, v.size)
+	first, pos, ok, err := v.l.locate(v.seg, handle.file, query.offset, v.size)
 	switch {
-	case err != nil || v.s.loadedSize == 0: // this process wrote the whole segment, or the error is returned below
+	case err != nil || v.seg.loadedSize == 0: // there is no seek to check, or this process wrote the whole segment
 	case !ok:
-		err = v.checkSeek(handle.f, query.offset, v.size)
-	case first.BaseOffset != query.offset && v.s.needsVerification(pos):
-		err = v.checkSeek(handle.f, query.offset, pos+int64(first.Size()))
+		err = v.checkSeek(handle.file, query.offset, v.size)
+	case first.BaseOffset != query.offset && v.seg.needsVerification(pos):
+		err = v.checkSeek(handle.file, query.offset, pos+int64(first.Size()))
 	}
 	if err != nil || !ok {
 		return Slice{}, false, err
 	}
 	if v.end > 0 && first.NextOffset() > v.end {
-		return Slice{}, false, v.l.corrupt(v.s, pos, query.offset, "batch offset is beyond the end of its segment")
+		return Slice{}, false, v.l.corruptErr(v.seg, pos, query.offset, "batch offset is beyond the end of its segment")
 	}
 
-	to, next, err := v.endPosition(handle.f, &first, pos, query)
+	to, next, err := v.endPosition(handle.file, &first, pos, query)
 	// Where there is corruption, the batches are verified to find out how many of them can be returned.
 	if errors.Is(err, ErrCorrupt) || (marked && err == nil && to > pos) {
-		to, next, err = v.intactPrefix(handle.f, pos, first.BaseOffset, query.maxBytes)
+		to, next, err = v.intactPrefix(handle.file, pos, first.BaseOffset, query.maxBytes)
 		if to > pos {
 			err = nil // return the intact prefix; the next read reports the error
 		}
-	} else if err == nil && !query.sizeOnly && v.s.needsVerification(pos) {
+	} else if err == nil && !query.sizeOnly && v.seg.needsVerification(pos) {
 		var intactTo, intactNext int64
-		intactTo, intactNext, err = v.verifyLoaded(handle.f, pos, to, first.BaseOffset)
+		intactTo, intactNext, err = v.verifyLoaded(handle.file, pos, to, first.BaseOffset)
 		if err != nil && intactTo > pos {
 			to, next = intactTo, intactNext // likewise
 			err = nil
@@ -223,9 +232,9 @@ func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err er
 	if next >= v.bound {
 		from = Unknown
 	}
-	v.l.readHints.put(v.s, from, next, to)
+	v.l.readHints.put(v.seg, from, next, to)
 	keep = true
-	return Slice{h: handle, seg: v.s, pos: pos, n: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
+	return Slice{handle: handle, seg: v.seg, pos: pos, size: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
 }
 
 // includesAll reports whether a read from pos may return everything that follows, without
@@ -242,7 +251,9 @@ func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64,
 	}
 
 	to, next = pos+int64(first.Size()), first.NextOffset()
-	if next > v.bound || (to-pos > query.maxBytes && !query.minOne) {
+	beyondBound := next > v.bound
+	tooLarge := to-pos > query.maxBytes && !query.minOneBatch
+	if beyondBound || tooLarge {
 		return pos, query.offset, nil
 	}
 	limit := pos + query.maxBytes
@@ -262,11 +273,11 @@ func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64,
 		}
 	}
 
-	at, n, err := v.skipBatches(r, to, limit)
+	at, nextAt, err := v.skipBatches(r, to, limit)
 	if at > to {
-		return at, n, err
+		return at, nextAt, err
 	}
-	return to, next, err
+	return to, next, err // no further batch fits, or the scan failed
 }
 
 // skipBatches advances from a batch boundary past the batches that end within limit and v.bound, and returns the
@@ -281,9 +292,9 @@ func (v *segmentView) skipBatches(r io.ReaderAt, from, limit int64) (to, next in
 		case errors.Is(err, io.EOF):
 			return to, next, nil
 		case errors.Is(err, errBadHeader):
-			return 0, 0, v.l.corrupt(v.s, scanner.pos, next, "invalid batch header")
+			return 0, 0, v.l.corruptErr(v.seg, scanner.pos, next, "invalid batch header")
 		case err != nil:
-			return 0, 0, v.l.storage("read segment in", err)
+			return 0, 0, v.l.storageErr("read segment in", err)
 		case scanner.pos > limit || header.NextOffset() > v.bound:
 			if to == from {
 				next = header.BaseOffset
@@ -300,18 +311,18 @@ func (v *segmentView) skipAhead(pos, limit int64) (int64, error) {
 		return 0, nil // a scan of so few headers needs no index
 	}
 
-	index, err := v.l.indexesOf(v.s)
+	index, err := v.l.indexesOf(v.seg)
 	if err != nil {
 		return 0, err
 	}
 
 	index.mu.Lock()
 	defer index.mu.Unlock()
-	e, ok, err := index.offsets.find(v.l, v.s.base, func(e offsetEntry) bool {
-		return int64(e.pos) <= limit && v.s.base+int64(e.rel) < v.bound
+	e, ok, err := index.offsets.find(v.l, v.seg.base, func(e offsetEntry) bool {
+		return int64(e.pos) <= limit && v.seg.base+int64(e.rel) < v.bound
 	})
 	if err != nil || !ok || int64(e.pos) <= pos {
-		return 0, v.l.storage("read index in", err)
+		return 0, v.l.storageErr("read index in", err)
 	}
 	return int64(e.pos), nil
 }

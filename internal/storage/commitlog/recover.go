@@ -60,64 +60,64 @@ func (l *Log) recoverOnceLocked() error {
 		return err
 	}
 
-	recovery := &scan{l: l, epoch: batch.NoLeaderEpoch, last: lastBatch{segment: -1}}
+	scan := &recoveryScan{l: l, epoch: batch.NoLeaderEpoch, last: lastBatch{segment: -1}}
 	i := segmentFor(list, point)
-	recovery.at = i
-	from, err := l.recoveryStart(recovery, list, i, point)
+	scan.segmentIndex = i
+	from, err := l.recoveryStart(scan, list, i, point)
 	if err != nil {
 		return err
 	}
 
 	// The checkpoint supplies the epochs below the recovery point, and the scan adds the later ones.
-	if err := l.readEpochsLocked(recovery.next); err != nil {
+	if err := l.readEpochsLocked(scan.next); err != nil {
 		return err
 	}
-	if err := recovery.run(list, i, from); err != nil {
+	if err := scan.run(list, i, from); err != nil {
 		return err
 	}
 
 	// Snapshots above the recovery point are valid if their CRC matches, because truncation removes them durably before
 	// their offsets are reused.
-	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > recovery.next }); err != nil {
+	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > scan.next }); err != nil {
 		return err
 	}
 
 	// The removals must be durable before appends reuse the offsets, or a second crash could bring the old files back.
 	if l.flush.dirDirty {
 		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
-			return l.storage("sync", err)
+			return l.storageErr("sync", err)
 		}
 	}
 
 	// A killed process may leave files whose directory entries have not been synced.
 	last := list[len(list)-1].base
-	l.flush.dirDirty = max(recovery.next, last+1) > l.flushedLocked()
+	l.flush.dirDirty = max(scan.next, last+1) > l.flushedLocked()
 	l.flush.parentDirty = l.flush.dirDirty
 	if l.flush.dirDirty {
-		l.flush.created++ // makes the next roll sync the directory, unless a Sync comes first
+		l.flush.segmentsCreated++ // makes the next roll sync the directory, unless a Sync comes first
 	}
 
-	l.recovery.ScannedBytes = recovery.scanned
-	if lost := l.flushedLocked(); l.opts.salvage && recovery.next < lost {
-		l.recovery.LostFrom, l.recovery.LostTo = recovery.next, lost
-		if err := l.keepMissingLocked(recovery.next, lost); err != nil {
+	l.recovery.ScannedBytes = scan.scanned
+	if lost := l.flushedLocked(); l.opts.salvage && scan.next < lost {
+		l.recovery.LostFrom, l.recovery.LostTo = scan.next, lost
+		if err := l.keepMissingLocked(scan.next, lost); err != nil {
 			return err
 		}
 	}
 
-	if start := l.savedStartLocked(); recovery.next < start {
+	if start := l.savedStartLocked(); scan.next < start {
 		return l.resetLocked(start) // all records are below the log start offset
 	}
 	// The recovery point does not advance: after a killed process, the verified batches may be only in the page cache.
-	l.publishLoadedLocked(recovery.next, max(l.flushedLocked(), 0))
-	return l.recoverTxnIndexes(recovery, i)
+	l.publishLoadedLocked(scan.next, max(l.flushedLocked(), 0))
+	return l.recoverTxnIndexes(scan, i)
 }
 
 // checkFlushed returns ErrCorrupt if a segment below the recovery point is empty.
 func (l *Log) checkFlushed(list []*segment, point int64) error {
 	for i := 0; i+1 < len(list) && list[i+1].base <= point; i++ {
 		if list[i].size.Load() == 0 && list[i].damage.Load() == nil {
-			return l.corrupt(list[i], 0, list[i].base, "the segment is empty")
+			return l.corruptErr(list[i], 0, list[i].base, "the segment is empty")
 		}
 	}
 	return nil
@@ -125,30 +125,32 @@ func (l *Log) checkFlushed(list []*segment, point int64) error {
 
 // recoveryStart returns the position of the recovery point in segment i. Data before that point was flushed, so any
 // loss or damage there is corruption.
-func (l *Log) recoveryStart(recovery *scan, list []*segment, i int, point int64) (int64, error) {
+func (l *Log) recoveryStart(scan *recoveryScan, list []*segment, i int, point int64) (int64, error) {
 	seg := list[i]
-	recovery.next = seg.base
+	scan.next = seg.base
 	if point == seg.base {
 		return 0, l.keepIndexes(seg, 0)
 	}
 
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return 0, l.storage("open segment in", err)
+		return 0, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	from, err := l.indexedStart(seg, handle.f, point)
+	from, err := l.indexedStart(seg, handle.file, point)
 	if err != nil {
 		return 0, err
 	}
-	end, err := recovery.scanUntil(seg, handle.f, from, point)
+	end, err := scan.scanUntil(seg, handle.file, from, point)
 	if err != nil {
 		return 0, err
 	}
 
-	if recovery.next < point && (i == len(list)-1 || !l.mayEndInGapLocked(seg, handle.f, list[i+1].base-recovery.next)) {
-		return 0, l.corrupt(seg, seg.size.Load(), recovery.next, "the log ends below its recovery point")
+	// A segment that ends early is acceptable only if it is sealed and compaction explains the gap.
+	isActive := i == len(list)-1
+	if scan.next < point && (isActive || !l.mayEndInGapLocked(seg, handle.file, list[i+1].base-scan.next)) {
+		return 0, l.corruptErr(seg, seg.size.Load(), scan.next, "the log ends below its recovery point")
 	}
 	return end, l.keepIndexes(seg, end)
 }
@@ -163,7 +165,7 @@ func (l *Log) indexedStart(seg *segment, r io.ReaderAt, point int64) (int64, err
 	e, ok, err := index.offsets.find(l, seg.base, func(e offsetEntry) bool { return seg.base+int64(e.rel) < point })
 	index.offsets.file.close(l)
 	if err != nil || !ok {
-		return 0, l.storage("read index in", err)
+		return 0, l.storageErr("read index in", err)
 	}
 
 	if !entryMatches(r, seg.base, e, seg.size.Load()) {
@@ -173,7 +175,7 @@ func (l *Log) indexedStart(seg *segment, r io.ReaderAt, point int64) (int64, err
 }
 
 // scanUntil skips the batches below point and returns the position after them.
-func (sc *scan) scanUntil(seg *segment, r io.ReaderAt, from, point int64) (int64, error) {
+func (sc *recoveryScan) scanUntil(seg *segment, r io.ReaderAt, from, point int64) (int64, error) {
 	scanner := newHeaderScanner(r, from, seg.size.Load())
 	defer scanner.free()
 	lastPos, lastOffset := int64(-1), int64(0) // the position and offset of the last batch
@@ -184,20 +186,21 @@ func (sc *scan) scanUntil(seg *segment, r io.ReaderAt, from, point int64) (int64
 			err = checkOrder(seg.base, sc.next, &header)
 		}
 		if errors.Is(err, errBadHeader) {
-			return at, sc.l.corrupt(seg, at, sc.next, "invalid batch header below the recovery point")
+			return at, sc.l.corruptErr(seg, at, sc.next, "invalid batch header below the recovery point")
 		}
 		if err != nil {
-			return at, sc.l.storage("read segment in", err)
+			return at, sc.l.storageErr("read segment in", err)
 		}
 
 		// The recovery point is the end of a batch, and only sealed segments are compacted.
-		if header.BaseOffset > sc.next && header.NextOffset() > point && sc.l.env.VerifyFiles && sc.at == len(sc.l.segmentList())-1 {
-			return at, sc.l.corrupt(seg, at, sc.next, "the offset of the batch is beyond the recovery point")
+		jumpsOverPoint := header.BaseOffset > sc.next && header.NextOffset() > point
+		if jumpsOverPoint && sc.l.env.VerifyFiles && sc.segmentIndex == len(sc.l.segmentList())-1 {
+			return at, sc.l.corruptErr(seg, at, sc.next, "the offset of the batch is beyond the recovery point")
 		}
 
 		// The predecessor of the first batch is unknown, because the scan started at an index entry or at the start of the segment.
 		if lastPos >= 0 {
-			sc.last = lastBatch{segment: sc.at, pos: at, flushed: true, next: sc.next, epoch: sc.epoch}
+			sc.last = lastBatch{segment: sc.segmentIndex, pos: at, flushed: true, next: sc.next, epoch: sc.epoch}
 		}
 		lastPos, lastOffset = at, header.BaseOffset
 		sc.next = header.NextOffset()
@@ -211,10 +214,10 @@ func (sc *scan) scanUntil(seg *segment, r io.ReaderAt, from, point int64) (int64
 	// validated only by its CRC.
 	raw := make([]byte, scanner.pos-lastPos)
 	if err := vfs.ReadFull(r, raw, lastPos); err != nil {
-		return lastPos, sc.l.storage("read segment in", err)
+		return lastPos, sc.l.storageErr("read segment in", err)
 	}
 	if !batch.CheckCRC(raw) {
-		return lastPos, sc.l.corrupt(seg, lastPos, lastOffset, "CRC mismatch in the last batch below the recovery point")
+		return lastPos, sc.l.corruptErr(seg, lastPos, lastOffset, "CRC mismatch in the last batch below the recovery point")
 	}
 	return scanner.pos, nil
 }
@@ -241,7 +244,7 @@ func looksCompacted(seg *segment, r io.ReaderAt) bool {
 func (l *Log) keepIndexes(seg *segment, size int64) error {
 	if size == 0 {
 		index := newIndexes(l.env.Now())
-		seg.ix.Store(index)
+		seg.index.Store(index)
 		return l.resetIndexes(seg, index)
 	}
 
@@ -249,20 +252,20 @@ func (l *Log) keepIndexes(seg *segment, size int64) error {
 	if err != nil {
 		return err
 	}
-	seg.ix.Store(index)
+	seg.index.Store(index)
 	return nil
 }
 
 // recoverTxnIndexes rebuilds the transaction indexes of segment i and all later segments from their batches.
-func (l *Log) recoverTxnIndexes(recovery *scan, i int) error {
+func (l *Log) recoverTxnIndexes(scan *recoveryScan, i int) error {
 	list := l.segmentList()
 	for ; i < len(list); i++ {
 		_, err := l.env.FS.Stat(l.path(list[i].base, txnSuffix))
-		if errors.Is(err, fs.ErrNotExist) && !recovery.sawControlBatch {
+		if errors.Is(err, fs.ErrNotExist) && !scan.sawControlBatch {
 			continue // it has no index, and there is no marker that could need one
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return l.storage("read transaction index in", err)
+			return l.storageErr("read transaction index in", err)
 		}
 
 		if _, err := l.rebuildTxnIndex(list[i]); err != nil {

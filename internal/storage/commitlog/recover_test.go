@@ -49,8 +49,8 @@ func (w *testEnv) bases() []int64 {
 	return out
 }
 
-// TestTornTail verifies that recovery truncates the log at the first invalid batch above the recovery point.
-func TestTornTail(t *testing.T) {
+// TestTornWrite verifies that recovery truncates the log at the first invalid batch above the recovery point.
+func TestTornWrite(t *testing.T) {
 	for name, c := range map[string]struct {
 		damage func(b []byte) []byte
 		end    int64

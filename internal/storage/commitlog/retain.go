@@ -42,12 +42,15 @@ func (l *Log) prepareRetention(nowMs, highWatermark int64) error {
 	}
 
 	list := l.segments.Load()
-	old, end, err := l.deletable(nowMs, highWatermark, new(RetentionResult))
+	old, end, err := l.deletableSegments(nowMs, highWatermark, new(RetentionResult))
 	if err != nil && list == l.segments.Load() { // otherwise a segment may have been replaced while it was read
 		return l.mapClosedError(err)
 	}
 
-	if len(old) == 0 || (end <= l.recoveryPoint.Load() && !l.mustSyncSegments()) {
+	if len(old) == 0 {
+		return nil
+	}
+	if synced := end <= l.recoveryPoint.Load() && !l.mustSyncSegments(); synced {
 		return nil
 	}
 	return l.Sync()
@@ -67,10 +70,10 @@ func (l *Log) expire(nowMs, highWatermark int64) (result RetentionResult, err er
 		return result, err
 	}
 
-	old, end, err := l.deletable(nowMs, highWatermark, &result)
+	old, end, err := l.deletableSegments(nowMs, highWatermark, &result)
 	if point := l.recoveryPoint.Load(); err == nil && end > point {
 		// Sync skips expired segments. If a power failure left an unsynced one below the recovery point, it would look corrupt.
-		old, _, err = l.deletable(nowMs, point, &result)
+		old, _, err = l.deletableSegments(nowMs, point, &result)
 	}
 	if err != nil || len(old) == 0 || l.blockedByPinLocked() {
 		return result, err
@@ -86,9 +89,9 @@ func (l *Log) expire(nowMs, highWatermark int64) (result RetentionResult, err er
 // clockSkewMs is how far a producer's clock may run ahead before its timestamps are considered to be in the future.
 const clockSkewMs = 5_000
 
-// deletable returns the oldest segments that can be deleted, and the offset after them. If a future timestamp blocks further
+// deletableSegments returns the oldest segments that can be deleted, and the offset after them. If a future timestamp blocks further
 // deletion, it sets result.Future. The result is reliable only while layoutMu and mu are held.
-func (l *Log) deletable(nowMs, highWatermark int64, result *RetentionResult) (old []OldSegment, end int64, err error) {
+func (l *Log) deletableSegments(nowMs, highWatermark int64, result *RetentionResult) (old []OldSegment, end int64, err error) {
 	cfg := l.Config()
 	list := l.segmentList()
 	var total int64
@@ -101,7 +104,8 @@ func (l *Log) deletable(nowMs, highWatermark int64, result *RetentionResult) (ol
 		if i+1 < len(list) {
 			next = list[i+1].base
 		}
-		if next > highWatermark || (seg.size.Load() == 0 && i == len(list)-1) {
+		emptyActive := seg.size.Load() == 0 && i == len(list)-1
+		if next > highWatermark || emptyActive {
 			return old, end, nil
 		}
 
@@ -166,7 +170,7 @@ func (l *Log) largestTimestamp(seg *segment) (timestampMs int64, ofFile bool, er
 
 	info, err := l.env.FS.Stat(l.path(seg.base, logSuffix))
 	if err != nil {
-		return 0, true, l.storage("stat segment in", err)
+		return 0, true, l.storageErr("stat segment in", err)
 	}
 	return info.ModTime().UnixMilli(), true, nil
 }
@@ -228,8 +232,11 @@ func (l *Log) renameExpired(nowMs int64) (renamed bool, err error) {
 	err = l.checkWritableLocked()
 	expired := l.expired
 	l.mu.Unlock()
-	if err != nil || len(expired) == 0 || (l.env.Stopping != nil && l.env.Stopping()) {
+	if err != nil || len(expired) == 0 {
 		return false, err
+	}
+	if l.env.Stopping != nil && l.env.Stopping() {
+		return false, nil
 	}
 
 	seg := expired[0]
@@ -332,7 +339,8 @@ func (l *Log) takeDueLocked(nowMs int64) (due []deletedSegment) {
 	}
 
 	for len(l.deletedSegments) > 0 && l.deletedSegments[0].atMs <= nowMs {
-		due, l.deletedSegments = append(due, l.deletedSegments[0]), l.deletedSegments[1:]
+		due = append(due, l.deletedSegments[0])
+		l.deletedSegments = l.deletedSegments[1:]
 	}
 
 	if len(l.deletedSegments) == 0 {

@@ -46,7 +46,7 @@ func (l *Log) rollLocked(base int64) error {
 // lost the first segment, it would look as if retention had deleted it, and as leader this broker would make its
 // followers delete their copies.
 func (l *Log) syncDirEntriesLocked() error {
-	if len(l.segmentList()) == 0 || l.flush.durable == l.flush.created {
+	if len(l.segmentList()) == 0 || l.flush.segmentsDurable == l.flush.segmentsCreated {
 		return nil
 	}
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
@@ -57,7 +57,7 @@ func (l *Log) syncDirEntriesLocked() error {
 
 // sealLocked completes the index files of a segment that will receive no more batches.
 func (l *Log) sealLocked(seg *segment) error {
-	index := seg.ix.Load()
+	index := seg.index.Load()
 	if err := l.writeIndexes(seg, index, true); err != nil {
 		return l.failLocked("write index in", err)
 	}

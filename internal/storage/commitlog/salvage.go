@@ -77,7 +77,7 @@ func (l *Log) keepSalvagedLocked(list []*segment, at, offset int64, suffix strin
 			err = l.env.FS.SyncDir(l.Dir())
 		}
 		if err != nil {
-			return l.storage("preserve the corrupt data of", err)
+			return l.storageErr("preserve the corrupt data of", err)
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func (l *Log) keepMissingLocked(from, to int64) error {
 	}
 	l.anySalvaged.Store(true)
 	path := l.path(from, fmt.Sprintf(".missing.%d%s", to, keptSuffix))
-	return l.storage("record the missing offsets of", vfs.WriteFileAtomic(l.env.FS, path, nil))
+	return l.storageErr("record the missing offsets of", vfs.WriteFileAtomic(l.env.FS, path, nil))
 }
 
 // copyTail copies the bytes of seg from position at to a new file and syncs it.
@@ -108,7 +108,7 @@ func (l *Log) copyTail(seg *segment, at int64, path string) error {
 	}
 	defer dst.Close()
 
-	if _, err := io.Copy(io.NewOffsetWriter(dst, 0), io.NewSectionReader(src.f, at, seg.size.Load()-at)); err != nil {
+	if _, err := io.Copy(io.NewOffsetWriter(dst, 0), io.NewSectionReader(src.file, at, seg.size.Load()-at)); err != nil {
 		return err
 	}
 	return dst.Sync()
@@ -152,14 +152,14 @@ func (l *Log) ReleaseSalvaged(onlyCopy bool) (lost []string, err error) {
 			err = l.env.FS.Rename(path, lost[len(lost)-1])
 		}
 		if err != nil {
-			return lost, l.storage("release salvaged files in", err)
+			return lost, l.storageErr("release salvaged files in", err)
 		}
 	}
 
 	if len(lost) == 0 {
 		return nil, nil // a file that reappears after a crash is deleted again
 	}
-	return lost, l.storage("sync", l.env.FS.SyncDir(l.Dir()))
+	return lost, l.storageErr("sync", l.env.FS.SyncDir(l.Dir()))
 }
 
 // unusedLostPath returns the path for a file whose records are lost. An earlier loss at the same position keeps its file.

@@ -12,14 +12,14 @@ type segment struct {
 	base int64        // base offset from the file name; no batch starts below it
 	size atomic.Int64 // readable bytes
 
-	log cachedFile // descriptor of the .log file
-	ix  atomic.Pointer[indexes]
+	log   cachedFile // descriptor of the .log file
+	index atomic.Pointer[indexes]
 
 	aborts atomic.Pointer[txnEntries] // cached transaction index; see readTxnIndex
 
-	corrupt  atomic.Pointer[CorruptError] // set by MarkCorrupt
-	reported atomic.Bool                  // MarkCorrupt has returned true
-	cut      atomic.Pointer[segmentCut]   // set before the file is truncated
+	corrupt    atomic.Pointer[CorruptError]      // set by MarkCorrupt
+	reported   atomic.Bool                       // MarkCorrupt has returned true
+	truncation atomic.Pointer[segmentTruncation] // set before the file is truncated
 
 	damage      atomic.Pointer[CorruptError]  // set, along with corrupt, by markDamaged
 	unconfirmed atomic.Pointer[sealedSegment] // set until the file has been compared with this entry of the manifest
@@ -37,8 +37,8 @@ type segment struct {
 	compacting bool           // the manifest must not list the segment, because it is about to be replaced
 }
 
-// segmentCut records that a segment's file was truncated, so that its slices can detect overwritten data.
-type segmentCut struct {
+// segmentTruncation records that a segment's file was truncated, so that its slices can detect overwritten data.
+type segmentTruncation struct {
 	pos  int64    // size of the file after the truncation
 	next *segment // the segment that takes over the file, or nil if nothing was kept
 }
@@ -74,7 +74,7 @@ func (l *Log) openLog(seg *segment) (*handle, error) {
 	}
 
 	if entry := seg.unconfirmed.Load(); entry != nil {
-		if err := l.confirm(seg, entry, h.f); err != nil {
+		if err := l.confirmFile(seg, entry, h.file); err != nil {
 			h.release()
 			return nil, err
 		}
@@ -85,7 +85,7 @@ func (l *Log) openLog(seg *segment) (*handle, error) {
 // closeSegment closes all descriptors of seg.
 func (l *Log) closeSegment(seg *segment) {
 	seg.log.close(l)
-	if ix := seg.ix.Load(); ix != nil {
+	if ix := seg.index.Load(); ix != nil {
 		ix.offsets.file.close(l)
 		ix.times.file.close(l)
 	}
@@ -94,7 +94,7 @@ func (l *Log) closeSegment(seg *segment) {
 // retireSegment permanently closes all descriptors of seg. The caller holds indexMu.
 func (l *Log) retireSegment(seg *segment) {
 	seg.log.retire(l)
-	if ix := seg.ix.Load(); ix != nil {
+	if ix := seg.index.Load(); ix != nil {
 		ix.offsets.file.retire(l)
 		ix.times.file.retire(l)
 	}
@@ -116,12 +116,14 @@ func (l *Log) createSegmentLocked(base int64) (*segment, error) {
 		}
 	}
 
-	seg.ix.Store(newIndexes(l.env.Now()))
+	seg.index.Store(newIndexes(l.env.Now()))
 	l.flush.dirDirty = true
-	l.flush.created++
+	l.flush.segmentsCreated++
 
 	old := l.segmentList()
-	list := append(append(make([]*segment, 0, len(old)+1), old...), seg)
+	list := make([]*segment, 0, len(old)+1)
+	list = append(list, old...)
+	list = append(list, seg)
 	// The list is stored before the tail is published; see readOnce.
 	l.segments.Store(&list)
 	l.publish(l.next, seg, 0)
@@ -139,7 +141,7 @@ func (l *Log) activeLocked() (*segment, error) {
 	}
 
 	seg := list[len(list)-1]
-	if seg.ix.Load() != nil {
+	if seg.index.Load() != nil {
 		return seg, nil
 	}
 
@@ -152,9 +154,9 @@ func (l *Log) activeLocked() (*segment, error) {
 
 	// l.next was determined when the log was loaded and must match the segment.
 	if next != l.next {
-		return nil, l.corrupt(seg, seg.size.Load(), next, fmt.Sprintf("last batch does not end at the log end offset %d", l.next))
+		return nil, l.corruptErr(seg, seg.size.Load(), next, fmt.Sprintf("last batch does not end at the log end offset %d", l.next))
 	}
-	seg.ix.Store(index)
+	seg.index.Store(index)
 	return seg, nil
 }
 

@@ -48,11 +48,11 @@ func TestIndexIntervalAtRunTime(t *testing.T) {
 	w := newTestEnv(t)
 	l := w.open()
 	entries := func(n int) int {
-		before := l.segmentList()[0].ix.Load().offsets.len()
+		before := l.segmentList()[0].index.Load().offsets.len()
 		for range n {
 			w.append(l, 1, records(1, 100, w.nowMs))
 		}
-		return l.segmentList()[0].ix.Load().offsets.len() - before
+		return l.segmentList()[0].index.Load().offsets.len() - before
 	}
 	w.append(l, 1, records(1, 100, w.nowMs))
 	if n := entries(20); n != 0 {

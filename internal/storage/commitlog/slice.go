@@ -13,15 +13,15 @@ import (
 // Slice is a range of whole batches in one segment. It keeps the file open until Release or Park is called, even if the segment
 // is deleted. If any of its batches is truncated, reads fail with ErrTruncated. See also MemorySlice.
 type Slice struct {
-	h        *handle // nil if Park has given up the descriptor
+	handle   *handle // nil if Park has given up the descriptor
 	parkedIn *Log    // set by Park
 	reader   Reader  // set by Park
-	mem      *memory // replaces h and seg in a MemorySlice
+	mem      *memory // replaces handle and seg in a MemorySlice
 	seg      *segment
 	tail     *tailCache // may have the batches; nil unless the reader follows the end of the log
 	pos      int64      // position of the first batch in the file
-	n        int        // size in bytes, including omitted batches
-	kept     []extent   // the contents, if OmitEmptyBatches has left holes in the n bytes
+	size     int        // size in bytes, including omitted batches
+	kept     []extent   // the contents, if OmitEmptyBatches has left holes in the range
 	omitted  int        // the size of those holes
 
 	// FirstOffset is the base offset of the first batch, or the requested offset if no records lie between the two.
@@ -39,7 +39,8 @@ type memory struct {
 // MemorySlice returns a Slice of the whole batches in b, which were read from a remote log. The first Release calls
 // release, after which b is no longer accessed.
 func MemorySlice(b []byte, firstOffset, nextOffset int64, release func()) Slice {
-	return Slice{mem: &memory{*bytes.NewReader(b), release}, n: len(b), FirstOffset: firstOffset, NextOffset: nextOffset}
+	mem := &memory{Reader: *bytes.NewReader(b), release: release}
+	return Slice{mem: mem, size: len(b), FirstOffset: firstOffset, NextOffset: nextOffset}
 }
 
 // InMemory reports whether s is an unreleased MemorySlice.
@@ -59,17 +60,17 @@ const (
 // reads fail with ErrSegmentRemoved once the segment has been removed.
 // Park reports whether that is a real risk, because compaction may replace the segment at any time.
 func (l *Log) Park(s *Slice, reader Reader) (fragile bool) {
-	if s.h == nil {
+	if s.handle == nil {
 		return false
 	}
 
 	s.parkedIn, s.reader = l, reader
-	if s.h.park() {
+	if s.handle.park() {
 		return false
 	}
 
-	s.h.release()
-	s.h = nil
+	s.handle.release()
+	s.handle = nil
 	return l.Config().Compact
 }
 
@@ -101,7 +102,7 @@ func (r reopener) ReadAt(p []byte, pos int64) (int, error) {
 		r.seg.log.close(r.l)
 		return 0, ErrSegmentRemoved
 	}
-	return handle.f.ReadAt(p, pos)
+	return handle.file.ReadAt(p, pos)
 }
 
 // source returns the file or memory that contains the slice.
@@ -109,24 +110,24 @@ func (s *Slice) source() io.ReaderAt {
 	switch {
 	case s.mem != nil:
 		return s.mem
-	case s.h == nil:
-		return reopener{s.parkedIn, s.seg, s.reader}
+	case s.handle == nil:
+		return reopener{l: s.parkedIn, seg: s.seg, reader: s.reader}
 	}
-	return s.h.f
+	return s.handle.file
 }
 
 // Len returns the number of bytes.
-func (s *Slice) Len() int { return s.n - s.omitted }
+func (s *Slice) Len() int { return s.size - s.omitted }
 
 // truncated reports whether the file may no longer hold the slice's batches. Check it after reading.
 func (s *Slice) truncated() bool {
 	// Each truncation replaces the segment value, so later ones are found by following the chain.
 	for seg := s.seg; seg != nil; {
-		cut := seg.cut.Load()
+		cut := seg.truncation.Load()
 		if cut == nil {
 			return false
 		}
-		if cut.pos < s.pos+int64(s.n) {
+		if cut.pos < s.pos+int64(s.size) {
 			return true
 		}
 		seg = cut.next
@@ -136,19 +137,20 @@ func (s *Slice) truncated() bool {
 
 // ReadAt implements io.ReaderAt. off is relative to the start of the slice.
 func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
-	if off < 0 || off >= int64(s.n) {
+	if off < 0 || off >= int64(s.size) {
 		return 0, io.EOF
 	}
 	if s.kept != nil {
 		return s.readKept(p, off)
 	}
 
-	short := int64(len(p)) > int64(s.n)-off
+	short := int64(len(p)) > int64(s.size)-off
 	if short {
-		p = p[:int64(s.n)-off]
+		p = p[:int64(s.size)-off]
 	}
 
-	n, err := len(p), error(nil)
+	n := len(p)
+	var err error
 	if !s.tail.read(p, s.pos+off) {
 		n, err = s.source().ReadAt(p, s.pos+off)
 	}
@@ -164,14 +166,14 @@ func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
 
 // CopyTo copies the slice into dst, which must hold at least Len bytes.
 func (s *Slice) CopyTo(dst []byte) error {
-	if s.n == 0 {
+	if s.size == 0 {
 		return nil
 	}
 	if s.kept != nil {
 		_, err := s.readKept(dst[:s.Len()], 0)
 		return err
 	}
-	return s.copyAt(dst[:s.n], 0)
+	return s.copyAt(dst[:s.size], 0)
 }
 
 // copyAt fills dst with the slice's contents from the given position on.
@@ -195,21 +197,21 @@ func (s *Slice) Bytes() ([]byte, error) {
 // File returns the file and byte range to pass to sendfile. f is nil if the slice has no open OS file, has holes
 // or was truncated.
 func (s *Slice) File() (f *os.File, off int64, n int) {
-	if s.h == nil || s.kept != nil || s.truncated() {
+	if s.handle == nil || s.kept != nil || s.truncated() {
 		return nil, 0, 0
 	}
-	return s.h.f.OSFile(), s.pos, s.n
+	return s.handle.file.OSFile(), s.pos, s.size
 }
 
 // Release drops the slice's reference to the file. It must be called for every non-empty slice, and is a no-op for
 // empty ones.
 func (s *Slice) Release() {
-	if s.h != nil {
+	if s.handle != nil {
 		if s.parkedIn != nil {
-			s.h.unpark()
+			s.handle.unpark()
 		}
-		s.h.release()
-		s.h = nil
+		s.handle.release()
+		s.handle = nil
 	}
 
 	if m := s.mem; m != nil {

@@ -17,10 +17,10 @@ type Batches struct {
 // Batches returns an iterator over the slice's batch headers. The slice must not be released until the iterator is
 // closed.
 func (s *Slice) Batches() Batches {
-	if s.n == 0 {
+	if s.size == 0 {
 		return Batches{}
 	}
-	return Batches{scanner: newHeaderScanner(s.source(), s.pos, s.pos+int64(s.n)), begin: s.pos}
+	return Batches{scanner: newHeaderScanner(s.source(), s.pos, s.pos+int64(s.size)), begin: s.pos}
 }
 
 // Next returns the next header and the position in the slice at which its batch ends. It returns io.EOF after the last
@@ -46,4 +46,4 @@ func (b *Batches) Close() {
 
 // Cut narrows the slice to the bytes [from, to). Both positions must be batch boundaries. FirstOffset and NextOffset
 // are not updated.
-func (s *Slice) Cut(from, to int) { s.pos, s.n = s.pos+int64(from), to-from }
+func (s *Slice) Cut(from, to int) { s.pos, s.size = s.pos+int64(from), to-from }

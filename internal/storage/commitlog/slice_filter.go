@@ -14,7 +14,7 @@ type extent struct{ from, to int32 }
 //
 // It performs no I/O unless the segment has an empty batch. What it cannot read, it keeps: sending the slice then reveals the fault.
 func (s *Slice) OmitEmptyBatches() (noRecords bool) {
-	if s.n == 0 || (s.seg != nil && !s.seg.hasEmptyBatch.Load()) {
+	if s.size == 0 || (s.seg != nil && !s.seg.hasEmptyBatch.Load()) {
 		return false
 	}
 
@@ -22,30 +22,32 @@ func (s *Slice) OmitEmptyBatches() (noRecords bool) {
 	defer batches.Close()
 	var kept []extent
 	run := extent{} // the consecutive batches that are being kept
-	for int(run.to) < s.n {
+	for int(run.to) < s.size {
 		header, end, err := batches.Next()
 		switch {
 		case err != nil:
-			end = s.n // keep the rest
-		case header.Size() == batch.HeaderSize && end < s.n: // unlike the count, a corrupt size cannot hide records unnoticed
+			end = s.size // keep the rest
+		case header.Size() == batch.HeaderSize && end < s.size: // unlike the count, a corrupt size cannot hide records unnoticed
 			if run.to > run.from {
 				kept = append(kept, run)
 			}
 			run = extent{int32(end), int32(end)}
 			continue
-		case kept == nil && run.to == run.from:
-			s.FirstOffset, noRecords = header.BaseOffset, header.Size() == batch.HeaderSize
+		case kept == nil && run.to == run.from: // the first batch that is kept
+			s.FirstOffset = header.BaseOffset
+			noRecords = header.Size() == batch.HeaderSize
 		}
 		run.to = int32(end)
 	}
 
 	// If only leading batches were omitted, the rest is still one range of the file.
 	if kept == nil {
-		s.Cut(int(run.from), s.n) // still suitable for sendfile
+		s.Cut(int(run.from), s.size) // still suitable for sendfile
 		return noRecords
 	}
 
-	s.kept, s.omitted = append(kept, run), s.n
+	s.kept = append(kept, run)
+	s.omitted = s.size
 	for _, e := range s.kept {
 		s.omitted -= int(e.to - e.from)
 	}
@@ -65,7 +67,9 @@ func (s *Slice) readKept(p []byte, off int64) (n int, _ error) {
 		if err := s.copyAt(part, int(e.from)+int(off)); err != nil {
 			return 0, err
 		}
-		if n, off = n+len(part), 0; n == len(p) {
+		n += len(part)
+		off = 0
+		if n == len(p) {
 			return n, nil
 		}
 	}

@@ -112,7 +112,7 @@ func TestOrdinarySegmentIsNotSearchedForEmptyBatches(t *testing.T) {
 	w := newTestEnv(t)
 	l := w.open()
 	w.append(l, 0, records(1, 10, w.nowMs))
-	s := Slice{seg: l.segmentList()[0], n: 100} // it has no file, so a read would panic
+	s := Slice{seg: l.segmentList()[0], size: 100} // it has no file, so a read would panic
 	if s.OmitEmptyBatches() || s.Len() != 100 {
 		t.Errorf("the slice has changed: %+v", s)
 	}

@@ -84,18 +84,22 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 	}
 
 	header, err := check.header(b)
-	if err != nil || header.Size() != len(b) {
-		return AppendInfo{}, fmt.Errorf("%w: %w", ErrInvalidBatch, orSize(err))
+	if err != nil {
+		return AppendInfo{}, fmt.Errorf("%w: %w", ErrInvalidBatch, err)
+	}
+	if header.Size() != len(b) {
+		return AppendInfo{}, fmt.Errorf("%w: %w", ErrInvalidBatch, errWrongSize)
 	}
 	cfg := l.Config()
 	if err := checkSize(cfg, len(b), check.Origin); err != nil {
 		return AppendInfo{}, err
 	}
 
-	var marker *markerInfo
 	if err := l.loadProducersLocked(); err != nil {
 		return AppendInfo{}, err
 	}
+
+	var marker *markerInfo // nil unless the batch is a transaction marker
 	if header.HasProducerID() {
 		if err := l.loadRecentBatchesLocked(&header, check.Origin); err != nil {
 			return AppendInfo{}, err
@@ -137,13 +141,6 @@ func (c *AppendCheck) header(b []byte) (batch.Header, error) {
 		return *c.Header, nil
 	}
 	return batch.ParseHeader(b)
-}
-
-func orSize(err error) error {
-	if err == nil {
-		return errWrongSize
-	}
-	return err
 }
 
 var errWrongSize = &batch.Error{Kind: batch.Corrupt, Message: "Record batch is corrupt (its length field does not match its size)"}
@@ -271,7 +268,7 @@ func (l *Log) addLocked(b []byte, header *batch.Header, marker *markerInfo) {
 	if header.Count == 0 {
 		active.hasEmptyBatch.Store(true)
 	}
-	active.ix.Load().addBatch(active.base, header, active.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
+	active.index.Load().addBatch(active.base, header, active.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
 	if header.HasProducerID() {
 		l.updateProducersLocked(header, marker)
 		l.chargeProducersLocked()
@@ -291,11 +288,13 @@ func (l *Log) updateProducersLocked(header *batch.Header, marker *markerInfo) {
 			l.updateTxnStateLocked()
 		}
 	case marker != nil:
-		txn, ok := l.producers.complete(header, marker.EndTxnMarker, marker.timestampMs)
-		if !ok {
-			return
+		txn, endsTxn := l.producers.complete(header, marker.EndTxnMarker, marker.timestampMs)
+		if !endsTxn {
+			return // the producer had no open transaction in this log, or this is a reset marker
 		}
-		l.unreplicated = append(l.unreplicated, txn)
+
+		// The transaction holds back the last stable offset until the high watermark has passed its marker.
+		l.unreplicatedTxns = append(l.unreplicatedTxns, txn)
 		if txn.aborted {
 			l.staged.aborted = append(l.staged.aborted, txn) // commitLocked adds it to the transaction index
 		}

@@ -54,9 +54,11 @@ func (l *Log) startEpochLocked() int32 {
 // recoverStartEpochLocked reads the last epoch of an empty log from its deleted batches, if the manifest did not have it. A crash
 // can come between the checkpoint of a new start offset and the manifest, but segments are removed only after both.
 func (l *Log) recoverStartEpochLocked() {
-	start, list := l.start.Load(), l.segmentList()
+	start := l.start.Load()
+	list := l.segmentList()
 	i := segmentFor(list, start-1)
-	if start < l.next || l.knownStart.Offset == start || i < 0 {
+	hasRecords := start < l.next
+	if hasRecords || l.knownStart.Offset == start || i < 0 {
 		return
 	}
 
@@ -66,7 +68,7 @@ func (l *Log) recoverStartEpochLocked() {
 		return // nothing else needs these batches
 	}
 	defer handle.release()
-	if found, err := l.search(list[i], handle.f, start-1, list[i].size.Load()); err == nil && found.ok {
+	if found, err := l.search(list[i], handle.file, start-1, list[i].size.Load()); err == nil && found.ok {
 		l.knownStart.Epoch = found.header.PartitionLeaderEpoch
 	}
 }

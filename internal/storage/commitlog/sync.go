@@ -19,8 +19,9 @@ type flushState struct {
 	sinceSnapshot int64   // appended bytes since the last producer snapshot
 	txnDirty      []int64 // base offsets of segments with new transaction index entries
 	truncations   int     // lets Sync detect a concurrent truncation
-	// created counts the segments that were created, and durable those of them whose directory entries Sync has synced.
-	created, durable int
+	// segmentsCreated counts the segments that were created, and segmentsDurable those of them whose directory entries Sync has
+	// synced.
+	segmentsCreated, segmentsDurable int
 }
 
 // snapshotEvery is the number of appended bytes after which Sync writes a producer snapshot. It bounds the replay after
@@ -71,10 +72,12 @@ func (l *Log) Sync() error {
 
 	// A job takes only a few segments. Those that are rolled meanwhile are left for the next Sync, so that this one ends.
 	job, err := l.beginSync()
-	for target := l.end.Load(); job != nil; job, err = l.beginSync() {
+	target := l.end.Load()
+	for job != nil {
 		if err := l.finishSync(job); err != nil || !job.partial || job.end >= target {
 			return err
 		}
+		job, err = l.beginSync()
 	}
 	return err
 }
@@ -93,8 +96,8 @@ func (l *Log) finishSync(job *syncJob) error {
 	}
 
 	l.flush.parentSyncing = false
-	if job.dir {
-		l.flush.durable = job.created
+	if job.syncDir {
+		l.flush.segmentsDurable = job.segmentsCreated
 	}
 
 	// Appends have continued during the fsyncs, so only job.end is known to be durable. After a truncation not even that is,
@@ -113,14 +116,14 @@ func (l *Log) finishSync(job *syncJob) error {
 type syncJob struct {
 	l *Log
 	// The files are opened under Log.mu, so they can be synced even if their segments are deleted before the job runs.
-	files       []*handle // log files, oldest first, then their indexes
-	txns        []int64   // base offsets of the segments whose transaction index must be synced
-	epochs      []byte    // new contents of the leader epoch checkpoint, or nil
-	dir, parent bool      // whether to sync the log's directory, and its parent with partition.metadata
-	end         int64     // the recovery point after the job
-	partial     bool      // end is the base offset of a segment that is left for the next job
-	truncations int       // flushState.truncations when the job began
-	created     int       // flushState.created when the job began
+	files               []*handle // log files, oldest first, then their indexes
+	txnIndexes          []int64   // base offsets of the segments whose transaction index must be synced
+	epochs              []byte    // new contents of the leader epoch checkpoint, or nil
+	syncDir, syncParent bool      // whether to sync the log's directory, and its parent with partition.metadata
+	end                 int64     // the recovery point after the job
+	partial             bool      // end is the base offset of a segment that is left for the next job
+	truncations         int       // flushState.truncations when the job began
+	segmentsCreated     int       // flushState.segmentsCreated when the job began
 }
 
 // beginSync writes any buffered state and collects the files to sync. It returns nil if there is nothing to sync.
@@ -153,14 +156,14 @@ func (l *Log) beginSync() (*syncJob, error) {
 	}
 
 	job := &syncJob{
-		l:           l,
-		end:         end,
-		dir:         l.flush.dirDirty,
-		parent:      l.flush.parentDirty,
-		txns:        l.flush.txnDirty,
-		truncations: l.flush.truncations,
-		created:     l.flush.created,
-		epochs:      l.epochsToWriteLocked(),
+		l:               l,
+		end:             end,
+		syncDir:         l.flush.dirDirty,
+		syncParent:      l.flush.parentDirty,
+		txnIndexes:      l.flush.txnDirty,
+		truncations:     l.flush.truncations,
+		segmentsCreated: l.flush.segmentsCreated,
+		epochs:          l.epochsToWriteLocked(),
 	}
 	if err := l.collectDirtyLocked(job, l.recoveryPoint.Load()); err != nil {
 		job.release()
@@ -170,7 +173,7 @@ func (l *Log) beginSync() (*syncJob, error) {
 	// The job has taken over the dirty state. Changes from here on are left for the next one.
 	l.flush.dirDirty = false
 	l.flush.parentDirty = false
-	l.flush.parentSyncing = job.parent
+	l.flush.parentSyncing = job.syncParent
 	l.flush.txnDirty = nil
 	l.flush.records = 0
 	l.flush.bytes = 0
@@ -205,8 +208,11 @@ func (l *Log) collectDirtyLocked(job *syncJob, point int64) error {
 		}
 		job.files = append(job.files, handle)
 
-		index := seg.ix.Load()
-		if index == nil || (active && l.env.DeferIndexes != nil && l.env.DeferIndexes()) {
+		index := seg.index.Load()
+		if index == nil {
+			continue
+		}
+		if active && l.env.DeferIndexes != nil && l.env.DeferIndexes() {
 			continue
 		}
 		if err := l.writeIndexes(seg, index, !active); err != nil {
@@ -253,31 +259,31 @@ func (j *syncJob) run() error {
 	}
 
 	for _, handle := range j.files {
-		if err := handle.f.Datasync(); err != nil {
+		if err := handle.file.Datasync(); err != nil {
 			return err
 		}
 	}
 	j.release() // early, so that these descriptors are free before more files are opened
 
-	if j.parent {
+	if j.syncParent {
 		if err := j.l.syncPartitionMetadata(); err != nil {
 			return err
 		}
 	}
-	for _, base := range j.txns {
+	for _, base := range j.txnIndexes {
 		if err := j.l.syncTxnIndex(base); err != nil {
 			return err
 		}
 	}
 
 	// One directory sync covers both the new files and the rename of the epoch checkpoint.
-	if j.dir || j.epochs != nil {
+	if j.syncDir || j.epochs != nil {
 		if err := j.l.env.FS.SyncDir(j.l.Dir()); err != nil {
 			return err
 		}
 	}
 
-	if j.parent {
+	if j.syncParent {
 		return j.l.env.FS.SyncDir(filepath.Dir(j.l.Dir()))
 	}
 	return nil

@@ -24,7 +24,9 @@ func (c *tailCache) add(bufs [][]byte, pos, size int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if pos != c.pos+int64(len(c.buf)) || pos+size > c.pos+tailCacheBytes {
+	continues := pos == c.pos+int64(len(c.buf))
+	fits := pos+size <= c.pos+tailCacheBytes
+	if !continues || !fits {
 		c.pos, c.buf = pos, c.buf[:0]
 	}
 	for _, b := range bufs {

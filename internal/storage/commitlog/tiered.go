@@ -15,9 +15,9 @@ import (
 // ErrNotLocal indicates an offset at or above the log start offset, but below the local start offset.
 var ErrNotLocal = errors.New("the offset is below the local log start offset")
 
-// markerSuffix is the suffix of an empty file that marks a log as tiered. Its name is a lower bound on the log start
+// tieredMarkerSuffix is the suffix of an empty file that marks a log as tiered. Its name is a lower bound on the log start
 // offset.
-const markerSuffix = ".tiered"
+const tieredMarkerSuffix = ".tiered"
 
 // tierState is the state of a tiered log. It is guarded by Log.mu.
 type tierState struct {
@@ -25,8 +25,8 @@ type tierState struct {
 	// The remote log has the offsets [remoteStart, remoteEnd). Both are 0 until AttachRemote.
 	remoteStart, remoteEnd int64
 
-	checked bool // lacking is valid
-	lacking bool // see NeedsRemoteState
+	checked          bool // needsRemoteState is valid
+	needsRemoteState bool // see NeedsRemoteState
 }
 
 // tierHint is what the owner has reported about a log that was not loaded. It takes effect when the log is loaded.
@@ -67,7 +67,7 @@ func (l *Log) AttachRemote(start, end int64) error {
 
 	// Loading would cost I/O for each of possibly thousands of empty partitions, so the marker waits for the first use.
 	if end == 0 && l.Unused() {
-		l.hint = hintAttached
+		l.tierHint = hintAttached
 		l.tiered.Store(true)
 		return nil
 	}
@@ -86,7 +86,7 @@ func (l *Log) AttachRemote(start, end int64) error {
 			// Segments may have been lost together with the marker, which must not hide the remote records.
 			l.start.Store(start)
 		}
-		if err := l.markLocked(); err != nil {
+		if err := l.markTieredLocked(); err != nil {
 			return err
 		}
 		if lowered {
@@ -106,10 +106,10 @@ func (l *Log) startIsInferred() bool {
 	return len(list) > 0 && l.start.Load() == list[0].base
 }
 
-// markLocked creates the marker file. The next Sync or eviction makes it durable.
-func (l *Log) markLocked() error {
+// markTieredLocked creates the marker file. The next Sync or eviction makes it durable.
+func (l *Log) markTieredLocked() error {
 	start := l.start.Load()
-	if err := vfs.WriteFile(l.env.FS, l.path(start, markerSuffix), nil); err != nil {
+	if err := vfs.WriteFile(l.env.FS, l.path(start, tieredMarkerSuffix), nil); err != nil {
 		return l.failLocked("create the tiered storage marker in", err)
 	}
 
@@ -122,16 +122,17 @@ func (l *Log) markLocked() error {
 	return nil
 }
 
-// lowerMarkerLocked keeps the marker at or below the log start offset when a truncation lowers that to start.
-func (l *Log) lowerMarkerLocked(start int64) error {
+// lowerTieredMarkerLocked keeps the marker at or below the log start offset when a truncation lowers that to start.
+func (l *Log) lowerTieredMarkerLocked(start int64) error {
 	if l.tier == nil || l.tier.marker <= start {
 		return nil
 	}
 
-	if err := l.env.FS.Rename(l.path(l.tier.marker, markerSuffix), l.path(start, markerSuffix)); err != nil {
+	if err := l.env.FS.Rename(l.path(l.tier.marker, tieredMarkerSuffix), l.path(start, tieredMarkerSuffix)); err != nil {
 		return l.failLocked("rename the tiered storage marker in", err)
 	}
-	l.tier.marker, l.flush.dirDirty = start, true
+	l.tier.marker = start
+	l.flush.dirDirty = true
 	return nil
 }
 
@@ -143,7 +144,7 @@ func (l *Log) DetachRemote() error {
 	defer l.mu.Unlock()
 
 	if !l.loaded.Load() {
-		l.hint = hintDetached
+		l.tierHint = hintDetached
 		l.tiered.Store(false)
 		return nil
 	}
@@ -154,17 +155,17 @@ func (l *Log) DetachRemote() error {
 	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
-	return l.unmarkLocked()
+	return l.unmarkTieredLocked()
 }
 
-// unmarkLocked durably removes the marker file, and raises the log start offset to the local start offset.
-func (l *Log) unmarkLocked() error {
+// unmarkTieredLocked durably removes the marker file, and raises the log start offset to the local start offset.
+func (l *Log) unmarkTieredLocked() error {
 	// Without the marker, only the manifest can explain why the first segment is above the log start offset.
 	if err := l.saveManifestLocked(); err != nil {
 		return err
 	}
 
-	if err := l.removeIfExists(l.path(l.tier.marker, markerSuffix)); err != nil {
+	if err := l.removeIfExists(l.path(l.tier.marker, tieredMarkerSuffix)); err != nil {
 		return l.failLocked("remove the tiered storage marker in", err)
 	}
 	if err := l.env.FS.SyncDir(l.Dir()); err != nil {
@@ -178,31 +179,31 @@ func (l *Log) unmarkLocked() error {
 	return nil
 }
 
-// findMarkerLocked looks for the marker file while the log is being loaded.
-func (l *Log) findMarkerLocked(entries []fs.DirEntry) {
-	if offset, ok := markerIn(entries); ok {
+// findTieredMarkerLocked looks for the marker file while the log is being loaded.
+func (l *Log) findTieredMarkerLocked(entries []fs.DirEntry) {
+	if offset, ok := tieredMarkerIn(entries); ok {
 		l.tier = &tierState{marker: offset}
 		l.tiered.Store(true)
 	}
 }
 
-// markerIn returns the offset in the name of the marker file, if the listing has one.
-func markerIn(entries []fs.DirEntry) (offset int64, ok bool) {
+// tieredMarkerIn returns the offset in the name of the marker file, if the listing has one.
+func tieredMarkerIn(entries []fs.DirEntry) (offset int64, ok bool) {
 	for _, e := range entries {
-		if offset, suffix, _ := parseOffsetName(e.Name()); suffix == markerSuffix {
+		if offset, suffix, _ := parseOffsetName(e.Name()); suffix == tieredMarkerSuffix {
 			return offset, true
 		}
 	}
 	return 0, false
 }
 
-// applyHintLocked completes a call to AttachRemote or DetachRemote that preceded the load.
-func (l *Log) applyHintLocked() error {
+// applyTierHintLocked completes a call to AttachRemote or DetachRemote that preceded the load.
+func (l *Log) applyTierHintLocked() error {
 	switch {
-	case l.hint == hintAttached && l.tier == nil:
-		return l.markLocked()
-	case l.hint == hintDetached && l.tier != nil:
-		return l.unmarkLocked()
+	case l.tierHint == hintAttached && l.tier == nil:
+		return l.markTieredLocked()
+	case l.tierHint == hintDetached && l.tier != nil:
+		return l.unmarkTieredLocked()
 	}
 	return nil
 }
@@ -323,7 +324,8 @@ func (l *Log) evictOldest(below int64) (*segment, error) {
 	ok, err := l.evictableLocked(below) // the log may have been detached in the meantime
 	if ok {
 		// The list is read again, because a roll may have extended it while mu was not held.
-		l.segments.Store(new(slices.Clone(l.segmentList()[1:])))
+		rest := slices.Clone(l.segmentList()[1:])
+		l.segments.Store(&rest)
 	}
 	l.mu.Unlock()
 	if !ok {
@@ -356,7 +358,10 @@ func (l *Log) evictableLocked(below int64) (bool, error) {
 		return false, nil // older files must go first, or a crash would leave a hole
 	}
 	list := l.segmentList()
-	return len(list) > 1 && list[1].base <= min(below, l.tier.remoteEnd, l.recoveryPoint.Load()) && !l.blockedByPinLocked(), nil
+	if len(list) < 2 || list[1].base > min(below, l.tier.remoteEnd, l.recoveryPoint.Load()) {
+		return false, nil
+	}
+	return !l.blockedByPinLocked(), nil // last, because it marks the pins as blocking
 }
 
 // prepareEviction reports whether the first segment may be evicted and, if so, saves any leader epochs that exist only in
@@ -390,10 +395,10 @@ func (l *Log) persistProducersAt(offset int64) error {
 	}
 
 	// The snapshot of the roll was lost in a power failure.
-	replayer := replay{l: l, ps: state, from: from}
+	replayer := replay{l: l, state: state, from: from}
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); list[i].base < offset; i++ {
-		if err := replayer.segment(list[i], 0); err != nil {
+		if err := replayer.replaySegment(list[i], 0); err != nil {
 			return err
 		}
 	}

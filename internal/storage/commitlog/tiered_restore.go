@@ -85,7 +85,7 @@ func (l *Log) restore(epoch int32, start int64, state RemoteState, keep bool, ne
 	}
 
 	if l.tier == nil {
-		if err := l.markLocked(); err != nil {
+		if err := l.markTieredLocked(); err != nil {
 			return 0, err
 		}
 	}
@@ -101,7 +101,7 @@ func (l *Log) restore(epoch int32, start int64, state RemoteState, keep bool, ne
 	if err := l.restartLocked(LogStart{Offset: start, Epoch: startEpoch}); err != nil {
 		return kept, err
 	}
-	l.tier.checked, l.tier.lacking = true, false // the state comes from the remote log, so none is missing
+	l.tier.checked, l.tier.needsRemoteState = true, false // the state comes from the remote log, so none is missing
 
 	if start == state.Offset {
 		return kept, nil
@@ -181,7 +181,8 @@ func (l *Log) keepDivergedLocked(remote *epochCache, end, start int64) (kept int
 		if seg.size.Load() > 0 && !seg.missing() {
 			kept++
 			l.anyCopies.Store(true)
-			err = l.env.FS.Rename(l.path(seg.base, logSuffix), l.path(seg.base, fmt.Sprintf(".epoch-%d%s", l.fence.Load(), lostSuffix)))
+			suffix := fmt.Sprintf(".epoch-%d%s", l.fence.Load(), lostSuffix)
+			err = l.env.FS.Rename(l.path(seg.base, logSuffix), l.path(seg.base, suffix))
 		} else {
 			err = l.removeIfExists(l.path(seg.base, logSuffix))
 		}
@@ -212,12 +213,13 @@ func (l *Log) NeedsRemoteState() bool {
 
 // needsRemoteStateLocked implements NeedsRemoteState, and caches the result. If the files cannot be read, it returns true.
 func (l *Log) needsRemoteStateLocked() bool {
-	tier, first := l.tier, l.localStart()
+	tier := l.tier
+	first := l.localStart()
 	if tier == nil {
 		return false
 	}
 	if first <= max(l.start.Load(), tier.remoteStart) { // after a crash, the log start offset may be stale
-		tier.checked, tier.lacking = true, false
+		tier.checked, tier.needsRemoteState = true, false
 	}
 
 	if !tier.checked {
@@ -226,9 +228,10 @@ func (l *Log) needsRemoteStateLocked() bool {
 			return true
 		}
 		_, known := l.epochs.at(first - 1)
-		tier.checked, tier.lacking = true, from != first || !known
+		hasSnapshot := from == first
+		tier.checked, tier.needsRemoteState = true, !hasSnapshot || !known
 	}
-	return tier.lacking
+	return tier.needsRemoteState
 }
 
 // RepairState rebuilds the leader epochs, the producer state and the transaction indexes from the remote state at an
@@ -256,7 +259,8 @@ func (l *Log) RepairState(state RemoteState) error {
 
 	theirs, _ := epochs.latest()
 	ours, known := l.epochs.at(state.Offset - 1)
-	if (known && ours != theirs) || state.Offset < l.localStart() || state.Offset > l.next {
+	diverged := known && ours != theirs
+	if diverged || state.Offset < l.localStart() || state.Offset > l.next {
 		return fmt.Errorf("%w: it ends at offset %d in leader epoch %d", ErrRemoteState, state.Offset, theirs)
 	}
 
@@ -270,7 +274,7 @@ func (l *Log) RepairState(state RemoteState) error {
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > state.Offset }); err != nil {
 		return l.failLocked("remove snapshot in", err)
 	}
-	l.producers, l.unreplicated = nil, nil // loaded again on demand, from the repaired snapshot
+	l.producers, l.unreplicatedTxns = nil, nil // loaded again on demand, from the repaired snapshot
 	l.updateTxnStateLocked()
 	if err := l.replayFromLocked(state.Offset, restored); err != nil {
 		return err
@@ -283,7 +287,7 @@ func (l *Log) RepairState(state RemoteState) error {
 		return l.failLocked("sync", err)
 	}
 
-	l.tier.lacking = false
+	l.tier.needsRemoteState = false
 	return l.saveManifestLocked()
 }
 
@@ -298,9 +302,9 @@ func (l *Log) replayFromLocked(offset int64, state *producers) error {
 	}
 
 	var aborted []AbortedTxn
-	replayer := replay{l: l, ps: state, from: offset, completed: func(t completedTxn) {
+	replayer := replay{l: l, state: state, from: offset, completed: func(t completedTxn) {
 		if t.aborted {
-			aborted = append(aborted, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
+			aborted = append(aborted, t.indexEntry())
 		}
 	}}
 
@@ -311,7 +315,7 @@ func (l *Log) replayFromLocked(offset int64, state *producers) error {
 			return err
 		}
 		aborted = slices.DeleteFunc(slices.Clone(old), func(t AbortedTxn) bool { return t.LastOffset >= offset })
-		if err := replayer.segment(seg, 0); err != nil {
+		if err := replayer.replaySegment(seg, 0); err != nil {
 			return err
 		}
 		if err := l.writeTxnIndex(seg, aborted); err != nil {

@@ -225,7 +225,7 @@ func TestLostFilesDoNotRaiseTheTieredStartOffset(t *testing.T) {
 	t.Run("marker", func(t *testing.T) {
 		w := newTestEnv(t)
 		w.must(w.evicted().Close(true))
-		w.removeFiles(markerSuffix)
+		w.removeFiles(tieredMarkerSuffix)
 		l := w.open()
 		w.must(l.AttachRemote(0, 14))
 		wantOffsets(t, "attached", l, 0, 12, historyEnd)

@@ -58,7 +58,7 @@ func (x *timeIndex) find(l *Log, base, timestampMs int64) (entry timeEntry, ok b
 	var b [timeEntrySize]byte
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		if err := vfs.ReadFull(handle.f, b[:], int64(mid)*timeEntrySize); err != nil {
+		if err := vfs.ReadFull(handle.file, b[:], int64(mid)*timeEntrySize); err != nil {
 			return timeEntry{}, false, ignoreLostIndex(err)
 		}
 		if got := decodeTimeEntry(b[:]); got.timestamp <= timestampMs {

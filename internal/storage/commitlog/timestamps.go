@@ -51,7 +51,7 @@ func (l *Log) offsetForTime(timestampMs int64) (found TimestampedOffset, ok bool
 		if seg == active {
 			size = activeSize
 		}
-		after, mayMatch, err := l.notBefore(seg, timestampMs)
+		after, mayMatch, err := l.timeLowerBound(seg, timestampMs)
 		if err != nil {
 			return found, false, err
 		}
@@ -59,7 +59,8 @@ func (l *Log) offsetForTime(timestampMs int64) (found TimestampedOffset, ok bool
 			continue
 		}
 
-		found, ok, err = l.searchTime(seg, max(start, after), min(size, seg.size.Load()), func(t int64) bool { return t >= timestampMs })
+		atOrAfter := func(t int64) bool { return t >= timestampMs }
+		found, ok, err = l.searchTime(seg, max(start, after), min(size, seg.size.Load()), atOrAfter)
 		if err != nil || (ok && found.Offset < end) {
 			return found, ok, err
 		}
@@ -67,9 +68,9 @@ func (l *Log) offsetForTime(timestampMs int64) (found TimestampedOffset, ok bool
 	return found, false, nil
 }
 
-// notBefore uses the time index to return a lower bound on the offset of the first record in seg with a timestamp of at
+// timeLowerBound uses the time index to return a lower bound on the offset of the first record in seg with a timestamp of at
 // least timestampMs. mayMatch is false if seg has no such record.
-func (l *Log) notBefore(seg *segment, timestampMs int64) (offset int64, mayMatch bool, err error) {
+func (l *Log) timeLowerBound(seg *segment, timestampMs int64) (offset int64, mayMatch bool, err error) {
 	// If an entry does not match its batch, the index is rebuilt and searched once more.
 	for range 2 {
 		index, err := l.indexesOf(seg)
@@ -86,7 +87,7 @@ func (l *Log) notBefore(seg *segment, timestampMs int64) (offset int64, mayMatch
 		entry, ok, err := index.times.find(l, seg.base, timestampMs-1)
 		index.mu.Unlock()
 		if err != nil {
-			return 0, false, l.storage("read index in", err)
+			return 0, false, l.storageErr("read index in", err)
 		}
 
 		if !ok {
@@ -108,11 +109,11 @@ func (l *Log) notBefore(seg *segment, timestampMs int64) (offset int64, mayMatch
 func (l *Log) timeEntryMatches(seg *segment, e timeEntry) (bool, error) {
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return false, l.storage("open segment in", err)
+		return false, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	header, _, ok, err := l.locate(seg, handle.f, seg.base+int64(e.rel), seg.size.Load())
+	header, _, ok, err := l.locate(seg, handle.file, seg.base+int64(e.rel), seg.size.Load())
 	return !ok || header.MaxTimestamp == e.timestamp, err
 }
 
@@ -177,12 +178,12 @@ func (l *Log) largestIn(seg *segment, top timeEntry) (found TimestampedOffset, o
 
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return found, false, l.storage("open segment in", err)
+		return found, false, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
 	largest := batch.NoTimestamp
-	_, err = l.eachHeader(seg, handle.f, 0, size, func(header *batch.Header, _ int64) {
+	_, err = l.eachHeader(seg, handle.file, 0, size, func(header *batch.Header, _ int64) {
 		if header.Count > 0 && header.LastOffset() >= from {
 			largest = max(largest, header.MaxTimestamp)
 		}
@@ -209,7 +210,7 @@ func (l *Log) commitStaged() error {
 func (l *Log) searchTime(seg *segment, from, size int64, match func(ts int64) bool) (found TimestampedOffset, ok bool, err error) {
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return found, false, l.storage("open segment in", err)
+		return found, false, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
@@ -218,7 +219,7 @@ func (l *Log) searchTime(seg *segment, from, size int64, match func(ts int64) bo
 		return found, false, err
 	}
 
-	scanner := newHeaderScanner(handle.f, pos, size)
+	scanner := newHeaderScanner(handle.file, pos, size)
 	defer scanner.free()
 	for {
 		at := scanner.pos
@@ -227,16 +228,16 @@ func (l *Log) searchTime(seg *segment, from, size int64, match func(ts int64) bo
 		case errors.Is(err, io.EOF):
 			return found, false, nil
 		case errors.Is(err, errBadHeader):
-			return found, false, l.corrupt(seg, at, from, "invalid batch header")
+			return found, false, l.corruptErr(seg, at, from, "invalid batch header")
 		case err != nil:
-			return found, false, l.storage("read segment in", err)
+			return found, false, l.storageErr("read segment in", err)
 		case header.LastOffset() < from || !match(header.MaxTimestamp):
 			continue
 		}
 
 		b := make([]byte, header.Size())
-		if err := vfs.ReadFull(handle.f, b, at); err != nil {
-			return found, false, l.storage("read segment in", err)
+		if err := vfs.ReadFull(handle.file, b, at); err != nil {
+			return found, false, l.storageErr("read segment in", err)
 		}
 		if offset, timestamp, ok := batch.FindRecord(&header, b, from, match); ok {
 			return TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: header.PartitionLeaderEpoch}, true, nil

@@ -77,11 +77,11 @@ func (l *Log) truncateToLocked(offset int64) error {
 func (l *Log) truncationPoint(seg *segment, offset int64) (pos, end int64, err error) {
 	handle, err := l.openLog(seg)
 	if err != nil {
-		return 0, 0, l.storage("open segment in", err)
+		return 0, 0, l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	found, err := l.search(seg, handle.f, offset, seg.size.Load())
+	found, err := l.search(seg, handle.file, offset, seg.size.Load())
 	if err != nil {
 		return 0, 0, err
 	}
@@ -92,15 +92,15 @@ func (l *Log) truncationPoint(seg *segment, offset int64) (pos, end int64, err e
 	if err != nil {
 		return 0, 0, err
 	}
-	end, err = endBefore(seg, handle.f, from, pos)
+	end, err = endBefore(seg, handle.file, from, pos)
 	if errors.Is(err, errBadHeader) || from >= pos {
-		end, err = endBefore(seg, handle.f, 0, pos) // the index is invalid
+		end, err = endBefore(seg, handle.file, 0, pos) // the index is invalid
 	}
 
 	if errors.Is(err, errBadHeader) {
-		return 0, 0, l.corrupt(seg, pos, end, "invalid batch header")
+		return 0, 0, l.corruptErr(seg, pos, end, "invalid batch header")
 	}
-	return pos, end, l.storage("read segment in", err)
+	return pos, end, l.storageErr("read segment in", err)
 }
 
 // endBefore returns the end offset of the batches of seg between the batch boundaries from and pos.
@@ -129,11 +129,13 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 
 	old := list[i]
 	seg := old.successor(pos)
-	keep := append(append(make([]*segment, 0, i+1), list[:i]...), seg)
+	keep := make([]*segment, 0, i+1)
+	keep = append(keep, list[:i]...)
+	keep = append(keep, seg)
 
 	// Readers do not hold mu, so the truncation is announced before any file changes. A reader that then sees missing or
-	// overwritten bytes also sees the cut or the new count, and does not report corruption.
-	old.cut.Store(&segmentCut{pos: pos, next: seg})
+	// overwritten bytes also sees old.truncation or the new count, and does not report corruption.
+	old.truncation.Store(&segmentTruncation{pos: pos, next: seg})
 	l.recordTruncation(end)
 	l.segments.Store(&keep)
 	l.next = end
@@ -168,7 +170,7 @@ func (l *Log) afterTruncateLocked(seg *segment, end int64) error {
 		return l.failLocked("remove snapshot in", err)
 	}
 
-	l.producers, l.unreplicated = nil, nil // loaded again on demand, from the remaining snapshots and batches
+	l.producers, l.unreplicatedTxns = nil, nil // loaded again on demand, from the remaining snapshots and batches
 	l.updateTxnStateLocked()
 	if err := l.truncateTxnIndex(seg, end); err != nil {
 		return l.failLocked("truncate transaction index in", err)
@@ -242,7 +244,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.lowerRecoveryPointLocked(from); err != nil {
 		return err
 	}
-	if err := l.lowerMarkerLocked(offset); err != nil {
+	if err := l.lowerTieredMarkerLocked(offset); err != nil {
 		return err
 	}
 	if err := l.removeIfExists(l.join(evictedBatchesName)); err != nil {
@@ -300,7 +302,7 @@ func (l *Log) replaceSegmentsLocked(list []*segment, offset int64) (*segment, er
 		}
 
 		// The new segment reuses this file, so slices of it must notice that it was emptied.
-		seg.cut.Store(&segmentCut{})
+		seg.truncation.Store(&segmentTruncation{})
 		if err := l.truncateFile(seg, 0); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, l.failLocked("truncate", err)
 		}

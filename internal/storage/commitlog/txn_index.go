@@ -98,11 +98,12 @@ func (l *Log) collectAborted(from, to int64) ([]AbortedTxn, error) {
 	var out []AbortedTxn
 	for i := max(segmentFor(list, from), 0); i < len(list); i++ {
 		entries, err := l.readTxnIndex(list[i])
-		// A damaged segment after the range matters only if a transaction from the range may have ended in it.
-		if err != nil && list[i].damage.Load() != nil && i > 0 && to <= list[i].base {
-			return out, l.checkDecidedBefore(list[i], to)
-		}
 		if err != nil {
+			// A damaged segment after the range matters only if a transaction from the range may have ended in it.
+			damagedAfterRange := list[i].damage.Load() != nil && i > 0 && to <= list[i].base
+			if damagedAfterRange {
+				return out, l.checkDecidedBefore(list[i], to)
+			}
 			return nil, err
 		}
 
@@ -140,7 +141,7 @@ func (l *Log) checkDecidedBefore(seg *segment, offset int64) error {
 	}
 
 	if *cached.firstOpen < offset {
-		return &lostOutcomeError{seg.damage.Load(), *cached.firstOpen}
+		return &lostOutcomeError{error: seg.damage.Load(), firstOffset: *cached.firstOpen}
 	}
 	return nil
 }
@@ -171,7 +172,7 @@ func (l *Log) readTxnIndex(seg *segment) ([]AbortedTxn, error) {
 		return l.rebuildTxnIndex(seg)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, l.storage("read transaction index in", err)
+		return nil, l.storageErr("read transaction index in", err)
 	}
 
 	entries, ok := decodeTxnIndex(b, seg.base)
@@ -199,12 +200,12 @@ func (l *Log) appendTxnLocked(seg *segment, txn *completedTxn) error {
 		return l.failLocked("read transaction index in", err)
 	}
 
-	entry := AbortedTxn{ProducerID: txn.producerID, FirstOffset: txn.firstOffset, LastOffset: txn.lastOffset, LastStableOffset: txn.lastStable}
-	if _, err := file.WriteAt(entry.encode(), size-size%txnEntrySize); err != nil {
+	entry := txn.indexEntry()
+	if _, err := file.WriteAt(entry.encode(), size-size%txnEntrySize); err != nil { // overwrites a partial entry
 		return l.failLocked("write transaction index in", err)
 	}
 
-	// Until the manifest has a checksum for this new index, its loss would look like a segment without aborts.
+	// Until the manifest has a checksum for a new index, its loss would look like a segment without aborts.
 	if seg.txnSum.Load() == 0 && l.env.VerifyFiles {
 		l.manifest.unlistedAbort.Store(txn.lastOffset)
 		l.markManifestOutdatedLocked()
@@ -225,7 +226,7 @@ func (l *Log) rebuildTxnIndex(seg *segment) ([]AbortedTxn, error) {
 	var out []AbortedTxn
 	_, err := l.replayBefore(seg.base, seg.base+1, func(t completedTxn) {
 		if t.aborted && t.lastOffset >= seg.base {
-			out = append(out, AbortedTxn{t.producerID, t.firstOffset, t.lastOffset, t.lastStable})
+			out = append(out, t.indexEntry())
 		}
 	})
 	if err != nil {
@@ -241,10 +242,10 @@ func (l *Log) replayBefore(snapshot, end int64, completed func(completedTxn)) (*
 		return nil, err
 	}
 
-	r := replay{l: l, ps: state, from: from, completed: completed}
+	r := replay{l: l, state: state, from: from, completed: completed}
 	list := l.segmentList()
 	for i := max(segmentFor(list, from), 0); i < len(list) && list[i].base < end; i++ {
-		if err := r.segment(list[i], 0); err != nil {
+		if err := r.replaySegment(list[i], 0); err != nil {
 			return nil, err
 		}
 	}
@@ -258,9 +259,9 @@ func (l *Log) writeTxnIndex(seg *segment, entries []AbortedTxn) error {
 	seg.txnSum.Store(txnChecksum(0, b))
 	path := l.path(seg.base, txnSuffix)
 	if len(entries) == 0 {
-		return l.storage("remove transaction index in", l.removeIfExists(path))
+		return l.storageErr("remove transaction index in", l.removeIfExists(path))
 	}
-	return l.storage("write transaction index in", vfs.WriteFileAtomic(l.env.FS, path, b))
+	return l.storageErr("write transaction index in", vfs.WriteFileAtomic(l.env.FS, path, b))
 }
 
 // repairTxnIndexesLocked rebuilds transaction indexes whose damage would be masked by later writes: an index that ends
@@ -288,7 +289,7 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 
 		info, err := l.env.FS.Stat(l.path(seg.base, txnSuffix))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return l.storage("read transaction index in", err)
+			return l.storageErr("read transaction index in", err)
 		}
 		if err == nil && info.Size()%txnEntrySize == 0 {
 			continue
@@ -305,8 +306,14 @@ func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 // manifest normally means that there are no aborts, but here someone may have kept only the .log file.
 func (l *Log) checkBareSegmentLocked(entries []fs.DirEntry) error {
 	list := l.segmentList()
-	if len(list) != 1 || list[0].size.Load() == 0 || list[0].txnSum.Load() != 0 || l.manifest.written != 0 || l.opts.recoveryPoint == 0 {
+	if len(list) != 1 || list[0].size.Load() == 0 {
 		return nil
+	}
+	if list[0].txnSum.Load() != 0 || l.manifest.written != 0 {
+		return nil // the checksum reveals a missing index
+	}
+	if l.opts.recoveryPoint == 0 {
+		return nil // nothing was flushed
 	}
 
 	if hasFile(entries, offsetName(list[0].base, indexSuffix)) {

@@ -11,6 +11,11 @@ type completedTxn struct {
 	aborted     bool
 }
 
+// indexEntry returns t as an entry of the transaction index.
+func (t *completedTxn) indexEntry() AbortedTxn {
+	return AbortedTxn{ProducerID: t.producerID, FirstOffset: t.firstOffset, LastOffset: t.lastOffset, LastStableOffset: t.lastStable}
+}
+
 // firstUnstable returns the first offset of the oldest open transaction, or MaxInt64.
 func (ps *producers) firstUnstable() int64 {
 	if len(ps.open) == 0 {
@@ -36,16 +41,16 @@ func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
 
 	// A transaction is decided once the high watermark has passed its marker.
 	n := 0
-	for _, t := range l.unreplicated {
+	for _, t := range l.unreplicatedTxns {
 		if t.lastOffset >= highWatermark {
-			l.unreplicated[n] = t
+			l.unreplicatedTxns[n] = t
 			n++
 		}
 	}
-	l.unreplicated = l.unreplicated[:n]
+	l.unreplicatedTxns = l.unreplicatedTxns[:n]
 
 	lso := min(highWatermark, l.producers.firstUnstable())
-	for _, t := range l.unreplicated {
+	for _, t := range l.unreplicatedTxns {
 		lso = min(lso, t.firstOffset)
 	}
 	l.updateTxnStateLocked()
@@ -63,7 +68,7 @@ const (
 // updateTxnStateLocked must be called when the open or unreplicated transactions change.
 func (l *Log) updateTxnStateLocked() {
 	state := txnsSome
-	if l.producers != nil && len(l.producers.open) == 0 && len(l.unreplicated) == 0 {
+	if l.producers != nil && len(l.producers.open) == 0 && len(l.unreplicatedTxns) == 0 {
 		state = txnsNone
 	}
 	l.txnState.Store(state)

@@ -69,7 +69,7 @@ func (l *Log) overviewFromListing() Overview {
 	}
 
 	l.noteCopies(entries)
-	if marker, tiered := markerIn(entries); tiered {
+	if marker, tiered := tieredMarkerIn(entries); tiered {
 		overview.Start = marker // the records before the first segment are remote
 	}
 	overview.Start = max(overview.Start, start)

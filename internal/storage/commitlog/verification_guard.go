@@ -37,8 +37,10 @@ func (l *Log) Guard(leaderEpoch int32, header *batch.Header) (needed bool, err e
 		return false, err
 	}
 
-	if l.duplicateLocked(header, Client) != nil || l.producers.check(header, Client) != nil ||
-		l.producers.opened(header) || l.guardedLocked(leaderEpoch, header) {
+	if l.duplicateLocked(header, Client) != nil || l.producers.check(header, Client) != nil {
+		return false, nil // Stage will not append it
+	}
+	if l.producers.hasOpenTxn(header) || l.isVerifiedLocked(leaderEpoch, header) {
 		return false, nil
 	}
 
@@ -66,8 +68,8 @@ func (l *Log) Verified(producerID int64, producerEpoch int16) {
 	}
 }
 
-// guardedLocked reports whether the transaction that h would start has been verified in this leader epoch.
-func (l *Log) guardedLocked(leaderEpoch int32, h *batch.Header) bool {
+// isVerifiedLocked reports whether the transaction that h would start has been verified in this leader epoch.
+func (l *Log) isVerifiedLocked(leaderEpoch int32, h *batch.Header) bool {
 	g, ok := l.guards[h.ProducerID]
 	return ok && g.verified && g.epoch == h.ProducerEpoch && g.leaderEpoch == leaderEpoch
 }
@@ -84,10 +86,10 @@ func (l *Log) dropGuardLocked(marker *batch.Header, bumped bool) {
 
 // checkBeginLocked returns an error if a transactional batch would start a transaction but is not allowed to.
 func (l *Log) checkBeginLocked(leaderEpoch int32, header *batch.Header, guarded bool) error {
-	if l.producers.opened(header) {
+	if l.producers.hasOpenTxn(header) {
 		return nil
 	}
-	if guarded && !l.guardedLocked(leaderEpoch, header) {
+	if guarded && !l.isVerifiedLocked(leaderEpoch, header) {
 		return fmt.Errorf("producer %d epoch %d: %w", header.ProducerID, header.ProducerEpoch, ErrUnverifiedTxn)
 	}
 	// Producers with an open transaction cannot be evicted, so they may take only half of the limit.
@@ -98,8 +100,8 @@ func (l *Log) checkBeginLocked(leaderEpoch int32, header *batch.Header, guarded 
 	return nil
 }
 
-// opened reports whether the producer has an open transaction in the epoch of the batch.
-func (ps *producers) opened(h *batch.Header) bool {
+// hasOpenTxn reports whether the producer has an open transaction in the epoch of the batch.
+func (ps *producers) hasOpenTxn(h *batch.Header) bool {
 	p := ps.byID[h.ProducerID]
 	return p != nil && p.epoch == h.ProducerEpoch && p.txnFirstOffset != Unknown
 }

@@ -46,11 +46,13 @@ func (l *Log) Verify(pause func(n int) bool) error {
 			}
 		}
 
-		err := verifier.segment(seg, size, end)
+		err := verifier.verifySegment(seg, size, end)
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // deleted concurrently
-		case errors.Is(err, errVerifyStopped), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && truncations != l.truncations.Load():
+		case errors.Is(err, errVerifyStopped), errors.Is(err, ErrClosed):
 			return nil
+		case errors.Is(err, ErrCorrupt) && truncations != l.truncations.Load():
+			return nil // a truncation makes intact batches look corrupt
 		case errors.Is(err, ErrCorrupt):
 			corrupt = append(corrupt, err)
 			verifier.epoch = 0 // the epoch itself may be corrupt
@@ -89,7 +91,7 @@ func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 		if i+1 < len(list) {
 			end = list[i+1].base
 		}
-		err := verifier.segment(seg, seg.size.Load(), end)
+		err := verifier.verifySegment(seg, seg.size.Load(), end)
 		l.closeSegment(seg)
 		if err != nil {
 			return errors.Is(err, errVerifyStopped)
@@ -109,25 +111,26 @@ type verification struct {
 	epoch int32 // leader epoch of the last batch
 }
 
-// segment verifies the first size bytes of seg, whose batches must not extend beyond offset end.
-func (v *verification) segment(seg *segment, size, end int64) error {
+// verifySegment verifies the first size bytes of seg, whose batches must not extend beyond offset end.
+func (v *verification) verifySegment(seg *segment, size, end int64) error {
 	handle, err := v.l.openLog(seg)
 	if err != nil {
-		return v.l.storage("open segment in", err)
+		return v.l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	next, want := seg.base, int64(verifyBytes)
+	next := seg.base
+	want := int64(verifyBytes) // size of the next read
 	for pos := int64(0); pos < size; {
-		b, err := v.readAt(handle.f, pos, min(want, size-pos))
+		b, err := v.readAt(handle.file, pos, min(want, size-pos))
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			return v.l.corrupt(seg, pos, next, "file is shorter than expected")
+			return v.l.corruptErr(seg, pos, next, "file is shorter than expected")
 		}
 		if err != nil {
-			return v.l.storage("read segment in", err)
+			return v.l.storageErr("read segment in", err)
 		}
 
-		validBytes, to, reason := v.run(b, seg.base, next)
+		validBytes, to, reason := v.verifyBatches(b, seg.base, next)
 		want = verifyBytes
 		if validBytes == 0 && reason == "" { // the batch is larger than the buffer
 			want = peekBatchSize(b)
@@ -139,10 +142,11 @@ func (v *verification) segment(seg *segment, size, end int64) error {
 			reason = fmt.Sprintf("batch ends at offset %d, beyond the segment's end offset %d", to, end)
 		}
 		if reason != "" {
-			return v.l.corrupt(seg, pos+int64(validBytes), to, reason)
+			return v.l.corruptErr(seg, pos+int64(validBytes), to, reason)
 		}
 
-		next, pos = to, pos+int64(validBytes)
+		next = to
+		pos += int64(validBytes)
 		if !v.pause(validBytes) {
 			return errVerifyStopped
 		}
@@ -167,9 +171,9 @@ func peekBatchSize(b []byte) int64 {
 	return int64(h.Size())
 }
 
-// run verifies the complete batches in b. It returns the size of the valid ones, the offset after them, and the reason
+// verifyBatches verifies the complete batches in b. It returns the size of the valid ones, the offset after them, and the reason
 // why the next batch is invalid, if any.
-func (v *verification) run(b []byte, base, next int64) (validBytes int, end int64, reason string) {
+func (v *verification) verifyBatches(b []byte, base, next int64) (validBytes int, end int64, reason string) {
 	for len(b)-validBytes >= batch.HeaderSize {
 		header, raw, _, err := batch.Next(b[validBytes:])
 		switch {
@@ -178,8 +182,8 @@ func (v *verification) run(b []byte, base, next int64) (validBytes int, end int6
 		case err != nil:
 			return validBytes, next, err.Error()
 		case checkOrder(base, next, &header) != nil:
-			return validBytes, next, fmt.Sprintf("batch has offset %d and leader epoch %d, expected offset "+
-				"%d", header.BaseOffset, header.PartitionLeaderEpoch, next)
+			return validBytes, next, fmt.Sprintf("batch has offset %d and leader epoch %d, expected offset %d",
+				header.BaseOffset, header.PartitionLeaderEpoch, next)
 		case header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch < v.epoch:
 			return validBytes, next, fmt.Sprintf("leader epoch %d follows epoch %d", header.PartitionLeaderEpoch, v.epoch)
 		case !batch.CheckCRC(raw):

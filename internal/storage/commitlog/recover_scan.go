@@ -14,15 +14,15 @@ import (
 // scanChunk is the size of one read during recovery.
 const scanChunk = 1 << 20
 
-// scan holds the state for verifying the batches above the recovery point.
-type scan struct {
+// recoveryScan holds the state for verifying the batches above the recovery point.
+type recoveryScan struct {
 	l               *Log
 	next            int64 // offset after the last valid batch
 	epoch           int32 // leader epoch of the last valid batch
 	scanned         int64 // bytes verified
 	sawControlBatch bool  // a control batch was found
-	torn            bool  // the file ends in a partial batch
-	at              int   // index of the current segment
+	torn            bool  // the file ends in a torn write
+	segmentIndex    int   // index of the current segment
 	last            lastBatch
 	buf             []byte
 }
@@ -40,7 +40,7 @@ type lastBatch struct {
 
 // checkLastBatchConflict checks whether a batch or segment that cannot follow the last batch would be valid in its place. If so,
 // the offset or epoch of the last batch is corrupt, and that batch must be removed too.
-func (sc *scan) checkLastBatchConflict(offset int64, epoch int32) {
+func (sc *recoveryScan) checkLastBatchConflict(offset int64, epoch int32) {
 	epochAhead := sc.last.epoch >= 0 && epoch >= 0 && sc.epoch > epoch
 	conflicts := sc.next > offset || epochAhead
 	fitsInstead := offset >= sc.last.next && (epoch < 0 || epoch >= sc.last.epoch)
@@ -48,17 +48,17 @@ func (sc *scan) checkLastBatchConflict(offset int64, epoch int32) {
 }
 
 // run scans the log from position from in segment i, and truncates it at the first invalid batch or segment.
-func (sc *scan) run(list []*segment, i int, from int64) error {
+func (sc *recoveryScan) run(list []*segment, i int, from int64) error {
 	for first := i; i < len(list); i++ {
 		seg := list[i]
 		if i > first {
-			reason, err := sc.follows(list[i-1], seg)
+			reason, err := sc.checkFollows(list[i-1], seg)
 			if err != nil {
 				return err
 			}
 			if reason != "" {
 				sc.checkLastBatchConflict(seg.base, batch.NoLeaderEpoch)
-				return sc.cut(list, i, -1, reason) // -1 removes the whole segment
+				return sc.truncate(list, i, -1, reason) // -1 removes the whole segment
 			}
 
 			sc.next, from = seg.base, 0
@@ -67,19 +67,19 @@ func (sc *scan) run(list []*segment, i int, from int64) error {
 			}
 		}
 
-		sc.at = i
-		good, reason, err := sc.segment(seg, from)
+		sc.segmentIndex = i
+		good, reason, err := sc.verifySegment(seg, from)
 		if err != nil {
 			return err
 		}
 		if reason != "" {
 			sc.l.recovery.Torn = sc.torn && i == len(list)-1
-			return sc.cut(list, i, good, reason)
+			return sc.truncate(list, i, good, reason)
 		}
 
 		// The scan has rebuilt the indexes in memory, and those of a sealed segment are complete.
 		if i < len(list)-1 {
-			if err := sc.l.writeIndexes(seg, seg.ix.Load(), true); err != nil {
+			if err := sc.l.writeIndexes(seg, seg.index.Load(), true); err != nil {
 				return err
 			}
 		}
@@ -87,10 +87,10 @@ func (sc *scan) run(list []*segment, i int, from int64) error {
 	return nil
 }
 
-// follows returns why seg cannot follow prev, or "". A segment is created at the end of the log,
+// checkFollows returns why seg cannot follow prev, or "". A segment is created at the end of the log,
 // so a gap before it means that the tail of the previous one was lost, unless compaction
 // removed it.
-func (sc *scan) follows(prev, seg *segment) (string, error) {
+func (sc *recoveryScan) checkFollows(prev, seg *segment) (string, error) {
 	if seg.base == sc.next {
 		return "", nil
 	}
@@ -101,10 +101,10 @@ func (sc *scan) follows(prev, seg *segment) (string, error) {
 	if seg.base > sc.next {
 		handle, err := sc.l.openLog(prev)
 		if err != nil {
-			return "", sc.l.storage("open segment in", err)
+			return "", sc.l.storageErr("open segment in", err)
 		}
 		defer handle.release()
-		if sc.l.mayEndInGapLocked(prev, handle.f, seg.base-sc.next) {
+		if sc.l.mayEndInGapLocked(prev, handle.file, seg.base-sc.next) {
 			return "", nil
 		}
 	}
@@ -112,29 +112,29 @@ func (sc *scan) follows(prev, seg *segment) (string, error) {
 	reason := fmt.Sprintf("segment starts at %d, expected %d", seg.base, sc.next)
 	if sc.l.opts.recoveryPoint == Unknown && !sc.l.opts.salvage {
 		// Without a recovery point, a lost tail cannot be distinguished from corruption.
-		return "", sc.l.corrupt(seg, 0, sc.next, reason)
+		return "", sc.l.corruptErr(seg, 0, sc.next, reason)
 	}
 	return reason, nil
 }
 
-// segment verifies seg from position from. It returns the position after the last valid batch, and the reason why the
+// verifySegment verifies seg from position from. It returns the position after the last valid batch, and the reason why the
 // next batch is invalid, if any.
-func (sc *scan) segment(seg *segment, from int64) (good int64, reason string, err error) {
+func (sc *recoveryScan) verifySegment(seg *segment, from int64) (good int64, reason string, err error) {
 	handle, err := sc.l.openLog(seg)
 	if err != nil {
-		return 0, "", sc.l.storage("open segment in", err)
+		return 0, "", sc.l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
 	size := seg.size.Load()
 	if size > maxSegmentBytes {
-		return 0, "", sc.l.corrupt(seg, maxSegmentBytes, sc.next, "segment larger than 2 GiB")
+		return 0, "", sc.l.corruptErr(seg, maxSegmentBytes, sc.next, "segment larger than 2 GiB")
 	}
 
 	for pos := from; pos < size; {
-		n, reason, err := sc.chunk(seg, handle.f, pos, size)
+		n, reason, err := sc.verifyChunk(seg, handle.file, pos, size)
 		if err != nil {
-			return pos, "", sc.l.storage("read segment in", err)
+			return pos, "", sc.l.storageErr("read segment in", err)
 		}
 		sc.scanned += n
 		pos += n
@@ -145,9 +145,9 @@ func (sc *scan) segment(seg *segment, from int64) (good int64, reason string, er
 	return size, "", nil
 }
 
-// chunk reads a chunk at pos and verifies the complete batches in it, growing the read to cover at least one. It
+// verifyChunk reads a chunk at pos and verifies the complete batches in it, growing the read to cover at least one. It
 // returns the number of valid bytes.
-func (sc *scan) chunk(seg *segment, r io.ReaderAt, pos, size int64) (validBytes int64, reason string, err error) {
+func (sc *recoveryScan) verifyChunk(seg *segment, r io.ReaderAt, pos, size int64) (validBytes int64, reason string, err error) {
 	want := min(scanChunk, size-pos)
 	b, err := sc.readAt(r, pos, want)
 	if err != nil {
@@ -159,7 +159,7 @@ func (sc *scan) chunk(seg *segment, r io.ReaderAt, pos, size int64) (validBytes 
 		return 0, "incomplete batch header", nil
 	}
 
-	// The first batch is larger than the chunk. Either the file ends inside it, or it needs a larger read.
+	// If the first batch is larger than the chunk, either the file ends inside it or it needs a larger read.
 	if header, err := batch.ParseHeader(b); err == nil && int64(header.Size()) > int64(len(b)) {
 		sc.torn = int64(header.Size()) > size-pos
 		if !sc.torn {
@@ -173,7 +173,7 @@ func (sc *scan) chunk(seg *segment, r io.ReaderAt, pos, size int64) (validBytes 
 		header, raw, rest, err := batch.Next(b)
 		if err != nil {
 			if IsLegacy(b) {
-				return 0, "", sc.l.corrupt(seg, pos+validBytes, sc.next, "message formats 0 and 1 are not supported")
+				return 0, "", sc.l.corruptErr(seg, pos+validBytes, sc.next, "message formats 0 and 1 are not supported")
 			}
 			if validBytes > 0 {
 				return validBytes, "", nil // the batch may extend past the buffer, so read again from its start
@@ -181,7 +181,7 @@ func (sc *scan) chunk(seg *segment, r io.ReaderAt, pos, size int64) (validBytes 
 			return 0, err.Error(), nil
 		}
 
-		if reason := sc.check(seg, &header, raw); reason != "" {
+		if reason := sc.checkBatch(seg, &header, raw); reason != "" {
 			// Only a batch that is intact in itself is evidence against its predecessor.
 			if batch.CheckCRC(raw) {
 				sc.checkLastBatchConflict(header.BaseOffset, header.PartitionLeaderEpoch)
@@ -204,13 +204,17 @@ func IsLegacy(b []byte) bool {
 		return false
 	}
 
-	size := int64(binary.BigEndian.Uint32(b[8:]))
-	return size > 4 && 12+size <= int64(len(b)) &&
-		crc32.ChecksumIEEE(b[magicAt:12+size]) == binary.BigEndian.Uint32(b[12:])
+	// A message starts with an offset of 8 bytes and a size of 4. Its CRC follows, and covers the bytes from the magic on.
+	const sizeAt, crcAt = 8, 12
+	size := int64(binary.BigEndian.Uint32(b[sizeAt:]))
+	if size <= crc32.Size || crcAt+size > int64(len(b)) {
+		return false
+	}
+	return crc32.ChecksumIEEE(b[magicAt:crcAt+size]) == binary.BigEndian.Uint32(b[crcAt:])
 }
 
 // readAt returns want bytes at pos, or fewer if the file is shorter.
-func (sc *scan) readAt(r io.ReaderAt, pos, want int64) ([]byte, error) {
+func (sc *recoveryScan) readAt(r io.ReaderAt, pos, want int64) ([]byte, error) {
 	if int64(cap(sc.buf)) < want {
 		sc.buf = make([]byte, max(want, min(scanChunk, want*2)))
 	}
@@ -229,8 +233,8 @@ func (sc *scan) readAt(r io.ReaderAt, pos, want int64) ([]byte, error) {
 	return b[:n], nil
 }
 
-// check returns the reason why the batch cannot follow the previous one, or "".
-func (sc *scan) check(seg *segment, header *batch.Header, raw []byte) string {
+// checkBatch returns the reason why the batch cannot follow the previous one, or "".
+func (sc *recoveryScan) checkBatch(seg *segment, header *batch.Header, raw []byte) string {
 	switch {
 	case header.BaseOffset < sc.next:
 		return fmt.Sprintf("batch offset %d is below the expected offset %d", header.BaseOffset, sc.next)
@@ -246,26 +250,26 @@ func (sc *scan) check(seg *segment, header *batch.Header, raw []byte) string {
 }
 
 // add applies a valid batch to the indexes, the epoch cache and the scan state.
-func (sc *scan) add(seg *segment, header *batch.Header, pos int64) {
-	sc.last = lastBatch{segment: sc.at, pos: pos, next: sc.next, epoch: sc.epoch}
-	seg.ix.Load().addBatch(seg.base, header, pos, sc.l.Config().IndexIntervalBytes)
+func (sc *recoveryScan) add(seg *segment, header *batch.Header, pos int64) {
+	sc.last = lastBatch{segment: sc.segmentIndex, pos: pos, next: sc.next, epoch: sc.epoch}
+	seg.index.Load().addBatch(seg.base, header, pos, sc.l.Config().IndexIntervalBytes)
 	sc.l.recordEpochLocked(header)
 	sc.epoch = max(sc.epoch, header.PartitionLeaderEpoch)
 	sc.sawControlBatch = sc.sawControlBatch || (header.IsControl() && header.HasProducerID())
 	sc.next = header.NextOffset()
 }
 
-// cut truncates the log after the last valid batch: it truncates segment i at position at (or removes it if at is -1)
-// and removes all later segments. If the last batch was itself found to be corrupt, cut removes it too and restarts
-// recovery.
-func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
+// truncate truncates the log after the last valid batch: it truncates segment i at position at (or removes it if at is -1)
+// and removes all later segments. If the last batch was itself found to be corrupt, it removes that too and returns
+// errRecoverAgain.
+func (sc *recoveryScan) truncate(list []*segment, i int, at int64, reason string) error {
 	if !sc.last.suspect {
 		return sc.l.truncateRecoveredLocked(list, i, at, reason)
 	}
 
 	seg := list[sc.last.segment]
 	if sc.last.flushed {
-		return sc.l.corrupt(seg, sc.last.pos, sc.last.next, reason) // flushed data is never truncated silently
+		return sc.l.corruptErr(seg, sc.last.pos, sc.last.next, reason) // flushed data is never truncated silently
 	}
 
 	if err := sc.l.truncateRecoveredLocked(list, sc.last.segment, sc.last.pos, reason); err != nil {
@@ -298,7 +302,7 @@ func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason s
 	return l.dropSegmentsLocked(keep)
 }
 
-// keepDiscardedLocked saves the data that recovery is about to remove, unless it is only an interrupted write.
+// keepDiscardedLocked saves the data that recovery is about to remove, unless it is only a torn write.
 func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 	if l.opts.salvage {
 		return l.keepSalvagedLocked(list, at, l.flushedLocked(), keptSuffix)
@@ -319,15 +323,15 @@ func (l *Log) keepDiscardedLocked(list []*segment, at int64) error {
 func (l *Log) truncateFile(seg *segment, size int64) error {
 	handle, err := seg.log.acquire(l, seg.base, logSuffix, 0) // the segment may be damaged
 	if err != nil {
-		return l.storage("open segment in", err)
+		return l.storageErr("open segment in", err)
 	}
 	defer handle.release()
 
-	if err := handle.f.Truncate(size); err != nil {
-		return l.storage("truncate segment in", err)
+	if err := handle.file.Truncate(size); err != nil {
+		return l.storageErr("truncate segment in", err)
 	}
 	seg.size.Store(size)
-	return l.storage("sync segment in", handle.f.Sync())
+	return l.storageErr("sync segment in", handle.file.Sync())
 }
 
 // dropSegmentsLocked removes the segments from index keep on.
@@ -339,5 +343,5 @@ func (l *Log) dropSegmentsLocked(keep int) error {
 
 	rest := append([]*segment(nil), list[:keep]...)
 	l.segments.Store(&rest)
-	return l.storage("remove segment in", l.removeSegments(list[keep:]))
+	return l.storageErr("remove segment in", l.removeSegments(list[keep:]))
 }

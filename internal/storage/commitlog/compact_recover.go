@@ -40,7 +40,7 @@ func (l *Log) finishSwaps(entries []fs.DirEntry) (changed bool, err error) {
 
 	for _, name := range cleaned {
 		if err := l.removeIfExists(l.Dir() + "/" + name); err != nil {
-			return true, l.storage("remove unfinished compaction in", err)
+			return true, l.storageErr("remove unfinished compaction in", err)
 		}
 	}
 	return true, l.completeSwaps(complete)
@@ -59,7 +59,7 @@ func (l *Log) completeSwaps(names []string) error {
 		}
 
 		logs = append(logs, name)
-		next, err := l.swapEnd(base, name)
+		next, err := l.swapEndOffset(base, name)
 		if err != nil {
 			return err
 		}
@@ -70,28 +70,28 @@ func (l *Log) completeSwaps(names []string) error {
 
 	for _, step := range [][]string{logs, indexes} {
 		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
-			return l.storage("sync", err)
+			return l.storageErr("sync", err)
 		}
 		for _, name := range step {
 			if err := l.env.FS.Rename(l.join(name), l.join(strings.TrimSuffix(name, swapSuffix))); err != nil {
-				return l.storage("complete compaction in", err)
+				return l.storageErr("complete compaction in", err)
 			}
 		}
 	}
-	return l.storage("sync", l.env.FS.SyncDir(l.Dir()))
+	return l.storageErr("sync", l.env.FS.SyncDir(l.Dir()))
 }
 
-// swapEnd returns the offset after the last batch of a .swap log.
-func (l *Log) swapEnd(base int64, name string) (int64, error) {
+// swapEndOffset returns the offset after the last batch of a .swap log.
+func (l *Log) swapEndOffset(base int64, name string) (int64, error) {
 	f, err := l.env.FS.Open(l.join(name), os.O_RDONLY, 0)
 	if err != nil {
-		return 0, l.storage("open compacted segment in", err)
+		return 0, l.storageErr("open compacted segment in", err)
 	}
 	defer f.Close()
 
 	size, err := f.Size()
 	if err != nil {
-		return 0, l.storage("read compacted segment in", err)
+		return 0, l.storageErr("read compacted segment in", err)
 	}
 	return l.scanToEnd(newSegment(base, size), f, 0, size)
 }
@@ -100,14 +100,14 @@ func (l *Log) swapEnd(base int64, name string) (int64, error) {
 func (l *Log) removeReplaced(base, next int64) error {
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
-		return l.storage("list", err)
+		return l.storageErr("list", err)
 	}
 
 	for _, e := range entries {
 		offset, suffix, ok := parseOffsetName(e.Name())
 		if ok && isSegmentSuffix(suffix) && offset >= base && offset < next {
 			if err := l.removeIfExists(l.Dir() + "/" + e.Name()); err != nil {
-				return l.storage("remove compacted segment in", err)
+				return l.storageErr("remove compacted segment in", err)
 			}
 		}
 	}
