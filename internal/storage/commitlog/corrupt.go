@@ -88,8 +88,8 @@ func (l *Log) RecheckCorrupt() error {
 	}
 
 	list := l.segmentList()
-	for _, e := range entries {
-		base, suffix, _ := parseOffsetName(e.Name())
+	for _, entry := range entries {
+		base, suffix, _ := parseOffsetName(entry.Name())
 		position, ok := strings.CutSuffix(suffix, corruptMarkerSuffix)
 		if !ok {
 			continue
@@ -102,7 +102,7 @@ func (l *Log) RecheckCorrupt() error {
 			}
 		}
 
-		if err := l.removeIfExists(l.join(e.Name())); err != nil {
+		if err := l.removeIfExists(l.join(entry.Name())); err != nil {
 			return l.storageErr("remove a corruption hint in", err)
 		}
 	}
@@ -180,19 +180,19 @@ var verifyBuffers = sync.Pool{New: func() any { return new(verification) }}
 // intactPrefix verifies the batches from position pos, which is expected to hold offset. It checks at least one batch,
 // and further ones within maxBytes, verifyBytes and the view's bound. It returns the position and offset after the last
 // intact batch, and ErrCorrupt if a corrupt batch follows.
-func (v *segmentView) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (to, next int64, err error) {
+func (v *segmentView) intactPrefix(file io.ReaderAt, pos, offset, maxBytes int64) (to, next int64, err error) {
 	buf := verifyBuffers.Get().(*verification)
 	defer verifyBuffers.Put(buf)
 
 	limit := min(maxBytes, verifyBytes)
 	// Read one extra header. The CRC does not cover the base offset, so only the next batch can validate that of the
 	// last one.
-	b, err := buf.readAt(r, pos, min(limit+batch.HeaderSize, v.size-pos))
+	b, err := buf.readAt(file, pos, min(limit+batch.HeaderSize, v.size-pos))
 	if n := peekBatchSize(b); err == nil && n > limit && n <= v.size-pos {
 		// The first batch is larger than the limit, and must be verified nevertheless.
 		limit = n
 		b = make([]byte, min(n+batch.HeaderSize, v.size-pos))
-		err = vfs.ReadFull(r, b, pos)
+		err = vfs.ReadFull(file, b, pos)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return pos, offset, v.l.corruptErr(v.seg, pos, offset, "file is shorter than expected")

@@ -203,15 +203,15 @@ type cachedFile struct{ p atomic.Pointer[handle] }
 
 // acquire returns a reference to the file <offset><suffix> of l, opening it with O_RDWR|flag if necessary.
 func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*handle, error) {
-	h := c.p.Load()
+	file := c.p.Load()
 	switch {
-	case h == retiredHandle:
+	case file == retiredHandle:
 		return nil, fs.ErrNotExist
-	case h != nil && h.acquire():
-		return h, nil
+	case file != nil && file.acquire():
+		return file, nil
 	}
 
-	h, err := l.env.FDs.openFile(l.env.FS, l.path(offset, suffix), os.O_RDWR|flag)
+	file, err := l.env.FDs.openFile(l.env.FS, l.path(offset, suffix), os.O_RDWR|flag)
 	if err != nil {
 		return nil, err
 	}
@@ -221,15 +221,15 @@ func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*ha
 		old := c.p.Load()
 		if old == retiredHandle {
 			// The segment was retired concurrently, so the file just opened may be its replacement.
-			l.env.FDs.remove(h)
-			h.release()
+			l.env.FDs.remove(file)
+			file.release()
 			return nil, fs.ErrNotExist
 		}
-		if c.p.CompareAndSwap(old, h) {
+		if c.p.CompareAndSwap(old, file) {
 			if old != nil {
 				l.env.FDs.remove(old)
 			}
-			return h, nil
+			return file, nil
 		}
 	}
 }

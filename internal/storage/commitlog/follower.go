@@ -41,7 +41,7 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, erro
 
 	// Staging changes the producer state, epochs and indexes and cannot be undone, so all batches are checked before the first
 	// is staged.
-	n, purged, err := l.checkFetchedLocked(b, gapsFrom, purgedTo)
+	size, purged, err := l.checkFetchedLocked(b, gapsFrom, purgedTo)
 	if err != nil {
 		return 0, err
 	}
@@ -52,7 +52,7 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, erro
 		}
 	}
 
-	if err := l.stageFetchedLocked(b[:n]); err != nil {
+	if err := l.stageFetchedLocked(b[:size]); err != nil {
 		l.staged.reset()
 		return 0, err
 	}
@@ -62,9 +62,9 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom, purgedTo int64) (int, erro
 
 	// Aligning has lowered the log start offset. It is raised only now, because it must not exceed the log end offset.
 	if start > l.start.Load() {
-		return n, l.moveStartLocked(start)
+		return size, l.moveStartLocked(start)
 	}
-	return n, nil
+	return size, nil
 }
 
 // stageFetchedLocked stages batches that have passed checkFetchedLocked.

@@ -114,9 +114,9 @@ type searchResult struct {
 
 // search is like locate, but only bypasses an invalid index. An entry is trusted only if a valid batch that does not start
 // after offset is at its position.
-func (l *Log) search(seg *segment, r io.ReaderAt, offset, size int64) (found searchResult, err error) {
+func (l *Log) search(seg *segment, file io.ReaderAt, offset, size int64) (found searchResult, err error) {
 	if at, ok := l.readHints.find(seg, offset); ok {
-		found, err = scanTo(r, at, size, offset)
+		found, err = scanTo(file, at, size, offset)
 		if err == nil && (!found.ok || found.header.BaseOffset <= offset) {
 			return found, nil
 		}
@@ -129,12 +129,12 @@ func (l *Log) search(seg *segment, r io.ReaderAt, offset, size int64) (found sea
 		return searchResult{}, err
 	}
 
-	found, err = scanTo(r, at, size, offset)
+	found, err = scanTo(file, at, size, offset)
 	// An entry that leads past offset or to an invalid header may be wrong itself. A scan from the start decides.
 	overshot := found.ok && found.pos == at && found.header.BaseOffset > offset
 	unexplained := errors.Is(err, errBadHeader) && seg.corrupt.Load() == nil
 	if at > 0 && (overshot || unexplained) {
-		found, err = scanTo(r, 0, size, offset)
+		found, err = scanTo(file, 0, size, offset)
 		found.badIndex = true
 	}
 

@@ -40,7 +40,7 @@ func (x *offsetIndex) append(e offsetEntry) {
 
 // find returns the last entry for which below is true; below must be true for a prefix of the
 // entries. ok is false if there is none.
-func (x *offsetIndex) find(l *Log, base int64, below func(offsetEntry) bool) (e offsetEntry, ok bool, err error) {
+func (x *offsetIndex) find(l *Log, base int64, below func(offsetEntry) bool) (entry offsetEntry, ok bool, err error) {
 	if len(x.pending) > 0 && below(x.pending[0]) {
 		i := sort.Search(len(x.pending), func(i int) bool { return !below(x.pending[i]) })
 		return x.pending[i-1], true, nil
@@ -55,20 +55,20 @@ func (x *offsetIndex) find(l *Log, base int64, below func(offsetEntry) bool) (e 
 		return offsetEntry{}, false, ignoreLostIndex(err)
 	}
 	defer handle.release()
-	e, ok, err = searchEntries(handle.file, x.onDisk, below)
-	return e, ok, ignoreLostIndex(err)
+	entry, ok, err = searchEntries(handle.file, x.onDisk, below)
+	return entry, ok, ignoreLostIndex(err)
 }
 
 // searchEntries narrows the search to one page by reading single entries, and then searches that page in memory.
-func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (entry offsetEntry, ok bool, err error) {
+func searchEntries(file vfs.File, count int, below func(offsetEntry) bool) (entry offsetEntry, ok bool, err error) {
 	buf := headerScanners.Get().(*headerScanner) // borrowed for its buffer
 	defer headerScanners.Put(buf)
 	page := buf.buf[:indexBuffer*offsetEntrySize]
 
-	lo, hi := 0, n // below is true for entries before lo and false from hi on
+	lo, hi := 0, count // below is true for entries before lo and false from hi on
 	for hi-lo > indexBuffer {
 		mid := lo + (hi-lo)/2
-		if err := vfs.ReadFull(f, page[:offsetEntrySize], int64(mid)*offsetEntrySize); err != nil {
+		if err := vfs.ReadFull(file, page[:offsetEntrySize], int64(mid)*offsetEntrySize); err != nil {
 			return entry, false, err
 		}
 		if below(decodeOffsetEntry(page)) {
@@ -79,7 +79,7 @@ func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (entry offse
 	}
 
 	b := page[:(hi-lo)*offsetEntrySize]
-	if err := vfs.ReadFull(f, b, int64(lo)*offsetEntrySize); err != nil {
+	if err := vfs.ReadFull(file, b, int64(lo)*offsetEntrySize); err != nil {
 		return entry, false, err
 	}
 

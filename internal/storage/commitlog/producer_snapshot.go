@@ -34,41 +34,41 @@ func (ps *producers) encode() []byte {
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].id < all[j].id })
 
-	be := binary.BigEndian
+	bigEndian := binary.BigEndian
 	b := make([]byte, snapshotHeaderSize, snapshotHeaderSize+len(all)*snapshotEntrySize)
-	be.PutUint16(b, snapshotVersion)
-	be.PutUint32(b[6:], uint32(len(all)))
+	bigEndian.PutUint16(b, snapshotVersion)
+	bigEndian.PutUint32(b[6:], uint32(len(all)))
 
 	for _, p := range all {
 		last := batchMeta{lastOffset: -1, lastSeq: batch.NoSequence} // a producer may have only a marker
 		if p.n > 0 {
 			last = *p.last()
 		}
-		b = be.AppendUint64(b, uint64(p.id))
-		b = be.AppendUint16(b, uint16(p.epoch))
-		b = be.AppendUint32(b, uint32(last.lastSeq))
-		b = be.AppendUint64(b, uint64(last.lastOffset))
-		b = be.AppendUint32(b, uint32(last.offsetDelta))
-		b = be.AppendUint64(b, uint64(p.lastTimestamp))
-		b = be.AppendUint32(b, uint32(p.coordinatorEpoch))
-		b = be.AppendUint64(b, uint64(p.txnFirstOffset))
+		b = bigEndian.AppendUint64(b, uint64(p.id))
+		b = bigEndian.AppendUint16(b, uint16(p.epoch))
+		b = bigEndian.AppendUint32(b, uint32(last.lastSeq))
+		b = bigEndian.AppendUint64(b, uint64(last.lastOffset))
+		b = bigEndian.AppendUint32(b, uint32(last.offsetDelta))
+		b = bigEndian.AppendUint64(b, uint64(p.lastTimestamp))
+		b = bigEndian.AppendUint32(b, uint32(p.coordinatorEpoch))
+		b = bigEndian.AppendUint64(b, uint64(p.txnFirstOffset))
 	}
 
-	be.PutUint32(b[2:], crc32.Checksum(b[6:], castagnoli))
+	bigEndian.PutUint32(b[2:], crc32.Checksum(b[6:], castagnoli))
 	return b
 }
 
 // decodeProducers decodes a snapshot file. It returns errBadSnapshot for any input that encode could not have produced.
 func decodeProducers(b []byte, max int) (*producers, error) {
-	be := binary.BigEndian
-	if len(b) < snapshotHeaderSize || be.Uint16(b) != snapshotVersion {
+	bigEndian := binary.BigEndian
+	if len(b) < snapshotHeaderSize || bigEndian.Uint16(b) != snapshotVersion {
 		return nil, errBadSnapshot
 	}
-	if be.Uint32(b[2:]) != crc32.Checksum(b[6:], castagnoli) {
+	if bigEndian.Uint32(b[2:]) != crc32.Checksum(b[6:], castagnoli) {
 		return nil, errBadSnapshot
 	}
 
-	n := int64(be.Uint32(b[6:]))
+	n := int64(bigEndian.Uint32(b[6:]))
 	b = b[snapshotHeaderSize:]
 	if n*snapshotEntrySize != int64(len(b)) {
 		return nil, errBadSnapshot
@@ -77,16 +77,16 @@ func decodeProducers(b []byte, max int) (*producers, error) {
 	state := newProducers(max)
 	for ; len(b) > 0; b = b[snapshotEntrySize:] {
 		decoded := &producer{
-			id:               int64(be.Uint64(b)),
-			epoch:            int16(be.Uint16(b[8:])),
-			lastTimestamp:    int64(be.Uint64(b[26:])),
-			coordinatorEpoch: int32(be.Uint32(b[34:])),
-			txnFirstOffset:   int64(be.Uint64(b[38:])),
+			id:               int64(bigEndian.Uint64(b)),
+			epoch:            int16(bigEndian.Uint16(b[8:])),
+			lastTimestamp:    int64(bigEndian.Uint64(b[26:])),
+			coordinatorEpoch: int32(bigEndian.Uint32(b[34:])),
+			txnFirstOffset:   int64(bigEndian.Uint64(b[38:])),
 		}
 		last := batchMeta{
-			lastSeq:     int32(be.Uint32(b[10:])),
-			lastOffset:  int64(be.Uint64(b[14:])),
-			offsetDelta: int32(be.Uint32(b[22:])),
+			lastSeq:     int32(bigEndian.Uint32(b[10:])),
+			lastOffset:  int64(bigEndian.Uint64(b[14:])),
+			offsetDelta: int32(bigEndian.Uint32(b[22:])),
 			timestamp:   decoded.lastTimestamp,
 		}
 		if decoded.id < 0 || state.byID[decoded.id] != nil || last.offsetDelta < 0 || decoded.txnFirstOffset < Unknown {

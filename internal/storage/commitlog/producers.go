@@ -183,21 +183,21 @@ func (p *producer) checkSequence(header *batch.Header) error {
 
 // get returns the state of id and creates it if needed.
 func (ps *producers) get(id int64) *producer {
-	p := ps.byID[id]
-	if p == nil {
+	known := ps.byID[id]
+	if known == nil {
 		if len(ps.byID) >= ps.max {
 			ps.evict()
 		}
-		p = &producer{
+		known = &producer{
 			id:               id,
 			epoch:            batch.NoProducerEpoch,
 			coordinatorEpoch: -1,
 			txnFirstOffset:   Unknown,
 			lastTimestamp:    batch.NoTimestamp,
 		}
-		ps.put(p)
+		ps.put(known)
 	}
-	return p
+	return known
 }
 
 func (ps *producers) put(p *producer) {

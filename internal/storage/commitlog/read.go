@@ -245,7 +245,7 @@ func (v *segmentView) includesAll(pos int64, query *readQuery) bool {
 
 // endPosition returns the position at which a read from pos ends, and the offset there. first is the header at pos. If not even
 // that batch may be returned, the position is pos.
-func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64, query *readQuery) (to, next int64, err error) {
+func (v *segmentView) endPosition(file io.ReaderAt, first *batch.Header, pos int64, query *readQuery) (to, next int64, err error) {
 	if v.includesAll(pos, query) {
 		return v.size, v.end, nil
 	}
@@ -268,12 +268,12 @@ func (v *segmentView) endPosition(r io.ReaderAt, first *batch.Header, pos int64,
 	}
 	if at > to {
 		// Use the index entry only if it points to a valid batch.
-		if to, next, err := v.skipBatches(r, at, limit); !errors.Is(err, ErrCorrupt) {
+		if to, next, err := v.skipBatches(file, at, limit); !errors.Is(err, ErrCorrupt) {
 			return to, next, err
 		}
 	}
 
-	at, nextAt, err := v.skipBatches(r, to, limit)
+	at, nextAt, err := v.skipBatches(file, to, limit)
 	if at > to {
 		return at, nextAt, err
 	}

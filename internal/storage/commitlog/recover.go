@@ -156,7 +156,7 @@ func (l *Log) recoveryStart(scan *recoveryScan, list []*segment, i int, point in
 }
 
 // indexedStart returns the position of a valid index entry below offset point, or 0 if there is none.
-func (l *Log) indexedStart(seg *segment, r io.ReaderAt, point int64) (int64, error) {
+func (l *Log) indexedStart(seg *segment, file io.ReaderAt, point int64) (int64, error) {
 	index := newIndexes(0)
 	if err := l.readOffsetIndex(seg, index, seg.size.Load()); err != nil {
 		return 0, err
@@ -168,15 +168,15 @@ func (l *Log) indexedStart(seg *segment, r io.ReaderAt, point int64) (int64, err
 		return 0, l.storageErr("read index in", err)
 	}
 
-	if !entryMatches(r, seg.base, e, seg.size.Load()) {
+	if !entryMatches(file, seg.base, e, seg.size.Load()) {
 		return 0, nil
 	}
 	return int64(e.pos), nil
 }
 
 // scanUntil skips the batches below point and returns the position after them.
-func (sc *recoveryScan) scanUntil(seg *segment, r io.ReaderAt, from, point int64) (int64, error) {
-	scanner := newHeaderScanner(r, from, seg.size.Load())
+func (sc *recoveryScan) scanUntil(seg *segment, file io.ReaderAt, from, point int64) (int64, error) {
+	scanner := newHeaderScanner(file, from, seg.size.Load())
 	defer scanner.free()
 	lastPos, lastOffset := int64(-1), int64(0) // the position and offset of the last batch
 	for sc.next < point && scanner.pos < scanner.end {
@@ -213,7 +213,7 @@ func (sc *recoveryScan) scanUntil(seg *segment, r io.ReaderAt, from, point int64
 	// The length of each earlier batch is validated by the header that follows it. The length of the last one can be
 	// validated only by its CRC.
 	raw := make([]byte, scanner.pos-lastPos)
-	if err := vfs.ReadFull(r, raw, lastPos); err != nil {
+	if err := vfs.ReadFull(file, raw, lastPos); err != nil {
 		return lastPos, sc.l.storageErr("read segment in", err)
 	}
 	if !batch.CheckCRC(raw) {

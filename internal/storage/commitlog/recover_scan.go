@@ -147,9 +147,9 @@ func (sc *recoveryScan) verifySegment(seg *segment, from int64) (good int64, rea
 
 // verifyChunk reads a chunk at pos and verifies the complete batches in it, growing the read to cover at least one. It
 // returns the number of valid bytes.
-func (sc *recoveryScan) verifyChunk(seg *segment, r io.ReaderAt, pos, size int64) (validBytes int64, reason string, err error) {
+func (sc *recoveryScan) verifyChunk(seg *segment, file io.ReaderAt, pos, size int64) (validBytes int64, reason string, err error) {
 	want := min(scanChunk, size-pos)
-	b, err := sc.readAt(r, pos, want)
+	b, err := sc.readAt(file, pos, want)
 	if err != nil {
 		return 0, "", err
 	}
@@ -163,7 +163,7 @@ func (sc *recoveryScan) verifyChunk(seg *segment, r io.ReaderAt, pos, size int64
 	if header, err := batch.ParseHeader(b); err == nil && int64(header.Size()) > int64(len(b)) {
 		sc.torn = int64(header.Size()) > size-pos
 		if !sc.torn {
-			if b, err = sc.readAt(r, pos, int64(header.Size())); err != nil {
+			if b, err = sc.readAt(file, pos, int64(header.Size())); err != nil {
 				return 0, "", err
 			}
 		}
@@ -214,19 +214,19 @@ func IsLegacy(b []byte) bool {
 }
 
 // readAt returns want bytes at pos, or fewer if the file is shorter.
-func (sc *recoveryScan) readAt(r io.ReaderAt, pos, want int64) ([]byte, error) {
+func (sc *recoveryScan) readAt(file io.ReaderAt, pos, want int64) ([]byte, error) {
 	if int64(cap(sc.buf)) < want {
 		sc.buf = make([]byte, max(want, min(scanChunk, want*2)))
 	}
 
 	b := sc.buf[:want]
-	err := vfs.ReadFull(r, b, pos)
+	err := vfs.ReadFull(file, b, pos)
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		return b, err
 	}
 
 	// ReadFull does not report how much it has read.
-	n, err := r.ReadAt(b, pos)
+	n, err := file.ReadAt(b, pos)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}

@@ -175,15 +175,15 @@ func (l *Log) largestTimestamp(seg *segment) (timestampMs int64, ofFile bool, er
 	return info.ModTime().UnixMilli(), true, nil
 }
 
-// expireOldestLocked removes the first n segments from the log. If that is all of them, it first rolls an empty segment
+// expireOldestLocked removes the first count segments from the log. If that is all of them, it first rolls an empty segment
 // to preserve the log end offset.
-func (l *Log) expireOldestLocked(n int) error {
-	if err := l.persistProducersLocked(n); err != nil {
+func (l *Log) expireOldestLocked(count int) error {
+	if err := l.persistProducersLocked(count); err != nil {
 		return err
 	}
 
 	list := l.segmentList()
-	if n == len(list) {
+	if count == len(list) {
 		if err := l.rollLocked(l.next); err != nil {
 			return err
 		}
@@ -197,7 +197,7 @@ func (l *Log) expireOldestLocked(n int) error {
 		}
 	}
 
-	rest := append([]*segment(nil), list[n:]...)
+	rest := append([]*segment(nil), list[count:]...)
 	// The start offset advances first, then the list changes, and then the files are renamed. A read that misses a file
 	// therefore sees a new list, is retried, and reports an offset out of range instead of a disk failure.
 	if start := rest[0].base; start > l.start.Load() {
@@ -210,7 +210,7 @@ func (l *Log) expireOldestLocked(n int) error {
 		return err
 	}
 
-	l.expired = append(l.expired, list[:n]...)
+	l.expired = append(l.expired, list[:count]...)
 	// Their snapshots are renamed with them. The next roll would otherwise remove them all under mu.
 	l.snapshots = slices.DeleteFunc(l.snapshots, l.isExpiredLocked)
 	return nil
@@ -263,15 +263,15 @@ func (l *Log) reclaimExpiredLocked() []*segment {
 	return expired
 }
 
-// persistProducersLocked ensures that a durable snapshot covers the producers whose last batches are in the first n
+// persistProducersLocked ensures that a durable snapshot covers the producers whose last batches are in the first count
 // segments.
-func (l *Log) persistProducersLocked(n int) error {
+func (l *Log) persistProducersLocked(count int) error {
 	if err := l.loadProducersLocked(); err != nil {
 		return err
 	}
 
 	list := l.segmentList()
-	if n == len(list) || l.lastSnapshot() < list[n].base {
+	if count == len(list) || l.lastSnapshot() < list[count].base {
 		if err := l.writeSnapshotLocked(); err != nil {
 			return err
 		}

@@ -55,7 +55,7 @@ func (s *Slice) OmitEmptyBatches() (noRecords bool) {
 }
 
 // readKept implements ReadAt for a slice with omitted batches.
-func (s *Slice) readKept(p []byte, off int64) (n int, _ error) {
+func (s *Slice) readKept(dst []byte, off int64) (copied int, _ error) {
 	for _, e := range s.kept {
 		size := int64(e.to - e.from)
 		if off >= size {
@@ -63,15 +63,15 @@ func (s *Slice) readKept(p []byte, off int64) (n int, _ error) {
 			continue
 		}
 
-		part := p[n:min(len(p), n+int(size-off))]
+		part := dst[copied:min(len(dst), copied+int(size-off))]
 		if err := s.copyAt(part, int(e.from)+int(off)); err != nil {
 			return 0, err
 		}
-		n += len(part)
+		copied += len(part)
 		off = 0
-		if n == len(p) {
-			return n, nil
+		if copied == len(dst) {
+			return copied, nil
 		}
 	}
-	return n, io.EOF
+	return copied, io.EOF
 }
