@@ -196,7 +196,7 @@ func (o *cleanedSegment) rewriteBatch(
 	return o.addBuilt()
 }
 
-// addBuilt adds the batch in p.built.
+// addBuilt adds the batch in o.pass.built.
 func (o *cleanedSegment) addBuilt() error {
 	h, err := batch.ParseHeader(o.pass.built)
 	if err != nil {

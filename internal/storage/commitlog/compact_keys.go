@@ -21,7 +21,7 @@ type keyMap struct {
 	seeds    [2]maphash.Seed
 	slots    []keySlot
 	used     int // used slots
-	maxUsed  int // maximum n for the current table
+	maxUsed  int // limit on used for the current table
 	load     float64
 	maxSlots int64 // limit across all tables
 	maxKeys  int64 // upper bound on the number of keys

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/batch"
 )
 
-// eachBatch verifies the order and CRC of each batch in seg from position pos, and calls visit for it. The arguments to
+// eachBatch verifies the order and CRC of each batch in src from position pos, and calls visit for it. The arguments to
 // visit are valid only during the call.
 func (p *compactionPass) eachBatch(src source, pos int64, visit func(header *batch.Header, raw []byte) error) error {
 	seg := src.segment

@@ -78,7 +78,7 @@ func (l *Log) stageFetchedLocked(b []byte) error {
 		raw := b[:header.Size()]
 		b = b[header.Size():]
 
-		// The batch is not checked for this origin. The call only decodes a marker.
+		// With this origin, the call skips the producer checks and only decodes a marker.
 		marker, err := l.checkProducerLocked(&header, raw, &AppendCheck{Origin: Replication})
 		if err != nil {
 			return err
@@ -96,7 +96,7 @@ func (l *Log) stageFetchedLocked(b []byte) error {
 func (l *Log) alignToFirstBatchLocked(b []byte) error {
 	header, err := batch.ParseHeader(b)
 	if err != nil {
-		return nil // checkFetchedLocked reports the error
+		return nil // checkFetchedLocked rejects an invalid header, and ignores a partial one
 	}
 	if endsInsideBatch := header.BaseOffset < l.next && l.next <= header.LastOffset(); !endsInsideBatch {
 		return nil

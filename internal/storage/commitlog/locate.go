@@ -96,8 +96,8 @@ func (l *Log) indexedPosition(seg *segment, offset int64) (int64, error) {
 // locate returns the first batch in the first size bytes of seg that ends at or after offset; ok is false if there is
 // none. It rebuilds an invalid index, so the caller must not hold mu.
 func (l *Log) locate(seg *segment, r io.ReaderAt, offset, size int64) (header batch.Header, pos int64, ok bool, err error) {
-	// The index of a segment that is known to be corrupt is left alone, because a rebuild needs intact batch headers.
 	found, err := l.search(seg, r, offset, size)
+	// The index of a segment that is known to be corrupt is left alone, because a rebuild needs intact batch headers.
 	if err == nil && found.badIndex && seg.corrupt.Load() == nil {
 		err = l.storageErr("rebuild index in", l.reindex(seg))
 	}

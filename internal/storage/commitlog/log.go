@@ -51,9 +51,9 @@ type Log struct {
 	journaled          atomic.Int64 // see DurableEnd; changed under mu
 	fence              atomic.Int32 // lowest leader epoch that may append
 	segments           atomic.Pointer[[]*segment]
-	truncations        atomic.Int32                 // number of truncations
-	truncatedTo        atomic.Int64                 // lowest truncation offset since the last compaction, or noTruncation
-	readHints          readHintCache                // see readHintCache
+	truncations        atomic.Int32 // number of truncations
+	truncatedTo        atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
+	readHints          readHintCache
 	txnState           atomic.Int32                 // txnsUnknown, txnsNone or txnsSome
 	anyCorrupt         atomic.Bool                  // corruption has been found
 	unreported         atomic.Pointer[CorruptError] // see RecheckCorrupt
@@ -89,9 +89,9 @@ type Log struct {
 	mu       sync.Mutex
 	failed   error // set once, by the first failed write
 	closed   bool
-	tierHint tierHint        // see tierHint
+	tierHint tierHint
 	pins     *Pin            // linked list
-	charge   *producerCharge // nil until the first call to chargeProducersLocked
+	charge   *producerCharge // the log's part of Env.Stored, or nil; see chargeProducersLocked
 	// syncing is non-nil while a sync is in progress and is closed when it completes. If layoutMu is needed, acquire it
 	// before waiting on syncing.
 	syncing      chan struct{}

@@ -38,7 +38,6 @@ func (p *LossPlan) Apply() error {
 	}
 
 	repaired := &manifest{start: p.Start, tail: p.End}
-	// The manifest is written last, because it may list only synced segments.
 	for i, part := range parts {
 		size, err := p.write(part)
 		if err != nil {
@@ -51,6 +50,7 @@ func (p *LossPlan) Apply() error {
 		}
 	}
 
+	// The manifest is written last, because it may list only synced segments.
 	return vfs.WriteFileAtomic(l.env.FS, l.join(manifestName), repaired.encode())
 }
 

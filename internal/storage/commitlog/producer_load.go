@@ -68,7 +68,7 @@ func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 
 		b, err := vfs.ReadFile(l.env.FS, l.path(off, snapshotSuffix), maxSnapshotFile)
 		if err != nil {
-			continue // an older snapshot and a longer replay give the same state
+			continue // the caller replays from an older snapshot, or from the first segment
 		}
 		if state, err := l.decodeSnapshot(off, b); err == nil {
 			return state, off, nil

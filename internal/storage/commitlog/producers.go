@@ -158,6 +158,7 @@ func (ps *producers) check(header *batch.Header, origin Origin) error {
 }
 
 // checkSequence returns ErrOutOfOrderSequence unless the batch continues the producer's sequence, or starts a new epoch at 0.
+// A producer without an epoch may start at any sequence.
 func (p *producer) checkSequence(header *batch.Header) error {
 	if p.epoch == batch.NoProducerEpoch {
 		return nil

@@ -215,7 +215,7 @@ func (v *segmentView) readSegment(query *readQuery) (_ Slice, found bool, err er
 		var intactTo, intactNext int64
 		intactTo, intactNext, err = v.verifyLoaded(handle.file, pos, to, first.BaseOffset)
 		if err != nil && intactTo > pos {
-			to, next = intactTo, intactNext // likewise
+			to, next = intactTo, intactNext // the next read reports the error
 			err = nil
 		}
 	}

@@ -21,7 +21,7 @@ type recoveryScan struct {
 	epoch           int32 // leader epoch of the last valid batch
 	scanned         int64 // bytes verified
 	sawControlBatch bool  // a control batch was found
-	torn            bool  // the file ends in a torn write
+	torn            bool  // the file ends inside a batch, as after a torn write
 	segmentIndex    int   // index of the current segment
 	last            lastBatch
 	buf             []byte
@@ -261,7 +261,7 @@ func (sc *recoveryScan) add(seg *segment, header *batch.Header, pos int64) {
 
 // truncate truncates the log after the last valid batch: it truncates segment i at position at (or removes it if at is -1)
 // and removes all later segments. If the last batch was itself found to be corrupt, it removes that too and returns
-// errRecoverAgain.
+// errRecoverAgain, unless that batch was flushed. It then removes nothing and returns ErrCorrupt.
 func (sc *recoveryScan) truncate(list []*segment, i int, at int64, reason string) error {
 	if !sc.last.suspect {
 		return sc.l.truncateRecoveredLocked(list, i, at, reason)
@@ -269,7 +269,7 @@ func (sc *recoveryScan) truncate(list []*segment, i int, at int64, reason string
 
 	seg := list[sc.last.segment]
 	if sc.last.flushed {
-		return sc.l.corruptErr(seg, sc.last.pos, sc.last.next, reason) // flushed data is never truncated silently
+		return sc.l.corruptErr(seg, sc.last.pos, sc.last.next, reason)
 	}
 
 	if err := sc.l.truncateRecoveredLocked(list, sc.last.segment, sc.last.pos, reason); err != nil {

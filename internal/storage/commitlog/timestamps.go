@@ -146,8 +146,8 @@ func (l *Log) maxTimestamp() (found TimestampedOffset, ok bool, err error) {
 		index.mu.Unlock()
 	}
 
-	// An index gives only an upper bound, because its record may have been deleted. The segments are searched in the order of
-	// their bounds, until none can have a larger timestamp.
+	// An index gives only an upper bound, because compaction may have removed its record. The segments are searched in the
+	// order of their bounds, until none can have a larger timestamp.
 	slices.SortStableFunc(list, func(a, b *segment) int { return cmp.Compare(tops[b].timestamp, tops[a].timestamp) })
 	for _, seg := range list {
 		top := tops[seg]
