@@ -27,16 +27,21 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 	if s.closed {
 		return nil
 	}
+
 	if s.o.BeforeApply != nil {
 		s.o.BeforeApply(img)
 	}
 	s.first = s.image.Swap(img) == nil
+
 	// Deletions precede creations, because a topic that is recreated in the same delta has the same directory names.
 	for _, t := range d.DeletedTopics {
 		s.drop(t)
 	}
 	s.deleteLogs()
+
+	// The pointers are stored before the roles change, and are followed afterwards. See applyPointers and followPointer.
 	repointed := s.applyPointers(img, d.RemoteLogs)
+
 	if s.configs.outdated(d) {
 		s.configs.reset()
 		s.reconfigureAll(img)
@@ -47,28 +52,33 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 			}
 		}
 	}
+	// A restore or a mirror affects the settings of a topic without changing its configs. See configCache.of.
 	for _, id := range slices.Concat(d.RestoredTopics, d.MirrorTopics) {
 		if t := img.TopicByID(id); t != nil {
 			s.reconfigure(img, t.Name)
 		}
 	}
+
 	for _, t := range d.CreatedTopics {
 		s.update(img, t, allPartitions(t))
 	}
 	for _, c := range d.ChangedTopics {
 		s.update(img, c.New, c.Partitions)
 	}
-	s.deleteLogs()
+	s.deleteLogs() // of the replicas that update has removed
+
 	for _, p := range repointed {
 		if !p.Gone() {
 			p.followPointer()
 		}
 	}
+
 	// Pruning after all assignments keeps the connection and session of a fetcher that loses some partitions and gains others.
 	s.fetchers.prune()
 	if len(d.Brokers) > 0 && s.o.AlterPartition != nil {
 		s.All((*Partition).reviewFollowers) // the set of brokers eligible for the ISR may have changed
 	}
+
 	recovering, s.recovering = s.recovering, nil
 	return recovering
 }
@@ -93,9 +103,10 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 	topic := s.TopicByID(t.ID)
 	var parts []*Partition
 	if topic != nil {
-		parts = slices.Clone(*topic.parts.Load())
+		parts = slices.Clone(*topic.parts.Load()) // a published slice is immutable
 	}
 	settings := s.configs.of(s, img, t.Name)
+
 	var local, leaving []*Partition
 	for _, number := range numbers {
 		mp := t.Partition(number)
@@ -119,6 +130,7 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 			parts[number] = nil
 		}
 	}
+
 	// Roles are set before a new replica is published, so that its first request is not rejected, and before fetchers.assign,
 	// which reads them.
 	for _, p := range local {
@@ -130,6 +142,7 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 	for _, p := range local {
 		s.fetchers.assign(p)
 	}
+
 	for _, p := range leaving {
 		s.removeReplica(p)
 	}
@@ -141,9 +154,10 @@ func (s *Set) retireForReopening(p *Partition) bool {
 	if !p.Gone() && !(p.unopenable && s.hasOtherEligibleLeader(p)) {
 		return false
 	}
+
 	p.removed.Store(true)
 	p.endRole(ErrNotLeader, nil)
-	s.fetchers.assign(p)
+	s.fetchers.assign(p) // p is gone, so this takes it from its fetcher
 	return true
 }
 
@@ -157,6 +171,7 @@ func growTo(parts []*Partition, n int) []*Partition {
 // publish makes the topic's partitions visible, or removes the topic if it has no local partitions left.
 func (s *Set) publish(t *Topic, parts []*Partition) {
 	t.parts.Store(&parts)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.ContainsFunc(parts, func(p *Partition) bool { return p != nil }) {
@@ -181,9 +196,11 @@ func (s *Set) drop(t *metadata.Topic) {
 	if topic == nil {
 		return
 	}
+
 	s.mu.Lock()
 	s.removeLocked(topic)
 	s.mu.Unlock()
+
 	for _, p := range *topic.parts.Load() {
 		if p != nil {
 			s.removeReplica(p)
@@ -196,7 +213,7 @@ func (s *Set) removeReplica(p *Partition) {
 	// removed is set first, so that the fetches that endRole wakes look the partition up again.
 	p.removed.Store(true)
 	p.endRole(ErrUnknownPartition, nil)
-	s.fetchers.assign(p)
+	s.fetchers.assign(p) // p is gone, so this takes it from its fetcher
 	s.deletions = append(s.deletions, logdir.Deletion{TopicPartition: p.id(), TopicID: p.topic.ID})
 }
 
@@ -225,6 +242,7 @@ func (s *Set) dirAssignment(mp *metadata.Partition) logdir.DirAssignment {
 func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *topicConfig) *Partition {
 	p := &Partition{topic: t, number: number}
 	p.watermark.Store(unknownOffset)
+
 	home := s.dirAssignment(mp)
 	log, err := s.o.Logs.Create(p.id(), t.ID, home, &settings.log)
 	if errors.Is(err, commitlog.ErrCorrupt) {
@@ -238,6 +256,7 @@ func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *top
 		s.log.Error("Failed to open replica log", "topic", t.Name, "partition", number, "err", err)
 		return p
 	}
+
 	log.SetConfig(&settings.log) // the log may have been opened with an older config
 	p.log = log
 	p.applyPointer(s.image.Load())
@@ -269,6 +288,7 @@ func (s *Set) reconfigure(img *metadata.Image, name string) {
 	if topic == nil || t == nil || t.ID != topic.ID {
 		return
 	}
+
 	settings := s.configs.of(s, img, name)
 	for _, p := range *topic.parts.Load() {
 		if p == nil || p.log == nil {
@@ -276,7 +296,7 @@ func (s *Set) reconfigure(img *metadata.Image, name string) {
 		}
 		p.log.SetConfig(&settings.log)
 		if mp := t.Partition(p.number); mp != nil {
-			p.setRole(mp, settings)
+			p.setRole(mp, settings) // the role holds settings too, such as min.insync.replicas
 		}
 	}
 }

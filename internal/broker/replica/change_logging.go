@@ -27,16 +27,19 @@ func LogChanges(log *slog.Logger, image *metadata.Image, d *metadata.Delta, self
 func replicaChangesOf(image *metadata.Image, d *metadata.Delta, self int32, active bool) *replicaChanges {
 	active = active && slices.ContainsFunc(slices.Collect(image.Brokers()), (*metadata.Broker).Active)
 	changes := &replicaChanges{left: map[int32][]string{}, joined: map[int32][]string{}}
+
 	for _, c := range d.ChangedTopics {
 		for _, number := range c.Partitions {
 			before, after := c.Old.Partition(number), c.New.Partition(number)
 			if before == nil || after == nil {
 				continue
 			}
+
 			name := fmt.Sprintf("%s-%d", c.New.Name, number)
 			if active && after.Leader == metadata.NoLeader && before.Leader != metadata.NoLeader {
 				changes.leaderless = append(changes.leaderless, name)
 			}
+
 			if after.Leader != self {
 				continue
 			}

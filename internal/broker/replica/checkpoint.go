@@ -77,6 +77,7 @@ func (s *Set) NewCheckpoint() *Checkpoint {
 		if p.report(err) != nil {
 			continue
 		}
+
 		m := Mark{Partition: p, Pin: pin, Epoch: -1, c: c}
 		m.Remote, m.HasRemote = p.Remote() // after the pin, so that nothing beyond this pointer has been evicted
 		c.Marks = append(c.Marks, m)
@@ -96,9 +97,11 @@ func (c *Checkpoint) Pause() {
 		c.paused.Store(true)
 	}
 	c.mu.Unlock()
+
 	for i := 0; first && i < len(c.Marks); i++ {
 		m := &c.Marks[i]
 		p := m.Partition
+
 		// advance raises the high watermark under p.mu, so it cannot pass End between the read and the installation of the
 		// mark.
 		p.mu.Lock()
@@ -113,6 +116,7 @@ func (c *Checkpoint) Pause() {
 			}
 			p.mark = m
 		}
+
 		m.Committed = m.Epoch >= 0 && m.End <= max(p.watermark.Load(), m.Pin.Start)
 		p.mu.Unlock()
 	}
@@ -124,6 +128,7 @@ func (m *Mark) holds() bool {
 	if !c.paused.Load() {
 		return false
 	}
+
 	// paused is checked again under mu. Otherwise the partition could be added after Resume has taken the list, and its high
 	// watermark would stay behind until the next append or fetch.
 	c.mu.Lock()
@@ -141,6 +146,7 @@ func (c *Checkpoint) Resume() (wasPaused bool) {
 	held := c.held
 	c.spent, c.held = true, nil
 	c.mu.Unlock()
+
 	// advance acquires Partition.mu, which precedes c.mu in the lock order.
 	for _, p := range held {
 		p.advance()
@@ -155,6 +161,8 @@ func (c *Checkpoint) Unmarked() []*Partition {
 		p.mu.Lock()
 		marked := p.mark != nil && p.mark.c == c
 		p.mu.Unlock()
+
+		// Every replica that is not a follower counts, unless its log is known to end at 0. Overview does not load the log.
 		return !marked && p.follow.Load() == nil && (p.log == nil || p.log.Overview().End != 0)
 	})
 }
@@ -170,6 +178,7 @@ func (c *Checkpoint) Release() {
 // Release releases the pin. It must not be called before Resume.
 func (m *Mark) Release() {
 	m.Pin.Release()
+
 	p := m.Partition
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -17,6 +17,7 @@ func compressionOf(t *config.TopicSettings) *compression {
 	if !ok {
 		return nil // compression.type=producer
 	}
+
 	c := &compression{codec: codec, level: batch.DefaultLevel}
 	// Kafka's default levels are -1 for gzip, 9 for lz4 and 3 for zstd.
 	switch {

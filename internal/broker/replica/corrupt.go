@@ -29,21 +29,26 @@ func (s *Set) CorruptReplicas() (n int) {
 // intact replica, and a follower rebuilds its log.
 func (p *Partition) recordCorrupt(err error) {
 	if !p.log.MarkCorrupt(err) {
-		return
+		return // err is not about a corrupt segment, or that segment is already known
 	}
+
+	// A partition with one replica cannot be repaired from another, but can sometimes do without the damaged segment.
 	if p.skipDeletedSegments() || p.evictDamaged(err) {
 		p.recordCorrupt(p.log.Corruption()) // there may be other damage
 		return
 	}
+
 	s := p.topic.set
 	s.o.ReplicaMetrics.Corruptions.Inc()
 	if !p.log.Loaded() {
 		s.logUnopenable(p, err)
 		return
 	}
+
 	s.log.Error("Found corrupt or missing data in a log; check the disk. The log will be repaired if an intact in-sync replica exists. "+
 		"Otherwise fetches of that data fail with CORRUPT_MESSAGE, and nothing is deleted: "+acceptLossAdvice,
 		"topic", p.topic.Name, "partition", p.number, "err", err)
+
 	p.reviewISR()
 	p.wakeFetcher()
 }
@@ -71,12 +76,14 @@ func (p *Partition) readError(err error) error {
 	if !errors.Is(p.report(err), commitlog.ErrCorrupt) {
 		return err
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l := p.lead.Load()
 	if l == nil {
 		return ErrNotLeader
 	}
+
 	for i := range p.remotes {
 		if r := &p.remotes[i]; p.mayResign() && slices.Contains(l.isr, r.id) && r.intact() {
 			return ErrNotLeader
@@ -85,12 +92,11 @@ func (p *Partition) readError(err error) error {
 	return ErrCorrupt
 }
 
-// spotCheckMs is the minimum interval between spot checks of a partition. Consumers and followers are tracked
-// separately.
+// spotCheckMs is the minimum interval between on-demand verifications of a partition. Consumers and followers are tracked separately.
 const spotCheckMs = 1000
 
-// spotCheck verifies the records of a read, at most once per spotCheckMs, and returns false if they are corrupt. The
-// caller must then repeat the read, which returns the batches before the corrupt one or an error.
+// spotCheck verifies the records of a read, at most once per spotCheckMs. If the verification fails, it releases them and returns
+// false. The caller must then repeat the read, which returns the batches before the corrupt one or an error.
 //
 // Records are normally sent from the file to the socket without verification. A client that receives a corrupt batch
 // fetches the same offset again, so it is sufficient to check non-sequential reads.
@@ -99,10 +105,12 @@ func (p *Partition) spotCheck(records *commitlog.Slice, follower bool) (intact b
 	if follower {
 		due = &p.followerCheckMs
 	}
+
 	nowMs, dueMs := p.topic.set.monotonicMs(), due.Load()
 	if nowMs < dueMs || !due.CompareAndSwap(dueMs, nowMs+spotCheckMs) {
 		return true
 	}
+
 	if err := p.report(p.log.VerifySlice(records)); err != nil {
 		records.Release()
 		return false
@@ -138,19 +146,24 @@ type clientRead struct {
 	ready func()
 }
 
+// read serves a consumer from the local log, or from the remote log if the records are not local or their local copy is corrupt.
 func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
 	if r := p.remote.Load(); r != nil && q.offset < r.EndOffset && p.log.LossAccepted() && q.offset >= p.log.StartOffset() {
 		return p.readRemote(q) // the local log may have a gap where the store has the records
 	}
+
 	if q.committedOnly {
 		records, aborted, err = p.log.ReadCommitted(q.offset, q.maxBytes, q.end, q.minOne)
 	} else {
 		records, err = p.log.Read(q.offset, q.maxBytes, q.end, q.minOne)
 	}
+
 	if err != nil {
 		if errors.Is(err, commitlog.ErrNotLocal) {
 			return p.readRemote(q)
 		}
+
+		// Reporting the corruption may advance the log start offset, so that is compared afterwards.
 		r, corrupt := p.remote.Load(), errors.Is(err, commitlog.ErrCorrupt)
 		err = p.readError(err)
 		if corrupt && q.offset < p.log.StartOffset() {
@@ -161,17 +174,20 @@ func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commi
 		}
 		return records, nil, err
 	}
+
+	// If the verification finds a corrupt batch, its segment is marked, and the log itself stops the repeated read before that batch.
 	if q.sequential || records.Len() == 0 || p.spotCheck(&records, false) {
 		return records, aborted, nil
 	}
-	q.sequential = true
+	q.sequential = true // the repeated read needs no verification
 	return p.read(q)
 }
 
+// mayResign reports whether this broker has a way to send a resignation to the controller.
 func (p *Partition) mayResign() bool { return p.topic.set.o.AlterPartition != nil }
 
-// proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if the
-// leader's log is corrupt or its disk is full, and there are such followers. The controller then elects one of them.
+// proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if there are such
+// followers and the leader needs a rebuild, has an accepted loss or has a full disk. The controller then elects one of them.
 func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 	// Another replica may have the records that an operator gave up. It gets one chance, so that leadership cannot circle.
 	offersLoss := p.log.LossAccepted() && (!p.lossOffered || p.lossOfferedIn == l.epoch)
@@ -179,11 +195,12 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 	if !p.mayResign() || (!corrupt && p.admit(0)) {
 		return false
 	}
+
 	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
 	for i := range p.remotes {
 		r := &p.remotes[i]
 		switch {
-		case !slices.Contains(l.isr, r.id) || !r.intact():
+		case !slices.Contains(l.isr, r.id) || !r.intact(): // it is not fit to take over
 		case r.full() && !corrupt: // it could not accept writes either
 		case r.endOffset == unknownOffset:
 			return false // wait until the follower reports its condition in a fetch or leaves the ISR
@@ -191,10 +208,12 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 			c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
 		}
 	}
+
 	// With fewer replicas than min.insync.replicas, writes would still fail, and this one would rejoin and be elected again.
 	if len(c.isr) == 0 || (!corrupt && len(c.isr) < l.minISR) {
 		return false
 	}
+
 	if offersLoss {
 		p.lossOffered, p.lossOfferedIn = true, l.epoch
 	}

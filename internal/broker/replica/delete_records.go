@@ -29,6 +29,7 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	if cfg := p.log.Config(); cfg.Compact && !cfg.Delete {
 		return unknownOffset, ErrCompactedOnly
 	}
+
 	watermark := p.HighWatermark()
 	if before == ToHighWatermark {
 		before = watermark
@@ -36,12 +37,14 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	if before < 0 || before > watermark {
 		return unknownOffset, ErrOffsetOutOfRange
 	}
+
 	if err := p.advanceRemoteStart(before); err != nil {
 		return unknownOffset, err
 	}
 	if err := p.log.AdvanceStartOffset(before); err != nil {
 		return unknownOffset, err
 	}
+
 	p.topic.set.log.Info("Incremented log start offset due to client delete records request", "topic", p.topic.Name,
 		"partition", p.number, "logStartOffset", before)
 	p.notifyFollowers()
@@ -67,6 +70,7 @@ func (s *Set) SaveStartOffsets(parts []*Partition) error {
 	if len(parts) == 0 {
 		return nil
 	}
+
 	logs := make([]*commitlog.Log, len(parts))
 	for i, p := range parts {
 		logs[i] = p.log
@@ -102,18 +106,21 @@ func (p *Partition) AwaitLowWatermark(start int64, until time.Time, stop <-chan 
 		if _, err := p.leaderFor(-1); err != nil {
 			return unknownOffset, err
 		}
+
 		p.mu.Lock()
 		lowWatermark = p.lowWatermarkLocked()
 		if lowWatermark >= start {
 			p.mu.Unlock()
 			return lowWatermark, nil
 		}
+
 		// The channel is taken in the same critical section as the check, so a report that arrives after the unlock closes it.
 		if p.startMoved == nil {
 			p.startMoved = make(chan struct{})
 		}
 		moved := p.startMoved
 		p.mu.Unlock()
+
 		if late == nil {
 			late = time.After(time.Until(until))
 		}

@@ -62,6 +62,7 @@ func (f *fetcher) pauseForSpace(fp *followedPartition) {
 		f.restart(fp) // tells the leader first, which would otherwise wait for this replica
 		return
 	}
+
 	fp.backoff.pause(diskFullFetchInterval)
 	f.pause(fp)
 }
@@ -69,7 +70,7 @@ func (f *fetcher) pauseForSpace(fp *followedPartition) {
 // excludesFullLocked reports whether followers with a full disk should be kept out of the ISR, where they would hold up
 // producers and could be elected. That is pointless unless enough replicas have space to accept writes.
 func (p *Partition) excludesFullLocked(l *leadership) bool {
-	withSpace := len(l.isr)
+	withSpace := len(l.isr) // this leader's own disk is checked last
 	for i := range p.remotes {
 		if r := &p.remotes[i]; r.full() && slices.Contains(l.isr, r.id) {
 			withSpace--

@@ -19,10 +19,11 @@ var errDisputed = errors.New("the leader lacks records that this replica has; wa
 // offsets is outdated, even if this replica has since deleted their records.
 func (f *fetcher) protectCommitted(fp *followedPartition, to int64) error {
 	p := fp.p
-	f.fire(fp, eventLeaderOutdated)
+	f.fire(fp, eventLeaderOutdated) // starts the dispute, if the state allows one
 	if fp.state == stateDisputing && f.s.monotonicMs() < fp.disputeEndMs && f.seekElection(fp) {
-		return errDisputed
+		return errDisputed // the caller backs off, and the next fetch leads here again
 	}
+
 	f.fire(fp, eventDisputeEnded)
 	if p.log.LocalStartOffset() >= p.HighWatermark() {
 		return nil // no committed records are left to copy
@@ -30,6 +31,7 @@ func (f *fetcher) protectCommitted(fp *followedPartition, to int64) error {
 	if err := p.log.SaveTail(to, p.admit); err != nil {
 		return p.report(err)
 	}
+
 	f.s.log.Info("Copied the records that will be truncated to the partition directory; see docs/operate/corruption.md",
 		"topic", p.topic.Name, "partition", p.number, "offset", to)
 	return nil
@@ -41,6 +43,7 @@ func (f *fetcher) seekElection(fp *followedPartition) bool {
 	if mp == nil || f.s.o.AlterPartition == nil {
 		return false
 	}
+
 	if !slices.Contains(slices.Concat(mp.ISR, mp.ELR), f.s.o.BrokerID) {
 		return len(mp.ELR) > 0 // joining the ISR would end the eligibility of those replicas
 	}
@@ -52,11 +55,13 @@ func (f *fetcher) seekElection(fp *followedPartition) bool {
 func (p *Partition) proposeDispute(role *followerRole, partitionEpoch int32) {
 	s := p.topic.set
 	s.isr.start()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.follow.Load() != role || (p.pending != nil && !p.pending.withdrawn) {
 		return
 	}
+
 	s.log.Warn("Requesting leadership, because the leader lacks committed records",
 		"topic", p.topic.Name, "partition", p.number, "broker", role.leader, "highWatermark", p.watermark.Load())
 	p.pending = &isrChange{leaderEpoch: role.epoch, partitionEpoch: partitionEpoch, joining: noReplica, resigns: true,
@@ -98,10 +103,12 @@ func (p *Partition) reviewFollowers() {
 			r.deposedMs, released = never, true
 		}
 	}
+
 	// The high watermark also waits for a replica outside the ISR for as long as that may rejoin it.
 	watermark := p.watermark.Load()
 	behind := watermark != unknownOffset && watermark < p.seenEnd
 	p.mu.Unlock()
+
 	if released || behind {
 		p.advance()
 	}

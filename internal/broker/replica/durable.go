@@ -25,6 +25,7 @@ func (s *Set) SetFlusher(f Flusher) {
 	} else {
 		s.durable.Store(&f)
 	}
+
 	s.All(func(p *Partition) {
 		p.recomputeAckedOffsets(f != nil)
 		if p.lead.Load() != nil && p.log.Loaded() {
@@ -93,6 +94,7 @@ func (f *fetcher) syncAppended() {
 		f.unsynced = f.unsynced[:0]
 		return
 	}
+
 	w := &followerSync{done: make(chan error, len(f.unsynced))}
 	for _, fp := range f.unsynced {
 		w.n++
@@ -100,6 +102,7 @@ func (f *fetcher) syncAppended() {
 	}
 	clear(f.unsynced)
 	f.unsynced = f.unsynced[:0]
+
 	for ; w.n > 0; w.n-- {
 		select {
 		case <-w.done: //nolint:errcheck // a failed sync does not advance the durable end
@@ -123,6 +126,8 @@ func (f *fetcher) checkDurability() {
 		f.reportsDurable = fsync
 		f.session.reset()
 		f.markAllDue()
+
+		// Records that were appended with log.durability=os may not have been synced.
 		for _, fp := range f.parts {
 			if fsync && fp.p.log.DurableEnd() < fp.p.log.EndOffset() {
 				f.unsynced = append(f.unsynced, fp)

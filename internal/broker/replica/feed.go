@@ -49,6 +49,7 @@ type feedEntry struct {
 	probed, confirmed int64
 }
 
+// newFeed returns an empty queue. delay is how long a fetch may keep waiting if only a high watermark has changed.
 func newFeed(delay time.Duration) *feed {
 	f := &feed{wake: make(chan struct{}, 1), delay: delay, timer: time.NewTimer(time.Hour)}
 	f.timer.Stop()
@@ -88,7 +89,7 @@ func (f *feed) queueWatermark(w *feedEntry) {
 	}
 }
 
-// requeue records that a partition must be read again by the next fetch.
+// requeue records that a partition must be read again by the next fetch. Unlike queue, it does not wake a waiting fetch.
 func (f *feed) requeue(w *feedEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -108,6 +109,7 @@ func (f *feed) takeReady(entries []*feedEntry) []*feedEntry {
 			entries = append(entries, w)
 		}
 	}
+
 	clear(f.ready)
 	f.ready, f.urgent = f.ready[:0], false
 	return entries
@@ -122,10 +124,12 @@ func (f *feed) park(d time.Duration, updated bool) bool {
 	if f.urgent {
 		return false
 	}
+
 	select {
 	case <-f.wake: // drain a stale signal
 	default:
 	}
+
 	f.shortened = updated || len(f.ready) > 0
 	if f.shortened {
 		d = min(d, f.delay)
@@ -158,9 +162,10 @@ func (w *feedEntry) attach(p *Partition) {
 		return
 	}
 	w.leave()
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w.p, w.probed, w.confirmed = p, 0, 0
+	w.p, w.probed, w.confirmed = p, 0, 0 // each Partition numbers its own confirmations
 	w.prev, w.next = nil, p.feedEntries
 	if w.next != nil {
 		w.next.prev = w
@@ -174,6 +179,7 @@ func (w *feedEntry) leave() {
 	if p == nil {
 		return
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if w.next != nil {

@@ -79,6 +79,7 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 		f.waiter.ch = make(chan struct{}, 1)
 		f.downloaded = f.waiter.downloadEnded
 	}
+
 	f.img, f.byID = img, version >= firstVersionWithIDs
 	f.replica, f.brokerEpoch = replicaOf(req), req.ReplicaState.ReplicaEpoch
 	f.fromFollower = version >= firstVersionWithRack || f.replica == debuggingReplica
@@ -86,9 +87,11 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 	f.includesEmpty, f.needsRecords = req.IncludeEmptyBatches, needsRecords(version, req)
 	f.rack = s.rackOf(req)
 	f.committedOnly = req.IsolationLevel == readCommitted
+
 	f.maxBytes = min(max(int(req.MaxBytes), 0), s.o.FetchLimits.MaxBytes)
 	f.minBytes = min(int(req.MinBytes), f.maxBytes)
 	f.maxWait = min(time.Duration(req.MaxWaitMs)*time.Millisecond, s.o.FetchLimits.MaxWait)
+
 	if err := f.choosePartitions(req, nowMs, account); err != nil {
 		s.fetches.Put(f)
 		return nil, err
@@ -142,7 +145,7 @@ func (f *Fetch) withhold() {
 	f.Results = f.Results[:0]
 	if f.session != nil && !f.incremental {
 		f.set.sessions.close(f.session.id)
-		f.set.sessions.finish(f.session, 0)
+		f.set.sessions.finish(f.session, 0) // close does not end a busy session
 		f.session = nil
 	}
 }
@@ -154,22 +157,28 @@ const readCommitted = 1
 // client requests one.
 func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64, account *memory.Account) error {
 	sessions := f.set.sessions
+	// The session of a follower identifies its partitions by topic ID.
 	if f.replica >= 0 && !f.byID {
 		return wire.UnsupportedVersion
 	}
+
 	f.incremental = req.SessionEpoch != initialSessionEpoch && req.SessionEpoch != finalSessionEpoch
 	if f.incremental {
 		var err error
 		f.session, err = sessions.continueSession(f.img, f.byID, req, nowMs)
 		return err
 	}
+
+	// A full fetch ends the session that it names, whether or not it asks for a new one.
 	if req.SessionId != 0 {
 		sessions.close(req.SessionId)
 	}
+
 	if f.replica >= 0 {
 		f.chooseFollowerPartitions(req, nowMs)
 		return nil
 	}
+
 	count := 0
 	for i := range req.Topics {
 		count += len(req.Topics[i].Partitions)
@@ -186,6 +195,8 @@ func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64, account *m
 			return nil
 		}
 	}
+
+	// A consumer that cannot get a session is served without one. It learns of that from the session ID 0.
 	f.listRequested(req, count)
 	return nil
 }
@@ -238,10 +249,12 @@ const keepParts = 1024
 func (f *Fetch) Finish(nowMs int64) {
 	f.count()
 	f.releaseSlices()
+
 	if f.session != nil {
 		f.set.sessions.finish(f.session, nowMs)
 		f.session = nil
 	}
+
 	clear(f.requested)
 	clear(f.Results)
 	f.Results = f.Results[:0]
@@ -251,6 +264,8 @@ func (f *Fetch) Finish(nowMs int64) {
 	f.admit, f.turns = nil, nil
 	clear(f.entries)
 	f.entries = f.entries[:0]
+
+	// One large fetch must not leave its slices in the pool.
 	if cap(f.requested) > keepParts || cap(f.Results) > keepParts {
 		f.requested = nil
 		f.Results = nil

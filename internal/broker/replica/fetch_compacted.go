@@ -18,11 +18,15 @@ func (f *Fetch) readRecords(p *Partition, q clientRead) (commitlog.Slice, []comm
 	if err != nil || f.includesEmpty || !records.OmitEmptyBatches() {
 		return records, aborted, err
 	}
+
+	// The read has yielded only an empty batch.
 	records.Release()
 	if q.offset, err = p.skipEmptyBatches(q); err != nil {
 		return commitlog.Slice{}, nil, err
 	}
+
 	records, aborted, err = p.read(q)
+	// If it is still alone, it is the last batch before q.end.
 	if err == nil && records.OmitEmptyBatches() && f.needsRecords {
 		records.Release()
 		return commitlog.Slice{}, nil, nil

@@ -26,11 +26,13 @@ func (f *Fetch) chooseFollowerPartitions(req *wire.FetchRequest, nowMs int64) {
 	if s.o.Replication.RackAware {
 		delay = 0 // consumers wait for the followers' high watermarks
 	}
+
 	if req.SessionEpoch == initialSessionEpoch && f.img.Broker(f.replica) != nil {
 		f.session = s.sessions.createFollower(f.replica, f.brokerEpoch, delay, nowMs)
 	} else {
 		f.session = newFollowerSession(f.replica, f.brokerEpoch, delay)
 	}
+
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
@@ -46,11 +48,13 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 	fd := f.session.feed
 	fd.lastFetchMs.Store(f.set.monotonicMs())
 	begin := time.Now()
+
 	for expired := false; ; {
 		done, updated, left := f.readRound(begin, expired)
 		if done {
 			break
 		}
+
 		if fd.park(left, updated) {
 			parked := time.Now()
 			select {
@@ -63,8 +67,9 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 			f.waited += time.Since(parked)
 			fd.unpark()
 		}
-		f.releaseSlices()
+		f.releaseSlices() // the next round reads the partitions again
 	}
+
 	f.keepChanged()
 }
 
@@ -74,6 +79,7 @@ func (f *Fetch) readRound(begin time.Time, expired bool) (done, updated bool, le
 	f.entries = f.session.feed.takeReady(f.entries)
 	f.held, f.throttledBytes = 0, 0
 	bytes, urgent, updated := f.readChanged()
+
 	left = f.set.followerWait(f.maxWait) - time.Since(begin)
 	if f.held > 0 && f.held < left {
 		left = f.held
@@ -98,6 +104,7 @@ func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
 			Part: fp, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
 		})
 		r := &f.Results[len(f.Results)-1]
+
 		limit := f.maxBytes - bytes
 		if fp.offset == 0 && newLogs == newLogsPerResponse {
 			limit = 0
@@ -106,25 +113,29 @@ func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
 		if fp.offset == 0 && r.Bytes > 0 {
 			newLogs++
 		}
+
 		rejected := r.Err != nil || r.Diverging
 		w.rejected.Store(rejected)
+		// A rejected fetch confirms nothing, and its entry may not be attached to a partition.
 		if rejected || w.p.probeFollower(w, f.replica) {
 			urgent = true
 		}
+
 		updated = updated || r.HighWatermark != fp.sentWatermark || r.LogStart != fp.sentLogStart
 		bytes += r.Bytes
 	}
 	return bytes, urgent, updated
 }
 
-// readForFollower reads one partition for a follower, up to the log end offset. Before the first read at a new fetch
-// offset, it records the follower's position.
+// readForFollower reads one partition for a follower, up to the log end offset. Before the first read at a new fetch offset, it
+// records the follower's position. first is set while the response has no records; the first batch may then exceed limit (KIP-74).
 func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first bool) error {
 	fp := w.part
 	p, err := f.resolve(fp)
 	if err != nil {
 		return err
 	}
+
 	// Attaching precedes the reads of the role and the offsets, so that every change is either seen here or queued in the
 	// feed.
 	w.attach(p)
@@ -135,20 +146,23 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if err := p.load(); err != nil {
 		return err
 	}
+
 	r.LogStart = p.log.StartOffset()
 	if fp.fresh {
 		if err := f.checkFollowerPosition(r, p, l); err != nil || r.Diverging {
-			r.leader.start = p.log.Start()
+			r.leader.start = p.log.Start() // the follower may have to restart its log there
 			return err
 		}
 		fp.fresh = false
 	}
+
 	// This is read after the position has been recorded, so that the response includes any advance that this fetch has caused.
 	r.HighWatermark = p.HighWatermark()
 	end := p.log.EndOffset()
 	if fp.offset >= end || (limit <= 0 && !first) {
 		return nil
 	}
+
 	throttled := p.throttles(f.replica)
 	if throttled {
 		if held := f.set.leaderThrottle.delay(); held > 0 {
@@ -159,6 +173,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 			return nil // this response has used up the throttle quota
 		}
 	}
+
 	limit = max(min(limit, int(fp.maxBytes)), 0)
 	r.source = p
 	r.Records, r.leader.purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
@@ -172,10 +187,12 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if err != nil {
 		return p.readError(err)
 	}
+
 	p.log.Park(&r.Records, commitlog.FollowerReader)
 	if fp.condition&wire.ReplicaRebuilding != 0 {
-		r.leader.logBytes = p.log.BytesFrom(&r.Records)
+		r.leader.logBytes = p.log.BytesFrom(&r.Records) // the follower claims disk space for the rest of its copy
 	}
+
 	fp.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	if throttled {
@@ -195,22 +212,26 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 		// The follower may learn about its assignment before this leader does.
 		return ErrUnknownEpoch
 	}
+
 	end := p.log.EndOffset()
 	if fp.offset < r.LogStart {
 		return ErrOffsetOutOfRange
 	}
+	// This precedes the comparison with the end offset, so that a follower with a longer log learns where to truncate it.
 	if err := r.checkFollowerDivergence(p); err != nil || r.Diverging {
 		return err
 	}
 	if fp.offset > end {
 		return ErrOffsetOutOfRange
 	}
+
 	// An empty log without a stored epoch cannot be compared. If it is from a lost history, it would hide this leader's records below
 	// its start once it is elected, so it starts again unless it is known to have this history.
 	if fp.lastEpoch < 0 && fp.logStart >= fp.offset && fp.offset > r.LogStart && !p.sharesHistory(l, f.replica) {
 		r.setDiverging(-1, r.LogStart)
 		return nil
 	}
+
 	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
 	p.recordFollowerFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
 		durable: fp.durable, logStart: fp.logStart, condition: fp.condition, feed: f.session.feed})
@@ -224,12 +245,14 @@ func (r *FetchResult) checkFollowerDivergence(p *Partition) error {
 	if fp.offset != r.LogStart || fp.lastEpoch < 0 {
 		return r.checkDivergence(p)
 	}
+
 	start := p.log.Start()
 	if start.Offset != fp.offset || start.Epoch < 0 {
 		return r.checkDivergence(p)
 	}
+
 	if fp.lastEpoch != start.Epoch {
-		r.setDiverging(fp.lastEpoch, fp.offset-1)
+		r.setDiverging(fp.lastEpoch, fp.offset-1) // the follower's last record is from another history
 	}
 	return nil
 }
@@ -244,13 +267,17 @@ func (f *Fetch) keepChanged() {
 		if r.Bytes > 0 && r.Part.replica.throttles(f.replica) {
 			f.set.leaderThrottle.record(r.Bytes)
 		}
+
+		// If a response limit or the throttle has held records back, there may be no further append to queue the partition again.
 		if r.Err == nil && r.Bytes == 0 && !r.Diverging && r.Part.offset < r.Part.replica.log.EndOffset() {
 			w.feed.requeue(w)
 		}
+		// The session must also record what a full response sends, so it is asked first.
 		if f.session.report(r) || !f.incremental {
 			kept = append(kept, *r)
 		}
 	}
+
 	clear(f.Results[len(kept):])
 	f.Results = kept
 }
@@ -283,6 +310,7 @@ func (s *Set) followerWait(wait time.Duration) time.Duration {
 // shortenFollowerWaits completes waiting follower fetches and starts a period of short waits.
 func (s *Set) shortenFollowerWaits() {
 	now := s.monotonicMs()
+	// If a period is already running, the waiting fetches are short ones.
 	if until := now + shortWaitPeriod.Milliseconds(); s.shortWaitsUntilMs.Swap(until) < now+shortFollowerWait.Milliseconds() {
 		s.sessions.followers(func(session *Session) { session.feed.shortenWait() })
 	}

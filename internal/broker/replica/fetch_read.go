@@ -107,16 +107,19 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 	if f.session != nil {
 		f.session.resumeWoken()
 	}
+
 	list := f.parts()
 	clear(f.Results)
 	f.Results = f.Results[:0]
 	f.downloading, f.complete = false, false
 	urgent = list.count == 0 && (f.session == nil || f.session.size() == 0)
+
 	for fp := list.first; fp != nil; fp = fp.next {
 		f.Results = append(f.Results, FetchResult{
 			Part: fp, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
 		})
 		r := &f.Results[len(f.Results)-1]
+
 		var more bool
 		more, r.Err = f.readPart(r, bytes)
 		if r.Err != nil {
@@ -138,6 +141,8 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 			return false, err
 		}
 	}
+
+	// A failed authorization takes precedence over the error of the lookup, which would reveal whether the partition exists.
 	p, err := f.resolve(r.Part)
 	if f.mayRead != nil {
 		if name := f.topicName(r.Part, p); name != "" && !f.mayRead(name) {
@@ -147,6 +152,7 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	if err := f.checkRole(r, p); err != nil {
 		return false, err
 	}
@@ -154,6 +160,7 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 	if err := p.load(); err != nil {
 		return false, err
 	}
+
 	r.HighWatermark, r.LogStart = p.HighWatermark(), p.log.StartOffset()
 	if r.LastStable, err = p.log.LastStableOffset(r.HighWatermark); err != nil {
 		return false, p.readError(err)
@@ -162,31 +169,38 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 	if f.committedOnly {
 		end = r.LastStable
 	}
+
 	offset := r.Part.offset
 	if f.maybeFenced && !r.lead.unreplicated && (offset > p.log.EndOffset() || r.Part.lastEpoch > r.lead.epoch) {
 		return false, ErrNotLeader // the consumer may come from a later leader, and must not reset its offset
 	}
+
 	if offset >= r.LogStart {
 		if err := r.checkConsumerDivergence(p); err != nil || r.Diverging {
 			return r.Diverging, err
 		}
 	}
+
+	// In a mirror's copy, an offset beyond the end is not out of range, because the source may have assigned it already.
 	if offset < r.LogStart || (offset > p.log.EndOffset() && !p.isCopy()) {
 		if offset > 0 {
 			r.Missed = max(0, r.LogStart-offset)
 		}
 		return false, ErrOffsetOutOfRange
 	}
+
 	if f.rack != "" && r.lead != nil && !f.maybeFenced { // followers without a session reject consumers
 		r.Preferred = p.preferredReplica(f.rack, offset)
 		if r.Preferred != noReplica {
 			return true, nil
 		}
 	}
+
 	responseFull := limit <= 0 && !first
 	if offset >= end || responseFull || f.complete {
 		return false, nil
 	}
+
 	limit = max(min(limit, int(r.Part.maxBytes)), 0)
 	r.source = p
 	r.Records, r.Aborted, err = f.readRecords(p, clientRead{offset: offset, end: end, maxBytes: limit, minOne: first,
@@ -198,14 +212,17 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	if fragile := p.log.Park(&r.Records, commitlog.ClientReader); fragile && before >= promptBytes {
 		// Compaction could remove these records before they are sent, which would fail the whole response. It ends here instead.
 		r.Records, r.Aborted = commitlog.Slice{}, nil
 		f.complete = true
 		return true, nil
 	}
+
 	r.Part.recordRead(&r.Records)
 	r.Bytes = r.Records.Len()
+	// A read never spans segments, so more records may be available at once.
 	stoppedEarly := r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end
 	return stoppedEarly || r.Records.InMemory(), nil
 }
@@ -222,11 +239,13 @@ func (r *FetchResult) checkDivergence(p *Partition) error {
 	}
 	epoch, endOffset := p.log.EndOffsetForEpoch(fp.lastEpoch)
 	if endOffset == unknownOffset {
+		// The epoch is unknown, but that may be because the epoch history is unreadable.
 		if err := p.log.CheckEpochs(); err != nil {
 			return p.readError(err) // a consumer would reset its offset otherwise
 		}
 		return ErrOffsetOutOfRange
 	}
+
 	if epoch < fp.lastEpoch || endOffset < fp.offset {
 		r.setDiverging(epoch, endOffset)
 	}
@@ -248,6 +267,7 @@ func (f *Fetch) checkRole(r *FetchResult, p *Partition) (err error) {
 		}
 		return nil
 	}
+
 	if err == ErrNotLeader && f.fromFollower {
 		r.follow, err = p.followerFor(r.Part.leaderEpoch)
 	}
@@ -259,6 +279,7 @@ func (f *Fetch) resolve(fp *FetchPart) (*Partition, error) {
 	if fp.replica != nil && !fp.replica.Gone() {
 		return fp.replica, nil
 	}
+
 	var err error
 	if f.byID {
 		fp.replica, err = f.set.FindByID(f.img, fp.ID, fp.Number)
@@ -295,6 +316,7 @@ func (f *Fetch) keepReported() {
 		}
 		return
 	}
+
 	f.endTurns()
 	kept := f.Results[:0]
 	for i := range f.Results {
@@ -307,6 +329,7 @@ func (f *Fetch) keepReported() {
 			kept = append(kept, *r)
 		}
 	}
+
 	clear(f.Results[len(kept):])
 	f.Results = kept
 }

@@ -18,12 +18,14 @@ func (f *Fetch) readInTurn() {
 	if len(f.turns.served) > 2*len(f.requested)+keepParts {
 		f.turns.served = nil // most are no longer requested
 	}
+
 	parts := make([]*FetchPart, len(f.requested))
 	for i := range f.requested {
 		parts[i] = &f.requested[i]
 		parts[i].turn = f.turns.served[parts[i].key()]
 	}
 	slices.SortStableFunc(parts, func(a, b *FetchPart) int { return cmp.Compare(a.turn, b.turn) })
+
 	f.list = partList{}
 	for _, fp := range parts {
 		f.list.pushBack(fp)
@@ -44,20 +46,24 @@ func (f *Fetch) endTurns() {
 			last = r.Part
 		}
 	}
+
 	if last != nil && (f.turns == nil || !several) {
 		f.endTurn(last)
 	}
 }
 
+// endTurn makes a partition the last to be read, in the session if there is one, and otherwise in the connection's Turns.
 func (f *Fetch) endTurn(fp *FetchPart) {
 	if f.session != nil {
 		f.session.list.remove(fp)
 		f.session.pushBack(fp)
 		return
 	}
+
 	if f.turns.served == nil {
 		f.turns.served = map[partKey]int64{}
 	}
+
 	key := fp.key()
 	key.name = cloneName(f.img, key.name)
 	f.turns.last++

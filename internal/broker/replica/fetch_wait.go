@@ -16,13 +16,16 @@ func (f *Fetch) Run(stop <-chan struct{}) {
 		f.minBytes = max(f.minBytes, 1)
 		f.maxWait = max(f.maxWait, f.set.RemoteConfig().FetchWait)
 	}
+
 	if !urgent && f.maxWait > 0 && bytes < f.minBytes {
 		bytes = f.waitForData(bytes, stop)
 	}
+
 	// A response without records reports every change, including those that do not wake an idle partition.
 	if bytes == 0 && f.session != nil && f.session.resumeAll() {
 		bytes, _ = f.readPartitions()
 	}
+
 	if f.admit != nil && !f.admit(bytes) {
 		f.withhold()
 		return
@@ -37,6 +40,7 @@ func (f *Fetch) waitForData(bytes int, stop <-chan struct{}) int {
 	begin := time.Now()
 	f.set.waitingFetches.Add(1)
 	defer f.set.waitingFetches.Add(-1)
+
 	for waiting, urgent := true, false; waiting && !urgent && bytes < f.minBytes; {
 		if f.await(bytes) {
 			select {
@@ -54,10 +58,13 @@ func (f *Fetch) waitForData(bytes int, stop <-chan struct{}) int {
 			default:
 			}
 		}
+
+		// The partitions are read again even after a timeout, because fewer than the minimum bytes may have arrived without a wakeup.
 		f.leave()
 		f.releaseSlices()
 		bytes, urgent = f.readPartitions()
 	}
+
 	f.waited = time.Since(begin)
 	return bytes
 }
@@ -84,11 +91,13 @@ func (f *Fetch) await(bytes int) bool {
 	case <-f.waiter.ch: // drain a stale signal
 	default:
 	}
+
 	// The drained signal may have come from a download. downloadEnded sets the flag before it signals, so checking in the
 	// opposite order cannot miss both.
 	if f.downloading && f.waiter.downloaded.Swap(false) {
 		return false
 	}
+
 	// A partition subtracts from missing as soon as the fetch is registered with it.
 	f.waiter.missing.Store(int64(f.minBytes - bytes))
 	f.waits = resize(f.waits, len(f.Results))
@@ -103,6 +112,7 @@ func (f *Fetch) await(bytes int) bool {
 			return false
 		}
 	}
+
 	return f.session == nil || f.session.idle.notify(&f.waiter)
 }
 

@@ -77,6 +77,7 @@ func (f *fetcher) close() {
 	}
 }
 
+// runFetcher fetches until the fetcher is closed.
 func (f *fetcher) runFetcher() {
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
@@ -86,15 +87,18 @@ func (f *fetcher) runFetcher() {
 			f.remove(fp)
 		}
 	}()
+
 	for {
 		if sched.Closed(f.stop) {
 			return
 		}
+
 		send, wait := f.prepare()
 		if send {
 			f.handleResponse(f.conn.Fetch(&f.req, &f.resp))
 			continue
 		}
+
 		timer.Reset(wait)
 		select {
 		case <-f.stop:
@@ -111,6 +115,8 @@ func (f *fetcher) runFetcher() {
 func (f *fetcher) prepare() (send bool, wait time.Duration) {
 	more := f.applyCommands()
 	f.checkWaiting()
+
+	// rest is the time until the fetcher has other work to do, or 0 if it has none. It also limits the wait of the request.
 	rest := f.resumePaused()
 	if more {
 		rest = time.Millisecond
@@ -121,11 +127,15 @@ func (f *fetcher) prepare() (send bool, wait time.Duration) {
 	if check := waitingCheckMs * time.Millisecond; len(f.waiting) > 0 && (rest == 0 || check < rest) {
 		rest = check
 	}
+
+	// The request must be able to report the records of the logs that locate has just opened as synced.
 	f.syncAppended()
+
 	if f.session.count+len(f.due) > 0 && f.failed.expired() {
 		f.buildRequest(rest)
 		return true, 0
 	}
+
 	wait = time.Hour
 	if rest > 0 {
 		wait = rest
@@ -150,6 +160,7 @@ func (f *fetcher) applyCommands() (more bool) {
 		commands, f.inbox = commands[:commandsPerFetch], commands[commandsPerFetch:]
 	}
 	f.mu.Unlock()
+
 	for _, o := range commands {
 		fp := f.parts[o.p.key()]
 		switch {
@@ -182,7 +193,7 @@ func (f *fetcher) add(p *Partition, role *followerRole) {
 
 // remove stops following a partition.
 func (f *fetcher) remove(fp *followedPartition) {
-	f.enter(fp, stateReplicating)
+	f.enter(fp, stateReplicating) // releases what the state holds, such as a dispute or a replacement log
 	f.drop(fp)
 	delete(f.parts, fp.p.key())
 }
@@ -195,7 +206,8 @@ func (f *fetcher) restart(fp *followedPartition) {
 	f.locate(fp)
 }
 
-// locate determines the log end offset. On error, the partition is paused.
+// locate sets the fetch position to the end of the log, and marks the partition as due. It does not if the log is waiting for a
+// rebuild or a background job. On error, the partition is paused.
 func (f *fetcher) locate(fp *followedPartition) {
 	if fp.state == stateAwaitingRebuild || f.awaitEmptied(fp) || f.awaitRestored(fp) {
 		return
@@ -205,6 +217,7 @@ func (f *fetcher) locate(fp *followedPartition) {
 		f.failPart(fp, fp.p.report(err))
 		return
 	}
+
 	fp.offset, fp.lastEpoch = end, epoch
 	if !fp.p.admit(0) {
 		f.fire(fp, eventDiskFull)
@@ -220,11 +233,13 @@ func (f *fetcher) handleResponse(err error) {
 		err = f.resp.ErrorCode
 	}
 	if err != nil {
+		// The leader's session may now differ from this one, so the next request is a full fetch.
 		f.session.reset()
 		f.markAllDue()
 		if err == wire.FetchSessionIdNotFound || err == wire.InvalidFetchSessionEpoch {
 			return // the next request opens a new session
 		}
+
 		f.failed.fail()
 		f.log(err)
 		if f.failed.attempts == quietFailures {
@@ -234,6 +249,7 @@ func (f *fetcher) handleResponse(err error) {
 		}
 		return
 	}
+
 	f.failed.reset()
 	f.session.update(&f.resp)
 	f.handle()
@@ -259,7 +275,7 @@ func (f *fetcher) handle() {
 			d := &t.Partitions[j]
 			fp := f.parts[partKey{id: t.TopicId, number: d.PartitionIndex}]
 			switch {
-			case fp == nil || !fp.inSession:
+			case fp == nil || !fp.inSession: // it is paused, throttled or no longer followed
 			case fp.p.follow.Load() == fp.role:
 				f.handlePart(fp, d)
 			default:

@@ -40,21 +40,27 @@ func (f *fetcher) buildRequest(rest time.Duration) {
 	if rest > 0 {
 		wait = min(wait, max(rest, time.Millisecond))
 	}
+
+	// If the leader has not created a session, every request must list all partitions.
 	if f.session.id == 0 && f.session.count > 0 {
 		f.session.reset()
 		f.markAllDue()
 	}
+
 	req.SetDefaults()
 	req.ReplicaState = wire.FetchRequestReplicaState{ReplicaId: f.s.o.BrokerID, ReplicaEpoch: f.s.o.BrokerEpoch()}
 	req.MaxWaitMs = int32(wait.Milliseconds())
 	req.MinBytes, req.MaxBytes = c.FetchMinBytes, c.ResponseMaxBytes
 	req.SessionId, req.SessionEpoch = f.session.id, f.session.epoch
 	req.Topics, req.ForgottenTopicsData = req.Topics[:0], req.ForgottenTopicsData[:0]
+
+	// A restarted partition is in both lists. The leader removes the forgotten partitions first, and then adds it again.
 	for _, fp := range f.forget {
 		f.forgetPart(fp)
 	}
 	clear(f.forget)
 	f.forget = f.forget[:0]
+
 	for _, fp := range f.due {
 		f.addToRequest(fp)
 	}
@@ -70,12 +76,14 @@ func (f *fetcher) addToRequest(fp *followedPartition) {
 		f.session.count++
 	}
 	fp.reportedStart = fp.p.log.StartOffset()
+
 	req := &f.req
 	if n := len(req.Topics); n == 0 || req.Topics[n-1].TopicId != fp.p.topic.ID {
 		req.Topics = extend(req.Topics)
 		t := &req.Topics[n]
 		t.TopicId, t.Partitions = fp.p.topic.ID, t.Partitions[:0]
 	}
+
 	t := &req.Topics[len(req.Topics)-1]
 	t.Partitions = append(t.Partitions, wire.FetchRequestFetchPartition{
 		Partition: fp.p.number, CurrentLeaderEpoch: fp.role.epoch, FetchOffset: fp.offset, LastFetchedEpoch: fp.lastEpoch,
@@ -87,11 +95,13 @@ func (f *fetcher) addToRequest(fp *followedPartition) {
 // noHighWatermark is the default of a field that only the metadata quorum uses (KIP-1166).
 const noHighWatermark = math.MaxInt64
 
+// forgetPart adds a partition to the request's forgotten topics.
 func (f *fetcher) forgetPart(fp *followedPartition) {
 	req := &f.req
 	if req.SessionEpoch == initialSessionEpoch {
 		return // a full fetch implicitly drops all partitions that it omits
 	}
+
 	if n := len(req.ForgottenTopicsData); n == 0 || req.ForgottenTopicsData[n-1].TopicId != fp.p.topic.ID {
 		req.ForgottenTopicsData = extend(req.ForgottenTopicsData)
 		t := &req.ForgottenTopicsData[n]
@@ -159,6 +169,7 @@ func (f *fetcher) leaveSession(fp *followedPartition) {
 	}
 }
 
+// without removes fp from list, in place. It does not preserve the order.
 func without(list []*followedPartition, fp *followedPartition) []*followedPartition {
 	for i := range list {
 		if list[i] == fp {

@@ -41,11 +41,14 @@ func (f *fetcher) admitThrottled() time.Duration {
 	if len(f.throttled) == 0 {
 		return 0
 	}
+
 	t, admitted := &f.s.followerThrottle, 0
 	delay := t.delay()
 	if delay == 0 {
 		admitted = max(t.limiter.Available()/int(f.s.o.Replication.FetchMaxBytes), 1)
 	}
+
+	// A partition that is no longer listed as throttled is admitted regardless of the quota.
 	f.throttled = slices.DeleteFunc(f.throttled, func(fp *followedPartition) bool {
 		if admitted <= 0 && fp.p.throttled.Load()&throttledFollower != 0 {
 			f.leaveSession(fp)
@@ -56,6 +59,7 @@ func (f *fetcher) admitThrottled() time.Duration {
 		f.markDue(fp)
 		return true
 	})
+
 	if len(f.throttled) == 0 {
 		return 0
 	}

@@ -77,6 +77,7 @@ func (x *fetchers) assign(p *Partition) {
 		}
 		return
 	}
+
 	key := fetcherKey{role.leader, x.index(p)}
 	f := x.byKey[key]
 	if f == nil {
@@ -88,6 +89,7 @@ func (x *fetchers) assign(p *Partition) {
 			x.s.running.Go(f.runFetcher)
 		}
 	}
+
 	if had != nil && had != f {
 		had.unfollow(p)
 	}
@@ -115,6 +117,7 @@ func (s *Set) SetFetchers(n int) {
 	if s.closed || n < 1 || n == s.o.Replication.Fetchers {
 		return
 	}
+
 	s.o.Replication.Fetchers = n
 	s.All(func(p *Partition) {
 		p.mu.Lock()
@@ -133,10 +136,12 @@ func (x *fetchers) prune() {
 	if len(x.byKey) == 0 {
 		return
 	}
+
 	used := make(map[*fetcher]bool, len(x.byKey))
 	for _, f := range x.of {
 		used[f] = true
 	}
+
 	for key, f := range x.byKey {
 		if !used[f] {
 			f.close()

@@ -93,7 +93,7 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 		} else {
 			f.replicate(fp, d)
 		}
-		fp.p.ResumeRecovery()
+		fp.p.ResumeRecovery() // a failed recovery has no timer of its own
 	}
 }
 
@@ -105,15 +105,19 @@ func (f *fetcher) replicate(fp *followedPartition, d *wire.FetchResponsePartitio
 			return
 		}
 		if fp.state == stateDiskFull {
-			p.reportRebuildBlocked(ErrDiskFull)
+			p.reportRebuildBlocked(ErrDiskFull) // no rebuild is planned in this state
 		}
 	}
+
+	// A full disk still takes transaction markers. If there are none, the partition is paused, but only after the rest of this function
+	// has taken the high watermark and the log start offset from the response, and has reset the backoff.
 	if len(d.Records) > 0 && !p.admit(len(d.Records)) {
 		d.Records = leadingMarkers(d.Records)
 		if len(d.Records) == 0 {
 			defer f.pauseForSpace(fp)
 		}
 	}
+
 	if !f.appendFetched(fp, d) {
 		return
 	}
@@ -125,6 +129,7 @@ func (f *fetcher) replicate(fp *followedPartition, d *wire.FetchResponsePartitio
 			return
 		}
 	}
+
 	// Local retention may also have advanced the start offset beyond the leader's.
 	if p.log.StartOffset() > fp.reportedStart {
 		f.startAdvanced = append(f.startAdvanced, fp)
@@ -153,6 +158,7 @@ func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePart
 		f.markUnsynced(fp)
 		f.markDue(fp)
 	}
+
 	fp.backoff.reset()
 	f.recordThrottled(fp, len(d.Records), d.HighWatermark)
 	return true
@@ -164,6 +170,7 @@ func (f *fetcher) saveStartOffsets() {
 	if len(f.startAdvanced) == 0 {
 		return
 	}
+
 	logs := make([]*commitlog.Log, len(f.startAdvanced))
 	for i, fp := range f.startAdvanced {
 		logs[i] = fp.p.log
@@ -175,11 +182,12 @@ func (f *fetcher) saveStartOffsets() {
 			}
 		}
 	}
+
 	clear(f.startAdvanced)
 	f.startAdvanced = f.startAdvanced[:0]
 }
 
-// failPart pauses a failed partition. The other partitions are unaffected.
+// failPart pauses a failed partition, or has it rebuilt if its log keeps failing as corrupt. The other partitions are unaffected.
 func (f *fetcher) failPart(fp *followedPartition, err error) {
 	switch {
 	case !errors.Is(err, commitlog.ErrCorrupt):
@@ -199,6 +207,7 @@ func (f *fetcher) backOff(fp *followedPartition, err error) {
 	if !starting {
 		f.warnIfLasting(fp, err)
 	}
+
 	if fp.backoff.attempts >= quietFailures {
 		f.stallRebuild(fp, err)
 	}
@@ -216,10 +225,11 @@ func (f *fetcher) warnIfLasting(fp *followedPartition, err error) {
 	if b.since.IsZero() {
 		b.since = time.Now()
 	}
-	b.code, _ = errors.AsType[wire.ErrorCode](err)
+	b.code, _ = errors.AsType[wire.ErrorCode](err) // wire.None if the failure is local
 	if b.warned || time.Since(b.since) < quietPeriod {
 		return
 	}
+
 	b.warned = true
 	names := []string{fp.p.id().String()}
 	if b.code != wire.None {
@@ -230,6 +240,7 @@ func (f *fetcher) warnIfLasting(fp *followedPartition, err error) {
 			}
 		}
 	}
+
 	slices.Sort(names)
 	f.s.log.Warn("Failed to replicate partitions; retrying", "count", len(names), "partitions", firstOf(names), "broker", f.key.leader,
 		"err", err)
@@ -252,6 +263,7 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 	rest := f.paused[:0]
 	var ready []*followedPartition
 	for _, fp := range f.paused {
+		// A partition stays paused for as long as it has a background job.
 		if fp.downloading() || fp.p.emptying.Load() > 0 {
 			fp.backoff.delay(jobPoll)
 		}
@@ -264,11 +276,13 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 	}
 	clear(f.paused[len(rest):])
 	f.paused = rest
+
 	for _, fp := range ready {
 		if fp.p.follow.Load() == fp.role {
 			f.locate(fp) // also picks up a partially completed append
 		}
 	}
+
 	for _, fp := range f.paused { // including those that locate has paused again
 		if left := max(fp.backoff.left(), time.Nanosecond); next == 0 || left < next {
 			next = left

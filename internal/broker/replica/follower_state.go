@@ -122,6 +122,7 @@ func (f *fetcher) enter(fp *followedPartition, next followerState) {
 	if !next.awaitsReplacement() && !next.hasReplacement() {
 		fp.p.rebuildBlocked.Store(nil)
 	}
+
 	fp.state = next
 	switch next {
 	case stateDisputing:
@@ -150,6 +151,8 @@ func (f *fetcher) checkWaiting() {
 		return
 	}
 	f.checkWaitingMs = f.s.monotonicMs() + waitingCheckMs
+
+	// The list is built anew, and a partition that enters another waiting state below is added to it.
 	waiting := f.waiting
 	f.waiting = nil
 	for _, w := range waiting {

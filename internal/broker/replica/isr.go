@@ -52,6 +52,7 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 	case r.logStart != unknownOffset && r.logStart < p.log.StartOffset():
 		return false // if elected, the replica would restore records that were deleted while it was out of sync
 	}
+
 	if len(l.isr) < l.minISR {
 		if r.joinOffset == unknownOffset {
 			r.joinOffset = p.seenEnd // a moving target would keep a slow follower out, and the partition stalled
@@ -60,6 +61,7 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 			return false // if elected, the replica would discard any number of records that were acknowledged with acks=1
 		}
 	}
+
 	r.joinOffset = unknownOffset
 	c := p.newChangeLocked(l, func(int32) bool { return true })
 	c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
@@ -102,10 +104,12 @@ func (p *Partition) reviewISR() {
 	if l == nil || l.unreplicated || p.pending != nil || s.o.AlterPartition == nil {
 		return
 	}
+
 	if p.proposeResignationLocked(l) {
 		s.isr.enqueue(p)
 		return
 	}
+
 	p.notifyFeedsLocked() // advance may not have run yet for the latest append
 	end := p.seenEnd
 	stays := func(id int32) bool {
@@ -115,11 +119,12 @@ func (p *Partition) reviewISR() {
 			return id == s.o.BrokerID
 		case r.rebuilding(), r.full() && p.excludesFullLocked(l):
 			return false
-		case r.endOffset == unknownOffset:
+		case r.endOffset == unknownOffset: // it has not fetched in this epoch, and may be the previous leader
 			return r.caughtUp(end, nowMs, s.firstFetchTimeoutMs())
 		}
 		return r.caughtUp(end, nowMs, lagMs)
 	}
+
 	for _, id := range l.isr {
 		if !stays(id) {
 			p.pending = p.newChangeLocked(l, stays)
@@ -127,6 +132,7 @@ func (p *Partition) reviewISR() {
 			return
 		}
 	}
+
 	for i := range p.remotes {
 		// Skip replicas that have stopped fetching; they would be removed again.
 		if r := &p.remotes[i]; r.ackedOffset != unknownOffset && r.caughtUp(end, nowMs, lagMs) && p.proposeJoinLocked(l, r) {
@@ -158,13 +164,18 @@ func (p *Partition) handleChangeResult(c *isrChange, code wire.ErrorCode) (again
 	return again
 }
 
+// classifyResult counts the controller's response to a change, and settles or drops the change accordingly. again is set if the
+// outcome is unknown, and dropped if the change is known not to have been applied.
 func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dropped bool) {
 	s := p.topic.set
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
+	// A request that replaces the leader has succeeded if the controller has elected another.
 	if c.resigns && code == wire.NewLeaderElected {
 		code = wire.None
 	}
+
 	if m := s.o.ReplicaMetrics; code != wire.None {
 		m.FailedIsrUpdates.Inc()
 	} else if c.shrinks {
@@ -172,6 +183,7 @@ func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dr
 	} else if c.joining != noReplica {
 		m.IsrExpands.Inc()
 	}
+
 	if p.pending != c {
 		return false, false // the metadata update arrived before the response
 	}

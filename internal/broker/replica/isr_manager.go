@@ -59,6 +59,7 @@ func (k *isrManager) runISRManager() {
 	retry.Stop()
 	defer retry.Stop()
 	backoff := sched.Backoff{Min: isrRetryMin, Max: isrRetryMax}
+
 	for {
 		select {
 		case <-k.s.stop:
@@ -74,6 +75,7 @@ func (k *isrManager) runISRManager() {
 		case <-k.wake:
 		case <-retry.C:
 		}
+
 		if k.send() {
 			backoff.Reset()
 			continue
@@ -113,10 +115,12 @@ func (k *isrManager) handleResponse(sent []sentChange, resp *wire.AlterPartition
 		k.s.log.Info("AlterPartition failed; retrying", "partitions", len(sent), "code", code.Name(), "err", err)
 		resp = nil
 	}
+
 	codes := errorCodes(resp)
 	done = true
 	for _, a := range sent {
 		code, ok := codes[a.p.key()]
+		// A partition that is missing from the response has an unknown outcome, as have all after a failed request.
 		if !ok || a.p.handleChangeResult(a.c, code) {
 			done = false
 			// enqueue would wake the manager at once and so skip the backoff.
@@ -139,6 +143,7 @@ func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, [
 	req := &wire.AlterPartitionRequest{}
 	req.SetDefaults()
 	req.BrokerId, req.BrokerEpoch = k.s.o.BrokerID, k.s.o.BrokerEpoch()
+
 	topics := map[wire.UUID]int{}
 	seen := map[*Partition]bool{}
 	var sent []sentChange
@@ -151,12 +156,14 @@ func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, [
 			continue
 		}
 		seen[p] = true
+
 		i, ok := topics[p.topic.ID]
 		if !ok {
 			i = len(req.Topics)
 			topics[p.topic.ID] = i
 			req.Topics = append(req.Topics, wire.AlterPartitionRequestTopicData{TopicId: p.topic.ID})
 		}
+
 		d := wire.AlterPartitionRequestPartitionData{PartitionIndex: p.number, LeaderEpoch: c.leaderEpoch,
 			PartitionEpoch: c.partitionEpoch, NewIsrWithEpochs: c.isr, ReplacesLeader: c.resigns}
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, d)

@@ -29,9 +29,11 @@ func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch i
 	if !p.serves(l) {
 		return 0, 0, ErrNotLeader
 	}
+
 	if skip, err := p.skipsMarker(l, m.ProducerID); skip || err != nil {
 		return p.skippedMarkerEnd(l), l.epoch, err
 	}
+
 	b := batch.BuildMarker(m.ProducerID, m.ProducerEpoch, batch.EndTxnMarker{Commit: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch}, nowMs)
 	info, err := p.log.Append(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Coordinator, Bumped: m.Bumped})
 	switch {
@@ -48,6 +50,7 @@ func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch i
 		p.advance()
 		p.syncSoon()
 	}
+
 	if len(l.isr) < l.minISR {
 		return 0, 0, ErrNotEnoughReplicasAfterAppend
 	}

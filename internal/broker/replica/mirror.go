@@ -75,19 +75,22 @@ func (p *Partition) leadMirror(next *leadership, settings *topicConfig) *mirrorR
 	epoch := next.epoch
 	t, _ := p.topic.set.image.Load().MirrorTopic(p.topic.ID)
 	state, ok := p.mirrored()
+	// A local topic that is about to become a copy needs a mirrorRole even if the partition has no mirror state.
 	if !ok && t.State != metadata.MirrorReversing {
 		return nil
 	}
 	if !ok {
 		state = metadata.NewMirrorPartition(0)
 	}
+
 	m := &mirrorRole{MirrorPartition: state, state: t.State}
 	delaysUploads := settings.RemoteCopyLagMs != 0 && settings.RemoteCopyLagBytes != 0
 	m.uploads = settings.RemoteStorage && !settings.RemoteCopyDisable && !delaysUploads
+
 	var err error
 	switch old := p.lead.Load(); {
 	case old != nil && old.epoch == epoch && old.mirror != nil:
-		m.stop = old.mirror.stop
+		m.stop = old.mirror.stop // the epoch has not changed, so neither has the stop
 	case m.Writable && next.unreplicated && !p.log.Loaded() && p.closedAfter(m.ResetOffset):
 		m.stop = new(recordedStop(&state)) // there may be many idle logs, which need not be loaded
 	case m.StoppingEpoch >= 0:
@@ -126,6 +129,8 @@ func (p *Partition) skipsMarker(l *leadership, producerID int64) (bool, error) {
 	case m.state != metadata.MirrorReversing:
 		return !m.Writable, nil
 	}
+
+	// A topic that is about to become a copy still takes the markers of its open transactions.
 	open, err := p.log.OpenTransactions()
 	if _, ends := open[producerID]; ends || err != nil {
 		return false, p.report(err)
@@ -135,7 +140,7 @@ func (p *Partition) skipsMarker(l *leadership, producerID int64) (bool, error) {
 
 // skippedMarkerEnd returns the offset that must be committed before a skipped marker is acknowledged.
 func (p *Partition) skippedMarkerEnd(l *leadership) int64 {
-	committed := p.HighWatermark()
+	committed := p.HighWatermark() // also initializes the high watermark, which Await does not
 	if l.mirror.state == metadata.MirrorReversing {
 		return p.log.EndOffset() // it may repeat a marker that is not committed yet
 	}
@@ -172,20 +177,24 @@ func (p *Partition) restartMirror(mp *metadata.Partition) {
 	if m.RestartOffset == 0 || p.log == nil {
 		return
 	}
+	// The checkpointed start offset is tested first, because that does not load the log.
 	if _, saved := p.log.Checkpoints(); saved >= m.RestartOffset || p.log.StartOffset() >= m.RestartOffset {
 		return
 	}
 	if mp.Leader != p.topic.set.o.BrokerID && p.log.EndOffset() == 0 {
 		return // the fetcher restarts an empty log at the leader's start, without delaying metadata updates
 	}
+
 	epoch := mp.LeaderEpoch
 	if f := p.follow.Load(); f != nil && f.epoch == epoch {
 		return // the log has been checked in this role, and now belongs to the fetcher
 	}
+
 	// A deposed leader may have copied beyond the restart offset. It restarts too, or it would know transactions that the others do not.
 	if last, _ := p.log.LatestEpoch(); last >= m.RestartEpoch && p.log.EndOffset() >= m.RestartOffset {
 		return
 	}
+
 	p.log.FenceEpoch(epoch)
 	p.endRole(ErrNotLeader, nil)
 	if _, _, err := p.log.RestartForLeader(epoch, commitlog.LogStart{Offset: m.RestartOffset, Epoch: -1}); p.report(err) == nil {
@@ -219,12 +228,14 @@ func (p *Partition) MirrorReady(epoch int32) error {
 		p.reviewISR() // another replica may have space
 		return ErrDiskFull
 	}
+
 	if committed, end := p.HighWatermark(), p.log.EndOffset(); committed < end {
 		bytes, _ := p.log.BytesAt(committed, end) // the followers' fetches report a failure
 		if bytes+p.log.BytesAfter(committed) > maxUncommittedBytes {
 			return ErrFollowersBehind
 		}
 	}
+
 	remote, _ := p.Remote()
 	if l.mirror.uploads && p.log.BytesAfter(remote.EndOffset) > max(maxBacklogSegments*p.log.Config().SegmentBytes, minBacklogBytes) {
 		return ErrUploadBacklog
@@ -239,22 +250,26 @@ func (p *Partition) AppendMirrored(epoch int32, b []byte) (end int64, err error)
 	if err != nil {
 		return unknownOffset, err
 	}
+
 	if h, err := batch.ParseHeader(b); err == nil && h.BaseOffset < l.mirror.RestartOffset {
 		return unknownOffset, fmt.Errorf("batch at offset %d precedes the restart offset: %w", h.BaseOffset, commitlog.ErrUnexpectedOffset)
 	}
 	if !p.admit(len(b)) {
-		p.reviewISR()
+		p.reviewISR() // another replica may have space
 		return unknownOffset, ErrDiskFull
 	}
+
 	if end, err = p.log.AppendMirrored(l.epoch, b); err != nil {
 		return unknownOffset, p.report(err)
 	}
+
 	p.advance()
 	p.syncSoon()
 	p.countMirrored(b)
 	return end, nil
 }
 
+// countMirrored adds batches from the source to the topic's metrics. They do not count as produce requests.
 func (p *Partition) countMirrored(b []byte) {
 	var t Traffic
 	for h, raw, rest, err := batch.Next(b); err == nil; h, raw, rest, err = batch.Next(rest) {
@@ -277,6 +292,7 @@ func (p *Partition) LastBatches(n, maxBytes int) (batches [][]byte, _ error) {
 		if err != nil {
 			return nil, err
 		}
+
 		maxBytes -= len(b)
 		if b == nil || (maxBytes < 0 && len(batches) > 0) {
 			break
@@ -295,6 +311,7 @@ func (p *Partition) batchBefore(end int64) (h batch.Header, last []byte, _ error
 		if err != nil {
 			return h, nil, err
 		}
+
 		if len(b) == 0 {
 			high = at
 			continue
@@ -311,6 +328,7 @@ func (p *Partition) batchBefore(end int64) (h batch.Header, last []byte, _ error
 func (p *Partition) batchAt(offset, end int64) ([]byte, error) {
 	s := p.topic.set
 	for waited := time.Duration(0); ; waited += jobPoll {
+		// Without maxBytes, minOne yields exactly one batch.
 		records, _, err := p.read(clientRead{offset: offset, end: end, minOne: true})
 		if err == nil {
 			b, err := records.Bytes()
@@ -338,6 +356,7 @@ func (s *Set) FollowMirrorStarts() (failed error) {
 		if m.StoppingEpoch >= 0 {
 			continue
 		}
+
 		start := min(m.LogStart, committed)
 		err := p.advanceRemoteStart(start)
 		if err == nil {

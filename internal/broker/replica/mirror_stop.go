@@ -44,6 +44,7 @@ func (p *Partition) endCopy(epoch int32, m *metadata.MirrorPartition) (*mirrorSt
 
 // findOrAppendStop appends the markers if they are missing, which an unclean election can cause at any time after the stop.
 func (p *Partition) findOrAppendStop(epoch int32, m *metadata.MirrorPartition) (*mirrorStop, error) {
+	// hasRecordedStop examines the epoch history, so it precedes BeginLeading, which adds the new epoch to that.
 	recorded := p.hasRecordedStop(m)
 	end, err := p.log.BeginLeading(epoch)
 	if err != nil {
@@ -52,10 +53,14 @@ func (p *Partition) findOrAppendStop(epoch int32, m *metadata.MirrorPartition) (
 	if recorded {
 		return new(recordedStop(m)), nil
 	}
+
+	// The copy ends with the last epoch before the stopping epoch.
 	_, offset := p.log.EndOffsetForEpoch(m.StoppingEpoch - 1)
 	if offset == unknownOffset {
 		return nil, cmp.Or(p.log.CheckEpochs(), ErrStorage)
 	}
+
+	// An earlier leader may have appended a reset marker that the metadata does not have.
 	for at := max(offset, p.log.LocalStartOffset()); at < end; {
 		h, err := p.headerAt(at, end)
 		switch {
@@ -68,6 +73,7 @@ func (p *Partition) findOrAppendStop(epoch int32, m *metadata.MirrorPartition) (
 		}
 		at = h.NextOffset()
 	}
+
 	resetOffset, err := p.log.AppendReset(epoch)
 	if err != nil {
 		return nil, err
@@ -83,18 +89,22 @@ func (p *Partition) hasRecordedStop(m *metadata.MirrorPartition) bool {
 	if m.ResetOffset < 0 || m.ResetOffset >= p.log.EndOffset() {
 		return false
 	}
+
 	start := p.log.StartOffset()
 	if start <= m.ResetOffset {
 		return p.log.EpochAt(m.ResetOffset) == m.ResetEpoch
 	}
+
 	// The epoch of an empty log may come from a checkpoint that predates the marker. A cleanly elected replica has passed it anyway.
 	if mp := p.topic.set.metadataOf(p); start == p.log.EndOffset() && mp != nil && mp.LeaderRecoveryState != metadata.Recovering {
 		return true
 	}
+
 	epoch := p.log.EpochAt(start)
 	return epoch < 0 || epoch >= m.StoppingEpoch
 }
 
+// headerAt returns the header of the first local batch with offsets between offset and end.
 func (p *Partition) headerAt(offset, end int64) (batch.Header, error) {
 	records, err := p.log.Read(offset, 0, end, true)
 	if err != nil {
@@ -119,6 +129,7 @@ func (p *Partition) trackMirrorStop() {
 	if !p.mayHaveStop() {
 		return
 	}
+
 	stops := &p.topic.set.stops
 	stops.mu.Lock()
 	defer stops.mu.Unlock()
@@ -128,6 +139,7 @@ func (p *Partition) trackMirrorStop() {
 	stops.partitions[p] = struct{}{}
 }
 
+// mayHaveStop reports whether this leader has a stop to report, or the replica has no role yet and may find one when it leads.
 func (p *Partition) mayHaveStop() bool {
 	if l := p.lead.Load(); l != nil {
 		return l.mirror.mustReport()
@@ -143,9 +155,11 @@ func (s *Set) MirrorStops() (ready []metadata.MirrorStopReport, pending bool) {
 	maps.DeleteFunc(s.stops.partitions, func(p *Partition, _ struct{}) bool { return !p.mayHaveStop() })
 	stopping := slices.SortedFunc(maps.Keys(s.stops.partitions), compareKeys)
 	s.stops.mu.Unlock()
+
 	for _, p := range stopping {
 		// If the role changes after this, the controller ignores the report because of its epoch.
 		l := p.lead.Load()
+		// A stop is reported only once its reset marker is committed.
 		if l == nil || !l.mirror.mustReport() || p.HighWatermark() <= l.mirror.stop.resetOffset {
 			continue
 		}

@@ -50,11 +50,13 @@ func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundO
 	if err := p.load(); err != nil {
 		return offsetNotFound, err
 	}
+
 	watermark := p.HighWatermark() // read once, because it can change concurrently
 	end, err := p.fetchableEnd(q, watermark)
 	if err != nil {
 		return offsetNotFound, err
 	}
+
 	// A new leader's high watermark may be lower than one that consumers have already seen.
 	behind := !q.ToLogEnd && l.epochStart > watermark
 	switch q.Timestamp {
@@ -76,6 +78,7 @@ func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundO
 	case LatestTieredTimestamp, EarliestPendingUploadTimestamp:
 		return p.tieredOffset(q.Timestamp, end), nil
 	}
+
 	found, ok, err := p.lookUpTiered(ctx, q.Timestamp)
 	switch {
 	case err != nil:
@@ -83,7 +86,7 @@ func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundO
 	case ok && found.Offset < end:
 		return found, nil
 	case behind:
-		return offsetNotFound, ErrOffsetNotAvailable
+		return offsetNotFound, ErrOffsetNotAvailable // a match may be among the committed records that the high watermark has yet to cover
 	}
 	return offsetNotFound, nil
 }
@@ -121,12 +124,15 @@ func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset
 	if err := p.load(); err != nil {
 		return -1, unknownOffset, err
 	}
+
 	if epoch == l.epoch {
 		return epoch, p.log.EndOffset(), nil
 	}
+	// An epoch from before the copy began is one of the source's.
 	if m := l.mirror; m != nil && epoch >= 0 && epoch < m.BaseEpoch {
 		return epoch, m.sourceEnd(p.log.EndOffset()), nil
 	}
+
 	found, endOffset = p.log.EndOffsetForEpoch(epoch)
 	return found, endOffset, nil
 }
@@ -138,6 +144,7 @@ func (p *Partition) EndOfEpochForConsumer(clientEpoch, epoch int32) (found int32
 	if err != nil || found >= 0 || epoch < 0 {
 		return found, endOffset, err
 	}
+
 	l, err := p.leaderFor(clientEpoch)
 	if err == nil && epoch < l.epoch && p.log.EndOffset() == 0 {
 		return epoch, 0, nil

@@ -27,6 +27,7 @@ func (p *Partition) servesWithoutSession(l *leadership) bool {
 	if l.unreplicated {
 		return true
 	}
+
 	sinceMs := s.monotonicMs() - s.sessionMs()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -47,6 +48,7 @@ func (p *Partition) allFollowersLocked(l *leadership, ok func(*remoteReplica) bo
 	if current == nil || current.epoch != l.epoch || len(current.isr) < 2 {
 		return false
 	}
+
 	for i := range p.remotes {
 		if r := &p.remotes[i]; p.inMaximalISRLocked(current, r.id) && !ok(r) {
 			return false
@@ -107,6 +109,7 @@ func (p *Partition) Confirm(epoch int32, done func(error)) {
 		done(shard.ErrNotLeader)
 		return
 	}
+
 	p.confirmations = append(p.confirmations, confirmation{p.lastConfirmation.Add(1), epoch, done})
 	for w := p.feedEntries; w != nil; w = w.next {
 		w.feed.queue(w)
@@ -118,6 +121,7 @@ func (p *Partition) Confirm(epoch int32, done func(error)) {
 // probeFollower advances the confirmations after a follower's fetch has read the partition. It returns true if the response
 // must be sent now.
 func (p *Partition) probeFollower(w *feedEntry, replica int32) (urgent bool) {
+	// If an earlier response has probed the follower, this fetch is its confirmation.
 	if w.confirmed < w.probed {
 		w.confirmed = w.probed
 		p.mu.Lock()
@@ -127,13 +131,15 @@ func (p *Partition) probeFollower(w *feedEntry, replica int32) (urgent bool) {
 		p.mu.Unlock()
 		p.settleConfirmations()
 	}
+
+	// One probe covers all calls of Confirm so far.
 	last := p.lastConfirmation.Load()
 	if w.probed == last {
 		return false
 	}
 	w.probed = last
 	w.part.sentWatermark = unknownOffset // makes the response list the partition
-	w.feed.requeue(w)
+	w.feed.requeue(w)                    // makes the next fetch read it, even if the request does not list it
 	return true
 }
 
@@ -142,6 +148,7 @@ func (p *Partition) settleConfirmations() {
 	if p.lastConfirmation.Load() == 0 {
 		return
 	}
+
 	var ended, confirmed []confirmation
 	p.mu.Lock()
 	l, holdsLease := p.lead.Load(), p.HoldsLease() // under mu, so that it follows every call in the list
@@ -158,6 +165,7 @@ func (p *Partition) settleConfirmations() {
 		return true
 	})
 	p.mu.Unlock()
+
 	for _, c := range ended {
 		c.done(shard.ErrNotLeader)
 	}

@@ -141,7 +141,7 @@ func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 	case p.log == nil:
 		return nil, ErrStorage
 	case l == nil:
-		p.ResumeRecovery()
+		p.ResumeRecovery() // a recovery has no timer, so requests resume it
 		return nil, ErrNotLeader
 	}
 	return l, checkEpoch(clientEpoch, l.epoch)

@@ -14,12 +14,14 @@ func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 	if s.inRack(s.o.BrokerID, rack) {
 		return noReplica
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l := p.lead.Load()
 	if l == nil {
 		return noReplica
 	}
+
 	best := remoteReplica{id: noReplica}
 	for _, r := range p.remotes {
 		switch {

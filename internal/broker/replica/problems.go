@@ -16,6 +16,8 @@ func (s *shardLog) LoadEnded(err error) {
 		return
 	}
 	p.loadError.Store(&err)
+
+	// An error of the log itself does not mean that a record cannot be replayed. Read has passed it to Partition.report.
 	handled := errors.Is(err, commitlog.ErrStorage) || errors.Is(err, commitlog.ErrCorrupt) || errors.Is(err, commitlog.ErrClosed)
 	if p.log != nil && !handled && !p.rebuilt.Load() {
 		p.unreplayable.Store(true)
@@ -50,9 +52,11 @@ func (p *Partition) Problems() (found Problems) {
 	if p.log == nil {
 		return found
 	}
+
 	if p.log.Loaded() && p.log.Corrupt() {
 		found.Corrupt = p.log.Corruption()
 	}
+	// An ordinary load error matters only on the leader, whereas an unreplayable log still needs its rebuild on a follower.
 	if err := p.loadError.Load(); err != nil && (p.lead.Load() != nil || p.unreplayable.Load()) {
 		found.Load = *err
 	}

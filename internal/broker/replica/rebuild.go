@@ -57,6 +57,8 @@ func (f *fetcher) startRebuild(fp *followedPartition) (started bool) {
 	if f.s.monotonicMs()-r.measuredMs > remeasureMs(fp.state) {
 		r.bytes = 0
 	}
+
+	// While the size is unknown, the rebuild claims one byte, so that it does not start on a full disk.
 	err := f.s.rebuilds.claim(p, rebuildSpace{needed: max(r.bytes, 1)})
 	if err == nil {
 		r.log, err = f.s.o.Rebuilder.BeginRebuild(p.id())
@@ -66,10 +68,13 @@ func (f *fetcher) startRebuild(fp *followedPartition) (started bool) {
 		p.reportRebuildBlocked(err)
 		return false
 	}
+
+	// A rebuild that has been measured has started before, and was logged then.
 	if r.measuredMs == 0 {
 		f.s.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
 			"topic", p.topic.Name, "partition", p.number, "broker", f.key.leader, "reason", r.reason)
 	}
+
 	if r.matched {
 		r.target = max(r.target, p.log.EndOffset())
 	}
@@ -126,6 +131,7 @@ func (f *fetcher) rebuildUnusable(fp *followedPartition) (planned bool) {
 	if mp == nil || mp.LeaderEpoch != fp.role.epoch || slices.Contains(mp.ISR, f.s.o.BrokerID) {
 		return false
 	}
+
 	end, err := f.leaderEnd(fp)
 	if err != nil {
 		return false
@@ -137,6 +143,7 @@ func (f *fetcher) rebuildUnusable(fp *followedPartition) (planned bool) {
 // gapsAllowedFrom returns the lowest offset at which the batches of a response may have a gap. A gap below it may be a
 // purged tombstone or marker for records in this log.
 func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData) int64 {
+	// A log without records cannot have missed a purge, so the copy counts as beginning here.
 	if fp.log().LocalStartOffset() == fp.offset {
 		fp.copiedSince = new(d.PurgeVersion)
 	}
@@ -152,6 +159,7 @@ func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData)
 // handleGap handles a response with a gap that may hide a purged tombstone or marker.
 func (f *fetcher) handleGap(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	if fp.state.hasReplacement() {
+		// The replacement may itself have missed the purge, so it starts over.
 		f.restartLog(fp, commitlog.LogStart{Epoch: -1})
 		return
 	}
@@ -169,10 +177,12 @@ func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
 	if fp.rebuild.matched && f.copyFromOldLog(fp) {
 		return
 	}
+
 	if !f.fire(fp, eventLeaderCorrupt) {
-		f.backOff(fp, wire.CorruptMessage)
+		f.backOff(fp, wire.CorruptMessage) // the old log cannot be resumed either, so the rebuild keeps trying
 		return
 	}
+
 	fp.p.rebuildBlocked.Store(new(fmt.Errorf("offset %d is corrupt on the leader, broker %d, too", fp.offset, f.key.leader)))
 	f.s.log.Error("Cannot rebuild corrupt replica because the leader's log is also corrupt; keeping the existing log and continuing to "+
 		"replicate",
@@ -188,6 +198,7 @@ func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
 	if old.Config().Compact {
 		return false
 	}
+
 	s, err := old.Read(fp.offset, oldLogCopyBytes, min(fp.rebuild.target, old.EndOffset()), true)
 	if err != nil {
 		return false
@@ -197,10 +208,12 @@ func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
 	if err != nil {
 		return false
 	}
+
 	end, epoch, err := fp.rebuild.log.Replicate(fp.role.epoch, b, math.MaxInt64) // checks the CRCs
 	if err != nil || end == fp.offset {
 		return false
 	}
+
 	fp.offset, fp.lastEpoch = end, epoch
 	f.restart(fp)
 	return true
@@ -220,6 +233,7 @@ func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePa
 		f.deferRebuild(fp, err)
 		return
 	}
+
 	if !f.appendFetched(fp, d) {
 		return
 	}
@@ -238,8 +252,9 @@ func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePa
 		f.backOff(fp, p.report(err))
 		return
 	}
+
 	replacement := r.log
-	r.log = nil
+	r.log = nil // finishRebuild takes it over, so discardReplacement must not cancel it
 	if err := f.s.finishRebuild(p, fp.role, replacement, d.HighWatermark); err != nil {
 		f.deferRebuild(fp, err)
 		return
@@ -264,10 +279,12 @@ func (s *Set) finishRebuild(p *Partition, role *followerRole, replacement *commi
 		s.o.Rebuilder.CancelRebuild(replacement)
 		return errPartialRebuild
 	}
+
 	end := replacement.EndOffset()
 	if err := s.o.Rebuilder.FinishRebuild(p.id(), replacement); err != nil {
 		return err
 	}
+
 	// Marking p first makes update open a new Partition, without deleting the files.
 	p.removed.Store(true)
 	img := s.image.Load()
@@ -277,6 +294,7 @@ func (s *Set) finishRebuild(p *Partition, role *followerRole, replacement *commi
 		next.confirmed.Store(p.confirmed.Load())
 		next.followWatermark(next.follow.Load(), watermark, end)
 	}
+
 	s.o.ReplicaMetrics.Rebuilds.Inc()
 	s.log.Info("Replica rebuild completed", "topic", p.topic.Name, "partition", p.number, "endOffset", end)
 	return nil
@@ -293,6 +311,7 @@ func (s *Set) CatchingUp(tp commitlog.TopicPartition, offset int64) bool {
 	if p == nil {
 		return false
 	}
+
 	nowMs := s.monotonicMs()
 	p.mu.Lock()
 	defer p.mu.Unlock()

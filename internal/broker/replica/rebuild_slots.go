@@ -28,6 +28,7 @@ type rebuildSpace struct{ written, needed int64 }
 func (s *rebuildSlots) claim(p *Partition, space rebuildSpace) error {
 	now := p.freeBytes()
 	afterOthers := now
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.running, p)
@@ -35,6 +36,7 @@ func (s *rebuildSlots) claim(p *Partition, space rebuildSpace) error {
 		now -= other.needed
 		afterOthers += other.written // it replaces an old log of about that size
 	}
+
 	switch {
 	case space.needed > afterOthers:
 		missingMiB := (space.needed-afterOthers)/(1<<20) + 1

@@ -44,17 +44,21 @@ func (r *rejectedBatches) record(b []byte, nowMs int64, err error) {
 	if err != nil || !h.HasProducerID() || h.BaseSequence < 0 {
 		return
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	// Only the lowest rejected sequence of a producer is kept.
 	if before, ok := r.by[h.ProducerID]; ok && before.appliesTo(&h, nowMs) && before.sequence <= h.BaseSequence {
 		return
 	}
+
 	if len(r.by) >= maxRejected {
 		r.forgetOldLocked(nowMs)
 	}
 	if len(r.by) >= maxRejected {
-		return
+		return // the producer goes unprotected, so that the map stays small
 	}
+
 	if r.by == nil {
 		r.by = map[int64]rejection{}
 	}
@@ -79,6 +83,7 @@ func (r *rejectedBatches) blocks(h *batch.Header, nowMs int64) bool {
 	if !r.notEmpty.Load() || !h.HasProducerID() {
 		return false
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	one, ok := r.by[h.ProducerID]

@@ -72,6 +72,7 @@ func (r *remoteReplica) recordFetch(offset, end, nowMs int64) {
 	case offset >= r.fetchEnd:
 		r.caughtUpMs = max(r.caughtUpMs, r.fetchMs)
 	}
+
 	if offset != r.endOffset {
 		r.movedMs = nowMs
 	}
@@ -144,14 +145,17 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 		p.mu.Unlock()
 		return
 	}
+
 	// Notify the other followers now. If advance has not run yet for the latest append, it will not detect the new end
 	// offset after this call.
 	p.notifyFeedsLocked()
 	end := p.seenEnd
+
 	reconnected := r.feed != n.feed && r.fetchMs < nowMs-p.topic.set.lagMs()
 	if reconnected || r.brokerEpoch != n.brokerEpoch {
 		r.joinOffset = unknownOffset // the log may have grown while the follower was away
 	}
+
 	r.recordFetch(n.endOffset, end, nowMs)
 	r.durable, r.condition = n.durable, n.condition
 	r.updateAckedOffset(p.topic.set.flusher() != nil)
@@ -161,10 +165,12 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	r.logStart = n.logStart
 	r.brokerEpoch = n.brokerEpoch
 	r.feed = n.feed
+
 	joins := p.proposeJoinLocked(l, r)
 	unfitInISR := (r.rebuilding() || r.full()) && slices.Contains(l.isr, r.id)
 	review := unfitInISR || p.needsRebuild()
 	p.mu.Unlock()
+
 	if joins {
 		p.topic.set.isr.enqueue(p)
 	} else if review {

@@ -38,6 +38,7 @@ func (q *jobQueue) run(p *Partition, fn func()) {
 		q.workers++
 	}
 	q.mu.Unlock()
+
 	if start {
 		p.topic.set.o.Sched.Go(func() {
 			for fn := q.next(); fn != nil; fn = q.next() {
@@ -99,11 +100,12 @@ func (f *fetcher) awaitRestored(fp *followedPartition) (paused bool) {
 	if r == nil || !r.restored || r.empty() || fp.state.hasReplacement() {
 		return false
 	}
+
 	switch start := fp.download; {
 	case start != nil && !start.starts:
-		return false
+		return false // the download is one of skipRemote
 	case start != nil && start.done.Load():
-		fp.download = nil
+		fp.download = nil // the attempt has ended, and if it has failed, this fetch copies the leader's log
 		return false
 	case start == nil && !p.unstarted(r):
 		return false
@@ -117,6 +119,7 @@ func (f *fetcher) awaitRestored(fp *followedPartition) (paused bool) {
 			}
 		})
 	}
+
 	fp.backoff.delay(jobPoll)
 	f.pause(fp)
 	return true
@@ -176,11 +179,13 @@ func (p *Partition) ConfirmDownload() (bool, error) {
 	if r == nil || !p.hasAll(r) {
 		return false, nil
 	}
+
 	if !p.log.Unused() && (!p.confirmed.Load() || p.log.RecoveryPoint() < r.EndOffset) {
 		if err := p.log.SyncAll(); err != nil {
 			return false, p.report(err)
 		}
 	}
+
 	s := p.topic.set
 	// applyMu orders this with finishRebuild: either the log has been replaced and p is gone, or mayReplaceWith sees
 	// confirmed. The sync precedes the lock, so that it does not delay metadata updates.
@@ -197,6 +202,7 @@ func (p *Partition) ConfirmDownload() (bool, error) {
 var errPartialRebuild = errors.New("the replacement lacks records that the replica has downloaded")
 
 // mayReplaceWith reports whether a rebuilt log can replace p's. The caller holds applyMu.
+// A replacement that has skipped remote records is acceptable only while the partition has a pointer and has not been confirmed.
 func (p *Partition) mayReplaceWith(replacement *commitlog.Log) bool {
 	return replacement.LocalStartOffset() == replacement.StartOffset() || (p.remote.Load() != nil && !p.confirmed.Load())
 }
@@ -211,6 +217,7 @@ func (s *shardLog) Prepared(retry func()) bool {
 	if prepared() {
 		return true
 	}
+
 	w := new(watcher)
 	// Notifications can be concurrent. Only the one that removes the watcher calls retry.
 	w.moved = func() {
@@ -222,6 +229,7 @@ func (s *shardLog) Prepared(retry func()) bool {
 			p.unwatch(w)
 		}
 	}
+
 	p.watch(w)
 	// The download may have ended between the first check and watch.
 	w.moved()

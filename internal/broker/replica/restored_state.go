@@ -26,10 +26,13 @@ func (s *Set) RestoredEnd(img *metadata.Image, topic string, number int32) int64
 	if t == nil || r.BackupID.IsZero() || !img.RetentionSuspended(t.ID) {
 		return 0
 	}
+
 	p, err := s.FindByID(img, t.ID, number)
 	if err != nil || p.log == nil {
 		return 0
 	}
+
+	// The records from the backup are those of the epochs before the restore's.
 	_, end := p.log.EndOffsetForEpoch(r.LeaderEpoch - 1)
 	return max(end, 0)
 }

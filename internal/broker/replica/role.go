@@ -13,9 +13,10 @@ func (p *Partition) setRole(mp *metadata.Partition, settings *topicConfig) {
 	if len(settings.LeaderThrottledReplicas)+len(settings.FollowerThrottledReplicas) > 0 || p.throttled.Load() != 0 {
 		p.applyThrottles(settings)
 	}
+
 	p.restartMirror(mp)
 	switch {
-	case p.log == nil:
+	case p.log == nil: // a replica without a log has no role
 	case mp.Leader == p.topic.set.o.BrokerID:
 		p.applyLeadership(mp, settings)
 		p.trackMirrorStop()
@@ -39,10 +40,11 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 	if settings.Schemas.Keys || settings.Schemas.Values {
 		next.schemas = &settings.Schemas
 	}
+
 	old := p.lead.Load()
 	sameEpoch := old != nil && old.epoch == next.epoch
 	if !sameEpoch && !p.mayLead(next.epoch) {
-		return
+		return // the recovery calls setRole again
 	}
 	next.mirror = p.leadMirror(next, settings)
 	switch {
@@ -62,6 +64,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 				"epoch", next.epoch, "err", p.report(err))
 		}
 	}
+
 	if !next.unreplicated {
 		p.initWatermark()
 	}
@@ -69,6 +72,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		p.coverRemote()
 	}
 	p.releaseSalvaged(mp)
+
 	// Requests use the role as soon as it is stored, so the log's epoch and the offsets above must be in place by then.
 	p.becomeLeader(next, sameEpoch, mp)
 	if next.unreplicated && !sameEpoch && p.watermark.Load() != unknownOffset {
@@ -103,12 +107,14 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, mp *metadata.
 		}
 		p.settleConfirmations()
 	}()
+
 	known, disputed := p.remotes, p.disputedLeaderLocked()
 	p.remotes = nil
 	for _, id := range mp.Replicas {
 		if id == me {
 			continue
 		}
+
 		r := newRemote(id)
 		if slices.Contains(next.isr, id) {
 			r.caughtUpMs = nowMs // grace period for the first fetch
@@ -121,17 +127,20 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, mp *metadata.
 				r = *k
 			}
 		}
+
 		r.directory = mp.Directory(id)
 		if len(next.isr) >= next.minISR {
 			r.joinOffset = unknownOffset // the stall has ended
 		}
 		p.remotes = append(p.remotes, r)
 	}
+
 	// The proposal is dropped in the critical section that installs the new ISR. In between, the high watermark would not wait
 	// for a joining replica that the controller has already added.
 	if c := p.pending; c != nil && (!sameEpoch || c.partitionEpoch < next.partitionEpoch) {
 		p.pending = nil
 	}
+
 	p.follow.Store(nil)
 	p.lead.Store(next)
 	p.notifyStartMovedLocked() // the replicas may have changed
@@ -162,6 +171,7 @@ func (p *Partition) endRole(code wire.ErrorCode, next *followerRole) {
 	p.wakeAllLocked()
 	watchers := p.watchers
 	p.mu.Unlock()
+
 	// Await checks the role under mu, so no request can start to wait after this call has emptied the list.
 	p.finishProduces(math.MaxInt64, code)
 	p.settleConfirmations()

@@ -18,6 +18,7 @@ func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicCo
 		p.unopenable = true
 		return nil, cause
 	}
+
 	_, lost, err := s.o.Logs.Salvage(p.id())
 	if err != nil {
 		return nil, err
@@ -25,6 +26,7 @@ func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicCo
 	s.log.Error("Replica log is corrupt; continuing with its intact prefix", "topic", p.topic.Name,
 		"partition", p.number, "lostFrom", lost.LostFrom, "lostTo", lost.LostTo)
 	s.o.ReplicaMetrics.SalvagedLogs.Inc()
+
 	log, err := s.o.Logs.Create(p.id(), p.topic.ID, home, &settings.log) // verifies the topic ID
 	switch {
 	case err != nil || lost.LostTo <= lost.LostFrom || log.LocalStartOffset() != log.EndOffset():
@@ -63,10 +65,12 @@ func (p *Partition) skipDeletedSegments() bool {
 	if p.log.Tiered() || !p.toleratesDeletion(p.log.Config()) {
 		return false
 	}
+
 	from, to := p.log.MissingPrefix()
 	if from == to || p.log.AdvanceStartOffset(to) != nil {
 		return false
 	}
+
 	p.topic.set.log.Warn("The oldest segment files of the only replica are missing; continuing without their records. "+
 		"To free space, lower the retention or use kafka-delete-records instead of deleting files",
 		"topic", p.topic.Name, "partition", p.number, "lostFrom", from, "logStartOffset", to)
@@ -88,6 +92,7 @@ func (p *Partition) evictDamaged(cause error) bool {
 	if r == nil || r.restored || !onlyReplica || damage.End == 0 || damage.End > r.EndOffset {
 		return false
 	}
+
 	if _, err := p.log.Evict(damage.End); err != nil || p.log.LocalStartOffset() < damage.End {
 		return false
 	}
@@ -124,6 +129,7 @@ func (p *Partition) releaseSalvaged(mp *metadata.Partition) {
 	if mp.Leader == metadata.NoLeader || !slices.Contains(mp.ISR, p.topic.set.o.BrokerID) {
 		return
 	}
+	// If this is the only replica in the ISR and the ELR, no other is known to have the committed records.
 	lost, err := p.log.ReleaseSalvaged(len(mp.ISR)+len(mp.ELR) == 1)
 	if p.report(err) == nil && len(lost) > 0 {
 		p.topic.set.log.Error("Some records removed from a damaged log could not be recovered from any replica; the removed data is "+

@@ -71,6 +71,7 @@ func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wi
 		}
 		return
 	}
+
 	fp := &FetchPart{Name: cloneName(img, t.Topic), ID: t.TopicId, Number: p.Partition,
 		sentWatermark: unknownOffset, sentLogStart: unknownOffset}
 	fp.update(p)
@@ -122,6 +123,7 @@ func (s *Session) report(r *FetchResult) bool {
 		fp.sentWatermark = unknownOffset // forces the offsets to be resent after the error
 		return true
 	}
+
 	changed := fp.sentWatermark != r.HighWatermark || fp.sentLogStart != r.LogStart
 	fp.sentWatermark, fp.sentLogStart = r.HighWatermark, r.LogStart
 	return changed || r.Bytes > 0 || r.Diverging || r.Preferred != noReplica

@@ -77,6 +77,7 @@ func (c *Sessions) continueSession(img *metadata.Image, byID bool, req *wire.Fet
 	}
 	s.busy, s.lastUsedMs = true, nowMs
 	c.mu.Unlock()
+
 	// busy gives this fetch exclusive use of the session, so a large update does not hold the lock that all sessions share.
 	s.epoch = nextSessionEpoch(s.epoch)
 	for i := range req.ForgottenTopicsData {
@@ -101,11 +102,13 @@ func (c *Sessions) create(byID bool, size int, nowMs int64, account *memory.Acco
 			return nil
 		}
 	}
+
 	for !account.Retain(int64(size) * sessionPartBytes) {
 		if !c.evictLocked(0, nowMs) { // only idle sessions, because the others may belong to other users
 			return nil
 		}
 	}
+
 	s := &Session{
 		id: c.newIDLocked(), byID: byID, epoch: nextSessionEpoch(initialSessionEpoch),
 		parts: make(map[partKey]*FetchPart), replica: noReplica,
@@ -125,6 +128,7 @@ const maxFollowerSessions = 64
 func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.Duration, nowMs int64) *Session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	var oldest *Session
 	count := 0
 	for _, s := range c.byID {
@@ -139,9 +143,11 @@ func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.D
 		}
 		count++
 	}
+
 	if count >= maxFollowerSessions && oldest != nil {
 		c.removeLocked(oldest)
 	}
+
 	s := newFollowerSession(replica, brokerEpoch, delay)
 	s.id = c.newIDLocked()
 	s.createdMs, s.lastUsedMs = nowMs, nowMs
@@ -175,6 +181,7 @@ func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 	if size <= c.rejectedSize && nowMs == c.rejectedMs {
 		return false
 	}
+
 	var oldest, smallest *Session
 	for _, s := range c.byID {
 		if s.busy || s.feed != nil {
@@ -187,6 +194,7 @@ func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 			smallest = s
 		}
 	}
+
 	switch {
 	case oldest != nil && nowMs-oldest.lastUsedMs > sessionEvictionMs:
 		c.removeLocked(oldest)
@@ -217,6 +225,7 @@ func (c *Sessions) removeLocked(s *Session) {
 	if s.feed != nil {
 		c.ofFollowers--
 	}
+
 	// The fetch that owns a busy session is still using its lists, so finish ends it.
 	if !s.busy {
 		s.end()
@@ -240,12 +249,13 @@ func (c *Sessions) finish(s *Session, nowMs int64) {
 	defer c.mu.Unlock()
 	s.busy, s.lastUsedMs = false, nowMs
 	growth := s.size() - s.counted // only the peak counts, because Go maps do not shrink
+
 	switch {
 	case s.removed || c.byID[s.id] != s:
-		s.end()
+		s.end() // it was removed during the fetch, or was never cached
 	case s.size() == 0:
 		c.removeLocked(s)
-	case s.feed != nil || growth <= 0:
+	case s.feed != nil || growth <= 0: // there is nothing to charge; the sessions of followers are not counted
 	case c.partitions+growth > maxCachedPartitions || !s.account.Retain(int64(growth)*sessionPartBytes):
 		c.removeLocked(s)
 	default:

@@ -35,12 +35,14 @@ func (s *Session) park(r *FetchResult) {
 	if r.Err != nil || r.lead == nil || r.Diverging || fp.offset != r.HighWatermark {
 		return
 	}
+
 	p := fp.replica
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.lead.Load() != r.lead || p.removed.Load() || p.watermark.Load() != r.HighWatermark {
 		return
 	}
+
 	s.list.remove(fp)
 	fp.parked = true
 	fp.idle, fp.idleIndex = &s.idle, len(s.idle.all)
@@ -95,6 +97,7 @@ func (s *Session) resumeWoken() {
 	if len(parts) == 0 {
 		return
 	}
+
 	for fp := s.list.first; fp != nil; fp = fp.next {
 		parts = append(parts, fp)
 	}
@@ -103,6 +106,7 @@ func (s *Session) resumeWoken() {
 	for _, fp := range parts {
 		s.list.pushBack(fp)
 	}
+
 	clear(parts)
 	idle.sorting = parts[:0]
 }
@@ -110,6 +114,7 @@ func (s *Session) resumeWoken() {
 // removeLocked removes a woken part.
 func (idle *idleParts) removeLocked(fp *FetchPart) {
 	idle.woken.remove(fp)
+	// The last part takes the place of fp in all.
 	last := idle.all[len(idle.all)-1]
 	idle.all[fp.idleIndex], last.idleIndex = last, fp.idleIndex
 	idle.all[len(idle.all)-1] = nil

@@ -168,6 +168,7 @@ func NewSet(o Options) *Set {
 		o.BrokerEpoch = func() int64 { return -1 }
 	}
 	o.Replication = o.Replication.withDefaults()
+
 	s := &Set{
 		o: o, log: o.Log,
 		sessions: newSessions(o.MaxSessions, o.RandomInt32),
@@ -177,6 +178,7 @@ func NewSet(o Options) *Set {
 		byID:     make(map[wire.UUID]*Topic),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+
 	leaderRate, followerRate := unlimited, unlimited
 	if rates := o.ThrottledRates; rates != nil {
 		leaderRate = func() int64 { leader, _ := rates(); return leader }
@@ -184,6 +186,7 @@ func NewSet(o Options) *Set {
 	}
 	s.leaderThrottle = newThrottle(leaderRate, o.Replication.ThrottleWindow)
 	s.followerThrottle = newThrottle(followerRate, o.Replication.ThrottleWindow)
+
 	s.SetFlusher(o.Flusher)
 	s.isr = &isrManager{s: s, wake: make(chan struct{}, 1)}
 	s.fetchers = fetchers{s: s, byKey: make(map[fetcherKey]*fetcher), of: make(map[*Partition]*fetcher)}
@@ -255,6 +258,7 @@ func (s *Set) All(fn func(*Partition)) {
 		topics = append(topics, t)
 	}
 	s.mu.RUnlock()
+
 	// fn runs without mu, because it may look up topics or wait for a disk.
 	for _, t := range topics {
 		for _, p := range *t.parts.Load() {

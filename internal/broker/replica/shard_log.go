@@ -57,19 +57,23 @@ func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, er
 	case len(l.isr) < l.minISR:
 		return 0, ErrNotEnoughReplicas
 	}
+
 	check := commitlog.AppendCheck{Origin: commitlog.Coordinator, Bumped: recs[0].Txn.Bumped}
 	b := s.build(recs)
 	if len(b) > shard.MaxBatchBytes {
 		s.builder, s.buf = nil, nil
 		return 0, fmt.Errorf("%w: %d bytes exceeds the limit of %d", shard.ErrTooLarge, len(b), shard.MaxBatchBytes)
 	}
+
 	info, err := s.p.log.Append(epoch, b, check)
+	// One large append must not leave its buffers allocated.
 	if kept := s.KeptBytes(); cap(s.buf) > kept || (s.builder != nil && s.builder.Size() > kept) {
 		s.builder, s.buf = nil, nil
 	}
 	if err != nil {
 		return 0, shardError(s.p.report(err))
 	}
+
 	s.p.advance()
 	s.p.syncSoon()
 	return info.LastOffset + 1, nil
@@ -84,12 +88,14 @@ func (s *shardLog) build(recs []shard.Record) []byte {
 			Commit: t.Kind == shard.Commits, CoordinatorEpoch: t.CoordinatorEpoch,
 		}, nowMs)
 	}
+
 	o := batch.NoProducer()
 	o.Codec, o.Level = s.Codec, batch.DefaultLevel
 	if t.Kind == shard.InTransaction {
 		o.Transactional = true
 		o.ProducerID, o.ProducerEpoch = t.ProducerID, t.ProducerEpoch
 	}
+
 	if s.builder == nil {
 		s.builder = batch.NewBuilder(o)
 	} else {
@@ -130,6 +136,7 @@ func (s *shardLog) Committed(epoch int32) int64 {
 	if l := s.p.lead.Load(); l != nil && l.epoch == epoch {
 		s.epoch, s.committed = epoch, s.p.watermark.Load()
 	}
+
 	if s.epoch != epoch {
 		return 0
 	}
@@ -154,6 +161,7 @@ func (s *shardLog) DeleteBefore(epoch int32, offset int64) error {
 	if offset > s.p.HighWatermark() {
 		return ErrOffsetOutOfRange
 	}
+
 	if err := s.p.log.AdvanceStartOffset(offset); err != nil {
 		return shardError(s.p.report(err))
 	}
@@ -178,12 +186,14 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 	if err := log.Load(); err != nil {
 		return from, err
 	}
+
 	next = max(from, log.StartOffset())
 	end := log.EndOffset()
 	txns, err := transactionsOf(log, next, end)
 	if err != nil {
 		return next, err
 	}
+
 	for next < end {
 		slice, err := log.Read(next, s.LoadBytes, end, true)
 		if err != nil {
@@ -192,6 +202,7 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 		if slice.Len() == 0 {
 			return end, nil // compaction has removed the rest
 		}
+
 		b := make([]byte, slice.Len())
 		err = log.CopyVerified(&slice, b, func(int) (bool, error) { return true, nil })
 		after := slice.NextOffset
@@ -199,6 +210,7 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 		if err != nil {
 			return next, err
 		}
+
 		if err := eachRecord(b, next, txns, fn); err != nil {
 			return next, err
 		}
@@ -218,6 +230,7 @@ func eachRecord(b []byte, from int64, txns *transactions, fn func(offset int64, 
 		if aborted {
 			return nil
 		}
+
 		r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 		if err != nil {
 			return err

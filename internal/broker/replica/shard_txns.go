@@ -31,6 +31,7 @@ func (t *transactions) of(h *batch.Header) (txn shard.Txn, aborted bool) {
 	if first, ok := t.open[h.ProducerID]; ok && h.BaseOffset >= first {
 		return shard.Txn{Kind: shard.InTransaction, ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch}, false
 	}
+
 	for i := range t.aborted {
 		a := &t.aborted[i]
 		if a.ProducerID == h.ProducerID && a.FirstOffset <= h.BaseOffset && h.BaseOffset < a.LastOffset {

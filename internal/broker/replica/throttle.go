@@ -76,6 +76,7 @@ func (p *Partition) throttles(replica int32) bool {
 	if len(l.isr) >= l.minISR {
 		return true
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	r := find(p.remotes, replica)

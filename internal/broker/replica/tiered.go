@@ -99,6 +99,7 @@ func (p *Partition) applyPointer(img *metadata.Image) {
 		p.confirmed.Store(false)
 		return
 	}
+
 	// The pointer is stored before AttachRemote permits evictions up to its end, and is cleared only after DetachRemote.
 	p.remote.Store(&pointer{log, img.Storage().ID, p.restoredIn(img, log)})
 	if p.report(p.log.AttachRemote(log.StartOffset, log.EndOffset)) == nil && p.log.NeedsRemoteState() {
@@ -118,6 +119,7 @@ func (p *Partition) followPointer() {
 		p.notifyFollowers() // DetachRemote may have advanced the start offset
 		return
 	}
+
 	start := r.StartOffset
 	if p.lead.Load() == nil {
 		start = min(start, p.watermark.Load())
@@ -136,10 +138,12 @@ func (p *Partition) Evict(below int64) error {
 	if p.log == nil || p.Gone() || p.awaitsLeadership() {
 		return nil // the log may be about to be replaced
 	}
+
 	stable, err := p.log.LastStableOffset(p.HighWatermark())
 	if err != nil {
 		return p.report(err)
 	}
+
 	bytes, err := p.log.Evict(min(below, stable))
 	if bytes > 0 {
 		p.topic.set.log.Info("Deleted local segments whose records are in remote storage", "topic", p.topic.Name,

@@ -29,6 +29,7 @@ var errPointerBehind = errors.New("the leader's local log starts beyond the remo
 // has locally, from leaderFirst on. Nothing that it contains is lost, because all records below that offset are in the remote log.
 func (f *fetcher) skipRemote(fp *followedPartition, leaderStart, leaderFirst int64) {
 	r, got := fp.p.remote.Load(), fp.download
+	// The remote log must reach the leader's local log, and must have something that this log lacks.
 	if r == nil || r.empty() || r.EndOffset < leaderFirst || r.EndOffset <= fp.offset {
 		f.backOff(fp, errPointerBehind)
 		return
@@ -37,6 +38,7 @@ func (f *fetcher) skipRemote(fp *followedPartition, leaderStart, leaderFirst int
 		f.awaitDownload(fp, r, max(leaderFirst, fp.offset+1, r.StartOffset+1))
 		return
 	}
+
 	fp.download = nil
 	switch {
 	case got.err != nil:
@@ -80,6 +82,7 @@ func (f *fetcher) awaitDownload(fp *followedPartition, r *pointer, offset int64)
 			got.done.Store(true)
 		})
 	}
+
 	fp.backoff.delay(jobPoll)
 	f.pause(fp)
 }
@@ -106,6 +109,7 @@ func (f *fetcher) resumeFrom(fp *followedPartition, start int64, state commitlog
 			"partition", p.number, "epoch", role.epoch, "from", from, "to", state.Offset)
 		return nil
 	}
+
 	if fp.state == stateReplicating {
 		fp.caughtUp = false
 		f.emptyInBackground(fp, skip)

@@ -42,6 +42,7 @@ func (p *Partition) readRemote(q clientRead) (commitlog.Slice, []commitlog.Abort
 		if r == nil && q.offset >= p.log.LocalStartOffset() && !p.log.Corrupt() {
 			return p.read(q) // a download has completed in the meantime
 		}
+
 		records, aborted, err := p.readThrough(r, q)
 		switch {
 		case err == nil && records.Len() == 0 && records.NextOffset > q.offset:
@@ -55,7 +56,7 @@ func (p *Partition) readRemote(q clientRead) (commitlog.Slice, []commitlog.Abort
 			return records, aborted, nil
 		case errors.Is(err, remotelog.ErrPending):
 			return records, nil, ErrDownloading
-		case p.remote.Load() == r:
+		case p.remote.Load() == r: // otherwise the loop tries the new pointer
 			p.topic.counts.Remote().FetchErrors.Inc()
 			return records, nil, p.remoteFailure("Failed to read from remote storage", err)
 		}
@@ -75,6 +76,7 @@ func (p *Partition) readThrough(r *pointer, q clientRead) (records commitlog.Sli
 		p.ResumeRecovery()
 		return records, nil, errors.New("the local transaction indexes are being repaired")
 	}
+
 	got, err := log.Read(remotelog.Query{Offset: q.offset, MaxOffset: q.end, MaxBytes: q.maxBytes, MinOneBatch: q.minOne,
 		Committed: q.committedOnly}, q.ready)
 	if err != nil {
@@ -85,6 +87,7 @@ func (p *Partition) readThrough(r *pointer, q clientRead) (records commitlog.Sli
 		records.Release()
 		return records, nil, nil
 	}
+
 	if q.committedOnly {
 		// A transaction may have been aborted after the remote end (KAFKA-17801).
 		later, err := p.log.AbortedAfter(r.EndOffset, got.NextOffset)
@@ -92,8 +95,10 @@ func (p *Partition) readThrough(r *pointer, q clientRead) (records commitlog.Sli
 			records.Release()
 			return commitlog.Slice{}, nil, p.report(err)
 		}
+		// The capacity is clipped, so that append does not write to the reader's array.
 		aborted = append(got.Aborted[:len(got.Aborted):len(got.Aborted)], later...)
 	}
+
 	counts := p.topic.counts.Remote()
 	counts.FetchRequests.Inc()
 	counts.FetchBytes.Add(int64(records.Len()))
@@ -124,21 +129,26 @@ func (p *Partition) lookUpTiered(ctx context.Context, timestamp int64) (FoundOff
 	for attempt := 0; ; attempt++ {
 		r := p.remote.Load()
 		remote, inRemote, searchedTo, err := p.lookUpRemote(ctx, r, timestamp)
+		// The remote log has the lower offsets, so its match is the first. The highest timestamp can be in either log.
 		if err == nil && inRemote && timestamp != MaxTimestamp {
 			return remote, true, nil
 		}
+
 		if err == nil {
 			local, inLocal, err := p.lookUp(timestamp)
 			switch {
 			case err != nil:
 				return local, false, err
 			case p.log.LocalStartOffset() > max(searchedTo, p.log.StartOffset()):
+			// On a tie for the highest timestamp, the lower offset wins.
 			case inRemote && (!inLocal || local.Timestamp <= remote.Timestamp):
 				return remote, true, nil
 			default:
 				return local, inLocal, nil
 			}
 		}
+
+		// A search has failed, or there are offsets that neither has covered.
 		switch changed := p.remote.Load() != r; {
 		case ctx.Err() != nil:
 			return offsetNotFound, false, wire.RequestTimedOut
@@ -159,12 +169,14 @@ func (p *Partition) lookUpRemote(ctx context.Context, r *pointer, timestamp int6
 	if r == nil || start >= r.EndOffset || p.log.LocalStartOffset() == start {
 		return offsetNotFound, false, start, nil
 	}
+
 	visible := *r
 	visible.StartOffset = max(r.StartOffset, start)
 	log, err := p.remoteLog(&visible)
 	if err != nil {
 		return offsetNotFound, false, start, err
 	}
+
 	var found commitlog.TimestampedOffset
 	if timestamp == MaxTimestamp {
 		found, ok, err = log.MaxTimestamp(ctx)
@@ -183,15 +195,16 @@ func (p *Partition) tieredOffset(timestamp, end int64) FoundOffset {
 	r := p.remote.Load()
 	offset := unknownOffset
 	switch {
-	case r == nil && !p.log.Config().Remote:
+	case r == nil && !p.log.Config().Remote: // the partition is not tiered
 	case timestamp == LatestTieredTimestamp && r != nil && !r.empty():
 		return FoundOffset{Offset: r.EndOffset - 1, Timestamp: batch.NoTimestamp, LeaderEpoch: r.LastEpoch}
-	case timestamp == LatestTieredTimestamp:
+	case timestamp == LatestTieredTimestamp: // nothing has been uploaded
 	case r == nil:
 		offset = p.log.StartOffset()
 	default:
 		offset = max(r.EndOffset, p.log.StartOffset())
 	}
+
 	if offset == unknownOffset || offset >= end {
 		return offsetNotFound
 	}

@@ -40,6 +40,8 @@ func (p *Partition) continuesRemote(r *pointer) bool {
 	case first == end && first > r.EndOffset && p.log.NeedsRemoteState():
 		return false // all segments were lost, and only the end offset is left
 	}
+
+	// An unknown epoch is no evidence of a divergence.
 	epoch := p.log.EpochAt(r.EndOffset - 1)
 	return epoch == r.LastEpoch || epoch < 0 || r.LastEpoch < 0
 }
@@ -55,15 +57,20 @@ func (p *Partition) mayLead(epoch int32) bool {
 	if r == nil || (r.EndOffset == 0 && p.log.Unused()) {
 		return true
 	}
+
 	if p.load() != nil {
 		return true // the log rejects all requests
 	}
+
+	// An empty remote log has no state to download, so a log that ends before it resumes at once.
 	if r.empty() && !p.continuesRemote(r) {
 		p.endRole(ErrNotLeader, nil)
 		if p.resumeAt(epoch, r, commitlog.RemoteState{Offset: r.EndOffset}) != nil {
 			return true // the log has failed and rejects all requests
 		}
 	}
+
+	// The log may have been restarted above, so its offsets are read only now.
 	if first := p.log.LocalStartOffset(); r.empty() && first > p.log.StartOffset() {
 		// These records are in neither log, for example because tiering was disabled and enabled again while this
 		// replica was down. No remote records are lost by skipping them.
@@ -71,6 +78,7 @@ func (p *Partition) mayLead(epoch int32) bool {
 			"topic", p.topic.Name, "partition", p.number, "from", p.log.StartOffset(), "logStartOffset", first)
 		_ = p.report(p.log.AdvanceStartOffset(first))
 	}
+
 	if p.continuesRemote(r) && !p.repairable(r) {
 		return true
 	}
@@ -97,6 +105,7 @@ func (p *Partition) coverRemote() {
 	if r == nil || r.EndOffset == 0 {
 		return
 	}
+
 	_ = p.report(p.log.AdvanceStartOffset(r.StartOffset))
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -118,10 +127,12 @@ func (p *Partition) ResumeRecovery() {
 	if r := p.remote.Load(); job == nil || p.Gone() || (r != nil && r.Stale()) {
 		return
 	}
+
 	// Many requests can arrive here at once. The one that wins the CompareAndSwap starts the only attempt.
 	if dueMs := job.dueMs.Load(); s.monotonicMs() < dueMs || !job.dueMs.CompareAndSwap(dueMs, attemptRunning) {
 		return
 	}
+
 	p.goDownload(func() {
 		err := p.recoverFromRemote()
 		job.err.Store(&err)
@@ -129,6 +140,7 @@ func (p *Partition) ResumeRecovery() {
 			s.log.Warn("Failed to recover a replica from remote storage; it cannot lead until a retry succeeds",
 				"topic", p.topic.Name, "partition", p.number, "err", err)
 		}
+
 		backoff := sched.Backoff{Min: minRecoveryBackoff, Max: maxRecoveryBackoff}.Delay(job.failures)
 		job.failures++
 		job.dueMs.Store(s.monotonicMs() + backoff.Milliseconds()) // the next attempt owns the job from here on
@@ -151,12 +163,14 @@ func (p *Partition) recoverFromRemote() error {
 		if state, err = p.downloadState(r, offset); err != nil {
 			return err
 		}
+		// Unlike installState, this needs no lock, so many restored partitions can start at once.
 		if epoch, elected := p.Elected(); elected && p.unstarted(r) {
 			if err := p.startRestored(epoch, r, state); err != nil {
 				return err
 			}
 		}
 	}
+
 	// applyMu is acquired only after the download, so that a slow store does not delay metadata updates. From here on, the
 	// pointer and the partition's metadata cannot change.
 	s.applyMu.Lock()
@@ -165,9 +179,11 @@ func (p *Partition) recoverFromRemote() error {
 	if s.closed || p.Gone() || mp == nil {
 		return nil
 	}
+
 	if err := p.installState(mp, state); err != nil {
 		return err
 	}
+
 	job := p.recovery.Load()
 	if p.awaitsLeadership() {
 		img := s.image.Load()
@@ -208,6 +224,7 @@ func (p *Partition) installState(mp *metadata.Partition, state commitlog.RemoteS
 	case p.awaitsLeadership() && !p.continuesRemote(r):
 		return p.resumeAt(mp.LeaderEpoch, r, state)
 	}
+
 	if err := p.report(p.log.RepairState(state)); err != nil {
 		return err
 	}
@@ -223,11 +240,13 @@ func (p *Partition) resumeAt(epoch int32, r *pointer, state commitlog.RemoteStat
 	if err != nil {
 		return p.report(err)
 	}
+
 	// mu is not needed, because neither advance nor followWatermark moves the high watermark of a replica without a role.
 	p.watermark.Store(state.Offset)
 	if expected {
 		return nil
 	}
+
 	p.topic.set.log.Error("The new leader's log does not continue the remote log, because of an unclean election or lost files; "+
 		"resuming at the remote end offset. Any diverging records are preserved in .lost files", "topic", p.topic.Name,
 		"partition", p.number, "epoch", epoch, "localEndOffset", from, "remoteEndOffset", state.Offset, "lostFiles", kept)
@@ -248,6 +267,7 @@ func (p *Partition) abortOpenTransactions(epoch int32, begunBefore int64) error 
 		if t.TxnStartOffset < 0 || t.TxnStartOffset >= begunBefore {
 			continue
 		}
+
 		p.topic.set.log.Error("Aborting a transaction whose end may have been lost", "topic", p.topic.Name, "partition", p.number,
 			"producerId", t.ProducerID, "firstOffset", t.TxnStartOffset)
 		if _, err := p.log.BeginLeading(epoch); err != nil {

@@ -26,11 +26,12 @@ func (c *configCache) outdated(d *metadata.Delta) bool {
 	return slices.ContainsFunc(d.Configs, func(r metadata.Resource) bool { return r.Type == brokerResource })
 }
 
-// of returns the settings of a topic.
+// of returns the settings of a topic, adjusted for mirroring and for suspended retention.
 func (c *configCache) of(s *Set, img *metadata.Image, topic string) *topicConfig {
 	return suspendRetention(markMirrored(c.configured(s, img, topic), img, topic), img, topic)
 }
 
+// configured returns the settings that follow from a topic's configs and the defaults.
 func (c *configCache) configured(s *Set, img *metadata.Image, topic string) *topicConfig {
 	if len(img.Config(topicResource, topic)) > 0 {
 		return newTopicConfig(s.o.Settings(img, topic))

@@ -17,6 +17,9 @@ func (f *fetcher) diverged(fp *followedPartition, d *wire.FetchResponsePartition
 		f.restartLog(fp, leaderStart(d)) // the leader cannot compare this empty log, which does not mean that it lacks anything
 		return
 	}
+
+	// The logs can match only as far as the epoch extends in both. If this log lacks the leader's epoch, it is cut at the end of its next
+	// lower one, which the next fetch reports. Every round removes at least one offset.
 	to := min(d.DivergingEpoch.EndOffset, fp.offset-1)
 	if epoch, end := fp.log().EndOffsetForEpoch(d.DivergingEpoch.Epoch); end != unknownOffset {
 		if epoch == d.DivergingEpoch.Epoch {
@@ -25,6 +28,7 @@ func (f *fetcher) diverged(fp *followedPartition, d *wire.FetchResponsePartition
 			to = min(end, fp.offset-1)
 		}
 	}
+
 	f.truncate(fp, to, d)
 }
 
@@ -36,10 +40,12 @@ func (f *fetcher) outOfRange(fp *followedPartition, d *wire.FetchResponsePartiti
 		f.failPart(fp, fmt.Errorf("%w: it ends with the future leader epoch %d", commitlog.ErrCorrupt, fp.lastEpoch))
 		return
 	}
+
 	if d.LogStartOffset > fp.offset {
 		f.skipToLeader(fp, leaderStart(d))
 		return
 	}
+
 	end, err := f.leaderEnd(fp)
 	switch {
 	case err != nil:
@@ -116,12 +122,14 @@ func (f *fetcher) truncate(fp *followedPartition, to int64, d *wire.FetchRespons
 			return
 		}
 	}
+
 	if to < fp.log().StartOffset() {
 		// The deleted records are from another history too, and no epochs are left to tell where that began. Any start offset above
 		// the leader's could hide its records once this replica is elected.
 		f.restartLog(fp, leaderStart(d))
 		return
 	}
+
 	f.rewind(fp, func() (int64, int32, error) { return fp.log().TruncateForLeader(fp.role.epoch, to) })
 }
 
@@ -137,16 +145,18 @@ func (f *fetcher) rewind(fp *followedPartition, cut func() (end int64, lastEpoch
 	end, epoch, err := cut()
 	switch {
 	case errors.Is(err, commitlog.ErrStaleEpoch):
-		return
+		return // the role has changed, and a command for the new role is queued
 	case err != nil:
 		f.failPart(fp, p.report(err))
 		return
 	}
+
 	fp.offset, fp.lastEpoch = end, epoch
 	if fp.state.hasReplacement() {
 		f.restart(fp)
 		return
 	}
+
 	level := f.s.log.Info
 	lost := p.lowerWatermark(end) && hadRecords
 	if lost {
@@ -168,12 +178,14 @@ func (f *fetcher) leaderEnd(fp *followedPartition) (int64, error) {
 		Partition: fp.p.number, CurrentLeaderEpoch: fp.role.epoch, LeaderEpoch: fp.role.epoch}
 	req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{{Topic: fp.p.topic.Name,
 		Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{part}}}
+
 	if err := f.conn.OffsetForLeaderEpoch(&req, &resp); err != nil {
 		return unknownOffset, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return unknownOffset, wire.UnknownTopicOrPartition
 	}
+
 	result := &resp.Topics[0].Partitions[0]
 	if result.ErrorCode != wire.None {
 		return unknownOffset, result.ErrorCode

@@ -46,6 +46,7 @@ func (p *Partition) await(n *fetchWait, r *FetchResult) bool {
 	if p.lead.Load() != r.lead || p.follow.Load() != r.follow || p.removed.Load() || p.watermark.Load() != n.seenEnd {
 		return false
 	}
+
 	n.p = p
 	n.prev, n.next = nil, p.fetches
 	if n.next != nil {
@@ -83,6 +84,7 @@ func (p *Partition) wakeFetchesLocked() {
 	if p.fetches == nil {
 		return
 	}
+
 	size := p.log.Size()
 	end := p.watermark.Load()
 	stable := unknownOffset
@@ -96,6 +98,8 @@ func (p *Partition) wakeFetchesLocked() {
 			}
 			continue
 		}
+
+		// The high watermark can advance over records that the log already had, so every advance counts as at least one byte.
 		grown := max(size-n.seenBytes, 1)
 		n.seenEnd, n.seenBytes = end, size
 		if n.w.missing.Add(-grown) <= 0 {

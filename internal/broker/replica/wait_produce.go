@@ -55,6 +55,7 @@ func (q *produceWaits) removeUpTo(watermark int64, dst *[waitBatch]produceWait) 
 		dst[n] = q.list[n]
 		n++
 	}
+
 	rest := copy(q.list, q.list[n:])
 	clear(q.list[rest:])
 	q.list = q.list[:rest]
@@ -64,6 +65,7 @@ func (q *produceWaits) removeUpTo(watermark int64, dst *[waitBatch]produceWait) 
 // finishProduces completes the produce requests that are waiting for offsets up to upTo.
 func (p *Partition) finishProduces(upTo int64, code wire.ErrorCode) {
 	var done [waitBatch]produceWait
+	// The requests are completed without the lock, a batch at a time. A full batch means that there may be more.
 	for n := waitBatch; n == waitBatch; {
 		p.mu.Lock()
 		n = p.produces.removeUpTo(upTo, &done)

@@ -64,6 +64,7 @@ func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64,
 	if err := p.load(); err != nil {
 		return -1, 0, 0, err
 	}
+
 	end = p.HighWatermark()
 	if committedOnly {
 		if end, err = p.log.LastStableOffset(end); err != nil {

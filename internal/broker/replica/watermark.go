@@ -2,8 +2,8 @@ package replica
 
 import "github.com/brolga-io/brolga/internal/model/wire"
 
-// HighWatermark returns this replica's high watermark, the exclusive offset up to which records are known to be
-// committed.
+// HighWatermark returns this replica's high watermark, the exclusive offset up to which records are known to be committed. The first
+// call loads the log, and returns unknownOffset if that fails.
 func (p *Partition) HighWatermark() int64 {
 	if hw := p.watermark.Load(); hw != unknownOffset {
 		return hw
@@ -11,11 +11,15 @@ func (p *Partition) HighWatermark() int64 {
 	return p.initWatermark()
 }
 
-// initWatermark loads the log and determines the initial high watermark. It is the log end offset for an unreplicated
-// partition, and otherwise the checkpointed value, clamped to the log's range.
+// initWatermark loads the log and determines the initial high watermark. On the leader of an unreplicated partition, it is the end of
+// the records that may be acknowledged. Otherwise it is the checkpointed value, clamped to the log's range. If the log cannot be
+// loaded, its offsets are unknown, and so is the result. The next call of HighWatermark then tries again.
 func (p *Partition) initWatermark() int64 {
 	start, end := p.log.LocalStartOffset(), p.log.EndOffset()
 	if l := p.lead.Load(); l != nil && l.unreplicated {
+		// applyLeadership has skipped these two calls, so as not to load an idle log. advance computes the value, which a backup's
+		// checkpoint may hold back. With log.durability=fsync, it covers only synced records, and there may be no append to request a sync
+		// of the rest.
 		p.advance()
 		p.syncSoon()
 		return max(p.watermark.Load(), start)
