@@ -14,14 +14,14 @@ import (
 // Apply updates the set to a new metadata image, given its delta. It must be called from a single goroutine with every
 // image, in order, starting with one that contains this process's registration. A replica whose log cannot be opened
 // never becomes the leader, and requests for it fail with a storage error.
-func (s *Set) Apply(img *metadata.Image, d *metadata.Delta) {
-	for _, p := range s.apply(img, d) {
+func (s *Set) Apply(img *metadata.Image, delta *metadata.Delta) {
+	for _, p := range s.apply(img, delta) {
 		p.ResumeRecovery()
 	}
 }
 
 // apply implements Apply, and returns the partitions that need a recovery from remote storage.
-func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Partition) {
+func (s *Set) apply(img *metadata.Image, delta *metadata.Delta) (recovering []*Partition) {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	if s.closed {
@@ -34,35 +34,35 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 	s.first = s.image.Swap(img) == nil
 
 	// Deletions precede creations, because a topic that is recreated in the same delta has the same directory names.
-	for _, t := range d.DeletedTopics {
+	for _, t := range delta.DeletedTopics {
 		s.drop(t)
 	}
 	s.deleteLogs()
 
 	// The pointers are stored before the roles change, and are followed afterwards. See applyPointers and followPointer.
-	repointed := s.applyPointers(img, d.RemoteLogs)
+	repointed := s.applyPointers(img, delta.RemoteLogs)
 
-	if s.configs.outdated(d) {
+	if s.configs.outdated(delta) {
 		s.configs.reset()
 		s.reconfigureAll(img)
 	} else {
-		for _, r := range d.Configs {
+		for _, r := range delta.Configs {
 			if r.Type == topicResource {
 				s.reconfigure(img, r.Name)
 			}
 		}
 	}
 	// A restore or a mirror affects the settings of a topic without changing its configs. See configCache.of.
-	for _, id := range slices.Concat(d.RestoredTopics, d.MirrorTopics) {
+	for _, id := range slices.Concat(delta.RestoredTopics, delta.MirrorTopics) {
 		if t := img.TopicByID(id); t != nil {
 			s.reconfigure(img, t.Name)
 		}
 	}
 
-	for _, t := range d.CreatedTopics {
+	for _, t := range delta.CreatedTopics {
 		s.update(img, t, allPartitions(t))
 	}
-	for _, c := range d.ChangedTopics {
+	for _, c := range delta.ChangedTopics {
 		s.update(img, c.New, c.Partitions)
 	}
 	s.deleteLogs() // of the replicas that update has removed
@@ -75,7 +75,7 @@ func (s *Set) apply(img *metadata.Image, d *metadata.Delta) (recovering []*Parti
 
 	// Pruning after all assignments keeps the connection and session of a fetcher that loses some partitions and gains others.
 	s.fetchers.prune()
-	if len(d.Brokers) > 0 && s.o.AlterPartition != nil {
+	if len(delta.Brokers) > 0 && s.o.AlterPartition != nil {
 		s.All((*Partition).reviewFollowers) // the set of brokers eligible for the ISR may have changed
 	}
 
@@ -99,18 +99,18 @@ func allPartitions(t *metadata.Topic) []int32 {
 
 // update applies the metadata of the given partitions of a topic. Partitions that are not assigned to this broker are
 // ignored or, if they have a local replica, removed.
-func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
-	topic := s.TopicByID(t.ID)
+func (s *Set) update(img *metadata.Image, topicMeta *metadata.Topic, numbers []int32) {
+	topic := s.TopicByID(topicMeta.ID)
 	var parts []*Partition
 	if topic != nil {
 		parts = slices.Clone(*topic.parts.Load()) // a published slice is immutable
 	}
-	settings := s.configs.of(s, img, t.Name)
+	settings := s.configs.of(s, img, topicMeta.Name)
 
 	var local, leaving []*Partition
 	for _, number := range numbers {
-		mp := t.Partition(number)
-		assigned := mp != nil && slices.Contains(mp.Replicas, s.o.BrokerID)
+		meta := topicMeta.Partition(number)
+		assigned := meta != nil && slices.Contains(meta.Replicas, s.o.BrokerID)
 		have := int(number) < len(parts) && parts[number] != nil
 		if assigned && have && s.retireForReopening(parts[number]) {
 			have = false
@@ -118,10 +118,10 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 		switch {
 		case assigned && !have:
 			if topic == nil {
-				topic = &Topic{Name: t.Name, ID: t.ID, Internal: IsInternal(t.Name), set: s, counts: s.o.Metrics.Get(t.Name)}
+				topic = &Topic{Name: topicMeta.Name, ID: topicMeta.ID, Internal: IsInternal(topicMeta.Name), set: s, counts: s.o.Metrics.Get(topicMeta.Name)}
 			}
 			parts = growTo(parts, int(number)+1)
-			parts[number] = s.open(topic, number, mp, settings)
+			parts[number] = s.open(topic, number, meta, settings)
 			local = append(local, parts[number])
 		case assigned:
 			local = append(local, parts[number])
@@ -134,7 +134,7 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 	// Roles are set before a new replica is published, so that its first request is not rejected, and before fetchers.assign,
 	// which reads them.
 	for _, p := range local {
-		p.setRole(t.Partition(p.number), settings)
+		p.setRole(topicMeta.Partition(p.number), settings)
 	}
 	if topic != nil {
 		s.publish(topic, parts)
@@ -230,30 +230,30 @@ func (s *Set) deleteLogs() {
 
 // dirAssignment returns the directory assignment of this broker's replica. The first image reflects the state before this
 // process started, so a replica that it lists as in sync must already have a log.
-func (s *Set) dirAssignment(mp *metadata.Partition) logdir.DirAssignment {
+func (s *Set) dirAssignment(meta *metadata.Partition) logdir.DirAssignment {
 	me := s.o.BrokerID
-	counts := mp.Leader == me || slices.Contains(mp.ISR, me) || slices.Contains(mp.ELR, me)
-	return logdir.DirAssignment{Dir: mp.Directory(me), MayHaveData: s.first && counts, OnlyReplica: s.first && len(mp.Replicas) == 1}
+	inSync := meta.Leader == me || slices.Contains(meta.ISR, me) || slices.Contains(meta.ELR, me)
+	return logdir.DirAssignment{Dir: meta.Directory(me), MayHaveData: s.first && inSync, OnlyReplica: s.first && len(meta.Replicas) == 1}
 }
 
 // open creates the replica and opens its log. If the log is damaged and another replica has the data, open keeps the
 // intact prefix and the rest is fetched again. This is safe because the broker has not registered with a clean
 // shutdown, so the replica is not in the ISR.
-func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *topicConfig) *Partition {
-	p := &Partition{topic: t, number: number}
+func (s *Set) open(topic *Topic, number int32, meta *metadata.Partition, settings *topicConfig) *Partition {
+	p := &Partition{topic: topic, number: number}
 	p.watermark.Store(unknownOffset)
 
-	home := s.dirAssignment(mp)
-	log, err := s.o.Logs.Create(p.id(), t.ID, home, &settings.log)
+	dir := s.dirAssignment(meta)
+	log, err := s.o.Logs.Create(p.id(), topic.ID, dir, &settings.log)
 	if errors.Is(err, commitlog.ErrCorrupt) {
-		log, err = s.salvage(p, home, settings, err)
+		log, err = s.salvage(p, dir, settings, err)
 	}
 	if p.unopenable {
 		s.logUnopenable(p, err)
 		return p
 	}
 	if err != nil {
-		s.log.Error("Failed to open replica log", "topic", t.Name, "partition", number, "err", err)
+		s.log.Error("Failed to open replica log", "topic", topic.Name, "partition", number, "err", err)
 		return p
 	}
 
@@ -284,8 +284,8 @@ func (s *Set) reconfigureAll(img *metadata.Image) {
 
 // reconfigure updates the settings of a topic's logs.
 func (s *Set) reconfigure(img *metadata.Image, name string) {
-	topic, t := s.TopicByName([]byte(name)), img.TopicByName(name)
-	if topic == nil || t == nil || t.ID != topic.ID {
+	topic, topicMeta := s.TopicByName([]byte(name)), img.TopicByName(name)
+	if topic == nil || topicMeta == nil || topicMeta.ID != topic.ID {
 		return
 	}
 
@@ -295,15 +295,15 @@ func (s *Set) reconfigure(img *metadata.Image, name string) {
 			continue
 		}
 		p.log.SetConfig(&settings.log)
-		if mp := t.Partition(p.number); mp != nil {
-			p.setRole(mp, settings) // the role holds settings too, such as min.insync.replicas
+		if meta := topicMeta.Partition(p.number); meta != nil {
+			p.setRole(meta, settings) // the role holds settings too, such as min.insync.replicas
 		}
 	}
 }
 
 // UnderMinISR reports whether a partition of the topic has too few in-sync replicas to commit records. This broker need not have it.
-func (s *Set) UnderMinISR(img *metadata.Image, topic string, mp *metadata.Partition) bool {
-	return len(mp.ISR) < len(mp.Replicas) && len(mp.ISR) < minISR(new(s.o.Settings(img, topic)), len(mp.Replicas))
+func (s *Set) UnderMinISR(img *metadata.Image, topic string, meta *metadata.Partition) bool {
+	return len(meta.ISR) < len(meta.Replicas) && len(meta.ISR) < minISR(new(s.o.Settings(img, topic)), len(meta.Replicas))
 }
 
 // minISR returns the effective min.insync.replicas: at most the number of replicas (KIP-966).

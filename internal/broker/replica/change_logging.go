@@ -16,26 +16,26 @@ type replicaChanges struct {
 	leaderless   []string
 }
 
-// LogChanges logs the ISR changes in d for the partitions that broker self leads, one line per affected broker. On the
+// LogChanges logs the ISR changes in delta for the partitions that broker self leads, one line per affected broker. On the
 // active controller, it also logs the partitions that have lost their leader.
-func LogChanges(log *slog.Logger, image *metadata.Image, d *metadata.Delta, self int32, active bool) {
-	replicaChangesOf(image, d, self, active).log(log)
+func LogChanges(log *slog.Logger, image *metadata.Image, delta *metadata.Delta, self int32, active bool) {
+	replicaChangesOf(image, delta, self, active).log(log)
 }
 
 // replicaChangesOf collects the changes to log. Leaderless partitions are omitted if no broker is active, for example
 // because the last one is shutting down.
-func replicaChangesOf(image *metadata.Image, d *metadata.Delta, self int32, active bool) *replicaChanges {
+func replicaChangesOf(image *metadata.Image, delta *metadata.Delta, self int32, active bool) *replicaChanges {
 	active = active && slices.ContainsFunc(slices.Collect(image.Brokers()), (*metadata.Broker).Active)
 	changes := &replicaChanges{left: map[int32][]string{}, joined: map[int32][]string{}}
 
-	for _, c := range d.ChangedTopics {
-		for _, number := range c.Partitions {
-			before, after := c.Old.Partition(number), c.New.Partition(number)
+	for _, topic := range delta.ChangedTopics {
+		for _, number := range topic.Partitions {
+			before, after := topic.Old.Partition(number), topic.New.Partition(number)
 			if before == nil || after == nil {
 				continue
 			}
 
-			name := fmt.Sprintf("%s-%d", c.New.Name, number)
+			name := fmt.Sprintf("%s-%d", topic.New.Name, number)
 			if active && after.Leader == metadata.NoLeader && before.Leader != metadata.NoLeader {
 				changes.leaderless = append(changes.leaderless, name)
 			}

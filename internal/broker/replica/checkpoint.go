@@ -99,44 +99,44 @@ func (c *Checkpoint) Pause() {
 	c.mu.Unlock()
 
 	for i := 0; first && i < len(c.Marks); i++ {
-		m := &c.Marks[i]
-		p := m.Partition
+		mark := &c.Marks[i]
+		p := mark.Partition
 
 		// advance raises the high watermark under p.mu, so it cannot pass End between the read and the installation of the
 		// mark.
 		p.mu.Lock()
-		if l := p.lead.Load(); l != nil {
-			m.Epoch = l.epoch
-			if l.unreplicated {
+		if leader := p.lead.Load(); leader != nil {
+			mark.Epoch = leader.epoch
+			if leader.unreplicated {
 				// The high watermark may not have been determined yet, and no other leader can truncate this log.
-				m.End = m.Pin.End()
+				mark.End = mark.Pin.End()
 			} else {
 				// A new leader's high watermark may be lower than one that clients have already seen.
-				m.End = max(p.watermark.Load(), l.epochStart, m.Pin.Start)
+				mark.End = max(p.watermark.Load(), leader.epochStart, mark.Pin.Start)
 			}
-			p.mark = m
+			p.mark = mark
 		}
 
-		m.Committed = m.Epoch >= 0 && m.End <= max(p.watermark.Load(), m.Pin.Start)
+		mark.Committed = mark.Epoch >= 0 && mark.End <= max(p.watermark.Load(), mark.Pin.Start)
 		p.mu.Unlock()
 	}
 }
 
 // holds reports whether the checkpoint is paused. If so, Resume will advance the partition's high watermark.
 func (m *Mark) holds() bool {
-	c := m.c
-	if !c.paused.Load() {
+	checkpoint := m.c
+	if !checkpoint.paused.Load() {
 		return false
 	}
 
 	// paused is checked again under mu. Otherwise the partition could be added after Resume has taken the list, and its high
 	// watermark would stay behind until the next append or fetch.
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.paused.Load() && !m.held {
-		m.held, c.held = true, append(c.held, m.Partition)
+	checkpoint.mu.Lock()
+	defer checkpoint.mu.Unlock()
+	if checkpoint.paused.Load() && !m.held {
+		m.held, checkpoint.held = true, append(checkpoint.held, m.Partition)
 	}
-	return c.paused.Load()
+	return checkpoint.paused.Load()
 }
 
 // Resume lets the high watermarks advance, and reports whether they had been held until this call.

@@ -38,14 +38,14 @@ func (p *Partition) recordCorrupt(err error) {
 		return
 	}
 
-	s := p.topic.set
-	s.o.ReplicaMetrics.Corruptions.Inc()
+	set := p.topic.set
+	set.o.ReplicaMetrics.Corruptions.Inc()
 	if !p.log.Loaded() {
-		s.logUnopenable(p, err)
+		set.logUnopenable(p, err)
 		return
 	}
 
-	s.log.Error("Found corrupt or missing data in a log; check the disk. The log will be repaired if an intact in-sync replica exists. "+
+	set.log.Error("Found corrupt or missing data in a log; check the disk. The log will be repaired if an intact in-sync replica exists. "+
 		"Otherwise fetches of that data fail with CORRUPT_MESSAGE, and nothing is deleted: "+acceptLossAdvice,
 		"topic", p.topic.Name, "partition", p.number, "err", err)
 
@@ -79,13 +79,13 @@ func (p *Partition) readError(err error) error {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l := p.lead.Load()
-	if l == nil {
+	leader := p.lead.Load()
+	if leader == nil {
 		return ErrNotLeader
 	}
 
 	for i := range p.remotes {
-		if r := &p.remotes[i]; p.mayResign() && slices.Contains(l.isr, r.id) && r.intact() {
+		if r := &p.remotes[i]; p.mayResign() && slices.Contains(leader.isr, r.id) && r.intact() {
 			return ErrNotLeader
 		}
 	}
@@ -123,11 +123,11 @@ func (p *Partition) spotCheck(records *commitlog.Slice, follower bool) (intact b
 // transactions. A corrupt batch yields ErrNotLeader or ErrCorrupt, and a remote one may yield ErrDownloading or
 // ErrRemoteStorage. Other errors come from the log.
 func (p *Partition) Read(offset int64, maxBytes int, end int64, committedOnly bool) (commitlog.Slice, []commitlog.AbortedTxn, error) {
-	q := clientRead{offset: offset, end: end, maxBytes: maxBytes, minOne: true, committedOnly: committedOnly}
+	query := clientRead{offset: offset, end: end, maxBytes: maxBytes, minOne: true, committedOnly: committedOnly}
 	if p.log.Tiered() && offset < p.log.LocalStartOffset() {
-		q.maxBytes = min(maxBytes, maxSharedRemoteRead)
+		query.maxBytes = min(maxBytes, maxSharedRemoteRead)
 	}
-	return p.read(q)
+	return p.read(query)
 }
 
 // maxSharedRemoteRead limits the remote records that Read holds in memory. Share groups request the response limit, but
@@ -147,40 +147,40 @@ type clientRead struct {
 }
 
 // read serves a consumer from the local log, or from the remote log if the records are not local or their local copy is corrupt.
-func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
-	if r := p.remote.Load(); r != nil && q.offset < r.EndOffset && p.log.LossAccepted() && q.offset >= p.log.StartOffset() {
-		return p.readRemote(q) // the local log may have a gap where the store has the records
+func (p *Partition) read(query clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
+	if remote := p.remote.Load(); remote != nil && query.offset < remote.EndOffset && p.log.LossAccepted() && query.offset >= p.log.StartOffset() {
+		return p.readRemote(query) // the local log may have a gap where the store has the records
 	}
 
-	if q.committedOnly {
-		records, aborted, err = p.log.ReadCommitted(q.offset, q.maxBytes, q.end, q.minOne)
+	if query.committedOnly {
+		records, aborted, err = p.log.ReadCommitted(query.offset, query.maxBytes, query.end, query.minOne)
 	} else {
-		records, err = p.log.Read(q.offset, q.maxBytes, q.end, q.minOne)
+		records, err = p.log.Read(query.offset, query.maxBytes, query.end, query.minOne)
 	}
 
 	if err != nil {
 		if errors.Is(err, commitlog.ErrNotLocal) {
-			return p.readRemote(q)
+			return p.readRemote(query)
 		}
 
 		// Reporting the corruption may advance the log start offset, so that is compared afterwards.
-		r, corrupt := p.remote.Load(), errors.Is(err, commitlog.ErrCorrupt)
+		remote, corrupt := p.remote.Load(), errors.Is(err, commitlog.ErrCorrupt)
 		err = p.readError(err)
-		if corrupt && q.offset < p.log.StartOffset() {
+		if corrupt && query.offset < p.log.StartOffset() {
 			return records, nil, ErrOffsetOutOfRange // see skipDeletedSegments
 		}
-		if corrupt && r != nil && q.offset < r.EndOffset {
-			return p.readRemote(q) // the uploaded copy was verified
+		if corrupt && remote != nil && query.offset < remote.EndOffset {
+			return p.readRemote(query) // the uploaded copy was verified
 		}
 		return records, nil, err
 	}
 
 	// If the verification finds a corrupt batch, its segment is marked, and the log itself stops the repeated read before that batch.
-	if q.sequential || records.Len() == 0 || p.spotCheck(&records, false) {
+	if query.sequential || records.Len() == 0 || p.spotCheck(&records, false) {
 		return records, aborted, nil
 	}
-	q.sequential = true // the repeated read needs no verification
-	return p.read(q)
+	query.sequential = true // the repeated read needs no verification
+	return p.read(query)
 }
 
 // mayResign reports whether this broker has a way to send a resignation to the controller.
@@ -188,35 +188,35 @@ func (p *Partition) mayResign() bool { return p.topic.set.o.AlterPartition != ni
 
 // proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if there are such
 // followers and the leader needs a rebuild, has an accepted loss or has a full disk. The controller then elects one of them.
-func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
+func (p *Partition) proposeResignationLocked(leader *leadership) (proposed bool) {
 	// Another replica may have the records that an operator gave up. It gets one chance, so that leadership cannot circle.
-	offersLoss := p.log.LossAccepted() && (!p.lossOffered || p.lossOfferedIn == l.epoch)
+	offersLoss := p.log.LossAccepted() && (!p.lossOffered || p.lossOfferedIn == leader.epoch)
 	corrupt := p.needsRebuild() || offersLoss
 	if !p.mayResign() || (!corrupt && p.admit(0)) {
 		return false
 	}
 
-	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
+	change := &isrChange{leaderEpoch: leader.epoch, partitionEpoch: leader.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
 	for i := range p.remotes {
-		r := &p.remotes[i]
+		follower := &p.remotes[i]
 		switch {
-		case !slices.Contains(l.isr, r.id) || !r.intact(): // it is not fit to take over
-		case r.full() && !corrupt: // it could not accept writes either
-		case r.endOffset == unknownOffset:
+		case !slices.Contains(leader.isr, follower.id) || !follower.intact(): // it is not fit to take over
+		case follower.full() && !corrupt: // it could not accept writes either
+		case follower.endOffset == unknownOffset:
 			return false // wait until the follower reports its condition in a fetch or leaves the ISR
-		case p.topic.set.eligible(r):
-			c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
+		case p.topic.set.eligible(follower):
+			change.isr = append(change.isr, wire.AlterPartitionRequestBrokerState{BrokerId: follower.id, BrokerEpoch: follower.brokerEpoch})
 		}
 	}
 
 	// With fewer replicas than min.insync.replicas, writes would still fail, and this one would rejoin and be elected again.
-	if len(c.isr) == 0 || (!corrupt && len(c.isr) < l.minISR) {
+	if len(change.isr) == 0 || (!corrupt && len(change.isr) < leader.minISR) {
 		return false
 	}
 
 	if offersLoss {
-		p.lossOffered, p.lossOfferedIn = true, l.epoch
+		p.lossOffered, p.lossOfferedIn = true, leader.epoch
 	}
-	p.pending = c
+	p.pending = change
 	return true
 }

@@ -16,11 +16,11 @@ const ToHighWatermark int64 = -1
 // a crash would restore the records. For a topic with cleanup.policy=compact alone, DeleteRecords returns
 // ErrCompactedOnly. On a tiered partition, it blocks until the controller has committed the offset.
 func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
-	l, err := p.leaderFor(-1)
+	leader, err := p.leaderFor(-1)
 	if err != nil {
 		return unknownOffset, err
 	}
-	if l.mirror.checkWritable() != nil {
+	if leader.mirror.checkWritable() != nil {
 		return unknownOffset, ErrMirrorTopic
 	}
 	if err := p.load(); err != nil {
@@ -54,9 +54,9 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 // advanceRemoteStart commits a new log start offset to the pointer, if there is one, so that no later leader restores the
 // deleted records from the remote log.
 func (p *Partition) advanceRemoteStart(offset int64) error {
-	r, advance := p.remote.Load(), p.topic.set.o.AdvanceRemoteStart
+	remote, advance := p.remote.Load(), p.topic.set.o.AdvanceRemoteStart
 	switch {
-	case r == nil || offset <= r.StartOffset:
+	case remote == nil || offset <= remote.StartOffset:
 		return nil
 	case advance == nil:
 		return p.remoteFailure("Failed to delete records", errNoStore)
@@ -92,8 +92,8 @@ func (s *Set) LogShortened(tp commitlog.TopicPartition) {
 func (p *Partition) notifyFollowers() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for w := p.feedEntries; w != nil; w = w.next {
-		w.feed.queueWatermark(w)
+	for entry := p.feedEntries; entry != nil; entry = entry.next {
+		entry.feed.queueWatermark(entry)
 	}
 }
 
@@ -101,7 +101,7 @@ func (p *Partition) notifyFollowers() {
 // them. It returns wire.RequestTimedOut if the deadline until passes or stop is closed, and a leadership error if this
 // broker is no longer the leader.
 func (p *Partition) AwaitLowWatermark(start int64, until time.Time, stop <-chan struct{}) (lowWatermark int64, err error) {
-	var late <-chan time.Time
+	var timeout <-chan time.Time
 	for {
 		if _, err := p.leaderFor(-1); err != nil {
 			return unknownOffset, err
@@ -121,13 +121,13 @@ func (p *Partition) AwaitLowWatermark(start int64, until time.Time, stop <-chan 
 		moved := p.startMoved
 		p.mu.Unlock()
 
-		if late == nil {
-			late = time.After(time.Until(until))
+		if timeout == nil {
+			timeout = time.After(time.Until(until))
 		}
 		select {
 		case <-moved:
 			continue
-		case <-late:
+		case <-timeout:
 		case <-stop:
 		}
 		return lowWatermark, wire.RequestTimedOut

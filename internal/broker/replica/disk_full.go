@@ -57,24 +57,24 @@ func leadingMarkers(records []byte) []byte {
 }
 
 // pauseForSpace pauses a partition because there is no disk space for its next batch.
-func (f *fetcher) pauseForSpace(fp *followedPartition) {
-	if f.fire(fp, eventDiskFull) {
-		f.restart(fp) // tells the leader first, which would otherwise wait for this replica
+func (f *fetcher) pauseForSpace(followed *followedPartition) {
+	if f.fire(followed, eventDiskFull) {
+		f.restart(followed) // tells the leader first, which would otherwise wait for this replica
 		return
 	}
 
-	fp.backoff.pause(diskFullFetchInterval)
-	f.pause(fp)
+	followed.backoff.pause(diskFullFetchInterval)
+	f.pause(followed)
 }
 
 // excludesFullLocked reports whether followers with a full disk should be kept out of the ISR, where they would hold up
 // producers and could be elected. That is pointless unless enough replicas have space to accept writes.
-func (p *Partition) excludesFullLocked(l *leadership) bool {
-	withSpace := len(l.isr) // this leader's own disk is checked last
+func (p *Partition) excludesFullLocked(leader *leadership) bool {
+	withSpace := len(leader.isr) // this leader's own disk is checked last
 	for i := range p.remotes {
-		if r := &p.remotes[i]; r.full() && slices.Contains(l.isr, r.id) {
+		if r := &p.remotes[i]; r.full() && slices.Contains(leader.isr, r.id) {
 			withSpace--
 		}
 	}
-	return withSpace >= l.minISR && p.admit(0)
+	return withSpace >= leader.minISR && p.admit(0)
 }

@@ -17,14 +17,14 @@ var errDisputed = errors.New("the leader lacks records that this replica has; wa
 
 // protectCommitted returns nil once the log may be truncated to an offset below the high watermark. A leader that lacks committed
 // offsets is outdated, even if this replica has since deleted their records.
-func (f *fetcher) protectCommitted(fp *followedPartition, to int64) error {
-	p := fp.p
-	f.fire(fp, eventLeaderOutdated) // starts the dispute, if the state allows one
-	if fp.state == stateDisputing && f.s.monotonicMs() < fp.disputeEndMs && f.seekElection(fp) {
+func (f *fetcher) protectCommitted(followed *followedPartition, to int64) error {
+	p := followed.p
+	f.fire(followed, eventLeaderOutdated) // starts the dispute, if the state allows one
+	if followed.state == stateDisputing && f.s.monotonicMs() < followed.disputeEndMs && f.seekElection(followed) {
 		return errDisputed // the caller backs off, and the next fetch leads here again
 	}
 
-	f.fire(fp, eventDisputeEnded)
+	f.fire(followed, eventDisputeEnded)
 	if p.log.LocalStartOffset() >= p.HighWatermark() {
 		return nil // no committed records are left to copy
 	}
@@ -38,23 +38,23 @@ func (f *fetcher) protectCommitted(fp *followedPartition, to int64) error {
 }
 
 // seekElection disputes the leader if this replica is eligible, and reports whether an election may yet save the records.
-func (f *fetcher) seekElection(fp *followedPartition) bool {
-	mp := f.s.metadataOf(fp.p)
-	if mp == nil || f.s.o.AlterPartition == nil {
+func (f *fetcher) seekElection(followed *followedPartition) bool {
+	meta := f.s.metadataOf(followed.p)
+	if meta == nil || f.s.o.AlterPartition == nil {
 		return false
 	}
 
-	if !slices.Contains(slices.Concat(mp.ISR, mp.ELR), f.s.o.BrokerID) {
-		return len(mp.ELR) > 0 // joining the ISR would end the eligibility of those replicas
+	if !slices.Contains(slices.Concat(meta.ISR, meta.ELR), f.s.o.BrokerID) {
+		return len(meta.ELR) > 0 // joining the ISR would end the eligibility of those replicas
 	}
-	fp.p.proposeDispute(fp.role, mp.PartitionEpoch)
+	followed.p.proposeDispute(followed.role, meta.PartitionEpoch)
 	return true
 }
 
 // proposeDispute asks the controller to elect this follower. The request is dropped when the role changes.
 func (p *Partition) proposeDispute(role *followerRole, partitionEpoch int32) {
-	s := p.topic.set
-	s.isr.start()
+	set := p.topic.set
+	set.isr.start()
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -62,11 +62,11 @@ func (p *Partition) proposeDispute(role *followerRole, partitionEpoch int32) {
 		return
 	}
 
-	s.log.Warn("Requesting leadership, because the leader lacks committed records",
+	set.log.Warn("Requesting leadership, because the leader lacks committed records",
 		"topic", p.topic.Name, "partition", p.number, "broker", role.leader, "highWatermark", p.watermark.Load())
 	p.pending = &isrChange{leaderEpoch: role.epoch, partitionEpoch: partitionEpoch, joining: noReplica, resigns: true,
-		isr: []wire.AlterPartitionRequestBrokerState{{BrokerId: s.o.BrokerID, BrokerEpoch: s.o.BrokerEpoch()}}}
-	s.isr.enqueue(p)
+		isr: []wire.AlterPartitionRequestBrokerState{{BrokerId: set.o.BrokerID, BrokerEpoch: set.o.BrokerEpoch()}}}
+	set.isr.enqueue(p)
 }
 
 // withdrawDispute stops the retries of a dispute. It stays pending, because an earlier attempt may still succeed.
@@ -91,16 +91,16 @@ func (p *Partition) disputedLeaderLocked() int32 {
 // A dispute removes the old leader from the ISR before that broker knows of it. As for one that stays in the ISR, the high watermark
 // waits until it has fetched, has been fenced, or has exceeded firstFetchTimeoutMs.
 func (p *Partition) reviewFollowers() {
-	s := p.topic.set
+	set := p.topic.set
 	released := false
 	p.mu.Lock()
 	for i := range p.remotes {
-		r := &p.remotes[i]
-		if r.deposedMs == never {
+		follower := &p.remotes[i]
+		if follower.deposedMs == never {
 			continue
 		}
-		if b := s.image.Load().Broker(r.id); b == nil || b.Fenced || s.monotonicMs()-r.deposedMs > s.firstFetchTimeoutMs() {
-			r.deposedMs, released = never, true
+		if broker := set.image.Load().Broker(follower.id); broker == nil || broker.Fenced || set.monotonicMs()-follower.deposedMs > set.firstFetchTimeoutMs() {
+			follower.deposedMs, released = never, true
 		}
 	}
 

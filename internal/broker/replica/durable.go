@@ -95,17 +95,17 @@ func (f *fetcher) syncAppended() {
 		return
 	}
 
-	w := &followerSync{done: make(chan error, len(f.unsynced))}
-	for _, fp := range f.unsynced {
-		w.n++
-		flusher.SyncSoon(fp.p.log, w)
+	waiter := &followerSync{done: make(chan error, len(f.unsynced))}
+	for _, followed := range f.unsynced {
+		waiter.n++
+		flusher.SyncSoon(followed.p.log, waiter)
 	}
 	clear(f.unsynced)
 	f.unsynced = f.unsynced[:0]
 
-	for ; w.n > 0; w.n-- {
+	for ; waiter.n > 0; waiter.n-- {
 		select {
-		case <-w.done: //nolint:errcheck // a failed sync does not advance the durable end
+		case <-waiter.done: //nolint:errcheck // a failed sync does not advance the durable end
 		case <-f.stop:
 			return
 		}
@@ -113,9 +113,9 @@ func (f *fetcher) syncAppended() {
 }
 
 // markUnsynced records that a partition's log may have unsynced records.
-func (f *fetcher) markUnsynced(fp *followedPartition) {
+func (f *fetcher) markUnsynced(followed *followedPartition) {
 	if f.s.flusher() != nil {
-		f.unsynced = append(f.unsynced, fp)
+		f.unsynced = append(f.unsynced, followed)
 	}
 }
 
@@ -128,9 +128,9 @@ func (f *fetcher) checkDurability() {
 		f.markAllDue()
 
 		// Records that were appended with log.durability=os may not have been synced.
-		for _, fp := range f.parts {
-			if fsync && fp.p.log.DurableEnd() < fp.p.log.EndOffset() {
-				f.unsynced = append(f.unsynced, fp)
+		for _, followed := range f.parts {
+			if fsync && followed.p.log.DurableEnd() < followed.p.log.EndOffset() {
+				f.unsynced = append(f.unsynced, followed)
 			}
 		}
 		f.syncAppended()
@@ -138,11 +138,11 @@ func (f *fetcher) checkDurability() {
 }
 
 // durableEnd returns the synced offset to report in a fetch request.
-func (f *fetcher) durableEnd(fp *followedPartition) int64 {
+func (f *fetcher) durableEnd(followed *followedPartition) int64 {
 	if !f.reportsDurable {
 		return unknownOffset
 	}
-	return fp.p.log.DurableEnd()
+	return followed.p.log.DurableEnd()
 }
 
 // OnlyReplica implements logdir.Replicas.

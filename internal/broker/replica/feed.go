@@ -57,20 +57,20 @@ func newFeed(delay time.Duration) *feed {
 }
 
 // queue records that a partition has new records or a new role. It may be called with Partition.mu held.
-func (f *feed) queue(w *feedEntry) {
+func (f *feed) queue(entry *feedEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.queueLocked(w)
+	f.queueLocked(entry)
 	f.urgent = true
 	if f.waiting {
 		f.signal()
 	}
 }
 
-func (f *feed) queueLocked(w *feedEntry) {
-	if !w.queued && !w.dropped {
-		w.queued = true
-		f.ready = append(f.ready, w)
+func (f *feed) queueLocked(entry *feedEntry) {
+	if !entry.queued && !entry.dropped {
+		entry.queued = true
+		f.ready = append(f.ready, entry)
 	}
 }
 
@@ -79,10 +79,10 @@ func (f *feed) signal() {
 }
 
 // queueWatermark records that a partition has a new high watermark. A waiting fetch completes after a short delay.
-func (f *feed) queueWatermark(w *feedEntry) {
+func (f *feed) queueWatermark(entry *feedEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.queueLocked(w)
+	f.queueLocked(entry)
 	if f.waiting && !f.shortened {
 		f.shortened = true
 		f.timer.Reset(f.delay)
@@ -90,10 +90,10 @@ func (f *feed) queueWatermark(w *feedEntry) {
 }
 
 // requeue records that a partition must be read again by the next fetch. Unlike queue, it does not wake a waiting fetch.
-func (f *feed) requeue(w *feedEntry) {
+func (f *feed) requeue(entry *feedEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.queueLocked(w)
+	f.queueLocked(entry)
 	f.urgent = true
 }
 
@@ -101,12 +101,12 @@ func (f *feed) requeue(w *feedEntry) {
 func (f *feed) takeReady(entries []*feedEntry) []*feedEntry {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, w := range f.ready {
+	for _, entry := range f.ready {
 		// The flag is cleared before the partition is read, so that a change during the read queues the entry again.
-		w.queued = false
-		if !w.taken && !w.dropped {
-			w.taken = true
-			entries = append(entries, w)
+		entry.queued = false
+		if !entry.taken && !entry.dropped {
+			entry.taken = true
+			entries = append(entries, entry)
 		}
 	}
 
@@ -115,9 +115,9 @@ func (f *feed) takeReady(entries []*feedEntry) []*feedEntry {
 	return entries
 }
 
-// park starts a wait of at most d, capped at the watermark delay if a high watermark update is pending. It returns
+// park starts a wait of at most the given time, capped at the watermark delay if a high watermark update is pending. It returns
 // false if a partition is ready to be read.
-func (f *feed) park(d time.Duration, updated bool) bool {
+func (f *feed) park(wait time.Duration, updated bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	// queue signals only a waiting fetch. A change since takeReady has therefore left nothing but this flag.
@@ -132,9 +132,9 @@ func (f *feed) park(d time.Duration, updated bool) bool {
 
 	f.shortened = updated || len(f.ready) > 0
 	if f.shortened {
-		d = min(d, f.delay)
+		wait = min(wait, f.delay)
 	}
-	f.timer.Reset(d)
+	f.timer.Reset(wait)
 	f.waiting = true
 	return true
 }

@@ -121,8 +121,8 @@ func (f *Fetch) EachPartition(visit func(topic string, partition int32)) {
 	if f.session != nil {
 		f.session.resumeAll()
 	}
-	for fp := f.parts().first; fp != nil; fp = fp.next {
-		visit(f.topicName(fp, nil), fp.Number)
+	for part := f.parts().first; part != nil; part = part.next {
+		visit(f.topicName(part, nil), part.Number)
 	}
 }
 
@@ -209,10 +209,10 @@ func (f *Fetch) listRequested(req *wire.FetchRequest, count int) {
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
-			fp := &f.requested[n]
-			*fp = FetchPart{Name: t.Topic, ID: t.TopicId, Number: t.Partitions[j].Partition}
-			fp.update(&t.Partitions[j])
-			f.list.pushBack(fp)
+			part := &f.requested[n]
+			*part = FetchPart{Name: t.Topic, ID: t.TopicId, Number: t.Partitions[j].Partition}
+			part.update(&t.Partitions[j])
+			f.list.pushBack(part)
 			n++
 		}
 	}
@@ -281,15 +281,15 @@ func (f *Fetch) count() {
 		return // replication is not client traffic
 	}
 	for i := range f.Results {
-		r := &f.Results[i]
-		if r.Part.replica == nil {
+		result := &f.Results[i]
+		if result.Part.replica == nil {
 			continue
 		}
-		n := r.Part.replica.topic.counts
-		n.FetchRequests.Inc()
-		if r.Err != nil {
-			n.FailedFetch.Inc()
+		counts := result.Part.replica.topic.counts
+		counts.FetchRequests.Inc()
+		if result.Err != nil {
+			counts.FailedFetch.Inc()
 		}
-		n.BytesOut.Add(int64(r.Bytes))
+		counts.BytesOut.Add(int64(result.Bytes))
 	}
 }

@@ -11,22 +11,22 @@ import (
 // searchBytes is the size of each read in a search for the next records.
 const searchBytes = 64 << 10
 
-// readRecords is like p.read, but only the last batch may be empty. That batch comes alone only if no records follow before q.end, because
-// a consumer's position must still reach the end.
-func (f *Fetch) readRecords(p *Partition, q clientRead) (commitlog.Slice, []commitlog.AbortedTxn, error) {
-	records, aborted, err := p.read(q)
+// readRecords is like p.read, but only the last batch may be empty. That batch comes alone only if no records follow before query.end,
+// because a consumer's position must still reach the end.
+func (f *Fetch) readRecords(p *Partition, query clientRead) (commitlog.Slice, []commitlog.AbortedTxn, error) {
+	records, aborted, err := p.read(query)
 	if err != nil || f.includesEmpty || !records.OmitEmptyBatches() {
 		return records, aborted, err
 	}
 
 	// The read has yielded only an empty batch.
 	records.Release()
-	if q.offset, err = p.skipEmptyBatches(q); err != nil {
+	if query.offset, err = p.skipEmptyBatches(query); err != nil {
 		return commitlog.Slice{}, nil, err
 	}
 
-	records, aborted, err = p.read(q)
-	// If it is still alone, it is the last batch before q.end.
+	records, aborted, err = p.read(query)
+	// If it is still alone, it is the last batch before query.end.
 	if err == nil && records.OmitEmptyBatches() && f.needsRecords {
 		records.Release()
 		return commitlog.Slice{}, nil, nil
@@ -34,17 +34,17 @@ func (f *Fetch) readRecords(p *Partition, q clientRead) (commitlog.Slice, []comm
 	return records, aborted, err
 }
 
-// skipEmptyBatches returns the first offset from q.offset on that is in a batch with records or, failing that, in the last batch.
-func (p *Partition) skipEmptyBatches(q clientRead) (int64, error) {
-	q.maxBytes, q.minOne, q.committedOnly = searchBytes, true, false
-	offset := q.offset
-	for noRecords := true; noRecords && q.offset < q.end; {
-		records, _, err := p.read(q)
+// skipEmptyBatches returns the first offset from query.offset on that is in a batch with records or, failing that, in the last batch.
+func (p *Partition) skipEmptyBatches(query clientRead) (int64, error) {
+	query.maxBytes, query.minOne, query.committedOnly = searchBytes, true, false
+	offset := query.offset
+	for noRecords := true; noRecords && query.offset < query.end; {
+		records, _, err := p.read(query)
 		if err != nil || records.Len() == 0 {
 			return offset, err
 		}
 		noRecords = records.OmitEmptyBatches()
-		offset, q.offset = max(offset, records.FirstOffset), records.NextOffset
+		offset, query.offset = max(offset, records.FirstOffset), records.NextOffset
 		records.Release()
 	}
 	return offset, nil

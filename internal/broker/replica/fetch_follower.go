@@ -21,14 +21,14 @@ func replicaOf(req *wire.FetchRequest) int32 {
 // chooseFollowerPartitions creates a session for a follower's full fetch. The session is not cached if the follower did not
 // request one or is not a registered broker.
 func (f *Fetch) chooseFollowerPartitions(req *wire.FetchRequest, nowMs int64) {
-	s := f.set
+	set := f.set
 	delay := watermarkDelay
-	if s.o.Replication.RackAware {
+	if set.o.Replication.RackAware {
 		delay = 0 // consumers wait for the followers' high watermarks
 	}
 
 	if req.SessionEpoch == initialSessionEpoch && f.img.Broker(f.replica) != nil {
-		f.session = s.sessions.createFollower(f.replica, f.brokerEpoch, delay, nowMs)
+		f.session = set.sessions.createFollower(f.replica, f.brokerEpoch, delay, nowMs)
 	} else {
 		f.session = newFollowerSession(f.replica, f.brokerEpoch, delay)
 	}
@@ -45,8 +45,8 @@ func (f *Fetch) chooseFollowerPartitions(req *wire.FetchRequest, nowMs int64) {
 // records, errors and divergence, after a short delay for high watermark updates, and otherwise when the maximum wait
 // expires.
 func (f *Fetch) runFollower(stop <-chan struct{}) {
-	fd := f.session.feed
-	fd.lastFetchMs.Store(f.set.monotonicMs())
+	changes := f.session.feed
+	changes.lastFetchMs.Store(f.set.monotonicMs())
 	begin := time.Now()
 
 	for expired := false; ; {
@@ -55,17 +55,17 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 			break
 		}
 
-		if fd.park(left, updated) {
+		if changes.park(left, updated) {
 			parked := time.Now()
 			select {
-			case <-fd.wake:
-			case <-fd.timer.C:
+			case <-changes.wake:
+			case <-changes.timer.C:
 				expired = true
 			case <-stop:
 				expired = true
 			}
 			f.waited += time.Since(parked)
-			fd.unpark()
+			changes.unpark()
 		}
 		f.releaseSlices() // the next round reads the partitions again
 	}
@@ -98,48 +98,48 @@ func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
 	clear(f.Results)
 	f.Results = f.Results[:0]
 	newLogs := 0
-	for _, w := range f.entries {
-		fp := w.part
+	for _, entry := range f.entries {
+		part := entry.part
 		f.Results = append(f.Results, FetchResult{
-			Part: fp, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
+			Part: part, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
 		})
-		r := &f.Results[len(f.Results)-1]
+		result := &f.Results[len(f.Results)-1]
 
 		limit := f.maxBytes - bytes
-		if fp.offset == 0 && newLogs == newLogsPerResponse {
+		if part.offset == 0 && newLogs == newLogsPerResponse {
 			limit = 0
 		}
-		r.Err = f.readForFollower(r, w, limit, bytes == 0)
-		if fp.offset == 0 && r.Bytes > 0 {
+		result.Err = f.readForFollower(result, entry, limit, bytes == 0)
+		if part.offset == 0 && result.Bytes > 0 {
 			newLogs++
 		}
 
-		rejected := r.Err != nil || r.Diverging
-		w.rejected.Store(rejected)
+		rejected := result.Err != nil || result.Diverging
+		entry.rejected.Store(rejected)
 		// A rejected fetch confirms nothing, and its entry may not be attached to a partition.
-		if rejected || w.p.probeFollower(w, f.replica) {
+		if rejected || entry.p.probeFollower(entry, f.replica) {
 			urgent = true
 		}
 
-		updated = updated || r.HighWatermark != fp.sentWatermark || r.LogStart != fp.sentLogStart
-		bytes += r.Bytes
+		updated = updated || result.HighWatermark != part.sentWatermark || result.LogStart != part.sentLogStart
+		bytes += result.Bytes
 	}
 	return bytes, urgent, updated
 }
 
 // readForFollower reads one partition for a follower, up to the log end offset. Before the first read at a new fetch offset, it
 // records the follower's position. first is set while the response has no records; the first batch may then exceed limit (KIP-74).
-func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first bool) error {
-	fp := w.part
-	p, err := f.resolve(fp)
+func (f *Fetch) readForFollower(result *FetchResult, entry *feedEntry, limit int, first bool) error {
+	part := entry.part
+	p, err := f.resolve(part)
 	if err != nil {
 		return err
 	}
 
 	// Attaching precedes the reads of the role and the offsets, so that every change is either seen here or queued in the
 	// feed.
-	w.attach(p)
-	l, err := p.leaderFor(fp.leaderEpoch)
+	entry.attach(p)
+	leader, err := p.leaderFor(part.leaderEpoch)
 	if err != nil {
 		return err
 	}
@@ -147,19 +147,19 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 		return err
 	}
 
-	r.LogStart = p.log.StartOffset()
-	if fp.fresh {
-		if err := f.checkFollowerPosition(r, p, l); err != nil || r.Diverging {
-			r.leader.start = p.log.Start() // the follower may have to restart its log there
+	result.LogStart = p.log.StartOffset()
+	if part.fresh {
+		if err := f.checkFollowerPosition(result, p, leader); err != nil || result.Diverging {
+			result.leader.start = p.log.Start() // the follower may have to restart its log there
 			return err
 		}
-		fp.fresh = false
+		part.fresh = false
 	}
 
 	// This is read after the position has been recorded, so that the response includes any advance that this fetch has caused.
-	r.HighWatermark = p.HighWatermark()
+	result.HighWatermark = p.HighWatermark()
 	end := p.log.EndOffset()
-	if fp.offset >= end || (limit <= 0 && !first) {
+	if part.offset >= end || (limit <= 0 && !first) {
 		return nil
 	}
 
@@ -174,37 +174,37 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 		}
 	}
 
-	limit = max(min(limit, int(fp.maxBytes)), 0)
-	r.source = p
-	r.Records, r.leader.purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
-	if err == nil && !fp.sequential && !p.spotCheck(&r.Records, true) {
-		r.Records, r.leader.purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
+	limit = max(min(limit, int(part.maxBytes)), 0)
+	result.source = p
+	result.Records, result.leader.purges, err = p.log.ReadForReplica(part.offset, limit, end, first)
+	if err == nil && !part.sequential && !p.spotCheck(&result.Records, true) {
+		result.Records, result.leader.purges, err = p.log.ReadForReplica(part.offset, limit, end, first)
 	}
 	if errors.Is(err, commitlog.ErrNotLocal) {
-		r.leader.localStart = p.log.LocalStartOffset()
+		result.leader.localStart = p.log.LocalStartOffset()
 		return wire.OffsetMovedToTieredStorage
 	}
 	if err != nil {
 		return p.readError(err)
 	}
 
-	p.log.Park(&r.Records, commitlog.FollowerReader)
-	if fp.condition&wire.ReplicaRebuilding != 0 {
-		r.leader.logBytes = p.log.BytesFrom(&r.Records) // the follower claims disk space for the rest of its copy
+	p.log.Park(&result.Records, commitlog.FollowerReader)
+	if part.condition&wire.ReplicaRebuilding != 0 {
+		result.leader.logBytes = p.log.BytesFrom(&result.Records) // the follower claims disk space for the rest of its copy
 	}
 
-	fp.recordRead(&r.Records)
-	r.Bytes = r.Records.Len()
+	part.recordRead(&result.Records)
+	result.Bytes = result.Records.Len()
 	if throttled {
-		f.throttledBytes += r.Bytes
+		f.throttledBytes += result.Bytes
 	}
 	return nil
 }
 
 // checkFollowerPosition compares the follower's position with the leader's log and, if the logs do not diverge,
 // records it.
-func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadership) error {
-	fp := r.Part
+func (f *Fetch) checkFollowerPosition(result *FetchResult, p *Partition, leader *leadership) error {
+	part := result.Part
 	if f.brokerEpoch < f.set.brokerEpochOf(f.replica) {
 		return wire.StaleBrokerEpoch // the request is from a previous incarnation of the broker (KIP-903)
 	}
@@ -214,45 +214,45 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	}
 
 	end := p.log.EndOffset()
-	if fp.offset < r.LogStart {
+	if part.offset < result.LogStart {
 		return ErrOffsetOutOfRange
 	}
 	// This precedes the comparison with the end offset, so that a follower with a longer log learns where to truncate it.
-	if err := r.checkFollowerDivergence(p); err != nil || r.Diverging {
+	if err := result.checkFollowerDivergence(p); err != nil || result.Diverging {
 		return err
 	}
-	if fp.offset > end {
+	if part.offset > end {
 		return ErrOffsetOutOfRange
 	}
 
 	// An empty log without a stored epoch cannot be compared. If it is from a lost history, it would hide this leader's records below
 	// its start once it is elected, so it starts again unless it is known to have this history.
-	if fp.lastEpoch < 0 && fp.logStart >= fp.offset && fp.offset > r.LogStart && !p.sharesHistory(l, f.replica) {
-		r.setDiverging(-1, r.LogStart)
+	if part.lastEpoch < 0 && part.logStart >= part.offset && part.offset > result.LogStart && !p.sharesHistory(leader, f.replica) {
+		result.setDiverging(-1, result.LogStart)
 		return nil
 	}
 
 	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
-	p.recordFollowerFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
-		durable: fp.durable, logStart: fp.logStart, condition: fp.condition, feed: f.session.feed})
+	p.recordFollowerFetch(leader, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: part.offset,
+		durable: part.durable, logStart: part.logStart, condition: part.condition, feed: f.session.feed})
 	return nil
 }
 
 // checkFollowerDivergence is like checkDivergence, but also compares a log that ends at this one's start offset, which the epoch
 // history does not cover. Such a follower would otherwise store the epoch of a diverged record, and dispute a later leader with it.
 func (r *FetchResult) checkFollowerDivergence(p *Partition) error {
-	fp := r.Part
-	if fp.offset != r.LogStart || fp.lastEpoch < 0 {
+	part := r.Part
+	if part.offset != r.LogStart || part.lastEpoch < 0 {
 		return r.checkDivergence(p)
 	}
 
 	start := p.log.Start()
-	if start.Offset != fp.offset || start.Epoch < 0 {
+	if start.Offset != part.offset || start.Epoch < 0 {
 		return r.checkDivergence(p)
 	}
 
-	if fp.lastEpoch != start.Epoch {
-		r.setDiverging(fp.lastEpoch, fp.offset-1) // the follower's last record is from another history
+	if part.lastEpoch != start.Epoch {
+		r.setDiverging(part.lastEpoch, part.offset-1) // the follower's last record is from another history
 	}
 	return nil
 }
@@ -261,20 +261,20 @@ func (r *FetchResult) checkFollowerDivergence(p *Partition) error {
 func (f *Fetch) keepChanged() {
 	kept := f.Results[:0]
 	for i := range f.Results {
-		r := &f.Results[i]
-		w := r.Part.feedEntry
-		w.taken = false
-		if r.Bytes > 0 && r.Part.replica.throttles(f.replica) {
-			f.set.leaderThrottle.record(r.Bytes)
+		result := &f.Results[i]
+		entry := result.Part.feedEntry
+		entry.taken = false
+		if result.Bytes > 0 && result.Part.replica.throttles(f.replica) {
+			f.set.leaderThrottle.record(result.Bytes)
 		}
 
 		// If a response limit or the throttle has held records back, there may be no further append to queue the partition again.
-		if r.Err == nil && r.Bytes == 0 && !r.Diverging && r.Part.offset < r.Part.replica.log.EndOffset() {
-			w.feed.requeue(w)
+		if result.Err == nil && result.Bytes == 0 && !result.Diverging && result.Part.offset < result.Part.replica.log.EndOffset() {
+			entry.feed.requeue(entry)
 		}
 		// The session must also record what a full response sends, so it is asked first.
-		if f.session.report(r) || !f.incremental {
-			kept = append(kept, *r)
+		if f.session.report(result) || !f.incremental {
+			kept = append(kept, *result)
 		}
 	}
 
@@ -317,10 +317,10 @@ func (s *Set) shortenFollowerWaits() {
 }
 
 // sharesHistory reports whether a follower is in the ISR or the ELR, or has already matched this leader and may be about to join.
-func (p *Partition) sharesHistory(l *leadership, id int32) bool {
+func (p *Partition) sharesHistory(leader *leadership, id int32) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	r := find(p.remotes, id)
-	matched := r != nil && r.endOffset != unknownOffset
-	return slices.Contains(l.isr, id) || slices.Contains(l.elr, id) || matched
+	follower := find(p.remotes, id)
+	matched := follower != nil && follower.endOffset != unknownOffset
+	return slices.Contains(leader.isr, id) || slices.Contains(leader.elr, id) || matched
 }

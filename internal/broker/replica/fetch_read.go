@@ -47,20 +47,20 @@ type leaderReport struct {
 }
 
 // FillTaggedFields sets the fields of a response that only followers use. See wire/private/tagged/FetchResponse.json.
-func (r *FetchResult) FillTaggedFields(d *wire.FetchResponsePartitionData) {
+func (r *FetchResult) FillTaggedFields(data *wire.FetchResponsePartitionData) {
 	if r.Part.feedEntry == nil {
 		return
 	}
 	if r.Bytes > 0 {
-		d.PurgedEndOffset, d.PurgeVersion = r.leader.purges.End, r.leader.purges.Version
+		data.PurgedEndOffset, data.PurgeVersion = r.leader.purges.End, r.leader.purges.Version
 	}
 	if start := r.leader.start; start.Offset > 0 && start.Offset == r.LogStart {
-		d.LogStartEpoch = start.Epoch
+		data.LogStartEpoch = start.Epoch
 	}
 	if r.leader.localStart > 0 {
-		d.LocalLogStartOffset = r.leader.localStart
+		data.LocalLogStartOffset = r.leader.localStart
 	}
-	d.LogBytes = r.leader.logBytes
+	data.LogBytes = r.leader.logBytes
 }
 
 // Region returns the file descriptor and position of the records, for sendfile.
@@ -114,19 +114,19 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 	f.downloading, f.complete = false, false
 	urgent = list.count == 0 && (f.session == nil || f.session.size() == 0)
 
-	for fp := list.first; fp != nil; fp = fp.next {
+	for part := list.first; part != nil; part = part.next {
 		f.Results = append(f.Results, FetchResult{
-			Part: fp, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
+			Part: part, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
 		})
-		r := &f.Results[len(f.Results)-1]
+		result := &f.Results[len(f.Results)-1]
 
 		var more bool
-		more, r.Err = f.readPart(r, bytes)
-		if r.Err != nil {
-			r.HighWatermark, r.LastStable, r.LogStart = unknownOffset, unknownOffset, unknownOffset
+		more, result.Err = f.readPart(result, bytes)
+		if result.Err != nil {
+			result.HighWatermark, result.LastStable, result.LogStart = unknownOffset, unknownOffset, unknownOffset
 		}
-		urgent = urgent || more || r.Err != nil
-		bytes += r.Bytes
+		urgent = urgent || more || result.Err != nil
+		bytes += result.Bytes
 	}
 	return bytes, urgent
 }
@@ -134,18 +134,18 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 // readPart reads one partition into a response that already has the given number of bytes. Only its first batch may exceed the limit.
 // more is true if the response should be sent immediately: the read stopped at the end of a segment, another replica
 // is preferred, the client's log diverges, or the records occupy the memory budget for remote reads.
-func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
-	limit, first := f.maxBytes-before, before == 0
+func (f *Fetch) readPart(result *FetchResult, responseBytes int) (more bool, err error) {
+	limit, first := f.maxBytes-responseBytes, responseBytes == 0
 	if f.fail != nil {
-		if err := f.fail(f.topicName(r.Part, nil), r.Part.Number); err != nil {
+		if err := f.fail(f.topicName(result.Part, nil), result.Part.Number); err != nil {
 			return false, err
 		}
 	}
 
 	// A failed authorization takes precedence over the error of the lookup, which would reveal whether the partition exists.
-	p, err := f.resolve(r.Part)
+	p, err := f.resolve(result.Part)
 	if f.mayRead != nil {
-		if name := f.topicName(r.Part, p); name != "" && !f.mayRead(name) {
+		if name := f.topicName(result.Part, p); name != "" && !f.mayRead(name) {
 			return false, wire.TopicAuthorizationFailed
 		}
 	}
@@ -153,7 +153,7 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 		return false, err
 	}
 
-	if err := f.checkRole(r, p); err != nil {
+	if err := f.checkRole(result, p); err != nil {
 		return false, err
 	}
 	p.log.AwaitDescriptors()
@@ -161,37 +161,37 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 		return false, err
 	}
 
-	r.HighWatermark, r.LogStart = p.HighWatermark(), p.log.StartOffset()
-	if r.LastStable, err = p.log.LastStableOffset(r.HighWatermark); err != nil {
+	result.HighWatermark, result.LogStart = p.HighWatermark(), p.log.StartOffset()
+	if result.LastStable, err = p.log.LastStableOffset(result.HighWatermark); err != nil {
 		return false, p.readError(err)
 	}
-	end := r.HighWatermark
+	end := result.HighWatermark
 	if f.committedOnly {
-		end = r.LastStable
+		end = result.LastStable
 	}
 
-	offset := r.Part.offset
-	if f.maybeFenced && !r.lead.unreplicated && (offset > p.log.EndOffset() || r.Part.lastEpoch > r.lead.epoch) {
+	offset := result.Part.offset
+	if f.maybeFenced && !result.lead.unreplicated && (offset > p.log.EndOffset() || result.Part.lastEpoch > result.lead.epoch) {
 		return false, ErrNotLeader // the consumer may come from a later leader, and must not reset its offset
 	}
 
-	if offset >= r.LogStart {
-		if err := r.checkConsumerDivergence(p); err != nil || r.Diverging {
-			return r.Diverging, err
+	if offset >= result.LogStart {
+		if err := result.checkConsumerDivergence(p); err != nil || result.Diverging {
+			return result.Diverging, err
 		}
 	}
 
 	// In a mirror's copy, an offset beyond the end is not out of range, because the source may have assigned it already.
-	if offset < r.LogStart || (offset > p.log.EndOffset() && !p.isCopy()) {
+	if offset < result.LogStart || (offset > p.log.EndOffset() && !p.isCopy()) {
 		if offset > 0 {
-			r.Missed = max(0, r.LogStart-offset)
+			result.Missed = max(0, result.LogStart-offset)
 		}
 		return false, ErrOffsetOutOfRange
 	}
 
-	if f.rack != "" && r.lead != nil && !f.maybeFenced { // followers without a session reject consumers
-		r.Preferred = p.preferredReplica(f.rack, offset)
-		if r.Preferred != noReplica {
+	if f.rack != "" && result.lead != nil && !f.maybeFenced { // followers without a session reject consumers
+		result.Preferred = p.preferredReplica(f.rack, offset)
+		if result.Preferred != noReplica {
 			return true, nil
 		}
 	}
@@ -201,10 +201,10 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 		return false, nil
 	}
 
-	limit = max(min(limit, int(r.Part.maxBytes)), 0)
-	r.source = p
-	r.Records, r.Aborted, err = f.readRecords(p, clientRead{offset: offset, end: end, maxBytes: limit, minOne: first,
-		committedOnly: f.committedOnly, sequential: r.Part.sequential, ready: f.downloaded})
+	limit = max(min(limit, int(result.Part.maxBytes)), 0)
+	result.source = p
+	result.Records, result.Aborted, err = f.readRecords(p, clientRead{offset: offset, end: end, maxBytes: limit, minOne: first,
+		committedOnly: f.committedOnly, sequential: result.Part.sequential, ready: f.downloaded})
 	if err == ErrDownloading {
 		f.downloading = true // the other partitions are not delayed
 		return false, nil
@@ -213,18 +213,18 @@ func (f *Fetch) readPart(r *FetchResult, before int) (more bool, err error) {
 		return false, err
 	}
 
-	if fragile := p.log.Park(&r.Records, commitlog.ClientReader); fragile && before >= promptBytes {
+	if fragile := p.log.Park(&result.Records, commitlog.ClientReader); fragile && responseBytes >= promptBytes {
 		// Compaction could remove these records before they are sent, which would fail the whole response. It ends here instead.
-		r.Records, r.Aborted = commitlog.Slice{}, nil
+		result.Records, result.Aborted = commitlog.Slice{}, nil
 		f.complete = true
 		return true, nil
 	}
 
-	r.Part.recordRead(&r.Records)
-	r.Bytes = r.Records.Len()
+	result.Part.recordRead(&result.Records)
+	result.Bytes = result.Records.Len()
 	// A read never spans segments, so more records may be available at once.
-	stoppedEarly := r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end
-	return stoppedEarly || r.Records.InMemory(), nil
+	stoppedEarly := result.Bytes > 0 && result.Bytes < limit && result.Records.NextOffset < end
+	return stoppedEarly || result.Records.InMemory(), nil
 }
 
 // promptBytes is the part of a response that is sent without much delay even to a slow consumer.
@@ -233,11 +233,11 @@ const promptBytes = 1 << 20
 // checkDivergence sets Diverging if the client's last fetched epoch ends before its fetch offset in
 // this log, or is not in it (KIP-595). It returns ErrOffsetOutOfRange if the end of the epoch is unknown.
 func (r *FetchResult) checkDivergence(p *Partition) error {
-	fp := r.Part
-	if fp.lastEpoch < 0 {
+	part := r.Part
+	if part.lastEpoch < 0 {
 		return nil
 	}
-	epoch, endOffset := p.log.EndOffsetForEpoch(fp.lastEpoch)
+	epoch, endOffset := p.log.EndOffsetForEpoch(part.lastEpoch)
 	if endOffset == unknownOffset {
 		// The epoch is unknown, but that may be because the epoch history is unreadable.
 		if err := p.log.CheckEpochs(); err != nil {
@@ -246,7 +246,7 @@ func (r *FetchResult) checkDivergence(p *Partition) error {
 		return ErrOffsetOutOfRange
 	}
 
-	if epoch < fp.lastEpoch || endOffset < fp.offset {
+	if epoch < part.lastEpoch || endOffset < part.offset {
 		r.setDiverging(epoch, endOffset)
 	}
 	return nil
@@ -259,46 +259,46 @@ func (r *FetchResult) setDiverging(epoch int32, endOffset int64) {
 
 // checkRole checks that p can serve the fetch, either as the leader or, if the client supports it, as a follower
 // (KIP-392).
-func (f *Fetch) checkRole(r *FetchResult, p *Partition) (err error) {
-	r.lead, err = p.leaderFor(r.Part.leaderEpoch)
+func (f *Fetch) checkRole(result *FetchResult, p *Partition) (err error) {
+	result.lead, err = p.leaderFor(result.Part.leaderEpoch)
 	if f.maybeFenced {
-		if err != nil || !p.servesWithoutSession(r.lead) {
+		if err != nil || !p.servesWithoutSession(result.lead) {
 			return ErrNotLeader
 		}
 		return nil
 	}
 
 	if err == ErrNotLeader && f.fromFollower {
-		r.follow, err = p.followerFor(r.Part.leaderEpoch)
+		result.follow, err = p.followerFor(result.Part.leaderEpoch)
 	}
 	return err
 }
 
 // resolve returns the local replica of a partition, using the cached one if it is still valid.
-func (f *Fetch) resolve(fp *FetchPart) (*Partition, error) {
-	if fp.replica != nil && !fp.replica.Gone() {
-		return fp.replica, nil
+func (f *Fetch) resolve(part *FetchPart) (*Partition, error) {
+	if part.replica != nil && !part.replica.Gone() {
+		return part.replica, nil
 	}
 
 	var err error
 	if f.byID {
-		fp.replica, err = f.set.FindByID(f.img, fp.ID, fp.Number)
+		part.replica, err = f.set.FindByID(f.img, part.ID, part.Number)
 	} else {
-		fp.replica, err = f.set.Find(f.img, fp.Name, fp.Number)
+		part.replica, err = f.set.Find(f.img, part.Name, part.Number)
 	}
-	return fp.replica, err
+	return part.replica, err
 }
 
 // topicName returns the name of a partition's topic, even if it has no local replica. It returns "" for an unknown
 // topic ID.
-func (f *Fetch) topicName(fp *FetchPart, p *Partition) string {
+func (f *Fetch) topicName(part *FetchPart, p *Partition) string {
 	if p != nil {
 		return p.Topic()
 	}
 	if !f.byID {
-		return fp.Name
+		return part.Name
 	}
-	if t := f.img.TopicByID(fp.ID); t != nil {
+	if t := f.img.TopicByID(part.ID); t != nil {
 		return t.Name
 	}
 	return ""
@@ -320,13 +320,13 @@ func (f *Fetch) keepReported() {
 	f.endTurns()
 	kept := f.Results[:0]
 	for i := range f.Results {
-		r := &f.Results[i]
-		changed := f.session.report(r)
+		result := &f.Results[i]
+		changed := f.session.report(result)
 		if f.rack == "" { // the preferred replica can change at any time
-			f.session.park(r)
+			f.session.park(result)
 		}
 		if changed || !f.incremental {
-			kept = append(kept, *r)
+			kept = append(kept, *result)
 		}
 	}
 
@@ -336,22 +336,22 @@ func (f *Fetch) keepReported() {
 
 func (f *Fetch) releaseSlices() {
 	for i := range f.Results {
-		if r := &f.Results[i]; r.Bytes > 0 {
-			r.Records.Release()
-			r.Bytes = 0
+		if result := &f.Results[i]; result.Bytes > 0 {
+			result.Records.Release()
+			result.Bytes = 0
 		}
 	}
 }
 
 // Leader returns the metadata of a partition, including its leader, from the fetch's image, or nil if the partition is
 // unknown.
-func (f *Fetch) Leader(fp *FetchPart) *metadata.Partition {
-	t := f.img.TopicByName(fp.Name)
+func (f *Fetch) Leader(part *FetchPart) *metadata.Partition {
+	t := f.img.TopicByName(part.Name)
 	if f.byID {
-		t = f.img.TopicByID(fp.ID)
+		t = f.img.TopicByID(part.ID)
 	}
 	if t == nil {
 		return nil
 	}
-	return t.Partition(fp.Number)
+	return t.Partition(part.Number)
 }

@@ -27,8 +27,8 @@ func (f *Fetch) readInTurn() {
 	slices.SortStableFunc(parts, func(a, b *FetchPart) int { return cmp.Compare(a.turn, b.turn) })
 
 	f.list = partList{}
-	for _, fp := range parts {
-		f.list.pushBack(fp)
+	for _, part := range parts {
+		f.list.pushBack(part)
 	}
 }
 
@@ -53,10 +53,10 @@ func (f *Fetch) endTurns() {
 }
 
 // endTurn makes a partition the last to be read, in the session if there is one, and otherwise in the connection's Turns.
-func (f *Fetch) endTurn(fp *FetchPart) {
+func (f *Fetch) endTurn(part *FetchPart) {
 	if f.session != nil {
-		f.session.list.remove(fp)
-		f.session.pushBack(fp)
+		f.session.list.remove(part)
+		f.session.pushBack(part)
 		return
 	}
 
@@ -64,7 +64,7 @@ func (f *Fetch) endTurn(fp *FetchPart) {
 		f.turns.served = map[partKey]int64{}
 	}
 
-	key := fp.key()
+	key := part.key()
 	key.name = cloneName(f.img, key.name)
 	f.turns.last++
 	f.turns.served[key] = f.turns.last

@@ -102,12 +102,12 @@ func (f *Fetch) await(bytes int) bool {
 	f.waiter.missing.Store(int64(f.minBytes - bytes))
 	f.waits = resize(f.waits, len(f.Results))
 	for i := range f.Results {
-		r := &f.Results[i]
-		f.waits[i] = fetchWait{w: &f.waiter, seenEnd: r.HighWatermark, stable: unknownOffset}
-		if f.committedOnly && r.LastStable < r.HighWatermark {
-			f.waits[i].stable = r.LastStable
+		result := &f.Results[i]
+		f.waits[i] = fetchWait{w: &f.waiter, seenEnd: result.HighWatermark, stable: unknownOffset}
+		if f.committedOnly && result.LastStable < result.HighWatermark {
+			f.waits[i].stable = result.LastStable
 		}
-		if !r.Part.replica.await(&f.waits[i], r) {
+		if !result.Part.replica.await(&f.waits[i], result) {
 			f.waits = f.waits[:i]
 			return false
 		}

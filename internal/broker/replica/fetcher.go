@@ -59,9 +59,9 @@ func newFetcher(s *Set, key fetcherKey) *fetcher {
 func (f *fetcher) follow(p *Partition, role *followerRole) { f.send(fetcherCommand{p: p, role: role}) }
 func (f *fetcher) unfollow(p *Partition)                   { f.send(fetcherCommand{p: p}) }
 
-func (f *fetcher) send(o fetcherCommand) {
+func (f *fetcher) send(command fetcherCommand) {
 	f.mu.Lock()
-	f.inbox = append(f.inbox, o)
+	f.inbox = append(f.inbox, command)
 	f.mu.Unlock()
 	sched.Notify(f.wake)
 }
@@ -83,8 +83,8 @@ func (f *fetcher) runFetcher() {
 	timer.Stop()
 	defer timer.Stop()
 	defer func() {
-		for _, fp := range f.parts {
-			f.remove(fp)
+		for _, followed := range f.parts {
+			f.remove(followed)
 		}
 	}()
 
@@ -116,29 +116,29 @@ func (f *fetcher) prepare() (send bool, wait time.Duration) {
 	more := f.applyCommands()
 	f.checkWaiting()
 
-	// rest is the time until the fetcher has other work to do, or 0 if it has none. It also limits the wait of the request.
-	rest := f.resumePaused()
+	// nextWork is the time until the fetcher has other work to do, or 0 if it has none. It also limits the wait of the request.
+	nextWork := f.resumePaused()
 	if more {
-		rest = time.Millisecond
+		nextWork = time.Millisecond
 	}
-	if next := f.admitThrottled(); next > 0 && (rest == 0 || next < rest) {
-		rest = next
+	if next := f.admitThrottled(); next > 0 && (nextWork == 0 || next < nextWork) {
+		nextWork = next
 	}
-	if check := waitingCheckMs * time.Millisecond; len(f.waiting) > 0 && (rest == 0 || check < rest) {
-		rest = check
+	if check := waitingCheckMs * time.Millisecond; len(f.waiting) > 0 && (nextWork == 0 || check < nextWork) {
+		nextWork = check
 	}
 
 	// The request must be able to report the records of the logs that locate has just opened as synced.
 	f.syncAppended()
 
 	if f.session.count+len(f.due) > 0 && f.failed.expired() {
-		f.buildRequest(rest)
+		f.buildRequest(nextWork)
 		return true, 0
 	}
 
 	wait = time.Hour
-	if rest > 0 {
-		wait = rest
+	if nextWork > 0 {
+		wait = nextWork
 	}
 	if left := f.failed.left(); left > 0 {
 		wait = min(wait, left)
@@ -161,22 +161,22 @@ func (f *fetcher) applyCommands() (more bool) {
 	}
 	f.mu.Unlock()
 
-	for _, o := range commands {
-		fp := f.parts[o.p.key()]
+	for _, command := range commands {
+		followed := f.parts[command.p.key()]
 		switch {
-		case o.recheck:
-			if fp != nil && fp.p == o.p && fp.queue != queuePaused {
-				f.restart(fp)
+		case command.recheck:
+			if followed != nil && followed.p == command.p && followed.queue != queuePaused {
+				f.restart(followed)
 			}
-		case fp != nil && fp.role == o.role:
-			f.restart(fp) // the metadata has changed, so a failed fetch may now succeed
+		case followed != nil && followed.role == command.role:
+			f.restart(followed) // the metadata has changed, so a failed fetch may now succeed
 		default:
 			// Nothing carries over to a new role. The new leader may have purged other tombstones, and its log may be intact.
-			if fp != nil {
-				f.remove(fp)
+			if followed != nil {
+				f.remove(followed)
 			}
-			if o.role != nil {
-				f.add(o.p, o.role)
+			if command.role != nil {
+				f.add(command.p, command.role)
 			}
 		}
 	}
@@ -185,46 +185,46 @@ func (f *fetcher) applyCommands() (more bool) {
 
 // add starts following a partition.
 func (f *fetcher) add(p *Partition, role *followerRole) {
-	fp := &followedPartition{p: p, role: role, state: stateReplicating}
-	fp.backoff.max = f.s.o.Replication.BackoffMax
-	f.parts[p.key()] = fp
-	f.locate(fp)
+	followed := &followedPartition{p: p, role: role, state: stateReplicating}
+	followed.backoff.max = f.s.o.Replication.BackoffMax
+	f.parts[p.key()] = followed
+	f.locate(followed)
 }
 
 // remove stops following a partition.
-func (f *fetcher) remove(fp *followedPartition) {
-	f.enter(fp, stateReplicating) // releases what the state holds, such as a dispute or a replacement log
-	f.drop(fp)
-	delete(f.parts, fp.p.key())
+func (f *fetcher) remove(followed *followedPartition) {
+	f.enter(followed, stateReplicating) // releases what the state holds, such as a dispute or a replacement log
+	f.drop(followed)
+	delete(f.parts, followed.p.key())
 }
 
 // restart adds the partition to the session again, so that the leader includes it in a response even if nothing has changed.
-func (f *fetcher) restart(fp *followedPartition) {
-	f.drop(fp)
-	fp.backoff.reset()
-	fp.caughtUp = false
-	f.locate(fp)
+func (f *fetcher) restart(followed *followedPartition) {
+	f.drop(followed)
+	followed.backoff.reset()
+	followed.caughtUp = false
+	f.locate(followed)
 }
 
 // locate sets the fetch position to the end of the log, and marks the partition as due. It does not if the log is waiting for a
 // rebuild or a background job. On error, the partition is paused.
-func (f *fetcher) locate(fp *followedPartition) {
-	if fp.state == stateAwaitingRebuild || f.awaitEmptied(fp) || f.awaitRestored(fp) {
+func (f *fetcher) locate(followed *followedPartition) {
+	if followed.state == stateAwaitingRebuild || f.awaitEmptied(followed) || f.awaitRestored(followed) {
 		return
 	}
-	end, epoch, err := fp.log().BeginFollowing(fp.role.epoch)
+	end, epoch, err := followed.log().BeginFollowing(followed.role.epoch)
 	if err != nil {
-		f.failPart(fp, fp.p.report(err))
+		f.failPart(followed, followed.p.report(err))
 		return
 	}
 
-	fp.offset, fp.lastEpoch = end, epoch
-	if !fp.p.admit(0) {
-		f.fire(fp, eventDiskFull)
+	followed.offset, followed.lastEpoch = end, epoch
+	if !followed.p.admit(0) {
+		f.fire(followed, eventDiskFull)
 	}
-	f.markUnsynced(fp)   // recovered records may not be synced yet
-	fp.p.HighWatermark() // initializes the high watermark
-	f.markDue(fp)
+	f.markUnsynced(followed)   // recovered records may not be synced yet
+	followed.p.HighWatermark() // initializes the high watermark
+	f.markDue(followed)
 }
 
 // handleResponse completes a fetch round trip. Unless err is set, the response is in f.resp.
@@ -243,8 +243,8 @@ func (f *fetcher) handleResponse(err error) {
 		f.failed.fail()
 		f.log(err)
 		if f.failed.attempts == quietFailures {
-			for _, fp := range f.due {
-				f.stallRebuild(fp, err)
+			for _, followed := range f.due {
+				f.stallRebuild(followed, err)
 			}
 		}
 		return
@@ -270,18 +270,18 @@ func (f *fetcher) log(err error) {
 // handle processes the response, partition by partition.
 func (f *fetcher) handle() {
 	for i := range f.resp.Responses {
-		t := &f.resp.Responses[i]
-		for j := range t.Partitions {
-			d := &t.Partitions[j]
-			fp := f.parts[partKey{id: t.TopicId, number: d.PartitionIndex}]
+		topic := &f.resp.Responses[i]
+		for j := range topic.Partitions {
+			data := &topic.Partitions[j]
+			followed := f.parts[partKey{id: topic.TopicId, number: data.PartitionIndex}]
 			switch {
-			case fp == nil || !fp.inSession: // it is paused, throttled or no longer followed
-			case fp.p.follow.Load() == fp.role:
-				f.handlePart(fp, d)
+			case followed == nil || !followed.inSession: // it is paused, throttled or no longer followed
+			case followed.p.follow.Load() == followed.role:
+				f.handlePart(followed, data)
 			default:
-				f.drop(fp) // the command for the new role may be far back in the inbox, and another fetch would confirm the old leader
+				f.drop(followed) // the command for the new role may be far back in the inbox, and another fetch would confirm the old leader
 			}
-			d.Records = nil // the entry is reused, and must not keep alive a buffer that the connection has released
+			data.Records = nil // the entry is reused, and must not keep alive a buffer that the connection has released
 		}
 	}
 }

@@ -31,14 +31,14 @@ func (s *fetcherSession) update(resp *wire.FetchResponse) {
 	}
 }
 
-// buildRequest builds the next request of the session for the due partitions. Its maximum wait is capped at rest, the
-// time until a paused partition must be retried.
-func (f *fetcher) buildRequest(rest time.Duration) {
+// buildRequest builds the next request of the session for the due partitions. Its maximum wait is capped at nextWork, the
+// time until the fetcher has other work to do, unless that is 0.
+func (f *fetcher) buildRequest(nextWork time.Duration) {
 	f.checkDurability()
-	c, req := &f.s.o.Replication, &f.req
-	wait := c.WaitMax
-	if rest > 0 {
-		wait = min(wait, max(rest, time.Millisecond))
+	cfg, req := &f.s.o.Replication, &f.req
+	wait := cfg.WaitMax
+	if nextWork > 0 {
+		wait = min(wait, max(nextWork, time.Millisecond))
 	}
 
 	// If the leader has not created a session, every request must list all partitions.
@@ -50,45 +50,45 @@ func (f *fetcher) buildRequest(rest time.Duration) {
 	req.SetDefaults()
 	req.ReplicaState = wire.FetchRequestReplicaState{ReplicaId: f.s.o.BrokerID, ReplicaEpoch: f.s.o.BrokerEpoch()}
 	req.MaxWaitMs = int32(wait.Milliseconds())
-	req.MinBytes, req.MaxBytes = c.FetchMinBytes, c.ResponseMaxBytes
+	req.MinBytes, req.MaxBytes = cfg.FetchMinBytes, cfg.ResponseMaxBytes
 	req.SessionId, req.SessionEpoch = f.session.id, f.session.epoch
 	req.Topics, req.ForgottenTopicsData = req.Topics[:0], req.ForgottenTopicsData[:0]
 
 	// A restarted partition is in both lists. The leader removes the forgotten partitions first, and then adds it again.
-	for _, fp := range f.forget {
-		f.forgetPart(fp)
+	for _, followed := range f.forget {
+		f.forgetPart(followed)
 	}
 	clear(f.forget)
 	f.forget = f.forget[:0]
 
-	for _, fp := range f.due {
-		f.addToRequest(fp)
+	for _, followed := range f.due {
+		f.addToRequest(followed)
 	}
 	clear(f.due)
 	f.due = f.due[:0]
 }
 
 // addToRequest adds a partition to the request.
-func (f *fetcher) addToRequest(fp *followedPartition) {
-	fp.queue = queueNone
-	if !fp.inSession {
-		fp.inSession = true
+func (f *fetcher) addToRequest(followed *followedPartition) {
+	followed.queue = queueNone
+	if !followed.inSession {
+		followed.inSession = true
 		f.session.count++
 	}
-	fp.reportedStart = fp.p.log.StartOffset()
+	followed.reportedStart = followed.p.log.StartOffset()
 
 	req := &f.req
-	if n := len(req.Topics); n == 0 || req.Topics[n-1].TopicId != fp.p.topic.ID {
+	if n := len(req.Topics); n == 0 || req.Topics[n-1].TopicId != followed.p.topic.ID {
 		req.Topics = extend(req.Topics)
 		t := &req.Topics[n]
-		t.TopicId, t.Partitions = fp.p.topic.ID, t.Partitions[:0]
+		t.TopicId, t.Partitions = followed.p.topic.ID, t.Partitions[:0]
 	}
 
 	t := &req.Topics[len(req.Topics)-1]
 	t.Partitions = append(t.Partitions, wire.FetchRequestFetchPartition{
-		Partition: fp.p.number, CurrentLeaderEpoch: fp.role.epoch, FetchOffset: fp.offset, LastFetchedEpoch: fp.lastEpoch,
-		LogStartOffset: fp.reportedStart, PartitionMaxBytes: f.s.o.Replication.FetchMaxBytes,
-		HighWatermark: noHighWatermark, DurableEndOffset: f.durableEnd(fp), ReplicaCondition: fp.condition(),
+		Partition: followed.p.number, CurrentLeaderEpoch: followed.role.epoch, FetchOffset: followed.offset, LastFetchedEpoch: followed.lastEpoch,
+		LogStartOffset: followed.reportedStart, PartitionMaxBytes: f.s.o.Replication.FetchMaxBytes,
+		HighWatermark: noHighWatermark, DurableEndOffset: f.durableEnd(followed), ReplicaCondition: followed.condition(),
 	})
 }
 
@@ -96,19 +96,19 @@ func (f *fetcher) addToRequest(fp *followedPartition) {
 const noHighWatermark = math.MaxInt64
 
 // forgetPart adds a partition to the request's forgotten topics.
-func (f *fetcher) forgetPart(fp *followedPartition) {
+func (f *fetcher) forgetPart(followed *followedPartition) {
 	req := &f.req
 	if req.SessionEpoch == initialSessionEpoch {
 		return // a full fetch implicitly drops all partitions that it omits
 	}
 
-	if n := len(req.ForgottenTopicsData); n == 0 || req.ForgottenTopicsData[n-1].TopicId != fp.p.topic.ID {
+	if n := len(req.ForgottenTopicsData); n == 0 || req.ForgottenTopicsData[n-1].TopicId != followed.p.topic.ID {
 		req.ForgottenTopicsData = extend(req.ForgottenTopicsData)
 		t := &req.ForgottenTopicsData[n]
-		t.TopicId, t.Partitions = fp.p.topic.ID, t.Partitions[:0]
+		t.TopicId, t.Partitions = followed.p.topic.ID, t.Partitions[:0]
 	}
 	t := &req.ForgottenTopicsData[len(req.ForgottenTopicsData)-1]
-	t.Partitions = append(t.Partitions, fp.p.number)
+	t.Partitions = append(t.Partitions, followed.p.number)
 }
 
 // extend returns s with one more element, and reuses that element's memory.
@@ -121,20 +121,20 @@ func extend[T any](s []T) []T {
 }
 
 // markDue makes the next request report the partition's position, unless it is paused or throttled.
-func (f *fetcher) markDue(fp *followedPartition) {
-	if fp.queue == queueNone {
-		fp.queue = queueDue
-		f.due = append(f.due, fp)
+func (f *fetcher) markDue(followed *followedPartition) {
+	if followed.queue == queueNone {
+		followed.queue = queueDue
+		f.due = append(f.due, followed)
 	}
 }
 
 // markAllDue marks all partitions as due after the session was lost.
 func (f *fetcher) markAllDue() {
 	f.forget = f.forget[:0]
-	for _, fp := range f.parts {
-		if fp.inSession {
-			fp.inSession = false
-			f.markDue(fp)
+	for _, followed := range f.parts {
+		if followed.inSession {
+			followed.inSession = false
+			f.markDue(followed)
 		}
 	}
 	slices.SortFunc(f.due, func(a, b *followedPartition) int { return comparePartitions(a.p, b.p) })
@@ -147,32 +147,32 @@ func comparePartitions(a, b *Partition) int {
 }
 
 // drop removes a partition from the fetcher's queues and from the session.
-func (f *fetcher) drop(fp *followedPartition) {
-	switch fp.queue {
+func (f *fetcher) drop(followed *followedPartition) {
+	switch followed.queue {
 	case queueDue:
-		f.due = without(f.due, fp)
+		f.due = without(f.due, followed)
 	case queuePaused:
-		f.paused = without(f.paused, fp)
+		f.paused = without(f.paused, followed)
 	case queueThrottled:
-		f.throttled = without(f.throttled, fp)
+		f.throttled = without(f.throttled, followed)
 	}
-	fp.queue = queueNone
-	f.leaveSession(fp)
+	followed.queue = queueNone
+	f.leaveSession(followed)
 }
 
 // leaveSession removes a partition from the leader's session with the next request.
-func (f *fetcher) leaveSession(fp *followedPartition) {
-	if fp.inSession {
-		fp.inSession = false
+func (f *fetcher) leaveSession(followed *followedPartition) {
+	if followed.inSession {
+		followed.inSession = false
 		f.session.count--
-		f.forget = append(f.forget, fp)
+		f.forget = append(f.forget, followed)
 	}
 }
 
-// without removes fp from list, in place. It does not preserve the order.
-func without(list []*followedPartition, fp *followedPartition) []*followedPartition {
+// without removes a partition from list, in place. It does not preserve the order.
+func without(list []*followedPartition, followed *followedPartition) []*followedPartition {
 	for i := range list {
-		if list[i] == fp {
+		if list[i] == followed {
 			list[i] = list[len(list)-1]
 			list[len(list)-1] = nil
 			return list[:len(list)-1]

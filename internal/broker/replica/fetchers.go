@@ -68,10 +68,10 @@ type fetchers struct {
 // the leader or there is no leader.
 func (x *fetchers) assign(p *Partition) {
 	role := p.follow.Load()
-	had := x.of[p]
+	previous := x.of[p]
 	if role == nil || role.leader == metadata.NoLeader || p.Gone() || x.s.o.Connect == nil {
-		if had != nil {
-			had.unfollow(p)
+		if previous != nil {
+			previous.unfollow(p)
 			delete(x.of, p)
 			p.fetcher.Store(nil)
 		}
@@ -79,23 +79,23 @@ func (x *fetchers) assign(p *Partition) {
 	}
 
 	key := fetcherKey{role.leader, x.index(p)}
-	f := x.byKey[key]
-	if f == nil {
-		f = newFetcher(x.s, key)
-		x.byKey[key] = f
+	next := x.byKey[key]
+	if next == nil {
+		next = newFetcher(x.s, key)
+		x.byKey[key] = next
 		if x.s.o.Stepper != nil {
-			x.s.o.Stepper.Follow(Fetcher{f})
+			x.s.o.Stepper.Follow(Fetcher{next})
 		} else {
-			x.s.running.Go(f.runFetcher)
+			x.s.running.Go(next.runFetcher)
 		}
 	}
 
-	if had != nil && had != f {
-		had.unfollow(p)
+	if previous != nil && previous != next {
+		previous.unfollow(p)
 	}
-	p.fetcher.Store(f)
-	f.follow(p, role)
-	x.of[p] = f
+	p.fetcher.Store(next)
+	next.follow(p, role)
+	x.of[p] = next
 }
 
 // index hashes a partition to one of the fetchers for its leader. It uses FNV-1a, without the low bits, which mix poorly.

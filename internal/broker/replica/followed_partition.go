@@ -73,94 +73,94 @@ func (fp *followedPartition) condition() (flags int8) {
 
 // handlePart processes the response for one partition. A follower first truncates any diverging records, then appends,
 // and then advances its high watermark.
-func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartitionData) {
+func (f *fetcher) handlePart(followed *followedPartition, data *wire.FetchResponsePartitionData) {
 	switch {
-	case d.ErrorCode == wire.OffsetOutOfRange:
-		f.outOfRange(fp, d)
-	case d.ErrorCode == wire.OffsetMovedToTieredStorage:
-		f.skipRemote(fp, d.LogStartOffset, d.LocalLogStartOffset)
-	case d.ErrorCode == wire.CorruptMessage && fp.state.hasReplacement():
-		f.handleCorruptLeader(fp)
-	case d.ErrorCode != wire.None:
-		f.failPart(fp, d.ErrorCode)
-	case d.DivergingEpoch.EndOffset >= 0:
-		f.diverged(fp, d)
-	case !f.skipUploaded(fp, d):
-		fp.download = nil
-		f.fire(fp, eventAccepted)
-		if fp.state.hasReplacement() {
-			f.continueRebuild(fp, d)
+	case data.ErrorCode == wire.OffsetOutOfRange:
+		f.outOfRange(followed, data)
+	case data.ErrorCode == wire.OffsetMovedToTieredStorage:
+		f.skipRemote(followed, data.LogStartOffset, data.LocalLogStartOffset)
+	case data.ErrorCode == wire.CorruptMessage && followed.state.hasReplacement():
+		f.handleCorruptLeader(followed)
+	case data.ErrorCode != wire.None:
+		f.failPart(followed, data.ErrorCode)
+	case data.DivergingEpoch.EndOffset >= 0:
+		f.diverged(followed, data)
+	case !f.skipUploaded(followed, data):
+		followed.download = nil
+		f.fire(followed, eventAccepted)
+		if followed.state.hasReplacement() {
+			f.continueRebuild(followed, data)
 		} else {
-			f.replicate(fp, d)
+			f.replicate(followed, data)
 		}
-		fp.p.ResumeRecovery() // a failed recovery has no timer of its own
+		followed.p.ResumeRecovery() // a failed recovery has no timer of its own
 	}
 }
 
 // replicate appends the leader's records to the replica's log, and updates its high watermark and log start offset.
-func (f *fetcher) replicate(fp *followedPartition, d *wire.FetchResponsePartitionData) {
-	p := fp.p
+func (f *fetcher) replicate(followed *followedPartition, data *wire.FetchResponsePartitionData) {
+	p := followed.p
 	if p.wantsRepair() {
-		if f.planRebuild(fp, eventLogDamaged, rebuild{matched: true, reason: "the log has corrupt or missing records"}) {
+		if f.planRebuild(followed, eventLogDamaged, rebuild{matched: true, reason: "the log has corrupt or missing records"}) {
 			return
 		}
-		if fp.state == stateDiskFull {
+		if followed.state == stateDiskFull {
 			p.reportRebuildBlocked(ErrDiskFull) // no rebuild is planned in this state
 		}
 	}
 
 	// A full disk still takes transaction markers. If there are none, the partition is paused, but only after the rest of this function
 	// has taken the high watermark and the log start offset from the response, and has reset the backoff.
-	if len(d.Records) > 0 && !p.admit(len(d.Records)) {
-		d.Records = leadingMarkers(d.Records)
-		if len(d.Records) == 0 {
-			defer f.pauseForSpace(fp)
+	if len(data.Records) > 0 && !p.admit(len(data.Records)) {
+		data.Records = leadingMarkers(data.Records)
+		if len(data.Records) == 0 {
+			defer f.pauseForSpace(followed)
 		}
 	}
 
-	if !f.appendFetched(fp, d) {
+	if !f.appendFetched(followed, data) {
 		return
 	}
-	p.followWatermark(fp.role, d.HighWatermark, fp.offset)
-	if d.LogStartOffset > p.log.StartOffset() {
-		start := min(d.LogStartOffset, p.HighWatermark())
+	p.followWatermark(followed.role, data.HighWatermark, followed.offset)
+	if data.LogStartOffset > p.log.StartOffset() {
+		start := min(data.LogStartOffset, p.HighWatermark())
 		if err := p.log.AdvanceStartOffset(start); err != nil {
-			f.failPart(fp, p.report(err))
+			f.failPart(followed, p.report(err))
 			return
 		}
 	}
 
 	// Local retention may also have advanced the start offset beyond the leader's.
-	if p.log.StartOffset() > fp.reportedStart {
-		f.startAdvanced = append(f.startAdvanced, fp)
-		f.markDue(fp)
+	if p.log.StartOffset() > followed.reportedStart {
+		f.startAdvanced = append(f.startAdvanced, followed)
+		f.markDue(followed)
 	}
 }
 
 // appendFetched appends the records of a response, if it has any. It returns false if that has failed.
-func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePartitionData) (ok bool) {
-	if len(d.Records) > 0 {
-		end, epoch, err := fp.log().ReplicatePurgedTo(fp.role.epoch, d.Records, fp.gapsAllowedFrom(d), d.PurgedEndOffset)
+func (f *fetcher) appendFetched(followed *followedPartition, data *wire.FetchResponsePartitionData) (ok bool) {
+	if len(data.Records) > 0 {
+		end, epoch, err := followed.log().ReplicatePurgedTo(followed.role.epoch, data.Records, followed.gapsAllowedFrom(data), data.PurgedEndOffset)
 		switch {
 		case errors.Is(err, commitlog.ErrStaleEpoch):
 			return false // the role has changed, and a command for the new role is queued
 		case errors.Is(err, commitlog.ErrGap):
-			f.handleGap(fp, d)
+			f.handleGap(followed, data)
 			return false
 		case err != nil:
-			f.failPart(fp, fp.p.report(err))
+			f.failPart(followed, followed.p.report(err))
 			return false
-		case end == fp.offset:
-			f.failPart(fp, wire.CorruptMessage) // the response contained no complete batch
+		case end == followed.offset:
+			f.failPart(followed, wire.CorruptMessage) // the response contained no complete batch
 			return false
 		}
-		fp.offset, fp.lastEpoch = end, epoch
-		f.markUnsynced(fp)
-		f.markDue(fp)
+		followed.offset, followed.lastEpoch = end, epoch
+		f.markUnsynced(followed)
+		f.markDue(followed)
 	}
 
-	fp.backoff.reset()
-	f.recordThrottled(fp, len(d.Records), d.HighWatermark)
+	followed.backoff.reset()
+	f.recordThrottled(followed, len(data.Records), data.HighWatermark)
 	return true
 }
 
@@ -172,13 +172,13 @@ func (f *fetcher) saveStartOffsets() {
 	}
 
 	logs := make([]*commitlog.Log, len(f.startAdvanced))
-	for i, fp := range f.startAdvanced {
-		logs[i] = fp.p.log
+	for i, followed := range f.startAdvanced {
+		logs[i] = followed.p.log
 	}
 	if err := f.s.o.Logs.SaveStartOffsets(logs); err != nil {
-		for _, fp := range f.startAdvanced {
-			if fp.queue != queuePaused {
-				f.failPart(fp, err)
+		for _, followed := range f.startAdvanced {
+			if followed.queue != queuePaused {
+				f.failPart(followed, err)
 			}
 		}
 	}
@@ -188,31 +188,31 @@ func (f *fetcher) saveStartOffsets() {
 }
 
 // failPart pauses a failed partition, or has it rebuilt if its log keeps failing as corrupt. The other partitions are unaffected.
-func (f *fetcher) failPart(fp *followedPartition, err error) {
+func (f *fetcher) failPart(followed *followedPartition, err error) {
 	switch {
 	case !errors.Is(err, commitlog.ErrCorrupt):
-	case fp.state.hasReplacement():
-		f.deferRebuild(fp, err) // the replacement is corrupt too
+	case followed.state.hasReplacement():
+		f.deferRebuild(followed, err) // the replacement is corrupt too
 		return
-	case fp.backoff.attempts >= quietFailures && f.rebuildUnusable(fp):
+	case followed.backoff.attempts >= quietFailures && f.rebuildUnusable(followed):
 		return
 	}
-	f.backOff(fp, err)
+	f.backOff(followed, err)
 }
 
 // backOff pauses a partition after a failure, and logs the failure if it persists.
-func (f *fetcher) backOff(fp *followedPartition, err error) {
-	r := fp.p.remote.Load()
-	starting := r != nil && r.restored && errors.Is(err, ErrNotLeader) // the leader is waiting for the store
+func (f *fetcher) backOff(followed *followedPartition, err error) {
+	remote := followed.p.remote.Load()
+	starting := remote != nil && remote.restored && errors.Is(err, ErrNotLeader) // the leader is waiting for the store
 	if !starting {
-		f.warnIfLasting(fp, err)
+		f.warnIfLasting(followed, err)
 	}
 
-	if fp.backoff.attempts >= quietFailures {
-		f.stallRebuild(fp, err)
+	if followed.backoff.attempts >= quietFailures {
+		f.stallRebuild(followed, err)
 	}
-	fp.backoff.fail()
-	f.pause(fp)
+	followed.backoff.fail()
+	f.pause(followed)
 }
 
 // quietPeriod is how long a partition may fail without a warning. Brokers disagree about a large topic while they create or delete it.
@@ -220,22 +220,22 @@ const quietPeriod = 10 * time.Second
 
 // warnIfLasting logs a series of failures once it has lasted for quietPeriod. The same message covers all partitions for which the leader
 // keeps returning the same error.
-func (f *fetcher) warnIfLasting(fp *followedPartition, err error) {
-	b := &fp.backoff
-	if b.since.IsZero() {
-		b.since = time.Now()
+func (f *fetcher) warnIfLasting(followed *followedPartition, err error) {
+	failures := &followed.backoff
+	if failures.since.IsZero() {
+		failures.since = time.Now()
 	}
-	b.code, _ = errors.AsType[wire.ErrorCode](err) // wire.None if the failure is local
-	if b.warned || time.Since(b.since) < quietPeriod {
+	failures.code, _ = errors.AsType[wire.ErrorCode](err) // wire.None if the failure is local
+	if failures.warned || time.Since(failures.since) < quietPeriod {
 		return
 	}
 
-	b.warned = true
-	names := []string{fp.p.id().String()}
-	if b.code != wire.None {
+	failures.warned = true
+	names := []string{followed.p.id().String()}
+	if failures.code != wire.None {
 		for _, other := range f.parts {
-			if o := &other.backoff; o.code == b.code && o.attempts >= quietFailures && !o.warned {
-				o.warned = true
+			if theirs := &other.backoff; theirs.code == failures.code && theirs.attempts >= quietFailures && !theirs.warned {
+				theirs.warned = true
 				names = append(names, other.p.id().String())
 			}
 		}
@@ -247,10 +247,10 @@ func (f *fetcher) warnIfLasting(fp *followedPartition, err error) {
 }
 
 // pause removes a partition from the session until its backoff expires.
-func (f *fetcher) pause(fp *followedPartition) {
-	f.drop(fp)
-	fp.queue = queuePaused
-	f.paused = append(f.paused, fp)
+func (f *fetcher) pause(followed *followedPartition) {
+	f.drop(followed)
+	followed.queue = queuePaused
+	f.paused = append(f.paused, followed)
 }
 
 // quietFailures is the number of consecutive failures of a partition that have no consequences, because brokers briefly
@@ -260,31 +260,31 @@ const quietFailures = 4
 // resumePaused resumes the partitions whose backoff has expired. It returns the time until the next backoff expires, or
 // 0 if no partition is paused.
 func (f *fetcher) resumePaused() (next time.Duration) {
-	rest := f.paused[:0]
+	stillPaused := f.paused[:0]
 	var ready []*followedPartition
-	for _, fp := range f.paused {
+	for _, followed := range f.paused {
 		// A partition stays paused for as long as it has a background job.
-		if fp.downloading() || fp.p.emptying.Load() > 0 {
-			fp.backoff.delay(jobPoll)
+		if followed.downloading() || followed.p.emptying.Load() > 0 {
+			followed.backoff.delay(jobPoll)
 		}
-		if fp.backoff.left() > 0 {
-			rest = append(rest, fp)
+		if followed.backoff.left() > 0 {
+			stillPaused = append(stillPaused, followed)
 			continue
 		}
-		fp.queue = queueNone
-		ready = append(ready, fp)
+		followed.queue = queueNone
+		ready = append(ready, followed)
 	}
-	clear(f.paused[len(rest):])
-	f.paused = rest
+	clear(f.paused[len(stillPaused):])
+	f.paused = stillPaused
 
-	for _, fp := range ready {
-		if fp.p.follow.Load() == fp.role {
-			f.locate(fp) // also picks up a partially completed append
+	for _, followed := range ready {
+		if followed.p.follow.Load() == followed.role {
+			f.locate(followed) // also picks up a partially completed append
 		}
 	}
 
-	for _, fp := range f.paused { // including those that locate has paused again
-		if left := max(fp.backoff.left(), time.Nanosecond); next == 0 || left < next {
+	for _, followed := range f.paused { // including those that locate has paused again
+		if left := max(followed.backoff.left(), time.Nanosecond); next == 0 || left < next {
 			next = left
 		}
 	}

@@ -103,35 +103,35 @@ func (s followerState) awaitsReplacement() bool {
 }
 
 // fire applies an event, and reports whether it has changed the state.
-func (f *fetcher) fire(fp *followedPartition, event followerEvent) (changed bool) {
-	next := transitions[fp.state][event]
+func (f *fetcher) fire(followed *followedPartition, event followerEvent) (changed bool) {
+	next := transitions[followed.state][event]
 	if next != 0 {
-		f.enter(fp, next)
+		f.enter(followed, next)
 	}
 	return next != 0
 }
 
 // enter releases what the old state holds, and sets up the next one. Only fire and a change of role call it.
-func (f *fetcher) enter(fp *followedPartition, next followerState) {
+func (f *fetcher) enter(followed *followedPartition, next followerState) {
 	switch {
-	case fp.state == stateDisputing:
-		fp.p.withdrawDispute(fp.role)
-	case fp.state.hasReplacement():
-		f.discardReplacement(fp)
+	case followed.state == stateDisputing:
+		followed.p.withdrawDispute(followed.role)
+	case followed.state.hasReplacement():
+		f.discardReplacement(followed)
 	}
 	if !next.awaitsReplacement() && !next.hasReplacement() {
-		fp.p.rebuildBlocked.Store(nil)
+		followed.p.rebuildBlocked.Store(nil)
 	}
 
-	fp.state = next
+	followed.state = next
 	switch next {
 	case stateDisputing:
-		fp.disputeEndMs = f.s.monotonicMs() + disputeWaitMs
+		followed.disputeEndMs = f.s.monotonicMs() + disputeWaitMs
 	case stateAwaitingRebuild:
-		f.drop(fp)
-		f.waiting = append(f.waiting, waitingPartition{fp, next})
+		f.drop(followed)
+		f.waiting = append(f.waiting, waitingPartition{followed, next})
 	case stateAwaitingRepair, stateUnrepairable, stateDiskFull:
-		f.waiting = append(f.waiting, waitingPartition{fp, next})
+		f.waiting = append(f.waiting, waitingPartition{followed, next})
 	}
 }
 
@@ -155,16 +155,16 @@ func (f *fetcher) checkWaiting() {
 	// The list is built anew, and a partition that enters another waiting state below is added to it.
 	waiting := f.waiting
 	f.waiting = nil
-	for _, w := range waiting {
-		fp := w.fp
+	for _, entry := range waiting {
+		followed := entry.fp
 		switch {
-		case fp.state != w.state || fp.p.follow.Load() != fp.role:
-		case fp.state == stateDiskFull && fp.p.admit(0):
-			f.fire(fp, eventDiskFreed)
-			f.restart(fp)
-		case !fp.p.wantsRepair() && f.fire(fp, eventLogIntact):
-		case !fp.state.awaitsReplacement() || !f.startRebuild(fp):
-			f.waiting = append(f.waiting, w)
+		case followed.state != entry.state || followed.p.follow.Load() != followed.role:
+		case followed.state == stateDiskFull && followed.p.admit(0):
+			f.fire(followed, eventDiskFreed)
+			f.restart(followed)
+		case !followed.p.wantsRepair() && f.fire(followed, eventLogIntact):
+		case !followed.state.awaitsReplacement() || !f.startRebuild(followed):
+			f.waiting = append(f.waiting, entry)
 		}
 	}
 }

@@ -38,105 +38,105 @@ func (s *Set) eligible(r *remoteReplica) bool {
 	return b != nil && b.Active() && b.Epoch == r.brokerEpoch && b.HasOnlineDir(r.directory)
 }
 
-// proposeJoinLocked proposes adding r to the ISR if it is eligible and has reached both the high watermark and the
-// start offset of this leader epoch. If the high watermark is stalled, r must also copy the records that are above it by then.
-func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed bool) {
-	s := p.topic.set
+// proposeJoinLocked proposes adding a follower to the ISR if it is eligible and has reached both the high watermark and the
+// start offset of this leader epoch. If the high watermark is stalled, it must also copy the records that are above it by then.
+func (p *Partition) proposeJoinLocked(leader *leadership, follower *remoteReplica) (proposed bool) {
+	set := p.topic.set
 	switch {
-	case p.pending != nil || slices.Contains(l.isr, r.id) || s.o.AlterPartition == nil:
+	case p.pending != nil || slices.Contains(leader.isr, follower.id) || set.o.AlterPartition == nil:
 		return false
-	case r.ackedOffset < p.watermark.Load() || r.ackedOffset < l.epochStart || !s.eligible(r):
+	case follower.ackedOffset < p.watermark.Load() || follower.ackedOffset < leader.epochStart || !set.eligible(follower):
 		return false
-	case r.full() && p.excludesFullLocked(l):
+	case follower.full() && p.excludesFullLocked(leader):
 		return false
-	case r.logStart != unknownOffset && r.logStart < p.log.StartOffset():
+	case follower.logStart != unknownOffset && follower.logStart < p.log.StartOffset():
 		return false // if elected, the replica would restore records that were deleted while it was out of sync
 	}
 
-	if len(l.isr) < l.minISR {
-		if r.joinOffset == unknownOffset {
-			r.joinOffset = p.seenEnd // a moving target would keep a slow follower out, and the partition stalled
+	if len(leader.isr) < leader.minISR {
+		if follower.joinOffset == unknownOffset {
+			follower.joinOffset = p.seenEnd // a moving target would keep a slow follower out, and the partition stalled
 		}
-		if r.endOffset < r.joinOffset {
+		if follower.endOffset < follower.joinOffset {
 			return false // if elected, the replica would discard any number of records that were acknowledged with acks=1
 		}
 	}
 
-	r.joinOffset = unknownOffset
-	c := p.newChangeLocked(l, func(int32) bool { return true })
-	c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
-	c.joining = r.id
-	// mu has been held since the comparison with the high watermark, which waits for r from here on. The replica therefore has
+	follower.joinOffset = unknownOffset
+	change := p.newChangeLocked(leader, func(int32) bool { return true })
+	change.isr = append(change.isr, wire.AlterPartitionRequestBrokerState{BrokerId: follower.id, BrokerEpoch: follower.brokerEpoch})
+	change.joining = follower.id
+	// mu has been held since the comparison with the high watermark, which waits for the follower from here on. It therefore has
 	// every committed record whenever the controller adds it.
-	p.pending = c
+	p.pending = change
 	return true
 }
 
 // newChangeLocked returns a change that keeps the ISR members for which stays returns true.
-func (p *Partition) newChangeLocked(l *leadership, stays func(id int32) bool) *isrChange {
-	s := p.topic.set
-	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica}
-	for _, id := range l.isr {
+func (p *Partition) newChangeLocked(leader *leadership, stays func(id int32) bool) *isrChange {
+	set := p.topic.set
+	change := &isrChange{leaderEpoch: leader.epoch, partitionEpoch: leader.partitionEpoch, joining: noReplica}
+	for _, id := range leader.isr {
 		state := wire.AlterPartitionRequestBrokerState{BrokerId: id, BrokerEpoch: -1}
 		switch r := find(p.remotes, id); {
-		case id == s.o.BrokerID:
-			state.BrokerEpoch = s.o.BrokerEpoch()
+		case id == set.o.BrokerID:
+			state.BrokerEpoch = set.o.BrokerEpoch()
 		case !stays(id):
-			c.shrinks = true
+			change.shrinks = true
 			continue
 		case r != nil:
 			state.BrokerEpoch = r.brokerEpoch
 		}
-		c.isr = append(c.isr, state)
+		change.isr = append(change.isr, state)
 	}
-	return c
+	return change
 }
 
 // reviewISR proposes removing replicas that are being rebuilt or have lagged for longer than replica.lag.time.max.ms.
 // If there are none, it proposes adding a replica that has caught up. A leader that cannot serve proposes to resign
 // instead.
 func (p *Partition) reviewISR() {
-	s := p.topic.set
-	nowMs, lagMs := s.monotonicMs(), s.lagMs()
+	set := p.topic.set
+	nowMs, lagMs := set.monotonicMs(), set.lagMs()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l := p.lead.Load()
-	if l == nil || l.unreplicated || p.pending != nil || s.o.AlterPartition == nil {
+	leader := p.lead.Load()
+	if leader == nil || leader.unreplicated || p.pending != nil || set.o.AlterPartition == nil {
 		return
 	}
 
-	if p.proposeResignationLocked(l) {
-		s.isr.enqueue(p)
+	if p.proposeResignationLocked(leader) {
+		set.isr.enqueue(p)
 		return
 	}
 
 	p.notifyFeedsLocked() // advance may not have run yet for the latest append
 	end := p.seenEnd
 	stays := func(id int32) bool {
-		r := find(p.remotes, id)
+		follower := find(p.remotes, id)
 		switch {
-		case r == nil:
-			return id == s.o.BrokerID
-		case r.rebuilding(), r.full() && p.excludesFullLocked(l):
+		case follower == nil:
+			return id == set.o.BrokerID
+		case follower.rebuilding(), follower.full() && p.excludesFullLocked(leader):
 			return false
-		case r.endOffset == unknownOffset: // it has not fetched in this epoch, and may be the previous leader
-			return r.caughtUp(end, nowMs, s.firstFetchTimeoutMs())
+		case follower.endOffset == unknownOffset: // it has not fetched in this epoch, and may be the previous leader
+			return follower.caughtUp(end, nowMs, set.firstFetchTimeoutMs())
 		}
-		return r.caughtUp(end, nowMs, lagMs)
+		return follower.caughtUp(end, nowMs, lagMs)
 	}
 
-	for _, id := range l.isr {
+	for _, id := range leader.isr {
 		if !stays(id) {
-			p.pending = p.newChangeLocked(l, stays)
-			s.isr.enqueue(p)
+			p.pending = p.newChangeLocked(leader, stays)
+			set.isr.enqueue(p)
 			return
 		}
 	}
 
 	for i := range p.remotes {
 		// Skip replicas that have stopped fetching; they would be removed again.
-		if r := &p.remotes[i]; r.ackedOffset != unknownOffset && r.caughtUp(end, nowMs, lagMs) && p.proposeJoinLocked(l, r) {
-			s.isr.enqueue(p)
+		if follower := &p.remotes[i]; follower.ackedOffset != unknownOffset && follower.caughtUp(end, nowMs, lagMs) && p.proposeJoinLocked(leader, follower) {
+			set.isr.enqueue(p)
 			return
 		}
 	}
@@ -147,17 +147,17 @@ func (p *Partition) reviewISR() {
 func (p *Partition) proposeRecovered() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l := p.lead.Load()
-	if l == nil || p.pending != nil || p.topic.set.o.AlterPartition == nil {
+	leader := p.lead.Load()
+	if leader == nil || p.pending != nil || p.topic.set.o.AlterPartition == nil {
 		return
 	}
-	p.pending = p.newChangeLocked(l, func(int32) bool { return true })
+	p.pending = p.newChangeLocked(leader, func(int32) bool { return true })
 	p.topic.set.isr.enqueue(p)
 }
 
 // handleChangeResult handles the controller's response to a change. It returns true if the request must be retried.
-func (p *Partition) handleChangeResult(c *isrChange, code wire.ErrorCode) (again bool) {
-	again, dropped := p.classifyResult(c, code)
+func (p *Partition) handleChangeResult(change *isrChange, code wire.ErrorCode) (again bool) {
+	again, dropped := p.classifyResult(change, code)
 	if dropped {
 		p.advance() // the high watermark no longer waits for the joining replica
 	}
@@ -166,30 +166,30 @@ func (p *Partition) handleChangeResult(c *isrChange, code wire.ErrorCode) (again
 
 // classifyResult counts the controller's response to a change, and settles or drops the change accordingly. again is set if the
 // outcome is unknown, and dropped if the change is known not to have been applied.
-func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dropped bool) {
-	s := p.topic.set
+func (p *Partition) classifyResult(change *isrChange, code wire.ErrorCode) (again, dropped bool) {
+	set := p.topic.set
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
 	// A request that replaces the leader has succeeded if the controller has elected another.
-	if c.resigns && code == wire.NewLeaderElected {
+	if change.resigns && code == wire.NewLeaderElected {
 		code = wire.None
 	}
 
-	if m := s.o.ReplicaMetrics; code != wire.None {
+	if m := set.o.ReplicaMetrics; code != wire.None {
 		m.FailedIsrUpdates.Inc()
-	} else if c.shrinks {
+	} else if change.shrinks {
 		m.IsrShrinks.Inc()
-	} else if c.joining != noReplica {
+	} else if change.joining != noReplica {
 		m.IsrExpands.Inc()
 	}
 
-	if p.pending != c {
+	if p.pending != change {
 		return false, false // the metadata update arrived before the response
 	}
 	switch code {
 	case wire.None:
-		c.settled = true
+		change.settled = true
 		return false, false
 	case wire.IneligibleReplica, wire.OperationNotAttempted:
 		// The partition epoch is still current, and the controller has not applied the change.
@@ -199,7 +199,7 @@ func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dr
 		wire.InvalidRequest, wire.NewLeaderElected:
 		// This broker's view of the partition is stale, possibly because an earlier attempt was applied. Wait for the
 		// metadata update.
-		c.settled = true
+		change.settled = true
 		return false, false
 	}
 	return true, false

@@ -29,31 +29,31 @@ const (
 )
 
 // enqueue queues a partition with a pending change. It may be called with Partition.mu held.
-func (k *isrManager) enqueue(p *Partition) {
-	k.mu.Lock()
-	k.queue = append(k.queue, p)
-	k.mu.Unlock()
-	sched.Notify(k.wake)
+func (m *isrManager) enqueue(p *Partition) {
+	m.mu.Lock()
+	m.queue = append(m.queue, p)
+	m.mu.Unlock()
+	sched.Notify(m.wake)
 }
 
 // start starts the manager's goroutine, unless it is already running. It is called when this broker leads a replicated
 // partition.
-func (k *isrManager) start() {
-	if k.s.o.AlterPartition == nil {
+func (m *isrManager) start() {
+	if m.s.o.AlterPartition == nil {
 		return
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if !k.running && k.s.o.Stepper == nil {
-		k.running = true
-		k.s.running.Go(k.runISRManager)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.running && m.s.o.Stepper == nil {
+		m.running = true
+		m.s.running.Go(m.runISRManager)
 	}
 }
 
-func (k *isrManager) runISRManager() {
-	review := time.NewTicker(max(k.s.o.Replication.LagTimeMax/2, time.Millisecond))
+func (m *isrManager) runISRManager() {
+	review := time.NewTicker(max(m.s.o.Replication.LagTimeMax/2, time.Millisecond))
 	defer review.Stop()
-	unserved := time.NewTicker(max(k.s.o.Replication.SessionTimeout/3, time.Millisecond))
+	unserved := time.NewTicker(max(m.s.o.Replication.SessionTimeout/3, time.Millisecond))
 	defer unserved.Stop()
 	retry := time.NewTimer(time.Hour)
 	retry.Stop()
@@ -62,21 +62,21 @@ func (k *isrManager) runISRManager() {
 
 	for {
 		select {
-		case <-k.s.stop:
+		case <-m.s.stop:
 			return
 		case <-review.C:
-			k.s.All((*Partition).reviewFollowers)
+			m.s.All((*Partition).reviewFollowers)
 			continue
 		case <-unserved.C:
-			if !k.s.Alive() {
-				k.s.All((*Partition).releaseUnservedWrites)
+			if !m.s.Alive() {
+				m.s.All((*Partition).releaseUnservedWrites)
 			}
 			continue
-		case <-k.wake:
+		case <-m.wake:
 		case <-retry.C:
 		}
 
-		if k.send() {
+		if m.send() {
 			backoff.Reset()
 			continue
 		}
@@ -86,47 +86,47 @@ func (k *isrManager) runISRManager() {
 
 // send sends the queued changes and reports whether all outcomes are known. Changes with an unknown outcome remain
 // queued.
-func (k *isrManager) send() (done bool) {
-	req, sent := k.buildQueuedRequest()
+func (m *isrManager) send() (done bool) {
+	req, sent := m.buildQueuedRequest()
 	if len(sent) == 0 {
 		return true
 	}
-	resp, err := k.s.o.AlterPartition(req)
-	return k.handleResponse(sent, resp, err)
+	resp, err := m.s.o.AlterPartition(req)
+	return m.handleResponse(sent, resp, err)
 }
 
 // buildQueuedRequest builds the request for the queued changes.
-func (k *isrManager) buildQueuedRequest() (*wire.AlterPartitionRequest, []sentChange) {
-	k.mu.Lock()
-	queue := k.queue
-	k.queue = nil
-	k.mu.Unlock()
+func (m *isrManager) buildQueuedRequest() (*wire.AlterPartitionRequest, []sentChange) {
+	m.mu.Lock()
+	queue := m.queue
+	m.queue = nil
+	m.mu.Unlock()
 	slices.SortFunc(queue, comparePartitions)
-	return k.request(queue)
+	return m.request(queue)
 }
 
 // handleResponse processes an AlterPartition response or error, and reports whether all outcomes are known.
-func (k *isrManager) handleResponse(sent []sentChange, resp *wire.AlterPartitionResponse, err error) (done bool) {
+func (m *isrManager) handleResponse(sent []sentChange, resp *wire.AlterPartitionResponse, err error) (done bool) {
 	if err != nil || resp.ErrorCode != wire.None {
 		code := wire.RequestTimedOut
 		if err == nil {
 			code = resp.ErrorCode
 		}
-		k.s.log.Info("AlterPartition failed; retrying", "partitions", len(sent), "code", code.Name(), "err", err)
+		m.s.log.Info("AlterPartition failed; retrying", "partitions", len(sent), "code", code.Name(), "err", err)
 		resp = nil
 	}
 
 	codes := errorCodes(resp)
 	done = true
-	for _, a := range sent {
-		code, ok := codes[a.p.key()]
+	for _, one := range sent {
+		code, ok := codes[one.p.key()]
 		// A partition that is missing from the response has an unknown outcome, as have all after a failed request.
-		if !ok || a.p.handleChangeResult(a.c, code) {
+		if !ok || one.p.handleChangeResult(one.c, code) {
 			done = false
 			// enqueue would wake the manager at once and so skip the backoff.
-			k.mu.Lock()
-			k.queue = append(k.queue, a.p)
-			k.mu.Unlock()
+			m.mu.Lock()
+			m.queue = append(m.queue, one.p)
+			m.mu.Unlock()
 		}
 	}
 	return done
@@ -139,18 +139,18 @@ type sentChange struct {
 }
 
 // request builds the request for the partitions whose change is still pending.
-func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, []sentChange) {
+func (m *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, []sentChange) {
 	req := &wire.AlterPartitionRequest{}
 	req.SetDefaults()
-	req.BrokerId, req.BrokerEpoch = k.s.o.BrokerID, k.s.o.BrokerEpoch()
+	req.BrokerId, req.BrokerEpoch = m.s.o.BrokerID, m.s.o.BrokerEpoch()
 
 	topics := map[wire.UUID]int{}
 	seen := map[*Partition]bool{}
 	var sent []sentChange
 	for _, p := range queue {
 		p.mu.Lock()
-		c := p.pending
-		due := c != nil && !c.settled && !c.withdrawn
+		change := p.pending
+		due := change != nil && !change.settled && !change.withdrawn
 		p.mu.Unlock()
 		if !due || seen[p] {
 			continue
@@ -164,10 +164,10 @@ func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, [
 			req.Topics = append(req.Topics, wire.AlterPartitionRequestTopicData{TopicId: p.topic.ID})
 		}
 
-		d := wire.AlterPartitionRequestPartitionData{PartitionIndex: p.number, LeaderEpoch: c.leaderEpoch,
-			PartitionEpoch: c.partitionEpoch, NewIsrWithEpochs: c.isr, ReplacesLeader: c.resigns}
-		req.Topics[i].Partitions = append(req.Topics[i].Partitions, d)
-		sent = append(sent, sentChange{p, c})
+		data := wire.AlterPartitionRequestPartitionData{PartitionIndex: p.number, LeaderEpoch: change.leaderEpoch,
+			PartitionEpoch: change.partitionEpoch, NewIsrWithEpochs: change.isr, ReplacesLeader: change.resigns}
+		req.Topics[i].Partitions = append(req.Topics[i].Partitions, data)
+		sent = append(sent, sentChange{p, change})
 	}
 	return req, sent
 }

@@ -72,10 +72,10 @@ type Traffic struct {
 
 // Count adds staged batches to the topic's metrics. Its cost is independent of the number of batches.
 func (p *Partition) Count(t Traffic) {
-	n := p.topic.counts
-	n.ProduceRequests.Add(t.Batches)
-	n.MessagesIn.Add(t.Records)
-	n.BytesIn.Add(t.Bytes)
+	counts := p.topic.counts
+	counts.ProduceRequests.Add(t.Batches)
+	counts.MessagesIn.Add(t.Records)
+	counts.BytesIn.Add(t.Bytes)
 }
 
 // stage implements Stage, without updating metrics.
@@ -218,18 +218,18 @@ func (noTurn) Unlock() {}
 // verify the transaction with the coordinator and then call Verified. A batch that will be rejected anyway needs no
 // guard.
 func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, needed bool) {
-	l, err := p.leaderFor(-1)
-	if err != nil || l.mirror.checkWritable() != nil {
+	leader, err := p.leaderFor(-1)
+	if err != nil || leader.mirror.checkWritable() != nil {
 		return 0, 0, false
 	}
-	h, err := batch.ParseHeader(b)
-	if err != nil || !h.HasProducerID() || h.IsControl() {
+	header, err := batch.ParseHeader(b)
+	if err != nil || !header.HasProducerID() || header.IsControl() {
 		return 0, 0, false
 	}
 
 	p.log.AwaitDescriptors()
-	needed, err = p.log.Guard(l.epoch, &h)
-	return h.ProducerID, h.ProducerEpoch, needed && err == nil
+	needed, err = p.log.Guard(leader.epoch, &header)
+	return header.ProducerID, header.ProducerEpoch, needed && err == nil
 }
 
 // Verified records that the coordinator has verified the producer's transaction, so that its first batch can be

@@ -21,21 +21,21 @@ type Marker struct {
 // use Await to wait for that. A duplicate marker is not appended again, but is awaited like the original. If the ISR is
 // smaller than min.insync.replicas, nothing can be committed, so AppendMarker appends the marker and returns
 // ErrNotEnoughReplicasAfterAppend, which makes the coordinator retry instead of waiting.
-func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch int32, err error) {
-	l, err := p.leaderFor(-1)
+func (p *Partition) AppendMarker(marker Marker, nowMs int64) (required int64, epoch int32, err error) {
+	leader, err := p.leaderFor(-1)
 	if err != nil {
 		return 0, 0, err
 	}
-	if !p.serves(l) {
+	if !p.serves(leader) {
 		return 0, 0, ErrNotLeader
 	}
 
-	if skip, err := p.skipsMarker(l, m.ProducerID); skip || err != nil {
-		return p.skippedMarkerEnd(l), l.epoch, err
+	if skip, err := p.skipsMarker(leader, marker.ProducerID); skip || err != nil {
+		return p.skippedMarkerEnd(leader), leader.epoch, err
 	}
 
-	b := batch.BuildMarker(m.ProducerID, m.ProducerEpoch, batch.EndTxnMarker{Commit: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch}, nowMs)
-	info, err := p.log.Append(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Coordinator, Bumped: m.Bumped})
+	b := batch.BuildMarker(marker.ProducerID, marker.ProducerEpoch, batch.EndTxnMarker{Commit: marker.Commit, CoordinatorEpoch: marker.CoordinatorEpoch}, nowMs)
+	info, err := p.log.Append(leader.epoch, b, commitlog.AppendCheck{Origin: commitlog.Coordinator, Bumped: marker.Bumped})
 	switch {
 	case errors.Is(err, commitlog.ErrRepeatedMarker):
 		// A concurrent request may have staged the original without writing it yet.
@@ -51,8 +51,8 @@ func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch i
 		p.syncSoon()
 	}
 
-	if len(l.isr) < l.minISR {
+	if len(leader.isr) < leader.minISR {
 		return 0, 0, ErrNotEnoughReplicasAfterAppend
 	}
-	return required, l.epoch, nil
+	return required, leader.epoch, nil
 }

@@ -73,36 +73,36 @@ func (p *Partition) isCopy() bool {
 // been stopped, it first ends the copy. The caller holds applyMu.
 func (p *Partition) leadMirror(next *leadership, settings *topicConfig) *mirrorRole {
 	epoch := next.epoch
-	t, _ := p.topic.set.image.Load().MirrorTopic(p.topic.ID)
+	topic, _ := p.topic.set.image.Load().MirrorTopic(p.topic.ID)
 	state, ok := p.mirrored()
 	// A local topic that is about to become a copy needs a mirrorRole even if the partition has no mirror state.
-	if !ok && t.State != metadata.MirrorReversing {
+	if !ok && topic.State != metadata.MirrorReversing {
 		return nil
 	}
 	if !ok {
 		state = metadata.NewMirrorPartition(0)
 	}
 
-	m := &mirrorRole{MirrorPartition: state, state: t.State}
+	role := &mirrorRole{MirrorPartition: state, state: topic.State}
 	delaysUploads := settings.RemoteCopyLagMs != 0 && settings.RemoteCopyLagBytes != 0
-	m.uploads = settings.RemoteStorage && !settings.RemoteCopyDisable && !delaysUploads
+	role.uploads = settings.RemoteStorage && !settings.RemoteCopyDisable && !delaysUploads
 
 	var err error
 	switch old := p.lead.Load(); {
 	case old != nil && old.epoch == epoch && old.mirror != nil:
-		m.stop = old.mirror.stop // the epoch has not changed, so neither has the stop
-	case m.Writable && next.unreplicated && !p.log.Loaded() && p.closedAfter(m.ResetOffset):
-		m.stop = new(recordedStop(&state)) // there may be many idle logs, which need not be loaded
-	case m.StoppingEpoch >= 0:
-		m.stop, err = p.endCopy(epoch, &state)
-	case t.State == metadata.MirrorReversing:
+		role.stop = old.mirror.stop // the epoch has not changed, so neither has the stop
+	case role.Writable && next.unreplicated && !p.log.Loaded() && p.closedAfter(role.ResetOffset):
+		role.stop = new(recordedStop(&state)) // there may be many idle logs, which need not be loaded
+	case role.StoppingEpoch >= 0:
+		role.stop, err = p.endCopy(epoch, &state)
+	case topic.State == metadata.MirrorReversing:
 		_, err = p.log.BeginLeading(epoch) // waits for appends in flight, so that the end offset is final
 	}
 	if err != nil {
 		p.topic.set.log.Error("Failed to change the writer of a mirror partition; it stays read-only", "topic", p.topic.Name,
 			"partition", p.number, "epoch", epoch, "err", p.report(err))
 	}
-	return m
+	return role
 }
 
 // checkWritable returns an error unless the partition belongs to local clients. m may be nil.
@@ -120,8 +120,8 @@ func (m *mirrorRole) checkWritable() error {
 
 // skipsMarker reports whether a local transaction's marker is acknowledged without being appended, because it would occupy a source
 // offset. The transaction has no records here, although it may have added the partition.
-func (p *Partition) skipsMarker(l *leadership, producerID int64) (bool, error) {
-	switch m := l.mirror; {
+func (p *Partition) skipsMarker(leader *leadership, producerID int64) (bool, error) {
+	switch m := leader.mirror; {
 	case m == nil:
 		return false, nil
 	case m.Writable && m.stop == nil:
@@ -139,9 +139,9 @@ func (p *Partition) skipsMarker(l *leadership, producerID int64) (bool, error) {
 }
 
 // skippedMarkerEnd returns the offset that must be committed before a skipped marker is acknowledged.
-func (p *Partition) skippedMarkerEnd(l *leadership) int64 {
+func (p *Partition) skippedMarkerEnd(leader *leadership) int64 {
 	committed := p.HighWatermark() // also initializes the high watermark, which Await does not
-	if l.mirror.state == metadata.MirrorReversing {
+	if leader.mirror.state == metadata.MirrorReversing {
 		return p.log.EndOffset() // it may repeat a marker that is not committed yet
 	}
 	return committed
@@ -157,72 +157,72 @@ func (m *mirrorRole) sourceEnd(logEnd int64) int64 {
 
 // checkConsumerDivergence is like checkDivergence, but allows for a consumer whose last epoch is from the source of a mirror.
 func (r *FetchResult) checkConsumerDivergence(p *Partition) error {
-	fp := r.Part
-	if fp.lastEpoch < 0 {
+	part := r.Part
+	if part.lastEpoch < 0 {
 		return nil
 	}
-	m, _ := p.mirrored()
-	if fp.lastEpoch >= m.BaseEpoch {
+	state, _ := p.mirrored()
+	if part.lastEpoch >= state.BaseEpoch {
 		return r.checkDivergence(p)
 	}
-	if m.StopOffset >= 0 && m.StopOffset < fp.offset {
-		r.setDiverging(fp.lastEpoch, m.StopOffset)
+	if state.StopOffset >= 0 && state.StopOffset < part.offset {
+		r.setDiverging(part.lastEpoch, state.StopOffset)
 	}
 	return nil
 }
 
 // restartMirror empties a log that precedes the partition's restart offset. The caller holds applyMu, and assigns a role afterwards.
-func (p *Partition) restartMirror(mp *metadata.Partition) {
-	m, _ := p.mirrored()
-	if m.RestartOffset == 0 || p.log == nil {
+func (p *Partition) restartMirror(meta *metadata.Partition) {
+	state, _ := p.mirrored()
+	if state.RestartOffset == 0 || p.log == nil {
 		return
 	}
 	// The checkpointed start offset is tested first, because that does not load the log.
-	if _, saved := p.log.Checkpoints(); saved >= m.RestartOffset || p.log.StartOffset() >= m.RestartOffset {
+	if _, saved := p.log.Checkpoints(); saved >= state.RestartOffset || p.log.StartOffset() >= state.RestartOffset {
 		return
 	}
-	if mp.Leader != p.topic.set.o.BrokerID && p.log.EndOffset() == 0 {
+	if meta.Leader != p.topic.set.o.BrokerID && p.log.EndOffset() == 0 {
 		return // the fetcher restarts an empty log at the leader's start, without delaying metadata updates
 	}
 
-	epoch := mp.LeaderEpoch
+	epoch := meta.LeaderEpoch
 	if f := p.follow.Load(); f != nil && f.epoch == epoch {
 		return // the log has been checked in this role, and now belongs to the fetcher
 	}
 
 	// A deposed leader may have copied beyond the restart offset. It restarts too, or it would know transactions that the others do not.
-	if last, _ := p.log.LatestEpoch(); last >= m.RestartEpoch && p.log.EndOffset() >= m.RestartOffset {
+	if last, _ := p.log.LatestEpoch(); last >= state.RestartEpoch && p.log.EndOffset() >= state.RestartOffset {
 		return
 	}
 
 	p.log.FenceEpoch(epoch)
 	p.endRole(ErrNotLeader, nil)
-	if _, _, err := p.log.RestartForLeader(epoch, commitlog.LogStart{Offset: m.RestartOffset, Epoch: -1}); p.report(err) == nil {
-		p.watermark.Store(m.RestartOffset)
+	if _, _, err := p.log.RestartForLeader(epoch, commitlog.LogStart{Offset: state.RestartOffset, Epoch: -1}); p.report(err) == nil {
+		p.watermark.Store(state.RestartOffset)
 	}
 }
 
 // mirroringIn returns the leader role if it takes batches from the source in the given epoch.
 func (p *Partition) mirroringIn(epoch int32) (*leadership, error) {
-	l, err := p.leaderFor(epoch)
+	leader, err := p.leaderFor(epoch)
 	switch {
 	case err != nil:
 		return nil, err
-	case !p.serves(l):
+	case !p.serves(leader):
 		return nil, ErrNotLeader
-	case l.mirror == nil || l.mirror.state != metadata.Mirroring:
+	case leader.mirror == nil || leader.mirror.state != metadata.Mirroring:
 		return nil, ErrNotMirroring
 	}
-	return l, p.load()
+	return leader, p.load()
 }
 
 // MirrorReady returns nil if the leader of the given epoch should fetch from the source, and otherwise the reason to wait.
 func (p *Partition) MirrorReady(epoch int32) error {
-	l, err := p.mirroringIn(epoch)
+	leader, err := p.mirroringIn(epoch)
 	switch {
 	case err != nil:
 		return err
-	case len(l.isr) < l.minISR:
+	case len(leader.isr) < leader.minISR:
 		return ErrNotEnoughReplicas
 	case !p.admit(0):
 		p.reviewISR() // another replica may have space
@@ -237,7 +237,7 @@ func (p *Partition) MirrorReady(epoch int32) error {
 	}
 
 	remote, _ := p.Remote()
-	if l.mirror.uploads && p.log.BytesAfter(remote.EndOffset) > max(maxBacklogSegments*p.log.Config().SegmentBytes, minBacklogBytes) {
+	if leader.mirror.uploads && p.log.BytesAfter(remote.EndOffset) > max(maxBacklogSegments*p.log.Config().SegmentBytes, minBacklogBytes) {
 		return ErrUploadBacklog
 	}
 	return nil
@@ -246,12 +246,12 @@ func (p *Partition) MirrorReady(epoch int32) error {
 // AppendMirrored appends batches that the leader of the given epoch has fetched from the source, and returns the log end offset. The
 // caller has decided that any gaps are safe. See commitlog.Log.AppendMirrored.
 func (p *Partition) AppendMirrored(epoch int32, b []byte) (end int64, err error) {
-	l, err := p.mirroringIn(epoch)
+	leader, err := p.mirroringIn(epoch)
 	if err != nil {
 		return unknownOffset, err
 	}
 
-	if h, err := batch.ParseHeader(b); err == nil && h.BaseOffset < l.mirror.RestartOffset {
+	if h, err := batch.ParseHeader(b); err == nil && h.BaseOffset < leader.mirror.RestartOffset {
 		return unknownOffset, fmt.Errorf("batch at offset %d precedes the restart offset: %w", h.BaseOffset, commitlog.ErrUnexpectedOffset)
 	}
 	if !p.admit(len(b)) {
@@ -259,7 +259,7 @@ func (p *Partition) AppendMirrored(epoch int32, b []byte) (end int64, err error)
 		return unknownOffset, ErrDiskFull
 	}
 
-	if end, err = p.log.AppendMirrored(l.epoch, b); err != nil {
+	if end, err = p.log.AppendMirrored(leader.epoch, b); err != nil {
 		return unknownOffset, p.report(err)
 	}
 
@@ -304,24 +304,24 @@ func (p *Partition) LastBatches(n, maxBytes int) (batches [][]byte, _ error) {
 }
 
 // batchBefore returns the last batch below the offset end, or nil. Logs can only be read forward, so it bisects a gap.
-func (p *Partition) batchBefore(end int64) (h batch.Header, last []byte, _ error) {
+func (p *Partition) batchBefore(end int64) (header batch.Header, last []byte, _ error) {
 	low, high := p.log.StartOffset(), end
 	for at := end - 1; low < high; at = low + (high-low)/2 {
 		b, err := p.batchAt(at, end)
 		if err != nil {
-			return h, nil, err
+			return header, nil, err
 		}
 
 		if len(b) == 0 {
 			high = at
 			continue
 		}
-		if h, last, _, err = batch.Next(b); err != nil {
-			return h, nil, err
+		if header, last, _, err = batch.Next(b); err != nil {
+			return header, nil, err
 		}
-		low = h.NextOffset()
+		low = header.NextOffset()
 	}
-	return h, last, nil
+	return header, last, nil
 }
 
 // batchAt returns the first batch with offsets between offset and end, if there is one.
@@ -346,18 +346,18 @@ func (p *Partition) batchAt(offset, end int64) ([]byte, error) {
 // partitions it waits for the controller. A crash may undo it, but the next call then repeats it.
 func (s *Set) FollowMirrorStarts() (failed error) {
 	behind := s.sorted(func(p *Partition) bool {
-		l := p.lead.Load()
-		return l != nil && l.mirror != nil && l.mirror.state == metadata.Mirroring && l.mirror.LogStart > p.log.StartOffset()
+		leader := p.lead.Load()
+		return leader != nil && leader.mirror != nil && leader.mirror.state == metadata.Mirroring && leader.mirror.LogStart > p.log.StartOffset()
 	})
 	for _, p := range behind {
 		// The high watermark is read before the state, so that it cannot include the markers of a stop.
 		committed := p.HighWatermark()
-		m, _ := p.mirrored()
-		if m.StoppingEpoch >= 0 {
+		state, _ := p.mirrored()
+		if state.StoppingEpoch >= 0 {
 			continue
 		}
 
-		start := min(m.LogStart, committed)
+		start := min(state.LogStart, committed)
 		err := p.advanceRemoteStart(start)
 		if err == nil {
 			err = p.report(p.log.AdvanceStartOffset(start))

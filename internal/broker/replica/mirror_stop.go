@@ -33,8 +33,8 @@ func (p *Partition) closedAfter(offset int64) bool {
 }
 
 // endCopy makes sure that the source's transactions have ended in the log of a new leader, and returns its stop.
-func (p *Partition) endCopy(epoch int32, m *metadata.MirrorPartition) (*mirrorStop, error) {
-	stop, err := p.findOrAppendStop(epoch, m)
+func (p *Partition) endCopy(epoch int32, state *metadata.MirrorPartition) (*mirrorStop, error) {
+	stop, err := p.findOrAppendStop(epoch, state)
 	if err != nil {
 		return nil, err
 	}
@@ -43,35 +43,35 @@ func (p *Partition) endCopy(epoch int32, m *metadata.MirrorPartition) (*mirrorSt
 }
 
 // findOrAppendStop appends the markers if they are missing, which an unclean election can cause at any time after the stop.
-func (p *Partition) findOrAppendStop(epoch int32, m *metadata.MirrorPartition) (*mirrorStop, error) {
+func (p *Partition) findOrAppendStop(epoch int32, state *metadata.MirrorPartition) (*mirrorStop, error) {
 	// hasRecordedStop examines the epoch history, so it precedes BeginLeading, which adds the new epoch to that.
-	recorded := p.hasRecordedStop(m)
+	recorded := p.hasRecordedStop(state)
 	end, err := p.log.BeginLeading(epoch)
 	if err != nil {
 		return nil, err
 	}
 	if recorded {
-		return new(recordedStop(m)), nil
+		return new(recordedStop(state)), nil
 	}
 
 	// The copy ends with the last epoch before the stopping epoch.
-	_, offset := p.log.EndOffsetForEpoch(m.StoppingEpoch - 1)
+	_, offset := p.log.EndOffsetForEpoch(state.StoppingEpoch - 1)
 	if offset == unknownOffset {
 		return nil, cmp.Or(p.log.CheckEpochs(), ErrStorage)
 	}
 
 	// An earlier leader may have appended a reset marker that the metadata does not have.
 	for at := max(offset, p.log.LocalStartOffset()); at < end; {
-		h, err := p.headerAt(at, end)
+		header, err := p.headerAt(at, end)
 		switch {
 		case err != nil:
 			return nil, err
-		case h.ProducerID == commitlog.ResetProducerID:
-			return &mirrorStop{offset, h.BaseOffset, h.PartitionLeaderEpoch}, nil
-		case !h.IsControl() && h.Count > 0 && m.Writable:
-			return new(recordedStop(m)), nil // a local client wrote this batch, so the log starts after its reset marker
+		case header.ProducerID == commitlog.ResetProducerID:
+			return &mirrorStop{offset, header.BaseOffset, header.PartitionLeaderEpoch}, nil
+		case !header.IsControl() && header.Count > 0 && state.Writable:
+			return new(recordedStop(state)), nil // a local client wrote this batch, so the log starts after its reset marker
 		}
-		at = h.NextOffset()
+		at = header.NextOffset()
 	}
 
 	resetOffset, err := p.log.AppendReset(epoch)
@@ -85,23 +85,23 @@ func (p *Partition) findOrAppendStop(epoch int32, m *metadata.MirrorPartition) (
 
 // hasRecordedStop reports whether the log contains, or starts after, the reset marker in the metadata. An offset and a leader epoch
 // identify a batch, so the marker need not be local.
-func (p *Partition) hasRecordedStop(m *metadata.MirrorPartition) bool {
-	if m.ResetOffset < 0 || m.ResetOffset >= p.log.EndOffset() {
+func (p *Partition) hasRecordedStop(state *metadata.MirrorPartition) bool {
+	if state.ResetOffset < 0 || state.ResetOffset >= p.log.EndOffset() {
 		return false
 	}
 
 	start := p.log.StartOffset()
-	if start <= m.ResetOffset {
-		return p.log.EpochAt(m.ResetOffset) == m.ResetEpoch
+	if start <= state.ResetOffset {
+		return p.log.EpochAt(state.ResetOffset) == state.ResetEpoch
 	}
 
 	// The epoch of an empty log may come from a checkpoint that predates the marker. A cleanly elected replica has passed it anyway.
-	if mp := p.topic.set.metadataOf(p); start == p.log.EndOffset() && mp != nil && mp.LeaderRecoveryState != metadata.Recovering {
+	if meta := p.topic.set.metadataOf(p); start == p.log.EndOffset() && meta != nil && meta.LeaderRecoveryState != metadata.Recovering {
 		return true
 	}
 
 	epoch := p.log.EpochAt(start)
-	return epoch < 0 || epoch >= m.StoppingEpoch
+	return epoch < 0 || epoch >= state.StoppingEpoch
 }
 
 // headerAt returns the header of the first local batch with offsets between offset and end.
@@ -141,8 +141,8 @@ func (p *Partition) trackMirrorStop() {
 
 // mayHaveStop reports whether this leader has a stop to report, or the replica has no role yet and may find one when it leads.
 func (p *Partition) mayHaveStop() bool {
-	if l := p.lead.Load(); l != nil {
-		return l.mirror.mustReport()
+	if leader := p.lead.Load(); leader != nil {
+		return leader.mirror.mustReport()
 	}
 	m, ok := p.mirrored()
 	return ok && m.StoppingEpoch >= 0 && p.log != nil && !p.Gone() && p.follow.Load() == nil
@@ -158,13 +158,13 @@ func (s *Set) MirrorStops() (ready []metadata.MirrorStopReport, pending bool) {
 
 	for _, p := range stopping {
 		// If the role changes after this, the controller ignores the report because of its epoch.
-		l := p.lead.Load()
+		leader := p.lead.Load()
 		// A stop is reported only once its reset marker is committed.
-		if l == nil || !l.mirror.mustReport() || p.HighWatermark() <= l.mirror.stop.resetOffset {
+		if leader == nil || !leader.mirror.mustReport() || p.HighWatermark() <= leader.mirror.stop.resetOffset {
 			continue
 		}
-		stop := l.mirror.stop
-		ready = append(ready, metadata.MirrorStopReport{TopicID: p.topic.ID, Partition: p.number, LeaderEpoch: l.epoch,
+		stop := leader.mirror.stop
+		ready = append(ready, metadata.MirrorStopReport{TopicID: p.topic.ID, Partition: p.number, LeaderEpoch: leader.epoch,
 			StopOffset: stop.offset, ResetOffset: stop.resetOffset, ResetEpoch: stop.resetEpoch})
 	}
 	return ready, len(stopping) > 0

@@ -34,14 +34,14 @@ type FoundOffset struct {
 var offsetNotFound = FoundOffset{Offset: unknownOffset, Timestamp: batch.NoTimestamp, LeaderEpoch: -1}
 
 // OffsetFor handles one partition of a ListOffsets request. It may wait for the object store; see NeedsStore.
-func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
-	return p.OffsetForContext(p.topic.set.ctx, q)
+func (p *Partition) OffsetFor(query OffsetQuery) (FoundOffset, error) {
+	return p.OffsetForContext(p.topic.set.ctx, query)
 }
 
 // OffsetForContext is like OffsetFor, but returns wire.RequestTimedOut if ctx ends while it waits for the store.
-func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundOffset, error) {
-	l, err := p.leaderFor(q.LeaderEpoch)
-	if err == nil && !q.ToLogEnd && !p.serves(l) {
+func (p *Partition) OffsetForContext(ctx context.Context, query OffsetQuery) (FoundOffset, error) {
+	leader, err := p.leaderFor(query.LeaderEpoch)
+	if err == nil && !query.ToLogEnd && !p.serves(leader) {
 		err = ErrNotLeader
 	}
 	if err != nil {
@@ -52,34 +52,34 @@ func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundO
 	}
 
 	watermark := p.HighWatermark() // read once, because it can change concurrently
-	end, err := p.fetchableEnd(q, watermark)
+	end, err := p.fetchableEnd(query, watermark)
 	if err != nil {
 		return offsetNotFound, err
 	}
 
 	// A new leader's high watermark may be lower than one that consumers have already seen.
-	behind := !q.ToLogEnd && l.epochStart > watermark
-	switch q.Timestamp {
+	behind := !query.ToLogEnd && leader.epochStart > watermark
+	switch query.Timestamp {
 	case LatestTimestamp:
 		if behind {
 			return offsetNotFound, ErrOffsetNotAvailable
 		}
-		return FoundOffset{Offset: end, Timestamp: batch.NoTimestamp, LeaderEpoch: l.epoch}, nil
+		return FoundOffset{Offset: end, Timestamp: batch.NoTimestamp, LeaderEpoch: leader.epoch}, nil
 	case EarliestTimestamp, EarliestLocalTimestamp:
 		start := p.log.StartOffset()
-		if q.Timestamp == EarliestLocalTimestamp {
+		if query.Timestamp == EarliestLocalTimestamp {
 			start = p.log.LocalStartOffset()
 		}
 		epoch := p.log.EpochAt(start)
 		if epoch == batch.NoLeaderEpoch && start == p.log.EndOffset() { // the log is empty, and its first record will have this epoch
-			epoch = l.epoch
+			epoch = leader.epoch
 		}
 		return FoundOffset{Offset: start, Timestamp: batch.NoTimestamp, LeaderEpoch: epoch}, nil
 	case LatestTieredTimestamp, EarliestPendingUploadTimestamp:
-		return p.tieredOffset(q.Timestamp, end), nil
+		return p.tieredOffset(query.Timestamp, end), nil
 	}
 
-	found, ok, err := p.lookUpTiered(ctx, q.Timestamp)
+	found, ok, err := p.lookUpTiered(ctx, query.Timestamp)
 	switch {
 	case err != nil:
 		return offsetNotFound, err
@@ -92,11 +92,11 @@ func (p *Partition) OffsetForContext(ctx context.Context, q OffsetQuery) (FoundO
 }
 
 // fetchableEnd returns the exclusive offset up to which the client may read.
-func (p *Partition) fetchableEnd(q OffsetQuery, watermark int64) (int64, error) {
+func (p *Partition) fetchableEnd(query OffsetQuery, watermark int64) (int64, error) {
 	switch {
-	case q.ToLogEnd:
+	case query.ToLogEnd:
 		return p.log.EndOffset(), nil
-	case q.CommittedOnly:
+	case query.CommittedOnly:
 		stable, err := p.log.LastStableOffset(watermark)
 		return stable, p.report(err)
 	}
@@ -106,18 +106,18 @@ func (p *Partition) fetchableEnd(q OffsetQuery, watermark int64) (int64, error) 
 // lookUp searches the local log.
 func (p *Partition) lookUp(timestamp int64) (FoundOffset, bool, error) {
 	if timestamp == MaxTimestamp {
-		f, ok, err := p.log.MaxTimestamp()
-		return FoundOffset(f), ok, p.report(err)
+		found, ok, err := p.log.MaxTimestamp()
+		return FoundOffset(found), ok, p.report(err)
 	}
-	f, ok, err := p.log.OffsetForTime(timestamp)
-	return FoundOffset(f), ok, p.report(err)
+	found, ok, err := p.log.OffsetForTime(timestamp)
+	return FoundOffset(found), ok, p.report(err)
 }
 
 // EndOfEpoch handles one partition of an OffsetForLeaderEpoch request. It returns the largest leader epoch in the log
 // that is at most epoch, and its end offset, or -1 for both if there is none. clientEpoch is the client's current
 // leader epoch, or -1.
 func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset int64, err error) {
-	l, err := p.leaderFor(clientEpoch)
+	leader, err := p.leaderFor(clientEpoch)
 	if err != nil {
 		return -1, unknownOffset, err
 	}
@@ -125,11 +125,11 @@ func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset
 		return -1, unknownOffset, err
 	}
 
-	if epoch == l.epoch {
+	if epoch == leader.epoch {
 		return epoch, p.log.EndOffset(), nil
 	}
 	// An epoch from before the copy began is one of the source's.
-	if m := l.mirror; m != nil && epoch >= 0 && epoch < m.BaseEpoch {
+	if m := leader.mirror; m != nil && epoch >= 0 && epoch < m.BaseEpoch {
 		return epoch, m.sourceEnd(p.log.EndOffset()), nil
 	}
 
@@ -145,8 +145,8 @@ func (p *Partition) EndOfEpochForConsumer(clientEpoch, epoch int32) (found int32
 		return found, endOffset, err
 	}
 
-	l, err := p.leaderFor(clientEpoch)
-	if err == nil && epoch < l.epoch && p.log.EndOffset() == 0 {
+	leader, err := p.leaderFor(clientEpoch)
+	if err == nil && epoch < leader.epoch && p.log.EndOffset() == 0 {
 		return epoch, 0, nil
 	}
 	return found, endOffset, err

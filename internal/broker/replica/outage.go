@@ -13,39 +13,39 @@ import (
 // Alive reports whether this broker has a session with the controller.
 func (s *Set) Alive() bool { return s.o.Alive == nil || s.o.Alive() }
 
-// serves reports whether the leader role l accepts requests of clients.
-func (p *Partition) serves(l *leadership) bool {
-	return p.topic.set.Alive() || p.servesWithoutSession(l)
+// serves reports whether the leader role accepts requests of clients.
+func (p *Partition) serves(leader *leadership) bool {
+	return p.topic.set.Alive() || p.servesWithoutSession(leader)
 }
 
 // servesWithoutSession implements serves for a broker that is not alive.
-func (p *Partition) servesWithoutSession(l *leadership) bool {
-	s := p.topic.set
-	if s.o.Fenced != nil && s.o.Fenced() {
+func (p *Partition) servesWithoutSession(leader *leadership) bool {
+	set := p.topic.set
+	if set.o.Fenced != nil && set.o.Fenced() {
 		return false
 	}
-	if l.unreplicated {
+	if leader.unreplicated {
 		return true
 	}
 
-	sinceMs := s.monotonicMs() - s.sessionMs()
+	sinceMs := set.monotonicMs() - set.sessionMs()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.allFollowersLocked(l, func(r *remoteReplica) bool { return p.lastFetchMsLocked(r) > sinceMs })
+	return p.allFollowersLocked(leader, func(r *remoteReplica) bool { return p.lastFetchMsLocked(r) > sinceMs })
 }
 
 // releaseUnservedWrites rejects the waiting produce requests of a leader that no longer serves clients. If it has been replaced, it may
 // not learn of that for a long time, and its producers would look for the new leader only after their request timeout.
 func (p *Partition) releaseUnservedWrites() {
-	if l := p.lead.Load(); l != nil && !p.serves(l) {
+	if leader := p.lead.Load(); leader != nil && !p.serves(leader) {
 		p.finishProduces(math.MaxInt64, ErrNotLeader)
 	}
 }
 
-// allFollowersLocked reports whether l is current, its ISR has a follower, and ok holds for every follower in the maximal ISR.
-func (p *Partition) allFollowersLocked(l *leadership, ok func(*remoteReplica) bool) bool {
+// allFollowersLocked reports whether leader is of the current epoch, its ISR has a follower, and ok holds for every follower in the maximal ISR.
+func (p *Partition) allFollowersLocked(leader *leadership, ok func(*remoteReplica) bool) bool {
 	current := p.lead.Load()
-	if current == nil || current.epoch != l.epoch || len(current.isr) < 2 {
+	if current == nil || current.epoch != leader.epoch || len(current.isr) < 2 {
 		return false
 	}
 
@@ -58,16 +58,16 @@ func (p *Partition) allFollowersLocked(l *leadership, ok func(*remoteReplica) bo
 }
 
 // inMaximalISRLocked reports whether a replica is in the ISR or has been proposed for it.
-func (p *Partition) inMaximalISRLocked(l *leadership, id int32) bool {
-	return slices.Contains(l.isr, id) || (p.pending != nil && p.pending.joining == id)
+func (p *Partition) inMaximalISRLocked(leader *leadership, id int32) bool {
+	return slices.Contains(leader.isr, id) || (p.pending != nil && p.pending.joining == id)
 }
 
 // lastFetchMsLocked returns when r last fetched this partition in this leader epoch, or never. An incremental fetch counts although it
 // does not list the partition.
 func (p *Partition) lastFetchMsLocked(r *remoteReplica) int64 {
-	for w := p.feedEntries; w != nil; w = w.next {
-		if w.feed == r.feed && !w.rejected.Load() {
-			return max(r.fetchMs, w.feed.lastFetchMs.Load())
+	for entry := p.feedEntries; entry != nil; entry = entry.next {
+		if entry.feed == r.feed && !entry.rejected.Load() {
+			return max(r.fetchMs, entry.feed.lastFetchMs.Load())
 		}
 	}
 	return r.fetchMs
@@ -75,8 +75,8 @@ func (p *Partition) lastFetchMsLocked(r *remoteReplica) int64 {
 
 // HoldsLease reports whether this leader may assume that it has not been replaced. See DESIGN.md for when that is wrong.
 func (p *Partition) HoldsLease() bool {
-	l := p.lead.Load()
-	return (l != nil && l.unreplicated) || p.topic.set.Alive()
+	leader := p.lead.Load()
+	return (leader != nil && leader.unreplicated) || p.topic.set.Alive()
 }
 
 // Confirmable reports whether a call of Confirm can be expected to succeed. Below min.insync.replicas, a replica outside the ISR may have
@@ -85,8 +85,8 @@ func (p *Partition) Confirmable() bool {
 	if p.topic.set.Alive() {
 		return true
 	}
-	l := p.lead.Load()
-	return l != nil && len(l.isr) >= l.minISR && p.servesWithoutSession(l)
+	leader := p.lead.Load()
+	return leader != nil && len(leader.isr) >= leader.minISR && p.servesWithoutSession(leader)
 }
 
 // confirmation is a pending call of Confirm. The calls are numbered from 1.
@@ -103,16 +103,16 @@ type confirmation struct {
 // because it may have been on its way for any length of time.
 func (p *Partition) Confirm(epoch int32, done func(error)) {
 	p.mu.Lock()
-	l := p.lead.Load()
-	if l == nil || l.epoch != epoch {
+	leader := p.lead.Load()
+	if leader == nil || leader.epoch != epoch {
 		p.mu.Unlock()
 		done(shard.ErrNotLeader)
 		return
 	}
 
 	p.confirmations = append(p.confirmations, confirmation{p.lastConfirmation.Add(1), epoch, done})
-	for w := p.feedEntries; w != nil; w = w.next {
-		w.feed.queue(w)
+	for entry := p.feedEntries; entry != nil; entry = entry.next {
+		entry.feed.queue(entry)
 	}
 	p.mu.Unlock()
 	p.settleConfirmations()
@@ -120,13 +120,13 @@ func (p *Partition) Confirm(epoch int32, done func(error)) {
 
 // probeFollower advances the confirmations after a follower's fetch has read the partition. It returns true if the response
 // must be sent now.
-func (p *Partition) probeFollower(w *feedEntry, replica int32) (urgent bool) {
+func (p *Partition) probeFollower(entry *feedEntry, replica int32) (urgent bool) {
 	// If an earlier response has probed the follower, this fetch is its confirmation.
-	if w.confirmed < w.probed {
-		w.confirmed = w.probed
+	if entry.confirmed < entry.probed {
+		entry.confirmed = entry.probed
 		p.mu.Lock()
 		if r := find(p.remotes, replica); r != nil {
-			r.confirmed = max(r.confirmed, w.confirmed)
+			r.confirmed = max(r.confirmed, entry.confirmed)
 		}
 		p.mu.Unlock()
 		p.settleConfirmations()
@@ -134,12 +134,12 @@ func (p *Partition) probeFollower(w *feedEntry, replica int32) (urgent bool) {
 
 	// One probe covers all calls of Confirm so far.
 	last := p.lastConfirmation.Load()
-	if w.probed == last {
+	if entry.probed == last {
 		return false
 	}
-	w.probed = last
-	w.part.sentWatermark = unknownOffset // makes the response list the partition
-	w.feed.requeue(w)                    // makes the next fetch read it, even if the request does not list it
+	entry.probed = last
+	entry.part.sentWatermark = unknownOffset // makes the response list the partition
+	entry.feed.requeue(entry)                // makes the next fetch read it, even if the request does not list it
 	return true
 }
 
@@ -151,13 +151,13 @@ func (p *Partition) settleConfirmations() {
 
 	var ended, confirmed []confirmation
 	p.mu.Lock()
-	l, holdsLease := p.lead.Load(), p.HoldsLease() // under mu, so that it follows every call in the list
+	leader, holdsLease := p.lead.Load(), p.HoldsLease() // under mu, so that it follows every call in the list
 	p.confirmations = slices.DeleteFunc(p.confirmations, func(c confirmation) bool {
 		hasConfirmed := func(r *remoteReplica) bool { return r.confirmed >= c.number }
 		switch {
-		case l == nil || l.epoch != c.epoch:
+		case leader == nil || leader.epoch != c.epoch:
 			ended = append(ended, c)
-		case holdsLease, len(l.isr) >= l.minISR && p.allFollowersLocked(l, hasConfirmed):
+		case holdsLease, len(leader.isr) >= leader.minISR && p.allFollowersLocked(leader, hasConfirmed):
 			confirmed = append(confirmed, c)
 		default:
 			return false

@@ -121,8 +121,8 @@ func (p *Partition) Log() *commitlog.Log { return p.log }
 // Leads reports whether this broker leads the partition, and in which epoch. It returns false while a new leader is
 // reconciling its log with the remote log.
 func (p *Partition) Leads() (epoch int32, ok bool) {
-	if l := p.lead.Load(); l != nil {
-		return l.epoch, true
+	if leader := p.lead.Load(); leader != nil {
+		return leader.epoch, true
 	}
 	return -1, false
 }
@@ -132,35 +132,35 @@ func (p *Partition) Gone() bool { return p.removed.Load() }
 
 // leaderFor returns the leader role, after validating the client's leader epoch. An epoch of -1 skips the validation.
 func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
-	l := p.lead.Load()
+	leader := p.lead.Load()
 	switch {
-	case l == nil && p.removed.Load():
+	case leader == nil && p.removed.Load():
 		return nil, ErrUnknownPartition
 	case p.unopenable:
 		return nil, ErrCorrupt
 	case p.log == nil:
 		return nil, ErrStorage
-	case l == nil:
+	case leader == nil:
 		p.ResumeRecovery() // a recovery has no timer, so requests resume it
 		return nil, ErrNotLeader
 	}
-	return l, checkEpoch(clientEpoch, l.epoch)
+	return leader, checkEpoch(clientEpoch, leader.epoch)
 }
 
 // followerFor is like leaderFor, for clients that fetch from a follower.
 func (p *Partition) followerFor(clientEpoch int32) (*followerRole, error) {
-	f := p.follow.Load()
+	role := p.follow.Load()
 	switch {
-	case f == nil && p.removed.Load():
+	case role == nil && p.removed.Load():
 		return nil, ErrUnknownPartition
 	case p.unopenable:
 		return nil, ErrCorrupt
 	case p.log == nil:
 		return nil, ErrStorage
-	case f == nil:
+	case role == nil:
 		return nil, ErrNotLeader
 	}
-	return f, checkEpoch(clientEpoch, f.epoch)
+	return role, checkEpoch(clientEpoch, role.epoch)
 }
 
 // checkEpoch compares a client's leader epoch with this broker's (KIP-320).

@@ -10,22 +10,22 @@ import (
 // leader. It prefers the leader if it is in that rack, then the most up-to-date replica in the rack, and falls back to
 // the leader (Kafka's RackAwareReplicaSelector, KIP-392). Only ISR members that have the offset are considered.
 func (p *Partition) preferredReplica(rack string, offset int64) int32 {
-	s := p.topic.set
-	if s.inRack(s.o.BrokerID, rack) {
+	set := p.topic.set
+	if set.inRack(set.o.BrokerID, rack) {
 		return noReplica
 	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l := p.lead.Load()
-	if l == nil {
+	leader := p.lead.Load()
+	if leader == nil {
 		return noReplica
 	}
 
 	best := remoteReplica{id: noReplica}
 	for _, r := range p.remotes {
 		switch {
-		case !slices.Contains(l.isr, r.id) || r.endOffset < offset || r.logStart > offset || !s.inRack(r.id, rack):
+		case !slices.Contains(leader.isr, r.id) || r.endOffset < offset || r.logStart > offset || !set.inRack(r.id, rack):
 		case best.id == noReplica,
 			r.endOffset > best.endOffset,
 			r.endOffset == best.endOffset && r.caughtUpMs > best.caughtUpMs:

@@ -43,25 +43,25 @@ func remeasureMs(state followerState) int64 {
 }
 
 // planRebuild applies an event that calls for a rebuild, and reports whether that has started at once.
-func (f *fetcher) planRebuild(fp *followedPartition, event followerEvent, r rebuild) (started bool) {
-	if !f.fire(fp, event) {
+func (f *fetcher) planRebuild(followed *followedPartition, event followerEvent, plan rebuild) (started bool) {
+	if !f.fire(followed, event) {
 		return false
 	}
-	fp.rebuild = new(r)
-	return f.startRebuild(fp)
+	followed.rebuild = new(plan)
+	return f.startRebuild(followed)
 }
 
 // startRebuild starts an awaited rebuild if it has its turn and enough disk space, and reports whether it did.
-func (f *fetcher) startRebuild(fp *followedPartition) (started bool) {
-	p, r := fp.p, fp.rebuild
-	if f.s.monotonicMs()-r.measuredMs > remeasureMs(fp.state) {
-		r.bytes = 0
+func (f *fetcher) startRebuild(followed *followedPartition) (started bool) {
+	p, plan := followed.p, followed.rebuild
+	if f.s.monotonicMs()-plan.measuredMs > remeasureMs(followed.state) {
+		plan.bytes = 0
 	}
 
 	// While the size is unknown, the rebuild claims one byte, so that it does not start on a full disk.
-	err := f.s.rebuilds.claim(p, rebuildSpace{needed: max(r.bytes, 1)})
+	err := f.s.rebuilds.claim(p, rebuildSpace{needed: max(plan.bytes, 1)})
 	if err == nil {
-		r.log, err = f.s.o.Rebuilder.BeginRebuild(p.id())
+		plan.log, err = f.s.o.Rebuilder.BeginRebuild(p.id())
 	}
 	if err != nil {
 		f.s.rebuilds.release(p)
@@ -70,48 +70,48 @@ func (f *fetcher) startRebuild(fp *followedPartition) (started bool) {
 	}
 
 	// A rebuild that has been measured has started before, and was logged then.
-	if r.measuredMs == 0 {
+	if plan.measuredMs == 0 {
 		f.s.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
-			"topic", p.topic.Name, "partition", p.number, "broker", f.key.leader, "reason", r.reason)
+			"topic", p.topic.Name, "partition", p.number, "broker", f.key.leader, "reason", plan.reason)
 	}
 
-	if r.matched {
-		r.target = max(r.target, p.log.EndOffset())
+	if plan.matched {
+		plan.target = max(plan.target, p.log.EndOffset())
 	}
-	fp.copiedSince = nil
-	f.fire(fp, eventRebuildStarted)
-	f.restart(fp)
+	followed.copiedSince = nil
+	f.fire(followed, eventRebuildStarted)
+	f.restart(followed)
 	return true
 }
 
 // discardReplacement deletes the replacement log, unless it has been handed to finishRebuild, and lets another rebuild start.
-func (f *fetcher) discardReplacement(fp *followedPartition) {
-	if r := fp.rebuild; r.log != nil {
+func (f *fetcher) discardReplacement(followed *followedPartition) {
+	if r := followed.rebuild; r.log != nil {
 		f.s.o.Rebuilder.CancelRebuild(r.log)
 		r.log = nil
 	}
-	fp.copiedSince, fp.download = nil, nil
-	f.s.rebuilds.release(fp.p)
+	followed.copiedSince, followed.download = nil, nil
+	f.s.rebuilds.release(followed.p)
 }
 
 // deferRebuild discards the replacement and makes the rebuild wait again. A replacement that does not fit would otherwise keep the
 // disk full, and block the writes of all other partitions.
-func (f *fetcher) deferRebuild(fp *followedPartition, cause error) {
-	f.fire(fp, eventRebuildDeferred)
-	fp.p.reportRebuildBlocked(cause)
-	if fp.state == stateAwaitingRepair {
-		f.restart(fp)
+func (f *fetcher) deferRebuild(followed *followedPartition, cause error) {
+	f.fire(followed, eventRebuildDeferred)
+	followed.p.reportRebuildBlocked(cause)
+	if followed.state == stateAwaitingRepair {
+		f.restart(followed)
 	}
 }
 
 // stallRebuild reports a rebuild, if there is one, whose fetches keep failing. It keeps what it has copied, but no longer holds up
 // the others.
-func (f *fetcher) stallRebuild(fp *followedPartition, cause error) {
-	if !fp.state.hasReplacement() {
+func (f *fetcher) stallRebuild(followed *followedPartition, cause error) {
+	if !followed.state.hasReplacement() {
 		return
 	}
-	f.s.rebuilds.release(fp.p)
-	fp.p.reportRebuildBlocked(fmt.Errorf("failed to fetch offset %d from broker %d: %w", fp.offset, f.key.leader, cause))
+	f.s.rebuilds.release(followed.p)
+	followed.p.reportRebuildBlocked(fmt.Errorf("failed to fetch offset %d from broker %d: %w", followed.offset, f.key.leader, cause))
 }
 
 // reportRebuildBlocked records why a rebuild cannot proceed, for Problems. Waiting for its turn is not a problem.
@@ -126,45 +126,45 @@ func (p *Partition) reportRebuildBlocked(cause error) {
 
 // rebuildUnusable plans a rebuild for a log that is too corrupt to be appended to or compared with the leader's, and reports whether
 // it did. It waits until the replica has left the ISR, so that the replacement's offsets cannot be counted as replicated.
-func (f *fetcher) rebuildUnusable(fp *followedPartition) (planned bool) {
-	mp := f.s.metadataOf(fp.p)
-	if mp == nil || mp.LeaderEpoch != fp.role.epoch || slices.Contains(mp.ISR, f.s.o.BrokerID) {
+func (f *fetcher) rebuildUnusable(followed *followedPartition) (planned bool) {
+	meta := f.s.metadataOf(followed.p)
+	if meta == nil || meta.LeaderEpoch != followed.role.epoch || slices.Contains(meta.ISR, f.s.o.BrokerID) {
 		return false
 	}
 
-	end, err := f.leaderEnd(fp)
+	end, err := f.leaderEnd(followed)
 	if err != nil {
 		return false
 	}
-	f.planRebuild(fp, eventLogUnusable, rebuild{target: end, reason: "the log is corrupt"})
+	f.planRebuild(followed, eventLogUnusable, rebuild{target: end, reason: "the log is corrupt"})
 	return true
 }
 
 // gapsAllowedFrom returns the lowest offset at which the batches of a response may have a gap. A gap below it may be a
 // purged tombstone or marker for records in this log.
-func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData) int64 {
+func (fp *followedPartition) gapsAllowedFrom(data *wire.FetchResponsePartitionData) int64 {
 	// A log without records cannot have missed a purge, so the copy counts as beginning here.
 	if fp.log().LocalStartOffset() == fp.offset {
-		fp.copiedSince = new(d.PurgeVersion)
+		fp.copiedSince = new(data.PurgeVersion)
 	}
 	switch {
-	case fp.copiedSince != nil && *fp.copiedSince == d.PurgeVersion:
+	case fp.copiedSince != nil && *fp.copiedSince == data.PurgeVersion:
 		return 0 // the whole log was fetched from this leader after its last purge
-	case d.PurgedEndOffset < 0:
+	case data.PurgedEndOffset < 0:
 		return math.MaxInt64 // the leader does not report its purges
 	}
-	return d.PurgedEndOffset
+	return data.PurgedEndOffset
 }
 
 // handleGap handles a response with a gap that may hide a purged tombstone or marker.
-func (f *fetcher) handleGap(fp *followedPartition, d *wire.FetchResponsePartitionData) {
-	if fp.state.hasReplacement() {
+func (f *fetcher) handleGap(followed *followedPartition, data *wire.FetchResponsePartitionData) {
+	if followed.state.hasReplacement() {
 		// The replacement may itself have missed the purge, so it starts over.
-		f.restartLog(fp, commitlog.LogStart{Epoch: -1})
+		f.restartLog(followed, commitlog.LogStart{Epoch: -1})
 		return
 	}
 	// The rebuild must pass all such gaps. If the high watermark is stalled below one, it would otherwise end there and start again.
-	f.planRebuild(fp, eventLogUnusable, rebuild{target: max(fp.offset+1, d.PurgedEndOffset), matched: true,
+	f.planRebuild(followed, eventLogUnusable, rebuild{target: max(followed.offset+1, data.PurgedEndOffset), matched: true,
 		reason: "compaction may have removed tombstones or transaction markers that this replica has not fetched"})
 }
 
@@ -173,93 +173,93 @@ const oldLogCopyBytes = 64 << 10
 
 // handleCorruptLeader handles a leader that cannot read a batch needed for a rebuild and cannot transfer leadership to
 // an intact replica.
-func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
-	if fp.rebuild.matched && f.copyFromOldLog(fp) {
+func (f *fetcher) handleCorruptLeader(followed *followedPartition) {
+	if followed.rebuild.matched && f.copyFromOldLog(followed) {
 		return
 	}
 
-	if !f.fire(fp, eventLeaderCorrupt) {
-		f.backOff(fp, wire.CorruptMessage) // the old log cannot be resumed either, so the rebuild keeps trying
+	if !f.fire(followed, eventLeaderCorrupt) {
+		f.backOff(followed, wire.CorruptMessage) // the old log cannot be resumed either, so the rebuild keeps trying
 		return
 	}
 
-	fp.p.rebuildBlocked.Store(new(fmt.Errorf("offset %d is corrupt on the leader, broker %d, too", fp.offset, f.key.leader)))
+	followed.p.rebuildBlocked.Store(new(fmt.Errorf("offset %d is corrupt on the leader, broker %d, too", followed.offset, f.key.leader)))
 	f.s.log.Error("Cannot rebuild corrupt replica because the leader's log is also corrupt; keeping the existing log and continuing to "+
 		"replicate",
-		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "offset", fp.offset)
-	f.restart(fp)
+		"topic", followed.p.topic.Name, "partition", followed.p.number, "broker", f.key.leader, "offset", followed.offset)
+	f.restart(followed)
 }
 
 // copyFromOldLog copies the next batches from the old log into the replacement, to get past a batch that is corrupt on
 // the leader. It does not apply to compacted logs, because one may contain a record whose tombstone the other has
 // purged.
-func (f *fetcher) copyFromOldLog(fp *followedPartition) bool {
-	old := fp.p.log
+func (f *fetcher) copyFromOldLog(followed *followedPartition) bool {
+	old := followed.p.log
 	if old.Config().Compact {
 		return false
 	}
 
-	s, err := old.Read(fp.offset, oldLogCopyBytes, min(fp.rebuild.target, old.EndOffset()), true)
+	records, err := old.Read(followed.offset, oldLogCopyBytes, min(followed.rebuild.target, old.EndOffset()), true)
 	if err != nil {
 		return false
 	}
-	b, err := s.Bytes()
-	s.Release()
+	b, err := records.Bytes()
+	records.Release()
 	if err != nil {
 		return false
 	}
 
-	end, epoch, err := fp.rebuild.log.Replicate(fp.role.epoch, b, math.MaxInt64) // checks the CRCs
-	if err != nil || end == fp.offset {
+	end, epoch, err := followed.rebuild.log.Replicate(followed.role.epoch, b, math.MaxInt64) // checks the CRCs
+	if err != nil || end == followed.offset {
 		return false
 	}
 
-	fp.offset, fp.lastEpoch = end, epoch
-	f.restart(fp)
+	followed.offset, followed.lastEpoch = end, epoch
+	f.restart(followed)
 	return true
 }
 
 // continueRebuild handles a successful response during a rebuild. Once the replacement has caught up, the logs are
 // swapped, before the next fetch can report an offset that the old log does not contain.
-func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePartitionData) {
-	p, r := fp.p, fp.rebuild
-	space := rebuildSpace{written: r.log.Size(), needed: d.LogBytes}
-	r.bytes, r.measuredMs = space.written+space.needed, f.s.monotonicMs()
+func (f *fetcher) continueRebuild(followed *followedPartition, data *wire.FetchResponsePartitionData) {
+	p, plan := followed.p, followed.rebuild
+	space := rebuildSpace{written: plan.log.Size(), needed: data.LogBytes}
+	plan.bytes, plan.measuredMs = space.written+space.needed, f.s.monotonicMs()
 	err := f.s.rebuilds.claim(p, space)
-	if err == nil && !p.admitReplacement(len(d.Records)) {
+	if err == nil && !p.admitReplacement(len(data.Records)) {
 		err = ErrDiskFull
 	}
 	if err != nil {
-		f.deferRebuild(fp, err)
+		f.deferRebuild(followed, err)
 		return
 	}
 
-	if !f.appendFetched(fp, d) {
+	if !f.appendFetched(followed, data) {
 		return
 	}
 	p.reportRebuildBlocked(nil)
-	err = r.log.AdvanceStartOffset(min(d.LogStartOffset, fp.offset))
-	if err == nil && (fp.offset < d.HighWatermark || fp.offset < r.target) {
+	err = plan.log.AdvanceStartOffset(min(data.LogStartOffset, followed.offset))
+	if err == nil && (followed.offset < data.HighWatermark || followed.offset < plan.target) {
 		return
 	}
-	if err == nil && p.watermark.Load() > fp.offset {
-		err = p.log.SaveTail(fp.offset, p.admit) // the leader has lost these records
+	if err == nil && p.watermark.Load() > followed.offset {
+		err = p.log.SaveTail(followed.offset, p.admit) // the leader has lost these records
 	}
 	if err == nil {
-		err = r.log.Sync() // sync before finishRebuild blocks metadata updates
+		err = plan.log.Sync() // sync before finishRebuild blocks metadata updates
 	}
 	if err != nil {
-		f.backOff(fp, p.report(err))
+		f.backOff(followed, p.report(err))
 		return
 	}
 
-	replacement := r.log
-	r.log = nil // finishRebuild takes it over, so discardReplacement must not cancel it
-	if err := f.s.finishRebuild(p, fp.role, replacement, d.HighWatermark); err != nil {
-		f.deferRebuild(fp, err)
+	replacement := plan.log
+	plan.log = nil // finishRebuild takes it over, so discardReplacement must not cancel it
+	if err := f.s.finishRebuild(p, followed.role, replacement, data.HighWatermark); err != nil {
+		f.deferRebuild(followed, err)
 		return
 	}
-	f.remove(fp)         // the new Partition is added by its own command
+	f.remove(followed)   // the new Partition is added by its own command
 	f.checkWaitingMs = 0 // the next rebuild can start
 }
 
@@ -316,8 +316,8 @@ func (s *Set) CatchingUp(tp commitlog.TopicPartition, offset int64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range p.remotes {
-		r := &p.remotes[i]
-		if r.endOffset != unknownOffset && r.endOffset < offset && nowMs-r.movedMs < catchUpStallMs && s.eligible(r) {
+		follower := &p.remotes[i]
+		if follower.endOffset != unknownOffset && follower.endOffset < offset && nowMs-follower.movedMs < catchUpStallMs && s.eligible(follower) {
 			return true
 		}
 	}

@@ -26,22 +26,22 @@ type rebuildSpace struct{ written, needed int64 }
 // claim takes or renews the slot of a rebuild. After an error, it has no slot. Any error other than errNotItsTurn means that the
 // rebuild would not fit even if it were the only one.
 func (s *rebuildSlots) claim(p *Partition, space rebuildSpace) error {
-	now := p.freeBytes()
-	afterOthers := now
+	freeNow := p.freeBytes()
+	freeAfterOthers := freeNow
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.running, p)
 	for _, other := range s.running { // those on other disks count too, which at worst delays this rebuild
-		now -= other.needed
-		afterOthers += other.written // it replaces an old log of about that size
+		freeNow -= other.needed
+		freeAfterOthers += other.written // it replaces an old log of about that size
 	}
 
 	switch {
-	case space.needed > afterOthers:
-		missingMiB := (space.needed-afterOthers)/(1<<20) + 1
+	case space.needed > freeAfterOthers:
+		missingMiB := (space.needed-freeAfterOthers)/(1<<20) + 1
 		return fmt.Errorf("not enough disk space for a second copy of the partition, which needs another %d MiB", missingMiB)
-	case space.needed > now || len(s.running) >= maxRebuilds:
+	case space.needed > freeNow || len(s.running) >= maxRebuilds:
 		return errNotItsTurn
 	case s.running == nil:
 		s.running = map[*Partition]rebuildSpace{}

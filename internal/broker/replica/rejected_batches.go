@@ -40,15 +40,15 @@ func (r *rejectedBatches) record(b []byte, nowMs int64, err error) {
 	if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNotEnoughReplicas) && !errors.Is(err, ErrDiskFull) {
 		return
 	}
-	h, err := batch.ParseHeader(b)
-	if err != nil || !h.HasProducerID() || h.BaseSequence < 0 {
+	header, err := batch.ParseHeader(b)
+	if err != nil || !header.HasProducerID() || header.BaseSequence < 0 {
 		return
 	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	// Only the lowest rejected sequence of a producer is kept.
-	if before, ok := r.by[h.ProducerID]; ok && before.appliesTo(&h, nowMs) && before.sequence <= h.BaseSequence {
+	if before, ok := r.by[header.ProducerID]; ok && before.appliesTo(&header, nowMs) && before.sequence <= header.BaseSequence {
 		return
 	}
 
@@ -62,7 +62,7 @@ func (r *rejectedBatches) record(b []byte, nowMs int64, err error) {
 	if r.by == nil {
 		r.by = map[int64]rejection{}
 	}
-	r.by[h.ProducerID] = rejection{epoch: h.ProducerEpoch, sequence: h.BaseSequence, atMs: nowMs}
+	r.by[header.ProducerID] = rejection{epoch: header.ProducerEpoch, sequence: header.BaseSequence, atMs: nowMs}
 	r.notEmpty.Store(true)
 }
 
@@ -72,38 +72,38 @@ func (p *Partition) RecordRejected(b []byte, nowMs int64) {
 	p.rejected.record(b, nowMs, ErrNotEnoughReplicas)
 }
 
-// appliesTo reports whether the rejection still applies to batch h.
-func (r *rejection) appliesTo(h *batch.Header, nowMs int64) bool {
+// appliesTo reports whether the rejection still applies to a batch.
+func (r *rejection) appliesTo(header *batch.Header, nowMs int64) bool {
 	age := nowMs - r.atMs
-	return r.epoch == h.ProducerEpoch && age >= 0 && age < rejectedTTLMs
+	return r.epoch == header.ProducerEpoch && age >= 0 && age < rejectedTTLMs
 }
 
-// blocks reports whether a rejected batch from the same producer must be appended before h.
-func (r *rejectedBatches) blocks(h *batch.Header, nowMs int64) bool {
-	if !r.notEmpty.Load() || !h.HasProducerID() {
+// blocks reports whether a rejected batch from the same producer must be appended before this one.
+func (r *rejectedBatches) blocks(header *batch.Header, nowMs int64) bool {
+	if !r.notEmpty.Load() || !header.HasProducerID() {
 		return false
 	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	one, ok := r.by[h.ProducerID]
-	return ok && one.appliesTo(h, nowMs) && one.sequence < h.BaseSequence
+	rejected, ok := r.by[header.ProducerID]
+	return ok && rejected.appliesTo(header, nowMs) && rejected.sequence < header.BaseSequence
 }
 
 // forget stops tracking a producer once the log has accepted one of its batches.
-func (r *rejectedBatches) forget(h *batch.Header) {
-	if !r.notEmpty.Load() || !h.HasProducerID() {
+func (r *rejectedBatches) forget(header *batch.Header) {
+	if !r.notEmpty.Load() || !header.HasProducerID() {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.by, h.ProducerID)
+	delete(r.by, header.ProducerID)
 	r.notEmpty.Store(len(r.by) > 0)
 }
 
 func (r *rejectedBatches) forgetOldLocked(nowMs int64) {
-	for id, one := range r.by {
-		if age := nowMs - one.atMs; age < 0 || age >= rejectedTTLMs {
+	for id, rejected := range r.by {
+		if age := nowMs - rejected.atMs; age < 0 || age >= rejectedTTLMs {
 			delete(r.by, id)
 		}
 	}

@@ -134,14 +134,14 @@ type fetchReport struct {
 
 // recordFollowerFetch records a follower's fetch, which may add it to the ISR and advance the high watermark. Fetches from
 // another leader epoch or with a stale broker epoch are ignored (KIP-903).
-func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
+func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport) {
 	nowMs := p.topic.set.monotonicMs()
 	p.mu.Lock()
 	// The caller compared the logs without mu. The result holds only for its leader epoch, but the ISR may have changed within
 	// that.
-	l := p.lead.Load()
-	r := find(p.remotes, n.replica)
-	if l == nil || l.epoch != lead.epoch || r == nil || n.brokerEpoch < r.brokerEpoch {
+	current := p.lead.Load()
+	follower := find(p.remotes, report.replica)
+	if current == nil || current.epoch != leader.epoch || follower == nil || report.brokerEpoch < follower.brokerEpoch {
 		p.mu.Unlock()
 		return
 	}
@@ -151,23 +151,23 @@ func (p *Partition) recordFollowerFetch(lead *leadership, n *fetchReport) {
 	p.notifyFeedsLocked()
 	end := p.seenEnd
 
-	reconnected := r.feed != n.feed && r.fetchMs < nowMs-p.topic.set.lagMs()
-	if reconnected || r.brokerEpoch != n.brokerEpoch {
-		r.joinOffset = unknownOffset // the log may have grown while the follower was away
+	reconnected := follower.feed != report.feed && follower.fetchMs < nowMs-p.topic.set.lagMs()
+	if reconnected || follower.brokerEpoch != report.brokerEpoch {
+		follower.joinOffset = unknownOffset // the log may have grown while the follower was away
 	}
 
-	r.recordFetch(n.endOffset, end, nowMs)
-	r.durable, r.condition = n.durable, n.condition
-	r.updateAckedOffset(p.topic.set.flusher() != nil)
-	if r.logStart != n.logStart {
+	follower.recordFetch(report.endOffset, end, nowMs)
+	follower.durable, follower.condition = report.durable, report.condition
+	follower.updateAckedOffset(p.topic.set.flusher() != nil)
+	if follower.logStart != report.logStart {
 		p.notifyStartMovedLocked()
 	}
-	r.logStart = n.logStart
-	r.brokerEpoch = n.brokerEpoch
-	r.feed = n.feed
+	follower.logStart = report.logStart
+	follower.brokerEpoch = report.brokerEpoch
+	follower.feed = report.feed
 
-	joins := p.proposeJoinLocked(l, r)
-	unfitInISR := (r.rebuilding() || r.full()) && slices.Contains(l.isr, r.id)
+	joins := p.proposeJoinLocked(current, follower)
+	unfitInISR := (follower.rebuilding() || follower.full()) && slices.Contains(current.isr, follower.id)
 	review := unfitInISR || p.needsRebuild()
 	p.mu.Unlock()
 

@@ -68,19 +68,19 @@ func (q *jobQueue) next() (fn func()) {
 
 // restoredIn reports whether the partition's remote log is known to come from a backup.
 func (p *Partition) restoredIn(img *metadata.Image, log metadata.RemoteLog) bool {
-	r := img.Restore()
-	manifestFromBackup := !r.BackupID.IsZero() && !log.Empty() && log.Manifest.Generation <= r.SourceGeneration
+	restore := img.Restore()
+	manifestFromBackup := !restore.BackupID.IsZero() && !log.Empty() && log.Manifest.Generation <= restore.SourceGeneration
 	return img.RetentionSuspended(p.topic.ID) || img.Restoring(p.topic.ID, p.number) || manifestFromBackup
 }
 
 // unstarted reports whether the replica belongs to a restored partition, and has neither records nor reached the remote end.
-func (p *Partition) unstarted(r *pointer) bool {
-	return r != nil && r.restored && p.log.EndOffset() < r.EndOffset && p.log.Size() == 0
+func (p *Partition) unstarted(remote *pointer) bool {
+	return remote != nil && remote.restored && p.log.EndOffset() < remote.EndOffset && p.log.Size() == 0
 }
 
 // startRestored moves an unstarted log to the remote end. It needs no lock, so many partitions can wait for the disk at once.
-func (p *Partition) startRestored(epoch int32, r *pointer, state commitlog.RemoteState) error {
-	switch err := p.log.RestoreIfEmpty(epoch, r.StartOffset, state); {
+func (p *Partition) startRestored(epoch int32, remote *pointer, state commitlog.RemoteState) error {
+	switch err := p.log.RestoreIfEmpty(epoch, remote.StartOffset, state); {
 	case errors.Is(err, commitlog.ErrStaleEpoch):
 		return nil // the next role starts again
 	case err != nil:
@@ -94,34 +94,34 @@ func (p *Partition) startRestored(epoch int32, r *pointer, state commitlog.Remot
 
 // awaitRestored pauses a follower whose log is unstarted, and starts it at the remote end. It would otherwise replicate all that
 // the leader has already downloaded before it could acknowledge new records. If the store fails, it does just that.
-func (f *fetcher) awaitRestored(fp *followedPartition) (paused bool) {
-	p, epoch := fp.p, fp.role.epoch
-	r := p.remote.Load()
-	if r == nil || !r.restored || r.empty() || fp.state.hasReplacement() {
+func (f *fetcher) awaitRestored(followed *followedPartition) (paused bool) {
+	p, epoch := followed.p, followed.role.epoch
+	remote := p.remote.Load()
+	if remote == nil || !remote.restored || remote.empty() || followed.state.hasReplacement() {
 		return false
 	}
 
-	switch start := fp.download; {
-	case start != nil && !start.starts:
+	switch download := followed.download; {
+	case download != nil && !download.starts:
 		return false // the download is one of skipRemote
-	case start != nil && start.done.Load():
-		fp.download = nil // the attempt has ended, and if it has failed, this fetch copies the leader's log
+	case download != nil && download.done.Load():
+		followed.download = nil // the attempt has ended, and if it has failed, this fetch copies the leader's log
 		return false
-	case start == nil && !p.unstarted(r):
+	case download == nil && !p.unstarted(remote):
 		return false
-	case start == nil:
-		start = &stateDownload{starts: true}
-		fp.download = start
+	case download == nil:
+		download = &stateDownload{starts: true}
+		followed.download = download
 		p.goDownload(func() {
-			defer start.done.Store(true)
-			if state, err := p.downloadState(r, r.EndOffset); err == nil {
-				_ = p.startRestored(epoch, r, state) // a failed log also fails the fetch
+			defer download.done.Store(true)
+			if state, err := p.downloadState(remote, remote.EndOffset); err == nil {
+				_ = p.startRestored(epoch, remote, state) // a failed log also fails the fetch
 			}
 		})
 	}
 
-	fp.backoff.delay(jobPoll)
-	f.pause(fp)
+	followed.backoff.delay(jobPoll)
+	f.pause(followed)
 	return true
 }
 
@@ -131,8 +131,8 @@ func (p *Partition) Elected() (epoch int32, ok bool) {
 	if ok || p.remote.Load() == nil || p.Gone() {
 		return epoch, ok
 	}
-	if mp := p.topic.set.metadataOf(p); mp != nil && mp.Leader == p.topic.set.o.BrokerID {
-		return mp.LeaderEpoch, true
+	if meta := p.topic.set.metadataOf(p); meta != nil && meta.Leader == p.topic.set.o.BrokerID {
+		return meta.LeaderEpoch, true
 	}
 	return -1, false
 }
@@ -145,22 +145,22 @@ func (p *Partition) Starting() (starting bool, err error) {
 			err = *failure
 		}
 	}
-	r := p.remote.Load()
-	return r != nil && r.restored && p.follow.Load() == nil, err
+	remote := p.remote.Load()
+	return remote != nil && remote.restored && p.follow.Load() == nil, err
 }
 
 // hasAll reports whether the local log has every record of the remote log that has not been deleted.
-func (p *Partition) hasAll(r *pointer) bool {
-	if r.EndOffset == 0 && p.log.Unused() {
+func (p *Partition) hasAll(remote *pointer) bool {
+	if remote.EndOffset == 0 && p.log.Unused() {
 		return true
 	}
-	return p.log.EndOffset() >= r.EndOffset && p.log.LocalStartOffset() <= max(p.log.StartOffset(), r.StartOffset)
+	return p.log.EndOffset() >= remote.EndOffset && p.log.LocalStartOffset() <= max(p.log.StartOffset(), remote.StartOffset)
 }
 
 // Downloaded reports whether the partition has a manifest pointer, and the replica has all records of the remote log.
 func (p *Partition) Downloaded() bool {
-	r := p.remote.Load()
-	return r != nil && p.hasAll(r)
+	remote := p.remote.Load()
+	return remote != nil && p.hasAll(remote)
 }
 
 // Admit reports whether the replica's disk has space for the given number of bytes, and accounts for them.
@@ -175,22 +175,22 @@ func (p *Partition) Prepend(prefix *commitlog.Prefix) error {
 // ConfirmDownload reports whether the replica can do without its remote log: it has all the records, intact and synced. From
 // then on, it does not replace its log by one that lacks some of them.
 func (p *Partition) ConfirmDownload() (bool, error) {
-	r := p.remote.Load()
-	if r == nil || !p.hasAll(r) {
+	remote := p.remote.Load()
+	if remote == nil || !p.hasAll(remote) {
 		return false, nil
 	}
 
-	if !p.log.Unused() && (!p.confirmed.Load() || p.log.RecoveryPoint() < r.EndOffset) {
+	if !p.log.Unused() && (!p.confirmed.Load() || p.log.RecoveryPoint() < remote.EndOffset) {
 		if err := p.log.SyncAll(); err != nil {
 			return false, p.report(err)
 		}
 	}
 
-	s := p.topic.set
+	set := p.topic.set
 	// applyMu orders this with finishRebuild: either the log has been replaced and p is gone, or mayReplaceWith sees
 	// confirmed. The sync precedes the lock, so that it does not delay metadata updates.
-	s.applyMu.Lock()
-	defer s.applyMu.Unlock()
+	set.applyMu.Lock()
+	defer set.applyMu.Unlock()
 	if p.Gone() || p.log.Corrupt() || p.remote.Load() == nil {
 		return false, nil
 	}
@@ -211,28 +211,28 @@ func (p *Partition) mayReplaceWith(replacement *commitlog.Log) bool {
 func (s *shardLog) Prepared(retry func()) bool {
 	p := s.p
 	prepared := func() bool {
-		r := p.remote.Load()
-		return r == nil || (p.lead.Load() != nil && p.hasAll(r))
+		remote := p.remote.Load()
+		return remote == nil || (p.lead.Load() != nil && p.hasAll(remote))
 	}
 	if prepared() {
 		return true
 	}
 
-	w := new(watcher)
+	watch := new(watcher)
 	// Notifications can be concurrent. Only the one that removes the watcher calls retry.
-	w.moved = func() {
+	watch.moved = func() {
 		if prepared() {
-			if p.unwatch(w) {
+			if p.unwatch(watch) {
 				retry()
 			}
 		} else if p.Gone() || p.follow.Load() != nil {
-			p.unwatch(w)
+			p.unwatch(watch)
 		}
 	}
 
-	p.watch(w)
+	p.watch(watch)
 	// The download may have ended between the first check and watch.
-	w.moved()
+	watch.moved()
 	return false
 }
 

@@ -22,17 +22,17 @@ func (s *Set) LeaderProducers(img *metadata.Image, topicID wire.UUID, number int
 // RestoredEnd returns the offset at which the records from the backup end in a partition of a restored cluster. It returns 0
 // if there are none, and after `brolga restore finish`. The topic must not have been restored on its own.
 func (s *Set) RestoredEnd(img *metadata.Image, topic string, number int32) int64 {
-	t, r := img.TopicByName(topic), img.Restore()
-	if t == nil || r.BackupID.IsZero() || !img.RetentionSuspended(t.ID) {
+	topicMeta, restore := img.TopicByName(topic), img.Restore()
+	if topicMeta == nil || restore.BackupID.IsZero() || !img.RetentionSuspended(topicMeta.ID) {
 		return 0
 	}
 
-	p, err := s.FindByID(img, t.ID, number)
+	p, err := s.FindByID(img, topicMeta.ID, number)
 	if err != nil || p.log == nil {
 		return 0
 	}
 
 	// The records from the backup are those of the epochs before the restore's.
-	_, end := p.log.EndOffsetForEpoch(r.LeaderEpoch - 1)
+	_, end := p.log.EndOffsetForEpoch(restore.LeaderEpoch - 1)
 	return max(end, 0)
 }

@@ -9,33 +9,33 @@ import (
 )
 
 // setRole applies the partition's metadata.
-func (p *Partition) setRole(mp *metadata.Partition, settings *topicConfig) {
+func (p *Partition) setRole(meta *metadata.Partition, settings *topicConfig) {
 	if len(settings.LeaderThrottledReplicas)+len(settings.FollowerThrottledReplicas) > 0 || p.throttled.Load() != 0 {
 		p.applyThrottles(settings)
 	}
 
-	p.restartMirror(mp)
+	p.restartMirror(meta)
 	switch {
 	case p.log == nil: // a replica without a log has no role
-	case mp.Leader == p.topic.set.o.BrokerID:
-		p.applyLeadership(mp, settings)
+	case meta.Leader == p.topic.set.o.BrokerID:
+		p.applyLeadership(meta, settings)
 		p.trackMirrorStop()
 	default:
-		p.becomeFollower(mp)
-		p.releaseSalvaged(mp)
+		p.becomeFollower(meta)
+		p.releaseSalvaged(meta)
 	}
 }
 
 // applyLeadership makes this broker the leader, or applies a change of the ISR or the settings.
-func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfig) {
+func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicConfig) {
 	next := &leadership{
-		epoch:          mp.LeaderEpoch,
-		partitionEpoch: mp.PartitionEpoch,
-		isr:            mp.ISR,
-		elr:            mp.ELR,
-		minISR:         minISR(&settings.TopicSettings, len(mp.Replicas)),
+		epoch:          meta.LeaderEpoch,
+		partitionEpoch: meta.PartitionEpoch,
+		isr:            meta.ISR,
+		elr:            meta.ELR,
+		minISR:         minISR(&settings.TopicSettings, len(meta.Replicas)),
 		compression:    compressionOf(&settings.TopicSettings),
-		unreplicated:   len(mp.Replicas) == 1,
+		unreplicated:   len(meta.Replicas) == 1,
 	}
 	if settings.Schemas.Keys || settings.Schemas.Values {
 		next.schemas = &settings.Schemas
@@ -71,10 +71,10 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 	if !sameEpoch {
 		p.coverRemote()
 	}
-	p.releaseSalvaged(mp)
+	p.releaseSalvaged(meta)
 
 	// Requests use the role as soon as it is stored, so the log's epoch and the offsets above must be in place by then.
-	p.becomeLeader(next, sameEpoch, mp)
+	p.becomeLeader(next, sameEpoch, meta)
 	if next.unreplicated && !sameEpoch && p.watermark.Load() != unknownOffset {
 		p.advance() // the high watermark was determined while there was no leader
 		p.syncSoon()
@@ -87,16 +87,16 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		p.advance()
 		p.syncSoon()
 		switch {
-		case mp.LeaderRecoveryState == metadata.Recovering:
+		case meta.LeaderRecoveryState == metadata.Recovering:
 			p.proposeRecovered()
-		case len(mp.ISR) < len(mp.Replicas) || p.needsRebuild():
+		case len(meta.ISR) < len(meta.Replicas) || p.needsRebuild():
 			p.reviewISR() // replicas join one at a time, so the next one may be ready
 		}
 	}
 }
 
 // becomeLeader installs next as the partition's role. Follower state is preserved only within the same leader epoch.
-func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, mp *metadata.Partition) {
+func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, meta *metadata.Partition) {
 	me, nowMs := p.topic.set.o.BrokerID, p.topic.set.monotonicMs()
 	p.mu.Lock()
 	defer func() {
@@ -110,29 +110,29 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, mp *metadata.
 
 	known, disputed := p.remotes, p.disputedLeaderLocked()
 	p.remotes = nil
-	for _, id := range mp.Replicas {
+	for _, id := range meta.Replicas {
 		if id == me {
 			continue
 		}
 
-		r := newRemote(id)
+		follower := newRemote(id)
 		if slices.Contains(next.isr, id) {
-			r.caughtUpMs = nowMs // grace period for the first fetch
+			follower.caughtUpMs = nowMs // grace period for the first fetch
 		}
 		if id == disputed {
-			r.deposedMs = nowMs
+			follower.deposedMs = nowMs
 		}
 		if sameEpoch {
-			if k := find(known, id); k != nil {
-				r = *k
+			if previous := find(known, id); previous != nil {
+				follower = *previous
 			}
 		}
 
-		r.directory = mp.Directory(id)
+		follower.directory = meta.Directory(id)
 		if len(next.isr) >= next.minISR {
-			r.joinOffset = unknownOffset // the stall has ended
+			follower.joinOffset = unknownOffset // the stall has ended
 		}
-		p.remotes = append(p.remotes, r)
+		p.remotes = append(p.remotes, follower)
 	}
 
 	// The proposal is dropped in the critical section that installs the new ISR. In between, the high watermark would not wait
@@ -150,8 +150,8 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, mp *metadata.
 }
 
 // becomeFollower makes this broker a follower of the partition's leader, if there is one.
-func (p *Partition) becomeFollower(mp *metadata.Partition) {
-	next := &followerRole{epoch: mp.LeaderEpoch, leader: mp.Leader}
+func (p *Partition) becomeFollower(meta *metadata.Partition) {
+	next := &followerRole{epoch: meta.LeaderEpoch, leader: meta.Leader}
 	if old := p.follow.Load(); old != nil && *old == *next {
 		return
 	}
@@ -182,10 +182,10 @@ func (p *Partition) endRole(code wire.ErrorCode, next *followerRole) {
 func (p *Partition) wakeAllLocked() {
 	p.notifyStartMovedLocked()
 	p.wakeIdleLocked()
-	for n := p.fetches; n != nil; n = n.next {
-		n.w.wake()
+	for waiting := p.fetches; waiting != nil; waiting = waiting.next {
+		waiting.w.wake()
 	}
-	for w := p.feedEntries; w != nil; w = w.next {
-		w.feed.queue(w)
+	for entry := p.feedEntries; entry != nil; entry = entry.next {
+		entry.feed.queue(entry)
 	}
 }

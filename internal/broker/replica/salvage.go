@@ -11,10 +11,10 @@ import (
 
 // salvage opens the intact prefix of a log that failed to open with the error cause, so that the rest can be replicated
 // again. The removed data is preserved until then. If this is the only copy, it is not modified.
-func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicConfig, cause error) (*commitlog.Log, error) {
+func (s *Set) salvage(p *Partition, dir logdir.DirAssignment, settings *topicConfig, cause error) (*commitlog.Log, error) {
 	s.o.ReplicaMetrics.Corruptions.Inc()
-	others := s.hasOtherEligibleLeader(p)
-	if !others && !p.mayRestartEmpty(&settings.log, cause) {
+	hasOtherCopy := s.hasOtherEligibleLeader(p)
+	if !hasOtherCopy && !p.mayRestartEmpty(&settings.log, cause) {
 		p.unopenable = true
 		return nil, cause
 	}
@@ -27,10 +27,10 @@ func (s *Set) salvage(p *Partition, home logdir.DirAssignment, settings *topicCo
 		"partition", p.number, "lostFrom", lost.LostFrom, "lostTo", lost.LostTo)
 	s.o.ReplicaMetrics.SalvagedLogs.Inc()
 
-	log, err := s.o.Logs.Create(p.id(), p.topic.ID, home, &settings.log) // verifies the topic ID
+	log, err := s.o.Logs.Create(p.id(), p.topic.ID, dir, &settings.log) // verifies the topic ID
 	switch {
 	case err != nil || lost.LostTo <= lost.LostFrom || log.LocalStartOffset() != log.EndOffset():
-	case others:
+	case hasOtherCopy:
 		// No records are left, so the log must not claim to have reached its old end offset.
 		err = log.TruncateFullyAndStartAt(lost.LostFrom)
 	case log.EndOffset() < lost.LostTo:
@@ -55,8 +55,8 @@ func (p *Partition) toleratesDeletion(cfg *commitlog.Config) bool {
 	if p.topic.set.image.Load().MirrorState(p.topic.Name).Attached() {
 		return false
 	}
-	mp := p.topic.set.metadataOf(p)
-	return mp != nil && len(mp.Replicas) == 1 && !cfg.Compact && !cfg.Remote && !p.topic.Internal
+	meta := p.topic.set.metadataOf(p)
+	return meta != nil && len(meta.Replicas) == 1 && !cfg.Compact && !cfg.Remote && !p.topic.Internal
 }
 
 // skipDeletedSegments advances the log start offset past the oldest segments if an operator has deleted them to free space,
@@ -87,9 +87,9 @@ func (p *Partition) wasUploaded(cause error) bool {
 // evictDamaged evicts a damaged file of the only replica if it has been uploaded, and reports whether it did.
 func (p *Partition) evictDamaged(cause error) bool {
 	damage, _ := errors.AsType[*commitlog.CorruptError](cause)
-	r, mp := p.remote.Load(), p.topic.set.metadataOf(p)
-	onlyReplica := mp != nil && len(mp.Replicas) <= 1
-	if r == nil || r.restored || !onlyReplica || damage.End == 0 || damage.End > r.EndOffset {
+	remote, meta := p.remote.Load(), p.topic.set.metadataOf(p)
+	onlyReplica := meta != nil && len(meta.Replicas) <= 1
+	if remote == nil || remote.restored || !onlyReplica || damage.End == 0 || damage.End > remote.EndOffset {
 		return false
 	}
 
@@ -110,8 +110,8 @@ func (s *Set) logUnopenable(p *Partition, err error) {
 // hasOtherEligibleLeader reports whether another broker is eligible for leadership, in which case the damaged local log is not
 // the only copy.
 func (s *Set) hasOtherEligibleLeader(p *Partition) bool {
-	mp := s.metadataOf(p)
-	return mp != nil && slices.ContainsFunc(slices.Concat(mp.ISR, mp.ELR, mp.LastKnownELR), func(id int32) bool { return id != s.o.BrokerID })
+	meta := s.metadataOf(p)
+	return meta != nil && slices.ContainsFunc(slices.Concat(meta.ISR, meta.ELR, meta.LastKnownELR), func(id int32) bool { return id != s.o.BrokerID })
 }
 
 // metadataOf returns the partition's metadata from the latest image, or nil.
@@ -125,12 +125,12 @@ func (s *Set) metadataOf(p *Partition) *metadata.Partition {
 
 // releaseSalvaged releases the data that recovery or salvage removed from the log, once the replica is in sync. Reaching the
 // leader's high watermark is not enough, because that of a new leader can be outdated.
-func (p *Partition) releaseSalvaged(mp *metadata.Partition) {
-	if mp.Leader == metadata.NoLeader || !slices.Contains(mp.ISR, p.topic.set.o.BrokerID) {
+func (p *Partition) releaseSalvaged(meta *metadata.Partition) {
+	if meta.Leader == metadata.NoLeader || !slices.Contains(meta.ISR, p.topic.set.o.BrokerID) {
 		return
 	}
 	// If this is the only replica in the ISR and the ELR, no other is known to have the committed records.
-	lost, err := p.log.ReleaseSalvaged(len(mp.ISR)+len(mp.ELR) == 1)
+	lost, err := p.log.ReleaseSalvaged(len(meta.ISR)+len(meta.ELR) == 1)
 	if p.report(err) == nil && len(lost) > 0 {
 		p.topic.set.log.Error("Some records removed from a damaged log could not be recovered from any replica; the removed data is "+
 			"preserved in the listed files",

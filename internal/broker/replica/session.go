@@ -55,31 +55,31 @@ func nextSessionEpoch(epoch int32) int32 {
 func (s *Session) size() int { return s.list.count + len(s.idle.all) }
 
 // pushBack makes a partition the last to be read.
-func (s *Session) pushBack(fp *FetchPart) {
+func (s *Session) pushBack(part *FetchPart) {
 	s.turns++
-	fp.turn = s.turns
-	s.list.pushBack(fp)
+	part.turn = s.turns
+	s.list.pushBack(part)
 }
 
 // put adds or updates a partition.
-func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wire.FetchRequestFetchPartition) {
-	if fp := s.parts[partKey{id: t.TopicId, name: t.Topic, number: p.Partition}]; fp != nil {
-		fp.unpark()
-		fp.update(p)
+func (s *Session) put(img *metadata.Image, topic *wire.FetchRequestFetchTopic, requested *wire.FetchRequestFetchPartition) {
+	if part := s.parts[partKey{id: topic.TopicId, name: topic.Topic, number: requested.Partition}]; part != nil {
+		part.unpark()
+		part.update(requested)
 		if s.feed != nil {
-			s.feed.requeue(fp.feedEntry)
+			s.feed.requeue(part.feedEntry)
 		}
 		return
 	}
 
-	fp := &FetchPart{Name: cloneName(img, t.Topic), ID: t.TopicId, Number: p.Partition,
+	part := &FetchPart{Name: cloneName(img, topic.Topic), ID: topic.TopicId, Number: requested.Partition,
 		sentWatermark: unknownOffset, sentLogStart: unknownOffset}
-	fp.update(p)
-	s.parts[fp.key()] = fp
-	s.pushBack(fp)
+	part.update(requested)
+	s.parts[part.key()] = part
+	s.pushBack(part)
 	if s.feed != nil {
-		fp.feedEntry = &feedEntry{feed: s.feed, part: fp}
-		s.feed.requeue(fp.feedEntry)
+		part.feedEntry = &feedEntry{feed: s.feed, part: part}
+		s.feed.requeue(part.feedEntry)
 	}
 }
 
@@ -95,11 +95,11 @@ func cloneName(img *metadata.Image, name string) string {
 func (s *Session) forget(t *wire.FetchRequestForgottenTopic) {
 	for _, number := range t.Partitions {
 		key := partKey{id: t.TopicId, name: t.Topic, number: number}
-		if fp := s.parts[key]; fp != nil {
-			s.unlink(fp)
+		if part := s.parts[key]; part != nil {
+			s.unlink(part)
 			delete(s.parts, key)
-			if fp.feedEntry != nil {
-				fp.feedEntry.drop()
+			if part.feedEntry != nil {
+				part.feedEntry.drop()
 			}
 		}
 	}
@@ -111,20 +111,20 @@ func (s *Session) end() {
 		s.resumeAll()
 		return
 	}
-	for fp := s.list.first; fp != nil; fp = fp.next {
-		fp.feedEntry.drop()
+	for part := s.list.first; part != nil; part = part.next {
+		part.feedEntry.drop()
 	}
 }
 
 // report reports whether an incremental response must include the partition, and records the values sent.
-func (s *Session) report(r *FetchResult) bool {
-	fp := r.Part
-	if r.Err != nil {
-		fp.sentWatermark = unknownOffset // forces the offsets to be resent after the error
+func (s *Session) report(result *FetchResult) bool {
+	part := result.Part
+	if result.Err != nil {
+		part.sentWatermark = unknownOffset // forces the offsets to be resent after the error
 		return true
 	}
 
-	changed := fp.sentWatermark != r.HighWatermark || fp.sentLogStart != r.LogStart
-	fp.sentWatermark, fp.sentLogStart = r.HighWatermark, r.LogStart
-	return changed || r.Bytes > 0 || r.Diverging || r.Preferred != noReplica
+	changed := part.sentWatermark != result.HighWatermark || part.sentLogStart != result.LogStart
+	part.sentWatermark, part.sentLogStart = result.HighWatermark, result.LogStart
+	return changed || result.Bytes > 0 || result.Diverging || result.Preferred != noReplica
 }

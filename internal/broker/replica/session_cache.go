@@ -59,37 +59,37 @@ func (c *Sessions) Len() int {
 // top-level error code of the response.
 func (c *Sessions) continueSession(img *metadata.Image, byID bool, req *wire.FetchRequest, nowMs int64) (*Session, error) {
 	c.mu.Lock()
-	s := c.byID[req.SessionId]
+	session := c.byID[req.SessionId]
 	switch {
-	case s == nil || s.replica != replicaOf(req):
+	case session == nil || session.replica != replicaOf(req):
 		c.mu.Unlock()
 		return nil, wire.FetchSessionIdNotFound
-	case s.busy || s.epoch != req.SessionEpoch:
+	case session.busy || session.epoch != req.SessionEpoch:
 		c.mu.Unlock()
 		return nil, wire.InvalidFetchSessionEpoch
-	case s.byID != byID:
+	case session.byID != byID:
 		c.mu.Unlock()
 		return nil, wire.FetchSessionTopicIdError
 	case !cacheable(req):
-		c.removeLocked(s)
+		c.removeLocked(session)
 		c.mu.Unlock()
 		return nil, wire.FetchSessionIdNotFound
 	}
-	s.busy, s.lastUsedMs = true, nowMs
+	session.busy, session.lastUsedMs = true, nowMs
 	c.mu.Unlock()
 
 	// busy gives this fetch exclusive use of the session, so a large update does not hold the lock that all sessions share.
-	s.epoch = nextSessionEpoch(s.epoch)
+	session.epoch = nextSessionEpoch(session.epoch)
 	for i := range req.ForgottenTopicsData {
-		s.forget(&req.ForgottenTopicsData[i])
+		session.forget(&req.ForgottenTopicsData[i])
 	}
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
-			s.put(img, t, &t.Partitions[j])
+			session.put(img, t, &t.Partitions[j])
 		}
 	}
-	return s, nil
+	return session, nil
 }
 
 // create returns a new busy session for size partitions, or nil if the cache or the user's account is full of
@@ -109,15 +109,15 @@ func (c *Sessions) create(byID bool, size int, nowMs int64, account *memory.Acco
 		}
 	}
 
-	s := &Session{
+	session := &Session{
 		id: c.newIDLocked(), byID: byID, epoch: nextSessionEpoch(initialSessionEpoch),
 		parts: make(map[partKey]*FetchPart), replica: noReplica,
 		account: account, counted: size,
 		busy: true, createdMs: nowMs, lastUsedMs: nowMs,
 	}
 	c.partitions += size
-	c.byID[s.id] = s
-	return s
+	c.byID[session.id] = session
+	return session
 }
 
 // maxFollowerSessions limits the sessions of one follower, which needs one per fetcher.
@@ -131,15 +131,15 @@ func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.D
 
 	var oldest *Session
 	count := 0
-	for _, s := range c.byID {
+	for _, session := range c.byID {
 		switch {
-		case s.feed == nil || s.replica != replica:
+		case session.feed == nil || session.replica != replica:
 			continue
-		case s.brokerEpoch < brokerEpoch:
-			c.removeLocked(s)
+		case session.brokerEpoch < brokerEpoch:
+			c.removeLocked(session)
 			continue
-		case !s.busy && (oldest == nil || s.lastUsedMs < oldest.lastUsedMs):
-			oldest = s
+		case !session.busy && (oldest == nil || session.lastUsedMs < oldest.lastUsedMs):
+			oldest = session
 		}
 		count++
 	}
@@ -148,12 +148,12 @@ func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.D
 		c.removeLocked(oldest)
 	}
 
-	s := newFollowerSession(replica, brokerEpoch, delay)
-	s.id = c.newIDLocked()
-	s.createdMs, s.lastUsedMs = nowMs, nowMs
-	c.byID[s.id] = s
+	session := newFollowerSession(replica, brokerEpoch, delay)
+	session.id = c.newIDLocked()
+	session.createdMs, session.lastUsedMs = nowMs, nowMs
+	c.byID[session.id] = session
 	c.ofFollowers++
-	return s
+	return session
 }
 
 // newFollowerSession returns a follower session that is not in the cache.
@@ -183,15 +183,15 @@ func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 	}
 
 	var oldest, smallest *Session
-	for _, s := range c.byID {
-		if s.busy || s.feed != nil {
+	for _, session := range c.byID {
+		if session.busy || session.feed != nil {
 			continue
 		}
-		if oldest == nil || s.lastUsedMs < oldest.lastUsedMs {
-			oldest = s
+		if oldest == nil || session.lastUsedMs < oldest.lastUsedMs {
+			oldest = session
 		}
-		if nowMs-s.createdMs > sessionEvictionMs && (smallest == nil || s.size() < smallest.size()) {
-			smallest = s
+		if nowMs-session.createdMs > sessionEvictionMs && (smallest == nil || session.size() < smallest.size()) {
+			smallest = session
 		}
 	}
 
@@ -211,24 +211,24 @@ func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 func (c *Sessions) close(id int32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if s := c.byID[id]; s != nil {
-		c.removeLocked(s)
+	if session := c.byID[id]; session != nil {
+		c.removeLocked(session)
 	}
 }
 
-func (c *Sessions) removeLocked(s *Session) {
-	s.removed = true
-	delete(c.byID, s.id)
-	s.account.Release(int64(s.counted) * sessionPartBytes)
-	c.partitions -= s.counted
-	s.counted = 0
-	if s.feed != nil {
+func (c *Sessions) removeLocked(session *Session) {
+	session.removed = true
+	delete(c.byID, session.id)
+	session.account.Release(int64(session.counted) * sessionPartBytes)
+	c.partitions -= session.counted
+	session.counted = 0
+	if session.feed != nil {
 		c.ofFollowers--
 	}
 
 	// The fetch that owns a busy session is still using its lists, so finish ends it.
-	if !s.busy {
-		s.end()
+	if !session.busy {
+		session.end()
 	}
 }
 
@@ -236,30 +236,30 @@ func (c *Sessions) removeLocked(s *Session) {
 func (c *Sessions) followers(fn func(*Session)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range c.byID {
-		if s.feed != nil {
-			fn(s)
+	for _, session := range c.byID {
+		if session.feed != nil {
+			fn(session)
 		}
 	}
 }
 
 // finish returns a session to the cache after a fetch. An empty session is closed.
-func (c *Sessions) finish(s *Session, nowMs int64) {
+func (c *Sessions) finish(session *Session, nowMs int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s.busy, s.lastUsedMs = false, nowMs
-	growth := s.size() - s.counted // only the peak counts, because Go maps do not shrink
+	session.busy, session.lastUsedMs = false, nowMs
+	growth := session.size() - session.counted // only the peak counts, because Go maps do not shrink
 
 	switch {
-	case s.removed || c.byID[s.id] != s:
-		s.end() // it was removed during the fetch, or was never cached
-	case s.size() == 0:
-		c.removeLocked(s)
-	case s.feed != nil || growth <= 0: // there is nothing to charge; the sessions of followers are not counted
-	case c.partitions+growth > maxCachedPartitions || !s.account.Retain(int64(growth)*sessionPartBytes):
-		c.removeLocked(s)
+	case session.removed || c.byID[session.id] != session:
+		session.end() // it was removed during the fetch, or was never cached
+	case session.size() == 0:
+		c.removeLocked(session)
+	case session.feed != nil || growth <= 0: // there is nothing to charge; the sessions of followers are not counted
+	case c.partitions+growth > maxCachedPartitions || !session.account.Retain(int64(growth)*sessionPartBytes):
+		c.removeLocked(session)
 	default:
 		c.partitions += growth
-		s.counted += growth
+		session.counted += growth
 	}
 }

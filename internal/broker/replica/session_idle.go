@@ -28,26 +28,26 @@ type idleParts struct {
 	waiter *fetchWaiter // the waiting fetch, or nil
 }
 
-// park makes the partition of r idle if the consumer has nothing left to read, and if the partition has not changed
+// park makes the partition of a result idle if the consumer has nothing left to read, and if the partition has not changed
 // since the read.
-func (s *Session) park(r *FetchResult) {
-	fp := r.Part
-	if r.Err != nil || r.lead == nil || r.Diverging || fp.offset != r.HighWatermark {
+func (s *Session) park(result *FetchResult) {
+	part := result.Part
+	if result.Err != nil || result.lead == nil || result.Diverging || part.offset != result.HighWatermark {
 		return
 	}
 
-	p := fp.replica
+	p := part.replica
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lead.Load() != r.lead || p.removed.Load() || p.watermark.Load() != r.HighWatermark {
+	if p.lead.Load() != result.lead || p.removed.Load() || p.watermark.Load() != result.HighWatermark {
 		return
 	}
 
-	s.list.remove(fp)
-	fp.parked = true
-	fp.idle, fp.idleIndex = &s.idle, len(s.idle.all)
-	s.idle.all = append(s.idle.all, fp)
-	p.idleFetches.pushBack(fp)
+	s.list.remove(part)
+	part.parked = true
+	part.idle, part.idleIndex = &s.idle, len(s.idle.all)
+	s.idle.all = append(s.idle.all, part)
+	p.idleFetches.pushBack(part)
 }
 
 // wakeIdleLocked returns the partition to all sessions in which it is idle. A session that is no longer used therefore
@@ -58,14 +58,14 @@ func (p *Partition) wakeIdleLocked() {
 	}
 }
 
-// unparkLocked moves fp to the woken list of its session.
-func (p *Partition) unparkLocked(fp *FetchPart) {
-	p.idleFetches.remove(fp)
-	fp.parked = false
-	idle := fp.idle
+// unparkLocked moves a part to the woken list of its session.
+func (p *Partition) unparkLocked(part *FetchPart) {
+	p.idleFetches.remove(part)
+	part.parked = false
+	idle := part.idle
 	idle.mu.Lock()
 	defer idle.mu.Unlock()
-	idle.woken.pushBack(fp)
+	idle.woken.pushBack(part)
 	if idle.waiter != nil {
 		idle.waiter.wake()
 	}
@@ -98,13 +98,13 @@ func (s *Session) resumeWoken() {
 		return
 	}
 
-	for fp := s.list.first; fp != nil; fp = fp.next {
-		parts = append(parts, fp)
+	for part := s.list.first; part != nil; part = part.next {
+		parts = append(parts, part)
 	}
 	slices.SortFunc(parts, func(a, b *FetchPart) int { return cmp.Compare(a.turn, b.turn) })
 	s.list = partList{}
-	for _, fp := range parts {
-		s.list.pushBack(fp)
+	for _, part := range parts {
+		s.list.pushBack(part)
 	}
 
 	clear(parts)
@@ -112,26 +112,26 @@ func (s *Session) resumeWoken() {
 }
 
 // removeLocked removes a woken part.
-func (idle *idleParts) removeLocked(fp *FetchPart) {
-	idle.woken.remove(fp)
-	// The last part takes the place of fp in all.
+func (idle *idleParts) removeLocked(part *FetchPart) {
+	idle.woken.remove(part)
+	// The last part takes the place of this one in idle.all.
 	last := idle.all[len(idle.all)-1]
-	idle.all[fp.idleIndex], last.idleIndex = last, fp.idleIndex
+	idle.all[part.idleIndex], last.idleIndex = last, part.idleIndex
 	idle.all[len(idle.all)-1] = nil
-	idle.all, fp.idle = idle.all[:len(idle.all)-1], nil
+	idle.all, part.idle = idle.all[:len(idle.all)-1], nil
 }
 
 // unlink removes a part from whichever list contains it.
-func (s *Session) unlink(fp *FetchPart) {
-	if fp.idle == nil {
-		s.list.remove(fp)
+func (s *Session) unlink(part *FetchPart) {
+	if part.idle == nil {
+		s.list.remove(part)
 		return
 	}
 	// unpark acquires Partition.mu, so it must precede idle.mu. Afterwards the part is certain to be in woken.
-	fp.unpark()
+	part.unpark()
 	s.idle.mu.Lock()
 	defer s.idle.mu.Unlock()
-	s.idle.removeLocked(fp)
+	s.idle.removeLocked(part)
 }
 
 // resumeAll makes all partitions active, and reports whether any were idle.
@@ -139,8 +139,8 @@ func (s *Session) resumeAll() bool {
 	if len(s.idle.all) == 0 {
 		return false
 	}
-	for _, fp := range s.idle.all {
-		fp.unpark()
+	for _, part := range s.idle.all {
+		part.unpark()
 	}
 	s.resumeWoken()
 	return true

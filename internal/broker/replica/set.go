@@ -152,26 +152,26 @@ type Set struct {
 }
 
 // NewSet returns a set without partitions.
-func NewSet(o Options) *Set {
-	orDefault(&o.FetchLimits.MaxBytes, DefaultFetchMaxBytes)
-	orDefault(&o.FetchLimits.MaxWait, DefaultFetchMaxWait)
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+func NewSet(opts Options) *Set {
+	orDefault(&opts.FetchLimits.MaxBytes, DefaultFetchMaxBytes)
+	orDefault(&opts.FetchLimits.MaxWait, DefaultFetchMaxWait)
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	if o.Metrics == nil {
-		o.Metrics = new(metrics.Topics)
+	if opts.Metrics == nil {
+		opts.Metrics = new(metrics.Topics)
 	}
-	if o.ReplicaMetrics == nil {
-		o.ReplicaMetrics = new(metrics.Replica)
+	if opts.ReplicaMetrics == nil {
+		opts.ReplicaMetrics = new(metrics.Replica)
 	}
-	if o.BrokerEpoch == nil {
-		o.BrokerEpoch = func() int64 { return -1 }
+	if opts.BrokerEpoch == nil {
+		opts.BrokerEpoch = func() int64 { return -1 }
 	}
-	o.Replication = o.Replication.withDefaults()
+	opts.Replication = opts.Replication.withDefaults()
 
 	s := &Set{
-		o: o, log: o.Log,
-		sessions: newSessions(o.MaxSessions, o.RandomInt32),
+		o: opts, log: opts.Log,
+		sessions: newSessions(opts.MaxSessions, opts.RandomInt32),
 		began:    time.Now(),
 		stop:     make(chan struct{}),
 		byName:   make(map[string]*Topic),
@@ -180,14 +180,14 @@ func NewSet(o Options) *Set {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 
 	leaderRate, followerRate := unlimited, unlimited
-	if rates := o.ThrottledRates; rates != nil {
+	if rates := opts.ThrottledRates; rates != nil {
 		leaderRate = func() int64 { leader, _ := rates(); return leader }
 		followerRate = func() int64 { _, follower := rates(); return follower }
 	}
-	s.leaderThrottle = newThrottle(leaderRate, o.Replication.ThrottleWindow)
-	s.followerThrottle = newThrottle(followerRate, o.Replication.ThrottleWindow)
+	s.leaderThrottle = newThrottle(leaderRate, opts.Replication.ThrottleWindow)
+	s.followerThrottle = newThrottle(followerRate, opts.Replication.ThrottleWindow)
 
-	s.SetFlusher(o.Flusher)
+	s.SetFlusher(opts.Flusher)
 	s.isr = &isrManager{s: s, wake: make(chan struct{}, 1)}
 	s.fetchers = fetchers{s: s, byKey: make(map[fetcherKey]*fetcher), of: make(map[*Partition]*fetcher)}
 	return s

@@ -22,14 +22,14 @@ type ShardLogOptions struct {
 
 // ShardLog adapts the partition for use as the log of a coordinator shard. A partition has at most one shard: only the
 // most recently registered one is notified of commits.
-func (p *Partition) ShardLog(o ShardLogOptions) shard.Log {
-	if o.LoadBytes == 0 {
-		o.LoadBytes = 1 << 20
+func (p *Partition) ShardLog(opts ShardLogOptions) shard.Log {
+	if opts.LoadBytes == 0 {
+		opts.LoadBytes = 1 << 20
 	}
-	if o.KeptBytes == nil {
-		o.KeptBytes = func() int { return 1 << 20 }
+	if opts.KeptBytes == nil {
+		opts.KeptBytes = func() int { return 1 << 20 }
 	}
-	return &shardLog{ShardLogOptions: o, p: p}
+	return &shardLog{ShardLogOptions: opts, p: p}
 }
 
 // shardLog implements shard.Log with a partition of an internal topic.
@@ -48,13 +48,13 @@ type shardLog struct {
 
 // Append implements shard.Log.
 func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, err error) {
-	l := s.p.lead.Load()
+	leader := s.p.lead.Load()
 	switch {
-	case l == nil:
+	case leader == nil:
 		return 0, shard.ErrNotLeader
-	case l.epoch != epoch:
+	case leader.epoch != epoch:
 		return 0, shard.ErrStaleEpoch
-	case len(l.isr) < l.minISR:
+	case len(leader.isr) < leader.minISR:
 		return 0, ErrNotEnoughReplicas
 	}
 
@@ -82,24 +82,24 @@ func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, er
 // build encodes the records of an Append as one batch. The buffer is reused, which is safe because the log has written
 // it by the time Append returns.
 func (s *shardLog) build(recs []shard.Record) []byte {
-	t, nowMs := &recs[0].Txn, s.NowMs()
-	if t.Ends() {
-		return batch.BuildMarker(t.ProducerID, t.ProducerEpoch, batch.EndTxnMarker{
-			Commit: t.Kind == shard.Commits, CoordinatorEpoch: t.CoordinatorEpoch,
+	txn, nowMs := &recs[0].Txn, s.NowMs()
+	if txn.Ends() {
+		return batch.BuildMarker(txn.ProducerID, txn.ProducerEpoch, batch.EndTxnMarker{
+			Commit: txn.Kind == shard.Commits, CoordinatorEpoch: txn.CoordinatorEpoch,
 		}, nowMs)
 	}
 
-	o := batch.NoProducer()
-	o.Codec, o.Level = s.Codec, batch.DefaultLevel
-	if t.Kind == shard.InTransaction {
-		o.Transactional = true
-		o.ProducerID, o.ProducerEpoch = t.ProducerID, t.ProducerEpoch
+	opts := batch.NoProducer()
+	opts.Codec, opts.Level = s.Codec, batch.DefaultLevel
+	if txn.Kind == shard.InTransaction {
+		opts.Transactional = true
+		opts.ProducerID, opts.ProducerEpoch = txn.ProducerID, txn.ProducerEpoch
 	}
 
 	if s.builder == nil {
-		s.builder = batch.NewBuilder(o)
+		s.builder = batch.NewBuilder(opts)
 	} else {
-		s.builder.Reset(o)
+		s.builder.Reset(opts)
 	}
 	for i := range recs {
 		s.builder.Append(nowMs, recs[i].Key, recs[i].Value)
@@ -133,7 +133,7 @@ func (s *shardLog) Committed(epoch int32) int64 {
 	defer s.p.mu.Unlock()
 	// The role and the high watermark are read together. Once the epoch has ended, the high watermark may cover another
 	// leader's records at the offsets of this shard's appends.
-	if l := s.p.lead.Load(); l != nil && l.epoch == epoch {
+	if leader := s.p.lead.Load(); leader != nil && leader.epoch == epoch {
 		s.epoch, s.committed = epoch, s.p.watermark.Load()
 	}
 
@@ -155,7 +155,7 @@ func (s *shardLog) Confirmable() bool { return s.p.Confirmable() }
 // DeleteBefore implements shard.PrefixDeleter. The new start offset need not be persisted immediately, because records
 // restored by a crash are simply replayed again.
 func (s *shardLog) DeleteBefore(epoch int32, offset int64) error {
-	if l := s.p.lead.Load(); l == nil || l.epoch != epoch {
+	if leader := s.p.lead.Load(); leader == nil || leader.epoch != epoch {
 		return shard.ErrStaleEpoch
 	}
 	if offset > s.p.HighWatermark() {
@@ -221,29 +221,29 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 
 // eachRecord calls fn for each record at or after offset from that is not part of an aborted transaction. b must
 // contain whole batches.
-func eachRecord(b []byte, from int64, txns *transactions, fn func(offset int64, r shard.Record) error) error {
-	return batch.ForEach(b, func(h batch.Header, raw []byte) error {
-		if h.IsControl() {
+func eachRecord(b []byte, from int64, txns *transactions, fn func(offset int64, reader shard.Record) error) error {
+	return batch.ForEach(b, func(header batch.Header, raw []byte) error {
+		if header.IsControl() {
 			return nil
 		}
-		t, aborted := txns.of(&h)
+		txn, aborted := txns.of(&header)
 		if aborted {
 			return nil
 		}
 
-		r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
+		reader, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 		if err != nil {
 			return err
 		}
-		for r.Next() {
-			rec := r.Record()
+		for reader.Next() {
+			rec := reader.Record()
 			if rec.Offset < from {
 				continue
 			}
-			if err := fn(rec.Offset, shard.Record{Key: rec.Key, Value: rec.Value, Txn: t}); err != nil {
+			if err := fn(rec.Offset, shard.Record{Key: rec.Key, Value: rec.Value, Txn: txn}); err != nil {
 				return err
 			}
 		}
-		return r.Err()
+		return reader.Err()
 	})
 }

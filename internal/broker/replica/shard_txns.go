@@ -24,17 +24,17 @@ func transactionsOf(log *commitlog.Log, from, to int64) (*transactions, error) {
 // of returns the transaction that a batch belongs to. Records of a committed transaction are treated as
 // non-transactional: for each key, the record with the higher offset wins regardless of commit order, because that is
 // the one that compaction keeps.
-func (t *transactions) of(h *batch.Header) (txn shard.Txn, aborted bool) {
-	if !h.IsTransactional() {
+func (t *transactions) of(header *batch.Header) (txn shard.Txn, aborted bool) {
+	if !header.IsTransactional() {
 		return shard.Txn{}, false
 	}
-	if first, ok := t.open[h.ProducerID]; ok && h.BaseOffset >= first {
-		return shard.Txn{Kind: shard.InTransaction, ProducerID: h.ProducerID, ProducerEpoch: h.ProducerEpoch}, false
+	if first, ok := t.open[header.ProducerID]; ok && header.BaseOffset >= first {
+		return shard.Txn{Kind: shard.InTransaction, ProducerID: header.ProducerID, ProducerEpoch: header.ProducerEpoch}, false
 	}
 
 	for i := range t.aborted {
 		a := &t.aborted[i]
-		if a.ProducerID == h.ProducerID && a.FirstOffset <= h.BaseOffset && h.BaseOffset < a.LastOffset {
+		if a.ProducerID == header.ProducerID && a.FirstOffset <= header.BaseOffset && header.BaseOffset < a.LastOffset {
 			return shard.Txn{}, true
 		}
 	}

@@ -60,8 +60,8 @@ func (s *Set) ReviewISR() {
 // DisputeLeaders makes this broker dispute the leader of every partition that it follows, whether or not it has a reason.
 func (s *Set) DisputeLeaders() {
 	for _, p := range s.Sorted() {
-		if role, mp := p.follow.Load(), s.metadataOf(p); role != nil && mp != nil {
-			p.proposeDispute(role, mp.PartitionEpoch)
+		if role, meta := p.follow.Load(), s.metadataOf(p); role != nil && meta != nil {
+			p.proposeDispute(role, meta.PartitionEpoch)
 		}
 	}
 }

@@ -69,11 +69,11 @@ func (p *Partition) throttles(replica int32) bool {
 	if p.throttled.Load()&throttledLeader == 0 {
 		return false
 	}
-	l := p.lead.Load()
-	if l == nil || slices.Contains(l.isr, replica) {
+	leader := p.lead.Load()
+	if leader == nil || slices.Contains(leader.isr, replica) {
 		return false
 	}
-	if len(l.isr) >= l.minISR {
+	if len(leader.isr) >= leader.minISR {
 		return true
 	}
 

@@ -59,19 +59,19 @@ func (r *pointer) empty() bool { return r.StartOffset >= r.EndOffset }
 
 // Remote returns the partition's manifest pointer as of the last Apply, or false if it has none.
 func (p *Partition) Remote() (metadata.RemoteLog, bool) {
-	if r := p.remote.Load(); r != nil {
-		return r.RemoteLog, true
+	if remote := p.remote.Load(); remote != nil {
+		return remote.RemoteLog, true
 	}
 	return metadata.RemoteLog{}, false
 }
 
-// remoteLog returns the remote log that r refers to, or ErrRemoteStorage if this broker has no store.
-func (p *Partition) remoteLog(r *pointer) (remotelog.Log, error) {
+// remoteLog returns the remote log that a pointer refers to, or ErrRemoteStorage if this broker has no store.
+func (p *Partition) remoteLog(remote *pointer) (remotelog.Log, error) {
 	storage := p.topic.set.o.Storage
 	if storage == nil {
 		return remotelog.Log{}, errNoStore
 	}
-	return storage.Log(r.storage, metadata.RemoteLogKey{TopicID: p.topic.ID, Partition: p.number}, r.RemoteLog), nil
+	return storage.Log(remote.storage, metadata.RemoteLogKey{TopicID: p.topic.ID, Partition: p.number}, remote.RemoteLog), nil
 }
 
 // applyPointers passes the changed manifest pointers to the existing replicas, and returns those replicas. It must precede
@@ -111,16 +111,16 @@ func (p *Partition) applyPointer(img *metadata.Image) {
 // the log of a deposed leader may have diverged. A follower stops at its high watermark; the leader's responses do the
 // rest.
 func (p *Partition) followPointer() {
-	r := p.remote.Load()
-	if r == nil || r.restored {
+	remote := p.remote.Load()
+	if remote == nil || remote.restored {
 		defer p.notifyReadable() // there may be nothing left to download
 	}
-	if r == nil {
+	if remote == nil {
 		p.notifyFollowers() // DetachRemote may have advanced the start offset
 		return
 	}
 
-	start := r.StartOffset
+	start := remote.StartOffset
 	if p.lead.Load() == nil {
 		start = min(start, p.watermark.Load())
 	}

@@ -26,65 +26,65 @@ const jobPoll = 20 * time.Millisecond
 var errPointerBehind = errors.New("the leader's local log starts beyond the remote log")
 
 // skipRemote handles OFFSET_MOVED_TO_TIERED_STORAGE. The log restarts at the first remote segment boundary that the leader
-// has locally, from leaderFirst on. Nothing that it contains is lost, because all records below that offset are in the remote log.
-func (f *fetcher) skipRemote(fp *followedPartition, leaderStart, leaderFirst int64) {
-	r, got := fp.p.remote.Load(), fp.download
+// has locally, from leaderLocalStart on. Nothing that it contains is lost, because all records below that offset are in the remote log.
+func (f *fetcher) skipRemote(followed *followedPartition, leaderStart, leaderLocalStart int64) {
+	remote, download := followed.p.remote.Load(), followed.download
 	// The remote log must reach the leader's local log, and must have something that this log lacks.
-	if r == nil || r.empty() || r.EndOffset < leaderFirst || r.EndOffset <= fp.offset {
-		f.backOff(fp, errPointerBehind)
+	if remote == nil || remote.empty() || remote.EndOffset < leaderLocalStart || remote.EndOffset <= followed.offset {
+		f.backOff(followed, errPointerBehind)
 		return
 	}
-	if got == nil || !got.done.Load() {
-		f.awaitDownload(fp, r, max(leaderFirst, fp.offset+1, r.StartOffset+1))
+	if download == nil || !download.done.Load() {
+		f.awaitDownload(followed, remote, max(leaderLocalStart, followed.offset+1, remote.StartOffset+1))
 		return
 	}
 
-	fp.download = nil
+	followed.download = nil
 	switch {
-	case got.err != nil:
-		f.backOff(fp, got.err)
-	case got.state.Offset < leaderFirst || got.state.Offset <= fp.offset:
-		f.awaitDownload(fp, r, r.EndOffset) // the leader evicts faster than the store responds
+	case download.err != nil:
+		f.backOff(followed, download.err)
+	case download.state.Offset < leaderLocalStart || download.state.Offset <= followed.offset:
+		f.awaitDownload(followed, remote, remote.EndOffset) // the leader evicts faster than the store responds
 	default:
-		f.resumeFrom(fp, max(r.StartOffset, leaderStart), got.state)
+		f.resumeFrom(followed, max(remote.StartOffset, leaderStart), download.state)
 	}
 }
 
 // skipUploaded makes an empty follower start at the remote end if RemoteConfig.StartAtRemoteEnd is set. It reports
 // whether it has handled the response. If the store fails, the follower copies the leader's local log instead.
-func (f *fetcher) skipUploaded(fp *followedPartition, d *wire.FetchResponsePartitionData) (handled bool) {
-	r := fp.p.remote.Load()
-	if r == nil || r.empty() || fp.offset >= r.EndOffset || !f.startsAtRemoteEnd(fp) {
+func (f *fetcher) skipUploaded(followed *followedPartition, data *wire.FetchResponsePartitionData) (handled bool) {
+	remote := followed.p.remote.Load()
+	if remote == nil || remote.empty() || followed.offset >= remote.EndOffset || !f.startsAtRemoteEnd(followed) {
 		return false
 	}
-	if got := fp.download; got != nil && got.done.Load() && got.err != nil {
-		fp.download = nil
+	if download := followed.download; download != nil && download.done.Load() && download.err != nil {
+		followed.download = nil
 		return false
 	}
-	f.skipRemote(fp, d.LogStartOffset, fp.offset)
+	f.skipRemote(followed, data.LogStartOffset, followed.offset)
 	return true
 }
 
-func (f *fetcher) startsAtRemoteEnd(fp *followedPartition) bool {
-	return fp.log().StartOffset() == fp.offset && f.s.RemoteConfig().StartAtRemoteEnd && !fp.p.confirmed.Load()
+func (f *fetcher) startsAtRemoteEnd(followed *followedPartition) bool {
+	return followed.log().StartOffset() == followed.offset && f.s.RemoteConfig().StartAtRemoteEnd && !followed.p.confirmed.Load()
 }
 
 // awaitDownload starts a download of the state at offset unless one is running, and pauses the partition.
-func (f *fetcher) awaitDownload(fp *followedPartition, r *pointer, offset int64) {
-	if fp.download == nil {
-		if f.startsAtRemoteEnd(fp) {
-			offset = r.EndOffset
+func (f *fetcher) awaitDownload(followed *followedPartition, remote *pointer, offset int64) {
+	if followed.download == nil {
+		if f.startsAtRemoteEnd(followed) {
+			offset = remote.EndOffset
 		}
-		got, p := new(stateDownload), fp.p
-		fp.download = got
+		download, p := new(stateDownload), followed.p
+		followed.download = download
 		p.goDownload(func() {
-			got.state, got.err = p.downloadState(r, offset)
-			got.done.Store(true)
+			download.state, download.err = p.downloadState(remote, offset)
+			download.done.Store(true)
 		})
 	}
 
-	fp.backoff.delay(jobPoll)
-	f.pause(fp)
+	followed.backoff.delay(jobPoll)
+	f.pause(followed)
 }
 
 // downloading reports whether the partition should stay paused because its download is still running.
@@ -93,10 +93,10 @@ func (fp *followedPartition) downloading() bool {
 }
 
 // resumeFrom replaces the contents of the log by the downloaded state and continues to fetch from there.
-func (f *fetcher) resumeFrom(fp *followedPartition, start int64, state commitlog.RemoteState) {
-	log, p := fp.log(), fp.p
-	role, from := fp.role, fp.offset
-	rebuilding := fp.state.hasReplacement()
+func (f *fetcher) resumeFrom(followed *followedPartition, start int64, state commitlog.RemoteState) {
+	log, p := followed.log(), followed.p
+	role, from := followed.role, followed.offset
+	rebuilding := followed.state.hasReplacement()
 	skip := func() error {
 		skipped, err := log.SkipToRemote(role.epoch, start, state)
 		if !skipped {
@@ -110,17 +110,17 @@ func (f *fetcher) resumeFrom(fp *followedPartition, start int64, state commitlog
 		return nil
 	}
 
-	if fp.state == stateReplicating {
-		fp.caughtUp = false
-		f.emptyInBackground(fp, skip)
+	if followed.state == stateReplicating {
+		followed.caughtUp = false
+		f.emptyInBackground(followed, skip)
 		return
 	}
 	switch err := skip(); {
 	case errors.Is(err, commitlog.ErrStaleEpoch):
 		// The role has changed, and a command for the new role is queued.
 	case err != nil:
-		f.failPart(fp, p.report(err))
+		f.failPart(followed, p.report(err))
 	default:
-		f.restart(fp)
+		f.restart(followed)
 	}
 }

@@ -29,74 +29,74 @@ var (
 const maxPointerRetries = 3
 
 // readRemote serves a read below the local start offset. It does not block. On a cache miss it returns ErrDownloading and
-// calls q.ready later. A failed read is repeated as long as the pointer changes during the attempt.
-func (p *Partition) readRemote(q clientRead) (commitlog.Slice, []commitlog.AbortedTxn, error) {
-	if q.ready == nil {
-		q.ready = p.notifyReadable
+// calls query.ready later. A failed read is repeated as long as the pointer changes during the attempt.
+func (p *Partition) readRemote(query clientRead) (commitlog.Slice, []commitlog.AbortedTxn, error) {
+	if query.ready == nil {
+		query.ready = p.notifyReadable
 	}
 	for {
-		r := p.remote.Load()
-		if q.offset < p.log.StartOffset() || (r != nil && q.offset < r.StartOffset) {
+		remote := p.remote.Load()
+		if query.offset < p.log.StartOffset() || (remote != nil && query.offset < remote.StartOffset) {
 			return commitlog.Slice{}, nil, ErrOffsetOutOfRange
 		}
-		if r == nil && q.offset >= p.log.LocalStartOffset() && !p.log.Corrupt() {
-			return p.read(q) // a download has completed in the meantime
+		if remote == nil && query.offset >= p.log.LocalStartOffset() && !p.log.Corrupt() {
+			return p.read(query) // a download has completed in the meantime
 		}
 
-		records, aborted, err := p.readThrough(r, q)
+		records, aborted, err := p.readThrough(remote, query)
 		switch {
-		case err == nil && records.Len() == 0 && records.NextOffset > q.offset:
+		case err == nil && records.Len() == 0 && records.NextOffset > query.offset:
 			// Compaction had removed the rest of the remote log's offsets (KAFKA-15388).
-			q.offset = records.NextOffset
-			if q.offset < q.end {
-				return p.read(q)
+			query.offset = records.NextOffset
+			if query.offset < query.end {
+				return p.read(query)
 			}
 			return commitlog.Slice{}, nil, nil
 		case err == nil:
 			return records, aborted, nil
 		case errors.Is(err, remotelog.ErrPending):
 			return records, nil, ErrDownloading
-		case p.remote.Load() == r: // otherwise the loop tries the new pointer
+		case p.remote.Load() == remote: // otherwise the loop tries the new pointer
 			p.topic.counts.Remote().FetchErrors.Inc()
 			return records, nil, p.remoteFailure("Failed to read from remote storage", err)
 		}
 	}
 }
 
-// readThrough reads from the remote log that r refers to.
-func (p *Partition) readThrough(r *pointer, q clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
-	if r == nil || q.offset >= r.EndOffset {
+// readThrough reads from the remote log that a pointer refers to.
+func (p *Partition) readThrough(remote *pointer, query clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
+	if remote == nil || query.offset >= remote.EndOffset {
 		return records, nil, errGap
 	}
-	log, err := p.remoteLog(r)
+	log, err := p.remoteLog(remote)
 	if err != nil {
 		return records, nil, err
 	}
-	if q.committedOnly && p.recovery.Load() != nil && p.log.NeedsRemoteState() {
+	if query.committedOnly && p.recovery.Load() != nil && p.log.NeedsRemoteState() {
 		p.ResumeRecovery()
 		return records, nil, errors.New("the local transaction indexes are being repaired")
 	}
 
-	got, err := log.Read(remotelog.Query{Offset: q.offset, MaxOffset: q.end, MaxBytes: q.maxBytes, MinOneBatch: q.minOne,
-		Committed: q.committedOnly}, q.ready)
+	chunk, err := log.Read(remotelog.Query{Offset: query.offset, MaxOffset: query.end, MaxBytes: query.maxBytes, MinOneBatch: query.minOne,
+		Committed: query.committedOnly}, query.ready)
 	if err != nil {
 		return records, nil, err
 	}
-	records = commitlog.MemorySlice(got.Bytes, got.FirstOffset, got.NextOffset, got.Release)
+	records = commitlog.MemorySlice(chunk.Bytes, chunk.FirstOffset, chunk.NextOffset, chunk.Release)
 	if records.Len() == 0 {
 		records.Release()
 		return records, nil, nil
 	}
 
-	if q.committedOnly {
+	if query.committedOnly {
 		// A transaction may have been aborted after the remote end (KAFKA-17801).
-		later, err := p.log.AbortedAfter(r.EndOffset, got.NextOffset)
+		later, err := p.log.AbortedAfter(remote.EndOffset, chunk.NextOffset)
 		if err != nil {
 			records.Release()
 			return commitlog.Slice{}, nil, p.report(err)
 		}
 		// The capacity is clipped, so that append does not write to the reader's array.
-		aborted = append(got.Aborted[:len(got.Aborted):len(got.Aborted)], later...)
+		aborted = append(chunk.Aborted[:len(chunk.Aborted):len(chunk.Aborted)], later...)
 	}
 
 	counts := p.topic.counts.Remote()
@@ -127,34 +127,34 @@ func (p *Partition) NeedsStore(timestamp int64) bool {
 // between, it starts again.
 func (p *Partition) lookUpTiered(ctx context.Context, timestamp int64) (FoundOffset, bool, error) {
 	for attempt := 0; ; attempt++ {
-		r := p.remote.Load()
-		remote, inRemote, searchedTo, err := p.lookUpRemote(ctx, r, timestamp)
+		remote := p.remote.Load()
+		remoteMatch, inRemote, searchedTo, err := p.lookUpRemote(ctx, remote, timestamp)
 		// The remote log has the lower offsets, so its match is the first. The highest timestamp can be in either log.
 		if err == nil && inRemote && timestamp != MaxTimestamp {
-			return remote, true, nil
+			return remoteMatch, true, nil
 		}
 
 		if err == nil {
-			local, inLocal, err := p.lookUp(timestamp)
+			localMatch, inLocal, err := p.lookUp(timestamp)
 			switch {
 			case err != nil:
-				return local, false, err
+				return localMatch, false, err
 			case p.log.LocalStartOffset() > max(searchedTo, p.log.StartOffset()):
 			// On a tie for the highest timestamp, the lower offset wins.
-			case inRemote && (!inLocal || local.Timestamp <= remote.Timestamp):
-				return remote, true, nil
+			case inRemote && (!inLocal || localMatch.Timestamp <= remoteMatch.Timestamp):
+				return remoteMatch, true, nil
 			default:
-				return local, inLocal, nil
+				return localMatch, inLocal, nil
 			}
 		}
 
 		// A search has failed, or there are offsets that neither has covered.
-		switch changed := p.remote.Load() != r; {
+		switch changed := p.remote.Load() != remote; {
 		case ctx.Err() != nil:
 			return offsetNotFound, false, wire.RequestTimedOut
 		case changed && (err == nil || attempt < maxPointerRetries):
 			continue
-		case err == nil && r != nil && searchedTo < r.EndOffset:
+		case err == nil && remote != nil && searchedTo < remote.EndOffset:
 			continue // the remote log was not searched, because nothing had been evicted yet
 		case err == nil:
 			err = errGap
@@ -164,14 +164,14 @@ func (p *Partition) lookUpTiered(ctx context.Context, timestamp int64) (FoundOff
 }
 
 // lookUpRemote searches the remote log if it has records that are not local. It covers the offsets below searchedTo.
-func (p *Partition) lookUpRemote(ctx context.Context, r *pointer, timestamp int64) (_ FoundOffset, ok bool, searchedTo int64, _ error) {
+func (p *Partition) lookUpRemote(ctx context.Context, remote *pointer, timestamp int64) (_ FoundOffset, ok bool, searchedTo int64, _ error) {
 	start := p.log.StartOffset()
-	if r == nil || start >= r.EndOffset || p.log.LocalStartOffset() == start {
+	if remote == nil || start >= remote.EndOffset || p.log.LocalStartOffset() == start {
 		return offsetNotFound, false, start, nil
 	}
 
-	visible := *r
-	visible.StartOffset = max(r.StartOffset, start)
+	visible := *remote
+	visible.StartOffset = max(remote.StartOffset, start)
 	log, err := p.remoteLog(&visible)
 	if err != nil {
 		return offsetNotFound, false, start, err
@@ -186,23 +186,23 @@ func (p *Partition) lookUpRemote(ctx context.Context, r *pointer, timestamp int6
 	if err != nil {
 		return offsetNotFound, false, start, fmt.Errorf("timestamp %d: %w", timestamp, err)
 	}
-	return FoundOffset(found), ok, r.EndOffset, nil
+	return FoundOffset(found), ok, remote.EndOffset, nil
 }
 
 // tieredOffset handles LatestTieredTimestamp and EarliestPendingUploadTimestamp. As in Kafka, the first offset to upload is
 // the log start offset until something has been uploaded, and is reported only if the client may read it.
 func (p *Partition) tieredOffset(timestamp, end int64) FoundOffset {
-	r := p.remote.Load()
+	remote := p.remote.Load()
 	offset := unknownOffset
 	switch {
-	case r == nil && !p.log.Config().Remote: // the partition is not tiered
-	case timestamp == LatestTieredTimestamp && r != nil && !r.empty():
-		return FoundOffset{Offset: r.EndOffset - 1, Timestamp: batch.NoTimestamp, LeaderEpoch: r.LastEpoch}
+	case remote == nil && !p.log.Config().Remote: // the partition is not tiered
+	case timestamp == LatestTieredTimestamp && remote != nil && !remote.empty():
+		return FoundOffset{Offset: remote.EndOffset - 1, Timestamp: batch.NoTimestamp, LeaderEpoch: remote.LastEpoch}
 	case timestamp == LatestTieredTimestamp: // nothing has been uploaded
-	case r == nil:
+	case remote == nil:
 		offset = p.log.StartOffset()
 	default:
-		offset = max(r.EndOffset, p.log.StartOffset())
+		offset = max(remote.EndOffset, p.log.StartOffset())
 	}
 
 	if offset == unknownOffset || offset >= end {

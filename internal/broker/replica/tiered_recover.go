@@ -30,31 +30,31 @@ const (
 
 // continuesRemote reports whether the log has all the offsets of the remote log, in the same leader epochs. It does not
 // access the store.
-func (p *Partition) continuesRemote(r *pointer) bool {
+func (p *Partition) continuesRemote(remote *pointer) bool {
 	end, first := p.log.EndOffset(), p.log.LocalStartOffset()
 	switch {
-	case end < r.EndOffset:
+	case end < remote.EndOffset:
 		return false
-	case r.empty() || p.log.StartOffset() >= r.EndOffset:
+	case remote.empty() || p.log.StartOffset() >= remote.EndOffset:
 		return true
-	case first == end && first > r.EndOffset && p.log.NeedsRemoteState():
+	case first == end && first > remote.EndOffset && p.log.NeedsRemoteState():
 		return false // all segments were lost, and only the end offset is left
 	}
 
 	// An unknown epoch is no evidence of a divergence.
-	epoch := p.log.EpochAt(r.EndOffset - 1)
-	return epoch == r.LastEpoch || epoch < 0 || r.LastEpoch < 0
+	epoch := p.log.EpochAt(remote.EndOffset - 1)
+	return epoch == remote.LastEpoch || epoch < 0 || remote.LastEpoch < 0
 }
 
 // mayLead reports whether a newly elected replica can serve its log. If not, the replica has no role until a recovery has
 // completed, so that neither followers nor consumers see the log.
 func (p *Partition) mayLead(epoch int32) bool {
-	r := p.remote.Load()
-	if r != nil && r.Stale() {
+	remote := p.remote.Load()
+	if remote != nil && remote.Stale() {
 		p.postponeLeading(epoch)
 		return false
 	}
-	if r == nil || (r.EndOffset == 0 && p.log.Unused()) {
+	if remote == nil || (remote.EndOffset == 0 && p.log.Unused()) {
 		return true
 	}
 
@@ -63,15 +63,15 @@ func (p *Partition) mayLead(epoch int32) bool {
 	}
 
 	// An empty remote log has no state to download, so a log that ends before it resumes at once.
-	if r.empty() && !p.continuesRemote(r) {
+	if remote.empty() && !p.continuesRemote(remote) {
 		p.endRole(ErrNotLeader, nil)
-		if p.resumeAt(epoch, r, commitlog.RemoteState{Offset: r.EndOffset}) != nil {
+		if p.resumeAt(epoch, remote, commitlog.RemoteState{Offset: remote.EndOffset}) != nil {
 			return true // the log has failed and rejects all requests
 		}
 	}
 
 	// The log may have been restarted above, so its offsets are read only now.
-	if first := p.log.LocalStartOffset(); r.empty() && first > p.log.StartOffset() {
+	if first := p.log.LocalStartOffset(); remote.empty() && first > p.log.StartOffset() {
 		// These records are in neither log, for example because tiering was disabled and enabled again while this
 		// replica was down. No remote records are lost by skipping them.
 		p.topic.set.log.Warn("Advancing the log start offset past records that are in neither the local nor the remote log",
@@ -79,7 +79,7 @@ func (p *Partition) mayLead(epoch int32) bool {
 		_ = p.report(p.log.AdvanceStartOffset(first))
 	}
 
-	if p.continuesRemote(r) && !p.repairable(r) {
+	if p.continuesRemote(remote) && !p.repairable(remote) {
 		return true
 	}
 	p.postponeLeading(epoch)
@@ -94,23 +94,23 @@ func (p *Partition) postponeLeading(epoch int32) {
 }
 
 // repairable reports whether the log has lost state that the remote log can supply.
-func (p *Partition) repairable(r *pointer) bool {
-	return p.log.NeedsRemoteState() && p.log.LocalStartOffset() <= r.EndOffset && r.EndOffset > p.log.StartOffset()
+func (p *Partition) repairable(remote *pointer) bool {
+	return p.log.NeedsRemoteState() && p.log.LocalStartOffset() <= remote.EndOffset && remote.EndOffset > p.log.StartOffset()
 }
 
 // coverRemote prepares a log that continues the remote one for its first request as the leader. The log start offset
 // advances to the pointer's, and the high watermark to the remote end, because only committed records are uploaded.
 func (p *Partition) coverRemote() {
-	r := p.remote.Load()
-	if r == nil || r.EndOffset == 0 {
+	remote := p.remote.Load()
+	if remote == nil || remote.EndOffset == 0 {
 		return
 	}
 
-	_ = p.report(p.log.AdvanceStartOffset(r.StartOffset))
+	_ = p.report(p.log.AdvanceStartOffset(remote.StartOffset))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if hw := p.watermark.Load(); hw != unknownOffset && hw < r.EndOffset && r.EndOffset <= p.log.EndOffset() {
-		p.watermark.Store(r.EndOffset)
+	if hw := p.watermark.Load(); hw != unknownOffset && hw < remote.EndOffset && remote.EndOffset <= p.log.EndOffset() {
+		p.watermark.Store(remote.EndOffset)
 	}
 }
 
@@ -123,27 +123,27 @@ func (p *Partition) scheduleRecovery() {
 // ResumeRecovery starts the next attempt of a pending recovery if it is due. It does not block. A recovery has no timer: it
 // is resumed by requests, by the fetcher, and for an idle leader by the periodic scan of package tiering.
 func (p *Partition) ResumeRecovery() {
-	job, s := p.recovery.Load(), p.topic.set
-	if r := p.remote.Load(); job == nil || p.Gone() || (r != nil && r.Stale()) {
+	job, set := p.recovery.Load(), p.topic.set
+	if remote := p.remote.Load(); job == nil || p.Gone() || (remote != nil && remote.Stale()) {
 		return
 	}
 
 	// Many requests can arrive here at once. The one that wins the CompareAndSwap starts the only attempt.
-	if dueMs := job.dueMs.Load(); s.monotonicMs() < dueMs || !job.dueMs.CompareAndSwap(dueMs, attemptRunning) {
+	if dueMs := job.dueMs.Load(); set.monotonicMs() < dueMs || !job.dueMs.CompareAndSwap(dueMs, attemptRunning) {
 		return
 	}
 
 	p.goDownload(func() {
 		err := p.recoverFromRemote()
 		job.err.Store(&err)
-		if err != nil && job.failures%recoveryLogEvery == 0 && s.ctx.Err() == nil {
-			s.log.Warn("Failed to recover a replica from remote storage; it cannot lead until a retry succeeds",
+		if err != nil && job.failures%recoveryLogEvery == 0 && set.ctx.Err() == nil {
+			set.log.Warn("Failed to recover a replica from remote storage; it cannot lead until a retry succeeds",
 				"topic", p.topic.Name, "partition", p.number, "err", err)
 		}
 
 		backoff := sched.Backoff{Min: minRecoveryBackoff, Max: maxRecoveryBackoff}.Delay(job.failures)
 		job.failures++
-		job.dueMs.Store(s.monotonicMs() + backoff.Milliseconds()) // the next attempt owns the job from here on
+		job.dueMs.Store(set.monotonicMs() + backoff.Milliseconds()) // the next attempt owns the job from here on
 	})
 }
 
@@ -155,17 +155,17 @@ var errRecoveryOutdated = errors.New("the partition changed during the download"
 
 // recoverFromRemote downloads the state that the log needs, installs it, and takes up the leader role if it was waiting.
 func (p *Partition) recoverFromRemote() error {
-	s := p.topic.set
+	set := p.topic.set
 	var state commitlog.RemoteState
-	r := p.remote.Load()
-	if offset, needed := p.recoveryOffset(r); needed {
+	remote := p.remote.Load()
+	if offset, needed := p.recoveryOffset(remote); needed {
 		var err error
-		if state, err = p.downloadState(r, offset); err != nil {
+		if state, err = p.downloadState(remote, offset); err != nil {
 			return err
 		}
 		// Unlike installState, this needs no lock, so many restored partitions can start at once.
-		if epoch, elected := p.Elected(); elected && p.unstarted(r) {
-			if err := p.startRestored(epoch, r, state); err != nil {
+		if epoch, elected := p.Elected(); elected && p.unstarted(remote) {
+			if err := p.startRestored(epoch, remote, state); err != nil {
 				return err
 			}
 		}
@@ -173,21 +173,21 @@ func (p *Partition) recoverFromRemote() error {
 
 	// applyMu is acquired only after the download, so that a slow store does not delay metadata updates. From here on, the
 	// pointer and the partition's metadata cannot change.
-	s.applyMu.Lock()
-	defer s.applyMu.Unlock()
-	mp := s.metadataOf(p)
-	if s.closed || p.Gone() || mp == nil {
+	set.applyMu.Lock()
+	defer set.applyMu.Unlock()
+	meta := set.metadataOf(p)
+	if set.closed || p.Gone() || meta == nil {
 		return nil
 	}
 
-	if err := p.installState(mp, state); err != nil {
+	if err := p.installState(meta, state); err != nil {
 		return err
 	}
 
 	job := p.recovery.Load()
 	if p.awaitsLeadership() {
-		img := s.image.Load()
-		p.setRole(mp, s.configs.of(s, img, p.topic.Name))
+		img := set.image.Load()
+		p.setRole(meta, set.configs.of(set, img, p.topic.Name))
 		if p.awaitsLeadership() {
 			return errRecoveryOutdated
 		}
@@ -200,29 +200,29 @@ func (p *Partition) recoverFromRemote() error {
 func (p *Partition) awaitsLeadership() bool { return p.lead.Load() == nil && p.follow.Load() == nil }
 
 // recoveryOffset returns the offset whose remote state the log needs, if any.
-func (p *Partition) recoveryOffset(r *pointer) (offset int64, needed bool) {
+func (p *Partition) recoveryOffset(remote *pointer) (offset int64, needed bool) {
 	switch {
-	case r == nil || r.empty():
+	case remote == nil || remote.empty():
 		return 0, false
-	case p.awaitsLeadership() && !p.continuesRemote(r):
-		return r.EndOffset, true
+	case p.awaitsLeadership() && !p.continuesRemote(remote):
+		return remote.EndOffset, true
 	}
-	return p.log.LocalStartOffset(), p.repairable(r)
+	return p.log.LocalStartOffset(), p.repairable(remote)
 }
 
 // installState applies a downloaded state. The need for it is evaluated again, because the download ran without locks.
-func (p *Partition) installState(mp *metadata.Partition, state commitlog.RemoteState) error {
-	r := p.remote.Load()
-	offset, needed := p.recoveryOffset(r)
+func (p *Partition) installState(meta *metadata.Partition, state commitlog.RemoteState) error {
+	remote := p.remote.Load()
+	offset, needed := p.recoveryOffset(remote)
 	switch {
-	case !needed && r != nil && p.follow.Load() != nil && p.log.NeedsRemoteState():
+	case !needed && remote != nil && p.follow.Load() != nil && p.log.NeedsRemoteState():
 		return errGap // wait until the leader has uploaded more
 	case !needed:
 		return nil
 	case state.Offset < offset:
 		return errRecoveryOutdated
-	case p.awaitsLeadership() && !p.continuesRemote(r):
-		return p.resumeAt(mp.LeaderEpoch, r, state)
+	case p.awaitsLeadership() && !p.continuesRemote(remote):
+		return p.resumeAt(meta.LeaderEpoch, remote, state)
 	}
 
 	if err := p.report(p.log.RepairState(state)); err != nil {
@@ -234,9 +234,9 @@ func (p *Partition) installState(mp *metadata.Partition, state commitlog.RemoteS
 }
 
 // resumeAt replaces the log of a new leader by an empty one at the remote end.
-func (p *Partition) resumeAt(epoch int32, r *pointer, state commitlog.RemoteState) error {
-	from, expected := p.log.EndOffset(), p.unstarted(r)
-	kept, err := p.log.Restore(epoch, r.StartOffset, state, true)
+func (p *Partition) resumeAt(epoch int32, remote *pointer, state commitlog.RemoteState) error {
+	from, expected := p.log.EndOffset(), p.unstarted(remote)
+	kept, err := p.log.Restore(epoch, remote.StartOffset, state, true)
 	if err != nil {
 		return p.report(err)
 	}
@@ -263,17 +263,17 @@ func (p *Partition) abortOpenTransactions(epoch int32, begunBefore int64) error 
 	if err != nil {
 		return err
 	}
-	for _, t := range producers {
-		if t.TxnStartOffset < 0 || t.TxnStartOffset >= begunBefore {
+	for _, producer := range producers {
+		if producer.TxnStartOffset < 0 || producer.TxnStartOffset >= begunBefore {
 			continue
 		}
 
 		p.topic.set.log.Error("Aborting a transaction whose end may have been lost", "topic", p.topic.Name, "partition", p.number,
-			"producerId", t.ProducerID, "firstOffset", t.TxnStartOffset)
+			"producerId", producer.ProducerID, "firstOffset", producer.TxnStartOffset)
 		if _, err := p.log.BeginLeading(epoch); err != nil {
 			return err
 		}
-		marker := batch.BuildMarker(t.ProducerID, t.ProducerEpoch, batch.EndTxnMarker{CoordinatorEpoch: t.CoordinatorEpoch}, t.LastTimestamp)
+		marker := batch.BuildMarker(producer.ProducerID, producer.ProducerEpoch, batch.EndTxnMarker{CoordinatorEpoch: producer.CoordinatorEpoch}, producer.LastTimestamp)
 		if _, err := p.log.Append(epoch, marker, commitlog.AppendCheck{Origin: commitlog.Coordinator}); err != nil {
 			return err
 		}
@@ -282,10 +282,10 @@ func (p *Partition) abortOpenTransactions(epoch int32, begunBefore int64) error 
 }
 
 // downloadState returns the state at the first remote segment boundary at or after offset. It blocks.
-func (p *Partition) downloadState(r *pointer, offset int64) (commitlog.RemoteState, error) {
+func (p *Partition) downloadState(remote *pointer, offset int64) (commitlog.RemoteState, error) {
 	counts := p.topic.counts.Remote()
 	counts.AuxStateRequests.Inc()
-	log, err := p.remoteLog(r)
+	log, err := p.remoteLog(remote)
 	if err != nil {
 		counts.AuxStateErrors.Inc()
 		return commitlog.RemoteState{}, err

@@ -38,22 +38,22 @@ type fetchWait struct {
 	stable int64
 }
 
-// await adds n to the partition's wait list. If the partition has changed since the read, it returns false without
-// adding n, and the caller must read again.
-func (p *Partition) await(n *fetchWait, r *FetchResult) bool {
+// await adds an entry to the partition's wait list. If the partition has changed since the read, it returns false without
+// adding it, and the caller must read again.
+func (p *Partition) await(entry *fetchWait, result *FetchResult) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lead.Load() != r.lead || p.follow.Load() != r.follow || p.removed.Load() || p.watermark.Load() != n.seenEnd {
+	if p.lead.Load() != result.lead || p.follow.Load() != result.follow || p.removed.Load() || p.watermark.Load() != entry.seenEnd {
 		return false
 	}
 
-	n.p = p
-	n.prev, n.next = nil, p.fetches
-	if n.next != nil {
-		n.next.prev = n
+	entry.p = p
+	entry.prev, entry.next = nil, p.fetches
+	if entry.next != nil {
+		entry.next.prev = entry
 	}
-	p.fetches = n
-	n.seenBytes = p.log.Size()
+	p.fetches = entry
+	entry.seenBytes = p.log.Size()
 	return true
 }
 
@@ -88,22 +88,22 @@ func (p *Partition) wakeFetchesLocked() {
 	size := p.log.Size()
 	end := p.watermark.Load()
 	stable := unknownOffset
-	for n := p.fetches; n != nil; n = n.next {
-		if n.stable != unknownOffset {
+	for entry := p.fetches; entry != nil; entry = entry.next {
+		if entry.stable != unknownOffset {
 			if stable == unknownOffset {
 				stable, _ = p.log.LastStableOffset(end) // the next read reports any error
 			}
-			if stable > n.stable {
-				n.w.wake()
+			if stable > entry.stable {
+				entry.w.wake()
 			}
 			continue
 		}
 
 		// The high watermark can advance over records that the log already had, so every advance counts as at least one byte.
-		grown := max(size-n.seenBytes, 1)
-		n.seenEnd, n.seenBytes = end, size
-		if n.w.missing.Add(-grown) <= 0 {
-			n.w.wake()
+		grown := max(size-entry.seenBytes, 1)
+		entry.seenEnd, entry.seenBytes = end, size
+		if entry.w.missing.Add(-grown) <= 0 {
+			entry.w.wake()
 		}
 	}
 }

@@ -83,17 +83,17 @@ func (p *Partition) Await(required int64, epoch int32, to Completer, ticket uint
 	// The checks and the registration share one critical section, so that neither advance nor endRole can miss the request.
 	// The epoch is checked first, because in a later one the high watermark may cover other records at these offsets.
 	p.mu.Lock()
-	l := p.lead.Load()
+	leader := p.lead.Load()
 	var code wire.ErrorCode
 	switch {
-	case l == nil || l.epoch != epoch:
+	case leader == nil || leader.epoch != epoch:
 		code = ErrNotLeader
 	case p.watermark.Load() < required:
 		p.produces.add(produceWait{required: required, untilMs: untilMs, to: to, ticket: ticket}, nowMs)
 		p.mu.Unlock()
 		return
 	default:
-		code = l.commitErrorCode()
+		code = leader.commitErrorCode()
 	}
 	p.mu.Unlock()
 	to.Complete(ticket, int16(code))

@@ -54,12 +54,12 @@ func (p *Partition) Sent(bytes int) { p.topic.counts.BytesOut.Add(int64(bytes)) 
 // the range ends at the last stable offset. On error, the epoch is -1, unless the error is only that this broker has
 // lost contact with the controller and may still be the leader.
 func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64, err error) {
-	l, err := p.leaderFor(-1)
+	leader, err := p.leaderFor(-1)
 	if err != nil {
 		return -1, 0, 0, err
 	}
-	if !p.serves(l) {
-		return l.epoch, 0, 0, ErrNotLeader
+	if !p.serves(leader) {
+		return leader.epoch, 0, 0, ErrNotLeader
 	}
 	if err := p.load(); err != nil {
 		return -1, 0, 0, err
@@ -71,7 +71,7 @@ func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64,
 			return -1, 0, 0, err
 		}
 	}
-	return l.epoch, p.log.StartOffset(), end, nil
+	return leader.epoch, p.log.StartOffset(), end, nil
 }
 
 // OffsetAt returns the offset for a ListOffsets timestamp, or the latest offset if no record matches.

@@ -16,7 +16,7 @@ func (p *Partition) HighWatermark() int64 {
 // loaded, its offsets are unknown, and so is the result. The next call of HighWatermark then tries again.
 func (p *Partition) initWatermark() int64 {
 	start, end := p.log.LocalStartOffset(), p.log.EndOffset()
-	if l := p.lead.Load(); l != nil && l.unreplicated {
+	if leader := p.lead.Load(); leader != nil && leader.unreplicated {
 		// applyLeadership has skipped these two calls, so as not to load an idle log. advance computes the value, which a backup's
 		// checkpoint may hold back. With log.durability=fsync, it covers only synced records, and there may be no append to request a sync
 		// of the rest.
@@ -54,8 +54,8 @@ func (p *Partition) advance() {
 	}
 
 	p.wakeFetchesLocked()
-	for w := p.feedEntries; w != nil; w = w.next {
-		w.feed.queueWatermark(w)
+	for entry := p.feedEntries; entry != nil; entry = entry.next {
+		entry.feed.queueWatermark(entry)
 	}
 
 	watermark := p.watermark.Load()
@@ -82,8 +82,8 @@ func (p *Partition) notifyFeedsLocked() {
 		return
 	}
 	p.recordEndLocked(end)
-	for w := p.feedEntries; w != nil; w = w.next {
-		w.feed.queue(w)
+	for entry := p.feedEntries; entry != nil; entry = entry.next {
+		entry.feed.queue(entry)
 	}
 }
 
@@ -114,24 +114,24 @@ func (p *Partition) raiseLocked(leader *leadership) (moved bool) {
 	return true
 }
 
-// waitsForLocked reports whether the high watermark must wait for r. That is the case if r is in the ISR, has been
-// proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr), and while r may still act as
+// waitsForLocked reports whether the high watermark must wait for a follower. That is the case if it is in the ISR, has been
+// proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr), and while it may still act as
 // the leader.
-func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
-	if p.inMaximalISRLocked(l, r.id) {
+func (p *Partition) waitsForLocked(leader *leadership, follower *remoteReplica) bool {
+	if p.inMaximalISRLocked(leader, follower.id) {
 		return true
 	}
-	if r.deposedMs != never {
+	if follower.deposedMs != never {
 		return true
 	}
 
 	// Any other replica counts only if it is about to join the ISR, so that it does not fall behind the high watermark before it
 	// is proposed.
-	if r.full() || r.ackedOffset == unknownOffset {
+	if follower.full() || follower.ackedOffset == unknownOffset {
 		return false
 	}
 	set := p.topic.set
-	return r.caughtUp(p.seenEnd, set.monotonicMs(), set.lagMs()) && set.eligible(r)
+	return follower.caughtUp(p.seenEnd, set.monotonicMs(), set.lagMs()) && set.eligible(follower)
 }
 
 // followWatermark raises a follower's high watermark to the leader's, capped at its own log end offset. It never lowers
@@ -171,11 +171,11 @@ func (p *Partition) lowerWatermark(end int64) (lost bool) {
 // replaced them; Await then returns the error.
 func (p *Partition) Committed(required int64, epoch int32) (code wire.ErrorCode, ok bool) {
 	watermark := p.watermark.Load() // load the high watermark before the role, so that the epoch check covers both
-	l := p.lead.Load()
-	if l == nil || l.epoch != epoch || watermark < required {
+	leader := p.lead.Load()
+	if leader == nil || leader.epoch != epoch || watermark < required {
 		return wire.None, false
 	}
-	return l.commitErrorCode(), true
+	return leader.commitErrorCode(), true
 }
 
 // commitErrorCode returns the error code for a committed produce request, which is an error if the ISR is too small. That
