@@ -28,10 +28,11 @@ func (s *Set) apply(img *metadata.Image, delta *metadata.Delta) (recovering []*P
 		return nil
 	}
 
-	if s.o.BeforeApply != nil {
-		s.o.BeforeApply(img)
+	if s.opts.BeforeApply != nil {
+		s.opts.BeforeApply(img)
 	}
-	s.first = s.image.Swap(img) == nil
+	previous := s.image.Swap(img)
+	s.firstImage = previous == nil
 
 	// Deletions precede creations, because a topic that is recreated in the same delta has the same directory names.
 	for _, t := range delta.DeletedTopics {
@@ -75,7 +76,7 @@ func (s *Set) apply(img *metadata.Image, delta *metadata.Delta) (recovering []*P
 
 	// Pruning after all assignments keeps the connection and session of a fetcher that loses some partitions and gains others.
 	s.fetchers.prune()
-	if len(delta.Brokers) > 0 && s.o.AlterPartition != nil {
+	if len(delta.Brokers) > 0 && s.opts.AlterPartition != nil {
 		s.All((*Partition).reviewFollowers) // the set of brokers eligible for the ISR may have changed
 	}
 
@@ -110,7 +111,7 @@ func (s *Set) update(img *metadata.Image, topicMeta *metadata.Topic, numbers []i
 	var local, leaving []*Partition
 	for _, number := range numbers {
 		meta := topicMeta.Partition(number)
-		assigned := meta != nil && slices.Contains(meta.Replicas, s.o.BrokerID)
+		assigned := meta != nil && slices.Contains(meta.Replicas, s.opts.BrokerID)
 		have := int(number) < len(parts) && parts[number] != nil
 		if assigned && have && s.retireForReopening(parts[number]) {
 			have = false
@@ -118,7 +119,13 @@ func (s *Set) update(img *metadata.Image, topicMeta *metadata.Topic, numbers []i
 		switch {
 		case assigned && !have:
 			if topic == nil {
-				topic = &Topic{Name: topicMeta.Name, ID: topicMeta.ID, Internal: IsInternal(topicMeta.Name), set: s, counts: s.o.Metrics.Get(topicMeta.Name)}
+				topic = &Topic{
+					Name:     topicMeta.Name,
+					ID:       topicMeta.ID,
+					Internal: IsInternal(topicMeta.Name),
+					set:      s,
+					counts:   s.opts.Metrics.Get(topicMeta.Name),
+				}
 			}
 			parts = growTo(parts, int(number)+1)
 			parts[number] = s.open(topic, number, meta, settings)
@@ -151,7 +158,8 @@ func (s *Set) update(img *metadata.Image, topicMeta *metadata.Topic, numbers []i
 // retireForReopening retires p without deleting its files if its log must be reopened: either the log was rebuilt, or
 // it is corrupt and no longer the only copy. It reports whether p was retired.
 func (s *Set) retireForReopening(p *Partition) bool {
-	if !p.Gone() && !(p.unopenable && s.hasOtherEligibleLeader(p)) {
+	mustReopen := p.Gone() || (p.unopenable && s.hasOtherEligibleLeader(p))
+	if !mustReopen {
 		return false
 	}
 
@@ -186,7 +194,7 @@ func (s *Set) removeLocked(t *Topic) {
 	delete(s.byID, t.ID)
 	if s.byName[t.Name] == t {
 		delete(s.byName, t.Name)
-		s.o.Metrics.Remove(t.Name)
+		s.opts.Metrics.Remove(t.Name)
 	}
 }
 
@@ -222,18 +230,22 @@ func (s *Set) deleteLogs() {
 	if len(s.deletions) == 0 {
 		return
 	}
-	if err := s.o.Logs.DeleteAll(s.deletions); err != nil {
+	if err := s.opts.Logs.DeleteAll(s.deletions); err != nil {
 		s.log.Error("Failed to delete replicas", "partitions", len(s.deletions), "err", err)
 	}
 	s.deletions = nil
 }
 
 // dirAssignment returns the directory assignment of this broker's replica. The first image reflects the state before this
-// process started, so a replica that it lists as in sync must already have a log.
+// process started, so a replica that it lists as the leader, in the ISR or in the ELR must already have a log.
 func (s *Set) dirAssignment(meta *metadata.Partition) logdir.DirAssignment {
-	me := s.o.BrokerID
-	inSync := meta.Leader == me || slices.Contains(meta.ISR, me) || slices.Contains(meta.ELR, me)
-	return logdir.DirAssignment{Dir: meta.Directory(me), MayHaveData: s.first && inSync, OnlyReplica: s.first && len(meta.Replicas) == 1}
+	me := s.opts.BrokerID
+	eligible := meta.Leader == me || slices.Contains(meta.ISR, me) || slices.Contains(meta.ELR, me)
+	return logdir.DirAssignment{
+		Dir:         meta.Directory(me),
+		MayHaveData: s.firstImage && eligible,
+		OnlyReplica: s.firstImage && len(meta.Replicas) == 1,
+	}
 }
 
 // open creates the replica and opens its log. If the log is damaged and another replica has the data, open keeps the
@@ -244,7 +256,7 @@ func (s *Set) open(topic *Topic, number int32, meta *metadata.Partition, setting
 	p.watermark.Store(unknownOffset)
 
 	dir := s.dirAssignment(meta)
-	log, err := s.o.Logs.Create(p.id(), topic.ID, dir, &settings.log)
+	log, err := s.opts.Logs.Create(p.id(), topic.ID, dir, &settings.log)
 	if errors.Is(err, commitlog.ErrCorrupt) {
 		log, err = s.salvage(p, dir, settings, err)
 	}
@@ -266,7 +278,7 @@ func (s *Set) open(topic *Topic, number int32, meta *metadata.Partition, setting
 
 // checkpointed returns the checkpointed high watermark of p, or unknownOffset.
 func (s *Set) checkpointed(p *Partition) int64 {
-	if hw, ok := s.o.Logs.HighWatermark(p.id()); ok {
+	if hw, ok := s.opts.Logs.HighWatermark(p.id()); ok {
 		return hw
 	}
 	return unknownOffset
@@ -303,7 +315,7 @@ func (s *Set) reconfigure(img *metadata.Image, name string) {
 
 // UnderMinISR reports whether a partition of the topic has too few in-sync replicas to commit records. This broker need not have it.
 func (s *Set) UnderMinISR(img *metadata.Image, topic string, meta *metadata.Partition) bool {
-	return len(meta.ISR) < len(meta.Replicas) && len(meta.ISR) < minISR(new(s.o.Settings(img, topic)), len(meta.Replicas))
+	return len(meta.ISR) < len(meta.Replicas) && len(meta.ISR) < minISR(new(s.opts.Settings(img, topic)), len(meta.Replicas))
 }
 
 // minISR returns the effective min.insync.replicas: at most the number of replicas (KIP-966).

@@ -60,19 +60,19 @@ func replicaChangesOf(image *metadata.Image, delta *metadata.Delta, self int32, 
 
 func (changes *replicaChanges) log(log *slog.Logger) {
 	for _, id := range slices.Sorted(maps.Keys(changes.left)) {
-		log.Info("Shrinking ISR", "removedBroker", id, "count", len(changes.left[id]), "partitions", firstOf(changes.left[id]))
+		log.Info("Shrinking ISR", "removedBroker", id, "count", len(changes.left[id]), "partitions", joinFirstNames(changes.left[id]))
 	}
 	for _, id := range slices.Sorted(maps.Keys(changes.joined)) {
-		log.Info("Expanding ISR", "addedBroker", id, "count", len(changes.joined[id]), "partitions", firstOf(changes.joined[id]))
+		log.Info("Expanding ISR", "addedBroker", id, "count", len(changes.joined[id]), "partitions", joinFirstNames(changes.joined[id]))
 	}
 	if len(changes.leaderless) > 0 {
 		log.Warn("Partitions are offline: no in-sync replica is available. They cannot be read or written until one returns",
-			"count", len(changes.leaderless), "partitions", firstOf(changes.leaderless))
+			"count", len(changes.leaderless), "partitions", joinFirstNames(changes.leaderless))
 	}
 }
 
-// firstOf joins the first few names for a log message.
-func firstOf(names []string) string {
+// joinFirstNames joins the first few names for a log message.
+func joinFirstNames(names []string) string {
 	const shown = 5
 	text := strings.Join(names[:min(shown, len(names))], ", ")
 	if len(names) > shown {

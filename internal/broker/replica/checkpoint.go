@@ -1,12 +1,11 @@
 package replica
 
 import (
-	"bytes"
-	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/metadata"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
@@ -24,9 +23,9 @@ type Checkpoint struct {
 	set    *Set
 	paused atomic.Bool
 
-	mu    sync.Mutex // acquired after Partition.mu
-	spent bool       // Pause or Resume has been called
-	held  []*Partition
+	mu   sync.Mutex // acquired after Partition.mu
+	used bool       // Pause or Resume has been called
+	held []*Partition
 }
 
 // Mark is the state of one partition in a Checkpoint.
@@ -43,8 +42,8 @@ type Mark struct {
 	// Committed is set if the high watermark is known to have reached End in Epoch.
 	Committed bool
 
-	c    *Checkpoint
-	held bool // the partition is in c.held; guarded by c.mu
+	checkpoint *Checkpoint
+	held       bool // the partition is in checkpoint.held; guarded by checkpoint.mu
 }
 
 // Key returns the partition's topic ID and number.
@@ -59,12 +58,8 @@ func (s *Set) sorted(match func(*Partition) bool) (all []*Partition) {
 			all = append(all, p)
 		}
 	})
-	slices.SortFunc(all, compareKeys)
+	slices.SortFunc(all, comparePartitions)
 	return all
-}
-
-func compareKeys(a, b *Partition) int {
-	return cmp.Or(bytes.Compare(a.topic.ID[:], b.topic.ID[:]), cmp.Compare(a.number, b.number))
 }
 
 // NewCheckpoint pins the logs that this broker leads, except those that have failed. It may perform I/O. The caller must
@@ -78,7 +73,7 @@ func (s *Set) NewCheckpoint() *Checkpoint {
 			continue
 		}
 
-		m := Mark{Partition: p, Pin: pin, Epoch: -1, c: c}
+		m := Mark{Partition: p, Pin: pin, Epoch: batch.NoLeaderEpoch, checkpoint: c}
 		m.Remote, m.HasRemote = p.Remote() // after the pin, so that nothing beyond this pointer has been evicted
 		c.Marks = append(c.Marks, m)
 	}
@@ -90,15 +85,17 @@ func (s *Set) NewCheckpoint() *Checkpoint {
 func (c *Checkpoint) Pause() {
 	c.set.pauseMu.Lock() // keeps an abandoned checkpoint from replacing the marks of its successor
 	defer c.set.pauseMu.Unlock()
+
 	c.mu.Lock()
-	first := !c.spent
-	c.spent = true
-	if first {
-		c.paused.Store(true)
+	if c.used {
+		c.mu.Unlock()
+		return
 	}
+	c.used = true
+	c.paused.Store(true)
 	c.mu.Unlock()
 
-	for i := 0; first && i < len(c.Marks); i++ {
+	for i := range c.Marks {
 		mark := &c.Marks[i]
 		p := mark.Partition
 
@@ -124,7 +121,7 @@ func (c *Checkpoint) Pause() {
 
 // holds reports whether the checkpoint is paused. If so, Resume will advance the partition's high watermark.
 func (m *Mark) holds() bool {
-	checkpoint := m.c
+	checkpoint := m.checkpoint
 	if !checkpoint.paused.Load() {
 		return false
 	}
@@ -134,7 +131,8 @@ func (m *Mark) holds() bool {
 	checkpoint.mu.Lock()
 	defer checkpoint.mu.Unlock()
 	if checkpoint.paused.Load() && !m.held {
-		m.held, checkpoint.held = true, append(checkpoint.held, m.Partition)
+		m.held = true
+		checkpoint.held = append(checkpoint.held, m.Partition)
 	}
 	return checkpoint.paused.Load()
 }
@@ -144,7 +142,8 @@ func (c *Checkpoint) Resume() (wasPaused bool) {
 	c.mu.Lock()
 	wasPaused = c.paused.Swap(false)
 	held := c.held
-	c.spent, c.held = true, nil
+	c.held = nil
+	c.used = true
 	c.mu.Unlock()
 
 	// advance acquires Partition.mu, which precedes c.mu in the lock order.
@@ -159,11 +158,14 @@ func (c *Checkpoint) Resume() (wasPaused bool) {
 func (c *Checkpoint) Unmarked() []*Partition {
 	return c.set.sorted(func(p *Partition) bool {
 		p.mu.Lock()
-		marked := p.mark != nil && p.mark.c == c
+		marked := p.mark != nil && p.mark.checkpoint == c
 		p.mu.Unlock()
+		if marked || p.follow.Load() != nil {
+			return false
+		}
 
-		// Every replica that is not a follower counts, unless its log is known to end at 0. Overview does not load the log.
-		return !marked && p.follow.Load() == nil && (p.log == nil || p.log.Overview().End != 0)
+		// A replica that is not a follower counts, unless its log is known to end at 0. Overview does not load the log.
+		return p.log == nil || p.log.Overview().End != 0
 	})
 }
 

@@ -124,7 +124,7 @@ func newPair(t testing.TB, partitions int) *pair {
 	}
 	x.leader = sets[1]
 	follower := sets[2]
-	follower.o.Connect = func(int32) Leader { return &directConn{set: x.leader} }
+	follower.opts.Connect = func(int32) Leader { return &directConn{set: x.leader} }
 	x.fetcher = newFetcher(follower, fetcherKey{leader: 1})
 	for i := range partitions {
 		name := fmt.Sprintf("t%d", i)

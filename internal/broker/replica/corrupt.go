@@ -39,7 +39,7 @@ func (p *Partition) recordCorrupt(err error) {
 	}
 
 	set := p.topic.set
-	set.o.ReplicaMetrics.Corruptions.Inc()
+	set.opts.ReplicaMetrics.Corruptions.Inc()
 	if !p.log.Loaded() {
 		set.logUnopenable(p, err)
 		return
@@ -92,22 +92,22 @@ func (p *Partition) readError(err error) error {
 	return ErrCorrupt
 }
 
-// spotCheckMs is the minimum interval between on-demand verifications of a partition. Consumers and followers are tracked separately.
-const spotCheckMs = 1000
+// verifyIntervalMs is the minimum interval between on-demand verifications of a partition. Consumers and followers are tracked separately.
+const verifyIntervalMs = 1000
 
-// spotCheck verifies the records of a read, at most once per spotCheckMs. If the verification fails, it releases them and returns
+// verifyOnDemand verifies the records of a read, at most once per verifyIntervalMs. If the verification fails, it releases them and returns
 // false. The caller must then repeat the read, which returns the batches before the corrupt one or an error.
 //
 // Records are normally sent from the file to the socket without verification. A client that receives a corrupt batch
 // fetches the same offset again, so it is sufficient to check non-sequential reads.
-func (p *Partition) spotCheck(records *commitlog.Slice, follower bool) (intact bool) {
-	due := &p.consumerCheckMs
+func (p *Partition) verifyOnDemand(records *commitlog.Slice, follower bool) (intact bool) {
+	due := &p.consumerVerifyMs
 	if follower {
-		due = &p.followerCheckMs
+		due = &p.followerVerifyMs
 	}
 
 	nowMs, dueMs := p.topic.set.monotonicMs(), due.Load()
-	if nowMs < dueMs || !due.CompareAndSwap(dueMs, nowMs+spotCheckMs) {
+	if nowMs < dueMs || !due.CompareAndSwap(dueMs, nowMs+verifyIntervalMs) {
 		return true
 	}
 
@@ -148,7 +148,9 @@ type clientRead struct {
 
 // read serves a consumer from the local log, or from the remote log if the records are not local or their local copy is corrupt.
 func (p *Partition) read(query clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
-	if remote := p.remote.Load(); remote != nil && query.offset < remote.EndOffset && p.log.LossAccepted() && query.offset >= p.log.StartOffset() {
+	remote := p.remote.Load()
+	uploaded := remote != nil && query.offset < remote.EndOffset
+	if uploaded && p.log.LossAccepted() && query.offset >= p.log.StartOffset() {
 		return p.readRemote(query) // the local log may have a gap where the store has the records
 	}
 
@@ -157,14 +159,13 @@ func (p *Partition) read(query clientRead) (records commitlog.Slice, aborted []c
 	} else {
 		records, err = p.log.Read(query.offset, query.maxBytes, query.end, query.minOne)
 	}
-
+	if errors.Is(err, commitlog.ErrNotLocal) {
+		return p.readRemote(query)
+	}
 	if err != nil {
-		if errors.Is(err, commitlog.ErrNotLocal) {
-			return p.readRemote(query)
-		}
-
 		// Reporting the corruption may advance the log start offset, so that is compared afterwards.
-		remote, corrupt := p.remote.Load(), errors.Is(err, commitlog.ErrCorrupt)
+		remote = p.remote.Load()
+		corrupt := errors.Is(err, commitlog.ErrCorrupt)
 		err = p.readError(err)
 		if corrupt && query.offset < p.log.StartOffset() {
 			return records, nil, ErrOffsetOutOfRange // see skipDeletedSegments
@@ -176,7 +177,7 @@ func (p *Partition) read(query clientRead) (records commitlog.Slice, aborted []c
 	}
 
 	// If the verification finds a corrupt batch, its segment is marked, and the log itself stops the repeated read before that batch.
-	if query.sequential || records.Len() == 0 || p.spotCheck(&records, false) {
+	if query.sequential || records.Len() == 0 || p.verifyOnDemand(&records, false) {
 		return records, aborted, nil
 	}
 	query.sequential = true // the repeated read needs no verification
@@ -184,7 +185,7 @@ func (p *Partition) read(query clientRead) (records commitlog.Slice, aborted []c
 }
 
 // mayResign reports whether this broker has a way to send a resignation to the controller.
-func (p *Partition) mayResign() bool { return p.topic.set.o.AlterPartition != nil }
+func (p *Partition) mayResign() bool { return p.topic.set.opts.AlterPartition != nil }
 
 // proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if there are such
 // followers and the leader needs a rebuild, has an accepted loss or has a full disk. The controller then elects one of them.
@@ -196,7 +197,13 @@ func (p *Partition) proposeResignationLocked(leader *leadership) (proposed bool)
 		return false
 	}
 
-	change := &isrChange{leaderEpoch: leader.epoch, partitionEpoch: leader.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
+	change := &isrChange{
+		leaderEpoch:    leader.epoch,
+		partitionEpoch: leader.partitionEpoch,
+		joining:        noReplica,
+		shrinks:        true,
+		resigns:        true,
+	}
 	for i := range p.remotes {
 		follower := &p.remotes[i]
 		switch {

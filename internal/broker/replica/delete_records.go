@@ -16,7 +16,7 @@ const ToHighWatermark int64 = -1
 // a crash would restore the records. For a topic with cleanup.policy=compact alone, DeleteRecords returns
 // ErrCompactedOnly. On a tiered partition, it blocks until the controller has committed the offset.
 func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
-	leader, err := p.leaderFor(-1)
+	leader, err := p.leaderFor(anyLeaderEpoch)
 	if err != nil {
 		return unknownOffset, err
 	}
@@ -54,7 +54,7 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 // advanceRemoteStart commits a new log start offset to the pointer, if there is one, so that no later leader restores the
 // deleted records from the remote log.
 func (p *Partition) advanceRemoteStart(offset int64) error {
-	remote, advance := p.remote.Load(), p.topic.set.o.AdvanceRemoteStart
+	remote, advance := p.remote.Load(), p.topic.set.opts.AdvanceRemoteStart
 	switch {
 	case remote == nil || offset <= remote.StartOffset:
 		return nil
@@ -75,7 +75,7 @@ func (s *Set) SaveStartOffsets(parts []*Partition) error {
 	for i, p := range parts {
 		logs[i] = p.log
 	}
-	return s.o.Logs.SaveStartOffsets(logs)
+	return s.opts.Logs.SaveStartOffsets(logs)
 }
 
 // LogShortened is called when retention has advanced the start offset of a replica's log. It notifies the followers
@@ -92,8 +92,8 @@ func (s *Set) LogShortened(tp commitlog.TopicPartition) {
 func (p *Partition) notifyFollowers() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for entry := p.feedEntries; entry != nil; entry = entry.next {
-		entry.feed.queueWatermark(entry)
+	for entry := p.changeEntries; entry != nil; entry = entry.next {
+		entry.changes.queueWatermark(entry)
 	}
 }
 
@@ -103,7 +103,7 @@ func (p *Partition) notifyFollowers() {
 func (p *Partition) AwaitLowWatermark(start int64, until time.Time, stop <-chan struct{}) (lowWatermark int64, err error) {
 	var timeout <-chan time.Time
 	for {
-		if _, err := p.leaderFor(-1); err != nil {
+		if _, err := p.leaderFor(anyLeaderEpoch); err != nil {
 			return unknownOffset, err
 		}
 

@@ -22,13 +22,13 @@ const unlimitedBytes = 1 << 62
 
 // admit reports whether the disk has space for bytes of client data. Internal topics may use the reserve.
 func (p *Partition) admit(bytes int) bool {
-	admit := p.topic.set.o.Admit
+	admit := p.topic.set.opts.Admit
 	return admit == nil || p.topic.Internal || admit(p.log.Dir(), bytes)
 }
 
 // admitReplacement is like admit, for a replacement log. A rebuild never uses the reserve.
 func (p *Partition) admitReplacement(bytes int) bool {
-	admit := p.topic.set.o.Admit
+	admit := p.topic.set.opts.Admit
 	return admit == nil || admit(p.log.Dir(), bytes)
 }
 
@@ -37,7 +37,7 @@ func (p *Partition) freeBytes() int64 {
 	if !p.admitReplacement(0) {
 		return 0
 	}
-	if free := p.topic.set.o.FreeBytes; free != nil {
+	if free := p.topic.set.opts.FreeBytes; free != nil {
 		return min(free(p.log.Dir()), unlimitedBytes)
 	}
 	return unlimitedBytes
@@ -59,7 +59,7 @@ func leadingMarkers(records []byte) []byte {
 // pauseForSpace pauses a partition because there is no disk space for its next batch.
 func (f *fetcher) pauseForSpace(followed *followedPartition) {
 	if f.fire(followed, eventDiskFull) {
-		f.restart(followed) // tells the leader first, which would otherwise wait for this replica
+		f.restart(followed) // reports it to the leader first, which would otherwise wait for this replica
 		return
 	}
 

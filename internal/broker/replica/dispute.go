@@ -20,7 +20,7 @@ var errDisputed = errors.New("the leader lacks records that this replica has; wa
 func (f *fetcher) protectCommitted(followed *followedPartition, to int64) error {
 	p := followed.p
 	f.fire(followed, eventLeaderOutdated) // starts the dispute, if the state allows one
-	if followed.state == stateDisputing && f.s.monotonicMs() < followed.disputeEndMs && f.seekElection(followed) {
+	if followed.state == stateDisputing && f.set.monotonicMs() < followed.disputeEndMs && f.seekElection(followed) {
 		return errDisputed // the caller backs off, and the next fetch leads here again
 	}
 
@@ -32,19 +32,19 @@ func (f *fetcher) protectCommitted(followed *followedPartition, to int64) error 
 		return p.report(err)
 	}
 
-	f.s.log.Info("Copied the records that will be truncated to the partition directory; see docs/operate/corruption.md",
+	f.set.log.Info("Copied the records that will be truncated to the partition directory; see docs/operate/corruption.md",
 		"topic", p.topic.Name, "partition", p.number, "offset", to)
 	return nil
 }
 
 // seekElection disputes the leader if this replica is eligible, and reports whether an election may yet save the records.
 func (f *fetcher) seekElection(followed *followedPartition) bool {
-	meta := f.s.metadataOf(followed.p)
-	if meta == nil || f.s.o.AlterPartition == nil {
+	meta := f.set.metadataOf(followed.p)
+	if meta == nil || f.set.opts.AlterPartition == nil {
 		return false
 	}
 
-	if !slices.Contains(slices.Concat(meta.ISR, meta.ELR), f.s.o.BrokerID) {
+	if !slices.Contains(slices.Concat(meta.ISR, meta.ELR), f.set.opts.BrokerID) {
 		return len(meta.ELR) > 0 // joining the ISR would end the eligibility of those replicas
 	}
 	followed.p.proposeDispute(followed.role, meta.PartitionEpoch)
@@ -58,14 +58,20 @@ func (p *Partition) proposeDispute(role *followerRole, partitionEpoch int32) {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.follow.Load() != role || (p.pending != nil && !p.pending.withdrawn) {
+	alreadyProposed := p.pending != nil && !p.pending.withdrawn
+	if p.follow.Load() != role || alreadyProposed {
 		return
 	}
 
 	set.log.Warn("Requesting leadership, because the leader lacks committed records",
 		"topic", p.topic.Name, "partition", p.number, "broker", role.leader, "highWatermark", p.watermark.Load())
-	p.pending = &isrChange{leaderEpoch: role.epoch, partitionEpoch: partitionEpoch, joining: noReplica, resigns: true,
-		isr: []wire.AlterPartitionRequestBrokerState{{BrokerId: set.o.BrokerID, BrokerEpoch: set.o.BrokerEpoch()}}}
+	p.pending = &isrChange{
+		leaderEpoch:    role.epoch,
+		partitionEpoch: partitionEpoch,
+		isr:            []wire.AlterPartitionRequestBrokerState{{BrokerId: set.opts.BrokerID, BrokerEpoch: set.opts.BrokerEpoch()}},
+		joining:        noReplica,
+		resigns:        true,
+	}
 	set.isr.enqueue(p)
 }
 
@@ -99,8 +105,11 @@ func (p *Partition) reviewFollowers() {
 		if follower.deposedMs == never {
 			continue
 		}
-		if broker := set.image.Load().Broker(follower.id); broker == nil || broker.Fenced || set.monotonicMs()-follower.deposedMs > set.firstFetchTimeoutMs() {
-			follower.deposedMs, released = never, true
+		broker := set.image.Load().Broker(follower.id)
+		fenced := broker == nil || broker.Fenced
+		if fenced || set.monotonicMs()-follower.deposedMs > set.firstFetchTimeoutMs() {
+			follower.deposedMs = never
+			released = true
 		}
 	}
 

@@ -26,8 +26,8 @@
 // AlterPartition requests to the controller. Downloads from remote storage are started with Options.Sched.
 //
 // Partition.mu guards role changes, the high watermark and the waiting requests. Roles are immutable values stored in
-// atomic pointers, so reading them needs no lock. Each follower's fetch session has a mutex for its list of changed
-// partitions, which is acquired after Partition.mu. Neither lock is held during I/O or calls into other packages,
+// atomic pointers, so reading them needs no lock. Each follower's fetch session has a mutex for its change
+// queue, which is acquired after Partition.mu. Neither lock is held during I/O or calls into other packages,
 // except to read the log's offsets and size. The log itself rejects appends from stale epochs, so no lock is held
 // during an append.
 //

@@ -79,8 +79,8 @@ func (p *Partition) Synced(err error) {
 
 // followerSync waits for the syncs of the logs that one fetch response appended to.
 type followerSync struct {
-	done chan error // buffered for one result per log
-	n    int
+	done    chan error // buffered for one result per log
+	pending int
 }
 
 // Synced implements logdir.Waiter.
@@ -89,7 +89,7 @@ func (w *followerSync) Synced(err error) { w.done <- err }
 // syncAppended syncs the records of one fetch response before the next request reports them. Fetching pauses while all
 // affected partitions are synced together, which acts as the follower's group commit.
 func (f *fetcher) syncAppended() {
-	flusher := f.s.flusher()
+	flusher := f.set.flusher()
 	if len(f.unsynced) == 0 || flusher == nil {
 		f.unsynced = f.unsynced[:0]
 		return
@@ -97,13 +97,13 @@ func (f *fetcher) syncAppended() {
 
 	waiter := &followerSync{done: make(chan error, len(f.unsynced))}
 	for _, followed := range f.unsynced {
-		waiter.n++
+		waiter.pending++
 		flusher.SyncSoon(followed.p.log, waiter)
 	}
 	clear(f.unsynced)
 	f.unsynced = f.unsynced[:0]
 
-	for ; waiter.n > 0; waiter.n-- {
+	for ; waiter.pending > 0; waiter.pending-- {
 		select {
 		case <-waiter.done: //nolint:errcheck // a failed sync does not advance the durable end
 		case <-f.stop:
@@ -114,7 +114,7 @@ func (f *fetcher) syncAppended() {
 
 // markUnsynced records that a partition's log may have unsynced records.
 func (f *fetcher) markUnsynced(followed *followedPartition) {
-	if f.s.flusher() != nil {
+	if f.set.flusher() != nil {
 		f.unsynced = append(f.unsynced, followed)
 	}
 }
@@ -122,7 +122,7 @@ func (f *fetcher) markUnsynced(followed *followedPartition) {
 // checkDurability resets the fetch session if log.durability has changed. The leader needs a new report for every
 // partition, and earlier appends were not tracked for syncing.
 func (f *fetcher) checkDurability() {
-	if fsync := f.s.flusher() != nil; fsync != f.reportsDurable {
+	if fsync := f.set.flusher() != nil; fsync != f.reportsDurable {
 		f.reportsDurable = fsync
 		f.session.reset()
 		f.markAllDue()

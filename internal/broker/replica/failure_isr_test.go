@@ -44,7 +44,7 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 func TestKAFKA7128JoiningAfterAnElection(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		for _, b := range l.brokers {
-			b.set.o.Replication.FetchMaxBytes = 1 // one batch at a time
+			b.set.opts.Replication.FetchMaxBytes = 1 // one batch at a time
 		}
 		l.topic("t", 1, 2, 3, 4)
 		for _, leader := range []int32{1, 2} {
@@ -419,7 +419,7 @@ func TestFollowerOnAVerySlowLinkEndsAStall(t *testing.T) {
 		leader := l.part(1, "t")
 		l.fetched = func(resp *wire.FetchResponse) {
 			if len(resp.Responses) > 0 && len(resp.Responses[0].Partitions[0].Records) > 0 {
-				time.Sleep(leader.topic.set.o.Replication.LagTimeMax + time.Second)
+				time.Sleep(leader.topic.set.opts.Replication.LagTimeMax + time.Second)
 			}
 		}
 		l.restart(2, false)

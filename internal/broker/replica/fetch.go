@@ -20,28 +20,28 @@ type Fetch struct {
 	// has not taken over.
 	Results []FetchResult
 
-	set           *Set
-	img           *metadata.Image
-	byID          bool // the request uses topic IDs instead of names
-	committedOnly bool
-	fromFollower  bool // a follower replica may serve the request
-	includesEmpty bool // the client is a mirror, which gets all batches
-	needsRecords  bool // the client cannot read a response with only an empty batch
-	rack          string
-	maybeFenced   bool                    // this broker has no session with the controller
-	mayRead       func(topic string) bool // nil allows all topics
-	admit         func(bytes int) bool    // nil admits every response
-	turns         *Turns                  // set together with admit
-	observer      FetchObserver           // may be nil
-	incremental   bool
-	minBytes      int
-	maxBytes      int
-	maxWait       time.Duration
+	set              *Set
+	img              *metadata.Image
+	byID             bool // the request uses topic IDs instead of names
+	committedOnly    bool
+	followerMayServe bool // a follower replica may serve the request
+	includesEmpty    bool // the client is a mirror, which gets all batches
+	needsRecords     bool // the client cannot read a response with only an empty batch
+	rack             string
+	maybeFenced      bool                    // this broker has no session with the controller
+	mayRead          func(topic string) bool // nil allows all topics
+	admit            func(bytes int) bool    // nil admits every response
+	turns            *Turns                  // set together with admit
+	observer         FetchObserver           // may be nil
+	incremental      bool
+	minBytes         int
+	maxBytes         int
+	maxWait          time.Duration
 
-	replica        int32 // the follower's broker ID; negative for other clients
+	replicaID      int32 // the follower's broker ID; negative for other clients
 	brokerEpoch    int64 // the follower's broker epoch
-	entries        []*feedEntry
-	held           time.Duration // delay imposed by the replication throttle
+	entries        []*changeEntry
+	throttleDelay  time.Duration // delay imposed by the replication throttle
 	throttledBytes int           // throttled bytes in Results; recorded when the response is final
 
 	fail func(topic string, partition int32) error // nil except on a test broker
@@ -50,7 +50,7 @@ type Fetch struct {
 	requested []FetchPart // the partitions of a fetch without a session
 	list      partList    // list of the partitions in requested
 
-	waits  []fetchWait
+	waits  []waitEntry
 	waiter fetchWaiter
 	timer  *time.Timer
 	waited time.Duration // how long the last Run waited
@@ -80,23 +80,25 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 		f.downloaded = f.waiter.downloadEnded
 	}
 
-	f.img, f.byID = img, version >= firstVersionWithIDs
-	f.replica, f.brokerEpoch = replicaOf(req), req.ReplicaState.ReplicaEpoch
-	f.fromFollower = version >= firstVersionWithRack || f.replica == debuggingReplica
-	f.maybeFenced = f.replica < 0 && !s.Alive()
-	f.includesEmpty, f.needsRecords = req.IncludeEmptyBatches, needsRecords(version, req)
+	f.img = img
+	f.byID = version >= firstVersionWithIDs
+	f.replicaID, f.brokerEpoch = replicaOf(req), req.ReplicaState.ReplicaEpoch
+	f.followerMayServe = version >= firstVersionWithRack || f.replicaID == debuggingReplica
+	f.maybeFenced = f.replicaID < 0 && !s.Alive()
+	f.includesEmpty = req.IncludeEmptyBatches
+	f.needsRecords = needsRecords(version, req)
 	f.rack = s.rackOf(req)
 	f.committedOnly = req.IsolationLevel == readCommitted
 
-	f.maxBytes = min(max(int(req.MaxBytes), 0), s.o.FetchLimits.MaxBytes)
+	f.maxBytes = min(max(int(req.MaxBytes), 0), s.opts.FetchLimits.MaxBytes)
 	f.minBytes = min(int(req.MinBytes), f.maxBytes)
-	f.maxWait = min(time.Duration(req.MaxWaitMs)*time.Millisecond, s.o.FetchLimits.MaxWait)
+	f.maxWait = min(time.Duration(req.MaxWaitMs)*time.Millisecond, s.opts.FetchLimits.MaxWait)
 
 	if err := f.choosePartitions(req, nowMs, account); err != nil {
 		s.fetches.Put(f)
 		return nil, err
 	}
-	if f.session != nil && f.replica < 0 {
+	if f.session != nil && f.replicaID < 0 {
 		f.recheckIdle(nowMs)
 	}
 	return f, nil
@@ -106,7 +108,7 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 // are not waited for and do not count toward the response limits.
 func (f *Fetch) Restrict(mayRead func(topic string) bool) { f.mayRead = mayRead }
 
-// FetchObserver is told what a consumer's fetch has read.
+// FetchObserver is notified of what a consumer's fetch has read.
 type FetchObserver interface {
 	// ObserveResults receives the final results, including the empty ones that an incremental response omits.
 	ObserveResults([]FetchResult)
@@ -158,7 +160,7 @@ const readCommitted = 1
 func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64, account *memory.Account) error {
 	sessions := f.set.sessions
 	// The session of a follower identifies its partitions by topic ID.
-	if f.replica >= 0 && !f.byID {
+	if f.replicaID >= 0 && !f.byID {
 		return wire.UnsupportedVersion
 	}
 
@@ -174,7 +176,7 @@ func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64, account *m
 		sessions.close(req.SessionId)
 	}
 
-	if f.replica >= 0 {
+	if f.replicaID >= 0 {
 		f.chooseFollowerPartitions(req, nowMs)
 		return nil
 	}
@@ -242,12 +244,12 @@ func (f *Fetch) SessionID() int32 {
 	return f.session.id
 }
 
-// keepParts is the largest number of partitions for which a pooled Fetch retains its buffers.
-const keepParts = 1024
+// maxKeptParts is the largest number of partitions for which a pooled Fetch retains its buffers.
+const maxKeptParts = 1024
 
 // Finish completes the fetch. It releases the session and any slices that the caller has not taken over.
 func (f *Fetch) Finish(nowMs int64) {
-	f.count()
+	f.recordMetrics()
 	f.releaseSlices()
 
 	if f.session != nil {
@@ -266,7 +268,7 @@ func (f *Fetch) Finish(nowMs int64) {
 	f.entries = f.entries[:0]
 
 	// One large fetch must not leave its slices in the pool.
-	if cap(f.requested) > keepParts || cap(f.Results) > keepParts {
+	if cap(f.requested) > maxKeptParts || cap(f.Results) > maxKeptParts {
 		f.requested = nil
 		f.Results = nil
 		f.waits = nil
@@ -275,9 +277,9 @@ func (f *Fetch) Finish(nowMs int64) {
 	f.set.fetches.Put(f)
 }
 
-// count adds a consumer's fetch to the topic metrics.
-func (f *Fetch) count() {
-	if f.replica >= 0 {
+// recordMetrics adds a consumer's fetch to the topic metrics.
+func (f *Fetch) recordMetrics() {
+	if f.replicaID >= 0 {
 		return // replication is not client traffic
 	}
 	for i := range f.Results {

@@ -36,7 +36,10 @@ func (f *Fetch) readRecords(p *Partition, query clientRead) (commitlog.Slice, []
 
 // skipEmptyBatches returns the first offset from query.offset on that is in a batch with records or, failing that, in the last batch.
 func (p *Partition) skipEmptyBatches(query clientRead) (int64, error) {
-	query.maxBytes, query.minOne, query.committedOnly = searchBytes, true, false
+	query.maxBytes = searchBytes
+	query.minOne = true
+	query.committedOnly = false
+
 	offset := query.offset
 	for noRecords := true; noRecords && query.offset < query.end; {
 		records, _, err := p.read(query)
@@ -44,7 +47,8 @@ func (p *Partition) skipEmptyBatches(query clientRead) (int64, error) {
 			return offset, err
 		}
 		noRecords = records.OmitEmptyBatches()
-		offset, query.offset = max(offset, records.FirstOffset), records.NextOffset
+		offset = max(offset, records.FirstOffset)
+		query.offset = records.NextOffset
 		records.Release()
 	}
 	return offset, nil

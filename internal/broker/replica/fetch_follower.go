@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
@@ -23,14 +24,14 @@ func replicaOf(req *wire.FetchRequest) int32 {
 func (f *Fetch) chooseFollowerPartitions(req *wire.FetchRequest, nowMs int64) {
 	set := f.set
 	delay := watermarkDelay
-	if set.o.Replication.RackAware {
+	if set.opts.Replication.RackAware {
 		delay = 0 // consumers wait for the followers' high watermarks
 	}
 
-	if req.SessionEpoch == initialSessionEpoch && f.img.Broker(f.replica) != nil {
-		f.session = set.sessions.createFollower(f.replica, f.brokerEpoch, delay, nowMs)
+	if req.SessionEpoch == initialSessionEpoch && f.img.Broker(f.replicaID) != nil {
+		f.session = set.sessions.createFollower(f.replicaID, f.brokerEpoch, delay, nowMs)
 	} else {
-		f.session = newFollowerSession(f.replica, f.brokerEpoch, delay)
+		f.session = newFollowerSession(f.replicaID, f.brokerEpoch, delay)
 	}
 
 	for i := range req.Topics {
@@ -45,7 +46,7 @@ func (f *Fetch) chooseFollowerPartitions(req *wire.FetchRequest, nowMs int64) {
 // records, errors and divergence, after a short delay for high watermark updates, and otherwise when the maximum wait
 // expires.
 func (f *Fetch) runFollower(stop <-chan struct{}) {
-	changes := f.session.feed
+	changes := f.session.changes
 	changes.lastFetchMs.Store(f.set.monotonicMs())
 	begin := time.Now()
 
@@ -76,16 +77,19 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 // readRound reads the changed partitions. It returns done if the response should be sent now. Otherwise it reports
 // whether there are high watermark updates and how much longer the fetch may wait.
 func (f *Fetch) readRound(begin time.Time, expired bool) (done, updated bool, left time.Duration) {
-	f.entries = f.session.feed.takeReady(f.entries)
-	f.held, f.throttledBytes = 0, 0
+	f.entries = f.session.changes.takeReady(f.entries)
+	f.throttleDelay = 0
+	f.throttledBytes = 0
 	bytes, urgent, updated := f.readChanged()
 
 	left = f.set.followerWait(f.maxWait) - time.Since(begin)
-	if f.held > 0 && f.held < left {
-		left = f.held
+	if f.throttleDelay > 0 && f.throttleDelay < left {
+		left = f.throttleDelay
 	}
 	noPartitions := !f.incremental && f.session.list.count == 0
-	done = urgent || bytes >= max(f.minBytes, 1) || expired || left <= 0 || noPartitions
+	enoughBytes := bytes >= max(f.minBytes, 1)
+	timedOut := expired || left <= 0
+	done = urgent || enoughBytes || timedOut || noPartitions
 	return done, updated, left
 }
 
@@ -117,7 +121,7 @@ func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
 		rejected := result.Err != nil || result.Diverging
 		entry.rejected.Store(rejected)
 		// A rejected fetch confirms nothing, and its entry may not be attached to a partition.
-		if rejected || entry.p.probeFollower(entry, f.replica) {
+		if rejected || entry.p.probeFollower(entry, f.replicaID) {
 			urgent = true
 		}
 
@@ -129,7 +133,7 @@ func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
 
 // readForFollower reads one partition for a follower, up to the log end offset. Before the first read at a new fetch offset, it
 // records the follower's position. first is set while the response has no records; the first batch may then exceed limit (KIP-74).
-func (f *Fetch) readForFollower(result *FetchResult, entry *feedEntry, limit int, first bool) error {
+func (f *Fetch) readForFollower(result *FetchResult, entry *changeEntry, limit int, first bool) error {
 	part := entry.part
 	p, err := f.resolve(part)
 	if err != nil {
@@ -137,7 +141,7 @@ func (f *Fetch) readForFollower(result *FetchResult, entry *feedEntry, limit int
 	}
 
 	// Attaching precedes the reads of the role and the offsets, so that every change is either seen here or queued in the
-	// feed.
+	// change queue.
 	entry.attach(p)
 	leader, err := p.leaderFor(part.leaderEpoch)
 	if err != nil {
@@ -163,10 +167,10 @@ func (f *Fetch) readForFollower(result *FetchResult, entry *feedEntry, limit int
 		return nil
 	}
 
-	throttled := p.throttles(f.replica)
+	throttled := p.throttles(f.replicaID)
 	if throttled {
-		if held := f.set.leaderThrottle.delay(); held > 0 {
-			f.held = held
+		if delay := f.set.leaderThrottle.delay(); delay > 0 {
+			f.throttleDelay = delay
 			return nil
 		}
 		if f.throttledBytes > f.set.leaderThrottle.limiter.Available() {
@@ -177,7 +181,7 @@ func (f *Fetch) readForFollower(result *FetchResult, entry *feedEntry, limit int
 	limit = max(min(limit, int(part.maxBytes)), 0)
 	result.source = p
 	result.Records, result.leader.purges, err = p.log.ReadForReplica(part.offset, limit, end, first)
-	if err == nil && !part.sequential && !p.spotCheck(&result.Records, true) {
+	if err == nil && !part.sequential && !p.verifyOnDemand(&result.Records, true) {
 		result.Records, result.leader.purges, err = p.log.ReadForReplica(part.offset, limit, end, first)
 	}
 	if errors.Is(err, commitlog.ErrNotLocal) {
@@ -205,10 +209,10 @@ func (f *Fetch) readForFollower(result *FetchResult, entry *feedEntry, limit int
 // records it.
 func (f *Fetch) checkFollowerPosition(result *FetchResult, p *Partition, leader *leadership) error {
 	part := result.Part
-	if f.brokerEpoch < f.set.brokerEpochOf(f.replica) {
+	if f.brokerEpoch < f.set.brokerEpochOf(f.replicaID) {
 		return wire.StaleBrokerEpoch // the request is from a previous incarnation of the broker (KIP-903)
 	}
-	if !p.hasRemote(f.replica) {
+	if !p.hasFollower(f.replicaID) {
 		// The follower may learn about its assignment before this leader does.
 		return ErrUnknownEpoch
 	}
@@ -227,14 +231,22 @@ func (f *Fetch) checkFollowerPosition(result *FetchResult, p *Partition, leader 
 
 	// An empty log without a stored epoch cannot be compared. If it is from a lost history, it would hide this leader's records below
 	// its start once it is elected, so it starts again unless it is known to have this history.
-	if part.lastEpoch < 0 && part.logStart >= part.offset && part.offset > result.LogStart && !p.sharesHistory(leader, f.replica) {
-		result.setDiverging(-1, result.LogStart)
+	emptyWithoutEpoch := part.lastEpoch < 0 && part.logStart >= part.offset
+	if emptyWithoutEpoch && part.offset > result.LogStart && !p.sharesHistory(leader, f.replicaID) {
+		result.setDiverging(batch.NoLeaderEpoch, result.LogStart)
 		return nil
 	}
 
 	// The offset counts toward the high watermark only now that the follower is known to have this leader's records below it.
-	p.recordFollowerFetch(leader, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: part.offset,
-		durable: part.durable, logStart: part.logStart, condition: part.condition, feed: f.session.feed})
+	p.recordFollowerFetch(leader, &fetchReport{
+		replica:     f.replicaID,
+		brokerEpoch: f.brokerEpoch,
+		endOffset:   part.offset,
+		durable:     part.durable,
+		logStart:    part.logStart,
+		condition:   part.condition,
+		changes:     f.session.changes,
+	})
 	return nil
 }
 
@@ -262,18 +274,19 @@ func (f *Fetch) keepChanged() {
 	kept := f.Results[:0]
 	for i := range f.Results {
 		result := &f.Results[i]
-		entry := result.Part.feedEntry
+		entry := result.Part.changeEntry
 		entry.taken = false
-		if result.Bytes > 0 && result.Part.replica.throttles(f.replica) {
+		if result.Bytes > 0 && result.Part.replica.throttles(f.replicaID) {
 			f.set.leaderThrottle.record(result.Bytes)
 		}
 
 		// If a response limit or the throttle has held records back, there may be no further append to queue the partition again.
-		if result.Err == nil && result.Bytes == 0 && !result.Diverging && result.Part.offset < result.Part.replica.log.EndOffset() {
-			entry.feed.requeue(entry)
+		acceptedButEmpty := result.Err == nil && !result.Diverging && result.Bytes == 0
+		if acceptedButEmpty && result.Part.offset < result.Part.replica.log.EndOffset() {
+			entry.changes.requeue(entry)
 		}
 		// The session must also record what a full response sends, so it is asked first.
-		if f.session.report(result) || !f.incremental {
+		if f.session.recordResult(result) || !f.incremental {
 			kept = append(kept, *result)
 		}
 	}
@@ -282,10 +295,11 @@ func (f *Fetch) keepChanged() {
 	f.Results = kept
 }
 
-func (p *Partition) hasRemote(id int32) bool {
+// hasFollower reports whether this leader knows the broker as a follower.
+func (p *Partition) hasFollower(id int32) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return find(p.remotes, id) != nil
+	return findRemote(p.remotes, id) != nil
 }
 
 // For shortWaitPeriod after this broker becomes the leader of a partition, follower fetches wait at most
@@ -301,7 +315,7 @@ func (s *Set) followerWait(wait time.Duration) time.Duration {
 	if s.monotonicMs() < s.shortWaitsUntilMs.Load() {
 		return min(wait, shortFollowerWait)
 	}
-	if limit := s.o.Replication.SessionTimeout / 3; wait > limit && !s.Alive() {
+	if limit := s.opts.Replication.SessionTimeout / 3; wait > limit && !s.Alive() {
 		return limit // the partitions are served only while the followers' fetches are recent
 	}
 	return wait
@@ -310,9 +324,11 @@ func (s *Set) followerWait(wait time.Duration) time.Duration {
 // shortenFollowerWaits completes waiting follower fetches and starts a period of short waits.
 func (s *Set) shortenFollowerWaits() {
 	now := s.monotonicMs()
-	// If a period is already running, the waiting fetches are short ones.
-	if until := now + shortWaitPeriod.Milliseconds(); s.shortWaitsUntilMs.Swap(until) < now+shortFollowerWait.Milliseconds() {
-		s.sessions.followers(func(session *Session) { session.feed.shortenWait() })
+	previousEnd := s.shortWaitsUntilMs.Swap(now + shortWaitPeriod.Milliseconds())
+
+	// While the previous period lasts, the waiting fetches are short ones already.
+	if previousEnd < now+shortFollowerWait.Milliseconds() {
+		s.sessions.followers(func(session *Session) { session.changes.shortenWait() })
 	}
 }
 
@@ -320,7 +336,7 @@ func (s *Set) shortenFollowerWaits() {
 func (p *Partition) sharesHistory(leader *leadership, id int32) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	follower := find(p.remotes, id)
+	follower := findRemote(p.remotes, id)
 	matched := follower != nil && follower.endOffset != unknownOffset
 	return slices.Contains(leader.isr, id) || slices.Contains(leader.elr, id) || matched
 }

@@ -19,11 +19,11 @@ type FetchPart struct {
 	sequential  bool  // offset equals readTo
 
 	// The following fields are used only for followers.
-	condition int8  // see wire.ReplicaCorrupt
-	logStart  int64 // the follower's log start offset
-	durable   int64 // see Flusher
-	fresh     bool  // offset has not been recorded yet
-	feedEntry *feedEntry
+	condition   int8  // see wire.ReplicaCorrupt
+	logStart    int64 // the follower's log start offset
+	durable     int64 // see Flusher
+	fresh       bool  // offset has not been recorded yet
+	changeEntry *changeEntry
 
 	replica *Partition // cached lookup; validated before each use
 

@@ -38,7 +38,7 @@ type FetchResult struct {
 	Missed int64
 }
 
-// leaderReport is what a leader tells a follower about its log, beyond Kafka's fields. The zero value tells nothing.
+// leaderReport is what a leader reports to a follower about its log, beyond Kafka's fields. The zero value reports nothing.
 type leaderReport struct {
 	purges     commitlog.PurgeState // valid if the result has records
 	start      commitlog.LogStart   // set if the follower's position is rejected
@@ -48,7 +48,7 @@ type leaderReport struct {
 
 // FillTaggedFields sets the fields of a response that only followers use. See wire/private/tagged/FetchResponse.json.
 func (r *FetchResult) FillTaggedFields(data *wire.FetchResponsePartitionData) {
-	if r.Part.feedEntry == nil {
+	if r.Part.changeEntry == nil {
 		return
 	}
 	if r.Bytes > 0 {
@@ -135,7 +135,6 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 // more is true if the response should be sent immediately: the read stopped at the end of a segment, another replica
 // is preferred, the client's log diverges, or the records occupy the memory budget for remote reads.
 func (f *Fetch) readPart(result *FetchResult, responseBytes int) (more bool, err error) {
-	limit, first := f.maxBytes-responseBytes, responseBytes == 0
 	if f.fail != nil {
 		if err := f.fail(f.topicName(result.Part, nil), result.Part.Number); err != nil {
 			return false, err
@@ -171,7 +170,8 @@ func (f *Fetch) readPart(result *FetchResult, responseBytes int) (more bool, err
 	}
 
 	offset := result.Part.offset
-	if f.maybeFenced && !result.lead.unreplicated && (offset > p.log.EndOffset() || result.Part.lastEpoch > result.lead.epoch) {
+	mayBeDeposed := f.maybeFenced && !result.lead.unreplicated // without a session, checkRole accepts only a leader
+	if mayBeDeposed && (offset > p.log.EndOffset() || result.Part.lastEpoch > result.lead.epoch) {
 		return false, ErrNotLeader // the consumer may come from a later leader, and must not reset its offset
 	}
 
@@ -196,6 +196,8 @@ func (f *Fetch) readPart(result *FetchResult, responseBytes int) (more bool, err
 		}
 	}
 
+	limit := f.maxBytes - responseBytes
+	first := responseBytes == 0
 	responseFull := limit <= 0 && !first
 	if offset >= end || responseFull || f.complete {
 		return false, nil
@@ -203,8 +205,15 @@ func (f *Fetch) readPart(result *FetchResult, responseBytes int) (more bool, err
 
 	limit = max(min(limit, int(result.Part.maxBytes)), 0)
 	result.source = p
-	result.Records, result.Aborted, err = f.readRecords(p, clientRead{offset: offset, end: end, maxBytes: limit, minOne: first,
-		committedOnly: f.committedOnly, sequential: result.Part.sequential, ready: f.downloaded})
+	result.Records, result.Aborted, err = f.readRecords(p, clientRead{
+		offset:        offset,
+		end:           end,
+		maxBytes:      limit,
+		minOne:        first,
+		committedOnly: f.committedOnly,
+		sequential:    result.Part.sequential,
+		ready:         f.downloaded,
+	})
 	if err == ErrDownloading {
 		f.downloading = true // the other partitions are not delayed
 		return false, nil
@@ -268,7 +277,7 @@ func (f *Fetch) checkRole(result *FetchResult, p *Partition) (err error) {
 		return nil
 	}
 
-	if err == ErrNotLeader && f.fromFollower {
+	if err == ErrNotLeader && f.followerMayServe {
 		result.follow, err = p.followerFor(result.Part.leaderEpoch)
 	}
 	return err
@@ -321,7 +330,7 @@ func (f *Fetch) keepReported() {
 	kept := f.Results[:0]
 	for i := range f.Results {
 		result := &f.Results[i]
-		changed := f.session.report(result)
+		changed := f.session.recordResult(result)
 		if f.rack == "" { // the preferred replica can change at any time
 			f.session.park(result)
 		}

@@ -15,7 +15,7 @@ type Turns struct {
 
 // readInTurn makes the fetch start with the partitions that have waited longest.
 func (f *Fetch) readInTurn() {
-	if len(f.turns.served) > 2*len(f.requested)+keepParts {
+	if len(f.turns.served) > 2*len(f.requested)+maxKeptParts {
 		f.turns.served = nil // most are no longer requested
 	}
 

@@ -11,13 +11,13 @@ import (
 // fetcher replicates partitions from one leader broker. It uses one connection and one fetch session, with one request
 // in flight.
 type fetcher struct {
-	s    *Set
+	set  *Set
 	key  fetcherKey
 	conn Leader
 	stop chan struct{}
 
 	// mu guards inbox and stopped. Commands are queued, so that Apply never waits for a fetch in flight. The fetcher can
-	// therefore lag behind a role change; handle and the log's epoch fence discard what it fetched for the old role.
+	// therefore lag behind a role change; handlePartitions and the log's epoch fence discard what it fetched for the old role.
 	mu      sync.Mutex
 	inbox   []fetcherCommand
 	stopped bool
@@ -50,9 +50,15 @@ type fetcherCommand struct {
 }
 
 func newFetcher(s *Set, key fetcherKey) *fetcher {
-	f := &fetcher{s: s, key: key, conn: s.o.Connect(key.leader), stop: make(chan struct{}),
-		wake: make(chan struct{}, 1), parts: make(map[partKey]*followedPartition)}
-	f.failed.max = s.o.Replication.BackoffMax
+	f := &fetcher{
+		set:   s,
+		key:   key,
+		conn:  s.opts.Connect(key.leader),
+		stop:  make(chan struct{}),
+		wake:  make(chan struct{}, 1),
+		parts: make(map[partKey]*followedPartition),
+	}
+	f.failed.max = s.opts.Replication.BackoffMax
 	return f
 }
 
@@ -95,7 +101,8 @@ func (f *fetcher) runFetcher() {
 
 		send, wait := f.prepare()
 		if send {
-			f.handleResponse(f.conn.Fetch(&f.req, &f.resp))
+			err := f.conn.Fetch(&f.req, &f.resp)
+			f.handleResponse(err)
 			continue
 		}
 
@@ -128,10 +135,11 @@ func (f *fetcher) prepare() (send bool, wait time.Duration) {
 		nextWork = check
 	}
 
-	// The request must be able to report the records of the logs that locate has just opened as synced.
+	// The request must be able to report the records of the logs that positionAtLogEnd has just opened as synced.
 	f.syncAppended()
 
-	if f.session.count+len(f.due) > 0 && f.failed.expired() {
+	hasPartitions := f.session.count+len(f.due) > 0
+	if hasPartitions && f.failed.expired() {
 		f.buildRequest(nextWork)
 		return true, 0
 	}
@@ -186,9 +194,9 @@ func (f *fetcher) applyCommands() (more bool) {
 // add starts following a partition.
 func (f *fetcher) add(p *Partition, role *followerRole) {
 	followed := &followedPartition{p: p, role: role, state: stateReplicating}
-	followed.backoff.max = f.s.o.Replication.BackoffMax
+	followed.backoff.max = f.set.opts.Replication.BackoffMax
 	f.parts[p.key()] = followed
-	f.locate(followed)
+	f.positionAtLogEnd(followed)
 }
 
 // remove stops following a partition.
@@ -203,12 +211,12 @@ func (f *fetcher) restart(followed *followedPartition) {
 	f.drop(followed)
 	followed.backoff.reset()
 	followed.caughtUp = false
-	f.locate(followed)
+	f.positionAtLogEnd(followed)
 }
 
-// locate sets the fetch position to the end of the log, and marks the partition as due. It does not if the log is waiting for a
+// positionAtLogEnd sets the fetch position to the end of the log, and marks the partition as due. It does not if the log is waiting for a
 // rebuild or a background job. On error, the partition is paused.
-func (f *fetcher) locate(followed *followedPartition) {
+func (f *fetcher) positionAtLogEnd(followed *followedPartition) {
 	if followed.state == stateAwaitingRebuild || f.awaitEmptied(followed) || f.awaitRestored(followed) {
 		return
 	}
@@ -241,7 +249,7 @@ func (f *fetcher) handleResponse(err error) {
 		}
 
 		f.failed.fail()
-		f.log(err)
+		f.logFailure(err)
 		if f.failed.attempts == quietFailures {
 			for _, followed := range f.due {
 				f.stallRebuild(followed, err)
@@ -252,23 +260,23 @@ func (f *fetcher) handleResponse(err error) {
 
 	f.failed.reset()
 	f.session.update(&f.resp)
-	f.handle()
+	f.handlePartitions()
 	f.saveStartOffsets()
 	f.syncAppended()
 }
 
-// log logs a failed fetch, only once per series of consecutive failures.
-func (f *fetcher) log(err error) {
+// logFailure logs a failed fetch, only once per series of consecutive failures.
+func (f *fetcher) logFailure(err error) {
 	if sched.Closed(f.stop) {
 		return
 	}
 	if f.failed.attempts == 1 {
-		f.s.log.Warn("Failed to fetch from leader; retrying", "broker", f.key.leader, "err", err)
+		f.set.log.Warn("Failed to fetch from leader; retrying", "broker", f.key.leader, "err", err)
 	}
 }
 
-// handle processes the response, partition by partition.
-func (f *fetcher) handle() {
+// handlePartitions processes the response, partition by partition.
+func (f *fetcher) handlePartitions() {
 	for i := range f.resp.Responses {
 		topic := &f.resp.Responses[i]
 		for j := range topic.Partitions {

@@ -35,7 +35,7 @@ func (s *fetcherSession) update(resp *wire.FetchResponse) {
 // time until the fetcher has other work to do, unless that is 0.
 func (f *fetcher) buildRequest(nextWork time.Duration) {
 	f.checkDurability()
-	cfg, req := &f.s.o.Replication, &f.req
+	cfg, req := &f.set.opts.Replication, &f.req
 	wait := cfg.WaitMax
 	if nextWork > 0 {
 		wait = min(wait, max(nextWork, time.Millisecond))
@@ -48,7 +48,7 @@ func (f *fetcher) buildRequest(nextWork time.Duration) {
 	}
 
 	req.SetDefaults()
-	req.ReplicaState = wire.FetchRequestReplicaState{ReplicaId: f.s.o.BrokerID, ReplicaEpoch: f.s.o.BrokerEpoch()}
+	req.ReplicaState = wire.FetchRequestReplicaState{ReplicaId: f.set.opts.BrokerID, ReplicaEpoch: f.set.opts.BrokerEpoch()}
 	req.MaxWaitMs = int32(wait.Milliseconds())
 	req.MinBytes, req.MaxBytes = cfg.FetchMinBytes, cfg.ResponseMaxBytes
 	req.SessionId, req.SessionEpoch = f.session.id, f.session.epoch
@@ -86,9 +86,15 @@ func (f *fetcher) addToRequest(followed *followedPartition) {
 
 	t := &req.Topics[len(req.Topics)-1]
 	t.Partitions = append(t.Partitions, wire.FetchRequestFetchPartition{
-		Partition: followed.p.number, CurrentLeaderEpoch: followed.role.epoch, FetchOffset: followed.offset, LastFetchedEpoch: followed.lastEpoch,
-		LogStartOffset: followed.reportedStart, PartitionMaxBytes: f.s.o.Replication.FetchMaxBytes,
-		HighWatermark: noHighWatermark, DurableEndOffset: f.durableEnd(followed), ReplicaCondition: followed.condition(),
+		Partition:          followed.p.number,
+		CurrentLeaderEpoch: followed.role.epoch,
+		FetchOffset:        followed.offset,
+		LastFetchedEpoch:   followed.lastEpoch,
+		LogStartOffset:     followed.reportedStart,
+		PartitionMaxBytes:  f.set.opts.Replication.FetchMaxBytes,
+		HighWatermark:      noHighWatermark,
+		DurableEndOffset:   f.durableEnd(followed),
+		ReplicaCondition:   followed.condition(),
 	})
 }
 
@@ -140,8 +146,8 @@ func (f *fetcher) markAllDue() {
 	slices.SortFunc(f.due, func(a, b *followedPartition) int { return comparePartitions(a.p, b.p) })
 }
 
-// comparePartitions sorts partitions by topic id, so that a request names each topic once and
-// does not depend on map order.
+// comparePartitions orders partitions by topic ID and number, so that a request names each topic once and does not depend
+// on map order.
 func comparePartitions(a, b *Partition) int {
 	return cmp.Or(bytes.Compare(a.topic.ID[:], b.topic.ID[:]), cmp.Compare(a.number, b.number))
 }

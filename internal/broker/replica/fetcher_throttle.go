@@ -11,8 +11,8 @@ func (f *fetcher) throttles(followed *followedPartition) bool {
 	if followed.p.throttled.Load()&throttledFollower == 0 || followed.caughtUp {
 		return false
 	}
-	meta := f.s.metadataOf(followed.p)
-	return meta == nil || !slices.Contains(meta.ISR, f.s.o.BrokerID)
+	meta := f.set.metadataOf(followed.p)
+	return meta == nil || !slices.Contains(meta.ISR, f.set.opts.BrokerID)
 }
 
 // recordThrottled counts the bytes that a throttled partition received against the throttle.
@@ -20,7 +20,7 @@ func (f *fetcher) recordThrottled(followed *followedPartition, bytes int, highWa
 	caughtUp := followed.offset >= highWatermark
 	followed.caughtUp = followed.caughtUp && caughtUp // the response that completes the catch-up is still counted
 	if bytes > 0 && f.throttles(followed) {
-		f.s.followerThrottle.record(bytes)
+		f.set.followerThrottle.record(bytes)
 	}
 	followed.caughtUp = caughtUp
 }
@@ -42,10 +42,11 @@ func (f *fetcher) admitThrottled() time.Duration {
 		return 0
 	}
 
-	throttle, admitted := &f.s.followerThrottle, 0
+	throttle := &f.set.followerThrottle
 	delay := throttle.delay()
+	admitted := 0
 	if delay == 0 {
-		admitted = max(throttle.limiter.Available()/int(f.s.o.Replication.FetchMaxBytes), 1)
+		admitted = max(throttle.limiter.Available()/int(f.set.opts.Replication.FetchMaxBytes), 1)
 	}
 
 	// A partition that is no longer listed as throttled is admitted regardless of the quota.

@@ -59,34 +59,35 @@ type fetcherKey struct {
 
 // fetchers holds the goroutines that replicate partitions from their leaders. It is guarded by Set.applyMu.
 type fetchers struct {
-	s     *Set
-	byKey map[fetcherKey]*fetcher
-	of    map[*Partition]*fetcher
+	set         *Set
+	byKey       map[fetcherKey]*fetcher
+	byPartition map[*Partition]*fetcher
 }
 
 // assign assigns a partition to a fetcher for its leader. It removes the partition from its fetcher if this broker is
 // the leader or there is no leader.
 func (x *fetchers) assign(p *Partition) {
 	role := p.follow.Load()
-	previous := x.of[p]
-	if role == nil || role.leader == metadata.NoLeader || p.Gone() || x.s.o.Connect == nil {
+	previous := x.byPartition[p]
+	followsLeader := role != nil && role.leader != metadata.NoLeader
+	if !followsLeader || p.Gone() || x.set.opts.Connect == nil {
 		if previous != nil {
 			previous.unfollow(p)
-			delete(x.of, p)
+			delete(x.byPartition, p)
 			p.fetcher.Store(nil)
 		}
 		return
 	}
 
-	key := fetcherKey{role.leader, x.index(p)}
+	key := fetcherKey{leader: role.leader, index: x.index(p)}
 	next := x.byKey[key]
 	if next == nil {
-		next = newFetcher(x.s, key)
+		next = newFetcher(x.set, key)
 		x.byKey[key] = next
-		if x.s.o.Stepper != nil {
-			x.s.o.Stepper.Follow(Fetcher{next})
+		if x.set.opts.Stepper != nil {
+			x.set.opts.Stepper.Follow(Fetcher{next})
 		} else {
-			x.s.running.Go(next.runFetcher)
+			x.set.running.Go(next.runFetcher)
 		}
 	}
 
@@ -95,7 +96,7 @@ func (x *fetchers) assign(p *Partition) {
 	}
 	p.fetcher.Store(next)
 	next.follow(p, role)
-	x.of[p] = next
+	x.byPartition[p] = next
 }
 
 // index hashes a partition to one of the fetchers for its leader. It uses FNV-1a, without the low bits, which mix poorly.
@@ -106,7 +107,7 @@ func (x *fetchers) index(p *Partition) int {
 		h = (h ^ uint32(b)) * prime
 	}
 	h = (h ^ uint32(p.number)) * prime
-	return int(h>>8) % x.s.o.Replication.Fetchers
+	return int(h>>8) % x.set.opts.Replication.Fetchers
 }
 
 // SetFetchers changes num.replica.fetchers, the number of connections to each leader broker
@@ -114,11 +115,11 @@ func (x *fetchers) index(p *Partition) int {
 func (s *Set) SetFetchers(n int) {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
-	if s.closed || n < 1 || n == s.o.Replication.Fetchers {
+	if s.closed || n < 1 || n == s.opts.Replication.Fetchers {
 		return
 	}
 
-	s.o.Replication.Fetchers = n
+	s.opts.Replication.Fetchers = n
 	s.All(func(p *Partition) {
 		p.mu.Lock()
 		if role := p.follow.Load(); role != nil {
@@ -138,7 +139,7 @@ func (x *fetchers) prune() {
 	}
 
 	used := make(map[*fetcher]bool, len(x.byKey))
-	for _, f := range x.of {
+	for _, f := range x.byPartition {
 		used[f] = true
 	}
 

@@ -85,7 +85,11 @@ func (f *fetcher) handlePart(followed *followedPartition, data *wire.FetchRespon
 		f.failPart(followed, data.ErrorCode)
 	case data.DivergingEpoch.EndOffset >= 0:
 		f.diverged(followed, data)
-	case !f.skipUploaded(followed, data):
+	default:
+		if f.skipUploaded(followed, data) {
+			return
+		}
+
 		followed.download = nil
 		f.fire(followed, eventAccepted)
 		if followed.state.hasReplacement() {
@@ -140,7 +144,8 @@ func (f *fetcher) replicate(followed *followedPartition, data *wire.FetchRespons
 // appendFetched appends the records of a response, if it has any. It returns false if that has failed.
 func (f *fetcher) appendFetched(followed *followedPartition, data *wire.FetchResponsePartitionData) (ok bool) {
 	if len(data.Records) > 0 {
-		end, epoch, err := followed.log().ReplicatePurgedTo(followed.role.epoch, data.Records, followed.gapsAllowedFrom(data), data.PurgedEndOffset)
+		gapsFrom := followed.gapsAllowedFrom(data)
+		end, epoch, err := followed.log().ReplicatePurgedTo(followed.role.epoch, data.Records, gapsFrom, data.PurgedEndOffset)
 		switch {
 		case errors.Is(err, commitlog.ErrStaleEpoch):
 			return false // the role has changed, and a command for the new role is queued
@@ -175,7 +180,7 @@ func (f *fetcher) saveStartOffsets() {
 	for i, followed := range f.startAdvanced {
 		logs[i] = followed.p.log
 	}
-	if err := f.s.o.Logs.SaveStartOffsets(logs); err != nil {
+	if err := f.set.opts.Logs.SaveStartOffsets(logs); err != nil {
 		for _, followed := range f.startAdvanced {
 			if followed.queue != queuePaused {
 				f.failPart(followed, err)
@@ -189,13 +194,14 @@ func (f *fetcher) saveStartOffsets() {
 
 // failPart pauses a failed partition, or has it rebuilt if its log keeps failing as corrupt. The other partitions are unaffected.
 func (f *fetcher) failPart(followed *followedPartition, err error) {
-	switch {
-	case !errors.Is(err, commitlog.ErrCorrupt):
-	case followed.state.hasReplacement():
-		f.deferRebuild(followed, err) // the replacement is corrupt too
-		return
-	case followed.backoff.attempts >= quietFailures && f.rebuildUnusable(followed):
-		return
+	if errors.Is(err, commitlog.ErrCorrupt) {
+		if followed.state.hasReplacement() {
+			f.deferRebuild(followed, err) // the replacement is corrupt too
+			return
+		}
+		if followed.backoff.attempts >= quietFailures && f.rebuildUnusable(followed) {
+			return
+		}
 	}
 	f.backOff(followed, err)
 }
@@ -242,8 +248,8 @@ func (f *fetcher) warnIfLasting(followed *followedPartition, err error) {
 	}
 
 	slices.Sort(names)
-	f.s.log.Warn("Failed to replicate partitions; retrying", "count", len(names), "partitions", firstOf(names), "broker", f.key.leader,
-		"err", err)
+	f.set.log.Warn("Failed to replicate partitions; retrying", "count", len(names), "partitions", joinFirstNames(names),
+		"broker", f.key.leader, "err", err)
 }
 
 // pause removes a partition from the session until its backoff expires.
@@ -279,11 +285,11 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 
 	for _, followed := range ready {
 		if followed.p.follow.Load() == followed.role {
-			f.locate(followed) // also picks up a partially completed append
+			f.positionAtLogEnd(followed) // also picks up a partially completed append
 		}
 	}
 
-	for _, followed := range f.paused { // including those that locate has paused again
+	for _, followed := range f.paused { // including those that positionAtLogEnd has paused again
 		if left := max(followed.backoff.left(), time.Nanosecond); next == 0 || left < next {
 			next = left
 		}

@@ -111,7 +111,7 @@ func (f *fetcher) fire(followed *followedPartition, event followerEvent) (change
 	return next != 0
 }
 
-// enter releases what the old state holds, and sets up the next one. Only fire and a change of role call it.
+// enter releases what the old state holds, and sets up the next one. Only fire and remove call it.
 func (f *fetcher) enter(followed *followedPartition, next followerState) {
 	switch {
 	case followed.state == stateDisputing:
@@ -126,19 +126,19 @@ func (f *fetcher) enter(followed *followedPartition, next followerState) {
 	followed.state = next
 	switch next {
 	case stateDisputing:
-		followed.disputeEndMs = f.s.monotonicMs() + disputeWaitMs
+		followed.disputeEndMs = f.set.monotonicMs() + disputeWaitMs
 	case stateAwaitingRebuild:
 		f.drop(followed)
-		f.waiting = append(f.waiting, waitingPartition{followed, next})
+		f.waiting = append(f.waiting, waitingPartition{followed: followed, state: next})
 	case stateAwaitingRepair, stateUnrepairable, stateDiskFull:
-		f.waiting = append(f.waiting, waitingPartition{followed, next})
+		f.waiting = append(f.waiting, waitingPartition{followed: followed, state: next})
 	}
 }
 
 // waitingPartition is a partition that waits for something on this broker. The entry is obsolete once it has left the state.
 type waitingPartition struct {
-	fp    *followedPartition
-	state followerState
+	followed *followedPartition
+	state    followerState
 }
 
 // waitingCheckMs is the interval at which waiting partitions are checked.
@@ -147,24 +147,32 @@ const waitingCheckMs = 500
 // checkWaiting resumes the partitions that have disk space again, are no longer damaged, or can start their rebuild. It goes through
 // them in the order in which they began to wait.
 func (f *fetcher) checkWaiting() {
-	if len(f.waiting) == 0 || f.s.monotonicMs() < f.checkWaitingMs {
+	if len(f.waiting) == 0 || f.set.monotonicMs() < f.checkWaitingMs {
 		return
 	}
-	f.checkWaitingMs = f.s.monotonicMs() + waitingCheckMs
+	f.checkWaitingMs = f.set.monotonicMs() + waitingCheckMs
 
 	// The list is built anew, and a partition that enters another waiting state below is added to it.
 	waiting := f.waiting
 	f.waiting = nil
 	for _, entry := range waiting {
-		followed := entry.fp
-		switch {
-		case followed.state != entry.state || followed.p.follow.Load() != followed.role:
-		case followed.state == stateDiskFull && followed.p.admit(0):
+		followed := entry.followed
+		if followed.state != entry.state || followed.p.follow.Load() != followed.role {
+			continue // the entry is obsolete
+		}
+
+		if followed.state == stateDiskFull && followed.p.admit(0) {
 			f.fire(followed, eventDiskFreed)
 			f.restart(followed)
-		case !followed.p.wantsRepair() && f.fire(followed, eventLogIntact):
-		case !followed.state.awaitsReplacement() || !f.startRebuild(followed):
-			f.waiting = append(f.waiting, entry)
+			continue
 		}
+		// Only the states that wait because of damage have a transition for this event.
+		if !followed.p.wantsRepair() && f.fire(followed, eventLogIntact) {
+			continue
+		}
+		if followed.state.awaitsReplacement() && f.startRebuild(followed) {
+			continue
+		}
+		f.waiting = append(f.waiting, entry)
 	}
 }

@@ -25,7 +25,11 @@ type isrChange struct {
 	settled bool
 }
 
+// noReplica stands for the absence of a broker ID.
 const noReplica int32 = -1
+
+// unknownBrokerEpoch stands for a broker epoch that is not known.
+const unknownBrokerEpoch int64 = -1
 
 // eligible reports whether a replica may join an ISR: its broker is registered with this
 // epoch, and neither fenced nor shutting down (KIP-841, KIP-903), and its directory is online (KIP-858).
@@ -43,7 +47,7 @@ func (s *Set) eligible(r *remoteReplica) bool {
 func (p *Partition) proposeJoinLocked(leader *leadership, follower *remoteReplica) (proposed bool) {
 	set := p.topic.set
 	switch {
-	case p.pending != nil || slices.Contains(leader.isr, follower.id) || set.o.AlterPartition == nil:
+	case p.pending != nil || slices.Contains(leader.isr, follower.id) || set.opts.AlterPartition == nil:
 		return false
 	case follower.ackedOffset < p.watermark.Load() || follower.ackedOffset < leader.epochStart || !set.eligible(follower):
 		return false
@@ -77,10 +81,10 @@ func (p *Partition) newChangeLocked(leader *leadership, stays func(id int32) boo
 	set := p.topic.set
 	change := &isrChange{leaderEpoch: leader.epoch, partitionEpoch: leader.partitionEpoch, joining: noReplica}
 	for _, id := range leader.isr {
-		state := wire.AlterPartitionRequestBrokerState{BrokerId: id, BrokerEpoch: -1}
-		switch r := find(p.remotes, id); {
-		case id == set.o.BrokerID:
-			state.BrokerEpoch = set.o.BrokerEpoch()
+		state := wire.AlterPartitionRequestBrokerState{BrokerId: id, BrokerEpoch: unknownBrokerEpoch}
+		switch r := findRemote(p.remotes, id); {
+		case id == set.opts.BrokerID:
+			state.BrokerEpoch = set.opts.BrokerEpoch()
 		case !stays(id):
 			change.shrinks = true
 			continue
@@ -101,7 +105,7 @@ func (p *Partition) reviewISR() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	leader := p.lead.Load()
-	if leader == nil || leader.unreplicated || p.pending != nil || set.o.AlterPartition == nil {
+	if leader == nil || leader.unreplicated || p.pending != nil || set.opts.AlterPartition == nil {
 		return
 	}
 
@@ -110,13 +114,13 @@ func (p *Partition) reviewISR() {
 		return
 	}
 
-	p.notifyFeedsLocked() // advance may not have run yet for the latest append
+	p.notifyChangeQueuesLocked() // advance may not have run yet for the latest append
 	end := p.seenEnd
 	stays := func(id int32) bool {
-		follower := find(p.remotes, id)
+		follower := findRemote(p.remotes, id)
 		switch {
 		case follower == nil:
-			return id == set.o.BrokerID
+			return id == set.opts.BrokerID
 		case follower.rebuilding(), follower.full() && p.excludesFullLocked(leader):
 			return false
 		case follower.endOffset == unknownOffset: // it has not fetched in this epoch, and may be the previous leader
@@ -134,8 +138,11 @@ func (p *Partition) reviewISR() {
 	}
 
 	for i := range p.remotes {
-		// Skip replicas that have stopped fetching; they would be removed again.
-		if follower := &p.remotes[i]; follower.ackedOffset != unknownOffset && follower.caughtUp(end, nowMs, lagMs) && p.proposeJoinLocked(leader, follower) {
+		follower := &p.remotes[i]
+		if follower.ackedOffset == unknownOffset || !follower.caughtUp(end, nowMs, lagMs) {
+			continue // a replica that has stopped fetching would be removed again
+		}
+		if p.proposeJoinLocked(leader, follower) {
 			set.isr.enqueue(p)
 			return
 		}
@@ -148,7 +155,7 @@ func (p *Partition) proposeRecovered() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	leader := p.lead.Load()
-	if leader == nil || p.pending != nil || p.topic.set.o.AlterPartition == nil {
+	if leader == nil || p.pending != nil || p.topic.set.opts.AlterPartition == nil {
 		return
 	}
 	p.pending = p.newChangeLocked(leader, func(int32) bool { return true })
@@ -157,16 +164,16 @@ func (p *Partition) proposeRecovered() {
 
 // handleChangeResult handles the controller's response to a change. It returns true if the request must be retried.
 func (p *Partition) handleChangeResult(change *isrChange, code wire.ErrorCode) (again bool) {
-	again, dropped := p.classifyResult(change, code)
+	again, dropped := p.recordChangeResult(change, code)
 	if dropped {
 		p.advance() // the high watermark no longer waits for the joining replica
 	}
 	return again
 }
 
-// classifyResult counts the controller's response to a change, and settles or drops the change accordingly. again is set if the
+// recordChangeResult counts the controller's response to a change, and settles or drops the change accordingly. again is set if the
 // outcome is unknown, and dropped if the change is known not to have been applied.
-func (p *Partition) classifyResult(change *isrChange, code wire.ErrorCode) (again, dropped bool) {
+func (p *Partition) recordChangeResult(change *isrChange, code wire.ErrorCode) (again, dropped bool) {
 	set := p.topic.set
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -176,12 +183,13 @@ func (p *Partition) classifyResult(change *isrChange, code wire.ErrorCode) (agai
 		code = wire.None
 	}
 
-	if m := set.o.ReplicaMetrics; code != wire.None {
-		m.FailedIsrUpdates.Inc()
-	} else if change.shrinks {
-		m.IsrShrinks.Inc()
-	} else if change.joining != noReplica {
-		m.IsrExpands.Inc()
+	switch counts := set.opts.ReplicaMetrics; {
+	case code != wire.None:
+		counts.FailedIsrUpdates.Inc()
+	case change.shrinks:
+		counts.IsrShrinks.Inc()
+	case change.joining != noReplica:
+		counts.IsrExpands.Inc()
 	}
 
 	if p.pending != change {

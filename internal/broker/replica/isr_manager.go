@@ -12,7 +12,7 @@ import (
 // isrManager sends pending ISR changes to the controller, batched and with one request in flight (Kafka's
 // AlterPartitionManager). It also checks periodically for lagging replicas.
 type isrManager struct {
-	s    *Set
+	set  *Set
 	wake chan struct{} // capacity 1
 
 	// mu guards queue and running. It is acquired after Partition.mu, so the queue is taken out before its partitions are
@@ -39,21 +39,21 @@ func (m *isrManager) enqueue(p *Partition) {
 // start starts the manager's goroutine, unless it is already running. It is called when this broker leads a replicated
 // partition.
 func (m *isrManager) start() {
-	if m.s.o.AlterPartition == nil {
+	if m.set.opts.AlterPartition == nil {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.running && m.s.o.Stepper == nil {
+	if !m.running && m.set.opts.Stepper == nil {
 		m.running = true
-		m.s.running.Go(m.runISRManager)
+		m.set.running.Go(m.runISRManager)
 	}
 }
 
 func (m *isrManager) runISRManager() {
-	review := time.NewTicker(max(m.s.o.Replication.LagTimeMax/2, time.Millisecond))
+	review := time.NewTicker(max(m.set.opts.Replication.LagTimeMax/2, time.Millisecond))
 	defer review.Stop()
-	unserved := time.NewTicker(max(m.s.o.Replication.SessionTimeout/3, time.Millisecond))
+	unserved := time.NewTicker(max(m.set.opts.Replication.SessionTimeout/3, time.Millisecond))
 	defer unserved.Stop()
 	retry := time.NewTimer(time.Hour)
 	retry.Stop()
@@ -62,14 +62,14 @@ func (m *isrManager) runISRManager() {
 
 	for {
 		select {
-		case <-m.s.stop:
+		case <-m.set.stop:
 			return
 		case <-review.C:
-			m.s.All((*Partition).reviewFollowers)
+			m.set.All((*Partition).reviewFollowers)
 			continue
 		case <-unserved.C:
-			if !m.s.Alive() {
-				m.s.All((*Partition).releaseUnservedWrites)
+			if !m.set.Alive() {
+				m.set.All((*Partition).releaseUnservedWrites)
 			}
 			continue
 		case <-m.wake:
@@ -91,7 +91,7 @@ func (m *isrManager) send() (done bool) {
 	if len(sent) == 0 {
 		return true
 	}
-	resp, err := m.s.o.AlterPartition(req)
+	resp, err := m.set.opts.AlterPartition(req)
 	return m.handleResponse(sent, resp, err)
 }
 
@@ -102,7 +102,7 @@ func (m *isrManager) buildQueuedRequest() (*wire.AlterPartitionRequest, []sentCh
 	m.queue = nil
 	m.mu.Unlock()
 	slices.SortFunc(queue, comparePartitions)
-	return m.request(queue)
+	return m.buildRequest(queue)
 }
 
 // handleResponse processes an AlterPartition response or error, and reports whether all outcomes are known.
@@ -112,20 +112,20 @@ func (m *isrManager) handleResponse(sent []sentChange, resp *wire.AlterPartition
 		if err == nil {
 			code = resp.ErrorCode
 		}
-		m.s.log.Info("AlterPartition failed; retrying", "partitions", len(sent), "code", code.Name(), "err", err)
+		m.set.log.Info("AlterPartition failed; retrying", "partitions", len(sent), "code", code.Name(), "err", err)
 		resp = nil
 	}
 
 	codes := errorCodes(resp)
 	done = true
-	for _, one := range sent {
-		code, ok := codes[one.p.key()]
+	for _, proposal := range sent {
+		code, ok := codes[proposal.p.key()]
 		// A partition that is missing from the response has an unknown outcome, as have all after a failed request.
-		if !ok || one.p.handleChangeResult(one.c, code) {
+		if !ok || proposal.p.handleChangeResult(proposal.change, code) {
 			done = false
 			// enqueue would wake the manager at once and so skip the backoff.
 			m.mu.Lock()
-			m.queue = append(m.queue, one.p)
+			m.queue = append(m.queue, proposal.p)
 			m.mu.Unlock()
 		}
 	}
@@ -134,15 +134,15 @@ func (m *isrManager) handleResponse(sent []sentChange, resp *wire.AlterPartition
 
 // sentChange is an ISR change included in a request.
 type sentChange struct {
-	p *Partition
-	c *isrChange
+	p      *Partition
+	change *isrChange
 }
 
-// request builds the request for the partitions whose change is still pending.
-func (m *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, []sentChange) {
+// buildRequest builds the request for the partitions whose change is still pending.
+func (m *isrManager) buildRequest(queue []*Partition) (*wire.AlterPartitionRequest, []sentChange) {
 	req := &wire.AlterPartitionRequest{}
 	req.SetDefaults()
-	req.BrokerId, req.BrokerEpoch = m.s.o.BrokerID, m.s.o.BrokerEpoch()
+	req.BrokerId, req.BrokerEpoch = m.set.opts.BrokerID, m.set.opts.BrokerEpoch()
 
 	topics := map[wire.UUID]int{}
 	seen := map[*Partition]bool{}
@@ -164,10 +164,15 @@ func (m *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, [
 			req.Topics = append(req.Topics, wire.AlterPartitionRequestTopicData{TopicId: p.topic.ID})
 		}
 
-		data := wire.AlterPartitionRequestPartitionData{PartitionIndex: p.number, LeaderEpoch: change.leaderEpoch,
-			PartitionEpoch: change.partitionEpoch, NewIsrWithEpochs: change.isr, ReplacesLeader: change.resigns}
+		data := wire.AlterPartitionRequestPartitionData{
+			PartitionIndex:   p.number,
+			LeaderEpoch:      change.leaderEpoch,
+			PartitionEpoch:   change.partitionEpoch,
+			NewIsrWithEpochs: change.isr,
+			ReplacesLeader:   change.resigns,
+		}
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, data)
-		sent = append(sent, sentChange{p, change})
+		sent = append(sent, sentChange{p: p, change: change})
 	}
 	return req, sent
 }

@@ -124,7 +124,7 @@ func (p *Partition) stage(b []byte, opts StageOptions, at *Staged) error {
 
 // writable returns the leader role if clients may write now, and whether the broker has a session.
 func (p *Partition) writable(allAcks bool) (leader *leadership, alive bool, err error) {
-	if leader, err = p.leaderFor(-1); err != nil {
+	if leader, err = p.leaderFor(anyLeaderEpoch); err != nil {
 		return nil, false, err
 	}
 
@@ -218,7 +218,7 @@ func (noTurn) Unlock() {}
 // verify the transaction with the coordinator and then call Verified. A batch that will be rejected anyway needs no
 // guard.
 func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, needed bool) {
-	leader, err := p.leaderFor(-1)
+	leader, err := p.leaderFor(anyLeaderEpoch)
 	if err != nil || leader.mirror.checkWritable() != nil {
 		return 0, 0, false
 	}

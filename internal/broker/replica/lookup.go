@@ -32,7 +32,7 @@ func (s *Set) Find(img *metadata.Image, topic string, number int32) (*Partition,
 			return p, nil
 		}
 	}
-	return nil, missing(img.TopicByName(topic), number)
+	return nil, missingPartitionError(img.TopicByName(topic), number)
 }
 
 // FindByID is like Find, but takes a topic ID. It returns ErrUnknownTopicID if the ID is unknown.
@@ -46,7 +46,7 @@ func (s *Set) FindByID(img *metadata.Image, id wire.UUID, number int32) (*Partit
 	if t == nil {
 		return nil, ErrUnknownTopicID
 	}
-	return nil, missing(t, number)
+	return nil, missingPartitionError(t, number)
 }
 
 // partitionOf returns this broker's replica of a partition, or nil.
@@ -57,8 +57,8 @@ func (s *Set) partitionOf(tp commitlog.TopicPartition) *Partition {
 	return nil
 }
 
-// missing returns the error for a partition that is not on this broker.
-func missing(t *metadata.Topic, number int32) error {
+// missingPartitionError returns the error for a partition that is not on this broker.
+func missingPartitionError(t *metadata.Topic, number int32) error {
 	if t == nil || t.Partition(number) == nil {
 		return ErrUnknownPartition
 	}

@@ -22,7 +22,7 @@ type Marker struct {
 // smaller than min.insync.replicas, nothing can be committed, so AppendMarker appends the marker and returns
 // ErrNotEnoughReplicasAfterAppend, which makes the coordinator retry instead of waiting.
 func (p *Partition) AppendMarker(marker Marker, nowMs int64) (required int64, epoch int32, err error) {
-	leader, err := p.leaderFor(-1)
+	leader, err := p.leaderFor(anyLeaderEpoch)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -34,7 +34,8 @@ func (p *Partition) AppendMarker(marker Marker, nowMs int64) (required int64, ep
 		return p.skippedMarkerEnd(leader), leader.epoch, err
 	}
 
-	b := batch.BuildMarker(marker.ProducerID, marker.ProducerEpoch, batch.EndTxnMarker{Commit: marker.Commit, CoordinatorEpoch: marker.CoordinatorEpoch}, nowMs)
+	outcome := batch.EndTxnMarker{Commit: marker.Commit, CoordinatorEpoch: marker.CoordinatorEpoch}
+	b := batch.BuildMarker(marker.ProducerID, marker.ProducerEpoch, outcome, nowMs)
 	info, err := p.log.Append(leader.epoch, b, commitlog.AppendCheck{Origin: commitlog.Coordinator, Bumped: marker.Bumped})
 	switch {
 	case errors.Is(err, commitlog.ErrRepeatedMarker):

@@ -181,7 +181,7 @@ func (p *Partition) restartMirror(meta *metadata.Partition) {
 	if _, saved := p.log.Checkpoints(); saved >= state.RestartOffset || p.log.StartOffset() >= state.RestartOffset {
 		return
 	}
-	if meta.Leader != p.topic.set.o.BrokerID && p.log.EndOffset() == 0 {
+	if meta.Leader != p.topic.set.opts.BrokerID && p.log.EndOffset() == 0 {
 		return // the fetcher restarts an empty log at the leader's start, without delaying metadata updates
 	}
 
@@ -197,7 +197,8 @@ func (p *Partition) restartMirror(meta *metadata.Partition) {
 
 	p.log.FenceEpoch(epoch)
 	p.endRole(ErrNotLeader, nil)
-	if _, _, err := p.log.RestartForLeader(epoch, commitlog.LogStart{Offset: state.RestartOffset, Epoch: -1}); p.report(err) == nil {
+	start := commitlog.LogStart{Offset: state.RestartOffset, Epoch: batch.NoLeaderEpoch}
+	if _, _, err := p.log.RestartForLeader(epoch, start); p.report(err) == nil {
 		p.watermark.Store(state.RestartOffset)
 	}
 }
@@ -237,8 +238,11 @@ func (p *Partition) MirrorReady(epoch int32) error {
 	}
 
 	remote, _ := p.Remote()
-	if leader.mirror.uploads && p.log.BytesAfter(remote.EndOffset) > max(maxBacklogSegments*p.log.Config().SegmentBytes, minBacklogBytes) {
-		return ErrUploadBacklog
+	if leader.mirror.uploads {
+		backlog := p.log.BytesAfter(remote.EndOffset)
+		if backlog > max(maxBacklogSegments*p.log.Config().SegmentBytes, minBacklogBytes) {
+			return ErrUploadBacklog
+		}
 	}
 	return nil
 }
@@ -297,7 +301,8 @@ func (p *Partition) LastBatches(n, maxBytes int) (batches [][]byte, _ error) {
 		if b == nil || (maxBytes < 0 && len(batches) > 0) {
 			break
 		}
-		batches, end = append(batches, b), h.BaseOffset
+		batches = append(batches, b)
+		end = h.BaseOffset
 	}
 	slices.Reverse(batches)
 	return batches, nil
@@ -338,7 +343,7 @@ func (p *Partition) batchAt(offset, end int64) ([]byte, error) {
 		if !errors.Is(err, ErrDownloading) || waited > lastBatchWait || s.ctx.Err() != nil {
 			return nil, err
 		}
-		s.o.Sched.SleepUnless(s.stop, jobPoll)
+		s.opts.Sched.SleepUnless(s.stop, jobPoll)
 	}
 }
 
@@ -347,7 +352,8 @@ func (p *Partition) batchAt(offset, end int64) ([]byte, error) {
 func (s *Set) FollowMirrorStarts() (failed error) {
 	behind := s.sorted(func(p *Partition) bool {
 		leader := p.lead.Load()
-		return leader != nil && leader.mirror != nil && leader.mirror.state == metadata.Mirroring && leader.mirror.LogStart > p.log.StartOffset()
+		mirroring := leader != nil && leader.mirror != nil && leader.mirror.state == metadata.Mirroring
+		return mirroring && leader.mirror.LogStart > p.log.StartOffset()
 	})
 	for _, p := range behind {
 		// The high watermark is read before the state, so that it cannot include the markers of a stop.

@@ -17,8 +17,9 @@ type mirrorStop struct {
 	resetEpoch          int32
 }
 
+// recordedStop returns the stop that the metadata has.
 func recordedStop(m *metadata.MirrorPartition) mirrorStop {
-	return mirrorStop{m.StopOffset, m.ResetOffset, m.ResetEpoch}
+	return mirrorStop{offset: m.StopOffset, resetOffset: m.ResetOffset, resetEpoch: m.ResetEpoch}
 }
 
 // mustReport reports whether the controller has yet to record this leader's stop. m may be nil.
@@ -67,7 +68,7 @@ func (p *Partition) findOrAppendStop(epoch int32, state *metadata.MirrorPartitio
 		case err != nil:
 			return nil, err
 		case header.ProducerID == commitlog.ResetProducerID:
-			return &mirrorStop{offset, header.BaseOffset, header.PartitionLeaderEpoch}, nil
+			return &mirrorStop{offset: offset, resetOffset: header.BaseOffset, resetEpoch: header.PartitionLeaderEpoch}, nil
 		case !header.IsControl() && header.Count > 0 && state.Writable:
 			return new(recordedStop(state)), nil // a local client wrote this batch, so the log starts after its reset marker
 		}
@@ -80,7 +81,7 @@ func (p *Partition) findOrAppendStop(epoch int32, state *metadata.MirrorPartitio
 	}
 	p.topic.set.log.Info("Stopped mirroring", "topic", p.topic.Name, "partition", p.number, "stopOffset", offset,
 		"abortedTransactions", resetOffset-end)
-	return &mirrorStop{offset, resetOffset, epoch}, nil
+	return &mirrorStop{offset: offset, resetOffset: resetOffset, resetEpoch: epoch}, nil
 }
 
 // hasRecordedStop reports whether the log contains, or starts after, the reset marker in the metadata. An offset and a leader epoch
@@ -145,7 +146,8 @@ func (p *Partition) mayHaveStop() bool {
 		return leader.mirror.mustReport()
 	}
 	m, ok := p.mirrored()
-	return ok && m.StoppingEpoch >= 0 && p.log != nil && !p.Gone() && p.follow.Load() == nil
+	stopping := ok && m.StoppingEpoch >= 0
+	return stopping && p.log != nil && !p.Gone() && p.follow.Load() == nil
 }
 
 // MirrorStops returns the stops that the controller must record, for the partitions that this broker leads. Call it after every Apply,
@@ -153,7 +155,7 @@ func (p *Partition) mayHaveStop() bool {
 func (s *Set) MirrorStops() (ready []metadata.MirrorStopReport, pending bool) {
 	s.stops.mu.Lock()
 	maps.DeleteFunc(s.stops.partitions, func(p *Partition, _ struct{}) bool { return !p.mayHaveStop() })
-	stopping := slices.SortedFunc(maps.Keys(s.stops.partitions), compareKeys)
+	stopping := slices.SortedFunc(maps.Keys(s.stops.partitions), comparePartitions)
 	s.stops.mu.Unlock()
 
 	for _, p := range stopping {
@@ -164,8 +166,14 @@ func (s *Set) MirrorStops() (ready []metadata.MirrorStopReport, pending bool) {
 			continue
 		}
 		stop := leader.mirror.stop
-		ready = append(ready, metadata.MirrorStopReport{TopicID: p.topic.ID, Partition: p.number, LeaderEpoch: leader.epoch,
-			StopOffset: stop.offset, ResetOffset: stop.resetOffset, ResetEpoch: stop.resetEpoch})
+		ready = append(ready, metadata.MirrorStopReport{
+			TopicID:     p.topic.ID,
+			Partition:   p.number,
+			LeaderEpoch: leader.epoch,
+			StopOffset:  stop.offset,
+			ResetOffset: stop.resetOffset,
+			ResetEpoch:  stop.resetEpoch,
+		})
 	}
 	return ready, len(stopping) > 0
 }

@@ -213,7 +213,7 @@ func TestMirroredGapsDoNotCauseRebuilds(t *testing.T) {
 		l.mirror(30, 0, "d")
 		l.awaitIdle("t")
 		for id, b := range l.brokers {
-			if n := b.set.o.ReplicaMetrics.Rebuilds.Value(); n != 0 {
+			if n := b.set.opts.ReplicaMetrics.Rebuilds.Value(); n != 0 {
 				t.Errorf("broker %d rebuilt its log %d times", id, n)
 			}
 		}

@@ -31,7 +31,7 @@ type FoundOffset struct {
 	LeaderEpoch int32
 }
 
-var offsetNotFound = FoundOffset{Offset: unknownOffset, Timestamp: batch.NoTimestamp, LeaderEpoch: -1}
+var offsetNotFound = FoundOffset{Offset: unknownOffset, Timestamp: batch.NoTimestamp, LeaderEpoch: batch.NoLeaderEpoch}
 
 // OffsetFor handles one partition of a ListOffsets request. It may wait for the object store; see NeedsStore.
 func (p *Partition) OffsetFor(query OffsetQuery) (FoundOffset, error) {
@@ -119,10 +119,10 @@ func (p *Partition) lookUp(timestamp int64) (FoundOffset, bool, error) {
 func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset int64, err error) {
 	leader, err := p.leaderFor(clientEpoch)
 	if err != nil {
-		return -1, unknownOffset, err
+		return batch.NoLeaderEpoch, unknownOffset, err
 	}
 	if err := p.load(); err != nil {
-		return -1, unknownOffset, err
+		return batch.NoLeaderEpoch, unknownOffset, err
 	}
 
 	if epoch == leader.epoch {

@@ -11,7 +11,7 @@ import (
 // whose followers still fetch from it, but never concludes from that that it is the leader. See DESIGN.md and models/outage.pml.
 
 // Alive reports whether this broker has a session with the controller.
-func (s *Set) Alive() bool { return s.o.Alive == nil || s.o.Alive() }
+func (s *Set) Alive() bool { return s.opts.Alive == nil || s.opts.Alive() }
 
 // serves reports whether the leader role accepts requests of clients.
 func (p *Partition) serves(leader *leadership) bool {
@@ -21,7 +21,7 @@ func (p *Partition) serves(leader *leadership) bool {
 // servesWithoutSession implements serves for a broker that is not alive.
 func (p *Partition) servesWithoutSession(leader *leadership) bool {
 	set := p.topic.set
-	if set.o.Fenced != nil && set.o.Fenced() {
+	if set.opts.Fenced != nil && set.opts.Fenced() {
 		return false
 	}
 	if leader.unreplicated {
@@ -42,7 +42,8 @@ func (p *Partition) releaseUnservedWrites() {
 	}
 }
 
-// allFollowersLocked reports whether leader is of the current epoch, its ISR has a follower, and ok holds for every follower in the maximal ISR.
+// allFollowersLocked reports whether leader is of the current epoch, its ISR has a follower, and ok holds for every
+// follower in the maximal ISR.
 func (p *Partition) allFollowersLocked(leader *leadership, ok func(*remoteReplica) bool) bool {
 	current := p.lead.Load()
 	if current == nil || current.epoch != leader.epoch || len(current.isr) < 2 {
@@ -65,9 +66,9 @@ func (p *Partition) inMaximalISRLocked(leader *leadership, id int32) bool {
 // lastFetchMsLocked returns when r last fetched this partition in this leader epoch, or never. An incremental fetch counts although it
 // does not list the partition.
 func (p *Partition) lastFetchMsLocked(r *remoteReplica) int64 {
-	for entry := p.feedEntries; entry != nil; entry = entry.next {
-		if entry.feed == r.feed && !entry.rejected.Load() {
-			return max(r.fetchMs, entry.feed.lastFetchMs.Load())
+	for entry := p.changeEntries; entry != nil; entry = entry.next {
+		if entry.changes == r.changes && !entry.rejected.Load() {
+			return max(r.fetchMs, entry.changes.lastFetchMs.Load())
 		}
 	}
 	return r.fetchMs
@@ -110,9 +111,10 @@ func (p *Partition) Confirm(epoch int32, done func(error)) {
 		return
 	}
 
-	p.confirmations = append(p.confirmations, confirmation{p.lastConfirmation.Add(1), epoch, done})
-	for entry := p.feedEntries; entry != nil; entry = entry.next {
-		entry.feed.queue(entry)
+	number := p.lastConfirmation.Add(1)
+	p.confirmations = append(p.confirmations, confirmation{number: number, epoch: epoch, done: done})
+	for entry := p.changeEntries; entry != nil; entry = entry.next {
+		entry.changes.queue(entry)
 	}
 	p.mu.Unlock()
 	p.settleConfirmations()
@@ -120,12 +122,12 @@ func (p *Partition) Confirm(epoch int32, done func(error)) {
 
 // probeFollower advances the confirmations after a follower's fetch has read the partition. It returns true if the response
 // must be sent now.
-func (p *Partition) probeFollower(entry *feedEntry, replica int32) (urgent bool) {
+func (p *Partition) probeFollower(entry *changeEntry, replica int32) (urgent bool) {
 	// If an earlier response has probed the follower, this fetch is its confirmation.
 	if entry.confirmed < entry.probed {
 		entry.confirmed = entry.probed
 		p.mu.Lock()
-		if r := find(p.remotes, replica); r != nil {
+		if r := findRemote(p.remotes, replica); r != nil {
 			r.confirmed = max(r.confirmed, entry.confirmed)
 		}
 		p.mu.Unlock()
@@ -139,7 +141,7 @@ func (p *Partition) probeFollower(entry *feedEntry, replica int32) (urgent bool)
 	}
 	entry.probed = last
 	entry.part.sentWatermark = unknownOffset // makes the response list the partition
-	entry.feed.requeue(entry)                // makes the next fetch read it, even if the request does not list it
+	entry.changes.requeue(entry)             // makes the next fetch read it, even if the request does not list it
 	return true
 }
 

@@ -36,7 +36,7 @@ func TestLeaderWithoutASession(t *testing.T) {
 			l.change("t", 2, 1, 2)
 			l.change("t", 1, 1, 2)
 		}, ErrNotLeader},
-		{"fenced", []int32{1}, func(l *lab) { l.brokers[1].set.o.Fenced = func() bool { return true } }, ErrNotLeader},
+		{"fenced", []int32{1}, func(l *lab) { l.brokers[1].set.opts.Fenced = func() bool { return true } }, ErrNotLeader},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			inLab(t, func(t *testing.T, l *lab) {
@@ -73,7 +73,7 @@ func TestAcksOneMustReplicateWithoutASession(t *testing.T) {
 // TestConsumersWithoutASession verifies that a leader which may have been replaced neither resets a consumer nor redirects it.
 func TestConsumersWithoutASession(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
-		l.brokers[1].set.o.Replication.RackAware = true
+		l.brokers[1].set.opts.Replication.RackAware = true
 		l.topic("t", 1, 2)
 		l.topic("single", 1)
 		l.mustProduce(1, "t", "a")

@@ -12,6 +12,9 @@ import (
 // unknownOffset is the sentinel for an offset that has not been determined.
 const unknownOffset int64 = -1
 
+// anyLeaderEpoch takes the place of a client's leader epoch if there is none to validate. Clients send the same value.
+const anyLeaderEpoch int32 = -1
+
 // Partition is this broker's replica of a partition.
 type Partition struct {
 	topic  *Topic
@@ -37,24 +40,24 @@ type Partition struct {
 	loadError             atomic.Pointer[error]
 	rebuildBlocked        atomic.Pointer[error] // why a rebuild cannot proceed, or nil
 	rejected              rejectedBatches
-	fetcher               atomic.Pointer[fetcher]  // nil unless the replica is following a leader
-	remote                atomic.Pointer[pointer]  // nil unless the partition is tiered or being restored
-	recovery              atomic.Pointer[recovery] // nil unless the log needs state from the remote log
+	fetcher               atomic.Pointer[fetcher]         // nil unless the replica is following a leader
+	remote                atomic.Pointer[manifestPointer] // nil unless the partition is tiered or being restored
+	recovery              atomic.Pointer[recovery]        // nil unless the log needs state from the remote log
 	// lastConfirmation is the number of calls of Confirm.
 	lastConfirmation atomic.Int64
-	// The times at which the next spot checks are due, in monotonicMs.
-	consumerCheckMs, followerCheckMs atomic.Int64
+	// The times at which the next on-demand verifications are due, in monotonicMs.
+	consumerVerifyMs, followerVerifyMs atomic.Int64
 
 	// mu guards the fields below. Waiting requests register under it, and the role changes and the high watermark advances
 	// under it, so no wakeup is lost. It is acquired after Set.applyMu, Set.pauseMu and Sessions.mu, and before the log's
-	// mutex, feed.mu, idleParts.mu, isrManager.mu and Checkpoint.mu.
+	// mutex, changeQueue.mu, idleParts.mu, isrManager.mu and Checkpoint.mu.
 	mu            sync.Mutex
 	remotes       []remoteReplica // leader only: replication state of the followers
 	seenEnd       int64           // leader only: log end offset when remotes was last compared with it
 	pending       *isrChange      // ISR change proposed to the controller but not yet in the metadata
-	fetches       *fetchWait      // waiting consumer fetches
+	fetches       *waitEntry      // waiting consumer fetches
 	idleFetches   partList        // this partition in the consumer sessions that skip it until it changes
-	feedEntries   *feedEntry      // fetch sessions of followers
+	changeEntries *changeEntry    // fetch sessions of followers
 	confirmations []confirmation
 
 	lossOfferedIn int32        // the leader epoch in which lossOffered was set
@@ -101,7 +104,7 @@ func (p *Partition) key() partKey { return partKey{id: p.topic.ID, number: p.num
 func (p *Partition) report(err error) error {
 	if err != nil {
 		p.recordCorrupt(err)
-		p.topic.set.o.Logs.Report(p.log, err)
+		p.topic.set.opts.Logs.Report(p.log, err)
 	}
 	return err
 }
@@ -130,7 +133,7 @@ func (p *Partition) Leads() (epoch int32, ok bool) {
 // Gone reports whether this replica has been removed or replaced.
 func (p *Partition) Gone() bool { return p.removed.Load() }
 
-// leaderFor returns the leader role, after validating the client's leader epoch. An epoch of -1 skips the validation.
+// leaderFor returns the leader role, after validating the client's leader epoch. anyLeaderEpoch skips the validation.
 func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 	leader := p.lead.Load()
 	switch {
@@ -166,7 +169,7 @@ func (p *Partition) followerFor(clientEpoch int32) (*followerRole, error) {
 // checkEpoch compares a client's leader epoch with this broker's (KIP-320).
 func checkEpoch(client, current int32) error {
 	switch {
-	case client == -1 || client == current:
+	case client == anyLeaderEpoch || client == current:
 		return nil
 	case client < current:
 		return ErrFencedEpoch

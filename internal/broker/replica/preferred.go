@@ -11,7 +11,7 @@ import (
 // the leader (Kafka's RackAwareReplicaSelector, KIP-392). Only ISR members that have the offset are considered.
 func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 	set := p.topic.set
-	if set.inRack(set.o.BrokerID, rack) {
+	if set.inRack(set.opts.BrokerID, rack) {
 		return noReplica
 	}
 
@@ -24,11 +24,13 @@ func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 
 	best := remoteReplica{id: noReplica}
 	for _, r := range p.remotes {
-		switch {
-		case !slices.Contains(leader.isr, r.id) || r.endOffset < offset || r.logStart > offset || !set.inRack(r.id, rack):
-		case best.id == noReplica,
-			r.endOffset > best.endOffset,
-			r.endOffset == best.endOffset && r.caughtUpMs > best.caughtUpMs:
+		hasOffset := r.logStart <= offset && offset <= r.endOffset
+		if !slices.Contains(leader.isr, r.id) || !hasOffset || !set.inRack(r.id, rack) {
+			continue
+		}
+
+		moreUpToDate := r.endOffset > best.endOffset || (r.endOffset == best.endOffset && r.caughtUpMs > best.caughtUpMs)
+		if best.id == noReplica || moreUpToDate {
 			best = r
 		}
 	}
@@ -47,7 +49,7 @@ func (s *Set) inRack(id int32, rack string) bool {
 
 // rackOf returns the consumer's rack for replica selection, or "" if this broker should always serve the request.
 func (s *Set) rackOf(req *wire.FetchRequest) string {
-	if !s.o.Replication.RackAware || replicaOf(req) != noReplica {
+	if !s.opts.Replication.RackAware || replicaOf(req) != noReplica {
 		return ""
 	}
 	return req.RackId

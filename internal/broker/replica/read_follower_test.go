@@ -88,7 +88,7 @@ func TestClosestReplica(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		for _, b := range l.brokers {
 			l.mu.Lock()
-			b.set.o.Replication.RackAware = true // must be set before replication starts
+			b.set.opts.Replication.RackAware = true // must be set before replication starts
 			l.mu.Unlock()
 		}
 		l.topic("t", 1, 2, 3)

@@ -58,7 +58,7 @@ func TestThrottledReplica(t *testing.T) {
 				for _, b := range l.brokers {
 					limit := func() int64 { return rate }
 					b.set.leaderThrottle.rate, b.set.followerThrottle.rate = limit, limit
-					b.set.o.Replication.FetchMaxBytes = 2000
+					b.set.opts.Replication.FetchMaxBytes = 2000
 				}
 				l.topic("t", 1, 2)
 				star := "*"

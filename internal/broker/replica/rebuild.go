@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/wire"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
@@ -54,24 +55,24 @@ func (f *fetcher) planRebuild(followed *followedPartition, event followerEvent, 
 // startRebuild starts an awaited rebuild if it has its turn and enough disk space, and reports whether it did.
 func (f *fetcher) startRebuild(followed *followedPartition) (started bool) {
 	p, plan := followed.p, followed.rebuild
-	if f.s.monotonicMs()-plan.measuredMs > remeasureMs(followed.state) {
+	if f.set.monotonicMs()-plan.measuredMs > remeasureMs(followed.state) {
 		plan.bytes = 0
 	}
 
 	// While the size is unknown, the rebuild claims one byte, so that it does not start on a full disk.
-	err := f.s.rebuilds.claim(p, rebuildSpace{needed: max(plan.bytes, 1)})
+	err := f.set.rebuilds.claim(p, rebuildSpace{needed: max(plan.bytes, 1)})
 	if err == nil {
-		plan.log, err = f.s.o.Rebuilder.BeginRebuild(p.id())
+		plan.log, err = f.set.opts.Rebuilder.BeginRebuild(p.id())
 	}
 	if err != nil {
-		f.s.rebuilds.release(p)
+		f.set.rebuilds.release(p)
 		p.reportRebuildBlocked(err)
 		return false
 	}
 
 	// A rebuild that has been measured has started before, and was logged then.
 	if plan.measuredMs == 0 {
-		f.s.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
+		f.set.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
 			"topic", p.topic.Name, "partition", p.number, "broker", f.key.leader, "reason", plan.reason)
 	}
 
@@ -84,14 +85,14 @@ func (f *fetcher) startRebuild(followed *followedPartition) (started bool) {
 	return true
 }
 
-// discardReplacement deletes the replacement log, unless it has been handed to finishRebuild, and lets another rebuild start.
+// discardReplacement deletes the replacement log, unless it has been passed to finishRebuild, and lets another rebuild start.
 func (f *fetcher) discardReplacement(followed *followedPartition) {
 	if r := followed.rebuild; r.log != nil {
-		f.s.o.Rebuilder.CancelRebuild(r.log)
+		f.set.opts.Rebuilder.CancelRebuild(r.log)
 		r.log = nil
 	}
 	followed.copiedSince, followed.download = nil, nil
-	f.s.rebuilds.release(followed.p)
+	f.set.rebuilds.release(followed.p)
 }
 
 // deferRebuild discards the replacement and makes the rebuild wait again. A replacement that does not fit would otherwise keep the
@@ -110,7 +111,7 @@ func (f *fetcher) stallRebuild(followed *followedPartition, cause error) {
 	if !followed.state.hasReplacement() {
 		return
 	}
-	f.s.rebuilds.release(followed.p)
+	f.set.rebuilds.release(followed.p)
 	followed.p.reportRebuildBlocked(fmt.Errorf("failed to fetch offset %d from broker %d: %w", followed.offset, f.key.leader, cause))
 }
 
@@ -127,8 +128,8 @@ func (p *Partition) reportRebuildBlocked(cause error) {
 // rebuildUnusable plans a rebuild for a log that is too corrupt to be appended to or compared with the leader's, and reports whether
 // it did. It waits until the replica has left the ISR, so that the replacement's offsets cannot be counted as replicated.
 func (f *fetcher) rebuildUnusable(followed *followedPartition) (planned bool) {
-	meta := f.s.metadataOf(followed.p)
-	if meta == nil || meta.LeaderEpoch != followed.role.epoch || slices.Contains(meta.ISR, f.s.o.BrokerID) {
+	meta := f.set.metadataOf(followed.p)
+	if meta == nil || meta.LeaderEpoch != followed.role.epoch || slices.Contains(meta.ISR, f.set.opts.BrokerID) {
 		return false
 	}
 
@@ -160,7 +161,7 @@ func (fp *followedPartition) gapsAllowedFrom(data *wire.FetchResponsePartitionDa
 func (f *fetcher) handleGap(followed *followedPartition, data *wire.FetchResponsePartitionData) {
 	if followed.state.hasReplacement() {
 		// The replacement may itself have missed the purge, so it starts over.
-		f.restartLog(followed, commitlog.LogStart{Epoch: -1})
+		f.restartLog(followed, commitlog.LogStart{Epoch: batch.NoLeaderEpoch})
 		return
 	}
 	// The rebuild must pass all such gaps. If the high watermark is stalled below one, it would otherwise end there and start again.
@@ -184,8 +185,8 @@ func (f *fetcher) handleCorruptLeader(followed *followedPartition) {
 	}
 
 	followed.p.rebuildBlocked.Store(new(fmt.Errorf("offset %d is corrupt on the leader, broker %d, too", followed.offset, f.key.leader)))
-	f.s.log.Error("Cannot rebuild corrupt replica because the leader's log is also corrupt; keeping the existing log and continuing to "+
-		"replicate",
+	f.set.log.Error("Cannot rebuild corrupt replica because the leader's log is also corrupt; "+
+		"keeping the existing log and continuing to replicate",
 		"topic", followed.p.topic.Name, "partition", followed.p.number, "broker", f.key.leader, "offset", followed.offset)
 	f.restart(followed)
 }
@@ -224,8 +225,9 @@ func (f *fetcher) copyFromOldLog(followed *followedPartition) bool {
 func (f *fetcher) continueRebuild(followed *followedPartition, data *wire.FetchResponsePartitionData) {
 	p, plan := followed.p, followed.rebuild
 	space := rebuildSpace{written: plan.log.Size(), needed: data.LogBytes}
-	plan.bytes, plan.measuredMs = space.written+space.needed, f.s.monotonicMs()
-	err := f.s.rebuilds.claim(p, space)
+	plan.bytes = space.written + space.needed
+	plan.measuredMs = f.set.monotonicMs()
+	err := f.set.rebuilds.claim(p, space)
 	if err == nil && !p.admitReplacement(len(data.Records)) {
 		err = ErrDiskFull
 	}
@@ -238,11 +240,15 @@ func (f *fetcher) continueRebuild(followed *followedPartition, data *wire.FetchR
 		return
 	}
 	p.reportRebuildBlocked(nil)
-	err = plan.log.AdvanceStartOffset(min(data.LogStartOffset, followed.offset))
-	if err == nil && (followed.offset < data.HighWatermark || followed.offset < plan.target) {
+	if err := plan.log.AdvanceStartOffset(min(data.LogStartOffset, followed.offset)); err != nil {
+		f.backOff(followed, p.report(err))
 		return
 	}
-	if err == nil && p.watermark.Load() > followed.offset {
+	if followed.offset < data.HighWatermark || followed.offset < plan.target {
+		return
+	}
+
+	if p.watermark.Load() > followed.offset {
 		err = p.log.SaveTail(followed.offset, p.admit) // the leader has lost these records
 	}
 	if err == nil {
@@ -255,7 +261,7 @@ func (f *fetcher) continueRebuild(followed *followedPartition, data *wire.FetchR
 
 	replacement := plan.log
 	plan.log = nil // finishRebuild takes it over, so discardReplacement must not cancel it
-	if err := f.s.finishRebuild(p, followed.role, replacement, data.HighWatermark); err != nil {
+	if err := f.set.finishRebuild(p, followed.role, replacement, data.HighWatermark); err != nil {
 		f.deferRebuild(followed, err)
 		return
 	}
@@ -272,16 +278,16 @@ func (s *Set) finishRebuild(p *Partition, role *followerRole, replacement *commi
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
 	if s.closed || p.follow.Load() != role {
-		s.o.Rebuilder.CancelRebuild(replacement)
+		s.opts.Rebuilder.CancelRebuild(replacement)
 		return errRoleChanged
 	}
 	if !p.mayReplaceWith(replacement) {
-		s.o.Rebuilder.CancelRebuild(replacement)
+		s.opts.Rebuilder.CancelRebuild(replacement)
 		return errPartialRebuild
 	}
 
 	end := replacement.EndOffset()
-	if err := s.o.Rebuilder.FinishRebuild(p.id(), replacement); err != nil {
+	if err := s.opts.Rebuilder.FinishRebuild(p.id(), replacement); err != nil {
 		return err
 	}
 
@@ -295,7 +301,7 @@ func (s *Set) finishRebuild(p *Partition, role *followerRole, replacement *commi
 		next.followWatermark(next.follow.Load(), watermark, end)
 	}
 
-	s.o.ReplicaMetrics.Rebuilds.Inc()
+	s.opts.ReplicaMetrics.Rebuilds.Inc()
 	s.log.Info("Replica rebuild completed", "topic", p.topic.Name, "partition", p.number, "endOffset", end)
 	return nil
 }
@@ -317,7 +323,9 @@ func (s *Set) CatchingUp(tp commitlog.TopicPartition, offset int64) bool {
 	defer p.mu.Unlock()
 	for i := range p.remotes {
 		follower := &p.remotes[i]
-		if follower.endOffset != unknownOffset && follower.endOffset < offset && nowMs-follower.movedMs < catchUpStallMs && s.eligible(follower) {
+		behind := follower.endOffset != unknownOffset && follower.endOffset < offset
+		moving := nowMs-follower.movedMs < catchUpStallMs
+		if behind && moving && s.eligible(follower) {
 			return true
 		}
 	}

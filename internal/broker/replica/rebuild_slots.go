@@ -43,7 +43,9 @@ func (s *rebuildSlots) claim(p *Partition, space rebuildSpace) error {
 		return fmt.Errorf("not enough disk space for a second copy of the partition, which needs another %d MiB", missingMiB)
 	case space.needed > freeNow || len(s.running) >= maxRebuilds:
 		return errNotItsTurn
-	case s.running == nil:
+	}
+
+	if s.running == nil {
 		s.running = map[*Partition]rebuildSpace{}
 	}
 	s.running[p] = space

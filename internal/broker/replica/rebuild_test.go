@@ -18,7 +18,7 @@ func TestRebuildWaitsForDiskSpace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(t *testing.T, l *lab) {
 				var free atomic.Int64
-				l.brokers[2].set.o.FreeBytes = func(string) int64 { return free.Load() }
+				l.brokers[2].set.opts.FreeBytes = func(string) int64 { return free.Load() }
 				l.slowFetches()
 				l.topic("t", 1, 2)
 				l.fill(1, 10)
@@ -67,7 +67,7 @@ func TestRebuildsTakeTurns(t *testing.T) {
 					}
 					return n, bytes
 				}
-				b.set.o.FreeBytes = func(string) int64 {
+				b.set.opts.FreeBytes = func(string) int64 {
 					_, used := copies()
 					return int64(c.copiesThatFit)*size + size/2 - used
 				}
@@ -131,7 +131,7 @@ func TestBlockedRebuildNoticesThatTheLogHasShrunk(t *testing.T) {
 		free := leader.log.Size() / 2
 		l.disconnect(3, 1)
 		l.restart(3, false)
-		l.brokers[3].set.o.FreeBytes = func(string) int64 { return free }
+		l.brokers[3].set.opts.FreeBytes = func(string) int64 { return free }
 		l.reconnect()
 		time.Sleep(time.Minute)
 		if l.part(3, "t").Problems().Rebuild == nil {
@@ -147,7 +147,7 @@ func TestBlockedRebuildNoticesThatTheLogHasShrunk(t *testing.T) {
 func TestDamagedFollowerWithAFullDiskLeavesTheISR(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		var full atomic.Bool
-		l.brokers[2].set.o.Admit = func(string, int) bool { return !full.Load() }
+		l.brokers[2].set.opts.Admit = func(string, int) bool { return !full.Load() }
 		l.topic("t", 1, 2, 3)
 		l.fill(1, 10)
 		time.Sleep(time.Second)

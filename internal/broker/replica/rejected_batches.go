@@ -16,6 +16,7 @@ import (
 // stop the running producers of a topic that is created again.
 
 const (
+	// maxRejected limits the producers that one partition tracks.
 	maxRejected = 64
 	// rejectedTTLMs is how long a rejected batch is tracked. It exceeds any client's retry period.
 	rejectedTTLMs = 10 * 60 * 1000
@@ -25,8 +26,8 @@ const (
 type rejectedBatches struct {
 	notEmpty atomic.Bool // whether the map has entries
 
-	mu sync.Mutex
-	by map[int64]rejection // lowest rejected sequence per producer ID
+	mu         sync.Mutex
+	byProducer map[int64]rejection // lowest rejected sequence per producer ID
 }
 
 type rejection struct {
@@ -37,7 +38,8 @@ type rejection struct {
 
 // record records a rejected batch if err is one that the client will retry.
 func (r *rejectedBatches) record(b []byte, nowMs int64, err error) {
-	if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNotEnoughReplicas) && !errors.Is(err, ErrDiskFull) {
+	retriable := errors.Is(err, ErrNotLeader) || errors.Is(err, ErrNotEnoughReplicas) || errors.Is(err, ErrDiskFull)
+	if !retriable {
 		return
 	}
 	header, err := batch.ParseHeader(b)
@@ -48,21 +50,21 @@ func (r *rejectedBatches) record(b []byte, nowMs int64, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	// Only the lowest rejected sequence of a producer is kept.
-	if before, ok := r.by[header.ProducerID]; ok && before.appliesTo(&header, nowMs) && before.sequence <= header.BaseSequence {
+	if before, ok := r.byProducer[header.ProducerID]; ok && before.appliesTo(&header, nowMs) && before.sequence <= header.BaseSequence {
 		return
 	}
 
-	if len(r.by) >= maxRejected {
+	if len(r.byProducer) >= maxRejected {
 		r.forgetOldLocked(nowMs)
 	}
-	if len(r.by) >= maxRejected {
+	if len(r.byProducer) >= maxRejected {
 		return // the producer goes unprotected, so that the map stays small
 	}
 
-	if r.by == nil {
-		r.by = map[int64]rejection{}
+	if r.byProducer == nil {
+		r.byProducer = map[int64]rejection{}
 	}
-	r.by[header.ProducerID] = rejection{epoch: header.ProducerEpoch, sequence: header.BaseSequence, atMs: nowMs}
+	r.byProducer[header.ProducerID] = rejection{epoch: header.ProducerEpoch, sequence: header.BaseSequence, atMs: nowMs}
 	r.notEmpty.Store(true)
 }
 
@@ -86,7 +88,7 @@ func (r *rejectedBatches) blocks(header *batch.Header, nowMs int64) bool {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	rejected, ok := r.by[header.ProducerID]
+	rejected, ok := r.byProducer[header.ProducerID]
 	return ok && rejected.appliesTo(header, nowMs) && rejected.sequence < header.BaseSequence
 }
 
@@ -97,14 +99,14 @@ func (r *rejectedBatches) forget(header *batch.Header) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.by, header.ProducerID)
-	r.notEmpty.Store(len(r.by) > 0)
+	delete(r.byProducer, header.ProducerID)
+	r.notEmpty.Store(len(r.byProducer) > 0)
 }
 
 func (r *rejectedBatches) forgetOldLocked(nowMs int64) {
-	for id, rejected := range r.by {
+	for id, rejected := range r.byProducer {
 		if age := nowMs - rejected.atMs; age < 0 || age >= rejectedTTLMs {
-			delete(r.by, id)
+			delete(r.byProducer, id)
 		}
 	}
 }

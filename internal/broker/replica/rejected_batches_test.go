@@ -111,11 +111,11 @@ func TestRejectedBatchExpires(t *testing.T) {
 	for id := range int64(3 * maxRejected) {
 		r.record(numbered(id, 0, 0, "a"), testNowMs, ErrNotLeader)
 	}
-	if len(r.by) != maxRejected {
-		t.Errorf("%d are remembered", len(r.by))
+	if len(r.byProducer) != maxRejected {
+		t.Errorf("%d are remembered", len(r.byProducer))
 	}
 	r.record(numbered(999, 0, 0, "a"), testNowMs+rejectedTTLMs, ErrNotLeader)
-	if len(r.by) != 1 {
-		t.Errorf("%d entries remain after the others expired", len(r.by))
+	if len(r.byProducer) != 1 {
+		t.Errorf("%d entries remain after the others expired", len(r.byProducer))
 	}
 }

@@ -41,7 +41,7 @@ type remoteReplica struct {
 	// fetch reaches fetchEnd, the replica was caught up as of fetchMs.
 	fetchMs  int64
 	fetchEnd int64
-	feed     *feed // feed of the session used by the last fetch
+	changes  *changeQueue // of the session used by the last fetch
 
 	confirmed int64 // number of the last confirmation that the replica has given
 }
@@ -50,12 +50,22 @@ type remoteReplica struct {
 const never = math.MinInt64
 
 func newRemote(id int32) remoteReplica {
-	return remoteReplica{id: id, endOffset: unknownOffset, ackedOffset: unknownOffset, durable: unknownOffset,
-		logStart: unknownOffset, joinOffset: unknownOffset, brokerEpoch: -1,
-		deposedMs: never, caughtUpMs: never, fetchMs: never, fetchEnd: unknownOffset}
+	return remoteReplica{
+		id:          id,
+		endOffset:   unknownOffset,
+		ackedOffset: unknownOffset,
+		durable:     unknownOffset,
+		logStart:    unknownOffset,
+		joinOffset:  unknownOffset,
+		brokerEpoch: unknownBrokerEpoch,
+		deposedMs:   never,
+		caughtUpMs:  never,
+		fetchMs:     never,
+		fetchEnd:    unknownOffset,
+	}
 }
 
-func find(remotes []remoteReplica, id int32) *remoteReplica {
+func findRemote(remotes []remoteReplica, id int32) *remoteReplica {
 	for i := range remotes {
 		if remotes[i].id == id {
 			return &remotes[i]
@@ -114,8 +124,8 @@ func (p *Partition) recordEndLocked(end int64) {
 		return
 	}
 	for i := range p.remotes {
-		if r := &p.remotes[i]; r.feed != nil && r.endOffset >= p.seenEnd {
-			r.caughtUpMs = max(r.caughtUpMs, r.feed.lastFetchMs.Load())
+		if r := &p.remotes[i]; r.changes != nil && r.endOffset >= p.seenEnd {
+			r.caughtUpMs = max(r.caughtUpMs, r.changes.lastFetchMs.Load())
 		}
 	}
 	p.seenEnd = end
@@ -129,7 +139,7 @@ type fetchReport struct {
 	durable     int64 // synced offset, or unknownOffset if not reported
 	logStart    int64
 	condition   int8 // see wire.ReplicaCorrupt
-	feed        *feed
+	changes     *changeQueue
 }
 
 // recordFollowerFetch records a follower's fetch, which may add it to the ISR and advance the high watermark. Fetches from
@@ -140,18 +150,19 @@ func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport)
 	// The caller compared the logs without mu. The result holds only for its leader epoch, but the ISR may have changed within
 	// that.
 	current := p.lead.Load()
-	follower := find(p.remotes, report.replica)
-	if current == nil || current.epoch != leader.epoch || follower == nil || report.brokerEpoch < follower.brokerEpoch {
+	follower := findRemote(p.remotes, report.replica)
+	sameEpoch := current != nil && current.epoch == leader.epoch
+	if !sameEpoch || follower == nil || report.brokerEpoch < follower.brokerEpoch {
 		p.mu.Unlock()
 		return
 	}
 
 	// Notify the other followers now. If advance has not run yet for the latest append, it will not detect the new end
 	// offset after this call.
-	p.notifyFeedsLocked()
+	p.notifyChangeQueuesLocked()
 	end := p.seenEnd
 
-	reconnected := follower.feed != report.feed && follower.fetchMs < nowMs-p.topic.set.lagMs()
+	reconnected := follower.changes != report.changes && follower.fetchMs < nowMs-p.topic.set.lagMs()
 	if reconnected || follower.brokerEpoch != report.brokerEpoch {
 		follower.joinOffset = unknownOffset // the log may have grown while the follower was away
 	}
@@ -164,7 +175,7 @@ func (p *Partition) recordFollowerFetch(leader *leadership, report *fetchReport)
 	}
 	follower.logStart = report.logStart
 	follower.brokerEpoch = report.brokerEpoch
-	follower.feed = report.feed
+	follower.changes = report.changes
 
 	joins := p.proposeJoinLocked(current, follower)
 	unfitInISR := (follower.rebuilding() || follower.full()) && slices.Contains(current.isr, follower.id)

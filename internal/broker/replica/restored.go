@@ -40,7 +40,7 @@ func (q *jobQueue) run(p *Partition, fn func()) {
 	q.mu.Unlock()
 
 	if start {
-		p.topic.set.o.Sched.Go(func() {
+		p.topic.set.opts.Sched.Go(func() {
 			for fn := q.next(); fn != nil; fn = q.next() {
 				fn()
 			}
@@ -74,19 +74,19 @@ func (p *Partition) restoredIn(img *metadata.Image, log metadata.RemoteLog) bool
 }
 
 // unstarted reports whether the replica belongs to a restored partition, and has neither records nor reached the remote end.
-func (p *Partition) unstarted(remote *pointer) bool {
+func (p *Partition) unstarted(remote *manifestPointer) bool {
 	return remote != nil && remote.restored && p.log.EndOffset() < remote.EndOffset && p.log.Size() == 0
 }
 
 // startRestored moves an unstarted log to the remote end. It needs no lock, so many partitions can wait for the disk at once.
-func (p *Partition) startRestored(epoch int32, remote *pointer, state commitlog.RemoteState) error {
+func (p *Partition) startRestored(epoch int32, remote *manifestPointer, state commitlog.RemoteState) error {
 	switch err := p.log.RestoreIfEmpty(epoch, remote.StartOffset, state); {
 	case errors.Is(err, commitlog.ErrStaleEpoch):
 		return nil // the next role starts again
 	case err != nil:
 		return p.report(err)
 	}
-	if started := p.topic.set.o.Started; started != nil {
+	if started := p.topic.set.opts.Started; started != nil {
 		started(p)
 	}
 	return nil
@@ -102,14 +102,10 @@ func (f *fetcher) awaitRestored(followed *followedPartition) (paused bool) {
 	}
 
 	switch download := followed.download; {
-	case download != nil && !download.starts:
-		return false // the download is one of skipRemote
-	case download != nil && download.done.Load():
-		followed.download = nil // the attempt has ended, and if it has failed, this fetch copies the leader's log
-		return false
-	case download == nil && !p.unstarted(remote):
-		return false
 	case download == nil:
+		if !p.unstarted(remote) {
+			return false
+		}
 		download = &stateDownload{starts: true}
 		followed.download = download
 		p.goDownload(func() {
@@ -118,6 +114,11 @@ func (f *fetcher) awaitRestored(followed *followedPartition) (paused bool) {
 				_ = p.startRestored(epoch, remote, state) // a failed log also fails the fetch
 			}
 		})
+	case !download.starts:
+		return false // the download belongs to skipRemote
+	case download.done.Load():
+		followed.download = nil // if it has failed, the leader's log is copied instead
+		return false
 	}
 
 	followed.backoff.delay(jobPoll)
@@ -131,7 +132,7 @@ func (p *Partition) Elected() (epoch int32, ok bool) {
 	if ok || p.remote.Load() == nil || p.Gone() {
 		return epoch, ok
 	}
-	if meta := p.topic.set.metadataOf(p); meta != nil && meta.Leader == p.topic.set.o.BrokerID {
+	if meta := p.topic.set.metadataOf(p); meta != nil && meta.Leader == p.topic.set.opts.BrokerID {
 		return meta.LeaderEpoch, true
 	}
 	return -1, false
@@ -149,8 +150,8 @@ func (p *Partition) Starting() (starting bool, err error) {
 	return remote != nil && remote.restored && p.follow.Load() == nil, err
 }
 
-// hasAll reports whether the local log has every record of the remote log that has not been deleted.
-func (p *Partition) hasAll(remote *pointer) bool {
+// hasAllRemoteRecords reports whether the local log has every record of the remote log that has not been deleted.
+func (p *Partition) hasAllRemoteRecords(remote *manifestPointer) bool {
 	if remote.EndOffset == 0 && p.log.Unused() {
 		return true
 	}
@@ -160,7 +161,7 @@ func (p *Partition) hasAll(remote *pointer) bool {
 // Downloaded reports whether the partition has a manifest pointer, and the replica has all records of the remote log.
 func (p *Partition) Downloaded() bool {
 	remote := p.remote.Load()
-	return remote != nil && p.hasAll(remote)
+	return remote != nil && p.hasAllRemoteRecords(remote)
 }
 
 // Admit reports whether the replica's disk has space for the given number of bytes, and accounts for them.
@@ -176,7 +177,7 @@ func (p *Partition) Prepend(prefix *commitlog.Prefix) error {
 // then on, it does not replace its log by one that lacks some of them.
 func (p *Partition) ConfirmDownload() (bool, error) {
 	remote := p.remote.Load()
-	if remote == nil || !p.hasAll(remote) {
+	if remote == nil || !p.hasAllRemoteRecords(remote) {
 		return false, nil
 	}
 
@@ -202,9 +203,12 @@ func (p *Partition) ConfirmDownload() (bool, error) {
 var errPartialRebuild = errors.New("the replacement lacks records that the replica has downloaded")
 
 // mayReplaceWith reports whether a rebuilt log can replace p's. The caller holds applyMu.
-// A replacement that has skipped remote records is acceptable only while the partition has a pointer and has not been confirmed.
 func (p *Partition) mayReplaceWith(replacement *commitlog.Log) bool {
-	return replacement.LocalStartOffset() == replacement.StartOffset() || (p.remote.Load() != nil && !p.confirmed.Load())
+	if replacement.LocalStartOffset() == replacement.StartOffset() {
+		return true
+	}
+	// The replacement has skipped remote records. Once the download has been confirmed, the pointer may be removed at any time.
+	return p.remote.Load() != nil && !p.confirmed.Load()
 }
 
 // Prepared implements shard.Preparer. A coordinator must not load its state before the replica has downloaded all of it.
@@ -212,7 +216,7 @@ func (s *shardLog) Prepared(retry func()) bool {
 	p := s.p
 	prepared := func() bool {
 		remote := p.remote.Load()
-		return remote == nil || (p.lead.Load() != nil && p.hasAll(remote))
+		return remote == nil || (p.lead.Load() != nil && p.hasAllRemoteRecords(remote))
 	}
 	if prepared() {
 		return true
@@ -243,6 +247,6 @@ func suspendRetention(c *topicConfig, img *metadata.Image, topic string) *topicC
 		return c
 	}
 	suspended := *c
-	suspended.log.RetentionMs, suspended.log.RetentionBytes = -1, -1
+	suspended.log.RetentionMs, suspended.log.RetentionBytes = -1, -1 // unlimited
 	return &suspended
 }

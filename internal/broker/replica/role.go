@@ -17,7 +17,7 @@ func (p *Partition) setRole(meta *metadata.Partition, settings *topicConfig) {
 	p.restartMirror(meta)
 	switch {
 	case p.log == nil: // a replica without a log has no role
-	case meta.Leader == p.topic.set.o.BrokerID:
+	case meta.Leader == p.topic.set.opts.BrokerID:
 		p.applyLeadership(meta, settings)
 		p.trackMirrorStop()
 	default:
@@ -46,6 +46,7 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 	if !sameEpoch && !p.mayLead(next.epoch) {
 		return // the recovery calls setRole again
 	}
+
 	next.mirror = p.leadMirror(next, settings)
 	switch {
 	case sameEpoch:
@@ -66,7 +67,7 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 	}
 
 	if !next.unreplicated {
-		p.initWatermark()
+		p.initWatermark() // a value that is already known is kept
 	}
 	if !sameEpoch {
 		p.coverRemote()
@@ -75,29 +76,34 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 
 	// Requests use the role as soon as it is stored, so the log's epoch and the offsets above must be in place by then.
 	p.becomeLeader(next, sameEpoch, meta)
-	if next.unreplicated && !sameEpoch && p.watermark.Load() != unknownOffset {
-		p.advance() // the high watermark was determined while there was no leader
-		p.syncSoon()
+
+	if next.unreplicated {
+		// Normally the high watermark is still unknown, and initWatermark makes these calls on first use.
+		if !sameEpoch && p.watermark.Load() != unknownOffset {
+			p.advance() // the high watermark was determined while there was no leader
+			p.syncSoon()
+		}
+		return
 	}
-	if !next.unreplicated {
-		p.topic.set.isr.start()
-		if !sameEpoch {
-			p.topic.set.shortenFollowerWaits()
-		}
-		p.advance()
-		p.syncSoon()
-		switch {
-		case meta.LeaderRecoveryState == metadata.Recovering:
-			p.proposeRecovered()
-		case len(meta.ISR) < len(meta.Replicas) || p.needsRebuild():
-			p.reviewISR() // replicas join one at a time, so the next one may be ready
-		}
+
+	p.topic.set.isr.start()
+	if !sameEpoch {
+		p.topic.set.shortenFollowerWaits()
+	}
+	p.advance()
+	p.syncSoon()
+
+	switch {
+	case meta.LeaderRecoveryState == metadata.Recovering:
+		p.proposeRecovered()
+	case len(meta.ISR) < len(meta.Replicas) || p.needsRebuild():
+		p.reviewISR() // replicas join one at a time, so the next one may be ready
 	}
 }
 
 // becomeLeader installs next as the partition's role. Follower state is preserved only within the same leader epoch.
 func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, meta *metadata.Partition) {
-	me, nowMs := p.topic.set.o.BrokerID, p.topic.set.monotonicMs()
+	me, nowMs := p.topic.set.opts.BrokerID, p.topic.set.monotonicMs()
 	p.mu.Lock()
 	defer func() {
 		watchers := p.watchers
@@ -108,7 +114,8 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, meta *metadat
 		p.settleConfirmations()
 	}()
 
-	known, disputed := p.remotes, p.disputedLeaderLocked()
+	known := p.remotes
+	disputed := p.disputedLeaderLocked()
 	p.remotes = nil
 	for _, id := range meta.Replicas {
 		if id == me {
@@ -123,7 +130,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, meta *metadat
 			follower.deposedMs = nowMs
 		}
 		if sameEpoch {
-			if previous := find(known, id); previous != nil {
+			if previous := findRemote(known, id); previous != nil {
 				follower = *previous
 			}
 		}
@@ -183,9 +190,9 @@ func (p *Partition) wakeAllLocked() {
 	p.notifyStartMovedLocked()
 	p.wakeIdleLocked()
 	for waiting := p.fetches; waiting != nil; waiting = waiting.next {
-		waiting.w.wake()
+		waiting.waiter.wake()
 	}
-	for entry := p.feedEntries; entry != nil; entry = entry.next {
-		entry.feed.queue(entry)
+	for entry := p.changeEntries; entry != nil; entry = entry.next {
+		entry.changes.queue(entry)
 	}
 }

@@ -12,24 +12,31 @@ import (
 // salvage opens the intact prefix of a log that failed to open with the error cause, so that the rest can be replicated
 // again. The removed data is preserved until then. If this is the only copy, it is not modified.
 func (s *Set) salvage(p *Partition, dir logdir.DirAssignment, settings *topicConfig, cause error) (*commitlog.Log, error) {
-	s.o.ReplicaMetrics.Corruptions.Inc()
+	s.opts.ReplicaMetrics.Corruptions.Inc()
 	hasOtherCopy := s.hasOtherEligibleLeader(p)
 	if !hasOtherCopy && !p.mayRestartEmpty(&settings.log, cause) {
 		p.unopenable = true
 		return nil, cause
 	}
 
-	_, lost, err := s.o.Logs.Salvage(p.id())
+	_, lost, err := s.opts.Logs.Salvage(p.id())
 	if err != nil {
 		return nil, err
 	}
 	s.log.Error("Replica log is corrupt; continuing with its intact prefix", "topic", p.topic.Name,
 		"partition", p.number, "lostFrom", lost.LostFrom, "lostTo", lost.LostTo)
-	s.o.ReplicaMetrics.SalvagedLogs.Inc()
+	s.opts.ReplicaMetrics.SalvagedLogs.Inc()
 
-	log, err := s.o.Logs.Create(p.id(), p.topic.ID, dir, &settings.log) // verifies the topic ID
+	log, err := s.opts.Logs.Create(p.id(), p.topic.ID, dir, &settings.log) // verifies the topic ID
+	if err != nil {
+		return log, err
+	}
+	lostEverything := lost.LostTo > lost.LostFrom && log.LocalStartOffset() == log.EndOffset()
+	if !lostEverything {
+		return log, nil
+	}
+
 	switch {
-	case err != nil || lost.LostTo <= lost.LostFrom || log.LocalStartOffset() != log.EndOffset():
 	case hasOtherCopy:
 		// No records are left, so the log must not claim to have reached its old end offset.
 		err = log.TruncateFullyAndStartAt(lost.LostFrom)
@@ -89,7 +96,11 @@ func (p *Partition) evictDamaged(cause error) bool {
 	damage, _ := errors.AsType[*commitlog.CorruptError](cause)
 	remote, meta := p.remote.Load(), p.topic.set.metadataOf(p)
 	onlyReplica := meta != nil && len(meta.Replicas) <= 1
-	if remote == nil || remote.restored || !onlyReplica || damage.End == 0 || damage.End > remote.EndOffset {
+	if remote == nil || remote.restored || !onlyReplica {
+		return false
+	}
+	wholeFile := damage.End != 0
+	if !wholeFile || damage.End > remote.EndOffset {
 		return false
 	}
 
@@ -111,7 +122,11 @@ func (s *Set) logUnopenable(p *Partition, err error) {
 // the only copy.
 func (s *Set) hasOtherEligibleLeader(p *Partition) bool {
 	meta := s.metadataOf(p)
-	return meta != nil && slices.ContainsFunc(slices.Concat(meta.ISR, meta.ELR, meta.LastKnownELR), func(id int32) bool { return id != s.o.BrokerID })
+	if meta == nil {
+		return false
+	}
+	eligible := slices.Concat(meta.ISR, meta.ELR, meta.LastKnownELR)
+	return slices.ContainsFunc(eligible, func(id int32) bool { return id != s.opts.BrokerID })
 }
 
 // metadataOf returns the partition's metadata from the latest image, or nil.
@@ -126,14 +141,14 @@ func (s *Set) metadataOf(p *Partition) *metadata.Partition {
 // releaseSalvaged releases the data that recovery or salvage removed from the log, once the replica is in sync. Reaching the
 // leader's high watermark is not enough, because that of a new leader can be outdated.
 func (p *Partition) releaseSalvaged(meta *metadata.Partition) {
-	if meta.Leader == metadata.NoLeader || !slices.Contains(meta.ISR, p.topic.set.o.BrokerID) {
+	if meta.Leader == metadata.NoLeader || !slices.Contains(meta.ISR, p.topic.set.opts.BrokerID) {
 		return
 	}
 	// If this is the only replica in the ISR and the ELR, no other is known to have the committed records.
 	lost, err := p.log.ReleaseSalvaged(len(meta.ISR)+len(meta.ELR) == 1)
 	if p.report(err) == nil && len(lost) > 0 {
-		p.topic.set.log.Error("Some records removed from a damaged log could not be recovered from any replica; the removed data is "+
-			"preserved in the listed files",
+		p.topic.set.log.Error("Some records removed from a damaged log could not be recovered from any replica; "+
+			"the removed data is preserved in the listed files",
 			"topic", p.topic.Name, "partition", p.number, "files", lost)
 	}
 }

@@ -25,8 +25,8 @@ type Session struct {
 	list  partList // the partitions that are not idle
 	idle  idleParts
 	turns int64 // the latest FetchPart.turn
-	// feed is set only for a follower's session, which belongs to one incarnation of one broker.
-	feed        *feed
+	// changes is set only for a follower's session, which belongs to one incarnation of one broker.
+	changes     *changeQueue
 	replica     int32
 	brokerEpoch int64
 
@@ -66,20 +66,25 @@ func (s *Session) put(img *metadata.Image, topic *wire.FetchRequestFetchTopic, r
 	if part := s.parts[partKey{id: topic.TopicId, name: topic.Topic, number: requested.Partition}]; part != nil {
 		part.unpark()
 		part.update(requested)
-		if s.feed != nil {
-			s.feed.requeue(part.feedEntry)
+		if s.changes != nil {
+			s.changes.requeue(part.changeEntry)
 		}
 		return
 	}
 
-	part := &FetchPart{Name: cloneName(img, topic.Topic), ID: topic.TopicId, Number: requested.Partition,
-		sentWatermark: unknownOffset, sentLogStart: unknownOffset}
+	part := &FetchPart{
+		Name:          cloneName(img, topic.Topic),
+		ID:            topic.TopicId,
+		Number:        requested.Partition,
+		sentWatermark: unknownOffset,
+		sentLogStart:  unknownOffset,
+	}
 	part.update(requested)
 	s.parts[part.key()] = part
 	s.pushBack(part)
-	if s.feed != nil {
-		part.feedEntry = &feedEntry{feed: s.feed, part: part}
-		s.feed.requeue(part.feedEntry)
+	if s.changes != nil {
+		part.changeEntry = &changeEntry{changes: s.changes, part: part}
+		s.changes.requeue(part.changeEntry)
 	}
 }
 
@@ -98,8 +103,8 @@ func (s *Session) forget(t *wire.FetchRequestForgottenTopic) {
 		if part := s.parts[key]; part != nil {
 			s.unlink(part)
 			delete(s.parts, key)
-			if part.feedEntry != nil {
-				part.feedEntry.drop()
+			if part.changeEntry != nil {
+				part.changeEntry.drop()
 			}
 		}
 	}
@@ -107,17 +112,17 @@ func (s *Session) forget(t *wire.FetchRequestForgottenTopic) {
 
 // end removes a session from the lists of its partitions.
 func (s *Session) end() {
-	if s.feed == nil {
+	if s.changes == nil {
 		s.resumeAll()
 		return
 	}
 	for part := s.list.first; part != nil; part = part.next {
-		part.feedEntry.drop()
+		part.changeEntry.drop()
 	}
 }
 
-// report reports whether an incremental response must include the partition, and records the values sent.
-func (s *Session) report(result *FetchResult) bool {
+// recordResult records the values that a response sends, and reports whether an incremental one must include the partition.
+func (s *Session) recordResult(result *FetchResult) bool {
 	part := result.Part
 	if result.Err != nil {
 		part.sentWatermark = unknownOffset // forces the offsets to be resent after the error

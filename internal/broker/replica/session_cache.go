@@ -110,10 +110,16 @@ func (c *Sessions) create(byID bool, size int, nowMs int64, account *memory.Acco
 	}
 
 	session := &Session{
-		id: c.newIDLocked(), byID: byID, epoch: nextSessionEpoch(initialSessionEpoch),
-		parts: make(map[partKey]*FetchPart), replica: noReplica,
-		account: account, counted: size,
-		busy: true, createdMs: nowMs, lastUsedMs: nowMs,
+		id:         c.newIDLocked(),
+		byID:       byID,
+		epoch:      nextSessionEpoch(initialSessionEpoch),
+		parts:      make(map[partKey]*FetchPart),
+		replica:    noReplica,
+		account:    account,
+		counted:    size,
+		busy:       true,
+		createdMs:  nowMs,
+		lastUsedMs: nowMs,
 	}
 	c.partitions += size
 	c.byID[session.id] = session
@@ -133,7 +139,7 @@ func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.D
 	count := 0
 	for _, session := range c.byID {
 		switch {
-		case session.feed == nil || session.replica != replica:
+		case session.changes == nil || session.replica != replica:
 			continue
 		case session.brokerEpoch < brokerEpoch:
 			c.removeLocked(session)
@@ -158,8 +164,15 @@ func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.D
 
 // newFollowerSession returns a follower session that is not in the cache.
 func newFollowerSession(replica int32, brokerEpoch int64, delay time.Duration) *Session {
-	return &Session{byID: true, epoch: nextSessionEpoch(initialSessionEpoch), parts: make(map[partKey]*FetchPart),
-		feed: newFeed(delay), replica: replica, brokerEpoch: brokerEpoch, busy: true}
+	return &Session{
+		byID:        true,
+		epoch:       nextSessionEpoch(initialSessionEpoch),
+		parts:       make(map[partKey]*FetchPart),
+		changes:     newChangeQueue(delay),
+		replica:     replica,
+		brokerEpoch: brokerEpoch,
+		busy:        true,
+	}
 }
 
 // consumersLocked returns the number of sessions that do not belong to followers.
@@ -184,7 +197,7 @@ func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 
 	var oldest, smallest *Session
 	for _, session := range c.byID {
-		if session.busy || session.feed != nil {
+		if session.busy || session.changes != nil {
 			continue
 		}
 		if oldest == nil || session.lastUsedMs < oldest.lastUsedMs {
@@ -222,7 +235,7 @@ func (c *Sessions) removeLocked(session *Session) {
 	session.account.Release(int64(session.counted) * sessionPartBytes)
 	c.partitions -= session.counted
 	session.counted = 0
-	if session.feed != nil {
+	if session.changes != nil {
 		c.ofFollowers--
 	}
 
@@ -237,7 +250,7 @@ func (c *Sessions) followers(fn func(*Session)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, session := range c.byID {
-		if session.feed != nil {
+		if session.changes != nil {
 			fn(session)
 		}
 	}
@@ -255,7 +268,7 @@ func (c *Sessions) finish(session *Session, nowMs int64) {
 		session.end() // it was removed during the fetch, or was never cached
 	case session.size() == 0:
 		c.removeLocked(session)
-	case session.feed != nil || growth <= 0: // there is nothing to charge; the sessions of followers are not counted
+	case session.changes != nil || growth <= 0: // there is nothing to charge; the sessions of followers are not counted
 	case c.partitions+growth > maxCachedPartitions || !session.account.Retain(int64(growth)*sessionPartBytes):
 		c.removeLocked(session)
 	default:

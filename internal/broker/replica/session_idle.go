@@ -116,9 +116,11 @@ func (idle *idleParts) removeLocked(part *FetchPart) {
 	idle.woken.remove(part)
 	// The last part takes the place of this one in idle.all.
 	last := idle.all[len(idle.all)-1]
-	idle.all[part.idleIndex], last.idleIndex = last, part.idleIndex
+	idle.all[part.idleIndex] = last
+	last.idleIndex = part.idleIndex
 	idle.all[len(idle.all)-1] = nil
-	idle.all, part.idle = idle.all[:len(idle.all)-1], nil
+	idle.all = idle.all[:len(idle.all)-1]
+	part.idle = nil
 }
 
 // unlink removes a part from whichever list contains it.
@@ -150,14 +152,16 @@ func (s *Session) resumeAll() bool {
 // example because an ACL was removed.
 func (f *Fetch) recheckIdle(nowMs int64) {
 	idle, offset := &f.session.idle, f.img.EndOffset()
-	if f.maybeFenced || f.rack != "" || offset != idle.imageOffset || nowMs-idle.checkedMs >= idleRecheckMs || nowMs < idle.checkedMs {
+	metadataChanged := offset != idle.imageOffset
+	due := nowMs-idle.checkedMs >= idleRecheckMs || nowMs < idle.checkedMs // the clock may have been set back
+	if f.maybeFenced || f.rack != "" || metadataChanged || due {
 		idle.checkedMs, idle.imageOffset = nowMs, offset
 		f.session.resumeAll()
 	}
 }
 
-// notify sets the fetch to wake when an idle partition changes; nil clears it. It returns false if one has already changed.
-func (idle *idleParts) notify(w *fetchWaiter) bool {
+// setWaiter sets the fetch to wake when an idle partition changes; nil clears it. It returns false if one has already changed.
+func (idle *idleParts) setWaiter(w *fetchWaiter) bool {
 	idle.mu.Lock()
 	defer idle.mu.Unlock()
 	idle.waiter = w

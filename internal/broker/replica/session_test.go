@@ -103,8 +103,8 @@ func BenchmarkSharedLocks(b *testing.B) {
 		}
 	})
 	b.Run("ready list", func(b *testing.B) {
-		f, entry := newFeed(watermarkDelay), &feedEntry{}
-		var taken []*feedEntry
+		f, entry := newChangeQueue(watermarkDelay), &changeEntry{}
+		var taken []*changeEntry
 		for b.Loop() {
 			f.queue(entry)
 			f.queueWatermark(entry)

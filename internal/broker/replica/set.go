@@ -105,7 +105,7 @@ const (
 
 // Set holds all partitions on this broker.
 type Set struct {
-	o        Options
+	opts     Options
 	log      *slog.Logger
 	sessions *Sessions
 	// waitingFetches counts consumer fetches that wait for data.
@@ -135,11 +135,11 @@ type Set struct {
 
 	// applyMu guards the fields of this group and serializes all role changes, including those that complete a rebuild or a
 	// recovery. It is held across disk I/O, so produce and fetch requests never acquire it.
-	applyMu  sync.Mutex
-	configs  configCache
-	fetchers fetchers
-	closed   bool
-	first    bool // the first image is being applied
+	applyMu    sync.Mutex
+	configs    configCache
+	fetchers   fetchers
+	closed     bool
+	firstImage bool // the first image is being applied
 	// recovering holds the partitions whose recovery starts when applyMu is released.
 	recovering []*Partition
 	// deletions holds the removed replicas whose logs deleteLogs has yet to delete. It is guarded by applyMu.
@@ -165,12 +165,13 @@ func NewSet(opts Options) *Set {
 		opts.ReplicaMetrics = new(metrics.Replica)
 	}
 	if opts.BrokerEpoch == nil {
-		opts.BrokerEpoch = func() int64 { return -1 }
+		opts.BrokerEpoch = func() int64 { return unknownBrokerEpoch }
 	}
 	opts.Replication = opts.Replication.withDefaults()
 
 	s := &Set{
-		o: opts, log: opts.Log,
+		opts:     opts,
+		log:      opts.Log,
 		sessions: newSessions(opts.MaxSessions, opts.RandomInt32),
 		began:    time.Now(),
 		stop:     make(chan struct{}),
@@ -188,8 +189,8 @@ func NewSet(opts Options) *Set {
 	s.followerThrottle = newThrottle(followerRate, opts.Replication.ThrottleWindow)
 
 	s.SetFlusher(opts.Flusher)
-	s.isr = &isrManager{s: s, wake: make(chan struct{}, 1)}
-	s.fetchers = fetchers{s: s, byKey: make(map[fetcherKey]*fetcher), of: make(map[*Partition]*fetcher)}
+	s.isr = &isrManager{set: s, wake: make(chan struct{}, 1)}
+	s.fetchers = fetchers{set: s, byKey: make(map[fetcherKey]*fetcher), byPartition: make(map[*Partition]*fetcher)}
 	return s
 }
 
@@ -214,10 +215,10 @@ func unlimited() int64 { return math.MaxInt64 }
 func (s *Set) monotonicMs() int64 { return time.Since(s.began).Milliseconds() }
 
 // sessionMs returns broker.session.timeout.ms.
-func (s *Set) sessionMs() int64 { return s.o.Replication.SessionTimeout.Milliseconds() }
+func (s *Set) sessionMs() int64 { return s.opts.Replication.SessionTimeout.Milliseconds() }
 
 // lagMs returns replica.lag.time.max.ms.
-func (s *Set) lagMs() int64 { return s.o.Replication.LagTimeMax.Milliseconds() }
+func (s *Set) lagMs() int64 { return s.opts.Replication.LagTimeMax.Milliseconds() }
 
 // firstFetchTimeoutMs is how long a leader waits for an ISR member that has not fetched from it yet. That member may be the
 // previous leader, which is unaware of the election and serves clients until its session expires. Until then, the high
@@ -233,7 +234,7 @@ func (s *Set) brokerEpochOf(id int32) int64 {
 			return b.Epoch
 		}
 	}
-	return -1
+	return unknownBrokerEpoch
 }
 
 // Sessions returns the cache of fetch sessions.

@@ -18,7 +18,7 @@ func transactionsOf(log *commitlog.Log, from, to int64) (*transactions, error) {
 		return nil, err
 	}
 	open, err := log.OpenTransactions()
-	return &transactions{aborted, open}, err
+	return &transactions{aborted: aborted, open: open}, err
 }
 
 // of returns the transaction that a batch belongs to. Records of a committed transaction are treated as

@@ -78,7 +78,7 @@ func (s *Set) Sorted() []*Partition {
 // otherwise call it again when the state may have changed. begin is the arrival time of the fetch, and expired
 // indicates that its wait has ended.
 func (f *Fetch) Poll(begin time.Time, expired bool) (done bool) {
-	f.session.feed.lastFetchMs.Store(begin.Sub(f.set.began).Milliseconds())
+	f.session.changes.lastFetchMs.Store(begin.Sub(f.set.began).Milliseconds())
 	if done, _, _ = f.readRound(begin, expired); done {
 		f.keepChanged()
 		return true

@@ -47,7 +47,7 @@ const (
 
 // applyThrottles updates p.throttled from the topic's lists of throttled replicas.
 func (p *Partition) applyThrottles(settings *topicConfig) {
-	me := strconv.Itoa(int(p.number)) + ":" + strconv.Itoa(int(p.topic.set.o.BrokerID))
+	me := strconv.Itoa(int(p.number)) + ":" + strconv.Itoa(int(p.topic.set.opts.BrokerID))
 	bits := uint32(0)
 	if matchesReplica(settings.LeaderThrottledReplicas, me) {
 		bits |= throttledLeader
@@ -79,6 +79,6 @@ func (p *Partition) throttles(replica int32) bool {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	r := find(p.remotes, replica)
+	r := findRemote(p.remotes, replica)
 	return r == nil || r.joinOffset == unknownOffset
 }

@@ -39,7 +39,7 @@ func TestReplicationThrottleHoldsAcrossPartitions(t *testing.T) {
 					for _, b := range l.brokers {
 						limit := func() int64 { return rate }
 						b.set.leaderThrottle.rate, b.set.followerThrottle.rate = limit, limit
-						b.set.o.Replication.FetchMaxBytes = fetchBytes
+						b.set.opts.Replication.FetchMaxBytes = fetchBytes
 					}
 					var topics []string
 					throttle := func(replicas *string) {
@@ -108,7 +108,7 @@ func TestThrottledReplicasAllMakeProgress(t *testing.T) {
 					for _, b := range l.brokers {
 						limit := func() int64 { return 2000 }
 						b.set.leaderThrottle.rate, b.set.followerThrottle.rate = limit, limit
-						b.set.o.Replication.FetchMaxBytes = 1500
+						b.set.opts.Replication.FetchMaxBytes = 1500
 					}
 					topics := []string{"a", "b", "c", "d"}
 					for i, name := range topics {

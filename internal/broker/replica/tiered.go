@@ -32,22 +32,25 @@ func RemoteConfigOf(e *config.Effective) RemoteConfig {
 		return time.Duration(min(ms, maxRemoteWaitMs)) * time.Millisecond
 	}
 	atEnd, _ := e.Lookup("follower.fetch.last.tiered.offset.enable")
-	return RemoteConfig{FetchWait: duration("remote.fetch.max.wait.ms"),
-		ListOffsetsTimeout: duration("remote.list.offsets.request.timeout.ms"), StartAtRemoteEnd: atEnd == "true"}
+	return RemoteConfig{
+		FetchWait:          duration("remote.fetch.max.wait.ms"),
+		ListOffsetsTimeout: duration("remote.list.offsets.request.timeout.ms"),
+		StartAtRemoteEnd:   atEnd == "true",
+	}
 }
 
 const maxRemoteWaitMs = math.MaxInt32
 
 // RemoteConfig returns the current settings for tiered partitions.
 func (s *Set) RemoteConfig() RemoteConfig {
-	if s.o.RemoteConfig == nil {
+	if s.opts.RemoteConfig == nil {
 		return RemoteConfig{ListOffsetsTimeout: 30 * time.Second}
 	}
-	return s.o.RemoteConfig()
+	return s.opts.RemoteConfig()
 }
 
-// pointer is a partition's manifest pointer and the ID of the storage that it refers to. It is immutable.
-type pointer struct {
+// manifestPointer is a partition's manifest pointer and the ID of the storage that it refers to. It is immutable.
+type manifestPointer struct {
 	metadata.RemoteLog
 	storage wire.UUID
 	// restored is set if the remote log came from a backup, so that an empty local log is no sign of lost files.
@@ -55,7 +58,7 @@ type pointer struct {
 }
 
 // empty reports whether the remote log has no records.
-func (r *pointer) empty() bool { return r.StartOffset >= r.EndOffset }
+func (r *manifestPointer) empty() bool { return r.StartOffset >= r.EndOffset }
 
 // Remote returns the partition's manifest pointer as of the last Apply, or false if it has none.
 func (p *Partition) Remote() (metadata.RemoteLog, bool) {
@@ -66,8 +69,8 @@ func (p *Partition) Remote() (metadata.RemoteLog, bool) {
 }
 
 // remoteLog returns the remote log that a pointer refers to, or ErrRemoteStorage if this broker has no store.
-func (p *Partition) remoteLog(remote *pointer) (remotelog.Log, error) {
-	storage := p.topic.set.o.Storage
+func (p *Partition) remoteLog(remote *manifestPointer) (remotelog.Log, error) {
+	storage := p.topic.set.opts.Storage
 	if storage == nil {
 		return remotelog.Log{}, errNoStore
 	}
@@ -101,7 +104,7 @@ func (p *Partition) applyPointer(img *metadata.Image) {
 	}
 
 	// The pointer is stored before AttachRemote permits evictions up to its end, and is cleared only after DetachRemote.
-	p.remote.Store(&pointer{log, img.Storage().ID, p.restoredIn(img, log)})
+	p.remote.Store(&manifestPointer{RemoteLog: log, storage: img.Storage().ID, restored: p.restoredIn(img, log)})
 	if p.report(p.log.AttachRemote(log.StartOffset, log.EndOffset)) == nil && p.log.NeedsRemoteState() {
 		p.scheduleRecovery()
 	}
@@ -124,12 +127,17 @@ func (p *Partition) followPointer() {
 	if p.lead.Load() == nil {
 		start = min(start, p.watermark.Load())
 	}
-	if start > 0 && start > p.log.StartOffset() && p.report(p.log.AdvanceStartOffset(start)) == nil {
-		p.notifyFollowers()
-		p.mu.Lock()
-		p.notifyStartMovedLocked()
-		p.mu.Unlock()
+	if start <= 0 || start <= p.log.StartOffset() { // the first test avoids loading the log
+		return
 	}
+	if p.report(p.log.AdvanceStartOffset(start)) != nil {
+		return
+	}
+
+	p.notifyFollowers()
+	p.mu.Lock()
+	p.notifyStartMovedLocked()
+	p.mu.Unlock()
 }
 
 // Evict deletes the closed local segments that end at or below the given offset, but only those that the pointer covers

@@ -65,17 +65,19 @@ func (f *fetcher) skipUploaded(followed *followedPartition, data *wire.FetchResp
 	return true
 }
 
+// startsAtRemoteEnd reports whether RemoteConfig.StartAtRemoteEnd applies: the log is empty, and the replica has not confirmed a download.
 func (f *fetcher) startsAtRemoteEnd(followed *followedPartition) bool {
-	return followed.log().StartOffset() == followed.offset && f.s.RemoteConfig().StartAtRemoteEnd && !followed.p.confirmed.Load()
+	return followed.log().StartOffset() == followed.offset && f.set.RemoteConfig().StartAtRemoteEnd && !followed.p.confirmed.Load()
 }
 
 // awaitDownload starts a download of the state at offset unless one is running, and pauses the partition.
-func (f *fetcher) awaitDownload(followed *followedPartition, remote *pointer, offset int64) {
+func (f *fetcher) awaitDownload(followed *followedPartition, remote *manifestPointer, offset int64) {
 	if followed.download == nil {
 		if f.startsAtRemoteEnd(followed) {
 			offset = remote.EndOffset
 		}
-		download, p := new(stateDownload), followed.p
+		p := followed.p
+		download := new(stateDownload)
 		followed.download = download
 		p.goDownload(func() {
 			download.state, download.err = p.downloadState(remote, offset)
@@ -105,7 +107,7 @@ func (f *fetcher) resumeFrom(followed *followedPartition, start int64, state com
 		if !rebuilding {
 			p.followWatermark(role, state.Offset, state.Offset) // only committed records are uploaded
 		}
-		f.s.log.Info("Skipped the records in remote storage; replicating the rest from the leader", "topic", p.topic.Name,
+		f.set.log.Info("Skipped the records in remote storage; replicating the rest from the leader", "topic", p.topic.Name,
 			"partition", p.number, "epoch", role.epoch, "from", from, "to", state.Offset)
 		return nil
 	}

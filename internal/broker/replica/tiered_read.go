@@ -64,7 +64,9 @@ func (p *Partition) readRemote(query clientRead) (commitlog.Slice, []commitlog.A
 }
 
 // readThrough reads from the remote log that a pointer refers to.
-func (p *Partition) readThrough(remote *pointer, query clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
+func (p *Partition) readThrough(
+	remote *manifestPointer, query clientRead,
+) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
 	if remote == nil || query.offset >= remote.EndOffset {
 		return records, nil, errGap
 	}
@@ -77,8 +79,13 @@ func (p *Partition) readThrough(remote *pointer, query clientRead) (records comm
 		return records, nil, errors.New("the local transaction indexes are being repaired")
 	}
 
-	chunk, err := log.Read(remotelog.Query{Offset: query.offset, MaxOffset: query.end, MaxBytes: query.maxBytes, MinOneBatch: query.minOne,
-		Committed: query.committedOnly}, query.ready)
+	chunk, err := log.Read(remotelog.Query{
+		Offset:      query.offset,
+		MaxOffset:   query.end,
+		MaxBytes:    query.maxBytes,
+		MinOneBatch: query.minOne,
+		Committed:   query.committedOnly,
+	}, query.ready)
 	if err != nil {
 		return records, nil, err
 	}
@@ -120,7 +127,8 @@ func (p *Partition) remoteFailure(message string, cause error) error {
 
 // NeedsStore reports whether OffsetFor may have to wait for the object store to look up a timestamp.
 func (p *Partition) NeedsStore(timestamp int64) bool {
-	return (timestamp >= 0 || timestamp == MaxTimestamp) && p.remote.Load() != nil && p.log.LocalStartOffset() > p.log.StartOffset()
+	searches := timestamp >= 0 || timestamp == MaxTimestamp
+	return searches && p.remote.Load() != nil && p.log.LocalStartOffset() > p.log.StartOffset()
 }
 
 // lookUpTiered searches the remote log and then the local one. If segments that it has searched in neither are evicted in
@@ -140,15 +148,15 @@ func (p *Partition) lookUpTiered(ctx context.Context, timestamp int64) (FoundOff
 			case err != nil:
 				return localMatch, false, err
 			case p.log.LocalStartOffset() > max(searchedTo, p.log.StartOffset()):
-			// On a tie for the highest timestamp, the lower offset wins.
+			// Some offsets were in neither search, so neither result can be trusted.
 			case inRemote && (!inLocal || localMatch.Timestamp <= remoteMatch.Timestamp):
-				return remoteMatch, true, nil
+				return remoteMatch, true, nil // on a tie for the highest timestamp, the lower offset wins
 			default:
 				return localMatch, inLocal, nil
 			}
 		}
 
-		// A search has failed, or there are offsets that neither has covered.
+		// The remote search has failed, or there are offsets that neither has covered.
 		switch changed := p.remote.Load() != remote; {
 		case ctx.Err() != nil:
 			return offsetNotFound, false, wire.RequestTimedOut
@@ -164,7 +172,9 @@ func (p *Partition) lookUpTiered(ctx context.Context, timestamp int64) (FoundOff
 }
 
 // lookUpRemote searches the remote log if it has records that are not local. It covers the offsets below searchedTo.
-func (p *Partition) lookUpRemote(ctx context.Context, remote *pointer, timestamp int64) (_ FoundOffset, ok bool, searchedTo int64, _ error) {
+func (p *Partition) lookUpRemote(
+	ctx context.Context, remote *manifestPointer, timestamp int64,
+) (_ FoundOffset, ok bool, searchedTo int64, _ error) {
 	start := p.log.StartOffset()
 	if remote == nil || start >= remote.EndOffset || p.log.LocalStartOffset() == start {
 		return offsetNotFound, false, start, nil

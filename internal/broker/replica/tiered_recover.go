@@ -30,7 +30,7 @@ const (
 
 // continuesRemote reports whether the log has all the offsets of the remote log, in the same leader epochs. It does not
 // access the store.
-func (p *Partition) continuesRemote(remote *pointer) bool {
+func (p *Partition) continuesRemote(remote *manifestPointer) bool {
 	end, first := p.log.EndOffset(), p.log.LocalStartOffset()
 	switch {
 	case end < remote.EndOffset:
@@ -94,7 +94,7 @@ func (p *Partition) postponeLeading(epoch int32) {
 }
 
 // repairable reports whether the log has lost state that the remote log can supply.
-func (p *Partition) repairable(remote *pointer) bool {
+func (p *Partition) repairable(remote *manifestPointer) bool {
 	return p.log.NeedsRemoteState() && p.log.LocalStartOffset() <= remote.EndOffset && remote.EndOffset > p.log.StartOffset()
 }
 
@@ -124,7 +124,9 @@ func (p *Partition) scheduleRecovery() {
 // is resumed by requests, by the fetcher, and for an idle leader by the periodic scan of package tiering.
 func (p *Partition) ResumeRecovery() {
 	job, set := p.recovery.Load(), p.topic.set
-	if remote := p.remote.Load(); job == nil || p.Gone() || (remote != nil && remote.Stale()) {
+	remote := p.remote.Load()
+	stale := remote != nil && remote.Stale()
+	if job == nil || p.Gone() || stale {
 		return
 	}
 
@@ -200,7 +202,7 @@ func (p *Partition) recoverFromRemote() error {
 func (p *Partition) awaitsLeadership() bool { return p.lead.Load() == nil && p.follow.Load() == nil }
 
 // recoveryOffset returns the offset whose remote state the log needs, if any.
-func (p *Partition) recoveryOffset(remote *pointer) (offset int64, needed bool) {
+func (p *Partition) recoveryOffset(remote *manifestPointer) (offset int64, needed bool) {
 	switch {
 	case remote == nil || remote.empty():
 		return 0, false
@@ -234,8 +236,9 @@ func (p *Partition) installState(meta *metadata.Partition, state commitlog.Remot
 }
 
 // resumeAt replaces the log of a new leader by an empty one at the remote end.
-func (p *Partition) resumeAt(epoch int32, remote *pointer, state commitlog.RemoteState) error {
-	from, expected := p.log.EndOffset(), p.unstarted(remote)
+func (p *Partition) resumeAt(epoch int32, remote *manifestPointer, state commitlog.RemoteState) error {
+	from := p.log.EndOffset()
+	expected := p.unstarted(remote) // a restored partition normally begins this way
 	kept, err := p.log.Restore(epoch, remote.StartOffset, state, true)
 	if err != nil {
 		return p.report(err)
@@ -273,7 +276,8 @@ func (p *Partition) abortOpenTransactions(epoch int32, begunBefore int64) error 
 		if _, err := p.log.BeginLeading(epoch); err != nil {
 			return err
 		}
-		marker := batch.BuildMarker(producer.ProducerID, producer.ProducerEpoch, batch.EndTxnMarker{CoordinatorEpoch: producer.CoordinatorEpoch}, producer.LastTimestamp)
+		abort := batch.EndTxnMarker{CoordinatorEpoch: producer.CoordinatorEpoch}
+		marker := batch.BuildMarker(producer.ProducerID, producer.ProducerEpoch, abort, producer.LastTimestamp)
 		if _, err := p.log.Append(epoch, marker, commitlog.AppendCheck{Origin: commitlog.Coordinator}); err != nil {
 			return err
 		}
@@ -282,7 +286,7 @@ func (p *Partition) abortOpenTransactions(epoch int32, begunBefore int64) error 
 }
 
 // downloadState returns the state at the first remote segment boundary at or after offset. It blocks.
-func (p *Partition) downloadState(remote *pointer, offset int64) (commitlog.RemoteState, error) {
+func (p *Partition) downloadState(remote *manifestPointer, offset int64) (commitlog.RemoteState, error) {
 	counts := p.topic.counts.Remote()
 	counts.AuxStateRequests.Inc()
 	log, err := p.remoteLog(remote)

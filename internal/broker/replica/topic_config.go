@@ -28,16 +28,18 @@ func (c *configCache) outdated(d *metadata.Delta) bool {
 
 // of returns the settings of a topic, adjusted for mirroring and for suspended retention.
 func (c *configCache) of(s *Set, img *metadata.Image, topic string) *topicConfig {
-	return suspendRetention(markMirrored(c.configured(s, img, topic), img, topic), img, topic)
+	settings := c.configured(s, img, topic)
+	settings = markMirrored(settings, img, topic)
+	return suspendRetention(settings, img, topic)
 }
 
 // configured returns the settings that follow from a topic's configs and the defaults.
 func (c *configCache) configured(s *Set, img *metadata.Image, topic string) *topicConfig {
 	if len(img.Config(topicResource, topic)) > 0 {
-		return newTopicConfig(s.o.Settings(img, topic))
+		return newTopicConfig(s.opts.Settings(img, topic))
 	}
 	if c.plain == nil {
-		c.plain = newTopicConfig(s.o.Settings(img, topic))
+		c.plain = newTopicConfig(s.opts.Settings(img, topic))
 	}
 	return c.plain
 }

@@ -68,7 +68,7 @@ func (f *fetcher) skipToLeader(followed *followedPartition, start commitlog.LogS
 	f.emptyInBackground(followed, func() error {
 		skipped, err := log.SkipToLeader(epoch, start)
 		if skipped {
-			f.s.log.Info("Truncated follower log to match the leader", "topic", p.topic.Name, "partition", p.number,
+			f.set.log.Info("Truncated follower log to match the leader", "topic", p.topic.Name, "partition", p.number,
 				"epoch", epoch, "from", from, "to", start.Offset, "committedRecordsLost", false)
 		}
 		return err
@@ -81,9 +81,9 @@ func (f *fetcher) skipToLeader(followed *followedPartition, start commitlog.LogS
 func (f *fetcher) emptyInBackground(followed *followedPartition, empty func() error) {
 	p := followed.p
 	p.emptying.Add(1)
-	f.s.truncations.run(p, func() {
+	f.set.truncations.run(p, func() {
 		defer p.emptying.Add(-1)
-		if sched.Closed(f.s.stop) {
+		if sched.Closed(f.set.stop) {
 			return
 		}
 		if err := empty(); err != nil && !errors.Is(err, commitlog.ErrStaleEpoch) {
@@ -157,11 +157,12 @@ func (f *fetcher) rewind(followed *followedPartition, cut func() (end int64, las
 		return
 	}
 
-	logAtLevel := f.s.log.Info
-	lost := p.lowerWatermark(end) && hadRecords
+	logAtLevel := f.set.log.Info
+	lowered := p.lowerWatermark(end)
+	lost := lowered && hadRecords
 	if lost {
-		logAtLevel = f.s.log.Error
-		f.s.o.ReplicaMetrics.CommittedTruncations.Inc()
+		logAtLevel = f.set.log.Error
+		f.set.opts.ReplicaMetrics.CommittedTruncations.Inc()
 	}
 	logAtLevel("Truncated follower log to match the leader", "topic", p.topic.Name, "partition", p.number,
 		"epoch", followed.role.epoch, "from", from, "to", end, "committedRecordsLost", lost)
@@ -173,11 +174,16 @@ func (f *fetcher) leaderEnd(followed *followedPartition) (int64, error) {
 	var req wire.OffsetForLeaderEpochRequest
 	var resp wire.OffsetForLeaderEpochResponse
 	req.SetDefaults()
-	req.ReplicaId = f.s.o.BrokerID
+	req.ReplicaId = f.set.opts.BrokerID
 	part := wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{
-		Partition: followed.p.number, CurrentLeaderEpoch: followed.role.epoch, LeaderEpoch: followed.role.epoch}
-	req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{{Topic: followed.p.topic.Name,
-		Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{part}}}
+		Partition:          followed.p.number,
+		CurrentLeaderEpoch: followed.role.epoch,
+		LeaderEpoch:        followed.role.epoch,
+	}
+	req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{{
+		Topic:      followed.p.topic.Name,
+		Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{part},
+	}}
 
 	if err := f.conn.OffsetForLeaderEpoch(&req, &resp); err != nil {
 		return unknownOffset, err

@@ -54,7 +54,7 @@ func (p *Partition) Sent(bytes int) { p.topic.counts.BytesOut.Add(int64(bytes)) 
 // the range ends at the last stable offset. On error, the epoch is -1, unless the error is only that this broker has
 // lost contact with the controller and may still be the leader.
 func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64, err error) {
-	leader, err := p.leaderFor(-1)
+	leader, err := p.leaderFor(anyLeaderEpoch)
 	if err != nil {
 		return -1, 0, 0, err
 	}
@@ -76,9 +76,9 @@ func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64,
 
 // OffsetAt returns the offset for a ListOffsets timestamp, or the latest offset if no record matches.
 func (p *Partition) OffsetAt(timestamp int64, committedOnly bool) (int64, error) {
-	found, err := p.OffsetFor(OffsetQuery{Timestamp: timestamp, LeaderEpoch: -1, CommittedOnly: committedOnly})
+	found, err := p.OffsetFor(OffsetQuery{Timestamp: timestamp, LeaderEpoch: anyLeaderEpoch, CommittedOnly: committedOnly})
 	if err == nil && found.Offset == unknownOffset {
-		found, err = p.OffsetFor(OffsetQuery{Timestamp: LatestTimestamp, LeaderEpoch: -1, CommittedOnly: committedOnly})
+		found, err = p.OffsetFor(OffsetQuery{Timestamp: LatestTimestamp, LeaderEpoch: anyLeaderEpoch, CommittedOnly: committedOnly})
 	}
 	return found.Offset, err
 }

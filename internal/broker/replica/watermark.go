@@ -46,7 +46,7 @@ func (p *Partition) advance() {
 
 	// Followers are notified even if the high watermark stays, because it cannot advance until they have fetched.
 	if !leader.unreplicated {
-		p.notifyFeedsLocked()
+		p.notifyChangeQueuesLocked()
 	}
 	if !p.raiseLocked(leader) {
 		p.mu.Unlock()
@@ -54,8 +54,8 @@ func (p *Partition) advance() {
 	}
 
 	p.wakeFetchesLocked()
-	for entry := p.feedEntries; entry != nil; entry = entry.next {
-		entry.feed.queueWatermark(entry)
+	for entry := p.changeEntries; entry != nil; entry = entry.next {
+		entry.changes.queueWatermark(entry)
 	}
 
 	watermark := p.watermark.Load()
@@ -75,15 +75,15 @@ func (p *Partition) advance() {
 	notifyWatchers(watchers)
 }
 
-// notifyFeedsLocked notifies the followers' sessions that there is something to fetch.
-func (p *Partition) notifyFeedsLocked() {
+// notifyChangeQueuesLocked notifies the followers' sessions that there is something to fetch.
+func (p *Partition) notifyChangeQueuesLocked() {
 	end := p.log.EndOffset()
 	if end == p.seenEnd {
 		return
 	}
 	p.recordEndLocked(end)
-	for entry := p.feedEntries; entry != nil; entry = entry.next {
-		entry.feed.queue(entry)
+	for entry := p.changeEntries; entry != nil; entry = entry.next {
+		entry.changes.queue(entry)
 	}
 }
 

@@ -6,7 +6,7 @@ import "time"
 // request's maximum wait expires or stop is closed.
 func (f *Fetch) Run(stop <-chan struct{}) {
 	f.waited = 0
-	if f.replica >= 0 {
+	if f.replicaID >= 0 {
 		f.runFollower(stop)
 		return
 	}
@@ -42,7 +42,7 @@ func (f *Fetch) waitForData(bytes int, stop <-chan struct{}) int {
 	defer f.set.waitingFetches.Add(-1)
 
 	for waiting, urgent := true, false; waiting && !urgent && bytes < f.minBytes; {
-		if f.await(bytes) {
+		if f.register(bytes) {
 			select {
 			case <-f.waiter.ch:
 			case <-timer.C:
@@ -60,7 +60,7 @@ func (f *Fetch) waitForData(bytes int, stop <-chan struct{}) int {
 		}
 
 		// The partitions are read again even after a timeout, because fewer than the minimum bytes may have arrived without a wakeup.
-		f.leave()
+		f.unregister()
 		f.releaseSlices()
 		bytes, urgent = f.readPartitions()
 	}
@@ -84,9 +84,9 @@ func (f *Fetch) startTimer() *time.Timer {
 	return f.timer
 }
 
-// await registers the fetch with every partition that it read. It returns false if any of them has changed since the
+// register adds the fetch to the wait list of every partition that it read. It returns false if any of them has changed since the
 // read.
-func (f *Fetch) await(bytes int) bool {
+func (f *Fetch) register(bytes int) bool {
 	select {
 	case <-f.waiter.ch: // drain a stale signal
 	default:
@@ -103,26 +103,26 @@ func (f *Fetch) await(bytes int) bool {
 	f.waits = resize(f.waits, len(f.Results))
 	for i := range f.Results {
 		result := &f.Results[i]
-		f.waits[i] = fetchWait{w: &f.waiter, seenEnd: result.HighWatermark, stable: unknownOffset}
+		f.waits[i] = waitEntry{waiter: &f.waiter, seenEnd: result.HighWatermark, stable: unknownOffset}
 		if f.committedOnly && result.LastStable < result.HighWatermark {
 			f.waits[i].stable = result.LastStable
 		}
-		if !result.Part.replica.await(&f.waits[i], result) {
+		if !result.Part.replica.addWaitingFetch(&f.waits[i], result) {
 			f.waits = f.waits[:i]
 			return false
 		}
 	}
 
-	return f.session == nil || f.session.idle.notify(&f.waiter)
+	return f.session == nil || f.session.idle.setWaiter(&f.waiter)
 }
 
-// leave unregisters the fetch from all partitions.
-func (f *Fetch) leave() {
+// unregister removes the fetch from all wait lists.
+func (f *Fetch) unregister() {
 	for i := range f.waits {
 		f.waits[i].leave()
 	}
 	f.waits = f.waits[:0]
 	if f.session != nil {
-		f.session.idle.notify(nil)
+		f.session.idle.setWaiter(nil)
 	}
 }

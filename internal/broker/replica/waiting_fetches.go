@@ -25,11 +25,11 @@ func (w *fetchWaiter) wake() {
 	sched.Notify(w.ch)
 }
 
-// fetchWait is a fetchWaiter's entry in a partition's wait list.
-type fetchWait struct {
-	w          *fetchWaiter
+// waitEntry is a fetchWaiter's entry in a partition's wait list.
+type waitEntry struct {
+	waiter     *fetchWaiter
 	p          *Partition // nil while not in a list
-	prev, next *fetchWait
+	prev, next *waitEntry
 
 	seenEnd   int64 // high watermark at the last read
 	seenBytes int64 // log size at the last read
@@ -38,12 +38,14 @@ type fetchWait struct {
 	stable int64
 }
 
-// await adds an entry to the partition's wait list. If the partition has changed since the read, it returns false without
+// addWaitingFetch adds an entry to the partition's wait list. If the partition has changed since the read, it returns false without
 // adding it, and the caller must read again.
-func (p *Partition) await(entry *fetchWait, result *FetchResult) bool {
+func (p *Partition) addWaitingFetch(entry *waitEntry, result *FetchResult) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lead.Load() != result.lead || p.follow.Load() != result.follow || p.removed.Load() || p.watermark.Load() != entry.seenEnd {
+
+	roleChanged := p.lead.Load() != result.lead || p.follow.Load() != result.follow
+	if roleChanged || p.removed.Load() || p.watermark.Load() != entry.seenEnd {
 		return false
 	}
 
@@ -58,7 +60,7 @@ func (p *Partition) await(entry *fetchWait, result *FetchResult) bool {
 }
 
 // leave removes n from its list, if it is in one.
-func (n *fetchWait) leave() {
+func (n *waitEntry) leave() {
 	p := n.p
 	if p == nil {
 		return
@@ -94,7 +96,7 @@ func (p *Partition) wakeFetchesLocked() {
 				stable, _ = p.log.LastStableOffset(end) // the next read reports any error
 			}
 			if stable > entry.stable {
-				entry.w.wake()
+				entry.waiter.wake()
 			}
 			continue
 		}
@@ -102,8 +104,8 @@ func (p *Partition) wakeFetchesLocked() {
 		// The high watermark can advance over records that the log already had, so every advance counts as at least one byte.
 		grown := max(size-entry.seenBytes, 1)
 		entry.seenEnd, entry.seenBytes = end, size
-		if entry.w.missing.Add(-grown) <= 0 {
-			entry.w.wake()
+		if entry.waiter.missing.Add(-grown) <= 0 {
+			entry.waiter.wake()
 		}
 	}
 }

@@ -34,11 +34,11 @@ func TestTruncatedCommittedRecordsAreCopied(t *testing.T) {
 	}, 1, 2)
 }
 
-func TestFullLeaderHandsOverWithoutFlapping(t *testing.T) {
+func TestFullLeaderTransfersLeadershipWithoutFlapping(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		var full [4]atomic.Bool
 		for id, b := range l.brokers {
-			b.set.o.Admit = func(string, int) bool { return !full[id].Load() }
+			b.set.opts.Admit = func(string, int) bool { return !full[id].Load() }
 		}
 		l.topic("t", 1, 2, 3)
 		l.fill(1, 3)
@@ -69,7 +69,7 @@ func TestFullLeaderHandsOverWithoutFlapping(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-func TestFailedCoordinatorHandsOverOnce(t *testing.T) {
+func TestFailedCoordinatorTransfersLeadershipOnce(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		l.fill(1, 3)

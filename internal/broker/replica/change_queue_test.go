@@ -17,16 +17,16 @@ func TestAppendNotifiesAllFollowers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)
-			w.set.o.Replication.LagTimeMax = time.Hour
-			w.set.o.AlterPartition = func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
+			w.set.opts.Replication.LagTimeMax = time.Hour
+			w.set.opts.AlterPartition = func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 				t.Error("nobody lags")
 				return nil, ErrNotLeader
 			}
 			p := w.topic("t", 1, 2, 3)
 			p.followerHas(2, 0)
 			p.followerHas(3, 0)
-			f := newFeed(time.Hour)
-			third := &feedEntry{feed: f}
+			f := newChangeQueue(time.Hour)
+			third := &changeEntry{changes: f}
 			third.attach(p)
 			if !f.park(time.Hour, false) {
 				t.Fatal("fetch from an empty log returned data")

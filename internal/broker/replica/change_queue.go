@@ -8,15 +8,15 @@ import (
 	"github.com/brolga-io/brolga/internal/base/sched"
 )
 
-// feed collects the changed partitions of a follower's fetch session, so that a fetch reads only those, regardless of
+// changeQueue collects the changed partitions of a follower's fetch session, so that a fetch reads only those, regardless of
 // the size of the session. Partitions can be queued at any time, including between fetches.
-type feed struct {
+type changeQueue struct {
 	lastFetchMs atomic.Int64 // monotonic time of the follower's last fetch
 
 	// mu guards the fields below. Partitions queue their entries while they hold Partition.mu, so the fetch must not lock a
 	// partition while it holds mu.
 	mu     sync.Mutex
-	ready  []*feedEntry
+	ready  []*changeEntry
 	urgent bool // an entry in ready has new records or a new role, not just a new high watermark
 
 	// State of a waiting fetch: wake signals an update, and timer ends the wait.
@@ -32,16 +32,16 @@ type feed struct {
 // watermark anyway.
 const watermarkDelay = 10 * time.Millisecond
 
-// feedEntry links a partition to the fetch session of one follower.
-type feedEntry struct {
-	feed *feed
-	part *FetchPart
+// changeEntry links a partition to the fetch session of one follower.
+type changeEntry struct {
+	changes *changeQueue
+	part    *FetchPart
 
-	p          *Partition // the partition whose list contains the entry, or nil; owned by the fetch goroutine
-	prev, next *feedEntry // guarded by p.mu
+	p          *Partition   // the partition whose list contains the entry, or nil; owned by the fetch goroutine
+	prev, next *changeEntry // guarded by p.mu
 
-	queued  bool // guarded by feed.mu
-	dropped bool // removed from the session; guarded by feed.mu
+	queued  bool // guarded by changeQueue.mu
+	dropped bool // removed from the session; guarded by changeQueue.mu
 	taken   bool // part of the current fetch; owned by the fetch goroutine
 
 	rejected atomic.Bool // the last read of the partition failed or found a divergence
@@ -49,59 +49,59 @@ type feedEntry struct {
 	probed, confirmed int64
 }
 
-// newFeed returns an empty queue. delay is how long a fetch may keep waiting if only a high watermark has changed.
-func newFeed(delay time.Duration) *feed {
-	f := &feed{wake: make(chan struct{}, 1), delay: delay, timer: time.NewTimer(time.Hour)}
-	f.timer.Stop()
-	return f
+// newChangeQueue returns an empty queue. delay is how long a fetch may keep waiting if only a high watermark has changed.
+func newChangeQueue(delay time.Duration) *changeQueue {
+	q := &changeQueue{wake: make(chan struct{}, 1), delay: delay, timer: time.NewTimer(time.Hour)}
+	q.timer.Stop()
+	return q
 }
 
 // queue records that a partition has new records or a new role. It may be called with Partition.mu held.
-func (f *feed) queue(entry *feedEntry) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.queueLocked(entry)
-	f.urgent = true
-	if f.waiting {
-		f.signal()
+func (q *changeQueue) queue(entry *changeEntry) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.queueLocked(entry)
+	q.urgent = true
+	if q.waiting {
+		q.signal()
 	}
 }
 
-func (f *feed) queueLocked(entry *feedEntry) {
+func (q *changeQueue) queueLocked(entry *changeEntry) {
 	if !entry.queued && !entry.dropped {
 		entry.queued = true
-		f.ready = append(f.ready, entry)
+		q.ready = append(q.ready, entry)
 	}
 }
 
-func (f *feed) signal() {
-	sched.Notify(f.wake)
+func (q *changeQueue) signal() {
+	sched.Notify(q.wake)
 }
 
 // queueWatermark records that a partition has a new high watermark. A waiting fetch completes after a short delay.
-func (f *feed) queueWatermark(entry *feedEntry) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.queueLocked(entry)
-	if f.waiting && !f.shortened {
-		f.shortened = true
-		f.timer.Reset(f.delay)
+func (q *changeQueue) queueWatermark(entry *changeEntry) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.queueLocked(entry)
+	if q.waiting && !q.shortened {
+		q.shortened = true
+		q.timer.Reset(q.delay)
 	}
 }
 
 // requeue records that a partition must be read again by the next fetch. Unlike queue, it does not wake a waiting fetch.
-func (f *feed) requeue(entry *feedEntry) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.queueLocked(entry)
-	f.urgent = true
+func (q *changeQueue) requeue(entry *changeEntry) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.queueLocked(entry)
+	q.urgent = true
 }
 
 // takeReady removes the queued entries and appends them to the given list.
-func (f *feed) takeReady(entries []*feedEntry) []*feedEntry {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, entry := range f.ready {
+func (q *changeQueue) takeReady(entries []*changeEntry) []*changeEntry {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, entry := range q.ready {
 		// The flag is cleared before the partition is read, so that a change during the read queues the entry again.
 		entry.queued = false
 		if !entry.taken && !entry.dropped {
@@ -110,93 +110,95 @@ func (f *feed) takeReady(entries []*feedEntry) []*feedEntry {
 		}
 	}
 
-	clear(f.ready)
-	f.ready, f.urgent = f.ready[:0], false
+	clear(q.ready)
+	q.ready = q.ready[:0]
+	q.urgent = false
 	return entries
 }
 
 // park starts a wait of at most the given time, capped at the watermark delay if a high watermark update is pending. It returns
 // false if a partition is ready to be read.
-func (f *feed) park(wait time.Duration, updated bool) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+func (q *changeQueue) park(wait time.Duration, updated bool) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	// queue signals only a waiting fetch. A change since takeReady has therefore left nothing but this flag.
-	if f.urgent {
+	if q.urgent {
 		return false
 	}
 
 	select {
-	case <-f.wake: // drain a stale signal
+	case <-q.wake: // drain a stale signal
 	default:
 	}
 
-	f.shortened = updated || len(f.ready) > 0
-	if f.shortened {
-		wait = min(wait, f.delay)
+	q.shortened = updated || len(q.ready) > 0
+	if q.shortened {
+		wait = min(wait, q.delay)
 	}
-	f.timer.Reset(wait)
-	f.waiting = true
+	q.timer.Reset(wait)
+	q.waiting = true
 	return true
 }
 
 // unpark ends a wait.
-func (f *feed) unpark() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.waiting = false
-	f.timer.Stop()
+func (q *changeQueue) unpark() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waiting = false
+	q.timer.Stop()
 }
 
 // shortenWait ends a wait early.
-func (f *feed) shortenWait() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.waiting {
-		f.timer.Reset(0)
+func (q *changeQueue) shortenWait() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.waiting {
+		q.timer.Reset(0)
 	}
 }
 
 // attach adds the entry to the partition's list, unless it is already in it.
-func (w *feedEntry) attach(p *Partition) {
-	if w.p == p {
+func (e *changeEntry) attach(p *Partition) {
+	if e.p == p {
 		return
 	}
-	w.leave()
+	e.leave()
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w.p, w.probed, w.confirmed = p, 0, 0 // each Partition numbers its own confirmations
-	w.prev, w.next = nil, p.feedEntries
-	if w.next != nil {
-		w.next.prev = w
+	e.p = p
+	e.probed, e.confirmed = 0, 0 // each Partition numbers its own confirmations
+	e.prev, e.next = nil, p.changeEntries
+	if e.next != nil {
+		e.next.prev = e
 	}
-	p.feedEntries = w
+	p.changeEntries = e
 }
 
 // leave removes the entry from its partition's list, if any.
-func (w *feedEntry) leave() {
-	p := w.p
+func (e *changeEntry) leave() {
+	p := e.p
 	if p == nil {
 		return
 	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if w.next != nil {
-		w.next.prev = w.prev
+	if e.next != nil {
+		e.next.prev = e.prev
 	}
-	if w.prev != nil {
-		w.prev.next = w.next
+	if e.prev != nil {
+		e.prev.next = e.next
 	} else {
-		p.feedEntries = w.next
+		p.changeEntries = e.next
 	}
-	w.p, w.prev, w.next = nil, nil, nil
+	e.p, e.prev, e.next = nil, nil, nil
 }
 
 // drop deactivates the entry after its partition has been removed from the session.
-func (w *feedEntry) drop() {
-	w.leave()
-	w.feed.mu.Lock()
-	w.dropped = true
-	w.feed.mu.Unlock()
+func (e *changeEntry) drop() {
+	e.leave()
+	e.changes.mu.Lock()
+	e.dropped = true
+	e.changes.mu.Unlock()
 }
