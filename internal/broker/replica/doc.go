@@ -17,7 +17,7 @@
 //     it times out.
 //   - The leader of a tiered partition serves requests only if its log continues the remote log.
 //   - A failure of the object store never causes OFFSET_OUT_OF_RANGE, skips a record or takes a disk offline.
-//   - Every event that can complete a waiting fetch wakes it. There is no polling.
+//   - Waiting fetches are woken by events. There is no polling. Progress toward fetch.min.bytes is only estimated.
 //
 // # Concurrency
 //

@@ -285,7 +285,7 @@ func (f *Fetch) keepChanged() {
 		if acceptedButEmpty && result.Part.offset < result.Part.replica.log.EndOffset() {
 			entry.changes.requeue(entry)
 		}
-		// The session must also record what a full response sends, so it is asked first.
+		// recordResult comes first, because the session must also record what a full response sends.
 		if f.session.recordResult(result) || !f.incremental {
 			kept = append(kept, *result)
 		}

@@ -135,7 +135,7 @@ func (f *fetcher) prepare() (send bool, wait time.Duration) {
 		nextWork = check
 	}
 
-	// The request must be able to report the records of the logs that positionAtLogEnd has just opened as synced.
+	// positionAtLogEnd may have marked logs as unsynced. They are synced now, so that the request can report their records as durable.
 	f.syncAppended()
 
 	hasPartitions := f.session.count+len(f.due) > 0
@@ -214,8 +214,8 @@ func (f *fetcher) restart(followed *followedPartition) {
 	f.positionAtLogEnd(followed)
 }
 
-// positionAtLogEnd sets the fetch position to the end of the log, and marks the partition as due. It does not if the log is waiting for a
-// rebuild or a background job. On error, the partition is paused.
+// positionAtLogEnd sets the fetch position to the end of the log, and marks the partition as due. It does neither if the log is waiting
+// for a rebuild or a background job. On error, the partition is paused.
 func (f *fetcher) positionAtLogEnd(followed *followedPartition) {
 	if followed.state == stateAwaitingRebuild || f.awaitEmptied(followed) || f.awaitRestored(followed) {
 		return

@@ -113,8 +113,8 @@ func (f *fetcher) replicate(followed *followedPartition, data *wire.FetchRespons
 		}
 	}
 
-	// A full disk still takes transaction markers. If there are none, the partition is paused, but only after the rest of this function
-	// has taken the high watermark and the log start offset from the response, and has reset the backoff.
+	// A full disk still takes the transaction markers at the start of the response. If there are none, the partition is paused, but only
+	// after the rest of this function has taken the high watermark and the log start offset from the response, and has reset the backoff.
 	if len(data.Records) > 0 && !p.admit(len(data.Records)) {
 		data.Records = leadingMarkers(data.Records)
 		if len(data.Records) == 0 {
@@ -231,7 +231,7 @@ func (f *fetcher) warnIfLasting(followed *followedPartition, err error) {
 	if failures.since.IsZero() {
 		failures.since = time.Now()
 	}
-	failures.code, _ = errors.AsType[wire.ErrorCode](err) // wire.None if the failure is local
+	failures.code, _ = errors.AsType[wire.ErrorCode](err) // wire.None if err has no error code
 	if failures.warned || time.Since(failures.since) < quietPeriod {
 		return
 	}

@@ -78,7 +78,7 @@ func (p *Partition) applyLeadership(meta *metadata.Partition, settings *topicCon
 	p.becomeLeader(next, sameEpoch, meta)
 
 	if next.unreplicated {
-		// Normally the high watermark is still unknown, and initWatermark makes these calls on first use.
+		// If the high watermark is still unknown, initWatermark makes these calls on first use, so that an idle log is not loaded.
 		if !sameEpoch && p.watermark.Load() != unknownOffset {
 			p.advance() // the high watermark was determined while there was no leader
 			p.syncSoon()

@@ -148,7 +148,7 @@ func (p *Partition) lookUpTiered(ctx context.Context, timestamp int64) (FoundOff
 			case err != nil:
 				return localMatch, false, err
 			case p.log.LocalStartOffset() > max(searchedTo, p.log.StartOffset()):
-			// Some offsets were in neither search, so neither result can be trusted.
+				// Some offsets were in neither search, so neither result can be trusted.
 			case inRemote && (!inLocal || localMatch.Timestamp <= remoteMatch.Timestamp):
 				return remoteMatch, true, nil // on a tie for the highest timestamp, the lower offset wins
 			default:
@@ -208,7 +208,7 @@ func (p *Partition) tieredOffset(timestamp, end int64) FoundOffset {
 	case remote == nil && !p.log.Config().Remote: // the partition is not tiered
 	case timestamp == LatestTieredTimestamp && remote != nil && !remote.empty():
 		return FoundOffset{Offset: remote.EndOffset - 1, Timestamp: batch.NoTimestamp, LeaderEpoch: remote.LastEpoch}
-	case timestamp == LatestTieredTimestamp: // nothing has been uploaded
+	case timestamp == LatestTieredTimestamp: // the remote log has no records
 	case remote == nil:
 		offset = p.log.StartOffset()
 	default:

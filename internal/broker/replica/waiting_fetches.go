@@ -79,8 +79,9 @@ func (n *waitEntry) leave() {
 }
 
 // wakeFetchesLocked wakes the waiting fetches that have enough data after a high watermark change. The number of newly
-// readable bytes is estimated from the growth of the log; a fetch that is woken too early waits again. A fetch blocked
-// by an open transaction is woken when the transaction ends, because a small marker can make many bytes readable.
+// readable bytes is estimated from the growth of the log; a fetch that is woken too early waits again. The estimate omits
+// records that were appended before the fetch registered, so a fetch that needs more than one byte may wait until its timeout. A fetch
+// blocked by an open transaction is woken when the transaction ends, because a small marker can make many bytes readable.
 func (p *Partition) wakeFetchesLocked() {
 	p.wakeIdleLocked()
 	if p.fetches == nil {
