@@ -221,7 +221,7 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 
 // eachRecord calls fn for each record at or after offset from that is not part of an aborted transaction. b must
 // contain whole batches.
-func eachRecord(b []byte, from int64, txns *transactions, fn func(offset int64, reader shard.Record) error) error {
+func eachRecord(b []byte, from int64, txns *transactions, fn func(offset int64, r shard.Record) error) error {
 	return batch.ForEach(b, func(header batch.Header, raw []byte) error {
 		if header.IsControl() {
 			return nil
