@@ -39,6 +39,7 @@ func (a assignment) has(p topicPartition) bool {
 	return found
 }
 
+// find returns the partition with the epoch in which it was assigned.
 func (a assignment) find(p topicPartition) (assignedPartition, bool) {
 	i, found := slices.BinarySearchFunc(a, p, func(x assignedPartition, p topicPartition) int { return x.compare(p) })
 	if !found {

@@ -40,7 +40,7 @@ type assignorTopic struct {
 func (in *assignorInput) sort() {
 	slices.SortFunc(in.members, func(a, b subscriber) int {
 		if (a.instance == "") != (b.instance == "") {
-			return cmp.Compare(b.instance, a.instance)
+			return cmp.Compare(b.instance, a.instance) // reversed, so that the empty instance ID comes last
 		}
 		return cmp.Or(cmp.Compare(a.instance, b.instance), cmp.Compare(a.id, b.id))
 	})
@@ -69,6 +69,8 @@ func (rangeAssignor) assign(in *assignorInput) map[string]assignment {
 			subscribers[topic] = append(subscribers[topic], i)
 		}
 	}
+
+	// assignorInput lists only topics that have a subscriber, so the divisor is never 0.
 	parts := make([][]assignedPartition, len(in.members))
 	for _, topic := range in.sortedTopics() {
 		next, members := int32(0), subscribers[topic]
@@ -83,6 +85,7 @@ func (rangeAssignor) assign(in *assignorInput) map[string]assignment {
 			}
 		}
 	}
+
 	targets := make(map[string]assignment, len(parts))
 	for i := range in.members {
 		targets[in.members[i].id] = parts[i] // already sorted by topic and partition

@@ -12,16 +12,19 @@ type simpleAssignor struct{}
 
 func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
 	targets := uniformAssignor{}.assign(in)
-	counts := map[topicPartition]int{}
+
+	counts := map[topicPartition]int{} // number of members that each partition is assigned to
 	for _, target := range targets {
 		for _, p := range target {
 			counts[p.topicPartition]++
 		}
 	}
+
 	idle := map[int]bool{}
 	for i := range in.members {
 		idle[i] = len(targets[in.members[i].id]) == 0
 	}
+
 	// The first pass lets idle members keep a previous partition; the second assigns the rest.
 	for _, keeps := range []bool{true, false} {
 		for i := range in.members {
@@ -30,6 +33,8 @@ func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
 			}
 			mem := &in.members[i]
 			p, ok := leastShared(in, mem.topics, counts)
+
+			// A previous partition is kept only if that is as good for the balance as the least shared one.
 			if ok && keeps {
 				most := counts[p]
 				at := slices.IndexFunc(mem.previous, func(had assignedPartition) bool {
@@ -41,6 +46,7 @@ func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
 				}
 				p = mem.previous[at].topicPartition
 			}
+
 			if ok {
 				targets[mem.id], idle[i] = assignment{{p, 0}}, false
 				counts[p]++

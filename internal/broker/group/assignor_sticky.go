@@ -19,22 +19,23 @@ type taskInput struct {
 }
 
 type taskSubtopology struct {
-	key      wire.UUID
+	key      wire.UUID // see subtopologyKey
 	tasks    int32
-	stateful bool
+	stateful bool // it has a changelog topic, so its tasks get standbys
 }
 
 type taskMember struct {
 	id, process string
-	tags        []string   // the values of the rack-aware tags
-	previous    assignment // the previous target assignment
-	offsets     []taskOffset
+	tags        []string     // the values of the rack-aware tags
+	previous    assignment   // the previous target assignment
+	offsets     []taskOffset // as last reported by the member
 }
 
 // taskInput describes a streams group for the assignor.
 func (c *groupChange) taskInput() *taskInput {
 	t, settings := c.streams.topology, c.m.streamsConfig(c.id)
 	in := &taskInput{standbys: settings.StandbyReplicas}
+
 	if configured := t.configure(c.topics); configured.Problem == nil {
 		for i := range t.Subtopologies {
 			s := &t.Subtopologies[i]
@@ -42,10 +43,11 @@ func (c *groupChange) taskInput() *taskInput {
 				taskSubtopology{subtopologyKey(s.SubtopologyId), configured.Tasks[s.SubtopologyId], len(s.StateChangelogTopics) > 0})
 		}
 	}
+
 	for mem := range c.each {
 		member := taskMember{id: mem.id, process: mem.streams.ProcessId, previous: mem.target, offsets: c.taskOffsets(mem.id).offsets}
 		for _, key := range settings.RackAwareTags {
-			value, _ := tagValue(mem.streams, key)
+			value, _ := tagValue(mem.streams, key) // a missing tag counts as the value ""
 			member.tags = append(member.tags, value)
 		}
 		in.members = append(in.members, member)
@@ -64,9 +66,11 @@ func (c *groupChange) taskInput() *taskInput {
 func (in *taskInput) assign() map[string]assignment {
 	a := newTaskAssigner(in)
 	a.assignActive()
+	// The active task takes up one process, and each standby needs another.
 	if replicas := min(in.standbys, len(a.processes)-1); replicas > 0 {
 		a.assignStandby(replicas)
 	}
+
 	targets := make(map[string]assignment, len(a.threads))
 	for _, task := range a.tasks {
 		role := activeTask
@@ -85,15 +89,17 @@ type thread struct {
 	*taskMember
 	host *taskProcess
 	load int // number of assigned tasks
-	// rank orders members with the same load: the first member of each process, then the second, and so on.
+	// rank orders members with the same load: the first member of each process, then the second, and so on. index is the member's
+	// position in host.threads.
 	rank, index int
 }
 
 // taskProcess is an application instance during an assignment.
 type taskProcess struct {
-	threads     loadQueue[*thread]
-	tasks       int
-	tags        []string
+	threads loadQueue[*thread]
+	tasks   int // total load of the threads
+	tags    []string
+	// rank orders processes with the same load. index is the position in taskAssigner.processes.
 	rank, index int
 }
 
@@ -109,11 +115,13 @@ type placement struct {
 	copies []*thread
 }
 
+// localState is a member's report of how much of a task's state it has. A higher offset leaves less to restore.
 type localState struct {
 	thread *thread
 	offset int64
 }
 
+// taskAssigner is a task assignment in progress.
 type taskAssigner struct {
 	threads   []*thread
 	processes loadQueue[*taskProcess]
@@ -121,6 +129,7 @@ type taskAssigner struct {
 	tagValues []int        // the number of distinct values of each rack-aware tag
 }
 
+// newTaskAssigner indexes the input's tasks, members and processes. It sorts in.members.
 func newTaskAssigner(in *taskInput) *taskAssigner {
 	a, byID := &taskAssigner{}, map[topicPartition]*placement{}
 	for _, s := range in.subtopologies {
@@ -129,6 +138,8 @@ func newTaskAssigner(in *taskInput) *taskAssigner {
 			a.tasks, byID[task.id] = append(a.tasks, task), task
 		}
 	}
+
+	// Sorting makes the members of a process adjacent, and the result deterministic. A process gets the tags of its first member.
 	slices.SortFunc(in.members, func(a, b taskMember) int { return cmp.Or(cmp.Compare(a.process, b.process), cmp.Compare(a.id, b.id)) })
 	var host *taskProcess
 	for i := range in.members {
@@ -143,9 +154,11 @@ func newTaskAssigner(in *taskInput) *taskAssigner {
 		t.findState(byID)
 	}
 	heap.Init(&a.processes)
+
 	for _, task := range a.tasks {
 		slices.SortStableFunc(task.local, func(a, b localState) int { return cmp.Compare(b.offset, a.offset) })
 	}
+	// Every process has a value for each tag, so the last one gives the number of tags.
 	if host != nil {
 		for k := range host.tags {
 			a.tagValues = append(a.tagValues, distinctTagValues(a.threads, k))
@@ -158,13 +171,15 @@ func newTaskAssigner(in *taskInput) *taskAssigner {
 func (t *thread) findState(tasks map[topicPartition]*placement) {
 	for _, p := range t.previous {
 		switch task := tasks[p.as(activeTask)]; {
-		case task == nil:
+		case task == nil: // the task no longer exists, or the topology is not ready
 		case p.role() == activeTask:
 			task.owner = t
 		default:
 			task.standbys = append(task.standbys, t)
 		}
 	}
+
+	// The offsets are sorted by subtopology, so each ID is hashed only once.
 	var key wire.UUID
 	for i, o := range t.offsets {
 		if i == 0 || o.SubtopologyId != t.offsets[i-1].SubtopologyId {
@@ -186,6 +201,7 @@ func (task *placement) withState() []*thread {
 	for _, l := range task.local {
 		list = append(list, l.thread)
 	}
+
 	both := make([]*thread, 0, 2*len(list))
 	for _, t := range list {
 		both = append(both, t, t.host.threads[0])
@@ -199,6 +215,7 @@ func (a *taskAssigner) give(task *placement, t *thread) {
 	a.addLoad(t, 1)
 }
 
+// addLoad changes the member's number of tasks, and restores the order of both queues.
 func (a *taskAssigner) addLoad(t *thread, tasks int) {
 	t.load += tasks
 	t.host.tasks += tasks
@@ -206,10 +223,14 @@ func (a *taskAssigner) addLoad(t *thread, tasks int) {
 	heap.Fix(&a.processes, t.host.index)
 }
 
+// assignActive assigns each task to a member: to its previous owner if that has room, else to a member with its state, else to a
+// least loaded one.
 func (a *taskAssigner) assignActive() {
 	if len(a.threads) == 0 {
 		return
 	}
+
+	// Every member gets quota tasks, and extra of them get one more. offer assigns an unassigned task if the member has room for it.
 	quota, extra := len(a.tasks)/len(a.threads), len(a.tasks)%len(a.threads)
 	offer := func(task *placement, t *thread) bool {
 		switch {
@@ -221,6 +242,7 @@ func (a *taskAssigner) assignActive() {
 		a.give(task, t)
 		return true
 	}
+
 	// Going by partition makes a member that has too many tasks give up some of each subtopology.
 	byPartition := slices.Clone(a.tasks)
 	slices.SortStableFunc(byPartition, func(a, b *placement) int { return cmp.Compare(a.id.number, b.id.number) })
@@ -229,9 +251,10 @@ func (a *taskAssigner) assignActive() {
 	}
 	for _, task := range byPartition {
 		if len(task.copies) == 0 {
-			_ = slices.ContainsFunc(task.withState(), func(t *thread) bool { return offer(task, t) })
+			_ = slices.ContainsFunc(task.withState(), func(t *thread) bool { return offer(task, t) }) // stops at the first taker
 		}
 	}
+
 	// Deal the remaining tasks in rounds, which spreads each subtopology over the members and processes.
 	rest := slices.DeleteFunc(slices.Clone(a.tasks), func(task *placement) bool { return len(task.copies) > 0 })
 	open := slices.SortedFunc(slices.Values(a.threads), func(a, b *thread) int { return cmp.Compare(a.rank, b.rank) })
@@ -245,9 +268,14 @@ func (a *taskAssigner) assignActive() {
 	}
 }
 
+// assignStandby adds replicas standby tasks to each stateful task. There must be more than that many processes.
 func (a *taskAssigner) assignStandby(replicas int) {
 	stateful := slices.DeleteFunc(slices.Clone(a.tasks), func(task *placement) bool { return !task.stateful })
+	// The quota is the average number of active and standby tasks per member, rounded up.
 	quota := (len(a.tasks) + replicas*len(stateful) + len(a.threads) - 1) / len(a.threads)
+
+	// First place standbys where the state already is, as far as the quota and the tags allow. A process that has a copy has the
+	// diversity -1, so it never qualifies.
 	keep := func(candidates func(task *placement) []*thread) {
 		for _, task := range stateful {
 			for _, t := range candidates(task) {
@@ -259,6 +287,8 @@ func (a *taskAssigner) assignStandby(replicas int) {
 	}
 	keep(func(task *placement) []*thread { return task.standbys })
 	keep((*placement).withState)
+
+	// The remaining standbys must be placed even if that exceeds the quota.
 	for _, task := range stateful {
 		for len(task.copies) <= replicas {
 			best := a.leastLoaded(task)
@@ -270,6 +300,7 @@ func (a *taskAssigner) assignStandby(replicas int) {
 			a.give(task, best)
 		}
 	}
+
 	for _, task := range stateful {
 		a.balanceStandbys(task, quota)
 	}
@@ -278,9 +309,12 @@ func (a *taskAssigner) assignStandby(replicas int) {
 // balanceStandbys moves the task's standbys from busy members to ones that have at least two tasks fewer. Keeping standbys
 // in place can leave only busy members eligible for the last tasks.
 func (a *taskAssigner) balanceStandbys(task *placement, quota int) {
+	// Each standby is taken out in turn, so that it does not count against the diversity of its own process. It or its replacement is
+	// then appended.
 	for range len(task.copies) - 1 {
 		t := task.copies[1]
 		task.copies = slices.Delete(task.copies, 1, 2)
+
 		if t.load >= quota {
 			if other := a.leastLoaded(task); other.load+1 < t.load && task.diversity(other.host) >= task.diversity(t.host) {
 				a.addLoad(t, -1)
@@ -294,6 +328,7 @@ func (a *taskAssigner) balanceStandbys(task *placement, quota int) {
 
 // leastLoaded returns the least loaded member of the process that is best suited for another copy of the task.
 func (a *taskAssigner) leastLoaded(task *placement) *thread {
+	// A heap can only be visited in order by popping, so the processes are pushed back afterwards.
 	var best *taskProcess
 	var seen []*taskProcess
 	for goal := a.bestDiversity(task); len(a.processes) > 0 && (best == nil || task.diversity(best) < goal); {
@@ -303,6 +338,7 @@ func (a *taskAssigner) leastLoaded(task *placement) *thread {
 			best = p
 		}
 	}
+
 	for _, p := range seen {
 		heap.Push(&a.processes, p)
 	}
@@ -315,6 +351,7 @@ func (task *placement) diversity(p *taskProcess) int {
 	if slices.ContainsFunc(task.copies, func(t *thread) bool { return t.host == p }) {
 		return -1
 	}
+
 	n := 0
 	for k, value := range p.tags {
 		if !slices.ContainsFunc(task.copies, func(t *thread) bool { return t.host.tags[k] == value }) {
@@ -335,6 +372,7 @@ func (a *taskAssigner) bestDiversity(task *placement) int {
 	return n
 }
 
+// distinctTagValues returns how many values the members' processes have for the rack-aware tag with this index.
 func distinctTagValues(threads []*thread, tag int) int {
 	values := map[string]bool{}
 	for _, t := range threads {
@@ -343,11 +381,12 @@ func distinctTagValues(threads []*thread, tag int) int {
 	return len(values)
 }
 
+// Lighter compares the number of tasks.
 func (t *thread) Lighter(o *thread) bool {
 	return cmp.Or(cmp.Compare(t.load, o.load), cmp.Compare(t.rank, o.rank)) < 0
 }
 
-// Lighter compares the number of tasks per member.
+// Lighter compares the number of tasks per member. It cross-multiplies to avoid a division.
 func (p *taskProcess) Lighter(o *taskProcess) bool {
 	return cmp.Or(cmp.Compare(p.tasks*len(o.threads), o.tasks*len(p.threads)), cmp.Compare(p.rank, o.rank)) < 0
 }

@@ -13,16 +13,23 @@ type uniformAssignor struct{}
 
 func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
 	u := &uniformBuilder{
-		in: in, parts: make([][]assignedPartition, len(in.members)), taken: map[topicPartition]struct{}{}, byTopic: map[wire.UUID][]*peers{},
+		in:      in,
+		parts:   make([][]assignedPartition, len(in.members)),
+		taken:   map[topicPartition]struct{}{},
+		byTopic: map[wire.UUID][]*peers{},
 	}
 	u.findPeers()
+
 	for _, p := range u.peers {
 		u.keep(p)
 	}
 	u.assignByRack()
 	u.assignRemaining()
+
+	// A move can make another one possible, so repeat until nothing moves.
 	for len(u.peers) > 1 && u.rebalance() {
 	}
+
 	targets := make(map[string]assignment, len(in.members))
 	for i := range in.members {
 		targets[in.members[i].id] = newAssignment(u.parts[i])
@@ -47,15 +54,18 @@ type peers struct {
 	quota   int // partitions per member, ignoring other subscriptions to the same topics
 	// byCount buckets the members by their partition count. Entries whose count has changed are skipped lazily.
 	byCount [][]int
-	least   int
+	least   int // no bucket below this one has a member
 }
 
+// findPeers groups the members by subscription. It omits members without topics.
 func (u *uniformBuilder) findPeers() {
 	for i := range u.in.members {
 		topics := u.in.members[i].topics
 		if len(topics) == 0 {
 			continue
 		}
+
+		// An equal subscription has the same first topic, so only the entries of that topic are searched.
 		at := slices.IndexFunc(u.byTopic[topics[0]], func(p *peers) bool { return slices.Equal(p.topics, topics) })
 		if at < 0 {
 			at = len(u.byTopic[topics[0]])
@@ -65,6 +75,7 @@ func (u *uniformBuilder) findPeers() {
 				u.byTopic[topic] = append(u.byTopic[topic], p)
 			}
 		}
+
 		p := u.byTopic[topics[0]][at]
 		p.members = append(p.members, i)
 	}
@@ -79,12 +90,15 @@ func (u *uniformBuilder) keep(p *peers) {
 	}
 	p.quota = total / len(p.members)
 	rest := total % len(p.members)
+
 	for _, i := range p.members {
 		m := &u.in.members[i]
+		// Only a member that may have to give up partitions needs them in order of preference.
 		had := m.previous
 		if m.rack != "" && len(had) > p.quota {
 			had = u.sortRackLocalFirst(had, m.rack)
 		}
+
 		for _, had := range had {
 			if len(u.parts[i]) > p.quota || (len(u.parts[i]) == p.quota && rest == 0) {
 				break
@@ -94,6 +108,7 @@ func (u *uniformBuilder) keep(p *peers) {
 				u.assignTo(i, had.topicPartition)
 			}
 		}
+
 		if len(u.parts[i]) > p.quota {
 			rest--
 		}
@@ -146,7 +161,7 @@ func (u *uniformBuilder) assignByRack() {
 		p    *peers
 		rack string
 	}
-	inRack := map[place][]int{}
+	inRack := map[place][]int{} // the members that are below their quota
 	for _, p := range u.peers {
 		for _, i := range p.members {
 			if rack := u.in.members[i].rack; rack != "" && len(u.parts[i]) < p.quota {
@@ -157,6 +172,7 @@ func (u *uniformBuilder) assignByRack() {
 	if len(inRack) == 0 {
 		return
 	}
+
 	u.free(func(p topicPartition, racks []string) {
 		for _, rack := range racks {
 			for _, peers := range u.byTopic[p.topic] {
@@ -165,6 +181,7 @@ func (u *uniformBuilder) assignByRack() {
 				if len(members) == 0 {
 					continue
 				}
+
 				// Assign round-robin, so that no member gets all partitions of one topic.
 				i := members[0]
 				u.assignTo(i, p)
@@ -181,11 +198,13 @@ func (u *uniformBuilder) assignByRack() {
 
 // assignRemaining gives each unassigned partition to the subscriber with the fewest partitions.
 func (u *uniformBuilder) assignRemaining() {
+	// A bucket is a stack, so the members are queued in reverse for the first one to be served first.
 	for _, p := range u.peers {
 		for _, i := range slices.Backward(p.members) {
 			u.queue(p, i)
 		}
 	}
+
 	u.free(func(p topicPartition, _ []string) {
 		if peers, i := u.leastLoaded(p.topic); peers != nil {
 			u.assignTo(i, p)
@@ -216,6 +235,7 @@ func (u *uniformBuilder) leastLoaded(topic wire.UUID) (*peers, int) {
 	return best, member
 }
 
+// leastLoaded returns the member with the fewest partitions, and drops the outdated entries that it passes.
 func (p *peers) leastLoaded(u *uniformBuilder) int {
 	for {
 		queue := p.byCount[p.least]
@@ -223,6 +243,7 @@ func (p *peers) leastLoaded(u *uniformBuilder) int {
 			p.least++
 			continue
 		}
+
 		i := queue[len(queue)-1]
 		if len(u.parts[i]) == p.least {
 			return i
@@ -243,12 +264,13 @@ func (u *uniformBuilder) rebalance() bool {
 				if len(u.parts[recipient])+1 >= len(u.parts[i]) {
 					continue
 				}
+
 				u.parts[i] = slices.Delete(u.parts[i], k, k+1)
 				u.parts[recipient] = append(u.parts[recipient], part)
 				u.queue(p, i)
 				u.queue(to, recipient)
 				moved = true
-				k--
+				k-- // the next partition has moved into this position
 			}
 		}
 	}

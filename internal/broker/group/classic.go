@@ -81,7 +81,9 @@ func emptyGroup(m *machine, id string, meta *wire.GroupMetadataValue) *classicGr
 // restoreGroup restores a group and its members from the log.
 func (m *machine) restoreGroup(id string, meta *wire.GroupMetadataValue) {
 	g := emptyGroup(m, id, meta)
+	// The record has the members' assignments, so the group resumes as stable.
 	g.state = stable
+
 	for i := range meta.Members {
 		mm := &meta.Members[i]
 		mem := g.newMember(mm.MemberId)
@@ -91,21 +93,27 @@ func (m *machine) restoreGroup(id string, meta *wire.GroupMetadataValue) {
 		if mem.rebalanceTimeoutMs < 0 { // version 0 of the record
 			mem.rebalanceTimeoutMs = mem.sessionTimeoutMs
 		}
+		// The record has only the metadata of the selected protocol.
 		if meta.Protocol != nil {
 			mem.protocols = []protocol{{name: *meta.Protocol, metadata: mm.Subscription}}
 		}
+
 		g.members.add(mem)
 		if meta.Leader != nil && *meta.Leader == mem.id {
 			g.leader = mem
 		}
 	}
+
 	if g.leader == nil && g.members.len() > 0 {
 		g.leader = g.members.list[0]
 	}
+
 	m.keep(g)
 	for _, mem := range g.members.list {
 		mem.touch()
 	}
+
+	// The limit may have been lowered. The rebalance rejects the members that rejoin last; see hasCapacityFor.
 	if g.members.len() > m.config.MaxSize {
 		m.Submit(nil, func(t *shard.Operation) { g.prepareRebalance(t, "group exceeds group.max.size after loading") })
 	}
@@ -156,9 +164,12 @@ func (g *classicGroup) removeMember(t *shard.Operation, mem *member) {
 	g.respondToJoin(t, mem, joinError("", wire.UnknownMemberId))
 	g.respondToSync(t, mem, syncError(wire.UnknownMemberId))
 	g.setAwaitingSync(mem, false)
+
+	// This must follow respondToSync, which restarts the session timer.
 	g.m.Shard.Cancel(mem)
 	g.members.remove(mem)
 	g.topics.changed()
+
 	if g.leader == mem {
 		g.leader = nil
 		if g.members.len() > 0 {
@@ -167,11 +178,13 @@ func (g *classicGroup) removeMember(t *shard.Operation, mem *member) {
 	}
 }
 
-// setAwaitingSync sets whether the group waits for the member's SyncGroup.
+// setAwaitingSync sets whether the group waits for the member's SyncGroup. It cancels the sync timeout when no member is left to
+// wait for.
 func (g *classicGroup) setAwaitingSync(mem *member, unsynced bool) {
 	if mem.awaitingSync == unsynced {
 		return
 	}
+
 	mem.awaitingSync = unsynced
 	if unsynced {
 		g.awaitingSync++

@@ -40,13 +40,15 @@ func (m *machine) join(t *shard.Operation, j *joinRequest) {
 		j.reject(t, "", wire.InconsistentGroupProtocol)
 		return
 	}
+
+	// An empty streams or consumer group becomes a classic group. It keeps its offsets.
 	if g := m.streamsGroup(j.GroupId); g != nil {
 		if len(g.members) > 0 {
 			j.reject(t, "", wire.InconsistentGroupProtocol)
 			return
 		}
 		for _, r := range streamsGroupTombstones(g.consumerState) {
-			t.Append(r) // an empty group changes its type and keeps its offsets
+			t.Append(r)
 		}
 	}
 	if g := m.consumerGroup(j.GroupId); g != nil {
@@ -55,18 +57,22 @@ func (m *machine) join(t *shard.Operation, j *joinRequest) {
 			return
 		}
 		for _, r := range consumerGroupTombstones(g.id, g.consumerState) {
-			t.Append(r) // an empty group changes its type and keeps its offsets
+			t.Append(r)
 		}
 	}
+
+	// The tombstones have not been replayed yet, so a group that is changing its type is not found here, and is created like a new
+	// one.
 	g := m.group(j.GroupId)
 	if g == nil {
 		if j.MemberId != "" {
-			t.Records = nil // the request changes no group's type
+			t.Records = nil // discard the tombstones, so that the group keeps its type
 			j.reject(t, j.MemberId, wire.UnknownMemberId)
 			return
 		}
 		g = newGroup(m, strings.Clone(j.GroupId), t.NowMs)
 	}
+
 	switch {
 	case !g.hasCapacityFor(j):
 		g.rejectFull(t, j)
@@ -86,6 +92,7 @@ func (g *classicGroup) hasCapacityFor(j *joinRequest) bool {
 	if mem == nil && j.GroupInstanceId != nil {
 		mem = g.members.static[*j.GroupInstanceId] // the joining member replaces this one
 	}
+
 	switch g.state {
 	case empty:
 		return true
@@ -114,6 +121,7 @@ func (g *classicGroup) supports(j *joinRequest) bool {
 	if g.protocolType == nil || *g.protocolType != j.ProtocolType {
 		return false
 	}
+
 	for i := range j.Protocols {
 		if g.members.common(j.Protocols[i].Name) {
 			return true
@@ -132,8 +140,11 @@ func (g *classicGroup) joinNew(t *shard.Operation, j *joinRequest) {
 		g.addMember(t, j, memberID(*j.GroupInstanceId, g.m.newUUID()))
 		return
 	}
+
+	// From version 4, a dynamic member must first confirm its ID (KIP-394). Otherwise each retry of a client that has timed out would
+	// add another member.
 	id := memberID(j.client.ID, g.m.newUUID())
-	if j.version >= 4 { // KIP-394
+	if j.version >= 4 {
 		g.addPending(t, j, id)
 		return
 	}
@@ -146,11 +157,13 @@ func (g *classicGroup) joinKnown(t *shard.Operation, j *joinRequest) {
 		g.addMember(t, j, strings.Clone(j.MemberId))
 		return
 	}
+
 	mem, code := g.checkMember(j.MemberId, j.GroupInstanceId)
 	if code != wire.None {
 		j.reject(t, j.MemberId, code)
 		return
 	}
+
 	unchanged := mem.matches(j.Protocols)
 	switch {
 	case g.state == completingRebalance && unchanged, g.state == stable && unchanged && g.leader != mem:
@@ -176,15 +189,18 @@ func (g *classicGroup) addMember(t *shard.Operation, j *joinRequest, id string) 
 		j.reject(t, j.MemberId, wire.InvalidRequest)
 		return
 	}
+
 	g.m.keep(g)
 	mem.isNew = true
 	if g.state == preparingRebalance && g.previous == empty {
-		g.newMemberAdded = true
+		g.newMemberAdded = true // extends the initial rebalance delay
 	}
+	// The first member determines the protocol type. supports has checked that the others match it.
 	if g.members.len() == 0 {
 		protocolType := strings.Clone(j.ProtocolType)
 		g.protocolType = &protocolType
 	}
+
 	mem.protocols = ownProtocols(j.Protocols)
 	mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = j.SessionTimeoutMs, j.RebalanceTimeoutMs
 	g.removePending(id)
@@ -192,6 +208,7 @@ func (g *classicGroup) addMember(t *shard.Operation, j *joinRequest, id string) 
 	if g.leader == nil {
 		g.leader = mem
 	}
+
 	g.awaitJoin(t, mem, j.reply)
 	mem.touchFor(newMemberJoinTimeoutMs)
 	g.m.log.Debug("Member joining group", "group", g.id, "member", id, "state", g.state, "reason", j.reason())
@@ -251,6 +268,7 @@ func (g *classicGroup) memberList() []wire.JoinGroupResponseMember {
 	return list
 }
 
+// cloneOf copies a request's string, so that it can outlive the connection's buffer.
 func cloneOf(s *string) *string {
 	if s == nil {
 		return nil

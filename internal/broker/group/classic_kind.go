@@ -8,7 +8,7 @@ import (
 // classicType is the group type that ListGroups reports for classic groups.
 const classicType = "classic"
 
-// status implements kind.
+// status implements groupKind.
 func (g *classicGroup) status() groupStatus {
 	s := groupStatus{groupType: classicType, state: g.state.String(), empty: g.state == empty}
 	if g.protocolType != nil {
@@ -18,11 +18,13 @@ func (g *classicGroup) status() groupStatus {
 	return s
 }
 
-// idle implements kind.
+// idle implements groupKind.
 func (g *classicGroup) idle() bool { return g.state == empty && len(g.pendingJoins) == 0 }
 
-// checkCommit implements kind.
+// checkCommit implements groupKind. An accepted commit of a member renews its session.
 func (g *classicGroup) checkCommit(r *commitRequest) wire.ErrorCode {
+	// An admin client, or a consumer that assigns its own partitions, sends no generation. It may commit only while the group is
+	// empty.
 	inTxn := r.txn.Kind == shard.InTransaction
 	switch {
 	case r.generation < 0 && g.state == empty:
@@ -30,6 +32,7 @@ func (g *classicGroup) checkCommit(r *commitRequest) wire.ErrorCode {
 	case r.generation < 0 && r.memberID == "" && r.instanceID == nil:
 		return wire.UnknownMemberId
 	}
+
 	mem, code := g.checkMember(r.memberID, r.instanceID)
 	switch {
 	case code != wire.None:
@@ -37,28 +40,30 @@ func (g *classicGroup) checkCommit(r *commitRequest) wire.ErrorCode {
 	case r.generation != g.generation:
 		return wire.IllegalGeneration
 	case g.state == completingRebalance && !inTxn:
+		// The member has the new generation, but not its assignment yet. As in Kafka, transactional commits are exempt.
 		return wire.RebalanceInProgress
 	}
+
 	mem.touch()
 	return wire.None
 }
 
-// retainedSince implements kind. Retention starts when the group became empty. It starts at the commit instead if the
-// group never had members, or if it is active but not subscribed to the topic.
+// retainedSince implements groupKind. Retention starts when the group became empty. It starts at the commit instead if the group
+// never had members, or if it is active but not subscribed to the topic.
 func (g *classicGroup) retainedSince(c *committedOffset) (sinceMs int64, counts bool) {
 	switch {
-	case g.protocolType == nil:
+	case g.protocolType == nil: // the group only commits offsets
 	case g.state == empty:
 		// Records before version 2 lack the time at which the group became empty (KAFKA-8069).
 		if g.stateMs >= 0 {
 			return g.stateMs, true
 		}
-	case g.state == stable && g.subscriptionsKnown():
+	case g.state == stable && g.subscriptionsKnown(): // the caller has skipped the subscribed topics
 	default:
 		return 0, false
 	}
 	return c.commitMs, true
 }
 
-// tombstones implements kind.
+// tombstones implements groupKind.
 func (g *classicGroup) tombstones(b *tombstones) bool { return b.add(groupTombstone(g.id)) }

@@ -22,12 +22,14 @@ func (g *classicGroup) addPending(t *shard.Operation, j *joinRequest, id string)
 		j.reject(t, "", wire.CoordinatorNotAvailable)
 		return
 	}
+
 	g.m.keep(g)
 	if g.pendingJoins == nil {
 		g.pendingJoins = map[string]struct{}{}
 	}
 	g.pendingJoins[id] = struct{}{}
 	g.m.pendingJoins++
+
 	g.m.Shard.Schedule(pendingKey{g, id}, int64(j.SessionTimeoutMs), g.m.Decision(nil, func(t *shard.Operation) {
 		g.pendingExpired(t, id)
 	}))

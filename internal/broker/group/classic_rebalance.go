@@ -19,20 +19,24 @@ func (g *classicGroup) rebalance(t *shard.Operation, reason string) {
 
 // prepareRebalance starts a join phase.
 func (g *classicGroup) prepareRebalance(t *shard.Operation, reason string) {
+	// The generation is abandoned before it has an assignment. Members that are waiting for one must rejoin.
 	if g.state == completingRebalance {
 		for _, mem := range g.members.list {
 			mem.assignment = nil
 			g.respondToSync(t, mem, syncError(wire.RebalanceInProgress))
 		}
 	}
+
 	for _, mem := range g.members.list {
 		g.setAwaitingSync(mem, false)
 	}
 	g.assigning = false
 	g.m.Shard.Cancel(syncKey{g})
+
 	initial := g.state == empty
 	g.setState(t, preparingRebalance)
 	g.m.log.Info("Preparing to rebalance group", "group", g.id, "generation", g.generation, "reason", reason)
+
 	switch {
 	case initial:
 		// The group is new: give more members time to join.
@@ -54,6 +58,7 @@ func (g *classicGroup) waitForMore(delayMs, remainingMs int64) {
 			g.completeJoin(t)
 			return
 		}
+
 		g.newMemberAdded = false
 		g.waitForMore(min(g.m.config.InitialRebalanceDelayMs, remainingMs), max(remainingMs-delayMs, 0))
 	}))
@@ -76,6 +81,7 @@ func (g *classicGroup) completeJoinIfAll(t *shard.Operation) {
 // others form the next generation.
 func (g *classicGroup) completeJoin(t *shard.Operation) {
 	g.m.Shard.Cancel(joinKey{g})
+
 	var late []*member
 	for _, mem := range g.members.list {
 		if mem.join == nil && mem.instanceID == nil {
@@ -88,6 +94,7 @@ func (g *classicGroup) completeJoin(t *shard.Operation) {
 	if len(late) > 0 {
 		g.m.log.Info("Removed members that did not rejoin within the rebalance timeout", "group", g.id, "removed", len(late))
 	}
+
 	switch {
 	case g.members.len() == 0:
 		g.becomeEmpty(t)
@@ -100,7 +107,8 @@ func (g *classicGroup) completeJoin(t *shard.Operation) {
 	}
 }
 
-// electLeader keeps the current leader if it has rejoined, and otherwise elects the first member that has joined.
+// electLeader keeps the current leader if it has rejoined, and otherwise elects the first member that has joined. It reports false
+// if none has.
 func (g *classicGroup) electLeader() bool {
 	if g.leader != nil && g.leader.join != nil {
 		return true
@@ -129,6 +137,7 @@ func (g *classicGroup) becomeEmpty(t *shard.Operation) {
 	g.topics.changed()
 	g.setState(t, empty)
 	g.m.log.Info("Group is now empty", "group", g.id, "generation", g.generation)
+
 	t.Append(groupMetadataRecord(g.id, g.record()))
 	t.Then(func(err error) {
 		if err != nil {
@@ -147,6 +156,9 @@ func (g *classicGroup) nextGeneration(t *shard.Operation) {
 	g.topics.changed()
 	g.setState(t, completingRebalance)
 	g.m.log.Info("All members have joined the group", "group", g.id, "generation", g.generation, "members", g.members.len())
+
+	// Static members that have not rejoined stay in the generation. They have no request to respond to, and are removed if they do
+	// not sync in time.
 	for _, mem := range g.members.list {
 		g.respondToJoin(t, mem, g.joinResponse(mem))
 		mem.isNew = false
@@ -159,9 +171,12 @@ func (g *classicGroup) nextGeneration(t *shard.Operation) {
 // record returns the group's record with the members' assignments.
 func (g *classicGroup) record() *wire.GroupMetadataValue {
 	v := &wire.GroupMetadataValue{
-		Generation: g.generation, Protocol: g.protocol, CurrentStateTimestamp: g.stateMs,
-		Members: make([]wire.GroupMetadataValueMemberMetadata, g.members.len()),
+		Generation:            g.generation,
+		Protocol:              g.protocol,
+		CurrentStateTimestamp: g.stateMs,
+		Members:               make([]wire.GroupMetadataValueMemberMetadata, g.members.len()),
 	}
+
 	if g.protocolType != nil {
 		v.ProtocolType = *g.protocolType
 	}
@@ -176,8 +191,13 @@ func (g *classicGroup) record() *wire.GroupMetadataValue {
 
 func (g *classicGroup) memberRecord(mem *member) wire.GroupMetadataValueMemberMetadata {
 	return wire.GroupMetadataValueMemberMetadata{
-		MemberId: mem.id, GroupInstanceId: mem.instanceID, ClientId: mem.clientID, ClientHost: mem.clientHost,
-		RebalanceTimeout: mem.rebalanceTimeoutMs, SessionTimeout: mem.sessionTimeoutMs,
-		Subscription: mem.metadataOf(g.protocol), Assignment: mem.assignment,
+		MemberId:         mem.id,
+		GroupInstanceId:  mem.instanceID,
+		ClientId:         mem.clientID,
+		ClientHost:       mem.clientHost,
+		RebalanceTimeout: mem.rebalanceTimeoutMs,
+		SessionTimeout:   mem.sessionTimeoutMs,
+		Subscription:     mem.metadataOf(g.protocol),
+		Assignment:       mem.assignment,
 	}
 }

@@ -10,10 +10,12 @@ func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 	if g := m.consumerGroup(req.GroupId); g != nil {
 		return g.heartbeatClassic(req)
 	}
+
 	g := m.groups[req.GroupId]
 	if g == nil || g.state == empty {
 		return wire.UnknownMemberId
 	}
+
 	mem, code := g.checkMember(req.MemberId, req.GroupInstanceId)
 	switch {
 	case code != wire.None:
@@ -21,6 +23,7 @@ func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 	case req.GenerationId != g.generation:
 		return wire.IllegalGeneration
 	}
+
 	mem.touch()
 	if g.state == preparingRebalance {
 		return wire.RebalanceInProgress
@@ -35,12 +38,15 @@ func (m *member) expired(t *shard.Operation) {
 	if g.members.byID[m.id] != m || (!m.isNew && (m.join != nil || m.sync != nil)) {
 		return
 	}
+
 	g.m.log.Info("Removing member because its session expired", "group", g.id, "member", m.id)
 	if g.m.onExpiry != nil && !m.isNew {
 		g.m.onExpiry(Expiry{g.id, m.clientID, m.clientHost, int64(m.sessionTimeoutMs)})
 	}
+
 	g.removeMember(t, m)
 	g.afterRemoval(t, "session of member "+m.id+" expired")
+	// afterRemoval does not end an initial rebalance, but an expired session does.
 	if g.state == preparingRebalance && g.allJoined() {
 		g.completeJoin(t)
 	}
@@ -61,6 +67,7 @@ func (m *machine) leave(t *shard.Operation, groupID string, leaving []wire.Leave
 	if g := m.consumerGroup(groupID); g != nil {
 		return g.leaveClassic(t, leaving)
 	}
+
 	g := m.group(groupID)
 	resp := &wire.LeaveGroupResponse{Members: make([]wire.LeaveGroupResponseMemberResponse, len(leaving))}
 	removed := 0
@@ -76,6 +83,7 @@ func (m *machine) leave(t *shard.Operation, groupID string, leaving []wire.Leave
 			MemberId: leaving[i].MemberId, GroupInstanceId: leaving[i].GroupInstanceId, ErrorCode: code,
 		}
 	}
+
 	if removed > 0 {
 		g.afterRemoval(t, "members left")
 		m.forgetIfIdle(g)
@@ -92,7 +100,7 @@ func (g *classicGroup) leaveOne(t *shard.Operation, identity *wire.LeaveGroupReq
 		if mem = g.members.static[*identity.GroupInstanceId]; mem == nil {
 			return wire.UnknownMemberId
 		}
-	case g.removePending(identity.MemberId):
+	case g.removePending(identity.MemberId): // the ID had been given out, but not used to join
 		return wire.None
 	default:
 		var code wire.ErrorCode
@@ -100,6 +108,7 @@ func (g *classicGroup) leaveOne(t *shard.Operation, identity *wire.LeaveGroupReq
 			return code
 		}
 	}
+
 	reason := "not provided"
 	if identity.Reason != nil {
 		reason = *identity.Reason

@@ -17,10 +17,12 @@ func (g *classicGroup) joinReplacing(t *shard.Operation, j *joinRequest, old *me
 		return
 	}
 	next.protocols = ownProtocols(j.Protocols)
+
 	if g.state == stable && g.sameProtocolWith(old, next) {
 		g.replaceInLog(t, j, old, next)
 		return
 	}
+
 	g.replaceMember(t, old, next)
 	g.awaitJoin(t, next, j.reply)
 	next.touch()
@@ -36,6 +38,7 @@ func (g *classicGroup) joinReplacing(t *shard.Operation, j *joinRequest, old *me
 // sameProtocolWith reports whether the group would choose the same protocol with next instead
 // of old.
 func (g *classicGroup) sameProtocolWith(old, next *member) bool {
+	// The members are swapped only for the vote.
 	g.members.replace(old, next)
 	chosen := g.members.vote()
 	g.members.replace(next, old)
@@ -67,17 +70,20 @@ func (g *classicGroup) replaceInLog(t *shard.Operation, j *joinRequest, old, nex
 	if g.leader == old {
 		v.Leader = &next.id
 	}
+
 	record := groupMetadataRecord(g.id, v)
 	if !g.m.batchFits(recordBytes(record)) {
 		j.reject(t, j.MemberId, wire.InvalidRequest)
 		return
 	}
+
 	t.Append(record)
 	t.Waiting = j.reply
 	generation := g.generation
+
 	t.Then(func(err error) {
 		switch {
-		case err != nil:
+		case err != nil: // the operation has failed the request through Waiting
 		case g.m.groups[g.id] == g && g.state == stable && g.generation == generation && g.members.static[*next.instanceID] == old:
 			g.replaceMember(t, old, next)
 			next.touch()

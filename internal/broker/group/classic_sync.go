@@ -11,6 +11,7 @@ type syncRequest struct {
 	reply *shard.Reply[*wire.SyncGroupResponse]
 }
 
+// reject responds with an error.
 func (s *syncRequest) reject(t *shard.Operation, code wire.ErrorCode) {
 	s.reply.Value = syncError(code)
 	t.Respond(s.reply)
@@ -27,11 +28,13 @@ func (m *machine) sync(t *shard.Operation, s *syncRequest) {
 		g.syncClassic(t, s)
 		return
 	}
+
 	g := m.groups[s.GroupId]
 	if g == nil || g.state == empty {
 		s.reject(t, wire.UnknownMemberId)
 		return
 	}
+
 	mem, code := g.checkMember(s.MemberId, s.GroupInstanceId)
 	switch {
 	case code != wire.None:
@@ -43,6 +46,7 @@ func (m *machine) sync(t *shard.Operation, s *syncRequest) {
 	case g.state == preparingRebalance:
 		s.reject(t, wire.RebalanceInProgress)
 	case g.state == stable:
+		// The leader's assignment was committed before this request arrived.
 		g.setAwaitingSync(mem, false)
 		s.reply.Value = g.syncResponse(mem)
 		t.Respond(s.reply)
@@ -85,6 +89,7 @@ func (g *classicGroup) syncResponse(mem *member) *wire.SyncGroupResponse {
 
 // syncLeader writes the leader's assignment to the log. It is sent to the members once the record is committed.
 func (g *classicGroup) syncLeader(t *shard.Operation, leader *member, s *syncRequest) {
+	// The request is parked and not queued as a response, so a failed append or a commit timeout needs this to reach it.
 	t.Waiting = s.reply
 	if g.assigning {
 		// The leader retried its SyncGroup after a timeout. Only one assignment is written per generation, and it
@@ -92,11 +97,13 @@ func (g *classicGroup) syncLeader(t *shard.Operation, leader *member, s *syncReq
 		g.awaitSync(t, leader, s.reply)
 		return
 	}
+
 	assigned := make(map[string][]byte, len(s.Assignments))
 	for i := range s.Assignments {
 		assigned[s.Assignments[i].MemberId] = s.Assignments[i].Assignment
 	}
 	v := g.record()
+	// A member that the leader has omitted gets an empty assignment, and assignments for unknown members are ignored.
 	for i := range v.Members {
 		v.Members[i].Assignment = assigned[v.Members[i].MemberId]
 	}
@@ -107,14 +114,17 @@ func (g *classicGroup) syncLeader(t *shard.Operation, leader *member, s *syncReq
 		s.reject(t, wire.InvalidRequest)
 		return
 	}
+
 	g.awaitSync(t, leader, s.reply)
 	t.Append(record)
 	g.assigning = true
 	generation := g.generation
+
 	t.Then(func(err error) {
 		if g.m.groups[g.id] != g || g.state != completingRebalance || g.generation != generation {
 			return // the group has changed, and all pending requests were completed
 		}
+
 		g.assigning = false
 		if err != nil {
 			g.syncFailed(t, err)
@@ -126,17 +136,20 @@ func (g *classicGroup) syncLeader(t *shard.Operation, leader *member, s *syncReq
 
 // becomeStable sends the committed assignment to the members.
 func (g *classicGroup) becomeStable(t *shard.Operation) {
+	// The assignments are taken from the replayed record, because those of the request belong to the connection's buffer.
 	meta := g.m.state.group(g.id).meta
 	assigned := make(map[string][]byte, len(meta.Members))
 	for i := range meta.Members {
 		assigned[meta.Members[i].MemberId] = meta.Members[i].Assignment
 	}
+
 	// Use the record's timestamp, so that it is the same after a restart.
 	g.previous, g.state, g.stateMs = g.state, stable, meta.CurrentStateTimestamp
 	for _, mem := range g.members.list {
 		mem.assignment = assigned[mem.id]
 		g.respondToSync(t, mem, g.syncResponse(mem))
 	}
+
 	g.m.metrics.Rebalances.Inc()
 	g.m.log.Info("Stabilized group", "group", g.id, "generation", g.generation, "members", g.members.len())
 }
@@ -145,6 +158,7 @@ func (g *classicGroup) becomeStable(t *shard.Operation) {
 // which may have moved, and sync again.
 func (g *classicGroup) syncFailed(t *shard.Operation, err error) {
 	code := shard.CodeOf(err)
+	// The commit may have failed because the partition was unloaded. Timers must not be set then, and a new operation does not run.
 	g.m.Submit(nil, func(now *shard.Operation) {
 		if g.state != completingRebalance {
 			return
@@ -157,6 +171,7 @@ func (g *classicGroup) syncFailed(t *shard.Operation, err error) {
 				g.setAwaitingSync(mem, true)
 			}
 		}
+
 		g.scheduleSync()
 	})
 }
@@ -171,6 +186,7 @@ func (g *classicGroup) scheduleSync() {
 	}))
 }
 
+// removeUnsynced removes the members that have not sent a SyncGroup, and starts a rebalance.
 func (g *classicGroup) removeUnsynced(t *shard.Operation) {
 	var late []*member
 	for _, mem := range g.members.list {
@@ -178,6 +194,7 @@ func (g *classicGroup) removeUnsynced(t *shard.Operation) {
 			late = append(late, mem)
 		}
 	}
+
 	for _, mem := range late {
 		g.removeMember(t, mem)
 	}

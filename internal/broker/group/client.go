@@ -39,6 +39,7 @@ func javaHost(host string) string {
 	if addr.Is4() {
 		return "/" + addr.String()
 	}
+
 	var b strings.Builder
 	bytes := addr.As16()
 	for i := 0; i < len(bytes); i += 2 {
@@ -49,6 +50,7 @@ func javaHost(host string) string {
 		}
 		b.WriteString(strconv.FormatUint(uint64(bytes[i])<<8|uint64(bytes[i+1]), 16))
 	}
+
 	if zone := addr.Zone(); zone != "" {
 		b.WriteByte('%')
 		b.WriteString(zone)
@@ -68,8 +70,8 @@ func memberID(prefix string, random wire.UUID) string {
 
 // uuidText formats a random UUID (version 4 of RFC 9562).
 func uuidText(u wire.UUID) string {
-	u[6] = u[6]&0x0f | 0x40
-	u[8] = u[8]&0x3f | 0x80
+	u[6] = u[6]&0x0f | 0x40 // version
+	u[8] = u[8]&0x3f | 0x80 // variant
 	digits := hex.EncodeToString(u[:])
 	return strings.Join([]string{digits[:8], digits[8:12], digits[12:16], digits[16:20], digits[20:]}, "-")
 }

@@ -20,6 +20,8 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 		j.reject(t, "", wire.InconsistentGroupProtocol)
 		return
 	}
+
+	// The new ID is not recorded as pending. Unlike a classic group, a consumer group accepts any member ID from a dynamic member.
 	id := strings.Clone(j.MemberId)
 	if id == "" {
 		id = memberID(j.client.ID, g.m.newUUID())
@@ -30,18 +32,23 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 			return
 		}
 	}
+
+	// supports has ensured that there is a protocol. The first one is the member's preference.
 	subscription, err := wire.DecodeSubscription(j.Protocols[0].Metadata)
 	if err != nil {
 		j.reject(t, "", wire.InconsistentGroupProtocol)
 		return
 	}
+
 	c := g.groupChange(t)
 	before, isNew, code := c.classicMemberOf(j, id)
 	if code != wire.None {
 		j.reject(t, "", code)
 		return
 	}
+
 	mem := *before
+	// The conversion cannot fail, because the subscription has been decoded above.
 	meta, _ := classicMeta(&member{
 		id: id, instanceID: j.GroupInstanceId, clientID: j.client.ID, clientHost: javaHost(j.client.Host),
 		sessionTimeoutMs: j.SessionTimeoutMs, rebalanceTimeoutMs: j.RebalanceTimeoutMs, protocols: ownProtocols(j.Protocols),
@@ -51,10 +58,13 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 	mem.meta = meta
 	c.members[mem.id] = &mem
 	t.Append(memberRecord(c.id, mem.id, meta))
+
 	if isNew || !sameSubscription(before.meta, meta) {
 		c.dropRegexes()
 		c.newEpoch()
 	}
+
+	// The subscription lists the partitions that the member still owns, so a JoinGroup takes the place of a heartbeat's report.
 	targetEpoch := c.target(&mem)
 	had := mem.current
 	mem.current = reconcile(had, targetEpoch, mem.target, ownedBy(&subscription, c.topics), true, func(p topicPartition) bool {
@@ -63,12 +73,17 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 	if !mem.current.same(&had) {
 		t.Append(currentRecord(c.id, mem.id, &mem.current))
 	}
+
 	s := g.touch(&mem)
 	s.endRejoin()
 	s.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
+
+	// The member epoch serves as the generation. No leader is named, so the member does not compute an assignment.
 	kind, name := consumerProtocolType, strings.Clone(j.Protocols[0].Name)
 	j.reply.Value = &wire.JoinGroupResponse{GenerationId: mem.current.epoch, ProtocolType: &kind, ProtocolName: &name, MemberId: id}
 	t.Respond(j.reply)
+
+	// A static member may just have replaced the last member that uses the consumer protocol.
 	t.Then(func(err error) {
 		if err == nil {
 			g.m.downgradeLater(g.id)
@@ -101,12 +116,15 @@ func (c *groupChange) classicMemberOf(j *joinRequest, id string) (mem *consumerM
 		case known && j.MemberId != "" && old != id:
 			return nil, false, wire.FencedInstanceId
 		case known && old != id:
+			// A restarted static member has a new member ID.
 			return c.replace(c.consumerGroup.members[old], id), false, wire.None
 		}
 	}
+
 	if mem = c.consumerGroup.members[id]; mem != nil {
 		return mem, false, wire.None
 	}
+
 	if c.count() >= c.m.config.ConsumerMaxSize || !c.fits(id) {
 		return nil, false, wire.GroupMaxSizeReached
 	}
@@ -147,15 +165,18 @@ func (g *consumerGroup) syncClassic(t *shard.Operation, s *syncRequest) {
 		s.reject(t, code)
 		return
 	}
+
 	kind, name := consumerProtocolType, mem.meta.ClassicMemberMetadata.SupportedProtocols[0].Name
 	if conflicts(s.ProtocolType, &kind) || conflicts(s.ProtocolName, &name) {
 		s.reject(t, wire.InconsistentGroupProtocol)
 		return
 	}
+
 	if mem.current.epoch < g.targetEpoch && mem.current.state != unrevoked { // the assignment is already outdated
 		s.reject(t, wire.RebalanceInProgress)
 		return
 	}
+
 	g.touch(mem)
 	s.reply.Value = &wire.SyncGroupResponse{ProtocolType: &kind, ProtocolName: &name, Assignment: assignmentBytes(mem, g.m.topics())}
 	t.Respond(s.reply)
@@ -167,6 +188,7 @@ func (g *consumerGroup) heartbeatClassic(req *wire.HeartbeatRequest) wire.ErrorC
 	if code != wire.None {
 		return code
 	}
+
 	s := g.touch(mem)
 	if !g.needsRejoin(mem) {
 		return wire.None
@@ -183,6 +205,8 @@ func (g *consumerGroup) needsRejoin(mem *consumerMember) bool {
 	case mem.current.state == memberStable:
 		return false
 	}
+
+	// The member is waiting for other members' partitions. Rejoining helps only once one of them is free.
 	c := g.groupChange(nil)
 	return slices.ContainsFunc(mem.target, func(p assignedPartition) bool {
 		return !mem.current.partitions.has(p.topicPartition) && c.free(p.topicPartition, mem.id)
@@ -204,7 +228,7 @@ func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGro
 		switch {
 		case code != wire.None:
 		case slices.Contains(gone, mem):
-			code = wire.UnknownMemberId
+			code = wire.UnknownMemberId // listed twice
 		default:
 			gone = append(gone, mem)
 		}
@@ -212,6 +236,7 @@ func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGro
 			MemberId: identity.MemberId, GroupInstanceId: identity.GroupInstanceId, ErrorCode: code,
 		}
 	}
+
 	if len(gone) > 0 {
 		g.groupChange(t).leave(gone...)
 	}
@@ -222,6 +247,7 @@ func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGro
 func (m *machine) downgradeLater(id string) {
 	if g := m.consumerGroup(id); g != nil && g.classic > 0 && g.classic == len(g.members) {
 		m.Submit(nil, func(t *shard.Operation) {
+			// The group may have changed by now. downgrade checks its members again.
 			if g := m.consumerGroup(id); g != nil {
 				g.downgrade(t)
 			}

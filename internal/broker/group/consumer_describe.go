@@ -34,20 +34,28 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
 		return d
 	}
+
 	c := g.groupChange(nil) // read-only
 	d.GroupState = g.state()
 	d.GroupEpoch = g.epoch
 	d.AssignmentEpoch = g.targetEpoch
 	d.AssignorName = c.assignorName()
+
 	for _, mem := range g.sortedMembers() {
 		meta := mem.meta
 		row := wire.ConsumerGroupDescribeResponseMember{
-			MemberId: mem.id, InstanceId: meta.InstanceId, RackId: meta.RackId, MemberEpoch: mem.current.epoch,
-			ClientId: meta.ClientId, ClientHost: meta.ClientHost, SubscribedTopicNames: meta.SubscribedTopicNames,
+			MemberId:             mem.id,
+			InstanceId:           meta.InstanceId,
+			RackId:               meta.RackId,
+			MemberEpoch:          mem.current.epoch,
+			ClientId:             meta.ClientId,
+			ClientHost:           meta.ClientHost,
+			SubscribedTopicNames: meta.SubscribedTopicNames,
 			SubscribedTopicRegex: meta.SubscribedTopicRegex,
-			// partitions pending revocation are still owned
+			// Partitions pending revocation are still owned.
 			Assignment:       c.described(mem.current.partitions.with(mem.current.revoking)),
-			TargetAssignment: c.described(mem.target), MemberType: newMember,
+			TargetAssignment: c.described(mem.target),
+			MemberType:       newMember,
 		}
 		if row.SubscribedTopicRegex == nil {
 			row.SubscribedTopicRegex = new(string) // as in Kafka

@@ -13,8 +13,8 @@ import (
 // consumerType is the type of consumer groups.
 const consumerType = "consumer"
 
-// consumerGroup is a view of a consumer group (KIP-848) for the duration of one operation. The members' soft state is in
-// machine.sessions.
+// consumerGroup is a view of a consumer group (KIP-848) for the duration of one operation. Share and streams groups are built on
+// it. The members' soft state is in machine.sessions.
 type consumerGroup struct {
 	m *machine
 	*consumerState
@@ -55,6 +55,7 @@ func (g *consumerGroup) state() string {
 	case g.epoch > g.targetEpoch:
 		return "Assigning"
 	}
+
 	for _, mem := range g.members {
 		if mem.current.state != memberStable || mem.current.epoch != g.targetEpoch {
 			return "Reconciling"
@@ -63,23 +64,23 @@ func (g *consumerGroup) state() string {
 	return "Stable"
 }
 
-// status implements kind.
+// status implements groupKind.
 func (g *consumerGroup) status() groupStatus {
 	return groupStatus{groupType: consumerType, protocolType: consumerProtocolType, state: g.state(), empty: len(g.members) == 0}
 }
 
-// idle implements kind.
+// idle implements groupKind.
 func (g *consumerGroup) idle() bool { return len(g.members) == 0 }
 
-// subscribesTo implements kind.
+// subscribesTo implements groupKind.
 func (g *consumerGroup) subscribesTo(topic string) bool {
 	return g.wanted[topic] > 0
 }
 
-// retainedSince implements kind.
+// retainedSince implements groupKind.
 func (g *consumerGroup) retainedSince(c *committedOffset) (int64, bool) { return c.commitMs, true }
 
-// tombstones implements kind.
+// tombstones implements groupKind.
 func (g *consumerGroup) tombstones(b *tombstones) bool {
 	return b.add(consumerGroupTombstones(g.id, g.consumerState)...)
 }
@@ -87,7 +88,7 @@ func (g *consumerGroup) tombstones(b *tombstones) bool {
 // firstEpochCommit is the first OffsetCommit version that supports STALE_MEMBER_EPOCH.
 const firstEpochCommit = 9
 
-// checkCommit implements kind.
+// checkCommit implements groupKind.
 func (g *consumerGroup) checkCommit(r *commitRequest) wire.ErrorCode {
 	return g.checkMemberCommit(r, func(item *commitItem) topicPartition { return topicPartition{item.topicID, item.partition} })
 }
@@ -98,12 +99,13 @@ func (g *consumerGroup) checkCommit(r *commitRequest) wire.ErrorCode {
 // is not checked: a static member that has been replaced is unknown.
 func (g *consumerGroup) checkMemberCommit(r *commitRequest, assigned func(*commitItem) topicPartition) wire.ErrorCode {
 	if r.generation < 0 && len(g.members) == 0 {
-		return wire.None
+		return wire.None // an admin client, or a consumer that assigns its own partitions
 	}
 	mem := g.members[r.memberID]
 	if mem == nil {
 		return wire.UnknownMemberId
 	}
+
 	stale := wire.StaleMemberEpoch
 	if mem.usesClassic() {
 		stale = wire.IllegalGeneration
@@ -116,6 +118,9 @@ func (g *consumerGroup) checkMemberCommit(r *commitRequest, assigned func(*commi
 	case r.generation > mem.current.epoch || r.generation < 0:
 		return stale
 	}
+
+	// The epoch is outdated, so the member must have owned each partition since then. An item whose metadata is too large is not
+	// stored, so it does not count.
 	for i := range r.items {
 		p := assigned(&r.items[i])
 		has, ok := mem.current.partitions.find(p)
@@ -161,8 +166,9 @@ func (g *consumerGroup) sortedMembers() []*consumerMember {
 	return slices.SortedFunc(maps.Values(g.members), func(a, b *consumerMember) int { return cmp.Compare(a.id, b.id) })
 }
 
-// groupChange is an operation that modifies a consumer group. It sees the group as it will be once the operation's records are
-// replayed.
+// groupChange is an operation that modifies a consumer, share or streams group. It sees the group as it will be once the
+// operation's records are replayed. Its members, regexes and epoch shadow those of consumerGroup, which remain as they were before
+// the operation.
 type groupChange struct {
 	*consumerGroup
 	t       *shard.Operation
@@ -172,6 +178,7 @@ type groupChange struct {
 	epoch   int32
 }
 
+// groupChange starts a change of the group. The operation may be nil if the result is only used for reading.
 func (g *consumerGroup) groupChange(t *shard.Operation) *groupChange {
 	return &groupChange{consumerGroup: g, t: t, topics: g.m.topics(), epoch: g.epoch, members: map[string]*consumerMember{}}
 }
@@ -215,11 +222,13 @@ func (c *groupChange) matched(meta *wire.ConsumerGroupMemberMetadataValue) []str
 	return c.consumerGroup.matched(meta)
 }
 
-// newEpoch bumps the group epoch, which invalidates the target assignment.
+// newEpoch bumps the group epoch, which invalidates the target assignment. It does nothing once the epoch has reached
+// math.MaxInt32.
 func (c *groupChange) newEpoch() {
 	if c.epoch == math.MaxInt32 {
 		return
 	}
+
 	c.epoch++
 	if c.streams != nil {
 		c.streamsEpochBumped()
@@ -240,12 +249,14 @@ func (c *groupChange) dropRegexes() {
 	if len(c.consumerGroup.regexes) == 0 {
 		return
 	}
+
 	used := map[string]bool{}
 	for mem := range c.each {
 		if r := mem.meta.SubscribedTopicRegex; r != nil {
 			used[*r] = true
 		}
 	}
+
 	for _, regex := range slices.Sorted(maps.Keys(c.consumerGroup.regexes)) {
 		if !used[regex] {
 			c.t.Append(regexTombstone(c.id, regex))
@@ -273,9 +284,11 @@ func (c *groupChange) leave(leaving ...*consumerMember) {
 		c.streamsMembersLeft(leaving)
 	}
 	c.scheduleTarget()
+
 	m, id := c.m, c.id
 	c.t.Then(func(err error) {
 		if err != nil {
+			// Timers are set in a new operation, which does not run if the partition has been unloaded.
 			m.Submit(nil, func(*shard.Operation) {
 				for _, mem := range leaving {
 					c.touch(mem) // the removal failed, so restart the member's session
@@ -283,6 +296,7 @@ func (c *groupChange) leave(leaving ...*consumerMember) {
 			})
 			return
 		}
+
 		for _, mem := range leaving {
 			m.endSession(id, mem.id)
 		}

@@ -37,8 +37,9 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 		return rejection
 	}
 	if req.MemberId == "" {
-		req.MemberId = c.opts.NewUUID().String()
+		req.MemberId = c.opts.NewUUID().String() // version 0 lets the coordinator generate the ID
 	}
+
 	h := &consumerHeartbeat{ConsumerGroupHeartbeatRequest: req, client: client, hasReported: req.TopicPartitions != nil}
 	var owned []assignedPartition
 	for _, topic := range req.TopicPartitions {
@@ -47,6 +48,8 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 		}
 	}
 	h.reported = newAssignment(owned)
+
+	// A regular expression is resolved here, because that is too slow for the loop. The heartbeat is then submitted once more.
 	for {
 		result, code := shard.Execute(c.partitions, req.GroupId,
 			func(m *machine, t *shard.Operation) heartbeatResult { return m.consumerHeartbeat(t, h) })
@@ -56,6 +59,7 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 		case result.resp != nil:
 			return result.resp
 		}
+
 		release, err := client.reserveForPattern()
 		if err != nil {
 			return heartbeatError(wire.CoordinatorLoadInProgress, err.Error())
@@ -85,6 +89,7 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 		return heartbeatError(wire.InvalidRequest, message)
 	}
 	blank := func(s *string) bool { return s != nil && strings.TrimSpace(*s) == "" }
+
 	switch {
 	case blank(&req.GroupId):
 		return invalid("GroupId can't be empty.")
@@ -109,6 +114,7 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 	case req.MemberEpoch == joinEpoch && req.SubscribedTopicNames == nil && req.SubscribedTopicRegex == nil:
 		return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.")
 	}
+
 	if a := req.ServerAssignor; a != nil && !slices.Contains(c.opts.Config.ConsumerAssignors, *a) {
 		return heartbeatError(wire.UnsupportedAssignor,
 			fmt.Sprintf("ServerAssignor %s is not supported. Supported assignors: %s.", *a, strings.Join(c.opts.Config.ConsumerAssignors, ", ")))
@@ -122,7 +128,7 @@ func (m *machine) consumerHeartbeat(t *shard.Operation, h *consumerHeartbeat) he
 	switch {
 	case g == nil && m.modernGroup(h.GroupId) != nil:
 		return rejected(wire.GroupIdNotFound, "Group "+h.GroupId+" is not a consumer group.")
-	case g == nil && h.MemberEpoch < joinEpoch:
+	case g == nil && h.MemberEpoch < joinEpoch: // a leave request
 		return rejected(wire.GroupIdNotFound, "Group "+h.GroupId+" not found.")
 	case g == nil && h.MemberEpoch != joinEpoch:
 		// Avoid GROUP_ID_NOT_FOUND, which is fatal to a consumer that resumes after a long pause.
@@ -130,9 +136,12 @@ func (m *machine) consumerHeartbeat(t *shard.Operation, h *consumerHeartbeat) he
 	case h.MemberEpoch < joinEpoch:
 		return g.leaveConsumer(t, h)
 	}
+
+	// This comes first, so that the operation has changed nothing when the heartbeat is submitted again.
 	if regex := m.unresolved(g, h); regex != "" {
 		return heartbeatResult{resolve: regex}
 	}
+
 	if g == nil {
 		var code wire.ErrorCode
 		switch g, code = m.newConsumerGroup(t, strings.Clone(h.GroupId)); code {
@@ -145,6 +154,7 @@ func (m *machine) consumerHeartbeat(t *shard.Operation, h *consumerHeartbeat) he
 				"which some sticky and custom assignors add. Change the members' assignor, or stop them all first.")
 		}
 	}
+
 	return g.heartbeat(t, h)
 }
 
@@ -158,6 +168,7 @@ func (m *machine) newConsumerGroup(t *shard.Operation, id string) (*consumerGrou
 	if old := m.group(id); old != nil && old.state != empty {
 		return old.upgrade(t)
 	}
+
 	m.dropEmptyClassicGroup(t, id)
 	c := newConsumerState(id, m.state.topics)
 	c.epoch, c.targetEpoch = 1, 1 // as in Kafka; both epochs are bumped when the first member joins
@@ -179,24 +190,33 @@ func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) hear
 	if rejection != nil {
 		return *rejection
 	}
+
+	// Only replay may modify the stored member, so the changes are made to a copy.
 	mem := *before
 	mem.meta = h.merge(before.meta)
 	c.members[mem.id] = &mem
 	if mem.meta != before.meta || isNew {
 		t.Append(memberRecord(c.id, mem.id, mem.meta))
 	}
+
+	// A member's preference matters only if it changes the outcome of the vote. A new groupChange has the members as they were
+	// before.
 	newAssignor := differs(before.meta.ServerAssignor, mem.meta.ServerAssignor) && c.assignorName() != g.groupChange(t).assignorName()
 	targetEpoch := c.subscribe(&mem, h, isNew || newAssignor || !sameSubscription(before.meta, mem.meta))
+
 	had := mem.current
 	mem.current = reconcile(had, targetEpoch, mem.target, h.reported, h.hasReported, func(p topicPartition) bool { return c.free(p, mem.id) })
 	if !mem.current.same(&had) {
 		t.Append(currentRecord(c.id, mem.id, &mem.current))
 	}
+
 	session := g.touch(&mem)
 	session.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
 	resp := &wire.ConsumerGroupHeartbeatResponse{
 		MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expect(c.interval(&mem), t),
 	}
+
+	// A member sends all its fields when it joins or after an error, and then needs its assignment.
 	full := h.RebalanceTimeoutMs != -1 && (h.SubscribedTopicNames != nil || h.SubscribedTopicRegex != nil) && h.hasReported
 	// Resend the assignment until the member reports it. After a lost response, librdkafka retries without sending a
 	// full request.
@@ -208,21 +228,27 @@ func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) hear
 	return heartbeatResult{resp: resp}
 }
 
-// subscribe bumps the group epoch if the member is new, its subscription or the group's assignor has changed, or its regular
-// expression matches different topics. It returns the target assignment epoch.
+// subscribe stores the topics that match the member's regular expression. It bumps the group epoch if they differ from the
+// previous ones, or if changed is set because the member is new or its subscription or the group's assignor has changed. It
+// returns the target assignment epoch, and may update mem.target.
 func (c *groupChange) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bool) int32 {
 	joins, alone := h.MemberEpoch == joinEpoch, c.count() == 1
 	matched := h.resolved != nil && mem.meta.SubscribedTopicRegex != nil
 	// As in Kafka, explicitly named topics are assigned before those matched by the regular expression.
 	namesFirst := matched && joins && alone && len(mem.meta.SubscribedTopicNames) > 0
+
 	if (matched && !namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved)) || changed {
 		c.dropRegexes()
 		c.newEpoch()
 	}
+
+	// When the only member changes its subscription, the new target is deferred to its next heartbeat; see nextStepMs.
 	targetEpoch := c.targetEpoch
 	if joins || !changed || !alone {
 		targetEpoch = c.target(mem)
-	} // otherwise deferred to the next heartbeat; see nextStepMs
+	}
+
+	// The matches are stored after the target was computed, so that they go into the next one.
 	if namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved) {
 		c.newEpoch()
 	}

@@ -11,6 +11,7 @@ import (
 // dominate the cost and most would make no progress. Members of large groups are therefore given an interval that ends
 // when progress is expected.
 const (
+	// soonMs is the heartbeat interval of a waiting member, unless its group is large.
 	soonMs = 500
 	// earlyPerMs is the maximum number of early heartbeats per millisecond for one group.
 	earlyPerMs = 5
@@ -40,6 +41,8 @@ func (c *groupChange) interval(mem *consumerMember) int32 {
 	if mem.current.state == memberStable && c.share == nil && c.count() == 1 {
 		return min(interval, nextStepMs)
 	}
+
+	// The member is waiting for something. In a large group, it returns when progress is expected, but after idlePoll at the latest.
 	count := int64(c.count())
 	early := max(soonMs, count/earlyPerMs)
 	if idlePoll := count * idlePollMs; idlePoll > early {
@@ -71,6 +74,9 @@ func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
 	case mem.current.state != unreleased:
 		return 0
 	}
+
+	// The member is waiting for partitions of other members, which learn of the revocation with their next heartbeat. If it finds no
+	// owner, the result is huge, and the caller limits it.
 	first, last := int64(math.MaxInt64), (*consumerMember)(nil)
 	for _, p := range mem.target {
 		holder := c.owners[p.topicPartition]
@@ -78,6 +84,7 @@ func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
 			continue
 		}
 		last = holder
+
 		s := c.m.sessions[sessionKey{c.id, holder.id}]
 		if s == nil || holder.current.state == unrevoked {
 			return 0 // the current owner may revoke the partition at any time

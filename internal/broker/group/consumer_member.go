@@ -9,16 +9,19 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// memberOf returns the member that sent the heartbeat, or a new one if it joins.
+// memberOf returns the member that sent the heartbeat, or a new one if it joins. If a static member joins with a new member ID, it
+// appends the records that replace the old one.
 func (c *groupChange) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool, rejection *heartbeatResult) {
 	reject := func(code wire.ErrorCode, format string, args ...any) (*consumerMember, bool, *heartbeatResult) {
 		r := rejected(code, fmt.Sprintf(format, args...))
 		return nil, false, &r
 	}
+
 	kind, maxSize := consumerType, c.m.config.ConsumerMaxSize
 	if c.streams != nil {
 		kind, maxSize = streamsType, c.m.streamsConfig(c.id).MaxSize
 	}
+
 	mem = c.consumerGroup.members[h.MemberId]
 	if h.InstanceId != nil {
 		id, known := c.static[*h.InstanceId]
@@ -28,6 +31,7 @@ func (c *groupChange) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew
 		case known && id != h.MemberId && h.MemberEpoch != joinEpoch:
 			return reject(wire.FencedInstanceId, "Static member %s with instance id %s was fenced by member %s.", h.MemberId, *h.InstanceId, id)
 		case known && id != h.MemberId:
+			// A new process may take over the instance ID only if its predecessor has left temporarily or uses the classic protocol.
 			old := c.consumerGroup.members[id]
 			if old.current.epoch != staticLeaveEpoch && !old.usesClassic() {
 				return reject(wire.UnreleasedInstanceId,
@@ -37,6 +41,7 @@ func (c *groupChange) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew
 			return c.replace(old, strings.Clone(h.MemberId)), false, nil
 		}
 	}
+
 	switch {
 	case mem == nil && h.MemberEpoch != joinEpoch:
 		return reject(wire.UnknownMemberId, "Member %s is not a member of group %s.", h.MemberId, c.id)
@@ -48,6 +53,9 @@ func (c *groupChange) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew
 	case mem == nil:
 		return &consumerMember{id: strings.Clone(h.MemberId), meta: &wire.ConsumerGroupMemberMetadataValue{RebalanceTimeoutMs: -1}}, true, nil
 	}
+
+	// A member that has missed the response with its new epoch repeats the previous one. That is safe if all partitions that it
+	// reports are still assigned to it.
 	has := &mem.current
 	lostResponse := has.epoch != staticLeaveEpoch && h.MemberEpoch == has.previousEpoch && h.hasReported &&
 		!slices.ContainsFunc(h.reported, func(p assignedPartition) bool { return !has.partitions.has(p.topicPartition) })
@@ -68,10 +76,13 @@ func (c *groupChange) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew
 func (c *groupChange) replace(old *consumerMember, id string) *consumerMember {
 	next := *old
 	next.id = id
+	// The new member starts in epoch 0, so the caller's reconciliation writes its current assignment.
 	next.current = memberAssignment{partitions: old.current.partitions}
+
 	c.remove(old)
 	c.t.Append(c.memberRecords().member(c.id, &next))
 	c.t.Append(c.records().target(c.id, id, next.target))
+
 	group, oldID := c.id, old.id
 	c.t.Then(func(err error) {
 		if err == nil {
@@ -81,7 +92,7 @@ func (c *groupChange) replace(old *consumerMember, id string) *consumerMember {
 	return &next
 }
 
-// free reports whether the partition is unowned, or owned only by the given member.
+// free reports whether the partition is unowned, or owned by the given member or by one that this change removes.
 func (c *groupChange) free(p topicPartition, member string) bool {
 	holder, held := c.owners[p]
 	if !held || holder.id == member {
@@ -104,6 +115,9 @@ func (h *consumerHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *w
 	if h.unchanged(old) && old.ClientId == h.client.ID && old.ClientHost == host && old.ClassicMemberMetadata == nil {
 		return old
 	}
+
+	// A null field, or -1 for the timeout, means that the value has not changed. A member that sends this heartbeat does not use the
+	// classic protocol.
 	updated := *old
 	updated.ClientId, updated.ClientHost, updated.ClassicMemberMetadata = h.client.ID, host, nil
 	if h.InstanceId != nil {
@@ -123,6 +137,7 @@ func (h *consumerHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *w
 	}
 	if h.SubscribedTopicRegex != nil {
 		updated.SubscribedTopicRegex = h.SubscribedTopicRegex
+		// The empty expression ends the subscription.
 		if *h.SubscribedTopicRegex == "" {
 			updated.SubscribedTopicRegex = nil
 		}
@@ -141,6 +156,7 @@ func (h *consumerHeartbeat) unchanged(old *wire.ConsumerGroupMemberMetadataValue
 			slices.Equal(sortedNames(h.SubscribedTopicNames), old.SubscribedTopicNames))
 }
 
+// sortedNames returns a sorted copy without duplicates.
 func sortedNames(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // sameSubscription reports whether a and b have the same topic names and regular expression.
@@ -148,6 +164,7 @@ func sameSubscription(a, b *wire.ConsumerGroupMemberMetadataValue) bool {
 	return slices.Equal(a.SubscribedTopicNames, b.SubscribedTopicNames) && !differs(a.SubscribedTopicRegex, b.SubscribedTopicRegex)
 }
 
+// differs reports whether two nullable strings are different. Unlike in conflicts, nil differs from every string.
 func differs(a, b *string) bool {
 	return (a == nil) != (b == nil) || (a != nil && *a != *b)
 }
@@ -164,12 +181,14 @@ func (g *consumerGroup) leaveConsumer(t *shard.Operation, h *consumerHeartbeat) 
 	default:
 		return rejected(code, fmt.Sprintf("Member %s is not a member of group %s.", h.MemberId, g.id))
 	}
+
 	if h.MemberEpoch == staticLeaveEpoch {
 		away := memberAssignment{epoch: staticLeaveEpoch, previousEpoch: mem.current.epoch, partitions: mem.current.partitions}
 		t.Append(g.memberRecords().current(g.id, mem.id, &away))
 	} else {
 		g.groupChange(t).leave(mem)
 	}
+
 	g.m.log.Info("Member left the group", "group", g.id, "member", mem.id, "epoch", h.MemberEpoch)
 	return heartbeatResult{resp: &wire.ConsumerGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: h.MemberEpoch}}
 }

@@ -10,6 +10,7 @@ import (
 
 // Records of consumer groups. All have version 0 in Kafka 4.4.
 
+// consumerRecord encodes a record of a consumer, share or streams group.
 func consumerRecord(key, value wire.Record) shard.Record {
 	return shard.Record{Key: wire.AppendCoordinatorKey(nil, key), Value: wire.AppendCoordinatorValue(nil, value, 0)}
 }
@@ -50,6 +51,7 @@ func currentRecord(group, member string, a *memberAssignment) shard.Record {
 		})
 }
 
+// ownedTopics converts a member's partitions to their stored form, with their assignment epochs.
 func ownedTopics(a assignment) []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions {
 	var list []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions
 	for topic, partitions := range a.topics {
@@ -72,6 +74,7 @@ type recordFormat interface {
 	memberTombstones(group, member string) []shard.Record
 }
 
+// records returns the record format of the group's type.
 func (c *consumerState) records() recordFormat {
 	if c.share != nil {
 		return shareRecords{}
@@ -86,6 +89,7 @@ type memberFormat interface {
 	current(group, member string, a *memberAssignment) shard.Record
 }
 
+// memberRecords returns the record format of a consumer or streams group. It must not be used for a share group.
 func (c *consumerState) memberRecords() memberFormat {
 	if c.streams != nil {
 		return streamsRecords{c.streams.topology}
@@ -151,6 +155,7 @@ func consumerGroupTombstones(group string, c *consumerState) []shard.Record {
 		consumerTombstone(&wire.ConsumerGroupMetadataKey{GroupId: group}))
 }
 
+// targetOf decodes a member's target assignment.
 func targetOf(v *wire.ConsumerGroupTargetAssignmentMemberValue) assignment {
 	var partitions []assignedPartition
 	for _, topic := range v.TopicPartitions {
@@ -161,6 +166,7 @@ func targetOf(v *wire.ConsumerGroupTargetAssignmentMemberValue) assignment {
 	return newAssignment(partitions)
 }
 
+// currentOf decodes a member's current assignment.
 func currentOf(v *wire.ConsumerGroupCurrentMemberAssignmentValue) memberAssignment {
 	return memberAssignment{
 		epoch: v.MemberEpoch, previousEpoch: v.PreviousMemberEpoch, state: memberState(v.State),

@@ -17,7 +17,8 @@ type consumerSession struct {
 	rejoining bool
 	// unacked is set until the member reports the last assignment that was sent to it.
 	unacked bool
-	expire  shard.Decide
+	// expire is called when the session timer fires.
+	expire shard.Decide
 	// dueMs is when the member's next heartbeat is expected, 0 if that is not known.
 	dueMs int64
 	// tasks is set once a streams group member has reported task offsets.
@@ -51,6 +52,8 @@ func (g *consumerGroup) sessionTimeoutMs(mem *consumerMember) int64 {
 	return int64(g.settings().SessionTimeoutMs)
 }
 
+// expired removes a member whose session has expired. It reports the expiry, except for a static member that had announced its
+// absence.
 func (s *consumerSession) expired(t *shard.Operation) {
 	if g := s.m.modernGroup(s.group); g != nil && g.members[s.member] != nil && s.m.onExpiry != nil {
 		if mem := g.members[s.member]; mem.current.epoch != staticLeaveEpoch {
@@ -73,6 +76,7 @@ func (s *consumerSession) awaitRevocation(mem *consumerMember, again bool) {
 	if s.revoking && !again {
 		return
 	}
+
 	s.revoking = true
 	s.m.Shard.Schedule(revocationKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Operation) {
 		s.revoking = false
@@ -119,6 +123,7 @@ func (m *machine) endSession(group, member string) {
 	if g := m.modernGroup(group); g != nil && g.members[member] != nil {
 		return
 	}
+
 	if s := m.sessions[sessionKey{group, member}]; s != nil {
 		m.Shard.Cancel(s)
 		m.Shard.Cancel(revocationKey{s})
@@ -135,6 +140,8 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 	for _, mem := range g.sortedMembers() {
 		g.touch(mem).awaitRevocation(mem, false)
 	}
+
+	// Catch up on what the previous coordinator has left unfinished, and on topics that changed while there was none.
 	m.Submit(nil, func(t *shard.Operation) {
 		if g := m.shareGroup(id); g != nil {
 			g.resumeDeletion(t)
@@ -146,7 +153,8 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 	})
 }
 
-// topicsChanged bumps the group epoch if any subscribed topic has changed.
+// topicsChanged bumps the group epoch if any subscribed topic has changed. It also starts any share partition initialization or
+// target assignment that is due, and retries if its append fails.
 func (g *consumerGroup) topicsChanged(t *shard.Operation) {
 	c := g.groupChange(t)
 	if len(g.members) > 0 && c.hash() != g.topicsHash {
@@ -154,11 +162,13 @@ func (g *consumerGroup) topicsChanged(t *shard.Operation) {
 	}
 	c.initialize(false)
 	c.scheduleTarget()
+
 	m, id := g.m, g.id
 	t.Then(func(err error) {
 		if err == nil {
 			return
 		}
+		// Timers are set in a new operation, which does not run if the partition has been unloaded.
 		m.Submit(nil, func(*shard.Operation) {
 			m.Shard.Schedule(topicsKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) {
 				if g := m.modernGroup(id); g != nil {

@@ -94,12 +94,15 @@ func (s *state) applyConsumerGroup(key, value []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: key of a consumer group: %w", errBadRecord, err)
 	}
+
 	var v wire.Record
 	if value != nil {
 		if v, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
 			return fmt.Errorf("%w: record %d of a consumer group: %w", errBadRecord, decoded.RecordType(), err)
 		}
 	}
+
+	// A nil value is a tombstone. It must not create the group, and makes the type assertions below yield nil.
 	switch k := decoded.(type) {
 	case *wire.ConsumerGroupMetadataKey:
 		s.applyConsumerEpoch(k.GroupId, v)
@@ -143,6 +146,7 @@ func (s *state) consumer(id string, create bool) *consumerState {
 	case !create:
 		return nil
 	}
+
 	gs = s.ensure(id)
 	gs.dropStreams()
 	gs.exists, gs.consumer = true, newConsumerState(id, s.topics)
@@ -156,6 +160,7 @@ func (s *state) applyConsumerEpoch(id string, v wire.Record) {
 		c.epoch, c.topicsHash = v.Epoch, v.MetadataHash
 		return
 	}
+
 	if gs := s.groups[id]; gs != nil && gs.consumer != nil && gs.consumer.isConsumerGroup() {
 		gs.consumer.forgetTopics()
 		// Offsets are preserved when the group changes its type. DeleteGroups deletes them before this record.
@@ -186,18 +191,21 @@ func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataVa
 		if old.usesClassic() {
 			c.classic--
 		}
+		// The instance ID may already belong to the member's replacement.
 		if i := old.meta.InstanceId; i != nil && c.static[*i] == id {
 			delete(c.static, *i)
 		}
 	}
+
 	if v == nil {
 		if old != nil {
-			c.setOwned(old)
+			c.setOwned(old) // with no lists, this releases its partitions
 			delete(c.members, id)
 			c.idBytes -= len(id)
 		}
 		return
 	}
+
 	c.countSubscriptions(v.SubscribedTopicNames, 1)
 	mem := c.member(id)
 	mem.meta = v
@@ -212,6 +220,7 @@ func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataVa
 	}
 }
 
+// setTarget stores a member's target assignment. A nil value clears it.
 func (c *consumerState) setTarget(id string, v *wire.ConsumerGroupTargetAssignmentMemberValue) {
 	if v != nil {
 		c.member(id).target = targetOf(v)
@@ -220,6 +229,7 @@ func (c *consumerState) setTarget(id string, v *wire.ConsumerGroupTargetAssignme
 	}
 }
 
+// setCurrent stores a member's current assignment and updates the owners. A nil value clears it.
 func (c *consumerState) setCurrent(id string, v *wire.ConsumerGroupCurrentMemberAssignmentValue) {
 	if v != nil {
 		mem, next := c.member(id), currentOf(v)
@@ -231,11 +241,13 @@ func (c *consumerState) setCurrent(id string, v *wire.ConsumerGroupCurrentMember
 	}
 }
 
-// setOwned makes the member the owner of exactly these partitions.
+// setOwned makes the member the owner of exactly these partitions. It must be called before mem.current is replaced. The
+// partitions of a share group have no owners.
 func (c *consumerState) setOwned(mem *consumerMember, lists ...assignment) {
 	if c.share != nil {
 		return
 	}
+
 	for _, old := range [...]assignment{mem.current.partitions, mem.current.revoking} {
 		for _, p := range old {
 			if c.owners[p.topicPartition] == mem {
@@ -243,6 +255,7 @@ func (c *consumerState) setOwned(mem *consumerMember, lists ...assignment) {
 			}
 		}
 	}
+
 	for _, list := range lists {
 		for _, p := range list {
 			if c.streams == nil || p.role() == activeTask { // a standby task can have several owners
@@ -252,7 +265,7 @@ func (c *consumerState) setOwned(mem *consumerMember, lists ...assignment) {
 	}
 }
 
-// findOwners rebuilds holders after a load. A compacted log may assign a partition to its new owner before the old
+// findOwners rebuilds owners after a load. A compacted log may assign a partition to its new owner before the old
 // owner revokes it (KAFKA-19862).
 func (c *consumerState) findOwners() {
 	clear(c.owners)

@@ -24,18 +24,23 @@ func (c *groupChange) target(mem *consumerMember) int32 {
 		c.scheduleTarget()
 		return c.targetEpoch
 	}
+
 	targets := c.prepareTargets()()
 	before := len(c.t.Records)
+	// The requesting member is tested first, because it may be new and therefore not in the stored members.
 	for _, id := range slices.Sorted(maps.Keys(targets)) {
 		if id == mem.id || !c.consumerGroup.members[id].target.same(targets[id]) {
 			c.t.Append(c.records().target(c.id, id, targets[id]))
 		}
 	}
-	if len(targets) > 1 && !c.m.Fits(c.t.Records...) { // the heartbeat must not fail for lack of memory for the target
+
+	// The heartbeat must not fail for lack of memory for the target, so fall back to the scheduled computation.
+	if len(targets) > 1 && !c.m.Fits(c.t.Records...) {
 		c.t.Records = c.t.Records[:before]
 		c.scheduleTarget()
 		return c.targetEpoch
 	}
+
 	mem.target = targets[mem.id]
 	c.t.Append(c.records().targetEpoch(c.id, c.epoch, c.t.NowMs))
 	if len(targets) > 1 {
@@ -58,9 +63,10 @@ func (c *groupChange) assignsImmediately() bool {
 	case c.count() > smallGroupMembers, c.epoch == c.consumerGroup.epoch, c.untilTarget() > 0:
 		return false
 	}
+
 	partitions := 0
 	for _, name := range c.subscribedTopicNames() {
-		topic, _ := c.topics.TopicByName(name)
+		topic, _ := c.topics.TopicByName(name) // a missing topic has no partitions
 		partitions += int(topic.Partitions)
 	}
 	return partitions <= smallGroupPartitions
@@ -86,10 +92,12 @@ func (c *groupChange) scheduleTarget() {
 	m.Shard.Schedule(targetKey(id), c.untilTarget(), m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
 }
 
-// untilTarget returns the milliseconds until the next target assignment may be computed.
+// untilTarget returns the milliseconds until the next target assignment may be computed. The result is negative if that time has
+// passed.
 func (c *groupChange) untilTarget() int64 {
 	intervalMs := c.settings().AssignmentIntervalMs
 	wait := min(max(c.targetMs, c.m.bursts[c.id].lastMs)+intervalMs-c.t.NowMs, intervalMs) // the clock may have been set back
+
 	if delayMs := c.initialDelayMs(); delayMs > 0 {
 		return delayMs
 	}
@@ -102,7 +110,7 @@ func (c *groupChange) untilTarget() int64 {
 type joinBurst struct {
 	lastMs int64 // time of the last check
 	epoch  int32 // group epoch at the last check
-	waits  int
+	waits  int   // number of times that the computation has been postponed
 }
 
 const (
@@ -122,6 +130,7 @@ func (c *groupChange) postponeTarget() bool {
 		delete(c.m.bursts, c.id)
 		return false
 	}
+
 	c.m.bursts[c.id] = joinBurst{c.t.NowMs, c.epoch, r.waits + 1}
 	c.scheduleTarget()
 	return true
@@ -141,10 +150,12 @@ func (m *machine) computeTarget(t *shard.Operation, id string) {
 		m.Shard.Schedule(targetKey(id), assigningPauseMs, m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
 		return
 	}
+
 	c := g.groupChange(t)
 	if c.postponeTarget() {
 		return
 	}
+
 	assign, epoch := c.prepareTargets(), g.epoch
 	assigning := m.assigning // capture the map, which is replaced when leadership changes
 	assigning[id] = true
@@ -166,6 +177,7 @@ func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[
 		g.groupChange(t).scheduleTarget()
 		return
 	}
+
 	size := 0
 	for _, id := range slices.Sorted(maps.Keys(targets)) {
 		mem := g.members[id]
@@ -176,6 +188,7 @@ func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[
 		size += recordBytes(r)
 		t.Append(r)
 	}
+
 	end := g.records().targetEpoch(g.id, epoch, t.NowMs)
 	if !decisionFits(size + recordBytes(end)) {
 		// Joins are rejected well before this limit, so the subscribed topics must have gained many partitions.
@@ -188,13 +201,17 @@ func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[
 		t.Records = nil // the next heartbeat schedules another attempt
 		return
 	}
+
 	t.Append(end)
 	g.m.noteTarget(t, g.id, epoch, len(targets))
+
+	// Retry after a failure. After a success, the group epoch may already be ahead again, in which case the next computation is
+	// scheduled.
 	m, id := g.m, g.id
 	t.Then(func(err error) {
 		m.Submit(nil, func(t *shard.Operation) {
 			switch g := m.modernGroup(id); {
-			case g == nil:
+			case g == nil: // deleted in the meantime
 			case err != nil:
 				m.Shard.Schedule(targetKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
 			default:
@@ -213,6 +230,7 @@ func (c *groupChange) prepareTargets() func() map[string]assignment {
 	return func() map[string]assignment { return a.assign(in) }
 }
 
+// assignor returns the assignor of a consumer or share group.
 func (c *groupChange) assignor() assignor {
 	if c.share != nil {
 		return simpleAssignor{}
@@ -220,7 +238,8 @@ func (c *groupChange) assignor() assignor {
 	return assignors[c.assignorName()]
 }
 
-// assignorName returns the assignor requested by the most members, or the broker's default.
+// assignorName returns the assignor requested by the most members, or the broker's default. A tie goes to the one that is first in
+// the configuration.
 func (c *groupChange) assignorName() string {
 	votes, best := map[string]int{}, c.m.config.ConsumerAssignors[0]
 	for mem := range c.each {
@@ -228,6 +247,7 @@ func (c *groupChange) assignorName() string {
 			votes[*name]++
 		}
 	}
+
 	for _, name := range c.m.config.ConsumerAssignors {
 		if votes[name] > votes[best] {
 			best = name
@@ -248,6 +268,7 @@ func (c *groupChange) assignorInput() *assignorInput {
 		if mem.meta.RackId != nil {
 			s.rack = *mem.meta.RackId
 		}
+
 		key := subscriptionKey(mem.meta)
 		topics, known := lists[key]
 		if !known {
@@ -257,15 +278,18 @@ func (c *groupChange) assignorInput() *assignorInput {
 		s.topics = topics
 		in.members = append(in.members, s)
 	}
+
 	in.sort()
 	return in
 }
 
+// subscriptionKey returns a map key for a subscription: its topic names, each followed by a zero byte, and its regular expression.
 func subscriptionKey(meta *wire.ConsumerGroupMemberMetadataValue) string {
 	size := 0
 	for _, name := range meta.SubscribedTopicNames {
 		size += len(name) + 1
 	}
+
 	key := make([]byte, 0, size+lengthOf(meta.SubscribedTopicRegex))
 	for _, name := range meta.SubscribedTopicNames {
 		key = append(append(key, name...), 0)
@@ -287,6 +311,7 @@ func (c *groupChange) topicIDs(meta *wire.ConsumerGroupMemberMetadataValue, in *
 			}
 			if _, known := in.topics[topic.ID]; !known {
 				partitions := topic.Partitions
+				// A share partition cannot be assigned until its state has been initialized.
 				if c.share != nil {
 					partitions = min(partitions, c.share.ready(topic.ID))
 				}
@@ -295,6 +320,7 @@ func (c *groupChange) topicIDs(meta *wire.ConsumerGroupMemberMetadataValue, in *
 			ids = append(ids, topic.ID)
 		}
 	}
+
 	slices.SortFunc(ids, compareIDs)
-	return slices.Compact(ids)
+	return slices.Compact(ids) // a topic can be both named and matched
 }

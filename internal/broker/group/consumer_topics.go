@@ -56,6 +56,7 @@ func (c *consumerState) setRegex(regex string, v *wire.ConsumerGroupRegularExpre
 
 // subscribedTopicNames returns the topics to which the group subscribes after the change, sorted.
 func (c *groupChange) subscribedTopicNames() []string {
+	// The stored counts must not be modified, so they are copied before the first change.
 	wanted, own := c.wanted, false
 	add := func(topics []string, more int) {
 		if len(topics) == 0 {
@@ -68,6 +69,7 @@ func (c *groupChange) subscribedTopicNames() []string {
 			wanted[topic] += more
 		}
 	}
+
 	for id, mem := range c.members {
 		old := c.consumerGroup.members[id]
 		if old != nil && mem != nil && sameSubscription(old.meta, mem.meta) {
@@ -80,6 +82,7 @@ func (c *groupChange) subscribedTopicNames() []string {
 			add(mem.meta.SubscribedTopicNames, 1)
 		}
 	}
+
 	for regex, v := range c.regexes {
 		if old := c.consumerGroup.regexes[regex]; old != nil {
 			add(old.Topics, -1)
@@ -88,6 +91,7 @@ func (c *groupChange) subscribedTopicNames() []string {
 			add(v.Topics, 1)
 		}
 	}
+
 	names := make([]string, 0, len(wanted))
 	for name, n := range wanted {
 		if n > 0 {
@@ -101,17 +105,19 @@ func (c *groupChange) subscribedTopicNames() []string {
 // hash returns a hash of the IDs, partition counts and racks of the subscribed topics.
 func (c *groupChange) hash() int64 {
 	if c.streams != nil {
-		c.streams.topology.configure(c.topics)
+		c.streams.topology.configure(c.topics) // updates the hash if the topics have changed
 		return c.streams.topology.hash
 	}
 	names := c.subscribedTopicNames()
 	if len(names) == 0 {
 		return 0
 	}
+
 	h := fnv.New64a()
 	for _, name := range names {
 		if topic, ok := c.topics.TopicByName(name); ok {
 			_, _ = h.Write(wire.AppendInt32(topic.ID[:], topic.Partitions))
+			// A zero byte ends each rack, and a one each partition, so that moving a rack between partitions changes the hash.
 			for _, racks := range c.topics.Racks(topic.ID) {
 				for _, rack := range racks {
 					_, _ = h.Write([]byte(rack + "\x00"))
@@ -125,6 +131,7 @@ func (c *groupChange) hash() int64 {
 
 // fits reports whether the group's target assignment would still fit into one batch if this member joined.
 func (c *groupChange) fits(id string) bool {
+	// Upper bounds for the parts of a target assignment record, besides the group ID and the member ID.
 	const perMember, perTopic, perPartition = recordOverheadBytes + 2 + 2 + 2 + 2 + 5 + 1, 16 + 5 + 1, 4
 	members, partitions, topics := c.count()+1, 0, 0
 	for name := range c.wanted {
@@ -133,6 +140,8 @@ func (c *groupChange) fits(id string) bool {
 			topics++
 		}
 	}
+
+	// A topic has an entry in the record of each member that gets one of its partitions.
 	bytes := members*(perMember+len(c.id)) + c.idBytes + len(id) + min(partitions, members*topics)*perTopic + partitions*perPartition
 	return bytes <= shard.MaxBatchBytes/2 // leave space for replaced members and for other records
 }

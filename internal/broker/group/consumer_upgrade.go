@@ -11,9 +11,13 @@ import (
 
 // upgrade converts a classic group to a consumer group, or returns an error code.
 func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCode) {
+	// The size limit must leave room for the joining member.
 	if !g.m.config.ConsumerUpgrade || !g.usesConsumerProtocol() || g.members.len() >= g.m.config.ConsumerMaxSize {
 		return nil, wire.GroupIdNotFound
 	}
+
+	// The generation becomes the epoch of the group and of each member, so that the members' requests remain valid. Epoch 0 would
+	// mean that a member is joining.
 	topics, epoch := g.m.topics(), max(g.generation, 1)
 	records := []shard.Record{groupTombstone(g.id), epochRecord(g.id, epoch, 0), targetEpochRecord(g.id, epoch, 0)}
 	for _, mem := range g.members.list {
@@ -25,12 +29,14 @@ func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCo
 		if !ok {
 			return nil, wire.GroupIdNotFound
 		}
+
 		for i := range has {
 			has[i].since = epoch
 		}
 		records = append(records, memberRecord(g.id, mem.id, meta), targetRecord(g.id, mem.id, has),
 			currentRecord(g.id, mem.id, &memberAssignment{epoch: epoch, previousEpoch: epoch, partitions: has}))
 	}
+
 	size := 0
 	for _, r := range records {
 		size += recordBytes(r)
@@ -38,7 +44,8 @@ func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCo
 	if !decisionFits(size) {
 		return nil, wire.GroupMaxSizeReached // the conversion must be written as one batch
 	}
-	// Build the state that will result from replaying the records.
+
+	// The joining member's heartbeat continues in this operation, so build the state that will result from replaying the records.
 	next := newState()
 	for _, r := range records {
 		t.Append(r)
@@ -50,13 +57,17 @@ func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCo
 	for _, mem := range upgraded.members {
 		upgraded.touch(mem)
 	}
+
+	// Replaying the tombstone fails the pending requests. The flag makes their members rejoin instead of giving up their IDs; see
+	// forget.
 	g.upgrading = true
 	t.Then(func(error) { g.upgrading = false })
 	g.m.log.Info("Upgrading group to the consumer protocol", "group", g.id, "members", g.members.len())
 	return upgraded, wire.None
 }
 
-// classicMeta converts a classic member to consumer group member metadata.
+// classicMeta converts a classic member to consumer group member metadata. It returns false if the member's first protocol has no
+// valid subscription.
 func classicMeta(mem *member) (*wire.ConsumerGroupMemberMetadataValue, bool) {
 	if len(mem.protocols) == 0 {
 		return nil, false
@@ -65,16 +76,22 @@ func classicMeta(mem *member) (*wire.ConsumerGroupMemberMetadataValue, bool) {
 	if err != nil {
 		return nil, false
 	}
+
 	classic := &wire.ConsumerGroupMemberMetadataValueClassicMemberMetadata{SessionTimeoutMs: mem.sessionTimeoutMs}
 	for _, p := range mem.protocols {
 		classic.SupportedProtocols = append(classic.SupportedProtocols, wire.ConsumerGroupMemberMetadataValueClassicProtocol{
 			Name: p.name, Metadata: p.metadata,
 		})
 	}
+
 	return &wire.ConsumerGroupMemberMetadataValue{
-		InstanceId: mem.instanceID, RackId: s.RackId, ClientId: mem.clientID, ClientHost: mem.clientHost,
-		RebalanceTimeoutMs:   mem.rebalanceTimeoutMs,
-		SubscribedTopicNames: sortedNames(s.Topics), ClassicMemberMetadata: classic,
+		InstanceId:            mem.instanceID,
+		RackId:                s.RackId,
+		ClientId:              mem.clientID,
+		ClientHost:            mem.clientHost,
+		RebalanceTimeoutMs:    mem.rebalanceTimeoutMs,
+		SubscribedTopicNames:  sortedNames(s.Topics),
+		ClassicMemberMetadata: classic,
 	}, true
 }
 
@@ -106,6 +123,7 @@ func assignmentBytes(mem *consumerMember, topics Topics) []byte {
 		const newest = 3
 		version = min(max(wire.NewReader(protocols[0].Metadata).Int16(), 0), newest)
 	}
+
 	var a wire.ConsumerProtocolAssignment
 	for id, partitions := range mem.current.partitions.topics {
 		if topic, ok := topics.TopicByID(id); ok {
@@ -123,6 +141,7 @@ func (g *consumerGroup) downgrade(t *shard.Operation) {
 	if !g.m.config.ConsumerDowngrade || g.classic == 0 || g.classic < len(g.members) {
 		return
 	}
+
 	topics, members := g.m.topics(), g.sortedMembers()
 	kind := consumerProtocolType
 	generation := int32(0) // the highest member epoch, so that members need not revoke their partitions
@@ -130,8 +149,13 @@ func (g *consumerGroup) downgrade(t *shard.Operation) {
 		generation = max(generation, mem.current.epoch)
 	}
 	meta := &wire.GroupMetadataValue{
-		ProtocolType: kind, Generation: generation, Protocol: g.commonProtocol(), Leader: &members[0].id, CurrentStateTimestamp: t.NowMs,
+		ProtocolType:          kind,
+		Generation:            generation,
+		Protocol:              g.commonProtocol(),
+		Leader:                &members[0].id,
+		CurrentStateTimestamp: t.NowMs,
 	}
+
 	for _, mem := range members {
 		row := wire.GroupMetadataValueMemberMetadata{
 			MemberId: mem.id, GroupInstanceId: mem.meta.InstanceId, ClientId: mem.meta.ClientId, ClientHost: mem.meta.ClientHost,
@@ -145,10 +169,13 @@ func (g *consumerGroup) downgrade(t *shard.Operation) {
 		}
 		meta.Members = append(meta.Members, row)
 	}
+
 	for _, r := range consumerGroupTombstones(g.id, g.consumerState) {
 		t.Append(r)
 	}
 	t.Append(groupMetadataRecord(g.id, meta))
+
+	// Replay does not build soft state, so the classic group is created here, as it would be after a load.
 	g.m.restoreGroup(g.id, meta)
 	g.m.groups[g.id].prepareRebalance(t, "the last consumer-protocol member left")
 	t.Then(func(err error) {

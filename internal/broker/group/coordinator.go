@@ -40,7 +40,7 @@ type Options struct {
 	// RestoredEnd returns the offset at which the records from a backup end in a partition of __consumer_offsets, or 0. The
 	// members at that offset are removed when the partition is loaded. It may be nil.
 	RestoredEnd func(partition int32) int64
-	// Expired is told of each member that is removed for lack of heartbeats. It must not block, and may be nil.
+	// Expired is called for each member that is removed for lack of heartbeats. It must not block, and may be nil.
 	Expired func(Expiry)
 	// NewUUID returns 16 random bytes.
 	NewUUID func() wire.UUID
@@ -64,15 +64,20 @@ func New(o Options) *Coordinator {
 	if o.Metrics == nil {
 		o.Metrics = new(metrics.Group)
 	}
+
 	c := &Coordinator{opts: o}
 	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: o.Stored, IDs: "groups", IDBytes: groupBytes, Extra: extraBytes})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
-		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
-		New: func(number int32) *machine { return newMachine(number, &c.opts) },
+		Ledger:          c.ledger,
+		Runtime:         o.Runtime,
+		Count:           o.Partitions,
+		CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
+		New:             func(number int32) *machine { return newMachine(number, &c.opts) },
 		LoadFailed: func(number, epoch int32, err error) {
 			o.Log.Error("Failed to load groups; they remain unavailable", "topic", offsetsTopic, "partition", number, "epoch", epoch, "err", err)
 		},
 	})
+
 	o.Metrics.Counts.Set(c.Counts)
 	return c
 }

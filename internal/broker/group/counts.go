@@ -37,6 +37,8 @@ func (m *machine) counts() metrics.GroupCounts {
 			n.Stable++
 		}
 	}
+
+	// The loop above has counted the classic groups that have soft state.
 	for id, gs := range m.state.groups {
 		switch {
 		case gs.consumer != nil && gs.consumer.share != nil:

@@ -32,6 +32,7 @@ func (c *Coordinator) deleteGroup(id string) wire.ErrorCode {
 		case step.code != wire.None || step.done:
 			return step.code
 		case step.states != nil:
+			// Any one of the topics' errors stands for the group.
 			failed, code := c.deleteShareStates(step.states)
 			for _, first := range failed {
 				code = first
@@ -60,11 +61,14 @@ func (m *machine) deleteGroup(t *shard.Operation, id string) deleteStep {
 	case !g.status().empty:
 		return deleteStep{code: wire.NonEmptyGroup}
 	}
+
+	// A share group's state in the share coordinators is deleted first, while the group's record still lists the topics.
 	if g, ok := g.(*shareGroup); ok {
 		if states := g.forgetTopics(t, g.share.all()); states != nil {
 			return deleteStep{states: states}
 		}
 	}
+
 	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	full := false
 	if gs := m.state.group(id); gs != nil {
@@ -74,8 +78,9 @@ func (m *machine) deleteGroup(t *shard.Operation, id string) deleteStep {
 		})
 	}
 	if full {
-		return deleteStep{}
+		return deleteStep{} // the next step continues with the remaining offsets
 	}
+
 	over := g.tombstones(&batch)
 	if over {
 		m.log.Info("Deleted group", "group", id)

@@ -33,6 +33,7 @@ func describeEach[T any](
 ) []T {
 	descriptions := make([]T, 0, len(ids))
 	for batch := range slices.Chunk(ids, describeBatchSize) {
+		// All operations of a batch are started before the first is awaited, so that they wait for their commits together.
 		replies := make([]*shard.Reply[*T], len(batch))
 		for i, id := range batch {
 			if id == "" && empty == rejectEmptyID {
@@ -43,8 +44,9 @@ func describeEach[T any](
 				t.Respond(r)
 			})
 		}
+
 		for i, reply := range replies {
-			described, code := (*T)(nil), wire.InvalidGroupId
+			described, code := (*T)(nil), wire.InvalidGroupId // applies if no operation was started
 			if reply != nil {
 				described, code = reply.Wait()
 			}
@@ -81,6 +83,7 @@ func (m *machine) describe(version int16, id string) *wire.DescribeGroupsRespons
 		}
 		return d
 	}
+
 	d.GroupState = g.state.String()
 	if g.protocolType != nil {
 		d.ProtocolType = *g.protocolType
@@ -88,6 +91,7 @@ func (m *machine) describe(version int16, id string) *wire.DescribeGroupsRespons
 	if g.state == stable && g.protocol != nil {
 		d.ProtocolData = *g.protocol
 	}
+
 	d.Members = make([]wire.DescribeGroupsResponseDescribedGroupMember, g.members.len())
 	for i, mem := range g.members.list {
 		d.Members[i] = wire.DescribeGroupsResponseDescribedGroupMember{

@@ -30,14 +30,17 @@ func (m *machine) scheduleExpiry() {
 // sweep expires offsets for the next batch of groups, and schedules another step if groups remain.
 func (m *machine) sweep(t *shard.Operation) {
 	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
+	// Taking the earlier clock keeps a forward jump of the wall clock from expiring everything at once.
 	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
 	for visited := 0; len(m.expiry.left) > 0 && visited < sweepGroups && !batch.full; visited++ {
 		id := m.expiry.left[0]
 		m.expireGroup(id, nowMs, &batch)
+		// A group that has filled the batch stays in the list, for the next step to finish.
 		if !batch.full {
 			m.expiry.left = m.expiry.left[1:]
 		}
 	}
+
 	if n := batch.offsets; n > 0 {
 		m.log.Info("Removing expired offsets", "count", n)
 		t.Then(func(err error) {
@@ -46,6 +49,7 @@ func (m *machine) sweep(t *shard.Operation) {
 			}
 		})
 	}
+
 	if len(m.expiry.left) == 0 {
 		m.expiry.left = nil
 		m.scheduleExpiry()
@@ -59,8 +63,10 @@ func (m *machine) sweep(t *shard.Operation) {
 func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 	g, gs := m.groupKind(id), m.state.group(id)
 	if gs == nil {
-		return
+		return // deleted since the pass began, or it has only pending offsets
 	}
+
+	// kept is only compared with 0. Pending offsets keep the group alive too.
 	kept := len(gs.pending)
 	for topic, partitions := range gs.offsets {
 		if g.subscribesTo(topic) || m.keptForMirror(topic, nowMs) || m.topics().RetentionSuspended(topic) {
@@ -75,8 +81,9 @@ func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 			}
 		}
 	}
+
 	if kept == 0 && g.idle() {
-		g.tombstones(batch)
+		g.tombstones(batch) // if they do not fit, the batch is full and the next step returns to this group
 	}
 }
 
@@ -96,10 +103,10 @@ func (m *machine) expired(g groupKind, c *committedOffset, nowMs int64) bool {
 // tombstones collects tombstones for one batch.
 type tombstones struct {
 	t       *shard.Operation
-	bytes   int
+	bytes   int // size of the batch so far
 	limit   int
-	offsets int
-	full    bool
+	offsets int  // number of offset tombstones
+	full    bool // something did not fit
 }
 
 // offset adds the tombstone of an offset, unless the batch is full.
@@ -117,10 +124,12 @@ func (b *tombstones) add(records ...shard.Record) bool {
 	for _, r := range records {
 		size += recordBytes(r)
 	}
+	// An empty batch takes anything, so that every step makes progress.
 	if n := len(b.t.Records); n > 0 && (b.bytes+size > b.limit || n >= sweepRecords) {
 		b.full = true
 		return false
 	}
+
 	b.bytes += size
 	for _, r := range records {
 		b.t.Append(r)

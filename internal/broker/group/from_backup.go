@@ -24,9 +24,11 @@ func (m *machine) findBackupMembers(offset int64) {
 	if !b.asked && m.restoredEnd != nil {
 		b.end, b.asked = m.restoredEnd(m.partition), true
 	}
+
 	if b.found = offset >= b.end; !b.found {
 		return
 	}
+
 	b.ids = map[string]map[string]bool{}
 	for id, gs := range m.state.groups {
 		members := map[string]bool{}
@@ -57,6 +59,7 @@ func (m *machine) removeBackupMembers() {
 	m.backup.ids = nil
 }
 
+// removeMembersAfter removes those of the members that are still in the group after delayMs.
 func (m *machine) removeMembersAfter(delayMs int64, id string, members map[string]bool) {
 	m.Shard.Schedule(backupMembersKey(id), delayMs, m.Decision(nil, func(t *shard.Operation) {
 		if g := m.modernGroup(id); g != nil {
@@ -72,6 +75,7 @@ func (m *machine) removeMembersAfter(delayMs int64, id string, members map[strin
 			})
 			return
 		}
+
 		g := m.groups[id]
 		if g == nil {
 			return

@@ -11,6 +11,7 @@ func (c *Coordinator) Heartbeat(req *wire.HeartbeatRequest) *wire.HeartbeatRespo
 	if req.GroupId == "" {
 		return &wire.HeartbeatResponse{ErrorCode: wire.InvalidGroupId}
 	}
+
 	result, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, _ *shard.Operation) wire.ErrorCode { return m.heartbeat(req) })
 	switch code {
 	case wire.None:

@@ -90,6 +90,7 @@ func (i imageTopics) Racks(id wire.UUID) [][]string {
 	if topic == nil || len(racks) == 0 {
 		return nil
 	}
+
 	list := make([][]string, topic.PartitionCount())
 	for number, p := range topic.Partitions() {
 		for _, replica := range p.Replicas {

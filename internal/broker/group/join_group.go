@@ -12,11 +12,12 @@ import (
 // before changing the group.
 func (c *Coordinator) JoinGroup(client Client, version int16, req *wire.JoinGroupRequest) *wire.JoinGroupResponse {
 	if version == 0 {
-		req.RebalanceTimeoutMs = req.SessionTimeoutMs
+		req.RebalanceTimeoutMs = req.SessionTimeoutMs // version 0 has no rebalance timeout
 	}
 	if code := c.checkJoin(req); code != wire.None {
 		return joinError(req.MemberId, code)
 	}
+
 	req.Protocols = uniqueProtocols(req.Protocols)
 	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.JoinGroupResponse]) {
 		m.joinWithinMemory(t, &joinRequest{JoinGroupRequest: req, client: client, version: version, reply: r})
@@ -39,6 +40,7 @@ func (c *Coordinator) checkJoin(req *wire.JoinGroupRequest) wire.ErrorCode {
 	case len(req.Protocols) > maxProtocols:
 		return wire.InconsistentGroupProtocol
 	}
+
 	bytes, most := 0, c.opts.MaxMessageBytes()
 	for i := range req.Protocols {
 		if bytes += len(req.Protocols[i].Metadata); bytes > most {

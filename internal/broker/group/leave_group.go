@@ -11,10 +11,12 @@ func (c *Coordinator) LeaveGroup(version int16, req *wire.LeaveGroupRequest) *wi
 	if req.GroupId == "" {
 		return &wire.LeaveGroupResponse{ErrorCode: wire.InvalidGroupId}
 	}
+
 	leaving := req.Members
 	if version < 3 {
 		leaving = []wire.LeaveGroupRequestMemberIdentity{{MemberId: req.MemberId}}
 	}
+
 	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *wire.LeaveGroupResponse {
 		return m.leave(t, req.GroupId, leaving)
 	})

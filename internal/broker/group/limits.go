@@ -14,10 +14,14 @@ func (g *classicGroup) canStore(mem *member, j *joinRequest) bool {
 	for i := range j.Protocols {
 		after.protocols[i] = protocol{j.Protocols[i].Name, j.Protocols[i].Metadata}
 	}
+
+	// least is a lower bound for the members' part of the record, and all is the size of their metadata. An existing member is
+	// already included in the totals.
 	least, all := g.members.least+after.leastRecordBytes(), g.members.bytes+after.metadataBytes()
 	if g.members.byID[mem.id] == mem {
 		least, all = least-mem.leastRecordBytes(), all-mem.metadataBytes()
 	}
+
 	limit := g.m.maxBytes()
 	return g.recordBytes(least) <= limit && all <= maxMetadataFactor*limit
 }
@@ -35,7 +39,7 @@ func (m *machine) batchFits(bytes int) bool { return batchOverheadBytes+bytes <=
 // decisionFits reports whether records of this total size can be written atomically, as one oversized batch.
 func decisionFits(bytes int) bool { return batchOverheadBytes+bytes <= shard.MaxBatchBytes }
 
-// uniqueProtocols removes duplicate protocols, keeping the first of each name.
+// uniqueProtocols removes duplicate protocols in place, keeping the first of each name.
 func uniqueProtocols(list []wire.JoinGroupRequestProtocol) []wire.JoinGroupRequestProtocol {
 	unique := list[:0]
 	for i := range list {

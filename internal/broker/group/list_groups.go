@@ -17,6 +17,7 @@ func (c *Coordinator) ListGroups(req *wire.ListGroupsRequest) *wire.ListGroupsRe
 	if filter.states["not_ready"] { // Kafka's name for this state in filters
 		filter.states[strings.ToLower(notReadyState)] = true
 	}
+
 	var waits []*shard.Reply[[]wire.ListGroupsResponseListedGroup]
 	for _, p := range c.partitions.All() {
 		r := shard.NewReply[[]wire.ListGroupsResponseListedGroup](c.opts.Runtime)
@@ -26,13 +27,14 @@ func (c *Coordinator) ListGroups(req *wire.ListGroupsRequest) *wire.ListGroupsRe
 		})
 		waits = append(waits, r)
 	}
+
 	resp := &wire.ListGroupsResponse{}
 	for _, w := range waits {
 		groups, code := w.Wait()
 		switch code {
 		case wire.None:
 			resp.Groups = append(resp.Groups, groups...)
-		case wire.NotCoordinator:
+		case wire.NotCoordinator: // the partition has moved, so its groups are no longer this broker's
 		default:
 			resp.ErrorCode = code
 		}
@@ -40,6 +42,7 @@ func (c *Coordinator) ListGroups(req *wire.ListGroupsRequest) *wire.ListGroupsRe
 	if resp.ErrorCode != wire.None {
 		resp.Groups = nil
 	}
+
 	slices.SortFunc(resp.Groups, func(a, b wire.ListGroupsResponseListedGroup) int {
 		return cmp.Compare(a.GroupId, b.GroupId)
 	})
@@ -51,6 +54,7 @@ type listFilter struct {
 	states, types map[string]bool
 }
 
+// lowered returns the names as a set, trimmed and in lower case.
 func lowered(names []string) map[string]bool {
 	set := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -73,6 +77,8 @@ func (m *machine) list(f *listFilter) []wire.ListGroupsResponseListedGroup {
 			})
 		}
 	}
+
+	// A classic group can be in the soft state, in the log, or in both.
 	for id := range m.groups {
 		add(id)
 	}

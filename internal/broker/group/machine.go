@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// machine is the state machine of one partition's shard. The shard's loop owns all of it.
+// machine is the state machine of one partition's shard. The shard's loop owns all of it, except for deleted.
 type machine struct {
 	shard.Operations
 
@@ -28,10 +28,10 @@ type machine struct {
 	onExpiry      func(Expiry) // may be nil
 	newUUID       func() wire.UUID
 	level         func() int16 // Options.MetadataVersion
-	maxBytes      func() int
+	maxBytes      func() int   // Options.MaxMessageBytes
 	metrics       *metrics.Group
 	log           *slog.Logger
-	deleted       deletedTopics
+	deleted       deletedTopics // has its own lock, because TopicDeleted adds to it from outside the loop
 	restoredEnd   func(partition int32) int64
 
 	// state is the replicated state. All following fields are soft state.
@@ -46,9 +46,9 @@ type machine struct {
 	assigning map[string]bool
 	// bursts holds the groups whose target assignment is postponed because many members are joining.
 	bursts map[string]joinBurst
-	// initializing is the set of share groups whose share partitions are being initialized.
+	// initializing is the set of share groups whose share partitions are being initialized, or that are backing off after a failure.
 	initializing map[string]bool
-	// staggered is a counter used to spread heartbeats over time; see change.interval.
+	// staggered is a counter used to spread heartbeats over time; see groupChange.interval.
 	staggered uint32
 	// topicsVersion is the version of the last image in which topics changed.
 	topicsVersion int64
@@ -62,15 +62,26 @@ type machine struct {
 
 func newMachine(partition int32, o *Options) *machine {
 	m := &machine{
-		partition: partition, config: o.Config, topics: o.Topics, groupConfig: o.ConsumerGroup, shareConfig: o.ShareGroup,
-		streamsConfig: o.StreamsGroup, shareStates: o.ShareStates, newUUID: o.NewUUID, level: o.MetadataVersion,
-		maxBytes: o.MaxMessageBytes, metrics: o.Metrics, restoredEnd: o.RestoredEnd, onExpiry: o.Expired,
-		log: o.Log.With("topic", offsetsTopic, "partition", partition),
+		partition:     partition,
+		config:        o.Config,
+		topics:        o.Topics,
+		groupConfig:   o.ConsumerGroup,
+		shareConfig:   o.ShareGroup,
+		streamsConfig: o.StreamsGroup,
+		shareStates:   o.ShareStates,
+		newUUID:       o.NewUUID,
+		level:         o.MetadataVersion,
+		maxBytes:      o.MaxMessageBytes,
+		metrics:       o.Metrics,
+		restoredEnd:   o.RestoredEnd,
+		onExpiry:      o.Expired,
+		log:           o.Log.With("topic", offsetsTopic, "partition", partition),
 	}
 	m.reset()
 	return m
 }
 
+// reset drops all replicated and soft state. It replaces the maps, because computations in progress still refer to the old ones.
 func (m *machine) reset() {
 	m.state = *newState()
 	m.groups = map[string]*classicGroup{}
@@ -89,10 +100,12 @@ func (m *machine) Replay(offset int64, r shard.Record) error {
 	if !m.backup.found {
 		m.findBackupMembers(offset)
 	}
+
 	if r.Txn.Ends() {
 		m.state.endTransaction(&r.Txn)
 		return nil
 	}
+
 	deleted, err := m.state.apply(offset, r)
 	if deleted != "" {
 		m.forget(deleted)
@@ -110,6 +123,7 @@ func (m *machine) Loaded(int64) {
 		}
 	}
 	slices.Sort(active)
+
 	for _, id := range active {
 		gs := m.state.groups[id]
 		if gs.meta != nil {
@@ -121,14 +135,18 @@ func (m *machine) Loaded(int64) {
 			m.restoreConsumerGroup(id, gs.consumer)
 		}
 	}
+
+	// If no record follows those from the backup, Replay has not reached their end.
 	if !m.backup.found {
 		m.findBackupMembers(math.MaxInt64)
 	}
 	m.removeBackupMembers()
+
 	m.topicsVersion = m.topics().Version()
 	m.scheduleExpiry()
 	m.findReplacedTopics()
 	m.Submit(nil, m.deleteTopics)
+
 	level := slog.LevelDebug // most partitions are empty
 	if len(m.state.groups) > 0 {
 		level = slog.LevelInfo
@@ -158,7 +176,7 @@ func (m *machine) group(id string) *classicGroup {
 // keep registers a group so that its soft state is retained.
 func (m *machine) keep(g *classicGroup) { m.groups[g.id] = g }
 
-// forget drops a group's soft state and timers, if any.
+// forget drops a classic group's soft state and timers, if any, and fails its pending requests.
 func (m *machine) forget(id string) {
 	if g := m.groups[id]; g != nil {
 		g.cancelTimers()

@@ -31,7 +31,8 @@ type member struct {
 	sync *shard.Reply[*wire.SyncGroupResponse]
 	// isNew is set until the member receives its first generation. Until then it cannot send heartbeats, so its failure
 	// cannot be detected.
-	isNew        bool
+	isNew bool
+	// awaitingSync is set from the start of a generation until the member sends its SyncGroup.
 	awaitingSync bool
 	// expire is called when the session timer fires.
 	expire shard.Decide
@@ -99,6 +100,8 @@ func ownProtocols(requested []wire.JoinGroupRequestProtocol) []protocol {
 	for i := range requested {
 		total += len(requested[i].Metadata)
 	}
+
+	// One allocation holds the metadata of all protocols.
 	buf := make([]byte, 0, total)
 	own := make([]protocol, len(requested))
 	for i := range requested {
@@ -150,6 +153,7 @@ func (r *memberSet) setProtocols(m *member, protocols []protocol) {
 	r.count(m, 1)
 }
 
+// index adds a member of the list to the maps and totals, and unindex removes it.
 func (r *memberSet) index(m *member) {
 	r.byID[m.id] = m
 	if m.instanceID != nil {
@@ -169,6 +173,7 @@ func (r *memberSet) unindex(m *member) {
 	r.count(m, -1)
 }
 
+// count adds the member to the protocol counts and the sizes if by is 1, and subtracts it if by is -1.
 func (r *memberSet) count(m *member, by int) {
 	for i := range m.protocols {
 		name := m.protocols[i].name
@@ -188,6 +193,7 @@ func (r *memberSet) common(name string) bool { return r.counts[name] == len(r.li
 func (r *memberSet) vote() *string {
 	votes := map[string]int{}
 	var order []string
+	// Each member votes for its first protocol that all support.
 	for _, m := range r.list {
 		for i := range m.protocols {
 			name := m.protocols[i].name
@@ -200,6 +206,7 @@ func (r *memberSet) vote() *string {
 			break
 		}
 	}
+
 	var winner *string
 	for i := range order {
 		if winner == nil || votes[order[i]] > votes[*winner] {

@@ -61,6 +61,7 @@ func extraBytes(r shard.Record) int64 {
 
 // joinWithinMemory is join, if there is memory for the member. Until a rebalance ends, members are not in any record.
 func (m *machine) joinWithinMemory(t *shard.Operation, j *joinRequest) {
+	// A member that rejoins needs memory only for the growth of its metadata.
 	joining := member{}
 	for _, p := range j.Protocols {
 		joining.protocols = append(joining.protocols, protocol{p.Name, p.Metadata})
@@ -73,6 +74,7 @@ func (m *machine) joinWithinMemory(t *shard.Operation, j *joinRequest) {
 		j.reject(t, j.MemberId, wire.CoordinatorNotAvailable)
 		return
 	}
+
 	m.join(t, j)
 	if g := m.groups[j.GroupId]; g != nil {
 		m.SetSoftBytes(g.id, g.recordBytes(g.members.least)+g.members.bytes+memberBytes*(g.members.len()+len(g.pendingJoins)))

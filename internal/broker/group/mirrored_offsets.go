@@ -31,7 +31,7 @@ type MirroredOffset struct {
 }
 
 type mirroredResult struct {
-	skipped string
+	skipped string // the reason why offsets were left out, or ""
 	err     error
 }
 
@@ -48,6 +48,7 @@ func (c *Coordinator) StoreMirrored(q MirroredOffsets) (skipped string, _ error)
 	if q.Share {
 		return c.storeMirroredStarts(&q)
 	}
+
 	result, code := shard.Execute(c.partitions, q.Group, func(m *machine, t *shard.Operation) mirroredResult {
 		t.Copied = true
 		result := m.storeMirrored(t, &q)
@@ -62,6 +63,7 @@ func (c *Coordinator) StoreMirrored(q MirroredOffsets) (skipped string, _ error)
 	return result.skipped, result.err
 }
 
+// storeMirroredStarts sets the start offsets of those share partitions that have none yet.
 func (c *Coordinator) storeMirroredStarts(q *MirroredOffsets) (skipped string, _ error) {
 	var unset []wire.AlterShareGroupOffsetsRequestTopic
 	for _, o := range q.Offsets {
@@ -82,9 +84,11 @@ func (c *Coordinator) storeMirroredStarts(q *MirroredOffsets) (skipped string, _
 				"gone back to the source, run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC in this cluster"
 		}
 	}
+
 	if q.DryRun || len(unset) == 0 {
 		return skipped, nil
 	}
+
 	resp := c.AlterShareGroupOffsets(&wire.AlterShareGroupOffsetsRequest{GroupId: q.Group, Topics: unset})
 	code := resp.ErrorCode
 	for _, t := range resp.Responses {
@@ -92,6 +96,7 @@ func (c *Coordinator) storeMirroredStarts(q *MirroredOffsets) (skipped string, _
 			code = cmp.Or(code, p.ErrorCode)
 		}
 	}
+
 	switch code {
 	case wire.None:
 		return skipped, nil
@@ -103,13 +108,16 @@ func (c *Coordinator) storeMirroredStarts(q *MirroredOffsets) (skipped string, _
 	return "", code
 }
 
+// storeMirrored appends the records for the offsets. The caller must discard them if the result has an error.
 func (m *machine) storeMirrored(t *shard.Operation, q *MirroredOffsets) (result mirroredResult) {
+	// A share group is never idle.
 	if g := m.groupKind(q.Group); g != nil && !g.idle() {
 		if _, shares := g.(*shareGroup); shares {
 			return mirroredResult{skipped: otherGroupType}
 		}
 		return mirroredResult{skipped: hasLocalMembers}
 	}
+
 	gs, topics, size := cmp.Or(m.state.groups[q.Group], new(groupState)), m.topics(), 0
 	for _, o := range q.Offsets {
 		topic, mirror := topics.Mirror(o.Topic)
@@ -117,26 +125,31 @@ func (m *machine) storeMirrored(t *shard.Operation, q *MirroredOffsets) (result 
 			result.skipped = "one of the group's topics is not being mirrored; run brolga mirror status NAME"
 			continue
 		}
+
 		old, exists := gs.offsets.find(o.Topic, o.Partition)
 		// Clocks decide only where the topic ID cannot: a reversed topic has offsets from before it was mirrored.
 		exists = exists && sameTopic(old.topicID, topic.ID) && (old.commitMs >= topic.StartedMs || (!mirror.Reverse && !old.topicID.IsZero()))
 		unchanged := exists && old.offset == o.Offset && old.metadata == string(o.Metadata)
 		newer := exists && old.stamp.After(q.Stamp)
+
 		switch {
 		case mirror.Version > q.Stamp.Version, newer && q.Final && !unchanged:
 			return mirroredResult{err: errStaleSnapshot}
 		case exists && old.stamp == wire.MirrorStamp{}, gs.pending.has(o.Topic, o.Partition):
+			// An offset without a stamp was committed in this cluster, and so was a pending one.
 			result.skipped = "the group has committed offsets in this cluster, which take precedence over the source's; only if it has since " +
 				"gone back to the source, run kafka-consumer-groups --delete-offsets --group GROUP --topic TOPIC in this cluster"
-		case newer, unchanged && !q.Final:
+		case newer, unchanged && !q.Final: // there is nothing to write
 		default:
 			value := wire.OffsetCommitValue{Offset: o.Offset, LeaderEpoch: -1, Metadata: string(o.Metadata), TopicId: topic.ID}
+			// Even if this broker's clock is behind, the offset must not look like one from before the topic was mirrored.
 			value.CommitTimestamp = max(t.NowMs, topic.StartedMs)
 			record := shard.Record{Key: offsetCommitKey(q.Group, o.Topic, o.Partition), Value: value.AppendStamped(nil, q.Stamp)}
 			size += recordBytes(record)
 			t.Append(record)
 		}
 	}
+
 	if !m.batchFits(size) {
 		result.err = wire.InvalidCommitOffsetSize
 	}
@@ -169,12 +182,14 @@ func (c *Coordinator) MirroredGroups(mirror string) (OffsetCounts, error) {
 	return all, nil
 }
 
+// countMirrored returns the number of a group's offsets that the mirror has copied, by topic.
 func (m *machine) countMirrored(gs *groupState, mirror string) map[string]int {
 	counts := map[string]int{}
 	for name, partitions := range gs.offsets {
 		if topic, _ := m.topics().Mirror(name); topic.Mirror != mirror || !topic.State.Attached() {
 			continue
 		}
+
 		for _, o := range partitions {
 			if o.stamp != (wire.MirrorStamp{}) {
 				counts[name]++

@@ -22,6 +22,7 @@ type commitRequest struct {
 	txn         shard.Txn // set for a TxnOffsetCommit
 }
 
+// commitItem is one partition of a commit. code points into the response.
 type commitItem struct {
 	topic     string
 	topicID   wire.UUID
@@ -42,9 +43,12 @@ func (c *Coordinator) OffsetCommit(version int16, req *wire.OffsetCommitRequest)
 		version: version, groupID: req.GroupId, memberID: req.MemberId, instanceID: req.GroupInstanceId,
 		generation: req.GenerationIdOrMemberEpoch, retentionMs: req.RetentionTimeMs,
 	}
+
 	for i := range req.Topics {
 		r.items = c.resolveCommit(version, &req.Topics[i], &resp.Topics[i], r.items)
 	}
+
+	// r.items is narrowed to one batch at a time. Once a batch has failed, the later ones get its error.
 	code := wire.None
 	for items := r.items; len(items) > 0; {
 		n := c.itemsPerBatch(r.groupID, items)
@@ -84,8 +88,12 @@ func (c *Coordinator) resolvePartitions(
 			*codes[i] = wire.UnknownTopicOrPartition
 		default: // negative offsets are allowed, as in Kafka; kafkajs commits -1 to reset a group
 			items = append(items, commitItem{
-				topic: topic.Name, topicID: topic.ID, partition: p.PartitionIndex, committed: p, code: codes[i],
-				tooLarge: p.CommittedMetadata != nil && tooLong(*p.CommittedMetadata, c.opts.Config.OffsetMetadataMaxBytes),
+				topic:     topic.Name,
+				topicID:   topic.ID,
+				partition: p.PartitionIndex,
+				committed: p,
+				code:      codes[i],
+				tooLarge:  p.CommittedMetadata != nil && tooLong(*p.CommittedMetadata, c.opts.Config.OffsetMetadataMaxBytes),
 			})
 		}
 	}
@@ -95,9 +103,11 @@ func (c *Coordinator) resolvePartitions(
 // tooLong reports whether the text exceeds offset.metadata.max.bytes, which Kafka counts in
 // UTF-16 units.
 func tooLong(text string, most int) bool {
+	// No character has more UTF-16 units than UTF-8 bytes.
 	if len(text) <= most {
 		return false
 	}
+
 	units := 0
 	for _, r := range text {
 		units += max(utf16.RuneLen(r), 1)
@@ -156,6 +166,7 @@ func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire
 		decided, code = shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Operation) wire.ErrorCode { return m.commit(t, r) })
 		code = cmp.Or(code, decided)
 	}
+
 	for _, item := range r.items {
 		*item.code = code
 		if code == wire.None && item.tooLarge {
@@ -174,6 +185,7 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) wire.ErrorCode {
 	if inTxn && !m.guarded(&r.txn, false) {
 		return wire.ConcurrentTransactions // the transaction has ended in the meantime; the client retries
 	}
+
 	expireMs := expireTimestampMs(t.NowMs, r.retentionMs)
 	size := 0
 	for i := range r.items {
@@ -182,8 +194,11 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) wire.ErrorCode {
 			continue
 		}
 		offset := committedOffset{
-			offset: item.committed.CommittedOffset, leaderEpoch: max(item.committed.CommittedLeaderEpoch, -1),
-			commitMs: t.NowMs, expireMs: expireMs, topicID: item.topicID,
+			offset:      item.committed.CommittedOffset,
+			leaderEpoch: max(item.committed.CommittedLeaderEpoch, -1),
+			commitMs:    t.NowMs,
+			expireMs:    expireMs,
+			topicID:     item.topicID,
 		}
 		if item.committed.CommittedMetadata != nil {
 			offset.metadata = *item.committed.CommittedMetadata
@@ -193,10 +208,13 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) wire.ErrorCode {
 		size += recordBytes(record)
 		t.Append(record)
 	}
+
+	// itemsPerBatch returns at least one item, even if that alone is too large.
 	if !m.batchFits(size) {
 		t.Records = nil
 		return wire.InvalidCommitOffsetSize
 	}
+
 	count := int64(len(t.Records))
 	t.Then(func(err error) {
 		if err == nil {
@@ -206,7 +224,7 @@ func (m *machine) commit(t *shard.Operation, r *commitRequest) wire.ErrorCode {
 	return wire.None
 }
 
-// expireTimestampMs is the expiry time of an offset whose client sent a retention time.
+// expireTimestampMs returns the expiry time of an offset. A retention time of -1 means that the client has not set one.
 func expireTimestampMs(nowMs, retentionMs int64) int64 {
 	switch {
 	case retentionMs == -1:
@@ -222,7 +240,8 @@ func expireTimestampMs(nowMs, retentionMs int64) int64 {
 // checkCommit checks whether the client may commit for the group.
 func (m *machine) checkCommit(r *commitRequest) wire.ErrorCode {
 	g := m.groupKind(r.groupID)
-	simple := r.generation < 0
+	simple := r.generation < 0 // an admin client, or a consumer that assigns its own partitions
+
 	// Old transactional clients send neither a member ID nor a generation.
 	inTxn := r.txn.Kind == shard.InTransaction
 	switch {

@@ -11,11 +11,14 @@ func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDe
 	if req.GroupId == "" {
 		return &wire.OffsetDeleteResponse{ErrorCode: wire.InvalidGroupId}
 	}
+
 	resp := &wire.OffsetDeleteResponse{Topics: make([]wire.OffsetDeleteResponseTopic, len(req.Topics))}
 	var items []deleteItem
 	for i := range req.Topics {
 		items = c.resolveDelete(&req.Topics[i], &resp.Topics[i], items)
 	}
+
+	// The first operation runs even without items, so that the errors of the group are reported.
 	for first := true; first || len(items) > 0; first = false {
 		n := c.tombstonesPerBatch(req.GroupId, items)
 		result, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *deleteResult {
@@ -27,6 +30,7 @@ func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDe
 		if code != wire.None {
 			return &wire.OffsetDeleteResponse{ErrorCode: code}
 		}
+
 		for i, c := range result.codes {
 			*items[i].code = c
 		}
@@ -48,12 +52,14 @@ type deleteResult struct {
 	codes []wire.ErrorCode
 }
 
+// resolveDelete prepares the response for one topic and adds its existing partitions to the items.
 func (c *Coordinator) resolveDelete(
 	req *wire.OffsetDeleteRequestTopic, resp *wire.OffsetDeleteResponseTopic, items []deleteItem,
 ) []deleteItem {
 	resp.Name = req.Name
 	resp.Partitions = make([]wire.OffsetDeleteResponsePartition, len(req.Partitions))
 	topic, missing := c.lookupTopic(false, req.Name, wire.ZeroUUID)
+
 	for i := range req.Partitions {
 		partition, out := req.Partitions[i].PartitionIndex, &resp.Partitions[i]
 		out.PartitionIndex = partition
@@ -81,6 +87,7 @@ func (c *Coordinator) tombstonesPerBatch(groupID string, items []deleteItem) int
 
 // tombstoneBytes returns an upper bound for the size of an offset's tombstone.
 func tombstoneBytes(groupID, topic string) int {
+	// The key has the record type, the group ID and the topic name with their lengths, and the partition.
 	return recordOverheadBytes + 2 + 2 + len(groupID) + 2 + len(topic) + 4
 }
 
@@ -93,6 +100,7 @@ func (m *machine) deleteOffsets(t *shard.Operation, groupID string, items []dele
 	case g.status().opaque:
 		return &deleteResult{code: wire.NonEmptyGroup}
 	}
+
 	v := &deleteResult{codes: make([]wire.ErrorCode, len(items))}
 	committed := m.committed(groupID)
 	for i := range items {
@@ -100,6 +108,7 @@ func (m *machine) deleteOffsets(t *shard.Operation, groupID string, items []dele
 			v.codes[i] = wire.GroupSubscribedToTopic
 			continue
 		}
+		// A tombstone also drops the pending offsets of open transactions.
 		if _, ok := committed.find(items[i].topic, items[i].partition); ok || m.unstable(groupID, items[i].topic, items[i].partition) {
 			t.Append(offsetTombstone(groupID, items[i].topic, items[i].partition))
 		}

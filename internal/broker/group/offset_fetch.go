@@ -18,10 +18,12 @@ func (c *Coordinator) OffsetFetch(version int16, req *wire.OffsetFetchRequest) *
 	if version < 8 {
 		return c.fetchOne(version, req)
 	}
+
 	waits := make([]*shard.Reply[*wire.OffsetFetchResponseGroup], len(req.Groups))
 	for i := range req.Groups {
 		waits[i] = c.startFetch(version, &req.Groups[i], req.RequireStable)
 	}
+
 	resp := &wire.OffsetFetchResponse{Groups: make([]wire.OffsetFetchResponseGroup, len(waits))}
 	for i, w := range waits {
 		resp.Groups[i] = *c.endFetch(version, &req.Groups[i], w)
@@ -32,6 +34,7 @@ func (c *Coordinator) OffsetFetch(version int16, req *wire.OffsetFetchRequest) *
 // fetchOne handles OffsetFetch versions before 8, which contain a single group and use different structs.
 func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wire.OffsetFetchResponse {
 	one := wire.OffsetFetchRequestGroup{GroupId: req.GroupId, MemberEpoch: -1}
+	// A null list requests all topics, so it must not become an empty one.
 	if req.Topics != nil {
 		one.Topics = make([]wire.OffsetFetchRequestTopics, len(req.Topics))
 	}
@@ -40,6 +43,7 @@ func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wir
 			Name: req.Topics[i].Name, PartitionIndexes: req.Topics[i].PartitionIndexes,
 		}
 	}
+
 	group := c.endFetch(version, &one, c.startFetch(version, &one, req.RequireStable))
 	resp := &wire.OffsetFetchResponse{
 		ErrorCode: group.ErrorCode, Topics: make([]wire.OffsetFetchResponseTopic, len(group.Topics)),
@@ -55,6 +59,7 @@ func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wir
 	return resp
 }
 
+// startFetch submits the read of one group's offsets. endFetch waits for the result.
 func (c *Coordinator) startFetch(
 	version int16, req *wire.OffsetFetchRequestGroup, stable bool,
 ) *shard.Reply[*wire.OffsetFetchResponseGroup] {
@@ -79,6 +84,7 @@ func (m *machine) checkFetch(req *wire.OffsetFetchRequestGroup) wire.ErrorCode {
 	if g == nil || g.share != nil || (lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0) {
 		return wire.None
 	}
+
 	if req.MemberId == nil {
 		return wire.UnknownMemberId
 	}
@@ -98,7 +104,7 @@ func (c *Coordinator) resolveTopics(version int16, topics []wire.OffsetFetchRequ
 	for i := range topics {
 		requested := &topics[i]
 		if version >= 10 {
-			topic, _ := c.lookupTopic(true, "", requested.TopicId)
+			topic, _ := c.lookupTopic(true, "", requested.TopicId) // an unknown ID leaves the name empty, which fetch reports
 			requested.Name = topic.Name
 			continue
 		}
@@ -107,6 +113,7 @@ func (c *Coordinator) resolveTopics(version int16, topics []wire.OffsetFetchRequ
 	}
 }
 
+// endFetch waits for the result of startFetch and completes the group's response.
 func (c *Coordinator) endFetch(
 	version int16, req *wire.OffsetFetchRequestGroup, w *shard.Reply[*wire.OffsetFetchResponseGroup],
 ) *wire.OffsetFetchResponseGroup {
@@ -139,6 +146,7 @@ func fetchError(version int16, req *wire.OffsetFetchRequestGroup, code wire.Erro
 	if version >= 2 {
 		return resp
 	}
+
 	none := new(string)
 	for i := range req.Topics {
 		topic := fetchedTopic(&req.Topics[i])
@@ -150,6 +158,7 @@ func fetchError(version int16, req *wire.OffsetFetchRequestGroup, code wire.Erro
 	return resp
 }
 
+// fetchedTopic returns a topic's response, with an entry to be filled in for each requested partition.
 func fetchedTopic(req *wire.OffsetFetchRequestTopics) wire.OffsetFetchResponseTopics {
 	return wire.OffsetFetchResponseTopics{
 		Name: req.Name, TopicId: req.TopicId,
@@ -191,12 +200,14 @@ func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, stable
 	resp := &wire.OffsetFetchResponseGroup{
 		GroupId: req.GroupId, Topics: make([]wire.OffsetFetchResponseTopics, len(req.Topics)),
 	}
+
 	for i := range req.Topics {
 		requested := &req.Topics[i]
 		topic, code := fetchedTopic(requested), wire.None
 		if version >= 10 && requested.Name == "" {
 			code = wire.UnknownTopicId
 		}
+
 		for k, partition := range requested.PartitionIndexes {
 			offset, ok := committed.find(requested.Name, partition)
 			if stable && code == wire.None && m.unstable(req.GroupId, requested.Name, partition) {
@@ -224,7 +235,7 @@ func (m *machine) fetchAll(groupID string, stable bool) *wire.OffsetFetchRespons
 	resp := &wire.OffsetFetchResponseGroup{GroupId: groupID, Topics: make([]wire.OffsetFetchResponseTopics, 0, len(committed))}
 	for _, name := range slices.Sorted(maps.Keys(committed)) {
 		topic := wire.OffsetFetchResponseTopics{Name: name}
-		now, _ := topics.TopicByName(name)
+		now, _ := topics.TopicByName(name) // for an unknown topic, the zero ID matches every offset
 		for _, partition := range slices.Sorted(maps.Keys(committed[name])) {
 			if stable && m.unstable(groupID, name, partition) {
 				topic.Partitions = append(topic.Partitions, noOffset(partition, wire.UnstableOffsetCommit, new(string)))
@@ -232,6 +243,7 @@ func (m *machine) fetchAll(groupID string, stable bool) *wire.OffsetFetchRespons
 				topic.Partitions = append(topic.Partitions, fetchedOffset(partition, *c))
 			}
 		}
+
 		if len(topic.Partitions) > 0 {
 			resp.Topics = append(resp.Topics, topic)
 		}

@@ -45,10 +45,13 @@ func (s *state) addPending(key *wire.OffsetCommitKey, o pendingOffset) {
 	if gs.pending == nil {
 		gs.pending = pendingOffsets{}
 	}
+
+	// A producer has at most one pending offset per partition: its latest.
 	list := slices.DeleteFunc(slices.Clone(gs.pending[key.Topic][key.Partition]), func(old pendingOffset) bool {
 		return old.producerID == o.producerID
 	})
 	gs.pending.set(key.Topic, key.Partition, append(list, o))
+
 	if s.transactions[o.producerID] == nil {
 		s.transactions[o.producerID] = map[string]struct{}{}
 	}
@@ -70,24 +73,29 @@ func (gs *groupState) dropOlderPending(topic string, partition int32, recordOffs
 func (s *state) endTransaction(t *shard.Txn) {
 	groups := s.transactions[t.ProducerID]
 	delete(s.transactions, t.ProducerID)
+
 	for id := range groups {
 		gs := s.groups[id]
 		if gs == nil {
 			continue
 		}
+
 		for topic, partitions := range gs.pending {
 			for partition, list := range partitions {
 				i := slices.IndexFunc(list, func(p pendingOffset) bool { return p.producerID == t.ProducerID })
 				if i < 0 {
 					continue
 				}
+
 				ended := list[i]
 				gs.pending.set(topic, partition, slices.Delete(slices.Clone(list), i, i+1))
+				// Had a later record taken effect, it would have dropped this pending offset.
 				if t.Kind == shard.Commits {
 					s.setOffset(gs, topic, partition, ended.recordOffset, ended.committedOffset)
 				}
 			}
 		}
+
 		s.forgetIfEmpty(id, gs)
 	}
 }
@@ -102,6 +110,7 @@ func (gs *groupState) eachPartition(fn func(topic string, partition int32) bool)
 			}
 		}
 	}
+
 	for topic, partitions := range gs.pending {
 		for partition := range partitions {
 			if _, committed := gs.offsets.find(topic, partition); !committed && !fn(topic, partition) {

@@ -13,6 +13,7 @@ package group
 func reconcile(
 	has memberAssignment, targetEpoch int32, target, reported assignment, hasReported bool, free func(p topicPartition) bool,
 ) memberAssignment {
+	// Without a report, the member is assumed to still own everything.
 	owns := func(list assignment) bool {
 		if !hasReported {
 			return len(list) > 0
@@ -24,6 +25,7 @@ func reconcile(
 		}
 		return false
 	}
+
 	switch has.state {
 	case memberStable:
 		if has.epoch == targetEpoch {
@@ -34,18 +36,29 @@ func reconcile(
 			return has
 		}
 	}
+
+	// The member stays in its epoch until it has revoked what is not in its target.
 	kept, surplus := has.partitions.split(target.has)
 	if owns(surplus) {
-		return memberAssignment{epoch: has.epoch, previousEpoch: has.previousEpoch, state: unrevoked, partitions: kept, revoking: surplus}
+		return memberAssignment{
+			epoch:         has.epoch,
+			previousEpoch: has.previousEpoch,
+			state:         unrevoked,
+			partitions:    kept,
+			revoking:      surplus,
+		}
 	}
+
+	// It then moves to the target epoch, and gains the partitions that no other member owns.
 	_, missing := target.split(kept.has)
 	taken, held := missing.split(free)
 	for i := range taken {
 		taken[i].since = targetEpoch
 	}
+
 	next := memberAssignment{epoch: targetEpoch, previousEpoch: has.epoch, partitions: kept.with(taken)}
 	if has.epoch == targetEpoch {
-		next.previousEpoch = has.previousEpoch
+		next.previousEpoch = has.previousEpoch // only a new epoch replaces the previous one
 	}
 	if len(held) > 0 {
 		next.state = unreleased

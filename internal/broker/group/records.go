@@ -44,15 +44,17 @@ func (m *machine) offsetCommitVersion() int16 {
 	return offsetCommitVersion
 }
 
+// offsetCommitRecord encodes an offset in the given version, unless it has an expiry time, which only version 1 can store.
 func offsetCommitRecord(version int16, groupID, topic string, partition int32, c *committedOffset) shard.Record {
 	if c.expireMs != noExpiry {
 		version = offsetCommitExpiryVersion
 	}
+
 	value := wire.OffsetCommitValue{
 		Offset: c.offset, LeaderEpoch: c.leaderEpoch, Metadata: c.metadata,
 		CommitTimestamp: c.commitMs, ExpireTimestamp: c.expireMs, TopicId: c.topicID,
 	}
-	b := make([]byte, 0, 2+8+4+3+len(c.metadata)+8+8+19)
+	b := make([]byte, 0, 2+8+4+3+len(c.metadata)+8+8+19) // the capacity for the fields of any version
 	return shard.Record{
 		Key:   offsetCommitKey(groupID, topic, partition),
 		Value: value.Append(wire.AppendInt16(b, version), version),

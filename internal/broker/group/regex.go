@@ -18,6 +18,7 @@ func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bo
 		return nil, err
 	}
 	re.Longest() // leftmost-longest matching finds a full match if one exists
+
 	v := &wire.ConsumerGroupRegularExpressionValue{Topics: []string{}, Version: topics.Version()}
 	for name := range topics.Names() {
 		if at := re.FindStringIndex(name); at != nil && at[0] == 0 && at[1] == len(name) && mayDescribe(name) {
@@ -34,6 +35,8 @@ func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
 	if h.resolved != nil {
 		return ""
 	}
+
+	// A heartbeat omits the expression if it has not changed.
 	regex := h.SubscribedTopicRegex
 	if regex == nil && g != nil && g.members[h.MemberId] != nil {
 		regex = g.members[h.MemberId].meta.SubscribedTopicRegex
@@ -41,6 +44,7 @@ func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
 	if regex == nil || *regex == "" {
 		return ""
 	}
+
 	if g != nil {
 		if v := g.regexes[*regex]; v != nil {
 			ageMs := m.Runtime.SteadyMs() - v.Timestamp
@@ -59,6 +63,7 @@ func (c *groupChange) resolved(regex string, v *wire.ConsumerGroupRegularExpress
 	v.Timestamp = c.m.Runtime.SteadyMs()
 	c.setRegex(regex, v)
 	c.t.Append(regexRecord(c.id, regex, v))
+
 	if old == nil {
 		return len(v.Topics) > 0
 	}

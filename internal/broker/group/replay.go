@@ -38,6 +38,7 @@ func (s *state) apply(offset int64, record shard.Record) (deleted string, err er
 	if r.Err() != nil {
 		return "", fmt.Errorf("%w: key is only %d bytes long", errBadRecord, len(key))
 	}
+
 	switch recordType {
 	case legacyOffsetCommitType, offsetCommitType:
 		return "", s.applyOffsetCommit(offset, r, value, &record.Txn)
@@ -46,6 +47,7 @@ func (s *state) apply(offset int64, record shard.Record) (deleted string, err er
 	case consumerRegexType:
 		return "", s.applyConsumerGroup(key, value)
 	}
+
 	if firstConsumerType <= recordType && recordType <= lastConsumerType {
 		return "", s.applyConsumerGroup(key, value)
 	}
@@ -59,6 +61,7 @@ func (s *state) apply(offset int64, record shard.Record) (deleted string, err er
 	return "", nil
 }
 
+// applyOffsetCommit applies an OffsetCommit record or its tombstone. The reader is positioned after the key's record type.
 func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t *shard.Txn) error {
 	var key wire.OffsetCommitKey
 	key.Decode(r, 0)
@@ -69,14 +72,21 @@ func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t 
 		s.removeOffset(offset, &key)
 		return nil
 	}
+
 	var v wire.OffsetCommitValue
 	if err := decodeValue(&v, value); err != nil {
 		return fmt.Errorf("offset commit of group %q for %s-%d: %w", key.Group, key.Topic, key.Partition, err)
 	}
 	committed := committedOffset{
-		offset: v.Offset, leaderEpoch: v.LeaderEpoch, metadata: v.Metadata,
-		commitMs: v.CommitTimestamp, expireMs: v.ExpireTimestamp, topicID: v.TopicId, stamp: wire.MirrorStampOf(value),
+		offset:      v.Offset,
+		leaderEpoch: v.LeaderEpoch,
+		metadata:    v.Metadata,
+		commitMs:    v.CommitTimestamp,
+		expireMs:    v.ExpireTimestamp,
+		topicID:     v.TopicId,
+		stamp:       wire.MirrorStampOf(value),
 	}
+
 	if t.Kind == shard.InTransaction {
 		s.addPending(&key, pendingOffset{t.ProducerID, offset, committed})
 		return nil
@@ -89,6 +99,7 @@ func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t 
 func (s *state) setOffset(gs *groupState, topic string, partition int32, recordOffset int64, c committedOffset) {
 	gs.exists = true
 	gs.dropOlderPending(topic, partition, recordOffset)
+
 	if gs.offsets == nil {
 		gs.offsets = offsets{}
 	}
@@ -97,17 +108,20 @@ func (s *state) setOffset(gs *groupState, topic string, partition int32, recordO
 		partitions = map[int32]*committedOffset{}
 		gs.offsets[topic] = partitions
 	}
+
 	if _, known := partitions[partition]; !known {
 		s.offsets++
 	}
 	partitions[partition] = &c
 }
 
+// removeOffset applies an offset's tombstone, which also drops the partition's earlier pending offsets.
 func (s *state) removeOffset(recordOffset int64, key *wire.OffsetCommitKey) {
 	gs := s.groups[key.Group]
 	if gs == nil {
 		return
 	}
+
 	gs.dropOlderPending(key.Topic, key.Partition, recordOffset)
 	partitions := gs.offsets[key.Topic]
 	if _, known := partitions[key.Partition]; known {
@@ -117,27 +131,33 @@ func (s *state) removeOffset(recordOffset int64, key *wire.OffsetCommitKey) {
 	if len(partitions) == 0 {
 		delete(gs.offsets, key.Topic)
 	}
+
 	s.forgetIfEmpty(key.Group, gs)
 }
 
+// applyGroupMetadata applies a classic group's record. For a tombstone, it returns the group's ID.
 func (s *state) applyGroupMetadata(r *wire.Reader, value []byte) (deleted string, err error) {
 	var key wire.GroupMetadataKey
 	key.Decode(r, 0)
 	if r.Err() != nil {
 		return "", fmt.Errorf("%w: key of group metadata: %w", errBadRecord, r.Err())
 	}
+
 	if value == nil {
 		if gs := s.groups[key.Group]; gs != nil {
+			// The group lives on if it has become another type. Its offsets have their own tombstones.
 			gs.exists, gs.meta = gs.consumer != nil, nil
 			s.forgetIfEmpty(key.Group, gs)
 		}
 		return key.Group, nil
 	}
-	// The decoded members point into the value.
+
+	// The decoded members point into the value, whose buffer the loader reuses.
 	meta := new(wire.GroupMetadataValue)
 	if err := decodeValue(meta, bytes.Clone(value)); err != nil {
 		return "", fmt.Errorf("metadata of group %q: %w", key.Group, err)
 	}
+
 	gs := s.ensure(key.Group)
 	gs.dropStreams()
 	gs.exists, gs.meta = true, meta
@@ -169,6 +189,7 @@ func decodeValue(record wire.Record, value []byte) error {
 	if r.Err() == nil && (version < lowest || version > highest) {
 		return fmt.Errorf("%w: unsupported version %d (supported: %d to %d)", errBadRecord, version, lowest, highest)
 	}
+
 	record.Decode(r, version)
 	if r.Err() != nil {
 		return fmt.Errorf("%w: %w", errBadRecord, r.Err())

@@ -17,6 +17,7 @@ import (
 func (g *shareGroup) forgetTopics(t *shard.Operation, ids []wire.UUID) *wire.DeleteShareGroupStateRequest {
 	next, req := g.share.clone(), &wire.DeleteShareGroupStateRequest{GroupId: g.id}
 	for _, id := range ids {
+		// The state of partitions that are still being initialized may exist too.
 		known := next.initialized[id].with(next.initializing[id].partitions)
 		name, partitions := known.name, known.partitions
 		if name == "" {
@@ -28,16 +29,19 @@ func (g *shareGroup) forgetTopics(t *shard.Operation, ids []wire.UUID) *wire.Del
 				partitions = append(partitions, p)
 			}
 		}
+
 		slices.Sort(partitions)
 		row := wire.DeleteShareGroupStateRequestDeleteStateData{TopicId: id}
 		for _, p := range slices.Compact(partitions) {
 			row.Partitions = append(row.Partitions, wire.DeleteShareGroupStateRequestPartitionData{Partition: p})
 		}
 		req.Topics = append(req.Topics, row)
+
 		delete(next.initialized, id)
 		delete(next.initializing, id)
 		next.deleting[id] = name
 	}
+
 	if len(req.Topics) == 0 {
 		return nil
 	}
@@ -63,10 +67,13 @@ func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGrou
 			}
 		}
 	}
+
 	g := m.shareGroup(group)
 	if g == nil {
 		return failed
 	}
+
+	// This is registered before the early return, so that a deletion is retried even if no topic has succeeded.
 	t.Then(func(err error) {
 		if err != nil || len(failed) > 0 {
 			m.retryDeletion(group)
@@ -82,6 +89,7 @@ func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGrou
 	if !done {
 		return failed
 	}
+
 	t.Append(sharedTopicsRecord(g.id, next))
 	// Bump the epoch, so that reinitialized state gets a higher state epoch and fences partition leaders with the old
 	// state. Members that have joined in the meantime need the state to be reinitialized.
@@ -103,6 +111,7 @@ type deletionKey string
 
 // retryDeletion resumes a failed deletion after a pause. Until it succeeds, members that join get no partitions of those topics.
 func (m *machine) retryDeletion(id string) {
+	// Timers are set in a new operation, which does not run if the partition has been unloaded.
 	m.Submit(nil, func(*shard.Operation) {
 		m.Shard.Schedule(deletionKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) {
 			if g := m.shareGroup(id); g != nil {
@@ -118,6 +127,8 @@ func (g *shareGroup) resumeDeletion(t *shard.Operation) {
 	if req == nil {
 		return
 	}
+
+	// The share coordinators are called only once the intent is committed, and outside the loop, because the call blocks.
 	m := g.m
 	t.Then(func(err error) {
 		if err != nil {
@@ -131,7 +142,8 @@ func (g *shareGroup) resumeDeletion(t *shard.Operation) {
 	})
 }
 
-// deleteShareStates sends the deletion request to the share coordinators and records the result.
+// deleteShareStates sends the deletion request to the share coordinators and records the result. It returns the errors of the
+// topics that failed, and the error of recording it.
 func (c *Coordinator) deleteShareStates(req *wire.DeleteShareGroupStateRequest) (map[wire.UUID]wire.ErrorCode, wire.ErrorCode) {
 	resp := c.opts.ShareStates.Delete(req)
 	return shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) map[wire.UUID]wire.ErrorCode {

@@ -28,6 +28,7 @@ func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponse
 		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
 		return d
 	}
+
 	d.GroupState = g.status().state
 	d.GroupEpoch = g.epoch
 	d.AssignmentEpoch = g.targetEpoch
@@ -35,6 +36,7 @@ func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponse
 	if len(g.members) == 0 {
 		d.AssignmentEpoch = g.epoch // an empty group's assignment is always up to date
 	}
+
 	topics := m.topics()
 	for _, mem := range g.sortedMembers() {
 		row := wire.ShareGroupDescribeResponseMember{

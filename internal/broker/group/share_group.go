@@ -17,7 +17,7 @@ func (m *machine) shareGroup(id string) *shareGroup {
 	return nil
 }
 
-// status implements kind. As in Kafka, a share group is stable as soon as it has a member.
+// status implements groupKind. As in Kafka, a share group is stable as soon as it has a member.
 func (g *shareGroup) status() groupStatus {
 	s := groupStatus{groupType: shareType, protocolType: shareType, state: "Stable", empty: len(g.members) == 0}
 	if s.empty {
@@ -26,15 +26,15 @@ func (g *shareGroup) status() groupStatus {
 	return s
 }
 
-// idle implements kind. A share group never expires, because its progress must be preserved.
+// idle implements groupKind. A share group never expires, because its progress must be preserved.
 func (g *shareGroup) idle() bool { return false }
 
-// checkCommit implements kind.
+// checkCommit implements groupKind.
 func (g *shareGroup) checkCommit(*commitRequest) wire.ErrorCode {
 	return wire.GroupIdNotFound
 }
 
-// tombstones implements kind.
+// tombstones implements groupKind.
 func (g *shareGroup) tombstones(b *tombstones) bool {
 	return b.add(shareGroupTombstones(g.id, g.consumerState)...)
 }

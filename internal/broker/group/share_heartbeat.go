@@ -21,6 +21,7 @@ func (c *Coordinator) ShareGroupHeartbeat(client Client, req *wire.ShareGroupHea
 	if problem := checkShareHeartbeat(req); problem != "" {
 		return rejectShare(wire.InvalidRequest, "%s", problem)
 	}
+
 	h := &shareHeartbeat{req, client}
 	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *wire.ShareGroupHeartbeatResponse {
 		return m.shareHeartbeat(t, h)
@@ -71,10 +72,12 @@ func (m *machine) shareHeartbeat(t *shard.Operation, h *shareHeartbeat) *wire.Sh
 			// Avoid GROUP_ID_NOT_FOUND, which is fatal to a consumer that resumes after a long pause.
 			return rejectShare(wire.UnknownMemberId, "Group %s has no member %s.", h.GroupId, h.MemberId)
 		}
+
 		c := newShareState(strings.Clone(h.GroupId), m.state.topics)
-		c.epoch, c.targetEpoch = 1, 1
+		c.epoch, c.targetEpoch = 1, 1 // as for a new consumer group
 		g = &shareGroup{&consumerGroup{m, c}}
 	}
+
 	mem := g.members[h.MemberId]
 	switch {
 	case mem == nil && h.MemberEpoch != joinEpoch:
@@ -85,12 +88,13 @@ func (m *machine) shareHeartbeat(t *shard.Operation, h *shareHeartbeat) *wire.Sh
 		return &wire.ShareGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: leaveEpoch}
 	case mem == nil && len(g.members) >= m.config.ShareMaxSize:
 		return rejectShare(wire.GroupMaxSizeReached, "The share group has reached its maximum capacity of %d members.", m.config.ShareMaxSize)
-	case mem == nil:
+	case mem == nil: // a new member has no epoch to check
 	case h.MemberEpoch > mem.current.epoch:
 		return rejectShare(wire.FencedMemberEpoch,
 			"The share group member has a greater member epoch (%d) than the one known by the group coordinator (%d). "+
 				"The member must abandon all its partitions and rejoin.", h.MemberEpoch, mem.current.epoch)
 	case h.MemberEpoch != joinEpoch && h.MemberEpoch != mem.current.epoch && h.MemberEpoch != mem.current.previousEpoch:
+		// The previous epoch is accepted, because the member may have missed the last response.
 		return rejectShare(wire.FencedMemberEpoch,
 			"The share group member has a smaller member epoch (%d) than the one known by the group coordinator (%d), and it does not match the "+
 				"previous member epoch (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch,
@@ -109,22 +113,29 @@ func (g *shareGroup) heartbeat(t *shard.Operation, h *shareHeartbeat, before *co
 	}
 	mem.meta = h.merge(old)
 	c.members[mem.id] = &mem
+
 	if before == nil || mem.meta != old {
 		t.Append(shareMemberRecord(c.id, mem.id, mem.meta))
 	}
 	if before == nil || !sameSubscription(old, mem.meta) {
 		c.newEpoch()
 	}
-	if fits := c.initialize(false); !fits && before == nil { // existing members keep consuming the partitions that they have
+
+	// Without memory for new share partitions, only a joining member is rejected. The others keep consuming the partitions that they
+	// have.
+	if fits := c.initialize(false); !fits && before == nil {
 		t.Records = nil
 		return rejectShare(wire.CoordinatorNotAvailable, "The coordinator has no memory left for this user's share partitions.")
 	}
+
+	// Partitions can be shared, so the member adopts its target without revoking anything or waiting for others.
 	targetEpoch := c.target(&mem)
 	had := mem.current
 	if had.epoch != targetEpoch || before == nil {
 		mem.current = memberAssignment{epoch: targetEpoch, previousEpoch: had.epoch, partitions: mem.target}
 		t.Append(shareCurrentRecord(c.id, mem.id, &mem.current))
 	}
+
 	resp := &wire.ShareGroupHeartbeatResponse{
 		MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: g.touch(&mem).expect(c.interval(&mem), t),
 	}
@@ -149,6 +160,7 @@ func (h *shareHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *wire
 	if h.SubscribedTopicNames != nil {
 		updated.SubscribedTopicNames = sortedNames(h.SubscribedTopicNames)
 	}
+
 	if reflect.DeepEqual(&updated, old) {
 		return old
 	}

@@ -35,6 +35,8 @@ func (c *groupChange) initialize(again bool) (fits bool) {
 	if c.share == nil || c.initializing() {
 		return true
 	}
+
+	// A topic whose state is being deleted is skipped. It is initialized again once the deletion has finished.
 	next, wanted, changed := c.share.clone(), map[wire.UUID]sharedTopic{}, false
 	for mem := range c.each {
 		for _, name := range mem.meta.SubscribedTopicNames {
@@ -42,6 +44,7 @@ func (c *groupChange) initialize(again bool) (fits bool) {
 			if _, seen := wanted[topic.ID]; !ok || seen || c.share.deleting[topic.ID] != "" {
 				continue
 			}
+
 			missing := sharedTopic{name: name}
 			for p := range topic.Partitions {
 				if _, has := slices.BinarySearch(c.share.initialized[topic.ID].partitions, p); !has {
@@ -57,6 +60,8 @@ func (c *groupChange) initialize(again bool) (fits bool) {
 	if len(wanted) == 0 {
 		return true
 	}
+
+	// The intent may already be in the log, from an earlier attempt.
 	if changed {
 		record := sharedTopicsRecord(c.id, next)
 		if !c.m.Fits(record) {
@@ -64,6 +69,7 @@ func (c *groupChange) initialize(again bool) (fits bool) {
 		}
 		c.t.Append(record)
 	}
+
 	req := &wire.InitializeShareGroupStateRequest{GroupId: c.id}
 	for _, id := range slices.SortedFunc(maps.Keys(wanted), compareIDs) {
 		topic, row := wanted[id], wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: id}
@@ -78,6 +84,8 @@ func (c *groupChange) initialize(again bool) (fits bool) {
 		}
 		req.Topics = append(req.Topics, row)
 	}
+
+	// The share coordinators are called only once the intent is committed, and outside the loop, because the call blocks.
 	m, initializing := c.m, c.m.initializing // capture the map, which is replaced when leadership changes
 	initializing[c.id] = true
 	c.t.Then(func(err error) {
@@ -107,6 +115,8 @@ type initResult struct {
 	retried bool
 }
 
+// initializeStates sends the request to the share coordinators. For partitions that were fenced, it also reads their state epochs.
+// It blocks.
 func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) initResult {
 	begun, query := initResult{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{
 		GroupId: req.GroupId,
@@ -122,6 +132,7 @@ func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateReq
 			query.Topics = append(query.Topics, row)
 		}
 	}
+
 	if len(query.Topics) > 0 {
 		for _, t := range states.ReadSummary(query).Results {
 			for _, p := range t.Partitions {
@@ -139,6 +150,7 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 	if g == nil {
 		return
 	}
+
 	failed := map[wire.UUID]wire.ErrorCode{}
 	for _, topic := range resp.Results {
 		for _, p := range topic.Partitions {
@@ -147,8 +159,10 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 			}
 		}
 	}
+
 	// A single retry with a higher epoch should succeed.
 	again := resp.laterEpoch > 0 && !resp.retried
+
 	next, done := g.share.clone(), false
 	for _, topic := range req.Topics {
 		waiting, ok := next.initializing[topic.TopicId]
@@ -161,6 +175,7 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 		if !ok {
 			continue // deleted in the meantime
 		}
+
 		begun := sharedTopic{name: waiting.name}
 		for _, p := range topic.Partitions {
 			begun.partitions = append(begun.partitions, p.Partition)
@@ -169,15 +184,19 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 		delete(next.initializing, topic.TopicId)
 		done = true
 	}
+
 	c := g.groupChange(t)
 	if done {
 		t.Append(sharedTopicsRecord(g.id, next))
 	}
+
+	// A new epoch gets the new partitions assigned. It also lifts the group above the state epoch that has fenced it.
 	c.epoch = max(c.epoch, resp.laterEpoch)
 	if (done && len(g.members) > 0) || resp.laterEpoch >= g.epoch {
 		c.newEpoch()
 		c.scheduleTarget()
 	}
+
 	switch {
 	case len(failed) == 0:
 	case again:
@@ -191,7 +210,7 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 // after ShareInitializeRetryMs a timer does.
 func (m *machine) pauseInitializing(id string) {
 	pauseMs := min(retryMs, m.config.ShareInitializeRetryMs)
-	m.initializing[id] = true
+	m.initializing[id] = true // keeps heartbeats from retrying
 	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(*shard.Operation) {
 		delete(m.initializing, id)
 		m.initializeIn(id, m.config.ShareInitializeRetryMs-pauseMs)

@@ -21,6 +21,8 @@ func (c *Coordinator) DescribeShareGroupOffsets(req *wire.DescribeShareGroupOffs
 	return resp
 }
 
+// describeShareOffsets returns the start offsets and lags of one group. It blocks on the share coordinators and the partition
+// leaders.
 func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRequestGroup) wire.DescribeShareGroupOffsetsResponseGroup {
 	out := wire.DescribeShareGroupOffsetsResponseGroup{GroupId: req.GroupId}
 	requested := req.Topics
@@ -33,6 +35,8 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 		}
 		requested = known
 	}
+
+	// Partitions beyond a topic's end get their entries now. The others are collected, once each, for the share coordinators.
 	topics, query := c.opts.Topics(), &wire.ReadShareGroupStateSummaryRequest{GroupId: req.GroupId}
 	names, rows, seen := map[wire.UUID]string{}, map[wire.UUID]int{}, map[topicPartition]bool{}
 	for _, t := range requested {
@@ -49,6 +53,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 				read.Partitions = append(read.Partitions, wire.ReadShareGroupStateSummaryRequestPartitionData{Partition: p})
 			}
 		}
+
 		if len(read.Partitions) > 0 {
 			names[topic.ID], rows[topic.ID] = topic.Name, len(out.Topics)
 			query.Topics = append(query.Topics, read)
@@ -58,6 +63,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	if len(query.Topics) == 0 {
 		return out
 	}
+
 	found := c.opts.ShareStates.ReadSummary(query)
 	ends := c.endsOf(found, names)
 	for _, t := range found.Results {
@@ -84,6 +90,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 // noStart is the start offset and lag of a share partition that has never been consumed.
 const noStart = -1
 
+// shareOffset returns a partition's entry with an unknown lag.
 func shareOffset(partition int32, start int64, leaderEpoch int32) wire.DescribeShareGroupOffsetsResponsePartition {
 	return wire.DescribeShareGroupOffsetsResponsePartition{
 		PartitionIndex: partition, StartOffset: start, LeaderEpoch: leaderEpoch, Lag: noStart,
@@ -98,10 +105,11 @@ type endOffset struct {
 
 // endsOf fetches the end offsets of the partitions whose lag can be computed.
 func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, names map[wire.UUID]string) map[topicPartition]endOffset {
-	req, ids := &wire.ListOffsetsRequest{ReplicaId: -1}, map[string]wire.UUID{}
+	req, ids := &wire.ListOffsetsRequest{ReplicaId: -1}, map[string]wire.UUID{} // -1 is the replica ID of a consumer
 	for _, t := range found.Results {
 		row := wire.ListOffsetsRequestListOffsetsTopic{Name: names[t.TopicId]}
 		for _, p := range t.Partitions {
+			// A count of -1 means that the number of completed records is unknown.
 			if p.ErrorCode == wire.None && p.StartOffset != noStart && p.DeliveryCompleteCount != -1 {
 				const latest = -1
 				row.Partitions = append(row.Partitions, wire.ListOffsetsRequestListOffsetsPartition{
@@ -113,6 +121,7 @@ func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, nam
 			req.Topics, ids[row.Name] = append(req.Topics, row), t.TopicId
 		}
 	}
+
 	if len(req.Topics) == 0 {
 		return nil
 	}
@@ -133,6 +142,7 @@ func (c *Coordinator) SharedTopics(id string) ([]wire.DescribeShareGroupOffsetsR
 	})
 }
 
+// sharedTopics returns the group's initialized partitions, sorted by topic ID.
 func (m *machine) sharedTopics(id string) []wire.DescribeShareGroupOffsetsRequestTopic {
 	g := m.shareGroup(id)
 	if g == nil {
@@ -156,10 +166,11 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 	if req.GroupId == "" {
 		return reject(wire.InvalidGroupId, wire.InvalidGroupId.Error())
 	}
+
 	resp, query := &wire.AlterShareGroupOffsetsResponse{}, &wire.InitializeShareGroupStateRequest{GroupId: req.GroupId}
 	topics, places := c.opts.Topics(), map[topicPartition]*wire.AlterShareGroupOffsetsResponsePartition{}
 	for _, t := range req.Topics {
-		topic, _ := topics.TopicByName(t.TopicName)
+		topic, _ := topics.TopicByName(t.TopicName) // an unknown topic has no partitions
 		row := wire.AlterShareGroupOffsetsResponseTopic{
 			TopicName: t.TopicName, TopicId: topic.ID, Partitions: make([]wire.AlterShareGroupOffsetsResponsePartition, len(t.Partitions)),
 		}
@@ -172,16 +183,21 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 				out.ErrorCode, out.ErrorMessage = wire.UnknownTopicOrPartition, &message
 				continue
 			}
+
+			// A negative offset means the start of the log.
 			moved.Partitions = append(moved.Partitions, wire.InitializeShareGroupStateRequestPartitionData{
 				Partition: p.PartitionIndex, StartOffset: max(p.StartOffset, 0),
 			})
 			places[topicPartition{topic.ID, p.PartitionIndex}] = out
 		}
+
 		if len(moved.Partitions) > 0 {
 			query.Topics = append(query.Topics, moved)
 		}
 		resp.Responses = append(resp.Responses, row)
 	}
+
+	// A fenced attempt raises the group epoch, so the next one can succeed. The response has the results of the last attempt.
 	for range maxAlterAttempts {
 		altered, code := c.moveStates(query)
 		switch {
@@ -190,6 +206,7 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 		case code != wire.None:
 			return reject(code, code.Error())
 		}
+
 		for _, t := range altered.Results {
 			for _, p := range t.Partitions {
 				if out := places[topicPartition{t.TopicId, p.Partition}]; out != nil {
@@ -219,6 +236,7 @@ func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (
 	if code != wire.None || len(query.Topics) == 0 {
 		return &initResult{InitializeShareGroupStateResponse: new(wire.InitializeShareGroupStateResponse)}, code
 	}
+
 	begun := initializeStates(c.opts.ShareStates, query)
 	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Operation) struct{} {
 		m.initialized(t, query, &begun)
@@ -243,6 +261,8 @@ func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeSh
 	if len(query.Topics) == 0 {
 		return wire.None
 	}
+
+	// The new epoch becomes the state epoch, which fences partition leaders that have the old state.
 	c := g.groupChange(t)
 	c.newEpoch()
 	next := g.share.clone()
@@ -250,7 +270,7 @@ func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeSh
 		row := &query.Topics[i]
 		topic, ok := c.topics.TopicByID(row.TopicId)
 		if !ok {
-			continue
+			continue // deleted since the request was resolved
 		}
 		delete(next.deleting, topic.ID)
 		waiting := sharedTopic{name: topic.Name}
@@ -260,13 +280,14 @@ func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeSh
 		}
 		next.initializing[topic.ID] = waiting.with(next.initializing[topic.ID].partitions)
 	}
+
 	t.Append(sharedTopicsRecord(g.id, next))
 	return wire.None
 }
 
 // DeleteShareGroupOffsets deletes a share group's state for the given topics (version 0). The group must be empty.
 func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsRequest) *wire.DeleteShareGroupOffsetsResponse {
-	missing := "not found."
+	missing := "not found." // the end of the message for GROUP_ID_NOT_FOUND
 	reject := func(code wire.ErrorCode) *wire.DeleteShareGroupOffsetsResponse {
 		message := code.Error()
 		if code == wire.GroupIdNotFound {
@@ -277,6 +298,8 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 	if req.GroupId == "" {
 		return reject(wire.InvalidGroupId)
 	}
+
+	// The first step runs on the loop. It checks the group and the topics, and records the intent to delete them.
 	type step struct {
 		code   wire.ErrorCode
 		other  bool // the group exists but is not a share group
@@ -291,6 +314,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		case len(g.members) > 0:
 			return step{code: wire.NonEmptyGroup}
 		}
+
 		s, ids, topics := step{}, []wire.UUID(nil), m.topics()
 		for _, requested := range req.Topics {
 			row := wire.DeleteShareGroupOffsetsResponseTopic{TopicName: requested.TopicName}
@@ -309,9 +333,11 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 			}
 			s.rows = append(s.rows, row)
 		}
+
 		s.states = g.forgetTopics(t, ids)
 		return s
 	})
+
 	if code == wire.None {
 		code = begun.code
 	}
@@ -321,6 +347,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 	if code != wire.None {
 		return reject(code)
 	}
+
 	resp := &wire.DeleteShareGroupOffsetsResponse{Responses: begun.rows}
 	if begun.states == nil {
 		return resp
@@ -329,6 +356,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 	if code != wire.None {
 		return reject(code)
 	}
+
 	for i := range resp.Responses {
 		if code := failed[resp.Responses[i].TopicId]; code != wire.None && resp.Responses[i].ErrorCode == wire.None {
 			message := code.Error()

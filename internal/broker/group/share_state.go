@@ -75,6 +75,7 @@ func (s *sharedTopics) without(topics []deletedTopic) (next *sharedTopics, chang
 	return next, changed
 }
 
+// sharedTopicsOf decodes a ShareGroupStatePartitionMetadata record.
 func sharedTopicsOf(v *wire.ShareGroupStatePartitionMetadataValue) *sharedTopics {
 	s := newSharedTopics()
 	for into, rows := range map[*map[wire.UUID]sharedTopic][]wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo{
@@ -101,6 +102,7 @@ func (s *sharedTopics) value() *wire.ShareGroupStatePartitionMetadataValue {
 		}
 		return list
 	}
+
 	v := &wire.ShareGroupStatePartitionMetadataValue{InitializingTopics: rows(s.initializing), InitializedTopics: rows(s.initialized)}
 	for _, id := range slices.SortedFunc(maps.Keys(s.deleting), compareIDs) {
 		v.DeletingTopics = append(v.DeletingTopics, wire.ShareGroupStatePartitionMetadataValueTopicInfo{TopicId: id, TopicName: s.deleting[id]})
@@ -115,12 +117,16 @@ func (s *state) applyShareGroup(key, value []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: key of a share group: %w", errBadRecord, err)
 	}
+
 	var v wire.Record
 	if value != nil {
 		if v, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
 			return fmt.Errorf("%w: record %d of a share group: %w", errBadRecord, decoded.RecordType(), err)
 		}
 	}
+
+	// A nil value is a tombstone, which must not create the group. A member's records are converted to those of a consumer group,
+	// whose state a share group reuses.
 	switch k := decoded.(type) {
 	case *wire.ShareGroupMetadataKey:
 		s.applyShareEpoch(k.GroupId, v)
@@ -186,6 +192,7 @@ func (s *state) shareGroup(id string, create bool) *consumerState {
 	case !create:
 		return nil
 	}
+
 	gs = s.ensure(id)
 	gs.dropStreams()
 	gs.exists, gs.consumer = true, newShareState(id, s.topics)
@@ -205,6 +212,7 @@ func (s *state) applyShareEpoch(id string, v wire.Record) {
 		c.epoch, c.topicsHash = v.Epoch, v.MetadataHash
 		return
 	}
+
 	if gs := s.groups[id]; gs != nil && gs.consumer != nil && gs.consumer.share != nil {
 		gs.consumer.forgetTopics()
 		gs.consumer, gs.exists = nil, gs.meta != nil || len(gs.offsets) > 0

@@ -2,7 +2,7 @@ package group
 
 import "github.com/brolga-io/brolga/internal/model/wire"
 
-// state is the replicated state of one partition. Only replay.go changes it.
+// state is the replicated state of one partition. Only replaying records changes it.
 type state struct {
 	groups map[string]*groupState
 	// offsets counts the committed offsets of all groups.
@@ -19,8 +19,8 @@ func newState() *state {
 
 // groupState is the replicated state of one group.
 type groupState struct {
-	// exists is false if the group was deleted but offsets remain, which can only happen in a log that brolga did not
-	// write. Such offsets are not visible.
+	// exists is false if the group has only pending offsets, or if it was deleted but offsets remain, which can only happen in a log
+	// that brolga did not write. Such offsets are not visible.
 	exists bool
 	// meta is the last GroupMetadata record of a classic group, nil for a group that only commits
 	// offsets (a "simple" group).
@@ -43,7 +43,7 @@ type committedOffset struct {
 	commitMs    int64
 	expireMs    int64 // noExpiry unless the client sent a retention time
 	topicID     wire.UUID
-	stamp       wire.MirrorStamp
+	stamp       wire.MirrorStamp // zero unless a mirror has copied the offset
 }
 
 // noExpiry is the expire timestamp of an offset that expires with its group.

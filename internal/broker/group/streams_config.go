@@ -41,6 +41,8 @@ func StreamsConfigs(broker func() *config.Effective, image func() *metadata.Imag
 		if overrides := image().Config(metadata.GroupResource, id); len(overrides) > 0 {
 			return resolveStreamsConfig(effective, overrides)
 		}
+
+		// The cache is valid for as long as the broker's configuration is the same object.
 		d := defaults.Load()
 		if d == nil || d.of != effective {
 			d = &cached{effective, resolveStreamsConfig(effective, nil)}
@@ -50,6 +52,7 @@ func StreamsConfigs(broker func() *config.Effective, image func() *metadata.Imag
 	}
 }
 
+// resolveStreamsConfig applies a group's overrides to the broker's configuration.
 func resolveStreamsConfig(effective *config.Effective, overrides map[string]string) *StreamsGroupConfig {
 	number := func(name string) int64 {
 		text, _, _ := effective.GroupValue(name, overrides)
@@ -59,6 +62,7 @@ func resolveStreamsConfig(effective *config.Effective, overrides map[string]stri
 		}
 		return n
 	}
+
 	tags, _, _ := effective.GroupValue("streams.rack.aware.assignment.tags", overrides)
 	return &StreamsGroupConfig{
 		ConsumerGroupConfig: ConsumerGroupConfig{

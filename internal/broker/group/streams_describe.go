@@ -51,18 +51,21 @@ func (m *machine) describeStreamsGroup(id string, withDescription bool) *describ
 		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, m.notStreamsGroup(id)
 		return d
 	}
+
 	t, assignor := g.streams.topology, stickyAssignorName
 	d.GroupState = g.status().state
 	d.GroupEpoch = g.epoch
 	d.AssignmentEpoch = g.targetEpoch
 	d.AssignorName = &assignor
 	d.Topology = describedTopology(t.Topology, t.configure(m.topics()))
+
 	if withDescription {
 		d.TopologyDescription, d.TopologyDescriptionStatus = t.description, descriptionAvailable
 		if t.description == nil {
 			d.TopologyDescriptionStatus = descriptionNotStored
 		}
 	}
+
 	tasks := func(a assignment) (out wire.StreamsGroupDescribeResponseAssignment) {
 		out.ActiveTasks, out.StandbyTasks, out.WarmupTasks = taskLists[wire.StreamsGroupDescribeResponseTaskIds](t, a)
 		return out
@@ -73,14 +76,23 @@ func (m *machine) describeStreamsGroup(id string, withDescription bool) *describ
 		}
 		return out
 	}
+
 	for _, mem := range g.sortedMembers() {
 		meta, reported := mem.streams, g.taskOffsets(mem.id)
 		row := wire.StreamsGroupDescribeResponseMember{
-			MemberId: mem.id, MemberEpoch: mem.current.epoch, InstanceId: meta.InstanceId, RackId: meta.RackId, ClientId: meta.ClientId,
-			ClientHost: meta.ClientHost, TopologyEpoch: meta.TopologyEpoch, ProcessId: meta.ProcessId,
-			UserEndpoint: (*wire.StreamsGroupDescribeResponseEndpoint)(meta.UserEndpoint),
-			TaskOffsets:  offsets(reported.offsets), TaskEndOffsets: offsets(reported.endOffsets),
-			Assignment: tasks(mem.current.partitions), TargetAssignment: tasks(mem.target),
+			MemberId:         mem.id,
+			MemberEpoch:      mem.current.epoch,
+			InstanceId:       meta.InstanceId,
+			RackId:           meta.RackId,
+			ClientId:         meta.ClientId,
+			ClientHost:       meta.ClientHost,
+			TopologyEpoch:    meta.TopologyEpoch,
+			ProcessId:        meta.ProcessId,
+			UserEndpoint:     (*wire.StreamsGroupDescribeResponseEndpoint)(meta.UserEndpoint),
+			TaskOffsets:      offsets(reported.offsets),
+			TaskEndOffsets:   offsets(reported.endOffsets),
+			Assignment:       tasks(mem.current.partitions),
+			TargetAssignment: tasks(mem.target),
 		}
 		for _, tag := range meta.ClientTags {
 			row.ClientTags = append(row.ClientTags, wire.StreamsGroupDescribeResponseKeyValue(tag))
@@ -109,12 +121,16 @@ func describedTopology(t *topology.Topology, configured *topology.Configured) *w
 		slices.SortFunc(out, func(a, b wire.StreamsGroupDescribeResponseTopicInfo) int { return cmp.Compare(a.Name, b.Name) })
 		return out
 	}
+
 	out := &wire.StreamsGroupDescribeResponseTopology{Epoch: t.Record.Epoch, Subtopologies: []wire.StreamsGroupDescribeResponseSubtopology{}}
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
 		out.Subtopologies = append(out.Subtopologies, wire.StreamsGroupDescribeResponseSubtopology{
-			SubtopologyId: s.SubtopologyId, SourceTopics: sortedNames(s.SourceTopics), RepartitionSinkTopics: sortedNames(s.RepartitionSinkTopics),
-			StateChangelogTopics: infos(s.StateChangelogTopics), RepartitionSourceTopics: infos(s.RepartitionSourceTopics),
+			SubtopologyId:           s.SubtopologyId,
+			SourceTopics:            sortedNames(s.SourceTopics),
+			RepartitionSinkTopics:   sortedNames(s.RepartitionSinkTopics),
+			StateChangelogTopics:    infos(s.StateChangelogTopics),
+			RepartitionSourceTopics: infos(s.RepartitionSourceTopics),
 		})
 	}
 	return out
@@ -131,6 +147,7 @@ func (c *Coordinator) StreamsGroupTopologyDescriptionUpdate(
 	reject := func(code wire.ErrorCode, format string, args ...any) *response {
 		return &response{ErrorCode: code, ErrorMessage: rejectStreams(code, format, args...).ErrorMessage}
 	}
+
 	switch {
 	case !c.opts.StreamsGroup(req.GroupId).KeepDescription:
 		return reject(wire.UnsupportedVersion, "The broker has no streams group topology description plugin configured.")
@@ -139,6 +156,8 @@ func (c *Coordinator) StreamsGroupTopologyDescriptionUpdate(
 	case strings.TrimSpace(req.GroupId) == "":
 		return reject(wire.InvalidRequest, "GroupId can't be empty.")
 	}
+
+	// The encoding and the conversion are done outside the loop, although their results are checked after the group and the member.
 	size := len(req.Append(nil, 0))
 	description, validNodes := convertDescription(&req.TopologyDescription)
 	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, _ *shard.Operation) *response {
@@ -154,10 +173,11 @@ func (c *Coordinator) StreamsGroupTopologyDescriptionUpdate(
 		case !validNodes:
 			return reject(wire.InvalidRequest, "The topology description has a node of an unknown or unexpected type.")
 		case size > topology.MaxBytes:
-			g.streams.topology.descriptionFailed = true
+			g.streams.topology.descriptionFailed = true // stops heartbeats from requesting it again
 			return reject(wire.StreamsTopologyDescriptionUpdateFailed,
 				"The topology description has %d bytes, but the limit is %d.", size, topology.MaxBytes)
 		}
+
 		g.streams.topology.description = description
 		return &response{}
 	})
@@ -187,6 +207,7 @@ func convertDescription(
 		}
 		out.Subtopologies = append(out.Subtopologies, row)
 	}
+
 	for i := range in.GlobalStores {
 		s := &in.GlobalStores[i]
 		valid = valid && s.Source.NodeType == sourceNode && s.Processor.NodeType == processorNode

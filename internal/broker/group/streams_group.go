@@ -26,7 +26,7 @@ func (m *machine) streamsGroup(id string) *streamsGroup {
 	return nil
 }
 
-// status implements kind.
+// status implements groupKind.
 func (g *streamsGroup) status() groupStatus {
 	s := groupStatus{groupType: streamsType, protocolType: streamsType, state: g.state(), empty: len(g.members) == 0}
 	if !s.empty && g.streams.validatedEpoch != g.streams.topology.Record.Epoch {
@@ -35,23 +35,23 @@ func (g *streamsGroup) status() groupStatus {
 	return s
 }
 
-// subscribesTo implements kind. An empty group keeps its topology, but its offsets can be deleted and can expire.
+// subscribesTo implements groupKind. An empty group keeps its topology, but its offsets can be deleted and can expire.
 func (g *streamsGroup) subscribesTo(topic string) bool {
 	_, reads := g.streams.topology.Reader(topic)
 	return reads && len(g.members) > 0
 }
 
-// tombstones implements kind.
+// tombstones implements groupKind.
 func (g *streamsGroup) tombstones(b *tombstones) bool {
 	return b.add(streamsGroupTombstones(g.consumerState)...)
 }
 
-// checkCommit implements kind.
+// checkCommit implements groupKind. A member must own the active task that consumes the partition.
 func (g *streamsGroup) checkCommit(r *commitRequest) wire.ErrorCode {
 	return g.checkMemberCommit(r, func(item *commitItem) topicPartition {
 		id, reads := g.streams.topology.Reader(item.topic)
 		if !reads {
-			return topicPartition{number: -1}
+			return topicPartition{number: -1} // no member has this task
 		}
 		return topicPartition{subtopologyKey(id), item.partition}
 	})
@@ -135,12 +135,14 @@ func (c *groupChange) endpoints() []wire.StreamsGroupHeartbeatResponseEndpointTo
 	if s.endpoints != nil {
 		return s.endpoints
 	}
+
 	members := map[string]*consumerMember{}
 	for mem := range c.each {
 		if mem.streams.UserEndpoint != nil {
 			members[mem.id] = mem
 		}
 	}
+
 	s.endpoints = make([]wire.StreamsGroupHeartbeatResponseEndpointToPartitions, 0, len(members))
 	for _, id := range slices.Sorted(maps.Keys(members)) {
 		mem := members[id]

@@ -21,6 +21,7 @@ func (c *Coordinator) StreamsGroupHeartbeat(
 	if rejection != nil {
 		return rejection, nil
 	}
+
 	result, code := shard.Execute(c.partitions, req.GroupId,
 		func(m *machine, t *shard.Operation) streamsResult { return m.streamsHeartbeat(t, h) })
 	if code != wire.None {
@@ -42,6 +43,7 @@ func streamsError(code wire.ErrorCode, format string, args ...any) streamsResult
 func (m *machine) streamsHeartbeat(t *shard.Operation, h *streamsHeartbeat) streamsResult {
 	g, joins := m.streamsGroup(h.GroupId), h.MemberEpoch == joinEpoch
 	if g == nil {
+		// A join may convert an empty classic group, but no group of another type.
 		classic := m.group(h.GroupId)
 		switch {
 		case m.modernGroup(h.GroupId) != nil, classic != nil && (classic.state != empty || !joins):
@@ -52,9 +54,13 @@ func (m *machine) streamsHeartbeat(t *shard.Operation, h *streamsHeartbeat) stre
 			// Avoid GROUP_ID_NOT_FOUND, which is fatal to an application that resumes after a long pause.
 			return streamsError(wire.UnknownMemberId, "Group %s has no member %s.", h.GroupId, h.MemberId)
 		}
+
 		m.dropEmptyClassicGroup(t, h.GroupId)
-		return m.startStreamsGroup(t, h, 1, 1).heartbeat(t, h)
+		return m.startStreamsGroup(t, h, 1, 1).heartbeat(t, h) // both epochs start at 1, as for a consumer group
 	}
+
+	// A joining member may bring another topology. One with an older epoch is admitted and reported as stale. Any other replaces the
+	// group's topology, which is only possible while the group is empty.
 	switch current := g.streams.topology; {
 	case h.MemberEpoch < joinEpoch:
 		return g.leave(t, h)
@@ -83,6 +89,7 @@ func (g *streamsGroup) leave(t *shard.Operation, h *streamsHeartbeat) streamsRes
 	if left := g.leaveConsumer(t, h.membership()).resp; left.ErrorCode != wire.None {
 		return streamsError(left.ErrorCode, "%s", *left.ErrorMessage)
 	}
+
 	g.noteShutdown(h)
 	resp := rejectStreams(wire.None, "")
 	resp.MemberId, resp.MemberEpoch = h.MemberId, h.MemberEpoch
@@ -105,30 +112,38 @@ func (g *streamsGroup) heartbeat(t *shard.Operation, h *streamsHeartbeat) stream
 	}
 	before, isNew, rejection := c.memberOf(claim)
 	if rejection != nil {
-		t.Records = nil
+		t.Records = nil // the caller may have appended the topology of a new group
 		return streamsError(rejection.resp.ErrorCode, "%s", *rejection.resp.ErrorMessage)
 	}
+
+	// There are no records to discard here: only a join can have appended any, and a join reports no tasks.
 	configured := g.streams.topology.configure(c.topics)
 	if problem := checkReportedTasks(h, configured, &before.current); problem != "" {
 		return streamsError(wire.InvalidRequest, "%s", problem)
 	}
+
+	// The first member starts the initial rebalance delay, and ends any earlier shutdown.
 	if len(g.members) == 0 {
 		s := g.m.streamsSession(g.id)
 		s.shutdownBy, s.endpoints, s.delayedUntilMs = "", nil, g.m.Runtime.MonotonicMs()+settings.InitialRebalanceDelayMs
 	}
 	g.noteShutdown(h)
 
+	// Only replay may modify the stored member, so the changes are made to a copy.
 	mem := *before
 	c.members[mem.id] = &mem
 	replaces := !isNew && g.members[mem.id] == nil
 	// A target assignment that is being computed has the tasks of a replaced static member under its old ID.
 	outdated := c.updateStreamsMember(&mem, h) || (replaces && g.m.assigning[g.id]) || c.hash() != g.topicsHash ||
 		!slices.Equal(settings.assignmentConfigs(), g.streams.configs)
+
+	// The offsets are stored before the target is computed, because the assignor uses them.
 	session := g.touch(&mem)
 	session.storeOffsets(h, configured)
 	if outdated {
 		c.newEpoch()
 	}
+
 	targetEpoch, had := c.target(&mem), before.current
 	mem.current = reconcileTasks(mem.current, targetEpoch, mem.target, claim.reported, h.hasReported, c.taskFree(&mem))
 	if !mem.current.same(&had) {
@@ -142,6 +157,7 @@ func (g *streamsGroup) heartbeat(t *shard.Operation, h *streamsHeartbeat) stream
 	}
 	resp := c.streamsResponse(&mem, h, settings, configured)
 	session.expect(resp.HeartbeatIntervalMs, t)
+
 	// A member reports its tasks after a failed request. Any difference may be due to a lost response.
 	if h.MemberEpoch == joinEpoch || changed || (h.hasReported && !h.reported.same(mem.current.partitions)) {
 		resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks = taskLists[wire.StreamsGroupHeartbeatResponseTaskIds](
@@ -156,6 +172,7 @@ func checkReportedTasks(h *streamsHeartbeat, configured *topology.Configured, ha
 	if configured.Problem != nil {
 		return ""
 	}
+
 	for role, list := range [...][]wire.StreamsGroupHeartbeatRequestTaskIds{h.ActiveTasks, h.StandbyTasks, h.WarmupTasks} {
 		for _, ids := range list {
 			tasks, known := configured.Tasks[ids.SubtopologyId]
@@ -179,11 +196,13 @@ func (c *groupChange) updateStreamsMember(mem *consumerMember, h *streamsHeartbe
 	if old != nil && sameStreamsMeta(old, next) {
 		return false
 	}
+
 	mem.streams, mem.meta = next, commonMeta(next)
 	c.t.Append(c.memberRecords().member(c.id, mem))
 	if (old == nil && next.UserEndpoint != nil) || (old != nil && !sameEndpoint(old.UserEndpoint, next.UserEndpoint)) {
 		c.endpointsChanged()
 	}
+
 	if old != nil && old.ProcessId != next.ProcessId && h.MemberEpoch == joinEpoch {
 		// The member's new process may already run some of the tasks that it inherits.
 		if kept, taken := mem.current.partitions.split(c.taskFree(mem)); len(taken) > 0 {
@@ -199,25 +218,33 @@ func (c *groupChange) streamsResponse(
 ) *wire.StreamsGroupHeartbeatResponse {
 	t, s := c.streams.topology, c.m.streamsSession(c.id)
 	resp := &wire.StreamsGroupHeartbeatResponse{
-		MemberId: h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: c.interval(mem), Status: []topology.Status{},
-		TaskOffsetIntervalMs: settings.TaskOffsetIntervalMs, AcceptableRecoveryLag: settings.AcceptableRecoveryLag,
+		MemberId:                 h.MemberId,
+		MemberEpoch:              mem.current.epoch,
+		HeartbeatIntervalMs:      c.interval(mem),
+		Status:                   []topology.Status{},
+		TaskOffsetIntervalMs:     settings.TaskOffsetIntervalMs,
+		AcceptableRecoveryLag:    settings.AcceptableRecoveryLag,
 		EndpointInformationEpoch: s.endpointEpoch,
 	}
+
 	status := func(code int8, format string, args ...any) {
 		detail := fmt.Sprintf(format, args...)
 		resp.Status = append(resp.Status, topology.Status{StatusCode: code, StatusDetail: detail[:min(len(detail), wire.MaxStringLength)]})
 	}
+
 	stale := mem.streams.TopologyEpoch < t.Record.Epoch
 	if stale {
 		status(topology.StaleTopology, "The member's topology epoch %d is behind the group's topology epoch %d.",
 			mem.streams.TopologyEpoch, t.Record.Epoch)
 	}
+
 	if delayMs := c.initialDelayMs(); delayMs > 0 {
 		status(topology.AssignmentDelayed, "Assignment delayed due to the configured initial rebalance delay.")
 		resp.HeartbeatIntervalMs = int32(min(int64(settings.HeartbeatIntervalMs), delayMs+slackMs))
 	} else if c.epoch != c.targetEpoch && c.count() > 1 && c.untilTarget() > 0 {
 		status(topology.AssignmentDelayed, "Assignment delayed due to the configured assignment interval.")
 	}
+
 	if p := configured.Problem; p != nil {
 		status(p.StatusCode, "%s", p.StatusDetail)
 		if p.StatusCode != topology.MissingInternalTopics {
@@ -225,6 +252,7 @@ func (c *groupChange) streamsResponse(
 			resp.HeartbeatIntervalMs = settings.HeartbeatIntervalMs
 		}
 	}
+
 	if s.shutdownBy != "" {
 		status(topology.ShutdownApplication,
 			"Streams group member %s encountered a fatal error and requested a shutdown for the entire application.", s.shutdownBy)
@@ -233,10 +261,12 @@ func (c *groupChange) streamsResponse(
 		status(topology.MissingClientTags, "Missing required client tags for rack-aware standby assignment: [%s]. "+
 			"Configure them via 'client.tag.<tagKey>' in your Streams config.", strings.Join(missing, ", "))
 	}
+
 	// A joining member may have the same epoch from an earlier incarnation of the group.
 	if h.EndpointInformationEpoch != s.endpointEpoch || (h.MemberEpoch == joinEpoch && len(c.endpoints()) > 0) {
 		resp.PartitionsByUserEndpoint = c.endpoints()
 	}
+
 	resp.TopologyDescriptionRequired = settings.KeepDescription && !stale && t.description == nil && !t.descriptionFailed
 	return resp
 }
@@ -272,6 +302,7 @@ func (s *consumerSession) storeOffsets(h *streamsHeartbeat, configured *topology
 	if s.tasks == nil {
 		s.tasks = new(taskOffsets)
 	}
+
 	existing := func(list []taskOffset) (kept []taskOffset) {
 		for _, o := range list {
 			if o.Partition >= 0 && o.Partition < configured.Tasks[o.SubtopologyId] {
@@ -280,6 +311,7 @@ func (s *consumerSession) storeOffsets(h *streamsHeartbeat, configured *topology
 		}
 		return kept
 	}
+
 	if h.TaskOffsets != nil {
 		s.tasks.offsets = existing(h.TaskOffsets)
 	}

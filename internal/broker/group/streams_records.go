@@ -55,6 +55,7 @@ func (r streamsRecords) current(group, member string, a *memberAssignment) shard
 		}
 		return out
 	}
+
 	return consumerRecord(&wire.StreamsGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member},
 		&wire.StreamsGroupCurrentMemberAssignmentValue{
 			MemberEpoch: a.epoch, PreviousMemberEpoch: a.previousEpoch, State: int8(a.state) + streamsStateOffset,
@@ -66,6 +67,7 @@ func (r streamsRecords) current(group, member string, a *memberAssignment) shard
 
 // currentTasksOf decodes a member's current assignment. Missing assignment epochs default to the member epoch.
 func currentTasksOf(v *wire.StreamsGroupCurrentMemberAssignmentValue) memberAssignment {
+	// The lists are passed in the order of the taskRole values.
 	decode := func(lists ...[]storedTasks) assignment {
 		var tasks []assignedPartition
 		for role, list := range lists {
@@ -82,6 +84,7 @@ func currentTasksOf(v *wire.StreamsGroupCurrentMemberAssignmentValue) memberAssi
 		}
 		return newAssignment(tasks)
 	}
+
 	a := memberAssignment{
 		epoch: v.MemberEpoch, previousEpoch: v.PreviousMemberEpoch, state: memberState(v.State - streamsStateOffset),
 		partitions: decode(v.ActiveTasks, v.StandbyTasks, v.WarmupTasks),

@@ -31,6 +31,7 @@ type streamsHeartbeat struct {
 
 type taskOffset = wire.StreamsGroupHeartbeatRequestTaskOffset
 
+// rejectStreams returns a response with only an error code and a message, which is truncated to fit into a protocol string.
 func rejectStreams(code wire.ErrorCode, format string, args ...any) *wire.StreamsGroupHeartbeatResponse {
 	resp := &wire.StreamsGroupHeartbeatResponse{}
 	resp.SetDefaults()
@@ -49,6 +50,7 @@ func newStreamsHeartbeat(
 	if problem := cmp.Or(checkStreamsHeartbeat(req), checkStreamsLists(req)); problem != "" {
 		return nil, rejectStreams(wire.InvalidRequest, "%s", problem)
 	}
+
 	h := &streamsHeartbeat{StreamsGroupHeartbeatRequest: req, client: client, version: version, hasReported: req.ActiveTasks != nil}
 	if req.Topology != nil {
 		if h.topology = newStreamsTopology(topology.FromRequest(req.Topology)); h.topology.Invalid != nil {
@@ -62,9 +64,11 @@ func newStreamsHeartbeat(
 // checkStreamsHeartbeat returns the error message for an invalid field or combination of fields, or "".
 func checkStreamsHeartbeat(req *wire.StreamsGroupHeartbeatRequest) string {
 	blank := func(s *string) bool { return s != nil && strings.TrimSpace(*s) == "" }
+	// A null list does not count as empty.
 	notEmpty := func(tasks []wire.StreamsGroupHeartbeatRequestTaskIds) bool { return tasks == nil || len(tasks) > 0 }
 	hasRegex := func(s wire.StreamsGroupHeartbeatRequestSubtopology) bool { return len(s.SourceTopicRegex) > 0 }
 	joins := req.MemberEpoch == joinEpoch
+
 	switch {
 	case req.Topology != nil && slices.ContainsFunc(req.Topology.Subtopologies, hasRegex):
 		return "Regular expressions for source topics are not supported yet."
@@ -105,12 +109,13 @@ func checkStreamsLists(req *wire.StreamsGroupHeartbeatRequest) string {
 	for _, list := range [...][]wire.StreamsGroupHeartbeatRequestTaskIds{req.ActiveTasks, req.StandbyTasks, req.WarmupTasks} {
 		tasks := 0
 		for _, ids := range list {
-			tasks += max(len(ids.Partitions), 1)
+			tasks += max(len(ids.Partitions), 1) // so that empty entries are limited too
 		}
 		if tasks > topology.MaxPartitions {
 			return fmt.Sprintf("The request has %d tasks, but the limit is %d.", tasks, topology.MaxPartitions)
 		}
 	}
+
 	bytes := 0
 	for _, tag := range req.ClientTags {
 		bytes += len(tag.Key) + len(tag.Value) + 1
@@ -118,12 +123,14 @@ func checkStreamsLists(req *wire.StreamsGroupHeartbeatRequest) string {
 	if bytes > maxClientTagBytes {
 		return fmt.Sprintf("The client tags have %d bytes, but the limit is %d.", bytes, maxClientTagBytes)
 	}
+
 	slices.SortFunc(req.ClientTags, func(a, b wire.StreamsGroupHeartbeatRequestKeyValue) int { return cmp.Compare(a.Key, b.Key) })
 	for i := 1; i < len(req.ClientTags); i++ {
 		if req.ClientTags[i].Key == req.ClientTags[i-1].Key {
 			return fmt.Sprintf("Client tag %s is set twice.", req.ClientTags[i].Key)
 		}
 	}
+
 	byTask := func(a, b taskOffset) int {
 		return cmp.Or(cmp.Compare(a.SubtopologyId, b.SubtopologyId), cmp.Compare(a.Partition, b.Partition))
 	}
@@ -157,6 +164,8 @@ func (h *streamsHeartbeat) merge(old *wire.StreamsGroupMemberMetadataValue) *wir
 	if old != nil {
 		v = *old
 	}
+
+	// A null field, or -1 for the timeout, means that the value has not changed.
 	v.ClientId, v.ClientHost = h.client.ID, javaHost(h.client.Host)
 	v.InstanceId, v.RackId = cmp.Or(h.InstanceId, v.InstanceId), cmp.Or(h.RackId, v.RackId)
 	if h.RebalanceTimeoutMs != -1 {
@@ -168,6 +177,7 @@ func (h *streamsHeartbeat) merge(old *wire.StreamsGroupMemberMetadataValue) *wir
 	if h.Topology != nil {
 		v.TopologyEpoch = h.Topology.Epoch
 	}
+	// A join describes the member completely, so there a null endpoint means that it has none.
 	if h.UserEndpoint != nil || h.MemberEpoch == joinEpoch {
 		v.UserEndpoint = (*wire.StreamsGroupMemberMetadataValueEndpoint)(h.UserEndpoint)
 	}

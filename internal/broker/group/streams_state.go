@@ -54,6 +54,8 @@ func (t *streamsTopology) configure(topics Topics) *topology.Configured {
 	if t.configured != nil && t.version == version {
 		return t.configured
 	}
+
+	// Most images do not change the topology's topics, and hashing them is cheaper than configuring it again.
 	h := fnv.New64a()
 	for _, name := range t.Topics {
 		topic, _ := topics.TopicByName(name)
@@ -82,12 +84,15 @@ func (s *state) applyStreamsGroup(key, value []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: key of a streams group: %w", errBadRecord, err)
 	}
+
 	var v wire.Record
 	if value != nil {
 		if v, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
 			return fmt.Errorf("%w: record %d of a streams group: %w", errBadRecord, decoded.RecordType(), err)
 		}
 	}
+
+	// A nil value is a tombstone. It must not create the group, and makes the type assertions below yield nil.
 	switch k := decoded.(type) {
 	case *wire.StreamsGroupMetadataKey:
 		v, _ := v.(*wire.StreamsGroupMetadataValue)
@@ -95,6 +100,7 @@ func (s *state) applyStreamsGroup(key, value []byte) error {
 	case *wire.StreamsGroupTopologyKey:
 		if c := s.streamsGroup(k.GroupId, v != nil); c != nil {
 			v, _ := v.(*wire.StreamsGroupTopologyValue)
+			// A streams group subscribes to the topics of its topology. Its members have no subscriptions.
 			c.forgetTopics()
 			c.streams.topology = newStreamsTopology(v)
 			c.countSubscriptions(c.streams.topology.Topics, 1)
@@ -142,6 +148,7 @@ func (s *state) streamsGroup(id string, create bool) *consumerState {
 	case !create:
 		return nil
 	}
+
 	gs = s.ensure(id)
 	gs.exists, gs.consumer = true, newStreamsState(id, s.topics)
 	c := gs.consumer
@@ -157,6 +164,7 @@ func (s *state) applyStreamsEpoch(id string, v *wire.StreamsGroupMetadataValue) 
 		c.streams.validatedEpoch, c.streams.configs = v.ValidatedTopologyEpoch, v.LastAssignmentConfigs
 		return
 	}
+
 	if gs := s.groups[id]; gs != nil && gs.dropStreams() {
 		// Offsets are preserved when the group changes its type. DeleteGroups deletes them before this record.
 		gs.exists = gs.meta != nil || len(gs.offsets) > 0

@@ -96,10 +96,16 @@ func reconcileTasks(
 	if has.state == memberStable && has.epoch == targetEpoch {
 		return has
 	}
+
+	// A task that is about to become active is added to the target in its present role, so that reconcile does not revoke it.
 	promoting, _ := has.partitions.split(func(p topicPartition) bool { return p.role() != activeTask && target.has(p.as(activeTask)) })
 	next := reconcile(has, targetEpoch, target.with(promoting), reported, hasReported, free)
+
+	// Once the active task has been granted, it replaces the other role.
 	granted := next.partitions
 	next.partitions, _ = granted.split(func(p topicPartition) bool { return p.role() == activeTask || !granted.has(p.as(activeTask)) })
+
+	// An active task that is being revoked gets its standby task now, and not only after the revocation.
 	var demoted assignment
 	for _, p := range next.revoking {
 		if standby := p.as(standbyTask); p.role() == activeTask && target.has(standby) && !granted.has(standby) {
@@ -135,6 +141,7 @@ func (c *groupChange) taskFree(mem *consumerMember) func(p topicPartition) bool 
 		if p.role() == activeTask && !c.free(p, mem.id) {
 			return false
 		}
+
 		if inProcess == nil {
 			inProcess = map[topicPartition]bool{}
 			for other := range c.each {

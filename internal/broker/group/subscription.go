@@ -2,10 +2,10 @@ package group
 
 import "github.com/brolga-io/brolga/internal/model/wire"
 
-// subscribedTopics caches the topics to which the members of a consumer group subscribe.
+// subscribedTopics caches the topics to which the members of a classic group subscribe.
 type subscribedTopics struct {
-	fresh bool
-	known bool
+	fresh bool // the other fields are up to date
+	known bool // see subscriptionsKnown
 	names map[string]struct{}
 }
 
@@ -32,13 +32,15 @@ func (g *classicGroup) subscribesTo(topic string) bool {
 	return ok
 }
 
+// collectTopics returns the topics of all members' subscriptions, or false if they cannot be determined.
 func (g *classicGroup) collectTopics() (map[string]struct{}, bool) {
 	if !g.usesConsumerProtocol() {
 		return nil, false
 	}
+
 	names := map[string]struct{}{}
 	if g.members.len() > 0 && g.protocol == nil {
-		return nil, false
+		return nil, false // the first rebalance has not selected a protocol yet
 	}
 	for _, mem := range g.members.list {
 		topics, ok := parseSubscription(mem.metadataOf(g.protocol))

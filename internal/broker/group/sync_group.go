@@ -17,6 +17,7 @@ func (c *Coordinator) SyncGroup(version int16, req *wire.SyncGroupRequest) *wire
 	if req.GroupId == "" {
 		return syncError(wire.InvalidGroupId)
 	}
+
 	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.SyncGroupResponse]) {
 		m.sync(t, &syncRequest{SyncGroupRequest: req, reply: r})
 	}).Wait()

@@ -28,6 +28,7 @@ func (c *Coordinator) TopicDeleted(name string, id wire.UUID) {
 		todo := &p.Machine.deleted
 		todo.add(topic)
 		p.Shard.Submit(p.Machine.Decision(nil, p.Machine.deleteTopics), func(err error) {
+			// A partition that is loading keeps the entry, and Loaded processes it.
 			if !errors.Is(err, shard.ErrLoading) {
 				todo.drop([]deletedTopic{topic})
 			}
@@ -63,6 +64,7 @@ func (d *deletedTopics) drop(topics []deletedTopic) {
 	for _, topic := range topics {
 		gone[topic] = true
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.list = slices.DeleteFunc(d.list, func(topic deletedTopic) bool { return gone[topic] })
@@ -80,6 +82,7 @@ func (m *machine) findReplacedTopics() {
 				}
 			}
 		}
+
 		for name, partitions := range gs.offsets {
 			topic, exists := topics.TopicByName(name)
 			if !exists {
@@ -92,6 +95,7 @@ func (m *machine) findReplacedTopics() {
 			}
 		}
 	}
+
 	for topic := range found {
 		m.deleted.add(topic)
 	}
@@ -104,6 +108,7 @@ func (m *machine) deleteTopics(t *shard.Operation) {
 	if len(topics) == 0 {
 		return
 	}
+
 	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	for id, gs := range m.state.groups {
 		for i := range topics {
@@ -119,6 +124,8 @@ func (m *machine) deleteTopics(t *shard.Operation) {
 			break
 		}
 	}
+
+	// The topics stay in the list until a pass has written all their tombstones.
 	full := batch.full
 	t.Then(func(err error) {
 		switch {
@@ -140,6 +147,7 @@ func deleteTopic(groupID string, gs *groupState, topic *deletedTopic, batch *tom
 			return
 		}
 	}
+
 	for partition, list := range gs.pending[topic.name] {
 		for i := range list {
 			if list[i].topicID == topic.id && !batch.offset(groupID, topic.name, partition) {
@@ -161,6 +169,7 @@ func (c *Coordinator) TopicsChanged(delta *metadata.Delta) {
 			names = append(names, changed.New.Name)
 		}
 	}
+
 	if len(names) > 0 {
 		c.topicsChanged(delta.To.Offset(), names)
 	}
@@ -180,6 +189,7 @@ func (m *machine) topicsChanged(version int64, names []string) {
 	for _, name := range names {
 		maps.Copy(groups, m.state.topics[name])
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
 		m.Submit(nil, func(t *shard.Operation) {
 			if g := m.modernGroup(id); g != nil {

@@ -23,12 +23,15 @@ func (c *Coordinator) TxnOffsetCommit(
 		generation: req.GenerationIdOrMemberEpoch, retentionMs: -1,
 		txn: shard.Txn{Kind: shard.InTransaction, ProducerID: req.ProducerId, ProducerEpoch: req.ProducerEpoch},
 	}
+
 	for i := range req.Topics {
 		r.items = c.resolveTxnCommit(version, &req.Topics[i], &resp.Topics[i], r.items)
 	}
 	if len(r.items) == 0 {
 		return resp
 	}
+
+	// r.items is narrowed to one batch at a time. An error of the verification or of a batch applies to all later batches.
 	code := c.guard(&r, verify)
 	for items := r.items; len(items) > 0; {
 		n := c.itemsPerBatch(r.groupID, items)
@@ -55,6 +58,7 @@ func (c *Coordinator) resolveTxnCommit(
 			CommittedMetadata: p.CommittedMetadata,
 		}
 	}
+
 	resp.Name, resp.TopicId = req.Name, req.TopicId
 	resp.Partitions = make([]wire.TxnOffsetCommitResponsePartition, len(req.Partitions))
 	codes := make([]*wire.ErrorCode, len(req.Partitions))
@@ -78,9 +82,12 @@ func (c *Coordinator) guard(r *commitRequest, verify func(partition int32) wire.
 	if code != wire.None || open {
 		return code
 	}
+
 	if code := verify(c.PartitionFor(r.groupID)); code != wire.None {
 		return code
 	}
+
+	// If a marker has dropped the guard in the meantime, the transaction stays unverified, and commit rejects the offsets.
 	_, code = shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Operation) bool {
 		if g, ok := m.guards[r.txn.ProducerID]; ok && g.epoch == r.txn.ProducerEpoch {
 			m.guards[r.txn.ProducerID] = offsetGuard{g.epoch, true}
@@ -124,7 +131,11 @@ type Marker struct {
 
 func (m *Marker) txn() shard.Txn {
 	t := shard.Txn{
-		Kind: shard.Aborts, Bumped: m.Bumped, ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, CoordinatorEpoch: m.CoordinatorEpoch,
+		Kind:             shard.Aborts,
+		Bumped:           m.Bumped,
+		ProducerID:       m.ProducerID,
+		ProducerEpoch:    m.ProducerEpoch,
+		CoordinatorEpoch: m.CoordinatorEpoch,
 	}
 	if m.Commit {
 		t.Kind = shard.Commits
@@ -140,6 +151,7 @@ func (c *Coordinator) EndTransaction(partition int32, marker Marker, done func(c
 		done(code)
 		return
 	}
+
 	a := &markerReply{done: done}
 	p.Run(a, func(t *shard.Operation) {
 		end := marker.txn()

@@ -37,6 +37,7 @@ type Configured struct {
 	Missing []wire.CreateTopicsRequestCreatableTopic
 }
 
+// problem returns the result for a topology that is not ready.
 func problem(code int8, format string, args ...any) *Configured {
 	return &Configured{Problem: &Status{StatusCode: code, StatusDetail: fmt.Sprintf(format, args...)}}
 }
@@ -50,14 +51,18 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 	if missing := t.missingSources(existing); len(missing) > 0 {
 		return problem(MissingSourceTopics, "Source topics %s are missing.", Summarize(missing))
 	}
+
 	decided, err := t.repartitionCounts(existing)
 	if err != nil {
 		return problem(IncorrectlyPartitionedTopics, "%s", err)
 	}
+	// A topic that exists keeps its partition count. If that differs from the decided one, it is reported below.
 	count := func(topic string) int32 { return cmp.Or(existing(topic), decided[topic]) }
 	if err := t.copartition(decided, count); err != nil {
 		return problem(IncorrectlyPartitionedTopics, "%s", err)
 	}
+
+	// A subtopology has as many tasks as its widest input has partitions, and its changelog topics have a partition for each task.
 	c := &Configured{Tasks: map[string]int32{}, Partitions: map[string]int32{}}
 	internal, total := map[string]*TopicInfo{}, int64(0)
 	for i := range t.Subtopologies {
@@ -68,6 +73,7 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 			total += int64(count(name))
 		}
 		c.Tasks[s.SubtopologyId] = tasks
+
 		for k := range s.RepartitionSourceTopics {
 			info := &s.RepartitionSourceTopics[k]
 			internal[info.Name], c.Partitions[info.Name] = info, cmp.Or(info.Partitions, decided[info.Name])
@@ -78,6 +84,7 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 			total += int64(tasks)
 		}
 	}
+
 	if total > MaxPartitions {
 		return problem(IncorrectlyPartitionedTopics, "The topics of the topology have %d partitions, but the limit is %d.", total, MaxPartitions)
 	}
@@ -85,17 +92,19 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 		return problem(IncorrectlyPartitionedTopics,
 			"The topology consumes %d partitions repeatedly, but the limit is %d. Consume each topic in one subtopology.", n, maxRepeatedInputs)
 	}
+
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(internal)) {
 		switch found, expected := existing(name), c.Partitions[name]; found {
 		case 0:
 			names, c.Missing = append(names, name), append(c.Missing, creatable(internal[name], expected))
-		case expected:
+		case expected: // it exists with the right count
 		default:
 			return problem(IncorrectlyPartitionedTopics,
 				"Existing topic %s has different number of partitions: expected %d, found %d", name, expected, found)
 		}
 	}
+
 	if len(names) > 0 {
 		c.Problem = &Status{StatusCode: MissingInternalTopics, StatusDetail: "Internal topics are missing: " + Summarize(names)}
 	}
@@ -116,6 +125,7 @@ func (t *Topology) repeatedInputs(count func(topic string) int32) (partitions in
 	return partitions
 }
 
+// missingSources returns the source topics that do not exist, sorted.
 func (t *Topology) missingSources(existing func(topic string) int32) []string {
 	var missing []string
 	for i := range t.Subtopologies {
@@ -138,6 +148,7 @@ func Summarize(topics []string) string {
 	return fmt.Sprintf("%s and %d additional topics", strings.Join(topics[:shown], ", "), len(topics)-shown)
 }
 
+// creatable returns the CreateTopics entry for an internal topic. Without a replication factor, it requests the broker's default.
 func creatable(info *TopicInfo, partitions int32) wire.CreateTopicsRequestCreatableTopic {
 	topic := wire.CreateTopicsRequestCreatableTopic{
 		Name: info.Name, NumPartitions: partitions, ReplicationFactor: cmp.Or(info.ReplicationFactor, -1),
@@ -159,10 +170,12 @@ func (t *Topology) repartitionCounts(existing func(topic string) int32) (map[str
 			}
 		}
 	}
+
 	if !sizeSinks(t.inKafkaOrder(), counts, existing) {
 		return nil, invalid("Failed to compute number of partitions for all repartition topics. " +
 			"There may be loops in the topology that cannot be resolved.")
 	}
+
 	for i := range t.Subtopologies {
 		for _, info := range t.Subtopologies[i].RepartitionSourceTopics {
 			if counts[info.Name] == 0 {
@@ -181,6 +194,7 @@ func sizeSinks(order []*Subtopology, counts map[string]int32, existing func(topi
 		sinks  []string // those that have not been sized yet
 		widest int32    // the highest count among the inputs so far
 	}
+
 	waiting, readers := make([]*writer, len(order)), map[string][]*writer{}
 	for i, s := range order {
 		w := &writer{sinks: s.RepartitionSinkTopics}
@@ -192,6 +206,8 @@ func sizeSinks(order []*Subtopology, counts map[string]int32, existing func(topi
 		}
 		waiting[i] = w
 	}
+
+	// Each pass removes the writers whose sinks are all sized. The passes end when one removes none.
 	for before := 0; len(waiting) != before; {
 		before = len(waiting)
 		waiting = slices.DeleteFunc(waiting, func(w *writer) bool {
@@ -201,7 +217,7 @@ func sizeSinks(order []*Subtopology, counts map[string]int32, existing func(topi
 					continue
 				}
 				if w.widest == 0 {
-					return false
+					return false // none of its inputs is sized yet
 				}
 				counts[sink] = w.widest
 				for _, reader := range readers[sink] {
@@ -218,10 +234,14 @@ func sizeSinks(order []*Subtopology, counts map[string]int32, existing func(topi
 // partition counts can depend on this order, and must agree with the topics that Kafka has created for the application.
 func (t *Topology) inKafkaOrder() []*Subtopology {
 	list := make([]*Subtopology, len(t.Record.Subtopologies))
+	// A HashMap starts with 16 buckets, and doubles them when it is more than three quarters full.
 	buckets := uint32(16)
 	for int(buckets)*3/4 < len(list) {
 		buckets *= 2
 	}
+
+	// The hash is that of String.hashCode, with the high bits folded in as HashMap does. Within a bucket, the order is that of
+	// insertion.
 	bucket := make(map[*Subtopology]uint32, len(list))
 	for i := range list {
 		list[i] = &t.Record.Subtopologies[i]
@@ -251,6 +271,7 @@ func (t *Topology) copartition(decided map[string]int32, count func(topic string
 					fixed[info.Name] = count(info.Name)
 				}
 			}
+
 			common, err := commonCount(sources, fixed, repartition)
 			if err != nil {
 				return err
@@ -273,6 +294,7 @@ func commonCount(sources, fixed, repartition map[string]int32) (int32, error) {
 		}
 		return list[len(list)-1], list[0] == list[len(list)-1]
 	}
+
 	ofSources, same := highest(sources)
 	if !same {
 		return 0, differentCounts(sources)
@@ -286,6 +308,7 @@ func commonCount(sources, fixed, repartition map[string]int32) (int32, error) {
 		}
 		return ofSources, nil
 	}
+
 	ofFixed, same := highest(fixed)
 	if !same {
 		return 0, differentCounts(repartition)
@@ -294,6 +317,7 @@ func commonCount(sources, fixed, repartition map[string]int32) (int32, error) {
 	return cmp.Or(ofFixed, ofAll), nil
 }
 
+// differentCounts returns the error for copartitioned topics whose partition counts differ.
 func differentCounts(counts map[string]int32) error {
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(counts)) {

@@ -52,6 +52,7 @@ func New(v *wire.StreamsGroupTopologyValue) *Topology {
 	t := &Topology{Record: v, Subtopologies: slices.Clone(v.Subtopologies), readers: map[string]string{}}
 	slices.SortStableFunc(t.Subtopologies, func(a, b Subtopology) int { return cmp.Compare(a.SubtopologyId, b.SubtopologyId) })
 	t.canonical = encodeCanonical(v.Epoch, t.Subtopologies)
+
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
 		for _, name := range Inputs(s) {
@@ -64,6 +65,7 @@ func New(v *wire.StreamsGroupTopologyValue) *Topology {
 	}
 	slices.Sort(t.Topics)
 	t.Topics = slices.Compact(t.Topics)
+
 	t.Invalid = t.validate()
 	return t
 }
@@ -73,6 +75,7 @@ func New(v *wire.StreamsGroupTopologyValue) *Topology {
 func encodeCanonical(epoch int32, subtopologies []Subtopology) []byte {
 	type group = wire.StreamsGroupTopologyValueCopartitionGroup
 	sorted := func(indexes []int16) []int16 { return slices.Sorted(slices.Values(indexes)) }
+
 	v := wire.StreamsGroupTopologyValue{Epoch: epoch, Subtopologies: slices.Clone(subtopologies)}
 	for i := range v.Subtopologies {
 		var groups []group
@@ -82,6 +85,7 @@ func encodeCanonical(epoch int32, subtopologies []Subtopology) []byte {
 				RepartitionSourceTopics: sorted(g.RepartitionSourceTopics),
 			})
 		}
+
 		slices.SortFunc(groups, func(a, b group) int {
 			return cmp.Or(slices.Compare(a.SourceTopics, b.SourceTopics), slices.Compare(a.SourceTopicRegex, b.SourceTopicRegex),
 				slices.Compare(a.RepartitionSourceTopics, b.RepartitionSourceTopics))
@@ -156,6 +160,7 @@ func (t *Topology) validate() error {
 	case len(t.Subtopologies) > MaxSubtopologies:
 		return invalid("The topology has %d subtopologies, but the limit is %d. Split the application.", len(t.Subtopologies), MaxSubtopologies)
 	}
+
 	references := 0
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
@@ -167,16 +172,18 @@ func (t *Topology) validate() error {
 		}
 		references += len(s.SourceTopics) + len(s.RepartitionSourceTopics) + len(s.RepartitionSinkTopics) + len(s.StateChangelogTopics)
 		for _, g := range s.CopartitionGroups {
-			references += max(len(g.SourceTopics)+len(g.RepartitionSourceTopics), 1)
+			references += max(len(g.SourceTopics)+len(g.RepartitionSourceTopics), 1) // an empty group counts too, so that their number is limited
 		}
 	}
 	if references > MaxTopics {
 		return invalid("The topology has %d topic references, but the limit is %d. Split the application.", references, MaxTopics)
 	}
+
 	// Whether every repartition topic gets a partition count does not depend on the counts of the source topics.
 	if _, err := t.repartitionCounts(func(string) int32 { return 1 }); err != nil {
 		return err
 	}
+
 	for i := range t.Subtopologies {
 		if s := &t.Subtopologies[i]; len(s.SourceTopics)+len(s.RepartitionSourceTopics) == 0 {
 			return invalid("No source topics found for subtopology %s", s.SubtopologyId)
@@ -185,6 +192,7 @@ func (t *Topology) validate() error {
 	return nil
 }
 
+// validateSubtopology checks the rules that concern only one subtopology.
 func validateSubtopology(s *Subtopology) error {
 	if len(s.SubtopologyId) > maxIDLength {
 		return invalid("A subtopology ID has %d bytes, but the limit is %d.", len(s.SubtopologyId), maxIDLength)
@@ -199,6 +207,7 @@ func validateSubtopology(s *Subtopology) error {
 			return invalid("Repartition topic %s has a negative partition count.", info.Name)
 		}
 	}
+
 	inRange := func(indexes []int16, length int) bool {
 		return !slices.ContainsFunc(indexes, func(i int16) bool { return i < 0 || int(i) >= length })
 	}
