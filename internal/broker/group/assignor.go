@@ -62,33 +62,33 @@ func compareIDs(a, b wire.UUID) int { return bytes.Compare(a[:], b[:]) }
 // subscription get the same partition numbers of each topic (co-partitioning), which joins require.
 type rangeAssignor struct{}
 
-func (rangeAssignor) assign(in *assignorInput) map[string]assignment {
+func (rangeAssignor) assign(input *assignorInput) map[string]assignment {
 	subscribers := map[wire.UUID][]int{}
-	for i := range in.members {
-		for _, topic := range in.members[i].topics {
+	for i := range input.members {
+		for _, topic := range input.members[i].topics {
 			subscribers[topic] = append(subscribers[topic], i)
 		}
 	}
 
 	// assignorInput lists only topics that have a subscriber, so the divisor is never 0.
-	parts := make([][]assignedPartition, len(in.members))
-	for _, topic := range in.sortedTopics() {
+	parts := make([][]assignedPartition, len(input.members))
+	for _, topic := range input.sortedTopics() {
 		next, members := int32(0), subscribers[topic]
-		quota, extra := in.topics[topic].partitions/int32(len(members)), int(in.topics[topic].partitions)%len(members)
-		for i, m := range members {
+		quota, extra := input.topics[topic].partitions/int32(len(members)), int(input.topics[topic].partitions)%len(members)
+		for i, member := range members {
 			end := next + quota
 			if i < extra {
 				end++
 			}
 			for ; next < end; next++ {
-				parts[m] = append(parts[m], assignedPartition{topicPartition{topic, next}, 0})
+				parts[member] = append(parts[member], assignedPartition{topicPartition{topic, next}, 0})
 			}
 		}
 	}
 
 	targets := make(map[string]assignment, len(parts))
-	for i := range in.members {
-		targets[in.members[i].id] = parts[i] // already sorted by topic and partition
+	for i := range input.members {
+		targets[input.members[i].id] = parts[i] // already sorted by topic and partition
 	}
 	return targets
 }

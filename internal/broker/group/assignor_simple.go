@@ -10,8 +10,8 @@ import (
 // partitions, members share partitions so that each has at least one.
 type simpleAssignor struct{}
 
-func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
-	targets := uniformAssignor{}.assign(in)
+func (simpleAssignor) assign(input *assignorInput) map[string]assignment {
+	targets := uniformAssignor{}.assign(input)
 
 	counts := map[topicPartition]int{} // number of members that each partition is assigned to
 	for _, target := range targets {
@@ -21,25 +21,25 @@ func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
 	}
 
 	idle := map[int]bool{}
-	for i := range in.members {
-		idle[i] = len(targets[in.members[i].id]) == 0
+	for i := range input.members {
+		idle[i] = len(targets[input.members[i].id]) == 0
 	}
 
 	// The first pass lets idle members keep a previous partition; the second assigns the rest.
-	for _, keeps := range []bool{true, false} {
-		for i := range in.members {
+	for _, keepPrevious := range []bool{true, false} {
+		for i := range input.members {
 			if !idle[i] {
 				continue
 			}
-			mem := &in.members[i]
-			p, ok := leastShared(in, mem.topics, counts)
+			mem := &input.members[i]
+			p, ok := leastShared(input, mem.topics, counts)
 
 			// A previous partition is kept only if that is as good for the balance as the least shared one.
-			if ok && keeps {
+			if ok && keepPrevious {
 				most := counts[p]
 				at := slices.IndexFunc(mem.previous, func(had assignedPartition) bool {
 					_, wanted := slices.BinarySearchFunc(mem.topics, had.topic, compareIDs)
-					return wanted && had.number < in.topics[had.topic].partitions && counts[had.topicPartition] <= most
+					return wanted && had.number < input.topics[had.topic].partitions && counts[had.topicPartition] <= most
 				})
 				if at < 0 {
 					continue

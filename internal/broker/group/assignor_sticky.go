@@ -33,13 +33,13 @@ type taskMember struct {
 
 // taskInput describes a streams group for the assignor.
 func (c *groupChange) taskInput() *taskInput {
-	t, settings := c.streams.topology, c.m.streamsConfig(c.id)
-	in := &taskInput{standbys: settings.StandbyReplicas}
+	topo, settings := c.streams.topology, c.m.streamsConfig(c.id)
+	input := &taskInput{standbys: settings.StandbyReplicas}
 
-	if configured := t.configure(c.topics); configured.Problem == nil {
-		for i := range t.Subtopologies {
-			s := &t.Subtopologies[i]
-			in.subtopologies = append(in.subtopologies,
+	if configured := topo.configure(c.topics); configured.Problem == nil {
+		for i := range topo.Subtopologies {
+			s := &topo.Subtopologies[i]
+			input.subtopologies = append(input.subtopologies,
 				taskSubtopology{subtopologyKey(s.SubtopologyId), configured.Tasks[s.SubtopologyId], len(s.StateChangelogTopics) > 0})
 		}
 	}
@@ -50,9 +50,9 @@ func (c *groupChange) taskInput() *taskInput {
 			value, _ := tagValue(mem.streams, key) // a missing tag counts as the value ""
 			member.tags = append(member.tags, value)
 		}
-		in.members = append(in.members, member)
+		input.members = append(input.members, member)
 	}
-	return in
+	return input
 }
 
 // assign computes a sticky task assignment. It is a pure function of its input, and guarantees that:
@@ -64,21 +64,21 @@ func (c *groupChange) taskInput() *taskInput {
 // Within these rules, a task stays on its member, or else moves to where its state is. The copies of a task differ in the
 // rack-aware tags where possible, which takes precedence over keeping a standby task in place.
 func (in *taskInput) assign() map[string]assignment {
-	a := newTaskAssigner(in)
-	a.assignActive()
+	assigner := newTaskAssigner(in)
+	assigner.assignActive()
 	// The active task takes up one process, and each standby needs another.
-	if replicas := min(in.standbys, len(a.processes)-1); replicas > 0 {
-		a.assignStandby(replicas)
+	if replicas := min(in.standbys, len(assigner.processes)-1); replicas > 0 {
+		assigner.assignStandby(replicas)
 	}
 
-	targets := make(map[string]assignment, len(a.threads))
-	for _, task := range a.tasks {
+	targets := make(map[string]assignment, len(assigner.threads))
+	for _, task := range assigner.tasks {
 		role := activeTask
 		for _, t := range task.copies {
 			targets[t.id], role = append(targets[t.id], assignedPartition{task.id.as(role), 0}), standbyTask
 		}
 	}
-	for _, t := range a.threads {
+	for _, t := range assigner.threads {
 		targets[t.id] = newAssignment(targets[t.id])
 	}
 	return targets
@@ -129,10 +129,10 @@ type taskAssigner struct {
 	tagValues []int        // the number of distinct values of each rack-aware tag
 }
 
-// newTaskAssigner indexes the input's tasks, members and processes. It sorts in.members.
-func newTaskAssigner(in *taskInput) *taskAssigner {
+// newTaskAssigner indexes the input's tasks, members and processes. It sorts input.members.
+func newTaskAssigner(input *taskInput) *taskAssigner {
 	a, byID := &taskAssigner{}, map[topicPartition]*placement{}
-	for _, s := range in.subtopologies {
+	for _, s := range input.subtopologies {
 		for n := range s.tasks {
 			task := &placement{id: topicPartition{s.key, n}, stateful: s.stateful}
 			a.tasks, byID[task.id] = append(a.tasks, task), task
@@ -140,15 +140,15 @@ func newTaskAssigner(in *taskInput) *taskAssigner {
 	}
 
 	// Sorting makes the members of a process adjacent, and the result deterministic. A process gets the tags of its first member.
-	slices.SortFunc(in.members, func(a, b taskMember) int { return cmp.Or(cmp.Compare(a.process, b.process), cmp.Compare(a.id, b.id)) })
+	slices.SortFunc(input.members, func(a, b taskMember) int { return cmp.Or(cmp.Compare(a.process, b.process), cmp.Compare(a.id, b.id)) })
 	var host *taskProcess
-	for i := range in.members {
-		m := &in.members[i]
-		if i == 0 || m.process != in.members[i-1].process {
+	for i := range input.members {
+		m := &input.members[i]
+		if i == 0 || m.process != input.members[i-1].process {
 			host = &taskProcess{tags: m.tags, rank: len(a.processes)}
 			a.processes.Push(host)
 		}
-		t := &thread{taskMember: m, host: host, rank: len(host.threads)*len(in.members) + host.rank}
+		t := &thread{taskMember: m, host: host, rank: len(host.threads)*len(input.members) + host.rank}
 		host.threads.Push(t)
 		a.threads = append(a.threads, t)
 		t.findState(byID)

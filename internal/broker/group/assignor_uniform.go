@@ -11,28 +11,28 @@ import (
 // up. Unassigned partitions also go first to members in the rack of a replica.
 type uniformAssignor struct{}
 
-func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
-	u := &uniformBuilder{
-		in:      in,
-		parts:   make([][]assignedPartition, len(in.members)),
+func (uniformAssignor) assign(input *assignorInput) map[string]assignment {
+	builder := &uniformBuilder{
+		in:      input,
+		parts:   make([][]assignedPartition, len(input.members)),
 		taken:   map[topicPartition]struct{}{},
 		byTopic: map[wire.UUID][]*peers{},
 	}
-	u.findPeers()
+	builder.findPeers()
 
-	for _, p := range u.peers {
-		u.keep(p)
+	for _, p := range builder.peers {
+		builder.keep(p)
 	}
-	u.assignByRack()
-	u.assignRemaining()
+	builder.assignByRack()
+	builder.assignRemaining()
 
 	// A move can make another one possible, so repeat until nothing moves.
-	for len(u.peers) > 1 && u.rebalance() {
+	for len(builder.peers) > 1 && builder.rebalance() {
 	}
 
-	targets := make(map[string]assignment, len(in.members))
-	for i := range in.members {
-		targets[in.members[i].id] = newAssignment(u.parts[i])
+	targets := make(map[string]assignment, len(input.members))
+	for i := range input.members {
+		targets[input.members[i].id] = newAssignment(builder.parts[i])
 	}
 	return targets
 }
@@ -83,34 +83,34 @@ func (u *uniformBuilder) findPeers() {
 
 // keep lets each member retain its previous partitions, up to the quota. If the partitions do not divide evenly, as
 // many members as the remainder may retain one more.
-func (u *uniformBuilder) keep(p *peers) {
+func (u *uniformBuilder) keep(set *peers) {
 	total := 0
-	for _, topic := range p.topics {
+	for _, topic := range set.topics {
 		total += int(u.in.topics[topic].partitions)
 	}
-	p.quota = total / len(p.members)
-	rest := total % len(p.members)
+	set.quota = total / len(set.members)
+	extra := total % len(set.members)
 
-	for _, i := range p.members {
-		m := &u.in.members[i]
+	for _, i := range set.members {
+		mem := &u.in.members[i]
 		// Only a member that may have to give up partitions needs them in order of preference.
-		had := m.previous
-		if m.rack != "" && len(had) > p.quota {
-			had = u.sortRackLocalFirst(had, m.rack)
+		had := mem.previous
+		if mem.rack != "" && len(had) > set.quota {
+			had = u.sortRackLocalFirst(had, mem.rack)
 		}
 
 		for _, had := range had {
-			if len(u.parts[i]) > p.quota || (len(u.parts[i]) == p.quota && rest == 0) {
+			if len(u.parts[i]) > set.quota || (len(u.parts[i]) == set.quota && extra == 0) {
 				break
 			}
-			_, wanted := slices.BinarySearchFunc(p.topics, had.topic, compareIDs)
+			_, wanted := slices.BinarySearchFunc(set.topics, had.topic, compareIDs)
 			if _, taken := u.taken[had.topicPartition]; wanted && !taken && had.number < u.in.topics[had.topic].partitions {
 				u.assignTo(i, had.topicPartition)
 			}
 		}
 
-		if len(u.parts[i]) > p.quota {
-			rest--
+		if len(u.parts[i]) > set.quota {
+			extra--
 		}
 	}
 }
@@ -256,19 +256,19 @@ func (p *peers) leastLoaded(u *uniformBuilder) int {
 // is only possible between members with different subscriptions.
 func (u *uniformBuilder) rebalance() bool {
 	moved := false
-	for _, p := range u.peers {
-		for _, i := range p.members {
+	for _, set := range u.peers {
+		for _, i := range set.members {
 			for k := 0; k < len(u.parts[i]); k++ {
 				part := u.parts[i][k]
-				to, recipient := u.leastLoaded(part.topic)
+				recipientSet, recipient := u.leastLoaded(part.topic)
 				if len(u.parts[recipient])+1 >= len(u.parts[i]) {
 					continue
 				}
 
 				u.parts[i] = slices.Delete(u.parts[i], k, k+1)
 				u.parts[recipient] = append(u.parts[recipient], part)
-				u.queue(p, i)
-				u.queue(to, recipient)
+				u.queue(set, i)
+				u.queue(recipientSet, recipient)
 				moved = true
 				k-- // the next partition has moved into this position
 			}

@@ -80,48 +80,48 @@ func emptyGroup(m *machine, id string, meta *wire.GroupMetadataValue) *classicGr
 
 // restoreGroup restores a group and its members from the log.
 func (m *machine) restoreGroup(id string, meta *wire.GroupMetadataValue) {
-	g := emptyGroup(m, id, meta)
+	group := emptyGroup(m, id, meta)
 	// The record has the members' assignments, so the group resumes as stable.
-	g.state = stable
+	group.state = stable
 
 	for i := range meta.Members {
-		mm := &meta.Members[i]
-		mem := g.newMember(mm.MemberId)
-		mem.instanceID, mem.clientID, mem.clientHost = mm.GroupInstanceId, mm.ClientId, mm.ClientHost
-		mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = mm.SessionTimeout, mm.RebalanceTimeout
-		mem.assignment = mm.Assignment
+		stored := &meta.Members[i]
+		mem := group.newMember(stored.MemberId)
+		mem.instanceID, mem.clientID, mem.clientHost = stored.GroupInstanceId, stored.ClientId, stored.ClientHost
+		mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = stored.SessionTimeout, stored.RebalanceTimeout
+		mem.assignment = stored.Assignment
 		if mem.rebalanceTimeoutMs < 0 { // version 0 of the record
 			mem.rebalanceTimeoutMs = mem.sessionTimeoutMs
 		}
 		// The record has only the metadata of the selected protocol.
 		if meta.Protocol != nil {
-			mem.protocols = []protocol{{name: *meta.Protocol, metadata: mm.Subscription}}
+			mem.protocols = []protocol{{name: *meta.Protocol, metadata: stored.Subscription}}
 		}
 
-		g.members.add(mem)
+		group.members.add(mem)
 		if meta.Leader != nil && *meta.Leader == mem.id {
-			g.leader = mem
+			group.leader = mem
 		}
 	}
 
-	if g.leader == nil && g.members.len() > 0 {
-		g.leader = g.members.list[0]
+	if group.leader == nil && group.members.len() > 0 {
+		group.leader = group.members.list[0]
 	}
 
-	m.keep(g)
-	for _, mem := range g.members.list {
+	m.keep(group)
+	for _, mem := range group.members.list {
 		mem.touch()
 	}
 
 	// The limit may have been lowered. The rebalance rejects the members that rejoin last; see hasCapacityFor.
-	if g.members.len() > m.config.MaxSize {
-		m.Submit(nil, func(t *shard.Operation) { g.prepareRebalance(t, "group exceeds group.max.size after loading") })
+	if group.members.len() > m.config.MaxSize {
+		m.Submit(nil, func(op *shard.Operation) { group.prepareRebalance(op, "group exceeds group.max.size after loading") })
 	}
 }
 
 // setState changes the state and records the previous state and the time of the change.
-func (g *classicGroup) setState(t *shard.Operation, s classicState) {
-	g.previous, g.state, g.stateMs = g.state, s, t.NowMs
+func (g *classicGroup) setState(op *shard.Operation, s classicState) {
+	g.previous, g.state, g.stateMs = g.state, s, op.NowMs
 }
 
 // usesConsumerProtocol reports whether the members' metadata are subscriptions.
@@ -160,9 +160,9 @@ func (g *classicGroup) checkMember(memberID string, instanceID *string) (*member
 }
 
 // removeMember removes a member and cancels its timer. Its pending requests fail with UNKNOWN_MEMBER_ID.
-func (g *classicGroup) removeMember(t *shard.Operation, mem *member) {
-	g.respondToJoin(t, mem, joinError("", wire.UnknownMemberId))
-	g.respondToSync(t, mem, syncError(wire.UnknownMemberId))
+func (g *classicGroup) removeMember(op *shard.Operation, mem *member) {
+	g.respondToJoin(op, mem, joinError("", wire.UnknownMemberId))
+	g.respondToSync(op, mem, syncError(wire.UnknownMemberId))
 	g.setAwaitingSync(mem, false)
 
 	// This must follow respondToSync, which restarts the session timer.

@@ -16,9 +16,9 @@ type joinRequest struct {
 }
 
 // reject responds with an error.
-func (j *joinRequest) reject(t *shard.Operation, memberID string, code wire.ErrorCode) {
+func (j *joinRequest) reject(op *shard.Operation, memberID string, code wire.ErrorCode) {
 	j.reply.Value = joinError(memberID, code)
-	t.Respond(j.reply)
+	op.Respond(j.reply)
 }
 
 // reason returns the reason that the client gave, for logging.
@@ -35,62 +35,62 @@ func joinError(memberID string, code wire.ErrorCode) *wire.JoinGroupResponse {
 }
 
 // join handles a JoinGroup request.
-func (m *machine) join(t *shard.Operation, j *joinRequest) {
-	if m.shareGroup(j.GroupId) != nil {
-		j.reject(t, "", wire.InconsistentGroupProtocol)
+func (m *machine) join(op *shard.Operation, req *joinRequest) {
+	if m.shareGroup(req.GroupId) != nil {
+		req.reject(op, "", wire.InconsistentGroupProtocol)
 		return
 	}
 
 	// An empty streams or consumer group becomes a classic group. It keeps its offsets.
-	if g := m.streamsGroup(j.GroupId); g != nil {
-		if len(g.members) > 0 {
-			j.reject(t, "", wire.InconsistentGroupProtocol)
+	if group := m.streamsGroup(req.GroupId); group != nil {
+		if len(group.members) > 0 {
+			req.reject(op, "", wire.InconsistentGroupProtocol)
 			return
 		}
-		for _, r := range streamsGroupTombstones(g.consumerState) {
-			t.Append(r)
+		for _, r := range streamsGroupTombstones(group.consumerState) {
+			op.Append(r)
 		}
 	}
-	if g := m.consumerGroup(j.GroupId); g != nil {
-		if len(g.members) > 0 {
-			g.joinClassic(t, j)
+	if group := m.consumerGroup(req.GroupId); group != nil {
+		if len(group.members) > 0 {
+			group.joinClassic(op, req)
 			return
 		}
-		for _, r := range consumerGroupTombstones(g.id, g.consumerState) {
-			t.Append(r)
+		for _, r := range consumerGroupTombstones(group.id, group.consumerState) {
+			op.Append(r)
 		}
 	}
 
 	// The tombstones have not been replayed yet, so a group that is changing its type is not found here, and is created like a new
 	// one.
-	g := m.group(j.GroupId)
-	if g == nil {
-		if j.MemberId != "" {
-			t.Records = nil // discard the tombstones, so that the group keeps its type
-			j.reject(t, j.MemberId, wire.UnknownMemberId)
+	group := m.group(req.GroupId)
+	if group == nil {
+		if req.MemberId != "" {
+			op.Records = nil // discard the tombstones, so that the group keeps its type
+			req.reject(op, req.MemberId, wire.UnknownMemberId)
 			return
 		}
-		g = newGroup(m, strings.Clone(j.GroupId), t.NowMs)
+		group = newGroup(m, strings.Clone(req.GroupId), op.NowMs)
 	}
 
 	switch {
-	case !g.hasCapacityFor(j):
-		g.rejectFull(t, j)
-	case !g.supports(j):
-		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
-	case j.MemberId == "":
-		g.joinNew(t, j)
+	case !group.hasCapacityFor(req):
+		group.rejectFull(op, req)
+	case !group.supports(req):
+		req.reject(op, req.MemberId, wire.InconsistentGroupProtocol)
+	case req.MemberId == "":
+		group.joinNew(op, req)
 	default:
-		g.joinKnown(t, j)
+		group.joinKnown(op, req)
 	}
 }
 
 // hasCapacityFor reports whether group.max.size admits the member. During a join phase only members that have already
 // rejoined count, because the others may never return.
-func (g *classicGroup) hasCapacityFor(j *joinRequest) bool {
-	mem := g.members.byID[j.MemberId]
-	if mem == nil && j.GroupInstanceId != nil {
-		mem = g.members.static[*j.GroupInstanceId] // the joining member replaces this one
+func (g *classicGroup) hasCapacityFor(req *joinRequest) bool {
+	mem := g.members.byID[req.MemberId]
+	if mem == nil && req.GroupInstanceId != nil {
+		mem = g.members.static[*req.GroupInstanceId] // the joining member replaces this one
 	}
 
 	switch g.state {
@@ -104,26 +104,26 @@ func (g *classicGroup) hasCapacityFor(j *joinRequest) bool {
 
 // rejectFull rejects a member because the group is full. An existing member is removed, so that the others do not wait
 // for it.
-func (g *classicGroup) rejectFull(t *shard.Operation, j *joinRequest) {
-	g.removePending(j.MemberId)
-	if mem := g.members.byID[j.MemberId]; mem != nil {
-		g.removeMember(t, mem)
+func (g *classicGroup) rejectFull(op *shard.Operation, req *joinRequest) {
+	g.removePending(req.MemberId)
+	if mem := g.members.byID[req.MemberId]; mem != nil {
+		g.removeMember(op, mem)
 	}
-	j.reject(t, "", wire.GroupMaxSizeReached)
-	g.completeJoinIfAll(t)
+	req.reject(op, "", wire.GroupMaxSizeReached)
+	g.completeJoinIfAll(op)
 }
 
 // supports reports whether the member supports a protocol that all others support.
-func (g *classicGroup) supports(j *joinRequest) bool {
+func (g *classicGroup) supports(req *joinRequest) bool {
 	if g.state == empty {
-		return j.ProtocolType != "" && len(j.Protocols) > 0
+		return req.ProtocolType != "" && len(req.Protocols) > 0
 	}
-	if g.protocolType == nil || *g.protocolType != j.ProtocolType {
+	if g.protocolType == nil || *g.protocolType != req.ProtocolType {
 		return false
 	}
 
-	for i := range j.Protocols {
-		if g.members.common(j.Protocols[i].Name) {
+	for i := range req.Protocols {
+		if g.members.common(req.Protocols[i].Name) {
 			return true
 		}
 	}
@@ -131,62 +131,62 @@ func (g *classicGroup) supports(j *joinRequest) bool {
 }
 
 // joinNew handles a member without a member ID.
-func (g *classicGroup) joinNew(t *shard.Operation, j *joinRequest) {
-	if j.GroupInstanceId != nil {
-		if old := g.members.static[*j.GroupInstanceId]; old != nil {
-			g.joinReplacing(t, j, old)
+func (g *classicGroup) joinNew(op *shard.Operation, req *joinRequest) {
+	if req.GroupInstanceId != nil {
+		if old := g.members.static[*req.GroupInstanceId]; old != nil {
+			g.joinReplacing(op, req, old)
 			return
 		}
-		g.addMember(t, j, memberID(*j.GroupInstanceId, g.m.newUUID()))
+		g.addMember(op, req, memberID(*req.GroupInstanceId, g.m.newUUID()))
 		return
 	}
 
 	// From version 4, a dynamic member must first confirm its ID (KIP-394). Otherwise each retry of a client that has timed out would
 	// add another member.
-	id := memberID(j.client.ID, g.m.newUUID())
-	if j.version >= 4 {
-		g.addPending(t, j, id)
+	id := memberID(req.client.ID, g.m.newUUID())
+	if req.version >= 4 {
+		g.addPending(op, req, id)
 		return
 	}
-	g.addMember(t, j, id)
+	g.addMember(op, req, id)
 }
 
 // joinKnown handles a member with a member ID.
-func (g *classicGroup) joinKnown(t *shard.Operation, j *joinRequest) {
-	if _, pending := g.pendingJoins[j.MemberId]; pending && j.GroupInstanceId == nil {
-		g.addMember(t, j, strings.Clone(j.MemberId))
+func (g *classicGroup) joinKnown(op *shard.Operation, req *joinRequest) {
+	if _, pending := g.pendingJoins[req.MemberId]; pending && req.GroupInstanceId == nil {
+		g.addMember(op, req, strings.Clone(req.MemberId))
 		return
 	}
 
-	mem, code := g.checkMember(j.MemberId, j.GroupInstanceId)
+	mem, code := g.checkMember(req.MemberId, req.GroupInstanceId)
 	if code != wire.None {
-		j.reject(t, j.MemberId, code)
+		req.reject(op, req.MemberId, code)
 		return
 	}
 
-	unchanged := mem.matches(j.Protocols)
+	unchanged := mem.matches(req.Protocols)
 	switch {
 	case g.state == completingRebalance && unchanged, g.state == stable && unchanged && g.leader != mem:
 		// The member may have missed its last JoinGroup response, so resend it. The leader of a stable group is
 		// excluded, because it may need a rebalance for reasons that are not visible in its metadata.
-		j.reply.Value = g.joinResponse(mem)
-		t.Respond(j.reply)
-	case !g.canStore(mem, j):
-		j.reject(t, j.MemberId, wire.InvalidRequest)
+		req.reply.Value = g.joinResponse(mem)
+		op.Respond(req.reply)
+	case !g.canStore(mem, req):
+		req.reject(op, req.MemberId, wire.InvalidRequest)
 	default:
-		g.updateMember(mem, j)
-		g.awaitJoin(t, mem, j.reply)
-		g.rebalance(t, "member "+mem.id+" rejoined during "+g.state.String()+": "+j.reason())
+		g.updateMember(mem, req)
+		g.awaitJoin(op, mem, req.reply)
+		g.rebalance(op, "member "+mem.id+" rejoined during "+g.state.String()+": "+req.reason())
 	}
 }
 
 // addMember adds a new member.
-func (g *classicGroup) addMember(t *shard.Operation, j *joinRequest, id string) {
+func (g *classicGroup) addMember(op *shard.Operation, req *joinRequest, id string) {
 	mem := g.newMember(id)
-	mem.instanceID = cloneOf(j.GroupInstanceId)
-	mem.clientID, mem.clientHost = strings.Clone(j.client.ID), javaHost(j.client.Host)
-	if !g.canStore(mem, j) {
-		j.reject(t, j.MemberId, wire.InvalidRequest)
+	mem.instanceID = cloneOf(req.GroupInstanceId)
+	mem.clientID, mem.clientHost = strings.Clone(req.client.ID), javaHost(req.client.Host)
+	if !g.canStore(mem, req) {
+		req.reject(op, req.MemberId, wire.InvalidRequest)
 		return
 	}
 
@@ -197,47 +197,47 @@ func (g *classicGroup) addMember(t *shard.Operation, j *joinRequest, id string) 
 	}
 	// The first member determines the protocol type. supports has checked that the others match it.
 	if g.members.len() == 0 {
-		protocolType := strings.Clone(j.ProtocolType)
+		protocolType := strings.Clone(req.ProtocolType)
 		g.protocolType = &protocolType
 	}
 
-	mem.protocols = ownProtocols(j.Protocols)
-	mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = j.SessionTimeoutMs, j.RebalanceTimeoutMs
+	mem.protocols = ownProtocols(req.Protocols)
+	mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = req.SessionTimeoutMs, req.RebalanceTimeoutMs
 	g.removePending(id)
 	g.members.add(mem)
 	if g.leader == nil {
 		g.leader = mem
 	}
 
-	g.awaitJoin(t, mem, j.reply)
+	g.awaitJoin(op, mem, req.reply)
 	mem.touchFor(newMemberJoinTimeoutMs)
-	g.m.log.Debug("Member joining group", "group", g.id, "member", id, "state", g.state, "reason", j.reason())
-	g.rebalance(t, "new member "+id+": "+j.reason())
+	g.m.log.Debug("Member joining group", "group", g.id, "member", id, "state", g.state, "reason", req.reason())
+	g.rebalance(op, "new member "+id+": "+req.reason())
 }
 
 // updateMember copies the request's settings to the member.
-func (g *classicGroup) updateMember(mem *member, j *joinRequest) {
-	mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = j.SessionTimeoutMs, j.RebalanceTimeoutMs
-	if !mem.matches(j.Protocols) {
-		g.members.setProtocols(mem, ownProtocols(j.Protocols))
+func (g *classicGroup) updateMember(mem *member, req *joinRequest) {
+	mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = req.SessionTimeoutMs, req.RebalanceTimeoutMs
+	if !mem.matches(req.Protocols) {
+		g.members.setProtocols(mem, ownProtocols(req.Protocols))
 	}
 }
 
 // awaitJoin parks the request until the join phase ends.
-func (g *classicGroup) awaitJoin(t *shard.Operation, mem *member, r *shard.Reply[*wire.JoinGroupResponse]) {
+func (g *classicGroup) awaitJoin(op *shard.Operation, mem *member, reply *shard.Reply[*wire.JoinGroupResponse]) {
 	// An earlier request of this member came from an abandoned connection.
-	g.respondToJoin(t, mem, joinError(mem.id, wire.RebalanceInProgress))
-	mem.join = r
+	g.respondToJoin(op, mem, joinError(mem.id, wire.RebalanceInProgress))
+	mem.join = reply
 	g.awaitingJoin++
 }
 
 // respondToJoin completes the member's pending JoinGroup request, if there is one.
-func (g *classicGroup) respondToJoin(t *shard.Operation, mem *member, resp *wire.JoinGroupResponse) {
+func (g *classicGroup) respondToJoin(op *shard.Operation, mem *member, resp *wire.JoinGroupResponse) {
 	if mem.join == nil {
 		return
 	}
 	mem.join.Value = resp
-	t.Respond(mem.join)
+	op.Respond(mem.join)
 	mem.join = nil
 	g.awaitingJoin--
 }

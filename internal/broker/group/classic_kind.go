@@ -22,22 +22,22 @@ func (g *classicGroup) status() groupStatus {
 func (g *classicGroup) idle() bool { return g.state == empty && len(g.pendingJoins) == 0 }
 
 // checkCommit implements groupKind. An accepted commit of a member renews its session.
-func (g *classicGroup) checkCommit(r *commitRequest) wire.ErrorCode {
+func (g *classicGroup) checkCommit(req *commitRequest) wire.ErrorCode {
 	// An admin client, or a consumer that assigns its own partitions, sends no generation. It may commit only while the group is
 	// empty.
-	inTxn := r.txn.Kind == shard.InTransaction
+	inTxn := req.txn.Kind == shard.InTransaction
 	switch {
-	case r.generation < 0 && g.state == empty:
+	case req.generation < 0 && g.state == empty:
 		return wire.None
-	case r.generation < 0 && r.memberID == "" && r.instanceID == nil:
+	case req.generation < 0 && req.memberID == "" && req.instanceID == nil:
 		return wire.UnknownMemberId
 	}
 
-	mem, code := g.checkMember(r.memberID, r.instanceID)
+	mem, code := g.checkMember(req.memberID, req.instanceID)
 	switch {
 	case code != wire.None:
 		return code
-	case r.generation != g.generation:
+	case req.generation != g.generation:
 		return wire.IllegalGeneration
 	case g.state == completingRebalance && !inTxn:
 		// The member has the new generation, but not its assignment yet. As in Kafka, transactional commits are exempt.

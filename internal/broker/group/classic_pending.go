@@ -13,13 +13,13 @@ const (
 )
 
 // addPending responds with MEMBER_ID_REQUIRED and a new member ID, with which the client must join again.
-func (g *classicGroup) addPending(t *shard.Operation, j *joinRequest, id string) {
+func (g *classicGroup) addPending(op *shard.Operation, req *joinRequest, id string) {
 	switch {
 	case len(g.pendingJoins) >= maxPendingJoins:
-		j.reject(t, "", wire.GroupMaxSizeReached)
+		req.reject(op, "", wire.GroupMaxSizeReached)
 		return
 	case g.m.pendingJoins >= maxPendingJoinsTotal && !g.m.HasLedger(): // a ledger limits each user instead
-		j.reject(t, "", wire.CoordinatorNotAvailable)
+		req.reject(op, "", wire.CoordinatorNotAvailable)
 		return
 	}
 
@@ -30,17 +30,17 @@ func (g *classicGroup) addPending(t *shard.Operation, j *joinRequest, id string)
 	g.pendingJoins[id] = struct{}{}
 	g.m.pendingJoins++
 
-	g.m.Shard.Schedule(pendingKey{g, id}, int64(j.SessionTimeoutMs), g.m.Decision(nil, func(t *shard.Operation) {
-		g.pendingExpired(t, id)
+	g.m.Shard.Schedule(pendingKey{g, id}, int64(req.SessionTimeoutMs), g.m.Decision(nil, func(op *shard.Operation) {
+		g.pendingExpired(op, id)
 	}))
-	j.reject(t, id, wire.MemberIdRequired)
+	req.reject(op, id, wire.MemberIdRequired)
 }
 
 // pendingExpired drops a member ID that was never used.
-func (g *classicGroup) pendingExpired(t *shard.Operation, id string) {
+func (g *classicGroup) pendingExpired(op *shard.Operation, id string) {
 	if g.removePending(id) {
 		g.m.log.Info("Removed pending member that never joined", "group", g.id, "member", id)
-		g.completeJoinIfAll(t)
+		g.completeJoinIfAll(op)
 		g.m.forgetIfIdle(g)
 	}
 }

@@ -9,21 +9,21 @@ import (
 
 // rebalance starts a rebalance. If a join phase is already in progress, it completes it provided that all members have
 // joined.
-func (g *classicGroup) rebalance(t *shard.Operation, reason string) {
+func (g *classicGroup) rebalance(op *shard.Operation, reason string) {
 	if g.state == preparingRebalance {
-		g.completeJoinIfAll(t)
+		g.completeJoinIfAll(op)
 		return
 	}
-	g.prepareRebalance(t, reason)
+	g.prepareRebalance(op, reason)
 }
 
 // prepareRebalance starts a join phase.
-func (g *classicGroup) prepareRebalance(t *shard.Operation, reason string) {
+func (g *classicGroup) prepareRebalance(op *shard.Operation, reason string) {
 	// The generation is abandoned before it has an assignment. Members that are waiting for one must rejoin.
 	if g.state == completingRebalance {
 		for _, mem := range g.members.list {
 			mem.assignment = nil
-			g.respondToSync(t, mem, syncError(wire.RebalanceInProgress))
+			g.respondToSync(op, mem, syncError(wire.RebalanceInProgress))
 		}
 	}
 
@@ -34,7 +34,7 @@ func (g *classicGroup) prepareRebalance(t *shard.Operation, reason string) {
 	g.m.Shard.Cancel(syncKey{g})
 
 	initial := g.state == empty
-	g.setState(t, preparingRebalance)
+	g.setState(op, preparingRebalance)
 	g.m.log.Info("Preparing to rebalance group", "group", g.id, "generation", g.generation, "reason", reason)
 
 	switch {
@@ -44,7 +44,7 @@ func (g *classicGroup) prepareRebalance(t *shard.Operation, reason string) {
 		g.newMemberAdded = false
 		g.waitForMore(delayMs, max(g.rebalanceTimeoutMs()-delayMs, 0))
 	case g.allJoined():
-		g.completeJoin(t)
+		g.completeJoin(op)
 	default:
 		g.scheduleJoin()
 	}
@@ -53,9 +53,9 @@ func (g *classicGroup) prepareRebalance(t *shard.Operation, reason string) {
 // waitForMore extends the initial rebalance in steps of delayMs while members keep joining, up to a total of
 // remainingMs.
 func (g *classicGroup) waitForMore(delayMs, remainingMs int64) {
-	g.m.Shard.Schedule(joinKey{g}, delayMs, g.m.Decision(nil, func(t *shard.Operation) {
+	g.m.Shard.Schedule(joinKey{g}, delayMs, g.m.Decision(nil, func(op *shard.Operation) {
 		if !g.newMemberAdded || remainingMs == 0 {
-			g.completeJoin(t)
+			g.completeJoin(op)
 			return
 		}
 
@@ -71,15 +71,15 @@ func (g *classicGroup) scheduleJoin() {
 
 // completeJoinIfAll ends the join phase if all members have joined. The initial rebalance always waits for its full
 // delay.
-func (g *classicGroup) completeJoinIfAll(t *shard.Operation) {
+func (g *classicGroup) completeJoinIfAll(op *shard.Operation) {
 	if g.state == preparingRebalance && g.previous != empty && g.allJoined() {
-		g.completeJoin(t)
+		g.completeJoin(op)
 	}
 }
 
 // completeJoin ends the join phase. Dynamic members that have not joined are removed, and the
 // others form the next generation.
-func (g *classicGroup) completeJoin(t *shard.Operation) {
+func (g *classicGroup) completeJoin(op *shard.Operation) {
 	g.m.Shard.Cancel(joinKey{g})
 
 	var late []*member
@@ -89,7 +89,7 @@ func (g *classicGroup) completeJoin(t *shard.Operation) {
 		}
 	}
 	for _, mem := range late {
-		g.removeMember(t, mem)
+		g.removeMember(op, mem)
 	}
 	if len(late) > 0 {
 		g.m.log.Info("Removed members that did not rejoin within the rebalance timeout", "group", g.id, "removed", len(late))
@@ -97,13 +97,13 @@ func (g *classicGroup) completeJoin(t *shard.Operation) {
 
 	switch {
 	case g.members.len() == 0:
-		g.becomeEmpty(t)
+		g.becomeEmpty(op)
 	case !g.electLeader():
 		// Only static members are left and none of them has joined: wait until one does or all
 		// sessions have expired.
 		g.scheduleJoin()
 	default:
-		g.nextGeneration(t)
+		g.nextGeneration(op)
 	}
 }
 
@@ -131,15 +131,15 @@ func (g *classicGroup) bumpGeneration() {
 }
 
 // becomeEmpty records that the group has no members.
-func (g *classicGroup) becomeEmpty(t *shard.Operation) {
+func (g *classicGroup) becomeEmpty(op *shard.Operation) {
 	g.bumpGeneration()
 	g.protocol = nil
 	g.topics.changed()
-	g.setState(t, empty)
+	g.setState(op, empty)
 	g.m.log.Info("Group is now empty", "group", g.id, "generation", g.generation)
 
-	t.Append(groupMetadataRecord(g.id, g.record()))
-	t.Then(func(err error) {
+	op.Append(groupMetadataRecord(g.id, g.record()))
+	op.Then(func(err error) {
 		if err != nil {
 			// The log still lists the members of the last generation. If it is reloaded, they are restored and their
 			// sessions expire.
@@ -150,17 +150,17 @@ func (g *classicGroup) becomeEmpty(t *shard.Operation) {
 }
 
 // nextGeneration responds to the members that have joined and waits for their SyncGroup requests.
-func (g *classicGroup) nextGeneration(t *shard.Operation) {
+func (g *classicGroup) nextGeneration(op *shard.Operation) {
 	g.bumpGeneration()
 	g.protocol = g.members.vote()
 	g.topics.changed()
-	g.setState(t, completingRebalance)
+	g.setState(op, completingRebalance)
 	g.m.log.Info("All members have joined the group", "group", g.id, "generation", g.generation, "members", g.members.len())
 
 	// Static members that have not rejoined stay in the generation. They have no request to respond to, and are removed if they do
 	// not sync in time.
 	for _, mem := range g.members.list {
-		g.respondToJoin(t, mem, g.joinResponse(mem))
+		g.respondToJoin(op, mem, g.joinResponse(mem))
 		mem.isNew = false
 		mem.touch()
 		g.setAwaitingSync(mem, true)
@@ -170,7 +170,7 @@ func (g *classicGroup) nextGeneration(t *shard.Operation) {
 
 // record returns the group's record with the members' assignments.
 func (g *classicGroup) record() *wire.GroupMetadataValue {
-	v := &wire.GroupMetadataValue{
+	value := &wire.GroupMetadataValue{
 		Generation:            g.generation,
 		Protocol:              g.protocol,
 		CurrentStateTimestamp: g.stateMs,
@@ -178,15 +178,15 @@ func (g *classicGroup) record() *wire.GroupMetadataValue {
 	}
 
 	if g.protocolType != nil {
-		v.ProtocolType = *g.protocolType
+		value.ProtocolType = *g.protocolType
 	}
 	if g.leader != nil {
-		v.Leader = &g.leader.id
+		value.Leader = &g.leader.id
 	}
 	for i, mem := range g.members.list {
-		v.Members[i] = g.memberRecord(mem)
+		value.Members[i] = g.memberRecord(mem)
 	}
-	return v
+	return value
 }
 
 func (g *classicGroup) memberRecord(mem *member) wire.GroupMetadataValueMemberMetadata {

@@ -7,25 +7,25 @@ import (
 
 // heartbeat handles a Heartbeat request.
 func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
-	if g := m.consumerGroup(req.GroupId); g != nil {
-		return g.heartbeatClassic(req)
+	if group := m.consumerGroup(req.GroupId); group != nil {
+		return group.heartbeatClassic(req)
 	}
 
-	g := m.groups[req.GroupId]
-	if g == nil || g.state == empty {
+	group := m.groups[req.GroupId]
+	if group == nil || group.state == empty {
 		return wire.UnknownMemberId
 	}
 
-	mem, code := g.checkMember(req.MemberId, req.GroupInstanceId)
+	mem, code := group.checkMember(req.MemberId, req.GroupInstanceId)
 	switch {
 	case code != wire.None:
 		return code
-	case req.GenerationId != g.generation:
+	case req.GenerationId != group.generation:
 		return wire.IllegalGeneration
 	}
 
 	mem.touch()
-	if g.state == preparingRebalance {
+	if group.state == preparingRebalance {
 		return wire.RebalanceInProgress
 	}
 	return wire.None
@@ -33,48 +33,48 @@ func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 
 // expired removes a member whose session has expired. A member with a pending JoinGroup or SyncGroup counts as alive,
 // unless it is new and therefore cannot send heartbeats yet.
-func (m *member) expired(t *shard.Operation) {
-	g := m.group
-	if g.members.byID[m.id] != m || (!m.isNew && (m.join != nil || m.sync != nil)) {
+func (m *member) expired(op *shard.Operation) {
+	group := m.group
+	if group.members.byID[m.id] != m || (!m.isNew && (m.join != nil || m.sync != nil)) {
 		return
 	}
 
-	g.m.log.Info("Removing member because its session expired", "group", g.id, "member", m.id)
-	if g.m.onExpiry != nil && !m.isNew {
-		g.m.onExpiry(Expiry{g.id, m.clientID, m.clientHost, int64(m.sessionTimeoutMs)})
+	group.m.log.Info("Removing member because its session expired", "group", group.id, "member", m.id)
+	if group.m.onExpiry != nil && !m.isNew {
+		group.m.onExpiry(Expiry{group.id, m.clientID, m.clientHost, int64(m.sessionTimeoutMs)})
 	}
 
-	g.removeMember(t, m)
-	g.afterRemoval(t, "session of member "+m.id+" expired")
+	group.removeMember(op, m)
+	group.afterRemoval(op, "session of member "+m.id+" expired")
 	// afterRemoval does not end an initial rebalance, but an expired session does.
-	if g.state == preparingRebalance && g.allJoined() {
-		g.completeJoin(t)
+	if group.state == preparingRebalance && group.allJoined() {
+		group.completeJoin(op)
 	}
 }
 
 // afterRemoval continues the group's rebalance without a removed member, or starts one.
-func (g *classicGroup) afterRemoval(t *shard.Operation, reason string) {
+func (g *classicGroup) afterRemoval(op *shard.Operation, reason string) {
 	switch g.state {
 	case stable, completingRebalance:
-		g.prepareRebalance(t, reason)
+		g.prepareRebalance(op, reason)
 	case preparingRebalance:
-		g.completeJoinIfAll(t)
+		g.completeJoinIfAll(op)
 	}
 }
 
 // leave handles a LeaveGroup request. All listed members are removed in a single operation.
-func (m *machine) leave(t *shard.Operation, groupID string, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
-	if g := m.consumerGroup(groupID); g != nil {
-		return g.leaveClassic(t, leaving)
+func (m *machine) leave(op *shard.Operation, groupID string, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
+	if group := m.consumerGroup(groupID); group != nil {
+		return group.leaveClassic(op, leaving)
 	}
 
-	g := m.group(groupID)
+	group := m.group(groupID)
 	resp := &wire.LeaveGroupResponse{Members: make([]wire.LeaveGroupResponseMemberResponse, len(leaving))}
 	removed := 0
 	for i := range leaving {
 		code := wire.UnknownMemberId
-		if g != nil {
-			code = g.leaveOne(t, &leaving[i])
+		if group != nil {
+			code = group.leaveOne(op, &leaving[i])
 		}
 		if code == wire.None {
 			removed++
@@ -85,15 +85,15 @@ func (m *machine) leave(t *shard.Operation, groupID string, leaving []wire.Leave
 	}
 
 	if removed > 0 {
-		g.afterRemoval(t, "members left")
-		m.forgetIfIdle(g)
+		group.afterRemoval(op, "members left")
+		m.forgetIfIdle(group)
 	}
 	return resp
 }
 
 // leaveOne removes one member. An administrator may name a static member by its instance ID
 // alone.
-func (g *classicGroup) leaveOne(t *shard.Operation, identity *wire.LeaveGroupRequestMemberIdentity) wire.ErrorCode {
+func (g *classicGroup) leaveOne(op *shard.Operation, identity *wire.LeaveGroupRequestMemberIdentity) wire.ErrorCode {
 	var mem *member
 	switch {
 	case identity.MemberId == "" && identity.GroupInstanceId != nil:
@@ -114,6 +114,6 @@ func (g *classicGroup) leaveOne(t *shard.Operation, identity *wire.LeaveGroupReq
 		reason = *identity.Reason
 	}
 	g.m.log.Info("Member left the group", "group", g.id, "member", mem.id, "reason", reason)
-	g.removeMember(t, mem)
+	g.removeMember(op, mem)
 	return wire.None
 }

@@ -7,31 +7,31 @@ import (
 
 // joinReplacing handles a static member (KIP-345) that rejoins without its member ID, typically after a restart. It
 // replaces the old member.
-func (g *classicGroup) joinReplacing(t *shard.Operation, j *joinRequest, old *member) {
-	next := g.newMember(memberID(*j.GroupInstanceId, g.m.newUUID()))
+func (g *classicGroup) joinReplacing(op *shard.Operation, req *joinRequest, old *member) {
+	next := g.newMember(memberID(*req.GroupInstanceId, g.m.newUUID()))
 	next.instanceID, next.clientID, next.clientHost = old.instanceID, old.clientID, old.clientHost
-	next.sessionTimeoutMs, next.rebalanceTimeoutMs = j.SessionTimeoutMs, j.RebalanceTimeoutMs
+	next.sessionTimeoutMs, next.rebalanceTimeoutMs = req.SessionTimeoutMs, req.RebalanceTimeoutMs
 	next.assignment = old.assignment
-	if !g.canStore(old, j) {
-		j.reject(t, j.MemberId, wire.InvalidRequest)
+	if !g.canStore(old, req) {
+		req.reject(op, req.MemberId, wire.InvalidRequest)
 		return
 	}
-	next.protocols = ownProtocols(j.Protocols)
+	next.protocols = ownProtocols(req.Protocols)
 
 	if g.state == stable && g.sameProtocolWith(old, next) {
-		g.replaceInLog(t, j, old, next)
+		g.replaceInLog(op, req, old, next)
 		return
 	}
 
-	g.replaceMember(t, old, next)
-	g.awaitJoin(t, next, j.reply)
+	g.replaceMember(op, old, next)
+	g.awaitJoin(op, next, req.reply)
 	next.touch()
 	switch g.state {
 	case preparingRebalance:
-		g.completeJoinIfAll(t)
+		g.completeJoinIfAll(op)
 	default:
 		// Either the selected protocol changes, or the leader is currently assigning partitions to the old member ID.
-		g.prepareRebalance(t, "static member "+next.id+" replaces "+old.id+": "+j.reason())
+		g.prepareRebalance(op, "static member "+next.id+" replaces "+old.id+": "+req.reason())
 	}
 }
 
@@ -46,9 +46,9 @@ func (g *classicGroup) sameProtocolWith(old, next *member) bool {
 }
 
 // replaceMember replaces old with next and fails old's pending requests with FENCED_INSTANCE_ID.
-func (g *classicGroup) replaceMember(t *shard.Operation, old, next *member) {
-	g.respondToJoin(t, old, joinError(old.id, wire.FencedInstanceId))
-	g.respondToSync(t, old, syncError(wire.FencedInstanceId))
+func (g *classicGroup) replaceMember(op *shard.Operation, old, next *member) {
+	g.respondToJoin(op, old, joinError(old.id, wire.FencedInstanceId))
+	g.respondToSync(op, old, syncError(wire.FencedInstanceId))
 	g.setAwaitingSync(old, false)
 	g.m.Shard.Cancel(old)
 	g.members.replace(old, next)
@@ -60,38 +60,38 @@ func (g *classicGroup) replaceMember(t *shard.Operation, old, next *member) {
 
 // replaceInLog replaces a member of a stable group without a rebalance (KIP-345): its
 // assignment moves to the new member ID. The old member stays until the record is committed.
-func (g *classicGroup) replaceInLog(t *shard.Operation, j *joinRequest, old, next *member) {
-	v := g.record()
+func (g *classicGroup) replaceInLog(op *shard.Operation, req *joinRequest, old, next *member) {
+	value := g.record()
 	for i, mem := range g.members.list {
 		if mem == old {
-			v.Members[i] = g.memberRecord(next)
+			value.Members[i] = g.memberRecord(next)
 		}
 	}
 	if g.leader == old {
-		v.Leader = &next.id
+		value.Leader = &next.id
 	}
 
-	record := groupMetadataRecord(g.id, v)
+	record := groupMetadataRecord(g.id, value)
 	if !g.m.batchFits(recordBytes(record)) {
-		j.reject(t, j.MemberId, wire.InvalidRequest)
+		req.reject(op, req.MemberId, wire.InvalidRequest)
 		return
 	}
 
-	t.Append(record)
-	t.Waiting = j.reply
+	op.Append(record)
+	op.Waiting = req.reply
 	generation := g.generation
 
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		switch {
 		case err != nil: // the operation has failed the request through Waiting
 		case g.m.groups[g.id] == g && g.state == stable && g.generation == generation && g.members.static[*next.instanceID] == old:
-			g.replaceMember(t, old, next)
+			g.replaceMember(op, old, next)
 			next.touch()
-			j.reply.Value = g.replacementResponse(j, old, next)
-			t.Respond(j.reply)
-		case !j.reply.Completed():
+			req.reply.Value = g.replacementResponse(req, old, next)
+			op.Respond(req.reply)
+		case !req.reply.Completed():
 			// The group has changed in the meantime, so retry the join.
-			g.m.Submit(j.reply, func(t *shard.Operation) { g.m.join(t, j) })
+			g.m.Submit(req.reply, func(op *shard.Operation) { g.m.join(op, req) })
 		}
 	})
 }
@@ -99,10 +99,10 @@ func (g *classicGroup) replaceInLog(t *shard.Operation, j *joinRequest, old, nex
 // replacementResponse returns the response for a static member that rejoined without a rebalance. From version 9, a leader is told
 // to skip the assignment (KIP-814). An older leader is given its old member ID as the leader ID, so that it does not
 // compute an assignment.
-func (g *classicGroup) replacementResponse(j *joinRequest, old, next *member) *wire.JoinGroupResponse {
+func (g *classicGroup) replacementResponse(req *joinRequest, old, next *member) *wire.JoinGroupResponse {
 	resp := g.joinResponse(next)
 	if g.leader == next {
-		if j.version >= 9 {
+		if req.version >= 9 {
 			resp.SkipAssignment, resp.Members = true, g.memberList()
 		} else {
 			resp.Leader = old.id

@@ -12,9 +12,9 @@ type syncRequest struct {
 }
 
 // reject responds with an error.
-func (s *syncRequest) reject(t *shard.Operation, code wire.ErrorCode) {
+func (s *syncRequest) reject(op *shard.Operation, code wire.ErrorCode) {
 	s.reply.Value = syncError(code)
-	t.Respond(s.reply)
+	op.Respond(s.reply)
 }
 
 // syncError returns a response with only an error code.
@@ -23,37 +23,37 @@ func syncError(code wire.ErrorCode) *wire.SyncGroupResponse {
 }
 
 // sync handles a SyncGroup request.
-func (m *machine) sync(t *shard.Operation, s *syncRequest) {
-	if g := m.consumerGroup(s.GroupId); g != nil {
-		g.syncClassic(t, s)
+func (m *machine) sync(op *shard.Operation, req *syncRequest) {
+	if group := m.consumerGroup(req.GroupId); group != nil {
+		group.syncClassic(op, req)
 		return
 	}
 
-	g := m.groups[s.GroupId]
-	if g == nil || g.state == empty {
-		s.reject(t, wire.UnknownMemberId)
+	group := m.groups[req.GroupId]
+	if group == nil || group.state == empty {
+		req.reject(op, wire.UnknownMemberId)
 		return
 	}
 
-	mem, code := g.checkMember(s.MemberId, s.GroupInstanceId)
+	mem, code := group.checkMember(req.MemberId, req.GroupInstanceId)
 	switch {
 	case code != wire.None:
-		s.reject(t, code)
-	case s.GenerationId != g.generation:
-		s.reject(t, wire.IllegalGeneration)
-	case conflicts(s.ProtocolType, g.protocolType), conflicts(s.ProtocolName, g.protocol): // KIP-559
-		s.reject(t, wire.InconsistentGroupProtocol)
-	case g.state == preparingRebalance:
-		s.reject(t, wire.RebalanceInProgress)
-	case g.state == stable:
+		req.reject(op, code)
+	case req.GenerationId != group.generation:
+		req.reject(op, wire.IllegalGeneration)
+	case conflicts(req.ProtocolType, group.protocolType), conflicts(req.ProtocolName, group.protocol): // KIP-559
+		req.reject(op, wire.InconsistentGroupProtocol)
+	case group.state == preparingRebalance:
+		req.reject(op, wire.RebalanceInProgress)
+	case group.state == stable:
 		// The leader's assignment was committed before this request arrived.
-		g.setAwaitingSync(mem, false)
-		s.reply.Value = g.syncResponse(mem)
-		t.Respond(s.reply)
-	case mem == g.leader:
-		g.syncLeader(t, mem, s)
+		group.setAwaitingSync(mem, false)
+		req.reply.Value = group.syncResponse(mem)
+		op.Respond(req.reply)
+	case mem == group.leader:
+		group.syncLeader(op, mem, req)
 	default:
-		g.awaitSync(t, mem, s.reply)
+		group.awaitSync(op, mem, req.reply)
 	}
 }
 
@@ -63,21 +63,21 @@ func conflicts(requested, actual *string) bool {
 }
 
 // awaitSync parks the request until the assignment exists.
-func (g *classicGroup) awaitSync(t *shard.Operation, mem *member, r *shard.Reply[*wire.SyncGroupResponse]) {
+func (g *classicGroup) awaitSync(op *shard.Operation, mem *member, reply *shard.Reply[*wire.SyncGroupResponse]) {
 	// An earlier request of this member came from an abandoned connection.
-	g.respondToSync(t, mem, syncError(wire.RebalanceInProgress))
-	mem.sync = r
+	g.respondToSync(op, mem, syncError(wire.RebalanceInProgress))
+	mem.sync = reply
 	g.setAwaitingSync(mem, false)
 }
 
 // respondToSync completes the member's pending SyncGroup request, if there is one. It also restarts the session,
 // because the member sent no heartbeats while it was waiting.
-func (g *classicGroup) respondToSync(t *shard.Operation, mem *member, resp *wire.SyncGroupResponse) {
+func (g *classicGroup) respondToSync(op *shard.Operation, mem *member, resp *wire.SyncGroupResponse) {
 	if mem.sync == nil {
 		return
 	}
 	mem.sync.Value = resp
-	t.Respond(mem.sync)
+	op.Respond(mem.sync)
 	mem.sync = nil
 	mem.touch()
 }
@@ -88,54 +88,54 @@ func (g *classicGroup) syncResponse(mem *member) *wire.SyncGroupResponse {
 }
 
 // syncLeader writes the leader's assignment to the log. It is sent to the members once the record is committed.
-func (g *classicGroup) syncLeader(t *shard.Operation, leader *member, s *syncRequest) {
+func (g *classicGroup) syncLeader(op *shard.Operation, leader *member, req *syncRequest) {
 	// The request is parked and not queued as a response, so a failed append or a commit timeout needs this to reach it.
-	t.Waiting = s.reply
+	op.Waiting = req.reply
 	if g.assigning {
 		// The leader retried its SyncGroup after a timeout. Only one assignment is written per generation, and it
 		// completes this request too.
-		g.awaitSync(t, leader, s.reply)
+		g.awaitSync(op, leader, req.reply)
 		return
 	}
 
-	assigned := make(map[string][]byte, len(s.Assignments))
-	for i := range s.Assignments {
-		assigned[s.Assignments[i].MemberId] = s.Assignments[i].Assignment
+	assigned := make(map[string][]byte, len(req.Assignments))
+	for i := range req.Assignments {
+		assigned[req.Assignments[i].MemberId] = req.Assignments[i].Assignment
 	}
-	v := g.record()
+	value := g.record()
 	// A member that the leader has omitted gets an empty assignment, and assignments for unknown members are ignored.
-	for i := range v.Members {
-		v.Members[i].Assignment = assigned[v.Members[i].MemberId]
+	for i := range value.Members {
+		value.Members[i].Assignment = assigned[value.Members[i].MemberId]
 	}
-	record := groupMetadataRecord(g.id, v)
+	record := groupMetadataRecord(g.id, value)
 	if !g.m.batchFits(recordBytes(record)) {
 		// Nothing is stored. The leader may retry with a smaller assignment; otherwise it is removed at the sync
 		// timeout.
-		s.reject(t, wire.InvalidRequest)
+		req.reject(op, wire.InvalidRequest)
 		return
 	}
 
-	g.awaitSync(t, leader, s.reply)
-	t.Append(record)
+	g.awaitSync(op, leader, req.reply)
+	op.Append(record)
 	g.assigning = true
 	generation := g.generation
 
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		if g.m.groups[g.id] != g || g.state != completingRebalance || g.generation != generation {
 			return // the group has changed, and all pending requests were completed
 		}
 
 		g.assigning = false
 		if err != nil {
-			g.syncFailed(t, err)
+			g.syncFailed(op, err)
 			return
 		}
-		g.becomeStable(t)
+		g.becomeStable(op)
 	})
 }
 
 // becomeStable sends the committed assignment to the members.
-func (g *classicGroup) becomeStable(t *shard.Operation) {
+func (g *classicGroup) becomeStable(op *shard.Operation) {
 	// The assignments are taken from the replayed record, because those of the request belong to the connection's buffer.
 	meta := g.m.state.group(g.id).meta
 	assigned := make(map[string][]byte, len(meta.Members))
@@ -147,7 +147,7 @@ func (g *classicGroup) becomeStable(t *shard.Operation) {
 	g.previous, g.state, g.stateMs = g.state, stable, meta.CurrentStateTimestamp
 	for _, mem := range g.members.list {
 		mem.assignment = assigned[mem.id]
-		g.respondToSync(t, mem, g.syncResponse(mem))
+		g.respondToSync(op, mem, g.syncResponse(mem))
 	}
 
 	g.m.metrics.Rebalances.Inc()
@@ -156,7 +156,7 @@ func (g *classicGroup) becomeStable(t *shard.Operation) {
 
 // syncFailed fails all pending SyncGroup requests. The generation is unchanged: the members rediscover the coordinator,
 // which may have moved, and sync again.
-func (g *classicGroup) syncFailed(t *shard.Operation, err error) {
+func (g *classicGroup) syncFailed(op *shard.Operation, err error) {
 	code := shard.CodeOf(err)
 	// The commit may have failed because the partition was unloaded. Timers must not be set then, and a new operation does not run.
 	g.m.Submit(nil, func(now *shard.Operation) {
@@ -179,15 +179,15 @@ func (g *classicGroup) syncFailed(t *shard.Operation, err error) {
 // scheduleSync removes the members that have not synced within the longest rebalance timeout.
 func (g *classicGroup) scheduleSync() {
 	generation := g.generation
-	g.m.Shard.Schedule(syncKey{g}, g.rebalanceTimeoutMs(), g.m.Decision(nil, func(t *shard.Operation) {
+	g.m.Shard.Schedule(syncKey{g}, g.rebalanceTimeoutMs(), g.m.Decision(nil, func(op *shard.Operation) {
 		if g.generation == generation && g.awaitingSync > 0 {
-			g.removeUnsynced(t)
+			g.removeUnsynced(op)
 		}
 	}))
 }
 
 // removeUnsynced removes the members that have not sent a SyncGroup, and starts a rebalance.
-func (g *classicGroup) removeUnsynced(t *shard.Operation) {
+func (g *classicGroup) removeUnsynced(op *shard.Operation) {
 	var late []*member
 	for _, mem := range g.members.list {
 		if mem.awaitingSync {
@@ -196,7 +196,7 @@ func (g *classicGroup) removeUnsynced(t *shard.Operation) {
 	}
 
 	for _, mem := range late {
-		g.removeMember(t, mem)
+		g.removeMember(op, mem)
 	}
-	g.prepareRebalance(t, "members did not sync in time")
+	g.prepareRebalance(op, "members did not sync in time")
 }

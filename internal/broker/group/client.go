@@ -69,10 +69,10 @@ func memberID(prefix string, random wire.UUID) string {
 }
 
 // uuidText formats a random UUID (version 4 of RFC 9562).
-func uuidText(u wire.UUID) string {
-	u[6] = u[6]&0x0f | 0x40 // version
-	u[8] = u[8]&0x3f | 0x80 // variant
-	digits := hex.EncodeToString(u[:])
+func uuidText(id wire.UUID) string {
+	id[6] = id[6]&0x0f | 0x40 // version
+	id[8] = id[8]&0x3f | 0x80 // variant
+	digits := hex.EncodeToString(id[:])
 	return strings.Join([]string{digits[:8], digits[8:12], digits[12:16], digits[16:20], digits[20:]}, "-")
 }
 

@@ -14,77 +14,77 @@ import (
 // rejoin when partitions must be revoked or can be assigned.
 
 // joinClassic handles a JoinGroup request from a classic member.
-func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
+func (g *consumerGroup) joinClassic(op *shard.Operation, req *joinRequest) {
 	migrationDisabled := !g.m.config.ConsumerUpgrade && !g.m.config.ConsumerDowngrade // KAFKA-20640
-	if migrationDisabled || j.ProtocolType != consumerProtocolType || !g.supports(j) {
-		j.reject(t, "", wire.InconsistentGroupProtocol)
+	if migrationDisabled || req.ProtocolType != consumerProtocolType || !g.supports(req) {
+		req.reject(op, "", wire.InconsistentGroupProtocol)
 		return
 	}
 
 	// The new ID is not recorded as pending. Unlike a classic group, a consumer group accepts any member ID from a dynamic member.
-	id := strings.Clone(j.MemberId)
+	id := strings.Clone(req.MemberId)
 	if id == "" {
-		id = memberID(j.client.ID, g.m.newUUID())
-		if j.GroupInstanceId != nil {
-			id = memberID(*j.GroupInstanceId, g.m.newUUID())
-		} else if j.version >= 4 { // KIP-394
-			j.reject(t, id, wire.MemberIdRequired)
+		id = memberID(req.client.ID, g.m.newUUID())
+		if req.GroupInstanceId != nil {
+			id = memberID(*req.GroupInstanceId, g.m.newUUID())
+		} else if req.version >= 4 { // KIP-394
+			req.reject(op, id, wire.MemberIdRequired)
 			return
 		}
 	}
 
 	// supports has ensured that there is a protocol. The first one is the member's preference.
-	subscription, err := wire.DecodeSubscription(j.Protocols[0].Metadata)
+	subscription, err := wire.DecodeSubscription(req.Protocols[0].Metadata)
 	if err != nil {
-		j.reject(t, "", wire.InconsistentGroupProtocol)
+		req.reject(op, "", wire.InconsistentGroupProtocol)
 		return
 	}
 
-	c := g.groupChange(t)
-	before, isNew, code := c.classicMemberOf(j, id)
+	change := g.groupChange(op)
+	before, isNew, code := change.classicMemberOf(req, id)
 	if code != wire.None {
-		j.reject(t, "", code)
+		req.reject(op, "", code)
 		return
 	}
 
 	mem := *before
 	// The conversion cannot fail, because the subscription has been decoded above.
 	meta, _ := classicMeta(&member{
-		id: id, instanceID: j.GroupInstanceId, clientID: j.client.ID, clientHost: javaHost(j.client.Host),
-		sessionTimeoutMs: j.SessionTimeoutMs, rebalanceTimeoutMs: j.RebalanceTimeoutMs, protocols: ownProtocols(j.Protocols),
+		id: id, instanceID: req.GroupInstanceId, clientID: req.client.ID, clientHost: javaHost(req.client.Host),
+		sessionTimeoutMs: req.SessionTimeoutMs, rebalanceTimeoutMs: req.RebalanceTimeoutMs, protocols: ownProtocols(req.Protocols),
 	})
 	meta.InstanceId = cmp.Or(meta.InstanceId, before.meta.InstanceId)
 	meta.RackId = cmp.Or(meta.RackId, before.meta.RackId)
 	mem.meta = meta
-	c.members[mem.id] = &mem
-	t.Append(memberRecord(c.id, mem.id, meta))
+	change.members[mem.id] = &mem
+	op.Append(memberRecord(change.id, mem.id, meta))
 
 	if isNew || !sameSubscription(before.meta, meta) {
-		c.dropRegexes()
-		c.newEpoch()
+		change.dropRegexes()
+		change.newEpoch()
 	}
 
 	// The subscription lists the partitions that the member still owns, so a JoinGroup takes the place of a heartbeat's report.
-	targetEpoch := c.target(&mem)
-	had := mem.current
-	mem.current = reconcile(had, targetEpoch, mem.target, ownedBy(&subscription, c.topics), true, func(p topicPartition) bool {
-		return c.free(p, mem.id)
+	targetEpoch := change.target(&mem)
+	previous := mem.current
+	mem.current = reconcile(previous, targetEpoch, mem.target, ownedBy(&subscription, change.topics), true, func(p topicPartition) bool {
+		return change.free(p, mem.id)
 	})
-	if !mem.current.same(&had) {
-		t.Append(currentRecord(c.id, mem.id, &mem.current))
+	if !mem.current.same(&previous) {
+		op.Append(currentRecord(change.id, mem.id, &mem.current))
 	}
 
-	s := g.touch(&mem)
-	s.endRejoin()
-	s.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
+	session := g.touch(&mem)
+	session.endRejoin()
+	session.awaitRevocation(&mem, !mem.current.revoking.same(previous.revoking))
 
 	// The member epoch serves as the generation. No leader is named, so the member does not compute an assignment.
-	kind, name := consumerProtocolType, strings.Clone(j.Protocols[0].Name)
-	j.reply.Value = &wire.JoinGroupResponse{GenerationId: mem.current.epoch, ProtocolType: &kind, ProtocolName: &name, MemberId: id}
-	t.Respond(j.reply)
+	protocolType, name := consumerProtocolType, strings.Clone(req.Protocols[0].Name)
+	req.reply.Value = &wire.JoinGroupResponse{GenerationId: mem.current.epoch, ProtocolType: &protocolType, ProtocolName: &name, MemberId: id}
+	op.Respond(req.reply)
 
 	// A static member may just have replaced the last member that uses the consumer protocol.
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		if err == nil {
 			g.m.downgradeLater(g.id)
 		}
@@ -93,7 +93,7 @@ func (g *consumerGroup) joinClassic(t *shard.Operation, j *joinRequest) {
 
 // supports reports whether the member supports a protocol that all classic members support, which a downgrade to a classic group
 // requires.
-func (g *consumerGroup) supports(j *joinRequest) bool {
+func (g *consumerGroup) supports(req *joinRequest) bool {
 	counts := map[string]int{}
 	for _, mem := range g.members {
 		if mem.usesClassic() {
@@ -102,18 +102,18 @@ func (g *consumerGroup) supports(j *joinRequest) bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(j.Protocols, func(p wire.JoinGroupRequestProtocol) bool { return counts[p.Name] == g.classic })
+	return slices.ContainsFunc(req.Protocols, func(p wire.JoinGroupRequestProtocol) bool { return counts[p.Name] == g.classic })
 }
 
 // classicMemberOf returns the joining member. A static member replaces its predecessor, regardless of the predecessor's
 // protocol.
-func (c *groupChange) classicMemberOf(j *joinRequest, id string) (mem *consumerMember, isNew bool, code wire.ErrorCode) {
-	if j.GroupInstanceId != nil {
-		old, known := c.static[*j.GroupInstanceId]
+func (c *groupChange) classicMemberOf(req *joinRequest, id string) (mem *consumerMember, isNew bool, code wire.ErrorCode) {
+	if req.GroupInstanceId != nil {
+		old, known := c.static[*req.GroupInstanceId]
 		switch {
-		case !known && j.MemberId != "":
+		case !known && req.MemberId != "":
 			return nil, false, wire.UnknownMemberId
-		case known && j.MemberId != "" && old != id:
+		case known && req.MemberId != "" && old != id:
 			return nil, false, wire.FencedInstanceId
 		case known && old != id:
 			// A restarted static member has a new member ID.
@@ -159,27 +159,27 @@ func (g *consumerGroup) findClassic(memberID string, instanceID *string, generat
 }
 
 // syncClassic handles a SyncGroup request from a classic member.
-func (g *consumerGroup) syncClassic(t *shard.Operation, s *syncRequest) {
-	mem, code := g.findClassic(s.MemberId, s.GroupInstanceId, s.GenerationId)
+func (g *consumerGroup) syncClassic(op *shard.Operation, req *syncRequest) {
+	mem, code := g.findClassic(req.MemberId, req.GroupInstanceId, req.GenerationId)
 	if code != wire.None {
-		s.reject(t, code)
+		req.reject(op, code)
 		return
 	}
 
-	kind, name := consumerProtocolType, mem.meta.ClassicMemberMetadata.SupportedProtocols[0].Name
-	if conflicts(s.ProtocolType, &kind) || conflicts(s.ProtocolName, &name) {
-		s.reject(t, wire.InconsistentGroupProtocol)
+	protocolType, name := consumerProtocolType, mem.meta.ClassicMemberMetadata.SupportedProtocols[0].Name
+	if conflicts(req.ProtocolType, &protocolType) || conflicts(req.ProtocolName, &name) {
+		req.reject(op, wire.InconsistentGroupProtocol)
 		return
 	}
 
 	if mem.current.epoch < g.targetEpoch && mem.current.state != unrevoked { // the assignment is already outdated
-		s.reject(t, wire.RebalanceInProgress)
+		req.reject(op, wire.RebalanceInProgress)
 		return
 	}
 
 	g.touch(mem)
-	s.reply.Value = &wire.SyncGroupResponse{ProtocolType: &kind, ProtocolName: &name, Assignment: assignmentBytes(mem, g.m.topics())}
-	t.Respond(s.reply)
+	req.reply.Value = &wire.SyncGroupResponse{ProtocolType: &protocolType, ProtocolName: &name, Assignment: assignmentBytes(mem, g.m.topics())}
+	op.Respond(req.reply)
 }
 
 // heartbeatClassic handles a Heartbeat request from a classic member.
@@ -189,11 +189,11 @@ func (g *consumerGroup) heartbeatClassic(req *wire.HeartbeatRequest) wire.ErrorC
 		return code
 	}
 
-	s := g.touch(mem)
+	session := g.touch(mem)
 	if !g.needsRejoin(mem) {
 		return wire.None
 	}
-	s.awaitRejoin(mem)
+	session.awaitRejoin(mem)
 	return wire.RebalanceInProgress
 }
 
@@ -207,15 +207,15 @@ func (g *consumerGroup) needsRejoin(mem *consumerMember) bool {
 	}
 
 	// The member is waiting for other members' partitions. Rejoining helps only once one of them is free.
-	c := g.groupChange(nil)
+	change := g.groupChange(nil)
 	return slices.ContainsFunc(mem.target, func(p assignedPartition) bool {
-		return !mem.current.partitions.has(p.topicPartition) && c.free(p.topicPartition, mem.id)
+		return !mem.current.partitions.has(p.topicPartition) && change.free(p.topicPartition, mem.id)
 	})
 }
 
 // leaveClassic handles a LeaveGroup. An administrator may use it to remove members of either protocol (KAFKA-18188),
 // and may identify a static member by its instance ID alone.
-func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
+func (g *consumerGroup) leaveClassic(op *shard.Operation, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
 	resp := &wire.LeaveGroupResponse{Members: make([]wire.LeaveGroupResponseMemberResponse, len(leaving))}
 	var gone []*consumerMember
 	for i := range leaving {
@@ -238,7 +238,7 @@ func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGro
 	}
 
 	if len(gone) > 0 {
-		g.groupChange(t).leave(gone...)
+		g.groupChange(op).leave(gone...)
 	}
 	return resp
 }
@@ -246,10 +246,10 @@ func (g *consumerGroup) leaveClassic(t *shard.Operation, leaving []wire.LeaveGro
 // downgradeLater schedules a downgrade to a classic group if only classic members remain.
 func (m *machine) downgradeLater(id string) {
 	if g := m.consumerGroup(id); g != nil && g.classic > 0 && g.classic == len(g.members) {
-		m.Submit(nil, func(t *shard.Operation) {
+		m.Submit(nil, func(op *shard.Operation) {
 			// The group may have changed by now. downgrade checks its members again.
 			if g := m.consumerGroup(id); g != nil {
-				g.downgrade(t)
+				g.downgrade(op)
 			}
 		})
 	}

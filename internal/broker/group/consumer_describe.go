@@ -24,24 +24,24 @@ func newConsumerDescription(id string, code wire.ErrorCode) *wire.ConsumerGroupD
 }
 
 func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeResponseDescribedGroup {
-	d := newConsumerDescription(id, wire.None)
-	g := m.consumerGroup(id)
-	if g == nil {
+	described := newConsumerDescription(id, wire.None)
+	group := m.consumerGroup(id)
+	if group == nil {
 		message := "Group " + id + " not found."
 		if m.groupKind(id) != nil {
 			message = "Group " + id + " is not a consumer group."
 		}
-		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
-		return d
+		described.ErrorCode, described.ErrorMessage = wire.GroupIdNotFound, &message
+		return described
 	}
 
-	c := g.groupChange(nil) // read-only
-	d.GroupState = g.state()
-	d.GroupEpoch = g.epoch
-	d.AssignmentEpoch = g.targetEpoch
-	d.AssignorName = c.assignorName()
+	change := group.groupChange(nil) // read-only
+	described.GroupState = group.state()
+	described.GroupEpoch = group.epoch
+	described.AssignmentEpoch = group.targetEpoch
+	described.AssignorName = change.assignorName()
 
-	for _, mem := range g.sortedMembers() {
+	for _, mem := range group.sortedMembers() {
 		meta := mem.meta
 		row := wire.ConsumerGroupDescribeResponseMember{
 			MemberId:             mem.id,
@@ -53,8 +53,8 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 			SubscribedTopicNames: meta.SubscribedTopicNames,
 			SubscribedTopicRegex: meta.SubscribedTopicRegex,
 			// Partitions pending revocation are still owned.
-			Assignment:       c.described(mem.current.partitions.with(mem.current.revoking)),
-			TargetAssignment: c.described(mem.target),
+			Assignment:       change.described(mem.current.partitions.with(mem.current.revoking)),
+			TargetAssignment: change.described(mem.target),
 			MemberType:       newMember,
 		}
 		if row.SubscribedTopicRegex == nil {
@@ -63,9 +63,9 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 		if mem.usesClassic() {
 			row.MemberType = classicMember
 		}
-		d.Members = append(d.Members, row)
+		described.Members = append(described.Members, row)
 	}
-	return d
+	return described
 }
 
 // described converts an assignment to its response form with topic names. Deleted topics are omitted.

@@ -30,8 +30,8 @@ func (m *machine) consumerGroup(id string) *consumerGroup {
 
 // modernGroup returns the group if it is a consumer, share or streams group, or nil.
 func (m *machine) modernGroup(id string) *consumerGroup {
-	if gs := m.state.group(id); gs != nil && gs.consumer != nil {
-		return &consumerGroup{m, gs.consumer}
+	if stored := m.state.group(id); stored != nil && stored.consumer != nil {
+		return &consumerGroup{m, stored.consumer}
 	}
 	return nil
 }
@@ -89,19 +89,19 @@ func (g *consumerGroup) tombstones(b *tombstones) bool {
 const firstEpochCommit = 9
 
 // checkCommit implements groupKind.
-func (g *consumerGroup) checkCommit(r *commitRequest) wire.ErrorCode {
-	return g.checkMemberCommit(r, func(item *commitItem) topicPartition { return topicPartition{item.topicID, item.partition} })
+func (g *consumerGroup) checkCommit(req *commitRequest) wire.ErrorCode {
+	return g.checkMemberCommit(req, func(item *commitItem) topicPartition { return topicPartition{item.topicID, item.partition} })
 }
 
 // checkMemberCommit checks a commit against the member's epoch. That epoch may be outdated because a heartbeat response is
 // in flight, so a commit with an older epoch is accepted for partitions that were already assigned in that epoch
 // (KIP-1251). assigned returns the partition or task that the member must own to commit an item. As in Kafka, the instance ID
 // is not checked: a static member that has been replaced is unknown.
-func (g *consumerGroup) checkMemberCommit(r *commitRequest, assigned func(*commitItem) topicPartition) wire.ErrorCode {
-	if r.generation < 0 && len(g.members) == 0 {
+func (g *consumerGroup) checkMemberCommit(req *commitRequest, assigned func(*commitItem) topicPartition) wire.ErrorCode {
+	if req.generation < 0 && len(g.members) == 0 {
 		return wire.None // an admin client, or a consumer that assigns its own partitions
 	}
-	mem := g.members[r.memberID]
+	mem := g.members[req.memberID]
 	if mem == nil {
 		return wire.UnknownMemberId
 	}
@@ -111,23 +111,23 @@ func (g *consumerGroup) checkMemberCommit(r *commitRequest, assigned func(*commi
 		stale = wire.IllegalGeneration
 	}
 	switch {
-	case r.version < firstEpochCommit && !mem.usesClassic(): // TxnOffsetCommit is treated as the latest version
+	case req.version < firstEpochCommit && !mem.usesClassic(): // TxnOffsetCommit is treated as the latest version
 		return wire.UnsupportedVersion
-	case r.generation == mem.current.epoch:
+	case req.generation == mem.current.epoch:
 		return wire.None
-	case r.generation > mem.current.epoch || r.generation < 0:
+	case req.generation > mem.current.epoch || req.generation < 0:
 		return stale
 	}
 
 	// The epoch is outdated, so the member must have owned each partition since then. An item whose metadata is too large is not
 	// stored, so it does not count.
-	for i := range r.items {
-		p := assigned(&r.items[i])
-		has, ok := mem.current.partitions.find(p)
+	for i := range req.items {
+		partition := assigned(&req.items[i])
+		owned, ok := mem.current.partitions.find(partition)
 		if !ok {
-			has, ok = mem.current.revoking.find(p)
+			owned, ok = mem.current.revoking.find(partition)
 		}
-		if !r.items[i].tooLarge && (!ok || has.since > r.generation) {
+		if !req.items[i].tooLarge && (!ok || owned.since > req.generation) {
 			return stale
 		}
 	}
@@ -179,8 +179,8 @@ type groupChange struct {
 }
 
 // groupChange starts a change of the group. The operation may be nil if the result is only used for reading.
-func (g *consumerGroup) groupChange(t *shard.Operation) *groupChange {
-	return &groupChange{consumerGroup: g, t: t, topics: g.m.topics(), epoch: g.epoch, members: map[string]*consumerMember{}}
+func (g *consumerGroup) groupChange(op *shard.Operation) *groupChange {
+	return &groupChange{consumerGroup: g, t: op, topics: g.m.topics(), epoch: g.epoch, members: map[string]*consumerMember{}}
 }
 
 // each calls yield for every member after the change.

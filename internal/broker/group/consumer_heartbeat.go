@@ -40,19 +40,19 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 		req.MemberId = c.opts.NewUUID().String() // version 0 lets the coordinator generate the ID
 	}
 
-	h := &consumerHeartbeat{ConsumerGroupHeartbeatRequest: req, client: client, hasReported: req.TopicPartitions != nil}
+	heartbeat := &consumerHeartbeat{ConsumerGroupHeartbeatRequest: req, client: client, hasReported: req.TopicPartitions != nil}
 	var owned []assignedPartition
 	for _, topic := range req.TopicPartitions {
 		for _, p := range topic.Partitions {
 			owned = append(owned, assignedPartition{topicPartition{topic.TopicId, p}, 0})
 		}
 	}
-	h.reported = newAssignment(owned)
+	heartbeat.reported = newAssignment(owned)
 
 	// A regular expression is resolved here, because that is too slow for the loop. The heartbeat is then submitted once more.
 	for {
 		result, code := shard.Execute(c.partitions, req.GroupId,
-			func(m *machine, t *shard.Operation) heartbeatResult { return m.consumerHeartbeat(t, h) })
+			func(m *machine, op *shard.Operation) heartbeatResult { return m.consumerHeartbeat(op, heartbeat) })
 		switch {
 		case code != wire.None:
 			return heartbeatError(code, c.ledger.Explain(req.GroupId))
@@ -70,7 +70,7 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 			return heartbeatError(wire.InvalidRegularExpression,
 				fmt.Sprintf("SubscribedTopicRegex `%s` is not a valid regular expression: %s.", result.resolve, err))
 		}
-		h.resolved = topics
+		heartbeat.resolved = topics
 	}
 }
 
@@ -123,39 +123,39 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 }
 
 // consumerHeartbeat handles a ConsumerGroupHeartbeat request.
-func (m *machine) consumerHeartbeat(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
-	g := m.consumerGroup(h.GroupId)
+func (m *machine) consumerHeartbeat(op *shard.Operation, req *consumerHeartbeat) heartbeatResult {
+	group := m.consumerGroup(req.GroupId)
 	switch {
-	case g == nil && m.modernGroup(h.GroupId) != nil:
-		return rejected(wire.GroupIdNotFound, "Group "+h.GroupId+" is not a consumer group.")
-	case g == nil && h.MemberEpoch < joinEpoch: // a leave request
-		return rejected(wire.GroupIdNotFound, "Group "+h.GroupId+" not found.")
-	case g == nil && h.MemberEpoch != joinEpoch:
+	case group == nil && m.modernGroup(req.GroupId) != nil:
+		return rejected(wire.GroupIdNotFound, "Group "+req.GroupId+" is not a consumer group.")
+	case group == nil && req.MemberEpoch < joinEpoch: // a leave request
+		return rejected(wire.GroupIdNotFound, "Group "+req.GroupId+" not found.")
+	case group == nil && req.MemberEpoch != joinEpoch:
 		// Avoid GROUP_ID_NOT_FOUND, which is fatal to a consumer that resumes after a long pause.
-		return rejected(wire.UnknownMemberId, "Group "+h.GroupId+" has no member "+h.MemberId+".")
-	case h.MemberEpoch < joinEpoch:
-		return g.leaveConsumer(t, h)
+		return rejected(wire.UnknownMemberId, "Group "+req.GroupId+" has no member "+req.MemberId+".")
+	case req.MemberEpoch < joinEpoch:
+		return group.leaveConsumer(op, req)
 	}
 
 	// This comes first, so that the operation has changed nothing when the heartbeat is submitted again.
-	if regex := m.unresolved(g, h); regex != "" {
+	if regex := m.unresolved(group, req); regex != "" {
 		return heartbeatResult{resolve: regex}
 	}
 
-	if g == nil {
+	if group == nil {
 		var code wire.ErrorCode
-		switch g, code = m.newConsumerGroup(t, strings.Clone(h.GroupId)); code {
+		switch group, code = m.newConsumerGroup(op, strings.Clone(req.GroupId)); code {
 		case wire.None:
 		case wire.GroupMaxSizeReached:
-			return rejected(code, "Group "+h.GroupId+" has too many members to be upgraded to the consumer protocol.")
+			return rejected(code, "Group "+req.GroupId+" has too many members to be upgraded to the consumer protocol.")
 		default:
-			return rejected(code, "Classic group "+h.GroupId+" cannot be upgraded to the consumer protocol. That requires "+
+			return rejected(code, "Classic group "+req.GroupId+" cannot be upgraded to the consumer protocol. That requires "+
 				"group.consumer.migration.policy to allow it, and every member to be a consumer whose assignments have no user data, "+
 				"which some sticky and custom assignors add. Change the members' assignor, or stop them all first.")
 		}
 	}
 
-	return g.heartbeat(t, h)
+	return group.heartbeat(op, req)
 }
 
 func rejected(code wire.ErrorCode, message string) heartbeatResult {
@@ -164,65 +164,67 @@ func rejected(code wire.ErrorCode, message string) heartbeatResult {
 
 // newConsumerGroup creates or upgrades a group for its first consumer-protocol member, or returns an error code. An
 // empty classic group is converted and keeps its offsets.
-func (m *machine) newConsumerGroup(t *shard.Operation, id string) (*consumerGroup, wire.ErrorCode) {
+func (m *machine) newConsumerGroup(op *shard.Operation, id string) (*consumerGroup, wire.ErrorCode) {
 	if old := m.group(id); old != nil && old.state != empty {
-		return old.upgrade(t)
+		return old.upgrade(op)
 	}
 
-	m.dropEmptyClassicGroup(t, id)
-	c := newConsumerState(id, m.state.topics)
-	c.epoch, c.targetEpoch = 1, 1 // as in Kafka; both epochs are bumped when the first member joins
-	return &consumerGroup{m, c}, wire.None
+	m.dropEmptyClassicGroup(op, id)
+	created := newConsumerState(id, m.state.topics)
+	created.epoch, created.targetEpoch = 1, 1 // as in Kafka; both epochs are bumped when the first member joins
+	return &consumerGroup{m, created}, wire.None
 }
 
 // dropEmptyClassicGroup prepares an empty classic group, if there is one, for a change of type. It keeps its offsets.
-func (m *machine) dropEmptyClassicGroup(t *shard.Operation, id string) {
-	if gs := m.state.group(id); gs != nil && gs.meta != nil {
-		t.Append(groupTombstone(id))
+func (m *machine) dropEmptyClassicGroup(op *shard.Operation, id string) {
+	if stored := m.state.group(id); stored != nil && stored.meta != nil {
+		op.Append(groupTombstone(id))
 	}
 	m.forget(id) // a group that has only given out member IDs has no record
 }
 
 // heartbeat handles the heartbeat of an existing or joining member.
-func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
-	c := g.groupChange(t)
-	before, isNew, rejection := c.memberOf(h)
+func (g *consumerGroup) heartbeat(op *shard.Operation, req *consumerHeartbeat) heartbeatResult {
+	change := g.groupChange(op)
+	before, isNew, rejection := change.memberOf(req)
 	if rejection != nil {
 		return *rejection
 	}
 
 	// Only replay may modify the stored member, so the changes are made to a copy.
 	mem := *before
-	mem.meta = h.merge(before.meta)
-	c.members[mem.id] = &mem
+	mem.meta = req.merge(before.meta)
+	change.members[mem.id] = &mem
 	if mem.meta != before.meta || isNew {
-		t.Append(memberRecord(c.id, mem.id, mem.meta))
+		op.Append(memberRecord(change.id, mem.id, mem.meta))
 	}
 
 	// A member's preference matters only if it changes the outcome of the vote. A new groupChange has the members as they were
 	// before.
-	newAssignor := differs(before.meta.ServerAssignor, mem.meta.ServerAssignor) && c.assignorName() != g.groupChange(t).assignorName()
-	targetEpoch := c.subscribe(&mem, h, isNew || newAssignor || !sameSubscription(before.meta, mem.meta))
+	newAssignor := differs(before.meta.ServerAssignor, mem.meta.ServerAssignor) && change.assignorName() != g.groupChange(op).assignorName()
+	targetEpoch := change.subscribe(&mem, req, isNew || newAssignor || !sameSubscription(before.meta, mem.meta))
 
-	had := mem.current
-	mem.current = reconcile(had, targetEpoch, mem.target, h.reported, h.hasReported, func(p topicPartition) bool { return c.free(p, mem.id) })
-	if !mem.current.same(&had) {
-		t.Append(currentRecord(c.id, mem.id, &mem.current))
+	previous := mem.current
+	mem.current = reconcile(previous, targetEpoch, mem.target, req.reported, req.hasReported, func(p topicPartition) bool {
+		return change.free(p, mem.id)
+	})
+	if !mem.current.same(&previous) {
+		op.Append(currentRecord(change.id, mem.id, &mem.current))
 	}
 
 	session := g.touch(&mem)
-	session.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
+	session.awaitRevocation(&mem, !mem.current.revoking.same(previous.revoking))
 	resp := &wire.ConsumerGroupHeartbeatResponse{
-		MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expect(c.interval(&mem), t),
+		MemberId: &req.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expect(change.interval(&mem), op),
 	}
 
 	// A member sends all its fields when it joins or after an error, and then needs its assignment.
-	full := h.RebalanceTimeoutMs != -1 && (h.SubscribedTopicNames != nil || h.SubscribedTopicRegex != nil) && h.hasReported
+	isFullRequest := req.RebalanceTimeoutMs != -1 && (req.SubscribedTopicNames != nil || req.SubscribedTopicRegex != nil) && req.hasReported
 	// Resend the assignment until the member reports it. After a lost response, librdkafka retries without sending a
 	// full request.
-	session.unacked = !mem.current.partitions.same(had.partitions) ||
-		(session.unacked && !(h.hasReported && h.reported.same(mem.current.partitions)))
-	if full || h.MemberEpoch != had.epoch || session.unacked {
+	session.unacked = !mem.current.partitions.same(previous.partitions) ||
+		(session.unacked && !(req.hasReported && req.reported.same(mem.current.partitions)))
+	if isFullRequest || req.MemberEpoch != previous.epoch || session.unacked {
 		resp.Assignment = responseAssignment(mem.current.partitions)
 	}
 	return heartbeatResult{resp: resp}
@@ -231,13 +233,13 @@ func (g *consumerGroup) heartbeat(t *shard.Operation, h *consumerHeartbeat) hear
 // subscribe stores the topics that match the member's regular expression. It bumps the group epoch if they differ from the
 // previous ones, or if changed is set because the member is new or its subscription or the group's assignor has changed. It
 // returns the target assignment epoch, and may update mem.target.
-func (c *groupChange) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bool) int32 {
-	joins, alone := h.MemberEpoch == joinEpoch, c.count() == 1
-	matched := h.resolved != nil && mem.meta.SubscribedTopicRegex != nil
+func (c *groupChange) subscribe(mem *consumerMember, req *consumerHeartbeat, changed bool) int32 {
+	joins, alone := req.MemberEpoch == joinEpoch, c.count() == 1
+	matched := req.resolved != nil && mem.meta.SubscribedTopicRegex != nil
 	// As in Kafka, explicitly named topics are assigned before those matched by the regular expression.
 	namesFirst := matched && joins && alone && len(mem.meta.SubscribedTopicNames) > 0
 
-	if (matched && !namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved)) || changed {
+	if (matched && !namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, req.resolved)) || changed {
 		c.dropRegexes()
 		c.newEpoch()
 	}
@@ -249,7 +251,7 @@ func (c *groupChange) subscribe(mem *consumerMember, h *consumerHeartbeat, chang
 	}
 
 	// The matches are stored after the target was computed, so that they go into the next one.
-	if namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved) {
+	if namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, req.resolved) {
 		c.newEpoch()
 	}
 	return targetEpoch

@@ -79,23 +79,23 @@ func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
 	// owner, the result is huge, and the caller limits it.
 	first, last := int64(math.MaxInt64), (*consumerMember)(nil)
 	for _, p := range mem.target {
-		holder := c.owners[p.topicPartition]
-		if holder == nil || holder == last || holder.id == mem.id {
+		owner := c.owners[p.topicPartition]
+		if owner == nil || owner == last || owner.id == mem.id {
 			continue
 		}
-		last = holder
+		last = owner
 
-		s := c.m.sessions[sessionKey{c.id, holder.id}]
-		if s == nil || holder.current.state == unrevoked {
+		session := c.m.sessions[sessionKey{c.id, owner.id}]
+		if session == nil || owner.current.state == unrevoked {
 			return 0 // the current owner may revoke the partition at any time
 		}
-		first = min(first, s.dueMs)
+		first = min(first, session.dueMs)
 	}
 	return first - c.t.NowMs + slackMs
 }
 
 // expect records when the member's next heartbeat is due and returns intervalMs.
-func (s *consumerSession) expect(intervalMs int32, t *shard.Operation) int32 {
-	s.dueMs = t.NowMs + int64(intervalMs)
+func (s *consumerSession) expect(intervalMs int32, op *shard.Operation) int32 {
+	s.dueMs = op.NowMs + int64(intervalMs)
 	return intervalMs
 }

@@ -11,65 +11,65 @@ import (
 
 // memberOf returns the member that sent the heartbeat, or a new one if it joins. If a static member joins with a new member ID, it
 // appends the records that replace the old one.
-func (c *groupChange) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool, rejection *heartbeatResult) {
+func (c *groupChange) memberOf(req *consumerHeartbeat) (mem *consumerMember, isNew bool, rejection *heartbeatResult) {
 	reject := func(code wire.ErrorCode, format string, args ...any) (*consumerMember, bool, *heartbeatResult) {
 		r := rejected(code, fmt.Sprintf(format, args...))
 		return nil, false, &r
 	}
 
-	kind, maxSize := consumerType, c.m.config.ConsumerMaxSize
+	groupType, maxSize := consumerType, c.m.config.ConsumerMaxSize
 	if c.streams != nil {
-		kind, maxSize = streamsType, c.m.streamsConfig(c.id).MaxSize
+		groupType, maxSize = streamsType, c.m.streamsConfig(c.id).MaxSize
 	}
 
-	mem = c.consumerGroup.members[h.MemberId]
-	if h.InstanceId != nil {
-		id, known := c.static[*h.InstanceId]
+	mem = c.consumerGroup.members[req.MemberId]
+	if req.InstanceId != nil {
+		id, known := c.static[*req.InstanceId]
 		switch {
-		case !known && h.MemberEpoch != joinEpoch:
-			return reject(wire.UnknownMemberId, "Instance id %s is unknown.", *h.InstanceId)
-		case known && id != h.MemberId && h.MemberEpoch != joinEpoch:
-			return reject(wire.FencedInstanceId, "Static member %s with instance id %s was fenced by member %s.", h.MemberId, *h.InstanceId, id)
-		case known && id != h.MemberId:
+		case !known && req.MemberEpoch != joinEpoch:
+			return reject(wire.UnknownMemberId, "Instance id %s is unknown.", *req.InstanceId)
+		case known && id != req.MemberId && req.MemberEpoch != joinEpoch:
+			return reject(wire.FencedInstanceId, "Static member %s with instance id %s was fenced by member %s.", req.MemberId, *req.InstanceId, id)
+		case known && id != req.MemberId:
 			// A new process may take over the instance ID only if its predecessor has left temporarily or uses the classic protocol.
 			old := c.consumerGroup.members[id]
 			if old.current.epoch != staticLeaveEpoch && !old.usesClassic() {
 				return reject(wire.UnreleasedInstanceId,
 					"Static member %s with instance id %s cannot join the group because the instance id is owned by %s member.",
-					h.MemberId, *h.InstanceId, id)
+					req.MemberId, *req.InstanceId, id)
 			}
-			return c.replace(old, strings.Clone(h.MemberId)), false, nil
+			return c.replace(old, strings.Clone(req.MemberId)), false, nil
 		}
 	}
 
 	switch {
-	case mem == nil && h.MemberEpoch != joinEpoch:
-		return reject(wire.UnknownMemberId, "Member %s is not a member of group %s.", h.MemberId, c.id)
+	case mem == nil && req.MemberEpoch != joinEpoch:
+		return reject(wire.UnknownMemberId, "Member %s is not a member of group %s.", req.MemberId, c.id)
 	case mem == nil && c.count() >= maxSize:
-		return reject(wire.GroupMaxSizeReached, "The %s group has reached its maximum capacity of %d members.", kind, maxSize)
-	case mem == nil && !c.fits(h.MemberId):
+		return reject(wire.GroupMaxSizeReached, "The %s group has reached its maximum capacity of %d members.", groupType, maxSize)
+	case mem == nil && !c.fits(req.MemberId):
 		return reject(wire.GroupMaxSizeReached,
-			"The %s group has reached its maximum capacity: its target assignment would be too large to store.", kind)
+			"The %s group has reached its maximum capacity: its target assignment would be too large to store.", groupType)
 	case mem == nil:
-		return &consumerMember{id: strings.Clone(h.MemberId), meta: &wire.ConsumerGroupMemberMetadataValue{RebalanceTimeoutMs: -1}}, true, nil
+		return &consumerMember{id: strings.Clone(req.MemberId), meta: &wire.ConsumerGroupMemberMetadataValue{RebalanceTimeoutMs: -1}}, true, nil
 	}
 
 	// A member that has missed the response with its new epoch repeats the previous one. That is safe if all partitions that it
 	// reports are still assigned to it.
-	has := &mem.current
-	lostResponse := has.epoch != staticLeaveEpoch && h.MemberEpoch == has.previousEpoch && h.hasReported &&
-		!slices.ContainsFunc(h.reported, func(p assignedPartition) bool { return !has.partitions.has(p.topicPartition) })
+	current := &mem.current
+	lostResponse := current.epoch != staticLeaveEpoch && req.MemberEpoch == current.previousEpoch && req.hasReported &&
+		!slices.ContainsFunc(req.reported, func(p assignedPartition) bool { return !current.partitions.has(p.topicPartition) })
 	switch {
-	case h.MemberEpoch == joinEpoch || h.MemberEpoch == has.epoch || lostResponse:
+	case req.MemberEpoch == joinEpoch || req.MemberEpoch == current.epoch || lostResponse:
 		return mem, false, nil
-	case h.MemberEpoch > has.epoch:
+	case req.MemberEpoch > current.epoch:
 		return reject(wire.FencedMemberEpoch,
 			"The %s group member has a greater member epoch (%d) than the one known by the group coordinator (%d). "+
-				"The member must abandon all its partitions and rejoin.", kind, h.MemberEpoch, has.epoch)
+				"The member must abandon all its partitions and rejoin.", groupType, req.MemberEpoch, current.epoch)
 	}
 	return reject(wire.FencedMemberEpoch,
 		"The %s group member has a smaller member epoch (%d) than the one known by the group coordinator (%d). "+
-			"The member must abandon all its partitions and rejoin.", kind, h.MemberEpoch, has.epoch)
+			"The member must abandon all its partitions and rejoin.", groupType, req.MemberEpoch, current.epoch)
 }
 
 // replace transfers a static member's state and partitions to its new member ID.
@@ -94,11 +94,11 @@ func (c *groupChange) replace(old *consumerMember, id string) *consumerMember {
 
 // free reports whether the partition is unowned, or owned by the given member or by one that this change removes.
 func (c *groupChange) free(p topicPartition, member string) bool {
-	holder, held := c.owners[p]
-	if !held || holder.id == member {
+	owner, owned := c.owners[p]
+	if !owned || owner.id == member {
 		return true
 	}
-	now, changed := c.members[holder.id]
+	now, changed := c.members[owner.id]
 	return changed && now == nil
 }
 
@@ -171,24 +171,24 @@ func differs(a, b *string) bool {
 
 // leaveConsumer removes a leaving member. A static member that leaves temporarily keeps its partitions until its
 // session expires.
-func (g *consumerGroup) leaveConsumer(t *shard.Operation, h *consumerHeartbeat) heartbeatResult {
-	mem, code := g.find(h.MemberId, h.InstanceId)
+func (g *consumerGroup) leaveConsumer(op *shard.Operation, req *consumerHeartbeat) heartbeatResult {
+	mem, code := g.find(req.MemberId, req.InstanceId)
 	switch code {
 	case wire.None:
 	case wire.FencedInstanceId:
 		return rejected(code, fmt.Sprintf("Static member %s with instance id %s was fenced by member %s.",
-			h.MemberId, *h.InstanceId, g.static[*h.InstanceId]))
+			req.MemberId, *req.InstanceId, g.static[*req.InstanceId]))
 	default:
-		return rejected(code, fmt.Sprintf("Member %s is not a member of group %s.", h.MemberId, g.id))
+		return rejected(code, fmt.Sprintf("Member %s is not a member of group %s.", req.MemberId, g.id))
 	}
 
-	if h.MemberEpoch == staticLeaveEpoch {
+	if req.MemberEpoch == staticLeaveEpoch {
 		away := memberAssignment{epoch: staticLeaveEpoch, previousEpoch: mem.current.epoch, partitions: mem.current.partitions}
-		t.Append(g.memberRecords().current(g.id, mem.id, &away))
+		op.Append(g.memberRecords().current(g.id, mem.id, &away))
 	} else {
-		g.groupChange(t).leave(mem)
+		g.groupChange(op).leave(mem)
 	}
 
-	g.m.log.Info("Member left the group", "group", g.id, "member", mem.id, "epoch", h.MemberEpoch)
-	return heartbeatResult{resp: &wire.ConsumerGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: h.MemberEpoch}}
+	g.m.log.Info("Member left the group", "group", g.id, "member", mem.id, "epoch", req.MemberEpoch)
+	return heartbeatResult{resp: &wire.ConsumerGroupHeartbeatResponse{MemberId: &req.MemberId, MemberEpoch: req.MemberEpoch}}
 }

@@ -54,13 +54,13 @@ func (g *consumerGroup) sessionTimeoutMs(mem *consumerMember) int64 {
 
 // expired removes a member whose session has expired. It reports the expiry, except for a static member that had announced its
 // absence.
-func (s *consumerSession) expired(t *shard.Operation) {
+func (s *consumerSession) expired(op *shard.Operation) {
 	if g := s.m.modernGroup(s.group); g != nil && g.members[s.member] != nil && s.m.onExpiry != nil {
 		if mem := g.members[s.member]; mem.current.epoch != staticLeaveEpoch {
 			s.m.onExpiry(Expiry{g.id, mem.meta.ClientId, mem.meta.ClientHost, g.sessionTimeoutMs(mem)})
 		}
 	}
-	s.fence(t, "session expired")
+	s.fence(op, "session expired")
 }
 
 // awaitRevocation removes the member unless it revokes its partitions within its rebalance timeout. again restarts the
@@ -78,10 +78,10 @@ func (s *consumerSession) awaitRevocation(mem *consumerMember, again bool) {
 	}
 
 	s.revoking = true
-	s.m.Shard.Schedule(revocationKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Operation) {
+	s.m.Shard.Schedule(revocationKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(op *shard.Operation) {
 		s.revoking = false
 		if g := s.m.modernGroup(s.group); g != nil && g.members[s.member] != nil && g.members[s.member].current.state == unrevoked {
-			s.fence(t, "did not revoke its partitions within the rebalance timeout")
+			s.fence(op, "did not revoke its partitions within the rebalance timeout")
 		}
 	}))
 }
@@ -92,9 +92,9 @@ func (s *consumerSession) awaitRejoin(mem *consumerMember) {
 		return
 	}
 	s.rejoining = true
-	s.m.Shard.Schedule(rejoinKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Operation) {
+	s.m.Shard.Schedule(rejoinKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(op *shard.Operation) {
 		s.rejoining = false
-		s.fence(t, "did not rejoin within the rebalance timeout")
+		s.fence(op, "did not rejoin within the rebalance timeout")
 	}))
 }
 
@@ -107,14 +107,14 @@ func (s *consumerSession) endRejoin() {
 }
 
 // fence removes the member from its group.
-func (s *consumerSession) fence(t *shard.Operation, reason string) {
+func (s *consumerSession) fence(op *shard.Operation, reason string) {
 	g := s.m.modernGroup(s.group)
 	if g == nil || g.members[s.member] == nil {
 		s.m.endSession(s.group, s.member)
 		return
 	}
 	s.m.log.Info("Removing member from the group", "group", s.group, "member", s.member, "reason", reason)
-	g.groupChange(t).leave(g.members[s.member])
+	g.groupChange(op).leave(g.members[s.member])
 }
 
 // endSession drops the soft state and timers of a removed member. A member that has rejoined while its removal was being
@@ -142,12 +142,12 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 	}
 
 	// Catch up on what the previous coordinator has left unfinished, and on topics that changed while there was none.
-	m.Submit(nil, func(t *shard.Operation) {
+	m.Submit(nil, func(op *shard.Operation) {
 		if g := m.shareGroup(id); g != nil {
-			g.resumeDeletion(t)
+			g.resumeDeletion(op)
 		}
 		if g := m.modernGroup(id); g != nil {
-			g.topicsChanged(t)
+			g.topicsChanged(op)
 			m.downgradeLater(id)
 		}
 	})
@@ -155,24 +155,24 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 
 // topicsChanged bumps the group epoch if any subscribed topic has changed. It also starts any share partition initialization or
 // target assignment that is due, and retries if its append fails.
-func (g *consumerGroup) topicsChanged(t *shard.Operation) {
-	c := g.groupChange(t)
-	if len(g.members) > 0 && c.hash() != g.topicsHash {
-		c.newEpoch()
+func (g *consumerGroup) topicsChanged(op *shard.Operation) {
+	change := g.groupChange(op)
+	if len(g.members) > 0 && change.hash() != g.topicsHash {
+		change.newEpoch()
 	}
-	c.initialize(false)
-	c.scheduleTarget()
+	change.initialize(false)
+	change.scheduleTarget()
 
 	m, id := g.m, g.id
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		if err == nil {
 			return
 		}
 		// Timers are set in a new operation, which does not run if the partition has been unloaded.
 		m.Submit(nil, func(*shard.Operation) {
-			m.Shard.Schedule(topicsKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) {
+			m.Shard.Schedule(topicsKey(id), retryMs, m.Decision(nil, func(op *shard.Operation) {
 				if g := m.modernGroup(id); g != nil {
-					g.topicsChanged(t)
+					g.topicsChanged(op)
 				}
 			}))
 		})

@@ -95,9 +95,9 @@ func (s *state) applyConsumerGroup(key, value []byte) error {
 		return fmt.Errorf("%w: key of a consumer group: %w", errBadRecord, err)
 	}
 
-	var v wire.Record
+	var record wire.Record
 	if value != nil {
-		if v, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
+		if record, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
 			return fmt.Errorf("%w: record %d of a consumer group: %w", errBadRecord, decoded.RecordType(), err)
 		}
 	}
@@ -105,33 +105,33 @@ func (s *state) applyConsumerGroup(key, value []byte) error {
 	// A nil value is a tombstone. It must not create the group, and makes the type assertions below yield nil.
 	switch k := decoded.(type) {
 	case *wire.ConsumerGroupMetadataKey:
-		s.applyConsumerEpoch(k.GroupId, v)
+		s.applyConsumerEpoch(k.GroupId, record)
 	case *wire.ConsumerGroupTargetAssignmentMetadataKey:
-		if c := s.consumer(k.GroupId, v != nil); c != nil {
+		if c := s.consumer(k.GroupId, record != nil); c != nil {
 			c.targetEpoch, c.targetMs = 0, 0
-			if v, ok := v.(*wire.ConsumerGroupTargetAssignmentMetadataValue); ok {
-				c.targetEpoch, c.targetMs = v.AssignmentEpoch, v.AssignmentTimestamp
+			if record, ok := record.(*wire.ConsumerGroupTargetAssignmentMetadataValue); ok {
+				c.targetEpoch, c.targetMs = record.AssignmentEpoch, record.AssignmentTimestamp
 			}
 		}
 	case *wire.ConsumerGroupRegularExpressionKey:
-		if c := s.consumer(k.GroupId, v != nil); c != nil {
-			v, _ := v.(*wire.ConsumerGroupRegularExpressionValue)
-			c.setRegex(k.RegularExpression, v)
+		if c := s.consumer(k.GroupId, record != nil); c != nil {
+			record, _ := record.(*wire.ConsumerGroupRegularExpressionValue)
+			c.setRegex(k.RegularExpression, record)
 		}
 	case *wire.ConsumerGroupMemberMetadataKey:
-		if c := s.consumer(k.GroupId, v != nil); c != nil {
-			v, _ := v.(*wire.ConsumerGroupMemberMetadataValue)
-			c.setMeta(k.MemberId, v)
+		if c := s.consumer(k.GroupId, record != nil); c != nil {
+			record, _ := record.(*wire.ConsumerGroupMemberMetadataValue)
+			c.setMeta(k.MemberId, record)
 		}
 	case *wire.ConsumerGroupTargetAssignmentMemberKey:
-		if c := s.consumer(k.GroupId, v != nil); c != nil {
-			v, _ := v.(*wire.ConsumerGroupTargetAssignmentMemberValue)
-			c.setTarget(k.MemberId, v)
+		if c := s.consumer(k.GroupId, record != nil); c != nil {
+			record, _ := record.(*wire.ConsumerGroupTargetAssignmentMemberValue)
+			c.setTarget(k.MemberId, record)
 		}
 	case *wire.ConsumerGroupCurrentMemberAssignmentKey:
-		if c := s.consumer(k.GroupId, v != nil); c != nil {
-			v, _ := v.(*wire.ConsumerGroupCurrentMemberAssignmentValue)
-			c.setCurrent(k.MemberId, v)
+		if c := s.consumer(k.GroupId, record != nil); c != nil {
+			record, _ := record.(*wire.ConsumerGroupCurrentMemberAssignmentValue)
+			c.setCurrent(k.MemberId, record)
 		}
 	}
 	return nil // other records, such as the partition metadata of Kafka before 4.1, are obsolete
@@ -139,18 +139,18 @@ func (s *state) applyConsumerGroup(key, value []byte) error {
 
 // consumer returns the consumer group, creating it if create is set. Otherwise it returns nil for a missing group.
 func (s *state) consumer(id string, create bool) *consumerState {
-	gs := s.groups[id]
+	stored := s.groups[id]
 	switch {
-	case gs != nil && gs.consumer != nil && gs.consumer.isConsumerGroup():
-		return gs.consumer
+	case stored != nil && stored.consumer != nil && stored.consumer.isConsumerGroup():
+		return stored.consumer
 	case !create:
 		return nil
 	}
 
-	gs = s.ensure(id)
-	gs.dropStreams()
-	gs.exists, gs.consumer = true, newConsumerState(id, s.topics)
-	return gs.consumer
+	stored = s.ensure(id)
+	stored.dropStreams()
+	stored.exists, stored.consumer = true, newConsumerState(id, s.topics)
+	return stored.consumer
 }
 
 // applyConsumerEpoch applies a ConsumerGroupMetadata record, whose tombstone deletes the group.
@@ -161,11 +161,11 @@ func (s *state) applyConsumerEpoch(id string, v wire.Record) {
 		return
 	}
 
-	if gs := s.groups[id]; gs != nil && gs.consumer != nil && gs.consumer.isConsumerGroup() {
-		gs.consumer.forgetTopics()
+	if stored := s.groups[id]; stored != nil && stored.consumer != nil && stored.consumer.isConsumerGroup() {
+		stored.consumer.forgetTopics()
 		// Offsets are preserved when the group changes its type. DeleteGroups deletes them before this record.
-		gs.consumer, gs.exists = nil, gs.meta != nil || len(gs.offsets) > 0
-		s.forgetIfEmpty(id, gs)
+		stored.consumer, stored.exists = nil, stored.meta != nil || len(stored.offsets) > 0
+		s.forgetIfEmpty(id, stored)
 	}
 }
 
@@ -184,7 +184,7 @@ func (c *consumerState) member(id string) *consumerMember {
 }
 
 // setMeta stores a member's metadata and subscription. A nil value removes the member.
-func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataValue) {
+func (c *consumerState) setMeta(id string, meta *wire.ConsumerGroupMemberMetadataValue) {
 	old := c.members[id]
 	if old != nil {
 		c.countSubscriptions(old.meta.SubscribedTopicNames, -1)
@@ -197,7 +197,7 @@ func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataVa
 		}
 	}
 
-	if v == nil {
+	if meta == nil {
 		if old != nil {
 			c.setOwned(old) // with no lists, this releases its partitions
 			delete(c.members, id)
@@ -206,17 +206,17 @@ func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataVa
 		return
 	}
 
-	c.countSubscriptions(v.SubscribedTopicNames, 1)
+	c.countSubscriptions(meta.SubscribedTopicNames, 1)
 	mem := c.member(id)
-	mem.meta = v
+	mem.meta = meta
 	if mem.usesClassic() {
 		c.classic++
 	}
-	if v.InstanceId != nil {
+	if meta.InstanceId != nil {
 		if c.static == nil {
 			c.static = map[string]string{}
 		}
-		c.static[*v.InstanceId] = id
+		c.static[*meta.InstanceId] = id
 	}
 }
 

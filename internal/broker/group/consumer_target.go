@@ -73,9 +73,9 @@ func (c *groupChange) assignsImmediately() bool {
 }
 
 // noteTarget logs and counts a new target assignment.
-func (m *machine) noteTarget(t *shard.Operation, id string, epoch int32, members int) {
+func (m *machine) noteTarget(op *shard.Operation, id string, epoch int32, members int) {
 	m.log.Info("Computed a new target assignment", "group", id, "epoch", epoch, "members", members)
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		if err == nil {
 			m.metrics.Rebalances.Inc()
 		}
@@ -89,7 +89,7 @@ func (c *groupChange) scheduleTarget() {
 		return
 	}
 	m, id := c.m, c.id
-	m.Shard.Schedule(targetKey(id), c.untilTarget(), m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
+	m.Shard.Schedule(targetKey(id), c.untilTarget(), m.Decision(nil, func(op *shard.Operation) { m.computeTarget(op, id) }))
 }
 
 // untilTarget returns the milliseconds until the next target assignment may be computed. The result is negative if that time has
@@ -122,16 +122,16 @@ const (
 
 // postponeTarget reports whether the group is in a burst and, if so, schedules the computation for the next interval.
 func (c *groupChange) postponeTarget() bool {
-	r, known := c.m.bursts[c.id]
+	burst, known := c.m.bursts[c.id]
 	if !known {
-		r.epoch = c.targetEpoch
+		burst.epoch = c.targetEpoch
 	}
-	if c.epoch-r.epoch <= burstChanges || r.waits == maxBurstWaits {
+	if c.epoch-burst.epoch <= burstChanges || burst.waits == maxBurstWaits {
 		delete(c.m.bursts, c.id)
 		return false
 	}
 
-	c.m.bursts[c.id] = joinBurst{c.t.NowMs, c.epoch, r.waits + 1}
+	c.m.bursts[c.id] = joinBurst{c.t.NowMs, c.epoch, burst.waits + 1}
 	c.scheduleTarget()
 	return true
 }
@@ -141,30 +141,30 @@ func (c *groupChange) postponeTarget() bool {
 const maxAssigning, assigningPauseMs = 16, 250
 
 // computeTarget computes the target assignment on a separate goroutine, because this is slow for large groups.
-func (m *machine) computeTarget(t *shard.Operation, id string) {
-	g := m.modernGroup(id)
-	if g == nil || g.epoch == g.targetEpoch || len(g.members) == 0 || m.assigning[id] {
+func (m *machine) computeTarget(op *shard.Operation, id string) {
+	group := m.modernGroup(id)
+	if group == nil || group.epoch == group.targetEpoch || len(group.members) == 0 || m.assigning[id] {
 		return
 	}
 	if len(m.assigning) >= maxAssigning && m.HasLedger() {
-		m.Shard.Schedule(targetKey(id), assigningPauseMs, m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
+		m.Shard.Schedule(targetKey(id), assigningPauseMs, m.Decision(nil, func(op *shard.Operation) { m.computeTarget(op, id) }))
 		return
 	}
 
-	c := g.groupChange(t)
-	if c.postponeTarget() {
+	change := group.groupChange(op)
+	if change.postponeTarget() {
 		return
 	}
 
-	assign, epoch := c.prepareTargets(), g.epoch
+	assign, epoch := change.prepareTargets(), group.epoch
 	assigning := m.assigning // capture the map, which is replaced when leadership changes
 	assigning[id] = true
 	m.Runtime.Go(func() {
 		targets := assign()
-		m.Submit(nil, func(t *shard.Operation) {
+		m.Submit(nil, func(op *shard.Operation) {
 			delete(assigning, id)
-			if g := m.modernGroup(id); g != nil {
-				g.setTargets(t, epoch, targets)
+			if group := m.modernGroup(id); group != nil {
+				group.setTargets(op, epoch, targets)
 			}
 		})
 	})
@@ -172,9 +172,9 @@ func (m *machine) computeTarget(t *shard.Operation, id string) {
 
 // setTargets stores a target assignment, skipping members that have left. It does so even if the group epoch has been
 // bumped in the meantime, because a steady stream of joins would otherwise delay the assignment indefinitely.
-func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[string]assignment) {
+func (g *consumerGroup) setTargets(op *shard.Operation, epoch int32, targets map[string]assignment) {
 	if epoch <= g.targetEpoch || epoch > g.epoch { // superseded, or computed for a group that has since been deleted
-		g.groupChange(t).scheduleTarget()
+		g.groupChange(op).scheduleTarget()
 		return
 	}
 
@@ -186,36 +186,36 @@ func (g *consumerGroup) setTargets(t *shard.Operation, epoch int32, targets map[
 		}
 		r := g.records().target(g.id, id, targets[id])
 		size += recordBytes(r)
-		t.Append(r)
+		op.Append(r)
 	}
 
-	end := g.records().targetEpoch(g.id, epoch, t.NowMs)
+	end := g.records().targetEpoch(g.id, epoch, op.NowMs)
 	if !decisionFits(size + recordBytes(end)) {
 		// Joins are rejected well before this limit, so the subscribed topics must have gained many partitions.
-		t.Records = nil
+		op.Records = nil
 		g.m.log.Error("Target assignment is too large to store; keeping the previous assignment", "group", g.id, "bytes", size,
 			"limit", shard.MaxBatchBytes)
 		return
 	}
-	if !g.m.Fits(t.Records...) {
-		t.Records = nil // the next heartbeat schedules another attempt
+	if !g.m.Fits(op.Records...) {
+		op.Records = nil // the next heartbeat schedules another attempt
 		return
 	}
 
-	t.Append(end)
-	g.m.noteTarget(t, g.id, epoch, len(targets))
+	op.Append(end)
+	g.m.noteTarget(op, g.id, epoch, len(targets))
 
 	// Retry after a failure. After a success, the group epoch may already be ahead again, in which case the next computation is
 	// scheduled.
 	m, id := g.m, g.id
-	t.Then(func(err error) {
-		m.Submit(nil, func(t *shard.Operation) {
+	op.Then(func(err error) {
+		m.Submit(nil, func(op *shard.Operation) {
 			switch g := m.modernGroup(id); {
 			case g == nil: // deleted in the meantime
 			case err != nil:
-				m.Shard.Schedule(targetKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) { m.computeTarget(t, id) }))
+				m.Shard.Schedule(targetKey(id), retryMs, m.Decision(nil, func(op *shard.Operation) { m.computeTarget(op, id) }))
 			default:
-				g.groupChange(t).scheduleTarget()
+				g.groupChange(op).scheduleTarget()
 			}
 		})
 	})
@@ -258,29 +258,29 @@ func (c *groupChange) assignorName() string {
 
 // assignorInput describes the group for an assignor.
 func (c *groupChange) assignorInput() *assignorInput {
-	in := &assignorInput{topics: map[wire.UUID]assignorTopic{}}
+	input := &assignorInput{topics: map[wire.UUID]assignorTopic{}}
 	lists := map[string][]wire.UUID{} // cached by subscription
 	for mem := range c.each {
-		s := subscriber{id: mem.id, previous: mem.target}
+		entry := subscriber{id: mem.id, previous: mem.target}
 		if mem.meta.InstanceId != nil {
-			s.instance = *mem.meta.InstanceId
+			entry.instance = *mem.meta.InstanceId
 		}
 		if mem.meta.RackId != nil {
-			s.rack = *mem.meta.RackId
+			entry.rack = *mem.meta.RackId
 		}
 
 		key := subscriptionKey(mem.meta)
 		topics, known := lists[key]
 		if !known {
-			topics = c.topicIDs(mem.meta, in)
+			topics = c.topicIDs(mem.meta, input)
 			lists[key] = topics
 		}
-		s.topics = topics
-		in.members = append(in.members, s)
+		entry.topics = topics
+		input.members = append(input.members, entry)
 	}
 
-	in.sort()
-	return in
+	input.sort()
+	return input
 }
 
 // subscriptionKey returns a map key for a subscription: its topic names, each followed by a zero byte, and its regular expression.
@@ -301,7 +301,7 @@ func subscriptionKey(meta *wire.ConsumerGroupMemberMetadataValue) string {
 }
 
 // topicIDs returns the existing topics of a subscription, sorted, and adds them to the input.
-func (c *groupChange) topicIDs(meta *wire.ConsumerGroupMemberMetadataValue, in *assignorInput) []wire.UUID {
+func (c *groupChange) topicIDs(meta *wire.ConsumerGroupMemberMetadataValue, input *assignorInput) []wire.UUID {
 	var ids []wire.UUID
 	for _, list := range [...][]string{meta.SubscribedTopicNames, c.matched(meta)} {
 		for _, name := range list {
@@ -309,13 +309,13 @@ func (c *groupChange) topicIDs(meta *wire.ConsumerGroupMemberMetadataValue, in *
 			if !ok {
 				continue
 			}
-			if _, known := in.topics[topic.ID]; !known {
+			if _, known := input.topics[topic.ID]; !known {
 				partitions := topic.Partitions
 				// A share partition cannot be assigned until its state has been initialized.
 				if c.share != nil {
 					partitions = min(partitions, c.share.ready(topic.ID))
 				}
-				in.topics[topic.ID] = assignorTopic{partitions, c.topics.Racks(topic.ID)}
+				input.topics[topic.ID] = assignorTopic{partitions, c.topics.Racks(topic.ID)}
 			}
 			ids = append(ids, topic.ID)
 		}

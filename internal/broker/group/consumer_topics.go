@@ -12,10 +12,10 @@ import (
 // topicIndex maps each topic to the consumer, share and streams groups that subscribe to it.
 type topicIndex map[string]map[string]struct{}
 
-// countSubscriptions adds the delta more to the subscription count of each topic and updates the index.
-func (c *consumerState) countSubscriptions(topics []string, more int) {
+// countSubscriptions adds delta to the subscription count of each topic and updates the index.
+func (c *consumerState) countSubscriptions(topics []string, delta int) {
 	for _, topic := range topics {
-		c.wanted[topic] += more
+		c.wanted[topic] += delta
 		groups := c.index[topic]
 		switch {
 		case c.wanted[topic] <= 0:
@@ -57,16 +57,16 @@ func (c *consumerState) setRegex(regex string, v *wire.ConsumerGroupRegularExpre
 // subscribedTopicNames returns the topics to which the group subscribes after the change, sorted.
 func (c *groupChange) subscribedTopicNames() []string {
 	// The stored counts must not be modified, so they are copied before the first change.
-	wanted, own := c.wanted, false
-	add := func(topics []string, more int) {
+	counts, copied := c.wanted, false
+	add := func(topics []string, delta int) {
 		if len(topics) == 0 {
 			return
 		}
-		if !own {
-			wanted, own = maps.Clone(wanted), true
+		if !copied {
+			counts, copied = maps.Clone(counts), true
 		}
 		for _, topic := range topics {
-			wanted[topic] += more
+			counts[topic] += delta
 		}
 	}
 
@@ -92,8 +92,8 @@ func (c *groupChange) subscribedTopicNames() []string {
 		}
 	}
 
-	names := make([]string, 0, len(wanted))
-	for name, n := range wanted {
+	names := make([]string, 0, len(counts))
+	for name, n := range counts {
 		if n > 0 {
 			names = append(names, name)
 		}
@@ -113,20 +113,20 @@ func (c *groupChange) hash() int64 {
 		return 0
 	}
 
-	h := fnv.New64a()
+	digest := fnv.New64a()
 	for _, name := range names {
 		if topic, ok := c.topics.TopicByName(name); ok {
-			_, _ = h.Write(wire.AppendInt32(topic.ID[:], topic.Partitions))
+			_, _ = digest.Write(wire.AppendInt32(topic.ID[:], topic.Partitions))
 			// A zero byte ends each rack, and a one each partition, so that moving a rack between partitions changes the hash.
 			for _, racks := range c.topics.Racks(topic.ID) {
 				for _, rack := range racks {
-					_, _ = h.Write([]byte(rack + "\x00"))
+					_, _ = digest.Write([]byte(rack + "\x00"))
 				}
-				_, _ = h.Write([]byte{1})
+				_, _ = digest.Write([]byte{1})
 			}
 		}
 	}
-	return int64(h.Sum64())
+	return int64(digest.Sum64())
 }
 
 // fits reports whether the group's target assignment would still fit into one batch if this member joined.

@@ -10,7 +10,7 @@ import (
 // in both directions.
 
 // upgrade converts a classic group to a consumer group, or returns an error code.
-func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCode) {
+func (g *classicGroup) upgrade(op *shard.Operation) (*consumerGroup, wire.ErrorCode) {
 	// The size limit must leave room for the joining member.
 	if !g.m.config.ConsumerUpgrade || !g.usesConsumerProtocol() || g.members.len() >= g.m.config.ConsumerMaxSize {
 		return nil, wire.GroupIdNotFound
@@ -25,16 +25,16 @@ func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCo
 		if !ok {
 			return nil, wire.GroupIdNotFound
 		}
-		has, ok := assignedTo(mem.assignment, topics)
+		owned, ok := assignedTo(mem.assignment, topics)
 		if !ok {
 			return nil, wire.GroupIdNotFound
 		}
 
-		for i := range has {
-			has[i].since = epoch
+		for i := range owned {
+			owned[i].since = epoch
 		}
-		records = append(records, memberRecord(g.id, mem.id, meta), targetRecord(g.id, mem.id, has),
-			currentRecord(g.id, mem.id, &memberAssignment{epoch: epoch, previousEpoch: epoch, partitions: has}))
+		records = append(records, memberRecord(g.id, mem.id, meta), targetRecord(g.id, mem.id, owned),
+			currentRecord(g.id, mem.id, &memberAssignment{epoch: epoch, previousEpoch: epoch, partitions: owned}))
 	}
 
 	size := 0
@@ -48,7 +48,7 @@ func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCo
 	// The joining member's heartbeat continues in this operation, so build the state that will result from replaying the records.
 	next := newState()
 	for _, r := range records {
-		t.Append(r)
+		op.Append(r)
 		if _, err := next.apply(0, r); err != nil {
 			panic("BUG: failed to replay a newly created record: " + err.Error())
 		}
@@ -61,7 +61,7 @@ func (g *classicGroup) upgrade(t *shard.Operation) (*consumerGroup, wire.ErrorCo
 	// Replaying the tombstone fails the pending requests. The flag makes their members rejoin instead of giving up their IDs; see
 	// forget.
 	g.upgrading = true
-	t.Then(func(error) { g.upgrading = false })
+	op.Then(func(error) { g.upgrading = false })
 	g.m.log.Info("Upgrading group to the consumer protocol", "group", g.id, "members", g.members.len())
 	return upgraded, wire.None
 }
@@ -72,7 +72,7 @@ func classicMeta(mem *member) (*wire.ConsumerGroupMemberMetadataValue, bool) {
 	if len(mem.protocols) == 0 {
 		return nil, false
 	}
-	s, err := wire.DecodeSubscription(mem.protocols[0].metadata)
+	subscription, err := wire.DecodeSubscription(mem.protocols[0].metadata)
 	if err != nil {
 		return nil, false
 	}
@@ -86,11 +86,11 @@ func classicMeta(mem *member) (*wire.ConsumerGroupMemberMetadataValue, bool) {
 
 	return &wire.ConsumerGroupMemberMetadataValue{
 		InstanceId:            mem.instanceID,
-		RackId:                s.RackId,
+		RackId:                subscription.RackId,
 		ClientId:              mem.clientID,
 		ClientHost:            mem.clientHost,
 		RebalanceTimeoutMs:    mem.rebalanceTimeoutMs,
-		SubscribedTopicNames:  sortedNames(s.Topics),
+		SubscribedTopicNames:  sortedNames(subscription.Topics),
 		ClassicMemberMetadata: classic,
 	}, true
 }
@@ -137,23 +137,23 @@ func assignmentBytes(mem *consumerMember, topics Topics) []byte {
 
 // downgrade converts a consumer group that has only classic members to a classic group. It triggers a rebalance,
 // because the group now needs a leader.
-func (g *consumerGroup) downgrade(t *shard.Operation) {
+func (g *consumerGroup) downgrade(op *shard.Operation) {
 	if !g.m.config.ConsumerDowngrade || g.classic == 0 || g.classic < len(g.members) {
 		return
 	}
 
 	topics, members := g.m.topics(), g.sortedMembers()
-	kind := consumerProtocolType
+	protocolType := consumerProtocolType
 	generation := int32(0) // the highest member epoch, so that members need not revoke their partitions
 	for _, mem := range members {
 		generation = max(generation, mem.current.epoch)
 	}
 	meta := &wire.GroupMetadataValue{
-		ProtocolType:          kind,
+		ProtocolType:          protocolType,
 		Generation:            generation,
 		Protocol:              g.commonProtocol(),
 		Leader:                &members[0].id,
-		CurrentStateTimestamp: t.NowMs,
+		CurrentStateTimestamp: op.NowMs,
 	}
 
 	for _, mem := range members {
@@ -171,14 +171,14 @@ func (g *consumerGroup) downgrade(t *shard.Operation) {
 	}
 
 	for _, r := range consumerGroupTombstones(g.id, g.consumerState) {
-		t.Append(r)
+		op.Append(r)
 	}
-	t.Append(groupMetadataRecord(g.id, meta))
+	op.Append(groupMetadataRecord(g.id, meta))
 
 	// Replay does not build soft state, so the classic group is created here, as it would be after a load.
 	g.m.restoreGroup(g.id, meta)
-	g.m.groups[g.id].prepareRebalance(t, "the last consumer-protocol member left")
-	t.Then(func(err error) {
+	g.m.groups[g.id].prepareRebalance(op, "the last consumer-protocol member left")
+	op.Then(func(err error) {
 		if err != nil {
 			g.m.forget(g.id) // the downgrade failed, so the group remains a consumer group
 			return

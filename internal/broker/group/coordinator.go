@@ -57,28 +57,28 @@ type Coordinator struct {
 }
 
 // New returns a Coordinator that leads no partition yet.
-func New(o Options) *Coordinator {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+func New(opts Options) *Coordinator {
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	if o.Metrics == nil {
-		o.Metrics = new(metrics.Group)
+	if opts.Metrics == nil {
+		opts.Metrics = new(metrics.Group)
 	}
 
-	c := &Coordinator{opts: o}
-	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: o.Stored, IDs: "groups", IDBytes: groupBytes, Extra: extraBytes})
+	c := &Coordinator{opts: opts}
+	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: opts.Stored, IDs: "groups", IDBytes: groupBytes, Extra: extraBytes})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
 		Ledger:          c.ledger,
-		Runtime:         o.Runtime,
-		Count:           o.Partitions,
-		CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
+		Runtime:         opts.Runtime,
+		Count:           opts.Partitions,
+		CommitTimeoutMs: opts.Config.OffsetCommitTimeoutMs,
 		New:             func(number int32) *machine { return newMachine(number, &c.opts) },
 		LoadFailed: func(number, epoch int32, err error) {
-			o.Log.Error("Failed to load groups; they remain unavailable", "topic", offsetsTopic, "partition", number, "epoch", epoch, "err", err)
+			opts.Log.Error("Failed to load groups; they remain unavailable", "topic", offsetsTopic, "partition", number, "epoch", epoch, "err", err)
 		},
 	})
 
-	o.Metrics.Counts.Set(c.Counts)
+	opts.Metrics.Counts.Set(c.Counts)
 	return c
 }
 

@@ -22,59 +22,59 @@ func (c *Coordinator) Counts() metrics.GroupCounts {
 
 // counts counts the groups of the partition. Groups without soft state are empty.
 func (m *machine) counts() metrics.GroupCounts {
-	n := metrics.GroupCounts{Offsets: m.state.offsets}
+	counts := metrics.GroupCounts{Offsets: m.state.offsets}
 	for _, g := range m.groups {
-		n.Members += g.members.len()
-		n.Groups++
+		counts.Members += g.members.len()
+		counts.Groups++
 		switch g.state {
 		case empty:
-			n.Empty++
+			counts.Empty++
 		case preparingRebalance:
-			n.PreparingRebalance++
+			counts.PreparingRebalance++
 		case completingRebalance:
-			n.CompletingRebalance++
+			counts.CompletingRebalance++
 		case stable:
-			n.Stable++
+			counts.Stable++
 		}
 	}
 
 	// The loop above has counted the classic groups that have soft state.
-	for id, gs := range m.state.groups {
+	for id, stored := range m.state.groups {
 		switch {
-		case gs.consumer != nil && gs.consumer.share != nil:
-			n.Share++
-			n.Members += len(gs.consumer.members)
-		case gs.consumer != nil && gs.consumer.streams != nil:
-			n.Members += len(gs.consumer.members)
+		case stored.consumer != nil && stored.consumer.share != nil:
+			counts.Share++
+			counts.Members += len(stored.consumer.members)
+		case stored.consumer != nil && stored.consumer.streams != nil:
+			counts.Members += len(stored.consumer.members)
 			switch m.streamsGroup(id).status().state {
 			case "Empty":
-				n.Streams.Empty++
+				counts.Streams.Empty++
 			case notReadyState:
-				n.Streams.NotReady++
+				counts.Streams.NotReady++
 			case "Assigning":
-				n.Streams.Assigning++
+				counts.Streams.Assigning++
 			case "Reconciling":
-				n.Streams.Reconciling++
+				counts.Streams.Reconciling++
 			default:
-				n.Streams.Stable++
+				counts.Streams.Stable++
 			}
-		case gs.consumer != nil:
-			g := consumerGroup{m, gs.consumer}
-			n.Members += len(g.members)
+		case stored.consumer != nil:
+			g := consumerGroup{m, stored.consumer}
+			counts.Members += len(g.members)
 			switch g.state() {
 			case "Empty":
-				n.Consumer.Empty++
+				counts.Consumer.Empty++
 			case "Assigning":
-				n.Consumer.Assigning++
+				counts.Consumer.Assigning++
 			case "Reconciling":
-				n.Consumer.Reconciling++
+				counts.Consumer.Reconciling++
 			default:
-				n.Consumer.Stable++
+				counts.Consumer.Stable++
 			}
-		case gs.exists && m.groups[id] == nil:
-			n.Groups++
-			n.Empty++
+		case stored.exists && m.groups[id] == nil:
+			counts.Groups++
+			counts.Empty++
 		}
 	}
-	return n
+	return counts
 }

@@ -25,7 +25,7 @@ func (c *Coordinator) DeleteGroups(req *wire.DeleteGroupsRequest) *wire.DeleteGr
 // deleteGroup deletes one group, in as many batches as its offsets need.
 func (c *Coordinator) deleteGroup(id string) wire.ErrorCode {
 	for {
-		step, code := shard.Execute(c.partitions, id, func(m *machine, t *shard.Operation) deleteStep { return m.deleteGroup(t, id) })
+		step, code := shard.Execute(c.partitions, id, func(m *machine, op *shard.Operation) deleteStep { return m.deleteGroup(op, id) })
 		switch {
 		case code != wire.None:
 			return code
@@ -34,8 +34,8 @@ func (c *Coordinator) deleteGroup(id string) wire.ErrorCode {
 		case step.states != nil:
 			// Any one of the topics' errors stands for the group.
 			failed, code := c.deleteShareStates(step.states)
-			for _, first := range failed {
-				code = first
+			for _, topicCode := range failed {
+				code = topicCode
 			}
 			if code != wire.None {
 				return code
@@ -53,26 +53,26 @@ type deleteStep struct {
 }
 
 // deleteGroup deletes one batch of the group's offsets. The last batch also deletes the group.
-func (m *machine) deleteGroup(t *shard.Operation, id string) deleteStep {
-	g := m.groupKind(id)
+func (m *machine) deleteGroup(op *shard.Operation, id string) deleteStep {
+	group := m.groupKind(id)
 	switch {
-	case g == nil:
+	case group == nil:
 		return deleteStep{code: wire.GroupIdNotFound}
-	case !g.status().empty:
+	case !group.status().empty:
 		return deleteStep{code: wire.NonEmptyGroup}
 	}
 
 	// A share group's state in the share coordinators is deleted first, while the group's record still lists the topics.
-	if g, ok := g.(*shareGroup); ok {
-		if states := g.forgetTopics(t, g.share.all()); states != nil {
+	if group, ok := group.(*shareGroup); ok {
+		if states := group.forgetTopics(op, group.share.all()); states != nil {
 			return deleteStep{states: states}
 		}
 	}
 
-	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
+	batch := tombstones{t: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	full := false
-	if gs := m.state.group(id); gs != nil {
-		gs.eachPartition(func(topic string, partition int32) bool {
+	if stored := m.state.group(id); stored != nil {
+		stored.eachPartition(func(topic string, partition int32) bool {
 			full = !batch.offset(id, topic, partition)
 			return !full
 		})
@@ -81,9 +81,9 @@ func (m *machine) deleteGroup(t *shard.Operation, id string) deleteStep {
 		return deleteStep{} // the next step continues with the remaining offsets
 	}
 
-	over := g.tombstones(&batch)
-	if over {
+	deleted := group.tombstones(&batch)
+	if deleted {
 		m.log.Info("Deleted group", "group", id)
 	}
-	return deleteStep{done: over}
+	return deleteStep{done: deleted}
 }

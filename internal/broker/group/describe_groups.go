@@ -29,19 +29,19 @@ const (
 // describeEach returns a description for each ID, in order. describe runs on the loop of the group's partition, and failed builds the
 // entry for an error.
 func describeEach[T any](
-	c *Coordinator, ids []string, empty emptyIDPolicy, describe func(*machine, string) *T, failed func(string, wire.ErrorCode) *T,
+	c *Coordinator, ids []string, emptyID emptyIDPolicy, describe func(*machine, string) *T, failed func(string, wire.ErrorCode) *T,
 ) []T {
 	descriptions := make([]T, 0, len(ids))
 	for batch := range slices.Chunk(ids, describeBatchSize) {
 		// All operations of a batch are started before the first is awaited, so that they wait for their commits together.
 		replies := make([]*shard.Reply[*T], len(batch))
 		for i, id := range batch {
-			if id == "" && empty == rejectEmptyID {
+			if id == "" && emptyID == rejectEmptyID {
 				continue
 			}
-			replies[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[*T]) {
+			replies[i] = shard.Start(c.partitions, id, func(m *machine, op *shard.Operation, r *shard.Reply[*T]) {
 				r.Value = describe(m, id)
-				t.Respond(r)
+				op.Respond(r)
 			})
 		}
 
@@ -70,37 +70,37 @@ func newDescription(id string, code wire.ErrorCode) *wire.DescribeGroupsResponse
 // describe describes one group. The protocol and member metadata are only included for a stable group, because they can
 // change during a rebalance.
 func (m *machine) describe(version int16, id string) *wire.DescribeGroupsResponseDescribedGroup {
-	d := newDescription(id, wire.None)
-	g := m.group(id)
-	if g == nil {
-		d.GroupState = deadState
+	described := newDescription(id, wire.None)
+	group := m.group(id)
+	if group == nil {
+		described.GroupState = deadState
 		if version >= 6 {
 			message := "Group " + id + " not found."
 			if m.groupKind(id) != nil {
 				message = "Group " + id + " is not a classic group."
 			}
-			d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
+			described.ErrorCode, described.ErrorMessage = wire.GroupIdNotFound, &message
 		}
-		return d
+		return described
 	}
 
-	d.GroupState = g.state.String()
-	if g.protocolType != nil {
-		d.ProtocolType = *g.protocolType
+	described.GroupState = group.state.String()
+	if group.protocolType != nil {
+		described.ProtocolType = *group.protocolType
 	}
-	if g.state == stable && g.protocol != nil {
-		d.ProtocolData = *g.protocol
+	if group.state == stable && group.protocol != nil {
+		described.ProtocolData = *group.protocol
 	}
 
-	d.Members = make([]wire.DescribeGroupsResponseDescribedGroupMember, g.members.len())
-	for i, mem := range g.members.list {
-		d.Members[i] = wire.DescribeGroupsResponseDescribedGroupMember{
+	described.Members = make([]wire.DescribeGroupsResponseDescribedGroupMember, group.members.len())
+	for i, mem := range group.members.list {
+		described.Members[i] = wire.DescribeGroupsResponseDescribedGroupMember{
 			MemberId: mem.id, GroupInstanceId: mem.instanceID, ClientId: mem.clientID, ClientHost: mem.clientHost,
 			MemberAssignment: mem.assignment,
 		}
-		if g.state == stable {
-			d.Members[i].MemberMetadata = mem.metadataOf(g.protocol)
+		if group.state == stable {
+			described.Members[i].MemberMetadata = mem.metadataOf(group.protocol)
 		}
 	}
-	return d
+	return described
 }

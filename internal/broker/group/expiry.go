@@ -19,19 +19,19 @@ type expirySweep struct {
 
 // scheduleExpiry schedules the next offset expiration pass.
 func (m *machine) scheduleExpiry() {
-	m.Shard.Schedule(expiryKey{}, m.config.OffsetsRetentionCheckIntervalMs, m.Decision(nil, func(t *shard.Operation) {
+	m.Shard.Schedule(expiryKey{}, m.config.OffsetsRetentionCheckIntervalMs, m.Decision(nil, func(op *shard.Operation) {
 		for id := range m.state.groups {
 			m.expiry.left = append(m.expiry.left, id)
 		}
-		m.sweep(t)
+		m.sweep(op)
 	}))
 }
 
 // sweep expires offsets for the next batch of groups, and schedules another step if groups remain.
-func (m *machine) sweep(t *shard.Operation) {
-	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
+func (m *machine) sweep(op *shard.Operation) {
+	batch := tombstones{t: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	// Taking the earlier clock keeps a forward jump of the wall clock from expiring everything at once.
-	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
+	nowMs := min(op.NowMs, m.Runtime.SteadyMs())
 	for visited := 0; len(m.expiry.left) > 0 && visited < sweepGroups && !batch.full; visited++ {
 		id := m.expiry.left[0]
 		m.expireGroup(id, nowMs, &batch)
@@ -43,7 +43,7 @@ func (m *machine) sweep(t *shard.Operation) {
 
 	if n := batch.offsets; n > 0 {
 		m.log.Info("Removing expired offsets", "count", n)
-		t.Then(func(err error) {
+		op.Then(func(err error) {
 			if err == nil {
 				m.metrics.ExpiredGroups.Add(int64(n))
 			}
@@ -61,20 +61,20 @@ func (m *machine) sweep(t *shard.Operation) {
 // expireGroup deletes the expired offsets of a group, and the group if it is empty and has
 // none left.
 func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
-	g, gs := m.groupKind(id), m.state.group(id)
-	if gs == nil {
+	group, stored := m.groupKind(id), m.state.group(id)
+	if stored == nil {
 		return // deleted since the pass began, or it has only pending offsets
 	}
 
 	// kept is only compared with 0. Pending offsets keep the group alive too.
-	kept := len(gs.pending)
-	for topic, partitions := range gs.offsets {
-		if g.subscribesTo(topic) || m.keptForMirror(topic, nowMs) || m.topics().RetentionSuspended(topic) {
+	kept := len(stored.pending)
+	for topic, partitions := range stored.offsets {
+		if group.subscribesTo(topic) || m.keptForMirror(topic, nowMs) || m.topics().RetentionSuspended(topic) {
 			kept += len(partitions)
 			continue
 		}
-		for partition, c := range partitions {
-			if gs.pending.has(topic, partition) || !m.expired(g, c, nowMs) {
+		for partition, offset := range partitions {
+			if stored.pending.has(topic, partition) || !m.expired(group, offset, nowMs) {
 				kept++
 			} else if !batch.offset(id, topic, partition) {
 				return
@@ -82,20 +82,20 @@ func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 		}
 	}
 
-	if kept == 0 && g.idle() {
-		g.tombstones(batch) // if they do not fit, the batch is full and the next step returns to this group
+	if kept == 0 && group.idle() {
+		group.tombstones(batch) // if they do not fit, the batch is full and the next step returns to this group
 	}
 }
 
 // expired reports whether an offset has exceeded its retention. An explicit expiry time, which old clients can set,
 // takes precedence.
-func (m *machine) expired(g groupKind, c *committedOffset, nowMs int64) bool {
-	since, counts := g.retainedSince(c)
+func (m *machine) expired(g groupKind, offset *committedOffset, nowMs int64) bool {
+	since, counts := g.retainedSince(offset)
 	switch {
 	case !counts:
 		return false
-	case c.expireMs != noExpiry:
-		return nowMs >= c.expireMs
+	case offset.expireMs != noExpiry:
+		return nowMs >= offset.expireMs
 	}
 	return nowMs-since >= m.config.OffsetsRetentionMs
 }

@@ -20,30 +20,30 @@ type backupMembers struct {
 
 // findBackupMembers must be called before the record at offset is replayed, until backup.found is set.
 func (m *machine) findBackupMembers(offset int64) {
-	b := &m.backup
-	if !b.asked && m.restoredEnd != nil {
-		b.end, b.asked = m.restoredEnd(m.partition), true
+	backup := &m.backup
+	if !backup.asked && m.restoredEnd != nil {
+		backup.end, backup.asked = m.restoredEnd(m.partition), true
 	}
 
-	if b.found = offset >= b.end; !b.found {
+	if backup.found = offset >= backup.end; !backup.found {
 		return
 	}
 
-	b.ids = map[string]map[string]bool{}
-	for id, gs := range m.state.groups {
+	backup.ids = map[string]map[string]bool{}
+	for id, stored := range m.state.groups {
 		members := map[string]bool{}
-		if gs.meta != nil {
-			for i := range gs.meta.Members {
-				members[gs.meta.Members[i].MemberId] = true
+		if stored.meta != nil {
+			for i := range stored.meta.Members {
+				members[stored.meta.Members[i].MemberId] = true
 			}
 		}
-		if gs.consumer != nil {
-			for member := range gs.consumer.members {
+		if stored.consumer != nil {
+			for member := range stored.consumer.members {
 				members[member] = true
 			}
 		}
 		if len(members) > 0 {
-			b.ids[id] = members
+			backup.ids[id] = members
 		}
 	}
 }
@@ -61,14 +61,14 @@ func (m *machine) removeBackupMembers() {
 
 // removeMembersAfter removes those of the members that are still in the group after delayMs.
 func (m *machine) removeMembersAfter(delayMs int64, id string, members map[string]bool) {
-	m.Shard.Schedule(backupMembersKey(id), delayMs, m.Decision(nil, func(t *shard.Operation) {
+	m.Shard.Schedule(backupMembersKey(id), delayMs, m.Decision(nil, func(op *shard.Operation) {
 		if g := m.modernGroup(id); g != nil {
 			leaving := slices.DeleteFunc(slices.Clone(g.sortedMembers()), func(mem *consumerMember) bool { return !members[mem.id] })
 			if len(leaving) == 0 {
 				return
 			}
-			g.groupChange(t).leave(leaving...)
-			t.Then(func(err error) {
+			g.groupChange(op).leave(leaving...)
+			op.Then(func(err error) {
 				if err != nil { // usually, the other replicas have not joined the ISR yet
 					m.removeMembersAfter(retryMs, id, members)
 				}
@@ -82,10 +82,10 @@ func (m *machine) removeMembersAfter(delayMs int64, id string, members map[strin
 		}
 		leaving := slices.DeleteFunc(slices.Clone(g.members.list), func(mem *member) bool { return !members[mem.id] })
 		for _, mem := range leaving {
-			g.removeMember(t, mem)
+			g.removeMember(op, mem)
 		}
 		if len(leaving) > 0 {
-			g.afterRemoval(t, "its members came from a backup")
+			g.afterRemoval(op, "its members came from a backup")
 			m.forgetIfIdle(g)
 		}
 	}))

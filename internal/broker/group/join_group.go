@@ -19,8 +19,8 @@ func (c *Coordinator) JoinGroup(client Client, version int16, req *wire.JoinGrou
 	}
 
 	req.Protocols = uniqueProtocols(req.Protocols)
-	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.JoinGroupResponse]) {
-		m.joinWithinMemory(t, &joinRequest{JoinGroupRequest: req, client: client, version: version, reply: r})
+	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, op *shard.Operation, r *shard.Reply[*wire.JoinGroupResponse]) {
+		m.joinWithinMemory(op, &joinRequest{JoinGroupRequest: req, client: client, version: version, reply: r})
 	}).Wait()
 	if code != wire.None {
 		return joinError(req.MemberId, code)
@@ -41,9 +41,9 @@ func (c *Coordinator) checkJoin(req *wire.JoinGroupRequest) wire.ErrorCode {
 		return wire.InconsistentGroupProtocol
 	}
 
-	bytes, most := 0, c.opts.MaxMessageBytes()
+	bytes, limit := 0, c.opts.MaxMessageBytes()
 	for i := range req.Protocols {
-		if bytes += len(req.Protocols[i].Metadata); bytes > most {
+		if bytes += len(req.Protocols[i].Metadata); bytes > limit {
 			return wire.InvalidRequest
 		}
 	}

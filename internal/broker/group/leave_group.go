@@ -17,8 +17,8 @@ func (c *Coordinator) LeaveGroup(version int16, req *wire.LeaveGroupRequest) *wi
 		leaving = []wire.LeaveGroupRequestMemberIdentity{{MemberId: req.MemberId}}
 	}
 
-	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *wire.LeaveGroupResponse {
-		return m.leave(t, req.GroupId, leaving)
+	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, op *shard.Operation) *wire.LeaveGroupResponse {
+		return m.leave(op, req.GroupId, leaving)
 	})
 	if code != wire.None {
 		return &wire.LeaveGroupResponse{ErrorCode: code}

@@ -8,11 +8,11 @@ import (
 // canStore reports whether the group can still be stored after the join request is applied to mem, which may be a new
 // or existing member. The group's record, without assignments, must fit into a batch of __consumer_offsets, and the
 // metadata of all protocols must not exceed the group's memory limit.
-func (g *classicGroup) canStore(mem *member, j *joinRequest) bool {
+func (g *classicGroup) canStore(mem *member, req *joinRequest) bool {
 	after := member{id: mem.id, instanceID: mem.instanceID, clientID: mem.clientID, clientHost: mem.clientHost}
-	after.protocols = make([]protocol, len(j.Protocols))
-	for i := range j.Protocols {
-		after.protocols[i] = protocol{j.Protocols[i].Name, j.Protocols[i].Metadata}
+	after.protocols = make([]protocol, len(req.Protocols))
+	for i := range req.Protocols {
+		after.protocols[i] = protocol{req.Protocols[i].Name, req.Protocols[i].Metadata}
 	}
 
 	// least is a lower bound for the members' part of the record, and all is the size of their metadata. An existing member is

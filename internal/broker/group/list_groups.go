@@ -18,19 +18,19 @@ func (c *Coordinator) ListGroups(req *wire.ListGroupsRequest) *wire.ListGroupsRe
 		filter.states[strings.ToLower(notReadyState)] = true
 	}
 
-	var waits []*shard.Reply[[]wire.ListGroupsResponseListedGroup]
+	var replies []*shard.Reply[[]wire.ListGroupsResponseListedGroup]
 	for _, p := range c.partitions.All() {
 		r := shard.NewReply[[]wire.ListGroupsResponseListedGroup](c.opts.Runtime)
-		p.Run(r, func(t *shard.Operation) {
+		p.Run(r, func(op *shard.Operation) {
 			r.Value = p.Machine.list(&filter)
-			t.Respond(r)
+			op.Respond(r)
 		})
-		waits = append(waits, r)
+		replies = append(replies, r)
 	}
 
 	resp := &wire.ListGroupsResponse{}
-	for _, w := range waits {
-		groups, code := w.Wait()
+	for _, pending := range replies {
+		groups, code := pending.Wait()
 		switch code {
 		case wire.None:
 			resp.Groups = append(resp.Groups, groups...)
@@ -82,8 +82,8 @@ func (m *machine) list(f *listFilter) []wire.ListGroupsResponseListedGroup {
 	for id := range m.groups {
 		add(id)
 	}
-	for id, gs := range m.state.groups {
-		if gs.exists && m.groups[id] == nil {
+	for id, stored := range m.state.groups {
+		if stored.exists && m.groups[id] == nil {
 			add(id)
 		}
 	}

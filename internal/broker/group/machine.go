@@ -60,22 +60,22 @@ type machine struct {
 	backup backupMembers
 }
 
-func newMachine(partition int32, o *Options) *machine {
+func newMachine(partition int32, opts *Options) *machine {
 	m := &machine{
 		partition:     partition,
-		config:        o.Config,
-		topics:        o.Topics,
-		groupConfig:   o.ConsumerGroup,
-		shareConfig:   o.ShareGroup,
-		streamsConfig: o.StreamsGroup,
-		shareStates:   o.ShareStates,
-		newUUID:       o.NewUUID,
-		level:         o.MetadataVersion,
-		maxBytes:      o.MaxMessageBytes,
-		metrics:       o.Metrics,
-		restoredEnd:   o.RestoredEnd,
-		onExpiry:      o.Expired,
-		log:           o.Log.With("topic", offsetsTopic, "partition", partition),
+		config:        opts.Config,
+		topics:        opts.Topics,
+		groupConfig:   opts.ConsumerGroup,
+		shareConfig:   opts.ShareGroup,
+		streamsConfig: opts.StreamsGroup,
+		shareStates:   opts.ShareStates,
+		newUUID:       opts.NewUUID,
+		level:         opts.MetadataVersion,
+		maxBytes:      opts.MaxMessageBytes,
+		metrics:       opts.Metrics,
+		restoredEnd:   opts.RestoredEnd,
+		onExpiry:      opts.Expired,
+		log:           opts.Log.With("topic", offsetsTopic, "partition", partition),
 	}
 	m.reset()
 	return m
@@ -117,22 +117,22 @@ func (m *machine) Replay(offset int64, r shard.Record) error {
 func (m *machine) Loaded(int64) {
 	members := 0
 	var active []string // sorted below, for determinism
-	for id, gs := range m.state.groups {
-		if gs.consumer != nil || (gs.exists && gs.meta != nil && len(gs.meta.Members) > 0) {
+	for id, stored := range m.state.groups {
+		if stored.consumer != nil || (stored.exists && stored.meta != nil && len(stored.meta.Members) > 0) {
 			active = append(active, id)
 		}
 	}
 	slices.Sort(active)
 
 	for _, id := range active {
-		gs := m.state.groups[id]
-		if gs.meta != nil {
-			members += len(gs.meta.Members)
-			m.restoreGroup(id, gs.meta)
+		stored := m.state.groups[id]
+		if stored.meta != nil {
+			members += len(stored.meta.Members)
+			m.restoreGroup(id, stored.meta)
 		}
-		if gs.consumer != nil {
-			members += len(gs.consumer.members)
-			m.restoreConsumerGroup(id, gs.consumer)
+		if stored.consumer != nil {
+			members += len(stored.consumer.members)
+			m.restoreConsumerGroup(id, stored.consumer)
 		}
 	}
 
@@ -167,8 +167,8 @@ func (m *machine) group(id string) *classicGroup {
 	if g := m.groups[id]; g != nil {
 		return g
 	}
-	if gs := m.state.group(id); gs != nil && gs.consumer == nil {
-		return emptyGroup(m, id, gs.meta)
+	if stored := m.state.group(id); stored != nil && stored.consumer == nil {
+		return emptyGroup(m, id, stored.meta)
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func (m *machine) forgetIfIdle(g *classicGroup) {
 	if m.groups[g.id] != g || g.state != empty || len(g.pendingJoins) > 0 {
 		return
 	}
-	if gs := m.state.group(g.id); gs != nil && gs.meta != nil && len(gs.meta.Members) > 0 {
+	if stored := m.state.group(g.id); stored != nil && stored.meta != nil && len(stored.meta.Members) > 0 {
 		return // the append of the empty group's record failed
 	}
 	delete(m.groups, g.id)

@@ -60,23 +60,23 @@ func extraBytes(r shard.Record) int64 {
 }
 
 // joinWithinMemory is join, if there is memory for the member. Until a rebalance ends, members are not in any record.
-func (m *machine) joinWithinMemory(t *shard.Operation, j *joinRequest) {
+func (m *machine) joinWithinMemory(op *shard.Operation, req *joinRequest) {
 	// A member that rejoins needs memory only for the growth of its metadata.
 	joining := member{}
-	for _, p := range j.Protocols {
+	for _, p := range req.Protocols {
 		joining.protocols = append(joining.protocols, protocol{p.Name, p.Metadata})
 	}
 	growth := memberBytes + joining.metadataBytes()
-	if g := m.groups[j.GroupId]; g != nil && g.members.byID[j.MemberId] != nil {
-		growth -= memberBytes + g.members.byID[j.MemberId].metadataBytes()
+	if g := m.groups[req.GroupId]; g != nil && g.members.byID[req.MemberId] != nil {
+		growth -= memberBytes + g.members.byID[req.MemberId].metadataBytes()
 	}
-	if !m.Admits(j.GroupId, growth) {
-		j.reject(t, j.MemberId, wire.CoordinatorNotAvailable)
+	if !m.Admits(req.GroupId, growth) {
+		req.reject(op, req.MemberId, wire.CoordinatorNotAvailable)
 		return
 	}
 
-	m.join(t, j)
-	if g := m.groups[j.GroupId]; g != nil {
+	m.join(op, req)
+	if g := m.groups[req.GroupId]; g != nil {
 		m.SetSoftBytes(g.id, g.recordBytes(g.members.least)+g.members.bytes+memberBytes*(g.members.len()+len(g.pendingJoins)))
 	}
 }

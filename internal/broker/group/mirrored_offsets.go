@@ -44,16 +44,16 @@ const (
 )
 
 // StoreMirrored commits the offsets that do not belong to local consumers. If it leaves any out, it returns the reason.
-func (c *Coordinator) StoreMirrored(q MirroredOffsets) (skipped string, _ error) {
-	if q.Share {
-		return c.storeMirroredStarts(&q)
+func (c *Coordinator) StoreMirrored(req MirroredOffsets) (skipped string, _ error) {
+	if req.Share {
+		return c.storeMirroredStarts(&req)
 	}
 
-	result, code := shard.Execute(c.partitions, q.Group, func(m *machine, t *shard.Operation) mirroredResult {
-		t.Copied = true
-		result := m.storeMirrored(t, &q)
-		if result.err != nil || q.DryRun {
-			t.Records = nil
+	result, code := shard.Execute(c.partitions, req.Group, func(m *machine, op *shard.Operation) mirroredResult {
+		op.Copied = true
+		result := m.storeMirrored(op, &req)
+		if result.err != nil || req.DryRun {
+			op.Records = nil
 		}
 		return result
 	})
@@ -64,35 +64,38 @@ func (c *Coordinator) StoreMirrored(q MirroredOffsets) (skipped string, _ error)
 }
 
 // storeMirroredStarts sets the start offsets of those share partitions that have none yet.
-func (c *Coordinator) storeMirroredStarts(q *MirroredOffsets) (skipped string, _ error) {
+func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string, _ error) {
 	var unset []wire.AlterShareGroupOffsetsRequestTopic
-	for _, o := range q.Offsets {
+	for _, copied := range req.Offsets {
 		local := c.describeShareOffsets(&wire.DescribeShareGroupOffsetsRequestGroup{
-			GroupId: q.Group, Topics: []wire.DescribeShareGroupOffsetsRequestTopic{{TopicName: o.Topic, Partitions: []int32{o.Partition}}},
+			GroupId: req.Group,
+			Topics:  []wire.DescribeShareGroupOffsetsRequestTopic{{TopicName: copied.Topic, Partitions: []int32{copied.Partition}}},
 		}).Topics[0].Partitions[0]
 		switch {
 		case local.ErrorCode != wire.None:
 			return "", local.ErrorCode
 		case local.StartOffset == noStart:
-			if len(unset) == 0 || unset[len(unset)-1].TopicName != o.Topic {
-				unset = append(unset, wire.AlterShareGroupOffsetsRequestTopic{TopicName: o.Topic})
+			if len(unset) == 0 || unset[len(unset)-1].TopicName != copied.Topic {
+				unset = append(unset, wire.AlterShareGroupOffsetsRequestTopic{TopicName: copied.Topic})
 			}
-			t := &unset[len(unset)-1]
-			t.Partitions = append(t.Partitions, wire.AlterShareGroupOffsetsRequestPartition{PartitionIndex: o.Partition, StartOffset: o.Offset})
-		case local.StartOffset != o.Offset:
+			topic := &unset[len(unset)-1]
+			topic.Partitions = append(topic.Partitions, wire.AlterShareGroupOffsetsRequestPartition{
+				PartitionIndex: copied.Partition, StartOffset: copied.Offset,
+			})
+		case local.StartOffset != copied.Offset:
 			skipped = "the share group has start offsets in this cluster, which take precedence over the source's; only if it has since " +
 				"gone back to the source, run kafka-share-groups --delete-offsets --group GROUP --topic TOPIC in this cluster"
 		}
 	}
 
-	if q.DryRun || len(unset) == 0 {
+	if req.DryRun || len(unset) == 0 {
 		return skipped, nil
 	}
 
-	resp := c.AlterShareGroupOffsets(&wire.AlterShareGroupOffsetsRequest{GroupId: q.Group, Topics: unset})
+	resp := c.AlterShareGroupOffsets(&wire.AlterShareGroupOffsetsRequest{GroupId: req.Group, Topics: unset})
 	code := resp.ErrorCode
-	for _, t := range resp.Responses {
-		for _, p := range t.Partitions {
+	for _, topic := range resp.Responses {
+		for _, p := range topic.Partitions {
 			code = cmp.Or(code, p.ErrorCode)
 		}
 	}
@@ -109,44 +112,44 @@ func (c *Coordinator) storeMirroredStarts(q *MirroredOffsets) (skipped string, _
 }
 
 // storeMirrored appends the records for the offsets. The caller must discard them if the result has an error.
-func (m *machine) storeMirrored(t *shard.Operation, q *MirroredOffsets) (result mirroredResult) {
+func (m *machine) storeMirrored(op *shard.Operation, req *MirroredOffsets) (result mirroredResult) {
 	// A share group is never idle.
-	if g := m.groupKind(q.Group); g != nil && !g.idle() {
+	if g := m.groupKind(req.Group); g != nil && !g.idle() {
 		if _, shares := g.(*shareGroup); shares {
 			return mirroredResult{skipped: otherGroupType}
 		}
 		return mirroredResult{skipped: hasLocalMembers}
 	}
 
-	gs, topics, size := cmp.Or(m.state.groups[q.Group], new(groupState)), m.topics(), 0
-	for _, o := range q.Offsets {
-		topic, mirror := topics.Mirror(o.Topic)
-		if topic.State != metadata.Mirroring || topic.ID != o.TopicID || mirror == nil {
+	stored, topics, size := cmp.Or(m.state.groups[req.Group], new(groupState)), m.topics(), 0
+	for _, copied := range req.Offsets {
+		topic, mirror := topics.Mirror(copied.Topic)
+		if topic.State != metadata.Mirroring || topic.ID != copied.TopicID || mirror == nil {
 			result.skipped = "one of the group's topics is not being mirrored; run brolga mirror status NAME"
 			continue
 		}
 
-		old, exists := gs.offsets.find(o.Topic, o.Partition)
+		old, exists := stored.offsets.find(copied.Topic, copied.Partition)
 		// Clocks decide only where the topic ID cannot: a reversed topic has offsets from before it was mirrored.
 		exists = exists && sameTopic(old.topicID, topic.ID) && (old.commitMs >= topic.StartedMs || (!mirror.Reverse && !old.topicID.IsZero()))
-		unchanged := exists && old.offset == o.Offset && old.metadata == string(o.Metadata)
-		newer := exists && old.stamp.After(q.Stamp)
+		unchanged := exists && old.offset == copied.Offset && old.metadata == string(copied.Metadata)
+		newer := exists && old.stamp.After(req.Stamp)
 
 		switch {
-		case mirror.Version > q.Stamp.Version, newer && q.Final && !unchanged:
+		case mirror.Version > req.Stamp.Version, newer && req.Final && !unchanged:
 			return mirroredResult{err: errStaleSnapshot}
-		case exists && old.stamp == wire.MirrorStamp{}, gs.pending.has(o.Topic, o.Partition):
+		case exists && old.stamp == wire.MirrorStamp{}, stored.pending.has(copied.Topic, copied.Partition):
 			// An offset without a stamp was committed in this cluster, and so was a pending one.
 			result.skipped = "the group has committed offsets in this cluster, which take precedence over the source's; only if it has since " +
 				"gone back to the source, run kafka-consumer-groups --delete-offsets --group GROUP --topic TOPIC in this cluster"
-		case newer, unchanged && !q.Final: // there is nothing to write
+		case newer, unchanged && !req.Final: // there is nothing to write
 		default:
-			value := wire.OffsetCommitValue{Offset: o.Offset, LeaderEpoch: -1, Metadata: string(o.Metadata), TopicId: topic.ID}
+			value := wire.OffsetCommitValue{Offset: copied.Offset, LeaderEpoch: -1, Metadata: string(copied.Metadata), TopicId: topic.ID}
 			// Even if this broker's clock is behind, the offset must not look like one from before the topic was mirrored.
-			value.CommitTimestamp = max(t.NowMs, topic.StartedMs)
-			record := shard.Record{Key: offsetCommitKey(q.Group, o.Topic, o.Partition), Value: value.AppendStamped(nil, q.Stamp)}
+			value.CommitTimestamp = max(op.NowMs, topic.StartedMs)
+			record := shard.Record{Key: offsetCommitKey(req.Group, copied.Topic, copied.Partition), Value: value.AppendStamped(nil, req.Stamp)}
 			size += recordBytes(record)
-			t.Append(record)
+			op.Append(record)
 		}
 	}
 
@@ -163,17 +166,17 @@ type OffsetCounts map[string]map[string]int
 func (c *Coordinator) MirroredGroups(mirror string) (OffsetCounts, error) {
 	all := OffsetCounts{}
 	for _, p := range c.partitions.All() {
-		r := shard.NewReply[OffsetCounts](c.opts.Runtime)
-		p.Run(r, func(t *shard.Operation) {
-			r.Value = OffsetCounts{}
-			for name, gs := range p.Machine.state.groups {
-				if counts := p.Machine.countMirrored(gs, mirror); len(counts) > 0 {
-					r.Value[name] = counts
+		reply := shard.NewReply[OffsetCounts](c.opts.Runtime)
+		p.Run(reply, func(op *shard.Operation) {
+			reply.Value = OffsetCounts{}
+			for name, stored := range p.Machine.state.groups {
+				if counts := p.Machine.countMirrored(stored, mirror); len(counts) > 0 {
+					reply.Value[name] = counts
 				}
 			}
-			t.Respond(r)
+			op.Respond(reply)
 		})
-		found, code := r.Wait()
+		found, code := reply.Wait()
 		if code != wire.None && code != wire.NotCoordinator {
 			return nil, code
 		}
@@ -183,9 +186,9 @@ func (c *Coordinator) MirroredGroups(mirror string) (OffsetCounts, error) {
 }
 
 // countMirrored returns the number of a group's offsets that the mirror has copied, by topic.
-func (m *machine) countMirrored(gs *groupState, mirror string) map[string]int {
+func (m *machine) countMirrored(stored *groupState, mirror string) map[string]int {
 	counts := map[string]int{}
-	for name, partitions := range gs.offsets {
+	for name, partitions := range stored.offsets {
 		if topic, _ := m.topics().Mirror(name); topic.Mirror != mirror || !topic.State.Attached() {
 			continue
 		}

@@ -39,21 +39,21 @@ type commitItem struct {
 // Unlike Kafka, it splits a request that does not fit into one batch.
 func (c *Coordinator) OffsetCommit(version int16, req *wire.OffsetCommitRequest) *wire.OffsetCommitResponse {
 	resp := &wire.OffsetCommitResponse{Topics: make([]wire.OffsetCommitResponseTopic, len(req.Topics))}
-	r := commitRequest{
+	commit := commitRequest{
 		version: version, groupID: req.GroupId, memberID: req.MemberId, instanceID: req.GroupInstanceId,
 		generation: req.GenerationIdOrMemberEpoch, retentionMs: req.RetentionTimeMs,
 	}
 
 	for i := range req.Topics {
-		r.items = c.resolveCommit(version, &req.Topics[i], &resp.Topics[i], r.items)
+		commit.items = c.resolveCommit(version, &req.Topics[i], &resp.Topics[i], commit.items)
 	}
 
-	// r.items is narrowed to one batch at a time. Once a batch has failed, the later ones get its error.
+	// commit.items is narrowed to one batch at a time. Once a batch has failed, the later ones get its error.
 	code := wire.None
-	for items := r.items; len(items) > 0; {
-		n := c.itemsPerBatch(r.groupID, items)
-		r.items, items = items[:n], items[n:]
-		code = c.commitBatch(&r, code)
+	for items := commit.items; len(items) > 0; {
+		n := c.itemsPerBatch(commit.groupID, items)
+		commit.items, items = items[:n], items[n:]
+		code = c.commitBatch(&commit, code)
 	}
 	return resp
 }
@@ -102,9 +102,9 @@ func (c *Coordinator) resolvePartitions(
 
 // tooLong reports whether the text exceeds offset.metadata.max.bytes, which Kafka counts in
 // UTF-16 units.
-func tooLong(text string, most int) bool {
+func tooLong(text string, limit int) bool {
 	// No character has more UTF-16 units than UTF-8 bytes.
-	if len(text) <= most {
+	if len(text) <= limit {
 		return false
 	}
 
@@ -112,7 +112,7 @@ func tooLong(text string, most int) bool {
 	for _, r := range text {
 		units += max(utf16.RuneLen(r), 1)
 	}
-	return units > most
+	return units > limit
 }
 
 // lookupTopic finds a topic by ID or by name.
@@ -147,10 +147,10 @@ const commitOverheadBytes = recordOverheadBytes +
 
 // itemsPerBatch returns how many of the items fit into one batch, at least one.
 func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
-	size, most := batchOverheadBytes, c.opts.MaxMessageBytes()
+	size, limit := batchOverheadBytes, c.opts.MaxMessageBytes()
 	for i := range items {
 		size += commitOverheadBytes + len(groupID) + len(items[i].topic) + lengthOf(items[i].committed.CommittedMetadata)
-		if size > most && i > 0 {
+		if size > limit && i > 0 {
 			return i
 		}
 	}
@@ -159,15 +159,17 @@ func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
 
 // commitBatch stores the items and sets their results. earlier is the error of the previous batch; if it is set, this
 // batch fails with it too. commitBatch returns the error to pass to the next batch.
-func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire.ErrorCode {
+func (c *Coordinator) commitBatch(req *commitRequest, earlier wire.ErrorCode) wire.ErrorCode {
 	code := earlier
 	if code == wire.None {
 		var decided wire.ErrorCode
-		decided, code = shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Operation) wire.ErrorCode { return m.commit(t, r) })
+		decided, code = shard.Execute(c.partitions, req.groupID, func(m *machine, op *shard.Operation) wire.ErrorCode {
+			return m.commit(op, req)
+		})
 		code = cmp.Or(code, decided)
 	}
 
-	for _, item := range r.items {
+	for _, item := range req.items {
 		*item.code = code
 		if code == wire.None && item.tooLarge {
 			*item.code = wire.OffsetMetadataTooLarge
@@ -177,46 +179,46 @@ func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire
 }
 
 // commit handles the items of an OffsetCommit and stores those whose metadata is not too large.
-func (m *machine) commit(t *shard.Operation, r *commitRequest) wire.ErrorCode {
-	if code := m.checkCommit(r); code != wire.None {
+func (m *machine) commit(op *shard.Operation, req *commitRequest) wire.ErrorCode {
+	if code := m.checkCommit(req); code != wire.None {
 		return code
 	}
-	inTxn := r.txn.Kind == shard.InTransaction
-	if inTxn && !m.guarded(&r.txn, false) {
+	inTxn := req.txn.Kind == shard.InTransaction
+	if inTxn && !m.guarded(&req.txn, false) {
 		return wire.ConcurrentTransactions // the transaction has ended in the meantime; the client retries
 	}
 
-	expireMs := expireTimestampMs(t.NowMs, r.retentionMs)
+	expireMs := expireTimestampMs(op.NowMs, req.retentionMs)
 	size := 0
-	for i := range r.items {
-		item := &r.items[i]
+	for i := range req.items {
+		item := &req.items[i]
 		if item.tooLarge {
 			continue
 		}
 		offset := committedOffset{
 			offset:      item.committed.CommittedOffset,
 			leaderEpoch: max(item.committed.CommittedLeaderEpoch, -1),
-			commitMs:    t.NowMs,
+			commitMs:    op.NowMs,
 			expireMs:    expireMs,
 			topicID:     item.topicID,
 		}
 		if item.committed.CommittedMetadata != nil {
 			offset.metadata = *item.committed.CommittedMetadata
 		}
-		record := offsetCommitRecord(m.offsetCommitVersion(), r.groupID, item.topic, item.partition, &offset)
-		record.Txn = r.txn
+		record := offsetCommitRecord(m.offsetCommitVersion(), req.groupID, item.topic, item.partition, &offset)
+		record.Txn = req.txn
 		size += recordBytes(record)
-		t.Append(record)
+		op.Append(record)
 	}
 
 	// itemsPerBatch returns at least one item, even if that alone is too large.
 	if !m.batchFits(size) {
-		t.Records = nil
+		op.Records = nil
 		return wire.InvalidCommitOffsetSize
 	}
 
-	count := int64(len(t.Records))
-	t.Then(func(err error) {
+	count := int64(len(op.Records))
+	op.Then(func(err error) {
 		if err == nil {
 			m.metrics.OffsetCommits.Add(count)
 		}
@@ -238,21 +240,21 @@ func expireTimestampMs(nowMs, retentionMs int64) int64 {
 }
 
 // checkCommit checks whether the client may commit for the group.
-func (m *machine) checkCommit(r *commitRequest) wire.ErrorCode {
-	g := m.groupKind(r.groupID)
-	simple := r.generation < 0 // an admin client, or a consumer that assigns its own partitions
+func (m *machine) checkCommit(req *commitRequest) wire.ErrorCode {
+	group := m.groupKind(req.groupID)
+	simple := req.generation < 0 // an admin client, or a consumer that assigns its own partitions
 
 	// Old transactional clients send neither a member ID nor a generation.
-	inTxn := r.txn.Kind == shard.InTransaction
+	inTxn := req.txn.Kind == shard.InTransaction
 	switch {
-	case inTxn && simple && r.memberID == "" && r.instanceID == nil && m.shareGroup(r.groupID) == nil:
+	case inTxn && simple && req.memberID == "" && req.instanceID == nil && m.shareGroup(req.groupID) == nil:
 		return wire.None
-	case g == nil && simple:
+	case group == nil && simple:
 		return wire.None // a group without members, perhaps created by this commit
-	case g == nil && r.version >= 9:
+	case group == nil && req.version >= 9:
 		return wire.GroupIdNotFound
-	case g == nil:
+	case group == nil:
 		return wire.IllegalGeneration
 	}
-	return g.checkCommit(r)
+	return group.checkCommit(req)
 }

@@ -21,8 +21,8 @@ func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDe
 	// The first operation runs even without items, so that the errors of the group are reported.
 	for first := true; first || len(items) > 0; first = false {
 		n := c.tombstonesPerBatch(req.GroupId, items)
-		result, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *deleteResult {
-			return m.deleteOffsets(t, req.GroupId, items[:n])
+		result, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, op *shard.Operation) *deleteResult {
+			return m.deleteOffsets(op, req.GroupId, items[:n])
 		})
 		if code == wire.None {
 			code = result.code
@@ -75,10 +75,10 @@ func (c *Coordinator) resolveDelete(
 // tombstonesPerBatch returns how many of the items fit into one batch, at least one if there
 // are any.
 func (c *Coordinator) tombstonesPerBatch(groupID string, items []deleteItem) int {
-	size, most := batchOverheadBytes, c.opts.MaxMessageBytes()
+	size, limit := batchOverheadBytes, c.opts.MaxMessageBytes()
 	for i := range items {
 		size += tombstoneBytes(groupID, items[i].topic)
-		if size > most && i > 0 {
+		if size > limit && i > 0 {
 			return i
 		}
 	}
@@ -92,26 +92,26 @@ func tombstoneBytes(groupID, topic string) int {
 }
 
 // deleteOffsets handles the items of an OffsetDelete.
-func (m *machine) deleteOffsets(t *shard.Operation, groupID string, items []deleteItem) *deleteResult {
-	g := m.groupKind(groupID)
+func (m *machine) deleteOffsets(op *shard.Operation, groupID string, items []deleteItem) *deleteResult {
+	group := m.groupKind(groupID)
 	switch {
-	case g == nil, g.status().groupType == shareType:
+	case group == nil, group.status().groupType == shareType:
 		return &deleteResult{code: wire.GroupIdNotFound}
-	case g.status().opaque:
+	case group.status().opaque:
 		return &deleteResult{code: wire.NonEmptyGroup}
 	}
 
-	v := &deleteResult{codes: make([]wire.ErrorCode, len(items))}
+	result := &deleteResult{codes: make([]wire.ErrorCode, len(items))}
 	committed := m.committed(groupID)
 	for i := range items {
-		if g.subscribesTo(items[i].topic) {
-			v.codes[i] = wire.GroupSubscribedToTopic
+		if group.subscribesTo(items[i].topic) {
+			result.codes[i] = wire.GroupSubscribedToTopic
 			continue
 		}
 		// A tombstone also drops the pending offsets of open transactions.
 		if _, ok := committed.find(items[i].topic, items[i].partition); ok || m.unstable(groupID, items[i].topic, items[i].partition) {
-			t.Append(offsetTombstone(groupID, items[i].topic, items[i].partition))
+			op.Append(offsetTombstone(groupID, items[i].topic, items[i].partition))
 		}
 	}
-	return v
+	return result
 }

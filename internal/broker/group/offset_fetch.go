@@ -19,14 +19,14 @@ func (c *Coordinator) OffsetFetch(version int16, req *wire.OffsetFetchRequest) *
 		return c.fetchOne(version, req)
 	}
 
-	waits := make([]*shard.Reply[*wire.OffsetFetchResponseGroup], len(req.Groups))
+	replies := make([]*shard.Reply[*wire.OffsetFetchResponseGroup], len(req.Groups))
 	for i := range req.Groups {
-		waits[i] = c.startFetch(version, &req.Groups[i], req.RequireStable)
+		replies[i] = c.startFetch(version, &req.Groups[i], req.RequireStable)
 	}
 
-	resp := &wire.OffsetFetchResponse{Groups: make([]wire.OffsetFetchResponseGroup, len(waits))}
-	for i, w := range waits {
-		resp.Groups[i] = *c.endFetch(version, &req.Groups[i], w)
+	resp := &wire.OffsetFetchResponse{Groups: make([]wire.OffsetFetchResponseGroup, len(replies))}
+	for i, reply := range replies {
+		resp.Groups[i] = *c.endFetch(version, &req.Groups[i], reply)
 	}
 	return resp
 }
@@ -61,34 +61,34 @@ func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wir
 
 // startFetch submits the read of one group's offsets. endFetch waits for the result.
 func (c *Coordinator) startFetch(
-	version int16, req *wire.OffsetFetchRequestGroup, stable bool,
+	version int16, req *wire.OffsetFetchRequestGroup, requireStable bool,
 ) *shard.Reply[*wire.OffsetFetchResponseGroup] {
 	c.resolveTopics(version, req.Topics)
-	return shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.OffsetFetchResponseGroup]) {
+	return shard.Start(c.partitions, req.GroupId, func(m *machine, op *shard.Operation, reply *shard.Reply[*wire.OffsetFetchResponseGroup]) {
 		if code := m.checkFetch(req); code != wire.None {
-			r.Value = fetchError(version, req, code)
+			reply.Value = fetchError(version, req, code)
 		} else if req.Topics == nil {
-			r.Value = m.fetchAll(req.GroupId, stable)
+			reply.Value = m.fetchAll(req.GroupId, requireStable)
 		} else {
-			r.Value = m.fetch(version, req, stable)
+			reply.Value = m.fetch(version, req, requireStable)
 		}
-		t.Respond(r)
+		op.Respond(reply)
 	})
 }
 
 // checkFetch rejects a consumer or streams group member with a stale epoch, because the partitions may have been
 // reassigned since.
 func (m *machine) checkFetch(req *wire.OffsetFetchRequestGroup) wire.ErrorCode {
-	g := m.modernGroup(req.GroupId)
+	group := m.modernGroup(req.GroupId)
 	// Admin clients and some consumers do not send a member epoch.
-	if g == nil || g.share != nil || (lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0) {
+	if group == nil || group.share != nil || (lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0) {
 		return wire.None
 	}
 
 	if req.MemberId == nil {
 		return wire.UnknownMemberId
 	}
-	mem := g.members[*req.MemberId]
+	mem := group.members[*req.MemberId]
 	switch {
 	case mem == nil:
 		return wire.UnknownMemberId
@@ -115,9 +115,9 @@ func (c *Coordinator) resolveTopics(version int16, topics []wire.OffsetFetchRequ
 
 // endFetch waits for the result of startFetch and completes the group's response.
 func (c *Coordinator) endFetch(
-	version int16, req *wire.OffsetFetchRequestGroup, w *shard.Reply[*wire.OffsetFetchResponseGroup],
+	version int16, req *wire.OffsetFetchRequestGroup, reply *shard.Reply[*wire.OffsetFetchResponseGroup],
 ) *wire.OffsetFetchResponseGroup {
-	resp, code := w.Wait()
+	resp, code := reply.Wait()
 	switch {
 	case code != wire.None:
 		return fetchError(version, req, fetchCode(code))
@@ -147,11 +147,11 @@ func fetchError(version int16, req *wire.OffsetFetchRequestGroup, code wire.Erro
 		return resp
 	}
 
-	none := new(string)
+	noMetadata := new(string)
 	for i := range req.Topics {
 		topic := fetchedTopic(&req.Topics[i])
 		for k, partition := range req.Topics[i].PartitionIndexes {
-			topic.Partitions[k] = noOffset(partition, code, none)
+			topic.Partitions[k] = noOffset(partition, code, noMetadata)
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
@@ -182,21 +182,21 @@ func fetchedOffset(partition int32, c committedOffset) wire.OffsetFetchResponseP
 
 // committed returns the group's offsets, or nil if the group does not exist.
 func (m *machine) committed(groupID string) offsets {
-	if gs := m.state.group(groupID); gs != nil {
-		return gs.offsets
+	if stored := m.state.group(groupID); stored != nil {
+		return stored.offsets
 	}
 	return nil
 }
 
 // unstable reports whether an open transaction may change the offset.
 func (m *machine) unstable(groupID, topic string, partition int32) bool {
-	gs := m.state.groups[groupID]
-	return gs != nil && gs.pending.has(topic, partition)
+	stored := m.state.groups[groupID]
+	return stored != nil && stored.pending.has(topic, partition)
 }
 
 // fetch returns the offsets of the requested partitions.
-func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, stable bool) *wire.OffsetFetchResponseGroup {
-	committed, none := m.committed(req.GroupId), new(string)
+func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, requireStable bool) *wire.OffsetFetchResponseGroup {
+	committed, noMetadata := m.committed(req.GroupId), new(string)
 	resp := &wire.OffsetFetchResponseGroup{
 		GroupId: req.GroupId, Topics: make([]wire.OffsetFetchResponseTopics, len(req.Topics)),
 	}
@@ -210,12 +210,12 @@ func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, stable
 
 		for k, partition := range requested.PartitionIndexes {
 			offset, ok := committed.find(requested.Name, partition)
-			if stable && code == wire.None && m.unstable(req.GroupId, requested.Name, partition) {
-				topic.Partitions[k] = noOffset(partition, wire.UnstableOffsetCommit, none)
+			if requireStable && code == wire.None && m.unstable(req.GroupId, requested.Name, partition) {
+				topic.Partitions[k] = noOffset(partition, wire.UnstableOffsetCommit, noMetadata)
 			} else if ok && code == wire.None && sameTopic(offset.topicID, requested.TopicId) {
 				topic.Partitions[k] = fetchedOffset(partition, offset)
 			} else {
-				topic.Partitions[k] = noOffset(partition, code, none)
+				topic.Partitions[k] = noOffset(partition, code, noMetadata)
 			}
 		}
 		resp.Topics[i] = topic
@@ -230,16 +230,16 @@ func sameTopic(committed, requested wire.UUID) bool {
 }
 
 // fetchAll returns all offsets of the group, by topic and partition.
-func (m *machine) fetchAll(groupID string, stable bool) *wire.OffsetFetchResponseGroup {
+func (m *machine) fetchAll(groupID string, requireStable bool) *wire.OffsetFetchResponseGroup {
 	committed, topics := m.committed(groupID), m.topics()
 	resp := &wire.OffsetFetchResponseGroup{GroupId: groupID, Topics: make([]wire.OffsetFetchResponseTopics, 0, len(committed))}
 	for _, name := range slices.Sorted(maps.Keys(committed)) {
 		topic := wire.OffsetFetchResponseTopics{Name: name}
-		now, _ := topics.TopicByName(name) // for an unknown topic, the zero ID matches every offset
+		current, _ := topics.TopicByName(name) // for an unknown topic, the zero ID matches every offset
 		for _, partition := range slices.Sorted(maps.Keys(committed[name])) {
-			if stable && m.unstable(groupID, name, partition) {
+			if requireStable && m.unstable(groupID, name, partition) {
 				topic.Partitions = append(topic.Partitions, noOffset(partition, wire.UnstableOffsetCommit, new(string)))
-			} else if c := committed[name][partition]; sameTopic(c.topicID, now.ID) {
+			} else if c := committed[name][partition]; sameTopic(c.topicID, current.ID) {
 				topic.Partitions = append(topic.Partitions, fetchedOffset(partition, *c))
 			}
 		}

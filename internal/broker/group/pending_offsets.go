@@ -40,22 +40,22 @@ func (p pendingOffsets) set(topic string, partition int32, list []pendingOffset)
 }
 
 // addPending adds an offset of an open transaction.
-func (s *state) addPending(key *wire.OffsetCommitKey, o pendingOffset) {
-	gs := s.ensure(key.Group)
-	if gs.pending == nil {
-		gs.pending = pendingOffsets{}
+func (s *state) addPending(key *wire.OffsetCommitKey, offset pendingOffset) {
+	stored := s.ensure(key.Group)
+	if stored.pending == nil {
+		stored.pending = pendingOffsets{}
 	}
 
 	// A producer has at most one pending offset per partition: its latest.
-	list := slices.DeleteFunc(slices.Clone(gs.pending[key.Topic][key.Partition]), func(old pendingOffset) bool {
-		return old.producerID == o.producerID
+	list := slices.DeleteFunc(slices.Clone(stored.pending[key.Topic][key.Partition]), func(old pendingOffset) bool {
+		return old.producerID == offset.producerID
 	})
-	gs.pending.set(key.Topic, key.Partition, append(list, o))
+	stored.pending.set(key.Topic, key.Partition, append(list, offset))
 
-	if s.transactions[o.producerID] == nil {
-		s.transactions[o.producerID] = map[string]struct{}{}
+	if s.transactions[offset.producerID] == nil {
+		s.transactions[offset.producerID] = map[string]struct{}{}
 	}
-	s.transactions[o.producerID][key.Group] = struct{}{}
+	s.transactions[offset.producerID][key.Group] = struct{}{}
 }
 
 // dropOlderPending drops the pending offsets of a partition that are older than a committed record.
@@ -70,33 +70,33 @@ func (gs *groupState) dropOlderPending(topic string, partition int32, recordOffs
 }
 
 // endTransaction commits or drops the producer's pending offsets.
-func (s *state) endTransaction(t *shard.Txn) {
-	groups := s.transactions[t.ProducerID]
-	delete(s.transactions, t.ProducerID)
+func (s *state) endTransaction(marker *shard.Txn) {
+	groups := s.transactions[marker.ProducerID]
+	delete(s.transactions, marker.ProducerID)
 
 	for id := range groups {
-		gs := s.groups[id]
-		if gs == nil {
+		stored := s.groups[id]
+		if stored == nil {
 			continue
 		}
 
-		for topic, partitions := range gs.pending {
+		for topic, partitions := range stored.pending {
 			for partition, list := range partitions {
-				i := slices.IndexFunc(list, func(p pendingOffset) bool { return p.producerID == t.ProducerID })
+				i := slices.IndexFunc(list, func(p pendingOffset) bool { return p.producerID == marker.ProducerID })
 				if i < 0 {
 					continue
 				}
 
 				ended := list[i]
-				gs.pending.set(topic, partition, slices.Delete(slices.Clone(list), i, i+1))
+				stored.pending.set(topic, partition, slices.Delete(slices.Clone(list), i, i+1))
 				// Had a later record taken effect, it would have dropped this pending offset.
-				if t.Kind == shard.Commits {
-					s.setOffset(gs, topic, partition, ended.recordOffset, ended.committedOffset)
+				if marker.Kind == shard.Commits {
+					s.setOffset(stored, topic, partition, ended.recordOffset, ended.committedOffset)
 				}
 			}
 		}
 
-		s.forgetIfEmpty(id, gs)
+		s.forgetIfEmpty(id, stored)
 	}
 }
 

@@ -11,7 +11,7 @@ package group
 // reported holds the partitions that the member owns according to its heartbeat; hasReported is false if the heartbeat
 // omitted them. free reports whether no other member owns a partition.
 func reconcile(
-	has memberAssignment, targetEpoch int32, target, reported assignment, hasReported bool, free func(p topicPartition) bool,
+	current memberAssignment, targetEpoch int32, target, reported assignment, hasReported bool, free func(p topicPartition) bool,
 ) memberAssignment {
 	// Without a report, the member is assumed to still own everything.
 	owns := func(list assignment) bool {
@@ -26,23 +26,23 @@ func reconcile(
 		return false
 	}
 
-	switch has.state {
+	switch current.state {
 	case memberStable:
-		if has.epoch == targetEpoch {
-			return has
+		if current.epoch == targetEpoch {
+			return current
 		}
 	case unrevoked:
-		if owns(has.revoking) {
-			return has
+		if owns(current.revoking) {
+			return current
 		}
 	}
 
 	// The member stays in its epoch until it has revoked what is not in its target.
-	kept, surplus := has.partitions.split(target.has)
+	kept, surplus := current.partitions.split(target.has)
 	if owns(surplus) {
 		return memberAssignment{
-			epoch:         has.epoch,
-			previousEpoch: has.previousEpoch,
+			epoch:         current.epoch,
+			previousEpoch: current.previousEpoch,
 			state:         unrevoked,
 			partitions:    kept,
 			revoking:      surplus,
@@ -56,9 +56,9 @@ func reconcile(
 		taken[i].since = targetEpoch
 	}
 
-	next := memberAssignment{epoch: targetEpoch, previousEpoch: has.epoch, partitions: kept.with(taken)}
-	if has.epoch == targetEpoch {
-		next.previousEpoch = has.previousEpoch // only a new epoch replaces the previous one
+	next := memberAssignment{epoch: targetEpoch, previousEpoch: current.epoch, partitions: kept.with(taken)}
+	if current.epoch == targetEpoch {
+		next.previousEpoch = current.previousEpoch // only a new epoch replaces the previous one
 	}
 	if len(held) > 0 {
 		next.state = unreleased

@@ -31,25 +31,25 @@ func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bo
 
 // unresolved returns the member's regular expression if it must be resolved before the heartbeat can be handled, and ""
 // otherwise. g may be nil.
-func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
-	if h.resolved != nil {
+func (m *machine) unresolved(g *consumerGroup, req *consumerHeartbeat) string {
+	if req.resolved != nil {
 		return ""
 	}
 
 	// A heartbeat omits the expression if it has not changed.
-	regex := h.SubscribedTopicRegex
-	if regex == nil && g != nil && g.members[h.MemberId] != nil {
-		regex = g.members[h.MemberId].meta.SubscribedTopicRegex
+	regex := req.SubscribedTopicRegex
+	if regex == nil && g != nil && g.members[req.MemberId] != nil {
+		regex = g.members[req.MemberId].meta.SubscribedTopicRegex
 	}
 	if regex == nil || *regex == "" {
 		return ""
 	}
 
 	if g != nil {
-		if v := g.regexes[*regex]; v != nil {
-			ageMs := m.Runtime.SteadyMs() - v.Timestamp
+		if resolved := g.regexes[*regex]; resolved != nil {
+			ageMs := m.Runtime.SteadyMs() - resolved.Timestamp
 			// The age is negative if the previous coordinator's clock was ahead.
-			if ageMs >= 0 && (ageMs < regexPauseMs || (ageMs < m.config.ConsumerRegexRefreshMs && v.Version >= m.topicsVersion)) {
+			if ageMs >= 0 && (ageMs < regexPauseMs || (ageMs < m.config.ConsumerRegexRefreshMs && resolved.Version >= m.topicsVersion)) {
 				return ""
 			}
 		}

@@ -62,7 +62,7 @@ func (s *state) apply(offset int64, record shard.Record) (deleted string, err er
 }
 
 // applyOffsetCommit applies an OffsetCommit record or its tombstone. The reader is positioned after the key's record type.
-func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t *shard.Txn) error {
+func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, txn *shard.Txn) error {
 	var key wire.OffsetCommitKey
 	key.Decode(r, 0)
 	if r.Err() != nil {
@@ -87,8 +87,8 @@ func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t 
 		stamp:       wire.MirrorStampOf(value),
 	}
 
-	if t.Kind == shard.InTransaction {
-		s.addPending(&key, pendingOffset{t.ProducerID, offset, committed})
+	if txn.Kind == shard.InTransaction {
+		s.addPending(&key, pendingOffset{txn.ProducerID, offset, committed})
 		return nil
 	}
 	s.setOffset(s.ensure(key.Group), key.Topic, key.Partition, offset, committed)
@@ -96,43 +96,43 @@ func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t 
 }
 
 // setOffset stores a committed offset. recordOffset is the position of its record in the log.
-func (s *state) setOffset(gs *groupState, topic string, partition int32, recordOffset int64, c committedOffset) {
-	gs.exists = true
-	gs.dropOlderPending(topic, partition, recordOffset)
+func (s *state) setOffset(stored *groupState, topic string, partition int32, recordOffset int64, committed committedOffset) {
+	stored.exists = true
+	stored.dropOlderPending(topic, partition, recordOffset)
 
-	if gs.offsets == nil {
-		gs.offsets = offsets{}
+	if stored.offsets == nil {
+		stored.offsets = offsets{}
 	}
-	partitions := gs.offsets[topic]
+	partitions := stored.offsets[topic]
 	if partitions == nil {
 		partitions = map[int32]*committedOffset{}
-		gs.offsets[topic] = partitions
+		stored.offsets[topic] = partitions
 	}
 
 	if _, known := partitions[partition]; !known {
 		s.offsets++
 	}
-	partitions[partition] = &c
+	partitions[partition] = &committed
 }
 
 // removeOffset applies an offset's tombstone, which also drops the partition's earlier pending offsets.
 func (s *state) removeOffset(recordOffset int64, key *wire.OffsetCommitKey) {
-	gs := s.groups[key.Group]
-	if gs == nil {
+	stored := s.groups[key.Group]
+	if stored == nil {
 		return
 	}
 
-	gs.dropOlderPending(key.Topic, key.Partition, recordOffset)
-	partitions := gs.offsets[key.Topic]
+	stored.dropOlderPending(key.Topic, key.Partition, recordOffset)
+	partitions := stored.offsets[key.Topic]
 	if _, known := partitions[key.Partition]; known {
 		s.offsets--
 		delete(partitions, key.Partition)
 	}
 	if len(partitions) == 0 {
-		delete(gs.offsets, key.Topic)
+		delete(stored.offsets, key.Topic)
 	}
 
-	s.forgetIfEmpty(key.Group, gs)
+	s.forgetIfEmpty(key.Group, stored)
 }
 
 // applyGroupMetadata applies a classic group's record. For a tombstone, it returns the group's ID.
@@ -144,10 +144,10 @@ func (s *state) applyGroupMetadata(r *wire.Reader, value []byte) (deleted string
 	}
 
 	if value == nil {
-		if gs := s.groups[key.Group]; gs != nil {
+		if stored := s.groups[key.Group]; stored != nil {
 			// The group lives on if it has become another type. Its offsets have their own tombstones.
-			gs.exists, gs.meta = gs.consumer != nil, nil
-			s.forgetIfEmpty(key.Group, gs)
+			stored.exists, stored.meta = stored.consumer != nil, nil
+			s.forgetIfEmpty(key.Group, stored)
 		}
 		return key.Group, nil
 	}
@@ -158,25 +158,25 @@ func (s *state) applyGroupMetadata(r *wire.Reader, value []byte) (deleted string
 		return "", fmt.Errorf("metadata of group %q: %w", key.Group, err)
 	}
 
-	gs := s.ensure(key.Group)
-	gs.dropStreams()
-	gs.exists, gs.meta = true, meta
+	stored := s.ensure(key.Group)
+	stored.dropStreams()
+	stored.exists, stored.meta = true, meta
 	return "", nil
 }
 
 // ensure returns the entry of a group and creates it if needed.
 func (s *state) ensure(id string) *groupState {
-	gs := s.groups[id]
-	if gs == nil {
-		gs = &groupState{}
-		s.groups[id] = gs
+	stored := s.groups[id]
+	if stored == nil {
+		stored = &groupState{}
+		s.groups[id] = stored
 	}
-	return gs
+	return stored
 }
 
 // forgetIfEmpty drops the entry of a deleted group that has no offsets left.
-func (s *state) forgetIfEmpty(id string, gs *groupState) {
-	if !gs.exists && len(gs.offsets) == 0 && len(gs.pending) == 0 {
+func (s *state) forgetIfEmpty(id string, stored *groupState) {
+	if !stored.exists && len(stored.offsets) == 0 && len(stored.pending) == 0 {
 		delete(s.groups, id)
 	}
 }

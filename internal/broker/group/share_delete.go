@@ -14,7 +14,7 @@ import (
 
 // forgetTopics marks the topics as being deleted and returns the request for the share coordinators, or nil if there is
 // nothing to delete.
-func (g *shareGroup) forgetTopics(t *shard.Operation, ids []wire.UUID) *wire.DeleteShareGroupStateRequest {
+func (g *shareGroup) forgetTopics(op *shard.Operation, ids []wire.UUID) *wire.DeleteShareGroupStateRequest {
 	next, req := g.share.clone(), &wire.DeleteShareGroupStateRequest{GroupId: g.id}
 	for _, id := range ids {
 		// The state of partitions that are still being initialized may exist too.
@@ -45,7 +45,7 @@ func (g *shareGroup) forgetTopics(t *shard.Operation, ids []wire.UUID) *wire.Del
 	if len(req.Topics) == 0 {
 		return nil
 	}
-	t.Append(sharedTopicsRecord(g.id, next))
+	op.Append(sharedTopicsRecord(g.id, next))
 	return req
 }
 
@@ -58,7 +58,9 @@ func (s *sharedTopics) all() []wire.UUID {
 }
 
 // topicsForgotten records the topics whose state was deleted, and returns the first error for each topic that failed.
-func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGroupStateResponse, group string) map[wire.UUID]wire.ErrorCode {
+func (m *machine) topicsForgotten(
+	op *shard.Operation, resp *wire.DeleteShareGroupStateResponse, groupID string,
+) map[wire.UUID]wire.ErrorCode {
 	failed := map[wire.UUID]wire.ErrorCode{}
 	for _, topic := range resp.Results {
 		for _, p := range topic.Partitions {
@@ -68,18 +70,18 @@ func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGrou
 		}
 	}
 
-	g := m.shareGroup(group)
-	if g == nil {
+	group := m.shareGroup(groupID)
+	if group == nil {
 		return failed
 	}
 
 	// This is registered before the early return, so that a deletion is retried even if no topic has succeeded.
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		if err != nil || len(failed) > 0 {
-			m.retryDeletion(group)
+			m.retryDeletion(groupID)
 		}
 	})
-	next, done := g.share.clone(), false
+	next, done := group.share.clone(), false
 	for _, topic := range resp.Results {
 		if _, deleting := next.deleting[topic.TopicId]; deleting && failed[topic.TopicId] == wire.None {
 			delete(next.deleting, topic.TopicId)
@@ -90,15 +92,15 @@ func (m *machine) topicsForgotten(t *shard.Operation, resp *wire.DeleteShareGrou
 		return failed
 	}
 
-	t.Append(sharedTopicsRecord(g.id, next))
+	op.Append(sharedTopicsRecord(group.id, next))
 	// Bump the epoch, so that reinitialized state gets a higher state epoch and fences partition leaders with the old
 	// state. Members that have joined in the meantime need the state to be reinitialized.
-	g.groupChange(t).newEpoch()
-	t.Then(func(err error) {
+	group.groupChange(op).newEpoch()
+	op.Then(func(err error) {
 		if err == nil {
-			m.Submit(nil, func(t *shard.Operation) {
-				if g := m.shareGroup(group); g != nil {
-					g.topicsChanged(t)
+			m.Submit(nil, func(op *shard.Operation) {
+				if group := m.shareGroup(groupID); group != nil {
+					group.topicsChanged(op)
 				}
 			})
 		}
@@ -113,31 +115,31 @@ type deletionKey string
 func (m *machine) retryDeletion(id string) {
 	// Timers are set in a new operation, which does not run if the partition has been unloaded.
 	m.Submit(nil, func(*shard.Operation) {
-		m.Shard.Schedule(deletionKey(id), retryMs, m.Decision(nil, func(t *shard.Operation) {
+		m.Shard.Schedule(deletionKey(id), retryMs, m.Decision(nil, func(op *shard.Operation) {
 			if g := m.shareGroup(id); g != nil {
-				g.resumeDeletion(t)
+				g.resumeDeletion(op)
 			}
 		}))
 	})
 }
 
 // resumeDeletion finishes a deletion that has failed, or that a previous coordinator started.
-func (g *shareGroup) resumeDeletion(t *shard.Operation) {
-	req := g.forgetTopics(t, slices.SortedFunc(maps.Keys(g.share.deleting), compareIDs))
+func (g *shareGroup) resumeDeletion(op *shard.Operation) {
+	req := g.forgetTopics(op, slices.SortedFunc(maps.Keys(g.share.deleting), compareIDs))
 	if req == nil {
 		return
 	}
 
 	// The share coordinators are called only once the intent is committed, and outside the loop, because the call blocks.
 	m := g.m
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		if err != nil {
 			m.retryDeletion(req.GroupId)
 			return
 		}
 		m.Runtime.Go(func() {
 			resp := m.shareStates.Delete(req)
-			m.Submit(nil, func(t *shard.Operation) { m.topicsForgotten(t, resp, req.GroupId) })
+			m.Submit(nil, func(op *shard.Operation) { m.topicsForgotten(op, resp, req.GroupId) })
 		})
 	})
 }
@@ -146,7 +148,7 @@ func (g *shareGroup) resumeDeletion(t *shard.Operation) {
 // topics that failed, and the error of recording it.
 func (c *Coordinator) deleteShareStates(req *wire.DeleteShareGroupStateRequest) (map[wire.UUID]wire.ErrorCode, wire.ErrorCode) {
 	resp := c.opts.ShareStates.Delete(req)
-	return shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) map[wire.UUID]wire.ErrorCode {
-		return m.topicsForgotten(t, resp, req.GroupId)
+	return shard.Execute(c.partitions, req.GroupId, func(m *machine, op *shard.Operation) map[wire.UUID]wire.ErrorCode {
+		return m.topicsForgotten(op, resp, req.GroupId)
 	})
 }

@@ -18,27 +18,27 @@ func newShareDescription(id string, code wire.ErrorCode) *wire.ShareGroupDescrib
 }
 
 func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponseDescribedGroup {
-	d := newShareDescription(id, wire.None)
-	g := m.shareGroup(id)
-	if g == nil {
+	described := newShareDescription(id, wire.None)
+	group := m.shareGroup(id)
+	if group == nil {
 		message := "Group " + id + " not found."
 		if m.groupKind(id) != nil {
 			message = "Group " + id + " is not a share group."
 		}
-		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
-		return d
+		described.ErrorCode, described.ErrorMessage = wire.GroupIdNotFound, &message
+		return described
 	}
 
-	d.GroupState = g.status().state
-	d.GroupEpoch = g.epoch
-	d.AssignmentEpoch = g.targetEpoch
-	d.AssignorName = "simple"
-	if len(g.members) == 0 {
-		d.AssignmentEpoch = g.epoch // an empty group's assignment is always up to date
+	described.GroupState = group.status().state
+	described.GroupEpoch = group.epoch
+	described.AssignmentEpoch = group.targetEpoch
+	described.AssignorName = "simple"
+	if len(group.members) == 0 {
+		described.AssignmentEpoch = group.epoch // an empty group's assignment is always up to date
 	}
 
 	topics := m.topics()
-	for _, mem := range g.sortedMembers() {
+	for _, mem := range group.sortedMembers() {
 		row := wire.ShareGroupDescribeResponseMember{
 			MemberId: mem.id, RackId: mem.meta.RackId, MemberEpoch: mem.current.epoch,
 			ClientId: mem.meta.ClientId, ClientHost: mem.meta.ClientHost, SubscribedTopicNames: mem.meta.SubscribedTopicNames,
@@ -49,7 +49,7 @@ func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponse
 					wire.ShareGroupDescribeResponseTopicPartitions{TopicId: id, TopicName: topic.Name, Partitions: partitions.numbers()})
 			}
 		}
-		d.Members = append(d.Members, row)
+		described.Members = append(described.Members, row)
 	}
-	return d
+	return described
 }

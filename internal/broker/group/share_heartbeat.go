@@ -22,9 +22,9 @@ func (c *Coordinator) ShareGroupHeartbeat(client Client, req *wire.ShareGroupHea
 		return rejectShare(wire.InvalidRequest, "%s", problem)
 	}
 
-	h := &shareHeartbeat{req, client}
-	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) *wire.ShareGroupHeartbeatResponse {
-		return m.shareHeartbeat(t, h)
+	heartbeat := &shareHeartbeat{req, client}
+	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, op *shard.Operation) *wire.ShareGroupHeartbeatResponse {
+		return m.shareHeartbeat(op, heartbeat)
 	})
 	if code != wire.None {
 		return rejectShare(code, "%s", c.ledger.Explain(req.GroupId))
@@ -60,86 +60,86 @@ func checkShareHeartbeat(req *wire.ShareGroupHeartbeatRequest) string {
 }
 
 // shareHeartbeat handles a ShareGroupHeartbeat request.
-func (m *machine) shareHeartbeat(t *shard.Operation, h *shareHeartbeat) *wire.ShareGroupHeartbeatResponse {
-	g := m.shareGroup(h.GroupId)
-	if g == nil {
+func (m *machine) shareHeartbeat(op *shard.Operation, req *shareHeartbeat) *wire.ShareGroupHeartbeatResponse {
+	group := m.shareGroup(req.GroupId)
+	if group == nil {
 		switch {
-		case m.groupKind(h.GroupId) != nil:
-			return rejectShare(wire.GroupIdNotFound, "Group %s is not a share group.", h.GroupId)
-		case h.MemberEpoch < joinEpoch:
-			return rejectShare(wire.GroupIdNotFound, "Group %s not found.", h.GroupId)
-		case h.MemberEpoch != joinEpoch:
+		case m.groupKind(req.GroupId) != nil:
+			return rejectShare(wire.GroupIdNotFound, "Group %s is not a share group.", req.GroupId)
+		case req.MemberEpoch < joinEpoch:
+			return rejectShare(wire.GroupIdNotFound, "Group %s not found.", req.GroupId)
+		case req.MemberEpoch != joinEpoch:
 			// Avoid GROUP_ID_NOT_FOUND, which is fatal to a consumer that resumes after a long pause.
-			return rejectShare(wire.UnknownMemberId, "Group %s has no member %s.", h.GroupId, h.MemberId)
+			return rejectShare(wire.UnknownMemberId, "Group %s has no member %s.", req.GroupId, req.MemberId)
 		}
 
-		c := newShareState(strings.Clone(h.GroupId), m.state.topics)
+		c := newShareState(strings.Clone(req.GroupId), m.state.topics)
 		c.epoch, c.targetEpoch = 1, 1 // as for a new consumer group
-		g = &shareGroup{&consumerGroup{m, c}}
+		group = &shareGroup{&consumerGroup{m, c}}
 	}
 
-	mem := g.members[h.MemberId]
+	mem := group.members[req.MemberId]
 	switch {
-	case mem == nil && h.MemberEpoch != joinEpoch:
-		return rejectShare(wire.UnknownMemberId, "Member %s is not a member of group %s.", h.MemberId, g.id)
-	case h.MemberEpoch == leaveEpoch:
-		m.log.Info("Member left the group", "group", g.id, "member", mem.id)
-		g.groupChange(t).leave(mem)
-		return &wire.ShareGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: leaveEpoch}
-	case mem == nil && len(g.members) >= m.config.ShareMaxSize:
+	case mem == nil && req.MemberEpoch != joinEpoch:
+		return rejectShare(wire.UnknownMemberId, "Member %s is not a member of group %s.", req.MemberId, group.id)
+	case req.MemberEpoch == leaveEpoch:
+		m.log.Info("Member left the group", "group", group.id, "member", mem.id)
+		group.groupChange(op).leave(mem)
+		return &wire.ShareGroupHeartbeatResponse{MemberId: &req.MemberId, MemberEpoch: leaveEpoch}
+	case mem == nil && len(group.members) >= m.config.ShareMaxSize:
 		return rejectShare(wire.GroupMaxSizeReached, "The share group has reached its maximum capacity of %d members.", m.config.ShareMaxSize)
 	case mem == nil: // a new member has no epoch to check
-	case h.MemberEpoch > mem.current.epoch:
+	case req.MemberEpoch > mem.current.epoch:
 		return rejectShare(wire.FencedMemberEpoch,
 			"The share group member has a greater member epoch (%d) than the one known by the group coordinator (%d). "+
-				"The member must abandon all its partitions and rejoin.", h.MemberEpoch, mem.current.epoch)
-	case h.MemberEpoch != joinEpoch && h.MemberEpoch != mem.current.epoch && h.MemberEpoch != mem.current.previousEpoch:
+				"The member must abandon all its partitions and rejoin.", req.MemberEpoch, mem.current.epoch)
+	case req.MemberEpoch != joinEpoch && req.MemberEpoch != mem.current.epoch && req.MemberEpoch != mem.current.previousEpoch:
 		// The previous epoch is accepted, because the member may have missed the last response.
 		return rejectShare(wire.FencedMemberEpoch,
 			"The share group member has a smaller member epoch (%d) than the one known by the group coordinator (%d), and it does not match the "+
-				"previous member epoch (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch,
+				"previous member epoch (%d). The member must abandon all its partitions and rejoin.", req.MemberEpoch,
 			mem.current.epoch, mem.current.previousEpoch)
 	}
-	return g.heartbeat(t, h, mem)
+	return group.heartbeat(op, req, mem)
 }
 
 // heartbeat handles the heartbeat of an existing or joining member. before is nil for a joining member.
-func (g *shareGroup) heartbeat(t *shard.Operation, h *shareHeartbeat, before *consumerMember) *wire.ShareGroupHeartbeatResponse {
-	c := g.groupChange(t)
-	mem := consumerMember{id: strings.Clone(h.MemberId)}
+func (g *shareGroup) heartbeat(op *shard.Operation, req *shareHeartbeat, before *consumerMember) *wire.ShareGroupHeartbeatResponse {
+	change := g.groupChange(op)
+	mem := consumerMember{id: strings.Clone(req.MemberId)}
 	old := new(wire.ConsumerGroupMemberMetadataValue)
 	if before != nil {
 		mem, old = *before, before.meta
 	}
-	mem.meta = h.merge(old)
-	c.members[mem.id] = &mem
+	mem.meta = req.merge(old)
+	change.members[mem.id] = &mem
 
 	if before == nil || mem.meta != old {
-		t.Append(shareMemberRecord(c.id, mem.id, mem.meta))
+		op.Append(shareMemberRecord(change.id, mem.id, mem.meta))
 	}
 	if before == nil || !sameSubscription(old, mem.meta) {
-		c.newEpoch()
+		change.newEpoch()
 	}
 
 	// Without memory for new share partitions, only a joining member is rejected. The others keep consuming the partitions that they
 	// have.
-	if fits := c.initialize(false); !fits && before == nil {
-		t.Records = nil
+	if fits := change.initialize(false); !fits && before == nil {
+		op.Records = nil
 		return rejectShare(wire.CoordinatorNotAvailable, "The coordinator has no memory left for this user's share partitions.")
 	}
 
 	// Partitions can be shared, so the member adopts its target without revoking anything or waiting for others.
-	targetEpoch := c.target(&mem)
-	had := mem.current
-	if had.epoch != targetEpoch || before == nil {
-		mem.current = memberAssignment{epoch: targetEpoch, previousEpoch: had.epoch, partitions: mem.target}
-		t.Append(shareCurrentRecord(c.id, mem.id, &mem.current))
+	targetEpoch := change.target(&mem)
+	previous := mem.current
+	if previous.epoch != targetEpoch || before == nil {
+		mem.current = memberAssignment{epoch: targetEpoch, previousEpoch: previous.epoch, partitions: mem.target}
+		op.Append(shareCurrentRecord(change.id, mem.id, &mem.current))
 	}
 
 	resp := &wire.ShareGroupHeartbeatResponse{
-		MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: g.touch(&mem).expect(c.interval(&mem), t),
+		MemberId: &req.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: g.touch(&mem).expect(change.interval(&mem), op),
 	}
-	if h.SubscribedTopicNames != nil || h.MemberEpoch != mem.current.epoch || !mem.current.partitions.same(had.partitions) {
+	if req.SubscribedTopicNames != nil || req.MemberEpoch != mem.current.epoch || !mem.current.partitions.same(previous.partitions) {
 		resp.Assignment = &wire.ShareGroupHeartbeatResponseAssignment{TopicPartitions: []wire.ShareGroupHeartbeatResponseTopicPartitions{}}
 		for topic, partitions := range mem.current.partitions.topics {
 			resp.Assignment.TopicPartitions = append(resp.Assignment.TopicPartitions,

@@ -29,9 +29,9 @@ const (
 func (c *groupChange) initializing() bool { return c.m.initializing[c.id] }
 
 // initialize requests initialization of the share partitions to which the group has newly subscribed. The intent is
-// recorded first, so that a new coordinator can resume. again is set if this is an immediate retry after
+// recorded first, so that a new coordinator can resume. isRetry is set if this is an immediate retry after
 // FENCED_STATE_EPOCH. It returns false if there is no memory for the share partitions.
-func (c *groupChange) initialize(again bool) (fits bool) {
+func (c *groupChange) initialize(isRetry bool) (fits bool) {
 	if c.share == nil || c.initializing() {
 		return true
 	}
@@ -94,11 +94,11 @@ func (c *groupChange) initialize(again bool) (fits bool) {
 			return // retried on the next heartbeat
 		}
 		m.Runtime.Go(func() {
-			begun := initializeStates(m.shareStates, req)
-			begun.retried = again
-			m.Submit(nil, func(t *shard.Operation) {
+			result := initializeStates(m.shareStates, req)
+			result.retried = isRetry
+			m.Submit(nil, func(op *shard.Operation) {
 				delete(initializing, req.GroupId)
-				m.initialized(t, req, &begun)
+				m.initialized(op, req, &result)
 			})
 		})
 	})
@@ -118,10 +118,10 @@ type initResult struct {
 // initializeStates sends the request to the share coordinators. For partitions that were fenced, it also reads their state epochs.
 // It blocks.
 func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) initResult {
-	begun, query := initResult{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{
+	result, query := initResult{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{
 		GroupId: req.GroupId,
 	}
-	for _, t := range begun.Results {
+	for _, t := range result.Results {
 		row := wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{TopicId: t.TopicId}
 		for _, p := range t.Partitions {
 			if p.ErrorCode == wire.FencedStateEpoch {
@@ -136,23 +136,23 @@ func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateReq
 	if len(query.Topics) > 0 {
 		for _, t := range states.ReadSummary(query).Results {
 			for _, p := range t.Partitions {
-				begun.laterEpoch = max(begun.laterEpoch, p.StateEpoch)
+				result.laterEpoch = max(result.laterEpoch, p.StateEpoch)
 			}
 		}
 	}
-	return begun
+	return result
 }
 
 // initialized records the topics whose initialization succeeded. A topic is only recorded once all its requested
 // partitions have succeeded, so that original partitions are not mistaken for added ones.
-func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroupStateRequest, resp *initResult) {
-	g := m.shareGroup(req.GroupId)
-	if g == nil {
+func (m *machine) initialized(op *shard.Operation, req *wire.InitializeShareGroupStateRequest, result *initResult) {
+	group := m.shareGroup(req.GroupId)
+	if group == nil {
 		return
 	}
 
 	failed := map[wire.UUID]wire.ErrorCode{}
-	for _, topic := range resp.Results {
+	for _, topic := range result.Results {
 		for _, p := range topic.Partitions {
 			if p.ErrorCode != wire.None {
 				failed[topic.TopicId] = p.ErrorCode
@@ -161,48 +161,48 @@ func (m *machine) initialized(t *shard.Operation, req *wire.InitializeShareGroup
 	}
 
 	// A single retry with a higher epoch should succeed.
-	again := resp.laterEpoch > 0 && !resp.retried
+	retryNow := result.laterEpoch > 0 && !result.retried
 
-	next, done := g.share.clone(), false
+	next, done := group.share.clone(), false
 	for _, topic := range req.Topics {
 		waiting, ok := next.initializing[topic.TopicId]
-		if code := failed[topic.TopicId]; code == wire.FencedStateEpoch && again {
+		if code := failed[topic.TopicId]; code == wire.FencedStateEpoch && retryNow {
 			continue
 		} else if code != wire.None {
-			m.log.Warn("Failed to initialize share partition state; retrying", "group", g.id, "subscribedTopic", waiting.name, "err", code)
+			m.log.Warn("Failed to initialize share partition state; retrying", "group", group.id, "subscribedTopic", waiting.name, "err", code)
 			continue
 		}
 		if !ok {
 			continue // deleted in the meantime
 		}
 
-		begun := sharedTopic{name: waiting.name}
+		ready := sharedTopic{name: waiting.name}
 		for _, p := range topic.Partitions {
-			begun.partitions = append(begun.partitions, p.Partition)
+			ready.partitions = append(ready.partitions, p.Partition)
 		}
-		next.initialized[topic.TopicId] = begun.with(next.initialized[topic.TopicId].partitions)
+		next.initialized[topic.TopicId] = ready.with(next.initialized[topic.TopicId].partitions)
 		delete(next.initializing, topic.TopicId)
 		done = true
 	}
 
-	c := g.groupChange(t)
+	change := group.groupChange(op)
 	if done {
-		t.Append(sharedTopicsRecord(g.id, next))
+		op.Append(sharedTopicsRecord(group.id, next))
 	}
 
 	// A new epoch gets the new partitions assigned. It also lifts the group above the state epoch that has fenced it.
-	c.epoch = max(c.epoch, resp.laterEpoch)
-	if (done && len(g.members) > 0) || resp.laterEpoch >= g.epoch {
-		c.newEpoch()
-		c.scheduleTarget()
+	change.epoch = max(change.epoch, result.laterEpoch)
+	if (done && len(group.members) > 0) || result.laterEpoch >= group.epoch {
+		change.newEpoch()
+		change.scheduleTarget()
 	}
 
 	switch {
 	case len(failed) == 0:
-	case again:
-		m.initializeIn(g.id, 0)
+	case retryNow:
+		m.initializeIn(group.id, 0)
 	default:
-		m.pauseInitializing(g.id)
+		m.pauseInitializing(group.id)
 	}
 }
 
@@ -222,9 +222,9 @@ type initializeKey string
 
 // initializeIn retries the initialization after pauseMs.
 func (m *machine) initializeIn(id string, pauseMs int64) {
-	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(t *shard.Operation) {
+	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(op *shard.Operation) {
 		if g := m.shareGroup(id); g != nil {
-			g.groupChange(t).initialize(pauseMs == 0)
+			g.groupChange(op).initialize(pauseMs == 0)
 		}
 	}))
 }

@@ -168,7 +168,7 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 	}
 
 	resp, query := &wire.AlterShareGroupOffsetsResponse{}, &wire.InitializeShareGroupStateRequest{GroupId: req.GroupId}
-	topics, places := c.opts.Topics(), map[topicPartition]*wire.AlterShareGroupOffsetsResponsePartition{}
+	topics, entries := c.opts.Topics(), map[topicPartition]*wire.AlterShareGroupOffsetsResponsePartition{}
 	for _, t := range req.Topics {
 		topic, _ := topics.TopicByName(t.TopicName) // an unknown topic has no partitions
 		row := wire.AlterShareGroupOffsetsResponseTopic{
@@ -188,7 +188,7 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 			moved.Partitions = append(moved.Partitions, wire.InitializeShareGroupStateRequestPartitionData{
 				Partition: p.PartitionIndex, StartOffset: max(p.StartOffset, 0),
 			})
-			places[topicPartition{topic.ID, p.PartitionIndex}] = out
+			entries[topicPartition{topic.ID, p.PartitionIndex}] = out
 		}
 
 		if len(moved.Partitions) > 0 {
@@ -209,7 +209,7 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 
 		for _, t := range altered.Results {
 			for _, p := range t.Partitions {
-				if out := places[topicPartition{t.TopicId, p.Partition}]; out != nil {
+				if out := entries[topicPartition{t.TopicId, p.Partition}]; out != nil {
 					out.ErrorCode, out.ErrorMessage = p.ErrorCode, p.ErrorMessage
 				}
 			}
@@ -227,8 +227,8 @@ const maxAlterAttempts = 5
 
 // moveStates reinitializes the share partitions of an empty group.
 func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (*initResult, wire.ErrorCode) {
-	result, code := shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Operation) wire.ErrorCode {
-		return m.alterShareOffsets(t, query)
+	result, code := shard.Execute(c.partitions, query.GroupId, func(m *machine, op *shard.Operation) wire.ErrorCode {
+		return m.alterShareOffsets(op, query)
 	})
 	if code == wire.None {
 		code = result
@@ -237,25 +237,25 @@ func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (
 		return &initResult{InitializeShareGroupStateResponse: new(wire.InitializeShareGroupStateResponse)}, code
 	}
 
-	begun := initializeStates(c.opts.ShareStates, query)
-	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Operation) struct{} {
-		m.initialized(t, query, &begun)
+	initialized := initializeStates(c.opts.ShareStates, query)
+	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, op *shard.Operation) struct{} {
+		m.initialized(op, query, &initialized)
 		return struct{}{}
 	})
-	return &begun, code
+	return &initialized, code
 }
 
 // alterShareOffsets marks the partitions as initializing and sets the state epochs in the request.
-func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeShareGroupStateRequest) wire.ErrorCode {
-	g := m.shareGroup(query.GroupId)
+func (m *machine) alterShareOffsets(op *shard.Operation, query *wire.InitializeShareGroupStateRequest) wire.ErrorCode {
+	group := m.shareGroup(query.GroupId)
 	switch {
-	case g == nil && m.groupKind(query.GroupId) != nil:
+	case group == nil && m.groupKind(query.GroupId) != nil:
 		return wire.GroupIdNotFound
-	case g == nil:
-		c := newShareState(query.GroupId, m.state.topics)
-		c.epoch, c.targetEpoch = 1, 1
-		g = &shareGroup{&consumerGroup{m, c}}
-	case len(g.members) > 0:
+	case group == nil:
+		created := newShareState(query.GroupId, m.state.topics)
+		created.epoch, created.targetEpoch = 1, 1
+		group = &shareGroup{&consumerGroup{m, created}}
+	case len(group.members) > 0:
 		return wire.NonEmptyGroup
 	}
 	if len(query.Topics) == 0 {
@@ -263,35 +263,35 @@ func (m *machine) alterShareOffsets(t *shard.Operation, query *wire.InitializeSh
 	}
 
 	// The new epoch becomes the state epoch, which fences partition leaders that have the old state.
-	c := g.groupChange(t)
-	c.newEpoch()
-	next := g.share.clone()
+	change := group.groupChange(op)
+	change.newEpoch()
+	next := group.share.clone()
 	for i := range query.Topics {
 		row := &query.Topics[i]
-		topic, ok := c.topics.TopicByID(row.TopicId)
+		topic, ok := change.topics.TopicByID(row.TopicId)
 		if !ok {
 			continue // deleted since the request was resolved
 		}
 		delete(next.deleting, topic.ID)
 		waiting := sharedTopic{name: topic.Name}
 		for j := range row.Partitions {
-			row.Partitions[j].StateEpoch = c.epoch
+			row.Partitions[j].StateEpoch = change.epoch
 			waiting.partitions = append(waiting.partitions, row.Partitions[j].Partition)
 		}
 		next.initializing[topic.ID] = waiting.with(next.initializing[topic.ID].partitions)
 	}
 
-	t.Append(sharedTopicsRecord(g.id, next))
+	op.Append(sharedTopicsRecord(group.id, next))
 	return wire.None
 }
 
 // DeleteShareGroupOffsets deletes a share group's state for the given topics (version 0). The group must be empty.
 func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsRequest) *wire.DeleteShareGroupOffsetsResponse {
-	missing := "not found." // the end of the message for GROUP_ID_NOT_FOUND
+	notFound := "not found." // the end of the message for GROUP_ID_NOT_FOUND
 	reject := func(code wire.ErrorCode) *wire.DeleteShareGroupOffsetsResponse {
 		message := code.Error()
 		if code == wire.GroupIdNotFound {
-			message = "Group " + req.GroupId + " " + missing
+			message = "Group " + req.GroupId + " " + notFound
 		}
 		return &wire.DeleteShareGroupOffsetsResponse{ErrorCode: code, ErrorMessage: &message}
 	}
@@ -306,7 +306,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		rows   []wire.DeleteShareGroupOffsetsResponseTopic
 		states *wire.DeleteShareGroupStateRequest
 	}
-	begun, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Operation) step {
+	begun, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, op *shard.Operation) step {
 		g := m.shareGroup(req.GroupId)
 		switch {
 		case g == nil:
@@ -315,7 +315,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 			return step{code: wire.NonEmptyGroup}
 		}
 
-		s, ids, topics := step{}, []wire.UUID(nil), m.topics()
+		result, ids, topics := step{}, []wire.UUID(nil), m.topics()
 		for _, requested := range req.Topics {
 			row := wire.DeleteShareGroupOffsetsResponseTopic{TopicName: requested.TopicName}
 			topic, ok := topics.TopicByName(requested.TopicName)
@@ -331,18 +331,18 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 			if message != "" {
 				row.ErrorCode, row.ErrorMessage = wire.UnknownTopicOrPartition, &message
 			}
-			s.rows = append(s.rows, row)
+			result.rows = append(result.rows, row)
 		}
 
-		s.states = g.forgetTopics(t, ids)
-		return s
+		result.states = g.forgetTopics(op, ids)
+		return result
 	})
 
 	if code == wire.None {
 		code = begun.code
 	}
 	if begun.other {
-		missing = "is not a share group."
+		notFound = "is not a share group."
 	}
 	if code != wire.None {
 		return reject(code)

@@ -118,9 +118,9 @@ func (s *state) applyShareGroup(key, value []byte) error {
 		return fmt.Errorf("%w: key of a share group: %w", errBadRecord, err)
 	}
 
-	var v wire.Record
+	var record wire.Record
 	if value != nil {
-		if v, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
+		if record, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
 			return fmt.Errorf("%w: record %d of a share group: %w", errBadRecord, decoded.RecordType(), err)
 		}
 	}
@@ -129,50 +129,50 @@ func (s *state) applyShareGroup(key, value []byte) error {
 	// whose state a share group reuses.
 	switch k := decoded.(type) {
 	case *wire.ShareGroupMetadataKey:
-		s.applyShareEpoch(k.GroupId, v)
+		s.applyShareEpoch(k.GroupId, record)
 	case *wire.ShareGroupTargetAssignmentMetadataKey:
-		if c := s.shareGroup(k.GroupId, v != nil); c != nil {
+		if c := s.shareGroup(k.GroupId, record != nil); c != nil {
 			c.targetEpoch, c.targetMs = 0, 0
-			if v, ok := v.(*wire.ShareGroupTargetAssignmentMetadataValue); ok {
-				c.targetEpoch, c.targetMs = v.AssignmentEpoch, v.AssignmentTimestamp
+			if record, ok := record.(*wire.ShareGroupTargetAssignmentMetadataValue); ok {
+				c.targetEpoch, c.targetMs = record.AssignmentEpoch, record.AssignmentTimestamp
 			}
 		}
 	case *wire.ShareGroupStatePartitionMetadataKey:
-		if c := s.shareGroup(k.GroupId, v != nil); c != nil {
+		if c := s.shareGroup(k.GroupId, record != nil); c != nil {
 			c.share = newSharedTopics()
-			if v, ok := v.(*wire.ShareGroupStatePartitionMetadataValue); ok {
-				c.share = sharedTopicsOf(v)
+			if record, ok := record.(*wire.ShareGroupStatePartitionMetadataValue); ok {
+				c.share = sharedTopicsOf(record)
 			}
 		}
 	case *wire.ShareGroupMemberMetadataKey:
-		if c := s.shareGroup(k.GroupId, v != nil); c != nil {
+		if c := s.shareGroup(k.GroupId, record != nil); c != nil {
 			var meta *wire.ConsumerGroupMemberMetadataValue
-			if v, ok := v.(*wire.ShareGroupMemberMetadataValue); ok {
+			if record, ok := record.(*wire.ShareGroupMemberMetadataValue); ok {
 				meta = &wire.ConsumerGroupMemberMetadataValue{
-					RackId: v.RackId, ClientId: v.ClientId, ClientHost: v.ClientHost, SubscribedTopicNames: v.SubscribedTopicNames,
+					RackId: record.RackId, ClientId: record.ClientId, ClientHost: record.ClientHost, SubscribedTopicNames: record.SubscribedTopicNames,
 				}
 			}
 			c.setMeta(k.MemberId, meta)
 		}
 	case *wire.ShareGroupTargetAssignmentMemberKey:
-		if c := s.shareGroup(k.GroupId, v != nil); c != nil {
+		if c := s.shareGroup(k.GroupId, record != nil); c != nil {
 			var target *wire.ConsumerGroupTargetAssignmentMemberValue
-			if v, ok := v.(*wire.ShareGroupTargetAssignmentMemberValue); ok {
+			if record, ok := record.(*wire.ShareGroupTargetAssignmentMemberValue); ok {
 				target = &wire.ConsumerGroupTargetAssignmentMemberValue{}
-				for _, t := range v.TopicPartitions {
+				for _, t := range record.TopicPartitions {
 					target.TopicPartitions = append(target.TopicPartitions, wire.ConsumerGroupTargetAssignmentMemberValueTopicPartition(t))
 				}
 			}
 			c.setTarget(k.MemberId, target)
 		}
 	case *wire.ShareGroupCurrentMemberAssignmentKey:
-		if c := s.shareGroup(k.GroupId, v != nil); c != nil {
+		if c := s.shareGroup(k.GroupId, record != nil); c != nil {
 			var current *wire.ConsumerGroupCurrentMemberAssignmentValue
-			if v, ok := v.(*wire.ShareGroupCurrentMemberAssignmentValue); ok {
+			if record, ok := record.(*wire.ShareGroupCurrentMemberAssignmentValue); ok {
 				current = &wire.ConsumerGroupCurrentMemberAssignmentValue{
-					MemberEpoch: v.MemberEpoch, PreviousMemberEpoch: v.PreviousMemberEpoch, State: v.State,
+					MemberEpoch: record.MemberEpoch, PreviousMemberEpoch: record.PreviousMemberEpoch, State: record.State,
 				}
-				for _, t := range v.AssignedPartitions {
+				for _, t := range record.AssignedPartitions {
 					current.AssignedPartitions = append(current.AssignedPartitions,
 						wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions{TopicId: t.TopicId, Partitions: t.Partitions})
 				}
@@ -185,18 +185,18 @@ func (s *state) applyShareGroup(key, value []byte) error {
 
 // shareGroup returns the share group, creating it if create is set. Otherwise it returns nil for a missing group.
 func (s *state) shareGroup(id string, create bool) *consumerState {
-	gs := s.groups[id]
+	stored := s.groups[id]
 	switch {
-	case gs != nil && gs.consumer != nil && gs.consumer.share != nil:
-		return gs.consumer
+	case stored != nil && stored.consumer != nil && stored.consumer.share != nil:
+		return stored.consumer
 	case !create:
 		return nil
 	}
 
-	gs = s.ensure(id)
-	gs.dropStreams()
-	gs.exists, gs.consumer = true, newShareState(id, s.topics)
-	return gs.consumer
+	stored = s.ensure(id)
+	stored.dropStreams()
+	stored.exists, stored.consumer = true, newShareState(id, s.topics)
+	return stored.consumer
 }
 
 func newShareState(id string, index topicIndex) *consumerState {
@@ -213,9 +213,9 @@ func (s *state) applyShareEpoch(id string, v wire.Record) {
 		return
 	}
 
-	if gs := s.groups[id]; gs != nil && gs.consumer != nil && gs.consumer.share != nil {
-		gs.consumer.forgetTopics()
-		gs.consumer, gs.exists = nil, gs.meta != nil || len(gs.offsets) > 0
-		s.forgetIfEmpty(id, gs)
+	if stored := s.groups[id]; stored != nil && stored.consumer != nil && stored.consumer.share != nil {
+		stored.consumer.forgetTopics()
+		stored.consumer, stored.exists = nil, stored.meta != nil || len(stored.offsets) > 0
+		s.forgetIfEmpty(id, stored)
 	}
 }

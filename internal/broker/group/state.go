@@ -51,8 +51,8 @@ const noExpiry = -1
 
 // group returns the group, or nil if it does not exist.
 func (s *state) group(id string) *groupState {
-	if gs := s.groups[id]; gs != nil && gs.exists {
-		return gs
+	if stored := s.groups[id]; stored != nil && stored.exists {
+		return stored
 	}
 	return nil
 }

@@ -46,28 +46,28 @@ func (m *machine) notStreamsGroup(id string) *string {
 }
 
 func (m *machine) describeStreamsGroup(id string, withDescription bool) *describedStreamsGroup {
-	d, g := NewStreamsDescription(id, wire.None), m.streamsGroup(id)
+	described, g := NewStreamsDescription(id, wire.None), m.streamsGroup(id)
 	if g == nil {
-		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, m.notStreamsGroup(id)
-		return d
+		described.ErrorCode, described.ErrorMessage = wire.GroupIdNotFound, m.notStreamsGroup(id)
+		return described
 	}
 
-	t, assignor := g.streams.topology, stickyAssignorName
-	d.GroupState = g.status().state
-	d.GroupEpoch = g.epoch
-	d.AssignmentEpoch = g.targetEpoch
-	d.AssignorName = &assignor
-	d.Topology = describedTopology(t.Topology, t.configure(m.topics()))
+	topo, assignor := g.streams.topology, stickyAssignorName
+	described.GroupState = g.status().state
+	described.GroupEpoch = g.epoch
+	described.AssignmentEpoch = g.targetEpoch
+	described.AssignorName = &assignor
+	described.Topology = describedTopology(topo.Topology, topo.configure(m.topics()))
 
 	if withDescription {
-		d.TopologyDescription, d.TopologyDescriptionStatus = t.description, descriptionAvailable
-		if t.description == nil {
-			d.TopologyDescriptionStatus = descriptionNotStored
+		described.TopologyDescription, described.TopologyDescriptionStatus = topo.description, descriptionAvailable
+		if topo.description == nil {
+			described.TopologyDescriptionStatus = descriptionNotStored
 		}
 	}
 
 	tasks := func(a assignment) (out wire.StreamsGroupDescribeResponseAssignment) {
-		out.ActiveTasks, out.StandbyTasks, out.WarmupTasks = taskLists[wire.StreamsGroupDescribeResponseTaskIds](t, a)
+		out.ActiveTasks, out.StandbyTasks, out.WarmupTasks = taskLists[wire.StreamsGroupDescribeResponseTaskIds](topo, a)
 		return out
 	}
 	offsets := func(list []taskOffset) (out []wire.StreamsGroupDescribeResponseTaskOffset) {
@@ -97,14 +97,14 @@ func (m *machine) describeStreamsGroup(id string, withDescription bool) *describ
 		for _, tag := range meta.ClientTags {
 			row.ClientTags = append(row.ClientTags, wire.StreamsGroupDescribeResponseKeyValue(tag))
 		}
-		d.Members = append(d.Members, row)
+		described.Members = append(described.Members, row)
 	}
-	return d
+	return described
 }
 
 // describedTopology converts a topology to its response form. As in Kafka, the derived partition counts are only included
 // once the topology is ready.
-func describedTopology(t *topology.Topology, configured *topology.Configured) *wire.StreamsGroupDescribeResponseTopology {
+func describedTopology(topo *topology.Topology, configured *topology.Configured) *wire.StreamsGroupDescribeResponseTopology {
 	infos := func(list []topology.TopicInfo) (out []wire.StreamsGroupDescribeResponseTopicInfo) {
 		for _, info := range list {
 			row := wire.StreamsGroupDescribeResponseTopicInfo{
@@ -122,9 +122,12 @@ func describedTopology(t *topology.Topology, configured *topology.Configured) *w
 		return out
 	}
 
-	out := &wire.StreamsGroupDescribeResponseTopology{Epoch: t.Record.Epoch, Subtopologies: []wire.StreamsGroupDescribeResponseSubtopology{}}
-	for i := range t.Subtopologies {
-		s := &t.Subtopologies[i]
+	out := &wire.StreamsGroupDescribeResponseTopology{
+		Epoch:         topo.Record.Epoch,
+		Subtopologies: []wire.StreamsGroupDescribeResponseSubtopology{},
+	}
+	for i := range topo.Subtopologies {
+		s := &topo.Subtopologies[i]
 		out.Subtopologies = append(out.Subtopologies, wire.StreamsGroupDescribeResponseSubtopology{
 			SubtopologyId:           s.SubtopologyId,
 			SourceTopics:            sortedNames(s.SourceTopics),
@@ -196,11 +199,11 @@ const (
 
 // convertDescription converts a description to its response form and reports whether its node types are valid.
 func convertDescription(
-	in *wire.StreamsGroupTopologyDescriptionUpdateRequestTopologyDescription,
+	description *wire.StreamsGroupTopologyDescriptionUpdateRequestTopologyDescription,
 ) (out *wire.StreamsGroupDescribeResponseTopologyDescription, valid bool) {
 	type node = wire.StreamsGroupDescribeResponseTopologyDescriptionNode
 	out, valid = new(wire.StreamsGroupDescribeResponseTopologyDescription), true
-	for _, s := range in.Subtopologies {
+	for _, s := range description.Subtopologies {
 		row := wire.StreamsGroupDescribeResponseTopologyDescriptionSubtopology{SubtopologyId: s.SubtopologyId}
 		for _, n := range s.Nodes {
 			row.Nodes, valid = append(row.Nodes, node(n)), valid && n.NodeType >= sourceNode && n.NodeType <= sinkNode
@@ -208,8 +211,8 @@ func convertDescription(
 		out.Subtopologies = append(out.Subtopologies, row)
 	}
 
-	for i := range in.GlobalStores {
-		s := &in.GlobalStores[i]
+	for i := range description.GlobalStores {
+		s := &description.GlobalStores[i]
 		valid = valid && s.Source.NodeType == sourceNode && s.Processor.NodeType == processorNode
 		out.GlobalStores = append(out.GlobalStores,
 			wire.StreamsGroupDescribeResponseTopologyDescriptionGlobalStore{Source: node(s.Source), Processor: node(s.Processor)})

@@ -47,8 +47,8 @@ func (g *streamsGroup) tombstones(b *tombstones) bool {
 }
 
 // checkCommit implements groupKind. A member must own the active task that consumes the partition.
-func (g *streamsGroup) checkCommit(r *commitRequest) wire.ErrorCode {
-	return g.checkMemberCommit(r, func(item *commitItem) topicPartition {
+func (g *streamsGroup) checkCommit(req *commitRequest) wire.ErrorCode {
+	return g.checkMemberCommit(req, func(item *commitItem) topicPartition {
 		id, reads := g.streams.topology.Reader(item.topic)
 		if !reads {
 			return topicPartition{number: -1} // no member has this task
@@ -131,9 +131,9 @@ func (c *groupChange) endpointsChanged() {
 
 // endpoints returns the partitions of each member that has an endpoint for interactive queries. It is never nil.
 func (c *groupChange) endpoints() []wire.StreamsGroupHeartbeatResponseEndpointToPartitions {
-	s := c.m.streamsSession(c.id)
-	if s.endpoints != nil {
-		return s.endpoints
+	session := c.m.streamsSession(c.id)
+	if session.endpoints != nil {
+		return session.endpoints
 	}
 
 	members := map[string]*consumerMember{}
@@ -143,23 +143,23 @@ func (c *groupChange) endpoints() []wire.StreamsGroupHeartbeatResponseEndpointTo
 		}
 	}
 
-	s.endpoints = make([]wire.StreamsGroupHeartbeatResponseEndpointToPartitions, 0, len(members))
+	session.endpoints = make([]wire.StreamsGroupHeartbeatResponseEndpointToPartitions, 0, len(members))
 	for _, id := range slices.Sorted(maps.Keys(members)) {
 		mem := members[id]
-		s.endpoints = append(s.endpoints, wire.StreamsGroupHeartbeatResponseEndpointToPartitions{
+		session.endpoints = append(session.endpoints, wire.StreamsGroupHeartbeatResponseEndpointToPartitions{
 			UserEndpoint:      wire.StreamsGroupHeartbeatResponseEndpoint(*mem.streams.UserEndpoint),
 			ActivePartitions:  c.inputPartitions(mem.current.partitions, activeTask),
 			StandbyPartitions: c.inputPartitions(mem.current.partitions, standbyTask),
 		})
 	}
-	return s.endpoints
+	return session.endpoints
 }
 
 // inputPartitions returns the partitions that the tasks with the role consume.
 func (c *groupChange) inputPartitions(tasks assignment, role taskRole) (list []wire.StreamsGroupHeartbeatResponseTopicPartition) {
-	t := c.streams.topology
-	for _, s := range t.bySubtopology(tasks, role) {
-		for _, name := range topology.Inputs(t.byKey[s.tasks[0].as(activeTask).topic]) {
+	topo := c.streams.topology
+	for _, s := range topo.bySubtopology(tasks, role) {
+		for _, name := range topology.Inputs(topo.byKey[s.tasks[0].as(activeTask).topic]) {
 			topic, _ := c.topics.TopicByName(name)
 			end, _ := slices.BinarySearchFunc(s.tasks, topic.Partitions, func(p assignedPartition, n int32) int { return int(p.number) - int(n) })
 			if end > 0 { // the topic may have fewer partitions than the subtopology has tasks

@@ -17,13 +17,13 @@ import (
 func (c *Coordinator) StreamsGroupHeartbeat(
 	client Client, version int16, req *wire.StreamsGroupHeartbeatRequest,
 ) (resp *wire.StreamsGroupHeartbeatResponse, missing []wire.CreateTopicsRequestCreatableTopic) {
-	h, rejection := newStreamsHeartbeat(client, version, req)
+	heartbeat, rejection := newStreamsHeartbeat(client, version, req)
 	if rejection != nil {
 		return rejection, nil
 	}
 
 	result, code := shard.Execute(c.partitions, req.GroupId,
-		func(m *machine, t *shard.Operation) streamsResult { return m.streamsHeartbeat(t, h) })
+		func(m *machine, op *shard.Operation) streamsResult { return m.streamsHeartbeat(op, heartbeat) })
 	if code != wire.None {
 		return rejectStreams(code, "%s", c.ledger.Explain(req.GroupId)), nil
 	}
@@ -40,85 +40,85 @@ func streamsError(code wire.ErrorCode, format string, args ...any) streamsResult
 }
 
 // streamsHeartbeat handles a StreamsGroupHeartbeat request.
-func (m *machine) streamsHeartbeat(t *shard.Operation, h *streamsHeartbeat) streamsResult {
-	g, joins := m.streamsGroup(h.GroupId), h.MemberEpoch == joinEpoch
-	if g == nil {
+func (m *machine) streamsHeartbeat(op *shard.Operation, req *streamsHeartbeat) streamsResult {
+	group, joins := m.streamsGroup(req.GroupId), req.MemberEpoch == joinEpoch
+	if group == nil {
 		// A join may convert an empty classic group, but no group of another type.
-		classic := m.group(h.GroupId)
+		classic := m.group(req.GroupId)
 		switch {
-		case m.modernGroup(h.GroupId) != nil, classic != nil && (classic.state != empty || !joins):
-			return streamsError(wire.GroupIdNotFound, "Group %s is not a streams group.", h.GroupId)
-		case h.MemberEpoch < joinEpoch:
-			return streamsError(wire.GroupIdNotFound, "Group %s not found.", h.GroupId)
+		case m.modernGroup(req.GroupId) != nil, classic != nil && (classic.state != empty || !joins):
+			return streamsError(wire.GroupIdNotFound, "Group %s is not a streams group.", req.GroupId)
+		case req.MemberEpoch < joinEpoch:
+			return streamsError(wire.GroupIdNotFound, "Group %s not found.", req.GroupId)
 		case !joins:
 			// Avoid GROUP_ID_NOT_FOUND, which is fatal to an application that resumes after a long pause.
-			return streamsError(wire.UnknownMemberId, "Group %s has no member %s.", h.GroupId, h.MemberId)
+			return streamsError(wire.UnknownMemberId, "Group %s has no member %s.", req.GroupId, req.MemberId)
 		}
 
-		m.dropEmptyClassicGroup(t, h.GroupId)
-		return m.startStreamsGroup(t, h, 1, 1).heartbeat(t, h) // both epochs start at 1, as for a consumer group
+		m.dropEmptyClassicGroup(op, req.GroupId)
+		return m.startStreamsGroup(op, req, 1, 1).heartbeat(op, req) // both epochs start at 1, as for a consumer group
 	}
 
 	// A joining member may bring another topology. One with an older epoch is admitted and reported as stale. Any other replaces the
 	// group's topology, which is only possible while the group is empty.
-	switch current := g.streams.topology; {
-	case h.MemberEpoch < joinEpoch:
-		return g.leave(t, h)
-	case !joins, current.stored && (h.topology.Equal(current.Topology) || h.Topology.Epoch < current.Record.Epoch):
-		return g.heartbeat(t, h)
-	case len(g.members) > 0:
+	switch current := group.streams.topology; {
+	case req.MemberEpoch < joinEpoch:
+		return group.leave(op, req)
+	case !joins, current.stored && (req.topology.Equal(current.Topology) || req.Topology.Epoch < current.Record.Epoch):
+		return group.heartbeat(op, req)
+	case len(group.members) > 0:
 		return streamsError(wire.InvalidRequest, "Topology updates are not supported yet.")
 	}
-	return m.startStreamsGroup(t, h, g.epoch, g.targetEpoch).heartbeat(t, h)
+	return m.startStreamsGroup(op, req, group.epoch, group.targetEpoch).heartbeat(op, req)
 }
 
 // startStreamsGroup stores the joining member's topology for a new or empty group, and returns the group as it will be
 // once that record is replayed.
-func (m *machine) startStreamsGroup(t *shard.Operation, h *streamsHeartbeat, epoch, targetEpoch int32) *streamsGroup {
-	c := newStreamsState(strings.Clone(h.GroupId), m.state.topics)
-	c.epoch, c.targetEpoch, c.streams.topology = epoch, targetEpoch, h.topology
-	t.Append(topologyRecord(c.id, h.topology))
+func (m *machine) startStreamsGroup(op *shard.Operation, req *streamsHeartbeat, epoch, targetEpoch int32) *streamsGroup {
+	c := newStreamsState(strings.Clone(req.GroupId), m.state.topics)
+	c.epoch, c.targetEpoch, c.streams.topology = epoch, targetEpoch, req.topology
+	op.Append(topologyRecord(c.id, req.topology))
 	return &streamsGroup{&consumerGroup{m, c}}
 }
 
 // leave removes a leaving member. A static member that leaves temporarily keeps its tasks until its session expires.
-func (g *streamsGroup) leave(t *shard.Operation, h *streamsHeartbeat) streamsResult {
-	if h.InstanceId != nil && g.static[*h.InstanceId] == "" {
-		return streamsError(wire.UnknownMemberId, "Instance id %s is unknown.", *h.InstanceId)
+func (g *streamsGroup) leave(op *shard.Operation, req *streamsHeartbeat) streamsResult {
+	if req.InstanceId != nil && g.static[*req.InstanceId] == "" {
+		return streamsError(wire.UnknownMemberId, "Instance id %s is unknown.", *req.InstanceId)
 	}
-	if left := g.leaveConsumer(t, h.membership()).resp; left.ErrorCode != wire.None {
+	if left := g.leaveConsumer(op, req.membership()).resp; left.ErrorCode != wire.None {
 		return streamsError(left.ErrorCode, "%s", *left.ErrorMessage)
 	}
 
-	g.noteShutdown(h)
+	g.noteShutdown(req)
 	resp := rejectStreams(wire.None, "")
-	resp.MemberId, resp.MemberEpoch = h.MemberId, h.MemberEpoch
+	resp.MemberId, resp.MemberEpoch = req.MemberId, req.MemberEpoch
 	return streamsResult{resp: resp}
 }
 
 // noteShutdown records a request to shut down the application. It applies until the group is empty.
-func (g *streamsGroup) noteShutdown(h *streamsHeartbeat) {
-	if s := g.m.streamsSession(g.id); h.ShutdownApplication && s.shutdownBy == "" {
-		s.shutdownBy = h.MemberId
-		g.m.log.Warn("Member requested a shutdown of the application", "group", g.id, "member", h.MemberId)
+func (g *streamsGroup) noteShutdown(req *streamsHeartbeat) {
+	if s := g.m.streamsSession(g.id); req.ShutdownApplication && s.shutdownBy == "" {
+		s.shutdownBy = req.MemberId
+		g.m.log.Warn("Member requested a shutdown of the application", "group", g.id, "member", req.MemberId)
 	}
 }
 
 // heartbeat handles the heartbeat of an existing or joining member.
-func (g *streamsGroup) heartbeat(t *shard.Operation, h *streamsHeartbeat) streamsResult {
-	c, claim, settings := g.groupChange(t), h.membership(), g.m.streamsConfig(g.id)
-	if known := g.members[h.MemberId]; known != nil && h.hasReported {
-		claim.reported = known.current.promoted(h.reported)
+func (g *streamsGroup) heartbeat(op *shard.Operation, req *streamsHeartbeat) streamsResult {
+	change, membership, settings := g.groupChange(op), req.membership(), g.m.streamsConfig(g.id)
+	if known := g.members[req.MemberId]; known != nil && req.hasReported {
+		membership.reported = known.current.promoted(req.reported)
 	}
-	before, isNew, rejection := c.memberOf(claim)
+	before, isNew, rejection := change.memberOf(membership)
 	if rejection != nil {
-		t.Records = nil // the caller may have appended the topology of a new group
+		op.Records = nil // the caller may have appended the topology of a new group
 		return streamsError(rejection.resp.ErrorCode, "%s", *rejection.resp.ErrorMessage)
 	}
 
 	// There are no records to discard here: only a join can have appended any, and a join reports no tasks.
-	configured := g.streams.topology.configure(c.topics)
-	if problem := checkReportedTasks(h, configured, &before.current); problem != "" {
+	configured := g.streams.topology.configure(change.topics)
+	if problem := checkReportedTasks(req, configured, &before.current); problem != "" {
 		return streamsError(wire.InvalidRequest, "%s", problem)
 	}
 
@@ -127,39 +127,39 @@ func (g *streamsGroup) heartbeat(t *shard.Operation, h *streamsHeartbeat) stream
 		s := g.m.streamsSession(g.id)
 		s.shutdownBy, s.endpoints, s.delayedUntilMs = "", nil, g.m.Runtime.MonotonicMs()+settings.InitialRebalanceDelayMs
 	}
-	g.noteShutdown(h)
+	g.noteShutdown(req)
 
 	// Only replay may modify the stored member, so the changes are made to a copy.
 	mem := *before
-	c.members[mem.id] = &mem
+	change.members[mem.id] = &mem
 	replaces := !isNew && g.members[mem.id] == nil
 	// A target assignment that is being computed has the tasks of a replaced static member under its old ID.
-	outdated := c.updateStreamsMember(&mem, h) || (replaces && g.m.assigning[g.id]) || c.hash() != g.topicsHash ||
+	outdated := change.updateStreamsMember(&mem, req) || (replaces && g.m.assigning[g.id]) || change.hash() != g.topicsHash ||
 		!slices.Equal(settings.assignmentConfigs(), g.streams.configs)
 
 	// The offsets are stored before the target is computed, because the assignor uses them.
 	session := g.touch(&mem)
-	session.storeOffsets(h, configured)
+	session.storeOffsets(req, configured)
 	if outdated {
-		c.newEpoch()
+		change.newEpoch()
 	}
 
-	targetEpoch, had := c.target(&mem), before.current
-	mem.current = reconcileTasks(mem.current, targetEpoch, mem.target, claim.reported, h.hasReported, c.taskFree(&mem))
-	if !mem.current.same(&had) {
-		t.Append(c.memberRecords().current(c.id, mem.id, &mem.current))
+	targetEpoch, previous := change.target(&mem), before.current
+	mem.current = reconcileTasks(mem.current, targetEpoch, mem.target, membership.reported, req.hasReported, change.taskFree(&mem))
+	if !mem.current.same(&previous) {
+		op.Append(change.memberRecords().current(change.id, mem.id, &mem.current))
 	}
-	session.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
+	session.awaitRevocation(&mem, !mem.current.revoking.same(previous.revoking))
 
-	changed := !mem.current.partitions.same(had.partitions)
+	changed := !mem.current.partitions.same(previous.partitions)
 	if changed && mem.streams.UserEndpoint != nil {
-		c.endpointsChanged()
+		change.endpointsChanged()
 	}
-	resp := c.streamsResponse(&mem, h, settings, configured)
-	session.expect(resp.HeartbeatIntervalMs, t)
+	resp := change.streamsResponse(&mem, req, settings, configured)
+	session.expect(resp.HeartbeatIntervalMs, op)
 
 	// A member reports its tasks after a failed request. Any difference may be due to a lost response.
-	if h.MemberEpoch == joinEpoch || changed || (h.hasReported && !h.reported.same(mem.current.partitions)) {
+	if req.MemberEpoch == joinEpoch || changed || (req.hasReported && !req.reported.same(mem.current.partitions)) {
 		resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks = taskLists[wire.StreamsGroupHeartbeatResponseTaskIds](
 			g.streams.topology, mem.current.partitions)
 	}
@@ -168,19 +168,19 @@ func (g *streamsGroup) heartbeat(t *shard.Operation, h *streamsHeartbeat) stream
 
 // checkReportedTasks returns an error message if the member reports a task that the topology does not have, and ""
 // otherwise. A task that the member holds is valid even if its topic has since been recreated with fewer partitions.
-func checkReportedTasks(h *streamsHeartbeat, configured *topology.Configured, has *memberAssignment) string {
+func checkReportedTasks(req *streamsHeartbeat, configured *topology.Configured, current *memberAssignment) string {
 	if configured.Problem != nil {
 		return ""
 	}
 
-	for role, list := range [...][]wire.StreamsGroupHeartbeatRequestTaskIds{h.ActiveTasks, h.StandbyTasks, h.WarmupTasks} {
+	for role, list := range [...][]wire.StreamsGroupHeartbeatRequestTaskIds{req.ActiveTasks, req.StandbyTasks, req.WarmupTasks} {
 		for _, ids := range list {
 			tasks, known := configured.Tasks[ids.SubtopologyId]
 			if !known {
 				return fmt.Sprintf("Subtopology %s does not exist in the topology.", ids.SubtopologyId)
 			}
 			for _, n := range ids.Partitions {
-				if (n < 0 || n >= tasks) && !has.holds(topicPartition{subtopologyKey(ids.SubtopologyId), n}.as(taskRole(role))) {
+				if (n < 0 || n >= tasks) && !current.holds(topicPartition{subtopologyKey(ids.SubtopologyId), n}.as(taskRole(role))) {
 					return fmt.Sprintf("Task %d for subtopology %s is invalid. Number of tasks for this subtopology: %d", n, ids.SubtopologyId, tasks)
 				}
 			}
@@ -191,8 +191,8 @@ func checkReportedTasks(h *streamsHeartbeat, configured *topology.Configured, ha
 
 // updateStreamsMember stores the heartbeat's metadata and reports whether the change requires a new assignment. A static
 // member may change its address without one.
-func (c *groupChange) updateStreamsMember(mem *consumerMember, h *streamsHeartbeat) bool {
-	old, next := mem.streams, h.merge(mem.streams)
+func (c *groupChange) updateStreamsMember(mem *consumerMember, req *streamsHeartbeat) bool {
+	old, next := mem.streams, req.merge(mem.streams)
 	if old != nil && sameStreamsMeta(old, next) {
 		return false
 	}
@@ -203,28 +203,28 @@ func (c *groupChange) updateStreamsMember(mem *consumerMember, h *streamsHeartbe
 		c.endpointsChanged()
 	}
 
-	if old != nil && old.ProcessId != next.ProcessId && h.MemberEpoch == joinEpoch {
+	if old != nil && old.ProcessId != next.ProcessId && req.MemberEpoch == joinEpoch {
 		// The member's new process may already run some of the tasks that it inherits.
 		if kept, taken := mem.current.partitions.split(c.taskFree(mem)); len(taken) > 0 {
 			mem.current.partitions, mem.current.state = kept, unreleased
 		}
 	}
-	return old == nil || h.InstanceId == nil || !sameAssignorInput(old, next)
+	return old == nil || req.InstanceId == nil || !sameAssignorInput(old, next)
 }
 
 // streamsResponse builds the response to a successful heartbeat, except for the tasks.
 func (c *groupChange) streamsResponse(
-	mem *consumerMember, h *streamsHeartbeat, settings *StreamsGroupConfig, configured *topology.Configured,
+	mem *consumerMember, req *streamsHeartbeat, settings *StreamsGroupConfig, configured *topology.Configured,
 ) *wire.StreamsGroupHeartbeatResponse {
-	t, s := c.streams.topology, c.m.streamsSession(c.id)
+	topo, session := c.streams.topology, c.m.streamsSession(c.id)
 	resp := &wire.StreamsGroupHeartbeatResponse{
-		MemberId:                 h.MemberId,
+		MemberId:                 req.MemberId,
 		MemberEpoch:              mem.current.epoch,
 		HeartbeatIntervalMs:      c.interval(mem),
 		Status:                   []topology.Status{},
 		TaskOffsetIntervalMs:     settings.TaskOffsetIntervalMs,
 		AcceptableRecoveryLag:    settings.AcceptableRecoveryLag,
-		EndpointInformationEpoch: s.endpointEpoch,
+		EndpointInformationEpoch: session.endpointEpoch,
 	}
 
 	status := func(code int8, format string, args ...any) {
@@ -232,10 +232,10 @@ func (c *groupChange) streamsResponse(
 		resp.Status = append(resp.Status, topology.Status{StatusCode: code, StatusDetail: detail[:min(len(detail), wire.MaxStringLength)]})
 	}
 
-	stale := mem.streams.TopologyEpoch < t.Record.Epoch
+	stale := mem.streams.TopologyEpoch < topo.Record.Epoch
 	if stale {
 		status(topology.StaleTopology, "The member's topology epoch %d is behind the group's topology epoch %d.",
-			mem.streams.TopologyEpoch, t.Record.Epoch)
+			mem.streams.TopologyEpoch, topo.Record.Epoch)
 	}
 
 	if delayMs := c.initialDelayMs(); delayMs > 0 {
@@ -253,21 +253,21 @@ func (c *groupChange) streamsResponse(
 		}
 	}
 
-	if s.shutdownBy != "" {
+	if session.shutdownBy != "" {
 		status(topology.ShutdownApplication,
-			"Streams group member %s encountered a fatal error and requested a shutdown for the entire application.", s.shutdownBy)
+			"Streams group member %s encountered a fatal error and requested a shutdown for the entire application.", session.shutdownBy)
 	}
-	if missing := missingTags(mem.streams, settings.RackAwareTags); h.version >= 1 && len(missing) > 0 {
+	if missing := missingTags(mem.streams, settings.RackAwareTags); req.version >= 1 && len(missing) > 0 {
 		status(topology.MissingClientTags, "Missing required client tags for rack-aware standby assignment: [%s]. "+
 			"Configure them via 'client.tag.<tagKey>' in your Streams config.", strings.Join(missing, ", "))
 	}
 
 	// A joining member may have the same epoch from an earlier incarnation of the group.
-	if h.EndpointInformationEpoch != s.endpointEpoch || (h.MemberEpoch == joinEpoch && len(c.endpoints()) > 0) {
+	if req.EndpointInformationEpoch != session.endpointEpoch || (req.MemberEpoch == joinEpoch && len(c.endpoints()) > 0) {
 		resp.PartitionsByUserEndpoint = c.endpoints()
 	}
 
-	resp.TopologyDescriptionRequired = settings.KeepDescription && !stale && t.description == nil && !t.descriptionFailed
+	resp.TopologyDescriptionRequired = settings.KeepDescription && !stale && topo.description == nil && !topo.descriptionFailed
 	return resp
 }
 
@@ -295,8 +295,8 @@ func missingTags(meta *wire.StreamsGroupMemberMetadataValue, required []string) 
 type taskOffsets struct{ offsets, endOffsets []taskOffset }
 
 // storeOffsets keeps the reported offsets of the tasks that exist, which bounds their number.
-func (s *consumerSession) storeOffsets(h *streamsHeartbeat, configured *topology.Configured) {
-	if h.TaskOffsets == nil && h.TaskEndOffsets == nil {
+func (s *consumerSession) storeOffsets(req *streamsHeartbeat, configured *topology.Configured) {
+	if req.TaskOffsets == nil && req.TaskEndOffsets == nil {
 		return
 	}
 	if s.tasks == nil {
@@ -312,11 +312,11 @@ func (s *consumerSession) storeOffsets(h *streamsHeartbeat, configured *topology
 		return kept
 	}
 
-	if h.TaskOffsets != nil {
-		s.tasks.offsets = existing(h.TaskOffsets)
+	if req.TaskOffsets != nil {
+		s.tasks.offsets = existing(req.TaskOffsets)
 	}
-	if h.TaskEndOffsets != nil {
-		s.tasks.endOffsets = existing(h.TaskEndOffsets)
+	if req.TaskEndOffsets != nil {
+		s.tasks.endOffsets = existing(req.TaskEndOffsets)
 	}
 }
 

@@ -66,7 +66,7 @@ func (r streamsRecords) current(group, member string, a *memberAssignment) shard
 }
 
 // currentTasksOf decodes a member's current assignment. Missing assignment epochs default to the member epoch.
-func currentTasksOf(v *wire.StreamsGroupCurrentMemberAssignmentValue) memberAssignment {
+func currentTasksOf(value *wire.StreamsGroupCurrentMemberAssignmentValue) memberAssignment {
 	// The lists are passed in the order of the taskRole values.
 	decode := func(lists ...[]storedTasks) assignment {
 		var tasks []assignedPartition
@@ -74,7 +74,7 @@ func currentTasksOf(v *wire.StreamsGroupCurrentMemberAssignmentValue) memberAssi
 			for _, ids := range list {
 				key := subtopologyKey(ids.SubtopologyId)
 				for i, number := range ids.Partitions {
-					since := v.MemberEpoch
+					since := value.MemberEpoch
 					if i < len(ids.AssignmentEpochs) {
 						since = ids.AssignmentEpochs[i]
 					}
@@ -86,9 +86,9 @@ func currentTasksOf(v *wire.StreamsGroupCurrentMemberAssignmentValue) memberAssi
 	}
 
 	a := memberAssignment{
-		epoch: v.MemberEpoch, previousEpoch: v.PreviousMemberEpoch, state: memberState(v.State - streamsStateOffset),
-		partitions: decode(v.ActiveTasks, v.StandbyTasks, v.WarmupTasks),
-		revoking:   decode(v.ActiveTasksPendingRevocation, v.StandbyTasksPendingRevocation, v.WarmupTasksPendingRevocation),
+		epoch: value.MemberEpoch, previousEpoch: value.PreviousMemberEpoch, state: memberState(value.State - streamsStateOffset),
+		partitions: decode(value.ActiveTasks, value.StandbyTasks, value.WarmupTasks),
+		revoking:   decode(value.ActiveTasksPendingRevocation, value.StandbyTasksPendingRevocation, value.WarmupTasksPendingRevocation),
 	}
 	if a.state < memberStable || a.state > unreleased {
 		a.state = unrevoked // a state of a later Kafka release; the next heartbeat reconciles the member

@@ -51,14 +51,14 @@ func newStreamsHeartbeat(
 		return nil, rejectStreams(wire.InvalidRequest, "%s", problem)
 	}
 
-	h := &streamsHeartbeat{StreamsGroupHeartbeatRequest: req, client: client, version: version, hasReported: req.ActiveTasks != nil}
+	heartbeat := &streamsHeartbeat{StreamsGroupHeartbeatRequest: req, client: client, version: version, hasReported: req.ActiveTasks != nil}
 	if req.Topology != nil {
-		if h.topology = newStreamsTopology(topology.FromRequest(req.Topology)); h.topology.Invalid != nil {
-			return nil, rejectStreams(wire.StreamsInvalidTopology, "%s", h.topology.Invalid)
+		if heartbeat.topology = newStreamsTopology(topology.FromRequest(req.Topology)); heartbeat.topology.Invalid != nil {
+			return nil, rejectStreams(wire.StreamsInvalidTopology, "%s", heartbeat.topology.Invalid)
 		}
 	}
-	h.reported = tasksOf(req.ActiveTasks, req.StandbyTasks, req.WarmupTasks)
-	return h, nil
+	heartbeat.reported = tasksOf(req.ActiveTasks, req.StandbyTasks, req.WarmupTasks)
+	return heartbeat, nil
 }
 
 // checkStreamsHeartbeat returns the error message for an invalid field or combination of fields, or "".
@@ -160,34 +160,34 @@ func (h *streamsHeartbeat) membership() *consumerHeartbeat {
 
 // merge returns the member's metadata updated with the heartbeat's fields. old is nil for a new member.
 func (h *streamsHeartbeat) merge(old *wire.StreamsGroupMemberMetadataValue) *wire.StreamsGroupMemberMetadataValue {
-	var v wire.StreamsGroupMemberMetadataValue
+	var updated wire.StreamsGroupMemberMetadataValue
 	if old != nil {
-		v = *old
+		updated = *old
 	}
 
 	// A null field, or -1 for the timeout, means that the value has not changed.
-	v.ClientId, v.ClientHost = h.client.ID, javaHost(h.client.Host)
-	v.InstanceId, v.RackId = cmp.Or(h.InstanceId, v.InstanceId), cmp.Or(h.RackId, v.RackId)
+	updated.ClientId, updated.ClientHost = h.client.ID, javaHost(h.client.Host)
+	updated.InstanceId, updated.RackId = cmp.Or(h.InstanceId, updated.InstanceId), cmp.Or(h.RackId, updated.RackId)
 	if h.RebalanceTimeoutMs != -1 {
-		v.RebalanceTimeoutMs = h.RebalanceTimeoutMs
+		updated.RebalanceTimeoutMs = h.RebalanceTimeoutMs
 	}
 	if h.ProcessId != nil {
-		v.ProcessId = *h.ProcessId
+		updated.ProcessId = *h.ProcessId
 	}
 	if h.Topology != nil {
-		v.TopologyEpoch = h.Topology.Epoch
+		updated.TopologyEpoch = h.Topology.Epoch
 	}
 	// A join describes the member completely, so there a null endpoint means that it has none.
 	if h.UserEndpoint != nil || h.MemberEpoch == joinEpoch {
-		v.UserEndpoint = (*wire.StreamsGroupMemberMetadataValueEndpoint)(h.UserEndpoint)
+		updated.UserEndpoint = (*wire.StreamsGroupMemberMetadataValueEndpoint)(h.UserEndpoint)
 	}
 	if h.ClientTags != nil {
-		v.ClientTags = nil
+		updated.ClientTags = nil
 		for _, tag := range h.ClientTags {
-			v.ClientTags = append(v.ClientTags, wire.StreamsGroupMemberMetadataValueKeyValue(tag))
+			updated.ClientTags = append(updated.ClientTags, wire.StreamsGroupMemberMetadataValueKeyValue(tag))
 		}
 	}
-	return &v
+	return &updated
 }
 
 // sameAssignorInput reports whether the metadata is the same as far as task assignment is concerned.

@@ -85,9 +85,9 @@ func (s *state) applyStreamsGroup(key, value []byte) error {
 		return fmt.Errorf("%w: key of a streams group: %w", errBadRecord, err)
 	}
 
-	var v wire.Record
+	var record wire.Record
 	if value != nil {
-		if v, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
+		if record, _, err = wire.DecodeGroupRecordValue(decoded.RecordType(), bytes.Clone(value)); err != nil {
 			return fmt.Errorf("%w: record %d of a streams group: %w", errBadRecord, decoded.RecordType(), err)
 		}
 	}
@@ -95,41 +95,41 @@ func (s *state) applyStreamsGroup(key, value []byte) error {
 	// A nil value is a tombstone. It must not create the group, and makes the type assertions below yield nil.
 	switch k := decoded.(type) {
 	case *wire.StreamsGroupMetadataKey:
-		v, _ := v.(*wire.StreamsGroupMetadataValue)
-		s.applyStreamsEpoch(k.GroupId, v)
+		record, _ := record.(*wire.StreamsGroupMetadataValue)
+		s.applyStreamsEpoch(k.GroupId, record)
 	case *wire.StreamsGroupTopologyKey:
-		if c := s.streamsGroup(k.GroupId, v != nil); c != nil {
-			v, _ := v.(*wire.StreamsGroupTopologyValue)
+		if c := s.streamsGroup(k.GroupId, record != nil); c != nil {
+			record, _ := record.(*wire.StreamsGroupTopologyValue)
 			// A streams group subscribes to the topics of its topology. Its members have no subscriptions.
 			c.forgetTopics()
-			c.streams.topology = newStreamsTopology(v)
+			c.streams.topology = newStreamsTopology(record)
 			c.countSubscriptions(c.streams.topology.Topics, 1)
 		}
 	case *wire.StreamsGroupTargetAssignmentMetadataKey:
-		if c := s.streamsGroup(k.GroupId, v != nil); c != nil {
+		if c := s.streamsGroup(k.GroupId, record != nil); c != nil {
 			c.targetEpoch, c.targetMs = 0, 0
-			if v, ok := v.(*wire.StreamsGroupTargetAssignmentMetadataValue); ok {
-				c.targetEpoch, c.targetMs = v.AssignmentEpoch, v.AssignmentTimestamp
+			if record, ok := record.(*wire.StreamsGroupTargetAssignmentMetadataValue); ok {
+				c.targetEpoch, c.targetMs = record.AssignmentEpoch, record.AssignmentTimestamp
 			}
 		}
 	case *wire.StreamsGroupMemberMetadataKey:
-		if c := s.streamsGroup(k.GroupId, v != nil); c != nil {
-			v, _ := v.(*wire.StreamsGroupMemberMetadataValue)
-			c.setMeta(k.MemberId, commonMeta(v))
-			if v != nil {
-				c.members[k.MemberId].streams = v
+		if c := s.streamsGroup(k.GroupId, record != nil); c != nil {
+			record, _ := record.(*wire.StreamsGroupMemberMetadataValue)
+			c.setMeta(k.MemberId, commonMeta(record))
+			if record != nil {
+				c.members[k.MemberId].streams = record
 			}
 		}
 	case *wire.StreamsGroupTargetAssignmentMemberKey:
-		if v, ok := v.(*wire.StreamsGroupTargetAssignmentMemberValue); ok {
-			s.streamsGroup(k.GroupId, true).member(k.MemberId).target = tasksOf(v.ActiveTasks, v.StandbyTasks, v.WarmupTasks)
+		if record, ok := record.(*wire.StreamsGroupTargetAssignmentMemberValue); ok {
+			s.streamsGroup(k.GroupId, true).member(k.MemberId).target = tasksOf(record.ActiveTasks, record.StandbyTasks, record.WarmupTasks)
 		} else if c := s.streamsGroup(k.GroupId, false); c != nil {
 			c.setTarget(k.MemberId, nil)
 		}
 	case *wire.StreamsGroupCurrentMemberAssignmentKey:
-		if v, ok := v.(*wire.StreamsGroupCurrentMemberAssignmentValue); ok {
+		if record, ok := record.(*wire.StreamsGroupCurrentMemberAssignmentValue); ok {
 			c := s.streamsGroup(k.GroupId, true)
-			mem, next := c.member(k.MemberId), currentTasksOf(v)
+			mem, next := c.member(k.MemberId), currentTasksOf(record)
 			c.setOwned(mem, next.partitions, next.revoking)
 			mem.current = next
 		} else if c := s.streamsGroup(k.GroupId, false); c != nil {
@@ -141,17 +141,17 @@ func (s *state) applyStreamsGroup(key, value []byte) error {
 
 // streamsGroup returns the streams group, creating it if create is set. Otherwise it returns nil for a missing group.
 func (s *state) streamsGroup(id string, create bool) *consumerState {
-	gs := s.groups[id]
+	stored := s.groups[id]
 	switch {
-	case gs != nil && gs.consumer != nil && gs.consumer.streams != nil:
-		return gs.consumer
+	case stored != nil && stored.consumer != nil && stored.consumer.streams != nil:
+		return stored.consumer
 	case !create:
 		return nil
 	}
 
-	gs = s.ensure(id)
-	gs.exists, gs.consumer = true, newStreamsState(id, s.topics)
-	c := gs.consumer
+	stored = s.ensure(id)
+	stored.exists, stored.consumer = true, newStreamsState(id, s.topics)
+	c := stored.consumer
 	c.targetEpoch = 1 // Kafka stores no target assignment epoch before the first assignment
 	return c
 }
@@ -165,10 +165,10 @@ func (s *state) applyStreamsEpoch(id string, v *wire.StreamsGroupMetadataValue) 
 		return
 	}
 
-	if gs := s.groups[id]; gs != nil && gs.dropStreams() {
+	if stored := s.groups[id]; stored != nil && stored.dropStreams() {
 		// Offsets are preserved when the group changes its type. DeleteGroups deletes them before this record.
-		gs.exists = gs.meta != nil || len(gs.offsets) > 0
-		s.forgetIfEmpty(id, gs)
+		stored.exists = stored.meta != nil || len(stored.offsets) > 0
+		s.forgetIfEmpty(id, stored)
 	}
 }
 

@@ -91,15 +91,15 @@ func taskLists[T ~taskIDs](t *streamsTopology, a assignment) (active, standby, w
 // because closing a task discards its in-memory state: a standby task stays assigned until the active task replaces
 // it, and an active task is revoked in the same step in which its standby task is assigned.
 func reconcileTasks(
-	has memberAssignment, targetEpoch int32, target, reported assignment, hasReported bool, free func(p topicPartition) bool,
+	current memberAssignment, targetEpoch int32, target, reported assignment, hasReported bool, free func(p topicPartition) bool,
 ) memberAssignment {
-	if has.state == memberStable && has.epoch == targetEpoch {
-		return has
+	if current.state == memberStable && current.epoch == targetEpoch {
+		return current
 	}
 
 	// A task that is about to become active is added to the target in its present role, so that reconcile does not revoke it.
-	promoting, _ := has.partitions.split(func(p topicPartition) bool { return p.role() != activeTask && target.has(p.as(activeTask)) })
-	next := reconcile(has, targetEpoch, target.with(promoting), reported, hasReported, free)
+	promoting, _ := current.partitions.split(func(p topicPartition) bool { return p.role() != activeTask && target.has(p.as(activeTask)) })
+	next := reconcile(current, targetEpoch, target.with(promoting), reported, hasReported, free)
 
 	// Once the active task has been granted, it replaces the other role.
 	granted := next.partitions

@@ -18,8 +18,8 @@ func (c *Coordinator) SyncGroup(version int16, req *wire.SyncGroupRequest) *wire
 		return syncError(wire.InvalidGroupId)
 	}
 
-	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Operation, r *shard.Reply[*wire.SyncGroupResponse]) {
-		m.sync(t, &syncRequest{SyncGroupRequest: req, reply: r})
+	resp, code := shard.Start(c.partitions, req.GroupId, func(m *machine, op *shard.Operation, r *shard.Reply[*wire.SyncGroupResponse]) {
+		m.sync(op, &syncRequest{SyncGroupRequest: req, reply: r})
 	}).Wait()
 	if code != wire.None {
 		return syncError(code)

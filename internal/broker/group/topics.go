@@ -74,16 +74,16 @@ func (d *deletedTopics) drop(topics []deletedTopic) {
 // coordinator. Offsets of unknown topics are left to expire, because this broker's metadata may be stale.
 func (m *machine) findReplacedTopics() {
 	found, topics := map[deletedTopic]bool{}, m.topics()
-	for _, gs := range m.state.groups {
-		if gs.consumer != nil && gs.consumer.share != nil {
-			for id, t := range gs.consumer.share.initialized {
+	for _, stored := range m.state.groups {
+		if stored.consumer != nil && stored.consumer.share != nil {
+			for id, t := range stored.consumer.share.initialized {
 				if topic, exists := topics.TopicByName(t.name); exists && topic.ID != id {
 					found[deletedTopic{t.name, id, true}] = true
 				}
 			}
 		}
 
-		for name, partitions := range gs.offsets {
+		for name, partitions := range stored.offsets {
 			topic, exists := topics.TopicByName(name)
 			if !exists {
 				continue
@@ -103,20 +103,20 @@ func (m *machine) findReplacedTopics() {
 
 // deleteTopics writes tombstones for the offsets of deleted topics, one batch at a
 // time.
-func (m *machine) deleteTopics(t *shard.Operation) {
+func (m *machine) deleteTopics(op *shard.Operation) {
 	topics := m.deleted.all()
 	if len(topics) == 0 {
 		return
 	}
 
-	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
-	for id, gs := range m.state.groups {
+	batch := tombstones{t: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
+	for id, stored := range m.state.groups {
 		for i := range topics {
-			deleteTopic(id, gs, &topics[i], &batch)
+			deleteTopic(id, stored, &topics[i], &batch)
 		}
-		if gs.consumer != nil && gs.consumer.share != nil {
+		if stored.consumer != nil && stored.consumer.share != nil {
 			// The share coordinators clean up deleted topics independently.
-			if next, changed := gs.consumer.share.without(topics); changed {
+			if next, changed := stored.consumer.share.without(topics); changed {
 				batch.add(sharedTopicsRecord(id, next))
 			}
 		}
@@ -127,7 +127,7 @@ func (m *machine) deleteTopics(t *shard.Operation) {
 
 	// The topics stay in the list until a pass has written all their tombstones.
 	full := batch.full
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		switch {
 		case err != nil: // retried with the next topic, or by the next coordinator
 		case full:
@@ -140,15 +140,15 @@ func (m *machine) deleteTopics(t *shard.Operation) {
 
 // deleteTopic adds the tombstones of one group. Offsets without a topic ID are deleted too;
 // those of a new topic with the same name are kept.
-func deleteTopic(groupID string, gs *groupState, topic *deletedTopic, batch *tombstones) {
-	for partition, c := range gs.offsets[topic.name] {
+func deleteTopic(groupID string, stored *groupState, topic *deletedTopic, batch *tombstones) {
+	for partition, c := range stored.offsets[topic.name] {
 		gone := c.topicID == topic.id || (c.topicID.IsZero() && !topic.replaced)
 		if gone && !batch.offset(groupID, topic.name, partition) {
 			return
 		}
 	}
 
-	for partition, list := range gs.pending[topic.name] {
+	for partition, list := range stored.pending[topic.name] {
 		for i := range list {
 			if list[i].topicID == topic.id && !batch.offset(groupID, topic.name, partition) {
 				return
@@ -191,9 +191,9 @@ func (m *machine) topicsChanged(version int64, names []string) {
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
-		m.Submit(nil, func(t *shard.Operation) {
+		m.Submit(nil, func(op *shard.Operation) {
 			if g := m.modernGroup(id); g != nil {
-				g.topicsChanged(t)
+				g.topicsChanged(op)
 			}
 		})
 	}

@@ -18,25 +18,25 @@ func (c *Coordinator) TxnOffsetCommit(
 	version int16, req *wire.TxnOffsetCommitRequest, verify func(partition int32) wire.ErrorCode,
 ) *wire.TxnOffsetCommitResponse {
 	resp := &wire.TxnOffsetCommitResponse{Topics: make([]wire.TxnOffsetCommitResponseTopic, len(req.Topics))}
-	r := commitRequest{
+	commit := commitRequest{
 		version: offsetCommitLatest, groupID: req.GroupId, memberID: req.MemberId, instanceID: req.GroupInstanceId,
 		generation: req.GenerationIdOrMemberEpoch, retentionMs: -1,
 		txn: shard.Txn{Kind: shard.InTransaction, ProducerID: req.ProducerId, ProducerEpoch: req.ProducerEpoch},
 	}
 
 	for i := range req.Topics {
-		r.items = c.resolveTxnCommit(version, &req.Topics[i], &resp.Topics[i], r.items)
+		commit.items = c.resolveTxnCommit(version, &req.Topics[i], &resp.Topics[i], commit.items)
 	}
-	if len(r.items) == 0 {
+	if len(commit.items) == 0 {
 		return resp
 	}
 
-	// r.items is narrowed to one batch at a time. An error of the verification or of a batch applies to all later batches.
-	code := c.guard(&r, verify)
-	for items := r.items; len(items) > 0; {
-		n := c.itemsPerBatch(r.groupID, items)
-		r.items, items = items[:n], items[n:]
-		code = c.commitBatch(&r, code)
+	// commit.items is narrowed to one batch at a time. An error of the verification or of a batch applies to all later batches.
+	code := c.guard(&commit, verify)
+	for items := commit.items; len(items) > 0; {
+		n := c.itemsPerBatch(commit.groupID, items)
+		commit.items, items = items[:n], items[n:]
+		code = c.commitBatch(&commit, code)
 	}
 	return resp
 }
@@ -77,20 +77,20 @@ type offsetGuard struct {
 
 // guard verifies the transaction unless it is already verified for this partition. A marker that arrives during
 // verification drops the guard, so that a late offset commit cannot create a hanging transaction.
-func (c *Coordinator) guard(r *commitRequest, verify func(partition int32) wire.ErrorCode) wire.ErrorCode {
-	open, code := shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Operation) bool { return m.guarded(&r.txn, true) })
+func (c *Coordinator) guard(req *commitRequest, verify func(partition int32) wire.ErrorCode) wire.ErrorCode {
+	open, code := shard.Execute(c.partitions, req.groupID, func(m *machine, _ *shard.Operation) bool { return m.guarded(&req.txn, true) })
 	if code != wire.None || open {
 		return code
 	}
 
-	if code := verify(c.PartitionFor(r.groupID)); code != wire.None {
+	if code := verify(c.PartitionFor(req.groupID)); code != wire.None {
 		return code
 	}
 
 	// If a marker has dropped the guard in the meantime, the transaction stays unverified, and commit rejects the offsets.
-	_, code = shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Operation) bool {
-		if g, ok := m.guards[r.txn.ProducerID]; ok && g.epoch == r.txn.ProducerEpoch {
-			m.guards[r.txn.ProducerID] = offsetGuard{g.epoch, true}
+	_, code = shard.Execute(c.partitions, req.groupID, func(m *machine, _ *shard.Operation) bool {
+		if g, ok := m.guards[req.txn.ProducerID]; ok && g.epoch == req.txn.ProducerEpoch {
+			m.guards[req.txn.ProducerID] = offsetGuard{g.epoch, true}
 		}
 		return true
 	})
@@ -99,13 +99,13 @@ func (c *Coordinator) guard(r *commitRequest, verify func(partition int32) wire.
 
 // guarded reports whether the transaction is verified for this partition. If it is not and begin is set, it creates an
 // unverified guard.
-func (m *machine) guarded(t *shard.Txn, begin bool) bool {
-	g, ok := m.guards[t.ProducerID]
-	if ok && g.epoch == t.ProducerEpoch && g.verified {
+func (m *machine) guarded(txn *shard.Txn, begin bool) bool {
+	g, ok := m.guards[txn.ProducerID]
+	if ok && g.epoch == txn.ProducerEpoch && g.verified {
 		return true
 	}
 	if begin {
-		m.guards[t.ProducerID] = offsetGuard{epoch: t.ProducerEpoch}
+		m.guards[txn.ProducerID] = offsetGuard{epoch: txn.ProducerEpoch}
 	}
 	return false
 }
@@ -152,12 +152,12 @@ func (c *Coordinator) EndTransaction(partition int32, marker Marker, done func(c
 		return
 	}
 
-	a := &markerReply{done: done}
-	p.Run(a, func(t *shard.Operation) {
+	reply := &markerReply{done: done}
+	p.Run(reply, func(op *shard.Operation) {
 		end := marker.txn()
 		p.Machine.dropGuard(&end)
-		t.Append(shard.Record{Txn: end})
-		t.RespondDespite(a, shard.ErrRepeatedMarker)
+		op.Append(shard.Record{Txn: end})
+		op.RespondDespite(reply, shard.ErrRepeatedMarker)
 	})
 }
 

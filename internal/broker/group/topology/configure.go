@@ -63,24 +63,24 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 	}
 
 	// A subtopology has as many tasks as its widest input has partitions, and its changelog topics have a partition for each task.
-	c := &Configured{Tasks: map[string]int32{}, Partitions: map[string]int32{}}
+	configured := &Configured{Tasks: map[string]int32{}, Partitions: map[string]int32{}}
 	internal, total := map[string]*TopicInfo{}, int64(0)
 	for i := range t.Subtopologies {
-		s := &t.Subtopologies[i]
+		sub := &t.Subtopologies[i]
 		tasks := int32(0)
-		for _, name := range Inputs(s) {
+		for _, name := range Inputs(sub) {
 			tasks = max(tasks, count(name))
 			total += int64(count(name))
 		}
-		c.Tasks[s.SubtopologyId] = tasks
+		configured.Tasks[sub.SubtopologyId] = tasks
 
-		for k := range s.RepartitionSourceTopics {
-			info := &s.RepartitionSourceTopics[k]
-			internal[info.Name], c.Partitions[info.Name] = info, cmp.Or(info.Partitions, decided[info.Name])
+		for k := range sub.RepartitionSourceTopics {
+			info := &sub.RepartitionSourceTopics[k]
+			internal[info.Name], configured.Partitions[info.Name] = info, cmp.Or(info.Partitions, decided[info.Name])
 		}
-		for k := range s.StateChangelogTopics {
-			info := &s.StateChangelogTopics[k]
-			internal[info.Name], c.Partitions[info.Name] = info, tasks
+		for k := range sub.StateChangelogTopics {
+			info := &sub.StateChangelogTopics[k]
+			internal[info.Name], configured.Partitions[info.Name] = info, tasks
 			total += int64(tasks)
 		}
 	}
@@ -95,9 +95,9 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(internal)) {
-		switch found, expected := existing(name), c.Partitions[name]; found {
+		switch found, expected := existing(name), configured.Partitions[name]; found {
 		case 0:
-			names, c.Missing = append(names, name), append(c.Missing, creatable(internal[name], expected))
+			names, configured.Missing = append(names, name), append(configured.Missing, creatable(internal[name], expected))
 		case expected: // it exists with the right count
 		default:
 			return problem(IncorrectlyPartitionedTopics,
@@ -106,9 +106,9 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 	}
 
 	if len(names) > 0 {
-		c.Problem = &Status{StatusCode: MissingInternalTopics, StatusDetail: "Internal topics are missing: " + Summarize(names)}
+		configured.Problem = &Status{StatusCode: MissingInternalTopics, StatusDetail: "Internal topics are missing: " + Summarize(names)}
 	}
-	return c
+	return configured
 }
 
 // repeatedInputs returns the number of input partitions, without the first reference to each topic.
@@ -258,14 +258,14 @@ func (t *Topology) inKafkaOrder() []*Subtopology {
 // copartition gives the topics of each copartition group the same partition count, by changing the decided counts of the
 // repartition topics that have no fixed one.
 func (t *Topology) copartition(decided map[string]int32, count func(topic string) int32) error {
-	for _, s := range t.inKafkaOrder() {
-		for _, g := range s.CopartitionGroups {
+	for _, sub := range t.inKafkaOrder() {
+		for _, group := range sub.CopartitionGroups {
 			sources, fixed, repartition := map[string]int32{}, map[string]int32{}, map[string]int32{}
-			for _, i := range g.SourceTopics {
-				sources[s.SourceTopics[i]] = count(s.SourceTopics[i])
+			for _, i := range group.SourceTopics {
+				sources[sub.SourceTopics[i]] = count(sub.SourceTopics[i])
 			}
-			for _, i := range g.RepartitionSourceTopics {
-				info := &s.RepartitionSourceTopics[i]
+			for _, i := range group.RepartitionSourceTopics {
+				info := &sub.RepartitionSourceTopics[i]
 				repartition[info.Name] = count(info.Name)
 				if info.Partitions != 0 {
 					fixed[info.Name] = count(info.Name)

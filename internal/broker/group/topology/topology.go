@@ -47,27 +47,27 @@ type Topology struct {
 	canonical []byte            // the encoding with sorted subtopologies and copartition groups
 }
 
-// New indexes and validates a topology. It retains v.
-func New(v *wire.StreamsGroupTopologyValue) *Topology {
-	t := &Topology{Record: v, Subtopologies: slices.Clone(v.Subtopologies), readers: map[string]string{}}
-	slices.SortStableFunc(t.Subtopologies, func(a, b Subtopology) int { return cmp.Compare(a.SubtopologyId, b.SubtopologyId) })
-	t.canonical = encodeCanonical(v.Epoch, t.Subtopologies)
+// New indexes and validates a topology. It retains record.
+func New(record *wire.StreamsGroupTopologyValue) *Topology {
+	topo := &Topology{Record: record, Subtopologies: slices.Clone(record.Subtopologies), readers: map[string]string{}}
+	slices.SortStableFunc(topo.Subtopologies, func(a, b Subtopology) int { return cmp.Compare(a.SubtopologyId, b.SubtopologyId) })
+	topo.canonical = encodeCanonical(record.Epoch, topo.Subtopologies)
 
-	for i := range t.Subtopologies {
-		s := &t.Subtopologies[i]
+	for i := range topo.Subtopologies {
+		s := &topo.Subtopologies[i]
 		for _, name := range Inputs(s) {
-			t.readers[name] = s.SubtopologyId
-			t.Topics = append(t.Topics, name)
+			topo.readers[name] = s.SubtopologyId
+			topo.Topics = append(topo.Topics, name)
 		}
 		for _, changelog := range s.StateChangelogTopics {
-			t.Topics = append(t.Topics, changelog.Name)
+			topo.Topics = append(topo.Topics, changelog.Name)
 		}
 	}
-	slices.Sort(t.Topics)
-	t.Topics = slices.Compact(t.Topics)
+	slices.Sort(topo.Topics)
+	topo.Topics = slices.Compact(topo.Topics)
 
-	t.Invalid = t.validate()
-	return t
+	topo.Invalid = topo.validate()
+	return topo
 }
 
 // encodeCanonical encodes a topology with its copartition groups and their indexes sorted. Clients derive them from sets, so the
@@ -76,10 +76,10 @@ func encodeCanonical(epoch int32, subtopologies []Subtopology) []byte {
 	type group = wire.StreamsGroupTopologyValueCopartitionGroup
 	sorted := func(indexes []int16) []int16 { return slices.Sorted(slices.Values(indexes)) }
 
-	v := wire.StreamsGroupTopologyValue{Epoch: epoch, Subtopologies: slices.Clone(subtopologies)}
-	for i := range v.Subtopologies {
+	canonical := wire.StreamsGroupTopologyValue{Epoch: epoch, Subtopologies: slices.Clone(subtopologies)}
+	for i := range canonical.Subtopologies {
 		var groups []group
-		for _, g := range v.Subtopologies[i].CopartitionGroups {
+		for _, g := range canonical.Subtopologies[i].CopartitionGroups {
 			groups = append(groups, group{
 				SourceTopics: sorted(g.SourceTopics), SourceTopicRegex: sorted(g.SourceTopicRegex),
 				RepartitionSourceTopics: sorted(g.RepartitionSourceTopics),
@@ -90,9 +90,9 @@ func encodeCanonical(epoch int32, subtopologies []Subtopology) []byte {
 			return cmp.Or(slices.Compare(a.SourceTopics, b.SourceTopics), slices.Compare(a.SourceTopicRegex, b.SourceTopicRegex),
 				slices.Compare(a.RepartitionSourceTopics, b.RepartitionSourceTopics))
 		})
-		v.Subtopologies[i].CopartitionGroups = groups
+		canonical.Subtopologies[i].CopartitionGroups = groups
 	}
-	return v.Append(nil, 0)
+	return canonical.Append(nil, 0)
 }
 
 // FromRequest converts the topology of a heartbeat to its stored form.
@@ -163,15 +163,15 @@ func (t *Topology) validate() error {
 
 	references := 0
 	for i := range t.Subtopologies {
-		s := &t.Subtopologies[i]
-		if i > 0 && t.Subtopologies[i-1].SubtopologyId == s.SubtopologyId {
-			return invalid("Subtopology %s is defined twice.", s.SubtopologyId)
+		sub := &t.Subtopologies[i]
+		if i > 0 && t.Subtopologies[i-1].SubtopologyId == sub.SubtopologyId {
+			return invalid("Subtopology %s is defined twice.", sub.SubtopologyId)
 		}
-		if err := validateSubtopology(s); err != nil {
+		if err := validateSubtopology(sub); err != nil {
 			return err
 		}
-		references += len(s.SourceTopics) + len(s.RepartitionSourceTopics) + len(s.RepartitionSinkTopics) + len(s.StateChangelogTopics)
-		for _, g := range s.CopartitionGroups {
+		references += len(sub.SourceTopics) + len(sub.RepartitionSourceTopics) + len(sub.RepartitionSinkTopics) + len(sub.StateChangelogTopics)
+		for _, g := range sub.CopartitionGroups {
 			references += max(len(g.SourceTopics)+len(g.RepartitionSourceTopics), 1) // an empty group counts too, so that their number is limited
 		}
 	}
@@ -185,24 +185,24 @@ func (t *Topology) validate() error {
 	}
 
 	for i := range t.Subtopologies {
-		if s := &t.Subtopologies[i]; len(s.SourceTopics)+len(s.RepartitionSourceTopics) == 0 {
-			return invalid("No source topics found for subtopology %s", s.SubtopologyId)
+		if sub := &t.Subtopologies[i]; len(sub.SourceTopics)+len(sub.RepartitionSourceTopics) == 0 {
+			return invalid("No source topics found for subtopology %s", sub.SubtopologyId)
 		}
 	}
 	return nil
 }
 
 // validateSubtopology checks the rules that concern only one subtopology.
-func validateSubtopology(s *Subtopology) error {
-	if len(s.SubtopologyId) > maxIDLength {
-		return invalid("A subtopology ID has %d bytes, but the limit is %d.", len(s.SubtopologyId), maxIDLength)
+func validateSubtopology(sub *Subtopology) error {
+	if len(sub.SubtopologyId) > maxIDLength {
+		return invalid("A subtopology ID has %d bytes, but the limit is %d.", len(sub.SubtopologyId), maxIDLength)
 	}
-	for _, info := range s.StateChangelogTopics {
+	for _, info := range sub.StateChangelogTopics {
 		if info.Partitions != 0 {
 			return invalid("Changelog topic %s must have an undefined partition count, but it is set to %d.", info.Name, info.Partitions)
 		}
 	}
-	for _, info := range s.RepartitionSourceTopics {
+	for _, info := range sub.RepartitionSourceTopics {
 		if info.Partitions < 0 {
 			return invalid("Repartition topic %s has a negative partition count.", info.Name)
 		}
@@ -211,9 +211,9 @@ func validateSubtopology(s *Subtopology) error {
 	inRange := func(indexes []int16, length int) bool {
 		return !slices.ContainsFunc(indexes, func(i int16) bool { return i < 0 || int(i) >= length })
 	}
-	for _, g := range s.CopartitionGroups {
-		if !inRange(g.SourceTopics, len(s.SourceTopics)) || !inRange(g.RepartitionSourceTopics, len(s.RepartitionSourceTopics)) {
-			return invalid("A copartition group of subtopology %s refers to a topic that the subtopology does not have.", s.SubtopologyId)
+	for _, g := range sub.CopartitionGroups {
+		if !inRange(g.SourceTopics, len(sub.SourceTopics)) || !inRange(g.RepartitionSourceTopics, len(sub.RepartitionSourceTopics)) {
+			return invalid("A copartition group of subtopology %s refers to a topic that the subtopology does not have.", sub.SubtopologyId)
 		}
 	}
 	return nil
