@@ -74,7 +74,8 @@ func (rangeAssignor) assign(input *assignorInput) map[string]assignment {
 	parts := make([][]assignedPartition, len(input.members))
 	for _, topic := range input.sortedTopics() {
 		next, members := int32(0), subscribers[topic]
-		quota, extra := input.topics[topic].partitions/int32(len(members)), int(input.topics[topic].partitions)%len(members)
+		partitions := input.topics[topic].partitions
+		quota, extra := partitions/int32(len(members)), int(partitions)%len(members)
 		for i, member := range members {
 			end := next + quota
 			if i < extra {

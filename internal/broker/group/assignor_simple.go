@@ -32,25 +32,27 @@ func (simpleAssignor) assign(input *assignorInput) map[string]assignment {
 				continue
 			}
 			mem := &input.members[i]
-			p, ok := leastShared(input, mem.topics, counts)
+			partition, ok := leastShared(input, mem.topics, counts)
+			if !ok {
+				continue // its topics have no partitions
+			}
 
 			// A previous partition is kept only if that is as good for the balance as the least shared one.
-			if ok && keepPrevious {
-				most := counts[p]
+			if keepPrevious {
+				fewest := counts[partition]
 				at := slices.IndexFunc(mem.previous, func(had assignedPartition) bool {
-					_, wanted := slices.BinarySearchFunc(mem.topics, had.topic, compareIDs)
-					return wanted && had.number < input.topics[had.topic].partitions && counts[had.topicPartition] <= most
+					_, subscribed := slices.BinarySearchFunc(mem.topics, had.topic, compareIDs)
+					return subscribed && had.number < input.topics[had.topic].partitions && counts[had.topicPartition] <= fewest
 				})
 				if at < 0 {
 					continue
 				}
-				p = mem.previous[at].topicPartition
+				partition = mem.previous[at].topicPartition
 			}
 
-			if ok {
-				targets[mem.id], idle[i] = assignment{{p, 0}}, false
-				counts[p]++
-			}
+			targets[mem.id] = assignment{{partition, 0}}
+			idle[i] = false
+			counts[partition]++
 		}
 	}
 	return targets

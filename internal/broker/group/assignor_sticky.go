@@ -39,8 +39,11 @@ func (c *groupChange) taskInput() *taskInput {
 	if configured := topo.configure(c.topics); configured.Problem == nil {
 		for i := range topo.Subtopologies {
 			s := &topo.Subtopologies[i]
-			input.subtopologies = append(input.subtopologies,
-				taskSubtopology{subtopologyKey(s.SubtopologyId), configured.Tasks[s.SubtopologyId], len(s.StateChangelogTopics) > 0})
+			input.subtopologies = append(input.subtopologies, taskSubtopology{
+				key:      subtopologyKey(s.SubtopologyId),
+				tasks:    configured.Tasks[s.SubtopologyId],
+				stateful: len(s.StateChangelogTopics) > 0,
+			})
 		}
 	}
 
@@ -75,7 +78,8 @@ func (in *taskInput) assign() map[string]assignment {
 	for _, task := range assigner.tasks {
 		role := activeTask
 		for _, t := range task.copies {
-			targets[t.id], role = append(targets[t.id], assignedPartition{task.id.as(role), 0}), standbyTask
+			targets[t.id] = append(targets[t.id], assignedPartition{task.id.as(role), 0})
+			role = standbyTask
 		}
 	}
 	for _, t := range assigner.threads {
@@ -131,40 +135,41 @@ type taskAssigner struct {
 
 // newTaskAssigner indexes the input's tasks, members and processes. It sorts input.members.
 func newTaskAssigner(input *taskInput) *taskAssigner {
-	a, byID := &taskAssigner{}, map[topicPartition]*placement{}
+	assigner, byID := &taskAssigner{}, map[topicPartition]*placement{}
 	for _, s := range input.subtopologies {
 		for n := range s.tasks {
 			task := &placement{id: topicPartition{s.key, n}, stateful: s.stateful}
-			a.tasks, byID[task.id] = append(a.tasks, task), task
+			assigner.tasks = append(assigner.tasks, task)
+			byID[task.id] = task
 		}
 	}
 
 	// Sorting makes the members of a process adjacent, and the result deterministic. A process gets the tags of its first member.
-	slices.SortFunc(input.members, func(a, b taskMember) int { return cmp.Or(cmp.Compare(a.process, b.process), cmp.Compare(a.id, b.id)) })
+	slices.SortFunc(input.members, func(x, y taskMember) int { return cmp.Or(cmp.Compare(x.process, y.process), cmp.Compare(x.id, y.id)) })
 	var host *taskProcess
 	for i := range input.members {
 		m := &input.members[i]
 		if i == 0 || m.process != input.members[i-1].process {
-			host = &taskProcess{tags: m.tags, rank: len(a.processes)}
-			a.processes.Push(host)
+			host = &taskProcess{tags: m.tags, rank: len(assigner.processes)}
+			assigner.processes.Push(host)
 		}
 		t := &thread{taskMember: m, host: host, rank: len(host.threads)*len(input.members) + host.rank}
 		host.threads.Push(t)
-		a.threads = append(a.threads, t)
+		assigner.threads = append(assigner.threads, t)
 		t.findState(byID)
 	}
-	heap.Init(&a.processes)
+	heap.Init(&assigner.processes)
 
-	for _, task := range a.tasks {
-		slices.SortStableFunc(task.local, func(a, b localState) int { return cmp.Compare(b.offset, a.offset) })
+	for _, task := range assigner.tasks {
+		slices.SortStableFunc(task.local, func(x, y localState) int { return cmp.Compare(y.offset, x.offset) })
 	}
 	// Every process has a value for each tag, so the last one gives the number of tags.
 	if host != nil {
 		for k := range host.tags {
-			a.tagValues = append(a.tagValues, distinctTagValues(a.threads, k))
+			assigner.tagValues = append(assigner.tagValues, distinctTagValues(assigner.threads, k))
 		}
 	}
-	return a
+	return assigner
 }
 
 // findState records the tasks whose state the member has.
@@ -233,10 +238,14 @@ func (a *taskAssigner) assignActive() {
 	// Every member gets quota tasks, and extra of them get one more. offer assigns an unassigned task if the member has room for it.
 	quota, extra := len(a.tasks)/len(a.threads), len(a.tasks)%len(a.threads)
 	offer := func(task *placement, t *thread) bool {
-		switch {
-		case t == nil || len(task.copies) > 0 || t.load > quota || (t.load == quota && extra == 0):
+		if t == nil || len(task.copies) > 0 {
 			return false
-		case t.load == quota:
+		}
+		if t.load > quota || (t.load == quota && extra == 0) {
+			return false
+		}
+
+		if t.load == quota {
 			extra--
 		}
 		a.give(task, t)
@@ -331,7 +340,8 @@ func (a *taskAssigner) leastLoaded(task *placement) *thread {
 	// A heap can only be visited in order by popping, so the processes are pushed back afterwards.
 	var best *taskProcess
 	var seen []*taskProcess
-	for goal := a.bestDiversity(task); len(a.processes) > 0 && (best == nil || task.diversity(best) < goal); {
+	goal := a.bestDiversity(task)
+	for len(a.processes) > 0 && (best == nil || task.diversity(best) < goal) {
 		p, _ := heap.Pop(&a.processes).(*taskProcess)
 		seen = append(seen, p)
 		if best == nil || task.diversity(p) > task.diversity(best) {

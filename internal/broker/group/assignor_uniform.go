@@ -99,13 +99,15 @@ func (u *uniformBuilder) keep(set *peers) {
 			had = u.sortRackLocalFirst(had, mem.rack)
 		}
 
-		for _, had := range had {
+		for _, previous := range had {
 			if len(u.parts[i]) > set.quota || (len(u.parts[i]) == set.quota && extra == 0) {
 				break
 			}
-			_, wanted := slices.BinarySearchFunc(set.topics, had.topic, compareIDs)
-			if _, taken := u.taken[had.topicPartition]; wanted && !taken && had.number < u.in.topics[had.topic].partitions {
-				u.assignTo(i, had.topicPartition)
+
+			_, subscribed := slices.BinarySearchFunc(set.topics, previous.topic, compareIDs)
+			_, taken := u.taken[previous.topicPartition] // previous assignments can overlap, as in a share group
+			if subscribed && !taken && previous.number < u.in.topics[previous.topic].partitions {
+				u.assignTo(i, previous.topicPartition)
 			}
 		}
 
@@ -141,8 +143,8 @@ func (u *uniformBuilder) assignTo(member int, p topicPartition) {
 	u.parts[member] = append(u.parts[member], assignedPartition{p, 0})
 }
 
-// free calls fn for each unassigned partition.
-func (u *uniformBuilder) free(fn func(p topicPartition, racks []string)) {
+// eachUnassigned calls fn for each unassigned partition.
+func (u *uniformBuilder) eachUnassigned(fn func(p topicPartition, racks []string)) {
 	for _, id := range u.in.sortedTopics() {
 		topic := u.in.topics[id]
 		for number := range topic.partitions {
@@ -173,7 +175,7 @@ func (u *uniformBuilder) assignByRack() {
 		return
 	}
 
-	u.free(func(p topicPartition, racks []string) {
+	u.eachUnassigned(func(p topicPartition, racks []string) {
 		for _, rack := range racks {
 			for _, peers := range u.byTopic[p.topic] {
 				at := place{peers, rack}
@@ -205,7 +207,7 @@ func (u *uniformBuilder) assignRemaining() {
 		}
 	}
 
-	u.free(func(p topicPartition, _ []string) {
+	u.eachUnassigned(func(p topicPartition, _ []string) {
 		if peers, i := u.leastLoaded(p.topic); peers != nil {
 			u.assignTo(i, p)
 			u.queue(peers, i)

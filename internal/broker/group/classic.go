@@ -70,7 +70,9 @@ func newGroup(m *machine, id string, nowMs int64) *classicGroup {
 func emptyGroup(m *machine, id string, meta *wire.GroupMetadataValue) *classicGroup {
 	g := &classicGroup{m: m, id: id, stateMs: -1}
 	if meta != nil {
-		g.stateMs, g.generation, g.protocol = meta.CurrentStateTimestamp, meta.Generation, meta.Protocol
+		g.stateMs = meta.CurrentStateTimestamp
+		g.generation = meta.Generation
+		g.protocol = meta.Protocol
 		if meta.ProtocolType != "" {
 			g.protocolType = &meta.ProtocolType
 		}
@@ -87,7 +89,8 @@ func (m *machine) restoreGroup(id string, meta *wire.GroupMetadataValue) {
 	for i := range meta.Members {
 		stored := &meta.Members[i]
 		mem := group.newMember(stored.MemberId)
-		mem.instanceID, mem.clientID, mem.clientHost = stored.GroupInstanceId, stored.ClientId, stored.ClientHost
+		mem.instanceID = stored.GroupInstanceId
+		mem.clientID, mem.clientHost = stored.ClientId, stored.ClientHost
 		mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = stored.SessionTimeout, stored.RebalanceTimeout
 		mem.assignment = stored.Assignment
 		if mem.rebalanceTimeoutMs < 0 { // version 0 of the record
@@ -121,7 +124,8 @@ func (m *machine) restoreGroup(id string, meta *wire.GroupMetadataValue) {
 
 // setState changes the state and records the previous state and the time of the change.
 func (g *classicGroup) setState(op *shard.Operation, s classicState) {
-	g.previous, g.state, g.stateMs = g.state, s, op.NowMs
+	g.previous, g.state = g.state, s
+	g.stateMs = op.NowMs
 }
 
 // usesConsumerProtocol reports whether the members' metadata are subscriptions.

@@ -166,7 +166,7 @@ func (g *classicGroup) joinKnown(op *shard.Operation, req *joinRequest) {
 
 	unchanged := mem.matches(req.Protocols)
 	switch {
-	case g.state == completingRebalance && unchanged, g.state == stable && unchanged && g.leader != mem:
+	case unchanged && g.state == completingRebalance, unchanged && g.state == stable && g.leader != mem:
 		// The member may have missed its last JoinGroup response, so resend it. The leader of a stable group is
 		// excluded, because it may need a rebalance for reasons that are not visible in its metadata.
 		req.reply.Value = g.joinResponse(mem)
@@ -201,7 +201,7 @@ func (g *classicGroup) addMember(op *shard.Operation, req *joinRequest, id strin
 		g.protocolType = &protocolType
 	}
 
-	mem.protocols = ownProtocols(req.Protocols)
+	mem.protocols = copyProtocols(req.Protocols)
 	mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = req.SessionTimeoutMs, req.RebalanceTimeoutMs
 	g.removePending(id)
 	g.members.add(mem)
@@ -219,7 +219,7 @@ func (g *classicGroup) addMember(op *shard.Operation, req *joinRequest, id strin
 func (g *classicGroup) updateMember(mem *member, req *joinRequest) {
 	mem.sessionTimeoutMs, mem.rebalanceTimeoutMs = req.SessionTimeoutMs, req.RebalanceTimeoutMs
 	if !mem.matches(req.Protocols) {
-		g.members.setProtocols(mem, ownProtocols(req.Protocols))
+		g.members.setProtocols(mem, copyProtocols(req.Protocols))
 	}
 }
 

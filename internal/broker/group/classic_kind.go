@@ -50,7 +50,7 @@ func (g *classicGroup) checkCommit(req *commitRequest) wire.ErrorCode {
 
 // retainedSince implements groupKind. Retention starts when the group became empty. It starts at the commit instead if the group
 // never had members, or if it is active but not subscribed to the topic.
-func (g *classicGroup) retainedSince(c *committedOffset) (sinceMs int64, counts bool) {
+func (g *classicGroup) retainedSince(offset *committedOffset) (sinceMs int64, counts bool) {
 	switch {
 	case g.protocolType == nil: // the group only commits offsets
 	case g.state == empty:
@@ -62,7 +62,7 @@ func (g *classicGroup) retainedSince(c *committedOffset) (sinceMs int64, counts 
 	default:
 		return 0, false
 	}
-	return c.commitMs, true
+	return offset.commitMs, true
 }
 
 // tombstones implements groupKind.

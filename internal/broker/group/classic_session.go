@@ -35,13 +35,16 @@ func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 // unless it is new and therefore cannot send heartbeats yet.
 func (m *member) expired(op *shard.Operation) {
 	group := m.group
-	if group.members.byID[m.id] != m || (!m.isNew && (m.join != nil || m.sync != nil)) {
+	if group.members.byID[m.id] != m {
+		return // it has already been removed or replaced
+	}
+	if !m.isNew && (m.join != nil || m.sync != nil) {
 		return
 	}
 
 	group.m.log.Info("Removing member because its session expired", "group", group.id, "member", m.id)
 	if group.m.onExpiry != nil && !m.isNew {
-		group.m.onExpiry(Expiry{group.id, m.clientID, m.clientHost, int64(m.sessionTimeoutMs)})
+		group.m.onExpiry(Expiry{Group: group.id, ClientID: m.clientID, Host: m.clientHost, TimeoutMs: int64(m.sessionTimeoutMs)})
 	}
 
 	group.removeMember(op, m)

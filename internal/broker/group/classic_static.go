@@ -9,14 +9,15 @@ import (
 // replaces the old member.
 func (g *classicGroup) joinReplacing(op *shard.Operation, req *joinRequest, old *member) {
 	next := g.newMember(memberID(*req.GroupInstanceId, g.m.newUUID()))
-	next.instanceID, next.clientID, next.clientHost = old.instanceID, old.clientID, old.clientHost
+	next.instanceID = old.instanceID
+	next.clientID, next.clientHost = old.clientID, old.clientHost
 	next.sessionTimeoutMs, next.rebalanceTimeoutMs = req.SessionTimeoutMs, req.RebalanceTimeoutMs
 	next.assignment = old.assignment
 	if !g.canStore(old, req) {
 		req.reject(op, req.MemberId, wire.InvalidRequest)
 		return
 	}
-	next.protocols = ownProtocols(req.Protocols)
+	next.protocols = copyProtocols(req.Protocols)
 
 	if g.state == stable && g.sameProtocolWith(old, next) {
 		g.replaceInLog(op, req, old, next)
@@ -82,9 +83,14 @@ func (g *classicGroup) replaceInLog(op *shard.Operation, req *joinRequest, old, 
 	generation := g.generation
 
 	op.Then(func(err error) {
+		if err != nil {
+			return // the operation has failed the request through Waiting
+		}
+
+		// The group may have been removed or have rebalanced, or another process may have taken the instance ID.
+		sameGeneration := g.m.groups[g.id] == g && g.state == stable && g.generation == generation
 		switch {
-		case err != nil: // the operation has failed the request through Waiting
-		case g.m.groups[g.id] == g && g.state == stable && g.generation == generation && g.members.static[*next.instanceID] == old:
+		case sameGeneration && g.members.static[*next.instanceID] == old:
 			g.replaceMember(op, old, next)
 			next.touch()
 			req.reply.Value = g.replacementResponse(req, old, next)

@@ -144,7 +144,8 @@ func (g *classicGroup) becomeStable(op *shard.Operation) {
 	}
 
 	// Use the record's timestamp, so that it is the same after a restart.
-	g.previous, g.state, g.stateMs = g.state, stable, meta.CurrentStateTimestamp
+	g.previous, g.state = g.state, stable
+	g.stateMs = meta.CurrentStateTimestamp
 	for _, mem := range g.members.list {
 		mem.assignment = assigned[mem.id]
 		g.respondToSync(op, mem, g.syncResponse(mem))

@@ -51,7 +51,7 @@ func (g *consumerGroup) joinClassic(op *shard.Operation, req *joinRequest) {
 	// The conversion cannot fail, because the subscription has been decoded above.
 	meta, _ := classicMeta(&member{
 		id: id, instanceID: req.GroupInstanceId, clientID: req.client.ID, clientHost: javaHost(req.client.Host),
-		sessionTimeoutMs: req.SessionTimeoutMs, rebalanceTimeoutMs: req.RebalanceTimeoutMs, protocols: ownProtocols(req.Protocols),
+		sessionTimeoutMs: req.SessionTimeoutMs, rebalanceTimeoutMs: req.RebalanceTimeoutMs, protocols: copyProtocols(req.Protocols),
 	})
 	meta.InstanceId = cmp.Or(meta.InstanceId, before.meta.InstanceId)
 	meta.RackId = cmp.Or(meta.RackId, before.meta.RackId)
@@ -65,7 +65,7 @@ func (g *consumerGroup) joinClassic(op *shard.Operation, req *joinRequest) {
 	}
 
 	// The subscription lists the partitions that the member still owns, so a JoinGroup takes the place of a heartbeat's report.
-	targetEpoch := change.target(&mem)
+	targetEpoch := change.refreshTarget(&mem)
 	previous := mem.current
 	mem.current = reconcile(previous, targetEpoch, mem.target, ownedBy(&subscription, change.topics), true, func(p topicPartition) bool {
 		return change.free(p, mem.id)

@@ -4,8 +4,8 @@ import "github.com/brolga-io/brolga/internal/model/wire"
 
 // Types of a member in ConsumerGroupDescribe (KIP-1099).
 const (
-	classicMember = 0
-	newMember     = 1
+	classicMemberType  = 0
+	consumerMemberType = 1
 )
 
 // ConsumerGroupDescribe returns the state, members and assignments of consumer groups. It supports versions 0–1;
@@ -55,13 +55,13 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 			// Partitions pending revocation are still owned.
 			Assignment:       change.described(mem.current.partitions.with(mem.current.revoking)),
 			TargetAssignment: change.described(mem.target),
-			MemberType:       newMember,
+			MemberType:       consumerMemberType,
 		}
 		if row.SubscribedTopicRegex == nil {
 			row.SubscribedTopicRegex = new(string) // as in Kafka
 		}
 		if mem.usesClassic() {
-			row.MemberType = classicMember
+			row.MemberType = classicMemberType
 		}
 		described.Members = append(described.Members, row)
 	}

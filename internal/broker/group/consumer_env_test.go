@@ -43,8 +43,8 @@ func consumerSnapshot(c *consumerState) []string {
 			wanted[topic]++
 		}
 	}
-	if !maps.Equal(wanted, c.wanted) {
-		lines = append(lines, fmt.Sprint("WRONG: topics are wanted ", c.wanted, ", not ", wanted))
+	if !maps.Equal(wanted, c.subscriptions) {
+		lines = append(lines, fmt.Sprint("WRONG: topics are wanted ", c.subscriptions, ", not ", wanted))
 	}
 	for topic := range wanted {
 		if _, ok := c.index[topic][c.id]; !ok {

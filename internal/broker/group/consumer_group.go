@@ -74,7 +74,7 @@ func (g *consumerGroup) idle() bool { return len(g.members) == 0 }
 
 // subscribesTo implements groupKind.
 func (g *consumerGroup) subscribesTo(topic string) bool {
-	return g.wanted[topic] > 0
+	return g.subscriptions[topic] > 0
 }
 
 // retainedSince implements groupKind.
@@ -171,7 +171,7 @@ func (g *consumerGroup) sortedMembers() []*consumerMember {
 // the operation.
 type groupChange struct {
 	*consumerGroup
-	t       *shard.Operation
+	op      *shard.Operation
 	topics  Topics
 	members map[string]*consumerMember                           // changed members; nil if removed
 	regexes map[string]*wire.ConsumerGroupRegularExpressionValue // changed regular expressions; nil if removed
@@ -180,7 +180,7 @@ type groupChange struct {
 
 // groupChange starts a change of the group. The operation may be nil if the result is only used for reading.
 func (g *consumerGroup) groupChange(op *shard.Operation) *groupChange {
-	return &groupChange{consumerGroup: g, t: op, topics: g.m.topics(), epoch: g.epoch, members: map[string]*consumerMember{}}
+	return &groupChange{consumerGroup: g, op: op, topics: g.m.topics(), epoch: g.epoch, members: map[string]*consumerMember{}}
 }
 
 // each calls yield for every member after the change.
@@ -233,13 +233,13 @@ func (c *groupChange) newEpoch() {
 	if c.streams != nil {
 		c.streamsEpochBumped()
 	}
-	c.t.Append(c.records().epoch(c))
+	c.op.Append(c.records().epoch(c))
 }
 
 // remove appends the tombstones for a member.
 func (c *groupChange) remove(mem *consumerMember) {
 	for _, r := range c.records().memberTombstones(c.id, mem.id) {
-		c.t.Append(r)
+		c.op.Append(r)
 	}
 	c.members[mem.id] = nil
 }
@@ -259,7 +259,7 @@ func (c *groupChange) dropRegexes() {
 
 	for _, regex := range slices.Sorted(maps.Keys(c.consumerGroup.regexes)) {
 		if !used[regex] {
-			c.t.Append(regexTombstone(c.id, regex))
+			c.op.Append(regexTombstone(c.id, regex))
 			c.setRegex(regex, nil)
 		}
 	}
@@ -286,7 +286,7 @@ func (c *groupChange) leave(leaving ...*consumerMember) {
 	c.scheduleTarget()
 
 	m, id := c.m, c.id
-	c.t.Then(func(err error) {
+	c.op.Then(func(err error) {
 		if err != nil {
 			// Timers are set in a new operation, which does not run if the partition has been unloaded.
 			m.Submit(nil, func(*shard.Operation) {

@@ -138,7 +138,7 @@ func (m *machine) consumerHeartbeat(op *shard.Operation, req *consumerHeartbeat)
 	}
 
 	// This comes first, so that the operation has changed nothing when the heartbeat is submitted again.
-	if regex := m.unresolved(group, req); regex != "" {
+	if regex := m.regexToResolve(group, req); regex != "" {
 		return heartbeatResult{resolve: regex}
 	}
 
@@ -202,7 +202,8 @@ func (g *consumerGroup) heartbeat(op *shard.Operation, req *consumerHeartbeat) h
 	// A member's preference matters only if it changes the outcome of the vote. A new groupChange has the members as they were
 	// before.
 	newAssignor := differs(before.meta.ServerAssignor, mem.meta.ServerAssignor) && change.assignorName() != g.groupChange(op).assignorName()
-	targetEpoch := change.subscribe(&mem, req, isNew || newAssignor || !sameSubscription(before.meta, mem.meta))
+	needsNewEpoch := isNew || newAssignor || !sameSubscription(before.meta, mem.meta)
+	targetEpoch := change.subscribe(&mem, req, needsNewEpoch)
 
 	previous := mem.current
 	mem.current = reconcile(previous, targetEpoch, mem.target, req.reported, req.hasReported, func(p topicPartition) bool {
@@ -215,15 +216,15 @@ func (g *consumerGroup) heartbeat(op *shard.Operation, req *consumerHeartbeat) h
 	session := g.touch(&mem)
 	session.awaitRevocation(&mem, !mem.current.revoking.same(previous.revoking))
 	resp := &wire.ConsumerGroupHeartbeatResponse{
-		MemberId: &req.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expect(change.interval(&mem), op),
+		MemberId: &req.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expectHeartbeat(change.interval(&mem), op),
 	}
 
 	// A member sends all its fields when it joins or after an error, and then needs its assignment.
 	isFullRequest := req.RebalanceTimeoutMs != -1 && (req.SubscribedTopicNames != nil || req.SubscribedTopicRegex != nil) && req.hasReported
 	// Resend the assignment until the member reports it. After a lost response, librdkafka retries without sending a
 	// full request.
-	session.unacked = !mem.current.partitions.same(previous.partitions) ||
-		(session.unacked && !(req.hasReported && req.reported.same(mem.current.partitions)))
+	confirmed := req.hasReported && req.reported.same(mem.current.partitions)
+	session.unacked = !mem.current.partitions.same(previous.partitions) || (session.unacked && !confirmed)
 	if isFullRequest || req.MemberEpoch != previous.epoch || session.unacked {
 		resp.Assignment = responseAssignment(mem.current.partitions)
 	}
@@ -239,19 +240,24 @@ func (c *groupChange) subscribe(mem *consumerMember, req *consumerHeartbeat, cha
 	// As in Kafka, explicitly named topics are assigned before those matched by the regular expression.
 	namesFirst := matched && joins && alone && len(mem.meta.SubscribedTopicNames) > 0
 
-	if (matched && !namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, req.resolved)) || changed {
+	newMatches := false
+	if matched && !namesFirst {
+		newMatches = c.storeMatches(*mem.meta.SubscribedTopicRegex, req.resolved)
+	}
+	if changed || newMatches {
 		c.dropRegexes()
 		c.newEpoch()
 	}
 
 	// When the only member changes its subscription, the new target is deferred to its next heartbeat; see nextStepMs.
 	targetEpoch := c.targetEpoch
-	if joins || !changed || !alone {
-		targetEpoch = c.target(mem)
+	deferred := alone && changed && !joins
+	if !deferred {
+		targetEpoch = c.refreshTarget(mem)
 	}
 
 	// The matches are stored after the target was computed, so that they go into the next one.
-	if namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, req.resolved) {
+	if namesFirst && c.storeMatches(*mem.meta.SubscribedTopicRegex, req.resolved) {
 		c.newEpoch()
 	}
 	return targetEpoch

@@ -32,14 +32,16 @@ const (
 // interval returns the delay until the member's next heartbeat, in milliseconds.
 func (c *groupChange) interval(mem *consumerMember) int32 {
 	interval := c.settings().HeartbeatIntervalMs
-	if mem.current.state == memberStable && mem.current.epoch == c.epoch && !c.initializing() {
-		if c.share == nil && c.count() == 1 && c.t.NowMs-c.targetMs < followMs {
+	isStable := mem.current.state == memberStable
+	soleOwner := c.share == nil && c.count() == 1
+	if isStable && mem.current.epoch == c.epoch && !c.initializing() {
+		if soleOwner && c.op.NowMs-c.targetMs < followMs {
 			return min(interval, followMs)
 		}
 		return interval
 	}
-	if mem.current.state == memberStable && c.share == nil && c.count() == 1 {
-		return min(interval, nextStepMs)
+	if isStable && soleOwner {
+		return min(interval, nextStepMs) // a new target assignment is due
 	}
 
 	// The member is waiting for something. In a large group, it returns when progress is expected, but after idlePoll at the latest.
@@ -64,7 +66,9 @@ func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
 		return 0
 	case c.epoch != c.targetEpoch:
 		wait := c.untilTarget() + slackMs
-		if r := c.m.bursts[c.id]; c.epoch-max(r.epoch, c.targetEpoch) > burstChanges && r.waits < maxBurstWaits {
+		burst := c.m.bursts[c.id]
+		newChanges := c.epoch - max(burst.epoch, c.targetEpoch)
+		if newChanges > burstChanges && burst.waits < maxBurstWaits {
 			wait += c.settings().AssignmentIntervalMs // the computation will be postponed; see postponeTarget
 		}
 		if len(mem.current.partitions) == 0 {
@@ -77,7 +81,8 @@ func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
 
 	// The member is waiting for partitions of other members, which learn of the revocation with their next heartbeat. If it finds no
 	// owner, the result is huge, and the caller limits it.
-	first, last := int64(math.MaxInt64), (*consumerMember)(nil)
+	first := int64(math.MaxInt64)
+	var last *consumerMember // adjacent partitions often have the same owner
 	for _, p := range mem.target {
 		owner := c.owners[p.topicPartition]
 		if owner == nil || owner == last || owner.id == mem.id {
@@ -91,11 +96,11 @@ func (c *groupChange) untilProgress(mem *consumerMember, spread int64) int64 {
 		}
 		first = min(first, session.dueMs)
 	}
-	return first - c.t.NowMs + slackMs
+	return first - c.op.NowMs + slackMs
 }
 
-// expect records when the member's next heartbeat is due and returns intervalMs.
-func (s *consumerSession) expect(intervalMs int32, op *shard.Operation) int32 {
+// expectHeartbeat records when the member's next heartbeat is due and returns intervalMs.
+func (s *consumerSession) expectHeartbeat(intervalMs int32, op *shard.Operation) int32 {
 	s.dueMs = op.NowMs + int64(intervalMs)
 	return intervalMs
 }

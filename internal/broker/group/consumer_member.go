@@ -51,7 +51,8 @@ func (c *groupChange) memberOf(req *consumerHeartbeat) (mem *consumerMember, isN
 		return reject(wire.GroupMaxSizeReached,
 			"The %s group has reached its maximum capacity: its target assignment would be too large to store.", groupType)
 	case mem == nil:
-		return &consumerMember{id: strings.Clone(req.MemberId), meta: &wire.ConsumerGroupMemberMetadataValue{RebalanceTimeoutMs: -1}}, true, nil
+		meta := &wire.ConsumerGroupMemberMetadataValue{RebalanceTimeoutMs: -1}
+		return &consumerMember{id: strings.Clone(req.MemberId), meta: meta}, true, nil
 	}
 
 	// A member that has missed the response with its new epoch repeats the previous one. That is safe if all partitions that it
@@ -80,11 +81,11 @@ func (c *groupChange) replace(old *consumerMember, id string) *consumerMember {
 	next.current = memberAssignment{partitions: old.current.partitions}
 
 	c.remove(old)
-	c.t.Append(c.memberRecords().member(c.id, &next))
-	c.t.Append(c.records().target(c.id, id, next.target))
+	c.op.Append(c.memberRecords().member(c.id, &next))
+	c.op.Append(c.records().target(c.id, id, next.target))
 
 	group, oldID := c.id, old.id
-	c.t.Then(func(err error) {
+	c.op.Then(func(err error) {
 		if err == nil {
 			c.m.endSession(group, oldID)
 		}
@@ -119,7 +120,8 @@ func (h *consumerHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *w
 	// A null field, or -1 for the timeout, means that the value has not changed. A member that sends this heartbeat does not use the
 	// classic protocol.
 	updated := *old
-	updated.ClientId, updated.ClientHost, updated.ClassicMemberMetadata = h.client.ID, host, nil
+	updated.ClientId, updated.ClientHost = h.client.ID, host
+	updated.ClassicMemberMetadata = nil
 	if h.InstanceId != nil {
 		updated.InstanceId = h.InstanceId
 	}
@@ -148,12 +150,23 @@ func (h *consumerHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *w
 // unchanged reports whether the heartbeat leaves the member's metadata unchanged, which is the common case.
 func (h *consumerHeartbeat) unchanged(old *wire.ConsumerGroupMemberMetadataValue) bool {
 	same := func(sent, known *string) bool { return sent == nil || !differs(sent, known) }
+	if h.RebalanceTimeoutMs != -1 && h.RebalanceTimeoutMs != old.RebalanceTimeoutMs {
+		return false
+	}
+	if !same(h.InstanceId, old.InstanceId) || !same(h.RackId, old.RackId) || !same(h.ServerAssignor, old.ServerAssignor) {
+		return false
+	}
+
+	// The empty expression is stored as nil.
 	regex := h.SubscribedTopicRegex
-	return (h.RebalanceTimeoutMs == -1 || h.RebalanceTimeoutMs == old.RebalanceTimeoutMs) &&
-		same(h.InstanceId, old.InstanceId) && same(h.RackId, old.RackId) && same(h.ServerAssignor, old.ServerAssignor) &&
-		(same(regex, old.SubscribedTopicRegex) || (*regex == "" && old.SubscribedTopicRegex == nil)) &&
-		(h.SubscribedTopicNames == nil || slices.Equal(h.SubscribedTopicNames, old.SubscribedTopicNames) ||
-			slices.Equal(sortedNames(h.SubscribedTopicNames), old.SubscribedTopicNames))
+	sameRegex := same(regex, old.SubscribedTopicRegex) || (*regex == "" && old.SubscribedTopicRegex == nil)
+	if !sameRegex {
+		return false
+	}
+
+	// The names are sorted, which allocates, only if they differ as sent.
+	names := h.SubscribedTopicNames
+	return names == nil || slices.Equal(names, old.SubscribedTopicNames) || slices.Equal(sortedNames(names), old.SubscribedTopicNames)
 }
 
 // sortedNames returns a sorted copy without duplicates.

@@ -10,27 +10,27 @@ import (
 
 // Records of consumer groups. All have version 0 in Kafka 4.4.
 
-// consumerRecord encodes a record of a consumer, share or streams group.
-func consumerRecord(key, value wire.Record) shard.Record {
+// encodeRecord encodes a record of a consumer, share or streams group.
+func encodeRecord(key, value wire.Record) shard.Record {
 	return shard.Record{Key: wire.AppendCoordinatorKey(nil, key), Value: wire.AppendCoordinatorValue(nil, value, 0)}
 }
 
-func consumerTombstone(key wire.Record) shard.Record {
+func encodeTombstone(key wire.Record) shard.Record {
 	return shard.Record{Key: wire.AppendCoordinatorKey(nil, key)}
 }
 
 func epochRecord(group string, epoch int32, topicsHash int64) shard.Record {
-	return consumerRecord(&wire.ConsumerGroupMetadataKey{GroupId: group},
+	return encodeRecord(&wire.ConsumerGroupMetadataKey{GroupId: group},
 		&wire.ConsumerGroupMetadataValue{Epoch: epoch, MetadataHash: topicsHash})
 }
 
 func targetEpochRecord(group string, epoch int32, nowMs int64) shard.Record {
-	return consumerRecord(&wire.ConsumerGroupTargetAssignmentMetadataKey{GroupId: group},
+	return encodeRecord(&wire.ConsumerGroupTargetAssignmentMetadataKey{GroupId: group},
 		&wire.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: nowMs})
 }
 
 func memberRecord(group, member string, v *wire.ConsumerGroupMemberMetadataValue) shard.Record {
-	return consumerRecord(&wire.ConsumerGroupMemberMetadataKey{GroupId: group, MemberId: member}, v)
+	return encodeRecord(&wire.ConsumerGroupMemberMetadataKey{GroupId: group, MemberId: member}, v)
 }
 
 func targetRecord(group, member string, target assignment) shard.Record {
@@ -40,11 +40,11 @@ func targetRecord(group, member string, target assignment) shard.Record {
 			TopicId: topic, Partitions: partitions.numbers(),
 		})
 	}
-	return consumerRecord(&wire.ConsumerGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
+	return encodeRecord(&wire.ConsumerGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
 }
 
 func currentRecord(group, member string, a *memberAssignment) shard.Record {
-	return consumerRecord(&wire.ConsumerGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member},
+	return encodeRecord(&wire.ConsumerGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member},
 		&wire.ConsumerGroupCurrentMemberAssignmentValue{
 			MemberEpoch: a.epoch, PreviousMemberEpoch: a.previousEpoch, State: int8(a.state),
 			AssignedPartitions: ownedTopics(a.partitions), PartitionsPendingRevocation: ownedTopics(a.revoking),
@@ -124,20 +124,20 @@ func (consumerRecords) memberTombstones(group, member string) []shard.Record {
 }
 
 func regexRecord(group, regex string, v *wire.ConsumerGroupRegularExpressionValue) shard.Record {
-	return consumerRecord(&wire.ConsumerGroupRegularExpressionKey{GroupId: group, RegularExpression: regex}, v)
+	return encodeRecord(&wire.ConsumerGroupRegularExpressionKey{GroupId: group, RegularExpression: regex}, v)
 }
 
 func regexTombstone(group, regex string) shard.Record {
-	return consumerTombstone(&wire.ConsumerGroupRegularExpressionKey{GroupId: group, RegularExpression: regex})
+	return encodeTombstone(&wire.ConsumerGroupRegularExpressionKey{GroupId: group, RegularExpression: regex})
 }
 
 // memberTombstones returns the tombstones for a member. The metadata tombstone comes last, because replaying it removes
 // the member.
 func memberTombstones(group, member string) []shard.Record {
 	return []shard.Record{
-		consumerTombstone(&wire.ConsumerGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
-		consumerTombstone(&wire.ConsumerGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}),
-		consumerTombstone(&wire.ConsumerGroupMemberMetadataKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.ConsumerGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.ConsumerGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.ConsumerGroupMemberMetadataKey{GroupId: group, MemberId: member}),
 	}
 }
 
@@ -151,8 +151,8 @@ func consumerGroupTombstones(group string, c *consumerState) []shard.Record {
 		records = append(records, regexTombstone(group, regex))
 	}
 	return append(records,
-		consumerTombstone(&wire.ConsumerGroupTargetAssignmentMetadataKey{GroupId: group}),
-		consumerTombstone(&wire.ConsumerGroupMetadataKey{GroupId: group}))
+		encodeTombstone(&wire.ConsumerGroupTargetAssignmentMetadataKey{GroupId: group}),
+		encodeTombstone(&wire.ConsumerGroupMetadataKey{GroupId: group}))
 }
 
 // targetOf decodes a member's target assignment.

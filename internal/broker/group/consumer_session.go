@@ -57,7 +57,7 @@ func (g *consumerGroup) sessionTimeoutMs(mem *consumerMember) int64 {
 func (s *consumerSession) expired(op *shard.Operation) {
 	if g := s.m.modernGroup(s.group); g != nil && g.members[s.member] != nil && s.m.onExpiry != nil {
 		if mem := g.members[s.member]; mem.current.epoch != staticLeaveEpoch {
-			s.m.onExpiry(Expiry{g.id, mem.meta.ClientId, mem.meta.ClientHost, g.sessionTimeoutMs(mem)})
+			s.m.onExpiry(Expiry{Group: g.id, ClientID: mem.meta.ClientId, Host: mem.meta.ClientHost, TimeoutMs: g.sessionTimeoutMs(mem)})
 		}
 	}
 	s.fence(op, "session expired")

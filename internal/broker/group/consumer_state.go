@@ -28,12 +28,12 @@ type consumerState struct {
 	// The remaining fields are derived from the members.
 
 	// owners maps each assigned or not yet revoked partition to its owner.
-	owners  map[topicPartition]*consumerMember
-	static  map[string]string // member IDs by instance ID; allocated on first use
-	classic int               // number of members that use the classic protocol
-	idBytes int               // total length of all member IDs
-	wanted  map[string]int    // number of members and regular expressions that subscribe to each topic
-	index   topicIndex        // shared by all groups
+	owners        map[topicPartition]*consumerMember
+	static        map[string]string // member IDs by instance ID; allocated on first use
+	classic       int               // number of members that use the classic protocol
+	idBytes       int               // total length of all member IDs
+	subscriptions map[string]int    // number of members and regular expressions that subscribe to each topic
+	index         topicIndex        // shared by all groups
 }
 
 // consumerMember is the replicated state of one member. Replay replaces the values of its fields and never modifies
@@ -76,7 +76,7 @@ const (
 
 func newConsumerState(id string, index topicIndex) *consumerState {
 	return &consumerState{
-		id: id, wanted: map[string]int{}, index: index,
+		id: id, subscriptions: map[string]int{}, index: index,
 		members: map[string]*consumerMember{}, owners: map[topicPartition]*consumerMember{},
 	}
 }
@@ -149,7 +149,8 @@ func (s *state) consumer(id string, create bool) *consumerState {
 
 	stored = s.ensure(id)
 	stored.dropStreams()
-	stored.exists, stored.consumer = true, newConsumerState(id, s.topics)
+	stored.exists = true
+	stored.consumer = newConsumerState(id, s.topics)
 	return stored.consumer
 }
 
@@ -164,7 +165,8 @@ func (s *state) applyConsumerEpoch(id string, v wire.Record) {
 	if stored := s.groups[id]; stored != nil && stored.consumer != nil && stored.consumer.isConsumerGroup() {
 		stored.consumer.forgetTopics()
 		// Offsets are preserved when the group changes its type. DeleteGroups deletes them before this record.
-		stored.consumer, stored.exists = nil, stored.meta != nil || len(stored.offsets) > 0
+		stored.consumer = nil
+		stored.exists = stored.meta != nil || len(stored.offsets) > 0
 		s.forgetIfEmpty(id, stored)
 	}
 }

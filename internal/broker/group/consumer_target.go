@@ -14,9 +14,9 @@ type targetKey string
 // retryMs is the backoff after a failed append, for example because the disk is full.
 const retryMs = 1_000
 
-// target returns the target assignment epoch. An outdated target is either recomputed immediately and stored in mem, or its
+// refreshTarget returns the target assignment epoch. An outdated target is either recomputed immediately and stored in mem, or its
 // computation is scheduled.
-func (c *groupChange) target(mem *consumerMember) int32 {
+func (c *groupChange) refreshTarget(mem *consumerMember) int32 {
 	if c.epoch == c.targetEpoch {
 		return c.targetEpoch
 	}
@@ -25,26 +25,27 @@ func (c *groupChange) target(mem *consumerMember) int32 {
 		return c.targetEpoch
 	}
 
-	targets := c.prepareTargets()()
-	before := len(c.t.Records)
+	assign := c.prepareTargets()
+	targets := assign()
+	before := len(c.op.Records)
 	// The requesting member is tested first, because it may be new and therefore not in the stored members.
 	for _, id := range slices.Sorted(maps.Keys(targets)) {
 		if id == mem.id || !c.consumerGroup.members[id].target.same(targets[id]) {
-			c.t.Append(c.records().target(c.id, id, targets[id]))
+			c.op.Append(c.records().target(c.id, id, targets[id]))
 		}
 	}
 
 	// The heartbeat must not fail for lack of memory for the target, so fall back to the scheduled computation.
-	if len(targets) > 1 && !c.m.Fits(c.t.Records...) {
-		c.t.Records = c.t.Records[:before]
+	if len(targets) > 1 && !c.m.Fits(c.op.Records...) {
+		c.op.Records = c.op.Records[:before]
 		c.scheduleTarget()
 		return c.targetEpoch
 	}
 
 	mem.target = targets[mem.id]
-	c.t.Append(c.records().targetEpoch(c.id, c.epoch, c.t.NowMs))
+	c.op.Append(c.records().targetEpoch(c.id, c.epoch, c.op.NowMs))
 	if len(targets) > 1 {
-		c.m.noteTarget(c.t, c.id, c.epoch, len(targets))
+		c.m.noteTarget(c.op, c.id, c.epoch, len(targets))
 	}
 	return c.epoch
 }
@@ -60,7 +61,11 @@ func (c *groupChange) assignsImmediately() bool {
 		return false
 	case c.count() <= 1:
 		return true
-	case c.count() > smallGroupMembers, c.epoch == c.consumerGroup.epoch, c.untilTarget() > 0:
+	case c.count() > smallGroupMembers:
+		return false
+	case c.epoch == c.consumerGroup.epoch:
+		return false // this operation has not bumped the epoch
+	case c.untilTarget() > 0:
 		return false
 	}
 
@@ -96,7 +101,8 @@ func (c *groupChange) scheduleTarget() {
 // passed.
 func (c *groupChange) untilTarget() int64 {
 	intervalMs := c.settings().AssignmentIntervalMs
-	wait := min(max(c.targetMs, c.m.bursts[c.id].lastMs)+intervalMs-c.t.NowMs, intervalMs) // the clock may have been set back
+	lastMs := max(c.targetMs, c.m.bursts[c.id].lastMs)
+	wait := min(lastMs+intervalMs-c.op.NowMs, intervalMs) // the clock may have been set back
 
 	if delayMs := c.initialDelayMs(); delayMs > 0 {
 		return delayMs
@@ -131,7 +137,7 @@ func (c *groupChange) postponeTarget() bool {
 		return false
 	}
 
-	c.m.bursts[c.id] = joinBurst{c.t.NowMs, c.epoch, burst.waits + 1}
+	c.m.bursts[c.id] = joinBurst{lastMs: c.op.NowMs, epoch: c.epoch, waits: burst.waits + 1}
 	c.scheduleTarget()
 	return true
 }

@@ -15,11 +15,11 @@ type topicIndex map[string]map[string]struct{}
 // countSubscriptions adds delta to the subscription count of each topic and updates the index.
 func (c *consumerState) countSubscriptions(topics []string, delta int) {
 	for _, topic := range topics {
-		c.wanted[topic] += delta
+		c.subscriptions[topic] += delta
 		groups := c.index[topic]
 		switch {
-		case c.wanted[topic] <= 0:
-			delete(c.wanted, topic)
+		case c.subscriptions[topic] <= 0:
+			delete(c.subscriptions, topic)
 			delete(groups, c.id)
 			if len(groups) == 0 {
 				delete(c.index, topic)
@@ -34,8 +34,8 @@ func (c *consumerState) countSubscriptions(topics []string, delta int) {
 
 // forgetTopics removes a deleted group from the index. Entries may remain if compaction left records of its members.
 func (c *consumerState) forgetTopics() {
-	for topic := range c.wanted {
-		c.countSubscriptions([]string{topic}, -c.wanted[topic])
+	for topic := range c.subscriptions {
+		c.countSubscriptions([]string{topic}, -c.subscriptions[topic])
 	}
 }
 
@@ -57,7 +57,7 @@ func (c *consumerState) setRegex(regex string, v *wire.ConsumerGroupRegularExpre
 // subscribedTopicNames returns the topics to which the group subscribes after the change, sorted.
 func (c *groupChange) subscribedTopicNames() []string {
 	// The stored counts must not be modified, so they are copied before the first change.
-	counts, copied := c.wanted, false
+	counts, copied := c.subscriptions, false
 	add := func(topics []string, delta int) {
 		if len(topics) == 0 {
 			return
@@ -132,9 +132,14 @@ func (c *groupChange) hash() int64 {
 // fits reports whether the group's target assignment would still fit into one batch if this member joined.
 func (c *groupChange) fits(id string) bool {
 	// Upper bounds for the parts of a target assignment record, besides the group ID and the member ID.
-	const perMember, perTopic, perPartition = recordOverheadBytes + 2 + 2 + 2 + 2 + 5 + 1, 16 + 5 + 1, 4
+	const (
+		perMember    = recordOverheadBytes + 2 + 2 + 2 + 2 + 5 + 1 // record type, two ID lengths, version, topic count, tags
+		perTopic     = 16 + 5 + 1                                  // topic ID, partition count, tags
+		perPartition = 4
+	)
+
 	members, partitions, topics := c.count()+1, 0, 0
-	for name := range c.wanted {
+	for name := range c.subscriptions {
 		if topic, ok := c.topics.TopicByName(name); ok {
 			partitions += int(topic.Partitions)
 			topics++
@@ -142,6 +147,7 @@ func (c *groupChange) fits(id string) bool {
 	}
 
 	// A topic has an entry in the record of each member that gets one of its partitions.
-	bytes := members*(perMember+len(c.id)) + c.idBytes + len(id) + min(partitions, members*topics)*perTopic + partitions*perPartition
+	topicEntries := min(partitions, members*topics)
+	bytes := members*(perMember+len(c.id)) + c.idBytes + len(id) + topicEntries*perTopic + partitions*perPartition
 	return bytes <= shard.MaxBatchBytes/2 // leave space for replaced members and for other records
 }

@@ -64,12 +64,12 @@ func (m *machine) deleteGroup(op *shard.Operation, id string) deleteStep {
 
 	// A share group's state in the share coordinators is deleted first, while the group's record still lists the topics.
 	if group, ok := group.(*shareGroup); ok {
-		if states := group.forgetTopics(op, group.share.all()); states != nil {
+		if states := group.beginDeletion(op, group.share.all()); states != nil {
 			return deleteStep{states: states}
 		}
 	}
 
-	batch := tombstones{t: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
+	batch := tombstones{op: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	full := false
 	if stored := m.state.group(id); stored != nil {
 		stored.eachPartition(func(topic string, partition int32) bool {

@@ -29,7 +29,7 @@ func (m *machine) scheduleExpiry() {
 
 // sweep expires offsets for the next batch of groups, and schedules another step if groups remain.
 func (m *machine) sweep(op *shard.Operation) {
-	batch := tombstones{t: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
+	batch := tombstones{op: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	// Taking the earlier clock keeps a forward jump of the wall clock from expiring everything at once.
 	nowMs := min(op.NowMs, m.Runtime.SteadyMs())
 	for visited := 0; len(m.expiry.left) > 0 && visited < sweepGroups && !batch.full; visited++ {
@@ -102,7 +102,7 @@ func (m *machine) expired(g groupKind, offset *committedOffset, nowMs int64) boo
 
 // tombstones collects tombstones for one batch.
 type tombstones struct {
-	t       *shard.Operation
+	op      *shard.Operation
 	bytes   int // size of the batch so far
 	limit   int
 	offsets int  // number of offset tombstones
@@ -125,14 +125,14 @@ func (b *tombstones) add(records ...shard.Record) bool {
 		size += recordBytes(r)
 	}
 	// An empty batch takes anything, so that every step makes progress.
-	if n := len(b.t.Records); n > 0 && (b.bytes+size > b.limit || n >= sweepRecords) {
+	if n := len(b.op.Records); n > 0 && (b.bytes+size > b.limit || n >= sweepRecords) {
 		b.full = true
 		return false
 	}
 
 	b.bytes += size
 	for _, r := range records {
-		b.t.Append(r)
+		b.op.Append(r)
 	}
 	return true
 }

@@ -10,9 +10,9 @@ import (
 // backupMembers finds the members that came from the backup from which the cluster was restored. They belonged to another
 // cluster, so restarted applications should not wait for their sessions to expire. It is soft state.
 type backupMembers struct {
-	// end is the offset at which the backup's records end, once asked is set.
-	end   int64
-	asked bool
+	// end is the offset at which the backup's records end, once endKnown is set.
+	end      int64
+	endKnown bool
 	// found is set once the replay has reached end. ids then holds the members at that offset, by group.
 	found bool
 	ids   map[string]map[string]bool
@@ -21,11 +21,12 @@ type backupMembers struct {
 // findBackupMembers must be called before the record at offset is replayed, until backup.found is set.
 func (m *machine) findBackupMembers(offset int64) {
 	backup := &m.backup
-	if !backup.asked && m.restoredEnd != nil {
-		backup.end, backup.asked = m.restoredEnd(m.partition), true
+	if !backup.endKnown && m.restoredEnd != nil {
+		backup.end, backup.endKnown = m.restoredEnd(m.partition), true
 	}
 
-	if backup.found = offset >= backup.end; !backup.found {
+	backup.found = offset >= backup.end
+	if !backup.found {
 		return
 	}
 

@@ -64,7 +64,9 @@ func lowered(names []string) map[string]bool {
 }
 
 func (f *listFilter) selects(s *groupStatus) bool {
-	return (len(f.states) == 0 || f.states[strings.ToLower(s.state)]) && (len(f.types) == 0 || f.types[s.groupType])
+	stateMatches := len(f.states) == 0 || f.states[strings.ToLower(s.state)]
+	typeMatches := len(f.types) == 0 || f.types[s.groupType]
+	return stateMatches && typeMatches
 }
 
 // list lists the groups of the partition.

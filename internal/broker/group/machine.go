@@ -23,16 +23,16 @@ type machine struct {
 	// shareConfig returns the settings of a share group.
 	shareConfig func(id string) ConsumerGroupConfig
 	// streamsConfig returns the settings of a streams group.
-	streamsConfig func(id string) *StreamsGroupConfig
-	shareStates   ShareStates
-	onExpiry      func(Expiry) // may be nil
-	newUUID       func() wire.UUID
-	level         func() int16 // Options.MetadataVersion
-	maxBytes      func() int   // Options.MaxMessageBytes
-	metrics       *metrics.Group
-	log           *slog.Logger
-	deleted       deletedTopics // has its own lock, because TopicDeleted adds to it from outside the loop
-	restoredEnd   func(partition int32) int64
+	streamsConfig   func(id string) *StreamsGroupConfig
+	shareStates     ShareStates
+	onExpiry        func(Expiry) // may be nil
+	newUUID         func() wire.UUID
+	metadataVersion func() int16 // may be nil
+	maxBytes        func() int   // Options.MaxMessageBytes
+	metrics         *metrics.Group
+	log             *slog.Logger
+	deleted         deletedTopics // has its own lock, because TopicDeleted adds to it from outside the loop
+	restoredEnd     func(partition int32) int64
 
 	// state is the replicated state. All following fields are soft state.
 	state state
@@ -62,20 +62,20 @@ type machine struct {
 
 func newMachine(partition int32, opts *Options) *machine {
 	m := &machine{
-		partition:     partition,
-		config:        opts.Config,
-		topics:        opts.Topics,
-		groupConfig:   opts.ConsumerGroup,
-		shareConfig:   opts.ShareGroup,
-		streamsConfig: opts.StreamsGroup,
-		shareStates:   opts.ShareStates,
-		newUUID:       opts.NewUUID,
-		level:         opts.MetadataVersion,
-		maxBytes:      opts.MaxMessageBytes,
-		metrics:       opts.Metrics,
-		restoredEnd:   opts.RestoredEnd,
-		onExpiry:      opts.Expired,
-		log:           opts.Log.With("topic", offsetsTopic, "partition", partition),
+		partition:       partition,
+		config:          opts.Config,
+		topics:          opts.Topics,
+		groupConfig:     opts.ConsumerGroup,
+		shareConfig:     opts.ShareGroup,
+		streamsConfig:   opts.StreamsGroup,
+		shareStates:     opts.ShareStates,
+		newUUID:         opts.NewUUID,
+		metadataVersion: opts.MetadataVersion,
+		maxBytes:        opts.MaxMessageBytes,
+		metrics:         opts.Metrics,
+		restoredEnd:     opts.RestoredEnd,
+		onExpiry:        opts.Expired,
+		log:             opts.Log.With("topic", offsetsTopic, "partition", partition),
 	}
 	m.reset()
 	return m
@@ -92,7 +92,9 @@ func (m *machine) reset() {
 	m.streamsSessions = map[string]*streamsSession{}
 	m.backup = backupMembers{}
 	m.ForgetOperations()
-	m.pendingJoins, m.expiry, m.guards = 0, expirySweep{}, map[int64]offsetGuard{}
+	m.pendingJoins = 0
+	m.expiry = expirySweep{}
+	m.guards = map[int64]offsetGuard{}
 }
 
 // Replay implements shard.Machine.
@@ -118,7 +120,8 @@ func (m *machine) Loaded(int64) {
 	members := 0
 	var active []string // sorted below, for determinism
 	for id, stored := range m.state.groups {
-		if stored.consumer != nil || (stored.exists && stored.meta != nil && len(stored.meta.Members) > 0) {
+		hasClassicMembers := stored.exists && stored.meta != nil && len(stored.meta.Members) > 0
+		if stored.consumer != nil || hasClassicMembers {
 			active = append(active, id)
 		}
 	}
@@ -178,17 +181,22 @@ func (m *machine) keep(g *classicGroup) { m.groups[g.id] = g }
 
 // forget drops a classic group's soft state and timers, if any, and fails its pending requests.
 func (m *machine) forget(id string) {
-	if g := m.groups[id]; g != nil {
-		g.cancelTimers()
-		m.pendingJoins -= len(g.pendingJoins)
-		code := wire.UnknownMemberId
-		if g.upgrading {
-			code = wire.RebalanceInProgress // the members rejoin the upgraded group
-		}
-		g.abandon(code)
-		delete(m.groups, id)
-		m.SetSoftBytes(id, 0)
+	group := m.groups[id]
+	if group == nil {
+		return
 	}
+
+	group.cancelTimers()
+	m.pendingJoins -= len(group.pendingJoins)
+
+	code := wire.UnknownMemberId
+	if group.upgrading {
+		code = wire.RebalanceInProgress // the members rejoin the upgraded group
+	}
+	group.abandon(code)
+
+	delete(m.groups, id)
+	m.SetSoftBytes(id, 0)
 }
 
 // forgetIfIdle drops the soft state of a group without members and pending joins.

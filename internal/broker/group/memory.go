@@ -31,30 +31,30 @@ func (c *Coordinator) Use(groupID string, user fair.StateOwner) (done func()) {
 func (c *Coordinator) Ledger() *shard.Ledger { return c.ledger }
 
 // extraBytes returns the memory of the records that are much larger in decoded form. Replay reports invalid ones.
-func extraBytes(r shard.Record) int64 {
-	switch wire.NewReader(r.Key).Int16() {
+func extraBytes(record shard.Record) int64 {
+	switch wire.NewReader(record.Key).Int16() {
 	case new(wire.GroupMetadataKey).RecordType(), new(wire.ConsumerGroupMetadataKey).RecordType(),
 		new(wire.ShareGroupMetadataKey).RecordType(), new(wire.StreamsGroupMetadataKey).RecordType():
 		return membershipBytes
 	case new(wire.ConsumerGroupMemberMetadataKey).RecordType():
 		var member wire.ConsumerGroupMemberMetadataValue
-		_ = decodeValue(&member, r.Value)
+		_ = decodeValue(&member, record.Value)
 		return memberBytes + subscriptionBytes*int64(len(member.SubscribedTopicNames))
 	case new(wire.ShareGroupMemberMetadataKey).RecordType():
 		var member wire.ShareGroupMemberMetadataValue
-		_ = decodeValue(&member, r.Value)
+		_ = decodeValue(&member, record.Value)
 		return memberBytes + subscriptionBytes*int64(len(member.SubscribedTopicNames))
 	case new(wire.ShareGroupStatePartitionMetadataKey).RecordType():
 		var topics wire.ShareGroupStatePartitionMetadataValue
-		_ = decodeValue(&topics, r.Value)
+		_ = decodeValue(&topics, record.Value)
 		partitions := 0
 		for _, topic := range slices.Concat(topics.InitializingTopics, topics.InitializedTopics) {
 			partitions += len(topic.Partitions)
 		}
-		return int64(partitions) * int64(sharePartitionBytes+3*len(r.Key))
+		return int64(partitions) * int64(sharePartitionBytes+3*len(record.Key))
 	case new(wire.StreamsGroupTopologyKey).RecordType(), new(wire.StreamsGroupMemberMetadataKey).RecordType():
 		const factor = 16 // these are lists of short names
-		return factor * int64(len(r.Value))
+		return factor * int64(len(record.Value))
 	}
 	return 0
 }
@@ -77,6 +77,7 @@ func (m *machine) joinWithinMemory(op *shard.Operation, req *joinRequest) {
 
 	m.join(op, req)
 	if g := m.groups[req.GroupId]; g != nil {
-		m.SetSoftBytes(g.id, g.recordBytes(g.members.least)+g.members.bytes+memberBytes*(g.members.len()+len(g.pendingJoins)))
+		members := g.members.len() + len(g.pendingJoins)
+		m.SetSoftBytes(g.id, g.recordBytes(g.members.least)+g.members.bytes+memberBytes*members)
 	}
 }

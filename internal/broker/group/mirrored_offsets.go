@@ -67,14 +67,16 @@ func (c *Coordinator) StoreMirrored(req MirroredOffsets) (skipped string, _ erro
 func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string, _ error) {
 	var unset []wire.AlterShareGroupOffsetsRequestTopic
 	for _, copied := range req.Offsets {
-		local := c.describeShareOffsets(&wire.DescribeShareGroupOffsetsRequestGroup{
+		described := c.describeShareOffsets(&wire.DescribeShareGroupOffsetsRequestGroup{
 			GroupId: req.Group,
 			Topics:  []wire.DescribeShareGroupOffsetsRequestTopic{{TopicName: copied.Topic, Partitions: []int32{copied.Partition}}},
-		}).Topics[0].Partitions[0]
+		})
+		local := described.Topics[0].Partitions[0]
+
 		switch {
 		case local.ErrorCode != wire.None:
 			return "", local.ErrorCode
-		case local.StartOffset == noStart:
+		case local.StartOffset == noStartOffset:
 			if len(unset) == 0 || unset[len(unset)-1].TopicName != copied.Topic {
 				unset = append(unset, wire.AlterShareGroupOffsetsRequestTopic{TopicName: copied.Topic})
 			}
@@ -113,15 +115,16 @@ func (c *Coordinator) storeMirroredStarts(req *MirroredOffsets) (skipped string,
 
 // storeMirrored appends the records for the offsets. The caller must discard them if the result has an error.
 func (m *machine) storeMirrored(op *shard.Operation, req *MirroredOffsets) (result mirroredResult) {
-	// A share group is never idle.
 	if g := m.groupKind(req.Group); g != nil && !g.idle() {
-		if _, shares := g.(*shareGroup); shares {
+		if _, shares := g.(*shareGroup); shares { // it is never idle, even without members
 			return mirroredResult{skipped: otherGroupType}
 		}
 		return mirroredResult{skipped: hasLocalMembers}
 	}
 
-	stored, topics, size := cmp.Or(m.state.groups[req.Group], new(groupState)), m.topics(), 0
+	stored := cmp.Or(m.state.groups[req.Group], new(groupState))
+	topics := m.topics()
+	size := 0
 	for _, copied := range req.Offsets {
 		topic, mirror := topics.Mirror(copied.Topic)
 		if topic.State != metadata.Mirroring || topic.ID != copied.TopicID || mirror == nil {
@@ -131,7 +134,8 @@ func (m *machine) storeMirrored(op *shard.Operation, req *MirroredOffsets) (resu
 
 		old, exists := stored.offsets.find(copied.Topic, copied.Partition)
 		// Clocks decide only where the topic ID cannot: a reversed topic has offsets from before it was mirrored.
-		exists = exists && sameTopic(old.topicID, topic.ID) && (old.commitMs >= topic.StartedMs || (!mirror.Reverse && !old.topicID.IsZero()))
+		sinceMirroring := old.commitMs >= topic.StartedMs || (!mirror.Reverse && !old.topicID.IsZero())
+		exists = exists && sameTopic(old.topicID, topic.ID) && sinceMirroring
 		unchanged := exists && old.offset == copied.Offset && old.metadata == string(copied.Metadata)
 		newer := exists && old.stamp.After(req.Stamp)
 

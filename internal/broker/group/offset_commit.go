@@ -80,20 +80,20 @@ func (c *Coordinator) resolvePartitions(
 ) []commitItem {
 	topic, missing := c.lookupTopic(byID, req.Name, req.TopicId)
 	for i := range req.Partitions {
-		p := &req.Partitions[i]
+		partition := &req.Partitions[i]
 		switch {
 		case missing != wire.None:
 			*codes[i] = missing
-		case p.PartitionIndex < 0 || p.PartitionIndex >= topic.Partitions:
+		case partition.PartitionIndex < 0 || partition.PartitionIndex >= topic.Partitions:
 			*codes[i] = wire.UnknownTopicOrPartition
 		default: // negative offsets are allowed, as in Kafka; kafkajs commits -1 to reset a group
 			items = append(items, commitItem{
 				topic:     topic.Name,
 				topicID:   topic.ID,
-				partition: p.PartitionIndex,
-				committed: p,
+				partition: partition.PartitionIndex,
+				committed: partition,
 				code:      codes[i],
-				tooLarge:  p.CommittedMetadata != nil && tooLong(*p.CommittedMetadata, c.opts.Config.OffsetMetadataMaxBytes),
+				tooLarge:  partition.CommittedMetadata != nil && tooLong(*partition.CommittedMetadata, c.opts.Config.OffsetMetadataMaxBytes),
 			})
 		}
 	}
@@ -246,8 +246,9 @@ func (m *machine) checkCommit(req *commitRequest) wire.ErrorCode {
 
 	// Old transactional clients send neither a member ID nor a generation.
 	inTxn := req.txn.Kind == shard.InTransaction
+	anonymous := simple && req.memberID == "" && req.instanceID == nil
 	switch {
-	case inTxn && simple && req.memberID == "" && req.instanceID == nil && m.shareGroup(req.groupID) == nil:
+	case inTxn && anonymous && m.shareGroup(req.groupID) == nil:
 		return wire.None
 	case group == nil && simple:
 		return wire.None // a group without members, perhaps created by this commit

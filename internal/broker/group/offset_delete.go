@@ -20,9 +20,9 @@ func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDe
 
 	// The first operation runs even without items, so that the errors of the group are reported.
 	for first := true; first || len(items) > 0; first = false {
-		n := c.tombstonesPerBatch(req.GroupId, items)
+		batchSize := c.tombstonesPerBatch(req.GroupId, items)
 		result, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, op *shard.Operation) *deleteResult {
-			return m.deleteOffsets(op, req.GroupId, items[:n])
+			return m.deleteOffsets(op, req.GroupId, items[:batchSize])
 		})
 		if code == wire.None {
 			code = result.code
@@ -34,7 +34,7 @@ func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDe
 		for i, c := range result.codes {
 			*items[i].code = c
 		}
-		items = items[n:]
+		items = items[batchSize:]
 	}
 	return resp
 }
@@ -102,15 +102,16 @@ func (m *machine) deleteOffsets(op *shard.Operation, groupID string, items []del
 	}
 
 	result := &deleteResult{codes: make([]wire.ErrorCode, len(items))}
-	committed := m.committed(groupID)
+	committed := m.committedOffsets(groupID)
 	for i := range items {
 		if group.subscribesTo(items[i].topic) {
 			result.codes[i] = wire.GroupSubscribedToTopic
 			continue
 		}
 		// A tombstone also drops the pending offsets of open transactions.
-		if _, ok := committed.find(items[i].topic, items[i].partition); ok || m.unstable(groupID, items[i].topic, items[i].partition) {
-			op.Append(offsetTombstone(groupID, items[i].topic, items[i].partition))
+		topic, partition := items[i].topic, items[i].partition
+		if _, ok := committed.find(topic, partition); ok || m.hasPendingOffset(groupID, topic, partition) {
+			op.Append(offsetTombstone(groupID, topic, partition))
 		}
 	}
 	return result

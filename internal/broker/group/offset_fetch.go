@@ -65,11 +65,12 @@ func (c *Coordinator) startFetch(
 ) *shard.Reply[*wire.OffsetFetchResponseGroup] {
 	c.resolveTopics(version, req.Topics)
 	return shard.Start(c.partitions, req.GroupId, func(m *machine, op *shard.Operation, reply *shard.Reply[*wire.OffsetFetchResponseGroup]) {
-		if code := m.checkFetch(req); code != wire.None {
+		switch code := m.checkFetch(req); {
+		case code != wire.None:
 			reply.Value = fetchError(version, req, code)
-		} else if req.Topics == nil {
+		case req.Topics == nil:
 			reply.Value = m.fetchAll(req.GroupId, requireStable)
-		} else {
+		default:
 			reply.Value = m.fetch(version, req, requireStable)
 		}
 		op.Respond(reply)
@@ -180,23 +181,23 @@ func fetchedOffset(partition int32, c committedOffset) wire.OffsetFetchResponseP
 	}
 }
 
-// committed returns the group's offsets, or nil if the group does not exist.
-func (m *machine) committed(groupID string) offsets {
+// committedOffsets returns the group's offsets, or nil if the group does not exist.
+func (m *machine) committedOffsets(groupID string) offsets {
 	if stored := m.state.group(groupID); stored != nil {
 		return stored.offsets
 	}
 	return nil
 }
 
-// unstable reports whether an open transaction may change the offset.
-func (m *machine) unstable(groupID, topic string, partition int32) bool {
+// hasPendingOffset reports whether an open transaction may change the offset.
+func (m *machine) hasPendingOffset(groupID, topic string, partition int32) bool {
 	stored := m.state.groups[groupID]
 	return stored != nil && stored.pending.has(topic, partition)
 }
 
 // fetch returns the offsets of the requested partitions.
 func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, requireStable bool) *wire.OffsetFetchResponseGroup {
-	committed, noMetadata := m.committed(req.GroupId), new(string)
+	committed, noMetadata := m.committedOffsets(req.GroupId), new(string)
 	resp := &wire.OffsetFetchResponseGroup{
 		GroupId: req.GroupId, Topics: make([]wire.OffsetFetchResponseTopics, len(req.Topics)),
 	}
@@ -210,12 +211,15 @@ func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, requir
 
 		for k, partition := range requested.PartitionIndexes {
 			offset, ok := committed.find(requested.Name, partition)
-			if requireStable && code == wire.None && m.unstable(req.GroupId, requested.Name, partition) {
-				topic.Partitions[k] = noOffset(partition, wire.UnstableOffsetCommit, noMetadata)
-			} else if ok && code == wire.None && sameTopic(offset.topicID, requested.TopicId) {
-				topic.Partitions[k] = fetchedOffset(partition, offset)
-			} else {
+			switch {
+			case code != wire.None:
 				topic.Partitions[k] = noOffset(partition, code, noMetadata)
+			case requireStable && m.hasPendingOffset(req.GroupId, requested.Name, partition):
+				topic.Partitions[k] = noOffset(partition, wire.UnstableOffsetCommit, noMetadata)
+			case ok && sameTopic(offset.topicID, requested.TopicId):
+				topic.Partitions[k] = fetchedOffset(partition, offset)
+			default:
+				topic.Partitions[k] = noOffset(partition, wire.None, noMetadata)
 			}
 		}
 		resp.Topics[i] = topic
@@ -231,13 +235,13 @@ func sameTopic(committed, requested wire.UUID) bool {
 
 // fetchAll returns all offsets of the group, by topic and partition.
 func (m *machine) fetchAll(groupID string, requireStable bool) *wire.OffsetFetchResponseGroup {
-	committed, topics := m.committed(groupID), m.topics()
+	committed, topics := m.committedOffsets(groupID), m.topics()
 	resp := &wire.OffsetFetchResponseGroup{GroupId: groupID, Topics: make([]wire.OffsetFetchResponseTopics, 0, len(committed))}
 	for _, name := range slices.Sorted(maps.Keys(committed)) {
 		topic := wire.OffsetFetchResponseTopics{Name: name}
 		current, _ := topics.TopicByName(name) // for an unknown topic, the zero ID matches every offset
 		for _, partition := range slices.Sorted(maps.Keys(committed[name])) {
-			if requireStable && m.unstable(groupID, name, partition) {
+			if requireStable && m.hasPendingOffset(groupID, name, partition) {
 				topic.Partitions = append(topic.Partitions, noOffset(partition, wire.UnstableOffsetCommit, new(string)))
 			} else if c := committed[name][partition]; sameTopic(c.topicID, current.ID) {
 				topic.Partitions = append(topic.Partitions, fetchedOffset(partition, *c))
@@ -249,4 +253,13 @@ func (m *machine) fetchAll(groupID string, requireStable bool) *wire.OffsetFetch
 		}
 	}
 	return resp
+}
+
+// fetchCode translates an error code for OffsetFetch. Consumers before Kafka 3.9 treat COORDINATOR_NOT_AVAILABLE in
+// that response as fatal.
+func fetchCode(code wire.ErrorCode) wire.ErrorCode {
+	if code == wire.CoordinatorNotAvailable {
+		return wire.NotCoordinator
+	}
+	return code
 }

@@ -38,7 +38,7 @@ func offsetCommitKey(groupID, topic string, partition int32) []byte {
 
 // offsetCommitVersion returns the latest version that Kafka can read at the cluster's metadata.version.
 func (m *machine) offsetCommitVersion() int16 {
-	if m.level != nil && !metadata.FlexibleCoordinatorRecords(m.level()) {
+	if m.metadataVersion != nil && !metadata.FlexibleCoordinatorRecords(m.metadataVersion()) {
 		return offsetCommitRigidVersion
 	}
 	return offsetCommitVersion

@@ -29,40 +29,45 @@ func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bo
 	return v, nil
 }
 
-// unresolved returns the member's regular expression if it must be resolved before the heartbeat can be handled, and ""
-// otherwise. g may be nil.
-func (m *machine) unresolved(g *consumerGroup, req *consumerHeartbeat) string {
+// regexToResolve returns the member's regular expression if it must be resolved before the heartbeat can be handled, and ""
+// otherwise. group may be nil.
+func (m *machine) regexToResolve(group *consumerGroup, req *consumerHeartbeat) string {
 	if req.resolved != nil {
 		return ""
 	}
 
 	// A heartbeat omits the expression if it has not changed.
 	regex := req.SubscribedTopicRegex
-	if regex == nil && g != nil && g.members[req.MemberId] != nil {
-		regex = g.members[req.MemberId].meta.SubscribedTopicRegex
+	if regex == nil && group != nil && group.members[req.MemberId] != nil {
+		regex = group.members[req.MemberId].meta.SubscribedTopicRegex
 	}
 	if regex == nil || *regex == "" {
 		return ""
 	}
 
-	if g != nil {
-		if resolved := g.regexes[*regex]; resolved != nil {
-			ageMs := m.Runtime.SteadyMs() - resolved.Timestamp
-			// The age is negative if the previous coordinator's clock was ahead.
-			if ageMs >= 0 && (ageMs < regexPauseMs || (ageMs < m.config.ConsumerRegexRefreshMs && resolved.Version >= m.topicsVersion)) {
-				return ""
-			}
-		}
+	if group == nil || group.regexes[*regex] == nil {
+		return *regex
+	}
+
+	resolved := group.regexes[*regex]
+	ageMs := m.Runtime.SteadyMs() - resolved.Timestamp
+	switch {
+	case ageMs < 0: // the previous coordinator's clock was ahead
+		return *regex
+	case ageMs < regexPauseMs:
+		return ""
+	case ageMs < m.config.ConsumerRegexRefreshMs && resolved.Version >= m.topicsVersion: // no topic has changed since
+		return ""
 	}
 	return *regex
 }
 
-// resolved stores the topics that match a regular expression and reports whether they have changed.
-func (c *groupChange) resolved(regex string, v *wire.ConsumerGroupRegularExpressionValue) bool {
+// storeMatches stores the topics that match a regular expression and reports whether they have changed.
+func (c *groupChange) storeMatches(regex string, v *wire.ConsumerGroupRegularExpressionValue) bool {
 	old := c.consumerGroup.regexes[regex]
 	v.Timestamp = c.m.Runtime.SteadyMs()
 	c.setRegex(regex, v)
-	c.t.Append(regexRecord(c.id, regex, v))
+	c.op.Append(regexRecord(c.id, regex, v))
 
 	if old == nil {
 		return len(v.Topics) > 0

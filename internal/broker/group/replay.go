@@ -48,15 +48,15 @@ func (s *state) apply(offset int64, record shard.Record) (deleted string, err er
 		return "", s.applyConsumerGroup(key, value)
 	}
 
-	if firstConsumerType <= recordType && recordType <= lastConsumerType {
+	switch {
+	case firstConsumerType <= recordType && recordType <= lastConsumerType:
 		return "", s.applyConsumerGroup(key, value)
-	}
-	if firstShareType <= recordType && recordType <= lastShareType {
+	case firstShareType <= recordType && recordType <= lastShareType:
 		return "", s.applyShareGroup(key, value)
-	}
-	if firstStreamsType <= recordType && recordType <= lastStreamsType && recordType != obsoleteStreamsType {
+	case firstStreamsType <= recordType && recordType <= lastStreamsType && recordType != obsoleteStreamsType:
 		return "", s.applyStreamsGroup(key, value)
 	}
+
 	// Obsolete records and those of a newer Kafka are ignored.
 	return "", nil
 }
@@ -88,7 +88,7 @@ func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, tx
 	}
 
 	if txn.Kind == shard.InTransaction {
-		s.addPending(&key, pendingOffset{txn.ProducerID, offset, committed})
+		s.addPending(&key, pendingOffset{producerID: txn.ProducerID, recordOffset: offset, committedOffset: committed})
 		return nil
 	}
 	s.setOffset(s.ensure(key.Group), key.Topic, key.Partition, offset, committed)

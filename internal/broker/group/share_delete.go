@@ -12,9 +12,9 @@ import (
 // coordinators delete their state, and the group coordinator records the completion. If the coordinator changes in
 // between, the new one resumes the deletion.
 
-// forgetTopics marks the topics as being deleted and returns the request for the share coordinators, or nil if there is
+// beginDeletion marks the topics as being deleted and returns the request for the share coordinators, or nil if there is
 // nothing to delete.
-func (g *shareGroup) forgetTopics(op *shard.Operation, ids []wire.UUID) *wire.DeleteShareGroupStateRequest {
+func (g *shareGroup) beginDeletion(op *shard.Operation, ids []wire.UUID) *wire.DeleteShareGroupStateRequest {
 	next, req := g.share.clone(), &wire.DeleteShareGroupStateRequest{GroupId: g.id}
 	for _, id := range ids {
 		// The state of partitions that are still being initialized may exist too.
@@ -57,8 +57,8 @@ func (s *sharedTopics) all() []wire.UUID {
 	return slices.Compact(ids)
 }
 
-// topicsForgotten records the topics whose state was deleted, and returns the first error for each topic that failed.
-func (m *machine) topicsForgotten(
+// finishDeletion records the topics whose state was deleted, and returns the first error for each topic that failed.
+func (m *machine) finishDeletion(
 	op *shard.Operation, resp *wire.DeleteShareGroupStateResponse, groupID string,
 ) map[wire.UUID]wire.ErrorCode {
 	failed := map[wire.UUID]wire.ErrorCode{}
@@ -125,7 +125,7 @@ func (m *machine) retryDeletion(id string) {
 
 // resumeDeletion finishes a deletion that has failed, or that a previous coordinator started.
 func (g *shareGroup) resumeDeletion(op *shard.Operation) {
-	req := g.forgetTopics(op, slices.SortedFunc(maps.Keys(g.share.deleting), compareIDs))
+	req := g.beginDeletion(op, slices.SortedFunc(maps.Keys(g.share.deleting), compareIDs))
 	if req == nil {
 		return
 	}
@@ -139,7 +139,7 @@ func (g *shareGroup) resumeDeletion(op *shard.Operation) {
 		}
 		m.Runtime.Go(func() {
 			resp := m.shareStates.Delete(req)
-			m.Submit(nil, func(op *shard.Operation) { m.topicsForgotten(op, resp, req.GroupId) })
+			m.Submit(nil, func(op *shard.Operation) { m.finishDeletion(op, resp, req.GroupId) })
 		})
 	})
 }
@@ -149,6 +149,6 @@ func (g *shareGroup) resumeDeletion(op *shard.Operation) {
 func (c *Coordinator) deleteShareStates(req *wire.DeleteShareGroupStateRequest) (map[wire.UUID]wire.ErrorCode, wire.ErrorCode) {
 	resp := c.opts.ShareStates.Delete(req)
 	return shard.Execute(c.partitions, req.GroupId, func(m *machine, op *shard.Operation) map[wire.UUID]wire.ErrorCode {
-		return m.topicsForgotten(op, resp, req.GroupId)
+		return m.finishDeletion(op, resp, req.GroupId)
 	})
 }

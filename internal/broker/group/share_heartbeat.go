@@ -129,7 +129,7 @@ func (g *shareGroup) heartbeat(op *shard.Operation, req *shareHeartbeat, before 
 	}
 
 	// Partitions can be shared, so the member adopts its target without revoking anything or waiting for others.
-	targetEpoch := change.target(&mem)
+	targetEpoch := change.refreshTarget(&mem)
 	previous := mem.current
 	if previous.epoch != targetEpoch || before == nil {
 		mem.current = memberAssignment{epoch: targetEpoch, previousEpoch: previous.epoch, partitions: mem.target}
@@ -137,9 +137,10 @@ func (g *shareGroup) heartbeat(op *shard.Operation, req *shareHeartbeat, before 
 	}
 
 	resp := &wire.ShareGroupHeartbeatResponse{
-		MemberId: &req.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: g.touch(&mem).expect(change.interval(&mem), op),
+		MemberId: &req.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: g.touch(&mem).expectHeartbeat(change.interval(&mem), op),
 	}
-	if req.SubscribedTopicNames != nil || req.MemberEpoch != mem.current.epoch || !mem.current.partitions.same(previous.partitions) {
+	isFullRequest := req.SubscribedTopicNames != nil
+	if isFullRequest || req.MemberEpoch != mem.current.epoch || !mem.current.partitions.same(previous.partitions) {
 		resp.Assignment = &wire.ShareGroupHeartbeatResponseAssignment{TopicPartitions: []wire.ShareGroupHeartbeatResponseTopicPartitions{}}
 		for topic, partitions := range mem.current.partitions.topics {
 			resp.Assignment.TopicPartitions = append(resp.Assignment.TopicPartitions,

@@ -20,9 +20,9 @@ type ShareStates interface {
 const (
 	// uninitializedStartOffset defers the choice to share.auto.offset.reset.
 	uninitializedStartOffset = -1
-	// firstStart is used for a partition that was added to a topic that the group already consumes, so that no records
+	// addedPartitionStartOffset is used for a partition that was added to a topic that the group already consumes, so that no records
 	// are skipped.
-	firstStart = 0
+	addedPartitionStartOffset = 0
 )
 
 // initializing reports whether share partitions of the group are being initialized.
@@ -37,7 +37,9 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 	}
 
 	// A topic whose state is being deleted is skipped. It is initialized again once the deletion has finished.
-	next, wanted, changed := c.share.clone(), map[wire.UUID]sharedTopic{}, false
+	next := c.share.clone()
+	wanted := map[wire.UUID]sharedTopic{} // the partitions without state
+	changed := false
 	for mem := range c.each {
 		for _, name := range mem.meta.SubscribedTopicNames {
 			topic, ok := c.topics.TopicByName(name)
@@ -52,7 +54,8 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 				}
 			}
 			if len(missing.partitions) > 0 {
-				wanted[topic.ID], next.initializing[topic.ID] = missing, missing
+				wanted[topic.ID] = missing
+				next.initializing[topic.ID] = missing
 				changed = changed || !slices.Equal(c.share.initializing[topic.ID].partitions, missing.partitions)
 			}
 		}
@@ -67,15 +70,16 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 		if !c.m.Fits(record) {
 			return false
 		}
-		c.t.Append(record)
+		c.op.Append(record)
 	}
 
 	req := &wire.InitializeShareGroupStateRequest{GroupId: c.id}
 	for _, id := range slices.SortedFunc(maps.Keys(wanted), compareIDs) {
-		topic, row := wanted[id], wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: id}
+		topic := wanted[id]
+		row := wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: id}
 		start := int64(uninitializedStartOffset)
 		if len(c.share.initialized[id].partitions) > 0 {
-			start = firstStart
+			start = addedPartitionStartOffset
 		}
 		for _, p := range topic.partitions {
 			row.Partitions = append(row.Partitions, wire.InitializeShareGroupStateRequestPartitionData{
@@ -88,7 +92,7 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 	// The share coordinators are called only once the intent is committed, and outside the loop, because the call blocks.
 	m, initializing := c.m, c.m.initializing // capture the map, which is replaced when leadership changes
 	initializing[c.id] = true
-	c.t.Then(func(err error) {
+	c.op.Then(func(err error) {
 		if err != nil {
 			delete(initializing, req.GroupId)
 			return // retried on the next heartbeat
@@ -98,7 +102,7 @@ func (c *groupChange) initialize(isRetry bool) (fits bool) {
 			result.retried = isRetry
 			m.Submit(nil, func(op *shard.Operation) {
 				delete(initializing, req.GroupId)
-				m.initialized(op, req, &result)
+				m.finishInitialization(op, req, &result)
 			})
 		})
 	})
@@ -118,9 +122,9 @@ type initResult struct {
 // initializeStates sends the request to the share coordinators. For partitions that were fenced, it also reads their state epochs.
 // It blocks.
 func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) initResult {
-	result, query := initResult{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{
-		GroupId: req.GroupId,
-	}
+	result := initResult{InitializeShareGroupStateResponse: states.Initialize(req)}
+
+	query := &wire.ReadShareGroupStateSummaryRequest{GroupId: req.GroupId}
 	for _, t := range result.Results {
 		row := wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{TopicId: t.TopicId}
 		for _, p := range t.Partitions {
@@ -143,9 +147,9 @@ func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateReq
 	return result
 }
 
-// initialized records the topics whose initialization succeeded. A topic is only recorded once all its requested
+// finishInitialization records the topics whose initialization succeeded. A topic is only recorded once all its requested
 // partitions have succeeded, so that original partitions are not mistaken for added ones.
-func (m *machine) initialized(op *shard.Operation, req *wire.InitializeShareGroupStateRequest, result *initResult) {
+func (m *machine) finishInitialization(op *shard.Operation, req *wire.InitializeShareGroupStateRequest, result *initResult) {
 	group := m.shareGroup(req.GroupId)
 	if group == nil {
 		return
@@ -166,9 +170,11 @@ func (m *machine) initialized(op *shard.Operation, req *wire.InitializeShareGrou
 	next, done := group.share.clone(), false
 	for _, topic := range req.Topics {
 		waiting, ok := next.initializing[topic.TopicId]
-		if code := failed[topic.TopicId]; code == wire.FencedStateEpoch && retryNow {
-			continue
-		} else if code != wire.None {
+		code := failed[topic.TopicId]
+		if code == wire.FencedStateEpoch && retryNow {
+			continue // expected, so it is not logged
+		}
+		if code != wire.None {
 			m.log.Warn("Failed to initialize share partition state; retrying", "group", group.id, "subscribedTopic", waiting.name, "err", code)
 			continue
 		}
@@ -192,7 +198,8 @@ func (m *machine) initialized(op *shard.Operation, req *wire.InitializeShareGrou
 
 	// A new epoch gets the new partitions assigned. It also lifts the group above the state epoch that has fenced it.
 	change.epoch = max(change.epoch, result.laterEpoch)
-	if (done && len(group.members) > 0) || result.laterEpoch >= group.epoch {
+	hasNewPartitions := done && len(group.members) > 0
+	if hasNewPartitions || result.laterEpoch >= group.epoch {
 		change.newEpoch()
 		change.scheduleTarget()
 	}

@@ -38,7 +38,9 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 
 	// Partitions beyond a topic's end get their entries now. The others are collected, once each, for the share coordinators.
 	topics, query := c.opts.Topics(), &wire.ReadShareGroupStateSummaryRequest{GroupId: req.GroupId}
-	names, rows, seen := map[wire.UUID]string{}, map[wire.UUID]int{}, map[topicPartition]bool{}
+	names := map[wire.UUID]string{}
+	rows := map[wire.UUID]int{} // index in out.Topics
+	seen := map[topicPartition]bool{}
 	for _, t := range requested {
 		topic, _ := topics.TopicByName(t.TopicName)
 		row := wire.DescribeShareGroupOffsetsResponseTopic{TopicName: t.TopicName, TopicId: topic.ID}
@@ -47,7 +49,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 			switch at := (topicPartition{topic.ID, p}); {
 			case p >= topic.Partitions:
 				// As in Kafka, an unknown partition is reported like one that has never been consumed.
-				row.Partitions = append(row.Partitions, shareOffset(p, noStart, 0))
+				row.Partitions = append(row.Partitions, shareOffset(p, noStartOffset, 0))
 			case !seen[at]:
 				seen[at] = true
 				read.Partitions = append(read.Partitions, wire.ReadShareGroupStateSummaryRequestPartitionData{Partition: p})
@@ -87,13 +89,13 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	return out
 }
 
-// noStart is the start offset and lag of a share partition that has never been consumed.
-const noStart = -1
+// noStartOffset is the start offset and lag of a share partition that has never been consumed.
+const noStartOffset = -1
 
 // shareOffset returns a partition's entry with an unknown lag.
 func shareOffset(partition int32, start int64, leaderEpoch int32) wire.DescribeShareGroupOffsetsResponsePartition {
 	return wire.DescribeShareGroupOffsetsResponsePartition{
-		PartitionIndex: partition, StartOffset: start, LeaderEpoch: leaderEpoch, Lag: noStart,
+		PartitionIndex: partition, StartOffset: start, LeaderEpoch: leaderEpoch, Lag: noStartOffset,
 	}
 }
 
@@ -110,7 +112,7 @@ func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, nam
 		row := wire.ListOffsetsRequestListOffsetsTopic{Name: names[t.TopicId]}
 		for _, p := range t.Partitions {
 			// A count of -1 means that the number of completed records is unknown.
-			if p.ErrorCode == wire.None && p.StartOffset != noStart && p.DeliveryCompleteCount != -1 {
+			if p.ErrorCode == wire.None && p.StartOffset != noStartOffset && p.DeliveryCompleteCount != -1 {
 				const latest = -1
 				row.Partitions = append(row.Partitions, wire.ListOffsetsRequestListOffsetsPartition{
 					PartitionIndex: p.Partition, CurrentLeaderEpoch: -1, Timestamp: latest,
@@ -118,7 +120,8 @@ func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, nam
 			}
 		}
 		if len(row.Partitions) > 0 {
-			req.Topics, ids[row.Name] = append(req.Topics, row), t.TopicId
+			req.Topics = append(req.Topics, row)
+			ids[row.Name] = t.TopicId
 		}
 	}
 
@@ -167,8 +170,10 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 		return reject(wire.InvalidGroupId, wire.InvalidGroupId.Error())
 	}
 
-	resp, query := &wire.AlterShareGroupOffsetsResponse{}, &wire.InitializeShareGroupStateRequest{GroupId: req.GroupId}
-	topics, entries := c.opts.Topics(), map[topicPartition]*wire.AlterShareGroupOffsetsResponsePartition{}
+	resp := &wire.AlterShareGroupOffsetsResponse{}
+	query := &wire.InitializeShareGroupStateRequest{GroupId: req.GroupId}
+	entries := map[topicPartition]*wire.AlterShareGroupOffsetsResponsePartition{} // each partition's entry in resp
+	topics := c.opts.Topics()
 	for _, t := range req.Topics {
 		topic, _ := topics.TopicByName(t.TopicName) // an unknown topic has no partitions
 		row := wire.AlterShareGroupOffsetsResponseTopic{
@@ -199,7 +204,7 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 
 	// A fenced attempt raises the group epoch, so the next one can succeed. The response has the results of the last attempt.
 	for range maxAlterAttempts {
-		altered, code := c.moveStates(query)
+		altered, code := c.reinitializeStates(query)
 		switch {
 		case code == wire.GroupIdNotFound:
 			return reject(code, fmt.Sprintf("Group %s is not a share group.", req.GroupId))
@@ -225,8 +230,8 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 // name, or a concurrent request, has used its epoch.
 const maxAlterAttempts = 5
 
-// moveStates reinitializes the share partitions of an empty group.
-func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (*initResult, wire.ErrorCode) {
+// reinitializeStates reinitializes the share partitions of an empty group.
+func (c *Coordinator) reinitializeStates(query *wire.InitializeShareGroupStateRequest) (*initResult, wire.ErrorCode) {
 	result, code := shard.Execute(c.partitions, query.GroupId, func(m *machine, op *shard.Operation) wire.ErrorCode {
 		return m.alterShareOffsets(op, query)
 	})
@@ -239,7 +244,7 @@ func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (
 
 	initialized := initializeStates(c.opts.ShareStates, query)
 	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, op *shard.Operation) struct{} {
-		m.initialized(op, query, &initialized)
+		m.finishInitialization(op, query, &initialized)
 		return struct{}{}
 	})
 	return &initialized, code
@@ -307,23 +312,27 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		states *wire.DeleteShareGroupStateRequest
 	}
 	begun, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, op *shard.Operation) step {
-		g := m.shareGroup(req.GroupId)
+		group := m.shareGroup(req.GroupId)
 		switch {
-		case g == nil:
+		case group == nil:
 			return step{code: wire.GroupIdNotFound, other: m.groupKind(req.GroupId) != nil}
-		case len(g.members) > 0:
+		case len(group.members) > 0:
 			return step{code: wire.NonEmptyGroup}
 		}
 
-		result, ids, topics := step{}, []wire.UUID(nil), m.topics()
+		var result step
+		var ids []wire.UUID
+		topics := m.topics()
 		for _, requested := range req.Topics {
 			row := wire.DeleteShareGroupOffsetsResponseTopic{TopicName: requested.TopicName}
 			topic, ok := topics.TopicByName(requested.TopicName)
+			row.TopicId = topic.ID
+
 			message := ""
-			switch row.TopicId = topic.ID; {
+			switch {
 			case !ok:
 				message = wire.UnknownTopicOrPartition.Error()
-			case !g.share.has(topic.ID):
+			case !group.share.has(topic.ID):
 				message = "There is no offset information to delete."
 			default:
 				ids = append(ids, topic.ID)
@@ -334,7 +343,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 			result.rows = append(result.rows, row)
 		}
 
-		result.states = g.forgetTopics(op, ids)
+		result.states = group.beginDeletion(op, ids)
 		return result
 	})
 
@@ -358,9 +367,10 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 	}
 
 	for i := range resp.Responses {
-		if code := failed[resp.Responses[i].TopicId]; code != wire.None && resp.Responses[i].ErrorCode == wire.None {
+		row := &resp.Responses[i]
+		if code := failed[row.TopicId]; code != wire.None && row.ErrorCode == wire.None {
 			message := code.Error()
-			resp.Responses[i].ErrorCode, resp.Responses[i].ErrorMessage = code, &message
+			row.ErrorCode, row.ErrorMessage = code, &message
 		}
 	}
 	return resp

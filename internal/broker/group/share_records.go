@@ -9,11 +9,11 @@ import (
 type shareRecords struct{}
 
 func (shareRecords) epoch(c *groupChange) shard.Record {
-	return consumerRecord(&wire.ShareGroupMetadataKey{GroupId: c.id}, &wire.ShareGroupMetadataValue{Epoch: c.epoch, MetadataHash: c.hash()})
+	return encodeRecord(&wire.ShareGroupMetadataKey{GroupId: c.id}, &wire.ShareGroupMetadataValue{Epoch: c.epoch, MetadataHash: c.hash()})
 }
 
 func (shareRecords) targetEpoch(group string, epoch int32, nowMs int64) shard.Record {
-	return consumerRecord(&wire.ShareGroupTargetAssignmentMetadataKey{GroupId: group},
+	return encodeRecord(&wire.ShareGroupTargetAssignmentMetadataKey{GroupId: group},
 		&wire.ShareGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: nowMs})
 }
 
@@ -24,21 +24,21 @@ func (shareRecords) target(group, member string, target assignment) shard.Record
 			TopicId: topic, Partitions: partitions.numbers(),
 		})
 	}
-	return consumerRecord(&wire.ShareGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
+	return encodeRecord(&wire.ShareGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
 }
 
 // memberTombstones returns the tombstones for a member. The metadata tombstone comes last, because replaying it removes
 // the member.
 func (shareRecords) memberTombstones(group, member string) []shard.Record {
 	return []shard.Record{
-		consumerTombstone(&wire.ShareGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
-		consumerTombstone(&wire.ShareGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}),
-		consumerTombstone(&wire.ShareGroupMemberMetadataKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.ShareGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.ShareGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.ShareGroupMemberMetadataKey{GroupId: group, MemberId: member}),
 	}
 }
 
 func shareMemberRecord(group, member string, v *wire.ConsumerGroupMemberMetadataValue) shard.Record {
-	return consumerRecord(&wire.ShareGroupMemberMetadataKey{GroupId: group, MemberId: member}, &wire.ShareGroupMemberMetadataValue{
+	return encodeRecord(&wire.ShareGroupMemberMetadataKey{GroupId: group, MemberId: member}, &wire.ShareGroupMemberMetadataValue{
 		RackId: v.RackId, ClientId: v.ClientId, ClientHost: v.ClientHost, SubscribedTopicNames: v.SubscribedTopicNames,
 	})
 }
@@ -50,11 +50,11 @@ func shareCurrentRecord(group, member string, a *memberAssignment) shard.Record 
 			TopicId: topic, Partitions: partitions.numbers(),
 		})
 	}
-	return consumerRecord(&wire.ShareGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}, v)
+	return encodeRecord(&wire.ShareGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}, v)
 }
 
 func sharedTopicsRecord(group string, s *sharedTopics) shard.Record {
-	return consumerRecord(&wire.ShareGroupStatePartitionMetadataKey{GroupId: group}, s.value())
+	return encodeRecord(&wire.ShareGroupStatePartitionMetadataKey{GroupId: group}, s.value())
 }
 
 // shareGroupTombstones returns the tombstones for a group and any remaining members.
@@ -64,7 +64,7 @@ func shareGroupTombstones(group string, c *consumerState) []shard.Record {
 		records = append(records, shareRecords{}.memberTombstones(group, id)...)
 	}
 	return append(records,
-		consumerTombstone(&wire.ShareGroupTargetAssignmentMetadataKey{GroupId: group}),
-		consumerTombstone(&wire.ShareGroupStatePartitionMetadataKey{GroupId: group}),
-		consumerTombstone(&wire.ShareGroupMetadataKey{GroupId: group}))
+		encodeTombstone(&wire.ShareGroupTargetAssignmentMetadataKey{GroupId: group}),
+		encodeTombstone(&wire.ShareGroupStatePartitionMetadataKey{GroupId: group}),
+		encodeTombstone(&wire.ShareGroupMetadataKey{GroupId: group}))
 }

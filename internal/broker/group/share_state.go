@@ -78,12 +78,11 @@ func (s *sharedTopics) without(topics []deletedTopic) (next *sharedTopics, chang
 // sharedTopicsOf decodes a ShareGroupStatePartitionMetadata record.
 func sharedTopicsOf(v *wire.ShareGroupStatePartitionMetadataValue) *sharedTopics {
 	s := newSharedTopics()
-	for into, rows := range map[*map[wire.UUID]sharedTopic][]wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo{
-		&s.initialized: v.InitializedTopics, &s.initializing: v.InitializingTopics,
-	} {
-		for _, t := range rows {
-			(*into)[t.TopicId] = sharedTopic{t.TopicName, slices.Sorted(slices.Values(t.Partitions))}
-		}
+	for _, t := range v.InitializedTopics {
+		s.initialized[t.TopicId] = sharedTopic{t.TopicName, slices.Sorted(slices.Values(t.Partitions))}
+	}
+	for _, t := range v.InitializingTopics {
+		s.initializing[t.TopicId] = sharedTopic{t.TopicName, slices.Sorted(slices.Values(t.Partitions))}
 	}
 	for _, t := range v.DeletingTopics {
 		s.deleting[t.TopicId] = t.TopicName
@@ -195,7 +194,8 @@ func (s *state) shareGroup(id string, create bool) *consumerState {
 
 	stored = s.ensure(id)
 	stored.dropStreams()
-	stored.exists, stored.consumer = true, newShareState(id, s.topics)
+	stored.exists = true
+	stored.consumer = newShareState(id, s.topics)
 	return stored.consumer
 }
 
@@ -215,7 +215,8 @@ func (s *state) applyShareEpoch(id string, v wire.Record) {
 
 	if stored := s.groups[id]; stored != nil && stored.consumer != nil && stored.consumer.share != nil {
 		stored.consumer.forgetTopics()
-		stored.consumer, stored.exists = nil, stored.meta != nil || len(stored.offsets) > 0
+		stored.consumer = nil
+		stored.exists = stored.meta != nil || len(stored.offsets) > 0
 		s.forgetIfEmpty(id, stored)
 	}
 }

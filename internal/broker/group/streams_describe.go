@@ -46,16 +46,16 @@ func (m *machine) notStreamsGroup(id string) *string {
 }
 
 func (m *machine) describeStreamsGroup(id string, withDescription bool) *describedStreamsGroup {
-	described, g := NewStreamsDescription(id, wire.None), m.streamsGroup(id)
-	if g == nil {
+	described, group := NewStreamsDescription(id, wire.None), m.streamsGroup(id)
+	if group == nil {
 		described.ErrorCode, described.ErrorMessage = wire.GroupIdNotFound, m.notStreamsGroup(id)
 		return described
 	}
 
-	topo, assignor := g.streams.topology, stickyAssignorName
-	described.GroupState = g.status().state
-	described.GroupEpoch = g.epoch
-	described.AssignmentEpoch = g.targetEpoch
+	topo, assignor := group.streams.topology, stickyAssignorName
+	described.GroupState = group.status().state
+	described.GroupEpoch = group.epoch
+	described.AssignmentEpoch = group.targetEpoch
 	described.AssignorName = &assignor
 	described.Topology = describedTopology(topo.Topology, topo.configure(m.topics()))
 
@@ -77,8 +77,8 @@ func (m *machine) describeStreamsGroup(id string, withDescription bool) *describ
 		return out
 	}
 
-	for _, mem := range g.sortedMembers() {
-		meta, reported := mem.streams, g.taskOffsets(mem.id)
+	for _, mem := range group.sortedMembers() {
+		meta, reported := mem.streams, group.taskOffsets(mem.id)
 		row := wire.StreamsGroupDescribeResponseMember{
 			MemberId:         mem.id,
 			MemberEpoch:      mem.current.epoch,
@@ -164,24 +164,24 @@ func (c *Coordinator) StreamsGroupTopologyDescriptionUpdate(
 	size := len(req.Append(nil, 0))
 	description, validNodes := convertDescription(&req.TopologyDescription)
 	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, _ *shard.Operation) *response {
-		g := m.streamsGroup(req.GroupId)
+		group := m.streamsGroup(req.GroupId)
 		switch {
-		case g == nil:
+		case group == nil:
 			return reject(wire.GroupIdNotFound, "%s", *m.notStreamsGroup(req.GroupId))
-		case g.members[req.MemberId] == nil:
-			return reject(wire.UnknownMemberId, "Member %s is not a member of group %s.", req.MemberId, g.id)
-		case req.TopologyEpoch != g.streams.topology.Record.Epoch:
+		case group.members[req.MemberId] == nil:
+			return reject(wire.UnknownMemberId, "Member %s is not a member of group %s.", req.MemberId, group.id)
+		case req.TopologyEpoch != group.streams.topology.Record.Epoch:
 			return reject(wire.InvalidRequest, "Topology epoch %d does not match the group's current topology epoch %d.",
-				req.TopologyEpoch, g.streams.topology.Record.Epoch)
+				req.TopologyEpoch, group.streams.topology.Record.Epoch)
 		case !validNodes:
 			return reject(wire.InvalidRequest, "The topology description has a node of an unknown or unexpected type.")
 		case size > topology.MaxBytes:
-			g.streams.topology.descriptionFailed = true // stops heartbeats from requesting it again
+			group.streams.topology.descriptionFailed = true // stops heartbeats from requesting it again
 			return reject(wire.StreamsTopologyDescriptionUpdateFailed,
 				"The topology description has %d bytes, but the limit is %d.", size, topology.MaxBytes)
 		}
 
-		g.streams.topology.description = description
+		group.streams.topology.description = description
 		return &response{}
 	})
 	if code != wire.None {
@@ -206,7 +206,8 @@ func convertDescription(
 	for _, s := range description.Subtopologies {
 		row := wire.StreamsGroupDescribeResponseTopologyDescriptionSubtopology{SubtopologyId: s.SubtopologyId}
 		for _, n := range s.Nodes {
-			row.Nodes, valid = append(row.Nodes, node(n)), valid && n.NodeType >= sourceNode && n.NodeType <= sinkNode
+			row.Nodes = append(row.Nodes, node(n))
+			valid = valid && n.NodeType >= sourceNode && n.NodeType <= sinkNode
 		}
 		out.Subtopologies = append(out.Subtopologies, row)
 	}

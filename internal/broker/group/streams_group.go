@@ -110,7 +110,7 @@ func (c *groupChange) streamsEpochBumped() {
 // streamsMembersLeft completes the removal of members from a streams group.
 func (c *groupChange) streamsMembersLeft(left []*consumerMember) {
 	if c.count() == 0 {
-		c.t.Append(c.records().targetEpoch(c.id, c.epoch, 0)) // the empty assignment is up to date
+		c.op.Append(c.records().targetEpoch(c.id, c.epoch, 0)) // the empty assignment is up to date
 	}
 	if slices.ContainsFunc(left, func(mem *consumerMember) bool { return mem.streams.UserEndpoint != nil }) {
 		c.endpointsChanged()
@@ -120,9 +120,13 @@ func (c *groupChange) streamsMembersLeft(left []*consumerMember) {
 // endpointsChanged makes all members fetch the endpoint information with their next heartbeat.
 func (c *groupChange) endpointsChanged() {
 	s := c.m.streamsSession(c.id)
-	invalidate := func() { s.endpointEpoch, s.endpoints = s.endpointEpoch+1, nil }
+	invalidate := func() {
+		s.endpointEpoch++
+		s.endpoints = nil
+	}
+
 	invalidate()
-	c.t.Then(func(err error) {
+	c.op.Then(func(err error) {
 		if err != nil {
 			invalidate() // the cache may include the rejected change
 		}
@@ -159,7 +163,8 @@ func (c *groupChange) endpoints() []wire.StreamsGroupHeartbeatResponseEndpointTo
 func (c *groupChange) inputPartitions(tasks assignment, role taskRole) (list []wire.StreamsGroupHeartbeatResponseTopicPartition) {
 	topo := c.streams.topology
 	for _, s := range topo.bySubtopology(tasks, role) {
-		for _, name := range topology.Inputs(topo.byKey[s.tasks[0].as(activeTask).topic]) {
+		subtopology := topo.byKey[s.tasks[0].as(activeTask).topic]
+		for _, name := range topology.Inputs(subtopology) {
 			topic, _ := c.topics.TopicByName(name)
 			end, _ := slices.BinarySearchFunc(s.tasks, topic.Partitions, func(p assignedPartition, n int32) int { return int(p.number) - int(n) })
 			if end > 0 { // the topic may have fewer partitions than the subtopology has tasks

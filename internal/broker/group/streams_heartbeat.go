@@ -64,7 +64,9 @@ func (m *machine) streamsHeartbeat(op *shard.Operation, req *streamsHeartbeat) s
 	switch current := group.streams.topology; {
 	case req.MemberEpoch < joinEpoch:
 		return group.leave(op, req)
-	case !joins, current.stored && (req.topology.Equal(current.Topology) || req.Topology.Epoch < current.Record.Epoch):
+	case !joins:
+		return group.heartbeat(op, req)
+	case current.stored && (req.topology.Equal(current.Topology) || req.Topology.Epoch < current.Record.Epoch):
 		return group.heartbeat(op, req)
 	case len(group.members) > 0:
 		return streamsError(wire.InvalidRequest, "Topology updates are not supported yet.")
@@ -76,7 +78,8 @@ func (m *machine) streamsHeartbeat(op *shard.Operation, req *streamsHeartbeat) s
 // once that record is replayed.
 func (m *machine) startStreamsGroup(op *shard.Operation, req *streamsHeartbeat, epoch, targetEpoch int32) *streamsGroup {
 	c := newStreamsState(strings.Clone(req.GroupId), m.state.topics)
-	c.epoch, c.targetEpoch, c.streams.topology = epoch, targetEpoch, req.topology
+	c.epoch, c.targetEpoch = epoch, targetEpoch
+	c.streams.topology = req.topology
 	op.Append(topologyRecord(c.id, req.topology))
 	return &streamsGroup{&consumerGroup{m, c}}
 }
@@ -91,7 +94,7 @@ func (g *streamsGroup) leave(op *shard.Operation, req *streamsHeartbeat) streams
 	}
 
 	g.noteShutdown(req)
-	resp := rejectStreams(wire.None, "")
+	resp := rejectStreams(wire.None, "") // a response with the default values, not a rejection
 	resp.MemberId, resp.MemberEpoch = req.MemberId, req.MemberEpoch
 	return streamsResult{resp: resp}
 }
@@ -106,7 +109,11 @@ func (g *streamsGroup) noteShutdown(req *streamsHeartbeat) {
 
 // heartbeat handles the heartbeat of an existing or joining member.
 func (g *streamsGroup) heartbeat(op *shard.Operation, req *streamsHeartbeat) streamsResult {
-	change, membership, settings := g.groupChange(op), req.membership(), g.m.streamsConfig(g.id)
+	change := g.groupChange(op)
+	membership := req.membership()
+	settings := g.m.streamsConfig(g.id)
+
+	// A member that has missed a promotion still reports the standby task. It must not be fenced for that.
 	if known := g.members[req.MemberId]; known != nil && req.hasReported {
 		membership.reported = known.current.promoted(req.reported)
 	}
@@ -125,7 +132,9 @@ func (g *streamsGroup) heartbeat(op *shard.Operation, req *streamsHeartbeat) str
 	// The first member starts the initial rebalance delay, and ends any earlier shutdown.
 	if len(g.members) == 0 {
 		s := g.m.streamsSession(g.id)
-		s.shutdownBy, s.endpoints, s.delayedUntilMs = "", nil, g.m.Runtime.MonotonicMs()+settings.InitialRebalanceDelayMs
+		s.shutdownBy = ""
+		s.endpoints = nil
+		s.delayedUntilMs = g.m.Runtime.MonotonicMs() + settings.InitialRebalanceDelayMs
 	}
 	g.noteShutdown(req)
 
@@ -133,8 +142,11 @@ func (g *streamsGroup) heartbeat(op *shard.Operation, req *streamsHeartbeat) str
 	mem := *before
 	change.members[mem.id] = &mem
 	replaces := !isNew && g.members[mem.id] == nil
+	memberChanged := change.updateStreamsMember(&mem, req)
+
 	// A target assignment that is being computed has the tasks of a replaced static member under its old ID.
-	outdated := change.updateStreamsMember(&mem, req) || (replaces && g.m.assigning[g.id]) || change.hash() != g.topicsHash ||
+	missesReplacement := replaces && g.m.assigning[g.id]
+	outdated := memberChanged || missesReplacement || change.hash() != g.topicsHash ||
 		!slices.Equal(settings.assignmentConfigs(), g.streams.configs)
 
 	// The offsets are stored before the target is computed, because the assignor uses them.
@@ -144,7 +156,8 @@ func (g *streamsGroup) heartbeat(op *shard.Operation, req *streamsHeartbeat) str
 		change.newEpoch()
 	}
 
-	targetEpoch, previous := change.target(&mem), before.current
+	targetEpoch := change.refreshTarget(&mem)
+	previous := before.current // updateStreamsMember may have changed mem.current
 	mem.current = reconcileTasks(mem.current, targetEpoch, mem.target, membership.reported, req.hasReported, change.taskFree(&mem))
 	if !mem.current.same(&previous) {
 		op.Append(change.memberRecords().current(change.id, mem.id, &mem.current))
@@ -156,10 +169,11 @@ func (g *streamsGroup) heartbeat(op *shard.Operation, req *streamsHeartbeat) str
 		change.endpointsChanged()
 	}
 	resp := change.streamsResponse(&mem, req, settings, configured)
-	session.expect(resp.HeartbeatIntervalMs, op)
+	session.expectHeartbeat(resp.HeartbeatIntervalMs, op)
 
 	// A member reports its tasks after a failed request. Any difference may be due to a lost response.
-	if req.MemberEpoch == joinEpoch || changed || (req.hasReported && !req.reported.same(mem.current.partitions)) {
+	reportDiffers := req.hasReported && !req.reported.same(mem.current.partitions)
+	if req.MemberEpoch == joinEpoch || changed || reportDiffers {
 		resp.ActiveTasks, resp.StandbyTasks, resp.WarmupTasks = taskLists[wire.StreamsGroupHeartbeatResponseTaskIds](
 			g.streams.topology, mem.current.partitions)
 	}
@@ -180,7 +194,11 @@ func checkReportedTasks(req *streamsHeartbeat, configured *topology.Configured, 
 				return fmt.Sprintf("Subtopology %s does not exist in the topology.", ids.SubtopologyId)
 			}
 			for _, n := range ids.Partitions {
-				if (n < 0 || n >= tasks) && !current.holds(topicPartition{subtopologyKey(ids.SubtopologyId), n}.as(taskRole(role))) {
+				if n >= 0 && n < tasks {
+					continue
+				}
+				task := topicPartition{subtopologyKey(ids.SubtopologyId), n}
+				if !current.holds(task.as(taskRole(role))) {
 					return fmt.Sprintf("Task %d for subtopology %s is invalid. Number of tasks for this subtopology: %d", n, ids.SubtopologyId, tasks)
 				}
 			}
@@ -198,8 +216,10 @@ func (c *groupChange) updateStreamsMember(mem *consumerMember, req *streamsHeart
 	}
 
 	mem.streams, mem.meta = next, commonMeta(next)
-	c.t.Append(c.memberRecords().member(c.id, mem))
-	if (old == nil && next.UserEndpoint != nil) || (old != nil && !sameEndpoint(old.UserEndpoint, next.UserEndpoint)) {
+	c.op.Append(c.memberRecords().member(c.id, mem))
+	joinsWithEndpoint := old == nil && next.UserEndpoint != nil
+	changesEndpoint := old != nil && !sameEndpoint(old.UserEndpoint, next.UserEndpoint)
+	if joinsWithEndpoint || changesEndpoint {
 		c.endpointsChanged()
 	}
 

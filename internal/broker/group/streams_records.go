@@ -14,26 +14,28 @@ type streamsRecords struct{ topology *streamsTopology }
 func (r streamsRecords) epoch(c *groupChange) shard.Record {
 	v := &wire.StreamsGroupMetadataValue{}
 	v.SetDefaults()
-	v.Epoch, v.MetadataHash, v.LastAssignmentConfigs = c.epoch, c.hash(), c.m.streamsConfig(c.id).assignmentConfigs()
+	v.Epoch = c.epoch
+	v.MetadataHash = c.hash()
+	v.LastAssignmentConfigs = c.m.streamsConfig(c.id).assignmentConfigs()
 	if r.topology.configure(c.topics).Problem == nil {
 		v.ValidatedTopologyEpoch = r.topology.Record.Epoch
 	}
-	return consumerRecord(&wire.StreamsGroupMetadataKey{GroupId: c.id}, v)
+	return encodeRecord(&wire.StreamsGroupMetadataKey{GroupId: c.id}, v)
 }
 
 func (streamsRecords) targetEpoch(group string, epoch int32, nowMs int64) shard.Record {
-	return consumerRecord(&wire.StreamsGroupTargetAssignmentMetadataKey{GroupId: group},
+	return encodeRecord(&wire.StreamsGroupTargetAssignmentMetadataKey{GroupId: group},
 		&wire.StreamsGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: nowMs})
 }
 
 func (r streamsRecords) target(group, member string, target assignment) shard.Record {
 	v := &wire.StreamsGroupTargetAssignmentMemberValue{}
 	v.ActiveTasks, v.StandbyTasks, v.WarmupTasks = taskLists[wire.StreamsGroupTargetAssignmentMemberValueTaskIds](r.topology, target)
-	return consumerRecord(&wire.StreamsGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
+	return encodeRecord(&wire.StreamsGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
 }
 
 func (streamsRecords) member(group string, mem *consumerMember) shard.Record {
-	return consumerRecord(&wire.StreamsGroupMemberMetadataKey{GroupId: group, MemberId: mem.id}, mem.streams)
+	return encodeRecord(&wire.StreamsGroupMemberMetadataKey{GroupId: group, MemberId: mem.id}, mem.streams)
 }
 
 // streamsStateOffset is added to a memberState when it is stored, because Kafka numbers the states of streams group
@@ -42,7 +44,7 @@ const streamsStateOffset = 1
 
 type storedTasks = wire.StreamsGroupCurrentMemberAssignmentValueTaskIds
 
-func (r streamsRecords) current(group, member string, a *memberAssignment) shard.Record {
+func (r streamsRecords) current(group, member string, current *memberAssignment) shard.Record {
 	list := func(tasks assignment, role taskRole) (out []storedTasks) {
 		for _, s := range r.topology.bySubtopology(tasks, role) {
 			ids := storedTasks{SubtopologyId: s.id, Partitions: s.tasks.numbers(), AssignmentEpochs: []int32{}}
@@ -56,12 +58,12 @@ func (r streamsRecords) current(group, member string, a *memberAssignment) shard
 		return out
 	}
 
-	return consumerRecord(&wire.StreamsGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member},
+	return encodeRecord(&wire.StreamsGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member},
 		&wire.StreamsGroupCurrentMemberAssignmentValue{
-			MemberEpoch: a.epoch, PreviousMemberEpoch: a.previousEpoch, State: int8(a.state) + streamsStateOffset,
-			ActiveTasks: list(a.partitions, activeTask), ActiveTasksPendingRevocation: list(a.revoking, activeTask),
-			StandbyTasks: list(a.partitions, standbyTask), StandbyTasksPendingRevocation: list(a.revoking, standbyTask),
-			WarmupTasks: list(a.partitions, warmupTask), WarmupTasksPendingRevocation: list(a.revoking, warmupTask),
+			MemberEpoch: current.epoch, PreviousMemberEpoch: current.previousEpoch, State: int8(current.state) + streamsStateOffset,
+			ActiveTasks: list(current.partitions, activeTask), ActiveTasksPendingRevocation: list(current.revoking, activeTask),
+			StandbyTasks: list(current.partitions, standbyTask), StandbyTasksPendingRevocation: list(current.revoking, standbyTask),
+			WarmupTasks: list(current.partitions, warmupTask), WarmupTasksPendingRevocation: list(current.revoking, warmupTask),
 		})
 }
 
@@ -100,14 +102,14 @@ func currentTasksOf(value *wire.StreamsGroupCurrentMemberAssignmentValue) member
 // the member.
 func (streamsRecords) memberTombstones(group, member string) []shard.Record {
 	return []shard.Record{
-		consumerTombstone(&wire.StreamsGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
-		consumerTombstone(&wire.StreamsGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}),
-		consumerTombstone(&wire.StreamsGroupMemberMetadataKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.StreamsGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.StreamsGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}),
+		encodeTombstone(&wire.StreamsGroupMemberMetadataKey{GroupId: group, MemberId: member}),
 	}
 }
 
 func topologyRecord(group string, t *streamsTopology) shard.Record {
-	return consumerRecord(&wire.StreamsGroupTopologyKey{GroupId: group}, t.Record)
+	return encodeRecord(&wire.StreamsGroupTopologyKey{GroupId: group}, t.Record)
 }
 
 // streamsGroupTombstones returns the tombstones for a group and any remaining members, in Kafka's order.
@@ -117,7 +119,7 @@ func streamsGroupTombstones(c *consumerState) []shard.Record {
 		records = append(records, streamsRecords{}.memberTombstones(c.id, id)...)
 	}
 	return append(records,
-		consumerTombstone(&wire.StreamsGroupTargetAssignmentMetadataKey{GroupId: c.id}),
-		consumerTombstone(&wire.StreamsGroupMetadataKey{GroupId: c.id}),
-		consumerTombstone(&wire.StreamsGroupTopologyKey{GroupId: c.id}))
+		encodeTombstone(&wire.StreamsGroupTargetAssignmentMetadataKey{GroupId: c.id}),
+		encodeTombstone(&wire.StreamsGroupMetadataKey{GroupId: c.id}),
+		encodeTombstone(&wire.StreamsGroupTopologyKey{GroupId: c.id}))
 }

@@ -62,7 +62,8 @@ func (t *streamsTopology) configure(topics Topics) *topology.Configured {
 		_, _ = h.Write(wire.AppendInt32(topic.ID[:], topic.Partitions))
 	}
 	if hash := int64(h.Sum64()); t.configured == nil || hash != t.hash {
-		t.hash, t.configured = hash, t.Configure(func(name string) int32 {
+		t.hash = hash
+		t.configured = t.Configure(func(name string) int32 {
 			topic, _ := topics.TopicByName(name)
 			return topic.Partitions
 		})
@@ -150,8 +151,8 @@ func (s *state) streamsGroup(id string, create bool) *consumerState {
 	}
 
 	stored = s.ensure(id)
-	stored.exists, stored.consumer = true, newStreamsState(id, s.topics)
-	c := stored.consumer
+	c := newStreamsState(id, s.topics)
+	stored.exists, stored.consumer = true, c
 	c.targetEpoch = 1 // Kafka stores no target assignment epoch before the first assignment
 	return c
 }

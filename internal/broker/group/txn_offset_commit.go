@@ -90,7 +90,7 @@ func (c *Coordinator) guard(req *commitRequest, verify func(partition int32) wir
 	// If a marker has dropped the guard in the meantime, the transaction stays unverified, and commit rejects the offsets.
 	_, code = shard.Execute(c.partitions, req.groupID, func(m *machine, _ *shard.Operation) bool {
 		if g, ok := m.guards[req.txn.ProducerID]; ok && g.epoch == req.txn.ProducerEpoch {
-			m.guards[req.txn.ProducerID] = offsetGuard{g.epoch, true}
+			m.guards[req.txn.ProducerID] = offsetGuard{epoch: g.epoch, verified: true}
 		}
 		return true
 	})
@@ -114,7 +114,12 @@ func (m *machine) guarded(txn *shard.Txn, begin bool) bool {
 // new epoch belongs to the next transaction and is kept.
 func (m *machine) dropGuard(marker *shard.Txn) {
 	g, ok := m.guards[marker.ProducerID]
-	if ok && (g.epoch < marker.ProducerEpoch || (g.epoch == marker.ProducerEpoch && !marker.Bumped)) {
+	if !ok {
+		return
+	}
+
+	belongsToNext := g.epoch > marker.ProducerEpoch || (g.epoch == marker.ProducerEpoch && marker.Bumped)
+	if !belongsToNext {
 		delete(m.guards, marker.ProducerID)
 	}
 }

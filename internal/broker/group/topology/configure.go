@@ -76,11 +76,13 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 
 		for k := range sub.RepartitionSourceTopics {
 			info := &sub.RepartitionSourceTopics[k]
-			internal[info.Name], configured.Partitions[info.Name] = info, cmp.Or(info.Partitions, decided[info.Name])
+			internal[info.Name] = info
+			configured.Partitions[info.Name] = cmp.Or(info.Partitions, decided[info.Name])
 		}
 		for k := range sub.StateChangelogTopics {
 			info := &sub.StateChangelogTopics[k]
-			internal[info.Name], configured.Partitions[info.Name] = info, tasks
+			internal[info.Name] = info
+			configured.Partitions[info.Name] = tasks
 			total += int64(tasks)
 		}
 	}
@@ -97,7 +99,8 @@ func (t *Topology) Configure(existing func(topic string) int32) *Configured {
 	for _, name := range slices.Sorted(maps.Keys(internal)) {
 		switch found, expected := existing(name), configured.Partitions[name]; found {
 		case 0:
-			names, configured.Missing = append(names, name), append(configured.Missing, creatable(internal[name], expected))
+			names = append(names, name)
+			configured.Missing = append(configured.Missing, creatable(internal[name], expected))
 		case expected: // it exists with the right count
 		default:
 			return problem(IncorrectlyPartitionedTopics,
@@ -202,7 +205,8 @@ func sizeSinks(order []*Subtopology, counts map[string]int32, existing func(topi
 			w.widest = max(w.widest, existing(name))
 		}
 		for _, info := range s.RepartitionSourceTopics {
-			w.widest, readers[info.Name] = max(w.widest, counts[info.Name]), append(readers[info.Name], w)
+			w.widest = max(w.widest, counts[info.Name])
+			readers[info.Name] = append(readers[info.Name], w)
 		}
 		waiting[i] = w
 	}

@@ -97,7 +97,7 @@ func encodeCanonical(epoch int32, subtopologies []Subtopology) []byte {
 
 // FromRequest converts the topology of a heartbeat to its stored form.
 func FromRequest(req *wire.StreamsGroupHeartbeatRequestTopology) *wire.StreamsGroupTopologyValue {
-	v := &wire.StreamsGroupTopologyValue{Epoch: req.Epoch}
+	record := &wire.StreamsGroupTopologyValue{Epoch: req.Epoch}
 	for i := range req.Subtopologies {
 		in := &req.Subtopologies[i]
 		s := Subtopology{
@@ -108,9 +108,9 @@ func FromRequest(req *wire.StreamsGroupHeartbeatRequestTopology) *wire.StreamsGr
 		for _, g := range in.CopartitionGroups {
 			s.CopartitionGroups = append(s.CopartitionGroups, wire.StreamsGroupTopologyValueCopartitionGroup(g))
 		}
-		v.Subtopologies = append(v.Subtopologies, s)
+		record.Subtopologies = append(record.Subtopologies, s)
 	}
-	return v
+	return record
 }
 
 func topicInfos(list []wire.StreamsGroupHeartbeatRequestTopicInfo) []TopicInfo {

@@ -78,7 +78,7 @@ func (m *machine) findReplacedTopics() {
 		if stored.consumer != nil && stored.consumer.share != nil {
 			for id, t := range stored.consumer.share.initialized {
 				if topic, exists := topics.TopicByName(t.name); exists && topic.ID != id {
-					found[deletedTopic{t.name, id, true}] = true
+					found[deletedTopic{name: t.name, id: id, replaced: true}] = true
 				}
 			}
 		}
@@ -90,7 +90,7 @@ func (m *machine) findReplacedTopics() {
 			}
 			for _, c := range partitions {
 				if !sameTopic(c.topicID, topic.ID) {
-					found[deletedTopic{name, c.topicID, true}] = true
+					found[deletedTopic{name: name, id: c.topicID, replaced: true}] = true
 				}
 			}
 		}
@@ -109,7 +109,7 @@ func (m *machine) deleteTopics(op *shard.Operation) {
 		return
 	}
 
-	batch := tombstones{t: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
+	batch := tombstones{op: op, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	for id, stored := range m.state.groups {
 		for i := range topics {
 			deleteTopic(id, stored, &topics[i], &batch)

@@ -93,9 +93,9 @@ func (m *member) leastRecordBytes() int {
 	return memberOverheadBytes + len(m.id) + lengthOf(m.instanceID) + len(m.clientID) + len(m.clientHost) + shortest
 }
 
-// ownProtocols copies the protocols of a request, whose bytes belong to the connection's
+// copyProtocols copies the protocols of a request, whose bytes belong to the connection's
 // buffer.
-func ownProtocols(requested []wire.JoinGroupRequestProtocol) []protocol {
+func copyProtocols(requested []wire.JoinGroupRequestProtocol) []protocol {
 	total := 0
 	for i := range requested {
 		total += len(requested[i].Metadata)
