@@ -44,7 +44,8 @@ func (c *groupChange) interval(mem *consumerMember) int32 {
 		return min(interval, nextStepMs) // a new target assignment is due
 	}
 
-	// The member is waiting for something. In a large group, it returns when progress is expected, but after idlePoll at the latest.
+	// The member is waiting for something. In a large group, it returns when progress is expected, or after idlePoll if that is
+	// sooner, plus a staggered delay.
 	count := int64(c.count())
 	early := max(soonMs, count/earlyPerMs)
 	if idlePoll := count * idlePollMs; idlePoll > early {

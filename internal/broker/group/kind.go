@@ -9,7 +9,7 @@ type groupKind interface {
 	status() groupStatus
 	// idle reports whether the group has no current or pending members and may therefore expire.
 	idle() bool
-	// checkCommit checks whether the client may commit all of the request's partitions. A member's commit renews its session.
+	// checkCommit checks whether the client may commit all of the request's partitions.
 	checkCommit(r *commitRequest) wire.ErrorCode
 	// subscribesTo reports whether the group is, or might be, subscribed to the topic.
 	subscribesTo(topic string) bool

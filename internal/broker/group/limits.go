@@ -26,8 +26,8 @@ func (g *classicGroup) canStore(mem *member, req *joinRequest) bool {
 	return g.recordBytes(least) <= limit && all <= maxMetadataFactor*limit
 }
 
-// recordBytes returns an upper bound for a batch with the group's record, given the size of
-// its members.
+// recordBytes estimates the size of a batch with the group's record, given the size of its members. It omits the leader's ID, so
+// syncLeader checks the real size.
 func (g *classicGroup) recordBytes(memberBytes int) int {
 	const fixed = batchOverheadBytes + recordOverheadBytes + 2 + 2 + 2 + 4 + 4*2 + 8 + 4
 	return fixed + len(g.id) + lengthOf(g.protocolType) + lengthOf(g.protocol) + memberBytes

@@ -152,7 +152,7 @@ func (s *state) applyGroupMetadata(r *wire.Reader, value []byte) (deleted string
 		return key.Group, nil
 	}
 
-	// The decoded members point into the value, whose buffer the loader reuses.
+	// The decoded members point into the value, which is only valid during the call.
 	meta := new(wire.GroupMetadataValue)
 	if err := decodeValue(meta, bytes.Clone(value)); err != nil {
 		return "", fmt.Errorf("metadata of group %q: %w", key.Group, err)

@@ -346,7 +346,6 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		result.states = group.beginDeletion(op, ids)
 		return result
 	})
-
 	if code == wire.None {
 		code = begun.code
 	}

@@ -2,7 +2,8 @@ package group
 
 import "github.com/brolga-io/brolga/internal/model/wire"
 
-// state is the replicated state of one partition. Only replaying records changes it.
+// state is the replicated state of one partition. Operations change it only through records. The soft state in a
+// streamsTopology is an exception.
 type state struct {
 	groups map[string]*groupState
 	// offsets counts the committed offsets of all groups.

@@ -46,7 +46,8 @@ func (g *streamsGroup) tombstones(b *tombstones) bool {
 	return b.add(streamsGroupTombstones(g.consumerState)...)
 }
 
-// checkCommit implements groupKind. A member must own the active task that consumes the partition.
+// checkCommit implements groupKind. A member with an outdated epoch must have owned the active task that consumes the partition
+// since that epoch.
 func (g *streamsGroup) checkCommit(req *commitRequest) wire.ErrorCode {
 	return g.checkMemberCommit(req, func(item *commitItem) topicPartition {
 		id, reads := g.streams.topology.Reader(item.topic)

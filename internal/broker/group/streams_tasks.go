@@ -105,7 +105,7 @@ func reconcileTasks(
 	granted := next.partitions
 	next.partitions, _ = granted.split(func(p topicPartition) bool { return p.role() == activeTask || !granted.has(p.as(activeTask)) })
 
-	// An active task that is being revoked gets its standby task now, and not only after the revocation.
+	// If the target demotes an active task, the standby task is assigned now, and not only after the revocation.
 	var demoted assignment
 	for _, p := range next.revoking {
 		if standby := p.as(standbyTask); p.role() == activeTask && target.has(standby) && !granted.has(standby) {
