@@ -16,6 +16,7 @@ import (
 func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wire.CreateAclsResponse, error) {
 	return decide(c, func(d *decision) (*wire.CreateAclsResponse, error) {
 		d.caller = caller
+
 		known := map[auth.ACL]bool{} // entries already added by this request
 		resp := &wire.CreateAclsResponse{Results: make([]wire.CreateAclsResponseAclCreationResult, len(req.Creations))}
 		for i := range req.Creations {
@@ -28,6 +29,7 @@ func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wi
 				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = f.parts()
 				continue
 			}
+
 			if !known[entry] && !d.image.ACLIndex().Has(entry) {
 				known[entry] = true
 				d.add(&wire.AccessControlEntryRecord{
@@ -36,6 +38,7 @@ func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wi
 				})
 			}
 		}
+
 		if f := d.tooLarge(); f != nil {
 			d.records = nil
 			for i := range resp.Results {
@@ -66,6 +69,7 @@ func checkACL(a *auth.ACL) *apiError {
 		return invalid("Could not parse principal from `" + a.Principal +
 			"` (no colon is present separating the principal type from the principal name)")
 	}
+
 	if reason := validateCIDR(a.Host); reason != "" {
 		return invalid("Invalid CIDR notation '" + a.Host + "': " + reason)
 	}
@@ -81,6 +85,7 @@ func validateCIDR(host string) string {
 	if _, err := netip.ParsePrefix(host); err == nil {
 		return ""
 	}
+
 	from, err := netip.ParseAddr(address)
 	if err != nil {
 		return address + " is not an IP address"
@@ -92,6 +97,7 @@ func validateCIDR(host string) string {
 func (c *Controller) DeleteAcls(caller Caller, req *wire.DeleteAclsRequest) (*wire.DeleteAclsResponse, error) {
 	return decide(c, func(d *decision) (*wire.DeleteAclsResponse, error) {
 		d.caller = caller
+
 		resp := &wire.DeleteAclsResponse{FilterResults: make([]wire.DeleteAclsResponseDeleteAclsFilterResult, len(req.Filters))}
 		deleted := map[wire.UUID]bool{}
 		for i := range req.Filters {
@@ -100,20 +106,23 @@ func (c *Controller) DeleteAcls(caller Caller, req *wire.DeleteAclsRequest) (*wi
 				ResourceType: q.ResourceTypeFilter, ResourceName: q.ResourceNameFilter, PatternType: q.PatternTypeFilter,
 				Principal: q.PrincipalFilter, Host: q.HostFilter, Operation: q.Operation, Permission: q.PermissionType,
 			}
+
 			for a := range d.image.ACLs() {
 				if !f.Matches(a) {
 					continue
 				}
+
 				resp.FilterResults[i].MatchingAcls = append(resp.FilterResults[i].MatchingAcls, wire.DeleteAclsResponseDeleteAclsMatchingAcl{
 					ResourceType: a.ResourceType, ResourceName: a.ResourceName, PatternType: a.PatternType,
 					Principal: a.Principal, Host: a.Host, Operation: a.Operation, PermissionType: a.Permission,
 				})
-				if !deleted[a.ID] {
+				if !deleted[a.ID] { // an entry may match several filters
 					deleted[a.ID] = true
 					d.add(&wire.RemoveAccessControlEntryRecord{Id: a.ID})
 				}
 			}
 		}
+
 		if f := d.tooLarge(); f != nil {
 			d.records = nil
 			for i := range resp.FilterResults {

@@ -17,9 +17,9 @@ type (
 // leader epoch and the partition epoch. A replica may join the ISR only if it has the current broker epoch and is
 // neither fenced nor shutting down (KIP-841, KIP-903).
 //
-// A leader whose log is corrupt resigns by requesting the recovery state RECOVERING with an ISR that contains only
-// other in-sync replicas. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka controllers
-// reject such a request with INVALID_REQUEST.
+// A leader resigns, for example because its log is corrupt, by setting ReplacesLeader and requesting an ISR that contains only other
+// in-sync replicas. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka controllers reject such a request with
+// INVALID_REQUEST.
 //
 // A follower disputes the leader in the same way, with an ISR that contains only itself.
 func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
@@ -32,6 +32,7 @@ func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionReque
 				at.topic = len(req.Topics)
 				return struct{}{}, nil
 			}
+
 			at = d.alterPartitions(caller, req, at, resp)
 			return struct{}{}, nil
 		})
@@ -58,14 +59,16 @@ func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionReques
 	for ; at.topic < len(req.Topics); at.topic++ {
 		requested := &req.Topics[at.topic]
 		t := d.image.TopicByID(requested.TopicId)
-		if len(resp.Topics) == at.topic {
+		if len(resp.Topics) == at.topic { // otherwise the previous batch ended within this topic
 			resp.Topics = append(resp.Topics, wire.AlterPartitionResponseTopicData{TopicId: requested.TopicId})
 		}
 		row := &resp.Topics[at.topic]
+
 		for ; at.partition < len(requested.Partitions); at.partition++ {
 			if d.full() {
 				return at
 			}
+
 			p := &requested.Partitions[at.partition]
 			key := partitionKey{requested.TopicId, p.PartitionIndex}
 			result, code := partitionResponse{}, wire.InvalidUpdateVersion
@@ -73,6 +76,7 @@ func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionReques
 				result, code = d.alterPartition(caller, req.BrokerId, t, p)
 			}
 			done[key] = true
+
 			result.PartitionIndex, result.ErrorCode = p.PartitionIndex, code
 			row.Partitions = append(row.Partitions, result)
 		}
@@ -93,6 +97,8 @@ func (d *decision) alterPartition(
 	if p == nil {
 		return none, wire.UnknownTopicOrPartition
 	}
+
+	// A dispute comes from a follower, which checkAlterPartition rejects, so its result does not apply to a dispute.
 	members := requestedISR(caller.Version, requested)
 	code := checkAlterPartition(broker, p, requested, members)
 	if isDispute(broker, p, requested, idsOf(members)) {
@@ -106,6 +112,7 @@ func (d *decision) alterPartition(
 			"request", "broker", broker, "topic", t.Name, "partition", requested.PartitionIndex, "err", code.Name())
 		return none, code
 	}
+
 	settings := d.electionSettings(t.Name)
 	var c partitionChange
 	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
@@ -116,17 +123,20 @@ func (d *decision) alterPartition(
 	if resigning {
 		c.recovery, c.unclean = metadata.Recovered, false
 	}
+
 	r := c.record()
 	if resigning && (r == nil || !slices.Contains(idsOf(members), r.Leader)) {
-		return none, wire.IneligibleReplica // no other replica can be elected, so the corrupt leader stays
+		return none, wire.IneligibleReplica // no other replica can be elected, so the leader stays
 	}
 	if r != nil {
 		d.add(r)
 	}
+
 	preferred := p.PreferredReplica()
 	if p.Leader != preferred && slices.Contains(c.isr, preferred) && !slices.Contains(p.ISR, preferred) {
 		d.schedulePreferred()
 	}
+
 	result := afterChange(p, r)
 	if result.LeaderId != broker {
 		// The change completed a reassignment that removed the leader, or the leader resigned. The old leader must wait
@@ -171,7 +181,7 @@ func checkAlterPartition(broker int32, p *metadata.Partition, requested *partiti
 		return wire.InvalidRequest
 	case requested.PartitionEpoch < p.PartitionEpoch:
 		return wire.InvalidUpdateVersion
-	case isResignation(p, requested, isr):
+	case isResignation(p, requested, isr): // a resignation is exempt from the remaining checks
 	case requested.ReplacesLeader || !slices.Contains(isr, p.Leader) || containsOther(isr, p.Replicas) || repeats(isr):
 		return wire.InvalidRequest
 	case requested.LeaderRecoveryState != metadata.Recovered && requested.LeaderRecoveryState != metadata.Recovering:
@@ -200,10 +210,12 @@ func isDispute(broker int32, p *metadata.Partition, requested *partitionRequest,
 func (d *decision) dispute(broker int32, t *metadata.Topic, partition int32) wire.ErrorCode {
 	p := t.Partition(partition)
 	var c partitionChange
+
 	c.begin(d, d.electionSettings(t.Name), t.ID, partition, p)
 	if !slices.Contains(slices.Concat(p.ISR, p.ELR), broker) || !c.acceptable(broker) {
 		return wire.IneligibleReplica
 	}
+
 	c.isr, c.recovery = []int32{broker}, metadata.Recovered
 	r := c.record()
 	if r == nil || r.Leader != broker {
@@ -230,6 +242,7 @@ func (d *decision) mayJoinISR(p *metadata.Partition, members []isrMember) bool {
 		if b == nil || !b.Active() || (m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch) {
 			return true
 		}
+
 		removed := d.leaving(b.ID) || !b.HasOnlineDir(p.Directory(b.ID))
 		return removed && !slices.Contains(p.ISR, b.ID) // adding it would undo its removal
 	})
@@ -244,6 +257,8 @@ func afterChange(p *metadata.Partition, r *wire.PartitionChangeRecord) partition
 	if r == nil {
 		return a
 	}
+
+	// The image does not include the record yet, so the epochs are advanced here as they will be by its replay.
 	a.PartitionEpoch++
 	if r.Leader != metadata.NoLeaderChange {
 		a.LeaderId, a.LeaderEpoch = r.Leader, a.LeaderEpoch+1

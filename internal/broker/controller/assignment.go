@@ -25,6 +25,7 @@ func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
 			brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced})
 		}
 	}
+
 	// A broker in maintenance is treated as fenced too, unless no other can lead.
 	if slices.ContainsFunc(brokers, func(b placement.Broker) bool { return !b.Fenced && modes.Of(b.ID) != metadata.Maintenance }) {
 		for i, b := range brokers {
@@ -49,6 +50,7 @@ func (d *decision) place(partitions, replicas int) ([]assignment, *apiError) {
 			"The target replication factor of %d cannot be reached because only %d broker(s) are registered "+
 				"or some brokers have all their log directories cordoned.", replicas, p.Total)
 	}
+
 	placed := make([]assignment, partitions)
 	for i := range placed {
 		a := assignment{replicas: p.Place(replicas)}
@@ -75,6 +77,8 @@ func (d *decision) checkReplicas(replicas []int32, want int) *apiError {
 	if len(replicas) == 0 {
 		return reject(wire.InvalidReplicaAssignment, "The manual partition assignment includes an empty replica list.")
 	}
+
+	// Sorting makes duplicates adjacent.
 	sorted := slices.Sorted(slices.Values(replicas))
 	for i, id := range sorted {
 		switch b := d.image.Broker(id); {
@@ -89,6 +93,7 @@ func (d *decision) checkReplicas(replicas []int32, want int) *apiError {
 				"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
 		}
 	}
+
 	if want > 0 && len(replicas) != want {
 		return reject(wire.InvalidReplicaAssignment,
 			"The manual partition assignment includes a partition with %d replica(s), but this is not consistent "+
@@ -116,6 +121,7 @@ func (d *decision) clientAssignment(partition int, replicas []int32, want int) (
 	if f := d.checkNotLeaving(replicas); f != nil {
 		return assignment{}, f
 	}
+
 	a := assignment{replicas: replicas, isr: d.activeReplicas(replicas)}
 	if len(a.isr) == 0 {
 		return assignment{}, reject(wire.InvalidReplicaAssignment,
@@ -129,12 +135,14 @@ func (d *decision) addPartition(topic wire.UUID, id int, a assignment) {
 	if slices.Contains(a.replicas, d.NodeID) {
 		d.newLocalReplicas++
 	}
+
 	r := &wire.PartitionRecord{
 		TopicId: topic, PartitionId: int32(id), Replicas: a.replicas, Isr: a.isr, Leader: a.isr[0],
 	}
 	if i := slices.IndexFunc(a.isr, func(b int32) bool { return !d.inMaintenance(b) }); i > 0 {
 		r.Leader = a.isr[i]
 	}
+
 	if d.directories() {
 		r.Directories = make([]wire.UUID, len(a.replicas))
 		for i, b := range a.replicas {
@@ -145,7 +153,7 @@ func (d *decision) addPartition(topic wire.UUID, id int, a assignment) {
 }
 
 // newReplicaDir returns the directory of a new replica if the broker has only one. Otherwise
-// the broker chooses and reports its choice.
+// the broker chooses and reports its choice. A broker that has registered no directories gets metadata.MigratingDir.
 func (d *decision) newReplicaDir(broker int32) wire.UUID {
 	b := d.image.Broker(broker)
 	switch {

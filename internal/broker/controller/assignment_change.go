@@ -13,10 +13,12 @@ func (c *partitionChange) completeReassignment() {
 	if len(c.adding) == 0 && len(c.removing) == 0 {
 		return
 	}
+
 	isr, replicas := c.isr, c.replicas
 	if len(c.removing) > 0 {
 		isr, replicas = difference(isr, c.removing), difference(replicas, c.removing)
 	}
+
 	required := difference(c.adding, c.removing) // a replica of an earlier target is in both lists
 	if len(required) < len(c.removing) {
 		required = replicas
@@ -24,6 +26,7 @@ func (c *partitionChange) completeReassignment() {
 	if len(isr) == 0 || len(replicas) == 0 || containsOther(required, isr) {
 		return
 	}
+
 	c.isr = isr
 	c.replicas = replicas
 	c.adding = nil
@@ -41,6 +44,8 @@ func (c *partitionChange) setAssignment(r *wire.PartitionChangeRecord) {
 	if !slices.Equal(c.removing, c.from.RemovingReplicas) {
 		r.RemovingReplicas = notNull(c.removing)
 	}
+
+	// The directories are listed in the order of the replicas, so they can change with that list as well as by a move.
 	if !c.d.directories() || (r.Replicas == nil && c.moved == metadata.NoLeader) {
 		return
 	}

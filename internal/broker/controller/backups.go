@@ -63,6 +63,7 @@ func (d *decision) commit() (StorageCommit, *apiError) {
 	return StorageCommit{d.end + int64(len(d.records))}, nil
 }
 
+// syncStorage implements SyncStorage.
 func (d *decision) syncStorage(int32, struct{}) (StorageCommit, *apiError) {
 	state := d.image.Storage().Record()
 	if state.StorageId.IsZero() {
@@ -72,13 +73,15 @@ func (d *decision) syncStorage(int32, struct{}) (StorageCommit, *apiError) {
 	return d.commit()
 }
 
+// registerBackup implements RegisterBackup.
 func (d *decision) registerBackup(_ int32, r BackupRegistration) (StorageCommit, *apiError) {
 	b, state := metadata.Backup(r.Backup), d.image.Storage()
 	if _, repeated := d.image.Backup(b.ID); repeated {
 		return d.commit()
 	}
+
 	var f *apiError
-	switch base, _ := d.image.Backup(r.Base.ID); {
+	switch base, _ := d.image.Backup(r.Base.ID); { // zero if it is not registered, as r.Base is if there is no base
 	case b.ID.IsZero() || b.Length <= 0:
 		f = reject(wire.InvalidRequest, "The backup has no descriptor.")
 	case d.image.Restore().NeedsSource():
@@ -95,6 +98,7 @@ func (d *decision) registerBackup(_ int32, r BackupRegistration) (StorageCommit,
 	if f != nil {
 		return StorageCommit{}, f
 	}
+
 	d.add(new(b.Record()))
 	return d.commit()
 }
@@ -109,6 +113,7 @@ func CheckNewBackup(image *metadata.Image, name string) *wire.Error {
 		return &wire.Error{Code: wire.InvalidRequest, Message: "Invalid backup name: it must start with a letter and consist of at most 100 " +
 			"ASCII letters, digits, '.', '_' and '-'."}
 	}
+
 	all, named := image.Backups(), 0
 	for _, b := range all {
 		if name != "" && b.Name == name {
@@ -119,6 +124,7 @@ func CheckNewBackup(image *metadata.Image, name string) *wire.Error {
 			named++
 		}
 	}
+
 	if len(all) >= MaxBackups || (name != "" && named >= MaxNamedBackups) {
 		return &wire.Error{Code: wire.PolicyViolation, Message: "The cluster has too many backups. Delete some with brolga backup delete."}
 	}

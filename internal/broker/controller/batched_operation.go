@@ -20,11 +20,14 @@ func (m *machine) begin(w batchedOperation) {
 	m.shard.Submit(func(int64) shard.Result { return m.workStep(w) }, nil)
 }
 
+// workStep is the decision that produces the next batch of an operation. The operation is dropped if the cluster has not been
+// bootstrapped yet.
 func (m *machine) workStep(w batchedOperation) shard.Result {
 	d, err := m.decision()
 	if err != nil {
 		return shard.Result{}
 	}
+
 	more := w(d)
 	d.logUncleanElections()
 	return shard.Result{

@@ -39,8 +39,10 @@ func (m *machine) submitBootstrap() {
 			"was not run for it. Stop this node until the others have finished")
 		return
 	}
+
 	m.Log.Info("The metadata log is empty; writing the bootstrap records")
 	m.shard.Submit(func(int64) shard.Result {
+		// m.decision would fail, because there is no metadata.version yet.
 		d := &decision{machine: m, image: m.image()}
 		level := d.bootstrap()
 		return shard.Result{Records: d.encode(level), Done: m.becameActive}
@@ -53,6 +55,7 @@ func (d *decision) bootstrap() int16 {
 	if len(first) == 0 {
 		first = DefaultFeatures(metadata.LastMetadataVersion)
 	}
+
 	level, elr := metadata.MinMetadataVersion, false
 	for _, r := range first {
 		f, ok := r.(*wire.FeatureLevelRecord)
@@ -63,6 +66,7 @@ func (d *decision) bootstrap() int16 {
 			elr = f.FeatureLevel > 0
 		}
 	}
+
 	if !d.restores() { // the records of a backup are in the formats of its own level
 		first = append(first[:len(first):len(first)],
 			&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.LatestBrolgaLevel})
@@ -73,10 +77,12 @@ func (d *decision) bootstrap() int16 {
 	if d.Static.IsSet(durabilityKey) && !hasClusterConfig(first, durabilityKey) {
 		first = append(first[:len(first):len(first)], clusterConfig(durabilityKey, d.Static.String(durabilityKey)))
 	}
+
 	if !metadata.TransactionsSupported(level) && !d.restores() {
 		d.records = first
 		return level
 	}
+
 	// The transaction's name carries the cluster ID.
 	name := metadata.BootstrapName(d.ClusterID)
 	d.add(&wire.BeginTransactionRecord{Name: &name})

@@ -74,6 +74,7 @@ func (h *brokerIndex) of(image *metadata.Image, broker int32) []brokerPartition 
 			found = append(found, brokerPartition{t, key.partition})
 		}
 	}
+
 	slices.SortFunc(found, func(a, b brokerPartition) int {
 		if a.topic != b.topic {
 			return strings.Compare(a.topic.Name, b.topic.Name)
@@ -81,6 +82,8 @@ func (h *brokerIndex) of(image *metadata.Image, broker int32) []brokerPartition 
 		return cmp.Compare(a.partition, b.partition)
 	})
 	found = slices.Compact(found) // a replica that was removed and added again appears twice
+
+	// The broker's entries are rewritten in place, without the stale ones.
 	h.entries -= len(h.byBroker[broker]) - len(found)
 	keys := h.byBroker[broker][:0]
 	for _, f := range found {
@@ -90,7 +93,7 @@ func (h *brokerIndex) of(image *metadata.Image, broker int32) []brokerPartition 
 	return found
 }
 
-// partitionsOf visits the partitions that have a replica on the broker.
+// partitionsOf visits the partitions that have a replica on the broker, until visit returns false.
 func (d *decision) partitionsOf(broker int32, visit func(t *metadata.Topic, id int32, p *metadata.Partition) (keepGoing bool)) {
 	if d.image.PartitionCount() >= d.indexFrom && d.image.BrokerCount() >= min(indexFromBrokers, d.indexFrom) {
 		if d.brokerIndex == nil || d.brokerIndex.entries > d.brokerIndex.maxEntries {
@@ -103,6 +106,7 @@ func (d *decision) partitionsOf(broker int32, visit func(t *metadata.Topic, id i
 		}
 		return
 	}
+
 	for t := range d.image.Topics() {
 		for id, p := range t.Partitions() {
 			if slices.Contains(p.Replicas, broker) && !visit(t, id, p) {

@@ -11,10 +11,12 @@ import (
 // first.
 func (m *machine) fenceExpired(id int32, s *session) {
 	if s.fencing {
-		return // the caller checks the session again
+		return // the operation in progress checks the session before each batch
 	}
+
 	s.fencing = true
 	m.begin(func(d *decision) bool {
+		// The session is replaced once the broker has registered again.
 		s.fencing = d.sessions[id] == s && d.fenceIfExpired(id, s)
 		return s.fencing
 	})
@@ -28,9 +30,10 @@ func (d *decision) fenceIfExpired(id int32, s *session) (more bool) {
 		s.leavingUntilMs = 0 // the broker may lead the partitions of earlier batches again
 		return false
 	case b == nil || b.Epoch != s.epoch || b.Fenced:
-		s.deadlineMs = 0
+		s.deadlineMs = 0 // there is nothing to fence, and checkSessions skips a session without a deadline
 		return false
 	}
+
 	if d.fence(b) {
 		return true
 	}
@@ -78,7 +81,7 @@ func (d *decision) electLeaderless() (more bool) {
 	d.forgetUncleanElections()
 	return d.changePartitions(func(p *metadata.Partition) bool {
 		return p.Leader == metadata.NoLeader && slices.ContainsFunc(p.Replicas, d.active)
-	}, func(*partitionChange) {})
+	}, func(*partitionChange) {}) // an empty change still holds an election
 }
 
 // active reports whether the broker is registered, unfenced and not in controlled shutdown.

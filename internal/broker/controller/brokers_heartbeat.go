@@ -16,9 +16,12 @@ func (c *Controller) BrokerHeartbeat(caller Caller, req *wire.BrokerHeartbeatReq
 		if f != nil {
 			return &wire.BrokerHeartbeatResponse{ErrorCode: f.code, IsFenced: true}, nil
 		}
+
 		d.session(b).local = caller.InProcess
 		return d.heartbeat(b, req), nil
 	})
+
+	// A Controller from Rejecting has no machine.
 	if errors.Is(err, wire.RequestTimedOut) && c.machine != nil {
 		c.machine.Metrics.TimedOutHeartbeats.Inc()
 	}
@@ -58,11 +61,13 @@ func stateOf(b *metadata.Broker) brokerState {
 	return unfenced
 }
 
+// heartbeat renews the broker's session, and adds the records for its new state and for the directories that it reports.
 func (d *decision) heartbeat(b *metadata.Broker, req *wire.BrokerHeartbeatRequest) *wire.BrokerHeartbeatResponse {
 	s := d.session(b)
 	s.metadataOffset = req.CurrentMetadataOffset
 	next := d.nextState(b, s, req)
 	d.renewSession(b.ID, s)
+
 	switch {
 	case next != stateOf(b):
 		next = d.enterState(b, s, next)
@@ -71,9 +76,11 @@ func (d *decision) heartbeat(b *metadata.Broker, req *wire.BrokerHeartbeatReques
 		// directories again.
 		d.failDirectories(b, req.OfflineLogDirs)
 	}
+
 	if metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)) {
 		d.recordCordoned(b, req.CordonedLogDirs)
 	}
+
 	return &wire.BrokerHeartbeatResponse{
 		IsCaughtUp:     d.hasReplayedFencing(b, req),
 		IsFenced:       next == fenced || next == shutdownNow,
@@ -87,7 +94,8 @@ func (d *decision) hasReplayedFencing(b *metadata.Broker, req *wire.BrokerHeartb
 	return req.CurrentMetadataOffset >= d.fencedAt[b.ID]
 }
 
-// nextState returns the broker's state after this heartbeat.
+// nextState returns the state that the broker should enter after this heartbeat. It also records the progress of a controlled shutdown
+// in the session.
 func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHeartbeatRequest) brokerState {
 	switch state := stateOf(b); state {
 	case fenced:
@@ -113,13 +121,17 @@ func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHea
 			return shutdownNow
 		}
 		return unfenced
-	default:
+	default: // shuttingDown
+
 		if d.leads(b.ID) {
 			return shuttingDown
 		}
+
+		// The offset is unset if moving the leaderships took several batches. The last of them is in the log by now.
 		if s.shutdownOffset < 0 {
 			s.shutdownOffset = d.end - 1
 		}
+
 		// Wait until every active broker has seen that this one is no longer a leader.
 		if s.shutdownOffset <= d.lowestActiveOffset() {
 			return shutdownNow
@@ -135,9 +147,11 @@ func (d *decision) awaitOtherShutdowns(s *session) bool {
 	if s.shutdownRequestedMs == 0 {
 		s.shutdownRequestedMs = d.sessionNow()
 	}
+
 	if d.sessionNow()-s.shutdownRequestedMs >= d.SharedShutdownMs {
 		return false
 	}
+
 	for b := range d.image.Brokers() {
 		if b.Active() && !d.wantsShutdown(b.ID) {
 			return true
@@ -157,6 +171,7 @@ func (d *decision) wantsShutdown(id int32) bool {
 func (d *decision) enterState(b *metadata.Broker, s *session, next brokerState) brokerState {
 	switch next {
 	case unfenced:
+		// In this record, Fenced is 1 to fence the broker, -1 to unfence it and 0 for no change.
 		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, Fenced: -1})
 		if d.electForLeaderless(b.ID) {
 			d.continueElections(b.ID, b.Epoch)
@@ -175,20 +190,23 @@ func (d *decision) enterState(b *metadata.Broker, s *session, next brokerState) 
 			return stateOf(b)
 		}
 		if next == shutdownNow {
-			s.deadlineMs = 0
+			s.deadlineMs = 0 // a restarted broker may register without waiting for the session to expire
 		}
 	}
+
 	d.Log.Info("Broker state changed", "broker", b.ID, "epoch", b.Epoch,
 		"fenced", next == fenced || next == shutdownNow, "shuttingDown", next == shuttingDown || next == shutdownNow)
 	return next
 }
 
-// failDirectories handles the broker's failed directories (KIP-858).
+// failDirectories removes the replicas in the broker's failed directories from the ISRs and leaderships, and then removes the
+// directories from its registration (KIP-858).
 func (d *decision) failDirectories(b *metadata.Broker, offline []wire.UUID) {
 	left := slices.DeleteFunc(slices.Clone(b.LogDirs), func(dir wire.UUID) bool { return slices.Contains(offline, dir) })
 	if len(left) == len(b.LogDirs) {
 		return
 	}
+
 	more := d.removeBroker(b.ID, true, func(p *metadata.Partition) bool {
 		dir := p.Directory(b.ID)
 		return slices.Contains(b.LogDirs, dir) && !slices.Contains(left, dir)
@@ -196,6 +214,7 @@ func (d *decision) failDirectories(b *metadata.Broker, offline []wire.UUID) {
 	if more {
 		return // the remaining partitions are handled on the next heartbeat
 	}
+
 	// An empty list in the record would mean no change. A broker with no online directories shuts itself down.
 	if len(left) > 0 {
 		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, LogDirs: left})

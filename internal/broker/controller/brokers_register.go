@@ -10,6 +10,7 @@ import (
 // BrokerRegistration assigns a broker epoch to a new broker incarnation (KIP-631). The broker stays fenced until a
 // heartbeat requests unfencing. A retry from the same incarnation returns the same epoch.
 func (c *Controller) BrokerRegistration(caller Caller, req *wire.BrokerRegistrationRequest) (*wire.BrokerRegistrationResponse, error) {
+	// Each iteration commits one batch, and the last one contains the registration.
 	for {
 		more := false
 		resp, err := decide(c, func(d *decision) (*wire.BrokerRegistrationResponse, error) {
@@ -35,12 +36,15 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	if f := d.checkRegistration(caller, req, old); f != nil {
 		return -1, false, f
 	}
+
 	r := d.registration(req)
+	// The same incarnation has not restarted, so it keeps its epoch, its state and its partitions.
 	if old != nil && old.IncarnationID == req.IncarnationId {
 		r.BrokerEpoch, r.Fenced, r.InControlledShutdown = old.Epoch, old.Fenced, old.InControlledShutdown
 		d.add(r)
 		return r.BrokerEpoch, false, nil
 	}
+
 	// A broker sends its previous epoch only if it cannot have lost acknowledged records, such as after a clean
 	// shutdown. A broker without a previous registration is assumed to have lost records.
 	intact := old != nil && (req.PreviousBrokerEpoch == old.Epoch || continuesRegistration(req, old))
@@ -49,13 +53,16 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	if d.removeWipedReplicas(req.BrokerId, lost) || d.removeBroker(req.BrokerId, intact, kept) {
 		return -1, true, nil
 	}
+
 	// The log end offset grows with each registration, so every epoch is unique.
 	r.BrokerEpoch = d.end
 	d.add(r)
 	d.recommissionIfNew(req)
 	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", r.BrokerEpoch, "intact", intact,
 		"changedPartitions", len(d.records)-1)
-	// The value changes in the batch of the registration, which the broker replays before it is unfenced.
+
+	// The broker's min.insync.replicas is adopted in the batch of the registration, which the broker replays before it is unfenced. The
+	// image lacks that registration, so a stand-in provides the feature names, in which brokers advertise their shared configs.
 	registered := &metadata.Broker{ID: req.BrokerId}
 	for _, f := range req.Features {
 		registered.Features = append(registered.Features, metadata.FeatureRange{Name: f.Name})
@@ -94,19 +101,23 @@ func (d *decision) registration(req *wire.BrokerRegistrationRequest) *wire.Regis
 	return r
 }
 
+// checkRegistration returns the reason why the broker may not register, or nil. old is the current registration of its ID, or nil.
 func (d *decision) checkRegistration(caller Caller, req *wire.BrokerRegistrationRequest, old *metadata.Broker) *apiError {
 	if req.ClusterId != d.ClusterID {
 		return reject(wire.InconsistentClusterId, "Expected cluster ID %s, but got cluster ID %s", d.ClusterID, req.ClusterId)
 	}
+
 	// The broker in the controller's process need not wait for the old session to expire. Its predecessor cannot be
 	// alive, because both would use the same data directories.
 	if old != nil && old.IncarnationID != req.IncarnationId && d.sessionAlive(old) && !caller.InProcess {
 		return reject(wire.DuplicateBrokerRegistration, "Another broker is registered with that broker id. If the broker "+
 			"was recently restarted this should self-resolve once the heartbeat manager expires the broker's session.")
 	}
+
 	if req.IsMigratingZkBroker {
 		return reject(wire.BrokerIdNotRegistered, "Controller does not support registering ZK brokers.")
 	}
+
 	if d.directories() {
 		if f := d.checkDirectories(req); f != nil {
 			return f
@@ -115,6 +126,7 @@ func (d *decision) checkRegistration(caller Caller, req *wire.BrokerRegistration
 	return d.checkFeatures(req)
 }
 
+// checkDirectories requires at least one directory, and rejects IDs that are reserved, repeated or registered by another broker.
 func (d *decision) checkDirectories(req *wire.BrokerRegistrationRequest) *apiError {
 	if len(req.LogDirs) == 0 {
 		return reject(wire.InvalidRegistration, "No directories specified in request")
@@ -145,9 +157,11 @@ func (d *decision) checkFeatures(req *wire.BrokerRegistrationRequest) *apiError 
 			return unsupportedLevel(f.Name, level, f.MinSupportedVersion, f.MaxSupportedVersion)
 		}
 	}
+
 	if !known[metadata.MetadataVersion] {
 		return reject(wire.InvalidRegistration, "Request features do not contain '%s'", metadata.MetadataVersion)
 	}
+
 	for name, level := range d.image.FinalizedFeatures() {
 		if !known[name] {
 			return unsupportedLevel(name, level, 0, 0)

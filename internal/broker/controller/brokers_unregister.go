@@ -8,6 +8,7 @@ import (
 // UnregisterBroker permanently removes a broker (KIP-631). The broker is removed from the ISRs and leaderships of its
 // partitions, but stays in their replica lists. If it registers again, it is assumed to have lost its data.
 func (c *Controller) UnregisterBroker(_ Caller, req *wire.UnregisterBrokerRequest) (*wire.UnregisterBrokerResponse, error) {
+	// Each iteration commits one batch, and the last one removes the registration.
 	for {
 		more := false
 		resp, err := decide(c, func(d *decision) (*wire.UnregisterBrokerResponse, error) {
@@ -18,6 +19,7 @@ func (c *Controller) UnregisterBroker(_ Caller, req *wire.UnregisterBrokerReques
 					"Broker ID %d is not currently registered", req.BrokerId).parts()
 				return resp, nil
 			}
+
 			more = d.unregister(b)
 			return resp, nil
 		})
@@ -32,6 +34,7 @@ func (d *decision) unregister(b *metadata.Broker) (more bool) {
 	if d.removeBroker(b.ID, true, everyPartition) {
 		return true
 	}
+
 	d.add(&wire.UnregisterBrokerRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch})
 	d.Log.Info("Unregistering broker", "broker", b.ID, "epoch", b.Epoch)
 	d.adoptMinISR(d.brokersExcept(b.ID))

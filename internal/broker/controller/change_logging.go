@@ -30,6 +30,8 @@ func (d *decision) log() {
 	var topics []*changedTopic
 	byID := map[wire.UUID]*changedTopic{}
 	var settings []*changedConfigs
+	// The records are grouped by topic and by resource, so that each gets one message. The image predates them, so it still has the
+	// deleted topics.
 	for _, r := range d.records {
 		switch r := r.(type) {
 		case *wire.TopicRecord:
@@ -53,6 +55,7 @@ func (d *decision) log() {
 				topics[n-1].configs = append(topics[n-1].configs, setting(r)) // a new topic's configs follow its TopicRecord
 				continue
 			}
+
 			of := metadata.Resource{Type: r.ResourceType, Name: r.ResourceName}
 			if n := len(settings); n == 0 || settings[n-1].of != of {
 				settings = append(settings, &changedConfigs{of: of})
@@ -61,6 +64,7 @@ func (d *decision) log() {
 			last.configs = append(last.configs, setting(r))
 		}
 	}
+
 	for _, t := range topics {
 		what := "Created topic"
 		if !t.created {
@@ -72,6 +76,7 @@ func (d *decision) log() {
 		}
 		d.Log.Info(what, d.withCaller(attrs...)...)
 	}
+
 	for _, s := range settings {
 		d.Log.Info("Changed configs", d.withCaller("resource", resourceName(s.of), "configs", strings.Join(s.configs, ", "))...)
 	}
@@ -93,7 +98,7 @@ func setting(r *wire.ConfigRecord) string {
 	switch {
 	case r.Value == nil:
 		return r.Name + " deleted"
-	case def.Sensitive(), !known && r.ResourceType == metadata.BrokerResource:
+	case def.Sensitive(), !known && r.ResourceType == metadata.BrokerResource: // an unknown broker config might be a secret too
 		return r.Name + "=[hidden]"
 	}
 	return r.Name + "=" + *r.Value

@@ -22,7 +22,8 @@ func (c *Controller) AlterClientQuotas(
 ) (*wire.AlterClientQuotasResponse, error) {
 	return decide(c, func(d *decision) (*wire.AlterClientQuotasResponse, error) {
 		d.caller = caller
-		current := map[string]map[string]float64{}
+
+		current := map[string]map[string]float64{} // the values of each entity, by quotaEntityKey
 		for q := range d.image.ClientQuotas() {
 			entity := make(quotaEntity, len(q.Entity))
 			for i, p := range q.Entity {
@@ -30,12 +31,15 @@ func (c *Controller) AlterClientQuotas(
 			}
 			current[quotaEntityKey(entity)] = q.Values
 		}
+
 		resp := &wire.AlterClientQuotasResponse{}
 		results := map[string]int{} // index in resp.Entries, by entity
 		for i := range req.Entries {
 			entry := &req.Entries[i]
 			entity := normalizeQuotaEntity(entry.Entity)
 			key := quotaEntityKey(entity)
+
+			// An entity that is repeated has a single result, which its later entries overwrite with an error.
 			at, repeated := results[key]
 			if !repeated {
 				at, results[key] = len(resp.Entries), len(resp.Entries)
@@ -44,6 +48,7 @@ func (c *Controller) AlterClientQuotas(
 					resp.Entries[at].Entity = append(resp.Entries[at].Entity, wire.AlterClientQuotasResponseEntityData(p))
 				}
 			}
+
 			var f *apiError
 			if repeated || repeatsQuotaKey(entry.Ops) {
 				f = reject(wire.InvalidRequest, "Ignoring duplicate entity %s", quotaEntityText(entity))
@@ -52,6 +57,7 @@ func (c *Controller) AlterClientQuotas(
 			}
 			resp.Entries[at].ErrorCode, resp.Entries[at].ErrorMessage = f.parts()
 		}
+
 		f := d.tooLarge()
 		if f != nil {
 			for i := range resp.Entries {
@@ -68,6 +74,7 @@ func (c *Controller) AlterClientQuotas(
 // normalizeQuotaEntity sorts the components of an entity by type. As in Kafka, the last component of each type wins.
 func normalizeQuotaEntity(requested []wire.AlterClientQuotasRequestEntityData) quotaEntity {
 	entity := make(quotaEntity, 0, len(requested))
+	// The components are reversed, because the stable sort and CompactFunc keep the first of each type.
 	for _, p := range slices.Backward(requested) {
 		entity = append(entity, wire.ClientQuotaRecordEntityData(p))
 	}
@@ -119,6 +126,7 @@ func checkQuotaEntity(entity quotaEntity, invalidHosts map[string]bool) *apiErro
 			return reject(wire.InvalidRequest, "Empty %s not supported", p.EntityType)
 		}
 	}
+
 	for _, p := range entity {
 		switch {
 		case p.EntityType != quota.EntityIP:
@@ -133,6 +141,7 @@ func checkQuotaEntity(entity quotaEntity, invalidHosts map[string]bool) *apiErro
 
 // alterQuotas adds the records for the operations that change one of the entity's current values.
 func (d *decision) alterQuotas(entity quotaEntity, ops []wire.AlterClientQuotasRequestOpData, current map[string]float64) *apiError {
+	// All values are checked first, so that a rejected entity adds no records.
 	for _, op := range ops {
 		if op.Remove {
 			continue
@@ -141,6 +150,7 @@ func (d *decision) alterQuotas(entity quotaEntity, ops []wire.AlterClientQuotasR
 			return f
 		}
 	}
+
 	for _, op := range ops {
 		switch value, set := current[op.Key]; {
 		case op.Remove && set:
@@ -162,7 +172,7 @@ func checkQuotaValue(key string, value float64, ofIP bool) *apiError {
 	case value <= 0:
 		return reject(wire.InvalidRequest, "Quota %s must be greater than 0", key)
 	case kind == quota.Request || kind == quota.Mutation:
-		return nil
+		return nil // these quotas may be fractional
 	case kind == quota.Connection && value > math.MaxInt32:
 		return reject(wire.InvalidRequest, "Proposed value for %s is too large for an INT.", key)
 	case value > math.MaxInt64:

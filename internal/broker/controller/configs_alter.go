@@ -67,6 +67,7 @@ func (a *alteration) records() []wire.Record {
 		if !a.changed(c) {
 			continue
 		}
+
 		records = append(records, &wire.ConfigRecord{
 			ResourceType: a.resource.Type, ResourceName: a.resource.Name, Name: c.key, Value: c.value,
 		})
@@ -74,10 +75,12 @@ func (a *alteration) records() []wire.Record {
 	return records
 }
 
+// changed reports whether a change needs a record. That of a broker config always does; see records.
 func (a *alteration) changed(c configChange) bool {
 	if a.resource.Type == metadata.BrokerResource {
 		return true
 	}
+
 	old, was := a.old[c.key]
 	if c.value == nil {
 		return was
@@ -92,10 +95,11 @@ func (d *decision) clearELR(a *alteration) []wire.Record {
 	if !ok || !d.image.ELREnabled() || !a.changed(a.changes[i]) {
 		return nil
 	}
+
 	if a.resource.Type == metadata.TopicResource {
 		return []wire.Record{&wire.ClearElrRecord{TopicName: a.resource.Name}}
 	}
-	return []wire.Record{&wire.ClearElrRecord{}}
+	return []wire.Record{&wire.ClearElrRecord{}} // without a topic name, it applies to all topics
 }
 
 // keyOf returns the definition of a topic or broker config. Kafka's controller has no definitions for other resources,

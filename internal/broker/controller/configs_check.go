@@ -30,6 +30,7 @@ func (d *decision) checkAlteration(caller Caller, a *alteration) *apiError {
 			return f
 		}
 	}
+
 	switch name := a.resource.Name; a.resource.Type {
 	case metadata.TopicResource:
 		configs := maps.Clone(a.after())
@@ -39,6 +40,8 @@ func (d *decision) checkAlteration(caller Caller, a *alteration) *apiError {
 			old, stored := a.old[key]
 			return !known && stored && old == value
 		})
+
+		// As in Kafka, the error about tiered storage takes precedence over those of the other configs.
 		if f := d.checkTiering(a); f != nil {
 			return f
 		}
@@ -112,6 +115,7 @@ func checkTopicConfigs(name string, configs map[string]string, broker config.Loo
 	return invalidConfig(wire.InvalidConfig, config.ValidateTopic(configs, broker))
 }
 
+// checkBrokerConfigs validates the complete dynamic configs of a broker, or the cluster-wide ones if name is empty.
 func (d *decision) checkBrokerConfigs(name string, configs map[string]string) *apiError {
 	if name != "" {
 		id, err := strconv.ParseInt(name, 10, 32)
@@ -122,10 +126,13 @@ func (d *decision) checkBrokerConfigs(name string, configs map[string]string) *a
 			return reject(wire.InvalidRequest, "Invalid negative broker ID.")
 		}
 	}
+
 	// Kafka returns INVALID_REQUEST rather than INVALID_CONFIG for these errors (KAFKA-13609).
 	if err := config.ValidateBroker(configs, name != ""); err != nil {
 		return invalidConfig(wire.InvalidRequest, err)
 	}
+
+	// Rules that involve several configs are checked on the effective values.
 	before, _ := config.ResolveEffective(d.Static, d.image.Config(metadata.BrokerResource, ""), d.image.Config(metadata.BrokerResource, name))
 	after := before
 	switch {
@@ -141,6 +148,7 @@ func (d *decision) checkBrokerConfigs(name string, configs map[string]string) *a
 	return invalidConfig(wire.InvalidRequest, after.CheckRules(before))
 }
 
+// invalidConfig converts a validation error, which may be nil, to an apiError with the given code.
 func invalidConfig(code wire.ErrorCode, err error) *apiError {
 	if err == nil {
 		return nil

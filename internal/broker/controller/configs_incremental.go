@@ -25,16 +25,19 @@ func (c *Controller) IncrementalAlterConfigs(
 ) (*wire.IncrementalAlterConfigsResponse, error) {
 	return decide(c, func(d *decision) (*wire.IncrementalAlterConfigsResponse, error) {
 		d.caller = caller
+
 		resources := make([]metadata.Resource, len(req.Resources))
 		for i := range req.Resources {
 			resources[i] = metadata.Resource{Type: req.Resources[i].ResourceType, Name: req.Resources[i].ResourceName}
 		}
+
 		errs := d.alterAll(caller, resources, func(i int) (*alteration, *apiError) {
 			return d.incremental(resources[i], req.Resources[i].Configs)
 		})
 		if req.ValidateOnly {
 			d.records = nil
 		}
+
 		resp := &wire.IncrementalAlterConfigsResponse{}
 		for i, f := range errs {
 			code, text := f.parts()
@@ -53,6 +56,7 @@ func (d *decision) alterAll(caller Caller, resources []metadata.Resource, prepar
 	for _, r := range resources {
 		count[r]++
 	}
+
 	errs := make([]*apiError, len(resources))
 	for i, r := range resources {
 		if count[r] > 1 {
@@ -61,6 +65,7 @@ func (d *decision) alterAll(caller Caller, resources []metadata.Resource, prepar
 		}
 		errs[i] = d.alter(caller, r, func() (*alteration, *apiError) { return prepare(i) })
 	}
+
 	if f := d.tooLarge(); f != nil {
 		d.records = nil
 		for i := range errs {
@@ -70,6 +75,8 @@ func (d *decision) alterAll(caller Caller, resources []metadata.Resource, prepar
 	return errs
 }
 
+// alter validates the alteration that prepare returns, and adds its records and those that follow from it. It adds none if it returns
+// an error.
 func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*alteration, *apiError)) *apiError {
 	switch r.Type {
 	case metadata.TopicResource, metadata.GroupResource, metadata.ClientMetricsResource:
@@ -80,10 +87,13 @@ func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*al
 	default:
 		return unknownResourceType(r.Type)
 	}
+
 	a, f := prepare()
 	if f != nil {
 		return f
 	}
+
+	// resolveMinISR may modify the alteration, so it precedes the checks.
 	origin := d.resolveMinISR(a)
 	if f := d.checkAlteration(caller, a); f != nil {
 		return f
@@ -97,10 +107,12 @@ func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*al
 	if f := d.admitConfigs(a); f != nil {
 		return f
 	}
+
 	d.records = append(d.records, d.redirectSearches(a.records())...)
 	d.records = append(d.records, d.clearELR(a)...)
 	d.records = append(d.records, d.removeRemoteLogs(a)...)
 	d.setMinISROrigin(origin)
+
 	if a.touches(uncleanKey) {
 		d.begin((*decision).electLeaderless) // offline partitions may now be able to elect a leader
 	}
@@ -120,6 +132,7 @@ func (d *decision) incremental(r metadata.Resource, ops []wire.IncrementalAlterC
 	if f := checkKeys(keys, null); f != nil {
 		return nil, f
 	}
+
 	for i := range ops {
 		op := &ops[i]
 		switch op.ConfigOperation {
@@ -147,10 +160,12 @@ func editList(a *alteration, op *wire.IncrementalAlterConfigsRequestAlterableCon
 	if !known || def.Type != config.List {
 		return "", notAList(a.resource.Type, known, op)
 	}
+
 	value, isSet := a.old[op.Name]
 	if !isSet {
 		value = def.Default
 	}
+
 	list := splitParts(value)
 	for _, part := range javaSplit(*op.Value) {
 		i := slices.Index(list, part)
@@ -171,6 +186,7 @@ func notAList(resourceType int8, known bool, op *wire.IncrementalAlterConfigsReq
 	if op.ConfigOperation == opSubtract {
 		name = "SUBTRACT"
 	}
+
 	switch {
 	case resourceType != metadata.BrokerResource:
 		return reject(wire.InvalidConfig, "Can't %s to key %s because its type is not LIST.", name, op.Name)

@@ -13,16 +13,19 @@ import (
 func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) (*wire.AlterConfigsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AlterConfigsResponse, error) {
 		d.caller = caller
+
 		resources := make([]metadata.Resource, len(req.Resources))
 		for i := range req.Resources {
 			resources[i] = metadata.Resource{Type: req.Resources[i].ResourceType, Name: req.Resources[i].ResourceName}
 		}
+
 		errs := d.alterAll(caller, resources, func(i int) (*alteration, *apiError) {
 			return d.replace(resources[i], req.Resources[i].Configs)
 		})
 		if req.ValidateOnly {
 			d.records = nil
 		}
+
 		resp := &wire.AlterConfigsResponse{}
 		for i, f := range errs {
 			code, text := f.parts()
@@ -48,6 +51,8 @@ func (d *decision) replace(r metadata.Resource, configs []wire.AlterConfigsReque
 	if f := checkKeys(keys, null); f != nil {
 		return nil, f
 	}
+
+	// The keys are sorted so that the order of the records is deterministic.
 	for _, key := range slices.Sorted(maps.Keys(a.old)) {
 		if _, given := a.index[key]; !given {
 			a.set(key, nil)

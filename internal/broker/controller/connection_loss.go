@@ -65,16 +65,20 @@ func (m *machine) remoteSession(id int32, epoch int64) (*metadata.Broker, *sessi
 	return b, s
 }
 
+// connectionLost implements BrokerConnectionLost on the loop.
 func (m *machine) connectionLost(id int32, epoch int64) {
 	b, s := m.remoteSession(id, epoch)
 	if b == nil {
 		return
 	}
+
 	now := m.sessionNow()
+	// After a second loss without a heartbeat in between, the deadline may already be a shortened one.
 	if !s.loss.lost {
 		s.loss.lost, s.loss.fullDeadlineMs = true, s.deadlineMs
 	}
 	s.loss.atMs = now
+
 	switch {
 	case m.lostMostBrokers(now):
 		m.Log.Warn("Lost connections to most brokers at the same time; not shortening their sessions", "broker", id)
@@ -83,12 +87,14 @@ func (m *machine) connectionLost(id int32, epoch int64) {
 		s.deadlineMs = min(s.deadlineMs, now+lostSessionMs)
 		s.loss.shortenedMs = append(s.loss.shortenedMs, now)
 	}
+
 	if m.Probe != nil {
 		m.Probe(id, epoch, b.Endpoints)
 	}
 }
 
-// mayShorten reports whether the session may be shortened, which is not the case after frequent disconnects.
+// mayShorten reports whether the session may be shortened, which is not the case after frequent disconnects. It also drops the
+// shortenings that no longer count.
 func (l *connectionLoss) mayShorten(nowMs int64) bool {
 	l.shortenedMs = slices.DeleteFunc(l.shortenedMs, func(at int64) bool { return at <= nowMs-shorteningMs })
 	return len(l.shortenedMs) < maxShortenings
@@ -129,11 +135,13 @@ func (m *machine) forgetLoss(broker int32, s *session) {
 	}
 }
 
+// processDead implements BrokerProcessDead on the loop.
 func (m *machine) processDead(id int32, epoch int64) {
 	b, s := m.remoteSession(id, epoch)
 	if b == nil || !s.loss.lost {
-		return
+		return // a heartbeat since the loss shows that the broker is alive
 	}
+
 	m.Log.Warn("Broker process is down: its connection was closed and new connections are refused", "broker", id, "epoch", epoch)
 	s.deadlineMs = min(s.deadlineMs, m.sessionNow())
 	m.fenceExpired(id, s)

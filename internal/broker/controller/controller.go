@@ -94,6 +94,7 @@ func New(o Options) *Controller {
 	if o.Metrics == nil {
 		o.Metrics = new(metrics.Controller)
 	}
+
 	m := newMachine(o)
 	m.shard = shard.New(o.Runtime, shard.Options{
 		Log: o.MetadataLog, Machine: m,

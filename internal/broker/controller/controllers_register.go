@@ -16,10 +16,12 @@ func (c *Controller) ControllerRegistration(
 			resp.ErrorCode, resp.ErrorMessage = f.parts()
 			return resp, nil
 		}
+
 		// A controller retries its request until it sees its registration in the log.
 		if known := d.image.Controller(req.ControllerId); known != nil && known.IncarnationID == req.IncarnationId {
 			return resp, nil
 		}
+
 		r := &wire.RegisterControllerRecord{ControllerId: req.ControllerId, IncarnationId: req.IncarnationId}
 		for _, l := range req.Listeners {
 			r.EndPoints = append(r.EndPoints, wire.RegisterControllerRecordControllerEndpoint(l))
@@ -52,6 +54,7 @@ func (c *Controller) UnregisterController(_ Caller, req *wire.UnregisterControll
 			d.add(&wire.UnregisterControllerRecord{ControllerId: req.ControllerId})
 			d.Log.Info("Unregistering controller", "controller", req.ControllerId)
 		}
+
 		resp := &wire.UnregisterControllerResponse{}
 		resp.ErrorCode, resp.ErrorMessage = f.parts()
 		return resp, nil

@@ -64,17 +64,20 @@ func (d *decision) tooLarge() *apiError {
 	return reject(wire.PolicyViolation, "Unable to perform excessively large batch operation.")
 }
 
-// encode returns the records in their stored form, in a single allocation.
+// encode returns the records in their stored form. Their values share one buffer.
 func (d *decision) encode(metadataVersion int16) []shard.Record {
 	if len(d.records) == 0 {
 		return nil
 	}
+
+	// The records are sliced afterwards, because the buffer may move while it grows.
 	var all []byte
 	ends := make([]int, len(d.records))
 	for i, r := range d.records {
 		all = wire.AppendMetadataRecord(all, r, metadata.RecordVersion(r, metadataVersion))
 		ends[i] = len(all)
 	}
+
 	stored := make([]shard.Record, len(ends))
 	begin := 0
 	for i, end := range ends {
@@ -101,6 +104,7 @@ func (d *decision) electionSettings(topic string) electionSettings {
 	if d.resolvedTopic == topic {
 		return d.resolved
 	}
+
 	configs := d.image.Config(metadata.TopicResource, topic)
 	if len(configs) == 0 {
 		if d.defaults == nil {
@@ -109,6 +113,7 @@ func (d *decision) electionSettings(topic string) electionSettings {
 		}
 		return *d.defaults
 	}
+
 	d.resolvedTopic, d.resolved = topic, d.resolveElection(configs)
 	return d.resolved
 }
@@ -125,32 +130,40 @@ func decide[T any](c *Controller, fn func(d *decision) (T, error)) (T, error) {
 		var zero T
 		return zero, c.rejectErr
 	}
+
 	metrics, rt := c.machine.Metrics, c.machine.Runtime
 	metrics.Started.Inc()
 	submitted := rt.Monotonic()
+
 	var made *decision
 	began := submitted
 	value, err := shard.Call(c.shard, func(int64) ([]shard.Record, T, error) {
 		began = rt.Monotonic()
 		metrics.QueueTime.Observe(began - submitted)
 		defer func() { metrics.ProcessingTime.Observe(rt.Monotonic() - began) }()
+
 		d, err := c.machine.decision()
 		if err != nil {
 			var zero T
 			return nil, zero, err
 		}
+
 		value, err := fn(d)
 		if err != nil {
 			return nil, value, err
 		}
+
 		made = d
 		d.logUncleanElections()
 		return d.encode(d.image.Feature(metadata.MetadataVersion)), value, nil
 	})
+
 	c.machine.performance.observe(eventOf[T](), began, rt.Monotonic())
 	if errors.Is(err, shard.ErrUnknownOutcome) {
 		metrics.TimedOut.Inc()
 	}
+
+	// Only the requests that set d.caller have their changes logged.
 	if err == nil && made != nil && made.caller != (Caller{}) {
 		made.log()
 	}

@@ -46,10 +46,12 @@ func tokenBytes(r *wire.DelegationTokenRecord) int {
 	return size
 }
 
+// add indexes a new token, or replaces the entry of one whose expiry time has changed.
 func (x *tokenIndex) add(r *wire.DelegationTokenRecord) {
 	if x.secret == "" {
 		return
 	}
+
 	x.remove(r.TokenId)
 	t := indexedToken{id: r.TokenId, requester: r.Requester, units: 1 + tokenBytes(r)/tokenUnitBytes}
 	x.byHMAC[string(auth.TokenHMAC(x.secret, t.id))] = t
@@ -82,6 +84,7 @@ func TokenOwner(requester auth.Principal, req *wire.CreateDelegationTokenRequest
 	if req.OwnerPrincipalName == nil || *req.OwnerPrincipalName == "" {
 		return auth.Principal{Type: requester.Type, Name: requester.Name}
 	}
+
 	owner := auth.Principal{Name: *req.OwnerPrincipalName}
 	if req.OwnerPrincipalType != nil {
 		owner.Type = *req.OwnerPrincipalType
@@ -112,6 +115,7 @@ func (c *Controller) CreateDelegationToken(
 		r.Renewers = append(r.Renewers, renewer.PrincipalType+":"+renewer.PrincipalName)
 	}
 	invalid, size := CheckTokenPrincipals(owner, req), tokenBytes(r)
+
 	resp, err := decide(c, func(d *decision) (*wire.CreateDelegationTokenResponse, error) {
 		resp := &wire.CreateDelegationTokenResponse{
 			PrincipalType: owner.Type, PrincipalName: owner.Name,
@@ -120,20 +124,25 @@ func (c *Controller) CreateDelegationToken(
 		if resp.ErrorCode = d.rejectNewToken(r.Requester, size, invalid); resp.ErrorCode != wire.None {
 			return resp, nil
 		}
+
 		r.TokenId, r.IssueTimestamp = d.NewUUID().String(), d.Runtime.Now().UnixMilli()
 		r.MaxTimestamp = addMs(r.IssueTimestamp, limitPeriod(req.MaxLifetimeMs, d.Static.Long("delegation.token.max.lifetime.ms")))
 		r.ExpirationTimestamp = min(r.MaxTimestamp, addMs(r.IssueTimestamp, d.Static.Long(tokenExpiryKey)))
 		d.add(r)
+
 		resp.TokenId, resp.Hmac = r.TokenId, auth.TokenHMAC(d.tokens.secret, r.TokenId)
 		resp.IssueTimestampMs, resp.ExpiryTimestampMs, resp.MaxTimestampMs = r.IssueTimestamp, r.ExpirationTimestamp, r.MaxTimestamp
 		return resp, nil
 	})
+
 	if err == nil && resp.ErrorCode == wire.None {
 		c.machine.Log.Info("Created delegation token", "tokenId", r.TokenId, "owner", r.Owner, "principal", r.Requester)
 	}
 	return resp, err
 }
 
+// rejectNewToken returns the error for a new token of the given size, or wire.None. invalid is the result of CheckTokenPrincipals,
+// which takes precedence over the limits.
 func (d *decision) rejectNewToken(requester string, size int, invalid wire.ErrorCode) wire.ErrorCode {
 	if code := d.tokensUnavailable(); code != wire.None {
 		return code
@@ -194,7 +203,7 @@ func (c *Controller) RenewDelegationToken(
 		t, code := d.findToken(req.Hmac)
 		resp := &wire.RenewDelegationTokenResponse{ErrorCode: code}
 		switch {
-		case t == nil:
+		case t == nil: // findToken has set the error code
 		case t.Expired(nowMs):
 			resp.ErrorCode = wire.DelegationTokenExpired
 		case !mayRenew(t, caller.Principal):
@@ -216,10 +225,10 @@ func (c *Controller) ExpireDelegationToken(
 		t, code := d.findToken(req.Hmac)
 		resp := &wire.ExpireDelegationTokenResponse{ErrorCode: code}
 		switch {
-		case t == nil:
+		case t == nil: // findToken has set the error code
 		case !mayRenew(t, caller.Principal):
 			resp.ErrorCode = wire.DelegationTokenOwnerMismatch
-		case req.ExpiryTimePeriodMs < 0:
+		case req.ExpiryTimePeriodMs < 0: // even a token that has already expired can be removed
 			resp.ExpiryTimestampMs = nowMs
 			d.add(&wire.RemoveDelegationTokenRecord{TokenId: t.ID})
 			d.Log.Info("Removing delegation token", "tokenId", t.ID, "principal", caller.Principal.String())
@@ -249,6 +258,7 @@ func (m *machine) scheduleTokenExpiry() {
 	})
 }
 
+// removeExpiredTokens is the batchedOperation that scheduleTokenExpiry runs.
 func (d *decision) removeExpiredTokens() (more bool) {
 	nowMs := d.Runtime.Now().UnixMilli()
 	for t := range d.image.DelegationTokens() {

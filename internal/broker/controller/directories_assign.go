@@ -26,6 +26,7 @@ func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDi
 			resp.ErrorCode = f.code
 			return resp, nil
 		}
+
 		done := make(map[partitionKey]bool)
 		for i := range req.Directories {
 			resp.Directories = append(resp.Directories, d.assignDir(done, b, &req.Directories[i]))
@@ -34,6 +35,8 @@ func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDi
 	})
 }
 
+// assignDir assigns the replicas that the request lists for one directory. done holds the partitions that the request has already
+// assigned.
 func (d *decision) assignDir(done map[partitionKey]bool, b *metadata.Broker, requested *dirRequest) dirResponse {
 	dir := dirResponse{Id: requested.Id}
 	for i := range requested.Topics {
@@ -68,6 +71,7 @@ func (d *decision) assignReplica(done map[partitionKey]bool, b *metadata.Broker,
 		return wire.NotController // the broker retries
 	}
 	done[key] = true
+
 	settings := d.electionSettings(t.Name)
 	var c partitionChange
 	c.begin(d, settings, key.topic, key.partition, p)
@@ -79,6 +83,7 @@ func (d *decision) assignReplica(done map[partitionKey]bool, b *metadata.Broker,
 			c.isr = without(c.isr, b.ID)
 		}
 	}
+
 	if r := c.record(); r != nil {
 		d.add(r)
 	}

@@ -46,6 +46,7 @@ func (d *decision) reportDownloads(broker int32, report DownloadReport) (struct{
 	if len(report.Partitions) > MaxDownloads {
 		return struct{}{}, reject(wire.InvalidRequest, "A report may have at most %d partitions.", MaxDownloads)
 	}
+
 	removed := map[metadata.RemoteLogKey]bool{}
 	for _, r := range report.Partitions {
 		key := metadata.RemoteLogKey{TopicID: r.TopicID, Partition: r.Partition}
@@ -56,13 +57,15 @@ func (d *decision) reportDownloads(broker int32, report DownloadReport) (struct{
 		if p.PartitionEpoch != r.PartitionEpoch {
 			continue
 		}
+
 		known := d.downloads[key]
 		if known.brokerEpochs == nil || known.partitionEpoch != p.PartitionEpoch {
 			known = downloads{p.PartitionEpoch, map[int32]int64{}}
 			d.downloads[key] = known
 		}
 		known.brokerEpochs[broker] = d.image.Broker(broker).Epoch
-		if !slices.ContainsFunc(p.Replicas, func(id int32) bool {
+
+		if !slices.ContainsFunc(p.Replicas, func(id int32) bool { // every replica has reported in its current registration
 			b := d.image.Broker(id)
 			epoch, reported := known.brokerEpochs[id]
 			return !reported || b == nil || b.Epoch != epoch
@@ -75,6 +78,7 @@ func (d *decision) reportDownloads(broker int32, report DownloadReport) (struct{
 	return struct{}{}, nil
 }
 
+// markSourceCopied implements MarkSourceCopied.
 func (d *decision) markSourceCopied(int32, struct{}) (struct{}, *apiError) {
 	r := d.image.Restore()
 	switch {
@@ -83,6 +87,7 @@ func (d *decision) markSourceCopied(int32, struct{}) (struct{}, *apiError) {
 	case r.Lazy:
 		return struct{}{}, reject(wire.InvalidRequest, "A cluster that was restored with --lazy always depends on its backup.")
 	}
+
 	for b := range d.image.Brokers() {
 		if b.HasStorage() {
 			continue
@@ -93,16 +98,19 @@ func (d *decision) markSourceCopied(int32, struct{}) (struct{}, *apiError) {
 			}
 		}
 	}
+
 	r.Copied = true
 	d.add(new(r.Record()))
 	return struct{}{}, nil
 }
 
+// markHoldReleased implements MarkHoldReleased.
 func (d *decision) markHoldReleased(int32, struct{}) (struct{}, *apiError) {
 	r := d.image.Restore()
 	if r.NeedsSource() {
 		return struct{}{}, reject(wire.InvalidRequest, "The cluster still depends on the backup from which it was restored.")
 	}
+
 	if !r.HoldID.IsZero() {
 		r.HoldID = wire.ZeroUUID
 		d.add(new(r.Record()))
@@ -117,6 +125,7 @@ func (d *decision) checkRestoring(a *alteration) *apiError {
 	if t == nil {
 		return nil
 	}
+
 	for number := range t.Partitions() {
 		if d.image.Restoring(t.ID, number) {
 			return reject(wire.InvalidConfig, "Topic %s is being restored. Enable tiered storage once it has been downloaded.", t.Name)

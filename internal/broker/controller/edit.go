@@ -17,6 +17,7 @@ type balancerEdit struct{}
 // Edit runs fn on the controller's loop and waits until its changes are committed. fn must not block. If it returns an
 // error, nothing changes.
 func (c *Controller) Edit(fn func(Edit) error) error {
+	// The error of fn bypasses decide, which would report it as NOT_CONTROLLER unless it is a *wire.Error.
 	var own error
 	_, err := decide(c, func(d *decision) (balancerEdit, error) {
 		if own = fn(Edit{d}); own != nil {
@@ -49,6 +50,7 @@ func (e Edit) change(t *metadata.Topic, partition int32) *partitionChange {
 	return c
 }
 
+// apply adds the record of a change, unless nothing changes.
 func (e Edit) apply(c *partitionChange) {
 	if r := c.record(); r != nil {
 		e.d.add(r)
@@ -79,6 +81,7 @@ func (e Edit) Revert(t *metadata.Topic, partition int32, original []int32) bool 
 	if c.cancelReassignment(t.Name) != nil || (len(c.isr) < len(c.from.ISR) && len(c.isr) < c.effectiveMinISR()) {
 		return false
 	}
+
 	slices.SortStableFunc(c.replicas, func(a, b int32) int { return slices.Index(original, a) - slices.Index(original, b) })
 	e.apply(c)
 	return true
@@ -97,6 +100,7 @@ func (e Edit) UnregisterIfStopped(id int32) bool {
 	if b == nil || !b.Fenced || e.d.sessionAlive(b) {
 		return false
 	}
+
 	e.d.add(&wire.UnregisterBrokerRecord{BrokerId: id, BrokerEpoch: b.Epoch})
 	e.d.adoptMinISR(e.d.brokersExcept(id))
 	if e.d.image.Controller(id) != nil && metadata.ControllersUnregister(e.d.image.Feature(metadata.MetadataVersion)) {
@@ -120,6 +124,7 @@ func (d *decision) inMaintenance(id int32) bool { return d.modeOf(id) == metadat
 func (d *decision) recommissionIfNew(req *wire.BrokerRegistrationRequest) {
 	former := d.image.BrokerModes().Directories(req.BrokerId)
 	if len(former) > 0 && !slices.ContainsFunc(req.LogDirs, func(dir wire.UUID) bool { return slices.Contains(former, dir.String()) }) {
+		// A record without a value deletes the broker's mode.
 		d.add(&wire.ConfigRecord{ResourceType: metadata.BalancerResource, ResourceName: metadata.BrokerModesName, Name: brokerName(req.BrokerId)})
 	}
 }

@@ -49,6 +49,7 @@ type partitionChange struct {
 	// preferred elects the first replica, if it may lead, instead of the current leader.
 	preferred bool
 
+	// eligible is the target ELR, which record computes.
 	eligible []int32
 }
 
@@ -68,26 +69,32 @@ func (c *partitionChange) begin(d *decision, settings electionSettings, topic wi
 // state.
 func (c *partitionChange) hasSingleReplica() bool { return len(c.from.Replicas) == 1 }
 
-// record returns the record of the change, or nil if nothing changes.
+// record elects the leader for the target state, and returns the record of the change, or nil if nothing changes. It modifies c, and
+// may schedule another attempt for an election that has to wait.
 func (c *partitionChange) record() *wire.PartitionChangeRecord {
 	r := &wire.PartitionChangeRecord{}
 	r.SetDefaults()
 	r.TopicId, r.PartitionId = c.topic, c.partition
+
+	// Each step depends on the previous one: the first two can shrink the ISR, which determines the ELR, and both determine the leader.
 	c.dropAbsentReplicas()
 	c.completeReassignment()
 	c.findEligible()
+
 	leader, unclean := c.elect()
 	if c.returnsToLeavingBroker(leader) {
 		// No other replica is elected instead, because it might lack records that the leaving broker has.
 		c.d.retryElectionsSoon()
 		leader, unclean = metadata.NoLeader, false
 	}
+
 	switch {
 	case leader != c.from.Leader:
 		c.setLeader(r, leader, unclean)
 	case containsOther(c.from.Replicas, c.replicas):
 		r.Leader = leader // bump the leader epoch, so that a removed replica cannot continue to fetch
 	}
+
 	// Without ELR, the last replica stays in the ISR, because that is the only record of which replica has the data.
 	if !slices.Equal(c.isr, c.from.ISR) && (len(c.isr) > 0 || c.elr) {
 		r.Isr = notNull(c.isr)
@@ -97,9 +104,10 @@ func (c *partitionChange) record() *wire.PartitionChangeRecord {
 	}
 	c.updateLastKnownLeader(r, leader)
 	c.setAssignment(r)
-	if r.LeaderRecoveryState == keepRecovery && c.recovery != c.from.LeaderRecoveryState {
+	if r.LeaderRecoveryState == keepRecovery && c.recovery != c.from.LeaderRecoveryState { // setLeader has precedence
 		r.LeaderRecoveryState = c.recovery
 	}
+
 	if isNoOp(r) {
 		return nil
 	}
@@ -125,6 +133,7 @@ func (c *partitionChange) findEligible() {
 		c.eligible = nil
 		return
 	}
+
 	for _, b := range c.replicas {
 		was := slices.Contains(c.from.ISR, b) || slices.Contains(c.from.ELR, b)
 		if was && b != c.incomplete && !slices.Contains(c.isr, b) {
@@ -133,7 +142,8 @@ func (c *partitionChange) findEligible() {
 	}
 }
 
-// acceptable reports whether the broker is active and its replica's directory is online.
+// acceptable reports whether the broker is available as a leader: it is active or joining, this change does not exclude it, and its
+// replica's directory is online. Whether it has all records is not considered.
 func (c *partitionChange) acceptable(id int32) bool {
 	b := c.d.image.Broker(id)
 	return b != nil && id != c.leavingBroker && !(c.excludeStopping && c.d.wantsShutdown(id)) &&
@@ -154,7 +164,9 @@ func (c *partitionChange) elect() (leader int32, unclean bool) {
 			return c.replicas[i], false
 		}
 	}
-	// The last leader has all acknowledged records, unless its disk has lost some.
+
+	// No available replica is known to have all acknowledged records. The last leader has them, unless its disk has lost some, so its
+	// return allows an election even if unclean ones are disabled.
 	last := c.lastLeader()
 	lastIsBack := c.elr && len(c.isr) == 0 && len(c.eligible) == 0 && last != metadata.NoLeader && c.acceptable(last)
 	if !lastIsBack && !c.unclean {
@@ -185,7 +197,7 @@ func (c *partitionChange) valid(b int32) bool {
 	return has && c.acceptable(b)
 }
 
-// setLeader records the new leader. After an unclean election, it is the only member of the ISR.
+// setLeader records the new leader. After an unclean election, or if it comes from the ELR, it is the only member of the ISR.
 func (c *partitionChange) setLeader(r *wire.PartitionChangeRecord, leader int32, unclean bool) {
 	r.Leader = leader
 	switch {
@@ -216,7 +228,7 @@ func (c *partitionChange) updateLastKnownLeader(r *wire.PartitionChangeRecord, l
 	case !c.elr:
 	case (leader >= 0 && len(known) > 0) || slices.Contains(known, c.wiped):
 		r.LastKnownElr = []int32{}
-	case leader >= 0 || len(known) > 0 || c.hasSingleReplica():
+	case leader >= 0 || len(known) > 0 || c.hasSingleReplica(): // nothing needs to be recorded
 	case c.from.Leader >= 0 && c.from.Leader != c.wiped:
 		r.LastKnownElr = []int32{c.from.Leader}
 	case len(c.isr) == 0 && len(c.eligible) == 0:

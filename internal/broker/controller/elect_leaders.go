@@ -31,21 +31,26 @@ func (c *Controller) ElectLeaders(_ Caller, req *wire.ElectLeadersRequest) (*wir
 func (c *Controller) tryElections(req *wire.ElectLeadersRequest, last bool) (*wire.ElectLeadersResponse, error) {
 	return decide(c, func(d *decision) (*wire.ElectLeadersResponse, error) {
 		d.waitedForLogEnds = last
+
 		resp := &wire.ElectLeadersResponse{}
 		if req.TopicPartitions != nil && len(req.TopicPartitions) == 0 {
 			return resp, nil
 		}
+
 		if req.ElectionType != electPreferred && req.ElectionType != electUnclean {
 			f := reject(wire.InvalidRequest, "Unknown election type %d", req.ElectionType)
 			resp.ErrorCode = f.code
 			d.electNamed(req, resp, func(string, int32) *apiError { return f })
 			return resp, nil
 		}
+
 		if req.TopicPartitions == nil {
 			d.electAll(req.ElectionType, resp)
 		} else {
 			d.electNamed(req, resp, func(topic string, id int32) *apiError { return d.electOne(req.ElectionType, topic, id) })
 		}
+
+		// No election is held while one has to wait, because the next attempt would report it as ELECTION_NOT_NEEDED.
 		if d.awaitsLogEnds && !last {
 			d.records = nil
 			return nil, nil
@@ -113,11 +118,13 @@ func (d *decision) electOne(kind int8, topic string, id int32) *apiError {
 	case electionNotNeeded(kind, p):
 		return rejectWithDefaultMessage(wire.ElectionNotNeeded)
 	}
+
 	settings := d.electionSettings(topic)
 	var c partitionChange
 	c.begin(d, settings, t.ID, id, p)
 	c.unclean, c.preferred = kind == electUnclean, kind == electPreferred
 	c.requested = c.unclean
+
 	r := c.record()
 	switch {
 	case r != nil:

@@ -37,6 +37,7 @@ type uncleanElection struct {
 	warned                  bool
 }
 
+// logEndReport is the end of a replica's log, as reported by the broker incarnation with brokerEpoch.
 type logEndReport struct {
 	brokerEpoch int64
 	lastEpoch   int32
@@ -49,10 +50,12 @@ func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*w
 	if len(req.Partitions) > wire.MaxLogEnds {
 		return &wire.ReportLogEndsResponse{ErrorCode: wire.InvalidRequest}, nil
 	}
+
 	return decide(c, func(d *decision) (*wire.ReportLogEndsResponse, error) {
 		if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
 			return &wire.ReportLogEndsResponse{ErrorCode: f.code}, nil
 		}
+
 		changed := false
 		for _, e := range req.Partitions {
 			key := partitionKey{e.TopicId, e.Partition}
@@ -62,6 +65,7 @@ func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*w
 				reports[req.BrokerId] = r
 			}
 		}
+
 		if changed {
 			d.begin((*decision).electLeaderless)
 		}
@@ -79,6 +83,7 @@ func (d *decision) leaderlessAt(key partitionKey, leaderEpoch int32) *metadata.P
 	return nil
 }
 
+// uncleanElection returns the election state for the partition's current leader epoch, and creates it if necessary.
 func (d *decision) uncleanElection(key partitionKey, p *metadata.Partition) *uncleanElection {
 	e := d.uncleanElections[key]
 	if e == nil || e.leaderEpoch != p.LeaderEpoch {
@@ -144,7 +149,8 @@ func (a *uncleanCandidate) String() string {
 	return text
 }
 
-// uncleanCandidates returns the replicas on registered brokers and online directories, in tie-breaking order.
+// uncleanCandidates returns the replicas on registered brokers and online directories, in tie-breaking order: the last leader, and
+// then the others in the order of the assignment.
 func (c *partitionChange) uncleanCandidates(e *uncleanElection) []*uncleanCandidate {
 	var all []*uncleanCandidate
 	for _, id := range c.replicas {
@@ -152,10 +158,12 @@ func (c *partitionChange) uncleanCandidates(e *uncleanElection) []*uncleanCandid
 		if b == nil || !b.HasOnlineDir(c.directory(id)) {
 			continue
 		}
+
 		a := &uncleanCandidate{id: id, brokerEpoch: b.Epoch, electable: c.acceptable(id), reachable: c.d.sessionAlive(b)}
-		if r, ok := e.reports[id]; ok && r.brokerEpoch == b.Epoch {
+		if r, ok := e.reports[id]; ok && r.brokerEpoch == b.Epoch { // a broker that has restarted since may have another log
 			a.reported, a.log = true, r
 		}
+
 		if id == c.lastLeader() {
 			all = slices.Insert(all, 0, a)
 		} else {
@@ -177,25 +185,30 @@ func (c *partitionChange) electUnclean() int32 {
 		c.choice = "the only replica"
 		return c.replicas[first]
 	case c.from.Leader != metadata.NoLeader:
+		// The logs can be compared only after this change has made the partition leaderless.
 		c.d.retryElectionsSoon()
 		return metadata.NoLeader
 	}
+
 	e := c.d.uncleanElection(partitionKey{c.topic, c.partition}, c.from)
 	all := c.uncleanCandidates(e)
-	var best *uncleanCandidate
+	var best *uncleanCandidate // never nil after the loop, because at least one replica is acceptable
 	for _, a := range all {
 		if a.electable && (best == nil || a.outranks(best)) {
 			best = a
 		}
 	}
+
 	if c.mustWait(e, all, best) {
 		return metadata.NoLeader
 	}
+
 	c.choice = describeCandidates(all)
 	return best.id
 }
 
-// mustWait reports whether the election of best has to wait for a replica that may be better.
+// mustWait reports whether the election of best has to wait for a replica that may be better: one that has not reported, or that
+// outranks best but cannot be elected yet. It schedules a retry for an automatic election until the wait has timed out.
 func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, best *uncleanCandidate) bool {
 	known := 0
 	missing := false
@@ -210,6 +223,7 @@ func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, 
 		missing = missing || !a.reported || better
 		missingReachable = missingReachable || (a.reachable && (!a.reported || better))
 	}
+
 	if c.requested { // an explicit request does not wait for brokers that are down
 		c.d.awaitsLogEnds = c.d.awaitsLogEnds || missingReachable
 		return missingReachable && !c.d.waitedForLogEnds
@@ -217,6 +231,8 @@ func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, 
 	if !missing {
 		return false
 	}
+
+	// The wait is measured from when a replica became electable, and restarts if that incarnation no longer is.
 	nowMs, waitMs := c.d.Runtime.MonotonicMs(), cmp.Or(c.d.UncleanWaitMs, uncleanWaitMs)
 	if !slices.ContainsFunc(all, func(a *uncleanCandidate) bool { return a.electable && a.brokerEpoch == e.firstCandidate }) {
 		e.sinceMs, e.firstCandidate = nowMs, best.brokerEpoch
@@ -224,15 +240,18 @@ func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, 
 	if best.empty() || !c.unclean {
 		waitMs *= longUncleanWaitFactor
 	}
+
 	if nowMs-e.sinceMs < waitMs {
 		c.d.retryElectionsSoon()
 		return true
 	}
+
 	// If unclean elections are disabled, require reports from at least min.insync.replicas logs, and never elect based
 	// on a single empty log, whose directory may have been deleted.
 	if c.unclean || (!outranked && known >= c.effectiveMinISR() && (known > 1 || !best.empty())) {
 		return false
 	}
+
 	if !e.warned {
 		e.warned = true
 		c.d.Log.Warn("Partition remains offline because the available replicas may lack acknowledged records. Start the other replicas, or "+
@@ -255,6 +274,7 @@ func (d *decision) logUncleanElections() {
 	if len(d.choices) == 0 {
 		return
 	}
+
 	for _, record := range d.records {
 		if r, ok := record.(*wire.PartitionChangeRecord); ok && d.choices[r] != "" {
 			d.Log.Warn("Unclean leader election: records missing from the new leader are lost", "topic", d.image.TopicByID(r.TopicId).Name,

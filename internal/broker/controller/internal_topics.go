@@ -9,6 +9,7 @@ import (
 // AutoTopic returns the CreateTopics entry for an automatically created topic. Internal topics use their coordinator's
 // settings, and other topics use the cluster defaults.
 func AutoTopic(name string, static *config.Static) wire.CreateTopicsRequestCreatableTopic {
+	// A count of -1 selects the controller's default.
 	t := wire.CreateTopicsRequestCreatableTopic{Name: name, NumPartitions: -1, ReplicationFactor: -1}
 	switch name {
 	case metadata.OffsetsTopic:
@@ -48,6 +49,7 @@ func AutoTopic(name string, static *config.Static) wire.CreateTopicsRequestCreat
 	return t
 }
 
+// topicConfigs converts alternating keys and values to the configs of a CreateTopics entry.
 func topicConfigs(pairs ...string) []wire.CreateTopicsRequestCreatableTopicConfig {
 	var configs []wire.CreateTopicsRequestCreatableTopicConfig
 	for i := 0; i < len(pairs); i += 2 {

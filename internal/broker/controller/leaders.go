@@ -18,6 +18,8 @@ func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadat
 		if c.hasSingleReplica() {
 			return
 		}
+
+		// The brokers that have requested a shutdown leave the ISR in the same step; see awaitOtherShutdowns.
 		c.excludeStopping = true
 		c.isr = slices.DeleteFunc(slices.Clone(c.isr), func(b int32) bool { return b == broker || d.wantsShutdown(b) })
 		if !intact {
@@ -51,6 +53,7 @@ func (d *decision) changeLeavingBroker(broker int32, match func(p *metadata.Part
 	if !d.active(broker) {
 		return more
 	}
+
 	s := d.session(d.image.Broker(broker))
 	s.leavingUntilMs = 0
 	if more {
@@ -97,14 +100,14 @@ func (d *decision) changePartitionsOf(broker int32, match func(p *metadata.Parti
 	return more
 }
 
-// changePartition adds the record of a change, if there is one, and returns false if the batch
-// is full.
+// changePartition adds the record of a change, if there is one. It returns false if the batch has no room for that record.
 func (d *decision) changePartition(t *metadata.Topic, id int32, p *metadata.Partition, prepare func(c *partitionChange)) bool {
 	settings := d.electionSettings(t.Name)
 	c := &d.changing
 	c.begin(d, settings, t.ID, id, p)
 	c.unclean = settings.unclean
 	prepare(c)
+
 	r := c.record()
 	if r == nil {
 		return true

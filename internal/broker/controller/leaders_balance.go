@@ -56,6 +56,7 @@ func (m *machine) rebalance(int64) shard.Result {
 	return shard.Result{}
 }
 
+// preferLeaders is the batchedOperation of the automatic preferred elections.
 func (d *decision) preferLeaders() (more bool) {
 	return d.static().Bool(rebalanceKey) && d.electPreferred(d.active)
 }

@@ -22,7 +22,7 @@ type machine struct {
 	// applied since.
 	editor *metadata.Editor
 	head   *metadata.Image
-	end    int64
+	end    int64 // the offset of the next record, which is also that of a decision's first record
 	// fencedAt maps each broker to the offset of the last record that fenced or registered it. The broker may be
 	// unfenced once it has replayed that record.
 	fencedAt map[int32]int64
@@ -52,6 +52,7 @@ func newMachine(o Options) *machine {
 	return m
 }
 
+// reset discards the replicated and the soft state.
 func (m *machine) reset() {
 	m.head = metadata.Empty()
 	m.editor = metadata.NewEditor(m.head)
@@ -74,10 +75,12 @@ func (m *machine) Replay(offset int64, stored shard.Record) error {
 	if err := m.editor.Apply(r); err != nil {
 		return fmt.Errorf("metadata record at offset %d: %w", offset, err)
 	}
+
 	m.head, m.end = nil, offset+1
 	if m.brokerIndex != nil {
 		m.brokerIndex.record(r)
 	}
+
 	switch r := r.(type) {
 	case *wire.RegisterBrokerRecord:
 		m.fencedAt[r.BrokerId] = offset
@@ -120,10 +123,13 @@ func (m *machine) Loaded(int64) {
 	m.beginBalance()
 	m.beginNoOps()
 	m.scheduleTokenExpiry()
+
 	if m.image().Feature(metadata.MetadataVersion) == 0 {
 		m.submitBootstrap()
 		return
 	}
+
+	// The previous controller may have been interrupted, and the elections that it had postponed were soft state.
 	m.begin((*decision).electLeaderless)
 	m.shard.Submit(m.activate, nil)
 }
@@ -157,6 +163,7 @@ func (m *machine) Snapshot() any {
 	for r := range image.Records() {
 		stored = append(stored, wire.AppendMetadataRecord(nil, r, metadata.RecordVersion(r, metadata.LastMetadataVersion)))
 	}
+
 	fencedAt := make(map[int32]int64, len(m.fencedAt))
 	maps.Copy(fencedAt, m.fencedAt)
 	return struct {

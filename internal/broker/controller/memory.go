@@ -18,11 +18,13 @@ func configsOwner() fair.StateOwner  { return fair.ByKind("topic and group confi
 // ChargeMetadata enters a change of the configs, and of the replicas on a node, in that node's budget.
 func ChargeMetadata(b *fair.StateBudget, node int32, delta *metadata.Delta) {
 	hosted := func(t *metadata.Topic, id int32) int64 {
+		// The old version of a topic lacks the partitions that were added to it.
 		if int(id) < t.PartitionCount() && slices.Contains(t.Partition(id).Replicas, node) {
 			return 1
 		}
 		return 0
 	}
+
 	var added int64
 	for _, t := range delta.CreatedTopics {
 		for id := range int32(t.PartitionCount()) {
@@ -39,6 +41,7 @@ func ChargeMetadata(b *fair.StateBudget, node int32, delta *metadata.Delta) {
 			added += hosted(change.New, id) - hosted(change.Old, id)
 		}
 	}
+
 	b.Add(replicasOwner(), added*replicaBytes)
 	b.Add(configsOwner(), delta.To.ConfigBytes()-delta.From.ConfigBytes())
 }
@@ -53,11 +56,13 @@ func (d *decision) admitPartitions(added []assignment) *apiError {
 
 // checkReplicaMemory rejects partitions that this node's own broker could not hold. The memory of other nodes is not known.
 func (d *decision) checkReplicaMemory(added []assignment) *apiError {
-	// The budget lags behind the controller's image, so the growth is measured from what it has been charged.
+	// The budget lags behind the controller's image, so the growth is measured from what it has been charged. Counting this node's
+	// replicas is unnecessary if there would be room even for a replica of every partition.
 	charged, room := d.Stored.Share(replicasOwner())
 	if int64(d.image.PartitionCount()+len(d.records)+len(added))*replicaBytes-charged <= room {
 		return nil
 	}
+
 	n := 0
 	for _, a := range added {
 		if slices.Contains(a.replicas, d.NodeID) {
@@ -67,6 +72,7 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 	if n == 0 {
 		return nil
 	}
+
 	if d.localReplicas == nil {
 		d.localReplicas = new(0)
 		d.partitionsOf(d.NodeID, func(*metadata.Topic, int32, *metadata.Partition) bool {
@@ -74,6 +80,7 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 			return true
 		})
 	}
+
 	if !d.Stored.Admit(replicasOwner(), int64(*d.localReplicas+d.newLocalReplicas+n)*replicaBytes-charged, fair.Create) {
 		return reject(wire.PolicyViolation, "Broker %d has no memory for %d more partitions (stored.state.max.bytes). "+
 			"Run brolga doctor to see what uses it, or raise the limit.", d.NodeID, n)
@@ -90,11 +97,13 @@ func (d *decision) admitConfigs(a *alteration) *apiError {
 	if d.Stored == nil || a.resource.Type == metadata.BrokerResource {
 		return nil
 	}
+
 	bytes := a.resource.ConfigBytes(a.after())
 	growth := bytes - a.resource.ConfigBytes(a.old)
 	if growth <= 0 || (a.resource.Type == metadata.TopicResource && bytes <= usualTopicConfigBytes) {
 		return nil
 	}
+
 	charged, _ := d.Stored.Share(configsOwner())
 	if !d.Stored.Admit(configsOwner(), d.image.ConfigBytes()+d.newConfigBytes+growth-charged, fair.Create) {
 		return reject(wire.PolicyViolation, "Node %d has no memory for more configs (stored.state.max.bytes). "+

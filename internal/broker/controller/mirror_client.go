@@ -45,6 +45,7 @@ type MirrorResult struct {
 	More bool `json:"more"`
 }
 
+// call repeats an operation until all its changes have been made, and returns the offset of the last batch.
 func (c MirrorClient) call(operation string, arguments any) (int64, error) {
 	for {
 		var result MirrorResult

@@ -12,15 +12,18 @@ import (
 // failoverSchemaIDGap is the number of schema IDs that a failover skips, because copied records may refer to uncopied schemas.
 const failoverSchemaIDGap = 10_000
 
+// stopMirror implements MirrorClient.Stop.
 func (d *decision) stopMirror(_ int32, q MirrorStop) *apiError {
 	m, topics, f := d.selectMirrorTopics(q.MirrorSelection)
 	if f != nil {
 		return f
 	}
+
 	if q.All && q.Failover {
 		m.Ended = true
 		d.setMirror(m)
 	}
+
 	for _, mt := range topics {
 		t := d.image.TopicByID(mt.ID)
 		if !q.Failover {
@@ -29,10 +32,11 @@ func (d *decision) stopMirror(_ int32, q MirrorStop) *apiError {
 				return f
 			}
 		}
+
 		switch {
-		case d.full():
+		case d.full(): // the operation is repeated for the remaining topics
 		case mt.State == metadata.MirrorReversing:
-			d.setMirrorTopic(d.image.BeforeReversing(mt))
+			d.setMirrorTopic(d.image.BeforeReversing(mt)) // it has not become a copy yet, so the reversal is canceled
 		case mt.State.Copy():
 			d.beginStop(t, mt, &q)
 		case mt.State == metadata.MirrorStopping && q.Failover && !mt.Failover:
@@ -42,9 +46,10 @@ func (d *decision) stopMirror(_ int32, q MirrorStop) *apiError {
 	return nil
 }
 
+// checkPromotion returns the reason why a topic cannot be promoted at the source's end offsets, or nil.
 func checkPromotion(t *metadata.Topic, mt *metadata.MirrorTopic, ends []int64) *apiError {
 	switch {
-	case mt.State == metadata.MirrorStopping, mt.State == metadata.MirrorStopped:
+	case mt.State == metadata.MirrorStopping, mt.State == metadata.MirrorStopped: // nothing is left to promote
 	case mt.State != metadata.Mirroring:
 		return reject(wire.PolicyViolation, "Topic %s cannot be promoted, because it is %v. Run brolga mirror status.", t.Name, mt.State)
 	case mt.Unverified != "":
@@ -55,11 +60,14 @@ func checkPromotion(t *metadata.Topic, mt *metadata.MirrorTopic, ends []int64) *
 	return nil
 }
 
+// beginStop ends the copying of a topic. Each partition gets a new leader epoch, whose leader reports the stop offset to
+// recordMirrorStops.
 func (d *decision) beginStop(t *metadata.Topic, mt metadata.MirrorTopic, q *MirrorStop) {
 	mt.State, mt.Failover, mt.StoppedMs = metadata.MirrorStopping, q.Failover, d.Runtime.Now().UnixMilli()
 	d.setMirrorTopic(mt)
 	d.add(releaseOf(&mt).Record(mt.Mirror, t.Name))
 	d.inheritDefaults(t, &mt, q.Defaults)
+
 	for number := range t.Partitions() {
 		p, _ := d.image.MirrorPartition(t.ID, number)
 		p.StoppingEpoch = d.incrementLeaderEpoch(t.ID, number)
@@ -68,6 +76,7 @@ func (d *decision) beginStop(t *metadata.Topic, mt metadata.MirrorTopic, q *Mirr
 		}
 		d.add(p.Record(t.ID, number))
 	}
+
 	d.protectSchemaIDs(t, q.Failover)
 }
 
@@ -93,6 +102,8 @@ func (d *decision) inheritDefaults(t *metadata.Topic, mt *metadata.MirrorTopic, 
 // forceStop turns a promotion into a failover, which accepts any stop offset.
 func (d *decision) forceStop(t *metadata.Topic, mt metadata.MirrorTopic) {
 	mt.State, mt.Failover = metadata.MirrorStopped, true
+
+	// The partitions that have reported a stop offset become writable now, and the others when they do.
 	for number := range t.Partitions() {
 		switch p, _ := d.image.MirrorPartition(t.ID, number); {
 		case p.StopOffset < 0:
@@ -103,6 +114,7 @@ func (d *decision) forceStop(t *metadata.Topic, mt metadata.MirrorTopic) {
 			d.add(p.Record(t.ID, number))
 		}
 	}
+
 	d.setMirrorTopic(mt)
 	d.protectSchemaIDs(t, true)
 }
@@ -113,6 +125,7 @@ func (d *decision) protectSchemaIDs(t *metadata.Topic, failover bool) {
 	if t.Name != metadata.SchemasTopic {
 		return
 	}
+
 	p, _ := d.image.MirrorPartition(t.ID, 0)
 	d.setSchemaTopic(wire.SchemaTopicRecord{Topic: t.Name, TopicId: t.ID, StartOffset: max(p.LogStart, p.RestartOffset), Unread: true})
 	if failover {
@@ -120,18 +133,23 @@ func (d *decision) protectSchemaIDs(t *metadata.Topic, failover bool) {
 	}
 }
 
+// recordMirrorStops implements MirrorClient.ReportStops. A partition becomes writable if the stop is a failover, or if it has stopped
+// at the offset that the promotion has checked.
 func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStopReport) *apiError {
-	writable := map[metadata.RemoteLogKey]bool{}
+	writable := map[metadata.RemoteLogKey]bool{} // the partitions that this decision makes writable, which the image does not show
 	var topics []wire.UUID
 	for _, r := range reports {
+
 		key := metadata.RemoteLogKey{TopicID: r.TopicID, Partition: r.Partition}
 		old, f := d.ledMirrorPartition(broker, MirrorLeader{r.TopicID, r.Partition, r.LeaderEpoch})
 		if f != nil || old.StoppingEpoch < 0 || writable[key] || d.full() {
 			continue
 		}
+
 		if r.StopOffset < 0 || r.ResetOffset < r.StopOffset || r.ResetEpoch < old.StoppingEpoch {
 			return reject(wire.InvalidRequest, "Invalid stop offset or reset marker.")
 		}
+
 		mt, _ := d.image.MirrorTopic(r.TopicID)
 		p := old
 		p.StopOffset, p.ResetOffset, p.ResetEpoch = r.StopOffset, r.ResetOffset, r.ResetEpoch
@@ -139,6 +157,7 @@ func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStop
 		if p == old {
 			continue
 		}
+
 		d.add(p.Record(r.TopicID, r.Partition))
 		if p.Writable {
 			d.incrementLeaderEpoch(r.TopicID, r.Partition)
@@ -146,6 +165,7 @@ func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStop
 			topics = append(topics, r.TopicID)
 		}
 	}
+
 	for _, id := range slices.Compact(topics) {
 		d.finishStop(id, writable)
 	}
@@ -158,20 +178,24 @@ func (d *decision) finishStop(id wire.UUID, writable map[metadata.RemoteLogKey]b
 	if mt.State != metadata.MirrorStopping {
 		return
 	}
+
 	for number := range d.image.TopicByID(id).Partitions() {
 		if p, _ := d.image.MirrorPartition(id, number); !p.Writable && !writable[metadata.RemoteLogKey{TopicID: id, Partition: number}] {
 			return
 		}
 	}
+
 	mt.State = metadata.MirrorStopped
 	d.setMirrorTopic(mt)
 }
 
+// beginReverse implements MirrorClient.BeginReverse.
 func (d *decision) beginReverse(_ int32, q MirrorSelection) *apiError {
 	m, f := d.mirror(q.Mirror)
 	if f != nil {
 		return f
 	}
+
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(q.Topics))) {
 		switch t, mt := d.mirrorTopicNamed(name); {
 		case t == nil || m.Ended || !m.MatchesTopic(name):
@@ -190,6 +214,7 @@ func (d *decision) beginReverse(_ int32, q MirrorSelection) *apiError {
 	return nil
 }
 
+// cancelReverse implements MirrorClient.CancelReverse.
 func (d *decision) cancelReverse(_ int32, q MirrorSelection) *apiError {
 	for t, mt := range d.image.MirrorTopics(q.Mirror) {
 		if mt.State == metadata.MirrorReversing && !d.full() && (q.All || slices.Contains(q.Topics, t.Name)) {
@@ -199,6 +224,7 @@ func (d *decision) cancelReverse(_ int32, q MirrorSelection) *apiError {
 	return nil
 }
 
+// finishReverse implements MirrorClient.FinishReverse.
 func (d *decision) finishReverse(broker int32, q MirrorSourceTopic) *apiError {
 	m, f := d.checkSourceTopic(broker, &q)
 	t, mt := d.mirrorTopicNamed(q.Name)
@@ -212,7 +238,9 @@ func (d *decision) finishReverse(broker int32, q MirrorSourceTopic) *apiError {
 	case len(q.Epochs) < t.PartitionCount():
 		return reject(wire.PolicyViolation, "Topic %s has more partitions than in the source. Run the command again.", q.Name)
 	}
-	// A PartitionChangeRecord can only increment the leader epoch.
+
+	// Each partition is rewritten, because a PartitionChangeRecord can only increment the leader epoch. updateMirrorTopic raises the
+	// epochs in these records above the source's.
 	for number, p := range t.Partitions() {
 		r := new(wire.PartitionRecord)
 		p.FillRecord(r, t.ID, number)
@@ -223,7 +251,8 @@ func (d *decision) finishReverse(broker int32, q MirrorSourceTopic) *apiError {
 		}
 		d.add(r)
 	}
-	d.add(&wire.MirrorReleaseRecord{Mirror: m.Name, Topic: t.Name})
+
+	d.add(&wire.MirrorReleaseRecord{Mirror: m.Name, Topic: t.Name}) // an empty release ends that of an earlier stop
 	mt = d.newMirrorTopic(m, t.ID, &q)
 	mt.CopiedMs = min(mt.CopiedMs, q.StoppedMs)
 	mt.DeleteRetentionMs = d.deleteRetentionMs(d.image.Config(metadata.TopicResource, t.Name)) // the source began with this value

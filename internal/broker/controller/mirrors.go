@@ -52,12 +52,14 @@ func (d *decision) coordinatedMirror(broker int32, name string, version int64) (
 	return m, f
 }
 
+// setMirror adds the record of a mirror, unless the image already has that state.
 func (d *decision) setMirror(m *metadata.Mirror) {
 	if !m.Equal(d.image.Mirror(m.Name)) {
 		d.add(m.Record())
 	}
 }
 
+// setMirrorTopic adds the record of a mirror topic, unless the image already has that state.
 func (d *decision) setMirrorTopic(t metadata.MirrorTopic) {
 	if old, _ := d.image.MirrorTopic(t.ID); old != t {
 		d.add(t.Record())
@@ -69,12 +71,14 @@ func (d *decision) selectMirrorTopics(q MirrorSelection) (m *metadata.Mirror, to
 	if m, f = d.mirror(q.Mirror); f != nil {
 		return nil, nil, f
 	}
+
 	if q.All {
 		for _, mt := range d.image.MirrorTopics(m.Name) {
 			topics = append(topics, mt)
 		}
 		return m, topics, nil
 	}
+
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(q.Topics))) {
 		_, mt := d.mirrorTopicNamed(name)
 		if mt.Mirror != m.Name {
@@ -93,16 +97,18 @@ func (d *decision) mirrorTopicNamed(name string) (t *metadata.Topic, mt metadata
 	return t, mt
 }
 
+// createMirror implements MirrorClient.Create.
 func (d *decision) createMirror(broker int32, q MirrorDefinition) *apiError {
 	if old := d.image.Mirror(q.Name); old != nil {
 		same := *old
 		same.SourceClusterID, same.MirrorSettings, same.Reverse = q.SourceClusterID, q.Settings, q.Reverse
-		same.Ended = false
+		same.Ended = false // a mirror that has failed over does not count as the same
 		if same.Equal(old) {
 			return nil // a retry
 		}
 		return reject(wire.DuplicateResource, "Mirror %s already exists. Update or delete it, or choose another name.", q.Name)
 	}
+
 	jump := minProducerIDJump + d.Rand.Int64N(maxProducerIDJump-minProducerIDJump)
 	switch {
 	case metadata.InvalidTopicNameReason(q.Name) != "":
@@ -114,15 +120,19 @@ func (d *decision) createMirror(broker int32, q MirrorDefinition) *apiError {
 	case d.image.NextProducerID() > math.MaxInt64/2:
 		return reject(wire.PolicyViolation, "The cluster has too few producer IDs left for another mirror. Use MirrorMaker.")
 	}
+
 	m := &metadata.Mirror{Name: q.Name, SourceClusterID: q.SourceClusterID, MirrorSettings: q.Settings, Reverse: q.Reverse,
 		Coordinator: NoBroker, Version: d.end + 1, CreatedMs: d.Runtime.Now().UnixMilli()}
 	floor := d.image.NextProducerID() + jump
 	d.add(m.Record())
 	d.add(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: floor})
 	d.add(&wire.ProducerIdJumpRecord{Floor: floor, Skipped: d.image.ProducerIDJump().Skipped + jump})
+
+	// If the settings are rejected, ChangeStorage discards the records.
 	return d.checkMirrorSettings(broker, m)
 }
 
+// updateMirror implements MirrorClient.Update.
 func (d *decision) updateMirror(broker int32, q MirrorDefinition) *apiError {
 	m, f := d.mirror(q.Name)
 	if f != nil {
@@ -131,15 +141,18 @@ func (d *decision) updateMirror(broker int32, q MirrorDefinition) *apiError {
 	if q.SourceClusterID != "" && q.SourceClusterID != m.SourceClusterID {
 		return reject(wire.InconsistentClusterId, "Mirror %s copies cluster %s. Check its bootstrap.servers.", m.Name, m.SourceClusterID)
 	}
+
 	m.MirrorSettings = q.Settings
 	d.setMirror(m)
-	return d.checkMirrorSettings(broker, m)
+	return d.checkMirrorSettings(broker, m) // a rejection discards the record
 }
 
+// checkMirrorSettings validates the settings of a mirror. Its configs are validated as those of a new topic with the mirror's name.
 func (d *decision) checkMirrorSettings(broker int32, m *metadata.Mirror) *apiError {
 	if err := m.CheckFilters(); err != nil {
 		return reject(wire.InvalidRequest, "Invalid %v. Use a regular expression, such as 'orders.*'.", err)
 	}
+
 	a := newAlteration(metadata.Resource{Type: metadata.TopicResource, Name: m.Name}, nil)
 	for _, key := range slices.Sorted(maps.Keys(m.Configs)) {
 		if config.MirroredTopicConfig(key) {
@@ -147,6 +160,7 @@ func (d *decision) checkMirrorSettings(broker int32, m *metadata.Mirror) *apiErr
 		}
 		a.set(key, new(m.Configs[key]))
 	}
+
 	switch {
 	case m.Throttle < 0:
 		return reject(wire.InvalidRequest, "The throttle cannot be negative. For no limit, use none.")
@@ -178,10 +192,12 @@ func (d *decision) switchMirror(q MirrorSelection, to metadata.MirrorState) *api
 	case m.Paused && to == metadata.Mirroring:
 		return reject(wire.PolicyViolation, "All of mirror %s is paused. Resume it without --topics.", m.Name)
 	}
+
 	for _, mt := range topics {
 		if !mt.State.Copy() || d.full() {
 			continue
 		}
+
 		mt.State = to
 		if to == metadata.Mirroring && mt.Cause != "" {
 			mt.State = metadata.MirrorFailed
@@ -191,26 +207,29 @@ func (d *decision) switchMirror(q MirrorSelection, to metadata.MirrorState) *api
 	return nil
 }
 
+// readmitMirrorTopics implements MirrorClient.Readmit.
 func (d *decision) readmitMirrorTopics(_ int32, q MirrorSelection) *apiError {
 	m, f := d.mirror(q.Mirror)
 	if f != nil {
 		return f
 	}
+
 	for _, name := range q.Topics {
 		switch _, released := d.image.MirrorRelease(m.Name, name); {
-		case !released || d.full():
+		case !released || d.full(): // there is nothing to do, or it is left for the next batch
 		case m.Ended || !m.MatchesTopic(name):
 			return reject(wire.PolicyViolation, "Mirror %s has failed over or no longer selects topic %s. Update it or create a new one.",
 				m.Name, name)
 		case d.image.TopicByName(name) != nil:
 			return reject(wire.TopicAlreadyExists, "Topic %s is writable here. To replace it, %s.", name, adminapi.SecondAttemptAdvice)
 		default:
-			d.add(&wire.MirrorReleaseRecord{Mirror: m.Name, Topic: name})
+			d.add(&wire.MirrorReleaseRecord{Mirror: m.Name, Topic: name}) // an empty release ends the current one
 		}
 	}
 	return nil
 }
 
+// deleteMirror implements MirrorClient.Delete.
 func (d *decision) deleteMirror(_ int32, q MirrorSelection) *apiError {
 	if _, f := d.mirror(q.Mirror); f != nil {
 		return f
@@ -221,10 +240,12 @@ func (d *decision) deleteMirror(_ int32, q MirrorSelection) *apiError {
 				"To discard them, pause the mirror, save what the source lacks, and delete them.", t.Name, q.Mirror, mt.State, q.Mirror)
 		}
 	}
+
 	d.add(&wire.MirrorRecord{Name: q.Mirror, Removed: true})
 	return nil
 }
 
+// claimMirror implements MirrorClient.Claim.
 func (d *decision) claimMirror(broker int32, q MirrorSelection) *apiError {
 	m, f := d.mirror(q.Mirror)
 	if f != nil {
@@ -233,6 +254,8 @@ func (d *decision) claimMirror(broker int32, q MirrorSelection) *apiError {
 	if coordinator, _ := d.image.MirrorCoordinator(); coordinator != broker {
 		return reject(wire.InvalidUpdateVersion, "Broker %d does not coordinate mirrors. Run the command again.", broker)
 	}
+
+	// The new version fences the previous coordinator. It is taken from the log's end, so that versions increase even across mirrors.
 	m.Coordinator, m.Version = broker, d.end+1
 	d.add(m.Record())
 	return nil

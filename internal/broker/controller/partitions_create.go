@@ -9,12 +9,15 @@ import (
 func (c *Controller) CreatePartitions(caller Caller, req *wire.CreatePartitionsRequest) (*wire.CreatePartitionsResponse, error) {
 	return decide(c, func(d *decision) (*wire.CreatePartitionsResponse, error) {
 		d.caller = caller
+
 		resp := &wire.CreatePartitionsResponse{}
 		f := d.tooManyAdditional(req)
 		if f == nil {
 			d.createPartitions(req, resp)
 			f = d.tooLarge()
 		}
+
+		// A request that is too large fails for all its topics.
 		if f != nil {
 			resp.Results = nil
 			for i := range req.Topics {
@@ -48,11 +51,13 @@ func partitionsResult(name string, f *apiError) wire.CreatePartitionsResponseCre
 	return wire.CreatePartitionsResponseCreatePartitionsTopicResult{Name: name, ErrorCode: code, ErrorMessage: text}
 }
 
+// createPartitions adds the records and the result of each topic, with a single result for a duplicated name.
 func (d *decision) createPartitions(req *wire.CreatePartitionsRequest, resp *wire.CreatePartitionsResponse) {
 	count := make(map[string]int, len(req.Topics))
 	for i := range req.Topics {
 		count[req.Topics[i].Name]++
 	}
+
 	for i := range req.Topics {
 		requested := &req.Topics[i]
 		switch n := count[requested.Name]; {
@@ -63,6 +68,7 @@ func (d *decision) createPartitions(req *wire.CreatePartitionsRequest, resp *wir
 			resp.Results = append(resp.Results, partitionsResult(requested.Name, reject(wire.InvalidRequest, "Duplicate topic name.")))
 			continue
 		}
+
 		before := len(d.records)
 		f := d.checkNotMirrored(requested.Name)
 		if f == nil {
@@ -75,11 +81,13 @@ func (d *decision) createPartitions(req *wire.CreatePartitionsRequest, resp *wir
 	}
 }
 
+// addPartitions adds the records that grow a topic to the requested number of partitions, or returns an error.
 func (d *decision) addPartitions(requested *wire.CreatePartitionsRequestCreatePartitionsTopic) *apiError {
 	t := d.image.TopicByName(requested.Name)
 	if t == nil {
 		return rejectWithoutMessage(wire.UnknownTopicOrPartition)
 	}
+
 	has, want := t.PartitionCount(), int(requested.Count)
 	switch {
 	case want > has && isCoordinatorTopic(t.Name):
@@ -100,6 +108,8 @@ func (d *decision) addPartitions(requested *wire.CreatePartitionsRequestCreatePa
 	if f := checkPartitionNames(t.Name, want); f != nil {
 		return f
 	}
+
+	// During a reassignment, new partitions get the target replication factor, not the temporary one.
 	replicas := reassignedSize(t.Partition(0))
 	added, f := d.assignAdditional(requested, has, want-has, replicas)
 	if f == nil {
@@ -108,12 +118,14 @@ func (d *decision) addPartitions(requested *wire.CreatePartitionsRequestCreatePa
 	if f != nil {
 		return f
 	}
+
 	for i, a := range added {
 		d.addPartition(t.ID, has+i, a)
 	}
 	return nil
 }
 
+// assignAdditional returns the assignments of n partitions from number first on, either from the request or by automatic placement.
 func (d *decision) assignAdditional(
 	requested *wire.CreatePartitionsRequestCreatePartitionsTopic, first, n, replicas int,
 ) ([]assignment, *apiError) {

@@ -45,11 +45,15 @@ func (p *performance) observe(name string, began, ended time.Duration) {
 	if took > p.logThreshold {
 		p.log.Error(fmt.Sprintf("Exceptionally slow controller event %s took %d ms.", name, took.Milliseconds()))
 	}
+
 	if p.period == 0 {
 		return
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
+	// There is no timer: the first decision after the end of a period logs its summary.
 	if over := ended - p.periodStart; over >= p.period {
 		if p.events > 0 {
 			p.log.Info(fmt.Sprintf("In the last %d ms period, %d controller events were completed, which took an average of %.2f ms each. "+
@@ -61,6 +65,7 @@ func (p *performance) observe(name string, began, ended time.Duration) {
 		p.total = 0
 		p.slowest = 0
 	}
+
 	p.events++
 	p.total += took
 	if took >= p.slowest {
@@ -89,8 +94,10 @@ func (m *machine) beginNoOps() {
 	if !m.Static.IsSet(key) || m.Static.Long(key) == 0 {
 		return
 	}
+
 	m.shard.Schedule(noOpKey{}, m.Static.Long(key), func(int64) shard.Result {
 		m.beginNoOps()
+
 		d, err := m.decision()
 		if err != nil {
 			return shard.Result{}

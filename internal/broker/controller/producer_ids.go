@@ -23,6 +23,7 @@ func (d *decision) skipUnrecordedProducerIDs() {
 			return
 		}
 	}
+
 	d.add(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: d.image.NextProducerID() + unrecordedProducerIDs})
 }
 
@@ -32,10 +33,12 @@ func (c *Controller) AllocateProducerIDs(_ Caller, req *wire.AllocateProducerIds
 		if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
 			return &wire.AllocateProducerIdsResponse{ErrorCode: f.code}, nil
 		}
+
 		first := d.image.NextProducerID()
 		if first > math.MaxInt64-producerIDBlock {
 			return &wire.AllocateProducerIdsResponse{ErrorCode: wire.UnknownServerError}, nil
 		}
+
 		d.add(&wire.ProducerIdsRecord{
 			BrokerId: req.BrokerId, BrokerEpoch: req.BrokerEpoch, NextProducerId: first + producerIDBlock,
 		})

@@ -33,6 +33,7 @@ func (c *Controller) AlterPartitionReassignments(
 			}
 			resp.Responses = append(resp.Responses, row)
 		}
+
 		d.Log.Info("Altering partition reassignments", "changedPartitions", len(d.records))
 		return resp, nil
 	})
@@ -45,6 +46,7 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, reques
 	if t == nil {
 		return reject(wire.UnknownTopicOrPartition, "Unable to find a topic named %s.", topic)
 	}
+
 	p := t.Partition(requested.PartitionIndex)
 	key := partitionKey{t.ID, requested.PartitionIndex}
 	switch {
@@ -56,11 +58,12 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, reques
 		return reject(wire.PolicyViolation, "Unable to perform excessively large batch operation.")
 	}
 	done[key] = true
+
 	settings := d.electionSettings(topic)
 	var c partitionChange
 	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
 	var f *apiError
-	if requested.Replicas == nil {
+	if requested.Replicas == nil { // a null list cancels the reassignment
 		c.unclean = settings.unclean
 		f = c.cancelReassignment(topic)
 	} else {
@@ -69,6 +72,7 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, reques
 	if f != nil {
 		return f
 	}
+
 	if r := c.record(); r != nil {
 		d.add(r)
 	}
@@ -87,6 +91,7 @@ func (c *partitionChange) reassign(target []int32, mayResize bool) *apiError {
 	if size := reassignedSize(c.from); !mayResize && len(target) != size {
 		return reject(wire.InvalidReplicationFactor, "The replication factor is changed from %d to %d", size, len(target))
 	}
+
 	c.retarget(target)
 	return nil
 }
@@ -114,19 +119,22 @@ func (c *partitionChange) cancelReassignment(topic string) *apiError {
 	c.replicas = difference(c.from.Replicas, c.from.AddingReplicas)
 	c.isr = difference(c.from.ISR, c.from.AddingReplicas)
 	c.adding, c.removing = nil, nil
+
 	switch {
 	case len(c.replicas) == 0: // brolga never creates such a partition
 		return reject(wire.InvalidReplicaAssignment, "Invalid replica assignment: addingReplicas contains all replicas.")
 	case len(c.isr) > 0 || len(difference(c.from.ELR, c.from.AddingReplicas)) > 0:
-		return nil
+		return nil // an original replica has all acknowledged records
 	case len(c.from.ISR) == 0 && len(c.from.ELR) == 0 && c.lastLeader() != metadata.NoLeader:
-		return nil
+		return nil // no replica is known to be complete, and the last leader is one of the original replicas
 	case !c.unclean:
 		return reject(wire.InvalidReplicaAssignment, "Unable to revert partition assignment for %s:%d because it would require "+
 			"an unclean leader election.", topic, c.partition)
 	case c.elr && len(c.replicas) > 1:
 		return nil // the partition has no leader until the unclean election has compared the logs
 	}
+
+	// The first original replica is declared in sync, although it may lack records.
 	c.isr = []int32{c.replicas[0]}
 	c.recovery = metadata.Recovering
 	return nil

@@ -18,6 +18,7 @@ func (c *Controller) ListPartitionReassignments(
 			}
 			return resp, nil
 		}
+
 		for _, requested := range req.Topics {
 			if t := d.image.TopicByName(requested.Name); t != nil {
 				listReassigning(resp, t, requested.PartitionIndexes)
@@ -35,6 +36,7 @@ func allPartitions(t *metadata.Topic) []int32 {
 	return all
 }
 
+// listReassigning adds those of a topic's given partitions to the response that are being reassigned.
 func listReassigning(resp *wire.ListPartitionReassignmentsResponse, t *metadata.Topic, partitions []int32) {
 	topic := wire.ListPartitionReassignmentsResponseOngoingTopicReassignment{Name: t.Name}
 	for _, id := range partitions {
@@ -46,6 +48,7 @@ func listReassigning(resp *wire.ListPartitionReassignmentsResponse, t *metadata.
 			PartitionIndex: id, Replicas: p.Replicas, AddingReplicas: p.AddingReplicas, RemovingReplicas: p.RemovingReplicas,
 		})
 	}
+
 	if len(topic.Partitions) > 0 {
 		resp.Topics = append(resp.Topics, topic)
 	}

@@ -25,11 +25,14 @@ func (m *machine) restores() bool {
 func (m *machine) submitRestore() {
 	d := &decision{machine: m, image: m.image()}
 	m.Log.Info("Restoring the metadata from a backup", "records", len(m.Bootstrap), "restarted", d.image.InTransaction())
+
 	if d.image.InTransaction() {
 		d.add(&wire.AbortTransactionRecord{})
 	}
 	level := d.bootstrap()
 	d.skipLostSchemaIDs()
+
+	// A storage ID that the plan leaves open is chosen here. The record is copied, because it belongs to Options.Bootstrap.
 	for i, r := range d.records {
 		if s, ok := r.(*wire.StorageRecord); ok && s.StorageId.IsZero() {
 			state := *s
@@ -37,15 +40,18 @@ func (m *machine) submitRestore() {
 			d.records[i] = &state
 		}
 	}
+
 	m.shard.Submit(m.restoreBatch(d.encode(level), m.batchRecords), nil)
 }
 
-// restoreBatch returns the decision that appends the next batch of at most limit records.
+// restoreBatch returns the decision that appends the next batch of at most limit records. Once that is committed, it submits the
+// following batch, or the activation after the last one. A batch that is too large for the log is halved.
 func (m *machine) restoreBatch(records []shard.Record, limit int) shard.Decide {
 	n := 0
 	for size := 0; n < min(limit, len(records)) && size < restoreBatchBytes; n++ {
 		size += len(records[n].Value)
 	}
+
 	done := func(err error) {
 		switch {
 		case errors.Is(err, shard.ErrOverloaded):
@@ -69,6 +75,7 @@ func (d *decision) neverLed(p *metadata.Partition) bool {
 	if p.Leader != metadata.NoLeader || len(p.ISR) < 2 {
 		return false
 	}
+
 	r := d.image.Restore()
 	return !r.BackupID.IsZero() && p.LeaderEpoch == r.LeaderEpoch
 }
@@ -95,6 +102,7 @@ type FinishedRestore struct {
 	More   bool `json:"more,omitempty"`
 }
 
+// finishRestore implements FinishRestoreOperation.
 func (d *decision) finishRestore(broker int32, defaults map[string]string) (result FinishedRestore, _ *apiError) {
 	for t := range d.image.Topics() {
 		for _, p := range t.Partitions() {
@@ -103,10 +111,12 @@ func (d *decision) finishRestore(broker int32, defaults map[string]string) (resu
 			}
 		}
 	}
+
 	for id, inherited := range d.image.SuspendedTopics() {
 		if result.More = d.full(); result.More {
 			break
 		}
+
 		t := d.image.TopicByID(id)
 		for _, key := range inherited { // the topic follows an equal default again, which changes no effective value
 			if value, known := defaults[key]; known && value == d.image.Config(metadata.TopicResource, t.Name)[key] {
@@ -116,6 +126,7 @@ func (d *decision) finishRestore(broker int32, defaults map[string]string) (resu
 		d.add(&wire.RestoredTopicRecord{TopicId: id, Finished: true})
 		result.Topics++
 	}
+
 	if result.Topics > 0 {
 		d.Log.Info("Resuming the retention of restored topics", "topics", result.Topics, "broker", broker)
 	}

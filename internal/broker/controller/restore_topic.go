@@ -71,6 +71,7 @@ type TopicRestored struct {
 	ReplicationFactor int `json:"ReplicationFactor"`
 }
 
+// createRestoredTopic implements CreateRestoredTopic.
 func (d *decision) createRestoredTopic(broker int32, r TopicRestore) (TopicRestored, *apiError) {
 	if t := d.image.TopicByID(r.TopicID); t != nil && t.Name == r.Name { // a retry after a lost response
 		return TopicRestored{len(t.Partition(0).Replicas)}, nil
@@ -78,37 +79,43 @@ func (d *decision) createRestoredTopic(broker int32, r TopicRestore) (TopicResto
 	if f := d.checkTopicRestore(&r); f != nil {
 		return TopicRestored{}, f
 	}
+
 	replicas := min(r.ReplicationFactor, max(newPlacer(d.image, d.Rand).Total, 1))
 	t := wire.CreateTopicsRequestCreatableTopic{Name: r.Name, NumPartitions: int32(len(r.Logs)), ReplicationFactor: int16(replicas)}
 	for _, key := range slices.Sorted(maps.Keys(r.Configs)) {
 		t.Configs = append(t.Configs, topicConfigs(key, r.Configs[key])...)
 	}
+
 	caller := Caller{ClientID: CreateRestoredTopic, Broker: broker}
 	configs, partitions, f := d.planTopic(caller, &t)
 	if f != nil {
 		return TopicRestored{}, f
 	}
+
 	d.addTopic(r.Name, r.TopicID, configs, partitions)
 	if f := d.tooLarge(); f != nil || r.ValidateOnly {
 		d.records = nil
 		return TopicRestored{replicas}, f
 	}
+
 	for _, record := range d.records {
 		if p, ok := record.(*wire.PartitionRecord); ok {
 			p.LeaderEpoch = r.LeaderEpoch
 		}
 	}
+
 	for i := range r.Logs {
 		l := r.Logs[i].RemoteLog()
 		if f := d.checkRestoredLog(l, r.LeaderEpoch); f != nil {
 			return TopicRestored{}, f
 		}
-		l.Version = d.end + 1
+		l.Version = d.end + 1 // as in updateRemoteLog, versions start at the metadata offset
 		d.add(new(l.Record(metadata.RemoteLogKey{TopicID: r.TopicID, Partition: int32(i)})))
 	}
-	d.add(&wire.RestoredTopicRecord{TopicId: r.TopicID})
+
+	d.add(&wire.RestoredTopicRecord{TopicId: r.TopicID}) // suspends the topic's retention
 	d.restoreSchemaTopic(&r)
-	d.caller = caller
+	d.caller = caller // makes decide log the new topic
 	return TopicRestored{replicas}, nil
 }
 
@@ -124,6 +131,7 @@ func (d *decision) checkTopicRestore(r *TopicRestore) *apiError {
 	case r.ReplicationFactor < 1 || (!r.ValidateOnly && (r.TopicID.IsZero() || d.image.TopicByID(r.TopicID) != nil)):
 		return reject(wire.InvalidRequest, "Invalid replication factor or topic ID.")
 	}
+
 	for b := range d.image.Brokers() {
 		if !b.Fenced && !b.HasStorage() {
 			return reject(wire.InvalidConfig, "Broker %d cannot read backups. Set storage.url on every broker.", b.ID)
@@ -132,6 +140,7 @@ func (d *decision) checkTopicRestore(r *TopicRestore) *apiError {
 	return nil
 }
 
+// checkRestoredLog validates the manifest pointer of a partition that starts in leaderEpoch.
 func (d *decision) checkRestoredLog(l metadata.RemoteLog, leaderEpoch int32) *apiError {
 	switch generation := d.image.Storage().Generation; {
 	case !l.Valid() || l.Manifest.Generation > generation || leaderEpoch <= max(l.LastEpoch, -1):

@@ -25,6 +25,7 @@ func (d *decision) checkACLPrincipal(principal string) *apiError {
 	if !d.image.HasOwnFormats() { // Kafka would store the ACL and ignore it
 		return reject(wire.InvalidRequest, "%s", metadata.OwnFormatsRequired("ACLs for groups and roles"))
 	}
+
 	err := auth.CheckMember(principal)
 	if role, ok := strings.CutPrefix(principal, auth.RoleType+":"); ok {
 		err = auth.CheckRoleName(role)
@@ -44,11 +45,14 @@ func (c *Controller) ChangeRole(q adminapi.RoleChange) (adminapi.RoleChanged, er
 		if !d.image.HasOwnFormats() {
 			return changed, wire.Errorf(wire.InvalidRequest, "%s", metadata.OwnFormatsRequired("roles"))
 		}
+
 		members := d.image.MembersOf(q.Role)
 		isMember := func(principal string) bool {
 			_, found := slices.BinarySearch(members, principal)
 			return found
 		}
+
+		// Adding a current member is a no-op, whereas removing a principal that is not a member is an error.
 		changed.Added = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(q.Add))), isMember)
 		changed.Removed = slices.Compact(slices.Sorted(slices.Values(q.Remove)))
 		if q.Delete {
@@ -57,6 +61,7 @@ func (c *Controller) ChangeRole(q adminapi.RoleChange) (adminapi.RoleChanged, er
 			}
 			changed.Removed = members
 		}
+
 		for _, member := range changed.Removed {
 			if !isMember(member) {
 				return changed, wire.Errorf(wire.ResourceNotFound, "%s is not a member of role %s.", member, q.Role)
@@ -70,6 +75,7 @@ func (c *Controller) ChangeRole(q adminapi.RoleChange) (adminapi.RoleChanged, er
 			}
 			d.add(&wire.RoleMemberRecord{Role: q.Role, Member: member})
 		}
+
 		growth := len(changed.Added) - len(changed.Removed)
 		if len(members)+growth > maxMembersPerRole || d.image.RoleMemberCount()+growth > maxRoleMembers {
 			return changed, wire.Errorf(wire.PolicyViolation, "A role can have %d members, and all roles together %d. Use groups for more users.",
@@ -83,10 +89,12 @@ func checkRoleChange(q *adminapi.RoleChange) error {
 	if err := auth.CheckRoleName(q.Role); err != nil {
 		return wire.Errorf(wire.InvalidRequest, "Invalid role: %v.", err)
 	}
+
 	members := slices.Concat(q.Add, q.Remove)
 	if q.Delete == (len(members) > 0) {
 		return wire.Errorf(wire.InvalidRequest, "Either name the members to add or remove, or delete the role.")
 	}
+
 	for _, member := range members {
 		if err := auth.CheckMember(member); err != nil {
 			return wire.Errorf(wire.InvalidRequest, "Invalid member %.100q: %v.", member, err)

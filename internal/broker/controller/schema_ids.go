@@ -24,13 +24,15 @@ func (c *Controller) ReserveSchemaID(q adminapi.SchemaReservation) (adminapi.Sch
 		if err != nil {
 			return result, err
 		}
+
 		topic, skipped, err := d.observeSchemaLog(q.SchemaTopic, q.Log)
 		if err != nil {
 			return result, err
 		}
 		d.setSchemaTopic(topic)
+
 		result.ID = q.ID
-		if q.ID <= 0 {
+		if q.ID <= 0 { // otherwise an import asks for this ID
 			if result.ID, err = d.nextSchemaID(&counter, &q, skipped); err != nil {
 				return result, err
 			}
@@ -38,6 +40,7 @@ func (c *Controller) ReserveSchemaID(q adminapi.SchemaReservation) (adminapi.Sch
 			return result, wire.Errorf(wire.PolicyViolation, "Id %d in context %s was given to another schema. Records may still "+
 				"refer to it, so it cannot be reused; import into another context.", q.ID, q.Context)
 		}
+
 		d.addSchemaIDs(&counter, adminapi.SchemaIDs{
 			SchemaTopic: q.SchemaTopic, Context: q.Context, Highest: q.Highest,
 			IDs: []adminapi.SchemaID{{ID: result.ID, Fingerprint: q.Fingerprint}},
@@ -55,10 +58,13 @@ func (d *decision) nextSchemaID(counter *metadata.SchemaCounter, q *adminapi.Sch
 			return id, nil
 		}
 	}
+
 	highest := max(counter.Highest, q.Highest, d.image.SchemaIDFloor())
 	if highest == math.MaxInt32 {
 		return 0, wire.Errorf(wire.PolicyViolation, "Context %s has used up its schema IDs.", q.Context)
 	}
+
+	// The context skips the IDs that it has not skipped yet, but at most half of those that remain.
 	gap := min(skipped-counter.Skipped, int64(math.MaxInt32-highest)/2)
 	counter.Skipped = skipped
 	return highest + int32(gap) + 1, nil
@@ -83,12 +89,15 @@ func (c *Controller) CheckpointSchemas(q adminapi.SchemaCheckpoint) (struct{}, e
 		if err != nil {
 			return struct{}{}, err
 		}
+
+		// A checkpoint from an earlier leader epoch is ignored, as is one of a topic that observeSchemaLog has not accepted.
 		if t.TopicId == q.Log.TopicID && q.Log.LeaderEpoch >= t.LeaderEpoch {
 			t.LeaderEpoch = q.Log.LeaderEpoch
 			t.EndOffset = max(t.EndOffset, q.Log.EndOffset)
 			t.Unread = false
 			t.Truncated = t.Truncated && !q.AcceptLoss
 		}
+
 		d.setSchemaTopic(t)
 		d.chargeSchemaUsage(q.SchemaTopic)
 		return struct{}{}, nil
@@ -133,6 +142,7 @@ func (d *decision) addSchemaIDs(counter *metadata.SchemaCounter, q adminapi.Sche
 			r.Ids = append(r.Ids, wire.SchemaFingerprint{Id: id.ID, Fingerprint: id.Fingerprint})
 		}
 	}
+
 	if r.Highest > counter.Highest || len(r.Ids) > 0 {
 		d.add(r)
 	}
@@ -148,19 +158,22 @@ func (d *decision) observeSchemaLog(q adminapi.SchemaTopic, log adminapi.SchemaL
 	if current := d.image.TopicByName(name); current == nil || current.ID != log.TopicID {
 		return t, 0, wire.Errorf(wire.UnknownTopicOrPartition, "The schema registry's topic has been deleted.")
 	}
+
 	t, known := d.image.SchemaTopic(name)
 	skipped = d.image.SkippedSchemaIDs()
-	if t.TopicId != log.TopicID {
+	if t.TopicId != log.TopicID { // the topic is new, or has been re-created
 		if known && !log.Owned { // any client may have created this topic by asking for it
 			return t, skipped, nil
 		}
 		return wire.SchemaTopicRecord{Topic: name, TopicId: log.TopicID, StartOffset: log.StartOffset}, d.skipUnreadSchemas(t), nil
 	}
+
 	if log.StartOffset > t.StartOffset {
 		t.StartOffset = log.StartOffset
 		t.Truncated = true
 		skipped = d.skipUnreadSchemas(t)
 	}
+
 	// Within one epoch, a shorter log is only an older observation.
 	if log.LeaderEpoch > t.LeaderEpoch && log.EndOffset < t.EndOffset {
 		t.LeaderEpoch, t.EndOffset = log.LeaderEpoch, log.EndOffset
@@ -201,6 +214,7 @@ func (d *decision) restoreSchemaTopic(r *TopicRestore) {
 		// The topic was lost before IDs were reserved, so nothing is known of those that are newer than the backup.
 		lost.Unread = true
 	}
+
 	if ok || lost.Unread {
 		d.skipUnreadSchemas(lost)
 		d.add(&wire.SchemaTopicRecord{Topic: r.Name, TopicId: r.TopicID, StartOffset: r.Logs[0].StartOffset})
@@ -216,7 +230,9 @@ func (d *decision) skipLostSchemaIDs() {
 			age = d.Runtime.Now().Sub(time.UnixMilli(restore.BackupTimeMs))
 		}
 	}
+
 	for i, r := range d.records {
+		// The record without a topic holds the number of IDs that all contexts skip.
 		if ids, ok := r.(*wire.SchemaIdsRecord); ok && ids.Topic == "" {
 			d.records[i] = &wire.SchemaIdsRecord{Skipped: ids.Skipped + metadata.SchemaIDGap(age)}
 		}

@@ -13,6 +13,7 @@ import (
 // maxContextsPerCustomTopic also separates registries that have the same principal.
 const maxContextsPerCustomTopic = maxSchemaContexts / 4
 
+// dividesSchemaLimits reports whether the limits for a registry's topic are divided among the principals.
 func dividesSchemaLimits(topic string) bool { return topic != metadata.SchemasTopic }
 
 // schemaRoom returns the entries that a request may add.
@@ -24,6 +25,7 @@ func (d *decision) schemaRoom(q adminapi.SchemaTopic) metadata.SchemaUsage {
 		}
 		return capacity - used
 	}
+
 	return metadata.SchemaUsage{
 		Topics:       room(maxSchemaTopics, used.Topics, own.Topics),
 		Contexts:     room(maxSchemaContexts, used.Contexts, own.Contexts),
@@ -48,6 +50,7 @@ func (d *decision) chargeSchemaUsage(q adminapi.SchemaTopic) {
 			}
 		}
 	}
+
 	if after != before && dividesSchemaLimits(q.Topic) {
 		d.add(&after)
 	}

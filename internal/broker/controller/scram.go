@@ -20,9 +20,9 @@ const (
 // scramHash returns the hash function of a mechanism, nil for an unknown one.
 func scramHash(mechanism int8) func() hash.Hash {
 	switch mechanism {
-	case 1:
+	case 1: // SCRAM-SHA-256
 		return sha256.New
-	case 2:
+	case 2: // SCRAM-SHA-512
 		return sha512.New
 	}
 	return nil
@@ -43,6 +43,8 @@ func (c *Controller) AlterUserScramCredentials(
 			up := &req.Upsertions[i]
 			changes.add(up.Name, func() (wire.Record, *apiError) { return d.storeScram(up) })
 		}
+
+		// The records are added only now, because a later change of the same user fails the earlier one too.
 		resp := &wire.AlterUserScramCredentialsResponse{}
 		for _, user := range scramUsers(req) {
 			change := changes[user]
@@ -54,6 +56,7 @@ func (c *Controller) AlterUserScramCredentials(
 				User: user, ErrorCode: code, ErrorMessage: text,
 			})
 		}
+
 		if f := d.tooLarge(); f != nil {
 			d.records = nil
 			for i := range resp.Results {
@@ -118,10 +121,12 @@ func (d *decision) checkScram(user string, mechanism int8) *apiError {
 	return nil
 }
 
+// removeScram returns the record that deletes a credential.
 func (d *decision) removeScram(del *wire.AlterUserScramCredentialsRequestScramCredentialDeletion) (wire.Record, *apiError) {
 	if f := d.checkScram(del.Name, del.Mechanism); f != nil {
 		return nil, f
 	}
+
 	for c := range d.image.ScramCredentials() {
 		if c.User == del.Name && c.Mechanism == del.Mechanism {
 			return &wire.RemoveUserScramCredentialRecord{Name: del.Name, Mechanism: del.Mechanism}, nil
@@ -144,12 +149,14 @@ func (d *decision) storeScram(up *wire.AlterUserScramCredentialsRequestScramCred
 	case len(up.SaltedPassword) == 0:
 		return nil, reject(wire.UnacceptableCredential, "The salted password must not be empty")
 	}
+
 	newHash := scramHash(up.Mechanism)
 	keyed := func(text string) []byte {
 		mac := hmac.New(newHash, up.SaltedPassword)
 		mac.Write([]byte(text))
 		return mac.Sum(nil)
 	}
+
 	stored := newHash()
 	stored.Write(keyed("Client Key"))
 	return &wire.UserScramCredentialRecord{

@@ -50,10 +50,12 @@ type session struct {
 // sessionClock counts only the time during which this process could receive heartbeats. While the process is stalled,
 // heartbeats wait in sockets and queues, so that time must not count against the brokers.
 type sessionClock struct {
+	// seenMs is the monotonic time of the last advance, and nowMs the session time.
 	seenMs, nowMs int64
 }
 
-// advance moves session time forward to the given monotonic time.
+// advance moves session time forward to the given monotonic time. After a stall, it advances by only one tick, and returns the time
+// that it has left out.
 func (c *sessionClock) advance(monotonicMs int64) (stalledMs int64) {
 	passed := monotonicMs - c.seenMs
 	c.seenMs = monotonicMs
@@ -108,7 +110,7 @@ func (m *machine) beginSessions() {
 	m.watchSessions()
 }
 
-// session returns the session of the broker's current process.
+// session returns the session of the broker's current process. If there is none, it creates one that has expired.
 func (m *machine) session(b *metadata.Broker) *session {
 	s := m.sessions[b.ID]
 	if s == nil || s.epoch != b.Epoch {
@@ -142,6 +144,7 @@ func (m *machine) watchSessions() {
 	if m.watching || !m.sessionsCanExpire() {
 		return
 	}
+
 	m.watching = true
 	m.clock.advance(m.Runtime.MonotonicMs())
 	m.shard.Schedule(sessionTick{}, sessionTickMs, m.checkSessions)
@@ -163,16 +166,18 @@ func (m *machine) checkSessions(int64) shard.Result {
 	if stalled := m.clock.advance(m.Runtime.MonotonicMs()); stalled > 0 {
 		m.Log.Warn("Controller was stalled; extending all broker sessions by the duration of the stall", "stalledMs", stalled)
 	}
+
 	var ended []int32
 	for id, s := range m.sessions {
 		if !s.local && s.deadlineMs > 0 && !s.alive(m.clock.nowMs) {
 			ended = append(ended, id)
 		}
 	}
-	slices.Sort(ended)
+	slices.Sort(ended) // the order of the map must not determine that of the records
 	for _, id := range ended {
 		m.fenceExpired(id, m.sessions[id])
 	}
+
 	m.watchSessions()
 	return shard.Result{}
 }

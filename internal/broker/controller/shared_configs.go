@@ -26,23 +26,29 @@ func (d *decision) adoptMinISR(brokers []*metadata.Broker) {
 	if !d.Static.Bool(config.ReplacesZooKeeperKey) {
 		return
 	}
+
 	shared, warnings := metadata.SharedConfigs(brokers)
 	for _, warning := range warnings {
 		d.Log.Warn(warning)
 	}
+
 	wanted, origin := shared[minISRKey], d.image.ConfigOrigin(minISRKey)
 	stored := d.image.Config(metadata.BrokerResource, "")[minISRKey]
 	if wanted == "" || origin == metadata.FromOperator {
 		return
 	}
-	if origin == "" && stored != "" && stored != d.Static.String(minISRKey) { // changed since the bootstrap
+
+	// Earlier releases recorded no origin. A value that differs from the one that the bootstrap wrote must come from an operator.
+	if origin == "" && stored != "" && stored != d.Static.String(minISRKey) {
 		d.setMinISROrigin(metadata.FromOperator)
 		return
 	}
+
 	d.setMinISROrigin(metadata.FromBrokers)
 	if wanted == stored {
 		return
 	}
+
 	a := newAlteration(metadata.Resource{Type: metadata.BrokerResource}, nil)
 	a.set(minISRKey, &wanted)
 	d.records = slices.Concat(d.records, a.records(), d.clearELR(a))
@@ -55,6 +61,7 @@ func (d *decision) resolveMinISR(a *alteration) string {
 	if !clusterWide || !a.touches(minISRKey) || !d.Static.Bool(config.ReplacesZooKeeperKey) {
 		return ""
 	}
+
 	if _, set := a.after()[minISRKey]; set {
 		return metadata.FromOperator
 	}
@@ -62,6 +69,7 @@ func (d *decision) resolveMinISR(a *alteration) string {
 	return metadata.FromBrokers
 }
 
+// setMinISROrigin records where the cluster-wide min.insync.replicas comes from, unless origin is empty or already recorded.
 func (d *decision) setMinISROrigin(origin string) {
 	if origin != "" && origin != d.image.ConfigOrigin(minISRKey) {
 		d.add(&wire.ConfigRecord{ResourceType: metadata.ConfigOriginResource, Name: minISRKey, Value: &origin})

@@ -20,10 +20,12 @@ func (c *Controller) UpdateRemoteLogs(_ Caller, req *wire.UpdateRemoteLogsReques
 	if len(req.Updates) > wire.MaxRemoteLogUpdates {
 		return &wire.UpdateRemoteLogsResponse{ErrorCode: wire.InvalidRequest}, nil
 	}
+
 	return decide(c, func(d *decision) (*wire.UpdateRemoteLogsResponse, error) {
 		if code := d.checkStorageRequest(req.BrokerId, req.BrokerEpoch); code != wire.None {
 			return &wire.UpdateRemoteLogsResponse{ErrorCode: code}, nil
 		}
+
 		resp := &wire.UpdateRemoteLogsResponse{Results: make([]wire.ErrorCode, len(req.Updates))}
 		done := make(map[metadata.RemoteLogKey]bool, len(req.Updates))
 		for i := range req.Updates {
@@ -35,6 +37,8 @@ func (c *Controller) UpdateRemoteLogs(_ Caller, req *wire.UpdateRemoteLogsReques
 			}
 			done[key] = true
 		}
+
+		// The storage ID is created together with the cluster's first pointer, if there is none yet.
 		if len(d.records) > 0 && d.image.Storage().ID == wire.ZeroUUID {
 			d.records = slices.Insert(d.records, 0, wire.Record(&wire.StorageRecord{StorageId: d.NewUUID(), Version: 1}))
 		}
@@ -42,6 +46,7 @@ func (c *Controller) UpdateRemoteLogs(_ Caller, req *wire.UpdateRemoteLogsReques
 	})
 }
 
+// checkStorageRequest rejects a stale broker epoch, and any request while the cluster may not use brolga's own formats.
 func (d *decision) checkStorageRequest(broker int32, epoch int64) wire.ErrorCode {
 	if _, f := d.brokerOf(broker, epoch); f != nil {
 		return f.code
@@ -52,19 +57,25 @@ func (d *decision) checkStorageRequest(broker int32, epoch int64) wire.ErrorCode
 	return wire.None
 }
 
+// updateRemoteLog adds the record for one pointer, or returns one of the errors of UpdateRemoteLogs.
 func (d *decision) updateRemoteLog(broker int32, u *wire.RemoteLogUpdate) wire.ErrorCode {
 	key, next := metadata.RemoteLogOf(&u.Log)
 	t := d.image.TopicByID(key.TopicID)
 	if t == nil {
 		return wire.UnknownTopicId
 	}
+
 	p := t.Partition(key.Partition)
 	current, exists := d.image.RemoteLog(key.TopicID, key.Partition)
 	generation := d.image.Storage().Generation
+
+	// oldest is the lowest generation among the objects that the pointer newly refers to, which include a new manifest. It is negative if
+	// there are none.
 	oldest := u.OldestGeneration
 	if !next.Empty() && next.Manifest != current.Manifest && (oldest < 0 || oldest > next.Manifest.Generation) {
 		oldest = next.Manifest.Generation
 	}
+
 	switch {
 	case p == nil:
 		return wire.UnknownTopicOrPartition
@@ -75,12 +86,13 @@ func (d *decision) updateRemoteLog(broker int32, u *wire.RemoteLogUpdate) wire.E
 	case next.Version != current.Version:
 		return wire.InvalidUpdateVersion
 	case oldest >= 0 && oldest < generation-1:
-		return wire.InvalidUpdateVersion
+		return wire.InvalidUpdateVersion // garbage collection may delete that object
 	case !next.Valid() || next.Manifest.Generation > generation || (!exists && !next.Empty()):
 		return wire.InvalidRequest
 	case next.StartOffset < current.StartOffset || next.EndOffset < current.EndOffset:
 		return wire.InvalidRequest
 	}
+
 	if !exists {
 		// Starting at the metadata offset ensures that no version is reused if tiering is disabled and enabled again.
 		next.Version = d.end
@@ -105,7 +117,7 @@ func (c *Controller) UpdateStorage(_ Caller, req *wire.UpdateStorageRequest) (*w
 			code = wire.InvalidRequest
 		default:
 			next.Version++
-			next.StoreId = current.StoreID
+			next.StoreId = current.StoreID // only IdentifyStore changes it
 			d.add(&next)
 		}
 		return &wire.UpdateStorageResponse{ErrorCode: code}, nil
@@ -122,6 +134,7 @@ type StoreIdentity struct {
 	ID       wire.UUID `json:"id"`
 }
 
+// identifyStore implements IdentifyStore.
 func (d *decision) identifyStore(_ int32, q StoreIdentity) (StoreIdentity, *apiError) {
 	state := d.image.Storage().Record()
 	switch {
@@ -140,6 +153,7 @@ func (d *decision) checkTiering(a *alteration) *apiError {
 	if config.IsTiered(a.old) || !config.IsTiered(a.after()) {
 		return nil
 	}
+
 	if f := d.checkRestoring(a); f != nil {
 		return f
 	}
@@ -150,6 +164,7 @@ func (d *decision) checkTiering(a *alteration) *apiError {
 	if !d.image.HasOwnFormats() {
 		return reject(wire.InvalidConfig, "%s", metadata.OwnFormatsRequired("tiered storage"))
 	}
+
 	for b := range d.image.Brokers() {
 		if !b.Fenced && !b.HasStorage() {
 			return reject(wire.InvalidConfig, "Tiered storage is disabled on broker %d. Set storage.url on every broker.", b.ID)

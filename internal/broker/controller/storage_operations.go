@@ -92,6 +92,7 @@ func (d *decision) changeStorage(req *wire.ChangeStorageRequest) (any, *apiError
 	if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
 		return nil, f
 	}
+
 	handler := storageHandlers()[req.Operation]
 	switch {
 	case !d.image.HasOwnFormats():
@@ -117,9 +118,11 @@ func (c StorageClient) Call(operation string, arguments, result any) error {
 	if err != nil {
 		return fmt.Errorf("invalid arguments for %s: %w", operation, err)
 	}
+
 	resp, err := c.Send(&wire.ChangeStorageRequest{
 		BrokerId: c.BrokerID, BrokerEpoch: c.BrokerEpoch(), Operation: operation, Arguments: text,
 	})
+
 	if err == nil {
 		err = resp.Err()
 	}

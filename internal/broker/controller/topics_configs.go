@@ -24,6 +24,7 @@ func (d *decision) newTopicConfigs(caller Caller, t *wire.CreateTopicsRequestCre
 	if len(null) > 0 {
 		return nil, reject(wire.InvalidConfig, "Null value not supported for topic configs: %s", strings.Join(null, ","))
 	}
+
 	if len(a.changes) == 0 {
 		return nil, nil
 	}
@@ -37,8 +38,9 @@ func (d *decision) newTopicConfigs(caller Caller, t *wire.CreateTopicsRequestCre
 func (d *decision) describeNewTopic(t *wire.CreateTopicsRequestCreatableTopic) []wire.CreateTopicsResponseCreatableTopicConfigs {
 	overrides := make(map[string]string, len(t.Configs))
 	for i := range t.Configs {
-		overrides[t.Configs[i].Name] = *t.Configs[i].Value
+		overrides[t.Configs[i].Name] = *t.Configs[i].Value // newTopicConfigs has rejected null values
 	}
+
 	defs := d.topicDefs()
 	described := make([]wire.CreateTopicsResponseCreatableTopicConfigs, 0, len(defs))
 	for _, def := range defs {
@@ -50,6 +52,7 @@ func (d *decision) describeNewTopic(t *wire.CreateTopicsRequestCreatableTopic) [
 		case !overridden:
 			value, source = d.inherited(def)
 		}
+
 		entry := wire.CreateTopicsResponseCreatableTopicConfigs{
 			Name: def.Name, ConfigSource: int8(source), IsSensitive: def.Sensitive(),
 		}
@@ -76,6 +79,7 @@ func (m *machine) topicDefs() []config.Def {
 func (d *decision) inherited(def config.Def) (string, config.Source) {
 	node := d.image.Config(metadata.BrokerResource, brokerName(d.NodeID))
 	cluster := d.image.Config(metadata.BrokerResource, "")
+
 	for _, level := range []struct {
 		lookup func(key string) (string, bool)
 		source config.Source

@@ -10,12 +10,15 @@ import (
 func (c *Controller) CreateTopics(caller Caller, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, error) {
 	return decide(c, func(d *decision) (*wire.CreateTopicsResponse, error) {
 		d.caller = caller
+
 		resp := &wire.CreateTopicsResponse{}
 		f := tooManyPartitions(req, d.static().Int("num.partitions"))
 		if f == nil {
 			d.createTopics(caller, req, resp)
 			f = d.tooLarge()
 		}
+
+		// A request that is too large fails for all its topics.
 		if f != nil {
 			resp.Topics = nil
 			for i := range req.Topics {
@@ -49,6 +52,7 @@ func tooManyPartitions(req *wire.CreateTopicsRequest, defaultPartitions int) *ap
 	return nil
 }
 
+// topicResult returns a result without the details of a created topic.
 func topicResult(name string, f *apiError) wire.CreateTopicsResponseCreatableTopicResult {
 	code, text := f.parts()
 	return wire.CreateTopicsResponseCreatableTopicResult{
@@ -63,6 +67,7 @@ func (d *decision) createTopics(caller Caller, req *wire.CreateTopicsRequest, re
 	for i := range req.Topics {
 		count[req.Topics[i].Name]++
 	}
+
 	var last []wire.CreateTopicsResponseCreatableTopicResult
 	for i := range req.Topics {
 		t := &req.Topics[i]
@@ -94,8 +99,10 @@ func (d *decision) createTopic(
 	if f != nil {
 		return wire.CreateTopicsResponseCreatableTopicResult{}, f
 	}
+
 	id := d.NewUUID()
 	d.addTopic(t.Name, id, configs, partitions)
+
 	result := topicResult(t.Name, nil)
 	result.TopicId = id
 	result.NumPartitions = int32(len(partitions))
@@ -109,10 +116,12 @@ func (d *decision) planTopic(caller Caller, t *wire.CreateTopicsRequestCreatable
 	if f := d.checkNewName(t.Name); f != nil {
 		return nil, nil, f
 	}
+
 	configs, f := d.newTopicConfigs(caller, t)
 	if f != nil {
 		return nil, nil, f
 	}
+
 	partitions, f := d.assign(t)
 	if f == nil {
 		f = checkPartitionNames(t.Name, len(partitions))
@@ -143,6 +152,7 @@ func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignme
 	if t.NumPartitions < -1 || t.NumPartitions == 0 {
 		return nil, reject(wire.InvalidPartitions, "Number of partitions was set to an invalid non-positive value.")
 	}
+
 	partitions, replicas := int(t.NumPartitions), int(t.ReplicationFactor)
 	if partitions == -1 {
 		partitions = d.static().Int("num.partitions")
@@ -153,6 +163,7 @@ func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignme
 	if d.MaxReplicationFactor > 0 {
 		replicas = min(replicas, d.MaxReplicationFactor)
 	}
+
 	placed, f := d.place(partitions, replicas)
 	if f != nil {
 		return nil, reject(f.code, "Unable to replicate the partition %d time(s): %s", replicas, *f.text)
@@ -160,6 +171,7 @@ func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignme
 	return placed, nil
 }
 
+// assignManually validates the assignments in the request, and returns them in the order of their partition numbers.
 func (d *decision) assignManually(t *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *apiError) {
 	if t.ReplicationFactor != -1 {
 		return nil, reject(wire.InvalidRequest, "A manual partition assignment was specified, but replication factor was not set to -1.")
@@ -167,8 +179,9 @@ func (d *decision) assignManually(t *wire.CreateTopicsRequestCreatableTopic) ([]
 	if t.NumPartitions != -1 {
 		return nil, reject(wire.InvalidRequest, "A manual partition assignment was specified, but numPartitions was not set to -1.")
 	}
+
 	byID := make(map[int32]assignment, len(t.Assignments))
-	replicas := 0
+	replicas := 0 // the first partition determines the replication factor
 	for _, requested := range t.Assignments {
 		if _, twice := byID[requested.PartitionIndex]; twice {
 			return nil, reject(wire.InvalidReplicaAssignment,
@@ -181,6 +194,7 @@ func (d *decision) assignManually(t *wire.CreateTopicsRequestCreatableTopic) ([]
 		byID[requested.PartitionIndex] = a
 		replicas = len(a.replicas)
 	}
+
 	partitions := make([]assignment, len(byID))
 	for i := range partitions {
 		a, ok := byID[int32(i)]

@@ -12,9 +12,10 @@ func (c *Controller) DeleteTopics(caller Caller, req *wire.DeleteTopicsRequest) 
 		d.caller = caller
 		requested := requestedTopics(caller, req)
 		resp := &wire.DeleteTopicsResponse{}
+
 		if !d.static().Bool("delete.topic.enable") {
 			code := wire.TopicDeletionDisabled
-			if caller.Version < 3 {
+			if caller.Version < 3 { // as in Kafka, older versions get a generic error
 				code = wire.InvalidRequest
 			}
 			for _, t := range requested {
@@ -22,6 +23,7 @@ func (c *Controller) DeleteTopics(caller Caller, req *wire.DeleteTopicsRequest) 
 			}
 			return resp, nil
 		}
+
 		d.deleteTopics(requested, resp)
 		if f := d.tooLarge(); f != nil {
 			d.records = nil
@@ -59,7 +61,9 @@ type deletion struct {
 	resolved map[*metadata.Topic]int
 }
 
+// deleteTopics adds the records and results of the deletions.
 func (d *decision) deleteTopics(requested []wire.DeleteTopicsRequestDeleteTopicState, resp *wire.DeleteTopicsResponse) {
+	// All entries are counted first, because even the first mention of a duplicated topic is rejected.
 	n := deletion{make(map[string]int), make(map[wire.UUID]int), make(map[*metadata.Topic]int)}
 	for _, t := range requested {
 		switch {
@@ -73,6 +77,8 @@ func (d *decision) deleteTopics(requested []wire.DeleteTopicsRequestDeleteTopicS
 			}
 		}
 	}
+
+	// Only the first mention of a name or ID gets a result. An entry with both or neither always gets its own.
 	seen := deletion{names: make(map[string]int), ids: make(map[wire.UUID]int)}
 	for _, t := range requested {
 		if t.Name != nil && t.TopicId.IsZero() {
@@ -112,12 +118,14 @@ func (d *decision) deleteTopic(
 			return deleteResult(nil, id, rejectWithDefaultMessage(wire.UnknownTopicId))
 		}
 	}
+
 	if n.resolved[t] > 1 {
 		return deleteResult(&t.Name, t.ID, reject(wire.InvalidRequest, "The provided topic name maps to an ID that was already supplied."))
 	}
 	if f := d.chargeMutations(t.PartitionCount()); f != nil {
 		return deleteResult(&t.Name, t.ID, f)
 	}
+
 	d.add(&wire.RemoveTopicRecord{TopicId: t.ID})
 	return deleteResult(&t.Name, t.ID, nil)
 }

@@ -48,6 +48,7 @@ func colliding(image *metadata.Image, prefix, rest string) string {
 		}
 		return ""
 	}
+
 	for _, c := range []string{".", "_"} {
 		next := prefix + rest[:i] + c
 		if hasTopicWith(image, next) {
@@ -59,9 +60,10 @@ func colliding(image *metadata.Image, prefix, rest string) string {
 	return ""
 }
 
+// hasTopicWith reports whether the name of any topic starts with prefix.
 func hasTopicWith(image *metadata.Image, prefix string) bool {
 	for t := range image.TopicsFrom(prefix) {
-		return strings.HasPrefix(t.Name, prefix)
+		return strings.HasPrefix(t.Name, prefix) // topics are sorted, so only the first one needs to be checked
 	}
 	return false
 }

@@ -25,6 +25,8 @@ func (c *Controller) UpdateFeatures(_ Caller, req *wire.UpdateFeaturesRequest) (
 		if err != nil || resp.ErrorCode != wire.None {
 			return resp, err
 		}
+
+		// The validation has rejected the upgrade if there is no Quorum.
 		if q := c.machine.Quorum; !q.Dynamic() {
 			if err := q.MakeDynamic(); err != nil {
 				text := "kraft.version was not upgraded: " + err.Error() + ". Try again when all voters are running"
@@ -39,13 +41,17 @@ func isKRaftUpgrade(u wire.UpdateFeaturesRequestFeatureUpdateKey) bool {
 	return u.Feature == metadata.KRaftVersion && u.MaxVersionLevel > 0
 }
 
+// updateFeatures makes the updates in one decision, except that it only validates an update of kraft.version.
 func (c *Controller) updateFeatures(req *wire.UpdateFeaturesRequest, validateOnly bool) (*wire.UpdateFeaturesResponse, error) {
 	return decide(c, func(d *decision) (*wire.UpdateFeaturesResponse, error) {
+
 		resp := &wire.UpdateFeaturesResponse{}
+		// Dependencies are checked against the levels after all updates, so that their order in the request does not matter.
 		proposed := maps.Clone(d.image.FinalizedFeatures())
 		for i := range req.FeatureUpdates {
 			proposed[req.FeatureUpdates[i].Feature] = req.FeatureUpdates[i].MaxVersionLevel
 		}
+
 		for i := range req.FeatureUpdates {
 			u := &req.FeatureUpdates[i]
 			if f := d.updateFeature(u, proposed); f != nil {
@@ -54,11 +60,14 @@ func (c *Controller) updateFeatures(req *wire.UpdateFeaturesRequest, validateOnl
 				resp.ErrorCode, resp.ErrorMessage, resp.Results = f.code, &text, nil
 				return resp, nil
 			}
+
+			// Kafka sends the text NONE rather than a null message.
 			none := wire.None.Name()
 			resp.Results = append(resp.Results, wire.UpdateFeaturesResponseUpdatableFeatureResult{
 				Feature: u.Feature, ErrorMessage: &none,
 			})
 		}
+
 		if validateOnly {
 			d.records = nil
 		}
@@ -71,10 +80,12 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 	invalid := func(reason string) *apiError {
 		return reject(wire.InvalidUpdateVersion, "Invalid update version %d for feature %s. %s", u.MaxVersionLevel, u.Feature, reason)
 	}
+
 	current := d.image.Feature(u.Feature)
 	if u.Feature == metadata.KRaftVersion && d.Quorum != nil && d.Quorum.Dynamic() {
-		current = 1
+		current = 1 // the image does not have this level
 	}
+
 	switch {
 	case u.UpgradeType < upgradeOnly || u.UpgradeType > unsafeDowngrade:
 		return invalid("The controller does not support the given upgrade type.")
@@ -84,6 +95,7 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 	if reason := d.levelUnsupported(u.Feature, u.MaxVersionLevel); reason != "" {
 		return invalid(reason)
 	}
+
 	spec, known := metadata.LookupFeature(u.Feature)
 	switch {
 	case !known:
@@ -112,6 +124,7 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 		return invalid(fmt.Sprintf("%s could not be set to %d because it depends on %s level %d",
 			u.Feature, u.MaxVersionLevel, metadata.MetadataVersion, spec.Needs))
 	}
+
 	d.add(&wire.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel})
 	if u.Feature == metadata.ELRVersion && u.MaxVersionLevel > 0 {
 		d.agreeOnMinISR()
@@ -146,16 +159,18 @@ func (d *decision) updateMetadataVersion(current int16, u *wire.UpdateFeaturesRe
 
 // levelUnsupported returns a message naming a node that does not support the level, or "" if all nodes support it.
 func (d *decision) levelUnsupported(feature string, level int16) string {
-	local, _ := metadata.LookupFeature(feature)
+	local, _ := metadata.LookupFeature(feature) // an unknown feature is supported at level 0 only
 	own := metadata.FeatureRange{Min: local.Min, Max: local.Max}
 	if reason := unsupportedReason(own, level); reason != "" {
 		return fmt.Sprintf("Local controller %d %s", d.NodeID, reason)
 	}
+
 	for b := range d.image.Brokers() {
 		if reason := unsupportedReason(rangeOf(b.Features, feature), level); reason != "" {
 			return fmt.Sprintf("Broker %d %s", b.ID, reason)
 		}
 	}
+
 	for c := range d.image.Controllers() {
 		if reason := unsupportedReason(rangeOf(c.Features, feature), level); c.ID != d.NodeID && reason != "" {
 			return fmt.Sprintf("Controller %d %s", c.ID, reason)
@@ -191,6 +206,7 @@ func (d *decision) agreeOnMinISR() {
 	if _, set := d.image.Config(metadata.BrokerResource, "")[minISRKey]; !set {
 		d.add(clusterMinISR(d.Static))
 	}
+
 	for r, configs := range d.image.Configs() {
 		if _, set := configs[minISRKey]; set && r.Type == metadata.BrokerResource && r.Name != "" {
 			d.add(&wire.ConfigRecord{ResourceType: r.Type, ResourceName: r.Name, Name: minISRKey})

@@ -37,8 +37,8 @@ type rack struct {
 // that use it; otherwise some brokers in a rack that is used for every second partition would never lead.
 type ring struct {
 	ids         []int32
-	offset      int
-	round, used int
+	offset      int // index of the round's first broker
+	round, used int // the latest round, and the number of brokers returned in it
 }
 
 // New returns a placer for brokers. It starts at random positions, so that small topics do not
@@ -55,6 +55,7 @@ func New(brokers []Broker, rand *rand.Rand) *Placer {
 		p.Alive++
 		r.alive.ids = append(r.alive.ids, b.ID)
 	}
+
 	slices.SortFunc(p.racks, func(a, b *rack) int { return compareRacks(a.name, b.name) })
 	for _, r := range p.racks {
 		r.alive.begin(rand)
@@ -66,6 +67,7 @@ func New(brokers []Broker, rand *rand.Rand) *Placer {
 	return p
 }
 
+// rack returns the rack with the given name, and adds it if it is new.
 func (p *Placer) rack(name *string) *rack {
 	for _, r := range p.racks {
 		if compareRacks(r.name, name) == 0 {
@@ -91,13 +93,15 @@ func compareRacks(a, b *string) int {
 }
 
 // Place returns the replicas of the next partition, the leader first. The caller has checked
-// that there are enough brokers.
+// that there are enough brokers, and that at least one is unfenced; otherwise Place does not return.
 func (p *Placer) Place(replicas int) []int32 {
 	// Reshuffle once every unfenced broker has led a partition, because the same replica sets would otherwise repeat.
 	if p.round-p.shuffled == p.Alive && p.Alive > 1 {
 		p.shuffle()
 		p.shuffled = p.round
 	}
+
+	// The leader comes from the first rack, counting from p.first, that has an unfenced broker.
 	p.first %= len(p.racks)
 	chosen := make([]int32, 0, replicas)
 	leaderRack := p.first
@@ -108,6 +112,7 @@ func (p *Placer) Place(replicas int) []int32 {
 		}
 		leaderRack = (leaderRack + 1) % len(p.racks)
 	}
+
 	// The leader's rack is skipped once: it already has a replica.
 	for at := p.first; len(chosen) < replicas; at = (at + 1) % len(p.racks) {
 		if at == leaderRack {
@@ -118,6 +123,7 @@ func (p *Placer) Place(replicas int) []int32 {
 			chosen = append(chosen, b)
 		}
 	}
+
 	p.round++
 	p.first++
 	return chosen
@@ -140,6 +146,7 @@ func (r *rack) next(round int) (int32, bool) {
 	return r.fence.next(round)
 }
 
+// begin chooses a random starting point, before the first round.
 func (r *ring) begin(rand *rand.Rand) {
 	r.round = -1
 	if len(r.ids) > 0 {
@@ -152,6 +159,7 @@ func (r *ring) next(round int) (int32, bool) {
 	if len(r.ids) == 0 {
 		return 0, false
 	}
+
 	if r.round != round {
 		r.round, r.used = round, 0
 		r.offset = (r.offset + 1) % len(r.ids)

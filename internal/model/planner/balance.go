@@ -19,6 +19,7 @@ type replica struct {
 }
 
 func (p *planner) replica(part int) replica {
+	// The factor is that of Knuth's multiplicative hash.
 	return replica{bytes: p.partitions[part].Bytes, part: int32(part), order: uint32(part) * 2654435761}
 }
 
@@ -29,26 +30,32 @@ func (p *planner) balance() {
 	for _, b := range p.active {
 		p.least += max(-b.excessBytes(), 0)
 	}
+
 	start := p.steps
 	p.spreadReplicas()
 	p.required = p.moved
+
 	listed := false
 	for round := range maxRounds {
 		limit := tolerance
 		if round == 0 && p.steps > start {
 			limit = band // spreading must not leave a broker at the edge of the tolerance
 		}
+
 		bytesOff := slices.ContainsFunc(p.active, func(b *broker) bool { return b.bytesOff(limit) })
 		countsOff := slices.ContainsFunc(p.active, func(b *broker) bool { return countOff(b.Replicas, b.shareReplicas) })
 		if !bytesOff && !countsOff {
 			return
 		}
+
 		if !listed {
 			p.listMovable()
 			listed = true
 		}
+
 		before := p.steps
 		if bytesOff {
+			// Moves that take a broker slightly past its share are tried only after those that do not.
 			for _, overshoot := range []float64{0, goal} {
 				p.sweeps((*broker).excessBytes, func(from, to *broker) bool { return p.shiftBytes(from, to, overshoot, countsOff) })
 			}
@@ -70,6 +77,7 @@ func (p *planner) penalty() float64 {
 		bytes = max(bytes, math.Abs(b.excessBytes())/b.margin(1))
 		counts = max(counts, math.Abs(b.excessReplicas())/max(b.shareReplicas, 1))
 	}
+
 	copied := p.moved / max(p.least, noiseBytes)
 	return 100*(max(bytes-band, 0)+max(copied-allowance, 0)) + 5*counts + bytes + copied
 }
@@ -90,10 +98,12 @@ func (p *planner) extra(r replica, from, to *broker) (bytes int64) {
 	return bytes
 }
 
+// listMovable fills the movable list of each active broker.
 func (p *planner) listMovable() {
 	for _, b := range p.active {
 		b.movable, b.dirty = make([]replica, 0, b.Replicas), true
 	}
+
 	for part, replicas := range p.replicas {
 		for _, i := range replicas {
 			if b := p.brokers[i]; b.State == Active && !p.partitions[part].Pinned {
@@ -138,7 +148,7 @@ func (p *planner) candidates(from, to *broker, low, high float64) (list []replic
 		if p.mayMove(int(r.part), from, to) {
 			list, blocked = append(list, r), false
 		} else if blocked && p.inRack(int(r.part), to.rack) < p.inRack(int(r.part), from.rack) {
-			blocked = false
+			blocked = false // something other than rack placement keeps this replica from moving
 		}
 	}
 	return list, blocked
@@ -174,6 +184,8 @@ func (p *planner) significant() float64 { return max(p.meanSize/4, 1) }
 // or the smaller ones as needed to reach the shares of bytes and replicas together. Insignificant replicas move only if
 // countsOff is set.
 func (p *planner) shiftBytes(from, to *broker, overshoot float64, countsOff bool) (blocked bool) {
+	// limits returns the range of sizes that may move now, and whether the pair still needs a move. A replica as large as the gap between
+	// the two brokers would only reverse it.
 	limits := func() (low, high float64, ok bool) {
 		low = p.significant()
 		if countsOff && from.excessReplicas() >= 1 && to.excessReplicas() <= -1 {
@@ -183,27 +195,34 @@ func (p *planner) shiftBytes(from, to *broker, overshoot float64, countsOff bool
 		high = min(give+from.margin(overshoot), take+to.margin(overshoot), 0.9*(give+take))
 		return low, high, give > 0 && take > 0 && (from.bytesOff(goal) || to.bytesOff(goal))
 	}
+
 	low, high, ok := limits()
 	if !ok {
 		return false
 	}
+
 	list, blocked := p.candidates(from, to, low, high)
+	// ideal is the size at which the gaps in bytes and in replicas would close together, times the bias.
 	ideal := p.bias * (from.excessBytes() - to.excessBytes()) / max(from.excessReplicas()-to.excessReplicas(), 2)
 	p.drew = p.drew || len(list) > 1
+
+	// ahead is by how much the replicas moved so far exceed the ideal size in total. The next one is drawn from the other side.
 	for ahead := 0.0; ok; low, high, ok = limits() {
 		if list = between(list, low, high); len(list) == 0 {
 			break
 		}
+
 		i := firstAtLeast(list, ideal)
 		switch {
-		case i == len(list):
+		case i == len(list): // all are smaller, so the largest is taken
 			i--
-		case i == 0:
+		case i == 0: // none is smaller, so the smallest is taken
 		case ahead <= 0:
 			i += p.rand.IntN(len(list) - i)
 		default:
 			i = p.rand.IntN(i)
 		}
+
 		if r := list[i]; p.mayMove(int(r.part), from, to) {
 			p.move(int(r.part), from, to)
 			ahead += float64(r.bytes) - ideal
@@ -216,7 +235,7 @@ func (p *planner) shiftBytes(from, to *broker, overshoot float64, countsOff bool
 // narrowGaps handles the brokers that shiftBytes has left outside the band because their replicas are too large. It
 // accepts moves past a share, and swaps. Only a broker outside the tolerance justifies exceeding the allowance.
 func (p *planner) narrowGaps() {
-	failed := make([]int, len(p.brokers))
+	failed := make([]int, len(p.brokers)) // consecutive failed swaps, by broker index
 	p.sweeps((*broker).excessBytes, func(from, to *broker) bool {
 		gap := from.excessBytes() - to.excessBytes()
 		over, under := from.excessBytes() > 0, to.excessBytes() < 0
@@ -224,6 +243,8 @@ func (p *planner) narrowGaps() {
 		if gap <= from.margin(goal) || !((over && from.bytesOff(band)) || (under && to.bytesOff(band))) {
 			return false
 		}
+
+		// A replica of half the gap would close it. Any size in this range narrows it by at least a fifth.
 		list, blocked := p.candidates(from, to, max(p.significant(), gap/10), 0.9*gap)
 		if len(list) > 0 {
 			if r := nearest(list, gap/2); urgent || p.affordable(p.extra(r, from, to)) {
@@ -231,9 +252,11 @@ func (p *planner) narrowGaps() {
 				return false
 			}
 		}
+
 		if max(failed[from.index], failed[to.index]) >= maxFailedSwaps {
 			return blocked
 		}
+
 		if p.swap(from, to, gap, urgent) {
 			failed[from.index], failed[to.index] = 0, 0
 		} else {
@@ -260,8 +283,10 @@ func (p *planner) swap(from, to *broker, gap float64, urgent bool) bool {
 	if len(back) == 0 {
 		return false
 	}
+
 	forth, _ := p.candidates(from, to, gap/10, math.MaxInt64)
 	var out, in replica
+	// The sizes should differ by half the gap. As in narrowGaps, the gap must narrow by at least a fifth.
 	best := 0.4 * gap
 	for _, a := range forth {
 		b := nearest(back, float64(a.bytes)-gap/2)
@@ -273,6 +298,7 @@ func (p *planner) swap(from, to *broker, gap float64, urgent bool) bool {
 	if out.bytes == 0 {
 		return false
 	}
+
 	p.move(int(out.part), from, to)
 	p.move(int(in.part), to, from)
 	return true
@@ -288,21 +314,26 @@ func (p *planner) shiftReplicas(from, to *broker) (blocked bool) {
 		}
 		return max(b.margin(band), -excess) - excess
 	}
+
+	// limit returns the largest size that may move now, and whether the pair still needs a move. A move narrows the gap between the
+	// counts only if that exceeds 1.
 	limit := func() (high float64, ok bool) {
 		give, take := from.excessReplicas(), -to.excessReplicas()
 		off := give > goal*from.shareReplicas || take > goal*to.shareReplicas
 		return min(slack(from, -from.excessBytes()), slack(to, to.excessBytes())),
 			off && give > epsilon && take > epsilon && give+take > 1+epsilon
 	}
+
 	high, ok := limit()
 	if !ok {
 		return false
 	}
+
 	urgent := countOff(from.Replicas, from.shareReplicas) || countOff(to.Replicas, to.shareReplicas)
 	list, blocked := p.candidates(from, to, 0, high)
 	for _, r := range list {
 		if high, ok = limit(); !ok || float64(r.bytes) > high || !p.fits(to, int(r.part)) {
-			break
+			break // the list is sorted by size
 		}
 		if p.keepsSpread(int(r.part), from, to) && (urgent || p.affordable(p.extra(r, from, to))) {
 			p.move(int(r.part), from, to)

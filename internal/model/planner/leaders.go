@@ -2,10 +2,12 @@ package planner
 
 import "slices"
 
+// countLeaders recomputes Load.Leaders, which moves do not keep up to date.
 func (p *planner) countLeaders() {
 	for _, b := range p.brokers {
 		b.Leaders = 0
 	}
+
 	for _, replicas := range p.replicas {
 		if len(replicas) > 0 {
 			p.brokers[replicas[0]].Leaders++
@@ -20,10 +22,13 @@ func (p *planner) balanceLeaders(changedOnly bool) {
 	fixed := func(part int) bool {
 		return p.partitions[part].Pinned || len(p.replicas[part]) < 2 || (changedOnly && !p.changed[part])
 	}
+
 	s := leaderSpread{planner: p, counts: make([]int, len(p.brokers)), led: make([][]int, len(p.brokers))}
 	for _, t := range p.topics {
 		s.spread(t, fixed)
 	}
+
+	// With each topic spread, the totals remain to be evened out.
 	share := 0.0
 	for _, b := range p.active {
 		share += float64(b.Leaders) / float64(len(p.active))
@@ -31,8 +36,10 @@ func (p *planner) balanceLeaders(changedOnly bool) {
 	if p.steps == 0 && !slices.ContainsFunc(p.active, func(b *broker) bool { return countOff(b.Leaders, share) }) {
 		return
 	}
+
 	order := p.rand.Perm(len(p.partitions)) // a random order spreads the changes over all topics
 	order = slices.DeleteFunc(order, fixed)
+
 	type topicOnBroker struct{ topic, broker int }
 	key := func(part int, b int32) topicOnBroker { return topicOnBroker{p.partitions[part].Topic, int(b)} }
 	led := map[topicOnBroker]int{}
@@ -41,11 +48,13 @@ func (p *planner) balanceLeaders(changedOnly bool) {
 			led[key(part, replicas[0])]++
 		}
 	}
+
 	// The first sweep only moves leaders from above the share to below it. Later ones also pass them through other brokers.
 	for sweep := range maxSweeps {
 		before := p.steps
 		for _, part := range order {
 			replicas := p.replicas[part]
+			// The candidate is the active replica with the fewest leaders, among those that lead less of this topic.
 			from, at := p.brokers[replicas[0]], 0
 			for i, b := range replicas {
 				if p.brokers[b].State == Active && p.brokers[b].Leaders < p.brokers[replicas[at]].Leaders &&
@@ -53,15 +62,18 @@ func (p *planner) balanceLeaders(changedOnly bool) {
 					at = i
 				}
 			}
+
 			to := p.brokers[replicas[at]]
 			give, take := float64(from.Leaders)-share, share-float64(to.Leaders)
 			if from.State != Active || from.Leaders-to.Leaders < 2 || max(give, take) <= goal*share || (sweep == 0 && min(give, take) <= 0) {
 				continue
 			}
+
 			led[key(part, from.index)]--
 			led[key(part, to.index)]++
 			p.prefer(part, to.index)
 		}
+
 		if sweep > 0 && p.steps == before {
 			return
 		}
@@ -87,9 +99,11 @@ type leaderSpread struct {
 	led    [][]int
 }
 
+// spread evens out the leaders of a topic, if it has changed or is outside the tolerance. It does not reorder fixed partitions.
 func (s *leaderSpread) spread(t *topic, fixed func(part int) bool) {
 	clear(s.counts)
 	clear(s.led)
+
 	share := 0.0
 	for part := t.first; part < t.end; part++ {
 		if replicas := s.replicas[part]; len(replicas) > 0 && s.brokers[replicas[0]].State == Active {
@@ -100,10 +114,12 @@ func (s *leaderSpread) spread(t *topic, fixed func(part int) bool) {
 			}
 		}
 	}
+
 	off := func(b *broker) bool { return countOff(s.counts[b.index], share) }
 	if !slices.Contains(s.changed[t.first:t.end], true) && !slices.ContainsFunc(s.active, off) {
 		return
 	}
+
 	// The first pass only fills brokers up to the share, so that few leaders change in vain.
 	for _, limit := range []int{int(share + epsilon), t.end - t.first} {
 		stuck := map[int32]bool{}
@@ -122,12 +138,14 @@ func (s *leaderSpread) spread(t *topic, fixed func(part int) bool) {
 func (s *leaderSpread) relieve(source int32, limit int, stuck map[int32]bool) {
 	via := map[int32]int{source: -1} // the partition that each broker would take
 	queue := []int32{source}
+	// This is a breadth-first search, in which each partition leads from its preferred leader to its other replicas.
 	for i := 0; i < len(queue); i++ {
 		for _, part := range s.led[queue[i]] {
 			for _, to := range s.replicas[part][1:] {
 				if _, seen := via[to]; seen || stuck[to] || s.brokers[to].State != Active {
 					continue
 				}
+
 				via[to] = part
 				if s.counts[to] < limit {
 					s.passAlong(via, to)
@@ -137,6 +155,7 @@ func (s *leaderSpread) relieve(source int32, limit int, stuck map[int32]bool) {
 			}
 		}
 	}
+
 	for _, b := range queue {
 		stuck[b] = true
 	}

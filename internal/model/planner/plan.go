@@ -165,25 +165,30 @@ func Plan(in Input) Result {
 	var r Result
 	for seed := range min(max(attemptPartitions/max(len(in.Partitions), 1), 1), maxAttempts) {
 		next := newPlanner(in, uint64(seed))
+		// These two do not depend on the seed.
 		r.Before = next.loads(len(in.Brokers))
 		r.Failures = next.placeRequired()
 		if !in.DrainOnly && len(next.active) > 1 {
 			next.repairRacks()
 			next.balance()
 		}
+
 		if p == nil || next.penalty() < p.penalty() {
 			p = next
 		}
 		if !next.drew {
-			break
+			break // another seed would yield the same plan
 		}
 	}
+
 	p.balanceLeaders(in.DrainOnly)
 	r.After = p.loads(len(in.Brokers))
+
 	for i, part := range p.partitions {
 		if !p.changed[i] {
 			continue
 		}
+
 		ids := make([]int32, len(p.replicas[i]))
 		added := 0
 		for j, b := range p.replicas[i] {
@@ -191,6 +196,8 @@ func Plan(in Input) Result {
 				added++
 			}
 		}
+
+		// A partition may have returned to its original brokers. A new order of its followers alone is not worth a move.
 		if added > 0 || len(ids) != len(part.Replicas) || ids[0] != part.Replicas[0] {
 			r.Moves = append(r.Moves, Move{Partition: i, Replicas: ids})
 			r.MovedReplicas += added
@@ -200,11 +207,13 @@ func Plan(in Input) Result {
 	return r
 }
 
+// newPlanner returns a planner for the current assignment. Even seeds have no bias, and odd ones a bias between 1.25 and 4.75.
 func newPlanner(in Input, seed uint64) *planner {
 	p := &planner{
 		partitions: in.Partitions, replicas: make([][]int32, len(in.Partitions)), changed: make([]bool, len(in.Partitions)),
 		rand: rand.New(rand.NewPCG(seed, 1)), bias: 1 + float64(seed%2*seed%16)/4,
 	}
+
 	byID, racks := map[int32]*broker{}, map[string]int32{}
 	for _, b := range in.Brokers { // number the racks of active brokers first, so that they index p.racks
 		if _, known := racks[b.Rack]; !known && b.State == Active {
@@ -212,6 +221,7 @@ func newPlanner(in Input, seed uint64) *planner {
 		}
 	}
 	p.racks = make([][]*broker, len(racks))
+
 	add := func(described Broker) *broker {
 		if _, known := racks[described.Rack]; !known {
 			racks[described.Rack] = int32(len(racks))
@@ -223,9 +233,12 @@ func newPlanner(in Input, seed uint64) *planner {
 		}
 		return b
 	}
+
 	for _, b := range in.Brokers {
 		add(b)
 	}
+
+	// The replica lists share one array. Each is clipped, so that appending to it cannot overwrite the next.
 	total := 0
 	for _, part := range in.Partitions {
 		total += len(part.Replicas)
@@ -243,12 +256,14 @@ func newPlanner(in Input, seed uint64) *planner {
 		}
 		p.replicas[i] = slices.Clip(all[len(all)-len(part.Replicas):])
 	}
+
 	for _, b := range p.brokers {
-		b.room = math.MaxInt64 / 4
+		b.room = math.MaxInt64 / 4 // unlimited, but sums with it do not overflow
 		if b.FreeBytes >= 0 {
 			b.room = int64(maxFill*(float64(b.Bytes)+float64(b.FreeBytes))) - b.Bytes
 		}
 	}
+
 	p.findTopics()
 	return p
 }
@@ -278,13 +293,16 @@ func (p *planner) account(b *broker, part, sign int) {
 	size := int64(sign) * p.partitions[part].Bytes
 	b.Bytes += size
 	b.Replicas += sign
+
 	if t := p.topicOf[part]; t != nil && t.counts != nil {
 		t.counts[b.index] += int32(sign)
 	}
+	// An original replica is not copied, and the space that its removal frees is not counted.
 	if !p.hosted(b, part) {
 		b.room -= size
 		p.moved += float64(size)
 	}
+
 	b.dirty, p.changed[part] = true, true
 	p.steps++
 }

@@ -27,12 +27,14 @@ func (p *planner) placeRequired() (failures []Failure) {
 		}
 	}
 	p.meanSize = bytes / max(replicas, 1)
+
 	slices.SortStableFunc(parts, func(a, b int) int { return cmp.Compare(p.partitions[b].Bytes, p.partitions[a].Bytes) })
 	for _, part := range parts {
 		if err := p.complete(part); err != nil {
 			failures = append(failures, Failure{Partition: part, Err: err})
 		}
 	}
+
 	slices.SortFunc(failures, func(a, b Failure) int { return a.Partition - b.Partition })
 	return failures
 }
@@ -48,6 +50,7 @@ func (p *planner) complete(part int) error {
 		p.replicas[part] = slices.DeleteFunc(p.replicas[part], func(i int32) bool { return i == b.index })
 		p.account(b, part, -1)
 	}
+
 	for _, i := range p.replicas[part] {
 		if from := p.brokers[i]; from.State == Draining {
 			to, err := p.destination(part, from)
@@ -57,6 +60,7 @@ func (p *planner) complete(part int) error {
 			p.move(part, from, to)
 		}
 	}
+
 	for len(p.replicas[part]) < factor {
 		to, err := p.destination(part, nil)
 		if err != nil {
@@ -77,8 +81,8 @@ func (p *planner) cost(b *broker, part int) float64 {
 	return cost
 }
 
-// mostRedundant returns the replica that a partition misses least: one that is draining or lagging, or else the one on the
-// busiest broker of the rack with the most replicas. It returns nil if all are frozen.
+// mostRedundant returns the replica that a partition misses least: one that is draining or lagging, or else the one on the busiest
+// broker of the rack with the most replicas. It returns nil if all are frozen and none is lagging.
 func (p *planner) mostRedundant(part int) (chosen *broker) {
 	for _, i := range p.replicas[part] {
 		switch b := p.brokers[i]; {
@@ -100,11 +104,14 @@ func (p *planner) destination(part int, from *broker) (*broker, error) {
 	if from != nil {
 		others--
 	}
+
 	var best *broker
+	// fewest is the lowest number of the partition's replicas in the rack of any broker so far, whether or not that broker has space.
 	fewest, seen := math.MaxInt, 0
 	for range p.active {
 		p.cursor = (p.cursor + 1) % len(p.active)
 		b := p.active[p.cursor]
+
 		n := p.inRack(part, b.rack)
 		if from != nil && from.rack == b.rack {
 			n--
@@ -115,18 +122,23 @@ func (p *planner) destination(part int, from *broker) (*broker, error) {
 		if n < fewest {
 			fewest, best = n, nil
 		}
+
 		if !p.fits(b, part) {
 			continue
 		}
 		if best == nil || p.cost(b, part) < p.cost(best, part) {
 			best = b
 		}
+
+		// Only brokers in racks with at most the average number of replicas count as a sample, so that the search does not end in a crowded
+		// rack.
 		if n <= others/len(p.racks) {
 			if seen++; seen >= sampledDestinations {
 				break
 			}
 		}
 	}
+
 	switch {
 	case best != nil:
 		return best, nil
@@ -142,6 +154,7 @@ func (p *planner) repairRacks() {
 	if len(p.racks) < 2 || slices.ContainsFunc(p.active, func(b *broker) bool { return b.Rack == "" }) {
 		return
 	}
+
 	for part := range p.partitions {
 		for !p.partitions[part].Pinned && p.crowded(part) {
 			from := p.mostRedundant(part)
@@ -157,12 +170,13 @@ func (p *planner) repairRacks() {
 	}
 }
 
-// crowded reports whether two racks differ by more than one replica of the partition.
+// crowded reports whether a rack has at least two more replicas of the partition than another one that has an active broker to spare.
 func (p *planner) crowded(part int) bool {
 	most := 0
 	for _, b := range p.replicas[part] {
 		most = max(most, p.inRack(part, p.brokers[b].rack))
 	}
+
 	for rack := 0; most > 1 && rack < len(p.racks); rack++ {
 		if n := p.inRack(part, int32(rack)); n+1 < most && n < len(p.racks[rack]) {
 			return true

@@ -9,6 +9,8 @@ func (p *planner) computeShares() {
 		bytes, replicas = bytes+float64(b.Bytes), replicas+float64(b.Replicas)
 	}
 	p.meanSize = bytes / max(replicas, 1)
+
+	// Only the replicas on active brokers count toward a partition's factor.
 	bytesByFactor, countByFactor := map[int]float64{}, map[int]float64{}
 	largest := 0
 	for i, part := range p.partitions {
@@ -22,6 +24,7 @@ func (p *planner) computeShares() {
 		countByFactor[n]++
 		largest = max(largest, n)
 	}
+
 	p.divide(bytes, p.rackBounds(bytesByFactor, largest), func(b *broker) float64 { return float64(b.Bytes + max(b.room, 0)) },
 		func(b *broker, share float64) { b.shareBytes = share })
 	p.divide(replicas, p.rackBounds(countByFactor, largest), func(*broker) float64 { return replicas },
@@ -48,6 +51,7 @@ func (p *planner) rackBounds(byFactor map[int]float64, largest int) []bounds {
 			}
 			level, placed = level+1, next
 		}
+
 		for i, brokers := range p.racks {
 			all[i].low += byFactor[factor] * float64(min(level, len(brokers)))
 			all[i].high += byFactor[factor] * float64(min(level+min(factor-placed, 1), len(brokers)))
@@ -58,6 +62,8 @@ func (p *planner) rackBounds(byFactor map[int]float64, largest int) []bounds {
 
 // divide splits total as evenly as the bounds of the racks and the capacities of the brokers allow.
 func (p *planner) divide(total float64, racks []bounds, capacity func(*broker) float64, set func(*broker, float64)) {
+	// Brokers are filled to a common level, like connected vessels. filled is the load of a rack at a level, and bounded is that load
+	// within the rack's bounds.
 	filled := func(rack int, level float64) (sum float64) {
 		for _, b := range p.racks[rack] {
 			sum += min(level, capacity(b))
@@ -67,12 +73,15 @@ func (p *planner) divide(total float64, racks []bounds, capacity func(*broker) f
 	bounded := func(rack int, level float64) float64 {
 		return min(max(filled(rack, level), racks[rack].low), racks[rack].high)
 	}
+
 	level := solve(total, total, func(level float64) (sum float64) {
 		for rack := range p.racks {
 			sum += bounded(rack, level)
 		}
 		return sum
 	})
+
+	// A rack that is held at one of its bounds has a level of its own.
 	for rack, brokers := range p.racks {
 		own := solve(bounded(rack, level), total, func(level float64) float64 { return filled(rack, level) })
 		for _, b := range brokers {
@@ -84,6 +93,7 @@ func (p *planner) divide(total float64, racks []bounds, capacity func(*broker) f
 // solve returns the lowest x in [0, limit] at which the non-decreasing function f reaches want, or else limit.
 func solve(want, limit float64, f func(x float64) float64) float64 {
 	low, high := 0.0, limit
+	// Sixty bisections exhaust the precision of a float64. The margin absorbs rounding errors in f.
 	for range 60 {
 		if middle := (low + high) / 2; f(middle) < want*(1-1e-12) {
 			low = middle

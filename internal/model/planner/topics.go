@@ -35,6 +35,7 @@ func (p *planner) findTopics() {
 		if end-first == 1 {
 			continue
 		}
+
 		t := &topic{first: first, end: end}
 		p.topics = append(p.topics, t)
 		for part := first; part < end; part++ {
@@ -60,6 +61,7 @@ func (p *planner) countTopics() {
 				}
 			}
 		}
+
 		factor := max(int(math.Round(t.replicas/float64(t.end-t.first))), 1)
 		if byFactor[factor] == nil {
 			byFactor[factor] = make([]float64, len(p.brokers))
@@ -89,6 +91,9 @@ func (p *planner) keepsSpread(part int, from, to *broker) bool {
 	if t == nil {
 		return true
 	}
+
+	// The first test compares the brokers' deviations from their shares. The move changes their difference by 2, so it is no larger than
+	// before if it is at most 1 afterwards.
 	left, reached := p.onBroker(t, from)-1, p.onBroker(t, to)+1
 	return float64(reached-left)-t.share(to)+t.share(from) <= 1+epsilon || (!countOff(left, t.share(from)) && !countOff(reached, t.share(to)))
 }
@@ -108,6 +113,7 @@ func (h *holding) off() bool       { return countOff(h.count, h.share) }
 // spreadReplicas evens out the replicas of each topic that is outside the tolerance.
 func (p *planner) spreadReplicas() {
 	p.countTopics()
+
 	held := make([]holding, len(p.brokers))
 	active := make([]*holding, len(p.active))
 	for _, t := range p.topics {
@@ -115,16 +121,19 @@ func (p *planner) spreadReplicas() {
 			held[b.index] = holding{broker: b, movable: held[b.index].movable[:0], share: t.share(b)}
 			active[i] = &held[b.index]
 		}
+
 		for part := t.first; part < t.end; part++ {
 			for _, i := range p.replicas[part] {
 				h := &held[i]
 				h.count++
 				h.bytes += p.partitions[part].Bytes
+				// h.broker is nil unless the broker is active.
 				if h.broker != nil && !p.partitions[part].Pinned {
 					h.movable = append(h.movable, part)
 				}
 			}
 		}
+
 		if slices.ContainsFunc(active, (*holding).off) {
 			p.spreadTopic(active)
 		}
@@ -135,23 +144,27 @@ func (p *planner) spreadReplicas() {
 // move must help a broker that is outside the tolerance, so that an imbalance without a remedy does not cause moves in every plan.
 func (p *planner) spreadTopic(all []*holding) {
 	start := p.steps
-	exhausted := map[[2]int32]bool{}
+	exhausted := map[[2]int32]bool{}      // the pairs of brokers between which no replica may move
 	blocked := make([]bool, len(p.racks)) // the racks that can take nothing from the current source
 	for before := -1; p.steps > before; {
 		before = p.steps
+
 		slices.SortFunc(all, func(a, b *holding) int {
 			if difference := a.excess() - b.excess(); math.Abs(difference) > epsilon {
 				return cmp.Compare(difference, 0)
 			}
 			return cmp.Or(cmp.Compare(a.excessBytes(), b.excessBytes()), cmp.Compare(a.excessReplicas(), b.excessReplicas()))
 		})
-		takers := slices.Clone(all)
+
+		takers := slices.Clone(all) // those that have not received a replica in this round
 		for _, from := range slices.Backward(all) {
 			clear(blocked)
 			for i, to := range takers {
+				// The takers are sorted, so if this one does not qualify, neither does a later one.
 				if from.excess() < epsilon || to.excess() > -epsilon || from.excess()-to.excess() < 1+epsilon {
 					break
 				}
+
 				pair := [2]int32{from.index, to.index}
 				if blocked[to.rack] || exhausted[pair] || (p.steps == start && !from.off() && !to.off()) {
 					continue
@@ -160,6 +173,7 @@ func (p *planner) spreadTopic(all []*holding) {
 					takers = slices.Delete(takers, i, i+1)
 					break
 				}
+
 				blocked[to.rack] = to.rack != from.rack &&
 					!slices.ContainsFunc(from.movable, func(part int) bool { return p.inRack(part, to.rack) < p.inRack(part, from.rack) })
 				if len(from.movable) > sampledReplicas { // a short list is cheaper to search again
@@ -170,10 +184,13 @@ func (p *planner) spreadTopic(all []*holding) {
 	}
 }
 
-// handOver moves one replica, of a size that also evens out the topic's bytes. It returns false if none may move.
+// handOver moves one replica of the topic between two brokers, of a size that also evens out the topic's bytes. It returns false if
+// none may move.
 func (p *planner) handOver(from, to *holding) bool {
 	ideal := float64(from.bytes-to.bytes) / float64(max(from.count-to.count, 1))
 	miss := func(i int) float64 { return math.Abs(float64(p.partitions[from.movable[i]].Bytes) - ideal) }
+
+	// The best of a few movable replicas is chosen, starting at a random position.
 	n := len(from.movable)
 	best, offset := -1, p.rand.IntN(max(n, 1))
 	for k, seen := 0, 0; k < n && seen < sampledReplicas; k++ {
@@ -187,6 +204,7 @@ func (p *planner) handOver(from, to *holding) bool {
 	if best < 0 {
 		return false
 	}
+
 	part := from.movable[best]
 	from.movable[best] = from.movable[n-1]
 	from.movable = from.movable[:n-1]
@@ -194,6 +212,7 @@ func (p *planner) handOver(from, to *holding) bool {
 	to.count++
 	from.bytes -= p.partitions[part].Bytes
 	to.bytes += p.partitions[part].Bytes
+
 	p.move(part, from.broker, to.broker)
 	p.drew = true
 	return true
