@@ -17,32 +17,37 @@ func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wi
 	return decide(c, func(d *decision) (*wire.CreateAclsResponse, error) {
 		d.caller = caller
 
-		known := map[auth.ACL]bool{} // entries already added by this request
+		added := map[auth.ACL]bool{} // entries already added by this request
 		resp := &wire.CreateAclsResponse{Results: make([]wire.CreateAclsResponseAclCreationResult, len(req.Creations))}
 		for i := range req.Creations {
-			a := &req.Creations[i]
+			creation := &req.Creations[i]
 			entry := auth.ACL{
-				ResourceType: auth.ResourceType(a.ResourceType), PatternType: auth.PatternType(a.ResourcePatternType), ResourceName: a.ResourceName,
-				Principal: a.Principal, Host: a.Host, Operation: auth.Operation(a.Operation), Permission: auth.Permission(a.PermissionType),
+				ResourceType: auth.ResourceType(creation.ResourceType),
+				PatternType:  auth.PatternType(creation.ResourcePatternType),
+				ResourceName: creation.ResourceName,
+				Principal:    creation.Principal,
+				Host:         creation.Host,
+				Operation:    auth.Operation(creation.Operation),
+				Permission:   auth.Permission(creation.PermissionType),
 			}
-			if f := cmp.Or(checkACL(&entry), d.checkACLPrincipal(entry.Principal)); f != nil {
-				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = f.parts()
+			if apiErr := cmp.Or(checkACL(&entry), d.checkACLPrincipal(entry.Principal)); apiErr != nil {
+				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apiErr.parts()
 				continue
 			}
 
-			if !known[entry] && !d.image.ACLIndex().Has(entry) {
-				known[entry] = true
+			if !added[entry] && !d.image.ACLIndex().Has(entry) {
+				added[entry] = true
 				d.add(&wire.AccessControlEntryRecord{
-					Id: d.NewUUID(), ResourceType: a.ResourceType, ResourceName: a.ResourceName, PatternType: a.ResourcePatternType,
-					Principal: a.Principal, Host: a.Host, Operation: a.Operation, PermissionType: a.PermissionType,
+					Id: d.NewUUID(), ResourceType: creation.ResourceType, ResourceName: creation.ResourceName, PatternType: creation.ResourcePatternType,
+					Principal: creation.Principal, Host: creation.Host, Operation: creation.Operation, PermissionType: creation.PermissionType,
 				})
 			}
 		}
 
-		if f := d.tooLarge(); f != nil {
+		if apiErr := d.tooLarge(); apiErr != nil {
 			d.records = nil
 			for i := range resp.Results {
-				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = f.parts()
+				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apiErr.parts()
 			}
 		}
 		return resp, nil
@@ -50,28 +55,28 @@ func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wi
 }
 
 // checkACL rejects entries that could never apply.
-func checkACL(a *auth.ACL) *apiError {
+func checkACL(acl *auth.ACL) *apiError {
 	invalid := func(text string) *apiError { return reject(wire.InvalidRequest, "%s", text) }
 	switch {
-	case a.ResourceType < auth.Topic || a.ResourceType > auth.UserResource:
+	case acl.ResourceType < auth.Topic || acl.ResourceType > auth.UserResource:
 		return invalid("Invalid resourceType")
-	case a.PatternType != auth.Literal && a.PatternType != auth.Prefixed:
+	case acl.PatternType != auth.Literal && acl.PatternType != auth.Prefixed:
 		return invalid("Invalid patternType")
-	case a.Operation < auth.All || a.Operation > auth.TwoPhaseCommit:
+	case acl.Operation < auth.All || acl.Operation > auth.TwoPhaseCommit:
 		return invalid("Invalid operation")
-	case a.Permission != auth.Deny && a.Permission != auth.Allow:
+	case acl.Permission != auth.Deny && acl.Permission != auth.Allow:
 		return invalid("Invalid permissionType")
-	case a.ResourceName == "":
+	case acl.ResourceName == "":
 		return invalid("Resource name should not be empty")
-	case a.ResourceType == auth.Cluster && a.ResourceName != auth.ClusterName:
+	case acl.ResourceType == auth.Cluster && acl.ResourceName != auth.ClusterName:
 		return invalid("The only valid name for the CLUSTER resource is " + auth.ClusterName)
-	case !strings.Contains(a.Principal, ":"):
-		return invalid("Could not parse principal from `" + a.Principal +
+	case !strings.Contains(acl.Principal, ":"):
+		return invalid("Could not parse principal from `" + acl.Principal +
 			"` (no colon is present separating the principal type from the principal name)")
 	}
 
-	if reason := validateCIDR(a.Host); reason != "" {
-		return invalid("Invalid CIDR notation '" + a.Host + "': " + reason)
+	if reason := validateCIDR(acl.Host); reason != "" {
+		return invalid("Invalid CIDR notation '" + acl.Host + "': " + reason)
 	}
 	return nil
 }
@@ -101,32 +106,32 @@ func (c *Controller) DeleteAcls(caller Caller, req *wire.DeleteAclsRequest) (*wi
 		resp := &wire.DeleteAclsResponse{FilterResults: make([]wire.DeleteAclsResponseDeleteAclsFilterResult, len(req.Filters))}
 		deleted := map[wire.UUID]bool{}
 		for i := range req.Filters {
-			q := &req.Filters[i]
-			f := metadata.ACLFilter{
-				ResourceType: q.ResourceTypeFilter, ResourceName: q.ResourceNameFilter, PatternType: q.PatternTypeFilter,
-				Principal: q.PrincipalFilter, Host: q.HostFilter, Operation: q.Operation, Permission: q.PermissionType,
+			requested := &req.Filters[i]
+			filter := metadata.ACLFilter{
+				ResourceType: requested.ResourceTypeFilter, ResourceName: requested.ResourceNameFilter, PatternType: requested.PatternTypeFilter,
+				Principal: requested.PrincipalFilter, Host: requested.HostFilter, Operation: requested.Operation, Permission: requested.PermissionType,
 			}
 
-			for a := range d.image.ACLs() {
-				if !f.Matches(a) {
+			for acl := range d.image.ACLs() {
+				if !filter.Matches(acl) {
 					continue
 				}
 
 				resp.FilterResults[i].MatchingAcls = append(resp.FilterResults[i].MatchingAcls, wire.DeleteAclsResponseDeleteAclsMatchingAcl{
-					ResourceType: a.ResourceType, ResourceName: a.ResourceName, PatternType: a.PatternType,
-					Principal: a.Principal, Host: a.Host, Operation: a.Operation, PermissionType: a.Permission,
+					ResourceType: acl.ResourceType, ResourceName: acl.ResourceName, PatternType: acl.PatternType,
+					Principal: acl.Principal, Host: acl.Host, Operation: acl.Operation, PermissionType: acl.Permission,
 				})
-				if !deleted[a.ID] { // an entry may match several filters
-					deleted[a.ID] = true
-					d.add(&wire.RemoveAccessControlEntryRecord{Id: a.ID})
+				if !deleted[acl.ID] { // an entry may match several filters
+					deleted[acl.ID] = true
+					d.add(&wire.RemoveAccessControlEntryRecord{Id: acl.ID})
 				}
 			}
 		}
 
-		if f := d.tooLarge(); f != nil {
+		if apiErr := d.tooLarge(); apiErr != nil {
 			d.records = nil
 			for i := range resp.FilterResults {
-				resp.FilterResults[i] = wire.DeleteAclsResponseDeleteAclsFilterResult{ErrorCode: f.code, ErrorMessage: f.text}
+				resp.FilterResults[i] = wire.DeleteAclsResponseDeleteAclsFilterResult{ErrorCode: apiErr.code, ErrorMessage: apiErr.text}
 			}
 		}
 		return resp, nil

@@ -27,8 +27,8 @@ func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionReque
 	// A request that does not fit into one batch is split across several.
 	for at, more := (cursor{}), true; more; more = at.topic < len(req.Topics) {
 		_, err := decide(c, func(d *decision) (struct{}, error) {
-			if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
-				resp.ErrorCode, resp.Topics = f.code, nil
+			if _, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch); apiErr != nil {
+				resp.ErrorCode, resp.Topics = apiErr.code, nil
 				at.topic = len(req.Topics)
 				return struct{}{}, nil
 			}
@@ -58,7 +58,7 @@ func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionReques
 	done := make(map[partitionKey]bool)
 	for ; at.topic < len(req.Topics); at.topic++ {
 		requested := &req.Topics[at.topic]
-		t := d.image.TopicByID(requested.TopicId)
+		topic := d.image.TopicByID(requested.TopicId)
 		if len(resp.Topics) == at.topic { // otherwise the previous batch ended within this topic
 			resp.Topics = append(resp.Topics, wire.AlterPartitionResponseTopicData{TopicId: requested.TopicId})
 		}
@@ -69,15 +69,15 @@ func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionReques
 				return at
 			}
 
-			p := &requested.Partitions[at.partition]
-			key := partitionKey{requested.TopicId, p.PartitionIndex}
+			partition := &requested.Partitions[at.partition]
+			key := partitionKey{requested.TopicId, partition.PartitionIndex}
 			result, code := partitionResponse{}, wire.InvalidUpdateVersion
 			if !done[key] { // a second change to the same partition would have stale epochs
-				result, code = d.alterPartition(caller, req.BrokerId, t, p)
+				result, code = d.alterPartition(caller, req.BrokerId, topic, partition)
 			}
 			done[key] = true
 
-			result.PartitionIndex, result.ErrorCode = p.PartitionIndex, code
+			result.PartitionIndex, result.ErrorCode = partition.PartitionIndex, code
 			row.Partitions = append(row.Partitions, result)
 		}
 		at.partition = 0
@@ -87,57 +87,57 @@ func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionReques
 
 // alterPartition adds the record for one ISR change, or returns an error code.
 func (d *decision) alterPartition(
-	caller Caller, broker int32, t *metadata.Topic, requested *partitionRequest,
+	caller Caller, broker int32, topic *metadata.Topic, requested *partitionRequest,
 ) (partitionResponse, wire.ErrorCode) {
 	var none partitionResponse
-	if t == nil {
+	if topic == nil {
 		return none, wire.UnknownTopicId
 	}
-	p := t.Partition(requested.PartitionIndex)
-	if p == nil {
+	partition := topic.Partition(requested.PartitionIndex)
+	if partition == nil {
 		return none, wire.UnknownTopicOrPartition
 	}
 
 	// A dispute comes from a follower, which checkAlterPartition rejects, so its result does not apply to a dispute.
 	members := requestedISR(caller.Version, requested)
-	code := checkAlterPartition(broker, p, requested, members)
-	if isDispute(broker, p, requested, idsOf(members)) {
-		return none, d.dispute(broker, t, requested.PartitionIndex)
+	code := checkAlterPartition(broker, partition, requested, members)
+	if isDispute(broker, partition, requested, idsOf(members)) {
+		return none, d.dispute(broker, topic, requested.PartitionIndex)
 	}
-	if code == wire.None && !d.mayJoinISR(p, members) {
+	if code == wire.None && !d.mayJoinISR(partition, members) {
 		code = wire.IneligibleReplica
 	}
 	if code != wire.None {
 		d.Log.Debug("Rejected AlterPartition "+
-			"request", "broker", broker, "topic", t.Name, "partition", requested.PartitionIndex, "err", code.Name())
+			"request", "broker", broker, "topic", topic.Name, "partition", requested.PartitionIndex, "err", code.Name())
 		return none, code
 	}
 
-	settings := d.electionSettings(t.Name)
-	var c partitionChange
-	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
-	c.unclean = settings.unclean
-	c.isr = idsOf(members)
-	c.recovery = requested.LeaderRecoveryState
-	resigning := isResignation(p, requested, c.isr)
+	settings := d.electionSettings(topic.Name)
+	var change partitionChange
+	change.begin(d, settings, topic.ID, requested.PartitionIndex, partition)
+	change.unclean = settings.unclean
+	change.isr = idsOf(members)
+	change.recovery = requested.LeaderRecoveryState
+	resigning := isResignation(partition, requested, change.isr)
 	if resigning {
-		c.recovery, c.unclean = metadata.Recovered, false
+		change.recovery, change.unclean = metadata.Recovered, false
 	}
 
-	r := c.record()
-	if resigning && (r == nil || !slices.Contains(idsOf(members), r.Leader)) {
+	record := change.record()
+	if resigning && (record == nil || !slices.Contains(idsOf(members), record.Leader)) {
 		return none, wire.IneligibleReplica // no other replica can be elected, so the leader stays
 	}
-	if r != nil {
-		d.add(r)
+	if record != nil {
+		d.add(record)
 	}
 
-	preferred := p.PreferredReplica()
-	if p.Leader != preferred && slices.Contains(c.isr, preferred) && !slices.Contains(p.ISR, preferred) {
+	preferred := partition.PreferredReplica()
+	if partition.Leader != preferred && slices.Contains(change.isr, preferred) && !slices.Contains(partition.ISR, preferred) {
 		d.schedulePreferred()
 	}
 
-	result := afterChange(p, r)
+	result := afterChange(partition, record)
 	if result.LeaderId != broker {
 		// The change completed a reassignment that removed the leader, or the leader resigned. The old leader must wait
 		// for the new metadata before sending more requests.
@@ -171,23 +171,23 @@ func idsOf(members []isrMember) []int32 {
 
 // checkAlterPartition validates the requested change against the current partition state. A higher epoch in the request
 // implies that a newer controller exists.
-func checkAlterPartition(broker int32, p *metadata.Partition, requested *partitionRequest, members []isrMember) wire.ErrorCode {
+func checkAlterPartition(broker int32, partition *metadata.Partition, requested *partitionRequest, members []isrMember) wire.ErrorCode {
 	switch isr := idsOf(members); {
-	case requested.LeaderEpoch > p.LeaderEpoch || requested.PartitionEpoch > p.PartitionEpoch:
+	case requested.LeaderEpoch > partition.LeaderEpoch || requested.PartitionEpoch > partition.PartitionEpoch:
 		return wire.NotController
-	case requested.LeaderEpoch < p.LeaderEpoch:
+	case requested.LeaderEpoch < partition.LeaderEpoch:
 		return wire.FencedLeaderEpoch
-	case broker != p.Leader:
+	case broker != partition.Leader:
 		return wire.InvalidRequest
-	case requested.PartitionEpoch < p.PartitionEpoch:
+	case requested.PartitionEpoch < partition.PartitionEpoch:
 		return wire.InvalidUpdateVersion
-	case isResignation(p, requested, isr): // a resignation is exempt from the remaining checks
-	case requested.ReplacesLeader || !slices.Contains(isr, p.Leader) || containsOther(isr, p.Replicas) || repeats(isr):
+	case isResignation(partition, requested, isr): // a resignation is exempt from the remaining checks
+	case requested.ReplacesLeader || !slices.Contains(isr, partition.Leader) || containsOther(isr, partition.Replicas) || repeats(isr):
 		return wire.InvalidRequest
 	case requested.LeaderRecoveryState != metadata.Recovered && requested.LeaderRecoveryState != metadata.Recovering:
 		return wire.InvalidRequest
 	// A recovering leader must finish its recovery before other replicas may join the ISR.
-	case requested.LeaderRecoveryState == metadata.Recovering && (len(isr) > 1 || p.LeaderRecoveryState == metadata.Recovered):
+	case requested.LeaderRecoveryState == metadata.Recovering && (len(isr) > 1 || partition.LeaderRecoveryState == metadata.Recovered):
 		return wire.InvalidRequest
 	}
 	return wire.None
@@ -209,19 +209,19 @@ func isDispute(broker int32, p *metadata.Partition, requested *partitionRequest,
 // without it, so a mistaken dispute is just a clean election. For the same reason, the other members remain eligible.
 func (d *decision) dispute(broker int32, t *metadata.Topic, partition int32) wire.ErrorCode {
 	p := t.Partition(partition)
-	var c partitionChange
+	var change partitionChange
 
-	c.begin(d, d.electionSettings(t.Name), t.ID, partition, p)
-	if !slices.Contains(slices.Concat(p.ISR, p.ELR), broker) || !c.acceptable(broker) {
+	change.begin(d, d.electionSettings(t.Name), t.ID, partition, p)
+	if !slices.Contains(slices.Concat(p.ISR, p.ELR), broker) || !change.acceptable(broker) {
 		return wire.IneligibleReplica
 	}
 
-	c.isr, c.recovery = []int32{broker}, metadata.Recovered
-	r := c.record()
-	if r == nil || r.Leader != broker {
+	change.isr, change.recovery = []int32{broker}, metadata.Recovered
+	record := change.record()
+	if record == nil || record.Leader != broker {
 		return wire.IneligibleReplica
 	}
-	d.add(r)
+	d.add(record)
 	return wire.NewLeaderElected
 }
 
@@ -248,26 +248,26 @@ func (d *decision) mayJoinISR(p *metadata.Partition, members []isrMember) bool {
 	})
 }
 
-// afterChange returns the partition state after applying r, which may be nil.
-func afterChange(p *metadata.Partition, r *wire.PartitionChangeRecord) partitionResponse {
-	a := partitionResponse{
+// afterChange returns the partition state after applying the record, which may be nil.
+func afterChange(p *metadata.Partition, record *wire.PartitionChangeRecord) partitionResponse {
+	state := partitionResponse{
 		LeaderId: p.Leader, LeaderEpoch: p.LeaderEpoch, Isr: p.ISR,
 		LeaderRecoveryState: p.LeaderRecoveryState, PartitionEpoch: p.PartitionEpoch,
 	}
-	if r == nil {
-		return a
+	if record == nil {
+		return state
 	}
 
 	// The image does not include the record yet, so the epochs are advanced here as they will be by its replay.
-	a.PartitionEpoch++
-	if r.Leader != metadata.NoLeaderChange {
-		a.LeaderId, a.LeaderEpoch = r.Leader, a.LeaderEpoch+1
+	state.PartitionEpoch++
+	if record.Leader != metadata.NoLeaderChange {
+		state.LeaderId, state.LeaderEpoch = record.Leader, state.LeaderEpoch+1
 	}
-	if r.Isr != nil {
-		a.Isr = r.Isr
+	if record.Isr != nil {
+		state.Isr = record.Isr
 	}
-	if r.LeaderRecoveryState != keepRecovery {
-		a.LeaderRecoveryState = r.LeaderRecoveryState
+	if record.LeaderRecoveryState != keepRecovery {
+		state.LeaderRecoveryState = record.LeaderRecoveryState
 	}
-	return a
+	return state
 }

@@ -37,23 +37,23 @@ func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
 
 // place assigns new partitions to brokers.
 func (d *decision) place(partitions, replicas int) ([]assignment, *apiError) {
-	p := newPlacer(d.image, d.Rand)
+	placer := newPlacer(d.image, d.Rand)
 	switch {
 	case replicas <= 0:
 		return nil, reject(wire.InvalidReplicationFactor,
 			"Invalid replication factor %d: the replication factor must be positive.", replicas)
-	case p.Alive == 0:
+	case placer.Alive == 0:
 		return nil, reject(wire.InvalidReplicationFactor,
 			"All brokers are currently fenced, or have all their log directories cordoned.")
-	case replicas > p.Total:
+	case replicas > placer.Total:
 		return nil, reject(wire.InvalidReplicationFactor,
 			"The target replication factor of %d cannot be reached because only %d broker(s) are registered "+
-				"or some brokers have all their log directories cordoned.", replicas, p.Total)
+				"or some brokers have all their log directories cordoned.", replicas, placer.Total)
 	}
 
 	placed := make([]assignment, partitions)
 	for i := range placed {
-		a := assignment{replicas: p.Place(replicas)}
+		a := assignment{replicas: placer.Place(replicas)}
 		if a.isr = d.activeReplicas(a.replicas); len(a.isr) == 0 {
 			return nil, reject(wire.InvalidReplicationFactor,
 				"All brokers are currently fenced or in controlled shutdown.")
@@ -115,11 +115,11 @@ func (d *decision) checkNotLeaving(added []int32) *apiError {
 // clientAssignment converts a client-supplied replica list to the assignment of a new partition. want is the
 // replication factor of the preceding partitions, or 0 for the first.
 func (d *decision) clientAssignment(partition int, replicas []int32, want int) (assignment, *apiError) {
-	if f := d.checkReplicas(replicas, want); f != nil {
-		return assignment{}, f
+	if apiErr := d.checkReplicas(replicas, want); apiErr != nil {
+		return assignment{}, apiErr
 	}
-	if f := d.checkNotLeaving(replicas); f != nil {
-		return assignment{}, f
+	if apiErr := d.checkNotLeaving(replicas); apiErr != nil {
+		return assignment{}, apiErr
 	}
 
 	a := assignment{replicas: replicas, isr: d.activeReplicas(replicas)}
@@ -131,25 +131,25 @@ func (d *decision) clientAssignment(partition int, replicas []int32, want int) (
 }
 
 // addPartition adds the record of a new partition.
-func (d *decision) addPartition(topic wire.UUID, id int, a assignment) {
-	if slices.Contains(a.replicas, d.NodeID) {
+func (d *decision) addPartition(topic wire.UUID, id int, assigned assignment) {
+	if slices.Contains(assigned.replicas, d.NodeID) {
 		d.newLocalReplicas++
 	}
 
-	r := &wire.PartitionRecord{
-		TopicId: topic, PartitionId: int32(id), Replicas: a.replicas, Isr: a.isr, Leader: a.isr[0],
+	record := &wire.PartitionRecord{
+		TopicId: topic, PartitionId: int32(id), Replicas: assigned.replicas, Isr: assigned.isr, Leader: assigned.isr[0],
 	}
-	if i := slices.IndexFunc(a.isr, func(b int32) bool { return !d.inMaintenance(b) }); i > 0 {
-		r.Leader = a.isr[i]
+	if i := slices.IndexFunc(assigned.isr, func(b int32) bool { return !d.inMaintenance(b) }); i > 0 {
+		record.Leader = assigned.isr[i]
 	}
 
 	if d.directories() {
-		r.Directories = make([]wire.UUID, len(a.replicas))
-		for i, b := range a.replicas {
-			r.Directories[i] = d.newReplicaDir(b)
+		record.Directories = make([]wire.UUID, len(assigned.replicas))
+		for i, b := range assigned.replicas {
+			record.Directories[i] = d.newReplicaDir(b)
 		}
 	}
-	d.add(r)
+	d.add(record)
 }
 
 // newReplicaDir returns the directory of a new replica if the broker has only one. Otherwise

@@ -33,20 +33,20 @@ func (c *partitionChange) completeReassignment() {
 	c.removing = nil
 }
 
-// setAssignment adds any changes to the replicas and their directories to r.
-func (c *partitionChange) setAssignment(r *wire.PartitionChangeRecord) {
+// setAssignment adds any changes to the replicas and their directories to the record.
+func (c *partitionChange) setAssignment(record *wire.PartitionChangeRecord) {
 	if !slices.Equal(c.replicas, c.from.Replicas) {
-		r.Replicas = c.replicas
+		record.Replicas = c.replicas
 	}
 	if !slices.Equal(c.adding, c.from.AddingReplicas) {
-		r.AddingReplicas = notNull(c.adding)
+		record.AddingReplicas = notNull(c.adding)
 	}
 	if !slices.Equal(c.removing, c.from.RemovingReplicas) {
-		r.RemovingReplicas = notNull(c.removing)
+		record.RemovingReplicas = notNull(c.removing)
 	}
 
 	// The directories are listed in the order of the replicas, so they can change with that list as well as by a move.
-	if !c.d.directories() || (r.Replicas == nil && c.moved == metadata.NoLeader) {
+	if !c.d.directories() || (record.Replicas == nil && c.moved == metadata.NoLeader) {
 		return
 	}
 	dirs := make([]wire.UUID, len(c.replicas))
@@ -54,7 +54,7 @@ func (c *partitionChange) setAssignment(r *wire.PartitionChangeRecord) {
 		dirs[i] = c.directory(b)
 	}
 	if !slices.Equal(dirs, c.from.Directories) {
-		r.Directories = dirs
+		record.Directories = dirs
 	}
 }
 

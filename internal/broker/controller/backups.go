@@ -74,32 +74,32 @@ func (d *decision) syncStorage(int32, struct{}) (StorageCommit, *apiError) {
 }
 
 // registerBackup implements RegisterBackup.
-func (d *decision) registerBackup(_ int32, r BackupRegistration) (StorageCommit, *apiError) {
-	b, state := metadata.Backup(r.Backup), d.image.Storage()
-	if _, repeated := d.image.Backup(b.ID); repeated {
+func (d *decision) registerBackup(_ int32, req BackupRegistration) (StorageCommit, *apiError) {
+	backup, state := metadata.Backup(req.Backup), d.image.Storage()
+	if _, repeated := d.image.Backup(backup.ID); repeated {
 		return d.commit()
 	}
 
-	var f *apiError
-	switch base, _ := d.image.Backup(r.Base.ID); { // zero if it is not registered, as r.Base is if there is no base
-	case b.ID.IsZero() || b.Length <= 0:
-		f = reject(wire.InvalidRequest, "The backup has no descriptor.")
+	var apiErr *apiError
+	switch base, _ := d.image.Backup(req.Base.ID); { // zero if it is not registered, as req.Base is if there is no base
+	case backup.ID.IsZero() || backup.Length <= 0:
+		apiErr = reject(wire.InvalidRequest, "The backup has no descriptor.")
 	case d.image.Restore().NeedsSource():
-		f = reject(wire.InvalidRequest, "The cluster still depends on the backup from which it was restored.")
-	case state.ID.IsZero() || r.StorageID != state.ID || b.Generation != state.Generation:
-		f = reject(wire.InvalidUpdateVersion, "Garbage collection has started since the backup began.")
-	case base != metadata.Backup(r.Base):
-		f = reject(wire.InvalidUpdateVersion, "The previous backup has been deleted or found damaged since this one began.")
+		apiErr = reject(wire.InvalidRequest, "The cluster still depends on the backup from which it was restored.")
+	case state.ID.IsZero() || req.StorageID != state.ID || backup.Generation != state.Generation:
+		apiErr = reject(wire.InvalidUpdateVersion, "Garbage collection has started since the backup began.")
+	case base != metadata.Backup(req.Base):
+		apiErr = reject(wire.InvalidUpdateVersion, "The previous backup has been deleted or found damaged since this one began.")
 	default:
-		if e := CheckNewBackup(d.image, b.Name); e != nil {
-			f = reject(e.Code, "%s", e.Message)
+		if e := CheckNewBackup(d.image, backup.Name); e != nil {
+			apiErr = reject(e.Code, "%s", e.Message)
 		}
 	}
-	if f != nil {
-		return StorageCommit{}, f
+	if apiErr != nil {
+		return StorageCommit{}, apiErr
 	}
 
-	d.add(new(b.Record()))
+	d.add(new(backup.Record()))
 	return d.commit()
 }
 
@@ -133,19 +133,19 @@ func CheckNewBackup(image *metadata.Image, name string) *wire.Error {
 
 func isLetter(c byte) bool { return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }
 
-func (d *decision) removeBackup(_ int32, q BackupID) (StorageCommit, *apiError) {
-	if _, ok := d.image.Backup(q.ID); ok {
-		d.add(&wire.RemoveBackupRecord{Id: q.ID})
+func (d *decision) removeBackup(_ int32, req BackupID) (StorageCommit, *apiError) {
+	if _, ok := d.image.Backup(req.ID); ok {
+		d.add(&wire.RemoveBackupRecord{Id: req.ID})
 	}
 	return d.commit()
 }
 
-func (d *decision) markBackupDamaged(_ int32, q BackupID) (StorageCommit, *apiError) {
-	return d.setBackupDamaged(q.ID, true)
+func (d *decision) markBackupDamaged(_ int32, req BackupID) (StorageCommit, *apiError) {
+	return d.setBackupDamaged(req.ID, true)
 }
 
-func (d *decision) markBackupIntact(_ int32, q BackupID) (StorageCommit, *apiError) {
-	return d.setBackupDamaged(q.ID, false)
+func (d *decision) markBackupIntact(_ int32, req BackupID) (StorageCommit, *apiError) {
+	return d.setBackupDamaged(req.ID, false)
 }
 
 func (d *decision) setBackupDamaged(id wire.UUID, damaged bool) (StorageCommit, *apiError) {

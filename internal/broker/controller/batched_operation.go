@@ -16,34 +16,34 @@ const workRetryMs = 100
 type batchedOperation func(d *decision) (more bool)
 
 // begin runs the work batch by batch, each one after the previous one is committed.
-func (m *machine) begin(w batchedOperation) {
-	m.shard.Submit(func(int64) shard.Result { return m.workStep(w) }, nil)
+func (m *machine) begin(op batchedOperation) {
+	m.shard.Submit(func(int64) shard.Result { return m.workStep(op) }, nil)
 }
 
 // workStep is the decision that produces the next batch of an operation. The operation is dropped if the cluster has not been
 // bootstrapped yet.
-func (m *machine) workStep(w batchedOperation) shard.Result {
+func (m *machine) workStep(op batchedOperation) shard.Result {
 	d, err := m.decision()
 	if err != nil {
 		return shard.Result{}
 	}
 
-	more := w(d)
+	more := op(d)
 	d.logUncleanElections()
 	return shard.Result{
 		Records: d.encode(d.image.Feature(metadata.MetadataVersion)),
-		Done:    func(err error) { m.workDone(w, more, err) },
+		Done:    func(err error) { m.workDone(op, more, err) },
 	}
 }
 
 // workDone schedules the next batch. If leadership was lost, it stops, and the next controller resumes from the
 // committed state.
-func (m *machine) workDone(w batchedOperation, more bool, err error) {
+func (m *machine) workDone(op batchedOperation, more bool, err error) {
 	switch {
 	case errors.Is(err, shard.ErrOverloaded):
-		m.shard.Schedule(new(workTimer), workRetryMs, func(int64) shard.Result { return m.workStep(w) })
+		m.shard.Schedule(new(workTimer), workRetryMs, func(int64) shard.Result { return m.workStep(op) })
 	case err == nil && more:
-		m.begin(w)
+		m.begin(op)
 	}
 }
 

@@ -51,42 +51,42 @@ func (m *machine) submitBootstrap() {
 
 // bootstrap adds the bootstrap records and returns the metadata.version that they finalize.
 func (d *decision) bootstrap() int16 {
-	first := d.Bootstrap
-	if len(first) == 0 {
-		first = DefaultFeatures(metadata.LastMetadataVersion)
+	records := d.Bootstrap
+	if len(records) == 0 {
+		records = DefaultFeatures(metadata.LastMetadataVersion)
 	}
 
 	level, elr := metadata.MinMetadataVersion, false
-	for _, r := range first {
-		f, ok := r.(*wire.FeatureLevelRecord)
+	for _, r := range records {
+		feature, ok := r.(*wire.FeatureLevelRecord)
 		switch {
-		case ok && f.Name == metadata.MetadataVersion:
-			level = f.FeatureLevel
-		case ok && f.Name == metadata.ELRVersion:
-			elr = f.FeatureLevel > 0
+		case ok && feature.Name == metadata.MetadataVersion:
+			level = feature.FeatureLevel
+		case ok && feature.Name == metadata.ELRVersion:
+			elr = feature.FeatureLevel > 0
 		}
 	}
 
 	if !d.restores() { // the records of a backup are in the formats of its own level
-		first = append(first[:len(first):len(first)],
+		records = append(records[:len(records):len(records)],
 			&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.LatestBrolgaLevel})
 	}
-	if elr && !hasClusterConfig(first, minISRKey) {
-		first = append(first[:len(first):len(first)], clusterMinISR(d.Static))
+	if elr && !hasClusterConfig(records, minISRKey) {
+		records = append(records[:len(records):len(records)], clusterMinISR(d.Static))
 	}
-	if d.Static.IsSet(durabilityKey) && !hasClusterConfig(first, durabilityKey) {
-		first = append(first[:len(first):len(first)], clusterConfig(durabilityKey, d.Static.String(durabilityKey)))
+	if d.Static.IsSet(durabilityKey) && !hasClusterConfig(records, durabilityKey) {
+		records = append(records[:len(records):len(records)], clusterConfig(durabilityKey, d.Static.String(durabilityKey)))
 	}
 
 	if !metadata.TransactionsSupported(level) && !d.restores() {
-		d.records = first
+		d.records = records
 		return level
 	}
 
 	// The transaction's name carries the cluster ID.
 	name := metadata.BootstrapName(d.ClusterID)
 	d.add(&wire.BeginTransactionRecord{Name: &name})
-	d.records = append(d.records, first...)
+	d.records = append(d.records, records...)
 	d.add(&wire.EndTransactionRecord{})
 	return level
 }

@@ -23,21 +23,21 @@ func (m *machine) fenceExpired(id int32, s *session) {
 }
 
 // fenceIfExpired adds the next batch of records for fencing the broker, if its session is still expired.
-func (d *decision) fenceIfExpired(id int32, s *session) (more bool) {
-	b := d.image.Broker(id)
+func (d *decision) fenceIfExpired(id int32, sess *session) (more bool) {
+	broker := d.image.Broker(id)
 	switch {
-	case s.alive(d.sessionNow()):
-		s.leavingUntilMs = 0 // the broker may lead the partitions of earlier batches again
+	case sess.alive(d.sessionNow()):
+		sess.leavingUntilMs = 0 // the broker may lead the partitions of earlier batches again
 		return false
-	case b == nil || b.Epoch != s.epoch || b.Fenced:
-		s.deadlineMs = 0 // there is nothing to fence, and checkSessions skips a session without a deadline
+	case broker == nil || broker.Epoch != sess.epoch || broker.Fenced:
+		sess.deadlineMs = 0 // there is nothing to fence, and checkSessions skips a session without a deadline
 		return false
 	}
 
-	if d.fence(b) {
+	if d.fence(broker) {
 		return true
 	}
-	d.Log.Warn("Fencing broker because its session expired", "broker", id, "epoch", s.epoch)
+	d.Log.Warn("Fencing broker because its session expired", "broker", id, "epoch", sess.epoch)
 	return false
 }
 

@@ -12,9 +12,9 @@ import (
 // unfenced, shutting down (KIP-631).
 func (c *Controller) BrokerHeartbeat(caller Caller, req *wire.BrokerHeartbeatRequest) (*wire.BrokerHeartbeatResponse, error) {
 	resp, err := decide(c, func(d *decision) (*wire.BrokerHeartbeatResponse, error) {
-		b, f := d.brokerOf(req.BrokerId, req.BrokerEpoch)
-		if f != nil {
-			return &wire.BrokerHeartbeatResponse{ErrorCode: f.code, IsFenced: true}, nil
+		b, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch)
+		if apiErr != nil {
+			return &wire.BrokerHeartbeatResponse{ErrorCode: apiErr.code, IsFenced: true}, nil
 		}
 
 		d.session(b).local = caller.InProcess
@@ -62,27 +62,27 @@ func stateOf(b *metadata.Broker) brokerState {
 }
 
 // heartbeat renews the broker's session, and adds the records for its new state and for the directories that it reports.
-func (d *decision) heartbeat(b *metadata.Broker, req *wire.BrokerHeartbeatRequest) *wire.BrokerHeartbeatResponse {
-	s := d.session(b)
-	s.metadataOffset = req.CurrentMetadataOffset
-	next := d.nextState(b, s, req)
-	d.renewSession(b.ID, s)
+func (d *decision) heartbeat(broker *metadata.Broker, req *wire.BrokerHeartbeatRequest) *wire.BrokerHeartbeatResponse {
+	sess := d.session(broker)
+	sess.metadataOffset = req.CurrentMetadataOffset
+	next := d.nextState(broker, sess, req)
+	d.renewSession(broker.ID, sess)
 
 	switch {
-	case next != stateOf(b):
-		next = d.enterState(b, s, next)
+	case next != stateOf(broker):
+		next = d.enterState(broker, sess, next)
 	case d.directories():
 		// Skipped during a state change, which modifies the same partitions. The next heartbeat reports the failed
 		// directories again.
-		d.failDirectories(b, req.OfflineLogDirs)
+		d.failDirectories(broker, req.OfflineLogDirs)
 	}
 
 	if metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)) {
-		d.recordCordoned(b, req.CordonedLogDirs)
+		d.recordCordoned(broker, req.CordonedLogDirs)
 	}
 
 	return &wire.BrokerHeartbeatResponse{
-		IsCaughtUp:     d.hasReplayedFencing(b, req),
+		IsCaughtUp:     d.hasReplayedFencing(broker, req),
 		IsFenced:       next == fenced || next == shutdownNow,
 		ShouldShutDown: next == shutdownNow,
 	}
@@ -96,14 +96,14 @@ func (d *decision) hasReplayedFencing(b *metadata.Broker, req *wire.BrokerHeartb
 
 // nextState returns the state that the broker should enter after this heartbeat. It also records the progress of a controlled shutdown
 // in the session.
-func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHeartbeatRequest) brokerState {
-	switch state := stateOf(b); state {
+func (d *decision) nextState(broker *metadata.Broker, sess *session, req *wire.BrokerHeartbeatRequest) brokerState {
+	switch state := stateOf(broker); state {
 	case fenced:
 		switch {
 		case req.WantShutDown:
 			return shutdownNow
 		// An incarnation that has shut down is never unfenced; the broker must register again.
-		case !req.WantFence && !b.InControlledShutdown && d.hasReplayedFencing(b, req):
+		case !req.WantFence && !broker.InControlledShutdown && d.hasReplayedFencing(broker, req):
 			return unfenced
 		}
 		return fenced
@@ -113,9 +113,9 @@ func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHea
 			return shutdownNow
 		case req.WantFence:
 			return fenced
-		case req.WantShutDown && d.awaitOtherShutdowns(s):
+		case req.WantShutDown && d.awaitOtherShutdowns(sess):
 			return unfenced
-		case req.WantShutDown && d.leads(b.ID):
+		case req.WantShutDown && d.leads(broker.ID):
 			return shuttingDown
 		case req.WantShutDown:
 			return shutdownNow
@@ -123,17 +123,17 @@ func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHea
 		return unfenced
 	default: // shuttingDown
 
-		if d.leads(b.ID) {
+		if d.leads(broker.ID) {
 			return shuttingDown
 		}
 
 		// The offset is unset if moving the leaderships took several batches. The last of them is in the log by now.
-		if s.shutdownOffset < 0 {
-			s.shutdownOffset = d.end - 1
+		if sess.shutdownOffset < 0 {
+			sess.shutdownOffset = d.end - 1
 		}
 
 		// Wait until every active broker has seen that this one is no longer a leader.
-		if s.shutdownOffset <= d.lowestActiveOffset() {
+		if sess.shutdownOffset <= d.lowestActiveOffset() {
 			return shutdownNow
 		}
 		return shuttingDown
@@ -168,58 +168,58 @@ func (d *decision) wantsShutdown(id int32) bool {
 
 // enterState adds the records for the transition to next and returns the resulting state. This is the old state if the
 // broker has so many partitions that fencing continues in later batches.
-func (d *decision) enterState(b *metadata.Broker, s *session, next brokerState) brokerState {
+func (d *decision) enterState(broker *metadata.Broker, sess *session, next brokerState) brokerState {
 	switch next {
 	case unfenced:
 		// In this record, Fenced is 1 to fence the broker, -1 to unfence it and 0 for no change.
-		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, Fenced: -1})
-		if d.electForLeaderless(b.ID) {
-			d.continueElections(b.ID, b.Epoch)
+		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: broker.ID, BrokerEpoch: broker.Epoch, Fenced: -1})
+		if d.electForLeaderless(broker.ID) {
+			d.continueElections(broker.ID, broker.Epoch)
 		}
 	case shuttingDown:
-		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, InControlledShutdown: 1})
-		s.shutdownOffset = -1
-		if d.removeBroker(b.ID, true, everyPartition) {
-			d.continueShutdown(b.ID, b.Epoch)
+		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: broker.ID, BrokerEpoch: broker.Epoch, InControlledShutdown: 1})
+		sess.shutdownOffset = -1
+		if d.removeBroker(broker.ID, true, everyPartition) {
+			d.continueShutdown(broker.ID, broker.Epoch)
 		} else {
-			s.shutdownOffset = d.end + int64(len(d.records)) - 1
+			sess.shutdownOffset = d.end + int64(len(d.records)) - 1
 		}
 	case shutdownNow, fenced:
-		if !b.Fenced && d.fence(b) {
-			d.continueFencing(b.ID, b.Epoch)
-			return stateOf(b)
+		if !broker.Fenced && d.fence(broker) {
+			d.continueFencing(broker.ID, broker.Epoch)
+			return stateOf(broker)
 		}
 		if next == shutdownNow {
-			s.deadlineMs = 0 // a restarted broker may register without waiting for the session to expire
+			sess.deadlineMs = 0 // a restarted broker may register without waiting for the session to expire
 		}
 	}
 
-	d.Log.Info("Broker state changed", "broker", b.ID, "epoch", b.Epoch,
+	d.Log.Info("Broker state changed", "broker", broker.ID, "epoch", broker.Epoch,
 		"fenced", next == fenced || next == shutdownNow, "shuttingDown", next == shuttingDown || next == shutdownNow)
 	return next
 }
 
 // failDirectories removes the replicas in the broker's failed directories from the ISRs and leaderships, and then removes the
 // directories from its registration (KIP-858).
-func (d *decision) failDirectories(b *metadata.Broker, offline []wire.UUID) {
-	left := slices.DeleteFunc(slices.Clone(b.LogDirs), func(dir wire.UUID) bool { return slices.Contains(offline, dir) })
-	if len(left) == len(b.LogDirs) {
+func (d *decision) failDirectories(broker *metadata.Broker, offline []wire.UUID) {
+	online := slices.DeleteFunc(slices.Clone(broker.LogDirs), func(dir wire.UUID) bool { return slices.Contains(offline, dir) })
+	if len(online) == len(broker.LogDirs) {
 		return
 	}
 
-	more := d.removeBroker(b.ID, true, func(p *metadata.Partition) bool {
-		dir := p.Directory(b.ID)
-		return slices.Contains(b.LogDirs, dir) && !slices.Contains(left, dir)
+	more := d.removeBroker(broker.ID, true, func(p *metadata.Partition) bool {
+		dir := p.Directory(broker.ID)
+		return slices.Contains(broker.LogDirs, dir) && !slices.Contains(online, dir)
 	})
 	if more {
 		return // the remaining partitions are handled on the next heartbeat
 	}
 
 	// An empty list in the record would mean no change. A broker with no online directories shuts itself down.
-	if len(left) > 0 {
-		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, LogDirs: left})
+	if len(online) > 0 {
+		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: broker.ID, BrokerEpoch: broker.Epoch, LogDirs: online})
 	}
-	d.Log.Warn("Broker reported offline log directories", "broker", b.ID, "epoch", b.Epoch, "onlineDirs", len(left))
+	d.Log.Warn("Broker reported offline log directories", "broker", broker.ID, "epoch", broker.Epoch, "onlineDirs", len(online))
 }
 
 // recordCordoned records which directories are cordoned and accept no new replicas. cordoned is nil if the broker has

@@ -15,13 +15,13 @@ func (c *Controller) BrokerRegistration(caller Caller, req *wire.BrokerRegistrat
 		more := false
 		resp, err := decide(c, func(d *decision) (*wire.BrokerRegistrationResponse, error) {
 			var epoch int64
-			var f *apiError
-			epoch, more, f = d.register(caller, req)
-			if f != nil {
+			var apiErr *apiError
+			epoch, more, apiErr = d.register(caller, req)
+			if apiErr != nil {
 				d.records = nil
-				d.Log.Warn("Rejected broker registration", "broker", req.BrokerId, "err", *f.text)
+				d.Log.Warn("Rejected broker registration", "broker", req.BrokerId, "err", *apiErr.text)
 			}
-			return &wire.BrokerRegistrationResponse{ErrorCode: f.codeOf(), BrokerEpoch: epoch}, nil
+			return &wire.BrokerRegistrationResponse{ErrorCode: apiErr.codeOf(), BrokerEpoch: epoch}, nil
 		})
 		if err != nil || !more {
 			return resp, err
@@ -31,18 +31,18 @@ func (c *Controller) BrokerRegistration(caller Caller, req *wire.BrokerRegistrat
 
 // register adds the records that clean up after the broker's previous incarnation and register the new one. If they do
 // not fit into one batch, it adds part of the cleanup and returns more = true, and must be called again.
-func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) (epoch int64, more bool, f *apiError) {
+func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) (epoch int64, more bool, apiErr *apiError) {
 	old := d.image.Broker(req.BrokerId)
-	if f := d.checkRegistration(caller, req, old); f != nil {
-		return -1, false, f
+	if apiErr := d.checkRegistration(caller, req, old); apiErr != nil {
+		return -1, false, apiErr
 	}
 
-	r := d.registration(req)
+	record := d.registration(req)
 	// The same incarnation has not restarted, so it keeps its epoch, its state and its partitions.
 	if old != nil && old.IncarnationID == req.IncarnationId {
-		r.BrokerEpoch, r.Fenced, r.InControlledShutdown = old.Epoch, old.Fenced, old.InControlledShutdown
-		d.add(r)
-		return r.BrokerEpoch, false, nil
+		record.BrokerEpoch, record.Fenced, record.InControlledShutdown = old.Epoch, old.Fenced, old.InControlledShutdown
+		d.add(record)
+		return record.BrokerEpoch, false, nil
 	}
 
 	// A broker sends its previous epoch only if it cannot have lost acknowledged records, such as after a clean
@@ -55,20 +55,20 @@ func (d *decision) register(caller Caller, req *wire.BrokerRegistrationRequest) 
 	}
 
 	// The log end offset grows with each registration, so every epoch is unique.
-	r.BrokerEpoch = d.end
-	d.add(r)
+	record.BrokerEpoch = d.end
+	d.add(record)
 	d.recommissionIfNew(req)
-	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", r.BrokerEpoch, "intact", intact,
+	d.Log.Info("Registering broker", "broker", req.BrokerId, "epoch", record.BrokerEpoch, "intact", intact,
 		"changedPartitions", len(d.records)-1)
 
 	// The broker's min.insync.replicas is adopted in the batch of the registration, which the broker replays before it is unfenced. The
 	// image lacks that registration, so a stand-in provides the feature names, in which brokers advertise their shared configs.
 	registered := &metadata.Broker{ID: req.BrokerId}
-	for _, f := range req.Features {
-		registered.Features = append(registered.Features, metadata.FeatureRange{Name: f.Name})
+	for _, feature := range req.Features {
+		registered.Features = append(registered.Features, metadata.FeatureRange{Name: feature.Name})
 	}
 	d.adoptMinISR(append(d.brokersExcept(req.BrokerId), registered))
-	return r.BrokerEpoch, false, nil
+	return record.BrokerEpoch, false, nil
 }
 
 // continuesRegistration reports whether the broker's previous process crashed before it could save its epoch, and has therefore
@@ -86,19 +86,19 @@ func (d *decision) keepsDirectory(req *wire.BrokerRegistrationRequest, p *metada
 
 // registration returns the registration record for a broker, which starts out fenced.
 func (d *decision) registration(req *wire.BrokerRegistrationRequest) *wire.RegisterBrokerRecord {
-	r := &wire.RegisterBrokerRecord{
+	record := &wire.RegisterBrokerRecord{
 		BrokerId: req.BrokerId, IncarnationId: req.IncarnationId, Rack: req.Rack, Fenced: true,
 	}
 	for _, l := range req.Listeners {
-		r.EndPoints = append(r.EndPoints, wire.RegisterBrokerRecordBrokerEndpoint(l))
+		record.EndPoints = append(record.EndPoints, wire.RegisterBrokerRecordBrokerEndpoint(l))
 	}
-	for _, f := range req.Features {
-		r.Features = append(r.Features, wire.RegisterBrokerRecordBrokerFeature(f))
+	for _, feature := range req.Features {
+		record.Features = append(record.Features, wire.RegisterBrokerRecordBrokerFeature(feature))
 	}
 	if d.directories() {
-		r.LogDirs = req.LogDirs
+		record.LogDirs = req.LogDirs
 	}
-	return r
+	return record
 }
 
 // checkRegistration returns the reason why the broker may not register, or nil. old is the current registration of its ID, or nil.
@@ -119,8 +119,8 @@ func (d *decision) checkRegistration(caller Caller, req *wire.BrokerRegistration
 	}
 
 	if d.directories() {
-		if f := d.checkDirectories(req); f != nil {
-			return f
+		if apiErr := d.checkDirectories(req); apiErr != nil {
+			return apiErr
 		}
 	}
 	return d.checkFeatures(req)
@@ -151,10 +151,10 @@ func (d *decision) checkDirectories(req *wire.BrokerRegistrationRequest) *apiErr
 // supported at level 0 only.
 func (d *decision) checkFeatures(req *wire.BrokerRegistrationRequest) *apiError {
 	known := make(map[string]bool, len(req.Features))
-	for _, f := range req.Features {
-		known[f.Name] = true
-		if level := d.image.Feature(f.Name); level < f.MinSupportedVersion || level > f.MaxSupportedVersion {
-			return unsupportedLevel(f.Name, level, f.MinSupportedVersion, f.MaxSupportedVersion)
+	for _, feature := range req.Features {
+		known[feature.Name] = true
+		if level := d.image.Feature(feature.Name); level < feature.MinSupportedVersion || level > feature.MaxSupportedVersion {
+			return unsupportedLevel(feature.Name, level, feature.MinSupportedVersion, feature.MaxSupportedVersion)
 		}
 	}
 

@@ -35,19 +35,19 @@ func (d *decision) log() {
 	for _, r := range d.records {
 		switch r := r.(type) {
 		case *wire.TopicRecord:
-			t := &changedTopic{name: r.Name, id: r.TopicId, created: true}
-			topics, byID[r.TopicId] = append(topics, t), t
+			topic := &changedTopic{name: r.Name, id: r.TopicId, created: true}
+			topics, byID[r.TopicId] = append(topics, topic), topic
 		case *wire.PartitionRecord:
-			t := byID[r.TopicId]
-			if t == nil {
-				t = &changedTopic{name: d.image.TopicByID(r.TopicId).Name, id: r.TopicId}
-				topics, byID[r.TopicId] = append(topics, t), t
+			topic := byID[r.TopicId]
+			if topic == nil {
+				topic = &changedTopic{name: d.image.TopicByID(r.TopicId).Name, id: r.TopicId}
+				topics, byID[r.TopicId] = append(topics, topic), topic
 			}
-			t.partitions++
-			t.replicas = len(r.Replicas)
+			topic.partitions++
+			topic.replicas = len(r.Replicas)
 		case *wire.RemoveTopicRecord:
-			t := d.image.TopicByID(r.TopicId)
-			d.Log.Info("Deleted topic", d.withCaller("topic", t.Name, "partitions", t.PartitionCount(), "topicId", t.ID.String())...)
+			topic := d.image.TopicByID(r.TopicId)
+			d.Log.Info("Deleted topic", d.withCaller("topic", topic.Name, "partitions", topic.PartitionCount(), "topicId", topic.ID.String())...)
 		case *wire.ClientQuotaRecord:
 			d.logQuota(r)
 		case *wire.ConfigRecord:
@@ -56,23 +56,23 @@ func (d *decision) log() {
 				continue
 			}
 
-			of := metadata.Resource{Type: r.ResourceType, Name: r.ResourceName}
-			if n := len(settings); n == 0 || settings[n-1].of != of {
-				settings = append(settings, &changedConfigs{of: of})
+			resource := metadata.Resource{Type: r.ResourceType, Name: r.ResourceName}
+			if n := len(settings); n == 0 || settings[n-1].of != resource {
+				settings = append(settings, &changedConfigs{of: resource})
 			}
 			last := settings[len(settings)-1]
 			last.configs = append(last.configs, setting(r))
 		}
 	}
 
-	for _, t := range topics {
+	for _, topic := range topics {
 		what := "Created topic"
-		if !t.created {
+		if !topic.created {
 			what = "Added partitions to topic"
 		}
-		attrs := []any{"topic", t.name, "partitions", t.partitions, "replicas", t.replicas, "topicId", t.id.String()}
-		if len(t.configs) > 0 {
-			attrs = append(attrs, "configs", strings.Join(t.configs, ", "))
+		attrs := []any{"topic", topic.name, "partitions", topic.partitions, "replicas", topic.replicas, "topicId", topic.id.String()}
+		if len(topic.configs) > 0 {
+			attrs = append(attrs, "configs", strings.Join(topic.configs, ", "))
 		}
 		d.Log.Info(what, d.withCaller(attrs...)...)
 	}

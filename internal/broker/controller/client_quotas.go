@@ -49,22 +49,22 @@ func (c *Controller) AlterClientQuotas(
 				}
 			}
 
-			var f *apiError
+			var apiErr *apiError
 			if repeated || repeatsQuotaKey(entry.Ops) {
-				f = reject(wire.InvalidRequest, "Ignoring duplicate entity %s", quotaEntityText(entity))
-			} else if f = checkQuotaEntity(entity, invalidHosts); f == nil {
-				f = d.alterQuotas(entity, entry.Ops, current[key])
+				apiErr = reject(wire.InvalidRequest, "Ignoring duplicate entity %s", quotaEntityText(entity))
+			} else if apiErr = checkQuotaEntity(entity, invalidHosts); apiErr == nil {
+				apiErr = d.alterQuotas(entity, entry.Ops, current[key])
 			}
-			resp.Entries[at].ErrorCode, resp.Entries[at].ErrorMessage = f.parts()
+			resp.Entries[at].ErrorCode, resp.Entries[at].ErrorMessage = apiErr.parts()
 		}
 
-		f := d.tooLarge()
-		if f != nil {
+		apiErr := d.tooLarge()
+		if apiErr != nil {
 			for i := range resp.Entries {
-				resp.Entries[i].ErrorCode, resp.Entries[i].ErrorMessage = f.parts()
+				resp.Entries[i].ErrorCode, resp.Entries[i].ErrorMessage = apiErr.parts()
 			}
 		}
-		if f != nil || req.ValidateOnly {
+		if apiErr != nil || req.ValidateOnly {
 			d.records = nil
 		}
 		return resp, nil
@@ -146,8 +146,8 @@ func (d *decision) alterQuotas(entity quotaEntity, ops []wire.AlterClientQuotasR
 		if op.Remove {
 			continue
 		}
-		if f := checkQuotaValue(op.Key, op.Value, entity[0].EntityType == quota.EntityIP); f != nil {
-			return f
+		if apiErr := checkQuotaValue(op.Key, op.Value, entity[0].EntityType == quota.EntityIP); apiErr != nil {
+			return apiErr
 		}
 	}
 

@@ -19,76 +19,77 @@ const (
 )
 
 // checkAlteration validates an alteration of a resource that exists or is being created.
-func (d *decision) checkAlteration(caller Caller, a *alteration) *apiError {
-	if a.resource.Type == metadata.BrokerResource {
-		if f := d.checkBrokerConfigs(a.resource.Name, a.after()); f != nil {
-			return f
+func (d *decision) checkAlteration(caller Caller, alt *alteration) *apiError {
+	if alt.resource.Type == metadata.BrokerResource {
+		if apiErr := d.checkBrokerConfigs(alt.resource.Name, alt.after()); apiErr != nil {
+			return apiErr
 		}
 	}
-	for _, c := range a.changes {
-		if f := d.checkChange(caller, a, c); f != nil {
-			return f
+	for _, c := range alt.changes {
+		if apiErr := d.checkChange(caller, alt, c); apiErr != nil {
+			return apiErr
 		}
 	}
 
-	switch name := a.resource.Name; a.resource.Type {
+	switch name := alt.resource.Name; alt.resource.Type {
 	case metadata.TopicResource:
-		configs := maps.Clone(a.after())
+		configs := maps.Clone(alt.after())
 		// A topic imported from Kafka may have configs that later releases removed. They must not block other changes.
 		maps.DeleteFunc(configs, func(key, value string) bool {
 			_, known := config.Topic(key)
-			old, stored := a.old[key]
+			old, stored := alt.old[key]
 			return !known && stored && old == value
 		})
 
 		// As in Kafka, the error about tiered storage takes precedence over those of the other configs.
-		if f := d.checkTiering(a); f != nil {
-			return f
+		if apiErr := d.checkTiering(alt); apiErr != nil {
+			return apiErr
 		}
-		if f := checkTopicConfigs(name, configs, d.cluster().Lookup); f != nil {
-			return f
+		if apiErr := checkTopicConfigs(name, configs, d.cluster().Lookup); apiErr != nil {
+			return apiErr
 		}
-		return invalidConfig(wire.InvalidConfig, config.ValidateTieringChange(a.old, configs))
+		return invalidConfig(wire.InvalidConfig, config.ValidateTieringChange(alt.old, configs))
 	case metadata.BrokerResource:
 		return nil // already validated above
 	case metadata.GroupResource:
 		if name == "" {
 			return reject(wire.InvalidRequest, "Default group resources are not allowed.")
 		}
-		return invalidConfig(wire.InvalidConfig, config.ValidateGroup(a.after(), d.cluster().Lookup))
+		return invalidConfig(wire.InvalidConfig, config.ValidateGroup(alt.after(), d.cluster().Lookup))
 	case metadata.ClientMetricsResource:
 		if name == "" {
 			return reject(wire.InvalidRequest, "Subscription name can't be empty")
 		}
-		bad, err := config.ValidateClientMetrics(a.after(), new(pattern.Budget(pattern.MaxCost)).Check)
-		if bad {
+		badRequest, err := config.ValidateClientMetrics(alt.after(), new(pattern.Budget(pattern.MaxCost)).Check)
+		if badRequest {
 			return invalidConfig(wire.InvalidRequest, err)
 		}
 		return invalidConfig(wire.InvalidConfig, err)
 	}
-	return unknownResourceType(a.resource.Type)
+	return unknownResourceType(alt.resource.Type)
 }
 
 // checkChange enforces the rules that the config definitions cannot express.
-func (d *decision) checkChange(caller Caller, a *alteration, c configChange) *apiError {
-	broker := a.resource.Type == metadata.BrokerResource
+func (d *decision) checkChange(caller Caller, alt *alteration, change configChange) *apiError {
+	broker := alt.resource.Type == metadata.BrokerResource
 	switch {
-	case broker && c.key == minISRKey && d.image.ELREnabled() && a.resource.Name != "":
+	case broker && change.key == minISRKey && d.image.ELREnabled() && alt.resource.Name != "":
 		return reject(wire.InvalidConfig, "Broker-level %s cannot be altered while ELR is enabled.", minISRKey)
-	case broker && c.key == minISRKey && d.image.ELREnabled() && c.value == nil:
+	case broker && change.key == minISRKey && d.image.ELREnabled() && change.value == nil:
 		return reject(wire.InvalidConfig, "Cluster-level %s cannot be removed while ELR is enabled.", minISRKey)
-	case broker && c.key == cordonedDirsKey && !metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)):
+	case broker && change.key == cordonedDirsKey && !metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)):
 		return reject(wire.InvalidConfig, "The %s configuration value cannot be set because it requires metadata.version >= 4.3-IV0",
 			cordonedDirsKey)
-	case broker && c.key == cordonedDirsKey && caller.Broker == NoBroker && !isSubset(a.old[c.key], c.value):
+	case broker && change.key == cordonedDirsKey && caller.Broker == NoBroker && !isSubset(alt.old[change.key], change.value):
 		return reject(wire.InvalidConfig, "When updating %s via controllers,  the new value must be a subset of the current configuration value.",
 			cordonedDirsKey)
-	case broker && (c.key == durabilityKey || (strings.HasPrefix(c.key, "balancer.") && c.value != nil)) && a.resource.Name != "":
+	case broker && (change.key == durabilityKey || (strings.HasPrefix(change.key, "balancer.") && change.value != nil)) &&
+		alt.resource.Name != "":
 		return reject(wire.InvalidConfig, "%s is a cluster-wide setting: change it with --entity-default, not for a single "+
-			"broker.", c.key)
-	case broker && c.key == durabilityKey && c.value == nil:
+			"broker.", change.key)
+	case broker && change.key == durabilityKey && change.value == nil:
 		return reject(wire.InvalidConfig, "%s cannot be removed: set it to os or fsync.", durabilityKey)
-	case c.value != nil && len(*c.value) > math.MaxInt16:
+	case change.value != nil && len(*change.value) > math.MaxInt16:
 		return reject(wire.InvalidConfig, "The configuration value cannot be added because it exceeds the maximum value size of %d bytes.",
 			math.MaxInt16)
 	}

@@ -39,8 +39,8 @@ func (c *Controller) IncrementalAlterConfigs(
 		}
 
 		resp := &wire.IncrementalAlterConfigsResponse{}
-		for i, f := range errs {
-			code, text := f.parts()
+		for i, apiErr := range errs {
+			code, text := apiErr.parts()
 			resp.Responses = append(resp.Responses, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{
 				ErrorCode: code, ErrorMessage: text, ResourceType: resources[i].Type, ResourceName: resources[i].Name,
 			})
@@ -66,10 +66,10 @@ func (d *decision) alterAll(caller Caller, resources []metadata.Resource, prepar
 		errs[i] = d.alter(caller, r, func() (*alteration, *apiError) { return prepare(i) })
 	}
 
-	if f := d.tooLarge(); f != nil {
+	if apiErr := d.tooLarge(); apiErr != nil {
 		d.records = nil
 		for i := range errs {
-			errs[i] = f
+			errs[i] = apiErr
 		}
 	}
 	return errs
@@ -77,51 +77,53 @@ func (d *decision) alterAll(caller Caller, resources []metadata.Resource, prepar
 
 // alter validates the alteration that prepare returns, and adds its records and those that follow from it. It adds none if it returns
 // an error.
-func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*alteration, *apiError)) *apiError {
-	switch r.Type {
+func (d *decision) alter(caller Caller, resource metadata.Resource, prepare func() (*alteration, *apiError)) *apiError {
+	switch resource.Type {
 	case metadata.TopicResource, metadata.GroupResource, metadata.ClientMetricsResource:
 	case metadata.BrokerResource:
-		if f := checkBrokerName(caller, r.Name); f != nil {
-			return f
+		if apiErr := checkBrokerName(caller, resource.Name); apiErr != nil {
+			return apiErr
 		}
 	default:
-		return unknownResourceType(r.Type)
+		return unknownResourceType(resource.Type)
 	}
 
-	a, f := prepare()
-	if f != nil {
-		return f
+	alt, apiErr := prepare()
+	if apiErr != nil {
+		return apiErr
 	}
 
 	// resolveMinISR may modify the alteration, so it precedes the checks.
-	origin := d.resolveMinISR(a)
-	if f := d.checkAlteration(caller, a); f != nil {
-		return f
+	origin := d.resolveMinISR(alt)
+	if apiErr := d.checkAlteration(caller, alt); apiErr != nil {
+		return apiErr
 	}
-	if f := d.checkMirroredConfigs(a); f != nil {
-		return f
+	if apiErr := d.checkMirroredConfigs(alt); apiErr != nil {
+		return apiErr
 	}
-	if f := d.checkExists(r); f != nil {
-		return f
+	if apiErr := d.checkExists(resource); apiErr != nil {
+		return apiErr
 	}
-	if f := d.admitConfigs(a); f != nil {
-		return f
+	if apiErr := d.admitConfigs(alt); apiErr != nil {
+		return apiErr
 	}
 
-	d.records = append(d.records, d.redirectSearches(a.records())...)
-	d.records = append(d.records, d.clearELR(a)...)
-	d.records = append(d.records, d.removeRemoteLogs(a)...)
+	d.records = append(d.records, d.redirectSearches(alt.records())...)
+	d.records = append(d.records, d.clearELR(alt)...)
+	d.records = append(d.records, d.removeRemoteLogs(alt)...)
 	d.setMinISROrigin(origin)
 
-	if a.touches(uncleanKey) {
+	if alt.touches(uncleanKey) {
 		d.begin((*decision).electLeaderless) // offline partitions may now be able to elect a leader
 	}
 	return nil
 }
 
 // incremental turns operations on single keys into an alteration.
-func (d *decision) incremental(r metadata.Resource, ops []wire.IncrementalAlterConfigsRequestAlterableConfig) (*alteration, *apiError) {
-	a := newAlteration(r, d.image.Config(r.Type, r.Name))
+func (d *decision) incremental(
+	resource metadata.Resource, ops []wire.IncrementalAlterConfigsRequestAlterableConfig,
+) (*alteration, *apiError) {
+	alt := newAlteration(resource, d.image.Config(resource.Type, resource.Name))
 	var keys, null []string
 	for i := range ops {
 		keys = append(keys, ops[i].Name)
@@ -129,39 +131,39 @@ func (d *decision) incremental(r metadata.Resource, ops []wire.IncrementalAlterC
 			null = append(null, ops[i].Name)
 		}
 	}
-	if f := checkKeys(keys, null); f != nil {
-		return nil, f
+	if apiErr := checkKeys(keys, null); apiErr != nil {
+		return nil, apiErr
 	}
 
 	for i := range ops {
 		op := &ops[i]
 		switch op.ConfigOperation {
 		case opSet:
-			a.set(op.Name, op.Value)
+			alt.set(op.Name, op.Value)
 		case opDelete:
-			a.set(op.Name, nil)
+			alt.set(op.Name, nil)
 		case opAppend, opSubtract:
-			value, f := editList(a, op)
-			if f != nil {
-				return nil, f
+			value, apiErr := editList(alt, op)
+			if apiErr != nil {
+				return nil, apiErr
 			}
-			a.set(op.Name, &value)
+			alt.set(op.Name, &value)
 		default:
 			return nil, reject(wire.InvalidRequest, "Unknown operations type %d", op.ConfigOperation)
 		}
 	}
-	return a, nil
+	return alt, nil
 }
 
 // editList appends elements to a list value or subtracts them. An unset key starts from its
 // default.
-func editList(a *alteration, op *wire.IncrementalAlterConfigsRequestAlterableConfig) (string, *apiError) {
-	def, known := keyOf(a.resource.Type, op.Name)
+func editList(alt *alteration, op *wire.IncrementalAlterConfigsRequestAlterableConfig) (string, *apiError) {
+	def, known := keyOf(alt.resource.Type, op.Name)
 	if !known || def.Type != config.List {
-		return "", notAList(a.resource.Type, known, op)
+		return "", notAList(alt.resource.Type, known, op)
 	}
 
-	value, isSet := a.old[op.Name]
+	value, isSet := alt.old[op.Name]
 	if !isSet {
 		value = def.Default
 	}

@@ -27,8 +27,8 @@ func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) 
 		}
 
 		resp := &wire.AlterConfigsResponse{}
-		for i, f := range errs {
-			code, text := f.parts()
+		for i, apiErr := range errs {
+			code, text := apiErr.parts()
 			resp.Responses = append(resp.Responses, wire.AlterConfigsResponseAlterConfigsResourceResponse{
 				ErrorCode: code, ErrorMessage: text, ResourceType: resources[i].Type, ResourceName: resources[i].Name,
 			})
@@ -38,25 +38,25 @@ func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) 
 }
 
 // replace sets the given configs and deletes all others.
-func (d *decision) replace(r metadata.Resource, configs []wire.AlterConfigsRequestAlterableConfig) (*alteration, *apiError) {
-	a := newAlteration(r, d.image.Config(r.Type, r.Name))
+func (d *decision) replace(resource metadata.Resource, configs []wire.AlterConfigsRequestAlterableConfig) (*alteration, *apiError) {
+	alt := newAlteration(resource, d.image.Config(resource.Type, resource.Name))
 	var keys, null []string
 	for i := range configs {
 		keys = append(keys, configs[i].Name)
 		if configs[i].Value == nil {
 			null = append(null, configs[i].Name)
 		}
-		a.set(configs[i].Name, configs[i].Value)
+		alt.set(configs[i].Name, configs[i].Value)
 	}
-	if f := checkKeys(keys, null); f != nil {
-		return nil, f
+	if apiErr := checkKeys(keys, null); apiErr != nil {
+		return nil, apiErr
 	}
 
 	// The keys are sorted so that the order of the records is deterministic.
-	for _, key := range slices.Sorted(maps.Keys(a.old)) {
-		if _, given := a.index[key]; !given {
-			a.set(key, nil)
+	for _, key := range slices.Sorted(maps.Keys(alt.old)) {
+		if _, given := alt.index[key]; !given {
+			alt.set(key, nil)
 		}
 	}
-	return a, nil
+	return alt, nil
 }

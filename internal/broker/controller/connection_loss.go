@@ -67,29 +67,29 @@ func (m *machine) remoteSession(id int32, epoch int64) (*metadata.Broker, *sessi
 
 // connectionLost implements BrokerConnectionLost on the loop.
 func (m *machine) connectionLost(id int32, epoch int64) {
-	b, s := m.remoteSession(id, epoch)
-	if b == nil {
+	broker, sess := m.remoteSession(id, epoch)
+	if broker == nil {
 		return
 	}
 
 	now := m.sessionNow()
 	// After a second loss without a heartbeat in between, the deadline may already be a shortened one.
-	if !s.loss.lost {
-		s.loss.lost, s.loss.fullDeadlineMs = true, s.deadlineMs
+	if !sess.loss.lost {
+		sess.loss.lost, sess.loss.fullDeadlineMs = true, sess.deadlineMs
 	}
-	s.loss.atMs = now
+	sess.loss.atMs = now
 
 	switch {
 	case m.lostMostBrokers(now):
 		m.Log.Warn("Lost connections to most brokers at the same time; not shortening their sessions", "broker", id)
 		m.restoreSessions(now)
-	case s.loss.mayShorten(now):
-		s.deadlineMs = min(s.deadlineMs, now+lostSessionMs)
-		s.loss.shortenedMs = append(s.loss.shortenedMs, now)
+	case sess.loss.mayShorten(now):
+		sess.deadlineMs = min(sess.deadlineMs, now+lostSessionMs)
+		sess.loss.shortenedMs = append(sess.loss.shortenedMs, now)
 	}
 
 	if m.Probe != nil {
-		m.Probe(id, epoch, b.Endpoints)
+		m.Probe(id, epoch, broker.Endpoints)
 	}
 }
 

@@ -87,20 +87,20 @@ func Rejecting(err error) *Controller { return &Controller{rejectErr: err} }
 func (c *Controller) IsActive() bool { return c.shard != nil && c.shard.Leading() }
 
 // New returns a Controller that is not active yet.
-func New(o Options) *Controller {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+func New(opts Options) *Controller {
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	if o.Metrics == nil {
-		o.Metrics = new(metrics.Controller)
+	if opts.Metrics == nil {
+		opts.Metrics = new(metrics.Controller)
 	}
 
-	m := newMachine(o)
-	m.shard = shard.New(o.Runtime, shard.Options{
-		Log: o.MetadataLog, Machine: m,
+	m := newMachine(opts)
+	m.shard = shard.New(opts.Runtime, shard.Options{
+		Log: opts.MetadataLog, Machine: m,
 		LoadFailed: func(epoch int32, err error) {
-			o.Metrics.MetadataErrors.Inc()
-			o.Log.Error("Failed to load the metadata log; this node cannot become the active controller", "epoch", epoch, "err", err)
+			opts.Metrics.MetadataErrors.Inc()
+			opts.Log.Error("Failed to load the metadata log; this node cannot become the active controller", "epoch", epoch, "err", err)
 		},
 	})
 	return &Controller{machine: m, shard: m.shard}

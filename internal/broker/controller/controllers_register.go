@@ -12,8 +12,8 @@ func (c *Controller) ControllerRegistration(
 	return decide(c, func(d *decision) (*wire.ControllerRegistrationResponse, error) {
 		resp := &wire.ControllerRegistrationResponse{}
 		if !metadata.ControllersRegister(d.image.Feature(metadata.MetadataVersion)) {
-			f := reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller registrations.")
-			resp.ErrorCode, resp.ErrorMessage = f.parts()
+			apiErr := reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller registrations.")
+			resp.ErrorCode, resp.ErrorMessage = apiErr.parts()
 			return resp, nil
 		}
 
@@ -22,14 +22,14 @@ func (c *Controller) ControllerRegistration(
 			return resp, nil
 		}
 
-		r := &wire.RegisterControllerRecord{ControllerId: req.ControllerId, IncarnationId: req.IncarnationId}
+		record := &wire.RegisterControllerRecord{ControllerId: req.ControllerId, IncarnationId: req.IncarnationId}
 		for _, l := range req.Listeners {
-			r.EndPoints = append(r.EndPoints, wire.RegisterControllerRecordControllerEndpoint(l))
+			record.EndPoints = append(record.EndPoints, wire.RegisterControllerRecordControllerEndpoint(l))
 		}
-		for _, f := range req.Features {
-			r.Features = append(r.Features, wire.RegisterControllerRecordControllerFeature(f))
+		for _, feature := range req.Features {
+			record.Features = append(record.Features, wire.RegisterControllerRecordControllerFeature(feature))
 		}
-		d.add(r)
+		d.add(record)
 		d.Log.Info("Registering controller", "controller", req.ControllerId)
 		return resp, nil
 	})
@@ -39,24 +39,24 @@ func (c *Controller) ControllerRegistration(
 // feature upgrades. A voter is rejected. As in Kafka, a controller that is still running registers again.
 func (c *Controller) UnregisterController(_ Caller, req *wire.UnregisterControllerRequest) (*wire.UnregisterControllerResponse, error) {
 	return decide(c, func(d *decision) (*wire.UnregisterControllerResponse, error) {
-		var f *apiError
+		var apiErr *apiError
 		switch {
 		case req.ControllerId == d.NodeID:
-			f = reject(wire.InvalidRequest, "Controller cannot unregister itself while it is active.")
+			apiErr = reject(wire.InvalidRequest, "Controller cannot unregister itself while it is active.")
 		case d.Quorum != nil && d.Quorum.IsVoter(req.ControllerId): // feature upgrades would no longer check it (KAFKA-20865)
-			f = reject(wire.InvalidRequest, "Controller %d is still a voter. Remove it from the quorum first, with "+
+			apiErr = reject(wire.InvalidRequest, "Controller %d is still a voter. Remove it from the quorum first, with "+
 				"kafka-metadata-quorum remove-controller.", req.ControllerId)
 		case !metadata.ControllersUnregister(d.image.Feature(metadata.MetadataVersion)):
-			f = reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller unregistration.")
+			apiErr = reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller unregistration.")
 		case d.image.Controller(req.ControllerId) == nil:
-			f = reject(wire.ControllerIdNotRegistered, "Controller ID %d is not currently registered.", req.ControllerId)
+			apiErr = reject(wire.ControllerIdNotRegistered, "Controller ID %d is not currently registered.", req.ControllerId)
 		default:
 			d.add(&wire.UnregisterControllerRecord{ControllerId: req.ControllerId})
 			d.Log.Info("Unregistering controller", "controller", req.ControllerId)
 		}
 
 		resp := &wire.UnregisterControllerResponse{}
-		resp.ErrorCode, resp.ErrorMessage = f.parts()
+		resp.ErrorCode, resp.ErrorMessage = apiErr.parts()
 		return resp, nil
 	})
 }

@@ -135,7 +135,7 @@ func decide[T any](c *Controller, fn func(d *decision) (T, error)) (T, error) {
 	metrics.Started.Inc()
 	submitted := rt.Monotonic()
 
-	var made *decision
+	var decided *decision
 	began := submitted
 	value, err := shard.Call(c.shard, func(int64) ([]shard.Record, T, error) {
 		began = rt.Monotonic()
@@ -153,7 +153,7 @@ func decide[T any](c *Controller, fn func(d *decision) (T, error)) (T, error) {
 			return nil, value, err
 		}
 
-		made = d
+		decided = d
 		d.logUncleanElections()
 		return d.encode(d.image.Feature(metadata.MetadataVersion)), value, nil
 	})
@@ -164,8 +164,8 @@ func decide[T any](c *Controller, fn func(d *decision) (T, error)) (T, error) {
 	}
 
 	// Only the requests that set d.caller have their changes logged.
-	if err == nil && made != nil && made.caller != (Caller{}) {
-		made.log()
+	if err == nil && decided != nil && decided.caller != (Caller{}) {
+		decided.log()
 	}
 	return value, requestError(err)
 }

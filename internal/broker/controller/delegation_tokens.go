@@ -110,33 +110,34 @@ func (c *Controller) CreateDelegationToken(
 	caller Caller, req *wire.CreateDelegationTokenRequest,
 ) (*wire.CreateDelegationTokenResponse, error) {
 	owner := TokenOwner(caller.Principal, req)
-	r := &wire.DelegationTokenRecord{Owner: owner.String(), Requester: caller.Principal.String()}
+	record := &wire.DelegationTokenRecord{Owner: owner.String(), Requester: caller.Principal.String()}
 	for _, renewer := range req.Renewers {
-		r.Renewers = append(r.Renewers, renewer.PrincipalType+":"+renewer.PrincipalName)
+		record.Renewers = append(record.Renewers, renewer.PrincipalType+":"+renewer.PrincipalName)
 	}
-	invalid, size := CheckTokenPrincipals(owner, req), tokenBytes(r)
+	invalid, size := CheckTokenPrincipals(owner, req), tokenBytes(record)
 
 	resp, err := decide(c, func(d *decision) (*wire.CreateDelegationTokenResponse, error) {
 		resp := &wire.CreateDelegationTokenResponse{
 			PrincipalType: owner.Type, PrincipalName: owner.Name,
 			TokenRequesterPrincipalType: caller.Principal.Type, TokenRequesterPrincipalName: caller.Principal.Name,
 		}
-		if resp.ErrorCode = d.rejectNewToken(r.Requester, size, invalid); resp.ErrorCode != wire.None {
+		if resp.ErrorCode = d.rejectNewToken(record.Requester, size, invalid); resp.ErrorCode != wire.None {
 			return resp, nil
 		}
 
-		r.TokenId, r.IssueTimestamp = d.NewUUID().String(), d.Runtime.Now().UnixMilli()
-		r.MaxTimestamp = addMs(r.IssueTimestamp, limitPeriod(req.MaxLifetimeMs, d.Static.Long("delegation.token.max.lifetime.ms")))
-		r.ExpirationTimestamp = min(r.MaxTimestamp, addMs(r.IssueTimestamp, d.Static.Long(tokenExpiryKey)))
-		d.add(r)
+		record.TokenId, record.IssueTimestamp = d.NewUUID().String(), d.Runtime.Now().UnixMilli()
+		record.MaxTimestamp = addMs(record.IssueTimestamp, limitPeriod(req.MaxLifetimeMs, d.Static.Long("delegation.token.max.lifetime.ms")))
+		record.ExpirationTimestamp = min(record.MaxTimestamp, addMs(record.IssueTimestamp, d.Static.Long(tokenExpiryKey)))
+		d.add(record)
 
-		resp.TokenId, resp.Hmac = r.TokenId, auth.TokenHMAC(d.tokens.secret, r.TokenId)
-		resp.IssueTimestampMs, resp.ExpiryTimestampMs, resp.MaxTimestampMs = r.IssueTimestamp, r.ExpirationTimestamp, r.MaxTimestamp
+		resp.TokenId, resp.Hmac = record.TokenId, auth.TokenHMAC(d.tokens.secret, record.TokenId)
+		resp.IssueTimestampMs, resp.ExpiryTimestampMs, resp.MaxTimestampMs =
+			record.IssueTimestamp, record.ExpirationTimestamp, record.MaxTimestamp
 		return resp, nil
 	})
 
 	if err == nil && resp.ErrorCode == wire.None {
-		c.machine.Log.Info("Created delegation token", "tokenId", r.TokenId, "owner", r.Owner, "principal", r.Requester)
+		c.machine.Log.Info("Created delegation token", "tokenId", record.TokenId, "owner", record.Owner, "principal", record.Requester)
 	}
 	return resp, err
 }
@@ -200,17 +201,17 @@ func (c *Controller) RenewDelegationToken(
 ) (*wire.RenewDelegationTokenResponse, error) {
 	return decide(c, func(d *decision) (*wire.RenewDelegationTokenResponse, error) {
 		nowMs := d.Runtime.Now().UnixMilli()
-		t, code := d.findToken(req.Hmac)
+		token, code := d.findToken(req.Hmac)
 		resp := &wire.RenewDelegationTokenResponse{ErrorCode: code}
 		switch {
-		case t == nil: // findToken has set the error code
-		case t.Expired(nowMs):
+		case token == nil: // findToken has set the error code
+		case token.Expired(nowMs):
 			resp.ErrorCode = wire.DelegationTokenExpired
-		case !mayRenew(t, caller.Principal):
+		case !mayRenew(token, caller.Principal):
 			resp.ErrorCode = wire.DelegationTokenOwnerMismatch
 		default:
-			resp.ExpiryTimestampMs = d.setTokenExpiry(t, addMs(nowMs, limitPeriod(req.RenewPeriodMs, d.Static.Long(tokenExpiryKey))))
-			d.Log.Info("Renewing delegation token", "tokenId", t.ID, "principal", caller.Principal.String())
+			resp.ExpiryTimestampMs = d.setTokenExpiry(token, addMs(nowMs, limitPeriod(req.RenewPeriodMs, d.Static.Long(tokenExpiryKey))))
+			d.Log.Info("Renewing delegation token", "tokenId", token.ID, "principal", caller.Principal.String())
 		}
 		return resp, nil
 	})
@@ -222,21 +223,21 @@ func (c *Controller) ExpireDelegationToken(
 ) (*wire.ExpireDelegationTokenResponse, error) {
 	return decide(c, func(d *decision) (*wire.ExpireDelegationTokenResponse, error) {
 		nowMs := d.Runtime.Now().UnixMilli()
-		t, code := d.findToken(req.Hmac)
+		token, code := d.findToken(req.Hmac)
 		resp := &wire.ExpireDelegationTokenResponse{ErrorCode: code}
 		switch {
-		case t == nil: // findToken has set the error code
-		case !mayRenew(t, caller.Principal):
+		case token == nil: // findToken has set the error code
+		case !mayRenew(token, caller.Principal):
 			resp.ErrorCode = wire.DelegationTokenOwnerMismatch
 		case req.ExpiryTimePeriodMs < 0: // even a token that has already expired can be removed
 			resp.ExpiryTimestampMs = nowMs
-			d.add(&wire.RemoveDelegationTokenRecord{TokenId: t.ID})
-			d.Log.Info("Removing delegation token", "tokenId", t.ID, "principal", caller.Principal.String())
-		case t.Expired(nowMs):
+			d.add(&wire.RemoveDelegationTokenRecord{TokenId: token.ID})
+			d.Log.Info("Removing delegation token", "tokenId", token.ID, "principal", caller.Principal.String())
+		case token.Expired(nowMs):
 			resp.ErrorCode = wire.DelegationTokenExpired
 		default:
-			resp.ExpiryTimestampMs = d.setTokenExpiry(t, addMs(nowMs, req.ExpiryTimePeriodMs))
-			d.Log.Info("Changing the expiry time of delegation token", "tokenId", t.ID, "principal", caller.Principal.String())
+			resp.ExpiryTimestampMs = d.setTokenExpiry(token, addMs(nowMs, req.ExpiryTimePeriodMs))
+			d.Log.Info("Changing the expiry time of delegation token", "tokenId", token.ID, "principal", caller.Principal.String())
 		}
 		return resp, nil
 	})

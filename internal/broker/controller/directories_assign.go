@@ -21,9 +21,9 @@ func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDi
 			resp.ErrorCode = wire.UnsupportedVersion
 			return resp, nil
 		}
-		b, f := d.brokerOf(req.BrokerId, req.BrokerEpoch)
-		if f != nil {
-			resp.ErrorCode = f.code
+		b, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch)
+		if apiErr != nil {
+			resp.ErrorCode = apiErr.code
 			return resp, nil
 		}
 
@@ -54,16 +54,16 @@ func (d *decision) assignDir(done map[partitionKey]bool, b *metadata.Broker, req
 
 // assignReplica adds the record for one directory assignment, or returns an error code. The broker retries assignments
 // that do not fit into the batch.
-func (d *decision) assignReplica(done map[partitionKey]bool, b *metadata.Broker, dir wire.UUID, key partitionKey) wire.ErrorCode {
-	t := d.image.TopicByID(key.topic)
-	if t == nil {
+func (d *decision) assignReplica(done map[partitionKey]bool, broker *metadata.Broker, dir wire.UUID, key partitionKey) wire.ErrorCode {
+	topic := d.image.TopicByID(key.topic)
+	if topic == nil {
 		return wire.UnknownTopicId
 	}
-	p := t.Partition(key.partition)
+	partition := topic.Partition(key.partition)
 	switch {
-	case p == nil:
+	case partition == nil:
 		return wire.UnknownTopicOrPartition
-	case !slices.Contains(p.Replicas, b.ID):
+	case !slices.Contains(partition.Replicas, broker.ID):
 		return wire.NotLeaderOrFollower
 	case done[key]:
 		return wire.InvalidRequest
@@ -72,19 +72,19 @@ func (d *decision) assignReplica(done map[partitionKey]bool, b *metadata.Broker,
 	}
 	done[key] = true
 
-	settings := d.electionSettings(t.Name)
-	var c partitionChange
-	c.begin(d, settings, key.topic, key.partition, p)
-	c.unclean = settings.unclean
-	c.moved, c.dir = b.ID, dir
-	if !b.HasOnlineDir(dir) {
-		c.leavingBroker = b.ID
-		if !c.hasSingleReplica() {
-			c.isr = without(c.isr, b.ID)
+	settings := d.electionSettings(topic.Name)
+	var change partitionChange
+	change.begin(d, settings, key.topic, key.partition, partition)
+	change.unclean = settings.unclean
+	change.moved, change.dir = broker.ID, dir
+	if !broker.HasOnlineDir(dir) {
+		change.leavingBroker = broker.ID
+		if !change.hasSingleReplica() {
+			change.isr = without(change.isr, broker.ID)
 		}
 	}
 
-	if r := c.record(); r != nil {
+	if r := change.record(); r != nil {
 		d.add(r)
 	}
 	return wire.None

@@ -48,24 +48,24 @@ func (d *decision) reportDownloads(broker int32, report DownloadReport) (struct{
 	}
 
 	removed := map[metadata.RemoteLogKey]bool{}
-	for _, r := range report.Partitions {
-		key := metadata.RemoteLogKey{TopicID: r.TopicID, Partition: r.Partition}
+	for _, download := range report.Partitions {
+		key := metadata.RemoteLogKey{TopicID: download.TopicID, Partition: download.Partition}
 		if !d.image.Restoring(key.TopicID, key.Partition) || removed[key] {
 			continue
 		}
-		p := d.image.TopicByID(key.TopicID).Partition(key.Partition)
-		if p.PartitionEpoch != r.PartitionEpoch {
+		partition := d.image.TopicByID(key.TopicID).Partition(key.Partition)
+		if partition.PartitionEpoch != download.PartitionEpoch {
 			continue
 		}
 
 		known := d.downloads[key]
-		if known.brokerEpochs == nil || known.partitionEpoch != p.PartitionEpoch {
-			known = downloads{p.PartitionEpoch, map[int32]int64{}}
+		if known.brokerEpochs == nil || known.partitionEpoch != partition.PartitionEpoch {
+			known = downloads{partition.PartitionEpoch, map[int32]int64{}}
 			d.downloads[key] = known
 		}
 		known.brokerEpochs[broker] = d.image.Broker(broker).Epoch
 
-		if !slices.ContainsFunc(p.Replicas, func(id int32) bool { // every replica has reported in its current registration
+		if !slices.ContainsFunc(partition.Replicas, func(id int32) bool { // every replica has reported in its current registration
 			b := d.image.Broker(id)
 			epoch, reported := known.brokerEpochs[id]
 			return !reported || b == nil || b.Epoch != epoch
@@ -80,11 +80,11 @@ func (d *decision) reportDownloads(broker int32, report DownloadReport) (struct{
 
 // markSourceCopied implements MarkSourceCopied.
 func (d *decision) markSourceCopied(int32, struct{}) (struct{}, *apiError) {
-	r := d.image.Restore()
+	restore := d.image.Restore()
 	switch {
-	case !r.NeedsSource():
+	case !restore.NeedsSource():
 		return struct{}{}, nil
-	case r.Lazy:
+	case restore.Lazy:
 		return struct{}{}, reject(wire.InvalidRequest, "A cluster that was restored with --lazy always depends on its backup.")
 	}
 
@@ -99,8 +99,8 @@ func (d *decision) markSourceCopied(int32, struct{}) (struct{}, *apiError) {
 		}
 	}
 
-	r.Copied = true
-	d.add(new(r.Record()))
+	restore.Copied = true
+	d.add(new(restore.Record()))
 	return struct{}{}, nil
 }
 

@@ -72,9 +72,9 @@ func (c *partitionChange) hasSingleReplica() bool { return len(c.from.Replicas) 
 // record elects the leader for the target state, and returns the record of the change, or nil if nothing changes. It modifies c, and
 // may schedule another attempt for an election that has to wait.
 func (c *partitionChange) record() *wire.PartitionChangeRecord {
-	r := &wire.PartitionChangeRecord{}
-	r.SetDefaults()
-	r.TopicId, r.PartitionId = c.topic, c.partition
+	record := &wire.PartitionChangeRecord{}
+	record.SetDefaults()
+	record.TopicId, record.PartitionId = c.topic, c.partition
 
 	// Each step depends on the previous one: the first two can shrink the ISR, which determines the ELR, and both determine the leader.
 	c.dropAbsentReplicas()
@@ -90,28 +90,28 @@ func (c *partitionChange) record() *wire.PartitionChangeRecord {
 
 	switch {
 	case leader != c.from.Leader:
-		c.setLeader(r, leader, unclean)
+		c.setLeader(record, leader, unclean)
 	case containsOther(c.from.Replicas, c.replicas):
-		r.Leader = leader // bump the leader epoch, so that a removed replica cannot continue to fetch
+		record.Leader = leader // bump the leader epoch, so that a removed replica cannot continue to fetch
 	}
 
 	// Without ELR, the last replica stays in the ISR, because that is the only record of which replica has the data.
 	if !slices.Equal(c.isr, c.from.ISR) && (len(c.isr) > 0 || c.elr) {
-		r.Isr = notNull(c.isr)
+		record.Isr = notNull(c.isr)
 	}
 	if !slices.Equal(c.eligible, c.from.ELR) {
-		r.EligibleLeaderReplicas = notNull(c.eligible)
+		record.EligibleLeaderReplicas = notNull(c.eligible)
 	}
-	c.updateLastKnownLeader(r, leader)
-	c.setAssignment(r)
-	if r.LeaderRecoveryState == keepRecovery && c.recovery != c.from.LeaderRecoveryState { // setLeader has precedence
-		r.LeaderRecoveryState = c.recovery
+	c.updateLastKnownLeader(record, leader)
+	c.setAssignment(record)
+	if record.LeaderRecoveryState == keepRecovery && c.recovery != c.from.LeaderRecoveryState { // setLeader has precedence
+		record.LeaderRecoveryState = c.recovery
 	}
 
-	if isNoOp(r) {
+	if isNoOp(record) {
 		return nil
 	}
-	return r
+	return record
 }
 
 // keepRecovery is the value that leaves the leader recovery state unchanged.
@@ -198,17 +198,17 @@ func (c *partitionChange) valid(b int32) bool {
 }
 
 // setLeader records the new leader. After an unclean election, or if it comes from the ELR, it is the only member of the ISR.
-func (c *partitionChange) setLeader(r *wire.PartitionChangeRecord, leader int32, unclean bool) {
-	r.Leader = leader
+func (c *partitionChange) setLeader(record *wire.PartitionChangeRecord, leader int32, unclean bool) {
+	record.Leader = leader
 	switch {
 	case unclean:
 		if c.d.choices == nil {
 			c.d.choices = map[*wire.PartitionChangeRecord]string{}
 		}
-		c.d.choices[r] = c.choice
+		c.d.choices[record] = c.choice
 		c.isr, c.eligible = []int32{leader}, nil
 		if c.from.LeaderRecoveryState != metadata.Recovering {
-			r.LeaderRecoveryState = metadata.Recovering
+			record.LeaderRecoveryState = metadata.Recovering
 		}
 	case slices.Contains(c.eligible, leader):
 		c.isr = []int32{leader}
@@ -222,19 +222,19 @@ func (c *partitionChange) setLeader(r *wire.PartitionChangeRecord, leader int32,
 
 // updateLastKnownLeader records the last leader of a partition that becomes leaderless, and clears it
 // once there is a leader again or the replica lost its records.
-func (c *partitionChange) updateLastKnownLeader(r *wire.PartitionChangeRecord, leader int32) {
+func (c *partitionChange) updateLastKnownLeader(record *wire.PartitionChangeRecord, leader int32) {
 	known := c.from.LastKnownELR
 	switch {
 	case !c.elr:
 	case (leader >= 0 && len(known) > 0) || slices.Contains(known, c.wiped):
-		r.LastKnownElr = []int32{}
+		record.LastKnownElr = []int32{}
 	case leader >= 0 || len(known) > 0 || c.hasSingleReplica(): // nothing needs to be recorded
 	case c.from.Leader >= 0 && c.from.Leader != c.wiped:
-		r.LastKnownElr = []int32{c.from.Leader}
+		record.LastKnownElr = []int32{c.from.Leader}
 	case len(c.isr) == 0 && len(c.eligible) == 0:
 		// The partition had a single replica and gained more while it was leaderless.
 		if last := without(slices.Concat(c.from.ISR, c.from.ELR), c.wiped); len(last) > 0 {
-			r.LastKnownElr = last[:1]
+			record.LastKnownElr = last[:1]
 		}
 	}
 }

@@ -38,9 +38,9 @@ func (c *Controller) tryElections(req *wire.ElectLeadersRequest, last bool) (*wi
 		}
 
 		if req.ElectionType != electPreferred && req.ElectionType != electUnclean {
-			f := reject(wire.InvalidRequest, "Unknown election type %d", req.ElectionType)
-			resp.ErrorCode = f.code
-			d.electNamed(req, resp, func(string, int32) *apiError { return f })
+			apiErr := reject(wire.InvalidRequest, "Unknown election type %d", req.ElectionType)
+			resp.ErrorCode = apiErr.code
+			d.electNamed(req, resp, func(string, int32) *apiError { return apiErr })
 			return resp, nil
 		}
 
@@ -55,9 +55,9 @@ func (c *Controller) tryElections(req *wire.ElectLeadersRequest, last bool) (*wi
 			d.records = nil
 			return nil, nil
 		}
-		if f := d.tooLarge(); f != nil {
+		if apiErr := d.tooLarge(); apiErr != nil {
 			d.records = nil
-			resp.ErrorCode, resp.ReplicaElectionResults = f.code, nil
+			resp.ErrorCode, resp.ReplicaElectionResults = apiErr.code, nil
 		}
 		return resp, nil
 	})
@@ -90,9 +90,9 @@ func (d *decision) electAll(kind int8, resp *wire.ElectLeadersResponse) {
 	}
 }
 
-func electionResult(id int32, f *apiError) wire.ElectLeadersResponsePartitionResult {
+func electionResult(id int32, apiErr *apiError) wire.ElectLeadersResponsePartitionResult {
 	row := wire.ElectLeadersResponsePartitionResult{PartitionId: id}
-	row.ErrorCode, row.ErrorMessage = f.parts()
+	row.ErrorCode, row.ErrorMessage = apiErr.parts()
 	return row
 }
 
@@ -120,15 +120,15 @@ func (d *decision) electOne(kind int8, topic string, id int32) *apiError {
 	}
 
 	settings := d.electionSettings(topic)
-	var c partitionChange
-	c.begin(d, settings, t.ID, id, p)
-	c.unclean, c.preferred = kind == electUnclean, kind == electPreferred
-	c.requested = c.unclean
+	var change partitionChange
+	change.begin(d, settings, t.ID, id, p)
+	change.unclean, change.preferred = kind == electUnclean, kind == electPreferred
+	change.requested = change.unclean
 
-	r := c.record()
+	record := change.record()
 	switch {
-	case r != nil:
-		d.add(r)
+	case record != nil:
+		d.add(record)
 		return nil
 	case kind == electPreferred:
 		return rejectWithDefaultMessage(wire.PreferredLeaderNotAvailable)

@@ -52,8 +52,8 @@ func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*w
 	}
 
 	return decide(c, func(d *decision) (*wire.ReportLogEndsResponse, error) {
-		if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
-			return &wire.ReportLogEndsResponse{ErrorCode: f.code}, nil
+		if _, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch); apiErr != nil {
+			return &wire.ReportLogEndsResponse{ErrorCode: apiErr.code}, nil
 		}
 
 		changed := false
@@ -151,7 +151,7 @@ func (a *uncleanCandidate) String() string {
 
 // uncleanCandidates returns the replicas on registered brokers and online directories, in tie-breaking order: the last leader, and
 // then the others in the order of the assignment.
-func (c *partitionChange) uncleanCandidates(e *uncleanElection) []*uncleanCandidate {
+func (c *partitionChange) uncleanCandidates(election *uncleanElection) []*uncleanCandidate {
 	var all []*uncleanCandidate
 	for _, id := range c.replicas {
 		b := c.d.image.Broker(id)
@@ -159,15 +159,15 @@ func (c *partitionChange) uncleanCandidates(e *uncleanElection) []*uncleanCandid
 			continue
 		}
 
-		a := &uncleanCandidate{id: id, brokerEpoch: b.Epoch, electable: c.acceptable(id), reachable: c.d.sessionAlive(b)}
-		if r, ok := e.reports[id]; ok && r.brokerEpoch == b.Epoch { // a broker that has restarted since may have another log
-			a.reported, a.log = true, r
+		candidate := &uncleanCandidate{id: id, brokerEpoch: b.Epoch, electable: c.acceptable(id), reachable: c.d.sessionAlive(b)}
+		if r, ok := election.reports[id]; ok && r.brokerEpoch == b.Epoch { // a broker that has restarted since may have another log
+			candidate.reported, candidate.log = true, r
 		}
 
 		if id == c.lastLeader() {
-			all = slices.Insert(all, 0, a)
+			all = slices.Insert(all, 0, candidate)
 		} else {
-			all = append(all, a)
+			all = append(all, candidate)
 		}
 	}
 	return all
@@ -190,16 +190,16 @@ func (c *partitionChange) electUnclean() int32 {
 		return metadata.NoLeader
 	}
 
-	e := c.d.uncleanElection(partitionKey{c.topic, c.partition}, c.from)
-	all := c.uncleanCandidates(e)
+	election := c.d.uncleanElection(partitionKey{c.topic, c.partition}, c.from)
+	all := c.uncleanCandidates(election)
 	var best *uncleanCandidate // never nil after the loop, because at least one replica is acceptable
-	for _, a := range all {
-		if a.electable && (best == nil || a.outranks(best)) {
-			best = a
+	for _, candidate := range all {
+		if candidate.electable && (best == nil || candidate.outranks(best)) {
+			best = candidate
 		}
 	}
 
-	if c.mustWait(e, all, best) {
+	if c.mustWait(election, all, best) {
 		return metadata.NoLeader
 	}
 
@@ -209,19 +209,19 @@ func (c *partitionChange) electUnclean() int32 {
 
 // mustWait reports whether the election of best has to wait for a replica that may be better: one that has not reported, or that
 // outranks best but cannot be elected yet. It schedules a retry for an automatic election until the wait has timed out.
-func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, best *uncleanCandidate) bool {
-	known := 0
+func (c *partitionChange) mustWait(election *uncleanElection, all []*uncleanCandidate, best *uncleanCandidate) bool {
+	reported := 0
 	missing := false
 	missingReachable := false
 	outranked := false
-	for _, a := range all {
-		better := a.reported && !a.electable && a.outranks(best)
-		if a.reported {
-			known++
+	for _, candidate := range all {
+		better := candidate.reported && !candidate.electable && candidate.outranks(best)
+		if candidate.reported {
+			reported++
 		}
 		outranked = outranked || better
-		missing = missing || !a.reported || better
-		missingReachable = missingReachable || (a.reachable && (!a.reported || better))
+		missing = missing || !candidate.reported || better
+		missingReachable = missingReachable || (candidate.reachable && (!candidate.reported || better))
 	}
 
 	if c.requested { // an explicit request does not wait for brokers that are down
@@ -234,26 +234,28 @@ func (c *partitionChange) mustWait(e *uncleanElection, all []*uncleanCandidate, 
 
 	// The wait is measured from when a replica became electable, and restarts if that incarnation no longer is.
 	nowMs, waitMs := c.d.Runtime.MonotonicMs(), cmp.Or(c.d.UncleanWaitMs, uncleanWaitMs)
-	if !slices.ContainsFunc(all, func(a *uncleanCandidate) bool { return a.electable && a.brokerEpoch == e.firstCandidate }) {
-		e.sinceMs, e.firstCandidate = nowMs, best.brokerEpoch
+	if !slices.ContainsFunc(all, func(candidate *uncleanCandidate) bool {
+		return candidate.electable && candidate.brokerEpoch == election.firstCandidate
+	}) {
+		election.sinceMs, election.firstCandidate = nowMs, best.brokerEpoch
 	}
 	if best.empty() || !c.unclean {
 		waitMs *= longUncleanWaitFactor
 	}
 
-	if nowMs-e.sinceMs < waitMs {
+	if nowMs-election.sinceMs < waitMs {
 		c.d.retryElectionsSoon()
 		return true
 	}
 
 	// If unclean elections are disabled, require reports from at least min.insync.replicas logs, and never elect based
 	// on a single empty log, whose directory may have been deleted.
-	if c.unclean || (!outranked && known >= c.effectiveMinISR() && (known > 1 || !best.empty())) {
+	if c.unclean || (!outranked && reported >= c.effectiveMinISR() && (reported > 1 || !best.empty())) {
 		return false
 	}
 
-	if !e.warned {
-		e.warned = true
+	if !election.warned {
+		election.warned = true
 		c.d.Log.Warn("Partition remains offline because the available replicas may lack acknowledged records. Start the other replicas, or "+
 			"accept the data loss with kafka-leader-election --election-type unclean",
 			"topic", c.d.image.TopicByID(c.topic).Name, "partition", c.partition, "replicas", describeCandidates(all))

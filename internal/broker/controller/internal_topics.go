@@ -10,28 +10,28 @@ import (
 // settings, and other topics use the cluster defaults.
 func AutoTopic(name string, static *config.Static) wire.CreateTopicsRequestCreatableTopic {
 	// A count of -1 selects the controller's default.
-	t := wire.CreateTopicsRequestCreatableTopic{Name: name, NumPartitions: -1, ReplicationFactor: -1}
+	topic := wire.CreateTopicsRequestCreatableTopic{Name: name, NumPartitions: -1, ReplicationFactor: -1}
 	switch name {
 	case metadata.OffsetsTopic:
-		t.NumPartitions = int32(static.Int("offsets.topic.num.partitions"))
-		t.ReplicationFactor = int16(static.Int("offsets.topic.replication.factor"))
-		t.Configs = topicConfigs(
+		topic.NumPartitions = int32(static.Int("offsets.topic.num.partitions"))
+		topic.ReplicationFactor = int16(static.Int("offsets.topic.replication.factor"))
+		topic.Configs = topicConfigs(
 			"compression.type", "producer",
 			"cleanup.policy", "compact",
 			"segment.bytes", static.String("offsets.topic.segment.bytes"))
 	case metadata.TransactionTopic:
-		t.NumPartitions = int32(static.Int("transaction.state.log.num.partitions"))
-		t.ReplicationFactor = int16(static.Int("transaction.state.log.replication.factor"))
-		t.Configs = topicConfigs(
+		topic.NumPartitions = int32(static.Int("transaction.state.log.num.partitions"))
+		topic.ReplicationFactor = int16(static.Int("transaction.state.log.replication.factor"))
+		topic.Configs = topicConfigs(
 			"unclean.leader.election.enable", "false",
 			"compression.type", "uncompressed",
 			"cleanup.policy", "compact",
 			"min.insync.replicas", static.String("transaction.state.log.min.isr"),
 			"segment.bytes", static.String("transaction.state.log.segment.bytes"))
 	case metadata.ShareStateTopic:
-		t.NumPartitions = int32(static.Int("share.coordinator.state.topic.num.partitions"))
-		t.ReplicationFactor = int16(static.Int("share.coordinator.state.topic.replication.factor"))
-		t.Configs = topicConfigs(
+		topic.NumPartitions = int32(static.Int("share.coordinator.state.topic.num.partitions"))
+		topic.ReplicationFactor = int16(static.Int("share.coordinator.state.topic.replication.factor"))
+		topic.Configs = topicConfigs(
 			"cleanup.policy", "delete",
 			"compression.type", "producer",
 			"segment.bytes", static.String("share.coordinator.state.topic.segment.bytes"),
@@ -40,13 +40,13 @@ func AutoTopic(name string, static *config.Static) wire.CreateTopicsRequestCreat
 	default:
 		// This broker's own defaults override the controller's.
 		if static.IsSet("num.partitions") {
-			t.NumPartitions = int32(static.Int("num.partitions"))
+			topic.NumPartitions = int32(static.Int("num.partitions"))
 		}
 		if static.IsSet("default.replication.factor") {
-			t.ReplicationFactor = int16(static.Int("default.replication.factor"))
+			topic.ReplicationFactor = int16(static.Int("default.replication.factor"))
 		}
 	}
-	return t
+	return topic
 }
 
 // topicConfigs converts alternating keys and values to the configs of a CreateTopics entry.

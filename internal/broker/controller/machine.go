@@ -68,34 +68,34 @@ func (m *machine) reset() {
 
 // Replay implements shard.Machine.
 func (m *machine) Replay(offset int64, stored shard.Record) error {
-	r, _, err := wire.DecodeMetadataRecord(stored.Value)
+	record, _, err := wire.DecodeMetadataRecord(stored.Value)
 	if err != nil {
 		return fmt.Errorf("metadata record at offset %d: %w", offset, err)
 	}
-	if err := m.editor.Apply(r); err != nil {
+	if err := m.editor.Apply(record); err != nil {
 		return fmt.Errorf("metadata record at offset %d: %w", offset, err)
 	}
 
 	m.head, m.end = nil, offset+1
 	if m.brokerIndex != nil {
-		m.brokerIndex.record(r)
+		m.brokerIndex.record(record)
 	}
 
-	switch r := r.(type) {
+	switch record := record.(type) {
 	case *wire.RegisterBrokerRecord:
-		m.fencedAt[r.BrokerId] = offset
+		m.fencedAt[record.BrokerId] = offset
 	case *wire.BrokerRegistrationChangeRecord:
-		if r.Fenced > 0 {
-			m.fencedAt[r.BrokerId] = offset
+		if record.Fenced > 0 {
+			m.fencedAt[record.BrokerId] = offset
 		}
 	case *wire.FenceBrokerRecord:
-		m.fencedAt[r.Id] = offset
+		m.fencedAt[record.Id] = offset
 	case *wire.UnregisterBrokerRecord:
-		delete(m.fencedAt, r.BrokerId)
+		delete(m.fencedAt, record.BrokerId)
 	case *wire.DelegationTokenRecord:
-		m.tokens.add(r)
+		m.tokens.add(record)
 	case *wire.RemoveDelegationTokenRecord:
-		m.tokens.remove(r.TokenId)
+		m.tokens.remove(record.TokenId)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ func replicasOwner() fair.StateOwner { return fair.ByKind("partitions") }
 func configsOwner() fair.StateOwner  { return fair.ByKind("topic and group configs") }
 
 // ChargeMetadata enters a change of the configs, and of the replicas on a node, in that node's budget.
-func ChargeMetadata(b *fair.StateBudget, node int32, delta *metadata.Delta) {
+func ChargeMetadata(budget *fair.StateBudget, node int32, delta *metadata.Delta) {
 	hosted := func(t *metadata.Topic, id int32) int64 {
 		// The old version of a topic lacks the partitions that were added to it.
 		if int(id) < t.PartitionCount() && slices.Contains(t.Partition(id).Replicas, node) {
@@ -42,14 +42,14 @@ func ChargeMetadata(b *fair.StateBudget, node int32, delta *metadata.Delta) {
 		}
 	}
 
-	b.Add(replicasOwner(), added*replicaBytes)
-	b.Add(configsOwner(), delta.To.ConfigBytes()-delta.From.ConfigBytes())
+	budget.Add(replicasOwner(), added*replicaBytes)
+	budget.Add(configsOwner(), delta.To.ConfigBytes()-delta.From.ConfigBytes())
 }
 
 // admitPartitions checks new partitions against the memory limit, and charges them to the caller's quota.
 func (d *decision) admitPartitions(added []assignment) *apiError {
-	if f := d.checkReplicaMemory(added); f != nil {
-		return f
+	if apiErr := d.checkReplicaMemory(added); apiErr != nil {
+		return apiErr
 	}
 	return d.chargeMutations(len(added))
 }
@@ -63,13 +63,13 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 		return nil
 	}
 
-	n := 0
+	local := 0
 	for _, a := range added {
 		if slices.Contains(a.replicas, d.NodeID) {
-			n++
+			local++
 		}
 	}
-	if n == 0 {
+	if local == 0 {
 		return nil
 	}
 
@@ -81,9 +81,9 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 		})
 	}
 
-	if !d.Stored.Admit(replicasOwner(), int64(*d.localReplicas+d.newLocalReplicas+n)*replicaBytes-charged, fair.Create) {
+	if !d.Stored.Admit(replicasOwner(), int64(*d.localReplicas+d.newLocalReplicas+local)*replicaBytes-charged, fair.Create) {
 		return reject(wire.PolicyViolation, "Broker %d has no memory for %d more partitions (stored.state.max.bytes). "+
-			"Run brolga doctor to see what uses it, or raise the limit.", d.NodeID, n)
+			"Run brolga doctor to see what uses it, or raise the limit.", d.NodeID, local)
 	}
 	return nil
 }
@@ -93,14 +93,14 @@ const usualTopicConfigBytes = 4 << 10
 
 // admitConfigs rejects an alteration that would exceed the memory for configs. Broker configs, and the usual configs of a topic,
 // are always admitted, so that a user who has used up that memory cannot obstruct administrators or other teams.
-func (d *decision) admitConfigs(a *alteration) *apiError {
-	if d.Stored == nil || a.resource.Type == metadata.BrokerResource {
+func (d *decision) admitConfigs(alt *alteration) *apiError {
+	if d.Stored == nil || alt.resource.Type == metadata.BrokerResource {
 		return nil
 	}
 
-	bytes := a.resource.ConfigBytes(a.after())
-	growth := bytes - a.resource.ConfigBytes(a.old)
-	if growth <= 0 || (a.resource.Type == metadata.TopicResource && bytes <= usualTopicConfigBytes) {
+	bytes := alt.resource.ConfigBytes(alt.after())
+	growth := bytes - alt.resource.ConfigBytes(alt.old)
+	if growth <= 0 || (alt.resource.Type == metadata.TopicResource && bytes <= usualTopicConfigBytes) {
 		return nil
 	}
 

@@ -13,34 +13,34 @@ import (
 const failoverSchemaIDGap = 10_000
 
 // stopMirror implements MirrorClient.Stop.
-func (d *decision) stopMirror(_ int32, q MirrorStop) *apiError {
-	m, topics, f := d.selectMirrorTopics(q.MirrorSelection)
-	if f != nil {
-		return f
+func (d *decision) stopMirror(_ int32, req MirrorStop) *apiError {
+	mirror, topics, apiErr := d.selectMirrorTopics(req.MirrorSelection)
+	if apiErr != nil {
+		return apiErr
 	}
 
-	if q.All && q.Failover {
-		m.Ended = true
-		d.setMirror(m)
+	if req.All && req.Failover {
+		mirror.Ended = true
+		d.setMirror(mirror)
 	}
 
-	for _, mt := range topics {
-		t := d.image.TopicByID(mt.ID)
-		if !q.Failover {
+	for _, mirrored := range topics {
+		topic := d.image.TopicByID(mirrored.ID)
+		if !req.Failover {
 			// This includes the topics of later batches, so that an obstacle changes nothing.
-			if f := checkPromotion(t, &mt, q.Ends[t.Name]); f != nil {
-				return f
+			if apiErr := checkPromotion(topic, &mirrored, req.Ends[topic.Name]); apiErr != nil {
+				return apiErr
 			}
 		}
 
 		switch {
 		case d.full(): // the operation is repeated for the remaining topics
-		case mt.State == metadata.MirrorReversing:
-			d.setMirrorTopic(d.image.BeforeReversing(mt)) // it has not become a copy yet, so the reversal is canceled
-		case mt.State.Copy():
-			d.beginStop(t, mt, &q)
-		case mt.State == metadata.MirrorStopping && q.Failover && !mt.Failover:
-			d.forceStop(t, mt)
+		case mirrored.State == metadata.MirrorReversing:
+			d.setMirrorTopic(d.image.BeforeReversing(mirrored)) // it has not become a copy yet, so the reversal is canceled
+		case mirrored.State.Copy():
+			d.beginStop(topic, mirrored, &req)
+		case mirrored.State == metadata.MirrorStopping && req.Failover && !mirrored.Failover:
+			d.forceStop(topic, mirrored)
 		}
 	}
 	return nil
@@ -62,22 +62,22 @@ func checkPromotion(t *metadata.Topic, mt *metadata.MirrorTopic, ends []int64) *
 
 // beginStop ends the copying of a topic. Each partition gets a new leader epoch, whose leader reports the stop offset to
 // recordMirrorStops.
-func (d *decision) beginStop(t *metadata.Topic, mt metadata.MirrorTopic, q *MirrorStop) {
-	mt.State, mt.Failover, mt.StoppedMs = metadata.MirrorStopping, q.Failover, d.Runtime.Now().UnixMilli()
-	d.setMirrorTopic(mt)
-	d.add(releaseOf(&mt).Record(mt.Mirror, t.Name))
-	d.inheritDefaults(t, &mt, q.Defaults)
+func (d *decision) beginStop(topic *metadata.Topic, mirrored metadata.MirrorTopic, req *MirrorStop) {
+	mirrored.State, mirrored.Failover, mirrored.StoppedMs = metadata.MirrorStopping, req.Failover, d.Runtime.Now().UnixMilli()
+	d.setMirrorTopic(mirrored)
+	d.add(releaseOf(&mirrored).Record(mirrored.Mirror, topic.Name))
+	d.inheritDefaults(topic, &mirrored, req.Defaults)
 
-	for number := range t.Partitions() {
-		p, _ := d.image.MirrorPartition(t.ID, number)
-		p.StoppingEpoch = d.incrementLeaderEpoch(t.ID, number)
-		if !q.Failover {
-			p.ExpectedOffset = q.Ends[t.Name][number]
+	for number := range topic.Partitions() {
+		partition, _ := d.image.MirrorPartition(topic.ID, number)
+		partition.StoppingEpoch = d.incrementLeaderEpoch(topic.ID, number)
+		if !req.Failover {
+			partition.ExpectedOffset = req.Ends[topic.Name][number]
 		}
-		d.add(p.Record(t.ID, number))
+		d.add(partition.Record(topic.ID, number))
 	}
 
-	d.protectSchemaIDs(t, q.Failover)
+	d.protectSchemaIDs(topic, req.Failover)
 }
 
 // releaseOf returns the release of a stopping topic. A promotion gives the name to local clients, and a failover only this topic.
@@ -100,23 +100,23 @@ func (d *decision) inheritDefaults(t *metadata.Topic, mt *metadata.MirrorTopic, 
 }
 
 // forceStop turns a promotion into a failover, which accepts any stop offset.
-func (d *decision) forceStop(t *metadata.Topic, mt metadata.MirrorTopic) {
-	mt.State, mt.Failover = metadata.MirrorStopped, true
+func (d *decision) forceStop(topic *metadata.Topic, mirrored metadata.MirrorTopic) {
+	mirrored.State, mirrored.Failover = metadata.MirrorStopped, true
 
 	// The partitions that have reported a stop offset become writable now, and the others when they do.
-	for number := range t.Partitions() {
-		switch p, _ := d.image.MirrorPartition(t.ID, number); {
-		case p.StopOffset < 0:
-			mt.State = metadata.MirrorStopping
-		case !p.Writable:
-			p.Writable = true
-			d.incrementLeaderEpoch(t.ID, number)
-			d.add(p.Record(t.ID, number))
+	for number := range topic.Partitions() {
+		switch partition, _ := d.image.MirrorPartition(topic.ID, number); {
+		case partition.StopOffset < 0:
+			mirrored.State = metadata.MirrorStopping
+		case !partition.Writable:
+			partition.Writable = true
+			d.incrementLeaderEpoch(topic.ID, number)
+			d.add(partition.Record(topic.ID, number))
 		}
 	}
 
-	d.setMirrorTopic(mt)
-	d.protectSchemaIDs(t, true)
+	d.setMirrorTopic(mirrored)
+	d.protectSchemaIDs(topic, true)
 }
 
 // protectSchemaIDs keeps new schemas from getting the source's IDs, if t is the registry's topic. The registry includes the highest ID of
@@ -138,31 +138,30 @@ func (d *decision) protectSchemaIDs(t *metadata.Topic, failover bool) {
 func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStopReport) *apiError {
 	writable := map[metadata.RemoteLogKey]bool{} // the partitions that this decision makes writable, which the image does not show
 	var topics []wire.UUID
-	for _, r := range reports {
-
-		key := metadata.RemoteLogKey{TopicID: r.TopicID, Partition: r.Partition}
-		old, f := d.ledMirrorPartition(broker, MirrorLeader{r.TopicID, r.Partition, r.LeaderEpoch})
-		if f != nil || old.StoppingEpoch < 0 || writable[key] || d.full() {
+	for _, report := range reports {
+		key := metadata.RemoteLogKey{TopicID: report.TopicID, Partition: report.Partition}
+		old, apiErr := d.ledMirrorPartition(broker, MirrorLeader{report.TopicID, report.Partition, report.LeaderEpoch})
+		if apiErr != nil || old.StoppingEpoch < 0 || writable[key] || d.full() {
 			continue
 		}
 
-		if r.StopOffset < 0 || r.ResetOffset < r.StopOffset || r.ResetEpoch < old.StoppingEpoch {
+		if report.StopOffset < 0 || report.ResetOffset < report.StopOffset || report.ResetEpoch < old.StoppingEpoch {
 			return reject(wire.InvalidRequest, "Invalid stop offset or reset marker.")
 		}
 
-		mt, _ := d.image.MirrorTopic(r.TopicID)
-		p := old
-		p.StopOffset, p.ResetOffset, p.ResetEpoch = r.StopOffset, r.ResetOffset, r.ResetEpoch
-		p.Writable = p.Writable || mt.Failover || p.StopOffset == p.ExpectedOffset
-		if p == old {
+		mirrored, _ := d.image.MirrorTopic(report.TopicID)
+		next := old
+		next.StopOffset, next.ResetOffset, next.ResetEpoch = report.StopOffset, report.ResetOffset, report.ResetEpoch
+		next.Writable = next.Writable || mirrored.Failover || next.StopOffset == next.ExpectedOffset
+		if next == old {
 			continue
 		}
 
-		d.add(p.Record(r.TopicID, r.Partition))
-		if p.Writable {
-			d.incrementLeaderEpoch(r.TopicID, r.Partition)
+		d.add(next.Record(report.TopicID, report.Partition))
+		if next.Writable {
+			d.incrementLeaderEpoch(report.TopicID, report.Partition)
 			writable[key] = true
-			topics = append(topics, r.TopicID)
+			topics = append(topics, report.TopicID)
 		}
 	}
 
@@ -174,8 +173,8 @@ func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStop
 
 // finishStop marks a topic as stopped if each partition is writable, or becomes so in this decision.
 func (d *decision) finishStop(id wire.UUID, writable map[metadata.RemoteLogKey]bool) {
-	mt, _ := d.image.MirrorTopic(id)
-	if mt.State != metadata.MirrorStopping {
+	mirrored, _ := d.image.MirrorTopic(id)
+	if mirrored.State != metadata.MirrorStopping {
 		return
 	}
 
@@ -185,29 +184,30 @@ func (d *decision) finishStop(id wire.UUID, writable map[metadata.RemoteLogKey]b
 		}
 	}
 
-	mt.State = metadata.MirrorStopped
-	d.setMirrorTopic(mt)
+	mirrored.State = metadata.MirrorStopped
+	d.setMirrorTopic(mirrored)
 }
 
 // beginReverse implements MirrorClient.BeginReverse.
-func (d *decision) beginReverse(_ int32, q MirrorSelection) *apiError {
-	m, f := d.mirror(q.Mirror)
-	if f != nil {
-		return f
+func (d *decision) beginReverse(_ int32, req MirrorSelection) *apiError {
+	mirror, apiErr := d.mirror(req.Mirror)
+	if apiErr != nil {
+		return apiErr
 	}
 
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(q.Topics))) {
-		switch t, mt := d.mirrorTopicNamed(name); {
-		case t == nil || m.Ended || !m.MatchesTopic(name):
-			return reject(wire.UnknownTopicOrPartition, "Topic %s does not exist, or mirror %s does not select it. Check --topics.", name, m.Name)
-		case mt.State.Attached() && (mt.Mirror != m.Name || mt.State == metadata.MirrorStopping):
-			return reject(wire.PolicyViolation, "Topic %s is %v in mirror %s. Run brolga mirror status.", name, mt.State, mt.Mirror)
-		case !mt.State.Attached() && !d.full():
-			mt.FormerMirror = mt.Mirror
-			mt.ID, mt.Mirror, mt.State = t.ID, m.Name, metadata.MirrorReversing
-			d.setMirrorTopic(mt)
-			for number := range t.Partitions() {
-				d.incrementLeaderEpoch(t.ID, number)
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(req.Topics))) {
+		switch topic, mirrored := d.mirrorTopicNamed(name); {
+		case topic == nil || mirror.Ended || !mirror.MatchesTopic(name):
+			return reject(wire.UnknownTopicOrPartition, "Topic %s does not exist, or mirror %s does not select it. Check --topics.",
+				name, mirror.Name)
+		case mirrored.State.Attached() && (mirrored.Mirror != mirror.Name || mirrored.State == metadata.MirrorStopping):
+			return reject(wire.PolicyViolation, "Topic %s is %v in mirror %s. Run brolga mirror status.", name, mirrored.State, mirrored.Mirror)
+		case !mirrored.State.Attached() && !d.full():
+			mirrored.FormerMirror = mirrored.Mirror
+			mirrored.ID, mirrored.Mirror, mirrored.State = topic.ID, mirror.Name, metadata.MirrorReversing
+			d.setMirrorTopic(mirrored)
+			for number := range topic.Partitions() {
+				d.incrementLeaderEpoch(topic.ID, number)
 			}
 		}
 	}
@@ -215,9 +215,9 @@ func (d *decision) beginReverse(_ int32, q MirrorSelection) *apiError {
 }
 
 // cancelReverse implements MirrorClient.CancelReverse.
-func (d *decision) cancelReverse(_ int32, q MirrorSelection) *apiError {
-	for t, mt := range d.image.MirrorTopics(q.Mirror) {
-		if mt.State == metadata.MirrorReversing && !d.full() && (q.All || slices.Contains(q.Topics, t.Name)) {
+func (d *decision) cancelReverse(_ int32, req MirrorSelection) *apiError {
+	for t, mt := range d.image.MirrorTopics(req.Mirror) {
+		if mt.State == metadata.MirrorReversing && !d.full() && (req.All || slices.Contains(req.Topics, t.Name)) {
 			d.setMirrorTopic(d.image.BeforeReversing(mt))
 		}
 	}
@@ -225,25 +225,26 @@ func (d *decision) cancelReverse(_ int32, q MirrorSelection) *apiError {
 }
 
 // finishReverse implements MirrorClient.FinishReverse.
-func (d *decision) finishReverse(broker int32, q MirrorSourceTopic) *apiError {
-	m, f := d.checkSourceTopic(broker, &q)
-	t, mt := d.mirrorTopicNamed(q.Name)
+func (d *decision) finishReverse(broker int32, req MirrorSourceTopic) *apiError {
+	mirror, apiErr := d.checkSourceTopic(broker, &req)
+	topic, mirrored := d.mirrorTopicNamed(req.Name)
 	switch {
-	case f != nil:
-		return f
-	case mt.Mirror == m.Name && mt.State.Copy() && mt.SourceID == q.SourceID:
+	case apiErr != nil:
+		return apiErr
+	case mirrored.Mirror == mirror.Name && mirrored.State.Copy() && mirrored.SourceID == req.SourceID:
 		return nil // a retry
-	case mt.Mirror != m.Name || mt.State != metadata.MirrorReversing || m.Paused:
-		return reject(wire.PolicyViolation, "Topic %s is not being reversed, or mirror %s is paused. Resume it and try again.", q.Name, m.Name)
-	case len(q.Epochs) < t.PartitionCount():
-		return reject(wire.PolicyViolation, "Topic %s has more partitions than in the source. Run the command again.", q.Name)
+	case mirrored.Mirror != mirror.Name || mirrored.State != metadata.MirrorReversing || mirror.Paused:
+		return reject(wire.PolicyViolation, "Topic %s is not being reversed, or mirror %s is paused. Resume it and try again.",
+			req.Name, mirror.Name)
+	case len(req.Epochs) < topic.PartitionCount():
+		return reject(wire.PolicyViolation, "Topic %s has more partitions than in the source. Run the command again.", req.Name)
 	}
 
 	// Each partition is rewritten, because a PartitionChangeRecord can only increment the leader epoch. updateMirrorTopic raises the
 	// epochs in these records above the source's.
-	for number, p := range t.Partitions() {
+	for number, p := range topic.Partitions() {
 		r := new(wire.PartitionRecord)
-		p.FillRecord(r, t.ID, number)
+		p.FillRecord(r, topic.ID, number)
 		r.LeaderEpoch++
 		r.PartitionEpoch++
 		if !d.directories() {
@@ -252,9 +253,9 @@ func (d *decision) finishReverse(broker int32, q MirrorSourceTopic) *apiError {
 		d.add(r)
 	}
 
-	d.add(&wire.MirrorReleaseRecord{Mirror: m.Name, Topic: t.Name}) // an empty release ends that of an earlier stop
-	mt = d.newMirrorTopic(m, t.ID, &q)
-	mt.CopiedMs = min(mt.CopiedMs, q.StoppedMs)
-	mt.DeleteRetentionMs = d.deleteRetentionMs(d.image.Config(metadata.TopicResource, t.Name)) // the source began with this value
-	return d.updateMirrorTopic(t, mt, &q)
+	d.add(&wire.MirrorReleaseRecord{Mirror: mirror.Name, Topic: topic.Name}) // an empty release ends that of an earlier stop
+	mirrored = d.newMirrorTopic(mirror, topic.ID, &req)
+	mirrored.CopiedMs = min(mirrored.CopiedMs, req.StoppedMs)
+	mirrored.DeleteRetentionMs = d.deleteRetentionMs(d.image.Config(metadata.TopicResource, topic.Name)) // the source began with this value
+	return d.updateMirrorTopic(topic, mirrored, &req)
 }

@@ -45,53 +45,53 @@ func (d *decision) checkMirroredConfigs(a *alteration) *apiError {
 }
 
 // checkSourceTopic validates what the source has reported, removes the configs that are not mirrored from it, and returns the mirror.
-func (d *decision) checkSourceTopic(broker int32, q *MirrorSourceTopic) (*metadata.Mirror, *apiError) {
+func (d *decision) checkSourceTopic(broker int32, req *MirrorSourceTopic) (*metadata.Mirror, *apiError) {
 	switch {
-	case len(q.Epochs) == 0 || len(q.Epochs) > maxNewPartitions:
+	case len(req.Epochs) == 0 || len(req.Epochs) > maxNewPartitions:
 		return nil, reject(wire.InvalidPartitions, "A mirror topic must have between 1 and %d partitions. Use MirrorMaker.", maxNewPartitions)
-	case slices.Max(q.Epochs) > maxSourceEpoch:
-		return nil, reject(wire.PolicyViolation, "The leader epoch of topic %s is too high to be mirrored. Use MirrorMaker.", q.Name)
+	case slices.Max(req.Epochs) > maxSourceEpoch:
+		return nil, reject(wire.PolicyViolation, "The leader epoch of topic %s is too high to be mirrored. Use MirrorMaker.", req.Name)
 	}
 
-	maps.DeleteFunc(q.Configs, func(key, _ string) bool { return !config.MirroredTopicConfig(key) })
-	return d.coordinatedMirror(broker, q.Mirror, q.Version)
+	maps.DeleteFunc(req.Configs, func(key, _ string) bool { return !config.MirroredTopicConfig(key) })
+	return d.coordinatedMirror(broker, req.Mirror, req.Version)
 }
 
 // baseEpoch returns the first leader epoch of a copy whose source partition is in sourceEpoch.
 func baseEpoch(sourceEpoch int32) int32 { return max(sourceEpoch, 0) + metadata.MirrorEpochGap }
 
 // syncMirrorTopic implements MirrorClient.SyncTopic.
-func (d *decision) syncMirrorTopic(broker int32, q MirrorSourceTopic) *apiError {
-	m, f := d.checkSourceTopic(broker, &q)
-	if f != nil {
-		return f
+func (d *decision) syncMirrorTopic(broker int32, req MirrorSourceTopic) *apiError {
+	mirror, apiErr := d.checkSourceTopic(broker, &req)
+	if apiErr != nil {
+		return apiErr
 	}
 
-	d.caller = Caller{ClientID: "mirror " + m.Name, Broker: broker}
-	t, mt := d.mirrorTopicNamed(q.Name)
+	d.caller = Caller{ClientID: "mirror " + mirror.Name, Broker: broker}
+	topic, mirrored := d.mirrorTopicNamed(req.Name)
 	switch {
-	case t == nil:
-		return d.createMirrorTopic(m, &q)
-	case mt.Mirror != m.Name:
-		return reject(wire.TopicAlreadyExists, "Topic %s already exists in this cluster. Exclude it from the mirror.", q.Name)
-	case mt.State != metadata.Mirroring:
-		return reject(wire.PolicyViolation, "Topic %s is %v. Run brolga mirror status.", q.Name, mt.State)
-	case !mt.SourceID.IsZero() && mt.SourceID != q.SourceID:
-		return reject(wire.InconsistentTopicId, "The source's topic %s has been re-created. Run brolga mirror status.", q.Name)
+	case topic == nil:
+		return d.createMirrorTopic(mirror, &req)
+	case mirrored.Mirror != mirror.Name:
+		return reject(wire.TopicAlreadyExists, "Topic %s already exists in this cluster. Exclude it from the mirror.", req.Name)
+	case mirrored.State != metadata.Mirroring:
+		return reject(wire.PolicyViolation, "Topic %s is %v. Run brolga mirror status.", req.Name, mirrored.State)
+	case !mirrored.SourceID.IsZero() && mirrored.SourceID != req.SourceID:
+		return reject(wire.InconsistentTopicId, "The source's topic %s has been re-created. Run brolga mirror status.", req.Name)
 	}
 
-	mt.SourceID = q.SourceID // the source may have been upgraded to a version with topic IDs
-	mt.Outdated, mt.Overrides = false, q.Overrides
-	return d.updateMirrorTopic(t, mt, &q)
+	mirrored.SourceID = req.SourceID // the source may have been upgraded to a version with topic IDs
+	mirrored.Outdated, mirrored.Overrides = false, req.Overrides
+	return d.updateMirrorTopic(topic, mirrored, &req)
 }
 
 // markMirrorOutdated records that an update of a topic was rejected; see MirrorClient.SyncTopic.
-func (d *decision) markMirrorOutdated(broker int32, q MirrorSourceTopic) *apiError {
-	if _, f := d.coordinatedMirror(broker, q.Mirror, q.Version); f != nil {
-		return f
+func (d *decision) markMirrorOutdated(broker int32, req MirrorSourceTopic) *apiError {
+	if _, apiErr := d.coordinatedMirror(broker, req.Mirror, req.Version); apiErr != nil {
+		return apiErr
 	}
 
-	if _, mt := d.mirrorTopicNamed(q.Name); mt.Mirror == q.Mirror && mt.State == metadata.Mirroring {
+	if _, mt := d.mirrorTopicNamed(req.Name); mt.Mirror == req.Mirror && mt.State == metadata.Mirroring {
 		mt.Outdated = true
 		d.setMirrorTopic(mt)
 	}
@@ -99,10 +99,20 @@ func (d *decision) markMirrorOutdated(broker int32, q MirrorSourceTopic) *apiErr
 }
 
 // newMirrorTopic returns the state in which a copy begins.
-func (d *decision) newMirrorTopic(m *metadata.Mirror, id wire.UUID, q *MirrorSourceTopic) metadata.MirrorTopic {
+func (d *decision) newMirrorTopic(mirror *metadata.Mirror, id wire.UUID, req *MirrorSourceTopic) metadata.MirrorTopic {
 	nowMs := d.Runtime.Now().UnixMilli()
-	return metadata.MirrorTopic{ID: id, Mirror: m.Name, SourceClusterID: m.SourceClusterID, SourceID: q.SourceID, State: metadata.Mirroring,
-		IncompleteAt: d.end + 1, StartedMs: nowMs, CopiedMs: nowMs, DeleteRetentionMs: d.deleteRetentionMs(q.Configs), Overrides: q.Overrides}
+	return metadata.MirrorTopic{
+		ID:                id,
+		Mirror:            mirror.Name,
+		SourceClusterID:   mirror.SourceClusterID,
+		SourceID:          req.SourceID,
+		State:             metadata.Mirroring,
+		IncompleteAt:      d.end + 1,
+		StartedMs:         nowMs,
+		CopiedMs:          nowMs,
+		DeleteRetentionMs: d.deleteRetentionMs(req.Configs),
+		Overrides:         req.Overrides,
+	}
 }
 
 // topicValue returns the effective value of a config for a topic that has the given overrides.
@@ -118,39 +128,39 @@ func (d *decision) deleteRetentionMs(configs map[string]string) int64 {
 }
 
 // createMirrorTopic creates the copy of a source topic, with the mirror's local configs and the source's mirrored ones.
-func (d *decision) createMirrorTopic(m *metadata.Mirror, q *MirrorSourceTopic) *apiError {
-	if m.Paused || !d.image.MirrorWants(m, q.Name) {
-		return reject(wire.PolicyViolation, "Mirror %s is paused or no longer selects topic %s. Run brolga mirror status.", m.Name, q.Name)
+func (d *decision) createMirrorTopic(mirror *metadata.Mirror, req *MirrorSourceTopic) *apiError {
+	if mirror.Paused || !d.image.MirrorWants(mirror, req.Name) {
+		return reject(wire.PolicyViolation, "Mirror %s is paused or no longer selects topic %s. Run brolga mirror status.", mirror.Name, req.Name)
 	}
 
-	values := maps.Clone(m.Configs)
-	if slices.Contains(config.SplitList(d.topicValue(q.Configs, "cleanup.policy")), "compact") {
+	values := maps.Clone(mirror.Configs)
+	if slices.Contains(config.SplitList(d.topicValue(req.Configs, "cleanup.policy")), "compact") {
 		maps.DeleteFunc(values, func(key, _ string) bool { // a compacted topic cannot be tiered
 			return strings.HasPrefix(key, "remote.") || strings.HasPrefix(key, "local.retention.")
 		})
 	}
-	maps.Copy(values, q.Configs)
+	maps.Copy(values, req.Configs)
 	capLocalRetention(values)
 
-	replicas := int(m.ReplicationFactor)
+	replicas := int(mirror.ReplicationFactor)
 	if replicas == 0 {
-		replicas = max(q.ReplicationFactor, d.static().Int("default.replication.factor"))
+		replicas = max(req.ReplicationFactor, d.static().Int("default.replication.factor"))
 		replicas = min(replicas, max(newPlacer(d.image, d.Rand).Total, 1))
 	}
 
-	t := wire.CreateTopicsRequestCreatableTopic{Name: q.Name, NumPartitions: int32(len(q.Epochs)), ReplicationFactor: int16(replicas)}
+	topic := wire.CreateTopicsRequestCreatableTopic{Name: req.Name, NumPartitions: int32(len(req.Epochs)), ReplicationFactor: int16(replicas)}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		t.Configs = append(t.Configs, topicConfigs(key, values[key])...)
+		topic.Configs = append(topic.Configs, topicConfigs(key, values[key])...)
 	}
-	configs, partitions, f := d.planTopic(d.caller, &t)
-	if f != nil {
-		return f
+	configs, partitions, apiErr := d.planTopic(d.caller, &topic)
+	if apiErr != nil {
+		return apiErr
 	}
 
 	id := d.NewUUID()
-	d.addTopic(q.Name, id, configs, partitions)
-	d.add(d.newMirrorTopic(m, id, q).Record())
-	d.mirrorNewPartitions(q.Epochs)
+	d.addTopic(req.Name, id, configs, partitions)
+	d.add(d.newMirrorTopic(mirror, id, req).Record())
+	d.mirrorNewPartitions(req.Epochs)
 	return nil
 }
 
@@ -175,79 +185,81 @@ func (d *decision) mirrorNewPartitions(sourceEpochs []int32) {
 	}
 }
 
-// updateMirrorTopic stores mt, and brings the topic's configs and partition count up to date.
-func (d *decision) updateMirrorTopic(t *metadata.Topic, mt metadata.MirrorTopic, q *MirrorSourceTopic) *apiError {
-	a := newAlteration(metadata.Resource{Type: metadata.TopicResource, Name: t.Name}, d.image.Config(metadata.TopicResource, t.Name))
-	values := a.after()
-	maps.Copy(values, q.Configs)
+// updateMirrorTopic stores the state of a mirror topic, and brings the topic's configs and partition count up to date.
+func (d *decision) updateMirrorTopic(topic *metadata.Topic, mirrored metadata.MirrorTopic, req *MirrorSourceTopic) *apiError {
+	alt := newAlteration(metadata.Resource{Type: metadata.TopicResource, Name: topic.Name}, d.image.Config(metadata.TopicResource, topic.Name))
+	values := alt.after()
+	maps.Copy(values, req.Configs)
 	capLocalRetention(values)
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		a.set(key, new(values[key]))
+		alt.set(key, new(values[key]))
 	}
-	if f := cmp.Or(d.checkAlteration(d.caller, a), d.admitConfigs(a)); f != nil {
-		return f
+	if apiErr := cmp.Or(d.checkAlteration(d.caller, alt), d.admitConfigs(alt)); apiErr != nil {
+		return apiErr
 	}
 
-	d.records = append(d.records, a.records()...)
+	d.records = append(d.records, alt.records()...)
 	// DeleteRetentionMs is the lowest value since CopiedMs, so only recordMirrorProgress raises it.
-	mt.DeleteRetentionMs = min(mt.DeleteRetentionMs, d.deleteRetentionMs(values))
-	if d.deleteRetentionMs(values) != d.deleteRetentionMs(a.old) {
-		mt.RetentionChangedMs = d.Runtime.Now().UnixMilli()
+	mirrored.DeleteRetentionMs = min(mirrored.DeleteRetentionMs, d.deleteRetentionMs(values))
+	if d.deleteRetentionMs(values) != d.deleteRetentionMs(alt.old) {
+		mirrored.RetentionChangedMs = d.Runtime.Now().UnixMilli()
 	}
 
-	if len(q.Epochs) > t.PartitionCount() {
-		if f := d.addPartitions(&wire.CreatePartitionsRequestCreatePartitionsTopic{Name: t.Name, Count: int32(len(q.Epochs))}); f != nil {
-			return f
+	if len(req.Epochs) > topic.PartitionCount() {
+		if apiErr := d.addPartitions(&wire.CreatePartitionsRequestCreatePartitionsTopic{
+			Name: topic.Name, Count: int32(len(req.Epochs)),
+		}); apiErr != nil {
+			return apiErr
 		}
-		mt.IncompleteAt = d.end + 1
+		mirrored.IncompleteAt = d.end + 1
 	}
 
-	d.setMirrorTopic(mt)
-	d.mirrorNewPartitions(q.Epochs)
+	d.setMirrorTopic(mirrored)
+	d.mirrorNewPartitions(req.Epochs)
 	return nil
 }
 
 // recordMirrorProgress implements MirrorClient.Progress.
-func (d *decision) recordMirrorProgress(broker int32, q MirrorProgress) *apiError {
-	m, f := d.coordinatedMirror(broker, q.Mirror, q.Version)
-	if f != nil {
-		return f
+func (d *decision) recordMirrorProgress(broker int32, req MirrorProgress) *apiError {
+	mirror, apiErr := d.coordinatedMirror(broker, req.Mirror, req.Version)
+	if apiErr != nil {
+		return apiErr
 	}
 
-	if q.Unreachable != nil {
-		m.Unreachable = *q.Unreachable
+	if req.Unreachable != nil {
+		mirror.Unreachable = *req.Unreachable
 	}
-	if q.Omitted != nil && !m.Ended {
-		m.Omitted = *q.Omitted
+	if req.Omitted != nil && !mirror.Ended {
+		mirror.Omitted = *req.Omitted
 	}
-	m.Inventory = cmp.Or(q.Inventory, m.Inventory)
-	m.SnapshotMs = max(m.SnapshotMs, q.SnapshotMs)
-	d.setMirror(m)
-	d.raiseSchemaIDs(m, q.SchemaIDs)
+	mirror.Inventory = cmp.Or(req.Inventory, mirror.Inventory)
+	mirror.SnapshotMs = max(mirror.SnapshotMs, req.SnapshotMs)
+	d.setMirror(mirror)
+	d.raiseSchemaIDs(mirror, req.SchemaIDs)
 
-	for _, progress := range q.Topics {
-		mt, _ := d.image.MirrorTopic(progress.TopicID) // zero, and therefore skipped, if the topic has been deleted
-		if progress.Unreachable != nil && mt.Mirror == m.Name && !d.full() {
-			mt.Unreachable = *progress.Unreachable
-			d.setMirrorTopic(mt)
+	for _, progress := range req.Topics {
+		mirrored, _ := d.image.MirrorTopic(progress.TopicID) // zero, and therefore skipped, if the topic has been deleted
+		if progress.Unreachable != nil && mirrored.Mirror == mirror.Name && !d.full() {
+			mirrored.Unreachable = *progress.Unreachable
+			d.setMirrorTopic(mirrored)
 			continue
 		}
 
-		if mt.Mirror != m.Name || mt.State != metadata.Mirroring || d.full() {
+		if mirrored.Mirror != mirror.Name || mirrored.State != metadata.Mirroring || d.full() {
 			continue
 		}
 
-		if progress.CopiedMs > mt.CopiedMs {
-			mt.CopiedMs = progress.CopiedMs
+		if progress.CopiedMs > mirrored.CopiedMs {
+			mirrored.CopiedMs = progress.CopiedMs
 			// The earlier values of delete.retention.ms no longer matter once the copy is newer than the last change.
-			if mt.CopiedMs > mt.RetentionChangedMs {
-				mt.DeleteRetentionMs = d.deleteRetentionMs(d.image.Config(metadata.TopicResource, d.image.TopicByID(mt.ID).Name))
+			if mirrored.CopiedMs > mirrored.RetentionChangedMs {
+				mirrored.DeleteRetentionMs = d.deleteRetentionMs(d.image.Config(metadata.TopicResource, d.image.TopicByID(mirrored.ID).Name))
 			}
 		}
-		if progress.SnapshotAt >= mt.IncompleteAt {
-			mt.IncompleteAt = 0
+		if progress.SnapshotAt >= mirrored.IncompleteAt {
+			mirrored.IncompleteAt = 0
 		}
-		d.setMirrorTopic(mt)
+		d.setMirrorTopic(mirrored)
 		d.raiseMirrorOffsets(&progress)
 	}
 	return nil
@@ -257,15 +269,15 @@ func (d *decision) recordMirrorProgress(broker int32, q MirrorProgress) *apiErro
 func (d *decision) raiseMirrorOffsets(progress *MirrorTopicProgress) {
 	for number := range d.image.TopicByID(progress.TopicID).Partitions() {
 		old, _ := d.image.MirrorPartition(progress.TopicID, number)
-		p := old
+		next := old
 		if int(number) < len(progress.LogStarts) {
-			p.LogStart = max(p.LogStart, progress.LogStarts[number])
+			next.LogStart = max(next.LogStart, progress.LogStarts[number])
 		}
 		if int(number) < len(progress.CopiedOffsets) {
-			p.CopiedOffset = max(p.CopiedOffset, progress.CopiedOffsets[number])
+			next.CopiedOffset = max(next.CopiedOffset, progress.CopiedOffsets[number])
 		}
-		if p != old {
-			d.add(p.Record(progress.TopicID, number))
+		if next != old {
+			d.add(next.Record(progress.TopicID, number))
 		}
 	}
 }
@@ -286,87 +298,87 @@ func (d *decision) raiseSchemaIDs(m *metadata.Mirror, highest map[string]int32) 
 }
 
 // ledMirrorPartition returns the state of a partition, unless the broker does not lead it in that epoch.
-func (d *decision) ledMirrorPartition(broker int32, q MirrorLeader) (metadata.MirrorPartition, *apiError) {
-	state, ok := d.image.MirrorPartition(q.TopicID, q.Partition)
+func (d *decision) ledMirrorPartition(broker int32, leader MirrorLeader) (metadata.MirrorPartition, *apiError) {
+	state, ok := d.image.MirrorPartition(leader.TopicID, leader.Partition)
 	if !ok {
 		return state, reject(wire.UnknownTopicOrPartition, "The partition is not mirrored.")
 	}
-	if p := d.image.TopicByID(q.TopicID).Partition(q.Partition); p.Leader != broker || p.LeaderEpoch != q.LeaderEpoch {
+	if p := d.image.TopicByID(leader.TopicID).Partition(leader.Partition); p.Leader != broker || p.LeaderEpoch != leader.LeaderEpoch {
 		return state, rejectWithDefaultMessage(wire.FencedLeaderEpoch)
 	}
 	return state, nil
 }
 
 // recordMirrorProblem implements MirrorClient.ReportProblem.
-func (d *decision) recordMirrorProblem(broker int32, q MirrorProblem) (f *apiError) {
-	mt, _ := d.image.MirrorTopic(q.TopicID)
-	if q.Version != 0 {
-		_, f = d.coordinatedMirror(broker, mt.Mirror, q.Version)
+func (d *decision) recordMirrorProblem(broker int32, req MirrorProblem) (apiErr *apiError) {
+	mirrored, _ := d.image.MirrorTopic(req.TopicID)
+	if req.Version != 0 {
+		_, apiErr = d.coordinatedMirror(broker, mirrored.Mirror, req.Version)
 	} else {
-		_, f = d.ledMirrorPartition(broker, q.MirrorLeader)
+		_, apiErr = d.ledMirrorPartition(broker, req.MirrorLeader)
 	}
 
 	// Truncating the text may split a character.
-	cause := strings.ToValidUTF8(q.Cause[:min(len(q.Cause), maxMirrorCause)], "")
+	cause := strings.ToValidUTF8(req.Cause[:min(len(req.Cause), maxMirrorCause)], "")
 	switch {
-	case f != nil:
-		return f
+	case apiErr != nil:
+		return apiErr
 	case cause == "":
 		return reject(wire.InvalidRequest, "The cause is missing.")
-	case !mt.State.Copy():
-		return reject(wire.PolicyViolation, "The topic is %v.", mt.State)
-	case q.Unverified:
-		mt.Unverified, mt.UnverifiedAt = cause, d.end+1
-	case mt.Cause == "" && mt.State == metadata.MirrorPaused:
-		mt.Cause = cause // the topic becomes failed when it is resumed
-	case mt.Cause == "":
-		mt.State, mt.Cause = metadata.MirrorFailed, cause
+	case !mirrored.State.Copy():
+		return reject(wire.PolicyViolation, "The topic is %v.", mirrored.State)
+	case req.Unverified:
+		mirrored.Unverified, mirrored.UnverifiedAt = cause, d.end+1
+	case mirrored.Cause == "" && mirrored.State == metadata.MirrorPaused:
+		mirrored.Cause = cause // the topic becomes failed when it is resumed
+	case mirrored.Cause == "":
+		mirrored.State, mirrored.Cause = metadata.MirrorFailed, cause
 	}
 
-	mt.SourceLost = mt.SourceLost || q.SourceLost
-	d.setMirrorTopic(mt)
+	mirrored.SourceLost = mirrored.SourceLost || req.SourceLost
+	d.setMirrorTopic(mirrored)
 	return nil
 }
 
 // recordMirrorVerified implements MirrorClient.Verified.
-func (d *decision) recordMirrorVerified(_ int32, q MirrorVerification) *apiError {
-	_, topics, f := d.selectMirrorTopics(q.MirrorSelection)
-	for _, mt := range topics {
-		if mt.UnverifiedAt > q.StartedAt {
+func (d *decision) recordMirrorVerified(_ int32, req MirrorVerification) *apiError {
+	_, topics, apiErr := d.selectMirrorTopics(req.MirrorSelection)
+	for _, mirrored := range topics {
+		if mirrored.UnverifiedAt > req.StartedAt {
 			return reject(wire.PolicyViolation, "Topic %s became unverified during the comparison. Run brolga mirror verify again.",
-				d.image.TopicByID(mt.ID).Name)
+				d.image.TopicByID(mirrored.ID).Name)
 		}
 		if !d.full() {
-			mt.Unverified, mt.UnverifiedAt = "", 0
-			d.setMirrorTopic(mt)
+			mirrored.Unverified, mirrored.UnverifiedAt = "", 0
+			d.setMirrorTopic(mirrored)
 		}
 	}
-	return f
+	return apiErr
 }
 
 // restartMirror implements MirrorClient.Restart.
-func (d *decision) restartMirror(broker int32, q MirrorRestart) *apiError {
-	p, f := d.ledMirrorPartition(broker, q.MirrorLeader)
-	mt, _ := d.image.MirrorTopic(q.TopicID)
-	remote, tiered := d.image.RemoteLog(q.TopicID, q.Partition)
+func (d *decision) restartMirror(broker int32, req MirrorRestart) *apiError {
+	partition, apiErr := d.ledMirrorPartition(broker, req.MirrorLeader)
+	mirrored, _ := d.image.MirrorTopic(req.TopicID)
+	remote, tiered := d.image.RemoteLog(req.TopicID, req.Partition)
 	switch {
-	case f != nil:
-		return f
-	case mt.State != metadata.Mirroring:
-		return reject(wire.PolicyViolation, "The topic is %v.", mt.State)
-	case q.Offset <= max(q.EndOffset, p.RestartOffset, remote.EndOffset) || q.Offset > maxSourceOffset:
-		return reject(wire.InvalidRequest, "A partition that ends at offset %d cannot restart at offset %d.", q.EndOffset, q.Offset)
+	case apiErr != nil:
+		return apiErr
+	case mirrored.State != metadata.Mirroring:
+		return reject(wire.PolicyViolation, "The topic is %v.", mirrored.State)
+	case req.Offset <= max(req.EndOffset, partition.RestartOffset, remote.EndOffset) || req.Offset > maxSourceOffset:
+		return reject(wire.InvalidRequest, "A partition that ends at offset %d cannot restart at offset %d.", req.EndOffset, req.Offset)
 	}
 
-	p.RestartOffset, p.SkippedFrom = q.Offset, q.EndOffset
-	p.RestartEpoch = d.incrementLeaderEpoch(q.TopicID, q.Partition)
-	d.add(p.Record(q.TopicID, q.Partition))
+	partition.RestartOffset, partition.SkippedFrom = req.Offset, req.EndOffset
+	partition.RestartEpoch = d.incrementLeaderEpoch(req.TopicID, req.Partition)
+	d.add(partition.Record(req.TopicID, req.Partition))
 
-	mt.IncompleteAt = d.end + 1
-	d.setMirrorTopic(mt)
+	mirrored.IncompleteAt = d.end + 1
+	d.setMirrorTopic(mirrored)
 	if tiered {
-		empty := metadata.RemoteLog{StartOffset: q.Offset, EndOffset: q.Offset, LastEpoch: -1, Version: remote.Version + 1}
-		d.add(new(empty.Record(metadata.RemoteLogKey{TopicID: q.TopicID, Partition: q.Partition})))
+		empty := metadata.RemoteLog{StartOffset: req.Offset, EndOffset: req.Offset, LastEpoch: -1, Version: remote.Version + 1}
+		d.add(new(empty.Record(metadata.RemoteLogKey{TopicID: req.TopicID, Partition: req.Partition})))
 	}
 	return nil
 }
@@ -374,7 +386,6 @@ func (d *decision) restartMirror(broker int32, q MirrorRestart) *apiError {
 // incrementLeaderEpoch starts a new epoch with the same leader, or without one, and returns it.
 func (d *decision) incrementLeaderEpoch(topicID wire.UUID, number int32) int32 {
 	p := d.image.TopicByID(topicID).Partition(number)
-
 	r := new(wire.PartitionChangeRecord)
 	r.SetDefaults()
 	// Naming a leader increments the epoch, even if it is the current one.

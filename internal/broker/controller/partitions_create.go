@@ -11,20 +11,20 @@ func (c *Controller) CreatePartitions(caller Caller, req *wire.CreatePartitionsR
 		d.caller = caller
 
 		resp := &wire.CreatePartitionsResponse{}
-		f := d.tooManyAdditional(req)
-		if f == nil {
+		apiErr := d.tooManyAdditional(req)
+		if apiErr == nil {
 			d.createPartitions(req, resp)
-			f = d.tooLarge()
+			apiErr = d.tooLarge()
 		}
 
 		// A request that is too large fails for all its topics.
-		if f != nil {
+		if apiErr != nil {
 			resp.Results = nil
 			for i := range req.Topics {
-				resp.Results = append(resp.Results, partitionsResult(req.Topics[i].Name, f))
+				resp.Results = append(resp.Results, partitionsResult(req.Topics[i].Name, apiErr))
 			}
 		}
-		if f != nil || req.ValidateOnly {
+		if apiErr != nil || req.ValidateOnly {
 			d.records = nil
 		}
 		return resp, nil
@@ -46,8 +46,8 @@ func (d *decision) tooManyAdditional(req *wire.CreatePartitionsRequest) *apiErro
 	return nil
 }
 
-func partitionsResult(name string, f *apiError) wire.CreatePartitionsResponseCreatePartitionsTopicResult {
-	code, text := f.parts()
+func partitionsResult(name string, apiErr *apiError) wire.CreatePartitionsResponseCreatePartitionsTopicResult {
+	code, text := apiErr.parts()
 	return wire.CreatePartitionsResponseCreatePartitionsTopicResult{Name: name, ErrorCode: code, ErrorMessage: text}
 }
 
@@ -70,34 +70,34 @@ func (d *decision) createPartitions(req *wire.CreatePartitionsRequest, resp *wir
 		}
 
 		before := len(d.records)
-		f := d.checkNotMirrored(requested.Name)
-		if f == nil {
-			f = d.addPartitions(requested)
+		apiErr := d.checkNotMirrored(requested.Name)
+		if apiErr == nil {
+			apiErr = d.addPartitions(requested)
 		}
-		if f != nil {
+		if apiErr != nil {
 			d.records = d.records[:before]
 		}
-		resp.Results = append(resp.Results, partitionsResult(requested.Name, f))
+		resp.Results = append(resp.Results, partitionsResult(requested.Name, apiErr))
 	}
 }
 
 // addPartitions adds the records that grow a topic to the requested number of partitions, or returns an error.
 func (d *decision) addPartitions(requested *wire.CreatePartitionsRequestCreatePartitionsTopic) *apiError {
-	t := d.image.TopicByName(requested.Name)
-	if t == nil {
+	topic := d.image.TopicByName(requested.Name)
+	if topic == nil {
 		return rejectWithoutMessage(wire.UnknownTopicOrPartition)
 	}
 
-	has, want := t.PartitionCount(), int(requested.Count)
+	has, want := topic.PartitionCount(), int(requested.Count)
 	switch {
-	case want > has && isCoordinatorTopic(t.Name):
+	case want > has && isCoordinatorTopic(topic.Name):
 		// Kafka allows this, but most groups then lose their state because their IDs hash to a different partition.
 		return reject(wire.InvalidPartitions, "The number of partitions of %s cannot be changed: group IDs and transactional IDs are "+
-			"mapped to partitions by the partition count, so existing state would no longer be found.", t.Name)
+			"mapped to partitions by the partition count, so existing state would no longer be found.", topic.Name)
 	case want == has:
 		return reject(wire.InvalidPartitions, "Topic already has %d partition(s).", has)
 	case want < has:
-		return reject(wire.InvalidPartitions, "The topic %s currently has %d partition(s); %d would not be an increase.", t.Name, has, want)
+		return reject(wire.InvalidPartitions, "The topic %s currently has %d partition(s); %d would not be an increase.", topic.Name, has, want)
 	case requested.Assignments != nil && len(requested.Assignments) != want-has:
 		return reject(wire.InvalidReplicaAssignment, "Attempted to add %d additional partition(s), but only %d assignment(s) were specified.",
 			want-has, len(requested.Assignments))
@@ -105,22 +105,22 @@ func (d *decision) addPartitions(requested *wire.CreatePartitionsRequestCreatePa
 	if has == 0 {
 		return rejectWithoutMessage(wire.UnknownServerError) // brolga never creates a topic without partitions
 	}
-	if f := checkPartitionNames(t.Name, want); f != nil {
-		return f
+	if apiErr := checkPartitionNames(topic.Name, want); apiErr != nil {
+		return apiErr
 	}
 
 	// During a reassignment, new partitions get the target replication factor, not the temporary one.
-	replicas := reassignedSize(t.Partition(0))
-	added, f := d.assignAdditional(requested, has, want-has, replicas)
-	if f == nil {
-		f = d.admitPartitions(added)
+	replicas := reassignedSize(topic.Partition(0))
+	added, apiErr := d.assignAdditional(requested, has, want-has, replicas)
+	if apiErr == nil {
+		apiErr = d.admitPartitions(added)
 	}
-	if f != nil {
-		return f
+	if apiErr != nil {
+		return apiErr
 	}
 
 	for i, a := range added {
-		d.addPartition(t.ID, has+i, a)
+		d.addPartition(topic.ID, has+i, a)
 	}
 	return nil
 }
@@ -134,9 +134,9 @@ func (d *decision) assignAdditional(
 	}
 	added := make([]assignment, n)
 	for i := range added {
-		a, f := d.clientAssignment(first+i, requested.Assignments[i].BrokerIds, replicas)
-		if f != nil {
-			return nil, f
+		a, apiErr := d.clientAssignment(first+i, requested.Assignments[i].BrokerIds, replicas)
+		if apiErr != nil {
+			return nil, apiErr
 		}
 		added[i] = a
 	}

@@ -26,9 +26,9 @@ func (c *Controller) AlterPartitionReassignments(
 			row := wire.AlterPartitionReassignmentsResponseReassignableTopicResponse{Name: requested.Name}
 			for j := range requested.Partitions {
 				p := &requested.Partitions[j]
-				f := d.reassignOnce(done, requested.Name, p, req.AllowReplicationFactorChange)
+				apiErr := d.reassignOnce(done, requested.Name, p, req.AllowReplicationFactorChange)
 				result := reassigned{PartitionIndex: p.PartitionIndex}
-				result.ErrorCode, result.ErrorMessage = f.parts()
+				result.ErrorCode, result.ErrorMessage = apiErr.parts()
 				row.Partitions = append(row.Partitions, result)
 			}
 			resp.Responses = append(resp.Responses, row)
@@ -41,17 +41,17 @@ func (c *Controller) AlterPartitionReassignments(
 
 // reassignOnce adds the record for one reassignment, or returns an error. A partition may only appear once per request,
 // because a second change would not see the first.
-func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, requested *reassignable, mayResize bool) *apiError {
-	t := d.image.TopicByName(topic)
-	if t == nil {
-		return reject(wire.UnknownTopicOrPartition, "Unable to find a topic named %s.", topic)
+func (d *decision) reassignOnce(done map[partitionKey]bool, name string, requested *reassignable, mayResize bool) *apiError {
+	topic := d.image.TopicByName(name)
+	if topic == nil {
+		return reject(wire.UnknownTopicOrPartition, "Unable to find a topic named %s.", name)
 	}
 
-	p := t.Partition(requested.PartitionIndex)
-	key := partitionKey{t.ID, requested.PartitionIndex}
+	partition := topic.Partition(requested.PartitionIndex)
+	key := partitionKey{topic.ID, requested.PartitionIndex}
 	switch {
-	case p == nil:
-		return reject(wire.UnknownTopicOrPartition, "Unable to find partition %s:%d.", topic, requested.PartitionIndex)
+	case partition == nil:
+		return reject(wire.UnknownTopicOrPartition, "Unable to find partition %s:%d.", name, requested.PartitionIndex)
 	case done[key]:
 		return reject(wire.InvalidRequest, "The partition appears in the request more than once.")
 	case d.full():
@@ -59,21 +59,21 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, reques
 	}
 	done[key] = true
 
-	settings := d.electionSettings(topic)
-	var c partitionChange
-	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
-	var f *apiError
+	settings := d.electionSettings(name)
+	var change partitionChange
+	change.begin(d, settings, topic.ID, requested.PartitionIndex, partition)
+	var apiErr *apiError
 	if requested.Replicas == nil { // a null list cancels the reassignment
-		c.unclean = settings.unclean
-		f = c.cancelReassignment(topic)
+		change.unclean = settings.unclean
+		apiErr = change.cancelReassignment(name)
 	} else {
-		f = c.reassign(requested.Replicas, mayResize)
+		apiErr = change.reassign(requested.Replicas, mayResize)
 	}
-	if f != nil {
-		return f
+	if apiErr != nil {
+		return apiErr
 	}
 
-	if r := c.record(); r != nil {
+	if r := change.record(); r != nil {
 		d.add(r)
 	}
 	return nil
@@ -82,11 +82,11 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, reques
 // reassign starts a reassignment to target. Replicas to be removed stay until the target replicas are in sync. Replicas
 // that an earlier reassignment was adding still count as added, so that canceling restores the original list.
 func (c *partitionChange) reassign(target []int32, mayResize bool) *apiError {
-	if f := c.d.checkReplicas(target, 0); f != nil {
-		return f
+	if apiErr := c.d.checkReplicas(target, 0); apiErr != nil {
+		return apiErr
 	}
-	if f := c.d.checkNotLeaving(difference(target, c.from.Replicas)); f != nil {
-		return f
+	if apiErr := c.d.checkNotLeaving(difference(target, c.from.Replicas)); apiErr != nil {
+		return apiErr
 	}
 	if size := reassignedSize(c.from); !mayResize && len(target) != size {
 		return reject(wire.InvalidReplicationFactor, "The replication factor is changed from %d to %d", size, len(target))

@@ -72,63 +72,63 @@ type TopicRestored struct {
 }
 
 // createRestoredTopic implements CreateRestoredTopic.
-func (d *decision) createRestoredTopic(broker int32, r TopicRestore) (TopicRestored, *apiError) {
-	if t := d.image.TopicByID(r.TopicID); t != nil && t.Name == r.Name { // a retry after a lost response
+func (d *decision) createRestoredTopic(broker int32, req TopicRestore) (TopicRestored, *apiError) {
+	if t := d.image.TopicByID(req.TopicID); t != nil && t.Name == req.Name { // a retry after a lost response
 		return TopicRestored{len(t.Partition(0).Replicas)}, nil
 	}
-	if f := d.checkTopicRestore(&r); f != nil {
-		return TopicRestored{}, f
+	if apiErr := d.checkTopicRestore(&req); apiErr != nil {
+		return TopicRestored{}, apiErr
 	}
 
-	replicas := min(r.ReplicationFactor, max(newPlacer(d.image, d.Rand).Total, 1))
-	t := wire.CreateTopicsRequestCreatableTopic{Name: r.Name, NumPartitions: int32(len(r.Logs)), ReplicationFactor: int16(replicas)}
-	for _, key := range slices.Sorted(maps.Keys(r.Configs)) {
-		t.Configs = append(t.Configs, topicConfigs(key, r.Configs[key])...)
+	replicas := min(req.ReplicationFactor, max(newPlacer(d.image, d.Rand).Total, 1))
+	topic := wire.CreateTopicsRequestCreatableTopic{Name: req.Name, NumPartitions: int32(len(req.Logs)), ReplicationFactor: int16(replicas)}
+	for _, key := range slices.Sorted(maps.Keys(req.Configs)) {
+		topic.Configs = append(topic.Configs, topicConfigs(key, req.Configs[key])...)
 	}
 
 	caller := Caller{ClientID: CreateRestoredTopic, Broker: broker}
-	configs, partitions, f := d.planTopic(caller, &t)
-	if f != nil {
-		return TopicRestored{}, f
+	configs, partitions, apiErr := d.planTopic(caller, &topic)
+	if apiErr != nil {
+		return TopicRestored{}, apiErr
 	}
 
-	d.addTopic(r.Name, r.TopicID, configs, partitions)
-	if f := d.tooLarge(); f != nil || r.ValidateOnly {
+	d.addTopic(req.Name, req.TopicID, configs, partitions)
+	if apiErr := d.tooLarge(); apiErr != nil || req.ValidateOnly {
 		d.records = nil
-		return TopicRestored{replicas}, f
+		return TopicRestored{replicas}, apiErr
 	}
 
 	for _, record := range d.records {
 		if p, ok := record.(*wire.PartitionRecord); ok {
-			p.LeaderEpoch = r.LeaderEpoch
+			p.LeaderEpoch = req.LeaderEpoch
 		}
 	}
 
-	for i := range r.Logs {
-		l := r.Logs[i].RemoteLog()
-		if f := d.checkRestoredLog(l, r.LeaderEpoch); f != nil {
-			return TopicRestored{}, f
+	for i := range req.Logs {
+		l := req.Logs[i].RemoteLog()
+		if apiErr := d.checkRestoredLog(l, req.LeaderEpoch); apiErr != nil {
+			return TopicRestored{}, apiErr
 		}
 		l.Version = d.end + 1 // as in updateRemoteLog, versions start at the metadata offset
-		d.add(new(l.Record(metadata.RemoteLogKey{TopicID: r.TopicID, Partition: int32(i)})))
+		d.add(new(l.Record(metadata.RemoteLogKey{TopicID: req.TopicID, Partition: int32(i)})))
 	}
 
-	d.add(&wire.RestoredTopicRecord{TopicId: r.TopicID}) // suspends the topic's retention
-	d.restoreSchemaTopic(&r)
+	d.add(&wire.RestoredTopicRecord{TopicId: req.TopicID}) // suspends the topic's retention
+	d.restoreSchemaTopic(&req)
 	d.caller = caller // makes decide log the new topic
 	return TopicRestored{replicas}, nil
 }
 
 // checkTopicRestore makes the checks that the creation of an empty topic does not need.
-func (d *decision) checkTopicRestore(r *TopicRestore) *apiError {
-	switch _, registered := d.image.Backup(r.BackupID); {
+func (d *decision) checkTopicRestore(req *TopicRestore) *apiError {
+	switch _, registered := d.image.Backup(req.BackupID); {
 	case !registered:
 		return reject(wire.InvalidUpdateVersion, "The backup has expired or been deleted. Choose another one.")
-	case metadata.InternalTopic(r.Name) || r.Name == metadata.ClusterMetadataTopic:
-		return reject(wire.InvalidTopicException, "The name %s is reserved for an internal topic.", r.Name)
-	case len(r.Logs) > maxNewPartitions:
+	case metadata.InternalTopic(req.Name) || req.Name == metadata.ClusterMetadataTopic:
+		return reject(wire.InvalidTopicException, "The name %s is reserved for an internal topic.", req.Name)
+	case len(req.Logs) > maxNewPartitions:
 		return reject(wire.PolicyViolation, "A topic with more than %d partitions cannot be created in one step.", maxNewPartitions)
-	case r.ReplicationFactor < 1 || (!r.ValidateOnly && (r.TopicID.IsZero() || d.image.TopicByID(r.TopicID) != nil)):
+	case req.ReplicationFactor < 1 || (!req.ValidateOnly && (req.TopicID.IsZero() || d.image.TopicByID(req.TopicID) != nil)):
 		return reject(wire.InvalidRequest, "Invalid replication factor or topic ID.")
 	}
 

@@ -37,8 +37,8 @@ func (d *decision) checkACLPrincipal(principal string) *apiError {
 }
 
 // ChangeRole adds and removes members of a role. The caller must have authorized the request.
-func (c *Controller) ChangeRole(q adminapi.RoleChange) (adminapi.RoleChanged, error) {
-	if err := checkRoleChange(&q); err != nil {
+func (c *Controller) ChangeRole(req adminapi.RoleChange) (adminapi.RoleChanged, error) {
+	if err := checkRoleChange(&req); err != nil {
 		return adminapi.RoleChanged{}, err
 	}
 	return decide(c, func(d *decision) (changed adminapi.RoleChanged, err error) {
@@ -46,34 +46,34 @@ func (c *Controller) ChangeRole(q adminapi.RoleChange) (adminapi.RoleChanged, er
 			return changed, wire.Errorf(wire.InvalidRequest, "%s", metadata.OwnFormatsRequired("roles"))
 		}
 
-		members := d.image.MembersOf(q.Role)
+		members := d.image.MembersOf(req.Role)
 		isMember := func(principal string) bool {
 			_, found := slices.BinarySearch(members, principal)
 			return found
 		}
 
 		// Adding a current member is a no-op, whereas removing a principal that is not a member is an error.
-		changed.Added = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(q.Add))), isMember)
-		changed.Removed = slices.Compact(slices.Sorted(slices.Values(q.Remove)))
-		if q.Delete {
+		changed.Added = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(req.Add))), isMember)
+		changed.Removed = slices.Compact(slices.Sorted(slices.Values(req.Remove)))
+		if req.Delete {
 			if len(members) == 0 {
-				return changed, wire.Errorf(wire.ResourceNotFound, "Role %s has no members.", q.Role)
+				return changed, wire.Errorf(wire.ResourceNotFound, "Role %s has no members.", req.Role)
 			}
 			changed.Removed = members
 		}
 
 		for _, member := range changed.Removed {
 			if !isMember(member) {
-				return changed, wire.Errorf(wire.ResourceNotFound, "%s is not a member of role %s.", member, q.Role)
+				return changed, wire.Errorf(wire.ResourceNotFound, "%s is not a member of role %s.", member, req.Role)
 			}
-			d.add(&wire.RoleMemberRecord{Role: q.Role, Member: member, Removed: true})
+			d.add(&wire.RoleMemberRecord{Role: req.Role, Member: member, Removed: true})
 		}
 		for _, member := range changed.Added {
 			p, _ := auth.ParsePrincipal(member) // validated by checkRoleChange
 			if len(d.image.ACLIndex().DirectRoles(p)) >= maxRolesPerMember {
 				return changed, wire.Errorf(wire.PolicyViolation, "%s already has %d roles, which is the limit.", member, maxRolesPerMember)
 			}
-			d.add(&wire.RoleMemberRecord{Role: q.Role, Member: member})
+			d.add(&wire.RoleMemberRecord{Role: req.Role, Member: member})
 		}
 
 		growth := len(changed.Added) - len(changed.Removed)
@@ -85,13 +85,13 @@ func (c *Controller) ChangeRole(q adminapi.RoleChange) (adminapi.RoleChanged, er
 	})
 }
 
-func checkRoleChange(q *adminapi.RoleChange) error {
-	if err := auth.CheckRoleName(q.Role); err != nil {
+func checkRoleChange(req *adminapi.RoleChange) error {
+	if err := auth.CheckRoleName(req.Role); err != nil {
 		return wire.Errorf(wire.InvalidRequest, "Invalid role: %v.", err)
 	}
 
-	members := slices.Concat(q.Add, q.Remove)
-	if q.Delete == (len(members) > 0) {
+	members := slices.Concat(req.Add, req.Remove)
+	if req.Delete == (len(members) > 0) {
 		return wire.Errorf(wire.InvalidRequest, "Either name the members to add or remove, or delete the role.")
 	}
 
@@ -100,7 +100,7 @@ func checkRoleChange(q *adminapi.RoleChange) error {
 			return wire.Errorf(wire.InvalidRequest, "Invalid member %.100q: %v.", member, err)
 		}
 	}
-	if slices.ContainsFunc(q.Add, func(member string) bool { return slices.Contains(q.Remove, member) }) {
+	if slices.ContainsFunc(req.Add, func(member string) bool { return slices.Contains(req.Remove, member) }) {
 		return wire.Errorf(wire.InvalidRequest, "A member cannot be both added and removed.")
 	}
 	return nil

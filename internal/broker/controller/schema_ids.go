@@ -18,50 +18,50 @@ const (
 )
 
 // ReserveSchemaID implements adminapi.SchemaReserveOperation.
-func (c *Controller) ReserveSchemaID(q adminapi.SchemaReservation) (adminapi.SchemaReserved, error) {
+func (c *Controller) ReserveSchemaID(req adminapi.SchemaReservation) (adminapi.SchemaReserved, error) {
 	return decide(c, func(d *decision) (result adminapi.SchemaReserved, _ error) {
-		counter, err := d.schemaCounter(q.SchemaTopic, q.Context)
+		counter, err := d.schemaCounter(req.SchemaTopic, req.Context)
 		if err != nil {
 			return result, err
 		}
 
-		topic, skipped, err := d.observeSchemaLog(q.SchemaTopic, q.Log)
+		topic, skipped, err := d.observeSchemaLog(req.SchemaTopic, req.Log)
 		if err != nil {
 			return result, err
 		}
 		d.setSchemaTopic(topic)
 
-		result.ID = q.ID
-		if q.ID <= 0 { // otherwise an import asks for this ID
-			if result.ID, err = d.nextSchemaID(&counter, &q, skipped); err != nil {
+		result.ID = req.ID
+		if req.ID <= 0 { // otherwise an import asks for this ID
+			if result.ID, err = d.nextSchemaID(&counter, &req, skipped); err != nil {
 				return result, err
 			}
-		} else if was, ok := counter.Fingerprint(q.ID); ok && was != q.Fingerprint && was != q.Original {
+		} else if reserved, ok := counter.Fingerprint(req.ID); ok && reserved != req.Fingerprint && reserved != req.Original {
 			return result, wire.Errorf(wire.PolicyViolation, "Id %d in context %s was given to another schema. Records may still "+
-				"refer to it, so it cannot be reused; import into another context.", q.ID, q.Context)
+				"refer to it, so it cannot be reused; import into another context.", req.ID, req.Context)
 		}
 
 		d.addSchemaIDs(&counter, adminapi.SchemaIDs{
-			SchemaTopic: q.SchemaTopic, Context: q.Context, Highest: q.Highest,
-			IDs: []adminapi.SchemaID{{ID: result.ID, Fingerprint: q.Fingerprint}},
+			SchemaTopic: req.SchemaTopic, Context: req.Context, Highest: req.Highest,
+			IDs: []adminapi.SchemaID{{ID: result.ID, Fingerprint: req.Fingerprint}},
 		})
-		d.chargeSchemaUsage(q.SchemaTopic)
+		d.chargeSchemaUsage(req.SchemaTopic)
 		return result, nil
 	})
 }
 
 // nextSchemaID returns the ID for a new schema. If that skips IDs, it updates counter.Skipped.
-func (d *decision) nextSchemaID(counter *metadata.SchemaCounter, q *adminapi.SchemaReservation, skipped int64) (int32, error) {
+func (d *decision) nextSchemaID(counter *metadata.SchemaCounter, req *adminapi.SchemaReservation, skipped int64) (int32, error) {
 	// A retry, or another node with the same schema, gets the same ID.
-	for id, fingerprint := range counter.FingerprintsFrom(q.Highest) {
-		if id > q.Highest && fingerprint == q.Fingerprint {
+	for id, fingerprint := range counter.FingerprintsFrom(req.Highest) {
+		if id > req.Highest && fingerprint == req.Fingerprint {
 			return id, nil
 		}
 	}
 
-	highest := max(counter.Highest, q.Highest, d.image.SchemaIDFloor())
+	highest := max(counter.Highest, req.Highest, d.image.SchemaIDFloor())
 	if highest == math.MaxInt32 {
-		return 0, wire.Errorf(wire.PolicyViolation, "Context %s has used up its schema IDs.", q.Context)
+		return 0, wire.Errorf(wire.PolicyViolation, "Context %s has used up its schema IDs.", req.Context)
 	}
 
 	// The context skips the IDs that it has not skipped yet, but at most half of those that remain.
@@ -71,115 +71,120 @@ func (d *decision) nextSchemaID(counter *metadata.SchemaCounter, q *adminapi.Sch
 }
 
 // RecordSchemaIDs implements adminapi.SchemaRecordOperation.
-func (c *Controller) RecordSchemaIDs(q adminapi.SchemaIDs) (struct{}, error) {
+func (c *Controller) RecordSchemaIDs(req adminapi.SchemaIDs) (struct{}, error) {
 	return decide(c, func(d *decision) (struct{}, error) {
-		counter, err := d.schemaCounter(q.SchemaTopic, q.Context)
+		counter, err := d.schemaCounter(req.SchemaTopic, req.Context)
 		if err == nil {
-			d.addSchemaIDs(&counter, q)
-			d.chargeSchemaUsage(q.SchemaTopic)
+			d.addSchemaIDs(&counter, req)
+			d.chargeSchemaUsage(req.SchemaTopic)
 		}
 		return struct{}{}, err
 	})
 }
 
 // CheckpointSchemas implements adminapi.SchemaCheckpointOperation.
-func (c *Controller) CheckpointSchemas(q adminapi.SchemaCheckpoint) (struct{}, error) {
+func (c *Controller) CheckpointSchemas(req adminapi.SchemaCheckpoint) (struct{}, error) {
 	return decide(c, func(d *decision) (struct{}, error) {
-		t, _, err := d.observeSchemaLog(q.SchemaTopic, q.Log)
+		topic, _, err := d.observeSchemaLog(req.SchemaTopic, req.Log)
 		if err != nil {
 			return struct{}{}, err
 		}
 
 		// A checkpoint from an earlier leader epoch is ignored, as is one of a topic that observeSchemaLog has not accepted.
-		if t.TopicId == q.Log.TopicID && q.Log.LeaderEpoch >= t.LeaderEpoch {
-			t.LeaderEpoch = q.Log.LeaderEpoch
-			t.EndOffset = max(t.EndOffset, q.Log.EndOffset)
-			t.Unread = false
-			t.Truncated = t.Truncated && !q.AcceptLoss
+		if topic.TopicId == req.Log.TopicID && req.Log.LeaderEpoch >= topic.LeaderEpoch {
+			topic.LeaderEpoch = req.Log.LeaderEpoch
+			topic.EndOffset = max(topic.EndOffset, req.Log.EndOffset)
+			topic.Unread = false
+			topic.Truncated = topic.Truncated && !req.AcceptLoss
 		}
 
-		d.setSchemaTopic(t)
-		d.chargeSchemaUsage(q.SchemaTopic)
+		d.setSchemaTopic(topic)
+		d.chargeSchemaUsage(req.SchemaTopic)
 		return struct{}{}, nil
 	})
 }
 
 // checkSchemaTopic returns an error if nothing can be stored for a registry.
-func (d *decision) checkSchemaTopic(q adminapi.SchemaTopic) error {
-	name := q.Topic
+func (d *decision) checkSchemaTopic(registry adminapi.SchemaTopic) error {
+	name := registry.Topic
 	switch _, known := d.image.SchemaTopic(name); {
 	case !d.image.HasOwnFormats():
 		return wire.Errorf(wire.UnsupportedVersion, "%s", metadata.OwnFormatsRequired("reserved schema IDs"))
 	case known:
 	case d.image.TopicByName(name) == nil:
 		return wire.Errorf(wire.UnknownTopicOrPartition, "The schema registry's topic does not exist.")
-	case d.schemaRoom(q).Topics <= 0:
+	case d.schemaRoom(registry).Topics <= 0:
 		return wire.Errorf(wire.PolicyViolation, "Too many topics have stored schemas. Use one of them, or the topic %s.", metadata.SchemasTopic)
 	}
 	return nil
 }
 
 // schemaCounter returns the counter of a context, or an error if it cannot be stored.
-func (d *decision) schemaCounter(q adminapi.SchemaTopic, context string) (metadata.SchemaCounter, error) {
-	counter, ok := d.image.SchemaCounter(metadata.SchemaContext{Topic: q.Topic, Name: context})
+func (d *decision) schemaCounter(registry adminapi.SchemaTopic, context string) (metadata.SchemaCounter, error) {
+	counter, ok := d.image.SchemaCounter(metadata.SchemaContext{Topic: registry.Topic, Name: context})
 	switch {
 	case ok:
 	case len(context) > maxSchemaContextBytes:
 		return counter, wire.Errorf(wire.PolicyViolation, "The name of a context can have at most %d bytes.", maxSchemaContextBytes)
-	case d.schemaRoom(q).Contexts <= 0, q.Topic != metadata.SchemasTopic && d.image.SchemaContexts(q.Topic) >= maxContextsPerCustomTopic:
+	case d.schemaRoom(registry).Contexts <= 0,
+		registry.Topic != metadata.SchemasTopic && d.image.SchemaContexts(registry.Topic) >= maxContextsPerCustomTopic:
 		return counter, wire.Errorf(wire.PolicyViolation, "This registry cannot reserve schema IDs for more contexts. Use an existing context.")
 	}
-	return counter, d.checkSchemaTopic(q)
+	return counter, d.checkSchemaTopic(registry)
 }
 
 // addSchemaIDs reserves the IDs that are not reserved yet. A fingerprint is never replaced.
-func (d *decision) addSchemaIDs(counter *metadata.SchemaCounter, q adminapi.SchemaIDs) {
-	r := &wire.SchemaIdsRecord{Topic: q.Topic, Context: q.Context, Highest: max(counter.Highest, q.Highest), Skipped: counter.Skipped}
-	room := d.schemaRoom(q.SchemaTopic).Fingerprints
-	for _, id := range q.IDs {
-		r.Highest = max(r.Highest, id.ID)
-		if _, ok := counter.Fingerprint(id.ID); !ok && len(r.Ids) < room {
-			r.Ids = append(r.Ids, wire.SchemaFingerprint{Id: id.ID, Fingerprint: id.Fingerprint})
+func (d *decision) addSchemaIDs(counter *metadata.SchemaCounter, req adminapi.SchemaIDs) {
+	record := &wire.SchemaIdsRecord{
+		Topic: req.Topic, Context: req.Context, Highest: max(counter.Highest, req.Highest), Skipped: counter.Skipped,
+	}
+	room := d.schemaRoom(req.SchemaTopic).Fingerprints
+	for _, id := range req.IDs {
+		record.Highest = max(record.Highest, id.ID)
+		if _, ok := counter.Fingerprint(id.ID); !ok && len(record.Ids) < room {
+			record.Ids = append(record.Ids, wire.SchemaFingerprint{Id: id.ID, Fingerprint: id.Fingerprint})
 		}
 	}
 
-	if r.Highest > counter.Highest || len(r.Ids) > 0 {
-		d.add(r)
+	if record.Highest > counter.Highest || len(record.Ids) > 0 {
+		d.add(record)
 	}
 }
 
 // observeSchemaLog compares a registry's log with what it is known to have had. It returns the state to store, and the
 // resulting Image.SkippedSchemaIDs.
-func (d *decision) observeSchemaLog(q adminapi.SchemaTopic, log adminapi.SchemaLog) (t wire.SchemaTopicRecord, skipped int64, _ error) {
-	name := q.Topic
-	if err := d.checkSchemaTopic(q); err != nil {
-		return t, 0, err
+func (d *decision) observeSchemaLog(
+	registry adminapi.SchemaTopic, log adminapi.SchemaLog,
+) (topic wire.SchemaTopicRecord, skipped int64, _ error) {
+	name := registry.Topic
+	if err := d.checkSchemaTopic(registry); err != nil {
+		return topic, 0, err
 	}
 	if current := d.image.TopicByName(name); current == nil || current.ID != log.TopicID {
-		return t, 0, wire.Errorf(wire.UnknownTopicOrPartition, "The schema registry's topic has been deleted.")
+		return topic, 0, wire.Errorf(wire.UnknownTopicOrPartition, "The schema registry's topic has been deleted.")
 	}
 
-	t, known := d.image.SchemaTopic(name)
+	topic, known := d.image.SchemaTopic(name)
 	skipped = d.image.SkippedSchemaIDs()
-	if t.TopicId != log.TopicID { // the topic is new, or has been re-created
+	if topic.TopicId != log.TopicID { // the topic is new, or has been re-created
 		if known && !log.Owned { // any client may have created this topic by asking for it
-			return t, skipped, nil
+			return topic, skipped, nil
 		}
-		return wire.SchemaTopicRecord{Topic: name, TopicId: log.TopicID, StartOffset: log.StartOffset}, d.skipUnreadSchemas(t), nil
+		return wire.SchemaTopicRecord{Topic: name, TopicId: log.TopicID, StartOffset: log.StartOffset}, d.skipUnreadSchemas(topic), nil
 	}
 
-	if log.StartOffset > t.StartOffset {
-		t.StartOffset = log.StartOffset
-		t.Truncated = true
-		skipped = d.skipUnreadSchemas(t)
+	if log.StartOffset > topic.StartOffset {
+		topic.StartOffset = log.StartOffset
+		topic.Truncated = true
+		skipped = d.skipUnreadSchemas(topic)
 	}
 
 	// Within one epoch, a shorter log is only an older observation.
-	if log.LeaderEpoch > t.LeaderEpoch && log.EndOffset < t.EndOffset {
-		t.LeaderEpoch, t.EndOffset = log.LeaderEpoch, log.EndOffset
-		t.Truncated = true
+	if log.LeaderEpoch > topic.LeaderEpoch && log.EndOffset < topic.EndOffset {
+		topic.LeaderEpoch, topic.EndOffset = log.LeaderEpoch, log.EndOffset
+		topic.Truncated = true
 	}
-	return t, skipped, nil
+	return topic, skipped, nil
 }
 
 // skipUnreadSchemas skips IDs if a topic that has lost records was never read. It returns the resulting Image.SkippedSchemaIDs.

@@ -17,10 +17,10 @@ const maxContextsPerCustomTopic = maxSchemaContexts / 4
 func dividesSchemaLimits(topic string) bool { return topic != metadata.SchemasTopic }
 
 // schemaRoom returns the entries that a request may add.
-func (d *decision) schemaRoom(q adminapi.SchemaTopic) metadata.SchemaUsage {
-	used, own := d.image.SchemaUsage(q.Topic), d.image.SchemaUsageOf(q.Principal)
+func (d *decision) schemaRoom(registry adminapi.SchemaTopic) metadata.SchemaUsage {
+	used, own := d.image.SchemaUsage(registry.Topic), d.image.SchemaUsageOf(registry.Principal)
 	room := func(capacity, used int, own int32) int {
-		if dividesSchemaLimits(q.Topic) {
+		if dividesSchemaLimits(registry.Topic) {
 			return fair.Room(capacity, used, int(own))
 		}
 		return capacity - used
@@ -34,8 +34,8 @@ func (d *decision) schemaRoom(q adminapi.SchemaTopic) metadata.SchemaUsage {
 }
 
 // chargeSchemaUsage charges the entries that the decision adds to the principal of its request.
-func (d *decision) chargeSchemaUsage(q adminapi.SchemaTopic) {
-	before := d.image.SchemaUsageOf(q.Principal)
+func (d *decision) chargeSchemaUsage(registry adminapi.SchemaTopic) {
+	before := d.image.SchemaUsageOf(registry.Principal)
 	after := before
 	for _, r := range d.records {
 		switch r := r.(type) {
@@ -51,7 +51,7 @@ func (d *decision) chargeSchemaUsage(q adminapi.SchemaTopic) {
 		}
 	}
 
-	if after != before && dividesSchemaLimits(q.Topic) {
+	if after != before && dividesSchemaLimits(registry.Topic) {
 		d.add(&after)
 	}
 }

@@ -57,10 +57,10 @@ func (c *Controller) AlterUserScramCredentials(
 			})
 		}
 
-		if f := d.tooLarge(); f != nil {
+		if apiErr := d.tooLarge(); apiErr != nil {
 			d.records = nil
 			for i := range resp.Results {
-				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = f.code, f.text
+				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apiErr.code, apiErr.text
 			}
 		}
 		return resp, nil
@@ -84,8 +84,8 @@ func (s scramChanges) add(user string, prepare func() (wire.Record, *apiError)) 
 	case twice:
 		s[user] = scramChange{err: reject(wire.DuplicateResource, "A user credential cannot be altered twice in the same request")}
 	default:
-		record, f := prepare()
-		s[user] = scramChange{record, f}
+		record, apiErr := prepare()
+		s[user] = scramChange{record, apiErr}
 	}
 }
 
@@ -123,8 +123,8 @@ func (d *decision) checkScram(user string, mechanism int8) *apiError {
 
 // removeScram returns the record that deletes a credential.
 func (d *decision) removeScram(del *wire.AlterUserScramCredentialsRequestScramCredentialDeletion) (wire.Record, *apiError) {
-	if f := d.checkScram(del.Name, del.Mechanism); f != nil {
-		return nil, f
+	if apiErr := d.checkScram(del.Name, del.Mechanism); apiErr != nil {
+		return nil, apiErr
 	}
 
 	for c := range d.image.ScramCredentials() {
@@ -137,22 +137,22 @@ func (d *decision) removeScram(del *wire.AlterUserScramCredentialsRequestScramCr
 
 // storeScram derives the stored key and the server key from the salted password, which is not stored (RFC 5802, section
 // 3).
-func (d *decision) storeScram(up *wire.AlterUserScramCredentialsRequestScramCredentialUpsertion) (wire.Record, *apiError) {
-	f := d.checkScram(up.Name, up.Mechanism)
+func (d *decision) storeScram(upsertion *wire.AlterUserScramCredentialsRequestScramCredentialUpsertion) (wire.Record, *apiError) {
+	apiErr := d.checkScram(upsertion.Name, upsertion.Mechanism)
 	switch {
-	case f != nil:
-		return nil, f
-	case up.Iterations < minScramIterations:
+	case apiErr != nil:
+		return nil, apiErr
+	case upsertion.Iterations < minScramIterations:
 		return nil, reject(wire.UnacceptableCredential, "Too few iterations")
-	case up.Iterations > maxScramIterations:
+	case upsertion.Iterations > maxScramIterations:
 		return nil, reject(wire.UnacceptableCredential, "Too many iterations")
-	case len(up.SaltedPassword) == 0:
+	case len(upsertion.SaltedPassword) == 0:
 		return nil, reject(wire.UnacceptableCredential, "The salted password must not be empty")
 	}
 
-	newHash := scramHash(up.Mechanism)
+	newHash := scramHash(upsertion.Mechanism)
 	keyed := func(text string) []byte {
-		mac := hmac.New(newHash, up.SaltedPassword)
+		mac := hmac.New(newHash, upsertion.SaltedPassword)
 		mac.Write([]byte(text))
 		return mac.Sum(nil)
 	}
@@ -160,7 +160,7 @@ func (d *decision) storeScram(up *wire.AlterUserScramCredentialsRequestScramCred
 	stored := newHash()
 	stored.Write(keyed("Client Key"))
 	return &wire.UserScramCredentialRecord{
-		Name: up.Name, Mechanism: up.Mechanism, Salt: up.Salt, Iterations: up.Iterations,
+		Name: upsertion.Name, Mechanism: upsertion.Mechanism, Salt: upsertion.Salt, Iterations: upsertion.Iterations,
 		StoredKey: stored.Sum(nil), ServerKey: keyed("Server Key"),
 	}, nil
 }

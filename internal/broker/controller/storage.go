@@ -48,8 +48,8 @@ func (c *Controller) UpdateRemoteLogs(_ Caller, req *wire.UpdateRemoteLogsReques
 
 // checkStorageRequest rejects a stale broker epoch, and any request while the cluster may not use brolga's own formats.
 func (d *decision) checkStorageRequest(broker int32, epoch int64) wire.ErrorCode {
-	if _, f := d.brokerOf(broker, epoch); f != nil {
-		return f.code
+	if _, apiErr := d.brokerOf(broker, epoch); apiErr != nil {
+		return apiErr.code
 	}
 	if !d.image.HasOwnFormats() {
 		return wire.UnsupportedVersion
@@ -58,30 +58,30 @@ func (d *decision) checkStorageRequest(broker int32, epoch int64) wire.ErrorCode
 }
 
 // updateRemoteLog adds the record for one pointer, or returns one of the errors of UpdateRemoteLogs.
-func (d *decision) updateRemoteLog(broker int32, u *wire.RemoteLogUpdate) wire.ErrorCode {
-	key, next := metadata.RemoteLogOf(&u.Log)
-	t := d.image.TopicByID(key.TopicID)
-	if t == nil {
+func (d *decision) updateRemoteLog(broker int32, update *wire.RemoteLogUpdate) wire.ErrorCode {
+	key, next := metadata.RemoteLogOf(&update.Log)
+	topic := d.image.TopicByID(key.TopicID)
+	if topic == nil {
 		return wire.UnknownTopicId
 	}
 
-	p := t.Partition(key.Partition)
+	partition := topic.Partition(key.Partition)
 	current, exists := d.image.RemoteLog(key.TopicID, key.Partition)
 	generation := d.image.Storage().Generation
 
 	// oldest is the lowest generation among the objects that the pointer newly refers to, which include a new manifest. It is negative if
 	// there are none.
-	oldest := u.OldestGeneration
+	oldest := update.OldestGeneration
 	if !next.Empty() && next.Manifest != current.Manifest && (oldest < 0 || oldest > next.Manifest.Generation) {
 		oldest = next.Manifest.Generation
 	}
 
 	switch {
-	case p == nil:
+	case partition == nil:
 		return wire.UnknownTopicOrPartition
-	case p.Leader != broker || p.LeaderEpoch != u.LeaderEpoch:
+	case partition.Leader != broker || partition.LeaderEpoch != update.LeaderEpoch:
 		return wire.FencedLeaderEpoch
-	case !exists && !config.IsTiered(d.image.Config(metadata.TopicResource, t.Name)):
+	case !exists && !config.IsTiered(d.image.Config(metadata.TopicResource, topic.Name)):
 		return wire.InvalidConfig
 	case next.Version != current.Version:
 		return wire.InvalidUpdateVersion
@@ -135,27 +135,27 @@ type StoreIdentity struct {
 }
 
 // identifyStore implements IdentifyStore.
-func (d *decision) identifyStore(_ int32, q StoreIdentity) (StoreIdentity, *apiError) {
+func (d *decision) identifyStore(_ int32, req StoreIdentity) (StoreIdentity, *apiError) {
 	state := d.image.Storage().Record()
 	switch {
-	case state.StorageId.IsZero() || q.ID.IsZero():
-		return q, reject(wire.InvalidRequest, "The storage ID or the identity is missing.")
-	case state.StoreId == q.Previous:
-		state.StoreId = q.ID
+	case state.StorageId.IsZero() || req.ID.IsZero():
+		return req, reject(wire.InvalidRequest, "The storage ID or the identity is missing.")
+	case state.StoreId == req.Previous:
+		state.StoreId = req.ID
 		d.add(&state)
 	}
-	return StoreIdentity{q.Previous, state.StoreId}, nil
+	return StoreIdentity{req.Previous, state.StoreId}, nil
 }
 
 // checkTiering returns an error if an alteration enables tiered storage where it is unavailable. A topic that is
 // already tiered is not checked again, so that its retention can be changed while a broker is misconfigured.
-func (d *decision) checkTiering(a *alteration) *apiError {
-	if config.IsTiered(a.old) || !config.IsTiered(a.after()) {
+func (d *decision) checkTiering(alt *alteration) *apiError {
+	if config.IsTiered(alt.old) || !config.IsTiered(alt.after()) {
 		return nil
 	}
 
-	if f := d.checkRestoring(a); f != nil {
-		return f
+	if apiErr := d.checkRestoring(alt); apiErr != nil {
+		return apiErr
 	}
 	if _, ok := d.image.StorageCoordinator(); !ok {
 		return reject(wire.InvalidConfig,
@@ -170,7 +170,7 @@ func (d *decision) checkTiering(a *alteration) *apiError {
 			return reject(wire.InvalidConfig, "Tiered storage is disabled on broker %d. Set storage.url on every broker.", b.ID)
 		}
 	}
-	if metadata.InternalTopic(a.resource.Name) {
+	if metadata.InternalTopic(alt.resource.Name) {
 		return reject(wire.InvalidConfig, "Internal topics cannot be configured with remote log storage.")
 	}
 	return nil

@@ -78,9 +78,9 @@ func (c *Controller) ChangeStorage(_ Caller, req *wire.ChangeStorageRequest) (*w
 			resp = new(wire.DocumentResponse)
 			err  error
 		)
-		if result, f := d.changeStorage(req); f != nil {
+		if result, apiErr := d.changeStorage(req); apiErr != nil {
 			d.records = nil
-			resp.ErrorCode, resp.ErrorMessage = f.parts()
+			resp.ErrorCode, resp.ErrorMessage = apiErr.parts()
 		} else {
 			resp.Body, err = json.Marshal(result)
 		}
@@ -89,8 +89,8 @@ func (c *Controller) ChangeStorage(_ Caller, req *wire.ChangeStorageRequest) (*w
 }
 
 func (d *decision) changeStorage(req *wire.ChangeStorageRequest) (any, *apiError) {
-	if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
-		return nil, f
+	if _, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch); apiErr != nil {
+		return nil, apiErr
 	}
 
 	handler := storageHandlers()[req.Operation]

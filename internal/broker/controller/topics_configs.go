@@ -10,28 +10,28 @@ import (
 
 // newTopicConfigs checks the configs of a new topic and returns their records. If a key is
 // given twice, the last value wins.
-func (d *decision) newTopicConfigs(caller Caller, t *wire.CreateTopicsRequestCreatableTopic) ([]wire.Record, *apiError) {
-	resource := metadata.Resource{Type: metadata.TopicResource, Name: t.Name}
-	a := newAlteration(resource, nil)
+func (d *decision) newTopicConfigs(caller Caller, topic *wire.CreateTopicsRequestCreatableTopic) ([]wire.Record, *apiError) {
+	resource := metadata.Resource{Type: metadata.TopicResource, Name: topic.Name}
+	alt := newAlteration(resource, nil)
 	var null []string
-	for i := range t.Configs {
-		if c := &t.Configs[i]; c.Value == nil {
+	for i := range topic.Configs {
+		if c := &topic.Configs[i]; c.Value == nil {
 			null = append(null, c.Name)
 		} else {
-			a.set(c.Name, c.Value)
+			alt.set(c.Name, c.Value)
 		}
 	}
 	if len(null) > 0 {
 		return nil, reject(wire.InvalidConfig, "Null value not supported for topic configs: %s", strings.Join(null, ","))
 	}
 
-	if len(a.changes) == 0 {
+	if len(alt.changes) == 0 {
 		return nil, nil
 	}
-	if f := d.checkAlteration(caller, a); f != nil {
-		return nil, f
+	if apiErr := d.checkAlteration(caller, alt); apiErr != nil {
+		return nil, apiErr
 	}
-	return a.records(), d.admitConfigs(a)
+	return alt.records(), d.admitConfigs(alt)
 }
 
 // describeNewTopic returns the effective configs of a new topic and the source of each (KIP-525), sorted by name.

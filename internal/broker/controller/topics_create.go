@@ -12,20 +12,20 @@ func (c *Controller) CreateTopics(caller Caller, req *wire.CreateTopicsRequest) 
 		d.caller = caller
 
 		resp := &wire.CreateTopicsResponse{}
-		f := tooManyPartitions(req, d.static().Int("num.partitions"))
-		if f == nil {
+		apiErr := tooManyPartitions(req, d.static().Int("num.partitions"))
+		if apiErr == nil {
 			d.createTopics(caller, req, resp)
-			f = d.tooLarge()
+			apiErr = d.tooLarge()
 		}
 
 		// A request that is too large fails for all its topics.
-		if f != nil {
+		if apiErr != nil {
 			resp.Topics = nil
 			for i := range req.Topics {
-				resp.Topics = append(resp.Topics, topicResult(req.Topics[i].Name, f))
+				resp.Topics = append(resp.Topics, topicResult(req.Topics[i].Name, apiErr))
 			}
 		}
-		if f != nil || req.ValidateOnly {
+		if apiErr != nil || req.ValidateOnly {
 			d.records = nil
 		}
 		return resp, nil
@@ -53,8 +53,8 @@ func tooManyPartitions(req *wire.CreateTopicsRequest, defaultPartitions int) *ap
 }
 
 // topicResult returns a result without the details of a created topic.
-func topicResult(name string, f *apiError) wire.CreateTopicsResponseCreatableTopicResult {
-	code, text := f.parts()
+func topicResult(name string, apiErr *apiError) wire.CreateTopicsResponseCreatableTopicResult {
+	code, text := apiErr.parts()
 	return wire.CreateTopicsResponseCreatableTopicResult{
 		Name: name, ErrorCode: code, ErrorMessage: text,
 		NumPartitions: -1, ReplicationFactor: -1, Configs: []wire.CreateTopicsResponseCreatableTopicConfigs{},
@@ -70,21 +70,21 @@ func (d *decision) createTopics(caller Caller, req *wire.CreateTopicsRequest, re
 
 	var last []wire.CreateTopicsResponseCreatableTopicResult
 	for i := range req.Topics {
-		t := &req.Topics[i]
+		topic := &req.Topics[i]
 		switch {
-		case count[t.Name] < 0: // duplicate that was already reported
-		case count[t.Name] > 1:
-			count[t.Name] = -1
-			last = append(last, topicResult(t.Name, reject(wire.InvalidRequest, "Duplicate topic name.")))
-		case t.Name == metadata.ClusterMetadataTopic:
-			last = append(last, topicResult(t.Name, reject(wire.InvalidRequest,
-				"Creation of internal topic %s is prohibited.", t.Name)))
+		case count[topic.Name] < 0: // duplicate that was already reported
+		case count[topic.Name] > 1:
+			count[topic.Name] = -1
+			last = append(last, topicResult(topic.Name, reject(wire.InvalidRequest, "Duplicate topic name.")))
+		case topic.Name == metadata.ClusterMetadataTopic:
+			last = append(last, topicResult(topic.Name, reject(wire.InvalidRequest,
+				"Creation of internal topic %s is prohibited.", topic.Name)))
 		default:
 			before := len(d.records)
-			result, f := d.createTopic(caller, t)
-			if f != nil {
+			result, apiErr := d.createTopic(caller, topic)
+			if apiErr != nil {
 				d.records = d.records[:before]
-				result = topicResult(t.Name, f)
+				result = topicResult(topic.Name, apiErr)
 			}
 			resp.Topics = append(resp.Topics, result)
 		}
@@ -93,43 +93,43 @@ func (d *decision) createTopics(caller Caller, req *wire.CreateTopicsRequest, re
 }
 
 func (d *decision) createTopic(
-	caller Caller, t *wire.CreateTopicsRequestCreatableTopic,
+	caller Caller, topic *wire.CreateTopicsRequestCreatableTopic,
 ) (wire.CreateTopicsResponseCreatableTopicResult, *apiError) {
-	configs, partitions, f := d.planTopic(caller, t)
-	if f != nil {
-		return wire.CreateTopicsResponseCreatableTopicResult{}, f
+	configs, partitions, apiErr := d.planTopic(caller, topic)
+	if apiErr != nil {
+		return wire.CreateTopicsResponseCreatableTopicResult{}, apiErr
 	}
 
 	id := d.NewUUID()
-	d.addTopic(t.Name, id, configs, partitions)
+	d.addTopic(topic.Name, id, configs, partitions)
 
-	result := topicResult(t.Name, nil)
+	result := topicResult(topic.Name, nil)
 	result.TopicId = id
 	result.NumPartitions = int32(len(partitions))
 	result.ReplicationFactor = int16(len(partitions[0].replicas))
-	result.Configs = d.describeNewTopic(t)
+	result.Configs = d.describeNewTopic(topic)
 	return result, nil
 }
 
 // planTopic validates a new topic, and returns the records of its configs and the assignment of its partitions.
-func (d *decision) planTopic(caller Caller, t *wire.CreateTopicsRequestCreatableTopic) ([]wire.Record, []assignment, *apiError) {
-	if f := d.checkNewName(t.Name); f != nil {
-		return nil, nil, f
+func (d *decision) planTopic(caller Caller, topic *wire.CreateTopicsRequestCreatableTopic) ([]wire.Record, []assignment, *apiError) {
+	if apiErr := d.checkNewName(topic.Name); apiErr != nil {
+		return nil, nil, apiErr
 	}
 
-	configs, f := d.newTopicConfigs(caller, t)
-	if f != nil {
-		return nil, nil, f
+	configs, apiErr := d.newTopicConfigs(caller, topic)
+	if apiErr != nil {
+		return nil, nil, apiErr
 	}
 
-	partitions, f := d.assign(t)
-	if f == nil {
-		f = checkPartitionNames(t.Name, len(partitions))
+	partitions, apiErr := d.assign(topic)
+	if apiErr == nil {
+		apiErr = checkPartitionNames(topic.Name, len(partitions))
 	}
-	if f == nil && !isCoordinatorTopic(t.Name) { // all clients depend on these topics, whichever one causes their creation
-		f = d.admitPartitions(partitions)
+	if apiErr == nil && !isCoordinatorTopic(topic.Name) { // all clients depend on these topics, whichever one causes their creation
+		apiErr = d.admitPartitions(partitions)
 	}
-	return configs, partitions, f
+	return configs, partitions, apiErr
 }
 
 // addTopic adds the records of a topic that has passed planTopic.
@@ -142,18 +142,18 @@ func (d *decision) addTopic(name string, id wire.UUID, configs []wire.Record, pa
 }
 
 // assign returns the replica assignment for a new topic, either from the request or by automatic placement.
-func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *apiError) {
-	if len(t.Assignments) > 0 {
-		return d.assignManually(t)
+func (d *decision) assign(topic *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *apiError) {
+	if len(topic.Assignments) > 0 {
+		return d.assignManually(topic)
 	}
-	if t.ReplicationFactor < -1 || t.ReplicationFactor == 0 {
+	if topic.ReplicationFactor < -1 || topic.ReplicationFactor == 0 {
 		return nil, reject(wire.InvalidReplicationFactor, "Replication factor must be larger than 0, or -1 to use the default value.")
 	}
-	if t.NumPartitions < -1 || t.NumPartitions == 0 {
+	if topic.NumPartitions < -1 || topic.NumPartitions == 0 {
 		return nil, reject(wire.InvalidPartitions, "Number of partitions was set to an invalid non-positive value.")
 	}
 
-	partitions, replicas := int(t.NumPartitions), int(t.ReplicationFactor)
+	partitions, replicas := int(topic.NumPartitions), int(topic.ReplicationFactor)
 	if partitions == -1 {
 		partitions = d.static().Int("num.partitions")
 	}
@@ -164,32 +164,32 @@ func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignme
 		replicas = min(replicas, d.MaxReplicationFactor)
 	}
 
-	placed, f := d.place(partitions, replicas)
-	if f != nil {
-		return nil, reject(f.code, "Unable to replicate the partition %d time(s): %s", replicas, *f.text)
+	placed, apiErr := d.place(partitions, replicas)
+	if apiErr != nil {
+		return nil, reject(apiErr.code, "Unable to replicate the partition %d time(s): %s", replicas, *apiErr.text)
 	}
 	return placed, nil
 }
 
 // assignManually validates the assignments in the request, and returns them in the order of their partition numbers.
-func (d *decision) assignManually(t *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *apiError) {
-	if t.ReplicationFactor != -1 {
+func (d *decision) assignManually(topic *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *apiError) {
+	if topic.ReplicationFactor != -1 {
 		return nil, reject(wire.InvalidRequest, "A manual partition assignment was specified, but replication factor was not set to -1.")
 	}
-	if t.NumPartitions != -1 {
+	if topic.NumPartitions != -1 {
 		return nil, reject(wire.InvalidRequest, "A manual partition assignment was specified, but numPartitions was not set to -1.")
 	}
 
-	byID := make(map[int32]assignment, len(t.Assignments))
+	byID := make(map[int32]assignment, len(topic.Assignments))
 	replicas := 0 // the first partition determines the replication factor
-	for _, requested := range t.Assignments {
+	for _, requested := range topic.Assignments {
 		if _, twice := byID[requested.PartitionIndex]; twice {
 			return nil, reject(wire.InvalidReplicaAssignment,
 				"Found multiple manual partition assignments for partition %d", requested.PartitionIndex)
 		}
-		a, f := d.clientAssignment(int(requested.PartitionIndex), requested.BrokerIds, replicas)
-		if f != nil {
-			return nil, f
+		a, apiErr := d.clientAssignment(int(requested.PartitionIndex), requested.BrokerIds, replicas)
+		if apiErr != nil {
+			return nil, apiErr
 		}
 		byID[requested.PartitionIndex] = a
 		replicas = len(a.replicas)

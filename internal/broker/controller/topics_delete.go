@@ -25,11 +25,11 @@ func (c *Controller) DeleteTopics(caller Caller, req *wire.DeleteTopicsRequest) 
 		}
 
 		d.deleteTopics(requested, resp)
-		if f := d.tooLarge(); f != nil {
+		if apiErr := d.tooLarge(); apiErr != nil {
 			d.records = nil
 			resp.Responses = nil
 			for _, t := range requested {
-				resp.Responses = append(resp.Responses, deleteResult(t.Name, t.TopicId, rejectWithoutMessage(f.code)))
+				resp.Responses = append(resp.Responses, deleteResult(t.Name, t.TopicId, rejectWithoutMessage(apiErr.code)))
 			}
 		}
 		return resp, nil
@@ -48,8 +48,8 @@ func requestedTopics(caller Caller, req *wire.DeleteTopicsRequest) []wire.Delete
 	return requested
 }
 
-func deleteResult(name *string, id wire.UUID, f *apiError) wire.DeleteTopicsResponseDeletableTopicResult {
-	code, text := f.parts()
+func deleteResult(name *string, id wire.UUID, apiErr *apiError) wire.DeleteTopicsResponseDeletableTopicResult {
+	code, text := apiErr.parts()
 	return wire.DeleteTopicsResponseDeletableTopicResult{Name: name, TopicId: id, ErrorCode: code, ErrorMessage: text}
 }
 
@@ -64,16 +64,16 @@ type deletion struct {
 // deleteTopics adds the records and results of the deletions.
 func (d *decision) deleteTopics(requested []wire.DeleteTopicsRequestDeleteTopicState, resp *wire.DeleteTopicsResponse) {
 	// All entries are counted first, because even the first mention of a duplicated topic is rejected.
-	n := deletion{make(map[string]int), make(map[wire.UUID]int), make(map[*metadata.Topic]int)}
+	counts := deletion{make(map[string]int), make(map[wire.UUID]int), make(map[*metadata.Topic]int)}
 	for _, t := range requested {
 		switch {
 		case t.Name != nil && t.TopicId.IsZero():
-			if n.names[*t.Name]++; n.names[*t.Name] == 1 {
-				n.resolved[d.image.TopicByName(*t.Name)]++
+			if counts.names[*t.Name]++; counts.names[*t.Name] == 1 {
+				counts.resolved[d.image.TopicByName(*t.Name)]++
 			}
 		case t.Name == nil && !t.TopicId.IsZero():
-			if n.ids[t.TopicId]++; n.ids[t.TopicId] == 1 {
-				n.resolved[d.image.TopicByID(t.TopicId)]++
+			if counts.ids[t.TopicId]++; counts.ids[t.TopicId] == 1 {
+				counts.resolved[d.image.TopicByID(t.TopicId)]++
 			}
 		}
 	}
@@ -90,42 +90,43 @@ func (d *decision) deleteTopics(requested []wire.DeleteTopicsRequestDeleteTopicS
 				continue
 			}
 		}
-		resp.Responses = append(resp.Responses, d.deleteTopic(t, &n))
+		resp.Responses = append(resp.Responses, d.deleteTopic(t, &counts))
 	}
 }
 
 // deleteTopic adds the record for one deletion and returns the result.
 func (d *decision) deleteTopic(
-	requested wire.DeleteTopicsRequestDeleteTopicState, n *deletion,
+	requested wire.DeleteTopicsRequestDeleteTopicState, counts *deletion,
 ) wire.DeleteTopicsResponseDeletableTopicResult {
 	name, id := requested.Name, requested.TopicId
-	var t *metadata.Topic
+	var topic *metadata.Topic
 	switch {
 	case name == nil && id.IsZero():
 		return deleteResult(nil, id, reject(wire.InvalidRequest, "Neither topic name nor id were specified."))
 	case name != nil && !id.IsZero():
 		return deleteResult(name, id, reject(wire.InvalidRequest, "You may not specify both topic name and topic id."))
-	case name != nil && n.names[*name] > 1:
+	case name != nil && counts.names[*name] > 1:
 		return deleteResult(name, id, reject(wire.InvalidRequest, "Duplicate topic name."))
-	case name == nil && n.ids[id] > 1:
+	case name == nil && counts.ids[id] > 1:
 		return deleteResult(nil, id, reject(wire.InvalidRequest, "Duplicate topic id."))
 	case name != nil:
-		if t = d.image.TopicByName(*name); t == nil {
+		if topic = d.image.TopicByName(*name); topic == nil {
 			return deleteResult(name, id, rejectWithDefaultMessage(wire.UnknownTopicOrPartition))
 		}
 	default:
-		if t = d.image.TopicByID(id); t == nil {
+		if topic = d.image.TopicByID(id); topic == nil {
 			return deleteResult(nil, id, rejectWithDefaultMessage(wire.UnknownTopicId))
 		}
 	}
 
-	if n.resolved[t] > 1 {
-		return deleteResult(&t.Name, t.ID, reject(wire.InvalidRequest, "The provided topic name maps to an ID that was already supplied."))
+	if counts.resolved[topic] > 1 {
+		return deleteResult(&topic.Name, topic.ID,
+			reject(wire.InvalidRequest, "The provided topic name maps to an ID that was already supplied."))
 	}
-	if f := d.chargeMutations(t.PartitionCount()); f != nil {
-		return deleteResult(&t.Name, t.ID, f)
+	if apiErr := d.chargeMutations(topic.PartitionCount()); apiErr != nil {
+		return deleteResult(&topic.Name, topic.ID, apiErr)
 	}
 
-	d.add(&wire.RemoveTopicRecord{TopicId: t.ID})
-	return deleteResult(&t.Name, t.ID, nil)
+	d.add(&wire.RemoveTopicRecord{TopicId: topic.ID})
+	return deleteResult(&topic.Name, topic.ID, nil)
 }

@@ -44,7 +44,6 @@ func isKRaftUpgrade(u wire.UpdateFeaturesRequestFeatureUpdateKey) bool {
 // updateFeatures makes the updates in one decision, except that it only validates an update of kraft.version.
 func (c *Controller) updateFeatures(req *wire.UpdateFeaturesRequest, validateOnly bool) (*wire.UpdateFeaturesResponse, error) {
 	return decide(c, func(d *decision) (*wire.UpdateFeaturesResponse, error) {
-
 		resp := &wire.UpdateFeaturesResponse{}
 		// Dependencies are checked against the levels after all updates, so that their order in the request does not matter.
 		proposed := maps.Clone(d.image.FinalizedFeatures())
@@ -54,10 +53,10 @@ func (c *Controller) updateFeatures(req *wire.UpdateFeaturesRequest, validateOnl
 
 		for i := range req.FeatureUpdates {
 			u := &req.FeatureUpdates[i]
-			if f := d.updateFeature(u, proposed); f != nil {
-				text := "The update failed for all features since the following feature had an error: " + *f.text
+			if apiErr := d.updateFeature(u, proposed); apiErr != nil {
+				text := "The update failed for all features since the following feature had an error: " + *apiErr.text
 				d.records = nil
-				resp.ErrorCode, resp.ErrorMessage, resp.Results = f.code, &text, nil
+				resp.ErrorCode, resp.ErrorMessage, resp.Results = apiErr.code, &text, nil
 				return resp, nil
 			}
 
@@ -76,57 +75,57 @@ func (c *Controller) updateFeatures(req *wire.UpdateFeaturesRequest, validateOnl
 }
 
 // updateFeature adds the records for one feature update, or returns an error.
-func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, proposed map[string]int16) *apiError {
+func (d *decision) updateFeature(update *wire.UpdateFeaturesRequestFeatureUpdateKey, proposed map[string]int16) *apiError {
 	invalid := func(reason string) *apiError {
-		return reject(wire.InvalidUpdateVersion, "Invalid update version %d for feature %s. %s", u.MaxVersionLevel, u.Feature, reason)
+		return reject(wire.InvalidUpdateVersion, "Invalid update version %d for feature %s. %s", update.MaxVersionLevel, update.Feature, reason)
 	}
 
-	current := d.image.Feature(u.Feature)
-	if u.Feature == metadata.KRaftVersion && d.Quorum != nil && d.Quorum.Dynamic() {
+	current := d.image.Feature(update.Feature)
+	if update.Feature == metadata.KRaftVersion && d.Quorum != nil && d.Quorum.Dynamic() {
 		current = 1 // the image does not have this level
 	}
 
 	switch {
-	case u.UpgradeType < upgradeOnly || u.UpgradeType > unsafeDowngrade:
+	case update.UpgradeType < upgradeOnly || update.UpgradeType > unsafeDowngrade:
 		return invalid("The controller does not support the given upgrade type.")
-	case u.MaxVersionLevel < 0:
+	case update.MaxVersionLevel < 0:
 		return invalid("A feature version cannot be less than 0.")
 	}
-	if reason := d.levelUnsupported(u.Feature, u.MaxVersionLevel); reason != "" {
+	if reason := d.levelUnsupported(update.Feature, update.MaxVersionLevel); reason != "" {
 		return invalid(reason)
 	}
 
-	spec, known := metadata.LookupFeature(u.Feature)
+	spec, known := metadata.LookupFeature(update.Feature)
 	switch {
 	case !known:
-		return invalid("Feature " + u.Feature + " not found.")
-	case u.MaxVersionLevel < current && u.UpgradeType == upgradeOnly:
+		return invalid("Feature " + update.Feature + " not found.")
+	case update.MaxVersionLevel < current && update.UpgradeType == upgradeOnly:
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.")
-	case u.MaxVersionLevel > current && u.UpgradeType != upgradeOnly:
+	case update.MaxVersionLevel > current && update.UpgradeType != upgradeOnly:
 		return invalid("Can't downgrade to a newer version.")
-	case u.MaxVersionLevel == current:
+	case update.MaxVersionLevel == current:
 		return nil
-	case u.Feature == metadata.KRaftVersion:
-		if reason := d.kraftVersionUnchangeable(u.MaxVersionLevel); reason != "" {
+	case update.Feature == metadata.KRaftVersion:
+		if reason := d.kraftVersionUnchangeable(update.MaxVersionLevel); reason != "" {
 			return invalid(reason)
 		}
 		return nil // kraft.version is stored by the quorum
-	case u.Feature == metadata.MetadataVersion:
-		return d.updateMetadataVersion(current, u)
-	case u.Feature == metadata.BrolgaVersion && u.MaxVersionLevel < current:
+	case update.Feature == metadata.MetadataVersion:
+		return d.updateMetadataVersion(current, update)
+	case update.Feature == metadata.BrolgaVersion && update.MaxVersionLevel < current:
 		return invalid("Can't downgrade the version of this feature.")
-	case u.Feature == metadata.BrolgaVersion && u.MaxVersionLevel < metadata.OwnFormatsLevel:
+	case update.Feature == metadata.BrolgaVersion && update.MaxVersionLevel < metadata.OwnFormatsLevel:
 		return invalid(fmt.Sprintf("The lowest level above 0 is %d.", metadata.OwnFormatsLevel))
-	case u.Feature == metadata.BrolgaVersion:
-		d.raiseBrolgaLevel(u.MaxVersionLevel)
+	case update.Feature == metadata.BrolgaVersion:
+		d.raiseBrolgaLevel(update.MaxVersionLevel)
 		return d.tooLarge()
-	case u.MaxVersionLevel > 0 && proposed[metadata.MetadataVersion] < spec.Needs:
+	case update.MaxVersionLevel > 0 && proposed[metadata.MetadataVersion] < spec.Needs:
 		return invalid(fmt.Sprintf("%s could not be set to %d because it depends on %s level %d",
-			u.Feature, u.MaxVersionLevel, metadata.MetadataVersion, spec.Needs))
+			update.Feature, update.MaxVersionLevel, metadata.MetadataVersion, spec.Needs))
 	}
 
-	d.add(&wire.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel})
-	if u.Feature == metadata.ELRVersion && u.MaxVersionLevel > 0 {
+	d.add(&wire.FeatureLevelRecord{Name: update.Feature, FeatureLevel: update.MaxVersionLevel})
+	if update.Feature == metadata.ELRVersion && update.MaxVersionLevel > 0 {
 		d.agreeOnMinISR()
 	}
 	return nil
@@ -145,15 +144,16 @@ func (d *decision) kraftVersionUnchangeable(level int16) string {
 
 // updateMetadataVersion adds the record of a new metadata.version. A downgrade is allowed if
 // no record would lose data.
-func (d *decision) updateMetadataVersion(current int16, u *wire.UpdateFeaturesRequestFeatureUpdateKey) *apiError {
-	if u.MaxVersionLevel < current && metadata.RecordsDiffer(u.MaxVersionLevel, current) {
+func (d *decision) updateMetadataVersion(current int16, update *wire.UpdateFeaturesRequestFeatureUpdateKey) *apiError {
+	if update.MaxVersionLevel < current && metadata.RecordsDiffer(update.MaxVersionLevel, current) {
 		reason := "Refusing to perform the requested downgrade because it might delete metadata information."
-		if u.UpgradeType == unsafeDowngrade {
+		if update.UpgradeType == unsafeDowngrade {
 			reason = "Unsafe metadata downgrade is not supported in this version."
 		}
-		return reject(wire.InvalidUpdateVersion, "Unsupported metadata.version downgrade from %d to %d. %s", current, u.MaxVersionLevel, reason)
+		return reject(wire.InvalidUpdateVersion, "Unsupported metadata.version downgrade from %d to %d. %s",
+			current, update.MaxVersionLevel, reason)
 	}
-	d.add(&wire.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel})
+	d.add(&wire.FeatureLevelRecord{Name: update.Feature, FeatureLevel: update.MaxVersionLevel})
 	return nil
 }
 
@@ -182,9 +182,9 @@ func (d *decision) levelUnsupported(feature string, level int16) string {
 // rangeOf returns the levels that a node supports. A feature that it does not list is
 // supported at level 0 only.
 func rangeOf(features []metadata.FeatureRange, name string) metadata.FeatureRange {
-	for _, f := range features {
-		if f.Name == name {
-			return f
+	for _, feature := range features {
+		if feature.Name == name {
+			return feature
 		}
 	}
 	return metadata.FeatureRange{}

@@ -23,9 +23,9 @@ func (p *planner) balanceLeaders(changedOnly bool) {
 		return p.partitions[part].Pinned || len(p.replicas[part]) < 2 || (changedOnly && !p.changed[part])
 	}
 
-	s := leaderSpread{planner: p, counts: make([]int, len(p.brokers)), led: make([][]int, len(p.brokers))}
+	spreader := leaderSpread{planner: p, counts: make([]int, len(p.brokers)), led: make([][]int, len(p.brokers))}
 	for _, t := range p.topics {
-		s.spread(t, fixed)
+		spreader.spread(t, fixed)
 	}
 
 	// With each topic spread, the totals remain to be evened out.
@@ -55,15 +55,15 @@ func (p *planner) balanceLeaders(changedOnly bool) {
 		for _, part := range order {
 			replicas := p.replicas[part]
 			// The candidate is the active replica with the fewest leaders, among those that lead less of this topic.
-			from, at := p.brokers[replicas[0]], 0
+			from, candidate := p.brokers[replicas[0]], 0
 			for i, b := range replicas {
-				if p.brokers[b].State == Active && p.brokers[b].Leaders < p.brokers[replicas[at]].Leaders &&
+				if p.brokers[b].State == Active && p.brokers[b].Leaders < p.brokers[replicas[candidate]].Leaders &&
 					led[key(part, b)] < led[key(part, from.index)] { // the topic stays as even as it is
-					at = i
+					candidate = i
 				}
 			}
 
-			to := p.brokers[replicas[at]]
+			to := p.brokers[replicas[candidate]]
 			give, take := float64(from.Leaders)-share, share-float64(to.Leaders)
 			if from.State != Active || from.Leaders-to.Leaders < 2 || max(give, take) <= goal*share || (sweep == 0 && min(give, take) <= 0) {
 				continue

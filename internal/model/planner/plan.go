@@ -161,50 +161,50 @@ type planner struct {
 // Plan returns the moves that achieve the goals in the package documentation.
 func Plan(in Input) Result {
 	// Balancing draws replicas at random. With few partitions the outcome varies, but attempts are cheap.
-	var p *planner
-	var r Result
+	var best *planner
+	var result Result
 	for seed := range min(max(attemptPartitions/max(len(in.Partitions), 1), 1), maxAttempts) {
 		next := newPlanner(in, uint64(seed))
 		// These two do not depend on the seed.
-		r.Before = next.loads(len(in.Brokers))
-		r.Failures = next.placeRequired()
+		result.Before = next.loads(len(in.Brokers))
+		result.Failures = next.placeRequired()
 		if !in.DrainOnly && len(next.active) > 1 {
 			next.repairRacks()
 			next.balance()
 		}
 
-		if p == nil || next.penalty() < p.penalty() {
-			p = next
+		if best == nil || next.penalty() < best.penalty() {
+			best = next
 		}
 		if !next.drew {
 			break // another seed would yield the same plan
 		}
 	}
 
-	p.balanceLeaders(in.DrainOnly)
-	r.After = p.loads(len(in.Brokers))
+	best.balanceLeaders(in.DrainOnly)
+	result.After = best.loads(len(in.Brokers))
 
-	for i, part := range p.partitions {
-		if !p.changed[i] {
+	for i, part := range best.partitions {
+		if !best.changed[i] {
 			continue
 		}
 
-		ids := make([]int32, len(p.replicas[i]))
+		ids := make([]int32, len(best.replicas[i]))
 		added := 0
-		for j, b := range p.replicas[i] {
-			if ids[j] = p.brokers[b].ID; !slices.Contains(part.Replicas, ids[j]) {
+		for j, b := range best.replicas[i] {
+			if ids[j] = best.brokers[b].ID; !slices.Contains(part.Replicas, ids[j]) {
 				added++
 			}
 		}
 
 		// A partition may have returned to its original brokers. A new order of its followers alone is not worth a move.
 		if added > 0 || len(ids) != len(part.Replicas) || ids[0] != part.Replicas[0] {
-			r.Moves = append(r.Moves, Move{Partition: i, Replicas: ids})
-			r.MovedReplicas += added
-			r.MovedBytes += int64(added) * part.Bytes
+			result.Moves = append(result.Moves, Move{Partition: i, Replicas: ids})
+			result.MovedReplicas += added
+			result.MovedBytes += int64(added) * part.Bytes
 		}
 	}
-	return r
+	return result
 }
 
 // newPlanner returns a planner for the current assignment. Even seeds have no bias, and odd ones a bias between 1.25 and 4.75.

@@ -107,20 +107,20 @@ func (p *planner) destination(part int, from *broker) (*broker, error) {
 
 	var best *broker
 	// fewest is the lowest number of the partition's replicas in the rack of any broker so far, whether or not that broker has space.
-	fewest, seen := math.MaxInt, 0
+	fewest, sampled := math.MaxInt, 0
 	for range p.active {
 		p.cursor = (p.cursor + 1) % len(p.active)
 		b := p.active[p.cursor]
 
-		n := p.inRack(part, b.rack)
+		inRack := p.inRack(part, b.rack)
 		if from != nil && from.rack == b.rack {
-			n--
+			inRack--
 		}
-		if n > fewest || slices.Contains(p.replicas[part], b.index) {
+		if inRack > fewest || slices.Contains(p.replicas[part], b.index) {
 			continue
 		}
-		if n < fewest {
-			fewest, best = n, nil
+		if inRack < fewest {
+			fewest, best = inRack, nil
 		}
 
 		if !p.fits(b, part) {
@@ -132,8 +132,8 @@ func (p *planner) destination(part int, from *broker) (*broker, error) {
 
 		// Only brokers in racks with at most the average number of replicas count as a sample, so that the search does not end in a crowded
 		// rack.
-		if n <= others/len(p.racks) {
-			if seen++; seen >= sampledDestinations {
+		if inRack <= others/len(p.racks) {
+			if sampled++; sampled >= sampledDestinations {
 				break
 			}
 		}

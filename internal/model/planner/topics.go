@@ -142,22 +142,22 @@ func (p *planner) spreadReplicas() {
 
 // spreadTopic moves replicas from brokers above their share of a topic to brokers below it, one per broker and round. The first
 // move must help a broker that is outside the tolerance, so that an imbalance without a remedy does not cause moves in every plan.
-func (p *planner) spreadTopic(all []*holding) {
+func (p *planner) spreadTopic(holdings []*holding) {
 	start := p.steps
 	exhausted := map[[2]int32]bool{}      // the pairs of brokers between which no replica may move
 	blocked := make([]bool, len(p.racks)) // the racks that can take nothing from the current source
 	for before := -1; p.steps > before; {
 		before = p.steps
 
-		slices.SortFunc(all, func(a, b *holding) int {
+		slices.SortFunc(holdings, func(a, b *holding) int {
 			if difference := a.excess() - b.excess(); math.Abs(difference) > epsilon {
 				return cmp.Compare(difference, 0)
 			}
 			return cmp.Or(cmp.Compare(a.excessBytes(), b.excessBytes()), cmp.Compare(a.excessReplicas(), b.excessReplicas()))
 		})
 
-		takers := slices.Clone(all) // those that have not received a replica in this round
-		for _, from := range slices.Backward(all) {
+		takers := slices.Clone(holdings) // those that have not received a replica in this round
+		for _, from := range slices.Backward(holdings) {
 			clear(blocked)
 			for i, to := range takers {
 				// The takers are sorted, so if this one does not qualify, neither does a later one.
