@@ -31,7 +31,7 @@ func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wi
 				Permission:   auth.Permission(creation.PermissionType),
 			}
 			if apiErr := cmp.Or(checkACL(&entry), d.checkACLPrincipal(entry.Principal)); apiErr != nil {
-				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apiErr.parts()
+				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apiErr.codeAndMessage()
 				continue
 			}
 
@@ -47,7 +47,7 @@ func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wi
 		if apiErr := d.tooLarge(); apiErr != nil {
 			d.records = nil
 			for i := range resp.Results {
-				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apiErr.parts()
+				resp.Results[i].ErrorCode, resp.Results[i].ErrorMessage = apiErr.codeAndMessage()
 			}
 		}
 		return resp, nil

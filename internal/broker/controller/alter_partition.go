@@ -25,9 +25,10 @@ type (
 func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 	resp := &wire.AlterPartitionResponse{}
 	// A request that does not fit into one batch is split across several.
-	for at, more := (cursor{}), true; more; more = at.topic < len(req.Topics) {
+	var at cursor
+	for {
 		_, err := decide(c, func(d *decision) (struct{}, error) {
-			if _, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch); apiErr != nil {
+			if _, apiErr := d.brokerAtEpoch(req.BrokerId, req.BrokerEpoch); apiErr != nil {
 				resp.ErrorCode, resp.Topics = apiErr.code, nil
 				at.topic = len(req.Topics)
 				return struct{}{}, nil
@@ -39,8 +40,10 @@ func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionReque
 		if err != nil {
 			return nil, err
 		}
+		if at.topic >= len(req.Topics) {
+			return resp, nil
+		}
 	}
-	return resp, nil
 }
 
 // cursor is a position in a request.
@@ -65,7 +68,7 @@ func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionReques
 		row := &resp.Topics[at.topic]
 
 		for ; at.partition < len(requested.Partitions); at.partition++ {
-			if d.full() {
+			if d.batchFull() {
 				return at
 			}
 
@@ -98,7 +101,7 @@ func (d *decision) alterPartition(
 		return none, wire.UnknownTopicOrPartition
 	}
 
-	// A dispute comes from a follower, which checkAlterPartition rejects, so its result does not apply to a dispute.
+	// checkAlterPartition rejects any request from a follower, so its result is ignored for a dispute.
 	members := requestedISR(caller.Version, requested)
 	code := checkAlterPartition(broker, partition, requested, members)
 	if isDispute(broker, partition, requested, idsOf(members)) {
@@ -108,8 +111,8 @@ func (d *decision) alterPartition(
 		code = wire.IneligibleReplica
 	}
 	if code != wire.None {
-		d.Log.Debug("Rejected AlterPartition "+
-			"request", "broker", broker, "topic", topic.Name, "partition", requested.PartitionIndex, "err", code.Name())
+		d.Log.Debug("Rejected AlterPartition request",
+			"broker", broker, "topic", topic.Name, "partition", requested.PartitionIndex, "err", code.Name())
 		return none, code
 	}
 
@@ -133,7 +136,8 @@ func (d *decision) alterPartition(
 	}
 
 	preferred := partition.PreferredReplica()
-	if partition.Leader != preferred && slices.Contains(change.isr, preferred) && !slices.Contains(partition.ISR, preferred) {
+	preferredRejoins := slices.Contains(change.isr, preferred) && !slices.Contains(partition.ISR, preferred)
+	if preferredRejoins && partition.Leader != preferred {
 		d.schedulePreferred()
 	}
 
@@ -182,7 +186,7 @@ func checkAlterPartition(broker int32, partition *metadata.Partition, requested 
 	case requested.PartitionEpoch < partition.PartitionEpoch:
 		return wire.InvalidUpdateVersion
 	case isResignation(partition, requested, isr): // a resignation is exempt from the remaining checks
-	case requested.ReplacesLeader || !slices.Contains(isr, partition.Leader) || containsOther(isr, partition.Replicas) || repeats(isr):
+	case requested.ReplacesLeader || !slices.Contains(isr, partition.Leader) || containsOther(isr, partition.Replicas) || hasDuplicates(isr):
 		return wire.InvalidRequest
 	case requested.LeaderRecoveryState != metadata.Recovered && requested.LeaderRecoveryState != metadata.Recovering:
 		return wire.InvalidRequest
@@ -196,7 +200,7 @@ func checkAlterPartition(broker int32, partition *metadata.Partition, requested 
 // isResignation reports whether the leader is requesting to be replaced by one of the in-sync replicas in isr.
 func isResignation(p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
 	return requested.ReplacesLeader && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
-		!containsOther(isr, p.ISR) && !repeats(isr)
+		!containsOther(isr, p.ISR) && !hasDuplicates(isr)
 }
 
 // isDispute reports whether a follower is requesting to replace the current leader, which lacks some of its records. The
@@ -225,7 +229,7 @@ func (d *decision) dispute(broker int32, t *metadata.Topic, partition int32) wir
 	return wire.NewLeaderElected
 }
 
-func repeats(ids []int32) bool {
+func hasDuplicates(ids []int32) bool {
 	for i, id := range ids {
 		if slices.Contains(ids[:i], id) {
 			return true
@@ -239,7 +243,10 @@ func repeats(ids []int32) bool {
 func (d *decision) mayJoinISR(p *metadata.Partition, members []isrMember) bool {
 	return !slices.ContainsFunc(members, func(m isrMember) bool {
 		b := d.image.Broker(m.BrokerId)
-		if b == nil || !b.Active() || (m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch) {
+		if b == nil || !b.Active() {
+			return true
+		}
+		if m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch {
 			return true
 		}
 

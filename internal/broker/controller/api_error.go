@@ -26,8 +26,8 @@ func rejectWithoutMessage(code wire.ErrorCode) *apiError { return &apiError{code
 // rejectWithDefaultMessage returns an apiError with the code's default message.
 func rejectWithDefaultMessage(code wire.ErrorCode) *apiError { return reject(code, "%s", code.Error()) }
 
-// parts returns the code and the message for a response.
-func (f *apiError) parts() (wire.ErrorCode, *string) {
+// codeAndMessage returns the code and the message for a response.
+func (f *apiError) codeAndMessage() (wire.ErrorCode, *string) {
 	if f == nil {
 		return wire.None, nil
 	}
@@ -36,7 +36,7 @@ func (f *apiError) parts() (wire.ErrorCode, *string) {
 
 // codeOf returns the error code, or wire.None for a nil error.
 func (f *apiError) codeOf() wire.ErrorCode {
-	code, _ := f.parts()
+	code, _ := f.codeAndMessage()
 	return code
 }
 

@@ -21,7 +21,8 @@ func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
 	modes := image.BrokerModes()
 	for b := range image.Brokers() {
 		// Skip brokers in controlled shutdown. A broker that has completed its shutdown is treated as fenced.
-		if b.HasUncordonedDir() && (!b.InControlledShutdown || b.Fenced) && !modes.Of(b.ID).Leaving() {
+		stopping := b.InControlledShutdown && !b.Fenced
+		if b.HasUncordonedDir() && !stopping && !modes.Of(b.ID).Leaving() {
 			brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced})
 		}
 	}
@@ -102,8 +103,8 @@ func (d *decision) checkReplicas(replicas []int32, want int) *apiError {
 	return nil
 }
 
-// checkNotLeaving rejects new replicas on a broker that is being decommissioned or has been.
-func (d *decision) checkNotLeaving(added []int32) *apiError {
+// checkNotDecommissioned rejects new replicas on a broker that is being decommissioned or has been.
+func (d *decision) checkNotDecommissioned(added []int32) *apiError {
 	for _, id := range added {
 		if mode := d.modeOf(id); mode.Leaving() {
 			return reject(wire.InvalidReplicaAssignment, "The manual partition assignment includes broker %d, but it is %s.", id, mode)
@@ -118,7 +119,7 @@ func (d *decision) clientAssignment(partition int, replicas []int32, want int) (
 	if apiErr := d.checkReplicas(replicas, want); apiErr != nil {
 		return assignment{}, apiErr
 	}
-	if apiErr := d.checkNotLeaving(replicas); apiErr != nil {
+	if apiErr := d.checkNotDecommissioned(replicas); apiErr != nil {
 		return assignment{}, apiErr
 	}
 
@@ -143,7 +144,7 @@ func (d *decision) addPartition(topic wire.UUID, id int, assigned assignment) {
 		record.Leader = assigned.isr[i]
 	}
 
-	if d.directories() {
+	if d.recordsDirectories() {
 		record.Directories = make([]wire.UUID, len(assigned.replicas))
 		for i, b := range assigned.replicas {
 			record.Directories[i] = d.newReplicaDir(b)

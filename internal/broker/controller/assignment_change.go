@@ -46,7 +46,7 @@ func (c *partitionChange) setAssignment(record *wire.PartitionChangeRecord) {
 	}
 
 	// The directories are listed in the order of the replicas, so they can change with that list as well as by a move.
-	if !c.d.directories() || (record.Replicas == nil && c.moved == metadata.NoLeader) {
+	if !c.d.recordsDirectories() || (record.Replicas == nil && c.moved == metadata.NoLeader) {
 		return
 	}
 	dirs := make([]wire.UUID, len(c.replicas))

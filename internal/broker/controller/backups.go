@@ -58,8 +58,8 @@ type BackupDocument struct {
 	Damaged    bool      `json:"Damaged"`
 }
 
-// commit returns the result of an operation that adds at most one record.
-func (d *decision) commit() (StorageCommit, *apiError) {
+// storageCommit returns the result of an operation that adds at most one record.
+func (d *decision) storageCommit() (StorageCommit, *apiError) {
 	return StorageCommit{d.end + int64(len(d.records))}, nil
 }
 
@@ -70,14 +70,14 @@ func (d *decision) syncStorage(int32, struct{}) (StorageCommit, *apiError) {
 		state = wire.StorageRecord{StorageId: d.NewUUID(), Version: 1}
 	}
 	d.add(&state)
-	return d.commit()
+	return d.storageCommit()
 }
 
 // registerBackup implements RegisterBackup.
 func (d *decision) registerBackup(_ int32, req BackupRegistration) (StorageCommit, *apiError) {
 	backup, state := metadata.Backup(req.Backup), d.image.Storage()
 	if _, repeated := d.image.Backup(backup.ID); repeated {
-		return d.commit()
+		return d.storageCommit()
 	}
 
 	var apiErr *apiError
@@ -100,7 +100,7 @@ func (d *decision) registerBackup(_ int32, req BackupRegistration) (StorageCommi
 	}
 
 	d.add(new(backup.Record()))
-	return d.commit()
+	return d.storageCommit()
 }
 
 // maxBackupName limits the length of a backup's name.
@@ -110,8 +110,10 @@ const maxBackupName = 100
 func CheckNewBackup(image *metadata.Image, name string) *wire.Error {
 	if name != "" && (len(name) > maxBackupName || metadata.InvalidTopicNameReason(name) != "" || !isLetter(name[0])) {
 		// Times and generated names start with a digit.
-		return &wire.Error{Code: wire.InvalidRequest, Message: "Invalid backup name: it must start with a letter and consist of at most 100 " +
-			"ASCII letters, digits, '.', '_' and '-'."}
+		return &wire.Error{
+			Code:    wire.InvalidRequest,
+			Message: "Invalid backup name: it must start with a letter and consist of at most 100 ASCII letters, digits, '.', '_' and '-'.",
+		}
 	}
 
 	all, named := image.Backups(), 0
@@ -137,7 +139,7 @@ func (d *decision) removeBackup(_ int32, req BackupID) (StorageCommit, *apiError
 	if _, ok := d.image.Backup(req.ID); ok {
 		d.add(&wire.RemoveBackupRecord{Id: req.ID})
 	}
-	return d.commit()
+	return d.storageCommit()
 }
 
 func (d *decision) markBackupDamaged(_ int32, req BackupID) (StorageCommit, *apiError) {
@@ -153,5 +155,5 @@ func (d *decision) setBackupDamaged(id wire.UUID, damaged bool) (StorageCommit, 
 		b.Damaged = damaged
 		d.add(new(b.Record()))
 	}
-	return d.commit()
+	return d.storageCommit()
 }

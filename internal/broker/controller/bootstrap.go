@@ -31,7 +31,7 @@ func DefaultFeatures(metadataVersion int16) []wire.Record {
 // submitBootstrap writes a new cluster's bootstrap records atomically, in one batch unless they come from a backup.
 func (m *machine) submitBootstrap() {
 	switch {
-	case m.restores():
+	case m.restoresBackup():
 		m.submitRestore()
 		return
 	case m.image().InTransaction():
@@ -67,18 +67,19 @@ func (d *decision) bootstrap() int16 {
 		}
 	}
 
-	if !d.restores() { // the records of a backup are in the formats of its own level
-		records = append(records[:len(records):len(records)],
+	// The slice is clipped so that appending cannot write to the array of Options.Bootstrap.
+	if !d.restoresBackup() { // the records of a backup are in the formats of its own level
+		records = append(slices.Clip(records),
 			&wire.FeatureLevelRecord{Name: metadata.BrolgaVersion, FeatureLevel: metadata.LatestBrolgaLevel})
 	}
 	if elr && !hasClusterConfig(records, minISRKey) {
-		records = append(records[:len(records):len(records)], clusterMinISR(d.Static))
+		records = append(slices.Clip(records), clusterMinISR(d.Static))
 	}
 	if d.Static.IsSet(durabilityKey) && !hasClusterConfig(records, durabilityKey) {
-		records = append(records[:len(records):len(records)], clusterConfig(durabilityKey, d.Static.String(durabilityKey)))
+		records = append(slices.Clip(records), clusterConfig(durabilityKey, d.Static.String(durabilityKey)))
 	}
 
-	if !metadata.TransactionsSupported(level) && !d.restores() {
+	if !metadata.TransactionsSupported(level) && !d.restoresBackup() {
 		d.records = records
 		return level
 	}

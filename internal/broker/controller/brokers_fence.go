@@ -15,7 +15,7 @@ func (m *machine) fenceExpired(id int32, s *session) {
 	}
 
 	s.fencing = true
-	m.begin(func(d *decision) bool {
+	m.runBatched(func(d *decision) bool {
 		// The session is replaced once the broker has registered again.
 		s.fencing = d.sessions[id] == s && d.fenceIfExpired(id, s)
 		return s.fencing
@@ -53,7 +53,7 @@ func (d *decision) fence(b *metadata.Broker) (more bool) {
 
 // continueFencing finishes fencing a broker that requested it and has too many partitions for one batch.
 func (m *machine) continueFencing(id int32, epoch int64) {
-	m.begin(func(d *decision) bool {
+	m.runBatched(func(d *decision) bool {
 		b := d.image.Broker(id)
 		return b != nil && b.Epoch == epoch && !b.Fenced && d.fence(b)
 	})
@@ -61,7 +61,7 @@ func (m *machine) continueFencing(id int32, epoch int64) {
 
 // continueShutdown moves the remaining leaderships off a broker in controlled shutdown.
 func (m *machine) continueShutdown(id int32, epoch int64) {
-	m.begin(func(d *decision) bool {
+	m.runBatched(func(d *decision) bool {
 		b := d.image.Broker(id)
 		return b != nil && b.Epoch == epoch && !b.Active() && d.removeBroker(id, true, everyPartition)
 	})
@@ -69,7 +69,7 @@ func (m *machine) continueShutdown(id int32, epoch int64) {
 
 // continueElections elects an unfenced broker for the remaining partitions that it may lead.
 func (m *machine) continueElections(id int32, epoch int64) {
-	m.begin(func(d *decision) bool {
+	m.runBatched(func(d *decision) bool {
 		b := d.image.Broker(id)
 		return b != nil && b.Epoch == epoch && b.Active() && d.electForLeaderless(id)
 	})

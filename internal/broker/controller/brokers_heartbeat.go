@@ -12,7 +12,7 @@ import (
 // unfenced, shutting down (KIP-631).
 func (c *Controller) BrokerHeartbeat(caller Caller, req *wire.BrokerHeartbeatRequest) (*wire.BrokerHeartbeatResponse, error) {
 	resp, err := decide(c, func(d *decision) (*wire.BrokerHeartbeatResponse, error) {
-		b, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch)
+		b, apiErr := d.brokerAtEpoch(req.BrokerId, req.BrokerEpoch)
 		if apiErr != nil {
 			return &wire.BrokerHeartbeatResponse{ErrorCode: apiErr.code, IsFenced: true}, nil
 		}
@@ -28,8 +28,8 @@ func (c *Controller) BrokerHeartbeat(caller Caller, req *wire.BrokerHeartbeatReq
 	return resp, err
 }
 
-// brokerOf returns the broker if epoch is its current broker epoch. This rejects requests from a previous incarnation.
-func (d *decision) brokerOf(id int32, epoch int64) (*metadata.Broker, *apiError) {
+// brokerAtEpoch returns the broker if epoch is its current broker epoch. This rejects requests from a previous incarnation.
+func (d *decision) brokerAtEpoch(id int32, epoch int64) (*metadata.Broker, *apiError) {
 	b := d.image.Broker(id)
 	if b == nil {
 		return nil, reject(wire.StaleBrokerEpoch, "No broker registration found for broker id %d", id)
@@ -71,7 +71,7 @@ func (d *decision) heartbeat(broker *metadata.Broker, req *wire.BrokerHeartbeatR
 	switch {
 	case next != stateOf(broker):
 		next = d.enterState(broker, sess, next)
-	case d.directories():
+	case d.recordsDirectories():
 		// Skipped during a state change, which modifies the same partitions. The next heartbeat reports the failed
 		// directories again.
 		d.failDirectories(broker, req.OfflineLogDirs)

@@ -81,7 +81,7 @@ func continuesRegistration(req *wire.BrokerRegistrationRequest, old *metadata.Br
 // removed from log.dirs, its records are lost even after a clean shutdown.
 func (d *decision) keepsDirectory(req *wire.BrokerRegistrationRequest, p *metadata.Partition) bool {
 	dir := p.Directory(req.BrokerId)
-	return !d.directories() || dir == metadata.UnassignedDir || dir == metadata.MigratingDir || slices.Contains(req.LogDirs, dir)
+	return !d.recordsDirectories() || dir == metadata.UnassignedDir || dir == metadata.MigratingDir || slices.Contains(req.LogDirs, dir)
 }
 
 // registration returns the registration record for a broker, which starts out fenced.
@@ -95,7 +95,7 @@ func (d *decision) registration(req *wire.BrokerRegistrationRequest) *wire.Regis
 	for _, feature := range req.Features {
 		record.Features = append(record.Features, wire.RegisterBrokerRecordBrokerFeature(feature))
 	}
-	if d.directories() {
+	if d.recordsDirectories() {
 		record.LogDirs = req.LogDirs
 	}
 	return record
@@ -109,7 +109,8 @@ func (d *decision) checkRegistration(caller Caller, req *wire.BrokerRegistration
 
 	// The broker in the controller's process need not wait for the old session to expire. Its predecessor cannot be
 	// alive, because both would use the same data directories.
-	if old != nil && old.IncarnationID != req.IncarnationId && d.sessionAlive(old) && !caller.InProcess {
+	newIncarnation := old != nil && old.IncarnationID != req.IncarnationId
+	if newIncarnation && d.sessionAlive(old) && !caller.InProcess {
 		return reject(wire.DuplicateBrokerRegistration, "Another broker is registered with that broker id. If the broker "+
 			"was recently restarted this should self-resolve once the heartbeat manager expires the broker's session.")
 	}
@@ -118,7 +119,7 @@ func (d *decision) checkRegistration(caller Caller, req *wire.BrokerRegistration
 		return reject(wire.BrokerIdNotRegistered, "Controller does not support registering ZK brokers.")
 	}
 
-	if d.directories() {
+	if d.recordsDirectories() {
 		if apiErr := d.checkDirectories(req); apiErr != nil {
 			return apiErr
 		}

@@ -15,8 +15,8 @@ func (c *Controller) UnregisterBroker(_ Caller, req *wire.UnregisterBrokerReques
 			resp := &wire.UnregisterBrokerResponse{}
 			b := d.image.Broker(req.BrokerId)
 			if b == nil {
-				resp.ErrorCode, resp.ErrorMessage = reject(wire.BrokerIdNotRegistered,
-					"Broker ID %d is not currently registered", req.BrokerId).parts()
+				apiErr := reject(wire.BrokerIdNotRegistered, "Broker ID %d is not currently registered", req.BrokerId)
+				resp.ErrorCode, resp.ErrorMessage = apiErr.codeAndMessage()
 				return resp, nil
 			}
 

@@ -20,13 +20,13 @@ type changedTopic struct {
 
 // changedConfigs are the new settings of a resource.
 type changedConfigs struct {
-	of      metadata.Resource
-	configs []string
+	resource metadata.Resource
+	configs  []string
 }
 
-// log logs the topic, partition, config and quota changes made by a client request. It is called after the records are
+// logChanges logs the topic, partition, config and quota changes made by a client request. It is called after the records are
 // committed.
-func (d *decision) log() {
+func (d *decision) logChanges() {
 	var topics []*changedTopic
 	byID := map[wire.UUID]*changedTopic{}
 	var settings []*changedConfigs
@@ -36,12 +36,14 @@ func (d *decision) log() {
 		switch r := r.(type) {
 		case *wire.TopicRecord:
 			topic := &changedTopic{name: r.Name, id: r.TopicId, created: true}
-			topics, byID[r.TopicId] = append(topics, topic), topic
+			topics = append(topics, topic)
+			byID[r.TopicId] = topic
 		case *wire.PartitionRecord:
 			topic := byID[r.TopicId]
 			if topic == nil {
 				topic = &changedTopic{name: d.image.TopicByID(r.TopicId).Name, id: r.TopicId}
-				topics, byID[r.TopicId] = append(topics, topic), topic
+				topics = append(topics, topic)
+				byID[r.TopicId] = topic
 			}
 			topic.partitions++
 			topic.replicas = len(r.Replicas)
@@ -52,16 +54,16 @@ func (d *decision) log() {
 			d.logQuota(r)
 		case *wire.ConfigRecord:
 			if n := len(topics); n > 0 && r.ResourceType == metadata.TopicResource && topics[n-1].name == r.ResourceName {
-				topics[n-1].configs = append(topics[n-1].configs, setting(r)) // a new topic's configs follow its TopicRecord
+				topics[n-1].configs = append(topics[n-1].configs, formatConfig(r)) // a new topic's configs follow its TopicRecord
 				continue
 			}
 
 			resource := metadata.Resource{Type: r.ResourceType, Name: r.ResourceName}
-			if n := len(settings); n == 0 || settings[n-1].of != resource {
-				settings = append(settings, &changedConfigs{of: resource})
+			if n := len(settings); n == 0 || settings[n-1].resource != resource {
+				settings = append(settings, &changedConfigs{resource: resource})
 			}
 			last := settings[len(settings)-1]
-			last.configs = append(last.configs, setting(r))
+			last.configs = append(last.configs, formatConfig(r))
 		}
 	}
 
@@ -78,7 +80,7 @@ func (d *decision) log() {
 	}
 
 	for _, s := range settings {
-		d.Log.Info("Changed configs", d.withCaller("resource", resourceName(s.of), "configs", strings.Join(s.configs, ", "))...)
+		d.Log.Info("Changed configs", d.withCaller("resource", resourceName(s.resource), "configs", strings.Join(s.configs, ", "))...)
 	}
 }
 
@@ -91,10 +93,10 @@ func (d *decision) withCaller(attrs ...any) []any {
 	return attrs
 }
 
-// setting formats a config for the log, without secrets.
-func setting(r *wire.ConfigRecord) string {
+// formatConfig formats a config for the log, without secrets.
+func formatConfig(r *wire.ConfigRecord) string {
 	_, _, key := config.SplitListenerPrefix(r.Name)
-	def, known := keyOf(r.ResourceType, key)
+	def, known := configDef(r.ResourceType, key)
 	switch {
 	case r.Value == nil:
 		return r.Name + " deleted"

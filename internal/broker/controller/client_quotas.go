@@ -42,7 +42,8 @@ func (c *Controller) AlterClientQuotas(
 			// An entity that is repeated has a single result, which its later entries overwrite with an error.
 			at, repeated := results[key]
 			if !repeated {
-				at, results[key] = len(resp.Entries), len(resp.Entries)
+				at = len(resp.Entries)
+				results[key] = at
 				resp.Entries = append(resp.Entries, wire.AlterClientQuotasResponseEntryData{})
 				for _, p := range entity {
 					resp.Entries[at].Entity = append(resp.Entries[at].Entity, wire.AlterClientQuotasResponseEntityData(p))
@@ -55,13 +56,13 @@ func (c *Controller) AlterClientQuotas(
 			} else if apiErr = checkQuotaEntity(entity, invalidHosts); apiErr == nil {
 				apiErr = d.alterQuotas(entity, entry.Ops, current[key])
 			}
-			resp.Entries[at].ErrorCode, resp.Entries[at].ErrorMessage = apiErr.parts()
+			resp.Entries[at].ErrorCode, resp.Entries[at].ErrorMessage = apiErr.codeAndMessage()
 		}
 
 		apiErr := d.tooLarge()
 		if apiErr != nil {
 			for i := range resp.Entries {
-				resp.Entries[i].ErrorCode, resp.Entries[i].ErrorMessage = apiErr.parts()
+				resp.Entries[i].ErrorCode, resp.Entries[i].ErrorMessage = apiErr.codeAndMessage()
 			}
 		}
 		if apiErr != nil || req.ValidateOnly {

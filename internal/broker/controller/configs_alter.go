@@ -102,9 +102,9 @@ func (d *decision) clearELR(a *alteration) []wire.Record {
 	return []wire.Record{&wire.ClearElrRecord{}} // without a topic name, it applies to all topics
 }
 
-// keyOf returns the definition of a topic or broker config. Kafka's controller has no definitions for other resources,
+// configDef returns the definition of a topic or broker config. Kafka's controller has no definitions for other resources,
 // so their configs are never treated as lists.
-func keyOf(resourceType int8, key string) (def config.Def, known bool) {
+func configDef(resourceType int8, key string) (def config.Def, known bool) {
 	switch resourceType {
 	case metadata.TopicResource:
 		def, known = config.Topic(key)

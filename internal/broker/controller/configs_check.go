@@ -72,6 +72,8 @@ func (d *decision) checkAlteration(caller Caller, alt *alteration) *apiError {
 // checkChange enforces the rules that the config definitions cannot express.
 func (d *decision) checkChange(caller Caller, alt *alteration, change configChange) *apiError {
 	broker := alt.resource.Type == metadata.BrokerResource
+	clusterWideOnly := change.key == durabilityKey || (strings.HasPrefix(change.key, "balancer.") && change.value != nil)
+
 	switch {
 	case broker && change.key == minISRKey && d.image.ELREnabled() && alt.resource.Name != "":
 		return reject(wire.InvalidConfig, "Broker-level %s cannot be altered while ELR is enabled.", minISRKey)
@@ -83,10 +85,9 @@ func (d *decision) checkChange(caller Caller, alt *alteration, change configChan
 	case broker && change.key == cordonedDirsKey && caller.Broker == NoBroker && !isSubset(alt.old[change.key], change.value):
 		return reject(wire.InvalidConfig, "When updating %s via controllers,  the new value must be a subset of the current configuration value.",
 			cordonedDirsKey)
-	case broker && (change.key == durabilityKey || (strings.HasPrefix(change.key, "balancer.") && change.value != nil)) &&
-		alt.resource.Name != "":
-		return reject(wire.InvalidConfig, "%s is a cluster-wide setting: change it with --entity-default, not for a single "+
-			"broker.", change.key)
+	case broker && clusterWideOnly && alt.resource.Name != "":
+		return reject(wire.InvalidConfig, "%s is a cluster-wide setting: change it with --entity-default, not for a single broker.",
+			change.key)
 	case broker && change.key == durabilityKey && change.value == nil:
 		return reject(wire.InvalidConfig, "%s cannot be removed: set it to os or fsync.", durabilityKey)
 	case change.value != nil && len(*change.value) > math.MaxInt16:

@@ -40,7 +40,7 @@ func (c *Controller) IncrementalAlterConfigs(
 
 		resp := &wire.IncrementalAlterConfigsResponse{}
 		for i, apiErr := range errs {
-			code, text := apiErr.parts()
+			code, text := apiErr.codeAndMessage()
 			resp.Responses = append(resp.Responses, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{
 				ErrorCode: code, ErrorMessage: text, ResourceType: resources[i].Type, ResourceName: resources[i].Name,
 			})
@@ -114,7 +114,7 @@ func (d *decision) alter(caller Caller, resource metadata.Resource, prepare func
 	d.setMinISROrigin(origin)
 
 	if alt.touches(uncleanKey) {
-		d.begin((*decision).electLeaderless) // offline partitions may now be able to elect a leader
+		d.runBatched((*decision).electLeaderless) // offline partitions may now be able to elect a leader
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func (d *decision) incremental(
 // editList appends elements to a list value or subtracts them. An unset key starts from its
 // default.
 func editList(alt *alteration, op *wire.IncrementalAlterConfigsRequestAlterableConfig) (string, *apiError) {
-	def, known := keyOf(alt.resource.Type, op.Name)
+	def, known := configDef(alt.resource.Type, op.Name)
 	if !known || def.Type != config.List {
 		return "", notAList(alt.resource.Type, known, op)
 	}

@@ -28,7 +28,7 @@ func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) 
 
 		resp := &wire.AlterConfigsResponse{}
 		for i, apiErr := range errs {
-			code, text := apiErr.parts()
+			code, text := apiErr.codeAndMessage()
 			resp.Responses = append(resp.Responses, wire.AlterConfigsResponseAlterConfigsResourceResponse{
 				ErrorCode: code, ErrorMessage: text, ResourceType: resources[i].Type, ResourceName: resources[i].Name,
 			})

@@ -59,7 +59,10 @@ func (c *Controller) runOnLoop(fn func(m *machine)) {
 // process.
 func (m *machine) remoteSession(id int32, epoch int64) (*metadata.Broker, *session) {
 	b, s := m.image().Broker(id), m.sessions[id]
-	if b == nil || b.Fenced || b.Epoch != epoch || s == nil || s.epoch != epoch || s.local {
+	if b == nil || b.Fenced || b.Epoch != epoch {
+		return nil, nil
+	}
+	if s == nil || s.epoch != epoch || s.local {
 		return nil, nil
 	}
 	return b, s

@@ -13,7 +13,7 @@ func (c *Controller) ControllerRegistration(
 		resp := &wire.ControllerRegistrationResponse{}
 		if !metadata.ControllersRegister(d.image.Feature(metadata.MetadataVersion)) {
 			apiErr := reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller registrations.")
-			resp.ErrorCode, resp.ErrorMessage = apiErr.parts()
+			resp.ErrorCode, resp.ErrorMessage = apiErr.codeAndMessage()
 			return resp, nil
 		}
 
@@ -56,7 +56,7 @@ func (c *Controller) UnregisterController(_ Caller, req *wire.UnregisterControll
 		}
 
 		resp := &wire.UnregisterControllerResponse{}
-		resp.ErrorCode, resp.ErrorMessage = apiErr.parts()
+		resp.ErrorCode, resp.ErrorMessage = apiErr.codeAndMessage()
 		return resp, nil
 	})
 }

@@ -87,8 +87,8 @@ func (d *decision) encode(metadataVersion int16) []shard.Record {
 	return stored
 }
 
-// directories reports whether records carry the directories of replicas.
-func (d *decision) directories() bool {
+// recordsDirectories reports whether records carry the directories of replicas.
+func (d *decision) recordsDirectories() bool {
 	return metadata.DirectoriesSupported(d.image.Feature(metadata.MetadataVersion))
 }
 
@@ -165,7 +165,7 @@ func decide[T any](c *Controller, fn func(d *decision) (T, error)) (T, error) {
 
 	// Only the requests that set d.caller have their changes logged.
 	if err == nil && decided != nil && decided.caller != (Caller{}) {
-		decided.log()
+		decided.logChanges()
 	}
 	return value, requestError(err)
 }

@@ -62,7 +62,8 @@ func (x *tokenIndex) remove(id string) {
 	hmac := string(auth.TokenHMAC(x.secret, id))
 	if t, ok := x.byHMAC[hmac]; ok {
 		delete(x.byHMAC, hmac)
-		if x.created[t.requester] -= t.units; x.created[t.requester] == 0 {
+		x.created[t.requester] -= t.units
+		if x.created[t.requester] == 0 {
 			delete(x.created, t.requester)
 		}
 	}
@@ -121,18 +122,20 @@ func (c *Controller) CreateDelegationToken(
 			PrincipalType: owner.Type, PrincipalName: owner.Name,
 			TokenRequesterPrincipalType: caller.Principal.Type, TokenRequesterPrincipalName: caller.Principal.Name,
 		}
-		if resp.ErrorCode = d.rejectNewToken(record.Requester, size, invalid); resp.ErrorCode != wire.None {
+		if resp.ErrorCode = d.checkNewToken(record.Requester, size, invalid); resp.ErrorCode != wire.None {
 			return resp, nil
 		}
 
-		record.TokenId, record.IssueTimestamp = d.NewUUID().String(), d.Runtime.Now().UnixMilli()
+		record.TokenId = d.NewUUID().String()
+		record.IssueTimestamp = d.Runtime.Now().UnixMilli()
 		record.MaxTimestamp = addMs(record.IssueTimestamp, limitPeriod(req.MaxLifetimeMs, d.Static.Long("delegation.token.max.lifetime.ms")))
 		record.ExpirationTimestamp = min(record.MaxTimestamp, addMs(record.IssueTimestamp, d.Static.Long(tokenExpiryKey)))
 		d.add(record)
 
 		resp.TokenId, resp.Hmac = record.TokenId, auth.TokenHMAC(d.tokens.secret, record.TokenId)
-		resp.IssueTimestampMs, resp.ExpiryTimestampMs, resp.MaxTimestampMs =
-			record.IssueTimestamp, record.ExpirationTimestamp, record.MaxTimestamp
+		resp.IssueTimestampMs = record.IssueTimestamp
+		resp.ExpiryTimestampMs = record.ExpirationTimestamp
+		resp.MaxTimestampMs = record.MaxTimestamp
 		return resp, nil
 	})
 
@@ -142,9 +145,9 @@ func (c *Controller) CreateDelegationToken(
 	return resp, err
 }
 
-// rejectNewToken returns the error for a new token of the given size, or wire.None. invalid is the result of CheckTokenPrincipals,
+// checkNewToken returns the error for a new token of the given size, or wire.None. invalid is the result of CheckTokenPrincipals,
 // which takes precedence over the limits.
-func (d *decision) rejectNewToken(requester string, size int, invalid wire.ErrorCode) wire.ErrorCode {
+func (d *decision) checkNewToken(requester string, size int, invalid wire.ErrorCode) wire.ErrorCode {
 	if code := d.tokensUnavailable(); code != wire.None {
 		return code
 	}
@@ -253,7 +256,7 @@ func (m *machine) scheduleTokenExpiry() {
 	const longestMs = 365 * 24 * 60 * 60 * 1000 // keeps the timer's deadline from overflowing
 	intervalMs := min(m.Static.Long("delegation.token.expiry.check.interval.ms"), longestMs)
 	m.shard.Schedule(tokenExpiryTimer{}, intervalMs, func(int64) shard.Result {
-		m.begin((*decision).removeExpiredTokens)
+		m.runBatched((*decision).removeExpiredTokens)
 		m.scheduleTokenExpiry()
 		return shard.Result{}
 	})
@@ -263,7 +266,7 @@ func (m *machine) scheduleTokenExpiry() {
 func (d *decision) removeExpiredTokens() (more bool) {
 	nowMs := d.Runtime.Now().UnixMilli()
 	for t := range d.image.DelegationTokens() {
-		if d.full() {
+		if d.batchFull() {
 			return true
 		}
 		if t.Expired(nowMs) {

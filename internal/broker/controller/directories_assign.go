@@ -17,11 +17,11 @@ type (
 func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDirsRequest) (*wire.AssignReplicasToDirsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AssignReplicasToDirsResponse, error) {
 		resp := &wire.AssignReplicasToDirsResponse{}
-		if !d.directories() {
+		if !d.recordsDirectories() {
 			resp.ErrorCode = wire.UnsupportedVersion
 			return resp, nil
 		}
-		b, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch)
+		b, apiErr := d.brokerAtEpoch(req.BrokerId, req.BrokerEpoch)
 		if apiErr != nil {
 			resp.ErrorCode = apiErr.code
 			return resp, nil
@@ -67,7 +67,7 @@ func (d *decision) assignReplica(done map[partitionKey]bool, broker *metadata.Br
 		return wire.NotLeaderOrFollower
 	case done[key]:
 		return wire.InvalidRequest
-	case d.full():
+	case d.batchFull():
 		return wire.NotController // the broker retries
 	}
 	done[key] = true

@@ -60,16 +60,17 @@ func (d *decision) reportDownloads(broker int32, report DownloadReport) (struct{
 
 		known := d.downloads[key]
 		if known.brokerEpochs == nil || known.partitionEpoch != partition.PartitionEpoch {
-			known = downloads{partition.PartitionEpoch, map[int32]int64{}}
+			known = downloads{partitionEpoch: partition.PartitionEpoch, brokerEpochs: map[int32]int64{}}
 			d.downloads[key] = known
 		}
 		known.brokerEpochs[broker] = d.image.Broker(broker).Epoch
 
-		if !slices.ContainsFunc(partition.Replicas, func(id int32) bool { // every replica has reported in its current registration
+		lacksReport := func(id int32) bool {
 			b := d.image.Broker(id)
 			epoch, reported := known.brokerEpochs[id]
 			return !reported || b == nil || b.Epoch != epoch
-		}) {
+		}
+		if !slices.ContainsFunc(partition.Replicas, lacksReport) {
 			d.add(&wire.RemoveRemoteLogRecord{TopicId: key.TopicID, PartitionId: key.Partition})
 			delete(d.downloads, key)
 			removed[key] = true

@@ -78,7 +78,10 @@ func (e Edit) ElectPreferred(t *metadata.Topic, partition int32) {
 // they have all acknowledged records.
 func (e Edit) Revert(t *metadata.Topic, partition int32, original []int32) bool {
 	c := e.change(t, partition)
-	if c.cancelReassignment(t.Name) != nil || (len(c.isr) < len(c.from.ISR) && len(c.isr) < c.effectiveMinISR()) {
+	if c.cancelReassignment(t.Name) != nil {
+		return false
+	}
+	if len(c.isr) < len(c.from.ISR) && len(c.isr) < c.effectiveMinISR() {
 		return false
 	}
 

@@ -57,11 +57,21 @@ type partitionChange struct {
 func (c *partitionChange) begin(d *decision, settings electionSettings, topic wire.UUID, partition int32, from *metadata.Partition) {
 	*c = partitionChange{
 		d: d, topic: topic, partition: partition, from: from,
-		isr: from.ISR, replicas: from.Replicas, adding: from.AddingReplicas, removing: from.RemovingReplicas,
+
+		isr:      from.ISR,
+		replicas: from.Replicas,
+		adding:   from.AddingReplicas,
+		removing: from.RemovingReplicas,
 		recovery: from.LeaderRecoveryState,
-		moved:    metadata.NoLeader, incomplete: metadata.NoLeader, wiped: metadata.NoLeader, leavingBroker: metadata.NoLeader,
+
+		moved:         metadata.NoLeader,
+		incomplete:    metadata.NoLeader,
+		wiped:         metadata.NoLeader,
+		leavingBroker: metadata.NoLeader,
 		joiningBroker: metadata.NoLeader,
-		minISR:        settings.minISR, elr: d.image.ELREnabled(),
+
+		minISR: settings.minISR,
+		elr:    d.image.ELREnabled(),
 	}
 }
 
@@ -76,7 +86,7 @@ func (c *partitionChange) record() *wire.PartitionChangeRecord {
 	record.SetDefaults()
 	record.TopicId, record.PartitionId = c.topic, c.partition
 
-	// Each step depends on the previous one: the first two can shrink the ISR, which determines the ELR, and both determine the leader.
+	// The first two steps can shrink the ISR, so they precede the computation of the ELR and the election.
 	c.dropAbsentReplicas()
 	c.completeReassignment()
 	c.findEligible()
@@ -135,8 +145,8 @@ func (c *partitionChange) findEligible() {
 	}
 
 	for _, b := range c.replicas {
-		was := slices.Contains(c.from.ISR, b) || slices.Contains(c.from.ELR, b)
-		if was && b != c.incomplete && !slices.Contains(c.isr, b) {
+		wasComplete := slices.Contains(c.from.ISR, b) || slices.Contains(c.from.ELR, b)
+		if wasComplete && b != c.incomplete && !slices.Contains(c.isr, b) {
 			c.eligible = append(c.eligible, b)
 		}
 	}
@@ -146,14 +156,19 @@ func (c *partitionChange) findEligible() {
 // replica's directory is online. Whether it has all records is not considered.
 func (c *partitionChange) acceptable(id int32) bool {
 	b := c.d.image.Broker(id)
-	return b != nil && id != c.leavingBroker && !(c.excludeStopping && c.d.wantsShutdown(id)) &&
-		(id == c.joiningBroker || b.Active()) && b.HasOnlineDir(c.directory(id))
+	if b == nil || id == c.leavingBroker {
+		return false
+	}
+	if c.excludeStopping && c.d.wantsShutdown(id) {
+		return false
+	}
+	return (id == c.joiningBroker || b.Active()) && b.HasOnlineDir(c.directory(id))
 }
 
 // elect returns the leader for the target state, and whether the election is unclean.
 func (c *partitionChange) elect() (leader int32, unclean bool) {
 	for _, lastResort := range []bool{false, true} { // a broker in maintenance leads only if no other can
-		valid := func(b int32) bool { return c.valid(b) && (lastResort || !c.d.inMaintenance(b)) }
+		valid := func(b int32) bool { return c.canLeadCleanly(b) && (lastResort || !c.d.inMaintenance(b)) }
 		if c.preferred && !lastResort && valid(c.replicas[0]) {
 			return c.replicas[0], false
 		}
@@ -168,7 +183,8 @@ func (c *partitionChange) elect() (leader int32, unclean bool) {
 	// No available replica is known to have all acknowledged records. The last leader has them, unless its disk has lost some, so its
 	// return allows an election even if unclean ones are disabled.
 	last := c.lastLeader()
-	lastIsBack := c.elr && len(c.isr) == 0 && len(c.eligible) == 0 && last != metadata.NoLeader && c.acceptable(last)
+	noneComplete := c.elr && len(c.isr) == 0 && len(c.eligible) == 0
+	lastIsBack := noneComplete && last != metadata.NoLeader && c.acceptable(last)
 	if !lastIsBack && !c.unclean {
 		return metadata.NoLeader, false
 	}
@@ -190,11 +206,11 @@ func (c *partitionChange) lastLeader() int32 {
 	return metadata.NoLeader
 }
 
-// valid reports whether the broker can lead without losing records. ELR members are only considered if the ISR is
+// canLeadCleanly reports whether the broker can lead without losing records. ELR members are only considered if the ISR is
 // empty.
-func (c *partitionChange) valid(b int32) bool {
-	has := slices.Contains(c.isr, b) || (len(c.isr) == 0 && slices.Contains(c.eligible, b))
-	return has && c.acceptable(b)
+func (c *partitionChange) canLeadCleanly(b int32) bool {
+	complete := slices.Contains(c.isr, b) || (len(c.isr) == 0 && slices.Contains(c.eligible, b))
+	return complete && c.acceptable(b)
 }
 
 // setLeader records the new leader. After an unclean election, or if it comes from the ELR, it is the only member of the ISR.

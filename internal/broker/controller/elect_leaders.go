@@ -92,7 +92,7 @@ func (d *decision) electAll(kind int8, resp *wire.ElectLeadersResponse) {
 
 func electionResult(id int32, apiErr *apiError) wire.ElectLeadersResponsePartitionResult {
 	row := wire.ElectLeadersResponsePartitionResult{PartitionId: id}
-	row.ErrorCode, row.ErrorMessage = apiErr.parts()
+	row.ErrorCode, row.ErrorMessage = apiErr.codeAndMessage()
 	return row
 }
 

@@ -52,7 +52,7 @@ func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*w
 	}
 
 	return decide(c, func(d *decision) (*wire.ReportLogEndsResponse, error) {
-		if _, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch); apiErr != nil {
+		if _, apiErr := d.brokerAtEpoch(req.BrokerId, req.BrokerEpoch); apiErr != nil {
 			return &wire.ReportLogEndsResponse{ErrorCode: apiErr.code}, nil
 		}
 
@@ -60,14 +60,15 @@ func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*w
 		for _, e := range req.Partitions {
 			key := partitionKey{e.TopicId, e.Partition}
 			if p := d.leaderlessAt(key, e.CurrentLeaderEpoch); p != nil && slices.Contains(p.Replicas, req.BrokerId) {
-				reports, r := d.uncleanElection(key, p).reports, logEndReport{req.BrokerEpoch, e.LastEpoch, e.EndOffset}
-				changed = changed || reports[req.BrokerId] != r
-				reports[req.BrokerId] = r
+				reports := d.uncleanElection(key, p).reports
+				report := logEndReport{brokerEpoch: req.BrokerEpoch, lastEpoch: e.LastEpoch, end: e.EndOffset}
+				changed = changed || reports[req.BrokerId] != report
+				reports[req.BrokerId] = report
 			}
 		}
 
 		if changed {
-			d.begin((*decision).electLeaderless)
+			d.runBatched((*decision).electLeaderless)
 		}
 		return &wire.ReportLogEndsResponse{}, nil
 	})
@@ -109,7 +110,7 @@ func (m *machine) retryElectionsSoon() {
 	m.retryingElections = true
 	m.shard.Schedule(uncleanTimer{}, uncleanRetryMs, func(int64) shard.Result {
 		m.retryingElections = false
-		m.begin((*decision).electLeaderless)
+		m.runBatched((*decision).electLeaderless)
 		return shard.Result{}
 	})
 }
@@ -233,16 +234,16 @@ func (c *partitionChange) mustWait(election *uncleanElection, all []*uncleanCand
 	}
 
 	// The wait is measured from when a replica became electable, and restarts if that incarnation no longer is.
-	nowMs, waitMs := c.d.Runtime.MonotonicMs(), cmp.Or(c.d.UncleanWaitMs, uncleanWaitMs)
-	if !slices.ContainsFunc(all, func(candidate *uncleanCandidate) bool {
-		return candidate.electable && candidate.brokerEpoch == election.firstCandidate
-	}) {
+	nowMs := c.d.Runtime.MonotonicMs()
+	beganWait := func(a *uncleanCandidate) bool { return a.electable && a.brokerEpoch == election.firstCandidate }
+	if !slices.ContainsFunc(all, beganWait) {
 		election.sinceMs, election.firstCandidate = nowMs, best.brokerEpoch
 	}
+
+	waitMs := cmp.Or(c.d.UncleanWaitMs, uncleanWaitMs)
 	if best.empty() || !c.unclean {
 		waitMs *= longUncleanWaitFactor
 	}
-
 	if nowMs-election.sinceMs < waitMs {
 		c.d.retryElectionsSoon()
 		return true
@@ -250,7 +251,8 @@ func (c *partitionChange) mustWait(election *uncleanElection, all []*uncleanCand
 
 	// If unclean elections are disabled, require reports from at least min.insync.replicas logs, and never elect based
 	// on a single empty log, whose directory may have been deleted.
-	if c.unclean || (!outranked && reported >= c.effectiveMinISR() && (reported > 1 || !best.empty())) {
+	enoughReports := reported >= c.effectiveMinISR() && (reported > 1 || !best.empty())
+	if c.unclean || (enoughReports && !outranked) {
 		return false
 	}
 

@@ -11,8 +11,8 @@ import (
 // acknowledged records. It returns true if the changes do not all fit into the batch.
 func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadata.Partition) bool) (more bool) {
 	return d.changeLeavingBroker(broker, func(p *metadata.Partition) bool {
-		has := p.Leader == broker || slices.Contains(p.ISR, broker) || (!intact && slices.Contains(p.ELR, broker))
-		return has && match(p)
+		listed := p.Leader == broker || slices.Contains(p.ISR, broker) || (!intact && slices.Contains(p.ELR, broker))
+		return listed && match(p)
 	}, func(c *partitionChange) {
 		c.leavingBroker = broker
 		if c.hasSingleReplica() {
@@ -32,8 +32,9 @@ func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadat
 // kept as the last known leader, because electing it would make the other replicas truncate their data.
 func (d *decision) removeWipedReplicas(broker int32, match func(p *metadata.Partition) bool) (more bool) {
 	return d.changeLeavingBroker(broker, func(p *metadata.Partition) bool {
-		has := p.Leader == broker || slices.Contains(p.ISR, broker) || slices.Contains(p.ELR, broker) || slices.Contains(p.LastKnownELR, broker)
-		return has && match(p)
+		listed := p.Leader == broker || slices.Contains(p.ISR, broker) ||
+			slices.Contains(p.ELR, broker) || slices.Contains(p.LastKnownELR, broker)
+		return listed && match(p)
 	}, func(c *partitionChange) {
 		c.leavingBroker = broker
 		if c.hasSingleReplica() {
@@ -112,7 +113,7 @@ func (d *decision) changePartition(t *metadata.Topic, id int32, p *metadata.Part
 	if r == nil {
 		return true
 	}
-	if d.full() {
+	if d.batchFull() {
 		return false
 	}
 	d.add(r)

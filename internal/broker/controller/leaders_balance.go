@@ -7,10 +7,10 @@ import (
 
 // Configs of the periodic elections.
 const (
-	uncleanKey           = "unclean.leader.election.enable"
-	rebalanceKey         = "auto.leader.rebalance.enable"
-	rebalanceIntervalKey = "leader.imbalance.check.interval.seconds"
-	leaderlessKey        = "unclean.leader.election.interval.ms"
+	uncleanKey            = "unclean.leader.election.enable"
+	rebalanceKey          = "auto.leader.rebalance.enable"
+	rebalanceIntervalKey  = "leader.imbalance.check.interval.seconds"
+	leaderlessIntervalKey = "unclean.leader.election.interval.ms"
 )
 
 // maxElectionsPerBatch limits the number of preferred leader elections per batch, as in Kafka, so that clients do not
@@ -29,9 +29,9 @@ type (
 	leaderlessTimer struct{}
 )
 
-// beginBalance starts the timers of the periodic elections.
-func (m *machine) beginBalance() {
-	m.shard.Schedule(leaderlessTimer{}, m.Static.Long(leaderlessKey), m.checkLeaderless)
+// schedulePeriodicElections starts the timers of the periodic elections.
+func (m *machine) schedulePeriodicElections() {
+	m.shard.Schedule(leaderlessTimer{}, m.Static.Long(leaderlessIntervalKey), m.checkLeaderless)
 	if m.Static.Bool(rebalanceKey) {
 		m.shard.Schedule(rebalanceTimer{}, 1000*m.Static.Long(rebalanceIntervalKey), m.rebalance)
 	}
@@ -44,14 +44,14 @@ func (m *machine) schedulePreferred() {
 		return
 	}
 	m.shard.Schedule(preferredTimer{}, rebalanceDelayMs, func(int64) shard.Result {
-		m.begin((*decision).preferLeaders)
+		m.runBatched((*decision).preferLeaders)
 		return shard.Result{}
 	})
 }
 
 // rebalance moves leaderships back to preferred replicas that are in sync again.
 func (m *machine) rebalance(int64) shard.Result {
-	m.begin((*decision).preferLeaders)
+	m.runBatched((*decision).preferLeaders)
 	m.shard.Schedule(rebalanceTimer{}, 1000*m.Static.Long(rebalanceIntervalKey), m.rebalance)
 	return shard.Result{}
 }
@@ -73,7 +73,7 @@ func (d *decision) electPreferred(wanted func(id int32) bool) (more bool) {
 // checkLeaderless elects leaders for leaderless partitions. It runs periodically, because a broker may become active or
 // a topic config may change without triggering an election for the partition.
 func (m *machine) checkLeaderless(int64) shard.Result {
-	m.begin((*decision).electLeaderless)
-	m.shard.Schedule(leaderlessTimer{}, m.Static.Long(leaderlessKey), m.checkLeaderless)
+	m.runBatched((*decision).electLeaderless)
+	m.shard.Schedule(leaderlessTimer{}, m.Static.Long(leaderlessIntervalKey), m.checkLeaderless)
 	return shard.Result{}
 }

@@ -15,8 +15,8 @@ type machine struct {
 	Options
 	shard       *shard.Shard
 	performance *performance
-	// topicKeys are the definitions of all topic configs.
-	topicKeys []config.Def
+	// cachedTopicDefs are the definitions of all topic configs.
+	cachedTopicDefs []config.Def
 
 	// Replicated state. head is the image last published by editor, nil if records have been
 	// applied since.
@@ -120,8 +120,8 @@ func (m *machine) decision() (*decision, error) {
 // Loaded implements shard.Machine.
 func (m *machine) Loaded(int64) {
 	m.beginSessions()
-	m.beginBalance()
-	m.beginNoOps()
+	m.schedulePeriodicElections()
+	m.scheduleNoOp()
 	m.scheduleTokenExpiry()
 
 	if m.image().Feature(metadata.MetadataVersion) == 0 {
@@ -130,7 +130,7 @@ func (m *machine) Loaded(int64) {
 	}
 
 	// The previous controller may have been interrupted, and the elections that it had postponed were soft state.
-	m.begin((*decision).electLeaderless)
+	m.runBatched((*decision).electLeaderless)
 	m.shard.Submit(m.activate, nil)
 }
 

@@ -59,7 +59,8 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 	// The budget lags behind the controller's image, so the growth is measured from what it has been charged. Counting this node's
 	// replicas is unnecessary if there would be room even for a replica of every partition.
 	charged, room := d.Stored.Share(replicasOwner())
-	if int64(d.image.PartitionCount()+len(d.records)+len(added))*replicaBytes-charged <= room {
+	mostReplicas := d.image.PartitionCount() + len(d.records) + len(added)
+	if int64(mostReplicas)*replicaBytes-charged <= room {
 		return nil
 	}
 
@@ -81,7 +82,8 @@ func (d *decision) checkReplicaMemory(added []assignment) *apiError {
 		})
 	}
 
-	if !d.Stored.Admit(replicasOwner(), int64(*d.localReplicas+d.newLocalReplicas+local)*replicaBytes-charged, fair.Create) {
+	growth := int64(*d.localReplicas+d.newLocalReplicas+local)*replicaBytes - charged
+	if !d.Stored.Admit(replicasOwner(), growth, fair.Create) {
 		return reject(wire.PolicyViolation, "Broker %d has no memory for %d more partitions (stored.state.max.bytes). "+
 			"Run brolga doctor to see what uses it, or raise the limit.", d.NodeID, local)
 	}

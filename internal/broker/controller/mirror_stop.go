@@ -34,7 +34,7 @@ func (d *decision) stopMirror(_ int32, req MirrorStop) *apiError {
 		}
 
 		switch {
-		case d.full(): // the operation is repeated for the remaining topics
+		case d.batchFull(): // the operation is repeated for the remaining topics
 		case mirrored.State == metadata.MirrorReversing:
 			d.setMirrorTopic(d.image.BeforeReversing(mirrored)) // it has not become a copy yet, so the reversal is canceled
 		case mirrored.State.Copy():
@@ -63,7 +63,9 @@ func checkPromotion(t *metadata.Topic, mt *metadata.MirrorTopic, ends []int64) *
 // beginStop ends the copying of a topic. Each partition gets a new leader epoch, whose leader reports the stop offset to
 // recordMirrorStops.
 func (d *decision) beginStop(topic *metadata.Topic, mirrored metadata.MirrorTopic, req *MirrorStop) {
-	mirrored.State, mirrored.Failover, mirrored.StoppedMs = metadata.MirrorStopping, req.Failover, d.Runtime.Now().UnixMilli()
+	mirrored.State = metadata.MirrorStopping
+	mirrored.Failover = req.Failover
+	mirrored.StoppedMs = d.Runtime.Now().UnixMilli()
 	d.setMirrorTopic(mirrored)
 	d.add(releaseOf(&mirrored).Record(mirrored.Mirror, topic.Name))
 	d.inheritDefaults(topic, &mirrored, req.Defaults)
@@ -90,10 +92,16 @@ func releaseOf(mt *metadata.MirrorTopic) metadata.MirrorRelease {
 
 // inheritDefaults removes the overrides that only kept a copy independent of this cluster's defaults. No effective value changes.
 func (d *decision) inheritDefaults(t *metadata.Topic, mt *metadata.MirrorTopic, defaults map[string]string) {
-	configs, explicit := d.image.Config(metadata.TopicResource, t.Name), config.SplitList(mt.Overrides)
+	if mt.Overrides == "" {
+		return // it is unknown which configs the source sets itself
+	}
+
+	configs := d.image.Config(metadata.TopicResource, t.Name)
+	explicit := config.SplitList(mt.Overrides)
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
 		value, known := defaults[key]
-		if known && mt.Overrides != "" && value == configs[key] && config.MirroredTopicConfig(key) && !slices.Contains(explicit, key) {
+		equalsDefault := known && value == configs[key]
+		if equalsDefault && config.MirroredTopicConfig(key) && !slices.Contains(explicit, key) {
 			d.add(&wire.ConfigRecord{ResourceType: metadata.TopicResource, ResourceName: t.Name, Name: key})
 		}
 	}
@@ -140,8 +148,9 @@ func (d *decision) recordMirrorStops(broker int32, reports []metadata.MirrorStop
 	var topics []wire.UUID
 	for _, report := range reports {
 		key := metadata.RemoteLogKey{TopicID: report.TopicID, Partition: report.Partition}
-		old, apiErr := d.ledMirrorPartition(broker, MirrorLeader{report.TopicID, report.Partition, report.LeaderEpoch})
-		if apiErr != nil || old.StoppingEpoch < 0 || writable[key] || d.full() {
+		leader := MirrorLeader{TopicID: report.TopicID, Partition: report.Partition, LeaderEpoch: report.LeaderEpoch}
+		old, apiErr := d.ledMirrorPartition(broker, leader)
+		if apiErr != nil || old.StoppingEpoch < 0 || writable[key] || d.batchFull() {
 			continue
 		}
 
@@ -202,7 +211,7 @@ func (d *decision) beginReverse(_ int32, req MirrorSelection) *apiError {
 				name, mirror.Name)
 		case mirrored.State.Attached() && (mirrored.Mirror != mirror.Name || mirrored.State == metadata.MirrorStopping):
 			return reject(wire.PolicyViolation, "Topic %s is %v in mirror %s. Run brolga mirror status.", name, mirrored.State, mirrored.Mirror)
-		case !mirrored.State.Attached() && !d.full():
+		case !mirrored.State.Attached() && !d.batchFull():
 			mirrored.FormerMirror = mirrored.Mirror
 			mirrored.ID, mirrored.Mirror, mirrored.State = topic.ID, mirror.Name, metadata.MirrorReversing
 			d.setMirrorTopic(mirrored)
@@ -217,7 +226,7 @@ func (d *decision) beginReverse(_ int32, req MirrorSelection) *apiError {
 // cancelReverse implements MirrorClient.CancelReverse.
 func (d *decision) cancelReverse(_ int32, req MirrorSelection) *apiError {
 	for t, mt := range d.image.MirrorTopics(req.Mirror) {
-		if mt.State == metadata.MirrorReversing && !d.full() && (req.All || slices.Contains(req.Topics, t.Name)) {
+		if mt.State == metadata.MirrorReversing && !d.batchFull() && (req.All || slices.Contains(req.Topics, t.Name)) {
 			d.setMirrorTopic(d.image.BeforeReversing(mt))
 		}
 	}
@@ -227,10 +236,12 @@ func (d *decision) cancelReverse(_ int32, req MirrorSelection) *apiError {
 // finishReverse implements MirrorClient.FinishReverse.
 func (d *decision) finishReverse(broker int32, req MirrorSourceTopic) *apiError {
 	mirror, apiErr := d.checkSourceTopic(broker, &req)
+	if apiErr != nil {
+		return apiErr
+	}
+
 	topic, mirrored := d.mirrorTopicNamed(req.Name)
 	switch {
-	case apiErr != nil:
-		return apiErr
 	case mirrored.Mirror == mirror.Name && mirrored.State.Copy() && mirrored.SourceID == req.SourceID:
 		return nil // a retry
 	case mirrored.Mirror != mirror.Name || mirrored.State != metadata.MirrorReversing || mirror.Paused:
@@ -247,7 +258,7 @@ func (d *decision) finishReverse(broker int32, req MirrorSourceTopic) *apiError 
 		p.FillRecord(r, topic.ID, number)
 		r.LeaderEpoch++
 		r.PartitionEpoch++
-		if !d.directories() {
+		if !d.recordsDirectories() {
 			r.Directories = nil
 		}
 		d.add(r)

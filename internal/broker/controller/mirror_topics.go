@@ -169,7 +169,10 @@ func capLocalRetention(configs map[string]string) {
 	for _, key := range []string{"retention.ms", "retention.bytes"} {
 		total, totalErr := strconv.ParseInt(configs[key], 10, 64)
 		local, localErr := strconv.ParseInt(configs["local."+key], 10, 64)
-		if totalErr == nil && localErr == nil && total >= 0 && (local > total || local == -1) {
+		if totalErr != nil || localErr != nil {
+			continue
+		}
+		if total >= 0 && (local > total || local == -1) { // -1 is unlimited
 			configs["local."+key] = "-2" // the same as the total
 		}
 	}
@@ -206,9 +209,8 @@ func (d *decision) updateMirrorTopic(topic *metadata.Topic, mirrored metadata.Mi
 	}
 
 	if len(req.Epochs) > topic.PartitionCount() {
-		if apiErr := d.addPartitions(&wire.CreatePartitionsRequestCreatePartitionsTopic{
-			Name: topic.Name, Count: int32(len(req.Epochs)),
-		}); apiErr != nil {
+		grown := &wire.CreatePartitionsRequestCreatePartitionsTopic{Name: topic.Name, Count: int32(len(req.Epochs))}
+		if apiErr := d.addPartitions(grown); apiErr != nil {
 			return apiErr
 		}
 		mirrored.IncompleteAt = d.end + 1
@@ -239,13 +241,15 @@ func (d *decision) recordMirrorProgress(broker int32, req MirrorProgress) *apiEr
 
 	for _, progress := range req.Topics {
 		mirrored, _ := d.image.MirrorTopic(progress.TopicID) // zero, and therefore skipped, if the topic has been deleted
-		if progress.Unreachable != nil && mirrored.Mirror == mirror.Name && !d.full() {
+		if mirrored.Mirror != mirror.Name || d.batchFull() {
+			continue
+		}
+		if progress.Unreachable != nil {
 			mirrored.Unreachable = *progress.Unreachable
 			d.setMirrorTopic(mirrored)
 			continue
 		}
-
-		if mirrored.Mirror != mirror.Name || mirrored.State != metadata.Mirroring || d.full() {
+		if mirrored.State != metadata.Mirroring {
 			continue
 		}
 
@@ -291,7 +295,7 @@ func (d *decision) raiseSchemaIDs(m *metadata.Mirror, highest map[string]int32) 
 	topic := adminapi.SchemaTopic{Topic: metadata.SchemasTopic}
 	for _, context := range slices.Sorted(maps.Keys(highest)) {
 		// A context without room for a counter cannot get new IDs either.
-		if counter, err := d.schemaCounter(topic, context); err == nil && !d.full() {
+		if counter, err := d.schemaCounter(topic, context); err == nil && !d.batchFull() {
 			d.addSchemaIDs(&counter, adminapi.SchemaIDs{SchemaTopic: topic, Context: context, Highest: highest[context]})
 		}
 	}
@@ -317,12 +321,13 @@ func (d *decision) recordMirrorProblem(broker int32, req MirrorProblem) (apiErr 
 	} else {
 		_, apiErr = d.ledMirrorPartition(broker, req.MirrorLeader)
 	}
+	if apiErr != nil {
+		return apiErr
+	}
 
 	// Truncating the text may split a character.
 	cause := strings.ToValidUTF8(req.Cause[:min(len(req.Cause), maxMirrorCause)], "")
 	switch {
-	case apiErr != nil:
-		return apiErr
 	case cause == "":
 		return reject(wire.InvalidRequest, "The cause is missing.")
 	case !mirrored.State.Copy():
@@ -343,27 +348,33 @@ func (d *decision) recordMirrorProblem(broker int32, req MirrorProblem) (apiErr 
 // recordMirrorVerified implements MirrorClient.Verified.
 func (d *decision) recordMirrorVerified(_ int32, req MirrorVerification) *apiError {
 	_, topics, apiErr := d.selectMirrorTopics(req.MirrorSelection)
+	if apiErr != nil {
+		return apiErr
+	}
+
 	for _, mirrored := range topics {
 		if mirrored.UnverifiedAt > req.StartedAt {
 			return reject(wire.PolicyViolation, "Topic %s became unverified during the comparison. Run brolga mirror verify again.",
 				d.image.TopicByID(mirrored.ID).Name)
 		}
-		if !d.full() {
+		if !d.batchFull() {
 			mirrored.Unverified, mirrored.UnverifiedAt = "", 0
 			d.setMirrorTopic(mirrored)
 		}
 	}
-	return apiErr
+	return nil
 }
 
 // restartMirror implements MirrorClient.Restart.
 func (d *decision) restartMirror(broker int32, req MirrorRestart) *apiError {
 	partition, apiErr := d.ledMirrorPartition(broker, req.MirrorLeader)
+	if apiErr != nil {
+		return apiErr
+	}
+
 	mirrored, _ := d.image.MirrorTopic(req.TopicID)
 	remote, tiered := d.image.RemoteLog(req.TopicID, req.Partition)
 	switch {
-	case apiErr != nil:
-		return apiErr
 	case mirrored.State != metadata.Mirroring:
 		return reject(wire.PolicyViolation, "The topic is %v.", mirrored.State)
 	case req.Offset <= max(req.EndOffset, partition.RestartOffset, remote.EndOffset) || req.Offset > maxSourceOffset:

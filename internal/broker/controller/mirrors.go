@@ -19,15 +19,15 @@ const (
 	minProducerIDJump, maxProducerIDJump = 1 << 40, 1 << 48
 )
 
-// mirrorOperation adapts a decision about mirrors. One that has more work than fits into a batch stops once d.full returns true, and is
-// repeated. It must therefore add no records for what is already done.
+// mirrorOperation adapts a decision about mirrors. One that has more work than fits into a batch stops once d.batchFull returns true,
+// and is repeated. It must therefore add no records for what is already done.
 func mirrorOperation[A any](decide func(d *decision, broker int32, arguments A) *apiError) storageHandler {
 	return storageOperation(func(d *decision, broker int32, arguments A) (MirrorResult, *apiError) {
 		apiErr := decide(d, broker, arguments)
 		if q, ok := any(arguments).(interface{ validateOnly() bool }); ok && q.validateOnly() {
 			d.records = nil
 		}
-		return MirrorResult{Offset: d.end + int64(len(d.records)), More: d.full()}, apiErr
+		return MirrorResult{Offset: d.end + int64(len(d.records)), More: d.batchFull()}, apiErr
 	})
 }
 
@@ -121,8 +121,15 @@ func (d *decision) createMirror(broker int32, req MirrorDefinition) *apiError {
 		return reject(wire.PolicyViolation, "The cluster has too few producer IDs left for another mirror. Use MirrorMaker.")
 	}
 
-	mirror := &metadata.Mirror{Name: req.Name, SourceClusterID: req.SourceClusterID, MirrorSettings: req.Settings, Reverse: req.Reverse,
-		Coordinator: NoBroker, Version: d.end + 1, CreatedMs: d.Runtime.Now().UnixMilli()}
+	mirror := &metadata.Mirror{
+		Name:            req.Name,
+		SourceClusterID: req.SourceClusterID,
+		MirrorSettings:  req.Settings,
+		Reverse:         req.Reverse,
+		Coordinator:     NoBroker,
+		Version:         d.end + 1,
+		CreatedMs:       d.Runtime.Now().UnixMilli(),
+	}
 	floor := d.image.NextProducerID() + jump
 	d.add(mirror.Record())
 	d.add(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: floor})
@@ -174,15 +181,15 @@ func (d *decision) checkMirrorSettings(broker int32, mirror *metadata.Mirror) *a
 }
 
 func (d *decision) pauseMirror(_ int32, req MirrorSelection) *apiError {
-	return d.switchMirror(req, metadata.MirrorPaused)
+	return d.pauseOrResume(req, metadata.MirrorPaused)
 }
 
 func (d *decision) resumeMirror(_ int32, req MirrorSelection) *apiError {
-	return d.switchMirror(req, metadata.Mirroring)
+	return d.pauseOrResume(req, metadata.Mirroring)
 }
 
-// switchMirror pauses or resumes topics. A failed topic can be paused, so that it does not delay group offsets, but remains failed.
-func (d *decision) switchMirror(req MirrorSelection, to metadata.MirrorState) *apiError {
+// pauseOrResume pauses or resumes topics. A failed topic can be paused, so that it does not delay group offsets, but remains failed.
+func (d *decision) pauseOrResume(req MirrorSelection, to metadata.MirrorState) *apiError {
 	mirror, topics, apiErr := d.selectMirrorTopics(req)
 	switch {
 	case apiErr != nil:
@@ -195,7 +202,7 @@ func (d *decision) switchMirror(req MirrorSelection, to metadata.MirrorState) *a
 	}
 
 	for _, mirrored := range topics {
-		if !mirrored.State.Copy() || d.full() {
+		if !mirrored.State.Copy() || d.batchFull() {
 			continue
 		}
 
@@ -217,7 +224,7 @@ func (d *decision) readmitMirrorTopics(_ int32, req MirrorSelection) *apiError {
 
 	for _, name := range req.Topics {
 		switch _, released := d.image.MirrorRelease(mirror.Name, name); {
-		case !released || d.full(): // there is nothing to do, or it is left for the next batch
+		case !released || d.batchFull(): // there is nothing to do, or it is left for the next batch
 		case mirror.Ended || !mirror.MatchesTopic(name):
 			return reject(wire.PolicyViolation, "Mirror %s has failed over or no longer selects topic %s. Update it or create a new one.",
 				mirror.Name, name)

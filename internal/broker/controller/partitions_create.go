@@ -47,7 +47,7 @@ func (d *decision) tooManyAdditional(req *wire.CreatePartitionsRequest) *apiErro
 }
 
 func partitionsResult(name string, apiErr *apiError) wire.CreatePartitionsResponseCreatePartitionsTopicResult {
-	code, text := apiErr.parts()
+	code, text := apiErr.codeAndMessage()
 	return wire.CreatePartitionsResponseCreatePartitionsTopicResult{Name: name, ErrorCode: code, ErrorMessage: text}
 }
 

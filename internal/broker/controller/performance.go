@@ -84,19 +84,19 @@ func eventOf[T any]() string {
 	return name
 }
 
-// noOpKey is the key of the timer for no-op records.
-type noOpKey struct{}
+// noOpTimer is the key of the timer for no-op records.
+type noOpTimer struct{}
 
-// beginNoOps periodically writes a NoOpRecord, so that readers can see the metadata log advancing (KIP-835). brolga's
+// scheduleNoOp periodically writes a NoOpRecord, so that readers can see the metadata log advancing (KIP-835). brolga's
 // nodes do not depend on these records, so they are only written if the interval is configured.
-func (m *machine) beginNoOps() {
+func (m *machine) scheduleNoOp() {
 	const key = "metadata.max.idle.interval.ms"
 	if !m.Static.IsSet(key) || m.Static.Long(key) == 0 {
 		return
 	}
 
-	m.shard.Schedule(noOpKey{}, m.Static.Long(key), func(int64) shard.Result {
-		m.beginNoOps()
+	m.shard.Schedule(noOpTimer{}, m.Static.Long(key), func(int64) shard.Result {
+		m.scheduleNoOp()
 
 		d, err := m.decision()
 		if err != nil {

@@ -30,7 +30,7 @@ func (d *decision) skipUnrecordedProducerIDs() {
 // AllocateProducerIDs assigns a broker the next block of producer IDs (KIP-730).
 func (c *Controller) AllocateProducerIDs(_ Caller, req *wire.AllocateProducerIdsRequest) (*wire.AllocateProducerIdsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AllocateProducerIdsResponse, error) {
-		if _, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch); apiErr != nil {
+		if _, apiErr := d.brokerAtEpoch(req.BrokerId, req.BrokerEpoch); apiErr != nil {
 			return &wire.AllocateProducerIdsResponse{ErrorCode: apiErr.code}, nil
 		}
 

@@ -359,9 +359,9 @@ func (w *model) checkPartition(image *metadata.Image, key partitionKey, p *metad
 		w.rt.Fatalf("%s: an active replica is eligible and does not lead", state)
 	case p.LeaderRecoveryState == metadata.Recovering && len(p.ISR)+len(p.ELR) > 1:
 		w.rt.Fatalf("%s: others follow a leader that recovers", state)
-	case containsOther(slices.Concat(p.AddingReplicas, p.RemovingReplicas, p.ISR, p.ELR), p.Replicas) || repeats(p.Replicas):
+	case containsOther(slices.Concat(p.AddingReplicas, p.RemovingReplicas, p.ISR, p.ELR), p.Replicas) || hasDuplicates(p.Replicas):
 		w.rt.Fatalf("%s: the lists do not fit", state)
-	case repeats(slices.Concat(p.ISR, p.ELR)):
+	case hasDuplicates(slices.Concat(p.ISR, p.ELR)):
 		w.rt.Fatalf("%s: a replica is in both the ISR and the ELR", state)
 	}
 	was, ok := w.seen[key]

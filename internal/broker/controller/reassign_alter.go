@@ -28,7 +28,7 @@ func (c *Controller) AlterPartitionReassignments(
 				p := &requested.Partitions[j]
 				apiErr := d.reassignOnce(done, requested.Name, p, req.AllowReplicationFactorChange)
 				result := reassigned{PartitionIndex: p.PartitionIndex}
-				result.ErrorCode, result.ErrorMessage = apiErr.parts()
+				result.ErrorCode, result.ErrorMessage = apiErr.codeAndMessage()
 				row.Partitions = append(row.Partitions, result)
 			}
 			resp.Responses = append(resp.Responses, row)
@@ -54,7 +54,7 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, name string, request
 		return reject(wire.UnknownTopicOrPartition, "Unable to find partition %s:%d.", name, requested.PartitionIndex)
 	case done[key]:
 		return reject(wire.InvalidRequest, "The partition appears in the request more than once.")
-	case d.full():
+	case d.batchFull():
 		return reject(wire.PolicyViolation, "Unable to perform excessively large batch operation.")
 	}
 	done[key] = true
@@ -85,7 +85,7 @@ func (c *partitionChange) reassign(target []int32, mayResize bool) *apiError {
 	if apiErr := c.d.checkReplicas(target, 0); apiErr != nil {
 		return apiErr
 	}
-	if apiErr := c.d.checkNotLeaving(difference(target, c.from.Replicas)); apiErr != nil {
+	if apiErr := c.d.checkNotDecommissioned(difference(target, c.from.Replicas)); apiErr != nil {
 		return apiErr
 	}
 	if size := reassignedSize(c.from); !mayResize && len(target) != size {

@@ -12,8 +12,8 @@ import (
 // restoreBatchBytes is the size at which a batch of a restored cluster's bootstrap records is full.
 const restoreBatchBytes = 1 << 20
 
-// restores reports whether the bootstrap records come from a backup.
-func (m *machine) restores() bool {
+// restoresBackup reports whether the bootstrap records come from a backup.
+func (m *machine) restoresBackup() bool {
 	return slices.ContainsFunc(m.Bootstrap, func(r wire.Record) bool {
 		_, ok := r.(*wire.RestoreRecord)
 		return ok
@@ -55,7 +55,7 @@ func (m *machine) restoreBatch(records []shard.Record, limit int) shard.Decide {
 	done := func(err error) {
 		switch {
 		case errors.Is(err, shard.ErrOverloaded):
-			m.shard.Schedule(new(workTimer), workRetryMs, m.restoreBatch(records, limit))
+			m.shard.Schedule(new(batchRetryTimer), batchRetryMs, m.restoreBatch(records, limit))
 		case errors.Is(err, shard.ErrTooLarge) && n > 1:
 			m.shard.Submit(m.restoreBatch(records, n/2), nil)
 		case err == nil && n < len(records):
@@ -113,7 +113,8 @@ func (d *decision) finishRestore(broker int32, defaults map[string]string) (resu
 	}
 
 	for id, inherited := range d.image.SuspendedTopics() {
-		if result.More = d.full(); result.More {
+		if d.batchFull() {
+			result.More = true
 			break
 		}
 
@@ -135,11 +136,14 @@ func (d *decision) finishRestore(broker int32, defaults map[string]string) (resu
 
 // FinishRestore runs FinishRestoreOperation until no topic is left, and returns the number of topics.
 func (c StorageClient) FinishRestore(defaults map[string]string) (topics int, err error) {
-	for step := (FinishedRestore{More: true}); step.More; topics += step.Topics {
-		step = FinishedRestore{}
+	for {
+		var step FinishedRestore
 		if err := c.Call(FinishRestoreOperation, defaults, &step); err != nil {
 			return topics, err
 		}
+		topics += step.Topics
+		if !step.More {
+			return topics, nil
+		}
 	}
-	return topics, nil
 }

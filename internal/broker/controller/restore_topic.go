@@ -53,7 +53,10 @@ type ManifestDocument struct {
 func RemoteLogDocuments(logs []metadata.RemoteLog) []RemoteLogDocument {
 	documents := make([]RemoteLogDocument, len(logs))
 	for i, l := range logs {
-		documents[i] = RemoteLogDocument{ManifestDocument(l.Manifest), l.StartOffset, l.EndOffset, l.LastEpoch, l.Bytes, l.Version}
+		documents[i] = RemoteLogDocument{
+			Manifest: ManifestDocument(l.Manifest), StartOffset: l.StartOffset, EndOffset: l.EndOffset,
+			LastEpoch: l.LastEpoch, Bytes: l.Bytes, Version: l.Version,
+		}
 	}
 	return documents
 }

@@ -262,7 +262,7 @@ func (s *scale) joinISRs(keys []partitionKey) {
 
 // preferAll moves all leaderships to the preferred replicas.
 func (s *scale) preferAll() {
-	s.c.runOnLoop(func(m *machine) { m.begin(func(d *decision) bool { return d.electPreferred(d.active) }) })
+	s.c.runOnLoop(func(m *machine) { m.runBatched(func(d *decision) bool { return d.electPreferred(d.active) }) })
 	for !s.balanced() {
 		runtime.Gosched() // let the remaining batches run
 	}

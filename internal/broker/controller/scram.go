@@ -51,7 +51,7 @@ func (c *Controller) AlterUserScramCredentials(
 			if change.err == nil {
 				d.add(change.record)
 			}
-			code, text := change.err.parts()
+			code, text := change.err.codeAndMessage()
 			resp.Results = append(resp.Results, wire.AlterUserScramCredentialsResponseAlterUserScramCredentialsResult{
 				User: user, ErrorCode: code, ErrorMessage: text,
 			})

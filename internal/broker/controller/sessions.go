@@ -136,8 +136,8 @@ func (m *machine) sessionAlive(b *metadata.Broker) bool {
 // alive reports whether the session is unexpired at session time nowMs.
 func (s *session) alive(nowMs int64) bool { return s.local || s.deadlineMs > nowMs }
 
-// sessionTick is the key of the session timer.
-type sessionTick struct{}
+// sessionTimer is the key of the session timer.
+type sessionTimer struct{}
 
 // watchSessions starts the session timer if any session can expire.
 func (m *machine) watchSessions() {
@@ -147,7 +147,7 @@ func (m *machine) watchSessions() {
 
 	m.watching = true
 	m.clock.advance(m.Runtime.MonotonicMs())
-	m.shard.Schedule(sessionTick{}, sessionTickMs, m.checkSessions)
+	m.shard.Schedule(sessionTimer{}, sessionTickMs, m.checkSessions)
 }
 
 func (m *machine) sessionsCanExpire() bool {

@@ -48,7 +48,7 @@ func (c *Controller) UpdateRemoteLogs(_ Caller, req *wire.UpdateRemoteLogsReques
 
 // checkStorageRequest rejects a stale broker epoch, and any request while the cluster may not use brolga's own formats.
 func (d *decision) checkStorageRequest(broker int32, epoch int64) wire.ErrorCode {
-	if _, apiErr := d.brokerOf(broker, epoch); apiErr != nil {
+	if _, apiErr := d.brokerAtEpoch(broker, epoch); apiErr != nil {
 		return apiErr.code
 	}
 	if !d.image.HasOwnFormats() {
@@ -72,7 +72,8 @@ func (d *decision) updateRemoteLog(broker int32, update *wire.RemoteLogUpdate) w
 	// oldest is the lowest generation among the objects that the pointer newly refers to, which include a new manifest. It is negative if
 	// there are none.
 	oldest := update.OldestGeneration
-	if !next.Empty() && next.Manifest != current.Manifest && (oldest < 0 || oldest > next.Manifest.Generation) {
+	hasNewManifest := !next.Empty() && next.Manifest != current.Manifest
+	if hasNewManifest && (oldest < 0 || oldest > next.Manifest.Generation) {
 		oldest = next.Manifest.Generation
 	}
 
@@ -87,7 +88,9 @@ func (d *decision) updateRemoteLog(broker int32, update *wire.RemoteLogUpdate) w
 		return wire.InvalidUpdateVersion
 	case oldest >= 0 && oldest < generation-1:
 		return wire.InvalidUpdateVersion // garbage collection may delete that object
-	case !next.Valid() || next.Manifest.Generation > generation || (!exists && !next.Empty()):
+	case !next.Valid() || next.Manifest.Generation > generation:
+		return wire.InvalidRequest
+	case !exists && !next.Empty(): // a partition's first pointer must be empty
 		return wire.InvalidRequest
 	case next.StartOffset < current.StartOffset || next.EndOffset < current.EndOffset:
 		return wire.InvalidRequest
@@ -144,7 +147,7 @@ func (d *decision) identifyStore(_ int32, req StoreIdentity) (StoreIdentity, *ap
 		state.StoreId = req.ID
 		d.add(&state)
 	}
-	return StoreIdentity{req.Previous, state.StoreId}, nil
+	return StoreIdentity{Previous: req.Previous, ID: state.StoreId}, nil
 }
 
 // checkTiering returns an error if an alteration enables tiered storage where it is unavailable. A topic that is
@@ -178,7 +181,8 @@ func (d *decision) checkTiering(alt *alteration) *apiError {
 
 // removeRemoteLogs returns the record that drops a topic's manifest pointers if the alteration disables tiered storage.
 func (d *decision) removeRemoteLogs(a *alteration) []wire.Record {
-	if a.resource.Type != metadata.TopicResource || !config.IsTiered(a.old) || config.IsTiered(a.after()) || d.image.RemoteLogCount() == 0 {
+	disablesTiering := a.resource.Type == metadata.TopicResource && config.IsTiered(a.old) && !config.IsTiered(a.after())
+	if !disablesTiering || d.image.RemoteLogCount() == 0 {
 		return nil
 	}
 	return []wire.Record{&wire.RemoveRemoteLogsRecord{TopicId: d.image.TopicByName(a.resource.Name).ID}}

@@ -74,22 +74,22 @@ func (f storageFunc[A, R]) serve(d *decision, broker int32, text []byte) (any, *
 // UNSUPPORTED_VERSION while brolga.version is 0, and STALE_BROKER_EPOCH if the sender is not the registered broker.
 func (c *Controller) ChangeStorage(_ Caller, req *wire.ChangeStorageRequest) (*wire.DocumentResponse, error) {
 	return decide(c, func(d *decision) (*wire.DocumentResponse, error) {
-		var (
-			resp = new(wire.DocumentResponse)
-			err  error
-		)
-		if result, apiErr := d.changeStorage(req); apiErr != nil {
+		resp := new(wire.DocumentResponse)
+		result, apiErr := d.changeStorage(req)
+		if apiErr != nil {
 			d.records = nil
-			resp.ErrorCode, resp.ErrorMessage = apiErr.parts()
-		} else {
-			resp.Body, err = json.Marshal(result)
+			resp.ErrorCode, resp.ErrorMessage = apiErr.codeAndMessage()
+			return resp, nil
 		}
+
+		var err error
+		resp.Body, err = json.Marshal(result)
 		return resp, err
 	})
 }
 
 func (d *decision) changeStorage(req *wire.ChangeStorageRequest) (any, *apiError) {
-	if _, apiErr := d.brokerOf(req.BrokerId, req.BrokerEpoch); apiErr != nil {
+	if _, apiErr := d.brokerAtEpoch(req.BrokerId, req.BrokerEpoch); apiErr != nil {
 		return nil, apiErr
 	}
 

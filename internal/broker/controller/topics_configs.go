@@ -67,10 +67,10 @@ func (d *decision) describeNewTopic(t *wire.CreateTopicsRequestCreatableTopic) [
 // topicDefs returns the definitions of all topic configs. They are cached, because config
 // returns a new copy each time.
 func (m *machine) topicDefs() []config.Def {
-	if m.topicKeys == nil {
-		m.topicKeys = config.TopicDefs()
+	if m.cachedTopicDefs == nil {
+		m.cachedTopicDefs = config.TopicDefs()
 	}
-	return m.topicKeys
+	return m.cachedTopicDefs
 }
 
 // inherited returns the value and source of a config that the topic does not override. It checks this node's dynamic

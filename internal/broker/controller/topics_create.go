@@ -54,7 +54,7 @@ func tooManyPartitions(req *wire.CreateTopicsRequest, defaultPartitions int) *ap
 
 // topicResult returns a result without the details of a created topic.
 func topicResult(name string, apiErr *apiError) wire.CreateTopicsResponseCreatableTopicResult {
-	code, text := apiErr.parts()
+	code, text := apiErr.codeAndMessage()
 	return wire.CreateTopicsResponseCreatableTopicResult{
 		Name: name, ErrorCode: code, ErrorMessage: text,
 		NumPartitions: -1, ReplicationFactor: -1, Configs: []wire.CreateTopicsResponseCreatableTopicConfigs{},

@@ -49,12 +49,12 @@ func requestedTopics(caller Caller, req *wire.DeleteTopicsRequest) []wire.Delete
 }
 
 func deleteResult(name *string, id wire.UUID, apiErr *apiError) wire.DeleteTopicsResponseDeletableTopicResult {
-	code, text := apiErr.parts()
+	code, text := apiErr.codeAndMessage()
 	return wire.DeleteTopicsResponseDeletableTopicResult{Name: name, TopicId: id, ErrorCode: code, ErrorMessage: text}
 }
 
-// deletion counts how often each topic name and ID appears in a request.
-type deletion struct {
+// deletionCounts counts how often each topic name and ID appears in a request.
+type deletionCounts struct {
 	names map[string]int
 	ids   map[wire.UUID]int
 	// resolved counts the distinct names and IDs that refer to each topic.
@@ -64,7 +64,7 @@ type deletion struct {
 // deleteTopics adds the records and results of the deletions.
 func (d *decision) deleteTopics(requested []wire.DeleteTopicsRequestDeleteTopicState, resp *wire.DeleteTopicsResponse) {
 	// All entries are counted first, because even the first mention of a duplicated topic is rejected.
-	counts := deletion{make(map[string]int), make(map[wire.UUID]int), make(map[*metadata.Topic]int)}
+	counts := deletionCounts{names: make(map[string]int), ids: make(map[wire.UUID]int), resolved: make(map[*metadata.Topic]int)}
 	for _, t := range requested {
 		switch {
 		case t.Name != nil && t.TopicId.IsZero():
@@ -79,7 +79,7 @@ func (d *decision) deleteTopics(requested []wire.DeleteTopicsRequestDeleteTopicS
 	}
 
 	// Only the first mention of a name or ID gets a result. An entry with both or neither always gets its own.
-	seen := deletion{names: make(map[string]int), ids: make(map[wire.UUID]int)}
+	seen := deletionCounts{names: make(map[string]int), ids: make(map[wire.UUID]int)}
 	for _, t := range requested {
 		if t.Name != nil && t.TopicId.IsZero() {
 			if seen.names[*t.Name]++; seen.names[*t.Name] > 1 {
@@ -96,7 +96,7 @@ func (d *decision) deleteTopics(requested []wire.DeleteTopicsRequestDeleteTopicS
 
 // deleteTopic adds the record for one deletion and returns the result.
 func (d *decision) deleteTopic(
-	requested wire.DeleteTopicsRequestDeleteTopicState, counts *deletion,
+	requested wire.DeleteTopicsRequestDeleteTopicState, counts *deletionCounts,
 ) wire.DeleteTopicsResponseDeletableTopicResult {
 	name, id := requested.Name, requested.TopicId
 	var topic *metadata.Topic

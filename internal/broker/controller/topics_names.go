@@ -16,7 +16,7 @@ func (d *decision) checkNewName(name string) *apiError {
 	if d.image.TopicByName(name) != nil {
 		return reject(wire.TopicAlreadyExists, "Topic '%s' already exists.", name)
 	}
-	if other := colliding(d.image, "", name); other != "" {
+	if other := collidingTopic(d.image, "", name); other != "" {
 		return reject(wire.InvalidTopicException, "Topic '%s' collides with existing topic: %s", name, other)
 	}
 	return nil
@@ -37,10 +37,10 @@ func checkPartitionNames(topic string, partitions int) *apiError {
 		len(topic), partitions, length, maxFileName)
 }
 
-// colliding returns an existing topic whose name is prefix followed by rest, treating dots and underscores in rest as
+// collidingTopic returns an existing topic whose name is prefix followed by rest, treating dots and underscores in rest as
 // equal because metric names do not distinguish them. Topics are sorted by name, so each variant takes one lookup and
 // no second index is needed.
-func colliding(image *metadata.Image, prefix, rest string) string {
+func collidingTopic(image *metadata.Image, prefix, rest string) string {
 	i := strings.IndexAny(rest, "._")
 	if i < 0 {
 		if image.TopicByName(prefix+rest) != nil {
@@ -51,8 +51,8 @@ func colliding(image *metadata.Image, prefix, rest string) string {
 
 	for _, c := range []string{".", "_"} {
 		next := prefix + rest[:i] + c
-		if hasTopicWith(image, next) {
-			if other := colliding(image, next, rest[i+1:]); other != "" {
+		if hasTopicWithPrefix(image, next) {
+			if other := collidingTopic(image, next, rest[i+1:]); other != "" {
 				return other
 			}
 		}
@@ -60,8 +60,8 @@ func colliding(image *metadata.Image, prefix, rest string) string {
 	return ""
 }
 
-// hasTopicWith reports whether the name of any topic starts with prefix.
-func hasTopicWith(image *metadata.Image, prefix string) bool {
+// hasTopicWithPrefix reports whether the name of any topic starts with prefix.
+func hasTopicWithPrefix(image *metadata.Image, prefix string) bool {
 	for t := range image.TopicsFrom(prefix) {
 		return strings.HasPrefix(t.Name, prefix) // topics are sorted, so only the first one needs to be checked
 	}

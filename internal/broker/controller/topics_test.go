@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// TestTopicNameCollision compares colliding with a brute-force check: names that differ only in dots and underscores
+// TestTopicNameCollision compares collidingTopic with a brute-force check: names that differ only in dots and underscores
 // collide.
 func TestTopicNameCollision(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -32,7 +32,7 @@ func TestTopicNameCollision(t *testing.T) {
 		for n := range taken {
 			want = want || metricName(n) == metricName(requested)
 		}
-		got := colliding(image, "", requested)
+		got := collidingTopic(image, "", requested)
 		if (got != "") != want || (want && (!taken[got] || metricName(got) != metricName(requested))) {
 			t.Fatalf("%q among %v: %q", requested, taken, got)
 		}
@@ -49,7 +49,7 @@ func TestTopicNameCollisionCheckIsFast(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := colliding(image, "", strings.Repeat("._", 124)+"_"); got != strings.Repeat("_", 249) {
+	if got := collidingTopic(image, "", strings.Repeat("._", 124)+"_"); got != strings.Repeat("_", 249) {
 		t.Errorf("got %q", got)
 	}
 }

@@ -29,8 +29,8 @@ type Placer struct {
 
 // rack holds the brokers of one rack. Brokers without a rack share one.
 type rack struct {
-	name         *string
-	alive, fence ring
+	name          *string
+	alive, fenced ring
 }
 
 // ring returns brokers in round-robin order, each at most once per round. Its starting point only advances in rounds
@@ -49,7 +49,7 @@ func New(brokers []Broker, rand *rand.Rand) *Placer {
 		r := p.rack(b.Rack)
 		p.Total++
 		if b.Fenced {
-			r.fence.ids = append(r.fence.ids, b.ID)
+			r.fenced.ids = append(r.fenced.ids, b.ID)
 			continue
 		}
 		p.Alive++
@@ -59,7 +59,7 @@ func New(brokers []Broker, rand *rand.Rand) *Placer {
 	slices.SortFunc(p.racks, func(a, b *rack) int { return compareRacks(a.name, b.name) })
 	for _, r := range p.racks {
 		r.alive.begin(rand)
-		r.fence.begin(rand)
+		r.fenced.begin(rand)
 	}
 	if len(p.racks) > 0 {
 		p.first = rand.IntN(len(p.racks))
@@ -132,7 +132,7 @@ func (p *Placer) Place(replicas int) []int32 {
 func (p *Placer) shuffle() {
 	p.rand.Shuffle(len(p.racks), func(i, j int) { p.racks[i], p.racks[j] = p.racks[j], p.racks[i] })
 	for _, r := range p.racks {
-		for _, ids := range [][]int32{r.alive.ids, r.fence.ids} {
+		for _, ids := range [][]int32{r.alive.ids, r.fenced.ids} {
 			p.rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 		}
 	}
@@ -143,7 +143,7 @@ func (r *rack) next(round int) (int32, bool) {
 	if b, ok := r.alive.next(round); ok {
 		return b, true
 	}
-	return r.fence.next(round)
+	return r.fenced.next(round)
 }
 
 // begin chooses a random starting point, before the first round.

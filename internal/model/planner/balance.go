@@ -87,8 +87,8 @@ func (p *planner) affordable(more int64) bool {
 	return more <= 0 || p.moved+float64(more) <= allowance*max(p.least, p.required)
 }
 
-// extra returns by how many bytes a move makes the plan grow.
-func (p *planner) extra(r replica, from, to *broker) (bytes int64) {
+// extraBytes returns by how many bytes a move makes the plan grow.
+func (p *planner) extraBytes(r replica, from, to *broker) (bytes int64) {
 	if !p.hosted(to, int(r.part)) {
 		bytes += r.bytes
 	}
@@ -113,8 +113,8 @@ func (p *planner) listMovable() {
 	}
 }
 
-// sorted returns the broker's movable replicas in order of size.
-func (p *planner) sorted(b *broker) []replica {
+// sortedMovable returns the broker's movable replicas in order of size.
+func (p *planner) sortedMovable(b *broker) []replica {
 	if b.dirty {
 		b.movable = slices.DeleteFunc(b.movable, func(r replica) bool { return !slices.Contains(p.replicas[r.part], b.index) })
 		slices.SortFunc(b.movable, func(x, y replica) int {
@@ -142,11 +142,12 @@ func between(list []replica, low, high float64) []replica {
 // candidates returns the replicas with sizes in [low, high] that may move between two brokers. blocked is set if
 // there are replicas of that size, but rack placement keeps all of them from the destination's rack.
 func (p *planner) candidates(from, to *broker, low, high float64) (list []replica, blocked bool) {
-	sized := between(p.sorted(from), low, high)
+	sized := between(p.sortedMovable(from), low, high)
 	blocked = from.rack != to.rack && len(sized) > 0
 	for _, r := range sized {
 		if p.mayMove(int(r.part), from, to) {
-			list, blocked = append(list, r), false
+			list = append(list, r)
+			blocked = false
 		} else if blocked && p.inRack(int(r.part), to.rack) < p.inRack(int(r.part), from.rack) {
 			blocked = false // something other than rack placement keeps this replica from moving
 		}
@@ -204,7 +205,7 @@ func (p *planner) shiftBytes(from, to *broker, overshoot float64, countsOff bool
 	list, blocked := p.candidates(from, to, low, high)
 	// ideal is the size at which the gaps in bytes and in replicas would close together, times the bias.
 	ideal := p.bias * (from.excessBytes() - to.excessBytes()) / max(from.excessReplicas()-to.excessReplicas(), 2)
-	p.drew = p.drew || len(list) > 1
+	p.usedRand = p.usedRand || len(list) > 1
 
 	// ahead is by how much the replicas moved so far exceed the ideal size in total. The next one is drawn from the other side.
 	for ahead := 0.0; ok; low, high, ok = limits() {
@@ -240,14 +241,15 @@ func (p *planner) narrowGaps() {
 		gap := from.excessBytes() - to.excessBytes()
 		over, under := from.excessBytes() > 0, to.excessBytes() < 0
 		urgent := (over && from.bytesOff(tolerance)) || (under && to.bytesOff(tolerance))
-		if gap <= from.margin(goal) || !((over && from.bytesOff(band)) || (under && to.bytesOff(band))) {
+		outsideBand := (over && from.bytesOff(band)) || (under && to.bytesOff(band))
+		if gap <= from.margin(goal) || !outsideBand {
 			return false
 		}
 
 		// A replica of half the gap would close it. Any size in this range narrows it by at least a fifth.
 		list, blocked := p.candidates(from, to, max(p.significant(), gap/10), 0.9*gap)
 		if len(list) > 0 {
-			if r := nearest(list, gap/2); urgent || p.affordable(p.extra(r, from, to)) {
+			if r := nearest(list, gap/2); urgent || p.affordable(p.extraBytes(r, from, to)) {
 				p.move(int(r.part), from, to)
 				return false
 			}
@@ -291,7 +293,7 @@ func (p *planner) swap(from, to *broker, gap float64, urgent bool) bool {
 	for _, a := range forth {
 		b := nearest(back, float64(a.bytes)-gap/2)
 		miss := math.Abs(float64(a.bytes-b.bytes) - gap/2)
-		if miss < best && (urgent || p.affordable(p.extra(a, from, to)+p.extra(b, to, from))) {
+		if miss < best && (urgent || p.affordable(p.extraBytes(a, from, to)+p.extraBytes(b, to, from))) {
 			out, in, best = a, b, miss
 		}
 	}
@@ -320,8 +322,9 @@ func (p *planner) shiftReplicas(from, to *broker) (blocked bool) {
 	limit := func() (high float64, ok bool) {
 		give, take := from.excessReplicas(), -to.excessReplicas()
 		off := give > goal*from.shareReplicas || take > goal*to.shareReplicas
-		return min(slack(from, -from.excessBytes()), slack(to, to.excessBytes())),
-			off && give > epsilon && take > epsilon && give+take > 1+epsilon
+		narrowsGap := give > epsilon && take > epsilon && give+take > 1+epsilon
+		high = min(slack(from, -from.excessBytes()), slack(to, to.excessBytes()))
+		return high, off && narrowsGap
 	}
 
 	high, ok := limit()
@@ -335,7 +338,7 @@ func (p *planner) shiftReplicas(from, to *broker) (blocked bool) {
 		if high, ok = limit(); !ok || float64(r.bytes) > high || !p.fits(to, int(r.part)) {
 			break // the list is sorted by size
 		}
-		if p.keepsSpread(int(r.part), from, to) && (urgent || p.affordable(p.extra(r, from, to))) {
+		if p.keepsSpread(int(r.part), from, to) && (urgent || p.affordable(p.extraBytes(r, from, to))) {
 			p.move(int(r.part), from, to)
 		}
 	}

@@ -65,7 +65,10 @@ func (p *planner) balanceLeaders(changedOnly bool) {
 
 			to := p.brokers[replicas[candidate]]
 			give, take := float64(from.Leaders)-share, share-float64(to.Leaders)
-			if from.State != Active || from.Leaders-to.Leaders < 2 || max(give, take) <= goal*share || (sweep == 0 && min(give, take) <= 0) {
+			narrowsGap := from.Leaders-to.Leaders >= 2
+			withinGoal := max(give, take) <= goal*share
+			aboveToBelow := min(give, take) > 0
+			if from.State != Active || !narrowsGap || withinGoal || (sweep == 0 && !aboveToBelow) {
 				continue
 			}
 

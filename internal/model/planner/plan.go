@@ -154,8 +154,8 @@ type planner struct {
 	rand     *rand.Rand
 	// bias multiplies the preferred size of the replicas to move. Some attempts favor large ones, which are harder to fit.
 	bias float64
-	// drew is set if the assignment depends on rand.
-	drew bool
+	// usedRand is set if the assignment depends on rand.
+	usedRand bool
 }
 
 // Plan returns the moves that achieve the goals in the package documentation.
@@ -163,7 +163,8 @@ func Plan(in Input) Result {
 	// Balancing draws replicas at random. With few partitions the outcome varies, but attempts are cheap.
 	var best *planner
 	var result Result
-	for seed := range min(max(attemptPartitions/max(len(in.Partitions), 1), 1), maxAttempts) {
+	attempts := min(max(attemptPartitions/max(len(in.Partitions), 1), 1), maxAttempts)
+	for seed := range attempts {
 		next := newPlanner(in, uint64(seed))
 		// These two do not depend on the seed.
 		result.Before = next.loads(len(in.Brokers))
@@ -176,7 +177,7 @@ func Plan(in Input) Result {
 		if best == nil || next.penalty() < best.penalty() {
 			best = next
 		}
-		if !next.drew {
+		if !next.usedRand {
 			break // another seed would yield the same plan
 		}
 	}
@@ -192,7 +193,8 @@ func Plan(in Input) Result {
 		ids := make([]int32, len(best.replicas[i]))
 		added := 0
 		for j, b := range best.replicas[i] {
-			if ids[j] = best.brokers[b].ID; !slices.Contains(part.Replicas, ids[j]) {
+			ids[j] = best.brokers[b].ID
+			if !slices.Contains(part.Replicas, ids[j]) {
 				added++
 			}
 		}
@@ -210,8 +212,11 @@ func Plan(in Input) Result {
 // newPlanner returns a planner for the current assignment. Even seeds have no bias, and odd ones a bias between 1.25 and 4.75.
 func newPlanner(in Input, seed uint64) *planner {
 	p := &planner{
-		partitions: in.Partitions, replicas: make([][]int32, len(in.Partitions)), changed: make([]bool, len(in.Partitions)),
-		rand: rand.New(rand.NewPCG(seed, 1)), bias: 1 + float64(seed%2*seed%16)/4,
+		partitions: in.Partitions,
+		replicas:   make([][]int32, len(in.Partitions)),
+		changed:    make([]bool, len(in.Partitions)),
+		rand:       rand.New(rand.NewPCG(seed, 1)),
+		bias:       1 + float64(seed%2*seed%16)/4,
 	}
 
 	byID, racks := map[int32]*broker{}, map[string]int32{}
@@ -227,9 +232,11 @@ func newPlanner(in Input, seed uint64) *planner {
 			racks[described.Rack] = int32(len(racks))
 		}
 		b := &broker{Broker: described, index: int32(len(p.brokers)), rack: racks[described.Rack]}
-		p.brokers, byID[b.ID] = append(p.brokers, b), b
+		p.brokers = append(p.brokers, b)
+		byID[b.ID] = b
 		if b.State == Active {
-			p.active, p.racks[b.rack] = append(p.active, b), append(p.racks[b.rack], b)
+			p.active = append(p.active, b)
+			p.racks[b.rack] = append(p.racks[b.rack], b)
 		}
 		return b
 	}
@@ -328,6 +335,9 @@ func (p *planner) inRack(part int, rack int32) (n int) {
 // mayMove reports whether to can take over a replica without harming the spread of the partition over racks, or that of
 // its topic over brokers.
 func (p *planner) mayMove(part int, from, to *broker) bool {
-	return !slices.Contains(p.replicas[part], to.index) &&
-		(from.rack == to.rack || p.inRack(part, to.rack) < p.inRack(part, from.rack)) && p.fits(to, part) && p.keepsSpread(part, from, to)
+	if slices.Contains(p.replicas[part], to.index) {
+		return false
+	}
+	keepsRacks := from.rack == to.rack || p.inRack(part, to.rack) < p.inRack(part, from.rack)
+	return keepsRacks && p.fits(to, part) && p.keepsSpread(part, from, to)
 }

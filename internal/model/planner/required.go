@@ -21,7 +21,8 @@ func (p *planner) placeRequired() (failures []Failure) {
 	var bytes, replicas float64
 	for i, part := range p.partitions {
 		factor := cmp.Or(part.ReplicationFactor, len(part.Replicas))
-		bytes, replicas = bytes+float64(part.Bytes)*float64(factor), replicas+float64(factor)
+		bytes += float64(part.Bytes) * float64(factor)
+		replicas += float64(factor)
 		if !part.Pinned && (factor != len(part.Replicas) || slices.ContainsFunc(p.replicas[i], draining)) {
 			parts = append(parts, i)
 		}

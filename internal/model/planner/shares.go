@@ -6,7 +6,8 @@ import "math"
 func (p *planner) computeShares() {
 	var bytes, replicas float64
 	for _, b := range p.active {
-		bytes, replicas = bytes+float64(b.Bytes), replicas+float64(b.Replicas)
+		bytes += float64(b.Bytes)
+		replicas += float64(b.Replicas)
 	}
 	p.meanSize = bytes / max(replicas, 1)
 
@@ -124,6 +125,8 @@ const epsilon = 1e-4
 
 // countOff reports whether count is outside the tolerance around share, rounded outward to whole numbers.
 func countOff(count int, share float64) bool {
-	return (count == 0 && share > 1-epsilon) ||
-		float64(count) < math.Floor(share*(1-tolerance)+epsilon) || float64(count) > math.Ceil(share*(1+tolerance)-epsilon)
+	if count == 0 && share > 1-epsilon {
+		return true // rounding would otherwise accept none for a share of one
+	}
+	return float64(count) < math.Floor(share*(1-tolerance)+epsilon) || float64(count) > math.Ceil(share*(1+tolerance)-epsilon)
 }

@@ -95,7 +95,10 @@ func (p *planner) keepsSpread(part int, from, to *broker) bool {
 	// The first test compares the brokers' deviations from their shares. The move changes their difference by 2, so it is no larger than
 	// before if it is at most 1 afterwards.
 	left, reached := p.onBroker(t, from)-1, p.onBroker(t, to)+1
-	return float64(reached-left)-t.share(to)+t.share(from) <= 1+epsilon || (!countOff(left, t.share(from)) && !countOff(reached, t.share(to)))
+	if float64(reached-left)-t.share(to)+t.share(from) <= 1+epsilon {
+		return true
+	}
+	return !countOff(left, t.share(from)) && !countOff(reached, t.share(to))
 }
 
 // holding is what an active broker has of the topic that is being spread.
@@ -169,7 +172,7 @@ func (p *planner) spreadTopic(holdings []*holding) {
 				if blocked[to.rack] || exhausted[pair] || (p.steps == start && !from.off() && !to.off()) {
 					continue
 				}
-				if p.handOver(from, to) {
+				if p.moveTopicReplica(from, to) {
 					takers = slices.Delete(takers, i, i+1)
 					break
 				}
@@ -184,9 +187,9 @@ func (p *planner) spreadTopic(holdings []*holding) {
 	}
 }
 
-// handOver moves one replica of the topic between two brokers, of a size that also evens out the topic's bytes. It returns false if
+// moveTopicReplica moves one replica of the topic between two brokers, of a size that also evens out the topic's bytes. It returns false if
 // none may move.
-func (p *planner) handOver(from, to *holding) bool {
+func (p *planner) moveTopicReplica(from, to *holding) bool {
 	ideal := float64(from.bytes-to.bytes) / float64(max(from.count-to.count, 1))
 	miss := func(i int) float64 { return math.Abs(float64(p.partitions[from.movable[i]].Bytes) - ideal) }
 
@@ -214,6 +217,6 @@ func (p *planner) handOver(from, to *holding) bool {
 	to.bytes += p.partitions[part].Bytes
 
 	p.move(part, from.broker, to.broker)
-	p.drew = true
+	p.usedRand = true
 	return true
 }
