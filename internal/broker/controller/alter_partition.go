@@ -214,7 +214,6 @@ func isDispute(broker int32, p *metadata.Partition, requested *partitionRequest,
 func (d *decision) dispute(broker int32, t *metadata.Topic, partition int32) wire.ErrorCode {
 	p := t.Partition(partition)
 	var change partitionChange
-
 	change.begin(d, d.electionSettings(t.Name), t.ID, partition, p)
 	if !slices.Contains(slices.Concat(p.ISR, p.ELR), broker) || !change.acceptable(broker) {
 		return wire.IneligibleReplica

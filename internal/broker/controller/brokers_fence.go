@@ -16,7 +16,7 @@ func (m *machine) fenceExpired(id int32, s *session) {
 
 	s.fencing = true
 	m.runBatched(func(d *decision) bool {
-		// The session is replaced once the broker has registered again.
+		// The session may have been replaced by that of a new incarnation.
 		s.fencing = d.sessions[id] == s && d.fenceIfExpired(id, s)
 		return s.fencing
 	})

@@ -122,7 +122,6 @@ func (d *decision) nextState(broker *metadata.Broker, sess *session, req *wire.B
 		}
 		return unfenced
 	default: // shuttingDown
-
 		if d.leads(broker.ID) {
 			return shuttingDown
 		}

@@ -41,7 +41,7 @@ func (d *decision) checkAlteration(caller Caller, alt *alteration) *apiError {
 			return !known && stored && old == value
 		})
 
-		// As in Kafka, the error about tiered storage takes precedence over those of the other configs.
+		// That tiered storage is unavailable is reported before any error in the configs themselves.
 		if apiErr := d.checkTiering(alt); apiErr != nil {
 			return apiErr
 		}

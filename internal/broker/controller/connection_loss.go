@@ -142,7 +142,7 @@ func (m *machine) forgetLoss(broker int32, s *session) {
 func (m *machine) processDead(id int32, epoch int64) {
 	b, s := m.remoteSession(id, epoch)
 	if b == nil || !s.loss.lost {
-		return // a heartbeat since the loss shows that the broker is alive
+		return // there is no session to end, or a heartbeat since the loss shows that the broker is alive
 	}
 
 	m.Log.Warn("Broker process is down: its connection was closed and new connections are refused", "broker", id, "epoch", epoch)

@@ -65,6 +65,7 @@ func (d *decision) reportDownloads(broker int32, report DownloadReport) (struct{
 		}
 		known.brokerEpochs[broker] = d.image.Broker(broker).Epoch
 
+		// A report counts only for the registration in which the broker has sent it.
 		lacksReport := func(id int32) bool {
 			b := d.image.Broker(id)
 			epoch, reported := known.brokerEpochs[id]

@@ -122,7 +122,6 @@ func (c StorageClient) Call(operation string, arguments, result any) error {
 	resp, err := c.Send(&wire.ChangeStorageRequest{
 		BrokerId: c.BrokerID, BrokerEpoch: c.BrokerEpoch(), Operation: operation, Arguments: text,
 	})
-
 	if err == nil {
 		err = resp.Err()
 	}
