@@ -18,7 +18,9 @@ type Copier struct {
 }
 
 // NewCopier returns a Copier. o.Quick does not apply.
-func NewCopier(from, to objstore.Store, o Options) *Copier { return &Copier{newWalker(from, o), to} }
+func NewCopier(from, to objstore.Store, o Options) *Copier {
+	return &Copier{newWalker(from, o), to}
+}
 
 // Copy copies the objects of a backup that the destination lacks, verifying each, and then publishes the descriptor there. An
 // interrupted copy is thus not listed, and the next one continues it.
@@ -34,21 +36,25 @@ func (c *Copier) Copy(ctx context.Context, e Entry) (Progress, error) {
 	if err != nil {
 		return Progress{}, err
 	}
+
 	published, err := c.has(ctx, e.Object.Name, encoded)
 	if err != nil {
 		return Progress{}, err
 	}
 	if !published {
+		// Ownership tokens are not copied, so a store that has one has been used by the cluster itself.
 		if tokens, err := Objects(ctx, c.to, OwnerPrefix(e.StorageID)); err != nil {
 			return Progress{}, err
 		} else if len(tokens) > 0 {
 			return Progress{}, errors.New("the destination is the store of the cluster that took the backup; choose another bucket or prefix")
 		}
 	}
+
 	sizes, err := c.w.sizes(ctx, c.to, e.StorageID)
 	if err != nil {
 		return Progress{}, err
 	}
+
 	progress, err := c.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
 		o := s.Segment().Object
 		if size, ok := sizes[o]; ok && size != s.Size() {
@@ -61,19 +67,21 @@ func (c *Copier) Copy(ctx context.Context, e Entry) (Progress, error) {
 	if err != nil {
 		return progress, unlessExpired(ctx, c.w.store, e, err)
 	}
+
 	// With the descriptor's data object, the copy can also replace the cluster's store.
 	if _, ok := sizes[DataObject(d.Backup)]; !ok && !d.Export {
 		if err := c.to.Put(ctx, DataObject(d.Backup).Name(e.StorageID), encoded); err != nil {
 			return progress, err
 		}
 	}
+
 	if published {
 		return progress, nil
 	}
 	return progress, c.to.Put(ctx, e.Object.Name, encoded)
 }
 
-// has reports whether the destination has an object, and fails if that has other content.
+// has reports whether the destination has an object. It fails if the object does not start with content.
 func (c *Copier) has(ctx context.Context, name string, content []byte) (bool, error) {
 	_, err := get(ctx, c.to, name, int64(len(content)), func(b []byte) error {
 		if !bytes.Equal(b, content) {
@@ -81,6 +89,7 @@ func (c *Copier) has(ctx context.Context, name string, content []byte) (bool, er
 		}
 		return nil
 	})
+
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return false, nil

@@ -49,7 +49,9 @@ type Partition struct {
 
 // Partition returns the entry of a partition, or nil.
 func (d *Descriptor) Partition(key metadata.RemoteLogKey) *Partition {
-	i, ok := slices.BinarySearchFunc(d.Partitions, key, func(p Partition, key metadata.RemoteLogKey) int { return CompareKeys(p.Key, key) })
+	i, ok := slices.BinarySearchFunc(d.Partitions, key, func(p Partition, key metadata.RemoteLogKey) int {
+		return CompareKeys(p.Key, key)
+	})
 	if !ok {
 		return nil
 	}
@@ -76,11 +78,13 @@ func (d *Descriptor) Validate() error {
 	case len(d.Partitions) != d.Image.PartitionCount():
 		return fmt.Errorf("the metadata has %d partitions, but %d are described", d.Image.PartitionCount(), len(d.Partitions))
 	}
+
 	for t := range d.Image.Topics() {
 		if metadata.InvalidTopicNameReason(t.Name) != "" { // a restore would use it as the name of a directory
 			return fmt.Errorf("the topic name %q is invalid", t.Name)
 		}
 	}
+
 	for i, p := range d.Partitions {
 		t := d.Image.TopicByID(p.Key.TopicID)
 		switch {

@@ -50,7 +50,8 @@ const (
 	// decodedExpansion estimates the memory of a decoded descriptor for each of its uncompressed bytes.
 	decodedExpansion = 4
 	// maxExpansion exceeds the highest ratio that Snappy can achieve.
-	maxExpansion   = 32
+	maxExpansion = 32
+	// partitionBytes is the size of one entry of Descriptor.Partitions before compression.
 	partitionBytes = 16 + 4 + 16 + 3*4 + 2*8 + 4 + 8 + 1 + 8
 )
 
@@ -102,7 +103,7 @@ func (e *encoder) records(image *metadata.Image) {
 	for r := range image.Records() {
 		if !secret(r) {
 			at := len(e.b)
-			e.int32(0)
+			e.int32(0) // the length, which is filled in below
 			e.b = wire.AppendMetadataRecord(e.b, r, metadata.RecordVersion(r, level))
 			binary.BigEndian.PutUint32(e.b[at:], uint32(len(e.b)-at-4))
 		}
@@ -115,12 +116,13 @@ func secret(r wire.Record) bool {
 	if !ok || c.ResourceType != metadata.BrokerResource {
 		return false
 	}
+
 	_, _, base := config.SplitListenerPrefix(c.Name)
 	def, known := config.Broker(base)
 	return !known || def.Sensitive()
 }
 
-// decoder reads big-endian fields. After invalid input, it returns zeros and sets bad.
+// decoder reads big-endian fields. Invalid input sets bad. Once the input is exhausted, it returns zeros.
 type decoder struct {
 	b   []byte
 	bad bool
@@ -137,6 +139,7 @@ func (d *decoder) bytes(n int) []byte {
 	return b
 }
 
+// fixed is like bytes, but returns n zeros instead of nil.
 func (d *decoder) fixed(n int) []byte {
 	if b := d.bytes(n); b != nil {
 		return b
@@ -152,7 +155,7 @@ func (d *decoder) string() string  { return string(d.bytes(int(d.int16()))) }
 
 func (d *decoder) flags() (first, second bool) {
 	v := d.fixed(1)[0]
-	d.bad = d.bad || v > 3
+	d.bad = d.bad || v > 3 // only two flags are defined
 	return v&1 != 0, v&2 != 0
 }
 
@@ -164,6 +167,7 @@ func (d *decoder) image(endOffset int64, epoch int32) (*metadata.Image, error) {
 		if d.bad {
 			break
 		}
+
 		r, _, err := wire.DecodeMetadataRecord(b)
 		if err != nil { // the bytes are as they were written, so the record's type or version is unknown
 			return nil, fmt.Errorf("%w (%w)", ErrNewerFormat, err)
@@ -175,6 +179,7 @@ func (d *decoder) image(endOffset int64, epoch int32) (*metadata.Image, error) {
 	if d.bad {
 		return nil, damaged("the descriptor is malformed")
 	}
+
 	image, _ := editor.Publish(endOffset, epoch)
 	if err := image.CheckBrolgaFeatures(); err != nil {
 		return nil, fmt.Errorf("%w (%w)", ErrNewerFormat, err)
@@ -210,6 +215,7 @@ func Encode(d *Descriptor) []byte {
 		body.flags(p.Incomplete, p.Excluded)
 		body.int64(p.RewrittenMs)
 	}
+
 	version := int16(descriptorVersion)
 	if len(d.Defaults) > 0 {
 		version = defaultsVersion
@@ -219,6 +225,7 @@ func Encode(d *Descriptor) []byte {
 			body.string(d.Defaults[key])
 		}
 	}
+
 	body.int64(d.Image.EndOffset())
 	body.int32(d.Image.Epoch())
 	body.records(d.Image)
@@ -233,10 +240,12 @@ func Encode(d *Descriptor) []byte {
 func decodeHeader(b []byte) (e Entry, rest []byte, err error) {
 	preamble := decoder{b: b}
 	magic, version, length := string(preamble.bytes(4)), preamble.int16(), int(preamble.int16())
-	end := preambleBytes + length + 4
+	end := preambleBytes + length + 4 // including the header's CRC
 	if preamble.bad || magic != descriptorMagic || length < 0 || end > min(len(b), maxHeaderBytes) {
 		return e, nil, damaged("the descriptor's header is corrupt")
 	}
+
+	// The CRC is checked first, so that a corrupt version is not mistaken for a newer one.
 	header, ok := cutChecksum(b[:end])
 	if !ok {
 		return e, nil, damaged("CRC mismatch in the descriptor's header")
@@ -244,6 +253,7 @@ func decodeHeader(b []byte) (e Entry, rest []byte, err error) {
 	if version != descriptorVersion && version != defaultsVersion {
 		return e, nil, fmt.Errorf("%w (descriptor version %d)", ErrNewerFormat, version)
 	}
+
 	d := decoder{b: header[preambleBytes:]}
 	e.StorageID = d.uuid()
 	e.ID = d.uuid()
@@ -272,6 +282,7 @@ func Decode(b []byte) (*Descriptor, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := d.Validate(); err != nil {
 		return nil, damaged(err.Error())
 	}
@@ -287,6 +298,8 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 	if _, ok := cutChecksum(b); !ok || len(rest) < 4 {
 		return nil, damaged("CRC mismatch in the descriptor")
 	}
+
+	// The sizes are checked before any memory is allocated for them.
 	compressed := rest[:len(rest)-4]
 	n, err := snappy.DecodedLen(compressed)
 	if err != nil || n > min(maxDescriptorBytes, maxExpansion*len(compressed)) || h.Partitions > n/partitionBytes {
@@ -295,16 +308,22 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 	if err := objstore.CheckMemory("a backup's descriptor", int64(len(b))+decodedExpansion*int64(n)); err != nil {
 		return nil, err
 	}
+
 	var body decoder
 	if body.b, err = snappy.Decode(nil, compressed); err != nil {
 		return nil, damaged("the descriptor cannot be decompressed")
 	}
-	d := &Descriptor{Backup: h.Backup, StorageID: h.StorageID, ClusterID: h.ClusterID, Export: h.Export,
-		Partitions: make([]Partition, h.Partitions)}
+
+	d := &Descriptor{
+		Backup: h.Backup, StorageID: h.StorageID, ClusterID: h.ClusterID, Export: h.Export,
+		Partitions: make([]Partition, h.Partitions),
+	}
 	for i := range d.Partitions {
 		p := &d.Partitions[i]
 		p.Key = metadata.RemoteLogKey{TopicID: body.uuid(), Partition: body.int32()}
-		p.Log.Manifest = metadata.ManifestLocation{Object: body.uuid(), Generation: body.int32(), Offset: body.int32(), Length: body.int32()}
+		p.Log.Manifest = metadata.ManifestLocation{
+			Object: body.uuid(), Generation: body.int32(), Offset: body.int32(), Length: body.int32(),
+		}
 		p.Log.StartOffset = body.int64()
 		p.Log.EndOffset = body.int64()
 		p.Log.LastEpoch = body.int32()
@@ -312,6 +331,7 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 		p.Incomplete, p.Excluded = body.flags()
 		p.RewrittenMs = body.int64()
 	}
+
 	if binary.BigEndian.Uint16(b[len(descriptorMagic):]) == defaultsVersion {
 		d.Defaults = map[string]string{}
 		for n := body.int32(); n > 0 && !body.bad; n-- {
@@ -319,6 +339,8 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 			d.Defaults[key] = body.string()
 		}
 	}
+
+	// image also reports whether any of the earlier fields was malformed.
 	d.Image, err = body.image(body.int64(), body.int32())
 	return d, err
 }
@@ -334,28 +356,36 @@ func encodeExport(image *metadata.Image, nowMs int64) []byte {
 	return appendChecksum(e.b)
 }
 
+// decodeExport converts a metadata export to an incomplete descriptor, in which each partition has only its tiered records.
 func decodeExport(b []byte) (*Descriptor, error) {
 	b, ok := cutChecksum(b)
 	if !ok || len(b) < exportHeaderBytes {
 		return nil, damaged("CRC mismatch in the metadata export")
 	}
+
 	body := decoder{b: b[len(exportMagic):]}
 	if version := body.int16(); version != exportVersion {
 		return nil, fmt.Errorf("%w (export version %d)", ErrNewerFormat, version)
 	}
+
 	endOffset, epoch, timeMs := body.int64(), body.int32(), body.int64()
 	image, err := body.image(endOffset, epoch)
 	if err != nil {
 		return nil, err
 	}
-	d := &Descriptor{Backup: metadata.Backup{Generation: image.Storage().Generation, TimeMs: timeMs}, StorageID: image.Storage().ID,
-		Image: image, Export: true}
+
+	d := &Descriptor{
+		Backup:    metadata.Backup{Generation: image.Storage().Generation, TimeMs: timeMs},
+		StorageID: image.Storage().ID,
+		Image:     image,
+		Export:    true,
+	}
 	for t := range image.Topics() {
 		for index := range t.Partitions() {
 			log, ok := image.RemoteLog(t.ID, index)
-			log.Version, log.StaleGeneration = 0, 0
+			log.Version, log.StaleGeneration = 0, 0 // a descriptor stores neither
 			if !ok {
-				log.LastEpoch = -1
+				log.LastEpoch = -1 // unknown
 			}
 			d.Partitions = append(d.Partitions, Partition{Key: metadata.RemoteLogKey{TopicID: t.ID, Partition: index}, Log: log, Incomplete: true})
 		}

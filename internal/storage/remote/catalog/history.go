@@ -31,10 +31,11 @@ func Histories(ctx context.Context, store objstore.Store, entries []Entry, selec
 		last := complete[i]
 		d, err := Read(ctx, store, last)
 		if errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewerFormat) || errors.Is(err, ErrNotFound) {
-			continue
+			continue // the next older descriptor takes its place
 		} else if err != nil {
 			return nil, err
 		}
+
 		unknown := filter(complete[:i], func(e Entry) bool {
 			_, registered := d.Image.Backup(e.ID)
 			return !registered
@@ -42,11 +43,15 @@ func Histories(ctx context.Context, store objstore.Store, entries []Entry, selec
 		if len(unknown) == 0 {
 			break
 		}
+
 		other := slices.MaxFunc(unknown, func(a, b Entry) int { return cmp.Compare(a.TimeMs, b.TimeMs) })
+		// A store without ownership tokens is a copy, where an unknown backup may merely have expired.
 		tokens, err := Objects(ctx, store, OwnerPrefix(last.StorageID))
 		if err != nil || (len(tokens) == 0 && mayHaveExpired(other, d)) {
 			return nil, err
 		}
+
+		// The unknown backups may themselves be from several histories.
 		more, err := Histories(ctx, store, unknown, selected)
 		return append([]Entry{last, other}, filter(more, func(e Entry) bool { return e.ID != other.ID })...), err
 	}
@@ -61,7 +66,8 @@ func mayHaveExpired(e Entry, d *Descriptor) bool {
 	case d.TimeMs-e.TimeMs > thinningAge.Milliseconds():
 		return true
 	}
-	// Retention deletes the oldest backups first, and never the newest.
+
+	// Retention deletes the oldest backups first, and never the newest or a named one.
 	known := d.Image.Backups()
 	return slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.TimeMs > e.TimeMs }) &&
 		!slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.Name == "" && b.TimeMs < e.TimeMs })

@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
 )
 
-// maxListed limits the backups or holds of one cluster that a listing collects.
+// maxListed limits the objects that one call of Objects collects.
 const maxListed = 100_000
 
 // Entry describes a published backup or a metadata export.
@@ -50,6 +50,7 @@ func List(ctx context.Context, store objstore.Store) (entries []Entry, _ error) 
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range directories {
 		if id, err := wire.ParseUUID(name); err == nil && id.String() == name {
 			more, err := ListStorage(ctx, store, id)
@@ -62,7 +63,7 @@ func List(ctx context.Context, store objstore.Store) (entries []Entry, _ error) 
 	return entries, nil
 }
 
-// Objects returns the objects under BackupsPrefix or HoldsPrefix, sorted by name.
+// Objects returns the objects under BackupsPrefix, HoldsPrefix or OwnerPrefix, sorted by name.
 func Objects(ctx context.Context, store objstore.Store, prefix string) (objects []objstore.Object, _ error) {
 	err := store.List(ctx, prefix, func(o objstore.Object) error {
 		if objects = append(objects, o); len(objects) > maxListed {
@@ -81,6 +82,7 @@ func ListStorage(ctx context.Context, store objstore.Store, storageID wire.UUID)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, o := range objects {
 		e, err := describe(ctx, store, storageID, o)
 		switch {
@@ -91,6 +93,7 @@ func ListStorage(ctx context.Context, store objstore.Store, storageID wire.UUID)
 		case err != nil:
 			return nil, err
 		}
+
 		e.StorageID, e.Object = storageID, o
 		e.Err = e.adviseCopy(e.Err)
 		entries = append(entries, e)
@@ -98,6 +101,8 @@ func ListStorage(ctx context.Context, store objstore.Store, storageID wire.UUID)
 	return entries, nil
 }
 
+// describe returns the entry for an object under BackupsPrefix. If its header is unreadable, it returns the error together with what
+// the object's name shows.
 func describe(ctx context.Context, store objstore.Store, storageID wire.UUID, o objstore.Object) (e Entry, err error) {
 	if _, id, ok := ParseExportName(storageID, o.Name); ok {
 		e.ID, e.Export = id, true
@@ -105,15 +110,17 @@ func describe(ctx context.Context, store objstore.Store, storageID wire.UUID, o 
 			if len(b) < exportHeaderBytes || string(b[:len(exportMagic)]) != exportMagic {
 				return damaged("the export's header is corrupt")
 			}
-			e.TimeMs = (&decoder{b: b[exportHeaderBytes-8:]}).int64()
+			e.TimeMs = (&decoder{b: b[exportHeaderBytes-8:]}).int64() // the time is the header's last field
 			return nil
 		})
 		return e, err
 	}
+
 	named, ok := ParsePublishedName(storageID, o.Name)
 	if !ok {
 		return e, fmt.Errorf("%w, or remove %s if it is not a backup", ErrNewerFormat, o.Name)
 	}
+
 	_, err = get(ctx, store, o.Name, min(o.Size, maxHeaderBytes), func(b []byte) (err error) {
 		if e, _, err = decodeHeader(b); err == nil && PublishedName(e.StorageID, e.Backup) != o.Name {
 			return damaged("the object has the descriptor of another backup")
@@ -140,7 +147,7 @@ func ParseTime(s string) (unixMs int64, ok bool) {
 	} {
 		for _, zone := range []string{"", "Z07:00", "Z0700", " Z07:00", " Z0700"} {
 			if t, err := time.Parse(f.layout+zone, s); err == nil {
-				if !strings.ContainsAny(s, ".,") {
+				if !strings.ContainsAny(s, ".,") { // a time with a fraction of a second is already exact
 					t = t.Add(f.unit - time.Millisecond)
 				}
 				return t.UnixMilli(), true
@@ -167,19 +174,23 @@ func Select(entries []Entry, at string) (Entry, error) {
 	if len(matches) == 1 {
 		return matches[0], matches[0].Err
 	}
+
 	limit, isTime := ParseTime(at)
 	if at != "" && !isTime {
 		return Entry{}, fmt.Errorf("%w: %q is neither a name that brolga backup list shows nor a time such as 2026-01-31T14:30Z", ErrNotFound, at)
 	}
+
 	// An object with an unknown name may be a complete backup of any time.
 	complete := filter(entries, func(e Entry) bool { return e.Complete || e.ID.IsZero() })
 	if err := checkOneCluster(complete); err != nil {
 		return Entry{}, err
 	}
+
 	matches = filter(complete, func(e Entry) bool { return !isTime || e.TimeMs <= limit || e.ID.IsZero() })
 	if len(matches) == 0 {
 		return Entry{}, noMatch(entries, complete, at)
 	}
+
 	e := matches[len(matches)-1]
 	if i := slices.IndexFunc(matches, func(e Entry) bool { return e.ID.IsZero() }); i >= 0 {
 		e = matches[i]
@@ -202,6 +213,7 @@ func filter(entries []Entry, keep func(Entry) bool) []Entry {
 
 func formatTime(unixMs int64) string { return time.UnixMilli(unixMs).UTC().Format(time.RFC3339) }
 
+// checkOneCluster returns ErrAmbiguous if the entries, which are in the order of List, have more than one storage ID.
 func checkOneCluster(entries []Entry) error {
 	var clusters []string
 	for i, e := range entries {
@@ -216,6 +228,7 @@ func checkOneCluster(entries []Entry) error {
 	return nil
 }
 
+// noMatch explains why Select has found no complete backup.
 func noMatch(entries, complete []Entry, at string) error {
 	switch {
 	case len(entries) == 0:

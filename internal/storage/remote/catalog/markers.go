@@ -32,6 +32,7 @@ func (v *Verifier) marked(ctx context.Context, storageID wire.UUID) (map[remotel
 	if marked, ok := v.markers[storageID]; ok {
 		return marked, nil
 	}
+
 	marked, prefix := map[remotelog.Object]bool{}, markersPrefix(storageID)
 	err := v.w.store.List(ctx, prefix, func(marker objstore.Object) error {
 		if o, ok := remotelog.ParseObject(storageID, remotelog.DataPrefix(storageID)+strings.TrimPrefix(marker.Name, prefix)); ok {
@@ -54,9 +55,12 @@ func (v *Verifier) download(ctx context.Context, storageID wire.UUID, s remotelo
 	if err != nil {
 		return err
 	}
+
 	err = v.w.download(ctx, s, func([]byte) error { return nil })
+
 	v.w.mu.Lock()
 	defer v.w.mu.Unlock()
+	// Quick verification also records that an object is intact, so that UpdateMarkers can remove its marker.
 	if errors.Is(err, remotelog.ErrCorrupt) || (err == nil && v.w.o.Quick) {
 		v.corrupt[key] = err
 	}
@@ -86,8 +90,9 @@ func (v *Verifier) Suspect(names []string) {
 func (v *Verifier) UpdateMarkers(ctx context.Context, storageID wire.UUID) error {
 	sizes, listed := v.w.listed[storageID]
 	if !listed {
-		return nil
+		return nil // quick verification has not looked at this cluster
 	}
+
 	marked := v.markers[storageID]
 	for _, name := range v.Corrupt() {
 		if o, ok := remotelog.ParseObject(storageID, name); ok && !marked[o] {
@@ -97,6 +102,7 @@ func (v *Verifier) UpdateMarkers(ctx context.Context, storageID wire.UUID) error
 			marked[o] = true
 		}
 	}
+
 	for _, o := range slices.SortedFunc(maps.Keys(marked), func(a, b remotelog.Object) int { return bytes.Compare(a.ID[:], b.ID[:]) }) {
 		verdict, downloaded := v.corrupt[objectKey{storageID, o}]
 		if _, exists := sizes[o]; !exists || (downloaded && verdict == nil) {

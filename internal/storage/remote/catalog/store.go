@@ -48,12 +48,15 @@ func ParsePublishedName(storageID wire.UUID, name string) (b metadata.Backup, ok
 	if len(fields) != 4 {
 		return b, false
 	}
+
+	// Parsing errors can be ignored, because the result is formatted again and compared with the name.
 	generation, _ := strconv.ParseInt(fields[0], 10, 32)
 	b.TimeMs, _ = strconv.ParseInt(fields[1], 10, 64)
 	b.Generation, b.ID, b.Complete = int32(generation), parseHexID(fields[2]), fields[3] == "complete"
 	return b, PublishedName(storageID, b) == name
 }
 
+// parseHexID is the inverse of hexID. It does not report invalid input, so callers must compare the result with s.
 func parseHexID(s string) (id wire.UUID) {
 	raw, _ := hex.DecodeString(s)
 	copy(id[:], raw)
@@ -68,7 +71,7 @@ func ExportName(storageID wire.UUID, offset int64, id wire.UUID) string {
 // ParseExportName is the inverse of ExportName.
 func ParseExportName(storageID wire.UUID, name string) (offset int64, id wire.UUID, ok bool) {
 	digits, random, _ := strings.Cut(strings.TrimPrefix(name, BackupsPrefix(storageID)+"export-"), "-")
-	offset, _ = strconv.ParseInt(digits, 10, 64)
+	offset, _ = strconv.ParseInt(digits, 10, 64) // an invalid name fails the comparison below
 	id = parseHexID(random)
 	return offset, id, ExportName(storageID, offset, id) == name
 }
@@ -112,6 +115,7 @@ func get(ctx context.Context, store objstore.Store, name string, size int64, dec
 	if err := objstore.CheckMemory(name, 2*size); err != nil {
 		return nil, err
 	}
+
 	b = make([]byte, size)
 	for range readAttempts {
 		switch err = store.Get(ctx, name, 0, b); {
@@ -122,6 +126,7 @@ func get(ctx context.Context, store objstore.Store, name string, size int64, dec
 		case err != nil:
 			return nil, err
 		}
+
 		if err = decode(b); err == nil {
 			return b, nil
 		}
@@ -138,11 +143,14 @@ func ReadObject(ctx context.Context, store objstore.Store, storageID wire.UUID, 
 	return d, err
 }
 
+// readObject is like ReadObject, but also returns the stored form of the descriptor.
 func readObject(ctx context.Context, store objstore.Store, storageID wire.UUID, o objstore.Object) (d *Descriptor, b []byte, err error) {
 	b, err = get(ctx, store, o.Name, o.Size, func(b []byte) (err error) {
 		if d, err = Decode(b); err != nil {
 			return err
 		}
+
+		// An intact descriptor may still be in the wrong object. An export has its ID only in its name.
 		if _, id, ok := ParseExportName(storageID, o.Name); ok && d.Export {
 			d.ID = id
 		} else if strings.HasPrefix(o.Name, BackupsPrefix(storageID)) && o.Name != PublishedName(storageID, d.Backup) {
@@ -172,7 +180,8 @@ func Load(ctx context.Context, store objstore.Store, storageID wire.UUID, b meta
 	case !sameBackup(d.Backup, b):
 		return nil, damaged(name + " has the descriptor of another backup")
 	}
-	d.Backup = b
+
+	d.Backup = b // the registration also has the fields that are not stored
 	return d, nil
 }
 
@@ -202,6 +211,7 @@ func LoadCopies(ctx context.Context, store objstore.Store, storageID wire.UUID, 
 			return c, err
 		}
 	}
+
 	if c.Descriptor == nil {
 		return c, damaged("both copies of its descriptor, " + data + " and " + published + ", are missing or corrupt")
 	}

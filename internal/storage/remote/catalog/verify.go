@@ -84,17 +84,20 @@ func Verify(ctx context.Context, store objstore.Store, d *Descriptor, o Options)
 // Verifier verifies several backups, and downloads the objects that they share only once. It is not safe for concurrent use.
 type Verifier struct {
 	w *walker
-	// markers has the corruption markers of each cluster, as they were first listed.
+	// markers has the corruption markers of each cluster, as they were first listed and as UpdateMarkers has changed them.
 	markers  map[wire.UUID]map[remotelog.Object]bool
 	suspects map[string]bool // by name
-	// corrupt has the verdicts on the objects that were downloaded: nil, or why the object is corrupt. It is guarded by w.mu.
+	// corrupt has the verdicts on downloaded objects: why one is corrupt or, in quick verification, nil. It is guarded by w.mu.
 	corrupt map[objectKey]error
 }
 
 // NewVerifier returns a Verifier. The backups must have been listed before its first use.
 func NewVerifier(store objstore.Store, o Options) *Verifier {
 	return &Verifier{
-		w: newWalker(store, o), markers: map[wire.UUID]map[remotelog.Object]bool{}, suspects: map[string]bool{}, corrupt: map[objectKey]error{},
+		w:        newWalker(store, o),
+		markers:  map[wire.UUID]map[remotelog.Object]bool{},
+		suspects: map[string]bool{},
+		corrupt:  map[objectKey]error{},
 	}
 }
 
@@ -105,6 +108,7 @@ func (v *Verifier) Verify(ctx context.Context, e Entry) (Progress, error) {
 	if err != nil {
 		return Progress{}, err
 	}
+
 	progress, err := v.VerifyRecords(ctx, d)
 	if err == nil && !d.Export {
 		_, err = Load(ctx, v.w.store, d.StorageID, d.Backup)
@@ -119,6 +123,7 @@ func (v *Verifier) VerifyRecords(ctx context.Context, d *Descriptor) (Progress, 
 			return true, v.download(ctx, d.StorageID, s)
 		})
 	}
+
 	marked, err := v.marked(ctx, d.StorageID)
 	if err != nil {
 		return Progress{}, err
@@ -127,6 +132,7 @@ func (v *Verifier) VerifyRecords(ctx context.Context, d *Descriptor) (Progress, 
 	if err != nil {
 		return Progress{}, err
 	}
+
 	return v.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
 		segment := s.Segment()
 		cause, name := remotelog.ErrMissing, segment.Object.Name(d.StorageID)
@@ -152,12 +158,12 @@ type objectKey struct {
 type walker struct {
 	store  objstore.Store
 	o      Options
-	listed map[wire.UUID]map[remotelog.Object]int64
+	listed map[wire.UUID]map[remotelog.Object]int64 // the results of sizes, by storage ID
 
 	mu       sync.Mutex
-	released sync.Cond // signaled when inMemory decreases
-	inMemory int64
-	visited  map[objectKey]bool // successfully
+	released sync.Cond          // signaled when inMemory decreases
+	inMemory int64              // bytes of the current downloads
+	visited  map[objectKey]bool // true during a visit, and after one that has succeeded
 }
 
 func newWalker(store objstore.Store, o Options) *walker {
@@ -172,6 +178,7 @@ func (w *walker) sizes(ctx context.Context, store objstore.Store, storageID wire
 	if sizes, ok := w.listed[storageID]; ok {
 		return sizes, nil
 	}
+
 	sizes := map[remotelog.Object]int64{}
 	err := store.List(ctx, remotelog.DataPrefix(storageID), func(listed objstore.Object) error {
 		if o, ok := remotelog.ParseObject(storageID, listed.Name); ok {
@@ -199,6 +206,7 @@ func (w *walker) download(ctx context.Context, s remotelog.StoredSegment, use fu
 		w.inMemory -= s.Size()
 		w.released.Broadcast()
 	}()
+
 	data, err := s.Download(ctx)
 	if err != nil {
 		return err
@@ -214,7 +222,9 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 		options.Sched.Stepper = sched.Inline{}
 	}
 	storage := remotelog.New(options) // not closed, because that would close the caller's store
+
 	progress, problems := Progress{TotalBytes: d.Bytes()}, []Problem(nil)
+	// noteLocked adds damage to the problems, and returns the errors that end the walk.
 	noteLocked := func(key metadata.RemoteLogKey, err error) error {
 		if damage, ok := errors.AsType[*remotelog.DamageError](err); ok {
 			problems = append(problems, Problem{d.Image.TopicByID(key.TopicID).Name, key.Partition, damage})
@@ -225,11 +235,14 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 		}
 		return cmp.Or(err, ctx.Err())
 	}
+
 	type task struct {
 		key     metadata.RemoteLogKey
 		segment remotelog.StoredSegment
 	}
+
 	for partitions := range slices.Chunk(d.Partitions, walkPartitions) {
+		// The segments are collected first, so that the workers can also share those of a single large partition.
 		var tasks []task
 		err := options.Sched.Parallel(len(partitions), w.o.Workers, func(i int) error {
 			p := &partitions[i]
@@ -249,6 +262,7 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 		if err != nil {
 			return progress, err
 		}
+
 		err = options.Sched.Parallel(len(tasks), w.o.Workers, func(i int) (err error) {
 			t, downloaded := tasks[i], false
 			key := objectKey{d.StorageID, t.segment.Segment().Object}
@@ -261,6 +275,7 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 				w.mu.Lock()
 				w.visited[key] = err == nil
 			}
+
 			progress.Objects, progress.Bytes = progress.Objects+1, progress.Bytes+t.segment.Segment().Bytes
 			if downloaded && err == nil {
 				progress.DownloadedObjects, progress.DownloadedBytes = progress.DownloadedObjects+1, progress.DownloadedBytes+t.segment.Size()
@@ -274,6 +289,7 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 			return progress, err
 		}
 	}
+
 	if len(problems) == 0 {
 		return progress, nil
 	}

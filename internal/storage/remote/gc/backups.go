@@ -50,21 +50,24 @@ func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, publ
 		all, current[r.key] = append(all, r), true
 		return c.markReference(ctx, r, previous)
 	}
+
 	for _, b := range image.Backups() {
 		r := &reference{key: catalog.PublishedName(c.storageID, b), backup: b, registered: true}
-		r.object, _ = findObject(published, r.key)
+		r.object, _ = findObject(published, r.key) // it need not be published yet
 		if err := mark(r); err != nil {
 			return nil, err
 		}
 	}
+
 	// A backup is published but not registered if it is newer than the image, or if the metadata was rolled back.
 	for _, o := range published {
-		if b, _ := catalog.ParsePublishedName(c.storageID, o.Name); !current[o.Name] {
+		if b, _ := catalog.ParsePublishedName(c.storageID, o.Name); !current[o.Name] { // listBackups has checked the name
 			if err := mark(&reference{key: o.Name, backup: b, object: o}); err != nil {
 				return nil, err
 			}
 		}
 	}
+
 	holds, err := catalog.Objects(ctx, c.o.Storage.Store(), catalog.HoldsPrefix(c.storageID))
 	if err != nil {
 		return nil, err
@@ -74,6 +77,7 @@ func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, publ
 			return nil, err
 		}
 	}
+
 	c.backups.retain(current)
 	return all, nil
 }
@@ -91,12 +95,14 @@ func (c *Collector) markReference(ctx context.Context, r *reference, previous lo
 		r.found, r.damaged = r.object.Name != "", owner.damaged // the store may have been replaced since
 		return nil
 	}
+
 	d, err := c.readDescriptor(ctx, r)
 	var objects []remotelog.Object
 	if err == nil {
 		r.found = true
 		objects, err = c.objectsOf(ctx, d, previous)
 	}
+
 	_, lost := errors.AsType[*remotelog.DamageError](err)
 	switch {
 	case errors.Is(err, catalog.ErrNotFound): // it was deleted after the listing
@@ -114,7 +120,8 @@ func (c *Collector) markReference(ctx context.Context, r *reference, previous lo
 }
 
 // readDescriptor reads both copies of a registered backup's descriptor, and returns an intact one. Restoring a cluster needs the
-// published copy, and restoring a topic the data object, so either being unreadable makes the backup damaged.
+// published copy, and restoring a topic the data object, so either being unreadable makes the backup damaged. A hold or an
+// unregistered backup is read only from the object that was listed.
 func (c *Collector) readDescriptor(ctx context.Context, r *reference) (*catalog.Descriptor, error) {
 	store := c.o.Storage.Store()
 	var published *catalog.Descriptor
@@ -126,6 +133,7 @@ func (c *Collector) readDescriptor(ctx context.Context, r *reference) (*catalog.
 			return published, err
 		}
 	}
+
 	d, err := catalog.Load(ctx, store, c.storageID, r.backup)
 	if errors.Is(err, catalog.ErrDamaged) && published != nil {
 		r.damaged = true
@@ -148,6 +156,7 @@ func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previo
 	changed := slices.DeleteFunc(slices.Clone(d.Partitions), func(p catalog.Partition) bool {
 		return p.Log.Empty() || (previous[p.Key] != nil && previous[p.Key].log == p.Log)
 	})
+
 	read := make([]*logObjects, len(changed))
 	err := c.o.Sched.Parallel(len(changed), concurrency, func(i int) error {
 		p, l := changed[i], &logObjects{log: changed[i].Log}
@@ -158,6 +167,7 @@ func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previo
 		read[i] = l
 		return nil
 	})
+	// Even after an error, the logs that were read are kept for the next backup.
 	for i, l := range read {
 		if l != nil {
 			previous[changed[i].Key] = l
@@ -166,6 +176,7 @@ func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previo
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range d.Partitions {
 		if !p.Log.Empty() {
 			objects = append(objects, previous[p.Key].objects...)
@@ -177,20 +188,22 @@ func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previo
 // reportBackups flags the registered backups that are damaged. It returns the names of all damaged backups and holds, and an error
 // if the marks are incomplete.
 func (c *Collector) reportBackups(ctx context.Context, all []*reference, missing map[string]bool) (names []string, incomplete error) {
-	// A coordinator with the wrong storage.url finds none of the descriptors.
+	// A coordinator with the wrong storage.url finds none of the descriptors. A store with an identity rejects its listings earlier.
 	rightStore := !c.state().StoreID.IsZero() || slices.ContainsFunc(all, func(r *reference) bool { return r.found })
+
 	for _, r := range all {
 		if !r.damaged && !missing[r.key] {
 			continue
 		}
 		names = append(names, r.String())
 		switch {
-		case incomplete != nil || r.err == nil:
+		case incomplete != nil || r.err == nil: // only the first reason is returned, and damage need not leave the marks incomplete
 		case !rightStore:
 			incomplete = fmt.Errorf("the store has none of this cluster's backups; check that storage.url is the same on all brokers: %w", r.err)
 		default:
 			incomplete = fmt.Errorf("nothing can be deleted until %v is repaired or deleted: %w", r, r.err)
 		}
+
 		if r.registered && !r.backup.Damaged && rightStore && c.o.MarkDamaged != nil {
 			// The next run repeats a failed request.
 			err := c.o.MarkDamaged(ctx, r.backup.ID)

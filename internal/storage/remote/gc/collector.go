@@ -61,10 +61,11 @@ type Collector struct {
 	storageID  wire.UUID // zero unless this broker is the coordinator
 	renewAt    time.Time
 	runAt      time.Time
-	retries    int
+	retries    int // consecutive runs that have failed or found objects missing
 	candidates map[remotelog.Object]candidate
 	backups    index
 
+	// retry makes the next Step start a run, and exportDue makes it replace the export.
 	retry, exportDue atomic.Bool
 
 	mu        sync.Mutex
@@ -81,6 +82,7 @@ func New(o Options) *Collector {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
+
 	c := &Collector{o: o}
 	if o.Metrics != nil {
 		o.Metrics.Collector.Set(func() metrics.CollectorState {
@@ -128,11 +130,13 @@ func (c *Collector) state() metadata.Storage {
 	return state
 }
 
+// commit has the controller replace the storage state, and remembers the result until the image has it.
 func (c *Collector) commit(ctx context.Context, next metadata.Storage) error {
 	if err := c.o.Update(ctx, next); err != nil {
 		return fmt.Errorf("%w: %w", errNotCommitted, err)
 	}
-	next.Version++
+
+	next.Version++ // as the controller has done
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if next.ID != c.committed.ID || next.Version > c.committed.Version {
@@ -148,7 +152,7 @@ func (c *Collector) renewInterval() time.Duration {
 	return max(c.o.Interval/12, min(c.o.Interval, time.Second))
 }
 
-// until returns the time until t, or 0 if t is so far ahead that the clock must have been set back.
+// until returns the time until t. It returns 0 if t has passed, or is so far ahead that the clock must have been set back.
 func (c *Collector) until(t time.Time) time.Duration {
 	if d := t.Sub(c.o.Now()); d > 0 && d <= c.o.Interval {
 		return d
@@ -164,6 +168,7 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 	if c.coordinates(image) {
 		id = image.Storage().ID
 	}
+	// Nothing carries over when this broker becomes the coordinator or ceases to be it, or when the storage ID changes.
 	if id != c.storageID {
 		c.storageID = id
 		c.renewAt = time.Time{}
@@ -173,18 +178,22 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 		c.backups = index{}
 		c.setStatus(func(s *adminapi.Collection) { *s = adminapi.Collection{} })
 	}
+
 	if id.IsZero() {
 		return min(idleDelay, c.renewInterval())
 	}
+
 	if c.retry.Swap(false) {
 		c.runAt, c.renewAt = time.Time{}, time.Time{}
 		c.retries = 0
 	}
+
 	err := c.step(ctx)
 	switch {
 	case errors.Is(err, errImageBehind):
 		return imageDelay
 	case errors.Is(err, errContested):
+		// The candidates may be the other cluster's data. The next attempt follows the next ownership check.
 		c.candidates, c.runAt = nil, c.renewAt
 	case errors.Is(err, errNotCommitted), ctx.Err() != nil:
 		c.renewAt = c.o.Now().Add(min(idleDelay, c.renewInterval()))
@@ -199,6 +208,7 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 			c.renewAt = c.runAt // the ownership check may be what has failed
 		}
 	}
+
 	next := min(c.until(c.renewAt), c.until(c.runAt))
 	if err == nil && c.exportDue.Load() {
 		next = min(next, ExportDelay(image))
@@ -206,6 +216,7 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 	return max(next, imageDelay)
 }
 
+// postponeRun makes sure that the next run is not due before t.
 func (c *Collector) postponeRun(t time.Time) {
 	if c.until(c.runAt) < c.until(t) {
 		c.runAt = t
@@ -221,11 +232,13 @@ func (c *Collector) retrySoon() {
 
 var errImageBehind = errors.New("the image does not have the new generation yet")
 
+// step renews the ownership token if that is due, and then performs a due run or else a requested export.
 func (c *Collector) step(ctx context.Context) error {
 	now, due := c.o.Now(), c.until(c.runAt) == 0
 	if due && c.o.Defer != nil && c.o.Defer() {
 		due, c.runAt = false, now.Add(min(deferDelay, c.o.Interval))
 	}
+
 	// Uploads that span two generations are rejected, so retries and new coordinators do not start one early.
 	advance := due && now.Sub(time.UnixMilli(c.state().CollectedMs)).Abs() >= c.o.Interval
 	if advance || c.until(c.renewAt) == 0 {
@@ -237,9 +250,11 @@ func (c *Collector) step(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if !due {
 		return c.refreshExport(ctx)
 	}
+
 	c.exportDue.Store(false) // the run exports this image
 	image := c.o.Image()
 	if image.Storage().ID != c.storageID || image.Storage().Generation < c.state().Generation {
@@ -248,6 +263,7 @@ func (c *Collector) step(ctx context.Context) error {
 	if err := c.run(ctx, image); err != nil {
 		return err
 	}
+
 	if c.Status().MissingObjects > 0 {
 		c.retrySoon()
 	} else {

@@ -18,6 +18,7 @@ func (c *Collector) listBackups(ctx context.Context) (exports []string, publishe
 	if err != nil {
 		return nil, nil, err
 	}
+
 	var unknown []string
 	for _, o := range objects {
 		if _, _, ok := catalog.ParseExportName(c.storageID, o.Name); ok {
@@ -28,6 +29,7 @@ func (c *Collector) listBackups(ctx context.Context) (exports []string, publishe
 			unknown = append(unknown, o.Name)
 		}
 	}
+
 	if len(unknown) > 0 {
 		return nil, nil, fmt.Errorf("nothing can be deleted, because %s may refer to data and has an unknown format; upgrade this broker "+
 			"or remove the object", unknown[0])
@@ -43,12 +45,14 @@ func (c *Collector) export(ctx context.Context, image *metadata.Image, exports [
 	if err != nil {
 		return err
 	}
+
 	own := catalog.ExportName(c.storageID, image.EndOffset(), id)
 	if !c.backedUp(ctx, image, published) {
 		if err := catalog.Export(ctx, store, image, id, c.o.Now().UnixMilli()); err != nil {
 			return err
 		}
 	}
+
 	for _, name := range exports {
 		if name < own { // a deposed coordinator must not delete its successor's export
 			if err := store.Delete(ctx, name); err != nil {
@@ -63,14 +67,17 @@ func (c *Collector) export(ctx context.Context, image *metadata.Image, exports [
 // not be restored. It returns false if that has already been requested.
 func (c *Collector) RequestExport() bool { return !c.exportDue.Swap(true) }
 
+// refreshExport replaces the export if RequestExport has been called.
 func (c *Collector) refreshExport(ctx context.Context) error {
 	if !c.exportDue.Swap(false) {
 		return nil
 	}
+
 	// After an error, the next run is early and exports the metadata.
 	if err := c.checkOwner(ctx); err != nil {
 		return err
 	}
+
 	exports, published, err := c.listBackups(ctx)
 	if err != nil {
 		return err
@@ -88,11 +95,13 @@ func (c *Collector) backedUp(ctx context.Context, image *metadata.Image, publish
 		if image.RemoteLogCount() == 0 {
 			return true
 		}
+
 		// A newer topic, or one that backup.exclude.topics matches, can be recovered only from an export.
 		d, err := catalog.ReadObject(ctx, c.o.Storage.Store(), c.storageID, o)
 		if err != nil {
-			return false
+			return false // an unnecessary export is harmless
 		}
+
 		for key, remote := range image.RemoteLogs() {
 			if p := d.Partition(key); (p == nil && !image.Restoring(key.TopicID, key.Partition)) || (p != nil && p.Excluded && !remote.Empty()) {
 				return false

@@ -18,10 +18,11 @@ type owner struct {
 // about 24 bytes per object however many backups there are. The zero value is empty.
 type index struct {
 	owners  map[string]*owner
-	objects []indexed // sorted
-	sets    [][]*owner
+	objects []indexed  // sorted
+	sets    [][]*owner // the distinct sets of owners, which the objects share
 }
 
+// indexed is an object in the index.
 type indexed struct {
 	remotelog.Object
 	set int32 // position of its owners in index.sets
@@ -40,14 +41,18 @@ func (x *index) add(o *owner, objects []remotelog.Object) {
 	}
 	x.owners[o.key] = o
 
+	// The two sorted lists are merged, and the sets are rebuilt. Objects that had the same set and that all gain the owner, or all do
+	// not, share one new set.
 	const noSet = -1
 	type change struct {
 		set   int32
 		added bool
 	}
+
 	old, oldSets, changed := x.objects, x.sets, map[change]int32{}
 	x.objects, x.sets = make([]indexed, 0, max(len(old), len(objects))), nil
 	for len(old) > 0 || len(objects) > 0 {
+		// The next object is only in old if order is negative, only in objects if it is positive, and otherwise in both.
 		order := len(objects) - len(old) // only its sign matters, and only if one of them is empty
 		if len(old) > 0 && len(objects) > 0 {
 			order = compareObjects(old[0].Object, objects[0])
@@ -59,6 +64,7 @@ func (x *index) add(o *owner, objects []remotelog.Object) {
 		if order >= 0 {
 			next.Object, objects = objects[0], objects[1:]
 		}
+
 		c := change{next.set, order >= 0}
 		set, ok := changed[c]
 		if !ok {

@@ -24,6 +24,7 @@ func tokenName(storageID, token wire.UUID) string {
 	return fmt.Sprintf("%s%x", catalog.OwnerPrefix(storageID), token[:])
 }
 
+// list returns the names of the objects under prefix. It fails if there are more than maxListed.
 func (c *Collector) list(ctx context.Context, prefix string) (names []string, err error) {
 	err = c.o.Storage.Store().List(ctx, prefix, func(o objstore.Object) error {
 		if names = append(names, o.Name); len(names) > maxListed {
@@ -43,14 +44,17 @@ func (c *Collector) renew(ctx context.Context, advance bool) error {
 		return err
 	}
 	isStored := func(token wire.UUID) bool { return slices.Contains(stored, tokenName(next.ID, token)) }
+
 	token, err := c.o.Storage.NewID()
 	if err != nil {
 		return err
 	}
+
 	// Tokens are remembered for as long as possible, because a failed PUT can still take effect. One that is in the store
 	// is never forgotten, or it would look foreign.
 	older := slices.Clone(next.Tokens)
 	if len(older) >= metadata.MaxStorageTokens {
+		// The oldest token that is not in the store makes room. If all of them are, the oldest is deleted first.
 		i := max(slices.IndexFunc(older, func(t wire.UUID) bool { return !isStored(t) }), 0)
 		if isStored(older[i]) {
 			if err := store.Delete(ctx, tokenName(next.ID, older[i])); err != nil {
@@ -59,6 +63,7 @@ func (c *Collector) renew(ctx context.Context, advance bool) error {
 		}
 		older = slices.Delete(older, i, i+1)
 	}
+
 	next.Tokens = append(slices.Clip(older), token)
 	if advance {
 		next.Generation, next.CollectedMs = next.Generation+1, c.o.Now().UnixMilli()
@@ -66,9 +71,11 @@ func (c *Collector) renew(ctx context.Context, advance bool) error {
 	if err := c.commit(ctx, next); err != nil {
 		return err
 	}
+
 	if err := store.Put(ctx, tokenName(next.ID, token), token[:]); err != nil {
 		return err
 	}
+
 	for _, t := range older {
 		if isStored(t) {
 			if err := store.Delete(ctx, tokenName(next.ID, t)); err != nil {
@@ -91,12 +98,13 @@ func (c *Collector) foreignTokens(ctx context.Context, storageID wire.UUID) ([]s
 	}), nil
 }
 
-// checkOwner returns errContested if another cluster uses the same objects.
+// checkOwner updates Status().Contested, and returns errContested if another cluster uses the same objects.
 func (c *Collector) checkOwner(ctx context.Context) error {
 	foreign, err := c.foreignTokens(ctx, c.state().ID)
 	if err != nil {
 		return err
 	}
+
 	if len(foreign) > 0 && !c.Status().Contested {
 		c.o.Log.Error("Deletion from the object store is suspended, because a copy of this cluster has used it or the metadata was "+
 			"rolled back. Stop the copy, then run brolga storage claim", "token", foreign[0])
@@ -132,6 +140,7 @@ func (c *Collector) RefreshOwner(ctx context.Context) error {
 func (c *Collector) disown(ctx context.Context) error {
 	id, newest := c.state().ID, int32(0)
 	err := c.o.Storage.Store().List(ctx, remotelog.DataPrefix(id), func(listed objstore.Object) error {
+		// An implausibly high generation is ignored, because it would leave the counter little room to grow.
 		if o, ok := remotelog.ParseObject(id, listed.Name); ok && o.Generation < math.MaxInt32/2 {
 			newest = max(newest, o.Generation)
 		}
@@ -140,7 +149,9 @@ func (c *Collector) disown(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	next := c.state()
+	// Uploads of the current and the previous generation can still be committed, so the newest object must be two behind.
 	next.Generation = max(next.Generation, newest+2)
 	return c.commit(ctx, next)
 }
@@ -157,18 +168,22 @@ func (c *Collector) Claim(ctx context.Context) error {
 	if id.IsZero() {
 		return nil
 	}
+
 	// The commit proves that this broker knows all of the cluster's tokens.
 	if err := c.renew(ctx, false); err != nil {
 		return err
 	}
+
 	foreign, err := c.foreignTokens(ctx, id)
 	if err != nil || len(foreign) == 0 {
 		c.setStatus(func(s *adminapi.Collection) { s.Contested = s.Contested && err != nil })
 		return err
 	}
+
 	if err := c.disown(ctx); err != nil {
 		return err
 	}
+
 	exports, err := c.list(ctx, catalog.BackupsPrefix(id))
 	if err != nil {
 		return err
@@ -179,11 +194,13 @@ func (c *Collector) Claim(ctx context.Context) error {
 		offset, _, ok := catalog.ParseExportName(id, name)
 		return !ok || offset <= end
 	})
+
 	for _, name := range slices.Concat(exports, foreign) {
 		if err := c.o.Storage.Store().Delete(ctx, name); err != nil {
 			return err
 		}
 	}
+
 	c.retry.Store(true) // the export has to be replaced
 	c.o.Log.Warn("Claimed the object store; garbage collection resumes", "foreignTokens", len(foreign))
 	c.setStatus(func(s *adminapi.Collection) { s.Contested = false })

@@ -31,7 +31,7 @@ const (
 type mark struct {
 	remotelog.Object
 	log    int32 // index in marks.keys
-	listed bool
+	listed bool  // sweep has found it in the store
 }
 
 // candidate describes the run that first found an object unmarked.
@@ -51,7 +51,7 @@ type marks struct {
 	damaged []error // per key; if any is set, objects is incomplete
 
 	references []*reference
-	listed     []bool // per object in Collector.backups
+	listed     []bool // per object in Collector.backups, whether sweep has found it in the store
 }
 
 func (m *marks) find(o remotelog.Object) (int, bool) {
@@ -64,12 +64,15 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 	if err := c.checkOwner(ctx); err != nil {
 		return err
 	}
+
+	// The leader of a partition with a stale pointer may yet adopt uploads that nothing refers to now.
 	for key, p := range image.RemoteLogs() {
 		if p.Stale() {
 			return fmt.Errorf("nothing can be deleted until the leader of %s-%d has searched for the uploads that the quorum recovery "+
 				"has missed", image.TopicByID(key.TopicID).Name, key.Partition)
 		}
 	}
+
 	exports, published, err := c.listBackups(ctx)
 	if err != nil {
 		return err
@@ -78,6 +81,7 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 	if err := c.export(ctx, image, exports, published); err != nil {
 		return err
 	}
+
 	m, err := c.mark(ctx, image)
 	if err != nil {
 		return err
@@ -86,15 +90,20 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 		return err
 	}
 	m.listed = make([]bool, len(c.backups.objects))
+
 	candidates, expired, err := c.sweep(ctx, image.Storage(), m, started)
 	if err != nil {
 		return err
 	}
+
+	// report fails if a manifest or a descriptor was unreadable. The objects that it lists would otherwise pass for garbage.
 	if err := c.report(ctx, image, m); err != nil {
 		return err
 	}
+
 	c.candidates = candidates
 	for batch := range slices.Chunk(expired, deleteBatch) {
+		// A clone of the cluster may have started since the last check.
 		if err := c.checkOwner(ctx); err != nil {
 			return err
 		}
@@ -108,6 +117,7 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 			delete(candidates, o)
 		}
 	}
+
 	if len(expired) > 0 {
 		c.o.Log.Info("Deleted unreferenced objects from the object store", "deleted", len(expired), "referenced", len(m.objects),
 			"inBackups", len(m.listed))
@@ -125,6 +135,7 @@ func (c *Collector) mark(ctx context.Context, image *metadata.Image) (*marks, er
 			m.keys = append(m.keys, key)
 		}
 	}
+
 	m.damaged = make([]error, len(m.keys))
 	var mu sync.Mutex
 	err := c.o.Sched.Parallel(len(m.keys), concurrency, func(i int) error {
@@ -143,6 +154,7 @@ func (c *Collector) mark(ctx context.Context, image *metadata.Image) (*marks, er
 	if err != nil {
 		return nil, err
 	}
+
 	slices.SortFunc(m.objects, func(a, b mark) int { return compareObjects(a.Object, b.Object) })
 	m.objects = slices.CompactFunc(m.objects, func(a, b mark) bool { return a.Object == b.Object })
 	return m, nil
@@ -158,6 +170,8 @@ func (c *Collector) sweep(ctx context.Context, state metadata.Storage, m *marks,
 		if !ok {
 			return nil
 		}
+
+		// An object is recorded as listed in both sets, because report counts the others as missing.
 		j, backedUp := c.backups.find(o)
 		if backedUp {
 			m.listed[j] = true
@@ -170,16 +184,18 @@ func (c *Collector) sweep(ctx context.Context, state metadata.Storage, m *marks,
 		if backedUp {
 			return nil
 		}
+
 		if o.Generation >= state.Generation-1 {
 			return nil // its upload may still be committed
 		}
+
 		first, known := c.candidates[o]
 		// A backup that began in the generation of the first run may refer to a pointer that has been replaced since.
 		later := state.Generation > first.generation
 		switch {
 		case known && later && now.Sub(first.at) >= c.o.Interval:
 			candidates[o], expired = first, append(expired, o)
-		case known && !first.at.After(now):
+		case known && !first.at.After(now): // if the clock was set back, the wait starts again instead
 			candidates[o] = first
 		case len(candidates) < maxCandidates:
 			candidates[o] = candidate{now, state.Generation}
@@ -197,7 +213,8 @@ func (c *Collector) report(ctx context.Context, image *metadata.Image, m *marks)
 			missing, affected[o.log] = missing+1, true
 		}
 	}
-	owners := map[string]bool{}
+
+	owners := map[string]bool{} // keys of the backups and holds that lack an object
 	for i, o := range c.backups.objects {
 		if m.listed[i] {
 			continue
@@ -209,6 +226,7 @@ func (c *Collector) report(ctx context.Context, image *metadata.Image, m *marks)
 			owners[owner.key] = true
 		}
 	}
+
 	var names []string
 	for i, key := range m.keys {
 		if !affected[i] && m.damaged[i] == nil {
@@ -222,6 +240,7 @@ func (c *Collector) report(ctx context.Context, image *metadata.Image, m *marks)
 			incomplete = fmt.Errorf("nothing can be deleted until %s is repaired with brolga storage repair: %w", name, m.damaged[i])
 		}
 	}
+
 	backups, err := c.reportBackups(ctx, m.references, owners)
 	names, incomplete = append(names, backups[:min(len(backups), maxDamaged-len(names))]...), cmp.Or(incomplete, err)
 	if missing > c.Status().MissingObjects {

@@ -60,6 +60,7 @@ func NewAzure(o AzureOptions) (*Azure, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	a := &Azure{container: *endpoint, root: "abfss://" + o.Container + "@" + o.Host, timeout: o.Timeout}
 	a.rangeReader = a.get
 	a.container.Path += "/" + o.Container
@@ -67,9 +68,13 @@ func NewAzure(o AzureOptions) (*Azure, error) {
 		a.prefix = o.Prefix + "/"
 	}
 	a.transport = &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DisableCompression: true,
-		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: time.Minute, TLSHandshakeTimeout: DefaultTimeout,
+		Proxy:               http.ProxyFromEnvironment,
+		DisableCompression:  true,
+		MaxIdleConnsPerHost: idleConnections,
+		IdleConnTimeout:     time.Minute,
+		TLSHandshakeTimeout: DefaultTimeout,
 	}
+
 	switch {
 	case o.Key != "" && o.SASToken != "":
 		err = errors.New("invalid Azure credentials: set either an account key or a SAS token, not both")
@@ -152,6 +157,7 @@ func (a *Azure) list(ctx context.Context, prefix string, recursive bool, fn func
 	if !recursive {
 		query.Set("delimiter", "/")
 	}
+
 	var objects []Object
 	var marker string
 	read := func(r *http.Response) (err error) {
@@ -161,10 +167,12 @@ func (a *Azure) list(ctx context.Context, prefix string, recursive bool, fn func
 		}
 		return err
 	}
+
 	for {
 		if err := a.do(ctx, "list", 0, &azureRequest{method: http.MethodGet, name: prefix, query: query, read: read}); err != nil {
 			return err
 		}
+
 		for _, o := range objects {
 			if !strings.HasPrefix(o.Name, a.prefix+prefix) {
 				continue
@@ -197,6 +205,7 @@ func decodeAzurePage(r io.Reader) (objects []Object, marker string, err error) {
 	if err := xml.NewDecoder(r).Decode(&page); err != nil {
 		return nil, "", fmt.Errorf("invalid listing: %.200s", err.Error())
 	}
+
 	for _, name := range page.Prefixes {
 		objects = append(objects, Object{Name: name})
 	}
@@ -230,11 +239,14 @@ func (a *Azure) do(ctx context.Context, verb string, n int, request *azureReques
 	for r := new(retrier); ; {
 		attempt, cancel := context.WithTimeoutCause(ctx, deadline(a.timeout, n), ErrTimeout)
 		retriable, err := a.send(attempt, request)
-		ended := context.Cause(attempt)
+		ended := context.Cause(attempt) // before cancel, which would become the cause
 		cancel()
 		if err == nil {
 			return nil
 		}
+
+		// An attempt that has timed out is repeated only under WithRetries. The lack of credentials is reported even then, because it says
+		// more than the timeout.
 		attempts, period := httpAttempts, retryPeriod
 		if ended != nil && !errors.Is(err, ErrNoCredentials) {
 			attempts, err = 1, ended
@@ -259,12 +271,14 @@ func (a *Azure) send(ctx context.Context, request *azureRequest) (retriable bool
 	if err != nil {
 		return false, err
 	}
+
 	maps.Copy(req.Header, request.header)
 	req.Header.Set("X-Ms-Date", time.Now().UTC().Format(http.TimeFormat))
 	req.Header.Set("X-Ms-Version", azureVersion)
 	if err := a.authorize(req); err != nil {
 		return true, err
 	}
+
 	// An http.Client would follow redirects, and put the URL with its SAS token into errors.
 	resp, err := limited(a.transport, "the object store").RoundTrip(req)
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
@@ -274,11 +288,13 @@ func (a *Azure) send(ctx context.Context, request *azureRequest) (retriable bool
 		return true, advised(ErrUnreachable, err.Error(), "check the account in the URL, the endpoint and the network")
 	}
 	defer resp.Body.Close()
+
 	a.responded.Store(true)
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		_, _ = io.Copy(io.Discard, resp.Body) // only to reuse the connection
 		return transientStatus(resp.StatusCode) || resp.Header.Get("X-Ms-Error-Code") == "Md5Mismatch", azureError(resp)
 	}
+
 	if request.read != nil {
 		err = request.read(resp)
 	}

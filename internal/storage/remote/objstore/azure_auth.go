@@ -27,12 +27,16 @@ import (
 
 // addEnvironment completes the options from the variables of the Azure CLI, unless they name another account.
 func (o *AzureOptions) addEnvironment(account string) error {
+	// The keys are those of a connection string, in lower case.
 	env := map[string]string{
-		"accountname": os.Getenv("AZURE_STORAGE_ACCOUNT"), "blobendpoint": os.Getenv("AZURE_STORAGE_SERVICE_ENDPOINT"),
-		"accountkey": os.Getenv("AZURE_STORAGE_KEY"), "sharedaccesssignature": os.Getenv("AZURE_STORAGE_SAS_TOKEN"),
+		"accountname":           os.Getenv("AZURE_STORAGE_ACCOUNT"),
+		"blobendpoint":          os.Getenv("AZURE_STORAGE_SERVICE_ENDPOINT"),
+		"accountkey":            os.Getenv("AZURE_STORAGE_KEY"),
+		"sharedaccesssignature": os.Getenv("AZURE_STORAGE_SAS_TOKEN"),
 	}
+
 	if connection := os.Getenv("AZURE_STORAGE_CONNECTION_STRING"); connection != "" && o.Key == "" && o.SASToken == "" {
-		clear(env)
+		clear(env) // a connection string replaces the other variables
 		for field := range strings.SplitSeq(connection, ";") {
 			name, value, _ := strings.Cut(strings.TrimSpace(field), "=")
 			env[strings.ToLower(name)] = value
@@ -41,6 +45,7 @@ func (o *AzureOptions) addEnvironment(account string) error {
 			return errors.New("invalid AZURE_STORAGE_CONNECTION_STRING: it needs an AccountKey or a SharedAccessSignature")
 		}
 	}
+
 	if cmp.Or(env["accountname"], account) != account {
 		return nil
 	}
@@ -56,6 +61,7 @@ func sharedKeyAuthorizer(account, encodedKey string) (func(*http.Request) error,
 	if err != nil {
 		return nil, errors.New("invalid Azure account key: expected Base64; check storage.azure.account.key or AZURE_STORAGE_KEY")
 	}
+
 	return func(r *http.Request) error {
 		mac := hmac.New(sha256.New, key)
 		mac.Write([]byte(stringToSign(account, r)))
@@ -71,6 +77,7 @@ func stringToSign(account string, r *http.Request) string {
 	if r.ContentLength > 0 {
 		length = strconv.FormatInt(r.ContentLength, 10)
 	}
+
 	h, query := r.Header, r.URL.Query()
 	lines := []string{r.Method, "", "", length, h.Get("Content-MD5"), "", "", "", "", h.Get("If-None-Match"), "", h.Get("Range")}
 	for _, name := range slices.Sorted(maps.Keys(h)) {
@@ -78,6 +85,7 @@ func stringToSign(account string, r *http.Request) string {
 			lines = append(lines, strings.ToLower(name)+":"+h.Get(name))
 		}
 	}
+
 	lines = append(lines, "/"+account+r.URL.EscapedPath())
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		lines = append(lines, name+":"+query.Get(name))
@@ -91,6 +99,7 @@ func sasAuthorizer(token string) (func(*http.Request) error, error) {
 		return nil, errors.New("invalid Azure SAS token: expected only the query of a SAS URL, such as sv=...&sig=...; " +
 			"check storage.azure.sas.token or AZURE_STORAGE_SAS_TOKEN")
 	}
+
 	return func(r *http.Request) error {
 		r.URL.RawQuery = strings.TrimPrefix(r.URL.RawQuery+"&"+query.Encode(), "&")
 		return nil
@@ -126,6 +135,7 @@ func identityAuthorizer(transport http.RoundTripper) (func(*http.Request) error,
 }
 
 func (id *azureIdentity) authorize(r *http.Request) error {
+	// A renewal that is due runs in the background. The request waits for it only if there is no valid token.
 	renewed := id.renewal.DoChan("", id.renew)
 	if !id.token.Load().Valid() {
 		select {
@@ -142,11 +152,13 @@ func (id *azureIdentity) authorize(r *http.Request) error {
 	return nil
 }
 
+// renew fetches a token if one is due. Its error explains why the token is invalid, and means nothing while it is valid.
 func (id *azureIdentity) renew() (any, error) {
 	token := id.token.Load()
 	if (token != nil && time.Until(token.Expiry) > tokenMargin) || time.Since(id.fetched) < tokenRetry {
 		return nil, id.err
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
 	defer cancel()
 	if token, id.err = id.fetch(ctx); id.err == nil {
@@ -163,13 +175,18 @@ func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token
 	if !strings.Contains(authority, "://") {
 		authority = "https://" + authority
 	}
+
 	c := clientcredentials.Config{
-		ClientID: os.Getenv("AZURE_CLIENT_ID"), ClientSecret: os.Getenv("AZURE_CLIENT_SECRET"), AuthStyle: oauth2.AuthStyleInParams,
-		TokenURL: strings.TrimSuffix(authority, "/") + "/" + tenant + "/oauth2/v2.0/token", Scopes: []string{azureResource + "/.default"},
+		ClientID:     os.Getenv("AZURE_CLIENT_ID"),
+		ClientSecret: os.Getenv("AZURE_CLIENT_SECRET"),
+		AuthStyle:    oauth2.AuthStyleInParams,
+		TokenURL:     strings.TrimSuffix(authority, "/") + "/" + tenant + "/oauth2/v2.0/token",
+		Scopes:       []string{azureResource + "/.default"},
 	}
 	if tenant == "" || c.ClientID == "" || !strings.HasPrefix(authority, "https://") {
 		return nil, errors.New("AZURE_TENANT_ID and AZURE_CLIENT_ID are required, and AZURE_AUTHORITY_HOST must be an https URL")
 	}
+
 	secret := c.ClientSecret
 	if secret == "" {
 		assertion, err := os.ReadFile(os.Getenv("AZURE_FEDERATED_TOKEN_FILE")) // every time, because Kubernetes rotates it
@@ -178,16 +195,20 @@ func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token
 		}
 		secret = strings.TrimSpace(string(assertion))
 		c.EndpointParams = url.Values{
-			"client_assertion": {secret}, "client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"},
+			"client_assertion":      {secret},
+			"client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"},
 		}
 	}
+
+	// Redirects are not followed, because the request has the secret in its body.
 	client := &http.Client{
 		Transport:     limited(transport, "Microsoft Entra ID"),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	token, err := c.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
 	if e, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its own message may have the whole body
-		return nil, fmt.Errorf("HTTP %d %.300q", e.Response.StatusCode, strings.ReplaceAll(e.ErrorDescription, secret, "[hidden]"))
+		return nil, fmt.Errorf("HTTP %d %.300q", e.Response.StatusCode,
+			strings.ReplaceAll(e.ErrorDescription, secret, "[hidden]"))
 	}
 	return token, err
 }
@@ -199,15 +220,18 @@ func managedIdentityToken(ctx context.Context) (*oauth2.Token, error) {
 	if secret := os.Getenv("IDENTITY_HEADER"); secret != "" {
 		endpoint, version, header = os.Getenv("IDENTITY_ENDPOINT"), "2019-08-01", http.Header{"X-Identity-Header": {secret}}
 	}
+
 	query := url.Values{"api-version": {version}, "resource": {azureResource}}
 	if client := os.Getenv("AZURE_CLIENT_ID"); client != "" {
 		query.Set("client_id", client)
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint+"?"+query.Encode(), http.NoBody)
 	if err != nil {
 		return nil, err
 	}
 	req.Header = header
+
 	// The service is local, so a proxy must not be used.
 	const dialTimeout = 3 * time.Second // outside a cloud, the address of the metadata service often drops packets
 	direct := &http.Transport{DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext}
@@ -216,6 +240,7 @@ func managedIdentityToken(ctx context.Context) (*oauth2.Token, error) {
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	var body struct {
 		Token       string      `json:"access_token"`
 		ExpiresOn   json.Number `json:"expires_on"`

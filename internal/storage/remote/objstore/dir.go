@@ -19,14 +19,14 @@ const (
 	tempMaxAge = 24 * time.Hour
 	// maxDirCalls limits the threads that a hung file system can block.
 	maxDirCalls = 128
-	listPage    = 1000
+	listPage    = 1000 // entries that one request of a listing describes, also in Azure
 )
 
 // Dir is a store in a directory, with one file per object. In a cluster, all brokers must mount the same directory.
 type Dir struct {
 	root    string
 	timeout time.Duration
-	calls   chan struct{}
+	calls   chan struct{} // a semaphore for maxDirCalls
 	sync    func(*os.File) error
 	mounted atomic.Bool // tempDir has been seen
 }
@@ -41,9 +41,11 @@ func (d *Dir) do(ctx context.Context, verb, name string, n int, op func(path str
 	if !filepath.IsLocal("./" + name) {
 		return fmt.Errorf("invalid object name %q", name)
 	}
+
 	ctx, cancel := context.WithTimeoutCause(ctx, deadline(d.timeout, n), ErrTimeout)
 	defer cancel()
 	path := filepath.Join(d.root, name)
+
 	var err error
 	select {
 	case d.calls <- struct{}{}:
@@ -65,6 +67,7 @@ func (d *Dir) do(ctx context.Context, verb, name string, n int, op func(path str
 	case <-ctx.Done():
 		err = context.Cause(ctx)
 	}
+
 	if errors.Is(err, fs.ErrPermission) {
 		err = ErrDenied
 	}
@@ -76,6 +79,7 @@ func (d *Dir) do(ctx context.Context, verb, name string, n int, op func(path str
 
 // Close waits briefly for abandoned calls, so that the caller can remove the directory afterwards. The store remains usable.
 func (d *Dir) Close() error {
+	// Once Close holds every slot, no call is running.
 	timeout := time.After(2 * time.Second)
 	for range maxDirCalls {
 		select {
@@ -112,10 +116,10 @@ func (d *Dir) Put(ctx context.Context, name string, data []byte) error {
 
 // Create implements Backend. The file system must support hard links.
 func (d *Dir) Create(ctx context.Context, name string, data []byte) error {
-	exists := false
+	exists := false // valid only if write succeeds, because an abandoned call may still set it
 	err := d.write(ctx, name, data, func(temp, path string) error {
-		err := os.Link(temp, path)
-		_ = os.Remove(temp) // List removes it later if this fails
+		err := os.Link(temp, path) // unlike a rename, it fails if path exists
+		_ = os.Remove(temp)        // List removes it later if this fails
 		if exists = errors.Is(err, fs.ErrExist); exists {
 			return nil // the caller may rely on the existing file, whose directory may not have been synced yet
 		}
@@ -143,6 +147,7 @@ func (d *Dir) write(ctx context.Context, name string, data []byte, publish func(
 				return err
 			}
 		}
+
 		f, err := os.CreateTemp(temp, "")
 		if err != nil {
 			return err
@@ -157,6 +162,7 @@ func (d *Dir) write(ctx context.Context, name string, data []byte, publish func(
 			_ = os.Remove(f.Name()) // List removes it later if this fails
 			return err
 		}
+
 		// A concurrent Put may have created a parent without having synced it yet.
 		for path != top && err == nil {
 			path = filepath.Dir(path)
@@ -196,7 +202,7 @@ func (d *Dir) Read(ctx context.Context, name string, limit int64) ([]byte, error
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return nil, err // an abandoned call may still write to data
 	}
 	return data, nil
 }
@@ -250,16 +256,18 @@ func (d *Dir) entries(ctx context.Context, prefix string) ([]fs.DirEntry, error)
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return nil, err // an abandoned call may still write to entries
 	}
 	return entries, nil
 }
 
+// list is List without the cleanup. It describes the entries a page at a time, so that each page has its own deadline.
 func (d *Dir) list(ctx context.Context, prefix string, fn func(Object) error) error {
 	entries, err := d.entries(ctx, prefix)
 	if err != nil {
 		return err
 	}
+
 	for ; len(entries) > 0; entries = entries[min(len(entries), listPage):] {
 		infos, err := d.stat(ctx, prefix, entries[:min(len(entries), listPage)])
 		if err != nil {

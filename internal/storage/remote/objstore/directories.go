@@ -17,6 +17,7 @@ func Directories(ctx context.Context, s Store, prefix string) (names []string, e
 		}
 		return CheckMemory("the list of directories", int64(len(names))*maxKeyBytes)
 	}
+
 	switch s := s.(type) {
 	case *Dir:
 		names, err = s.directories(ctx, prefix)
@@ -27,6 +28,7 @@ func Directories(ctx context.Context, s Store, prefix string) (names []string, e
 	default:
 		err = s.List(ctx, prefix, add)
 	}
+
 	slices.Sort(names)
 	return names, err
 }

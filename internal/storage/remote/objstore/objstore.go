@@ -49,8 +49,9 @@ type Backend interface {
 // createProbe is the object that CheckCreate writes. It is never deleted, because that could fail a concurrent check.
 const createProbe = ".brolga-create-check"
 
-// CheckCreate returns an error unless the store refuses to create an object twice. It leaves one small object in the root.
+// CheckCreate returns an error unless the store rejects creating an object twice. It leaves one small object in the root.
 func CheckCreate(ctx context.Context, b Backend) error {
+	// The first call may create the probe. Then the second one must fail.
 	for range 2 {
 		err := b.Create(ctx, createProbe, []byte("brolga uses this object to check conditional writes.\n"))
 		if errors.Is(err, ErrExists) {
@@ -72,6 +73,7 @@ func (get rangeReader) Get(ctx context.Context, name string, off int64, buf []by
 		return nil // HTTP has no empty ranges
 	}
 	return get(ctx, name, off, int64(len(buf)), func(r *http.Response) error {
+		// A server that ignores the Range header sends the object from its start.
 		if off > 0 && !strings.HasPrefix(r.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", off)) {
 			return errRangeIgnored
 		}
@@ -85,7 +87,7 @@ func (get rangeReader) Get(ctx context.Context, name string, off int64, buf []by
 	})
 }
 
-// Read implements Backend. It asks for one byte more than the limit, which reveals a larger object.
+// Read implements Backend. It requests one byte more than the limit, which reveals a larger object.
 func (get rangeReader) Read(ctx context.Context, name string, limit int64) (data []byte, err error) {
 	err = get(ctx, name, 0, limit+1, func(r *http.Response) (err error) {
 		data, err = readAll(r.Body, r.ContentLength, limit)
@@ -146,7 +148,7 @@ const AuthorityAdvice = "set SSL_CERT_FILE to a PEM file with the certificate of
 // CheckMemory returns an error if something whose size the store dictates would need more than half of the garbage collector's
 // memory limit. The error does not mean that an object is damaged.
 func CheckMemory(what string, bytes int64) error {
-	if limit := debug.SetMemoryLimit(-1) / 2; bytes > limit {
+	if limit := debug.SetMemoryLimit(-1) / 2; bytes > limit { // a negative argument only reads the limit
 		return fmt.Errorf("%s in the object store needs more than %d MiB of memory; raise this process's memory limit", what, limit>>20)
 	}
 	return nil

@@ -46,6 +46,7 @@ func (r *retrier) again(ctx context.Context, attempts int, period time.Duration)
 	if r.failures >= attempts && (ctx.Value(retriesKey{}) == nil || time.Since(r.since) >= period) {
 		return false
 	}
+
 	select {
 	case <-time.After(min(minRetryDelay<<min(r.failures-1, 10), maxRetryDelay)):
 		return true
@@ -54,13 +55,15 @@ func (r *retrier) again(ctx context.Context, attempts int, period time.Duration)
 	}
 }
 
-// again reports whether a request that has ended with err, as the client returned it, should be repeated.
+// again reports whether a request that has ended with err, as the client returned it, should be repeated. If so, it waits first.
 func (s *S3) again(ctx context.Context, r *retrier, err error) bool {
 	response, rejected := errors.AsType[minio.ErrorResponse](err)
 	broken := errors.Is(err, errBrokenResponse) || errors.Is(err, io.ErrUnexpectedEOF)
 	if err == nil || rejected || broken {
 		s.responded.Store(true)
 	}
+
+	// The client makes up to httpAttempts attempts itself, so most failures get further ones only under WithRetries.
 	switch {
 	case err == nil, finalReadError(err), errors.Is(err, ErrNoCredentials):
 		return false

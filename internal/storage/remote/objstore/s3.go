@@ -72,18 +72,23 @@ func NewS3(o S3Options) (*S3, error) {
 	if err != nil || endpoint.Host == "" || (endpoint.Scheme != "http" && endpoint.Scheme != "https") {
 		return nil, errors.New("invalid S3 endpoint: expected http://host[:port] or https://host[:port]")
 	}
+
 	s := &S3{bucket: o.Bucket, timeout: o.Timeout}
 	s.rangeReader = s.get
 	if o.Prefix != "" {
 		s.prefix = o.Prefix + "/"
 	}
-	options := &minio.Options{Secure: endpoint.Scheme == "https", Region: o.Region, MaxRetries: httpAttempts, Creds: newCredentials(&o)}
+
+	options := &minio.Options{
+		Secure: endpoint.Scheme == "https", Region: o.Region, MaxRetries: httpAttempts, Creds: newCredentials(&o),
+	}
 	if s.transport, err = minio.DefaultTransport(options.Secure); err != nil {
 		return nil, fmt.Errorf("failed to create the S3 client: %w", err)
 	}
 	s.transport.MaxIdleConnsPerHost = idleConnections
 	s.transport.ResponseHeaderTimeout = 0 // every request has its own deadline
 	options.Transport = limited(reconnectingTransport{s.transport}, "the object store")
+
 	if o.PathStyle != nil {
 		options.BucketLookup = minio.BucketLookupDNS
 		if *o.PathStyle {
@@ -95,6 +100,7 @@ func NewS3(o S3Options) (*S3, error) {
 			return nil, fmt.Errorf("invalid KMS key: %w", err)
 		}
 	}
+
 	if s.client.Client, err = minio.New(endpoint.Host, options); err != nil {
 		return nil, fmt.Errorf("failed to create the S3 client: %w", err)
 	}
@@ -122,7 +128,7 @@ func (s *S3) Put(ctx context.Context, name string, data []byte) error {
 // Create implements Backend.
 func (s *S3) Create(ctx context.Context, name string, data []byte) error {
 	var options minio.PutObjectOptions
-	options.SetMatchETagExcept("*")
+	options.SetMatchETagExcept("*") // If-None-Match: *
 	return s.put(ctx, name, data, options)
 }
 
@@ -144,7 +150,7 @@ func (s *S3) do(ctx context.Context, verb, name string, n int, request func(cont
 	for r := new(retrier); ; {
 		attempt, cancel := context.WithTimeoutCause(ctx, deadline(s.timeout, n), ErrTimeout)
 		err := request(attempt)
-		result := s.wrap(attempt, verb, name, err)
+		result := s.wrap(attempt, verb, name, err) // before cancel, which would become the cause of the error
 		cancel()
 		if !s.again(ctx, r, err) {
 			return result
@@ -167,6 +173,7 @@ func (s *S3) get(ctx context.Context, name string, off, n int64, read func(*http
 	if err := options.SetRange(off, off+n-1); err != nil {
 		return err
 	}
+
 	return s.do(ctx, "read", name, int(n), func(ctx context.Context) error {
 		body, info, header, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, options)
 		if err != nil {
@@ -209,7 +216,7 @@ func (s *S3) list(ctx context.Context, prefix string, recursive bool, fn func(Ob
 		cause, err := s.listOnce(ctx, prefix, options, func(o Object) error {
 			if recursive {
 				options.StartAfter = s.prefix + o.Name
-				*r = retrier{}
+				*r = retrier{} // the listing has made progress, so the next failure gets all its retries
 			}
 			return fn(o)
 		})
@@ -223,9 +230,11 @@ func (s *S3) list(ctx context.Context, prefix string, recursive bool, fn func(Ob
 func (s *S3) listOnce(ctx context.Context, prefix string, options minio.ListObjectsOptions, fn func(Object) error) (cause, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	// The client hides the pages, so the timeout applies to the wait for each key. It does not run during fn.
 	timeout := deadline(s.timeout, 0)
 	timer := time.AfterFunc(timeout, func() { cancel(ErrTimeout) })
 	defer timer.Stop()
+
 	for o := range s.client.ListObjectsIter(ctx, s.bucket, options) {
 		if o.Err != nil {
 			return o.Err, s.wrap(ctx, "list", prefix, o.Err)
@@ -234,6 +243,7 @@ func (s *S3) listOnce(ctx context.Context, prefix string, options minio.ListObje
 			err := fmt.Errorf("the store lists a key of more than %d bytes; check its address", maxKeyBytes)
 			return nil, s.wrap(ctx, "list", prefix, err)
 		}
+
 		timer.Stop()
 		if name, ok := strings.CutPrefix(o.Key, s.prefix); ok && name != "" {
 			if err := fn(Object{Name: name, Size: o.Size, Modified: o.LastModified}); err != nil {
@@ -250,6 +260,7 @@ func (s *S3) wrap(ctx context.Context, verb, name string, err error) error {
 	if err == nil {
 		return nil
 	}
+
 	var response minio.ErrorResponse
 	var network net.Error
 	switch {
@@ -261,7 +272,7 @@ func (s *S3) wrap(ctx context.Context, verb, name string, err error) error {
 		if kind := classify(&response); kind != nil {
 			err = fmt.Errorf("%w (%w)", kind, err)
 		}
-	case errors.Is(err, ErrNoCredentials):
+	case errors.Is(err, ErrNoCredentials): // it needs no classification
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
 	case errors.As(err, new(x509.UnknownAuthorityError)):

@@ -38,10 +38,12 @@ func sectionCost(at location) int64 { return int64(at.length) * 3 / 2 }
 // decodeFunc decodes and validates a section.
 type decodeFunc func(b []byte, id identity) (any, error)
 
+// downloadSection requests a section from the store and decodes it, without using the cache.
 func (l Log) downloadSection(ctx context.Context, at location, decode decodeFunc) (value any, err error) {
 	if at.position < 0 || at.length < sectionOverhead || at.length > maxSectionBytes {
 		return nil, corrupt("invalid location of a section in " + at.Name(l.storageID))
 	}
+
 	err = l.s.store.download(ctx, at.Name(l.storageID), at.position, make([]byte, at.length), func(b []byte) (err error) {
 		value, err = decode(b, identity{l.key, at.ID})
 		return err
@@ -49,15 +51,20 @@ func (l Log) downloadSection(ctx context.Context, at location, decode decodeFunc
 	return value, err
 }
 
+// sectionItem returns an item that downloads a section once the cache has admitted it.
 func (l Log) sectionItem(at location, decode decodeFunc) *item {
-	return &item{keys: []itemKey{l.itemKey(at.Object, at.position)}, size: sectionCost(at), class: section,
+	return &item{
+		keys:  []itemKey{l.itemKey(at.Object, at.position)},
+		size:  sectionCost(at),
+		class: section,
 		load: func() (any, int, error) {
 			value, err := l.downloadSection(l.s.ctx, at, decode)
 			if err != nil {
 				return nil, 0, err
 			}
 			return value, 1, nil
-		}}
+		},
+	}
 }
 
 // readSection returns a decoded section. It is not pinned, so the caller should not keep it while it waits.
@@ -68,6 +75,7 @@ func readSection[T any](a access, at location, decode decodeFunc) (result T, err
 	if a.mode != fresh {
 		it = c.pinLoaded(key)
 	}
+
 	switch {
 	case it != nil:
 		value = it.value
@@ -80,11 +88,13 @@ func readSection[T any](a access, at location, decode decodeFunc) (result T, err
 			value, err = it.value, it.err
 		}
 		c.unpin(it, false)
-	default:
+	default: // direct or fresh
 		if value, err = a.downloadSection(a.ctx, at, decode); err == nil && a.mode == direct {
 			c.offer(key, value, sectionCost(at))
 		}
 	}
+
+	// The cache key does not include the kind of section, so a wrong location can find a value of another type.
 	result, ok := value.(T)
 	if err == nil && !ok {
 		err = corrupt("two kinds of sections have the same location in " + at.Name(a.storageID))
@@ -111,6 +121,7 @@ func (a access) root() (*manifest, error) {
 	return m, damage(err, a.p.StartOffset, a.p.EndOffset)
 }
 
+// page returns the entries of a page, and checks that they match its summary.
 func (a access) page(p *page) ([]entry, error) {
 	m, err := readSection[*manifest](a, p.at, manifestDecoder)
 	if err == nil && m.summary() != p.span {
@@ -163,6 +174,7 @@ func (a access) entries(m *manifest, from int64, match func(*span) bool) iter.Se
 			}
 			return true
 		}
+
 		for i := range m.pages {
 			if !wanted(&m.pages[i].span) {
 				continue
@@ -182,7 +194,7 @@ type extent struct {
 	data     []byte
 }
 
-// slice returns the part of the extent that holds blocks. The first of them must be in it.
+// slice returns the part of the extent that holds blocks. The first of them must be in it, but later ones may be cut off.
 func (x extent) slice(blocks []block) []byte {
 	last := blocks[len(blocks)-1]
 	return x.data[blocks[0].position-x.position : min(int(last.position-x.position+last.length), len(x.data))]
@@ -198,6 +210,7 @@ func (l Log) extentItem(o Object, blocks []block, limit int, cached func(itemKey
 		}
 		it.keys, it.size = append(it.keys, key), it.size+int64(b.length)
 	}
+
 	it.size = int64(bufferSize(int(it.size)))
 	blocks = slices.Clone(blocks[:len(it.keys)]) // so that the footer can be freed
 	it.load = func() (any, int, error) { return l.downloadBlocks(l.s.ctx, o, blocks) }
@@ -210,6 +223,7 @@ func (l Log) downloadBlocks(ctx context.Context, o Object, blocks []block) (x ex
 	last := blocks[len(blocks)-1]
 	position := blocks[0].position
 	buf := l.s.cache.buffers.get(int(last.position + last.length - position))
+
 	err = l.s.store.download(ctx, o.Name(l.storageID), position, buf, func(data []byte) error {
 		x, intact = extent{position, data[:0]}, 0
 		for _, b := range blocks {
@@ -237,19 +251,23 @@ func (a access) pinBlocks(e *entry, blocks []block, limit int, throttled bool) (
 		}
 		return it, it.value.(extent).slice(blocks), nil
 	}
+
 	for {
-		it := c.pin(key, throttled, func(cached func(itemKey) bool) *item { return a.extentItem(e.Object, blocks, limit, cached) })
+		it := c.pin(key, throttled, func(cached func(itemKey) bool) *item {
+			return a.extentItem(e.Object, blocks, limit, cached)
+		})
 		err := a.await(it.done)
 		if err == nil {
 			x := it.value.(extent)
 			switch intactEnd := x.position + int32(len(x.data)); {
 			case blocks[0].position < intactEnd:
 				return it, x.slice(blocks), nil
-			case blocks[0].position == intactEnd || x.data == nil:
+			case blocks[0].position == intactEnd || x.data == nil: // this block is the corrupt one, or the request has failed
 				err = it.err
-			default: // an earlier block of a shared download is corrupt, but this one may be intact
+			default: // an earlier block of a shared download is corrupt, but this one may be intact, so it is requested again
 			}
 		}
+
 		c.unpin(it, false)
 		if err != nil {
 			return nil, nil, damage(err, e.base, blocks[0].end)

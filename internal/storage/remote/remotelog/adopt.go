@@ -70,10 +70,12 @@ func (l Log) Adopt(ctx context.Context, a Adoption) (metadata.RemoteLog, error) 
 		p.LastEpoch = -1
 		return p, nil
 	}
+
 	m, producers, err := l.access(ctx, direct).finalState()
 	if err != nil {
 		return l.p, err
 	}
+
 	var markers [][]byte
 	for _, t := range producers.Open() {
 		end := batch.EndTxnMarker{Commit: a.Commits(t.ProducerID, t.ProducerEpoch), CoordinatorEpoch: t.CoordinatorEpoch}
@@ -81,6 +83,7 @@ func (l Log) Adopt(ctx context.Context, a Adoption) (metadata.RemoteLog, error) 
 	}
 	markers = append(markers, commitlog.ResetMarker(a.TimestampMs))
 
+	// A segment has a limited number of abort markers, so very many open transactions need several.
 	epochs := []commitlog.EpochEntry{{Epoch: a.LeaderEpoch, StartOffset: p.EndOffset}}
 	for segment := range slices.Chunk(markers, maxSegmentAborts) {
 		b := builder{producers: producers, footer: footer{base: p.EndOffset, end: p.EndOffset}}
@@ -92,6 +95,7 @@ func (l Log) Adopt(ctx context.Context, a Adoption) (metadata.RemoteLog, error) 
 		if _, err := b.index(0, p.EndOffset+int64(len(segment))); err != nil {
 			return l.p, err
 		}
+
 		object, err := l.s.newObject(m, a.Generation)
 		if err != nil {
 			return l.p, err
@@ -104,6 +108,7 @@ func (l Log) Adopt(ctx context.Context, a Adoption) (metadata.RemoteLog, error) 
 		if err := l.s.store.Put(ctx, object.Name(l.storageID), b.data); err != nil {
 			return l.p, advise(err)
 		}
+
 		e := m.last()
 		p.Manifest = metadata.ManifestLocation{Object: e.ID, Generation: e.Generation, Offset: e.manifest().position, Length: e.manifestLength}
 		p.EndOffset, p.Bytes, p.LastEpoch = e.end, p.Bytes+e.bytes, a.LeaderEpoch
@@ -123,11 +128,13 @@ func (l Log) Scan(ctx context.Context, fn func(h batch.Header, raw []byte) error
 		if err != nil {
 			return err
 		}
+
 		for blocks := range slices.Chunk(f.from(l.p.StartOffset), maxExtentBytes/blockBytes) {
 			x, _, err := l.downloadBlocks(ctx, e.Object, blocks)
 			if err != nil {
 				return damage(err, e.base, e.end)
 			}
+
 			err = batch.ForEach(x.data, func(h batch.Header, raw []byte) error {
 				if h.NextOffset() <= l.p.StartOffset {
 					return nil

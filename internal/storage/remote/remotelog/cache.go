@@ -41,7 +41,7 @@ type itemKey struct {
 // item is the result of one request to the store: a decoded section, or an extent, which is a run of blocks.
 type item struct {
 	keys []itemKey // one per block
-	size int64
+	size int64     // bytes of the content
 	// load downloads the content and returns the number of keys that it is valid for. It is nil once it has started.
 	load func() (value any, valid int, err error)
 
@@ -68,13 +68,13 @@ type cache struct {
 
 	mu        sync.Mutex
 	items     map[itemKey]*item
-	throttled list.List
-	waiting   list.List
+	throttled list.List          // items that are waiting for the throttle
+	waiting   list.List          // items that are waiting for memory or a download slot
 	evictable [classes]list.List // least recently used first
 	bytes     [classes]int64     // reserved, including pinned and loading items
-	downloads int
-	timerSet  bool
-	starting  []func() // downloads that were admitted while mu was held
+	downloads int                // in progress
+	timerSet  bool               // a timer will examine the throttled items again
+	starting  []func()           // downloads that were admitted while mu was held
 }
 
 func (c *cache) init(o *Options) {
@@ -94,6 +94,7 @@ func (c *cache) usedLocked() int64 { return c.bytes[consumed] + c.bytes[unread] 
 // does not have to wait until all other readers have finished.
 func (c *cache) cost(it *item) int64 { return min(it.size+itemOverhead, c.capacity/2) }
 
+// moveTo moves the item from its list, if any, to the end of l, which may be nil.
 func (it *item) moveTo(l *list.List) {
 	if it.in != nil {
 		it.in.Remove(it.element)
@@ -129,6 +130,7 @@ func (c *cache) pinLoaded(key itemKey) *item {
 func (c *cache) pin(key itemKey, throttled bool, create func(cached func(itemKey) bool) *item) *item {
 	c.mu.Lock()
 	defer c.unlock()
+
 	it := c.items[key]
 	switch {
 	case it == nil:
@@ -139,7 +141,7 @@ func (c *cache) pin(key itemKey, throttled bool, create func(cached func(itemKey
 			it.moveTo(&c.throttled)
 		}
 	case sched.Closed(it.done):
-		it.moveTo(nil)
+		it.moveTo(nil) // it is no longer evictable, whereas a queued item keeps its place
 	}
 	it.pins++
 	return it
@@ -158,14 +160,17 @@ func (c *cache) addLocked(it *item) {
 func (c *cache) unpin(it *item, exhausted bool) {
 	c.mu.Lock()
 	defer c.unlock()
+
 	if exhausted {
 		c.bytes[it.class] -= it.reserved
 		it.class = consumed
 		c.bytes[it.class] += it.reserved
 	}
+
 	if it.pins--; it.pins > 0 {
 		return
 	}
+	// If neither case applies, the download is running, and retires the item when it ends.
 	switch {
 	case it.load != nil:
 		c.removeLocked(it) // nobody is waiting for the download any more
@@ -189,6 +194,7 @@ func (c *cache) removeLocked(it *item) {
 	if x, ok := it.value.(extent); ok && it.err == nil { // after an error, the store may still write to the buffer
 		c.buffers.put(x.data)
 	}
+
 	it.value = nil
 	c.truncateLocked(it, 0)
 	it.moveTo(nil)
@@ -214,11 +220,14 @@ func (c *cache) reserveLocked(it *item, spare bool) bool {
 		}
 		c.removeLocked(victim)
 	}
+
 	it.reserved = c.cost(it)
 	c.bytes[it.class] += it.reserved
 	return true
 }
 
+// victimLocked returns the item to evict next, or nil. The order is that of the classes, except that sections go first while they take
+// more than a quarter of the capacity. If spare is set, it returns only those and consumed items.
 func (c *cache) victimLocked(spare bool) *item {
 	oldestSection := first(&c.evictable[section])
 	if oldestSection != nil && c.bytes[section] > c.capacity/4 {
@@ -234,6 +243,7 @@ func (c *cache) victimLocked(spare bool) *item {
 func (c *cache) offer(key itemKey, value any, size int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	it := &item{keys: []itemKey{key}, size: size, class: section, value: value}
 	if !c.hasLocked(key) && c.waiting.Len() == 0 && size < c.capacity/8 && c.reserveLocked(it, true) {
 		c.addLocked(it)
@@ -250,9 +260,13 @@ func (c *cache) prefetch(key itemKey, create func(cached func(itemKey) bool) *it
 	if c.hasLocked(key) {
 		return true
 	}
+
+	// Read-ahead does not overtake queued reads, and leaves them half of the download slots.
 	if c.waiting.Len() > 0 || c.throttled.Len() > 0 || 2*c.downloads >= c.o.MaxDownloads {
 		return false
 	}
+
+	// Unread batches get at most half of the capacity. Those that nobody has used for a while make room.
 	it := create(c.hasLocked)
 	for c.bytes[unread]+it.size > c.capacity/2 {
 		stale := first(&c.evictable[unread])
@@ -261,6 +275,7 @@ func (c *cache) prefetch(key itemKey, create func(cached func(itemKey) bool) *it
 		}
 		c.removeLocked(stale)
 	}
+
 	throttled := c.o.Throttle != nil && it.class != section
 	if (throttled && int64(c.o.Throttle.Available()) < it.size) || !c.reserveLocked(it, true) {
 		return false
@@ -268,23 +283,27 @@ func (c *cache) prefetch(key itemKey, create func(cached func(itemKey) bool) *it
 	if throttled {
 		c.o.Throttle.Take(int(it.size))
 	}
+
 	c.addLocked(it)
 	c.admitLocked(it)
 	return true
 }
 
+// admitLocked gives a download slot to an item whose memory is reserved. The download starts when mu is released.
 func (c *cache) admitLocked(it *item) {
 	load := it.load
 	it.load = nil
 	it.moveTo(nil)
 	c.downloads++
+
 	c.starting = append(c.starting, func() {
 		value, valid, err := load()
+
 		c.mu.Lock()
 		defer c.unlock()
 		c.downloads--
 		it.value, it.err = value, err
-		c.truncateLocked(it, valid)
+		c.truncateLocked(it, valid) // blocks that have failed must be requested again
 		close(it.done)
 		if it.pins == 0 {
 			c.retireLocked(it)
@@ -302,26 +321,29 @@ func (c *cache) unlock() {
 		c.o.Throttle.Take(int(it.size))
 		it.moveTo(&c.waiting)
 	}
+
 	// Strictly in order, so that small items cannot starve a large one.
 	for it := first(&c.waiting); it != nil && c.downloads < c.o.MaxDownloads && c.reserveLocked(it, false); it = first(&c.waiting) {
 		c.admitLocked(it)
 	}
+
 	starting, setTimer := c.starting, pause > 0 && !c.timerSet
 	c.starting, c.timerSet = nil, c.timerSet || setTimer
 	c.mu.Unlock()
+
 	for _, download := range starting {
 		c.o.Sched.Go(download)
 	}
 	if setTimer {
 		c.o.Sched.AfterFunc(min(pause, throttleRecheck), func() {
 			c.mu.Lock()
-			defer c.unlock()
+			defer c.unlock() // examines the throttled items again
 			c.timerSet = false
 		})
 	}
 }
 
-// pinAgain adds a pin to an item that is already pinned. It does nothing if it is nil.
+// pinAgain adds a pin to an item that is already pinned. It does nothing for a nil item.
 func (c *cache) pinAgain(it *item) {
 	if it != nil {
 		c.mu.Lock()

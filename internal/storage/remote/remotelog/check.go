@@ -31,10 +31,13 @@ func (s *Storage) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	name := checkName(id)
 	if err := s.store.Put(ctx, name, id[:]); err != nil {
 		return advise(err)
 	}
+
+	// The objects are deleted even if the check has failed. The first error is returned.
 	leftovers, err := s.checkObject(ctx, name, id[:])
 	for _, name := range append(leftovers, name) {
 		if deleteErr := s.store.Delete(ctx, name); err == nil {
@@ -46,6 +49,8 @@ func (s *Storage) Check(ctx context.Context) error {
 
 // checkObject checks that an object can be read and listed. It also returns the objects that earlier checks left behind.
 func (s *Storage) checkObject(ctx context.Context, name string, content []byte) (leftovers []string, err error) {
+	// A range in the middle of the object shows whether the store honors ranges. Both requests bypass s.store, so that a wrong result is
+	// recorded as a failure.
 	const skip = 4
 	buf := make([]byte, len(content)-2*skip)
 	if err = s.o.Store.Get(ctx, name, skip, buf); errors.Is(err, ErrMissing) {
@@ -56,6 +61,7 @@ func (s *Storage) checkObject(ctx context.Context, name string, content []byte) 
 	if s.store.record(getOp, len(buf), err) != nil {
 		return nil, err
 	}
+
 	var all []objstore.Object
 	var own objstore.Object
 	err = s.o.Store.List(ctx, checkPrefix, func(o objstore.Object) error {
@@ -70,6 +76,8 @@ func (s *Storage) checkObject(ctx context.Context, name string, content []byte) 
 	if err == nil && own.Name == "" {
 		err = fmt.Errorf("the store does not list %s after writing it, but it must be strongly consistent", name)
 	}
+
+	// The age is relative to this check's object, so that only the store's clock matters.
 	for _, o := range all {
 		if own.Modified.Sub(o.Modified) > checkMaxAge {
 			leftovers = append(leftovers, o.Name)
@@ -89,6 +97,7 @@ func (s *Storage) CheckShared(ctx context.Context, image *metadata.Image) error 
 			samples[leader] = append(samples[leader], key)
 		}
 	}
+
 	for _, leader := range slices.Sorted(maps.Keys(samples)) {
 		if err := s.findAnyManifest(ctx, image, samples[leader]); err != nil {
 			return advise(err)
@@ -115,7 +124,7 @@ func (s *Storage) findAnyManifest(ctx context.Context, image *metadata.Image, ke
 
 func checkName(id wire.UUID) string { return fmt.Sprintf("%s%x", checkPrefix, id[:]) }
 
-// LeaveProbe writes an object by which other brokers can tell whether they share this store. Check removes a forgotten one.
+// LeaveProbe writes an object by which other brokers can determine whether they share this store. Check removes a forgotten one.
 func (s *Storage) LeaveProbe(ctx context.Context) (wire.UUID, error) {
 	id, err := s.NewID()
 	if err == nil {

@@ -10,6 +10,7 @@ const (
 	// blockBytes limits the size of a block, unless it has only one batch.
 	blockBytes = 256 << 10
 
+	// The sizes of the elements of a footer's two arrays.
 	blockSize   = 4 + 4 + 8 + 8
 	abortedSize = 4 * 8
 )
@@ -38,6 +39,7 @@ func (f *footer) from(offset int64) []block {
 func (f *footer) append(dst []byte, id identity) []byte {
 	return appendSection(dst, footerMagic, id, func(e *encoder) {
 		e.int64(f.base)
+
 		e.int64(f.end)
 		e.int32(int32(len(f.blocks)))
 		for _, b := range f.blocks {
@@ -46,6 +48,7 @@ func (f *footer) append(dst []byte, id identity) []byte {
 			e.int64(b.end)
 			e.int64(b.maxTimestamp)
 		}
+
 		e.int32(int32(len(f.aborted)))
 		for _, t := range f.aborted {
 			for _, v := range [...]int64{t.ProducerID, t.FirstOffset, t.LastOffset, t.LastStableOffset} {
@@ -61,6 +64,7 @@ func decodeFooter(b []byte, id identity, e *entry) (*footer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f := &footer{base: d.int64(), end: d.int64()}
 	f.blocks = make([]block, d.count(blockSize))
 	valid, bytes, end := true, int64(0), f.base
@@ -69,12 +73,14 @@ func decodeFooter(b []byte, id identity, e *entry) (*footer, error) {
 		valid = valid && b.length > 0 && b.end > end && b.end <= f.end
 		f.blocks[i], bytes, end = b, bytes+int64(b.length), b.end
 	}
+
 	f.aborted = make([]commitlog.AbortedTxn, d.count(abortedSize))
 	for i := range f.aborted {
 		t := commitlog.AbortedTxn{ProducerID: d.int64(), FirstOffset: d.int64(), LastOffset: d.int64(), LastStableOffset: d.int64()}
 		valid = valid && t.FirstOffset >= e.firstAborted && t.FirstOffset <= t.LastOffset && t.LastOffset >= f.base && t.LastOffset < f.end
 		f.aborted[i] = t
 	}
+
 	switch {
 	case f.base != e.base || f.end != e.end || bytes != e.bytes:
 		return nil, corrupt("the segment has other offsets or another size than its manifest entry")

@@ -55,6 +55,7 @@ func (o Object) Name(storageID wire.UUID) string {
 // ParseObject is the inverse of Object.Name. It returns false for any name that Name cannot produce.
 func ParseObject(storageID wire.UUID, name string) (o Object, ok bool) {
 	id, generation, _ := strings.Cut(strings.TrimPrefix(name, DataPrefix(storageID)), "-")
+	// Parsing errors can be ignored, because the result is formatted again and compared with the name.
 	raw, _ := hex.DecodeString(id)
 	n, _ := strconv.ParseInt(generation, 10, 32)
 	copy(o.ID[:], raw)
@@ -115,10 +116,13 @@ func openSection(b []byte, magic string, id identity) (*decoder, error) {
 	if len(b) < sectionOverhead {
 		return nil, corrupt("truncated section")
 	}
+
 	b, crc := b[:len(b)-4], binary.BigEndian.Uint32(b[len(b)-4:])
 	var want encoder
-	id.log.TopicID = topicOf(b)
+	id.log.TopicID = topicOf(b) // any topic is accepted here
 	want.identity(id)
+
+	// The CRC is checked first, so that a corrupt version is not mistaken for a newer one.
 	switch version := binary.BigEndian.Uint16(b[4:]); {
 	case checksum(b) != crc:
 		return nil, corrupt("CRC mismatch in a section")

@@ -28,6 +28,7 @@ type Health struct {
 func (s *Storage) Health() Health {
 	s.store.mu.Lock()
 	defer s.store.mu.Unlock()
+
 	h := Health{LastSuccess: s.store.lastSuccess}
 	if s.store.outstanding > 0 {
 		h.Silent = s.store.o.Now().Sub(s.store.silentSince)
@@ -78,8 +79,8 @@ type observedStore struct {
 
 	mu          sync.Mutex
 	lastSuccess time.Time
-	outstanding int
-	silentSince time.Time
+	outstanding int       // see Health.Silent
+	silentSince time.Time // when a request last ended, or began while there was no other
 	failures    [operations]struct {
 		err   error
 		since time.Time
@@ -94,6 +95,7 @@ func (s *observedStore) begin() (end func()) {
 		s.silentSince = s.o.Now()
 	}
 	s.outstanding++
+
 	return sync.OnceFunc(func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -110,11 +112,12 @@ func (s *observedStore) record(op operation, n int, err error) error {
 		counters.Bytes.Add(int64(n))
 	}
 	if errors.Is(err, context.Canceled) {
-		return err
+		return err // it says nothing about the store
 	}
 	if err != nil {
 		counters.Errors.Inc()
 	}
+
 	now := s.o.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,7 +125,7 @@ func (s *observedStore) record(op operation, n int, err error) error {
 	switch f := &s.failures[op]; {
 	case err == nil:
 		f.err, s.lastSuccess = nil, now
-	case errors.Is(err, ErrMissing):
+	case errors.Is(err, ErrMissing): // it neither is a failure of the store nor ends one
 	case f.err == nil:
 		f.err, f.since = err, now
 	default:
@@ -131,6 +134,7 @@ func (s *observedStore) record(op operation, n int, err error) error {
 	return err
 }
 
+// failing reports whether requests of a kind are failing; see Health.Err.
 func (s *observedStore) failing(op operation) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -157,12 +161,13 @@ func (s *observedStore) List(ctx context.Context, prefix string, fn func(objstor
 	responded := s.begin()
 	defer responded()
 	err := s.o.Store.List(ctx, prefix, func(o objstore.Object) error {
-		responded()
+		responded() // the rest of the listing also depends on the speed of fn
 		stopped = fn(o)
 		return stopped
 	})
+
 	if stopped != nil {
-		_ = s.record(listOp, 0, nil)
+		_ = s.record(listOp, 0, nil) // an error of fn is no failure of the store
 		return stopped
 	}
 	return s.record(listOp, 0, err)
@@ -188,6 +193,7 @@ func (s *observedStore) download(ctx context.Context, name string, position int3
 		if err != nil {
 			return s.record(getOp, 0, err)
 		}
+
 		if err = verify(buf); err != nil {
 			s.o.Metrics.CorruptReads.Inc()
 			err = fmt.Errorf("failed to read %s: %w", name, err)

@@ -25,6 +25,7 @@ const (
 // link identifies the predecessor of a segment even if the segment's object is lost. It is zero for the first segment.
 type link [linkBytes]byte
 
+// linkIn returns the link from o to its predecessor, and linkTo the link that a successor of o has.
 func linkIn(o Object) link { return link(o.ID[:]) }
 func linkTo(o Object) link { return link(o.ID[len(o.ID)-linkBytes:]) }
 
@@ -36,6 +37,7 @@ func (s *Storage) newObject(m *manifest, generation int32) (Object, error) {
 	} else if len(m.pages) > 0 {
 		previous = linkTo(m.pages[len(m.pages)-1].at.Object)
 	}
+
 	id, err := s.NewID()
 	copy(id[:], previous[:])
 	return Object{id, generation}, err
@@ -75,8 +77,14 @@ type head struct {
 
 // NewInventory returns an inventory of the data objects that list reports. It performs no I/O.
 func (s *Storage) NewInventory(storageID wire.UUID, list ListFunc) *Inventory {
-	return &Inventory{s: s, storageID: storageID, list: list, heads: map[metadata.RemoteLogKey][]head{}, surveyed: math.MaxInt32,
-		read: map[Object]*head{}}
+	return &Inventory{
+		s:         s,
+		storageID: storageID,
+		list:      list,
+		heads:     map[metadata.RemoteLogKey][]head{},
+		surveyed:  math.MaxInt32,
+		read:      map[Object]*head{},
+	}
 }
 
 // ReuseHeads saves v from reading the manifests that an earlier inventory has found intact. That one may be nil,
@@ -87,13 +95,16 @@ func (v *Inventory) ReuseHeads(earlier *Inventory) {
 	}
 }
 
+// load lists the store, unless it has already done so.
 func (v *Inventory) load(ctx context.Context) error {
 	if v.sizes != nil {
 		return nil
 	}
+
 	sizes := map[Object]int64{}
 	var objects []Object
 	err := v.list(ctx, DataPrefix(v.storageID), func(listed objstore.Object) error {
+		// Positions in a segment are int32, so a larger object cannot be one.
 		if o, ok := ParseObject(v.storageID, listed.Name); ok && listed.Size <= math.MaxInt32 {
 			sizes[o] = listed.Size
 			objects = append(objects, o)
@@ -122,7 +133,7 @@ func (v *Inventory) linked(to link) (all []Object) {
 	return all
 }
 
-// predecessor returns the object that o links to and its head. Both are zero if it is missing, and the head is if it is corrupt.
+// predecessor returns the object that o links to, and its head. If the object is missing, both are zero. If it is corrupt, h is nil.
 func (v *Inventory) predecessor(ctx context.Context, o Object) (previous Object, h *head, err error) {
 	for _, previous = range v.linked(linkIn(o)) {
 		if h, err = v.readHead(ctx, previous); h != nil || err != nil {
@@ -139,6 +150,7 @@ func (v *Inventory) readDamaged(ctx context.Context, o Object) (*damagedObject, 
 	if size < batch.HeaderSize {
 		return nil, nil
 	}
+
 	start, tail := make([]byte, len(descriptorMagic)), make([]byte, min(size, tailBytes))
 	err := v.s.store.Get(ctx, name, 0, start)
 	if errors.Is(err, ErrMissing) || (err == nil && string(start) == descriptorMagic) {
@@ -149,6 +161,8 @@ func (v *Inventory) readDamaged(ctx context.Context, o Object) (*damagedObject, 
 	if err != nil {
 		return nil, err
 	}
+
+	// An intact footer still names the partition.
 	w := &damagedObject{Object: o}
 	if section := tail[findSection(tail, footerMagic, identity{object: o.ID}):]; len(section) > 0 {
 		if f, _ := salvageFooter(section, identityIn(section)); f != nil {
@@ -173,6 +187,7 @@ func (v *Inventory) readHead(ctx context.Context, o Object) (*head, error) {
 		return b, v.s.store.Get(ctx, o.Name(v.storageID), size-n, b)
 	}
 	for attempt := 0; attempt < corruptAttempts && size > sectionOverhead+entrySize; attempt++ {
+		// The end of the object states the length of the manifest. A long one takes a second request.
 		b, err := tail(min(size, tailBytes))
 		if err == nil {
 			if n := int64(manifestLength(b)); n > tailBytes && n <= min(size, maxSectionBytes) {
@@ -184,6 +199,7 @@ func (v *Inventory) readHead(ctx context.Context, o Object) (*head, error) {
 		} else if err != nil {
 			return nil, err
 		}
+
 		m, id, err := trailingManifest(b)
 		if errors.Is(err, ErrVersion) {
 			return nil, err
@@ -221,10 +237,13 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 	if err := v.load(ctx); err != nil {
 		return nil, err
 	}
+
+	// One survey serves all partitions, so only the generations that no earlier call has covered are read.
 	if generation < v.surveyed {
 		unread := slices.DeleteFunc(slices.Clone(v.objects), func(o Object) bool {
 			return o.Generation < generation || o.Generation >= v.surveyed
 		})
+
 		found, damaged := make([]*head, len(unread)), make([]*damagedObject, len(unread))
 		err := v.s.o.Sched.Parallel(len(unread), surveyRequests, func(i int) (err error) {
 			if found[i] = v.read[unread[i]]; found[i] != nil {
@@ -238,6 +257,7 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 		if err != nil {
 			return nil, err
 		}
+
 		for i, h := range found {
 			if h != nil {
 				v.read[unread[i]] = h
@@ -248,11 +268,16 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 		}
 		v.surveyed = generation
 	}
+
 	heads := slices.DeleteFunc(slices.Clone(v.heads[key]), func(h head) bool { return h.p.Manifest.Generation < generation })
 	slices.SortFunc(heads, func(a, b head) int {
-		return cmp.Or(cmp.Compare(a.p.LastEpoch, b.p.LastEpoch), cmp.Compare(a.p.EndOffset, b.p.EndOffset),
-			cmp.Compare(a.uploadedMs, b.uploadedMs), cmp.Compare(a.p.Manifest.Generation, b.p.Manifest.Generation),
-			bytes.Compare(a.p.Manifest.Object[:], b.p.Manifest.Object[:]))
+		return cmp.Or(
+			cmp.Compare(a.p.LastEpoch, b.p.LastEpoch),
+			cmp.Compare(a.p.EndOffset, b.p.EndOffset),
+			cmp.Compare(a.uploadedMs, b.uploadedMs),
+			cmp.Compare(a.p.Manifest.Generation, b.p.Manifest.Generation),
+			bytes.Compare(a.p.Manifest.Object[:], b.p.Manifest.Object[:]),
+		)
 	})
 	return heads, nil
 }

@@ -82,11 +82,14 @@ func (l Log) SegmentCount(ctx context.Context) (count int64, err error) {
 	if l.p.Empty() {
 		return 0, nil
 	}
+
 	a := l.access(ctx, direct)
 	m, err := a.root()
 	if err != nil {
 		return 0, err
 	}
+
+	// Every page has pageEntries segments, so a page has to be read only if it starts below the log start offset.
 	partial := *m
 	partial.pages = slices.DeleteFunc(slices.Clone(m.pages), func(p page) bool { return p.base >= l.p.StartOffset })
 	for _, err := range a.entries(&partial, 0, nil) {
@@ -104,17 +107,21 @@ func (l Log) Objects(ctx context.Context, fn func(Object)) error {
 	if l.p.Empty() {
 		return nil
 	}
+
 	a := l.access(ctx, fresh)
+	// The manifest and its pages are usually in the objects of segments, but a repair may have stored them separately.
 	fn(locationOf(l.p.Manifest).Object)
 	m, err := a.root()
 	if err != nil {
 		return err
 	}
+
 	for _, p := range m.pages {
 		if p.end > l.p.StartOffset {
 			fn(p.at.Object)
 		}
 	}
+
 	for e, err := range a.entries(m, 0, nil) {
 		if err != nil {
 			return err
@@ -137,8 +144,10 @@ func (l Log) WithStart(ctx context.Context, start int64) (metadata.RemoteLog, er
 	case start == p.EndOffset:
 		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: p.LastEpoch, Version: p.Version}, nil
 	case start > p.EndOffset:
+		// The leader epoch of an offset beyond the remote end is unknown.
 		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: -1, Version: p.Version}, nil
 	}
+
 	l.p.StartOffset = start
 	a := l.access(ctx, direct)
 	m, err := a.root()
@@ -160,6 +169,7 @@ func (a access) bytes(m *manifest) (total int64, err error) {
 			}
 		}
 	}
+
 	for _, p := range m.pages {
 		if p.base >= a.p.StartOffset {
 			total += p.bytes
@@ -188,11 +198,14 @@ func (l Log) StateAt(ctx context.Context, offset int64) (State, error) {
 	if l.p.Empty() {
 		return State{Offset: l.p.EndOffset, Producers: commitlog.EmptyProducerSnapshot()}, nil
 	}
+
 	a := l.access(ctx, direct)
 	m, err := a.root()
 	if err != nil {
 		return State{}, err
 	}
+
+	// Only the first segment that the iteration yields is needed.
 	e := m.last()
 	for e, err = range a.entries(m, min(offset, l.p.EndOffset)-1, nil) {
 		break
@@ -200,6 +213,7 @@ func (l Log) StateAt(ctx context.Context, offset int64) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
+
 	snapshot, err := a.snapshot(e)
 	if err != nil {
 		return State{}, err
@@ -217,6 +231,7 @@ func (l Log) Verify(ctx context.Context, from, to int64) error {
 	if to <= max(from, l.p.StartOffset) {
 		return nil
 	}
+
 	a := l.access(ctx, fresh)
 	for e, err := range a.all(from) {
 		if err == nil {
@@ -242,9 +257,10 @@ func (l Log) FindDamage(ctx context.Context, below, scrubBytes int64) (found *Da
 			err = a.scrub(e, scrubBytes > 0 || (known != nil && known.From < e.end && known.To > e.base))
 			scrubBytes -= e.bytes
 		}
+
 		d, damaged := errors.AsType[*DamageError](err)
 		switch {
-		case err == nil, damaged && d.From >= below:
+		case err == nil, damaged && d.From >= below: // the segment is intact, or the unreadable page is beyond the range
 		case !damaged:
 			return nil, err
 		case found == nil:
@@ -265,6 +281,7 @@ func (a access) scrub(e *entry, batches bool) error {
 	if err != nil || !batches {
 		return err
 	}
+
 	for blocks := range slices.Chunk(f.blocks, maxExtentBytes/blockBytes) {
 		if _, _, err := a.downloadBlocks(a.ctx, e.Object, blocks); err != nil {
 			return damage(err, e.base, e.end)

@@ -15,6 +15,7 @@ const (
 	// noAborts is span.firstAborted if no transaction was aborted.
 	noAborts = math.MaxInt64
 
+	// The encoded sizes of the elements of a manifest.
 	spanSize  = 5 * 8
 	pageSize  = spanSize + 16 + 3*4
 	entrySize = spanSize + 16 + 5*4 + 8
@@ -85,6 +86,8 @@ func (m *manifest) logStart() int64 {
 	if len(m.pages) > 0 {
 		firstEnd = m.pages[0].end
 	}
+
+	// The log start offset is in the first page or segment, so an epoch that starts later does not show it.
 	if len(m.epochs) == 0 || m.epochs[0].StartOffset >= firstEnd {
 		return m.base()
 	}
@@ -94,10 +97,15 @@ func (m *manifest) logStart() int64 {
 // pointer returns the pointer to a stored manifest, without Bytes and Version.
 func (m *manifest) pointer(at location, start int64) metadata.RemoteLog {
 	end := m.last().end
-	return metadata.RemoteLog{StartOffset: start, EndOffset: end, LastEpoch: m.history().at(end - 1),
-		Manifest: metadata.ManifestLocation{Object: at.ID, Generation: at.Generation, Offset: at.position, Length: at.length}}
+	return metadata.RemoteLog{
+		StartOffset: start,
+		EndOffset:   end,
+		LastEpoch:   m.history().at(end - 1),
+		Manifest:    metadata.ManifestLocation{Object: at.ID, Generation: at.Generation, Offset: at.position, Length: at.length},
+	}
 }
 
+// size returns the length of the encoded manifest.
 func (m *manifest) size() int {
 	return sectionOverhead + 8 + 3*4 + len(m.epochs)*epochSize + len(m.pages)*pageSize + len(m.entries)*entrySize
 }
@@ -121,6 +129,8 @@ func (m *manifest) successor(start int64) *manifest {
 		pages:   slices.DeleteFunc(slices.Clone(m.pages), func(p page) bool { return p.end <= start }),
 		entries: slices.DeleteFunc(slices.Clone(m.entries), func(e entry) bool { return e.end <= start }),
 	}
+
+	// If the list is still full, no entry was omitted, so the stored form of m can serve as a page.
 	if len(next.entries) == pageEntries {
 		next.pages, next.entries = append(next.pages, page{m.summary(), m.last().manifest()}), nil
 	}
@@ -158,12 +168,14 @@ func (m *manifest) append(dst []byte, id identity) []byte {
 			e.int32(epoch.Epoch)
 			e.int64(epoch.StartOffset)
 		}
+
 		e.int32(int32(len(m.pages)))
 		for _, p := range m.pages {
 			e.span(p.span, p.at.Object)
 			e.int32(p.at.position)
 			e.int32(p.at.length)
 		}
+
 		e.int32(int32(len(m.entries)))
 		for _, s := range m.entries {
 			e.span(s.span, s.Object)
@@ -180,21 +192,25 @@ func decodeManifest(b []byte, id identity) (*manifest, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m := &manifest{firstUnstable: d.int64(), inherited: topicOf(b) != id.log.TopicID}
 	m.epochs = make([]commitlog.EpochEntry, d.count(epochSize))
 	for i := range m.epochs {
 		m.epochs[i] = commitlog.EpochEntry{Epoch: d.int32(), StartOffset: d.int64()}
 	}
+
 	m.pages = make([]page, d.count(pageSize))
 	for i := range m.pages {
 		s, o := d.span()
 		m.pages[i] = page{s, location{o, d.int32(), d.int32()}}
 	}
+
 	m.entries = make([]entry, d.count(entrySize))
 	for i := range m.entries {
 		s, o := d.span()
 		m.entries[i] = entry{s, o, d.int32(), d.int32(), d.int32(), d.int32(), d.int64()}
 	}
+
 	if !d.complete() || !m.valid() {
 		return nil, corrupt("malformed manifest")
 	}
@@ -206,17 +222,20 @@ func (m *manifest) valid() bool {
 	if len(m.entries) == 0 || len(m.entries) > pageEntries || m.base() < 0 {
 		return false
 	}
+
 	next := m.base()
 	follows := func(s span) bool {
 		ok := s.base == next && s.end > s.base && s.bytes >= 0
 		next = s.end
 		return ok
 	}
+
 	for _, p := range m.pages {
 		if !follows(p.span) {
 			return false
 		}
 	}
+
 	for _, e := range m.entries {
 		sections := int64(e.snapshotLength) + int64(e.footerLength) + int64(e.manifestLength)
 		if !follows(e.span) || min(e.position, e.snapshotLength, e.footerLength, e.manifestLength) < 0 ||
@@ -224,6 +243,7 @@ func (m *manifest) valid() bool {
 			return false
 		}
 	}
+
 	previous := commitlog.EpochEntry{Epoch: -1, StartOffset: -1}
 	for _, e := range m.epochs {
 		if e.Epoch <= previous.Epoch || e.StartOffset <= previous.StartOffset || e.StartOffset >= next {

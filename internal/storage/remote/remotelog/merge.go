@@ -32,13 +32,16 @@ func (a access) merge(m *manifest, b *builder) error {
 	if keep < 0 || len(b.data) > limit || len(b.footer.aborted)*abortedSize > maxSmallFooter {
 		return nil
 	}
+
 	run := m.entries[keep:]
 	if slices.ContainsFunc(run, func(e entry) bool {
 		return e.position != 0 || e.bytes > int64(limit) || e.footerLength > maxSmallFooter
 	}) {
 		return nil
 	}
+
 	data, merged := []byte(mergedMagic), footer{base: run[0].base, end: b.footer.end}
+	// add appends the batches of one segment, and joins adjacent blocks while they fit into one.
 	add := func(batches []byte, f *footer) {
 		for _, block := range f.blocks {
 			if n := len(merged.blocks); n > 0 && merged.blocks[n-1].length+block.length <= blockBytes {
@@ -52,6 +55,7 @@ func (a access) merge(m *manifest, b *builder) error {
 		}
 		data, merged.aborted = append(data, batches...), append(merged.aborted, f.aborted...)
 	}
+
 	for _, e := range run {
 		object, f, err := StoredSegment{a.Log, e}.download(a.ctx)
 		if err != nil {
@@ -60,6 +64,7 @@ func (a access) merge(m *manifest, b *builder) error {
 		add(object[:e.bytes], f)
 	}
 	add(b.data, &b.footer)
+
 	b.data = data
 	b.position = int32(len(mergedMagic))
 	b.merged = b.footer.base - merged.base

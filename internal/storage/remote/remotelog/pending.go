@@ -19,7 +19,7 @@ const (
 	idleTime      = time.Second
 	minResultTime = 250 * time.Millisecond
 	// A reader that has missed either limit is slow, and could lose its data to other readers every time (KAFKA-15776). Its
-	// reads are not canceled, and their results are kept until resultTime after it last asked for them. So are all errors.
+	// reads are not canceled, and their results are kept until resultTime after it last requested them. So are all errors.
 	resultTime   = 3 * time.Second
 	maxSlowReads = 2 * maxPendingReads
 	// errorTime is how long an error is repeated after it was first returned, so that all waiting readers receive it.
@@ -41,7 +41,7 @@ func (l Log) readKey(q *Query) readKey { return readKey{l.key, q.Offset, q.Commi
 
 // pendingRead is a read that missed the cache. It runs in the background and then holds its result.
 type pendingRead struct {
-	manifest metadata.ManifestLocation
+	manifest metadata.ManifestLocation // of the pointer with which it was started
 	waiters  []func()
 	asked    time.Time // of the last call to Read
 	slow     bool      // the reader is known to be slow
@@ -51,6 +51,7 @@ type pendingRead struct {
 	reported time.Time // when err was first returned
 }
 
+// readDamage is the result of Log.Damage for one partition.
 type readDamage struct {
 	err    *DamageError
 	at     time.Time
@@ -61,7 +62,7 @@ type readDamage struct {
 type pendingReads struct {
 	mu      sync.Mutex
 	byKey   map[readKey]*pendingRead
-	running int
+	running int              // reads that are not done
 	slow    map[readKey]bool // the positions at which slow readers would continue
 	damaged map[metadata.RemoteLogKey]readDamage
 }
@@ -77,19 +78,20 @@ func (p *pendingReads) count() int {
 func (l Log) download(q *Query, ready func()) (located, error) {
 	s, key := l.s, l.readKey(q)
 	p := &s.reads
+
 	p.mu.Lock()
 	r := p.byKey[key]
 	switch {
 	case r == nil && len(p.byKey) >= maxPendingReads:
 		p.mu.Unlock()
 		return located{}, ErrBusy
-	case r == nil:
+	case r == nil: // it is started below
 	case !r.done:
 		r.asked = s.o.Now()
 		r.waiters = append(r.waiters[max(0, len(r.waiters)+1-maxWaiters):], ready)
 		p.mu.Unlock()
 		return located{}, ErrPending
-	case r.err == nil && (r.found.final || r.manifest == l.p.Manifest):
+	case r.err == nil && (r.found.final || r.manifest == l.p.Manifest): // the data of another pointer may lack aborted transactions
 		found := r.found
 		s.cache.pinAgain(found.item)
 		p.mu.Unlock()
@@ -103,10 +105,13 @@ func (l Log) download(q *Query, ready func()) (located, error) {
 			return located{}, r.err
 		}
 	}
+
+	// There is no read yet, or its result is for another pointer, or its error has been returned for long enough.
 	next := &pendingRead{manifest: l.p.Manifest, waiters: []func(){ready}, asked: s.o.Now(), slow: p.slow[key]}
 	p.byKey[key] = next
 	p.running++
 	p.mu.Unlock()
+
 	p.discard(s, key, r)
 	query := *q
 	s.o.Sched.Go(func() { l.run(&query, next) })
@@ -117,12 +122,14 @@ func (l Log) download(q *Query, ready func()) (located, error) {
 func (l Log) run(q *Query, r *pendingRead) {
 	s, key := l.s, l.readKey(q)
 	p := &s.reads
+
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	if !r.slow {
 		p.cancelIfIdle(s, key, r, cancel)
 	}
 	found, err := l.access(ctx, budgeted).locate(q)
+
 	p.mu.Lock()
 	waiters, keep := r.waiters, minResultTime
 	if r.slow || err != nil {
@@ -135,6 +142,8 @@ func (l Log) run(q *Query, r *pendingRead) {
 	p.running--
 	p.noteDamageLocked(key, err, s.o.Now())
 	p.mu.Unlock()
+
+	// If the read is still registered when the time is up, its reader has not collected the records.
 	s.o.Sched.AfterFunc(keep, func() {
 		p.mu.Lock()
 		if p.byKey[key] == r && err == nil {
@@ -158,9 +167,10 @@ func (p *pendingReads) cancelIfIdle(s *Storage, key readKey, r *pendingRead, can
 			p.markSlowLocked(key)
 		}
 		p.mu.Unlock()
+
 		if idle {
 			cancel()
-		} else if len(waiters) > 0 {
+		} else if len(waiters) > 0 { // a finished read has none
 			p.cancelIfIdle(s, key, r, cancel)
 			notify(waiters)
 		}
@@ -189,7 +199,7 @@ func (p *pendingReads) served(s *Storage, key readKey, next int64) {
 	done := r != nil && r.done
 	delete(p.slow, key)
 	if done && r.slow {
-		p.markSlowLocked(readKey{key.log, next, key.committed})
+		p.markSlowLocked(readKey{key.log, next, key.committed}) // the reader stays slow at its next offset
 	}
 	p.mu.Unlock()
 	if done {
@@ -202,6 +212,7 @@ func (p *pendingReads) discard(s *Storage, key readKey, r *pendingRead) {
 	if r == nil {
 		return
 	}
+
 	p.mu.Lock()
 	if p.byKey[key] == r {
 		delete(p.byKey, key)
@@ -209,11 +220,13 @@ func (p *pendingReads) discard(s *Storage, key readKey, r *pendingRead) {
 	it := r.found.item
 	r.found = located{}
 	p.mu.Unlock()
+
 	if it != nil {
 		s.cache.unpin(it, false)
 	}
 }
 
+// noteDamageLocked records the outcome of a read for Log.Damage. Only a successful read at the same offset clears the damage.
 func (p *pendingReads) noteDamageLocked(key readKey, err error, now time.Time) {
 	if d, ok := errors.AsType[*DamageError](err); ok {
 		if len(p.damaged) >= maxDamagedLogs {

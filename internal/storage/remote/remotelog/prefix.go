@@ -23,11 +23,13 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	if offset <= l.p.StartOffset || offset > l.p.EndOffset {
 		return nil, 0, fmt.Errorf("offset %d: %w", offset-1, ErrNotCovered)
 	}
+
 	a := l.access(ctx, direct)
 	entries, remaining, err := a.entriesBefore(offset)
 	if err != nil {
 		return nil, 0, err
 	}
+
 	first := len(entries) - 1
 	newest := entries[first]
 	for bytes := newest.bytes; first > 0 && len(entries)-first < maxPrefixSegments; first-- {
@@ -36,8 +38,10 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 			break
 		}
 	}
+
 	p := &commitlog.Prefix{Base: max(entries[first].base, l.p.StartOffset), End: offset}
 	if first > 0 {
+		// A snapshot describes the end of its segment, so the state at the start of the prefix is in the one before it.
 		if p.Producers, err = a.snapshot(entries[first-1]); err != nil {
 			return nil, 0, err
 		}
@@ -45,6 +49,7 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	for _, e := range entries[:first] {
 		remaining += e.bytes
 	}
+
 	entries = entries[first:]
 	p.Batches = make([][]byte, len(entries))
 	footers := make([]*footer, len(entries))
@@ -59,6 +64,7 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	if err != nil {
 		return nil, 0, advise(err)
 	}
+
 	for _, f := range footers {
 		p.Aborted = append(p.Aborted, f.aborted...)
 	}
@@ -72,12 +78,15 @@ func (a access) entriesBefore(offset int64) (entries []*entry, skipped int64, _ 
 	if err != nil {
 		return nil, 0, err
 	}
+
+	// A page is skipped only if the whole next one is before offset too.
 	var from int64
 	for i, p := range m.pages {
 		if i+1 < len(m.pages) && m.pages[i+1].end < offset && p.end > a.p.StartOffset {
 			from, skipped = p.end, skipped+p.bytes
 		}
 	}
+
 	for e, err := range a.entries(m, from, func(s *span) bool { return s.base < offset }) {
 		if err != nil {
 			return nil, 0, err

@@ -58,12 +58,15 @@ func (l Log) Read(q Query, ready func()) (Records, error) {
 	case q.Offset >= q.MaxOffset || (q.MaxBytes < batch.HeaderSize && !q.MinOneBatch):
 		return none, nil
 	}
+
 	found, err := l.access(l.s.ctx, cachedOnly).locate(&q)
+	// The usual error is ErrPending. The background read also runs into any other one, and records it.
 	if err != nil {
 		if found, err = l.download(&q, ready); err != nil {
 			return none, err
 		}
 	}
+
 	records, err := found.records(&q, &l.s.cache)
 	if len(records.Bytes) > 0 {
 		l.s.reads.served(l.s, l.readKey(&q), records.NextOffset)
@@ -91,18 +94,22 @@ func (a access) locate(q *Query) (located, error) {
 	if err != nil {
 		return located{}, err
 	}
+
 	limit := min(q.MaxBytes, a.s.extentLimit())
 	e, blocks, err := a.blocksAt(m, q.Offset, limit)
 	if err != nil || len(blocks) == 0 {
 		return located{end: a.p.EndOffset, final: true}, err
 	}
+
 	end := blocks[len(blocks)-1].end
+	// A transaction that is still open at the remote end may be aborted by a later segment.
 	found := located{final: !q.Committed || m.firstUnstable >= end}
 	if q.Committed {
 		if found.aborted, err = a.abortedIn(m, q.Offset, end); err != nil {
 			return located{}, err
 		}
 	}
+
 	found.item, found.data, err = a.pinBlocks(&e, blocks, limit, true)
 	return found, err
 }
@@ -118,7 +125,9 @@ func (a access) blocksAt(m *manifest, offset int64, limit int) (entry, []block, 
 		if err != nil {
 			return entry{}, nil, err
 		}
+
 		if blocks := f.from(offset); len(blocks) > 0 {
+			// The first block does not count towards the limit, because the offset may be near its end.
 			n := 1
 			for ; n < len(blocks) && limit > 0; n++ {
 				limit -= int(blocks[n].length)
@@ -159,6 +168,7 @@ func (f *located) records(q *Query, c *cache) (Records, error) {
 	if f.item == nil {
 		return noRecords(q.Offset, min(f.end, q.MaxOffset)), nil
 	}
+
 	r, from, to := noRecords(q.Offset, q.Offset), 0, 0
 	for to < len(f.data) {
 		h, raw, _, err := batch.Next(f.data[to:])
@@ -166,6 +176,7 @@ func (f *located) records(q *Query, c *cache) (Records, error) {
 			c.unpin(f.item, false)
 			return noRecords(q.Offset, q.Offset), damage(corrupt("invalid batch header"), q.Offset, r.NextOffset+1)
 		}
+
 		isFirst := to == from
 		if h.NextOffset() <= q.Offset {
 			from += len(raw)
@@ -179,10 +190,13 @@ func (f *located) records(q *Query, c *cache) (Records, error) {
 		}
 		to += len(raw)
 	}
+
 	if to == from {
 		c.unpin(f.item, false)
 		return r, nil
 	}
+
+	// f.data is a part of the extent, so the addresses show whether the result includes the extent's last byte.
 	it, all := f.item, f.item.value.(extent).data
 	exhausted := &f.data[to-1] == &all[len(all)-1]
 	r.Bytes, r.Aborted = f.data[from:to:to], appendOverlapping(nil, f.aborted, q.Offset, r.NextOffset)

@@ -25,7 +25,7 @@ type streamKey struct {
 // streams tracks how many bytes each sequential reader has recently read.
 type streams struct {
 	mu                sync.Mutex
-	current, previous map[streamKey]int64
+	current, previous map[streamKey]int64 // the periods that began at since and before it
 	since             time.Time
 }
 
@@ -34,6 +34,7 @@ type streams struct {
 func (s *streams) advance(from, to streamKey, n int64, now time.Time) (before int64, count int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if age := now.Sub(s.since).Abs(); s.current == nil || age >= streamPeriod || len(s.current) >= maxStreams {
 		s.previous = s.current
 		if age >= 2*streamPeriod {
@@ -41,6 +42,7 @@ func (s *streams) advance(from, to streamKey, n int64, now time.Time) (before in
 		}
 		s.current, s.since = map[streamKey]int64{}, now
 	}
+
 	before = max(s.current[from], s.previous[from]/2)
 	delete(s.current, from)
 	delete(s.previous, from)
@@ -55,30 +57,36 @@ func (l Log) readAhead(offset int64, r *Records) {
 	s, n := l.s, int64(len(r.Bytes))
 	before, streams := s.streams.advance(streamKey{l.key, offset}, streamKey{l.key, r.NextOffset}, n, s.o.Now())
 	window := min(before+n, maxReadAheadBytes, s.cache.capacity/2/int64(streams))
+
 	// A reader with small fetches is examined once per block.
 	if before == 0 || window < blockBytes || before/blockBytes == (before+n)/blockBytes || s.store.failing(getOp) {
 		return
 	}
+
+	// Read must not block, so a missing manifest or footer is only requested here. A later call continues from there.
 	a := l.access(s.ctx, cachedOnly)
 	m, err := a.root()
 	if err != nil {
 		l.prefetchSection(locationOf(l.p.Manifest), manifestDecoder)
 		return
 	}
+
 	limit, segments := min(int(window/2), s.extentLimit()), 0
 	for e, err := range a.entries(m, r.NextOffset, nil) {
 		if segments++; err != nil || segments > maxReadAheadSegments {
 			return
 		}
+
 		// The first footer beyond the window is downloaded too, so that the window does not stall at a segment boundary.
 		f, err := a.footer(e)
 		if (err != nil && !l.prefetchSection(e.footer(), footerDecoder(*e))) || window <= 0 {
 			return
 		}
 		if err != nil {
-			window -= e.bytes
+			window -= e.bytes // its blocks are unknown until the footer arrives
 			continue
 		}
+
 		for blocks := f.from(r.NextOffset); len(blocks) > 0 && window > 0; blocks = blocks[1:] {
 			if !s.cache.prefetch(l.itemKey(e.Object, blocks[0].position), func(cached func(itemKey) bool) *item {
 				return l.extentItem(e.Object, blocks, limit, cached)

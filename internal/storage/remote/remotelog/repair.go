@@ -70,12 +70,12 @@ type repairer struct {
 
 	start        int64     // the new log start offset
 	histories    []history // most reliable first
-	localTrusted bool
-	pages        []page // of the root manifest
-	segments     []segment
-	copies       []source // nil until they are needed
-	unlinked     []Range  // offsets to whose objects no link leads
-	original     Log
+	localTrusted bool      // the local log agrees with the pointer
+	pages        []page    // of the root manifest
+	segments     []segment // from start to the new remote end
+	copies       []source  // nil until they are needed
+	unlinked     []Range   // offsets to whose objects no link leads
+	original     Log       // the log on which Repair was called
 }
 
 // maxRepairAttempts limits how often a repair starts again because a segment that it has not scrubbed turns out to be damaged.
@@ -100,6 +100,7 @@ func (l Log) Repair(ctx context.Context, o RepairOptions) (metadata.RemoteLog, R
 	}
 }
 
+// run makes one attempt at the repair. It fills in r.plan, and returns the pointer to propose.
 func (r *repairer) run() (metadata.RemoteLog, error) {
 	unchanged := r.p
 	if err := r.findSegments(); err != nil {
@@ -119,13 +120,16 @@ func (r *repairer) run() (metadata.RemoteLog, error) {
 // findSegments covers the offsets from the log start offset to the new remote end with segments.
 func (r *repairer) findSegments() (err error) {
 	old := r.p
-	localStart := int64(-1)
+	localStart := int64(-1) // there is no local log
 	if r.o.Local != nil {
 		if err := r.o.Local.Load(); err != nil {
 			return err
 		}
 		localStart = r.o.Local.LocalStartOffset()
 	}
+
+	// The controller accepts uploads of the previous generation, so the search starts one before the last that is known. For a stale
+	// pointer, that one is StaleGeneration-1.
 	if old.Stale() {
 		r.p, err = r.findLater(old.StaleGeneration - 2)
 	} else if localStart > old.EndOffset {
@@ -134,25 +138,30 @@ func (r *repairer) findSegments() (err error) {
 	if err != nil {
 		return err
 	}
+
 	r.start = max(old.StartOffset, r.p.StartOffset)
+	// The pointer itself shows only the leader epoch of its last record.
 	last := commitlog.EpochEntry{Epoch: r.p.LastEpoch, StartOffset: r.p.EndOffset - 1}
 	r.histories = []history{{epochs: []commitlog.EpochEntry{last}, end: r.p.EndOffset}}
 	if r.localTrusted = r.o.Local != nil && r.trust(r.localHistory()); r.localTrusted {
 		r.start = max(r.start, r.o.Local.StartOffset()) // the metadata may have missed a deletion
 	}
+
 	if r.segments, err = r.expand(r.access, r.start); err != nil {
 		return err
 	}
+	// Any offsets between the remote end and the local log were evicted, so they were uploaded, but the search has not found them.
 	if end := max(r.start, r.p.EndOffset); r.localTrusted && localStart > end {
 		r.unlinked = append(r.unlinked, Range{From: end, To: localStart})
 		r.note(fmt.Errorf("offsets %d to %d are in neither the remote log nor the leader's log", end, localStart-1))
 		r.segments = append(r.segments, r.unknown(end, localStart, Object{})...)
 	}
+
 	for i := range r.segments {
 		s := &r.segments[i]
 		s.found = s.found || s.end > old.EndOffset
 		if s.placeholder() && i > 0 {
-			s.uploadedMs = r.segments[i-1].uploadedMs
+			s.uploadedMs = r.segments[i-1].uploadedMs // its own is unknown
 		}
 	}
 	return nil
@@ -176,6 +185,8 @@ func (r *repairer) expand(a access, from int64) (all []segment, err error) {
 	if from >= a.p.EndOffset {
 		return nil, nil
 	}
+
+	// search adds the segments of [base, end), whose entries an error has made unreadable. If that is not damage, it is returned.
 	search := func(damage error, base, end int64, last Object) error {
 		if !isDamage(damage) {
 			return damage
@@ -188,24 +199,27 @@ func (r *repairer) expand(a access, from int64) (all []segment, err error) {
 		}
 		return err
 	}
+
 	m, err := a.root()
 	if err != nil {
 		err = search(err, from, a.p.EndOffset, locationOf(a.p.Manifest).Object)
 		return all, err
 	}
-	own := len(r.histories)
+
+	own := len(r.histories) // the index of this manifest's history
 	r.histories = append(r.histories, m.history())
 	if a.p == r.p {
 		r.pages = m.pages
 	}
-	all = r.unknown(from, m.base(), Object{})
+
+	all = r.unknown(from, m.base(), Object{}) // the manifest may start later
 	a.p.StartOffset = from
 	for e, err := range a.entries(m, from, nil) {
 		switch d, _ := errors.AsType[*DamageError](err); {
-		case d != nil:
+		case d != nil: // a page
 			i := slices.IndexFunc(m.pages, func(p page) bool { return p.base == d.From })
 			err = search(err, d.From, d.To, m.pages[i].at.Object)
-		case err != nil:
+		case err != nil: // returned below
 		case e.placeholder():
 			r.histories[own].guessed = addRange(r.histories[own].guessed, e.base, e.end)
 			err = search(a.placeholderError(e), e.base, e.end, e.Object)
@@ -228,18 +242,25 @@ func (r *repairer) search(from, to int64, last Object) (tail []segment, err erro
 	if err := v.load(r.ctx); err != nil {
 		return nil, err
 	}
+
+	// Each step goes back by one object, and puts the offsets that it has explained in front of tail. to and last then describe what
+	// remains. The steps are limited, because the links could form a cycle.
 	var h *head
 	for o, steps := last, 0; !o.ID.IsZero() && steps <= len(v.objects); steps++ {
 		var previous Object
 		if previous, h, err = v.predecessor(r.ctx, o); err != nil {
 			return nil, err
 		}
+		// The topic ID is not compared, because a restored topic shares the objects of its original.
 		if h != nil && (h.key.Partition != r.key.Partition || h.p.EndOffset > to) {
 			h, previous = nil, Object{}
 		}
+
 		if o == last && h != nil {
-			break
+			break // all remaining offsets after the head belong to last, so it need not be downloaded
 		}
+
+		// No manifest states the offsets of this object, so they are taken from what is left of it.
 		remains, err := r.salvage(o, -1, to)
 		if err != nil {
 			return nil, err
@@ -253,6 +274,7 @@ func (r *repairer) search(from, to int64, last Object) (tail []segment, err erro
 			tail = slices.Concat(r.unknown(base, end, o), r.unknown(end, to, last), tail)
 			to, last = base, previous
 		}
+
 		if to <= from || linkIn(o) == (link{}) {
 			return append(r.unknown(from, to, last), tail...), nil
 		} else if h != nil {
@@ -260,11 +282,14 @@ func (r *repairer) search(from, to int64, last Object) (tail []segment, err erro
 		}
 		o = previous
 	}
+
+	// Without a head, the links have ended before an intact manifest.
 	if h == nil {
 		if h, err = r.searchByEpoch(from, to, last); h == nil {
 			return append(r.unknown(from, to, last), tail...), err
 		}
 	}
+
 	older, err := r.expand(r.open(h.p), from)
 	return slices.Concat(older, r.unknown(max(from, h.p.EndOffset), to, last), tail), err
 }
@@ -272,15 +297,17 @@ func (r *repairer) search(from, to int64, last Object) (tail []segment, err erro
 // searchByEpoch returns the newest upload in (from, to] whose leader epoch fits, or nil. It is for objects without links, and for
 // the loss of several in a row.
 func (r *repairer) searchByEpoch(from, to int64, last Object) (*head, error) {
-	heads, err := r.o.Inventory.survey(r.ctx, r.key, 0)
+	heads, err := r.o.Inventory.survey(r.ctx, r.key, 0) // all generations
 	if err != nil {
 		return nil, err
 	}
+
 	r.unlinked = append(r.unlinked, Range{From: from, To: to})
 	heads = slices.DeleteFunc(heads, func(h head) bool {
 		end := h.p.EndOffset
 		return end <= from || end > to || h.p.LastEpoch > r.p.LastEpoch || differ(h.p.LastEpoch, r.epochAt(end-1))
 	})
+
 	if !last.ID.IsZero() {
 		to-- // our segment that ends there is the damaged one
 	}
@@ -295,8 +322,9 @@ func (r *repairer) searchByEpoch(from, to int64, last Object) (*head, error) {
 func (r *repairer) checkSegments() error {
 	workers := surveyRequests
 	if len(r.o.Scrub) > 0 {
-		workers = prefixRequests
+		workers = prefixRequests // each holds a whole segment in memory
 	}
+
 	failures := make([]error, len(r.segments))
 	err := r.s.o.Sched.Parallel(len(r.segments), workers, func(i int) error {
 		if failures[i] = r.check(&r.segments[i].entry); isDamage(failures[i]) {
@@ -307,6 +335,7 @@ func (r *repairer) checkSegments() error {
 	if err != nil {
 		return err
 	}
+
 	for i := range r.segments {
 		s := &r.segments[i]
 		if s.damaged = failures[i] != nil; s.damaged {
@@ -330,6 +359,7 @@ func (r *repairer) check(e *entry) error {
 		_, err := StoredSegment{r.Log, *e}.Download(r.ctx)
 		return err
 	case r.o.Probe || r.o.Inventory.lacks(e):
+		// The manifest is at the end of the object, so reading it also detects truncation.
 		_, err := readSection[*manifest](r.access, e.manifest(), manifestDecoder)
 		if err != nil {
 			return damage(err, e.base, e.end)
@@ -362,6 +392,7 @@ func (r *repairer) planPatches() (map[int]int, error) {
 			i++
 			continue
 		}
+
 		p := &patch{repairer: r, first: i, after: end}
 		if err := p.build(); errors.Is(err, errNoRoom) && end < len(r.segments) {
 			r.segments[end].damaged = true
@@ -369,6 +400,7 @@ func (r *repairer) planPatches() (map[int]int, error) {
 		} else if err != nil {
 			return nil, err
 		}
+
 		r.plan.Lost = append(r.plan.Lost, p.lost...)
 		r.plan.Aborted = append(r.plan.Aborted, p.undecided...)
 		if len(p.lost) == 0 {
@@ -382,6 +414,7 @@ func (r *repairer) planPatches() (map[int]int, error) {
 	return patches, nil
 }
 
+// accepts reports whether each of the lost ranges is within one that may be abandoned.
 func (r *repairer) accepts(lost ...Range) bool {
 	for _, l := range lost {
 		if !slices.ContainsFunc(r.o.Accept, func(a Range) bool { return a.From <= l.From && a.To >= l.To }) {

@@ -62,11 +62,12 @@ func (r *repairer) trust(h history) bool {
 	last := min(h.end, r.p.EndOffset) - 1
 	theirs, ours := h.at(last), r.epochAt(last)
 	if ours < 0 {
-		ours = r.p.LastEpoch
+		ours = r.p.LastEpoch // the epoch at that offset is unknown
 	}
 	if differ(theirs, ours) {
 		return false
 	}
+
 	r.histories = append(r.histories, h)
 	return true
 }
@@ -83,6 +84,7 @@ func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
 	if err != nil {
 		return r.p, err
 	}
+
 	var later []head
 	for _, h := range heads {
 		if ok, err := r.continues(h); err != nil {
@@ -91,6 +93,7 @@ func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
 			later = append(later, h)
 		}
 	}
+
 	best, err := r.choose(later, math.MaxInt64)
 	if best == nil {
 		best = &head{p: r.p}
@@ -105,14 +108,18 @@ func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
 // manifest of the result is then unreadable.
 func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
 	for _, w := range r.o.Inventory.damaged {
+		// If the footer is lost too, only the link shows to which partition the object belongs.
 		follows := !p.Empty() && linkIn(w.Object) == linkTo(locationOf(p.Manifest).Object)
 		if w.Generation < generation || (w.key != r.key && !(w.key.TopicID.IsZero() && follows)) || r.localHistory().end > p.EndOffset {
 			continue
 		}
+
 		remains, err := r.salvage(w.Object, p.EndOffset, math.MaxInt64)
 		if err != nil {
 			return p, err
 		}
+
+		// There is no manifest at this location. Reading it fails as damage, which makes a repair search from this object.
 		next := p
 		next.Manifest = metadata.ManifestLocation{Object: w.ID, Generation: w.Generation, Length: sectionOverhead}
 		for _, run := range remains.runs {
@@ -122,6 +129,7 @@ func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.
 				return nil
 			})
 		}
+
 		if remains.footer == nil {
 			next.EndOffset++ // the number of lost records is unknown, but the loss must be reported
 		} else if follows || remains.footer.base == p.EndOffset {
@@ -129,6 +137,7 @@ func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.
 		} else {
 			continue
 		}
+
 		if next.EndOffset > p.EndOffset && next.LastEpoch >= p.LastEpoch && (!r.o.Leading || next.EndOffset <= r.o.HighWatermark) {
 			return r.addDamaged(next, generation)
 		}
@@ -141,16 +150,21 @@ func (r *repairer) continues(h head) (bool, error) {
 	if h.p.EndOffset <= r.p.EndOffset || h.p.LastEpoch < r.p.LastEpoch || (r.o.Leading && h.p.EndOffset > r.o.HighWatermark) {
 		return false, nil
 	}
+
 	upload := r.open(h.p)
 	m, err := upload.root()
 	if err != nil || differ(m.history().at(r.p.EndOffset-1), r.p.LastEpoch) {
 		return false, err
 	}
+
+	// A copy of the cluster writes other records in the same leader epochs. Unless the upload lists the pointer's own segment, the
+	// batches at the pointer's end are therefore compared too.
 	if !slices.ContainsFunc(m.entries, func(e entry) bool { return e.ID == r.p.Manifest.Object }) {
 		if forked, err := conflict(upload.readRun, r.readRun, r.p.EndOffset-1); forked || err != nil {
 			return false, err
 		}
 	}
+
 	local := r.localHistory()
 	last := min(local.end, h.p.EndOffset) - 1
 	if differ(local.at(last), m.history().at(last)) {
@@ -158,23 +172,26 @@ func (r *repairer) continues(h head) (bool, error) {
 		committed := min(last, r.o.HighWatermark-1)
 		return !r.o.Leading && !differ(local.at(committed), m.history().at(committed)) && h.p.LastEpoch > local.at(local.end-1), nil
 	}
+
 	forked, err := conflict(upload.readRun, r.readLocal, last)
 	return !forked, err
 }
 
 // choose returns the last of the ordered heads that ends at or below limit and that no other contradicts, or nil. A copy of the
-// cluster writes other records in the same leader epochs. Nothing tells which side is ours, so only their common part is used.
+// cluster writes other records in the same leader epochs. Nothing shows which side is ours, so only their common part is used.
 func (r *repairer) choose(heads []head, limit int64) (*head, error) {
 	for _, best := range slices.Backward(heads) {
 		if best.p.EndOffset > limit {
 			continue
 		}
+
 		fork, err := r.findFork(best, heads)
 		if err != nil {
 			return nil, err
 		} else if fork < 0 {
 			return &best, nil
 		}
+
 		limit = fork
 		r.plan.Forked = true
 	}
@@ -191,9 +208,10 @@ func (r *repairer) findFork(h head, others []head) (int64, error) {
 			return 0, err
 		}
 	}
+
 	for _, other := range others {
 		if own[other.p.Manifest.Object] {
-			continue
+			continue // it is an earlier state of the same log
 		}
 		last := min(h.p.EndOffset, other.p.EndOffset) - 1
 		if forked, err := conflict(r.open(h.p).readRun, r.open(other.p).readRun, last); forked || err != nil {
@@ -213,6 +231,8 @@ func conflict(a, b source, offset int64) (bool, error) {
 	if y == nil {
 		return false, err
 	}
+
+	// Compaction changes the CRC of a batch when it removes records from it or sets its delete horizon.
 	compacted := x.Count <= x.LastOffsetDelta || y.Count <= y.LastOffsetDelta || x.HasDeleteHorizon() || y.HasDeleteHorizon()
 	return x.PartitionLeaderEpoch == y.PartitionLeaderEpoch && x.CRC != y.CRC && !compacted, nil
 }
@@ -229,13 +249,15 @@ type Later struct {
 // collection generation of the pointer's metadata. The log start offset rises to that of the last upload. With allowDamaged, the
 // result may need a repair.
 func (l Log) FindLater(ctx context.Context, v *Inventory, generation int32, allowDamaged bool) (Later, error) {
+	// The high watermark serves as a limit on the end offset. Each round lowers it to before the first damage that it has found.
 	r := &repairer{access: l.access(ctx, direct), o: RepairOptions{Inventory: v, Leading: true, HighWatermark: math.MaxInt64}}
 	for {
-		p, err := r.findLater(generation - 1)
+		p, err := r.findLater(generation - 1) // the controller also accepts uploads of the previous generation
 		result := Later{l.p, r.plan.Forked || r.o.HighWatermark < math.MaxInt64}
 		if err != nil || p == l.p {
 			return result, err
 		}
+
 		p.StartOffset = max(p.StartOffset, l.p.StartOffset)
 		usable := p.EndOffset
 		for e, err := range r.open(p).all(0) {
@@ -249,6 +271,7 @@ func (l Log) FindLater(ctx context.Context, v *Inventory, generation int32, allo
 				p.Bytes += e.bytes
 			}
 		}
+
 		if usable == p.EndOffset || allowDamaged {
 			result.Log = p
 			return result, nil

@@ -19,6 +19,7 @@ type evidence struct {
 	open map[int64]int64
 }
 
+// gatherEvidence reads the footers that have survived in the patch, and the producer state at or after its end.
 func (p *patch) gatherEvidence() (*evidence, error) {
 	e := new(evidence)
 	for i := p.first; i < p.after; i++ {
@@ -26,17 +27,20 @@ func (p *patch) gatherEvidence() (*evidence, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		s := p.segments[i]
 		if r.footer != nil {
 			e.aborted = append(e.aborted, r.footer.aborted...)
 		}
 		if r.footer == nil || r.footer.base > s.base || r.footer.end < s.end {
 			if s.placeholder() {
-				s.firstAborted = -1
+				s.firstAborted = -1 // any transaction may have been aborted in it
 			}
 			e.unindexed = append(e.unindexed, s.span)
 		}
 	}
+
+	// If the state at the end of the patch is lost, the evidence extends to the end of the next segment.
 	later, err := p.finalProducers()
 	if later == nil && err == nil && p.after < len(p.segments) {
 		next := &p.segments[p.after].entry
@@ -65,6 +69,7 @@ const (
 	unknownOutcome // treated as an abort
 )
 
+// outcome determines the fate of a transaction that is open at the start of a hole.
 func (e *evidence) outcome(t commitlog.ProducerState, hole Range) outcome {
 	for _, a := range e.aborted {
 		if a.ProducerID == t.ProducerID && a.FirstOffset < hole.From && a.LastOffset >= hole.From {
@@ -77,6 +82,8 @@ func (e *evidence) outcome(t commitlog.ProducerState, hole Range) outcome {
 	if first, ok := e.open[t.ProducerID]; ok && first < hole.From {
 		return staysOpen
 	}
+
+	// The transaction counts as committed only if it is known to have ended, and no segment without an index may have aborted it.
 	result := commits
 	if e.open == nil {
 		result = unknownOutcome
@@ -113,6 +120,7 @@ func (p *patch) skip(to int64) (err error) {
 			return err
 		}
 	}
+
 	hole := Range{From: p.b.footer.end, To: to}
 	var aborted, committed []commitlog.ProducerState
 	for _, t := range p.b.producers.Open() {
@@ -121,9 +129,11 @@ func (p *patch) skip(to int64) (err error) {
 			aborted = append(aborted, t)
 		case commits:
 			committed = append(committed, t)
-		case staysOpen:
+		case staysOpen: // it needs no marker
 		}
 	}
+
+	// Each marker needs an offset of its own in the hole.
 	if int64(len(aborted)+len(committed)) > to-hole.From {
 		if committed, err = p.withoutLaterCommits(committed, to); err != nil {
 			return err
@@ -132,10 +142,13 @@ func (p *patch) skip(to int64) (err error) {
 	if int64(len(aborted)+len(committed)) > to-hole.From {
 		return p.widen(to)
 	}
+
+	// A patch is written only if its plan was accepted, so any other hole is new.
 	if p.w != nil && !p.accepts(hole) {
 		return errors.New("more records were lost during the repair")
 	}
 	p.lost = addRange(p.lost, hole.From, hole.To)
+
 	// A consumer would take an abort marker for the end of the producer's next transaction if that started before it.
 	slices.SortStableFunc(aborted, func(a, b commitlog.ProducerState) int {
 		return cmp.Compare(p.evidence.nextStart(a.ProducerID, hole.From), p.evidence.nextStart(b.ProducerID, hole.From))
@@ -151,6 +164,7 @@ func (p *patch) skip(to int64) (err error) {
 			return err
 		}
 	}
+
 	// The sequence numbers of the producers are now out of date.
 	if err := p.applyOnly(commitlog.ResetMarker(p.timestampMs)); err != nil || p.b.footer.end == to {
 		return err
@@ -172,6 +186,7 @@ func (p *patch) withoutLaterCommits(open []commitlog.ProducerState, offset int64
 		commits[h.ProducerID] = m.Commit
 		return err
 	}
+
 	for offset < p.to {
 		next, err := p.nextRun(offset)
 		if err == nil && next.from > offset {
@@ -182,6 +197,7 @@ func (p *patch) withoutLaterCommits(open []commitlog.ProducerState, offset int64
 		}
 		offset = next.to
 	}
+
 	if offset >= p.to && p.after < len(p.segments) {
 		e := p.segments[p.after].entry
 		object, err := StoredSegment{p.Log, e}.Download(p.ctx)
@@ -200,14 +216,17 @@ func (p *patch) widen(to int64) error {
 	if to == p.to {
 		return errNoRoom
 	}
+
 	h, err := source(p.nextRun).batchAt(to)
 	if err != nil {
 		return err
 	}
-	to++
+	to++ // if compaction has removed the batch, only that offset is abandoned
 	if h != nil {
 		to = h.NextOffset()
 	}
+
+	// Another hole may follow directly.
 	next, err := p.nextRun(to)
 	if err != nil {
 		return err
@@ -215,6 +234,7 @@ func (p *patch) widen(to int64) error {
 	return p.skip(max(to, next.from))
 }
 
+// addNew adds a batch that the repair has created, at the given offset.
 func (p *patch) addNew(raw []byte, offset int64) error {
 	batch.SetBaseOffset(raw, offset)
 	batch.SetLeaderEpoch(raw, max(p.epoch, p.epochAt(offset)))

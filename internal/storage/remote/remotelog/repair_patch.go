@@ -16,10 +16,10 @@ var errNoRoom = errors.New("too few offsets are left to abort the transactions w
 // patch rebuilds the damaged segments from first up to after.
 type patch struct {
 	*repairer
-	first, after int
+	first, after int     // indexes in segments
 	w            *writer // nil while planning
 
-	from, to    int64
+	from, to    int64   // the offsets [from, to)
 	b           builder // the segment that is being filled; its end is the next offset
 	epoch       int32   // of the last batch
 	timestampMs int64   // the largest so far
@@ -28,8 +28,8 @@ type patch struct {
 	current  *remains
 	evidence *evidence // nil until there is a hole
 
-	lost      []Range
-	undecided []commitlog.AbortedTxn
+	lost      []Range                // the holes
+	undecided []commitlog.AbortedTxn // the transactions that were aborted because their outcome is lost
 }
 
 // producersBefore returns the producer state at the start of the ith segment. The first one needs none, because the records that it
@@ -41,17 +41,21 @@ func (r *repairer) producersBefore(i int) (*commitlog.ProducerReplay, error) {
 	return r.producersAfter(&r.segments[i-1].entry)
 }
 
+// build goes through the patch's offsets, taking the batches of which there is a copy and abandoning the rest. It stores the new
+// segments only if the patch has a writer, so the same code also plans the repair.
 func (p *patch) build() error {
 	p.from, p.to = max(p.start, p.segments[p.first].base), p.segments[p.after-1].end
 	p.epoch = max(0, p.epochAt(p.from-1))
 	if p.first > 0 {
 		p.timestampMs = max(0, p.segments[p.first-1].maxTimestamp)
 	}
+
 	producers, err := p.producersBefore(p.first)
 	if err != nil {
 		return err
 	}
 	p.b = builder{producers: producers, footer: footer{base: p.from, end: p.from}}
+
 	for p.b.footer.end < p.to {
 		next, err := p.nextRun(p.b.footer.end)
 		switch {
@@ -65,6 +69,8 @@ func (p *patch) build() error {
 			return err
 		}
 	}
+
+	// The original producer state is preferred, because the replayed one lacks the batches in the holes.
 	exact, err := p.finalProducers()
 	if err != nil {
 		return err
@@ -73,7 +79,7 @@ func (p *patch) build() error {
 	return p.flush()
 }
 
-// remainsOf returns the intact parts of the ith segment.
+// remainsOf returns the intact parts of the ith segment. Only the last result is kept, because it holds the whole object.
 func (p *patch) remainsOf(i int) (_ *remains, err error) {
 	if p.current == nil || p.salvaged != i {
 		s := &p.segments[i]
@@ -106,6 +112,7 @@ func (p *patch) readRemains(offset int64) (run, error) {
 // nextRun returns a run that has an offset, or else the one that starts next. If there is none, the result starts at the patch's end.
 func (p *patch) nextRun(offset int64) (run, error) {
 	best := run{from: p.to}
+	// try consults the sources in order, until one of them has the offset itself.
 	try := func(sources ...source) error {
 		for i := 0; i < len(sources) && best.from > offset; i++ {
 			r, err := sources[i](offset)
@@ -117,9 +124,11 @@ func (p *patch) nextRun(offset int64) (run, error) {
 		}
 		return nil
 	}
+
 	if err := try(p.agreeing(p.readLocal), p.readRemains); err != nil || best.from <= offset {
 		return best, err
 	}
+
 	copies, err := p.loadCopies()
 	if err == nil {
 		err = try(copies...)
@@ -127,6 +136,7 @@ func (p *patch) nextRun(offset int64) (run, error) {
 	return best, err
 }
 
+// addRun adds the batches of a run that are in the patch and have not been added yet.
 func (p *patch) addRun(r run) error {
 	err := batch.ForEach(r.data, func(h batch.Header, raw []byte) error {
 		if h.NextOffset() <= p.b.footer.end || h.BaseOffset >= p.to {
@@ -148,18 +158,21 @@ func (p *patch) advance(to int64) {
 	}
 }
 
+// add appends a batch to the new segment, or to another one if that is full.
 func (p *patch) add(h batch.Header, raw []byte) error {
 	if (len(p.b.data) > 0 && len(p.b.data)+len(raw) > p.s.o.SegmentBytes) || len(p.b.footer.aborted) == maxSegmentAborts {
 		if err := p.flush(); err != nil {
 			return err
 		}
 	}
+
 	p.advance(h.BaseOffset)
 	p.epoch = max(p.epoch, h.PartitionLeaderEpoch)
 	p.timestampMs = max(p.timestampMs, h.MaxTimestamp)
 	if p.w != nil {
 		p.w.addEpoch(h.PartitionLeaderEpoch, h.BaseOffset)
 	}
+
 	p.b.data = append(p.b.data, raw...)
 	if _, err := p.b.index(len(p.b.data)-len(raw), p.to); err != nil {
 		// The cause is not wrapped, because it would pass for corruption of the local log.
@@ -168,6 +181,7 @@ func (p *patch) add(h batch.Header, raw []byte) error {
 	return nil
 }
 
+// flush ends the new segment, and stores it unless the patch is only being planned.
 func (p *patch) flush() error {
 	end := p.b.footer.end
 	if p.w != nil {
@@ -185,6 +199,7 @@ func (p *patch) finalProducers() (*commitlog.ProducerReplay, error) {
 	if l := p.o.Local; p.localTrusted && l.LocalStartOffset() <= p.to && p.to <= l.EndOffset() && !l.NeedsRemoteState() {
 		return l.ReplayAt(p.to)
 	}
+
 	r, err := p.remainsOf(p.after - 1)
 	if err != nil || r.snapshot == nil || r.footer.end != p.to {
 		return nil, err

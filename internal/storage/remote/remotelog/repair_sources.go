@@ -25,6 +25,7 @@ func (s source) batchAt(offset int64) (found *batch.Header, _ error) {
 	if err != nil {
 		return nil, err
 	}
+
 	err = batch.ForEach(r.data, func(h batch.Header, _ []byte) error {
 		if h.BaseOffset <= offset && offset < h.NextOffset() {
 			found = &h
@@ -34,7 +35,7 @@ func (s source) batchAt(offset int64) (found *batch.Header, _ error) {
 	return found, err
 }
 
-// readRun is the source for a remote log.
+// readRun is the source for a remote log. It skips whatever is damaged.
 func (a access) readRun(offset int64) (run, error) {
 	const blocksPerRun = 4
 	a.mode = direct
@@ -48,6 +49,7 @@ func (a access) readRun(offset int64) (run, error) {
 		} else if err != nil {
 			return run{}, err
 		}
+
 		from := max(offset, e.base, a.p.StartOffset)
 		for blocks := f.from(from); len(blocks) > 0; blocks = blocks[1:] {
 			x, intact, err := a.downloadBlocks(a.ctx, e.Object, blocks[:min(len(blocks), blocksPerRun)])
@@ -58,6 +60,8 @@ func (a access) readRun(offset int64) (run, error) {
 			}
 			from = blocks[0].end
 		}
+
+		// Compaction has left the remaining offsets without batches, which is not a loss.
 		if from < e.end {
 			return run{from: from, to: e.end}, nil
 		}
@@ -75,6 +79,8 @@ func (r *repairer) readLocal(offset int64) (run, error) {
 	if from >= end {
 		return run{}, nil
 	}
+
+	// Only the first slice is taken. If there is none, the offsets up to the end have no batches.
 	result := run{from: from, to: end}
 	err := eachSlice(log, from, end, maxExtentBytes, func(s *commitlog.Slice) (bool, error) {
 		result.to, result.data = s.NextOffset, make([]byte, s.Len())
@@ -90,6 +96,7 @@ func (r *repairer) agreeing(s source) source {
 		if err != nil {
 			return run{}, err
 		}
+
 		good := run{from: all.from}
 		for rest := all.data; len(rest) > 0; {
 			var h batch.Header
@@ -98,7 +105,7 @@ func (r *repairer) agreeing(s source) source {
 			}
 			if h.NextOffset() > offset && h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch != r.epochAt(h.LastOffset()) {
 				if good.to <= max(offset, good.from) {
-					return run{}, nil
+					return run{}, nil // no good batch ends after the offset
 				}
 				return good, nil
 			}
@@ -108,11 +115,12 @@ func (r *repairer) agreeing(s source) source {
 	}
 }
 
-// loadCopies returns the sources for the other remote logs of the partition.
+// loadCopies returns the sources other than the local log and the damaged segments themselves. It finds them on the first call.
 func (r *repairer) loadCopies() (_ []source, err error) {
 	if r.copies != nil {
 		return r.copies, nil
 	}
+
 	var logs []Log
 	if r.o.Copies != nil {
 		if logs, err = r.o.Copies(); err != nil {
@@ -122,7 +130,8 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 	if r.original.p != r.p {
 		logs = append(logs, r.original)
 	}
-	r.copies = []source{}
+	r.copies = []source{} // not nil, even if there are none
+
 	// The manifest may list a segment that a repair has replaced since.
 	for _, s := range r.segments {
 		if !s.damaged || s.ID.IsZero() {
@@ -138,6 +147,7 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 			}
 		}
 	}
+
 	for _, l := range logs {
 		if l.p.Empty() {
 			continue
@@ -150,6 +160,8 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 			return nil, err
 		}
 	}
+
+	// Any other damaged object may be a stray upload, so it serves only the offsets to which no link leads.
 	for _, w := range r.o.Inventory.damaged {
 		follows := slices.ContainsFunc(r.segments, func(s segment) bool { return !s.ID.IsZero() && linkTo(s.Object) == linkIn(w.Object) })
 		known := slices.ContainsFunc(r.segments, func(s segment) bool { return s.Object == w.Object })
@@ -169,15 +181,17 @@ func (r *repairer) isUnlinked(x run) bool {
 
 // readDamaged returns the source for the usable runs of a damaged object that is not among the segments.
 func (r *repairer) readDamaged(o Object, usable func(run) bool) source {
-	end := int64(math.MaxInt64)
+	end := int64(math.MaxInt64) // of the last run, once it is known; it saves downloads for later offsets
 	return func(offset int64) (joined run, _ error) {
 		if offset >= end {
 			return run{}, nil
 		}
+
 		remains, err := r.salvage(o, -1, math.MaxInt64)
 		if err != nil {
 			return run{}, err
 		}
+
 		end = 0
 		for _, next := range remains.runs {
 			end = next.to
@@ -201,6 +215,7 @@ func (r *repairer) salvage(o Object, base, end int64) (*remains, error) {
 	if err := objstore.CheckMemory(o.Name(r.storageID), v.sizes[o]); err != nil {
 		return nil, err
 	}
+
 	// Corruption in transit must not be taken for a loss, so two downloads have to agree.
 	data := make([]byte, v.sizes[o])
 	var seen []uint32

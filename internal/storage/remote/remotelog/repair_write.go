@@ -19,10 +19,12 @@ type writer struct {
 // write stores the patches and the new manifest, and returns its pointer.
 func (r *repairer) write(patches map[int]int) (metadata.RemoteLog, error) {
 	w := &writer{repairer: r, m: new(manifest)}
+
 	count := len(r.segments)
 	if s := r.segments[count-1]; s.base >= r.p.EndOffset && !slices.Contains(slices.Collect(maps.Values(patches)), count) {
 		count-- // another leader may still upload the records of the gap
 	}
+
 	for i := w.keepPages(); i < count; {
 		var err error
 		if end, ok := patches[i]; ok {
@@ -37,6 +39,7 @@ func (r *repairer) write(patches map[int]int) (metadata.RemoteLog, error) {
 			return r.p, err
 		}
 	}
+
 	p := w.m.pointer(w.at, r.start)
 	p.Version = r.original.p.Version
 	var err error
@@ -49,6 +52,7 @@ func (r *repairer) needsCopy(s segment) bool { return s.Generation > r.o.Generat
 
 // keepPages takes over the pages before the first change, and returns the number of their segments.
 func (w *writer) keepPages() (kept int) {
+	// There is such a segment, because a repair that changes nothing is not written.
 	changed := slices.IndexFunc(w.segments, func(s segment) bool { return s.damaged || s.found || w.needsCopy(s) })
 	for _, p := range w.pages {
 		if p.end > w.start && p.end <= w.segments[changed].base {
@@ -85,7 +89,7 @@ func (w *writer) addEpochs(from, to int64) {
 	}
 }
 
-// turnPage makes room for another entry.
+// turnPage makes room for another entry. If the manifest is full, its last stored form becomes a page.
 func (w *writer) turnPage() {
 	if len(w.m.entries) == pageEntries {
 		w.m.pages = append(w.m.pages, page{w.m.summary(), w.at})
@@ -98,10 +102,12 @@ func (w *writer) keep(i int, last bool) error {
 	s := w.segments[i]
 	w.turnPage()
 	w.addEpochs(s.base, s.end)
+
 	holdsManifest := last || len(w.m.entries) == pageEntries-1
 	if !s.damaged && (holdsManifest || w.needsCopy(s)) {
 		return w.copySegment(&s.entry)
 	}
+
 	if s.placeholder() {
 		// Only the transactions that were open before the damage may have been aborted in it.
 		for i > 0 && w.segments[i-1].damaged {
@@ -113,6 +119,7 @@ func (w *writer) keep(i int, last bool) error {
 		}
 		s.firstAborted = min(producers.FirstUnstable(), w.segments[i].base)
 	}
+
 	w.m.entries = append(w.m.entries, s.entry)
 	if holdsManifest {
 		return w.storeManifest()
@@ -120,6 +127,7 @@ func (w *writer) keep(i int, last bool) error {
 	return nil
 }
 
+// copySegment stores the batches of an intact segment in a new object, together with the new manifest.
 func (w *writer) copySegment(e *entry) error {
 	object, f, err := StoredSegment{w.Log, *e}.download(w.ctx)
 	if err != nil {
@@ -129,6 +137,7 @@ func (w *writer) copySegment(e *entry) error {
 	if err != nil {
 		return err
 	}
+
 	return w.store(&builder{data: object[:e.snapshot().position], position: e.position, footer: *f, producers: producers}, e)
 }
 
@@ -144,6 +153,8 @@ func (w *writer) store(b *builder, replaced *entry) error {
 		same := linkTo(replaced.Object)
 		copy(o.ID[len(o.ID)-linkBytes:], same[:])
 	}
+
+	// No epochs are passed, because the callers have already added them to the manifest.
 	if _, err := b.finish(w.m, nil, identity{w.key, o.ID}, o.Generation, replaced.uploadedMs); err != nil {
 		return err
 	}
@@ -160,7 +171,8 @@ func (w *writer) storeManifest() error {
 	if !w.m.valid() {
 		return errors.New("the segments that were found do not form a valid manifest")
 	}
-	w.m.firstUnstable = w.start
+
+	w.m.firstUnstable = w.start // it is unknown which transactions are open
 	data := w.m.append(nil, identity{w.key, o.ID})
 	w.at = location{o, 0, int32(len(data))}
 	return w.s.store.Put(w.ctx, o.Name(w.storageID), data)

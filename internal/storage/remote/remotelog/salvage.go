@@ -21,10 +21,12 @@ func salvage(object []byte, id identity, base, end int64, plausible func(*batch.
 	if _, owner, err := trailingManifest(object); err == nil && owner.object != id.object {
 		return r // it was overwritten with another segment, whose offsets may well be the same
 	}
+
 	object = bytes.TrimPrefix(object, []byte(mergedMagic))
 	snapshotAt, footerAt := findSection(object, snapshotMagic, id), findSection(object, footerMagic, id)
 	var size int
 	if r.footer, size = salvageFooter(object[footerAt:], id); r.footer == nil || size > footerAt {
+		// Without a usable footer, the batches have to be found by their own CRCs.
 		r.footer = nil
 		batches := object[:min(snapshotAt, footerAt)]
 		runs := scanRuns(batches, plausible)
@@ -35,11 +37,14 @@ func salvage(object []byte, id identity, base, end int64, plausible func(*batch.
 		}
 		return r
 	}
+
+	// The snapshot is between the batches and the footer. It is omitted if there are no producers.
 	if size == footerAt {
 		r.snapshot = commitlog.EmptyProducerSnapshot()
 	} else {
-		r.snapshot, _ = decodeSnapshot(object[size:footerAt], id)
+		r.snapshot, _ = decodeSnapshot(object[size:footerAt], id) // nil if it is damaged
 	}
+
 	from := r.footer.base
 	for _, b := range r.footer.blocks {
 		data := object[b.position:][:b.length]
@@ -51,7 +56,7 @@ func salvage(object []byte, id identity, base, end int64, plausible func(*batch.
 		from = b.end
 	}
 	if from < r.footer.end {
-		r.runs = append(r.runs, run{from: from, to: r.footer.end})
+		r.runs = append(r.runs, run{from: from, to: r.footer.end}) // offsets that compaction has left without batches
 	}
 	return r
 }
@@ -61,6 +66,7 @@ func (r *remains) contradicts(e *entry) bool {
 	if r.footer != nil || e.placeholder() {
 		return false
 	}
+
 	size, newest := int64(0), batch.NoTimestamp
 	for _, run := range r.runs {
 		size += int64(len(run.data))
@@ -71,6 +77,7 @@ func (r *remains) contradicts(e *entry) bool {
 			return nil
 		})
 	}
+
 	complete := len(r.runs) == 1 && r.runs[0].from <= e.base && r.runs[0].to == e.end
 	return size > e.bytes || newest > e.maxTimestamp || (complete && (size != e.bytes || newest != e.maxTimestamp))
 }
@@ -92,6 +99,7 @@ func findSection(object []byte, magic string, id identity) int {
 
 // salvageFooter decodes the footer at the start of b without a manifest entry, or returns nil. It also returns the size of the batches.
 func salvageFooter(b []byte, id identity) (*footer, int) {
+	// A first pass finds the length of the footer, and makes up the entry that decodeFooter compares it with.
 	d := decoder{b: b}
 	d.take(sectionHeaderSize)
 	e := entry{span: span{base: d.int64(), end: d.int64()}}
@@ -99,7 +107,8 @@ func salvageFooter(b []byte, id identity) (*footer, int) {
 		e.bytes += int64(d.int32())
 		d.take(blockSize - 4)
 	}
-	d.take(d.count(abortedSize)*abortedSize + 4)
+	d.take(d.count(abortedSize)*abortedSize + 4) // and the CRC
+
 	f, _ := decodeFooter(b[:len(b)-len(d.b)], id, &e)
 	return f, int(e.bytes)
 }
@@ -107,10 +116,11 @@ func salvageFooter(b []byte, id identity) (*footer, int) {
 // scannedRun is a series of adjacent batches with valid CRCs and consecutive offsets.
 type scannedRun struct {
 	run
-	position, batches int
+	position, batches int  // where it starts in the scanned data, and the number of its batches
 	final             bool // nothing follows it
 }
 
+// scanRuns looks for intact batches at every position of data, and groups them into runs.
 func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRun) {
 	const magicPosition, magic = 16, 2
 	// Records that imitate batch headers must not make the scan quadratic.
@@ -119,6 +129,7 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 		if data[at+magicPosition] != magic {
 			continue
 		}
+
 		h, raw, _, err := batch.Next(data[at:])
 		if err != nil || !plausible(&h) {
 			continue
@@ -127,6 +138,7 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 		if !batch.CheckCRC(raw) {
 			continue
 		}
+
 		if n := len(runs); n == 0 || runs[n-1].to != h.BaseOffset || runs[n-1].position+len(runs[n-1].data) != at {
 			runs = append(runs, scannedRun{run: run{from: h.BaseOffset}, position: at})
 		}
@@ -134,7 +146,7 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 		last.to, last.data = h.NextOffset(), data[last.position:at+len(raw)]
 		last.batches++
 		last.final = at+len(raw) == len(data)
-		at += len(raw) - 1
+		at += len(raw) - 1 // the loop adds 1
 	}
 	return runs
 }
@@ -153,10 +165,12 @@ func fills(runs []scannedRun, size int, base, end int64) bool {
 
 // confirmedRuns returns the runs whose offsets, which no CRC covers, are confirmed by a neighbor or by the bounds [base, end).
 func confirmedRuns(runs []scannedRun, base, end int64) (confirmed []run) {
+	// A run that ends both the data and the offsets is trusted, so the others must end before it.
 	next, limit := base, end
 	if n := len(runs); n > 0 && runs[n-1].final && runs[n-1].to == end {
 		limit = runs[n-1].from
 	}
+
 	for _, r := range runs {
 		first, last := r.position == 0, r.final && r.to == end
 		fits := (first || r.from >= next) && r.to > next && (last || r.to <= limit)

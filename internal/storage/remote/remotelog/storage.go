@@ -46,16 +46,18 @@ func OpenURL(url string, settings map[string]string) (objstore.Backend, error) {
 		// The URL is omitted, because users may have put credentials into it.
 		return nil, errors.New("invalid store URL: expected " + config.StorageURLForms)
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		if strings.HasPrefix(key, "storage.s3.") || strings.HasPrefix(key, "storage.azure.") || key == "storage.request.timeout.ms" {
 			overrides = append(overrides, key+"="+settings[key])
 		}
 	}
+
 	cfg, err := config.Load(config.Standalone(), overrides)
 	if err != nil {
 		return nil, err
 	}
-	at, _ := cfg.StorageLocation()
+	at, _ := cfg.StorageLocation() // the URL is not empty
 	return openLocation(at, cfg)
 }
 
@@ -64,26 +66,38 @@ func openLocation(at config.StorageLocation, cfg *config.Static) (objstore.Backe
 	if at.Directory != "" {
 		return objstore.NewDir(at.Directory, timeout), nil
 	}
+
 	if at.Azure {
 		container, host, _ := strings.Cut(at.Bucket, "@")
 		store, err := objstore.NewAzure(objstore.AzureOptions{
-			Host: host, Container: container, Prefix: at.Prefix, Endpoint: cfg.String("storage.azure.endpoint"), Timeout: timeout,
-			Key: cfg.String("storage.azure.account.key"), SASToken: cfg.String("storage.azure.sas.token"),
+			Host:      host,
+			Container: container,
+			Prefix:    at.Prefix,
+			Endpoint:  cfg.String("storage.azure.endpoint"),
+			Timeout:   timeout,
+			Key:       cfg.String("storage.azure.account.key"),
+			SASToken:  cfg.String("storage.azure.sas.token"),
 		})
 		if err != nil {
 			return nil, err
 		}
 		return store, nil
 	}
+
 	o := objstore.S3Options{
-		Bucket: at.Bucket, Prefix: at.Prefix, KMSKey: cfg.String("storage.s3.kms.key"), Timeout: timeout,
-		Endpoint:    cmp.Or(cfg.String("storage.s3.endpoint"), os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")),
-		Region:      cmp.Or(cfg.String("storage.s3.region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
-		AccessKeyID: cfg.String("storage.s3.access.key.id"), SecretAccessKey: cfg.String("storage.s3.secret.access.key"),
+		Bucket:          at.Bucket,
+		Prefix:          at.Prefix,
+		KMSKey:          cfg.String("storage.s3.kms.key"),
+		Timeout:         timeout,
+		Endpoint:        cmp.Or(cfg.String("storage.s3.endpoint"), os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")),
+		Region:          cmp.Or(cfg.String("storage.s3.region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
+		AccessKeyID:     cfg.String("storage.s3.access.key.id"),
+		SecretAccessKey: cfg.String("storage.s3.secret.access.key"),
 	}
 	if cfg.IsSet("storage.s3.path.style") {
 		o.PathStyle = new(cfg.Bool("storage.s3.path.style"))
 	}
+
 	store, err := objstore.NewS3(o)
 	if err != nil {
 		return nil, err
@@ -151,6 +165,7 @@ func New(o Options) *Storage {
 	if o.Rand == nil {
 		o.Rand = rand.Reader
 	}
+
 	s := &Storage{o: o}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.store.o = &s.o

@@ -45,10 +45,12 @@ func (s StoredSegment) Download(ctx context.Context) ([]byte, error) {
 	return data, err
 }
 
+// download is like Download, but also returns the footer.
 func (s StoredSegment) download(ctx context.Context) (data []byte, f *footer, err error) {
 	if err := objstore.CheckMemory(s.e.Name(s.log.storageID), int64(s.Size())); err != nil {
 		return nil, nil, err
 	}
+
 	data = make([]byte, s.Size())
 	err = s.log.s.store.download(ctx, s.e.Name(s.log.storageID), 0, data, func(b []byte) (err error) {
 		f, err = s.verify(b)
@@ -60,9 +62,11 @@ func (s StoredSegment) download(ctx context.Context) (data []byte, f *footer, er
 	return data, f, nil
 }
 
+// verify checks the sections, the blocks and the offsets of the batches in a segment's object, and returns its footer.
 func (s StoredSegment) verify(object []byte) (*footer, error) {
 	e, id := &s.e, identity{s.log.key, s.e.ID}
 	section := func(at location) []byte { return object[at.position:][:at.length] }
+
 	if e.position != 0 && string(object[:e.position]) != mergedMagic {
 		return nil, corrupt("unexpected bytes before the batches")
 	}
@@ -78,6 +82,7 @@ func (s StoredSegment) verify(object []byte) (*footer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	next := f.base
 	for _, b := range f.blocks {
 		data := object[b.position:][:b.length]

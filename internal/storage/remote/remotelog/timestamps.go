@@ -13,11 +13,13 @@ func (l Log) OffsetForTime(ctx context.Context, ts int64) (found commitlog.Times
 	if l.p.Empty() {
 		return found, false, nil
 	}
+
 	a := l.access(ctx, budgeted)
 	m, err := a.root()
 	if err != nil {
 		return found, false, err
 	}
+
 	for e, err := range a.entries(m, 0, func(s *span) bool { return s.maxTimestamp >= ts }) {
 		if err != nil {
 			return found, false, err
@@ -26,10 +28,12 @@ func (l Log) OffsetForTime(ctx context.Context, ts int64) (found commitlog.Times
 		if err != nil {
 			return found, false, err
 		}
+
 		for _, b := range f.from(l.p.StartOffset) {
 			if b.maxTimestamp < ts {
 				continue
 			}
+			// The match may be among the block's deleted records, so the search may have to continue.
 			found, ok, err = a.search(e, b, ts, func(t int64) bool { return t >= ts })
 			if err != nil || ok {
 				return found, ok, err
@@ -45,12 +49,15 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 	if l.p.Empty() {
 		return found, false, nil
 	}
+
 	a := l.access(ctx, budgeted)
 	m, err := a.root()
 	if err != nil {
 		return found, false, err
 	}
+
 	// Only the page, segment and block that contain the log start offset must be opened: their maximum may be deleted.
+	// straddles collects the maximum of all others as it skips them.
 	largest := batch.NoTimestamp
 	straddles := func(s *span) bool {
 		if s.base >= l.p.StartOffset {
@@ -58,6 +65,7 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 		}
 		return s.base < l.p.StartOffset
 	}
+
 	for e, err := range a.entries(m, 0, straddles) {
 		if err != nil {
 			return found, false, err
@@ -66,6 +74,7 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 		if err != nil {
 			return found, false, err
 		}
+
 		for i, b := range f.from(l.p.StartOffset) {
 			if i > 0 {
 				largest = max(largest, b.maxTimestamp)
@@ -77,6 +86,7 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 			}
 		}
 	}
+
 	if largest < 0 {
 		return found, false, nil
 	}

@@ -47,6 +47,7 @@ func (l Log) Upload(ctx context.Context, src Source, to int64, generation int32)
 	return l.upload(ctx, src, to, generation, false)
 }
 
+// upload implements Upload and, if merge is set, UploadMerging.
 func (l Log) upload(ctx context.Context, src Source, to int64, generation int32, merge bool) (metadata.RemoteLog, error) {
 	if err := src.Load(); err != nil {
 		return l.p, err
@@ -62,22 +63,26 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 			return l.p, err
 		}
 	}
+
 	m, producers, err := l.access(ctx, direct).resume(src)
 	if err != nil {
 		return l.p, err
 	}
+
 	buffer, _ := l.s.buffers.Get().(*[]byte)
 	buffer = cmp.Or(buffer, new([]byte))
 	b := builder{data: (*buffer)[:0], producers: producers, footer: footer{base: l.p.EndOffset, end: l.p.EndOffset}}
 	if err := b.read(src, to, l.s.o.SegmentBytes); err != nil {
 		return l.p, err
 	}
-	added := int64(len(b.data))
+
+	added := int64(len(b.data)) // the batches that a merge adds are already counted in the pointer
 	if merge {
 		if err := l.access(ctx, direct).merge(m, &b); err != nil {
 			return l.p, err
 		}
 	}
+
 	object, err := l.s.newObject(m, generation)
 	if err != nil {
 		return l.p, err
@@ -86,9 +91,11 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 	if err != nil {
 		return l.p, err
 	}
+
 	if err := l.s.store.Put(ctx, object.Name(l.storageID), b.data); err != nil {
 		return l.p, advise(err)
 	}
+	// The buffer is not recycled after an error, because the store may still be using it.
 	*buffer = b.data
 	l.s.buffers.Put(buffer)
 
@@ -99,6 +106,7 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 	if e.snapshotLength > 0 {
 		l.s.cache.offer(l.itemKey(object, e.snapshot().position), snapshot, sectionCost(e.snapshot()))
 	}
+
 	p := m.pointer(at, l.p.StartOffset)
 	p.Bytes, p.Version = l.p.Bytes+added, l.p.Version
 	return p, nil
@@ -110,10 +118,12 @@ func (a access) resume(src Source) (*manifest, *commitlog.ProducerReplay, error)
 		producers, err := src.ReplayAt(a.p.EndOffset)
 		return new(manifest), producers, err
 	}
+
 	m, err := a.root()
 	if err != nil {
 		return nil, nil, err
 	}
+
 	snapshot, err := a.snapshot(m.last())
 	if err != nil {
 		return nil, nil, err
@@ -142,6 +152,7 @@ func eachSlice(src Source, from, to int64, limit int, fn func(*commitlog.Slice) 
 		if err != nil || s.Len() == 0 {
 			return err
 		}
+
 		more, err := fn(&s)
 		s.Release()
 		if err != nil || !more {
@@ -154,6 +165,7 @@ func eachSlice(src Source, from, to int64, limit int, fn func(*commitlog.Slice) 
 
 // read adds the batches of src below to.
 func (b *builder) read(src Source, to int64, limit int) error {
+	// The first pass only measures the batches, so that the buffer is allocated once.
 	size := 0
 	err := eachSlice(src, b.footer.base, to, limit, func(s *commitlog.Slice) (bool, error) {
 		size += s.Len()
@@ -166,9 +178,11 @@ func (b *builder) read(src Source, to int64, limit int) error {
 		// Unlike slices.Grow, make can be preempted while it clears the memory. The margin lets the next segment fit too.
 		b.data = make([]byte, 0, need+need/16)
 	}
+
 	err = eachSlice(src, b.footer.base, to, limit, func(s *commitlog.Slice) (bool, error) {
 		start := len(b.data)
 		b.data = slices.Grow(b.data, s.Len())
+		// CopyVerified fills the spare capacity. Each chunk becomes part of b.data, and is indexed, once it has been verified.
 		err := src.CopyVerified(s, b.data[start:start+s.Len()], func(n int) (bool, error) {
 			at := len(b.data)
 			b.data = b.data[:start+n]
@@ -179,6 +193,7 @@ func (b *builder) read(src Source, to int64, limit int) error {
 	if err != nil {
 		return err
 	}
+
 	if b.footer.end < to {
 		// If the topic used to be compacted, the remaining offsets may have no batches. The segment still covers them.
 		next, err := src.Read(b.footer.end, 0, math.MaxInt64, true)
@@ -206,19 +221,22 @@ func (b *builder) index(at int, to int64) (more bool, err error) {
 		if err != nil || (h.BaseOffset < f.end && at > 0) || h.NextOffset() <= f.end || h.NextOffset() > to {
 			return false, fmt.Errorf("%w: invalid batch header after offset %d", commitlog.ErrCorrupt, f.end)
 		}
+
 		t, aborted, err := b.producers.Apply(&h, raw)
 		if err != nil {
 			return false, fmt.Errorf("%w: invalid marker at offset %d: %w", commitlog.ErrCorrupt, h.BaseOffset, err)
 		}
+
 		if n := len(f.blocks); n == 0 || int(f.blocks[n-1].length)+len(raw) > blockBytes {
 			f.blocks = append(f.blocks, block{position: int32(at), maxTimestamp: batch.NoTimestamp})
 		}
 		last := &f.blocks[len(f.blocks)-1]
 		last.length, last.end, f.end = last.length+int32(len(raw)), h.NextOffset(), h.NextOffset()
 		last.crc = extendChecksum(last.crc, raw)
-		if h.Count > 0 {
+		if h.Count > 0 { // the timestamp of an empty batch belongs to no record
 			last.maxTimestamp = max(last.maxTimestamp, h.MaxTimestamp)
 		}
+
 		at += len(raw)
 		if aborted {
 			f.aborted = append(f.aborted, t)
@@ -235,15 +253,22 @@ func (b *builder) index(at int, to int64) (more bool, err error) {
 // snapshot.
 func (b *builder) finish(m *manifest, epochs []commitlog.EpochEntry, id identity, generation int32, nowMs int64) ([]byte, error) {
 	f := &b.footer
-	e := entry{Object: Object{id.object, generation}, position: b.position, uploadedMs: nowMs,
-		span: span{base: f.base, end: f.end, bytes: int64(len(b.data)) - int64(b.position), maxTimestamp: batch.NoTimestamp,
-			firstAborted: noAborts}}
+	e := entry{
+		Object:     Object{id.object, generation},
+		position:   b.position,
+		uploadedMs: nowMs,
+		span: span{
+			base: f.base, end: f.end, bytes: int64(len(b.data)) - int64(b.position),
+			maxTimestamp: batch.NoTimestamp, firstAborted: noAborts,
+		},
+	}
 	for _, block := range f.blocks {
 		e.maxTimestamp = max(e.maxTimestamp, block.maxTimestamp)
 	}
 	for _, t := range f.aborted {
 		e.firstAborted = min(e.firstAborted, t.FirstOffset)
 	}
+
 	snapshot, err := b.producers.Snapshot()
 	if err != nil {
 		return nil, err
@@ -256,13 +281,15 @@ func (b *builder) finish(m *manifest, epochs []commitlog.EpochEntry, id identity
 	b.data = f.append(b.data, id)
 	e.footerLength = int32(len(b.data) - at)
 
+	// The manifest already has the epochs of the merged offsets, which the source log may no longer have.
 	for _, epoch := range epochsIn(epochs, f.base+b.merged, f.end) {
 		if n := len(m.epochs); n == 0 || epoch.Epoch > m.epochs[n-1].Epoch {
 			m.epochs = append(m.epochs, epoch)
 		}
 	}
+
 	m.firstUnstable, m.entries = min(b.producers.FirstUnstable(), f.end), append(m.entries, e)
-	m.last().manifestLength = int32(m.size())
+	m.last().manifestLength = int32(m.size()) // the size includes this entry
 	if !m.valid() || max(m.size(), len(snapshot)+sectionOverhead) > maxSectionBytes {
 		return nil, fmt.Errorf("failed to build the segment for offsets %d to %d: it exceeds the limits of the format", f.base, f.end)
 	}

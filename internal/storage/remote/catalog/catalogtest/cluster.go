@@ -33,21 +33,36 @@ type Cluster struct {
 
 // New returns a cluster without records.
 func New(t testing.TB, store objstore.Store, storageID wire.UUID) *Cluster {
-	c := &Cluster{StorageID: storageID, Image: metadata.Empty(), Now: time.Date(2026, 1, 31, 10, 0, 0, 5e8, time.UTC), t: t,
-		storage: remotelog.New(remotelog.Options{Store: store})}
+	c := &Cluster{
+		StorageID: storageID,
+		Image:     metadata.Empty(),
+		Now:       time.Date(2026, 1, 31, 10, 0, 0, 5e8, time.UTC),
+		t:         t,
+		storage:   remotelog.New(remotelog.Options{Store: store}),
+	}
+
 	topicID := wire.UUID{2}
-	c.Apply(&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: 20}, &wire.TopicRecord{Name: "orders", TopicId: topicID},
-		&wire.StorageRecord{StorageId: storageID, Version: 1})
+	c.Apply(
+		&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: 20},
+		&wire.TopicRecord{Name: "orders", TopicId: topicID},
+		&wire.StorageRecord{StorageId: storageID, Version: 1},
+	)
 	for i := range int32(2) {
 		c.Apply(&wire.PartitionRecord{TopicId: topicID, PartitionId: i, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1})
-		c.Partitions = append(c.Partitions,
-			catalog.Partition{Key: metadata.RemoteLogKey{TopicID: topicID, Partition: i}, Log: metadata.RemoteLog{LastEpoch: -1}})
+		c.Partitions = append(c.Partitions, catalog.Partition{
+			Key: metadata.RemoteLogKey{TopicID: topicID, Partition: i},
+			Log: metadata.RemoteLog{LastEpoch: -1},
+		})
 	}
+
 	fs, cfg := vfstest.NewMem(), commitlog.DefaultConfig()
 	c.must(fs.MkdirAll("orders-0", 0o755))
 	var err error
-	c.src, err = commitlog.Open("orders-0", commitlog.Options{Config: &cfg, RecoveryPoint: commitlog.Unknown,
-		Env: &commitlog.Env{FS: fs, Now: func() int64 { return 0 }, FDs: commitlog.NewFDCache(8)}})
+	c.src, err = commitlog.Open("orders-0", commitlog.Options{
+		Config:        &cfg,
+		RecoveryPoint: commitlog.Unknown,
+		Env:           &commitlog.Env{FS: fs, Now: func() int64 { return 0 }, FDs: commitlog.NewFDCache(8)},
+	})
 	c.must(err)
 	return c
 }
@@ -76,6 +91,7 @@ func (c *Cluster) Upload(partition, segments int) (names []string) {
 		b.Append(1, nil, []byte("a record"))
 		_, err := c.src.Append(0, b.Build(nil), commitlog.AppendCheck{})
 		c.must(err)
+
 		p.Log, err = c.storage.Log(c.StorageID, p.Key, p.Log).Upload(c.t.Context(), c.src, p.Log.EndOffset+1, 0)
 		c.must(err)
 		names = append(names, remotelog.Object{ID: p.Log.Manifest.Object}.Name(c.StorageID))
@@ -88,9 +104,16 @@ func (c *Cluster) Backup(name string, complete bool) *catalog.Descriptor {
 	c.t.Helper()
 	id, err := c.storage.NewID()
 	c.must(err)
-	d := &catalog.Descriptor{Backup: metadata.Backup{ID: id, Name: name, TimeMs: c.Now.UnixMilli(), Complete: complete},
-		StorageID: c.StorageID, ClusterID: "cluster", Image: c.Image, Partitions: append([]catalog.Partition(nil), c.Partitions...)}
+
+	d := &catalog.Descriptor{
+		Backup:     metadata.Backup{ID: id, Name: name, TimeMs: c.Now.UnixMilli(), Complete: complete},
+		StorageID:  c.StorageID,
+		ClusterID:  "cluster",
+		Image:      c.Image,
+		Partitions: append([]catalog.Partition(nil), c.Partitions...),
+	}
 	d.Defaults = c.Defaults
+
 	c.must(catalog.Upload(c.t.Context(), c.storage.Store(), d))
 	c.must(catalog.Publish(c.t.Context(), c.storage.Store(), d))
 	c.Apply(new(d.Record()))

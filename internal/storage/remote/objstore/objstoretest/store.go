@@ -115,13 +115,15 @@ func (c *Client) do(ctx context.Context, op Op, name string, bytes int, effect f
 		f = c.Inject(op, name)
 	}
 	err := c.sleep(ctx, f.Before)
+
 	c.mu.Lock()
 	if c.objects == nil {
 		c.objects, c.stats = map[string]object{}, map[Op]Stats{}
 	}
 	c.stats[op] = Stats{c.stats[op].Requests + 1, c.stats[op].Bytes + int64(bytes)}
+
 	switch {
-	case err != nil:
+	case err != nil: // the request ended during its latency, and has no effect
 	case f.Err != nil:
 		err = f.Err
 	case f.Late && (op == Put || op == Delete):
@@ -133,6 +135,7 @@ func (c *Client) do(ctx context.Context, op Op, name string, bytes int, effect f
 		}
 	}
 	c.mu.Unlock()
+
 	if err = errors.Join(err, c.sleep(ctx, f.After)); err != nil {
 		return fmt.Errorf("failed to %s %s: %w", op, name, err)
 	}
@@ -164,6 +167,7 @@ func (c *Client) put(ctx context.Context, name string, data []byte, replace bool
 	if c.Now != nil {
 		o.modified = c.Now()
 	}
+
 	return c.do(ctx, Put, name, len(data), func(Fault) error {
 		if _, ok := c.objects[name]; ok && !replace {
 			return objstore.ErrExists
@@ -183,6 +187,7 @@ func (c *Client) Get(ctx context.Context, name string, off int64, buf []byte) er
 		case off+int64(len(buf)) > int64(len(o.data)):
 			return objstore.ErrShort
 		}
+
 		copy(buf, o.data[off:])
 		f.flip(buf)
 		return nil
@@ -200,6 +205,7 @@ func (c *Client) Read(ctx context.Context, name string, limit int64) ([]byte, er
 		case int64(len(o.data)) > limit:
 			return objstore.ErrTooLarge
 		}
+
 		data = slices.Clone(o.data)
 		f.flip(data)
 		return nil
@@ -225,6 +231,8 @@ func (c *Client) List(ctx context.Context, prefix string, fn func(objstore.Objec
 		}
 		return nil
 	})
+
+	// fn runs without the lock, so that it can make requests of its own.
 	for i := 0; i < len(found) && err == nil; i++ {
 		err = fn(found[i])
 	}
