@@ -17,9 +17,9 @@ type Copier struct {
 	to objstore.Store
 }
 
-// NewCopier returns a Copier. o.Quick does not apply.
-func NewCopier(from, to objstore.Store, o Options) *Copier {
-	return &Copier{newWalker(from, o), to}
+// NewCopier returns a Copier. opts.Quick does not apply.
+func NewCopier(from, to objstore.Store, opts Options) *Copier {
+	return &Copier{newWalker(from, opts), to}
 }
 
 // Copy copies the objects of a backup that the destination lacks, verifying each, and then publishes the descriptor there. An
@@ -28,49 +28,49 @@ func NewCopier(from, to objstore.Store, o Options) *Copier {
 // The error is a *DamageError if objects of the source are missing or corrupt, and matches ErrNotFound if the backup has expired
 // in the meantime. Copy does not add a backup to the store of the cluster that took it, whose garbage collection might be
 // deleting the objects; it does replace missing objects of a backup that is published there.
-func (c *Copier) Copy(ctx context.Context, e Entry) (Progress, error) {
-	if e.Err != nil {
-		return Progress{}, e.Err
+func (c *Copier) Copy(ctx context.Context, entry Entry) (Progress, error) {
+	if entry.Err != nil {
+		return Progress{}, entry.Err
 	}
-	d, encoded, err := readObject(ctx, c.w.store, e.StorageID, e.Object)
+	descriptor, encoded, err := readObject(ctx, c.w.store, entry.StorageID, entry.Object)
 	if err != nil {
 		return Progress{}, err
 	}
 
-	published, err := c.has(ctx, e.Object.Name, encoded)
+	published, err := c.has(ctx, entry.Object.Name, encoded)
 	if err != nil {
 		return Progress{}, err
 	}
 	if !published {
 		// Ownership tokens are not copied, so a store that has one has been used by the cluster itself.
-		if tokens, err := Objects(ctx, c.to, OwnerPrefix(e.StorageID)); err != nil {
+		if tokens, err := Objects(ctx, c.to, OwnerPrefix(entry.StorageID)); err != nil {
 			return Progress{}, err
 		} else if len(tokens) > 0 {
 			return Progress{}, errors.New("the destination is the store of the cluster that took the backup; choose another bucket or prefix")
 		}
 	}
 
-	sizes, err := c.w.sizes(ctx, c.to, e.StorageID)
+	sizes, err := c.w.sizes(ctx, c.to, entry.StorageID)
 	if err != nil {
 		return Progress{}, err
 	}
 
-	progress, err := c.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
-		o := s.Segment().Object
-		if size, ok := sizes[o]; ok && size != s.Size() {
-			return false, conflict(o.Name(e.StorageID))
+	progress, err := c.w.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
+		object := stored.Segment().Object
+		if size, ok := sizes[object]; ok && size != stored.Size() {
+			return false, conflict(object.Name(entry.StorageID))
 		} else if ok {
 			return false, nil
 		}
-		return true, c.w.download(ctx, s, func(data []byte) error { return c.to.Put(ctx, o.Name(e.StorageID), data) })
+		return true, c.w.download(ctx, stored, func(data []byte) error { return c.to.Put(ctx, object.Name(entry.StorageID), data) })
 	})
 	if err != nil {
-		return progress, unlessExpired(ctx, c.w.store, e, err)
+		return progress, unlessExpired(ctx, c.w.store, entry, err)
 	}
 
 	// With the descriptor's data object, the copy can also replace the cluster's store.
-	if _, ok := sizes[DataObject(d.Backup)]; !ok && !d.Export {
-		if err := c.to.Put(ctx, DataObject(d.Backup).Name(e.StorageID), encoded); err != nil {
+	if _, ok := sizes[DataObject(descriptor.Backup)]; !ok && !descriptor.Export {
+		if err := c.to.Put(ctx, DataObject(descriptor.Backup).Name(entry.StorageID), encoded); err != nil {
 			return progress, err
 		}
 	}
@@ -78,7 +78,7 @@ func (c *Copier) Copy(ctx context.Context, e Entry) (Progress, error) {
 	if published {
 		return progress, nil
 	}
-	return progress, c.to.Put(ctx, e.Object.Name, encoded)
+	return progress, c.to.Put(ctx, entry.Object.Name, encoded)
 }
 
 // has reports whether the destination has an object. It fails if the object does not start with content.

@@ -79,23 +79,23 @@ func (d *Descriptor) Validate() error {
 		return fmt.Errorf("the metadata has %d partitions, but %d are described", d.Image.PartitionCount(), len(d.Partitions))
 	}
 
-	for t := range d.Image.Topics() {
-		if metadata.InvalidTopicNameReason(t.Name) != "" { // a restore would use it as the name of a directory
-			return fmt.Errorf("the topic name %q is invalid", t.Name)
+	for topic := range d.Image.Topics() {
+		if metadata.InvalidTopicNameReason(topic.Name) != "" { // a restore would use it as the name of a directory
+			return fmt.Errorf("the topic name %q is invalid", topic.Name)
 		}
 	}
 
 	for i, p := range d.Partitions {
-		t := d.Image.TopicByID(p.Key.TopicID)
+		topic := d.Image.TopicByID(p.Key.TopicID)
 		switch {
-		case t == nil || t.Partition(p.Key.Partition) == nil:
+		case topic == nil || topic.Partition(p.Key.Partition) == nil:
 			return fmt.Errorf("partition %d of topic ID %v is not in the metadata", p.Key.Partition, p.Key.TopicID)
 		case i > 0 && CompareKeys(d.Partitions[i-1].Key, p.Key) >= 0:
 			return errors.New("the partitions are not sorted")
 		case !p.Log.Valid():
-			return fmt.Errorf("the remote log of %s-%d is invalid", t.Name, p.Key.Partition)
+			return fmt.Errorf("the remote log of %s-%d is invalid", topic.Name, p.Key.Partition)
 		case p.Incomplete && d.Complete:
-			return fmt.Errorf("the backup is complete, but %s-%d is not", t.Name, p.Key.Partition)
+			return fmt.Errorf("the backup is complete, but %s-%d is not", topic.Name, p.Key.Partition)
 		}
 	}
 	return nil

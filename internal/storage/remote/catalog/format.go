@@ -112,12 +112,12 @@ func (e *encoder) records(image *metadata.Image) {
 
 // secret reports whether a record sets a password, or an unknown broker key, which may be a plug-in's password.
 func secret(r wire.Record) bool {
-	c, ok := r.(*wire.ConfigRecord)
-	if !ok || c.ResourceType != metadata.BrokerResource {
+	setting, ok := r.(*wire.ConfigRecord)
+	if !ok || setting.ResourceType != metadata.BrokerResource {
 		return false
 	}
 
-	_, _, base := config.SplitListenerPrefix(c.Name)
+	_, _, base := config.SplitListenerPrefix(setting.Name)
 	def, known := config.Broker(base)
 	return !known || def.Sensitive()
 }
@@ -168,11 +168,11 @@ func (d *decoder) image(endOffset int64, epoch int32) (*metadata.Image, error) {
 			break
 		}
 
-		r, _, err := wire.DecodeMetadataRecord(b)
+		record, _, err := wire.DecodeMetadataRecord(b)
 		if err != nil { // the bytes are as they were written, so the record's type or version is unknown
 			return nil, fmt.Errorf("%w (%w)", ErrNewerFormat, err)
 		}
-		if err := editor.Apply(r); err != nil {
+		if err := editor.Apply(record); err != nil {
 			return nil, fmt.Errorf("%w: invalid metadata: %w", ErrDamaged, err)
 		}
 	}
@@ -188,20 +188,20 @@ func (d *decoder) image(endOffset int64, epoch int32) (*metadata.Image, error) {
 }
 
 // Encode returns the stored form of a descriptor, which must be valid. Equal descriptors have equal encodings.
-func Encode(d *Descriptor) []byte {
+func Encode(descriptor *Descriptor) []byte {
 	var header, body encoder
-	header.uuid(d.StorageID)
-	header.uuid(d.ID)
-	header.int32(d.Generation)
-	header.int64(d.TimeMs)
-	header.flags(d.Complete, d.Export)
-	header.string(d.Name)
-	header.string(d.ClusterID)
-	header.int32(int32(d.Image.TopicCount()))
-	header.int32(int32(len(d.Partitions)))
-	header.int64(d.Bytes())
+	header.uuid(descriptor.StorageID)
+	header.uuid(descriptor.ID)
+	header.int32(descriptor.Generation)
+	header.int64(descriptor.TimeMs)
+	header.flags(descriptor.Complete, descriptor.Export)
+	header.string(descriptor.Name)
+	header.string(descriptor.ClusterID)
+	header.int32(int32(descriptor.Image.TopicCount()))
+	header.int32(int32(len(descriptor.Partitions)))
+	header.int64(descriptor.Bytes())
 
-	for _, p := range d.Partitions {
+	for _, p := range descriptor.Partitions {
 		body.uuid(p.Key.TopicID)
 		body.int32(p.Key.Partition)
 		body.uuid(p.Log.Manifest.Object)
@@ -217,58 +217,58 @@ func Encode(d *Descriptor) []byte {
 	}
 
 	version := int16(descriptorVersion)
-	if len(d.Defaults) > 0 {
+	if len(descriptor.Defaults) > 0 {
 		version = defaultsVersion
-		body.int32(int32(len(d.Defaults)))
-		for _, key := range slices.Sorted(maps.Keys(d.Defaults)) {
+		body.int32(int32(len(descriptor.Defaults)))
+		for _, key := range slices.Sorted(maps.Keys(descriptor.Defaults)) {
 			body.string(key)
-			body.string(d.Defaults[key])
+			body.string(descriptor.Defaults[key])
 		}
 	}
 
-	body.int64(d.Image.EndOffset())
-	body.int32(d.Image.Epoch())
-	body.records(d.Image)
+	body.int64(descriptor.Image.EndOffset())
+	body.int32(descriptor.Image.Epoch())
+	body.records(descriptor.Image)
 
-	e := encoder{[]byte(descriptorMagic)}
-	e.int16(version)
-	e.int16(int16(len(header.b)))
-	return appendChecksum(slices.Concat(appendChecksum(append(e.b, header.b...)), snappy.Encode(nil, body.b)))
+	out := encoder{[]byte(descriptorMagic)}
+	out.int16(version)
+	out.int16(int16(len(header.b)))
+	return appendChecksum(slices.Concat(appendChecksum(append(out.b, header.b...)), snappy.Encode(nil, body.b)))
 }
 
 // decodeHeader decodes the start of a descriptor, and returns the bytes that follow the header.
-func decodeHeader(b []byte) (e Entry, rest []byte, err error) {
+func decodeHeader(b []byte) (entry Entry, rest []byte, err error) {
 	preamble := decoder{b: b}
 	magic, version, length := string(preamble.bytes(4)), preamble.int16(), int(preamble.int16())
 	end := preambleBytes + length + 4 // including the header's CRC
 	if preamble.bad || magic != descriptorMagic || length < 0 || end > min(len(b), maxHeaderBytes) {
-		return e, nil, damaged("the descriptor's header is corrupt")
+		return entry, nil, damaged("the descriptor's header is corrupt")
 	}
 
 	// The CRC is checked first, so that a corrupt version is not mistaken for a newer one.
 	header, ok := cutChecksum(b[:end])
 	if !ok {
-		return e, nil, damaged("CRC mismatch in the descriptor's header")
+		return entry, nil, damaged("CRC mismatch in the descriptor's header")
 	}
 	if version != descriptorVersion && version != defaultsVersion {
-		return e, nil, fmt.Errorf("%w (descriptor version %d)", ErrNewerFormat, version)
+		return entry, nil, fmt.Errorf("%w (descriptor version %d)", ErrNewerFormat, version)
 	}
 
-	d := decoder{b: header[preambleBytes:]}
-	e.StorageID = d.uuid()
-	e.ID = d.uuid()
-	e.Generation = d.int32()
-	e.TimeMs = d.int64()
-	e.Complete, e.Export = d.flags()
-	e.Name = d.string()
-	e.ClusterID = d.string()
-	e.Topics = int(d.int32())
-	e.Partitions = int(d.int32())
-	e.Bytes = d.int64()
-	if d.bad || len(d.b) > 0 || e.Partitions < 0 || !validName(e.Name) {
+	fields := decoder{b: header[preambleBytes:]}
+	entry.StorageID = fields.uuid()
+	entry.ID = fields.uuid()
+	entry.Generation = fields.int32()
+	entry.TimeMs = fields.int64()
+	entry.Complete, entry.Export = fields.flags()
+	entry.Name = fields.string()
+	entry.ClusterID = fields.string()
+	entry.Topics = int(fields.int32())
+	entry.Partitions = int(fields.int32())
+	entry.Bytes = fields.int64()
+	if fields.bad || len(fields.b) > 0 || entry.Partitions < 0 || !validName(entry.Name) {
 		return Entry{}, nil, damaged("the descriptor's header is malformed")
 	}
-	return e, b[end:], nil
+	return entry, b[end:], nil
 }
 
 // Decode decodes a descriptor or a metadata export. An export does not include its ID, which only Read sets. The error matches
@@ -278,20 +278,20 @@ func Decode(b []byte) (*Descriptor, error) {
 	if len(b) >= len(exportMagic) && string(b[:len(exportMagic)]) == exportMagic {
 		decode = decodeExport
 	}
-	d, err := decode(b)
+	descriptor, err := decode(b)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := d.Validate(); err != nil {
+	if err := descriptor.Validate(); err != nil {
 		return nil, damaged(err.Error())
 	}
-	d.Length = int32(len(b))
-	return d, nil
+	descriptor.Length = int32(len(b))
+	return descriptor, nil
 }
 
 func decodeDescriptor(b []byte) (*Descriptor, error) {
-	h, rest, err := decodeHeader(b)
+	header, rest, err := decodeHeader(b)
 	if err != nil {
 		return nil, err
 	}
@@ -301,11 +301,11 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 
 	// The sizes are checked before any memory is allocated for them.
 	compressed := rest[:len(rest)-4]
-	n, err := snappy.DecodedLen(compressed)
-	if err != nil || n > min(maxDescriptorBytes, maxExpansion*len(compressed)) || h.Partitions > n/partitionBytes {
+	size, err := snappy.DecodedLen(compressed)
+	if err != nil || size > min(maxDescriptorBytes, maxExpansion*len(compressed)) || header.Partitions > size/partitionBytes {
 		return nil, damaged("the descriptor has an invalid length")
 	}
-	if err := objstore.CheckMemory("a backup's descriptor", int64(len(b))+decodedExpansion*int64(n)); err != nil {
+	if err := objstore.CheckMemory("a backup's descriptor", int64(len(b))+decodedExpansion*int64(size)); err != nil {
 		return nil, err
 	}
 
@@ -314,12 +314,12 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 		return nil, damaged("the descriptor cannot be decompressed")
 	}
 
-	d := &Descriptor{
-		Backup: h.Backup, StorageID: h.StorageID, ClusterID: h.ClusterID, Export: h.Export,
-		Partitions: make([]Partition, h.Partitions),
+	descriptor := &Descriptor{
+		Backup: header.Backup, StorageID: header.StorageID, ClusterID: header.ClusterID, Export: header.Export,
+		Partitions: make([]Partition, header.Partitions),
 	}
-	for i := range d.Partitions {
-		p := &d.Partitions[i]
+	for i := range descriptor.Partitions {
+		p := &descriptor.Partitions[i]
 		p.Key = metadata.RemoteLogKey{TopicID: body.uuid(), Partition: body.int32()}
 		p.Log.Manifest = metadata.ManifestLocation{
 			Object: body.uuid(), Generation: body.int32(), Offset: body.int32(), Length: body.int32(),
@@ -333,16 +333,16 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 	}
 
 	if binary.BigEndian.Uint16(b[len(descriptorMagic):]) == defaultsVersion {
-		d.Defaults = map[string]string{}
+		descriptor.Defaults = map[string]string{}
 		for n := body.int32(); n > 0 && !body.bad; n-- {
 			key := body.string()
-			d.Defaults[key] = body.string()
+			descriptor.Defaults[key] = body.string()
 		}
 	}
 
 	// image also reports whether any of the earlier fields was malformed.
-	d.Image, err = body.image(body.int64(), body.int32())
-	return d, err
+	descriptor.Image, err = body.image(body.int64(), body.int32())
+	return descriptor, err
 }
 
 // encodeExport returns a metadata export. Its format predates descriptors, and is available at every feature level.
@@ -374,22 +374,23 @@ func decodeExport(b []byte) (*Descriptor, error) {
 		return nil, err
 	}
 
-	d := &Descriptor{
+	descriptor := &Descriptor{
 		Backup:    metadata.Backup{Generation: image.Storage().Generation, TimeMs: timeMs},
 		StorageID: image.Storage().ID,
 		Image:     image,
 		Export:    true,
 	}
-	for t := range image.Topics() {
-		for index := range t.Partitions() {
-			log, ok := image.RemoteLog(t.ID, index)
+	for topic := range image.Topics() {
+		for index := range topic.Partitions() {
+			log, ok := image.RemoteLog(topic.ID, index)
 			log.Version, log.StaleGeneration = 0, 0 // a descriptor stores neither
 			if !ok {
 				log.LastEpoch = -1 // unknown
 			}
-			d.Partitions = append(d.Partitions, Partition{Key: metadata.RemoteLogKey{TopicID: t.ID, Partition: index}, Log: log, Incomplete: true})
+			descriptor.Partitions = append(descriptor.Partitions,
+				Partition{Key: metadata.RemoteLogKey{TopicID: topic.ID, Partition: index}, Log: log, Incomplete: true})
 		}
 	}
-	slices.SortFunc(d.Partitions, func(a, b Partition) int { return CompareKeys(a.Key, b.Key) })
-	return d, nil
+	slices.SortFunc(descriptor.Partitions, func(a, b Partition) int { return CompareKeys(a.Key, b.Key) })
+	return descriptor, nil
 }

@@ -29,7 +29,7 @@ func Histories(ctx context.Context, store objstore.Store, entries []Entry, selec
 	complete := filter(entries, func(e Entry) bool { return e.Complete && e.StorageID == selected.StorageID })
 	for i := len(complete) - 1; i > 0; i-- {
 		last := complete[i]
-		d, err := Read(ctx, store, last)
+		descriptor, err := Read(ctx, store, last)
 		if errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewerFormat) || errors.Is(err, ErrNotFound) {
 			continue // the next older descriptor takes its place
 		} else if err != nil {
@@ -37,7 +37,7 @@ func Histories(ctx context.Context, store objstore.Store, entries []Entry, selec
 		}
 
 		unknown := filter(complete[:i], func(e Entry) bool {
-			_, registered := d.Image.Backup(e.ID)
+			_, registered := descriptor.Image.Backup(e.ID)
 			return !registered
 		})
 		if len(unknown) == 0 {
@@ -47,7 +47,7 @@ func Histories(ctx context.Context, store objstore.Store, entries []Entry, selec
 		other := slices.MaxFunc(unknown, func(a, b Entry) int { return cmp.Compare(a.TimeMs, b.TimeMs) })
 		// A store without ownership tokens is a copy, where an unknown backup may merely have expired.
 		tokens, err := Objects(ctx, store, OwnerPrefix(last.StorageID))
-		if err != nil || (len(tokens) == 0 && mayHaveExpired(other, d)) {
+		if err != nil || (len(tokens) == 0 && mayHaveExpired(other, descriptor)) {
 			return nil, err
 		}
 

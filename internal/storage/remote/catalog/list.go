@@ -83,46 +83,46 @@ func ListStorage(ctx context.Context, store objstore.Store, storageID wire.UUID)
 		return nil, err
 	}
 
-	for _, o := range objects {
-		e, err := describe(ctx, store, storageID, o)
+	for _, object := range objects {
+		entry, err := describe(ctx, store, storageID, object)
 		switch {
 		case errors.Is(err, ErrNotFound): // it expired after the listing
 			continue
 		case errors.Is(err, ErrDamaged), errors.Is(err, ErrNewerFormat):
-			e.Err = err
+			entry.Err = err
 		case err != nil:
 			return nil, err
 		}
 
-		e.StorageID, e.Object = storageID, o
-		e.Err = e.adviseCopy(e.Err)
-		entries = append(entries, e)
+		entry.StorageID, entry.Object = storageID, object
+		entry.Err = entry.adviseCopy(entry.Err)
+		entries = append(entries, entry)
 	}
 	return entries, nil
 }
 
 // describe returns the entry for an object under BackupsPrefix. If its header is unreadable, it returns the error together with what
 // the object's name shows.
-func describe(ctx context.Context, store objstore.Store, storageID wire.UUID, o objstore.Object) (e Entry, err error) {
-	if _, id, ok := ParseExportName(storageID, o.Name); ok {
-		e.ID, e.Export = id, true
-		_, err = get(ctx, store, o.Name, min(o.Size, exportHeaderBytes), func(b []byte) error {
+func describe(ctx context.Context, store objstore.Store, storageID wire.UUID, object objstore.Object) (entry Entry, err error) {
+	if _, id, ok := ParseExportName(storageID, object.Name); ok {
+		entry.ID, entry.Export = id, true
+		_, err = get(ctx, store, object.Name, min(object.Size, exportHeaderBytes), func(b []byte) error {
 			if len(b) < exportHeaderBytes || string(b[:len(exportMagic)]) != exportMagic {
 				return damaged("the export's header is corrupt")
 			}
-			e.TimeMs = (&decoder{b: b[exportHeaderBytes-8:]}).int64() // the time is the header's last field
+			entry.TimeMs = (&decoder{b: b[exportHeaderBytes-8:]}).int64() // the time is the header's last field
 			return nil
 		})
-		return e, err
+		return entry, err
 	}
 
-	named, ok := ParsePublishedName(storageID, o.Name)
+	named, ok := ParsePublishedName(storageID, object.Name)
 	if !ok {
-		return e, fmt.Errorf("%w, or remove %s if it is not a backup", ErrNewerFormat, o.Name)
+		return entry, fmt.Errorf("%w, or remove %s if it is not a backup", ErrNewerFormat, object.Name)
 	}
 
-	_, err = get(ctx, store, o.Name, min(o.Size, maxHeaderBytes), func(b []byte) (err error) {
-		if e, _, err = decodeHeader(b); err == nil && PublishedName(e.StorageID, e.Backup) != o.Name {
+	_, err = get(ctx, store, object.Name, min(object.Size, maxHeaderBytes), func(b []byte) (err error) {
+		if entry, _, err = decodeHeader(b); err == nil && PublishedName(entry.StorageID, entry.Backup) != object.Name {
 			return damaged("the object has the descriptor of another backup")
 		}
 		return err
@@ -130,15 +130,15 @@ func describe(ctx context.Context, store objstore.Store, storageID wire.UUID, o 
 	if err != nil {
 		return Entry{Backup: named}, err
 	}
-	return e, nil
+	return entry, nil
 }
 
 // ParseTime parses a time as RFC 3339, or as 2006-01-02 with an optional 15:04 or 15:04:05 after a space or a T and an optional
 // zone. Without a zone, it is in UTC, like the times in listings. The result is the last millisecond of the day, minute or second,
 // so that a listed time selects its own backup.
-func ParseTime(s string) (unixMs int64, ok bool) {
-	s = strings.Replace(strings.TrimSuffix(strings.TrimSpace(s), " UTC"), " ", "T", 1)
-	for _, f := range []struct {
+func ParseTime(text string) (unixMs int64, ok bool) {
+	text = strings.Replace(strings.TrimSuffix(strings.TrimSpace(text), " UTC"), " ", "T", 1)
+	for _, format := range []struct {
 		layout string
 		unit   time.Duration
 	}{
@@ -146,9 +146,9 @@ func ParseTime(s string) (unixMs int64, ok bool) {
 		{time.DateOnly, 24 * time.Hour},
 	} {
 		for _, zone := range []string{"", "Z07:00", "Z0700", " Z07:00", " Z0700"} {
-			if t, err := time.Parse(f.layout+zone, s); err == nil {
-				if !strings.ContainsAny(s, ".,") { // a time with a fraction of a second is already exact
-					t = t.Add(f.unit - time.Millisecond)
+			if t, err := time.Parse(format.layout+zone, text); err == nil {
+				if !strings.ContainsAny(text, ".,") { // a time with a fraction of a second is already exact
+					t = t.Add(format.unit - time.Millisecond)
 				}
 				return t.UnixMilli(), true
 			}
@@ -191,14 +191,14 @@ func Select(entries []Entry, at string) (Entry, error) {
 		return Entry{}, noMatch(entries, complete, at)
 	}
 
-	e := matches[len(matches)-1]
+	selected := matches[len(matches)-1]
 	if i := slices.IndexFunc(matches, func(e Entry) bool { return e.ID.IsZero() }); i >= 0 {
-		e = matches[i]
+		selected = matches[i]
 	}
-	if e.Err != nil {
-		return e, fmt.Errorf("backup %s is unreadable: %w; to use another backup, select it by name", e.ListedName(), e.Err)
+	if selected.Err != nil {
+		return selected, fmt.Errorf("backup %s is unreadable: %w; to use another backup, select it by name", selected.ListedName(), selected.Err)
 	}
-	return e, nil
+	return selected, nil
 }
 
 // derivedName returns the name that the entry would have if an operator had not chosen one. It is unique in practice.

@@ -47,8 +47,8 @@ func (v *Verifier) marked(ctx context.Context, storageID wire.UUID) (map[remotel
 }
 
 // download verifies every byte of a segment, unless it is already known to be corrupt.
-func (v *Verifier) download(ctx context.Context, storageID wire.UUID, s remotelog.StoredSegment) error {
-	key := objectKey{storageID, s.Segment().Object}
+func (v *Verifier) download(ctx context.Context, storageID wire.UUID, stored remotelog.StoredSegment) error {
+	key := objectKey{storageID, stored.Segment().Object}
 	v.w.mu.Lock()
 	err := v.corrupt[key]
 	v.w.mu.Unlock()
@@ -56,7 +56,7 @@ func (v *Verifier) download(ctx context.Context, storageID wire.UUID, s remotelo
 		return err
 	}
 
-	err = v.w.download(ctx, s, func([]byte) error { return nil })
+	err = v.w.download(ctx, stored, func([]byte) error { return nil })
 
 	v.w.mu.Lock()
 	defer v.w.mu.Unlock()
@@ -95,21 +95,21 @@ func (v *Verifier) UpdateMarkers(ctx context.Context, storageID wire.UUID) error
 
 	marked := v.markers[storageID]
 	for _, name := range v.Corrupt() {
-		if o, ok := remotelog.ParseObject(storageID, name); ok && !marked[o] {
-			if err := MarkCorrupt(ctx, v.w.store, storageID, o); err != nil {
+		if object, ok := remotelog.ParseObject(storageID, name); ok && !marked[object] {
+			if err := MarkCorrupt(ctx, v.w.store, storageID, object); err != nil {
 				return err
 			}
-			marked[o] = true
+			marked[object] = true
 		}
 	}
 
-	for _, o := range slices.SortedFunc(maps.Keys(marked), func(a, b remotelog.Object) int { return bytes.Compare(a.ID[:], b.ID[:]) }) {
-		verdict, downloaded := v.corrupt[objectKey{storageID, o}]
-		if _, exists := sizes[o]; !exists || (downloaded && verdict == nil) {
-			if err := v.w.store.Delete(ctx, markerName(storageID, o)); err != nil {
+	for _, object := range slices.SortedFunc(maps.Keys(marked), func(a, b remotelog.Object) int { return bytes.Compare(a.ID[:], b.ID[:]) }) {
+		verdict, downloaded := v.corrupt[objectKey{storageID, object}]
+		if _, exists := sizes[object]; !exists || (downloaded && verdict == nil) {
+			if err := v.w.store.Delete(ctx, markerName(storageID, object)); err != nil {
 				return err
 			}
-			delete(marked, o)
+			delete(marked, object)
 		}
 	}
 	return nil

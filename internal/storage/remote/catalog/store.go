@@ -144,45 +144,46 @@ func ReadObject(ctx context.Context, store objstore.Store, storageID wire.UUID, 
 }
 
 // readObject is like ReadObject, but also returns the stored form of the descriptor.
-func readObject(ctx context.Context, store objstore.Store, storageID wire.UUID, o objstore.Object) (d *Descriptor, b []byte, err error) {
-	b, err = get(ctx, store, o.Name, o.Size, func(b []byte) (err error) {
-		if d, err = Decode(b); err != nil {
+func readObject(ctx context.Context, store objstore.Store, storageID wire.UUID, object objstore.Object) (
+	descriptor *Descriptor, b []byte, err error) {
+	b, err = get(ctx, store, object.Name, object.Size, func(b []byte) (err error) {
+		if descriptor, err = Decode(b); err != nil {
 			return err
 		}
 
 		// An intact descriptor may still be in the wrong object. An export has its ID only in its name.
-		if _, id, ok := ParseExportName(storageID, o.Name); ok && d.Export {
-			d.ID = id
-		} else if strings.HasPrefix(o.Name, BackupsPrefix(storageID)) && o.Name != PublishedName(storageID, d.Backup) {
+		if _, id, ok := ParseExportName(storageID, object.Name); ok && descriptor.Export {
+			descriptor.ID = id
+		} else if strings.HasPrefix(object.Name, BackupsPrefix(storageID)) && object.Name != PublishedName(storageID, descriptor.Backup) {
 			return damaged("the object has the descriptor of another backup")
 		}
-		if d.StorageID != storageID {
-			return damaged("the descriptor belongs to storage ID " + d.StorageID.String())
+		if descriptor.StorageID != storageID {
+			return damaged("the descriptor belongs to storage ID " + descriptor.StorageID.String())
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, nil, err
 	}
-	return d, b, nil
+	return descriptor, b, nil
 }
 
 // Load reads the descriptor of a registered backup from its data object. The error matches ErrDamaged if that is missing or
 // corrupt, matches ErrNewerFormat, or comes from the store.
-func Load(ctx context.Context, store objstore.Store, storageID wire.UUID, b metadata.Backup) (*Descriptor, error) {
-	name := DataObject(b).Name(storageID)
-	d, err := ReadObject(ctx, store, storageID, objstore.Object{Name: name, Size: int64(b.Length)})
+func Load(ctx context.Context, store objstore.Store, storageID wire.UUID, backup metadata.Backup) (*Descriptor, error) {
+	name := DataObject(backup).Name(storageID)
+	descriptor, err := ReadObject(ctx, store, storageID, objstore.Object{Name: name, Size: int64(backup.Length)})
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return nil, fmt.Errorf("%w: failed to read its descriptor %s: %w", ErrDamaged, name, objstore.ErrNotFound)
 	case err != nil:
 		return nil, err
-	case !sameBackup(d.Backup, b):
+	case !sameBackup(descriptor.Backup, backup):
 		return nil, damaged(name + " has the descriptor of another backup")
 	}
 
-	d.Backup = b // the registration also has the fields that are not stored
-	return d, nil
+	descriptor.Backup = backup // the registration also has the fields that are not stored
+	return descriptor, nil
 }
 
 func sameBackup(a, b metadata.Backup) bool { return a.ID == b.ID && a.Name == b.Name }
@@ -198,24 +199,26 @@ type Copies struct {
 
 // LoadCopies reads both copies of a registered backup's descriptor. publishedSize is the size of the published one in a listing,
 // or 0. The error matches ErrDamaged if neither is intact.
-func LoadCopies(ctx context.Context, store objstore.Store, storageID wire.UUID, b metadata.Backup, publishedSize int64) (Copies, error) {
-	var c Copies
-	data, published := DataObject(b).Name(storageID), PublishedName(storageID, b)
-	for _, o := range []objstore.Object{{Name: data, Size: int64(b.Length)}, {Name: published, Size: cmp.Or(publishedSize, int64(b.Length))}} {
-		switch d, encoded, err := readObject(ctx, store, storageID, o); {
-		case err == nil && sameBackup(d.Backup, b):
-			c.Descriptor, c.encoded = d, encoded
+func LoadCopies(ctx context.Context, store objstore.Store, storageID wire.UUID, backup metadata.Backup,
+	publishedSize int64) (Copies, error) {
+	var copies Copies
+	data, published := DataObject(backup).Name(storageID), PublishedName(storageID, backup)
+	for _, object := range []objstore.Object{{Name: data, Size: int64(backup.Length)},
+		{Name: published, Size: cmp.Or(publishedSize, int64(backup.Length))}} {
+		switch descriptor, encoded, err := readObject(ctx, store, storageID, object); {
+		case err == nil && sameBackup(descriptor.Backup, backup):
+			copies.Descriptor, copies.encoded = descriptor, encoded
 		case err == nil, errors.Is(err, ErrDamaged), errors.Is(err, ErrNotFound):
-			c.Broken = o.Name
+			copies.Broken = object.Name
 		default:
-			return c, err
+			return copies, err
 		}
 	}
 
-	if c.Descriptor == nil {
-		return c, damaged("both copies of its descriptor, " + data + " and " + published + ", are missing or corrupt")
+	if copies.Descriptor == nil {
+		return copies, damaged("both copies of its descriptor, " + data + " and " + published + ", are missing or corrupt")
 	}
-	return c, nil
+	return copies, nil
 }
 
 // Repair replaces the broken copy with the intact one.
@@ -241,16 +244,16 @@ func (e Entry) adviseCopy(err error) error {
 }
 
 // Hold keeps the cluster that took a backup from deleting its objects until Release is called with the same random ID, even if
-// the backup expires. d is the result of Read for e. The error matches ErrNotFound if the backup has already been deleted.
-func Hold(ctx context.Context, store objstore.Store, e Entry, d *Descriptor, holdID wire.UUID) error {
-	_, err := put(ctx, store, HoldsPrefix(e.StorageID)+hexID(holdID), d)
+// the backup expires. descriptor is the result of Read for entry. The error matches ErrNotFound if the backup has already been deleted.
+func Hold(ctx context.Context, store objstore.Store, entry Entry, descriptor *Descriptor, holdID wire.UUID) error {
+	_, err := put(ctx, store, HoldsPrefix(entry.StorageID)+hexID(holdID), descriptor)
 	if err == nil {
 		// Garbage collection lists holds/ after backups/, so every run finds either the backup or the hold.
-		err = Exists(ctx, store, e)
+		err = Exists(ctx, store, entry)
 	}
 	if err != nil {
-		_ = Release(context.WithoutCancel(ctx), store, e.StorageID, holdID) // a leftover hold only delays garbage collection
-		return fmt.Errorf("failed to hold backup %s: %w", e.ListedName(), err)
+		_ = Release(context.WithoutCancel(ctx), store, entry.StorageID, holdID) // a leftover hold only delays garbage collection
+		return fmt.Errorf("failed to hold backup %s: %w", entry.ListedName(), err)
 	}
 	return nil
 }

@@ -74,10 +74,10 @@ func (e *DamageError) Error() string {
 func (e *DamageError) Unwrap() error { return ErrDamaged }
 
 // Verify checks that the store has all records of a backup: that each partition's segments cover its offsets without gaps or
-// overlaps and, unless o.Quick is set, that every byte is intact. It returns a *DamageError with all the problems that it finds.
+// overlaps and, unless opts.Quick is set, that every byte is intact. It returns a *DamageError with all the problems that it finds.
 // Any other error, which may match ErrNewerFormat, means that the check is unfinished.
-func Verify(ctx context.Context, store objstore.Store, d *Descriptor, o Options) error {
-	_, err := NewVerifier(store, o).VerifyRecords(ctx, d)
+func Verify(ctx context.Context, store objstore.Store, d *Descriptor, opts Options) error {
+	_, err := NewVerifier(store, opts).VerifyRecords(ctx, d)
 	return err
 }
 
@@ -92,9 +92,9 @@ type Verifier struct {
 }
 
 // NewVerifier returns a Verifier. The backups must have been listed before its first use.
-func NewVerifier(store objstore.Store, o Options) *Verifier {
+func NewVerifier(store objstore.Store, opts Options) *Verifier {
 	return &Verifier{
-		w:        newWalker(store, o),
+		w:        newWalker(store, opts),
 		markers:  map[wire.UUID]map[remotelog.Object]bool{},
 		suspects: map[string]bool{},
 		corrupt:  map[objectKey]error{},
@@ -117,32 +117,32 @@ func (v *Verifier) Verify(ctx context.Context, e Entry) (Progress, error) {
 }
 
 // VerifyRecords is like the function Verify.
-func (v *Verifier) VerifyRecords(ctx context.Context, d *Descriptor) (Progress, error) {
+func (v *Verifier) VerifyRecords(ctx context.Context, descriptor *Descriptor) (Progress, error) {
 	if !v.w.o.Quick {
-		return v.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
-			return true, v.download(ctx, d.StorageID, s)
+		return v.w.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
+			return true, v.download(ctx, descriptor.StorageID, stored)
 		})
 	}
 
-	marked, err := v.marked(ctx, d.StorageID)
+	marked, err := v.marked(ctx, descriptor.StorageID)
 	if err != nil {
 		return Progress{}, err
 	}
-	sizes, err := v.w.sizes(ctx, v.w.store, d.StorageID)
+	sizes, err := v.w.sizes(ctx, v.w.store, descriptor.StorageID)
 	if err != nil {
 		return Progress{}, err
 	}
 
-	return v.w.walk(ctx, d, func(s remotelog.StoredSegment) (bool, error) {
-		segment := s.Segment()
-		cause, name := remotelog.ErrMissing, segment.Object.Name(d.StorageID)
-		if size, ok := sizes[segment.Object]; size == s.Size() {
+	return v.w.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
+		segment := stored.Segment()
+		cause, name := remotelog.ErrMissing, segment.Object.Name(descriptor.StorageID)
+		if size, ok := sizes[segment.Object]; size == stored.Size() {
 			if marked[segment.Object] || v.suspects[name] {
-				return true, v.download(ctx, d.StorageID, s)
+				return true, v.download(ctx, descriptor.StorageID, stored)
 			}
 			return false, nil
 		} else if ok {
-			cause = fmt.Errorf("%w: it has %d bytes instead of %d", remotelog.ErrCorrupt, size, s.Size())
+			cause = fmt.Errorf("%w: it has %d bytes instead of %d", remotelog.ErrCorrupt, size, stored.Size())
 		}
 		return false, &remotelog.DamageError{From: segment.Base, To: segment.End, Err: fmt.Errorf("%s: %w", name, cause)}
 	})
@@ -166,9 +166,9 @@ type walker struct {
 	visited  map[objectKey]bool // true during a visit, and after one that has succeeded
 }
 
-func newWalker(store objstore.Store, o Options) *walker {
-	o.Workers = cmp.Or(o.Workers, defaultWorkers)
-	w := &walker{store: store, o: o, listed: map[wire.UUID]map[remotelog.Object]int64{}, visited: map[objectKey]bool{}}
+func newWalker(store objstore.Store, opts Options) *walker {
+	opts.Workers = cmp.Or(opts.Workers, defaultWorkers)
+	w := &walker{store: store, o: opts, listed: map[wire.UUID]map[remotelog.Object]int64{}, visited: map[objectKey]bool{}}
 	w.released.L = &w.mu
 	return w
 }
@@ -193,21 +193,21 @@ func (w *walker) sizes(ctx context.Context, store objstore.Store, storageID wire
 }
 
 // download passes the verified object of a segment to use, within the memory limit.
-func (w *walker) download(ctx context.Context, s remotelog.StoredSegment, use func([]byte) error) error {
+func (w *walker) download(ctx context.Context, stored remotelog.StoredSegment, use func([]byte) error) error {
 	w.mu.Lock()
-	for w.inMemory > 0 && w.inMemory+s.Size() > maxDownloadBytes {
+	for w.inMemory > 0 && w.inMemory+stored.Size() > maxDownloadBytes {
 		w.released.Wait()
 	}
-	w.inMemory += s.Size()
+	w.inMemory += stored.Size()
 	w.mu.Unlock()
 	defer func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.inMemory -= s.Size()
+		w.inMemory -= stored.Size()
 		w.released.Broadcast()
 	}()
 
-	data, err := s.Download(ctx)
+	data, err := stored.Download(ctx)
 	if err != nil {
 		return err
 	}
@@ -216,18 +216,18 @@ func (w *walker) download(ctx context.Context, s remotelog.StoredSegment, use fu
 
 // walk calls visit for each segment of a backup whose object has not been visited successfully before. visit reports whether it
 // downloaded the object. walk continues after a *remotelog.DamageError.
-func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.StoredSegment) (bool, error)) (Progress, error) {
+func (w *walker) walk(ctx context.Context, descriptor *Descriptor, visit func(remotelog.StoredSegment) (bool, error)) (Progress, error) {
 	options := remotelog.Options{Store: w.store, Sched: w.o.Sched}
 	if w.o.Workers == 1 {
 		options.Sched.Stepper = sched.Inline{}
 	}
 	storage := remotelog.New(options) // not closed, because that would close the caller's store
 
-	progress, problems := Progress{TotalBytes: d.Bytes()}, []Problem(nil)
+	progress, problems := Progress{TotalBytes: descriptor.Bytes()}, []Problem(nil)
 	// noteLocked adds damage to the problems, and returns the errors that end the walk.
 	noteLocked := func(key metadata.RemoteLogKey, err error) error {
 		if damage, ok := errors.AsType[*remotelog.DamageError](err); ok {
-			problems = append(problems, Problem{d.Image.TopicByID(key.TopicID).Name, key.Partition, damage})
+			problems = append(problems, Problem{descriptor.Image.TopicByID(key.TopicID).Name, key.Partition, damage})
 			return nil
 		}
 		if errors.Is(err, remotelog.ErrVersion) {
@@ -241,15 +241,15 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 		segment remotelog.StoredSegment
 	}
 
-	for partitions := range slices.Chunk(d.Partitions, walkPartitions) {
+	for partitions := range slices.Chunk(descriptor.Partitions, walkPartitions) {
 		// The segments are collected first, so that the workers can also share those of a single large partition.
 		var tasks []task
 		err := options.Sched.Parallel(len(partitions), w.o.Workers, func(i int) error {
 			p := &partitions[i]
-			for s, err := range storage.Log(d.StorageID, p.Key, p.Log).StoredSegments(ctx) {
+			for stored, err := range storage.Log(descriptor.StorageID, p.Key, p.Log).StoredSegments(ctx) {
 				w.mu.Lock()
 				if err == nil {
-					tasks = append(tasks, task{p.Key, s})
+					tasks = append(tasks, task{p.Key, stored})
 				}
 				err = noteLocked(p.Key, err)
 				w.mu.Unlock()
@@ -264,26 +264,26 @@ func (w *walker) walk(ctx context.Context, d *Descriptor, visit func(remotelog.S
 		}
 
 		err = options.Sched.Parallel(len(tasks), w.o.Workers, func(i int) (err error) {
-			t, downloaded := tasks[i], false
-			key := objectKey{d.StorageID, t.segment.Segment().Object}
+			current, downloaded := tasks[i], false
+			key := objectKey{descriptor.StorageID, current.segment.Segment().Object}
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if !w.visited[key] {
 				w.visited[key] = true // a restored topic shares objects with its original
 				w.mu.Unlock()
-				downloaded, err = visit(t.segment)
+				downloaded, err = visit(current.segment)
 				w.mu.Lock()
 				w.visited[key] = err == nil
 			}
 
-			progress.Objects, progress.Bytes = progress.Objects+1, progress.Bytes+t.segment.Segment().Bytes
+			progress.Objects, progress.Bytes = progress.Objects+1, progress.Bytes+current.segment.Segment().Bytes
 			if downloaded && err == nil {
-				progress.DownloadedObjects, progress.DownloadedBytes = progress.DownloadedObjects+1, progress.DownloadedBytes+t.segment.Size()
+				progress.DownloadedObjects, progress.DownloadedBytes = progress.DownloadedObjects+1, progress.DownloadedBytes+current.segment.Size()
 			}
 			if w.o.Progress != nil {
 				w.o.Progress(progress)
 			}
-			return noteLocked(t.key, err)
+			return noteLocked(current.key, err)
 		})
 		if err != nil {
 			return progress, err

@@ -46,23 +46,23 @@ func findObject(sorted []objstore.Object, name string) (objstore.Object, bool) {
 func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, published []objstore.Object) ([]*reference, error) {
 	var all []*reference
 	current, previous := map[string]bool{}, loggedObjects{}
-	mark := func(r *reference) error {
-		all, current[r.key] = append(all, r), true
-		return c.markReference(ctx, r, previous)
+	mark := func(ref *reference) error {
+		all, current[ref.key] = append(all, ref), true
+		return c.markReference(ctx, ref, previous)
 	}
 
-	for _, b := range image.Backups() {
-		r := &reference{key: catalog.PublishedName(c.storageID, b), backup: b, registered: true}
-		r.object, _ = findObject(published, r.key) // it need not be published yet
-		if err := mark(r); err != nil {
+	for _, backup := range image.Backups() {
+		ref := &reference{key: catalog.PublishedName(c.storageID, backup), backup: backup, registered: true}
+		ref.object, _ = findObject(published, ref.key) // it need not be published yet
+		if err := mark(ref); err != nil {
 			return nil, err
 		}
 	}
 
 	// A backup is published but not registered if it is newer than the image, or if the metadata was rolled back.
-	for _, o := range published {
-		if b, _ := catalog.ParsePublishedName(c.storageID, o.Name); !current[o.Name] { // listBackups has checked the name
-			if err := mark(&reference{key: o.Name, backup: b, object: o}); err != nil {
+	for _, object := range published {
+		if backup, _ := catalog.ParsePublishedName(c.storageID, object.Name); !current[object.Name] { // listBackups has checked the name
+			if err := mark(&reference{key: object.Name, backup: backup, object: object}); err != nil {
 				return nil, err
 			}
 		}
@@ -72,8 +72,8 @@ func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, publ
 	if err != nil {
 		return nil, err
 	}
-	for _, o := range holds {
-		if err := mark(&reference{key: o.Name, hold: true, object: o}); err != nil {
+	for _, object := range holds {
+		if err := mark(&reference{key: object.Name, hold: true, object: object}); err != nil {
 			return nil, err
 		}
 	}
@@ -82,39 +82,39 @@ func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, publ
 	return all, nil
 }
 
-// markReference adds the objects of r to c.backups, unless an earlier run has. It records damage in r, and returns other errors.
-func (c *Collector) markReference(ctx context.Context, r *reference, previous loggedObjects) error {
-	if owner := c.backups.owners[r.key]; owner != nil {
+// markReference adds the objects of ref to c.backups, unless an earlier run has. It records damage in ref, and returns other errors.
+func (c *Collector) markReference(ctx context.Context, ref *reference, previous loggedObjects) error {
+	if owner := c.backups.owners[ref.key]; owner != nil {
 		if owner.damaged { // the descriptor may have been repaired since
-			_, err := c.readDescriptor(ctx, r)
+			_, err := c.readDescriptor(ctx, ref)
 			if err != nil && !errors.Is(err, catalog.ErrDamaged) && !errors.Is(err, catalog.ErrNotFound) {
 				return err
 			}
-			owner.damaged = r.damaged || err != nil
+			owner.damaged = ref.damaged || err != nil
 		}
-		r.found, r.damaged = r.object.Name != "", owner.damaged // the store may have been replaced since
+		ref.found, ref.damaged = ref.object.Name != "", owner.damaged // the store may have been replaced since
 		return nil
 	}
 
-	d, err := c.readDescriptor(ctx, r)
+	descriptor, err := c.readDescriptor(ctx, ref)
 	var objects []remotelog.Object
 	if err == nil {
-		r.found = true
-		objects, err = c.objectsOf(ctx, d, previous)
+		ref.found = true
+		objects, err = c.objectsOf(ctx, descriptor, previous)
 	}
 
 	_, lost := errors.AsType[*remotelog.DamageError](err)
 	switch {
 	case errors.Is(err, catalog.ErrNotFound): // it was deleted after the listing
 	case lost || errors.Is(err, catalog.ErrDamaged):
-		r.damaged, r.err = true, err
+		ref.damaged, ref.err = true, err
 	case err != nil:
-		return fmt.Errorf("nothing can be deleted, because %v is unreadable: %w", r, err)
+		return fmt.Errorf("nothing can be deleted, because %v is unreadable: %w", ref, err)
 	default:
-		if !r.hold {
-			objects = append(objects, catalog.DataObject(r.backup))
+		if !ref.hold {
+			objects = append(objects, catalog.DataObject(ref.backup))
 		}
-		c.backups.add(&owner{key: r.key, damaged: r.damaged}, objects)
+		c.backups.add(&owner{key: ref.key, damaged: ref.damaged}, objects)
 	}
 	return nil
 }
@@ -122,24 +122,24 @@ func (c *Collector) markReference(ctx context.Context, r *reference, previous lo
 // readDescriptor reads both copies of a registered backup's descriptor, and returns an intact one. Restoring a cluster needs the
 // published copy, and restoring a topic the data object, so either being unreadable makes the backup damaged. A hold or an
 // unregistered backup is read only from the object that was listed.
-func (c *Collector) readDescriptor(ctx context.Context, r *reference) (*catalog.Descriptor, error) {
+func (c *Collector) readDescriptor(ctx context.Context, ref *reference) (*catalog.Descriptor, error) {
 	store := c.o.Storage.Store()
 	var published *catalog.Descriptor
-	if r.object.Name != "" {
+	if ref.object.Name != "" {
 		var err error
-		published, err = catalog.ReadObject(ctx, store, c.storageID, r.object)
-		r.found, r.damaged = !errors.Is(err, catalog.ErrNotFound), errors.Is(err, catalog.ErrDamaged)
-		if !r.registered || (err != nil && r.found && !r.damaged) {
+		published, err = catalog.ReadObject(ctx, store, c.storageID, ref.object)
+		ref.found, ref.damaged = !errors.Is(err, catalog.ErrNotFound), errors.Is(err, catalog.ErrDamaged)
+		if !ref.registered || (err != nil && ref.found && !ref.damaged) {
 			return published, err
 		}
 	}
 
-	d, err := catalog.Load(ctx, store, c.storageID, r.backup)
+	descriptor, err := catalog.Load(ctx, store, c.storageID, ref.backup)
 	if errors.Is(err, catalog.ErrDamaged) && published != nil {
-		r.damaged = true
+		ref.damaged = true
 		return published, nil
 	}
-	return d, err
+	return descriptor, err
 }
 
 // loggedObjects holds the objects of the remote log that was last read for each partition. Consecutive backups of an idle partition
@@ -152,32 +152,33 @@ type logObjects struct {
 }
 
 // objectsOf returns the objects that the partitions of a backup need, with duplicates.
-func (c *Collector) objectsOf(ctx context.Context, d *catalog.Descriptor, previous loggedObjects) (objects []remotelog.Object, _ error) {
-	changed := slices.DeleteFunc(slices.Clone(d.Partitions), func(p catalog.Partition) bool {
+func (c *Collector) objectsOf(ctx context.Context, descriptor *catalog.Descriptor, previous loggedObjects) (
+	objects []remotelog.Object, _ error) {
+	changed := slices.DeleteFunc(slices.Clone(descriptor.Partitions), func(p catalog.Partition) bool {
 		return p.Log.Empty() || (previous[p.Key] != nil && previous[p.Key].log == p.Log)
 	})
 
 	read := make([]*logObjects, len(changed))
 	err := c.o.Sched.Parallel(len(changed), concurrency, func(i int) error {
-		p, l := changed[i], &logObjects{log: changed[i].Log}
-		err := c.o.Storage.Log(c.storageID, p.Key, p.Log).Objects(ctx, func(o remotelog.Object) { l.objects = append(l.objects, o) })
+		p, log := changed[i], &logObjects{log: changed[i].Log}
+		err := c.o.Storage.Log(c.storageID, p.Key, p.Log).Objects(ctx, func(o remotelog.Object) { log.objects = append(log.objects, o) })
 		if err != nil {
-			return fmt.Errorf("%s-%d: %w", d.Image.TopicByID(p.Key.TopicID).Name, p.Key.Partition, err)
+			return fmt.Errorf("%s-%d: %w", descriptor.Image.TopicByID(p.Key.TopicID).Name, p.Key.Partition, err)
 		}
-		read[i] = l
+		read[i] = log
 		return nil
 	})
 	// Even after an error, the logs that were read are kept for the next backup.
-	for i, l := range read {
-		if l != nil {
-			previous[changed[i].Key] = l
+	for i, log := range read {
+		if log != nil {
+			previous[changed[i].Key] = log
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	for _, p := range d.Partitions {
+	for _, p := range descriptor.Partitions {
 		if !p.Log.Empty() {
 			objects = append(objects, previous[p.Key].objects...)
 		}
@@ -191,24 +192,24 @@ func (c *Collector) reportBackups(ctx context.Context, all []*reference, missing
 	// A coordinator with the wrong storage.url finds none of the descriptors. A store with an identity rejects its listings earlier.
 	rightStore := !c.state().StoreID.IsZero() || slices.ContainsFunc(all, func(r *reference) bool { return r.found })
 
-	for _, r := range all {
-		if !r.damaged && !missing[r.key] {
+	for _, ref := range all {
+		if !ref.damaged && !missing[ref.key] {
 			continue
 		}
-		names = append(names, r.String())
+		names = append(names, ref.String())
 		switch {
-		case incomplete != nil || r.err == nil: // only the first reason is returned, and damage need not leave the marks incomplete
+		case incomplete != nil || ref.err == nil: // only the first reason is returned, and damage need not leave the marks incomplete
 		case !rightStore:
-			incomplete = fmt.Errorf("the store has none of this cluster's backups; check that storage.url is the same on all brokers: %w", r.err)
+			incomplete = fmt.Errorf("the store has none of this cluster's backups; check that storage.url is the same on all brokers: %w", ref.err)
 		default:
-			incomplete = fmt.Errorf("nothing can be deleted until %v is repaired or deleted: %w", r, r.err)
+			incomplete = fmt.Errorf("nothing can be deleted until %v is repaired or deleted: %w", ref, ref.err)
 		}
 
-		if r.registered && !r.backup.Damaged && rightStore && c.o.MarkDamaged != nil {
+		if ref.registered && !ref.backup.Damaged && rightStore && c.o.MarkDamaged != nil {
 			// The next run repeats a failed request.
-			err := c.o.MarkDamaged(ctx, r.backup.ID)
+			err := c.o.MarkDamaged(ctx, ref.backup.ID)
 			c.o.Log.Error("A backup is damaged; brolga backup verify lists its missing and corrupt objects",
-				"backup", catalog.ListedName(r.backup), "flagged", err == nil)
+				"backup", catalog.ListedName(ref.backup), "flagged", err == nil)
 		}
 	}
 	return names, incomplete

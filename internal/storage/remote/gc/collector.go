@@ -74,18 +74,18 @@ type Collector struct {
 }
 
 // New returns a Collector. It does nothing until Step is called.
-func New(o Options) *Collector {
-	o.Interval = cmp.Or(o.Interval, time.Hour)
-	if o.Now == nil {
-		o.Now = time.Now
+func New(opts Options) *Collector {
+	opts.Interval = cmp.Or(opts.Interval, time.Hour)
+	if opts.Now == nil {
+		opts.Now = time.Now
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
 
-	c := &Collector{o: o}
-	if o.Metrics != nil {
-		o.Metrics.Collector.Set(func() metrics.CollectorState {
+	c := &Collector{o: opts}
+	if opts.Metrics != nil {
+		opts.Metrics.Collector.Set(func() metrics.CollectorState {
 			s := c.Status()
 			return metrics.CollectorState{Suspended: s.Contested, Failed: s.Error != "", MissingObjects: s.MissingObjects}
 		})

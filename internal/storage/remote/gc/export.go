@@ -87,9 +87,9 @@ func (c *Collector) refreshExport(ctx context.Context) error {
 
 // backedUp reports whether a recent backup has the records of the tiered partitions.
 func (c *Collector) backedUp(ctx context.Context, image *metadata.Image, published []objstore.Object) bool {
-	for _, b := range slices.Backward(image.Backups()) {
-		o, ok := findObject(published, catalog.PublishedName(c.storageID, b))
-		if !ok || !b.Complete || b.Damaged || b.Generation < image.Storage().Generation-1 {
+	for _, backup := range slices.Backward(image.Backups()) {
+		object, ok := findObject(published, catalog.PublishedName(c.storageID, backup))
+		if !ok || !backup.Complete || backup.Damaged || backup.Generation < image.Storage().Generation-1 {
 			continue
 		}
 		if image.RemoteLogCount() == 0 {
@@ -97,13 +97,14 @@ func (c *Collector) backedUp(ctx context.Context, image *metadata.Image, publish
 		}
 
 		// A newer topic, or one that backup.exclude.topics matches, can be recovered only from an export.
-		d, err := catalog.ReadObject(ctx, c.o.Storage.Store(), c.storageID, o)
+		descriptor, err := catalog.ReadObject(ctx, c.o.Storage.Store(), c.storageID, object)
 		if err != nil {
 			return false // an unnecessary export is harmless
 		}
 
 		for key, remote := range image.RemoteLogs() {
-			if p := d.Partition(key); (p == nil && !image.Restoring(key.TopicID, key.Partition)) || (p != nil && p.Excluded && !remote.Empty()) {
+			if p := descriptor.Partition(key); (p == nil && !image.Restoring(key.TopicID, key.Partition)) ||
+				(p != nil && p.Excluded && !remote.Empty()) {
 				return false
 			}
 		}

@@ -33,13 +33,13 @@ func (x *index) find(o remotelog.Object) (int, bool) {
 }
 
 // add adds an owner and its objects, which may be unsorted and have duplicates.
-func (x *index) add(o *owner, objects []remotelog.Object) {
+func (x *index) add(newOwner *owner, objects []remotelog.Object) {
 	slices.SortFunc(objects, compareObjects)
 	objects = slices.Compact(objects)
 	if x.owners == nil {
 		x.owners = map[string]*owner{}
 	}
-	x.owners[o.key] = o
+	x.owners[newOwner.key] = newOwner
 
 	// The two sorted lists are merged, and the sets are rebuilt. Objects that had the same set and that all gain the owner, or all do
 	// not, share one new set.
@@ -73,7 +73,7 @@ func (x *index) add(o *owner, objects []remotelog.Object) {
 				owners = slices.Clone(oldSets[c.set])
 			}
 			if c.added {
-				owners = append(owners, o)
+				owners = append(owners, newOwner)
 			}
 			set = int32(len(x.sets))
 			changed[c], x.sets = set, append(x.sets, owners)

@@ -138,10 +138,10 @@ func (c *Collector) RefreshOwner(ctx context.Context) error {
 
 // disown starts a generation in which all existing objects are too old to be taken for this cluster's latest uploads.
 func (c *Collector) disown(ctx context.Context) error {
-	id, newest := c.state().ID, int32(0)
-	err := c.o.Storage.Store().List(ctx, remotelog.DataPrefix(id), func(listed objstore.Object) error {
+	storageID, newest := c.state().ID, int32(0)
+	err := c.o.Storage.Store().List(ctx, remotelog.DataPrefix(storageID), func(listed objstore.Object) error {
 		// An implausibly high generation is ignored, because it would leave the counter little room to grow.
-		if o, ok := remotelog.ParseObject(id, listed.Name); ok && o.Generation < math.MaxInt32/2 {
+		if o, ok := remotelog.ParseObject(storageID, listed.Name); ok && o.Generation < math.MaxInt32/2 {
 			newest = max(newest, o.Generation)
 		}
 		return nil
@@ -161,11 +161,11 @@ func (c *Collector) disown(ctx context.Context) error {
 // the claim with its next token. Claim returns ErrNotCoordinator, or an error of the store or the controller.
 func (c *Collector) Claim(ctx context.Context) error {
 	image := c.o.Image()
-	id := image.Storage().ID
+	storageID := image.Storage().ID
 	if !c.coordinates(image) {
 		return ErrNotCoordinator
 	}
-	if id.IsZero() {
+	if storageID.IsZero() {
 		return nil
 	}
 
@@ -174,7 +174,7 @@ func (c *Collector) Claim(ctx context.Context) error {
 		return err
 	}
 
-	foreign, err := c.foreignTokens(ctx, id)
+	foreign, err := c.foreignTokens(ctx, storageID)
 	if err != nil || len(foreign) == 0 {
 		c.setStatus(func(s *adminapi.Collection) { s.Contested = s.Contested && err != nil })
 		return err
@@ -184,14 +184,14 @@ func (c *Collector) Claim(ctx context.Context) error {
 		return err
 	}
 
-	exports, err := c.list(ctx, catalog.BackupsPrefix(id))
+	exports, err := c.list(ctx, catalog.BackupsPrefix(storageID))
 	if err != nil {
 		return err
 	}
 	// An export from further along another metadata log would otherwise remain the newest.
 	end := c.o.Image().EndOffset()
 	exports = slices.DeleteFunc(exports, func(name string) bool {
-		offset, _, ok := catalog.ParseExportName(id, name)
+		offset, _, ok := catalog.ParseExportName(storageID, name)
 		return !ok || offset <= end
 	})
 

@@ -66,8 +66,8 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 	}
 
 	// The leader of a partition with a stale pointer may yet adopt uploads that nothing refers to now.
-	for key, p := range image.RemoteLogs() {
-		if p.Stale() {
+	for key, pointer := range image.RemoteLogs() {
+		if pointer.Stale() {
 			return fmt.Errorf("nothing can be deleted until the leader of %s-%d has searched for the uploads that the quorum recovery "+
 				"has missed", image.TopicByID(key.TopicID).Name, key.Partition)
 		}
@@ -82,22 +82,22 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 		return err
 	}
 
-	m, err := c.mark(ctx, image)
+	reachable, err := c.mark(ctx, image)
 	if err != nil {
 		return err
 	}
-	if m.references, err = c.markBackups(ctx, image, published); err != nil {
+	if reachable.references, err = c.markBackups(ctx, image, published); err != nil {
 		return err
 	}
-	m.listed = make([]bool, len(c.backups.objects))
+	reachable.listed = make([]bool, len(c.backups.objects))
 
-	candidates, expired, err := c.sweep(ctx, image.Storage(), m, started)
+	candidates, expired, err := c.sweep(ctx, image.Storage(), reachable, started)
 	if err != nil {
 		return err
 	}
 
 	// report fails if a manifest or a descriptor was unreadable. The objects that it lists would otherwise pass for garbage.
-	if err := c.report(ctx, image, m); err != nil {
+	if err := c.report(ctx, image, reachable); err != nil {
 		return err
 	}
 
@@ -119,8 +119,8 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 	}
 
 	if len(expired) > 0 {
-		c.o.Log.Info("Deleted unreferenced objects from the object store", "deleted", len(expired), "referenced", len(m.objects),
-			"inBackups", len(m.listed))
+		c.o.Log.Info("Deleted unreferenced objects from the object store", "deleted", len(expired), "referenced", len(reachable.objects),
+			"inBackups", len(reachable.listed))
 	}
 	c.runAt = started.Add(c.o.Interval)
 	c.setStatus(func(s *adminapi.Collection) { s.CompletedMs, s.Error = c.o.Now().UnixMilli(), "" })
@@ -129,24 +129,24 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 
 // mark reads all manifests. It continues after a damaged one, so that all of them are reported.
 func (c *Collector) mark(ctx context.Context, image *metadata.Image) (*marks, error) {
-	m := new(marks)
-	for key, p := range image.RemoteLogs() {
-		if !p.Empty() {
-			m.keys = append(m.keys, key)
+	reachable := new(marks)
+	for key, pointer := range image.RemoteLogs() {
+		if !pointer.Empty() {
+			reachable.keys = append(reachable.keys, key)
 		}
 	}
 
-	m.damaged = make([]error, len(m.keys))
+	reachable.damaged = make([]error, len(reachable.keys))
 	var mu sync.Mutex
-	err := c.o.Sched.Parallel(len(m.keys), concurrency, func(i int) error {
-		p, _ := image.RemoteLog(m.keys[i].TopicID, m.keys[i].Partition)
-		err := c.o.Storage.Log(c.storageID, m.keys[i], p).Objects(ctx, func(o remotelog.Object) {
+	err := c.o.Sched.Parallel(len(reachable.keys), concurrency, func(i int) error {
+		pointer, _ := image.RemoteLog(reachable.keys[i].TopicID, reachable.keys[i].Partition)
+		err := c.o.Storage.Log(c.storageID, reachable.keys[i], pointer).Objects(ctx, func(o remotelog.Object) {
 			mu.Lock()
 			defer mu.Unlock()
-			m.objects = append(m.objects, mark{Object: o, log: int32(i)})
+			reachable.objects = append(reachable.objects, mark{Object: o, log: int32(i)})
 		})
 		if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged {
-			m.damaged[i] = err
+			reachable.damaged[i] = err
 			return nil
 		}
 		return err
@@ -155,50 +155,50 @@ func (c *Collector) mark(ctx context.Context, image *metadata.Image) (*marks, er
 		return nil, err
 	}
 
-	slices.SortFunc(m.objects, func(a, b mark) int { return compareObjects(a.Object, b.Object) })
-	m.objects = slices.CompactFunc(m.objects, func(a, b mark) bool { return a.Object == b.Object })
-	return m, nil
+	slices.SortFunc(reachable.objects, func(a, b mark) int { return compareObjects(a.Object, b.Object) })
+	reachable.objects = slices.CompactFunc(reachable.objects, func(a, b mark) bool { return a.Object == b.Object })
+	return reachable, nil
 }
 
 // sweep lists the data objects. It returns the candidates, and those among them that are due for deletion. It leaves
 // objects with other names alone.
-func (c *Collector) sweep(ctx context.Context, state metadata.Storage, m *marks, now time.Time) (
+func (c *Collector) sweep(ctx context.Context, state metadata.Storage, reachable *marks, now time.Time) (
 	candidates map[remotelog.Object]candidate, expired []remotelog.Object, err error) {
 	candidates = map[remotelog.Object]candidate{}
 	err = c.o.Storage.Store().List(ctx, remotelog.DataPrefix(state.ID), func(listed objstore.Object) error {
-		o, ok := remotelog.ParseObject(state.ID, listed.Name)
+		object, ok := remotelog.ParseObject(state.ID, listed.Name)
 		if !ok {
 			return nil
 		}
 
 		// An object is recorded as listed in both sets, because report counts the others as missing.
-		j, backedUp := c.backups.find(o)
+		j, backedUp := c.backups.find(object)
 		if backedUp {
-			m.listed[j] = true
+			reachable.listed[j] = true
 		}
-		i, marked := m.find(o)
+		i, marked := reachable.find(object)
 		if marked {
-			m.objects[i].listed = true
+			reachable.objects[i].listed = true
 			return nil
 		}
 		if backedUp {
 			return nil
 		}
 
-		if o.Generation >= state.Generation-1 {
+		if object.Generation >= state.Generation-1 {
 			return nil // its upload may still be committed
 		}
 
-		first, known := c.candidates[o]
+		first, known := c.candidates[object]
 		// A backup that began in the generation of the first run may refer to a pointer that has been replaced since.
 		later := state.Generation > first.generation
 		switch {
 		case known && later && now.Sub(first.at) >= c.o.Interval:
-			candidates[o], expired = first, append(expired, o)
+			candidates[object], expired = first, append(expired, object)
 		case known && !first.at.After(now): // if the clock was set back, the wait starts again instead
-			candidates[o] = first
+			candidates[object] = first
 		case len(candidates) < maxCandidates:
-			candidates[o] = candidate{now, state.Generation}
+			candidates[object] = candidate{now, state.Generation}
 		}
 		return objstore.CheckMemory("the list of garbage", 100*int64(len(expired))) // a store may repeat an object
 	})
@@ -206,9 +206,9 @@ func (c *Collector) sweep(ctx context.Context, state metadata.Storage, m *marks,
 }
 
 // report publishes the missing objects. It returns an error if the marks are incomplete.
-func (c *Collector) report(ctx context.Context, image *metadata.Image, m *marks) (incomplete error) {
-	missing, affected := 0, make([]bool, len(m.keys))
-	for _, o := range m.objects {
+func (c *Collector) report(ctx context.Context, image *metadata.Image, reachable *marks) (incomplete error) {
+	missing, affected := 0, make([]bool, len(reachable.keys))
+	for _, o := range reachable.objects {
 		if !o.listed {
 			missing, affected[o.log] = missing+1, true
 		}
@@ -216,10 +216,10 @@ func (c *Collector) report(ctx context.Context, image *metadata.Image, m *marks)
 
 	owners := map[string]bool{} // keys of the backups and holds that lack an object
 	for i, o := range c.backups.objects {
-		if m.listed[i] {
+		if reachable.listed[i] {
 			continue
 		}
-		if _, counted := m.find(o.Object); !counted {
+		if _, counted := reachable.find(o.Object); !counted {
 			missing++
 		}
 		for _, owner := range c.backups.sets[o.set] {
@@ -228,20 +228,20 @@ func (c *Collector) report(ctx context.Context, image *metadata.Image, m *marks)
 	}
 
 	var names []string
-	for i, key := range m.keys {
-		if !affected[i] && m.damaged[i] == nil {
+	for i, key := range reachable.keys {
+		if !affected[i] && reachable.damaged[i] == nil {
 			continue
 		}
 		name := fmt.Sprintf("%s-%d", image.TopicByID(key.TopicID).Name, key.Partition)
 		if len(names) < maxDamaged {
 			names = append(names, name)
 		}
-		if incomplete == nil && m.damaged[i] != nil {
-			incomplete = fmt.Errorf("nothing can be deleted until %s is repaired with brolga storage repair: %w", name, m.damaged[i])
+		if incomplete == nil && reachable.damaged[i] != nil {
+			incomplete = fmt.Errorf("nothing can be deleted until %s is repaired with brolga storage repair: %w", name, reachable.damaged[i])
 		}
 	}
 
-	backups, err := c.reportBackups(ctx, m.references, owners)
+	backups, err := c.reportBackups(ctx, reachable.references, owners)
 	names, incomplete = append(names, backups[:min(len(backups), maxDamaged-len(names))]...), cmp.Or(incomplete, err)
 	if missing > c.Status().MissingObjects {
 		c.o.Log.Error("Objects are missing from the object store", "objects", missing, "affected", names)

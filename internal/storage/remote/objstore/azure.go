@@ -51,23 +51,23 @@ type Azure struct {
 }
 
 // NewAzure returns a store in Azure Blob Storage. It reads the environment, but contacts no server.
-func NewAzure(o AzureOptions) (*Azure, error) {
-	account, _, _ := strings.Cut(o.Host, ".")
-	if err := o.addEnvironment(account); err != nil {
+func NewAzure(opts AzureOptions) (*Azure, error) {
+	account, _, _ := strings.Cut(opts.Host, ".")
+	if err := opts.addEnvironment(account); err != nil {
 		return nil, err
 	}
-	endpoint, err := parseAzureEndpoint(cmp.Or(o.Endpoint, "https://"+strings.Replace(o.Host, ".dfs.", ".blob.", 1)), account)
+	endpoint, err := parseAzureEndpoint(cmp.Or(opts.Endpoint, "https://"+strings.Replace(opts.Host, ".dfs.", ".blob.", 1)), account)
 	if err != nil {
 		return nil, err
 	}
 
-	a := &Azure{container: *endpoint, root: "abfss://" + o.Container + "@" + o.Host, timeout: o.Timeout}
-	a.rangeReader = a.get
-	a.container.Path += "/" + o.Container
-	if o.Prefix != "" {
-		a.prefix = o.Prefix + "/"
+	store := &Azure{container: *endpoint, root: "abfss://" + opts.Container + "@" + opts.Host, timeout: opts.Timeout}
+	store.rangeReader = store.get
+	store.container.Path += "/" + opts.Container
+	if opts.Prefix != "" {
+		store.prefix = opts.Prefix + "/"
 	}
-	a.transport = &http.Transport{
+	store.transport = &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DisableCompression:  true,
 		MaxIdleConnsPerHost: idleConnections,
@@ -76,21 +76,21 @@ func NewAzure(o AzureOptions) (*Azure, error) {
 	}
 
 	switch {
-	case o.Key != "" && o.SASToken != "":
+	case opts.Key != "" && opts.SASToken != "":
 		err = errors.New("invalid Azure credentials: set either an account key or a SAS token, not both")
-	case o.Key != "":
-		a.authorize, err = sharedKeyAuthorizer(account, o.Key)
-	case o.SASToken != "":
-		a.authorize, err = sasAuthorizer(o.SASToken)
+	case opts.Key != "":
+		store.authorize, err = sharedKeyAuthorizer(account, opts.Key)
+	case opts.SASToken != "":
+		store.authorize, err = sasAuthorizer(opts.SASToken)
 	case endpoint.Scheme != "https":
 		err = errors.New("an Azure identity requires an https endpoint; for an emulator, set AZURE_STORAGE_KEY or storage.azure.account.key")
 	default:
-		a.authorize, err = identityAuthorizer(a.transport)
+		store.authorize, err = identityAuthorizer(store.transport)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return a, nil
+	return store, nil
 }
 
 // parseAzureEndpoint rejects the endpoint of another account, where objects would not be at the URL that the store reports.
@@ -160,8 +160,8 @@ func (a *Azure) list(ctx context.Context, prefix string, recursive bool, fn func
 
 	var objects []Object
 	var marker string
-	read := func(r *http.Response) (err error) {
-		objects, marker, err = decodeAzurePage(r.Body)
+	read := func(resp *http.Response) (err error) {
+		objects, marker, err = decodeAzurePage(resp.Body)
 		if marker != "" && marker == query.Get("marker") {
 			return errors.New("the server repeats a page of the listing")
 		}
@@ -209,15 +209,15 @@ func decodeAzurePage(r io.Reader) (objects []Object, marker string, err error) {
 	for _, name := range page.Prefixes {
 		objects = append(objects, Object{Name: name})
 	}
-	for _, b := range page.Blobs {
-		if b.Type == "directory" || strings.HasSuffix(b.Name, "/") { // a hierarchical namespace lists directories as blobs
+	for _, blob := range page.Blobs {
+		if blob.Type == "directory" || strings.HasSuffix(blob.Name, "/") { // a hierarchical namespace lists directories as blobs
 			continue
 		}
-		modified, err := http.ParseTime(b.Modified)
-		if err != nil || b.Size < 0 {
-			return nil, "", fmt.Errorf("invalid listing: %.200q has no valid size or modification time", b.Name)
+		modified, err := http.ParseTime(blob.Modified)
+		if err != nil || blob.Size < 0 {
+			return nil, "", fmt.Errorf("invalid listing: %.200q has no valid size or modification time", blob.Name)
 		}
-		objects = append(objects, Object{Name: b.Name, Size: b.Size, Modified: modified})
+		objects = append(objects, Object{Name: blob.Name, Size: blob.Size, Modified: modified})
 	}
 	if slices.ContainsFunc(objects, func(o Object) bool { return len(o.Name) > maxKeyBytes }) {
 		return nil, "", fmt.Errorf("invalid listing: a name has more than %d bytes", maxKeyBytes)
@@ -236,7 +236,7 @@ type azureRequest struct {
 
 // do sends a request that transfers n bytes. Each attempt has its own deadline.
 func (a *Azure) do(ctx context.Context, verb string, n int, request *azureRequest) error {
-	for r := new(retrier); ; {
+	for retries := new(retrier); ; {
 		attempt, cancel := context.WithTimeoutCause(ctx, deadline(a.timeout, n), ErrTimeout)
 		retriable, err := a.send(attempt, request)
 		ended := context.Cause(attempt) // before cancel, which would become the cause
@@ -254,7 +254,7 @@ func (a *Azure) do(ctx context.Context, verb string, n int, request *azureReques
 		if !a.responded.Load() {
 			period = firstRetryPeriod
 		}
-		if !retriable || !r.again(ctx, attempts, period) {
+		if !retriable || !retries.again(ctx, attempts, period) {
 			return fmt.Errorf("failed to %s %s/%s: %w", verb, a.URL(), request.name, err)
 		}
 	}

@@ -72,21 +72,23 @@ func sharedKeyAuthorizer(account, encodedKey string) (func(*http.Request) error,
 
 // stringToSign follows https://learn.microsoft.com/rest/api/storageservices/authorize-with-shared-key. Its empty lines stand for
 // the standard headers that this package never sends.
-func stringToSign(account string, r *http.Request) string {
+func stringToSign(account string, req *http.Request) string {
 	length := ""
-	if r.ContentLength > 0 {
-		length = strconv.FormatInt(r.ContentLength, 10)
+	if req.ContentLength > 0 {
+		length = strconv.FormatInt(req.ContentLength, 10)
 	}
 
-	h, query := r.Header, r.URL.Query()
-	lines := []string{r.Method, "", "", length, h.Get("Content-MD5"), "", "", "", "", h.Get("If-None-Match"), "", h.Get("Range")}
-	for _, name := range slices.Sorted(maps.Keys(h)) {
+	header, query := req.Header, req.URL.Query()
+	lines := []string{
+		req.Method, "", "", length, header.Get("Content-MD5"), "", "", "", "", header.Get("If-None-Match"), "", header.Get("Range"),
+	}
+	for _, name := range slices.Sorted(maps.Keys(header)) {
 		if strings.HasPrefix(name, "X-Ms-") {
-			lines = append(lines, strings.ToLower(name)+":"+h.Get(name))
+			lines = append(lines, strings.ToLower(name)+":"+header.Get(name))
 		}
 	}
 
-	lines = append(lines, "/"+account+r.URL.EscapedPath())
+	lines = append(lines, "/"+account+req.URL.EscapedPath())
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		lines = append(lines, name+":"+query.Get(name))
 	}
@@ -134,7 +136,7 @@ func identityAuthorizer(transport http.RoundTripper) (func(*http.Request) error,
 	return id.authorize, nil
 }
 
-func (id *azureIdentity) authorize(r *http.Request) error {
+func (id *azureIdentity) authorize(req *http.Request) error {
 	// A renewal that is due runs in the background. The request waits for it only if there is no valid token.
 	renewed := id.renewal.DoChan("", id.renew)
 	if !id.token.Load().Valid() {
@@ -144,11 +146,11 @@ func (id *azureIdentity) authorize(r *http.Request) error {
 				return advised(ErrNoCredentials, fmt.Sprint("failed to get a token for an Azure identity: ", result.Err),
 					"check the identity, or set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN for this account")
 			}
-		case <-r.Context().Done():
-			return context.Cause(r.Context())
+		case <-req.Context().Done():
+			return context.Cause(req.Context())
 		}
 	}
-	id.token.Load().SetAuthHeader(r)
+	id.token.Load().SetAuthHeader(req)
 	return nil
 }
 
@@ -176,25 +178,25 @@ func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token
 		authority = "https://" + authority
 	}
 
-	c := clientcredentials.Config{
+	cfg := clientcredentials.Config{
 		ClientID:     os.Getenv("AZURE_CLIENT_ID"),
 		ClientSecret: os.Getenv("AZURE_CLIENT_SECRET"),
 		AuthStyle:    oauth2.AuthStyleInParams,
 		TokenURL:     strings.TrimSuffix(authority, "/") + "/" + tenant + "/oauth2/v2.0/token",
 		Scopes:       []string{azureResource + "/.default"},
 	}
-	if tenant == "" || c.ClientID == "" || !strings.HasPrefix(authority, "https://") {
+	if tenant == "" || cfg.ClientID == "" || !strings.HasPrefix(authority, "https://") {
 		return nil, errors.New("AZURE_TENANT_ID and AZURE_CLIENT_ID are required, and AZURE_AUTHORITY_HOST must be an https URL")
 	}
 
-	secret := c.ClientSecret
+	secret := cfg.ClientSecret
 	if secret == "" {
 		assertion, err := os.ReadFile(os.Getenv("AZURE_FEDERATED_TOKEN_FILE")) // every time, because Kubernetes rotates it
 		if err != nil {
 			return nil, err
 		}
 		secret = strings.TrimSpace(string(assertion))
-		c.EndpointParams = url.Values{
+		cfg.EndpointParams = url.Values{
 			"client_assertion":      {secret},
 			"client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"},
 		}
@@ -205,10 +207,10 @@ func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token
 		Transport:     limited(transport, "Microsoft Entra ID"),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	token, err := c.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
-	if e, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its own message may have the whole body
-		return nil, fmt.Errorf("HTTP %d %.300q", e.Response.StatusCode,
-			strings.ReplaceAll(e.ErrorDescription, secret, "[hidden]"))
+	token, err := cfg.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
+	if rejection, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its own message may have the whole body
+		return nil, fmt.Errorf("HTTP %d %.300q", rejection.Response.StatusCode,
+			strings.ReplaceAll(rejection.ErrorDescription, secret, "[hidden]"))
 	}
 	return token, err
 }

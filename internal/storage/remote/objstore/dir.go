@@ -36,13 +36,13 @@ func NewDir(root string, timeout time.Duration) *Dir {
 	return &Dir{root: filepath.Clean(root), timeout: timeout, calls: make(chan struct{}, maxDirCalls), sync: (*os.File).Sync}
 }
 
-// do runs op, which transfers n bytes. System calls cannot be cancelled, so op is abandoned at the deadline.
-func (d *Dir) do(ctx context.Context, verb, name string, n int, op func(path string) error) error {
+// do runs op, which transfers size bytes. System calls cannot be cancelled, so op is abandoned at the deadline.
+func (d *Dir) do(ctx context.Context, verb, name string, size int, op func(path string) error) error {
 	if !filepath.IsLocal("./" + name) {
 		return fmt.Errorf("invalid object name %q", name)
 	}
 
-	ctx, cancel := context.WithTimeoutCause(ctx, deadline(d.timeout, n), ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, deadline(d.timeout, size), ErrTimeout)
 	defer cancel()
 	path := filepath.Join(d.root, name)
 
@@ -148,18 +148,18 @@ func (d *Dir) write(ctx context.Context, name string, data []byte, publish func(
 			}
 		}
 
-		f, err := os.CreateTemp(temp, "")
+		file, err := os.CreateTemp(temp, "")
 		if err != nil {
 			return err
 		}
-		if _, err = f.Write(data); err == nil {
-			err = errors.Join(f.Chmod(0o640), d.sync(f))
+		if _, err = file.Write(data); err == nil {
+			err = errors.Join(file.Chmod(0o640), d.sync(file))
 		}
-		if err = errors.Join(err, f.Close()); err == nil {
-			err = publish(f.Name(), path)
+		if err = errors.Join(err, file.Close()); err == nil {
+			err = publish(file.Name(), path)
 		}
 		if err != nil {
-			_ = os.Remove(f.Name()) // List removes it later if this fails
+			_ = os.Remove(file.Name()) // List removes it later if this fails
 			return err
 		}
 
@@ -207,17 +207,17 @@ func (d *Dir) Read(ctx context.Context, name string, limit int64) ([]byte, error
 	return data, nil
 }
 
-func (d *Dir) read(ctx context.Context, name string, n int, use func(*os.File) error) error {
-	return d.do(ctx, "read", name, n, func(path string) error {
-		f, err := os.Open(path)
+func (d *Dir) read(ctx context.Context, name string, size int, use func(*os.File) error) error {
+	return d.do(ctx, "read", name, size, func(path string) error {
+		file, err := os.Open(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			return ErrNotFound
 		}
 		if err != nil {
 			return err
 		}
-		defer f.Close()
-		return use(f)
+		defer file.Close()
+		return use(file)
 	})
 }
 

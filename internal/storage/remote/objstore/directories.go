@@ -9,7 +9,7 @@ import (
 // Directories returns the sorted names of the directories directly under prefix, which is empty or ends with a slash. The names
 // have neither the prefix nor a slash, and may include directories that have no objects. For the stores of this package, the cost
 // does not depend on the number of objects in the directories; other stores are listed in full.
-func Directories(ctx context.Context, s Store, prefix string) (names []string, err error) {
+func Directories(ctx context.Context, store Store, prefix string) (names []string, err error) {
 	seen := map[string]bool{}
 	add := func(o Object) error {
 		if name, _, ok := strings.Cut(strings.TrimPrefix(o.Name, prefix), "/"); ok && name != "" && !seen[name] {
@@ -18,15 +18,15 @@ func Directories(ctx context.Context, s Store, prefix string) (names []string, e
 		return CheckMemory("the list of directories", int64(len(names))*maxKeyBytes)
 	}
 
-	switch s := s.(type) {
+	switch store := store.(type) {
 	case *Dir:
-		names, err = s.directories(ctx, prefix)
+		names, err = store.directories(ctx, prefix)
 	case *S3:
-		err = s.list(ctx, prefix, false, add)
+		err = store.list(ctx, prefix, false, add)
 	case *Azure:
-		err = s.list(ctx, prefix, false, add)
+		err = store.list(ctx, prefix, false, add)
 	default:
-		err = s.List(ctx, prefix, add)
+		err = store.List(ctx, prefix, add)
 	}
 
 	slices.Sort(names)

@@ -72,15 +72,15 @@ func (get rangeReader) Get(ctx context.Context, name string, off int64, buf []by
 	if len(buf) == 0 {
 		return nil // HTTP has no empty ranges
 	}
-	return get(ctx, name, off, int64(len(buf)), func(r *http.Response) error {
+	return get(ctx, name, off, int64(len(buf)), func(resp *http.Response) error {
 		// A server that ignores the Range header sends the object from its start.
-		if off > 0 && !strings.HasPrefix(r.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", off)) {
+		if off > 0 && !strings.HasPrefix(resp.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", off)) {
 			return errRangeIgnored
 		}
-		if r.ContentLength >= 0 && r.ContentLength < int64(len(buf)) {
+		if resp.ContentLength >= 0 && resp.ContentLength < int64(len(buf)) {
 			return ErrShort
 		}
-		if _, err := io.ReadFull(r.Body, buf); err != nil {
+		if _, err := io.ReadFull(resp.Body, buf); err != nil {
 			return fmt.Errorf("%w: %w", errBrokenResponse, err)
 		}
 		return nil
@@ -89,8 +89,8 @@ func (get rangeReader) Get(ctx context.Context, name string, off int64, buf []by
 
 // Read implements Backend. It requests one byte more than the limit, which reveals a larger object.
 func (get rangeReader) Read(ctx context.Context, name string, limit int64) (data []byte, err error) {
-	err = get(ctx, name, 0, limit+1, func(r *http.Response) (err error) {
-		data, err = readAll(r.Body, r.ContentLength, limit)
+	err = get(ctx, name, 0, limit+1, func(resp *http.Response) (err error) {
+		data, err = readAll(resp.Body, resp.ContentLength, limit)
 		return err
 	})
 	if errors.Is(err, ErrShort) { // an empty object has no ranges

@@ -56,7 +56,7 @@ func (r *retrier) again(ctx context.Context, attempts int, period time.Duration)
 }
 
 // again reports whether a request that has ended with err, as the client returned it, should be repeated. If so, it waits first.
-func (s *S3) again(ctx context.Context, r *retrier, err error) bool {
+func (s *S3) again(ctx context.Context, retries *retrier, err error) bool {
 	response, rejected := errors.AsType[minio.ErrorResponse](err)
 	broken := errors.Is(err, errBrokenResponse) || errors.Is(err, io.ErrUnexpectedEOF)
 	if err == nil || rejected || broken {
@@ -68,15 +68,15 @@ func (s *S3) again(ctx context.Context, r *retrier, err error) bool {
 	case err == nil, finalReadError(err), errors.Is(err, ErrNoCredentials):
 		return false
 	case response.Code == "ConditionalRequestConflict": // a concurrent write, which may yet fail, so the object need not exist
-		return r.again(ctx, httpAttempts, retryPeriod)
+		return retries.again(ctx, httpAttempts, retryPeriod)
 	case rejected && !transient(&response):
 		return false
 	case broken: // the client repeats a request only until the response has begun
-		return r.again(ctx, httpAttempts, retryPeriod)
+		return retries.again(ctx, httpAttempts, retryPeriod)
 	case !s.responded.Load():
-		return r.again(ctx, 1, firstRetryPeriod)
+		return retries.again(ctx, 1, firstRetryPeriod)
 	}
-	return r.again(ctx, 1, retryPeriod)
+	return retries.again(ctx, 1, retryPeriod)
 }
 
 // statusClientDisconnected is the nonstandard status of a server that believes that the client has closed the connection.
@@ -109,9 +109,9 @@ func transientStatus(status int) bool {
 	return false
 }
 
-func transient(r *minio.ErrorResponse) bool {
-	return transientStatus(r.StatusCode) ||
-		slices.Contains([]string{"RequestTimeout", "IncompleteBody", "BadDigest", "OperationAborted", "SlowDown"}, r.Code)
+func transient(response *minio.ErrorResponse) bool {
+	return transientStatus(response.StatusCode) ||
+		slices.Contains([]string{"RequestTimeout", "IncompleteBody", "BadDigest", "OperationAborted", "SlowDown"}, response.Code)
 }
 
 // retryFile runs op, and repeats it after the errors from which a network file system can recover.

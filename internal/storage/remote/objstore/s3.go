@@ -67,45 +67,45 @@ const (
 )
 
 // NewS3 returns a store on an S3-compatible server. It does not contact the server or look for credentials.
-func NewS3(o S3Options) (*S3, error) {
-	endpoint, err := url.Parse(cmp.Or(o.Endpoint, "https://s3.amazonaws.com"))
+func NewS3(opts S3Options) (*S3, error) {
+	endpoint, err := url.Parse(cmp.Or(opts.Endpoint, "https://s3.amazonaws.com"))
 	if err != nil || endpoint.Host == "" || (endpoint.Scheme != "http" && endpoint.Scheme != "https") {
 		return nil, errors.New("invalid S3 endpoint: expected http://host[:port] or https://host[:port]")
 	}
 
-	s := &S3{bucket: o.Bucket, timeout: o.Timeout}
-	s.rangeReader = s.get
-	if o.Prefix != "" {
-		s.prefix = o.Prefix + "/"
+	store := &S3{bucket: opts.Bucket, timeout: opts.Timeout}
+	store.rangeReader = store.get
+	if opts.Prefix != "" {
+		store.prefix = opts.Prefix + "/"
 	}
 
 	options := &minio.Options{
-		Secure: endpoint.Scheme == "https", Region: o.Region, MaxRetries: httpAttempts, Creds: newCredentials(&o),
+		Secure: endpoint.Scheme == "https", Region: opts.Region, MaxRetries: httpAttempts, Creds: newCredentials(&opts),
 	}
-	if s.transport, err = minio.DefaultTransport(options.Secure); err != nil {
+	if store.transport, err = minio.DefaultTransport(options.Secure); err != nil {
 		return nil, fmt.Errorf("failed to create the S3 client: %w", err)
 	}
-	s.transport.MaxIdleConnsPerHost = idleConnections
-	s.transport.ResponseHeaderTimeout = 0 // every request has its own deadline
-	options.Transport = limited(reconnectingTransport{s.transport}, "the object store")
+	store.transport.MaxIdleConnsPerHost = idleConnections
+	store.transport.ResponseHeaderTimeout = 0 // every request has its own deadline
+	options.Transport = limited(reconnectingTransport{store.transport}, "the object store")
 
-	if o.PathStyle != nil {
+	if opts.PathStyle != nil {
 		options.BucketLookup = minio.BucketLookupDNS
-		if *o.PathStyle {
+		if *opts.PathStyle {
 			options.BucketLookup = minio.BucketLookupPath
 		}
 	}
-	if o.KMSKey != "" {
-		if s.encryption, err = encrypt.NewSSEKMS(o.KMSKey, nil); err != nil {
+	if opts.KMSKey != "" {
+		if store.encryption, err = encrypt.NewSSEKMS(opts.KMSKey, nil); err != nil {
 			return nil, fmt.Errorf("invalid KMS key: %w", err)
 		}
 	}
 
-	if s.client.Client, err = minio.New(endpoint.Host, options); err != nil {
+	if store.client.Client, err = minio.New(endpoint.Host, options); err != nil {
 		return nil, fmt.Errorf("failed to create the S3 client: %w", err)
 	}
-	s.client.SetS3EnableDualstack(false) // VPC interface endpoints do not always resolve the dual-stack names
-	return s, nil
+	store.client.SetS3EnableDualstack(false) // VPC interface endpoints do not always resolve the dual-stack names
+	return store, nil
 }
 
 // limited bounds all responses except the ranges of objects, which are read into the caller's buffer. A page of a listing has up
@@ -147,12 +147,12 @@ func (s *S3) put(ctx context.Context, name string, data []byte, options minio.Pu
 
 // do sends a request that transfers n bytes. Each attempt has its own deadline.
 func (s *S3) do(ctx context.Context, verb, name string, n int, request func(context.Context) error) error {
-	for r := new(retrier); ; {
+	for retries := new(retrier); ; {
 		attempt, cancel := context.WithTimeoutCause(ctx, deadline(s.timeout, n), ErrTimeout)
 		err := request(attempt)
 		result := s.wrap(attempt, verb, name, err) // before cancel, which would become the cause of the error
 		cancel()
-		if !s.again(ctx, r, err) {
+		if !s.again(ctx, retries, err) {
 			return result
 		}
 	}
@@ -212,15 +212,15 @@ func (s *S3) List(ctx context.Context, prefix string, fn func(Object) error) err
 // After a transient error, a recursive listing continues behind its last key, and another one starts over.
 func (s *S3) list(ctx context.Context, prefix string, recursive bool, fn func(Object) error) error {
 	options := minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: recursive}
-	for r := new(retrier); ; {
+	for retries := new(retrier); ; {
 		cause, err := s.listOnce(ctx, prefix, options, func(o Object) error {
 			if recursive {
 				options.StartAfter = s.prefix + o.Name
-				*r = retrier{} // the listing has made progress, so the next failure gets all its retries
+				*retries = retrier{} // the listing has made progress, so the next failure gets all its retries
 			}
 			return fn(o)
 		})
-		if !s.again(ctx, r, cause) {
+		if !s.again(ctx, retries, cause) {
 			return err
 		}
 	}
@@ -235,18 +235,18 @@ func (s *S3) listOnce(ctx context.Context, prefix string, options minio.ListObje
 	timer := time.AfterFunc(timeout, func() { cancel(ErrTimeout) })
 	defer timer.Stop()
 
-	for o := range s.client.ListObjectsIter(ctx, s.bucket, options) {
-		if o.Err != nil {
-			return o.Err, s.wrap(ctx, "list", prefix, o.Err)
+	for listed := range s.client.ListObjectsIter(ctx, s.bucket, options) {
+		if listed.Err != nil {
+			return listed.Err, s.wrap(ctx, "list", prefix, listed.Err)
 		}
-		if len(o.Key) > maxKeyBytes {
+		if len(listed.Key) > maxKeyBytes {
 			err := fmt.Errorf("the store lists a key of more than %d bytes; check its address", maxKeyBytes)
 			return nil, s.wrap(ctx, "list", prefix, err)
 		}
 
 		timer.Stop()
-		if name, ok := strings.CutPrefix(o.Key, s.prefix); ok && name != "" {
-			if err := fn(Object{Name: name, Size: o.Size, Modified: o.LastModified}); err != nil {
+		if name, ok := strings.CutPrefix(listed.Key, s.prefix); ok && name != "" {
+			if err := fn(Object{Name: name, Size: listed.Size, Modified: listed.LastModified}); err != nil {
 				return nil, err
 			}
 		}
@@ -284,8 +284,8 @@ func (s *S3) wrap(ctx context.Context, verb, name string, err error) error {
 }
 
 // classify returns the error of this package that corresponds to a response, or nil.
-func classify(r *minio.ErrorResponse) error {
-	switch r.Code {
+func classify(response *minio.ErrorResponse) error {
+	switch response.Code {
 	case "NoSuchKey":
 		return ErrNotFound
 	case "PreconditionFailed":

@@ -68,36 +68,36 @@ func (l Log) sectionItem(at location, decode decodeFunc) *item {
 }
 
 // readSection returns a decoded section. It is not pinned, so the caller should not keep it while it waits.
-func readSection[T any](a access, at location, decode decodeFunc) (result T, err error) {
-	c, key := &a.s.cache, a.itemKey(at.Object, at.position)
+func readSection[T any](reader access, at location, decode decodeFunc) (result T, err error) {
+	cache, key := &reader.s.cache, reader.itemKey(at.Object, at.position)
 	var value any
-	var it *item
-	if a.mode != fresh {
-		it = c.pinLoaded(key)
+	var cached *item
+	if reader.mode != fresh {
+		cached = cache.pinLoaded(key)
 	}
 
 	switch {
-	case it != nil:
-		value = it.value
-		c.unpin(it, false)
-	case a.mode == cachedOnly:
+	case cached != nil:
+		value = cached.value
+		cache.unpin(cached, false)
+	case reader.mode == cachedOnly:
 		err = ErrPending
-	case a.mode == budgeted:
-		it = c.pin(key, false, func(func(itemKey) bool) *item { return a.sectionItem(at, decode) })
-		if err = a.await(it.done); err == nil {
-			value, err = it.value, it.err
+	case reader.mode == budgeted:
+		cached = cache.pin(key, false, func(func(itemKey) bool) *item { return reader.sectionItem(at, decode) })
+		if err = reader.await(cached.done); err == nil {
+			value, err = cached.value, cached.err
 		}
-		c.unpin(it, false)
+		cache.unpin(cached, false)
 	default: // direct or fresh
-		if value, err = a.downloadSection(a.ctx, at, decode); err == nil && a.mode == direct {
-			c.offer(key, value, sectionCost(at))
+		if value, err = reader.downloadSection(reader.ctx, at, decode); err == nil && reader.mode == direct {
+			cache.offer(key, value, sectionCost(at))
 		}
 	}
 
 	// The cache key does not include the kind of section, so a wrong location can find a value of another type.
 	result, ok := value.(T)
 	if err == nil && !ok {
-		err = corrupt("two kinds of sections have the same location in " + at.Name(a.storageID))
+		err = corrupt("two kinds of sections have the same location in " + at.Name(reader.storageID))
 	}
 	return result, err
 }
@@ -111,14 +111,14 @@ func footerDecoder(e entry) decodeFunc {
 // root returns the manifest that the pointer refers to. The remote log must not be empty.
 func (a access) root() (*manifest, error) {
 	at := locationOf(a.p.Manifest)
-	m, err := readSection[*manifest](a, at, manifestDecoder)
-	if err == nil && (m.last().end != a.p.EndOffset || m.base() > a.p.StartOffset) {
+	root, err := readSection[*manifest](a, at, manifestDecoder)
+	if err == nil && (root.last().end != a.p.EndOffset || root.base() > a.p.StartOffset) {
 		err = corrupt("the manifest in " + at.Name(a.storageID) + " has other offsets than its pointer")
 	}
-	if err == nil && m.inherited && !a.rewound {
+	if err == nil && root.inherited && !a.rewound {
 		err = corrupt("the manifest in " + at.Name(a.storageID) + " belongs to another topic")
 	}
-	return m, damage(err, a.p.StartOffset, a.p.EndOffset)
+	return root, damage(err, a.p.StartOffset, a.p.EndOffset)
 }
 
 // page returns the entries of a page, and checks that they match its summary.
@@ -162,7 +162,7 @@ func (a access) snapshot(e *entry) ([]byte, error) {
 
 // entries returns the segments that end after from and the log start offset, oldest first. If match is not nil, it skips
 // the pages and segments for which match returns false. The iteration may be continued after an unreadable page.
-func (a access) entries(m *manifest, from int64, match func(*span) bool) iter.Seq2[*entry, error] {
+func (a access) entries(root *manifest, from int64, match func(*span) bool) iter.Seq2[*entry, error] {
 	from = max(from, a.p.StartOffset)
 	wanted := func(s *span) bool { return s.end > from && (match == nil || match(s)) }
 	return func(yield func(*entry, error) bool) {
@@ -175,16 +175,16 @@ func (a access) entries(m *manifest, from int64, match func(*span) bool) iter.Se
 			return true
 		}
 
-		for i := range m.pages {
-			if !wanted(&m.pages[i].span) {
+		for i := range root.pages {
+			if !wanted(&root.pages[i].span) {
 				continue
 			}
-			entries, err := a.page(&m.pages[i])
+			entries, err := a.page(&root.pages[i])
 			if (err != nil && !yield(nil, err)) || !each(entries) {
 				return
 			}
 		}
-		each(m.entries)
+		each(root.entries)
 	}
 }
 
@@ -201,10 +201,10 @@ func (x extent) slice(blocks []block) []byte {
 }
 
 // extentItem returns an item for the first blocks, up to limit bytes (but at least one block) or the first cached one.
-func (l Log) extentItem(o Object, blocks []block, limit int, cached func(itemKey) bool) *item {
+func (l Log) extentItem(object Object, blocks []block, limit int, cached func(itemKey) bool) *item {
 	it := &item{class: unread}
 	for i, b := range blocks {
-		key := l.itemKey(o, b.position)
+		key := l.itemKey(object, b.position)
 		if i > 0 && (it.size+int64(b.length) > int64(limit) || cached(key)) {
 			break
 		}
@@ -213,39 +213,39 @@ func (l Log) extentItem(o Object, blocks []block, limit int, cached func(itemKey
 
 	it.size = int64(bufferSize(int(it.size)))
 	blocks = slices.Clone(blocks[:len(it.keys)]) // so that the footer can be freed
-	it.load = func() (any, int, error) { return l.downloadBlocks(l.s.ctx, o, blocks) }
+	it.load = func() (any, int, error) { return l.downloadBlocks(l.s.ctx, object, blocks) }
 	return it
 }
 
 // downloadBlocks returns the intact blocks at the start of blocks and their number. If there are fewer than requested, it
 // also returns the reason.
-func (l Log) downloadBlocks(ctx context.Context, o Object, blocks []block) (x extent, intact int, err error) {
+func (l Log) downloadBlocks(ctx context.Context, object Object, blocks []block) (verified extent, intact int, err error) {
 	last := blocks[len(blocks)-1]
 	position := blocks[0].position
 	buf := l.s.cache.buffers.get(int(last.position + last.length - position))
 
-	err = l.s.store.download(ctx, o.Name(l.storageID), position, buf, func(data []byte) error {
-		x, intact = extent{position, data[:0]}, 0
+	err = l.s.store.download(ctx, object.Name(l.storageID), position, buf, func(data []byte) error {
+		verified, intact = extent{position, data[:0]}, 0
 		for _, b := range blocks {
-			if checksum(data[len(x.data):][:b.length]) != b.crc {
+			if checksum(data[len(verified.data):][:b.length]) != b.crc {
 				return corrupt("CRC mismatch in a block")
 			}
-			x.data, intact = data[:len(x.data)+int(b.length)], intact+1
+			verified.data, intact = data[:len(verified.data)+int(b.length)], intact+1
 		}
 		return nil
 	})
 	if err != nil && (!errors.Is(err, ErrCorrupt) || errors.Is(err, objstore.ErrShort)) {
 		return extent{}, 0, err // a failed retry may have overwritten the blocks that were intact
 	}
-	return x, intact, err
+	return verified, intact, err
 }
 
-// pinBlocks returns the data of one or more of the first blocks, which are in segment e, and the pinned item that holds
+// pinBlocks returns the data of one or more of the first blocks, which are in segment seg, and the pinned item that holds
 // it. A download covers up to limit bytes.
-func (a access) pinBlocks(e *entry, blocks []block, limit int, throttled bool) (*item, []byte, error) {
-	c, key := &a.s.cache, a.itemKey(e.Object, blocks[0].position)
+func (a access) pinBlocks(seg *entry, blocks []block, limit int, throttled bool) (*item, []byte, error) {
+	cache, key := &a.s.cache, a.itemKey(seg.Object, blocks[0].position)
 	if a.mode == cachedOnly {
-		it := c.pinLoaded(key)
+		it := cache.pinLoaded(key)
 		if it == nil {
 			return nil, nil, ErrPending
 		}
@@ -253,24 +253,24 @@ func (a access) pinBlocks(e *entry, blocks []block, limit int, throttled bool) (
 	}
 
 	for {
-		it := c.pin(key, throttled, func(cached func(itemKey) bool) *item {
-			return a.extentItem(e.Object, blocks, limit, cached)
+		it := cache.pin(key, throttled, func(cached func(itemKey) bool) *item {
+			return a.extentItem(seg.Object, blocks, limit, cached)
 		})
 		err := a.await(it.done)
 		if err == nil {
-			x := it.value.(extent)
-			switch intactEnd := x.position + int32(len(x.data)); {
+			loaded := it.value.(extent)
+			switch intactEnd := loaded.position + int32(len(loaded.data)); {
 			case blocks[0].position < intactEnd:
-				return it, x.slice(blocks), nil
-			case blocks[0].position == intactEnd || x.data == nil: // this block is the corrupt one, or the request has failed
+				return it, loaded.slice(blocks), nil
+			case blocks[0].position == intactEnd || loaded.data == nil: // this block is the corrupt one, or the request has failed
 				err = it.err
 			default: // an earlier block of a shared download is corrupt, but this one may be intact, so it is requested again
 			}
 		}
 
-		c.unpin(it, false)
+		cache.unpin(it, false)
 		if err != nil {
-			return nil, nil, damage(err, e.base, blocks[0].end)
+			return nil, nil, damage(err, seg.base, blocks[0].end)
 		}
 	}
 }

@@ -63,85 +63,87 @@ func (a access) producersAfter(e *entry) (*commitlog.ProducerReplay, error) {
 // and adds one with a marker for each open transaction and a commitlog.ResetMarker. An empty remote log stays empty.
 //
 // The caller must keep l reachable until the pointer is committed. Objects of a failed call are left to garbage collection.
-func (l Log) Adopt(ctx context.Context, a Adoption) (metadata.RemoteLog, error) {
-	p := l.p
-	p.Version = 0
-	if p.Empty() {
-		p.LastEpoch = -1
-		return p, nil
+func (l Log) Adopt(ctx context.Context, adoption Adoption) (metadata.RemoteLog, error) {
+	next := l.p
+	next.Version = 0
+	if next.Empty() {
+		next.LastEpoch = -1
+		return next, nil
 	}
 
-	m, producers, err := l.access(ctx, direct).finalState()
+	manifest, producers, err := l.access(ctx, direct).finalState()
 	if err != nil {
 		return l.p, err
 	}
 
 	var markers [][]byte
-	for _, t := range producers.Open() {
-		end := batch.EndTxnMarker{Commit: a.Commits(t.ProducerID, t.ProducerEpoch), CoordinatorEpoch: t.CoordinatorEpoch}
-		markers = append(markers, batch.BuildMarker(t.ProducerID, t.ProducerEpoch, end, a.TimestampMs))
+	for _, txn := range producers.Open() {
+		end := batch.EndTxnMarker{Commit: adoption.Commits(txn.ProducerID, txn.ProducerEpoch), CoordinatorEpoch: txn.CoordinatorEpoch}
+		markers = append(markers, batch.BuildMarker(txn.ProducerID, txn.ProducerEpoch, end, adoption.TimestampMs))
 	}
-	markers = append(markers, commitlog.ResetMarker(a.TimestampMs))
+	markers = append(markers, commitlog.ResetMarker(adoption.TimestampMs))
 
 	// A segment has a limited number of abort markers, so very many open transactions need several.
-	epochs := []commitlog.EpochEntry{{Epoch: a.LeaderEpoch, StartOffset: p.EndOffset}}
+	epochs := []commitlog.EpochEntry{{Epoch: adoption.LeaderEpoch, StartOffset: next.EndOffset}}
 	for segment := range slices.Chunk(markers, maxSegmentAborts) {
-		b := builder{producers: producers, footer: footer{base: p.EndOffset, end: p.EndOffset}}
+		b := builder{producers: producers, footer: footer{base: next.EndOffset, end: next.EndOffset}}
 		for i, marker := range segment {
-			batch.SetBaseOffset(marker, p.EndOffset+int64(i))
-			batch.SetLeaderEpoch(marker, a.LeaderEpoch)
+			batch.SetBaseOffset(marker, next.EndOffset+int64(i))
+			batch.SetLeaderEpoch(marker, adoption.LeaderEpoch)
 			b.data = append(b.data, marker...)
 		}
-		if _, err := b.index(0, p.EndOffset+int64(len(segment))); err != nil {
+		if _, err := b.index(0, next.EndOffset+int64(len(segment))); err != nil {
 			return l.p, err
 		}
 
-		object, err := l.s.newObject(m, a.Generation)
+		object, err := l.s.newObject(manifest, adoption.Generation)
 		if err != nil {
 			return l.p, err
 		}
-		m = m.successor(p.StartOffset)
-		id := identity{metadata.RemoteLogKey{TopicID: a.TopicID, Partition: l.key.Partition}, object.ID}
-		if _, err := b.finish(m, epochs, id, a.Generation, l.s.o.Now().UnixMilli()); err != nil {
+		manifest = manifest.successor(next.StartOffset)
+		id := identity{metadata.RemoteLogKey{TopicID: adoption.TopicID, Partition: l.key.Partition}, object.ID}
+		if _, err := b.finish(manifest, epochs, id, adoption.Generation, l.s.o.Now().UnixMilli()); err != nil {
 			return l.p, err
 		}
 		if err := l.s.store.Put(ctx, object.Name(l.storageID), b.data); err != nil {
 			return l.p, advise(err)
 		}
 
-		e := m.last()
-		p.Manifest = metadata.ManifestLocation{Object: e.ID, Generation: e.Generation, Offset: e.manifest().position, Length: e.manifestLength}
-		p.EndOffset, p.Bytes, p.LastEpoch = e.end, p.Bytes+e.bytes, a.LeaderEpoch
+		entry := manifest.last()
+		next.Manifest = metadata.ManifestLocation{
+			Object: entry.ID, Generation: entry.Generation, Offset: entry.manifest().position, Length: entry.manifestLength,
+		}
+		next.EndOffset, next.Bytes, next.LastEpoch = entry.end, next.Bytes+entry.bytes, adoption.LeaderEpoch
 	}
-	return p, nil
+	return next, nil
 }
 
 // Scan calls fn for every batch that ends after the log start offset, in order, until fn returns an error. fn must not retain
 // the batch. Scan does not wait for the memory budget, and holds about 8 MiB of batches at a time.
 func (l Log) Scan(ctx context.Context, fn func(h batch.Header, raw []byte) error) error {
-	a := l.access(ctx, direct)
-	for e, err := range a.all(0) {
+	reader := l.access(ctx, direct)
+	for entry, err := range reader.all(0) {
 		if err != nil {
 			return err
 		}
-		f, err := a.footer(e)
+		footer, err := reader.footer(entry)
 		if err != nil {
 			return err
 		}
 
-		for blocks := range slices.Chunk(f.from(l.p.StartOffset), maxExtentBytes/blockBytes) {
-			x, _, err := l.downloadBlocks(ctx, e.Object, blocks)
+		for blocks := range slices.Chunk(footer.from(l.p.StartOffset), maxExtentBytes/blockBytes) {
+			extent, _, err := l.downloadBlocks(ctx, entry.Object, blocks)
 			if err != nil {
-				return damage(err, e.base, e.end)
+				return damage(err, entry.base, entry.end)
 			}
 
-			err = batch.ForEach(x.data, func(h batch.Header, raw []byte) error {
+			err = batch.ForEach(extent.data, func(h batch.Header, raw []byte) error {
 				if h.NextOffset() <= l.p.StartOffset {
 					return nil
 				}
 				return fn(h, raw)
 			})
-			l.s.cache.buffers.put(x.data)
+			l.s.cache.buffers.put(extent.data)
 			if err != nil {
 				return err
 			}

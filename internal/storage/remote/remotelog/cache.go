@@ -77,9 +77,9 @@ type cache struct {
 	starting  []func()           // downloads that were admitted while mu was held
 }
 
-func (c *cache) init(o *Options) {
+func (c *cache) init(opts *Options) {
 	// A quarter of the budget is left for evicted buffers that have been neither reused nor collected yet.
-	c.o, c.capacity, c.items = o, o.CacheBytes-o.CacheBytes/4, map[itemKey]*item{}
+	c.o, c.capacity, c.items = opts, opts.CacheBytes-opts.CacheBytes/4, map[itemKey]*item{}
 }
 
 func (c *cache) reserved() int64 {

@@ -62,14 +62,14 @@ func (s *Storage) checkObject(ctx context.Context, name string, content []byte) 
 		return nil, err
 	}
 
-	var all []objstore.Object
+	var others []objstore.Object
 	var own objstore.Object
 	err = s.o.Store.List(ctx, checkPrefix, func(o objstore.Object) error {
 		if o.Name == name {
 			own = o
 		} else if id, err := hex.DecodeString(strings.TrimPrefix(o.Name, checkPrefix)); err == nil && len(id) == len(content) &&
-			o.Size == int64(len(content)) && len(all) < 100 {
-			all = append(all, o)
+			o.Size == int64(len(content)) && len(others) < 100 {
+			others = append(others, o)
 		}
 		return nil
 	})
@@ -78,7 +78,7 @@ func (s *Storage) checkObject(ctx context.Context, name string, content []byte) 
 	}
 
 	// The age is relative to this check's object, so that only the store's clock matters.
-	for _, o := range all {
+	for _, o := range others {
 		if own.Modified.Sub(o.Modified) > checkMaxAge {
 			leftovers = append(leftovers, o.Name)
 		}
@@ -91,9 +91,9 @@ func (s *Storage) checkObject(ctx context.Context, name string, content []byte) 
 // still read the logs that it has uploaded itself.
 func (s *Storage) CheckShared(ctx context.Context, image *metadata.Image) error {
 	samples := map[int32][]metadata.RemoteLogKey{}
-	for key, p := range image.RemoteLogs() {
+	for key, pointer := range image.RemoteLogs() {
 		leader := image.TopicByID(key.TopicID).Partition(key.Partition).Leader
-		if !p.Empty() && len(samples[leader]) < checkedLogs {
+		if !pointer.Empty() && len(samples[leader]) < checkedLogs {
 			samples[leader] = append(samples[leader], key)
 		}
 	}
@@ -110,8 +110,8 @@ func (s *Storage) CheckShared(ctx context.Context, image *metadata.Image) error 
 // results in a *DamageError.
 func (s *Storage) findAnyManifest(ctx context.Context, image *metadata.Image, keys []metadata.RemoteLogKey) (err error) {
 	for _, key := range keys {
-		p, _ := image.RemoteLog(key.TopicID, key.Partition)
-		if _, err = s.Log(image.Storage().ID, key, p).access(ctx, fresh).root(); !errors.Is(err, ErrMissing) {
+		pointer, _ := image.RemoteLog(key.TopicID, key.Partition)
+		if _, err = s.Log(image.Storage().ID, key, pointer).access(ctx, fresh).root(); !errors.Is(err, ErrMissing) {
 			return err
 		}
 	}

@@ -58,34 +58,35 @@ func (f *footer) append(dst []byte, id identity) []byte {
 	})
 }
 
-// decodeFooter decodes the footer of the segment e, and checks that the two agree.
-func decodeFooter(b []byte, id identity, e *entry) (*footer, error) {
-	d, err := openSection(b, footerMagic, id)
+// decodeFooter decodes the footer of a segment, and checks that it agrees with the segment's entry.
+func decodeFooter(b []byte, id identity, seg *entry) (*footer, error) {
+	in, err := openSection(b, footerMagic, id)
 	if err != nil {
 		return nil, err
 	}
 
-	f := &footer{base: d.int64(), end: d.int64()}
-	f.blocks = make([]block, d.count(blockSize))
-	valid, bytes, end := true, int64(0), f.base
-	for i := range f.blocks {
-		b := block{e.position + int32(bytes), d.int32(), uint32(d.int32()), d.int64(), d.int64()}
-		valid = valid && b.length > 0 && b.end > end && b.end <= f.end
-		f.blocks[i], bytes, end = b, bytes+int64(b.length), b.end
+	result := &footer{base: in.int64(), end: in.int64()}
+	result.blocks = make([]block, in.count(blockSize))
+	valid, bytes, end := true, int64(0), result.base
+	for i := range result.blocks {
+		b := block{seg.position + int32(bytes), in.int32(), uint32(in.int32()), in.int64(), in.int64()}
+		valid = valid && b.length > 0 && b.end > end && b.end <= result.end
+		result.blocks[i], bytes, end = b, bytes+int64(b.length), b.end
 	}
 
-	f.aborted = make([]commitlog.AbortedTxn, d.count(abortedSize))
-	for i := range f.aborted {
-		t := commitlog.AbortedTxn{ProducerID: d.int64(), FirstOffset: d.int64(), LastOffset: d.int64(), LastStableOffset: d.int64()}
-		valid = valid && t.FirstOffset >= e.firstAborted && t.FirstOffset <= t.LastOffset && t.LastOffset >= f.base && t.LastOffset < f.end
-		f.aborted[i] = t
+	result.aborted = make([]commitlog.AbortedTxn, in.count(abortedSize))
+	for i := range result.aborted {
+		t := commitlog.AbortedTxn{ProducerID: in.int64(), FirstOffset: in.int64(), LastOffset: in.int64(), LastStableOffset: in.int64()}
+		valid = valid && t.FirstOffset >= seg.firstAborted && t.FirstOffset <= t.LastOffset &&
+			t.LastOffset >= result.base && t.LastOffset < result.end
+		result.aborted[i] = t
 	}
 
 	switch {
-	case f.base != e.base || f.end != e.end || bytes != e.bytes:
+	case result.base != seg.base || result.end != seg.end || bytes != seg.bytes:
 		return nil, corrupt("the segment has other offsets or another size than its manifest entry")
-	case !d.complete() || !valid:
+	case !in.complete() || !valid:
 		return nil, corrupt("malformed footer")
 	}
-	return f, nil
+	return result, nil
 }

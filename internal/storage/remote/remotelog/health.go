@@ -29,16 +29,16 @@ func (s *Storage) Health() Health {
 	s.store.mu.Lock()
 	defer s.store.mu.Unlock()
 
-	h := Health{LastSuccess: s.store.lastSuccess}
+	health := Health{LastSuccess: s.store.lastSuccess}
 	if s.store.outstanding > 0 {
-		h.Silent = s.store.o.Now().Sub(s.store.silentSince)
+		health.Silent = s.store.o.Now().Sub(s.store.silentSince)
 	}
-	for _, f := range s.store.failures {
-		if f.err != nil && (h.Err == nil || f.since.Before(h.Since)) {
-			h.Err, h.Since = advise(f.err), f.since
+	for _, failure := range s.store.failures {
+		if failure.err != nil && (health.Err == nil || failure.since.Before(health.Since)) {
+			health.Err, health.Since = advise(failure.err), failure.since
 		}
 	}
-	return h
+	return health
 }
 
 // advise adds what an operator should check to an error of the store.
@@ -103,13 +103,13 @@ func (s *observedStore) begin() (end func()) {
 	})
 }
 
-// record records the outcome of a request that transferred n bytes, and returns err.
-func (s *observedStore) record(op operation, n int, err error) error {
+// record records the outcome of a request that transferred size bytes, and returns err.
+func (s *observedStore) record(op operation, size int, err error) error {
 	m := s.o.Metrics
 	counters := [operations]*metrics.StoreOperation{&m.Put, &m.Get, &m.List, &m.Delete}[op]
 	counters.Requests.Inc()
 	if err == nil || errors.Is(err, ErrCorrupt) {
-		counters.Bytes.Add(int64(n))
+		counters.Bytes.Add(int64(size))
 	}
 	if errors.Is(err, context.Canceled) {
 		return err // it says nothing about the store
@@ -122,14 +122,14 @@ func (s *observedStore) record(op operation, n int, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.silentSince = now
-	switch f := &s.failures[op]; {
+	switch failure := &s.failures[op]; {
 	case err == nil:
-		f.err, s.lastSuccess = nil, now
+		failure.err, s.lastSuccess = nil, now
 	case errors.Is(err, ErrMissing): // it neither is a failure of the store nor ends one
-	case f.err == nil:
-		f.err, f.since = err, now
+	case failure.err == nil:
+		failure.err, failure.since = err, now
 	default:
-		f.err = err
+		failure.err = err
 	}
 	return err
 }

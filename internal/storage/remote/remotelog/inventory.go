@@ -144,9 +144,9 @@ func (v *Inventory) predecessor(ctx context.Context, o Object) (previous Object,
 }
 
 // readDamaged describes an object that has no head, or returns nil if it is no segment.
-func (v *Inventory) readDamaged(ctx context.Context, o Object) (*damagedObject, error) {
+func (v *Inventory) readDamaged(ctx context.Context, object Object) (*damagedObject, error) {
 	const tailBytes, descriptorMagic = 1 << 20, "BRBD"
-	size, name := v.sizes[o], o.Name(v.storageID)
+	size, name := v.sizes[object], object.Name(v.storageID)
 	if size < batch.HeaderSize {
 		return nil, nil
 	}
@@ -163,13 +163,13 @@ func (v *Inventory) readDamaged(ctx context.Context, o Object) (*damagedObject, 
 	}
 
 	// An intact footer still names the partition.
-	w := &damagedObject{Object: o}
-	if section := tail[findSection(tail, footerMagic, identity{object: o.ID}):]; len(section) > 0 {
+	damaged := &damagedObject{Object: object}
+	if section := tail[findSection(tail, footerMagic, identity{object: object.ID}):]; len(section) > 0 {
 		if f, _ := salvageFooter(section, identityIn(section)); f != nil {
-			w.key = identityIn(section).log
+			damaged.key = identityIn(section).log
 		}
 	}
-	return w, nil
+	return damaged, nil
 }
 
 // identityIn returns the identity in the header of a section, without verifying it.
@@ -179,12 +179,12 @@ func identityIn(section []byte) identity {
 }
 
 // readHead returns the head in a listed object, or nil if the object is not a segment or its manifest is corrupt.
-func (v *Inventory) readHead(ctx context.Context, o Object) (*head, error) {
+func (v *Inventory) readHead(ctx context.Context, object Object) (*head, error) {
 	const tailBytes = 4 << 10
-	size := v.sizes[o]
+	size := v.sizes[object]
 	tail := func(n int64) ([]byte, error) {
 		b := make([]byte, n)
-		return b, v.s.store.Get(ctx, o.Name(v.storageID), size-n, b)
+		return b, v.s.store.Get(ctx, object.Name(v.storageID), size-n, b)
 	}
 	for attempt := 0; attempt < corruptAttempts && size > sectionOverhead+entrySize; attempt++ {
 		// The end of the object states the length of the manifest. A long one takes a second request.
@@ -200,11 +200,11 @@ func (v *Inventory) readHead(ctx context.Context, o Object) (*head, error) {
 			return nil, err
 		}
 
-		m, id, err := trailingManifest(b)
+		manifest, id, err := trailingManifest(b)
 		if errors.Is(err, ErrVersion) {
 			return nil, err
-		} else if err == nil && m.last().Object == o {
-			return &head{id.log, m.pointer(m.last().manifest(), m.logStart()), m.last().uploadedMs}, nil
+		} else if err == nil && manifest.last().Object == object {
+			return &head{id.log, manifest.pointer(manifest.last().manifest(), manifest.logStart()), manifest.last().uploadedMs}, nil
 		}
 	}
 	return nil, nil

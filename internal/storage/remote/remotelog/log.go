@@ -25,8 +25,8 @@ type Log struct {
 }
 
 // Log returns the remote log of a partition. The pointer need not be committed.
-func (s *Storage) Log(storageID wire.UUID, key metadata.RemoteLogKey, p metadata.RemoteLog) Log {
-	return Log{s: s, storageID: storageID, key: key, p: p}
+func (s *Storage) Log(storageID wire.UUID, key metadata.RemoteLogKey, pointer metadata.RemoteLog) Log {
+	return Log{s: s, storageID: storageID, key: key, p: pointer}
 }
 
 // all returns the segments that end after from, or the error of reading the manifest.
@@ -83,22 +83,22 @@ func (l Log) SegmentCount(ctx context.Context) (count int64, err error) {
 		return 0, nil
 	}
 
-	a := l.access(ctx, direct)
-	m, err := a.root()
+	reader := l.access(ctx, direct)
+	root, err := reader.root()
 	if err != nil {
 		return 0, err
 	}
 
 	// Every page has pageEntries segments, so a page has to be read only if it starts below the log start offset.
-	partial := *m
-	partial.pages = slices.DeleteFunc(slices.Clone(m.pages), func(p page) bool { return p.base >= l.p.StartOffset })
-	for _, err := range a.entries(&partial, 0, nil) {
+	partial := *root
+	partial.pages = slices.DeleteFunc(slices.Clone(root.pages), func(p page) bool { return p.base >= l.p.StartOffset })
+	for _, err := range reader.entries(&partial, 0, nil) {
 		if err != nil {
 			return 0, err
 		}
 		count++
 	}
-	return count + int64(len(m.pages)-len(partial.pages))*pageEntries, nil
+	return count + int64(len(root.pages)-len(partial.pages))*pageEntries, nil
 }
 
 // Objects calls fn, at least once each, for all objects that the remote log needs. It bypasses the cache. After an error,
@@ -108,28 +108,28 @@ func (l Log) Objects(ctx context.Context, fn func(Object)) error {
 		return nil
 	}
 
-	a := l.access(ctx, fresh)
+	reader := l.access(ctx, fresh)
 	// The manifest and its pages are usually in the objects of segments, but a repair may have stored them separately.
 	fn(locationOf(l.p.Manifest).Object)
-	m, err := a.root()
+	root, err := reader.root()
 	if err != nil {
 		return err
 	}
 
-	for _, p := range m.pages {
+	for _, p := range root.pages {
 		if p.end > l.p.StartOffset {
 			fn(p.at.Object)
 		}
 	}
 
-	for e, err := range a.entries(m, 0, nil) {
+	for entry, err := range reader.entries(root, 0, nil) {
 		if err != nil {
 			return err
 		}
-		if e.placeholder() {
-			return l.placeholderError(e) // it is unknown which objects a repair will need
+		if entry.placeholder() {
+			return l.placeholderError(entry) // it is unknown which objects a repair will need
 		}
-		fn(e.Object)
+		fn(entry.Object)
 	}
 	return nil
 }
@@ -137,31 +137,31 @@ func (l Log) Objects(ctx context.Context, fn func(Object)) error {
 // WithStart returns the pointer with the log start offset raised to start. It reads the manifest unless the remote log
 // becomes empty, which it does if start is at or beyond its end.
 func (l Log) WithStart(ctx context.Context, start int64) (metadata.RemoteLog, error) {
-	p := l.p
+	old := l.p
 	switch {
-	case start <= p.StartOffset:
-		return p, nil
-	case start == p.EndOffset:
-		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: p.LastEpoch, Version: p.Version}, nil
-	case start > p.EndOffset:
+	case start <= old.StartOffset:
+		return old, nil
+	case start == old.EndOffset:
+		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: old.LastEpoch, Version: old.Version}, nil
+	case start > old.EndOffset:
 		// The leader epoch of an offset beyond the remote end is unknown.
-		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: -1, Version: p.Version}, nil
+		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: -1, Version: old.Version}, nil
 	}
 
 	l.p.StartOffset = start
-	a := l.access(ctx, direct)
-	m, err := a.root()
+	reader := l.access(ctx, direct)
+	root, err := reader.root()
 	if err == nil {
-		l.p.Bytes, err = a.bytes(m)
+		l.p.Bytes, err = reader.bytes(root)
 	}
 	if err != nil {
-		return p, err
+		return old, err
 	}
 	return l.p, nil
 }
 
 // bytes returns the size of the segments that are not wholly below the log start offset. It reads at most one page.
-func (a access) bytes(m *manifest) (total int64, err error) {
+func (a access) bytes(root *manifest) (total int64, err error) {
 	add := func(entries []entry) {
 		for _, e := range entries {
 			if e.end > a.p.StartOffset {
@@ -170,18 +170,18 @@ func (a access) bytes(m *manifest) (total int64, err error) {
 		}
 	}
 
-	for _, p := range m.pages {
-		if p.base >= a.p.StartOffset {
-			total += p.bytes
-		} else if p.end > a.p.StartOffset {
-			entries, err := a.page(&p)
+	for _, page := range root.pages {
+		if page.base >= a.p.StartOffset {
+			total += page.bytes
+		} else if page.end > a.p.StartOffset {
+			entries, err := a.page(&page)
 			if err != nil {
 				return 0, err
 			}
 			add(entries)
 		}
 	}
-	add(m.entries)
+	add(root.entries)
 	return total, nil
 }
 
@@ -199,26 +199,26 @@ func (l Log) StateAt(ctx context.Context, offset int64) (State, error) {
 		return State{Offset: l.p.EndOffset, Producers: commitlog.EmptyProducerSnapshot()}, nil
 	}
 
-	a := l.access(ctx, direct)
-	m, err := a.root()
+	reader := l.access(ctx, direct)
+	root, err := reader.root()
 	if err != nil {
 		return State{}, err
 	}
 
 	// Only the first segment that the iteration yields is needed.
-	e := m.last()
-	for e, err = range a.entries(m, min(offset, l.p.EndOffset)-1, nil) {
+	entry := root.last()
+	for entry, err = range reader.entries(root, min(offset, l.p.EndOffset)-1, nil) {
 		break
 	}
 	if err != nil {
 		return State{}, err
 	}
 
-	snapshot, err := a.snapshot(e)
+	snapshot, err := reader.snapshot(entry)
 	if err != nil {
 		return State{}, err
 	}
-	return State{Offset: e.end, Epochs: epochsIn(m.epochs, l.p.StartOffset, e.end), Producers: slices.Clone(snapshot)}, nil
+	return State{Offset: entry.end, Epochs: epochsIn(root.epochs, l.p.StartOffset, entry.end), Producers: slices.Clone(snapshot)}, nil
 }
 
 // Verify checks that this broker can read the segments that hold the offsets [from, to), by downloading the manifest and
@@ -232,12 +232,12 @@ func (l Log) Verify(ctx context.Context, from, to int64) error {
 		return nil
 	}
 
-	a := l.access(ctx, fresh)
-	for e, err := range a.all(from) {
+	reader := l.access(ctx, fresh)
+	for entry, err := range reader.all(from) {
 		if err == nil {
-			_, err = a.footer(e)
+			_, err = reader.footer(entry)
 		}
-		if err != nil || e.end >= to {
+		if err != nil || entry.end >= to {
 			return err
 		}
 	}
@@ -248,43 +248,43 @@ func (l Log) Verify(ctx context.Context, from, to int64) error {
 // finds, or is nil. It checks every manifest page, footer and snapshot, the batches in the first scrubBytes of the log, and
 // those of the segment that Damage reports. An error means that the search is incomplete.
 func (l Log) FindDamage(ctx context.Context, below, scrubBytes int64) (found *DamageError, _ error) {
-	a, known := l.access(ctx, fresh), l.Damage()
-	for e, err := range a.all(0) {
+	reader, known := l.access(ctx, fresh), l.Damage()
+	for entry, err := range reader.all(0) {
 		if err == nil {
-			if e.base >= below {
+			if entry.base >= below {
 				break
 			}
-			err = a.scrub(e, scrubBytes > 0 || (known != nil && known.From < e.end && known.To > e.base))
-			scrubBytes -= e.bytes
+			err = reader.scrub(entry, scrubBytes > 0 || (known != nil && known.From < entry.end && known.To > entry.base))
+			scrubBytes -= entry.bytes
 		}
 
-		d, damaged := errors.AsType[*DamageError](err)
+		damage, damaged := errors.AsType[*DamageError](err)
 		switch {
-		case err == nil, damaged && d.From >= below: // the segment is intact, or the unreadable page is beyond the range
+		case err == nil, damaged && damage.From >= below: // the segment is intact, or the unreadable page is beyond the range
 		case !damaged:
 			return nil, err
 		case found == nil:
-			found = &DamageError{From: max(d.From, l.p.StartOffset), To: d.To, Err: d.Err}
+			found = &DamageError{From: max(damage.From, l.p.StartOffset), To: damage.To, Err: damage.Err}
 		default:
-			found.To, found.Err = d.To, d.Err
+			found.To, found.Err = damage.To, damage.Err
 		}
 	}
 	return found, nil
 }
 
 // scrub reads a segment's footer, its snapshot and, optionally, its batches.
-func (a access) scrub(e *entry, batches bool) error {
-	f, err := a.footer(e)
+func (a access) scrub(seg *entry, batches bool) error {
+	footer, err := a.footer(seg)
 	if err == nil {
-		_, err = a.snapshot(e)
+		_, err = a.snapshot(seg)
 	}
 	if err != nil || !batches {
 		return err
 	}
 
-	for blocks := range slices.Chunk(f.blocks, maxExtentBytes/blockBytes) {
-		if _, _, err := a.downloadBlocks(a.ctx, e.Object, blocks); err != nil {
-			return damage(err, e.base, e.end)
+	for blocks := range slices.Chunk(footer.blocks, maxExtentBytes/blockBytes) {
+		if _, _, err := a.downloadBlocks(a.ctx, seg.Object, blocks); err != nil {
+			return damage(err, seg.base, seg.end)
 		}
 	}
 	return nil

@@ -161,60 +161,60 @@ func (d *decoder) span() (span, Object) {
 }
 
 func (m *manifest) append(dst []byte, id identity) []byte {
-	return appendSection(dst, manifestMagic, id, func(e *encoder) {
-		e.int64(m.firstUnstable)
-		e.int32(int32(len(m.epochs)))
+	return appendSection(dst, manifestMagic, id, func(out *encoder) {
+		out.int64(m.firstUnstable)
+		out.int32(int32(len(m.epochs)))
 		for _, epoch := range m.epochs {
-			e.int32(epoch.Epoch)
-			e.int64(epoch.StartOffset)
+			out.int32(epoch.Epoch)
+			out.int64(epoch.StartOffset)
 		}
 
-		e.int32(int32(len(m.pages)))
-		for _, p := range m.pages {
-			e.span(p.span, p.at.Object)
-			e.int32(p.at.position)
-			e.int32(p.at.length)
+		out.int32(int32(len(m.pages)))
+		for _, page := range m.pages {
+			out.span(page.span, page.at.Object)
+			out.int32(page.at.position)
+			out.int32(page.at.length)
 		}
 
-		e.int32(int32(len(m.entries)))
-		for _, s := range m.entries {
-			e.span(s.span, s.Object)
-			for _, v := range [...]int32{s.position, s.snapshotLength, s.footerLength, s.manifestLength} {
-				e.int32(v)
+		out.int32(int32(len(m.entries)))
+		for _, entry := range m.entries {
+			out.span(entry.span, entry.Object)
+			for _, v := range [...]int32{entry.position, entry.snapshotLength, entry.footerLength, entry.manifestLength} {
+				out.int32(v)
 			}
-			e.int64(s.uploadedMs)
+			out.int64(entry.uploadedMs)
 		}
 	})
 }
 
 func decodeManifest(b []byte, id identity) (*manifest, error) {
-	d, err := openSection(b, manifestMagic, id)
+	in, err := openSection(b, manifestMagic, id)
 	if err != nil {
 		return nil, err
 	}
 
-	m := &manifest{firstUnstable: d.int64(), inherited: topicOf(b) != id.log.TopicID}
-	m.epochs = make([]commitlog.EpochEntry, d.count(epochSize))
-	for i := range m.epochs {
-		m.epochs[i] = commitlog.EpochEntry{Epoch: d.int32(), StartOffset: d.int64()}
+	result := &manifest{firstUnstable: in.int64(), inherited: topicOf(b) != id.log.TopicID}
+	result.epochs = make([]commitlog.EpochEntry, in.count(epochSize))
+	for i := range result.epochs {
+		result.epochs[i] = commitlog.EpochEntry{Epoch: in.int32(), StartOffset: in.int64()}
 	}
 
-	m.pages = make([]page, d.count(pageSize))
-	for i := range m.pages {
-		s, o := d.span()
-		m.pages[i] = page{s, location{o, d.int32(), d.int32()}}
+	result.pages = make([]page, in.count(pageSize))
+	for i := range result.pages {
+		s, o := in.span()
+		result.pages[i] = page{s, location{o, in.int32(), in.int32()}}
 	}
 
-	m.entries = make([]entry, d.count(entrySize))
-	for i := range m.entries {
-		s, o := d.span()
-		m.entries[i] = entry{s, o, d.int32(), d.int32(), d.int32(), d.int32(), d.int64()}
+	result.entries = make([]entry, in.count(entrySize))
+	for i := range result.entries {
+		s, o := in.span()
+		result.entries[i] = entry{s, o, in.int32(), in.int32(), in.int32(), in.int32(), in.int64()}
 	}
 
-	if !d.complete() || !m.valid() {
+	if !in.complete() || !result.valid() {
 		return nil, corrupt("malformed manifest")
 	}
-	return m, nil
+	return result, nil
 }
 
 // valid reports whether the segments have neither gaps nor overlaps, the epochs increase and all lengths are in range.

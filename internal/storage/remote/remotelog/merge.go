@@ -26,21 +26,21 @@ func (l Log) UploadMerging(ctx context.Context, src Source, to int64, generation
 	return l.upload(ctx, src, to, generation, true)
 }
 
-// merge moves the last segments of m into b if they complete a run of small segments with it.
-func (a access) merge(m *manifest, b *builder) error {
-	limit, keep := a.s.o.SegmentBytes/mergeRun, len(m.entries)-(mergeRun-1)
-	if keep < 0 || len(b.data) > limit || len(b.footer.aborted)*abortedSize > maxSmallFooter {
+// merge moves the last segments of next into upload if they complete a run of small segments with it.
+func (a access) merge(next *manifest, upload *builder) error {
+	limit, keep := a.s.o.SegmentBytes/mergeRun, len(next.entries)-(mergeRun-1)
+	if keep < 0 || len(upload.data) > limit || len(upload.footer.aborted)*abortedSize > maxSmallFooter {
 		return nil
 	}
 
-	run := m.entries[keep:]
+	run := next.entries[keep:]
 	if slices.ContainsFunc(run, func(e entry) bool {
 		return e.position != 0 || e.bytes > int64(limit) || e.footerLength > maxSmallFooter
 	}) {
 		return nil
 	}
 
-	data, merged := []byte(mergedMagic), footer{base: run[0].base, end: b.footer.end}
+	data, merged := []byte(mergedMagic), footer{base: run[0].base, end: upload.footer.end}
 	// add appends the batches of one segment, and joins adjacent blocks while they fit into one.
 	add := func(batches []byte, f *footer) {
 		for _, block := range f.blocks {
@@ -63,12 +63,12 @@ func (a access) merge(m *manifest, b *builder) error {
 		}
 		add(object[:e.bytes], f)
 	}
-	add(b.data, &b.footer)
+	add(upload.data, &upload.footer)
 
-	b.data = data
-	b.position = int32(len(mergedMagic))
-	b.merged = b.footer.base - merged.base
-	b.footer = merged
-	m.entries = m.entries[:keep]
+	upload.data = data
+	upload.position = int32(len(mergedMagic))
+	upload.merged = upload.footer.base - merged.base
+	upload.footer = merged
+	next.entries = next.entries[:keep]
 	return nil
 }

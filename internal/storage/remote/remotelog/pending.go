@@ -73,95 +73,95 @@ func (p *pendingReads) count() int {
 	return p.running
 }
 
-// download returns the result of the pending read for q. If there is none yet, it returns ErrPending, and starts the read
+// download returns the result of the pending read for query. If there is none yet, it returns ErrPending, and starts the read
 // if necessary.
-func (l Log) download(q *Query, ready func()) (located, error) {
-	s, key := l.s, l.readKey(q)
-	p := &s.reads
+func (l Log) download(query *Query, ready func()) (located, error) {
+	storage, key := l.s, l.readKey(query)
+	reads := &storage.reads
 
-	p.mu.Lock()
-	r := p.byKey[key]
+	reads.mu.Lock()
+	read := reads.byKey[key]
 	switch {
-	case r == nil && len(p.byKey) >= maxPendingReads:
-		p.mu.Unlock()
+	case read == nil && len(reads.byKey) >= maxPendingReads:
+		reads.mu.Unlock()
 		return located{}, ErrBusy
-	case r == nil: // it is started below
-	case !r.done:
-		r.asked = s.o.Now()
-		r.waiters = append(r.waiters[max(0, len(r.waiters)+1-maxWaiters):], ready)
-		p.mu.Unlock()
+	case read == nil: // it is started below
+	case !read.done:
+		read.asked = storage.o.Now()
+		read.waiters = append(read.waiters[max(0, len(read.waiters)+1-maxWaiters):], ready)
+		reads.mu.Unlock()
 		return located{}, ErrPending
-	case r.err == nil && (r.found.final || r.manifest == l.p.Manifest): // the data of another pointer may lack aborted transactions
-		found := r.found
-		s.cache.pinAgain(found.item)
-		p.mu.Unlock()
+	case read.err == nil && (read.found.final || read.manifest == l.p.Manifest): // the data of another pointer may lack aborted transactions
+		found := read.found
+		storage.cache.pinAgain(found.item)
+		reads.mu.Unlock()
 		return found, nil
-	case r.err != nil && r.manifest == l.p.Manifest:
-		if r.reported.IsZero() {
-			r.reported = s.o.Now()
+	case read.err != nil && read.manifest == l.p.Manifest:
+		if read.reported.IsZero() {
+			read.reported = storage.o.Now()
 		}
-		if s.o.Now().Sub(r.reported).Abs() < errorTime {
-			p.mu.Unlock()
-			return located{}, r.err
+		if storage.o.Now().Sub(read.reported).Abs() < errorTime {
+			reads.mu.Unlock()
+			return located{}, read.err
 		}
 	}
 
 	// There is no read yet, or its result is for another pointer, or its error has been returned for long enough.
-	next := &pendingRead{manifest: l.p.Manifest, waiters: []func(){ready}, asked: s.o.Now(), slow: p.slow[key]}
-	p.byKey[key] = next
-	p.running++
-	p.mu.Unlock()
+	next := &pendingRead{manifest: l.p.Manifest, waiters: []func(){ready}, asked: storage.o.Now(), slow: reads.slow[key]}
+	reads.byKey[key] = next
+	reads.running++
+	reads.mu.Unlock()
 
-	p.discard(s, key, r)
-	query := *q
-	s.o.Sched.Go(func() { l.run(&query, next) })
+	reads.discard(storage, key, read)
+	queryCopy := *query
+	storage.o.Sched.Go(func() { l.run(&queryCopy, next) })
 	return located{}, ErrPending
 }
 
 // run performs a pending read and notifies its waiters.
-func (l Log) run(q *Query, r *pendingRead) {
-	s, key := l.s, l.readKey(q)
-	p := &s.reads
+func (l Log) run(query *Query, read *pendingRead) {
+	storage, key := l.s, l.readKey(query)
+	reads := &storage.reads
 
-	ctx, cancel := context.WithCancel(s.ctx)
+	ctx, cancel := context.WithCancel(storage.ctx)
 	defer cancel()
-	if !r.slow {
-		p.cancelIfIdle(s, key, r, cancel)
+	if !read.slow {
+		reads.cancelIfIdle(storage, key, read, cancel)
 	}
-	found, err := l.access(ctx, budgeted).locate(q)
+	found, err := l.access(ctx, budgeted).locate(query)
 
-	p.mu.Lock()
-	waiters, keep := r.waiters, minResultTime
-	if r.slow || err != nil {
-		keep = max(keep, resultTime-s.o.Now().Sub(r.asked).Abs())
+	reads.mu.Lock()
+	waiters, keep := read.waiters, minResultTime
+	if read.slow || err != nil {
+		keep = max(keep, resultTime-storage.o.Now().Sub(read.asked).Abs())
 	}
-	r.found = found
-	r.err = err
-	r.done = true
-	r.waiters = nil
-	p.running--
-	p.noteDamageLocked(key, err, s.o.Now())
-	p.mu.Unlock()
+	read.found = found
+	read.err = err
+	read.done = true
+	read.waiters = nil
+	reads.running--
+	reads.noteDamageLocked(key, err, storage.o.Now())
+	reads.mu.Unlock()
 
 	// If the read is still registered when the time is up, its reader has not collected the records.
-	s.o.Sched.AfterFunc(keep, func() {
-		p.mu.Lock()
-		if p.byKey[key] == r && err == nil {
-			p.markSlowLocked(key)
+	storage.o.Sched.AfterFunc(keep, func() {
+		reads.mu.Lock()
+		if reads.byKey[key] == read && err == nil {
+			reads.markSlowLocked(key)
 		}
-		p.mu.Unlock()
-		p.discard(s, key, r)
+		reads.mu.Unlock()
+		reads.discard(storage, key, read)
 	})
 	notify(waiters)
 }
 
 // cancelIfIdle notifies the waiters of an unfinished read after every idleTime, so that those who still want it repeat it.
 // If none has, it cancels the read. A request that the store has already received continues, and its result is cached.
-func (p *pendingReads) cancelIfIdle(s *Storage, key readKey, r *pendingRead, cancel func()) {
-	s.o.Sched.AfterFunc(idleTime, func() {
+func (p *pendingReads) cancelIfIdle(storage *Storage, key readKey, read *pendingRead, cancel func()) {
+	storage.o.Sched.AfterFunc(idleTime, func() {
 		p.mu.Lock()
-		waiters, idle := r.waiters, !r.done && len(r.waiters) == 0
-		r.waiters = nil
+		waiters, idle := read.waiters, !read.done && len(read.waiters) == 0
+		read.waiters = nil
 		if idle {
 			delete(p.byKey, key)
 			p.markSlowLocked(key)
@@ -171,7 +171,7 @@ func (p *pendingReads) cancelIfIdle(s *Storage, key readKey, r *pendingRead, can
 		if idle {
 			cancel()
 		} else if len(waiters) > 0 { // a finished read has none
-			p.cancelIfIdle(s, key, r, cancel)
+			p.cancelIfIdle(storage, key, read, cancel)
 			notify(waiters)
 		}
 	})
@@ -193,36 +193,36 @@ func notify(waiters []func()) {
 }
 
 // served discards the finished read for key, if there is one, because its reader has received the records up to next.
-func (p *pendingReads) served(s *Storage, key readKey, next int64) {
+func (p *pendingReads) served(storage *Storage, key readKey, next int64) {
 	p.mu.Lock()
-	r := p.byKey[key]
-	done := r != nil && r.done
+	read := p.byKey[key]
+	done := read != nil && read.done
 	delete(p.slow, key)
-	if done && r.slow {
+	if done && read.slow {
 		p.markSlowLocked(readKey{key.log, next, key.committed}) // the reader stays slow at its next offset
 	}
 	p.mu.Unlock()
 	if done {
-		p.discard(s, key, r)
+		p.discard(storage, key, read)
 	}
 }
 
-// discard releases the result of a finished read. It does nothing if r is nil or already discarded.
-func (p *pendingReads) discard(s *Storage, key readKey, r *pendingRead) {
-	if r == nil {
+// discard releases the result of a finished read. It does nothing if read is nil or already discarded.
+func (p *pendingReads) discard(storage *Storage, key readKey, read *pendingRead) {
+	if read == nil {
 		return
 	}
 
 	p.mu.Lock()
-	if p.byKey[key] == r {
+	if p.byKey[key] == read {
 		delete(p.byKey, key)
 	}
-	it := r.found.item
-	r.found = located{}
+	it := read.found.item
+	read.found = located{}
 	p.mu.Unlock()
 
 	if it != nil {
-		s.cache.unpin(it, false)
+		storage.cache.unpin(it, false)
 	}
 }
 

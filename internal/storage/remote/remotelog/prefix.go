@@ -24,8 +24,8 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 		return nil, 0, fmt.Errorf("offset %d: %w", offset-1, ErrNotCovered)
 	}
 
-	a := l.access(ctx, direct)
-	entries, remaining, err := a.entriesBefore(offset)
+	reader := l.access(ctx, direct)
+	entries, remaining, err := reader.entriesBefore(offset)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -39,10 +39,10 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 		}
 	}
 
-	p := &commitlog.Prefix{Base: max(entries[first].base, l.p.StartOffset), End: offset}
+	prefix := &commitlog.Prefix{Base: max(entries[first].base, l.p.StartOffset), End: offset}
 	if first > 0 {
 		// A snapshot describes the end of its segment, so the state at the start of the prefix is in the one before it.
-		if p.Producers, err = a.snapshot(entries[first-1]); err != nil {
+		if prefix.Producers, err = reader.snapshot(entries[first-1]); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -51,13 +51,13 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	}
 
 	entries = entries[first:]
-	p.Batches = make([][]byte, len(entries))
+	prefix.Batches = make([][]byte, len(entries))
 	footers := make([]*footer, len(entries))
 	err = l.s.o.Sched.Parallel(len(entries), prefixRequests, func(i int) error {
 		e := entries[i]
 		object, f, err := StoredSegment{l, *e}.download(ctx)
 		if err == nil {
-			p.Batches[i], footers[i] = object[e.position:][:e.bytes], f
+			prefix.Batches[i], footers[i] = object[e.position:][:e.bytes], f
 		}
 		return err
 	})
@@ -66,28 +66,28 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	}
 
 	for _, f := range footers {
-		p.Aborted = append(p.Aborted, f.aborted...)
+		prefix.Aborted = append(prefix.Aborted, f.aborted...)
 	}
-	return p, remaining, nil
+	return prefix, remaining, nil
 }
 
 // entriesBefore returns the last segments that start below offset: all of them, or more than pageEntries. It also returns the
 // size of the pages that it has skipped.
 func (a access) entriesBefore(offset int64) (entries []*entry, skipped int64, _ error) {
-	m, err := a.root()
+	root, err := a.root()
 	if err != nil {
 		return nil, 0, err
 	}
 
 	// A page is skipped only if the whole next one is before offset too.
 	var from int64
-	for i, p := range m.pages {
-		if i+1 < len(m.pages) && m.pages[i+1].end < offset && p.end > a.p.StartOffset {
+	for i, p := range root.pages {
+		if i+1 < len(root.pages) && root.pages[i+1].end < offset && p.end > a.p.StartOffset {
 			from, skipped = p.end, skipped+p.bytes
 		}
 	}
 
-	for e, err := range a.entries(m, from, func(s *span) bool { return s.base < offset }) {
+	for e, err := range a.entries(root, from, func(s *span) bool { return s.base < offset }) {
 		if err != nil {
 			return nil, 0, err
 		}

@@ -40,8 +40,8 @@ func noRecords(from, next int64) Records {
 	return Records{FirstOffset: from, NextOffset: next, Release: func() {}}
 }
 
-// Read returns batches, starting with the first one that ends after q.Offset. It may return fewer than fit into
-// q.MaxBytes.
+// Read returns batches, starting with the first one that ends after query.Offset. It may return fewer than fit into
+// query.MaxBytes.
 //
 // Read never blocks. If the batches are not cached, it starts a download and returns ErrPending. When the download has
 // ended, ready is called on another goroutine and must not block; the next Read at that offset then returns the batches or
@@ -50,27 +50,27 @@ func noRecords(from, next int64) Records {
 // same offset, so the caller needs a timeout.
 //
 // The other errors are ErrNotCovered, ErrBusy, *DamageError and those of the store.
-func (l Log) Read(q Query, ready func()) (Records, error) {
-	none := noRecords(q.Offset, q.Offset)
+func (l Log) Read(query Query, ready func()) (Records, error) {
+	none := noRecords(query.Offset, query.Offset)
 	switch {
-	case q.Offset < l.p.StartOffset || q.Offset >= l.p.EndOffset:
-		return none, fmt.Errorf("offset %d: %w", q.Offset, ErrNotCovered)
-	case q.Offset >= q.MaxOffset || (q.MaxBytes < batch.HeaderSize && !q.MinOneBatch):
+	case query.Offset < l.p.StartOffset || query.Offset >= l.p.EndOffset:
+		return none, fmt.Errorf("offset %d: %w", query.Offset, ErrNotCovered)
+	case query.Offset >= query.MaxOffset || (query.MaxBytes < batch.HeaderSize && !query.MinOneBatch):
 		return none, nil
 	}
 
-	found, err := l.access(l.s.ctx, cachedOnly).locate(&q)
+	found, err := l.access(l.s.ctx, cachedOnly).locate(&query)
 	// The usual error is ErrPending. The background read also runs into any other one, and records it.
 	if err != nil {
-		if found, err = l.download(&q, ready); err != nil {
+		if found, err = l.download(&query, ready); err != nil {
 			return none, err
 		}
 	}
 
-	records, err := found.records(&q, &l.s.cache)
+	records, err := found.records(&query, &l.s.cache)
 	if len(records.Bytes) > 0 {
-		l.s.reads.served(l.s, l.readKey(&q), records.NextOffset)
-		l.readAhead(q.Offset, &records)
+		l.s.reads.served(l.s, l.readKey(&query), records.NextOffset)
+		l.readAhead(query.Offset, &records)
 	}
 	return records, err
 }
@@ -89,67 +89,67 @@ type located struct {
 func (s *Storage) extentLimit() int { return int(min(maxExtentBytes, s.cache.capacity/16)) }
 
 // locate obtains everything that a read needs. It pins the data last, so that it never waits while it holds memory.
-func (a access) locate(q *Query) (located, error) {
-	m, err := a.root()
+func (a access) locate(query *Query) (located, error) {
+	root, err := a.root()
 	if err != nil {
 		return located{}, err
 	}
 
-	limit := min(q.MaxBytes, a.s.extentLimit())
-	e, blocks, err := a.blocksAt(m, q.Offset, limit)
+	limit := min(query.MaxBytes, a.s.extentLimit())
+	entry, blocks, err := a.blocksAt(root, query.Offset, limit)
 	if err != nil || len(blocks) == 0 {
 		return located{end: a.p.EndOffset, final: true}, err
 	}
 
 	end := blocks[len(blocks)-1].end
 	// A transaction that is still open at the remote end may be aborted by a later segment.
-	found := located{final: !q.Committed || m.firstUnstable >= end}
-	if q.Committed {
-		if found.aborted, err = a.abortedIn(m, q.Offset, end); err != nil {
+	found := located{final: !query.Committed || root.firstUnstable >= end}
+	if query.Committed {
+		if found.aborted, err = a.abortedIn(root, query.Offset, end); err != nil {
 			return located{}, err
 		}
 	}
 
-	found.item, found.data, err = a.pinBlocks(&e, blocks, limit, true)
+	found.item, found.data, err = a.pinBlocks(&entry, blocks, limit, true)
 	return found, err
 }
 
 // blocksAt returns copies of the first block that ends after offset, of enough of its successors for a read of limit bytes,
 // and of their segment's entry. Segments may have no such block if the topic used to be compacted.
-func (a access) blocksAt(m *manifest, offset int64, limit int) (entry, []block, error) {
-	for e, err := range a.entries(m, offset, func(s *span) bool { return s.bytes > 0 }) {
+func (a access) blocksAt(root *manifest, offset int64, limit int) (entry, []block, error) {
+	for current, err := range a.entries(root, offset, func(s *span) bool { return s.bytes > 0 }) {
 		if err != nil {
 			return entry{}, nil, err
 		}
-		f, err := a.footer(e)
+		footer, err := a.footer(current)
 		if err != nil {
 			return entry{}, nil, err
 		}
 
-		if blocks := f.from(offset); len(blocks) > 0 {
+		if blocks := footer.from(offset); len(blocks) > 0 {
 			// The first block does not count towards the limit, because the offset may be near its end.
 			n := 1
 			for ; n < len(blocks) && limit > 0; n++ {
 				limit -= int(blocks[n].length)
 			}
-			return *e, slices.Clone(blocks[:n]), nil
+			return *current, slices.Clone(blocks[:n]), nil
 		}
 	}
 	return entry{}, nil, nil
 }
 
 // abortedIn returns the aborted transactions that overlap [from, to). Their markers may be in any later segment.
-func (a access) abortedIn(m *manifest, from, to int64) ([]commitlog.AbortedTxn, error) {
+func (a access) abortedIn(root *manifest, from, to int64) ([]commitlog.AbortedTxn, error) {
 	var out []commitlog.AbortedTxn
-	for e, err := range a.entries(m, from, func(s *span) bool { return s.firstAborted < to }) {
+	for entry, err := range a.entries(root, from, func(s *span) bool { return s.firstAborted < to }) {
 		if err != nil {
 			return nil, err
 		}
-		f, err := a.footer(e)
+		footer, err := a.footer(entry)
 		if err != nil {
 			return nil, err
 		}
-		out = appendOverlapping(out, f.aborted, from, to)
+		out = appendOverlapping(out, footer.aborted, from, to)
 	}
 	return out, nil
 }
@@ -164,28 +164,28 @@ func appendOverlapping(dst, aborted []commitlog.AbortedTxn, from, to int64) []co
 }
 
 // records cuts the result of a read from the data. It passes the pin on to the result, or releases it.
-func (f *located) records(q *Query, c *cache) (Records, error) {
+func (f *located) records(query *Query, c *cache) (Records, error) {
 	if f.item == nil {
-		return noRecords(q.Offset, min(f.end, q.MaxOffset)), nil
+		return noRecords(query.Offset, min(f.end, query.MaxOffset)), nil
 	}
 
-	r, from, to := noRecords(q.Offset, q.Offset), 0, 0
+	result, from, to := noRecords(query.Offset, query.Offset), 0, 0
 	for to < len(f.data) {
-		h, raw, _, err := batch.Next(f.data[to:])
+		header, raw, _, err := batch.Next(f.data[to:])
 		if err != nil {
 			c.unpin(f.item, false)
-			return noRecords(q.Offset, q.Offset), damage(corrupt("invalid batch header"), q.Offset, r.NextOffset+1)
+			return noRecords(query.Offset, query.Offset), damage(corrupt("invalid batch header"), query.Offset, result.NextOffset+1)
 		}
 
 		isFirst := to == from
-		if h.NextOffset() <= q.Offset {
+		if header.NextOffset() <= query.Offset {
 			from += len(raw)
-		} else if h.NextOffset() > q.MaxOffset || (to+len(raw)-from > q.MaxBytes && !(isFirst && q.MinOneBatch)) {
+		} else if header.NextOffset() > query.MaxOffset || (to+len(raw)-from > query.MaxBytes && !(isFirst && query.MinOneBatch)) {
 			break
 		} else {
-			r.NextOffset = h.NextOffset()
+			result.NextOffset = header.NextOffset()
 			if isFirst {
-				r.FirstOffset = h.BaseOffset
+				result.FirstOffset = header.BaseOffset
 			}
 		}
 		to += len(raw)
@@ -193,13 +193,13 @@ func (f *located) records(q *Query, c *cache) (Records, error) {
 
 	if to == from {
 		c.unpin(f.item, false)
-		return r, nil
+		return result, nil
 	}
 
 	// f.data is a part of the extent, so the addresses show whether the result includes the extent's last byte.
 	it, all := f.item, f.item.value.(extent).data
 	exhausted := &f.data[to-1] == &all[len(all)-1]
-	r.Bytes, r.Aborted = f.data[from:to:to], appendOverlapping(nil, f.aborted, q.Offset, r.NextOffset)
-	r.Release = sync.OnceFunc(func() { c.unpin(it, exhausted) })
-	return r, nil
+	result.Bytes, result.Aborted = f.data[from:to:to], appendOverlapping(nil, f.aborted, query.Offset, result.NextOffset)
+	result.Release = sync.OnceFunc(func() { c.unpin(it, exhausted) })
+	return result, nil
 }

@@ -53,43 +53,43 @@ func (s *streams) advance(from, to streamKey, n int64, now time.Time) (before in
 // readAhead downloads what follows the records that a read at offset has returned. The window is as large as what the
 // reader has recently consumed, so a single fetch downloads nothing extra and a slow reader holds little memory. All
 // streams together use at most half the budget.
-func (l Log) readAhead(offset int64, r *Records) {
-	s, n := l.s, int64(len(r.Bytes))
-	before, streams := s.streams.advance(streamKey{l.key, offset}, streamKey{l.key, r.NextOffset}, n, s.o.Now())
-	window := min(before+n, maxReadAheadBytes, s.cache.capacity/2/int64(streams))
+func (l Log) readAhead(offset int64, records *Records) {
+	storage, size := l.s, int64(len(records.Bytes))
+	before, streams := storage.streams.advance(streamKey{l.key, offset}, streamKey{l.key, records.NextOffset}, size, storage.o.Now())
+	window := min(before+size, maxReadAheadBytes, storage.cache.capacity/2/int64(streams))
 
 	// A reader with small fetches is examined once per block.
-	if before == 0 || window < blockBytes || before/blockBytes == (before+n)/blockBytes || s.store.failing(getOp) {
+	if before == 0 || window < blockBytes || before/blockBytes == (before+size)/blockBytes || storage.store.failing(getOp) {
 		return
 	}
 
 	// Read must not block, so a missing manifest or footer is only requested here. A later call continues from there.
-	a := l.access(s.ctx, cachedOnly)
-	m, err := a.root()
+	reader := l.access(storage.ctx, cachedOnly)
+	root, err := reader.root()
 	if err != nil {
 		l.prefetchSection(locationOf(l.p.Manifest), manifestDecoder)
 		return
 	}
 
-	limit, segments := min(int(window/2), s.extentLimit()), 0
-	for e, err := range a.entries(m, r.NextOffset, nil) {
+	limit, segments := min(int(window/2), storage.extentLimit()), 0
+	for entry, err := range reader.entries(root, records.NextOffset, nil) {
 		if segments++; err != nil || segments > maxReadAheadSegments {
 			return
 		}
 
 		// The first footer beyond the window is downloaded too, so that the window does not stall at a segment boundary.
-		f, err := a.footer(e)
-		if (err != nil && !l.prefetchSection(e.footer(), footerDecoder(*e))) || window <= 0 {
+		footer, err := reader.footer(entry)
+		if (err != nil && !l.prefetchSection(entry.footer(), footerDecoder(*entry))) || window <= 0 {
 			return
 		}
 		if err != nil {
-			window -= e.bytes // its blocks are unknown until the footer arrives
+			window -= entry.bytes // its blocks are unknown until the footer arrives
 			continue
 		}
 
-		for blocks := f.from(r.NextOffset); len(blocks) > 0 && window > 0; blocks = blocks[1:] {
-			if !s.cache.prefetch(l.itemKey(e.Object, blocks[0].position), func(cached func(itemKey) bool) *item {
-				return l.extentItem(e.Object, blocks, limit, cached)
+		for blocks := footer.from(records.NextOffset); len(blocks) > 0 && window > 0; blocks = blocks[1:] {
+			if !storage.cache.prefetch(l.itemKey(entry.Object, blocks[0].position), func(cached func(itemKey) bool) *item {
+				return l.extentItem(entry.Object, blocks, limit, cached)
 			}) {
 				return
 			}

@@ -86,17 +86,17 @@ const maxRepairAttempts = 8
 // l's own after a dry run or if nothing can be improved. Existing objects are never modified.
 //
 // Repair holds about four segments in memory. A store that is unavailable results in an error, never in a loss.
-func (l Log) Repair(ctx context.Context, o RepairOptions) (metadata.RemoteLog, RepairPlan, error) {
+func (l Log) Repair(ctx context.Context, opts RepairOptions) (metadata.RemoteLog, RepairPlan, error) {
 	for attempt := 1; ; attempt++ {
-		r := &repairer{access: l.access(ctx, fresh), o: o, original: l}
-		p, err := r.run()
-		if d, ok := errors.AsType[*DamageError](err); ok && attempt < maxRepairAttempts {
-			o.Scrub = append(slices.Clip(o.Scrub), Range{From: d.From, To: d.To})
+		r := &repairer{access: l.access(ctx, fresh), o: opts, original: l}
+		pointer, err := r.run()
+		if damage, ok := errors.AsType[*DamageError](err); ok && attempt < maxRepairAttempts {
+			opts.Scrub = append(slices.Clip(opts.Scrub), Range{From: damage.From, To: damage.To})
 			continue
 		} else if err != nil {
 			return l.p, RepairPlan{}, advise(err)
 		}
-		return p, r.plan, nil
+		return pointer, r.plan, nil
 	}
 }
 
@@ -158,16 +158,16 @@ func (r *repairer) findSegments() (err error) {
 	}
 
 	for i := range r.segments {
-		s := &r.segments[i]
-		s.found = s.found || s.end > old.EndOffset
-		if s.placeholder() && i > 0 {
-			s.uploadedMs = r.segments[i-1].uploadedMs // its own is unknown
+		segment := &r.segments[i]
+		segment.found = segment.found || segment.end > old.EndOffset
+		if segment.placeholder() && i > 0 {
+			segment.uploadedMs = r.segments[i-1].uploadedMs // its own is unknown
 		}
 	}
 	return nil
 }
 
-func (r *repairer) note(damage error) { r.plan.Reason = cmp.Or(r.plan.Reason, damage.Error()) }
+func (r *repairer) note(cause error) { r.plan.Reason = cmp.Or(r.plan.Reason, cause.Error()) }
 
 // unknown returns a placeholder for the offsets [from, to), if there are any. o is the object that had the last of them, or zero.
 func (r *repairer) unknown(from, to int64, o Object) []segment {
@@ -181,17 +181,17 @@ func (r *repairer) unknown(from, to int64, o Object) []segment {
 }
 
 // expand returns the segments of a remote log from an offset on. It searches the store for those that the manifest fails to list.
-func (r *repairer) expand(a access, from int64) (all []segment, err error) {
-	if from >= a.p.EndOffset {
+func (r *repairer) expand(reader access, from int64) (all []segment, err error) {
+	if from >= reader.p.EndOffset {
 		return nil, nil
 	}
 
 	// search adds the segments of [base, end), whose entries an error has made unreadable. If that is not damage, it is returned.
-	search := func(damage error, base, end int64, last Object) error {
-		if !isDamage(damage) {
-			return damage
+	search := func(cause error, base, end int64, last Object) error {
+		if !isDamage(cause) {
+			return cause
 		}
-		r.note(damage)
+		r.note(cause)
 		found, err := r.search(max(from, base), end, last)
 		for _, s := range found {
 			s.found = true
@@ -200,33 +200,33 @@ func (r *repairer) expand(a access, from int64) (all []segment, err error) {
 		return err
 	}
 
-	m, err := a.root()
+	root, err := reader.root()
 	if err != nil {
-		err = search(err, from, a.p.EndOffset, locationOf(a.p.Manifest).Object)
+		err = search(err, from, reader.p.EndOffset, locationOf(reader.p.Manifest).Object)
 		return all, err
 	}
 
 	own := len(r.histories) // the index of this manifest's history
-	r.histories = append(r.histories, m.history())
-	if a.p == r.p {
-		r.pages = m.pages
+	r.histories = append(r.histories, root.history())
+	if reader.p == r.p {
+		r.pages = root.pages
 	}
 
-	all = r.unknown(from, m.base(), Object{}) // the manifest may start later
-	a.p.StartOffset = from
-	for e, err := range a.entries(m, from, nil) {
-		switch d, _ := errors.AsType[*DamageError](err); {
-		case d != nil: // a page
-			i := slices.IndexFunc(m.pages, func(p page) bool { return p.base == d.From })
-			err = search(err, d.From, d.To, m.pages[i].at.Object)
+	all = r.unknown(from, root.base(), Object{}) // the manifest may start later
+	reader.p.StartOffset = from
+	for entry, err := range reader.entries(root, from, nil) {
+		switch unreadable, _ := errors.AsType[*DamageError](err); {
+		case unreadable != nil: // a page
+			i := slices.IndexFunc(root.pages, func(p page) bool { return p.base == unreadable.From })
+			err = search(err, unreadable.From, unreadable.To, root.pages[i].at.Object)
 		case err != nil: // returned below
-		case e.placeholder():
-			r.histories[own].guessed = addRange(r.histories[own].guessed, e.base, e.end)
-			err = search(a.placeholderError(e), e.base, e.end, e.Object)
-		case e.base < from && from > r.start: // it overlaps its neighbor, so its batches must be copied
-			all = append(all, r.unknown(from, e.end, e.Object)...)
+		case entry.placeholder():
+			r.histories[own].guessed = addRange(r.histories[own].guessed, entry.base, entry.end)
+			err = search(reader.placeholderError(entry), entry.base, entry.end, entry.Object)
+		case entry.base < from && from > r.start: // it overlaps its neighbor, so its batches must be copied
+			all = append(all, r.unknown(from, entry.end, entry.Object)...)
 		default:
-			all = append(all, segment{entry: *e})
+			all = append(all, segment{entry: *entry})
 		}
 		if err != nil {
 			return nil, err
@@ -238,60 +238,60 @@ func (r *repairer) expand(a access, from int64) (all []segment, err error) {
 // search returns the segments of [from, to), which no manifest lists. last is the object that ends at to, or zero if that is unknown.
 // It follows the links between the objects back to an intact manifest.
 func (r *repairer) search(from, to int64, last Object) (tail []segment, err error) {
-	v := r.o.Inventory
-	if err := v.load(r.ctx); err != nil {
+	inventory := r.o.Inventory
+	if err := inventory.load(r.ctx); err != nil {
 		return nil, err
 	}
 
 	// Each step goes back by one object, and puts the offsets that it has explained in front of tail. to and last then describe what
 	// remains. The steps are limited, because the links could form a cycle.
-	var h *head
-	for o, steps := last, 0; !o.ID.IsZero() && steps <= len(v.objects); steps++ {
+	var intact *head
+	for object, steps := last, 0; !object.ID.IsZero() && steps <= len(inventory.objects); steps++ {
 		var previous Object
-		if previous, h, err = v.predecessor(r.ctx, o); err != nil {
+		if previous, intact, err = inventory.predecessor(r.ctx, object); err != nil {
 			return nil, err
 		}
 		// The topic ID is not compared, because a restored topic shares the objects of its original.
-		if h != nil && (h.key.Partition != r.key.Partition || h.p.EndOffset > to) {
-			h, previous = nil, Object{}
+		if intact != nil && (intact.key.Partition != r.key.Partition || intact.p.EndOffset > to) {
+			intact, previous = nil, Object{}
 		}
 
-		if o == last && h != nil {
+		if object == last && intact != nil {
 			break // all remaining offsets after the head belong to last, so it need not be downloaded
 		}
 
 		// No manifest states the offsets of this object, so they are taken from what is left of it.
-		remains, err := r.salvage(o, -1, to)
+		remains, err := r.salvage(object, -1, to)
 		if err != nil {
 			return nil, err
 		}
 		if len(remains.runs) > 0 {
 			base := max(from, remains.runs[0].from)
-			if h != nil {
-				base = max(from, h.p.EndOffset)
+			if intact != nil {
+				base = max(from, intact.p.EndOffset)
 			}
 			end := max(base, min(to, remains.runs[len(remains.runs)-1].to))
-			tail = slices.Concat(r.unknown(base, end, o), r.unknown(end, to, last), tail)
+			tail = slices.Concat(r.unknown(base, end, object), r.unknown(end, to, last), tail)
 			to, last = base, previous
 		}
 
-		if to <= from || linkIn(o) == (link{}) {
+		if to <= from || linkIn(object) == (link{}) {
 			return append(r.unknown(from, to, last), tail...), nil
-		} else if h != nil {
+		} else if intact != nil {
 			break
 		}
-		o = previous
+		object = previous
 	}
 
 	// Without a head, the links have ended before an intact manifest.
-	if h == nil {
-		if h, err = r.searchByEpoch(from, to, last); h == nil {
+	if intact == nil {
+		if intact, err = r.searchByEpoch(from, to, last); intact == nil {
 			return append(r.unknown(from, to, last), tail...), err
 		}
 	}
 
-	older, err := r.expand(r.open(h.p), from)
-	return slices.Concat(older, r.unknown(max(from, h.p.EndOffset), to, last), tail), err
+	older, err := r.expand(r.open(intact.p), from)
+	return slices.Concat(older, r.unknown(max(from, intact.p.EndOffset), to, last), tail), err
 }
 
 // searchByEpoch returns the newest upload in (from, to] whose leader epoch fits, or nil. It is for objects without links, and for
@@ -337,34 +337,34 @@ func (r *repairer) checkSegments() error {
 	}
 
 	for i := range r.segments {
-		s := &r.segments[i]
-		if s.damaged = failures[i] != nil; s.damaged {
+		segment := &r.segments[i]
+		if segment.damaged = failures[i] != nil; segment.damaged {
 			r.note(failures[i])
 			if errors.Is(failures[i], ErrCorrupt) {
-				r.plan.Corrupt = append(r.plan.Corrupt, s.Object)
+				r.plan.Corrupt = append(r.plan.Corrupt, segment.Object)
 			}
-			r.plan.Damaged = addRange(r.plan.Damaged, max(s.base, r.start), s.end)
-		} else if s.found {
-			r.plan.Found = addRange(r.plan.Found, max(s.base, r.start), s.end)
+			r.plan.Damaged = addRange(r.plan.Damaged, max(segment.base, r.start), segment.end)
+		} else if segment.found {
+			r.plan.Found = addRange(r.plan.Found, max(segment.base, r.start), segment.end)
 		}
 	}
 	return nil
 }
 
-func (r *repairer) check(e *entry) error {
+func (r *repairer) check(seg *entry) error {
 	switch {
-	case e.placeholder():
-		return r.placeholderError(e)
-	case slices.ContainsFunc(r.o.Scrub, func(s Range) bool { return s.From < e.end && s.To > e.base }):
-		_, err := StoredSegment{r.Log, *e}.Download(r.ctx)
+	case seg.placeholder():
+		return r.placeholderError(seg)
+	case slices.ContainsFunc(r.o.Scrub, func(s Range) bool { return s.From < seg.end && s.To > seg.base }):
+		_, err := StoredSegment{r.Log, *seg}.Download(r.ctx)
 		return err
-	case r.o.Probe || r.o.Inventory.lacks(e):
+	case r.o.Probe || r.o.Inventory.lacks(seg):
 		// The manifest is at the end of the object, so reading it also detects truncation.
-		_, err := readSection[*manifest](r.access, e.manifest(), manifestDecoder)
+		_, err := readSection[*manifest](r.access, seg.manifest(), manifestDecoder)
 		if err != nil {
-			return damage(err, e.base, e.end)
+			return damage(err, seg.base, seg.end)
 		}
-		return r.scrub(e, false)
+		return r.scrub(seg, false)
 	}
 	return nil
 }
@@ -393,20 +393,20 @@ func (r *repairer) planPatches() (map[int]int, error) {
 			continue
 		}
 
-		p := &patch{repairer: r, first: i, after: end}
-		if err := p.build(); errors.Is(err, errNoRoom) && end < len(r.segments) {
+		series := &patch{repairer: r, first: i, after: end}
+		if err := series.build(); errors.Is(err, errNoRoom) && end < len(r.segments) {
 			r.segments[end].damaged = true
 			continue
 		} else if err != nil {
 			return nil, err
 		}
 
-		r.plan.Lost = append(r.plan.Lost, p.lost...)
-		r.plan.Aborted = append(r.plan.Aborted, p.undecided...)
-		if len(p.lost) == 0 {
-			r.plan.Rebuilt = addRange(r.plan.Rebuilt, p.from, p.to)
+		r.plan.Lost = append(r.plan.Lost, series.lost...)
+		r.plan.Aborted = append(r.plan.Aborted, series.undecided...)
+		if len(series.lost) == 0 {
+			r.plan.Rebuilt = addRange(r.plan.Rebuilt, series.from, series.to)
 		}
-		if r.accepts(p.lost...) {
+		if r.accepts(series.lost...) {
 			patches[i] = end
 		}
 		i = end

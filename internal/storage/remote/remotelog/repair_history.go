@@ -104,24 +104,25 @@ func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
 	return r.addDamaged(best.p, generation)
 }
 
-// addDamaged extends p by the damaged uploads that follow it, if the local log does not show how far the partition had got. The
+// addDamaged extends a pointer by the damaged uploads that follow it, if the local log does not show how far the partition had got. The
 // manifest of the result is then unreadable.
-func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
-	for _, w := range r.o.Inventory.damaged {
+func (r *repairer) addDamaged(pointer metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
+	for _, damaged := range r.o.Inventory.damaged {
 		// If the footer is lost too, only the link shows to which partition the object belongs.
-		follows := !p.Empty() && linkIn(w.Object) == linkTo(locationOf(p.Manifest).Object)
-		if w.Generation < generation || (w.key != r.key && !(w.key.TopicID.IsZero() && follows)) || r.localHistory().end > p.EndOffset {
+		follows := !pointer.Empty() && linkIn(damaged.Object) == linkTo(locationOf(pointer.Manifest).Object)
+		if damaged.Generation < generation || (damaged.key != r.key && !(damaged.key.TopicID.IsZero() && follows)) ||
+			r.localHistory().end > pointer.EndOffset {
 			continue
 		}
 
-		remains, err := r.salvage(w.Object, p.EndOffset, math.MaxInt64)
+		remains, err := r.salvage(damaged.Object, pointer.EndOffset, math.MaxInt64)
 		if err != nil {
-			return p, err
+			return pointer, err
 		}
 
 		// There is no manifest at this location. Reading it fails as damage, which makes a repair search from this object.
-		next := p
-		next.Manifest = metadata.ManifestLocation{Object: w.ID, Generation: w.Generation, Length: sectionOverhead}
+		next := pointer
+		next.Manifest = metadata.ManifestLocation{Object: damaged.ID, Generation: damaged.Generation, Length: sectionOverhead}
 		for _, run := range remains.runs {
 			next.EndOffset = run.to
 			_ = batch.ForEach(run.data, func(h batch.Header, _ []byte) error { // they have been verified
@@ -132,45 +133,46 @@ func (r *repairer) addDamaged(p metadata.RemoteLog, generation int32) (metadata.
 
 		if remains.footer == nil {
 			next.EndOffset++ // the number of lost records is unknown, but the loss must be reported
-		} else if follows || remains.footer.base == p.EndOffset {
+		} else if follows || remains.footer.base == pointer.EndOffset {
 			next.EndOffset = remains.footer.end
 		} else {
 			continue
 		}
 
-		if next.EndOffset > p.EndOffset && next.LastEpoch >= p.LastEpoch && (!r.o.Leading || next.EndOffset <= r.o.HighWatermark) {
+		if next.EndOffset > pointer.EndOffset && next.LastEpoch >= pointer.LastEpoch && (!r.o.Leading || next.EndOffset <= r.o.HighWatermark) {
 			return r.addDamaged(next, generation)
 		}
 	}
-	return p, nil
+	return pointer, nil
 }
 
 // continues reports whether an upload extends the pointer without contradicting the local log.
-func (r *repairer) continues(h head) (bool, error) {
-	if h.p.EndOffset <= r.p.EndOffset || h.p.LastEpoch < r.p.LastEpoch || (r.o.Leading && h.p.EndOffset > r.o.HighWatermark) {
+func (r *repairer) continues(candidate head) (bool, error) {
+	if candidate.p.EndOffset <= r.p.EndOffset || candidate.p.LastEpoch < r.p.LastEpoch ||
+		(r.o.Leading && candidate.p.EndOffset > r.o.HighWatermark) {
 		return false, nil
 	}
 
-	upload := r.open(h.p)
-	m, err := upload.root()
-	if err != nil || differ(m.history().at(r.p.EndOffset-1), r.p.LastEpoch) {
+	upload := r.open(candidate.p)
+	root, err := upload.root()
+	if err != nil || differ(root.history().at(r.p.EndOffset-1), r.p.LastEpoch) {
 		return false, err
 	}
 
 	// A copy of the cluster writes other records in the same leader epochs. Unless the upload lists the pointer's own segment, the
 	// batches at the pointer's end are therefore compared too.
-	if !slices.ContainsFunc(m.entries, func(e entry) bool { return e.ID == r.p.Manifest.Object }) {
+	if !slices.ContainsFunc(root.entries, func(e entry) bool { return e.ID == r.p.Manifest.Object }) {
 		if forked, err := conflict(upload.readRun, r.readRun, r.p.EndOffset-1); forked || err != nil {
 			return false, err
 		}
 	}
 
 	local := r.localHistory()
-	last := min(local.end, h.p.EndOffset) - 1
-	if differ(local.at(last), m.history().at(last)) {
+	last := min(local.end, candidate.p.EndOffset) - 1
+	if differ(local.at(last), root.history().at(last)) {
 		// A replica that has not led yet may itself be the one that has diverged, but not in its committed records.
 		committed := min(last, r.o.HighWatermark-1)
-		return !r.o.Leading && !differ(local.at(committed), m.history().at(committed)) && h.p.LastEpoch > local.at(local.end-1), nil
+		return !r.o.Leading && !differ(local.at(committed), root.history().at(committed)) && candidate.p.LastEpoch > local.at(local.end-1), nil
 	}
 
 	forked, err := conflict(upload.readRun, r.readLocal, last)
@@ -198,10 +200,10 @@ func (r *repairer) choose(heads []head, limit int64) (*head, error) {
 	return nil, nil
 }
 
-// findFork returns an offset at which one of the others conflicts with h, or -1.
-func (r *repairer) findFork(h head, others []head) (int64, error) {
+// findFork returns an offset at which one of the others conflicts with upload, or -1.
+func (r *repairer) findFork(upload head, others []head) (int64, error) {
 	own := map[wire.UUID]bool{}
-	for e, err := range r.open(h.p).all(0) {
+	for e, err := range r.open(upload.p).all(0) {
 		if err == nil {
 			own[e.ID] = true
 		} else if !isDamage(err) {
@@ -213,8 +215,8 @@ func (r *repairer) findFork(h head, others []head) (int64, error) {
 		if own[other.p.Manifest.Object] {
 			continue // it is an earlier state of the same log
 		}
-		last := min(h.p.EndOffset, other.p.EndOffset) - 1
-		if forked, err := conflict(r.open(h.p).readRun, r.open(other.p).readRun, last); forked || err != nil {
+		last := min(upload.p.EndOffset, other.p.EndOffset) - 1
+		if forked, err := conflict(r.open(upload.p).readRun, r.open(other.p).readRun, last); forked || err != nil {
 			return last, err
 		}
 	}
@@ -248,32 +250,32 @@ type Later struct {
 // FindLater finds the uploads that followed an old pointer, as Repair does, but never writes to the store. generation is the garbage
 // collection generation of the pointer's metadata. The log start offset rises to that of the last upload. With allowDamaged, the
 // result may need a repair.
-func (l Log) FindLater(ctx context.Context, v *Inventory, generation int32, allowDamaged bool) (Later, error) {
+func (l Log) FindLater(ctx context.Context, inventory *Inventory, generation int32, allowDamaged bool) (Later, error) {
 	// The high watermark serves as a limit on the end offset. Each round lowers it to before the first damage that it has found.
-	r := &repairer{access: l.access(ctx, direct), o: RepairOptions{Inventory: v, Leading: true, HighWatermark: math.MaxInt64}}
+	r := &repairer{access: l.access(ctx, direct), o: RepairOptions{Inventory: inventory, Leading: true, HighWatermark: math.MaxInt64}}
 	for {
-		p, err := r.findLater(generation - 1) // the controller also accepts uploads of the previous generation
+		later, err := r.findLater(generation - 1) // the controller also accepts uploads of the previous generation
 		result := Later{l.p, r.plan.Forked || r.o.HighWatermark < math.MaxInt64}
-		if err != nil || p == l.p {
+		if err != nil || later == l.p {
 			return result, err
 		}
 
-		p.StartOffset = max(p.StartOffset, l.p.StartOffset)
-		usable := p.EndOffset
-		for e, err := range r.open(p).all(0) {
+		later.StartOffset = max(later.StartOffset, l.p.StartOffset)
+		usable := later.EndOffset
+		for entry, err := range r.open(later).all(0) {
 			if d, ok := errors.AsType[*DamageError](err); ok {
 				usable = min(usable, d.To-1)
 			} else if err != nil {
 				return result, err
-			} else if v.lacks(e) || e.placeholder() {
-				usable = min(usable, e.base)
+			} else if inventory.lacks(entry) || entry.placeholder() {
+				usable = min(usable, entry.base)
 			} else {
-				p.Bytes += e.bytes
+				later.Bytes += entry.bytes
 			}
 		}
 
-		if usable == p.EndOffset || allowDamaged {
-			result.Log = p
+		if usable == later.EndOffset || allowDamaged {
+			result.Log = later
 			return result, nil
 		}
 		r.o.HighWatermark = usable

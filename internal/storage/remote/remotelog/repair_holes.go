@@ -21,22 +21,22 @@ type evidence struct {
 
 // gatherEvidence reads the footers that have survived in the patch, and the producer state at or after its end.
 func (p *patch) gatherEvidence() (*evidence, error) {
-	e := new(evidence)
+	result := new(evidence)
 	for i := p.first; i < p.after; i++ {
-		r, err := p.remainsOf(i)
+		remains, err := p.remainsOf(i)
 		if err != nil {
 			return nil, err
 		}
 
-		s := p.segments[i]
-		if r.footer != nil {
-			e.aborted = append(e.aborted, r.footer.aborted...)
+		segment := p.segments[i]
+		if remains.footer != nil {
+			result.aborted = append(result.aborted, remains.footer.aborted...)
 		}
-		if r.footer == nil || r.footer.base > s.base || r.footer.end < s.end {
-			if s.placeholder() {
-				s.firstAborted = -1 // any transaction may have been aborted in it
+		if remains.footer == nil || remains.footer.base > segment.base || remains.footer.end < segment.end {
+			if segment.placeholder() {
+				segment.firstAborted = -1 // any transaction may have been aborted in it
 			}
-			e.unindexed = append(e.unindexed, s.span)
+			result.unindexed = append(result.unindexed, segment.span)
 		}
 	}
 
@@ -46,17 +46,17 @@ func (p *patch) gatherEvidence() (*evidence, error) {
 		next := &p.segments[p.after].entry
 		var f *footer
 		if f, err = p.footer(next); err == nil {
-			e.aborted = append(e.aborted, f.aborted...)
+			result.aborted = append(result.aborted, f.aborted...)
 			later, err = p.producersAfter(next)
 		}
 	}
 	if later != nil {
-		e.open = map[int64]int64{}
+		result.open = map[int64]int64{}
 		for _, t := range later.Open() {
-			e.open[t.ProducerID] = t.TxnStartOffset
+			result.open[t.ProducerID] = t.TxnStartOffset
 		}
 	}
-	return e, err
+	return result, err
 }
 
 // outcome is what happens to a transaction that is open at the start of a hole.
@@ -70,16 +70,16 @@ const (
 )
 
 // outcome determines the fate of a transaction that is open at the start of a hole.
-func (e *evidence) outcome(t commitlog.ProducerState, hole Range) outcome {
-	for _, a := range e.aborted {
-		if a.ProducerID == t.ProducerID && a.FirstOffset < hole.From && a.LastOffset >= hole.From {
-			if a.LastOffset >= hole.To {
+func (e *evidence) outcome(txn commitlog.ProducerState, hole Range) outcome {
+	for _, aborted := range e.aborted {
+		if aborted.ProducerID == txn.ProducerID && aborted.FirstOffset < hole.From && aborted.LastOffset >= hole.From {
+			if aborted.LastOffset >= hole.To {
 				return staysOpen
 			}
 			return aborts
 		}
 	}
-	if first, ok := e.open[t.ProducerID]; ok && first < hole.From {
+	if first, ok := e.open[txn.ProducerID]; ok && first < hole.From {
 		return staysOpen
 	}
 
@@ -88,10 +88,10 @@ func (e *evidence) outcome(t commitlog.ProducerState, hole Range) outcome {
 	if e.open == nil {
 		result = unknownOutcome
 	}
-	for _, s := range e.unindexed {
-		if s.end > hole.From && s.firstAborted == t.TxnStartOffset {
+	for _, span := range e.unindexed {
+		if span.end > hole.From && span.firstAborted == txn.TxnStartOffset {
 			return aborts
-		} else if s.end > hole.From && s.firstAborted < t.TxnStartOffset {
+		} else if span.end > hole.From && span.firstAborted < txn.TxnStartOffset {
 			result = unknownOutcome
 		}
 	}
@@ -123,12 +123,12 @@ func (p *patch) skip(to int64) (err error) {
 
 	hole := Range{From: p.b.footer.end, To: to}
 	var aborted, committed []commitlog.ProducerState
-	for _, t := range p.b.producers.Open() {
-		switch p.evidence.outcome(t, hole) {
+	for _, txn := range p.b.producers.Open() {
+		switch p.evidence.outcome(txn, hole) {
 		case aborts, unknownOutcome:
-			aborted = append(aborted, t)
+			aborted = append(aborted, txn)
 		case commits:
-			committed = append(committed, t)
+			committed = append(committed, txn)
 		case staysOpen: // it needs no marker
 		}
 	}
@@ -153,13 +153,13 @@ func (p *patch) skip(to int64) (err error) {
 	slices.SortStableFunc(aborted, func(a, b commitlog.ProducerState) int {
 		return cmp.Compare(p.evidence.nextStart(a.ProducerID, hole.From), p.evidence.nextStart(b.ProducerID, hole.From))
 	})
-	for i, t := range slices.Concat(aborted, committed) {
+	for i, txn := range slices.Concat(aborted, committed) {
 		offset := p.b.footer.end
-		if p.evidence.outcome(t, hole) == unknownOutcome {
-			p.undecided = append(p.undecided, commitlog.AbortedTxn{ProducerID: t.ProducerID, FirstOffset: t.TxnStartOffset, LastOffset: offset})
+		if p.evidence.outcome(txn, hole) == unknownOutcome {
+			p.undecided = append(p.undecided, commitlog.AbortedTxn{ProducerID: txn.ProducerID, FirstOffset: txn.TxnStartOffset, LastOffset: offset})
 		}
-		end := batch.EndTxnMarker{Commit: i >= len(aborted), CoordinatorEpoch: max(t.CoordinatorEpoch, 0)}
-		marker := batch.BuildMarker(t.ProducerID, t.ProducerEpoch, end, p.timestampMs)
+		end := batch.EndTxnMarker{Commit: i >= len(aborted), CoordinatorEpoch: max(txn.CoordinatorEpoch, 0)}
+		marker := batch.BuildMarker(txn.ProducerID, txn.ProducerEpoch, end, p.timestampMs)
 		if err := p.addNew(marker, offset); err != nil {
 			return err
 		}
@@ -177,13 +177,13 @@ func (p *patch) skip(to int64) (err error) {
 // withoutLaterCommits omits the transactions that need no new marker, because their producer's next one is a commit. It looks
 // from an offset up to the next hole or the end of the segment after the patch.
 func (p *patch) withoutLaterCommits(open []commitlog.ProducerState, offset int64) ([]commitlog.ProducerState, error) {
-	commits := map[int64]bool{}
-	scan := func(h batch.Header, raw []byte) error {
-		if _, seen := commits[h.ProducerID]; seen || !h.IsControl() || h.BaseOffset < offset {
+	nextIsCommit := map[int64]bool{}
+	scan := func(header batch.Header, raw []byte) error {
+		if _, seen := nextIsCommit[header.ProducerID]; seen || !header.IsControl() || header.BaseOffset < offset {
 			return nil
 		}
 		m, _, _, err := batch.ParseMarker(raw)
-		commits[h.ProducerID] = m.Commit
+		nextIsCommit[header.ProducerID] = m.Commit
 		return err
 	}
 
@@ -208,7 +208,7 @@ func (p *patch) withoutLaterCommits(open []commitlog.ProducerState, offset int64
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(open, func(t commitlog.ProducerState) bool { return commits[t.ProducerID] }), nil
+	return slices.DeleteFunc(open, func(t commitlog.ProducerState) bool { return nextIsCommit[t.ProducerID] }), nil
 }
 
 // widen also abandons the batch at the end of a hole that is too small for its markers.
@@ -217,13 +217,13 @@ func (p *patch) widen(to int64) error {
 		return errNoRoom
 	}
 
-	h, err := source(p.nextRun).batchAt(to)
+	header, err := source(p.nextRun).batchAt(to)
 	if err != nil {
 		return err
 	}
 	to++ // if compaction has removed the batch, only that offset is abandoned
-	if h != nil {
-		to = h.NextOffset()
+	if header != nil {
+		to = header.NextOffset()
 	}
 
 	// Another hole may follow directly.

@@ -82,10 +82,10 @@ func (p *patch) build() error {
 // remainsOf returns the intact parts of the ith segment. Only the last result is kept, because it holds the whole object.
 func (p *patch) remainsOf(i int) (_ *remains, err error) {
 	if p.current == nil || p.salvaged != i {
-		s := &p.segments[i]
+		segment := &p.segments[i]
 		p.salvaged = i
-		p.current, err = p.salvage(s.Object, s.base, s.end)
-		if err == nil && p.current.contradicts(&s.entry) {
+		p.current, err = p.salvage(segment.Object, segment.base, segment.end)
+		if err == nil && p.current.contradicts(&segment.entry) {
 			p.current = new(remains)
 		}
 	}
@@ -115,11 +115,11 @@ func (p *patch) nextRun(offset int64) (run, error) {
 	// try consults the sources in order, until one of them has the offset itself.
 	try := func(sources ...source) error {
 		for i := 0; i < len(sources) && best.from > offset; i++ {
-			r, err := sources[i](offset)
+			candidate, err := sources[i](offset)
 			if err != nil {
 				return err
-			} else if r.to > offset && r.from < best.from {
-				best = r
+			} else if candidate.to > offset && candidate.from < best.from {
+				best = candidate
 			}
 		}
 		return nil
@@ -159,18 +159,18 @@ func (p *patch) advance(to int64) {
 }
 
 // add appends a batch to the new segment, or to another one if that is full.
-func (p *patch) add(h batch.Header, raw []byte) error {
+func (p *patch) add(header batch.Header, raw []byte) error {
 	if (len(p.b.data) > 0 && len(p.b.data)+len(raw) > p.s.o.SegmentBytes) || len(p.b.footer.aborted) == maxSegmentAborts {
 		if err := p.flush(); err != nil {
 			return err
 		}
 	}
 
-	p.advance(h.BaseOffset)
-	p.epoch = max(p.epoch, h.PartitionLeaderEpoch)
-	p.timestampMs = max(p.timestampMs, h.MaxTimestamp)
+	p.advance(header.BaseOffset)
+	p.epoch = max(p.epoch, header.PartitionLeaderEpoch)
+	p.timestampMs = max(p.timestampMs, header.MaxTimestamp)
 	if p.w != nil {
-		p.w.addEpoch(h.PartitionLeaderEpoch, h.BaseOffset)
+		p.w.addEpoch(header.PartitionLeaderEpoch, header.BaseOffset)
 	}
 
 	p.b.data = append(p.b.data, raw...)
@@ -196,13 +196,13 @@ func (p *patch) flush() error {
 
 // finalProducers returns the original producer state at the end of the patch, or nil if it is lost.
 func (p *patch) finalProducers() (*commitlog.ProducerReplay, error) {
-	if l := p.o.Local; p.localTrusted && l.LocalStartOffset() <= p.to && p.to <= l.EndOffset() && !l.NeedsRemoteState() {
-		return l.ReplayAt(p.to)
+	if local := p.o.Local; p.localTrusted && local.LocalStartOffset() <= p.to && p.to <= local.EndOffset() && !local.NeedsRemoteState() {
+		return local.ReplayAt(p.to)
 	}
 
-	r, err := p.remainsOf(p.after - 1)
-	if err != nil || r.snapshot == nil || r.footer.end != p.to {
+	remains, err := p.remainsOf(p.after - 1)
+	if err != nil || remains.snapshot == nil || remains.footer.end != p.to {
 		return nil, err
 	}
-	return commitlog.DetachedReplay(r.snapshot)
+	return commitlog.DetachedReplay(remains.snapshot)
 }

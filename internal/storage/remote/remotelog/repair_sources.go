@@ -39,10 +39,10 @@ func (s source) batchAt(offset int64) (found *batch.Header, _ error) {
 func (a access) readRun(offset int64) (run, error) {
 	const blocksPerRun = 4
 	a.mode = direct
-	for e, err := range a.all(offset) {
-		var f *footer
+	for entry, err := range a.all(offset) {
+		var index *footer
 		if err == nil {
-			f, err = a.footer(e)
+			index, err = a.footer(entry)
 		}
 		if isDamage(err) {
 			continue
@@ -50,11 +50,11 @@ func (a access) readRun(offset int64) (run, error) {
 			return run{}, err
 		}
 
-		from := max(offset, e.base, a.p.StartOffset)
-		for blocks := f.from(from); len(blocks) > 0; blocks = blocks[1:] {
-			x, intact, err := a.downloadBlocks(a.ctx, e.Object, blocks[:min(len(blocks), blocksPerRun)])
+		from := max(offset, entry.base, a.p.StartOffset)
+		for blocks := index.from(from); len(blocks) > 0; blocks = blocks[1:] {
+			extent, intact, err := a.downloadBlocks(a.ctx, entry.Object, blocks[:min(len(blocks), blocksPerRun)])
 			if intact > 0 {
-				return run{from, blocks[intact-1].end, x.data}, nil
+				return run{from, blocks[intact-1].end, extent.data}, nil
 			} else if !isDamage(err) {
 				return run{}, err
 			}
@@ -62,8 +62,8 @@ func (a access) readRun(offset int64) (run, error) {
 		}
 
 		// Compaction has left the remaining offsets without batches, which is not a loss.
-		if from < e.end {
-			return run{from: from, to: e.end}, nil
+		if from < entry.end {
+			return run{from: from, to: entry.end}, nil
 		}
 	}
 	return run{}, nil
@@ -90,26 +90,26 @@ func (r *repairer) readLocal(offset int64) (run, error) {
 }
 
 // agreeing limits a source to the batches before the first one whose leader epoch is not known to be right.
-func (r *repairer) agreeing(s source) source {
+func (r *repairer) agreeing(src source) source {
 	return func(offset int64) (run, error) {
-		all, err := s(offset)
+		all, err := src(offset)
 		if err != nil {
 			return run{}, err
 		}
 
 		good := run{from: all.from}
 		for rest := all.data; len(rest) > 0; {
-			var h batch.Header
-			if h, _, rest, err = batch.Next(rest); err != nil {
+			var header batch.Header
+			if header, _, rest, err = batch.Next(rest); err != nil {
 				return run{}, err
 			}
-			if h.NextOffset() > offset && h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch != r.epochAt(h.LastOffset()) {
+			if header.NextOffset() > offset && header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch != r.epochAt(header.LastOffset()) {
 				if good.to <= max(offset, good.from) {
 					return run{}, nil // no good batch ends after the offset
 				}
 				return good, nil
 			}
-			good.to, good.data = h.NextOffset(), all.data[:len(all.data)-len(rest)]
+			good.to, good.data = header.NextOffset(), all.data[:len(all.data)-len(rest)]
 		}
 		return all, nil
 	}
@@ -133,40 +133,40 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 	r.copies = []source{} // not nil, even if there are none
 
 	// The manifest may list a segment that a repair has replaced since.
-	for _, s := range r.segments {
-		if !s.damaged || s.ID.IsZero() {
+	for _, seg := range r.segments {
+		if !seg.damaged || seg.ID.IsZero() {
 			continue
 		}
-		for _, o := range r.o.Inventory.linked(linkTo(s.Object)) {
-			if h, err := r.o.Inventory.readHead(r.ctx, o); err != nil {
+		for _, object := range r.o.Inventory.linked(linkTo(seg.Object)) {
+			if head, err := r.o.Inventory.readHead(r.ctx, object); err != nil {
 				return nil, err
-			} else if h != nil && o != s.Object && h.key.Partition == r.key.Partition {
-				logs = append(logs, r.open(h.p).Log)
-			} else if h == nil && o != s.Object {
-				r.copies = append(r.copies, r.agreeing(r.readDamaged(o, func(run) bool { return true })))
+			} else if head != nil && object != seg.Object && head.key.Partition == r.key.Partition {
+				logs = append(logs, r.open(head.p).Log)
+			} else if head == nil && object != seg.Object {
+				r.copies = append(r.copies, r.agreeing(r.readDamaged(object, func(run) bool { return true })))
 			}
 		}
 	}
 
-	for _, l := range logs {
-		if l.p.Empty() {
+	for _, log := range logs {
+		if log.p.Empty() {
 			continue
 		}
-		a := l.access(r.ctx, direct)
-		if m, err := a.root(); err == nil {
-			r.trust(m.history())
-			r.copies = append(r.copies, r.agreeing(a.readRun))
+		reader := log.access(r.ctx, direct)
+		if root, err := reader.root(); err == nil {
+			r.trust(root.history())
+			r.copies = append(r.copies, r.agreeing(reader.readRun))
 		} else if !isDamage(err) {
 			return nil, err
 		}
 	}
 
 	// Any other damaged object may be a stray upload, so it serves only the offsets to which no link leads.
-	for _, w := range r.o.Inventory.damaged {
-		follows := slices.ContainsFunc(r.segments, func(s segment) bool { return !s.ID.IsZero() && linkTo(s.Object) == linkIn(w.Object) })
-		known := slices.ContainsFunc(r.segments, func(s segment) bool { return s.Object == w.Object })
-		if len(r.unlinked) > 0 && !known && (w.key == r.key || (w.key.TopicID.IsZero() && follows)) {
-			r.copies = append(r.copies, r.agreeing(r.readDamaged(w.Object, r.isUnlinked)))
+	for _, damaged := range r.o.Inventory.damaged {
+		follows := slices.ContainsFunc(r.segments, func(s segment) bool { return !s.ID.IsZero() && linkTo(s.Object) == linkIn(damaged.Object) })
+		known := slices.ContainsFunc(r.segments, func(s segment) bool { return s.Object == damaged.Object })
+		if len(r.unlinked) > 0 && !known && (damaged.key == r.key || (damaged.key.TopicID.IsZero() && follows)) {
+			r.copies = append(r.copies, r.agreeing(r.readDamaged(damaged.Object, r.isUnlinked)))
 		}
 	}
 	return r.copies, nil
@@ -180,14 +180,14 @@ func (r *repairer) isUnlinked(x run) bool {
 }
 
 // readDamaged returns the source for the usable runs of a damaged object that is not among the segments.
-func (r *repairer) readDamaged(o Object, usable func(run) bool) source {
+func (r *repairer) readDamaged(object Object, usable func(run) bool) source {
 	end := int64(math.MaxInt64) // of the last run, once it is known; it saves downloads for later offsets
 	return func(offset int64) (joined run, _ error) {
 		if offset >= end {
 			return run{}, nil
 		}
 
-		remains, err := r.salvage(o, -1, math.MaxInt64)
+		remains, err := r.salvage(object, -1, math.MaxInt64)
 		if err != nil {
 			return run{}, err
 		}
@@ -207,29 +207,29 @@ func (r *repairer) readDamaged(o Object, usable func(run) bool) source {
 }
 
 // salvage returns the intact parts of an object that has the offsets [base, end). base is negative if it is unknown.
-func (r *repairer) salvage(o Object, base, end int64) (*remains, error) {
-	v := r.o.Inventory
-	if err := v.load(r.ctx); err != nil || v.sizes[o] == 0 {
+func (r *repairer) salvage(object Object, base, end int64) (*remains, error) {
+	inventory := r.o.Inventory
+	if err := inventory.load(r.ctx); err != nil || inventory.sizes[object] == 0 {
 		return new(remains), err
 	}
-	if err := objstore.CheckMemory(o.Name(r.storageID), v.sizes[o]); err != nil {
+	if err := objstore.CheckMemory(object.Name(r.storageID), inventory.sizes[object]); err != nil {
 		return nil, err
 	}
 
 	// Corruption in transit must not be taken for a loss, so two downloads have to agree.
-	data := make([]byte, v.sizes[o])
+	data := make([]byte, inventory.sizes[object])
 	var seen []uint32
 	for range 2 * corruptAttempts {
-		if err := r.s.store.Get(r.ctx, o.Name(r.storageID), 0, data); err != nil {
+		if err := r.s.store.Get(r.ctx, object.Name(r.storageID), 0, data); err != nil {
 			return nil, err
 		}
 		crc := checksum(data)
 		if slices.Contains(seen, crc) {
-			return salvage(data, identity{r.key, o.ID}, base, end, r.plausible), nil
+			return salvage(data, identity{r.key, object.ID}, base, end, r.plausible), nil
 		}
 		seen = append(seen, crc)
 	}
-	return nil, fmt.Errorf("the store returns different contents for each download of %s", o.Name(r.storageID))
+	return nil, fmt.Errorf("the store returns different contents for each download of %s", object.Name(r.storageID))
 }
 
 // plausible reports whether a batch's leader epoch, which its CRC does not cover, may be right.

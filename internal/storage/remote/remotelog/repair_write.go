@@ -40,11 +40,11 @@ func (r *repairer) write(patches map[int]int) (metadata.RemoteLog, error) {
 		}
 	}
 
-	p := w.m.pointer(w.at, r.start)
-	p.Version = r.original.p.Version
+	pointer := w.m.pointer(w.at, r.start)
+	pointer.Version = r.original.p.Version
 	var err error
-	p.Bytes, err = r.open(p).bytes(w.m)
-	return p, err
+	pointer.Bytes, err = r.open(pointer).bytes(w.m)
+	return pointer, err
 }
 
 // needsCopy reports whether an object is from a generation that was rolled back. A restore would not look for it in the backup.
@@ -99,16 +99,16 @@ func (w *writer) turnPage() {
 
 // keep adds the ith segment unchanged. If it ends a page or the log, its object has to hold the new manifest, so it is copied.
 func (w *writer) keep(i int, last bool) error {
-	s := w.segments[i]
+	segment := w.segments[i]
 	w.turnPage()
-	w.addEpochs(s.base, s.end)
+	w.addEpochs(segment.base, segment.end)
 
 	holdsManifest := last || len(w.m.entries) == pageEntries-1
-	if !s.damaged && (holdsManifest || w.needsCopy(s)) {
-		return w.copySegment(&s.entry)
+	if !segment.damaged && (holdsManifest || w.needsCopy(segment)) {
+		return w.copySegment(&segment.entry)
 	}
 
-	if s.placeholder() {
+	if segment.placeholder() {
 		// Only the transactions that were open before the damage may have been aborted in it.
 		for i > 0 && w.segments[i-1].damaged {
 			i--
@@ -117,10 +117,10 @@ func (w *writer) keep(i int, last bool) error {
 		if err != nil {
 			return err
 		}
-		s.firstAborted = min(producers.FirstUnstable(), w.segments[i].base)
+		segment.firstAborted = min(producers.FirstUnstable(), w.segments[i].base)
 	}
 
-	w.m.entries = append(w.m.entries, s.entry)
+	w.m.entries = append(w.m.entries, segment.entry)
 	if holdsManifest {
 		return w.storeManifest()
 	}
@@ -145,26 +145,26 @@ func (w *writer) copySegment(e *entry) error {
 // same end of its ID, so that a manifest from before the repair still leads to it.
 func (w *writer) store(b *builder, replaced *entry) error {
 	w.turnPage()
-	o, err := w.s.newObject(w.m, w.o.Generation)
+	object, err := w.s.newObject(w.m, w.o.Generation)
 	if err != nil {
 		return err
 	}
 	if !replaced.ID.IsZero() && replaced.end == b.footer.end {
 		same := linkTo(replaced.Object)
-		copy(o.ID[len(o.ID)-linkBytes:], same[:])
+		copy(object.ID[len(object.ID)-linkBytes:], same[:])
 	}
 
 	// No epochs are passed, because the callers have already added them to the manifest.
-	if _, err := b.finish(w.m, nil, identity{w.key, o.ID}, o.Generation, replaced.uploadedMs); err != nil {
+	if _, err := b.finish(w.m, nil, identity{w.key, object.ID}, object.Generation, replaced.uploadedMs); err != nil {
 		return err
 	}
 	w.at = w.m.last().manifest()
-	return w.s.store.Put(w.ctx, o.Name(w.storageID), b.data)
+	return w.s.store.Put(w.ctx, object.Name(w.storageID), b.data)
 }
 
 // storeManifest stores the manifest as an object of its own, because its last segment is damaged.
 func (w *writer) storeManifest() error {
-	o, err := w.s.newObject(w.m, w.o.Generation)
+	object, err := w.s.newObject(w.m, w.o.Generation)
 	if err != nil {
 		return err
 	}
@@ -173,7 +173,7 @@ func (w *writer) storeManifest() error {
 	}
 
 	w.m.firstUnstable = w.start // it is unknown which transactions are open
-	data := w.m.append(nil, identity{w.key, o.ID})
-	w.at = location{o, 0, int32(len(data))}
-	return w.s.store.Put(w.ctx, o.Name(w.storageID), data)
+	data := w.m.append(nil, identity{w.key, object.ID})
+	w.at = location{object, 0, int32(len(data))}
+	return w.s.store.Put(w.ctx, object.Name(w.storageID), data)
 }

@@ -17,53 +17,53 @@ type remains struct {
 // salvage extracts the intact parts of a segment with the offsets [base, end). base is negative if it is unknown. Unless a block's CRC
 // vouches for a batch, it must also satisfy plausible.
 func salvage(object []byte, id identity, base, end int64, plausible func(*batch.Header) bool) *remains {
-	r := new(remains)
+	result := new(remains)
 	if _, owner, err := trailingManifest(object); err == nil && owner.object != id.object {
-		return r // it was overwritten with another segment, whose offsets may well be the same
+		return result // it was overwritten with another segment, whose offsets may well be the same
 	}
 
 	object = bytes.TrimPrefix(object, []byte(mergedMagic))
 	snapshotAt, footerAt := findSection(object, snapshotMagic, id), findSection(object, footerMagic, id)
 	var size int
-	if r.footer, size = salvageFooter(object[footerAt:], id); r.footer == nil || size > footerAt {
+	if result.footer, size = salvageFooter(object[footerAt:], id); result.footer == nil || size > footerAt {
 		// Without a usable footer, the batches have to be found by their own CRCs.
-		r.footer = nil
+		result.footer = nil
 		batches := object[:min(snapshotAt, footerAt)]
 		runs := scanRuns(batches, plausible)
 		if len(batches) < len(object) && base >= 0 && fills(runs, len(batches), base, end) {
-			r.runs = []run{{base, end, batches}} // the damage is in the footer, so any gaps are from compaction
+			result.runs = []run{{base, end, batches}} // the damage is in the footer, so any gaps are from compaction
 		} else {
-			r.runs = confirmedRuns(runs, base, end)
+			result.runs = confirmedRuns(runs, base, end)
 		}
-		return r
+		return result
 	}
 
 	// The snapshot is between the batches and the footer. It is omitted if there are no producers.
 	if size == footerAt {
-		r.snapshot = commitlog.EmptyProducerSnapshot()
+		result.snapshot = commitlog.EmptyProducerSnapshot()
 	} else {
-		r.snapshot, _ = decodeSnapshot(object[size:footerAt], id) // nil if it is damaged
+		result.snapshot, _ = decodeSnapshot(object[size:footerAt], id) // nil if it is damaged
 	}
 
-	from := r.footer.base
-	for _, b := range r.footer.blocks {
-		data := object[b.position:][:b.length]
-		if checksum(data) == b.crc {
-			r.runs = append(r.runs, run{from, b.end, data})
-		} else if runs := scanRuns(data, plausible); !fills(runs, len(data), from, b.end) { // otherwise, any batch may be the wrong one
-			r.runs = append(r.runs, confirmedRuns(runs, from, b.end)...)
+	from := result.footer.base
+	for _, block := range result.footer.blocks {
+		data := object[block.position:][:block.length]
+		if checksum(data) == block.crc {
+			result.runs = append(result.runs, run{from, block.end, data})
+		} else if runs := scanRuns(data, plausible); !fills(runs, len(data), from, block.end) { // otherwise, any batch may be the wrong one
+			result.runs = append(result.runs, confirmedRuns(runs, from, block.end)...)
 		}
-		from = b.end
+		from = block.end
 	}
-	if from < r.footer.end {
-		r.runs = append(r.runs, run{from: from, to: r.footer.end}) // offsets that compaction has left without batches
+	if from < result.footer.end {
+		result.runs = append(result.runs, run{from: from, to: result.footer.end}) // offsets that compaction has left without batches
 	}
-	return r
+	return result
 }
 
 // contradicts reports whether batches that no footer vouches for cannot be those of a manifest entry.
-func (r *remains) contradicts(e *entry) bool {
-	if r.footer != nil || e.placeholder() {
+func (r *remains) contradicts(seg *entry) bool {
+	if r.footer != nil || seg.placeholder() {
 		return false
 	}
 
@@ -78,8 +78,8 @@ func (r *remains) contradicts(e *entry) bool {
 		})
 	}
 
-	complete := len(r.runs) == 1 && r.runs[0].from <= e.base && r.runs[0].to == e.end
-	return size > e.bytes || newest > e.maxTimestamp || (complete && (size != e.bytes || newest != e.maxTimestamp))
+	complete := len(r.runs) == 1 && r.runs[0].from <= seg.base && r.runs[0].to == seg.end
+	return size > seg.bytes || newest > seg.maxTimestamp || (complete && (size != seg.bytes || newest != seg.maxTimestamp))
 }
 
 // findSection returns the position of a section, or len(object). No record can imitate one, because the object ID was chosen later.
@@ -102,15 +102,15 @@ func salvageFooter(b []byte, id identity) (*footer, int) {
 	// A first pass finds the length of the footer, and makes up the entry that decodeFooter compares it with.
 	d := decoder{b: b}
 	d.take(sectionHeaderSize)
-	e := entry{span: span{base: d.int64(), end: d.int64()}}
+	expected := entry{span: span{base: d.int64(), end: d.int64()}}
 	for range d.count(blockSize) {
-		e.bytes += int64(d.int32())
+		expected.bytes += int64(d.int32())
 		d.take(blockSize - 4)
 	}
 	d.take(d.count(abortedSize)*abortedSize + 4) // and the CRC
 
-	f, _ := decodeFooter(b[:len(b)-len(d.b)], id, &e)
-	return f, int(e.bytes)
+	f, _ := decodeFooter(b[:len(b)-len(d.b)], id, &expected)
+	return f, int(expected.bytes)
 }
 
 // scannedRun is a series of adjacent batches with valid CRCs and consecutive offsets.
@@ -130,8 +130,8 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 			continue
 		}
 
-		h, raw, _, err := batch.Next(data[at:])
-		if err != nil || !plausible(&h) {
+		header, raw, _, err := batch.Next(data[at:])
+		if err != nil || !plausible(&header) {
 			continue
 		}
 		budget -= len(raw)
@@ -139,11 +139,11 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 			continue
 		}
 
-		if n := len(runs); n == 0 || runs[n-1].to != h.BaseOffset || runs[n-1].position+len(runs[n-1].data) != at {
-			runs = append(runs, scannedRun{run: run{from: h.BaseOffset}, position: at})
+		if n := len(runs); n == 0 || runs[n-1].to != header.BaseOffset || runs[n-1].position+len(runs[n-1].data) != at {
+			runs = append(runs, scannedRun{run: run{from: header.BaseOffset}, position: at})
 		}
 		last := &runs[len(runs)-1]
-		last.to, last.data = h.NextOffset(), data[last.position:at+len(raw)]
+		last.to, last.data = header.NextOffset(), data[last.position:at+len(raw)]
 		last.batches++
 		last.final = at+len(raw) == len(data)
 		at += len(raw) - 1 // the loop adds 1
@@ -153,12 +153,12 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 
 // fills reports whether the runs are in order, have a total of size bytes and end at the offset end.
 func fills(runs []scannedRun, size int, base, end int64) bool {
-	for i, r := range runs {
-		if (i > 0 && r.from < base) || (i == 0 && r.from < base && r.batches == 1 && len(runs) > 1) {
+	for i, run := range runs {
+		if (i > 0 && run.from < base) || (i == 0 && run.from < base && run.batches == 1 && len(runs) > 1) {
 			return false
 		}
-		base = r.to
-		size -= len(r.data)
+		base = run.to
+		size -= len(run.data)
 	}
 	return size == 0 && base == end
 }
@@ -171,12 +171,12 @@ func confirmedRuns(runs []scannedRun, base, end int64) (confirmed []run) {
 		limit = runs[n-1].from
 	}
 
-	for _, r := range runs {
-		first, last := r.position == 0, r.final && r.to == end
-		fits := (first || r.from >= next) && r.to > next && (last || r.to <= limit)
-		if fits && (r.batches > 1 || last || (first && (r.from == base || r.to == end || base < 0))) {
-			confirmed = append(confirmed, r.run)
-			next = r.to
+	for _, candidate := range runs {
+		first, last := candidate.position == 0, candidate.final && candidate.to == end
+		fits := (first || candidate.from >= next) && candidate.to > next && (last || candidate.to <= limit)
+		if fits && (candidate.batches > 1 || last || (first && (candidate.from == base || candidate.to == end || base < 0))) {
+			confirmed = append(confirmed, candidate.run)
+			next = candidate.to
 		}
 	}
 	return confirmed

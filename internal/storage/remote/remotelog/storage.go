@@ -84,7 +84,7 @@ func openLocation(at config.StorageLocation, cfg *config.Static) (objstore.Backe
 		return store, nil
 	}
 
-	o := objstore.S3Options{
+	opts := objstore.S3Options{
 		Bucket:          at.Bucket,
 		Prefix:          at.Prefix,
 		KMSKey:          cfg.String("storage.s3.kms.key"),
@@ -95,10 +95,10 @@ func openLocation(at config.StorageLocation, cfg *config.Static) (objstore.Backe
 		SecretAccessKey: cfg.String("storage.s3.secret.access.key"),
 	}
 	if cfg.IsSet("storage.s3.path.style") {
-		o.PathStyle = new(cfg.Bool("storage.s3.path.style"))
+		opts.PathStyle = new(cfg.Bool("storage.s3.path.style"))
 	}
 
-	store, err := objstore.NewS3(o)
+	store, err := objstore.NewS3(opts)
 	if err != nil {
 		return nil, err
 	}
@@ -153,25 +153,25 @@ type Storage struct {
 }
 
 // New returns a Storage. It starts no goroutines and does not access the store.
-func New(o Options) *Storage {
-	o.CacheBytes, o.MaxDownloads = cmp.Or(o.CacheBytes, 256<<20), cmp.Or(o.MaxDownloads, 64)
-	o.SegmentBytes = cmp.Or(o.SegmentBytes, MaxSegmentBytes)
-	if o.Metrics == nil {
-		o.Metrics = new(metrics.Storage)
+func New(opts Options) *Storage {
+	opts.CacheBytes, opts.MaxDownloads = cmp.Or(opts.CacheBytes, 256<<20), cmp.Or(opts.MaxDownloads, 64)
+	opts.SegmentBytes = cmp.Or(opts.SegmentBytes, MaxSegmentBytes)
+	if opts.Metrics == nil {
+		opts.Metrics = new(metrics.Storage)
 	}
-	if o.Now == nil {
-		o.Now = time.Now
+	if opts.Now == nil {
+		opts.Now = time.Now
 	}
-	if o.Rand == nil {
-		o.Rand = rand.Reader
+	if opts.Rand == nil {
+		opts.Rand = rand.Reader
 	}
 
-	s := &Storage{o: o}
+	s := &Storage{o: opts}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.store.o = &s.o
 	s.cache.init(&s.o)
 	s.reads.byKey, s.reads.slow, s.reads.damaged = map[readKey]*pendingRead{}, map[readKey]bool{}, map[metadata.RemoteLogKey]readDamage{}
-	o.Metrics.State.Set(s.state)
+	opts.Metrics.State.Set(s.state)
 	return s
 }
 
@@ -196,8 +196,8 @@ func (s *Storage) NewID() (id wire.UUID, err error) {
 
 func (s *Storage) state() metrics.StoreState {
 	state := metrics.StoreState{CacheBytes: s.cache.reserved(), PendingReads: s.reads.count()}
-	if h := s.Health(); h.Err != nil {
-		state.FailingSeconds = s.o.Now().Sub(h.Since).Seconds()
+	if health := s.Health(); health.Err != nil {
+		state.FailingSeconds = s.o.Now().Sub(health.Since).Seconds()
 	}
 	return state
 }

@@ -18,14 +18,14 @@ type StoredSegment struct {
 // manifest and its pages. It bypasses the cache. The iteration may be continued after an unreadable page.
 func (l Log) StoredSegments(ctx context.Context) iter.Seq2[StoredSegment, error] {
 	return func(yield func(StoredSegment, error) bool) {
-		for e, err := range l.access(ctx, fresh).all(0) {
-			s := StoredSegment{log: l}
-			if err == nil && e.placeholder() {
-				err = l.placeholderError(e)
+		for entry, err := range l.access(ctx, fresh).all(0) {
+			stored := StoredSegment{log: l}
+			if err == nil && entry.placeholder() {
+				err = l.placeholderError(entry)
 			} else if err == nil {
-				s.e = *e
+				stored.e = *entry
 			}
-			if !yield(s, err) {
+			if !yield(stored, err) {
 				return
 			}
 		}
@@ -64,42 +64,42 @@ func (s StoredSegment) download(ctx context.Context) (data []byte, f *footer, er
 
 // verify checks the sections, the blocks and the offsets of the batches in a segment's object, and returns its footer.
 func (s StoredSegment) verify(object []byte) (*footer, error) {
-	e, id := &s.e, identity{s.log.key, s.e.ID}
+	entry, id := &s.e, identity{s.log.key, s.e.ID}
 	section := func(at location) []byte { return object[at.position:][:at.length] }
 
-	if e.position != 0 && string(object[:e.position]) != mergedMagic {
+	if entry.position != 0 && string(object[:entry.position]) != mergedMagic {
 		return nil, corrupt("unexpected bytes before the batches")
 	}
-	if e.snapshotLength > 0 {
-		if _, err := decodeSnapshot(section(e.snapshot()), id); err != nil {
+	if entry.snapshotLength > 0 {
+		if _, err := decodeSnapshot(section(entry.snapshot()), id); err != nil {
 			return nil, err
 		}
 	}
-	if _, err := decodeManifest(section(e.manifest()), id); err != nil {
+	if _, err := decodeManifest(section(entry.manifest()), id); err != nil {
 		return nil, err
 	}
-	f, err := decodeFooter(section(e.footer()), id, e)
+	index, err := decodeFooter(section(entry.footer()), id, entry)
 	if err != nil {
 		return nil, err
 	}
 
-	next := f.base
-	for _, b := range f.blocks {
-		data := object[b.position:][:b.length]
-		if checksum(data) != b.crc {
+	next := index.base
+	for _, block := range index.blocks {
+		data := object[block.position:][:block.length]
+		if checksum(data) != block.crc {
 			return nil, corrupt("CRC mismatch in a block")
 		}
 		for len(data) > 0 {
-			h, raw, _, err := batch.Next(data)
+			header, raw, _, err := batch.Next(data)
 			// Only the first batch may start early, after DeleteRecords.
-			if err != nil || h.NextOffset() <= next || (h.BaseOffset < next && next != f.base) {
+			if err != nil || header.NextOffset() <= next || (header.BaseOffset < next && next != index.base) {
 				return nil, corrupt("the batches are out of order")
 			}
-			next, data = h.NextOffset(), data[len(raw):]
+			next, data = header.NextOffset(), data[len(raw):]
 		}
-		if next != b.end {
+		if next != block.end {
 			return nil, corrupt("a block has other offsets than the footer")
 		}
 	}
-	return f, nil
+	return index, nil
 }

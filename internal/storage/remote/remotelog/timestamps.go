@@ -14,27 +14,27 @@ func (l Log) OffsetForTime(ctx context.Context, ts int64) (found commitlog.Times
 		return found, false, nil
 	}
 
-	a := l.access(ctx, budgeted)
-	m, err := a.root()
+	reader := l.access(ctx, budgeted)
+	root, err := reader.root()
 	if err != nil {
 		return found, false, err
 	}
 
-	for e, err := range a.entries(m, 0, func(s *span) bool { return s.maxTimestamp >= ts }) {
+	for entry, err := range reader.entries(root, 0, func(s *span) bool { return s.maxTimestamp >= ts }) {
 		if err != nil {
 			return found, false, err
 		}
-		f, err := a.footer(e)
+		footer, err := reader.footer(entry)
 		if err != nil {
 			return found, false, err
 		}
 
-		for _, b := range f.from(l.p.StartOffset) {
-			if b.maxTimestamp < ts {
+		for _, block := range footer.from(l.p.StartOffset) {
+			if block.maxTimestamp < ts {
 				continue
 			}
 			// The match may be among the block's deleted records, so the search may have to continue.
-			found, ok, err = a.search(e, b, ts, func(t int64) bool { return t >= ts })
+			found, ok, err = reader.search(entry, block, ts, func(t int64) bool { return t >= ts })
 			if err != nil || ok {
 				return found, ok, err
 			}
@@ -50,8 +50,8 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 		return found, false, nil
 	}
 
-	a := l.access(ctx, budgeted)
-	m, err := a.root()
+	reader := l.access(ctx, budgeted)
+	root, err := reader.root()
 	if err != nil {
 		return found, false, err
 	}
@@ -66,19 +66,19 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 		return s.base < l.p.StartOffset
 	}
 
-	for e, err := range a.entries(m, 0, straddles) {
+	for entry, err := range reader.entries(root, 0, straddles) {
 		if err != nil {
 			return found, false, err
 		}
-		f, err := a.footer(e)
+		footer, err := reader.footer(entry)
 		if err != nil {
 			return found, false, err
 		}
 
-		for i, b := range f.from(l.p.StartOffset) {
+		for i, block := range footer.from(l.p.StartOffset) {
 			if i > 0 {
-				largest = max(largest, b.maxTimestamp)
-			} else if _, _, err := a.search(e, b, 0, func(t int64) bool {
+				largest = max(largest, block.maxTimestamp)
+			} else if _, _, err := reader.search(entry, block, 0, func(t int64) bool {
 				largest = max(largest, t)
 				return false // to see all records
 			}); err != nil {
@@ -95,25 +95,25 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 
 // search returns the first record of a block that is at or after the log start offset and whose timestamp satisfies match. It skips the
 // batches that are older than ts. See batch.FindRecord for a batch that cannot be read.
-func (a access) search(e *entry, b block, ts int64, match func(int64) bool) (found commitlog.TimestampedOffset, ok bool, err error) {
-	it, data, err := a.pinBlocks(e, []block{b}, 0, false)
+func (a access) search(seg *entry, b block, ts int64, match func(int64) bool) (found commitlog.TimestampedOffset, ok bool, err error) {
+	it, data, err := a.pinBlocks(seg, []block{b}, 0, false)
 	if err != nil {
 		return found, false, err
 	}
 	defer a.s.cache.unpin(it, false)
 
 	for len(data) > 0 {
-		h, raw, rest, err := batch.Next(data)
+		header, raw, rest, err := batch.Next(data)
 		if err != nil {
-			return found, false, damage(corrupt("invalid batch header"), e.base, b.end)
+			return found, false, damage(corrupt("invalid batch header"), seg.base, b.end)
 		}
 		data = rest
 
-		if h.MaxTimestamp < ts || h.NextOffset() <= a.p.StartOffset {
+		if header.MaxTimestamp < ts || header.NextOffset() <= a.p.StartOffset {
 			continue
 		}
-		if offset, timestamp, ok := batch.FindRecord(&h, raw, a.p.StartOffset, match); ok {
-			return commitlog.TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: h.PartitionLeaderEpoch}, true, nil
+		if offset, timestamp, ok := batch.FindRecord(&header, raw, a.p.StartOffset, match); ok {
+			return commitlog.TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: header.PartitionLeaderEpoch}, true, nil
 		}
 	}
 	return found, false, nil

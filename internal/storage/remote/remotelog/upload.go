@@ -64,7 +64,7 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 		}
 	}
 
-	m, producers, err := l.access(ctx, direct).resume(src)
+	manifest, producers, err := l.access(ctx, direct).resume(src)
 	if err != nil {
 		return l.p, err
 	}
@@ -78,16 +78,16 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 
 	added := int64(len(b.data)) // the batches that a merge adds are already counted in the pointer
 	if merge {
-		if err := l.access(ctx, direct).merge(m, &b); err != nil {
+		if err := l.access(ctx, direct).merge(manifest, &b); err != nil {
 			return l.p, err
 		}
 	}
 
-	object, err := l.s.newObject(m, generation)
+	object, err := l.s.newObject(manifest, generation)
 	if err != nil {
 		return l.p, err
 	}
-	snapshot, err := b.finish(m, src.Epochs(), identity{l.key, object.ID}, generation, l.s.o.Now().UnixMilli())
+	snapshot, err := b.finish(manifest, src.Epochs(), identity{l.key, object.ID}, generation, l.s.o.Now().UnixMilli())
 	if err != nil {
 		return l.p, err
 	}
@@ -100,16 +100,16 @@ func (l Log) upload(ctx context.Context, src Source, to int64, generation int32,
 	l.s.buffers.Put(buffer)
 
 	// The next upload needs the manifest and the snapshot.
-	e := m.last()
-	at := e.manifest()
-	l.s.cache.offer(l.itemKey(object, at.position), m, sectionCost(at))
-	if e.snapshotLength > 0 {
-		l.s.cache.offer(l.itemKey(object, e.snapshot().position), snapshot, sectionCost(e.snapshot()))
+	entry := manifest.last()
+	at := entry.manifest()
+	l.s.cache.offer(l.itemKey(object, at.position), manifest, sectionCost(at))
+	if entry.snapshotLength > 0 {
+		l.s.cache.offer(l.itemKey(object, entry.snapshot().position), snapshot, sectionCost(entry.snapshot()))
 	}
 
-	p := m.pointer(at, l.p.StartOffset)
-	p.Bytes, p.Version = l.p.Bytes+added, l.p.Version
-	return p, nil
+	next := manifest.pointer(at, l.p.StartOffset)
+	next.Bytes, next.Version = l.p.Bytes+added, l.p.Version
+	return next, nil
 }
 
 // resume returns the manifest to extend and the producer state at the remote end offset.
@@ -119,20 +119,20 @@ func (a access) resume(src Source) (*manifest, *commitlog.ProducerReplay, error)
 		return new(manifest), producers, err
 	}
 
-	m, err := a.root()
+	root, err := a.root()
 	if err != nil {
 		return nil, nil, err
 	}
 
-	snapshot, err := a.snapshot(m.last())
+	snapshot, err := a.snapshot(root.last())
 	if err != nil {
 		return nil, nil, err
 	}
 	producers, err := src.ResumeReplay(snapshot)
 	if err != nil {
-		return nil, nil, damage(corrupt(err.Error()), m.last().base, m.last().end)
+		return nil, nil, damage(corrupt(err.Error()), root.last().base, root.last().end)
 	}
-	return m.successor(a.p.StartOffset), producers, nil
+	return root.successor(a.p.StartOffset), producers, nil
 }
 
 // builder builds the object of a segment.
@@ -148,17 +148,17 @@ type builder struct {
 // returns false.
 func eachSlice(src Source, from, to int64, limit int, fn func(*commitlog.Slice) (bool, error)) error {
 	for size := 0; from < to; {
-		s, err := src.Read(from, limit-size, to, size == 0)
-		if err != nil || s.Len() == 0 {
+		slice, err := src.Read(from, limit-size, to, size == 0)
+		if err != nil || slice.Len() == 0 {
 			return err
 		}
 
-		more, err := fn(&s)
-		s.Release()
+		more, err := fn(&slice)
+		slice.Release()
 		if err != nil || !more {
 			return err
 		}
-		from, size = s.NextOffset, size+s.Len()
+		from, size = slice.NextOffset, size+slice.Len()
 	}
 	return nil
 }
@@ -167,8 +167,8 @@ func eachSlice(src Source, from, to int64, limit int, fn func(*commitlog.Slice) 
 func (b *builder) read(src Source, to int64, limit int) error {
 	// The first pass only measures the batches, so that the buffer is allocated once.
 	size := 0
-	err := eachSlice(src, b.footer.base, to, limit, func(s *commitlog.Slice) (bool, error) {
-		size += s.Len()
+	err := eachSlice(src, b.footer.base, to, limit, func(slice *commitlog.Slice) (bool, error) {
+		size += slice.Len()
 		return true, nil
 	})
 	if err != nil {
@@ -179,11 +179,11 @@ func (b *builder) read(src Source, to int64, limit int) error {
 		b.data = make([]byte, 0, need+need/16)
 	}
 
-	err = eachSlice(src, b.footer.base, to, limit, func(s *commitlog.Slice) (bool, error) {
+	err = eachSlice(src, b.footer.base, to, limit, func(slice *commitlog.Slice) (bool, error) {
 		start := len(b.data)
-		b.data = slices.Grow(b.data, s.Len())
+		b.data = slices.Grow(b.data, slice.Len())
 		// CopyVerified fills the spare capacity. Each chunk becomes part of b.data, and is indexed, once it has been verified.
-		err := src.CopyVerified(s, b.data[start:start+s.Len()], func(n int) (bool, error) {
+		err := src.CopyVerified(slice, b.data[start:start+slice.Len()], func(n int) (bool, error) {
 			at := len(b.data)
 			b.data = b.data[:start+n]
 			return b.index(at, to)
@@ -214,34 +214,34 @@ func (b *builder) read(src Source, to int64, limit int) error {
 // index adds the batches in data from position at to the footer and the producer state. If the segment becomes full, it
 // drops the rest and returns false.
 func (b *builder) index(at int, to int64) (more bool, err error) {
-	f := &b.footer
+	footer := &b.footer
 	for at < len(b.data) {
-		h, raw, _, err := batch.Next(b.data[at:])
+		header, raw, _, err := batch.Next(b.data[at:])
 		// The CRC does not cover offsets. Only the first batch may start early, after DeleteRecords.
-		if err != nil || (h.BaseOffset < f.end && at > 0) || h.NextOffset() <= f.end || h.NextOffset() > to {
-			return false, fmt.Errorf("%w: invalid batch header after offset %d", commitlog.ErrCorrupt, f.end)
+		if err != nil || (header.BaseOffset < footer.end && at > 0) || header.NextOffset() <= footer.end || header.NextOffset() > to {
+			return false, fmt.Errorf("%w: invalid batch header after offset %d", commitlog.ErrCorrupt, footer.end)
 		}
 
-		t, aborted, err := b.producers.Apply(&h, raw)
+		txn, aborted, err := b.producers.Apply(&header, raw)
 		if err != nil {
-			return false, fmt.Errorf("%w: invalid marker at offset %d: %w", commitlog.ErrCorrupt, h.BaseOffset, err)
+			return false, fmt.Errorf("%w: invalid marker at offset %d: %w", commitlog.ErrCorrupt, header.BaseOffset, err)
 		}
 
-		if n := len(f.blocks); n == 0 || int(f.blocks[n-1].length)+len(raw) > blockBytes {
-			f.blocks = append(f.blocks, block{position: int32(at), maxTimestamp: batch.NoTimestamp})
+		if n := len(footer.blocks); n == 0 || int(footer.blocks[n-1].length)+len(raw) > blockBytes {
+			footer.blocks = append(footer.blocks, block{position: int32(at), maxTimestamp: batch.NoTimestamp})
 		}
-		last := &f.blocks[len(f.blocks)-1]
-		last.length, last.end, f.end = last.length+int32(len(raw)), h.NextOffset(), h.NextOffset()
+		last := &footer.blocks[len(footer.blocks)-1]
+		last.length, last.end, footer.end = last.length+int32(len(raw)), header.NextOffset(), header.NextOffset()
 		last.crc = extendChecksum(last.crc, raw)
-		if h.Count > 0 { // the timestamp of an empty batch belongs to no record
-			last.maxTimestamp = max(last.maxTimestamp, h.MaxTimestamp)
+		if header.Count > 0 { // the timestamp of an empty batch belongs to no record
+			last.maxTimestamp = max(last.maxTimestamp, header.MaxTimestamp)
 		}
 
 		at += len(raw)
 		if aborted {
-			f.aborted = append(f.aborted, t)
+			footer.aborted = append(footer.aborted, txn)
 		}
-		if len(f.aborted) == maxSegmentAborts {
+		if len(footer.aborted) == maxSegmentAborts {
 			b.data = b.data[:at]
 			return false, nil
 		}
@@ -249,24 +249,24 @@ func (b *builder) index(at int, to int64) (more bool, err error) {
 	return true, nil
 }
 
-// finish adds the segment to m and appends the sections. epochs is the history of the source log. It returns the producer
+// finish adds the segment to next and appends the sections. epochs is the history of the source log. It returns the producer
 // snapshot.
-func (b *builder) finish(m *manifest, epochs []commitlog.EpochEntry, id identity, generation int32, nowMs int64) ([]byte, error) {
-	f := &b.footer
-	e := entry{
+func (b *builder) finish(next *manifest, epochs []commitlog.EpochEntry, id identity, generation int32, nowMs int64) ([]byte, error) {
+	footer := &b.footer
+	added := entry{
 		Object:     Object{id.object, generation},
 		position:   b.position,
 		uploadedMs: nowMs,
 		span: span{
-			base: f.base, end: f.end, bytes: int64(len(b.data)) - int64(b.position),
+			base: footer.base, end: footer.end, bytes: int64(len(b.data)) - int64(b.position),
 			maxTimestamp: batch.NoTimestamp, firstAborted: noAborts,
 		},
 	}
-	for _, block := range f.blocks {
-		e.maxTimestamp = max(e.maxTimestamp, block.maxTimestamp)
+	for _, block := range footer.blocks {
+		added.maxTimestamp = max(added.maxTimestamp, block.maxTimestamp)
 	}
-	for _, t := range f.aborted {
-		e.firstAborted = min(e.firstAborted, t.FirstOffset)
+	for _, t := range footer.aborted {
+		added.firstAborted = min(added.firstAborted, t.FirstOffset)
 	}
 
 	snapshot, err := b.producers.Snapshot()
@@ -275,24 +275,24 @@ func (b *builder) finish(m *manifest, epochs []commitlog.EpochEntry, id identity
 	}
 	if len(snapshot) > len(commitlog.EmptyProducerSnapshot()) {
 		b.data = appendSnapshot(b.data, id, snapshot)
-		e.snapshotLength = int32(len(b.data)) - e.snapshot().position
+		added.snapshotLength = int32(len(b.data)) - added.snapshot().position
 	}
 	at := len(b.data)
-	b.data = f.append(b.data, id)
-	e.footerLength = int32(len(b.data) - at)
+	b.data = footer.append(b.data, id)
+	added.footerLength = int32(len(b.data) - at)
 
 	// The manifest already has the epochs of the merged offsets, which the source log may no longer have.
-	for _, epoch := range epochsIn(epochs, f.base+b.merged, f.end) {
-		if n := len(m.epochs); n == 0 || epoch.Epoch > m.epochs[n-1].Epoch {
-			m.epochs = append(m.epochs, epoch)
+	for _, epoch := range epochsIn(epochs, footer.base+b.merged, footer.end) {
+		if n := len(next.epochs); n == 0 || epoch.Epoch > next.epochs[n-1].Epoch {
+			next.epochs = append(next.epochs, epoch)
 		}
 	}
 
-	m.firstUnstable, m.entries = min(b.producers.FirstUnstable(), f.end), append(m.entries, e)
-	m.last().manifestLength = int32(m.size()) // the size includes this entry
-	if !m.valid() || max(m.size(), len(snapshot)+sectionOverhead) > maxSectionBytes {
-		return nil, fmt.Errorf("failed to build the segment for offsets %d to %d: it exceeds the limits of the format", f.base, f.end)
+	next.firstUnstable, next.entries = min(b.producers.FirstUnstable(), footer.end), append(next.entries, added)
+	next.last().manifestLength = int32(next.size()) // the size includes this entry
+	if !next.valid() || max(next.size(), len(snapshot)+sectionOverhead) > maxSectionBytes {
+		return nil, fmt.Errorf("failed to build the segment for offsets %d to %d: it exceeds the limits of the format", footer.base, footer.end)
 	}
-	b.data = m.append(b.data, id)
+	b.data = next.append(b.data, id)
 	return snapshot, nil
 }

@@ -105,18 +105,18 @@ func (c *Cluster) Backup(name string, complete bool) *catalog.Descriptor {
 	id, err := c.storage.NewID()
 	c.must(err)
 
-	d := &catalog.Descriptor{
+	descriptor := &catalog.Descriptor{
 		Backup:     metadata.Backup{ID: id, Name: name, TimeMs: c.Now.UnixMilli(), Complete: complete},
 		StorageID:  c.StorageID,
 		ClusterID:  "cluster",
 		Image:      c.Image,
 		Partitions: append([]catalog.Partition(nil), c.Partitions...),
 	}
-	d.Defaults = c.Defaults
+	descriptor.Defaults = c.Defaults
 
-	c.must(catalog.Upload(c.t.Context(), c.storage.Store(), d))
-	c.must(catalog.Publish(c.t.Context(), c.storage.Store(), d))
-	c.Apply(new(d.Record()))
+	c.must(catalog.Upload(c.t.Context(), c.storage.Store(), descriptor))
+	c.must(catalog.Publish(c.t.Context(), c.storage.Store(), descriptor))
+	c.Apply(new(descriptor.Record()))
 	c.Now = c.Now.Add(time.Hour)
-	return d
+	return descriptor
 }

@@ -110,11 +110,11 @@ func New() *Client { return &Client{Bucket: new(Bucket)} }
 
 // do performs a request. It calls effect with the bucket locked.
 func (c *Client) do(ctx context.Context, op Op, name string, bytes int, effect func(Fault) error) error {
-	var f Fault
+	var fault Fault
 	if c.Inject != nil {
-		f = c.Inject(op, name)
+		fault = c.Inject(op, name)
 	}
-	err := c.sleep(ctx, f.Before)
+	err := c.sleep(ctx, fault.Before)
 
 	c.mu.Lock()
 	if c.objects == nil {
@@ -124,19 +124,19 @@ func (c *Client) do(ctx context.Context, op Op, name string, bytes int, effect f
 
 	switch {
 	case err != nil: // the request ended during its latency, and has no effect
-	case f.Err != nil:
-		err = f.Err
-	case f.Late && (op == Put || op == Delete):
-		c.late, err = append(c.late, func() { _ = effect(f) }), ErrInjected
+	case fault.Err != nil:
+		err = fault.Err
+	case fault.Late && (op == Put || op == Delete):
+		c.late, err = append(c.late, func() { _ = effect(fault) }), ErrInjected
 	default:
-		err = effect(f)
-		if f.LoseResponse {
+		err = effect(fault)
+		if fault.LoseResponse {
 			err = ErrInjected
 		}
 	}
 	c.mu.Unlock()
 
-	if err = errors.Join(err, c.sleep(ctx, f.After)); err != nil {
+	if err = errors.Join(err, c.sleep(ctx, fault.After)); err != nil {
 		return fmt.Errorf("failed to %s %s: %w", op, name, err)
 	}
 	return nil
@@ -179,7 +179,7 @@ func (c *Client) put(ctx context.Context, name string, data []byte, replace bool
 
 // Get implements objstore.Store.
 func (c *Client) Get(ctx context.Context, name string, off int64, buf []byte) error {
-	return c.do(ctx, Get, name, len(buf), func(f Fault) error {
+	return c.do(ctx, Get, name, len(buf), func(fault Fault) error {
 		o, ok := c.objects[name]
 		switch {
 		case !ok:
@@ -189,7 +189,7 @@ func (c *Client) Get(ctx context.Context, name string, off int64, buf []byte) er
 		}
 
 		copy(buf, o.data[off:])
-		f.flip(buf)
+		fault.flip(buf)
 		return nil
 	})
 }
@@ -197,7 +197,7 @@ func (c *Client) Get(ctx context.Context, name string, off int64, buf []byte) er
 // Read implements objstore.Backend.
 func (c *Client) Read(ctx context.Context, name string, limit int64) ([]byte, error) {
 	var data []byte
-	err := c.do(ctx, Get, name, len(c.Object(name)), func(f Fault) error {
+	err := c.do(ctx, Get, name, len(c.Object(name)), func(fault Fault) error {
 		o, ok := c.objects[name]
 		switch {
 		case !ok:
@@ -207,7 +207,7 @@ func (c *Client) Read(ctx context.Context, name string, limit int64) ([]byte, er
 		}
 
 		data = slices.Clone(o.data)
-		f.flip(data)
+		fault.flip(data)
 		return nil
 	})
 	if err != nil {
