@@ -13,8 +13,8 @@ import (
 // Copier copies backups to another store, under the same names. It never overwrites or deletes an object. It is not safe for
 // concurrent use.
 type Copier struct {
-	w  *walker
-	to objstore.Store
+	walker *walker
+	to     objstore.Store
 }
 
 // NewCopier returns a Copier. opts.Quick does not apply.
@@ -32,7 +32,7 @@ func (c *Copier) Copy(ctx context.Context, entry Entry) (Progress, error) {
 	if entry.Err != nil {
 		return Progress{}, entry.Err
 	}
-	descriptor, encoded, err := readObject(ctx, c.w.store, entry.StorageID, entry.Object)
+	descriptor, encoded, err := readObject(ctx, c.walker.store, entry.StorageID, entry.Object)
 	if err != nil {
 		return Progress{}, err
 	}
@@ -43,29 +43,33 @@ func (c *Copier) Copy(ctx context.Context, entry Entry) (Progress, error) {
 	}
 	if !published {
 		// Ownership tokens are not copied, so a store that has one has been used by the cluster itself.
-		if tokens, err := Objects(ctx, c.to, OwnerPrefix(entry.StorageID)); err != nil {
+		tokens, err := Objects(ctx, c.to, OwnerPrefix(entry.StorageID))
+		if err != nil {
 			return Progress{}, err
-		} else if len(tokens) > 0 {
+		}
+		if len(tokens) > 0 {
 			return Progress{}, errors.New("the destination is the store of the cluster that took the backup; choose another bucket or prefix")
 		}
 	}
 
-	sizes, err := c.w.sizes(ctx, c.to, entry.StorageID)
+	sizes, err := c.walker.sizes(ctx, c.to, entry.StorageID)
 	if err != nil {
 		return Progress{}, err
 	}
 
-	progress, err := c.w.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
+	progress, err := c.walker.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
 		object := stored.Segment().Object
-		if size, ok := sizes[object]; ok && size != stored.Size() {
+		size, exists := sizes[object]
+		if exists && size != stored.Size() {
 			return false, conflict(object.Name(entry.StorageID))
-		} else if ok {
+		}
+		if exists {
 			return false, nil
 		}
-		return true, c.w.download(ctx, stored, func(data []byte) error { return c.to.Put(ctx, object.Name(entry.StorageID), data) })
+		return true, c.walker.download(ctx, stored, func(data []byte) error { return c.to.Put(ctx, object.Name(entry.StorageID), data) })
 	})
 	if err != nil {
-		return progress, unlessExpired(ctx, c.w.store, entry, err)
+		return progress, unlessExpired(ctx, c.walker.store, entry, err)
 	}
 
 	// With the descriptor's data object, the copy can also replace the cluster's store.

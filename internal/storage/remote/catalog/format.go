@@ -233,13 +233,16 @@ func Encode(descriptor *Descriptor) []byte {
 	out := encoder{[]byte(descriptorMagic)}
 	out.int16(version)
 	out.int16(int16(len(header.b)))
-	return appendChecksum(slices.Concat(appendChecksum(append(out.b, header.b...)), snappy.Encode(nil, body.b)))
+	withHeader := appendChecksum(append(out.b, header.b...))
+	return appendChecksum(slices.Concat(withHeader, snappy.Encode(nil, body.b)))
 }
 
 // decodeHeader decodes the start of a descriptor, and returns the bytes that follow the header.
 func decodeHeader(b []byte) (entry Entry, rest []byte, err error) {
 	preamble := decoder{b: b}
-	magic, version, length := string(preamble.bytes(4)), preamble.int16(), int(preamble.int16())
+	magic := string(preamble.bytes(4))
+	version := preamble.int16()
+	length := int(preamble.int16())
 	end := preambleBytes + length + 4 // including the header's CRC
 	if preamble.bad || magic != descriptorMagic || length < 0 || end > min(len(b), maxHeaderBytes) {
 		return entry, nil, damaged("the descriptor's header is corrupt")
@@ -332,7 +335,7 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 		p.RewrittenMs = body.int64()
 	}
 
-	if binary.BigEndian.Uint16(b[len(descriptorMagic):]) == defaultsVersion {
+	if version := binary.BigEndian.Uint16(b[len(descriptorMagic):]); version == defaultsVersion {
 		descriptor.Defaults = map[string]string{}
 		for n := body.int32(); n > 0 && !body.bad; n-- {
 			key := body.string()
@@ -341,7 +344,8 @@ func decodeDescriptor(b []byte) (*Descriptor, error) {
 	}
 
 	// image also reports whether any of the earlier fields was malformed.
-	descriptor.Image, err = body.image(body.int64(), body.int32())
+	endOffset, epoch := body.int64(), body.int32()
+	descriptor.Image, err = body.image(endOffset, epoch)
 	return descriptor, err
 }
 
@@ -387,8 +391,8 @@ func decodeExport(b []byte) (*Descriptor, error) {
 			if !ok {
 				log.LastEpoch = -1 // unknown
 			}
-			descriptor.Partitions = append(descriptor.Partitions,
-				Partition{Key: metadata.RemoteLogKey{TopicID: topic.ID, Partition: index}, Log: log, Incomplete: true})
+			key := metadata.RemoteLogKey{TopicID: topic.ID, Partition: index}
+			descriptor.Partitions = append(descriptor.Partitions, Partition{Key: key, Log: log, Incomplete: true})
 		}
 	}
 	slices.SortFunc(descriptor.Partitions, func(a, b Partition) int { return CompareKeys(a.Key, b.Key) })

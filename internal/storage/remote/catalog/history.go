@@ -53,7 +53,8 @@ func Histories(ctx context.Context, store objstore.Store, entries []Entry, selec
 
 		// The unknown backups may themselves be from several histories.
 		more, err := Histories(ctx, store, unknown, selected)
-		return append([]Entry{last, other}, filter(more, func(e Entry) bool { return e.ID != other.ID })...), err
+		more = filter(more, func(e Entry) bool { return e.ID != other.ID })
+		return append([]Entry{last, other}, more...), err
 	}
 	return nil, nil
 }
@@ -69,6 +70,7 @@ func mayHaveExpired(e Entry, d *Descriptor) bool {
 
 	// Retention deletes the oldest backups first, and never the newest or a named one.
 	known := d.Image.Backups()
-	return slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.TimeMs > e.TimeMs }) &&
-		!slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.Name == "" && b.TimeMs < e.TimeMs })
+	keptNewer := slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.TimeMs > e.TimeMs })
+	keptOlder := slices.ContainsFunc(known, func(b metadata.Backup) bool { return b.Name == "" && b.TimeMs < e.TimeMs })
+	return keptNewer && !keptOlder
 }

@@ -138,13 +138,17 @@ func describe(ctx context.Context, store objstore.Store, storageID wire.UUID, ob
 // so that a listed time selects its own backup.
 func ParseTime(text string) (unixMs int64, ok bool) {
 	text = strings.Replace(strings.TrimSuffix(strings.TrimSpace(text), " UTC"), " ", "T", 1)
-	for _, format := range []struct {
+	formats := []struct {
 		layout string
 		unit   time.Duration
 	}{
-		{"2006-01-02T15:04:05", time.Second}, {"20060102T150405", time.Second}, {"2006-01-02T15:04", time.Minute},
+		{"2006-01-02T15:04:05", time.Second},
+		{"20060102T150405", time.Second},
+		{"2006-01-02T15:04", time.Minute},
 		{time.DateOnly, 24 * time.Hour},
-	} {
+	}
+
+	for _, format := range formats {
 		for _, zone := range []string{"", "Z07:00", "Z0700", " Z07:00", " Z0700"} {
 			if t, err := time.Parse(format.layout+zone, text); err == nil {
 				if !strings.ContainsAny(text, ".,") { // a time with a fraction of a second is already exact
@@ -236,6 +240,6 @@ func noMatch(entries, complete []Entry, at string) error {
 	case len(complete) > 0:
 		return fmt.Errorf("%w: no complete backup was taken up to %s; the oldest is from %s", ErrNotFound, at, formatTime(complete[0].TimeMs))
 	}
-	return fmt.Errorf("%w: there are only incomplete backups, which may lack records and have inconsistent transactions; to use one "+
-		"anyway, select it by name, such as %s", ErrNotFound, entries[len(entries)-1].ListedName())
+	return fmt.Errorf("%w: there are only incomplete backups, which may lack records and have inconsistent transactions; "+
+		"to use one anyway, select it by name, such as %s", ErrNotFound, entries[len(entries)-1].ListedName())
 }

@@ -27,18 +27,20 @@ func MarkCorrupt(ctx context.Context, store objstore.Store, storageID wire.UUID,
 	return store.Put(ctx, markerName(storageID, o), []byte(o.Name(storageID)))
 }
 
-// marked returns the objects of a cluster that have a marker.
-func (v *Verifier) marked(ctx context.Context, storageID wire.UUID) (map[remotelog.Object]bool, error) {
+// listMarkers returns the objects of a cluster that have a marker. It lists them only once.
+func (v *Verifier) listMarkers(ctx context.Context, storageID wire.UUID) (map[remotelog.Object]bool, error) {
 	if marked, ok := v.markers[storageID]; ok {
 		return marked, nil
 	}
 
-	marked, prefix := map[remotelog.Object]bool{}, markersPrefix(storageID)
-	err := v.w.store.List(ctx, prefix, func(marker objstore.Object) error {
-		if o, ok := remotelog.ParseObject(storageID, remotelog.DataPrefix(storageID)+strings.TrimPrefix(marker.Name, prefix)); ok {
+	marked := map[remotelog.Object]bool{}
+	prefix := markersPrefix(storageID)
+	err := v.walker.store.List(ctx, prefix, func(marker objstore.Object) error {
+		name := remotelog.DataPrefix(storageID) + strings.TrimPrefix(marker.Name, prefix)
+		if o, ok := remotelog.ParseObject(storageID, name); ok {
 			marked[o] = true
 		}
-		return objstore.CheckMemory("the list of markers", 100*int64(len(marked)))
+		return objstore.CheckMemory("the list of markers", listedObjectBytes*int64(len(marked)))
 	})
 	if err == nil {
 		v.markers[storageID] = marked
@@ -49,27 +51,27 @@ func (v *Verifier) marked(ctx context.Context, storageID wire.UUID) (map[remotel
 // download verifies every byte of a segment, unless it is already known to be corrupt.
 func (v *Verifier) download(ctx context.Context, storageID wire.UUID, stored remotelog.StoredSegment) error {
 	key := objectKey{storageID, stored.Segment().Object}
-	v.w.mu.Lock()
-	err := v.corrupt[key]
-	v.w.mu.Unlock()
+	v.walker.mu.Lock()
+	err := v.verdicts[key]
+	v.walker.mu.Unlock()
 	if err != nil {
 		return err
 	}
 
-	err = v.w.download(ctx, stored, func([]byte) error { return nil })
+	err = v.walker.download(ctx, stored, func([]byte) error { return nil })
 
-	v.w.mu.Lock()
-	defer v.w.mu.Unlock()
+	v.walker.mu.Lock()
+	defer v.walker.mu.Unlock()
 	// Quick verification also records that an object is intact, so that UpdateMarkers can remove its marker.
-	if errors.Is(err, remotelog.ErrCorrupt) || (err == nil && v.w.o.Quick) {
-		v.corrupt[key] = err
+	if errors.Is(err, remotelog.ErrCorrupt) || (err == nil && v.walker.opts.Quick) {
+		v.verdicts[key] = err
 	}
 	return err
 }
 
 // Corrupt returns the sorted names of the objects whose download has failed verification.
 func (v *Verifier) Corrupt() (names []string) {
-	for key, err := range v.corrupt {
+	for key, err := range v.verdicts {
 		if err != nil {
 			names = append(names, key.Name(key.storageID))
 		}
@@ -88,7 +90,7 @@ func (v *Verifier) Suspect(names []string) {
 // UpdateMarkers stores what quick verification has learned about a cluster's objects, so that later backups and restores avoid
 // the corrupt ones. It also removes the markers of objects that are intact or gone.
 func (v *Verifier) UpdateMarkers(ctx context.Context, storageID wire.UUID) error {
-	sizes, listed := v.w.listed[storageID]
+	sizes, listed := v.walker.listed[storageID]
 	if !listed {
 		return nil // quick verification has not looked at this cluster
 	}
@@ -96,17 +98,19 @@ func (v *Verifier) UpdateMarkers(ctx context.Context, storageID wire.UUID) error
 	marked := v.markers[storageID]
 	for _, name := range v.Corrupt() {
 		if object, ok := remotelog.ParseObject(storageID, name); ok && !marked[object] {
-			if err := MarkCorrupt(ctx, v.w.store, storageID, object); err != nil {
+			if err := MarkCorrupt(ctx, v.walker.store, storageID, object); err != nil {
 				return err
 			}
 			marked[object] = true
 		}
 	}
 
-	for _, object := range slices.SortedFunc(maps.Keys(marked), func(a, b remotelog.Object) int { return bytes.Compare(a.ID[:], b.ID[:]) }) {
-		verdict, downloaded := v.corrupt[objectKey{storageID, object}]
-		if _, exists := sizes[object]; !exists || (downloaded && verdict == nil) {
-			if err := v.w.store.Delete(ctx, markerName(storageID, object)); err != nil {
+	byID := func(a, b remotelog.Object) int { return bytes.Compare(a.ID[:], b.ID[:]) }
+	for _, object := range slices.SortedFunc(maps.Keys(marked), byID) {
+		verdict, downloaded := v.verdicts[objectKey{storageID, object}]
+		intact := downloaded && verdict == nil
+		if _, exists := sizes[object]; !exists || intact {
+			if err := v.walker.store.Delete(ctx, markerName(storageID, object)); err != nil {
 				return err
 			}
 			delete(marked, object)

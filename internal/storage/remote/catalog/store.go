@@ -52,7 +52,9 @@ func ParsePublishedName(storageID wire.UUID, name string) (b metadata.Backup, ok
 	// Parsing errors can be ignored, because the result is formatted again and compared with the name.
 	generation, _ := strconv.ParseInt(fields[0], 10, 32)
 	b.TimeMs, _ = strconv.ParseInt(fields[1], 10, 64)
-	b.Generation, b.ID, b.Complete = int32(generation), parseHexID(fields[2]), fields[3] == "complete"
+	b.Generation = int32(generation)
+	b.ID = parseHexID(fields[2])
+	b.Complete = fields[3] == "complete"
 	return b, PublishedName(storageID, b) == name
 }
 
@@ -203,8 +205,12 @@ func LoadCopies(ctx context.Context, store objstore.Store, storageID wire.UUID, 
 	publishedSize int64) (Copies, error) {
 	var copies Copies
 	data, published := DataObject(backup).Name(storageID), PublishedName(storageID, backup)
-	for _, object := range []objstore.Object{{Name: data, Size: int64(backup.Length)},
-		{Name: published, Size: cmp.Or(publishedSize, int64(backup.Length))}} {
+	objects := []objstore.Object{
+		{Name: data, Size: int64(backup.Length)},
+		{Name: published, Size: cmp.Or(publishedSize, int64(backup.Length))},
+	}
+
+	for _, object := range objects {
 		switch descriptor, encoded, err := readObject(ctx, store, storageID, object); {
 		case err == nil && sameBackup(descriptor.Backup, backup):
 			copies.Descriptor, copies.encoded = descriptor, encoded

@@ -21,6 +21,8 @@ const (
 	maxDownloadBytes = 256 << 20
 	// walkPartitions is the number of partitions whose segments are collected at once.
 	walkPartitions = 1024
+	// listedObjectBytes estimates the memory of an object's entry in a map.
+	listedObjectBytes = 100
 )
 
 // Progress describes how much of a backup has been verified or copied.
@@ -83,65 +85,69 @@ func Verify(ctx context.Context, store objstore.Store, d *Descriptor, opts Optio
 
 // Verifier verifies several backups, and downloads the objects that they share only once. It is not safe for concurrent use.
 type Verifier struct {
-	w *walker
+	walker *walker
 	// markers has the corruption markers of each cluster, as they were first listed and as UpdateMarkers has changed them.
 	markers  map[wire.UUID]map[remotelog.Object]bool
 	suspects map[string]bool // by name
-	// corrupt has the verdicts on downloaded objects: why one is corrupt or, in quick verification, nil. It is guarded by w.mu.
-	corrupt map[objectKey]error
+	// verdicts has the results of downloads: why an object is corrupt or, in quick verification, nil. It is guarded by walker.mu.
+	verdicts map[objectKey]error
 }
 
 // NewVerifier returns a Verifier. The backups must have been listed before its first use.
 func NewVerifier(store objstore.Store, opts Options) *Verifier {
 	return &Verifier{
-		w:        newWalker(store, opts),
+		walker:   newWalker(store, opts),
 		markers:  map[wire.UUID]map[remotelog.Object]bool{},
 		suspects: map[string]bool{},
-		corrupt:  map[objectKey]error{},
+		verdicts: map[objectKey]error{},
 	}
 }
 
 // Verify reads both copies of a listed backup's descriptor, and is otherwise like the function Verify. The error matches
 // ErrNotFound if the backup has expired in the meantime.
 func (v *Verifier) Verify(ctx context.Context, e Entry) (Progress, error) {
-	d, err := Read(ctx, v.w.store, e)
+	d, err := Read(ctx, v.walker.store, e)
 	if err != nil {
 		return Progress{}, err
 	}
 
 	progress, err := v.VerifyRecords(ctx, d)
 	if err == nil && !d.Export {
-		_, err = Load(ctx, v.w.store, d.StorageID, d.Backup)
+		_, err = Load(ctx, v.walker.store, d.StorageID, d.Backup)
 	}
-	return progress, unlessExpired(ctx, v.w.store, e, err)
+	return progress, unlessExpired(ctx, v.walker.store, e, err)
 }
 
 // VerifyRecords is like the function Verify.
 func (v *Verifier) VerifyRecords(ctx context.Context, descriptor *Descriptor) (Progress, error) {
-	if !v.w.o.Quick {
-		return v.w.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
+	if !v.walker.opts.Quick {
+		return v.walker.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
 			return true, v.download(ctx, descriptor.StorageID, stored)
 		})
 	}
 
-	marked, err := v.marked(ctx, descriptor.StorageID)
+	marked, err := v.listMarkers(ctx, descriptor.StorageID)
 	if err != nil {
 		return Progress{}, err
 	}
-	sizes, err := v.w.sizes(ctx, v.w.store, descriptor.StorageID)
+	sizes, err := v.walker.sizes(ctx, v.walker.store, descriptor.StorageID)
 	if err != nil {
 		return Progress{}, err
 	}
 
-	return v.w.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
+	return v.walker.walk(ctx, descriptor, func(stored remotelog.StoredSegment) (bool, error) {
 		segment := stored.Segment()
-		cause, name := remotelog.ErrMissing, segment.Object.Name(descriptor.StorageID)
-		if size, ok := sizes[segment.Object]; size == stored.Size() {
+		name := segment.Object.Name(descriptor.StorageID)
+		size, exists := sizes[segment.Object]
+		if size == stored.Size() {
 			if marked[segment.Object] || v.suspects[name] {
 				return true, v.download(ctx, descriptor.StorageID, stored)
 			}
 			return false, nil
-		} else if ok {
+		}
+
+		cause := remotelog.ErrMissing
+		if exists {
 			cause = fmt.Errorf("%w: it has %d bytes instead of %d", remotelog.ErrCorrupt, size, stored.Size())
 		}
 		return false, &remotelog.DamageError{From: segment.Base, To: segment.End, Err: fmt.Errorf("%s: %w", name, cause)}
@@ -157,7 +163,7 @@ type objectKey struct {
 // walker visits the segments of backups.
 type walker struct {
 	store  objstore.Store
-	o      Options
+	opts   Options
 	listed map[wire.UUID]map[remotelog.Object]int64 // the results of sizes, by storage ID
 
 	mu       sync.Mutex
@@ -168,7 +174,7 @@ type walker struct {
 
 func newWalker(store objstore.Store, opts Options) *walker {
 	opts.Workers = cmp.Or(opts.Workers, defaultWorkers)
-	w := &walker{store: store, o: opts, listed: map[wire.UUID]map[remotelog.Object]int64{}, visited: map[objectKey]bool{}}
+	w := &walker{store: store, opts: opts, listed: map[wire.UUID]map[remotelog.Object]int64{}, visited: map[objectKey]bool{}}
 	w.released.L = &w.mu
 	return w
 }
@@ -184,7 +190,7 @@ func (w *walker) sizes(ctx context.Context, store objstore.Store, storageID wire
 		if o, ok := remotelog.ParseObject(storageID, listed.Name); ok {
 			sizes[o] = listed.Size
 		}
-		return objstore.CheckMemory("the list of objects", 100*int64(len(sizes)))
+		return objstore.CheckMemory("the list of objects", listedObjectBytes*int64(len(sizes)))
 	})
 	if err == nil {
 		w.listed[storageID] = sizes
@@ -217,17 +223,19 @@ func (w *walker) download(ctx context.Context, stored remotelog.StoredSegment, u
 // walk calls visit for each segment of a backup whose object has not been visited successfully before. visit reports whether it
 // downloaded the object. walk continues after a *remotelog.DamageError.
 func (w *walker) walk(ctx context.Context, descriptor *Descriptor, visit func(remotelog.StoredSegment) (bool, error)) (Progress, error) {
-	options := remotelog.Options{Store: w.store, Sched: w.o.Sched}
-	if w.o.Workers == 1 {
+	options := remotelog.Options{Store: w.store, Sched: w.opts.Sched}
+	if w.opts.Workers == 1 {
 		options.Sched.Stepper = sched.Inline{}
 	}
 	storage := remotelog.New(options) // not closed, because that would close the caller's store
 
-	progress, problems := Progress{TotalBytes: descriptor.Bytes()}, []Problem(nil)
+	progress := Progress{TotalBytes: descriptor.Bytes()}
+	var problems []Problem
 	// noteLocked adds damage to the problems, and returns the errors that end the walk.
 	noteLocked := func(key metadata.RemoteLogKey, err error) error {
 		if damage, ok := errors.AsType[*remotelog.DamageError](err); ok {
-			problems = append(problems, Problem{descriptor.Image.TopicByID(key.TopicID).Name, key.Partition, damage})
+			topic := descriptor.Image.TopicByID(key.TopicID)
+			problems = append(problems, Problem{Topic: topic.Name, Partition: key.Partition, Err: damage})
 			return nil
 		}
 		if errors.Is(err, remotelog.ErrVersion) {
@@ -244,7 +252,7 @@ func (w *walker) walk(ctx context.Context, descriptor *Descriptor, visit func(re
 	for partitions := range slices.Chunk(descriptor.Partitions, walkPartitions) {
 		// The segments are collected first, so that the workers can also share those of a single large partition.
 		var tasks []task
-		err := options.Sched.Parallel(len(partitions), w.o.Workers, func(i int) error {
+		err := options.Sched.Parallel(len(partitions), w.opts.Workers, func(i int) error {
 			p := &partitions[i]
 			for stored, err := range storage.Log(descriptor.StorageID, p.Key, p.Log).StoredSegments(ctx) {
 				w.mu.Lock()
@@ -263,25 +271,30 @@ func (w *walker) walk(ctx context.Context, descriptor *Descriptor, visit func(re
 			return progress, err
 		}
 
-		err = options.Sched.Parallel(len(tasks), w.o.Workers, func(i int) (err error) {
-			current, downloaded := tasks[i], false
+		err = options.Sched.Parallel(len(tasks), w.opts.Workers, func(i int) (err error) {
+			current := tasks[i]
 			key := objectKey{descriptor.StorageID, current.segment.Segment().Object}
+			downloaded := false
+
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if !w.visited[key] {
-				w.visited[key] = true // a restored topic shares objects with its original
+				// A restored topic shares objects with its original, so another worker may reach this one during the visit.
+				w.visited[key] = true
 				w.mu.Unlock()
 				downloaded, err = visit(current.segment)
 				w.mu.Lock()
 				w.visited[key] = err == nil
 			}
 
-			progress.Objects, progress.Bytes = progress.Objects+1, progress.Bytes+current.segment.Segment().Bytes
+			progress.Objects++
+			progress.Bytes += current.segment.Segment().Bytes
 			if downloaded && err == nil {
-				progress.DownloadedObjects, progress.DownloadedBytes = progress.DownloadedObjects+1, progress.DownloadedBytes+current.segment.Size()
+				progress.DownloadedObjects++
+				progress.DownloadedBytes += current.segment.Size()
 			}
-			if w.o.Progress != nil {
-				w.o.Progress(progress)
+			if w.opts.Progress != nil {
+				w.opts.Progress(progress)
 			}
 			return noteLocked(current.key, err)
 		})

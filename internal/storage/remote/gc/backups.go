@@ -45,9 +45,11 @@ func findObject(sorted []objstore.Object, name string) (objstore.Object, bool) {
 // hold before it checks that the backup is still published, so this order cannot miss both.
 func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, published []objstore.Object) ([]*reference, error) {
 	var all []*reference
-	current, previous := map[string]bool{}, loggedObjects{}
+	current := map[string]bool{}
+	previous := lastReadLogs{}
 	mark := func(ref *reference) error {
-		all, current[ref.key] = append(all, ref), true
+		all = append(all, ref)
+		current[ref.key] = true
 		return c.markReference(ctx, ref, previous)
 	}
 
@@ -68,7 +70,7 @@ func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, publ
 		}
 	}
 
-	holds, err := catalog.Objects(ctx, c.o.Storage.Store(), catalog.HoldsPrefix(c.storageID))
+	holds, err := catalog.Objects(ctx, c.opts.Storage.Store(), catalog.HoldsPrefix(c.storageID))
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +85,7 @@ func (c *Collector) markBackups(ctx context.Context, image *metadata.Image, publ
 }
 
 // markReference adds the objects of ref to c.backups, unless an earlier run has. It records damage in ref, and returns other errors.
-func (c *Collector) markReference(ctx context.Context, ref *reference, previous loggedObjects) error {
+func (c *Collector) markReference(ctx context.Context, ref *reference, previous lastReadLogs) error {
 	if owner := c.backups.owners[ref.key]; owner != nil {
 		if owner.damaged { // the descriptor may have been repaired since
 			_, err := c.readDescriptor(ctx, ref)
@@ -92,7 +94,8 @@ func (c *Collector) markReference(ctx context.Context, ref *reference, previous 
 			}
 			owner.damaged = ref.damaged || err != nil
 		}
-		ref.found, ref.damaged = ref.object.Name != "", owner.damaged // the store may have been replaced since
+		ref.found = ref.object.Name != "" // the store may have been replaced since
+		ref.damaged = owner.damaged
 		return nil
 	}
 
@@ -123,13 +126,16 @@ func (c *Collector) markReference(ctx context.Context, ref *reference, previous 
 // published copy, and restoring a topic the data object, so either being unreadable makes the backup damaged. A hold or an
 // unregistered backup is read only from the object that was listed.
 func (c *Collector) readDescriptor(ctx context.Context, ref *reference) (*catalog.Descriptor, error) {
-	store := c.o.Storage.Store()
+	store := c.opts.Storage.Store()
 	var published *catalog.Descriptor
 	if ref.object.Name != "" {
 		var err error
 		published, err = catalog.ReadObject(ctx, store, c.storageID, ref.object)
-		ref.found, ref.damaged = !errors.Is(err, catalog.ErrNotFound), errors.Is(err, catalog.ErrDamaged)
-		if !ref.registered || (err != nil && ref.found && !ref.damaged) {
+		ref.found = !errors.Is(err, catalog.ErrNotFound)
+		ref.damaged = errors.Is(err, catalog.ErrDamaged)
+		// A failure of the store or a newer format is no reason to fall back to the data object.
+		otherFailure := err != nil && ref.found && !ref.damaged
+		if !ref.registered || otherFailure {
 			return published, err
 		}
 	}
@@ -142,9 +148,9 @@ func (c *Collector) readDescriptor(ctx context.Context, ref *reference) (*catalo
 	return descriptor, err
 }
 
-// loggedObjects holds the objects of the remote log that was last read for each partition. Consecutive backups of an idle partition
+// lastReadLogs holds the objects of the remote log that was last read for each partition. Consecutive backups of an idle partition
 // have the same one.
-type loggedObjects map[metadata.RemoteLogKey]*logObjects
+type lastReadLogs map[metadata.RemoteLogKey]*logObjects
 
 type logObjects struct {
 	log     metadata.RemoteLog
@@ -152,16 +158,19 @@ type logObjects struct {
 }
 
 // objectsOf returns the objects that the partitions of a backup need, with duplicates.
-func (c *Collector) objectsOf(ctx context.Context, descriptor *catalog.Descriptor, previous loggedObjects) (
+func (c *Collector) objectsOf(ctx context.Context, descriptor *catalog.Descriptor, previous lastReadLogs) (
 	objects []remotelog.Object, _ error) {
 	changed := slices.DeleteFunc(slices.Clone(descriptor.Partitions), func(p catalog.Partition) bool {
 		return p.Log.Empty() || (previous[p.Key] != nil && previous[p.Key].log == p.Log)
 	})
 
 	read := make([]*logObjects, len(changed))
-	err := c.o.Sched.Parallel(len(changed), concurrency, func(i int) error {
-		p, log := changed[i], &logObjects{log: changed[i].Log}
-		err := c.o.Storage.Log(c.storageID, p.Key, p.Log).Objects(ctx, func(o remotelog.Object) { log.objects = append(log.objects, o) })
+	err := c.opts.Sched.Parallel(len(changed), concurrency, func(i int) error {
+		p := changed[i]
+		log := &logObjects{log: p.Log}
+		err := c.opts.Storage.Log(c.storageID, p.Key, p.Log).Objects(ctx, func(o remotelog.Object) {
+			log.objects = append(log.objects, o)
+		})
 		if err != nil {
 			return fmt.Errorf("%s-%d: %w", descriptor.Image.TopicByID(p.Key.TopicID).Name, p.Key.Partition, err)
 		}
@@ -205,10 +214,10 @@ func (c *Collector) reportBackups(ctx context.Context, all []*reference, missing
 			incomplete = fmt.Errorf("nothing can be deleted until %v is repaired or deleted: %w", ref, ref.err)
 		}
 
-		if ref.registered && !ref.backup.Damaged && rightStore && c.o.MarkDamaged != nil {
+		if ref.registered && !ref.backup.Damaged && rightStore && c.opts.MarkDamaged != nil {
 			// The next run repeats a failed request.
-			err := c.o.MarkDamaged(ctx, ref.backup.ID)
-			c.o.Log.Error("A backup is damaged; brolga backup verify lists its missing and corrupt objects",
+			err := c.opts.MarkDamaged(ctx, ref.backup.ID)
+			c.opts.Log.Error("A backup is damaged; brolga backup verify lists its missing and corrupt objects",
 				"backup", catalog.ListedName(ref.backup), "flagged", err == nil)
 		}
 	}

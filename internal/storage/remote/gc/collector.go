@@ -55,7 +55,7 @@ type Options struct {
 
 // Collector runs garbage collection while its broker is the storage coordinator.
 type Collector struct {
-	o Options
+	opts Options
 
 	// Only Step uses the following.
 	storageID  wire.UUID // zero unless this broker is the coordinator
@@ -83,7 +83,7 @@ func New(opts Options) *Collector {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 
-	c := &Collector{o: opts}
+	c := &Collector{opts: opts}
 	if opts.Metrics != nil {
 		opts.Metrics.Collector.Set(func() metrics.CollectorState {
 			s := c.Status()
@@ -116,12 +116,12 @@ func (c *Collector) setStatus(change func(*adminapi.Collection)) {
 
 func (c *Collector) coordinates(image *metadata.Image) bool {
 	id, ok := image.StorageCoordinator()
-	return ok && id == c.o.BrokerID
+	return ok && id == c.opts.BrokerID
 }
 
 // state returns the latest known state of the cluster, which may not have reached the image yet.
 func (c *Collector) state() metadata.Storage {
-	state := c.o.Image().Storage()
+	state := c.opts.Image().Storage()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.committed.ID == state.ID && c.committed.Version > state.Version {
@@ -132,7 +132,7 @@ func (c *Collector) state() metadata.Storage {
 
 // commit has the controller replace the storage state, and remembers the result until the image has it.
 func (c *Collector) commit(ctx context.Context, next metadata.Storage) error {
-	if err := c.o.Update(ctx, next); err != nil {
+	if err := c.opts.Update(ctx, next); err != nil {
 		return fmt.Errorf("%w: %w", errNotCommitted, err)
 	}
 
@@ -149,12 +149,12 @@ func (c *Collector) commit(ctx context.Context, next metadata.Storage) error {
 var errNotCommitted = errors.New("the controller did not commit the storage state")
 
 func (c *Collector) renewInterval() time.Duration {
-	return max(c.o.Interval/12, min(c.o.Interval, time.Second))
+	return max(c.opts.Interval/12, min(c.opts.Interval, time.Second))
 }
 
 // until returns the time until t. It returns 0 if t has passed, or is so far ahead that the clock must have been set back.
 func (c *Collector) until(t time.Time) time.Duration {
-	if d := t.Sub(c.o.Now()); d > 0 && d <= c.o.Interval {
+	if d := t.Sub(c.opts.Now()); d > 0 && d <= c.opts.Interval {
 		return d
 	}
 	return 0
@@ -163,7 +163,7 @@ func (c *Collector) until(t time.Time) time.Duration {
 // Step does the work that is due, and returns the time until it should be called again. Calling it earlier is harmless. It
 // waits for the store and the controller, and must not be called concurrently with itself.
 func (c *Collector) Step(ctx context.Context) time.Duration {
-	image := c.o.Image()
+	image := c.opts.Image()
 	var id wire.UUID
 	if c.coordinates(image) {
 		id = image.Storage().ID
@@ -194,13 +194,14 @@ func (c *Collector) Step(ctx context.Context) time.Duration {
 		return imageDelay
 	case errors.Is(err, errContested):
 		// The candidates may be the other cluster's data. The next attempt follows the next ownership check.
-		c.candidates, c.runAt = nil, c.renewAt
+		c.candidates = nil
+		c.runAt = c.renewAt
 	case errors.Is(err, errNotCommitted), ctx.Err() != nil:
-		c.renewAt = c.o.Now().Add(min(idleDelay, c.renewInterval()))
+		c.renewAt = c.opts.Now().Add(min(idleDelay, c.renewInterval()))
 		c.postponeRun(c.renewAt)
 	case err != nil:
 		if c.Status().Error == "" {
-			c.o.Log.Warn("Garbage collection of the object store failed and will be retried", "err", err)
+			c.opts.Log.Warn("Garbage collection of the object store failed and will be retried", "err", err)
 		}
 		c.setStatus(func(s *adminapi.Collection) { s.Error = err.Error() })
 		c.retrySoon()
@@ -225,8 +226,8 @@ func (c *Collector) postponeRun(t time.Time) {
 
 // retrySoon schedules another run with exponential backoff, so that an alert clears soon after its cause is fixed.
 func (c *Collector) retrySoon() {
-	backoff := sched.Backoff{Min: min(idleDelay, c.renewInterval()), Max: c.o.Interval}
-	c.runAt = c.o.Now().Add(backoff.Delay(c.retries))
+	backoff := sched.Backoff{Min: min(idleDelay, c.renewInterval()), Max: c.opts.Interval}
+	c.runAt = c.opts.Now().Add(backoff.Delay(c.retries))
 	c.retries++
 }
 
@@ -234,13 +235,15 @@ var errImageBehind = errors.New("the image does not have the new generation yet"
 
 // step renews the ownership token if that is due, and then performs a due run or else a requested export.
 func (c *Collector) step(ctx context.Context) error {
-	now, due := c.o.Now(), c.until(c.runAt) == 0
-	if due && c.o.Defer != nil && c.o.Defer() {
-		due, c.runAt = false, now.Add(min(deferDelay, c.o.Interval))
+	now := c.opts.Now()
+	due := c.until(c.runAt) == 0
+	if due && c.opts.Defer != nil && c.opts.Defer() {
+		due = false
+		c.runAt = now.Add(min(deferDelay, c.opts.Interval))
 	}
 
 	// Uploads that span two generations are rejected, so retries and new coordinators do not start one early.
-	advance := due && now.Sub(time.UnixMilli(c.state().CollectedMs)).Abs() >= c.o.Interval
+	advance := due && now.Sub(time.UnixMilli(c.state().CollectedMs)).Abs() >= c.opts.Interval
 	if advance || c.until(c.renewAt) == 0 {
 		c.renewAt = now.Add(c.renewInterval())
 		if err := c.renew(ctx, advance); err != nil {
@@ -256,7 +259,7 @@ func (c *Collector) step(ctx context.Context) error {
 	}
 
 	c.exportDue.Store(false) // the run exports this image
-	image := c.o.Image()
+	image := c.opts.Image()
 	if image.Storage().ID != c.storageID || image.Storage().Generation < c.state().Generation {
 		return errImageBehind
 	}

@@ -7,7 +7,7 @@ import (
 
 func TestRunsWaitForABackupAttempt(t *testing.T) {
 	c, attempting := newCluster(t), true
-	c.o.Defer = func() bool { return attempting }
+	c.opts.Defer = func() bool { return attempting }
 	c.pass(time.Minute)
 	if s := c.image.Storage(); s.Generation != 0 || c.Status().CompletedMs != 0 || len(s.Tokens) != 1 {
 		t.Fatalf("during the attempt, the state is %+v; want one token and no run", s)

@@ -14,7 +14,7 @@ import (
 // listBackups returns the names of the exports, and the published descriptors. It fails if it finds a backup of a later release,
 // whose objects this one cannot mark.
 func (c *Collector) listBackups(ctx context.Context) (exports []string, published []objstore.Object, err error) {
-	objects, err := catalog.Objects(ctx, c.o.Storage.Store(), catalog.BackupsPrefix(c.storageID))
+	objects, err := catalog.Objects(ctx, c.opts.Storage.Store(), catalog.BackupsPrefix(c.storageID))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -31,8 +31,8 @@ func (c *Collector) listBackups(ctx context.Context) (exports []string, publishe
 	}
 
 	if len(unknown) > 0 {
-		return nil, nil, fmt.Errorf("nothing can be deleted, because %s may refer to data and has an unknown format; upgrade this broker "+
-			"or remove the object", unknown[0])
+		return nil, nil, fmt.Errorf("nothing can be deleted, because %s may refer to data and has an unknown format; "+
+			"upgrade this broker or remove the object", unknown[0])
 	}
 	return exports, published, nil
 }
@@ -40,15 +40,15 @@ func (c *Collector) listBackups(ctx context.Context) (exports []string, publishe
 // export publishes the image, so that the manifest pointers survive the loss of the quorum, unless a recent backup already has them.
 // In either case it deletes the older exports, whose objects are not marked.
 func (c *Collector) export(ctx context.Context, image *metadata.Image, exports []string, published []objstore.Object) error {
-	store := c.o.Storage.Store()
-	id, err := c.o.Storage.NewID()
+	store := c.opts.Storage.Store()
+	id, err := c.opts.Storage.NewID()
 	if err != nil {
 		return err
 	}
 
 	own := catalog.ExportName(c.storageID, image.EndOffset(), id)
 	if !c.backedUp(ctx, image, published) {
-		if err := catalog.Export(ctx, store, image, id, c.o.Now().UnixMilli()); err != nil {
+		if err := catalog.Export(ctx, store, image, id, c.opts.Now().UnixMilli()); err != nil {
 			return err
 		}
 	}
@@ -82,14 +82,15 @@ func (c *Collector) refreshExport(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.export(ctx, c.o.Image(), exports, published)
+	return c.export(ctx, c.opts.Image(), exports, published)
 }
 
 // backedUp reports whether a recent backup has the records of the tiered partitions.
 func (c *Collector) backedUp(ctx context.Context, image *metadata.Image, published []objstore.Object) bool {
 	for _, backup := range slices.Backward(image.Backups()) {
 		object, ok := findObject(published, catalog.PublishedName(c.storageID, backup))
-		if !ok || !backup.Complete || backup.Damaged || backup.Generation < image.Storage().Generation-1 {
+		recent := backup.Generation >= image.Storage().Generation-1
+		if !ok || !backup.Complete || backup.Damaged || !recent {
 			continue
 		}
 		if image.RemoteLogCount() == 0 {
@@ -97,14 +98,16 @@ func (c *Collector) backedUp(ctx context.Context, image *metadata.Image, publish
 		}
 
 		// A newer topic, or one that backup.exclude.topics matches, can be recovered only from an export.
-		descriptor, err := catalog.ReadObject(ctx, c.o.Storage.Store(), c.storageID, object)
+		descriptor, err := catalog.ReadObject(ctx, c.opts.Storage.Store(), c.storageID, object)
 		if err != nil {
 			return false // an unnecessary export is harmless
 		}
 
 		for key, remote := range image.RemoteLogs() {
-			if p := descriptor.Partition(key); (p == nil && !image.Restoring(key.TopicID, key.Partition)) ||
-				(p != nil && p.Excluded && !remote.Empty()) {
+			p := descriptor.Partition(key)
+			newer := p == nil && !image.Restoring(key.TopicID, key.Partition)
+			excluded := p != nil && p.Excluded && !remote.Empty()
+			if newer || excluded {
 				return false
 			}
 		}

@@ -49,8 +49,10 @@ func (x *index) add(newOwner *owner, objects []remotelog.Object) {
 		added bool
 	}
 
-	old, oldSets, changed := x.objects, x.sets, map[change]int32{}
-	x.objects, x.sets = make([]indexed, 0, max(len(old), len(objects))), nil
+	old, oldSets := x.objects, x.sets
+	x.objects = make([]indexed, 0, max(len(old), len(objects)))
+	x.sets = nil
+	changed := map[change]int32{} // the position of each change's result in x.sets
 	for len(old) > 0 || len(objects) > 0 {
 		// The next object is only in old if order is negative, only in objects if it is positive, and otherwise in both.
 		order := len(objects) - len(old) // only its sign matters, and only if one of them is empty
@@ -65,7 +67,7 @@ func (x *index) add(newOwner *owner, objects []remotelog.Object) {
 			next.Object, objects = objects[0], objects[1:]
 		}
 
-		c := change{next.set, order >= 0}
+		c := change{set: next.set, added: order >= 0}
 		set, ok := changed[c]
 		if !ok {
 			var owners []*owner
@@ -76,7 +78,8 @@ func (x *index) add(newOwner *owner, objects []remotelog.Object) {
 				owners = append(owners, newOwner)
 			}
 			set = int32(len(x.sets))
-			changed[c], x.sets = set, append(x.sets, owners)
+			changed[c] = set
+			x.sets = append(x.sets, owners)
 		}
 		x.objects = append(x.objects, indexed{next.Object, set})
 	}

@@ -26,7 +26,7 @@ func tokenName(storageID, token wire.UUID) string {
 
 // list returns the names of the objects under prefix. It fails if there are more than maxListed.
 func (c *Collector) list(ctx context.Context, prefix string) (names []string, err error) {
-	err = c.o.Storage.Store().List(ctx, prefix, func(o objstore.Object) error {
+	err = c.opts.Storage.Store().List(ctx, prefix, func(o objstore.Object) error {
 		if names = append(names, o.Name); len(names) > maxListed {
 			return fmt.Errorf("there are more than %d objects in %s", maxListed, prefix)
 		}
@@ -38,14 +38,15 @@ func (c *Collector) list(ctx context.Context, prefix string) (names []string, er
 // renew commits a new ownership token, writes it to the store and removes the older ones. A token is committed before it is
 // written, so the cluster knows all of its own. If advance is set, renew also starts a new generation.
 func (c *Collector) renew(ctx context.Context, advance bool) error {
-	next, store := c.state(), c.o.Storage.Store()
+	next := c.state()
+	store := c.opts.Storage.Store()
 	stored, err := c.list(ctx, catalog.OwnerPrefix(next.ID))
 	if err != nil {
 		return err
 	}
 	isStored := func(token wire.UUID) bool { return slices.Contains(stored, tokenName(next.ID, token)) }
 
-	token, err := c.o.Storage.NewID()
+	token, err := c.opts.Storage.NewID()
 	if err != nil {
 		return err
 	}
@@ -66,7 +67,8 @@ func (c *Collector) renew(ctx context.Context, advance bool) error {
 
 	next.Tokens = append(slices.Clip(older), token)
 	if advance {
-		next.Generation, next.CollectedMs = next.Generation+1, c.o.Now().UnixMilli()
+		next.Generation++
+		next.CollectedMs = c.opts.Now().UnixMilli()
 	}
 	if err := c.commit(ctx, next); err != nil {
 		return err
@@ -106,8 +108,8 @@ func (c *Collector) checkOwner(ctx context.Context) error {
 	}
 
 	if len(foreign) > 0 && !c.Status().Contested {
-		c.o.Log.Error("Deletion from the object store is suspended, because a copy of this cluster has used it or the metadata was "+
-			"rolled back. Stop the copy, then run brolga storage claim", "token", foreign[0])
+		c.opts.Log.Error("Deletion from the object store is suspended, because a copy of this cluster has used it "+
+			"or the metadata was rolled back. Stop the copy, then run brolga storage claim", "token", foreign[0])
 	}
 	c.setStatus(func(s *adminapi.Collection) { s.Contested = len(foreign) > 0 })
 	if len(foreign) > 0 {
@@ -128,7 +130,7 @@ func (c *Collector) CheckOwner(ctx context.Context) error {
 
 // RefreshOwner updates Status().Contested on the storage coordinator. It may be called concurrently with Step.
 func (c *Collector) RefreshOwner(ctx context.Context) error {
-	if image := c.o.Image(); c.coordinates(image) && !image.Storage().ID.IsZero() {
+	if image := c.opts.Image(); c.coordinates(image) && !image.Storage().ID.IsZero() {
 		if err := c.checkOwner(ctx); !errors.Is(err, errContested) {
 			return err
 		}
@@ -138,8 +140,9 @@ func (c *Collector) RefreshOwner(ctx context.Context) error {
 
 // disown starts a generation in which all existing objects are too old to be taken for this cluster's latest uploads.
 func (c *Collector) disown(ctx context.Context) error {
-	storageID, newest := c.state().ID, int32(0)
-	err := c.o.Storage.Store().List(ctx, remotelog.DataPrefix(storageID), func(listed objstore.Object) error {
+	storageID := c.state().ID
+	var newest int32
+	err := c.opts.Storage.Store().List(ctx, remotelog.DataPrefix(storageID), func(listed objstore.Object) error {
 		// An implausibly high generation is ignored, because it would leave the counter little room to grow.
 		if o, ok := remotelog.ParseObject(storageID, listed.Name); ok && o.Generation < math.MaxInt32/2 {
 			newest = max(newest, o.Generation)
@@ -160,7 +163,7 @@ func (c *Collector) disown(ctx context.Context) error {
 // every object that only another cluster refers to, except those of its published backups. A cluster that is still running contests
 // the claim with its next token. Claim returns ErrNotCoordinator, or an error of the store or the controller.
 func (c *Collector) Claim(ctx context.Context) error {
-	image := c.o.Image()
+	image := c.opts.Image()
 	storageID := image.Storage().ID
 	if !c.coordinates(image) {
 		return ErrNotCoordinator
@@ -175,9 +178,12 @@ func (c *Collector) Claim(ctx context.Context) error {
 	}
 
 	foreign, err := c.foreignTokens(ctx, storageID)
-	if err != nil || len(foreign) == 0 {
-		c.setStatus(func(s *adminapi.Collection) { s.Contested = s.Contested && err != nil })
+	if err != nil {
 		return err
+	}
+	if len(foreign) == 0 {
+		c.setStatus(func(s *adminapi.Collection) { s.Contested = false })
+		return nil
 	}
 
 	if err := c.disown(ctx); err != nil {
@@ -189,20 +195,20 @@ func (c *Collector) Claim(ctx context.Context) error {
 		return err
 	}
 	// An export from further along another metadata log would otherwise remain the newest.
-	end := c.o.Image().EndOffset()
+	end := c.opts.Image().EndOffset()
 	exports = slices.DeleteFunc(exports, func(name string) bool {
 		offset, _, ok := catalog.ParseExportName(storageID, name)
 		return !ok || offset <= end
 	})
 
 	for _, name := range slices.Concat(exports, foreign) {
-		if err := c.o.Storage.Store().Delete(ctx, name); err != nil {
+		if err := c.opts.Storage.Store().Delete(ctx, name); err != nil {
 			return err
 		}
 	}
 
 	c.retry.Store(true) // the export has to be replaced
-	c.o.Log.Warn("Claimed the object store; garbage collection resumes", "foreignTokens", len(foreign))
+	c.opts.Log.Warn("Claimed the object store; garbage collection resumes", "foreignTokens", len(foreign))
 	c.setStatus(func(s *adminapi.Collection) { s.Contested = false })
 	return nil
 }

@@ -25,6 +25,8 @@ const (
 	maxCandidates = 1 << 20
 	// maxDamaged limits adminapi.Collection.Damaged.
 	maxDamaged = 100
+	// candidateBytes estimates the memory for one object that is due for deletion.
+	candidateBytes = 100
 )
 
 // mark records that a remote log needs an object.
@@ -60,7 +62,7 @@ func (m *marks) find(o remotelog.Object) (int, bool) {
 
 // run performs one collection, based on image.
 func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
-	started := c.o.Now()
+	started := c.opts.Now()
 	if err := c.checkOwner(ctx); err != nil {
 		return err
 	}
@@ -68,8 +70,8 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 	// The leader of a partition with a stale pointer may yet adopt uploads that nothing refers to now.
 	for key, pointer := range image.RemoteLogs() {
 		if pointer.Stale() {
-			return fmt.Errorf("nothing can be deleted until the leader of %s-%d has searched for the uploads that the quorum recovery "+
-				"has missed", image.TopicByID(key.TopicID).Name, key.Partition)
+			return fmt.Errorf("nothing can be deleted until the leader of %s-%d has searched for the uploads "+
+				"that the quorum recovery has missed", image.TopicByID(key.TopicID).Name, key.Partition)
 		}
 	}
 
@@ -96,7 +98,7 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 		return err
 	}
 
-	// report fails if a manifest or a descriptor was unreadable. The objects that it lists would otherwise pass for garbage.
+	// report fails if a manifest or a descriptor was unreadable. The objects that those refer to would pass for garbage.
 	if err := c.report(ctx, image, reachable); err != nil {
 		return err
 	}
@@ -107,8 +109,8 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 		if err := c.checkOwner(ctx); err != nil {
 			return err
 		}
-		err := c.o.Sched.Parallel(len(batch), concurrency, func(i int) error {
-			return c.o.Storage.Store().Delete(ctx, batch[i].Name(c.storageID))
+		err := c.opts.Sched.Parallel(len(batch), concurrency, func(i int) error {
+			return c.opts.Storage.Store().Delete(ctx, batch[i].Name(c.storageID))
 		})
 		if err != nil {
 			return err
@@ -119,11 +121,11 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 	}
 
 	if len(expired) > 0 {
-		c.o.Log.Info("Deleted unreferenced objects from the object store", "deleted", len(expired), "referenced", len(reachable.objects),
+		c.opts.Log.Info("Deleted unreferenced objects from the object store", "deleted", len(expired), "referenced", len(reachable.objects),
 			"inBackups", len(reachable.listed))
 	}
-	c.runAt = started.Add(c.o.Interval)
-	c.setStatus(func(s *adminapi.Collection) { s.CompletedMs, s.Error = c.o.Now().UnixMilli(), "" })
+	c.runAt = started.Add(c.opts.Interval)
+	c.setStatus(func(s *adminapi.Collection) { s.CompletedMs, s.Error = c.opts.Now().UnixMilli(), "" })
 	return nil
 }
 
@@ -138,9 +140,9 @@ func (c *Collector) mark(ctx context.Context, image *metadata.Image) (*marks, er
 
 	reachable.damaged = make([]error, len(reachable.keys))
 	var mu sync.Mutex
-	err := c.o.Sched.Parallel(len(reachable.keys), concurrency, func(i int) error {
+	err := c.opts.Sched.Parallel(len(reachable.keys), concurrency, func(i int) error {
 		pointer, _ := image.RemoteLog(reachable.keys[i].TopicID, reachable.keys[i].Partition)
-		err := c.o.Storage.Log(c.storageID, reachable.keys[i], pointer).Objects(ctx, func(o remotelog.Object) {
+		err := c.opts.Storage.Log(c.storageID, reachable.keys[i], pointer).Objects(ctx, func(o remotelog.Object) {
 			mu.Lock()
 			defer mu.Unlock()
 			reachable.objects = append(reachable.objects, mark{Object: o, log: int32(i)})
@@ -165,13 +167,13 @@ func (c *Collector) mark(ctx context.Context, image *metadata.Image) (*marks, er
 func (c *Collector) sweep(ctx context.Context, state metadata.Storage, reachable *marks, now time.Time) (
 	candidates map[remotelog.Object]candidate, expired []remotelog.Object, err error) {
 	candidates = map[remotelog.Object]candidate{}
-	err = c.o.Storage.Store().List(ctx, remotelog.DataPrefix(state.ID), func(listed objstore.Object) error {
+	err = c.opts.Storage.Store().List(ctx, remotelog.DataPrefix(state.ID), func(listed objstore.Object) error {
 		object, ok := remotelog.ParseObject(state.ID, listed.Name)
 		if !ok {
 			return nil
 		}
 
-		// An object is recorded as listed in both sets, because report counts the others as missing.
+		// Both the backups and the remote logs may need the object. report counts it as missing unless each has it as listed.
 		j, backedUp := c.backups.find(object)
 		if backedUp {
 			reachable.listed[j] = true
@@ -193,24 +195,27 @@ func (c *Collector) sweep(ctx context.Context, state metadata.Storage, reachable
 		// A backup that began in the generation of the first run may refer to a pointer that has been replaced since.
 		later := state.Generation > first.generation
 		switch {
-		case known && later && now.Sub(first.at) >= c.o.Interval:
-			candidates[object], expired = first, append(expired, object)
+		case known && later && now.Sub(first.at) >= c.opts.Interval:
+			candidates[object] = first
+			expired = append(expired, object)
 		case known && !first.at.After(now): // if the clock was set back, the wait starts again instead
 			candidates[object] = first
 		case len(candidates) < maxCandidates:
-			candidates[object] = candidate{now, state.Generation}
+			candidates[object] = candidate{at: now, generation: state.Generation}
 		}
-		return objstore.CheckMemory("the list of garbage", 100*int64(len(expired))) // a store may repeat an object
+		return objstore.CheckMemory("the list of garbage", candidateBytes*int64(len(expired))) // a store may repeat an object
 	})
 	return candidates, expired, err
 }
 
 // report publishes the missing objects. It returns an error if the marks are incomplete.
 func (c *Collector) report(ctx context.Context, image *metadata.Image, reachable *marks) (incomplete error) {
-	missing, affected := 0, make([]bool, len(reachable.keys))
+	missing := 0
+	affected := make([]bool, len(reachable.keys))
 	for _, o := range reachable.objects {
 		if !o.listed {
-			missing, affected[o.log] = missing+1, true
+			missing++
+			affected[o.log] = true
 		}
 	}
 
@@ -242,9 +247,11 @@ func (c *Collector) report(ctx context.Context, image *metadata.Image, reachable
 	}
 
 	backups, err := c.reportBackups(ctx, reachable.references, owners)
-	names, incomplete = append(names, backups[:min(len(backups), maxDamaged-len(names))]...), cmp.Or(incomplete, err)
+	incomplete = cmp.Or(incomplete, err)
+	names = append(names, backups[:min(len(backups), maxDamaged-len(names))]...)
+
 	if missing > c.Status().MissingObjects {
-		c.o.Log.Error("Objects are missing from the object store", "objects", missing, "affected", names)
+		c.opts.Log.Error("Objects are missing from the object store", "objects", missing, "affected", names)
 	}
 	c.setStatus(func(s *adminapi.Collection) { s.MissingObjects, s.Damaged = missing, names })
 	return incomplete

@@ -97,9 +97,14 @@ func NewAzure(opts AzureOptions) (*Azure, error) {
 func parseAzureEndpoint(endpoint, account string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSuffix(endpoint, "/"))
 	valid := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && !strings.ContainsAny(endpoint, "@?#")
-	if valid && (u.Path == "/"+account || (u.Path == "" && strings.HasPrefix(u.Host, account+"."))) {
-		return u, nil
+	if valid {
+		accountInPath := u.Path == "/"+account
+		accountInHost := u.Path == "" && strings.HasPrefix(u.Host, account+".")
+		if accountInPath || accountInHost {
+			return u, nil
+		}
 	}
+
 	// The endpoint is omitted, because it may contain a SAS token.
 	return nil, fmt.Errorf("invalid Azure endpoint: expected http[s]://%s.domain[:port] or http[s]://host[:port]/%[1]s", account)
 }
@@ -254,7 +259,7 @@ func (a *Azure) do(ctx context.Context, verb string, n int, request *azureReques
 		if !a.responded.Load() {
 			period = firstRetryPeriod
 		}
-		if !retriable || !retries.again(ctx, attempts, period) {
+		if !retriable || !retries.waitForRetry(ctx, attempts, period) {
 			return fmt.Errorf("failed to %s %s/%s: %w", verb, a.URL(), request.name, err)
 		}
 	}
@@ -292,7 +297,8 @@ func (a *Azure) send(ctx context.Context, request *azureRequest) (retriable bool
 	a.responded.Store(true)
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		_, _ = io.Copy(io.Discard, resp.Body) // only to reuse the connection
-		return transientStatus(resp.StatusCode) || resp.Header.Get("X-Ms-Error-Code") == "Md5Mismatch", azureError(resp)
+		corruptedInTransit := resp.Header.Get("X-Ms-Error-Code") == "Md5Mismatch"
+		return transientStatus(resp.StatusCode) || corruptedInTransit, azureError(resp)
 	}
 
 	if request.read != nil {
@@ -318,8 +324,8 @@ func azureError(resp *http.Response) error {
 	case code == "AuthenticationFailed", resp.StatusCode == http.StatusUnauthorized:
 		return advised(ErrCredentials, detail, "check this host's clock, and that the key, SAS token or identity is valid for this account")
 	case resp.StatusCode == http.StatusForbidden:
-		return advised(ErrDenied, detail, "check the key or SAS token (permissions rwdl), the identity's role (Storage Blob Data "+
-			"Contributor) and the account's firewall")
+		return advised(ErrDenied, detail, "check the key or SAS token (permissions rwdl), "+
+			"the identity's role (Storage Blob Data Contributor) and the account's firewall")
 	}
 	return fmt.Errorf("the server responded with %s", detail)
 }

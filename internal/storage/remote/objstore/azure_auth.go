@@ -157,7 +157,8 @@ func (id *azureIdentity) authorize(req *http.Request) error {
 // renew fetches a token if one is due. Its error explains why the token is invalid, and means nothing while it is valid.
 func (id *azureIdentity) renew() (any, error) {
 	token := id.token.Load()
-	if (token != nil && time.Until(token.Expiry) > tokenMargin) || time.Since(id.fetched) < tokenRetry {
+	fresh := token != nil && time.Until(token.Expiry) > tokenMargin
+	if fresh || time.Since(id.fetched) < tokenRetry {
 		return nil, id.err
 	}
 
@@ -173,7 +174,8 @@ func (id *azureIdentity) renew() (any, error) {
 
 // entraToken gets a token from Microsoft Entra ID, for a service principal or a workload identity.
 func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token, error) {
-	authority, tenant := cmp.Or(os.Getenv("AZURE_AUTHORITY_HOST"), "login.microsoftonline.com"), os.Getenv("AZURE_TENANT_ID")
+	tenant := os.Getenv("AZURE_TENANT_ID")
+	authority := cmp.Or(os.Getenv("AZURE_AUTHORITY_HOST"), "login.microsoftonline.com")
 	if !strings.Contains(authority, "://") {
 		authority = "https://" + authority
 	}
@@ -218,9 +220,12 @@ func entraToken(ctx context.Context, transport http.RoundTripper) (*oauth2.Token
 // managedIdentityToken gets a token from the instance metadata service, or from its equivalent in App Service and Container Apps.
 func managedIdentityToken(ctx context.Context) (*oauth2.Token, error) {
 	endpoint := cmp.Or(os.Getenv("AZURE_POD_IDENTITY_AUTHORITY_HOST"), "http://169.254.169.254") + "/metadata/identity/oauth2/token"
-	version, header := "2018-02-01", http.Header{"Metadata": {"true"}}
+	version := "2018-02-01"
+	header := http.Header{"Metadata": {"true"}}
 	if secret := os.Getenv("IDENTITY_HEADER"); secret != "" {
-		endpoint, version, header = os.Getenv("IDENTITY_ENDPOINT"), "2019-08-01", http.Header{"X-Identity-Header": {secret}}
+		endpoint = os.Getenv("IDENTITY_ENDPOINT")
+		version = "2019-08-01"
+		header = http.Header{"X-Identity-Header": {secret}}
 	}
 
 	query := url.Values{"api-version": {version}, "resource": {azureResource}}

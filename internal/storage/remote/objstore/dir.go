@@ -139,7 +139,10 @@ func (d *Dir) write(ctx context.Context, name string, data []byte, publish func(
 	return d.do(ctx, "write", name, len(data), func(path string) error {
 		temp := filepath.Join(d.root, tempDir)
 		top := d.root // the highest directory whose entries may change
-		for _, err := os.Stat(top); errors.Is(err, fs.ErrNotExist); _, err = os.Stat(top) {
+		for {
+			if _, err := os.Stat(top); !errors.Is(err, fs.ErrNotExist) {
+				break
+			}
 			top = filepath.Dir(top)
 		}
 		for _, dir := range []string{temp, filepath.Dir(path)} {

@@ -13,7 +13,8 @@ func Directories(ctx context.Context, store Store, prefix string) (names []strin
 	seen := map[string]bool{}
 	add := func(o Object) error {
 		if name, _, ok := strings.Cut(strings.TrimPrefix(o.Name, prefix), "/"); ok && name != "" && !seen[name] {
-			seen[name], names = true, append(names, name)
+			seen[name] = true
+			names = append(names, name)
 		}
 		return CheckMemory("the list of directories", int64(len(names))*maxKeyBytes)
 	}

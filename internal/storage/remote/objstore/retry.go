@@ -36,27 +36,29 @@ type retrier struct {
 	since    time.Time // the first failure
 }
 
-// again is called after a transient failure. If the request should be repeated, it waits and returns true. A request gets the
-// given number of attempts, and under WithRetries as many more as begin within the period.
-func (r *retrier) again(ctx context.Context, attempts int, period time.Duration) bool {
+// waitForRetry is called after a transient failure. If the request should be repeated, it waits and returns true. A request gets
+// the given number of attempts, and under WithRetries as many more as begin within the period.
+func (r *retrier) waitForRetry(ctx context.Context, attempts int, period time.Duration) bool {
 	if r.failures == 0 {
 		r.since = time.Now()
 	}
 	r.failures++
-	if r.failures >= attempts && (ctx.Value(retriesKey{}) == nil || time.Since(r.since) >= period) {
+	mayExtend := ctx.Value(retriesKey{}) != nil
+	if r.failures >= attempts && (!mayExtend || time.Since(r.since) >= period) {
 		return false
 	}
 
+	delay := min(minRetryDelay<<min(r.failures-1, 10), maxRetryDelay) // the limit on the shift prevents an overflow
 	select {
-	case <-time.After(min(minRetryDelay<<min(r.failures-1, 10), maxRetryDelay)):
+	case <-time.After(delay):
 		return true
 	case <-ctx.Done():
 		return false
 	}
 }
 
-// again reports whether a request that has ended with err, as the client returned it, should be repeated. If so, it waits first.
-func (s *S3) again(ctx context.Context, retries *retrier, err error) bool {
+// waitForRetry reports whether a request that has ended with err, as the client returned it, should be repeated. If so, it waits first.
+func (s *S3) waitForRetry(ctx context.Context, retries *retrier, err error) bool {
 	response, rejected := errors.AsType[minio.ErrorResponse](err)
 	broken := errors.Is(err, errBrokenResponse) || errors.Is(err, io.ErrUnexpectedEOF)
 	if err == nil || rejected || broken {
@@ -68,15 +70,15 @@ func (s *S3) again(ctx context.Context, retries *retrier, err error) bool {
 	case err == nil, finalReadError(err), errors.Is(err, ErrNoCredentials):
 		return false
 	case response.Code == "ConditionalRequestConflict": // a concurrent write, which may yet fail, so the object need not exist
-		return retries.again(ctx, httpAttempts, retryPeriod)
+		return retries.waitForRetry(ctx, httpAttempts, retryPeriod)
 	case rejected && !transient(&response):
 		return false
 	case broken: // the client repeats a request only until the response has begun
-		return retries.again(ctx, httpAttempts, retryPeriod)
+		return retries.waitForRetry(ctx, httpAttempts, retryPeriod)
 	case !s.responded.Load():
-		return retries.again(ctx, 1, firstRetryPeriod)
+		return retries.waitForRetry(ctx, 1, firstRetryPeriod)
 	}
-	return retries.again(ctx, 1, retryPeriod)
+	return retries.waitForRetry(ctx, 1, retryPeriod)
 }
 
 // statusClientDisconnected is the nonstandard status of a server that believes that the client has closed the connection.
@@ -120,7 +122,7 @@ func retryFile(ctx context.Context, op func() error) error {
 		err := op()
 		errno, _ := errors.AsType[syscall.Errno](err)
 		recoverable := errno == syscall.EIO || errno == syscall.ESTALE || errno.Timeout()
-		if !recoverable || !r.again(ctx, 1, retryPeriod/2) { // ends before the default timeout would hide the error
+		if !recoverable || !r.waitForRetry(ctx, 1, retryPeriod/2) { // ends before the default timeout would hide the error
 			return err
 		}
 	}

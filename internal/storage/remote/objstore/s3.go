@@ -152,7 +152,7 @@ func (s *S3) do(ctx context.Context, verb, name string, n int, request func(cont
 		err := request(attempt)
 		result := s.wrap(attempt, verb, name, err) // before cancel, which would become the cause of the error
 		cancel()
-		if !s.again(ctx, retries, err) {
+		if !s.waitForRetry(ctx, retries, err) {
 			return result
 		}
 	}
@@ -220,7 +220,7 @@ func (s *S3) list(ctx context.Context, prefix string, recursive bool, fn func(Ob
 			}
 			return fn(o)
 		})
-		if !s.again(ctx, retries, cause) {
+		if !s.waitForRetry(ctx, retries, cause) {
 			return err
 		}
 	}

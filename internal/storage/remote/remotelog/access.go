@@ -44,7 +44,7 @@ func (l Log) downloadSection(ctx context.Context, at location, decode decodeFunc
 		return nil, corrupt("invalid location of a section in " + at.Name(l.storageID))
 	}
 
-	err = l.s.store.download(ctx, at.Name(l.storageID), at.position, make([]byte, at.length), func(b []byte) (err error) {
+	err = l.storage.store.download(ctx, at.Name(l.storageID), at.position, make([]byte, at.length), func(b []byte) (err error) {
 		value, err = decode(b, identity{l.key, at.ID})
 		return err
 	})
@@ -58,7 +58,7 @@ func (l Log) sectionItem(at location, decode decodeFunc) *item {
 		size:  sectionCost(at),
 		class: section,
 		load: func() (any, int, error) {
-			value, err := l.downloadSection(l.s.ctx, at, decode)
+			value, err := l.downloadSection(l.storage.ctx, at, decode)
 			if err != nil {
 				return nil, 0, err
 			}
@@ -69,7 +69,8 @@ func (l Log) sectionItem(at location, decode decodeFunc) *item {
 
 // readSection returns a decoded section. It is not pinned, so the caller should not keep it while it waits.
 func readSection[T any](reader access, at location, decode decodeFunc) (result T, err error) {
-	cache, key := &reader.s.cache, reader.itemKey(at.Object, at.position)
+	cache := &reader.storage.cache
+	key := reader.itemKey(at.Object, at.position)
 	var value any
 	var cached *item
 	if reader.mode != fresh {
@@ -110,15 +111,15 @@ func footerDecoder(e entry) decodeFunc {
 
 // root returns the manifest that the pointer refers to. The remote log must not be empty.
 func (a access) root() (*manifest, error) {
-	at := locationOf(a.p.Manifest)
+	at := locationOf(a.pointer.Manifest)
 	root, err := readSection[*manifest](a, at, manifestDecoder)
-	if err == nil && (root.last().end != a.p.EndOffset || root.base() > a.p.StartOffset) {
+	if err == nil && (root.last().end != a.pointer.EndOffset || root.base() > a.pointer.StartOffset) {
 		err = corrupt("the manifest in " + at.Name(a.storageID) + " has other offsets than its pointer")
 	}
 	if err == nil && root.inherited && !a.rewound {
 		err = corrupt("the manifest in " + at.Name(a.storageID) + " belongs to another topic")
 	}
-	return root, damage(err, a.p.StartOffset, a.p.EndOffset)
+	return root, damage(err, a.pointer.StartOffset, a.pointer.EndOffset)
 }
 
 // page returns the entries of a page, and checks that they match its summary.
@@ -163,7 +164,7 @@ func (a access) snapshot(e *entry) ([]byte, error) {
 // entries returns the segments that end after from and the log start offset, oldest first. If match is not nil, it skips
 // the pages and segments for which match returns false. The iteration may be continued after an unreadable page.
 func (a access) entries(root *manifest, from int64, match func(*span) bool) iter.Seq2[*entry, error] {
-	from = max(from, a.p.StartOffset)
+	from = max(from, a.pointer.StartOffset)
 	wanted := func(s *span) bool { return s.end > from && (match == nil || match(s)) }
 	return func(yield func(*entry, error) bool) {
 		each := func(entries []entry) bool {
@@ -180,7 +181,10 @@ func (a access) entries(root *manifest, from int64, match func(*span) bool) iter
 				continue
 			}
 			entries, err := a.page(&root.pages[i])
-			if (err != nil && !yield(nil, err)) || !each(entries) {
+			if err != nil && !yield(nil, err) {
+				return
+			}
+			if !each(entries) {
 				return
 			}
 		}
@@ -197,7 +201,9 @@ type extent struct {
 // slice returns the part of the extent that holds blocks. The first of them must be in it, but later ones may be cut off.
 func (x extent) slice(blocks []block) []byte {
 	last := blocks[len(blocks)-1]
-	return x.data[blocks[0].position-x.position : min(int(last.position-x.position+last.length), len(x.data))]
+	from := blocks[0].position - x.position
+	to := min(int(last.position-x.position+last.length), len(x.data))
+	return x.data[from:to]
 }
 
 // extentItem returns an item for the first blocks, up to limit bytes (but at least one block) or the first cached one.
@@ -208,12 +214,13 @@ func (l Log) extentItem(object Object, blocks []block, limit int, cached func(it
 		if i > 0 && (it.size+int64(b.length) > int64(limit) || cached(key)) {
 			break
 		}
-		it.keys, it.size = append(it.keys, key), it.size+int64(b.length)
+		it.keys = append(it.keys, key)
+		it.size += int64(b.length)
 	}
 
 	it.size = int64(bufferSize(int(it.size)))
 	blocks = slices.Clone(blocks[:len(it.keys)]) // so that the footer can be freed
-	it.load = func() (any, int, error) { return l.downloadBlocks(l.s.ctx, object, blocks) }
+	it.load = func() (any, int, error) { return l.downloadBlocks(l.storage.ctx, object, blocks) }
 	return it
 }
 
@@ -222,19 +229,21 @@ func (l Log) extentItem(object Object, blocks []block, limit int, cached func(it
 func (l Log) downloadBlocks(ctx context.Context, object Object, blocks []block) (verified extent, intact int, err error) {
 	last := blocks[len(blocks)-1]
 	position := blocks[0].position
-	buf := l.s.cache.buffers.get(int(last.position + last.length - position))
+	buf := l.storage.cache.buffers.get(int(last.position + last.length - position))
 
-	err = l.s.store.download(ctx, object.Name(l.storageID), position, buf, func(data []byte) error {
-		verified, intact = extent{position, data[:0]}, 0
+	err = l.storage.store.download(ctx, object.Name(l.storageID), position, buf, func(data []byte) error {
+		verified, intact = extent{position: position, data: data[:0]}, 0 // each attempt starts over
 		for _, b := range blocks {
 			if checksum(data[len(verified.data):][:b.length]) != b.crc {
 				return corrupt("CRC mismatch in a block")
 			}
-			verified.data, intact = data[:len(verified.data)+int(b.length)], intact+1
+			verified.data = data[:len(verified.data)+int(b.length)]
+			intact++
 		}
 		return nil
 	})
-	if err != nil && (!errors.Is(err, ErrCorrupt) || errors.Is(err, objstore.ErrShort)) {
+	crcMismatch := errors.Is(err, ErrCorrupt) && !errors.Is(err, objstore.ErrShort)
+	if err != nil && !crcMismatch {
 		return extent{}, 0, err // a failed retry may have overwritten the blocks that were intact
 	}
 	return verified, intact, err
@@ -243,7 +252,8 @@ func (l Log) downloadBlocks(ctx context.Context, object Object, blocks []block) 
 // pinBlocks returns the data of one or more of the first blocks, which are in segment seg, and the pinned item that holds
 // it. A download covers up to limit bytes.
 func (a access) pinBlocks(seg *entry, blocks []block, limit int, throttled bool) (*item, []byte, error) {
-	cache, key := &a.s.cache, a.itemKey(seg.Object, blocks[0].position)
+	cache := &a.storage.cache
+	key := a.itemKey(seg.Object, blocks[0].position)
 	if a.mode == cachedOnly {
 		it := cache.pinLoaded(key)
 		if it == nil {
@@ -277,7 +287,7 @@ func (a access) pinBlocks(seg *entry, blocks []block, limit int, throttled bool)
 
 // await returns nil once done is closed, or the context's error.
 func (a *access) await(done <-chan struct{}) error {
-	if a.s.o.Sched.Wait(a.ctx, done) {
+	if a.storage.opts.Sched.Wait(a.ctx, done) {
 		return nil
 	}
 	return a.ctx.Err()

@@ -26,7 +26,7 @@ type Adoption struct {
 
 // OpenTransactions returns the producers that have an open transaction at the remote end offset, oldest transaction first.
 func (l Log) OpenTransactions(ctx context.Context) ([]commitlog.ProducerState, error) {
-	if l.p.Empty() {
+	if l.pointer.Empty() {
 		return nil, nil
 	}
 	_, producers, err := l.access(ctx, direct).finalState()
@@ -60,11 +60,11 @@ func (a access) producersAfter(e *entry) (*commitlog.ProducerReplay, error) {
 }
 
 // Adopt returns a pointer for the same partition of a new topic, with version 0. The new remote log shares all segments of l,
-// and adds one with a marker for each open transaction and a commitlog.ResetMarker. An empty remote log stays empty.
+// and adds a marker for each open transaction and a commitlog.ResetMarker. An empty remote log stays empty.
 //
 // The caller must keep l reachable until the pointer is committed. Objects of a failed call are left to garbage collection.
 func (l Log) Adopt(ctx context.Context, adoption Adoption) (metadata.RemoteLog, error) {
-	next := l.p
+	next := l.pointer
 	next.Version = 0
 	if next.Empty() {
 		next.LastEpoch = -1
@@ -73,7 +73,7 @@ func (l Log) Adopt(ctx context.Context, adoption Adoption) (metadata.RemoteLog, 
 
 	manifest, producers, err := l.access(ctx, direct).finalState()
 	if err != nil {
-		return l.p, err
+		return l.pointer, err
 	}
 
 	var markers [][]byte
@@ -93,27 +93,29 @@ func (l Log) Adopt(ctx context.Context, adoption Adoption) (metadata.RemoteLog, 
 			b.data = append(b.data, marker...)
 		}
 		if _, err := b.index(0, next.EndOffset+int64(len(segment))); err != nil {
-			return l.p, err
+			return l.pointer, err
 		}
 
-		object, err := l.s.newObject(manifest, adoption.Generation)
+		object, err := l.storage.newObject(manifest, adoption.Generation)
 		if err != nil {
-			return l.p, err
+			return l.pointer, err
 		}
 		manifest = manifest.successor(next.StartOffset)
 		id := identity{metadata.RemoteLogKey{TopicID: adoption.TopicID, Partition: l.key.Partition}, object.ID}
-		if _, err := b.finish(manifest, epochs, id, adoption.Generation, l.s.o.Now().UnixMilli()); err != nil {
-			return l.p, err
+		if _, err := b.finish(manifest, epochs, id, adoption.Generation, l.storage.opts.Now().UnixMilli()); err != nil {
+			return l.pointer, err
 		}
-		if err := l.s.store.Put(ctx, object.Name(l.storageID), b.data); err != nil {
-			return l.p, advise(err)
+		if err := l.storage.store.Put(ctx, object.Name(l.storageID), b.data); err != nil {
+			return l.pointer, advise(err)
 		}
 
 		entry := manifest.last()
 		next.Manifest = metadata.ManifestLocation{
 			Object: entry.ID, Generation: entry.Generation, Offset: entry.manifest().position, Length: entry.manifestLength,
 		}
-		next.EndOffset, next.Bytes, next.LastEpoch = entry.end, next.Bytes+entry.bytes, adoption.LeaderEpoch
+		next.EndOffset = entry.end
+		next.Bytes += entry.bytes
+		next.LastEpoch = adoption.LeaderEpoch
 	}
 	return next, nil
 }
@@ -131,19 +133,19 @@ func (l Log) Scan(ctx context.Context, fn func(h batch.Header, raw []byte) error
 			return err
 		}
 
-		for blocks := range slices.Chunk(footer.from(l.p.StartOffset), maxExtentBytes/blockBytes) {
+		for blocks := range slices.Chunk(footer.from(l.pointer.StartOffset), maxExtentBytes/maxBlockBytes) {
 			extent, _, err := l.downloadBlocks(ctx, entry.Object, blocks)
 			if err != nil {
 				return damage(err, entry.base, entry.end)
 			}
 
 			err = batch.ForEach(extent.data, func(h batch.Header, raw []byte) error {
-				if h.NextOffset() <= l.p.StartOffset {
+				if h.NextOffset() <= l.pointer.StartOffset {
 					return nil
 				}
 				return fn(h, raw)
 			})
-			l.s.cache.buffers.put(extent.data)
+			l.storage.cache.buffers.put(extent.data)
 			if err != nil {
 				return err
 			}

@@ -101,7 +101,8 @@ func TestAdoptedLogSharesSegmentsAndPages(t *testing.T) {
 	m, err := p.on(s).access(t.Context(), direct).root()
 	must(t, err)
 	l, at := p.on(s), m.pages[0].at
-	l.p.Manifest.Object, l.p.Manifest.Offset, l.p.Manifest.Length, l.p.EndOffset = at.ID, at.position, at.length, m.pages[0].end
+	l.pointer.Manifest.Object, l.pointer.Manifest.Offset, l.pointer.Manifest.Length = at.ID, at.position, at.length
+	l.pointer.EndOffset = m.pages[0].end
 	if _, err := read(l, query(3)); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("a pointer to the original's manifest: %v", err)
 	}

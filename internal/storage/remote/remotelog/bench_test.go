@@ -102,7 +102,7 @@ func BenchmarkUpload(b *testing.B) {
 			store.clear(b)
 		}
 		reportThroughput(b, p.pointer.Bytes, own, bare)
-		b.ReportMetric(float64(p.leader.o.Metrics.Put.Bytes.Value())/float64(p.pointer.Bytes)/float64(b.N), "uploaded/produced")
+		b.ReportMetric(float64(p.leader.opts.Metrics.Put.Bytes.Value())/float64(p.pointer.Bytes)/float64(b.N), "uploaded/produced")
 	})
 }
 
@@ -120,7 +120,7 @@ func BenchmarkColdRead(b *testing.B) {
 				_, err := consume(p.on(s), query(0), func(*Records) {})
 				must(b, err)
 			})
-			downloaded, requests = downloaded+s.o.Metrics.Get.Bytes.Value(), requests+s.o.Metrics.Get.Requests.Value()
+			downloaded, requests = downloaded+s.opts.Metrics.Get.Bytes.Value(), requests+s.opts.Metrics.Get.Requests.Value()
 			timed(&bare, func() {
 				for _, segment := range p.segments() {
 					must(b, store.Get(b.Context(), segment.Object.Name(testStorageID), 0, buf[:segment.Bytes]))
@@ -173,7 +173,7 @@ func BenchmarkColdReaders(b *testing.B) {
 			for ; running.Load() > 0; time.Sleep(5 * time.Millisecond) {
 				peak = max(peak, resident()-before)
 			}
-			downloaded += s.o.Metrics.Get.Bytes.Value()
+			downloaded += s.opts.Metrics.Get.Bytes.Value()
 		}
 		b.ReportMetric(0, "ns/op")
 		b.ReportMetric(float64(peak)/budget, "peak-memory/budget")

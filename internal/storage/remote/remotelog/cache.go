@@ -62,7 +62,7 @@ type item struct {
 // A new item waits for the throttle, then for memory and a download slot. Once loaded, it can be evicted whenever it is not
 // pinned. A failed item is removed, so errors and corrupt data are never cached.
 type cache struct {
-	o        *Options
+	opts     *Options
 	capacity int64
 	buffers  bufferPool
 
@@ -79,7 +79,9 @@ type cache struct {
 
 func (c *cache) init(opts *Options) {
 	// A quarter of the budget is left for evicted buffers that have been neither reused nor collected yet.
-	c.o, c.capacity, c.items = opts, opts.CacheBytes-opts.CacheBytes/4, map[itemKey]*item{}
+	c.capacity = opts.CacheBytes - opts.CacheBytes/4
+	c.opts = opts
+	c.items = map[itemKey]*item{}
 }
 
 func (c *cache) reserved() int64 {
@@ -105,7 +107,7 @@ func (it *item) moveTo(l *list.List) {
 	}
 }
 
-func first(l *list.List) *item {
+func front(l *list.List) *item {
 	if e := l.Front(); e != nil {
 		return e.Value.(*item)
 	}
@@ -129,7 +131,7 @@ func (c *cache) pinLoaded(key itemKey) *item {
 // is called with the cache locked, and its item must not have keys for which cached returns true.
 func (c *cache) pin(key itemKey, throttled bool, create func(cached func(itemKey) bool) *item) *item {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.admitAndUnlock()
 
 	it := c.items[key]
 	switch {
@@ -137,7 +139,7 @@ func (c *cache) pin(key itemKey, throttled bool, create func(cached func(itemKey
 		it = create(c.hasLocked)
 		c.addLocked(it)
 		it.moveTo(&c.waiting)
-		if throttled && c.o.Throttle != nil {
+		if throttled && c.opts.Throttle != nil {
 			it.moveTo(&c.throttled)
 		}
 	case sched.Closed(it.done):
@@ -159,7 +161,7 @@ func (c *cache) addLocked(it *item) {
 // unpin undoes pin or pinLoaded. exhausted reports that the reader has received the last batch of an extent.
 func (c *cache) unpin(it *item, exhausted bool) {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.admitAndUnlock()
 
 	if exhausted {
 		c.bytes[it.class] -= it.reserved
@@ -185,7 +187,7 @@ func (c *cache) retireLocked(it *item) {
 		c.removeLocked(it)
 		return
 	}
-	it.usedAt = c.o.Now()
+	it.usedAt = c.opts.Now()
 	it.moveTo(&c.evictable[it.class])
 }
 
@@ -229,14 +231,14 @@ func (c *cache) reserveLocked(it *item, spare bool) bool {
 // victimLocked returns the item to evict next, or nil. The order is that of the classes, except that sections go first while they take
 // more than a quarter of the capacity. If spare is set, it returns only those and consumed items.
 func (c *cache) victimLocked(spare bool) *item {
-	oldestSection := first(&c.evictable[section])
+	oldestSection := front(&c.evictable[section])
 	if oldestSection != nil && c.bytes[section] > c.capacity/4 {
 		return oldestSection
 	}
-	if it := first(&c.evictable[consumed]); it != nil || spare {
+	if it := front(&c.evictable[consumed]); it != nil || spare {
 		return it
 	}
-	return cmp.Or(first(&c.evictable[unread]), oldestSection)
+	return cmp.Or(front(&c.evictable[unread]), oldestSection)
 }
 
 // offer caches a section that was read or written outside the budget, if there is spare memory.
@@ -245,7 +247,10 @@ func (c *cache) offer(key itemKey, value any, size int64) {
 	defer c.mu.Unlock()
 
 	it := &item{keys: []itemKey{key}, size: size, class: section, value: value}
-	if !c.hasLocked(key) && c.waiting.Len() == 0 && size < c.capacity/8 && c.reserveLocked(it, true) {
+	if c.hasLocked(key) || c.waiting.Len() > 0 || size >= c.capacity/8 {
+		return
+	}
+	if c.reserveLocked(it, true) {
 		c.addLocked(it)
 		close(it.done)
 		c.retireLocked(it)
@@ -256,32 +261,35 @@ func (c *cache) offer(key itemKey, value any, size int64) {
 // false if there is no spare memory, download slot or bandwidth. See pin for create.
 func (c *cache) prefetch(key itemKey, create func(cached func(itemKey) bool) *item) bool {
 	c.mu.Lock()
-	defer c.unlock()
+	defer c.admitAndUnlock()
 	if c.hasLocked(key) {
 		return true
 	}
 
 	// Read-ahead does not overtake queued reads, and leaves them half of the download slots.
-	if c.waiting.Len() > 0 || c.throttled.Len() > 0 || 2*c.downloads >= c.o.MaxDownloads {
+	if c.waiting.Len() > 0 || c.throttled.Len() > 0 || 2*c.downloads >= c.opts.MaxDownloads {
 		return false
 	}
 
 	// Unread batches get at most half of the capacity. Those that nobody has used for a while make room.
 	it := create(c.hasLocked)
 	for c.bytes[unread]+it.size > c.capacity/2 {
-		stale := first(&c.evictable[unread])
-		if stale == nil || c.o.Now().Sub(stale.usedAt) < unreadMaxAge {
+		stale := front(&c.evictable[unread])
+		if stale == nil || c.opts.Now().Sub(stale.usedAt) < unreadMaxAge {
 			return false
 		}
 		c.removeLocked(stale)
 	}
 
-	throttled := c.o.Throttle != nil && it.class != section
-	if (throttled && int64(c.o.Throttle.Available()) < it.size) || !c.reserveLocked(it, true) {
+	throttled := c.opts.Throttle != nil && it.class != section
+	if throttled && int64(c.opts.Throttle.Available()) < it.size {
+		return false
+	}
+	if !c.reserveLocked(it, true) {
 		return false
 	}
 	if throttled {
-		c.o.Throttle.Take(int(it.size))
+		c.opts.Throttle.Take(int(it.size))
 	}
 
 	c.addLocked(it)
@@ -300,7 +308,7 @@ func (c *cache) admitLocked(it *item) {
 		value, valid, err := load()
 
 		c.mu.Lock()
-		defer c.unlock()
+		defer c.admitAndUnlock()
 		c.downloads--
 		it.value, it.err = value, err
 		c.truncateLocked(it, valid) // blocks that have failed must be requested again
@@ -311,33 +319,38 @@ func (c *cache) admitLocked(it *item) {
 	})
 }
 
-// unlock admits the queued items that can proceed, releases mu and starts their downloads.
-func (c *cache) unlock() {
+// admitAndUnlock admits the queued items that can proceed, releases mu and starts their downloads.
+func (c *cache) admitAndUnlock() {
 	var pause time.Duration
-	for it := first(&c.throttled); it != nil; it = first(&c.throttled) {
-		if pause = c.o.Throttle.Delay(); pause > 0 {
+	for it := front(&c.throttled); it != nil; it = front(&c.throttled) {
+		if pause = c.opts.Throttle.Delay(); pause > 0 {
 			break
 		}
-		c.o.Throttle.Take(int(it.size))
+		c.opts.Throttle.Take(int(it.size))
 		it.moveTo(&c.waiting)
 	}
 
 	// Strictly in order, so that small items cannot starve a large one.
-	for it := first(&c.waiting); it != nil && c.downloads < c.o.MaxDownloads && c.reserveLocked(it, false); it = first(&c.waiting) {
+	for it := front(&c.waiting); it != nil; it = front(&c.waiting) {
+		if c.downloads >= c.opts.MaxDownloads || !c.reserveLocked(it, false) {
+			break
+		}
 		c.admitLocked(it)
 	}
 
-	starting, setTimer := c.starting, pause > 0 && !c.timerSet
-	c.starting, c.timerSet = nil, c.timerSet || setTimer
+	starting := c.starting
+	c.starting = nil
+	setTimer := pause > 0 && !c.timerSet
+	c.timerSet = c.timerSet || setTimer
 	c.mu.Unlock()
 
 	for _, download := range starting {
-		c.o.Sched.Go(download)
+		c.opts.Sched.Go(download)
 	}
 	if setTimer {
-		c.o.Sched.AfterFunc(min(pause, throttleRecheck), func() {
+		c.opts.Sched.AfterFunc(min(pause, throttleRecheck), func() {
 			c.mu.Lock()
-			defer c.unlock() // examines the throttled items again
+			defer c.admitAndUnlock() // examines the throttled items again
 			c.timerSet = false
 		})
 	}

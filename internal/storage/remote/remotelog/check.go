@@ -20,6 +20,8 @@ const (
 	checkPrefix = "check/"
 	// checkMaxAge is the age at which the object of an interrupted check is removed.
 	checkMaxAge = time.Hour
+	// maxOtherChecks limits the objects of other checks that one check considers for removal.
+	maxOtherChecks = 100
 	// checkedLogs is the number of missing manifests from which a store is assumed to be the wrong one.
 	checkedLogs = 3
 )
@@ -53,7 +55,7 @@ func (s *Storage) checkObject(ctx context.Context, name string, content []byte) 
 	// recorded as a failure.
 	const skip = 4
 	buf := make([]byte, len(content)-2*skip)
-	if err = s.o.Store.Get(ctx, name, skip, buf); errors.Is(err, ErrMissing) {
+	if err = s.opts.Store.Get(ctx, name, skip, buf); errors.Is(err, ErrMissing) {
 		err = fmt.Errorf("the store cannot find %s after writing it, but it must be strongly consistent", name)
 	} else if err == nil && !bytes.Equal(buf, content[skip:len(content)-skip]) {
 		err = fmt.Errorf("the store returned corrupt data for %s", name)
@@ -64,11 +66,14 @@ func (s *Storage) checkObject(ctx context.Context, name string, content []byte) 
 
 	var others []objstore.Object
 	var own objstore.Object
-	err = s.o.Store.List(ctx, checkPrefix, func(o objstore.Object) error {
+	err = s.opts.Store.List(ctx, checkPrefix, func(o objstore.Object) error {
 		if o.Name == name {
 			own = o
-		} else if id, err := hex.DecodeString(strings.TrimPrefix(o.Name, checkPrefix)); err == nil && len(id) == len(content) &&
-			o.Size == int64(len(content)) && len(others) < 100 {
+			return nil
+		}
+		id, err := hex.DecodeString(strings.TrimPrefix(o.Name, checkPrefix))
+		fromCheck := err == nil && len(id) == len(content) && o.Size == int64(len(content))
+		if fromCheck && len(others) < maxOtherChecks {
 			others = append(others, o)
 		}
 		return nil
@@ -111,13 +116,14 @@ func (s *Storage) CheckShared(ctx context.Context, image *metadata.Image) error 
 func (s *Storage) findAnyManifest(ctx context.Context, image *metadata.Image, keys []metadata.RemoteLogKey) (err error) {
 	for _, key := range keys {
 		pointer, _ := image.RemoteLog(key.TopicID, key.Partition)
-		if _, err = s.Log(image.Storage().ID, key, pointer).access(ctx, fresh).root(); !errors.Is(err, ErrMissing) {
+		_, err = s.Log(image.Storage().ID, key, pointer).access(ctx, fresh).root()
+		if !errors.Is(err, ErrMissing) {
 			return err
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("the store does not have this cluster's data; check that storage.url and the endpoint are the same on "+
-			"all brokers: %w", errors.Unwrap(err))
+		return fmt.Errorf("the store does not have this cluster's data; "+
+			"check that storage.url and the endpoint are the same on all brokers: %w", errors.Unwrap(err))
 	}
 	return nil
 }
@@ -137,8 +143,8 @@ func (s *Storage) LeaveProbe(ctx context.Context) (wire.UUID, error) {
 func (s *Storage) FindProbe(ctx context.Context, id wire.UUID) error {
 	err := s.store.Get(ctx, checkName(id), 0, make([]byte, 1))
 	if errors.Is(err, ErrMissing) {
-		return errors.New("the store is not shared: it lacks an object that another broker has just written; storage.url must lead to " +
-			"the same bucket or shared file system on all brokers")
+		return errors.New("the store is not shared: it lacks an object that another broker has just written; " +
+			"storage.url must lead to the same bucket or shared file system on all brokers")
 	}
 	return advise(err)
 }

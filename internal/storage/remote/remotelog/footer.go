@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// blockBytes limits the size of a block, unless it has only one batch.
-	blockBytes = 256 << 10
+	// maxBlockBytes limits the size of a block, unless it has only one batch.
+	maxBlockBytes = 256 << 10
 
 	// The sizes of the elements of a footer's two arrays.
 	blockSize   = 4 + 4 + 8 + 8
@@ -67,18 +67,21 @@ func decodeFooter(b []byte, id identity, seg *entry) (*footer, error) {
 
 	result := &footer{base: in.int64(), end: in.int64()}
 	result.blocks = make([]block, in.count(blockSize))
-	valid, bytes, end := true, int64(0), result.base
+	valid := true
+	bytes, end := int64(0), result.base // of the blocks so far
 	for i := range result.blocks {
-		b := block{seg.position + int32(bytes), in.int32(), uint32(in.int32()), in.int64(), in.int64()}
+		b := block{position: seg.position + int32(bytes), length: in.int32(), crc: uint32(in.int32()), end: in.int64(), maxTimestamp: in.int64()}
 		valid = valid && b.length > 0 && b.end > end && b.end <= result.end
-		result.blocks[i], bytes, end = b, bytes+int64(b.length), b.end
+		result.blocks[i] = b
+		bytes += int64(b.length)
+		end = b.end
 	}
 
 	result.aborted = make([]commitlog.AbortedTxn, in.count(abortedSize))
 	for i := range result.aborted {
 		t := commitlog.AbortedTxn{ProducerID: in.int64(), FirstOffset: in.int64(), LastOffset: in.int64(), LastStableOffset: in.int64()}
-		valid = valid && t.FirstOffset >= seg.firstAborted && t.FirstOffset <= t.LastOffset &&
-			t.LastOffset >= result.base && t.LastOffset < result.end
+		markerInSegment := t.LastOffset >= result.base && t.LastOffset < result.end
+		valid = valid && markerInSegment && t.FirstOffset >= seg.firstAborted && t.FirstOffset <= t.LastOffset
 		result.aborted[i] = t
 	}
 

@@ -19,7 +19,8 @@ const (
 
 	formatVersion = 1
 	// A section starts with a magic number, the version, the topic ID, the partition and the object ID, and ends with a CRC.
-	sectionHeaderSize = 4 + 2 + 16 + 4 + 16
+	identityPosition  = 4 + 2
+	sectionHeaderSize = identityPosition + 16 + 4 + 16
 	sectionOverhead   = sectionHeaderSize + 4
 	maxSectionBytes   = 64 << 20
 )
@@ -107,7 +108,7 @@ type decoder struct {
 }
 
 // topicOf returns the ID of the topic for which a section was written. The section must be at least as long as its header.
-func topicOf(section []byte) wire.UUID { return wire.UUID(section[6:]) }
+func topicOf(section []byte) wire.UUID { return wire.UUID(section[identityPosition:]) }
 
 // openSection verifies a section's CRC, kind, version, partition and object, and returns a decoder of its contents. A restored
 // topic shares the objects of its original, so only access.root checks the topic ID. That suffices, because the manifest names
@@ -130,7 +131,7 @@ func openSection(b []byte, magic string, id identity) (*decoder, error) {
 		return nil, corrupt("unexpected kind of section")
 	case version != formatVersion:
 		return nil, fmt.Errorf("version %d: %w", version, ErrVersion)
-	case !bytes.Equal(b[6:sectionHeaderSize], want.b):
+	case !bytes.Equal(b[identityPosition:sectionHeaderSize], want.b):
 		return nil, corrupt("the content belongs to another partition or object")
 	}
 	return &decoder{b: b[sectionHeaderSize:]}, nil

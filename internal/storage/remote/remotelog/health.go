@@ -31,7 +31,7 @@ func (s *Storage) Health() Health {
 
 	health := Health{LastSuccess: s.store.lastSuccess}
 	if s.store.outstanding > 0 {
-		health.Silent = s.store.o.Now().Sub(s.store.silentSince)
+		health.Silent = s.store.opts.Now().Sub(s.store.silentSince)
 	}
 	for _, failure := range s.store.failures {
 		if failure.err != nil && (health.Err == nil || failure.since.Before(health.Since)) {
@@ -43,19 +43,21 @@ func (s *Storage) Health() Health {
 
 // advise adds what an operator should check to an error of the store.
 func advise(err error) error {
-	for _, a := range []struct {
+	remedies := []struct {
 		cause  error
 		advice string
 	}{
 		{objstore.ErrNoBucket, "create the bucket or correct storage.url"},
 		{objstore.ErrNoCredentials, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the broker an IAM role"},
-		{objstore.ErrCredentials, "check the access key ID and the secret key (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or " +
-			"storage.s3.access.key.id and storage.s3.secret.access.key)"},
+		{objstore.ErrCredentials, "check the access key ID and the secret key " +
+			"(AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or storage.s3.access.key.id and storage.s3.secret.access.key)"},
 		{objstore.ErrDenied, "check storage.url, and that the broker's credentials may write, read, list and delete there"},
 		{objstore.ErrRegion, "correct storage.s3.region"},
 		{objstore.ErrUnreachable, "check storage.s3.endpoint and that the server is running"},
 		{objstore.ErrTimeout, "check that the store is running and reachable, or raise storage.request.timeout.ms"},
-	} {
+	}
+
+	for _, a := range remedies {
 		if errors.Is(err, a.cause) && !objstore.HasAdvice(err) {
 			return fmt.Errorf("%w; %s", err, a.advice)
 		}
@@ -75,7 +77,7 @@ const (
 
 // observedStore records the outcome of each request to Options.Store.
 type observedStore struct {
-	o *Options
+	opts *Options
 
 	mu          sync.Mutex
 	lastSuccess time.Time
@@ -92,7 +94,7 @@ func (s *observedStore) begin() (end func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.outstanding == 0 {
-		s.silentSince = s.o.Now()
+		s.silentSince = s.opts.Now()
 	}
 	s.outstanding++
 
@@ -105,7 +107,7 @@ func (s *observedStore) begin() (end func()) {
 
 // record records the outcome of a request that transferred size bytes, and returns err.
 func (s *observedStore) record(op operation, size int, err error) error {
-	m := s.o.Metrics
+	m := s.opts.Metrics
 	counters := [operations]*metrics.StoreOperation{&m.Put, &m.Get, &m.List, &m.Delete}[op]
 	counters.Requests.Inc()
 	if err == nil || errors.Is(err, ErrCorrupt) {
@@ -118,7 +120,7 @@ func (s *observedStore) record(op operation, size int, err error) error {
 		counters.Errors.Inc()
 	}
 
-	now := s.o.Now()
+	now := s.opts.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.silentSince = now
@@ -143,16 +145,18 @@ func (s *observedStore) failing(op operation) bool {
 
 // Put implements objstore.Store.
 func (s *observedStore) Put(ctx context.Context, name string, data []byte) error {
-	if len(data) <= 1<<20 {
+	// A large upload can take long although the store is healthy, so it does not count towards Health.Silent.
+	const largeUploadBytes = 1 << 20
+	if len(data) <= largeUploadBytes {
 		defer s.begin()()
 	}
-	return s.record(putOp, len(data), s.o.Store.Put(ctx, name, data))
+	return s.record(putOp, len(data), s.opts.Store.Put(ctx, name, data))
 }
 
 // Get implements objstore.Store.
 func (s *observedStore) Get(ctx context.Context, name string, off int64, buf []byte) error {
 	defer s.begin()()
-	return s.record(getOp, len(buf), s.o.Store.Get(ctx, name, off, buf))
+	return s.record(getOp, len(buf), s.opts.Store.Get(ctx, name, off, buf))
 }
 
 // List implements objstore.Store.
@@ -160,7 +164,7 @@ func (s *observedStore) List(ctx context.Context, prefix string, fn func(objstor
 	var stopped error
 	responded := s.begin()
 	defer responded()
-	err := s.o.Store.List(ctx, prefix, func(o objstore.Object) error {
+	err := s.opts.Store.List(ctx, prefix, func(o objstore.Object) error {
 		responded() // the rest of the listing also depends on the speed of fn
 		stopped = fn(o)
 		return stopped
@@ -176,7 +180,7 @@ func (s *observedStore) List(ctx context.Context, prefix string, fn func(objstor
 // Delete implements objstore.Store.
 func (s *observedStore) Delete(ctx context.Context, name string) error {
 	defer s.begin()()
-	return s.record(deleteOp, 0, s.o.Store.Delete(ctx, name))
+	return s.record(deleteOp, 0, s.opts.Store.Delete(ctx, name))
 }
 
 // corruptAttempts is how often a corrupt range is requested, since the corruption may have happened in transit.
@@ -186,7 +190,7 @@ const corruptAttempts = 3
 func (s *observedStore) download(ctx context.Context, name string, position int32, buf []byte, verify func([]byte) error) error {
 	defer s.begin()()
 	for attempt := 1; ; attempt++ {
-		err := s.o.Store.Get(ctx, name, int64(position), buf)
+		err := s.opts.Store.Get(ctx, name, int64(position), buf)
 		if errors.Is(err, objstore.ErrShort) {
 			return s.record(getOp, 0, fmt.Errorf("%w: %w", ErrCorrupt, err))
 		}
@@ -195,7 +199,7 @@ func (s *observedStore) download(ctx context.Context, name string, position int3
 		}
 
 		if err = verify(buf); err != nil {
-			s.o.Metrics.CorruptReads.Inc()
+			s.opts.Metrics.CorruptReads.Inc()
 			err = fmt.Errorf("failed to read %s: %w", name, err)
 		}
 		if err = s.record(getOp, len(buf), err); !errors.Is(err, ErrCorrupt) || attempt == corruptAttempts {

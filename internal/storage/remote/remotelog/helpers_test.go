@@ -194,7 +194,7 @@ func read(l Log, q Query) (Records, error) {
 
 // consume reads to the remote end, and returns the offset that it has reached.
 func consume(l Log, q Query, fn func(*Records)) (int64, error) {
-	for q.Offset < l.p.EndOffset {
+	for q.Offset < l.pointer.EndOffset {
 		r, err := read(l, q)
 		if err != nil {
 			return q.Offset, err
@@ -215,7 +215,7 @@ func (p *partition) checkRead(l Log, q Query) {
 	var got []byte
 	if _, err := consume(l, q, func(r *Records) { got = append(got, r.Bytes...) }); err != nil {
 		p.t.Errorf("read from %d: %v", q.Offset, err)
-	} else if want := p.want(q.Offset, l.p.EndOffset); !bytes.Equal(got, want) {
+	} else if want := p.want(q.Offset, l.pointer.EndOffset); !bytes.Equal(got, want) {
 		p.t.Errorf("read from %d: the %d bytes differ from the expected %d", q.Offset, len(got), len(want))
 	}
 }

@@ -20,6 +20,8 @@ const (
 	linkBytes = 6
 	// surveyRequests is the number of concurrent requests for manifests and footers.
 	surveyRequests = 32
+	// inventoryObjectBytes is the memory that an Inventory takes for each object.
+	inventoryObjectBytes = 400
 )
 
 // link identifies the predecessor of a segment even if the segment's object is lost. It is zero for the first segment.
@@ -49,17 +51,17 @@ type ListFunc func(ctx context.Context, prefix string, fn func(objstore.Object) 
 // Inventory finds the objects that no readable manifest refers to. It lists the store on first use, and can then serve many
 // partitions, provided that they do not upload meanwhile. It takes up to 400 bytes per object, and is not safe for concurrent use.
 type Inventory struct {
-	s         *Storage
+	storage   *Storage
 	storageID wire.UUID
 	list      ListFunc
 
 	sizes   map[Object]int64 // nil until the store has been listed
 	objects []Object
-	// heads and damaged describe the segments whose generation is at least surveyed.
-	heads    map[metadata.RemoteLogKey][]head
-	damaged  []damagedObject
-	surveyed int32
-	read     map[Object]*head // the intact heads that this or an earlier inventory has surveyed
+	// heads and damaged describe the segments whose generation is at least surveyedFrom.
+	heads        map[metadata.RemoteLogKey][]head
+	damaged      []damagedObject
+	surveyedFrom int32
+	knownHeads   map[Object]*head // the intact heads that this or an earlier inventory has surveyed
 }
 
 // damagedObject is a segment whose manifest is corrupt.
@@ -71,19 +73,19 @@ type damagedObject struct {
 // head is a remote log as it was after one upload, according to the manifest at the end of that object.
 type head struct {
 	key        metadata.RemoteLogKey
-	p          metadata.RemoteLog // without Bytes
+	pointer    metadata.RemoteLog // without Bytes
 	uploadedMs int64
 }
 
 // NewInventory returns an inventory of the data objects that list reports. It performs no I/O.
 func (s *Storage) NewInventory(storageID wire.UUID, list ListFunc) *Inventory {
 	return &Inventory{
-		s:         s,
-		storageID: storageID,
-		list:      list,
-		heads:     map[metadata.RemoteLogKey][]head{},
-		surveyed:  math.MaxInt32,
-		read:      map[Object]*head{},
+		storage:      s,
+		storageID:    storageID,
+		list:         list,
+		heads:        map[metadata.RemoteLogKey][]head{},
+		surveyedFrom: math.MaxInt32,
+		knownHeads:   map[Object]*head{},
 	}
 }
 
@@ -91,7 +93,7 @@ func (s *Storage) NewInventory(storageID wire.UUID, list ListFunc) *Inventory {
 // and must not be used again.
 func (v *Inventory) ReuseHeads(earlier *Inventory) {
 	if earlier != nil && earlier.storageID == v.storageID {
-		v.read = earlier.read
+		v.knownHeads = earlier.knownHeads
 	}
 }
 
@@ -109,7 +111,7 @@ func (v *Inventory) load(ctx context.Context) error {
 			sizes[o] = listed.Size
 			objects = append(objects, o)
 		}
-		return objstore.CheckMemory("the list of objects", 400*int64(len(objects)))
+		return objstore.CheckMemory("the list of objects", inventoryObjectBytes*int64(len(objects)))
 	})
 	if err == nil {
 		v.sizes, v.objects = sizes, objects
@@ -145,20 +147,27 @@ func (v *Inventory) predecessor(ctx context.Context, o Object) (previous Object,
 
 // readDamaged describes an object that has no head, or returns nil if it is no segment.
 func (v *Inventory) readDamaged(ctx context.Context, object Object) (*damagedObject, error) {
-	const tailBytes, descriptorMagic = 1 << 20, "BRBD"
+	const tailBytes = 1 << 20
+	const descriptorMagic = "BRBD" // backup descriptors are data objects too
 	size, name := v.sizes[object], object.Name(v.storageID)
 	if size < batch.HeaderSize {
 		return nil, nil
 	}
 
-	start, tail := make([]byte, len(descriptorMagic)), make([]byte, min(size, tailBytes))
-	err := v.s.store.Get(ctx, name, 0, start)
-	if errors.Is(err, ErrMissing) || (err == nil && string(start) == descriptorMagic) {
+	start := make([]byte, len(descriptorMagic))
+	err := v.storage.store.Get(ctx, name, 0, start)
+	if errors.Is(err, ErrMissing) {
 		return nil, nil
-	} else if err == nil {
-		err = v.s.store.Get(ctx, name, size-int64(len(tail)), tail)
 	}
 	if err != nil {
+		return nil, err
+	}
+	if string(start) == descriptorMagic {
+		return nil, nil
+	}
+
+	tail := make([]byte, min(size, tailBytes))
+	if err := v.storage.store.Get(ctx, name, size-int64(len(tail)), tail); err != nil {
 		return nil, err
 	}
 
@@ -174,7 +183,7 @@ func (v *Inventory) readDamaged(ctx context.Context, object Object) (*damagedObj
 
 // identityIn returns the identity in the header of a section, without verifying it.
 func identityIn(section []byte) identity {
-	d := decoder{b: section[6:]}
+	d := decoder{b: section[identityPosition:]}
 	return identity{metadata.RemoteLogKey{TopicID: d.uuid(), Partition: d.int32()}, d.uuid()}
 }
 
@@ -182,11 +191,15 @@ func identityIn(section []byte) identity {
 func (v *Inventory) readHead(ctx context.Context, object Object) (*head, error) {
 	const tailBytes = 4 << 10
 	size := v.sizes[object]
+	if size <= sectionOverhead+entrySize {
+		return nil, nil
+	}
 	tail := func(n int64) ([]byte, error) {
 		b := make([]byte, n)
-		return b, v.s.store.Get(ctx, object.Name(v.storageID), size-n, b)
+		return b, v.storage.store.Get(ctx, object.Name(v.storageID), size-n, b)
 	}
-	for attempt := 0; attempt < corruptAttempts && size > sectionOverhead+entrySize; attempt++ {
+
+	for range corruptAttempts {
 		// The end of the object states the length of the manifest. A long one takes a second request.
 		b, err := tail(min(size, tailBytes))
 		if err == nil {
@@ -196,15 +209,19 @@ func (v *Inventory) readHead(ctx context.Context, object Object) (*head, error) 
 		}
 		if errors.Is(err, ErrMissing) {
 			break
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
 
 		manifest, id, err := trailingManifest(b)
 		if errors.Is(err, ErrVersion) {
 			return nil, err
-		} else if err == nil && manifest.last().Object == object {
-			return &head{id.log, manifest.pointer(manifest.last().manifest(), manifest.logStart()), manifest.last().uploadedMs}, nil
+		}
+		// A manifest that is an object of its own, or is in the wrong object, does not end with this object's entry.
+		if err == nil && manifest.last().Object == object {
+			pointer := manifest.pointer(manifest.last().manifest(), manifest.logStart())
+			return &head{key: id.log, pointer: pointer, uploadedMs: manifest.last().uploadedMs}, nil
 		}
 	}
 	return nil, nil
@@ -239,19 +256,23 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 	}
 
 	// One survey serves all partitions, so only the generations that no earlier call has covered are read.
-	if generation < v.surveyed {
+	if generation < v.surveyedFrom {
 		unread := slices.DeleteFunc(slices.Clone(v.objects), func(o Object) bool {
-			return o.Generation < generation || o.Generation >= v.surveyed
+			return o.Generation < generation || o.Generation >= v.surveyedFrom
 		})
 
-		found, damaged := make([]*head, len(unread)), make([]*damagedObject, len(unread))
-		err := v.s.o.Sched.Parallel(len(unread), surveyRequests, func(i int) (err error) {
-			if found[i] = v.read[unread[i]]; found[i] != nil {
+		found := make([]*head, len(unread))
+		damaged := make([]*damagedObject, len(unread))
+		err := v.storage.opts.Sched.Parallel(len(unread), surveyRequests, func(i int) (err error) {
+			found[i] = v.knownHeads[unread[i]]
+			if found[i] != nil {
 				return nil
 			}
-			if found[i], err = v.readHead(ctx, unread[i]); found[i] == nil && err == nil {
-				damaged[i], err = v.readDamaged(ctx, unread[i])
+			found[i], err = v.readHead(ctx, unread[i])
+			if found[i] != nil || err != nil {
+				return err
 			}
+			damaged[i], err = v.readDamaged(ctx, unread[i])
 			return err
 		})
 		if err != nil {
@@ -260,23 +281,23 @@ func (v *Inventory) survey(ctx context.Context, key metadata.RemoteLogKey, gener
 
 		for i, h := range found {
 			if h != nil {
-				v.read[unread[i]] = h
+				v.knownHeads[unread[i]] = h
 				v.heads[h.key] = append(v.heads[h.key], *h)
 			} else if damaged[i] != nil {
 				v.damaged = append(v.damaged, *damaged[i])
 			}
 		}
-		v.surveyed = generation
+		v.surveyedFrom = generation
 	}
 
-	heads := slices.DeleteFunc(slices.Clone(v.heads[key]), func(h head) bool { return h.p.Manifest.Generation < generation })
+	heads := slices.DeleteFunc(slices.Clone(v.heads[key]), func(h head) bool { return h.pointer.Manifest.Generation < generation })
 	slices.SortFunc(heads, func(a, b head) int {
 		return cmp.Or(
-			cmp.Compare(a.p.LastEpoch, b.p.LastEpoch),
-			cmp.Compare(a.p.EndOffset, b.p.EndOffset),
+			cmp.Compare(a.pointer.LastEpoch, b.pointer.LastEpoch),
+			cmp.Compare(a.pointer.EndOffset, b.pointer.EndOffset),
 			cmp.Compare(a.uploadedMs, b.uploadedMs),
-			cmp.Compare(a.p.Manifest.Generation, b.p.Manifest.Generation),
-			bytes.Compare(a.p.Manifest.Object[:], b.p.Manifest.Object[:]),
+			cmp.Compare(a.pointer.Manifest.Generation, b.pointer.Manifest.Generation),
+			bytes.Compare(a.pointer.Manifest.Object[:], b.pointer.Manifest.Object[:]),
 		)
 	})
 	return heads, nil

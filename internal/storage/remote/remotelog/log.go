@@ -15,31 +15,32 @@ import (
 // Log is the remote log that one manifest pointer describes. It is a cheap, immutable value. All methods except Read and
 // Damage may wait for the store, and return a *DamageError if an object is missing or corrupt.
 type Log struct {
-	s         *Storage
+	storage   *Storage
 	storageID wire.UUID
 	key       metadata.RemoteLogKey
-	p         metadata.RemoteLog
-	// rewound is set if p was derived from an object that a repair has found. Its manifest may then be that of the topic from
+	pointer   metadata.RemoteLog
+	// rewound is set if pointer was derived from an object that a repair has found. Its manifest may then be that of the topic from
 	// which this one was restored.
 	rewound bool
 }
 
 // Log returns the remote log of a partition. The pointer need not be committed.
 func (s *Storage) Log(storageID wire.UUID, key metadata.RemoteLogKey, pointer metadata.RemoteLog) Log {
-	return Log{s: s, storageID: storageID, key: key, p: pointer}
+	return Log{storage: s, storageID: storageID, key: key, pointer: pointer}
 }
 
 // all returns the segments that end after from, or the error of reading the manifest.
 func (a access) all(from int64) iter.Seq2[*entry, error] {
 	return func(yield func(*entry, error) bool) {
-		if a.p.Empty() {
+		if a.pointer.Empty() {
 			return
 		}
-		if m, err := a.root(); err != nil {
+		m, err := a.root()
+		if err != nil {
 			yield(nil, err)
-		} else {
-			a.entries(m, from, nil)(yield)
+			return
 		}
+		a.entries(m, from, nil)(yield)
 	}
 }
 
@@ -79,7 +80,7 @@ func (l Log) Segments(ctx context.Context) iter.Seq2[Segment, error] {
 // SegmentCount returns the number of segments that are not wholly below the log start offset. It reads the manifest and at
 // most one page.
 func (l Log) SegmentCount(ctx context.Context) (count int64, err error) {
-	if l.p.Empty() {
+	if l.pointer.Empty() {
 		return 0, nil
 	}
 
@@ -91,7 +92,7 @@ func (l Log) SegmentCount(ctx context.Context) (count int64, err error) {
 
 	// Every page has pageEntries segments, so a page has to be read only if it starts below the log start offset.
 	partial := *root
-	partial.pages = slices.DeleteFunc(slices.Clone(root.pages), func(p page) bool { return p.base >= l.p.StartOffset })
+	partial.pages = slices.DeleteFunc(slices.Clone(root.pages), func(p page) bool { return p.base >= l.pointer.StartOffset })
 	for _, err := range reader.entries(&partial, 0, nil) {
 		if err != nil {
 			return 0, err
@@ -104,20 +105,20 @@ func (l Log) SegmentCount(ctx context.Context) (count int64, err error) {
 // Objects calls fn, at least once each, for all objects that the remote log needs. It bypasses the cache. After an error,
 // some objects have not been reported.
 func (l Log) Objects(ctx context.Context, fn func(Object)) error {
-	if l.p.Empty() {
+	if l.pointer.Empty() {
 		return nil
 	}
 
 	reader := l.access(ctx, fresh)
 	// The manifest and its pages are usually in the objects of segments, but a repair may have stored them separately.
-	fn(locationOf(l.p.Manifest).Object)
+	fn(locationOf(l.pointer.Manifest).Object)
 	root, err := reader.root()
 	if err != nil {
 		return err
 	}
 
 	for _, p := range root.pages {
-		if p.end > l.p.StartOffset {
+		if p.end > l.pointer.StartOffset {
 			fn(p.at.Object)
 		}
 	}
@@ -137,7 +138,7 @@ func (l Log) Objects(ctx context.Context, fn func(Object)) error {
 // WithStart returns the pointer with the log start offset raised to start. It reads the manifest unless the remote log
 // becomes empty, which it does if start is at or beyond its end.
 func (l Log) WithStart(ctx context.Context, start int64) (metadata.RemoteLog, error) {
-	old := l.p
+	old := l.pointer
 	switch {
 	case start <= old.StartOffset:
 		return old, nil
@@ -148,32 +149,32 @@ func (l Log) WithStart(ctx context.Context, start int64) (metadata.RemoteLog, er
 		return metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: -1, Version: old.Version}, nil
 	}
 
-	l.p.StartOffset = start
+	l.pointer.StartOffset = start
 	reader := l.access(ctx, direct)
 	root, err := reader.root()
-	if err == nil {
-		l.p.Bytes, err = reader.bytes(root)
-	}
 	if err != nil {
 		return old, err
 	}
-	return l.p, nil
+	if l.pointer.Bytes, err = reader.bytes(root); err != nil {
+		return old, err
+	}
+	return l.pointer, nil
 }
 
 // bytes returns the size of the segments that are not wholly below the log start offset. It reads at most one page.
 func (a access) bytes(root *manifest) (total int64, err error) {
 	add := func(entries []entry) {
 		for _, e := range entries {
-			if e.end > a.p.StartOffset {
+			if e.end > a.pointer.StartOffset {
 				total += e.bytes
 			}
 		}
 	}
 
 	for _, page := range root.pages {
-		if page.base >= a.p.StartOffset {
+		if page.base >= a.pointer.StartOffset {
 			total += page.bytes
-		} else if page.end > a.p.StartOffset {
+		} else if page.end > a.pointer.StartOffset {
 			entries, err := a.page(&page)
 			if err != nil {
 				return 0, err
@@ -195,8 +196,8 @@ type State struct {
 // StateAt returns the state at the first segment end at or after offset, or at the remote end if there is none. An empty
 // remote log has neither epochs nor producers.
 func (l Log) StateAt(ctx context.Context, offset int64) (State, error) {
-	if l.p.Empty() {
-		return State{Offset: l.p.EndOffset, Producers: commitlog.EmptyProducerSnapshot()}, nil
+	if l.pointer.Empty() {
+		return State{Offset: l.pointer.EndOffset, Producers: commitlog.EmptyProducerSnapshot()}, nil
 	}
 
 	reader := l.access(ctx, direct)
@@ -207,7 +208,7 @@ func (l Log) StateAt(ctx context.Context, offset int64) (State, error) {
 
 	// Only the first segment that the iteration yields is needed.
 	entry := root.last()
-	for entry, err = range reader.entries(root, min(offset, l.p.EndOffset)-1, nil) {
+	for entry, err = range reader.entries(root, min(offset, l.pointer.EndOffset)-1, nil) {
 		break
 	}
 	if err != nil {
@@ -218,27 +219,30 @@ func (l Log) StateAt(ctx context.Context, offset int64) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	return State{Offset: entry.end, Epochs: epochsIn(root.epochs, l.p.StartOffset, entry.end), Producers: slices.Clone(snapshot)}, nil
+	return State{Offset: entry.end, Epochs: epochsIn(root.epochs, l.pointer.StartOffset, entry.end), Producers: slices.Clone(snapshot)}, nil
 }
 
 // Verify checks that this broker can read the segments that hold the offsets [from, to), by downloading the manifest and
 // their footers. It bypasses the cache, which also holds what this broker has uploaded. Offsets below the log start offset
 // are ignored; those beyond the remote end result in ErrNotCovered.
 func (l Log) Verify(ctx context.Context, from, to int64) error {
-	if to > l.p.EndOffset {
+	if to > l.pointer.EndOffset {
 		return fmt.Errorf("offset %d: %w", to-1, ErrNotCovered)
 	}
-	if to <= max(from, l.p.StartOffset) {
+	if to <= max(from, l.pointer.StartOffset) {
 		return nil
 	}
 
 	reader := l.access(ctx, fresh)
 	for entry, err := range reader.all(from) {
-		if err == nil {
-			_, err = reader.footer(entry)
-		}
-		if err != nil || entry.end >= to {
+		if err != nil {
 			return err
+		}
+		if _, err := reader.footer(entry); err != nil {
+			return err
+		}
+		if entry.end >= to {
+			break
 		}
 	}
 	return nil
@@ -248,13 +252,15 @@ func (l Log) Verify(ctx context.Context, from, to int64) error {
 // finds, or is nil. It checks every manifest page, footer and snapshot, the batches in the first scrubBytes of the log, and
 // those of the segment that Damage reports. An error means that the search is incomplete.
 func (l Log) FindDamage(ctx context.Context, below, scrubBytes int64) (found *DamageError, _ error) {
-	reader, known := l.access(ctx, fresh), l.Damage()
+	reader := l.access(ctx, fresh)
+	known := l.Damage()
 	for entry, err := range reader.all(0) {
 		if err == nil {
 			if entry.base >= below {
 				break
 			}
-			err = reader.scrub(entry, scrubBytes > 0 || (known != nil && known.From < entry.end && known.To > entry.base))
+			reported := known != nil && known.From < entry.end && known.To > entry.base
+			err = reader.scrub(entry, scrubBytes > 0 || reported)
 			scrubBytes -= entry.bytes
 		}
 
@@ -264,7 +270,7 @@ func (l Log) FindDamage(ctx context.Context, below, scrubBytes int64) (found *Da
 		case !damaged:
 			return nil, err
 		case found == nil:
-			found = &DamageError{From: max(damage.From, l.p.StartOffset), To: damage.To, Err: damage.Err}
+			found = &DamageError{From: max(damage.From, l.pointer.StartOffset), To: damage.To, Err: damage.Err}
 		default:
 			found.To, found.Err = damage.To, damage.Err
 		}
@@ -275,14 +281,17 @@ func (l Log) FindDamage(ctx context.Context, below, scrubBytes int64) (found *Da
 // scrub reads a segment's footer, its snapshot and, optionally, its batches.
 func (a access) scrub(seg *entry, batches bool) error {
 	footer, err := a.footer(seg)
-	if err == nil {
-		_, err = a.snapshot(seg)
-	}
-	if err != nil || !batches {
+	if err != nil {
 		return err
 	}
+	if _, err := a.snapshot(seg); err != nil {
+		return err
+	}
+	if !batches {
+		return nil
+	}
 
-	for blocks := range slices.Chunk(footer.blocks, maxExtentBytes/blockBytes) {
+	for blocks := range slices.Chunk(footer.blocks, maxExtentBytes/maxBlockBytes) {
 		if _, _, err := a.downloadBlocks(a.ctx, seg.Object, blocks); err != nil {
 			return damage(err, seg.base, seg.end)
 		}

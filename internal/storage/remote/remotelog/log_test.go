@@ -32,7 +32,7 @@ func randomLog(t *testing.T, r *rand.Rand, segments int) *partition {
 			default:
 				size := 10
 				if r.IntN(100) == 0 {
-					size = blockBytes / 3
+					size = maxBlockBytes / 3
 				}
 				p.produce(id, size, p.next+r.Int64N(500), p.next+r.Int64N(500), p.next+r.Int64N(500))
 				open[id] = id > 0
@@ -108,13 +108,13 @@ func checkMaxTimestamp(t *testing.T, p *partition, l Log) {
 		r, err := batch.NewReader(b, 1<<20)
 		must(t, err)
 		for r.Next() {
-			if rec := r.Record(); rec.Offset >= l.p.StartOffset && rec.Timestamp > want.Timestamp {
+			if rec := r.Record(); rec.Offset >= l.pointer.StartOffset && rec.Timestamp > want.Timestamp {
 				want = commitlog.TimestampedOffset{Offset: rec.Offset, Timestamp: rec.Timestamp, LeaderEpoch: r.Header().PartitionLeaderEpoch}
 			}
 		}
 	}
 	if got, ok, err := l.MaxTimestamp(t.Context()); err != nil || !ok || got != want {
-		t.Fatalf("start %d: the maximum timestamp is %+v (%v), want %+v", l.p.StartOffset, got, err, want)
+		t.Fatalf("start %d: the maximum timestamp is %+v (%v), want %+v", l.pointer.StartOffset, got, err, want)
 	}
 }
 

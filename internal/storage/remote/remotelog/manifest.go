@@ -107,7 +107,8 @@ func (m *manifest) pointer(at location, start int64) metadata.RemoteLog {
 
 // size returns the length of the encoded manifest.
 func (m *manifest) size() int {
-	return sectionOverhead + 8 + 3*4 + len(m.epochs)*epochSize + len(m.pages)*pageSize + len(m.entries)*entrySize
+	const fixedSize = sectionOverhead + 8 + 3*4 // with firstUnstable and the lengths of the three arrays
+	return fixedSize + len(m.epochs)*epochSize + len(m.pages)*pageSize + len(m.entries)*entrySize
 }
 
 // summary returns the span of the entries, excluding pages.
@@ -116,7 +117,8 @@ func (m *manifest) summary() span {
 	for i := range m.entries {
 		e := &m.entries[i]
 		s.bytes += e.bytes
-		s.maxTimestamp, s.firstAborted = max(s.maxTimestamp, e.maxTimestamp), min(s.firstAborted, e.firstAborted)
+		s.maxTimestamp = max(s.maxTimestamp, e.maxTimestamp)
+		s.firstAborted = min(s.firstAborted, e.firstAborted)
 	}
 	return s
 }
@@ -132,7 +134,8 @@ func (m *manifest) successor(start int64) *manifest {
 
 	// If the list is still full, no entry was omitted, so the stored form of m can serve as a page.
 	if len(next.entries) == pageEntries {
-		next.pages, next.entries = append(next.pages, page{m.summary(), m.last().manifest()}), nil
+		next.pages = append(next.pages, page{span: m.summary(), at: m.last().manifest()})
+		next.entries = nil
 	}
 	return next
 }
@@ -141,7 +144,8 @@ func (m *manifest) successor(start int64) *manifest {
 func epochsIn(epochs []commitlog.EpochEntry, from, to int64) []commitlog.EpochEntry {
 	var out []commitlog.EpochEntry
 	for i, e := range epochs {
-		if e.StartOffset < to && (i+1 == len(epochs) || epochs[i+1].StartOffset > from) {
+		endsAfterFrom := i+1 == len(epochs) || epochs[i+1].StartOffset > from
+		if e.StartOffset < to && endsAfterFrom {
 			out = append(out, commitlog.EpochEntry{Epoch: e.Epoch, StartOffset: max(e.StartOffset, from)})
 		}
 	}
@@ -157,7 +161,8 @@ func (e *encoder) span(s span, o Object) {
 }
 
 func (d *decoder) span() (span, Object) {
-	return span{d.int64(), d.int64(), d.int64(), d.int64(), d.int64()}, Object{d.uuid(), d.int32()}
+	s := span{base: d.int64(), end: d.int64(), bytes: d.int64(), maxTimestamp: d.int64(), firstAborted: d.int64()}
+	return s, Object{ID: d.uuid(), Generation: d.int32()}
 }
 
 func (m *manifest) append(dst []byte, id identity) []byte {
@@ -202,13 +207,17 @@ func decodeManifest(b []byte, id identity) (*manifest, error) {
 	result.pages = make([]page, in.count(pageSize))
 	for i := range result.pages {
 		s, o := in.span()
-		result.pages[i] = page{s, location{o, in.int32(), in.int32()}}
+		result.pages[i] = page{span: s, at: location{Object: o, position: in.int32(), length: in.int32()}}
 	}
 
 	result.entries = make([]entry, in.count(entrySize))
 	for i := range result.entries {
 		s, o := in.span()
-		result.entries[i] = entry{s, o, in.int32(), in.int32(), in.int32(), in.int32(), in.int64()}
+		result.entries[i] = entry{
+			span: s, Object: o, position: in.int32(),
+			snapshotLength: in.int32(), footerLength: in.int32(), manifestLength: in.int32(),
+			uploadedMs: in.int64(),
+		}
 	}
 
 	if !in.complete() || !result.valid() {
@@ -238,8 +247,9 @@ func (m *manifest) valid() bool {
 
 	for _, e := range m.entries {
 		sections := int64(e.snapshotLength) + int64(e.footerLength) + int64(e.manifestLength)
-		if !follows(e.span) || min(e.position, e.snapshotLength, e.footerLength, e.manifestLength) < 0 ||
-			e.bytes > math.MaxInt32-int64(e.position)-sections {
+		negative := min(e.position, e.snapshotLength, e.footerLength, e.manifestLength) < 0
+		tooLarge := e.bytes > math.MaxInt32-int64(e.position)-sections // positions in an object are int32
+		if !follows(e.span) || negative || tooLarge {
 			return false
 		}
 	}

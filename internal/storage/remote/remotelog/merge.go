@@ -28,32 +28,39 @@ func (l Log) UploadMerging(ctx context.Context, src Source, to int64, generation
 
 // merge moves the last segments of next into upload if they complete a run of small segments with it.
 func (a access) merge(next *manifest, upload *builder) error {
-	limit, keep := a.s.o.SegmentBytes/mergeRun, len(next.entries)-(mergeRun-1)
+	limit := a.storage.opts.SegmentBytes / mergeRun
+	keep := len(next.entries) - (mergeRun - 1)
 	if keep < 0 || len(upload.data) > limit || len(upload.footer.aborted)*abortedSize > maxSmallFooter {
 		return nil
 	}
 
 	run := next.entries[keep:]
-	if slices.ContainsFunc(run, func(e entry) bool {
-		return e.position != 0 || e.bytes > int64(limit) || e.footerLength > maxSmallFooter
-	}) {
+	unmergeable := func(e entry) bool {
+		alreadyMerged := e.position != 0
+		return alreadyMerged || e.bytes > int64(limit) || e.footerLength > maxSmallFooter
+	}
+	if slices.ContainsFunc(run, unmergeable) {
 		return nil
 	}
 
-	data, merged := []byte(mergedMagic), footer{base: run[0].base, end: upload.footer.end}
+	data := []byte(mergedMagic)
+	merged := footer{base: run[0].base, end: upload.footer.end}
 	// add appends the batches of one segment, and joins adjacent blocks while they fit into one.
 	add := func(batches []byte, f *footer) {
 		for _, block := range f.blocks {
-			if n := len(merged.blocks); n > 0 && merged.blocks[n-1].length+block.length <= blockBytes {
+			if n := len(merged.blocks); n > 0 && merged.blocks[n-1].length+block.length <= maxBlockBytes {
 				last := &merged.blocks[n-1]
 				last.crc = extendChecksum(last.crc, batches[block.position:][:block.length])
-				last.length, last.end, last.maxTimestamp = last.length+block.length, block.end, max(last.maxTimestamp, block.maxTimestamp)
+				last.length += block.length
+				last.end = block.end
+				last.maxTimestamp = max(last.maxTimestamp, block.maxTimestamp)
 			} else {
 				block.position += int32(len(data))
 				merged.blocks = append(merged.blocks, block)
 			}
 		}
-		data, merged.aborted = append(data, batches...), append(merged.aborted, f.aborted...)
+		data = append(data, batches...)
+		merged.aborted = append(merged.aborted, f.aborted...)
 	}
 
 	for _, e := range run {

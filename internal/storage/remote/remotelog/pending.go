@@ -41,14 +41,14 @@ func (l Log) readKey(q *Query) readKey { return readKey{l.key, q.Offset, q.Commi
 
 // pendingRead is a read that missed the cache. It runs in the background and then holds its result.
 type pendingRead struct {
-	manifest metadata.ManifestLocation // of the pointer with which it was started
-	waiters  []func()
-	asked    time.Time // of the last call to Read
-	slow     bool      // the reader is known to be slow
-	done     bool
-	found    located
-	err      error
-	reported time.Time // when err was first returned
+	manifest  metadata.ManifestLocation // of the pointer with which it was started
+	waiters   []func()
+	requested time.Time // of the last call to Read
+	slow      bool      // the reader is known to be slow
+	done      bool
+	found     located
+	err       error
+	reported  time.Time // when err was first returned
 }
 
 // readDamage is the result of Log.Damage for one partition.
@@ -73,11 +73,11 @@ func (p *pendingReads) count() int {
 	return p.running
 }
 
-// download returns the result of the pending read for query. If there is none yet, it returns ErrPending, and starts the read
-// if necessary.
-func (l Log) download(query *Query, ready func()) (located, error) {
-	storage, key := l.s, l.readKey(query)
-	reads := &storage.reads
+// locateInBackground returns the result of the pending read for a query. If there is none yet, it returns ErrPending, and starts
+// the read if necessary.
+func (l Log) locateInBackground(query *Query, ready func()) (located, error) {
+	storage, reads := l.storage, &l.storage.reads
+	key := l.readKey(query)
 
 	reads.mu.Lock()
 	read := reads.byKey[key]
@@ -87,41 +87,43 @@ func (l Log) download(query *Query, ready func()) (located, error) {
 		return located{}, ErrBusy
 	case read == nil: // it is started below
 	case !read.done:
-		read.asked = storage.o.Now()
-		read.waiters = append(read.waiters[max(0, len(read.waiters)+1-maxWaiters):], ready)
+		read.requested = storage.opts.Now()
+		dropped := max(0, len(read.waiters)+1-maxWaiters) // the oldest
+		read.waiters = append(read.waiters[dropped:], ready)
 		reads.mu.Unlock()
 		return located{}, ErrPending
-	case read.err == nil && (read.found.final || read.manifest == l.p.Manifest): // the data of another pointer may lack aborted transactions
+	case read.err == nil && (read.found.final || read.manifest == l.pointer.Manifest):
+		// Unless it is final, a result for another pointer may lack aborted transactions.
 		found := read.found
 		storage.cache.pinAgain(found.item)
 		reads.mu.Unlock()
 		return found, nil
-	case read.err != nil && read.manifest == l.p.Manifest:
+	case read.err != nil && read.manifest == l.pointer.Manifest:
 		if read.reported.IsZero() {
-			read.reported = storage.o.Now()
+			read.reported = storage.opts.Now()
 		}
-		if storage.o.Now().Sub(read.reported).Abs() < errorTime {
+		if storage.opts.Now().Sub(read.reported).Abs() < errorTime {
 			reads.mu.Unlock()
 			return located{}, read.err
 		}
 	}
 
 	// There is no read yet, or its result is for another pointer, or its error has been returned for long enough.
-	next := &pendingRead{manifest: l.p.Manifest, waiters: []func(){ready}, asked: storage.o.Now(), slow: reads.slow[key]}
+	next := &pendingRead{manifest: l.pointer.Manifest, waiters: []func(){ready}, requested: storage.opts.Now(), slow: reads.slow[key]}
 	reads.byKey[key] = next
 	reads.running++
 	reads.mu.Unlock()
 
 	reads.discard(storage, key, read)
 	queryCopy := *query
-	storage.o.Sched.Go(func() { l.run(&queryCopy, next) })
+	storage.opts.Sched.Go(func() { l.runPending(&queryCopy, next) })
 	return located{}, ErrPending
 }
 
-// run performs a pending read and notifies its waiters.
-func (l Log) run(query *Query, read *pendingRead) {
-	storage, key := l.s, l.readKey(query)
-	reads := &storage.reads
+// runPending performs a pending read and notifies its waiters.
+func (l Log) runPending(query *Query, read *pendingRead) {
+	storage, reads := l.storage, &l.storage.reads
+	key := l.readKey(query)
 
 	ctx, cancel := context.WithCancel(storage.ctx)
 	defer cancel()
@@ -131,20 +133,21 @@ func (l Log) run(query *Query, read *pendingRead) {
 	found, err := l.access(ctx, budgeted).locate(query)
 
 	reads.mu.Lock()
-	waiters, keep := read.waiters, minResultTime
+	waiters := read.waiters
+	keep := minResultTime
 	if read.slow || err != nil {
-		keep = max(keep, resultTime-storage.o.Now().Sub(read.asked).Abs())
+		keep = max(keep, resultTime-storage.opts.Now().Sub(read.requested).Abs())
 	}
 	read.found = found
 	read.err = err
 	read.done = true
 	read.waiters = nil
 	reads.running--
-	reads.noteDamageLocked(key, err, storage.o.Now())
+	reads.noteDamageLocked(key, err, storage.opts.Now())
 	reads.mu.Unlock()
 
 	// If the read is still registered when the time is up, its reader has not collected the records.
-	storage.o.Sched.AfterFunc(keep, func() {
+	storage.opts.Sched.AfterFunc(keep, func() {
 		reads.mu.Lock()
 		if reads.byKey[key] == read && err == nil {
 			reads.markSlowLocked(key)
@@ -158,9 +161,10 @@ func (l Log) run(query *Query, read *pendingRead) {
 // cancelIfIdle notifies the waiters of an unfinished read after every idleTime, so that those who still want it repeat it.
 // If none has, it cancels the read. A request that the store has already received continues, and its result is cached.
 func (p *pendingReads) cancelIfIdle(storage *Storage, key readKey, read *pendingRead, cancel func()) {
-	storage.o.Sched.AfterFunc(idleTime, func() {
+	storage.opts.Sched.AfterFunc(idleTime, func() {
 		p.mu.Lock()
-		waiters, idle := read.waiters, !read.done && len(read.waiters) == 0
+		waiters := read.waiters
+		idle := !read.done && len(waiters) == 0 // each repetition of the read adds a waiter
 		read.waiters = nil
 		if idle {
 			delete(p.byKey, key)
@@ -233,7 +237,7 @@ func (p *pendingReads) noteDamageLocked(key readKey, err error, now time.Time) {
 			maps.DeleteFunc(p.damaged, func(_ metadata.RemoteLogKey, d readDamage) bool { return now.Sub(d.at) > damageTime })
 		}
 		if _, known := p.damaged[key.log]; known || len(p.damaged) < maxDamagedLogs {
-			p.damaged[key.log] = readDamage{d, now, key.offset}
+			p.damaged[key.log] = readDamage{err: d, at: now, offset: key.offset}
 		}
 	} else if d, known := p.damaged[key.log]; known && err == nil && d.offset == key.offset {
 		delete(p.damaged, key.log)
@@ -244,25 +248,27 @@ func (p *pendingReads) noteDamageLocked(key readKey, err error, now time.Time) {
 // returns nil if there is none, if that read has since succeeded, or if its offset is below the log start offset. It does
 // not access the store.
 func (l Log) Damage() *DamageError {
-	p := &l.s.reads
+	p := &l.storage.reads
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if d, ok := p.damaged[l.key]; ok && d.offset >= l.p.StartOffset && l.s.o.Now().Sub(d.at) <= damageTime {
-		return d.err
+	d, ok := p.damaged[l.key]
+	if !ok || d.offset < l.pointer.StartOffset || l.storage.opts.Now().Sub(d.at) > damageTime {
+		return nil
 	}
-	return nil
+	return d.err
 }
 
 // NoteDamage replaces the result of Damage by what a repair has found, which may be nil. It does not expire.
 func (l Log) NoteDamage(d *DamageError) {
-	p := &l.s.reads
+	p := &l.storage.reads
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.damaged, l.key)
-	if d != nil {
-		const forever = 10 * 365 * 24 * time.Hour
-		if len(p.damaged) < maxDamagedLogs {
-			p.damaged[l.key] = readDamage{d, l.s.o.Now().Add(forever), d.To - 1}
-		}
+	if d == nil || len(p.damaged) >= maxDamagedLogs {
+		return
 	}
+
+	// With the last offset, the damage is reported until the log start offset has passed all of it.
+	const forever = 10 * 365 * 24 * time.Hour
+	p.damaged[l.key] = readDamage{err: d, at: l.storage.opts.Now().Add(forever), offset: d.To - 1}
 }

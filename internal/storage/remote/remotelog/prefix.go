@@ -20,7 +20,7 @@ const (
 //
 // It returns ErrNotCovered unless offset is above the log start offset and at most the remote end offset.
 func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *commitlog.Prefix, remaining int64, _ error) {
-	if offset <= l.p.StartOffset || offset > l.p.EndOffset {
+	if offset <= l.pointer.StartOffset || offset > l.pointer.EndOffset {
 		return nil, 0, fmt.Errorf("offset %d: %w", offset-1, ErrNotCovered)
 	}
 
@@ -34,12 +34,14 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	newest := entries[first]
 	for bytes := newest.bytes; first > 0 && len(entries)-first < maxPrefixSegments; first-- {
 		e := entries[first-1]
-		if bytes += e.bytes; bytes > maxBytes || (e.maxTimestamp >= 0 && newest.maxTimestamp-e.maxTimestamp > maxMs) {
+		bytes += e.bytes
+		tooOld := e.maxTimestamp >= 0 && newest.maxTimestamp-e.maxTimestamp > maxMs
+		if bytes > maxBytes || tooOld {
 			break
 		}
 	}
 
-	prefix := &commitlog.Prefix{Base: max(entries[first].base, l.p.StartOffset), End: offset}
+	prefix := &commitlog.Prefix{Base: max(entries[first].base, l.pointer.StartOffset), End: offset}
 	if first > 0 {
 		// A snapshot describes the end of its segment, so the state at the start of the prefix is in the one before it.
 		if prefix.Producers, err = reader.snapshot(entries[first-1]); err != nil {
@@ -53,13 +55,15 @@ func (l Log) Prefix(ctx context.Context, offset, maxBytes, maxMs int64) (_ *comm
 	entries = entries[first:]
 	prefix.Batches = make([][]byte, len(entries))
 	footers := make([]*footer, len(entries))
-	err = l.s.o.Sched.Parallel(len(entries), prefixRequests, func(i int) error {
+	err = l.storage.opts.Sched.Parallel(len(entries), prefixRequests, func(i int) error {
 		e := entries[i]
 		object, f, err := StoredSegment{l, *e}.download(ctx)
-		if err == nil {
-			prefix.Batches[i], footers[i] = object[e.position:][:e.bytes], f
+		if err != nil {
+			return err
 		}
-		return err
+		prefix.Batches[i] = object[e.position:][:e.bytes]
+		footers[i] = f
+		return nil
 	})
 	if err != nil {
 		return nil, 0, advise(err)
@@ -82,8 +86,9 @@ func (a access) entriesBefore(offset int64) (entries []*entry, skipped int64, _ 
 	// A page is skipped only if the whole next one is before offset too.
 	var from int64
 	for i, p := range root.pages {
-		if i+1 < len(root.pages) && root.pages[i+1].end < offset && p.end > a.p.StartOffset {
-			from, skipped = p.end, skipped+p.bytes
+		if i+1 < len(root.pages) && root.pages[i+1].end < offset && p.end > a.pointer.StartOffset {
+			from = p.end
+			skipped += p.bytes
 		}
 	}
 

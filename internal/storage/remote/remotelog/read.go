@@ -53,23 +53,23 @@ func noRecords(from, next int64) Records {
 func (l Log) Read(query Query, ready func()) (Records, error) {
 	none := noRecords(query.Offset, query.Offset)
 	switch {
-	case query.Offset < l.p.StartOffset || query.Offset >= l.p.EndOffset:
+	case query.Offset < l.pointer.StartOffset || query.Offset >= l.pointer.EndOffset:
 		return none, fmt.Errorf("offset %d: %w", query.Offset, ErrNotCovered)
 	case query.Offset >= query.MaxOffset || (query.MaxBytes < batch.HeaderSize && !query.MinOneBatch):
 		return none, nil
 	}
 
-	found, err := l.access(l.s.ctx, cachedOnly).locate(&query)
-	// The usual error is ErrPending. The background read also runs into any other one, and records it.
+	found, err := l.access(l.storage.ctx, cachedOnly).locate(&query)
 	if err != nil {
-		if found, err = l.download(&query, ready); err != nil {
+		// The usual error is ErrPending. Any other one is left to the background read too, which records damage.
+		if found, err = l.locateInBackground(&query, ready); err != nil {
 			return none, err
 		}
 	}
 
-	records, err := found.records(&query, &l.s.cache)
+	records, err := found.records(&query, &l.storage.cache)
 	if len(records.Bytes) > 0 {
-		l.s.reads.served(l.s, l.readKey(&query), records.NextOffset)
+		l.storage.reads.served(l.storage, l.readKey(&query), records.NextOffset)
 		l.readAhead(query.Offset, &records)
 	}
 	return records, err
@@ -95,10 +95,13 @@ func (a access) locate(query *Query) (located, error) {
 		return located{}, err
 	}
 
-	limit := min(query.MaxBytes, a.s.extentLimit())
+	limit := min(query.MaxBytes, a.storage.extentLimit())
 	entry, blocks, err := a.blocksAt(root, query.Offset, limit)
-	if err != nil || len(blocks) == 0 {
-		return located{end: a.p.EndOffset, final: true}, err
+	if err != nil {
+		return located{}, err
+	}
+	if len(blocks) == 0 {
+		return located{end: a.pointer.EndOffset, final: true}, nil
 	}
 
 	end := blocks[len(blocks)-1].end
@@ -169,7 +172,8 @@ func (f *located) records(query *Query, c *cache) (Records, error) {
 		return noRecords(query.Offset, min(f.end, query.MaxOffset)), nil
 	}
 
-	result, from, to := noRecords(query.Offset, query.Offset), 0, 0
+	result := noRecords(query.Offset, query.Offset)
+	from, to := 0, 0 // the positions of the result in f.data
 	for to < len(f.data) {
 		header, raw, _, err := batch.Next(f.data[to:])
 		if err != nil {
@@ -178,9 +182,10 @@ func (f *located) records(query *Query, c *cache) (Records, error) {
 		}
 
 		isFirst := to == from
+		fits := to+len(raw)-from <= query.MaxBytes || (isFirst && query.MinOneBatch)
 		if header.NextOffset() <= query.Offset {
-			from += len(raw)
-		} else if header.NextOffset() > query.MaxOffset || (to+len(raw)-from > query.MaxBytes && !(isFirst && query.MinOneBatch)) {
+			from += len(raw) // the batch precedes the offset
+		} else if header.NextOffset() > query.MaxOffset || !fits {
 			break
 		} else {
 			result.NextOffset = header.NextOffset()
@@ -199,7 +204,8 @@ func (f *located) records(query *Query, c *cache) (Records, error) {
 	// f.data is a part of the extent, so the addresses show whether the result includes the extent's last byte.
 	it, all := f.item, f.item.value.(extent).data
 	exhausted := &f.data[to-1] == &all[len(all)-1]
-	result.Bytes, result.Aborted = f.data[from:to:to], appendOverlapping(nil, f.aborted, query.Offset, result.NextOffset)
+	result.Bytes = f.data[from:to:to]
+	result.Aborted = appendOverlapping(nil, f.aborted, query.Offset, result.NextOffset)
 	result.Release = sync.OnceFunc(func() { c.unpin(it, exhausted) })
 	return result, nil
 }

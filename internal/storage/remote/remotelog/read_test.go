@@ -89,7 +89,7 @@ func TestCorruptionInTransitIsRetried(t *testing.T) {
 func TestReadStopsAtDamage(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *partition) {
 		p.fill(3, 2<<20) // 32 offsets per segment, 4 per block
-		p.object(0)[5*blockBytes+100] ^= 1
+		p.object(0)[5*maxBlockBytes+100] ^= 1
 		p.remove(1)
 		s := p.broker(Options{})
 		for _, c := range []struct {
@@ -122,7 +122,7 @@ func TestMisplacedObjectsAreNeverServed(t *testing.T) {
 		l.key.TopicID[0]++
 		rejected("another topic's pointer", l)
 		l = p.on(s)
-		l.p.EndOffset++
+		l.pointer.EndOffset++
 		rejected("a pointer with other offsets", l)
 
 		// All sections of these objects are at the same positions.

@@ -54,12 +54,14 @@ func (s *streams) advance(from, to streamKey, n int64, now time.Time) (before in
 // reader has recently consumed, so a single fetch downloads nothing extra and a slow reader holds little memory. All
 // streams together use at most half the budget.
 func (l Log) readAhead(offset int64, records *Records) {
-	storage, size := l.s, int64(len(records.Bytes))
-	before, streams := storage.streams.advance(streamKey{l.key, offset}, streamKey{l.key, records.NextOffset}, size, storage.o.Now())
+	storage := l.storage
+	size := int64(len(records.Bytes))
+	before, streams := storage.streams.advance(streamKey{l.key, offset}, streamKey{l.key, records.NextOffset}, size, storage.opts.Now())
 	window := min(before+size, maxReadAheadBytes, storage.cache.capacity/2/int64(streams))
 
 	// A reader with small fetches is examined once per block.
-	if before == 0 || window < blockBytes || before/blockBytes == (before+size)/blockBytes || storage.store.failing(getOp) {
+	sameBlock := before/maxBlockBytes == (before+size)/maxBlockBytes
+	if before == 0 || window < maxBlockBytes || sameBlock || storage.store.failing(getOp) {
 		return
 	}
 
@@ -67,19 +69,24 @@ func (l Log) readAhead(offset int64, records *Records) {
 	reader := l.access(storage.ctx, cachedOnly)
 	root, err := reader.root()
 	if err != nil {
-		l.prefetchSection(locationOf(l.p.Manifest), manifestDecoder)
+		l.prefetchSection(locationOf(l.pointer.Manifest), manifestDecoder)
 		return
 	}
 
-	limit, segments := min(int(window/2), storage.extentLimit()), 0
+	limit := min(int(window/2), storage.extentLimit())
+	segments := 0
 	for entry, err := range reader.entries(root, records.NextOffset, nil) {
-		if segments++; err != nil || segments > maxReadAheadSegments {
+		segments++
+		if err != nil || segments > maxReadAheadSegments {
 			return
 		}
 
 		// The first footer beyond the window is downloaded too, so that the window does not stall at a segment boundary.
 		footer, err := reader.footer(entry)
-		if (err != nil && !l.prefetchSection(entry.footer(), footerDecoder(*entry))) || window <= 0 {
+		if err != nil && !l.prefetchSection(entry.footer(), footerDecoder(*entry)) {
+			return
+		}
+		if window <= 0 {
 			return
 		}
 		if err != nil {
@@ -88,9 +95,8 @@ func (l Log) readAhead(offset int64, records *Records) {
 		}
 
 		for blocks := footer.from(records.NextOffset); len(blocks) > 0 && window > 0; blocks = blocks[1:] {
-			if !storage.cache.prefetch(l.itemKey(entry.Object, blocks[0].position), func(cached func(itemKey) bool) *item {
-				return l.extentItem(entry.Object, blocks, limit, cached)
-			}) {
+			create := func(cached func(itemKey) bool) *item { return l.extentItem(entry.Object, blocks, limit, cached) }
+			if !storage.cache.prefetch(l.itemKey(entry.Object, blocks[0].position), create) {
 				return
 			}
 			window -= int64(blocks[0].length)
@@ -99,5 +105,5 @@ func (l Log) readAhead(offset int64, records *Records) {
 }
 
 func (l Log) prefetchSection(at location, decode decodeFunc) bool {
-	return l.s.cache.prefetch(l.itemKey(at.Object, at.position), func(func(itemKey) bool) *item { return l.sectionItem(at, decode) })
+	return l.storage.cache.prefetch(l.itemKey(at.Object, at.position), func(func(itemKey) bool) *item { return l.sectionItem(at, decode) })
 }

@@ -65,7 +65,7 @@ type segment struct {
 // repairer holds the state of one repair. Its access is to the pointer or, once one has been found, to a later upload.
 type repairer struct {
 	access
-	o    RepairOptions
+	opts RepairOptions
 	plan RepairPlan
 
 	start        int64     // the new log start offset
@@ -88,13 +88,15 @@ const maxRepairAttempts = 8
 // Repair holds about four segments in memory. A store that is unavailable results in an error, never in a loss.
 func (l Log) Repair(ctx context.Context, opts RepairOptions) (metadata.RemoteLog, RepairPlan, error) {
 	for attempt := 1; ; attempt++ {
-		r := &repairer{access: l.access(ctx, fresh), o: opts, original: l}
+		r := &repairer{access: l.access(ctx, fresh), opts: opts, original: l}
 		pointer, err := r.run()
 		if damage, ok := errors.AsType[*DamageError](err); ok && attempt < maxRepairAttempts {
+			// The next attempt verifies these offsets first, and so treats them as damaged.
 			opts.Scrub = append(slices.Clip(opts.Scrub), Range{From: damage.From, To: damage.To})
 			continue
-		} else if err != nil {
-			return l.p, RepairPlan{}, advise(err)
+		}
+		if err != nil {
+			return l.pointer, RepairPlan{}, advise(err)
 		}
 		return pointer, r.plan, nil
 	}
@@ -102,7 +104,7 @@ func (l Log) Repair(ctx context.Context, opts RepairOptions) (metadata.RemoteLog
 
 // run makes one attempt at the repair. It fills in r.plan, and returns the pointer to propose.
 func (r *repairer) run() (metadata.RemoteLog, error) {
-	unchanged := r.p
+	unchanged := r.pointer
 	if err := r.findSegments(); err != nil {
 		return unchanged, err
 	}
@@ -110,51 +112,57 @@ func (r *repairer) run() (metadata.RemoteLog, error) {
 		return unchanged, err
 	}
 	patches, err := r.planPatches()
-	extended := r.p != unchanged && r.start < r.p.EndOffset
-	if err != nil || r.o.DryRun || (len(patches) == 0 && len(r.plan.Found) == 0 && !extended) {
+	if err != nil {
 		return unchanged, err
+	}
+
+	extended := r.pointer != unchanged && r.start < r.pointer.EndOffset
+	improved := len(patches) > 0 || len(r.plan.Found) > 0 || extended
+	if r.opts.DryRun || !improved {
+		return unchanged, nil
 	}
 	return r.write(patches)
 }
 
 // findSegments covers the offsets from the log start offset to the new remote end with segments.
 func (r *repairer) findSegments() (err error) {
-	old := r.p
+	old := r.pointer
 	localStart := int64(-1) // there is no local log
-	if r.o.Local != nil {
-		if err := r.o.Local.Load(); err != nil {
+	if r.opts.Local != nil {
+		if err := r.opts.Local.Load(); err != nil {
 			return err
 		}
-		localStart = r.o.Local.LocalStartOffset()
+		localStart = r.opts.Local.LocalStartOffset()
 	}
 
 	// The controller accepts uploads of the previous generation, so the search starts one before the last that is known. For a stale
 	// pointer, that one is StaleGeneration-1.
 	if old.Stale() {
-		r.p, err = r.findLater(old.StaleGeneration - 2)
+		r.pointer, err = r.findLater(old.StaleGeneration - 2)
 	} else if localStart > old.EndOffset {
-		r.p, err = r.findLater(old.Manifest.Generation - 1)
+		r.pointer, err = r.findLater(old.Manifest.Generation - 1)
 	}
 	if err != nil {
 		return err
 	}
 
-	r.start = max(old.StartOffset, r.p.StartOffset)
+	r.start = max(old.StartOffset, r.pointer.StartOffset)
 	// The pointer itself shows only the leader epoch of its last record.
-	last := commitlog.EpochEntry{Epoch: r.p.LastEpoch, StartOffset: r.p.EndOffset - 1}
-	r.histories = []history{{epochs: []commitlog.EpochEntry{last}, end: r.p.EndOffset}}
-	if r.localTrusted = r.o.Local != nil && r.trust(r.localHistory()); r.localTrusted {
-		r.start = max(r.start, r.o.Local.StartOffset()) // the metadata may have missed a deletion
+	last := commitlog.EpochEntry{Epoch: r.pointer.LastEpoch, StartOffset: r.pointer.EndOffset - 1}
+	r.histories = []history{{epochs: []commitlog.EpochEntry{last}, end: r.pointer.EndOffset}}
+	r.localTrusted = r.opts.Local != nil && r.trust(r.localHistory())
+	if r.localTrusted {
+		r.start = max(r.start, r.opts.Local.StartOffset()) // the metadata may have missed a deletion
 	}
 
 	if r.segments, err = r.expand(r.access, r.start); err != nil {
 		return err
 	}
 	// Any offsets between the remote end and the local log were evicted, so they were uploaded, but the search has not found them.
-	if end := max(r.start, r.p.EndOffset); r.localTrusted && localStart > end {
+	if end := max(r.start, r.pointer.EndOffset); r.localTrusted && localStart > end {
 		r.unlinked = append(r.unlinked, Range{From: end, To: localStart})
-		r.note(fmt.Errorf("offsets %d to %d are in neither the remote log nor the leader's log", end, localStart-1))
-		r.segments = append(r.segments, r.unknown(end, localStart, Object{})...)
+		r.noteReason(fmt.Errorf("offsets %d to %d are in neither the remote log nor the leader's log", end, localStart-1))
+		r.segments = append(r.segments, r.placeholderFor(end, localStart, Object{})...)
 	}
 
 	for i := range r.segments {
@@ -167,22 +175,23 @@ func (r *repairer) findSegments() (err error) {
 	return nil
 }
 
-func (r *repairer) note(cause error) { r.plan.Reason = cmp.Or(r.plan.Reason, cause.Error()) }
+// noteReason makes cause the plan's Reason, unless it already has one.
+func (r *repairer) noteReason(cause error) { r.plan.Reason = cmp.Or(r.plan.Reason, cause.Error()) }
 
-// unknown returns a placeholder for the offsets [from, to), if there are any. o is the object that had the last of them, or zero.
-func (r *repairer) unknown(from, to int64, o Object) []segment {
+// placeholderFor returns a placeholder for the offsets [from, to), if there are any. o is the object that had the last of them, or zero.
+func (r *repairer) placeholderFor(from, to int64, o Object) []segment {
 	if from >= to {
 		return nil
 	}
 	// With these values, no read or timestamp lookup skips the placeholder, and its producer state is unreadable rather than empty.
-	now := r.s.o.Now().UnixMilli()
+	now := r.storage.opts.Now().UnixMilli()
 	e := entry{span: span{base: from, end: to, bytes: 1, maxTimestamp: now}, Object: o, snapshotLength: 1, uploadedMs: now}
 	return []segment{{entry: e, damaged: true}}
 }
 
 // expand returns the segments of a remote log from an offset on. It searches the store for those that the manifest fails to list.
 func (r *repairer) expand(reader access, from int64) (all []segment, err error) {
-	if from >= reader.p.EndOffset {
+	if from >= reader.pointer.EndOffset {
 		return nil, nil
 	}
 
@@ -191,7 +200,7 @@ func (r *repairer) expand(reader access, from int64) (all []segment, err error) 
 		if !isDamage(cause) {
 			return cause
 		}
-		r.note(cause)
+		r.noteReason(cause)
 		found, err := r.search(max(from, base), end, last)
 		for _, s := range found {
 			s.found = true
@@ -202,20 +211,21 @@ func (r *repairer) expand(reader access, from int64) (all []segment, err error) 
 
 	root, err := reader.root()
 	if err != nil {
-		err = search(err, from, reader.p.EndOffset, locationOf(reader.p.Manifest).Object)
+		err = search(err, from, reader.pointer.EndOffset, locationOf(reader.pointer.Manifest).Object)
 		return all, err
 	}
 
 	own := len(r.histories) // the index of this manifest's history
 	r.histories = append(r.histories, root.history())
-	if reader.p == r.p {
+	if reader.pointer == r.pointer {
 		r.pages = root.pages
 	}
 
-	all = r.unknown(from, root.base(), Object{}) // the manifest may start later
-	reader.p.StartOffset = from
+	all = r.placeholderFor(from, root.base(), Object{}) // the manifest may start later
+	reader.pointer.StartOffset = from
 	for entry, err := range reader.entries(root, from, nil) {
-		switch unreadable, _ := errors.AsType[*DamageError](err); {
+		unreadable, _ := errors.AsType[*DamageError](err)
+		switch {
 		case unreadable != nil: // a page
 			i := slices.IndexFunc(root.pages, func(p page) bool { return p.base == unreadable.From })
 			err = search(err, unreadable.From, unreadable.To, root.pages[i].at.Object)
@@ -224,7 +234,7 @@ func (r *repairer) expand(reader access, from int64) (all []segment, err error) 
 			r.histories[own].guessed = addRange(r.histories[own].guessed, entry.base, entry.end)
 			err = search(reader.placeholderError(entry), entry.base, entry.end, entry.Object)
 		case entry.base < from && from > r.start: // it overlaps its neighbor, so its batches must be copied
-			all = append(all, r.unknown(from, entry.end, entry.Object)...)
+			all = append(all, r.placeholderFor(from, entry.end, entry.Object)...)
 		default:
 			all = append(all, segment{entry: *entry})
 		}
@@ -238,7 +248,7 @@ func (r *repairer) expand(reader access, from int64) (all []segment, err error) 
 // search returns the segments of [from, to), which no manifest lists. last is the object that ends at to, or zero if that is unknown.
 // It follows the links between the objects back to an intact manifest.
 func (r *repairer) search(from, to int64, last Object) (tail []segment, err error) {
-	inventory := r.o.Inventory
+	inventory := r.opts.Inventory
 	if err := inventory.load(r.ctx); err != nil {
 		return nil, err
 	}
@@ -251,61 +261,65 @@ func (r *repairer) search(from, to int64, last Object) (tail []segment, err erro
 		if previous, intact, err = inventory.predecessor(r.ctx, object); err != nil {
 			return nil, err
 		}
-		// The topic ID is not compared, because a restored topic shares the objects of its original.
-		if intact != nil && (intact.key.Partition != r.key.Partition || intact.p.EndOffset > to) {
+		// A predecessor that does not fit is ignored. Its topic ID may differ, because a restored topic shares its original's objects.
+		if intact != nil && (intact.key.Partition != r.key.Partition || intact.pointer.EndOffset > to) {
 			intact, previous = nil, Object{}
 		}
-
 		if object == last && intact != nil {
 			break // all remaining offsets after the head belong to last, so it need not be downloaded
 		}
 
 		// No manifest states the offsets of this object, so they are taken from what is left of it.
-		remains, err := r.salvage(object, -1, to)
+		remains, err := r.salvage(object, unknownBase, to)
 		if err != nil {
 			return nil, err
 		}
 		if len(remains.runs) > 0 {
 			base := max(from, remains.runs[0].from)
 			if intact != nil {
-				base = max(from, intact.p.EndOffset)
+				base = max(from, intact.pointer.EndOffset)
 			}
 			end := max(base, min(to, remains.runs[len(remains.runs)-1].to))
-			tail = slices.Concat(r.unknown(base, end, object), r.unknown(end, to, last), tail)
+			tail = slices.Concat(r.placeholderFor(base, end, object), r.placeholderFor(end, to, last), tail)
 			to, last = base, previous
 		}
 
-		if to <= from || linkIn(object) == (link{}) {
-			return append(r.unknown(from, to, last), tail...), nil
-		} else if intact != nil {
+		isFirstSegment := linkIn(object) == (link{})
+		if to <= from || isFirstSegment {
+			return append(r.placeholderFor(from, to, last), tail...), nil
+		}
+		if intact != nil {
 			break
 		}
 		object = previous
 	}
 
-	// Without a head, the links have ended before an intact manifest.
+	// If the links have ended before an intact manifest, only the leader epochs can identify the earlier segments.
 	if intact == nil {
 		if intact, err = r.searchByEpoch(from, to, last); intact == nil {
-			return append(r.unknown(from, to, last), tail...), err
+			return append(r.placeholderFor(from, to, last), tail...), err
 		}
 	}
 
-	older, err := r.expand(r.open(intact.p), from)
-	return slices.Concat(older, r.unknown(max(from, intact.p.EndOffset), to, last), tail), err
+	older, err := r.expand(r.open(intact.pointer), from)
+	return slices.Concat(older, r.placeholderFor(max(from, intact.pointer.EndOffset), to, last), tail), err
 }
 
 // searchByEpoch returns the newest upload in (from, to] whose leader epoch fits, or nil. It is for objects without links, and for
 // the loss of several in a row.
 func (r *repairer) searchByEpoch(from, to int64, last Object) (*head, error) {
-	heads, err := r.o.Inventory.survey(r.ctx, r.key, 0) // all generations
+	heads, err := r.opts.Inventory.survey(r.ctx, r.key, 0) // all generations
 	if err != nil {
 		return nil, err
 	}
 
 	r.unlinked = append(r.unlinked, Range{From: from, To: to})
 	heads = slices.DeleteFunc(heads, func(h head) bool {
-		end := h.p.EndOffset
-		return end <= from || end > to || h.p.LastEpoch > r.p.LastEpoch || differ(h.p.LastEpoch, r.epochAt(end-1))
+		end := h.pointer.EndOffset
+		if end <= from || end > to {
+			return true
+		}
+		return h.pointer.LastEpoch > r.pointer.LastEpoch || epochsDiffer(h.pointer.LastEpoch, r.epochAt(end-1))
 	})
 
 	if !last.ID.IsZero() {
@@ -313,7 +327,7 @@ func (r *repairer) searchByEpoch(from, to int64, last Object) (*head, error) {
 	}
 	h, err := r.choose(heads, to)
 	if h != nil {
-		r.plan.Unconfirmed = addRange(r.plan.Unconfirmed, from, h.p.EndOffset)
+		r.plan.Unconfirmed = addRange(r.plan.Unconfirmed, from, h.pointer.EndOffset)
 	}
 	return h, err
 }
@@ -321,13 +335,14 @@ func (r *repairer) searchByEpoch(from, to int64, last Object) (*head, error) {
 // checkSegments marks the segments that are damaged.
 func (r *repairer) checkSegments() error {
 	workers := surveyRequests
-	if len(r.o.Scrub) > 0 {
+	if len(r.opts.Scrub) > 0 {
 		workers = prefixRequests // each holds a whole segment in memory
 	}
 
 	failures := make([]error, len(r.segments))
-	err := r.s.o.Sched.Parallel(len(r.segments), workers, func(i int) error {
-		if failures[i] = r.check(&r.segments[i].entry); isDamage(failures[i]) {
+	err := r.storage.opts.Sched.Parallel(len(r.segments), workers, func(i int) error {
+		failures[i] = r.checkSegment(&r.segments[i].entry)
+		if isDamage(failures[i]) {
 			return nil
 		}
 		return failures[i]
@@ -338,8 +353,9 @@ func (r *repairer) checkSegments() error {
 
 	for i := range r.segments {
 		segment := &r.segments[i]
-		if segment.damaged = failures[i] != nil; segment.damaged {
-			r.note(failures[i])
+		segment.damaged = failures[i] != nil
+		if segment.damaged {
+			r.noteReason(failures[i])
 			if errors.Is(failures[i], ErrCorrupt) {
 				r.plan.Corrupt = append(r.plan.Corrupt, segment.Object)
 			}
@@ -351,14 +367,15 @@ func (r *repairer) checkSegments() error {
 	return nil
 }
 
-func (r *repairer) check(seg *entry) error {
+// checkSegment verifies a segment as thoroughly as the options require, which may be not at all.
+func (r *repairer) checkSegment(seg *entry) error {
 	switch {
 	case seg.placeholder():
 		return r.placeholderError(seg)
-	case slices.ContainsFunc(r.o.Scrub, func(s Range) bool { return s.From < seg.end && s.To > seg.base }):
+	case slices.ContainsFunc(r.opts.Scrub, func(s Range) bool { return s.From < seg.end && s.To > seg.base }):
 		_, err := StoredSegment{r.Log, *seg}.Download(r.ctx)
 		return err
-	case r.o.Probe || r.o.Inventory.lacks(seg):
+	case r.opts.Probe || r.opts.Inventory.lacks(seg):
 		// The manifest is at the end of the object, so reading it also detects truncation.
 		_, err := readSection[*manifest](r.access, seg.manifest(), manifestDecoder)
 		if err != nil {
@@ -394,10 +411,13 @@ func (r *repairer) planPatches() (map[int]int, error) {
 		}
 
 		series := &patch{repairer: r, first: i, after: end}
-		if err := series.build(); errors.Is(err, errNoRoom) && end < len(r.segments) {
+		err := series.build()
+		if errors.Is(err, errNoRoom) && end < len(r.segments) {
+			// The markers can take offsets from the next segment if that is rebuilt too, so the series is planned again with it.
 			r.segments[end].damaged = true
 			continue
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
 
@@ -417,7 +437,7 @@ func (r *repairer) planPatches() (map[int]int, error) {
 // accepts reports whether each of the lost ranges is within one that may be abandoned.
 func (r *repairer) accepts(lost ...Range) bool {
 	for _, l := range lost {
-		if !slices.ContainsFunc(r.o.Accept, func(a Range) bool { return a.From <= l.From && a.To >= l.To }) {
+		if !slices.ContainsFunc(r.opts.Accept, func(a Range) bool { return a.From <= l.From && a.To >= l.To }) {
 			return false
 		}
 	}
@@ -427,7 +447,7 @@ func (r *repairer) accepts(lost ...Range) bool {
 // ReplicaCopy returns the remote log with which a follower passes its local records to the leader's Repair. Its objects have an
 // altered topic ID, so that no search mistakes its start for the log start offset.
 func (l Log) ReplicaCopy(p metadata.RemoteLog) Log {
-	l.p = p
+	l.pointer = p
 	l.key.TopicID[0] ^= 0xff
 	return l
 }

@@ -38,14 +38,14 @@ func within(ranges []Range, offset int64) bool {
 }
 
 func (r *repairer) localHistory() history {
-	if r.o.Local == nil {
+	if r.opts.Local == nil {
 		return history{}
 	}
-	return history{epochs: r.o.Local.Epochs(), end: r.o.Local.EndOffset()}
+	return history{epochs: r.opts.Local.Epochs(), end: r.opts.Local.EndOffset()}
 }
 
-// differ reports whether two leader epochs are both known, and are not equal.
-func differ(a, b int32) bool { return a >= 0 && b >= 0 && a != b }
+// epochsDiffer reports whether two leader epochs are both known, and are not equal.
+func epochsDiffer(a, b int32) bool { return a >= 0 && b >= 0 && a != b }
 
 // epochAt returns the leader epoch that the repaired log must have at an offset, or -1 if that is unknown.
 func (r *repairer) epochAt(offset int64) int32 {
@@ -59,12 +59,12 @@ func (r *repairer) epochAt(offset int64) int32 {
 
 // trust adds the history of another copy of the log if it agrees with the pointer, and reports whether it does.
 func (r *repairer) trust(h history) bool {
-	last := min(h.end, r.p.EndOffset) - 1
+	last := min(h.end, r.pointer.EndOffset) - 1
 	theirs, ours := h.at(last), r.epochAt(last)
 	if ours < 0 {
-		ours = r.p.LastEpoch // the epoch at that offset is unknown
+		ours = r.pointer.LastEpoch // the epoch at that offset is unknown
 	}
-	if differ(theirs, ours) {
+	if epochsDiffer(theirs, ours) {
 		return false
 	}
 
@@ -74,44 +74,49 @@ func (r *repairer) trust(h history) bool {
 
 // open returns access to another remote log of the partition.
 func (a access) open(p metadata.RemoteLog) access {
-	a.p, a.rewound = p, true
+	a.pointer, a.rewound = p, true
 	return a
 }
 
 // findLater returns the newest upload that continues the pointer, or the pointer itself. It considers the objects from a generation on.
 func (r *repairer) findLater(generation int32) (metadata.RemoteLog, error) {
-	heads, err := r.o.Inventory.survey(r.ctx, r.key, generation)
+	heads, err := r.opts.Inventory.survey(r.ctx, r.key, generation)
 	if err != nil {
-		return r.p, err
+		return r.pointer, err
 	}
 
 	var later []head
 	for _, h := range heads {
-		if ok, err := r.continues(h); err != nil {
-			return r.p, err
-		} else if ok {
+		ok, err := r.continues(h)
+		if err != nil {
+			return r.pointer, err
+		}
+		if ok {
 			later = append(later, h)
 		}
 	}
 
 	best, err := r.choose(later, math.MaxInt64)
+	if err != nil {
+		return r.pointer, err
+	}
 	if best == nil {
-		best = &head{p: r.p}
+		best = &head{pointer: r.pointer}
 	}
-	if err != nil || r.plan.Forked {
-		return best.p, err
+	if r.plan.Forked {
+		return best.pointer, nil
 	}
-	return r.addDamaged(best.p, generation)
+	return r.addDamaged(best.pointer, generation)
 }
 
 // addDamaged extends a pointer by the damaged uploads that follow it, if the local log does not show how far the partition had got. The
 // manifest of the result is then unreadable.
 func (r *repairer) addDamaged(pointer metadata.RemoteLog, generation int32) (metadata.RemoteLog, error) {
-	for _, damaged := range r.o.Inventory.damaged {
+	for _, damaged := range r.opts.Inventory.damaged {
 		// If the footer is lost too, only the link shows to which partition the object belongs.
 		follows := !pointer.Empty() && linkIn(damaged.Object) == linkTo(locationOf(pointer.Manifest).Object)
-		if damaged.Generation < generation || (damaged.key != r.key && !(damaged.key.TopicID.IsZero() && follows)) ||
-			r.localHistory().end > pointer.EndOffset {
+		ours := damaged.key == r.key || (damaged.key.TopicID.IsZero() && follows)
+		if damaged.Generation < generation || !ours || r.localHistory().end > pointer.EndOffset {
 			continue
 		}
 
@@ -131,48 +136,59 @@ func (r *repairer) addDamaged(pointer metadata.RemoteLog, generation int32) (met
 			})
 		}
 
-		if remains.footer == nil {
+		switch {
+		case remains.footer == nil:
 			next.EndOffset++ // the number of lost records is unknown, but the loss must be reported
-		} else if follows || remains.footer.base == pointer.EndOffset {
+		case follows || remains.footer.base == pointer.EndOffset:
 			next.EndOffset = remains.footer.end
-		} else {
+		default:
 			continue
 		}
 
-		if next.EndOffset > pointer.EndOffset && next.LastEpoch >= pointer.LastEpoch && (!r.o.Leading || next.EndOffset <= r.o.HighWatermark) {
+		if r.extends(next, pointer) {
 			return r.addDamaged(next, generation)
 		}
 	}
 	return pointer, nil
 }
 
+// extends reports whether the end offset and the last leader epoch of next allow it to replace current.
+func (r *repairer) extends(next, current metadata.RemoteLog) bool {
+	uncommitted := r.opts.Leading && next.EndOffset > r.opts.HighWatermark
+	return next.EndOffset > current.EndOffset && next.LastEpoch >= current.LastEpoch && !uncommitted
+}
+
 // continues reports whether an upload extends the pointer without contradicting the local log.
 func (r *repairer) continues(candidate head) (bool, error) {
-	if candidate.p.EndOffset <= r.p.EndOffset || candidate.p.LastEpoch < r.p.LastEpoch ||
-		(r.o.Leading && candidate.p.EndOffset > r.o.HighWatermark) {
+	if !r.extends(candidate.pointer, r.pointer) {
 		return false, nil
 	}
 
-	upload := r.open(candidate.p)
+	upload := r.open(candidate.pointer)
 	root, err := upload.root()
-	if err != nil || differ(root.history().at(r.p.EndOffset-1), r.p.LastEpoch) {
+	if err != nil {
 		return false, err
+	}
+	if epochsDiffer(root.history().at(r.pointer.EndOffset-1), r.pointer.LastEpoch) {
+		return false, nil
 	}
 
 	// A copy of the cluster writes other records in the same leader epochs. Unless the upload lists the pointer's own segment, the
 	// batches at the pointer's end are therefore compared too.
-	if !slices.ContainsFunc(root.entries, func(e entry) bool { return e.ID == r.p.Manifest.Object }) {
-		if forked, err := conflict(upload.readRun, r.readRun, r.p.EndOffset-1); forked || err != nil {
+	if !slices.ContainsFunc(root.entries, func(e entry) bool { return e.ID == r.pointer.Manifest.Object }) {
+		if forked, err := conflict(upload.readRun, r.readRun, r.pointer.EndOffset-1); forked || err != nil {
 			return false, err
 		}
 	}
 
 	local := r.localHistory()
-	last := min(local.end, candidate.p.EndOffset) - 1
-	if differ(local.at(last), root.history().at(last)) {
+	last := min(local.end, candidate.pointer.EndOffset) - 1
+	if epochsDiffer(local.at(last), root.history().at(last)) {
 		// A replica that has not led yet may itself be the one that has diverged, but not in its committed records.
-		committed := min(last, r.o.HighWatermark-1)
-		return !r.o.Leading && !differ(local.at(committed), root.history().at(committed)) && candidate.p.LastEpoch > local.at(local.end-1), nil
+		committed := min(last, r.opts.HighWatermark-1)
+		agreesOnCommitted := !epochsDiffer(local.at(committed), root.history().at(committed))
+		uploadIsNewer := candidate.pointer.LastEpoch > local.at(local.end-1)
+		return !r.opts.Leading && agreesOnCommitted && uploadIsNewer, nil
 	}
 
 	forked, err := conflict(upload.readRun, r.readLocal, last)
@@ -183,14 +199,15 @@ func (r *repairer) continues(candidate head) (bool, error) {
 // cluster writes other records in the same leader epochs. Nothing shows which side is ours, so only their common part is used.
 func (r *repairer) choose(heads []head, limit int64) (*head, error) {
 	for _, best := range slices.Backward(heads) {
-		if best.p.EndOffset > limit {
+		if best.pointer.EndOffset > limit {
 			continue
 		}
 
 		fork, err := r.findFork(best, heads)
 		if err != nil {
 			return nil, err
-		} else if fork < 0 {
+		}
+		if fork < 0 {
 			return &best, nil
 		}
 
@@ -203,7 +220,7 @@ func (r *repairer) choose(heads []head, limit int64) (*head, error) {
 // findFork returns an offset at which one of the others conflicts with upload, or -1.
 func (r *repairer) findFork(upload head, others []head) (int64, error) {
 	own := map[wire.UUID]bool{}
-	for e, err := range r.open(upload.p).all(0) {
+	for e, err := range r.open(upload.pointer).all(0) {
 		if err == nil {
 			own[e.ID] = true
 		} else if !isDamage(err) {
@@ -212,11 +229,11 @@ func (r *repairer) findFork(upload head, others []head) (int64, error) {
 	}
 
 	for _, other := range others {
-		if own[other.p.Manifest.Object] {
+		if own[other.pointer.Manifest.Object] {
 			continue // it is an earlier state of the same log
 		}
-		last := min(upload.p.EndOffset, other.p.EndOffset) - 1
-		if forked, err := conflict(r.open(upload.p).readRun, r.open(other.p).readRun, last); forked || err != nil {
+		last := min(upload.pointer.EndOffset, other.pointer.EndOffset) - 1
+		if forked, err := conflict(r.open(upload.pointer).readRun, r.open(other.pointer).readRun, last); forked || err != nil {
 			return last, err
 		}
 	}
@@ -252,15 +269,18 @@ type Later struct {
 // result may need a repair.
 func (l Log) FindLater(ctx context.Context, inventory *Inventory, generation int32, allowDamaged bool) (Later, error) {
 	// The high watermark serves as a limit on the end offset. Each round lowers it to before the first damage that it has found.
-	r := &repairer{access: l.access(ctx, direct), o: RepairOptions{Inventory: inventory, Leading: true, HighWatermark: math.MaxInt64}}
+	r := &repairer{
+		access: l.access(ctx, direct),
+		opts:   RepairOptions{Inventory: inventory, Leading: true, HighWatermark: math.MaxInt64},
+	}
 	for {
 		later, err := r.findLater(generation - 1) // the controller also accepts uploads of the previous generation
-		result := Later{l.p, r.plan.Forked || r.o.HighWatermark < math.MaxInt64}
-		if err != nil || later == l.p {
+		result := Later{Log: l.pointer, Omitted: r.plan.Forked || r.opts.HighWatermark < math.MaxInt64}
+		if err != nil || later == l.pointer {
 			return result, err
 		}
 
-		later.StartOffset = max(later.StartOffset, l.p.StartOffset)
+		later.StartOffset = max(later.StartOffset, l.pointer.StartOffset)
 		usable := later.EndOffset
 		for entry, err := range r.open(later).all(0) {
 			if d, ok := errors.AsType[*DamageError](err); ok {
@@ -278,6 +298,6 @@ func (l Log) FindLater(ctx context.Context, inventory *Inventory, generation int
 			result.Log = later
 			return result, nil
 		}
-		r.o.HighWatermark = usable
+		r.opts.HighWatermark = usable
 	}
 }

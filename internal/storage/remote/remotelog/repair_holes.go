@@ -42,21 +42,28 @@ func (p *patch) gatherEvidence() (*evidence, error) {
 
 	// If the state at the end of the patch is lost, the evidence extends to the end of the next segment.
 	later, err := p.finalProducers()
-	if later == nil && err == nil && p.after < len(p.segments) {
+	if err != nil {
+		return nil, err
+	}
+	if later == nil && p.after < len(p.segments) {
 		next := &p.segments[p.after].entry
-		var f *footer
-		if f, err = p.footer(next); err == nil {
-			result.aborted = append(result.aborted, f.aborted...)
-			later, err = p.producersAfter(next)
+		f, err := p.footer(next)
+		if err != nil {
+			return nil, err
+		}
+		result.aborted = append(result.aborted, f.aborted...)
+		if later, err = p.producersAfter(next); err != nil {
+			return nil, err
 		}
 	}
+
 	if later != nil {
 		result.open = map[int64]int64{}
 		for _, t := range later.Open() {
 			result.open[t.ProducerID] = t.TxnStartOffset
 		}
 	}
-	return result, err
+	return result, nil
 }
 
 // outcome is what happens to a transaction that is open at the start of a hole.
@@ -89,9 +96,13 @@ func (e *evidence) outcome(txn commitlog.ProducerState, hole Range) outcome {
 		result = unknownOutcome
 	}
 	for _, span := range e.unindexed {
-		if span.end > hole.From && span.firstAborted == txn.TxnStartOffset {
+		if span.end <= hole.From {
+			continue
+		}
+		if span.firstAborted == txn.TxnStartOffset {
 			return aborts
-		} else if span.end > hole.From && span.firstAborted < txn.TxnStartOffset {
+		}
+		if span.firstAborted < txn.TxnStartOffset {
 			result = unknownOutcome
 		}
 	}
@@ -112,18 +123,18 @@ func (e *evidence) nextStart(producerID, from int64) int64 {
 	return next
 }
 
-// skip abandons the offsets below to. In their place, it adds the markers of the transactions that end there, and an empty batch, which
-// takes a consumer past the hole even at the end of the log.
-func (p *patch) skip(to int64) (err error) {
+// abandon gives up the offsets below to. In their place, it adds the markers of the transactions that end there, and an empty batch,
+// which takes a consumer past the hole even at the end of the log.
+func (p *patch) abandon(to int64) (err error) {
 	if p.evidence == nil {
 		if p.evidence, err = p.gatherEvidence(); err != nil {
 			return err
 		}
 	}
 
-	hole := Range{From: p.b.footer.end, To: to}
+	hole := Range{From: p.builder.footer.end, To: to}
 	var aborted, committed []commitlog.ProducerState
-	for _, txn := range p.b.producers.Open() {
+	for _, txn := range p.builder.producers.Open() {
 		switch p.evidence.outcome(txn, hole) {
 		case aborts, unknownOutcome:
 			aborted = append(aborted, txn)
@@ -143,8 +154,8 @@ func (p *patch) skip(to int64) (err error) {
 		return p.widen(to)
 	}
 
-	// A patch is written only if its plan was accepted, so any other hole is new.
-	if p.w != nil && !p.accepts(hole) {
+	// A patch is written only if its plan was accepted, so a hole that is not accepted has appeared since.
+	if p.writer != nil && !p.accepts(hole) {
 		return errors.New("more records were lost during the repair")
 	}
 	p.lost = addRange(p.lost, hole.From, hole.To)
@@ -154,7 +165,7 @@ func (p *patch) skip(to int64) (err error) {
 		return cmp.Compare(p.evidence.nextStart(a.ProducerID, hole.From), p.evidence.nextStart(b.ProducerID, hole.From))
 	})
 	for i, txn := range slices.Concat(aborted, committed) {
-		offset := p.b.footer.end
+		offset := p.builder.footer.end
 		if p.evidence.outcome(txn, hole) == unknownOutcome {
 			p.undecided = append(p.undecided, commitlog.AbortedTxn{ProducerID: txn.ProducerID, FirstOffset: txn.TxnStartOffset, LastOffset: offset})
 		}
@@ -166,8 +177,12 @@ func (p *patch) skip(to int64) (err error) {
 	}
 
 	// The sequence numbers of the producers are now out of date.
-	if err := p.applyOnly(commitlog.ResetMarker(p.timestampMs)); err != nil || p.b.footer.end == to {
+	if err := p.applyOnly(commitlog.ResetMarker(p.timestampMs)); err != nil {
 		return err
+	}
+
+	if p.builder.footer.end == to {
+		return nil // the markers have filled the hole
 	}
 	return p.addNew(batch.AppendEmpty(nil, batch.Header{
 		MaxTimestamp: p.timestampMs, ProducerID: batch.NoProducerID, ProducerEpoch: batch.NoProducerEpoch, BaseSequence: batch.NoSequence,
@@ -189,10 +204,13 @@ func (p *patch) withoutLaterCommits(open []commitlog.ProducerState, offset int64
 
 	for offset < p.to {
 		next, err := p.nextRun(offset)
-		if err == nil && next.from > offset {
+		if err != nil {
+			return nil, err
+		}
+		if next.from > offset {
 			break
 		}
-		if err = cmp.Or(err, batch.ForEach(next.data, scan)); err != nil {
+		if err := batch.ForEach(next.data, scan); err != nil {
 			return nil, err
 		}
 		offset = next.to
@@ -201,10 +219,10 @@ func (p *patch) withoutLaterCommits(open []commitlog.ProducerState, offset int64
 	if offset >= p.to && p.after < len(p.segments) {
 		e := p.segments[p.after].entry
 		object, err := StoredSegment{p.Log, e}.Download(p.ctx)
-		if err == nil {
-			err = batch.ForEach(object[e.position:][:e.bytes], scan)
-		}
 		if err != nil {
+			return nil, err
+		}
+		if err := batch.ForEach(object[e.position:][:e.bytes], scan); err != nil {
 			return nil, err
 		}
 	}
@@ -231,7 +249,7 @@ func (p *patch) widen(to int64) error {
 	if err != nil {
 		return err
 	}
-	return p.skip(max(to, next.from))
+	return p.abandon(max(to, next.from))
 }
 
 // addNew adds a batch that the repair has created, at the given offset.
@@ -244,7 +262,7 @@ func (p *patch) addNew(raw []byte, offset int64) error {
 // applyOnly applies a marker to the producer state without storing it.
 func (p *patch) applyOnly(marker []byte) error {
 	return batch.ForEach(marker, func(h batch.Header, raw []byte) error {
-		_, _, err := p.b.producers.Apply(&h, raw)
+		_, _, err := p.builder.producers.Apply(&h, raw)
 		return err
 	})
 }

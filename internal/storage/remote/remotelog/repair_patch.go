@@ -17,10 +17,10 @@ var errNoRoom = errors.New("too few offsets are left to abort the transactions w
 type patch struct {
 	*repairer
 	first, after int     // indexes in segments
-	w            *writer // nil while planning
+	writer       *writer // nil while planning
 
 	from, to    int64   // the offsets [from, to)
-	b           builder // the segment that is being filled; its end is the next offset
+	builder     builder // the segment that is being filled; its end is the next offset
 	epoch       int32   // of the last batch
 	timestampMs int64   // the largest so far
 
@@ -44,7 +44,8 @@ func (r *repairer) producersBefore(i int) (*commitlog.ProducerReplay, error) {
 // build goes through the patch's offsets, taking the batches of which there is a copy and abandoning the rest. It stores the new
 // segments only if the patch has a writer, so the same code also plans the repair.
 func (p *patch) build() error {
-	p.from, p.to = max(p.start, p.segments[p.first].base), p.segments[p.after-1].end
+	p.from = max(p.start, p.segments[p.first].base)
+	p.to = p.segments[p.after-1].end
 	p.epoch = max(0, p.epochAt(p.from-1))
 	if p.first > 0 {
 		p.timestampMs = max(0, p.segments[p.first-1].maxTimestamp)
@@ -54,15 +55,16 @@ func (p *patch) build() error {
 	if err != nil {
 		return err
 	}
-	p.b = builder{producers: producers, footer: footer{base: p.from, end: p.from}}
+	p.builder = builder{producers: producers, footer: footer{base: p.from, end: p.from}}
 
-	for p.b.footer.end < p.to {
-		next, err := p.nextRun(p.b.footer.end)
-		switch {
-		case err != nil:
-		case next.from > p.b.footer.end:
-			err = p.skip(next.from)
-		default:
+	for p.builder.footer.end < p.to {
+		next, err := p.nextRun(p.builder.footer.end)
+		if err != nil {
+			return err
+		}
+		if next.from > p.builder.footer.end {
+			err = p.abandon(next.from)
+		} else {
 			err = p.addRun(next)
 		}
 		if err != nil {
@@ -75,7 +77,7 @@ func (p *patch) build() error {
 	if err != nil {
 		return err
 	}
-	p.b.producers = cmp.Or(exact, p.b.producers)
+	p.builder.producers = cmp.Or(exact, p.builder.producers)
 	return p.flush()
 }
 
@@ -118,7 +120,8 @@ func (p *patch) nextRun(offset int64) (run, error) {
 			candidate, err := sources[i](offset)
 			if err != nil {
 				return err
-			} else if candidate.to > offset && candidate.from < best.from {
+			}
+			if candidate.to > offset && candidate.from < best.from {
 				best = candidate
 			}
 		}
@@ -130,16 +133,17 @@ func (p *patch) nextRun(offset int64) (run, error) {
 	}
 
 	copies, err := p.loadCopies()
-	if err == nil {
-		err = try(copies...)
+	if err != nil {
+		return best, err
 	}
+	err = try(copies...)
 	return best, err
 }
 
 // addRun adds the batches of a run that are in the patch and have not been added yet.
 func (p *patch) addRun(r run) error {
 	err := batch.ForEach(r.data, func(h batch.Header, raw []byte) error {
-		if h.NextOffset() <= p.b.footer.end || h.BaseOffset >= p.to {
+		if h.NextOffset() <= p.builder.footer.end || h.BaseOffset >= p.to {
 			return nil
 		}
 		return p.add(h, raw)
@@ -150,17 +154,18 @@ func (p *patch) addRun(r run) error {
 
 // advance passes over offsets that have no batch.
 func (p *patch) advance(to int64) {
-	if from := p.b.footer.end; from < to {
-		p.b.footer.end = to
-		if p.w != nil {
-			p.w.addEpochs(from, to)
+	if from := p.builder.footer.end; from < to {
+		p.builder.footer.end = to
+		if p.writer != nil {
+			p.writer.addEpochs(from, to)
 		}
 	}
 }
 
 // add appends a batch to the new segment, or to another one if that is full.
 func (p *patch) add(header batch.Header, raw []byte) error {
-	if (len(p.b.data) > 0 && len(p.b.data)+len(raw) > p.s.o.SegmentBytes) || len(p.b.footer.aborted) == maxSegmentAborts {
+	full := len(p.builder.data) > 0 && len(p.builder.data)+len(raw) > p.storage.opts.SegmentBytes
+	if full || len(p.builder.footer.aborted) == maxSegmentAborts {
 		if err := p.flush(); err != nil {
 			return err
 		}
@@ -169,12 +174,12 @@ func (p *patch) add(header batch.Header, raw []byte) error {
 	p.advance(header.BaseOffset)
 	p.epoch = max(p.epoch, header.PartitionLeaderEpoch)
 	p.timestampMs = max(p.timestampMs, header.MaxTimestamp)
-	if p.w != nil {
-		p.w.addEpoch(header.PartitionLeaderEpoch, header.BaseOffset)
+	if p.writer != nil {
+		p.writer.addEpoch(header.PartitionLeaderEpoch, header.BaseOffset)
 	}
 
-	p.b.data = append(p.b.data, raw...)
-	if _, err := p.b.index(len(p.b.data)-len(raw), p.to); err != nil {
+	p.builder.data = append(p.builder.data, raw...)
+	if _, err := p.builder.index(len(p.builder.data)-len(raw), p.to); err != nil {
 		// The cause is not wrapped, because it would pass for corruption of the local log.
 		return errors.New("the copies of the records do not fit together: " + err.Error())
 	}
@@ -183,21 +188,24 @@ func (p *patch) add(header batch.Header, raw []byte) error {
 
 // flush ends the new segment, and stores it unless the patch is only being planned.
 func (p *patch) flush() error {
-	end := p.b.footer.end
-	if p.w != nil {
+	end := p.builder.footer.end
+	if p.writer != nil {
 		replaced := slices.IndexFunc(p.segments, func(s segment) bool { return s.end >= end })
-		if err := p.w.store(&p.b, &p.segments[replaced].entry); err != nil {
+		if err := p.writer.store(&p.builder, &p.segments[replaced].entry); err != nil {
 			return err
 		}
 	}
-	p.b = builder{data: p.b.data[:0], producers: p.b.producers, footer: footer{base: end, end: end}}
+	p.builder = builder{data: p.builder.data[:0], producers: p.builder.producers, footer: footer{base: end, end: end}}
 	return nil
 }
 
 // finalProducers returns the original producer state at the end of the patch, or nil if it is lost.
 func (p *patch) finalProducers() (*commitlog.ProducerReplay, error) {
-	if local := p.o.Local; p.localTrusted && local.LocalStartOffset() <= p.to && p.to <= local.EndOffset() && !local.NeedsRemoteState() {
-		return local.ReplayAt(p.to)
+	if local := p.opts.Local; p.localTrusted {
+		isLocal := local.LocalStartOffset() <= p.to && p.to <= local.EndOffset()
+		if isLocal && !local.NeedsRemoteState() {
+			return local.ReplayAt(p.to)
+		}
 	}
 
 	remains, err := p.remainsOf(p.after - 1)

@@ -46,22 +46,24 @@ func (a access) readRun(offset int64) (run, error) {
 		}
 		if isDamage(err) {
 			continue
-		} else if err != nil {
+		}
+		if err != nil {
 			return run{}, err
 		}
 
-		from := max(offset, entry.base, a.p.StartOffset)
+		from := max(offset, entry.base, a.pointer.StartOffset)
 		for blocks := index.from(from); len(blocks) > 0; blocks = blocks[1:] {
 			extent, intact, err := a.downloadBlocks(a.ctx, entry.Object, blocks[:min(len(blocks), blocksPerRun)])
 			if intact > 0 {
-				return run{from, blocks[intact-1].end, extent.data}, nil
-			} else if !isDamage(err) {
+				return run{from: from, to: blocks[intact-1].end, data: extent.data}, nil
+			}
+			if !isDamage(err) {
 				return run{}, err
 			}
 			from = blocks[0].end
 		}
 
-		// Compaction has left the remaining offsets without batches, which is not a loss.
+		// Any offsets after the last block have no batches because of compaction, which is not a loss.
 		if from < entry.end {
 			return run{from: from, to: entry.end}, nil
 		}
@@ -71,7 +73,7 @@ func (a access) readRun(offset int64) (run, error) {
 
 // readLocal is the source for the local log.
 func (r *repairer) readLocal(offset int64) (run, error) {
-	log := r.o.Local
+	log := r.opts.Local
 	if log == nil {
 		return run{}, nil
 	}
@@ -83,7 +85,8 @@ func (r *repairer) readLocal(offset int64) (run, error) {
 	// Only the first slice is taken. If there is none, the offsets up to the end have no batches.
 	result := run{from: from, to: end}
 	err := eachSlice(log, from, end, maxExtentBytes, func(s *commitlog.Slice) (bool, error) {
-		result.to, result.data = s.NextOffset, make([]byte, s.Len())
+		result.to = s.NextOffset
+		result.data = make([]byte, s.Len())
 		return false, log.CopyVerified(s, result.data, func(int) (bool, error) { return true, nil })
 	})
 	return result, err
@@ -103,13 +106,15 @@ func (r *repairer) agreeing(src source) source {
 			if header, _, rest, err = batch.Next(rest); err != nil {
 				return run{}, err
 			}
-			if header.NextOffset() > offset && header.PartitionLeaderEpoch >= 0 && header.PartitionLeaderEpoch != r.epochAt(header.LastOffset()) {
+			relevant := header.NextOffset() > offset && header.PartitionLeaderEpoch >= 0
+			if relevant && header.PartitionLeaderEpoch != r.epochAt(header.LastOffset()) {
 				if good.to <= max(offset, good.from) {
 					return run{}, nil // no good batch ends after the offset
 				}
 				return good, nil
 			}
-			good.to, good.data = header.NextOffset(), all.data[:len(all.data)-len(rest)]
+			good.to = header.NextOffset()
+			good.data = all.data[:len(all.data)-len(rest)]
 		}
 		return all, nil
 	}
@@ -122,12 +127,12 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 	}
 
 	var logs []Log
-	if r.o.Copies != nil {
-		if logs, err = r.o.Copies(); err != nil {
+	if r.opts.Copies != nil {
+		if logs, err = r.opts.Copies(); err != nil {
 			return nil, err
 		}
 	}
-	if r.original.p != r.p {
+	if r.original.pointer != r.pointer {
 		logs = append(logs, r.original)
 	}
 	r.copies = []source{} // not nil, even if there are none
@@ -137,36 +142,46 @@ func (r *repairer) loadCopies() (_ []source, err error) {
 		if !seg.damaged || seg.ID.IsZero() {
 			continue
 		}
-		for _, object := range r.o.Inventory.linked(linkTo(seg.Object)) {
-			if head, err := r.o.Inventory.readHead(r.ctx, object); err != nil {
+		for _, object := range r.opts.Inventory.linked(linkTo(seg.Object)) {
+			head, err := r.opts.Inventory.readHead(r.ctx, object)
+			switch {
+			case err != nil:
 				return nil, err
-			} else if head != nil && object != seg.Object && head.key.Partition == r.key.Partition {
-				logs = append(logs, r.open(head.p).Log)
-			} else if head == nil && object != seg.Object {
-				r.copies = append(r.copies, r.agreeing(r.readDamaged(object, func(run) bool { return true })))
+			case object == seg.Object: // the damaged segment itself
+			case head == nil:
+				anyRun := func(run) bool { return true }
+				r.copies = append(r.copies, r.agreeing(r.damagedSource(object, anyRun)))
+			case head.key.Partition == r.key.Partition:
+				logs = append(logs, r.open(head.pointer).Log)
 			}
 		}
 	}
 
 	for _, log := range logs {
-		if log.p.Empty() {
+		if log.pointer.Empty() {
 			continue
 		}
 		reader := log.access(r.ctx, direct)
-		if root, err := reader.root(); err == nil {
-			r.trust(root.history())
-			r.copies = append(r.copies, r.agreeing(reader.readRun))
-		} else if !isDamage(err) {
+		root, err := reader.root()
+		if isDamage(err) {
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
+		r.trust(root.history()) // even a log that has diverged may have batches whose epochs agree
+		r.copies = append(r.copies, r.agreeing(reader.readRun))
 	}
 
 	// Any other damaged object may be a stray upload, so it serves only the offsets to which no link leads.
-	for _, damaged := range r.o.Inventory.damaged {
-		follows := slices.ContainsFunc(r.segments, func(s segment) bool { return !s.ID.IsZero() && linkTo(s.Object) == linkIn(damaged.Object) })
+	for _, damaged := range r.opts.Inventory.damaged {
+		follows := slices.ContainsFunc(r.segments, func(s segment) bool {
+			return !s.ID.IsZero() && linkTo(s.Object) == linkIn(damaged.Object)
+		})
+		ours := damaged.key == r.key || (damaged.key.TopicID.IsZero() && follows)
 		known := slices.ContainsFunc(r.segments, func(s segment) bool { return s.Object == damaged.Object })
-		if len(r.unlinked) > 0 && !known && (damaged.key == r.key || (damaged.key.TopicID.IsZero() && follows)) {
-			r.copies = append(r.copies, r.agreeing(r.readDamaged(damaged.Object, r.isUnlinked)))
+		if len(r.unlinked) > 0 && ours && !known {
+			r.copies = append(r.copies, r.agreeing(r.damagedSource(damaged.Object, r.isUnlinked)))
 		}
 	}
 	return r.copies, nil
@@ -179,15 +194,15 @@ func (r *repairer) isUnlinked(x run) bool {
 	})
 }
 
-// readDamaged returns the source for the usable runs of a damaged object that is not among the segments.
-func (r *repairer) readDamaged(object Object, usable func(run) bool) source {
+// damagedSource returns the source for the usable runs of a damaged object that is not among the segments.
+func (r *repairer) damagedSource(object Object, usable func(run) bool) source {
 	end := int64(math.MaxInt64) // of the last run, once it is known; it saves downloads for later offsets
 	return func(offset int64) (joined run, _ error) {
 		if offset >= end {
 			return run{}, nil
 		}
 
-		remains, err := r.salvage(object, -1, math.MaxInt64)
+		remains, err := r.salvage(object, unknownBase, math.MaxInt64)
 		if err != nil {
 			return run{}, err
 		}
@@ -197,18 +212,19 @@ func (r *repairer) readDamaged(object Object, usable func(run) bool) source {
 			end = next.to
 			wanted := next.to > offset && usable(next)
 			if wanted && joined.to == 0 {
-				joined = run{next.from, next.to, slices.Clone(next.data)}
+				joined = run{from: next.from, to: next.to, data: slices.Clone(next.data)}
 			} else if wanted && joined.to == next.from {
-				joined.to, joined.data = next.to, append(joined.data, next.data...)
+				joined.to = next.to
+				joined.data = append(joined.data, next.data...)
 			}
 		}
 		return joined, nil
 	}
 }
 
-// salvage returns the intact parts of an object that has the offsets [base, end). base is negative if it is unknown.
+// salvage returns the intact parts of an object that has the offsets [base, end). base may be unknownBase.
 func (r *repairer) salvage(object Object, base, end int64) (*remains, error) {
-	inventory := r.o.Inventory
+	inventory := r.opts.Inventory
 	if err := inventory.load(r.ctx); err != nil || inventory.sizes[object] == 0 {
 		return new(remains), err
 	}
@@ -220,7 +236,7 @@ func (r *repairer) salvage(object Object, base, end int64) (*remains, error) {
 	data := make([]byte, inventory.sizes[object])
 	var seen []uint32
 	for range 2 * corruptAttempts {
-		if err := r.s.store.Get(r.ctx, object.Name(r.storageID), 0, data); err != nil {
+		if err := r.storage.store.Get(r.ctx, object.Name(r.storageID), 0, data); err != nil {
 			return nil, err
 		}
 		crc := checksum(data)
@@ -237,5 +253,5 @@ func (r *repairer) plausible(h *batch.Header) bool {
 	if known := r.epochAt(h.LastOffset()); known >= 0 {
 		return h.PartitionLeaderEpoch == known
 	}
-	return h.PartitionLeaderEpoch <= r.p.LastEpoch || h.BaseOffset >= r.p.EndOffset
+	return h.PartitionLeaderEpoch <= r.pointer.LastEpoch || h.BaseOffset >= r.pointer.EndOffset
 }

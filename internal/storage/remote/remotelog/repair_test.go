@@ -24,7 +24,7 @@ func everything() []Range { return []Range{{To: math.MaxInt64}} }
 func (p *partition) repair(o RepairOptions) RepairPlan {
 	p.t.Helper()
 	l := p.cold()
-	o.Inventory, o.Scrub = l.s.NewInventory(testStorageID, p.store.List), everything()
+	o.Inventory, o.Scrub = l.storage.NewInventory(testStorageID, p.store.List), everything()
 	next, plan, err := l.Repair(p.t.Context(), o)
 	must(p.t, err)
 	if !next.Valid() || next.EndOffset < p.pointer.EndOffset || next.StartOffset < p.pointer.StartOffset {

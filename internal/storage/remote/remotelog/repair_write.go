@@ -12,23 +12,25 @@ import (
 // writer builds the manifest of a repaired log, from its oldest segment to its newest.
 type writer struct {
 	*repairer
-	m  *manifest
-	at location // of the last manifest that was stored
+	manifest   *manifest
+	manifestAt location // of the last manifest that was stored
 }
 
 // write stores the patches and the new manifest, and returns its pointer.
 func (r *repairer) write(patches map[int]int) (metadata.RemoteLog, error) {
-	w := &writer{repairer: r, m: new(manifest)}
+	w := &writer{repairer: r, manifest: new(manifest)}
 
 	count := len(r.segments)
-	if s := r.segments[count-1]; s.base >= r.p.EndOffset && !slices.Contains(slices.Collect(maps.Values(patches)), count) {
+	last := r.segments[count-1]
+	lastIsPatched := slices.Contains(slices.Collect(maps.Values(patches)), count)
+	if last.base >= r.pointer.EndOffset && !lastIsPatched {
 		count-- // another leader may still upload the records of the gap
 	}
 
 	for i := w.keepPages(); i < count; {
 		var err error
 		if end, ok := patches[i]; ok {
-			p := &patch{repairer: r, first: i, after: end, w: w}
+			p := &patch{repairer: r, first: i, after: end, writer: w}
 			err = p.build()
 			i = end
 		} else {
@@ -36,19 +38,19 @@ func (r *repairer) write(patches map[int]int) (metadata.RemoteLog, error) {
 			i++
 		}
 		if err != nil {
-			return r.p, err
+			return r.pointer, err
 		}
 	}
 
-	pointer := w.m.pointer(w.at, r.start)
-	pointer.Version = r.original.p.Version
+	pointer := w.manifest.pointer(w.manifestAt, r.start)
+	pointer.Version = r.original.pointer.Version
 	var err error
-	pointer.Bytes, err = r.open(pointer).bytes(w.m)
+	pointer.Bytes, err = r.open(pointer).bytes(w.manifest)
 	return pointer, err
 }
 
 // needsCopy reports whether an object is from a generation that was rolled back. A restore would not look for it in the backup.
-func (r *repairer) needsCopy(s segment) bool { return s.Generation > r.o.Generation }
+func (r *repairer) needsCopy(s segment) bool { return s.Generation > r.opts.Generation }
 
 // keepPages takes over the pages before the first change, and returns the number of their segments.
 func (w *writer) keepPages() (kept int) {
@@ -56,7 +58,7 @@ func (w *writer) keepPages() (kept int) {
 	changed := slices.IndexFunc(w.segments, func(s segment) bool { return s.damaged || s.found || w.needsCopy(s) })
 	for _, p := range w.pages {
 		if p.end > w.start && p.end <= w.segments[changed].base {
-			w.m.pages = append(w.m.pages, p)
+			w.manifest.pages = append(w.manifest.pages, p)
 			w.addEpochs(p.base, p.end)
 			for w.segments[kept].end <= p.end {
 				kept++
@@ -68,10 +70,10 @@ func (w *writer) keepPages() (kept int) {
 
 // addEpoch records the leader epoch of an offset, unless it is the current one.
 func (w *writer) addEpoch(epoch int32, offset int64) {
-	if n := len(w.m.epochs); n == 0 && epoch >= 0 {
-		w.m.epochs = []commitlog.EpochEntry{{Epoch: epoch, StartOffset: w.start}}
-	} else if n > 0 && epoch > w.m.epochs[n-1].Epoch && offset > w.m.epochs[n-1].StartOffset {
-		w.m.epochs = append(w.m.epochs, commitlog.EpochEntry{Epoch: epoch, StartOffset: offset})
+	if n := len(w.manifest.epochs); n == 0 && epoch >= 0 {
+		w.manifest.epochs = []commitlog.EpochEntry{{Epoch: epoch, StartOffset: w.start}}
+	} else if n > 0 && epoch > w.manifest.epochs[n-1].Epoch && offset > w.manifest.epochs[n-1].StartOffset {
+		w.manifest.epochs = append(w.manifest.epochs, commitlog.EpochEntry{Epoch: epoch, StartOffset: offset})
 	}
 }
 
@@ -91,9 +93,9 @@ func (w *writer) addEpochs(from, to int64) {
 
 // turnPage makes room for another entry. If the manifest is full, its last stored form becomes a page.
 func (w *writer) turnPage() {
-	if len(w.m.entries) == pageEntries {
-		w.m.pages = append(w.m.pages, page{w.m.summary(), w.at})
-		w.m.entries = nil
+	if len(w.manifest.entries) == pageEntries {
+		w.manifest.pages = append(w.manifest.pages, page{span: w.manifest.summary(), at: w.manifestAt})
+		w.manifest.entries = nil
 	}
 }
 
@@ -103,13 +105,13 @@ func (w *writer) keep(i int, last bool) error {
 	w.turnPage()
 	w.addEpochs(segment.base, segment.end)
 
-	holdsManifest := last || len(w.m.entries) == pageEntries-1
+	holdsManifest := last || len(w.manifest.entries) == pageEntries-1
 	if !segment.damaged && (holdsManifest || w.needsCopy(segment)) {
 		return w.copySegment(&segment.entry)
 	}
 
 	if segment.placeholder() {
-		// Only the transactions that were open before the damage may have been aborted in it.
+		// A transaction that was aborted in the placeholder was either open before the damaged segments, or began in them.
 		for i > 0 && w.segments[i-1].damaged {
 			i--
 		}
@@ -120,7 +122,7 @@ func (w *writer) keep(i int, last bool) error {
 		segment.firstAborted = min(producers.FirstUnstable(), w.segments[i].base)
 	}
 
-	w.m.entries = append(w.m.entries, segment.entry)
+	w.manifest.entries = append(w.manifest.entries, segment.entry)
 	if holdsManifest {
 		return w.storeManifest()
 	}
@@ -138,14 +140,15 @@ func (w *writer) copySegment(e *entry) error {
 		return err
 	}
 
-	return w.store(&builder{data: object[:e.snapshot().position], position: e.position, footer: *f, producers: producers}, e)
+	copied := &builder{data: object[:e.snapshot().position], position: e.position, footer: *f, producers: producers}
+	return w.store(copied, e)
 }
 
 // store adds a new segment. It has the upload time of the one that it replaces, which retention may depend on, and the
 // same end of its ID, so that a manifest from before the repair still leads to it.
 func (w *writer) store(b *builder, replaced *entry) error {
 	w.turnPage()
-	object, err := w.s.newObject(w.m, w.o.Generation)
+	object, err := w.storage.newObject(w.manifest, w.opts.Generation)
 	if err != nil {
 		return err
 	}
@@ -155,25 +158,25 @@ func (w *writer) store(b *builder, replaced *entry) error {
 	}
 
 	// No epochs are passed, because the callers have already added them to the manifest.
-	if _, err := b.finish(w.m, nil, identity{w.key, object.ID}, object.Generation, replaced.uploadedMs); err != nil {
+	if _, err := b.finish(w.manifest, nil, identity{w.key, object.ID}, object.Generation, replaced.uploadedMs); err != nil {
 		return err
 	}
-	w.at = w.m.last().manifest()
-	return w.s.store.Put(w.ctx, object.Name(w.storageID), b.data)
+	w.manifestAt = w.manifest.last().manifest()
+	return w.storage.store.Put(w.ctx, object.Name(w.storageID), b.data)
 }
 
 // storeManifest stores the manifest as an object of its own, because its last segment is damaged.
 func (w *writer) storeManifest() error {
-	object, err := w.s.newObject(w.m, w.o.Generation)
+	object, err := w.storage.newObject(w.manifest, w.opts.Generation)
 	if err != nil {
 		return err
 	}
-	if !w.m.valid() {
+	if !w.manifest.valid() {
 		return errors.New("the segments that were found do not form a valid manifest")
 	}
 
-	w.m.firstUnstable = w.start // it is unknown which transactions are open
-	data := w.m.append(nil, identity{w.key, object.ID})
-	w.at = location{object, 0, int32(len(data))}
-	return w.s.store.Put(w.ctx, object.Name(w.storageID), data)
+	w.manifest.firstUnstable = w.start // it is unknown which transactions are open
+	data := w.manifest.append(nil, identity{w.key, object.ID})
+	w.manifestAt = location{Object: object, length: int32(len(data))}
+	return w.storage.store.Put(w.ctx, object.Name(w.storageID), data)
 }

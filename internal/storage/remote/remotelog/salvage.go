@@ -14,7 +14,10 @@ type remains struct {
 	snapshot []byte  // nil if it or the footer is damaged
 }
 
-// salvage extracts the intact parts of a segment with the offsets [base, end). base is negative if it is unknown. Unless a block's CRC
+// unknownBase stands for the base offset of a segment that no manifest lists.
+const unknownBase = -1
+
+// salvage extracts the intact parts of a segment with the offsets [base, end). base may be unknownBase. Unless a block's CRC
 // vouches for a batch, it must also satisfy plausible.
 func salvage(object []byte, id identity, base, end int64, plausible func(*batch.Header) bool) *remains {
 	result := new(remains)
@@ -24,14 +27,16 @@ func salvage(object []byte, id identity, base, end int64, plausible func(*batch.
 
 	object = bytes.TrimPrefix(object, []byte(mergedMagic))
 	snapshotAt, footerAt := findSection(object, snapshotMagic, id), findSection(object, footerMagic, id)
-	var size int
-	if result.footer, size = salvageFooter(object[footerAt:], id); result.footer == nil || size > footerAt {
+	var size int // of the batches, according to the footer
+	result.footer, size = salvageFooter(object[footerAt:], id)
+	if result.footer == nil || size > footerAt {
 		// Without a usable footer, the batches have to be found by their own CRCs.
 		result.footer = nil
 		batches := object[:min(snapshotAt, footerAt)]
 		runs := scanRuns(batches, plausible)
-		if len(batches) < len(object) && base >= 0 && fills(runs, len(batches), base, end) {
-			result.runs = []run{{base, end, batches}} // the damage is in the footer, so any gaps are from compaction
+		foundSection := len(batches) < len(object)
+		if foundSection && base >= 0 && fills(runs, len(batches), base, end) {
+			result.runs = []run{{from: base, to: end, data: batches}} // the damage is in the footer, so any gaps are from compaction
 		} else {
 			result.runs = confirmedRuns(runs, base, end)
 		}
@@ -49,8 +54,9 @@ func salvage(object []byte, id identity, base, end int64, plausible func(*batch.
 	for _, block := range result.footer.blocks {
 		data := object[block.position:][:block.length]
 		if checksum(data) == block.crc {
-			result.runs = append(result.runs, run{from, block.end, data})
-		} else if runs := scanRuns(data, plausible); !fills(runs, len(data), from, block.end) { // otherwise, any batch may be the wrong one
+			result.runs = append(result.runs, run{from: from, to: block.end, data: data})
+		} else if runs := scanRuns(data, plausible); !fills(runs, len(data), from, block.end) {
+			// A corrupt block is dropped if all its batches look intact, because any of them may then be the wrong one.
 			result.runs = append(result.runs, confirmedRuns(runs, from, block.end)...)
 		}
 		from = block.end
@@ -79,7 +85,9 @@ func (r *remains) contradicts(seg *entry) bool {
 	}
 
 	complete := len(r.runs) == 1 && r.runs[0].from <= seg.base && r.runs[0].to == seg.end
-	return size > seg.bytes || newest > seg.maxTimestamp || (complete && (size != seg.bytes || newest != seg.maxTimestamp))
+	exceeds := size > seg.bytes || newest > seg.maxTimestamp
+	matches := size == seg.bytes && newest == seg.maxTimestamp
+	return exceeds || (complete && !matches)
 }
 
 // findSection returns the position of a section, or len(object). No record can imitate one, because the object ID was chosen later.
@@ -139,11 +147,14 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 			continue
 		}
 
-		if n := len(runs); n == 0 || runs[n-1].to != header.BaseOffset || runs[n-1].position+len(runs[n-1].data) != at {
+		n := len(runs)
+		continuesRun := n > 0 && runs[n-1].to == header.BaseOffset && runs[n-1].position+len(runs[n-1].data) == at
+		if !continuesRun {
 			runs = append(runs, scannedRun{run: run{from: header.BaseOffset}, position: at})
 		}
 		last := &runs[len(runs)-1]
-		last.to, last.data = header.NextOffset(), data[last.position:at+len(raw)]
+		last.to = header.NextOffset()
+		last.data = data[last.position : at+len(raw)]
 		last.batches++
 		last.final = at+len(raw) == len(data)
 		at += len(raw) - 1 // the loop adds 1
@@ -154,7 +165,9 @@ func scanRuns(data []byte, plausible func(*batch.Header) bool) (runs []scannedRu
 // fills reports whether the runs are in order, have a total of size bytes and end at the offset end.
 func fills(runs []scannedRun, size int, base, end int64) bool {
 	for i, run := range runs {
-		if (i > 0 && run.from < base) || (i == 0 && run.from < base && run.batches == 1 && len(runs) > 1) {
+		// The first run may start early, after DeleteRecords. If it is a single batch among others, its offset may be corrupt instead.
+		mayStartEarly := i == 0 && (run.batches != 1 || len(runs) == 1)
+		if run.from < base && !mayStartEarly {
 			return false
 		}
 		base = run.to
@@ -172,9 +185,12 @@ func confirmedRuns(runs []scannedRun, base, end int64) (confirmed []run) {
 	}
 
 	for _, candidate := range runs {
-		first, last := candidate.position == 0, candidate.final && candidate.to == end
+		first := candidate.position == 0
+		last := candidate.final && candidate.to == end
 		fits := (first || candidate.from >= next) && candidate.to > next && (last || candidate.to <= limit)
-		if fits && (candidate.batches > 1 || last || (first && (candidate.from == base || candidate.to == end || base < 0))) {
+		hasNeighbor := candidate.batches > 1
+		matchesBound := last || (first && (candidate.from == base || candidate.to == end || base < 0))
+		if fits && (hasNeighbor || matchesBound) {
 			confirmed = append(confirmed, candidate.run)
 			next = candidate.to
 		}

@@ -142,7 +142,7 @@ type Options struct {
 
 // Storage is a broker's access to remote logs.
 type Storage struct {
-	o       Options
+	opts    Options
 	ctx     context.Context // of downloads, which outlive the reads that start them
 	cancel  context.CancelFunc
 	store   observedStore
@@ -154,7 +154,8 @@ type Storage struct {
 
 // New returns a Storage. It starts no goroutines and does not access the store.
 func New(opts Options) *Storage {
-	opts.CacheBytes, opts.MaxDownloads = cmp.Or(opts.CacheBytes, 256<<20), cmp.Or(opts.MaxDownloads, 64)
+	opts.CacheBytes = cmp.Or(opts.CacheBytes, 256<<20)
+	opts.MaxDownloads = cmp.Or(opts.MaxDownloads, 64)
 	opts.SegmentBytes = cmp.Or(opts.SegmentBytes, MaxSegmentBytes)
 	if opts.Metrics == nil {
 		opts.Metrics = new(metrics.Storage)
@@ -166,11 +167,13 @@ func New(opts Options) *Storage {
 		opts.Rand = rand.Reader
 	}
 
-	s := &Storage{o: opts}
+	s := &Storage{opts: opts}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.store.o = &s.o
-	s.cache.init(&s.o)
-	s.reads.byKey, s.reads.slow, s.reads.damaged = map[readKey]*pendingRead{}, map[readKey]bool{}, map[metadata.RemoteLogKey]readDamage{}
+	s.store.opts = &s.opts
+	s.cache.init(&s.opts)
+	s.reads.byKey = map[readKey]*pendingRead{}
+	s.reads.slow = map[readKey]bool{}
+	s.reads.damaged = map[metadata.RemoteLogKey]readDamage{}
 	opts.Metrics.State.Set(s.state)
 	return s
 }
@@ -178,7 +181,7 @@ func New(opts Options) *Storage {
 // Close cancels all downloads and closes the store's idle connections.
 func (s *Storage) Close() {
 	s.cancel()
-	if c, ok := s.o.Store.(io.Closer); ok {
+	if c, ok := s.opts.Store.(io.Closer); ok {
 		_ = c.Close() // there is nothing to flush
 	}
 }
@@ -188,7 +191,7 @@ func (s *Storage) Store() objstore.Store { return &s.store }
 
 // NewID returns a random ID for the name of an object.
 func (s *Storage) NewID() (id wire.UUID, err error) {
-	if _, err := io.ReadFull(s.o.Rand, id[:]); err != nil {
+	if _, err := io.ReadFull(s.opts.Rand, id[:]); err != nil {
 		return id, fmt.Errorf("failed to generate an object name: %w", err)
 	}
 	return id, nil
@@ -197,7 +200,7 @@ func (s *Storage) NewID() (id wire.UUID, err error) {
 func (s *Storage) state() metrics.StoreState {
 	state := metrics.StoreState{CacheBytes: s.cache.reserved(), PendingReads: s.reads.count()}
 	if health := s.Health(); health.Err != nil {
-		state.FailingSeconds = s.o.Now().Sub(health.Since).Seconds()
+		state.FailingSeconds = s.opts.Now().Sub(health.Since).Seconds()
 	}
 	return state
 }

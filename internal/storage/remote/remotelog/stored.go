@@ -10,8 +10,8 @@ import (
 
 // StoredSegment is a segment's object, as a manifest describes it.
 type StoredSegment struct {
-	log Log
-	e   entry
+	log   Log
+	entry entry
 }
 
 // StoredSegments returns the segments that are not wholly below the log start offset, oldest first. Their objects also hold the
@@ -23,7 +23,7 @@ func (l Log) StoredSegments(ctx context.Context) iter.Seq2[StoredSegment, error]
 			if err == nil && entry.placeholder() {
 				err = l.placeholderError(entry)
 			} else if err == nil {
-				stored.e = *entry
+				stored.entry = *entry
 			}
 			if !yield(stored, err) {
 				return
@@ -33,10 +33,10 @@ func (l Log) StoredSegments(ctx context.Context) iter.Seq2[StoredSegment, error]
 }
 
 // Segment returns the segment's offsets and object.
-func (s StoredSegment) Segment() Segment { return s.e.segment() }
+func (s StoredSegment) Segment() Segment { return s.entry.segment() }
 
 // Size returns the size of the object in bytes.
-func (s StoredSegment) Size() int64 { return int64(s.e.manifest().next(0).position) }
+func (s StoredSegment) Size() int64 { return int64(s.entry.manifest().next(0).position) }
 
 // Download returns the whole object after verifying every byte of it and the offsets of its batches. It uses one request and
 // does not wait for the memory budget. It returns a *DamageError if the object is missing or corrupt.
@@ -47,24 +47,25 @@ func (s StoredSegment) Download(ctx context.Context) ([]byte, error) {
 
 // download is like Download, but also returns the footer.
 func (s StoredSegment) download(ctx context.Context) (data []byte, f *footer, err error) {
-	if err := objstore.CheckMemory(s.e.Name(s.log.storageID), int64(s.Size())); err != nil {
+	if err := objstore.CheckMemory(s.entry.Name(s.log.storageID), int64(s.Size())); err != nil {
 		return nil, nil, err
 	}
 
 	data = make([]byte, s.Size())
-	err = s.log.s.store.download(ctx, s.e.Name(s.log.storageID), 0, data, func(b []byte) (err error) {
+	err = s.log.storage.store.download(ctx, s.entry.Name(s.log.storageID), 0, data, func(b []byte) (err error) {
 		f, err = s.verify(b)
 		return err
 	})
 	if err != nil {
-		return nil, nil, damage(err, s.e.base, s.e.end)
+		return nil, nil, damage(err, s.entry.base, s.entry.end)
 	}
 	return data, f, nil
 }
 
 // verify checks the sections, the blocks and the offsets of the batches in a segment's object, and returns its footer.
 func (s StoredSegment) verify(object []byte) (*footer, error) {
-	entry, id := &s.e, identity{s.log.key, s.e.ID}
+	entry := &s.entry
+	id := identity{s.log.key, entry.ID}
 	section := func(at location) []byte { return object[at.position:][:at.length] }
 
 	if entry.position != 0 && string(object[:entry.position]) != mergedMagic {
@@ -92,10 +93,12 @@ func (s StoredSegment) verify(object []byte) (*footer, error) {
 		for len(data) > 0 {
 			header, raw, _, err := batch.Next(data)
 			// Only the first batch may start early, after DeleteRecords.
-			if err != nil || header.NextOffset() <= next || (header.BaseOffset < next && next != index.base) {
+			overlaps := header.BaseOffset < next && next != index.base
+			if err != nil || header.NextOffset() <= next || overlaps {
 				return nil, corrupt("the batches are out of order")
 			}
-			next, data = header.NextOffset(), data[len(raw):]
+			next = header.NextOffset()
+			data = data[len(raw):]
 		}
 		if next != block.end {
 			return nil, corrupt("a block has other offsets than the footer")

@@ -10,7 +10,7 @@ import (
 // OffsetForTime returns the first record at or after the log start offset whose timestamp is at least ts; ok is false if
 // the remote log has none.
 func (l Log) OffsetForTime(ctx context.Context, ts int64) (found commitlog.TimestampedOffset, ok bool, err error) {
-	if l.p.Empty() {
+	if l.pointer.Empty() {
 		return found, false, nil
 	}
 
@@ -29,7 +29,7 @@ func (l Log) OffsetForTime(ctx context.Context, ts int64) (found commitlog.Times
 			return found, false, err
 		}
 
-		for _, block := range footer.from(l.p.StartOffset) {
+		for _, block := range footer.from(l.pointer.StartOffset) {
 			if block.maxTimestamp < ts {
 				continue
 			}
@@ -46,7 +46,7 @@ func (l Log) OffsetForTime(ctx context.Context, ts int64) (found commitlog.Times
 // MaxTimestamp returns the first record with the largest timestamp at or after the log start offset; ok is false if no
 // record in the remote log has a timestamp.
 func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffset, ok bool, err error) {
-	if l.p.Empty() {
+	if l.pointer.Empty() {
 		return found, false, nil
 	}
 
@@ -60,10 +60,10 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 	// straddles collects the maximum of all others as it skips them.
 	largest := batch.NoTimestamp
 	straddles := func(s *span) bool {
-		if s.base >= l.p.StartOffset {
+		if s.base >= l.pointer.StartOffset {
 			largest = max(largest, s.maxTimestamp)
 		}
-		return s.base < l.p.StartOffset
+		return s.base < l.pointer.StartOffset
 	}
 
 	for entry, err := range reader.entries(root, 0, straddles) {
@@ -75,13 +75,16 @@ func (l Log) MaxTimestamp(ctx context.Context) (found commitlog.TimestampedOffse
 			return found, false, err
 		}
 
-		for i, block := range footer.from(l.p.StartOffset) {
+		for i, block := range footer.from(l.pointer.StartOffset) {
 			if i > 0 {
 				largest = max(largest, block.maxTimestamp)
-			} else if _, _, err := reader.search(entry, block, 0, func(t int64) bool {
+				continue
+			}
+			_, _, err := reader.search(entry, block, 0, func(t int64) bool {
 				largest = max(largest, t)
 				return false // to see all records
-			}); err != nil {
+			})
+			if err != nil {
 				return found, false, err
 			}
 		}
@@ -100,7 +103,7 @@ func (a access) search(seg *entry, b block, ts int64, match func(int64) bool) (f
 	if err != nil {
 		return found, false, err
 	}
-	defer a.s.cache.unpin(it, false)
+	defer a.storage.cache.unpin(it, false)
 
 	for len(data) > 0 {
 		header, raw, rest, err := batch.Next(data)
@@ -109,10 +112,10 @@ func (a access) search(seg *entry, b block, ts int64, match func(int64) bool) (f
 		}
 		data = rest
 
-		if header.MaxTimestamp < ts || header.NextOffset() <= a.p.StartOffset {
+		if header.MaxTimestamp < ts || header.NextOffset() <= a.pointer.StartOffset {
 			continue
 		}
-		if offset, timestamp, ok := batch.FindRecord(&header, raw, a.p.StartOffset, match); ok {
+		if offset, timestamp, ok := batch.FindRecord(&header, raw, a.pointer.StartOffset, match); ok {
 			return commitlog.TimestampedOffset{Offset: offset, Timestamp: timestamp, LeaderEpoch: header.PartitionLeaderEpoch}, true, nil
 		}
 	}

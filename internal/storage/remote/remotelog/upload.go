@@ -34,7 +34,7 @@ type Source interface {
 }
 
 // SegmentBytes returns the limit on the batches of one upload.
-func (s *Storage) SegmentBytes() int64 { return int64(s.o.SegmentBytes) }
+func (s *Storage) SegmentBytes() int64 { return int64(s.opts.SegmentBytes) }
 
 // Upload stores one segment with the batches of src from the remote end offset on, and returns the pointer that includes
 // it. The pointer keeps the version of the one that it replaces. The segment ends at or below to, which must not exceed the
@@ -50,72 +50,73 @@ func (l Log) Upload(ctx context.Context, src Source, to int64, generation int32)
 // upload implements Upload and, if merge is set, UploadMerging.
 func (l Log) upload(ctx context.Context, src Source, to int64, generation int32, merge bool) (metadata.RemoteLog, error) {
 	if err := src.Load(); err != nil {
-		return l.p, err
+		return l.pointer, err
 	}
 	switch {
 	case l.storageID.IsZero():
-		return l.p, errors.New("the cluster has no storage ID yet")
-	case to <= l.p.EndOffset || to > src.EndOffset():
-		return l.p, fmt.Errorf("offsets %d to %d: %w", l.p.EndOffset, to, ErrNoBatches)
+		return l.pointer, errors.New("the cluster has no storage ID yet")
+	case to <= l.pointer.EndOffset || to > src.EndOffset():
+		return l.pointer, fmt.Errorf("offsets %d to %d: %w", l.pointer.EndOffset, to, ErrNoBatches)
 	case src.RecoveryPoint() < to:
 		// After a power failure, the remote log must not be ahead of this replica.
 		if err := src.Sync(); err != nil {
-			return l.p, err
+			return l.pointer, err
 		}
 	}
 
 	manifest, producers, err := l.access(ctx, direct).resume(src)
 	if err != nil {
-		return l.p, err
+		return l.pointer, err
 	}
 
-	buffer, _ := l.s.buffers.Get().(*[]byte)
+	buffer, _ := l.storage.buffers.Get().(*[]byte)
 	buffer = cmp.Or(buffer, new([]byte))
-	b := builder{data: (*buffer)[:0], producers: producers, footer: footer{base: l.p.EndOffset, end: l.p.EndOffset}}
-	if err := b.read(src, to, l.s.o.SegmentBytes); err != nil {
-		return l.p, err
+	b := builder{data: (*buffer)[:0], producers: producers, footer: footer{base: l.pointer.EndOffset, end: l.pointer.EndOffset}}
+	if err := b.read(src, to, l.storage.opts.SegmentBytes); err != nil {
+		return l.pointer, err
 	}
 
 	added := int64(len(b.data)) // the batches that a merge adds are already counted in the pointer
 	if merge {
 		if err := l.access(ctx, direct).merge(manifest, &b); err != nil {
-			return l.p, err
+			return l.pointer, err
 		}
 	}
 
-	object, err := l.s.newObject(manifest, generation)
+	object, err := l.storage.newObject(manifest, generation)
 	if err != nil {
-		return l.p, err
+		return l.pointer, err
 	}
-	snapshot, err := b.finish(manifest, src.Epochs(), identity{l.key, object.ID}, generation, l.s.o.Now().UnixMilli())
+	snapshot, err := b.finish(manifest, src.Epochs(), identity{l.key, object.ID}, generation, l.storage.opts.Now().UnixMilli())
 	if err != nil {
-		return l.p, err
+		return l.pointer, err
 	}
 
-	if err := l.s.store.Put(ctx, object.Name(l.storageID), b.data); err != nil {
-		return l.p, advise(err)
+	if err := l.storage.store.Put(ctx, object.Name(l.storageID), b.data); err != nil {
+		return l.pointer, advise(err)
 	}
 	// The buffer is not recycled after an error, because the store may still be using it.
 	*buffer = b.data
-	l.s.buffers.Put(buffer)
+	l.storage.buffers.Put(buffer)
 
 	// The next upload needs the manifest and the snapshot.
 	entry := manifest.last()
 	at := entry.manifest()
-	l.s.cache.offer(l.itemKey(object, at.position), manifest, sectionCost(at))
+	l.storage.cache.offer(l.itemKey(object, at.position), manifest, sectionCost(at))
 	if entry.snapshotLength > 0 {
-		l.s.cache.offer(l.itemKey(object, entry.snapshot().position), snapshot, sectionCost(entry.snapshot()))
+		l.storage.cache.offer(l.itemKey(object, entry.snapshot().position), snapshot, sectionCost(entry.snapshot()))
 	}
 
-	next := manifest.pointer(at, l.p.StartOffset)
-	next.Bytes, next.Version = l.p.Bytes+added, l.p.Version
+	next := manifest.pointer(at, l.pointer.StartOffset)
+	next.Bytes = l.pointer.Bytes + added
+	next.Version = l.pointer.Version
 	return next, nil
 }
 
 // resume returns the manifest to extend and the producer state at the remote end offset.
 func (a access) resume(src Source) (*manifest, *commitlog.ProducerReplay, error) {
-	if a.p.Empty() {
-		producers, err := src.ReplayAt(a.p.EndOffset)
+	if a.pointer.Empty() {
+		producers, err := src.ReplayAt(a.pointer.EndOffset)
 		return new(manifest), producers, err
 	}
 
@@ -123,7 +124,6 @@ func (a access) resume(src Source) (*manifest, *commitlog.ProducerReplay, error)
 	if err != nil {
 		return nil, nil, err
 	}
-
 	snapshot, err := a.snapshot(root.last())
 	if err != nil {
 		return nil, nil, err
@@ -132,7 +132,7 @@ func (a access) resume(src Source) (*manifest, *commitlog.ProducerReplay, error)
 	if err != nil {
 		return nil, nil, damage(corrupt(err.Error()), root.last().base, root.last().end)
 	}
-	return root.successor(a.p.StartOffset), producers, nil
+	return root.successor(a.pointer.StartOffset), producers, nil
 }
 
 // builder builds the object of a segment.
@@ -218,7 +218,8 @@ func (b *builder) index(at int, to int64) (more bool, err error) {
 	for at < len(b.data) {
 		header, raw, _, err := batch.Next(b.data[at:])
 		// The CRC does not cover offsets. Only the first batch may start early, after DeleteRecords.
-		if err != nil || (header.BaseOffset < footer.end && at > 0) || header.NextOffset() <= footer.end || header.NextOffset() > to {
+		overlaps := header.BaseOffset < footer.end && at > 0
+		if err != nil || overlaps || header.NextOffset() <= footer.end || header.NextOffset() > to {
 			return false, fmt.Errorf("%w: invalid batch header after offset %d", commitlog.ErrCorrupt, footer.end)
 		}
 
@@ -227,12 +228,14 @@ func (b *builder) index(at int, to int64) (more bool, err error) {
 			return false, fmt.Errorf("%w: invalid marker at offset %d: %w", commitlog.ErrCorrupt, header.BaseOffset, err)
 		}
 
-		if n := len(footer.blocks); n == 0 || int(footer.blocks[n-1].length)+len(raw) > blockBytes {
+		if n := len(footer.blocks); n == 0 || int(footer.blocks[n-1].length)+len(raw) > maxBlockBytes {
 			footer.blocks = append(footer.blocks, block{position: int32(at), maxTimestamp: batch.NoTimestamp})
 		}
 		last := &footer.blocks[len(footer.blocks)-1]
-		last.length, last.end, footer.end = last.length+int32(len(raw)), header.NextOffset(), header.NextOffset()
+		last.length += int32(len(raw))
 		last.crc = extendChecksum(last.crc, raw)
+		last.end = header.NextOffset()
+		footer.end = last.end
 		if header.Count > 0 { // the timestamp of an empty batch belongs to no record
 			last.maxTimestamp = max(last.maxTimestamp, header.MaxTimestamp)
 		}
@@ -288,7 +291,8 @@ func (b *builder) finish(next *manifest, epochs []commitlog.EpochEntry, id ident
 		}
 	}
 
-	next.firstUnstable, next.entries = min(b.producers.FirstUnstable(), footer.end), append(next.entries, added)
+	next.firstUnstable = min(b.producers.FirstUnstable(), footer.end)
+	next.entries = append(next.entries, added)
 	next.last().manifestLength = int32(next.size()) // the size includes this entry
 	if !next.valid() || max(next.size(), len(snapshot)+sectionOverhead) > maxSectionBytes {
 		return nil, fmt.Errorf("failed to build the segment for offsets %d to %d: it exceeds the limits of the format", footer.base, footer.end)

@@ -120,14 +120,18 @@ func (c *Client) do(ctx context.Context, op Op, name string, bytes int, effect f
 	if c.objects == nil {
 		c.objects, c.stats = map[string]object{}, map[Op]Stats{}
 	}
-	c.stats[op] = Stats{c.stats[op].Requests + 1, c.stats[op].Bytes + int64(bytes)}
+	stats := c.stats[op]
+	stats.Requests++
+	stats.Bytes += int64(bytes)
+	c.stats[op] = stats
 
 	switch {
 	case err != nil: // the request ended during its latency, and has no effect
 	case fault.Err != nil:
 		err = fault.Err
 	case fault.Late && (op == Put || op == Delete):
-		c.late, err = append(c.late, func() { _ = effect(fault) }), ErrInjected
+		c.late = append(c.late, func() { _ = effect(fault) }) // its caller has already received an error
+		err = ErrInjected
 	default:
 		err = effect(fault)
 		if fault.LoseResponse {
