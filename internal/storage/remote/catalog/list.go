@@ -63,7 +63,7 @@ func List(ctx context.Context, store objstore.Store) (entries []Entry, _ error) 
 	return entries, nil
 }
 
-// Objects returns the objects under BackupsPrefix, HoldsPrefix or OwnerPrefix, sorted by name.
+// Objects returns the objects under a prefix, sorted by name. It fails if there are more than maxListed.
 func Objects(ctx context.Context, store objstore.Store, prefix string) (objects []objstore.Object, _ error) {
 	err := store.List(ctx, prefix, func(o objstore.Object) error {
 		if objects = append(objects, o); len(objects) > maxListed {

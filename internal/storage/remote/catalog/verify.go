@@ -279,7 +279,8 @@ func (w *walker) walk(ctx context.Context, descriptor *Descriptor, visit func(re
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if !w.visited[key] {
-				// A restored topic shares objects with its original, so another worker may reach this one during the visit.
+				// A restored topic shares objects with its original, so another worker may reach this one during the visit. That worker
+				// skips it, so damage may be reported for only one of the partitions.
 				w.visited[key] = true
 				w.mu.Unlock()
 				downloaded, err = visit(current.segment)

@@ -19,7 +19,7 @@ type owner struct {
 type index struct {
 	owners  map[string]*owner
 	objects []indexed  // sorted
-	sets    [][]*owner // the distinct sets of owners, which the objects share
+	sets    [][]*owner // the sets of owners, which the objects share
 }
 
 // indexed is an object in the index.

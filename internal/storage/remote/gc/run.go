@@ -98,7 +98,7 @@ func (c *Collector) run(ctx context.Context, image *metadata.Image) error {
 		return err
 	}
 
-	// report fails if a manifest or a descriptor was unreadable. The objects that those refer to would pass for garbage.
+	// Nothing is deleted if a manifest or a descriptor was unreadable, because the objects that it refers to would pass for garbage.
 	if err := c.report(ctx, image, reachable); err != nil {
 		return err
 	}

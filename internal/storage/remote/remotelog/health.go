@@ -82,7 +82,7 @@ type observedStore struct {
 	mu          sync.Mutex
 	lastSuccess time.Time
 	outstanding int       // see Health.Silent
-	silentSince time.Time // when a request last ended, or began while there was no other
+	silentSince time.Time // when a request last ended without being canceled, or began while there was no other
 	failures    [operations]struct {
 		err   error
 		since time.Time
