@@ -36,13 +36,14 @@ var (
 )
 
 // acknowledge applies a member's acknowledgements atomically. Only the member that has acquired a record may
-// acknowledge it, and only once. Acknowledgements below the start offset are ignored.
+// acknowledge it, and only once. Acknowledgements below the start offset are ignored. renewedMs is the deadline of renewed locks.
 func (r *records) acknowledge(m *member, results []result, nowMs, renewedMs int64, p policy) error {
 	for _, q := range results {
 		if err := r.check(m, q, nowMs); err != nil {
 			return err
 		}
 	}
+
 	for _, q := range results {
 		r.change(q.first, q.last, func(s *offsetRange) {
 			if q.kind != renew {
@@ -80,6 +81,7 @@ func (r *records) check(m *member, q result, nowMs int64) error {
 	case q.last >= r.end:
 		return errLastOffsetNotFetched
 	}
+
 	for i := r.find(q.first); i < len(r.ranges) && r.ranges[i].first <= q.last; i++ {
 		// A lock is expired once its deadline has passed, even if the timer has not fired yet.
 		switch s := &r.ranges[i]; {

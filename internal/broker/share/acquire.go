@@ -25,7 +25,7 @@ type acquireLimits struct {
 	batchSize int64
 	// locks is the size of the in-flight window that begins at the start offset (share.partition.max.record.locks).
 	locks      int64
-	deadlineMs int64
+	deadlineMs int64 // when the new locks expire
 	nowMs      int64
 }
 
@@ -66,6 +66,7 @@ func (a *acquirer) batch(b batchSpan) bool {
 	// Archive any gap before the batch; compaction has removed those offsets.
 	a.archive(a.seen, b.first-1)
 	a.seen = max(a.seen, b.last+1)
+
 	if b.skipped || (b.marker && r.wasDelivered(b.first)) {
 		a.archive(b.first, b.last)
 		return false
@@ -74,6 +75,8 @@ func (a *acquirer) batch(b batchSpan) bool {
 		a.full = true
 		return false
 	}
+
+	// Offsets beyond the in-flight window get no range, so the loop cannot acquire them.
 	r.extend(min(b.last+1, r.start+a.limits.locks))
 	before := a.taken
 	for i := r.find(b.first); i < len(r.ranges) && r.ranges[i].first <= b.last && !a.full; i++ {
@@ -81,6 +84,7 @@ func (a *acquirer) batch(b batchSpan) bool {
 		if s.state != available {
 			continue
 		}
+
 		allowed, reduced := a.allowance(s)
 		first, last := max(s.first, b.first), min(s.last, b.last)
 		last = min(last, first+allowed-1)
@@ -88,8 +92,9 @@ func (a *acquirer) batch(b batchSpan) bool {
 			a.full = true
 			break
 		}
-		i = a.take(first, last, first == b.first)
-		a.full = reduced // as in Kafka, a throttled redelivery includes no other records
+
+		i = a.take(first, last, first == b.first) // take may split the range, which shifts the indexes
+		a.full = reduced                          // as in Kafka, a throttled redelivery includes no other records
 	}
 	return a.taken > before
 }
@@ -112,6 +117,7 @@ func (a *acquirer) archive(first, last int64) {
 			s.state, s.owner = archived, nil // not persisted, because a new leader finds the same gap in the log
 		}
 	})
+
 	if r.end > last {
 		return
 	}
@@ -127,10 +133,11 @@ func (a *acquirer) archive(first, last int64) {
 // delivery limit. After half of the allowed deliveries, each further delivery has half as many records, and the last
 // has a single record. As in Kafka, there is no reduction if the limit is two.
 func (a *acquirer) allowance(s *offsetRange) (records int64, reduced bool) {
-	records = noDeadline / 2
+	records = noDeadline / 2 // no limit, but small enough for the caller to add an offset to it
 	if a.limits.strict {
 		records = a.limits.records
 	}
+
 	if half := max(a.p.deliveries+1, 4) / 2; s.count >= half && a.p.deliveries > 2 {
 		acquireLimits := int64(1)
 		if s.count+1 < a.p.deliveries {
@@ -141,15 +148,18 @@ func (a *acquirer) allowance(s *offsetRange) (records int64, reduced bool) {
 	return records - a.taken, reduced
 }
 
-// take acquires available records within one range and returns the index of the acquired range.
+// take acquires available records within one range and returns the index of the acquired range. beginsBatch is set if first is the
+// first offset of its batch, where the response may start a new range.
 func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	i := a.r.cut(first)
 	a.r.cut(last + 1)
 	s := &a.r.ranges[i]
+
 	s.state, s.owner, s.deadlineMs = acquired, a.owner, a.limits.deadlineMs
 	s.count++
 	a.r.deadlineMs = min(a.r.deadlineMs, s.deadlineMs)
 	a.taken += last - first + 1
+
 	if n := len(a.acquired); n > 0 && a.acquired[n-1].Last+1 == first && a.acquired[n-1].Count == s.count &&
 		!(beginsBatch && a.limits.endsRange(a.acquired[n-1])) {
 		a.acquired[n-1].Last = last
@@ -159,7 +169,8 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	return i
 }
 
-// done returns the acquired ranges. Records acquired before an earlier call may since have been archived or released.
+// done merges the ranges, records the size of first deliveries for allowance, and returns all records acquired so far. Those acquired
+// before an earlier call may since have been archived or released.
 func (a *acquirer) done() []Acquired {
 	r := a.r
 	r.compact()

@@ -9,6 +9,7 @@ import (
 
 // backoff returns the longest wait, in milliseconds, after the given number of deliveries.
 func (p policy) backoff(deliveries int16) int64 {
+	// Backoff does only arithmetic on its durations, so they can hold milliseconds.
 	b := sched.Backoff{Min: time.Duration(p.backoffMs), Max: time.Duration(max(p.backoffMs, p.maxBackoffMs))}
 	return int64(b.Delay(int(deliveries) - 1))
 }

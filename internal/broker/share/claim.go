@@ -29,6 +29,7 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 	log := p.source.Log()
 	log.AwaitDescriptors()
 	epoch, start, end, err := p.source.Readable(f.c.CommittedOnly)
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -42,22 +43,26 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 	case epoch != p.epoch:
 		p.closeLocked(errStateReset)
 		return c, false, nil
-	case p.r == nil || p.checking || p.stalled:
+	case p.r == nil || p.checking || p.stalled: // the state is loading, being verified, or cannot be written
 		return c, false, nil
 	case p.reading:
 		p.contended = true
 		return c, false, nil
 	}
+
 	p.r.startAt(start)
 	p.noteFailuresLocked()
 	if f.c.DelayMs != p.delay.ms {
 		p.reconfigureLocked()
 	}
 	p.noticeLocked()
+
 	from, ok := p.r.next(p.r.window(f.c))
 	if !ok || from >= end || p.blockedLocked(from) {
 		return c, false, nil
 	}
+
+	// The mutex is released for the read, so the partition may be closed afterwards.
 	p.reading = true
 	p.mu.Unlock()
 	records, aborted, err := p.source.Read(from, maxBytes, end, f.c.CommittedOnly)
@@ -66,24 +71,27 @@ func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason
 		p.unclaimLocked(&f.waiter, false)
 		switch {
 		case errors.Is(err, wire.CorruptMessage), errors.Is(err, errRemoteStorage):
-			return c, false, err
-		case !errors.Is(err, errDownloading):
+			return c, false, err // the members keep their locks
+		case !errors.Is(err, errDownloading): // after a download, onLogChanged wakes a fetch
 			p.closeLocked(err)
 		}
 		return c, false, nil
 	}
+
 	if records.Len() == 0 && p.closed == nil {
 		// Compaction has removed all remaining records before the end offset.
 		a := p.r.acquire(f.s.m, from, acquireLimits{locks: p.r.window(f.c)}, policy{})
 		a.archive(from, end-1)
 		a.done()
 	}
+
 	if records.Len() == 0 || p.closed != nil {
 		records.Release()
 		p.unclaimLocked(&f.waiter, false)
 		return c, false, nil
 	}
-	log.Park(&records, commitlog.ClientReader)
+
+	log.Park(&records, commitlog.ClientReader) // the fetch keeps the records while it reads other partitions and waits for the confirmation
 	return claim{p: p, records: records, aborted: aborted, from: from, end: end}, true, nil
 }
 
@@ -97,6 +105,8 @@ func (p *partition) unclaim(w *waiter, more bool) {
 func (p *partition) unclaimLocked(w *waiter, more bool) {
 	missed := p.contended
 	p.reading, p.contended = false, false
+
+	// A fetch that found the partition claimed has not looked for records, so one is woken even if none are known to remain.
 	if missed {
 		for _, x := range p.waiting {
 			if x != w {
@@ -105,6 +115,7 @@ func (p *partition) unclaimLocked(w *waiter, more bool) {
 			}
 		}
 	}
+
 	if more {
 		p.wakeLocked(w)
 	}
@@ -122,11 +133,13 @@ func (f *fetchState) take(c *claim) bool {
 	p := c.p
 	headers := reader{batches: c.records.Batches(), aborted: c.aborted}
 	defer headers.batches.Close()
+
 	var (
 		a        acquirer
-		from, to = -1, 0
-		rest     bool // there are records left in the log
+		from, to = -1, 0 // byte range of the batches to send; from is negative until a record is acquired
+		rest     bool    // there are records left in the log
 	)
+	// The headers are read in rounds, because reading them is I/O, during which the mutex must not be held.
 	for done := f.records <= 0 || f.bytes <= 0; !done; {
 		spans, err := headers.read(f.records)
 		p.mu.Lock()
@@ -137,6 +150,7 @@ func (f *fetchState) take(c *claim) bool {
 			p.mu.Unlock()
 			break
 		}
+
 		if a.r == nil {
 			now := p.l.nowMs()
 			// The lock must outlast the wait for the confirmation, or it could use up delivery attempts. startLocks shortens it.
@@ -146,8 +160,10 @@ func (f *fetchState) take(c *claim) bool {
 			}, f.c.policy())
 		}
 		a.limits.locks = p.r.window(f.c)
+
 		for i := 0; i < len(spans) && !done; i++ {
 			b := &spans[i]
+			// Delivery stops at the first batch that is not due, unless it has nothing left to deliver.
 			if p.delay.ms > 0 && p.remainingLocked(&b.batchSpan) > 0 && p.r.offered(b.first, b.last+1) > 0 {
 				a.archive(a.seen, b.first-1)
 				p.delay.blocker = new(b.batchSpan)
@@ -164,10 +180,12 @@ func (f *fetchState) take(c *claim) bool {
 			}
 			done = done || a.full
 		}
+
 		a.done()
 		p.setAlarmLocked()
 		p.mu.Unlock()
 	}
+
 	if from < 0 {
 		c.records.Release()
 	} else {
@@ -179,6 +197,8 @@ func (f *fetchState) take(c *claim) bool {
 		f.confirmations = append(f.confirmations, p.confirm(f.since))
 		f.records, f.bytes = f.records-a.taken, f.bytes-c.records.Len()
 	}
+
+	// The next fetch is woken if this one may have left records behind.
 	p.unclaim(&f.waiter, rest || a.full || a.r == nil || c.records.NextOffset < c.end)
 	return from >= 0
 }
@@ -187,7 +207,7 @@ func (f *fetchState) take(c *claim) bool {
 type reader struct {
 	batches commitlog.Batches
 	aborted []commitlog.AbortedTxn
-	at      int
+	at      int // byte position of the next batch
 }
 
 // read returns the next batches, which contain approximately the given number of records.
@@ -200,6 +220,7 @@ func (r *reader) read(records int64) (spans []span, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		skipped := h.Count == 0 || (!h.IsControl() && r.isAborted(&h))
 		b := batchSpan{h.BaseOffset, h.LastOffset(), skipped, h.IsControl(), h.MaxTimestamp}
 		spans = append(spans, span{b, r.at, end})
@@ -209,6 +230,7 @@ func (r *reader) read(records int64) (spans []span, err error) {
 	return spans, nil
 }
 
+// isAborted reports whether a batch belongs to one of the aborted transactions.
 func (r *reader) isAborted(h *batch.Header) bool {
 	if !h.IsTransactional() {
 		return false

@@ -11,6 +11,7 @@ import "github.com/brolga-io/brolga/internal/model/wire"
 func (p *partition) confirm(since uint64) Result {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	out := Result{Topic: p.key.topic, Number: p.key.number, Err: p.closed}
 	if p.closed == nil {
 		if p.changes <= since {
@@ -28,6 +29,7 @@ func (p *partition) startLocks(m *member, taken []Acquired, lockMs int64) {
 	if p.closed != nil {
 		return
 	}
+
 	deadlineMs := p.l.nowMs() + lockMs
 	p.r.changeAcquired(m, taken, func(s *offsetRange) { s.deadlineMs = deadlineMs })
 	p.r.deadlineMs = min(p.r.deadlineMs, deadlineMs)
@@ -43,17 +45,20 @@ func (p *FetchedPart) withhold(err error) {
 	}
 }
 
-// takeBack undoes an acquisition that the member has not seen, so that it does not count toward the delivery limit.
+// takeBack undoes an acquisition that the member has not seen, so that it does not count toward the delivery limit. If a write is still
+// pending, the partition stalls until one succeeds.
 func (p *partition) takeBack(m *member, taken []Acquired) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed != nil {
 		return
 	}
+
 	p.r.changeAcquired(m, taken, func(s *offsetRange) {
 		s.state, s.owner, s.deadlineMs = available, nil, 0
 		s.count--
 	})
+
 	p.stalled = p.written < p.changes
 	p.wakeLocked(nil)
 }

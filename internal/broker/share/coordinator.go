@@ -52,6 +52,7 @@ func New(o Options) *Coordinator {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
+
 	c := &Coordinator{o: o}
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
 		Runtime: o.Runtime, Count: o.Partitions, CommitTimeoutMs: o.Config.WriteTimeoutMs,
@@ -75,10 +76,11 @@ func ValidKey(key string) bool {
 	if len(parts) < 3 { // a group ID may contain colons
 		return false
 	}
+
 	id, number := parts[len(parts)-2], parts[len(parts)-1]
 	_, err := wire.ParseUUID(id)
 	n, numberErr := strconv.ParseInt(number, 10, 32)
-	return err == nil && numberErr == nil && n >= 0 && len(key) > len(id)+len(number)+2
+	return err == nil && numberErr == nil && n >= 0 && len(key) > len(id)+len(number)+2 // the group ID must not be empty
 }
 
 // PartitionFor returns the partition of __share_group_state that stores the share partition with the given key.
@@ -130,6 +132,7 @@ func (c *Coordinator) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wi
 
 // run processes each item on the loop of its partition and returns the results once they are committed.
 func (c *Coordinator) run(group string, items []item, decide func(m *machine, t *shard.Operation, k stateKey, it *item) item) []item {
+	// All items are started before the first wait, so that their commits overlap.
 	waits := make([]*shard.Reply[item], len(items))
 	for i := range items {
 		it := &items[i]
@@ -139,6 +142,7 @@ func (c *Coordinator) run(group string, items []item, decide func(m *machine, t 
 			t.Respond(r)
 		})
 	}
+
 	results := make([]item, len(items))
 	for i, w := range waits {
 		result, code := w.Wait()

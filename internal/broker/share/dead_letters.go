@@ -81,14 +81,17 @@ func (p *partition) runDeadLetters() {
 			p.closeIfIdleLocked()
 			return
 		}
+
 		var (
 			last    int64
 			written bool
 		)
 		p.withoutLock(func() { last, written = p.send(s) })
 		if p.closed != nil {
-			continue
+			continue // the next iteration finds nothing and cleans up
 		}
+
+		// The range is looked up again, because retention may have archived some of it while the mutex was released.
 		p.r.change(s.first, last, func(s *offsetRange) {
 			if s.state != archiving {
 				return
@@ -111,8 +114,10 @@ func (p *partition) send(s offsetRange) (last int64, written bool) {
 	if c.DeadLetters == "" {
 		return s.last, false // the dead-letter topic is no longer configured
 	}
+
 	now := wallMs()
 	letters, last, err := p.letters(s, c, now)
+
 	backoff := sched.Backoff{Min: minDeadLetterBackoff, Max: maxDeadLetterBackoff}
 	for err == nil {
 		err = p.l.o.DeadLetters.WriteDeadLetters(c.DeadLetters, p.key.number, letters)
@@ -120,6 +125,7 @@ func (p *partition) send(s offsetRange) (last int64, written bool) {
 			p.l.o.Metrics.DeadLetters.Add(last - s.first + 1)
 			return last, true
 		}
+
 		code, _ := err.(wire.ErrorCode)
 		tooLarge := code == wire.MessageTooLarge || code == wire.RecordListTooLarge
 		switch {
@@ -136,13 +142,17 @@ func (p *partition) send(s offsetRange) (last int64, written bool) {
 			err = nil
 			continue
 		default:
-			continue
+			continue // a permanent error, which ends the loop
 		}
+
+		// The timestamp, the range or the copying has changed, so the batch is rebuilt.
 		letters, last, err = p.letters(s, c, now)
 	}
+
 	if errors.Is(err, errClosedWhileReading) {
 		return last, false
 	}
+
 	p.l.o.Metrics.DroppedDeadLetters.Inc()
 	p.l.o.Log.Error("Failed to write records to the share group's dead-letter topic; dropping them", "group", p.key.group,
 		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", s.first, "lastOffset", last,
@@ -159,10 +169,12 @@ func (p *partition) letters(s offsetRange, c *GroupConfig, nowMs int64) (b []byt
 			return nil, s.last, err
 		}
 	}
+
 	reason := byLimit
 	if s.rejected || s.count < c.Deliveries { // rejected is not persisted, so a new leader infers it from the count
 		reason = byMember
 	}
+
 	builder := batch.NewBuilder(batch.NoProducer())
 	for offset := s.first; offset <= s.last; offset++ {
 		r := records[offset] // null key and value if the record has been deleted from the log
@@ -191,6 +203,7 @@ func (p *partition) readPatiently(offset, end int64) (b []byte, next int64, _ er
 			b, err = records.Bytes()
 			records.Release()
 		}
+		// Records below the log start offset will never become readable.
 		if err == nil || (errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset) {
 			return b, records.NextOffset, err
 		}
@@ -205,6 +218,7 @@ func (p *partition) readPatiently(offset, end int64) (b []byte, next int64, _ er
 func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) (int64, error) {
 	log := p.source.Log()
 	next := max(first, log.StartOffset())
+
 	for bytes := 0; next <= last; {
 		b, after, err := p.readPatiently(next, log.EndOffset())
 		if errors.Is(err, commitlog.ErrOffsetOutOfRange) {
@@ -214,10 +228,12 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 		if err != nil || len(b) == 0 {
 			return last, err
 		}
+
 		err = batch.ForEach(b, func(h batch.Header, raw []byte) error {
 			if h.IsControl() || h.BaseOffset > last || bytes >= maxDeadLetterBytes {
 				return nil
 			}
+
 			r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 			if err != nil {
 				return err
@@ -235,6 +251,7 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 		if err != nil {
 			return last, err
 		}
+
 		if bytes >= maxDeadLetterBytes {
 			return next - 1, nil
 		}

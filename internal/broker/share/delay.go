@@ -28,8 +28,8 @@ const marksPerDelay = 256
 func (d *delay) notice(end, nowMs int64) {
 	n := len(d.marks)
 	switch {
-	case n > 0 && end <= d.marks[n-1].end:
-	case n > 0 && nowMs-d.markedMs <= d.ms/marksPerDelay:
+	case n > 0 && end <= d.marks[n-1].end: // nothing was appended
+	case n > 0 && nowMs-d.markedMs <= d.ms/marksPerDelay: // too soon for another mark, so the last one moves
 		d.marks[n-1] = mark{end, nowMs}
 	default:
 		// The newest mark that is older than the delay stands in for the earlier ones.
@@ -45,6 +45,8 @@ func (d *delay) remaining(b *batchSpan, nowMs, wallMs int64) int64 {
 	if b.marker || b.skipped {
 		return 0
 	}
+
+	// The age is the time since the leader noticed the batch or since its timestamp, whichever is longer.
 	age := int64(0)
 	if i := sort.Search(len(d.marks), func(i int) bool { return d.marks[i].end > b.last }); i < len(d.marks) {
 		age = nowMs - d.marks[i].atMs
@@ -79,6 +81,7 @@ func (l *Leader) Reconfigure(group string) {
 		if p.key.group != group {
 			continue
 		}
+
 		p.mu.Lock()
 		if p.r != nil {
 			p.reconfigureLocked()
@@ -89,12 +92,14 @@ func (l *Leader) Reconfigure(group string) {
 	}
 }
 
+// reconfigureLocked applies the group's current delay and backoff. The state must be loaded.
 func (p *partition) reconfigureLocked() {
 	c := p.config()
 	p.delay.ms = c.DelayMs
 	if c.DelayMs == 0 {
 		p.delay = delay{}
 	}
+
 	p.noticeLocked()
 	p.r.shortenWaits(p.l.nowMs(), c.policy())
 	p.setAlarmLocked()

@@ -53,14 +53,18 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	if err := checkFetch(req); err != nil {
 		return nil, err
 	}
+
 	s, err := l.sessionFor(conn, key, req)
 	if err != nil {
 		return nil, err
 	}
 	defer s.mu.Unlock()
+
+	// The fetch cannot be confirmed by a change from before this point, but it can by its own acknowledgements; see confirm.go.
 	c := l.o.Group(key.group)
 	out := &Fetch{LockMs: int32(c.LockMs)}
 	since := l.changes.Load()
+
 	var results []Result
 	for i := range req.Topics {
 		t := &req.Topics[i]
@@ -79,6 +83,8 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 			s.drop(t.TopicId, number)
 		}
 	}
+
+	// The confirmations follow the acknowledgements in results, so that they share one wait and one timeout.
 	acks := len(results)
 	switch {
 	case req.ShareSessionEpoch == finalEpoch:
@@ -92,10 +98,13 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 		f.run(time.Duration(req.MaxWaitMs) * time.Millisecond)
 		results = append(results, f.confirmations...)
 	}
+
 	l.awaitResults(results)
 	for _, r := range results[:acks] {
 		out.part(r.Topic, r.Number).ResultErr = r.Err
 	}
+
+	// Acquired records are delivered only if their confirmation has succeeded.
 	for _, r := range results[acks:] {
 		p, part := s.named[topicPartition{r.Topic, r.Number}].p, out.part(r.Topic, r.Number)
 		if r.Err == nil {
@@ -111,6 +120,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 // recordLimit is the acquire mode in which MaxRecords is a strict limit (KIP-1206).
 const recordLimit = 1
 
+// checkFetch returns INVALID_REQUEST if the fields of a request are invalid or contradict each other.
 func checkFetch(req *wire.ShareFetchRequest) error {
 	results := false
 	for i := range req.Topics {
@@ -118,6 +128,7 @@ func checkFetch(req *wire.ShareFetchRequest) error {
 			results = results || len(req.Topics[i].Partitions[j].AcknowledgementBatches) > 0
 		}
 	}
+
 	switch {
 	case req.IsRenewAck && (req.MaxBytes != 0 || req.MinBytes != 0 || req.MaxRecords != 0 || req.MaxWaitMs != 0):
 		return wire.InvalidRequest // a renewal must not fetch records (KIP-1222)
@@ -139,11 +150,13 @@ func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchReque
 	} else {
 		s, err = l.resume(key, req.ShareSessionEpoch)
 	}
+
 	if err == nil && req.ShareSessionEpoch != finalEpoch && !s.charge(req) {
 		l.end(s)
 		s.mu.Unlock()
 		s, err = nil, wire.ShareSessionLimitReached
 	}
+
 	if err == wire.ShareSessionLimitReached {
 		l.o.Runtime.SleepUnless(conn.Stopping(), time.Duration(req.MaxWaitMs)*time.Millisecond)
 	}
@@ -184,8 +197,8 @@ type fetchState struct {
 	records   int64 // remaining record limit
 	bytes     int   // remaining byte limit
 	minBytes  int
-	batchSize int64 // see acquireLimits
-	awaited   []*partition
+	batchSize int64        // see acquireLimits
+	awaited   []*partition // the partitions with which waiter is registered
 
 	since         uint64   // Leader.changes when the fetch arrived or last waited
 	confirmations []Result // one for each partition with acquired records; see confirm.go
@@ -196,6 +209,7 @@ func (f *fetchState) run(maxWait time.Duration) {
 	if f.poll(maxWait <= 0) || maxWait <= 0 {
 		return
 	}
+
 	rt := f.l.o.Runtime
 	begin := rt.Monotonic()
 	over, timer := rt.After(maxWait)
@@ -203,7 +217,9 @@ func (f *fetchState) run(maxWait time.Duration) {
 	defer f.s.conn.WatchPeer(func() { f.l.abandon(f.s) })()
 	defer f.leave()
 	defer func() { f.out.Waited = rt.Monotonic() - begin }()
+
 	for {
+		// Registering before polling ensures that records that arrive in between wake this fetch.
 		f.await()
 		if f.poll(false) {
 			return
@@ -211,6 +227,7 @@ func (f *fetchState) run(maxWait time.Duration) {
 		if f.await() {
 			continue // a newly loaded partition may have become ready before this fetch registered with it
 		}
+
 		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(over) > 0 || sched.Closed(f.s.abandoned) })
 		last := false
 		select {
@@ -222,6 +239,8 @@ func (f *fetchState) run(maxWait time.Duration) {
 		case <-f.s.conn.Stopping():
 			return
 		}
+
+		// This broker may have been replaced during the wait, so earlier writes no longer confirm its leadership.
 		f.since = f.l.changes.Load()
 		*f.c = f.l.o.Group(f.s.key.group) // the settings may have changed
 		f.out.LockMs = int32(f.c.LockMs)
@@ -252,6 +271,7 @@ func (f *fetchState) leave() {
 		woken = true
 	default:
 	}
+
 	for _, p := range f.awaited {
 		p.removeWaiter(&f.waiter, woken)
 	}
@@ -263,13 +283,14 @@ func (f *fetchState) leave() {
 // poll reads the partitions once and reports whether the response should be sent. last means that there is no time left
 // to wait for MinBytes.
 func (f *fetchState) poll(last bool) (done bool) {
-	var claims []claim
+	var claims []claim // held until together they reach MinBytes
 	bytes, served := 0, false
 	limit := max(f.bytes/max(len(f.s.parts), 1), 1) // split the byte limit evenly among the partitions
 	for _, q := range f.s.parts {
 		if q.dropped || f.records <= 0 || f.bytes <= 0 {
 			continue
 		}
+
 		var (
 			c  claim
 			ok bool
@@ -281,17 +302,19 @@ func (f *fetchState) poll(last bool) (done bool) {
 		if err != nil {
 			if code := clientError(err); code != nil {
 				f.out.part(q.topic, q.number).Err = code
-				done = done || q.lastErr != code
+				done = done || q.lastErr != code // a repeated error does not end the wait
 				q.lastErr = code
 			}
 			continue
 		}
 		q.lastErr = nil
+
 		if !ok {
 			continue
 		}
 		c.part = q
 		claims, bytes = append(claims, c), bytes+c.records.Len()
+
 		if bytes < f.minBytes && !last {
 			continue
 		}
@@ -303,10 +326,13 @@ func (f *fetchState) poll(last bool) (done bool) {
 		}
 		claims = claims[:0]
 	}
+
+	// The remaining claims have not reached MinBytes, so their records are left to other fetches or to a later poll.
 	for _, c := range claims {
 		c.records.Release()
 		c.p.unclaim(&f.waiter, true)
 	}
+
 	if served {
 		f.s.rotate()
 	}
@@ -322,17 +348,20 @@ func (f *fetchState) resolve(q *part) (*partition, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if q.p != nil {
 		over := q.p.closeReason()
 		if over == nil {
 			return q.p, nil
 		}
+		// The closed partition is replaced, unless this request has opened it itself.
 		if q.tried {
 			return nil, over
 		}
 		q.p.leave(f.s.m)
 		q.p = nil
 	}
+
 	q.p, q.tried, err = f.l.partition(partitionKey{f.s.key.group, q.topic, q.number}, source)
 	return q.p, err
 }
@@ -347,6 +376,7 @@ func (p *partition) closeReason() error {
 // clientError returns the partition error to report to the client, or nil if the client should simply fetch again.
 func clientError(err error) error {
 	switch err {
+	// The coordinator returns INVALID_REQUEST for a share partition that has not been initialized.
 	case wire.CoordinatorNotAvailable, wire.OffsetNotAvailable, errStateReset, wire.InvalidRequest:
 		return nil
 	}

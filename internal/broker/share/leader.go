@@ -131,6 +131,7 @@ func NewLeader(o LeaderOptions) *Leader {
 	if o.Metrics == nil {
 		o.Metrics = new(metrics.Share)
 	}
+
 	l := &Leader{
 		o: o, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
 		failures: map[partitionKey]failures{},
@@ -152,6 +153,8 @@ func (l *Leader) Close() {
 		all = append(all, p)
 	}
 	l.mu.Unlock()
+
+	// The partitions are closed without l.mu, which must be acquired after their own mutex.
 	for _, p := range all {
 		p.close(wire.NotLeaderOrFollower)
 	}
@@ -165,6 +168,7 @@ func (l *Leader) start(f func()) bool {
 	if l.closed {
 		return false
 	}
+
 	l.running.Add(1)
 	l.o.Runtime.Go(func() {
 		defer l.running.Done()
@@ -180,14 +184,17 @@ func (l *Leader) partition(key partitionKey, source Source) (p *partition, isNew
 	if err != nil {
 		return nil, false, err
 	}
+
+	// The loop repeats if a concurrent call has created the partition first.
 	for {
 		p := l.existing(key)
 		if p != nil && p.addSession(epoch) {
 			return p, false, nil
 		}
 		if p != nil {
-			p.close(wire.NotLeaderOrFollower)
+			p.close(wire.NotLeaderOrFollower) // it is closed already, or belongs to another leader epoch
 		}
+
 		fresh := &partition{l: l, key: key, source: source, epoch: epoch, sessions: 1, ended: make(chan struct{})}
 		l.mu.Lock()
 		closed, first := l.closed, l.partitions[key] == nil
@@ -218,6 +225,7 @@ func (l *Leader) openPartitions() []*partition {
 	return slices.Collect(maps.Values(l.partitions))
 }
 
+// forget removes a closed partition, unless another has already replaced it.
 func (l *Leader) forget(p *partition) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

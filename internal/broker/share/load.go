@@ -9,6 +9,7 @@ func (p *partition) open() {
 	if p.closed != nil {
 		return
 	}
+
 	p.alarm = noDeadline
 	p.stop = p.source.Watch(p.onLogChanged)
 	if !p.l.start(p.load) {
@@ -24,6 +25,7 @@ func (p *partition) load() {
 	if err == nil {
 		r, err = p.begin(found)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed != nil {
@@ -33,9 +35,11 @@ func (p *partition) load() {
 		p.closeLocked(err)
 		return
 	}
+
 	p.r, p.stateEpoch, p.stored = r, found.StateEpoch, stored{r.startWritten, r.end}
 	p.l.forgetFailures(p.key, found.StateEpoch, found.StartOffset)
 	p.reconfigureLocked()
+
 	for _, w := range p.waiting {
 		w.wake()
 	}
@@ -43,10 +47,12 @@ func (p *partition) load() {
 	p.closeIfIdleLocked()
 }
 
+// read returns the coordinator's state of the partition. Its errors are those of stateError.
 func (p *partition) read() (*wire.ReadShareGroupStateResponsePartitionResult, error) {
 	resp := p.l.o.States.Read(&wire.ReadShareGroupStateRequest{GroupId: p.key.group, Topics: []wire.ReadShareGroupStateRequestReadStateData{{
 		TopicId: p.key.topic, Partitions: []wire.ReadShareGroupStateRequestPartitionData{{Partition: p.key.number, LeaderEpoch: p.epoch}},
 	}}})
+
 	if len(resp.Results) != 1 || len(resp.Results[0].Partitions) != 1 {
 		return nil, wire.CoordinatorNotAvailable
 	}
@@ -67,11 +73,13 @@ func (p *partition) begin(found *wire.ReadShareGroupStateResponsePartitionResult
 		}
 		return newRecords(found.StartOffset, known), nil
 	}
+
 	config := p.config()
 	start, err := p.source.OffsetAt(config.Begin(wallMs()), config.CommittedOnly)
 	if err != nil {
 		return nil, err
 	}
+
 	req := p.request(found.StateEpoch, start, nil)
 	req.Topics[0].Partitions[0].DeliveryCompleteCount = 0 // allows the lag to be computed
 	return newRecords(start, nil), p.store(req)

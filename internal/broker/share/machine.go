@@ -57,6 +57,7 @@ func (m *machine) Replay(offset int64, r shard.Record) error {
 func (m *machine) Loaded(int64) {
 	m.schedulePruning()
 	m.scheduleSnapshots()
+
 	level := slog.LevelDebug // most partitions are empty
 	if len(m.states) > 0 {
 		level = slog.LevelInfo
@@ -74,7 +75,8 @@ func (m *machine) Unloaded(error) {
 	m.ended, m.endedBefore = map[stateKey]endedState{}, 0
 }
 
-// check performs the validation that does not depend on the partition's state. It returns an error response, or nil.
+// check performs the validation that does not depend on the partition's state, including that of the epochs if epochs is set. It
+// returns an error response, or nil.
 func (m *machine) check(it *item, epochs bool) *item {
 	var failure item
 	switch {
@@ -103,10 +105,12 @@ func (m *machine) unknown(it *item) *item {
 
 func fenced(it *item, code wire.ErrorCode) item { return it.failed(code, code.Error()) }
 
+// initialize creates the state of a share partition, or replaces it if the request has a higher state epoch.
 func (m *machine) initialize(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
+
 	s := m.states[k]
 	if (s != nil && s.stateEpoch > it.stateEpoch) || (s == nil && m.ended[k].epoch >= it.stateEpoch && m.ended[k].epoch > 0) {
 		return fenced(it, wire.FencedStateEpoch)
@@ -114,9 +118,11 @@ func (m *machine) initialize(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.unknown(it); failure != nil {
 		return *failure
 	}
+
 	if s != nil && s.stateEpoch == it.stateEpoch {
 		return item{} // a retry after a lost response; keep any later changes
 	}
+
 	next := partitionState{stateEpoch: it.stateEpoch, start: it.start, complete: unknownCount, createdMs: t.NowMs, writtenMs: t.NowMs}
 	if it.start >= 0 {
 		next.complete = 0
@@ -128,10 +134,12 @@ func (m *machine) initialize(t *shard.Operation, k stateKey, it *item) item {
 	return item{}
 }
 
+// read returns the state of a share partition. It stores a higher leader epoch, which fences the writes of earlier leaders.
 func (m *machine) read(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
+
 	s := m.states[k]
 	switch {
 	case s == nil:
@@ -142,6 +150,7 @@ func (m *machine) read(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.unknown(it); failure != nil {
 		return *failure
 	}
+
 	found := item{stateEpoch: s.stateEpoch, start: s.start, runs: slices.Clone(s.runs)}
 	if it.leaderEpoch > s.leaderEpoch {
 		t.Append(m.change(t, k, s, &item{leaderEpoch: it.leaderEpoch, start: s.start, complete: s.complete}))
@@ -149,10 +158,12 @@ func (m *machine) read(t *shard.Operation, k stateKey, it *item) item {
 	return found
 }
 
+// write merges a leader's changes into the state of a share partition.
 func (m *machine) write(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
+
 	s := m.states[k]
 	switch {
 	case s == nil:
@@ -165,6 +176,7 @@ func (m *machine) write(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.unknown(it); failure != nil {
 		return *failure
 	}
+
 	t.Append(m.change(t, k, s, it))
 	return item{}
 }
@@ -178,20 +190,24 @@ func (m *machine) change(t *shard.Operation, k stateKey, s *partitionState, it *
 	case it.start == s.start:
 		complete = max(complete, s.complete)
 	}
+
 	next := partitionState{
 		snapshotEpoch: s.snapshotEpoch, stateEpoch: s.stateEpoch, leaderEpoch: it.leaderEpoch, start: max(it.start, s.start), complete: complete,
 		createdMs: t.NowMs, writtenMs: t.NowMs,
 	}
+
 	if s.updates < m.o.Config.UpdatesPerSnapshot {
 		next.addRuns(it.runs)
 		return next.update(k)
 	}
+
 	next.runs = slices.Clone(s.runs)
 	next.addRuns(it.runs)
 	next.snapshotEpoch++
 	return next.snapshot(k)
 }
 
+// delete deletes the state of a share partition, if there is any. It also accepts partitions that are no longer in the metadata.
 func (m *machine) delete(t *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, false); failure != nil {
 		return *failure
@@ -202,6 +218,7 @@ func (m *machine) delete(t *shard.Operation, k stateKey, it *item) item {
 	return item{}
 }
 
+// summary returns the state of a share partition without its batches.
 func (m *machine) summary(_ *shard.Operation, k stateKey, it *item) item {
 	if failure := m.check(it, false); failure != nil {
 		return *failure
@@ -209,8 +226,10 @@ func (m *machine) summary(_ *shard.Operation, k stateKey, it *item) item {
 	if failure := m.unknown(it); failure != nil {
 		return *failure
 	}
+
 	s := m.states[k]
 	if s == nil {
+		// The epoch of a recently deleted state lets a new group with the same name choose a higher one.
 		return item{stateEpoch: m.ended[k].epoch, start: noOffset, complete: unknownCount}
 	}
 	return item{stateEpoch: s.stateEpoch, leaderEpoch: s.leaderEpoch, start: s.start, complete: s.complete}

@@ -29,7 +29,7 @@ type partition struct {
 	sessions int
 	stop     func() // stops watching the source
 
-	// reading is set while a fetch holds the claim. missed is set if another fetch tried to claim the partition in the
+	// reading is set while a fetch holds the claim. contended is set if another fetch tried to claim the partition in the
 	// meantime.
 	reading, contended bool
 	waiting            []*waiter // in order of arrival
@@ -39,7 +39,7 @@ type partition struct {
 
 	delay delay
 
-	writing     bool
+	writing     bool   // set while a goroutine runs write
 	changes     uint64 // sequence number of the last change
 	written     uint64 // sequence number of the last persisted change
 	pendingAcks []pendingAck
@@ -68,6 +68,7 @@ func (p *partition) addSession(epoch int32) bool {
 	if p.closed != nil || p.epoch != epoch {
 		return false
 	}
+
 	p.sessions++
 	if p.r != nil && !p.checking {
 		// The offsets may have been altered, or the group deleted, since the state was loaded.
@@ -80,6 +81,7 @@ func (p *partition) addSession(epoch int32) bool {
 func (p *partition) leave(m *member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	p.sessions--
 	if p.r != nil && p.closed == nil {
 		policy := p.config().policy()
@@ -103,6 +105,7 @@ func (p *partition) tracksWaitsLocked() bool {
 	if p.r == nil || (p.delay.ms == 0 && p.r.count(waiting) == 0) {
 		return false
 	}
+	// The epoch is -1 if this broker is known not to lead the partition, so the error adds nothing.
 	epoch, _, _, _ := p.source.Readable(false)
 	return epoch == p.epoch && !p.source.Gone()
 }
@@ -124,6 +127,7 @@ func (p *partition) acquiredRecords() (n int64, ok bool) {
 	return p.r.count(acquired), true
 }
 
+// config returns a copy of the group's current settings, which the caller may modify.
 func (p *partition) config() *GroupConfig {
 	c := p.l.o.Group(p.key.group)
 	return &c
@@ -140,11 +144,13 @@ func (p *partition) closeLocked(reason error) {
 	if p.closed != nil {
 		return
 	}
+
 	p.closed, p.r = reason, nil
 	close(p.ended)
 	if p.timer != nil {
 		p.timer.Stop()
 	}
+
 	for _, a := range p.pendingAcks {
 		a.to <- reason
 	}
@@ -152,6 +158,7 @@ func (p *partition) closeLocked(reason error) {
 	for _, w := range p.waiting {
 		w.wake()
 	}
+
 	if p.stop != nil {
 		p.stop()
 	}
@@ -196,6 +203,7 @@ func (p *partition) removeWaiter(w *waiter, woken bool) {
 			break
 		}
 	}
+
 	if woken {
 		p.wakeLocked(nil)
 	}
@@ -218,6 +226,7 @@ func (p *partition) setAlarmLocked() {
 	if deadlineMs >= p.alarm {
 		return
 	}
+
 	p.alarm = deadlineMs
 	d := time.Duration(p.alarm-p.l.nowMs()) * time.Millisecond
 	if p.timer == nil {
@@ -234,6 +243,7 @@ func (p *partition) expire() {
 	if p.closed != nil {
 		return
 	}
+
 	p.alarm = noDeadline
 	now := p.l.nowMs()
 	if p.r.endWaits(now) {
@@ -243,10 +253,12 @@ func (p *partition) expire() {
 		p.delay.blocker = nil
 		p.wakeLocked(nil)
 	}
+
 	if p.r.expire(now, p.config().policy()) {
 		p.l.o.Metrics.LockTimeouts.Inc()
 		p.changedLocked()
 	}
+
 	p.setAlarmLocked()
 	p.closeIfIdleLocked()
 }

@@ -80,6 +80,7 @@ func (p *Persister) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wire
 	}))
 }
 
+// roundTrip sends a request and converts its response to items.
 func roundTrip[Q, R any](broker int32, q *Q, send func(int32, *Q) (*R, error), items func(*R) []item) ([]item, error) {
 	r, err := send(broker, q)
 	if err != nil {
@@ -97,12 +98,14 @@ const (
 // run sends the items to their coordinators, retrying while a coordinator is unavailable, and returns the results in
 // the order of the items.
 func (p *Persister) run(group string, items []item, send func(broker int32, items []item) ([]item, error)) []item {
+	// An item that never gets a response keeps this error.
 	results := make([]item, len(items))
 	open := make([]int, len(items)) // indexes of the items without a result
 	for i := range items {
 		results[i] = items[i].failed(wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
 		open[i] = i
 	}
+
 	begun := p.o.Runtime.Monotonic()
 	backoff := sched.Backoff{Min: minBackoff, Max: maxBackoff}
 	for {
@@ -115,7 +118,8 @@ func (p *Persister) run(group string, items []item, send func(broker int32, item
 	}
 }
 
-// round sends one request to each coordinator in parallel and returns the items that must be retried.
+// round sends one request to each coordinator in parallel and returns the items that must be retried. The coordinators have disjoint
+// items, so their goroutines can write to results without a lock.
 func (p *Persister) round(group string, items, results []item, open []int, send func(broker int32, items []item) ([]item, error)) []int {
 	byBroker := map[int32][]int{}
 	var left []int
@@ -126,6 +130,7 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 			left = append(left, i)
 		}
 	}
+
 	rests := make(chan []int, len(byBroker))
 	for _, broker := range slices.Sorted(maps.Keys(byBroker)) {
 		indexes := byBroker[broker]
@@ -143,6 +148,7 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 			p.o.Runtime.Go(exchange)
 		}
 	}
+
 	for range byBroker {
 		sched.Await(p.o.Runtime.Scheduler, rests)
 		left = append(left, <-rests...)
@@ -156,6 +162,7 @@ func storeResults(items, results []item, indexes []int, responses []item, err er
 	for i := range responses {
 		found[topicPartition{responses[i].topic, responses[i].partition}] = &responses[i]
 	}
+
 	for _, i := range indexes {
 		response := found[topicPartition{items[i].topic, items[i].partition}]
 		if err != nil || response == nil {

@@ -22,14 +22,17 @@ type (
 func (m *machine) schedulePruning() {
 	m.Shard.Schedule(pruneKey{}, m.o.Config.PruneIntervalMs, m.Decision(nil, func(t *shard.Operation) {
 		m.forgetTopics(t)
+
+		// A deleted state is remembered for at least one full interval.
 		maps.DeleteFunc(m.ended, func(_ stateKey, e endedState) bool { return e.offset < m.endedBefore })
 		m.endedBefore = m.end
+
 		m.prune(t)
 		m.schedulePruning()
 	}))
 }
 
-// needed returns the offset of the oldest snapshot.
+// needed returns the offset of the oldest current snapshot, or the end of the log if there is none.
 func (m *machine) needed() int64 {
 	oldest := m.end
 	for _, s := range m.states {
@@ -44,6 +47,7 @@ func (m *machine) prune(t *shard.Operation) {
 	if needed <= m.kept {
 		return
 	}
+
 	t.Then(func(err error) {
 		if err == nil {
 			err = m.Shard.DeleteBefore(needed)
@@ -94,6 +98,7 @@ func (m *machine) snapshotOld(t *shard.Operation) {
 	if m.end-m.needed() <= int64(2*len(m.states)+tolerated) {
 		return
 	}
+
 	byAge := slices.SortedFunc(maps.Keys(m.states), func(a, b stateKey) int {
 		return cmp.Compare(m.states[a].snapshotOffset, m.states[b].snapshotOffset)
 	})
@@ -103,6 +108,8 @@ func (m *machine) snapshotOld(t *shard.Operation) {
 		if t.NowMs-s.writtenMs < m.o.Config.SnapshotAfterMs {
 			continue
 		}
+
+		// When the batch is full, the rest follows after its commit. The first snapshot is written whatever its size.
 		if allowed -= 1 + len(s.runs); allowed < 0 && len(t.Records) > 0 {
 			t.Then(func(err error) {
 				if err == nil {
@@ -111,6 +118,7 @@ func (m *machine) snapshotOld(t *shard.Operation) {
 			})
 			return
 		}
+
 		next := *s
 		next.snapshotEpoch++
 		next.writtenMs = t.NowMs

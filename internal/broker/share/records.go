@@ -46,6 +46,7 @@ type offsetRange struct {
 // member identifies a group member for the lifetime of its session.
 type member struct{ id string }
 
+// sameState reports whether two ranges may be merged. It ignores firstDeliverySize, of which compact keeps the larger.
 func (s *offsetRange) sameState(t *offsetRange) bool {
 	return s.state == t.state && s.count == t.count && s.owner == t.owner && s.deadlineMs == t.deadlineMs &&
 		s.unwritten == t.unwritten && s.writing == t.writing && s.rejected == t.rejected
@@ -76,11 +77,14 @@ const noDeadline = math.MaxInt64
 func newRecords(start int64, known []offsetRange) *records {
 	r := &records{start: start, end: start, startWritten: start, deadlineMs: noDeadline}
 	slices.SortFunc(known, func(a, b offsetRange) int { return int(min(max(a.first-b.first, -1), 1)) })
+
 	for _, s := range known {
+		// Offsets below the start offset, or in an earlier range, are ignored.
 		if s.first = max(s.first, r.end); s.first > s.last {
 			continue
 		}
-		r.extend(s.first)
+
+		r.extend(s.first) // the offsets between stored ranges are available
 		s.firstDeliverySize = int32(min(s.last-s.first+1, math.MaxInt32))
 		r.ranges = append(r.ranges, s)
 		r.end = s.last + 1
@@ -97,7 +101,7 @@ func (r *records) extend(end int64) {
 	}
 }
 
-// find returns the index of the range that contains offset, or len(r.ranges).
+// find returns the index of the first range that ends at or after offset, or len(r.ranges) if there is none.
 func (r *records) find(offset int64) int {
 	return sort.Search(len(r.ranges), func(i int) bool { return r.ranges[i].last >= offset })
 }
@@ -108,6 +112,7 @@ func (r *records) cut(offset int64) int {
 	if i == len(r.ranges) || r.ranges[i].first >= offset {
 		return i
 	}
+
 	tail := r.ranges[i]
 	tail.first = offset
 	r.ranges[i].last = offset - 1
@@ -115,7 +120,7 @@ func (r *records) cut(offset int64) int {
 	return i + 1
 }
 
-// change calls f, which may modify its argument, for each range in [first, last]. The caller must call tidy afterwards.
+// change calls f, which may modify its argument, for each range in [first, last]. The caller must call compact afterwards.
 func (r *records) change(first, last int64, f func(*offsetRange)) {
 	if first, last = max(first, r.start), min(last, r.end-1); first > last {
 		return
@@ -129,6 +134,7 @@ func (r *records) change(first, last int64, f func(*offsetRange)) {
 
 // compact merges adjacent ranges with identical state and advances the start offset past completed records.
 func (r *records) compact() {
+	// The ranges are moved down in place, and n is the number kept so far.
 	list, n := r.ranges, 0
 	for i := range list {
 		s := &list[i]
@@ -144,6 +150,7 @@ func (r *records) compact() {
 			n++
 		}
 	}
+
 	clear(list[n:])
 	r.ranges = list[:n]
 	if n == 0 && cap(list) > keptRanges {
@@ -159,11 +166,12 @@ func (r *records) startAt(offset int64) {
 	if offset <= r.start {
 		return
 	}
+
 	r.change(r.start, offset-1, func(s *offsetRange) {
 		if s.state == archiving {
 			r.outcomes.drop(s, health.DeadLetterFailed)
 		}
-		s.state, s.owner, s.unwritten = archived, nil, false
+		s.state, s.owner, s.unwritten = archived, nil, false // the new start offset covers them
 	})
 	r.compact()
 	if offset >= r.end {
@@ -192,6 +200,7 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 		return false
 	}
 	changed = r.releaseIf(p, func(s *offsetRange) bool { return s.deadlineMs <= nowMs })
+
 	r.deadlineMs = noDeadline
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state == acquired || s.state == waiting {
@@ -201,6 +210,7 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 	return changed
 }
 
+// releaseIf releases the acquired ranges that match, without a backoff.
 func (r *records) releaseIf(p policy, which func(*offsetRange) bool) (changed bool) {
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state == acquired && which(s) {
@@ -234,6 +244,7 @@ func (p policy) release(s *offsetRange) {
 	s.state, s.deadlineMs, s.unwritten = available, 0, true
 }
 
+// reject ends the delivery of the records. If the group has a dead-letter topic, they must still be written to it.
 func (p policy) reject(s *offsetRange) {
 	s.state, s.deadlineMs, s.unwritten = archived, 0, true
 	if p.deadLetters {
@@ -249,8 +260,10 @@ func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 		if !s.unwritten {
 			continue
 		}
+
 		s.unwritten, s.writing = false, s.state == archiving
 		r.writing = r.writing || s.writing
+
 		t := *s
 		switch t.state {
 		case acquired:
@@ -264,6 +277,7 @@ func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 			changed = append(changed, t)
 		}
 	}
+
 	r.compact()
 	r.startWritten = r.start
 	return r.start, changed
@@ -274,6 +288,7 @@ func (r *records) markPersisted() {
 	if !r.writing {
 		return
 	}
+
 	r.writing = false
 	for i := range r.ranges {
 		r.ranges[i].writing = false

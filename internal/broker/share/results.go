@@ -25,13 +25,15 @@ func (l *Leader) Acknowledge(
 		return nil, 0, err
 	}
 	if req.ShareSessionEpoch == firstEpoch {
-		return nil, 0, wire.InvalidShareSessionEpoch
+		return nil, 0, wire.InvalidShareSessionEpoch // only a fetch can open a session
 	}
+
 	s, err := l.resume(key, req.ShareSessionEpoch)
 	if err != nil {
 		return nil, 0, err
 	}
 	defer s.mu.Unlock()
+
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
@@ -43,10 +45,12 @@ func (l *Leader) Acknowledge(
 	if req.ShareSessionEpoch == finalEpoch {
 		l.end(s)
 	}
+
 	l.awaitResults(results)
 	return results, int32(l.o.Group(key.group).LockMs), nil
 }
 
+// keyOf returns the session key of a request, or INVALID_REQUEST if it lacks the group or the member.
 func keyOf(group, member *string) (sessionKey, error) {
 	if group == nil || *group == "" || member == nil || *member == "" {
 		return sessionKey{}, wire.InvalidRequest
@@ -64,20 +68,23 @@ type ackBatch interface {
 func resultsOf[B ackBatch](batches []B, renews bool) []result {
 	results, next := make([]result, 0, len(batches)), int64(0)
 	for _, b := range batches {
-		b := wire.ShareFetchRequestAcknowledgementBatch(b)
+		b := wire.ShareFetchRequestAcknowledgementBatch(b) // the two types have the same fields
 		n := int64(len(b.AcknowledgeTypes))
 		if b.FirstOffset < next || b.LastOffset < b.FirstOffset || (n != 1 && n != b.LastOffset-b.FirstOffset+1) {
 			return nil
 		}
 		next = b.LastOffset + 1
+
 		for i, kind := range b.AcknowledgeTypes {
 			if kind < int8(gap) || kind > int8(renew) || (kind == int8(renew) && !renews) {
 				return nil
 			}
+
 			q := result{b.FirstOffset + int64(i), b.FirstOffset + int64(i), resultKind(kind)}
 			if n == 1 {
 				q.last = b.LastOffset
 			}
+
 			if k := len(results) - 1; k >= 0 && results[k].kind == q.kind && results[k].last+1 == q.first {
 				results[k].last = q.last
 			} else {
@@ -88,13 +95,14 @@ func resultsOf[B ackBatch](batches []B, renews bool) []result {
 	return results
 }
 
-// acknowledge applies a member's acknowledgements to a partition.
+// acknowledge applies a member's acknowledgements to a partition. results is nil if they were invalid.
 func (l *Leader) acknowledge(s *session, topic wire.UUID, number int32, results []result, mayRead func(string) bool) Result {
 	out := Result{Topic: topic, Number: number}
 	source, err := l.o.Find(topic, number)
 	if err == nil {
 		_, _, _, err = source.Readable(false)
 	}
+
 	p := l.existing(partitionKey{s.key.group, topic, number})
 	switch {
 	case source != nil && !mayRead(source.Topic()):
@@ -111,11 +119,14 @@ func (l *Leader) acknowledge(s *session, topic wire.UUID, number int32, results 
 	return out
 }
 
+// acknowledge applies the acknowledgements of a session. outcome receives the result of persisting them, and is nil if no write is
+// pending.
 func (p *partition) acknowledge(s *session, results []result) (outcome chan error, err error) {
 	c := p.config()
 	if s.closing {
 		c.BackoffMs = 0 // clients release the records that they have not processed when they close
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -124,6 +135,7 @@ func (p *partition) acknowledge(s *session, results []result) (outcome chan erro
 	case p.r == nil:
 		return nil, errNothingAcquired
 	}
+
 	renews := false
 	for _, q := range results {
 		renews = renews || q.kind == renew
@@ -131,13 +143,16 @@ func (p *partition) acknowledge(s *session, results []result) (outcome chan erro
 	if renews && !c.Renew {
 		return nil, errNoRenewal
 	}
+
 	now := p.l.nowMs()
 	if err := p.r.acknowledge(s.m, results, now, now+c.LockMs, c.policy()); err != nil {
 		return nil, err
 	}
+
 	for _, q := range results {
 		p.l.o.Metrics.Results[q.kind].Add(q.last - q.first + 1)
 	}
+
 	p.setAlarmLocked()
 	if p.r.changed() {
 		p.changedLocked()
@@ -145,22 +160,24 @@ func (p *partition) acknowledge(s *session, results []result) (outcome chan erro
 	return p.awaitWriteLocked(), nil
 }
 
-// awaitResults waits up to ackTimeout for all acknowledgements to be persisted.
+// awaitResults waits up to ackTimeout in total for the pending outcomes, and sets their Err.
 func (l *Leader) awaitResults(results []Result) {
 	var (
-		late <-chan struct{}
-		over bool
+		late <-chan struct{} // nil until the first wait
+		over bool            // the timer has fired, so late will not deliver again
 	)
 	for i := range results {
 		r := &results[i]
 		if r.outcome == nil {
 			continue
 		}
+
 		if late == nil {
 			var timer sched.Timer
 			late, timer = l.o.Runtime.After(ackTimeout)
 			defer timer.Stop()
 		}
+
 		l.o.Runtime.Park(func() bool { return over || len(r.outcome) > 0 || len(late) > 0 })
 		if len(r.outcome) == 0 && over {
 			r.Err = wire.RequestTimedOut

@@ -22,7 +22,8 @@ func (r *stateBatch) outranks(o *stateBatch) bool {
 // stateBatches is a sorted list of non-overlapping runs in which adjacent runs differ.
 type stateBatches []stateBatch
 
-// push appends a run that starts after the last one, merging the two if possible.
+// push appends a run that starts after the last one, merging the two if possible. It takes the state and count from like, and ignores
+// an empty range.
 func (rs stateBatches) push(first, last int64, like *stateBatch) stateBatches {
 	if first > last {
 		return rs
@@ -40,6 +41,7 @@ func (rs stateBatches) merge(r stateBatch) stateBatches {
 	if r.first > r.last {
 		return rs
 	}
+
 	// Replace all runs that overlap or are adjacent to r.
 	from, _ := slices.BinarySearchFunc(rs, r.first, func(x stateBatch, first int64) int {
 		if x.last < first-1 {
@@ -54,11 +56,14 @@ func (rs stateBatches) merge(r stateBatch) stateBatches {
 	if from == to {
 		return slices.Insert(rs, from, r)
 	}
+
 	parts, next := make(stateBatches, 0, to-from+2), r.first // next offset of r to place
 	for i := range rs[from:to] {
 		old := &rs[from+i]
+		// First come the part of old before r, and the part of r before old. Either may be empty.
 		parts = parts.push(old.first, min(old.last, r.first-1), old)
 		parts = parts.push(next, min(old.first-1, r.last), &r)
+
 		both, end := max(old.first, r.first), min(old.last, r.last)
 		if old.outranks(&r) {
 			parts = parts.push(both, end, old)
@@ -66,12 +71,15 @@ func (rs stateBatches) merge(r stateBatch) stateBatches {
 			parts = parts.push(both, end, &r)
 		}
 		next = max(next, end+1)
+
+		// If old extends beyond r, the rest of r and the rest of old follow.
 		if old.first > r.last || old.last > r.last {
 			parts = parts.push(next, r.last, &r)
 			next = max(next, r.last+1)
 			parts = parts.push(max(old.first, r.last+1), old.last, old)
 		}
 	}
+
 	parts = parts.push(next, r.last, &r)
 	return slices.Replace(rs, from, to, parts...)
 }

@@ -98,17 +98,18 @@ type part struct {
 	dropped bool
 }
 
-// begin opens a session, replacing any earlier session of the member.
+// begin opens a session, replacing any earlier session of the member. It returns the session with mu held.
 func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
 	l.mu.Lock()
 	old := l.sessions[key]
 	l.mu.Unlock()
 	if old != nil {
-		l.abandon(old)
+		l.abandon(old) // otherwise, a waiting fetch would keep old.mu until its MaxWaitMs
 		old.mu.Lock()
 		l.end(old)
 		old.mu.Unlock()
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -119,11 +120,12 @@ func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
 	case len(l.sessions) >= l.o.MaxSessions:
 		return nil, wire.ShareSessionLimitReached
 	}
+
 	s := &session{
 		mu: newRequestLock(l.o.Runtime), key: key, m: &member{id: key.member}, conn: conn, epoch: 1, named: map[topicPartition]*part{},
 		abandoned: make(chan struct{}),
 	}
-	s.mu.Lock()
+	s.mu.Lock() // this cannot block, because no one else has the session yet
 	l.sessions[key] = s
 	l.byConn[conn] = append(l.byConn[conn], s)
 	return s, nil
@@ -137,6 +139,7 @@ func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
 	if s == nil {
 		return nil, wire.ShareSessionNotFound
 	}
+
 	s.mu.Lock()
 	switch {
 	case s.ended:
@@ -149,6 +152,8 @@ func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
 		s.mu.Unlock()
 		return nil, wire.InvalidShareSessionEpoch
 	}
+
+	// The epoch wraps around to 1, because 0 and -1 have special meanings.
 	if s.epoch++; s.epoch < 0 || s.epoch == math.MaxInt32 {
 		s.epoch = 1
 	}
@@ -170,6 +175,7 @@ func (l *Leader) end(s *session) {
 	if s.ended {
 		return
 	}
+
 	s.ended = true
 	for _, q := range s.parts {
 		if q.p != nil {
@@ -178,6 +184,7 @@ func (l *Leader) end(s *session) {
 	}
 	s.parts, s.named = nil, nil
 	s.conn.Memory().ReleaseSession(s.charged)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.sessions, s.key)
@@ -218,6 +225,7 @@ func (l *Leader) RecordCounts() []metrics.ShareRecords {
 		}
 	}
 	l.mu.Unlock()
+
 	for _, p := range l.openPartitions() {
 		if n, ok := p.acquiredRecords(); ok {
 			c := counts[p.key]
@@ -245,11 +253,13 @@ func (s *session) charge(req *wire.ShareFetchRequest) bool {
 			}
 		}
 	}
+
 	// Only the peak counts, because Go maps do not shrink.
 	growth := int64(sessionBytes+len(s.key.group)+len(s.key.member)+partitions*sessionPartBytes) - s.charged
 	if growth <= 0 {
 		return true
 	}
+
 	if !s.conn.Memory().RetainSession(growth) {
 		s.conn.Memory().Account().CountRejection()
 		return false
@@ -265,6 +275,7 @@ func (s *session) add(topic wire.UUID, number int32) (added bool) {
 		added, q.dropped = q.dropped, false
 		return added
 	}
+
 	q := &part{topicPartition: at}
 	s.parts, s.named[at] = append(s.parts, q), q
 	return true
@@ -289,6 +300,7 @@ func (s *session) rotate() {
 			served = append(served, q)
 		}
 	}
+
 	slices.SortStableFunc(served, func(a, b *part) int { return cmp.Compare(a.acquiredCount, b.acquiredCount) })
 	s.parts = append(rest, served...)
 	for _, q := range served {
@@ -296,7 +308,8 @@ func (s *session) rotate() {
 	}
 }
 
-// pruneDropped removes the dropped partitions from which the member has no acquired records.
+// pruneDropped removes the dropped partitions from which the member has no acquired records. It is called before each fetch, and also
+// lets that fetch load each partition again.
 func (s *session) pruneDropped() {
 	s.parts = slices.DeleteFunc(s.parts, func(q *part) bool {
 		q.tried = false

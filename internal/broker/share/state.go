@@ -90,12 +90,14 @@ func (m *machine) apply(offset int64, r shard.Record) error {
 	if err != nil {
 		return fmt.Errorf("%w: key: %w", errBadRecord, err)
 	}
+
 	var value wire.Record
 	if r.Value != nil {
 		if value, _, err = wire.DecodeShareRecordValue(key.RecordType(), r.Value); err != nil {
 			return fmt.Errorf("%w: type %d: %w", errBadRecord, key.RecordType(), err)
 		}
 	}
+
 	switch k := key.(type) {
 	case *wire.ShareSnapshotKey:
 		v, _ := value.(*wire.ShareSnapshotValue)
@@ -108,6 +110,7 @@ func (m *machine) apply(offset int64, r shard.Record) error {
 	return nil
 }
 
+// applySnapshot replaces the state of a share partition, or deletes it if the value is nil.
 func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotValue) {
 	if v == nil {
 		if old := m.states[k]; old != nil {
@@ -116,6 +119,7 @@ func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotV
 		delete(m.states, k)
 		return
 	}
+
 	s := &partitionState{
 		snapshotEpoch: v.SnapshotEpoch, stateEpoch: v.StateEpoch, leaderEpoch: v.LeaderEpoch, start: v.StartOffset,
 		complete:  v.DeliveryCompleteCount,
@@ -124,9 +128,11 @@ func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotV
 	if old := m.states[k]; old != nil {
 		s.leaderEpoch = max(s.leaderEpoch, old.leaderEpoch) // Kafka writes 0 when it reinitializes a state
 	}
+
 	for _, b := range v.StateBatches {
 		s.runs = s.runs.merge(stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
 	}
+
 	m.states[k] = s
 	delete(m.ended, k)
 }
@@ -137,6 +143,7 @@ func (m *machine) applyUpdate(k stateKey, v *wire.ShareUpdateValue) {
 	if s == nil {
 		return
 	}
+
 	s.leaderEpoch, s.start, s.complete = max(s.leaderEpoch, v.LeaderEpoch), max(s.start, v.StartOffset), v.DeliveryCompleteCount
 	more := make(stateBatches, len(v.StateBatches))
 	for i, b := range v.StateBatches {

@@ -22,18 +22,22 @@ func (l *Leader) Status(topic wire.UUID, q adminapi.Queue) (*adminapi.QueueStatu
 	if err != nil {
 		return nil, err
 	}
+
+	// These values come from the stored offsets, and are replaced below if the partition's state is loaded.
 	s := &adminapi.QueueStatus{Paced: c.BackoffMs > 0 || c.DelayMs > 0, DueEnd: end}
 	next := min(max(q.Start, logStart), end) // the first offset that was never delivered
 	s.Ready = end - next
 	if q.Lag != nil {
 		s.Ready = min(s.Ready, *q.Lag)
 	}
+
 	d, blocked := delay{ms: c.DelayMs}, false
 	if p := l.existing(key); p != nil && p.epoch == epoch {
 		p.mu.Lock()
 		d.marks = slices.Clone(p.delay.marks)
 		// Without members, the offsets may have been altered since the state was loaded.
 		if p.r != nil && (p.sessions > 0 || p.r.start == q.Start) {
+			// startAt changes the state, so it gets a copy.
 			r := *p.r
 			r.ranges = slices.Clone(r.ranges)
 			r.startAt(logStart)
@@ -46,6 +50,8 @@ func (l *Leader) Status(topic wire.UUID, q adminapi.Queue) (*adminapi.QueueStatu
 		}
 		p.mu.Unlock()
 	}
+
+	// Unless a fetch has found the first batch that is not due, the log is searched for it.
 	if blocked {
 		s.DueEnd = next
 	} else if c.DelayMs > 0 && next < end {
@@ -54,6 +60,7 @@ func (l *Leader) Status(topic wire.UUID, q adminapi.Queue) (*adminapi.QueueStatu
 	}
 	s.Ready = max(s.Ready-s.Delayed, 0)
 	s.WindowFull = s.WindowFull && s.Ready > 0
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f := l.failures[key]
@@ -66,6 +73,8 @@ func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
 	s.Ready = r.offered(r.start, end)
 	s.InFlight = r.count(acquired)
 	s.Retrying = r.count(waiting)
+
+	// A full window is reported only if mostly records in their backoff keep it full.
 	s.WindowFull = end > r.end && r.end-r.start >= r.window(c) && s.Retrying > s.InFlight+r.count(available)
 }
 
@@ -85,6 +94,7 @@ func (r *records) offered(from, end int64) int64 {
 func (l *Leader) estimateDueEnd(source Source, d *delay, from, end int64) int64 {
 	nowMs, wallMs := l.nowMs(), l.o.Runtime.WallMs()
 	local := min(max(from, source.Log().LocalStartOffset()), end)
+	// A batch that cannot be read counts as not due.
 	due := sort.Search(int(end-local), func(i int) bool {
 		records, _, err := source.Read(local+int64(i), 1, end, false)
 		if err != nil {
@@ -96,9 +106,12 @@ func (l *Leader) estimateDueEnd(source Source, d *delay, from, end int64) int64 
 		h, _, err := batches.Next()
 		return err != nil || d.remaining(&batchSpan{last: h.LastOffset(), timestamp: h.MaxTimestamp}, nowMs, wallMs) > 0
 	})
+
 	if due > 0 || local == from {
 		return local + int64(due)
 	}
+
+	// No local record is due, so the boundary may be among the remote ones.
 	offset, err := source.OffsetAt(wallMs-d.ms+1, false)
 	if err != nil {
 		return from
@@ -136,12 +149,15 @@ func (p *partition) noteFailuresLocked() {
 		return
 	}
 	p.r.outcomes = outcomes{}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f, known := l.failures[p.key]
 	if !known && len(l.failures) >= maxFailures {
+		// Only the failures of open partitions are kept.
 		maps.DeleteFunc(l.failures, func(key partitionKey, _ failures) bool { return l.partitions[key] == nil })
 	}
+
 	f.topic, f.stateEpoch = p.source.Topic(), p.stateEpoch
 	f.deadLettered += added.deadLettered
 	f.dropped += added.dropped
@@ -167,6 +183,7 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 	for _, p := range l.openPartitions() {
 		all = append(all, p.problems(retentionMs)...)
 	}
+
 	l.mu.Lock()
 	failed := maps.Clone(l.failures)
 	l.mu.Unlock()
@@ -178,12 +195,14 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 	return all
 }
 
+// problems reports whether waiting records have filled the window, and whether retention deletes records before they are due.
 func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.r == nil || (p.delay.ms == 0 && p.r.count(waiting) == 0) {
 		return nil
 	}
+
 	c, topic := p.config(), p.source.Topic()
 	var s adminapi.QueueStatus
 	p.r.describe(&s, c, p.source.Log().EndOffset())
@@ -193,6 +212,7 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 	if ms := retentionMs(topic); c.DelayMs > 0 && ms >= 0 && ms <= c.DelayMs {
 		all = append(all, health.QueueProblem{Name: health.QueueRetentionShort, Group: p.key.group, Topic: topic})
 	}
+
 	if len(all) > 0 && p.sessions == 0 && !p.checking {
 		p.checking = p.l.start(p.check) // the group may have been deleted
 	}

@@ -32,12 +32,14 @@ func (p *partition) verify() (done bool) {
 	if p.r == nil {
 		return true
 	}
+
 	var found *wire.ReadShareGroupStateResponsePartitionResult
 	var err error
 	was := p.stored // writes may advance the state during the read
 	p.withoutLock(func() { found, err = p.read() })
+
 	switch {
-	case p.closed != nil:
+	case p.closed != nil: // it was closed during the read
 	case err == wire.CoordinatorNotAvailable:
 		return false
 	case err != nil:
@@ -60,6 +62,7 @@ func (p *partition) continuesLocked(was stored, found *wire.ReadShareGroupStateR
 func (p *partition) check() {
 	for !p.verify() && p.l.o.Runtime.SleepUnless(p.ended, verifyBackoff) {
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.checking = false
@@ -74,9 +77,11 @@ func (l *Leader) verifyAll() {
 	l.mu.Lock()
 	open, failed := maps.Clone(l.partitions), maps.Clone(l.failures)
 	l.mu.Unlock()
+
 	for _, key := range slices.SortedFunc(maps.Keys(open), partitionKey.compare) {
 		open[key].verify()
 	}
+
 	for _, key := range slices.SortedFunc(maps.Keys(failed), partitionKey.compare) {
 		resp := l.o.States.ReadSummary(summaryRequest(key.group, []item{{topic: key.topic, partition: key.number}}))
 		for _, found := range summarizedItems(resp) {
@@ -88,6 +93,7 @@ func (l *Leader) verifyAll() {
 			}
 		}
 	}
+
 	l.scheduleVerification()
 }
 

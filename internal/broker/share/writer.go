@@ -43,13 +43,14 @@ func (p *partition) write() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for p.closed == nil && p.written < p.changes {
-		written := p.changes
+		written := p.changes // the last change that this write includes
 		if p.config().BackoffMs > 0 {
 			p.r.forgetOutcomes()
 		}
 		start, changed := p.r.takeUnwritten()
 		req := p.request(p.stateEpoch, start, changed)
 		req.Topics[0].Partitions[0].DeliveryCompleteCount = int32(p.r.finished())
+
 		var err error
 		p.withoutLock(func() { err = p.store(req) })
 		if p.closed != nil {
@@ -59,6 +60,7 @@ func (p *partition) write() {
 			p.closeLocked(err)
 			break
 		}
+
 		p.written, p.stored.start = written, start
 		if n := len(changed); n > 0 {
 			p.stored.end = max(p.stored.end, changed[n-1].last+1)
@@ -68,6 +70,7 @@ func (p *partition) write() {
 			p.stalled = false
 			p.wakeLocked(nil)
 		}
+
 		rest := p.pendingAcks[:0]
 		for _, a := range p.pendingAcks {
 			if a.change <= written {
@@ -77,12 +80,14 @@ func (p *partition) write() {
 			}
 		}
 		p.pendingAcks = rest
+
 		p.sendDeadLettersLocked()
 	}
 	p.writing = false
 	p.closeIfIdleLocked()
 }
 
+// request returns a request that writes the start offset and the changed ranges. Its DeliveryCompleteCount is unknown.
 func (p *partition) request(stateEpoch int32, start int64, changed []offsetRange) *wire.WriteShareGroupStateRequest {
 	data := wire.WriteShareGroupStateRequestPartitionData{
 		Partition: p.key.number, StateEpoch: stateEpoch, LeaderEpoch: p.epoch, StartOffset: start, DeliveryCompleteCount: -1,
@@ -101,18 +106,21 @@ func (p *partition) request(stateEpoch int32, start int64, changed []offsetRange
 // store retries a write until its outcome is known. After an error the partition must be closed; instead of rolling
 // back, the next session reloads the state.
 func (p *partition) store(req *wire.WriteShareGroupStateRequest) error {
+	// The loop needs no backoff, because the Persister has already retried before it reports an unavailable coordinator.
 	for {
 		resp := p.l.o.States.Write(req)
 		code := wire.CoordinatorNotAvailable
 		if len(resp.Results) == 1 && len(resp.Results[0].Partitions) == 1 {
 			code = resp.Results[0].Partitions[0].ErrorCode
 		}
+
 		if code == wire.None {
 			return nil
 		}
 		if err := stateError(code); err != wire.CoordinatorNotAvailable {
 			return err
 		}
+
 		p.mu.Lock()
 		over := p.closed
 		p.mu.Unlock()

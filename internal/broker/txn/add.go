@@ -10,7 +10,7 @@ import (
 // addRequest adds partitions to a transaction, or verifies that they belong to it.
 type addRequest struct {
 	txnRequest
-	partitions []Partition // sorted
+	partitions []Partition
 	verifyOnly bool
 	reply      *shard.Reply[[]wire.ErrorCode]
 }
@@ -32,12 +32,14 @@ func (c *Coordinator) AddPartitions(conn uint64, add Addition) wire.ErrorCode {
 }
 
 // AddForLeaders adds or verifies partitions on behalf of their leaders, which hold a producer's batch until they get
-// the result (KIP-890). It returns a code for each partition.
+// the result (KIP-890). It returns a code for each partition. It does not wait for a transaction that is ending, which would delay
+// the other additions; Verifier retries instead.
 func (c *Coordinator) AddForLeaders(adds []Addition) [][]wire.ErrorCode {
 	replies := make([]*shard.Reply[[]wire.ErrorCode], len(adds))
 	for i := range adds {
 		replies[i] = c.startAdd(0, false, adds[i])
 	}
+
 	codes := make([][]wire.ErrorCode, len(adds))
 	for i, r := range replies {
 		of, code := r.Wait()
@@ -60,6 +62,7 @@ func (c *Coordinator) startAdd(conn uint64, mayWait bool, add Addition) *shard.R
 	})
 }
 
+// add decides an addRequest, and begins a transaction if none is open.
 func (m *machine) add(t *shard.Operation, q *addRequest) {
 	tx := m.ids[q.id]
 	if code := m.check(tx, &q.txnRequest); code != wire.None {
@@ -70,6 +73,8 @@ func (m *machine) add(t *shard.Operation, q *addRequest) {
 		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Operation) { m.add(t, q) })
 		return
 	}
+
+	// The response is only queued here, so its codes can still be set below.
 	q.reply.Value = make([]wire.ErrorCode, len(q.partitions))
 	t.Respond(q.reply)
 	if q.verifyOnly {
@@ -80,15 +85,18 @@ func (m *machine) add(t *shard.Operation, q *addRequest) {
 		}
 		return
 	}
+
 	if tx.status == ongoing && !slices.ContainsFunc(q.partitions, func(p Partition) bool { return !tx.has(p) }) {
-		return
+		return // all partitions belong to the transaction already
 	}
+
 	next := *tx
 	next.status, next.bumped, next.updatedMs = ongoing, false, t.NowMs
 	if tx.status != ongoing {
 		next.startMs = t.NowMs
 		m.scheduleTimeout(q.id, int64(tx.timeoutMs))
 	}
+
 	next.partitions = slices.Concat(tx.partitions, q.partitions)
 	slices.SortFunc(next.partitions, comparePartitions)
 	next.partitions = slices.Compact(next.partitions)

@@ -74,6 +74,7 @@ func New(o Options) *Coordinator {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
+
 	c := &Coordinator{o: o}
 	c.markers = newMarkerChannel(o.Runtime, o.Sender)
 	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: o.Stored, IDs: "transactional IDs", IDBytes: idBytes})

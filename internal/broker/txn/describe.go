@@ -37,7 +37,7 @@ func (c *Coordinator) Describe(id string) (Description, wire.ErrorCode) {
 	return found.describe(id), wire.None
 }
 
-// Filter selects the transactional IDs that List returns. Zero fields select all.
+// Filter selects the transactional IDs that List returns. Empty lists select all.
 type Filter struct {
 	States      []string
 	ProducerIDs []int64
@@ -83,6 +83,7 @@ func (c *Coordinator) List(f Filter) ([]Description, wire.ErrorCode) {
 		})
 		waits = append(waits, r)
 	}
+
 	var all []Description
 	for _, r := range waits {
 		some, code := r.Wait()

@@ -22,8 +22,9 @@ func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bum
 		txnRequest: txnRequest{id: id, producer: producer, conn: conn, mayWait: true, spareID: noProducerID}, commit: commit, bumps: bumps,
 	}
 	if bumps {
-		q.conn = 0
+		q.conn = 0 // the epoch already tells this transaction from the next
 	}
+
 	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
 		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
 			q.reply = r
@@ -32,6 +33,7 @@ func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bum
 	})
 }
 
+// end decides an EndTxn request.
 func (m *machine) end(t *shard.Operation, q *endRequest) {
 	tx := m.ids[q.id]
 	if q.bumps && tx != nil && tx.isPreviousEpoch(q.producer) {
@@ -42,14 +44,17 @@ func (m *machine) end(t *shard.Operation, q *endRequest) {
 		q.reply.Fail(code)
 		return
 	}
+
 	switch {
 	case q.bumps && tx.status.isPreparing():
 		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Operation) { m.end(t, q) })
 	case tx.status == ongoing || (q.bumps && !q.commit):
+		// With KIP-890, a producer may also abort when no transaction is open, which still bumps its epoch.
 		if q.bumps && tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID {
 			q.reply.Fail(errNeedsID)
 			return
 		}
+
 		next := tx.end(t.NowMs, q.commit, q.bumps, q.spareID)
 		m.decideEnd(t, q.id, next)
 		q.reply.Value = next.current()
@@ -72,14 +77,14 @@ func (m *machine) end(t *shard.Operation, q *endRequest) {
 func (m *machine) endRetried(t *shard.Operation, q *endRequest, tx *transaction) {
 	switch {
 	case tx.status == ongoing, tx.status == empty:
-		q.reply.Fail(wire.ProducerFenced)
+		q.reply.Fail(wire.ProducerFenced) // the producer has since begun a transaction or initialized again
 	case tx.status.commits() == q.commit:
 		q.reply.Value = tx.current()
 		t.Respond(q.reply)
 	case tx.status.commits():
-		q.reply.Fail(wire.InvalidTxnState)
+		q.reply.Fail(wire.InvalidTxnState) // it cannot abort what has been committed
 	default:
-		q.reply.Fail(wire.ProducerFenced)
+		q.reply.Fail(wire.ProducerFenced) // it wants to commit, but the transaction was aborted, for example by its timeout
 	}
 }
 
@@ -93,12 +98,14 @@ func (tx *transaction) end(nowMs int64, commit, bump bool, spare int64) *transac
 	if commit {
 		next.status = prepareCommit
 	}
+
 	if bump {
 		next.producer.Epoch++
 		if tx.producer.Epoch >= maxProducerEpoch {
 			next.nextID = spare
 		}
 	}
+
 	if tx.status != ongoing {
 		next.startMs = nowMs
 	}
@@ -143,7 +150,8 @@ type timeoutKey string
 // retryTimeoutMs is the delay before retrying the abort of a timed-out transaction.
 const retryTimeoutMs = 100
 
-// scheduleTimeout aborts the transaction after the delay if it is still open.
+// scheduleTimeout aborts the transaction after the delay if it is still open. The deadline is rounded up to a multiple of
+// AbortCheckMs, except for a transaction from a backup.
 func (m *machine) scheduleTimeout(id string, delayMs int64) {
 	nowMs := m.Runtime.MonotonicMs()
 	if every := m.o.Config.AbortCheckMs; every > 0 && !m.retired(m.currentOf(m.ids[id])) {
@@ -160,18 +168,22 @@ func (m *machine) retryTimeout(id string) {
 	}
 }
 
+// timeOut aborts the transaction if it is still open. It bumps the epoch, so that the producer cannot continue the transaction.
 func (m *machine) timeOut(t *shard.Operation, id string) {
 	tx := m.ids[id]
 	if tx == nil || tx.status != ongoing {
 		return
 	}
+
 	spare := noProducerID
 	if tx.producer.Epoch >= maxProducerEpoch {
+		// The loop must not block, so the abort is retried while a block of producer IDs is being fetched.
 		if spare = m.o.IDs.TryNext(); spare == noProducerID {
 			m.scheduleTimeout(id, retryTimeoutMs)
 			return
 		}
 	}
+
 	if m.retired(tx.producer) {
 		m.log.Debug("Aborting a transaction that was open in the backup", "transactionalId", id, "producerId", tx.producer.ID)
 	} else {

@@ -27,11 +27,13 @@ func (m *machine) sweepBatch(t *shard.Operation) {
 		if tx == nil || tx.status == ongoing || tx.status.isPreparing() || nowMs-tx.updatedMs < m.o.Config.ExpirationMs {
 			continue
 		}
+
 		t.Append(tombstone(id))
 		if a := m.active[id]; a != nil && len(a.waiting) == 0 {
 			delete(m.active, id)
 		}
 	}
+
 	if m.sweep = m.sweep[n:]; len(m.sweep) == 0 {
 		m.sweep = nil
 		m.scheduleSweep()

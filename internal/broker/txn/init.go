@@ -19,6 +19,7 @@ func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, gi
 	if timeoutMs <= 0 || int64(timeoutMs) > c.o.Config.MaxTimeoutMs {
 		return noProducer, wire.InvalidTransactionTimeout
 	}
+
 	q := &initRequest{
 		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, timeoutMs: timeoutMs,
 	}
@@ -45,6 +46,7 @@ func withID[T any](c *Coordinator, q *txnRequest, attempt func() (T, wire.ErrorC
 	return value, code
 }
 
+// init decides an InitProducerId request. It runs again after waiting for a transaction to end, and after errNeedsID.
 func (m *machine) init(t *shard.Operation, q *initRequest) {
 	tx := m.ids[q.id]
 	if tx == nil {
@@ -55,12 +57,16 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 		q.reply.Fail(wire.ProducerFenced)
 		return
 	}
+
+	// A client without a producer ID is a new instance, and may always take over. Any other must be the current producer, or have missed
+	// only the last bump. This is checked before the abort below, so that a fenced producer cannot abort its successor's transaction.
 	a := m.softStateOf(q.id)
 	retried := q.producer == a.renewed && tx.producer == a.renewal && tx.status == empty
 	if q.producer != noProducer && q.producer != tx.current() && !retried && !tx.isPreviousEpoch(q.producer) {
 		q.reply.Fail(wire.ProducerFenced)
 		return
 	}
+
 	again := func(t *shard.Operation) { m.init(t, q) }
 	switch {
 	case tx.status.isPreparing():
@@ -70,8 +76,9 @@ func (m *machine) init(t *shard.Operation, q *initRequest) {
 	case tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID:
 		q.reply.Fail(errNeedsID)
 	case tx.status == ongoing:
+		// The request is decided again once the open transaction has been aborted.
 		next := tx.end(t.NowMs, false, true, q.spareID)
-		q.spareID = noProducerID
+		q.spareID = noProducerID // the abort may have used it
 		m.decideEnd(t, q.id, next)
 		m.wait(q.id, &q.txnRequest, q.reply, again)
 	case m.retired(tx.producer) && q.spareID == noProducerID:
@@ -100,6 +107,7 @@ func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
 	m.completeInit(t, q, &next)
 }
 
+// initNew gives a transactional ID its first producer ID.
 func (m *machine) initNew(t *shard.Operation, q *initRequest) {
 	switch {
 	case len(m.ids) >= maxIDs && !m.HasLedger(): // a ledger limits each user instead
@@ -123,6 +131,7 @@ func (m *machine) completeInit(t *shard.Operation, q *initRequest, next *transac
 	a := m.softStateOf(q.id)
 	a.conn = max(a.conn, q.conn)
 	a.renewed, a.renewal = q.producer, next.producer
+
 	m.store(t, q.id, next)
 	q.reply.Value = next.producer
 	t.Respond(q.reply)

@@ -40,7 +40,7 @@ type machine struct {
 	sweep  []string // IDs still to check in the current expiration pass
 }
 
-// softState is the soft state of a transactional ID.
+// softState is the state of a transactional ID that is not stored, and is lost when the coordinator changes.
 type softState struct {
 	// conn is the newest connection from which the producer sent a request.
 	conn uint64
@@ -78,7 +78,7 @@ func (m *machine) Replay(_ int64, r shard.Record) error {
 		return err
 	case tx != nil:
 		m.ids[id] = tx
-	case id != "":
+	case id != "": // a tombstone; the ID is empty for an unknown record type
 		delete(m.ids, id)
 	}
 	return nil
@@ -100,6 +100,8 @@ func (m *machine) Loaded(int64) {
 		}
 	}
 	m.scheduleSweep()
+
+	// This operation has no records, so its callback runs when the loaded log is committed.
 	m.Submit(nil, func(t *shard.Operation) {
 		t.Then(func(err error) {
 			for _, id := range ending {
@@ -109,6 +111,7 @@ func (m *machine) Loaded(int64) {
 			}
 		})
 	})
+
 	if len(m.ids) > 0 {
 		m.log.Info("Finished loading transactional IDs", "ids", len(m.ids), "ending", len(ending))
 	}
@@ -145,8 +148,10 @@ func (m *machine) wait(id string, q *txnRequest, f shard.Failer, again func(t *s
 		f.Fail(wire.ConcurrentTransactions)
 		return
 	}
+
 	w := &waitingRequest{f, again}
 	a.waiting = append(a.waiting, w)
+
 	m.Shard.Schedule(w, q.untilMs-now, func(int64) shard.Result {
 		for i := range a.waiting {
 			if a.waiting[i] == w {
@@ -165,6 +170,7 @@ func (m *machine) wake(id string) {
 	if a == nil {
 		return
 	}
+
 	waiting := a.waiting
 	a.waiting = nil
 	for _, w := range waiting {
@@ -194,7 +200,8 @@ const errNeedsID wire.ErrorCode = -1000
 // protocol.
 const Stale wire.ErrorCode = -1001
 
-// check returns an error code if the request's producer is not the current producer of its transactional ID.
+// check returns an error code if the request's producer is not the current producer of its transactional ID, or Stale if that producer
+// has since used a newer connection. Otherwise it records the request's connection as the newest.
 func (m *machine) check(tx *transaction, q *txnRequest) wire.ErrorCode {
 	switch current := m.currentOf(tx); {
 	case tx == nil || q.producer.ID != current.ID:
@@ -202,6 +209,7 @@ func (m *machine) check(tx *transaction, q *txnRequest) wire.ErrorCode {
 	case q.producer.Epoch != current.Epoch, m.retired(q.producer):
 		return wire.ProducerFenced
 	}
+
 	if q.conn == 0 {
 		return wire.None
 	}
@@ -213,6 +221,7 @@ func (m *machine) check(tx *transaction, q *txnRequest) wire.ErrorCode {
 	return wire.None
 }
 
+// currentOf is like transaction.current, but returns noProducer for nil.
 func (m *machine) currentOf(tx *transaction) Producer {
 	if tx == nil {
 		return noProducer

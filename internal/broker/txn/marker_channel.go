@@ -56,6 +56,7 @@ func (c *markerChannel) add(broker int32, marker Marker, partitions []Partition,
 		job.partitions = append(job.partitions, p)
 	}
 	c.mu.Unlock()
+
 	if len(regular.partitions) > 0 {
 		c.outbox.add(c.outbox.pickLane(broker, regularLanes), regular)
 	}
@@ -64,17 +65,21 @@ func (c *markerChannel) add(broker int32, marker Marker, partitions []Partition,
 	}
 }
 
-// send sends the markers of several transactions in one request and reports their results.
+// send sends the markers of several transactions in one request and reports their results. If another lane of the broker has an
+// abandoned request, it moves them to that lane instead.
 func (c *markerChannel) send(to route, jobs []*markerJob) {
 	other, own := c.abandonedLanes(to)
 	if other == to {
 		c.finish(jobs, c.roundTrip(to, jobs))
 		return
 	}
+
+	// If this lane has one too, an empty request supersedes it first. Otherwise, the two lanes would pass markers back and forth forever.
 	if own && c.roundTrip(to, nil) == nil {
 		c.finish(jobs, nil)
 		return
 	}
+
 	for _, j := range jobs {
 		c.outbox.add(other, j) // fails only if the coordinator has stopped
 	}
@@ -93,9 +98,10 @@ func (c *markerChannel) abandonedLanes(r route) (other route, own bool) {
 	return r, c.abandoned[r]
 }
 
-// roundTrip sends one request and returns nil if there is no response.
+// roundTrip sends one request and returns nil if there is no response. It records whether the lane now has an abandoned request.
 func (c *markerChannel) roundTrip(to route, jobs []*markerJob) *wire.WriteTxnMarkersResponse {
 	resp, err := c.sender.WriteTxnMarkers(to.broker, to.lane, markerRequest(jobs))
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {
@@ -134,6 +140,7 @@ func (c *markerChannel) recordStalled(partitions []Partition, codes []wire.Error
 			delete(c.stalled, p)
 		}
 	}
+
 	if nowMs >= c.pruneMs {
 		c.pruneMs = nowMs + stalledMs
 		maps.DeleteFunc(c.stalled, func(_ Partition, untilMs int64) bool { return untilMs <= nowMs })
@@ -147,7 +154,7 @@ func markerRequest(jobs []*markerJob) *wire.WriteTxnMarkersRequest {
 		out.ProducerId, out.ProducerEpoch = j.marker.Producer.ID, j.marker.Producer.Epoch
 		out.TransactionResult, out.CoordinatorEpoch = j.marker.Commit, j.marker.CoordinatorEpoch
 		if j.marker.Bumped {
-			out.TransactionVersion = 2
+			out.TransactionVersion = 2 // KIP-890
 		}
 		for _, t := range byTopic(j.partitions) {
 			out.Topics = append(out.Topics, wire.WriteTxnMarkersRequestWritableTxnMarkerTopic{Name: t.name, PartitionIndexes: t.numbers})

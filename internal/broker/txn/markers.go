@@ -52,6 +52,7 @@ func (m *machine) writeMarkers(id string) {
 	if tx == nil || !tx.status.isPreparing() {
 		return
 	}
+
 	e := &pendingMarkers{
 		marker:    Marker{tx.producer, tx.status.commits(), m.Shard.Epoch(), tx.bumped},
 		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{},
@@ -69,6 +70,7 @@ func (m *machine) sendMarkers(id string, e *pendingMarkers) {
 		if e.inFlight[p] {
 			return false
 		}
+
 		t := image.TopicByName(p.Topic)
 		if t == nil || t.Partition(p.Number) == nil {
 			return true
@@ -77,6 +79,7 @@ func (m *machine) sendMarkers(id string, e *pendingMarkers) {
 		byLeader[leader] = append(byLeader[leader], p)
 		return false
 	})
+
 	leaderless := len(byLeader[noLeader]) > 0
 	delete(byLeader, noLeader)
 	for _, leader := range slices.Sorted(maps.Keys(byLeader)) {
@@ -87,6 +90,7 @@ func (m *machine) sendMarkers(id string, e *pendingMarkers) {
 			m.Shard.Submit(m.Decision(nil, func(t *shard.Operation) { m.markersWritten(t, id, e, partitions, codes) }), nil)
 		})
 	}
+
 	if leaderless {
 		m.retryMarkers(id, e)
 	}
@@ -117,15 +121,17 @@ func (m *machine) markersWritten(t *shard.Operation, id string, e *pendingMarker
 	if a == nil || a.pendingMarkers != e {
 		return
 	}
+
 	again, written := false, map[Partition]bool{}
 	for i, p := range partitions {
 		delete(e.inFlight, p)
 		switch codes[i] {
-		case wire.None:
+		case wire.None: // written
 		case wire.TransactionCoordinatorFenced:
 			a.pendingMarkers = nil // a newer coordinator has taken over
 			return
 		case wire.InvalidProducerEpoch:
+			// A retry would be rejected again, so the partition counts as done and the transaction can complete.
 			m.log.Error("Transaction marker rejected because the partition has a newer producer epoch", "transactionalId", id,
 				"producerId", e.marker.Producer.ID, "producerEpoch", e.marker.Producer.Epoch, "markerTopic", p.Topic, "markerPartition", p.Number)
 		default:
@@ -134,6 +140,7 @@ func (m *machine) markersWritten(t *shard.Operation, id string, e *pendingMarker
 		}
 		written[p] = true
 	}
+
 	e.remaining = slices.DeleteFunc(e.remaining, func(p Partition) bool { return written[p] })
 	switch {
 	case len(e.remaining) == 0:
@@ -150,10 +157,11 @@ func (m *machine) complete(t *shard.Operation, id string, e *pendingMarkers) {
 	if a == nil || a.pendingMarkers != e || len(e.remaining) > 0 || tx == nil || !tx.status.isPreparing() {
 		return
 	}
+
 	m.store(t, id, tx.complete(t.NowMs))
 	t.Then(func(err error) {
 		if err != nil {
-			m.retryMarkers(id, e)
+			m.retryMarkers(id, e) // no markers remain, so this only repeats the completion
 		} else if a.pendingMarkers == e {
 			a.pendingMarkers = nil
 		}
@@ -161,6 +169,7 @@ func (m *machine) complete(t *shard.Operation, id string, e *pendingMarkers) {
 	m.wake(id) // the woken requests run after this decision and wait for its commit
 }
 
+// markerCode returns the result for a partition. One that the response omits counts as timed out.
 func markerCode(result *wire.WriteTxnMarkersResponseWritableTxnMarkerResult, p Partition) wire.ErrorCode {
 	for i := range result.Topics {
 		if t := &result.Topics[i]; t.Name == p.Topic {

@@ -41,6 +41,7 @@ func newOutbox[T any](rt *shard.Runtime, send func(to route, items []T)) *outbox
 func (o *outbox[T]) pickLane(broker, lanes int32) route {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	best := route{broker, 0}
 	for lane := range lanes {
 		r := route{broker, lane}
@@ -62,9 +63,10 @@ func (o *outbox[T]) add(to route, item T) bool {
 	if o.closed {
 		return false
 	}
+
 	q := o.queues[to]
 	if q == nil {
-		q = &queue[T]{request: o.requests + 1}
+		q = &queue[T]{request: o.requests + 1} // it counts as the newest request until run numbers it
 		o.queues[to] = q
 		o.running.Add(1)
 		o.rt.Go(func() { o.run(to, q) })
@@ -84,6 +86,7 @@ func (o *outbox[T]) run(to route, q *queue[T]) {
 			o.mu.Unlock()
 			return
 		}
+
 		o.requests++
 		q.items, q.request = nil, o.requests
 		o.mu.Unlock()

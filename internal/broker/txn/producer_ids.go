@@ -39,6 +39,8 @@ func (p *ProducerIDs) Next() (int64, error) {
 			p.mu.Unlock()
 			return id, nil
 		}
+
+		// Only one caller fetches a block. The others share its error, or compete for the new IDs.
 		if wait := p.fetching; wait != nil {
 			p.mu.Unlock()
 			<-wait
@@ -47,6 +49,7 @@ func (p *ProducerIDs) Next() (int64, error) {
 			}
 			continue
 		}
+
 		p.fetching = make(chan struct{})
 		p.mu.Unlock()
 		if err := p.fetch(); err != nil {
@@ -55,8 +58,8 @@ func (p *ProducerIDs) Next() (int64, error) {
 	}
 }
 
-// TryNext returns an unused producer ID without blocking, or noProducerID while a block is being
-// fetched.
+// TryNext returns an unused producer ID without blocking. If there is none, it starts fetching a block and returns
+// noProducerID.
 func (p *ProducerIDs) TryNext() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -64,6 +67,7 @@ func (p *ProducerIDs) TryNext() int64 {
 		p.next++
 		return p.next - 1
 	}
+
 	if p.fetching == nil {
 		p.fetching = make(chan struct{})
 		go func() { _ = p.fetch() }() // the error is kept in p.err
@@ -91,6 +95,7 @@ func (p *ProducerIDs) fetch() error {
 	if err == nil && (block.First < 0 || block.Count <= 0) {
 		err = fmt.Errorf("invalid producer ID block from the controller: start %d, length %d", block.First, block.Count)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.err = err

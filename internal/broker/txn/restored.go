@@ -52,6 +52,7 @@ func (c *Coordinator) Settled() []int32 {
 		})
 		replies[i] = r
 	}
+
 	settled := []int32{}
 	for i, r := range replies {
 		if ok, code := r.Wait(); ok && code == wire.None {
@@ -104,12 +105,15 @@ func NewOrphans(o OrphanOptions) *Orphans {
 // Apply is a metadata publisher step. It must run after the replicas have applied the image.
 func (s *Orphans) Apply(image *metadata.Image, delta *metadata.Delta) {
 	if image.Restore().FirstProducerID == 0 {
-		return
+		return // the cluster was not restored
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.image = image
+
 	queue := func(t *metadata.Topic, number int32) {
+		// Only restored partitions can have orphans.
 		if t.Partition(number).Leader == s.o.BrokerID && (image.RetentionSuspended(t.ID) || image.Restoring(t.ID, number)) {
 			s.queued[Partition{t.Name, number}] = true
 		}
@@ -126,6 +130,7 @@ func (s *Orphans) Apply(image *metadata.Image, delta *metadata.Delta) {
 			}
 		}
 	}
+
 	if len(s.queued) > 0 && !s.started && !s.closed {
 		s.started = true
 		s.running.Add(1)
@@ -144,11 +149,13 @@ func (s *Orphans) Close() {
 	s.running.Wait()
 }
 
+// run checks the queued partitions until none are left or Orphans is closed.
 func (s *Orphans) run() {
 	defer s.running.Done()
 	pending := map[Partition]bool{}
 	for {
 		s.o.Runtime.SleepUnless(s.closing, orphanBackoff)
+
 		s.mu.Lock()
 		maps.Copy(pending, s.queued)
 		clear(s.queued)
@@ -158,6 +165,7 @@ func (s *Orphans) run() {
 		if !more {
 			return
 		}
+
 		if !s.allSettled(image) {
 			continue
 		}
@@ -175,7 +183,8 @@ func (s *Orphans) allSettled(image *metadata.Image) bool {
 	if t == nil {
 		return true
 	}
-	asked := map[int32]bool{noLeader: true}
+
+	asked := map[int32]bool{noLeader: true} // an offline partition has no coordinator to ask
 	for number, p := range t.Partitions() {
 		if !s.settled[number] && !asked[p.Leader] {
 			asked[p.Leader] = true
@@ -190,6 +199,7 @@ func (s *Orphans) allSettled(image *metadata.Image) bool {
 	return true
 }
 
+// ask returns the settled partitions of a broker's coordinator, or nil if the request fails.
 func (s *Orphans) ask(broker int32) (settled []int32) {
 	if broker == s.o.BrokerID {
 		return s.o.Coordinator.Settled()
@@ -207,7 +217,8 @@ func (s *Orphans) check(image *metadata.Image, p Partition) (done bool) {
 	if t == nil || t.Partition(p.Number) == nil || t.Partition(p.Number).Leader != s.o.BrokerID {
 		return true
 	}
-	producers, err := s.o.Producers(image, t.ID, p.Number)
+
+	producers, err := s.o.Producers(image, t.ID, p.Number) // after an error, the partition is checked again
 	var jobs []*markerJob
 	for _, state := range producers {
 		if state.TxnStartOffset < 0 || !retired(image, state.ProducerID) {
@@ -220,6 +231,7 @@ func (s *Orphans) check(image *metadata.Image, p Partition) (done bool) {
 		marker := Marker{Producer: Producer{state.ProducerID, state.ProducerEpoch}, CoordinatorEpoch: max(state.CoordinatorEpoch, 0)}
 		jobs = append(jobs, &markerJob{marker: marker, partitions: []Partition{p}})
 	}
+
 	if len(jobs) > 0 {
 		s.logged[p] = true
 		// The next check shows the result. The lane is not one of the coordinator's, whose requests must not be superseded.

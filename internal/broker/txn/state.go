@@ -97,6 +97,8 @@ func (tx *transaction) isPreviousEpoch(p Producer) bool {
 	case tx.status.isPreparing() || tx.producer.Epoch > 0:
 		return p.ID == tx.producer.ID && p.Epoch == tx.producer.Epoch-1
 	}
+
+	// An epoch of 0 means that the bump has replaced an exhausted producer ID.
 	return p.ID == tx.previousID && p.Epoch >= maxProducerEpoch
 }
 
@@ -123,6 +125,7 @@ func (m *machine) store(t *shard.Operation, id string, tx *transaction) {
 	t.Append(tx.record(id))
 }
 
+// recordIn returns the transaction's record with the given value version.
 func (tx *transaction) recordIn(id string, version int16) shard.Record {
 	v := wire.TransactionLogValue{
 		ProducerId: tx.producer.ID, ProducerEpoch: tx.producer.Epoch, PreviousProducerId: tx.previousID, NextProducerId: tx.nextID,
@@ -130,11 +133,13 @@ func (tx *transaction) recordIn(id string, version int16) shard.Record {
 		TransactionLastUpdateTimestampMs: tx.updatedMs, TransactionStartTimestampMs: tx.startMs,
 	}
 	if tx.bumped {
-		v.ClientTransactionVersion = 2
+		v.ClientTransactionVersion = 2 // KIP-890
 	}
 	if tx.status != empty || tx.bumped { // see fromLog
 		v.TransactionPartitions = []wire.TransactionLogValuePartitionsSchema{}
 	}
+
+	// The partitions are sorted, so those of a topic are adjacent.
 	for _, p := range tx.partitions {
 		last := len(v.TransactionPartitions) - 1
 		if last < 0 || v.TransactionPartitions[last].Topic != p.Topic {
@@ -144,6 +149,7 @@ func (tx *transaction) recordIn(id string, version int16) shard.Record {
 		t := &v.TransactionPartitions[last]
 		t.PartitionIds = append(t.PartitionIds, p.Number)
 	}
+
 	return shard.Record{
 		Key:   wire.AppendCoordinatorKey(nil, &wire.TransactionLogKey{TransactionalId: id}),
 		Value: wire.AppendCoordinatorValue(nil, &v, version),
@@ -166,10 +172,12 @@ func readRecord(r shard.Record) (id string, tx *transaction, err error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("%w: key: %w", errBadRecord, err)
 	}
+
 	id = key.(*wire.TransactionLogKey).TransactionalId
 	if r.Value == nil {
 		return id, nil, nil
 	}
+
 	decoded, _, err := wire.DecodeTransactionRecordValue(key.RecordType(), r.Value)
 	if err != nil {
 		return "", nil, fmt.Errorf("%w: transactional ID %q: %w", errBadRecord, id, err)
@@ -181,6 +189,7 @@ func readRecord(r shard.Record) (id string, tx *transaction, err error) {
 	return id, tx, nil
 }
 
+// fromLog converts a stored value, which brolga or Kafka may have written.
 func fromLog(v *wire.TransactionLogValue) (*transaction, error) {
 	if v.TransactionStatus < 0 || int(v.TransactionStatus) >= len(statusNames) {
 		return nil, fmt.Errorf("%w: unknown transaction state %d", errBadRecord, v.TransactionStatus)
@@ -190,10 +199,12 @@ func fromLog(v *wire.TransactionLogValue) (*transaction, error) {
 		timeoutMs: v.TransactionTimeoutMs, status: status(v.TransactionStatus),
 		startMs: v.TransactionStartTimestampMs, updatedMs: v.TransactionLastUpdateTimestampMs,
 	}
+
 	// Kafka also stores the version in an open transaction, whose producer has evidently learned its epoch.
 	// It even keeps it in the Empty state of a new producer, which has fenced the previous one. That record has null partitions,
 	// unlike the one that brolga writes when a producer bumps its own epoch.
 	tx.bumped = v.ClientTransactionVersion >= 2 && tx.status != ongoing && v.TransactionPartitions != nil
+
 	for _, t := range v.TransactionPartitions {
 		for _, number := range t.PartitionIds {
 			tx.partitions = append(tx.partitions, Partition{t.Topic, number})

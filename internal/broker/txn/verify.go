@@ -71,6 +71,7 @@ func (v *Verifier) Verify(add Addition) []wire.ErrorCode {
 	}
 }
 
+// verifyOnce makes one attempt. If the coordinator is unknown or does not respond, all partitions get COORDINATOR_NOT_AVAILABLE.
 func (v *Verifier) verifyOnce(add Addition) []wire.ErrorCode {
 	q := &verification{Addition: add, result: make(chan []wire.ErrorCode, 1)}
 	to, known := v.coordinatorOf(add.TransactionalID)
@@ -80,6 +81,7 @@ func (v *Verifier) verifyOnce(add Addition) []wire.ErrorCode {
 			return codes
 		}
 	}
+
 	codes := make([]wire.ErrorCode, len(add.Partitions))
 	for i := range codes {
 		codes[i] = wire.CoordinatorNotAvailable
@@ -112,12 +114,14 @@ func (v *Verifier) send(to route, pending []*verification) {
 			out.Topics = append(out.Topics, wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic{Name: t.name, Partitions: t.numbers})
 		}
 	}
+
 	resp, err := v.o.Sender.AddPartitionsToTxn(to.broker, req)
 	for i, q := range pending {
 		if err != nil || resp.ErrorCode != wire.None || i >= len(resp.ResultsByTransaction) {
 			q.result <- nil
 			continue
 		}
+
 		codes := make([]wire.ErrorCode, len(q.Partitions))
 		for k, p := range q.Partitions {
 			codes[k] = addedCode(&resp.ResultsByTransaction[i], p)
@@ -126,6 +130,7 @@ func (v *Verifier) send(to route, pending []*verification) {
 	}
 }
 
+// addedCode returns the result for a partition, or COORDINATOR_NOT_AVAILABLE if the response omits it.
 func addedCode(result *wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult, p Partition) wire.ErrorCode {
 	for i := range result.TopicResults {
 		if t := &result.TopicResults[i]; t.Name == p.Topic {

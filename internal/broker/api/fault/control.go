@@ -40,8 +40,10 @@ func (in *Injector) Serve(ctx context.Context, commands io.Reader, replies io.Wr
 	lines := bufio.NewReaderSize(commands, maxCommandBytes)
 	out := json.NewEncoder(replies)
 	out.SetEscapeHTML(false) // the jar does not decode such escapes
+
 	for {
 		line, tooLong, err := lines.ReadLine()
+		// The rest of an overlong line is discarded, so that it gets exactly one reply.
 		for more := tooLong; more && err == nil; {
 			_, more, err = lines.ReadLine()
 		}
@@ -50,6 +52,7 @@ func (in *Injector) Serve(ctx context.Context, commands io.Reader, replies io.Wr
 		} else if err != nil {
 			return err
 		}
+
 		var reply any
 		if tooLong {
 			err = fmt.Errorf("invalid command: it is longer than %d bytes", maxCommandBytes)
@@ -59,18 +62,21 @@ func (in *Injector) Serve(ctx context.Context, commands io.Reader, replies io.Wr
 		if err != nil {
 			reply = map[string]string{"error": err.Error()}
 		}
+
 		if err := out.Encode(reply); err != nil {
 			return err
 		}
 	}
 }
 
+// session is the state of one call to Serve.
 type session struct {
 	injector *Injector
 	nodes    Nodes
 	handles  []*Handle // the ID is the index plus 1
 }
 
+// execute runs one command and returns its reply.
 func (s *session) execute(ctx context.Context, line []byte) (any, error) {
 	var c command
 	if err := decodeStrictly(line, &c); err != nil {
@@ -79,6 +85,7 @@ func (s *session) execute(ctx context.Context, line []byte) (any, error) {
 	if c.ID != 0 && c.Op != "status" && c.Op != "remove" { // a command that ignored it would apply to all nodes
 		return nil, errors.New(`invalid command: only status and remove have an "id"; list the IDs of nodes in "nodes"`)
 	}
+
 	switch c.Op {
 	case "stop":
 		return struct{}{}, s.nodes.Stop(c.Nodes...)
@@ -107,6 +114,8 @@ func (s *session) execute(ctx context.Context, line []byte) (any, error) {
 	default:
 		return nil, fmt.Errorf("unknown op %q: expected inject, status, remove, clear, stop, start or restart", c.Op)
 	}
+
+	// Only inject, status and remove get here, and each replies with the fault's status.
 	h := s.handles[c.ID-1]
 	if c.Op == "remove" {
 		h.Remove()
@@ -115,6 +124,7 @@ func (s *session) execute(ctx context.Context, line []byte) (any, error) {
 	return status{ID: c.ID, Hits: hits, Remaining: remaining}, nil
 }
 
+// decodeRule decodes the fault of an inject command. Injector.Add validates the rule.
 func decodeRule(text []byte) (Rule, error) {
 	var j struct {
 		API          string  `json:"api"`
@@ -132,8 +142,9 @@ func decodeRule(text []byte) (Rule, error) {
 		return Rule{}, err
 	}
 	if j.Count == 0 {
-		return Rule{}, errCount
+		return Rule{}, errCount // in a Rule, 0 would select the default of 1
 	}
+
 	r := Rule{API: j.API, Topic: j.Topic, Partition: j.Partition, ClientID: j.ClientID, Group: j.Group, Count: j.Count}
 	r.DropResponse = j.DropResponse
 	// The bounds prevent an overflow, and leave an invalid delay invalid.

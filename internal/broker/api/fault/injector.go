@@ -37,6 +37,7 @@ func (in *Injector) Add(r Rule) (*Handle, error) {
 	if err := cmp.Or(apiErr, codeErr, r.check(api)); err != nil {
 		return nil, fmt.Errorf("invalid fault: %w", err)
 	}
+
 	if r.Partition != nil {
 		r.Partition = new(*r.Partition) // the caller may reuse its variable
 	}
@@ -69,12 +70,14 @@ func (in *Injector) Match(key int16, clientID string, targets []Target) *Handle 
 	if isInternal(clientID) {
 		return nil
 	}
+
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, h := range in.rules {
 		if h.key != key || h.remaining == 0 || !h.matches(clientID, targets) {
 			continue
 		}
+
 		h.hits++
 		if h.remaining != Unlimited {
 			h.remaining--
@@ -84,6 +87,7 @@ func (in *Injector) Match(key int16, clientID string, targets []Target) *Handle 
 	return nil
 }
 
+// matches reports whether the rule's filters select a request with the given parts.
 func (h *Handle) matches(clientID string, targets []Target) bool {
 	r := &h.rule
 	if r.ClientID != "" && r.ClientID != clientID {
@@ -95,6 +99,7 @@ func (h *Handle) matches(clientID string, targets []Target) bool {
 	return slices.ContainsFunc(targets, h.selects)
 }
 
+// selects reports whether the rule's filters select one part of a request.
 func (h *Handle) selects(t Target) bool {
 	r := &h.rule
 	return (r.Topic == "" || r.Topic == t.Topic) && (r.Group == "" || r.Group == t.Group) &&

@@ -18,6 +18,7 @@ const (
 	byGroup
 )
 
+// featuresOf returns the features of an API. Those of an API that is not listed follow from the top-level fields of its messages.
 func featuresOf(key int16) features {
 	switch key {
 	case wire.APIKeyProduce, wire.APIKeyFetch, wire.APIKeyListOffsets, wire.APIKeyDeleteRecords, wire.APIKeyOffsetForLeaderEpoch,
@@ -36,6 +37,7 @@ func featuresOf(key int16) features {
 	case wire.APIKeyDescribeLogDirs, wire.APIKeyElectLeaders:
 		return 0 // their early versions have no top-level error code
 	}
+
 	var found features
 	if field(wire.NewResponse(key), "ErrorCode").IsValid() {
 		found |= withError
@@ -56,6 +58,7 @@ func field(m wire.Message, name string) reflect.Value {
 
 // Targets returns the parts of a request other than Produce and Fetch.
 func Targets(req wire.Request, version int16, image *metadata.Image) (targets []Target) {
+	// Move visits every part. Because none fails, it leaves the request as it is.
 	r := Rejection{Version: version, Image: image, Fails: func(t Target) bool {
 		targets = append(targets, t)
 		return false
@@ -110,6 +113,7 @@ func (r *Rejection) Move(req wire.Request, resp wire.Message) {
 	case *wire.OffsetFetchRequest:
 		r.offsetFetch(q, resp.(*wire.OffsetFetchResponse))
 	default:
+		// Any other request fails as a whole.
 		var whole Target
 		if group := reflect.Indirect(field(req, "GroupId")); group.IsValid() {
 			whole.Group = group.String()
@@ -166,6 +170,7 @@ func (r *Rejection) topic(name *string, id wire.UUID) string {
 
 func groupTarget(id string) Target { return Target{Group: id} }
 
+// configTarget returns the target for a config resource. Only topics can be selected by name.
 func configTarget(resourceType int8, name string) Target {
 	const topicResource = 2
 	if resourceType != topicResource {
@@ -271,6 +276,8 @@ func (r *Rejection) txnOffsetCommit(q *wire.TxnOffsetCommitRequest, resp *wire.T
 
 func (r *Rejection) metadata(q *wire.MetadataRequest, resp *wire.MetadataResponse) {
 	if q.Topics == nil || (r.Version == 0 && len(q.Topics) == 0) { // all topics
+		// The request has no topics to remove, so the failing ones are overwritten in the response. They are taken from the image, because
+		// Targets passes an empty response.
 		failed := map[string]bool{}
 		for t := range r.Image.Topics() {
 			failed[t.Name] = r.Fails(Target{Topic: t.Name})
@@ -282,6 +289,7 @@ func (r *Rejection) metadata(q *wire.MetadataRequest, resp *wire.MetadataRespons
 		}
 		return
 	}
+
 	failed := take(r, &q.Topics, func(t wire.MetadataRequestTopic) Target { return Target{Topic: r.topic(t.Name, t.TopicId)} })
 	if len(q.Topics) == 0 {
 		resp.Topics = nil // in version 0, the emptied request has returned all topics
@@ -362,6 +370,8 @@ func (r *Rejection) findCoordinator(q *wire.FindCoordinatorRequest, resp *wire.F
 	if q.KeyType != 0 { // the keys are not group IDs
 		target = func(string) Target { return Target{} }
 	}
+
+	// Before version 4, a request has a single key, and its result is at the top level.
 	if r.Version < 4 && r.Fails(target(q.Key)) {
 		resp.ErrorCode, resp.NodeId, resp.Port = r.Code, -1, -1
 	}
@@ -374,6 +384,8 @@ func (r *Rejection) offsetFetch(q *wire.OffsetFetchRequest, resp *wire.OffsetFet
 	// Clients expect these errors only in partitions, and all others in the group.
 	ofPartitions := r.Code == wire.UnstableOffsetCommit || r.Code == wire.UnknownTopicOrPartition || r.Code == wire.UnknownTopicId ||
 		r.Code == wire.TopicAuthorizationFailed
+
+		// Before version 8, a request has a single group, and its result is at the top level.
 	if r.Version < 8 && r.Fails(groupTarget(q.GroupId)) {
 		if !ofPartitions || len(q.Topics) == 0 {
 			resp.ErrorCode = r.Code
@@ -387,6 +399,7 @@ func (r *Rejection) offsetFetch(q *wire.OffsetFetchRequest, resp *wire.OffsetFet
 			}
 		}
 	}
+
 	for _, g := range take(r, &q.Groups, func(g wire.OffsetFetchRequestGroup) Target { return groupTarget(g.GroupId) }) {
 		group := add(&resp.Groups)
 		group.GroupId = g.GroupId

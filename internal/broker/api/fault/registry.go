@@ -24,11 +24,13 @@ func parseStatus(text string) (wire.ErrorCode, error) {
 
 // ServeRegistry applies the rules to a request for a schema registry, which next serves.
 func (in *Injector) ServeRegistry(w http.ResponseWriter, r *http.Request, next http.Handler) {
+	// The request is one part without a topic or group. Without any part, it could not match a rule that has an error.
 	h := in.Match(registryKey, "", []Target{{}})
 	if h == nil {
 		next.ServeHTTP(w, r)
 		return
 	}
+
 	// As with Kafka requests, a delayed request takes effect even if its client has given up.
 	r = r.WithContext(context.WithoutCancel(r.Context()))
 	// The delay may exceed the server's timeouts. These calls fail only if the connection is closed.
@@ -38,6 +40,7 @@ func (in *Injector) ServeRegistry(w http.ResponseWriter, r *http.Request, next h
 	case <-time.After(h.rule.Delay):
 	case <-h.removed:
 	}
+
 	switch {
 	case h.code != wire.None:
 		w.Header().Set("Content-Type", "application/vnd.schemaregistry.v1+json")

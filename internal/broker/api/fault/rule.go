@@ -65,7 +65,7 @@ func (r *Rule) check(api wire.API) error {
 		return fmt.Errorf("%s requests cannot be selected by group", api.Name)
 	case r.Partition != nil && *r.Partition < 0:
 		return errors.New("the partition must not be negative")
-	case strings.Trim(r.Topic, topicCharacters) != "":
+	case strings.Trim(r.Topic, topicCharacters) != "": // something remains if any character is invalid
 		return fmt.Errorf("%q is not a topic name; omit the topic to select all topics", r.Topic)
 	case isInternal(r.ClientID):
 		return fmt.Errorf("the client ID %s belongs to brolga, whose own requests are never affected", r.ClientID)
@@ -82,10 +82,12 @@ func sameName(a, b string) bool {
 	return strings.EqualFold(strings.ReplaceAll(a, "_", ""), strings.ReplaceAll(b, "_", ""))
 }
 
+// parseAPI returns the API with a name, or an error if there is none or its requests cannot have faults.
 func parseAPI(name string) (wire.API, error) {
 	if sameName(name, registryAPI) {
 		return wire.API{Key: registryKey, Name: registryAPI}, nil
 	}
+
 	for api := range wire.APIs() {
 		switch {
 		case !sameName(api.Name, name):
@@ -108,6 +110,7 @@ func parseError(text string) (wire.ErrorCode, error) {
 	if sameName(text, "NOT_LEADER_FOR_PARTITION") { // the former name, which most clients still use
 		return wire.NotLeaderOrFollower, nil
 	}
+
 	for code := wire.UnknownServerError; code.Known(); code++ {
 		if code != wire.None && (sameName(code.Name(), text) || text == strconv.Itoa(int(code))) {
 			return code, nil

@@ -41,7 +41,7 @@ type position struct {
 	session     atomic.Uint32
 }
 
-// Add counts records.
+// Add counts records. It does nothing if they have no bytes.
 func (c *Counter) Add(records, bytes int64) {
 	if bytes > 0 {
 		c.records.Add(records)
@@ -60,6 +60,7 @@ func (c *Counter) touch(nowMs int64) bool {
 			break
 		}
 	}
+
 	if nowMs/slotMs > c.slot.Load() {
 		c.advance(nowMs)
 	}
@@ -70,12 +71,15 @@ func (c *Counter) touch(nowMs int64) bool {
 func (c *Counter) advance(nowMs int64) totals {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	now := totals{c.records.Load(), c.bytes.Load()}
-	slot := max(nowMs/slotMs, c.slot.Load())
+	slot := max(nowMs/slotMs, c.slot.Load()) // a caller's time may be older than the latest slot
+	// Each slot that has begun since the last call starts with the current totals, because touch advances the window before traffic is added.
 	for s := max(c.slot.Load(), slot-slots) + 1; s <= slot; s++ {
 		c.marks[s%slots] = now
 	}
 	c.slot.Store(slot)
+
 	oldest := c.marks[(slot+1)%slots]
 	return totals{now.records - oldest.records, now.bytes - oldest.bytes}
 }
@@ -93,9 +97,10 @@ func (c *Counter) lag(v *Viewer) (lag int64, partitions int) {
 	if positions == nil {
 		return -1, 0
 	}
+
 	for i := range positions {
 		p := &positions[i]
-		if p.expiresMs.Load() <= c.lastMs.Load() {
+		if p.expiresMs.Load() <= c.lastMs.Load() { // the consumer has stopped reading this partition, or never has
 			continue
 		}
 		// After an election the consumer may continue on another broker, which then reports the partition.

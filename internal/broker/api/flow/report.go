@@ -31,6 +31,7 @@ func (v *Viewer) describe(k key) (adminapi.FlowClient, bool) {
 		d.Combined = adminapi.FlowHidden
 		return d, k.kind == Produce
 	}
+
 	d.ClientID, d.SoftwareName, d.SoftwareVersion = c.ID, c.SoftwareName, c.SoftwareVersion
 	if k.detail != perClient {
 		d.Combined = adminapi.FlowOverflow
@@ -52,6 +53,7 @@ func (t *Tracker) each(
 	t.mu.Lock()
 	t.sweepLocked(nowMs)
 	t.mu.Unlock()
+
 	names := map[wire.UUID]string{}
 	for _, value := range t.counters.Range {
 		c := value.(*Counter)
@@ -63,6 +65,7 @@ func (t *Tracker) each(
 		if name == "" || !wanted(name) {
 			continue
 		}
+
 		unattributed = unattributed || c.key.detail == perTopic
 		if client, ok := v.describe(c.key); ok {
 			visit(name, c, client)
@@ -83,6 +86,7 @@ func (t *Tracker) Topics(v *Viewer, q adminapi.FlowSearch, now time.Time) admina
 	defer t.takeTurn(v)()
 	nowMs, search := t.elapsedMs(now), strings.ToLower(q.Search)
 	result := adminapi.FlowTopics{Bytes: map[string]int64{}}
+
 	unattributed := t.each(v, nowMs, func(string) bool { return true }, func(topic string, c *Counter, client adminapi.FlowClient) {
 		result.Overflow = result.Overflow || client.Combined == adminapi.FlowOverflow
 		if client.Matches(search) {
@@ -97,7 +101,7 @@ func (t *Tracker) Topics(v *Viewer, q adminapi.FlowSearch, now time.Time) admina
 type candidate struct {
 	adminapi.Flow
 	counter *Counter
-	rank    int
+	rank    int // lower ranks are listed first
 }
 
 // Clients serves adminapi.FlowClientsOperation.
@@ -107,6 +111,7 @@ func (t *Tracker) Clients(v *Viewer, q adminapi.FlowQuery, now time.Time) admina
 		topic     string
 		producers bool
 	}
+
 	nowMs, sides := t.elapsedMs(now), map[side][]*candidate{}
 	wanted := func(topic string) bool { return slices.Contains(q.Topics, topic) }
 	unattributed := t.each(v, nowMs, wanted, func(topic string, c *Counter, client adminapi.FlowClient) {
@@ -116,10 +121,12 @@ func (t *Tracker) Clients(v *Viewer, q adminapi.FlowQuery, now time.Time) admina
 			AgeMs: max(0, nowMs-c.firstMs), IdleMs: max(0, nowMs-c.lastMs.Load()), Lag: -1,
 		}})
 	})
+
 	result := adminapi.Flows{Topics: map[string][]adminapi.Flow{}, WindowMs: (slots-1)*slotMs + nowMs%slotMs, Restricted: !v.AllUsers}
 	result.Unattributed = result.Restricted && unattributed
 	for s, all := range sides {
 		prioritize(all, strings.ToLower(q.Search))
+		// The limit is divided among the topics, and between their producers and consumers.
 		result.Topics[s.topic] = append(result.Topics[s.topic], v.list(all, adminapi.MaxFlows/2/len(q.Topics))...)
 	}
 	return result
@@ -132,13 +139,14 @@ func prioritize(all []*candidate, search string) {
 		return cmp.Or(cmp.Compare(b.Combined, a.Combined), cmp.Compare(a.IdleMs/shortRetentionMs, b.IdleMs/shortRetentionMs),
 			cmp.Compare(b.AgeMs, a.AgeMs), cmp.Compare(a.ClientID, b.ClientID))
 	})
+
 	turns := map[user]int{}
 	for _, c := range all {
 		u := c.counter.key.client.Value().user()
 		c.rank = turns[u]
 		turns[u]++
 		if !c.Matches(search) {
-			c.rank += len(all)
+			c.rank += len(all) // after all matches
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *candidate) int { return cmp.Compare(a.rank, b.rank) })
@@ -148,17 +156,19 @@ func prioritize(all []*candidate, search string) {
 func (v *Viewer) list(all []*candidate, limit int) []adminapi.Flow {
 	var listed, sums []adminapi.Flow
 	for _, c := range all {
-		if c.Principal != "" && len(listed) < limit {
+		if c.Principal != "" && len(listed) < limit { // hidden and per-topic counters have no principal
 			c.Lag, c.LagPartitions = c.counter.lag(v)
 			listed = append(listed, c.Flow)
 			continue
 		}
+
 		c.FlowClient = adminapi.FlowClient{API: c.API, Combined: cmp.Or(c.Combined, adminapi.FlowOverflow)}
 		i := slices.IndexFunc(sums, func(f adminapi.Flow) bool { return f.FlowClient == c.FlowClient })
 		if i < 0 {
 			sums = append(sums, c.Flow)
 			continue
 		}
+
 		sum := &sums[i]
 		sum.Records += c.Records
 		sum.Bytes += c.Bytes

@@ -66,6 +66,7 @@ const (
 	perTopic
 )
 
+// key identifies a counter.
 type key struct {
 	client unique.Handle[Client]
 	topic  wire.UUID
@@ -73,6 +74,7 @@ type key struct {
 	detail detail
 }
 
+// bytes returns the memory that a counter with this key is charged for.
 func (k key) bytes() int {
 	c := k.client.Value()
 	return counterBytes + len(c.Principal.Name) + len(c.ID) + len(c.SoftwareName) + len(c.SoftwareVersion)
@@ -88,6 +90,7 @@ func newBudget(capacity int) budget { return budget{capacity: capacity, byUser: 
 
 func (b *budget) room(u user) int { return fair.Room(b.capacity, b.used, b.byUser[u]) }
 
+// take charges n bytes to a user, and reports false if they exceed the user's room.
 func (b *budget) take(u user, n int) bool {
 	if n > b.room(u) {
 		return false
@@ -149,13 +152,16 @@ func (t *Tracker) create(k key, nowMs int64) *Counter {
 	if c := t.find(k, nowMs); c != nil {
 		return c
 	}
+
 	u := k.client.Value().user()
 	if k.detail != perTopic && !t.budgets[k.detail].take(u, k.bytes()) {
+		// Being marked as full makes the next sweep remove the user's idle counters early.
 		if t.budgets[k.detail].byUser[u] > 0 {
 			t.full[u] = true
 		}
 		return nil
 	}
+
 	c := &Counter{key: k, firstMs: nowMs}
 	c.touch(nowMs)
 	t.counters.Store(k, c)
@@ -170,11 +176,13 @@ func (t *Tracker) growPositions(c *Counter, partitions int) []position {
 	if len(old) >= partitions {
 		return old
 	}
+
 	t.dropPositionsLocked(c)
 	if c.lastMs.Load() == removed || !t.positions.take(u, partitions*positionBytes) {
 		t.full[u] = true
 		return nil
 	}
+
 	grown := make([]position, partitions) // the next fetches fill in the other partitions again
 	c.positions.Store(&grown)
 	return grown
@@ -191,17 +199,21 @@ func (t *Tracker) sweepLocked(nowMs int64) {
 		return
 	}
 	t.sweptMs = nowMs
+
 	for _, value := range t.counters.Range {
 		c := value.(*Counter)
 		last := c.lastMs.Load()
 		if nowMs-last <= shortRetentionMs {
 			continue
 		}
+
 		u := c.key.client.Value().user()
 		expired := nowMs-last > retentionMs || (c.key.detail == perClient && t.full[u])
+		// The swap fails if a session has touched the counter since it was loaded.
 		if !expired || !c.lastMs.CompareAndSwap(last, removed) {
 			continue
 		}
+
 		t.counters.Delete(c.key)
 		t.dropPositionsLocked(c)
 		if c.key.detail != perTopic {
@@ -231,9 +243,12 @@ func (s *Session) Begin(t *Tracker, c *Client, now time.Time) {
 	if s.tracker == t && s.client == *c {
 		return
 	}
+
 	s.tracker, s.client, s.last = t, *c, nil
 	s.id = t.sessions.Add(1)
+
 	u := c.user()
+	// Each level of detail omits more of the client, so that more clients share a counter.
 	s.handles[perClient] = unique.Make(Client{
 		Principal: u.principal, Host: c.Host, ID: adminapi.ClipFlowText(c.ID),
 		SoftwareName: adminapi.ClipFlowText(c.SoftwareName), SoftwareVersion: adminapi.ClipFlowText(c.SoftwareVersion),
@@ -244,9 +259,11 @@ func (s *Session) Begin(t *Tracker, c *Client, now time.Time) {
 
 // Counter lists the client as a user of a topic, and returns the most detailed counter that there is memory for.
 func (s *Session) Counter(kind Kind, topic wire.UUID) *Counter {
+	// A less detailed counter is not reused, so that the client gets its own as soon as there is memory.
 	if c := s.last; c != nil && c.key.topic == topic && c.key.kind == kind && c.key.detail == perClient && c.touch(s.nowMs) {
 		return c
 	}
+
 	s.last = nil
 	for d := perClient; s.last == nil; d++ { // perTopic always succeeds
 		k := key{s.handles[d], topic, kind, d}
@@ -278,6 +295,7 @@ type Read struct {
 func (s *Session) Fetched(r *Read) {
 	c := s.Counter(Fetch, r.Topic)
 	c.Add(r.Records, r.Bytes)
+
 	positions := c.loadPositions()
 	if int(r.Partition) >= len(positions) {
 		if c.key.detail != perClient || s.nowMs < s.retryPositionsMs {
@@ -289,11 +307,13 @@ func (s *Session) Fetched(r *Read) {
 			return
 		}
 	}
+
 	p := &positions[r.Partition]
 	recent := s.nowMs+positionAgeMs-p.expiresMs.Load() < shortRetentionMs
 	if recent && p.session.Load() != s.id && p.offset.Load() < r.NextOffset {
 		return // of several consumers with one identity, the slowest determines the lag
 	}
+
 	p.session.Store(s.id)
 	p.offset.Store(r.NextOffset)
 	p.leaderEpoch.Store(r.LeaderEpoch)

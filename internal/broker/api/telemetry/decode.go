@@ -52,6 +52,7 @@ func decode(codec batch.Codec, payload []byte, maxBytes int, requested func(stri
 	if payload, err = batch.Decompress(codec, payload, int64(maxBytes)); err != nil {
 		return nil, 0, err
 	}
+
 	var data otlp.MetricsData
 	budget := maxElements
 	if err := checkStructure(payload, data.ProtoReflect().Descriptor(), maxDepth, &budget); err != nil {
@@ -60,6 +61,7 @@ func decode(codec batch.Codec, payload []byte, maxBytes int, requested func(stri
 	if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(payload, &data); err != nil {
 		return nil, 0, err
 	}
+
 	var c converter
 	for _, resource := range data.GetResourceMetrics() {
 		c.resource = resource.GetResource().GetAttributes()
@@ -74,7 +76,8 @@ func decode(codec batch.Codec, payload []byte, maxBytes int, requested func(stri
 	return c.points, c.dropped, nil
 }
 
-// checkStructure counts the elements of an encoded message against budget, without allocating memory.
+// checkStructure counts the elements of an encoded message against budget, without allocating memory. depth is the number of levels that
+// may still be nested in the message.
 func checkStructure(b []byte, message protoreflect.MessageDescriptor, depth int, budget *int) error {
 	for len(b) > 0 {
 		number, kind, n := protowire.ConsumeTag(b)
@@ -84,19 +87,22 @@ func checkStructure(b []byte, message protoreflect.MessageDescriptor, depth int,
 		if kind == protowire.StartGroupType {
 			return errors.New("the payload contains a Protobuf group, which OpenTelemetry does not use")
 		}
+
 		b = b[n:]
 		if n = protowire.ConsumeFieldValue(number, kind, b); n < 0 {
 			return protowire.ParseError(n)
 		}
 		value := b[:n]
 		b = b[n:]
+
 		field := message.Fields().ByNumber(number)
 		if field == nil || (!field.IsList() && field.Message() == nil) {
-			continue
+			continue // unknown fields are discarded, and single scalars are not elements
 		}
 		if *budget--; *budget < 0 || depth == 0 {
 			return errTooComplex
 		}
+
 		if kind != protowire.BytesType {
 			continue
 		}
@@ -107,6 +113,7 @@ func checkStructure(b []byte, message protoreflect.MessageDescriptor, depth int,
 			return err
 		}
 	}
+
 	if *budget < 0 {
 		return errTooComplex
 	}
@@ -120,6 +127,7 @@ type converter struct {
 	dropped  int
 }
 
+// addMetric adds the data points of a metric. Of a histogram, only the count and the sum are kept.
 func (c *converter) addMetric(m *otlp.Metric) {
 	name := m.GetName()
 	for _, p := range m.GetGauge().GetDataPoints() {
@@ -165,15 +173,18 @@ func (c *converter) add(metric, suffix string, kind pointKind, value float64, at
 	if math.IsNaN(value) || math.IsInf(value, 0) {
 		return // the Java client reports these for an average or a maximum without samples
 	}
+
 	if len(c.points) >= maxInstanceSeries || metric == "" || len(metric) > maxNameBytes || (suffix != "" && value < 0) {
 		c.dropped++
 		return
 	}
+
 	labels, ok := convertLabels(attributes, c.resource)
 	if !ok {
 		c.dropped++
 		return
 	}
+
 	p := point{metric: metric, name: seriesName(metric, suffix), labels: labels, kind: kind, value: value}
 	p.key = seriesKey(p.name, labels)
 	c.points = append(c.points, p)

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// usage returns the size of the store, for the broker's own metrics.
 func (m *Manager) usage() metrics.ClientTelemetryUsage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -19,10 +20,12 @@ func (m *Manager) usage() metrics.ClientTelemetryUsage {
 	return metrics.ClientTelemetryUsage{Instances: len(m.store.instances), Series: m.store.series}
 }
 
+// allSeries returns a copy of all series, for a scrape.
 func (m *Manager) allSeries() []metrics.ClientSeries {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.store.expireIfDue(m.o.NowMs())
+
 	all := make([]metrics.ClientSeries, 0, m.store.series)
 	for _, in := range m.store.instances {
 		for _, s := range in.series {
@@ -37,6 +40,7 @@ func (m *Manager) Clients(q adminapi.TelemetryQuery) adminapi.TelemetryClients {
 	search := strings.ToLower(q.Search)
 	found := func(l metrics.Label) bool { return strings.Contains(strings.ToLower(l.Value), search) }
 	var all []adminapi.TelemetryClient
+
 	m.mu.Lock()
 	m.store.expireIfDue(m.o.NowMs())
 	for _, in := range m.store.instances {
@@ -45,6 +49,7 @@ func (m *Manager) Clients(q adminapi.TelemetryQuery) adminapi.TelemetryClients {
 		}
 	}
 	m.mu.Unlock()
+
 	slices.SortFunc(all, func(a, b adminapi.TelemetryClient) int {
 		return cmp.Or(cmp.Compare(b.PushedMs, a.PushedMs), cmp.Compare(a.InstanceID, b.InstanceID))
 	})
@@ -70,6 +75,7 @@ func (m *Manager) Series(of adminapi.TelemetryInstance) adminapi.TelemetrySeries
 	var result adminapi.TelemetrySeries
 	address, _ := netip.ParseAddr(of.Address) // the zero address stands for itself
 	id, err := wire.ParseUUID(of.InstanceID)
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.store.expireIfDue(m.o.NowMs())
@@ -77,6 +83,7 @@ func (m *Manager) Series(of adminapi.TelemetryInstance) adminapi.TelemetrySeries
 	if in == nil || err != nil {
 		return result
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(in.series)) {
 		s := in.series[key]
 		v := adminapi.TelemetryValue{Metric: s.metric, Name: s.name, Value: s.value, Labels: map[string]string{}}

@@ -91,7 +91,7 @@ type exchange struct {
 
 func newExchange() exchange { return exchange{lastGetMs: never, lastPushMs: never} }
 
-// instance returns the up-to-date state of a client instance, which it creates if necessary.
+// instance returns the up-to-date state of a client instance, which it creates if necessary. The caller must hold m.mu.
 func (m *Manager) instance(s *Session, c *Client, id wire.UUID, nowMs int64) *instance {
 	m.refreshSubscriptions()
 	m.store.expireIfDue(nowMs)
@@ -99,15 +99,18 @@ func (m *Manager) instance(s *Session, c *Client, id wire.UUID, nowMs int64) *in
 		m.lastSession++
 		s.id = m.lastSession
 	}
+
 	key := instanceKey{strings.ToValidUTF8(c.Principal.String(), "\uFFFD"), c.Address.Addr().Unmap().WithZone(""), id}
 	in := m.store.instances[key]
 	switch {
 	case in != nil:
-	case s.current != nil && s.current.key == key:
+	case s.current != nil && s.current.key == key: // it is not in the store, so only its connection knows it
 		in = s.current
 	default:
 		in = &instance{key: key, version: noVersion}
 	}
+
+	// The exchange starts over if the instance is new or was reset, or the subscriptions have changed.
 	if in.version != m.version {
 		in.version = m.version
 		in.assignment = m.assign(c, id)
@@ -115,6 +118,7 @@ func (m *Manager) instance(s *Session, c *Client, id wire.UUID, nowMs int64) *in
 		in.origin = s.id
 		m.store.dropUnrequested(in)
 	}
+
 	s.current, in.session, in.seenMs = in, s.id, nowMs
 	m.store.touch(in, c)
 	return in
@@ -126,6 +130,7 @@ func (m *Manager) Disconnected(s *Session) {
 	if s.current == nil {
 		return
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	in := s.current
@@ -148,16 +153,19 @@ func (m *Manager) GetSubscriptions(
 	if id.IsZero() {
 		id = m.o.NewUUID()
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	nowMs := m.o.NowMs()
 	in := m.instance(s, c, id, nowMs)
+
 	switch {
 	case nowMs-max(in.lastGetMs, in.lastPushMs) >= int64(in.assignment.intervalMs):
 		in.lastGetMs = nowMs
 	case in.lastError != wire.UnknownSubscriptionId && in.lastError != wire.UnsupportedCompressionType:
 		return &wire.GetTelemetrySubscriptionsResponse{ErrorCode: wire.ThrottlingQuotaExceeded}
 	}
+
 	in.lastError = wire.None
 	return &wire.GetTelemetrySubscriptionsResponse{
 		ClientInstanceId: id, SubscriptionId: in.assignment.id, RequestedMetrics: in.assignment.prefixesFor(c),
@@ -185,6 +193,7 @@ func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wi
 	if id := req.ClientInstanceId; id.IsZero() || id == (wire.UUID{15: 1}) { // Kafka's reserved IDs
 		return wire.InvalidRequest
 	}
+
 	m.mu.Lock()
 	nowMs := m.o.NowMs()
 	in := m.instance(s, c, req.ClientInstanceId, nowMs)
@@ -208,6 +217,7 @@ func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wi
 		}
 		return wire.InvalidRecord
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	dropped += m.store.update(in, points, nowMs)
@@ -216,17 +226,20 @@ func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wi
 	return wire.None
 }
 
-// admitPush validates a push in the order of Kafka's ClientMetricsManager.
+// admitPush validates a push in the order of Kafka's ClientMetricsManager. A push that is on time starts the next interval, even if it is
+// then rejected.
 func (m *Manager) admitPush(in *instance, req *wire.PushTelemetryRequest, nowMs int64) wire.ErrorCode {
 	if in.terminating {
 		return wire.InvalidRequest
 	}
+
 	// The first push after GetTelemetrySubscriptions may be early, because clients add jitter to it.
 	if in.lastGetMs > in.lastPushMs || nowMs-in.lastPushMs >= int64(in.assignment.intervalMs) {
 		in.lastPushMs = nowMs
 	} else if !req.Terminating {
 		return wire.ThrottlingQuotaExceeded
 	}
+
 	switch {
 	case req.SubscriptionId != in.assignment.id:
 		return wire.UnknownSubscriptionId

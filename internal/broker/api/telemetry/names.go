@@ -39,7 +39,8 @@ func sanitize(name string) string {
 	}, name)
 }
 
-// labelName returns the Prometheus name of an attribute. As Prometheus does, it adds exported_ to names that are taken.
+// labelName returns the Prometheus name of an attribute, which must not be empty. As Prometheus does, it adds exported_ to names that
+// are taken.
 func labelName(attribute string) string {
 	name := sanitize(attribute)
 	switch name {
@@ -47,6 +48,7 @@ func labelName(attribute string) string {
 		"instance", "job", "le", "quantile":
 		return "exported_" + name
 	}
+	// A label name cannot begin with a digit, and Prometheus reserves those that begin with two underscores.
 	if name[0] == '_' || name[0] <= '9' {
 		return "exported_" + name
 	}
@@ -59,6 +61,7 @@ func convertLabels(own, resource []*otlpcommon.KeyValue) ([]metrics.Label, bool)
 	if len(own)+len(resource) > maxLabels {
 		return nil, false
 	}
+
 	labels := make([]metrics.Label, 0, len(own)+len(resource))
 	for _, attribute := range slices.Concat(own, resource) {
 		key, value := attribute.GetKey(), labelValue(attribute.GetValue())
@@ -69,6 +72,7 @@ func convertLabels(own, resource []*otlpcommon.KeyValue) ([]metrics.Label, bool)
 			labels = append(labels, metrics.Label{Name: labelName(key), Value: value})
 		}
 	}
+
 	slices.SortStableFunc(labels, func(a, b metrics.Label) int { return strings.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(labels, func(a, b metrics.Label) bool { return a.Name == b.Name }), true
 }

@@ -39,7 +39,7 @@ type instance struct {
 	exchange
 	origin  sessionID // the connection on which the exchange began
 	session sessionID // the connection that it last used, or noSession if that has closed
-	seenMs  int64
+	seenMs  int64     // time of its last request
 
 	account *account
 	element *list.Element   // in account.instances
@@ -101,6 +101,7 @@ func (s *store) touch(in *instance, c *Client) {
 	if len(in.assignment.prefixes) == 0 {
 		return
 	}
+
 	name := in.key.principal
 	if c.Principal.Is(auth.Anonymous) {
 		name = auth.AddressKey(in.key.address)
@@ -109,6 +110,7 @@ func (s *store) touch(in *instance, c *Client) {
 	if a == nil {
 		a = &account{name: name}
 	}
+
 	in.labels = clientLabels(in.key, c)
 	if !s.reserve(a, 2*in.units("")) {
 		return
@@ -127,12 +129,14 @@ func (s *store) reserve(a *account, units int) bool {
 				victim = other
 			}
 		}
+
 		oldest := victim.instances.Front()
 		if oldest == nil || (victim == a && oldest.Value.(*instance).session != noSession) {
 			return false
 		}
 		s.remove(oldest.Value.(*instance))
 	}
+
 	s.charge(a, units)
 	return true
 }
@@ -142,10 +146,12 @@ func (s *store) charge(a *account, units int) {
 	s.units += units
 }
 
+// remove removes an instance and its series from the store. Its Session may still refer to it.
 func (s *store) remove(in *instance) {
 	for key := range in.series {
 		s.removeSeries(in, key)
 	}
+
 	a := in.account
 	s.charge(a, -2*in.units(""))
 	a.instances.Remove(in.element)
@@ -162,6 +168,7 @@ func (s *store) removeSeries(in *instance, key string) {
 	s.series--
 }
 
+// disconnected removes an instance whose connection has closed if it has no series, and otherwise makes it the first to be evicted.
 func (s *store) disconnected(in *instance) {
 	switch {
 	case in.account == nil:
@@ -190,6 +197,8 @@ func (s *store) update(in *instance, points []point, nowMs int64) (dropped int) 
 	if in.account == nil || in.session == noSession { // evicted, or taken over by a connection that has closed since
 		return len(points)
 	}
+
+	// Gauges are removed first, so that their units are available to new series.
 	pushed := make(map[string]bool, len(points))
 	for i := range points {
 		pushed[points[i].key] = true
@@ -199,7 +208,8 @@ func (s *store) update(in *instance, points []point, nowMs int64) (dropped int) 
 			s.removeSeries(in, key)
 		}
 	}
-	full := false
+
+	full := false // once a series has not fit, no further ones are added
 	for _, p := range points {
 		ser := in.series[p.key]
 		if ser == nil {
@@ -211,6 +221,7 @@ func (s *store) update(in *instance, points []point, nowMs int64) (dropped int) 
 			ser.value, in.series[p.key] = 0, ser
 			s.series++
 		}
+
 		if p.kind == delta {
 			p.value += ser.value
 		}
@@ -228,6 +239,7 @@ func (s *store) expireIfDue(nowMs int64) {
 	if nowMs-s.checkedMs < expiryCheckMs {
 		return
 	}
+
 	s.checkedMs = nowMs
 	for _, in := range s.instances {
 		oldestMs := nowMs - in.retentionMs()

@@ -47,7 +47,7 @@ func (c *Client) attribute(selector string, instanceID wire.UUID) string {
 		return orUnknown(c.SoftwareVersion)
 	case "client_source_address":
 		return javaAddress(c.Address.Addr().Unmap())
-	default:
+	default: // client_source_port
 		return strconv.Itoa(int(c.Address.Port()))
 	}
 }
@@ -80,6 +80,7 @@ type subscription struct {
 	invalid    bool                      // a pattern cannot be compiled, so no client matches
 }
 
+// parseSubscription parses the configs of a subscription. An invalid interval is replaced by the default.
 func (m *Manager) parseSubscription(name string, configs map[string]string) *subscription {
 	s := &subscription{
 		configs: configs, prefixes: config.SplitList(configs["metrics"]), intervalMs: defaultIntervalMs,
@@ -88,6 +89,7 @@ func (m *Manager) parseSubscription(name string, configs map[string]string) *sub
 	if n, err := strconv.ParseInt(strings.TrimSpace(configs["interval.ms"]), 10, 32); err == nil {
 		s.intervalMs = int32(n)
 	}
+
 	for _, entry := range config.SplitList(configs["match"]) {
 		selector, expr, ok := config.SplitClientMatch(entry)
 		re, err := pattern.Compile("^(?:" + expr + ")$")
@@ -123,6 +125,8 @@ func (m *Manager) refreshSubscriptions() {
 			m.version++
 		}
 	}
+
+	// Every subscription in the image is now in the map, so any surplus has been deleted.
 	if count < len(m.subscriptions) {
 		maps.DeleteFunc(m.subscriptions, func(name string, _ *subscription) bool {
 			return image.Config(metadata.ClientMetricsResource, name) == nil
@@ -139,6 +143,7 @@ type assignment struct {
 	intervalMs int32
 }
 
+// assign combines the subscriptions that match a client instance: it gets all their metrics, at the shortest of their intervals.
 func (m *Manager) assign(c *Client, instanceID wire.UUID) assignment {
 	a := assignment{intervalMs: defaultIntervalMs}
 	for _, s := range m.subscriptions {
@@ -147,11 +152,13 @@ func (m *Manager) assign(c *Client, instanceID wire.UUID) assignment {
 			a.intervalMs = min(a.intervalMs, s.intervalMs)
 		}
 	}
+
 	if slices.Contains(a.prefixes, allMetrics) {
 		a.prefixes = []string{allMetrics}
 	}
 	slices.Sort(a.prefixes)
 	a.prefixes = slices.Compact(a.prefixes)
+
 	content := binary.BigEndian.AppendUint32(instanceID[:], uint32(a.intervalMs))
 	a.id = int32(crc32.ChecksumIEEE(append(content, strings.Join(a.prefixes, ",")...)))
 	return a
