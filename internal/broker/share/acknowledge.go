@@ -37,25 +37,25 @@ var (
 
 // acknowledge applies a member's acknowledgements atomically. Only the member that has acquired a record may
 // acknowledge it, and only once. Acknowledgements below the start offset are ignored. renewedMs is the deadline of renewed locks.
-func (r *records) acknowledge(m *member, results []result, nowMs, renewedMs int64, p policy) error {
-	for _, q := range results {
-		if err := r.check(m, q, nowMs); err != nil {
+func (r *records) acknowledge(owner *member, acks []result, nowMs, renewedMs int64, rules policy) error {
+	for _, ack := range acks {
+		if err := r.check(owner, ack, nowMs); err != nil {
 			return err
 		}
 	}
 
-	for _, q := range results {
-		r.change(q.first, q.last, func(s *offsetRange) {
-			if q.kind != renew {
+	for _, ack := range acks {
+		r.change(ack.first, ack.last, func(s *offsetRange) {
+			if ack.kind != renew {
 				s.owner = nil
 			}
-			switch q.kind {
+			switch ack.kind {
 			case accept:
 				s.state, s.deadlineMs, s.unwritten = acknowledged, 0, true
 			case release:
-				r.retry(s, nowMs, p)
+				r.retry(s, nowMs, rules)
 			case reject:
-				p.reject(s)
+				rules.reject(s)
 				s.rejected = true
 				r.countIfDropped(s)
 			case gap:
@@ -70,24 +70,24 @@ func (r *records) acknowledge(m *member, results []result, nowMs, renewedMs int6
 }
 
 // check returns an error if the member may not acknowledge the records.
-func (r *records) check(m *member, q result, nowMs int64) error {
+func (r *records) check(owner *member, ack result, nowMs int64) error {
 	switch {
-	case q.last < r.start:
+	case ack.last < r.start:
 		return nil
 	case r.start == r.end:
 		return errNothingAcquired
-	case q.first >= r.end:
+	case ack.first >= r.end:
 		return errFirstOffsetNotFetched
-	case q.last >= r.end:
+	case ack.last >= r.end:
 		return errLastOffsetNotFetched
 	}
 
-	for i := r.find(q.first); i < len(r.ranges) && r.ranges[i].first <= q.last; i++ {
+	for i := r.find(ack.first); i < len(r.ranges) && r.ranges[i].first <= ack.last; i++ {
 		// A lock is expired once its deadline has passed, even if the timer has not fired yet.
 		switch s := &r.ranges[i]; {
 		case s.state != acquired || nowMs >= s.deadlineMs:
 			return errNotAcquired
-		case s.owner != m:
+		case s.owner != owner:
 			return errNotOwner
 		}
 	}

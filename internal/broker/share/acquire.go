@@ -30,8 +30,8 @@ type acquireLimits struct {
 }
 
 // endsRange reports whether a range of acquired records has reached the batch size.
-func (p *acquireLimits) endsRange(r Acquired) bool {
-	return !p.strict && p.batchSize > 0 && r.Last-r.First+1 >= p.batchSize
+func (l *acquireLimits) endsRange(r Acquired) bool {
+	return !l.strict && l.batchSize > 0 && r.Last-r.First+1 >= l.batchSize
 }
 
 // Acquired is a contiguous range of records that a member has acquired.
@@ -56,19 +56,19 @@ type acquirer struct {
 }
 
 // acquire returns an acquirer for a member that starts at offset from.
-func (r *records) acquire(m *member, from int64, want acquireLimits, p policy) acquirer {
-	return acquirer{r: r, owner: m, p: p, limits: want, seen: from}
+func (r *records) acquire(m *member, from int64, limits acquireLimits, p policy) acquirer {
+	return acquirer{r: r, owner: m, p: p, limits: limits, seen: from}
 }
 
 // batch acquires the available records of a batch and reports whether there were any.
-func (a *acquirer) batch(b batchSpan) bool {
+func (a *acquirer) batch(span batchSpan) bool {
 	r := a.r
 	// Archive any gap before the batch; compaction has removed those offsets.
-	a.archive(a.seen, b.first-1)
-	a.seen = max(a.seen, b.last+1)
+	a.archive(a.seen, span.first-1)
+	a.seen = max(a.seen, span.last+1)
 
-	if b.skipped || (b.marker && r.wasDelivered(b.first)) {
-		a.archive(b.first, b.last)
+	if span.skipped || (span.marker && r.wasDelivered(span.first)) {
+		a.archive(span.first, span.last)
 		return false
 	}
 	if a.taken >= a.limits.records {
@@ -77,24 +77,24 @@ func (a *acquirer) batch(b batchSpan) bool {
 	}
 
 	// Offsets beyond the in-flight window get no range, so the loop cannot acquire them.
-	r.extend(min(b.last+1, r.start+a.limits.locks))
+	r.extend(min(span.last+1, r.start+a.limits.locks))
 	before := a.taken
-	for i := r.find(b.first); i < len(r.ranges) && r.ranges[i].first <= b.last && !a.full; i++ {
+	for i := r.find(span.first); i < len(r.ranges) && r.ranges[i].first <= span.last && !a.full; i++ {
 		s := &r.ranges[i]
 		if s.state != available {
 			continue
 		}
 
 		allowed, reduced := a.allowance(s)
-		first, last := max(s.first, b.first), min(s.last, b.last)
+		first, last := max(s.first, span.first), min(s.last, span.last)
 		last = min(last, first+allowed-1)
 		if last < first {
 			a.full = true
 			break
 		}
 
-		i = a.take(first, last, first == b.first) // take may split the range, which shifts the indexes
-		a.full = reduced                          // as in Kafka, a throttled redelivery includes no other records
+		i = a.take(first, last, first == span.first) // take may split the range, which shifts the indexes
+		a.full = reduced                             // as in Kafka, a throttled redelivery includes no other records
 	}
 	return a.taken > before
 }
@@ -139,11 +139,11 @@ func (a *acquirer) allowance(s *offsetRange) (records int64, reduced bool) {
 	}
 
 	if half := max(a.p.deliveries+1, 4) / 2; s.count >= half && a.p.deliveries > 2 {
-		acquireLimits := int64(1)
+		throttled := int64(1)
 		if s.count+1 < a.p.deliveries {
-			acquireLimits = max(int64(s.firstDeliverySize)>>(s.count-half+1), 1)
+			throttled = max(int64(s.firstDeliverySize)>>(s.count-half+1), 1)
 		}
-		records, reduced = min(records, acquireLimits), true
+		records, reduced = min(records, throttled), true
 	}
 	return records - a.taken, reduced
 }
@@ -153,18 +153,18 @@ func (a *acquirer) allowance(s *offsetRange) (records int64, reduced bool) {
 func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	i := a.r.cut(first)
 	a.r.cut(last + 1)
-	s := &a.r.ranges[i]
+	taken := &a.r.ranges[i]
 
-	s.state, s.owner, s.deadlineMs = acquired, a.owner, a.limits.deadlineMs
-	s.count++
-	a.r.deadlineMs = min(a.r.deadlineMs, s.deadlineMs)
+	taken.state, taken.owner, taken.deadlineMs = acquired, a.owner, a.limits.deadlineMs
+	taken.count++
+	a.r.deadlineMs = min(a.r.deadlineMs, taken.deadlineMs)
 	a.taken += last - first + 1
 
-	if n := len(a.acquired); n > 0 && a.acquired[n-1].Last+1 == first && a.acquired[n-1].Count == s.count &&
+	if n := len(a.acquired); n > 0 && a.acquired[n-1].Last+1 == first && a.acquired[n-1].Count == taken.count &&
 		!(beginsBatch && a.limits.endsRange(a.acquired[n-1])) {
 		a.acquired[n-1].Last = last
 	} else {
-		a.acquired = append(a.acquired, Acquired{first, last, s.count})
+		a.acquired = append(a.acquired, Acquired{first, last, taken.count})
 	}
 	return i
 }
@@ -174,11 +174,11 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 func (a *acquirer) done() []Acquired {
 	r := a.r
 	r.compact()
-	for _, g := range a.acquired {
-		if g.Count > 1 {
+	for _, delivery := range a.acquired {
+		if delivery.Count > 1 {
 			continue
 		}
-		if i := r.find(g.First); i < len(r.ranges) && r.ranges[i].first <= g.First && r.ranges[i].owner == a.owner {
+		if i := r.find(delivery.First); i < len(r.ranges) && r.ranges[i].first <= delivery.First && r.ranges[i].owner == a.owner {
 			s := &r.ranges[i]
 			s.firstDeliverySize = int32(min(s.last-s.first+1, math.MaxInt32))
 		}

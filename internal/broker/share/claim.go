@@ -25,70 +25,70 @@ type claim struct {
 
 // claim reads the batches that a member could acquire. ok is false if there are none or if another fetch holds the
 // claim. A returned error is reported to the member and does not close the partition.
-func (p *partition) claim(f *fetchState, maxBytes int) (c claim, ok bool, reason error) {
+func (p *partition) claim(fetch *fetchState, maxBytes int) (none claim, ok bool, reason error) {
 	log := p.source.Log()
 	log.AwaitDescriptors()
-	epoch, start, end, err := p.source.Readable(f.c.CommittedOnly)
+	epoch, start, end, err := p.source.Readable(fetch.c.CommittedOnly)
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
 	case p.closed != nil:
-		return c, false, nil
+		return none, false, nil
 	case err != nil && epoch == p.epoch:
-		return c, false, err // this broker may still be the leader, so keep the acquisition locks
+		return none, false, err // this broker may still be the leader, so keep the acquisition locks
 	case err != nil:
 		p.closeLocked(err)
-		return c, false, nil
+		return none, false, nil
 	case epoch != p.epoch:
 		p.closeLocked(errStateReset)
-		return c, false, nil
+		return none, false, nil
 	case p.r == nil || p.checking || p.stalled: // the state is loading, being verified, or cannot be written
-		return c, false, nil
+		return none, false, nil
 	case p.reading:
 		p.contended = true
-		return c, false, nil
+		return none, false, nil
 	}
 
 	p.r.startAt(start)
 	p.noteFailuresLocked()
-	if f.c.DelayMs != p.delay.ms {
+	if fetch.c.DelayMs != p.delay.ms {
 		p.reconfigureLocked()
 	}
 	p.noticeLocked()
 
-	from, ok := p.r.next(p.r.window(f.c))
+	from, ok := p.r.next(p.r.window(fetch.c))
 	if !ok || from >= end || p.blockedLocked(from) {
-		return c, false, nil
+		return none, false, nil
 	}
 
 	// The mutex is released for the read, so the partition may be closed afterwards.
 	p.reading = true
 	p.mu.Unlock()
-	records, aborted, err := p.source.Read(from, maxBytes, end, f.c.CommittedOnly)
+	records, aborted, err := p.source.Read(from, maxBytes, end, fetch.c.CommittedOnly)
 	p.mu.Lock()
 	if err != nil {
-		p.unclaimLocked(&f.waiter, false)
+		p.unclaimLocked(&fetch.waiter, false)
 		switch {
 		case errors.Is(err, wire.CorruptMessage), errors.Is(err, errRemoteStorage):
-			return c, false, err // the members keep their locks
+			return none, false, err // the members keep their locks
 		case !errors.Is(err, errDownloading): // after a download, onLogChanged wakes a fetch
 			p.closeLocked(err)
 		}
-		return c, false, nil
+		return none, false, nil
 	}
 
 	if records.Len() == 0 && p.closed == nil {
 		// Compaction has removed all remaining records before the end offset.
-		a := p.r.acquire(f.s.m, from, acquireLimits{locks: p.r.window(f.c)}, policy{})
-		a.archive(from, end-1)
-		a.done()
+		acquisition := p.r.acquire(fetch.s.m, from, acquireLimits{locks: p.r.window(fetch.c)}, policy{})
+		acquisition.archive(from, end-1)
+		acquisition.done()
 	}
 
 	if records.Len() == 0 || p.closed != nil {
 		records.Release()
-		p.unclaimLocked(&f.waiter, false)
-		return c, false, nil
+		p.unclaimLocked(&fetch.waiter, false)
+		return none, false, nil
 	}
 
 	log.Park(&records, commitlog.ClientReader) // the fetch keeps the records while it reads other partitions and waits for the confirmation
@@ -108,9 +108,9 @@ func (p *partition) unclaimLocked(w *waiter, more bool) {
 
 	// A fetch that found the partition claimed has not looked for records, so one is woken even if none are known to remain.
 	if missed {
-		for _, x := range p.waiting {
-			if x != w {
-				x.wake()
+		for _, other := range p.waiting {
+			if other != w {
+				other.wake()
 				return
 			}
 		}
@@ -129,15 +129,15 @@ type span struct {
 
 // take acquires records from a claim for the member and releases the claim. It reports whether any records were
 // acquired.
-func (f *fetchState) take(c *claim) bool {
-	p := c.p
-	headers := reader{batches: c.records.Batches(), aborted: c.aborted}
+func (f *fetchState) take(claimed *claim) bool {
+	p := claimed.p
+	headers := reader{batches: claimed.records.Batches(), aborted: claimed.aborted}
 	defer headers.batches.Close()
 
 	var (
-		a        acquirer
-		from, to = -1, 0 // byte range of the batches to send; from is negative until a record is acquired
-		rest     bool    // there are records left in the log
+		acquisition  acquirer
+		from, to     = -1, 0 // byte range of the batches to send; from is negative until a record is acquired
+		stoppedEarly bool    // there are records left in the log
 	)
 	// The headers are read in rounds, because reading them is I/O, during which the mutex must not be held.
 	for done := f.records <= 0 || f.bytes <= 0; !done; {
@@ -151,55 +151,55 @@ func (f *fetchState) take(c *claim) bool {
 			break
 		}
 
-		if a.r == nil {
+		if acquisition.r == nil {
 			now := p.l.nowMs()
 			// The lock must outlast the wait for the confirmation, or it could use up delivery attempts. startLocks shortens it.
 			deadlineMs := now + ackTimeout.Milliseconds() + f.c.LockMs
-			a = p.r.acquire(f.s.m, c.from, acquireLimits{
+			acquisition = p.r.acquire(f.s.m, claimed.from, acquireLimits{
 				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: deadlineMs, nowMs: now,
 			}, f.c.policy())
 		}
-		a.limits.locks = p.r.window(f.c)
+		acquisition.limits.locks = p.r.window(f.c)
 
 		for i := 0; i < len(spans) && !done; i++ {
-			b := &spans[i]
+			span := &spans[i]
 			// Delivery stops at the first batch that is not due, unless it has nothing left to deliver.
-			if p.delay.ms > 0 && p.remainingLocked(&b.batchSpan) > 0 && p.r.offered(b.first, b.last+1) > 0 {
-				a.archive(a.seen, b.first-1)
-				p.delay.blocker = new(b.batchSpan)
+			if p.delay.ms > 0 && p.remainingLocked(&span.batchSpan) > 0 && p.r.offered(span.first, span.last+1) > 0 {
+				acquisition.archive(acquisition.seen, span.first-1)
+				p.delay.blocker = new(span.batchSpan)
 				done = true
 				break
 			}
-			switch taken := a.batch(b.batchSpan); {
+			switch taken := acquisition.batch(span.batchSpan); {
 			case taken && from < 0:
-				from, to = b.from, b.to
+				from, to = span.from, span.to
 			case taken:
-				to = b.to
-			case from >= 0 && !b.skipped && !b.marker:
-				done, rest = true, true // do not send batches that other members have acquired
+				to = span.to
+			case from >= 0 && !span.skipped && !span.marker:
+				done, stoppedEarly = true, true // do not send batches that other members have acquired
 			}
-			done = done || a.full
+			done = done || acquisition.full
 		}
 
-		a.done()
+		acquisition.done()
 		p.setAlarmLocked()
 		p.mu.Unlock()
 	}
 
 	if from < 0 {
-		c.records.Release()
+		claimed.records.Release()
 	} else {
-		c.records.Cut(from, to)
-		c.records.OmitEmptyBatches()
-		p.source.Sent(c.records.Len())
+		claimed.records.Cut(from, to)
+		claimed.records.OmitEmptyBatches()
+		p.source.Sent(claimed.records.Len())
 		out := f.out.part(p.key.topic, p.key.number)
-		out.Records, out.Acquired, out.source = c.records, a.acquired, p.source
+		out.Records, out.Acquired, out.source = claimed.records, acquisition.acquired, p.source
 		f.confirmations = append(f.confirmations, p.confirm(f.since))
-		f.records, f.bytes = f.records-a.taken, f.bytes-c.records.Len()
+		f.records, f.bytes = f.records-acquisition.taken, f.bytes-claimed.records.Len()
 	}
 
 	// The next fetch is woken if this one may have left records behind.
-	p.unclaim(&f.waiter, rest || a.full || a.r == nil || c.records.NextOffset < c.end)
+	p.unclaim(&f.waiter, stoppedEarly || acquisition.full || acquisition.r == nil || claimed.records.NextOffset < claimed.end)
 	return from >= 0
 }
 
@@ -213,7 +213,7 @@ type reader struct {
 // read returns the next batches, which contain approximately the given number of records.
 func (r *reader) read(records int64) (spans []span, err error) {
 	for n := int64(0); n < records; {
-		h, end, err := r.batches.Next()
+		header, end, err := r.batches.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
@@ -221,10 +221,10 @@ func (r *reader) read(records int64) (spans []span, err error) {
 			return nil, err
 		}
 
-		skipped := h.Count == 0 || (!h.IsControl() && r.isAborted(&h))
-		b := batchSpan{h.BaseOffset, h.LastOffset(), skipped, h.IsControl(), h.MaxTimestamp}
+		skipped := header.Count == 0 || (!header.IsControl() && r.isAborted(&header))
+		b := batchSpan{header.BaseOffset, header.LastOffset(), skipped, header.IsControl(), header.MaxTimestamp}
 		spans = append(spans, span{b, r.at, end})
-		n += int64(h.LastOffsetDelta) + 1
+		n += int64(header.LastOffsetDelta) + 1
 		r.at = end
 	}
 	return spans, nil

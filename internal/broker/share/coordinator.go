@@ -48,17 +48,17 @@ type Coordinator struct {
 }
 
 // New returns a Coordinator that leads no partition yet.
-func New(o Options) *Coordinator {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+func New(opts Options) *Coordinator {
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
 
-	c := &Coordinator{o: o}
+	c := &Coordinator{o: opts}
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
-		Runtime: o.Runtime, Count: o.Partitions, CommitTimeoutMs: o.Config.WriteTimeoutMs,
+		Runtime: opts.Runtime, Count: opts.Partitions, CommitTimeoutMs: opts.Config.WriteTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o) },
 		LoadFailed: func(number, epoch int32, err error) {
-			o.Log.Error("Failed to load share partition state; it remains unavailable", "topic", metadata.ShareStateTopic,
+			opts.Log.Error("Failed to load share partition state; it remains unavailable", "topic", metadata.ShareStateTopic,
 				"partition", number, "epoch", epoch, "err", err)
 		},
 	})
@@ -103,49 +103,49 @@ func (c *Coordinator) Close() { c.partitions.Close() }
 
 // Initialize creates the state of share partitions, or resets it if the state epoch is higher
 // (InitializeShareGroupState, version 0).
-func (c *Coordinator) Initialize(q *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
-	return initializeResponse(c.run(q.GroupId, initializeItems(q), (*machine).initialize))
+func (c *Coordinator) Initialize(req *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
+	return initializeResponse(c.run(req.GroupId, initializeItems(req), (*machine).initialize))
 }
 
 // Read returns the state of share partitions to their leader and fences writes from earlier leaders
 // (ReadShareGroupState, version 0).
-func (c *Coordinator) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
-	return readResponse(c.run(q.GroupId, readItems(q), (*machine).read))
+func (c *Coordinator) Read(req *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
+	return readResponse(c.run(req.GroupId, readItems(req), (*machine).read))
 }
 
 // Write stores the delivery state of records (WriteShareGroupState, versions 0–1; version 1 adds
 // DeliveryCompleteCount).
-func (c *Coordinator) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse {
-	return writeResponse(c.run(q.GroupId, writeItems(q), (*machine).write))
+func (c *Coordinator) Write(req *wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse {
+	return writeResponse(c.run(req.GroupId, writeItems(req), (*machine).write))
 }
 
 // Delete deletes the state of share partitions (DeleteShareGroupState, version 0).
-func (c *Coordinator) Delete(q *wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse {
-	return deleteResponse(c.run(q.GroupId, deleteItems(q), (*machine).delete))
+func (c *Coordinator) Delete(req *wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse {
+	return deleteResponse(c.run(req.GroupId, deleteItems(req), (*machine).delete))
 }
 
 // ReadSummary returns the start offsets of share partitions, without per-record state (ReadShareGroupStateSummary,
 // versions 0–1; version 1 adds DeliveryCompleteCount).
-func (c *Coordinator) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
-	return summaryResponse(c.run(q.GroupId, summaryItems(q), (*machine).summary))
+func (c *Coordinator) ReadSummary(req *wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
+	return summaryResponse(c.run(req.GroupId, summaryItems(req), (*machine).summary))
 }
 
 // run processes each item on the loop of its partition and returns the results once they are committed.
-func (c *Coordinator) run(group string, items []item, decide func(m *machine, t *shard.Operation, k stateKey, it *item) item) []item {
+func (c *Coordinator) run(group string, items []item, decide func(m *machine, op *shard.Operation, key stateKey, it *item) item) []item {
 	// All items are started before the first wait, so that their commits overlap.
-	waits := make([]*shard.Reply[item], len(items))
+	replies := make([]*shard.Reply[item], len(items))
 	for i := range items {
 		it := &items[i]
-		k := stateKey{group, it.topic, it.partition}
-		waits[i] = shard.Start(c.partitions, KeyOf(group, it.topic, it.partition), func(m *machine, t *shard.Operation, r *shard.Reply[item]) {
-			r.Value = decide(m, t, k, it)
-			t.Respond(r)
+		key := stateKey{group, it.topic, it.partition}
+		replies[i] = shard.Start(c.partitions, KeyOf(group, it.topic, it.partition), func(m *machine, op *shard.Operation, r *shard.Reply[item]) {
+			r.Value = decide(m, op, key, it)
+			op.Respond(r)
 		})
 	}
 
 	results := make([]item, len(items))
-	for i, w := range waits {
-		result, code := w.Wait()
+	for i, reply := range replies {
+		result, code := reply.Wait()
 		if code != wire.None {
 			result = items[i].failed(code, code.Error())
 		}

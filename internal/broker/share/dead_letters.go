@@ -75,7 +75,7 @@ func (p *partition) runDeadLetters() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for {
-		s, found := p.nextDeadLettersLocked()
+		pending, found := p.nextDeadLettersLocked()
 		if !found {
 			p.deadLettering = false
 			p.closeIfIdleLocked()
@@ -86,13 +86,13 @@ func (p *partition) runDeadLetters() {
 			last    int64
 			written bool
 		)
-		p.withoutLock(func() { last, written = p.send(s) })
+		p.withoutLock(func() { last, written = p.send(pending) })
 		if p.closed != nil {
 			continue // the next iteration finds nothing and cleans up
 		}
 
 		// The range is looked up again, because retention may have archived some of it while the mutex was released.
-		p.r.change(s.first, last, func(s *offsetRange) {
+		p.r.change(pending.first, last, func(s *offsetRange) {
 			if s.state != archiving {
 				return
 			}
@@ -109,32 +109,32 @@ func (p *partition) runDeadLetters() {
 }
 
 // send retries until the records are written, they fail permanently or the partition is closed. It returns the last offset handled.
-func (p *partition) send(s offsetRange) (last int64, written bool) {
-	c := p.config()
-	if c.DeadLetters == "" {
-		return s.last, false // the dead-letter topic is no longer configured
+func (p *partition) send(pending offsetRange) (last int64, written bool) {
+	config := p.config()
+	if config.DeadLetters == "" {
+		return pending.last, false // the dead-letter topic is no longer configured
 	}
 
-	now := wallMs()
-	letters, last, err := p.letters(s, c, now)
+	timestamp := wallMs()
+	letters, last, err := p.letters(pending, config, timestamp)
 
 	backoff := sched.Backoff{Min: minDeadLetterBackoff, Max: maxDeadLetterBackoff}
 	for err == nil {
-		err = p.l.o.DeadLetters.WriteDeadLetters(c.DeadLetters, p.key.number, letters)
+		err = p.l.o.DeadLetters.WriteDeadLetters(config.DeadLetters, p.key.number, letters)
 		if err == nil {
-			p.l.o.Metrics.DeadLetters.Add(last - s.first + 1)
+			p.l.o.Metrics.DeadLetters.Add(last - pending.first + 1)
 			return last, true
 		}
 
 		code, _ := err.(wire.ErrorCode)
 		tooLarge := code == wire.MessageTooLarge || code == wire.RecordListTooLarge
 		switch {
-		case code == wire.InvalidTimestamp && now != batch.NoTimestamp:
-			now = batch.NoTimestamp // the topic rejected the timestamp, probably because of clock skew between brokers
-		case tooLarge && last > s.first:
-			s.last = s.first + (last-s.first)/2
-		case tooLarge && c.CopyDeadLetters:
-			c.CopyDeadLetters = false // the record is too large with the added headers
+		case code == wire.InvalidTimestamp && timestamp != batch.NoTimestamp:
+			timestamp = batch.NoTimestamp // the topic rejected the timestamp, probably because of clock skew between brokers
+		case tooLarge && last > pending.first:
+			pending.last = pending.first + (last-pending.first)/2
+		case tooLarge && config.CopyDeadLetters:
+			config.CopyDeadLetters = false // the record is too large with the added headers
 		case code.Retriable():
 			if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {
 				return last, false
@@ -146,7 +146,7 @@ func (p *partition) send(s offsetRange) (last int64, written bool) {
 		}
 
 		// The timestamp, the range or the copying has changed, so the batch is rebuilt.
-		letters, last, err = p.letters(s, c, now)
+		letters, last, err = p.letters(pending, config, timestamp)
 	}
 
 	if errors.Is(err, errClosedWhileReading) {
@@ -155,39 +155,39 @@ func (p *partition) send(s offsetRange) (last int64, written bool) {
 
 	p.l.o.Metrics.DroppedDeadLetters.Inc()
 	p.l.o.Log.Error("Failed to write records to the share group's dead-letter topic; dropping them", "group", p.key.group,
-		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", s.first, "lastOffset", last,
-		"deadLetterTopic", c.DeadLetters, "err", err)
+		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", pending.first, "lastOffset", last,
+		"deadLetterTopic", config.DeadLetters, "err", err)
 	return last, false
 }
 
 // letters builds a batch of dead-letter records and returns the last source offset in it. Unless copying is enabled,
 // the records contain only headers that point to the originals.
-func (p *partition) letters(s offsetRange, c *GroupConfig, nowMs int64) (b []byte, last int64, err error) {
+func (p *partition) letters(pending offsetRange, config *GroupConfig, nowMs int64) (b []byte, last int64, err error) {
 	records := map[int64]batch.Record{}
-	if c.CopyDeadLetters {
-		if s.last, err = p.readRecords(s.first, s.last, records); err != nil {
-			return nil, s.last, err
+	if config.CopyDeadLetters {
+		if pending.last, err = p.readRecords(pending.first, pending.last, records); err != nil {
+			return nil, pending.last, err
 		}
 	}
 
 	reason := byLimit
-	if s.rejected || s.count < c.Deliveries { // rejected is not persisted, so a new leader infers it from the count
+	if pending.rejected || pending.count < config.Deliveries { // rejected is not persisted, so a new leader infers it from the count
 		reason = byMember
 	}
 
 	builder := batch.NewBuilder(batch.NoProducer())
-	for offset := s.first; offset <= s.last; offset++ {
-		r := records[offset] // null key and value if the record has been deleted from the log
-		headers := append(slices.Clip(r.Headers),
+	for offset := pending.first; offset <= pending.last; offset++ {
+		original := records[offset] // null key and value if the record has been deleted from the log
+		headers := append(slices.Clip(original.Headers),
 			batch.RecordHeader{Key: headerTopic, Value: []byte(p.source.Topic())},
 			batch.RecordHeader{Key: headerPartition, Value: strconv.AppendInt(nil, int64(p.key.number), 10)},
 			batch.RecordHeader{Key: headerOffset, Value: strconv.AppendInt(nil, offset, 10)},
 			batch.RecordHeader{Key: headerGroup, Value: []byte(p.key.group)},
-			batch.RecordHeader{Key: headerDeliveryCount, Value: strconv.AppendInt(nil, int64(s.count), 10)},
+			batch.RecordHeader{Key: headerDeliveryCount, Value: strconv.AppendInt(nil, int64(pending.count), 10)},
 			batch.RecordHeader{Key: headerMessage, Value: []byte(reason)})
-		builder.Append(nowMs, r.Key, r.Value, headers...)
+		builder.Append(nowMs, original.Key, original.Value, headers...)
 	}
-	return builder.Build(nil), s.last, nil
+	return builder.Build(nil), pending.last, nil
 }
 
 // errClosedWhileReading ends the wait for unreadable records when the partition is closed.
@@ -229,24 +229,24 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 			return last, err
 		}
 
-		err = batch.ForEach(b, func(h batch.Header, raw []byte) error {
-			if h.IsControl() || h.BaseOffset > last || bytes >= maxDeadLetterBytes {
+		err = batch.ForEach(b, func(header batch.Header, raw []byte) error {
+			if header.IsControl() || header.BaseOffset > last || bytes >= maxDeadLetterBytes {
 				return nil
 			}
 
-			r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
+			reader, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 			if err != nil {
 				return err
 			}
-			for r.Next() {
-				rec := r.Record()
+			for reader.Next() {
+				rec := reader.Record()
 				if rec.Offset < next || rec.Offset > last || bytes >= maxDeadLetterBytes {
 					continue
 				}
 				into[rec.Offset], next = rec, rec.Offset+1
 				bytes += len(rec.Key) + len(rec.Value)
 			}
-			return r.Err()
+			return reader.Err()
 		})
 		if err != nil {
 			return last, err

@@ -41,18 +41,18 @@ func (d *delay) notice(end, nowMs int64) {
 
 // remaining returns the milliseconds until a batch is due, which are not positive once it is. Markers and aborted batches are always
 // due, because they have nothing to deliver.
-func (d *delay) remaining(b *batchSpan, nowMs, wallMs int64) int64 {
-	if b.marker || b.skipped {
+func (d *delay) remaining(span *batchSpan, nowMs, wallMs int64) int64 {
+	if span.marker || span.skipped {
 		return 0
 	}
 
 	// The age is the time since the leader noticed the batch or since its timestamp, whichever is longer.
 	age := int64(0)
-	if i := sort.Search(len(d.marks), func(i int) bool { return d.marks[i].end > b.last }); i < len(d.marks) {
+	if i := sort.Search(len(d.marks), func(i int) bool { return d.marks[i].end > span.last }); i < len(d.marks) {
 		age = nowMs - d.marks[i].atMs
 	}
-	if b.timestamp >= 0 {
-		age = max(age, wallMs-b.timestamp)
+	if span.timestamp >= 0 {
+		age = max(age, wallMs-span.timestamp)
 	}
 	return d.ms - age
 }

@@ -54,15 +54,15 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 		return nil, err
 	}
 
-	s, err := l.sessionFor(conn, key, req)
+	sess, err := l.sessionFor(conn, key, req)
 	if err != nil {
 		return nil, err
 	}
-	defer s.mu.Unlock()
+	defer sess.mu.Unlock()
 
 	// The fetch cannot be confirmed by a change from before this point, but it can by its own acknowledgements; see confirm.go.
-	c := l.o.Group(key.group)
-	out := &Fetch{LockMs: int32(c.LockMs)}
+	config := l.o.Group(key.group)
+	out := &Fetch{LockMs: int32(config.LockMs)}
 	since := l.changes.Load()
 
 	var results []Result
@@ -71,16 +71,17 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			if len(p.AcknowledgementBatches) > 0 {
-				results = append(results, l.acknowledge(s, t.TopicId, p.PartitionIndex, resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
+				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex,
+					resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
 			}
-			if req.ShareSessionEpoch != finalEpoch && s.add(t.TopicId, p.PartitionIndex) {
+			if req.ShareSessionEpoch != finalEpoch && sess.add(t.TopicId, p.PartitionIndex) {
 				out.part(t.TopicId, p.PartitionIndex) // a newly added partition appears in the response even without records
 			}
 		}
 	}
 	for _, t := range req.ForgottenTopicsData {
 		for _, number := range t.Partitions {
-			s.drop(t.TopicId, number)
+			sess.drop(t.TopicId, number)
 		}
 	}
 
@@ -88,30 +89,30 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	acks := len(results)
 	switch {
 	case req.ShareSessionEpoch == finalEpoch:
-		l.end(s)
+		l.end(sess)
 	case !req.IsRenewAck:
-		s.pruneDropped()
-		f := &fetchState{l: l, s: s, c: &c, mayRead: mayRead, out: out, strict: req.ShareAcquireMode == recordLimit,
+		sess.pruneDropped()
+		fetch := &fetchState{l: l, s: sess, c: &config, mayRead: mayRead, out: out, strict: req.ShareAcquireMode == recordLimit,
 			records: int64(req.MaxRecords), bytes: min(int(req.MaxBytes), l.o.MaxBytes), minBytes: int(req.MinBytes),
 			batchSize: int64(req.BatchSize), since: since}
-		f.waiter.ch = make(chan struct{}, 1)
-		f.run(time.Duration(req.MaxWaitMs) * time.Millisecond)
-		results = append(results, f.confirmations...)
+		fetch.waiter.ch = make(chan struct{}, 1)
+		fetch.run(time.Duration(req.MaxWaitMs) * time.Millisecond)
+		results = append(results, fetch.confirmations...)
 	}
 
 	l.awaitResults(results)
-	for _, r := range results[:acks] {
-		out.part(r.Topic, r.Number).ResultErr = r.Err
+	for _, result := range results[:acks] {
+		out.part(result.Topic, result.Number).ResultErr = result.Err
 	}
 
 	// Acquired records are delivered only if their confirmation has succeeded.
-	for _, r := range results[acks:] {
-		p, part := s.named[topicPartition{r.Topic, r.Number}].p, out.part(r.Topic, r.Number)
-		if r.Err == nil {
-			p.startLocks(s.m, part.Acquired, int64(out.LockMs))
+	for _, result := range results[acks:] {
+		p, part := sess.named[topicPartition{result.Topic, result.Number}].p, out.part(result.Topic, result.Number)
+		if result.Err == nil {
+			p.startLocks(sess.m, part.Acquired, int64(out.LockMs))
 		} else {
-			p.takeBack(s.m, part.Acquired)
-			part.withhold(r.Err)
+			p.takeBack(sess.m, part.Acquired)
+			part.withhold(result.Err)
 		}
 	}
 	return out, nil
@@ -122,10 +123,10 @@ const recordLimit = 1
 
 // checkFetch returns INVALID_REQUEST if the fields of a request are invalid or contradict each other.
 func checkFetch(req *wire.ShareFetchRequest) error {
-	results := false
+	hasAcks := false
 	for i := range req.Topics {
 		for j := range req.Topics[i].Partitions {
-			results = results || len(req.Topics[i].Partitions[j].AcknowledgementBatches) > 0
+			hasAcks = hasAcks || len(req.Topics[i].Partitions[j].AcknowledgementBatches) > 0
 		}
 	}
 
@@ -134,7 +135,7 @@ func checkFetch(req *wire.ShareFetchRequest) error {
 		return wire.InvalidRequest // a renewal must not fetch records (KIP-1222)
 	case req.ShareAcquireMode < 0 || req.ShareAcquireMode > recordLimit:
 		return wire.InvalidRequest
-	case req.ShareSessionEpoch == firstEpoch && results:
+	case req.ShareSessionEpoch == firstEpoch && hasAcks:
 		return wire.InvalidRequest // a new session has nothing to acknowledge
 	}
 	return nil
@@ -143,24 +144,24 @@ func checkFetch(req *wire.ShareFetchRequest) error {
 // sessionFor returns the session of a fetch, with its mu held. If the session limit is reached or the session outgrows its user's
 // memory, the error is delayed by MaxWaitMs to prevent a tight retry loop.
 func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchRequest) (*session, error) {
-	var s *session
+	var sess *session
 	var err error
 	if req.ShareSessionEpoch == firstEpoch {
-		s, err = l.begin(conn, key)
+		sess, err = l.begin(conn, key)
 	} else {
-		s, err = l.resume(key, req.ShareSessionEpoch)
+		sess, err = l.resume(key, req.ShareSessionEpoch)
 	}
 
-	if err == nil && req.ShareSessionEpoch != finalEpoch && !s.charge(req) {
-		l.end(s)
-		s.mu.Unlock()
-		s, err = nil, wire.ShareSessionLimitReached
+	if err == nil && req.ShareSessionEpoch != finalEpoch && !sess.charge(req) {
+		l.end(sess)
+		sess.mu.Unlock()
+		sess, err = nil, wire.ShareSessionLimitReached
 	}
 
 	if err == wire.ShareSessionLimitReached {
 		l.o.Runtime.SleepUnless(conn.Stopping(), time.Duration(req.MaxWaitMs)*time.Millisecond)
 	}
-	return s, err
+	return sess, err
 }
 
 // part returns the response entry for a partition, adding it if necessary.
@@ -212,7 +213,7 @@ func (f *fetchState) run(maxWait time.Duration) {
 
 	rt := f.l.o.Runtime
 	begin := rt.Monotonic()
-	over, timer := rt.After(maxWait)
+	expired, timer := rt.After(maxWait)
 	defer timer.Stop()
 	defer f.s.conn.WatchPeer(func() { f.l.abandon(f.s) })()
 	defer f.leave()
@@ -228,11 +229,11 @@ func (f *fetchState) run(maxWait time.Duration) {
 			continue // a newly loaded partition may have become ready before this fetch registered with it
 		}
 
-		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(over) > 0 || sched.Closed(f.s.abandoned) })
+		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(expired) > 0 || sched.Closed(f.s.abandoned) })
 		last := false
 		select {
 		case <-f.waiter.ch:
-		case <-over:
+		case <-expired:
 			last = true
 		case <-f.s.abandoned:
 			return
@@ -253,11 +254,11 @@ func (f *fetchState) run(maxWait time.Duration) {
 
 // await registers this fetch with all partitions of the session and reports whether any registration is new.
 func (f *fetchState) await() (added bool) {
-	for _, q := range f.s.parts {
-		if q.p != nil && q.awaited != q.p {
-			q.p.await(&f.waiter)
-			q.awaited, added = q.p, true
-			f.awaited = append(f.awaited, q.p)
+	for _, entry := range f.s.parts {
+		if entry.p != nil && entry.awaited != entry.p {
+			entry.p.await(&f.waiter)
+			entry.awaited, added = entry.p, true
+			f.awaited = append(f.awaited, entry.p)
 		}
 	}
 	return added
@@ -275,8 +276,8 @@ func (f *fetchState) leave() {
 	for _, p := range f.awaited {
 		p.removeWaiter(&f.waiter, woken)
 	}
-	for _, q := range f.s.parts {
-		q.awaited = nil
+	for _, entry := range f.s.parts {
+		entry.awaited = nil
 	}
 }
 
@@ -286,51 +287,51 @@ func (f *fetchState) poll(last bool) (done bool) {
 	var claims []claim // held until together they reach MinBytes
 	bytes, served := 0, false
 	limit := max(f.bytes/max(len(f.s.parts), 1), 1) // split the byte limit evenly among the partitions
-	for _, q := range f.s.parts {
-		if q.dropped || f.records <= 0 || f.bytes <= 0 {
+	for _, entry := range f.s.parts {
+		if entry.dropped || f.records <= 0 || f.bytes <= 0 {
 			continue
 		}
 
 		var (
-			c  claim
-			ok bool
+			claimed claim
+			ok      bool
 		)
-		p, err := f.resolve(q)
+		p, err := f.resolve(entry)
 		if err == nil {
-			c, ok, err = p.claim(f, limit)
+			claimed, ok, err = p.claim(f, limit)
 		}
 		if err != nil {
 			if code := clientError(err); code != nil {
-				f.out.part(q.topic, q.number).Err = code
-				done = done || q.lastErr != code // a repeated error does not end the wait
-				q.lastErr = code
+				f.out.part(entry.topic, entry.number).Err = code
+				done = done || entry.lastErr != code // a repeated error does not end the wait
+				entry.lastErr = code
 			}
 			continue
 		}
-		q.lastErr = nil
+		entry.lastErr = nil
 
 		if !ok {
 			continue
 		}
-		c.part = q
-		claims, bytes = append(claims, c), bytes+c.records.Len()
+		claimed.part = entry
+		claims, bytes = append(claims, claimed), bytes+claimed.records.Len()
 
 		if bytes < f.minBytes && !last {
 			continue
 		}
-		for _, c := range claims {
+		for _, claimed := range claims {
 			wanted := f.records
-			if f.take(&c) {
-				c.part.acquiredCount, served = wanted-f.records, true
+			if f.take(&claimed) {
+				claimed.part.acquiredCount, served = wanted-f.records, true
 			}
 		}
 		claims = claims[:0]
 	}
 
 	// The remaining claims have not reached MinBytes, so their records are left to other fetches or to a later poll.
-	for _, c := range claims {
-		c.records.Release()
-		c.p.unclaim(&f.waiter, true)
+	for _, claimed := range claims {
+		claimed.records.Release()
+		claimed.p.unclaim(&f.waiter, true)
 	}
 
 	if served {
@@ -340,8 +341,8 @@ func (f *fetchState) poll(last bool) (done bool) {
 }
 
 // resolve returns the share partition for a session entry. A partition that is still loading yields no records.
-func (f *fetchState) resolve(q *part) (*partition, error) {
-	source, err := f.l.o.Find(q.topic, q.number)
+func (f *fetchState) resolve(entry *part) (*partition, error) {
+	source, err := f.l.o.Find(entry.topic, entry.number)
 	if source != nil && !f.mayRead(source.Topic()) {
 		return nil, wire.TopicAuthorizationFailed
 	}
@@ -349,21 +350,21 @@ func (f *fetchState) resolve(q *part) (*partition, error) {
 		return nil, err
 	}
 
-	if q.p != nil {
-		over := q.p.closeReason()
-		if over == nil {
-			return q.p, nil
+	if entry.p != nil {
+		reason := entry.p.closeReason()
+		if reason == nil {
+			return entry.p, nil
 		}
 		// The closed partition is replaced, unless this request has opened it itself.
-		if q.tried {
-			return nil, over
+		if entry.tried {
+			return nil, reason
 		}
-		q.p.leave(f.s.m)
-		q.p = nil
+		entry.p.leave(f.s.m)
+		entry.p = nil
 	}
 
-	q.p, q.tried, err = f.l.partition(partitionKey{f.s.key.group, q.topic, q.number}, source)
-	return q.p, err
+	entry.p, entry.tried, err = f.l.partition(partitionKey{f.s.key.group, entry.topic, entry.number}, source)
+	return entry.p, err
 }
 
 // closeReason returns the error with which the partition was closed, or nil if it is open.

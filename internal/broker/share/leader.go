@@ -124,16 +124,16 @@ type partitionKey struct {
 }
 
 // NewLeader returns a Leader without sessions.
-func NewLeader(o LeaderOptions) *Leader {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+func NewLeader(opts LeaderOptions) *Leader {
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	if o.Metrics == nil {
-		o.Metrics = new(metrics.Share)
+	if opts.Metrics == nil {
+		opts.Metrics = new(metrics.Share)
 	}
 
 	l := &Leader{
-		o: o, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
+		o: opts, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
 		failures: map[partitionKey]failures{},
 	}
 	l.scheduleVerification()

@@ -21,9 +21,9 @@ func (p *partition) open() {
 // leaders.
 func (p *partition) load() {
 	found, err := p.read()
-	var r *records
+	var loaded *records
 	if err == nil {
-		r, err = p.begin(found)
+		loaded, err = p.begin(found)
 	}
 
 	p.mu.Lock()
@@ -36,7 +36,7 @@ func (p *partition) load() {
 		return
 	}
 
-	p.r, p.stateEpoch, p.stored = r, found.StateEpoch, stored{r.startWritten, r.end}
+	p.r, p.stateEpoch, p.stored = loaded, found.StateEpoch, stored{loaded.startWritten, loaded.end}
 	p.l.forgetFailures(p.key, found.StateEpoch, found.StartOffset)
 	p.reconfigureLocked()
 

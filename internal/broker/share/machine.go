@@ -75,18 +75,18 @@ func (m *machine) Unloaded(error) {
 	m.ended, m.endedBefore = map[stateKey]endedState{}, 0
 }
 
-// check performs the validation that does not depend on the partition's state, including that of the epochs if epochs is set. It
-// returns an error response, or nil.
-func (m *machine) check(it *item, epochs bool) *item {
+// check performs the validation that does not depend on the partition's state, including that of the epochs if checkEpochs is set.
+// It returns an error response, or nil.
+func (m *machine) check(it *item, checkEpochs bool) *item {
 	var failure item
 	switch {
 	case it.topic.IsZero():
 		failure = it.failed(wire.InvalidRequest, "The topic id cannot be null.")
 	case it.partition < 0:
 		failure = it.failed(wire.InvalidRequest, "The partition id cannot be a negative number.")
-	case epochs && it.leaderEpoch < 0:
+	case checkEpochs && it.leaderEpoch < 0:
 		failure = it.failed(wire.InvalidRequest, "The leader epoch cannot be a negative number.")
-	case epochs && it.stateEpoch < 0:
+	case checkEpochs && it.stateEpoch < 0:
 		failure = it.failed(wire.InvalidRequest, "The state epoch cannot be a negative number.")
 	default:
 		return nil
@@ -106,120 +106,122 @@ func (m *machine) unknown(it *item) *item {
 func fenced(it *item, code wire.ErrorCode) item { return it.failed(code, code.Error()) }
 
 // initialize creates the state of a share partition, or replaces it if the request has a higher state epoch.
-func (m *machine) initialize(t *shard.Operation, k stateKey, it *item) item {
+func (m *machine) initialize(op *shard.Operation, key stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
 
-	s := m.states[k]
-	if (s != nil && s.stateEpoch > it.stateEpoch) || (s == nil && m.ended[k].epoch >= it.stateEpoch && m.ended[k].epoch > 0) {
+	current := m.states[key]
+	if (current != nil && current.stateEpoch > it.stateEpoch) ||
+		(current == nil && m.ended[key].epoch >= it.stateEpoch && m.ended[key].epoch > 0) {
 		return fenced(it, wire.FencedStateEpoch)
 	}
 	if failure := m.unknown(it); failure != nil {
 		return *failure
 	}
 
-	if s != nil && s.stateEpoch == it.stateEpoch {
+	if current != nil && current.stateEpoch == it.stateEpoch {
 		return item{} // a retry after a lost response; keep any later changes
 	}
 
-	next := partitionState{stateEpoch: it.stateEpoch, start: it.start, complete: unknownCount, createdMs: t.NowMs, writtenMs: t.NowMs}
+	next := partitionState{stateEpoch: it.stateEpoch, start: it.start, complete: unknownCount, createdMs: op.NowMs, writtenMs: op.NowMs}
 	if it.start >= 0 {
 		next.complete = 0
 	}
-	if s != nil {
-		next.snapshotEpoch, next.leaderEpoch = s.snapshotEpoch+1, s.leaderEpoch
+	if current != nil {
+		next.snapshotEpoch, next.leaderEpoch = current.snapshotEpoch+1, current.leaderEpoch
 	}
-	t.Append(next.snapshot(cloned(k)))
+	op.Append(next.snapshot(cloned(key)))
 	return item{}
 }
 
 // read returns the state of a share partition. It stores a higher leader epoch, which fences the writes of earlier leaders.
-func (m *machine) read(t *shard.Operation, k stateKey, it *item) item {
+func (m *machine) read(op *shard.Operation, key stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
 
-	s := m.states[k]
+	current := m.states[key]
 	switch {
-	case s == nil:
+	case current == nil:
 		return it.failed(wire.InvalidRequest, "Read operation on uninitialized share partition not allowed.")
-	case it.leaderEpoch < s.leaderEpoch:
+	case it.leaderEpoch < current.leaderEpoch:
 		return fenced(it, wire.FencedLeaderEpoch)
 	}
 	if failure := m.unknown(it); failure != nil {
 		return *failure
 	}
 
-	found := item{stateEpoch: s.stateEpoch, start: s.start, runs: slices.Clone(s.runs)}
-	if it.leaderEpoch > s.leaderEpoch {
-		t.Append(m.change(t, k, s, &item{leaderEpoch: it.leaderEpoch, start: s.start, complete: s.complete}))
+	found := item{stateEpoch: current.stateEpoch, start: current.start, runs: slices.Clone(current.runs)}
+	if it.leaderEpoch > current.leaderEpoch {
+		op.Append(m.change(op, key, current, &item{leaderEpoch: it.leaderEpoch, start: current.start, complete: current.complete}))
 	}
 	return found
 }
 
 // write merges a leader's changes into the state of a share partition.
-func (m *machine) write(t *shard.Operation, k stateKey, it *item) item {
+func (m *machine) write(op *shard.Operation, key stateKey, it *item) item {
 	if failure := m.check(it, true); failure != nil {
 		return *failure
 	}
 
-	s := m.states[k]
+	current := m.states[key]
 	switch {
-	case s == nil:
+	case current == nil:
 		return it.failed(wire.InvalidRequest, "Write operation on uninitialized share partition not allowed.")
-	case it.leaderEpoch < s.leaderEpoch:
+	case it.leaderEpoch < current.leaderEpoch:
 		return fenced(it, wire.FencedLeaderEpoch)
-	case it.stateEpoch != s.stateEpoch: // a higher epoch belongs to a deleted group
+	case it.stateEpoch != current.stateEpoch: // a higher epoch belongs to a deleted group
 		return fenced(it, wire.FencedStateEpoch)
 	}
 	if failure := m.unknown(it); failure != nil {
 		return *failure
 	}
 
-	t.Append(m.change(t, k, s, it))
+	op.Append(m.change(op, key, current, it))
 	return item{}
 }
 
 // change returns the record for a state change: an update or, after UpdatesPerSnapshot updates, a snapshot.
-func (m *machine) change(t *shard.Operation, k stateKey, s *partitionState, it *item) shard.Record {
+func (m *machine) change(op *shard.Operation, key stateKey, current *partitionState, it *item) shard.Record {
 	complete := it.complete
 	switch {
-	case it.start < s.start:
-		complete = s.complete // the request's count refers to an older start offset
-	case it.start == s.start:
-		complete = max(complete, s.complete)
+	case it.start < current.start:
+		complete = current.complete // the request's count refers to an older start offset
+	case it.start == current.start:
+		complete = max(complete, current.complete)
 	}
 
 	next := partitionState{
-		snapshotEpoch: s.snapshotEpoch, stateEpoch: s.stateEpoch, leaderEpoch: it.leaderEpoch, start: max(it.start, s.start), complete: complete,
-		createdMs: t.NowMs, writtenMs: t.NowMs,
+		snapshotEpoch: current.snapshotEpoch, stateEpoch: current.stateEpoch, leaderEpoch: it.leaderEpoch,
+		start: max(it.start, current.start), complete: complete,
+		createdMs: op.NowMs, writtenMs: op.NowMs,
 	}
 
-	if s.updates < m.o.Config.UpdatesPerSnapshot {
+	if current.updates < m.o.Config.UpdatesPerSnapshot {
 		next.addRuns(it.runs)
-		return next.update(k)
+		return next.update(key)
 	}
 
-	next.runs = slices.Clone(s.runs)
+	next.runs = slices.Clone(current.runs)
 	next.addRuns(it.runs)
 	next.snapshotEpoch++
-	return next.snapshot(k)
+	return next.snapshot(key)
 }
 
 // delete deletes the state of a share partition, if there is any. It also accepts partitions that are no longer in the metadata.
-func (m *machine) delete(t *shard.Operation, k stateKey, it *item) item {
+func (m *machine) delete(op *shard.Operation, key stateKey, it *item) item {
 	if failure := m.check(it, false); failure != nil {
 		return *failure
 	}
-	if m.states[k] != nil {
-		t.Append(tombstone(k))
+	if m.states[key] != nil {
+		op.Append(tombstone(key))
 	}
 	return item{}
 }
 
 // summary returns the state of a share partition without its batches.
-func (m *machine) summary(_ *shard.Operation, k stateKey, it *item) item {
+func (m *machine) summary(_ *shard.Operation, key stateKey, it *item) item {
 	if failure := m.check(it, false); failure != nil {
 		return *failure
 	}
@@ -227,12 +229,12 @@ func (m *machine) summary(_ *shard.Operation, k stateKey, it *item) item {
 		return *failure
 	}
 
-	s := m.states[k]
-	if s == nil {
+	current := m.states[key]
+	if current == nil {
 		// The epoch of a recently deleted state lets a new group with the same name choose a higher one.
-		return item{stateEpoch: m.ended[k].epoch, start: noOffset, complete: unknownCount}
+		return item{stateEpoch: m.ended[key].epoch, start: noOffset, complete: unknownCount}
 	}
-	return item{stateEpoch: s.stateEpoch, leaderEpoch: s.leaderEpoch, start: s.start, complete: s.complete}
+	return item{stateEpoch: current.stateEpoch, leaderEpoch: current.leaderEpoch, start: current.start, complete: current.complete}
 }
 
 // cloned returns a copy of the key that does not alias the request buffer.

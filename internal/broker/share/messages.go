@@ -5,9 +5,9 @@ import "github.com/brolga-io/brolga/internal/model/wire"
 // Each of the five share state APIs addresses a set of partitions of one group. This file converts their requests and
 // responses to and from items.
 
-func initializeItems(q *wire.InitializeShareGroupStateRequest) []item {
+func initializeItems(req *wire.InitializeShareGroupStateRequest) []item {
 	var items []item
-	for _, t := range q.Topics {
+	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			items = append(items, item{topic: t.TopicId, partition: p.Partition, stateEpoch: p.StateEpoch, start: p.StartOffset})
 		}
@@ -16,19 +16,19 @@ func initializeItems(q *wire.InitializeShareGroupStateRequest) []item {
 }
 
 func initializeRequest(group string, items []item) *wire.InitializeShareGroupStateRequest {
-	q := &wire.InitializeShareGroupStateRequest{GroupId: group}
+	req := &wire.InitializeShareGroupStateRequest{GroupId: group}
 	for topic, items := range byTopic(items) {
-		q.Topics = append(q.Topics, wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: topic,
+		req.Topics = append(req.Topics, wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.InitializeShareGroupStateRequestPartitionData {
 				return wire.InitializeShareGroupStateRequestPartitionData{Partition: it.partition, StateEpoch: it.stateEpoch, StartOffset: it.start}
 			})})
 	}
-	return q
+	return req
 }
 
-func initializedItems(r *wire.InitializeShareGroupStateResponse) []item {
+func initializedItems(resp *wire.InitializeShareGroupStateResponse) []item {
 	var items []item
-	for _, t := range r.Results {
+	for _, t := range resp.Results {
 		for _, p := range t.Partitions {
 			items = append(items, item{topic: t.TopicId, partition: p.Partition, code: p.ErrorCode, message: p.ErrorMessage})
 		}
@@ -37,19 +37,19 @@ func initializedItems(r *wire.InitializeShareGroupStateResponse) []item {
 }
 
 func initializeResponse(items []item) *wire.InitializeShareGroupStateResponse {
-	r := &wire.InitializeShareGroupStateResponse{}
+	resp := &wire.InitializeShareGroupStateResponse{}
 	for topic, items := range byTopic(items) {
-		r.Results = append(r.Results, wire.InitializeShareGroupStateResponseInitializeStateResult{TopicId: topic,
+		resp.Results = append(resp.Results, wire.InitializeShareGroupStateResponseInitializeStateResult{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.InitializeShareGroupStateResponsePartitionResult {
 				return wire.InitializeShareGroupStateResponsePartitionResult{Partition: it.partition, ErrorCode: it.code, ErrorMessage: it.message}
 			})})
 	}
-	return r
+	return resp
 }
 
-func readItems(q *wire.ReadShareGroupStateRequest) []item {
+func readItems(req *wire.ReadShareGroupStateRequest) []item {
 	var items []item
-	for _, t := range q.Topics {
+	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			items = append(items, item{topic: t.TopicId, partition: p.Partition, leaderEpoch: p.LeaderEpoch})
 		}
@@ -58,19 +58,19 @@ func readItems(q *wire.ReadShareGroupStateRequest) []item {
 }
 
 func readRequest(group string, items []item) *wire.ReadShareGroupStateRequest {
-	q := &wire.ReadShareGroupStateRequest{GroupId: group}
+	req := &wire.ReadShareGroupStateRequest{GroupId: group}
 	for topic, items := range byTopic(items) {
-		q.Topics = append(q.Topics, wire.ReadShareGroupStateRequestReadStateData{TopicId: topic,
+		req.Topics = append(req.Topics, wire.ReadShareGroupStateRequestReadStateData{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.ReadShareGroupStateRequestPartitionData {
 				return wire.ReadShareGroupStateRequestPartitionData{Partition: it.partition, LeaderEpoch: it.leaderEpoch}
 			})})
 	}
-	return q
+	return req
 }
 
-func foundItems(r *wire.ReadShareGroupStateResponse) []item {
+func foundItems(resp *wire.ReadShareGroupStateResponse) []item {
 	var items []item
-	for _, t := range r.Results {
+	for _, t := range resp.Results {
 		for _, p := range t.Partitions {
 			it := item{
 				topic: t.TopicId, partition: p.Partition, code: p.ErrorCode, message: p.ErrorMessage, stateEpoch: p.StateEpoch, start: p.StartOffset,
@@ -85,9 +85,9 @@ func foundItems(r *wire.ReadShareGroupStateResponse) []item {
 }
 
 func readResponse(items []item) *wire.ReadShareGroupStateResponse {
-	r := &wire.ReadShareGroupStateResponse{}
+	resp := &wire.ReadShareGroupStateResponse{}
 	for topic, items := range byTopic(items) {
-		r.Results = append(r.Results, wire.ReadShareGroupStateResponseReadStateResult{TopicId: topic,
+		resp.Results = append(resp.Results, wire.ReadShareGroupStateResponseReadStateResult{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.ReadShareGroupStateResponsePartitionResult {
 				row := wire.ReadShareGroupStateResponsePartitionResult{
 					Partition: it.partition, ErrorCode: it.code, ErrorMessage: it.message, StateEpoch: it.stateEpoch, StartOffset: it.start,
@@ -100,12 +100,12 @@ func readResponse(items []item) *wire.ReadShareGroupStateResponse {
 				return row
 			})})
 	}
-	return r
+	return resp
 }
 
-func writeItems(q *wire.WriteShareGroupStateRequest) []item {
+func writeItems(req *wire.WriteShareGroupStateRequest) []item {
 	var items []item
-	for _, t := range q.Topics {
+	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			it := item{
 				topic: t.TopicId, partition: p.Partition, stateEpoch: p.StateEpoch, leaderEpoch: p.LeaderEpoch, start: p.StartOffset,
@@ -121,9 +121,9 @@ func writeItems(q *wire.WriteShareGroupStateRequest) []item {
 }
 
 func writeRequest(group string, items []item) *wire.WriteShareGroupStateRequest {
-	q := &wire.WriteShareGroupStateRequest{GroupId: group}
+	req := &wire.WriteShareGroupStateRequest{GroupId: group}
 	for topic, items := range byTopic(items) {
-		q.Topics = append(q.Topics, wire.WriteShareGroupStateRequestWriteStateData{TopicId: topic,
+		req.Topics = append(req.Topics, wire.WriteShareGroupStateRequestWriteStateData{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.WriteShareGroupStateRequestPartitionData {
 				row := wire.WriteShareGroupStateRequestPartitionData{
 					Partition: it.partition, StateEpoch: it.stateEpoch, LeaderEpoch: it.leaderEpoch, StartOffset: it.start,
@@ -137,12 +137,12 @@ func writeRequest(group string, items []item) *wire.WriteShareGroupStateRequest 
 				return row
 			})})
 	}
-	return q
+	return req
 }
 
-func writtenItems(r *wire.WriteShareGroupStateResponse) []item {
+func writtenItems(resp *wire.WriteShareGroupStateResponse) []item {
 	var items []item
-	for _, t := range r.Results {
+	for _, t := range resp.Results {
 		for _, p := range t.Partitions {
 			items = append(items, item{topic: t.TopicId, partition: p.Partition, code: p.ErrorCode, message: p.ErrorMessage})
 		}
@@ -151,19 +151,19 @@ func writtenItems(r *wire.WriteShareGroupStateResponse) []item {
 }
 
 func writeResponse(items []item) *wire.WriteShareGroupStateResponse {
-	r := &wire.WriteShareGroupStateResponse{}
+	resp := &wire.WriteShareGroupStateResponse{}
 	for topic, items := range byTopic(items) {
-		r.Results = append(r.Results, wire.WriteShareGroupStateResponseWriteStateResult{TopicId: topic,
+		resp.Results = append(resp.Results, wire.WriteShareGroupStateResponseWriteStateResult{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.WriteShareGroupStateResponsePartitionResult {
 				return wire.WriteShareGroupStateResponsePartitionResult{Partition: it.partition, ErrorCode: it.code, ErrorMessage: it.message}
 			})})
 	}
-	return r
+	return resp
 }
 
-func deleteItems(q *wire.DeleteShareGroupStateRequest) []item {
+func deleteItems(req *wire.DeleteShareGroupStateRequest) []item {
 	var items []item
-	for _, t := range q.Topics {
+	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			items = append(items, item{topic: t.TopicId, partition: p.Partition})
 		}
@@ -172,19 +172,19 @@ func deleteItems(q *wire.DeleteShareGroupStateRequest) []item {
 }
 
 func deleteRequest(group string, items []item) *wire.DeleteShareGroupStateRequest {
-	q := &wire.DeleteShareGroupStateRequest{GroupId: group}
+	req := &wire.DeleteShareGroupStateRequest{GroupId: group}
 	for topic, items := range byTopic(items) {
-		q.Topics = append(q.Topics, wire.DeleteShareGroupStateRequestDeleteStateData{TopicId: topic,
+		req.Topics = append(req.Topics, wire.DeleteShareGroupStateRequestDeleteStateData{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.DeleteShareGroupStateRequestPartitionData {
 				return wire.DeleteShareGroupStateRequestPartitionData{Partition: it.partition}
 			})})
 	}
-	return q
+	return req
 }
 
-func deletedItems(r *wire.DeleteShareGroupStateResponse) []item {
+func deletedItems(resp *wire.DeleteShareGroupStateResponse) []item {
 	var items []item
-	for _, t := range r.Results {
+	for _, t := range resp.Results {
 		for _, p := range t.Partitions {
 			items = append(items, item{topic: t.TopicId, partition: p.Partition, code: p.ErrorCode, message: p.ErrorMessage})
 		}
@@ -193,19 +193,19 @@ func deletedItems(r *wire.DeleteShareGroupStateResponse) []item {
 }
 
 func deleteResponse(items []item) *wire.DeleteShareGroupStateResponse {
-	r := &wire.DeleteShareGroupStateResponse{}
+	resp := &wire.DeleteShareGroupStateResponse{}
 	for topic, items := range byTopic(items) {
-		r.Results = append(r.Results, wire.DeleteShareGroupStateResponseDeleteStateResult{TopicId: topic,
+		resp.Results = append(resp.Results, wire.DeleteShareGroupStateResponseDeleteStateResult{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.DeleteShareGroupStateResponsePartitionResult {
 				return wire.DeleteShareGroupStateResponsePartitionResult{Partition: it.partition, ErrorCode: it.code, ErrorMessage: it.message}
 			})})
 	}
-	return r
+	return resp
 }
 
-func summaryItems(q *wire.ReadShareGroupStateSummaryRequest) []item {
+func summaryItems(req *wire.ReadShareGroupStateSummaryRequest) []item {
 	var items []item
-	for _, t := range q.Topics {
+	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			items = append(items, item{topic: t.TopicId, partition: p.Partition, leaderEpoch: p.LeaderEpoch})
 		}
@@ -214,19 +214,19 @@ func summaryItems(q *wire.ReadShareGroupStateSummaryRequest) []item {
 }
 
 func summaryRequest(group string, items []item) *wire.ReadShareGroupStateSummaryRequest {
-	q := &wire.ReadShareGroupStateSummaryRequest{GroupId: group}
+	req := &wire.ReadShareGroupStateSummaryRequest{GroupId: group}
 	for topic, items := range byTopic(items) {
-		q.Topics = append(q.Topics, wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{TopicId: topic,
+		req.Topics = append(req.Topics, wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.ReadShareGroupStateSummaryRequestPartitionData {
 				return wire.ReadShareGroupStateSummaryRequestPartitionData{Partition: it.partition, LeaderEpoch: it.leaderEpoch}
 			})})
 	}
-	return q
+	return req
 }
 
-func summarizedItems(r *wire.ReadShareGroupStateSummaryResponse) []item {
+func summarizedItems(resp *wire.ReadShareGroupStateSummaryResponse) []item {
 	var items []item
-	for _, t := range r.Results {
+	for _, t := range resp.Results {
 		for _, p := range t.Partitions {
 			items = append(items, item{
 				topic: t.TopicId, partition: p.Partition, code: p.ErrorCode, message: p.ErrorMessage,
@@ -238,9 +238,9 @@ func summarizedItems(r *wire.ReadShareGroupStateSummaryResponse) []item {
 }
 
 func summaryResponse(items []item) *wire.ReadShareGroupStateSummaryResponse {
-	r := &wire.ReadShareGroupStateSummaryResponse{}
+	resp := &wire.ReadShareGroupStateSummaryResponse{}
 	for topic, items := range byTopic(items) {
-		r.Results = append(r.Results, wire.ReadShareGroupStateSummaryResponseReadStateSummaryResult{TopicId: topic,
+		resp.Results = append(resp.Results, wire.ReadShareGroupStateSummaryResponseReadStateSummaryResult{TopicId: topic,
 			Partitions: each(items, func(it *item) wire.ReadShareGroupStateSummaryResponsePartitionResult {
 				return wire.ReadShareGroupStateSummaryResponsePartitionResult{
 					Partition: it.partition, ErrorCode: it.code, ErrorMessage: it.message,
@@ -248,5 +248,5 @@ func summaryResponse(items []item) *wire.ReadShareGroupStateSummaryResponse {
 				}
 			})})
 	}
-	return r
+	return resp
 }

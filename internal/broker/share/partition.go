@@ -176,13 +176,13 @@ func (p *partition) onLogChanged() {
 
 // wakeLocked wakes the waiting fetch after w, or the first one if w is nil.
 func (p *partition) wakeLocked(w *waiter) {
-	after := w == nil
-	for _, x := range p.waiting {
-		if after {
-			x.wake()
+	isNext := w == nil
+	for _, other := range p.waiting {
+		if isNext {
+			other.wake()
 			return
 		}
-		after = x == w
+		isNext = other == w
 	}
 }
 
@@ -197,8 +197,8 @@ func (p *partition) await(w *waiter) {
 func (p *partition) removeWaiter(w *waiter, woken bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i, x := range p.waiting {
-		if x == w {
+	for i, other := range p.waiting {
+		if other == w {
 			p.waiting = append(p.waiting[:i], p.waiting[i+1:]...)
 			break
 		}

@@ -46,47 +46,47 @@ func NewPersister(o PersisterOptions) *Persister { return &Persister{o: o} }
 func (p *Persister) Close() { p.closed.Store(true) }
 
 // Initialize creates or resets the state of share partitions.
-func (p *Persister) Initialize(q *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
-	return initializeResponse(p.run(q.GroupId, initializeItems(q), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, initializeRequest(q.GroupId, items), p.o.Sender.InitializeShareGroupState, initializedItems)
+func (p *Persister) Initialize(req *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
+	return initializeResponse(p.run(req.GroupId, initializeItems(req), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, initializeRequest(req.GroupId, items), p.o.Sender.InitializeShareGroupState, initializedItems)
 	}))
 }
 
 // Read returns the state of share partitions to their leader.
-func (p *Persister) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
-	return readResponse(p.run(q.GroupId, readItems(q), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, readRequest(q.GroupId, items), p.o.Sender.ReadShareGroupState, foundItems)
+func (p *Persister) Read(req *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
+	return readResponse(p.run(req.GroupId, readItems(req), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, readRequest(req.GroupId, items), p.o.Sender.ReadShareGroupState, foundItems)
 	}))
 }
 
 // Write stores the delivery state of records.
-func (p *Persister) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse {
-	return writeResponse(p.run(q.GroupId, writeItems(q), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, writeRequest(q.GroupId, items), p.o.Sender.WriteShareGroupState, writtenItems)
+func (p *Persister) Write(req *wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse {
+	return writeResponse(p.run(req.GroupId, writeItems(req), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, writeRequest(req.GroupId, items), p.o.Sender.WriteShareGroupState, writtenItems)
 	}))
 }
 
 // Delete deletes the state of share partitions.
-func (p *Persister) Delete(q *wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse {
-	return deleteResponse(p.run(q.GroupId, deleteItems(q), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, deleteRequest(q.GroupId, items), p.o.Sender.DeleteShareGroupState, deletedItems)
+func (p *Persister) Delete(req *wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse {
+	return deleteResponse(p.run(req.GroupId, deleteItems(req), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, deleteRequest(req.GroupId, items), p.o.Sender.DeleteShareGroupState, deletedItems)
 	}))
 }
 
 // ReadSummary returns the start offsets of share partitions.
-func (p *Persister) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
-	return summaryResponse(p.run(q.GroupId, summaryItems(q), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, summaryRequest(q.GroupId, items), p.o.Sender.ReadShareGroupStateSummary, summarizedItems)
+func (p *Persister) ReadSummary(req *wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
+	return summaryResponse(p.run(req.GroupId, summaryItems(req), func(broker int32, items []item) ([]item, error) {
+		return roundTrip(broker, summaryRequest(req.GroupId, items), p.o.Sender.ReadShareGroupStateSummary, summarizedItems)
 	}))
 }
 
 // roundTrip sends a request and converts its response to items.
-func roundTrip[Q, R any](broker int32, q *Q, send func(int32, *Q) (*R, error), items func(*R) []item) ([]item, error) {
-	r, err := send(broker, q)
+func roundTrip[Q, R any](broker int32, req *Q, send func(int32, *Q) (*R, error), items func(*R) []item) ([]item, error) {
+	resp, err := send(broker, req)
 	if err != nil {
 		return nil, err
 	}
-	return items(r), nil
+	return items(resp), nil
 }
 
 // Bounds of the retry backoff.
@@ -100,18 +100,18 @@ const (
 func (p *Persister) run(group string, items []item, send func(broker int32, items []item) ([]item, error)) []item {
 	// An item that never gets a response keeps this error.
 	results := make([]item, len(items))
-	open := make([]int, len(items)) // indexes of the items without a result
+	pending := make([]int, len(items)) // indexes of the items without a result
 	for i := range items {
 		results[i] = items[i].failed(wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
-		open[i] = i
+		pending[i] = i
 	}
 
 	begun := p.o.Runtime.Monotonic()
 	backoff := sched.Backoff{Min: minBackoff, Max: maxBackoff}
 	for {
 		pause := backoff.Next()
-		open = p.round(group, items, results, open, send)
-		if len(open) == 0 || p.closed.Load() || p.o.Runtime.Monotonic()-begun+pause > p.o.RetryTimeout {
+		pending = p.round(group, items, results, pending, send)
+		if len(pending) == 0 || p.closed.Load() || p.o.Runtime.Monotonic()-begun+pause > p.o.RetryTimeout {
 			return results
 		}
 		p.o.Runtime.SleepUnless(nil, pause)
@@ -120,18 +120,18 @@ func (p *Persister) run(group string, items []item, send func(broker int32, item
 
 // round sends one request to each coordinator in parallel and returns the items that must be retried. The coordinators have disjoint
 // items, so their goroutines can write to results without a lock.
-func (p *Persister) round(group string, items, results []item, open []int, send func(broker int32, items []item) ([]item, error)) []int {
+func (p *Persister) round(group string, items, results []item, pending []int, send func(broker int32, items []item) ([]item, error)) []int {
 	byBroker := map[int32][]int{}
-	var left []int
-	for _, i := range open {
+	var retry []int
+	for _, i := range pending {
 		if broker, known := p.coordinator(group, &items[i]); known {
 			byBroker[broker] = append(byBroker[broker], i)
 		} else {
-			left = append(left, i)
+			retry = append(retry, i)
 		}
 	}
 
-	rests := make(chan []int, len(byBroker))
+	retries := make(chan []int, len(byBroker))
 	for _, broker := range slices.Sorted(maps.Keys(byBroker)) {
 		indexes := byBroker[broker]
 		exchange := func() {
@@ -140,7 +140,7 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 				part[n] = items[i]
 			}
 			responses, err := send(broker, part)
-			rests <- storeResults(items, results, indexes, responses, err)
+			retries <- storeResults(items, results, indexes, responses, err)
 		}
 		if len(byBroker) == 1 {
 			exchange()
@@ -150,14 +150,14 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 	}
 
 	for range byBroker {
-		sched.Await(p.o.Runtime.Scheduler, rests)
-		left = append(left, <-rests...)
+		sched.Await(p.o.Runtime.Scheduler, retries)
+		retry = append(retry, <-retries...)
 	}
-	return left
+	return retry
 }
 
 // storeResults stores one coordinator's results and returns the items that must be retried.
-func storeResults(items, results []item, indexes []int, responses []item, err error) (again []int) {
+func storeResults(items, results []item, indexes []int, responses []item, err error) (retry []int) {
 	found := make(map[topicPartition]*item, len(responses))
 	for i := range responses {
 		found[topicPartition{responses[i].topic, responses[i].partition}] = &responses[i]
@@ -166,17 +166,17 @@ func storeResults(items, results []item, indexes []int, responses []item, err er
 	for _, i := range indexes {
 		response := found[topicPartition{items[i].topic, items[i].partition}]
 		if err != nil || response == nil {
-			again = append(again, i)
+			retry = append(retry, i)
 			continue
 		}
 		switch response.code {
 		case wire.NotCoordinator, wire.CoordinatorNotAvailable, wire.CoordinatorLoadInProgress:
-			again = append(again, i)
+			retry = append(retry, i)
 		default:
 			results[i] = *response
 		}
 	}
-	return again
+	return retry
 }
 
 // coordinator returns the broker that coordinates a share partition.

@@ -20,14 +20,14 @@ type (
 )
 
 func (m *machine) schedulePruning() {
-	m.Shard.Schedule(pruneKey{}, m.o.Config.PruneIntervalMs, m.Decision(nil, func(t *shard.Operation) {
-		m.forgetTopics(t)
+	m.Shard.Schedule(pruneKey{}, m.o.Config.PruneIntervalMs, m.Decision(nil, func(op *shard.Operation) {
+		m.forgetTopics(op)
 
 		// A deleted state is remembered for at least one full interval.
 		maps.DeleteFunc(m.ended, func(_ stateKey, e endedState) bool { return e.offset < m.endedBefore })
 		m.endedBefore = m.end
 
-		m.prune(t)
+		m.prune(op)
 		m.schedulePruning()
 	}))
 }
@@ -42,13 +42,13 @@ func (m *machine) needed() int64 {
 }
 
 // prune deletes superseded records once the snapshots that replace them are committed.
-func (m *machine) prune(t *shard.Operation) {
+func (m *machine) prune(op *shard.Operation) {
 	needed := m.needed()
 	if needed <= m.kept {
 		return
 	}
 
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		if err == nil {
 			err = m.Shard.DeleteBefore(needed)
 		}
@@ -62,15 +62,15 @@ func (m *machine) prune(t *shard.Operation) {
 
 // forgetTopics deletes the state of deleted topics. This broker's metadata may be behind, so a topic must be missing in
 // two consecutive passes.
-func (m *machine) forgetTopics(t *shard.Operation) {
+func (m *machine) forgetTopics(op *shard.Operation) {
 	missing := map[wire.UUID]bool{}
-	for k := range m.states {
-		if m.o.Exists(k.topic, k.partition) {
+	for key := range m.states {
+		if m.o.Exists(key.topic, key.partition) {
 			continue
 		}
-		missing[k.topic] = true
-		if m.missing[k.topic] && len(t.Records) < maxTombstones {
-			t.Append(tombstone(k))
+		missing[key.topic] = true
+		if m.missing[key.topic] && len(op.Records) < maxTombstones {
+			op.Append(tombstone(key))
 		}
 	}
 	m.missing = missing
@@ -86,15 +86,15 @@ const (
 )
 
 func (m *machine) scheduleSnapshots() {
-	m.Shard.Schedule(snapshotTimer{}, m.o.Config.SnapshotAfterMs, m.Decision(nil, func(t *shard.Operation) {
-		m.snapshotOld(t)
+	m.Shard.Schedule(snapshotTimer{}, m.o.Config.SnapshotAfterMs, m.Decision(nil, func(op *shard.Operation) {
+		m.snapshotOld(op)
 		m.scheduleSnapshots()
 	}))
 }
 
 // snapshotOld writes new snapshots for share partitions whose last snapshot is old, if the log is much longer than
 // necessary.
-func (m *machine) snapshotOld(t *shard.Operation) {
+func (m *machine) snapshotOld(op *shard.Operation) {
 	if m.end-m.needed() <= int64(2*len(m.states)+tolerated) {
 		return
 	}
@@ -103,15 +103,15 @@ func (m *machine) snapshotOld(t *shard.Operation) {
 		return cmp.Compare(m.states[a].snapshotOffset, m.states[b].snapshotOffset)
 	})
 	allowed := maxSnapshotRuns
-	for _, k := range byAge {
-		s := m.states[k]
-		if t.NowMs-s.writtenMs < m.o.Config.SnapshotAfterMs {
+	for _, key := range byAge {
+		current := m.states[key]
+		if op.NowMs-current.writtenMs < m.o.Config.SnapshotAfterMs {
 			continue
 		}
 
 		// When the batch is full, the rest follows after its commit. The first snapshot is written whatever its size.
-		if allowed -= 1 + len(s.runs); allowed < 0 && len(t.Records) > 0 {
-			t.Then(func(err error) {
+		if allowed -= 1 + len(current.runs); allowed < 0 && len(op.Records) > 0 {
+			op.Then(func(err error) {
 				if err == nil {
 					m.Submit(nil, m.snapshotOld)
 				}
@@ -119,9 +119,9 @@ func (m *machine) snapshotOld(t *shard.Operation) {
 			return
 		}
 
-		next := *s
+		next := *current
 		next.snapshotEpoch++
-		next.writtenMs = t.NowMs
-		t.Append(next.snapshot(k))
+		next.writtenMs = op.NowMs
+		op.Append(next.snapshot(key))
 	}
 }

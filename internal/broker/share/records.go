@@ -211,9 +211,9 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 }
 
 // releaseIf releases the acquired ranges that match, without a backoff.
-func (r *records) releaseIf(p policy, which func(*offsetRange) bool) (changed bool) {
+func (r *records) releaseIf(p policy, matches func(*offsetRange) bool) (changed bool) {
 	for i := range r.ranges {
-		if s := &r.ranges[i]; s.state == acquired && which(s) {
+		if s := &r.ranges[i]; s.state == acquired && matches(s) {
 			p.release(s)
 			r.countIfDropped(s)
 			s.owner, changed = nil, true
@@ -256,25 +256,26 @@ func (p policy) reject(s *offsetRange) {
 // record is written as available, with its previous delivery count. Neither are waits.
 func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 	for i := range r.ranges {
-		s := &r.ranges[i]
-		if !s.unwritten {
+		current := &r.ranges[i]
+		if !current.unwritten {
 			continue
 		}
 
-		s.unwritten, s.writing = false, s.state == archiving
-		r.writing = r.writing || s.writing
+		current.unwritten, current.writing = false, current.state == archiving
+		r.writing = r.writing || current.writing
 
-		t := *s
-		switch t.state {
+		persisted := *current
+		switch persisted.state {
 		case acquired:
-			t.state, t.count = available, t.count-1
+			persisted.state, persisted.count = available, persisted.count-1
 		case waiting:
-			t.state = available
+			persisted.state = available
 		}
-		if n := len(changed); n > 0 && changed[n-1].last+1 == t.first && changed[n-1].state == t.state && changed[n-1].count == t.count {
-			changed[n-1].last = t.last
+		if n := len(changed); n > 0 && changed[n-1].last+1 == persisted.first && changed[n-1].state == persisted.state &&
+			changed[n-1].count == persisted.count {
+			changed[n-1].last = persisted.last
 		} else {
-			changed = append(changed, t)
+			changed = append(changed, persisted)
 		}
 	}
 

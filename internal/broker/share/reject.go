@@ -13,26 +13,26 @@ func failAll(items []item, code wire.ErrorCode) []item {
 }
 
 // RejectInitialize returns a response that fails every partition of the request with code.
-func RejectInitialize(q *wire.InitializeShareGroupStateRequest, code wire.ErrorCode) *wire.InitializeShareGroupStateResponse {
-	return initializeResponse(failAll(initializeItems(q), code))
+func RejectInitialize(req *wire.InitializeShareGroupStateRequest, code wire.ErrorCode) *wire.InitializeShareGroupStateResponse {
+	return initializeResponse(failAll(initializeItems(req), code))
 }
 
 // RejectRead returns a response that fails every partition of the request with code.
-func RejectRead(q *wire.ReadShareGroupStateRequest, code wire.ErrorCode) *wire.ReadShareGroupStateResponse {
-	return readResponse(failAll(readItems(q), code))
+func RejectRead(req *wire.ReadShareGroupStateRequest, code wire.ErrorCode) *wire.ReadShareGroupStateResponse {
+	return readResponse(failAll(readItems(req), code))
 }
 
 // RejectWrite returns a response that fails every partition of the request with code.
-func RejectWrite(q *wire.WriteShareGroupStateRequest, code wire.ErrorCode) *wire.WriteShareGroupStateResponse {
-	return writeResponse(failAll(writeItems(q), code))
+func RejectWrite(req *wire.WriteShareGroupStateRequest, code wire.ErrorCode) *wire.WriteShareGroupStateResponse {
+	return writeResponse(failAll(writeItems(req), code))
 }
 
 // RejectDelete returns a response that fails every partition of the request with code.
-func RejectDelete(q *wire.DeleteShareGroupStateRequest, code wire.ErrorCode) *wire.DeleteShareGroupStateResponse {
-	return deleteResponse(failAll(deleteItems(q), code))
+func RejectDelete(req *wire.DeleteShareGroupStateRequest, code wire.ErrorCode) *wire.DeleteShareGroupStateResponse {
+	return deleteResponse(failAll(deleteItems(req), code))
 }
 
 // RejectReadSummary returns a response that fails every partition of the request with code.
-func RejectReadSummary(q *wire.ReadShareGroupStateSummaryRequest, code wire.ErrorCode) *wire.ReadShareGroupStateSummaryResponse {
-	return summaryResponse(failAll(summaryItems(q), code))
+func RejectReadSummary(req *wire.ReadShareGroupStateSummaryRequest, code wire.ErrorCode) *wire.ReadShareGroupStateSummaryResponse {
+	return summaryResponse(failAll(summaryItems(req), code))
 }

@@ -28,22 +28,23 @@ func (l *Leader) Acknowledge(
 		return nil, 0, wire.InvalidShareSessionEpoch // only a fetch can open a session
 	}
 
-	s, err := l.resume(key, req.ShareSessionEpoch)
+	sess, err := l.resume(key, req.ShareSessionEpoch)
 	if err != nil {
 		return nil, 0, err
 	}
-	defer s.mu.Unlock()
+	defer sess.mu.Unlock()
 
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
 			if p := &t.Partitions[j]; len(p.AcknowledgementBatches) > 0 {
-				results = append(results, l.acknowledge(s, t.TopicId, p.PartitionIndex, resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
+				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex,
+					resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
 			}
 		}
 	}
 	if req.ShareSessionEpoch == finalEpoch {
-		l.end(s)
+		l.end(sess)
 	}
 
 	l.awaitResults(results)
@@ -66,11 +67,11 @@ type ackBatch interface {
 // resultsOf converts acknowledgement batches to results, or returns nil if they are invalid. Renewals are only valid if
 // renews is set.
 func resultsOf[B ackBatch](batches []B, renews bool) []result {
-	results, next := make([]result, 0, len(batches)), int64(0)
+	acks, next := make([]result, 0, len(batches)), int64(0)
 	for _, b := range batches {
 		b := wire.ShareFetchRequestAcknowledgementBatch(b) // the two types have the same fields
-		n := int64(len(b.AcknowledgeTypes))
-		if b.FirstOffset < next || b.LastOffset < b.FirstOffset || (n != 1 && n != b.LastOffset-b.FirstOffset+1) {
+		types := int64(len(b.AcknowledgeTypes))
+		if b.FirstOffset < next || b.LastOffset < b.FirstOffset || (types != 1 && types != b.LastOffset-b.FirstOffset+1) {
 			return nil
 		}
 		next = b.LastOffset + 1
@@ -80,50 +81,50 @@ func resultsOf[B ackBatch](batches []B, renews bool) []result {
 				return nil
 			}
 
-			q := result{b.FirstOffset + int64(i), b.FirstOffset + int64(i), resultKind(kind)}
-			if n == 1 {
-				q.last = b.LastOffset
+			ack := result{b.FirstOffset + int64(i), b.FirstOffset + int64(i), resultKind(kind)}
+			if types == 1 {
+				ack.last = b.LastOffset
 			}
 
-			if k := len(results) - 1; k >= 0 && results[k].kind == q.kind && results[k].last+1 == q.first {
-				results[k].last = q.last
+			if k := len(acks) - 1; k >= 0 && acks[k].kind == ack.kind && acks[k].last+1 == ack.first {
+				acks[k].last = ack.last
 			} else {
-				results = append(results, q)
+				acks = append(acks, ack)
 			}
 		}
 	}
-	return results
+	return acks
 }
 
-// acknowledge applies a member's acknowledgements to a partition. results is nil if they were invalid.
-func (l *Leader) acknowledge(s *session, topic wire.UUID, number int32, results []result, mayRead func(string) bool) Result {
+// acknowledge applies a member's acknowledgements to a partition. acks is nil if they were invalid.
+func (l *Leader) acknowledge(sess *session, topic wire.UUID, number int32, acks []result, mayRead func(string) bool) Result {
 	out := Result{Topic: topic, Number: number}
 	source, err := l.o.Find(topic, number)
 	if err == nil {
 		_, _, _, err = source.Readable(false)
 	}
 
-	p := l.existing(partitionKey{s.key.group, topic, number})
+	p := l.existing(partitionKey{sess.key.group, topic, number})
 	switch {
 	case source != nil && !mayRead(source.Topic()):
 		out.Err = wire.TopicAuthorizationFailed
 	case err != nil:
 		out.Err = err
-	case results == nil:
+	case acks == nil:
 		out.Err = wire.InvalidRequest
 	case p == nil:
 		out.Err = errNoSharePartition
 	default:
-		out.outcome, out.Err = p.acknowledge(s, results)
+		out.outcome, out.Err = p.acknowledge(sess, acks)
 	}
 	return out
 }
 
 // acknowledge applies the acknowledgements of a session. outcome receives the result of persisting them, and is nil if no write is
 // pending.
-func (p *partition) acknowledge(s *session, results []result) (outcome chan error, err error) {
+func (p *partition) acknowledge(sess *session, acks []result) (outcome chan error, err error) {
 	c := p.config()
-	if s.closing {
+	if sess.closing {
 		c.BackoffMs = 0 // clients release the records that they have not processed when they close
 	}
 
@@ -137,20 +138,20 @@ func (p *partition) acknowledge(s *session, results []result) (outcome chan erro
 	}
 
 	renews := false
-	for _, q := range results {
-		renews = renews || q.kind == renew
+	for _, ack := range acks {
+		renews = renews || ack.kind == renew
 	}
 	if renews && !c.Renew {
 		return nil, errNoRenewal
 	}
 
 	now := p.l.nowMs()
-	if err := p.r.acknowledge(s.m, results, now, now+c.LockMs, c.policy()); err != nil {
+	if err := p.r.acknowledge(sess.m, acks, now, now+c.LockMs, c.policy()); err != nil {
 		return nil, err
 	}
 
-	for _, q := range results {
-		p.l.o.Metrics.Results[q.kind].Add(q.last - q.first + 1)
+	for _, ack := range acks {
+		p.l.o.Metrics.Results[ack.kind].Add(ack.last - ack.first + 1)
 	}
 
 	p.setAlarmLocked()
@@ -163,30 +164,30 @@ func (p *partition) acknowledge(s *session, results []result) (outcome chan erro
 // awaitResults waits up to ackTimeout in total for the pending outcomes, and sets their Err.
 func (l *Leader) awaitResults(results []Result) {
 	var (
-		late <-chan struct{} // nil until the first wait
-		over bool            // the timer has fired, so late will not deliver again
+		expired  <-chan struct{} // nil until the first wait
+		timedOut bool            // the timer has fired, so expired will not deliver again
 	)
 	for i := range results {
-		r := &results[i]
-		if r.outcome == nil {
+		result := &results[i]
+		if result.outcome == nil {
 			continue
 		}
 
-		if late == nil {
+		if expired == nil {
 			var timer sched.Timer
-			late, timer = l.o.Runtime.After(ackTimeout)
+			expired, timer = l.o.Runtime.After(ackTimeout)
 			defer timer.Stop()
 		}
 
-		l.o.Runtime.Park(func() bool { return over || len(r.outcome) > 0 || len(late) > 0 })
-		if len(r.outcome) == 0 && over {
-			r.Err = wire.RequestTimedOut
+		l.o.Runtime.Park(func() bool { return timedOut || len(result.outcome) > 0 || len(expired) > 0 })
+		if len(result.outcome) == 0 && timedOut {
+			result.Err = wire.RequestTimedOut
 			continue
 		}
 		select {
-		case r.Err = <-r.outcome:
-		case <-late:
-			r.Err, over = wire.RequestTimedOut, true
+		case result.Err = <-result.outcome:
+		case <-expired:
+			result.Err, timedOut = wire.RequestTimedOut, true
 		}
 	}
 }

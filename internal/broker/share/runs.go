@@ -36,51 +36,51 @@ func (rs stateBatches) push(first, last int64, like *stateBatch) stateBatches {
 }
 
 // merge adds a run that may overlap existing ones. It modifies rs in place.
-func (rs stateBatches) merge(r stateBatch) stateBatches {
-	r.first, r.last = max(r.first, 0), min(r.last, math.MaxInt64-1) // clamp to valid offsets, so that last+1 cannot overflow
-	if r.first > r.last {
+func (rs stateBatches) merge(added stateBatch) stateBatches {
+	added.first, added.last = max(added.first, 0), min(added.last, math.MaxInt64-1) // clamp to valid offsets, so that last+1 cannot overflow
+	if added.first > added.last {
 		return rs
 	}
 
-	// Replace all runs that overlap or are adjacent to r.
-	from, _ := slices.BinarySearchFunc(rs, r.first, func(x stateBatch, first int64) int {
+	// Replace all runs that overlap or are adjacent to the new one.
+	from, _ := slices.BinarySearchFunc(rs, added.first, func(x stateBatch, first int64) int {
 		if x.last < first-1 {
 			return -1
 		}
 		return 1
 	})
 	to := from
-	for to < len(rs) && rs[to].first-1 <= r.last {
+	for to < len(rs) && rs[to].first-1 <= added.last {
 		to++
 	}
 	if from == to {
-		return slices.Insert(rs, from, r)
+		return slices.Insert(rs, from, added)
 	}
 
-	parts, next := make(stateBatches, 0, to-from+2), r.first // next offset of r to place
+	parts, next := make(stateBatches, 0, to-from+2), added.first // next offset of added to place
 	for i := range rs[from:to] {
 		old := &rs[from+i]
-		// First come the part of old before r, and the part of r before old. Either may be empty.
-		parts = parts.push(old.first, min(old.last, r.first-1), old)
-		parts = parts.push(next, min(old.first-1, r.last), &r)
+		// First come the part of old before added, and the part of added before old. Either may be empty.
+		parts = parts.push(old.first, min(old.last, added.first-1), old)
+		parts = parts.push(next, min(old.first-1, added.last), &added)
 
-		both, end := max(old.first, r.first), min(old.last, r.last)
-		if old.outranks(&r) {
-			parts = parts.push(both, end, old)
+		overlapFirst, overlapLast := max(old.first, added.first), min(old.last, added.last)
+		if old.outranks(&added) {
+			parts = parts.push(overlapFirst, overlapLast, old)
 		} else {
-			parts = parts.push(both, end, &r)
+			parts = parts.push(overlapFirst, overlapLast, &added)
 		}
-		next = max(next, end+1)
+		next = max(next, overlapLast+1)
 
-		// If old extends beyond r, the rest of r and the rest of old follow.
-		if old.first > r.last || old.last > r.last {
-			parts = parts.push(next, r.last, &r)
-			next = max(next, r.last+1)
-			parts = parts.push(max(old.first, r.last+1), old.last, old)
+		// If old extends beyond added, the rest of added and the rest of old follow.
+		if old.first > added.last || old.last > added.last {
+			parts = parts.push(next, added.last, &added)
+			next = max(next, added.last+1)
+			parts = parts.push(max(old.first, added.last+1), old.last, old)
 		}
 	}
 
-	parts = parts.push(next, r.last, &r)
+	parts = parts.push(next, added.last, &added)
 	return slices.Replace(rs, from, to, parts...)
 }
 

@@ -121,43 +121,43 @@ func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
 		return nil, wire.ShareSessionLimitReached
 	}
 
-	s := &session{
+	sess := &session{
 		mu: newRequestLock(l.o.Runtime), key: key, m: &member{id: key.member}, conn: conn, epoch: 1, named: map[topicPartition]*part{},
 		abandoned: make(chan struct{}),
 	}
-	s.mu.Lock() // this cannot block, because no one else has the session yet
-	l.sessions[key] = s
-	l.byConn[conn] = append(l.byConn[conn], s)
-	return s, nil
+	sess.mu.Lock() // this cannot block, because no one else has the session yet
+	l.sessions[key] = sess
+	l.byConn[conn] = append(l.byConn[conn], sess)
+	return sess, nil
 }
 
 // resume returns the session of a member, with mu held, if the epoch is the expected one.
 func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
 	l.mu.Lock()
-	s := l.sessions[key]
+	sess := l.sessions[key]
 	l.mu.Unlock()
-	if s == nil {
+	if sess == nil {
 		return nil, wire.ShareSessionNotFound
 	}
 
-	s.mu.Lock()
+	sess.mu.Lock()
 	switch {
-	case s.ended:
-		s.mu.Unlock()
+	case sess.ended:
+		sess.mu.Unlock()
 		return nil, wire.ShareSessionNotFound
 	case epoch == finalEpoch:
-		s.closing = true
-		return s, nil
-	case epoch != s.epoch:
-		s.mu.Unlock()
+		sess.closing = true
+		return sess, nil
+	case epoch != sess.epoch:
+		sess.mu.Unlock()
 		return nil, wire.InvalidShareSessionEpoch
 	}
 
 	// The epoch wraps around to 1, because 0 and -1 have special meanings.
-	if s.epoch++; s.epoch < 0 || s.epoch == math.MaxInt32 {
-		s.epoch = 1
+	if sess.epoch++; sess.epoch < 0 || sess.epoch == math.MaxInt32 {
+		sess.epoch = 1
 	}
-	return s, nil
+	return sess, nil
 }
 
 // abandon aborts the session's waiting fetch after its client has disconnected or opened a new session.
@@ -170,28 +170,28 @@ func (l *Leader) abandon(s *session) {
 	}
 }
 
-// end closes a session. The caller must hold s.mu.
-func (l *Leader) end(s *session) {
-	if s.ended {
+// end closes a session. The caller must hold sess.mu.
+func (l *Leader) end(sess *session) {
+	if sess.ended {
 		return
 	}
 
-	s.ended = true
-	for _, q := range s.parts {
-		if q.p != nil {
-			q.p.leave(s.m)
+	sess.ended = true
+	for _, entry := range sess.parts {
+		if entry.p != nil {
+			entry.p.leave(sess.m)
 		}
 	}
-	s.parts, s.named = nil, nil
-	s.conn.Memory().ReleaseSession(s.charged)
+	sess.parts, sess.named = nil, nil
+	sess.conn.Memory().ReleaseSession(sess.charged)
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.sessions, s.key)
-	rest := slices.DeleteFunc(l.byConn[s.conn], func(x *session) bool { return x == s })
-	l.byConn[s.conn] = rest
+	delete(l.sessions, sess.key)
+	rest := slices.DeleteFunc(l.byConn[sess.conn], func(x *session) bool { return x == sess })
+	l.byConn[sess.conn] = rest
 	if len(rest) == 0 {
-		delete(l.byConn, s.conn)
+		delete(l.byConn, sess.conn)
 	}
 }
 
@@ -270,21 +270,21 @@ func (s *session) charge(req *wire.ShareFetchRequest) bool {
 
 // add adds a partition to the session and reports whether it is new.
 func (s *session) add(topic wire.UUID, number int32) (added bool) {
-	at := topicPartition{topic, number}
-	if q := s.named[at]; q != nil {
-		added, q.dropped = q.dropped, false
+	key := topicPartition{topic, number}
+	if entry := s.named[key]; entry != nil {
+		added, entry.dropped = entry.dropped, false
 		return added
 	}
 
-	q := &part{topicPartition: at}
-	s.parts, s.named[at] = append(s.parts, q), q
+	entry := &part{topicPartition: key}
+	s.parts, s.named[key] = append(s.parts, entry), entry
 	return true
 }
 
 // drop removes a partition from the session. The member may still acknowledge records that it has acquired from it.
 func (s *session) drop(topic wire.UUID, number int32) {
-	if q := s.named[topicPartition{topic, number}]; q != nil {
-		q.dropped = true
+	if entry := s.named[topicPartition{topic, number}]; entry != nil {
+		entry.dropped = true
 	}
 }
 
@@ -293,33 +293,33 @@ func (s *session) drop(topic wire.UUID, number int32) {
 func (s *session) rotate() {
 	var served []*part
 	rest := s.parts[:0]
-	for _, q := range s.parts {
-		if q.acquiredCount == 0 {
-			rest = append(rest, q)
+	for _, entry := range s.parts {
+		if entry.acquiredCount == 0 {
+			rest = append(rest, entry)
 		} else {
-			served = append(served, q)
+			served = append(served, entry)
 		}
 	}
 
 	slices.SortStableFunc(served, func(a, b *part) int { return cmp.Compare(a.acquiredCount, b.acquiredCount) })
 	s.parts = append(rest, served...)
-	for _, q := range served {
-		q.acquiredCount = 0
+	for _, entry := range served {
+		entry.acquiredCount = 0
 	}
 }
 
 // pruneDropped removes the dropped partitions from which the member has no acquired records. It is called before each fetch, and also
 // lets that fetch load each partition again.
 func (s *session) pruneDropped() {
-	s.parts = slices.DeleteFunc(s.parts, func(q *part) bool {
-		q.tried = false
-		if !q.dropped || (q.p != nil && q.p.holds(s.m)) {
+	s.parts = slices.DeleteFunc(s.parts, func(entry *part) bool {
+		entry.tried = false
+		if !entry.dropped || (entry.p != nil && entry.p.holds(s.m)) {
 			return false
 		}
-		if q.p != nil {
-			q.p.leave(s.m)
+		if entry.p != nil {
+			entry.p.leave(s.m)
 		}
-		delete(s.named, q.topicPartition)
+		delete(s.named, entry.topicPartition)
 		return true
 	})
 }

@@ -82,8 +82,8 @@ func tombstone(k stateKey) shard.Record { return shard.Record{Key: snapshotKey(k
 var errBadRecord = errors.New("malformed record")
 
 // apply applies one record without retaining its slices.
-func (m *machine) apply(offset int64, r shard.Record) error {
-	key, err := wire.DecodeShareRecordKey(r.Key)
+func (m *machine) apply(offset int64, record shard.Record) error {
+	key, err := wire.DecodeShareRecordKey(record.Key)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
 		return nil // written by a later release
 	}
@@ -92,8 +92,8 @@ func (m *machine) apply(offset int64, r shard.Record) error {
 	}
 
 	var value wire.Record
-	if r.Value != nil {
-		if value, _, err = wire.DecodeShareRecordValue(key.RecordType(), r.Value); err != nil {
+	if record.Value != nil {
+		if value, _, err = wire.DecodeShareRecordValue(key.RecordType(), record.Value); err != nil {
 			return fmt.Errorf("%w: type %d: %w", errBadRecord, key.RecordType(), err)
 		}
 	}
@@ -111,44 +111,45 @@ func (m *machine) apply(offset int64, r shard.Record) error {
 }
 
 // applySnapshot replaces the state of a share partition, or deletes it if the value is nil.
-func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotValue) {
-	if v == nil {
-		if old := m.states[k]; old != nil {
-			m.ended[k] = endedState{old.stateEpoch, offset}
+func (m *machine) applySnapshot(offset int64, key stateKey, value *wire.ShareSnapshotValue) {
+	if value == nil {
+		if old := m.states[key]; old != nil {
+			m.ended[key] = endedState{old.stateEpoch, offset}
 		}
-		delete(m.states, k)
+		delete(m.states, key)
 		return
 	}
 
-	s := &partitionState{
-		snapshotEpoch: v.SnapshotEpoch, stateEpoch: v.StateEpoch, leaderEpoch: v.LeaderEpoch, start: v.StartOffset,
-		complete:  v.DeliveryCompleteCount,
-		createdMs: v.CreateTimestamp, writtenMs: v.WriteTimestamp, snapshotOffset: offset,
+	next := &partitionState{
+		snapshotEpoch: value.SnapshotEpoch, stateEpoch: value.StateEpoch, leaderEpoch: value.LeaderEpoch, start: value.StartOffset,
+		complete:  value.DeliveryCompleteCount,
+		createdMs: value.CreateTimestamp, writtenMs: value.WriteTimestamp, snapshotOffset: offset,
 	}
-	if old := m.states[k]; old != nil {
-		s.leaderEpoch = max(s.leaderEpoch, old.leaderEpoch) // Kafka writes 0 when it reinitializes a state
-	}
-
-	for _, b := range v.StateBatches {
-		s.runs = s.runs.merge(stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+	if old := m.states[key]; old != nil {
+		next.leaderEpoch = max(next.leaderEpoch, old.leaderEpoch) // Kafka writes 0 when it reinitializes a state
 	}
 
-	m.states[k] = s
-	delete(m.ended, k)
+	for _, b := range value.StateBatches {
+		next.runs = next.runs.merge(stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+	}
+
+	m.states[key] = next
+	delete(m.ended, key)
 }
 
 // applyUpdate applies an update. An update whose snapshot has been pruned is ignored, because a newer snapshot follows.
-func (m *machine) applyUpdate(k stateKey, v *wire.ShareUpdateValue) {
-	s := m.states[k]
-	if s == nil {
+func (m *machine) applyUpdate(key stateKey, value *wire.ShareUpdateValue) {
+	current := m.states[key]
+	if current == nil {
 		return
 	}
 
-	s.leaderEpoch, s.start, s.complete = max(s.leaderEpoch, v.LeaderEpoch), max(s.start, v.StartOffset), v.DeliveryCompleteCount
-	more := make(stateBatches, len(v.StateBatches))
-	for i, b := range v.StateBatches {
+	current.leaderEpoch, current.start, current.complete = max(current.leaderEpoch, value.LeaderEpoch),
+		max(current.start, value.StartOffset), value.DeliveryCompleteCount
+	more := make(stateBatches, len(value.StateBatches))
+	for i, b := range value.StateBatches {
 		more[i] = stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount}
 	}
-	s.addRuns(more)
-	s.updates++
+	current.addRuns(more)
+	current.updates++
 }

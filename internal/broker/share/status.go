@@ -12,40 +12,40 @@ import (
 )
 
 // Status returns the status of a share partition that this broker leads. An estimate reads a logarithmic number of batch headers.
-func (l *Leader) Status(topic wire.UUID, q adminapi.Queue) (*adminapi.QueueStatus, error) {
-	source, err := l.o.Find(topic, q.Partition)
+func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueStatus, error) {
+	source, err := l.o.Find(topic, queue.Partition)
 	if err != nil {
 		return nil, err
 	}
-	key, c := partitionKey{q.Group, topic, q.Partition}, l.o.Group(q.Group)
-	epoch, logStart, end, err := source.Readable(c.CommittedOnly)
+	key, config := partitionKey{queue.Group, topic, queue.Partition}, l.o.Group(queue.Group)
+	epoch, logStart, end, err := source.Readable(config.CommittedOnly)
 	if err != nil {
 		return nil, err
 	}
 
 	// These values come from the stored offsets, and are replaced below if the partition's state is loaded.
-	s := &adminapi.QueueStatus{Paced: c.BackoffMs > 0 || c.DelayMs > 0, DueEnd: end}
-	next := min(max(q.Start, logStart), end) // the first offset that was never delivered
-	s.Ready = end - next
-	if q.Lag != nil {
-		s.Ready = min(s.Ready, *q.Lag)
+	status := &adminapi.QueueStatus{Paced: config.BackoffMs > 0 || config.DelayMs > 0, DueEnd: end}
+	next := min(max(queue.Start, logStart), end) // the first offset that was never delivered
+	status.Ready = end - next
+	if queue.Lag != nil {
+		status.Ready = min(status.Ready, *queue.Lag)
 	}
 
-	d, blocked := delay{ms: c.DelayMs}, false
+	due, blocked := delay{ms: config.DelayMs}, false
 	if p := l.existing(key); p != nil && p.epoch == epoch {
 		p.mu.Lock()
-		d.marks = slices.Clone(p.delay.marks)
+		due.marks = slices.Clone(p.delay.marks)
 		// Without members, the offsets may have been altered since the state was loaded.
-		if p.r != nil && (p.sessions > 0 || p.r.start == q.Start) {
+		if p.r != nil && (p.sessions > 0 || p.r.start == queue.Start) {
 			// startAt changes the state, so it gets a copy.
-			r := *p.r
-			r.ranges = slices.Clone(r.ranges)
-			r.startAt(logStart)
-			r.describe(s, &c, end)
-			next = r.end
-			if b := p.delay.blocker; b != nil && b.last >= r.start && p.remainingLocked(b) > 0 {
-				next, blocked = max(b.first, r.start), true
-				s.Delayed = r.offered(next, end)
+			snapshot := *p.r
+			snapshot.ranges = slices.Clone(snapshot.ranges)
+			snapshot.startAt(logStart)
+			snapshot.describe(status, &config, end)
+			next = snapshot.end
+			if blocker := p.delay.blocker; blocker != nil && blocker.last >= snapshot.start && p.remainingLocked(blocker) > 0 {
+				next, blocked = max(blocker.first, snapshot.start), true
+				status.Delayed = snapshot.offered(next, end)
 			}
 		}
 		p.mu.Unlock()
@@ -53,19 +53,19 @@ func (l *Leader) Status(topic wire.UUID, q adminapi.Queue) (*adminapi.QueueStatu
 
 	// Unless a fetch has found the first batch that is not due, the log is searched for it.
 	if blocked {
-		s.DueEnd = next
-	} else if c.DelayMs > 0 && next < end {
-		s.DueEnd = l.estimateDueEnd(source, &d, next, end)
-		s.Delayed, s.Estimated = end-s.DueEnd, true
+		status.DueEnd = next
+	} else if config.DelayMs > 0 && next < end {
+		status.DueEnd = l.estimateDueEnd(source, &due, next, end)
+		status.Delayed, status.Estimated = end-status.DueEnd, true
 	}
-	s.Ready = max(s.Ready-s.Delayed, 0)
-	s.WindowFull = s.WindowFull && s.Ready > 0
+	status.Ready = max(status.Ready-status.Delayed, 0)
+	status.WindowFull = status.WindowFull && status.Ready > 0
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	f := l.failures[key]
-	s.DeadLettered, s.Dropped, s.Dropping = &f.deadLettered, &f.dropped, f.recentReason(l.nowMs()) != ""
-	return s, nil
+	failed := l.failures[key]
+	status.DeadLettered, status.Dropped, status.Dropping = &failed.deadLettered, &failed.dropped, failed.recentReason(l.nowMs()) != ""
+	return status, nil
 }
 
 // describe sets the counts that do not depend on the delay. end is the end of the readable offsets.
@@ -103,8 +103,8 @@ func (l *Leader) estimateDueEnd(source Source, d *delay, from, end int64) int64 
 		defer records.Release()
 		batches := records.Batches()
 		defer batches.Close()
-		h, _, err := batches.Next()
-		return err != nil || d.remaining(&batchSpan{last: h.LastOffset(), timestamp: h.MaxTimestamp}, nowMs, wallMs) > 0
+		header, _, err := batches.Next()
+		return err != nil || d.remaining(&batchSpan{last: header.LastOffset(), timestamp: header.MaxTimestamp}, nowMs, wallMs) > 0
 	})
 
 	if due > 0 || local == from {
@@ -152,19 +152,19 @@ func (p *partition) noteFailuresLocked() {
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	f, known := l.failures[p.key]
+	total, known := l.failures[p.key]
 	if !known && len(l.failures) >= maxFailures {
 		// Only the failures of open partitions are kept.
 		maps.DeleteFunc(l.failures, func(key partitionKey, _ failures) bool { return l.partitions[key] == nil })
 	}
 
-	f.topic, f.stateEpoch = p.source.Topic(), p.stateEpoch
-	f.deadLettered += added.deadLettered
-	f.dropped += added.dropped
+	total.topic, total.stateEpoch = p.source.Topic(), p.stateEpoch
+	total.deadLettered += added.deadLettered
+	total.dropped += added.dropped
 	if added.reason != "" {
-		f.reason, f.reasonMs = added.reason, l.nowMs()
+		total.reason, total.reasonMs = added.reason, l.nowMs()
 	}
-	l.failures[p.key] = f
+	l.failures[p.key] = total
 }
 
 // forgetFailures discards the failures from before a share partition's offsets were altered or deleted, given its current state
@@ -204,9 +204,9 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 	}
 
 	c, topic := p.config(), p.source.Topic()
-	var s adminapi.QueueStatus
-	p.r.describe(&s, c, p.source.Log().EndOffset())
-	if s.WindowFull {
+	var status adminapi.QueueStatus
+	p.r.describe(&status, c, p.source.Log().EndOffset())
+	if status.WindowFull {
 		all = append(all, health.QueueProblem{Name: health.QueueWindowFull, Group: p.key.group, Topic: topic})
 	}
 	if ms := retentionMs(topic); c.DelayMs > 0 && ms >= 0 && ms <= c.DelayMs {

@@ -72,11 +72,11 @@ func (p *partition) write() {
 		}
 
 		rest := p.pendingAcks[:0]
-		for _, a := range p.pendingAcks {
-			if a.change <= written {
-				a.to <- nil
+		for _, ack := range p.pendingAcks {
+			if ack.change <= written {
+				ack.to <- nil
 			} else {
-				rest = append(rest, a)
+				rest = append(rest, ack)
 			}
 		}
 		p.pendingAcks = rest
@@ -122,10 +122,10 @@ func (p *partition) store(req *wire.WriteShareGroupStateRequest) error {
 		}
 
 		p.mu.Lock()
-		over := p.closed
+		reason := p.closed
 		p.mu.Unlock()
-		if over != nil {
-			return over
+		if reason != nil {
+			return reason
 		}
 	}
 }

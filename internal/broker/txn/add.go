@@ -41,64 +41,64 @@ func (c *Coordinator) AddForLeaders(adds []Addition) [][]wire.ErrorCode {
 	}
 
 	codes := make([][]wire.ErrorCode, len(adds))
-	for i, r := range replies {
-		of, code := r.Wait()
+	for i, reply := range replies {
+		partitionCodes, code := reply.Wait()
 		if code != wire.None {
-			of = slices.Repeat([]wire.ErrorCode{code}, len(adds[i].Partitions))
+			partitionCodes = slices.Repeat([]wire.ErrorCode{code}, len(adds[i].Partitions))
 		}
-		codes[i] = of
+		codes[i] = partitionCodes
 	}
 	return codes
 }
 
 func (c *Coordinator) startAdd(conn uint64, mayWait bool, add Addition) *shard.Reply[[]wire.ErrorCode] {
-	q := &addRequest{
+	req := &addRequest{
 		txnRequest: txnRequest{id: add.TransactionalID, producer: add.Producer, conn: conn, mayWait: mayWait, spareID: noProducerID},
 		partitions: add.Partitions, verifyOnly: add.VerifyOnly,
 	}
-	return shard.Start(c.partitions, q.id, func(m *machine, t *shard.Operation, r *shard.Reply[[]wire.ErrorCode]) {
-		q.reply = r
-		m.add(t, q)
+	return shard.Start(c.partitions, req.id, func(m *machine, op *shard.Operation, r *shard.Reply[[]wire.ErrorCode]) {
+		req.reply = r
+		m.add(op, req)
 	})
 }
 
 // add decides an addRequest, and begins a transaction if none is open.
-func (m *machine) add(t *shard.Operation, q *addRequest) {
-	tx := m.ids[q.id]
-	if code := m.check(tx, &q.txnRequest); code != wire.None {
-		q.reply.Fail(code)
+func (m *machine) add(op *shard.Operation, req *addRequest) {
+	tx := m.ids[req.id]
+	if code := m.check(tx, &req.txnRequest); code != wire.None {
+		req.reply.Fail(code)
 		return
 	}
 	if tx.status.isPreparing() {
-		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Operation) { m.add(t, q) })
+		m.wait(req.id, &req.txnRequest, req.reply, func(op *shard.Operation) { m.add(op, req) })
 		return
 	}
 
 	// The response is only queued here, so its codes can still be set below.
-	q.reply.Value = make([]wire.ErrorCode, len(q.partitions))
-	t.Respond(q.reply)
-	if q.verifyOnly {
-		for i, p := range q.partitions {
+	req.reply.Value = make([]wire.ErrorCode, len(req.partitions))
+	op.Respond(req.reply)
+	if req.verifyOnly {
+		for i, p := range req.partitions {
 			if tx.status != ongoing || !tx.has(p) {
-				q.reply.Value[i] = wire.TransactionAbortable
+				req.reply.Value[i] = wire.TransactionAbortable
 			}
 		}
 		return
 	}
 
-	if tx.status == ongoing && !slices.ContainsFunc(q.partitions, func(p Partition) bool { return !tx.has(p) }) {
+	if tx.status == ongoing && !slices.ContainsFunc(req.partitions, func(p Partition) bool { return !tx.has(p) }) {
 		return // all partitions belong to the transaction already
 	}
 
 	next := *tx
-	next.status, next.bumped, next.updatedMs = ongoing, false, t.NowMs
+	next.status, next.bumped, next.updatedMs = ongoing, false, op.NowMs
 	if tx.status != ongoing {
-		next.startMs = t.NowMs
-		m.scheduleTimeout(q.id, int64(tx.timeoutMs))
+		next.startMs = op.NowMs
+		m.scheduleTimeout(req.id, int64(tx.timeoutMs))
 	}
 
-	next.partitions = slices.Concat(tx.partitions, q.partitions)
+	next.partitions = slices.Concat(tx.partitions, req.partitions)
 	slices.SortFunc(next.partitions, comparePartitions)
 	next.partitions = slices.Compact(next.partitions)
-	m.store(t, q.id, &next)
+	m.store(op, req.id, &next)
 }

@@ -70,19 +70,19 @@ type Coordinator struct {
 const idBytes = 220
 
 // New returns a Coordinator that leads no partition yet.
-func New(o Options) *Coordinator {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+func New(opts Options) *Coordinator {
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
 
-	c := &Coordinator{o: o}
-	c.markers = newMarkerChannel(o.Runtime, o.Sender)
-	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: o.Stored, IDs: "transactional IDs", IDBytes: idBytes})
+	c := &Coordinator{o: opts}
+	c.markers = newMarkerChannel(opts.Runtime, opts.Sender)
+	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: opts.Stored, IDs: "transactional IDs", IDBytes: idBytes})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
-		Ledger: c.ledger, Runtime: o.Runtime, Count: o.Partitions, CommitTimeoutMs: o.Config.CommitTimeoutMs,
+		Ledger: c.ledger, Runtime: opts.Runtime, Count: opts.Partitions, CommitTimeoutMs: opts.Config.CommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o, c.markers) },
 		LoadFailed: func(number, epoch int32, err error) {
-			o.Log.Error("Failed to load transactional IDs; they remain "+
+			opts.Log.Error("Failed to load transactional IDs; they remain "+
 				"unavailable", "topic", Topic, "partition", number, "epoch", epoch, "err", err)
 		},
 	})

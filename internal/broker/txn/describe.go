@@ -69,24 +69,24 @@ func (f *Filter) matches(tx *transaction, nowMs int64) bool {
 
 // List returns the transactional IDs that this broker coordinates, sorted. It returns
 // COORDINATOR_LOAD_IN_PROGRESS while one of its partitions is loading.
-func (c *Coordinator) List(f Filter) ([]Description, wire.ErrorCode) {
-	var waits []*shard.Reply[[]Description]
+func (c *Coordinator) List(filter Filter) ([]Description, wire.ErrorCode) {
+	var replies []*shard.Reply[[]Description]
 	for _, p := range c.partitions.All() {
-		r := shard.NewReply[[]Description](c.o.Runtime)
-		p.Run(r, func(t *shard.Operation) {
+		reply := shard.NewReply[[]Description](c.o.Runtime)
+		p.Run(reply, func(op *shard.Operation) {
 			for id, tx := range p.Machine.ids {
-				if f.matches(tx, t.NowMs) {
-					r.Value = append(r.Value, tx.describe(id))
+				if filter.matches(tx, op.NowMs) {
+					reply.Value = append(reply.Value, tx.describe(id))
 				}
 			}
-			t.Respond(r)
+			op.Respond(reply)
 		})
-		waits = append(waits, r)
+		replies = append(replies, reply)
 	}
 
 	var all []Description
-	for _, r := range waits {
-		some, code := r.Wait()
+	for _, reply := range replies {
+		some, code := reply.Wait()
 		switch code {
 		case wire.None:
 			all = append(all, some...)

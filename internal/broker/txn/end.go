@@ -18,73 +18,73 @@ type endRequest struct {
 // written afterwards. If bumps is set, it returns the producer ID and epoch for the next transaction. A client that
 // missed the response may retry.
 func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bumps bool) (Producer, wire.ErrorCode) {
-	q := &endRequest{
+	req := &endRequest{
 		txnRequest: txnRequest{id: id, producer: producer, conn: conn, mayWait: true, spareID: noProducerID}, commit: commit, bumps: bumps,
 	}
 	if bumps {
-		q.conn = 0 // the epoch already tells this transaction from the next
+		req.conn = 0 // the epoch already tells this transaction from the next
 	}
 
-	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
-		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
-			q.reply = r
-			m.end(t, q)
+	return withID(c, &req.txnRequest, func() (Producer, wire.ErrorCode) {
+		return shard.Start(c.partitions, id, func(m *machine, op *shard.Operation, r *shard.Reply[Producer]) {
+			req.reply = r
+			m.end(op, req)
 		}).Wait()
 	})
 }
 
 // end decides an EndTxn request.
-func (m *machine) end(t *shard.Operation, q *endRequest) {
-	tx := m.ids[q.id]
-	if q.bumps && tx != nil && tx.isPreviousEpoch(q.producer) {
-		m.endRetried(t, q, tx)
+func (m *machine) end(op *shard.Operation, req *endRequest) {
+	tx := m.ids[req.id]
+	if req.bumps && tx != nil && tx.isPreviousEpoch(req.producer) {
+		m.endRetried(op, req, tx)
 		return
 	}
-	if code := m.check(tx, &q.txnRequest); code != wire.None {
-		q.reply.Fail(code)
+	if code := m.check(tx, &req.txnRequest); code != wire.None {
+		req.reply.Fail(code)
 		return
 	}
 
 	switch {
-	case q.bumps && tx.status.isPreparing():
-		m.wait(q.id, &q.txnRequest, q.reply, func(t *shard.Operation) { m.end(t, q) })
-	case tx.status == ongoing || (q.bumps && !q.commit):
+	case req.bumps && tx.status.isPreparing():
+		m.wait(req.id, &req.txnRequest, req.reply, func(op *shard.Operation) { m.end(op, req) })
+	case tx.status == ongoing || (req.bumps && !req.commit):
 		// With KIP-890, a producer may also abort when no transaction is open, which still bumps its epoch.
-		if q.bumps && tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID {
-			q.reply.Fail(errNeedsID)
+		if req.bumps && tx.producer.Epoch >= maxProducerEpoch && req.spareID == noProducerID {
+			req.reply.Fail(errNeedsID)
 			return
 		}
 
-		next := tx.end(t.NowMs, q.commit, q.bumps, q.spareID)
-		m.decideEnd(t, q.id, next)
-		q.reply.Value = next.current()
-		t.Respond(q.reply)
-	case !q.bumps && tx.status != empty && tx.status.commits() == q.commit:
-		q.reply.Value = tx.current()
-		t.Respond(q.reply) // a retry after a lost response
-	case q.bumps:
+		next := tx.end(op.NowMs, req.commit, req.bumps, req.spareID)
+		m.decideEnd(op, req.id, next)
+		req.reply.Value = next.current()
+		op.Respond(req.reply)
+	case !req.bumps && tx.status != empty && tx.status.commits() == req.commit:
+		req.reply.Value = tx.current()
+		op.Respond(req.reply) // a retry after a lost response
+	case req.bumps:
 		// The partition leaders may have begun the transaction at a new coordinator, and this error is fatal to the producer
 		// (KAFKA-21181). Only the current coordinator can commit a record, so the error waits for one that changes nothing.
-		m.store(t, q.id, tx)
-		t.Waiting = q.reply
-		t.Then(func(error) { q.reply.Fail(wire.InvalidTxnState) })
+		m.store(op, req.id, tx)
+		op.Waiting = req.reply
+		op.Then(func(error) { req.reply.Fail(wire.InvalidTxnState) })
 	default:
-		q.reply.Fail(wire.InvalidTxnState)
+		req.reply.Fail(wire.InvalidTxnState)
 	}
 }
 
 // endRetried handles a retry of an EndTxn that has already bumped the epoch.
-func (m *machine) endRetried(t *shard.Operation, q *endRequest, tx *transaction) {
+func (m *machine) endRetried(op *shard.Operation, req *endRequest, tx *transaction) {
 	switch {
 	case tx.status == ongoing, tx.status == empty:
-		q.reply.Fail(wire.ProducerFenced) // the producer has since begun a transaction or initialized again
-	case tx.status.commits() == q.commit:
-		q.reply.Value = tx.current()
-		t.Respond(q.reply)
+		req.reply.Fail(wire.ProducerFenced) // the producer has since begun a transaction or initialized again
+	case tx.status.commits() == req.commit:
+		req.reply.Value = tx.current()
+		op.Respond(req.reply)
 	case tx.status.commits():
-		q.reply.Fail(wire.InvalidTxnState) // it cannot abort what has been committed
+		req.reply.Fail(wire.InvalidTxnState) // it cannot abort what has been committed
 	default:
-		q.reply.Fail(wire.ProducerFenced) // it wants to commit, but the transaction was aborted, for example by its timeout
+		req.reply.Fail(wire.ProducerFenced) // it wants to commit, but the transaction was aborted, for example by its timeout
 	}
 }
 
@@ -131,10 +131,10 @@ func (tx *transaction) complete(nowMs int64) *transaction {
 
 // decideEnd records the outcome of a transaction and sends the markers once the record is committed. Sending them
 // earlier could leave the transaction partially committed if the record were lost.
-func (m *machine) decideEnd(t *shard.Operation, id string, next *transaction) {
-	m.store(t, id, next)
+func (m *machine) decideEnd(op *shard.Operation, id string, next *transaction) {
+	m.store(op, id, next)
 	m.Shard.Cancel(timeoutKey(id))
-	t.Then(func(err error) {
+	op.Then(func(err error) {
 		switch {
 		case err != nil:
 			m.retryTimeout(id)
@@ -154,11 +154,11 @@ const retryTimeoutMs = 100
 // AbortCheckMs, except for a transaction from a backup.
 func (m *machine) scheduleTimeout(id string, delayMs int64) {
 	nowMs := m.Runtime.MonotonicMs()
-	if every := m.o.Config.AbortCheckMs; every > 0 && !m.retired(m.currentOf(m.ids[id])) {
-		delayMs += every - 1 - (nowMs+delayMs+every-1)%every // round up to the next check
+	if intervalMs := m.o.Config.AbortCheckMs; intervalMs > 0 && !m.retired(m.currentOf(m.ids[id])) {
+		delayMs += intervalMs - 1 - (nowMs+delayMs+intervalMs-1)%intervalMs // round up to the next check
 	}
 	m.softStateOf(id).timeoutMs = nowMs + delayMs
-	m.Shard.Schedule(timeoutKey(id), delayMs, m.Decision(nil, func(t *shard.Operation) { m.timeOut(t, id) }))
+	m.Shard.Schedule(timeoutKey(id), delayMs, m.Decision(nil, func(op *shard.Operation) { m.timeOut(op, id) }))
 }
 
 // retryTimeout rearms the timeout after a failure to record the outcome, because the producer may never retry.
@@ -169,7 +169,7 @@ func (m *machine) retryTimeout(id string) {
 }
 
 // timeOut aborts the transaction if it is still open. It bumps the epoch, so that the producer cannot continue the transaction.
-func (m *machine) timeOut(t *shard.Operation, id string) {
+func (m *machine) timeOut(op *shard.Operation, id string) {
 	tx := m.ids[id]
 	if tx == nil || tx.status != ongoing {
 		return
@@ -189,5 +189,5 @@ func (m *machine) timeOut(t *shard.Operation, id string) {
 	} else {
 		m.log.Info("Aborting timed-out transaction", "transactionalId", id, "producerId", tx.producer.ID, "timeoutMs", tx.timeoutMs)
 	}
-	m.decideEnd(t, id, tx.end(t.NowMs, false, true, spare))
+	m.decideEnd(op, id, tx.end(op.NowMs, false, true, spare))
 }

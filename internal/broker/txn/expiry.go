@@ -10,17 +10,17 @@ type sweepKey struct{}
 
 // scheduleSweep schedules the next expiration pass.
 func (m *machine) scheduleSweep() {
-	m.Shard.Schedule(sweepKey{}, m.o.Config.ExpirationCheckMs, m.Decision(nil, func(t *shard.Operation) {
+	m.Shard.Schedule(sweepKey{}, m.o.Config.ExpirationCheckMs, m.Decision(nil, func(op *shard.Operation) {
 		for id := range m.ids {
 			m.sweep = append(m.sweep, id)
 		}
-		m.sweepBatch(t)
+		m.sweepBatch(op)
 	}))
 }
 
 // sweepBatch deletes the expired IDs among the next sweepIDs. A forward jump of the wall clock does not expire IDs.
-func (m *machine) sweepBatch(t *shard.Operation) {
-	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
+func (m *machine) sweepBatch(op *shard.Operation) {
+	nowMs := min(op.NowMs, m.Runtime.SteadyMs())
 	n := min(sweepIDs, len(m.sweep))
 	for _, id := range m.sweep[:n] {
 		tx := m.ids[id]
@@ -28,8 +28,8 @@ func (m *machine) sweepBatch(t *shard.Operation) {
 			continue
 		}
 
-		t.Append(tombstone(id))
-		if a := m.active[id]; a != nil && len(a.waiting) == 0 {
+		op.Append(tombstone(id))
+		if soft := m.active[id]; soft != nil && len(soft.waiting) == 0 {
 			delete(m.active, id)
 		}
 	}

@@ -20,19 +20,19 @@ func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, gi
 		return noProducer, wire.InvalidTransactionTimeout
 	}
 
-	q := &initRequest{
+	req := &initRequest{
 		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, timeoutMs: timeoutMs,
 	}
-	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
-		return shard.Start(c.partitions, id, func(m *machine, t *shard.Operation, r *shard.Reply[Producer]) {
-			q.reply = r
-			m.init(t, q)
+	return withID(c, &req.txnRequest, func() (Producer, wire.ErrorCode) {
+		return shard.Start(c.partitions, id, func(m *machine, op *shard.Operation, r *shard.Reply[Producer]) {
+			req.reply = r
+			m.init(op, req)
 		}).Wait()
 	})
 }
 
 // withID calls attempt, and retries with a newly allocated producer ID if it returns errNeedsID.
-func withID[T any](c *Coordinator, q *txnRequest, attempt func() (T, wire.ErrorCode)) (T, wire.ErrorCode) {
+func withID[T any](c *Coordinator, req *txnRequest, attempt func() (T, wire.ErrorCode)) (T, wire.ErrorCode) {
 	value, code := attempt()
 	for code == errNeedsID {
 		id, err := c.o.IDs.Next()
@@ -40,101 +40,101 @@ func withID[T any](c *Coordinator, q *txnRequest, attempt func() (T, wire.ErrorC
 			c.o.Log.Warn("Failed to allocate a producer ID", "err", err)
 			return value, wire.CoordinatorLoadInProgress // a retriable error for clients
 		}
-		q.spareID = id
+		req.spareID = id
 		value, code = attempt()
 	}
 	return value, code
 }
 
 // init decides an InitProducerId request. It runs again after waiting for a transaction to end, and after errNeedsID.
-func (m *machine) init(t *shard.Operation, q *initRequest) {
-	tx := m.ids[q.id]
+func (m *machine) init(op *shard.Operation, req *initRequest) {
+	tx := m.ids[req.id]
 	if tx == nil {
-		m.initNew(t, q)
+		m.initNew(op, req)
 		return
 	}
-	if m.retired(q.producer) {
-		q.reply.Fail(wire.ProducerFenced)
+	if m.retired(req.producer) {
+		req.reply.Fail(wire.ProducerFenced)
 		return
 	}
 
 	// A client without a producer ID is a new instance, and may always take over. Any other must be the current producer, or have missed
 	// only the last bump. This is checked before the abort below, so that a fenced producer cannot abort its successor's transaction.
-	a := m.softStateOf(q.id)
-	retried := q.producer == a.renewed && tx.producer == a.renewal && tx.status == empty
-	if q.producer != noProducer && q.producer != tx.current() && !retried && !tx.isPreviousEpoch(q.producer) {
-		q.reply.Fail(wire.ProducerFenced)
+	soft := m.softStateOf(req.id)
+	retried := req.producer == soft.renewed && tx.producer == soft.renewal && tx.status == empty
+	if req.producer != noProducer && req.producer != tx.current() && !retried && !tx.isPreviousEpoch(req.producer) {
+		req.reply.Fail(wire.ProducerFenced)
 		return
 	}
 
-	again := func(t *shard.Operation) { m.init(t, q) }
+	again := func(op *shard.Operation) { m.init(op, req) }
 	switch {
 	case tx.status.isPreparing():
-		m.wait(q.id, &q.txnRequest, q.reply, again)
-	case q.producer != noProducer && q.producer != tx.current():
-		m.resume(t, q, tx)
-	case tx.producer.Epoch >= maxProducerEpoch && q.spareID == noProducerID:
-		q.reply.Fail(errNeedsID)
+		m.wait(req.id, &req.txnRequest, req.reply, again)
+	case req.producer != noProducer && req.producer != tx.current():
+		m.resume(op, req, tx)
+	case tx.producer.Epoch >= maxProducerEpoch && req.spareID == noProducerID:
+		req.reply.Fail(errNeedsID)
 	case tx.status == ongoing:
 		// The request is decided again once the open transaction has been aborted.
-		next := tx.end(t.NowMs, false, true, q.spareID)
-		q.spareID = noProducerID // the abort may have used it
-		m.decideEnd(t, q.id, next)
-		m.wait(q.id, &q.txnRequest, q.reply, again)
-	case m.retired(tx.producer) && q.spareID == noProducerID:
-		q.reply.Fail(errNeedsID)
+		next := tx.end(op.NowMs, false, true, req.spareID)
+		req.spareID = noProducerID // the abort may have used it
+		m.decideEnd(op, req.id, next)
+		m.wait(req.id, &req.txnRequest, req.reply, again)
+	case m.retired(tx.producer) && req.spareID == noProducerID:
+		req.reply.Fail(errNeedsID)
 	default:
-		next := tx.nextProducer(t.NowMs, q.spareID, m.retired(tx.producer))
+		next := tx.nextProducer(op.NowMs, req.spareID, m.retired(tx.producer))
 		next.status = empty
-		next.timeoutMs = q.timeoutMs
+		next.timeoutMs = req.timeoutMs
 		next.startMs = -1
 		// A producer that bumps its own epoch may miss the response, and must be able to retry at another coordinator (KAFKA-20357).
-		next.bumped = q.producer != noProducer
-		m.completeInit(t, q, next)
+		next.bumped = req.producer != noProducer
+		m.completeInit(op, req, next)
 	}
 }
 
 // resume returns the current epoch to a producer that has not learned of the last bump: the abort of its transaction, or
 // its own earlier request. No other producer can have initialized since, because that would have cleared bumped and renewed. The
 // epoch is not bumped again, so a delayed duplicate of the request cannot fence the producer.
-func (m *machine) resume(t *shard.Operation, q *initRequest, tx *transaction) {
+func (m *machine) resume(op *shard.Operation, req *initRequest, tx *transaction) {
 	next := *tx
-	next.timeoutMs, next.updatedMs = q.timeoutMs, t.NowMs
+	next.timeoutMs, next.updatedMs = req.timeoutMs, op.NowMs
 	if !tx.status.commits() { // keep a commit outcome visible to a retried EndTxn
 		next.status = empty
 		next.startMs = -1
 	}
-	m.completeInit(t, q, &next)
+	m.completeInit(op, req, &next)
 }
 
 // initNew gives a transactional ID its first producer ID.
-func (m *machine) initNew(t *shard.Operation, q *initRequest) {
+func (m *machine) initNew(op *shard.Operation, req *initRequest) {
 	switch {
 	case len(m.ids) >= maxIDs && !m.HasLedger(): // a ledger limits each user instead
 		if m.limitWarnings.Allow() {
 			m.log.Warn("The partition has reached its transactional ID limit; new IDs are rejected with COORDINATOR_NOT_AVAILABLE. Make "+
-				"applications reuse their transactional.id, or lower transactional.id.expiration.ms", "limit", maxIDs, "transactionalId", q.id)
+				"applications reuse their transactional.id, or lower transactional.id.expiration.ms", "limit", maxIDs, "transactionalId", req.id)
 		}
-		q.reply.Fail(wire.CoordinatorNotAvailable)
-	case q.spareID == noProducerID:
-		q.reply.Fail(errNeedsID)
+		req.reply.Fail(wire.CoordinatorNotAvailable)
+	case req.spareID == noProducerID:
+		req.reply.Fail(errNeedsID)
 	default:
-		m.completeInit(t, q, &transaction{
-			producer: Producer{q.spareID, 0}, previousID: noProducerID, nextID: noProducerID,
-			timeoutMs: q.timeoutMs, status: empty, startMs: -1, updatedMs: t.NowMs,
+		m.completeInit(op, req, &transaction{
+			producer: Producer{req.spareID, 0}, previousID: noProducerID, nextID: noProducerID,
+			timeoutMs: req.timeoutMs, status: empty, startMs: -1, updatedMs: op.NowMs,
 		})
 	}
 }
 
 // completeInit records the new producer and responds with it.
-func (m *machine) completeInit(t *shard.Operation, q *initRequest, next *transaction) {
-	a := m.softStateOf(q.id)
-	a.conn = max(a.conn, q.conn)
-	a.renewed, a.renewal = q.producer, next.producer
+func (m *machine) completeInit(op *shard.Operation, req *initRequest, next *transaction) {
+	soft := m.softStateOf(req.id)
+	soft.conn = max(soft.conn, req.conn)
+	soft.renewed, soft.renewal = req.producer, next.producer
 
-	m.store(t, q.id, next)
-	q.reply.Value = next.producer
-	t.Respond(q.reply)
+	m.store(op, req.id, next)
+	req.reply.Value = next.producer
+	op.Respond(req.reply)
 }
 
 // nextProducer returns the transaction with the epoch bumped, or with spare as the new producer ID if the epoch is

@@ -102,8 +102,8 @@ func (m *machine) Loaded(int64) {
 	m.scheduleSweep()
 
 	// This operation has no records, so its callback runs when the loaded log is committed.
-	m.Submit(nil, func(t *shard.Operation) {
-		t.Then(func(err error) {
+	m.Submit(nil, func(op *shard.Operation) {
+		op.Then(func(err error) {
 			for _, id := range ending {
 				if err == nil {
 					m.writeMarkers(id)
@@ -119,8 +119,8 @@ func (m *machine) Loaded(int64) {
 
 // Unloaded implements shard.Machine.
 func (m *machine) Unloaded(err error) {
-	for _, a := range m.active {
-		for _, w := range a.waiting {
+	for _, soft := range m.active {
+		for _, w := range soft.waiting {
 			w.f.Fail(shard.CodeOf(err))
 		}
 	}
@@ -129,50 +129,50 @@ func (m *machine) Unloaded(err error) {
 
 // softStateOf returns the soft state of a transactional ID and creates it if needed.
 func (m *machine) softStateOf(id string) *softState {
-	a := m.active[id]
-	if a == nil {
-		a = &softState{renewed: noProducer, renewal: noProducer}
-		m.active[id] = a
+	soft := m.active[id]
+	if soft == nil {
+		soft = &softState{renewed: noProducer, renewal: noProducer}
+		m.active[id] = soft
 	}
-	return a
+	return soft
 }
 
 // wait parks a request until the ending transaction is complete, and then invokes the again callback. If the request
 // may not wait or has waited too long, it fails with CONCURRENT_TRANSACTIONS, and the client retries.
-func (m *machine) wait(id string, q *txnRequest, f shard.Failer, again func(t *shard.Operation)) {
-	a, now := m.softStateOf(id), m.Runtime.MonotonicMs()
-	if q.untilMs == 0 {
-		q.untilMs = now + waitMs
+func (m *machine) wait(id string, req *txnRequest, reply shard.Failer, again func(op *shard.Operation)) {
+	soft, now := m.softStateOf(id), m.Runtime.MonotonicMs()
+	if req.untilMs == 0 {
+		req.untilMs = now + waitMs
 	}
-	if !q.mayWait || now >= q.untilMs || len(a.waiting) >= maxWaiting {
-		f.Fail(wire.ConcurrentTransactions)
+	if !req.mayWait || now >= req.untilMs || len(soft.waiting) >= maxWaiting {
+		reply.Fail(wire.ConcurrentTransactions)
 		return
 	}
 
-	w := &waitingRequest{f, again}
-	a.waiting = append(a.waiting, w)
+	waiter := &waitingRequest{reply, again}
+	soft.waiting = append(soft.waiting, waiter)
 
-	m.Shard.Schedule(w, q.untilMs-now, func(int64) shard.Result {
-		for i := range a.waiting {
-			if a.waiting[i] == w {
-				a.waiting = append(a.waiting[:i:i], a.waiting[i+1:]...)
+	m.Shard.Schedule(waiter, req.untilMs-now, func(int64) shard.Result {
+		for i := range soft.waiting {
+			if soft.waiting[i] == waiter {
+				soft.waiting = append(soft.waiting[:i:i], soft.waiting[i+1:]...)
 				break
 			}
 		}
-		f.Fail(wire.ConcurrentTransactions)
+		reply.Fail(wire.ConcurrentTransactions)
 		return shard.Result{}
 	})
 }
 
 // wake runs the requests that waited for the transaction to complete.
 func (m *machine) wake(id string) {
-	a := m.active[id]
-	if a == nil {
+	soft := m.active[id]
+	if soft == nil {
 		return
 	}
 
-	waiting := a.waiting
-	a.waiting = nil
+	waiting := soft.waiting
+	soft.waiting = nil
 	for _, w := range waiting {
 		m.Shard.Cancel(w)
 		m.Submit(w.f, w.retry)
@@ -202,22 +202,22 @@ const Stale wire.ErrorCode = -1001
 
 // check returns an error code if the request's producer is not the current producer of its transactional ID, or Stale if that producer
 // has since used a newer connection. Otherwise it records the request's connection as the newest.
-func (m *machine) check(tx *transaction, q *txnRequest) wire.ErrorCode {
+func (m *machine) check(tx *transaction, req *txnRequest) wire.ErrorCode {
 	switch current := m.currentOf(tx); {
-	case tx == nil || q.producer.ID != current.ID:
+	case tx == nil || req.producer.ID != current.ID:
 		return wire.InvalidProducerIdMapping
-	case q.producer.Epoch != current.Epoch, m.retired(q.producer):
+	case req.producer.Epoch != current.Epoch, m.retired(req.producer):
 		return wire.ProducerFenced
 	}
 
-	if q.conn == 0 {
+	if req.conn == 0 {
 		return wire.None
 	}
-	a := m.softStateOf(q.id)
-	if q.conn < a.conn {
+	soft := m.softStateOf(req.id)
+	if req.conn < soft.conn {
 		return Stale
 	}
-	a.conn = q.conn
+	soft.conn = req.conn
 	return wire.None
 }
 

@@ -68,20 +68,20 @@ func (c *markerChannel) add(broker int32, marker Marker, partitions []Partition,
 // send sends the markers of several transactions in one request and reports their results. If another lane of the broker has an
 // abandoned request, it moves them to that lane instead.
 func (c *markerChannel) send(to route, jobs []*markerJob) {
-	other, own := c.abandonedLanes(to)
+	other, ownAbandoned := c.abandonedLanes(to)
 	if other == to {
 		c.finish(jobs, c.roundTrip(to, jobs))
 		return
 	}
 
 	// If this lane has one too, an empty request supersedes it first. Otherwise, the two lanes would pass markers back and forth forever.
-	if own && c.roundTrip(to, nil) == nil {
+	if ownAbandoned && c.roundTrip(to, nil) == nil {
 		c.finish(jobs, nil)
 		return
 	}
 
-	for _, j := range jobs {
-		c.outbox.add(other, j) // fails only if the coordinator has stopped
+	for _, job := range jobs {
+		c.outbox.add(other, job) // fails only if the coordinator has stopped
 	}
 }
 
@@ -114,16 +114,16 @@ func (c *markerChannel) roundTrip(to route, jobs []*markerJob) *wire.WriteTxnMar
 
 // finish reports the results of a response, which may be nil.
 func (c *markerChannel) finish(jobs []*markerJob, resp *wire.WriteTxnMarkersResponse) {
-	for i, j := range jobs {
-		codes := make([]wire.ErrorCode, len(j.partitions))
-		for k, p := range j.partitions {
+	for i, job := range jobs {
+		codes := make([]wire.ErrorCode, len(job.partitions))
+		for k, p := range job.partitions {
 			codes[k] = wire.NetworkException // outcome unknown; retrying is harmless
 			if resp != nil && i < len(resp.Markers) {
 				codes[k] = markerCode(&resp.Markers[i], p)
 			}
 		}
-		c.recordStalled(j.partitions, codes)
-		j.done(j.partitions, codes)
+		c.recordStalled(job.partitions, codes)
+		job.done(job.partitions, codes)
 	}
 }
 
@@ -149,14 +149,14 @@ func (c *markerChannel) recordStalled(partitions []Partition, codes []wire.Error
 
 func markerRequest(jobs []*markerJob) *wire.WriteTxnMarkersRequest {
 	req := &wire.WriteTxnMarkersRequest{Markers: make([]wire.WriteTxnMarkersRequestWritableTxnMarker, len(jobs))}
-	for i, j := range jobs {
+	for i, job := range jobs {
 		out := &req.Markers[i]
-		out.ProducerId, out.ProducerEpoch = j.marker.Producer.ID, j.marker.Producer.Epoch
-		out.TransactionResult, out.CoordinatorEpoch = j.marker.Commit, j.marker.CoordinatorEpoch
-		if j.marker.Bumped {
+		out.ProducerId, out.ProducerEpoch = job.marker.Producer.ID, job.marker.Producer.Epoch
+		out.TransactionResult, out.CoordinatorEpoch = job.marker.Commit, job.marker.CoordinatorEpoch
+		if job.marker.Bumped {
 			out.TransactionVersion = 2 // KIP-890
 		}
-		for _, t := range byTopic(j.partitions) {
+		for _, t := range byTopic(job.partitions) {
 			out.Topics = append(out.Topics, wire.WriteTxnMarkersRequestWritableTxnMarkerTopic{Name: t.name, PartitionIndexes: t.numbers})
 		}
 	}

@@ -53,29 +53,29 @@ func (m *machine) writeMarkers(id string) {
 		return
 	}
 
-	e := &pendingMarkers{
+	pending := &pendingMarkers{
 		marker:    Marker{tx.producer, tx.status.commits(), m.Shard.Epoch(), tx.bumped},
 		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{},
 		backoff: sched.Backoff{Min: minMarkerBackoff, Max: maxMarkerBackoff},
 	}
-	m.softStateOf(id).pendingMarkers = e
-	m.sendMarkers(id, e)
+	m.softStateOf(id).pendingMarkers = pending
+	m.sendMarkers(id, pending)
 }
 
 // sendMarkers sends the remaining markers to the current partition leaders. Deleted partitions
 // need none.
-func (m *machine) sendMarkers(id string, e *pendingMarkers) {
+func (m *machine) sendMarkers(id string, pending *pendingMarkers) {
 	byLeader, image := map[int32][]Partition{}, m.o.Image()
-	e.remaining = slices.DeleteFunc(e.remaining, func(p Partition) bool {
-		if e.inFlight[p] {
+	pending.remaining = slices.DeleteFunc(pending.remaining, func(p Partition) bool {
+		if pending.inFlight[p] {
 			return false
 		}
 
-		t := image.TopicByName(p.Topic)
-		if t == nil || t.Partition(p.Number) == nil {
+		topic := image.TopicByName(p.Topic)
+		if topic == nil || topic.Partition(p.Number) == nil {
 			return true
 		}
-		leader := t.Partition(p.Number).Leader
+		leader := topic.Partition(p.Number).Leader
 		byLeader[leader] = append(byLeader[leader], p)
 		return false
 	})
@@ -84,18 +84,18 @@ func (m *machine) sendMarkers(id string, e *pendingMarkers) {
 	delete(byLeader, noLeader)
 	for _, leader := range slices.Sorted(maps.Keys(byLeader)) {
 		for _, p := range byLeader[leader] {
-			e.inFlight[p] = true
+			pending.inFlight[p] = true
 		}
-		m.markers.add(leader, e.marker, byLeader[leader], func(partitions []Partition, codes []wire.ErrorCode) {
-			m.Shard.Submit(m.Decision(nil, func(t *shard.Operation) { m.markersWritten(t, id, e, partitions, codes) }), nil)
+		m.markers.add(leader, pending.marker, byLeader[leader], func(partitions []Partition, codes []wire.ErrorCode) {
+			m.Shard.Submit(m.Decision(nil, func(op *shard.Operation) { m.markersWritten(op, id, pending, partitions, codes) }), nil)
 		})
 	}
 
 	if leaderless {
-		m.retryMarkers(id, e)
+		m.retryMarkers(id, pending)
 	}
-	if len(e.remaining) == 0 {
-		m.Submit(nil, func(t *shard.Operation) { m.complete(t, id, e) })
+	if len(pending.remaining) == 0 {
+		m.Submit(nil, func(op *shard.Operation) { m.complete(op, id, pending) })
 	}
 }
 
@@ -106,64 +106,65 @@ const noLeader = -1
 type retryKey string
 
 // retryMarkers resends the remaining markers after a backoff.
-func (m *machine) retryMarkers(id string, e *pendingMarkers) {
-	m.Shard.Schedule(retryKey(id), e.backoff.Next().Milliseconds(), func(int64) shard.Result {
-		if a := m.active[id]; a != nil && a.pendingMarkers == e {
-			m.sendMarkers(id, e)
+func (m *machine) retryMarkers(id string, pending *pendingMarkers) {
+	m.Shard.Schedule(retryKey(id), pending.backoff.Next().Milliseconds(), func(int64) shard.Result {
+		if soft := m.active[id]; soft != nil && soft.pendingMarkers == pending {
+			m.sendMarkers(id, pending)
 		}
 		return shard.Result{}
 	})
 }
 
 // markersWritten handles the response of one broker.
-func (m *machine) markersWritten(t *shard.Operation, id string, e *pendingMarkers, partitions []Partition, codes []wire.ErrorCode) {
-	a := m.active[id]
-	if a == nil || a.pendingMarkers != e {
+func (m *machine) markersWritten(op *shard.Operation, id string, pending *pendingMarkers, partitions []Partition, codes []wire.ErrorCode) {
+	soft := m.active[id]
+	if soft == nil || soft.pendingMarkers != pending {
 		return
 	}
 
-	again, written := false, map[Partition]bool{}
+	retry, written := false, map[Partition]bool{}
 	for i, p := range partitions {
-		delete(e.inFlight, p)
+		delete(pending.inFlight, p)
 		switch codes[i] {
 		case wire.None: // written
 		case wire.TransactionCoordinatorFenced:
-			a.pendingMarkers = nil // a newer coordinator has taken over
+			soft.pendingMarkers = nil // a newer coordinator has taken over
 			return
 		case wire.InvalidProducerEpoch:
 			// A retry would be rejected again, so the partition counts as done and the transaction can complete.
 			m.log.Error("Transaction marker rejected because the partition has a newer producer epoch", "transactionalId", id,
-				"producerId", e.marker.Producer.ID, "producerEpoch", e.marker.Producer.Epoch, "markerTopic", p.Topic, "markerPartition", p.Number)
+				"producerId", pending.marker.Producer.ID, "producerEpoch", pending.marker.Producer.Epoch,
+				"markerTopic", p.Topic, "markerPartition", p.Number)
 		default:
-			again = true
+			retry = true
 			continue
 		}
 		written[p] = true
 	}
 
-	e.remaining = slices.DeleteFunc(e.remaining, func(p Partition) bool { return written[p] })
+	pending.remaining = slices.DeleteFunc(pending.remaining, func(p Partition) bool { return written[p] })
 	switch {
-	case len(e.remaining) == 0:
-		m.complete(t, id, e)
-	case again:
-		m.retryMarkers(id, e)
+	case len(pending.remaining) == 0:
+		m.complete(op, id, pending)
+	case retry:
+		m.retryMarkers(id, pending)
 	}
 }
 
 // complete records that all partitions have their marker, so that the next transaction can
 // begin.
-func (m *machine) complete(t *shard.Operation, id string, e *pendingMarkers) {
-	a, tx := m.active[id], m.ids[id]
-	if a == nil || a.pendingMarkers != e || len(e.remaining) > 0 || tx == nil || !tx.status.isPreparing() {
+func (m *machine) complete(op *shard.Operation, id string, pending *pendingMarkers) {
+	soft, tx := m.active[id], m.ids[id]
+	if soft == nil || soft.pendingMarkers != pending || len(pending.remaining) > 0 || tx == nil || !tx.status.isPreparing() {
 		return
 	}
 
-	m.store(t, id, tx.complete(t.NowMs))
-	t.Then(func(err error) {
+	m.store(op, id, tx.complete(op.NowMs))
+	op.Then(func(err error) {
 		if err != nil {
-			m.retryMarkers(id, e) // no markers remain, so this only repeats the completion
-		} else if a.pendingMarkers == e {
-			a.pendingMarkers = nil
+			m.retryMarkers(id, pending) // no markers remain, so this only repeats the completion
+		} else if soft.pendingMarkers == pending {
+			soft.pendingMarkers = nil
 		}
 	})
 	m.wake(id) // the woken requests run after this decision and wait for its commit
@@ -192,12 +193,12 @@ type topicPartitions struct {
 // byTopic groups partitions by topic, in the order in which the topics first occur.
 func byTopic(partitions []Partition) []topicPartitions {
 	var topics []topicPartitions
-	place := map[string]int{}
+	indexes := map[string]int{}
 	for _, p := range partitions {
-		i, known := place[p.Topic]
+		i, known := indexes[p.Topic]
 		if !known {
 			i = len(topics)
-			place[p.Topic], topics = i, append(topics, topicPartitions{name: p.Topic})
+			indexes[p.Topic], topics = i, append(topics, topicPartitions{name: p.Topic})
 		}
 		topics[i].numbers = append(topics[i].numbers, p.Number)
 	}

@@ -76,11 +76,11 @@ func (o *outbox[T]) add(to route, item T) bool {
 }
 
 // run sends requests until the route's queue is empty.
-func (o *outbox[T]) run(to route, q *queue[T]) {
+func (o *outbox[T]) run(to route, pending *queue[T]) {
 	defer o.running.Done()
 	for {
 		o.mu.Lock()
-		items := q.items
+		items := pending.items
 		if len(items) == 0 {
 			delete(o.queues, to)
 			o.mu.Unlock()
@@ -88,7 +88,7 @@ func (o *outbox[T]) run(to route, q *queue[T]) {
 		}
 
 		o.requests++
-		q.items, q.request = nil, o.requests
+		pending.items, pending.request = nil, o.requests
 		o.mu.Unlock()
 		o.send(to, items)
 	}

@@ -40,22 +40,22 @@ func (c *Coordinator) Settled() []int32 {
 	parts := c.partitions.All()
 	replies := make([]*shard.Reply[bool], len(parts))
 	for i, p := range parts {
-		r := shard.NewReply[bool](c.o.Runtime)
-		p.Run(r, func(t *shard.Operation) {
-			r.Value = true
+		reply := shard.NewReply[bool](c.o.Runtime)
+		p.Run(reply, func(op *shard.Operation) {
+			reply.Value = true
 			for _, tx := range p.Machine.ids {
 				if (tx.status == ongoing || tx.status.isPreparing()) && p.Machine.retired(tx.producer) {
-					r.Value = false
+					reply.Value = false
 				}
 			}
-			t.Respond(r)
+			op.Respond(reply)
 		})
-		replies[i] = r
+		replies[i] = reply
 	}
 
 	settled := []int32{}
-	for i, r := range replies {
-		if ok, code := r.Wait(); ok && code == wire.None {
+	for i, reply := range replies {
+		if ok, code := reply.Wait(); ok && code == wire.None {
 			settled = append(settled, parts[i].Number)
 		}
 	}
@@ -112,21 +112,21 @@ func (s *Orphans) Apply(image *metadata.Image, delta *metadata.Delta) {
 	defer s.mu.Unlock()
 	s.image = image
 
-	queue := func(t *metadata.Topic, number int32) {
+	queue := func(topic *metadata.Topic, number int32) {
 		// Only restored partitions can have orphans.
-		if t.Partition(number).Leader == s.o.BrokerID && (image.RetentionSuspended(t.ID) || image.Restoring(t.ID, number)) {
-			s.queued[Partition{t.Name, number}] = true
+		if topic.Partition(number).Leader == s.o.BrokerID && (image.RetentionSuspended(topic.ID) || image.Restoring(topic.ID, number)) {
+			s.queued[Partition{topic.Name, number}] = true
 		}
 	}
-	for _, t := range delta.CreatedTopics {
-		for number := range t.Partitions() {
-			queue(t, number)
+	for _, topic := range delta.CreatedTopics {
+		for number := range topic.Partitions() {
+			queue(topic, number)
 		}
 	}
-	for _, c := range delta.ChangedTopics {
-		for _, number := range c.Partitions {
-			if old := c.Old.Partition(number); old == nil || old.LeaderEpoch != c.New.Partition(number).LeaderEpoch {
-				queue(c.New, number)
+	for _, change := range delta.ChangedTopics {
+		for _, number := range change.Partitions {
+			if old := change.Old.Partition(number); old == nil || old.LeaderEpoch != change.New.Partition(number).LeaderEpoch {
+				queue(change.New, number)
 			}
 		}
 	}
@@ -179,15 +179,15 @@ func (s *Orphans) run() {
 
 // allSettled asks the coordinators that are not known to have settled, and reports whether all have.
 func (s *Orphans) allSettled(image *metadata.Image) bool {
-	t := image.TopicByName(Topic)
-	if t == nil {
+	topic := image.TopicByName(Topic)
+	if topic == nil {
 		return true
 	}
 
-	asked := map[int32]bool{noLeader: true} // an offline partition has no coordinator to ask
-	for number, p := range t.Partitions() {
-		if !s.settled[number] && !asked[p.Leader] {
-			asked[p.Leader] = true
+	queried := map[int32]bool{noLeader: true} // an offline partition has no coordinator to ask
+	for number, p := range topic.Partitions() {
+		if !s.settled[number] && !queried[p.Leader] {
+			queried[p.Leader] = true
 			for _, n := range s.ask(p.Leader) {
 				s.settled[n] = true
 			}
@@ -212,28 +212,28 @@ func (s *Orphans) ask(broker int32) (settled []int32) {
 }
 
 // check aborts the orphans of a partition, and reports whether it needs no further check.
-func (s *Orphans) check(image *metadata.Image, p Partition) (done bool) {
-	t := image.TopicByName(p.Topic)
-	if t == nil || t.Partition(p.Number) == nil || t.Partition(p.Number).Leader != s.o.BrokerID {
+func (s *Orphans) check(image *metadata.Image, part Partition) (done bool) {
+	topic := image.TopicByName(part.Topic)
+	if topic == nil || topic.Partition(part.Number) == nil || topic.Partition(part.Number).Leader != s.o.BrokerID {
 		return true
 	}
 
-	producers, err := s.o.Producers(image, t.ID, p.Number) // after an error, the partition is checked again
+	producers, err := s.o.Producers(image, topic.ID, part.Number) // after an error, the partition is checked again
 	var jobs []*markerJob
 	for _, state := range producers {
 		if state.TxnStartOffset < 0 || !retired(image, state.ProducerID) {
 			continue
 		}
-		if !s.logged[p] {
-			s.o.Log.Warn("Aborting a transaction from the backup that no coordinator knows", "topic", p.Topic, "partition", p.Number,
+		if !s.logged[part] {
+			s.o.Log.Warn("Aborting a transaction from the backup that no coordinator knows", "topic", part.Topic, "partition", part.Number,
 				"producerId", state.ProducerID, "firstOffset", state.TxnStartOffset)
 		}
 		marker := Marker{Producer: Producer{state.ProducerID, state.ProducerEpoch}, CoordinatorEpoch: max(state.CoordinatorEpoch, 0)}
-		jobs = append(jobs, &markerJob{marker: marker, partitions: []Partition{p}})
+		jobs = append(jobs, &markerJob{marker: marker, partitions: []Partition{part}})
 	}
 
 	if len(jobs) > 0 {
-		s.logged[p] = true
+		s.logged[part] = true
 		// The next check shows the result. The lane is not one of the coordinator's, whose requests must not be superseded.
 		_, _ = s.o.Coordinator.o.Sender.WriteTxnMarkers(s.o.BrokerID, stalledLane+1, markerRequest(jobs))
 	}

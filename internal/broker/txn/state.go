@@ -116,43 +116,43 @@ func (tx *transaction) record(id string) shard.Record { return tx.recordIn(id, l
 
 // store appends the transaction's record in a version that Kafka can read at the cluster's metadata.version. The exception is
 // the end of a transaction that has bumped the epoch, because version 0 cannot store that.
-func (m *machine) store(t *shard.Operation, id string, tx *transaction) {
+func (m *machine) store(op *shard.Operation, id string, tx *transaction) {
 	endBumped := tx.bumped && tx.status != empty
 	if !endBumped && !metadata.FlexibleCoordinatorRecords(m.o.Image().Feature(metadata.MetadataVersion)) {
-		t.Append(tx.recordIn(id, 0))
+		op.Append(tx.recordIn(id, 0))
 		return
 	}
-	t.Append(tx.record(id))
+	op.Append(tx.record(id))
 }
 
 // recordIn returns the transaction's record with the given value version.
 func (tx *transaction) recordIn(id string, version int16) shard.Record {
-	v := wire.TransactionLogValue{
+	value := wire.TransactionLogValue{
 		ProducerId: tx.producer.ID, ProducerEpoch: tx.producer.Epoch, PreviousProducerId: tx.previousID, NextProducerId: tx.nextID,
 		NextProducerEpoch: noProducerEpoch, TransactionTimeoutMs: tx.timeoutMs, TransactionStatus: int8(tx.status),
 		TransactionLastUpdateTimestampMs: tx.updatedMs, TransactionStartTimestampMs: tx.startMs,
 	}
 	if tx.bumped {
-		v.ClientTransactionVersion = 2 // KIP-890
+		value.ClientTransactionVersion = 2 // KIP-890
 	}
 	if tx.status != empty || tx.bumped { // see fromLog
-		v.TransactionPartitions = []wire.TransactionLogValuePartitionsSchema{}
+		value.TransactionPartitions = []wire.TransactionLogValuePartitionsSchema{}
 	}
 
 	// The partitions are sorted, so those of a topic are adjacent.
 	for _, p := range tx.partitions {
-		last := len(v.TransactionPartitions) - 1
-		if last < 0 || v.TransactionPartitions[last].Topic != p.Topic {
-			v.TransactionPartitions = append(v.TransactionPartitions, wire.TransactionLogValuePartitionsSchema{Topic: p.Topic})
+		last := len(value.TransactionPartitions) - 1
+		if last < 0 || value.TransactionPartitions[last].Topic != p.Topic {
+			value.TransactionPartitions = append(value.TransactionPartitions, wire.TransactionLogValuePartitionsSchema{Topic: p.Topic})
 			last++
 		}
-		t := &v.TransactionPartitions[last]
+		t := &value.TransactionPartitions[last]
 		t.PartitionIds = append(t.PartitionIds, p.Number)
 	}
 
 	return shard.Record{
 		Key:   wire.AppendCoordinatorKey(nil, &wire.TransactionLogKey{TransactionalId: id}),
-		Value: wire.AppendCoordinatorValue(nil, &v, version),
+		Value: wire.AppendCoordinatorValue(nil, &value, version),
 	}
 }
 
@@ -164,8 +164,8 @@ func tombstone(id string) shard.Record {
 var errBadRecord = errors.New("malformed record")
 
 // readRecord decodes a record. tx is nil for a tombstone, and id is empty for an unknown record type.
-func readRecord(r shard.Record) (id string, tx *transaction, err error) {
-	key, err := wire.DecodeTransactionRecordKey(r.Key)
+func readRecord(record shard.Record) (id string, tx *transaction, err error) {
+	key, err := wire.DecodeTransactionRecordKey(record.Key)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
 		return "", nil, nil
 	}
@@ -174,11 +174,11 @@ func readRecord(r shard.Record) (id string, tx *transaction, err error) {
 	}
 
 	id = key.(*wire.TransactionLogKey).TransactionalId
-	if r.Value == nil {
+	if record.Value == nil {
 		return id, nil, nil
 	}
 
-	decoded, _, err := wire.DecodeTransactionRecordValue(key.RecordType(), r.Value)
+	decoded, _, err := wire.DecodeTransactionRecordValue(key.RecordType(), record.Value)
 	if err != nil {
 		return "", nil, fmt.Errorf("%w: transactional ID %q: %w", errBadRecord, id, err)
 	}
@@ -190,22 +190,22 @@ func readRecord(r shard.Record) (id string, tx *transaction, err error) {
 }
 
 // fromLog converts a stored value, which brolga or Kafka may have written.
-func fromLog(v *wire.TransactionLogValue) (*transaction, error) {
-	if v.TransactionStatus < 0 || int(v.TransactionStatus) >= len(statusNames) {
-		return nil, fmt.Errorf("%w: unknown transaction state %d", errBadRecord, v.TransactionStatus)
+func fromLog(value *wire.TransactionLogValue) (*transaction, error) {
+	if value.TransactionStatus < 0 || int(value.TransactionStatus) >= len(statusNames) {
+		return nil, fmt.Errorf("%w: unknown transaction state %d", errBadRecord, value.TransactionStatus)
 	}
 	tx := &transaction{
-		producer: Producer{v.ProducerId, v.ProducerEpoch}, previousID: v.PreviousProducerId, nextID: v.NextProducerId,
-		timeoutMs: v.TransactionTimeoutMs, status: status(v.TransactionStatus),
-		startMs: v.TransactionStartTimestampMs, updatedMs: v.TransactionLastUpdateTimestampMs,
+		producer: Producer{value.ProducerId, value.ProducerEpoch}, previousID: value.PreviousProducerId, nextID: value.NextProducerId,
+		timeoutMs: value.TransactionTimeoutMs, status: status(value.TransactionStatus),
+		startMs: value.TransactionStartTimestampMs, updatedMs: value.TransactionLastUpdateTimestampMs,
 	}
 
 	// Kafka also stores the version in an open transaction, whose producer has evidently learned its epoch.
 	// It even keeps it in the Empty state of a new producer, which has fenced the previous one. That record has null partitions,
 	// unlike the one that brolga writes when a producer bumps its own epoch.
-	tx.bumped = v.ClientTransactionVersion >= 2 && tx.status != ongoing && v.TransactionPartitions != nil
+	tx.bumped = value.ClientTransactionVersion >= 2 && tx.status != ongoing && value.TransactionPartitions != nil
 
-	for _, t := range v.TransactionPartitions {
+	for _, t := range value.TransactionPartitions {
 		for _, number := range t.PartitionIds {
 			tx.partitions = append(tx.partitions, Partition{t.Topic, number})
 		}

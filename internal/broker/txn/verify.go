@@ -73,11 +73,11 @@ func (v *Verifier) Verify(add Addition) []wire.ErrorCode {
 
 // verifyOnce makes one attempt. If the coordinator is unknown or does not respond, all partitions get COORDINATOR_NOT_AVAILABLE.
 func (v *Verifier) verifyOnce(add Addition) []wire.ErrorCode {
-	q := &verification{Addition: add, result: make(chan []wire.ErrorCode, 1)}
+	item := &verification{Addition: add, result: make(chan []wire.ErrorCode, 1)}
 	to, known := v.coordinatorOf(add.TransactionalID)
-	if known && v.outbox.add(to, q) {
-		sched.Await(v.o.Runtime.Scheduler, q.result)
-		if codes := <-q.result; codes != nil {
+	if known && v.outbox.add(to, item) {
+		sched.Await(v.o.Runtime.Scheduler, item.result)
+		if codes := <-item.result; codes != nil {
 			return codes
 		}
 	}
@@ -106,27 +106,27 @@ func (v *Verifier) send(to route, pending []*verification) {
 	req := &wire.AddPartitionsToTxnRequest{
 		Transactions: make([]wire.AddPartitionsToTxnRequestAddPartitionsToTxnTransaction, len(pending)),
 	}
-	for i, q := range pending {
+	for i, item := range pending {
 		out := &req.Transactions[i]
-		out.TransactionalId, out.ProducerId, out.ProducerEpoch = q.TransactionalID, q.Producer.ID, q.Producer.Epoch
-		out.VerifyOnly = q.VerifyOnly
-		for _, t := range byTopic(q.Partitions) {
+		out.TransactionalId, out.ProducerId, out.ProducerEpoch = item.TransactionalID, item.Producer.ID, item.Producer.Epoch
+		out.VerifyOnly = item.VerifyOnly
+		for _, t := range byTopic(item.Partitions) {
 			out.Topics = append(out.Topics, wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic{Name: t.name, Partitions: t.numbers})
 		}
 	}
 
 	resp, err := v.o.Sender.AddPartitionsToTxn(to.broker, req)
-	for i, q := range pending {
+	for i, item := range pending {
 		if err != nil || resp.ErrorCode != wire.None || i >= len(resp.ResultsByTransaction) {
-			q.result <- nil
+			item.result <- nil
 			continue
 		}
 
-		codes := make([]wire.ErrorCode, len(q.Partitions))
-		for k, p := range q.Partitions {
+		codes := make([]wire.ErrorCode, len(item.Partitions))
+		for k, p := range item.Partitions {
 			codes[k] = addedCode(&resp.ResultsByTransaction[i], p)
 		}
-		q.result <- codes
+		item.result <- codes
 	}
 }
 

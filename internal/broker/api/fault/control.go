@@ -78,55 +78,55 @@ type session struct {
 
 // execute runs one command and returns its reply.
 func (s *session) execute(ctx context.Context, line []byte) (any, error) {
-	var c command
-	if err := decodeStrictly(line, &c); err != nil {
+	var cmd command
+	if err := decodeStrictly(line, &cmd); err != nil {
 		return nil, fmt.Errorf("invalid command: %w", err)
 	}
-	if c.ID != 0 && c.Op != "status" && c.Op != "remove" { // a command that ignored it would apply to all nodes
+	if cmd.ID != 0 && cmd.Op != "status" && cmd.Op != "remove" { // a command that ignored it would apply to all nodes
 		return nil, errors.New(`invalid command: only status and remove have an "id"; list the IDs of nodes in "nodes"`)
 	}
 
-	switch c.Op {
+	switch cmd.Op {
 	case "stop":
-		return struct{}{}, s.nodes.Stop(c.Nodes...)
+		return struct{}{}, s.nodes.Stop(cmd.Nodes...)
 	case "start":
-		return struct{}{}, s.nodes.Start(ctx, c.Nodes...)
+		return struct{}{}, s.nodes.Start(ctx, cmd.Nodes...)
 	case "restart":
-		return struct{}{}, s.nodes.Restart(ctx, c.Nodes...)
+		return struct{}{}, s.nodes.Restart(ctx, cmd.Nodes...)
 	case "clear":
 		s.injector.Clear()
 		return struct{}{}, nil
 	case "inject":
-		rule, err := decodeRule(c.Fault)
+		rule, err := decodeRule(cmd.Fault)
 		if err != nil {
 			return nil, fmt.Errorf("invalid fault: %w", err)
 		}
-		h, err := s.injector.Add(rule)
+		handle, err := s.injector.Add(rule)
 		if err != nil {
 			return nil, err
 		}
-		s.handles = append(s.handles, h)
-		c.ID = len(s.handles)
+		s.handles = append(s.handles, handle)
+		cmd.ID = len(s.handles)
 	case "status", "remove":
-		if c.ID < 1 || c.ID > len(s.handles) {
-			return nil, fmt.Errorf("unknown fault %d", c.ID)
+		if cmd.ID < 1 || cmd.ID > len(s.handles) {
+			return nil, fmt.Errorf("unknown fault %d", cmd.ID)
 		}
 	default:
-		return nil, fmt.Errorf("unknown op %q: expected inject, status, remove, clear, stop, start or restart", c.Op)
+		return nil, fmt.Errorf("unknown op %q: expected inject, status, remove, clear, stop, start or restart", cmd.Op)
 	}
 
 	// Only inject, status and remove get here, and each replies with the fault's status.
-	h := s.handles[c.ID-1]
-	if c.Op == "remove" {
-		h.Remove()
+	handle := s.handles[cmd.ID-1]
+	if cmd.Op == "remove" {
+		handle.Remove()
 	}
-	hits, remaining := h.Counts()
-	return status{ID: c.ID, Hits: hits, Remaining: remaining}, nil
+	hits, remaining := handle.Counts()
+	return status{ID: cmd.ID, Hits: hits, Remaining: remaining}, nil
 }
 
 // decodeRule decodes the fault of an inject command. Injector.Add validates the rule.
 func decodeRule(text []byte) (Rule, error) {
-	var j struct {
+	var fields struct {
 		API          string  `json:"api"`
 		Topic        string  `json:"topic"`
 		Partition    *int32  `json:"partition"`
@@ -137,22 +137,24 @@ func decodeRule(text []byte) (Rule, error) {
 		DelayMs      float64 `json:"delayMs"`
 		DropResponse bool    `json:"dropResponse"`
 	}
-	j.Count = 1
-	if err := decodeStrictly(text, &j); err != nil {
+	fields.Count = 1
+	if err := decodeStrictly(text, &fields); err != nil {
 		return Rule{}, err
 	}
-	if j.Count == 0 {
+	if fields.Count == 0 {
 		return Rule{}, errCount // in a Rule, 0 would select the default of 1
 	}
 
-	r := Rule{API: j.API, Topic: j.Topic, Partition: j.Partition, ClientID: j.ClientID, Group: j.Group, Count: j.Count}
-	r.DropResponse = j.DropResponse
-	// The bounds prevent an overflow, and leave an invalid delay invalid.
-	r.Delay = time.Duration(min(max(j.DelayMs*float64(time.Millisecond), -1), float64(maxDelay+1)))
-	if j.Error != nil {
-		r.Error = fmt.Sprint(j.Error)
+	rule := Rule{
+		API: fields.API, Topic: fields.Topic, Partition: fields.Partition, ClientID: fields.ClientID, Group: fields.Group, Count: fields.Count,
 	}
-	return r, nil
+	rule.DropResponse = fields.DropResponse
+	// The bounds prevent an overflow, and leave an invalid delay invalid.
+	rule.Delay = time.Duration(min(max(fields.DelayMs*float64(time.Millisecond), -1), float64(maxDelay+1)))
+	if fields.Error != nil {
+		rule.Error = fmt.Sprint(fields.Error)
+	}
+	return rule, nil
 }
 
 // decodeStrictly rejects unknown fields, because a misspelled filter would select every request.

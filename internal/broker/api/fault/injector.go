@@ -41,11 +41,11 @@ func (in *Injector) Add(r Rule) (*Handle, error) {
 	if r.Partition != nil {
 		r.Partition = new(*r.Partition) // the caller may reuse its variable
 	}
-	h := &Handle{injector: in, rule: r, key: api.Key, code: code, removed: make(chan struct{}), remaining: cmp.Or(r.Count, 1)}
+	handle := &Handle{injector: in, rule: r, key: api.Key, code: code, removed: make(chan struct{}), remaining: cmp.Or(r.Count, 1)}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.rules = append(in.rules, h)
-	return h, nil
+	in.rules = append(in.rules, handle)
+	return handle, nil
 }
 
 // Clear removes all rules.

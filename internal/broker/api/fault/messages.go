@@ -77,41 +77,41 @@ type Rejection struct {
 
 // Move removes the failing parts from req and adds their errors to resp.
 func (r *Rejection) Move(req wire.Request, resp wire.Message) {
-	switch q := req.(type) {
+	switch typed := req.(type) {
 	case *wire.ListOffsetsRequest:
-		r.listOffsets(q, resp.(*wire.ListOffsetsResponse))
+		r.listOffsets(typed, resp.(*wire.ListOffsetsResponse))
 	case *wire.DeleteRecordsRequest:
-		r.deleteRecords(q, resp.(*wire.DeleteRecordsResponse))
+		r.deleteRecords(typed, resp.(*wire.DeleteRecordsResponse))
 	case *wire.OffsetForLeaderEpochRequest:
-		r.offsetForLeaderEpoch(q, resp.(*wire.OffsetForLeaderEpochResponse))
+		r.offsetForLeaderEpoch(typed, resp.(*wire.OffsetForLeaderEpochResponse))
 	case *wire.AddPartitionsToTxnRequest:
-		r.addPartitionsToTxn(q, resp.(*wire.AddPartitionsToTxnResponse))
+		r.addPartitionsToTxn(typed, resp.(*wire.AddPartitionsToTxnResponse))
 	case *wire.OffsetCommitRequest:
-		r.offsetCommit(q, resp.(*wire.OffsetCommitResponse))
+		r.offsetCommit(typed, resp.(*wire.OffsetCommitResponse))
 	case *wire.TxnOffsetCommitRequest:
-		r.txnOffsetCommit(q, resp.(*wire.TxnOffsetCommitResponse))
+		r.txnOffsetCommit(typed, resp.(*wire.TxnOffsetCommitResponse))
 	case *wire.MetadataRequest:
-		r.metadata(q, resp.(*wire.MetadataResponse))
+		r.metadata(typed, resp.(*wire.MetadataResponse))
 	case *wire.CreateTopicsRequest:
-		r.createTopics(q, resp.(*wire.CreateTopicsResponse))
+		r.createTopics(typed, resp.(*wire.CreateTopicsResponse))
 	case *wire.CreatePartitionsRequest:
-		r.createPartitions(q, resp.(*wire.CreatePartitionsResponse))
+		r.createPartitions(typed, resp.(*wire.CreatePartitionsResponse))
 	case *wire.DeleteTopicsRequest:
-		r.deleteTopics(q, resp.(*wire.DeleteTopicsResponse))
+		r.deleteTopics(typed, resp.(*wire.DeleteTopicsResponse))
 	case *wire.DescribeConfigsRequest:
-		r.describeConfigs(q, resp.(*wire.DescribeConfigsResponse))
+		r.describeConfigs(typed, resp.(*wire.DescribeConfigsResponse))
 	case *wire.IncrementalAlterConfigsRequest:
-		r.incrementalAlterConfigs(q, resp.(*wire.IncrementalAlterConfigsResponse))
+		r.incrementalAlterConfigs(typed, resp.(*wire.IncrementalAlterConfigsResponse))
 	case *wire.DescribeGroupsRequest:
-		r.describeGroups(q, resp.(*wire.DescribeGroupsResponse))
+		r.describeGroups(typed, resp.(*wire.DescribeGroupsResponse))
 	case *wire.ConsumerGroupDescribeRequest:
-		r.consumerGroupDescribe(q, resp.(*wire.ConsumerGroupDescribeResponse))
+		r.consumerGroupDescribe(typed, resp.(*wire.ConsumerGroupDescribeResponse))
 	case *wire.DeleteGroupsRequest:
-		r.deleteGroups(q, resp.(*wire.DeleteGroupsResponse))
+		r.deleteGroups(typed, resp.(*wire.DeleteGroupsResponse))
 	case *wire.FindCoordinatorRequest:
-		r.findCoordinator(q, resp.(*wire.FindCoordinatorResponse))
+		r.findCoordinator(typed, resp.(*wire.FindCoordinatorResponse))
 	case *wire.OffsetFetchRequest:
-		r.offsetFetch(q, resp.(*wire.OffsetFetchResponse))
+		r.offsetFetch(typed, resp.(*wire.OffsetFetchResponse))
 	default:
 		// Any other request fails as a whole.
 		var whole Target
@@ -179,103 +179,103 @@ func configTarget(resourceType int8, name string) Target {
 	return Target{Topic: name}
 }
 
-func (r *Rejection) listOffsets(q *wire.ListOffsetsRequest, resp *wire.ListOffsetsResponse) {
+func (r *Rejection) listOffsets(req *wire.ListOffsetsRequest, resp *wire.ListOffsetsResponse) {
 	type topic = wire.ListOffsetsResponseListOffsetsTopicResponse
-	for i := range q.Topics {
-		t := &q.Topics[i]
+	for i := range req.Topics {
+		t := &req.Topics[i]
 		failed := take(r, &t.Partitions, func(p wire.ListOffsetsRequestListOffsetsPartition) Target {
 			return Target{Topic: t.Name, Partition: p.PartitionIndex}
 		})
 		for _, p := range failed {
-			to := rowOf(&resp.Topics, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
-			row := add(&to.Partitions)
+			topicRow := rowOf(&resp.Topics, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
+			row := add(&topicRow.Partitions)
 			row.PartitionIndex, row.ErrorCode = p.PartitionIndex, r.Code
 		}
 	}
 }
 
-func (r *Rejection) deleteRecords(q *wire.DeleteRecordsRequest, resp *wire.DeleteRecordsResponse) {
+func (r *Rejection) deleteRecords(req *wire.DeleteRecordsRequest, resp *wire.DeleteRecordsResponse) {
 	type topic = wire.DeleteRecordsResponseDeleteRecordsTopicResult
-	for i := range q.Topics {
-		t := &q.Topics[i]
+	for i := range req.Topics {
+		t := &req.Topics[i]
 		failed := take(r, &t.Partitions, func(p wire.DeleteRecordsRequestDeleteRecordsPartition) Target {
 			return Target{Topic: t.Name, Partition: p.PartitionIndex}
 		})
 		for _, p := range failed {
-			to := rowOf(&resp.Topics, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
-			row := add(&to.Partitions)
+			topicRow := rowOf(&resp.Topics, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
+			row := add(&topicRow.Partitions)
 			row.PartitionIndex, row.ErrorCode = p.PartitionIndex, r.Code
 			row.LowWatermark = -1
 		}
 	}
 }
 
-func (r *Rejection) offsetForLeaderEpoch(q *wire.OffsetForLeaderEpochRequest, resp *wire.OffsetForLeaderEpochResponse) {
+func (r *Rejection) offsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, resp *wire.OffsetForLeaderEpochResponse) {
 	type topic = wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult
-	for i := range q.Topics {
-		t := &q.Topics[i]
+	for i := range req.Topics {
+		t := &req.Topics[i]
 		failed := take(r, &t.Partitions, func(p wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition) Target {
 			return Target{Topic: t.Topic, Partition: p.Partition}
 		})
 		for _, p := range failed {
-			to := rowOf(&resp.Topics, topic{Topic: t.Topic}, func(o topic) bool { return o.Topic == t.Topic })
-			row := add(&to.Partitions)
+			topicRow := rowOf(&resp.Topics, topic{Topic: t.Topic}, func(o topic) bool { return o.Topic == t.Topic })
+			row := add(&topicRow.Partitions)
 			row.Partition, row.ErrorCode = p.Partition, r.Code
 		}
 	}
 }
 
-func (r *Rejection) addPartitionsToTxn(q *wire.AddPartitionsToTxnRequest, resp *wire.AddPartitionsToTxnResponse) {
+func (r *Rejection) addPartitionsToTxn(req *wire.AddPartitionsToTxnRequest, resp *wire.AddPartitionsToTxnResponse) {
 	type topic = wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult
-	for i := range q.V3AndBelowTopics {
-		t := &q.V3AndBelowTopics[i]
+	for i := range req.V3AndBelowTopics {
+		t := &req.V3AndBelowTopics[i]
 		failed := take(r, &t.Partitions, func(p int32) Target {
 			return Target{Topic: t.Name, Partition: p}
 		})
 		for _, p := range failed {
-			to := rowOf(&resp.ResultsByTopicV3AndBelow, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
-			row := add(&to.ResultsByPartition)
+			topicRow := rowOf(&resp.ResultsByTopicV3AndBelow, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
+			row := add(&topicRow.ResultsByPartition)
 			row.PartitionIndex, row.PartitionErrorCode = p, r.Code
 		}
 	}
 }
 
-func (r *Rejection) offsetCommit(q *wire.OffsetCommitRequest, resp *wire.OffsetCommitResponse) {
+func (r *Rejection) offsetCommit(req *wire.OffsetCommitRequest, resp *wire.OffsetCommitResponse) {
 	type topic = wire.OffsetCommitResponseTopic
-	for i := range q.Topics {
-		t := &q.Topics[i]
+	for i := range req.Topics {
+		t := &req.Topics[i]
 		failed := take(r, &t.Partitions, func(p wire.OffsetCommitRequestPartition) Target {
-			return Target{Group: q.GroupId, Topic: r.topic(&t.Name, t.TopicId), Partition: p.PartitionIndex}
+			return Target{Group: req.GroupId, Topic: r.topic(&t.Name, t.TopicId), Partition: p.PartitionIndex}
 		})
 		for _, p := range failed {
-			to := rowOf(&resp.Topics, topic{Name: t.Name, TopicId: t.TopicId}, func(o topic) bool {
+			topicRow := rowOf(&resp.Topics, topic{Name: t.Name, TopicId: t.TopicId}, func(o topic) bool {
 				return o.Name == t.Name && o.TopicId == t.TopicId
 			})
-			row := add(&to.Partitions)
+			row := add(&topicRow.Partitions)
 			row.PartitionIndex, row.ErrorCode = p.PartitionIndex, r.Code
 		}
 	}
 }
 
-func (r *Rejection) txnOffsetCommit(q *wire.TxnOffsetCommitRequest, resp *wire.TxnOffsetCommitResponse) {
+func (r *Rejection) txnOffsetCommit(req *wire.TxnOffsetCommitRequest, resp *wire.TxnOffsetCommitResponse) {
 	type topic = wire.TxnOffsetCommitResponseTopic
-	for i := range q.Topics {
-		t := &q.Topics[i]
+	for i := range req.Topics {
+		t := &req.Topics[i]
 		failed := take(r, &t.Partitions, func(p wire.TxnOffsetCommitRequestPartition) Target {
-			return Target{Group: q.GroupId, Topic: r.topic(&t.Name, t.TopicId), Partition: p.PartitionIndex}
+			return Target{Group: req.GroupId, Topic: r.topic(&t.Name, t.TopicId), Partition: p.PartitionIndex}
 		})
 		for _, p := range failed {
-			to := rowOf(&resp.Topics, topic{Name: t.Name, TopicId: t.TopicId}, func(o topic) bool {
+			topicRow := rowOf(&resp.Topics, topic{Name: t.Name, TopicId: t.TopicId}, func(o topic) bool {
 				return o.Name == t.Name && o.TopicId == t.TopicId
 			})
-			row := add(&to.Partitions)
+			row := add(&topicRow.Partitions)
 			row.PartitionIndex, row.ErrorCode = p.PartitionIndex, r.Code
 		}
 	}
 }
 
-func (r *Rejection) metadata(q *wire.MetadataRequest, resp *wire.MetadataResponse) {
-	if q.Topics == nil || (r.Version == 0 && len(q.Topics) == 0) { // all topics
+func (r *Rejection) metadata(req *wire.MetadataRequest, resp *wire.MetadataResponse) {
+	if req.Topics == nil || (r.Version == 0 && len(req.Topics) == 0) { // all topics
 		// The request has no topics to remove, so the failing ones are overwritten in the response. They are taken from the image, because
 		// Targets passes an empty response.
 		failed := map[string]bool{}
@@ -290,8 +290,8 @@ func (r *Rejection) metadata(q *wire.MetadataRequest, resp *wire.MetadataRespons
 		return
 	}
 
-	failed := take(r, &q.Topics, func(t wire.MetadataRequestTopic) Target { return Target{Topic: r.topic(t.Name, t.TopicId)} })
-	if len(q.Topics) == 0 {
+	failed := take(r, &req.Topics, func(t wire.MetadataRequestTopic) Target { return Target{Topic: r.topic(t.Name, t.TopicId)} })
+	if len(req.Topics) == 0 {
 		resp.Topics = nil // in version 0, the emptied request has returned all topics
 	}
 	for _, t := range failed {
@@ -300,24 +300,24 @@ func (r *Rejection) metadata(q *wire.MetadataRequest, resp *wire.MetadataRespons
 	}
 }
 
-func (r *Rejection) createTopics(q *wire.CreateTopicsRequest, resp *wire.CreateTopicsResponse) {
-	for _, t := range take(r, &q.Topics, func(t wire.CreateTopicsRequestCreatableTopic) Target { return Target{Topic: t.Name} }) {
+func (r *Rejection) createTopics(req *wire.CreateTopicsRequest, resp *wire.CreateTopicsResponse) {
+	for _, t := range take(r, &req.Topics, func(t wire.CreateTopicsRequestCreatableTopic) Target { return Target{Topic: t.Name} }) {
 		row := add(&resp.Topics)
 		row.Name, row.ErrorCode, row.ErrorMessage = t.Name, r.Code, new(r.Code.Error())
 	}
 }
 
-func (r *Rejection) createPartitions(q *wire.CreatePartitionsRequest, resp *wire.CreatePartitionsResponse) {
-	for _, t := range take(r, &q.Topics, func(t wire.CreatePartitionsRequestCreatePartitionsTopic) Target { return Target{Topic: t.Name} }) {
+func (r *Rejection) createPartitions(req *wire.CreatePartitionsRequest, resp *wire.CreatePartitionsResponse) {
+	for _, t := range take(r, &req.Topics, func(t wire.CreatePartitionsRequestCreatePartitionsTopic) Target { return Target{Topic: t.Name} }) {
 		row := add(&resp.Results)
 		row.Name, row.ErrorCode, row.ErrorMessage = t.Name, r.Code, new(r.Code.Error())
 	}
 }
 
-func (r *Rejection) deleteTopics(q *wire.DeleteTopicsRequest, resp *wire.DeleteTopicsResponse) {
+func (r *Rejection) deleteTopics(req *wire.DeleteTopicsRequest, resp *wire.DeleteTopicsResponse) {
 	type topic = wire.DeleteTopicsRequestDeleteTopicState
-	failed := take(r, &q.Topics, func(t topic) Target { return Target{Topic: r.topic(t.Name, t.TopicId)} })
-	for _, name := range take(r, &q.TopicNames, func(name string) Target { return Target{Topic: name} }) {
+	failed := take(r, &req.Topics, func(t topic) Target { return Target{Topic: r.topic(t.Name, t.TopicId)} })
+	for _, name := range take(r, &req.TopicNames, func(name string) Target { return Target{Topic: name} }) {
 		failed = append(failed, topic{Name: &name})
 	}
 	for _, t := range failed {
@@ -326,92 +326,92 @@ func (r *Rejection) deleteTopics(q *wire.DeleteTopicsRequest, resp *wire.DeleteT
 	}
 }
 
-func (r *Rejection) describeConfigs(q *wire.DescribeConfigsRequest, resp *wire.DescribeConfigsResponse) {
+func (r *Rejection) describeConfigs(req *wire.DescribeConfigsRequest, resp *wire.DescribeConfigsResponse) {
 	type resource = wire.DescribeConfigsRequestDescribeConfigsResource
-	for _, c := range take(r, &q.Resources, func(c resource) Target { return configTarget(c.ResourceType, c.ResourceName) }) {
+	for _, c := range take(r, &req.Resources, func(c resource) Target { return configTarget(c.ResourceType, c.ResourceName) }) {
 		row := add(&resp.Results)
 		row.ResourceType, row.ResourceName = c.ResourceType, c.ResourceName
 		row.ErrorCode, row.ErrorMessage = r.Code, new(r.Code.Error())
 	}
 }
 
-func (r *Rejection) incrementalAlterConfigs(q *wire.IncrementalAlterConfigsRequest, resp *wire.IncrementalAlterConfigsResponse) {
+func (r *Rejection) incrementalAlterConfigs(req *wire.IncrementalAlterConfigsRequest, resp *wire.IncrementalAlterConfigsResponse) {
 	type resource = wire.IncrementalAlterConfigsRequestAlterConfigsResource
-	for _, c := range take(r, &q.Resources, func(c resource) Target { return configTarget(c.ResourceType, c.ResourceName) }) {
+	for _, c := range take(r, &req.Resources, func(c resource) Target { return configTarget(c.ResourceType, c.ResourceName) }) {
 		row := add(&resp.Responses)
 		row.ResourceType, row.ResourceName = c.ResourceType, c.ResourceName
 		row.ErrorCode, row.ErrorMessage = r.Code, new(r.Code.Error())
 	}
 }
 
-func (r *Rejection) describeGroups(q *wire.DescribeGroupsRequest, resp *wire.DescribeGroupsResponse) {
-	for _, id := range take(r, &q.Groups, groupTarget) {
+func (r *Rejection) describeGroups(req *wire.DescribeGroupsRequest, resp *wire.DescribeGroupsResponse) {
+	for _, id := range take(r, &req.Groups, groupTarget) {
 		row := add(&resp.Groups)
 		row.GroupId, row.ErrorCode = id, r.Code
 	}
 }
 
-func (r *Rejection) consumerGroupDescribe(q *wire.ConsumerGroupDescribeRequest, resp *wire.ConsumerGroupDescribeResponse) {
-	for _, id := range take(r, &q.GroupIds, groupTarget) {
+func (r *Rejection) consumerGroupDescribe(req *wire.ConsumerGroupDescribeRequest, resp *wire.ConsumerGroupDescribeResponse) {
+	for _, id := range take(r, &req.GroupIds, groupTarget) {
 		row := add(&resp.Groups)
 		row.GroupId, row.ErrorCode = id, r.Code
 	}
 }
 
-func (r *Rejection) deleteGroups(q *wire.DeleteGroupsRequest, resp *wire.DeleteGroupsResponse) {
-	for _, id := range take(r, &q.GroupsNames, groupTarget) {
+func (r *Rejection) deleteGroups(req *wire.DeleteGroupsRequest, resp *wire.DeleteGroupsResponse) {
+	for _, id := range take(r, &req.GroupsNames, groupTarget) {
 		row := add(&resp.Results)
 		row.GroupId, row.ErrorCode = id, r.Code
 	}
 }
 
-func (r *Rejection) findCoordinator(q *wire.FindCoordinatorRequest, resp *wire.FindCoordinatorResponse) {
+func (r *Rejection) findCoordinator(req *wire.FindCoordinatorRequest, resp *wire.FindCoordinatorResponse) {
 	target := groupTarget
-	if q.KeyType != 0 { // the keys are not group IDs
+	if req.KeyType != 0 { // the keys are not group IDs
 		target = func(string) Target { return Target{} }
 	}
 
 	// Before version 4, a request has a single key, and its result is at the top level.
-	if r.Version < 4 && r.Fails(target(q.Key)) {
+	if r.Version < 4 && r.Fails(target(req.Key)) {
 		resp.ErrorCode, resp.NodeId, resp.Port = r.Code, -1, -1
 	}
-	for _, key := range take(r, &q.CoordinatorKeys, target) {
+	for _, key := range take(r, &req.CoordinatorKeys, target) {
 		resp.Coordinators = append(resp.Coordinators, wire.FindCoordinatorResponseCoordinator{Key: key, NodeId: -1, Port: -1, ErrorCode: r.Code})
 	}
 }
 
-func (r *Rejection) offsetFetch(q *wire.OffsetFetchRequest, resp *wire.OffsetFetchResponse) {
+func (r *Rejection) offsetFetch(req *wire.OffsetFetchRequest, resp *wire.OffsetFetchResponse) {
 	// Clients expect these errors only in partitions, and all others in the group.
 	ofPartitions := r.Code == wire.UnstableOffsetCommit || r.Code == wire.UnknownTopicOrPartition || r.Code == wire.UnknownTopicId ||
 		r.Code == wire.TopicAuthorizationFailed
 
 		// Before version 8, a request has a single group, and its result is at the top level.
-	if r.Version < 8 && r.Fails(groupTarget(q.GroupId)) {
-		if !ofPartitions || len(q.Topics) == 0 {
+	if r.Version < 8 && r.Fails(groupTarget(req.GroupId)) {
+		if !ofPartitions || len(req.Topics) == 0 {
 			resp.ErrorCode = r.Code
 		}
-		for _, t := range q.Topics {
-			to := add(&resp.Topics)
-			to.Name = t.Name
+		for _, t := range req.Topics {
+			topicRow := add(&resp.Topics)
+			topicRow.Name = t.Name
 			for _, p := range t.PartitionIndexes {
-				row := add(&to.Partitions)
+				row := add(&topicRow.Partitions)
 				row.PartitionIndex, row.CommittedOffset, row.ErrorCode = p, -1, r.Code
 			}
 		}
 	}
 
-	for _, g := range take(r, &q.Groups, func(g wire.OffsetFetchRequestGroup) Target { return groupTarget(g.GroupId) }) {
+	for _, failed := range take(r, &req.Groups, func(failed wire.OffsetFetchRequestGroup) Target { return groupTarget(failed.GroupId) }) {
 		group := add(&resp.Groups)
-		group.GroupId = g.GroupId
-		if !ofPartitions || len(g.Topics) == 0 {
+		group.GroupId = failed.GroupId
+		if !ofPartitions || len(failed.Topics) == 0 {
 			group.ErrorCode = r.Code
 			continue
 		}
-		for _, t := range g.Topics {
-			to := add(&group.Topics)
-			to.Name, to.TopicId = t.Name, t.TopicId
+		for _, t := range failed.Topics {
+			topicRow := add(&group.Topics)
+			topicRow.Name, topicRow.TopicId = t.Name, t.TopicId
 			for _, p := range t.PartitionIndexes {
-				row := add(&to.Partitions)
+				row := add(&topicRow.Partitions)
 				row.PartitionIndex, row.CommittedOffset, row.ErrorCode = p, -1, r.Code
 			}
 		}

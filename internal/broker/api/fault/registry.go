@@ -23,36 +23,36 @@ func parseStatus(text string) (wire.ErrorCode, error) {
 }
 
 // ServeRegistry applies the rules to a request for a schema registry, which next serves.
-func (in *Injector) ServeRegistry(w http.ResponseWriter, r *http.Request, next http.Handler) {
+func (in *Injector) ServeRegistry(w http.ResponseWriter, req *http.Request, next http.Handler) {
 	// The request is one part without a topic or group. Without any part, it could not match a rule that has an error.
-	h := in.Match(registryKey, "", []Target{{}})
-	if h == nil {
-		next.ServeHTTP(w, r)
+	handle := in.Match(registryKey, "", []Target{{}})
+	if handle == nil {
+		next.ServeHTTP(w, req)
 		return
 	}
 
 	// As with Kafka requests, a delayed request takes effect even if its client has given up.
-	r = r.WithContext(context.WithoutCancel(r.Context()))
+	req = req.WithContext(context.WithoutCancel(req.Context()))
 	// The delay may exceed the server's timeouts. These calls fail only if the connection is closed.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
 	select {
-	case <-time.After(h.rule.Delay):
-	case <-h.removed:
+	case <-time.After(handle.rule.Delay):
+	case <-handle.removed:
 	}
 
 	switch {
-	case h.code != wire.None:
+	case handle.code != wire.None:
 		w.Header().Set("Content-Type", "application/vnd.schemaregistry.v1+json")
-		w.WriteHeader(int(h.code))
-		fmt.Fprintf(w, `{"error_code":%d,"message":"The test injected this fault."}`, int(h.code))
-	case h.rule.DropResponse:
-		next.ServeHTTP(droppedResponse{w}, r)
+		w.WriteHeader(int(handle.code))
+		fmt.Fprintf(w, `{"error_code":%d,"message":"The test injected this fault."}`, int(handle.code))
+	case handle.rule.DropResponse:
+		next.ServeHTTP(droppedResponse{w}, req)
 		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
 			conn.Close()
 		}
 	default:
-		next.ServeHTTP(w, r)
+		next.ServeHTTP(w, req)
 	}
 }
 

@@ -25,30 +25,30 @@ type Viewer struct {
 
 // describe returns what the viewer may know about a counter's client, or false if nothing.
 func (v *Viewer) describe(k key) (adminapi.FlowClient, bool) {
-	c := k.client.Value()
-	d := adminapi.FlowClient{API: [...]string{adminapi.FlowProduce, adminapi.FlowFetch, adminapi.FlowShareFetch}[k.kind]}
-	if !v.AllUsers && c.user() != v.Client.user() {
-		d.Combined = adminapi.FlowHidden
-		return d, k.kind == Produce
+	client := k.client.Value()
+	described := adminapi.FlowClient{API: [...]string{adminapi.FlowProduce, adminapi.FlowFetch, adminapi.FlowShareFetch}[k.kind]}
+	if !v.AllUsers && client.user() != v.Client.user() {
+		described.Combined = adminapi.FlowHidden
+		return described, k.kind == Produce
 	}
 
-	d.ClientID, d.SoftwareName, d.SoftwareVersion = c.ID, c.SoftwareName, c.SoftwareVersion
+	described.ClientID, described.SoftwareName, described.SoftwareVersion = client.ID, client.SoftwareName, client.SoftwareVersion
 	if k.detail != perClient {
-		d.Combined = adminapi.FlowOverflow
+		described.Combined = adminapi.FlowOverflow
 	}
 	if k.detail != perTopic {
-		d.Principal = adminapi.ClipFlowText(c.Principal.String())
+		described.Principal = adminapi.ClipFlowText(client.Principal.String())
 	}
-	if c.Host.IsValid() {
-		d.Host = c.Host.String()
+	if client.Host.IsValid() {
+		described.Host = client.Host.String()
 	}
-	return d, true
+	return described, true
 }
 
 // each visits the counters of the wanted topics that the viewer may see. It reports whether any traffic of those topics is
 // counted without a user.
 func (t *Tracker) each(
-	v *Viewer, nowMs int64, wanted func(topic string) bool, visit func(string, *Counter, adminapi.FlowClient),
+	viewer *Viewer, nowMs int64, wanted func(topic string) bool, visit func(string, *Counter, adminapi.FlowClient),
 ) (unattributed bool) {
 	t.mu.Lock()
 	t.sweepLocked(nowMs)
@@ -56,19 +56,19 @@ func (t *Tracker) each(
 
 	names := map[wire.UUID]string{}
 	for _, value := range t.counters.Range {
-		c := value.(*Counter)
-		name, known := names[c.key.topic]
+		counter := value.(*Counter)
+		name, known := names[counter.key.topic]
 		if !known {
-			name = v.Topic(c.key.topic)
-			names[c.key.topic] = name
+			name = viewer.Topic(counter.key.topic)
+			names[counter.key.topic] = name
 		}
 		if name == "" || !wanted(name) {
 			continue
 		}
 
-		unattributed = unattributed || c.key.detail == perTopic
-		if client, ok := v.describe(c.key); ok {
-			visit(name, c, client)
+		unattributed = unattributed || counter.key.detail == perTopic
+		if client, ok := viewer.describe(counter.key); ok {
+			visit(name, counter, client)
 		}
 	}
 	return unattributed
@@ -82,15 +82,15 @@ func (t *Tracker) takeTurn(v *Viewer) (done func()) {
 }
 
 // Topics serves adminapi.FlowTopicsOperation.
-func (t *Tracker) Topics(v *Viewer, q adminapi.FlowSearch, now time.Time) adminapi.FlowTopics {
-	defer t.takeTurn(v)()
-	nowMs, search := t.elapsedMs(now), strings.ToLower(q.Search)
+func (t *Tracker) Topics(viewer *Viewer, query adminapi.FlowSearch, now time.Time) adminapi.FlowTopics {
+	defer t.takeTurn(viewer)()
+	nowMs, search := t.elapsedMs(now), strings.ToLower(query.Search)
 	result := adminapi.FlowTopics{Bytes: map[string]int64{}}
 
-	unattributed := t.each(v, nowMs, func(string) bool { return true }, func(topic string, c *Counter, client adminapi.FlowClient) {
+	unattributed := t.each(viewer, nowMs, func(string) bool { return true }, func(topic string, counter *Counter, client adminapi.FlowClient) {
 		result.Overflow = result.Overflow || client.Combined == adminapi.FlowOverflow
 		if client.Matches(search) {
-			result.Bytes[topic] += c.advance(nowMs).bytes
+			result.Bytes[topic] += counter.advance(nowMs).bytes
 		}
 	})
 	result.Overflow = result.Overflow || unattributed
@@ -105,29 +105,29 @@ type candidate struct {
 }
 
 // Clients serves adminapi.FlowClientsOperation.
-func (t *Tracker) Clients(v *Viewer, q adminapi.FlowQuery, now time.Time) adminapi.Flows {
-	defer t.takeTurn(v)()
+func (t *Tracker) Clients(viewer *Viewer, query adminapi.FlowQuery, now time.Time) adminapi.Flows {
+	defer t.takeTurn(viewer)()
 	type side struct {
 		topic     string
 		producers bool
 	}
 
 	nowMs, sides := t.elapsedMs(now), map[side][]*candidate{}
-	wanted := func(topic string) bool { return slices.Contains(q.Topics, topic) }
-	unattributed := t.each(v, nowMs, wanted, func(topic string, c *Counter, client adminapi.FlowClient) {
-		recent, s := c.advance(nowMs), side{topic, c.key.kind == Produce}
-		sides[s] = append(sides[s], &candidate{counter: c, Flow: adminapi.Flow{
+	wanted := func(topic string) bool { return slices.Contains(query.Topics, topic) }
+	unattributed := t.each(viewer, nowMs, wanted, func(topic string, counter *Counter, client adminapi.FlowClient) {
+		recent, s := counter.advance(nowMs), side{topic, counter.key.kind == Produce}
+		sides[s] = append(sides[s], &candidate{counter: counter, Flow: adminapi.Flow{
 			FlowClient: client, Records: recent.records, Bytes: recent.bytes,
-			AgeMs: max(0, nowMs-c.firstMs), IdleMs: max(0, nowMs-c.lastMs.Load()), Lag: -1,
+			AgeMs: max(0, nowMs-counter.firstMs), IdleMs: max(0, nowMs-counter.lastMs.Load()), Lag: -1,
 		}})
 	})
 
-	result := adminapi.Flows{Topics: map[string][]adminapi.Flow{}, WindowMs: (slots-1)*slotMs + nowMs%slotMs, Restricted: !v.AllUsers}
+	result := adminapi.Flows{Topics: map[string][]adminapi.Flow{}, WindowMs: (slots-1)*slotMs + nowMs%slotMs, Restricted: !viewer.AllUsers}
 	result.Unattributed = result.Restricted && unattributed
 	for s, all := range sides {
-		prioritize(all, strings.ToLower(q.Search))
+		prioritize(all, strings.ToLower(query.Search))
 		// The limit is divided among the topics, and between their producers and consumers.
-		result.Topics[s.topic] = append(result.Topics[s.topic], v.list(all, adminapi.MaxFlows/2/len(q.Topics))...)
+		result.Topics[s.topic] = append(result.Topics[s.topic], viewer.list(all, adminapi.MaxFlows/2/len(query.Topics))...)
 	}
 	return result
 }
@@ -155,24 +155,24 @@ func prioritize(all []*candidate, search string) {
 // list returns the first flows up to a limit, followed by the sums of the hidden and the remaining ones.
 func (v *Viewer) list(all []*candidate, limit int) []adminapi.Flow {
 	var listed, sums []adminapi.Flow
-	for _, c := range all {
-		if c.Principal != "" && len(listed) < limit { // hidden and per-topic counters have no principal
-			c.Lag, c.LagPartitions = c.counter.lag(v)
-			listed = append(listed, c.Flow)
+	for _, entry := range all {
+		if entry.Principal != "" && len(listed) < limit { // hidden and per-topic counters have no principal
+			entry.Lag, entry.LagPartitions = entry.counter.lag(v)
+			listed = append(listed, entry.Flow)
 			continue
 		}
 
-		c.FlowClient = adminapi.FlowClient{API: c.API, Combined: cmp.Or(c.Combined, adminapi.FlowOverflow)}
-		i := slices.IndexFunc(sums, func(f adminapi.Flow) bool { return f.FlowClient == c.FlowClient })
+		entry.FlowClient = adminapi.FlowClient{API: entry.API, Combined: cmp.Or(entry.Combined, adminapi.FlowOverflow)}
+		i := slices.IndexFunc(sums, func(f adminapi.Flow) bool { return f.FlowClient == entry.FlowClient })
 		if i < 0 {
-			sums = append(sums, c.Flow)
+			sums = append(sums, entry.Flow)
 			continue
 		}
 
 		sum := &sums[i]
-		sum.Records += c.Records
-		sum.Bytes += c.Bytes
-		sum.AgeMs, sum.IdleMs = max(sum.AgeMs, c.AgeMs), min(sum.IdleMs, c.IdleMs)
+		sum.Records += entry.Records
+		sum.Bytes += entry.Bytes
+		sum.AgeMs, sum.IdleMs = max(sum.AgeMs, entry.AgeMs), min(sum.IdleMs, entry.IdleMs)
 	}
 	return append(listed, sums...)
 }

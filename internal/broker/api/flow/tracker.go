@@ -153,11 +153,11 @@ func (t *Tracker) create(k key, nowMs int64) *Counter {
 		return c
 	}
 
-	u := k.client.Value().user()
-	if k.detail != perTopic && !t.budgets[k.detail].take(u, k.bytes()) {
+	owner := k.client.Value().user()
+	if k.detail != perTopic && !t.budgets[k.detail].take(owner, k.bytes()) {
 		// Being marked as full makes the next sweep remove the user's idle counters early.
-		if t.budgets[k.detail].byUser[u] > 0 {
-			t.full[u] = true
+		if t.budgets[k.detail].byUser[owner] > 0 {
+			t.full[owner] = true
 		}
 		return nil
 	}
@@ -169,22 +169,22 @@ func (t *Tracker) create(k key, nowMs int64) *Counter {
 }
 
 // growPositions makes room for the positions in a topic's partitions. If there is none, it returns nil and the lag is unknown.
-func (t *Tracker) growPositions(c *Counter, partitions int) []position {
+func (t *Tracker) growPositions(counter *Counter, partitions int) []position {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	old, u := c.loadPositions(), c.key.client.Value().user()
+	old, owner := counter.loadPositions(), counter.key.client.Value().user()
 	if len(old) >= partitions {
 		return old
 	}
 
-	t.dropPositionsLocked(c)
-	if c.lastMs.Load() == removed || !t.positions.take(u, partitions*positionBytes) {
-		t.full[u] = true
+	t.dropPositionsLocked(counter)
+	if counter.lastMs.Load() == removed || !t.positions.take(owner, partitions*positionBytes) {
+		t.full[owner] = true
 		return nil
 	}
 
 	grown := make([]position, partitions) // the next fetches fill in the other partitions again
-	c.positions.Store(&grown)
+	counter.positions.Store(&grown)
 	return grown
 }
 
@@ -201,23 +201,23 @@ func (t *Tracker) sweepLocked(nowMs int64) {
 	t.sweptMs = nowMs
 
 	for _, value := range t.counters.Range {
-		c := value.(*Counter)
-		last := c.lastMs.Load()
+		counter := value.(*Counter)
+		last := counter.lastMs.Load()
 		if nowMs-last <= shortRetentionMs {
 			continue
 		}
 
-		u := c.key.client.Value().user()
-		expired := nowMs-last > retentionMs || (c.key.detail == perClient && t.full[u])
+		owner := counter.key.client.Value().user()
+		expired := nowMs-last > retentionMs || (counter.key.detail == perClient && t.full[owner])
 		// The swap fails if a session has touched the counter since it was loaded.
-		if !expired || !c.lastMs.CompareAndSwap(last, removed) {
+		if !expired || !counter.lastMs.CompareAndSwap(last, removed) {
 			continue
 		}
 
-		t.counters.Delete(c.key)
-		t.dropPositionsLocked(c)
-		if c.key.detail != perTopic {
-			t.budgets[c.key.detail].release(u, c.key.bytes())
+		t.counters.Delete(counter.key)
+		t.dropPositionsLocked(counter)
+		if counter.key.detail != perTopic {
+			t.budgets[counter.key.detail].release(owner, counter.key.bytes())
 		}
 	}
 	clear(t.full)
@@ -238,22 +238,22 @@ type Session struct {
 }
 
 // Begin sets the client and the time of a request. It must precede the other methods.
-func (s *Session) Begin(t *Tracker, c *Client, now time.Time) {
-	s.nowMs = t.elapsedMs(now)
-	if s.tracker == t && s.client == *c {
+func (s *Session) Begin(tracker *Tracker, c *Client, now time.Time) {
+	s.nowMs = tracker.elapsedMs(now)
+	if s.tracker == tracker && s.client == *c {
 		return
 	}
 
-	s.tracker, s.client, s.last = t, *c, nil
-	s.id = t.sessions.Add(1)
+	s.tracker, s.client, s.last = tracker, *c, nil
+	s.id = tracker.sessions.Add(1)
 
-	u := c.user()
+	owner := c.user()
 	// Each level of detail omits more of the client, so that more clients share a counter.
 	s.handles[perClient] = unique.Make(Client{
-		Principal: u.principal, Host: c.Host, ID: adminapi.ClipFlowText(c.ID),
+		Principal: owner.principal, Host: c.Host, ID: adminapi.ClipFlowText(c.ID),
 		SoftwareName: adminapi.ClipFlowText(c.SoftwareName), SoftwareVersion: adminapi.ClipFlowText(c.SoftwareVersion),
 	})
-	s.handles[perUser] = unique.Make(Client{Principal: u.principal, Host: u.host})
+	s.handles[perUser] = unique.Make(Client{Principal: owner.principal, Host: owner.host})
 	s.handles[perTopic] = unique.Make(Client{})
 }
 
@@ -265,15 +265,15 @@ func (s *Session) Counter(kind Kind, topic wire.UUID) *Counter {
 	}
 
 	s.last = nil
-	for d := perClient; s.last == nil; d++ { // perTopic always succeeds
-		k := key{s.handles[d], topic, kind, d}
+	for level := perClient; s.last == nil; level++ { // perTopic always succeeds
+		k := key{s.handles[level], topic, kind, level}
 		s.last = s.tracker.find(k, s.nowMs)
-		if s.last != nil || s.nowMs < s.retryMs[d] {
+		if s.last != nil || s.nowMs < s.retryMs[level] {
 			continue
 		}
 		s.last = s.tracker.create(k, s.nowMs)
 		if s.last == nil {
-			s.retryMs[d] = s.nowMs + sweepMs
+			s.retryMs[level] = s.nowMs + sweepMs
 		}
 	}
 	return s.last
@@ -292,32 +292,32 @@ type Read struct {
 }
 
 // Fetched counts a read, which may be empty, and remembers the consumer's position.
-func (s *Session) Fetched(r *Read) {
-	c := s.Counter(Fetch, r.Topic)
-	c.Add(r.Records, r.Bytes)
+func (s *Session) Fetched(read *Read) {
+	counter := s.Counter(Fetch, read.Topic)
+	counter.Add(read.Records, read.Bytes)
 
-	positions := c.loadPositions()
-	if int(r.Partition) >= len(positions) {
-		if c.key.detail != perClient || s.nowMs < s.retryPositionsMs {
+	positions := counter.loadPositions()
+	if int(read.Partition) >= len(positions) {
+		if counter.key.detail != perClient || s.nowMs < s.retryPositionsMs {
 			return
 		}
-		positions = s.tracker.growPositions(c, r.Partitions)
+		positions = s.tracker.growPositions(counter, read.Partitions)
 		if positions == nil {
 			s.retryPositionsMs = s.nowMs + sweepMs
 			return
 		}
 	}
 
-	p := &positions[r.Partition]
-	recent := s.nowMs+positionAgeMs-p.expiresMs.Load() < shortRetentionMs
-	if recent && p.session.Load() != s.id && p.offset.Load() < r.NextOffset {
+	pos := &positions[read.Partition]
+	recent := s.nowMs+positionAgeMs-pos.expiresMs.Load() < shortRetentionMs
+	if recent && pos.session.Load() != s.id && pos.offset.Load() < read.NextOffset {
 		return // of several consumers with one identity, the slowest determines the lag
 	}
 
-	p.session.Store(s.id)
-	p.offset.Store(r.NextOffset)
-	p.leaderEpoch.Store(r.LeaderEpoch)
-	p.expiresMs.Store(s.nowMs + positionAgeMs)
+	pos.session.Store(s.id)
+	pos.offset.Store(read.NextOffset)
+	pos.leaderEpoch.Store(read.LeaderEpoch)
+	pos.expiresMs.Store(s.nowMs + positionAgeMs)
 }
 
 // Wrote returns a function that reports whether the current client has written to a topic since a time, on any connection.

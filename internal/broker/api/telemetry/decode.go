@@ -128,26 +128,26 @@ type converter struct {
 }
 
 // addMetric adds the data points of a metric. Of a histogram, only the count and the sum are kept.
-func (c *converter) addMetric(m *otlp.Metric) {
-	name := m.GetName()
-	for _, p := range m.GetGauge().GetDataPoints() {
+func (c *converter) addMetric(metric *otlp.Metric) {
+	name := metric.GetName()
+	for _, p := range metric.GetGauge().GetDataPoints() {
 		c.addNumber(name, "", gauge, p)
 	}
-	for _, p := range m.GetSum().GetDataPoints() {
+	for _, p := range metric.GetSum().GetDataPoints() {
 		suffix := ""
-		if m.GetSum().GetIsMonotonic() {
+		if metric.GetSum().GetIsMonotonic() {
 			suffix = counterSuffix
 		}
-		c.addNumber(name, suffix, sumKind(m.GetSum().GetAggregationTemporality()), p)
+		c.addNumber(name, suffix, sumKind(metric.GetSum().GetAggregationTemporality()), p)
 	}
-	for _, p := range m.GetHistogram().GetDataPoints() {
-		kind := sumKind(m.GetHistogram().GetAggregationTemporality())
+	for _, p := range metric.GetHistogram().GetDataPoints() {
+		kind := sumKind(metric.GetHistogram().GetAggregationTemporality())
 		c.add(name, "_count"+counterSuffix, kind, float64(p.GetCount()), p.GetAttributes())
 		if p.Sum != nil {
 			c.add(name, "_sum"+counterSuffix, kind, p.GetSum(), p.GetAttributes())
 		}
 	}
-	c.dropped += len(m.GetExponentialHistogram().GetDataPoints()) + len(m.GetSummary().GetDataPoints())
+	c.dropped += len(metric.GetExponentialHistogram().GetDataPoints()) + len(metric.GetSummary().GetDataPoints())
 }
 
 func sumKind(t otlp.AggregationTemporality) pointKind {

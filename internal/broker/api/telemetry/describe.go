@@ -27,25 +27,25 @@ func (m *Manager) allSeries() []metrics.ClientSeries {
 	m.store.expireIfDue(m.o.NowMs())
 
 	all := make([]metrics.ClientSeries, 0, m.store.series)
-	for _, in := range m.store.instances {
-		for _, s := range in.series {
-			all = append(all, metrics.ClientSeries{Name: s.name, Client: in.labels, Labels: s.labels, Value: s.value})
+	for _, inst := range m.store.instances {
+		for _, s := range inst.series {
+			all = append(all, metrics.ClientSeries{Name: s.name, Client: inst.labels, Labels: s.labels, Value: s.value})
 		}
 	}
 	return all
 }
 
 // Clients lists the client instances that have a subscription.
-func (m *Manager) Clients(q adminapi.TelemetryQuery) adminapi.TelemetryClients {
-	search := strings.ToLower(q.Search)
+func (m *Manager) Clients(query adminapi.TelemetryQuery) adminapi.TelemetryClients {
+	search := strings.ToLower(query.Search)
 	found := func(l metrics.Label) bool { return strings.Contains(strings.ToLower(l.Value), search) }
 	var all []adminapi.TelemetryClient
 
 	m.mu.Lock()
 	m.store.expireIfDue(m.o.NowMs())
-	for _, in := range m.store.instances {
-		if search == "" || slices.ContainsFunc(in.labels, found) {
-			all = append(all, in.describe())
+	for _, inst := range m.store.instances {
+		if search == "" || slices.ContainsFunc(inst.labels, found) {
+			all = append(all, inst.describe())
 		}
 	}
 	m.mu.Unlock()
@@ -79,13 +79,13 @@ func (m *Manager) Series(of adminapi.TelemetryInstance) adminapi.TelemetrySeries
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.store.expireIfDue(m.o.NowMs())
-	in := m.store.instances[instanceKey{of.Principal, address, id}]
-	if in == nil || err != nil {
+	inst := m.store.instances[instanceKey{of.Principal, address, id}]
+	if inst == nil || err != nil {
 		return result
 	}
 
-	for _, key := range slices.Sorted(maps.Keys(in.series)) {
-		s := in.series[key]
+	for _, key := range slices.Sorted(maps.Keys(inst.series)) {
+		s := inst.series[key]
 		v := adminapi.TelemetryValue{Metric: s.metric, Name: s.name, Value: s.value, Labels: map[string]string{}}
 		for _, l := range s.labels {
 			v.Labels[l.Name] = l.Value

@@ -92,62 +92,62 @@ type exchange struct {
 func newExchange() exchange { return exchange{lastGetMs: never, lastPushMs: never} }
 
 // instance returns the up-to-date state of a client instance, which it creates if necessary. The caller must hold m.mu.
-func (m *Manager) instance(s *Session, c *Client, id wire.UUID, nowMs int64) *instance {
+func (m *Manager) instance(sess *Session, client *Client, id wire.UUID, nowMs int64) *instance {
 	m.refreshSubscriptions()
 	m.store.expireIfDue(nowMs)
-	if s.id == noSession {
+	if sess.id == noSession {
 		m.lastSession++
-		s.id = m.lastSession
+		sess.id = m.lastSession
 	}
 
-	key := instanceKey{strings.ToValidUTF8(c.Principal.String(), "\uFFFD"), c.Address.Addr().Unmap().WithZone(""), id}
-	in := m.store.instances[key]
+	key := instanceKey{strings.ToValidUTF8(client.Principal.String(), "\uFFFD"), client.Address.Addr().Unmap().WithZone(""), id}
+	inst := m.store.instances[key]
 	switch {
-	case in != nil:
-	case s.current != nil && s.current.key == key: // it is not in the store, so only its connection knows it
-		in = s.current
+	case inst != nil:
+	case sess.current != nil && sess.current.key == key: // it is not in the store, so only its connection knows it
+		inst = sess.current
 	default:
-		in = &instance{key: key, version: noVersion}
+		inst = &instance{key: key, version: noVersion}
 	}
 
 	// The exchange starts over if the instance is new or was reset, or the subscriptions have changed.
-	if in.version != m.version {
-		in.version = m.version
-		in.assignment = m.assign(c, id)
-		in.exchange = newExchange()
-		in.origin = s.id
-		m.store.dropUnrequested(in)
+	if inst.version != m.version {
+		inst.version = m.version
+		inst.assignment = m.assign(client, id)
+		inst.exchange = newExchange()
+		inst.origin = sess.id
+		m.store.dropUnrequested(inst)
 	}
 
-	s.current, in.session, in.seenMs = in, s.id, nowMs
-	m.store.touch(in, c)
-	return in
+	sess.current, inst.session, inst.seenMs = inst, sess.id, nowMs
+	m.store.touch(inst, client)
+	return inst
 }
 
 // Disconnected must be called when a connection has closed. As in Kafka, a client whose exchange began on that
 // connection may then start over without waiting for its push interval. Its series remain until they expire.
-func (m *Manager) Disconnected(s *Session) {
-	if s.current == nil {
+func (m *Manager) Disconnected(sess *Session) {
+	if sess.current == nil {
 		return
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	in := s.current
-	if in.origin == s.id {
-		in.version, in.origin = noVersion, noSession
+	inst := sess.current
+	if inst.origin == sess.id {
+		inst.version, inst.origin = noVersion, noSession
 	}
-	if in.session == s.id {
-		in.session = noSession
-		m.store.disconnected(in)
+	if inst.session == sess.id {
+		inst.session = noSession
+		m.store.disconnected(inst)
 	}
-	s.current = nil
+	sess.current = nil
 }
 
 // GetSubscriptions handles GetTelemetrySubscriptions. It returns THROTTLING_QUOTA_EXCEEDED within the push interval of the
 // client's previous request, unless the subscriptions have changed or the client's last push told it to ask again.
 func (m *Manager) GetSubscriptions(
-	s *Session, c *Client, req *wire.GetTelemetrySubscriptionsRequest,
+	sess *Session, client *Client, req *wire.GetTelemetrySubscriptionsRequest,
 ) *wire.GetTelemetrySubscriptionsResponse {
 	id := req.ClientInstanceId
 	if id.IsZero() {
@@ -157,19 +157,19 @@ func (m *Manager) GetSubscriptions(
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	nowMs := m.o.NowMs()
-	in := m.instance(s, c, id, nowMs)
+	inst := m.instance(sess, client, id, nowMs)
 
 	switch {
-	case nowMs-max(in.lastGetMs, in.lastPushMs) >= int64(in.assignment.intervalMs):
-		in.lastGetMs = nowMs
-	case in.lastError != wire.UnknownSubscriptionId && in.lastError != wire.UnsupportedCompressionType:
+	case nowMs-max(inst.lastGetMs, inst.lastPushMs) >= int64(inst.assignment.intervalMs):
+		inst.lastGetMs = nowMs
+	case inst.lastError != wire.UnknownSubscriptionId && inst.lastError != wire.UnsupportedCompressionType:
 		return &wire.GetTelemetrySubscriptionsResponse{ErrorCode: wire.ThrottlingQuotaExceeded}
 	}
 
-	in.lastError = wire.None
+	inst.lastError = wire.None
 	return &wire.GetTelemetrySubscriptionsResponse{
-		ClientInstanceId: id, SubscriptionId: in.assignment.id, RequestedMetrics: in.assignment.prefixesFor(c),
-		PushIntervalMs: in.assignment.intervalMs, TelemetryMaxBytes: int32(m.maxBytes), DeltaTemporality: true,
+		ClientInstanceId: id, SubscriptionId: inst.assignment.id, RequestedMetrics: inst.assignment.prefixesFor(client),
+		PushIntervalMs: inst.assignment.intervalMs, TelemetryMaxBytes: int32(m.maxBytes), DeltaTemporality: true,
 		// Java 3.8 to 4.0.0 fails in poll if it cannot load the library of the first codec (KAFKA-19506). Pushes are small and
 		// rare, so no client is offered one.
 		AcceptedCompressionTypes: []int8{},
@@ -179,8 +179,8 @@ func (m *Manager) GetSubscriptions(
 // Push handles PushTelemetry and returns its error code. A payload that cannot be decoded gets INVALID_RECORD, and one that
 // decompresses to more than telemetry.max.bytes gets TELEMETRY_TOO_LARGE. Data points that exceed a limit are dropped without an
 // error, because most errors make a client stop pushing permanently.
-func (m *Manager) Push(s *Session, c *Client, req *wire.PushTelemetryRequest) wire.ErrorCode {
-	code := m.push(s, c, req)
+func (m *Manager) Push(sess *Session, client *Client, req *wire.PushTelemetryRequest) wire.ErrorCode {
+	code := m.push(sess, client, req)
 	if code == wire.None {
 		m.o.Metrics.Pushes.Inc()
 	} else {
@@ -189,18 +189,18 @@ func (m *Manager) Push(s *Session, c *Client, req *wire.PushTelemetryRequest) wi
 	return code
 }
 
-func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wire.ErrorCode {
+func (m *Manager) push(sess *Session, client *Client, req *wire.PushTelemetryRequest) wire.ErrorCode {
 	if id := req.ClientInstanceId; id.IsZero() || id == (wire.UUID{15: 1}) { // Kafka's reserved IDs
 		return wire.InvalidRequest
 	}
 
 	m.mu.Lock()
 	nowMs := m.o.NowMs()
-	in := m.instance(s, c, req.ClientInstanceId, nowMs)
-	code, assigned := m.admitPush(in, req, nowMs), in.assignment
-	in.lastError = code
+	inst := m.instance(sess, client, req.ClientInstanceId, nowMs)
+	code, assigned := m.admitPush(inst, req, nowMs), inst.assignment
+	inst.lastError = code
 	if code == wire.None { // a rejected terminating push may be retried (KAFKA-20898)
-		in.terminating = req.Terminating
+		inst.terminating = req.Terminating
 	}
 	m.mu.Unlock()
 	if code != wire.None || len(req.Metrics) == 0 || len(assigned.prefixes) == 0 {
@@ -211,7 +211,7 @@ func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wi
 	defer func() { <-m.decoding }()
 	points, dropped, err := decode(batch.Codec(req.CompressionType), req.Metrics, m.maxBytes, assigned.requests)
 	if err != nil {
-		m.o.Log.Debug("Rejected client telemetry", "principal", c.Principal.String(), "clientInstanceId", in.key.id.String(), "err", err)
+		m.o.Log.Debug("Rejected client telemetry", "principal", client.Principal.String(), "clientInstanceId", inst.key.id.String(), "err", err)
 		if e, ok := errors.AsType[*batch.Error](err); ok && e.OverLimit {
 			return wire.TelemetryTooLarge // unlike INVALID_RECORD, this does not stop the client's pushes (KAFKA-21076)
 		}
@@ -220,28 +220,28 @@ func (m *Manager) push(s *Session, c *Client, req *wire.PushTelemetryRequest) wi
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	dropped += m.store.update(in, points, nowMs)
-	in.pushedMs, in.dropped, in.terminated = nowMs, dropped, req.Terminating
+	dropped += m.store.update(inst, points, nowMs)
+	inst.pushedMs, inst.dropped, inst.terminated = nowMs, dropped, req.Terminating
 	m.o.Metrics.Dropped.Add(int64(dropped))
 	return wire.None
 }
 
 // admitPush validates a push in the order of Kafka's ClientMetricsManager. A push that is on time starts the next interval, even if it is
 // then rejected.
-func (m *Manager) admitPush(in *instance, req *wire.PushTelemetryRequest, nowMs int64) wire.ErrorCode {
-	if in.terminating {
+func (m *Manager) admitPush(inst *instance, req *wire.PushTelemetryRequest, nowMs int64) wire.ErrorCode {
+	if inst.terminating {
 		return wire.InvalidRequest
 	}
 
 	// The first push after GetTelemetrySubscriptions may be early, because clients add jitter to it.
-	if in.lastGetMs > in.lastPushMs || nowMs-in.lastPushMs >= int64(in.assignment.intervalMs) {
-		in.lastPushMs = nowMs
+	if inst.lastGetMs > inst.lastPushMs || nowMs-inst.lastPushMs >= int64(inst.assignment.intervalMs) {
+		inst.lastPushMs = nowMs
 	} else if !req.Terminating {
 		return wire.ThrottlingQuotaExceeded
 	}
 
 	switch {
-	case req.SubscriptionId != in.assignment.id:
+	case req.SubscriptionId != inst.assignment.id:
 		return wire.UnknownSubscriptionId
 	case req.CompressionType < 0 || !batch.Codec(req.CompressionType).Valid():
 		return wire.UnsupportedCompressionType

@@ -93,51 +93,51 @@ func (in *instance) retentionMs() int64 {
 }
 
 // touch records a request. It adds an instance with a subscription to the store if there is space for it.
-func (s *store) touch(in *instance, c *Client) {
-	if in.account != nil {
-		in.account.instances.MoveToBack(in.element)
+func (s *store) touch(inst *instance, client *Client) {
+	if inst.account != nil {
+		inst.account.instances.MoveToBack(inst.element)
 		return
 	}
-	if len(in.assignment.prefixes) == 0 {
+	if len(inst.assignment.prefixes) == 0 {
 		return
 	}
 
-	name := in.key.principal
-	if c.Principal.Is(auth.Anonymous) {
-		name = auth.AddressKey(in.key.address)
+	name := inst.key.principal
+	if client.Principal.Is(auth.Anonymous) {
+		name = auth.AddressKey(inst.key.address)
 	}
-	a := s.accounts[name]
-	if a == nil {
-		a = &account{name: name}
+	owner := s.accounts[name]
+	if owner == nil {
+		owner = &account{name: name}
 	}
 
-	in.labels = clientLabels(in.key, c)
-	if !s.reserve(a, 2*in.units("")) {
+	inst.labels = clientLabels(inst.key, client)
+	if !s.reserve(owner, 2*inst.units("")) {
 		return
 	}
-	in.account, in.element, in.series = a, a.instances.PushBack(in), map[string]*series{}
-	s.accounts[name], s.instances[in.key] = a, in
+	inst.account, inst.element, inst.series = owner, owner.instances.PushBack(inst), map[string]*series{}
+	s.accounts[name], s.instances[inst.key] = owner, inst
 }
 
 // reserve charges units to an account. If the store is full, it evicts instances of the largest account, provided that it
 // is larger than a would be, or else disconnected instances of a itself.
-func (s *store) reserve(a *account, units int) bool {
+func (s *store) reserve(owner *account, units int) bool {
 	for s.units+units > s.limit {
-		victim := a
+		victim := owner
 		for _, other := range s.accounts {
-			if other.units > victim.units && other.units > a.units+units {
+			if other.units > victim.units && other.units > owner.units+units {
 				victim = other
 			}
 		}
 
 		oldest := victim.instances.Front()
-		if oldest == nil || (victim == a && oldest.Value.(*instance).session != noSession) {
+		if oldest == nil || (victim == owner && oldest.Value.(*instance).session != noSession) {
 			return false
 		}
 		s.remove(oldest.Value.(*instance))
 	}
 
-	s.charge(a, units)
+	s.charge(owner, units)
 	return true
 }
 
@@ -147,54 +147,54 @@ func (s *store) charge(a *account, units int) {
 }
 
 // remove removes an instance and its series from the store. Its Session may still refer to it.
-func (s *store) remove(in *instance) {
-	for key := range in.series {
-		s.removeSeries(in, key)
+func (s *store) remove(inst *instance) {
+	for key := range inst.series {
+		s.removeSeries(inst, key)
 	}
 
-	a := in.account
-	s.charge(a, -2*in.units(""))
-	a.instances.Remove(in.element)
-	if a.instances.Len() == 0 {
-		delete(s.accounts, a.name)
+	owner := inst.account
+	s.charge(owner, -2*inst.units(""))
+	owner.instances.Remove(inst.element)
+	if owner.instances.Len() == 0 {
+		delete(s.accounts, owner.name)
 	}
-	delete(s.instances, in.key)
-	in.account, in.element, in.series = nil, nil, nil
+	delete(s.instances, inst.key)
+	inst.account, inst.element, inst.series = nil, nil, nil
 }
 
-func (s *store) removeSeries(in *instance, key string) {
-	delete(in.series, key)
-	s.charge(in.account, -in.units(key))
+func (s *store) removeSeries(inst *instance, key string) {
+	delete(inst.series, key)
+	s.charge(inst.account, -inst.units(key))
 	s.series--
 }
 
 // disconnected removes an instance whose connection has closed if it has no series, and otherwise makes it the first to be evicted.
-func (s *store) disconnected(in *instance) {
+func (s *store) disconnected(inst *instance) {
 	switch {
-	case in.account == nil:
-	case len(in.series) == 0:
-		s.remove(in)
+	case inst.account == nil:
+	case len(inst.series) == 0:
+		s.remove(inst)
 	default:
-		in.account.instances.MoveToFront(in.element)
+		inst.account.instances.MoveToFront(inst.element)
 	}
 }
 
 // dropUnrequested removes what the instance's new assignment no longer covers.
-func (s *store) dropUnrequested(in *instance) {
-	if in.account != nil && len(in.assignment.prefixes) == 0 {
-		s.remove(in)
+func (s *store) dropUnrequested(inst *instance) {
+	if inst.account != nil && len(inst.assignment.prefixes) == 0 {
+		s.remove(inst)
 	}
-	for key, ser := range in.series {
-		if !in.assignment.requests(ser.metric) {
-			s.removeSeries(in, key)
+	for key, stored := range inst.series {
+		if !inst.assignment.requests(stored.metric) {
+			s.removeSeries(inst, key)
 		}
 	}
 }
 
 // update applies a push and returns the number of points that it could not store. Gauges that the push does not contain
 // are removed. Sums stay until they expire, because a client may omit a delta of zero.
-func (s *store) update(in *instance, points []point, nowMs int64) (dropped int) {
-	if in.account == nil || in.session == noSession { // evicted, or taken over by a connection that has closed since
+func (s *store) update(inst *instance, points []point, nowMs int64) (dropped int) {
+	if inst.account == nil || inst.session == noSession { // evicted, or taken over by a connection that has closed since
 		return len(points)
 	}
 
@@ -203,33 +203,33 @@ func (s *store) update(in *instance, points []point, nowMs int64) (dropped int) 
 	for i := range points {
 		pushed[points[i].key] = true
 	}
-	for key, ser := range in.series {
-		if ser.kind == gauge && !pushed[key] {
-			s.removeSeries(in, key)
+	for key, stored := range inst.series {
+		if stored.kind == gauge && !pushed[key] {
+			s.removeSeries(inst, key)
 		}
 	}
 
 	full := false // once a series has not fit, no further ones are added
 	for _, p := range points {
-		ser := in.series[p.key]
-		if ser == nil {
-			if full = full || len(in.series) >= maxInstanceSeries || !s.reserve(in.account, in.units(p.key)); full {
+		stored := inst.series[p.key]
+		if stored == nil {
+			if full = full || len(inst.series) >= maxInstanceSeries || !s.reserve(inst.account, inst.units(p.key)); full {
 				dropped++
 				continue
 			}
-			ser = &series{point: p}
-			ser.value, in.series[p.key] = 0, ser
+			stored = &series{point: p}
+			stored.value, inst.series[p.key] = 0, stored
 			s.series++
 		}
 
 		if p.kind == delta {
-			p.value += ser.value
+			p.value += stored.value
 		}
 		if math.IsInf(p.value, 0) {
 			dropped++
 			continue
 		}
-		ser.value, ser.kind, ser.updatedMs = p.value, p.kind, nowMs
+		stored.value, stored.kind, stored.updatedMs = p.value, p.kind, nowMs
 	}
 	return dropped
 }
@@ -241,14 +241,14 @@ func (s *store) expireIfDue(nowMs int64) {
 	}
 
 	s.checkedMs = nowMs
-	for _, in := range s.instances {
-		oldestMs := nowMs - in.retentionMs()
-		if in.seenMs < oldestMs {
-			s.remove(in)
+	for _, inst := range s.instances {
+		oldestMs := nowMs - inst.retentionMs()
+		if inst.seenMs < oldestMs {
+			s.remove(inst)
 		}
-		for key, ser := range in.series {
-			if ser.updatedMs < oldestMs {
-				s.removeSeries(in, key)
+		for key, stored := range inst.series {
+			if stored.updatedMs < oldestMs {
+				s.removeSeries(inst, key)
 			}
 		}
 	}

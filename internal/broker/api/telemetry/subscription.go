@@ -82,12 +82,12 @@ type subscription struct {
 
 // parseSubscription parses the configs of a subscription. An invalid interval is replaced by the default.
 func (m *Manager) parseSubscription(name string, configs map[string]string) *subscription {
-	s := &subscription{
+	sub := &subscription{
 		configs: configs, prefixes: config.SplitList(configs["metrics"]), intervalMs: defaultIntervalMs,
 		match: map[string]*regexp.Regexp{},
 	}
 	if n, err := strconv.ParseInt(strings.TrimSpace(configs["interval.ms"]), 10, 32); err == nil {
-		s.intervalMs = int32(n)
+		sub.intervalMs = int32(n)
 	}
 
 	for _, entry := range config.SplitList(configs["match"]) {
@@ -96,11 +96,11 @@ func (m *Manager) parseSubscription(name string, configs map[string]string) *sub
 		if !ok || err != nil {
 			m.o.Log.Warn("Client metrics subscription has an unsupported match pattern and applies to no client",
 				"subscription", name, "selector", selector, "err", err)
-			s.invalid = true
+			sub.invalid = true
 		}
-		s.match[selector] = re
+		sub.match[selector] = re
 	}
-	return s
+	return sub
 }
 
 func (s *subscription) matches(c *Client, instanceID wire.UUID) bool {
@@ -145,23 +145,23 @@ type assignment struct {
 
 // assign combines the subscriptions that match a client instance: it gets all their metrics, at the shortest of their intervals.
 func (m *Manager) assign(c *Client, instanceID wire.UUID) assignment {
-	a := assignment{intervalMs: defaultIntervalMs}
+	assigned := assignment{intervalMs: defaultIntervalMs}
 	for _, s := range m.subscriptions {
 		if s.matches(c, instanceID) {
-			a.prefixes = append(a.prefixes, s.prefixes...)
-			a.intervalMs = min(a.intervalMs, s.intervalMs)
+			assigned.prefixes = append(assigned.prefixes, s.prefixes...)
+			assigned.intervalMs = min(assigned.intervalMs, s.intervalMs)
 		}
 	}
 
-	if slices.Contains(a.prefixes, allMetrics) {
-		a.prefixes = []string{allMetrics}
+	if slices.Contains(assigned.prefixes, allMetrics) {
+		assigned.prefixes = []string{allMetrics}
 	}
-	slices.Sort(a.prefixes)
-	a.prefixes = slices.Compact(a.prefixes)
+	slices.Sort(assigned.prefixes)
+	assigned.prefixes = slices.Compact(assigned.prefixes)
 
-	content := binary.BigEndian.AppendUint32(instanceID[:], uint32(a.intervalMs))
-	a.id = int32(crc32.ChecksumIEEE(append(content, strings.Join(a.prefixes, ",")...)))
-	return a
+	content := binary.BigEndian.AppendUint32(instanceID[:], uint32(assigned.intervalMs))
+	assigned.id = int32(crc32.ChecksumIEEE(append(content, strings.Join(assigned.prefixes, ",")...)))
+	return assigned
 }
 
 // requests reports whether the client was asked for a metric.
