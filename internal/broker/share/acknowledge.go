@@ -4,22 +4,22 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// resultKind is an acknowledgement type. The values are those of the protocol.
-type resultKind int8
+// ackType is an acknowledgement type. The values are those of the protocol.
+type ackType int8
 
 const (
-	gap    resultKind = 0 // there was no record at that offset
-	accept resultKind = 1
+	gap    ackType = 0 // there was no record at that offset
+	accept ackType = 1
 	// release makes the record available for redelivery.
-	release resultKind = 2
-	reject  resultKind = 3
-	renew   resultKind = 4 // the member needs more time (KIP-1222)
+	release ackType = 2
+	reject  ackType = 3
+	renew   ackType = 4 // the member needs more time (KIP-1222)
 )
 
-// result is a member's acknowledgement of a contiguous range of records.
-type result struct {
+// ackRange is a member's acknowledgement of a contiguous range of records.
+type ackRange struct {
 	first, last int64
-	kind        resultKind
+	kind        ackType
 }
 
 var (
@@ -37,7 +37,7 @@ var (
 
 // acknowledge applies a member's acknowledgements atomically. Only the member that has acquired a record may
 // acknowledge it, and only once. Acknowledgements below the start offset are ignored. renewedMs is the deadline of renewed locks.
-func (r *records) acknowledge(owner *member, acks []result, nowMs, renewedMs int64, rules policy) error {
+func (r *records) acknowledge(owner *member, acks []ackRange, nowMs, renewedMs int64, rules policy) error {
 	for _, ack := range acks {
 		if err := r.check(owner, ack, nowMs); err != nil {
 			return err
@@ -70,7 +70,7 @@ func (r *records) acknowledge(owner *member, acks []result, nowMs, renewedMs int
 }
 
 // check returns an error if the member may not acknowledge the records.
-func (r *records) check(owner *member, ack result, nowMs int64) error {
+func (r *records) check(owner *member, ack ackRange, nowMs int64) error {
 	switch {
 	case ack.last < r.start:
 		return nil

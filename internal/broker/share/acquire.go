@@ -26,7 +26,6 @@ type acquireLimits struct {
 	// locks is the size of the in-flight window that begins at the start offset (share.partition.max.record.locks).
 	locks      int64
 	deadlineMs int64 // when the new locks expire
-	nowMs      int64
 }
 
 // endsRange reports whether a range of acquired records has reached the batch size.
@@ -43,10 +42,10 @@ type Acquired struct {
 
 // acquirer acquires available records for a member, batch by batch in log order.
 type acquirer struct {
-	r      *records
-	owner  *member
-	p      policy
-	limits acquireLimits
+	records *records
+	owner   *member
+	policy  policy
+	limits  acquireLimits
 
 	taken    int64
 	acquired []Acquired
@@ -57,12 +56,12 @@ type acquirer struct {
 
 // acquire returns an acquirer for a member that starts at offset from.
 func (r *records) acquire(m *member, from int64, limits acquireLimits, p policy) acquirer {
-	return acquirer{r: r, owner: m, p: p, limits: limits, seen: from}
+	return acquirer{records: r, owner: m, policy: p, limits: limits, seen: from}
 }
 
 // batch acquires the available records of a batch and reports whether there were any.
 func (a *acquirer) batch(span batchSpan) bool {
-	r := a.r
+	r := a.records
 	// Archive any gap before the batch; compaction has removed those offsets.
 	a.archive(a.seen, span.first-1)
 	a.seen = max(a.seen, span.last+1)
@@ -86,8 +85,8 @@ func (a *acquirer) batch(span batchSpan) bool {
 		}
 
 		allowed, reduced := a.allowance(s)
-		first, last := max(s.first, span.first), min(s.last, span.last)
-		last = min(last, first+allowed-1)
+		first := max(s.first, span.first)
+		last := min(s.last, span.last, first+allowed-1)
 		if last < first {
 			a.full = true
 			break
@@ -107,7 +106,7 @@ func (r *records) wasDelivered(offset int64) bool {
 
 // archive archives offsets that have no deliverable record.
 func (a *acquirer) archive(first, last int64) {
-	r := a.r
+	r := a.records
 	if first > last {
 		return
 	}
@@ -133,14 +132,15 @@ func (a *acquirer) archive(first, last int64) {
 // delivery limit. After half of the allowed deliveries, each further delivery has half as many records, and the last
 // has a single record. As in Kafka, there is no reduction if the limit is two.
 func (a *acquirer) allowance(s *offsetRange) (records int64, reduced bool) {
-	records = noDeadline / 2 // no limit, but small enough for the caller to add an offset to it
+	records = math.MaxInt64 / 2 // no limit, but small enough for the caller to add an offset to it
 	if a.limits.strict {
 		records = a.limits.records
 	}
 
-	if half := max(a.p.deliveries+1, 4) / 2; s.count >= half && a.p.deliveries > 2 {
+	half := max(a.policy.deliveries+1, 4) / 2
+	if s.count >= half && a.policy.deliveries > 2 {
 		throttled := int64(1)
-		if s.count+1 < a.p.deliveries {
+		if s.count+1 < a.policy.deliveries {
 			throttled = max(int64(s.firstDeliverySize)>>(s.count-half+1), 1)
 		}
 		records, reduced = min(records, throttled), true
@@ -151,34 +151,39 @@ func (a *acquirer) allowance(s *offsetRange) (records int64, reduced bool) {
 // take acquires available records within one range and returns the index of the acquired range. beginsBatch is set if first is the
 // first offset of its batch, where the response may start a new range.
 func (a *acquirer) take(first, last int64, beginsBatch bool) int {
-	i := a.r.cut(first)
-	a.r.cut(last + 1)
-	taken := &a.r.ranges[i]
+	i := a.records.cut(first)
+	a.records.cut(last + 1)
 
+	taken := &a.records.ranges[i]
 	taken.state, taken.owner, taken.deadlineMs = acquired, a.owner, a.limits.deadlineMs
 	taken.count++
-	a.r.deadlineMs = min(a.r.deadlineMs, taken.deadlineMs)
+	a.records.deadlineMs = min(a.records.deadlineMs, taken.deadlineMs)
 	a.taken += last - first + 1
 
-	if n := len(a.acquired); n > 0 && a.acquired[n-1].Last+1 == first && a.acquired[n-1].Count == taken.count &&
-		!(beginsBatch && a.limits.endsRange(a.acquired[n-1])) {
-		a.acquired[n-1].Last = last
-	} else {
-		a.acquired = append(a.acquired, Acquired{first, last, taken.count})
+	if n := len(a.acquired); n > 0 {
+		previous := &a.acquired[n-1]
+		continues := previous.Last+1 == first && previous.Count == taken.count
+		startsNewRange := beginsBatch && a.limits.endsRange(*previous)
+		if continues && !startsNewRange {
+			previous.Last = last
+			return i
+		}
 	}
+	a.acquired = append(a.acquired, Acquired{First: first, Last: last, Count: taken.count})
 	return i
 }
 
 // done merges the ranges, records the size of first deliveries for allowance, and returns all records acquired so far. Those acquired
 // before an earlier call may since have been archived or released.
 func (a *acquirer) done() []Acquired {
-	r := a.r
+	r := a.records
 	r.compact()
 	for _, delivery := range a.acquired {
 		if delivery.Count > 1 {
 			continue
 		}
-		if i := r.find(delivery.First); i < len(r.ranges) && r.ranges[i].first <= delivery.First && r.ranges[i].owner == a.owner {
+		i := r.find(delivery.First)
+		if i < len(r.ranges) && r.ranges[i].first <= delivery.First && r.ranges[i].owner == a.owner {
 			s := &r.ranges[i]
 			s.firstDeliverySize = int32(min(s.last-s.first+1, math.MaxInt32))
 		}

@@ -69,7 +69,7 @@ func (r *records) window(c *GroupConfig) int64 {
 	if c.BackoffMs == 0 {
 		return c.Locks
 	}
-	return c.Locks + min(r.finished(), maxFinished)
+	return c.Locks + min(r.completed(), maxFinished)
 }
 
 // forgetOutcomes gives all completed records the same state, so that their ranges merge here and on the coordinator. This bounds the

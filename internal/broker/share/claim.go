@@ -15,72 +15,72 @@ type Records = commitlog.Slice
 // claim is the exclusive right to acquire records from a partition. It prevents concurrent fetches from reading the
 // same records.
 type claim struct {
-	p       *partition
-	part    *part // the session's entry for the partition
-	records Records
-	aborted []commitlog.AbortedTxn // overlapping the records; nil unless the group is read_committed
-	from    int64                  // offset of the first available record
-	end     int64                  // end of the readable offsets
+	partition *partition
+	entry     *sessionEntry // the session's entry for the partition
+	records   Records
+	aborted   []commitlog.AbortedTxn // overlapping the records; nil unless the group is read_committed
+	from      int64                  // offset of the first available record
+	end       int64                  // end of the readable offsets
 }
 
 // claim reads the batches that a member could acquire. ok is false if there are none or if another fetch holds the
 // claim. A returned error is reported to the member and does not close the partition.
-func (p *partition) claim(fetch *fetchState, maxBytes int) (none claim, ok bool, reason error) {
+func (p *partition) claim(fetch *fetchState, maxBytes int) (_ claim, ok bool, reason error) {
 	log := p.source.Log()
 	log.AwaitDescriptors()
-	epoch, start, end, err := p.source.Readable(fetch.c.CommittedOnly)
+	epoch, start, end, err := p.source.Readable(fetch.config.CommittedOnly)
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
 	case p.closed != nil:
-		return none, false, nil
+		return claim{}, false, nil
 	case err != nil && epoch == p.epoch:
-		return none, false, err // this broker may still be the leader, so keep the acquisition locks
+		return claim{}, false, err // this broker may still be the leader, so keep the acquisition locks
 	case err != nil:
 		p.closeLocked(err)
-		return none, false, nil
+		return claim{}, false, nil
 	case epoch != p.epoch:
 		p.closeLocked(errStateReset)
-		return none, false, nil
-	case p.r == nil || p.checking || p.stalled: // the state is loading, being verified, or cannot be written
-		return none, false, nil
-	case p.reading:
+		return claim{}, false, nil
+	case p.records == nil || p.verifying || p.stalled: // the state is loading, being verified, or cannot be written
+		return claim{}, false, nil
+	case p.claimed:
 		p.contended = true
-		return none, false, nil
+		return claim{}, false, nil
 	}
 
-	p.r.startAt(start)
+	p.records.startAt(start)
 	p.noteFailuresLocked()
-	if fetch.c.DelayMs != p.delay.ms {
+	if fetch.config.DelayMs != p.delay.ms {
 		p.reconfigureLocked()
 	}
 	p.noticeLocked()
 
-	from, ok := p.r.next(p.r.window(fetch.c))
+	from, ok := p.records.next(p.records.window(fetch.config))
 	if !ok || from >= end || p.blockedLocked(from) {
-		return none, false, nil
+		return claim{}, false, nil
 	}
 
 	// The mutex is released for the read, so the partition may be closed afterwards.
-	p.reading = true
+	p.claimed = true
 	p.mu.Unlock()
-	records, aborted, err := p.source.Read(from, maxBytes, end, fetch.c.CommittedOnly)
+	records, aborted, err := p.source.Read(from, maxBytes, end, fetch.config.CommittedOnly)
 	p.mu.Lock()
 	if err != nil {
 		p.unclaimLocked(&fetch.waiter, false)
 		switch {
 		case errors.Is(err, wire.CorruptMessage), errors.Is(err, errRemoteStorage):
-			return none, false, err // the members keep their locks
+			return claim{}, false, err // the members keep their locks
 		case !errors.Is(err, errDownloading): // after a download, onLogChanged wakes a fetch
 			p.closeLocked(err)
 		}
-		return none, false, nil
+		return claim{}, false, nil
 	}
 
 	if records.Len() == 0 && p.closed == nil {
 		// Compaction has removed all remaining records before the end offset.
-		acquisition := p.r.acquire(fetch.s.m, from, acquireLimits{locks: p.r.window(fetch.c)}, policy{})
+		acquisition := p.records.acquire(fetch.session.member, from, acquireLimits{locks: p.records.window(fetch.config)}, policy{})
 		acquisition.archive(from, end-1)
 		acquisition.done()
 	}
@@ -88,11 +88,12 @@ func (p *partition) claim(fetch *fetchState, maxBytes int) (none claim, ok bool,
 	if records.Len() == 0 || p.closed != nil {
 		records.Release()
 		p.unclaimLocked(&fetch.waiter, false)
-		return none, false, nil
+		return claim{}, false, nil
 	}
 
-	log.Park(&records, commitlog.ClientReader) // the fetch keeps the records while it reads other partitions and waits for the confirmation
-	return claim{p: p, records: records, aborted: aborted, from: from, end: end}, true, nil
+	// The fetch keeps the records while it reads other partitions and waits for the confirmation.
+	log.Park(&records, commitlog.ClientReader)
+	return claim{partition: p, records: records, aborted: aborted, from: from, end: end}, true, nil
 }
 
 // unclaim releases the claim. If more is set, records remain, and the fetch queued after w is woken.
@@ -104,11 +105,11 @@ func (p *partition) unclaim(w *waiter, more bool) {
 
 func (p *partition) unclaimLocked(w *waiter, more bool) {
 	missed := p.contended
-	p.reading, p.contended = false, false
+	p.claimed, p.contended = false, false
 
 	// A fetch that found the partition claimed has not looked for records, so one is woken even if none are known to remain.
 	if missed {
-		for _, other := range p.waiting {
+		for _, other := range p.waiters {
 			if other != w {
 				other.wake()
 				return
@@ -121,8 +122,8 @@ func (p *partition) unclaimLocked(w *waiter, more bool) {
 	}
 }
 
-// span is a batch and its byte range within the claimed records.
-type span struct {
+// locatedBatch is a batch and its byte range within the claimed records.
+type locatedBatch struct {
 	batchSpan
 	from, to int
 }
@@ -130,41 +131,40 @@ type span struct {
 // take acquires records from a claim for the member and releases the claim. It reports whether any records were
 // acquired.
 func (f *fetchState) take(claimed *claim) bool {
-	p := claimed.p
-	headers := reader{batches: claimed.records.Batches(), aborted: claimed.aborted}
+	p := claimed.partition
+	headers := headerReader{batches: claimed.records.Batches(), aborted: claimed.aborted}
 	defer headers.batches.Close()
 
 	var (
 		acquisition  acquirer
 		from, to     = -1, 0 // byte range of the batches to send; from is negative until a record is acquired
-		stoppedEarly bool    // there are records left in the log
+		stoppedEarly bool    // at a batch that had no available records
 	)
 	// The headers are read in rounds, because reading them is I/O, during which the mutex must not be held.
 	for done := f.records <= 0 || f.bytes <= 0; !done; {
 		spans, err := headers.read(f.records)
 		p.mu.Lock()
-		if err != nil || p.closed != nil || len(spans) == 0 {
-			if err != nil {
-				p.closeLocked(err)
-			}
+		if err != nil {
+			p.closeLocked(err)
+		}
+		if p.closed != nil || len(spans) == 0 {
 			p.mu.Unlock()
 			break
 		}
 
-		if acquisition.r == nil {
-			now := p.l.nowMs()
+		if acquisition.records == nil { // the first round
 			// The lock must outlast the wait for the confirmation, or it could use up delivery attempts. startLocks shortens it.
-			deadlineMs := now + ackTimeout.Milliseconds() + f.c.LockMs
-			acquisition = p.r.acquire(f.s.m, claimed.from, acquireLimits{
-				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: deadlineMs, nowMs: now,
-			}, f.c.policy())
+			deadlineMs := p.leader.nowMs() + ackTimeout.Milliseconds() + f.config.LockMs
+			acquisition = p.records.acquire(f.session.member, claimed.from, acquireLimits{
+				records: f.records, strict: f.strict, batchSize: f.batchSize, deadlineMs: deadlineMs,
+			}, f.config.policy())
 		}
-		acquisition.limits.locks = p.r.window(f.c)
+		acquisition.limits.locks = p.records.window(f.config)
 
 		for i := 0; i < len(spans) && !done; i++ {
 			span := &spans[i]
 			// Delivery stops at the first batch that is not due, unless it has nothing left to deliver.
-			if p.delay.ms > 0 && p.remainingLocked(&span.batchSpan) > 0 && p.r.offered(span.first, span.last+1) > 0 {
+			if p.delay.ms > 0 && p.remainingLocked(&span.batchSpan) > 0 && p.records.offered(span.first, span.last+1) > 0 {
 				acquisition.archive(acquisition.seen, span.first-1)
 				p.delay.blocker = new(span.batchSpan)
 				done = true
@@ -192,26 +192,31 @@ func (f *fetchState) take(claimed *claim) bool {
 		claimed.records.Cut(from, to)
 		claimed.records.OmitEmptyBatches()
 		p.source.Sent(claimed.records.Len())
+
 		out := f.out.part(p.key.topic, p.key.number)
 		out.Records, out.Acquired, out.source = claimed.records, acquisition.acquired, p.source
 		f.confirmations = append(f.confirmations, p.confirm(f.since))
-		f.records, f.bytes = f.records-acquisition.taken, f.bytes-claimed.records.Len()
+		f.records -= acquisition.taken
+		f.bytes -= claimed.records.Len()
 	}
 
 	// The next fetch is woken if this one may have left records behind.
-	p.unclaim(&f.waiter, stoppedEarly || acquisition.full || acquisition.r == nil || claimed.records.NextOffset < claimed.end)
+	neverBegan := acquisition.records == nil
+	moreInClaim := stoppedEarly || acquisition.full || neverBegan
+	moreInLog := claimed.records.NextOffset < claimed.end
+	p.unclaim(&f.waiter, moreInClaim || moreInLog)
 	return from >= 0
 }
 
-// reader reads batch headers and identifies the batches that the group skips.
-type reader struct {
+// headerReader reads batch headers and identifies the batches that the group skips.
+type headerReader struct {
 	batches commitlog.Batches
 	aborted []commitlog.AbortedTxn
 	at      int // byte position of the next batch
 }
 
 // read returns the next batches, which contain approximately the given number of records.
-func (r *reader) read(records int64) (spans []span, err error) {
+func (r *headerReader) read(records int64) (spans []locatedBatch, err error) {
 	for n := int64(0); n < records; {
 		header, end, err := r.batches.Next()
 		if errors.Is(err, io.EOF) {
@@ -221,9 +226,9 @@ func (r *reader) read(records int64) (spans []span, err error) {
 			return nil, err
 		}
 
-		skipped := header.Count == 0 || (!header.IsControl() && r.isAborted(&header))
-		b := batchSpan{header.BaseOffset, header.LastOffset(), skipped, header.IsControl(), header.MaxTimestamp}
-		spans = append(spans, span{b, r.at, end})
+		b := batchSpan{first: header.BaseOffset, last: header.LastOffset(), marker: header.IsControl(), timestamp: header.MaxTimestamp}
+		b.skipped = header.Count == 0 || (!b.marker && r.isAborted(&header))
+		spans = append(spans, locatedBatch{batchSpan: b, from: r.at, to: end})
 		n += int64(header.LastOffsetDelta) + 1
 		r.at = end
 	}
@@ -231,7 +236,7 @@ func (r *reader) read(records int64) (spans []span, err error) {
 }
 
 // isAborted reports whether a batch belongs to one of the aborted transactions.
-func (r *reader) isAborted(h *batch.Header) bool {
+func (r *headerReader) isAborted(h *batch.Header) bool {
 	if !h.IsTransactional() {
 		return false
 	}

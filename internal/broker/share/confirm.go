@@ -30,9 +30,9 @@ func (p *partition) startLocks(m *member, taken []Acquired, lockMs int64) {
 		return
 	}
 
-	deadlineMs := p.l.nowMs() + lockMs
-	p.r.changeAcquired(m, taken, func(s *offsetRange) { s.deadlineMs = deadlineMs })
-	p.r.deadlineMs = min(p.r.deadlineMs, deadlineMs)
+	deadlineMs := p.leader.nowMs() + lockMs
+	p.records.changeAcquired(m, taken, func(s *offsetRange) { s.deadlineMs = deadlineMs })
+	p.records.deadlineMs = min(p.records.deadlineMs, deadlineMs)
 	p.setAlarmLocked()
 }
 
@@ -45,16 +45,16 @@ func (p *FetchedPart) withhold(err error) {
 	}
 }
 
-// takeBack undoes an acquisition that the member has not seen, so that it does not count toward the delivery limit. If a write is still
-// pending, the partition stalls until one succeeds.
-func (p *partition) takeBack(m *member, taken []Acquired) {
+// undoAcquisition takes back records that the member has not seen, so that this delivery does not count toward the limit. If a write
+// is still pending, the partition stalls until one succeeds.
+func (p *partition) undoAcquisition(m *member, taken []Acquired) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed != nil {
 		return
 	}
 
-	p.r.changeAcquired(m, taken, func(s *offsetRange) {
+	p.records.changeAcquired(m, taken, func(s *offsetRange) {
 		s.state, s.owner, s.deadlineMs = available, nil, 0
 		s.count--
 	})

@@ -17,7 +17,7 @@ func (w *leaderEnv) acceptOnSuccessor() {
 	b := next.consumer("b")
 	b.wait = time.Second
 	w.expect(b.poll(), "0-9:1 ")
-	w.expect(b.ack(result{0, 9, accept}), "")
+	w.expect(b.ack(ackRange{0, 9, accept}), "")
 }
 
 func TestDeposedLeaderDoesNotRedeliver(t *testing.T) {
@@ -40,7 +40,7 @@ func TestLeaderDeposedWhileAFetchWaits(t *testing.T) {
 		w.expect(a.poll(), "0-9:1 ")
 		a.wait = time.Minute
 		got := make(chan string)
-		go func() { got <- a.poll(result{0, 9, accept}) }()
+		go func() { got <- a.poll(ackRange{0, 9, accept}) }()
 		synctest.Wait()
 		w.states.leaderEpoch++
 		w.produce(10)
@@ -57,7 +57,7 @@ func TestAcknowledgementsConfirmTheLeadership(t *testing.T) {
 		w.produce(10)
 		w.states.slow(time.Second)
 		before := w.states.writeCount()
-		w.expect(a.poll(result{0, 9, accept}), "10-19:1 ")
+		w.expect(a.poll(ackRange{0, 9, accept}), "10-19:1 ")
 		time.Sleep(5 * time.Second)
 		if n := w.states.writeCount() - before; n != 1 {
 			t.Errorf("the fetch caused %d writes, expected 1", n)
@@ -93,7 +93,7 @@ func TestUnconfirmedRecordsAreWithheld(t *testing.T) {
 func TestShortLocksDoNotExpireDuringAConfirmation(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
 		w.c.LockMs, w.c.Deliveries = 1000, 2
-		w.l.o.MaxSessions = 10
+		w.l.opts.MaxSessions = 10
 		var members []*consumer
 		for _, id := range []string{"a", "b", "c"} {
 			m := w.consumer(id)

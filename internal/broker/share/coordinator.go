@@ -43,7 +43,7 @@ type Options struct {
 // Coordinator stores the state of the share partitions whose partition of __share_group_state this broker leads. Its
 // request methods block until the response is ready.
 type Coordinator struct {
-	o          Options
+	opts       Options
 	partitions *shard.Partitions[*machine]
 }
 
@@ -53,10 +53,10 @@ func New(opts Options) *Coordinator {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 
-	c := &Coordinator{o: opts}
+	c := &Coordinator{opts: opts}
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
 		Runtime: opts.Runtime, Count: opts.Partitions, CommitTimeoutMs: opts.Config.WriteTimeoutMs,
-		New: func(number int32) *machine { return newMachine(number, &c.o) },
+		New: func(number int32) *machine { return newMachine(number, &c.opts) },
 		LoadFailed: func(number, epoch int32, err error) {
 			opts.Log.Error("Failed to load share partition state; it remains unavailable", "topic", metadata.ShareStateTopic,
 				"partition", number, "epoch", epoch, "err", err)
@@ -78,9 +78,10 @@ func ValidKey(key string) bool {
 	}
 
 	id, number := parts[len(parts)-2], parts[len(parts)-1]
-	_, err := wire.ParseUUID(id)
+	_, idErr := wire.ParseUUID(id)
 	n, numberErr := strconv.ParseInt(number, 10, 32)
-	return err == nil && numberErr == nil && n >= 0 && len(key) > len(id)+len(number)+2 // the group ID must not be empty
+	hasGroup := len(key) > len(id)+len(number)+len("::")
+	return hasGroup && idErr == nil && numberErr == nil && n >= 0
 }
 
 // PartitionFor returns the partition of __share_group_state that stores the share partition with the given key.
@@ -137,7 +138,8 @@ func (c *Coordinator) run(group string, items []item, decide func(m *machine, op
 	for i := range items {
 		it := &items[i]
 		key := stateKey{group, it.topic, it.partition}
-		replies[i] = shard.Start(c.partitions, KeyOf(group, it.topic, it.partition), func(m *machine, op *shard.Operation, r *shard.Reply[item]) {
+		coordinatorKey := KeyOf(group, it.topic, it.partition)
+		replies[i] = shard.Start(c.partitions, coordinatorKey, func(m *machine, op *shard.Operation, r *shard.Reply[item]) {
 			r.Value = decide(m, op, key, it)
 			op.Respond(r)
 		})

@@ -61,7 +61,7 @@ func (m *machine) Snapshot() any {
 func (w *coordinatorEnv) checkReplay() {
 	w.t.Helper()
 	p := w.partitions.All()[0]
-	shardtest.CheckReplay(w.t, p.Shard, w.log, p.Machine, newMachine(0, &w.o))
+	shardtest.CheckReplay(w.t, p.Shard, w.log, p.Machine, newMachine(0, &w.opts))
 }
 
 func (w *coordinatorEnv) one(items []item) item {
@@ -106,7 +106,7 @@ func TestStateOfSharePartition(t *testing.T) {
 	expect("a write before the beginning", w.write(item{topic: topic}), wire.InvalidRequest)
 	expect("an unknown topic", w.initialize(w.gone, 1, 0).code, wire.UnknownTopicOrPartition)
 	expect("the beginning", w.initialize(topic, 3, noOffset).code, wire.None)
-	if r := w.read(topic, 5); r.code != wire.None || r.start != noOffset || r.stateEpoch != 3 || len(r.runs) > 0 {
+	if r := w.read(topic, 5); r.code != wire.None || r.start != noOffset || r.stateEpoch != 3 || len(r.batches) > 0 {
 		t.Fatalf("the leader reads %+v", r)
 	}
 	expect("a read by an earlier leader", w.read(topic, 4).code, wire.FencedLeaderEpoch)
@@ -116,14 +116,15 @@ func TestStateOfSharePartition(t *testing.T) {
 	// Write enough updates to trigger a snapshot.
 	for i := range int64(7) {
 		r := stateBatch{100 + 10*i, 104 + 10*i, 2, 1}
-		expect("a write", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 100, complete: 5 * int32(i+1), runs: stateBatches{r}}),
+		expect("a write",
+			w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 100, complete: 5 * int32(i+1), batches: stateBatches{r}}),
 			wire.None)
 	}
 	expect("a later start", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 142, complete: 13}), wire.None)
 	expect("repeated initialization", w.initialize(topic, 3, noOffset).code, wire.None)
 	want := stateBatches{{142, 144, 2, 1}, {150, 154, 2, 1}, {160, 164, 2, 1}}
 	for range 2 {
-		if r := w.read(topic, 5); r.start != 142 || fmt.Sprint(r.runs) != fmt.Sprint(want) {
+		if r := w.read(topic, 5); r.start != 142 || fmt.Sprint(r.batches) != fmt.Sprint(want) {
 			t.Fatalf("the leader reads %+v, want %v", r, want)
 		}
 		if s := w.one(w.summary(topic)); s.start != 142 || s.complete != 13 || s.leaderEpoch != 5 {
@@ -136,7 +137,7 @@ func TestStateOfSharePartition(t *testing.T) {
 	expect("a new beginning", w.initialize(topic, 4, 7).code, wire.None)
 	expect("an old beginning", w.initialize(topic, 3, 7).code, wire.FencedStateEpoch)
 	expect("a read by an earlier leader after it", w.read(topic, 4).code, wire.FencedLeaderEpoch)
-	if r := w.read(topic, 5); r.start != 7 || len(r.runs) > 0 {
+	if r := w.read(topic, 5); r.start != 7 || len(r.batches) > 0 {
 		t.Fatalf("after a new beginning the leader reads %+v", r)
 	}
 	expect("the end", w.one(deletedItems(w.Delete(deleteRequest("g", []item{{topic: topic}})))).code, wire.None)
@@ -180,8 +181,8 @@ func TestReinitializedStateFencesOldWrites(t *testing.T) {
 			time.Sleep(5 * time.Minute)
 			synctest.Wait()
 		}
-		if m := w.partitions.All()[0].Machine; len(m.ended) != 0 {
-			t.Errorf("%d deleted states were never dropped", len(m.ended))
+		if m := w.partitions.All()[0].Machine; len(m.deleted) != 0 {
+			t.Errorf("%d deleted states were never dropped", len(m.deleted))
 		}
 	})
 }
@@ -198,7 +199,7 @@ func TestOldStatesAreDeleted(t *testing.T) {
 		write := func(n int) {
 			for i := range int64(n) {
 				if code := w.write(item{
-					topic: busy, stateEpoch: 1, start: i, runs: stateBatches{{i, i, 2, 1}, {i + 5, i + 5, 4, 1}},
+					topic: busy, stateEpoch: 1, start: i, batches: stateBatches{{i, i, 2, 1}, {i + 5, i + 5, 4, 1}},
 				}); code != wire.None {
 					t.Fatal(code)
 				}

@@ -51,7 +51,7 @@ const (
 // least once.
 func (p *partition) sendDeadLettersLocked() {
 	if _, found := p.nextDeadLettersLocked(); found && !p.deadLettering {
-		p.deadLettering = p.l.start(p.runDeadLetters)
+		p.deadLettering = p.leader.spawn(p.runDeadLetters)
 	}
 }
 
@@ -61,7 +61,7 @@ func (p *partition) nextDeadLettersLocked() (offsetRange, bool) {
 	if p.closed != nil {
 		return offsetRange{}, false
 	}
-	for _, s := range p.r.ranges {
+	for _, s := range p.records.ranges {
 		if s.state == archiving && !s.unwritten && !s.writing {
 			s.last = min(s.last, s.first+maxDeadLetterRecords-1)
 			return s, true
@@ -86,43 +86,43 @@ func (p *partition) runDeadLetters() {
 			last    int64
 			written bool
 		)
-		p.withoutLock(func() { last, written = p.send(pending) })
+		p.withoutLock(func() { last, written = p.writeDeadLetters(pending) })
 		if p.closed != nil {
 			continue // the next iteration finds nothing and cleans up
 		}
 
 		// The range is looked up again, because retention may have archived some of it while the mutex was released.
-		p.r.change(pending.first, last, func(s *offsetRange) {
+		p.records.change(pending.first, last, func(s *offsetRange) {
 			if s.state != archiving {
 				return
 			}
 			s.state, s.unwritten = archived, true
 			if written {
-				p.r.outcomes.deadLettered += s.last - s.first + 1
+				p.records.outcomes.deadLettered += s.last - s.first + 1
 			} else {
-				p.r.outcomes.drop(s, health.DeadLetterFailed)
+				p.records.outcomes.drop(s, health.DeadLetterFailed)
 			}
 		})
-		p.r.compact()
+		p.records.compact()
 		p.changedLocked()
 	}
 }
 
-// send retries until the records are written, they fail permanently or the partition is closed. It returns the last offset handled.
-func (p *partition) send(pending offsetRange) (last int64, written bool) {
+// writeDeadLetters retries until the records are written, they fail permanently or the partition is closed. It returns the last offset
+// handled.
+func (p *partition) writeDeadLetters(pending offsetRange) (last int64, written bool) {
 	config := p.config()
 	if config.DeadLetters == "" {
 		return pending.last, false // the dead-letter topic is no longer configured
 	}
 
 	timestamp := wallMs()
-	letters, last, err := p.letters(pending, config, timestamp)
-
+	letters, last, err := p.deadLetterBatch(pending, config, timestamp)
 	backoff := sched.Backoff{Min: minDeadLetterBackoff, Max: maxDeadLetterBackoff}
 	for err == nil {
-		err = p.l.o.DeadLetters.WriteDeadLetters(config.DeadLetters, p.key.number, letters)
+		err = p.leader.opts.DeadLetters.WriteDeadLetters(config.DeadLetters, p.key.number, letters)
 		if err == nil {
-			p.l.o.Metrics.DeadLetters.Add(last - pending.first + 1)
+			p.leader.opts.Metrics.DeadLetters.Add(last - pending.first + 1)
 			return last, true
 		}
 
@@ -136,7 +136,7 @@ func (p *partition) send(pending offsetRange) (last int64, written bool) {
 		case tooLarge && config.CopyDeadLetters:
 			config.CopyDeadLetters = false // the record is too large with the added headers
 		case code.Retriable():
-			if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {
+			if !p.leader.opts.Runtime.SleepUnless(p.ended, backoff.Next()) {
 				return last, false
 			}
 			err = nil
@@ -146,23 +146,23 @@ func (p *partition) send(pending offsetRange) (last int64, written bool) {
 		}
 
 		// The timestamp, the range or the copying has changed, so the batch is rebuilt.
-		letters, last, err = p.letters(pending, config, timestamp)
+		letters, last, err = p.deadLetterBatch(pending, config, timestamp)
 	}
 
 	if errors.Is(err, errClosedWhileReading) {
 		return last, false
 	}
 
-	p.l.o.Metrics.DroppedDeadLetters.Inc()
-	p.l.o.Log.Error("Failed to write records to the share group's dead-letter topic; dropping them", "group", p.key.group,
+	p.leader.opts.Metrics.DroppedDeadLetters.Inc()
+	p.leader.opts.Log.Error("Failed to write records to the share group's dead-letter topic; dropping them", "group", p.key.group,
 		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", pending.first, "lastOffset", last,
 		"deadLetterTopic", config.DeadLetters, "err", err)
 	return last, false
 }
 
-// letters builds a batch of dead-letter records and returns the last source offset in it. Unless copying is enabled,
+// deadLetterBatch builds a batch of dead-letter records and returns the last source offset in it. Unless copying is enabled,
 // the records contain only headers that point to the originals.
-func (p *partition) letters(pending offsetRange, config *GroupConfig, nowMs int64) (b []byte, last int64, err error) {
+func (p *partition) deadLetterBatch(pending offsetRange, config *GroupConfig, nowMs int64) (b []byte, last int64, err error) {
 	records := map[int64]batch.Record{}
 	if config.CopyDeadLetters {
 		if pending.last, err = p.readRecords(pending.first, pending.last, records); err != nil {
@@ -193,9 +193,9 @@ func (p *partition) letters(pending offsetRange, config *GroupConfig, nowMs int6
 // errClosedWhileReading ends the wait for unreadable records when the partition is closed.
 var errClosedWhileReading = errors.New("the share partition was closed")
 
-// readPatiently returns batches from the source and the offset after them. It retries for as long as the records exist but are
+// readWithRetries returns batches from the source and the offset after them. It retries for as long as the records exist but are
 // unreadable: the object store may be down, or the log may have been closed because another broker is taking over.
-func (p *partition) readPatiently(offset, end int64) (b []byte, next int64, _ error) {
+func (p *partition) readWithRetries(offset, end int64) (b []byte, next int64, _ error) {
 	backoff := sched.Backoff{Min: minDeadLetterBackoff / 8, Max: time.Second}
 	for {
 		records, _, err := p.source.Read(offset, maxDeadLetterBytes, end, false)
@@ -207,7 +207,7 @@ func (p *partition) readPatiently(offset, end int64) (b []byte, next int64, _ er
 		if err == nil || (errors.Is(err, commitlog.ErrOffsetOutOfRange) && p.source.Log().StartOffset() > offset) {
 			return b, records.NextOffset, err
 		}
-		if !p.l.o.Runtime.SleepUnless(p.ended, backoff.Next()) {
+		if !p.leader.opts.Runtime.SleepUnless(p.ended, backoff.Next()) {
 			return nil, offset, errClosedWhileReading
 		}
 	}
@@ -220,7 +220,7 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 	next := max(first, log.StartOffset())
 
 	for bytes := 0; next <= last; {
-		b, after, err := p.readPatiently(next, log.EndOffset())
+		b, after, err := p.readWithRetries(next, log.EndOffset())
 		if errors.Is(err, commitlog.ErrOffsetOutOfRange) {
 			next = log.StartOffset() // retention has deleted records in the meantime
 			continue
@@ -243,7 +243,8 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 				if rec.Offset < next || rec.Offset > last || bytes >= maxDeadLetterBytes {
 					continue
 				}
-				into[rec.Offset], next = rec, rec.Offset+1
+				into[rec.Offset] = rec
+				next = rec.Offset + 1
 				bytes += len(rec.Key) + len(rec.Value)
 			}
 			return reader.Err()

@@ -30,11 +30,12 @@ func (d *delay) notice(end, nowMs int64) {
 	switch {
 	case n > 0 && end <= d.marks[n-1].end: // nothing was appended
 	case n > 0 && nowMs-d.markedMs <= d.ms/marksPerDelay: // too soon for another mark, so the last one moves
-		d.marks[n-1] = mark{end, nowMs}
+		d.marks[n-1] = mark{end: end, atMs: nowMs}
 	default:
 		// The newest mark that is older than the delay stands in for the earlier ones.
 		old := sort.Search(n, func(i int) bool { return nowMs-d.marks[i].atMs < d.ms })
-		d.marks = append(slices.Delete(d.marks, 0, max(old-1, 0)), mark{end, nowMs})
+		d.marks = slices.Delete(d.marks, 0, max(old-1, 0))
+		d.marks = append(d.marks, mark{end: end, atMs: nowMs})
 		d.markedMs = nowMs
 	}
 }
@@ -59,13 +60,13 @@ func (d *delay) remaining(span *batchSpan, nowMs, wallMs int64) int64 {
 
 // remainingLocked returns delay.remaining at the current time.
 func (p *partition) remainingLocked(b *batchSpan) int64 {
-	return p.delay.remaining(b, p.l.nowMs(), p.l.o.Runtime.WallMs())
+	return p.delay.remaining(b, p.leader.nowMs(), p.leader.opts.Runtime.WallMs())
 }
 
 // noticeLocked records the end of the log, if the group has a delay.
 func (p *partition) noticeLocked() {
 	if p.delay.ms > 0 {
-		p.delay.notice(p.source.Log().EndOffset(), p.l.nowMs())
+		p.delay.notice(p.source.Log().EndOffset(), p.leader.nowMs())
 	}
 }
 
@@ -83,7 +84,7 @@ func (l *Leader) Reconfigure(group string) {
 		}
 
 		p.mu.Lock()
-		if p.r != nil {
+		if p.records != nil {
 			p.reconfigureLocked()
 			p.wakeLocked(nil)
 			p.closeIfIdleLocked()
@@ -101,6 +102,6 @@ func (p *partition) reconfigureLocked() {
 	}
 
 	p.noticeLocked()
-	p.r.shortenWaits(p.l.nowMs(), c.policy())
+	p.records.shortenWaits(p.leader.nowMs(), c.policy())
 	p.setAlarmLocked()
 }

@@ -46,7 +46,7 @@ func (p *FetchedPart) ReadAt(b []byte, off int64) (int, error) {
 // (KIP-932). It waits up to MaxWaitMs for records. The session is closed when conn closes. mayRead reports whether the
 // member is authorized to read a topic.
 func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topic string) bool) (*Fetch, error) {
-	key, err := keyOf(req.GroupId, req.MemberId)
+	key, err := sessionKeyOf(req.GroupId, req.MemberId)
 	if err != nil {
 		return nil, err
 	}
@@ -60,9 +60,9 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	}
 	defer sess.mu.Unlock()
 
-	// The fetch cannot be confirmed by a change from before this point, but it can by its own acknowledgements; see confirm.go.
-	config := l.o.Group(key.group)
+	config := l.opts.Group(key.group)
 	out := &Fetch{LockMs: int32(config.LockMs)}
+	// This is read before the acknowledgements are applied, so that their write can confirm the fetch; see confirm.go.
 	since := l.changes.Load()
 
 	var results []Result
@@ -71,8 +71,8 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			if len(p.AcknowledgementBatches) > 0 {
-				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex,
-					resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
+				acks := acksOf(p.AcknowledgementBatches, req.IsRenewAck)
+				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex, acks, mayRead))
 			}
 			if req.ShareSessionEpoch != finalEpoch && sess.add(t.TopicId, p.PartitionIndex) {
 				out.part(t.TopicId, p.PartitionIndex) // a newly added partition appears in the response even without records
@@ -86,32 +86,35 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	}
 
 	// The confirmations follow the acknowledgements in results, so that they share one wait and one timeout.
-	acks := len(results)
+	ackCount := len(results)
 	switch {
 	case req.ShareSessionEpoch == finalEpoch:
-		l.end(sess)
+		l.endSession(sess)
 	case !req.IsRenewAck:
 		sess.pruneDropped()
-		fetch := &fetchState{l: l, s: sess, c: &config, mayRead: mayRead, out: out, strict: req.ShareAcquireMode == recordLimit,
-			records: int64(req.MaxRecords), bytes: min(int(req.MaxBytes), l.o.MaxBytes), minBytes: int(req.MinBytes),
-			batchSize: int64(req.BatchSize), since: since}
+		fetch := &fetchState{
+			leader: l, session: sess, config: &config, mayRead: mayRead, out: out, since: since,
+			records: int64(req.MaxRecords), strict: req.ShareAcquireMode == recordLimit, batchSize: int64(req.BatchSize),
+			bytes: min(int(req.MaxBytes), l.opts.MaxBytes), minBytes: int(req.MinBytes),
+		}
 		fetch.waiter.ch = make(chan struct{}, 1)
 		fetch.run(time.Duration(req.MaxWaitMs) * time.Millisecond)
 		results = append(results, fetch.confirmations...)
 	}
 
 	l.awaitResults(results)
-	for _, result := range results[:acks] {
+	for _, result := range results[:ackCount] {
 		out.part(result.Topic, result.Number).ResultErr = result.Err
 	}
 
 	// Acquired records are delivered only if their confirmation has succeeded.
-	for _, result := range results[acks:] {
-		p, part := sess.named[topicPartition{result.Topic, result.Number}].p, out.part(result.Topic, result.Number)
+	for _, result := range results[ackCount:] {
+		p := sess.byPartition[topicPartition{result.Topic, result.Number}].partition
+		part := out.part(result.Topic, result.Number)
 		if result.Err == nil {
-			p.startLocks(sess.m, part.Acquired, int64(out.LockMs))
+			p.startLocks(sess.member, part.Acquired, int64(out.LockMs))
 		} else {
-			p.takeBack(sess.m, part.Acquired)
+			p.undoAcquisition(sess.member, part.Acquired)
 			part.withhold(result.Err)
 		}
 	}
@@ -147,19 +150,19 @@ func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchReque
 	var sess *session
 	var err error
 	if req.ShareSessionEpoch == firstEpoch {
-		sess, err = l.begin(conn, key)
+		sess, err = l.openSession(conn, key)
 	} else {
-		sess, err = l.resume(key, req.ShareSessionEpoch)
+		sess, err = l.resumeSession(key, req.ShareSessionEpoch)
 	}
 
 	if err == nil && req.ShareSessionEpoch != finalEpoch && !sess.charge(req) {
-		l.end(sess)
+		l.endSession(sess)
 		sess.mu.Unlock()
 		sess, err = nil, wire.ShareSessionLimitReached
 	}
 
 	if err == wire.ShareSessionLimitReached {
-		l.o.Runtime.SleepUnless(conn.Stopping(), time.Duration(req.MaxWaitMs)*time.Millisecond)
+		l.opts.Runtime.SleepUnless(conn.Stopping(), time.Duration(req.MaxWaitMs)*time.Millisecond)
 	}
 	return sess, err
 }
@@ -187,14 +190,14 @@ func (f *Fetch) Release() {
 
 // fetchState is the state of one ShareFetch while it looks for records.
 type fetchState struct {
-	l       *Leader
-	s       *session
-	c       *GroupConfig
+	leader  *Leader
+	session *session
+	config  *GroupConfig
 	mayRead func(string) bool
 	out     *Fetch
 	waiter  waiter
 
-	strict    bool
+	strict    bool  // see acquireLimits
 	records   int64 // remaining record limit
 	bytes     int   // remaining byte limit
 	minBytes  int
@@ -211,11 +214,12 @@ func (f *fetchState) run(maxWait time.Duration) {
 		return
 	}
 
-	rt := f.l.o.Runtime
+	rt := f.leader.opts.Runtime
 	begin := rt.Monotonic()
 	expired, timer := rt.After(maxWait)
 	defer timer.Stop()
-	defer f.s.conn.WatchPeer(func() { f.l.abandon(f.s) })()
+	stopWatching := f.session.conn.WatchPeer(func() { f.leader.abandon(f.session) })
+	defer stopWatching()
 	defer f.leave()
 	defer func() { f.out.Waited = rt.Monotonic() - begin }()
 
@@ -229,22 +233,22 @@ func (f *fetchState) run(maxWait time.Duration) {
 			continue // a newly loaded partition may have become ready before this fetch registered with it
 		}
 
-		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(expired) > 0 || sched.Closed(f.s.abandoned) })
+		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(expired) > 0 || sched.Closed(f.session.abandoned) })
 		last := false
 		select {
 		case <-f.waiter.ch:
 		case <-expired:
 			last = true
-		case <-f.s.abandoned:
+		case <-f.session.abandoned:
 			return
-		case <-f.s.conn.Stopping():
+		case <-f.session.conn.Stopping():
 			return
 		}
 
 		// This broker may have been replaced during the wait, so earlier writes no longer confirm its leadership.
-		f.since = f.l.changes.Load()
-		*f.c = f.l.o.Group(f.s.key.group) // the settings may have changed
-		f.out.LockMs = int32(f.c.LockMs)
+		f.since = f.leader.changes.Load()
+		*f.config = f.leader.opts.Group(f.session.key.group) // the settings may have changed
+		f.out.LockMs = int32(f.config.LockMs)
 		if last {
 			f.poll(true)
 			return
@@ -254,11 +258,11 @@ func (f *fetchState) run(maxWait time.Duration) {
 
 // await registers this fetch with all partitions of the session and reports whether any registration is new.
 func (f *fetchState) await() (added bool) {
-	for _, entry := range f.s.parts {
-		if entry.p != nil && entry.awaited != entry.p {
-			entry.p.await(&f.waiter)
-			entry.awaited, added = entry.p, true
-			f.awaited = append(f.awaited, entry.p)
+	for _, entry := range f.session.entries {
+		if entry.partition != nil && entry.awaited != entry.partition {
+			entry.partition.await(&f.waiter)
+			entry.awaited, added = entry.partition, true
+			f.awaited = append(f.awaited, entry.partition)
 		}
 	}
 	return added
@@ -276,7 +280,7 @@ func (f *fetchState) leave() {
 	for _, p := range f.awaited {
 		p.removeWaiter(&f.waiter, woken)
 	}
-	for _, entry := range f.s.parts {
+	for _, entry := range f.session.entries {
 		entry.awaited = nil
 	}
 }
@@ -286,8 +290,8 @@ func (f *fetchState) leave() {
 func (f *fetchState) poll(last bool) (done bool) {
 	var claims []claim // held until together they reach MinBytes
 	bytes, served := 0, false
-	limit := max(f.bytes/max(len(f.s.parts), 1), 1) // split the byte limit evenly among the partitions
-	for _, entry := range f.s.parts {
+	limit := max(f.bytes/max(len(f.session.entries), 1), 1) // split the byte limit evenly among the partitions
+	for _, entry := range f.session.entries {
 		if entry.dropped || f.records <= 0 || f.bytes <= 0 {
 			continue
 		}
@@ -313,8 +317,9 @@ func (f *fetchState) poll(last bool) (done bool) {
 		if !ok {
 			continue
 		}
-		claimed.part = entry
-		claims, bytes = append(claims, claimed), bytes+claimed.records.Len()
+		claimed.entry = entry
+		claims = append(claims, claimed)
+		bytes += claimed.records.Len()
 
 		if bytes < f.minBytes && !last {
 			continue
@@ -322,7 +327,8 @@ func (f *fetchState) poll(last bool) (done bool) {
 		for _, claimed := range claims {
 			wanted := f.records
 			if f.take(&claimed) {
-				claimed.part.acquiredCount, served = wanted-f.records, true
+				claimed.entry.acquiredCount = wanted - f.records
+				served = true
 			}
 		}
 		claims = claims[:0]
@@ -331,18 +337,18 @@ func (f *fetchState) poll(last bool) (done bool) {
 	// The remaining claims have not reached MinBytes, so their records are left to other fetches or to a later poll.
 	for _, claimed := range claims {
 		claimed.records.Release()
-		claimed.p.unclaim(&f.waiter, true)
+		claimed.partition.unclaim(&f.waiter, true)
 	}
 
 	if served {
-		f.s.rotate()
+		f.session.rotate()
 	}
 	return done || served
 }
 
 // resolve returns the share partition for a session entry. A partition that is still loading yields no records.
-func (f *fetchState) resolve(entry *part) (*partition, error) {
-	source, err := f.l.o.Find(entry.topic, entry.number)
+func (f *fetchState) resolve(entry *sessionEntry) (*partition, error) {
+	source, err := f.leader.opts.Find(entry.topic, entry.number)
 	if source != nil && !f.mayRead(source.Topic()) {
 		return nil, wire.TopicAuthorizationFailed
 	}
@@ -350,21 +356,21 @@ func (f *fetchState) resolve(entry *part) (*partition, error) {
 		return nil, err
 	}
 
-	if entry.p != nil {
-		reason := entry.p.closeReason()
+	if entry.partition != nil {
+		reason := entry.partition.closeReason()
 		if reason == nil {
-			return entry.p, nil
+			return entry.partition, nil
 		}
 		// The closed partition is replaced, unless this request has opened it itself.
-		if entry.tried {
+		if entry.opened {
 			return nil, reason
 		}
-		entry.p.leave(f.s.m)
-		entry.p = nil
+		entry.partition.leave(f.session.member)
+		entry.partition = nil
 	}
 
-	entry.p, entry.tried, err = f.l.partition(partitionKey{f.s.key.group, entry.topic, entry.number}, source)
-	return entry.p, err
+	entry.partition, entry.opened, err = f.leader.partition(partitionKey{f.session.key.group, entry.topic, entry.number}, source)
+	return entry.partition, err
 }
 
 // closeReason returns the error with which the partition was closed, or nil if it is open.

@@ -14,7 +14,7 @@ type item struct {
 	stateEpoch, leaderEpoch int32
 	start                   int64
 	complete                int32 // DeliveryCompleteCount, or -1 if unknown
-	runs                    stateBatches
+	batches                 stateBatches
 
 	code    wire.ErrorCode
 	message *string

@@ -100,7 +100,7 @@ type LeaderOptions struct {
 // Leader delivers records from the partitions that this broker leads to share group members, and tracks their
 // acquisition locks.
 type Leader struct {
-	o LeaderOptions
+	opts LeaderOptions
 	// running tracks the background goroutines that read and write state.
 	running sync.WaitGroup
 	// changes numbers the changes of all partitions, so that a fetch can tell which of them came after it.
@@ -133,7 +133,7 @@ func NewLeader(opts LeaderOptions) *Leader {
 	}
 
 	l := &Leader{
-		o: opts, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
+		opts: opts, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{},
 		failures: map[partitionKey]failures{},
 	}
 	l.scheduleVerification()
@@ -141,7 +141,7 @@ func NewLeader(opts LeaderOptions) *Leader {
 }
 
 // nowMs returns the monotonic time used for lock deadlines.
-func (l *Leader) nowMs() int64 { return l.o.Runtime.MonotonicMs() }
+func (l *Leader) nowMs() int64 { return l.opts.Runtime.MonotonicMs() }
 
 // Close closes all share partitions and waits for background work to stop. Close the StateStore's connections first.
 func (l *Leader) Close() {
@@ -161,8 +161,8 @@ func (l *Leader) Close() {
 	l.running.Wait()
 }
 
-// start runs f on a new goroutine. It returns false if the Leader is closed.
-func (l *Leader) start(f func()) bool {
+// spawn runs f on a new goroutine. It returns false if the Leader is closed.
+func (l *Leader) spawn(f func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
@@ -170,7 +170,7 @@ func (l *Leader) start(f func()) bool {
 	}
 
 	l.running.Add(1)
-	l.o.Runtime.Go(func() {
+	l.opts.Runtime.Go(func() {
 		defer l.running.Done()
 		f()
 	})
@@ -195,7 +195,7 @@ func (l *Leader) partition(key partitionKey, source Source) (p *partition, isNew
 			p.close(wire.NotLeaderOrFollower) // it is closed already, or belongs to another leader epoch
 		}
 
-		fresh := &partition{l: l, key: key, source: source, epoch: epoch, sessions: 1, ended: make(chan struct{})}
+		fresh := &partition{leader: l, key: key, source: source, epoch: epoch, sessions: 1, ended: make(chan struct{})}
 		l.mu.Lock()
 		closed, first := l.closed, l.partitions[key] == nil
 		if first && !closed {

@@ -160,7 +160,7 @@ func (c *consumer) disconnect() {
 func (w *leaderEnv) consumer(id string) *consumer { return &consumer{w: w, id: id, max: 500} }
 
 // poll fetches records and acknowledges earlier ones.
-func (c *consumer) poll(results ...result) string {
+func (c *consumer) poll(results ...ackRange) string {
 	got, err := c.fetch(results...)
 	if err != nil {
 		return err.Error()
@@ -207,7 +207,7 @@ func (c *consumer) checkRecords(p *FetchedPart) {
 	}
 }
 
-func (c *consumer) fetch(results ...result) (*Fetch, error) {
+func (c *consumer) fetch(results ...ackRange) (*Fetch, error) {
 	group := "g"
 	req := &wire.ShareFetchRequest{GroupId: &group, MemberId: &c.id, ShareSessionEpoch: c.epoch,
 		MaxWaitMs: int32(c.wait.Milliseconds()), MinBytes: 1,
@@ -234,7 +234,7 @@ func (c *consumer) fetch(results ...result) (*Fetch, error) {
 }
 
 // ack sends an acknowledgement without fetching records.
-func (c *consumer) ack(r result) string {
+func (c *consumer) ack(r ackRange) string {
 	got, err := c.acknowledge(c.epoch, wire.ShareAcknowledgeRequestAcknowledgementBatch{
 		FirstOffset: r.first, LastOffset: r.last, AcknowledgeTypes: []int8{int8(r.kind)},
 	})

@@ -22,12 +22,12 @@ func TestMembersAcquireDisjointRecords(t *testing.T) {
 		a.max, b.max = 15, 5
 		w.expect(a.poll(), "0-19:1 ") // whole batches
 		w.expect(b.poll(), "20-29:1 ")
-		w.expect(a.poll(result{0, 19, accept}), "") // returns after the one-second wait
-		w.expect(b.poll(result{20, 24, accept}, result{25, 29, release}), "25-29:2 ")
+		w.expect(a.poll(ackRange{0, 19, accept}), "") // returns after the one-second wait
+		w.expect(b.poll(ackRange{20, 24, accept}, ackRange{25, 29, release}), "25-29:2 ")
 		if all := w.l.RecordCounts(); len(all) != 1 || all[0].Acquired != 5 {
 			t.Errorf("members hold %+v", all)
 		}
-		w.expect(a.poll(result{25, 25, accept}), "rejected "+errNotOwner.Error())
+		w.expect(a.poll(ackRange{25, 25, accept}), "rejected "+errNotOwner.Error())
 		if w.states.start != 25 {
 			t.Errorf("persisted start offset is %d", w.states.start)
 		}
@@ -53,11 +53,11 @@ func TestWaitingFetchIsWoken(t *testing.T) {
 		poll()
 		w.produce(5)
 		expect(0, "0-4:1 ")
-		w.expect(b.ack(result{0, 4, accept}), "")
+		w.expect(b.ack(ackRange{0, 4, accept}), "")
 		w.produce(5)
 		w.expect(a.poll(), "5-9:1 ")
 		poll()
-		w.expect(a.ack(result{6, 6, release}), "")
+		w.expect(a.ack(ackRange{6, 6, release}), "")
 		expect(0, "6-6:2 ")
 		poll()
 		expect(30*time.Second, "5-5:2 6-6:3 7-9:2 ") // all locks have expired
@@ -74,7 +74,7 @@ func TestNextLeaderResumes(t *testing.T) {
 		a := w.consumer("a")
 		a.wait = time.Second // allow time to load the state
 		w.expect(a.poll(), "0-9:1 ")
-		w.expect(a.poll(result{0, 1, accept}, result{4, 5, release}, result{6, 6, reject}), "4-5:2 ")
+		w.expect(a.poll(ackRange{0, 1, accept}, ackRange{4, 5, release}, ackRange{6, 6, reject}), "4-5:2 ")
 		w.restart()
 		w.expect(a.poll(), wire.ShareSessionNotFound.Error())
 		b := w.consumer("b")
@@ -91,7 +91,7 @@ func TestReplacedLeader(t *testing.T) {
 		a.wait = time.Second
 		w.expect(a.poll(), "0-9:1 ")
 		w.states.leaderEpoch = 4
-		w.expect(a.poll(result{0, 9, accept}), "error "+wire.NotLeaderOrFollower.Error()+"rejected "+wire.NotLeaderOrFollower.Error())
+		w.expect(a.poll(ackRange{0, 9, accept}), "error "+wire.NotLeaderOrFollower.Error()+"rejected "+wire.NotLeaderOrFollower.Error())
 	})
 }
 
@@ -112,7 +112,7 @@ func TestLeaderWithoutAController(t *testing.T) {
 		w.expect(a.poll(), "error "+wire.NotLeaderOrFollower.Error())
 		alone(false)
 		w.expect(b.poll(), "")
-		w.expect(a.poll(result{0, 9, accept}), "")
+		w.expect(a.poll(ackRange{0, 9, accept}), "")
 		w.expect(b.poll(), "")
 	})
 }
@@ -220,7 +220,7 @@ func TestCommittedRecordsOnly(t *testing.T) {
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.expect(a.poll(), "10-21:1 ") // including the surrounding markers, as in Kafka
-		w.expect(a.poll(result{10, 10, gap}, result{11, 20, accept}, result{21, 21, gap}), "")
+		w.expect(a.poll(ackRange{10, 10, gap}, ackRange{11, 20, accept}, ackRange{21, 21, gap}), "")
 		w.appendBatch(batch.BuildMarker(7, 0, batch.EndTxnMarker{Commit: true}, 1000))
 		w.expect(a.poll(), "22-32:1 ")
 	})
@@ -311,7 +311,7 @@ func TestDeadLetters(t *testing.T) {
 		a.wait = time.Second
 		w.expect(a.poll(), "0-3:1 ")
 		w.dead.err = wire.NotLeaderOrFollower
-		w.expect(a.poll(result{1, 1, reject}), "")
+		w.expect(a.poll(ackRange{1, 1, reject}), "")
 		if n := w.dead.count(); n != 0 {
 			t.Fatalf("%d letters", n)
 		}
@@ -325,7 +325,7 @@ func TestDeadLetters(t *testing.T) {
 		if len(w.dead.letters) != 1 || w.dead.letters[0] != want {
 			t.Errorf("got  %q\nwant %q", w.dead.letters, want)
 		}
-		w.expect(b.poll(result{0, 0, accept}), "")
+		w.expect(b.poll(ackRange{0, 0, accept}), "")
 		if w.states.start != 2 {
 			t.Errorf("the start is %d", w.states.start)
 		}
@@ -341,7 +341,7 @@ func TestDeadLetterReasons(t *testing.T) {
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.expect(a.poll(), "0-1:1 ")
-		w.expect(a.poll(result{0, 0, reject}, result{1, 1, release}), "")
+		w.expect(a.poll(ackRange{0, 0, reject}, ackRange{1, 1, release}), "")
 		synctest.Wait()
 		want := []string{
 			"dlq: = topic=t partition=0 offset=0 group=g delivery.count=1 message=" + byMember,
@@ -362,7 +362,7 @@ func TestDeadLettersOfLastMember(t *testing.T) {
 		a.wait = time.Second
 		w.expect(a.poll(), "0-1:1 ")
 		w.dead.failWith(wire.NotLeaderOrFollower)
-		w.expect(a.ack(result{0, 1, reject}), "")
+		w.expect(a.ack(ackRange{0, 1, reject}), "")
 		if err := a.close(); err != nil {
 			t.Error(err)
 		}
@@ -388,7 +388,7 @@ func TestDeadLetterBatchesRespectSizeLimit(t *testing.T) {
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.expect(a.poll(), "0-9:1 ")
-		w.expect(a.ack(result{0, 9, reject}), "")
+		w.expect(a.ack(ackRange{0, 9, reject}), "")
 		time.Sleep(time.Second)
 		if n := w.dead.count(); n != 10 {
 			t.Errorf("%d letters, want 10", n)
@@ -406,10 +406,10 @@ func TestDeadLetterAfterItsResult(t *testing.T) {
 		a.wait = time.Second
 		w.expect(a.poll(), "0-1:1 ")
 		w.dead.failWith(wire.NotLeaderOrFollower)
-		w.expect(a.ack(result{0, 0, reject}), "")
+		w.expect(a.ack(ackRange{0, 0, reject}), "")
 		w.states.slow(time.Second)
 		outcome := make(chan string, 1)
-		go func() { outcome <- a.ack(result{1, 1, reject}) }()
+		go func() { outcome <- a.ack(ackRange{1, 1, reject}) }()
 		synctest.Wait()
 		w.dead.failWith(nil)
 		time.Sleep(500 * time.Millisecond)
@@ -487,15 +487,15 @@ func TestRenew(t *testing.T) {
 		a.wait = time.Second
 		w.expect(a.poll(), "0-1:1 ")
 		time.Sleep(20 * time.Second)
-		w.expect(a.poll(result{0, 0, renew}), "")
+		w.expect(a.poll(ackRange{0, 0, renew}), "")
 		time.Sleep(20 * time.Second)
-		w.expect(a.poll(result{0, 0, accept}), "1-1:2 ")
+		w.expect(a.poll(ackRange{0, 0, accept}), "1-1:2 ")
 	})
 }
 
 func TestFetchIsLimitedByTheBrokersMaxBytes(t *testing.T) {
 	withLeader(t, func(w *leaderEnv) {
-		w.l.o.MaxBytes = 1 // the first batch is always returned
+		w.l.opts.MaxBytes = 1 // the first batch is always returned
 		w.produce(2)
 		w.produce(2)
 		a := w.consumer("a")

@@ -10,9 +10,9 @@ func (p *partition) open() {
 		return
 	}
 
-	p.alarm = noDeadline
-	p.stop = p.source.Watch(p.onLogChanged)
-	if !p.l.start(p.load) {
+	p.alarmMs = noDeadline
+	p.stopWatching = p.source.Watch(p.onLogChanged)
+	if !p.leader.spawn(p.load) {
 		p.closeLocked(wire.NotLeaderOrFollower)
 	}
 }
@@ -20,10 +20,10 @@ func (p *partition) open() {
 // load reads the state from the coordinator. The request carries the leader epoch, which fences writes from earlier
 // leaders.
 func (p *partition) load() {
-	found, err := p.read()
+	found, err := p.readState()
 	var loaded *records
 	if err == nil {
-		loaded, err = p.begin(found)
+		loaded, err = p.initialRecords(found)
 	}
 
 	p.mu.Lock()
@@ -36,22 +36,27 @@ func (p *partition) load() {
 		return
 	}
 
-	p.r, p.stateEpoch, p.stored = loaded, found.StateEpoch, stored{loaded.startWritten, loaded.end}
-	p.l.forgetFailures(p.key, found.StateEpoch, found.StartOffset)
+	p.records, p.stateEpoch = loaded, found.StateEpoch
+	p.stored = storedBounds{start: loaded.startWritten, end: loaded.end}
+	p.leader.forgetFailures(p.key, found.StateEpoch, found.StartOffset)
 	p.reconfigureLocked()
 
-	for _, w := range p.waiting {
+	for _, w := range p.waiters {
 		w.wake()
 	}
 	p.sendDeadLettersLocked()
 	p.closeIfIdleLocked()
 }
 
-// read returns the coordinator's state of the partition. Its errors are those of stateError.
-func (p *partition) read() (*wire.ReadShareGroupStateResponsePartitionResult, error) {
-	resp := p.l.o.States.Read(&wire.ReadShareGroupStateRequest{GroupId: p.key.group, Topics: []wire.ReadShareGroupStateRequestReadStateData{{
-		TopicId: p.key.topic, Partitions: []wire.ReadShareGroupStateRequestPartitionData{{Partition: p.key.number, LeaderEpoch: p.epoch}},
-	}}})
+// readState returns the coordinator's state of the partition. Its errors are those of stateError.
+func (p *partition) readState() (*wire.ReadShareGroupStateResponsePartitionResult, error) {
+	resp := p.leader.opts.States.Read(&wire.ReadShareGroupStateRequest{
+		GroupId: p.key.group,
+		Topics: []wire.ReadShareGroupStateRequestReadStateData{{
+			TopicId:    p.key.topic,
+			Partitions: []wire.ReadShareGroupStateRequestPartitionData{{Partition: p.key.number, LeaderEpoch: p.epoch}},
+		}},
+	})
 
 	if len(resp.Results) != 1 || len(resp.Results[0].Partitions) != 1 {
 		return nil, wire.CoordinatorNotAvailable
@@ -63,9 +68,9 @@ func (p *partition) read() (*wire.ReadShareGroupStateResponsePartitionResult, er
 	return found, nil
 }
 
-// begin builds the in-flight state from the coordinator's response. If the start offset is not set yet, it is chosen
+// initialRecords builds the in-flight state from the coordinator's response. If the start offset is not set yet, it is chosen
 // and persisted before any record is delivered, because a later leader could choose a different one.
-func (p *partition) begin(found *wire.ReadShareGroupStateResponsePartitionResult) (*records, error) {
+func (p *partition) initialRecords(found *wire.ReadShareGroupStateResponsePartitionResult) (*records, error) {
 	if found.StartOffset >= 0 {
 		known := make([]offsetRange, len(found.StateBatches))
 		for i, b := range found.StateBatches {

@@ -16,34 +16,34 @@ import (
 type machine struct {
 	shard.Operations
 
-	o   *Options
-	log *slog.Logger
+	opts *Options
+	log  *slog.Logger
 
 	// states is the replicated state. Only Replay changes it.
 	states map[stateKey]*partitionState
 	end    int64 // end offset of the replayed log
-	// ended holds the last epochs of recently deleted states. Reinitializing one requires a higher epoch, because a
+	// deleted holds the last epochs of recently deleted states. Reinitializing one requires a higher epoch, because a
 	// leader may still be writing with the old one.
-	ended map[stateKey]endedState
-	// endedBefore is the log end offset at the last cleanup of ended.
-	endedBefore int64
+	deleted map[stateKey]deletedState
+	// deletedBefore is the log end offset at the last cleanup of deleted.
+	deletedBefore int64
 
-	// kept is the log start offset after the last pruning.
-	kept int64
+	// prunedTo is the log start offset after the last pruning.
+	prunedTo int64
 	// missing holds the topics that were absent from the metadata at the last pruning.
 	missing map[wire.UUID]bool
 }
 
-// endedState is a deleted share partition state.
-type endedState struct {
+// deletedState is a deleted share partition state.
+type deletedState struct {
 	epoch  int32
 	offset int64 // offset of the tombstone
 }
 
 func newMachine(number int32, o *Options) *machine {
 	return &machine{
-		o: o, log: o.Log.With("topic", metadata.ShareStateTopic, "partition", number), states: map[stateKey]*partitionState{},
-		ended: map[stateKey]endedState{},
+		opts: o, log: o.Log.With("topic", metadata.ShareStateTopic, "partition", number), states: map[stateKey]*partitionState{},
+		deleted: map[stateKey]deletedState{},
 	}
 }
 
@@ -70,9 +70,10 @@ func (m *machine) Unloaded(error) {
 	m.ForgetOperations()
 	m.states = map[stateKey]*partitionState{}
 	m.end = 0
-	m.kept = 0
+	m.prunedTo = 0
 	m.missing = nil
-	m.ended, m.endedBefore = map[stateKey]endedState{}, 0
+	m.deleted = map[stateKey]deletedState{}
+	m.deletedBefore = 0
 }
 
 // check performs the validation that does not depend on the partition's state, including that of the epochs if checkEpochs is set.
@@ -94,9 +95,9 @@ func (m *machine) check(it *item, checkEpochs bool) *item {
 	return &failure
 }
 
-// unknown returns an error response if the partition is not in the metadata, or nil.
-func (m *machine) unknown(it *item) *item {
-	if m.o.Exists(it.topic, it.partition) {
+// checkExists returns an error response if the partition is not in the metadata, or nil.
+func (m *machine) checkExists(it *item) *item {
+	if m.opts.Exists(it.topic, it.partition) {
 		return nil
 	}
 	failure := it.failed(wire.UnknownTopicOrPartition, wire.UnknownTopicOrPartition.Error())
@@ -112,11 +113,13 @@ func (m *machine) initialize(op *shard.Operation, key stateKey, it *item) item {
 	}
 
 	current := m.states[key]
-	if (current != nil && current.stateEpoch > it.stateEpoch) ||
-		(current == nil && m.ended[key].epoch >= it.stateEpoch && m.ended[key].epoch > 0) {
+	deletedEpoch := m.deleted[key].epoch // 0 if no deleted state is remembered
+	belowCurrent := current != nil && it.stateEpoch < current.stateEpoch
+	notAboveDeleted := current == nil && deletedEpoch > 0 && it.stateEpoch <= deletedEpoch
+	if belowCurrent || notAboveDeleted {
 		return fenced(it, wire.FencedStateEpoch)
 	}
-	if failure := m.unknown(it); failure != nil {
+	if failure := m.checkExists(it); failure != nil {
 		return *failure
 	}
 
@@ -148,11 +151,11 @@ func (m *machine) read(op *shard.Operation, key stateKey, it *item) item {
 	case it.leaderEpoch < current.leaderEpoch:
 		return fenced(it, wire.FencedLeaderEpoch)
 	}
-	if failure := m.unknown(it); failure != nil {
+	if failure := m.checkExists(it); failure != nil {
 		return *failure
 	}
 
-	found := item{stateEpoch: current.stateEpoch, start: current.start, runs: slices.Clone(current.runs)}
+	found := item{stateEpoch: current.stateEpoch, start: current.start, batches: slices.Clone(current.batches)}
 	if it.leaderEpoch > current.leaderEpoch {
 		op.Append(m.change(op, key, current, &item{leaderEpoch: it.leaderEpoch, start: current.start, complete: current.complete}))
 	}
@@ -174,7 +177,7 @@ func (m *machine) write(op *shard.Operation, key stateKey, it *item) item {
 	case it.stateEpoch != current.stateEpoch: // a higher epoch belongs to a deleted group
 		return fenced(it, wire.FencedStateEpoch)
 	}
-	if failure := m.unknown(it); failure != nil {
+	if failure := m.checkExists(it); failure != nil {
 		return *failure
 	}
 
@@ -198,13 +201,13 @@ func (m *machine) change(op *shard.Operation, key stateKey, current *partitionSt
 		createdMs: op.NowMs, writtenMs: op.NowMs,
 	}
 
-	if current.updates < m.o.Config.UpdatesPerSnapshot {
-		next.addRuns(it.runs)
+	if current.updates < m.opts.Config.UpdatesPerSnapshot {
+		next.addBatches(it.batches)
 		return next.update(key)
 	}
 
-	next.runs = slices.Clone(current.runs)
-	next.addRuns(it.runs)
+	next.batches = slices.Clone(current.batches)
+	next.addBatches(it.batches)
 	next.snapshotEpoch++
 	return next.snapshot(key)
 }
@@ -225,14 +228,14 @@ func (m *machine) summary(_ *shard.Operation, key stateKey, it *item) item {
 	if failure := m.check(it, false); failure != nil {
 		return *failure
 	}
-	if failure := m.unknown(it); failure != nil {
+	if failure := m.checkExists(it); failure != nil {
 		return *failure
 	}
 
 	current := m.states[key]
 	if current == nil {
 		// The epoch of a recently deleted state lets a new group with the same name choose a higher one.
-		return item{stateEpoch: m.ended[key].epoch, start: noOffset, complete: unknownCount}
+		return item{stateEpoch: m.deleted[key].epoch, start: noOffset, complete: unknownCount}
 	}
 	return item{stateEpoch: current.stateEpoch, leaderEpoch: current.leaderEpoch, start: current.start, complete: current.complete}
 }

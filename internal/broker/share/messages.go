@@ -76,7 +76,7 @@ func foundItems(resp *wire.ReadShareGroupStateResponse) []item {
 				topic: t.TopicId, partition: p.Partition, code: p.ErrorCode, message: p.ErrorMessage, stateEpoch: p.StateEpoch, start: p.StartOffset,
 			}
 			for _, b := range p.StateBatches {
-				it.runs = append(it.runs, stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+				it.batches = append(it.batches, stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
 			}
 			items = append(items, it)
 		}
@@ -92,7 +92,7 @@ func readResponse(items []item) *wire.ReadShareGroupStateResponse {
 				row := wire.ReadShareGroupStateResponsePartitionResult{
 					Partition: it.partition, ErrorCode: it.code, ErrorMessage: it.message, StateEpoch: it.stateEpoch, StartOffset: it.start,
 				}
-				for _, b := range it.runs {
+				for _, b := range it.batches {
 					row.StateBatches = append(row.StateBatches, wire.ReadShareGroupStateResponseStateBatch{
 						FirstOffset: b.first, LastOffset: b.last, DeliveryState: b.state, DeliveryCount: b.count,
 					})
@@ -112,7 +112,7 @@ func writeItems(req *wire.WriteShareGroupStateRequest) []item {
 				complete: p.DeliveryCompleteCount,
 			}
 			for _, b := range p.StateBatches {
-				it.runs = append(it.runs, stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+				it.batches = append(it.batches, stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
 			}
 			items = append(items, it)
 		}
@@ -129,7 +129,7 @@ func writeRequest(group string, items []item) *wire.WriteShareGroupStateRequest 
 					Partition: it.partition, StateEpoch: it.stateEpoch, LeaderEpoch: it.leaderEpoch, StartOffset: it.start,
 					DeliveryCompleteCount: it.complete,
 				}
-				for _, b := range it.runs {
+				for _, b := range it.batches {
 					row.StateBatches = append(row.StateBatches, wire.WriteShareGroupStateRequestStateBatch{
 						FirstOffset: b.first, LastOffset: b.last, DeliveryState: b.state, DeliveryCount: b.count,
 					})

@@ -40,8 +40,8 @@ func (w *leaderEnv) expectOutcomes(want outcomes) {
 }
 
 func TestDroppedAndDeadLetteredRecords(t *testing.T) {
-	releases := func(c *consumer) { c.ack(result{0, 2, release}) }
-	rejects := func(c *consumer) { c.ack(result{0, 2, reject}) }
+	releases := func(c *consumer) { c.ack(ackRange{0, 2, release}) }
+	rejects := func(c *consumer) { c.ack(ackRange{0, 2, reject}) }
 	exhausted := outcomes{dropped: 3, reason: health.AttemptsExhausted}
 	unwritten := outcomes{dropped: 3, reason: health.DeadLetterFailed}
 	for name, c := range map[string]struct {
@@ -84,9 +84,9 @@ func TestRejectionNeitherEndsNorProlongsTheFinding(t *testing.T) {
 		w.produce(2)
 		a := w.waiter("a")
 		a.poll()
-		a.ack(result{0, 0, release})
+		a.ack(ackRange{0, 0, release})
 		time.Sleep(dropReportTime - time.Second)
-		w.expect(a.ack(result{1, 1, reject}), "")
+		w.expect(a.ack(ackRange{1, 1, reject}), "")
 		w.expectOutcomes(outcomes{dropped: 2, reason: health.AttemptsExhausted})
 		time.Sleep(time.Second)
 		w.expectOutcomes(outcomes{dropped: 2})

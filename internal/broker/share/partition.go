@@ -11,31 +11,31 @@ import (
 // partition is a share partition during one leader epoch of this broker. Its mutex is acquired before those of the
 // Leader and the source, and is never held during I/O.
 type partition struct {
-	l      *Leader
+	leader *Leader
 	key    partitionKey
 	source Source
 	epoch  int32
 
 	mu sync.Mutex
-	// r is nil until the state has been read from the coordinator.
-	r          *records
+	// records is nil until the state has been read from the coordinator.
+	records    *records
 	stateEpoch int32
-	stored     stored
+	stored     storedBounds
 	// closed is the reason why the partition was closed, such as a leader change, a state epoch change or topic
 	// deletion.
 	closed error
-	// checking is set while the state is being verified with the coordinator.
-	checking bool
-	sessions int
-	stop     func() // stops watching the source
+	// verifying is set while the state is being verified with the coordinator.
+	verifying    bool
+	sessions     int
+	stopWatching func() // cancels Source.Watch
 
-	// reading is set while a fetch holds the claim. contended is set if another fetch tried to claim the partition in the
+	// claimed is set while a fetch holds the claim. contended is set if another fetch tried to claim the partition in the
 	// meantime.
-	reading, contended bool
-	waiting            []*waiter // in order of arrival
+	claimed, contended bool
+	waiters            []*waiter // in order of arrival
 
-	timer sched.Timer // fires when the earliest lock expires or wait ends
-	alarm int64       // when the timer fires, or noDeadline if it is not set
+	timer   sched.Timer // fires when the earliest lock expires or wait ends
+	alarmMs int64       // when the timer fires, or noDeadline if it is not set
 
 	delay delay
 
@@ -70,9 +70,9 @@ func (p *partition) addSession(epoch int32) bool {
 	}
 
 	p.sessions++
-	if p.r != nil && !p.checking {
+	if p.records != nil && !p.verifying {
 		// The offsets may have been altered, or the group deleted, since the state was loaded.
-		p.checking = p.l.start(p.check)
+		p.verifying = p.leader.spawn(p.verifyAndResume)
 	}
 	return true
 }
@@ -83,9 +83,9 @@ func (p *partition) leave(m *member) {
 	defer p.mu.Unlock()
 
 	p.sessions--
-	if p.r != nil && p.closed == nil {
+	if p.records != nil && p.closed == nil {
 		policy := p.config().policy()
-		if p.r.release(m, policy) {
+		if p.records.release(m, policy) {
 			p.changedLocked()
 		}
 	}
@@ -95,14 +95,15 @@ func (p *partition) leave(m *member) {
 // closeIfIdleLocked closes the partition if it has no sessions, pending writes, dead letters or waits. The next session
 // reloads it from the coordinator.
 func (p *partition) closeIfIdleLocked() {
-	if p.sessions == 0 && !p.writing && !p.deadLettering && p.closed == nil && !p.tracksWaitsLocked() {
+	idle := p.sessions == 0 && !p.writing && !p.deadLettering
+	if idle && p.closed == nil && !p.tracksWaitsLocked() {
 		p.closeLocked(wire.NotLeaderOrFollower)
 	}
 }
 
 // tracksWaitsLocked reports whether closing the partition would shorten a backoff or restart a delay, which are not persisted.
 func (p *partition) tracksWaitsLocked() bool {
-	if p.r == nil || (p.delay.ms == 0 && p.r.count(waiting) == 0) {
+	if p.records == nil || (p.delay.ms == 0 && p.records.count(waiting) == 0) {
 		return false
 	}
 	// The epoch is -1 if this broker is known not to lead the partition, so the error adds nothing.
@@ -121,15 +122,15 @@ func (p *partition) withoutLock(f func()) {
 func (p *partition) acquiredRecords() (n int64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.r == nil {
+	if p.records == nil {
 		return 0, false
 	}
-	return p.r.count(acquired), true
+	return p.records.count(acquired), true
 }
 
 // config returns a copy of the group's current settings, which the caller may modify.
 func (p *partition) config() *GroupConfig {
-	c := p.l.o.Group(p.key.group)
+	c := p.leader.opts.Group(p.key.group)
 	return &c
 }
 
@@ -145,7 +146,7 @@ func (p *partition) closeLocked(reason error) {
 		return
 	}
 
-	p.closed, p.r = reason, nil
+	p.closed, p.records = reason, nil
 	close(p.ended)
 	if p.timer != nil {
 		p.timer.Stop()
@@ -155,14 +156,14 @@ func (p *partition) closeLocked(reason error) {
 		a.to <- reason
 	}
 	p.pendingAcks = nil
-	for _, w := range p.waiting {
+	for _, w := range p.waiters {
 		w.wake()
 	}
 
-	if p.stop != nil {
-		p.stop()
+	if p.stopWatching != nil {
+		p.stopWatching()
 	}
-	p.l.forget(p)
+	p.leader.forget(p)
 }
 
 // onLogChanged is called when new records may be readable or the leader has changed.
@@ -177,7 +178,7 @@ func (p *partition) onLogChanged() {
 // wakeLocked wakes the waiting fetch after w, or the first one if w is nil.
 func (p *partition) wakeLocked(w *waiter) {
 	isNext := w == nil
-	for _, other := range p.waiting {
+	for _, other := range p.waiters {
 		if isNext {
 			other.wake()
 			return
@@ -190,16 +191,16 @@ func (p *partition) wakeLocked(w *waiter) {
 func (p *partition) await(w *waiter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.waiting = append(p.waiting, w)
+	p.waiters = append(p.waiters, w)
 }
 
 // removeWaiter unregisters a fetch. If it has an unconsumed wakeup, the next fetch is woken instead.
 func (p *partition) removeWaiter(w *waiter, woken bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i, other := range p.waiting {
+	for i, other := range p.waiters {
 		if other == w {
-			p.waiting = append(p.waiting[:i], p.waiting[i+1:]...)
+			p.waiters = append(p.waiters[:i], p.waiters[i+1:]...)
 			break
 		}
 	}
@@ -219,18 +220,18 @@ func (p *partition) changedLocked() {
 // setAlarmLocked arms the timer for the earliest deadline. There is one timer for all locks and waits, and it is not
 // reset when they end early.
 func (p *partition) setAlarmLocked() {
-	deadlineMs := p.r.deadlineMs
+	deadlineMs := p.records.deadlineMs
 	if b := p.delay.blocker; b != nil {
-		deadlineMs = min(deadlineMs, p.l.nowMs()+p.remainingLocked(b))
+		deadlineMs = min(deadlineMs, p.leader.nowMs()+p.remainingLocked(b))
 	}
-	if deadlineMs >= p.alarm {
+	if deadlineMs >= p.alarmMs {
 		return
 	}
 
-	p.alarm = deadlineMs
-	d := time.Duration(p.alarm-p.l.nowMs()) * time.Millisecond
+	p.alarmMs = deadlineMs
+	d := time.Duration(p.alarmMs-p.leader.nowMs()) * time.Millisecond
 	if p.timer == nil {
-		p.timer = p.l.o.Runtime.AfterFunc(d, p.expire)
+		p.timer = p.leader.opts.Runtime.AfterFunc(d, p.expire)
 	} else {
 		p.timer.Reset(d)
 	}
@@ -244,9 +245,9 @@ func (p *partition) expire() {
 		return
 	}
 
-	p.alarm = noDeadline
-	now := p.l.nowMs()
-	if p.r.endWaits(now) {
+	p.alarmMs = noDeadline
+	now := p.leader.nowMs()
+	if p.records.endWaits(now) {
 		p.wakeLocked(nil)
 	}
 	if b := p.delay.blocker; b != nil && p.remainingLocked(b) <= 0 {
@@ -254,8 +255,8 @@ func (p *partition) expire() {
 		p.wakeLocked(nil)
 	}
 
-	if p.r.expire(now, p.config().policy()) {
-		p.l.o.Metrics.LockTimeouts.Inc()
+	if p.records.expire(now, p.config().policy()) {
+		p.leader.opts.Metrics.LockTimeouts.Inc()
 		p.changedLocked()
 	}
 

@@ -35,12 +35,12 @@ type PersisterOptions struct {
 // Persister routes requests to the share coordinators. Its methods block and return a row for each requested partition.
 // COORDINATOR_NOT_AVAILABLE means that the outcome is unknown. All requests are idempotent.
 type Persister struct {
-	o      PersisterOptions
+	opts   PersisterOptions
 	closed atomic.Bool
 }
 
 // NewPersister returns a Persister.
-func NewPersister(o PersisterOptions) *Persister { return &Persister{o: o} }
+func NewPersister(o PersisterOptions) *Persister { return &Persister{opts: o} }
 
 // Close stops all retries. Close the Sender first, so that no request is in flight.
 func (p *Persister) Close() { p.closed.Store(true) }
@@ -48,35 +48,35 @@ func (p *Persister) Close() { p.closed.Store(true) }
 // Initialize creates or resets the state of share partitions.
 func (p *Persister) Initialize(req *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
 	return initializeResponse(p.run(req.GroupId, initializeItems(req), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, initializeRequest(req.GroupId, items), p.o.Sender.InitializeShareGroupState, initializedItems)
+		return roundTrip(broker, initializeRequest(req.GroupId, items), p.opts.Sender.InitializeShareGroupState, initializedItems)
 	}))
 }
 
 // Read returns the state of share partitions to their leader.
 func (p *Persister) Read(req *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
 	return readResponse(p.run(req.GroupId, readItems(req), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, readRequest(req.GroupId, items), p.o.Sender.ReadShareGroupState, foundItems)
+		return roundTrip(broker, readRequest(req.GroupId, items), p.opts.Sender.ReadShareGroupState, foundItems)
 	}))
 }
 
 // Write stores the delivery state of records.
 func (p *Persister) Write(req *wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse {
 	return writeResponse(p.run(req.GroupId, writeItems(req), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, writeRequest(req.GroupId, items), p.o.Sender.WriteShareGroupState, writtenItems)
+		return roundTrip(broker, writeRequest(req.GroupId, items), p.opts.Sender.WriteShareGroupState, writtenItems)
 	}))
 }
 
 // Delete deletes the state of share partitions.
 func (p *Persister) Delete(req *wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse {
 	return deleteResponse(p.run(req.GroupId, deleteItems(req), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, deleteRequest(req.GroupId, items), p.o.Sender.DeleteShareGroupState, deletedItems)
+		return roundTrip(broker, deleteRequest(req.GroupId, items), p.opts.Sender.DeleteShareGroupState, deletedItems)
 	}))
 }
 
 // ReadSummary returns the start offsets of share partitions.
 func (p *Persister) ReadSummary(req *wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
 	return summaryResponse(p.run(req.GroupId, summaryItems(req), func(broker int32, items []item) ([]item, error) {
-		return roundTrip(broker, summaryRequest(req.GroupId, items), p.o.Sender.ReadShareGroupStateSummary, summarizedItems)
+		return roundTrip(broker, summaryRequest(req.GroupId, items), p.opts.Sender.ReadShareGroupStateSummary, summarizedItems)
 	}))
 }
 
@@ -106,15 +106,18 @@ func (p *Persister) run(group string, items []item, send func(broker int32, item
 		pending[i] = i
 	}
 
-	begun := p.o.Runtime.Monotonic()
+	begun := p.opts.Runtime.Monotonic()
 	backoff := sched.Backoff{Min: minBackoff, Max: maxBackoff}
 	for {
 		pause := backoff.Next()
 		pending = p.round(group, items, results, pending, send)
-		if len(pending) == 0 || p.closed.Load() || p.o.Runtime.Monotonic()-begun+pause > p.o.RetryTimeout {
+		if len(pending) == 0 || p.closed.Load() {
 			return results
 		}
-		p.o.Runtime.SleepUnless(nil, pause)
+		if elapsed := p.opts.Runtime.Monotonic() - begun; elapsed+pause > p.opts.RetryTimeout {
+			return results
+		}
+		p.opts.Runtime.SleepUnless(nil, pause)
 	}
 }
 
@@ -145,12 +148,12 @@ func (p *Persister) round(group string, items, results []item, pending []int, se
 		if len(byBroker) == 1 {
 			exchange()
 		} else {
-			p.o.Runtime.Go(exchange)
+			p.opts.Runtime.Go(exchange)
 		}
 	}
 
 	for range byBroker {
-		sched.Await(p.o.Runtime.Scheduler, retries)
+		sched.Await(p.opts.Runtime.Scheduler, retries)
 		retry = append(retry, <-retries...)
 	}
 	return retry
@@ -181,10 +184,11 @@ func storeResults(items, results []item, indexes []int, responses []item, err er
 
 // coordinator returns the broker that coordinates a share partition.
 func (p *Persister) coordinator(group string, it *item) (broker int32, known bool) {
-	t := p.o.Image().TopicByName(metadata.ShareStateTopic)
+	t := p.opts.Image().TopicByName(metadata.ShareStateTopic)
 	if t == nil {
 		return 0, false
 	}
-	leader := t.Partition(shard.PartitionOf(KeyOf(group, it.topic, it.partition), int32(t.PartitionCount()))).Leader
+	number := shard.PartitionOf(KeyOf(group, it.topic, it.partition), int32(t.PartitionCount()))
+	leader := t.Partition(number).Leader
 	return leader, leader >= 0
 }

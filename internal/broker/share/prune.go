@@ -13,27 +13,27 @@ import (
 // to the oldest snapshot that is still needed. Share partitions that rarely change get a new snapshot periodically, so
 // that they do not block pruning.
 
-// pruneKey and snapshotTimer are the timer keys for pruning and for periodic snapshots.
+// pruneTimer and snapshotTimer are the timer keys for pruning and for periodic snapshots.
 type (
-	pruneKey      struct{}
+	pruneTimer    struct{}
 	snapshotTimer struct{}
 )
 
 func (m *machine) schedulePruning() {
-	m.Shard.Schedule(pruneKey{}, m.o.Config.PruneIntervalMs, m.Decision(nil, func(op *shard.Operation) {
+	m.Shard.Schedule(pruneTimer{}, m.opts.Config.PruneIntervalMs, m.Decision(nil, func(op *shard.Operation) {
 		m.forgetTopics(op)
 
 		// A deleted state is remembered for at least one full interval.
-		maps.DeleteFunc(m.ended, func(_ stateKey, e endedState) bool { return e.offset < m.endedBefore })
-		m.endedBefore = m.end
+		maps.DeleteFunc(m.deleted, func(_ stateKey, e deletedState) bool { return e.offset < m.deletedBefore })
+		m.deletedBefore = m.end
 
 		m.prune(op)
 		m.schedulePruning()
 	}))
 }
 
-// needed returns the offset of the oldest current snapshot, or the end of the log if there is none.
-func (m *machine) needed() int64 {
+// oldestSnapshot returns the offset of the oldest current snapshot, or the end of the log if there is none.
+func (m *machine) oldestSnapshot() int64 {
 	oldest := m.end
 	for _, s := range m.states {
 		oldest = min(oldest, s.snapshotOffset)
@@ -43,8 +43,8 @@ func (m *machine) needed() int64 {
 
 // prune deletes superseded records once the snapshots that replace them are committed.
 func (m *machine) prune(op *shard.Operation) {
-	needed := m.needed()
-	if needed <= m.kept {
+	needed := m.oldestSnapshot()
+	if needed <= m.prunedTo {
 		return
 	}
 
@@ -56,7 +56,7 @@ func (m *machine) prune(op *shard.Operation) {
 			m.log.Warn("Failed to prune old share partition state; will retry", "before", needed, "err", err)
 			return
 		}
-		m.kept = needed
+		m.prunedTo = needed
 	})
 }
 
@@ -65,7 +65,7 @@ func (m *machine) prune(op *shard.Operation) {
 func (m *machine) forgetTopics(op *shard.Operation) {
 	missing := map[wire.UUID]bool{}
 	for key := range m.states {
-		if m.o.Exists(key.topic, key.partition) {
+		if m.opts.Exists(key.topic, key.partition) {
 			continue
 		}
 		missing[key.topic] = true
@@ -77,16 +77,16 @@ func (m *machine) forgetTopics(op *shard.Operation) {
 }
 
 const (
-	// maxTombstones and maxSnapshotRuns limit the records of one batch.
-	maxTombstones   = 1_000
-	maxSnapshotRuns = 10_000
-	// tolerated is the number of obsolete records, in addition to one per share partition, that does not trigger new
+	// maxTombstones and maxSnapshotBatches limit the size of one append. The latter counts snapshots and their state batches.
+	maxTombstones      = 1_000
+	maxSnapshotBatches = 10_000
+	// toleratedObsolete is the number of obsolete records, in addition to one per share partition, that does not trigger new
 	// snapshots.
-	tolerated = 100
+	toleratedObsolete = 100
 )
 
 func (m *machine) scheduleSnapshots() {
-	m.Shard.Schedule(snapshotTimer{}, m.o.Config.SnapshotAfterMs, m.Decision(nil, func(op *shard.Operation) {
+	m.Shard.Schedule(snapshotTimer{}, m.opts.Config.SnapshotAfterMs, m.Decision(nil, func(op *shard.Operation) {
 		m.snapshotOld(op)
 		m.scheduleSnapshots()
 	}))
@@ -95,22 +95,23 @@ func (m *machine) scheduleSnapshots() {
 // snapshotOld writes new snapshots for share partitions whose last snapshot is old, if the log is much longer than
 // necessary.
 func (m *machine) snapshotOld(op *shard.Operation) {
-	if m.end-m.needed() <= int64(2*len(m.states)+tolerated) {
+	if m.end-m.oldestSnapshot() <= int64(2*len(m.states)+toleratedObsolete) {
 		return
 	}
 
 	byAge := slices.SortedFunc(maps.Keys(m.states), func(a, b stateKey) int {
 		return cmp.Compare(m.states[a].snapshotOffset, m.states[b].snapshotOffset)
 	})
-	allowed := maxSnapshotRuns
+	allowed := maxSnapshotBatches
 	for _, key := range byAge {
 		current := m.states[key]
-		if op.NowMs-current.writtenMs < m.o.Config.SnapshotAfterMs {
+		if op.NowMs-current.writtenMs < m.opts.Config.SnapshotAfterMs {
 			continue
 		}
 
-		// When the batch is full, the rest follows after its commit. The first snapshot is written whatever its size.
-		if allowed -= 1 + len(current.runs); allowed < 0 && len(op.Records) > 0 {
+		// When the append is full, the rest follows after its commit. The first snapshot is written whatever its size.
+		allowed -= 1 + len(current.batches)
+		if allowed < 0 && len(op.Records) > 0 {
 			op.Then(func(err error) {
 				if err == nil {
 					m.Submit(nil, m.snapshotOld)

@@ -80,7 +80,8 @@ func newRecords(start int64, known []offsetRange) *records {
 
 	for _, s := range known {
 		// Offsets below the start offset, or in an earlier range, are ignored.
-		if s.first = max(s.first, r.end); s.first > s.last {
+		s.first = max(s.first, r.end)
+		if s.first > s.last {
 			continue
 		}
 
@@ -122,7 +123,8 @@ func (r *records) cut(offset int64) int {
 
 // change calls f, which may modify its argument, for each range in [first, last]. The caller must call compact afterwards.
 func (r *records) change(first, last int64, f func(*offsetRange)) {
-	if first, last = max(first, r.start), min(last, r.end-1); first > last {
+	first, last = max(first, r.start), min(last, r.end-1)
+	if first > last {
 		return
 	}
 	from := r.cut(first)
@@ -142,7 +144,8 @@ func (r *records) compact() {
 		case n == 0 && s.state.terminal():
 			r.start = s.last + 1
 		case n > 0 && list[n-1].sameState(s):
-			list[n-1].last, list[n-1].firstDeliverySize = s.last, max(list[n-1].firstDeliverySize, s.firstDeliverySize)
+			list[n-1].last = s.last
+			list[n-1].firstDeliverySize = max(list[n-1].firstDeliverySize, s.firstDeliverySize)
 		default:
 			if n != i {
 				list[n] = *s
@@ -216,7 +219,8 @@ func (r *records) releaseIf(p policy, matches func(*offsetRange) bool) (changed 
 		if s := &r.ranges[i]; s.state == acquired && matches(s) {
 			p.release(s)
 			r.countIfDropped(s)
-			s.owner, changed = nil, true
+			s.owner = nil
+			changed = true
 		}
 	}
 	if changed {
@@ -261,7 +265,8 @@ func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 			continue
 		}
 
-		current.unwritten, current.writing = false, current.state == archiving
+		current.unwritten = false
+		current.writing = current.state == archiving
 		r.writing = r.writing || current.writing
 
 		persisted := *current
@@ -271,12 +276,15 @@ func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
 		case waiting:
 			persisted.state = available
 		}
-		if n := len(changed); n > 0 && changed[n-1].last+1 == persisted.first && changed[n-1].state == persisted.state &&
-			changed[n-1].count == persisted.count {
-			changed[n-1].last = persisted.last
-		} else {
-			changed = append(changed, persisted)
+
+		if n := len(changed); n > 0 {
+			previous := &changed[n-1]
+			if previous.last+1 == persisted.first && previous.state == persisted.state && previous.count == persisted.count {
+				previous.last = persisted.last
+				continue
+			}
 		}
+		changed = append(changed, persisted)
 	}
 
 	r.compact()
@@ -302,8 +310,8 @@ func (r *records) changed() bool {
 	return r.start != r.startWritten || slices.ContainsFunc(r.ranges, func(s offsetRange) bool { return s.unwritten })
 }
 
-// finished returns the number of completed records after the start offset, which is used to compute the lag.
-func (r *records) finished() (n int64) {
+// completed returns the number of completed records after the start offset, which is used to compute the lag.
+func (r *records) completed() (n int64) {
 	for i := range r.ranges {
 		if s := &r.ranges[i]; s.state.terminal() {
 			n += s.last - s.first + 1

@@ -42,8 +42,8 @@ func (q *queue) get(m *member, n int64, strict bool) string {
 	return fmt.Sprint(a.done())
 }
 
-func (q *queue) ack(m *member, kind resultKind, first, last int64) string {
-	if err := q.r.acknowledge(m, []result{{first, last, kind}}, q.now, q.now+30, q.p); err != nil {
+func (q *queue) ack(m *member, kind ackType, first, last int64) string {
+	if err := q.r.acknowledge(m, []ackRange{{first, last, kind}}, q.now, q.now+30, q.p); err != nil {
 		return err.Error()
 	}
 	return q.r.String()
@@ -322,7 +322,7 @@ func (w *randomRecords) acknowledge(m *member) {
 	}
 	first := w.r.start + w.rnd.Int64N(w.r.end-w.r.start)
 	last := min(first+w.rnd.Int64N(12), w.r.end-1)
-	kind := resultKind(1 + w.rnd.IntN(4))
+	kind := ackType(1 + w.rnd.IntN(4))
 	held := true
 	for i := first; i <= last; i++ {
 		o := &w.log[i]
@@ -332,7 +332,7 @@ func (w *randomRecords) acknowledge(m *member) {
 	if !held {
 		before = w.r.String()
 	}
-	err := w.r.acknowledge(m, []result{{first, last, kind}}, w.now, w.now+30, w.p)
+	err := w.r.acknowledge(m, []ackRange{{first, last, kind}}, w.now, w.now+30, w.p)
 	switch {
 	case !held && err == nil:
 		w.t.Errorf("%s's acknowledgement of %d-%d was accepted, but it has not acquired all of them", m.id, first, last)

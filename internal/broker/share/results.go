@@ -20,7 +20,7 @@ type Result struct {
 func (l *Leader) Acknowledge(
 	req *wire.ShareAcknowledgeRequest, mayRead func(topic string) bool,
 ) (results []Result, lockMs int32, err error) {
-	key, err := keyOf(req.GroupId, req.MemberId)
+	key, err := sessionKeyOf(req.GroupId, req.MemberId)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -28,7 +28,7 @@ func (l *Leader) Acknowledge(
 		return nil, 0, wire.InvalidShareSessionEpoch // only a fetch can open a session
 	}
 
-	sess, err := l.resume(key, req.ShareSessionEpoch)
+	sess, err := l.resumeSession(key, req.ShareSessionEpoch)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -38,21 +38,21 @@ func (l *Leader) Acknowledge(
 		t := &req.Topics[i]
 		for j := range t.Partitions {
 			if p := &t.Partitions[j]; len(p.AcknowledgementBatches) > 0 {
-				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex,
-					resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
+				acks := acksOf(p.AcknowledgementBatches, req.IsRenewAck)
+				results = append(results, l.acknowledge(sess, t.TopicId, p.PartitionIndex, acks, mayRead))
 			}
 		}
 	}
 	if req.ShareSessionEpoch == finalEpoch {
-		l.end(sess)
+		l.endSession(sess)
 	}
 
 	l.awaitResults(results)
-	return results, int32(l.o.Group(key.group).LockMs), nil
+	return results, int32(l.opts.Group(key.group).LockMs), nil
 }
 
-// keyOf returns the session key of a request, or INVALID_REQUEST if it lacks the group or the member.
-func keyOf(group, member *string) (sessionKey, error) {
+// sessionKeyOf returns the session key of a request, or INVALID_REQUEST if it lacks the group or the member.
+func sessionKeyOf(group, member *string) (sessionKey, error) {
 	if group == nil || *group == "" || member == nil || *member == "" {
 		return sessionKey{}, wire.InvalidRequest
 	}
@@ -64,14 +64,17 @@ type ackBatch interface {
 	wire.ShareFetchRequestAcknowledgementBatch | wire.ShareAcknowledgeRequestAcknowledgementBatch
 }
 
-// resultsOf converts acknowledgement batches to results, or returns nil if they are invalid. Renewals are only valid if
+// acksOf converts acknowledgement batches to ranges, or returns nil if they are invalid. Renewals are only valid if
 // renews is set.
-func resultsOf[B ackBatch](batches []B, renews bool) []result {
-	acks, next := make([]result, 0, len(batches)), int64(0)
+func acksOf[B ackBatch](batches []B, renews bool) []ackRange {
+	acks := make([]ackRange, 0, len(batches))
+	next := int64(0) // the lowest offset that the next batch may have
 	for _, b := range batches {
 		b := wire.ShareFetchRequestAcknowledgementBatch(b) // the two types have the same fields
 		types := int64(len(b.AcknowledgeTypes))
-		if b.FirstOffset < next || b.LastOffset < b.FirstOffset || (types != 1 && types != b.LastOffset-b.FirstOffset+1) {
+		ascending := next <= b.FirstOffset && b.FirstOffset <= b.LastOffset
+		typesFit := types == 1 || types == b.LastOffset-b.FirstOffset+1
+		if !ascending || !typesFit {
 			return nil
 		}
 		next = b.LastOffset + 1
@@ -81,7 +84,8 @@ func resultsOf[B ackBatch](batches []B, renews bool) []result {
 				return nil
 			}
 
-			ack := result{b.FirstOffset + int64(i), b.FirstOffset + int64(i), resultKind(kind)}
+			offset := b.FirstOffset + int64(i)
+			ack := ackRange{first: offset, last: offset, kind: ackType(kind)}
 			if types == 1 {
 				ack.last = b.LastOffset
 			}
@@ -97,9 +101,9 @@ func resultsOf[B ackBatch](batches []B, renews bool) []result {
 }
 
 // acknowledge applies a member's acknowledgements to a partition. acks is nil if they were invalid.
-func (l *Leader) acknowledge(sess *session, topic wire.UUID, number int32, acks []result, mayRead func(string) bool) Result {
+func (l *Leader) acknowledge(sess *session, topic wire.UUID, number int32, acks []ackRange, mayRead func(string) bool) Result {
 	out := Result{Topic: topic, Number: number}
-	source, err := l.o.Find(topic, number)
+	source, err := l.opts.Find(topic, number)
 	if err == nil {
 		_, _, _, err = source.Readable(false)
 	}
@@ -122,7 +126,7 @@ func (l *Leader) acknowledge(sess *session, topic wire.UUID, number int32, acks 
 
 // acknowledge applies the acknowledgements of a session. outcome receives the result of persisting them, and is nil if no write is
 // pending.
-func (p *partition) acknowledge(sess *session, acks []result) (outcome chan error, err error) {
+func (p *partition) acknowledge(sess *session, acks []ackRange) (outcome chan error, err error) {
 	c := p.config()
 	if sess.closing {
 		c.BackoffMs = 0 // clients release the records that they have not processed when they close
@@ -133,7 +137,7 @@ func (p *partition) acknowledge(sess *session, acks []result) (outcome chan erro
 	switch {
 	case p.closed != nil:
 		return nil, p.closed
-	case p.r == nil:
+	case p.records == nil:
 		return nil, errNothingAcquired
 	}
 
@@ -145,17 +149,17 @@ func (p *partition) acknowledge(sess *session, acks []result) (outcome chan erro
 		return nil, errNoRenewal
 	}
 
-	now := p.l.nowMs()
-	if err := p.r.acknowledge(sess.m, acks, now, now+c.LockMs, c.policy()); err != nil {
+	now := p.leader.nowMs()
+	if err := p.records.acknowledge(sess.member, acks, now, now+c.LockMs, c.policy()); err != nil {
 		return nil, err
 	}
 
 	for _, ack := range acks {
-		p.l.o.Metrics.Results[ack.kind].Add(ack.last - ack.first + 1)
+		p.leader.opts.Metrics.Results[ack.kind].Add(ack.last - ack.first + 1)
 	}
 
 	p.setAlarmLocked()
-	if p.r.changed() {
+	if p.records.changed() {
 		p.changedLocked()
 	}
 	return p.awaitWriteLocked(), nil
@@ -175,11 +179,11 @@ func (l *Leader) awaitResults(results []Result) {
 
 		if expired == nil {
 			var timer sched.Timer
-			expired, timer = l.o.Runtime.After(ackTimeout)
+			expired, timer = l.opts.Runtime.After(ackTimeout)
 			defer timer.Stop()
 		}
 
-		l.o.Runtime.Park(func() bool { return timedOut || len(result.outcome) > 0 || len(expired) > 0 })
+		l.opts.Runtime.Park(func() bool { return timedOut || len(result.outcome) > 0 || len(expired) > 0 })
 		if len(result.outcome) == 0 && timedOut {
 			result.Err = wire.RequestTimedOut
 			continue

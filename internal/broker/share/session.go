@@ -25,17 +25,17 @@ type sessionKey struct{ group, member string }
 // session is a member's share session on this broker. It ends when its connection closes, which releases the member's
 // acquired records.
 type session struct {
-	key sessionKey
-	m   *member
+	key    sessionKey
+	member *member
 
 	// mu is held for the whole duration of a request, including any wait.
 	mu    requestLock
 	epoch int32
 	ended bool
 	// closing is set during the session's last request.
-	closing bool
-	parts   []*part // in the order in which the next fetch reads them
-	named   map[topicPartition]*part
+	closing     bool
+	entries     []*sessionEntry // in the order in which the next fetch reads them
+	byPartition map[topicPartition]*sessionEntry
 
 	conn    Conn
 	charged int64 // bytes charged to the connection
@@ -80,17 +80,17 @@ type topicPartition struct {
 	number int32
 }
 
-// part is a session's entry for one partition.
-type part struct {
+// sessionEntry is a session's entry for one partition.
+type sessionEntry struct {
 	topicPartition
-	// p is nil until the share partition has been resolved.
-	p *partition
+	// partition is nil until the share partition has been resolved.
+	partition *partition
 	// awaited is the share partition with which the current fetch is registered.
 	awaited *partition
 	// acquiredCount is the number of records acquired from the partition in this request.
 	acquiredCount int64
-	// tried is set if this request has started loading the partition, which it does at most once.
-	tried bool
+	// opened is set if this request has started loading the partition, which it does at most once.
+	opened bool
 	// lastErr is the last error reported for the partition. A repeated error is only returned after the fetch's wait
 	// time, because some clients would otherwise retry thousands of times per second.
 	lastErr error
@@ -98,15 +98,15 @@ type part struct {
 	dropped bool
 }
 
-// begin opens a session, replacing any earlier session of the member. It returns the session with mu held.
-func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
+// openSession opens a session, replacing any earlier session of the member. It returns the session with mu held.
+func (l *Leader) openSession(conn Conn, key sessionKey) (*session, error) {
 	l.mu.Lock()
 	old := l.sessions[key]
 	l.mu.Unlock()
 	if old != nil {
 		l.abandon(old) // otherwise, a waiting fetch would keep old.mu until its MaxWaitMs
 		old.mu.Lock()
-		l.end(old)
+		l.endSession(old)
 		old.mu.Unlock()
 	}
 
@@ -117,13 +117,13 @@ func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
 		return nil, wire.NotLeaderOrFollower
 	case l.sessions[key] != nil:
 		return nil, wire.InvalidShareSessionEpoch // a concurrent request from the same member opened a session first
-	case len(l.sessions) >= l.o.MaxSessions:
+	case len(l.sessions) >= l.opts.MaxSessions:
 		return nil, wire.ShareSessionLimitReached
 	}
 
 	sess := &session{
-		mu: newRequestLock(l.o.Runtime), key: key, m: &member{id: key.member}, conn: conn, epoch: 1, named: map[topicPartition]*part{},
-		abandoned: make(chan struct{}),
+		mu: newRequestLock(l.opts.Runtime), key: key, member: &member{id: key.member}, conn: conn, epoch: 1,
+		byPartition: map[topicPartition]*sessionEntry{}, abandoned: make(chan struct{}),
 	}
 	sess.mu.Lock() // this cannot block, because no one else has the session yet
 	l.sessions[key] = sess
@@ -131,8 +131,8 @@ func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
 	return sess, nil
 }
 
-// resume returns the session of a member, with mu held, if the epoch is the expected one.
-func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
+// resumeSession returns the session of a member, with mu held, if the epoch is the expected one.
+func (l *Leader) resumeSession(key sessionKey, epoch int32) (*session, error) {
 	l.mu.Lock()
 	sess := l.sessions[key]
 	l.mu.Unlock()
@@ -154,7 +154,8 @@ func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
 	}
 
 	// The epoch wraps around to 1, because 0 and -1 have special meanings.
-	if sess.epoch++; sess.epoch < 0 || sess.epoch == math.MaxInt32 {
+	sess.epoch++
+	if sess.epoch < 0 || sess.epoch == math.MaxInt32 {
 		sess.epoch = 1
 	}
 	return sess, nil
@@ -170,19 +171,19 @@ func (l *Leader) abandon(s *session) {
 	}
 }
 
-// end closes a session. The caller must hold sess.mu.
-func (l *Leader) end(sess *session) {
+// endSession closes a session. The caller must hold sess.mu.
+func (l *Leader) endSession(sess *session) {
 	if sess.ended {
 		return
 	}
 
 	sess.ended = true
-	for _, entry := range sess.parts {
-		if entry.p != nil {
-			entry.p.leave(sess.m)
+	for _, entry := range sess.entries {
+		if entry.partition != nil {
+			entry.partition.leave(sess.member)
 		}
 	}
-	sess.parts, sess.named = nil, nil
+	sess.entries, sess.byPartition = nil, nil
 	sess.conn.Memory().ReleaseSession(sess.charged)
 
 	l.mu.Lock()
@@ -203,7 +204,7 @@ func (l *Leader) Disconnected(conn Conn) {
 	for _, s := range sessions {
 		l.abandon(s)
 		s.mu.Lock()
-		l.end(s)
+		l.endSession(s)
 		s.mu.Unlock()
 	}
 }
@@ -245,10 +246,10 @@ const (
 
 // charge charges the session, with the partitions that a request adds, to its user. It returns false if they do not fit.
 func (s *session) charge(req *wire.ShareFetchRequest) bool {
-	partitions := len(s.parts)
+	partitions := len(s.entries)
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			if s.named[topicPartition{t.TopicId, p.PartitionIndex}] == nil {
+			if s.byPartition[topicPartition{t.TopicId, p.PartitionIndex}] == nil {
 				partitions++
 			}
 		}
@@ -271,19 +272,21 @@ func (s *session) charge(req *wire.ShareFetchRequest) bool {
 // add adds a partition to the session and reports whether it is new.
 func (s *session) add(topic wire.UUID, number int32) (added bool) {
 	key := topicPartition{topic, number}
-	if entry := s.named[key]; entry != nil {
-		added, entry.dropped = entry.dropped, false
+	if entry := s.byPartition[key]; entry != nil {
+		added = entry.dropped
+		entry.dropped = false
 		return added
 	}
 
-	entry := &part{topicPartition: key}
-	s.parts, s.named[key] = append(s.parts, entry), entry
+	entry := &sessionEntry{topicPartition: key}
+	s.entries = append(s.entries, entry)
+	s.byPartition[key] = entry
 	return true
 }
 
 // drop removes a partition from the session. The member may still acknowledge records that it has acquired from it.
 func (s *session) drop(topic wire.UUID, number int32) {
-	if entry := s.named[topicPartition{topic, number}]; entry != nil {
+	if entry := s.byPartition[topicPartition{topic, number}]; entry != nil {
 		entry.dropped = true
 	}
 }
@@ -291,9 +294,9 @@ func (s *session) drop(topic wire.UUID, number int32) {
 // rotate orders the partitions for the next fetch to ensure fairness: those that returned no records come first,
 // followed by the others in order of increasing record count.
 func (s *session) rotate() {
-	var served []*part
-	rest := s.parts[:0]
-	for _, entry := range s.parts {
+	var served []*sessionEntry
+	rest := s.entries[:0]
+	for _, entry := range s.entries {
 		if entry.acquiredCount == 0 {
 			rest = append(rest, entry)
 		} else {
@@ -301,8 +304,8 @@ func (s *session) rotate() {
 		}
 	}
 
-	slices.SortStableFunc(served, func(a, b *part) int { return cmp.Compare(a.acquiredCount, b.acquiredCount) })
-	s.parts = append(rest, served...)
+	slices.SortStableFunc(served, func(a, b *sessionEntry) int { return cmp.Compare(a.acquiredCount, b.acquiredCount) })
+	s.entries = append(rest, served...)
 	for _, entry := range served {
 		entry.acquiredCount = 0
 	}
@@ -311,15 +314,15 @@ func (s *session) rotate() {
 // pruneDropped removes the dropped partitions from which the member has no acquired records. It is called before each fetch, and also
 // lets that fetch load each partition again.
 func (s *session) pruneDropped() {
-	s.parts = slices.DeleteFunc(s.parts, func(entry *part) bool {
-		entry.tried = false
-		if !entry.dropped || (entry.p != nil && entry.p.holds(s.m)) {
+	s.entries = slices.DeleteFunc(s.entries, func(entry *sessionEntry) bool {
+		entry.opened = false
+		if !entry.dropped || (entry.partition != nil && entry.partition.holds(s.member)) {
 			return false
 		}
-		if entry.p != nil {
-			entry.p.leave(s.m)
+		if entry.partition != nil {
+			entry.partition.leave(s.member)
 		}
-		delete(s.named, entry.topicPartition)
+		delete(s.byPartition, entry.topicPartition)
 		return true
 	})
 }
@@ -328,5 +331,5 @@ func (s *session) pruneDropped() {
 func (p *partition) holds(m *member) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.r != nil && slices.ContainsFunc(p.r.ranges, func(s offsetRange) bool { return s.state == acquired && s.owner == m })
+	return p.records != nil && slices.ContainsFunc(p.records.ranges, func(s offsetRange) bool { return s.state == acquired && s.owner == m })
 }

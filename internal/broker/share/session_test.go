@@ -14,7 +14,7 @@ import (
 
 // The partition that returned the fewest records is read first in the next fetch, so that none is starved.
 func TestPartitionsAreFetchedRoundRobin(t *testing.T) {
-	s := &session{named: map[topicPartition]*part{}}
+	s := &session{byPartition: map[topicPartition]*sessionEntry{}}
 	for i := range int32(4) {
 		s.add(testTopic, i)
 	}
@@ -26,12 +26,12 @@ func TestPartitionsAreFetchedRoundRobin(t *testing.T) {
 		{map[int32]int64{2: 100}, []int32{3, 0, 1, 2}}, // partition 3 has no records
 		{map[int32]int64{3: 5, 0: 95}, []int32{1, 2, 3, 0}},
 	} {
-		for _, q := range s.parts {
+		for _, q := range s.entries {
 			q.acquiredCount = c.got[q.number]
 		}
 		s.rotate()
 		var order []int32
-		for _, q := range s.parts {
+		for _, q := range s.entries {
 			order = append(order, q.number)
 		}
 		if !slices.Equal(order, c.want) {
@@ -91,7 +91,7 @@ func TestFetchEndsSession(t *testing.T) {
 		w.produce(10)
 		a, b := w.consumer("a"), w.consumer("b")
 		a.epoch = finalEpoch
-		if _, err := a.fetch(result{0, 0, accept}); err != wire.ShareSessionNotFound {
+		if _, err := a.fetch(ackRange{0, 0, accept}); err != wire.ShareSessionNotFound {
 			t.Errorf("without a session: %v", err)
 		}
 		a.epoch, a.wait, b.wait = firstEpoch, time.Second, time.Second

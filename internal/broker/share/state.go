@@ -24,7 +24,7 @@ type partitionState struct {
 	leaderEpoch int32 // epoch of the latest partition leader that has read the state
 	start       int64 // start offset; noOffset if not chosen yet
 	complete    int32 // number of completed records at or after start; unknownCount if unknown
-	runs        stateBatches
+	batches     stateBatches
 	createdMs   int64
 	writtenMs   int64
 
@@ -33,12 +33,12 @@ type partitionState struct {
 	snapshotOffset int64
 }
 
-// addRuns merges delivery state into s and drops the offsets below the start offset.
-func (s *partitionState) addRuns(more stateBatches) {
+// addBatches merges delivery state into s and drops the offsets below the start offset.
+func (s *partitionState) addBatches(more stateBatches) {
 	for _, r := range more {
-		s.runs = s.runs.merge(r)
+		s.batches = s.batches.merge(r)
 	}
-	s.runs = s.runs.from(s.start)
+	s.batches = s.batches.from(s.start)
 }
 
 // snapshot returns a ShareSnapshot record (version 0) with the whole state.
@@ -47,7 +47,7 @@ func (s *partitionState) snapshot(k stateKey) shard.Record {
 		SnapshotEpoch: s.snapshotEpoch, StateEpoch: s.stateEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start,
 		DeliveryCompleteCount: s.complete, CreateTimestamp: s.createdMs, WriteTimestamp: s.writtenMs,
 	}
-	for _, r := range s.runs {
+	for _, r := range s.batches {
 		v.StateBatches = append(v.StateBatches, wire.ShareSnapshotValueStateBatch{
 			FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count,
 		})
@@ -59,12 +59,12 @@ func snapshotKey(k stateKey) []byte {
 	return wire.AppendCoordinatorKey(nil, &wire.ShareSnapshotKey{GroupId: k.group, TopicId: k.topic, Partition: k.partition})
 }
 
-// update returns a ShareUpdate record (version 0) with the epochs, start offset and runs in s.
+// update returns a ShareUpdate record (version 0) with the epochs, start offset and state batches in s.
 func (s *partitionState) update(k stateKey) shard.Record {
 	v := wire.ShareUpdateValue{
 		SnapshotEpoch: s.snapshotEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start, DeliveryCompleteCount: s.complete,
 	}
-	for _, r := range s.runs {
+	for _, r := range s.batches {
 		v.StateBatches = append(v.StateBatches, wire.ShareUpdateValueStateBatch{
 			FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count,
 		})
@@ -114,7 +114,7 @@ func (m *machine) apply(offset int64, record shard.Record) error {
 func (m *machine) applySnapshot(offset int64, key stateKey, value *wire.ShareSnapshotValue) {
 	if value == nil {
 		if old := m.states[key]; old != nil {
-			m.ended[key] = endedState{old.stateEpoch, offset}
+			m.deleted[key] = deletedState{epoch: old.stateEpoch, offset: offset}
 		}
 		delete(m.states, key)
 		return
@@ -122,19 +122,18 @@ func (m *machine) applySnapshot(offset int64, key stateKey, value *wire.ShareSna
 
 	next := &partitionState{
 		snapshotEpoch: value.SnapshotEpoch, stateEpoch: value.StateEpoch, leaderEpoch: value.LeaderEpoch, start: value.StartOffset,
-		complete:  value.DeliveryCompleteCount,
-		createdMs: value.CreateTimestamp, writtenMs: value.WriteTimestamp, snapshotOffset: offset,
+		complete: value.DeliveryCompleteCount, createdMs: value.CreateTimestamp, writtenMs: value.WriteTimestamp, snapshotOffset: offset,
 	}
 	if old := m.states[key]; old != nil {
 		next.leaderEpoch = max(next.leaderEpoch, old.leaderEpoch) // Kafka writes 0 when it reinitializes a state
 	}
 
 	for _, b := range value.StateBatches {
-		next.runs = next.runs.merge(stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
+		next.batches = next.batches.merge(stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
 	}
 
 	m.states[key] = next
-	delete(m.ended, key)
+	delete(m.deleted, key)
 }
 
 // applyUpdate applies an update. An update whose snapshot has been pruned is ignored, because a newer snapshot follows.
@@ -144,12 +143,14 @@ func (m *machine) applyUpdate(key stateKey, value *wire.ShareUpdateValue) {
 		return
 	}
 
-	current.leaderEpoch, current.start, current.complete = max(current.leaderEpoch, value.LeaderEpoch),
-		max(current.start, value.StartOffset), value.DeliveryCompleteCount
+	current.leaderEpoch = max(current.leaderEpoch, value.LeaderEpoch)
+	current.start = max(current.start, value.StartOffset)
+	current.complete = value.DeliveryCompleteCount
+
 	more := make(stateBatches, len(value.StateBatches))
 	for i, b := range value.StateBatches {
 		more[i] = stateBatch{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount}
 	}
-	current.addRuns(more)
+	current.addBatches(more)
 	current.updates++
 }

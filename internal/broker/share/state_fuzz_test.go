@@ -14,13 +14,13 @@ import (
 func FuzzReplay(f *testing.F) {
 	k := stateKey{"g", wire.UUID{1}, 2}
 	known := partitionState{
-		snapshotEpoch: 1, stateEpoch: 2, leaderEpoch: 3, start: 10, complete: 4, runs: stateBatches{{12, 15, 0, 2}, {17, 17, 2, 1}},
+		snapshotEpoch: 1, stateEpoch: 2, leaderEpoch: 3, start: 10, complete: 4, batches: stateBatches{{12, 15, 0, 2}, {17, 17, 2, 1}},
 		createdMs: 5, writtenMs: 6,
 	}
 	for _, r := range []shard.Record{known.snapshot(k), known.update(k), tombstone(k)} {
 		f.Add(r.Key, r.Value, r.Value == nil)
 	}
-	far := partitionState{runs: stateBatches{{math.MinInt64, -1, 0, 0}, {0, math.MaxInt64, 4, 1}}}
+	far := partitionState{batches: stateBatches{{math.MinInt64, -1, 0, 0}, {0, math.MaxInt64, 4, 1}}}
 	for _, r := range []shard.Record{far.snapshot(k), far.update(k)} {
 		f.Add(r.Key, r.Value, false)
 	}
@@ -30,7 +30,7 @@ func FuzzReplay(f *testing.F) {
 		}
 		keyBefore, valueBefore := bytes.Clone(key), bytes.Clone(value)
 		replay := func(records ...shard.Record) map[stateKey]*partitionState {
-			m := &machine{states: map[stateKey]*partitionState{}, ended: map[stateKey]endedState{}}
+			m := &machine{states: map[stateKey]*partitionState{}, deleted: map[stateKey]deletedState{}}
 			for _, r := range records {
 				_ = m.apply(0, r) // errors are expected for invalid input
 			}
@@ -42,15 +42,15 @@ func FuzzReplay(f *testing.F) {
 			t.Fatal("not the same twice")
 		}
 		for k, s := range got {
-			for i, r := range s.runs {
-				if r.first > r.last || (i > 0 && r.first <= s.runs[i-1].last) {
-					t.Fatalf("runs %v", s.runs)
+			for i, r := range s.batches {
+				if r.first > r.last || (i > 0 && r.first <= s.batches[i-1].last) {
+					t.Fatalf("runs %v", s.batches)
 				}
 			}
 			written := replay(s.snapshot(k))[k]
 			written.updates = s.updates
-			if len(s.runs)+len(written.runs) == 0 {
-				s.runs, written.runs = nil, nil
+			if len(s.batches)+len(written.batches) == 0 {
+				s.batches, written.batches = nil, nil
 			}
 			if !reflect.DeepEqual(written, s) {
 				t.Fatalf("%+v is read as %+v", s, written)

@@ -13,17 +13,18 @@ import (
 
 // Status returns the status of a share partition that this broker leads. An estimate reads a logarithmic number of batch headers.
 func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueStatus, error) {
-	source, err := l.o.Find(topic, queue.Partition)
+	source, err := l.opts.Find(topic, queue.Partition)
 	if err != nil {
 		return nil, err
 	}
-	key, config := partitionKey{queue.Group, topic, queue.Partition}, l.o.Group(queue.Group)
+	key := partitionKey{queue.Group, topic, queue.Partition}
+	config := l.opts.Group(queue.Group)
 	epoch, logStart, end, err := source.Readable(config.CommittedOnly)
 	if err != nil {
 		return nil, err
 	}
 
-	// These values come from the stored offsets, and are replaced below if the partition's state is loaded.
+	// Ready and next start out from the stored offsets. The partition's state replaces them below, if it is loaded and current.
 	status := &adminapi.QueueStatus{Paced: config.BackoffMs > 0 || config.DelayMs > 0, DueEnd: end}
 	next := min(max(queue.Start, logStart), end) // the first offset that was never delivered
 	status.Ready = end - next
@@ -31,14 +32,15 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 		status.Ready = min(status.Ready, *queue.Lag)
 	}
 
-	due, blocked := delay{ms: config.DelayMs}, false
+	due := delay{ms: config.DelayMs}
+	blocked := false // a fetch has found a batch at next that is not due
 	if p := l.existing(key); p != nil && p.epoch == epoch {
 		p.mu.Lock()
 		due.marks = slices.Clone(p.delay.marks)
 		// Without members, the offsets may have been altered since the state was loaded.
-		if p.r != nil && (p.sessions > 0 || p.r.start == queue.Start) {
+		if p.records != nil && (p.sessions > 0 || p.records.start == queue.Start) {
 			// startAt changes the state, so it gets a copy.
-			snapshot := *p.r
+			snapshot := *p.records
 			snapshot.ranges = slices.Clone(snapshot.ranges)
 			snapshot.startAt(logStart)
 			snapshot.describe(status, &config, end)
@@ -64,7 +66,8 @@ func (l *Leader) Status(topic wire.UUID, queue adminapi.Queue) (*adminapi.QueueS
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	failed := l.failures[key]
-	status.DeadLettered, status.Dropped, status.Dropping = &failed.deadLettered, &failed.dropped, failed.recentReason(l.nowMs()) != ""
+	status.DeadLettered, status.Dropped = &failed.deadLettered, &failed.dropped
+	status.Dropping = failed.recentReason(l.nowMs()) != ""
 	return status, nil
 }
 
@@ -74,8 +77,9 @@ func (r *records) describe(s *adminapi.QueueStatus, c *GroupConfig, end int64) {
 	s.InFlight = r.count(acquired)
 	s.Retrying = r.count(waiting)
 
-	// A full window is reported only if mostly records in their backoff keep it full.
-	s.WindowFull = end > r.end && r.end-r.start >= r.window(c) && s.Retrying > s.InFlight+r.count(available)
+	// A full window is reported only if it holds back records, and mainly because of the retry backoff.
+	holdsBack := end > r.end && r.end-r.start >= r.window(c)
+	s.WindowFull = holdsBack && s.Retrying > s.InFlight+r.count(available)
 }
 
 // offered returns the number of records in [from, end) that are available or were never delivered.
@@ -92,7 +96,7 @@ func (r *records) offered(from, end int64) int64 {
 // estimateDueEnd searches [from, end) for the first batch that is not due. The time index alone would keep finding the same future
 // timestamp, so it is used only for remote records, which a binary search would have to download.
 func (l *Leader) estimateDueEnd(source Source, d *delay, from, end int64) int64 {
-	nowMs, wallMs := l.nowMs(), l.o.Runtime.WallMs()
+	nowMs, wallMs := l.nowMs(), l.opts.Runtime.WallMs()
 	local := min(max(from, source.Log().LocalStartOffset()), end)
 	// A batch that cannot be read counts as not due.
 	due := sort.Search(int(end-local), func(i int) bool {
@@ -104,7 +108,10 @@ func (l *Leader) estimateDueEnd(source Source, d *delay, from, end int64) int64 
 		batches := records.Batches()
 		defer batches.Close()
 		header, _, err := batches.Next()
-		return err != nil || d.remaining(&batchSpan{last: header.LastOffset(), timestamp: header.MaxTimestamp}, nowMs, wallMs) > 0
+		if err != nil {
+			return true
+		}
+		return d.remaining(&batchSpan{last: header.LastOffset(), timestamp: header.MaxTimestamp}, nowMs, wallMs) > 0
 	})
 
 	if due > 0 || local == from {
@@ -144,11 +151,11 @@ const (
 
 // noteFailuresLocked adds the records that were archived since its last call to the Leader's failures.
 func (p *partition) noteFailuresLocked() {
-	l, added := p.l, p.r.outcomes
+	l, added := p.leader, p.records.outcomes
 	if added == (outcomes{}) {
 		return
 	}
-	p.r.outcomes = outcomes{}
+	p.records.outcomes = outcomes{}
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -199,13 +206,13 @@ func (l *Leader) Problems(retentionMs func(topic string) int64) (all []health.Qu
 func (p *partition) problems(retentionMs func(topic string) int64) (all []health.QueueProblem) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.r == nil || (p.delay.ms == 0 && p.r.count(waiting) == 0) {
+	if p.records == nil || (p.delay.ms == 0 && p.records.count(waiting) == 0) {
 		return nil
 	}
 
 	c, topic := p.config(), p.source.Topic()
 	var status adminapi.QueueStatus
-	p.r.describe(&status, c, p.source.Log().EndOffset())
+	p.records.describe(&status, c, p.source.Log().EndOffset())
 	if status.WindowFull {
 		all = append(all, health.QueueProblem{Name: health.QueueWindowFull, Group: p.key.group, Topic: topic})
 	}
@@ -213,8 +220,8 @@ func (p *partition) problems(retentionMs func(topic string) int64) (all []health
 		all = append(all, health.QueueProblem{Name: health.QueueRetentionShort, Group: p.key.group, Topic: topic})
 	}
 
-	if len(all) > 0 && p.sessions == 0 && !p.checking {
-		p.checking = p.l.start(p.check) // the group may have been deleted
+	if len(all) > 0 && p.sessions == 0 && !p.verifying {
+		p.verifying = p.leader.spawn(p.verifyAndResume) // the group may have been deleted
 	}
 	return all
 }

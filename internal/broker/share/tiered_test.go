@@ -49,7 +49,7 @@ func TestStoreFailureKeepsLocksAndSkipsNothing(t *testing.T) {
 				t.Errorf("a fetch returned %q after %v", got, err)
 			}
 		}
-		w.expect(a.ack(result{1, 1, reject}), "")
+		w.expect(a.ack(ackRange{1, 1, reject}), "")
 		time.Sleep(10 * time.Second)
 		w.source.failReads(commitlog.ErrClosed)
 		time.Sleep(2 * time.Second)

@@ -18,8 +18,8 @@ const (
 	verifyBackoff  = 100 * time.Millisecond
 )
 
-// stored summarizes the state that the coordinator is known to have.
-type stored struct {
+// storedBounds summarizes the state that the coordinator is known to have.
+type storedBounds struct {
 	start int64
 	end   int64 // the offset after the last state batch; at most start if there is none
 }
@@ -29,14 +29,14 @@ type stored struct {
 func (p *partition) verify() (done bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.r == nil {
+	if p.records == nil {
 		return true
 	}
 
 	var found *wire.ReadShareGroupStateResponsePartitionResult
 	var err error
 	was := p.stored // writes may advance the state during the read
-	p.withoutLock(func() { found, err = p.read() })
+	p.withoutLock(func() { found, err = p.readState() })
 
 	switch {
 	case p.closed != nil: // it was closed during the read
@@ -45,7 +45,7 @@ func (p *partition) verify() (done bool) {
 	case err != nil:
 		p.closeLocked(err)
 	case !p.continuesLocked(was, found):
-		p.l.forgetFailures(p.key, p.stateEpoch, noOffset)
+		p.leader.forgetFailures(p.key, p.stateEpoch, noOffset)
 		p.closeLocked(errStateReset)
 	}
 	return true
@@ -53,20 +53,26 @@ func (p *partition) verify() (done bool) {
 
 // continuesLocked reports whether found can have resulted from was and this leader's later writes. The state epoch alone does not tell,
 // because the coordinator eventually forgets a deleted state, and a new group with the same name may then get the same epoch.
-func (p *partition) continuesLocked(was stored, found *wire.ReadShareGroupStateResponsePartitionResult) bool {
-	return found.StateEpoch == p.stateEpoch && was.start <= found.StartOffset && found.StartOffset <= p.r.start &&
-		(len(found.StateBatches) > 0 || was.end <= found.StartOffset)
+func (p *partition) continuesLocked(was storedBounds, found *wire.ReadShareGroupStateResponsePartitionResult) bool {
+	if found.StateEpoch != p.stateEpoch {
+		return false
+	}
+
+	startInRange := was.start <= found.StartOffset && found.StartOffset <= p.records.start
+	lostBatches := len(found.StateBatches) == 0 && was.end > found.StartOffset
+	return startInRange && !lostBatches
 }
 
-// check holds back fetches until the partition is verified, because their writes could move the start offset of a new group.
-func (p *partition) check() {
-	for !p.verify() && p.l.o.Runtime.SleepUnless(p.ended, verifyBackoff) {
+// verifyAndResume retries verify until the coordinator responds, and then lets fetches continue. They are held back until then,
+// because their writes could move the start offset of a new group.
+func (p *partition) verifyAndResume() {
+	for !p.verify() && p.leader.opts.Runtime.SleepUnless(p.ended, verifyBackoff) {
 	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.checking = false
-	for _, w := range p.waiting {
+	p.verifying = false
+	for _, w := range p.waiters {
 		w.wake()
 	}
 }
@@ -83,7 +89,7 @@ func (l *Leader) verifyAll() {
 	}
 
 	for _, key := range slices.SortedFunc(maps.Keys(failed), partitionKey.compare) {
-		resp := l.o.States.ReadSummary(summaryRequest(key.group, []item{{topic: key.topic, partition: key.number}}))
+		resp := l.opts.States.ReadSummary(summaryRequest(key.group, []item{{topic: key.topic, partition: key.number}}))
 		for _, found := range summarizedItems(resp) {
 			switch found.code {
 			case wire.None:
@@ -101,7 +107,7 @@ func (l *Leader) scheduleVerification() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.closed {
-		l.verification = l.o.Runtime.AfterFunc(verifyInterval, func() { l.start(l.verifyAll) })
+		l.verification = l.opts.Runtime.AfterFunc(verifyInterval, func() { l.spawn(l.verifyAll) })
 	}
 }
 

@@ -13,17 +13,17 @@ import (
 func TestRecreatedGroupDoesNotInheritState(t *testing.T) {
 	for name, c := range map[string]struct {
 		delayMs, backoffMs int64
-		results            []result
+		results            []ackRange
 		connected          bool // the old member's session stays open
 		start              int64
 		want               string
 	}{
-		"delay":                 {delayMs: 1000, results: []result{{0, 9, accept}}, start: noOffset, want: "0-9:1 "},
-		"backoff":               {backoffMs: 3600_000, results: []result{{0, 4, accept}, {5, 9, release}}, start: noOffset, want: "0-9:1 "},
-		"old session":           {connected: true, results: []result{{0, 9, accept}}, start: noOffset, want: "0-9:1 "},
-		"earlier offset is set": {delayMs: 1000, results: []result{{0, 9, accept}}, start: 3, want: "3-9:1 "},
-		"later offset is set":   {delayMs: 1000, results: []result{{0, 1, accept}}, start: 7, want: "7-9:1 "},
-		"same offset is set":    {backoffMs: 3600_000, results: []result{{0, 0, release}, {1, 9, accept}}, start: 0, want: "0-9:1 "},
+		"delay":                 {delayMs: 1000, results: []ackRange{{0, 9, accept}}, start: noOffset, want: "0-9:1 "},
+		"backoff":               {backoffMs: 3600_000, results: []ackRange{{0, 4, accept}, {5, 9, release}}, start: noOffset, want: "0-9:1 "},
+		"old session":           {connected: true, results: []ackRange{{0, 9, accept}}, start: noOffset, want: "0-9:1 "},
+		"earlier offset is set": {delayMs: 1000, results: []ackRange{{0, 9, accept}}, start: 3, want: "3-9:1 "},
+		"later offset is set":   {delayMs: 1000, results: []ackRange{{0, 1, accept}}, start: 7, want: "7-9:1 "},
+		"same offset is set":    {backoffMs: 3600_000, results: []ackRange{{0, 0, release}, {1, 9, accept}}, start: 0, want: "0-9:1 "},
 	} {
 		for _, stateEpoch := range []int32{1, 2} {
 			t.Run(fmt.Sprint(name, ", epoch ", stateEpoch), func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestNewMemberWaitsUntilTheStateIsVerified(t *testing.T) {
 		w.produce(10)
 		old := w.waiter("old")
 		old.poll()
-		old.ack(result{0, 9, accept})
+		old.ack(ackRange{0, 9, accept})
 		_ = old.close()
 		w.states.create(1, noOffset)
 		w.states.cut(true)
@@ -70,7 +70,7 @@ func TestLeaderForgetsADeletedGroup(t *testing.T) {
 				w.produce(20)
 				a := w.waiter("a")
 				a.poll()
-				a.ack(result{0, 19, release})
+				a.ack(ackRange{0, 19, release})
 				_ = a.close()
 				for _, broken := range []bool{false, true} { // neither a group that exists nor an outage is a reason to forget
 					w.states.cut(broken)
@@ -100,7 +100,7 @@ func TestRecreatedGroupHasNoArchivedRecords(t *testing.T) {
 				w.produce(10)
 				old := w.waiter("old")
 				old.poll()
-				old.ack(result{0, 9, reject})
+				old.ack(ackRange{0, 9, reject})
 				_ = old.close()
 				synctest.Wait()
 				w.states.create(1, c.start)

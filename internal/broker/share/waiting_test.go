@@ -30,7 +30,7 @@ func (w *leaderEnv) waiter(id string) *consumer {
 }
 
 // receives checks what a fetch returns, and that it takes between least and most.
-func (c *consumer) receives(want string, least, most time.Duration, results ...result) {
+func (c *consumer) receives(want string, least, most time.Duration, results ...ackRange) {
 	c.w.t.Helper()
 	begin := time.Now()
 	c.w.expect(c.poll(results...), want)
@@ -40,7 +40,7 @@ func (c *consumer) receives(want string, least, most time.Duration, results ...r
 }
 
 // tries is a fetch that waits only for the share partition to load.
-func (c *consumer) tries(results ...result) string {
+func (c *consumer) tries(results ...ackRange) string {
 	defer func(wait time.Duration) { c.wait = wait }(c.wait)
 	c.wait = time.Millisecond
 	return c.poll(results...)
@@ -77,9 +77,9 @@ func TestBackoffGrowsToItsMaximumAndSparesTheLastAttempt(t *testing.T) {
 		a := w.waiter("a")
 		a.receives("0-0:1 ", 0, 0)
 		for i, wait := range []time.Duration{time.Second, 2 * time.Second, 3 * time.Second, 3 * time.Second} {
-			a.receives(fmt.Sprintf("0-0:%d ", i+2), wait*4/5, wait, result{0, 0, release})
+			a.receives(fmt.Sprintf("0-0:%d ", i+2), wait*4/5, wait, ackRange{0, 0, release})
 		}
-		w.expect(a.ack(result{0, 0, release}), "")
+		w.expect(a.ack(ackRange{0, 0, release}), "")
 		w.expectStatus("ready 0, in flight 0, retrying 0, delayed 0, archived 1, estimated false")
 		if w.dead.count() != 1 {
 			t.Error("the dead letter was not written at once")
@@ -104,11 +104,11 @@ func TestDepartingMemberDoesNotDelayItsRecords(t *testing.T) {
 		"expiry":     func(*consumer) { time.Sleep(30 * time.Second) },
 		"release in the last fetch": func(c *consumer) {
 			c.epoch = finalEpoch
-			c.poll(result{0, 1, release})
+			c.poll(ackRange{0, 1, release})
 		},
 		"release in the last acknowledgement": func(c *consumer) {
 			c.epoch = finalEpoch
-			c.ack(result{0, 1, release})
+			c.ack(ackRange{0, 1, release})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -130,17 +130,17 @@ func TestBackoffOutlastsTheMembersButNotTheLeader(t *testing.T) {
 		w.produce(1)
 		a, b := w.waiter("a"), w.waiter("b")
 		a.poll()
-		a.ack(result{0, 0, release})
+		a.ack(ackRange{0, 0, release})
 		_ = a.close()
 		b.receives("0-0:2 ", 8*time.Second, 10*time.Second)
-		b.ack(result{0, 0, release})
+		b.ack(ackRange{0, 0, release})
 		if got := w.states.records[0]; got.DeliveryState != int8(available) || got.DeliveryCount != 2 {
 			t.Errorf("a waiting record was persisted as %+v", got)
 		}
 		w.restart()
 		c := w.waiter("c")
 		c.receives("0-0:3 ", 0, 0)
-		c.ack(result{0, 0, release})
+		c.ack(ackRange{0, 0, release})
 		_ = c.close()
 		time.Sleep(11 * time.Second)
 		if n := w.l.Counts().Partitions; n != 0 {
@@ -155,17 +155,17 @@ func TestOnlyWaitingRecordsUseUpTheWindow(t *testing.T) {
 		w.produce(1)
 		a := w.waiter("a")
 		a.poll()
-		a.ack(result{0, 0, release})
+		a.ack(ackRange{0, 0, release})
 		for first := int64(1); first < 500; first += 50 {
 			w.produce(50)
 			a.receives(fmt.Sprintf("%d-%d:1 ", first, first+49), 0, 0)
 			w.expectProblems(forever)
-			a.ack(result{first, first + 49, accept})
+			a.ack(ackRange{first, first + 49, accept})
 		}
 		w.produce(200)
 		a.receives("501-599:1 ", 0, 0)
 		w.expectProblems(forever)
-		w.expect(a.tries(result{501, 599, release}), "")
+		w.expect(a.tries(ackRange{501, 599, release}), "")
 		w.expectProblems(forever, health.QueueWindowFull)
 		w.expectStatus("ready 101, in flight 0, retrying 100, delayed 0, archived 0, estimated false")
 	})
@@ -178,13 +178,13 @@ func TestMixedOutcomesDoNotUseUpTheWindow(t *testing.T) {
 		w.produce(1)
 		a := w.waiter("a")
 		a.poll()
-		a.ack(result{0, 0, release})
+		a.ack(ackRange{0, 0, release})
 		const end = 101
 		for first := int64(1); first < end; first += 2 {
 			w.produce(2)
 			a.receives(fmt.Sprintf("%d-%d:1 ", first, first+1), 0, 0)
-			a.ack(result{first, first, accept})
-			a.ack(result{first + 1, first + 1, reject})
+			a.ack(ackRange{first, first, accept})
+			a.ack(ackRange{first + 1, first + 1, reject})
 		}
 		w.expectProblems(forever)
 		w.expectStatus("ready 0, in flight 0, retrying 1, delayed 0, archived 50, estimated false")
@@ -215,7 +215,7 @@ func TestChangedConfigsApplyToWaitingRecords(t *testing.T) {
 			configs <- c
 		}
 		configs <- w.c
-		w.l.o.Group = func(string) GroupConfig {
+		w.l.opts.Group = func(string) GroupConfig {
 			c := <-configs
 			configs <- c
 			return c
@@ -226,12 +226,12 @@ func TestChangedConfigsApplyToWaitingRecords(t *testing.T) {
 		change(func() { set(60_000, 5000) })
 		a.receives("0-0:1 ", 5*time.Second, 5*time.Second)
 		change(func() { set(2000, 5000) })
-		a.receives("0-0:2 ", 3*time.Second, 3*time.Second, result{0, 0, release})
+		a.receives("0-0:2 ", 3*time.Second, 3*time.Second, ackRange{0, 0, release})
 		change(func() { set(0, 5000) })
-		a.receives("0-0:3 ", time.Second, time.Second, result{0, 0, release})
+		a.receives("0-0:3 ", time.Second, time.Second, ackRange{0, 0, release})
 		w.produceAt(0)
 		change(func() { set(0, 9000) })
-		a.receives("1-1:1 ", 9*time.Second, 9*time.Second, result{0, 0, accept})
+		a.receives("1-1:1 ", 9*time.Second, 9*time.Second, ackRange{0, 0, accept})
 		w.produceAt(0)
 		change(func() { set(0, 0) })
 		a.receives("2-2:1 ", time.Second, time.Second)
@@ -254,7 +254,7 @@ func TestRecordsBecomeDueInOffsetOrder(t *testing.T) {
 		a.receives("0-0:1 ", 0, 0)
 		w.expectStatus("ready 0, in flight 1, retrying 0, delayed 8, archived 0, estimated false")
 		a.receives("1-4:1 ", 10*time.Second, 10*time.Second)
-		a.receives("0-0:2 ", 0, 0, result{0, 0, release})
+		a.receives("0-0:2 ", 0, 0, ackRange{0, 0, release})
 		a.receives("5-5:1 ", 30*time.Second, 30*time.Second)
 		a.receives("6-8:1 ", 20*time.Second, 20*time.Second)
 	})
@@ -279,7 +279,7 @@ func TestFutureTimestampsDoNotMultiplyTheDelay(t *testing.T) {
 			if waited := time.Since(begin) - time.Duration(i)*interval; waited < delay || waited > delay+delay/marksPerDelay {
 				t.Fatalf("record %d waited for %v", i, waited)
 			}
-			a.ack(result{i, i, accept})
+			a.ack(ackRange{i, i, accept})
 		}
 		if n := len(w.l.openPartitions()[0].delay.marks); n > marksPerDelay+2 {
 			t.Errorf("the leader keeps %d marks", n)
@@ -298,7 +298,7 @@ func TestDelaySurvivesRestartsAndAbsentMembers(t *testing.T) {
 		w.expectStatus("ready 0, in flight 0, retrying 0, delayed 2, archived 0, estimated true")
 		b := w.waiter("b")
 		b.receives("0-0:1 ", 4*day-time.Millisecond, 4*day)
-		b.ack(result{0, 0, accept})
+		b.ack(ackRange{0, 0, accept})
 		_ = b.close()
 		time.Sleep(5 * day)
 		c := w.waiter("c")
@@ -320,7 +320,7 @@ func TestDeletedRecordsDoNotBlockADelayQueue(t *testing.T) {
 		w.produceAt(-time.Hour)
 		a := w.waiter("a")
 		a.receives("0-0:1 ", 0, 0)
-		a.ack(result{0, 0, release})
+		a.ack(ackRange{0, 0, release})
 		if err := w.source.log.AdvanceStartOffset(2); err != nil {
 			t.Fatal(err)
 		}

@@ -22,9 +22,9 @@ func wallMs() int64 { return time.Now().UnixMilli() }
 // writeLocked schedules a write of the changes to the coordinator. One write is in flight at a time, and the next one
 // includes all changes made in the meantime.
 func (p *partition) writeLocked() {
-	p.changes = p.l.changes.Add(1)
+	p.changes = p.leader.changes.Add(1)
 	if !p.writing && p.closed == nil {
-		p.writing = p.l.start(p.write)
+		p.writing = p.leader.spawn(p.write)
 	}
 }
 
@@ -34,7 +34,7 @@ func (p *partition) awaitWriteLocked() chan error {
 		return nil
 	}
 	to := make(chan error, 1)
-	p.pendingAcks = append(p.pendingAcks, pendingAck{p.changes, to})
+	p.pendingAcks = append(p.pendingAcks, pendingAck{change: p.changes, to: to})
 	return to
 }
 
@@ -45,11 +45,11 @@ func (p *partition) write() {
 	for p.closed == nil && p.written < p.changes {
 		written := p.changes // the last change that this write includes
 		if p.config().BackoffMs > 0 {
-			p.r.forgetOutcomes()
+			p.records.forgetOutcomes()
 		}
-		start, changed := p.r.takeUnwritten()
+		start, changed := p.records.takeUnwritten()
 		req := p.request(p.stateEpoch, start, changed)
-		req.Topics[0].Partitions[0].DeliveryCompleteCount = int32(p.r.finished())
+		req.Topics[0].Partitions[0].DeliveryCompleteCount = int32(p.records.completed())
 
 		var err error
 		p.withoutLock(func() { err = p.store(req) })
@@ -61,11 +61,12 @@ func (p *partition) write() {
 			break
 		}
 
-		p.written, p.stored.start = written, start
+		p.written = written
+		p.stored.start = start
 		if n := len(changed); n > 0 {
 			p.stored.end = max(p.stored.end, changed[n-1].last+1)
 		}
-		p.r.markPersisted()
+		p.records.markPersisted()
 		if p.stalled {
 			p.stalled = false
 			p.wakeLocked(nil)
@@ -90,7 +91,7 @@ func (p *partition) write() {
 // request returns a request that writes the start offset and the changed ranges. Its DeliveryCompleteCount is unknown.
 func (p *partition) request(stateEpoch int32, start int64, changed []offsetRange) *wire.WriteShareGroupStateRequest {
 	data := wire.WriteShareGroupStateRequestPartitionData{
-		Partition: p.key.number, StateEpoch: stateEpoch, LeaderEpoch: p.epoch, StartOffset: start, DeliveryCompleteCount: -1,
+		Partition: p.key.number, StateEpoch: stateEpoch, LeaderEpoch: p.epoch, StartOffset: start, DeliveryCompleteCount: unknownCount,
 		StateBatches: make([]wire.WriteShareGroupStateRequestStateBatch, len(changed)),
 	}
 	for i, s := range changed {
@@ -108,7 +109,7 @@ func (p *partition) request(stateEpoch int32, start int64, changed []offsetRange
 func (p *partition) store(req *wire.WriteShareGroupStateRequest) error {
 	// The loop needs no backoff, because the Persister has already retried before it reports an unavailable coordinator.
 	for {
-		resp := p.l.o.States.Write(req)
+		resp := p.leader.opts.States.Write(req)
 		code := wire.CoordinatorNotAvailable
 		if len(resp.Results) == 1 && len(resp.Results[0].Partitions) == 1 {
 			code = resp.Results[0].Partitions[0].ErrorCode

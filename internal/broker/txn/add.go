@@ -91,7 +91,9 @@ func (m *machine) add(op *shard.Operation, req *addRequest) {
 	}
 
 	next := *tx
-	next.status, next.bumped, next.updatedMs = ongoing, false, op.NowMs
+	next.status = ongoing
+	next.bumped = false // the producer has shown that it knows the current epoch
+	next.updatedMs = op.NowMs
 	if tx.status != ongoing {
 		next.startMs = op.NowMs
 		m.scheduleTimeout(req.id, int64(tx.timeoutMs))

@@ -60,7 +60,7 @@ type Options struct {
 // Coordinator coordinates the transactional IDs whose partition of __transaction_state this broker leads. Its request
 // methods block until the response is ready.
 type Coordinator struct {
-	o          Options
+	opts       Options
 	partitions *shard.Partitions[*machine]
 	ledger     *shard.Ledger
 	markers    *markerChannel
@@ -75,15 +75,15 @@ func New(opts Options) *Coordinator {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 
-	c := &Coordinator{o: opts}
+	c := &Coordinator{opts: opts}
 	c.markers = newMarkerChannel(opts.Runtime, opts.Sender)
 	c.ledger = shard.NewLedger(shard.LedgerOptions{Budget: opts.Stored, IDs: "transactional IDs", IDBytes: idBytes})
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
 		Ledger: c.ledger, Runtime: opts.Runtime, Count: opts.Partitions, CommitTimeoutMs: opts.Config.CommitTimeoutMs,
-		New: func(number int32) *machine { return newMachine(number, &c.o, c.markers) },
+		New: func(number int32) *machine { return newMachine(number, &c.opts, c.markers) },
 		LoadFailed: func(number, epoch int32, err error) {
-			opts.Log.Error("Failed to load transactional IDs; they remain "+
-				"unavailable", "topic", Topic, "partition", number, "epoch", epoch, "err", err)
+			opts.Log.Error("Failed to load transactional IDs; they remain unavailable",
+				"topic", Topic, "partition", number, "epoch", epoch, "err", err)
 		},
 	})
 	return c

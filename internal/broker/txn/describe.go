@@ -57,14 +57,13 @@ func (f *Filter) UnknownStates() []string {
 }
 
 func (f *Filter) matches(tx *transaction, nowMs int64) bool {
-	switch {
-	case len(f.States) > 0 && !slices.Contains(f.States, tx.status.String()):
-	case len(f.ProducerIDs) > 0 && !slices.Contains(f.ProducerIDs, tx.producer.ID):
-	case f.MinDurationMs >= 0 && nowMs-tx.startMs <= f.MinDurationMs:
-	default:
-		return true
+	if len(f.States) > 0 && !slices.Contains(f.States, tx.status.String()) {
+		return false
 	}
-	return false
+	if len(f.ProducerIDs) > 0 && !slices.Contains(f.ProducerIDs, tx.producer.ID) {
+		return false
+	}
+	return f.MinDurationMs < 0 || nowMs-tx.startMs > f.MinDurationMs
 }
 
 // List returns the transactional IDs that this broker coordinates, sorted. It returns
@@ -72,7 +71,7 @@ func (f *Filter) matches(tx *transaction, nowMs int64) bool {
 func (c *Coordinator) List(filter Filter) ([]Description, wire.ErrorCode) {
 	var replies []*shard.Reply[[]Description]
 	for _, p := range c.partitions.All() {
-		reply := shard.NewReply[[]Description](c.o.Runtime)
+		reply := shard.NewReply[[]Description](c.opts.Runtime)
 		p.Run(reply, func(op *shard.Operation) {
 			for id, tx := range p.Machine.ids {
 				if filter.matches(tx, op.NowMs) {

@@ -25,7 +25,7 @@ func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bum
 		req.conn = 0 // the epoch already tells this transaction from the next
 	}
 
-	return withID(c, &req.txnRequest, func() (Producer, wire.ErrorCode) {
+	return withSpareID(c, &req.txnRequest, func() (Producer, wire.ErrorCode) {
 		return shard.Start(c.partitions, id, func(m *machine, op *shard.Operation, r *shard.Reply[Producer]) {
 			req.reply = r
 			m.end(op, req)
@@ -48,8 +48,7 @@ func (m *machine) end(op *shard.Operation, req *endRequest) {
 	switch {
 	case req.bumps && tx.status.isPreparing():
 		m.wait(req.id, &req.txnRequest, req.reply, func(op *shard.Operation) { m.end(op, req) })
-	case tx.status == ongoing || (req.bumps && !req.commit):
-		// With KIP-890, a producer may also abort when no transaction is open, which still bumps its epoch.
+	case tx.status == ongoing || (req.bumps && !req.commit): // with KIP-890, an abort needs no open transaction
 		if req.bumps && tx.producer.Epoch >= maxProducerEpoch && req.spareID == noProducerID {
 			req.reply.Fail(errNeedsID)
 			return
@@ -115,6 +114,11 @@ func (tx *transaction) end(nowMs int64, commit, bump bool, spare int64) *transac
 	return &next
 }
 
+// abortAndBump is end for a transaction that the coordinator aborts on its own.
+func (tx *transaction) abortAndBump(nowMs, spare int64) *transaction {
+	return tx.end(nowMs, false, true, spare)
+}
+
 // complete returns the transaction after all markers have been written.
 func (tx *transaction) complete(nowMs int64) *transaction {
 	next := *tx
@@ -124,7 +128,8 @@ func (tx *transaction) complete(nowMs int64) *transaction {
 		next.status = completeCommit
 	}
 	if tx.nextID != noProducerID {
-		next.previousID, next.producer, next.nextID = tx.producer.ID, Producer{tx.nextID, 0}, noProducerID
+		next.producer = Producer{ID: tx.nextID, Epoch: 0}
+		next.previousID, next.nextID = tx.producer.ID, noProducerID
 	}
 	return &next
 }
@@ -154,17 +159,17 @@ const retryTimeoutMs = 100
 // AbortCheckMs, except for a transaction from a backup.
 func (m *machine) scheduleTimeout(id string, delayMs int64) {
 	nowMs := m.Runtime.MonotonicMs()
-	if intervalMs := m.o.Config.AbortCheckMs; intervalMs > 0 && !m.retired(m.currentOf(m.ids[id])) {
+	if intervalMs := m.opts.Config.AbortCheckMs; intervalMs > 0 && !m.retired(m.currentOf(m.ids[id])) {
 		delayMs += intervalMs - 1 - (nowMs+delayMs+intervalMs-1)%intervalMs // round up to the next check
 	}
-	m.softStateOf(id).timeoutMs = nowMs + delayMs
+	m.softStateOf(id).abortAtMs = nowMs + delayMs
 	m.Shard.Schedule(timeoutKey(id), delayMs, m.Decision(nil, func(op *shard.Operation) { m.timeOut(op, id) }))
 }
 
 // retryTimeout rearms the timeout after a failure to record the outcome, because the producer may never retry.
 func (m *machine) retryTimeout(id string) {
 	if tx := m.ids[id]; tx != nil && tx.status == ongoing {
-		m.scheduleTimeout(id, max(m.softStateOf(id).timeoutMs-m.Runtime.MonotonicMs(), retryTimeoutMs))
+		m.scheduleTimeout(id, max(m.softStateOf(id).abortAtMs-m.Runtime.MonotonicMs(), retryTimeoutMs))
 	}
 }
 
@@ -178,7 +183,8 @@ func (m *machine) timeOut(op *shard.Operation, id string) {
 	spare := noProducerID
 	if tx.producer.Epoch >= maxProducerEpoch {
 		// The loop must not block, so the abort is retried while a block of producer IDs is being fetched.
-		if spare = m.o.IDs.TryNext(); spare == noProducerID {
+		spare = m.opts.IDs.TryNext()
+		if spare == noProducerID {
 			m.scheduleTimeout(id, retryTimeoutMs)
 			return
 		}
@@ -189,5 +195,5 @@ func (m *machine) timeOut(op *shard.Operation, id string) {
 	} else {
 		m.log.Info("Aborting timed-out transaction", "transactionalId", id, "producerId", tx.producer.ID, "timeoutMs", tx.timeoutMs)
 	}
-	m.decideEnd(op, id, tx.end(op.NowMs, false, true, spare))
+	m.decideEnd(op, id, tx.abortAndBump(op.NowMs, spare))
 }

@@ -66,7 +66,7 @@ func withEnv(t *testing.T, fn func(w *testEnv)) {
 		w.elect()
 		fn(w)
 		p := w.c.partitions.All()[0]
-		shardtest.CheckReplay(t, p.Shard, w.log, p.Machine, newMachine(0, &w.c.o, w.c.markers))
+		shardtest.CheckReplay(t, p.Shard, w.log, p.Machine, newMachine(0, &w.c.opts, w.c.markers))
 	})
 }
 

@@ -10,7 +10,7 @@ type sweepKey struct{}
 
 // scheduleSweep schedules the next expiration pass.
 func (m *machine) scheduleSweep() {
-	m.Shard.Schedule(sweepKey{}, m.o.Config.ExpirationCheckMs, m.Decision(nil, func(op *shard.Operation) {
+	m.Shard.Schedule(sweepKey{}, m.opts.Config.ExpirationCheckMs, m.Decision(nil, func(op *shard.Operation) {
 		for id := range m.ids {
 			m.sweep = append(m.sweep, id)
 		}
@@ -24,17 +24,21 @@ func (m *machine) sweepBatch(op *shard.Operation) {
 	n := min(sweepIDs, len(m.sweep))
 	for _, id := range m.sweep[:n] {
 		tx := m.ids[id]
-		if tx == nil || tx.status == ongoing || tx.status.isPreparing() || nowMs-tx.updatedMs < m.o.Config.ExpirationMs {
+		if tx == nil || tx.status == ongoing || tx.status.isPreparing() {
+			continue
+		}
+		if nowMs-tx.updatedMs < m.opts.Config.ExpirationMs {
 			continue
 		}
 
 		op.Append(tombstone(id))
-		if soft := m.active[id]; soft != nil && len(soft.waiting) == 0 {
-			delete(m.active, id)
+		if soft := m.softStates[id]; soft != nil && len(soft.waiting) == 0 {
+			delete(m.softStates, id)
 		}
 	}
 
-	if m.sweep = m.sweep[n:]; len(m.sweep) == 0 {
+	m.sweep = m.sweep[n:]
+	if len(m.sweep) == 0 {
 		m.sweep = nil
 		m.scheduleSweep()
 		return

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// waitMs is how long a request waits for the previous transaction to complete. Clients would
+	// maxWaitMs is how long a request waits for the previous transaction to complete. Clients would
 	// retry, but some treat CONCURRENT_TRANSACTIONS as fatal.
-	waitMs = 1_000
+	maxWaitMs = 1_000
 	// maxIDs limits the number of transactional IDs per partition, because each uses memory until it expires. It applies only
 	// without Options.Stored.
 	maxIDs = 100_000
@@ -27,7 +27,7 @@ const (
 type machine struct {
 	shard.Operations
 
-	o       *Options
+	opts    *Options
 	markers *markerChannel
 	log     *slog.Logger
 
@@ -35,31 +35,31 @@ type machine struct {
 
 	// ids is the replicated state. Only Replay changes it.
 	ids map[string]*transaction
-	// active holds the soft state of each transactional ID that has one.
-	active map[string]*softState
-	sweep  []string // IDs still to check in the current expiration pass
+	// softStates holds the soft state of each transactional ID that has one.
+	softStates map[string]*softState
+	sweep      []string // IDs still to check in the current expiration pass
 }
 
 // softState is the state of a transactional ID that is not stored, and is lost when the coordinator changes.
 type softState struct {
 	// conn is the newest connection from which the producer sent a request.
 	conn uint64
-	// renewed is the producer in the last InitProducerId request, and renewal is the producer that it returned. They
+	// initGiven is the producer in the last InitProducerId request, and initReturned is the producer that it returned. They
 	// identify a retry of that request if the record's version cannot store transaction.bumped.
-	renewed, renewal Producer
-	waiting          []*waitingRequest
-	timeoutMs        int64 // monotonic time at which the open transaction is aborted
-	pendingMarkers   *pendingMarkers
+	initGiven, initReturned Producer
+	waiting                 []*waitingRequest
+	abortAtMs               int64 // monotonic time at which the open transaction is aborted
+	pendingMarkers          *pendingMarkers
 }
 
 // waitingRequest is a request that waits for a transaction to complete.
 type waitingRequest struct {
-	f     shard.Failer
+	reply shard.Failer
 	retry func(t *shard.Operation)
 }
 
 func newMachine(number int32, o *Options, markers *markerChannel) *machine {
-	m := &machine{o: o, markers: markers, log: o.Log.With("topic", Topic, "partition", number)}
+	m := &machine{opts: o, markers: markers, log: o.Log.With("topic", Topic, "partition", number)}
 	m.limitWarnings = ratelimit.New(o.Runtime.Now, 1/time.Minute.Seconds(), 0)
 	m.reset()
 	return m
@@ -67,7 +67,9 @@ func newMachine(number int32, o *Options, markers *markerChannel) *machine {
 
 func (m *machine) reset() {
 	m.ForgetOperations()
-	m.ids, m.active, m.sweep = map[string]*transaction{}, map[string]*softState{}, nil
+	m.ids = map[string]*transaction{}
+	m.softStates = map[string]*softState{}
+	m.sweep = nil
 }
 
 // Replay implements shard.Machine.
@@ -104,10 +106,11 @@ func (m *machine) Loaded(int64) {
 	// This operation has no records, so its callback runs when the loaded log is committed.
 	m.Submit(nil, func(op *shard.Operation) {
 		op.Then(func(err error) {
+			if err != nil {
+				return
+			}
 			for _, id := range ending {
-				if err == nil {
-					m.writeMarkers(id)
-				}
+				m.writeMarkers(id)
 			}
 		})
 	})
@@ -119,9 +122,9 @@ func (m *machine) Loaded(int64) {
 
 // Unloaded implements shard.Machine.
 func (m *machine) Unloaded(err error) {
-	for _, soft := range m.active {
+	for _, soft := range m.softStates {
 		for _, w := range soft.waiting {
-			w.f.Fail(shard.CodeOf(err))
+			w.reply.Fail(shard.CodeOf(err))
 		}
 	}
 	m.reset()
@@ -129,10 +132,10 @@ func (m *machine) Unloaded(err error) {
 
 // softStateOf returns the soft state of a transactional ID and creates it if needed.
 func (m *machine) softStateOf(id string) *softState {
-	soft := m.active[id]
+	soft := m.softStates[id]
 	if soft == nil {
-		soft = &softState{renewed: noProducer, renewal: noProducer}
-		m.active[id] = soft
+		soft = &softState{initGiven: noProducer, initReturned: noProducer}
+		m.softStates[id] = soft
 	}
 	return soft
 }
@@ -140,16 +143,17 @@ func (m *machine) softStateOf(id string) *softState {
 // wait parks a request until the ending transaction is complete, and then invokes the again callback. If the request
 // may not wait or has waited too long, it fails with CONCURRENT_TRANSACTIONS, and the client retries.
 func (m *machine) wait(id string, req *txnRequest, reply shard.Failer, again func(op *shard.Operation)) {
-	soft, now := m.softStateOf(id), m.Runtime.MonotonicMs()
+	soft := m.softStateOf(id)
+	now := m.Runtime.MonotonicMs()
 	if req.untilMs == 0 {
-		req.untilMs = now + waitMs
+		req.untilMs = now + maxWaitMs
 	}
 	if !req.mayWait || now >= req.untilMs || len(soft.waiting) >= maxWaiting {
 		reply.Fail(wire.ConcurrentTransactions)
 		return
 	}
 
-	waiter := &waitingRequest{reply, again}
+	waiter := &waitingRequest{reply: reply, retry: again}
 	soft.waiting = append(soft.waiting, waiter)
 
 	m.Shard.Schedule(waiter, req.untilMs-now, func(int64) shard.Result {
@@ -166,7 +170,7 @@ func (m *machine) wait(id string, req *txnRequest, reply shard.Failer, again fun
 
 // wake runs the requests that waited for the transaction to complete.
 func (m *machine) wake(id string) {
-	soft := m.active[id]
+	soft := m.softStates[id]
 	if soft == nil {
 		return
 	}
@@ -175,7 +179,7 @@ func (m *machine) wake(id string) {
 	soft.waiting = nil
 	for _, w := range waiting {
 		m.Shard.Cancel(w)
-		m.Submit(w.f, w.retry)
+		m.Submit(w.reply, w.retry)
 	}
 }
 

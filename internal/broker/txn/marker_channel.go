@@ -91,7 +91,8 @@ func (c *markerChannel) abandonedLanes(r route) (other route, own bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for lane := range int32(stalledLane + 1) {
-		if other = (route{r.broker, lane}); other != r && c.abandoned[other] {
+		other = route{r.broker, lane}
+		if other != r && c.abandoned[other] {
 			return other, c.abandoned[r]
 		}
 	}

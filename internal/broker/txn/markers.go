@@ -54,7 +54,7 @@ func (m *machine) writeMarkers(id string) {
 	}
 
 	pending := &pendingMarkers{
-		marker:    Marker{tx.producer, tx.status.commits(), m.Shard.Epoch(), tx.bumped},
+		marker:    Marker{Producer: tx.producer, Commit: tx.status.commits(), CoordinatorEpoch: m.Shard.Epoch(), Bumped: tx.bumped},
 		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{},
 		backoff: sched.Backoff{Min: minMarkerBackoff, Max: maxMarkerBackoff},
 	}
@@ -65,7 +65,8 @@ func (m *machine) writeMarkers(id string) {
 // sendMarkers sends the remaining markers to the current partition leaders. Deleted partitions
 // need none.
 func (m *machine) sendMarkers(id string, pending *pendingMarkers) {
-	byLeader, image := map[int32][]Partition{}, m.o.Image()
+	image := m.opts.Image()
+	byLeader := map[int32][]Partition{}
 	pending.remaining = slices.DeleteFunc(pending.remaining, func(p Partition) bool {
 		if pending.inFlight[p] {
 			return false
@@ -87,7 +88,9 @@ func (m *machine) sendMarkers(id string, pending *pendingMarkers) {
 			pending.inFlight[p] = true
 		}
 		m.markers.add(leader, pending.marker, byLeader[leader], func(partitions []Partition, codes []wire.ErrorCode) {
-			m.Shard.Submit(m.Decision(nil, func(op *shard.Operation) { m.markersWritten(op, id, pending, partitions, codes) }), nil)
+			// This may run on any goroutine, so the results are handed over to the loop.
+			decide := m.Decision(nil, func(op *shard.Operation) { m.markersWritten(op, id, pending, partitions, codes) })
+			m.Shard.Submit(decide, nil)
 		})
 	}
 
@@ -108,7 +111,7 @@ type retryKey string
 // retryMarkers resends the remaining markers after a backoff.
 func (m *machine) retryMarkers(id string, pending *pendingMarkers) {
 	m.Shard.Schedule(retryKey(id), pending.backoff.Next().Milliseconds(), func(int64) shard.Result {
-		if soft := m.active[id]; soft != nil && soft.pendingMarkers == pending {
+		if soft := m.softStates[id]; soft != nil && soft.pendingMarkers == pending {
 			m.sendMarkers(id, pending)
 		}
 		return shard.Result{}
@@ -117,7 +120,7 @@ func (m *machine) retryMarkers(id string, pending *pendingMarkers) {
 
 // markersWritten handles the response of one broker.
 func (m *machine) markersWritten(op *shard.Operation, id string, pending *pendingMarkers, partitions []Partition, codes []wire.ErrorCode) {
-	soft := m.active[id]
+	soft := m.softStates[id]
 	if soft == nil || soft.pendingMarkers != pending {
 		return
 	}
@@ -154,8 +157,11 @@ func (m *machine) markersWritten(op *shard.Operation, id string, pending *pendin
 // complete records that all partitions have their marker, so that the next transaction can
 // begin.
 func (m *machine) complete(op *shard.Operation, id string, pending *pendingMarkers) {
-	soft, tx := m.active[id], m.ids[id]
-	if soft == nil || soft.pendingMarkers != pending || len(pending.remaining) > 0 || tx == nil || !tx.status.isPreparing() {
+	soft, tx := m.softStates[id], m.ids[id]
+	if soft == nil || soft.pendingMarkers != pending || len(pending.remaining) > 0 {
+		return
+	}
+	if tx == nil || !tx.status.isPreparing() {
 		return
 	}
 
@@ -198,7 +204,8 @@ func byTopic(partitions []Partition) []topicPartitions {
 		i, known := indexes[p.Topic]
 		if !known {
 			i = len(topics)
-			indexes[p.Topic], topics = i, append(topics, topicPartitions{name: p.Topic})
+			indexes[p.Topic] = i
+			topics = append(topics, topicPartitions{name: p.Topic})
 		}
 		topics[i].numbers = append(topics[i].numbers, p.Number)
 	}

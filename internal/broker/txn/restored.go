@@ -28,7 +28,7 @@ func retired(image *metadata.Image, producerID int64) bool {
 	return producerID >= 0 && producerID < image.Restore().FirstProducerID
 }
 
-func (m *machine) retired(p Producer) bool { return retired(m.o.Image(), p.ID) }
+func (m *machine) retired(p Producer) bool { return retired(m.opts.Image(), p.ID) }
 
 // SettledOperation is the operation of the Admin API that returns the result of Coordinator.Settled. Brokers send it to each
 // other.
@@ -40,7 +40,7 @@ func (c *Coordinator) Settled() []int32 {
 	parts := c.partitions.All()
 	replies := make([]*shard.Reply[bool], len(parts))
 	for i, p := range parts {
-		reply := shard.NewReply[bool](c.o.Runtime)
+		reply := shard.NewReply[bool](c.opts.Runtime)
 		p.Run(reply, func(op *shard.Operation) {
 			reply.Value = true
 			for _, tx := range p.Machine.ids {
@@ -81,7 +81,7 @@ type OrphanOptions struct {
 // Orphans aborts the transactions from a backup that no coordinator knows, in the restored partitions that this broker leads.
 // It has a goroutine only while there are partitions to check.
 type Orphans struct {
-	o OrphanOptions
+	opts OrphanOptions
 	// settled holds the partitions of __transaction_state that have settled, which is permanent, and logged those whose
 	// orphans have been logged. Both belong to the goroutine.
 	settled map[int32]bool
@@ -98,7 +98,7 @@ type Orphans struct {
 // NewOrphans returns an idle Orphans.
 func NewOrphans(o OrphanOptions) *Orphans {
 	return &Orphans{
-		o: o, settled: map[int32]bool{}, logged: map[Partition]bool{}, queued: map[Partition]bool{}, closing: make(chan struct{}),
+		opts: o, settled: map[int32]bool{}, logged: map[Partition]bool{}, queued: map[Partition]bool{}, closing: make(chan struct{}),
 	}
 }
 
@@ -114,7 +114,7 @@ func (s *Orphans) Apply(image *metadata.Image, delta *metadata.Delta) {
 
 	queue := func(topic *metadata.Topic, number int32) {
 		// Only restored partitions can have orphans.
-		if topic.Partition(number).Leader == s.o.BrokerID && (image.RetentionSuspended(topic.ID) || image.Restoring(topic.ID, number)) {
+		if topic.Partition(number).Leader == s.opts.BrokerID && (image.RetentionSuspended(topic.ID) || image.Restoring(topic.ID, number)) {
 			s.queued[Partition{topic.Name, number}] = true
 		}
 	}
@@ -134,7 +134,7 @@ func (s *Orphans) Apply(image *metadata.Image, delta *metadata.Delta) {
 	if len(s.queued) > 0 && !s.started && !s.closed {
 		s.started = true
 		s.running.Add(1)
-		s.o.Runtime.Go(s.run)
+		s.opts.Runtime.Go(s.run)
 	}
 }
 
@@ -154,7 +154,7 @@ func (s *Orphans) run() {
 	defer s.running.Done()
 	pending := map[Partition]bool{}
 	for {
-		s.o.Runtime.SleepUnless(s.closing, orphanBackoff)
+		s.opts.Runtime.SleepUnless(s.closing, orphanBackoff)
 
 		s.mu.Lock()
 		maps.Copy(pending, s.queued)
@@ -170,25 +170,25 @@ func (s *Orphans) run() {
 			continue
 		}
 		for _, p := range slices.SortedFunc(maps.Keys(pending), comparePartitions) {
-			if !sched.Closed(s.closing) && s.check(image, p) {
+			if !sched.Closed(s.closing) && s.abortOrphans(image, p) {
 				delete(pending, p)
 			}
 		}
 	}
 }
 
-// allSettled asks the coordinators that are not known to have settled, and reports whether all have.
+// allSettled queries the coordinators that are not known to have settled, and reports whether all have.
 func (s *Orphans) allSettled(image *metadata.Image) bool {
 	topic := image.TopicByName(Topic)
 	if topic == nil {
 		return true
 	}
 
-	queried := map[int32]bool{noLeader: true} // an offline partition has no coordinator to ask
+	queried := map[int32]bool{noLeader: true} // an offline partition has no coordinator to query
 	for number, p := range topic.Partitions() {
 		if !s.settled[number] && !queried[p.Leader] {
 			queried[p.Leader] = true
-			for _, n := range s.ask(p.Leader) {
+			for _, n := range s.querySettled(p.Leader) {
 				s.settled[n] = true
 			}
 		}
@@ -199,43 +199,43 @@ func (s *Orphans) allSettled(image *metadata.Image) bool {
 	return true
 }
 
-// ask returns the settled partitions of a broker's coordinator, or nil if the request fails.
-func (s *Orphans) ask(broker int32) (settled []int32) {
-	if broker == s.o.BrokerID {
-		return s.o.Coordinator.Settled()
+// querySettled returns the settled partitions of a broker's coordinator, or nil if the request fails.
+func (s *Orphans) querySettled(broker int32) (settled []int32) {
+	if broker == s.opts.BrokerID {
+		return s.opts.Coordinator.Settled()
 	}
-	resp, err := s.o.Admin(broker, &wire.AdminRequest{Operation: SettledOperation, Arguments: []byte("{}")})
+	resp, err := s.opts.Admin(broker, &wire.AdminRequest{Operation: SettledOperation, Arguments: []byte("{}")})
 	if err != nil || resp.ErrorCode != wire.None || json.Unmarshal(resp.Body, &settled) != nil {
 		return nil
 	}
 	return settled
 }
 
-// check aborts the orphans of a partition, and reports whether it needs no further check.
-func (s *Orphans) check(image *metadata.Image, part Partition) (done bool) {
+// abortOrphans aborts the orphans of a partition, and reports whether it needs no further check.
+func (s *Orphans) abortOrphans(image *metadata.Image, part Partition) (done bool) {
 	topic := image.TopicByName(part.Topic)
-	if topic == nil || topic.Partition(part.Number) == nil || topic.Partition(part.Number).Leader != s.o.BrokerID {
+	if topic == nil || topic.Partition(part.Number) == nil || topic.Partition(part.Number).Leader != s.opts.BrokerID {
 		return true
 	}
 
-	producers, err := s.o.Producers(image, topic.ID, part.Number) // after an error, the partition is checked again
+	producers, err := s.opts.Producers(image, topic.ID, part.Number) // after an error, the partition is checked again
 	var jobs []*markerJob
 	for _, state := range producers {
 		if state.TxnStartOffset < 0 || !retired(image, state.ProducerID) {
 			continue
 		}
 		if !s.logged[part] {
-			s.o.Log.Warn("Aborting a transaction from the backup that no coordinator knows", "topic", part.Topic, "partition", part.Number,
+			s.opts.Log.Warn("Aborting a transaction from the backup that no coordinator knows", "topic", part.Topic, "partition", part.Number,
 				"producerId", state.ProducerID, "firstOffset", state.TxnStartOffset)
 		}
-		marker := Marker{Producer: Producer{state.ProducerID, state.ProducerEpoch}, CoordinatorEpoch: max(state.CoordinatorEpoch, 0)}
-		jobs = append(jobs, &markerJob{marker: marker, partitions: []Partition{part}})
+		abort := Marker{Producer: Producer{state.ProducerID, state.ProducerEpoch}, CoordinatorEpoch: max(state.CoordinatorEpoch, 0)}
+		jobs = append(jobs, &markerJob{marker: abort, partitions: []Partition{part}})
 	}
 
 	if len(jobs) > 0 {
 		s.logged[part] = true
 		// The next check shows the result. The lane is not one of the coordinator's, whose requests must not be superseded.
-		_, _ = s.o.Coordinator.o.Sender.WriteTxnMarkers(s.o.BrokerID, stalledLane+1, markerRequest(jobs))
+		_, _ = s.opts.Coordinator.opts.Sender.WriteTxnMarkers(s.opts.BrokerID, stalledLane+1, markerRequest(jobs))
 	}
 	return err == nil && len(jobs) == 0
 }

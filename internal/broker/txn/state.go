@@ -41,6 +41,9 @@ const (
 	maxProducerEpoch int16 = 32766
 )
 
+// noStartMs is the start time if there has been no transaction since the producer was initialized.
+const noStartMs = -1
+
 // Producer is a producer ID and epoch. Together they identify the current owner of a transactional ID.
 type Producer struct {
 	ID    int64
@@ -76,7 +79,7 @@ type transaction struct {
 	bumped bool
 	// partitions are sorted, and empty unless a transaction is open or ending.
 	partitions []Partition
-	startMs    int64 // start of the current or last transaction; -1 if there was none
+	startMs    int64 // start of the current or last transaction, or noStartMs
 	updatedMs  int64
 }
 
@@ -118,7 +121,7 @@ func (tx *transaction) record(id string) shard.Record { return tx.recordIn(id, l
 // the end of a transaction that has bumped the epoch, because version 0 cannot store that.
 func (m *machine) store(op *shard.Operation, id string, tx *transaction) {
 	endBumped := tx.bumped && tx.status != empty
-	if !endBumped && !metadata.FlexibleCoordinatorRecords(m.o.Image().Feature(metadata.MetadataVersion)) {
+	if !endBumped && !metadata.FlexibleCoordinatorRecords(m.opts.Image().Feature(metadata.MetadataVersion)) {
 		op.Append(tx.recordIn(id, 0))
 		return
 	}

@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/base/sched"
@@ -17,7 +18,7 @@ const minVerifyBackoff = time.Millisecond
 // of the partitions that this broker leads (KIP-890). Without this check, a late batch could create a hanging
 // transaction.
 type Verifier struct {
-	o      VerifierOptions
+	opts   VerifierOptions
 	outbox *outbox[*verification]
 }
 
@@ -43,7 +44,7 @@ func NewVerifier(o VerifierOptions) *Verifier {
 	if o.Runtime == nil {
 		o.Runtime = shard.NewRuntime(nil)
 	}
-	v := &Verifier{o: o}
+	v := &Verifier{opts: o}
 	v.outbox = newOutbox(o.Runtime, v.send)
 	return v
 }
@@ -55,16 +56,13 @@ func (v *Verifier) Close() { v.outbox.close() }
 // returns a code for each partition. All errors are retriable, except those indicating that the producer has no such
 // transaction.
 func (v *Verifier) Verify(add Addition) []wire.ErrorCode {
-	rt := v.o.Runtime
-	backoff := sched.Backoff{Min: minVerifyBackoff, Max: v.o.Pause}
+	rt := v.opts.Runtime
+	backoff := sched.Backoff{Min: minVerifyBackoff, Max: v.opts.Pause}
 	begun := rt.MonotonicMs()
 	for {
 		codes := v.verifyOnce(add)
-		again := false
-		for _, code := range codes {
-			again = again || code == wire.ConcurrentTransactions
-		}
-		if !again || rt.MonotonicMs()-begun >= v.o.GiveUpAfter.Milliseconds() {
+		stillEnding := slices.Contains(codes, wire.ConcurrentTransactions)
+		if !stillEnding || rt.MonotonicMs()-begun >= v.opts.GiveUpAfter.Milliseconds() {
 			return codes
 		}
 		rt.SleepUnless(nil, backoff.Next())
@@ -76,7 +74,7 @@ func (v *Verifier) verifyOnce(add Addition) []wire.ErrorCode {
 	item := &verification{Addition: add, result: make(chan []wire.ErrorCode, 1)}
 	to, known := v.coordinatorOf(add.TransactionalID)
 	if known && v.outbox.add(to, item) {
-		sched.Await(v.o.Runtime.Scheduler, item.result)
+		sched.Await(v.opts.Runtime.Scheduler, item.result)
 		if codes := <-item.result; codes != nil {
 			return codes
 		}
@@ -92,7 +90,7 @@ func (v *Verifier) verifyOnce(add Addition) []wire.ErrorCode {
 // coordinatorOf returns the route to the coordinator of a transactional ID. Each partition of
 // __transaction_state has its own lane, because a response waits for the partition's commits.
 func (v *Verifier) coordinatorOf(id string) (to route, known bool) {
-	t := v.o.Image().TopicByName(Topic)
+	t := v.opts.Image().TopicByName(Topic)
 	if t == nil {
 		return route{}, false
 	}
@@ -115,7 +113,7 @@ func (v *Verifier) send(to route, pending []*verification) {
 		}
 	}
 
-	resp, err := v.o.Sender.AddPartitionsToTxn(to.broker, req)
+	resp, err := v.opts.Sender.AddPartitionsToTxn(to.broker, req)
 	for i, item := range pending {
 		if err != nil || resp.ErrorCode != wire.None || i >= len(resp.ResultsByTransaction) {
 			item.result <- nil

@@ -49,7 +49,8 @@ func (in *Injector) Serve(ctx context.Context, commands io.Reader, replies io.Wr
 		}
 		if errors.Is(err, io.EOF) {
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 
@@ -146,11 +147,12 @@ func decodeRule(text []byte) (Rule, error) {
 	}
 
 	rule := Rule{
-		API: fields.API, Topic: fields.Topic, Partition: fields.Partition, ClientID: fields.ClientID, Group: fields.Group, Count: fields.Count,
+		API: fields.API, Topic: fields.Topic, Partition: fields.Partition, ClientID: fields.ClientID, Group: fields.Group,
+		Count: fields.Count, DropResponse: fields.DropResponse,
 	}
-	rule.DropResponse = fields.DropResponse
 	// The bounds prevent an overflow, and leave an invalid delay invalid.
-	rule.Delay = time.Duration(min(max(fields.DelayMs*float64(time.Millisecond), -1), float64(maxDelay+1)))
+	nanos := fields.DelayMs * float64(time.Millisecond)
+	rule.Delay = time.Duration(min(max(nanos, -1), float64(maxDelay+1)))
 	if fields.Error != nil {
 		rule.Error = fmt.Sprint(fields.Error)
 	}

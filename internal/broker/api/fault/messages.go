@@ -124,8 +124,8 @@ func (r *Rejection) Move(req wire.Request, resp wire.Message) {
 	}
 }
 
-// take removes the failing items from a list and returns them. A null list, which often means all, stays null.
-func take[T any](r *Rejection, items *[]T, target func(T) Target) (failed []T) {
+// takeFailing removes the failing items from a list and returns them. A null list, which often means all, stays null.
+func takeFailing[T any](r *Rejection, items *[]T, target func(T) Target) (failed []T) {
 	*items = slices.DeleteFunc(*items, func(item T) bool {
 		fails := r.Fails(target(item))
 		if fails {
@@ -136,8 +136,8 @@ func take[T any](r *Rejection, items *[]T, target func(T) Target) (failed []T) {
 	return failed
 }
 
-// add appends a row with default values and returns it.
-func add[T any, P interface {
+// addRow appends a row with default values and returns it.
+func addRow[T any, P interface {
 	*T
 	SetDefaults()
 }](rows *[]T) *T {
@@ -157,8 +157,8 @@ func rowOf[T any](rows *[]T, empty T, same func(T) bool) *T {
 	return &(*rows)[i]
 }
 
-// topic returns the name of a topic that a request identifies by name or by ID.
-func (r *Rejection) topic(name *string, id wire.UUID) string {
+// topicName returns the name of a topic that a request identifies by name or by ID.
+func (r *Rejection) topicName(name *string, id wire.UUID) string {
 	if name != nil && *name != "" {
 		return *name
 	}
@@ -183,12 +183,12 @@ func (r *Rejection) listOffsets(req *wire.ListOffsetsRequest, resp *wire.ListOff
 	type topic = wire.ListOffsetsResponseListOffsetsTopicResponse
 	for i := range req.Topics {
 		t := &req.Topics[i]
-		failed := take(r, &t.Partitions, func(p wire.ListOffsetsRequestListOffsetsPartition) Target {
+		failed := takeFailing(r, &t.Partitions, func(p wire.ListOffsetsRequestListOffsetsPartition) Target {
 			return Target{Topic: t.Name, Partition: p.PartitionIndex}
 		})
 		for _, p := range failed {
 			topicRow := rowOf(&resp.Topics, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
-			row := add(&topicRow.Partitions)
+			row := addRow(&topicRow.Partitions)
 			row.PartitionIndex, row.ErrorCode = p.PartitionIndex, r.Code
 		}
 	}
@@ -198,12 +198,12 @@ func (r *Rejection) deleteRecords(req *wire.DeleteRecordsRequest, resp *wire.Del
 	type topic = wire.DeleteRecordsResponseDeleteRecordsTopicResult
 	for i := range req.Topics {
 		t := &req.Topics[i]
-		failed := take(r, &t.Partitions, func(p wire.DeleteRecordsRequestDeleteRecordsPartition) Target {
+		failed := takeFailing(r, &t.Partitions, func(p wire.DeleteRecordsRequestDeleteRecordsPartition) Target {
 			return Target{Topic: t.Name, Partition: p.PartitionIndex}
 		})
 		for _, p := range failed {
 			topicRow := rowOf(&resp.Topics, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
-			row := add(&topicRow.Partitions)
+			row := addRow(&topicRow.Partitions)
 			row.PartitionIndex, row.ErrorCode = p.PartitionIndex, r.Code
 			row.LowWatermark = -1
 		}
@@ -214,12 +214,12 @@ func (r *Rejection) offsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, 
 	type topic = wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult
 	for i := range req.Topics {
 		t := &req.Topics[i]
-		failed := take(r, &t.Partitions, func(p wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition) Target {
+		failed := takeFailing(r, &t.Partitions, func(p wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition) Target {
 			return Target{Topic: t.Topic, Partition: p.Partition}
 		})
 		for _, p := range failed {
 			topicRow := rowOf(&resp.Topics, topic{Topic: t.Topic}, func(o topic) bool { return o.Topic == t.Topic })
-			row := add(&topicRow.Partitions)
+			row := addRow(&topicRow.Partitions)
 			row.Partition, row.ErrorCode = p.Partition, r.Code
 		}
 	}
@@ -229,12 +229,12 @@ func (r *Rejection) addPartitionsToTxn(req *wire.AddPartitionsToTxnRequest, resp
 	type topic = wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult
 	for i := range req.V3AndBelowTopics {
 		t := &req.V3AndBelowTopics[i]
-		failed := take(r, &t.Partitions, func(p int32) Target {
+		failed := takeFailing(r, &t.Partitions, func(p int32) Target {
 			return Target{Topic: t.Name, Partition: p}
 		})
 		for _, p := range failed {
 			topicRow := rowOf(&resp.ResultsByTopicV3AndBelow, topic{Name: t.Name}, func(o topic) bool { return o.Name == t.Name })
-			row := add(&topicRow.ResultsByPartition)
+			row := addRow(&topicRow.ResultsByPartition)
 			row.PartitionIndex, row.PartitionErrorCode = p, r.Code
 		}
 	}
@@ -244,14 +244,14 @@ func (r *Rejection) offsetCommit(req *wire.OffsetCommitRequest, resp *wire.Offse
 	type topic = wire.OffsetCommitResponseTopic
 	for i := range req.Topics {
 		t := &req.Topics[i]
-		failed := take(r, &t.Partitions, func(p wire.OffsetCommitRequestPartition) Target {
-			return Target{Group: req.GroupId, Topic: r.topic(&t.Name, t.TopicId), Partition: p.PartitionIndex}
+		failed := takeFailing(r, &t.Partitions, func(p wire.OffsetCommitRequestPartition) Target {
+			return Target{Group: req.GroupId, Topic: r.topicName(&t.Name, t.TopicId), Partition: p.PartitionIndex}
 		})
 		for _, p := range failed {
 			topicRow := rowOf(&resp.Topics, topic{Name: t.Name, TopicId: t.TopicId}, func(o topic) bool {
 				return o.Name == t.Name && o.TopicId == t.TopicId
 			})
-			row := add(&topicRow.Partitions)
+			row := addRow(&topicRow.Partitions)
 			row.PartitionIndex, row.ErrorCode = p.PartitionIndex, r.Code
 		}
 	}
@@ -261,14 +261,14 @@ func (r *Rejection) txnOffsetCommit(req *wire.TxnOffsetCommitRequest, resp *wire
 	type topic = wire.TxnOffsetCommitResponseTopic
 	for i := range req.Topics {
 		t := &req.Topics[i]
-		failed := take(r, &t.Partitions, func(p wire.TxnOffsetCommitRequestPartition) Target {
-			return Target{Group: req.GroupId, Topic: r.topic(&t.Name, t.TopicId), Partition: p.PartitionIndex}
+		failed := takeFailing(r, &t.Partitions, func(p wire.TxnOffsetCommitRequestPartition) Target {
+			return Target{Group: req.GroupId, Topic: r.topicName(&t.Name, t.TopicId), Partition: p.PartitionIndex}
 		})
 		for _, p := range failed {
 			topicRow := rowOf(&resp.Topics, topic{Name: t.Name, TopicId: t.TopicId}, func(o topic) bool {
 				return o.Name == t.Name && o.TopicId == t.TopicId
 			})
-			row := add(&topicRow.Partitions)
+			row := addRow(&topicRow.Partitions)
 			row.PartitionIndex, row.ErrorCode = p.PartitionIndex, r.Code
 		}
 	}
@@ -283,53 +283,54 @@ func (r *Rejection) metadata(req *wire.MetadataRequest, resp *wire.MetadataRespo
 			failed[t.Name] = r.Fails(Target{Topic: t.Name})
 		}
 		for i := range resp.Topics {
-			if t := &resp.Topics[i]; failed[r.topic(t.Name, t.TopicId)] {
+			if t := &resp.Topics[i]; failed[r.topicName(t.Name, t.TopicId)] {
 				t.ErrorCode, t.Partitions = r.Code, nil
 			}
 		}
 		return
 	}
 
-	failed := take(r, &req.Topics, func(t wire.MetadataRequestTopic) Target { return Target{Topic: r.topic(t.Name, t.TopicId)} })
+	failed := takeFailing(r, &req.Topics, func(t wire.MetadataRequestTopic) Target { return Target{Topic: r.topicName(t.Name, t.TopicId)} })
 	if len(req.Topics) == 0 {
 		resp.Topics = nil // in version 0, the emptied request has returned all topics
 	}
 	for _, t := range failed {
-		row := add(&resp.Topics)
+		row := addRow(&resp.Topics)
 		row.Name, row.TopicId, row.ErrorCode = t.Name, t.TopicId, r.Code
 	}
 }
 
 func (r *Rejection) createTopics(req *wire.CreateTopicsRequest, resp *wire.CreateTopicsResponse) {
-	for _, t := range take(r, &req.Topics, func(t wire.CreateTopicsRequestCreatableTopic) Target { return Target{Topic: t.Name} }) {
-		row := add(&resp.Topics)
+	for _, t := range takeFailing(r, &req.Topics, func(t wire.CreateTopicsRequestCreatableTopic) Target { return Target{Topic: t.Name} }) {
+		row := addRow(&resp.Topics)
 		row.Name, row.ErrorCode, row.ErrorMessage = t.Name, r.Code, new(r.Code.Error())
 	}
 }
 
 func (r *Rejection) createPartitions(req *wire.CreatePartitionsRequest, resp *wire.CreatePartitionsResponse) {
-	for _, t := range take(r, &req.Topics, func(t wire.CreatePartitionsRequestCreatePartitionsTopic) Target { return Target{Topic: t.Name} }) {
-		row := add(&resp.Results)
+	type topic = wire.CreatePartitionsRequestCreatePartitionsTopic
+	for _, t := range takeFailing(r, &req.Topics, func(t topic) Target { return Target{Topic: t.Name} }) {
+		row := addRow(&resp.Results)
 		row.Name, row.ErrorCode, row.ErrorMessage = t.Name, r.Code, new(r.Code.Error())
 	}
 }
 
 func (r *Rejection) deleteTopics(req *wire.DeleteTopicsRequest, resp *wire.DeleteTopicsResponse) {
 	type topic = wire.DeleteTopicsRequestDeleteTopicState
-	failed := take(r, &req.Topics, func(t topic) Target { return Target{Topic: r.topic(t.Name, t.TopicId)} })
-	for _, name := range take(r, &req.TopicNames, func(name string) Target { return Target{Topic: name} }) {
+	failed := takeFailing(r, &req.Topics, func(t topic) Target { return Target{Topic: r.topicName(t.Name, t.TopicId)} })
+	for _, name := range takeFailing(r, &req.TopicNames, func(name string) Target { return Target{Topic: name} }) {
 		failed = append(failed, topic{Name: &name})
 	}
 	for _, t := range failed {
-		row := add(&resp.Responses)
+		row := addRow(&resp.Responses)
 		row.Name, row.TopicId, row.ErrorCode = t.Name, t.TopicId, r.Code
 	}
 }
 
 func (r *Rejection) describeConfigs(req *wire.DescribeConfigsRequest, resp *wire.DescribeConfigsResponse) {
 	type resource = wire.DescribeConfigsRequestDescribeConfigsResource
-	for _, c := range take(r, &req.Resources, func(c resource) Target { return configTarget(c.ResourceType, c.ResourceName) }) {
-		row := add(&resp.Results)
+	for _, c := range takeFailing(r, &req.Resources, func(c resource) Target { return configTarget(c.ResourceType, c.ResourceName) }) {
+		row := addRow(&resp.Results)
 		row.ResourceType, row.ResourceName = c.ResourceType, c.ResourceName
 		row.ErrorCode, row.ErrorMessage = r.Code, new(r.Code.Error())
 	}
@@ -337,30 +338,30 @@ func (r *Rejection) describeConfigs(req *wire.DescribeConfigsRequest, resp *wire
 
 func (r *Rejection) incrementalAlterConfigs(req *wire.IncrementalAlterConfigsRequest, resp *wire.IncrementalAlterConfigsResponse) {
 	type resource = wire.IncrementalAlterConfigsRequestAlterConfigsResource
-	for _, c := range take(r, &req.Resources, func(c resource) Target { return configTarget(c.ResourceType, c.ResourceName) }) {
-		row := add(&resp.Responses)
+	for _, c := range takeFailing(r, &req.Resources, func(c resource) Target { return configTarget(c.ResourceType, c.ResourceName) }) {
+		row := addRow(&resp.Responses)
 		row.ResourceType, row.ResourceName = c.ResourceType, c.ResourceName
 		row.ErrorCode, row.ErrorMessage = r.Code, new(r.Code.Error())
 	}
 }
 
 func (r *Rejection) describeGroups(req *wire.DescribeGroupsRequest, resp *wire.DescribeGroupsResponse) {
-	for _, id := range take(r, &req.Groups, groupTarget) {
-		row := add(&resp.Groups)
+	for _, id := range takeFailing(r, &req.Groups, groupTarget) {
+		row := addRow(&resp.Groups)
 		row.GroupId, row.ErrorCode = id, r.Code
 	}
 }
 
 func (r *Rejection) consumerGroupDescribe(req *wire.ConsumerGroupDescribeRequest, resp *wire.ConsumerGroupDescribeResponse) {
-	for _, id := range take(r, &req.GroupIds, groupTarget) {
-		row := add(&resp.Groups)
+	for _, id := range takeFailing(r, &req.GroupIds, groupTarget) {
+		row := addRow(&resp.Groups)
 		row.GroupId, row.ErrorCode = id, r.Code
 	}
 }
 
 func (r *Rejection) deleteGroups(req *wire.DeleteGroupsRequest, resp *wire.DeleteGroupsResponse) {
-	for _, id := range take(r, &req.GroupsNames, groupTarget) {
-		row := add(&resp.Results)
+	for _, id := range takeFailing(r, &req.GroupsNames, groupTarget) {
+		row := addRow(&resp.Results)
 		row.GroupId, row.ErrorCode = id, r.Code
 	}
 }
@@ -375,7 +376,7 @@ func (r *Rejection) findCoordinator(req *wire.FindCoordinatorRequest, resp *wire
 	if r.Version < 4 && r.Fails(target(req.Key)) {
 		resp.ErrorCode, resp.NodeId, resp.Port = r.Code, -1, -1
 	}
-	for _, key := range take(r, &req.CoordinatorKeys, target) {
+	for _, key := range takeFailing(r, &req.CoordinatorKeys, target) {
 		resp.Coordinators = append(resp.Coordinators, wire.FindCoordinatorResponseCoordinator{Key: key, NodeId: -1, Port: -1, ErrorCode: r.Code})
 	}
 }
@@ -391,27 +392,27 @@ func (r *Rejection) offsetFetch(req *wire.OffsetFetchRequest, resp *wire.OffsetF
 			resp.ErrorCode = r.Code
 		}
 		for _, t := range req.Topics {
-			topicRow := add(&resp.Topics)
+			topicRow := addRow(&resp.Topics)
 			topicRow.Name = t.Name
 			for _, p := range t.PartitionIndexes {
-				row := add(&topicRow.Partitions)
+				row := addRow(&topicRow.Partitions)
 				row.PartitionIndex, row.CommittedOffset, row.ErrorCode = p, -1, r.Code
 			}
 		}
 	}
 
-	for _, failed := range take(r, &req.Groups, func(failed wire.OffsetFetchRequestGroup) Target { return groupTarget(failed.GroupId) }) {
-		group := add(&resp.Groups)
+	for _, failed := range takeFailing(r, &req.Groups, func(g wire.OffsetFetchRequestGroup) Target { return groupTarget(g.GroupId) }) {
+		group := addRow(&resp.Groups)
 		group.GroupId = failed.GroupId
 		if !ofPartitions || len(failed.Topics) == 0 {
 			group.ErrorCode = r.Code
 			continue
 		}
 		for _, t := range failed.Topics {
-			topicRow := add(&group.Topics)
+			topicRow := addRow(&group.Topics)
 			topicRow.Name, topicRow.TopicId = t.Name, t.TopicId
 			for _, p := range t.PartitionIndexes {
-				row := add(&topicRow.Partitions)
+				row := addRow(&topicRow.Partitions)
 				row.PartitionIndex, row.CommittedOffset, row.ErrorCode = p, -1, r.Code
 			}
 		}

@@ -91,6 +91,7 @@ func parseAPI(name string) (wire.API, error) {
 	for api := range wire.APIs() {
 		switch {
 		case !sameName(api.Name, name):
+			continue
 		case api.Key == wire.APIKeySaslHandshake || api.Key == wire.APIKeySaslAuthenticate:
 			return api, fmt.Errorf("%s is not supported; use wrong credentials to test a failed login", api.Name)
 		case !api.Listeners.Has(wire.BrokerListener) || api.Key == wire.APIKeyWriteTxnMarkers || strings.Contains(api.Name, "ShareGroupState"):

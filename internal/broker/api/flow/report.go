@@ -26,7 +26,8 @@ type Viewer struct {
 // describe returns what the viewer may know about a counter's client, or false if nothing.
 func (v *Viewer) describe(k key) (adminapi.FlowClient, bool) {
 	client := k.client.Value()
-	described := adminapi.FlowClient{API: [...]string{adminapi.FlowProduce, adminapi.FlowFetch, adminapi.FlowShareFetch}[k.kind]}
+	apis := [...]string{Produce: adminapi.FlowProduce, Fetch: adminapi.FlowFetch, ShareFetch: adminapi.FlowShareFetch}
+	described := adminapi.FlowClient{API: apis[k.kind]}
 	if !v.AllUsers && client.user() != v.Client.user() {
 		described.Combined = adminapi.FlowHidden
 		return described, k.kind == Produce
@@ -84,10 +85,12 @@ func (t *Tracker) takeTurn(v *Viewer) (done func()) {
 // Topics serves adminapi.FlowTopicsOperation.
 func (t *Tracker) Topics(viewer *Viewer, query adminapi.FlowSearch, now time.Time) adminapi.FlowTopics {
 	defer t.takeTurn(viewer)()
-	nowMs, search := t.elapsedMs(now), strings.ToLower(query.Search)
+	nowMs := t.elapsedMs(now)
+	search := strings.ToLower(query.Search)
 	result := adminapi.FlowTopics{Bytes: map[string]int64{}}
 
-	unattributed := t.each(viewer, nowMs, func(string) bool { return true }, func(topic string, counter *Counter, client adminapi.FlowClient) {
+	anyTopic := func(string) bool { return true }
+	unattributed := t.each(viewer, nowMs, anyTopic, func(topic string, counter *Counter, client adminapi.FlowClient) {
 		result.Overflow = result.Overflow || client.Combined == adminapi.FlowOverflow
 		if client.Matches(search) {
 			result.Bytes[topic] += counter.advance(nowMs).bytes
@@ -112,10 +115,12 @@ func (t *Tracker) Clients(viewer *Viewer, query adminapi.FlowQuery, now time.Tim
 		producers bool
 	}
 
-	nowMs, sides := t.elapsedMs(now), map[side][]*candidate{}
+	nowMs := t.elapsedMs(now)
+	sides := map[side][]*candidate{}
 	wanted := func(topic string) bool { return slices.Contains(query.Topics, topic) }
 	unattributed := t.each(viewer, nowMs, wanted, func(topic string, counter *Counter, client adminapi.FlowClient) {
-		recent, s := counter.advance(nowMs), side{topic, counter.key.kind == Produce}
+		recent := counter.advance(nowMs)
+		s := side{topic: topic, producers: counter.key.kind == Produce}
 		sides[s] = append(sides[s], &candidate{counter: counter, Flow: adminapi.Flow{
 			FlowClient: client, Records: recent.records, Bytes: recent.bytes,
 			AgeMs: max(0, nowMs-counter.firstMs), IdleMs: max(0, nowMs-counter.lastMs.Load()), Lag: -1,
@@ -127,7 +132,8 @@ func (t *Tracker) Clients(viewer *Viewer, query adminapi.FlowQuery, now time.Tim
 	for s, all := range sides {
 		prioritize(all, strings.ToLower(query.Search))
 		// The limit is divided among the topics, and between their producers and consumers.
-		result.Topics[s.topic] = append(result.Topics[s.topic], viewer.list(all, adminapi.MaxFlows/2/len(query.Topics))...)
+		limit := adminapi.MaxFlows / 2 / len(query.Topics)
+		result.Topics[s.topic] = append(result.Topics[s.topic], viewer.list(all, limit)...)
 	}
 	return result
 }
@@ -136,8 +142,12 @@ func (t *Tracker) Clients(viewer *Viewer, query adminapi.FlowQuery, now time.Tim
 // A user's active clients are ordered by age instead of rate, so that the brokers tend to list the same ones.
 func prioritize(all []*candidate, search string) {
 	slices.SortFunc(all, func(a, b *candidate) int {
-		return cmp.Or(cmp.Compare(b.Combined, a.Combined), cmp.Compare(a.IdleMs/shortRetentionMs, b.IdleMs/shortRetentionMs),
-			cmp.Compare(b.AgeMs, a.AgeMs), cmp.Compare(a.ClientID, b.ClientID))
+		return cmp.Or(
+			cmp.Compare(b.Combined, a.Combined),                               // combined flows first
+			cmp.Compare(a.IdleMs/shortRetentionMs, b.IdleMs/shortRetentionMs), // the clients that are active compare equal
+			cmp.Compare(b.AgeMs, a.AgeMs),
+			cmp.Compare(a.ClientID, b.ClientID),
+		)
 	})
 
 	turns := map[user]int{}

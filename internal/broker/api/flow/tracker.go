@@ -129,8 +129,11 @@ const DefaultMemory = 32 << 20
 // NewTracker returns a tracker that uses at most memory bytes, plus three counters per topic.
 func NewTracker(memory int, now time.Time) *Tracker {
 	return &Tracker{
-		start: now, budgets: [...]budget{newBudget(memory / 4 * 3), newBudget(memory / 8)}, positions: newBudget(memory / 8),
-		full: map[user]bool{}, reporting: fair.NewSemaphore[user](1, 1),
+		start:     now,
+		budgets:   [...]budget{perClient: newBudget(memory / 4 * 3), perUser: newBudget(memory / 8)},
+		positions: newBudget(memory / 8),
+		full:      map[user]bool{},
+		reporting: fair.NewSemaphore[user](1, 1),
 	}
 }
 
@@ -172,7 +175,8 @@ func (t *Tracker) create(k key, nowMs int64) *Counter {
 func (t *Tracker) growPositions(counter *Counter, partitions int) []position {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	old, owner := counter.loadPositions(), counter.key.client.Value().user()
+	old := counter.loadPositions()
+	owner := counter.key.client.Value().user()
 	if len(old) >= partitions {
 		return old
 	}
@@ -259,14 +263,16 @@ func (s *Session) Begin(tracker *Tracker, c *Client, now time.Time) {
 
 // Counter lists the client as a user of a topic, and returns the most detailed counter that there is memory for.
 func (s *Session) Counter(kind Kind, topic wire.UUID) *Counter {
-	// A less detailed counter is not reused, so that the client gets its own as soon as there is memory.
-	if c := s.last; c != nil && c.key.topic == topic && c.key.kind == kind && c.key.detail == perClient && c.touch(s.nowMs) {
-		return c
+	// The last counter is reused only if it is the client's own, so that a client does not stay with a shared one once there is memory.
+	if last := s.last; last != nil && last.key.detail == perClient {
+		if last.key.topic == topic && last.key.kind == kind && last.touch(s.nowMs) {
+			return last
+		}
 	}
 
 	s.last = nil
 	for level := perClient; s.last == nil; level++ { // perTopic always succeeds
-		k := key{s.handles[level], topic, kind, level}
+		k := key{client: s.handles[level], topic: topic, kind: kind, detail: level}
 		s.last = s.tracker.find(k, s.nowMs)
 		if s.last != nil || s.nowMs < s.retryMs[level] {
 			continue
@@ -309,7 +315,8 @@ func (s *Session) Fetched(read *Read) {
 	}
 
 	pos := &positions[read.Partition]
-	recent := s.nowMs+positionAgeMs-pos.expiresMs.Load() < shortRetentionMs
+	updatedMs := pos.expiresMs.Load() - positionAgeMs
+	recent := s.nowMs-updatedMs < shortRetentionMs
 	if recent && pos.session.Load() != s.id && pos.offset.Load() < read.NextOffset {
 		return // of several consumers with one identity, the slowest determines the lag
 	}
@@ -323,7 +330,8 @@ func (s *Session) Fetched(read *Read) {
 // Wrote returns a function that reports whether the current client has written to a topic since a time, on any connection.
 // The function is safe for concurrent use, and may outlive the session.
 func (s *Session) Wrote(topic wire.UUID) func(since time.Time) bool {
-	t, k := s.tracker, key{s.handles[perClient], topic, Produce, perClient}
+	t := s.tracker
+	k := key{client: s.handles[perClient], topic: topic, kind: Produce, detail: perClient}
 	return func(since time.Time) bool {
 		c, ok := t.counters.Load(k)
 		return ok && c.(*Counter).lastMs.Load() >= t.elapsedMs(since)

@@ -89,7 +89,8 @@ func checkStructure(b []byte, message protoreflect.MessageDescriptor, depth int,
 		}
 
 		b = b[n:]
-		if n = protowire.ConsumeFieldValue(number, kind, b); n < 0 {
+		n = protowire.ConsumeFieldValue(number, kind, b)
+		if n < 0 {
 			return protowire.ParseError(n)
 		}
 		value := b[:n]
@@ -99,7 +100,8 @@ func checkStructure(b []byte, message protoreflect.MessageDescriptor, depth int,
 		if field == nil || (!field.IsList() && field.Message() == nil) {
 			continue // unknown fields are discarded, and single scalars are not elements
 		}
-		if *budget--; *budget < 0 || depth == 0 {
+		*budget--
+		if *budget < 0 || depth == 0 {
 			return errTooComplex
 		}
 
@@ -174,7 +176,9 @@ func (c *converter) add(metric, suffix string, kind pointKind, value float64, at
 		return // the Java client reports these for an average or a maximum without samples
 	}
 
-	if len(c.points) >= maxInstanceSeries || metric == "" || len(metric) > maxNameBytes || (suffix != "" && value < 0) {
+	invalidName := metric == "" || len(metric) > maxNameBytes
+	negativeCounter := suffix != "" && value < 0
+	if invalidName || negativeCounter || len(c.points) >= maxInstanceSeries {
 		c.dropped++
 		return
 	}

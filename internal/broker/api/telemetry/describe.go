@@ -16,7 +16,7 @@ import (
 func (m *Manager) usage() metrics.ClientTelemetryUsage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.store.expireIfDue(m.o.NowMs())
+	m.store.expireIfDue(m.opts.NowMs())
 	return metrics.ClientTelemetryUsage{Instances: len(m.store.instances), Series: m.store.series}
 }
 
@@ -24,7 +24,7 @@ func (m *Manager) usage() metrics.ClientTelemetryUsage {
 func (m *Manager) allSeries() []metrics.ClientSeries {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.store.expireIfDue(m.o.NowMs())
+	m.store.expireIfDue(m.opts.NowMs())
 
 	all := make([]metrics.ClientSeries, 0, m.store.series)
 	for _, inst := range m.store.instances {
@@ -42,7 +42,7 @@ func (m *Manager) Clients(query adminapi.TelemetryQuery) adminapi.TelemetryClien
 	var all []adminapi.TelemetryClient
 
 	m.mu.Lock()
-	m.store.expireIfDue(m.o.NowMs())
+	m.store.expireIfDue(m.opts.NowMs())
 	for _, inst := range m.store.instances {
 		if search == "" || slices.ContainsFunc(inst.labels, found) {
 			all = append(all, inst.describe())
@@ -78,9 +78,9 @@ func (m *Manager) Series(of adminapi.TelemetryInstance) adminapi.TelemetrySeries
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.store.expireIfDue(m.o.NowMs())
-	inst := m.store.instances[instanceKey{of.Principal, address, id}]
-	if inst == nil || err != nil {
+	m.store.expireIfDue(m.opts.NowMs())
+	inst := m.store.instances[instanceKey{principal: of.Principal, address: address, id: id}]
+	if err != nil || inst == nil {
 		return result
 	}
 

@@ -34,7 +34,7 @@ const maxConcurrentDecodes = 2
 
 // Manager handles the telemetry requests of one broker.
 type Manager struct {
-	o        Options
+	opts     Options
 	maxBytes int
 	decoding chan struct{} // semaphore
 
@@ -48,7 +48,7 @@ type Manager struct {
 // New returns a Manager and connects it to o.Metrics.
 func New(o Options) *Manager {
 	m := &Manager{
-		o: o, maxBytes: o.Config.Int("telemetry.max.bytes"), decoding: make(chan struct{}, maxConcurrentDecodes),
+		opts: o, maxBytes: o.Config.Int("telemetry.max.bytes"), decoding: make(chan struct{}, maxConcurrentDecodes),
 		subscriptions: map[string]*subscription{}, store: newStore(o.Config.Int("telemetry.max.series")),
 	}
 	o.Metrics.Usage.Set(m.usage)
@@ -59,10 +59,10 @@ func New(o Options) *Manager {
 // Advertised reports whether clients should be offered the telemetry APIs. By default they are not until a subscription exists,
 // because merely asking for subscriptions can make some Java clients send records to the wrong broker (KAFKA-20393).
 func (m *Manager) Advertised() bool {
-	for range m.o.Image().ConfigsOfType(metadata.ClientMetricsResource) {
+	for range m.opts.Image().ConfigsOfType(metadata.ClientMetricsResource) {
 		return true
 	}
-	return m.o.Config.Bool("telemetry.enable")
+	return m.opts.Config.Bool("telemetry.enable")
 }
 
 // Session is the telemetry state of a connection. The zero value is ready to use. Its requests must not overlap.
@@ -100,10 +100,14 @@ func (m *Manager) instance(sess *Session, client *Client, id wire.UUID, nowMs in
 		sess.id = m.lastSession
 	}
 
-	key := instanceKey{strings.ToValidUTF8(client.Principal.String(), "\uFFFD"), client.Address.Addr().Unmap().WithZone(""), id}
+	key := instanceKey{
+		principal: strings.ToValidUTF8(client.Principal.String(), "\uFFFD"),
+		address:   client.Address.Addr().Unmap().WithZone(""),
+		id:        id,
+	}
 	inst := m.store.instances[key]
 	switch {
-	case inst != nil:
+	case inst != nil: // it is in the store
 	case sess.current != nil && sess.current.key == key: // it is not in the store, so only its connection knows it
 		inst = sess.current
 	default:
@@ -119,7 +123,8 @@ func (m *Manager) instance(sess *Session, client *Client, id wire.UUID, nowMs in
 		m.store.dropUnrequested(inst)
 	}
 
-	sess.current, inst.session, inst.seenMs = inst, sess.id, nowMs
+	sess.current = inst
+	inst.session, inst.seenMs = sess.id, nowMs
 	m.store.touch(inst, client)
 	return inst
 }
@@ -151,18 +156,20 @@ func (m *Manager) GetSubscriptions(
 ) *wire.GetTelemetrySubscriptionsResponse {
 	id := req.ClientInstanceId
 	if id.IsZero() {
-		id = m.o.NewUUID()
+		id = m.opts.NewUUID()
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	nowMs := m.o.NowMs()
+	nowMs := m.opts.NowMs()
 	inst := m.instance(sess, client, id, nowMs)
 
+	intervalElapsed := nowMs-max(inst.lastGetMs, inst.lastPushMs) >= int64(inst.assignment.intervalMs)
+	mustRequestAgain := inst.lastError == wire.UnknownSubscriptionId || inst.lastError == wire.UnsupportedCompressionType
 	switch {
-	case nowMs-max(inst.lastGetMs, inst.lastPushMs) >= int64(inst.assignment.intervalMs):
+	case intervalElapsed:
 		inst.lastGetMs = nowMs
-	case inst.lastError != wire.UnknownSubscriptionId && inst.lastError != wire.UnsupportedCompressionType:
+	case !mustRequestAgain:
 		return &wire.GetTelemetrySubscriptionsResponse{ErrorCode: wire.ThrottlingQuotaExceeded}
 	}
 
@@ -182,9 +189,9 @@ func (m *Manager) GetSubscriptions(
 func (m *Manager) Push(sess *Session, client *Client, req *wire.PushTelemetryRequest) wire.ErrorCode {
 	code := m.push(sess, client, req)
 	if code == wire.None {
-		m.o.Metrics.Pushes.Inc()
+		m.opts.Metrics.Pushes.Inc()
 	} else {
-		m.o.Metrics.Rejected.Inc()
+		m.opts.Metrics.Rejected.Inc()
 	}
 	return code
 }
@@ -195,9 +202,10 @@ func (m *Manager) push(sess *Session, client *Client, req *wire.PushTelemetryReq
 	}
 
 	m.mu.Lock()
-	nowMs := m.o.NowMs()
+	nowMs := m.opts.NowMs()
 	inst := m.instance(sess, client, req.ClientInstanceId, nowMs)
-	code, assigned := m.admitPush(inst, req, nowMs), inst.assignment
+	code := m.admitPush(inst, req, nowMs)
+	assigned := inst.assignment // copied for decoding, which runs without the mutex
 	inst.lastError = code
 	if code == wire.None { // a rejected terminating push may be retried (KAFKA-20898)
 		inst.terminating = req.Terminating
@@ -211,7 +219,8 @@ func (m *Manager) push(sess *Session, client *Client, req *wire.PushTelemetryReq
 	defer func() { <-m.decoding }()
 	points, dropped, err := decode(batch.Codec(req.CompressionType), req.Metrics, m.maxBytes, assigned.requests)
 	if err != nil {
-		m.o.Log.Debug("Rejected client telemetry", "principal", client.Principal.String(), "clientInstanceId", inst.key.id.String(), "err", err)
+		m.opts.Log.Debug("Rejected client telemetry",
+			"principal", client.Principal.String(), "clientInstanceId", inst.key.id.String(), "err", err)
 		if e, ok := errors.AsType[*batch.Error](err); ok && e.OverLimit {
 			return wire.TelemetryTooLarge // unlike INVALID_RECORD, this does not stop the client's pushes (KAFKA-21076)
 		}
@@ -222,7 +231,7 @@ func (m *Manager) push(sess *Session, client *Client, req *wire.PushTelemetryReq
 	defer m.mu.Unlock()
 	dropped += m.store.update(inst, points, nowMs)
 	inst.pushedMs, inst.dropped, inst.terminated = nowMs, dropped, req.Terminating
-	m.o.Metrics.Dropped.Add(int64(dropped))
+	m.opts.Metrics.Dropped.Add(int64(dropped))
 	return wire.None
 }
 
@@ -234,7 +243,8 @@ func (m *Manager) admitPush(inst *instance, req *wire.PushTelemetryRequest, nowM
 	}
 
 	// The first push after GetTelemetrySubscriptions may be early, because clients add jitter to it.
-	if inst.lastGetMs > inst.lastPushMs || nowMs-inst.lastPushMs >= int64(inst.assignment.intervalMs) {
+	firstPush := inst.lastGetMs > inst.lastPushMs
+	if firstPush || nowMs-inst.lastPushMs >= int64(inst.assignment.intervalMs) {
 		inst.lastPushMs = nowMs
 	} else if !req.Terminating {
 		return wire.ThrottlingQuotaExceeded

@@ -115,12 +115,16 @@ func (s *store) touch(inst *instance, client *Client) {
 	if !s.reserve(owner, 2*inst.units("")) {
 		return
 	}
-	inst.account, inst.element, inst.series = owner, owner.instances.PushBack(inst), map[string]*series{}
-	s.accounts[name], s.instances[inst.key] = owner, inst
+
+	inst.account = owner
+	inst.element = owner.instances.PushBack(inst)
+	inst.series = map[string]*series{}
+	s.accounts[name] = owner
+	s.instances[inst.key] = inst
 }
 
 // reserve charges units to an account. If the store is full, it evicts instances of the largest account, provided that it
-// is larger than a would be, or else disconnected instances of a itself.
+// is larger than owner would be, or else disconnected instances of owner itself.
 func (s *store) reserve(owner *account, units int) bool {
 	for s.units+units > s.limit {
 		victim := owner
@@ -171,7 +175,7 @@ func (s *store) removeSeries(inst *instance, key string) {
 // disconnected removes an instance whose connection has closed if it has no series, and otherwise makes it the first to be evicted.
 func (s *store) disconnected(inst *instance) {
 	switch {
-	case inst.account == nil:
+	case inst.account == nil: // it is not in the store
 	case len(inst.series) == 0:
 		s.remove(inst)
 	default:
@@ -213,12 +217,14 @@ func (s *store) update(inst *instance, points []point, nowMs int64) (dropped int
 	for _, p := range points {
 		stored := inst.series[p.key]
 		if stored == nil {
-			if full = full || len(inst.series) >= maxInstanceSeries || !s.reserve(inst.account, inst.units(p.key)); full {
+			full = full || len(inst.series) >= maxInstanceSeries || !s.reserve(inst.account, inst.units(p.key))
+			if full {
 				dropped++
 				continue
 			}
 			stored = &series{point: p}
-			stored.value, inst.series[p.key] = 0, stored
+			stored.value = 0 // otherwise, the first delta would be counted twice
+			inst.series[p.key] = stored
 			s.series++
 		}
 

@@ -94,7 +94,7 @@ func (m *Manager) parseSubscription(name string, configs map[string]string) *sub
 		selector, expr, ok := config.SplitClientMatch(entry)
 		re, err := pattern.Compile("^(?:" + expr + ")$")
 		if !ok || err != nil {
-			m.o.Log.Warn("Client metrics subscription has an unsupported match pattern and applies to no client",
+			m.opts.Log.Warn("Client metrics subscription has an unsupported match pattern and applies to no client",
 				"subscription", name, "selector", selector, "err", err)
 			sub.invalid = true
 		}
@@ -117,7 +117,8 @@ func (s *subscription) matches(c *Client, instanceID wire.UUID) bool {
 
 // refreshSubscriptions reads the subscriptions from the metadata, and increments m.version if any has changed.
 func (m *Manager) refreshSubscriptions() {
-	image, count := m.o.Image(), 0
+	image := m.opts.Image()
+	count := 0
 	for name, configs := range image.ConfigsOfType(metadata.ClientMetricsResource) {
 		count++
 		if old := m.subscriptions[name]; old == nil || !maps.Equal(old.configs, configs) {
@@ -160,7 +161,8 @@ func (m *Manager) assign(c *Client, instanceID wire.UUID) assignment {
 	assigned.prefixes = slices.Compact(assigned.prefixes)
 
 	content := binary.BigEndian.AppendUint32(instanceID[:], uint32(assigned.intervalMs))
-	assigned.id = int32(crc32.ChecksumIEEE(append(content, strings.Join(assigned.prefixes, ",")...)))
+	content = append(content, strings.Join(assigned.prefixes, ",")...)
+	assigned.id = int32(crc32.ChecksumIEEE(content))
 	return assigned
 }
 

@@ -6,8 +6,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestRunsMerge compares runs with a table of single records.
-func TestRunsMerge(t *testing.T) {
+// TestStateBatchesMerge compares state batches with a table of single records.
+func TestStateBatchesMerge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var rs stateBatches
 		records := map[int64]stateBatch{}

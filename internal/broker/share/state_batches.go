@@ -19,47 +19,48 @@ func (r *stateBatch) outranks(o *stateBatch) bool {
 	return cmp.Or(cmp.Compare(r.count, o.count), cmp.Compare(r.state, o.state)) > 0
 }
 
-// stateBatches is a sorted list of non-overlapping runs in which adjacent runs differ.
+// stateBatches is a sorted list of non-overlapping batches in which adjacent ones differ.
 type stateBatches []stateBatch
 
-// push appends a run that starts after the last one, merging the two if possible. It takes the state and count from like, and ignores
+// push appends a batch that starts after the last one, merging the two if possible. It takes the state and count from like, and ignores
 // an empty range.
-func (rs stateBatches) push(first, last int64, like *stateBatch) stateBatches {
+func (list stateBatches) push(first, last int64, like *stateBatch) stateBatches {
 	if first > last {
-		return rs
+		return list
 	}
-	if n := len(rs); n > 0 && rs[n-1].last == first-1 && rs[n-1].state == like.state && rs[n-1].count == like.count {
-		rs[n-1].last = last
-		return rs
+	if n := len(list); n > 0 && list[n-1].last == first-1 && list[n-1].state == like.state && list[n-1].count == like.count {
+		list[n-1].last = last
+		return list
 	}
-	return append(rs, stateBatch{first, last, like.state, like.count})
+	return append(list, stateBatch{first: first, last: last, state: like.state, count: like.count})
 }
 
-// merge adds a run that may overlap existing ones. It modifies rs in place.
-func (rs stateBatches) merge(added stateBatch) stateBatches {
+// merge adds a batch that may overlap existing ones. It modifies list in place.
+func (list stateBatches) merge(added stateBatch) stateBatches {
 	added.first, added.last = max(added.first, 0), min(added.last, math.MaxInt64-1) // clamp to valid offsets, so that last+1 cannot overflow
 	if added.first > added.last {
-		return rs
+		return list
 	}
 
-	// Replace all runs that overlap or are adjacent to the new one.
-	from, _ := slices.BinarySearchFunc(rs, added.first, func(x stateBatch, first int64) int {
+	// Replace all batches that overlap or are adjacent to the new one.
+	from, _ := slices.BinarySearchFunc(list, added.first, func(x stateBatch, first int64) int {
 		if x.last < first-1 {
 			return -1
 		}
 		return 1
 	})
 	to := from
-	for to < len(rs) && rs[to].first-1 <= added.last {
+	for to < len(list) && list[to].first-1 <= added.last {
 		to++
 	}
 	if from == to {
-		return slices.Insert(rs, from, added)
+		return slices.Insert(list, from, added)
 	}
 
-	parts, next := make(stateBatches, 0, to-from+2), added.first // next offset of added to place
-	for i := range rs[from:to] {
-		old := &rs[from+i]
+	parts := make(stateBatches, 0, to-from+2)
+	next := added.first // next offset of added to place
+	for i := range list[from:to] {
+		old := &list[from+i]
 		// First come the part of old before added, and the part of added before old. Either may be empty.
 		parts = parts.push(old.first, min(old.last, added.first-1), old)
 		parts = parts.push(next, min(old.first-1, added.last), &added)
@@ -81,18 +82,18 @@ func (rs stateBatches) merge(added stateBatch) stateBatches {
 	}
 
 	parts = parts.push(next, added.last, &added)
-	return slices.Replace(rs, from, to, parts...)
+	return slices.Replace(list, from, to, parts...)
 }
 
-// from drops the offsets below start. A negative start drops nothing. It modifies rs in place.
-func (rs stateBatches) from(start int64) stateBatches {
+// from drops the offsets below start. A negative start drops nothing. It modifies list in place.
+func (list stateBatches) from(start int64) stateBatches {
 	n := 0
-	for n < len(rs) && rs[n].last < start {
+	for n < len(list) && list[n].last < start {
 		n++
 	}
-	rs = slices.Delete(rs, 0, n)
-	if len(rs) > 0 {
-		rs[0].first = max(rs[0].first, start)
+	list = slices.Delete(list, 0, n)
+	if len(list) > 0 {
+		list[0].first = max(list[0].first, start)
 	}
-	return rs
+	return list
 }
