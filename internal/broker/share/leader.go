@@ -83,7 +83,8 @@ func (c *GroupConfig) policy() policy {
 // LeaderOptions configures a Leader.
 type LeaderOptions struct {
 	Runtime *shard.Runtime // provides the clock and goroutines
-	// Find returns a local partition, or the error to report to the client.
+	// Find returns a local partition, or the error to report to the client. Fetch and Acknowledge authorize only the partitions that
+	// it finds, so their caller must hide its errors from unauthorized clients.
 	Find   func(topic wire.UUID, partition int32) (Source, error)
 	States StateStore
 	Group  func(id string) GroupConfig

@@ -107,7 +107,8 @@ func (p *partition) request(stateEpoch int32, start int64, changed []offsetRange
 // store retries a write until its outcome is known. After an error the partition must be closed; instead of rolling
 // back, the next session reloads the state.
 func (p *partition) store(req *wire.WriteShareGroupStateRequest) error {
-	// The loop needs no backoff, because the Persister has already retried before it reports an unavailable coordinator.
+	// The loop has no backoff, because the Persister retries before it reports an unavailable coordinator. A closed Persister does not,
+	// but Leader.Close then ends the loop.
 	for {
 		resp := p.leader.opts.States.Write(req)
 		code := wire.CoordinatorNotAvailable

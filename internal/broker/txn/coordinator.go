@@ -34,8 +34,9 @@ type Config struct {
 // the outcome of the request is unknown. They are called concurrently, and a call must not wait for calls for other
 // lanes or transactional IDs.
 type Sender interface {
-	// WriteTxnMarkers sends markers to a partition leader. Each lane (0 to 4) has one request in flight at a time. Once
-	// a request has received a response, no earlier request on its lane may take effect.
+	// WriteTxnMarkers sends markers to a partition leader. The Coordinator uses lanes 0 to stalledLane, and Orphans the next one.
+	// Each lane of a broker has one request in flight at a time. Once a request has received a response, no earlier request on its lane
+	// may take effect.
 	WriteTxnMarkers(broker, lane int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error)
 	// AddPartitionsToTxn sends a request to a coordinator on behalf of a partition leader.
 	AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTxnRequest) (*wire.AddPartitionsToTxnResponse, error)

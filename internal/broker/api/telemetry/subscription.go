@@ -144,7 +144,8 @@ type assignment struct {
 	intervalMs int32
 }
 
-// assign combines the subscriptions that match a client instance: it gets all their metrics, at the shortest of their intervals.
+// assign combines the subscriptions that match a client instance: it gets all their metrics, at the shortest of their intervals and
+// the default one.
 func (m *Manager) assign(c *Client, instanceID wire.UUID) assignment {
 	assigned := assignment{intervalMs: defaultIntervalMs}
 	for _, s := range m.subscriptions {
