@@ -27,6 +27,7 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 	resp.AcquisitionLockTimeoutMs = lockMs
 	var hints []int32
 	for _, result := range results {
+		result.Err = a.authorizeShareError(c, result.Topic, result.Err)
 		row := wire.ShareAcknowledgeResponsePartitionData{
 			PartitionIndex: result.Number,
 			ErrorCode:      errorCode(result.Err),

@@ -92,6 +92,8 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, fetched *sh
 	slices.SortStableFunc(fetched.Parts, func(x, y share.FetchedPart) int { return bytes.Compare(x.Topic[:], y.Topic[:]) })
 	for i := range fetched.Parts {
 		part := &fetched.Parts[i]
+		part.Err = a.authorizeShareError(c, part.Topic, part.Err)
+		part.ResultErr = a.authorizeShareError(c, part.Topic, part.ResultErr)
 		row := wire.ShareFetchResponsePartitionData{
 			PartitionIndex:          part.Number,
 			ErrorCode:               errorCode(part.Err),
@@ -137,6 +139,18 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, fetched *sh
 			NodeId: e.id, Host: e.host, Port: e.port, Rack: e.rack,
 		})
 	}
+}
+
+// authorizeShareError replaces the error of a partition if the client may not read its topic. share.Leader authorizes only the
+// partitions on this broker, and the errors for others would reveal whether they exist and who leads them.
+func (a *API) authorizeShareError(c *Call, topic wire.UUID, err error) error {
+	if err == nil || err == wire.TopicAuthorizationFailed {
+		return err
+	}
+	if t := c.Image.TopicByID(topic); t != nil && !a.checkTopicAccess(c, auth.Read, t.Name) {
+		return wire.TopicAuthorizationFailed
+	}
+	return err
 }
 
 // leaderHint returns the partition's current state as a leader hint. It returns nil unless one of the codes indicates a
