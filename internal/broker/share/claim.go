@@ -195,6 +195,7 @@ func (f *fetchState) take(claimed *claim) bool {
 
 		out := f.out.part(p.key.topic, p.key.number)
 		out.Records, out.Acquired, out.source = claimed.records, acquisition.acquired, p.source
+		out.Err = nil // an earlier poll may have failed, and clients ignore records that come with an error
 		f.confirmations = append(f.confirmations, p.confirm(f.since))
 		f.records -= acquisition.taken
 		f.bytes -= claimed.records.Len()

@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 	"github.com/brolga-io/brolga/internal/model/batch"
 	"github.com/brolga-io/brolga/internal/model/health"
+	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
 // produceAt appends a batch with one record for each timestamp, given relative to the current time.
@@ -364,5 +365,23 @@ func TestStatusEstimatesDueRecordsWithoutFetches(t *testing.T) {
 		w.expectProblems(forever)
 		w.expectProblems(time.Hour)
 		w.expectProblems(time.Minute, health.QueueRetentionShort)
+	})
+}
+
+// Clients ignore the records of a partition that has an error, so each such response would use up a delivery attempt.
+func TestRecordsReplaceAnErrorFromEarlierInTheWait(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
+		c := w.consumer("a")
+		c.wait = time.Second
+		w.expect(c.poll(), "")
+		w.deleted = true
+		w.expect(c.poll(), "error "+wire.UnknownTopicId.Error())
+
+		got := make(chan string)
+		go func() { got <- c.poll() }() // the repeated error does not end the wait
+		synctest.Wait()
+		w.deleted = false
+		w.produce(1)
+		w.expect(<-got, "0-0:1 ")
 	})
 }
