@@ -22,11 +22,12 @@ type attempt struct {
 	ctx    context.Context
 	job    *job
 	config Config
-	last   bool
+	last   bool // the job has no attempt left, so this one continues after a failure and saves what it can
 	id     attemptID
+
 	// began is the metadata at the start, and image that of the descriptor.
 	began, image *metadata.Image
-	timeMs       int64
+	timeMs       int64          // the time of the checkpoint, or of the start until there is one
 	brokers      []*participant // sorted by ID
 	// exact has the partitions that are saved up to a valid checkpoint.
 	exact map[metadata.RemoteLogKey]entry
@@ -35,12 +36,12 @@ type attempt struct {
 // participant is a broker in an attempt. During a step, only that broker's goroutine uses it.
 type participant struct {
 	id       int32
-	err      error // excludes the broker from further steps
-	idle     bool  // it led no partition at the start, so its failure matters only if plan misses a mark
-	request  []entry
-	response *message
-	marks    map[metadata.RemoteLogKey]entry
-	counted  wire.BackupProgress // what the job's status includes
+	err      error                           // excludes the broker from further steps
+	idle     bool                            // it led no partition at the start, so its failure matters only if plan misses a mark
+	request  []entry                         // the entries to send in the next step
+	response *message                        // the response to the last step, or nil if the broker has failed
+	marks    map[metadata.RemoteLogKey]entry // what the broker has recorded at the checkpoint; nil unless it has responded to opResume
+	counted  wire.BackupProgress             // what the job's status includes
 }
 
 // storeProbe stores the object by which brokers recognize that they share the coordinator's store.
@@ -51,9 +52,12 @@ func (a *attempt) storeProbe() error {
 		return err
 	}
 	a.id = attemptID{
-		StorageID: from.storageID, Probe: remotelog.Object{ID: id, Generation: from.generation}, Coordinator: a.m.o.BrokerID,
-		Offset: a.began.EndOffset(),
+		StorageID:   from.storageID,
+		Probe:       remotelog.Object{ID: id, Generation: from.generation},
+		Coordinator: a.m.o.BrokerID,
+		Offset:      a.began.EndOffset(),
 	}
+
 	if from.unsaved {
 		// Uploads of earlier attempts are reused only if the store has not been replaced since.
 		if err := a.m.findProbe(a.ctx, a.job.probe); err != nil {
@@ -63,6 +67,7 @@ func (a *attempt) storeProbe() error {
 			return err
 		}
 	}
+
 	if err := a.m.storage.Store().Put(a.ctx, a.id.Probe.Name(a.id.StorageID), id[:]); err != nil {
 		return fmt.Errorf("failed to write to the store: %w", err)
 	}
@@ -91,6 +96,7 @@ func (a *attempt) call(broker int32, operation string, entries []entry) (*messag
 	} else if resp, err = a.m.o.Send(broker, req); err != nil {
 		return nil, err
 	}
+
 	switch {
 	case resp.ErrorCode != wire.None && resp.ErrorMessage != nil:
 		return nil, errors.New(*resp.ErrorMessage)
@@ -100,21 +106,24 @@ func (a *attempt) call(broker int32, operation string, entries []entry) (*messag
 	return decodeMessage(resp.Body)
 }
 
-// step runs an operation on all brokers that have not failed, concurrently, and waits for the uploads that it starts. It returns
-// the first failure of any step so far.
+// step runs an operation on all brokers that have not failed, concurrently, and waits for the uploads that it starts. It returns an error
+// if a broker that is not idle has failed in this step or an earlier one.
 func (a *attempt) step(operation string) error {
+	// Failures are kept in the participants, because a returned error would keep Parallel from calling the remaining brokers.
 	_ = a.m.o.Sched.Parallel(len(a.brokers), len(a.brokers), func(i int) error {
 		b := a.brokers[i]
 		b.response = nil
 		if b.err != nil {
 			return nil
 		}
+
 		response, err := a.call(b.id, operation, b.request)
 		for err == nil && (operation == opBegin || operation == opUpload) && !a.count(b, response.progress) {
 			if err = a.ctx.Err(); err == nil {
 				response, err = a.call(b.id, opPoll, nil)
 			}
 		}
+
 		b.request = nil
 		if err != nil {
 			b.err = fmt.Errorf("broker %d: %w", b.id, err)
@@ -123,6 +132,7 @@ func (a *attempt) step(operation string) error {
 		}
 		return nil
 	})
+
 	for _, b := range a.brokers {
 		if b.err != nil && !b.idle {
 			return b.err
@@ -149,7 +159,7 @@ func (a *attempt) broker(id int32) *participant {
 	return nil
 }
 
-// eachPartition calls fn for all partitions of a.image.
+// eachPartition calls fn for all partitions of a.image. excluded is set if backup.exclude.topics applies to the topic.
 func (a *attempt) eachPartition(fn func(t *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool)) {
 	for t := range a.image.Topics() {
 		excluded := a.config.excludes(t.Name)
@@ -175,11 +185,13 @@ func (a *attempt) run() error {
 		failure = cmp.Or(failure, err, a.ctx.Err())
 		return (failure != nil && !a.last) || a.ctx.Err() != nil
 	}
+
 	if err := a.uploadBacklog(); errors.Is(err, errMoreBacklog) {
 		return err
 	} else if stop(err) {
 		return failure
 	}
+
 	a.setPhase("checkpoint")
 	if stop(a.step(opPrepare)) {
 		return failure
@@ -188,19 +200,23 @@ func (a *attempt) run() error {
 	if stop(err) {
 		return failure
 	}
+
 	// An election during the pause may be unknown to every broker that took part.
 	image, err := a.m.commit(a.ctx, controller.SyncStorage, struct{}{})
 	if err != nil {
 		return cmp.Or(failure, err)
 	}
 	a.image = image
+
 	a.warnOfStalledPartitions()
 	if stop(a.plan()) {
 		return failure
 	}
+
 	a.setPhase("uploading")
-	stop(a.upload())
+	stop(a.upload()) // only records the error, because no step is left
 	if !consistent {
+		// Only the last attempt gets here. Its offsets may not belong to one instant, so no partition counts as complete.
 		a.exact = nil
 	}
 	return failure
@@ -216,6 +232,7 @@ func (a *attempt) warnOfStalledPartitions() {
 			stalled++
 		}
 	})
+
 	if stalled > 0 {
 		warning = fmt.Sprintf("The ISR is below min.insync.replicas in %s, including %s. The backup lacks any records that producers "+
 			"with acks=0 or acks=1 have written there since. Bring the replicas back in sync, and take another backup.",
@@ -230,14 +247,16 @@ func (a *attempt) uploadBacklog() error {
 		s := &a.job.status
 		s.Phase, s.Partitions, s.PartitionsDone = "uploading the backlog", a.image.PartitionCount(), 0
 	})
+
 	backlog := map[int32][]entry{}
 	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool) {
 		entries := backlog[p.Leader]
 		if !excluded {
 			entries = append(entries, a.previous(key))
 		}
-		backlog[p.Leader] = entries
+		backlog[p.Leader] = entries // a broker that leads only excluded partitions gets a key too, because their offsets are needed
 	})
+
 	for b := range a.image.Brokers() {
 		// Any running broker may lead a partition by the time of the checkpoint.
 		if entries, leads := backlog[b.ID]; leads || !b.Fenced {
@@ -245,10 +264,12 @@ func (a *attempt) uploadBacklog() error {
 		}
 	}
 	slices.SortFunc(a.brokers, func(a, b *participant) int { return cmp.Compare(a.id, b.id) })
+
 	err := a.step(opBegin)
 	for _, b := range a.brokers {
 		if b.response != nil {
 			a.keep(b.response.entries)
+			// errMoreBacklog does not count as a failed attempt, so it requires progress. Otherwise the job might never end.
 			if b.response.progress.More && len(b.response.entries) > 0 {
 				err = errMoreBacklog
 			}
@@ -257,7 +278,7 @@ func (a *attempt) uploadBacklog() error {
 	return err
 }
 
-// keep adds uploads to the job's baseline.
+// keep adds uploads to the job's baseline, so that later steps and attempts extend them.
 func (a *attempt) keep(entries []entry) {
 	from := &a.job.from
 	for _, e := range entries {
@@ -271,6 +292,7 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 	a.timeMs = a.m.nowMs()
 	_ = a.step(opPause) // the next step returns the same error, and must run for the brokers that have paused
 	err, consistent = a.step(opResume), true
+
 	var longest int64
 	for _, b := range a.brokers {
 		if b.response == nil {
@@ -280,12 +302,14 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 		for _, e := range b.response.entries {
 			b.marks[e.Key] = e
 		}
+
 		longest = max(longest, b.response.progress.PauseMicros)
 		if !b.response.progress.Paused {
 			consistent = false
 			err = cmp.Or(err, fmt.Errorf("broker %d: the checkpoint took longer than %v; a broker or the network is overloaded", b.id, PauseLimit))
 		}
 	}
+
 	a.m.update(func() { a.job.status.PauseMicros = longest })
 	return consistent, err
 }
@@ -300,15 +324,17 @@ func (a *attempt) plan() (first error) {
 		if b != nil {
 			mark, marked = b.marks[key]
 		}
+
 		switch {
 		case marked && mark.Epoch == p.LeaderEpoch && excluded:
-			a.exact[key] = entry{Key: key, Log: emptyLog(mark.Log.EndOffset)}
+			a.exact[key] = entry{Key: key, Log: emptyLog(mark.Log.EndOffset)} // only its end offset is saved
 		case marked && mark.Epoch == p.LeaderEpoch:
 			b.request = append(b.request, a.previous(key))
 		case !marked && b != nil && b.marks != nil && a.isNew(key, p):
-			a.exact[key] = entry{Key: key, Log: emptyLog(0), RewrittenMs: a.timeMs}
+			a.exact[key] = entry{Key: key, Log: emptyLog(0), RewrittenMs: a.timeMs} // it had no records yet
 		case p.Leader == metadata.NoLeader && excluded:
-			a.exact[key] = entry{Key: key, Log: emptyLog(a.previous(key).Log.EndOffset)}
+			a.exact[key] = entry{Key: key, Log: emptyLog(a.previous(key).Log.EndOffset)} // its last known end offset will do
+		// The remaining cases are partitions without a valid mark.
 		case first != nil:
 		case p.Leader == metadata.NoLeader:
 			first = fmt.Errorf("partition %s-%d has no leader", t.Name, key.Partition)
@@ -316,6 +342,7 @@ func (a *attempt) plan() (first error) {
 			first = fmt.Errorf("broker %d was not serving partition %s-%d during the checkpoint", p.Leader, t.Name, key.Partition)
 		}
 	})
+
 	a.m.update(func() { a.job.status.Partitions, a.job.status.PartitionsDone = a.image.PartitionCount(), len(a.exact) })
 	return first
 }
@@ -335,6 +362,7 @@ func (a *attempt) upload() error {
 	for i, b := range a.brokers {
 		requested[i] = b.request
 	}
+
 	_ = a.step(opUpload) // a failure matters only if it leaves a partition short of the checkpoint
 	for _, b := range a.brokers {
 		if b.response == nil {
@@ -347,12 +375,14 @@ func (a *attempt) upload() error {
 			}
 		}
 	}
+
 	if err := a.dropDeletedTopics(); err != nil {
 		return err
 	}
+
 	for i, b := range a.brokers {
 		switch {
-		case !slices.ContainsFunc(requested[i], func(e entry) bool { return a.lacks(e.Key) }):
+		case !slices.ContainsFunc(requested[i], func(e entry) bool { return a.lacks(e.Key) }): // the broker has uploaded all that is still needed
 		case b.err != nil:
 			return b.err
 		default:
@@ -373,10 +403,12 @@ func (a *attempt) dropDeletedTopics() error {
 	if len(a.exact) == a.image.PartitionCount() {
 		return nil
 	}
+
 	now, err := a.m.commit(a.ctx, controller.SyncStorage, struct{}{}) // a leader may have learned of a deletion first
 	if err != nil {
 		return err
 	}
+
 	var removals []wire.Record
 	for t := range a.image.Topics() {
 		for number := range t.Partitions() {
@@ -387,11 +419,13 @@ func (a *attempt) dropDeletedTopics() error {
 			}
 		}
 	}
+
 	image, _, err := a.image.Apply(removals, a.image.EndOffset(), a.image.Epoch())
 	if err != nil {
 		return err
 	}
 	a.image = image
+
 	a.m.update(func() {
 		s := &a.job.status
 		s.Partitions = image.PartitionCount()
@@ -422,16 +456,20 @@ func (a *attempt) describe(complete bool) (*catalog.Descriptor, error) {
 	from := &a.job.from
 	d := &catalog.Descriptor{StorageID: from.storageID, ClusterID: a.m.o.ClusterID, Image: a.image, Defaults: a.config.Defaults}
 	d.Generation, d.TimeMs, d.Complete = from.generation, a.timeMs, complete
+
+	// Backups of one generation are ordered by time, and the next one extends the last. This one must therefore sort after its base.
 	if ahead := from.backup.TimeMs - d.TimeMs; ahead >= 0 && ahead < maxClockSkew.Milliseconds() {
 		d.TimeMs += ahead + 1
 	}
 	if complete {
 		d.Name = a.job.name // otherwise the command can be run again
 	}
+
 	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, _ *metadata.Partition, excluded bool) {
 		e, exact := a.exact[key]
 		if !exact {
 			e = a.previous(key)
+			// The manifest pointer of a tiered or restored partition may reach further than the previous backup.
 			if remote, ok := a.image.RemoteLog(key.TopicID, key.Partition); ok && remote.EndOffset >= e.Log.EndOffset {
 				e.Log = remote
 			}
@@ -439,11 +477,12 @@ func (a *attempt) describe(complete bool) (*catalog.Descriptor, error) {
 				e.Log = emptyLog(e.Log.EndOffset)
 			}
 		}
-		e.Log.Version = 0
+		e.Log.Version = 0 // a descriptor does not store the versions of pointers
 		d.Partitions = append(d.Partitions,
 			catalog.Partition{Key: key, Log: e.Log, Incomplete: !exact, Excluded: excluded, RewrittenMs: e.RewrittenMs})
 	})
 	slices.SortFunc(d.Partitions, func(a, b catalog.Partition) int { return catalog.CompareKeys(a.Key, b.Key) })
+
 	var err error
 	if d.ID, err = a.m.storage.NewID(); err != nil {
 		return nil, err

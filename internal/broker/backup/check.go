@@ -29,9 +29,10 @@ const (
 type pacedStore struct {
 	objstore.Store
 	sched sched.Scheduler
-	spent int
+	spent int // the requests since the last pause
 }
 
+// pace counts requests, and sleeps for a second each time that they exceed checkRequests.
 func (s *pacedStore) pace(ctx context.Context, requests int) {
 	for s.spent += requests; s.spent > checkRequests; s.spent -= checkRequests {
 		s.sched.Sleep(ctx, time.Second)
@@ -63,6 +64,7 @@ func (m *Manager) scheduleCheckLocked(ctx context.Context) time.Duration {
 	if now.Before(m.checkAt) {
 		return m.checkAt.Sub(now)
 	}
+
 	if !m.checking {
 		m.checking = true
 		m.checkAt = now.Add(m.config.CollectInterval)
@@ -72,13 +74,16 @@ func (m *Manager) scheduleCheckLocked(ctx context.Context) time.Duration {
 	return m.config.CollectInterval
 }
 
+// checkPeriodically checks all backups of an image at a limited rate. It clears m.checking when it is done.
 func (m *Manager) checkPeriodically(ctx context.Context, image *metadata.Image) {
 	store := &pacedStore{Store: m.storage.Store(), sched: m.o.Sched}
+	// A pacedStore allows only one worker.
 	c, requests := m.newChecker(ctx, store, 1), m.checkCount.Load()
 	c.outdated = func() bool { return m.checkCount.Load() != requests }
 	if _, err := c.run(image, image.Backups()); err != nil && ctx.Err() == nil {
 		m.o.Log.Warn("The periodic check of the backups failed and will be repeated", "err", err)
 	}
+
 	m.update(func() {
 		m.checking = false
 		m.wakeLocked()
@@ -102,21 +107,25 @@ func (m *Manager) Check(q adminapi.CheckBackups) (result adminapi.CheckedBackups
 	if err != nil {
 		return result, err
 	}
+
 	for _, name := range q.Suspects {
 		if _, ok := remotelog.ParseObject(image.Storage().ID, name); !ok {
 			return result, wire.Errorf(wire.InvalidRequest, "%q is not the name of a data object of this cluster.", name)
 		}
 	}
+
 	if !m.checkRequested.CompareAndSwap(false, true) {
 		return result, wire.Errorf(wire.ThrottlingQuotaExceeded, "Another check of the backups is running. Try again when it has finished.")
 	}
 	defer m.checkRequested.Store(false)
+
 	c := m.newChecker(ctx, m.storage.Store(), 0)
-	m.checkCount.Add(1)
+	m.checkCount.Add(1) // a periodic check that is running must not overrule this one
 	c.verifier.Suspect(q.Suspects)
 	selected := slices.DeleteFunc(image.Backups(), func(b metadata.Backup) bool { return !slices.Contains(q.IDs, b.ID.String()) })
 	result.Backups, err = c.run(image, selected)
 	m.checkSoon()
+
 	switch {
 	case ctx.Err() != nil:
 		return result, wire.Errorf(wire.NotCoordinator, "This broker is no longer the storage coordinator.")
@@ -151,6 +160,7 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 	if len(backups) == 0 {
 		return nil, nil
 	}
+
 	id := image.Storage().ID
 	objects, err := catalog.Objects(c.ctx, c.store, catalog.BackupsPrefix(id))
 	if err != nil {
@@ -160,6 +170,7 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 	for _, o := range objects {
 		sizes[o.Name] = o.Size
 	}
+
 	for _, b := range slices.Backward(backups) {
 		result := adminapi.CheckedBackup{ID: b.ID.String()}
 		copies, err := catalog.LoadCopies(c.ctx, c.store, id, b, sizes[catalog.PublishedName(id, b)])
@@ -169,13 +180,16 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 		if err == nil {
 			err = c.verify(copies.Descriptor)
 		}
+
 		switch {
 		case err == nil:
 		case !errors.Is(err, catalog.ErrDamaged):
+			// A failure to read the store says nothing about the backup, so its flag stays as it is.
 			return nil, fmt.Errorf("backup %s: %w", catalog.ListedName(b), err)
 		default:
 			result.Problem = err.Error()
 		}
+
 		// The markers come first, or another check could clear the flag again.
 		if err := c.verifier.UpdateMarkers(c.ctx, id); err != nil {
 			return nil, err
@@ -191,12 +205,14 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 	return results, nil
 }
 
+// verify checks the objects of a backup, except for the partitions that have the same remote log in c.intact.
 func (c *checker) verify(d *catalog.Descriptor) error {
 	changed := *d
 	changed.Partitions = slices.DeleteFunc(slices.Clone(d.Partitions), func(p catalog.Partition) bool {
 		known := c.intact.Partition(p.Key)
 		return known != nil && known.Log == p.Log
 	})
+
 	_, err := c.verifier.VerifyRecords(c.ctx, &changed)
 	if err == nil {
 		c.intact = d
@@ -211,6 +227,8 @@ func (c *checker) repair(copies catalog.Copies) (repaired bool, _ error) {
 		return false, err
 	}
 	defer release()
+
+	// A previous coordinator may have deleted the backup without this broker's metadata showing it yet.
 	image, err := c.m.commit(c.ctx, controller.SyncStorage, struct{}{})
 	if err != nil {
 		return false, err
@@ -218,6 +236,7 @@ func (c *checker) repair(copies catalog.Copies) (repaired bool, _ error) {
 	if _, registered := image.Backup(copies.ID); !registered || c.ctx.Err() != nil {
 		return false, c.ctx.Err()
 	}
+
 	c.m.o.Log.Info("Writing a missing or corrupt copy of a backup's descriptor", "object", copies.Broken)
 	return true, copies.Repair(c.ctx, c.store)
 }
@@ -248,8 +267,10 @@ func (a *attempt) verify(d *catalog.Descriptor) error {
 	if !ok {
 		return err
 	}
+
 	a.m.o.Log.Warn("Objects that the backup needs are missing or corrupt", "err", err)
 	a.m.checkSoon()
+
 	earlier := a.job.damage
 	a.job.damage = map[string]bool{}
 	for _, p := range damage.Problems {
@@ -257,6 +278,7 @@ func (a *attempt) verify(d *catalog.Descriptor) error {
 		a.job.from.entries[key] = entry{Key: key, Log: emptyLog(0)}
 		a.job.damage[p.String()] = true
 		delete(a.exact, key)
+		// If a problem outlasts the new upload, the manifest has inherited it from the partition's own remote log.
 		if _, remote := a.image.RemoteLog(key.TopicID, key.Partition); remote && earlier[p.String()] {
 			err = fmt.Errorf("%v; %w", p, errRemoteDamage)
 		}

@@ -29,11 +29,16 @@ func ConfigOf(e *config.Effective) Config {
 		return n
 	}
 	ms := func(key string) time.Duration { return time.Duration(min(number(key), maxMs)) * time.Millisecond }
+
 	exclude, _ := e.Lookup("backup.exclude.topics")
 	return Config{
-		Interval: ms("backup.interval.ms"), Retention: ms("backup.retention.ms"), Exclude: config.SplitList(exclude),
-		CollectInterval: ms("storage.gc.interval.ms"), Uploads: int(number("remote.log.manager.copier.thread.pool.size")),
-		URL: e.Static.String("storage.url"), Defaults: config.RetentionDefaults(e.Lookup),
+		Interval:        ms("backup.interval.ms"),
+		Retention:       ms("backup.retention.ms"),
+		Exclude:         config.SplitList(exclude),
+		CollectInterval: ms("storage.gc.interval.ms"),
+		Uploads:         int(number("remote.log.manager.copier.thread.pool.size")),
+		URL:             e.Static.String("storage.url"),
+		Defaults:        config.RetentionDefaults(e.Lookup),
 	}
 }
 
@@ -72,8 +77,14 @@ type Timing struct {
 
 func (t Timing) withDefaults() Timing {
 	return Timing{
-		Backoff: cmp.Or(t.Backoff, 100*time.Millisecond), Poll: cmp.Or(t.Poll, time.Second), Wait: cmp.Or(t.Wait, 5*time.Second),
-		Lease: cmp.Or(t.Lease, 30*time.Second), Stall: cmp.Or(t.Stall, 5*time.Minute), Backlog: cmp.Or(t.Backlog, 10*time.Minute),
-		Retry: cmp.Or(t.Retry, 5*time.Minute), Maintenance: cmp.Or(t.Maintenance, time.Minute), Day: cmp.Or(t.Day, 24*time.Hour),
+		Backoff:     cmp.Or(t.Backoff, 100*time.Millisecond),
+		Poll:        cmp.Or(t.Poll, time.Second),
+		Wait:        cmp.Or(t.Wait, 5*time.Second),
+		Lease:       cmp.Or(t.Lease, 30*time.Second),
+		Stall:       cmp.Or(t.Stall, 5*time.Minute),
+		Backlog:     cmp.Or(t.Backlog, 10*time.Minute),
+		Retry:       cmp.Or(t.Retry, 5*time.Minute),
+		Maintenance: cmp.Or(t.Maintenance, time.Minute),
+		Day:         cmp.Or(t.Day, 24*time.Hour),
 	}
 }

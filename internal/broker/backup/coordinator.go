@@ -33,20 +33,20 @@ type coordinator struct {
 	working bool // work is running
 
 	jobs     []*job // oldest first
-	jobCount int
+	jobCount int    // the jobs that have ever been added, for their IDs
 	// ranAt is when the last job began or, if failed is set, when it ended.
 	ranAt  time.Time
 	failed bool
 	// maintainAt is the time of the next check for expired backups. published is set while all backups are known to be published.
 	maintainAt time.Time
 	published  bool
-	editing    bool // a descriptor is being published or deleted
+	editing    bool // lockCatalog is held
 
 	// checkAt is the time of the next periodic check of the backups' objects, and checking is set while one runs.
 	checkAt  time.Time
 	checking bool
 
-	attempting bool
+	attempting bool // an attempt is running, so garbage collection is deferred
 	// collectionDue is set while garbage collection is waiting for an attempt to end. collectedAt is when it was last allowed to
 	// run, and collectedIn the generation at that time.
 	collectionDue bool
@@ -85,6 +85,7 @@ func (m *Manager) updateRoleLocked(review bool) {
 		m.resign()
 		m.role = nil
 		m.stopTimerLocked()
+		// A job that has started ends on its own, because its context has been canceled.
 		for _, j := range m.jobs {
 			if j.status.Attempt == 0 {
 				j.status.Done, j.status.Phase, j.status.Error = true, "failed", errNotCoordinator.Error()
@@ -102,7 +103,7 @@ func (m *Manager) stopTimerLocked() {
 	}
 }
 
-// wakeLocked starts work, unless the cluster does not use backups.
+// wakeLocked starts work on the coordinator, unless it is already running or the cluster does not use backups.
 func (m *Manager) wakeLocked() {
 	if m.role != nil && !m.working && (m.config.Interval > 0 || len(m.jobs) > 0 || len(m.image.Backups()) > 0) {
 		m.stopTimerLocked()
@@ -122,15 +123,18 @@ func (m *Manager) work() {
 func (m *Manager) nextTask() func() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	ctx, now := m.role, m.o.Sched.Now()
 	if ctx == nil || ctx.Err() != nil {
 		m.working = false
 		return nil
 	}
+
 	if !now.Before(m.maintainAt) {
 		m.maintainAt = now.Add(m.o.Timing.Maintenance)
 		return func() { m.maintain(ctx) }
 	}
+
 	j, delay := m.waitingLocked(func(*job) bool { return true }), min(m.maintainAt.Sub(now), m.scheduleCheckLocked(ctx))
 	if j == nil && m.config.Interval > 0 {
 		// The pause after the last job also applies if its backup's time is far off because clocks differ.
@@ -144,10 +148,12 @@ func (m *Manager) nextTask() func() {
 			j = m.addJobLocked("")
 		}
 	}
+
 	if j != nil {
-		j.status.Attempt = 1
+		j.status.Attempt = 1 // marks the job as started
 		return func() { m.run(ctx, j) }
 	}
+
 	m.working = false
 	m.timer = m.o.Sched.AfterFunc(delay, func() { m.update(m.wakeLocked) })
 	return nil
@@ -174,11 +180,14 @@ func (m *Manager) waitingLocked(match func(*job) bool) *job {
 	return nil
 }
 
+// addJobLocked adds a waiting job, and forgets the oldest finished one if there are too many.
 func (m *Manager) addJobLocked(name string) *job {
 	if len(m.jobs) >= maxWaitingJobs+maxFinishedJobs {
+		// There is a finished job, because Create limits the others to maxWaitingJobs.
 		i := slices.IndexFunc(m.jobs, func(j *job) bool { return j.status.Done })
 		m.jobs = slices.Delete(m.jobs, i, i+1)
 	}
+
 	m.jobCount++
 	id := fmt.Sprintf("%d-%s-%d", m.o.BrokerID, strconv.FormatInt(m.sinceMs, 36), m.jobCount)
 	j := &job{name: name, status: adminapi.BackupJob{ID: id, Name: name, StartedMs: m.nowMs(), Phase: "waiting"}}
@@ -205,6 +214,7 @@ func (m *Manager) Create(q adminapi.CreateBackup) (adminapi.BackupJob, error) {
 	if err := m.checkRoleLocked(); err != nil {
 		return adminapi.BackupJob{}, err
 	}
+
 	unfinished := 0
 	for _, j := range m.jobs {
 		switch {
@@ -215,12 +225,14 @@ func (m *Manager) Create(q adminapi.CreateBackup) (adminapi.BackupJob, error) {
 			unfinished++
 		}
 	}
+
 	if r := controller.CheckNewBackup(m.image, q.Name); r != nil {
 		return adminapi.BackupJob{}, r
 	}
 	if unfinished >= maxWaitingJobs {
 		return adminapi.BackupJob{}, wire.Errorf(wire.PolicyViolation, "%d backups are already waiting. Try again later.", unfinished)
 	}
+
 	j := m.addJobLocked(q.Name)
 	m.wakeLocked()
 	return j.status, nil
@@ -229,21 +241,32 @@ func (m *Manager) Create(q adminapi.CreateBackup) (adminapi.BackupJob, error) {
 // Describe returns the Admin API's description of a backup.
 func Describe(b metadata.Backup) adminapi.Backup {
 	return adminapi.Backup{
-		ID: b.ID.String(), Name: catalog.ListedName(b), Named: b.Name != "", TimeMs: b.TimeMs, Complete: b.Complete, Damaged: b.Damaged,
+		ID:       b.ID.String(),
+		Name:     catalog.ListedName(b),
+		Named:    b.Name != "",
+		TimeMs:   b.TimeMs,
+		Complete: b.Complete,
+		Damaged:  b.Damaged,
 	}
 }
 
 // StatusOf returns the part of the status that every broker knows, even one without a store.
 func StatusOf(image *metadata.Image, c Config) adminapi.BackupStatus {
 	s := adminapi.BackupStatus{
-		URL: c.URL, IntervalMs: c.Interval.Milliseconds(), Unavailable: unavailable(image), Backups: []adminapi.Backup{},
+		URL:         c.URL,
+		IntervalMs:  c.Interval.Milliseconds(),
+		Unavailable: unavailable(image),
+		Backups:     []adminapi.Backup{},
 	}
 	if id := image.Storage().ID; !id.IsZero() {
 		s.StorageID = id.String()
 	}
+
+	// A lazy copy keeps its own reason, because a store would not let it take backups.
 	if s.Coordinator, _ = image.StorageCoordinator(); s.Coordinator < 0 && !image.Restore().Lazy {
 		s.Unavailable = "No broker has an object store. Set storage.url on every broker."
 	}
+
 	for _, b := range image.Backups() {
 		s.Backups = append(s.Backups, Describe(b))
 	}
@@ -254,6 +277,7 @@ func StatusOf(image *metadata.Image, c Config) adminapi.BackupStatus {
 func (m *Manager) Status() adminapi.BackupStatus {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	s := StatusOf(m.image, m.config)
 	if m.role != nil {
 		s.ScheduledSinceMs = m.sinceMs
@@ -267,19 +291,21 @@ func (m *Manager) Status() adminapi.BackupStatus {
 func (m *Manager) metricsState() metrics.BackupState {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	s := metrics.BackupState{Interval: m.config.Interval.Seconds(), Pause: m.lastPause.Seconds()}
 	for _, b := range m.image.Backups() {
 		s.Count++
 		if b.Damaged {
 			s.Damaged++
 		} else if b.Complete {
-			s.LastComplete = float64(b.TimeMs) / 1000
+			s.LastComplete = float64(b.TimeMs) / 1000 // the newest comes last
 		}
 	}
 	return s
 }
 
-// deferCollection keeps garbage collection from starting a generation during an attempt, which could not be registered then.
+// deferCollection keeps garbage collection from starting a generation during an attempt, which could not be registered then. The collector
+// calls it before each run, and postpones the run if it returns true.
 func (m *Manager) deferCollection() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -299,6 +325,8 @@ const collectionGrace = 500 * time.Millisecond
 func (m *Manager) beginAttempt(ctx context.Context) (end func()) {
 	m.await(ctx, collectionGrace, func() bool { return !m.collectionDue })
 	m.update(func() { m.attempting, m.collectionDue = true, false })
+
+	// A run that was allowed just before may be about to start a generation, and the attempt should begin in that one.
 	m.await(ctx, collectionGrace, func() bool {
 		return m.image.Storage().Generation != m.collectedIn || m.o.Sched.Since(m.collectedAt) >= collectionGrace
 	})

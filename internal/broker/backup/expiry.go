@@ -15,8 +15,9 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/remote/objstore"
 )
 
-// lockCatalog keeps a backup from being published while it is being deleted.
+// lockCatalog keeps a backup from being published while it is being deleted. Unlike m.mu, the lock may be held during I/O.
 func (m *Manager) lockCatalog(ctx context.Context) (release func(), _ error) {
+	// await calls the function with m.mu held, which makes it an atomic test-and-set.
 	locked := m.await(ctx, 0, func() bool {
 		free := !m.editing
 		m.editing = true
@@ -36,6 +37,7 @@ func (m *Manager) maintain(ctx context.Context) {
 	}
 }
 
+// expire deletes the expired backups, one at a time.
 func (m *Manager) expire(ctx context.Context) error {
 	for ctx.Err() == nil {
 		image, c := m.current()
@@ -43,6 +45,7 @@ func (m *Manager) expire(ctx context.Context) error {
 		if len(due) == 0 {
 			break
 		}
+
 		if err := m.delete(ctx, image.Storage().ID, due[0]); err != nil {
 			return err
 		}
@@ -63,6 +66,8 @@ func expired(backups []metadata.Backup, generation int32, nowMs int64, c *Config
 		}
 		return 0
 	}
+
+	// Among backups of the same rank, the newest wins, both overall and within each day.
 	var best *metadata.Backup
 	daily := map[int64]*metadata.Backup{}
 	for i := range backups {
@@ -74,9 +79,11 @@ func expired(backups []metadata.Backup, generation int32, nowMs int64, c *Config
 			daily[date] = b
 		}
 	}
+
 	for i := range backups {
 		b := &backups[i]
-		// A clock that jumps ahead adds only one generation.
+		// Each generation accounts for at most one CollectInterval of age. A clock that jumps ahead adds only one generation, and so cannot
+		// expire the backups at once.
 		ageMs := min(float64(nowMs-b.TimeMs), float64(generation-b.Generation)*float64(c.CollectInterval.Milliseconds()))
 		switch {
 		case b.Name != "" || b == best || i == len(backups)-1: // the next backup extends the last one
@@ -94,6 +101,7 @@ func (m *Manager) delete(ctx context.Context, storageID wire.UUID, b metadata.Ba
 		return err
 	}
 	defer release()
+
 	if err := m.o.Tiering.CheckOwner(ctx); err != nil {
 		return err
 	}
@@ -108,6 +116,7 @@ func (m *Manager) remove(ctx context.Context, storageID wire.UUID, b metadata.Ba
 		_, err = m.commit(ctx, controller.RemoveBackup, controller.BackupID{ID: b.ID})
 	}
 	if err != nil {
+		// The backup may now be registered without being published.
 		m.update(func() { m.published = false })
 	}
 	return err
@@ -122,6 +131,7 @@ func (m *Manager) Delete(q adminapi.BackupQuery) error {
 	if err != nil {
 		return err
 	}
+
 	ctx = objstore.WithRetries(ctx)
 	b, found, err := m.find(ctx, image, q.Name)
 	if err == nil && !found {
@@ -133,6 +143,7 @@ func (m *Manager) Delete(q adminapi.BackupQuery) error {
 	if err != nil {
 		return wire.Errorf(wire.KafkaStorageError, "Failed to delete the backup: %v.", err)
 	}
+
 	m.o.Log.Info("Deleted a backup at an operator's request", "name", q.Name)
 	return nil
 }
@@ -144,6 +155,7 @@ func (m *Manager) find(ctx context.Context, image *metadata.Image, name string) 
 			return b, true, nil
 		}
 	}
+
 	if image.Storage().ID.IsZero() {
 		return metadata.Backup{}, false, nil
 	}
@@ -156,10 +168,11 @@ func (m *Manager) find(ctx context.Context, image *metadata.Image, name string) 
 	return metadata.Backup{}, false, err
 }
 
+// publishMissing publishes the registered backups that the store does not list, unless all are known to be published.
 func (m *Manager) publishMissing(ctx context.Context) (err error) {
 	m.mu.Lock()
 	image, done := m.image, m.published
-	m.published = true
+	m.published = true // set in advance, so that a reset during the pass is not overwritten
 	m.mu.Unlock()
 	if done || len(image.Backups()) == 0 {
 		return nil
@@ -169,10 +182,12 @@ func (m *Manager) publishMissing(ctx context.Context) (err error) {
 			m.update(func() { m.published = false })
 		}
 	}()
+
 	// A backup that a previous coordinator has deleted must not be published again.
 	if image, err = m.commit(ctx, controller.SyncStorage, struct{}{}); err != nil {
 		return err
 	}
+
 	id := image.Storage().ID
 	objects, err := catalog.Objects(ctx, m.storage.Store(), catalog.BackupsPrefix(id))
 	if err != nil {
@@ -182,6 +197,7 @@ func (m *Manager) publishMissing(ctx context.Context) (err error) {
 	for _, o := range objects {
 		listed[o.Name] = true
 	}
+
 	for _, b := range slices.Backward(image.Backups()) {
 		if listed[catalog.PublishedName(id, b)] {
 			continue
@@ -201,10 +217,12 @@ func (m *Manager) publishAgain(ctx context.Context, storageID wire.UUID, b metad
 		return err
 	}
 	defer release()
+
 	image, _ := m.current()
 	if _, registered := image.Backup(b.ID); !registered {
 		return nil
 	}
+
 	d, err := catalog.Load(ctx, m.storage.Store(), storageID, b)
 	if err == nil {
 		err = catalog.Publish(ctx, m.storage.Store(), d)

@@ -63,14 +63,17 @@ func (m *Manager) run(ctx context.Context, j *job) {
 		if errors.Is(err, errMoreBacklog) {
 			continue
 		}
+
 		if j.overtaken && excused < maxOvertaken {
 			excused++
 		} else {
 			failures++
 		}
+		// Another attempt cannot help if the cluster has too many backups (PolicyViolation), or a remote log needs a repair.
 		if failures == maxAttempts || errors.Is(err, wire.PolicyViolation) || errors.Is(err, errRemoteDamage) {
 			break
 		}
+
 		m.o.Metrics.Backup.Retries.Inc()
 		m.o.Log.Debug("A backup attempt failed and will be repeated", "attempt", failures, "err", err)
 		m.update(func() { j.status.Phase, j.status.Error = "waiting to retry", err.Error() })
@@ -80,6 +83,7 @@ func (m *Manager) run(ctx context.Context, j *job) {
 	if err != nil && ctx.Err() != nil {
 		err = errNotCoordinator
 	}
+
 	image, _ := m.current()
 	result, saved := j.result(image)
 	if err != nil {
@@ -89,26 +93,30 @@ func (m *Manager) run(ctx context.Context, j *job) {
 		m.o.Log.Info("Completed a backup", "name", catalog.ListedName(result), "partitions", image.PartitionCount(),
 			"durationMs", m.o.Sched.Since(began).Milliseconds())
 	}
+
 	m.update(func() {
 		if err == nil && j.status.Warning != "" {
 			m.o.Log.Warn("A backup may lack acknowledged records", "name", catalog.ListedName(result), "reason", j.status.Warning)
 		}
+
 		j.from, j.damage = baseline{}, nil
 		j.status.Done = true
 		j.status.Phase = "done"
 		j.status.Error = ""
+
 		m.ranAt, m.failed = began, err != nil
 		if m.failed {
 			j.status.Phase, j.status.Error = "failed", err.Error()
 			m.ranAt = m.o.Sched.Now()
 		}
+
 		if saved && (err == nil || !result.Complete) { // a complete backup that is not published cannot be restored yet
 			j.status.Backup = new(Describe(result))
 		}
 	})
 }
 
-// result returns the newest backup that the job has registered.
+// result returns the newest backup that the job has registered, but prefers a complete one.
 func (j *job) result(image *metadata.Image) (result metadata.Backup, ok bool) {
 	for _, id := range j.submitted {
 		if b, registered := image.Backup(id); registered && (b.Complete || !result.Complete) {
@@ -121,8 +129,10 @@ func (j *job) result(image *metadata.Image) (result metadata.Backup, ok bool) {
 // attempt tries once to take the backup. If last is set, it uploads what it can although the backup will be incomplete.
 func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
 	defer m.beginAttempt(ctx)()
+
 	image, c := m.current()
 	var err error
+	// A sync creates the storage ID, and reveals whether the controller has registered what earlier attempts have submitted.
 	if image.Storage().ID.IsZero() || len(j.submitted) > 0 {
 		if image, err = m.commit(ctx, controller.SyncStorage, struct{}{}); err != nil {
 			return err
@@ -134,14 +144,17 @@ func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
 	if r := controller.CheckNewBackup(image, j.name); r != nil {
 		return r
 	}
+
 	if err := m.loadBaseline(ctx, &j.from, image); err != nil {
 		return err
 	}
+
 	a := &attempt{m: m, ctx: ctx, job: j, config: c, began: image, image: image, last: last, timeMs: m.nowMs()}
 	defer a.end()
 	if err := a.storeProbe(); err != nil {
 		return err
 	}
+
 	err = a.run()
 	j.overtaken = err != nil && a.overtaken()
 	if err == nil {
@@ -151,6 +164,9 @@ func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
 		}
 		last = last || errors.Is(err, errRemoteDamage) // the other partitions are still worth saving
 	}
+
+	// The attempt has failed. Its uploads are saved as an incomplete backup if no attempt follows, if they would otherwise be lost, or if a
+	// long backlog has reached its time limit.
 	m.mu.Lock()
 	collectionDue := m.collectionDue // the next generation would invalidate the uploads
 	m.mu.Unlock()
@@ -179,6 +195,9 @@ func (m *Manager) loadBaseline(ctx context.Context, from *baseline, image *metad
 			}
 		}
 	}
+
+	// The uploads of earlier attempts are kept only while the baseline is valid. In a later generation, garbage collection may delete them,
+	// and they may share objects with a backup that has been deleted.
 	if from.storageID == next.storageID && from.generation == next.generation && from.backup.ID == next.backup.ID {
 		maps.Copy(next.entries, from.entries)
 		next.unsaved = from.unsaved
@@ -191,6 +210,7 @@ func (m *Manager) loadBaseline(ctx context.Context, from *baseline, image *metad
 func (a *attempt) save(complete bool) error {
 	m, j, store := a.m, a.job, a.m.storage.Store()
 	a.setPhase("saving")
+
 	d, err := a.describe(complete)
 	if err != nil {
 		return err
@@ -200,32 +220,43 @@ func (a *attempt) save(complete bool) error {
 			return err
 		}
 	}
+
 	if err := catalog.Upload(a.ctx, store, d); err != nil {
 		return fmt.Errorf("failed to upload the descriptor: %w", err)
 	}
+	// The store may have been emptied or replaced since the verification.
 	if err := m.findProbe(a.ctx, a.id); err != nil {
 		return err
 	}
+
+	// The ID is recorded first, because the controller may register the backup even if the call fails.
 	superseded := j.submitted
 	j.submitted = append(j.submitted, d.ID)
+
 	release, err := m.lockCatalog(a.ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
 	image, err := m.commit(a.ctx, controller.RegisterBackup, controller.BackupRegistration{
-		StorageID: d.StorageID, Backup: controller.BackupDocument(d.Backup), Base: controller.BackupDocument(j.from.backup),
+		StorageID: d.StorageID,
+		Backup:    controller.BackupDocument(d.Backup),
+		Base:      controller.BackupDocument(j.from.backup),
 	})
 	if err == nil {
 		err = catalog.Publish(a.ctx, store, d)
 	}
 	if err != nil {
+		// If the backup has been registered, maintenance or the next attempt publishes it.
 		m.update(func() { m.published = false })
 		return err
 	}
+
 	if !complete && (j.from.backup.Damaged || j.damage != nil) {
 		m.checkSoon() // it may have inherited the damage
 	}
+
+	// The incomplete backups of earlier attempts are no longer needed.
 	for _, id := range superseded {
 		// If this fails, the backup remains until it expires.
 		if b, ok := image.Backup(id); ok && !b.Complete && m.o.Tiering.CheckOwner(a.ctx) == nil {

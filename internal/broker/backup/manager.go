@@ -61,7 +61,7 @@ type Manager struct {
 	running sync.WaitGroup
 
 	checkRequested atomic.Bool  // Check is running
-	checkCount     atomic.Int64 // the calls of Check
+	checkCount     atomic.Int64 // counts the checks that Check has started
 
 	mu     sync.Mutex
 	config Config
@@ -69,9 +69,9 @@ type Manager struct {
 	// changed, if not nil, is closed by the next change that await may be waiting for.
 	changed chan struct{}
 
-	session     *session // this broker's part of the latest attempt
-	uploadBytes int64    // memory reserved by uploads
-	lastPause   time.Duration
+	session     *session      // this broker's part of the latest attempt
+	uploadBytes int64         // memory reserved by uploads
+	lastPause   time.Duration // how long this broker paused for the last checkpoint
 
 	coordinator
 }
@@ -85,6 +85,7 @@ func New(o Options) *Manager {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	o.Timing = o.Timing.withDefaults()
+
 	m := &Manager{o: o, storage: o.Tiering.Storage(), config: o.Config(), image: metadata.Empty()}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	o.Tiering.DeferCollection(m.deferCollection)
@@ -96,6 +97,7 @@ func New(o Options) *Manager {
 func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	interval := m.config.Interval
 	m.image = image
 	for _, r := range d.Configs {
@@ -104,12 +106,14 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 			break
 		}
 	}
+
 	if len(d.Backups) > 0 && !m.attempting && !m.editing {
 		m.published = false // a previous coordinator's registration may arrive late
 	}
 	if interval != m.config.Interval {
 		m.sinceMs = m.nowMs()
 	}
+
 	m.updateRoleLocked(interval != m.config.Interval || len(d.Backups) > 0)
 	m.notifyLocked()
 }
@@ -122,6 +126,7 @@ func (m *Manager) Close() {
 	s := m.session
 	m.stopTimerLocked()
 	m.mu.Unlock()
+
 	if s != nil {
 		s.abort(errClosed)
 	}
@@ -130,6 +135,7 @@ func (m *Manager) Close() {
 
 var errClosed = errors.New("the broker is shutting down")
 
+// current returns the latest metadata and settings.
 func (m *Manager) current() (*metadata.Image, Config) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -150,6 +156,7 @@ func (m *Manager) startLocked(fn func()) {
 	})
 }
 
+// notifyLocked wakes the callers of await.
 func (m *Manager) notifyLocked() {
 	if m.changed != nil {
 		close(m.changed)
@@ -174,12 +181,14 @@ func (m *Manager) await(ctx context.Context, limit time.Duration, ready func() b
 		defer cancel()
 		defer m.o.Sched.AfterFunc(limit, cancel).Stop()
 	}
+
 	for {
 		m.mu.Lock()
 		if ok := ready(); ok || ctx.Err() != nil {
 			m.mu.Unlock()
 			return ok
 		}
+
 		if m.changed == nil {
 			m.changed = make(chan struct{})
 		}

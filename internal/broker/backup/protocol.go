@@ -54,12 +54,21 @@ type message struct {
 
 var errMalformed = errors.New("malformed backup message")
 
+// encode returns a wire.BackupMessage, followed by the text of m.problem.
 func (m *message) encode() []byte {
 	id := m.attempt
-	w := wire.BackupMessage{Progress: m.progress, Entries: make([]wire.BackupEntry, len(m.entries)), Attempt: wire.BackupAttempt{
-		StorageId: id.StorageID, ProbeId: id.Probe.ID, ProbeGeneration: id.Probe.Generation,
-		Coordinator: id.Coordinator, Offset: id.Offset,
-	}}
+	w := wire.BackupMessage{
+		Progress: m.progress,
+		Entries:  make([]wire.BackupEntry, len(m.entries)),
+		Attempt: wire.BackupAttempt{
+			StorageId:       id.StorageID,
+			ProbeId:         id.Probe.ID,
+			ProbeGeneration: id.Probe.Generation,
+			Coordinator:     id.Coordinator,
+			Offset:          id.Offset,
+		},
+	}
+
 	for i, e := range m.entries {
 		l, at := e.Log, e.Log.Manifest
 		w.Entries[i] = wire.BackupEntry{
@@ -81,19 +90,30 @@ func decodeMessage(b []byte) (*message, error) {
 	case w.Version != 0:
 		return nil, fmt.Errorf("%w: unknown version %d", errMalformed, w.Version)
 	}
+
 	id := w.Attempt
-	m := &message{progress: w.Progress, entries: make([]entry, len(w.Entries)), problem: string(r.Rest()), attempt: attemptID{
-		StorageID: id.StorageId, Probe: remotelog.Object{ID: id.ProbeId, Generation: id.ProbeGeneration},
-		Coordinator: id.Coordinator, Offset: id.Offset,
-	}}
+	m := &message{
+		progress: w.Progress,
+		entries:  make([]entry, len(w.Entries)),
+		problem:  string(r.Rest()),
+		attempt: attemptID{
+			StorageID:   id.StorageId,
+			Probe:       remotelog.Object{ID: id.ProbeId, Generation: id.ProbeGeneration},
+			Coordinator: id.Coordinator,
+			Offset:      id.Offset,
+		},
+	}
+
 	for i, e := range w.Entries {
 		l := metadata.RemoteLog{StartOffset: e.StartOffset, EndOffset: e.EndOffset, LastEpoch: e.LastEpoch, Bytes: e.Bytes, Version: e.Version}
 		l.Manifest = metadata.ManifestLocation{
 			Object: e.ManifestObject, Generation: e.ManifestGeneration, Offset: e.ManifestOffset, Length: e.ManifestLength,
 		}
+		// An entry without a manifest need not be a valid pointer: the response to opResume uses it for a range of offsets.
 		if !l.Valid() && l.Manifest != (metadata.ManifestLocation{}) {
 			return nil, fmt.Errorf("%w: invalid manifest pointer", errMalformed)
 		}
+
 		key := metadata.RemoteLogKey{TopicID: e.TopicId, Partition: e.Partition}
 		m.entries[i] = entry{Key: key, Log: l, RewrittenMs: e.RewrittenMs, Epoch: e.Epoch, Complete: e.Complete}
 	}

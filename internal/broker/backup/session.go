@@ -53,10 +53,12 @@ func (m *Manager) serve(operation string, q *message) (*message, error) {
 	if operation == opBegin {
 		return m.begin(q)
 	}
+
 	s, err := m.enter(operation, q.attempt)
 	if err != nil {
 		return nil, err
 	}
+
 	switch operation {
 	case opPrepare:
 		return new(message), s.prepare()
@@ -84,11 +86,12 @@ func (m *Manager) serve(operation string, q *message) (*message, error) {
 func (m *Manager) enter(operation string, id attemptID) (*session, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	s := m.session
 	switch {
 	case s == nil || s.id != id:
 		return nil, errors.New("the broker has restarted or begun another attempt")
-	case operation == opPoll || operation == opEnd:
+	case operation == opPoll || operation == opEnd: // allowed at any time, so that the uploads of an aborted session can be collected
 	case s.ctx.Err() != nil:
 		return nil, context.Cause(s.ctx)
 	case s.busy || s.step != follows(operation):
@@ -110,6 +113,7 @@ func (m *Manager) begin(q *message) (*message, error) {
 	if coordinator, _ := image.StorageCoordinator(); coordinator != id.Coordinator || image.Storage().ID != id.StorageID {
 		return nil, fmt.Errorf("broker %d is not the storage coordinator", id.Coordinator)
 	}
+
 	now := m.o.Sched.Now()
 	s := &session{m: m, id: id, step: opBegin, busy: true, heardAt: now, progressAt: now}
 	s.ctx, s.cancel = context.WithCancelCause(m.ctx)
@@ -117,6 +121,7 @@ func (m *Manager) begin(q *message) (*message, error) {
 		s.cancel(err)
 		return nil, err
 	}
+
 	m.mu.Lock()
 	previous := m.session
 	m.session = s
@@ -125,6 +130,7 @@ func (m *Manager) begin(q *message) (*message, error) {
 	if previous != nil {
 		previous.abort(errors.New("another attempt has begun"))
 	}
+
 	s.run(func() []entry { return s.uploadBacklog(q.entries) })
 	return s.poll(), nil
 }
@@ -147,6 +153,7 @@ func (s *session) run(uploads func() []entry) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s.response.entries, s.response.problem, s.progressAt = nil, "", m.o.Sched.Now()
+
 	m.startLocked(func() {
 		results := uploads()
 		// The store may have been replaced during the uploads. This also applies to what an aborted session has uploaded.
@@ -158,6 +165,7 @@ func (s *session) run(uploads func() []entry) {
 	})
 }
 
+// poll waits up to Timing.Poll for the uploads of the current step, and returns their state.
 func (s *session) poll() (response *message) {
 	s.m.await(s.m.ctx, s.m.o.Timing.Poll, func() bool {
 		response = new(s.response)
@@ -167,45 +175,55 @@ func (s *session) poll() (response *message) {
 	return response
 }
 
+// prepare pins the logs that this broker leads.
 func (s *session) prepare() error {
 	c := s.m.o.Replicas().NewCheckpoint()
 	s.m.update(func() {
 		s.checkpoint, s.busy, s.progressAt = c, false, s.m.o.Sched.Now()
-		s.m.startLocked(s.watch)
+		s.m.startLocked(s.watch) // the one that begin has started ends once the backlog is done
 	})
+
 	if s.ctx.Err() != nil {
 		c.Release() // abort may have come too early to see it
 	}
 	return context.Cause(s.ctx)
 }
 
+// pause holds the high watermarks until resume, but for at most PauseLimit, in case the coordinator is slow or has failed.
 func (s *session) pause() {
 	m := s.m
 	m.mu.Lock()
 	c := s.checkpoint
 	s.pausedAt, s.pauseTimer = m.o.Sched.Now(), m.o.Sched.AfterFunc(PauseLimit, func() { c.Resume() })
 	m.mu.Unlock()
+
 	c.Pause()
 	m.update(func() { s.busy = false })
 }
 
+// resume releases the high watermarks, and returns the offsets that pause has recorded. progress.Paused is false if the pause had already
+// ended.
 func (s *session) resume() *message {
 	m := s.m
 	m.mu.Lock()
 	c, paused := s.checkpoint, min(m.o.Sched.Since(s.pausedAt), PauseLimit)
 	m.lastPause = paused
 	m.mu.Unlock()
+
 	response := &message{entries: make([]entry, 0, len(c.Marks))}
 	response.progress.Paused, response.progress.PauseMicros = c.Resume(), paused.Microseconds()
+
 	for i := range c.Marks {
 		if mark := &c.Marks[i]; mark.Epoch >= 0 {
 			offsets := metadata.RemoteLog{StartOffset: mark.Pin.Start, EndOffset: mark.End}
 			response.entries = append(response.entries, entry{Key: mark.Partition.Key(), Log: offsets, Epoch: mark.Epoch})
 		}
 	}
+	// Without an entry, the coordinator could take such a partition for a new one, and save it as empty.
 	for _, p := range c.Unmarked() {
 		response.entries = append(response.entries, entry{Key: p.Key(), Epoch: -1})
 	}
+
 	m.update(func() {
 		s.pauseTimer.Stop()
 		s.busy = false
@@ -243,7 +261,7 @@ func (s *session) watch() {
 	}
 }
 
-// check returns the reason to abort the session, if there is one.
+// check returns the reason to abort the session, if there is one. finished is set if the session no longer needs to be watched.
 func (s *session) check() (finished bool, _ error) {
 	m, t := s.m, &s.m.o.Timing
 	m.mu.Lock()
@@ -253,6 +271,7 @@ func (s *session) check() (finished bool, _ error) {
 	now := m.o.Sched.Now()
 	unheard, stalled := now.Sub(s.heardAt), now.Sub(s.progressAt)
 	m.mu.Unlock()
+
 	switch {
 	case !busy && (step == opBegin || step == opUpload):
 		return true, nil // nothing is pinned, and other brokers may still be uploading

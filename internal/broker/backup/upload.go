@@ -56,6 +56,7 @@ func (s *session) uploadBacklog(entries []entry) []entry {
 		if p, err := m.o.Replicas().FindByID(image, e.Key.TopicID, e.Key.Partition); err == nil {
 			s.uploadBacklogOf(p, e, deadline)
 		}
+		// A manifest that has not grown is emptied, which drops it from the result.
 		if e.Log == before {
 			e.Log = metadata.RemoteLog{}
 		}
@@ -63,14 +64,19 @@ func (s *session) uploadBacklog(entries []entry) []entry {
 	return slices.DeleteFunc(entries, func(e entry) bool { return e.Log.Empty() })
 }
 
+// uploadBacklogOf extends e while a full segment is waiting. It takes a new pin for each segment, so that a long backlog does not hold up
+// retention.
 func (s *session) uploadBacklogOf(p *replica.Partition, e *entry, deadline time.Time) {
 	m := s.m
+	// A replica cannot lead while its recovery from the store is pending, and the recovery has no timer of its own.
 	p.ResumeRecovery()
 	epoch, leads := p.Leads()
 	// Logs are loaded here, so that the later steps are short.
 	if s.ctx.Err() != nil || !leads || p.Log().Unused() || p.Log().Load() != nil {
 		return
 	}
+
+	// The end is fixed at the start, so that the loop finishes although producers keep writing.
 	for end := p.HighWatermark(); p.Log().Size() >= m.storage.SegmentBytes() && s.pace() == nil; {
 		pin, err := p.Log().Pin()
 		if err != nil {
@@ -92,18 +98,23 @@ func (src source) uploadFullSegment(e *entry, deadline time.Time) bool {
 	if src.compacted() || src.Pin.Start >= src.End {
 		return false // a compacted log must be uploaded under a single pin
 	}
+
+	// Of the previous manifest and the one that needs no backup, the one that reaches further is extended.
 	next := src.fresh(e.Key)
 	if src.mismatch(e.Log) == "" && e.Log.EndOffset > next.Log.EndOffset {
 		next = *e
 	}
+
 	base, limit := next.Log, m.storage.SegmentBytes()
 	if bytes, err := src.Pin.Bytes(base.EndOffset, src.End, limit); err != nil || bytes < limit {
 		return false
 	}
 	if m.o.Sched.Now().After(deadline) {
+		// The coordinator saves the progress, and continues in another attempt.
 		m.update(func() { src.s.response.progress.More = true })
 		return false
 	}
+
 	if src.findLast(base) != nil || src.uploadSegment(&next, !src.isPointer(base)) != nil {
 		return false
 	}
@@ -119,7 +130,10 @@ func (s *session) uploadAll(entries []entry) []entry {
 	c := s.checkpoint
 	m.mu.Unlock()
 	defer c.Release()
+	// The deadline limits the waits for checkpoint offsets to be committed, not the uploads.
 	deadline := m.o.Sched.Now().Add(m.o.Timing.Wait)
+
+	// The logs that are not uploaded are released at once.
 	marks, wanted := make(map[metadata.RemoteLogKey]*replica.Mark, len(entries)), make(map[metadata.RemoteLogKey]bool, len(entries))
 	for i := range entries {
 		wanted[entries[i].Key] = true
@@ -131,6 +145,7 @@ func (s *session) uploadAll(entries []entry) []entry {
 			mark.Release()
 		}
 	}
+
 	// Compacted logs go first, because the cleaner waits for their pins.
 	first := 0
 	for i, e := range entries {
@@ -139,25 +154,29 @@ func (s *session) uploadAll(entries []entry) []entry {
 			first++
 		}
 	}
+
 	s.forEach(entries, func(e *entry) {
 		mark := marks[e.Key]
 		e.Complete = false
 		if mark == nil {
 			return
 		}
+
 		err := source{mark, s}.uploadToCheckpoint(e, deadline)
 		mark.Release()
 		if err != nil {
-			mark.Partition.Report(err)
+			mark.Partition.Report(err) // a disk failure or a corrupt log concerns more than the backup
 			s.noteProblem(fmt.Errorf("failed to upload %s-%d: %w", mark.Partition.Topic(), e.Key.Partition, cmp.Or(context.Cause(s.ctx), err)))
 			return
 		}
+
 		e.Complete = true
 		s.noteProgress(1, 0)
 	})
 	return entries
 }
 
+// noteProblem records why an upload has failed, unless the step already has a reason.
 func (s *session) noteProblem(err error) {
 	s.m.mu.Lock()
 	defer s.m.mu.Unlock()
@@ -187,6 +206,7 @@ func (src source) uploadToCheckpoint(e *entry, deadline time.Time) error {
 	if err := src.awaitCommit(deadline); err != nil {
 		return err
 	}
+
 	next := *e
 	extended, err := src.extendPrevious(&next)
 	if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged {
@@ -194,13 +214,16 @@ func (src source) uploadToCheckpoint(e *entry, deadline time.Time) error {
 			"partition", e.Key.Partition, "err", err)
 		*e, extended = entry{Key: e.Key}, false
 	}
+
 	if !extended {
 		next = src.fresh(e.Key)
 		err = src.extend(&next, false)
 		if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged && src.HasRemote {
+			// This upload has used no earlier backup, so the damage is in the partition's own remote log.
 			err = fmt.Errorf("%w; %w", err, errRemoteDamage)
 		}
 	}
+
 	if err == nil || next.Log.EndOffset > e.Log.EndOffset {
 		*e = next
 	}
@@ -212,6 +235,7 @@ func (src source) awaitCommit(deadline time.Time) error {
 	if src.Committed {
 		return src.check()
 	}
+
 	for src.End > src.Pin.Start && src.Partition.HighWatermark() < src.End {
 		if err := src.check(); err != nil {
 			return err
@@ -221,6 +245,8 @@ func (src source) awaitCommit(deadline time.Time) error {
 		}
 		src.s.m.o.Sched.Sleep(src.s.ctx, commitPoll)
 	}
+
+	// The high watermark proves the commit only if this broker still leads in the epoch of the checkpoint.
 	err := src.check()
 	src.Committed = err == nil
 	return err
@@ -238,6 +264,7 @@ func (src source) check() error {
 	return cmp.Or(context.Cause(src.s.ctx), src.Pin.Check())
 }
 
+// compacted reports whether the cleaner may remove records. It leaves a partition with a manifest pointer alone.
 func (src source) compacted() bool { return src.Pin.Config().Compact && !src.HasRemote }
 
 func (src source) log(p metadata.RemoteLog) remotelog.Log {
@@ -254,6 +281,7 @@ func (src source) fresh(key metadata.RemoteLogKey) entry {
 	return e
 }
 
+// isPointer reports whether p has the same manifest and end as the partition's manifest pointer.
 func (src source) isPointer(p metadata.RemoteLog) bool {
 	return src.HasRemote && p.Manifest == src.Remote.Manifest && p.EndOffset == src.Remote.EndOffset
 }
@@ -273,7 +301,8 @@ func (src source) mismatch(p metadata.RemoteLog) string {
 	return ""
 }
 
-// extendPrevious extends the manifest of a previous backup. It returns false if that is impossible or wasteful.
+// extendPrevious extends the manifest of a previous backup. It returns false if that is impossible or wasteful, and the caller should start
+// a new manifest. With any error other than errCompacted, it returns true.
 func (src source) extendPrevious(e *entry) (extended bool, err error) {
 	if p := e.Log; p.Empty() || p.EndOffset <= src.Pin.Start || (src.HasRemote && p.EndOffset <= src.Remote.EndOffset) {
 		return false, nil // routine, for example because Kafka Streams purges its repartition topics
@@ -284,11 +313,13 @@ func (src source) extendPrevious(e *entry) (extended bool, err error) {
 			"logStartOffset", src.Pin.Start, "highWatermark", src.End)
 		return false, nil
 	}
+
 	if src.compacted() {
 		if rewrite, err := src.needsRewrite(e); rewrite || err != nil {
 			return err != nil, err
 		}
 	}
+
 	err = src.extend(e, true)
 	return !errors.Is(err, errCompacted), err
 }
@@ -297,13 +328,15 @@ func (src source) extendPrevious(e *entry) (extended bool, err error) {
 func (src source) needsRewrite(e *entry) (bool, error) {
 	p, m := e.Log, src.s.m
 	if p.Bytes > 0 && p.Bytes >= 2*src.Pin.Size() {
-		return true, nil
+		return true, nil // at least half of the backup's size is obsolete
 	}
+
 	if m.nowMs()-e.RewrittenMs >= rewriteDays*m.o.Timing.Day.Milliseconds() {
 		if local, err := src.Pin.Bytes(src.Pin.Start, p.EndOffset, math.MaxInt64); err != nil || local < p.Bytes {
 			return true, err
 		}
 	}
+
 	dense, err := src.Pin.Dense(p.EndOffset, src.End)
 	return !dense, err
 }
@@ -315,14 +348,17 @@ func (src source) extend(e *entry, dense bool) error {
 	if base.EndOffset > src.End {
 		return fmt.Errorf("the remote log ends at offset %d, beyond the checkpoint", base.EndOffset)
 	}
+
 	trimmed, err := src.log(base).WithStart(s.ctx, max(src.Pin.Start, src.Remote.StartOffset))
 	if err != nil {
 		return err
 	}
 	e.Log = trimmed
+
 	if e.Log.EndOffset == src.End {
 		return src.check()
 	}
+
 	if err := src.findLast(e.Log); err != nil {
 		return err
 	}
@@ -337,6 +373,7 @@ func (src source) extend(e *entry, dense bool) error {
 
 // findLast returns a *remotelog.DamageError if a manifest is missing or corrupt in the store. An upload would take it from the cache.
 func (src source) findLast(p metadata.RemoteLog) error {
+	// The first step of the iteration reads the manifest. The other segments are left to the verification.
 	for _, err := range src.log(p).StoredSegments(src.s.ctx) {
 		return err
 	}
@@ -351,6 +388,8 @@ func (src source) uploadSegment(e *entry, dense bool) error {
 		return err
 	}
 	m.o.Tiering.Throttle().Take(int(bytes))
+
+	// An upload that would be the only one is admitted whatever its size.
 	var image *metadata.Image
 	reserved := m.await(s.ctx, 0, func() bool {
 		image = m.image
@@ -364,6 +403,7 @@ func (src source) uploadSegment(e *entry, dense bool) error {
 		return context.Cause(s.ctx)
 	}
 	defer m.update(func() { m.uploadBytes -= bytes })
+
 	upload := src.log(e.Log).UploadMerging
 	if image.Restoring(e.Key.TopicID, e.Key.Partition) {
 		upload = src.log(e.Log).Upload // the replicas are downloading the existing segments
@@ -375,9 +415,11 @@ func (src source) uploadSegment(e *entry, dense bool) error {
 			err = errCompacted
 		}
 	}
+	// A failed check takes precedence, because a log that has changed during the upload can cause the other errors.
 	if err = cmp.Or(src.check(), err); err != nil {
 		return err
 	}
+
 	s.noteProgress(0, max(0, next.Bytes-e.Log.Bytes))
 	e.Log = next
 	return nil

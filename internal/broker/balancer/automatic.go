@@ -25,15 +25,16 @@ const (
 type timers struct {
 	// settled is set once the leaders are known to respect the broker modes.
 	settled   bool
-	downSince map[int32]time.Time
+	downSince map[int32]time.Time // when each broker was first seen down; brokers in maintenance are not listed
 	// dead lists the brokers with replicas that have exceeded balancer.dead.broker.timeout.ms.
 	dead []int32
 	// joined lists the brokers that are waiting for a rebalance, unchanged since joinedAt.
 	joined   []int32
 	joinedAt time.Time
-	retryAt  time.Time
+	retryAt  time.Time // no automatic job is tried before then
 }
 
+// stopped reports whether a broker has been down for stoppedAfter.
 func (b *Balancer) stopped(id int32) bool {
 	since, down := b.timers.downSince[id]
 	return down && b.Sched.Since(since) >= stoppedAfter
@@ -49,28 +50,31 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 		}
 		t.settled = true
 	}
+
 	c := &census{} // without automatic operations, only registered brokers matter
 	if s.automatic {
 		c = b.count(image)
 	}
+
 	down := map[int32]time.Time{}
 	t.dead = nil
 	var leaving []int32
 	for _, broker := range c.brokers(image, nil) {
 		id, mode := broker.ID, modes.Of(broker.ID)
 		if broker.Online || mode == metadata.Maintenance {
-			continue
+			continue // a broker in maintenance is expected to be down, for however long
 		}
 		if down[id] = t.downSince[id]; down[id].IsZero() {
 			down[id] = b.Sched.Now()
 		}
+
 		switch {
 		case mode == metadata.Decommissioned:
 			watching = true
 			if b.stopped(id) {
 				leaving = append(leaving, id)
 			}
-		case s.deadMs >= 0 && c.hosts([]int32{id}):
+		case s.deadMs >= 0 && c.hosts([]int32{id}): // a negative timeout disables repairs
 			watching = true
 			if b.Sched.Since(down[id]).Milliseconds() >= s.deadMs {
 				t.dead = append(t.dead, id)
@@ -78,11 +82,13 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 		}
 	}
 	t.downSince = down
+
 	if len(leaving) == 0 {
 		return watching, nil
 	}
 	return true, b.Controller.Edit(func(e controller.Edit) error {
 		for _, id := range leaving {
+			// The mode is checked again, because the controller's metadata may be newer than image.
 			if e.Image().BrokerModes().Of(id) == metadata.Decommissioned && e.UnregisterIfStopped(id) {
 				b.Log.Info("Unregistering a decommissioned broker that has stopped", "broker", id)
 			}
@@ -100,22 +106,24 @@ func (b *Balancer) automate(image *metadata.Image, last *job) (due bool, err err
 		b.explain("")
 		return false, nil
 	}
+
 	c := b.count(image)
 	if err := b.watchJoins(image, c); err != nil {
 		return true, err
 	}
+
 	due = len(t.dead) > 0 || len(t.joined) > 0
 	switch {
 	case !due:
 		t.retryAt = time.Time{}
 		b.explain("")
-	case b.Sched.Now().Before(t.retryAt):
+	case b.Sched.Now().Before(t.retryAt): // the last try was too recent
 	case len(t.dead) > 0 && last != nil && last.Kind == adminapi.Repair && last.State == adminapi.Canceled &&
 		b.Sched.WallMs()-last.EndedMs < max(s.deadMs, automaticRetry.Milliseconds()):
 		b.explain("The repair was canceled. It starts again after another balancer.dead.broker.timeout.ms.")
 	case len(t.dead) > 0:
 		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Repair, Targets: t.dead[:min(len(t.dead), maxTargets)]}, nil)
-	case b.Sched.Since(t.joinedAt) < joinDelay:
+	case b.Sched.Since(t.joinedAt) < joinDelay: // more brokers may be about to join
 	case c.underReplicated > 0:
 		b.explain("The rebalance for " + adminapi.BrokersText(t.joined) + " waits until all partitions are in sync.")
 	default:
@@ -137,12 +145,14 @@ func (b *Balancer) watchJoins(image *metadata.Image, c *census) error {
 	if t := &b.timers; !slices.Equal(joined, t.joined) {
 		t.joined, t.joinedAt, t.retryAt = joined, b.Sched.Now(), time.Time{}
 	}
+
 	for key := range balanced {
 		ids := splitIDs(key)
 		if len(ids) == 1 && !c.hosts(ids) && (!active(image, ids[0]) || image.BrokerModes().Of(ids[0]).Leaving()) {
 			left = append(left, ids[0])
 		}
 	}
+
 	if len(left) == 0 {
 		return nil
 	}
@@ -156,25 +166,31 @@ func (b *Balancer) watchJoins(image *metadata.Image, c *census) error {
 
 // startAutomatic plans and starts a job, and records that it has taken the joined brokers into account.
 func (b *Balancer) startAutomatic(o adminapi.PlanOptions, joined []int32) error {
+	// The pause also applies if the job starts, and so limits how often plans are computed.
 	b.timers.retryAt = b.Sched.Now().Add(automaticRetry)
 	record := func(e controller.Edit) {
 		for _, id := range joined {
 			balancedTable.set(e, idText(id), "true")
 		}
 	}
+
 	p, err := b.newPlan(o)
 	switch {
 	case err != nil:
 	case p.ID != "":
 		err = b.with(b.changing, func() error { return b.startJob(p, "", record) })
 	case o.Kind == adminapi.Repair:
+		// No replica can be moved, and the warnings say why.
 		err = reject("%s", strings.Join(p.Warnings, " "))
 	default:
+		// The cluster is already balanced.
 		err = b.Controller.Edit(func(e controller.Edit) error {
 			record(e)
 			return nil
 		})
 	}
+
+	// A rejection is shown in the status, and is not a failure of the step.
 	var rejected *wire.Error
 	if errors.As(err, &rejected) {
 		b.explain(strings.TrimSpace("The automatic " + string(o.Kind) + " cannot start. " + rejected.Message))

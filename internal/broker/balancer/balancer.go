@@ -55,14 +55,14 @@ type Balancer struct {
 
 	// Owned by the goroutine.
 	timers     timers
-	nextReplan time.Time
+	nextReplan time.Time // when a decommission may next plan for the replicas that it has left behind
 
 	mu       sync.Mutex
-	plans    []*plan // unconfirmed plans, oldest first
-	survey   *survey // nil if none is in progress
-	reports  map[int32]progressReport
+	plans    []*plan                  // unconfirmed plans, oldest first
+	survey   *survey                  // nil if none is in progress
+	reports  map[int32]progressReport // by broker
 	progress progress
-	census   *census
+	census   *census // cached by count
 	// automaticMessage is adminapi.BalanceStatus.AutomaticMessage.
 	automaticMessage string
 }
@@ -70,8 +70,13 @@ type Balancer struct {
 // New returns a Balancer. Its goroutine starts with the first call to Activate.
 func New(o Options) *Balancer {
 	b := &Balancer{
-		Options: o, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
-		changing: make(semaphore, 1), planning: make(semaphore, 1), surveying: make(semaphore, 1),
+		Options:   o,
+		wake:      make(chan struct{}, 1),
+		stop:      make(chan struct{}),
+		done:      make(chan struct{}),
+		changing:  make(semaphore, 1),
+		planning:  make(semaphore, 1),
+		surveying: make(semaphore, 1),
 	}
 	b.image.Store(metadata.Empty())
 	return b
@@ -95,6 +100,7 @@ func (b *Balancer) Step(image *metadata.Image, d *metadata.Delta) {
 // Stop ends all work without waiting for it.
 func (b *Balancer) Stop() {
 	b.stopOnce.Do(func() { close(b.stop) })
+	// If the goroutine has not started, it never will, and Wait must not wait for it.
 	b.startOnce.Do(func() { close(b.done) })
 }
 
@@ -108,6 +114,7 @@ type semaphore chan struct{}
 func (b *Balancer) with(s semaphore, fn func() error) error {
 	late, timer := b.Sched.After(adminapi.PlanTimeout / 2)
 	defer timer.Stop()
+
 	select {
 	case s <- struct{}{}:
 		defer func() { <-s }()
@@ -140,6 +147,7 @@ func awaitTick(s sched.Scheduler, pause time.Duration, wake, stop <-chan struct{
 		due, timer = s.After(pause)
 		defer timer.Stop()
 	}
+
 	select {
 	case <-stop:
 		return false
@@ -151,6 +159,7 @@ func awaitTick(s sched.Scheduler, pause time.Duration, wake, stop <-chan struct{
 
 // tick does the work that is due. It returns the time until the next tick, or 0 to wait for a metadata change.
 func (b *Balancer) tick() time.Duration {
+	// Another controller may have been active since the last tick.
 	if b.activated.Swap(false) {
 		b.forget()
 	}
@@ -158,6 +167,7 @@ func (b *Balancer) tick() time.Duration {
 		b.forget()
 		return 0
 	}
+
 	image := b.image.Load()
 	watching, err := b.watch(image)
 	j := loadJob(image)
@@ -170,6 +180,7 @@ func (b *Balancer) tick() time.Duration {
 		due, err = b.automate(image, j)
 		watching = watching || due
 	}
+
 	switch {
 	case err != nil:
 		b.Log.Debug("Balancer step failed; retrying", "err", err)
@@ -185,6 +196,7 @@ func (b *Balancer) tick() time.Duration {
 // forget discards the state that is only valid while this node stays the active controller.
 func (b *Balancer) forget() {
 	b.timers, b.nextReplan = timers{}, time.Time{}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.plans = nil
@@ -209,6 +221,7 @@ type settings struct {
 	deadMs, throttleBps int64
 }
 
+// cluster returns the node's configuration with the cluster-wide dynamic configs of an image.
 func (b *Balancer) cluster(image *metadata.Image) config.Effective {
 	return config.Effective{Static: b.Static, Cluster: image.Config(metadata.BrokerResource, "")}
 }
@@ -220,6 +233,7 @@ func (b *Balancer) settings(image *metadata.Image) settings {
 		n, _ := strconv.ParseInt(text, 10, 64) // Lookup skips invalid values
 		return n
 	}
+
 	automatic, _ := cluster.Lookup("balancer.auto.enable")
 	return settings{automatic == "true", number("balancer.dead.broker.timeout.ms"), number("balancer.throttle.bytes.per.second")}
 }

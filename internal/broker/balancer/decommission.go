@@ -16,7 +16,7 @@ import (
 // voterSilence is the time without a message after which a voter counts as down.
 const voterSilence = 3 * time.Second
 
-// votersAmong returns the given nodes that are members of the quorum.
+// votersAmong returns the given nodes that are voters or learners of the quorum.
 func votersAmong(status quorum.Status, ids []int32) (members []quorum.ReplicaStatus) {
 	for _, m := range slices.Concat(status.Learners, status.Voters) {
 		if slices.Contains(ids, m.NodeID) {
@@ -32,6 +32,7 @@ func quorumObstacle(status quorum.Status, ids []int32, now time.Time) string {
 	if len(leaving) == 0 {
 		return ""
 	}
+
 	remaining, down := 0, []int32(nil)
 	for _, v := range status.Voters {
 		if slices.Contains(ids, v.NodeID) {
@@ -42,6 +43,7 @@ func quorumObstacle(status quorum.Status, ids []int32, now time.Time) string {
 			down = append(down, v.NodeID)
 		}
 	}
+
 	switch {
 	case remaining == 0:
 		return "The controller quorum would have no voter left. Add another controller first."
@@ -68,17 +70,20 @@ func (b *Balancer) concludeDecommission(j *job) (done bool, err error) {
 		b.nextReplan = b.Sched.Now().Add(replanInterval)
 		return false, b.replan(image, j)
 	}
+
 	status := b.Quorum.Status()
 	members := votersAmong(status, j.Targets)
 	if len(members) == 0 {
-		return !status.Changing, nil
+		return !status.Changing, nil // the last removal must have been committed
 	}
+
 	// Voters that are down go first, so that the quorum has a majority after each removal.
 	next := slices.MinFunc(members, func(a, b quorum.ReplicaStatus) int { return int(a.LastFetchMs - b.LastFetchMs) })
 	if obstacle := quorumObstacle(status, []int32{next.NodeID}, b.Sched.Now()); obstacle != "" {
 		b.observe(j, j.CopiedBytes, obstacle, false)
 		return false, nil
 	}
+
 	b.observe(j, j.CopiedBytes, fmt.Sprintf("Removing node %d from the controller quorum.", next.NodeID), true)
 	b.Log.Info("Balancer is removing a decommissioned node from the quorum", "node", next.NodeID)
 	removed := make(chan error, 1)
@@ -87,7 +92,7 @@ func (b *Balancer) concludeDecommission(j *job) (done bool, err error) {
 	case err = <-removed:
 	case <-b.stop:
 	}
-	return false, err
+	return false, err // the next step removes another member, or finds that none is left
 }
 
 // replan adds moves for the replicas that are still on the targets, such as those of topics that were created between
@@ -97,18 +102,23 @@ func (b *Balancer) replan(image *metadata.Image, j *job) error {
 	if err != nil {
 		return err
 	}
+
 	p := &plan{BalancePlan: adminapi.BalancePlan{Kind: j.Kind, Targets: j.Targets, Throttle: j.Throttle}}
 	obstacles := b.planMoves(p, image, s, slices.Concat(j.Targets, b.timers.dead))
 	if len(p.moves) == 0 {
+		// This is the explanation if the planner has none.
 		obstacles = append(obstacles, "Waiting for other reassignments to complete.")
 		b.observe(j, j.CopiedBytes, obstacles[0], false)
 		return nil
 	}
+
 	return b.Controller.Edit(func(e controller.Edit) error {
 		current := loadJob(e.Image())
 		if err := current.checkRunning(j.ID); err != nil {
 			return err
 		}
+
+		// The pending table is empty, so the keys start at 0 again. Moves that do not fit into this batch are left to the next replan.
 		chunks := chunk(p.moves)
 		for i, text := range chunks[:min(len(chunks), chunksPerBatch)] {
 			pendingTable.set(e, chunkKey(i), text)
@@ -124,10 +134,14 @@ func (b *Balancer) replan(image *metadata.Image, j *job) error {
 
 // markDecommissioned records that the job's targets have left.
 func (b *Balancer) markDecommissioned(e controller.Edit, j *job) error {
+	// A replica may have been assigned to a target since concludeDecommission has looked.
 	if b.count(e.Image()).hosts(j.Targets) {
 		return wire.ReassignmentInProgress
 	}
+
 	for _, id := range j.Targets {
+		// The directories let the controller recognize a new machine that reuses the ID. For a broker that is not registered, the value stays
+		// empty, which deletes its mode.
 		var value []string
 		if broker := e.Image().Broker(id); broker != nil {
 			value = append(value, string(metadata.Decommissioned))

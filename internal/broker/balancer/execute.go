@@ -34,10 +34,10 @@ type step struct {
 	// dead lists the brokers that are no longer waited for.
 	dead []int32
 
-	moving    []move
-	replicas  int // of the partitions in moving
-	incoming  map[int32]incoming
-	reordered int
+	moving    []move             // the moves in progress, including those that this step has started
+	replicas  int                // of the partitions in moving
+	incoming  map[int32]incoming // by broker
+	reordered int                // the moves that this step has completed without copying
 	// pending is set if moves have yet to start, and progressing if any move is not blocked.
 	pending, progressing bool
 	// blocked explains why the first blocked move is waiting.
@@ -47,7 +47,7 @@ type step struct {
 // incoming is what a broker is receiving.
 type incoming struct {
 	replicas  int
-	remaining int64
+	remaining int64 // in bytes
 }
 
 // execute advances the running job.
@@ -56,6 +56,7 @@ func (b *Balancer) execute() error {
 	b.mu.Lock()
 	s.reports = maps.Clone(b.reports)
 	b.mu.Unlock()
+
 	if err := b.Controller.Edit(func(e controller.Edit) error {
 		s.Edit, s.image, s.job = e, e.Image(), loadJob(e.Image())
 		if s.job.running() {
@@ -68,6 +69,7 @@ func (b *Balancer) execute() error {
 	}); err != nil || !s.job.running() {
 		return err
 	}
+
 	if !s.pending && len(s.moving) == 0 {
 		return b.conclude(s.job)
 	}
@@ -75,6 +77,7 @@ func (b *Balancer) execute() error {
 	return nil
 }
 
+// copiedBytes returns what the job has copied, including the progress of the moves that have not completed.
 func (s *step) copiedBytes() int64 {
 	copied := s.job.CopiedBytes
 	for _, m := range s.moving {
@@ -93,11 +96,13 @@ func copiedBy(image *metadata.Image, reports map[int32]progressReport, m move, b
 	return min(reports[broker].sizes[m.partitionID], m.size)
 }
 
+// complete counts a move as done.
 func (j *job) complete(m move) {
 	j.Moved++
 	j.CopiedBytes += m.bytes()
 }
 
+// skip counts a move as dropped, and takes its bytes out of the plan.
 func (j *job) skip(m move) {
 	j.Skipped++
 	j.Bytes -= m.bytes()
@@ -113,6 +118,7 @@ func (s *step) review() {
 	for _, m := range movesInProgress(s.image) {
 		switch t, p := m.find(s.image); {
 		case m.inProgress(p):
+			// A move that needs a lost broker is reverted, unless the partition already depends on its new replicas.
 			if !s.hopeless(m) || !s.Revert(t, m.partition, m.from) {
 				s.track(m, s.obstacle(m, t, p))
 				continue
@@ -122,6 +128,7 @@ func (s *step) review() {
 			s.ElectPreferred(t, m.partition)
 			s.job.complete(m)
 		default:
+			// Someone else has deleted the topic, or canceled or replaced the reassignment.
 			s.job.skip(m)
 		}
 		movingTable.set(s.Edit, m.String(), "")
@@ -148,16 +155,18 @@ func (s *step) obstacle(m move, t *metadata.Topic, p *metadata.Partition) string
 	return ""
 }
 
+// block records why a move is waiting, unless the step already has a reason.
 func (s *step) block(reason string) {
 	if s.blocked == "" {
 		s.blocked = reason
 	}
 }
 
-// track counts a move in progress.
+// track counts a move in progress. obstacle is empty unless the move is blocked.
 func (s *step) track(m move, obstacle string) {
 	s.block(obstacle)
 	s.progressing = s.progressing || obstacle == ""
+
 	s.moving = append(s.moving, m)
 	s.replicas += len(m.from) + len(m.added())
 	for _, id := range m.added() {
@@ -174,6 +183,7 @@ func (s *step) startMoves() {
 			s.pending = true
 			return
 		}
+
 		var rest strings.Builder
 		for _, m := range decodeMoves(chunks[key]) {
 			examined++
@@ -182,7 +192,7 @@ func (s *step) startMoves() {
 				s.pending = true
 			}
 		}
-		pendingTable.set(s.Edit, key, rest.String())
+		pendingTable.set(s.Edit, key, rest.String()) // an empty chunk is deleted
 	}
 }
 
@@ -195,11 +205,14 @@ func (s *step) start(m move) bool {
 		s.job.skip(m)
 		return true
 	}
+
+	// A move that only reorders or removes replicas completes at once. Replicas are removed only when all the others are in sync.
 	if len(added) == 0 {
 		if lagging := difference(m.to, p.ISR); len(m.to) < len(m.from) && len(lagging) > 0 {
 			s.block(fmt.Sprintf("Waiting for broker %d, whose replica of %s-%d is out of sync.", lagging[0], t.Name, m.partition))
 			return false
 		}
+
 		s.progressing = true
 		if s.reordered >= maxReordered {
 			return false
@@ -209,6 +222,7 @@ func (s *step) start(m move) bool {
 		s.job.complete(m)
 		return true
 	}
+
 	if obstacle := s.obstacle(m, t, p); obstacle != "" {
 		s.block(obstacle)
 		return false
@@ -216,6 +230,7 @@ func (s *step) start(m move) bool {
 	if s.replicas >= maxMovingReplicas || slices.ContainsFunc(added, func(id int32) bool { return !s.accepts(id, m) }) {
 		return false
 	}
+
 	s.Reassign(t, m.partition, m.to)
 	movingTable.set(s.Edit, m.String(), m.encode())
 	s.track(m, "")
@@ -232,7 +247,8 @@ func (s *step) accepts(id int32, m move) bool {
 		return false
 	case in.replicas >= maxPerBroker || (in.replicas >= minPerBroker && bytes/batchSeconds > s.job.Throttle):
 		return false
-	case report.free >= 0 && bytes > report.free-report.free/10:
+	case report.free >= 0 && bytes > report.free-report.free/10: // a tenth of the free space is left; a negative value means unknown
+		// While the broker is receiving other replicas, the job is not waiting for space yet.
 		if in.replicas == 0 {
 			s.block(fmt.Sprintf("Waiting for free disk space on broker %d.", id))
 		}
@@ -248,10 +264,13 @@ func (b *Balancer) conclude(j *job) error {
 			return err
 		}
 	}
+
 	err := b.Controller.Edit(func(e controller.Edit) error {
+		// The job is loaded again, because it must be the one in the metadata that this edit changes.
 		if j = loadJob(e.Image()); !j.running() {
 			return reject("The job has ended.")
 		}
+
 		switch {
 		case j.Kind == adminapi.Decommission:
 			if err := b.markDecommissioned(e, j); err != nil {
@@ -266,6 +285,7 @@ func (b *Balancer) conclude(j *job) error {
 		case j.Skipped > 0:
 			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", wording.Count(j.Skipped, "partition"))
 		}
+
 		b.end(e, j, adminapi.Completed)
 		return nil
 	})
@@ -284,6 +304,7 @@ func (b *Balancer) end(e controller.Edit, j *job, state adminapi.JobState) {
 	applyOverrides(e, nil)
 }
 
+// ended logs the outcome of a job whose end has been committed, and discards its progress.
 func (b *Balancer) ended(j *job) {
 	b.Log.Info(fmt.Sprintf("Balancer has %s the %s", j.State, j.Title()), "job", j.ID, "moved", j.Moved, "skipped", j.Skipped,
 		"bytes", j.CopiedBytes)
@@ -303,19 +324,22 @@ func (b *Balancer) cancel(id string) error {
 		if err := j.checkRunning(id); err != nil {
 			return err
 		}
+
 		kept := 0
 		for _, m := range movesInProgress(e.Image()) {
 			switch t, p := m.find(e.Image()); {
 			case m.inProgress(p) && !e.Revert(t, m.partition, m.from):
 				kept++
 			case p != nil && !p.Reassigning() && slices.Equal(p.Replicas, m.to):
-				j.complete(m)
+				j.complete(m) // it has completed since the last step
 			}
 		}
 		if kept > 0 {
 			j.Message = fmt.Sprintf("The reassignment of %s continues without a throttle, because reverting it would leave too few "+
 				"in-sync replicas.", wording.Count(kept, "partition"))
 		}
+
+		// The targets of a decommission return to their former modes.
 		for _, id := range j.Targets {
 			switch {
 			case j.Kind != adminapi.Decommission:
@@ -325,6 +349,7 @@ func (b *Balancer) cancel(id string) error {
 				modesTable.set(e, idText(id), "")
 			}
 		}
+
 		b.end(e, j, adminapi.Canceled)
 		canceled = j
 		return nil
@@ -332,8 +357,9 @@ func (b *Balancer) cancel(id string) error {
 	if err != nil || canceled == nil {
 		return err
 	}
+
 	b.ended(canceled)
-	return b.settle(nil)
+	return b.settle(nil) // a target that is in maintenance again gives up its leaderships
 }
 
 func (j *job) checkRunning(id string) error {

@@ -17,17 +17,21 @@ func (b *Balancer) checkFactor(image *metadata.Image, p *plan) error {
 		}
 		return nil
 	}
+
 	switch brokers := len(b.count(image).brokers(image, nil)); {
 	case p.Factor < 1 || p.Factor > brokers:
 		return reject("The replication factor must be between 1 and %d, the number of brokers.", brokers)
 	case len(p.Topics) > adminapi.MaxTopics:
 		return reject("An operation takes at most %d topics. Use several operations, or --all-topics.", adminapi.MaxTopics)
 	}
+
 	for _, name := range p.Topics {
 		t := image.TopicByName(name)
 		if t == nil {
+			// 249 is the length of the longest valid name.
 			return wire.Errorf(wire.UnknownTopicOrPartition, "Topic %.249q does not exist.", name)
 		}
+		// A topic that is already below min.insync.replicas may stay below it, but must not lose replicas.
 		if minISR := b.minISR(image, t); p.Factor < min(minISR, largestFactor(t)) {
 			return reject("Topic %s has min.insync.replicas=%d. Lower that first: kafka-configs --bootstrap-server HOST:PORT --alter "+
 				"--topic %[1]s --add-config min.insync.replicas=%[3]d", name, minISR, p.Factor)
@@ -50,6 +54,7 @@ func (b *Balancer) describeFactor(image *metadata.Image, p *plan, obstacles []st
 	if len(obstacles) > 0 {
 		return reject("Cannot change the replication factor to %d. %s", p.Factor, strings.Join(obstacles, " "))
 	}
+
 	var raised, lowered, kept, relaxed, tight, lax []partitionID
 	for t := range image.Topics() {
 		minISR := b.minISR(image, t)
@@ -69,6 +74,7 @@ func (b *Balancer) describeFactor(image *metadata.Image, p *plan, obstacles []st
 					relaxed = append(relaxed, id)
 				}
 			}
+
 			if p.Factor <= minISR {
 				tight = append(tight, id)
 			} else if minISR == 1 && p.Factor > 2 {
@@ -76,6 +82,8 @@ func (b *Balancer) describeFactor(image *metadata.Image, p *plan, obstacles []st
 			}
 		}
 	}
+
+	// The first argument of each format names the partitions.
 	say := func(add func(string, ...any), ids []partitionID, format string, args ...any) {
 		if len(ids) > 0 {
 			add(format, append([]any{partitionsText(image, ids)}, args...)...)

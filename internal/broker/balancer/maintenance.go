@@ -28,7 +28,7 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 		switch mode := p.modes.Of(id); mode {
 		case from:
 			needed = true
-		case to:
+		case to: // nothing to do for this broker
 		case metadata.Maintenance:
 			return false, reject("Broker %d is in maintenance. To end that, run brolga cluster maintenance %[1]d --end.", id)
 		case metadata.Decommissioning:
@@ -37,6 +37,7 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 			return false, reject("Broker %d is decommissioned. To use it again, run brolga cluster recommission %[1]d.", id)
 		}
 	}
+
 	targets := adminapi.BrokersText(p.Targets)
 	resting := func(id int32) bool {
 		if slices.Contains(p.Targets, id) {
@@ -45,10 +46,12 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 		return p.modes.Of(id) == metadata.Maintenance
 	}
 	b.planLeaders(image, p, resting)
+
 	switch {
 	case p.Kind == adminapi.Maintenance:
 		p.step("Move the leadership of %s away from %s. No data is copied.", wording.Count(p.Partitions, "partition"), targets)
 		p.step("Keep leadership away, also after a restart, until the maintenance ends.")
+		// The safety checks run even if the maintenance has already begun.
 		if err := b.checkStop(image, p, resting); err != nil {
 			return false, err
 		}
@@ -74,6 +77,7 @@ func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int3
 		for n, part := range t.Partitions() {
 			mayLead := func(id int32) bool { return slices.Contains(part.ISR, id) && active(image, id) && !resting(id) }
 			preferred := part.PreferredReplica()
+			// A leader changes only if it is in maintenance, or if a target that may lead is the preferred replica.
 			if !resting(part.Leader) && (!slices.Contains(p.Targets, preferred) || !mayLead(preferred)) {
 				continue
 			}
@@ -81,6 +85,7 @@ func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int3
 			if i < 0 || part.Replicas[i] == part.Leader {
 				continue
 			}
+
 			gained[part.Leader]--
 			gained[part.Replicas[i]]++
 			p.Partitions++
@@ -89,6 +94,7 @@ func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int3
 			}
 		}
 	}
+
 	c := b.count(image)
 	for _, broker := range c.brokers(image, p.Targets) {
 		before := c.loads[broker.ID]
@@ -107,6 +113,7 @@ func (b *Balancer) checkStop(image *metadata.Image, p *plan, resting func(int32)
 	}) {
 		return reject("No other broker is in service to take over from %s.", targets)
 	}
+
 	var unreplicated, tight, unsafe []partitionID
 	for t := range image.Topics() {
 		minISR := b.minISR(image, t)
@@ -114,9 +121,10 @@ func (b *Balancer) checkStop(image *metadata.Image, p *plan, resting func(int32)
 			if !overlap(part.ISR, p.Targets) {
 				continue
 			}
+
 			left := len(slices.DeleteFunc(slices.Clone(part.ISR), resting))
 			switch id, factor := (partitionID{t.ID, n}), len(target(part)); {
-			case left >= min(minISR, factor):
+			case left >= min(minISR, factor): // the effective min.insync.replicas is capped at the replication factor
 			case factor == 1:
 				unreplicated = append(unreplicated, id)
 			case factor <= minISR && left == factor-1:
@@ -126,6 +134,7 @@ func (b *Balancer) checkStop(image *metadata.Image, p *plan, resting func(int32)
 			}
 		}
 	}
+
 	if len(unreplicated) > 0 {
 		p.warn("Stopping %s takes %s offline, because the replication factor is 1.", targets, partitionsText(image, unreplicated))
 	}
@@ -152,6 +161,7 @@ func (b *Balancer) checkMajority(p *plan, resting func(int32) bool) error {
 			left++
 		}
 	}
+
 	switch targets := adminapi.BrokersText(p.Targets); {
 	case !affected || 2*left > len(voters):
 	case p.force || len(voters) < 3:
@@ -170,6 +180,7 @@ func (b *Balancer) changeModes(p *plan) error {
 	if err != nil || again.ID == "" {
 		return err
 	}
+
 	_, to := transition(p.Kind)
 	if err := b.Controller.Edit(func(e controller.Edit) error {
 		for _, id := range p.Targets {
@@ -182,7 +193,7 @@ func (b *Balancer) changeModes(p *plan) error {
 	return b.settle(p.Targets)
 }
 
-// settle moves leadership away from brokers in maintenance, and back to the given brokers.
+// settle moves leadership away from brokers in maintenance, and back to the given brokers. It takes as many edits as the elections need.
 func (b *Balancer) settle(preferred []int32) (err error) {
 	for more := true; more && err == nil; {
 		err = b.Controller.Edit(func(e controller.Edit) error {

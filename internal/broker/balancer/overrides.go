@@ -34,6 +34,8 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 			wanted[overrideKey(leaderRate, idText(broker.ID))], wanted[overrideKey(followerRate, idText(broker.ID))] = rate, rate
 		}
 	}
+
+	// A move is throttled as a leader on each of its old replicas, any of which may lead, and as a follower on the new ones.
 	lists, topics := map[string][]string{}, map[wire.UUID]int{}
 	for _, m := range moving {
 		add := func(name string, brokers []int32) {
@@ -49,9 +51,10 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 		}
 	}
 	for key, entries := range lists {
-		slices.Sort(entries)
+		slices.Sort(entries) // a stable order keeps the config from being rewritten
 		wanted[key] = strings.Join(entries, ",")
 	}
+
 	// The effective min.insync.replicas is capped at the number of replicas, including those that are being added. A topic
 	// with fewer replicas than that would reject writes during a move, so it is pinned to the value that was in effect before.
 	for id, factor := range topics {
@@ -63,9 +66,11 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 	return wanted
 }
 
-// configuredMinISR returns the min.insync.replicas that a topic would have without the job's override.
+// configuredMinISR returns the min.insync.replicas that a topic would have without the job's override. record is the stored override, or
+// empty.
 func (b *Balancer) configuredMinISR(image *metadata.Image, t *metadata.Topic, record string) int {
 	configs := map[string]string{}
+	// This computes the value that undoing the override would leave.
 	if value, _ := overrideNumber(image.Config(metadata.TopicResource, t.Name)[minISRKey], record, ""); value != "" {
 		configs[minISRKey] = value
 	}
@@ -86,6 +91,7 @@ func applyOverrides(e controller.Edit, wanted map[string]string) {
 	stored := overridesTable.read(e.Image())
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(wanted)), maps.Keys(stored))
 	slices.Sort(keys)
+
 	for _, key := range slices.Compact(keys) {
 		name, owner, _ := strings.Cut(key, " ")
 		resource := metadata.Resource{Type: metadata.BrokerResource, Name: owner}
@@ -93,15 +99,18 @@ func applyOverrides(e controller.Edit, wanted map[string]string) {
 			id, _ := wire.ParseUUID(owner) // an invalid ID matches no topic
 			t := e.Image().TopicByID(id)
 			if t == nil {
+				// The topic has been deleted, and its configs with it.
 				overridesTable.set(e, key, "")
 				continue
 			}
 			resource = metadata.Resource{Type: metadata.TopicResource, Name: t.Name}
 		}
+
 		override := overrideNumber
 		if name == leaderReplicas || name == followerReplicas {
 			override = overrideList
 		}
+
 		current := e.Image().Config(resource.Type, resource.Name)[name]
 		value, record := override(current, stored[key], wanted[key])
 		if value != current {
@@ -116,11 +125,14 @@ func applyOverrides(e controller.Edit, wanted map[string]string) {
 func overrideNumber(current, record, wanted string) (nextValue, nextRecord string) {
 	ours, previous, _ := strings.Cut(record, " ")
 	if current != ours {
+		// The override is new, or someone else has changed the config. Their value stays until the job wants another one, and is the one to
+		// restore in any case.
 		if current != "" && wanted == ours {
 			return current, record
 		}
 		previous = current
 	}
+
 	if wanted == "" {
 		return previous, ""
 	}
@@ -136,9 +148,11 @@ func overrideList(current, record, wanted string) (nextValue, nextRecord string)
 		}
 		return slices.DeleteFunc(list, func(entry string) bool { return entry == "" || drop[entry] })
 	}
+
 	theirs := without(config.SplitList(current), config.SplitList(record))
 	ours := without(config.SplitList(wanted), theirs)
 	value := strings.Join(slices.Concat(theirs, ours), ",")
+	// The wildcard already throttles every replica, and a longer value could not be stored.
 	if slices.Contains(theirs, "*") || len(value) > wire.MaxStringLength {
 		return strings.Join(theirs, ","), ""
 	}

@@ -23,7 +23,7 @@ const maxTargets = 500
 type plan struct {
 	adminapi.BalancePlan
 	moves        []move
-	busiestBytes int64
+	busiestBytes int64 // see job.BusiestBytes
 	force        bool
 	// lastJob and modes are the state that the plan is based on.
 	lastJob string
@@ -31,9 +31,11 @@ type plan struct {
 	expires time.Time
 }
 
+// step adds a sentence to the description of the plan.
 func (p *plan) step(format string, args ...any) {
 	p.Steps = append(p.Steps, fmt.Sprintf(format, args...))
 }
+
 func (p *plan) warn(format string, args ...any) {
 	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
 }
@@ -47,14 +49,24 @@ func (b *Balancer) newPlan(o adminapi.PlanOptions) (*plan, error) {
 	if !image.HasOwnFormats() { // even a plan stores records
 		return nil, reject("%s", metadata.OwnFormatsRequired("balancing"))
 	}
-	p := &plan{force: o.Force, lastJob: loadJob(image).id(), modes: maps.Clone(image.BrokerModes()), BalancePlan: adminapi.BalancePlan{
-		Kind: o.Kind, Targets: slices.Compact(slices.Sorted(slices.Values(o.Targets))), Throttle: o.Throttle,
-		FactorChange: adminapi.FactorChange{Factor: o.Factor, Topics: slices.Compact(slices.Sorted(slices.Values(o.Topics)))},
-		Warnings:     []string{}, Moves: []adminapi.Move{},
-	}}
+
+	p := &plan{
+		force:   o.Force,
+		lastJob: loadJob(image).id(),
+		modes:   maps.Clone(image.BrokerModes()),
+		BalancePlan: adminapi.BalancePlan{
+			Kind:         o.Kind,
+			Targets:      slices.Compact(slices.Sorted(slices.Values(o.Targets))),
+			Throttle:     o.Throttle,
+			FactorChange: adminapi.FactorChange{Factor: o.Factor, Topics: slices.Compact(slices.Sorted(slices.Values(o.Topics)))},
+			Warnings:     []string{},
+			Moves:        []adminapi.Move{},
+		},
+	}
 	if err := b.checkRequest(image, p); err != nil {
 		return nil, err
 	}
+
 	var needed bool
 	if o.Kind.IsJob() {
 		needed, err = b.planJob(image, p)
@@ -70,19 +82,24 @@ func (b *Balancer) newPlan(o adminapi.PlanOptions) (*plan, error) {
 // checkRequest rejects an operation that is invalid regardless of the partitions.
 func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 	if j := loadJob(image); j.running() && p.Kind.IsJob() {
-		return &wire.Error{Code: wire.ReassignmentInProgress,
-			Message: fmt.Sprintf("The %s is still running. Wait for it, or cancel it with brolga cluster cancel.", j.Title())}
+		return &wire.Error{
+			Code:    wire.ReassignmentInProgress,
+			Message: fmt.Sprintf("The %s is still running. Wait for it, or cancel it with brolga cluster cancel.", j.Title()),
+		}
 	}
+
 	switch {
 	case p.Kind.TakesBrokers() == (len(p.Targets) == 0):
 		return reject("A rebalance or a change of the replication factor takes no broker ID, and every other operation at least one.")
 	case len(p.Targets) > maxTargets:
 		return reject("An operation takes at most %d brokers.", maxTargets)
 	}
+
 	status := b.Quorum.Status()
 	for _, id := range p.Targets {
 		switch {
 		case image.Broker(id) != nil || image.BrokerModes().Of(id) != metadata.InService || b.count(image).hosts([]int32{id}):
+		// The node is not known as a broker: it has no registration, no mode and no replicas.
 		case len(votersAmong(status, []int32{id})) > 0:
 			return reject("Node %d is a controller without the broker role. To remove it, use kafka-metadata-quorum remove-controller.", id)
 		default:
@@ -97,6 +114,7 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 	if p.Throttle == 0 {
 		p.Throttle = b.settings(image).throttleBps
 	}
+
 	s, image, err := b.takeSurvey(image)
 	if err != nil {
 		return false, err
@@ -107,6 +125,7 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 			return false, err
 		}
 	}
+
 	switch {
 	case p.Replicas > 0:
 		p.step("Copy %s (%s) at up to %s/s per broker, in about %s.", wording.Count(p.Replicas, "replica"), wording.FormatBytes(p.Bytes),
@@ -114,6 +133,7 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 	case p.Kind == adminapi.Rebalance && len(p.moves) == 0:
 		p.step("Nothing to move: the cluster is as balanced as its partitions allow.")
 	}
+
 	leaders := 0
 	for _, m := range p.moves {
 		if _, partition := m.find(image); partition.Leader != m.to[0] {
@@ -123,6 +143,8 @@ func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err err
 	if leaders > 0 {
 		p.step("Change the leader of %s.", wording.Count(leaders, "partition"))
 	}
+
+	// A rebalance or a repair does what it can, whereas a decommission must be able to move every replica.
 	if p.Kind != adminapi.Decommission {
 		p.Warnings = append(p.Warnings, obstacles...)
 		return len(p.moves) > 0, nil
@@ -137,9 +159,11 @@ func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []str
 		p.step("Nothing to do: the decommission of %s is complete.", targets)
 		return false, nil
 	}
+
 	if !slices.ContainsFunc(p.Brokers, func(other adminapi.BrokerPlan) bool {
 		return other.Online && !slices.Contains(p.Targets, other.ID) && !p.modes.Of(other.ID).Leaving()
 	}) {
+		// This replaces the other obstacles, which would only be its consequences.
 		obstacles = []string{"No other broker is running. Add one first."}
 	}
 	if obstacle := quorumObstacle(status, p.Targets, b.Sched.Now()); obstacle != "" {
@@ -148,6 +172,7 @@ func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []str
 	if len(obstacles) > 0 {
 		return false, reject("Cannot decommission %s. %s", targets, strings.Join(obstacles, " "))
 	}
+
 	members := votersAmong(status, p.Targets)
 	if p.Kind == adminapi.ReplicationFactor {
 		if err := b.describeFactor(image, p, obstacles); err != nil {
@@ -171,14 +196,14 @@ func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []str
 // model is the planner's input, with what is needed to interpret its result.
 type model struct {
 	planner.Input
-	ids []partitionID
+	ids []partitionID // of Input.Partitions, in the same order
 	// unhealthy counts the partitions that are left alone because they are under-replicated or being reassigned.
 	unhealthy int
 	// leaderless, fragile and reassigning are partitions that have to change but cannot.
 	leaderless, fragile, reassigning []partitionID
 }
 
-// newModel describes the cluster for the planner.
+// newModel describes the cluster for the planner. drain lists the brokers that must give up all their replicas.
 func (b *Balancer) newModel(planned *plan, image *metadata.Image, s *survey, brokers []adminapi.Broker, drain []int32) *model {
 	m := &model{ids: make([]partitionID, 0, image.PartitionCount())}
 	m.DrainOnly, m.Partitions = planned.Kind != adminapi.Rebalance, make([]planner.Partition, 0, image.PartitionCount())
@@ -195,12 +220,14 @@ func (b *Balancer) newModel(planned *plan, image *metadata.Image, s *survey, bro
 		}
 		m.Brokers = append(m.Brokers, described)
 	}
+
 	for t := range image.Topics() {
 		// Adding a replica to a partition with fewer than this would raise its effective min.insync.replicas.
 		safeFactor := min(b.minISR(image, t), largestFactor(t))
-		topic := len(m.ids)
+		topic := len(m.ids) // the index of its first partition identifies a topic for the planner
 		for n, p := range t.Partitions() {
 			id := partitionID{t.ID, n}
+			// A partition stays pinned unless one of the cases below allows it to move.
 			part := planner.Partition{Topic: topic, Replicas: target(p), Bytes: s.size(id), Pinned: true}
 			resized := planned.resizes(t, len(part.Replicas))
 			switch draining := overlap(part.Replicas, drain); {
@@ -235,8 +262,9 @@ func (b *Balancer) planMoves(p *plan, image *metadata.Image, s *survey, drain []
 			Broker: broker, Before: adminapi.BrokerLoad(result.Before[i]), After: adminapi.BrokerLoad(result.After[i]),
 		})
 	}
+
 	sent, received := map[int32]int64{}, map[int32]int64{}
-	planned := result.Moves
+	planned := result.Moves // sorted by partition, like m.Partitions
 	for i, part := range m.Partitions {
 		t, current := m.ids[i].find(image)
 		next := move{m.ids[i], part.Replicas, part.Replicas, part.Bytes}
@@ -245,6 +273,7 @@ func (b *Balancer) planMoves(p *plan, image *metadata.Image, s *survey, drain []
 		} else if m.DrainOnly || part.Pinned || current.Leader == part.Replicas[0] || p.modes.Of(part.Replicas[0]) != metadata.InService {
 			continue // otherwise the move only elects the preferred leader
 		}
+
 		p.moves = append(p.moves, next)
 		for _, id := range next.added() {
 			sent[current.Leader] += next.size
@@ -255,8 +284,9 @@ func (b *Balancer) planMoves(p *plan, image *metadata.Image, s *survey, drain []
 			p.Moves = append(p.Moves, next.describe(t))
 		}
 	}
+
 	p.Partitions, p.Replicas, p.Bytes = len(p.moves), result.MovedReplicas, result.MovedBytes
-	p.Seconds = p.busiestBytes/p.Throttle + 1
+	p.Seconds = p.busiestBytes/p.Throttle + 1 // rounded up
 	p.addWarnings(m)
 	return m.obstacles(image, result.Failures)
 }
@@ -265,10 +295,12 @@ func (m move) describe(t *metadata.Topic) adminapi.Move {
 	return adminapi.Move{Topic: t.Name, Partition: m.partition, From: m.from, To: m.to, Bytes: m.bytes()}
 }
 
+// addWarnings warns about the partitions and brokers that the plan leaves out, and about racks.
 func (p *plan) addWarnings(m *model) {
 	if m.unhealthy > 0 && !m.DrainOnly {
 		p.warn("The plan leaves out %s that are under-replicated or being reassigned.", wording.Count(m.unhealthy, "partition"))
 	}
+
 	racks, rackless := map[int32]string{}, []int32(nil)
 	for i, broker := range p.Brokers {
 		racks[broker.ID] = broker.Rack
@@ -287,9 +319,12 @@ func (p *plan) addWarnings(m *model) {
 			p.warn("Broker %d is in maintenance or cordoned, and receives no replicas.", broker.ID)
 		}
 	}
+
 	if len(rackless) > 0 && slices.ContainsFunc(p.Brokers, func(b adminapi.BrokerPlan) bool { return b.Rack != "" }) {
 		p.warn("broker.rack is not set on %s, although other brokers have a rack.", adminapi.BrokersText(rackless))
 	}
+
+	// spread returns the number of racks that the replicas are in.
 	spread := func(replicas []int32) (n int) {
 		for i, id := range replicas {
 			if !slices.ContainsFunc(replicas[:i], func(other int32) bool { return racks[other] == racks[id] }) {
@@ -319,6 +354,7 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 			crowded = append(crowded, m.ids[f.Partition])
 		}
 	}
+
 	for _, reason := range []struct {
 		partitions []partitionID
 		format     string

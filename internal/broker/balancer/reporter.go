@@ -31,7 +31,7 @@ type Reporter struct {
 
 	image            atomic.Pointer[metadata.Image]
 	wake, stop, done chan struct{}
-	// answered is the last survey that was answered, and reported the time of the last progress report.
+	// answered is the ID of the last survey for which a report was sent, and reported the time of the last progress report.
 	answered string
 	reported time.Time
 }
@@ -78,6 +78,7 @@ func (r *Reporter) tick(image *metadata.Image) time.Duration {
 		}
 		r.answered = survey
 	}
+
 	if !loadJob(image).running() {
 		r.reported = time.Time{}
 		return 0
@@ -85,6 +86,7 @@ func (r *Reporter) tick(image *metadata.Image) time.Duration {
 	if wait := reportInterval - r.sched.Since(r.reported); !r.reported.IsZero() && wait > 0 {
 		return wait
 	}
+
 	if r.report(image, "", func(topic string, partition int32) bool {
 		t := image.TopicByName(topic)
 		return t != nil && t.Partition(partition) != nil && t.Partition(partition).Reassigning()
@@ -95,6 +97,7 @@ func (r *Reporter) tick(image *metadata.Image) time.Duration {
 	return reportInterval
 }
 
+// report sends the sizes of the wanted replicas. survey is empty for a progress report.
 func (r *Reporter) report(image *metadata.Image, survey string, wanted func(string, int32) bool) error {
 	req := &wire.ReportDiskUsageRequest{BrokerId: r.broker, Survey: survey}
 	req.FreeBytes = r.measure(wanted, func(topic string, partition int32, bytes int64) {

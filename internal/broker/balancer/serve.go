@@ -23,6 +23,7 @@ const (
 
 // Start executes a plan on behalf of a principal.
 func (b *Balancer) Start(id, principal string) error {
+	// The cut may split a character, whose remains are dropped.
 	principal = strings.ToValidUTF8(principal[:min(len(principal), maxPrincipal)], "")
 	return b.with(b.changing, func() error { return b.startPlan(id, principal) })
 }
@@ -50,9 +51,10 @@ func (b *Balancer) Plan(o adminapi.PlanOptions) (result *adminapi.BalancePlan, e
 	switch o.Kind {
 	case adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission,
 		adminapi.ReplicationFactor:
-	default:
+	default: // includes Repair, which only the cluster itself starts
 		return nil, reject("Unknown operation %.40q.", o.Kind)
 	}
+
 	err = b.with(b.planning, func() error {
 		p, err := b.newPlan(o)
 		if err != nil {
@@ -64,6 +66,7 @@ func (b *Balancer) Plan(o adminapi.PlanOptions) (result *adminapi.BalancePlan, e
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			b.plans = slices.DeleteFunc(b.plans, b.expired)
+			// The oldest plans make room for this one.
 			b.plans = append(slices.Delete(b.plans, 0, max(len(b.plans)+1-maxPlans, 0)), p)
 		}
 		return nil
@@ -73,6 +76,7 @@ func (b *Balancer) Plan(o adminapi.PlanOptions) (result *adminapi.BalancePlan, e
 
 func (b *Balancer) expired(p *plan) bool { return b.Sched.Now().After(p.expires) }
 
+// stale returns the error for a plan that must be computed again.
 func stale(reason string) error {
 	return &wire.Error{Code: adminapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
 }
@@ -83,6 +87,7 @@ func (b *Balancer) startPlan(id, principal string) error {
 	if err != nil || (id != "" && loadJob(image).id() == id) { // a repeated request
 		return err
 	}
+
 	b.mu.Lock()
 	b.plans = slices.DeleteFunc(b.plans, b.expired)
 	var p *plan
@@ -90,12 +95,14 @@ func (b *Balancer) startPlan(id, principal string) error {
 		p = b.plans[i]
 	}
 	b.mu.Unlock()
+
 	switch {
 	case p == nil:
 		return stale("it has expired or the active controller has changed")
 	case p.Kind.IsJob():
 		return b.startJob(p, principal, func(controller.Edit) {})
 	}
+
 	if err := b.changeModes(p); err != nil {
 		return err
 	}
@@ -111,11 +118,13 @@ func (b *Balancer) checkCurrent(image *metadata.Image, p *plan) error {
 	if loadJob(image).id() != p.lastJob || !maps.Equal(image.BrokerModes(), p.modes) {
 		return stale("another operation has run since")
 	}
+
 	for _, m := range p.moves {
 		if t, current := m.find(image); current != nil && !slices.Equal(current.Replicas, m.from) {
 			return stale(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.partition))
 		}
 	}
+
 	if obstacle := quorumObstacle(b.Quorum.Status(), p.Targets, b.Sched.Now()); obstacle != "" && p.Kind == adminapi.Decommission {
 		return reject("%s", obstacle)
 	}
@@ -132,6 +141,9 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 	if err != nil {
 		return err
 	}
+
+	// The plan is stored in several edits, of which the first failure skips the rest. Between two of them, this node may have lost and
+	// regained its role as the active controller.
 	edit := func(fn func(controller.Edit)) {
 		if err != nil {
 			return
@@ -144,7 +156,8 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 			return nil
 		})
 	}
-	edit(pendingTable.clear)
+
+	edit(pendingTable.clear) // an earlier plan may have been stored in part
 	chunks := chunk(p.moves)
 	for first := 0; first < len(chunks); first += chunksPerBatch {
 		edit(func(e controller.Edit) {
@@ -153,10 +166,22 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 			}
 		})
 	}
-	j := &job{BusiestBytes: p.busiestBytes, BalanceJob: adminapi.BalanceJob{
-		ID: p.ID, Kind: p.Kind, Targets: p.Targets, State: adminapi.Running, StartedBy: principal, StartedMs: b.Sched.WallMs(),
-		Throttle: p.Throttle, Partitions: len(p.moves), Bytes: p.Bytes, FactorChange: p.FactorChange,
-	}}
+
+	j := &job{
+		BusiestBytes: p.busiestBytes,
+		BalanceJob: adminapi.BalanceJob{
+			ID:           p.ID,
+			Kind:         p.Kind,
+			Targets:      p.Targets,
+			State:        adminapi.Running,
+			StartedBy:    principal,
+			StartedMs:    b.Sched.WallMs(),
+			Throttle:     p.Throttle,
+			Partitions:   len(p.moves),
+			Bytes:        p.Bytes,
+			FactorChange: p.FactorChange,
+		},
+	}
 	edit(func(e controller.Edit) {
 		for _, id := range p.Targets {
 			if p.Kind != adminapi.Decommission {
@@ -170,11 +195,13 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 		j.save(e)
 		also(e)
 	})
+
 	if err == nil {
 		b.Log.Info("Balancer has started the "+j.Title(), "job", j.ID, "partitions", j.Partitions, "bytes", j.Bytes, "throttle", j.Throttle,
 			"principal", principal)
 		b.mu.Lock()
 		defer b.mu.Unlock()
+		// The plans of other jobs are out of date now.
 		b.plans = slices.DeleteFunc(b.plans, func(p *plan) bool { return p.Kind.IsJob() })
 	}
 	return err

@@ -12,7 +12,7 @@ import (
 
 // census holds the counts that require a pass over all partitions.
 type census struct {
-	offset int64
+	offset int64 // the end offset of the image
 	// loads has an entry for each broker with replicas.
 	loads           map[int32]adminapi.BrokerLoad
 	underReplicated int
@@ -26,6 +26,7 @@ func (b *Balancer) count(image *metadata.Image) *census {
 	if c != nil && c.offset == image.EndOffset() {
 		return c
 	}
+
 	c = &census{offset: image.EndOffset(), loads: map[int32]adminapi.BrokerLoad{}}
 	for t := range image.Topics() {
 		for _, p := range t.Partitions() {
@@ -42,6 +43,7 @@ func (b *Balancer) count(image *metadata.Image) *census {
 			}
 		}
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.census = c
@@ -60,6 +62,7 @@ func (c *census) brokers(image *metadata.Image, also []int32) []adminapi.Broker 
 		ids = append(ids, broker.ID)
 	}
 	slices.Sort(ids)
+
 	var all []adminapi.Broker
 	for _, id := range slices.Compact(ids) {
 		described := adminapi.Broker{ID: id, Mode: string(image.BrokerModes().Of(id)), Online: active(image, id)}
@@ -78,9 +81,9 @@ const (
 
 // progress is what the steps of the running job have observed.
 type progress struct {
-	job      string
+	job      string // its ID
 	throttle int64
-	message  string
+	message  string // what the job is waiting for
 	stalled  bool
 	samples  []sample // oldest first
 }
@@ -91,11 +94,13 @@ type sample struct {
 	finished int // partitions
 }
 
-// observe records the state of the running job after a step.
+// observe records the state of the running job after a step. message says what the job is waiting for or doing, and may be empty.
 func (b *Balancer) observe(j *job, copied int64, message string, progressing bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	p, now := &b.progress, b.Sched.Now()
+	// Earlier samples say nothing about the rate of another job, at another throttle, or after a stall.
 	if p.job != j.ID || p.throttle != j.Throttle || !progressing {
 		*p = progress{job: j.ID, throttle: j.Throttle}
 	}
@@ -104,21 +109,23 @@ func (b *Balancer) observe(j *job, copied int64, message string, progressing boo
 	p.samples = append(p.samples, sample{now, copied, j.Moved + j.Skipped})
 }
 
-// estimate returns the remaining seconds and the message of the running job. It extrapolates the measured rate or, until
-// there is one, the planned rate. catchingUp is set if all moves in progress have copied their planned size.
+// estimate returns the remaining seconds, or -1 if the job is not making progress, and the message of the running job. It extrapolates the
+// measured rate or, until there is one, the planned rate. catchingUp is set if all moves in progress have copied their planned size.
 func (p *progress) estimate(j *job, catchingUp bool) (seconds int64, message string) {
+	// The job takes as long as its busiest broker needs at the throttle, while the others copy in parallel.
 	rate := float64(j.Throttle) * float64(max(j.Bytes, 1)) / float64(max(j.BusiestBytes, 1))
 	remaining := float64(j.Bytes-j.CopiedBytes) / rate
+
 	if p.job == j.ID && p.throttle == j.Throttle {
 		first, last := p.samples[0], p.samples[len(p.samples)-1]
 		message = p.message
 		switch period := last.at.Sub(first.at); {
 		case p.stalled:
 			return -1, message
-		case period < minRateWindow:
+		case period < minRateWindow: // too short for a measurement
 		case last.copied > first.copied:
 			remaining = float64(j.Bytes-j.CopiedBytes) / float64(last.copied-first.copied) * period.Seconds()
-		case last.finished > first.finished:
+		case last.finished > first.finished: // moves are ending without copying anything
 			remaining = float64(j.Partitions-last.finished) / float64(last.finished-first.finished) * period.Seconds()
 		case catchingUp:
 			return -1, "Waiting for the new replicas to catch up with recent writes. If they do not, raise the throttle."
@@ -133,12 +140,14 @@ func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c, s := b.count(image), b.settings(image)
 	status := &adminapi.BalanceStatus{Automatic: s.automatic, DeadBrokerTimeoutMs: s.deadMs, DefaultThrottle: s.throttleBps}
 	for _, broker := range c.brokers(image, nil) {
 		load := c.loads[broker.ID]
 		status.Brokers = append(status.Brokers, adminapi.BrokerStatus{Broker: broker, Replicas: load.Replicas, Leaders: load.Leaders})
 	}
+
 	j, moving := loadJob(image), movesInProgress(image)
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -146,10 +155,13 @@ func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
 	if j == nil {
 		return status, nil
 	}
+
 	status.Job, j.Moving = &j.BalanceJob, []adminapi.Move{}
 	if !j.running() {
 		return status, nil
 	}
+
+	// j is a decoded copy, so the progress that is added to it is not stored.
 	for _, m := range moving {
 		t, p := m.find(image)
 		if p == nil {
@@ -162,6 +174,7 @@ func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
 		j.CopiedBytes += described.CopiedBytes
 		j.Moving = append(j.Moving, described)
 	}
+
 	copying := slices.ContainsFunc(j.Moving, func(m adminapi.Move) bool { return m.CopiedBytes < m.Bytes })
 	j.RemainingSeconds, j.Message = b.progress.estimate(j, len(j.Moving) > 0 && !copying)
 	return status, nil

@@ -53,10 +53,12 @@ func (t table) clear(e controller.Edit) {
 	}
 }
 
+// idText formats a broker ID or a partition number.
 func idText(id int32) string { return strconv.Itoa(int(id)) }
 
 // job is the stored form of a job. Its CopiedBytes count completed moves only.
 type job struct {
+	// BalanceJob must have no JSON tag, because its fields are stored at the top level of the document.
 	adminapi.BalanceJob
 	// BusiestBytes is the most that any one broker sends or receives, which determines the duration.
 	BusiestBytes int64 `json:"busiestBytes"`
@@ -171,6 +173,7 @@ const (
 	chunksPerBatch = 256
 )
 
+// chunk encodes moves as the values of pendingTable.
 func chunk(moves []move) (chunks []string) {
 	var b strings.Builder
 	for i, m := range moves {
@@ -183,6 +186,7 @@ func chunk(moves []move) (chunks []string) {
 	return chunks
 }
 
+// chunkKey pads the number, so that the keys sort in the order of the plan.
 func chunkKey(n int) string { return fmt.Sprintf("%08d", n) }
 
 // movesInProgress returns the moves in movingTable, in a fixed order.
@@ -221,6 +225,7 @@ func target(p *metadata.Partition) []int32 {
 	return difference(p.Replicas, p.RemovingReplicas)
 }
 
+// active reports whether a broker is registered, and neither fenced nor shutting down.
 func active(image *metadata.Image, id int32) bool {
 	b := image.Broker(id)
 	return b != nil && b.Active()

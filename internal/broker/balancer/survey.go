@@ -25,10 +25,11 @@ type survey struct {
 	id string
 	// sizes holds the size of the largest replica of each partition, by topic.
 	sizes map[wire.UUID][]int64
-	// free holds the free bytes of the brokers that have answered.
+	// free holds the free bytes of the brokers that have reported, or -1 for one that does not know them.
 	free map[int32]int64
 }
 
+// size returns the size of a partition, or 0 if it was created after the survey had begun.
 func (s *survey) size(p partitionID) int64 {
 	if sizes := s.sizes[p.topic]; int(p.partition) < len(sizes) {
 		return sizes[p.partition]
@@ -38,8 +39,8 @@ func (s *survey) size(p partitionID) int64 {
 
 // progressReport is a broker's latest report during a job.
 type progressReport struct {
-	free  int64
-	sizes map[partitionID]int64
+	free  int64                 // in bytes, or -1 if unknown
+	sizes map[partitionID]int64 // of the replicas of partitions that are being reassigned
 }
 
 // Report records a broker's disk usage. It returns wire.NotController on a standby controller.
@@ -51,10 +52,11 @@ func (b *Balancer) Report(req *wire.ReportDiskUsageRequest) error {
 	if image.Broker(req.BrokerId) == nil {
 		return wire.BrokerIdNotRegistered
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch s := b.survey; {
-	case req.Survey == "":
+	case req.Survey == "": // a progress report
 		r := progressReport{free: req.FreeBytes, sizes: map[partitionID]int64{}}
 		for _, replica := range req.Replicas {
 			id := partitionID{replica.TopicId, replica.Partition}
@@ -66,7 +68,7 @@ func (b *Balancer) Report(req *wire.ReportDiskUsageRequest) error {
 			b.reports = map[int32]progressReport{}
 		}
 		b.reports[req.BrokerId] = r
-	case s != nil && s.id == req.Survey:
+	case s != nil && s.id == req.Survey: // a report for any other survey is ignored
 		s.free[req.BrokerId] = req.FreeBytes
 		for _, r := range req.Replicas {
 			if sizes := s.sizes[r.TopicId]; r.Partition >= 0 && int(r.Partition) < len(sizes) {
@@ -77,12 +79,14 @@ func (b *Balancer) Report(req *wire.ReportDiskUsageRequest) error {
 	return nil
 }
 
-// takeSurvey asks the brokers for their disk usage. It returns metadata in which every active broker has answered.
+// takeSurvey requests the disk usage of the brokers. It returns metadata in which every active broker has reported it.
 func (b *Balancer) takeSurvey(before *metadata.Image) (s *survey, image *metadata.Image, err error) {
 	s = &survey{id: rand.Text(), sizes: make(map[wire.UUID][]int64, before.TopicCount()), free: map[int32]int64{}}
 	for t := range before.Topics() {
 		s.sizes[t.ID] = make([]int64, t.PartitionCount())
 	}
+
+	// The brokers learn of a survey from the metadata. It is withdrawn whatever the outcome.
 	announce := func(s *survey, id string) error {
 		b.mu.Lock()
 		b.survey = s
@@ -101,12 +105,14 @@ func (b *Balancer) takeSurvey(before *metadata.Image) (s *survey, image *metadat
 	return s, image, err
 }
 
+// awaitAnswers polls until every active broker has reported, and returns the metadata of that moment.
 func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
 	for deadline := b.Sched.Now().Add(surveyTimeout); b.Sched.SleepUnless(b.stop, surveyPoll); {
 		image, err := b.latest()
 		if err != nil {
 			return nil, err
 		}
+
 		var silent []int32
 		b.mu.Lock()
 		for broker := range image.Brokers() {
@@ -115,12 +121,16 @@ func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
 			}
 		}
 		b.mu.Unlock()
+
 		switch {
 		case len(silent) == 0:
 			return image, nil
 		case b.Sched.Now().After(deadline):
-			return nil, &wire.Error{Code: wire.BrokerNotAvailable, Message: fmt.Sprintf(
-				"There is no disk usage report from %s after %v. Check the broker's log and disks.", adminapi.BrokersText(silent), surveyTimeout)}
+			return nil, &wire.Error{
+				Code: wire.BrokerNotAvailable,
+				Message: fmt.Sprintf("There is no disk usage report from %s after %v. Check the broker's log and disks.",
+					adminapi.BrokersText(silent), surveyTimeout),
+			}
 		}
 	}
 	return nil, wire.NotController

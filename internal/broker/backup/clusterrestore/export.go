@@ -18,6 +18,7 @@ func (r Request) withLaterUploads(ctx context.Context, d *catalog.Descriptor) (*
 	inventory := storage.NewInventory(d.StorageID, r.Store.List)
 	extended := *d
 	extended.Partitions = slices.Clone(d.Partitions)
+
 	var added, omitted, warnings []string
 	for i := range extended.Partitions {
 		p := &extended.Partitions[i]
@@ -25,6 +26,7 @@ func (r Request) withLaterUploads(ctx context.Context, d *catalog.Descriptor) (*
 		if err != nil {
 			return nil, nil, fmt.Errorf("failed to search for uploads after the export: %w", err)
 		}
+
 		topic := d.Image.TopicByID(p.Key.TopicID).Name
 		name := fmt.Sprintf("%s-%d", topic, p.Key.Partition)
 		// The objects of an untiered topic come from backups, and are consistent only as part of one.
@@ -33,10 +35,11 @@ func (r Request) withLaterUploads(ctx context.Context, d *catalog.Descriptor) (*
 			p.Log = later.Log
 			added = append(added, name)
 		}
-		if later.Omitted || later.Log != p.Log {
+		if later.Omitted || later.Log != p.Log { // the second case is an untiered topic with later uploads
 			omitted = append(omitted, name)
 		}
 	}
+
 	if len(added) > 0 {
 		warnings = append(warnings, "These partitions include records that were uploaded after the export: "+Abbreviate(added)+".")
 	}
@@ -44,6 +47,7 @@ func (r Request) withLaterUploads(ctx context.Context, d *catalog.Descriptor) (*
 		warnings = append(warnings, "Later uploads of these partitions are not restored, because they are damaged "+
 			"(see --allow-damaged), they conflict, or the topic was not tiered at the time of the export: "+Abbreviate(omitted)+".")
 	}
+
 	unknown := slices.DeleteFunc(inventory.UploadedAfter(d.TimeMs), func(key metadata.RemoteLogKey) bool { return d.Partition(key) != nil })
 	if len(unknown) > 0 {
 		warnings = append(warnings, fmt.Sprintf("Partitions that were created after the export are not restored. The store has "+

@@ -44,6 +44,7 @@ func decode(data []byte) (*Plan, error) {
 	if crc32.ChecksumIEEE(data[:end]) != binary.BigEndian.Uint32(data[end:]) {
 		return nil, errors.New("checksum mismatch")
 	}
+
 	in := wire.NewReader(data[len(fileMagic):end])
 	p := &Plan{SourceClusterID: in.CompactString()}
 	complete := false
@@ -53,7 +54,7 @@ func decode(data []byte) (*Plan, error) {
 			return nil, err
 		}
 		p.Records = append(p.Records, r)
-		_, complete = r.(*wire.RestoreRecord)
+		_, complete = r.(*wire.RestoreRecord) // only the last record counts
 	}
 	if in.Err() != nil || !complete {
 		return nil, errors.New("the records are incomplete")
@@ -71,6 +72,7 @@ func ReadPlan(fsys vfs.FS, dir string) (*Plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("failed to read %s: %w", path, err)
 	}
+
 	p, err := decode(data)
 	if err != nil {
 		return nil, fmt.Errorf("invalid restore plan %s: %w; run brolga restore cluster again with this release", path, err)
@@ -86,6 +88,7 @@ func (p *Plan) Write(fsys vfs.FS, dir string) error {
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, FileName), p.encode())
 }
 
+// makeDir creates a directory if necessary, and syncs its parents so that it survives a crash.
 func makeDir(fsys vfs.FS, dir string) error {
 	unsynced, err := vfs.MakeDir(fsys, dir)
 	if err != nil {

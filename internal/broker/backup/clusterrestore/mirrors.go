@@ -26,16 +26,19 @@ func (p *planner) stopMirrorTopic(t *metadata.Topic) {
 	if mt.State == metadata.NotMirrored {
 		return
 	}
+
 	mt.Mirror = ""
 	if mt.State != metadata.MirrorStopped {
 		mt.State, mt.Failover, mt.StoppedMs = metadata.MirrorStopping, true, p.from.TimeMs
 	}
 	p.add(mt.Record())
+
 	for number := range t.Partitions() {
 		old, ok := image.MirrorPartition(t.ID, number)
 		if !ok {
 			continue
 		}
+
 		next := metadata.NewMirrorPartition(old.BaseEpoch)
 		next.StoppingEpoch = p.state.LeaderEpoch
 		if old.StoppingEpoch >= 0 {

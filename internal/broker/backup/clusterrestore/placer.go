@@ -10,10 +10,10 @@ import (
 // assignment, which may reflect racks and load. Otherwise it spreads leaders and followers evenly.
 type placer struct {
 	brokers []int32 // sorted
-	keep    bool
+	keep    bool    // the source had the same broker IDs
 	// ignoresRacks is set if the source had racks and its assignment is not kept.
 	ignoresRacks bool
-	placed       int
+	placed       int // the partitions that did not keep their replicas
 }
 
 func newPlacer(source *metadata.Image, brokers []int32) *placer {
@@ -46,10 +46,12 @@ func (p *placer) place(old *metadata.Partition) []int32 {
 	if p.keep && len(replicas) > 0 && !slices.ContainsFunc(replicas, func(id int32) bool { return !slices.Contains(p.brokers, id) }) {
 		return replicas
 	}
+
 	// The followers' distance from the leader changes with each round, so a failed broker's load goes to all the others.
 	n := len(p.brokers)
 	leader, round := p.placed%n, p.placed/n
 	p.placed++
+
 	placed := []int32{p.brokers[leader]}
 	for i := range min(len(replicas), n) - 1 {
 		placed = append(placed, p.brokers[(leader+1+(round+i)%(n-1))%n])

@@ -75,7 +75,7 @@ type planner struct {
 	Options
 	Plan
 	from   *catalog.Descriptor
-	state  wire.RestoreRecord
+	state  wire.RestoreRecord // completed and added as the last record
 	placer *placer
 	// excluded, fewerReplicas and lowerMinISR list the topics that warnings refer to.
 	excluded, fewerReplicas, lowerMinISR []string
@@ -89,9 +89,11 @@ func NewPlan(d *catalog.Descriptor, o Options) (*Plan, error) {
 	if len(o.Brokers) == 0 || o.Brokers[0] < 0 {
 		return nil, errors.New("invalid --brokers: expected one or more broker IDs, such as 1,2,3")
 	}
+
 	p := &planner{Options: o, Plan: Plan{SourceClusterID: d.ClusterID}, from: d, placer: newPlacer(d.Image, o.Brokers)}
 	p.state = p.restoreRecord()
 	p.Summary.Downloads, p.Summary.Retention = map[int32]int64{}, map[string]string{}
+
 	if err := p.addFeatures(); err != nil {
 		return nil, err
 	}
@@ -102,11 +104,16 @@ func NewPlan(d *catalog.Descriptor, o Options) (*Plan, error) {
 	p.addPrincipals()
 	p.addSchemaIDs()
 	p.dropMirrors()
+
 	p.add(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: p.state.FirstProducerId})
-	// The controller fills in the storage ID. It accepts new objects of the previous generation too.
+	// The controller fills in the storage ID. It accepts new objects of the previous generation too, so one generation is skipped to keep this
+	// cluster's objects above SourceGeneration.
 	p.add(&wire.StorageRecord{Generation: p.state.SourceGeneration + 2, Version: 1})
 	p.add(new(p.state))
+
 	p.addWarnings()
+
+	// The digest is taken while PlanId and HoldId are zero, so the hold does not affect the plan's ID.
 	digest := sha256.Sum256(appendRecords(nil, p.Records))
 	p.State().PlanId, p.State().HoldId = wire.UUID(digest[:16]), o.HoldID
 	return &p.Plan, nil
@@ -118,12 +125,20 @@ func (p *planner) warn(format string, args ...any) {
 	p.Summary.Warnings = append(p.Summary.Warnings, fmt.Sprintf(format, args...))
 }
 
+// restoreRecord returns the state of the restore. Its leader epoch and first producer ID are above all those in the backup, and its
+// SourceGeneration is the highest generation there.
 func (p *planner) restoreRecord() wire.RestoreRecord {
 	d := p.from
 	r := wire.RestoreRecord{
-		BackupId: d.ID, BackupTimeMs: d.TimeMs, SourceUrl: p.SourceURL, SourceId: d.StorageID, Lazy: p.Lazy,
-		SourceGeneration: max(d.Generation, d.Image.Storage().Generation), FirstProducerId: d.Image.NextProducerID() + producerIDJump,
+		BackupId:         d.ID,
+		BackupTimeMs:     d.TimeMs,
+		SourceUrl:        p.SourceURL,
+		SourceId:         d.StorageID,
+		Lazy:             p.Lazy,
+		SourceGeneration: max(d.Generation, d.Image.Storage().Generation),
+		FirstProducerId:  d.Image.NextProducerID() + producerIDJump,
 	}
+
 	for t := range d.Image.Topics() {
 		for _, partition := range t.Partitions() {
 			r.LeaderEpoch = max(r.LeaderEpoch, partition.LeaderEpoch+1)
@@ -136,6 +151,7 @@ func (p *planner) restoreRecord() wire.RestoreRecord {
 	return r
 }
 
+// addFeatures adds the source's feature levels, starting with metadata.version.
 func (p *planner) addFeatures() error {
 	levels := p.from.Image.FinalizedFeatures()
 	if levels[metadata.MetadataVersion] == 0 {
@@ -145,6 +161,7 @@ func (p *planner) addFeatures() error {
 		return errors.New("the backup was taken by a development build from before 0.1.0, which this release does not support; " +
 			"restore it with that build")
 	}
+
 	p.add(&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: levels[metadata.MetadataVersion]})
 	for _, name := range slices.Sorted(maps.Keys(levels)) {
 		if !metadata.CanRead(name, levels[name]) {
@@ -170,6 +187,7 @@ func (p *planner) addTopics() error {
 			return err
 		}
 	}
+
 	if p.Topics != nil && !matched {
 		return errors.New("--topics matches no topic of the backup; the expression must match the whole name")
 	}
@@ -182,8 +200,10 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 	p.add(&wire.TopicRecord{Name: t.Name, TopicId: t.ID})
 	configs, inherited := p.topicConfigs(t.Name)
 	p.add(&wire.RestoredTopicRecord{TopicId: t.ID, Inherited: inherited})
+
 	directories := metadata.DirectoriesSupported(p.from.Image.Feature(metadata.MetadataVersion))
 	excluded, fewer := false, false
+	// A lazy copy still downloads the internal topics, because coordinators load only downloaded partitions.
 	downloaded := !config.IsTiered(configs) && (!p.Lazy || metadata.InternalTopic(t.Name))
 	for number, old := range t.Partitions() {
 		key := metadata.RemoteLogKey{TopicID: t.ID, Partition: number}
@@ -191,17 +211,24 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 		if saved == nil || !saved.Log.Valid() {
 			return fmt.Errorf("invalid backup: it has no valid entry for %s-%d", t.Name, number)
 		}
+
 		replicas := p.placer.place(old)
 		r := &wire.PartitionRecord{
-			TopicId: t.ID, PartitionId: number, Replicas: replicas, Isr: replicas, Leader: metadata.NoLeader, LeaderEpoch: p.state.LeaderEpoch,
+			TopicId:     t.ID,
+			PartitionId: number,
+			Replicas:    replicas,
+			Isr:         replicas,
+			Leader:      metadata.NoLeader,
+			LeaderEpoch: p.state.LeaderEpoch,
 		}
 		if directories {
 			r.Directories = slices.Repeat([]wire.UUID{metadata.UnassignedDir}, len(replicas))
 		}
 		pointer := saved.Log.Record(key)
-		pointer.Version = 1
+		pointer.Version = 1 // a descriptor has 0, which no pointer in the metadata may have
 		p.add(r)
 		p.add(&pointer)
+
 		excluded, fewer = excluded || saved.Excluded, fewer || len(replicas) < len(assigned(old))
 		p.Summary.Partitions++
 		p.Summary.Bytes += saved.Log.Bytes
@@ -214,10 +241,12 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 			p.Summary.Incomplete = append(p.Summary.Incomplete, t.Name+"-"+strconv.Itoa(int(number)))
 		}
 	}
+
 	if len(p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: t.Name}, configs)) > 0 {
 		p.lowerMinISR = append(p.lowerMinISR, t.Name)
 	}
 	p.stopMirrorTopic(t)
+
 	p.Summary.Topics++
 	if config.IsTiered(configs) {
 		p.Summary.Tiered = append(p.Summary.Tiered, t.Name)
@@ -238,18 +267,22 @@ func (p *planner) topicConfigs(topic string) (configs map[string]string, kept []
 	if metadata.InternalTopic(topic) {
 		return own, nil
 	}
+
 	configs = config.InheritedRetention(own, p.from.Defaults)
 	clusterWide := p.from.Image.Config(metadata.BrokerResource, "") // these are restored too
 	maps.DeleteFunc(configs, func(key, value string) bool {
 		d, _ := config.Topic(key)
+		// A cluster-wide config takes precedence over the new brokers' server.properties.
 		inherited, known := clusterWide[d.Synonyms[0]]
 		if !known {
 			inherited, known = p.Defaults[key]
 		}
 		return known && inherited == value
 	})
+
 	maps.Copy(p.Summary.Retention, configs)
 	kept = slices.Sorted(maps.Keys(configs))
+
 	maps.Copy(configs, own)
 	if config.DropTableConfigs(configs) {
 		p.tables = append(p.tables, topic)
@@ -264,7 +297,7 @@ func (p *planner) addConfigs() {
 		switch {
 		case resource.Type == metadata.GroupResource, resource.Type == metadata.ClientMetricsResource, resource.Type == metadata.SearchResource:
 			p.addResource(resource, configs)
-		case resource.Type != metadata.BrokerResource:
+		case resource.Type != metadata.BrokerResource: // addTopic adds the configs of topics, and the rest is not restored
 		case resource.Name != "":
 			brokers = append(brokers, resource.Name)
 		default:
@@ -278,6 +311,7 @@ func (p *planner) addConfigs() {
 			}
 		}
 	}
+
 	if len(brokers) > 0 {
 		p.warn("The dynamic configs of individual brokers are not restored: %s.", Abbreviate(brokers))
 	}
@@ -290,6 +324,7 @@ func (p *planner) addResource(resource metadata.Resource, configs map[string]str
 		if isStoreKey(key) || isThrottleKey(key) {
 			continue
 		}
+
 		if n, err := strconv.Atoi(strings.TrimSpace(value)); err == nil && n > len(p.Brokers) &&
 			(key == minISRKey || key == "default.replication.factor") {
 			value, lowered = strconv.Itoa(len(p.Brokers)), append(lowered, key)
@@ -299,6 +334,7 @@ func (p *planner) addResource(resource metadata.Resource, configs map[string]str
 	return lowered
 }
 
+// isStoreKey reports whether a key configures the source's object store or its backups.
 func isStoreKey(key string) bool {
 	return strings.HasPrefix(key, "storage.") || strings.HasPrefix(key, "backup.")
 }
@@ -311,6 +347,7 @@ func isThrottleKey(key string) bool {
 // addPrincipals adds the quotas, ACLs, roles and SCRAM credentials.
 func (p *planner) addPrincipals() {
 	users := map[string]bool{}
+	// The records are copied, because the iterator reuses them.
 	for r := range p.from.Image.Records() {
 		switch r := r.(type) {
 		case *wire.ClientQuotaRecord:
@@ -355,6 +392,7 @@ func (p *planner) addWarnings() {
 		p.warn("The table.* configs of these topics are not restored, so that this cluster does not write to the source's tables: %s.",
 			Abbreviate(p.tables))
 	}
+
 	n := len(p.Brokers)
 	if p.Defaults == nil && len(p.Summary.Retention) > 0 {
 		p.warn("The defaults of the new brokers are unknown here, so the inherited settings become topic configs, which ignore later changes " +

@@ -61,15 +61,21 @@ func Prepare(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+
 	var laterWarnings []string
 	if d.Export {
 		if d, laterWarnings, err = r.withLaterUploads(ctx, d); err != nil {
 			return Result{}, err
 		}
 	}
+
 	plan, err := NewPlan(d, Options{
-		Brokers: brokers, SourceURL: strings.TrimRight(r.SourceURL, "/"), Topics: r.Topics, Lazy: r.Lazy, NoSecurity: r.NoSecurity,
-		Defaults: brokerDefaults(cfg, brokers),
+		Brokers:    brokers,
+		SourceURL:  strings.TrimRight(r.SourceURL, "/"),
+		Topics:     r.Topics,
+		Lazy:       r.Lazy,
+		NoSecurity: r.NoSecurity,
+		Defaults:   brokerDefaults(cfg, brokers),
 	})
 	if err != nil {
 		return Result{}, err
@@ -78,6 +84,7 @@ func Prepare(ctx context.Context, r Request) (Result, error) {
 		return Result{}, fmt.Errorf("storage.url is not set, but the backup has tiered topics (%s). Set storage.url, which may be the "+
 			"URL in --from, or omit those topics with --topics", Abbreviate(tiered))
 	}
+
 	r.Verify.Quick = true
 	if err := catalog.Verify(ctx, r.Store, restoredPart(d, plan), r.Verify); err != nil {
 		switch {
@@ -89,6 +96,7 @@ func Prepare(ctx context.Context, r Request) (Result, error) {
 		}
 		plan.Summary.Warnings = append(plan.Summary.Warnings, fmt.Sprintf("Run brolga storage repair after the start, because %v.", err))
 	}
+
 	earlier, _ := ReadPlan(r.FS, cfg.MetadataLogDir()) // an unreadable plan is replaced
 	plan.Summary.Warnings = append(plan.Summary.Warnings, laterWarnings...)
 	plan.Summary.Warnings = append(plan.Summary.Warnings, r.warnings(plan, earlier, brokers)...)
@@ -97,6 +105,7 @@ func Prepare(ctx context.Context, r Request) (Result, error) {
 			return Result{}, err
 		}
 	}
+
 	// Only a controller's plan reaches the metadata, so the cluster would never release a hold of a broker.
 	if !r.Lazy && cfg.HasRole(config.RoleController) {
 		plan.State().HoldId = r.holdID(plan, earlier)
@@ -116,11 +125,13 @@ func (r Request) write(plan *Plan) (err error) {
 	if err := makeDir(r.FS, dir); err != nil {
 		return err
 	}
+
 	lock, err := r.FS.Lock(filepath.Join(dir, lockName))
 	if err != nil {
 		return fmt.Errorf("failed to lock %s; stop the node that uses it: %w", dir, err)
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
+
 	if err := CheckEmpty(r.FS, r.Config); err != nil { // the node may have been started during the verification
 		return err
 	}
@@ -141,6 +152,7 @@ func CheckEmpty(fsys vfs.FS, cfg *config.Static) error {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("failed to read %s: %w", dir, err)
 		}
+
 		for _, e := range entries {
 			path := filepath.Join(dir, e.Name())
 			harmless := slices.Contains([]string{lockName, ballastName, "lost+found", FileName, FileName + vfs.TempSuffix}, e.Name()) ||
@@ -160,7 +172,8 @@ func (r Request) lacksStore() bool {
 	return !ok && !r.Lazy && r.Config.HasRole(config.RoleBroker)
 }
 
-// defaultBrokers returns the voters if the node is both a broker and a controller, and otherwise the source's brokers.
+// defaultBrokers returns the voters if the node is both a broker and a controller of a static quorum, the node itself if it is standalone,
+// and otherwise the source's brokers. what names the origin of the IDs, for messages.
 func defaultBrokers(cfg *config.Static, d *catalog.Descriptor) (ids []int32, what string) {
 	if cfg.IsStandalone() {
 		return []int32{cfg.NodeID()}, "this node"
@@ -188,6 +201,7 @@ func voterIDs(cfg *config.Static) (ids []int32) {
 	return ids
 }
 
+// chooseBrokers returns the sorted IDs of the new brokers, or an error if they contradict the node's roles.
 func (r Request) chooseBrokers(d *catalog.Descriptor) ([]int32, error) {
 	cfg, self := r.Config, r.Config.NodeID()
 	brokers := slices.Compact(slices.Sorted(slices.Values(r.Brokers)))
@@ -195,6 +209,7 @@ func (r Request) chooseBrokers(d *catalog.Descriptor) ([]int32, error) {
 	if len(brokers) == 0 {
 		brokers, what = defaultBrokers(cfg, d)
 	}
+
 	listed := slices.Contains(brokers, self)
 	switch {
 	case cfg.IsStandalone() && !slices.Equal(brokers, []int32{self}):
@@ -202,7 +217,7 @@ func (r Request) chooseBrokers(d *catalog.Descriptor) ([]int32, error) {
 	case !cfg.HasRole(config.RoleBroker) && listed:
 		return nil, fmt.Errorf("node %d is only a controller, but its ID is among %s (%s); list the new brokers with --brokers",
 			self, what, JoinIDs(brokers))
-	case cfg.HasRole(config.RoleBroker) && !listed && len(r.Brokers) == 0:
+	case cfg.HasRole(config.RoleBroker) && !listed && len(r.Brokers) == 0: // an explicit --brokers may omit it, which causes a warning
 		return nil, fmt.Errorf("broker %d is not among %s (%s); list the new brokers with --brokers, on every node",
 			self, what, JoinIDs(brokers))
 	}
@@ -226,6 +241,7 @@ func restoredPart(d *catalog.Descriptor, plan *Plan) *catalog.Descriptor {
 			restored[t.TopicId] = true
 		}
 	}
+
 	part := *d
 	part.Partitions = slices.DeleteFunc(slices.Clone(d.Partitions), func(p catalog.Partition) bool { return !restored[p.Key.TopicID] })
 	return &part
@@ -236,11 +252,12 @@ func restoredPart(d *catalog.Descriptor, plan *Plan) *catalog.Descriptor {
 func (r Request) holdID(plan, earlier *Plan) wire.UUID {
 	cfg, id := r.Config, plan.State().PlanId
 	if earlier != nil && earlier.State().PlanId == id && !earlier.State().HoldId.IsZero() {
-		return earlier.State().HoldId
+		return earlier.State().HoldId // a repeated run must not leave a second hold behind
 	}
 	if cfg.IsStandalone() || len(cfg.Voters()) == 1 {
-		return r.NewUUID()
+		return r.NewUUID() // no other controller has to agree
 	}
+
 	var addresses []string
 	for _, v := range cfg.Voters() {
 		addresses = append(addresses, fmt.Sprint(v.ID, "@", v.Host, ":", v.Port))
@@ -248,6 +265,7 @@ func (r Request) holdID(plan, earlier *Plan) wire.UUID {
 	for _, b := range cfg.BootstrapControllers() {
 		addresses = append(addresses, fmt.Sprint(b.Host, ":", b.Port))
 	}
+
 	slices.Sort(addresses)
 	digest := sha256.Sum256(fmt.Append(id[:], addresses))
 	return wire.UUID(digest[:16])
@@ -257,12 +275,14 @@ func (r Request) holdID(plan, earlier *Plan) wire.UUID {
 func (r Request) warnings(plan, earlier *Plan, brokers []int32) (all []string) {
 	cfg, s := r.Config, &plan.Summary
 	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
+
 	switch _, everyone, authorizer := cfg.Authorizer(); {
 	case s.ACLs > 0 && !authorizer:
 		warn("The ACLs will not be enforced, because authorizer.class.name is not set: every client will have full access.")
 	case s.ACLs == 0 && authorizer && !everyone:
 		warn("No ACLs are restored, so only super.users will have access.")
 	}
+
 	if r.lacksStore() {
 		warn("storage.url is not set, so the restored cluster cannot take backups.")
 	}
@@ -272,6 +292,7 @@ func (r Request) warnings(plan, earlier *Plan, brokers []int32) (all []string) {
 	if cfg.HasRole(config.RoleController) && len(brokers) > 1 && !cfg.Bool("auto.leader.rebalance.enable") {
 		warn("auto.leader.rebalance.enable is false. When all brokers are running, balance the leaders with kafka-leader-election.")
 	}
+
 	if earlier != nil && earlier.State().PlanId != plan.State().PlanId {
 		warn("This replaces a restore of another backup, or with other options. Run the same command again for every other node.")
 		if old := earlier.State(); !old.HoldId.IsZero() {

@@ -30,8 +30,14 @@ type topicSummary struct {
 type succession struct{ backup, next wire.UUID }
 
 func describe(b metadata.Backup) adminapi.Backup {
-	return adminapi.Backup{ID: b.ID.String(), Name: catalog.ListedName(b), Named: b.Name != "", TimeMs: b.TimeMs,
-		Complete: b.Complete, Damaged: b.Damaged}
+	return adminapi.Backup{
+		ID:       b.ID.String(),
+		Name:     catalog.ListedName(b),
+		Named:    b.Name != "",
+		TimeMs:   b.TimeMs,
+		Complete: b.Complete,
+		Damaged:  b.Damaged,
+	}
 }
 
 // Topics returns the topics in the backup that q selects, or else the deleted topics of all complete backups. It omits internal
@@ -42,10 +48,12 @@ func (r *Restorer) Topics(q adminapi.BackupQuery) (adminapi.BackupTopics, error)
 		return result, err
 	}
 	defer func() { <-r.listing }()
+
 	image, err := r.image()
 	if err != nil {
 		return result, err
 	}
+
 	if q.Name != "" {
 		b, err := selectBackup(image, q.Name)
 		if err != nil {
@@ -58,6 +66,7 @@ func (r *Restorer) Topics(q adminapi.BackupQuery) (adminapi.BackupTopics, error)
 		}
 		return result, err
 	}
+
 	for t, err := range r.deletedTopics(image) {
 		if err != nil {
 			return result, err
@@ -68,6 +77,7 @@ func (r *Restorer) Topics(q adminapi.BackupQuery) (adminapi.BackupTopics, error)
 	return result, nil
 }
 
+// startListing fills r.listing, which the caller must empty again. It polls, because all waits must go through Options.Sched.
 func (r *Restorer) startListing() error {
 	for range listingWait / listingPoll {
 		select {
@@ -99,6 +109,8 @@ func (r *Restorer) deletedTopics(image *metadata.Image) iter.Seq2[deletedTopic, 
 			keys[i-1].next = b.ID
 		}
 	}
+
+	// Entries become obsolete when a backup is added or deleted, because that changes a successor.
 	r.mu.Lock()
 	maps.DeleteFunc(r.lastSeen, func(key succession, _ []topicSummary) bool { return !slices.Contains(keys, key) })
 	cached := maps.Clone(r.lastSeen)
@@ -112,6 +124,7 @@ func (r *Restorer) deletedTopics(image *metadata.Image) iter.Seq2[deletedTopic, 
 			if !ok {
 				var all []topicSummary
 				var err error
+				// The successor has not been loaded if its own difference came from the cache.
 				if loaded != i+1 {
 					newer, err = r.summarize(image, backups[i+1])
 				}
@@ -122,11 +135,13 @@ func (r *Restorer) deletedTopics(image *metadata.Image) iter.Seq2[deletedTopic, 
 					yield(deletedTopic{}, err)
 					return
 				}
+
 				topics, newer, loaded = without(all, newer), all, i
 				r.mu.Lock()
 				r.lastSeen[keys[i]] = topics
 				r.mu.Unlock()
 			}
+
 			for _, t := range topics {
 				t.Backup, t.Deleted = describe(b), true
 				if image.TopicByID(t.id) == nil && !yield(deletedTopic{t.BackupTopic, b}, nil) {
@@ -154,6 +169,7 @@ func (r *Restorer) summarize(image *metadata.Image, b metadata.Backup) (all []to
 	if err != nil {
 		return nil, err
 	}
+
 	for t := range d.Image.Topics() {
 		if metadata.InternalTopic(t.Name) {
 			continue
@@ -187,6 +203,7 @@ func selectBackup(image *metadata.Image, at string) (metadata.Backup, error) {
 	if len(entries) == 0 {
 		return metadata.Backup{}, wire.Errorf(wire.ResourceNotFound, "The cluster has no backups.")
 	}
+
 	e, err := catalog.Select(entries, at)
 	if err != nil {
 		return metadata.Backup{}, wire.Errorf(wire.ResourceNotFound, "Failed to select a backup: %v.", err)
@@ -201,6 +218,7 @@ func (r *Restorer) backupFor(image *metadata.Image, q *adminapi.RestoreTopic) (b
 			return b, nil, err
 		}
 	}
+
 	for t, err := range r.deletedTopics(image) {
 		if err != nil {
 			return b, nil, err
@@ -209,7 +227,9 @@ func (r *Restorer) backupFor(image *metadata.Image, q *adminapi.RestoreTopic) (b
 			namesakes = append(namesakes, t)
 		}
 	}
+
 	if b.ID.IsZero() {
+		// No backup has been selected, so q asks for the last one of the deleted topic.
 		if len(namesakes) == 0 {
 			return b, nil, wire.Errorf(wire.UnknownTopicOrPartition, "No complete backup has a deleted topic named %s.", q.Topic)
 		}
@@ -228,6 +248,8 @@ func (j *job) checkChoice(q *adminapi.RestoreTopic, namesakes []deletedTopic) er
 	if (catalog.Entry{Backup: j.backup.Backup}).Named(q.At) {
 		return nil
 	}
+
+	// The name may have belonged to several topics up to the requested time.
 	limit, limited := catalog.ParseTime(q.At)
 	choices := []string{source.Choice()}
 	for _, t := range namesakes {
@@ -240,10 +262,13 @@ func (j *job) checkChoice(q *adminapi.RestoreTopic, namesakes []deletedTopic) er
 			"Choose one of these backups with --at NAME:\n  %s", len(choices), q.Topic,
 			strings.Join(choices[:min(len(choices), maxChoices)], "\n  "))
 	}
+
+	// A backup that is published but not registered belongs to another history of the cluster.
 	published, err := catalog.Objects(j.ctx, j.o.Storage.Store(), catalog.BackupsPrefix(j.backup.StorageID))
 	if err != nil {
 		return wire.Errorf(wire.KafkaStorageError, "Failed to list the backups: %v.", err)
 	}
+	// The metadata is read after the listing, so that it includes the backups that have been taken since the job began.
 	now := j.o.Image()
 	for _, o := range slices.Backward(published) {
 		b, ok := catalog.ParsePublishedName(j.backup.StorageID, o.Name)

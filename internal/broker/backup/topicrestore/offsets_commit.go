@@ -30,6 +30,7 @@ func (j *job) commitOffsets(topicID wire.UUID, offsets []groupOffsets, mayCommit
 	var all []*groupCommit
 	for _, g := range offsets {
 		if mayCommit(g.group) {
+			// The error remains if the time runs out before the group's first try.
 			all = append(all, &groupCommit{groupOffsets: g, err: wire.RequestTimedOut})
 		}
 	}
@@ -37,6 +38,7 @@ func (j *job) commitOffsets(topicID wire.UUID, offsets []groupOffsets, mayCommit
 		j.warn("The offsets of %d of %d groups were not restored, because that requires the READ permission on the group and the new topic.",
 			denied, len(offsets))
 	}
+
 	deadline := j.o.Sched.Now().Add(commitTimeout)
 	inTime := func() bool { return j.ctx.Err() == nil && j.o.Sched.Now().Before(deadline) }
 	for pending := slices.Clone(all); len(pending) > 0 && inTime(); {
@@ -50,6 +52,7 @@ func (j *job) commitOffsets(topicID wire.UUID, offsets []groupOffsets, mayCommit
 			j.o.Sched.Sleep(j.ctx, commitBackoff)
 		}
 	}
+
 	for _, g := range all {
 		switch {
 		case errors.Is(g.err, wire.UnknownMemberId):
@@ -67,6 +70,7 @@ func (j *job) commitOffsets(topicID wire.UUID, offsets []groupOffsets, mayCommit
 	}
 }
 
+// retriable reports whether err is a retriable error code, or a failure without a code, such as a lost connection.
 func retriable(err error) bool {
 	code, isCode := errors.AsType[wire.ErrorCode](err)
 	return err != nil && (!isCode || code.Retriable())
@@ -83,10 +87,13 @@ func (j *job) commitGroup(topicID wire.UUID, g *groupCommit) error {
 	if coordinator == metadata.NoLeader {
 		return wire.CoordinatorNotAvailable
 	}
+
 	current, err := j.fetchOffsets(coordinator, topicID, g)
 	if err != nil {
 		return err
 	}
+
+	// A partition that has an offset is left alone, so that a repeated restore does not rewind a group that has consumed since.
 	topic := wire.OffsetCommitRequestTopic{Name: j.result.Topic, TopicId: topicID}
 	g.kept = 0
 	for _, p := range g.partitions {
@@ -99,8 +106,9 @@ func (j *job) commitGroup(topicID wire.UUID, g *groupCommit) error {
 	if len(topic.Partitions) == 0 {
 		return nil
 	}
+
 	req, resp := new(wire.OffsetCommitRequest), new(wire.OffsetCommitResponse)
-	req.SetDefaults()
+	req.SetDefaults() // no member ID and generation -1, as in a commit by an admin client
 	req.GroupId, req.Topics = g.group, []wire.OffsetCommitRequestTopic{topic}
 	if err := j.o.Send(coordinator, req, resp); err != nil {
 		return err
@@ -122,6 +130,7 @@ func (j *job) fetchOffsets(coordinator int32, topicID wire.UUID, g *groupCommit)
 	for _, p := range g.partitions {
 		topic.PartitionIndexes = append(topic.PartitionIndexes, p.PartitionIndex)
 	}
+	// With RequireStable, an offset that a transaction is committing causes a retriable error instead of counting as absent.
 	req := &wire.OffsetFetchRequest{RequireStable: true, Groups: []wire.OffsetFetchRequestGroup{
 		{GroupId: g.group, MemberEpoch: -1, Topics: []wire.OffsetFetchRequestTopics{topic}},
 	}}
@@ -134,13 +143,14 @@ func (j *job) fetchOffsets(coordinator int32, topicID wire.UUID, g *groupCommit)
 	case resp.Groups[0].ErrorCode != wire.None:
 		return nil, resp.Groups[0].ErrorCode
 	}
+
 	offsets := map[int32]int64{}
 	for _, t := range resp.Groups[0].Topics {
 		for _, p := range t.Partitions {
 			if p.ErrorCode != wire.None {
 				return nil, p.ErrorCode
 			}
-			if p.CommittedOffset >= 0 {
+			if p.CommittedOffset >= 0 { // -1 means that there is none
 				offsets[p.PartitionIndex] = p.CommittedOffset
 			}
 		}

@@ -42,7 +42,7 @@ type offsetValue struct {
 // offsetSet holds offsets and accounts for their size.
 type offsetSet struct {
 	values map[offsetKey]offsetValue
-	bytes  *int
+	bytes  *int // shared by the sets of a replay
 }
 
 func (s offsetSet) remove(key offsetKey) {
@@ -76,7 +76,7 @@ type offsetReplay struct {
 	topic     *metadata.Topic
 	committed offsetSet
 	pending   map[offsetTxn]*pendingOffsets
-	limit     int
+	limit     int // of the bytes in all sets
 }
 
 func newOffsetReplay(topic *metadata.Topic, limit int) *offsetReplay {
@@ -93,6 +93,7 @@ func (r *offsetReplay) apply(partition int32, h *batch.Header, raw []byte) error
 		}
 		return err
 	}
+
 	return eachRecord(raw, func(position int64, k, v []byte) error {
 		key, value, ok, err := r.decode(k, v)
 		switch {
@@ -109,6 +110,7 @@ func (r *offsetReplay) apply(partition int32, h *batch.Header, raw []byte) error
 		default:
 			r.commit(key, offsetValue{position, value.Offset, value.LeaderEpoch, value.Metadata})
 		}
+
 		if *r.committed.bytes > r.limit {
 			return errTooManyOffsets
 		}
@@ -123,15 +125,18 @@ func (r *offsetReplay) decode(k, v []byte) (key offsetKey, value *wire.OffsetCom
 	if recordType := in.Int16(); recordType != legacyOffsetCommit && recordType != offsetCommit {
 		return key, nil, false, nil
 	}
+
 	var decoded wire.OffsetCommitKey
 	decoded.Decode(in, 0)
 	if in.Err() != nil || decoded.Topic != r.topic.Name || r.topic.Partition(decoded.Partition) == nil {
 		return key, nil, false, in.Err()
 	}
+
 	key = (offsetKey{decoded.Group, decoded.Partition})
 	if v == nil {
 		return key, nil, true, nil
 	}
+
 	record, _, err := wire.DecodeGroupRecordValue(offsetCommit, v)
 	if err != nil {
 		return key, nil, false, err
@@ -142,6 +147,7 @@ func (r *offsetReplay) decode(k, v []byte) (key offsetKey, value *wire.OffsetCom
 	return key, value, true, nil
 }
 
+// commit makes v the committed offset. A pending offset that precedes it can no longer take effect.
 func (r *offsetReplay) commit(key offsetKey, v offsetValue) {
 	r.dropPending(key, v.position)
 	r.committed.put(key, v)
@@ -156,6 +162,7 @@ func (r *offsetReplay) dropPending(key offsetKey, position int64) {
 	}
 }
 
+// end commits or aborts the pending offsets of a transaction, if it has any.
 func (r *offsetReplay) end(txn offsetTxn, commit bool) {
 	p := r.pending[txn]
 	delete(r.pending, txn)
@@ -176,6 +183,7 @@ func (r *offsetReplay) finish(prepared preparedCommits) (groups []groupOffsets) 
 	for txn, p := range r.pending {
 		r.end(txn, prepared.commits(txn.producerID, p.epoch, metadata.OffsetsTopic, txn.partition))
 	}
+
 	for _, key := range slices.SortedFunc(maps.Keys(r.committed.values), func(a, b offsetKey) int {
 		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.partition, b.partition))
 	}) {
@@ -183,12 +191,16 @@ func (r *offsetReplay) finish(prepared preparedCommits) (groups []groupOffsets) 
 		if v.offset < 0 {
 			continue // some clients commit -1 to reset a group
 		}
+
 		if len(groups) == 0 || groups[len(groups)-1].group != key.group {
 			groups = append(groups, groupOffsets{group: key.group})
 		}
 		g := &groups[len(groups)-1]
 		g.partitions = append(g.partitions, wire.OffsetCommitRequestPartition{
-			PartitionIndex: key.partition, CommittedOffset: v.offset, CommittedLeaderEpoch: v.leaderEpoch, CommittedMetadata: new(v.metadata),
+			PartitionIndex:       key.partition,
+			CommittedOffset:      v.offset,
+			CommittedLeaderEpoch: v.leaderEpoch,
+			CommittedMetadata:    new(v.metadata),
 		})
 	}
 	return groups
@@ -204,6 +216,7 @@ func (j *job) readOffsets() ([]groupOffsets, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if j.backup.Image.TopicByName(metadata.ShareStateTopic) != nil {
 		j.warn("The positions of share groups were not restored. Set them with kafka-share-groups --reset-offsets.")
 	}

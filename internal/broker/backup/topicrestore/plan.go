@@ -18,10 +18,12 @@ func (r *Restorer) Plan(q adminapi.RestoreTopic) (plan adminapi.RestorePlan, _ e
 	if err := checkRequest(&q); err != nil {
 		return plan, err
 	}
+
 	if err := r.startListing(); err != nil {
 		return plan, err
 	}
 	defer func() { <-r.listing }()
+
 	j, err := r.newJob(&q)
 	if err != nil {
 		return plan, err
@@ -33,23 +35,34 @@ func (r *Restorer) Plan(q adminapi.RestoreTopic) (plan adminapi.RestorePlan, _ e
 // source describes the original.
 func (j *job) source() adminapi.BackupTopic {
 	return adminapi.BackupTopic{
-		Topic: j.original.Name, TopicID: j.original.ID.String(), Partitions: j.result.Partitions, Bytes: j.result.Bytes,
-		Deleted: j.image.TopicByID(j.original.ID) == nil, Backup: j.result.Backup,
+		Topic:      j.original.Name,
+		TopicID:    j.original.ID.String(),
+		Partitions: j.result.Partitions,
+		Bytes:      j.result.Bytes,
+		Deleted:    j.image.TopicByID(j.original.ID) == nil,
+		Backup:     j.result.Backup,
 	}
 }
 
-// plan returns the plan, and the request that the controller has validated for it.
+// plan returns the plan and the request for the controller. The controller has validated the request, unless the topic has already been
+// restored.
 func (j *job) plan(q *adminapi.RestoreTopic) (adminapi.RestorePlan, controller.TopicRestore, error) {
 	first := j.original.Partition(0)
 	req := controller.TopicRestore{
-		BackupID: j.backup.ID, Name: q.As, Configs: j.configs(), LeaderEpoch: j.lastEpoch() + epochGap,
-		ReplicationFactor: len(first.Replicas) - len(first.RemovingReplicas), Logs: controller.RemoteLogDocuments(j.logs), ValidateOnly: true,
+		BackupID:          j.backup.ID,
+		Name:              q.As,
+		Configs:           j.configs(),
+		LeaderEpoch:       j.lastEpoch() + epochGap,
+		ReplicationFactor: len(first.Replicas) - len(first.RemovingReplicas), // the target of a reassignment in progress
+		Logs:              controller.RemoteLogDocuments(j.logs),
+		ValidateOnly:      true,
 	}
 	plan := adminapi.RestorePlan{Source: j.source(), As: q.As, Retention: j.keepRetention(req.Configs)}
 	if restored := j.image.TopicByName(q.As); restored != nil { // by an earlier attempt
 		plan.ReplicationFactor = len(restored.Partition(0).Replicas)
 		return plan, req, nil
 	}
+
 	validated, err := j.callController(q, &req)
 	if err != nil {
 		return plan, req, err
@@ -57,12 +70,14 @@ func (j *job) plan(q *adminapi.RestoreTopic) (adminapi.RestorePlan, controller.T
 	if plan.ReplicationFactor = validated.ReplicationFactor; plan.ReplicationFactor < req.ReplicationFactor {
 		j.warnReplicas(plan.ReplicationFactor, req.ReplicationFactor)
 	}
+
 	if t := j.image.TopicByName(q.Topic); t != nil && t.ID != j.original.ID && !q.Deleted {
 		j.warn("The backup has an earlier topic named %s, not the current one with ID %v.", q.Topic, t.ID)
 	}
 	if j.backup.Damaged && !q.AllowDamaged {
 		j.warn("The backup is damaged. The restore fails if this topic is affected.")
 	}
+
 	if !config.IsTiered(req.Configs) && !j.checkDisks(&plan) && !q.SkipDiskCheck {
 		plan.Blocked = fmt.Sprintf("The replicas of %s do not fit on the brokers' disks (in total, %s). Free up space or add brokers. With "+
 			"--skip-disk-check, the records that do not fit are read from the store.", q.As, adminapi.DescribeDisk(plan.DiskBytes, plan.Space))
@@ -82,19 +97,23 @@ func (j *job) keepRetention(configs map[string]string) string {
 	broker := j.o.Config()
 	current, former := config.RetentionDefaults(broker.Lookup), j.backup.Defaults
 	if former == nil {
+		// The best estimate is the current server.properties with the cluster-wide configs of the backup.
 		broker.Cluster = j.backup.Image.Config(metadata.BrokerResource, "")
 		former = config.RetentionDefaults(broker.Lookup)
 	}
+
 	settings := config.InheritedRetention(configs, former)
 	shared := j.o.Defaults()
 	for _, key := range slices.Sorted(maps.Keys(current)) {
 		if own, ok := configs[key]; ok {
 			settings[key] = own
+			// Any broker may host the topic, so this broker's default counts only if all are known to share it.
 		} else if inherited, ok := settings[key]; ok && (inherited != current[key] || shared[key] == "") {
 			configs[key] = inherited
 			j.warn("%s=%s becomes a config of the topic, because a broker has another default or has not responded.", key, inherited)
 		}
 	}
+
 	if j.backup.Defaults == nil {
 		return config.JoinSettings(settings) + " (the backup does not record the defaults in server.properties, so the current ones apply)"
 	}
@@ -111,22 +130,27 @@ func (j *job) checkDisks(plan *adminapi.RestorePlan) bool {
 			brokers = append(brokers, b.ID)
 		}
 	}
+
 	spaces := make([]adminapi.RestoreSpace, len(brokers))
 	_ = j.o.Sched.Parallel(len(brokers), workers, func(i int) error {
+		// The space of a fenced broker stays unknown.
 		if !j.image.Broker(brokers[i]).Fenced {
 			spaces[i] = j.o.Space(brokers[i])
 		}
 		return nil
 	})
+
 	size := plan.Source.Bytes
 	plan.DiskBytes, plan.Space.Known = size*int64(plan.ReplicationFactor), true
 	largest := slices.MaxFunc(j.logs, func(a, b metadata.RemoteLog) int { return cmp.Compare(a.Bytes, b.Bytes) }).Bytes
 	n := int64(max(len(brokers), 1))
 	share := max(largest, (plan.DiskBytes+n-1)/n)
+
 	usable, fitLargest := int64(0), 0
 	for i, space := range spaces {
 		plan.Space.Bytes += space.Bytes
 		if !space.Known {
+			// A broker whose space is unknown is assumed to have room for its share, so that it does not block the restore.
 			plan.Space.Known, space.Bytes = false, share
 		} else if space.Bytes < share {
 			j.warn("The download may pause on broker %d for lack of disk space: about %s.", brokers[i], adminapi.DescribeDisk(share, space))

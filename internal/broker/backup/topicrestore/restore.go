@@ -36,11 +36,11 @@ const (
 // job is one call of Restore or Plan.
 type job struct {
 	*Restorer
-	image    *metadata.Image
+	image    *metadata.Image // of the cluster, when the job began
 	backup   *catalog.Descriptor
-	original *metadata.Topic // in the backup
-	logs     []metadata.RemoteLog
-	prepared preparedCommits // nil until it is needed
+	original *metadata.Topic      // in the backup
+	logs     []metadata.RemoteLog // of the original, by partition
+	prepared preparedCommits      // nil until it is needed
 	result   adminapi.RestoredTopic
 }
 
@@ -55,10 +55,12 @@ func (r *Restorer) Restore(q adminapi.RestoreTopic, mayCommit func(group string)
 	if err := checkRequest(&q); err != nil {
 		return result, err
 	}
+
 	if !r.restoring.CompareAndSwap(false, true) {
 		return result, wire.Errorf(wire.ThrottlingQuotaExceeded, "Another topic restore is running. Try again when it has finished.")
 	}
 	defer r.restoring.Store(false)
+
 	result, err := r.restore(q, mayCommit)
 	if r.ctx.Err() != nil {
 		return result, wire.Errorf(wire.NotCoordinator, "The storage coordinator is shutting down. It is safe to repeat the restore.")
@@ -71,12 +73,15 @@ func (r *Restorer) restore(q adminapi.RestoreTopic, mayCommit func(group string)
 	if err != nil {
 		return result, err
 	}
+
+	// The offsets are read first, so that a failure to read them changes nothing.
 	var offsets []groupOffsets
 	if q.WithOffsets {
 		if offsets, err = j.readOffsets(); err != nil {
 			return result, fmt.Errorf("%w To restore the topic without offsets, omit --with-offsets.", err)
 		}
 	}
+
 	var id wire.UUID
 	if existing := j.image.TopicByName(q.As); existing != nil {
 		id = existing.ID
@@ -84,9 +89,11 @@ func (r *Restorer) restore(q adminapi.RestoreTopic, mayCommit func(group string)
 	} else if id, err = j.create(&q); err != nil {
 		return result, err
 	}
+
 	if q.WithOffsets {
 		j.commitOffsets(id, offsets, mayCommit)
 	}
+
 	if n := len(j.result.Warnings); n > maxWarnings {
 		j.result.Warnings = append(j.result.Warnings[:maxWarnings], fmt.Sprintf("%d more warnings were omitted.", n-maxWarnings))
 	}
@@ -111,6 +118,7 @@ func (r *Restorer) newJob(q *adminapi.RestoreTopic) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	b, namesakes, err := r.backupFor(image, q)
 	if err == nil {
 		err = checkUnused(image, b, q)
@@ -118,6 +126,7 @@ func (r *Restorer) newJob(q *adminapi.RestoreTopic) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	j := &job{Restorer: r, image: image, result: adminapi.RestoredTopic{Topic: q.As, Backup: describe(b)}}
 	if j.backup, err = r.load(image, b); err != nil {
 		return nil, err
@@ -126,6 +135,7 @@ func (r *Restorer) newJob(q *adminapi.RestoreTopic) (*job, error) {
 		return nil, wire.Errorf(wire.UnknownTopicOrPartition, "Backup %s has no topic %s. If the topic was deleted before then, use --deleted.",
 			j.result.Backup.Name, q.Topic)
 	}
+
 	if j.logs, err = j.logsOf(j.original); err != nil {
 		return nil, err
 	}
@@ -148,6 +158,8 @@ func checkUnused(image *metadata.Image, b metadata.Backup, q *adminapi.RestoreTo
 	if t == nil {
 		return nil
 	}
+
+	// Once brolga restore finish has resumed the topic's retention, its restore can no longer be repeated.
 	backups := image.Backups()
 	switch i := slices.IndexFunc(backups, func(b metadata.Backup) bool { return bytes.HasPrefix(t.ID[:], origin(b.ID, q)) }); {
 	case i < 0 || !image.RetentionSuspended(t.ID):
@@ -220,6 +232,7 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 		return id, err
 	}
 	copy(id[:], origin(j.backup.ID, q))
+
 	plan, req, err := j.plan(q)
 	if err != nil {
 		return id, err
@@ -229,6 +242,7 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	}
 	req.TopicID = id
 	lastEpoch := j.lastEpoch()
+
 	if err := j.verify(); err != nil {
 		damage, damaged := errors.AsType[*damageError](err)
 		switch {
@@ -239,14 +253,21 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 		}
 		j.warn("%s Consumers stop at the damage until you run brolga storage repair --topic %s.", damage.text, q.As)
 	}
+
 	if err := j.decideTransactions(); err != nil {
 		return id, err
 	}
+
+	// The verification can take long, and the controller rejects a manifest from before the previous generation. The generation therefore
+	// comes from the newest metadata.
 	adopted := make([]metadata.RemoteLog, len(j.logs))
 	generation := j.o.Image().Storage().Generation
 	err = j.o.Sched.Parallel(len(j.logs), workers, func(i int) (err error) {
 		adopted[i], err = j.log(j.original, i, j.logs[i]).Adopt(j.ctx, remotelog.Adoption{
-			TopicID: id, LeaderEpoch: lastEpoch + 1, TimestampMs: j.backup.TimeMs, Generation: generation,
+			TopicID:     id,
+			LeaderEpoch: lastEpoch + 1,
+			TimestampMs: j.backup.TimeMs,
+			Generation:  generation,
 			Commits: func(producerID int64, epoch int16) bool {
 				return !j.hasSourceProducers(i) && j.prepared.commits(producerID, epoch, j.original.Name, int32(i))
 			},
@@ -256,11 +277,13 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	if err != nil {
 		return id, err
 	}
+
 	req.Logs, req.ValidateOnly = controller.RemoteLogDocuments(adopted), false
 	created, err := j.callController(q, &req)
 	if err != nil {
 		return id, err
 	}
+	// plan has already warned about the brokers that were missing at that time.
 	if created.ReplicationFactor < plan.ReplicationFactor {
 		j.warnReplicas(created.ReplicationFactor, req.ReplicationFactor)
 	}
@@ -268,6 +291,7 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	return id, nil
 }
 
+// callController has the controller validate or create the topic, and rewords its errors for the operator.
 func (j *job) callController(q *adminapi.RestoreTopic, req *controller.TopicRestore) (created controller.TopicRestored, _ error) {
 	err := j.o.Controller.Call(controller.CreateRestoredTopic, req, &created)
 	_, responded := errors.AsType[*wire.Error](err)
@@ -285,6 +309,7 @@ func (j *job) lastEpoch() (epoch int32) {
 	for _, l := range j.logs {
 		epoch = max(epoch, l.LastEpoch)
 	}
+	// The original may still exist, and have had elections since the backup.
 	for _, t := range []*metadata.Topic{j.original, j.image.TopicByID(j.original.ID)} {
 		if t == nil {
 			continue
@@ -300,12 +325,15 @@ func (j *job) lastEpoch() (epoch int32) {
 func (j *job) configs() map[string]string {
 	configs := map[string]string{}
 	maps.Copy(configs, j.backup.Image.Config(metadata.TopicResource, j.original.Name))
+
 	// Throttles refer to the replicas of the original.
 	delete(configs, "leader.replication.throttled.replicas")
 	delete(configs, "follower.replication.throttled.replicas")
+
 	if config.DropTableConfigs(configs) {
 		j.warn("The table.* configs were not restored, so the topic is not copied to a table. To copy it, run brolga table create.")
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
 		if _, known := config.Topic(key); !known { // the topic was imported from an earlier release of Kafka
 			delete(configs, key)
@@ -326,6 +354,8 @@ func (j *job) verify() error {
 			return j.storeError(j.original, i, err)
 		})
 	}
+
+	// A large partition is split by offsets, so that it does not occupy one worker while the others are idle.
 	type piece struct {
 		partition int
 		from, to  int64
@@ -337,6 +367,7 @@ func (j *job) verify() error {
 			pieces = append(pieces, piece{i, from, min(from+size, l.EndOffset)})
 		}
 	}
+
 	return j.o.Sched.Parallel(len(pieces), workers, func(i int) error {
 		p := pieces[i]
 		return j.storeError(j.original, p.partition, j.log(j.original, p.partition, j.logs[p.partition]).Verify(j.ctx, p.from, p.to))

@@ -38,6 +38,7 @@ func (j *job) loadPrepared() error {
 	if j.prepared != nil {
 		return nil
 	}
+
 	byID := map[string]preparedCommit{}
 	err := j.scanInternal(metadata.TransactionTopic, func(_ int32, h *batch.Header, raw []byte) error {
 		if h.IsControl() {
@@ -48,6 +49,7 @@ func (j *job) loadPrepared() error {
 	if err != nil {
 		return err
 	}
+
 	j.prepared = preparedCommits{}
 	for _, t := range byID {
 		j.prepared[t.producerID] = t
@@ -62,10 +64,13 @@ func applyTransaction(byID map[string]preparedCommit, key, value []byte) error {
 	if err != nil || !ok {
 		return ignoreUnknownType(err)
 	}
+
+	// The latest record of a transactional ID replaces the earlier ones, whatever its state.
 	delete(byID, k.TransactionalId)
 	if value == nil {
 		return nil
 	}
+
 	if decoded, _, err = wire.DecodeTransactionRecordValue(k.RecordType(), value); err != nil {
 		return err
 	}
@@ -93,6 +98,7 @@ func (j *job) scanInternal(name string, fn func(partition int32, h *batch.Header
 	if t == nil {
 		return nil
 	}
+
 	logs, err := j.logsOf(t)
 	if err != nil {
 		return err
