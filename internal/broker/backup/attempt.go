@@ -46,23 +46,23 @@ type participant struct {
 
 // storeProbe stores the object by which brokers recognize that they share the coordinator's store.
 func (a *attempt) storeProbe() error {
-	from := &a.job.from
+	base := &a.job.from
 	id, err := a.m.storage.NewID()
 	if err != nil {
 		return err
 	}
 	a.id = attemptID{
-		StorageID:   from.storageID,
-		Probe:       remotelog.Object{ID: id, Generation: from.generation},
+		StorageID:   base.storageID,
+		Probe:       remotelog.Object{ID: id, Generation: base.generation},
 		Coordinator: a.m.o.BrokerID,
 		Offset:      a.began.EndOffset(),
 	}
 
-	if from.unsaved {
+	if base.unsaved {
 		// Uploads of earlier attempts are reused only if the store has not been replaced since.
 		if err := a.m.findProbe(a.ctx, a.job.probe); err != nil {
 			if errors.Is(err, errNoProbe) {
-				*from = baseline{}
+				*base = baseline{}
 			}
 			return err
 		}
@@ -111,44 +111,44 @@ func (a *attempt) call(broker int32, operation string, entries []entry) (*messag
 func (a *attempt) step(operation string) error {
 	// Failures are kept in the participants, because a returned error would keep Parallel from calling the remaining brokers.
 	_ = a.m.o.Sched.Parallel(len(a.brokers), len(a.brokers), func(i int) error {
-		b := a.brokers[i]
-		b.response = nil
-		if b.err != nil {
+		broker := a.brokers[i]
+		broker.response = nil
+		if broker.err != nil {
 			return nil
 		}
 
-		response, err := a.call(b.id, operation, b.request)
-		for err == nil && (operation == opBegin || operation == opUpload) && !a.count(b, response.progress) {
+		response, err := a.call(broker.id, operation, broker.request)
+		for err == nil && (operation == opBegin || operation == opUpload) && !a.count(broker, response.progress) {
 			if err = a.ctx.Err(); err == nil {
-				response, err = a.call(b.id, opPoll, nil)
+				response, err = a.call(broker.id, opPoll, nil)
 			}
 		}
 
-		b.request = nil
+		broker.request = nil
 		if err != nil {
-			b.err = fmt.Errorf("broker %d: %w", b.id, err)
+			broker.err = fmt.Errorf("broker %d: %w", broker.id, err)
 		} else {
-			b.response = response
+			broker.response = response
 		}
 		return nil
 	})
 
-	for _, b := range a.brokers {
-		if b.err != nil && !b.idle {
-			return b.err
+	for _, broker := range a.brokers {
+		if broker.err != nil && !broker.idle {
+			return broker.err
 		}
 	}
 	return nil
 }
 
 // count adds a broker's progress to the job's status, and reports whether its uploads are done.
-func (a *attempt) count(b *participant, p wire.BackupProgress) bool {
+func (a *attempt) count(broker *participant, progress wire.BackupProgress) bool {
 	a.m.mu.Lock()
 	defer a.m.mu.Unlock()
-	a.job.status.UploadedBytes += p.Bytes - b.counted.Bytes
-	a.job.status.PartitionsDone += int(p.Partitions - b.counted.Partitions)
-	b.counted = p
-	return p.Done
+	a.job.status.UploadedBytes += progress.Bytes - broker.counted.Bytes
+	a.job.status.PartitionsDone += int(progress.Partitions - broker.counted.Partitions)
+	broker.counted = progress
+	return progress.Done
 }
 
 // broker returns a participant, or nil.
@@ -280,10 +280,10 @@ func (a *attempt) uploadBacklog() error {
 
 // keep adds uploads to the job's baseline, so that later steps and attempts extend them.
 func (a *attempt) keep(entries []entry) {
-	from := &a.job.from
+	base := &a.job.from
 	for _, e := range entries {
-		from.unsaved = from.unsaved || (!e.Log.Empty() && e.Log.Manifest != from.entries[e.Key].Log.Manifest)
-		from.entries[e.Key] = e
+		base.unsaved = base.unsaved || (!e.Log.Empty() && e.Log.Manifest != base.entries[e.Key].Log.Manifest)
+		base.entries[e.Key] = e
 	}
 }
 
@@ -294,19 +294,20 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 	err, consistent = a.step(opResume), true
 
 	var longest int64
-	for _, b := range a.brokers {
-		if b.response == nil {
+	for _, broker := range a.brokers {
+		if broker.response == nil {
 			continue
 		}
-		b.marks = make(map[metadata.RemoteLogKey]entry, len(b.response.entries))
-		for _, e := range b.response.entries {
-			b.marks[e.Key] = e
+		broker.marks = make(map[metadata.RemoteLogKey]entry, len(broker.response.entries))
+		for _, e := range broker.response.entries {
+			broker.marks[e.Key] = e
 		}
 
-		longest = max(longest, b.response.progress.PauseMicros)
-		if !b.response.progress.Paused {
+		longest = max(longest, broker.response.progress.PauseMicros)
+		if !broker.response.progress.Paused {
 			consistent = false
-			err = cmp.Or(err, fmt.Errorf("broker %d: the checkpoint took longer than %v; a broker or the network is overloaded", b.id, PauseLimit))
+			err = cmp.Or(err, fmt.Errorf("broker %d: the checkpoint took longer than %v; a broker or the network is overloaded",
+				broker.id, PauseLimit))
 		}
 	}
 
@@ -318,28 +319,28 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 // if a partition lacks a valid mark.
 func (a *attempt) plan() (first error) {
 	a.exact = make(map[metadata.RemoteLogKey]entry, a.image.PartitionCount())
-	a.eachPartition(func(t *metadata.Topic, key metadata.RemoteLogKey, p *metadata.Partition, excluded bool) {
+	a.eachPartition(func(topic *metadata.Topic, key metadata.RemoteLogKey, partition *metadata.Partition, excluded bool) {
 		var mark entry
-		marked, b := false, a.broker(p.Leader)
-		if b != nil {
-			mark, marked = b.marks[key]
+		marked, leader := false, a.broker(partition.Leader)
+		if leader != nil {
+			mark, marked = leader.marks[key]
 		}
 
 		switch {
-		case marked && mark.Epoch == p.LeaderEpoch && excluded:
+		case marked && mark.Epoch == partition.LeaderEpoch && excluded:
 			a.exact[key] = entry{Key: key, Log: emptyLog(mark.Log.EndOffset)} // only its end offset is saved
-		case marked && mark.Epoch == p.LeaderEpoch:
-			b.request = append(b.request, a.previous(key))
-		case !marked && b != nil && b.marks != nil && a.isNew(key, p):
+		case marked && mark.Epoch == partition.LeaderEpoch:
+			leader.request = append(leader.request, a.previous(key))
+		case !marked && leader != nil && leader.marks != nil && a.isNew(key, partition):
 			a.exact[key] = entry{Key: key, Log: emptyLog(0), RewrittenMs: a.timeMs} // it had no records yet
-		case p.Leader == metadata.NoLeader && excluded:
+		case partition.Leader == metadata.NoLeader && excluded:
 			a.exact[key] = entry{Key: key, Log: emptyLog(a.previous(key).Log.EndOffset)} // its last known end offset will do
 		// The remaining cases are partitions without a valid mark.
 		case first != nil:
-		case p.Leader == metadata.NoLeader:
-			first = fmt.Errorf("partition %s-%d has no leader", t.Name, key.Partition)
+		case partition.Leader == metadata.NoLeader:
+			first = fmt.Errorf("partition %s-%d has no leader", topic.Name, key.Partition)
 		default:
-			first = fmt.Errorf("broker %d was not serving partition %s-%d during the checkpoint", p.Leader, t.Name, key.Partition)
+			first = fmt.Errorf("broker %d was not serving partition %s-%d during the checkpoint", partition.Leader, topic.Name, key.Partition)
 		}
 	})
 
@@ -359,18 +360,18 @@ func (a *attempt) isNew(key metadata.RemoteLogKey, p *metadata.Partition) bool {
 // upload has the brokers upload their partitions. It returns nil if all have reached the checkpoint.
 func (a *attempt) upload() error {
 	requested := make([][]entry, len(a.brokers))
-	for i, b := range a.brokers {
-		requested[i] = b.request
+	for i, broker := range a.brokers {
+		requested[i] = broker.request
 	}
 
 	_ = a.step(opUpload) // a failure matters only if it leaves a partition short of the checkpoint
-	for _, b := range a.brokers {
-		if b.response == nil {
+	for _, broker := range a.brokers {
+		if broker.response == nil {
 			continue
 		}
-		a.keep(b.response.entries)
-		for _, e := range b.response.entries {
-			if mark, ok := b.marks[e.Key]; ok && e.Complete && e.Log.EndOffset == mark.Log.EndOffset {
+		a.keep(broker.response.entries)
+		for _, e := range broker.response.entries {
+			if mark, ok := broker.marks[e.Key]; ok && e.Complete && e.Log.EndOffset == mark.Log.EndOffset {
 				a.exact[e.Key] = e
 			}
 		}
@@ -380,13 +381,13 @@ func (a *attempt) upload() error {
 		return err
 	}
 
-	for i, b := range a.brokers {
+	for i, broker := range a.brokers {
 		switch {
 		case !slices.ContainsFunc(requested[i], func(e entry) bool { return a.lacks(e.Key) }): // the broker has uploaded all that is still needed
-		case b.err != nil:
-			return b.err
+		case broker.err != nil:
+			return broker.err
 		default:
-			return fmt.Errorf("broker %d: %s", b.id, cmp.Or(b.response.problem, "some partitions were not uploaded"))
+			return fmt.Errorf("broker %d: %s", broker.id, cmp.Or(broker.response.problem, "some partitions were not uploaded"))
 		}
 	}
 	return nil
@@ -404,7 +405,7 @@ func (a *attempt) dropDeletedTopics() error {
 		return nil
 	}
 
-	now, err := a.m.commit(a.ctx, controller.SyncStorage, struct{}{}) // a leader may have learned of a deletion first
+	latest, err := a.m.commit(a.ctx, controller.SyncStorage, struct{}{}) // a leader may have learned of a deletion first
 	if err != nil {
 		return err
 	}
@@ -412,7 +413,7 @@ func (a *attempt) dropDeletedTopics() error {
 	var removals []wire.Record
 	for t := range a.image.Topics() {
 		for number := range t.Partitions() {
-			if now.TopicByID(t.ID) == nil && a.lacks(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}) {
+			if latest.TopicByID(t.ID) == nil && a.lacks(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}) {
 				a.m.o.Log.Info("A topic was deleted during the backup, and is left out of it", "topic", t.Name)
 				removals = append(removals, &wire.RemoveTopicRecord{TopicId: t.ID})
 				break
@@ -436,8 +437,8 @@ func (a *attempt) dropDeletedTopics() error {
 
 // overtaken reports whether a partition has been created or has changed its leader since the attempt began.
 func (a *attempt) overtaken() bool {
-	now, _ := a.m.current()
-	for t := range now.Topics() {
+	latest, _ := a.m.current()
+	for t := range latest.Topics() {
 		before := a.began.TopicByID(t.ID)
 		for number, p := range t.Partitions() {
 			if before == nil || before.Partition(number) == nil || before.Partition(number).LeaderEpoch != p.LeaderEpoch {
@@ -453,39 +454,39 @@ const maxClockSkew = time.Minute
 
 // describe returns the descriptor. A partition that has not reached the checkpoint keeps its latest manifest.
 func (a *attempt) describe(complete bool) (*catalog.Descriptor, error) {
-	from := &a.job.from
-	d := &catalog.Descriptor{StorageID: from.storageID, ClusterID: a.m.o.ClusterID, Image: a.image, Defaults: a.config.Defaults}
-	d.Generation, d.TimeMs, d.Complete = from.generation, a.timeMs, complete
+	base := &a.job.from
+	desc := &catalog.Descriptor{StorageID: base.storageID, ClusterID: a.m.o.ClusterID, Image: a.image, Defaults: a.config.Defaults}
+	desc.Generation, desc.TimeMs, desc.Complete = base.generation, a.timeMs, complete
 
 	// Backups of one generation are ordered by time, and the next one extends the last. This one must therefore sort after its base.
-	if ahead := from.backup.TimeMs - d.TimeMs; ahead >= 0 && ahead < maxClockSkew.Milliseconds() {
-		d.TimeMs += ahead + 1
+	if aheadMs := base.backup.TimeMs - desc.TimeMs; aheadMs >= 0 && aheadMs < maxClockSkew.Milliseconds() {
+		desc.TimeMs += aheadMs + 1
 	}
 	if complete {
-		d.Name = a.job.name // otherwise the command can be run again
+		desc.Name = a.job.name // otherwise the command can be run again
 	}
 
 	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, _ *metadata.Partition, excluded bool) {
-		e, exact := a.exact[key]
+		saved, exact := a.exact[key]
 		if !exact {
-			e = a.previous(key)
+			saved = a.previous(key)
 			// The manifest pointer of a tiered or restored partition may reach further than the previous backup.
-			if remote, ok := a.image.RemoteLog(key.TopicID, key.Partition); ok && remote.EndOffset >= e.Log.EndOffset {
-				e.Log = remote
+			if remote, ok := a.image.RemoteLog(key.TopicID, key.Partition); ok && remote.EndOffset >= saved.Log.EndOffset {
+				saved.Log = remote
 			}
 			if excluded {
-				e.Log = emptyLog(e.Log.EndOffset)
+				saved.Log = emptyLog(saved.Log.EndOffset)
 			}
 		}
-		e.Log.Version = 0 // a descriptor does not store the versions of pointers
-		d.Partitions = append(d.Partitions,
-			catalog.Partition{Key: key, Log: e.Log, Incomplete: !exact, Excluded: excluded, RewrittenMs: e.RewrittenMs})
+		saved.Log.Version = 0 // a descriptor does not store the versions of pointers
+		desc.Partitions = append(desc.Partitions,
+			catalog.Partition{Key: key, Log: saved.Log, Incomplete: !exact, Excluded: excluded, RewrittenMs: saved.RewrittenMs})
 	})
-	slices.SortFunc(d.Partitions, func(a, b catalog.Partition) int { return catalog.CompareKeys(a.Key, b.Key) })
+	slices.SortFunc(desc.Partitions, func(a, b catalog.Partition) int { return catalog.CompareKeys(a.Key, b.Key) })
 
 	var err error
-	if d.ID, err = a.m.storage.NewID(); err != nil {
+	if desc.ID, err = a.m.storage.NewID(); err != nil {
 		return nil, err
 	}
-	return d, d.Validate()
+	return desc, desc.Validate()
 }

@@ -78,9 +78,9 @@ func (m *Manager) scheduleCheckLocked(ctx context.Context) time.Duration {
 func (m *Manager) checkPeriodically(ctx context.Context, image *metadata.Image) {
 	store := &pacedStore{Store: m.storage.Store(), sched: m.o.Sched}
 	// A pacedStore allows only one worker.
-	c, requests := m.newChecker(ctx, store, 1), m.checkCount.Load()
-	c.outdated = func() bool { return m.checkCount.Load() != requests }
-	if _, err := c.run(image, image.Backups()); err != nil && ctx.Err() == nil {
+	checker, checksBefore := m.newChecker(ctx, store, 1), m.checkCount.Load()
+	checker.outdated = func() bool { return m.checkCount.Load() != checksBefore }
+	if _, err := checker.run(image, image.Backups()); err != nil && ctx.Err() == nil {
 		m.o.Log.Warn("The periodic check of the backups failed and will be repeated", "err", err)
 	}
 
@@ -100,7 +100,7 @@ func (m *Manager) checkSoon() {
 
 // Check checks backups in this broker's store, and sets or clears their damage flags. It does not rely on the caller, who may have
 // looked at another store. The errors wrap a wire.ErrorCode.
-func (m *Manager) Check(q adminapi.CheckBackups) (result adminapi.CheckedBackups, _ error) {
+func (m *Manager) Check(req adminapi.CheckBackups) (result adminapi.CheckedBackups, _ error) {
 	m.mu.Lock()
 	ctx, image, err := m.role, m.image, m.checkRoleLocked()
 	m.mu.Unlock()
@@ -108,7 +108,7 @@ func (m *Manager) Check(q adminapi.CheckBackups) (result adminapi.CheckedBackups
 		return result, err
 	}
 
-	for _, name := range q.Suspects {
+	for _, name := range req.Suspects {
 		if _, ok := remotelog.ParseObject(image.Storage().ID, name); !ok {
 			return result, wire.Errorf(wire.InvalidRequest, "%q is not the name of a data object of this cluster.", name)
 		}
@@ -119,11 +119,11 @@ func (m *Manager) Check(q adminapi.CheckBackups) (result adminapi.CheckedBackups
 	}
 	defer m.checkRequested.Store(false)
 
-	c := m.newChecker(ctx, m.storage.Store(), 0)
+	checker := m.newChecker(ctx, m.storage.Store(), 0)
 	m.checkCount.Add(1) // a periodic check that is running must not overrule this one
-	c.verifier.Suspect(q.Suspects)
-	selected := slices.DeleteFunc(image.Backups(), func(b metadata.Backup) bool { return !slices.Contains(q.IDs, b.ID.String()) })
-	result.Backups, err = c.run(image, selected)
+	checker.verifier.Suspect(req.Suspects)
+	selected := slices.DeleteFunc(image.Backups(), func(b metadata.Backup) bool { return !slices.Contains(req.IDs, b.ID.String()) })
+	result.Backups, err = checker.run(image, selected)
 	m.checkSoon()
 
 	switch {
@@ -161,8 +161,8 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 		return nil, nil
 	}
 
-	id := image.Storage().ID
-	objects, err := catalog.Objects(c.ctx, c.store, catalog.BackupsPrefix(id))
+	storageID := image.Storage().ID
+	objects, err := catalog.Objects(c.ctx, c.store, catalog.BackupsPrefix(storageID))
 	if err != nil {
 		return nil, err
 	}
@@ -171,9 +171,9 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 		sizes[o.Name] = o.Size
 	}
 
-	for _, b := range slices.Backward(backups) {
-		result := adminapi.CheckedBackup{ID: b.ID.String()}
-		copies, err := catalog.LoadCopies(c.ctx, c.store, id, b, sizes[catalog.PublishedName(id, b)])
+	for _, backup := range slices.Backward(backups) {
+		result := adminapi.CheckedBackup{ID: backup.ID.String()}
+		copies, err := catalog.LoadCopies(c.ctx, c.store, storageID, backup, sizes[catalog.PublishedName(storageID, backup)])
 		if err == nil && copies.Broken != "" {
 			result.Repaired, err = c.repair(copies)
 		}
@@ -185,19 +185,19 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 		case err == nil:
 		case !errors.Is(err, catalog.ErrDamaged):
 			// A failure to read the store says nothing about the backup, so its flag stays as it is.
-			return nil, fmt.Errorf("backup %s: %w", catalog.ListedName(b), err)
+			return nil, fmt.Errorf("backup %s: %w", catalog.ListedName(backup), err)
 		default:
 			result.Problem = err.Error()
 		}
 
 		// The markers come first, or another check could clear the flag again.
-		if err := c.verifier.UpdateMarkers(c.ctx, id); err != nil {
+		if err := c.verifier.UpdateMarkers(c.ctx, storageID); err != nil {
 			return nil, err
 		}
-		if c.outdated() && b.Damaged != (result.Problem != "") {
+		if c.outdated() && backup.Damaged != (result.Problem != "") {
 			return nil, nil // the next pass is already due
 		}
-		if err := c.flag(b, result.Problem); err != nil {
+		if err := c.flag(backup, result.Problem); err != nil {
 			return nil, err
 		}
 		results = append(results, result)
@@ -242,16 +242,16 @@ func (c *checker) repair(copies catalog.Copies) (repaired bool, _ error) {
 }
 
 // flag sets or clears the damage flag, if the check contradicts the registration with which it began.
-func (c *checker) flag(b metadata.Backup, problem string) (err error) {
+func (c *checker) flag(backup metadata.Backup, problem string) (err error) {
 	image, _ := c.m.current()
-	switch _, registered := image.Backup(b.ID); {
-	case !registered, b.Damaged == (problem != ""):
-	case b.Damaged:
-		c.m.o.Log.Info("A backup is no longer damaged", "backup", catalog.ListedName(b))
-		_, err = c.m.commit(c.ctx, controller.MarkBackupIntact, controller.BackupID{ID: b.ID})
+	switch _, registered := image.Backup(backup.ID); {
+	case !registered, backup.Damaged == (problem != ""):
+	case backup.Damaged:
+		c.m.o.Log.Info("A backup is no longer damaged", "backup", catalog.ListedName(backup))
+		_, err = c.m.commit(c.ctx, controller.MarkBackupIntact, controller.BackupID{ID: backup.ID})
 	default:
-		c.m.o.Log.Error("A backup is damaged", "backup", catalog.ListedName(b), "err", problem)
-		_, err = c.m.commit(c.ctx, controller.MarkBackupDamaged, controller.BackupID{ID: b.ID})
+		c.m.o.Log.Error("A backup is damaged", "backup", catalog.ListedName(backup), "err", problem)
+		_, err = c.m.commit(c.ctx, controller.MarkBackupDamaged, controller.BackupID{ID: backup.ID})
 	}
 	return err
 }
@@ -261,8 +261,8 @@ var errRemoteDamage = errors.New("run brolga storage repair")
 
 // verify checks that the store has every object of a new backup. If not, the job forgets the manifests of the affected partitions,
 // so that its next attempt uploads them again.
-func (a *attempt) verify(d *catalog.Descriptor) error {
-	err := a.m.newChecker(a.ctx, a.m.storage.Store(), 0).verify(d)
+func (a *attempt) verify(desc *catalog.Descriptor) error {
+	err := a.m.newChecker(a.ctx, a.m.storage.Store(), 0).verify(desc)
 	damage, ok := errors.AsType[*catalog.DamageError](err)
 	if !ok {
 		return err
@@ -273,14 +273,14 @@ func (a *attempt) verify(d *catalog.Descriptor) error {
 
 	earlier := a.job.damage
 	a.job.damage = map[string]bool{}
-	for _, p := range damage.Problems {
-		key := metadata.RemoteLogKey{TopicID: d.Image.TopicByName(p.Topic).ID, Partition: p.Partition}
+	for _, problem := range damage.Problems {
+		key := metadata.RemoteLogKey{TopicID: desc.Image.TopicByName(problem.Topic).ID, Partition: problem.Partition}
 		a.job.from.entries[key] = entry{Key: key, Log: emptyLog(0)}
-		a.job.damage[p.String()] = true
+		a.job.damage[problem.String()] = true
 		delete(a.exact, key)
 		// If a problem outlasts the new upload, the manifest has inherited it from the partition's own remote log.
-		if _, remote := a.image.RemoteLog(key.TopicID, key.Partition); remote && earlier[p.String()] {
-			err = fmt.Errorf("%v; %w", p, errRemoteDamage)
+		if _, remote := a.image.RemoteLog(key.TopicID, key.Partition); remote && earlier[problem.String()] {
+			err = fmt.Errorf("%v; %w", problem, errRemoteDamage)
 		}
 	}
 	return err

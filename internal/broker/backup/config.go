@@ -21,24 +21,24 @@ type Config struct {
 }
 
 // ConfigOf returns the settings in a broker's effective configuration.
-func ConfigOf(e *config.Effective) Config {
+func ConfigOf(effective *config.Effective) Config {
 	const maxMs = 100 * 365 * 24 * 3600 * 1000 // keeps durations from overflowing
 	number := func(key string) int64 {
-		value, _ := e.Lookup(key)
+		value, _ := effective.Lookup(key)
 		n, _ := strconv.ParseInt(value, 10, 64) // the configuration has been validated
 		return n
 	}
 	ms := func(key string) time.Duration { return time.Duration(min(number(key), maxMs)) * time.Millisecond }
 
-	exclude, _ := e.Lookup("backup.exclude.topics")
+	exclude, _ := effective.Lookup("backup.exclude.topics")
 	return Config{
 		Interval:        ms("backup.interval.ms"),
 		Retention:       ms("backup.retention.ms"),
 		Exclude:         config.SplitList(exclude),
 		CollectInterval: ms("storage.gc.interval.ms"),
 		Uploads:         int(number("remote.log.manager.copier.thread.pool.size")),
-		URL:             e.Static.String("storage.url"),
-		Defaults:        config.RetentionDefaults(e.Lookup),
+		URL:             effective.Static.String("storage.url"),
+		Defaults:        config.RetentionDefaults(effective.Lookup),
 	}
 }
 

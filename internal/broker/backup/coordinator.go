@@ -135,8 +135,8 @@ func (m *Manager) nextTask() func() {
 		return func() { m.maintain(ctx) }
 	}
 
-	j, delay := m.waitingLocked(func(*job) bool { return true }), min(m.maintainAt.Sub(now), m.scheduleCheckLocked(ctx))
-	if j == nil && m.config.Interval > 0 {
+	next, delay := m.waitingLocked(func(*job) bool { return true }), min(m.maintainAt.Sub(now), m.scheduleCheckLocked(ctx))
+	if next == nil && m.config.Interval > 0 {
 		// The pause after the last job also applies if its backup's time is far off because clocks differ.
 		pause := m.config.Interval
 		if m.failed {
@@ -145,13 +145,13 @@ func (m *Manager) nextTask() func() {
 		due := max(untilDue(m.image.Backups(), m.nowMs(), m.config.Interval), pause-now.Sub(m.ranAt))
 		delay = min(delay, due)
 		if due <= 0 {
-			j = m.addJobLocked("")
+			next = m.addJobLocked("")
 		}
 	}
 
-	if j != nil {
-		j.status.Attempt = 1 // marks the job as started
-		return func() { m.run(ctx, j) }
+	if next != nil {
+		next.status.Attempt = 1 // marks the job as started
+		return func() { m.run(ctx, next) }
 	}
 
 	m.working = false
@@ -161,13 +161,13 @@ func (m *Manager) nextTask() func() {
 
 // untilDue returns the time until the next scheduled backup. It depends only on the metadata, so that it survives restarts and
 // changes of the coordinator. It ignores backups from before the clock was set back.
-func untilDue(backups []metadata.Backup, nowMs int64, interval time.Duration) (d time.Duration) {
+func untilDue(backups []metadata.Backup, nowMs int64, interval time.Duration) (wait time.Duration) {
 	for _, b := range backups {
 		if ageMs := nowMs - b.TimeMs; b.Complete && !b.Damaged && max(ageMs, -ageMs) < interval.Milliseconds() {
-			d = max(d, interval-time.Duration(ageMs)*time.Millisecond)
+			wait = max(wait, interval-time.Duration(ageMs)*time.Millisecond)
 		}
 	}
-	return d
+	return wait
 }
 
 // waitingLocked returns the oldest matching job that has not started, or nil.
@@ -208,7 +208,7 @@ func (m *Manager) checkRoleLocked() error {
 
 // Create starts a backup whose checkpoint is later than the call, and returns its job at once. If an unfinished job has the same
 // name, it returns that one instead; jobs without a name are shared only until they start. The errors wrap a wire.ErrorCode.
-func (m *Manager) Create(q adminapi.CreateBackup) (adminapi.BackupJob, error) {
+func (m *Manager) Create(req adminapi.CreateBackup) (adminapi.BackupJob, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err := m.checkRoleLocked(); err != nil {
@@ -219,21 +219,21 @@ func (m *Manager) Create(q adminapi.CreateBackup) (adminapi.BackupJob, error) {
 	for _, j := range m.jobs {
 		switch {
 		case j.status.Done:
-		case j.name == q.Name && (q.Name != "" || j.status.Attempt == 0):
+		case j.name == req.Name && (req.Name != "" || j.status.Attempt == 0):
 			return j.status, nil
 		default:
 			unfinished++
 		}
 	}
 
-	if r := controller.CheckNewBackup(m.image, q.Name); r != nil {
-		return adminapi.BackupJob{}, r
+	if rejection := controller.CheckNewBackup(m.image, req.Name); rejection != nil {
+		return adminapi.BackupJob{}, rejection
 	}
 	if unfinished >= maxWaitingJobs {
 		return adminapi.BackupJob{}, wire.Errorf(wire.PolicyViolation, "%d backups are already waiting. Try again later.", unfinished)
 	}
 
-	j := m.addJobLocked(q.Name)
+	j := m.addJobLocked(req.Name)
 	m.wakeLocked()
 	return j.status, nil
 }
@@ -251,26 +251,26 @@ func Describe(b metadata.Backup) adminapi.Backup {
 }
 
 // StatusOf returns the part of the status that every broker knows, even one without a store.
-func StatusOf(image *metadata.Image, c Config) adminapi.BackupStatus {
-	s := adminapi.BackupStatus{
-		URL:         c.URL,
-		IntervalMs:  c.Interval.Milliseconds(),
+func StatusOf(image *metadata.Image, cfg Config) adminapi.BackupStatus {
+	status := adminapi.BackupStatus{
+		URL:         cfg.URL,
+		IntervalMs:  cfg.Interval.Milliseconds(),
 		Unavailable: unavailable(image),
 		Backups:     []adminapi.Backup{},
 	}
 	if id := image.Storage().ID; !id.IsZero() {
-		s.StorageID = id.String()
+		status.StorageID = id.String()
 	}
 
 	// A lazy copy keeps its own reason, because a store would not let it take backups.
-	if s.Coordinator, _ = image.StorageCoordinator(); s.Coordinator < 0 && !image.Restore().Lazy {
-		s.Unavailable = "No broker has an object store. Set storage.url on every broker."
+	if status.Coordinator, _ = image.StorageCoordinator(); status.Coordinator < 0 && !image.Restore().Lazy {
+		status.Unavailable = "No broker has an object store. Set storage.url on every broker."
 	}
 
 	for _, b := range image.Backups() {
-		s.Backups = append(s.Backups, Describe(b))
+		status.Backups = append(status.Backups, Describe(b))
 	}
-	return s
+	return status
 }
 
 // Status returns this broker's view of the backups. It does not access the store.
@@ -278,30 +278,30 @@ func (m *Manager) Status() adminapi.BackupStatus {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	s := StatusOf(m.image, m.config)
+	status := StatusOf(m.image, m.config)
 	if m.role != nil {
-		s.ScheduledSinceMs = m.sinceMs
+		status.ScheduledSinceMs = m.sinceMs
 		for _, j := range m.jobs {
-			s.Jobs = append(s.Jobs, j.status)
+			status.Jobs = append(status.Jobs, j.status)
 		}
 	}
-	return s
+	return status
 }
 
 func (m *Manager) metricsState() metrics.BackupState {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	s := metrics.BackupState{Interval: m.config.Interval.Seconds(), Pause: m.lastPause.Seconds()}
+	state := metrics.BackupState{Interval: m.config.Interval.Seconds(), Pause: m.lastPause.Seconds()}
 	for _, b := range m.image.Backups() {
-		s.Count++
+		state.Count++
 		if b.Damaged {
-			s.Damaged++
+			state.Damaged++
 		} else if b.Complete {
-			s.LastComplete = float64(b.TimeMs) / 1000 // the newest comes last
+			state.LastComplete = float64(b.TimeMs) / 1000 // the newest comes last
 		}
 	}
-	return s
+	return state
 }
 
 // deferCollection keeps garbage collection from starting a generation during an attempt, which could not be registered then. The collector

@@ -40,8 +40,8 @@ func (m *Manager) maintain(ctx context.Context) {
 // expire deletes the expired backups, one at a time.
 func (m *Manager) expire(ctx context.Context) error {
 	for ctx.Err() == nil {
-		image, c := m.current()
-		due := expired(image.Backups(), image.Storage().Generation, m.nowMs(), &c, m.o.Timing.Day)
+		image, cfg := m.current()
+		due := expired(image.Backups(), image.Storage().Generation, m.nowMs(), &cfg, m.o.Timing.Day)
 		if len(due) == 0 {
 			break
 		}
@@ -55,7 +55,7 @@ func (m *Manager) expire(ctx context.Context) error {
 }
 
 // expired returns the backups that retention no longer keeps. backups must be sorted oldest first.
-func expired(backups []metadata.Backup, generation int32, nowMs int64, c *Config, day time.Duration) (due []metadata.Backup) {
+func expired(backups []metadata.Backup, generation int32, nowMs int64, cfg *Config, day time.Duration) (due []metadata.Backup) {
 	// rank orders backups by how useful they are.
 	rank := func(b *metadata.Backup) int {
 		switch {
@@ -84,10 +84,10 @@ func expired(backups []metadata.Backup, generation int32, nowMs int64, c *Config
 		b := &backups[i]
 		// Each generation accounts for at most one CollectInterval of age. A clock that jumps ahead adds only one generation, and so cannot
 		// expire the backups at once.
-		ageMs := min(float64(nowMs-b.TimeMs), float64(generation-b.Generation)*float64(c.CollectInterval.Milliseconds()))
+		ageMs := min(float64(nowMs-b.TimeMs), float64(generation-b.Generation)*float64(cfg.CollectInterval.Milliseconds()))
 		switch {
 		case b.Name != "" || b == best || i == len(backups)-1: // the next backup extends the last one
-		case ageMs > float64(c.Retention.Milliseconds()), ageMs > float64(day.Milliseconds()) && b != daily[b.TimeMs/day.Milliseconds()]:
+		case ageMs > float64(cfg.Retention.Milliseconds()), ageMs > float64(day.Milliseconds()) && b != daily[b.TimeMs/day.Milliseconds()]:
 			due = append(due, *b)
 		}
 	}
@@ -124,7 +124,7 @@ func (m *Manager) remove(ctx context.Context, storageID wire.UUID, b metadata.Ba
 
 // Delete deletes a backup. Garbage collection later deletes the objects that no other backup needs. The errors wrap a
 // wire.ErrorCode.
-func (m *Manager) Delete(q adminapi.BackupQuery) error {
+func (m *Manager) Delete(req adminapi.BackupQuery) error {
 	m.mu.Lock()
 	ctx, image, err := m.role, m.image, m.checkRoleLocked()
 	m.mu.Unlock()
@@ -133,18 +133,18 @@ func (m *Manager) Delete(q adminapi.BackupQuery) error {
 	}
 
 	ctx = objstore.WithRetries(ctx)
-	b, found, err := m.find(ctx, image, q.Name)
+	backup, found, err := m.find(ctx, image, req.Name)
 	if err == nil && !found {
-		return wire.Errorf(wire.ResourceNotFound, "There is no backup named %s. Run brolga backup list to see the names.", q.Name)
+		return wire.Errorf(wire.ResourceNotFound, "There is no backup named %s. Run brolga backup list to see the names.", req.Name)
 	}
 	if err == nil {
-		err = m.delete(ctx, image.Storage().ID, b)
+		err = m.delete(ctx, image.Storage().ID, backup)
 	}
 	if err != nil {
 		return wire.Errorf(wire.KafkaStorageError, "Failed to delete the backup: %v.", err)
 	}
 
-	m.o.Log.Info("Deleted a backup at an operator's request", "name", q.Name)
+	m.o.Log.Info("Deleted a backup at an operator's request", "name", req.Name)
 	return nil
 }
 
@@ -188,8 +188,8 @@ func (m *Manager) publishMissing(ctx context.Context) (err error) {
 		return err
 	}
 
-	id := image.Storage().ID
-	objects, err := catalog.Objects(ctx, m.storage.Store(), catalog.BackupsPrefix(id))
+	storageID := image.Storage().ID
+	objects, err := catalog.Objects(ctx, m.storage.Store(), catalog.BackupsPrefix(storageID))
 	if err != nil {
 		return err
 	}
@@ -199,11 +199,11 @@ func (m *Manager) publishMissing(ctx context.Context) (err error) {
 	}
 
 	for _, b := range slices.Backward(image.Backups()) {
-		if listed[catalog.PublishedName(id, b)] {
+		if listed[catalog.PublishedName(storageID, b)] {
 			continue
 		}
 		// The periodic check reports damaged backups.
-		if err := m.publishAgain(ctx, id, b); err != nil && !errors.Is(err, catalog.ErrDamaged) {
+		if err := m.publishAgain(ctx, storageID, b); err != nil && !errors.Is(err, catalog.ErrDamaged) {
 			return err
 		}
 	}
@@ -211,7 +211,7 @@ func (m *Manager) publishMissing(ctx context.Context) (err error) {
 }
 
 // publishAgain publishes a backup, unless it has been deleted.
-func (m *Manager) publishAgain(ctx context.Context, storageID wire.UUID, b metadata.Backup) error {
+func (m *Manager) publishAgain(ctx context.Context, storageID wire.UUID, backup metadata.Backup) error {
 	release, err := m.lockCatalog(ctx)
 	if err != nil {
 		return err
@@ -219,16 +219,16 @@ func (m *Manager) publishAgain(ctx context.Context, storageID wire.UUID, b metad
 	defer release()
 
 	image, _ := m.current()
-	if _, registered := image.Backup(b.ID); !registered {
+	if _, registered := image.Backup(backup.ID); !registered {
 		return nil
 	}
 
-	d, err := catalog.Load(ctx, m.storage.Store(), storageID, b)
+	desc, err := catalog.Load(ctx, m.storage.Store(), storageID, backup)
 	if err == nil {
-		err = catalog.Publish(ctx, m.storage.Store(), d)
+		err = catalog.Publish(ctx, m.storage.Store(), desc)
 	}
 	if err != nil {
-		return fmt.Errorf("failed to publish backup %s: %w", catalog.ListedName(b), err)
+		return fmt.Errorf("failed to publish backup %s: %w", catalog.ListedName(backup), err)
 	}
 	return nil
 }

@@ -52,19 +52,19 @@ type baseline struct {
 }
 
 // run makes attempts until one has registered and published a complete backup, or too many have failed.
-func (m *Manager) run(ctx context.Context, j *job) {
+func (m *Manager) run(ctx context.Context, backupJob *job) {
 	var err error
 	began := m.o.Sched.Now()
 	for failures, excused := 0, 0; ; {
-		j.overtaken = false
-		if err = m.attempt(ctx, j, failures == maxAttempts-1); err == nil || ctx.Err() != nil {
+		backupJob.overtaken = false
+		if err = m.attempt(ctx, backupJob, failures == maxAttempts-1); err == nil || ctx.Err() != nil {
 			break
 		}
 		if errors.Is(err, errMoreBacklog) {
 			continue
 		}
 
-		if j.overtaken && excused < maxOvertaken {
+		if backupJob.overtaken && excused < maxOvertaken {
 			excused++
 		} else {
 			failures++
@@ -76,42 +76,42 @@ func (m *Manager) run(ctx context.Context, j *job) {
 
 		m.o.Metrics.Backup.Retries.Inc()
 		m.o.Log.Debug("A backup attempt failed and will be repeated", "attempt", failures, "err", err)
-		m.update(func() { j.status.Phase, j.status.Error = "waiting to retry", err.Error() })
+		m.update(func() { backupJob.status.Phase, backupJob.status.Error = "waiting to retry", err.Error() })
 		m.o.Sched.Sleep(ctx, sched.Backoff{Min: m.o.Timing.Backoff, Max: 50 * m.o.Timing.Backoff}.Delay(max(failures-1, 0)))
-		m.update(func() { j.status.Attempt++ })
+		m.update(func() { backupJob.status.Attempt++ })
 	}
 	if err != nil && ctx.Err() != nil {
 		err = errNotCoordinator
 	}
 
 	image, _ := m.current()
-	result, saved := j.result(image)
+	result, saved := backupJob.result(image)
 	if err != nil {
 		m.o.Metrics.Backup.Failures.Inc()
-		m.o.Log.Error("Failed to take a complete backup", "name", j.name, "err", err)
+		m.o.Log.Error("Failed to take a complete backup", "name", backupJob.name, "err", err)
 	} else {
 		m.o.Log.Info("Completed a backup", "name", catalog.ListedName(result), "partitions", image.PartitionCount(),
 			"durationMs", m.o.Sched.Since(began).Milliseconds())
 	}
 
 	m.update(func() {
-		if err == nil && j.status.Warning != "" {
-			m.o.Log.Warn("A backup may lack acknowledged records", "name", catalog.ListedName(result), "reason", j.status.Warning)
+		if err == nil && backupJob.status.Warning != "" {
+			m.o.Log.Warn("A backup may lack acknowledged records", "name", catalog.ListedName(result), "reason", backupJob.status.Warning)
 		}
 
-		j.from, j.damage = baseline{}, nil
-		j.status.Done = true
-		j.status.Phase = "done"
-		j.status.Error = ""
+		backupJob.from, backupJob.damage = baseline{}, nil
+		backupJob.status.Done = true
+		backupJob.status.Phase = "done"
+		backupJob.status.Error = ""
 
 		m.ranAt, m.failed = began, err != nil
 		if m.failed {
-			j.status.Phase, j.status.Error = "failed", err.Error()
+			backupJob.status.Phase, backupJob.status.Error = "failed", err.Error()
 			m.ranAt = m.o.Sched.Now()
 		}
 
 		if saved && (err == nil || !result.Complete) { // a complete backup that is not published cannot be restored yet
-			j.status.Backup = new(Describe(result))
+			backupJob.status.Backup = new(Describe(result))
 		}
 	})
 }
@@ -127,36 +127,36 @@ func (j *job) result(image *metadata.Image) (result metadata.Backup, ok bool) {
 }
 
 // attempt tries once to take the backup. If last is set, it uploads what it can although the backup will be incomplete.
-func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
+func (m *Manager) attempt(ctx context.Context, backupJob *job, last bool) error {
 	defer m.beginAttempt(ctx)()
 
-	image, c := m.current()
+	image, cfg := m.current()
 	var err error
 	// A sync creates the storage ID, and reveals whether the controller has registered what earlier attempts have submitted.
-	if image.Storage().ID.IsZero() || len(j.submitted) > 0 {
+	if image.Storage().ID.IsZero() || len(backupJob.submitted) > 0 {
 		if image, err = m.commit(ctx, controller.SyncStorage, struct{}{}); err != nil {
 			return err
 		}
 	}
-	if b, _ := j.result(image); b.Complete { // an earlier attempt did not learn the outcome, or could not publish it
+	if b, _ := backupJob.result(image); b.Complete { // an earlier attempt did not learn the outcome, or could not publish it
 		return m.publishAgain(ctx, image.Storage().ID, b)
 	}
-	if r := controller.CheckNewBackup(image, j.name); r != nil {
-		return r
+	if rejection := controller.CheckNewBackup(image, backupJob.name); rejection != nil {
+		return rejection
 	}
 
-	if err := m.loadBaseline(ctx, &j.from, image); err != nil {
+	if err := m.loadBaseline(ctx, &backupJob.from, image); err != nil {
 		return err
 	}
 
-	a := &attempt{m: m, ctx: ctx, job: j, config: c, began: image, image: image, last: last, timeMs: m.nowMs()}
+	a := &attempt{m: m, ctx: ctx, job: backupJob, config: cfg, began: image, image: image, last: last, timeMs: m.nowMs()}
 	defer a.end()
 	if err := a.storeProbe(); err != nil {
 		return err
 	}
 
 	err = a.run()
-	j.overtaken = err != nil && a.overtaken()
+	backupJob.overtaken = err != nil && a.overtaken()
 	if err == nil {
 		err = a.save(true)
 		if !errors.Is(err, catalog.ErrDamaged) && !errors.Is(err, errRemoteDamage) {
@@ -170,7 +170,7 @@ func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
 	m.mu.Lock()
 	collectionDue := m.collectionDue // the next generation would invalidate the uploads
 	m.mu.Unlock()
-	if ctx.Err() == nil && (last || (j.from.unsaved && (collectionDue || errors.Is(err, errMoreBacklog)))) {
+	if ctx.Err() == nil && (last || (backupJob.from.unsaved && (collectionDue || errors.Is(err, errMoreBacklog)))) {
 		if failure := a.save(false); failure != nil {
 			return fmt.Errorf("%v; also failed to save an incomplete backup: %w", err, failure)
 		}
@@ -178,8 +178,8 @@ func (m *Manager) attempt(ctx context.Context, j *job, last bool) error {
 	return err
 }
 
-// loadBaseline makes from valid for an image, which takes the newest backup as its base.
-func (m *Manager) loadBaseline(ctx context.Context, from *baseline, image *metadata.Image) error {
+// loadBaseline makes base valid for an image, starting from the newest backup.
+func (m *Manager) loadBaseline(ctx context.Context, base *baseline, image *metadata.Image) error {
 	next := baseline{storageID: image.Storage().ID, generation: image.Storage().Generation, entries: map[metadata.RemoteLogKey]entry{}}
 	if all := image.Backups(); len(all) > 0 {
 		next.backup = all[len(all)-1]
@@ -198,30 +198,30 @@ func (m *Manager) loadBaseline(ctx context.Context, from *baseline, image *metad
 
 	// The uploads of earlier attempts are kept only while the baseline is valid. In a later generation, garbage collection may delete them,
 	// and they may share objects with a backup that has been deleted.
-	if from.storageID == next.storageID && from.generation == next.generation && from.backup.ID == next.backup.ID {
-		maps.Copy(next.entries, from.entries)
-		next.unsaved = from.unsaved
+	if base.storageID == next.storageID && base.generation == next.generation && base.backup.ID == next.backup.ID {
+		maps.Copy(next.entries, base.entries)
+		next.unsaved = base.unsaved
 	}
-	*from = next
+	*base = next
 	return nil
 }
 
 // save verifies, uploads, registers and publishes the attempt's descriptor.
 func (a *attempt) save(complete bool) error {
-	m, j, store := a.m, a.job, a.m.storage.Store()
+	m, backupJob, store := a.m, a.job, a.m.storage.Store()
 	a.setPhase("saving")
 
-	d, err := a.describe(complete)
+	desc, err := a.describe(complete)
 	if err != nil {
 		return err
 	}
 	if complete {
-		if err := a.verify(d); err != nil {
+		if err := a.verify(desc); err != nil {
 			return err
 		}
 	}
 
-	if err := catalog.Upload(a.ctx, store, d); err != nil {
+	if err := catalog.Upload(a.ctx, store, desc); err != nil {
 		return fmt.Errorf("failed to upload the descriptor: %w", err)
 	}
 	// The store may have been emptied or replaced since the verification.
@@ -230,8 +230,8 @@ func (a *attempt) save(complete bool) error {
 	}
 
 	// The ID is recorded first, because the controller may register the backup even if the call fails.
-	superseded := j.submitted
-	j.submitted = append(j.submitted, d.ID)
+	superseded := backupJob.submitted
+	backupJob.submitted = append(backupJob.submitted, desc.ID)
 
 	release, err := m.lockCatalog(a.ctx)
 	if err != nil {
@@ -239,12 +239,12 @@ func (a *attempt) save(complete bool) error {
 	}
 	defer release()
 	image, err := m.commit(a.ctx, controller.RegisterBackup, controller.BackupRegistration{
-		StorageID: d.StorageID,
-		Backup:    controller.BackupDocument(d.Backup),
-		Base:      controller.BackupDocument(j.from.backup),
+		StorageID: desc.StorageID,
+		Backup:    controller.BackupDocument(desc.Backup),
+		Base:      controller.BackupDocument(backupJob.from.backup),
 	})
 	if err == nil {
-		err = catalog.Publish(a.ctx, store, d)
+		err = catalog.Publish(a.ctx, store, desc)
 	}
 	if err != nil {
 		// If the backup has been registered, maintenance or the next attempt publishes it.
@@ -252,7 +252,7 @@ func (a *attempt) save(complete bool) error {
 		return err
 	}
 
-	if !complete && (j.from.backup.Damaged || j.damage != nil) {
+	if !complete && (backupJob.from.backup.Damaged || backupJob.damage != nil) {
 		m.checkSoon() // it may have inherited the damage
 	}
 
@@ -260,7 +260,7 @@ func (a *attempt) save(complete bool) error {
 	for _, id := range superseded {
 		// If this fails, the backup remains until it expires.
 		if b, ok := image.Backup(id); ok && !b.Complete && m.o.Tiering.CheckOwner(a.ctx) == nil {
-			_ = m.remove(a.ctx, d.StorageID, b)
+			_ = m.remove(a.ctx, desc.StorageID, b)
 		}
 	}
 	return nil

@@ -77,44 +77,44 @@ type Manager struct {
 }
 
 // New returns an idle manager. It starts nothing before the first call of Apply.
-func New(o Options) *Manager {
-	if o.DiskLow == nil {
-		o.DiskLow = func() bool { return false }
+func New(opts Options) *Manager {
+	if opts.DiskLow == nil {
+		opts.DiskLow = func() bool { return false }
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	o.Timing = o.Timing.withDefaults()
+	opts.Timing = opts.Timing.withDefaults()
 
-	m := &Manager{o: o, storage: o.Tiering.Storage(), config: o.Config(), image: metadata.Empty()}
+	m := &Manager{o: opts, storage: opts.Tiering.Storage(), config: opts.Config(), image: metadata.Empty()}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	o.Tiering.DeferCollection(m.deferCollection)
-	o.Metrics.Backup.State.Set(m.metricsState)
+	opts.Tiering.DeferCollection(m.deferCollection)
+	opts.Metrics.Backup.State.Set(m.metricsState)
 	return m
 }
 
 // Apply must be called with every metadata image, in order, after the Apply of the replicas and of tiering. It performs no I/O.
-func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
+func (m *Manager) Apply(image *metadata.Image, delta *metadata.Delta) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	interval := m.config.Interval
+	oldInterval := m.config.Interval
 	m.image = image
-	for _, r := range d.Configs {
+	for _, r := range delta.Configs {
 		if r.Type == metadata.BrokerResource {
 			m.config = m.o.Config()
 			break
 		}
 	}
 
-	if len(d.Backups) > 0 && !m.attempting && !m.editing {
+	if len(delta.Backups) > 0 && !m.attempting && !m.editing {
 		m.published = false // a previous coordinator's registration may arrive late
 	}
-	if interval != m.config.Interval {
+	if oldInterval != m.config.Interval {
 		m.sinceMs = m.nowMs()
 	}
 
-	m.updateRoleLocked(interval != m.config.Interval || len(d.Backups) > 0)
+	m.updateRoleLocked(oldInterval != m.config.Interval || len(delta.Backups) > 0)
 	m.notifyLocked()
 }
 

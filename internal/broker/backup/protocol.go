@@ -57,7 +57,7 @@ var errMalformed = errors.New("malformed backup message")
 // encode returns a wire.BackupMessage, followed by the text of m.problem.
 func (m *message) encode() []byte {
 	id := m.attempt
-	w := wire.BackupMessage{
+	encoded := wire.BackupMessage{
 		Progress: m.progress,
 		Entries:  make([]wire.BackupEntry, len(m.entries)),
 		Attempt: wire.BackupAttempt{
@@ -70,32 +70,33 @@ func (m *message) encode() []byte {
 	}
 
 	for i, e := range m.entries {
-		l, at := e.Log, e.Log.Manifest
-		w.Entries[i] = wire.BackupEntry{
+		log, manifest := e.Log, e.Log.Manifest
+		encoded.Entries[i] = wire.BackupEntry{
 			TopicId: e.Key.TopicID, Partition: e.Key.Partition, RewrittenMs: e.RewrittenMs, Epoch: e.Epoch, Complete: e.Complete,
-			ManifestObject: at.Object, ManifestGeneration: at.Generation, ManifestOffset: at.Offset, ManifestLength: at.Length,
-			StartOffset: l.StartOffset, EndOffset: l.EndOffset, LastEpoch: l.LastEpoch, Bytes: l.Bytes, Version: l.Version,
+			ManifestObject: manifest.Object, ManifestGeneration: manifest.Generation,
+			ManifestOffset: manifest.Offset, ManifestLength: manifest.Length,
+			StartOffset: log.StartOffset, EndOffset: log.EndOffset, LastEpoch: log.LastEpoch, Bytes: log.Bytes, Version: log.Version,
 		}
 	}
-	return append(w.Append(nil, 0), m.problem...)
+	return append(encoded.Append(nil, 0), m.problem...)
 }
 
 func decodeMessage(b []byte) (*message, error) {
-	var w wire.BackupMessage
-	r := wire.NewReader(b)
-	w.Decode(r, 0)
+	var decoded wire.BackupMessage
+	reader := wire.NewReader(b)
+	decoded.Decode(reader, 0)
 	switch {
-	case r.Err() != nil:
+	case reader.Err() != nil:
 		return nil, errMalformed
-	case w.Version != 0:
-		return nil, fmt.Errorf("%w: unknown version %d", errMalformed, w.Version)
+	case decoded.Version != 0:
+		return nil, fmt.Errorf("%w: unknown version %d", errMalformed, decoded.Version)
 	}
 
-	id := w.Attempt
-	m := &message{
-		progress: w.Progress,
-		entries:  make([]entry, len(w.Entries)),
-		problem:  string(r.Rest()),
+	id := decoded.Attempt
+	msg := &message{
+		progress: decoded.Progress,
+		entries:  make([]entry, len(decoded.Entries)),
+		problem:  string(reader.Rest()),
 		attempt: attemptID{
 			StorageID:   id.StorageId,
 			Probe:       remotelog.Object{ID: id.ProbeId, Generation: id.ProbeGeneration},
@@ -104,20 +105,20 @@ func decodeMessage(b []byte) (*message, error) {
 		},
 	}
 
-	for i, e := range w.Entries {
-		l := metadata.RemoteLog{StartOffset: e.StartOffset, EndOffset: e.EndOffset, LastEpoch: e.LastEpoch, Bytes: e.Bytes, Version: e.Version}
-		l.Manifest = metadata.ManifestLocation{
+	for i, e := range decoded.Entries {
+		log := metadata.RemoteLog{StartOffset: e.StartOffset, EndOffset: e.EndOffset, LastEpoch: e.LastEpoch, Bytes: e.Bytes, Version: e.Version}
+		log.Manifest = metadata.ManifestLocation{
 			Object: e.ManifestObject, Generation: e.ManifestGeneration, Offset: e.ManifestOffset, Length: e.ManifestLength,
 		}
 		// An entry without a manifest need not be a valid pointer: the response to opResume uses it for a range of offsets.
-		if !l.Valid() && l.Manifest != (metadata.ManifestLocation{}) {
+		if !log.Valid() && log.Manifest != (metadata.ManifestLocation{}) {
 			return nil, fmt.Errorf("%w: invalid manifest pointer", errMalformed)
 		}
 
 		key := metadata.RemoteLogKey{TopicID: e.TopicId, Partition: e.Partition}
-		m.entries[i] = entry{Key: key, Log: l, RewrittenMs: e.RewrittenMs, Epoch: e.Epoch, Complete: e.Complete}
+		msg.entries[i] = entry{Key: key, Log: log, RewrittenMs: e.RewrittenMs, Epoch: e.Epoch, Complete: e.Complete}
 	}
-	return m, nil
+	return msg, nil
 }
 
 // emptyLog returns a remote log without records that starts and ends at offset.

@@ -38,43 +38,43 @@ func follows(operation string) string {
 
 // Serve handles a request of the Backup API. It may block for Timing.Wait plus Timing.Poll, and for a request to the store.
 func (m *Manager) Serve(req *wire.BackupRequest) *wire.DocumentResponse {
-	q, err := decodeMessage(req.Arguments)
+	args, err := decodeMessage(req.Arguments)
 	if err != nil {
 		return &wire.DocumentResponse{ErrorCode: wire.InvalidRequest, ErrorMessage: new(err.Error())}
 	}
-	result, err := m.serve(req.Operation, q)
+	result, err := m.serve(req.Operation, args)
 	if err != nil {
 		return &wire.DocumentResponse{ErrorCode: wire.KafkaStorageError, ErrorMessage: new(err.Error())}
 	}
 	return &wire.DocumentResponse{Body: result.encode()}
 }
 
-func (m *Manager) serve(operation string, q *message) (*message, error) {
+func (m *Manager) serve(operation string, req *message) (*message, error) {
 	if operation == opBegin {
-		return m.begin(q)
+		return m.begin(req)
 	}
 
-	s, err := m.enter(operation, q.attempt)
+	session, err := m.enter(operation, req.attempt)
 	if err != nil {
 		return nil, err
 	}
 
 	switch operation {
 	case opPrepare:
-		return new(message), s.prepare()
+		return new(message), session.prepare()
 	case opPause:
-		s.pause()
+		session.pause()
 	case opResume:
-		return s.resume(), nil
+		return session.resume(), nil
 	case opUpload:
-		s.run(func() []entry { return s.uploadAll(q.entries) })
-		return s.poll(), nil
+		session.run(func() []entry { return session.uploadAll(req.entries) })
+		return session.poll(), nil
 	case opPoll:
-		return s.poll(), nil
+		return session.poll(), nil
 	case opEnd:
-		s.abort(errors.New("the attempt has ended"))
+		session.abort(errors.New("the attempt has ended"))
 		m.update(func() {
-			if m.session == s {
+			if m.session == session {
 				m.session = nil
 			}
 		})
@@ -87,25 +87,25 @@ func (m *Manager) enter(operation string, id attemptID) (*session, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	s := m.session
+	current := m.session
 	switch {
-	case s == nil || s.id != id:
+	case current == nil || current.id != id:
 		return nil, errors.New("the broker has restarted or begun another attempt")
 	case operation == opPoll || operation == opEnd: // allowed at any time, so that the uploads of an aborted session can be collected
-	case s.ctx.Err() != nil:
-		return nil, context.Cause(s.ctx)
-	case s.busy || s.step != follows(operation):
+	case current.ctx.Err() != nil:
+		return nil, context.Cause(current.ctx)
+	case current.busy || current.step != follows(operation):
 		return nil, fmt.Errorf("the operation %q is out of order", operation)
 	default:
-		s.step, s.busy = operation, true
+		current.step, current.busy = operation, true
 	}
-	s.heardAt = m.o.Sched.Now()
-	return s, nil
+	current.heardAt = m.o.Sched.Now()
+	return current, nil
 }
 
 // begin replaces the broker's session, and starts to upload the backlog.
-func (m *Manager) begin(q *message) (*message, error) {
-	id := q.attempt
+func (m *Manager) begin(req *message) (*message, error) {
+	id := req.attempt
 	image, err := m.awaitImage(m.ctx, id.Offset)
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (m *Manager) begin(q *message) (*message, error) {
 		previous.abort(errors.New("another attempt has begun"))
 	}
 
-	s.run(func() []entry { return s.uploadBacklog(q.entries) })
+	s.run(func() []entry { return s.uploadBacklog(req.entries) })
 	return s.poll(), nil
 }
 
@@ -177,14 +177,14 @@ func (s *session) poll() (response *message) {
 
 // prepare pins the logs that this broker leads.
 func (s *session) prepare() error {
-	c := s.m.o.Replicas().NewCheckpoint()
+	checkpoint := s.m.o.Replicas().NewCheckpoint()
 	s.m.update(func() {
-		s.checkpoint, s.busy, s.progressAt = c, false, s.m.o.Sched.Now()
+		s.checkpoint, s.busy, s.progressAt = checkpoint, false, s.m.o.Sched.Now()
 		s.m.startLocked(s.watch) // the one that begin has started ends once the backlog is done
 	})
 
 	if s.ctx.Err() != nil {
-		c.Release() // abort may have come too early to see it
+		checkpoint.Release() // abort may have come too early to see it
 	}
 	return context.Cause(s.ctx)
 }
@@ -193,11 +193,11 @@ func (s *session) prepare() error {
 func (s *session) pause() {
 	m := s.m
 	m.mu.Lock()
-	c := s.checkpoint
-	s.pausedAt, s.pauseTimer = m.o.Sched.Now(), m.o.Sched.AfterFunc(PauseLimit, func() { c.Resume() })
+	checkpoint := s.checkpoint
+	s.pausedAt, s.pauseTimer = m.o.Sched.Now(), m.o.Sched.AfterFunc(PauseLimit, func() { checkpoint.Resume() })
 	m.mu.Unlock()
 
-	c.Pause()
+	checkpoint.Pause()
 	m.update(func() { s.busy = false })
 }
 
@@ -206,21 +206,21 @@ func (s *session) pause() {
 func (s *session) resume() *message {
 	m := s.m
 	m.mu.Lock()
-	c, paused := s.checkpoint, min(m.o.Sched.Since(s.pausedAt), PauseLimit)
+	checkpoint, paused := s.checkpoint, min(m.o.Sched.Since(s.pausedAt), PauseLimit)
 	m.lastPause = paused
 	m.mu.Unlock()
 
-	response := &message{entries: make([]entry, 0, len(c.Marks))}
-	response.progress.Paused, response.progress.PauseMicros = c.Resume(), paused.Microseconds()
+	response := &message{entries: make([]entry, 0, len(checkpoint.Marks))}
+	response.progress.Paused, response.progress.PauseMicros = checkpoint.Resume(), paused.Microseconds()
 
-	for i := range c.Marks {
-		if mark := &c.Marks[i]; mark.Epoch >= 0 {
+	for i := range checkpoint.Marks {
+		if mark := &checkpoint.Marks[i]; mark.Epoch >= 0 {
 			offsets := metadata.RemoteLog{StartOffset: mark.Pin.Start, EndOffset: mark.End}
 			response.entries = append(response.entries, entry{Key: mark.Partition.Key(), Log: offsets, Epoch: mark.Epoch})
 		}
 	}
 	// Without an entry, the coordinator could take such a partition for a new one, and save it as empty.
-	for _, p := range c.Unmarked() {
+	for _, p := range checkpoint.Unmarked() {
 		response.entries = append(response.entries, entry{Key: p.Key(), Epoch: -1})
 	}
 
@@ -240,10 +240,10 @@ func (e abortError) Unwrap() []error { return []error{e.error, context.Canceled}
 func (s *session) abort(cause error) {
 	s.cancel(abortError{cause})
 	s.m.mu.Lock()
-	c := s.checkpoint
+	checkpoint := s.checkpoint
 	s.m.mu.Unlock()
-	if c != nil {
-		c.Release()
+	if checkpoint != nil {
+		checkpoint.Release()
 	}
 }
 
@@ -263,25 +263,25 @@ func (s *session) watch() {
 
 // check returns the reason to abort the session, if there is one. finished is set if the session no longer needs to be watched.
 func (s *session) check() (finished bool, _ error) {
-	m, t := s.m, &s.m.o.Timing
+	m, timing := s.m, &s.m.o.Timing
 	m.mu.Lock()
-	c := s.checkpoint
+	checkpoint := s.checkpoint
 	step := s.step
 	busy := s.busy
 	now := m.o.Sched.Now()
-	unheard, stalled := now.Sub(s.heardAt), now.Sub(s.progressAt)
+	sinceRequest, sinceProgress := now.Sub(s.heardAt), now.Sub(s.progressAt)
 	m.mu.Unlock()
 
 	switch {
 	case !busy && (step == opBegin || step == opUpload):
 		return true, nil // nothing is pinned, and other brokers may still be uploading
-	case unheard > t.Lease:
+	case sinceRequest > timing.Lease:
 		return true, errors.New("the storage coordinator has stopped directing the attempt")
-	case c != nil && stalled > t.Stall: // the backlog pins a log for only one upload at a time
-		return true, fmt.Errorf("the uploads have made no progress for %v", t.Stall)
-	case c != nil && m.o.DiskLow():
-		for i := range c.Marks {
-			if c.Marks[i].Pin.Blocking() {
+	case checkpoint != nil && sinceProgress > timing.Stall: // the backlog pins a log for only one upload at a time
+		return true, fmt.Errorf("the uploads have made no progress for %v", timing.Stall)
+	case checkpoint != nil && m.o.DiskLow():
+		for i := range checkpoint.Marks {
+			if checkpoint.Marks[i].Pin.Blocking() {
 				return true, errors.New("a disk is nearly full, and the backup keeps segments from being deleted")
 			}
 		}

@@ -38,8 +38,8 @@ type source struct {
 
 // forEach calls fn for all entries, on several goroutines.
 func (s *session) forEach(entries []entry, fn func(*entry)) {
-	_, c := s.m.current()
-	_ = s.m.o.Sched.Parallel(len(entries), c.Uploads, func(i int) error {
+	_, cfg := s.m.current()
+	_ = s.m.o.Sched.Parallel(len(entries), cfg.Uploads, func(i int) error {
 		fn(&entries[i])
 		return nil
 	})
@@ -64,27 +64,27 @@ func (s *session) uploadBacklog(entries []entry) []entry {
 	return slices.DeleteFunc(entries, func(e entry) bool { return e.Log.Empty() })
 }
 
-// uploadBacklogOf extends e while a full segment is waiting. It takes a new pin for each segment, so that a long backlog does not hold up
-// retention.
-func (s *session) uploadBacklogOf(p *replica.Partition, e *entry, deadline time.Time) {
+// uploadBacklogOf extends saved while a full segment is waiting. It takes a new pin for each segment, so that a long backlog does not
+// hold up retention.
+func (s *session) uploadBacklogOf(partition *replica.Partition, saved *entry, deadline time.Time) {
 	m := s.m
 	// A replica cannot lead while its recovery from the store is pending, and the recovery has no timer of its own.
-	p.ResumeRecovery()
-	epoch, leads := p.Leads()
+	partition.ResumeRecovery()
+	epoch, leads := partition.Leads()
 	// Logs are loaded here, so that the later steps are short.
-	if s.ctx.Err() != nil || !leads || p.Log().Unused() || p.Log().Load() != nil {
+	if s.ctx.Err() != nil || !leads || partition.Log().Unused() || partition.Log().Load() != nil {
 		return
 	}
 
 	// The end is fixed at the start, so that the loop finishes although producers keep writing.
-	for end := p.HighWatermark(); p.Log().Size() >= m.storage.SegmentBytes() && s.pace() == nil; {
-		pin, err := p.Log().Pin()
+	for end := partition.HighWatermark(); partition.Log().Size() >= m.storage.SegmentBytes() && s.pace() == nil; {
+		pin, err := partition.Log().Pin()
 		if err != nil {
 			return
 		}
-		src := source{&replica.Mark{Partition: p, Pin: pin, Epoch: epoch, End: end}, s}
-		src.Remote, src.HasRemote = p.Remote()
-		more := src.uploadFullSegment(e, deadline)
+		src := source{&replica.Mark{Partition: partition, Pin: pin, Epoch: epoch, End: end}, s}
+		src.Remote, src.HasRemote = partition.Remote()
+		more := src.uploadFullSegment(saved, deadline)
 		pin.Release()
 		if !more {
 			return
@@ -92,17 +92,17 @@ func (s *session) uploadBacklogOf(p *replica.Partition, e *entry, deadline time.
 	}
 }
 
-// uploadFullSegment extends e by one segment if that many records are waiting, and reports whether it has.
-func (src source) uploadFullSegment(e *entry, deadline time.Time) bool {
+// uploadFullSegment extends saved by one segment if that many records are waiting, and reports whether it has.
+func (src source) uploadFullSegment(saved *entry, deadline time.Time) bool {
 	m := src.s.m
 	if src.compacted() || src.Pin.Start >= src.End {
 		return false // a compacted log must be uploaded under a single pin
 	}
 
 	// Of the previous manifest and the one that needs no backup, the one that reaches further is extended.
-	next := src.fresh(e.Key)
-	if src.mismatch(e.Log) == "" && e.Log.EndOffset > next.Log.EndOffset {
-		next = *e
+	next := src.fresh(saved.Key)
+	if src.mismatch(saved.Log) == "" && saved.Log.EndOffset > next.Log.EndOffset {
+		next = *saved
 	}
 
 	base, limit := next.Log, m.storage.SegmentBytes()
@@ -118,7 +118,7 @@ func (src source) uploadFullSegment(e *entry, deadline time.Time) bool {
 	if src.findLast(base) != nil || src.uploadSegment(&next, !src.isPointer(base)) != nil {
 		return false
 	}
-	*e = next
+	*saved = next
 	src.offerToPointer(base, next)
 	return true
 }
@@ -127,9 +127,9 @@ func (src source) uploadFullSegment(e *entry, deadline time.Time) bool {
 func (s *session) uploadAll(entries []entry) []entry {
 	m := s.m
 	m.mu.Lock()
-	c := s.checkpoint
+	checkpoint := s.checkpoint
 	m.mu.Unlock()
-	defer c.Release()
+	defer checkpoint.Release()
 	// The deadline limits the waits for checkpoint offsets to be committed, not the uploads.
 	deadline := m.o.Sched.Now().Add(m.o.Timing.Wait)
 
@@ -138,8 +138,8 @@ func (s *session) uploadAll(entries []entry) []entry {
 	for i := range entries {
 		wanted[entries[i].Key] = true
 	}
-	for i := range c.Marks {
-		if mark := &c.Marks[i]; wanted[mark.Partition.Key()] && mark.Epoch >= 0 {
+	for i := range checkpoint.Marks {
+		if mark := &checkpoint.Marks[i]; wanted[mark.Partition.Key()] && mark.Epoch >= 0 {
 			marks[mark.Partition.Key()] = mark
 		} else {
 			mark.Release()
@@ -147,11 +147,11 @@ func (s *session) uploadAll(entries []entry) []entry {
 	}
 
 	// Compacted logs go first, because the cleaner waits for their pins.
-	first := 0
+	front := 0
 	for i, e := range entries {
 		if mark := marks[e.Key]; mark != nil && (source{mark, s}).compacted() {
-			entries[first], entries[i] = e, entries[first]
-			first++
+			entries[front], entries[i] = e, entries[front]
+			front++
 		}
 	}
 
@@ -200,23 +200,23 @@ func (s *session) pace() error {
 	return context.Cause(s.ctx)
 }
 
-// uploadToCheckpoint replaces e, the partition's previous manifest, by one that ends at the checkpoint. After an error, e is the
+// uploadToCheckpoint replaces saved, the partition's previous manifest, by one that ends at the checkpoint. After an error, saved is the
 // furthest that the store has.
-func (src source) uploadToCheckpoint(e *entry, deadline time.Time) error {
+func (src source) uploadToCheckpoint(saved *entry, deadline time.Time) error {
 	if err := src.awaitCommit(deadline); err != nil {
 		return err
 	}
 
-	next := *e
+	next := *saved
 	extended, err := src.extendPrevious(&next)
 	if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged {
 		src.s.m.o.Log.Warn("The previous backup of a partition is damaged; uploading it again", "topic", src.Partition.Topic(),
-			"partition", e.Key.Partition, "err", err)
-		*e, extended = entry{Key: e.Key}, false
+			"partition", saved.Key.Partition, "err", err)
+		*saved, extended = entry{Key: saved.Key}, false
 	}
 
 	if !extended {
-		next = src.fresh(e.Key)
+		next = src.fresh(saved.Key)
 		err = src.extend(&next, false)
 		if _, damaged := errors.AsType[*remotelog.DamageError](err); damaged && src.HasRemote {
 			// This upload has used no earlier backup, so the damage is in the partition's own remote log.
@@ -224,8 +224,8 @@ func (src source) uploadToCheckpoint(e *entry, deadline time.Time) error {
 		}
 	}
 
-	if err == nil || next.Log.EndOffset > e.Log.EndOffset {
-		*e = next
+	if err == nil || next.Log.EndOffset > saved.Log.EndOffset {
+		*saved = next
 	}
 	return err
 }
@@ -287,15 +287,15 @@ func (src source) isPointer(p metadata.RemoteLog) bool {
 }
 
 // mismatch returns why the local log does not continue a previous backup, or "".
-func (src source) mismatch(p metadata.RemoteLog) string {
+func (src source) mismatch(previous metadata.RemoteLog) string {
 	switch {
-	case p.Empty():
+	case previous.Empty():
 		return "there is none"
-	case p.EndOffset > src.End:
+	case previous.EndOffset > src.End:
 		return "the log is shorter"
-	case p.EndOffset <= src.Pin.Start:
+	case previous.EndOffset <= src.Pin.Start:
 		return "retention has overtaken it"
-	case src.Pin.EpochAt(p.EndOffset-1) != p.LastEpoch:
+	case src.Pin.EpochAt(previous.EndOffset-1) != previous.LastEpoch:
 		return "the log has diverged"
 	}
 	return ""
@@ -303,48 +303,49 @@ func (src source) mismatch(p metadata.RemoteLog) string {
 
 // extendPrevious extends the manifest of a previous backup. It returns false if that is impossible or wasteful, and the caller should start
 // a new manifest. With any error other than errCompacted, it returns true.
-func (src source) extendPrevious(e *entry) (extended bool, err error) {
-	if p := e.Log; p.Empty() || p.EndOffset <= src.Pin.Start || (src.HasRemote && p.EndOffset <= src.Remote.EndOffset) {
+func (src source) extendPrevious(saved *entry) (extended bool, err error) {
+	if previous := saved.Log; previous.Empty() || previous.EndOffset <= src.Pin.Start ||
+		(src.HasRemote && previous.EndOffset <= src.Remote.EndOffset) {
 		return false, nil // routine, for example because Kafka Streams purges its repartition topics
 	}
-	if reason := src.mismatch(e.Log); reason != "" {
+	if reason := src.mismatch(saved.Log); reason != "" {
 		src.s.m.o.Log.Warn("The previous backup of a partition cannot be extended, because "+reason+"; starting a new manifest",
-			"topic", src.Partition.Topic(), "partition", e.Key.Partition, "backupEndOffset", e.Log.EndOffset,
+			"topic", src.Partition.Topic(), "partition", saved.Key.Partition, "backupEndOffset", saved.Log.EndOffset,
 			"logStartOffset", src.Pin.Start, "highWatermark", src.End)
 		return false, nil
 	}
 
 	if src.compacted() {
-		if rewrite, err := src.needsRewrite(e); rewrite || err != nil {
+		if rewrite, err := src.needsRewrite(saved); rewrite || err != nil {
 			return err != nil, err
 		}
 	}
 
-	err = src.extend(e, true)
+	err = src.extend(saved, true)
 	return !errors.Is(err, errCompacted), err
 }
 
 // needsRewrite reports whether a compacted log must be uploaded again, or should be because its backup has many removed records.
-func (src source) needsRewrite(e *entry) (bool, error) {
-	p, m := e.Log, src.s.m
-	if p.Bytes > 0 && p.Bytes >= 2*src.Pin.Size() {
+func (src source) needsRewrite(saved *entry) (bool, error) {
+	previous, m := saved.Log, src.s.m
+	if previous.Bytes > 0 && previous.Bytes >= 2*src.Pin.Size() {
 		return true, nil // at least half of the backup's size is obsolete
 	}
 
-	if m.nowMs()-e.RewrittenMs >= rewriteDays*m.o.Timing.Day.Milliseconds() {
-		if local, err := src.Pin.Bytes(src.Pin.Start, p.EndOffset, math.MaxInt64); err != nil || local < p.Bytes {
+	if m.nowMs()-saved.RewrittenMs >= rewriteDays*m.o.Timing.Day.Milliseconds() {
+		if local, err := src.Pin.Bytes(src.Pin.Start, previous.EndOffset, math.MaxInt64); err != nil || local < previous.Bytes {
 			return true, err
 		}
 	}
 
-	dense, err := src.Pin.Dense(p.EndOffset, src.End)
+	dense, err := src.Pin.Dense(previous.EndOffset, src.End)
 	return !dense, err
 }
 
-// extend makes e cover the log from its start to the checkpoint. If dense is set, it fails with errCompacted unless each new
+// extend makes saved cover the log from its start to the checkpoint. If requireDense is set, it fails with errCompacted unless each new
 // offset has its record.
-func (src source) extend(e *entry, dense bool) error {
-	s, base := src.s, e.Log
+func (src source) extend(saved *entry, requireDense bool) error {
+	s, base := src.s, saved.Log
 	if base.EndOffset > src.End {
 		return fmt.Errorf("the remote log ends at offset %d, beyond the checkpoint", base.EndOffset)
 	}
@@ -353,21 +354,21 @@ func (src source) extend(e *entry, dense bool) error {
 	if err != nil {
 		return err
 	}
-	e.Log = trimmed
+	saved.Log = trimmed
 
-	if e.Log.EndOffset == src.End {
+	if saved.Log.EndOffset == src.End {
 		return src.check()
 	}
 
-	if err := src.findLast(e.Log); err != nil {
+	if err := src.findLast(saved.Log); err != nil {
 		return err
 	}
-	for e.Log.EndOffset < src.End {
-		if err := src.uploadSegment(e, dense); err != nil {
+	for saved.Log.EndOffset < src.End {
+		if err := src.uploadSegment(saved, requireDense); err != nil {
 			return err
 		}
 	}
-	src.offerToPointer(base, *e)
+	src.offerToPointer(base, *saved)
 	return nil
 }
 
@@ -380,9 +381,9 @@ func (src source) findLast(p metadata.RemoteLog) error {
 	return nil
 }
 
-// uploadSegment extends e by one segment. See extend for dense.
-func (src source) uploadSegment(e *entry, dense bool) error {
-	s, m, from := src.s, src.s.m, e.Log.EndOffset
+// uploadSegment extends saved by one segment. dense is like requireDense in extend.
+func (src source) uploadSegment(saved *entry, dense bool) error {
+	s, m, from := src.s, src.s.m, saved.Log.EndOffset
 	bytes, err := src.Pin.Bytes(from, src.End, m.storage.SegmentBytes())
 	if err = cmp.Or(err, s.pace()); err != nil {
 		return err
@@ -404,9 +405,9 @@ func (src source) uploadSegment(e *entry, dense bool) error {
 	}
 	defer m.update(func() { m.uploadBytes -= bytes })
 
-	upload := src.log(e.Log).UploadMerging
-	if image.Restoring(e.Key.TopicID, e.Key.Partition) {
-		upload = src.log(e.Log).Upload // the replicas are downloading the existing segments
+	upload := src.log(saved.Log).UploadMerging
+	if image.Restoring(saved.Key.TopicID, saved.Key.Partition) {
+		upload = src.log(saved.Log).Upload // the replicas are downloading the existing segments
 	}
 	next, err := upload(s.ctx, src.Pin, src.End, s.id.Probe.Generation)
 	if err == nil && dense {
@@ -420,8 +421,8 @@ func (src source) uploadSegment(e *entry, dense bool) error {
 		return err
 	}
 
-	s.noteProgress(0, max(0, next.Bytes-e.Log.Bytes))
-	e.Log = next
+	s.noteProgress(0, max(0, next.Bytes-saved.Log.Bytes))
+	saved.Log = next
 	return nil
 }
 

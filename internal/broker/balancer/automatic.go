@@ -43,28 +43,28 @@ func (b *Balancer) stopped(id int32) bool {
 // watch updates the timers of the brokers that are down, and unregisters those that are decommissioned. It reports
 // whether a timer is running.
 func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
-	t, s, modes := &b.timers, b.settings(image), image.BrokerModes()
-	if !t.settled && len(modes) > 0 { // the previous controller may have been interrupted
+	timers, settings, modes := &b.timers, b.settings(image), image.BrokerModes()
+	if !timers.settled && len(modes) > 0 { // the previous controller may have been interrupted
 		if err := b.settle(nil); err != nil {
 			return true, err
 		}
-		t.settled = true
+		timers.settled = true
 	}
 
-	c := &census{} // without automatic operations, only registered brokers matter
-	if s.automatic {
-		c = b.count(image)
+	counts := &census{} // without automatic operations, only registered brokers matter
+	if settings.automatic {
+		counts = b.count(image)
 	}
 
 	down := map[int32]time.Time{}
-	t.dead = nil
+	timers.dead = nil
 	var leaving []int32
-	for _, broker := range c.brokers(image, nil) {
+	for _, broker := range counts.brokers(image, nil) {
 		id, mode := broker.ID, modes.Of(broker.ID)
 		if broker.Online || mode == metadata.Maintenance {
 			continue // a broker in maintenance is expected to be down, for however long
 		}
-		if down[id] = t.downSince[id]; down[id].IsZero() {
+		if down[id] = timers.downSince[id]; down[id].IsZero() {
 			down[id] = b.Sched.Now()
 		}
 
@@ -74,14 +74,14 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 			if b.stopped(id) {
 				leaving = append(leaving, id)
 			}
-		case s.deadMs >= 0 && c.hosts([]int32{id}): // a negative timeout disables repairs
+		case settings.deadMs >= 0 && counts.hosts([]int32{id}): // a negative timeout disables repairs
 			watching = true
-			if b.Sched.Since(down[id]).Milliseconds() >= s.deadMs {
-				t.dead = append(t.dead, id)
+			if b.Sched.Since(down[id]).Milliseconds() >= settings.deadMs {
+				timers.dead = append(timers.dead, id)
 			}
 		}
 	}
-	t.downSince = down
+	timers.downSince = down
 
 	if len(leaving) == 0 {
 		return watching, nil
@@ -100,41 +100,41 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 // automate starts an automatic job if one is due. last is the last job, or nil. It reports whether one will become due
 // without a metadata change.
 func (b *Balancer) automate(image *metadata.Image, last *job) (due bool, err error) {
-	t, s := &b.timers, b.settings(image)
-	if !s.automatic {
-		t.joined = nil
+	timers, settings := &b.timers, b.settings(image)
+	if !settings.automatic {
+		timers.joined = nil
 		b.explain("")
 		return false, nil
 	}
 
-	c := b.count(image)
-	if err := b.watchJoins(image, c); err != nil {
+	counts := b.count(image)
+	if err := b.watchJoins(image, counts); err != nil {
 		return true, err
 	}
 
-	due = len(t.dead) > 0 || len(t.joined) > 0
+	due = len(timers.dead) > 0 || len(timers.joined) > 0
 	switch {
 	case !due:
-		t.retryAt = time.Time{}
+		timers.retryAt = time.Time{}
 		b.explain("")
-	case b.Sched.Now().Before(t.retryAt): // the last try was too recent
-	case len(t.dead) > 0 && last != nil && last.Kind == adminapi.Repair && last.State == adminapi.Canceled &&
-		b.Sched.WallMs()-last.EndedMs < max(s.deadMs, automaticRetry.Milliseconds()):
+	case b.Sched.Now().Before(timers.retryAt): // the last try was too recent
+	case len(timers.dead) > 0 && last != nil && last.Kind == adminapi.Repair && last.State == adminapi.Canceled &&
+		b.Sched.WallMs()-last.EndedMs < max(settings.deadMs, automaticRetry.Milliseconds()):
 		b.explain("The repair was canceled. It starts again after another balancer.dead.broker.timeout.ms.")
-	case len(t.dead) > 0:
-		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Repair, Targets: t.dead[:min(len(t.dead), maxTargets)]}, nil)
-	case b.Sched.Since(t.joinedAt) < joinDelay: // more brokers may be about to join
-	case c.underReplicated > 0:
-		b.explain("The rebalance for " + adminapi.BrokersText(t.joined) + " waits until all partitions are in sync.")
+	case len(timers.dead) > 0:
+		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Repair, Targets: timers.dead[:min(len(timers.dead), maxTargets)]}, nil)
+	case b.Sched.Since(timers.joinedAt) < joinDelay: // more brokers may be about to join
+	case counts.underReplicated > 0:
+		b.explain("The rebalance for " + adminapi.BrokersText(timers.joined) + " waits until all partitions are in sync.")
 	default:
-		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Rebalance}, t.joined)
+		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Rebalance}, timers.joined)
 	}
 	return due, err
 }
 
 // watchJoins finds the brokers that no automatic rebalance has taken into account. A broker that has left without
 // replicas counts as new if it returns.
-func (b *Balancer) watchJoins(image *metadata.Image, c *census) error {
+func (b *Balancer) watchJoins(image *metadata.Image, counts *census) error {
 	balanced := balancedTable.read(image)
 	var joined, left []int32
 	for broker := range image.Brokers() {
@@ -148,7 +148,7 @@ func (b *Balancer) watchJoins(image *metadata.Image, c *census) error {
 
 	for key := range balanced {
 		ids := splitIDs(key)
-		if len(ids) == 1 && !c.hosts(ids) && (!active(image, ids[0]) || image.BrokerModes().Of(ids[0]).Leaving()) {
+		if len(ids) == 1 && !counts.hosts(ids) && (!active(image, ids[0]) || image.BrokerModes().Of(ids[0]).Leaving()) {
 			left = append(left, ids[0])
 		}
 	}
@@ -165,27 +165,27 @@ func (b *Balancer) watchJoins(image *metadata.Image, c *census) error {
 }
 
 // startAutomatic plans and starts a job, and records that it has taken the joined brokers into account.
-func (b *Balancer) startAutomatic(o adminapi.PlanOptions, joined []int32) error {
+func (b *Balancer) startAutomatic(opts adminapi.PlanOptions, joined []int32) error {
 	// The pause also applies if the job starts, and so limits how often plans are computed.
 	b.timers.retryAt = b.Sched.Now().Add(automaticRetry)
-	record := func(e controller.Edit) {
+	markBalanced := func(e controller.Edit) {
 		for _, id := range joined {
 			balancedTable.set(e, idText(id), "true")
 		}
 	}
 
-	p, err := b.newPlan(o)
+	planned, err := b.newPlan(opts)
 	switch {
 	case err != nil:
-	case p.ID != "":
-		err = b.with(b.changing, func() error { return b.startJob(p, "", record) })
-	case o.Kind == adminapi.Repair:
+	case planned.ID != "":
+		err = b.with(b.changing, func() error { return b.startJob(planned, "", markBalanced) })
+	case opts.Kind == adminapi.Repair:
 		// No replica can be moved, and the warnings say why.
-		err = reject("%s", strings.Join(p.Warnings, " "))
+		err = reject("%s", strings.Join(planned.Warnings, " "))
 	default:
 		// The cluster is already balanced.
 		err = b.Controller.Edit(func(e controller.Edit) error {
-			record(e)
+			markBalanced(e)
 			return nil
 		})
 	}
@@ -193,7 +193,7 @@ func (b *Balancer) startAutomatic(o adminapi.PlanOptions, joined []int32) error 
 	// A rejection is shown in the status, and is not a failure of the step.
 	var rejected *wire.Error
 	if errors.As(err, &rejected) {
-		b.explain(strings.TrimSpace("The automatic " + string(o.Kind) + " cannot start. " + rejected.Message))
+		b.explain(strings.TrimSpace("The automatic " + string(opts.Kind) + " cannot start. " + rejected.Message))
 		return nil
 	}
 	b.explain("")

@@ -110,14 +110,14 @@ func (b *Balancer) Wait() { <-b.done }
 // semaphore is a lock that may be held while waiting for the metadata log.
 type semaphore chan struct{}
 
-// with runs fn while holding s. It gives up if the balancer stops, or if a client would no longer be waiting.
-func (b *Balancer) with(s semaphore, fn func() error) error {
+// with runs fn while holding lock. It gives up if the balancer stops, or if a client would no longer be waiting.
+func (b *Balancer) with(lock semaphore, fn func() error) error {
 	late, timer := b.Sched.After(adminapi.PlanTimeout / 2)
 	defer timer.Stop()
 
 	select {
-	case s <- struct{}{}:
-		defer func() { <-s }()
+	case lock <- struct{}{}:
+		defer func() { <-lock }()
 		return fn()
 	case <-late:
 		return &wire.Error{Code: wire.RequestTimedOut, Message: "The balancer is busy. Try again."}
@@ -170,14 +170,14 @@ func (b *Balancer) tick() time.Duration {
 
 	image := b.image.Load()
 	watching, err := b.watch(image)
-	j := loadJob(image)
+	job := loadJob(image)
 	switch {
 	case err != nil:
-	case j.running():
+	case job.running():
 		err = b.with(b.changing, b.execute)
 	default:
 		var due bool
-		due, err = b.automate(image, j)
+		due, err = b.automate(image, job)
 		watching = watching || due
 	}
 
@@ -185,7 +185,7 @@ func (b *Balancer) tick() time.Duration {
 	case err != nil:
 		b.Log.Debug("Balancer step failed; retrying", "err", err)
 		return watchInterval
-	case j.running():
+	case job.running():
 		return stepInterval
 	case watching:
 		return watchInterval

@@ -58,21 +58,21 @@ func quorumObstacle(status quorum.Status, ids []int32, now time.Time) string {
 
 // concludeDecommission moves the replicas that the plan has missed and then removes the votes. It returns true once
 // neither are left.
-func (b *Balancer) concludeDecommission(j *job) (done bool, err error) {
+func (b *Balancer) concludeDecommission(current *job) (done bool, err error) {
 	image, err := b.latest()
 	if err != nil {
 		return false, err
 	}
-	if b.count(image).hosts(j.Targets) {
+	if b.count(image).hosts(current.Targets) {
 		if b.Sched.Now().Before(b.nextReplan) {
 			return false, nil
 		}
 		b.nextReplan = b.Sched.Now().Add(replanInterval)
-		return false, b.replan(image, j)
+		return false, b.replan(image, current)
 	}
 
 	status := b.Quorum.Status()
-	members := votersAmong(status, j.Targets)
+	members := votersAmong(status, current.Targets)
 	if len(members) == 0 {
 		return !status.Changing, nil // the last removal must have been committed
 	}
@@ -80,11 +80,11 @@ func (b *Balancer) concludeDecommission(j *job) (done bool, err error) {
 	// Voters that are down go first, so that the quorum has a majority after each removal.
 	next := slices.MinFunc(members, func(a, b quorum.ReplicaStatus) int { return int(a.LastFetchMs - b.LastFetchMs) })
 	if obstacle := quorumObstacle(status, []int32{next.NodeID}, b.Sched.Now()); obstacle != "" {
-		b.observe(j, j.CopiedBytes, obstacle, false)
+		b.observe(current, current.CopiedBytes, obstacle, false)
 		return false, nil
 	}
 
-	b.observe(j, j.CopiedBytes, fmt.Sprintf("Removing node %d from the controller quorum.", next.NodeID), true)
+	b.observe(current, current.CopiedBytes, fmt.Sprintf("Removing node %d from the controller quorum.", next.NodeID), true)
 	b.Log.Info("Balancer is removing a decommissioned node from the quorum", "node", next.NodeID)
 	removed := make(chan error, 1)
 	b.Quorum.Remove(next.RaftID, func(err error) { removed <- err })
@@ -97,63 +97,63 @@ func (b *Balancer) concludeDecommission(j *job) (done bool, err error) {
 
 // replan adds moves for the replicas that are still on the targets, such as those of topics that were created between
 // planning and confirmation.
-func (b *Balancer) replan(image *metadata.Image, j *job) error {
-	s, image, err := b.takeSurvey(image)
+func (b *Balancer) replan(image *metadata.Image, current *job) error {
+	usage, image, err := b.takeSurvey(image)
 	if err != nil {
 		return err
 	}
 
-	p := &plan{BalancePlan: adminapi.BalancePlan{Kind: j.Kind, Targets: j.Targets, Throttle: j.Throttle}}
-	obstacles := b.planMoves(p, image, s, slices.Concat(j.Targets, b.timers.dead))
-	if len(p.moves) == 0 {
+	planned := &plan{BalancePlan: adminapi.BalancePlan{Kind: current.Kind, Targets: current.Targets, Throttle: current.Throttle}}
+	obstacles := b.planMoves(planned, image, usage, slices.Concat(current.Targets, b.timers.dead))
+	if len(planned.moves) == 0 {
 		// This is the explanation if the planner has none.
 		obstacles = append(obstacles, "Waiting for other reassignments to complete.")
-		b.observe(j, j.CopiedBytes, obstacles[0], false)
+		b.observe(current, current.CopiedBytes, obstacles[0], false)
 		return nil
 	}
 
 	return b.Controller.Edit(func(e controller.Edit) error {
-		current := loadJob(e.Image())
-		if err := current.checkRunning(j.ID); err != nil {
+		stored := loadJob(e.Image())
+		if err := stored.checkRunning(current.ID); err != nil {
 			return err
 		}
 
 		// The pending table is empty, so the keys start at 0 again. Moves that do not fit into this batch are left to the next replan.
-		chunks := chunk(p.moves)
+		chunks := chunk(planned.moves)
 		for i, text := range chunks[:min(len(chunks), chunksPerBatch)] {
 			pendingTable.set(e, chunkKey(i), text)
 			for _, m := range decodeMoves(text) {
-				current.Partitions++
-				current.Bytes += m.bytes()
+				stored.Partitions++
+				stored.Bytes += m.bytes()
 			}
 		}
-		current.save(e)
+		stored.save(e)
 		return nil
 	})
 }
 
 // markDecommissioned records that the job's targets have left.
-func (b *Balancer) markDecommissioned(e controller.Edit, j *job) error {
+func (b *Balancer) markDecommissioned(edit controller.Edit, current *job) error {
 	// A replica may have been assigned to a target since concludeDecommission has looked.
-	if b.count(e.Image()).hosts(j.Targets) {
+	if b.count(edit.Image()).hosts(current.Targets) {
 		return wire.ReassignmentInProgress
 	}
 
-	for _, id := range j.Targets {
+	for _, id := range current.Targets {
 		// The directories let the controller recognize a new machine that reuses the ID. For a broker that is not registered, the value stays
 		// empty, which deletes its mode.
 		var value []string
-		if broker := e.Image().Broker(id); broker != nil {
+		if broker := edit.Image().Broker(id); broker != nil {
 			value = append(value, string(metadata.Decommissioned))
 			for _, dir := range broker.LogDirs {
 				value = append(value, dir.String())
 			}
 		}
-		modesTable.set(e, idText(id), strings.Join(value, " "))
+		modesTable.set(edit, idText(id), strings.Join(value, " "))
 		if b.stopped(id) {
-			e.UnregisterIfStopped(id)
+			edit.UnregisterIfStopped(id)
 		}
 	}
-	j.Message = fmt.Sprintf("You can now shut down %s permanently.", adminapi.BrokersText(j.Targets))
+	current.Message = fmt.Sprintf("You can now shut down %s permanently.", adminapi.BrokersText(current.Targets))
 	return nil
 }

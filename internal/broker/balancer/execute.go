@@ -57,13 +57,13 @@ func (b *Balancer) execute() error {
 	s.reports = maps.Clone(b.reports)
 	b.mu.Unlock()
 
-	if err := b.Controller.Edit(func(e controller.Edit) error {
-		s.Edit, s.image, s.job = e, e.Image(), loadJob(e.Image())
+	if err := b.Controller.Edit(func(edit controller.Edit) error {
+		s.Edit, s.image, s.job = edit, edit.Image(), loadJob(edit.Image())
 		if s.job.running() {
 			s.review()
 			s.startMoves()
-			applyOverrides(e, b.wantedOverrides(s.image, s.job, s.moving))
-			s.job.save(e)
+			applyOverrides(edit, b.wantedOverrides(s.image, s.job, s.moving))
+			s.job.save(edit)
 		}
 		return nil
 	}); err != nil || !s.job.running() {
@@ -115,23 +115,23 @@ func (m move) inProgress(p *metadata.Partition) bool {
 
 // review accounts for the moves that have ended.
 func (s *step) review() {
-	for _, m := range movesInProgress(s.image) {
-		switch t, p := m.find(s.image); {
-		case m.inProgress(p):
+	for _, started := range movesInProgress(s.image) {
+		switch topic, partition := started.find(s.image); {
+		case started.inProgress(partition):
 			// A move that needs a lost broker is reverted, unless the partition already depends on its new replicas.
-			if !s.hopeless(m) || !s.Revert(t, m.partition, m.from) {
-				s.track(m, s.obstacle(m, t, p))
+			if !s.hopeless(started) || !s.Revert(topic, started.partition, started.from) {
+				s.track(started, s.obstacle(started, topic, partition))
 				continue
 			}
-			s.job.skip(m)
-		case p != nil && slices.Equal(p.Replicas, m.to):
-			s.ElectPreferred(t, m.partition)
-			s.job.complete(m)
+			s.job.skip(started)
+		case partition != nil && slices.Equal(partition.Replicas, started.to):
+			s.ElectPreferred(topic, started.partition)
+			s.job.complete(started)
 		default:
 			// Someone else has deleted the topic, or canceled or replaced the reassignment.
-			s.job.skip(m)
+			s.job.skip(started)
 		}
-		movingTable.set(s.Edit, m.String(), "")
+		movingTable.set(s.Edit, started.String(), "")
 	}
 }
 
@@ -197,19 +197,19 @@ func (s *step) startMoves() {
 }
 
 // start starts or skips a pending move. It returns false if the move has to wait.
-func (s *step) start(m move) bool {
-	t, p := m.find(s.image)
-	added := m.added()
-	if p == nil || p.Reassigning() || !slices.Equal(p.Replicas, m.from) || s.hopeless(m) ||
+func (s *step) start(next move) bool {
+	topic, partition := next.find(s.image)
+	added := next.added()
+	if partition == nil || partition.Reassigning() || !slices.Equal(partition.Replicas, next.from) || s.hopeless(next) ||
 		slices.ContainsFunc(added, func(id int32) bool { return !s.image.Broker(id).HasUncordonedDir() }) {
-		s.job.skip(m)
+		s.job.skip(next)
 		return true
 	}
 
 	// A move that only reorders or removes replicas completes at once. Replicas are removed only when all the others are in sync.
 	if len(added) == 0 {
-		if lagging := difference(m.to, p.ISR); len(m.to) < len(m.from) && len(lagging) > 0 {
-			s.block(fmt.Sprintf("Waiting for broker %d, whose replica of %s-%d is out of sync.", lagging[0], t.Name, m.partition))
+		if lagging := difference(next.to, partition.ISR); len(next.to) < len(next.from) && len(lagging) > 0 {
+			s.block(fmt.Sprintf("Waiting for broker %d, whose replica of %s-%d is out of sync.", lagging[0], topic.Name, next.partition))
 			return false
 		}
 
@@ -218,38 +218,38 @@ func (s *step) start(m move) bool {
 			return false
 		}
 		s.reordered++
-		s.Reassign(t, m.partition, m.to)
-		s.job.complete(m)
+		s.Reassign(topic, next.partition, next.to)
+		s.job.complete(next)
 		return true
 	}
 
-	if obstacle := s.obstacle(m, t, p); obstacle != "" {
+	if obstacle := s.obstacle(next, topic, partition); obstacle != "" {
 		s.block(obstacle)
 		return false
 	}
-	if s.replicas >= maxMovingReplicas || slices.ContainsFunc(added, func(id int32) bool { return !s.accepts(id, m) }) {
+	if s.replicas >= maxMovingReplicas || slices.ContainsFunc(added, func(id int32) bool { return !s.accepts(id, next) }) {
 		return false
 	}
 
-	s.Reassign(t, m.partition, m.to)
-	movingTable.set(s.Edit, m.String(), m.encode())
-	s.track(m, "")
+	s.Reassign(topic, next.partition, next.to)
+	movingTable.set(s.Edit, next.String(), next.encode())
+	s.track(next, "")
 	return true
 }
 
 // accepts reports whether a broker can start to copy another replica.
 func (s *step) accepts(id int32, m move) bool {
-	in := s.incoming[id]
+	receiving := s.incoming[id]
 	report, reported := s.reports[id]
-	switch bytes := in.remaining + m.size; {
+	switch bytes := receiving.remaining + m.size; {
 	case !reported: // its first report is due within a second
 		s.progressing = true
 		return false
-	case in.replicas >= maxPerBroker || (in.replicas >= minPerBroker && bytes/batchSeconds > s.job.Throttle):
+	case receiving.replicas >= maxPerBroker || (receiving.replicas >= minPerBroker && bytes/batchSeconds > s.job.Throttle):
 		return false
 	case report.free >= 0 && bytes > report.free-report.free/10: // a tenth of the free space is left; a negative value means unknown
 		// While the broker is receiving other replicas, the job is not waiting for space yet.
-		if in.replicas == 0 {
+		if receiving.replicas == 0 {
 			s.block(fmt.Sprintf("Waiting for free disk space on broker %d.", id))
 		}
 		return false
@@ -258,39 +258,39 @@ func (s *step) accepts(id int32, m move) bool {
 }
 
 // conclude ends a job that has no moves left, unless a decommission has more to do.
-func (b *Balancer) conclude(j *job) error {
-	if j.Kind == adminapi.Decommission {
-		if done, err := b.concludeDecommission(j); !done || err != nil {
+func (b *Balancer) conclude(current *job) error {
+	if current.Kind == adminapi.Decommission {
+		if done, err := b.concludeDecommission(current); !done || err != nil {
 			return err
 		}
 	}
 
-	err := b.Controller.Edit(func(e controller.Edit) error {
+	err := b.Controller.Edit(func(edit controller.Edit) error {
 		// The job is loaded again, because it must be the one in the metadata that this edit changes.
-		if j = loadJob(e.Image()); !j.running() {
+		if current = loadJob(edit.Image()); !current.running() {
 			return reject("The job has ended.")
 		}
 
 		switch {
-		case j.Kind == adminapi.Decommission:
-			if err := b.markDecommissioned(e, j); err != nil {
+		case current.Kind == adminapi.Decommission:
+			if err := b.markDecommissioned(edit, current); err != nil {
 				return err
 			}
-		case j.Kind == adminapi.ReplicationFactor:
-			if missed := missedPartitions(e.Image(), j); len(missed) > 0 {
-				j.Incomplete = true
-				j.Message = fmt.Sprintf("The cluster changed meanwhile, and the replication factor of %s is not %d. Run the command again.",
-					partitionsText(e.Image(), missed), j.Factor)
+		case current.Kind == adminapi.ReplicationFactor:
+			if missed := missedPartitions(edit.Image(), current); len(missed) > 0 {
+				current.Incomplete = true
+				current.Message = fmt.Sprintf("The cluster changed meanwhile, and the replication factor of %s is not %d. Run the command again.",
+					partitionsText(edit.Image(), missed), current.Factor)
 			}
-		case j.Skipped > 0:
-			j.Message = fmt.Sprintf("Skipped %s because the cluster changed.", wording.Count(j.Skipped, "partition"))
+		case current.Skipped > 0:
+			current.Message = fmt.Sprintf("Skipped %s because the cluster changed.", wording.Count(current.Skipped, "partition"))
 		}
 
-		b.end(e, j, adminapi.Completed)
+		b.end(edit, current, adminapi.Completed)
 		return nil
 	})
 	if err == nil {
-		b.ended(j)
+		b.ended(current)
 	}
 	return err
 }
@@ -316,42 +316,42 @@ func (b *Balancer) ended(j *job) {
 // cancel ends the running job and reverts its moves in progress. Completed moves stay.
 func (b *Balancer) cancel(id string) error {
 	var canceled *job
-	err := b.Controller.Edit(func(e controller.Edit) error {
-		j := loadJob(e.Image())
-		if j.id() == id && j != nil && j.State == adminapi.Canceled {
+	err := b.Controller.Edit(func(edit controller.Edit) error {
+		current := loadJob(edit.Image())
+		if current.id() == id && current != nil && current.State == adminapi.Canceled {
 			return nil // a repeated request
 		}
-		if err := j.checkRunning(id); err != nil {
+		if err := current.checkRunning(id); err != nil {
 			return err
 		}
 
 		kept := 0
-		for _, m := range movesInProgress(e.Image()) {
-			switch t, p := m.find(e.Image()); {
-			case m.inProgress(p) && !e.Revert(t, m.partition, m.from):
+		for _, m := range movesInProgress(edit.Image()) {
+			switch t, p := m.find(edit.Image()); {
+			case m.inProgress(p) && !edit.Revert(t, m.partition, m.from):
 				kept++
 			case p != nil && !p.Reassigning() && slices.Equal(p.Replicas, m.to):
-				j.complete(m) // it has completed since the last step
+				current.complete(m) // it has completed since the last step
 			}
 		}
 		if kept > 0 {
-			j.Message = fmt.Sprintf("The reassignment of %s continues without a throttle, because reverting it would leave too few "+
+			current.Message = fmt.Sprintf("The reassignment of %s continues without a throttle, because reverting it would leave too few "+
 				"in-sync replicas.", wording.Count(kept, "partition"))
 		}
 
 		// The targets of a decommission return to their former modes.
-		for _, id := range j.Targets {
+		for _, id := range current.Targets {
 			switch {
-			case j.Kind != adminapi.Decommission:
-			case slices.Contains(j.InMaintenance, id):
-				modesTable.set(e, idText(id), string(metadata.Maintenance))
+			case current.Kind != adminapi.Decommission:
+			case slices.Contains(current.InMaintenance, id):
+				modesTable.set(edit, idText(id), string(metadata.Maintenance))
 			default:
-				modesTable.set(e, idText(id), "")
+				modesTable.set(edit, idText(id), "")
 			}
 		}
 
-		b.end(e, j, adminapi.Canceled)
-		canceled = j
+		b.end(edit, current, adminapi.Canceled)
+		canceled = current
 		return nil
 	})
 	if err != nil || canceled == nil {

@@ -10,31 +10,31 @@ import (
 )
 
 // checkFactor rejects invalid parameters for a change of the replication factor.
-func (b *Balancer) checkFactor(image *metadata.Image, p *plan) error {
-	if p.Kind != adminapi.ReplicationFactor {
-		if p.Factor != 0 || len(p.Topics) > 0 {
-			return reject("A %s takes neither topics nor a replication factor.", p.Kind)
+func (b *Balancer) checkFactor(image *metadata.Image, planned *plan) error {
+	if planned.Kind != adminapi.ReplicationFactor {
+		if planned.Factor != 0 || len(planned.Topics) > 0 {
+			return reject("A %s takes neither topics nor a replication factor.", planned.Kind)
 		}
 		return nil
 	}
 
 	switch brokers := len(b.count(image).brokers(image, nil)); {
-	case p.Factor < 1 || p.Factor > brokers:
+	case planned.Factor < 1 || planned.Factor > brokers:
 		return reject("The replication factor must be between 1 and %d, the number of brokers.", brokers)
-	case len(p.Topics) > adminapi.MaxTopics:
+	case len(planned.Topics) > adminapi.MaxTopics:
 		return reject("An operation takes at most %d topics. Use several operations, or --all-topics.", adminapi.MaxTopics)
 	}
 
-	for _, name := range p.Topics {
-		t := image.TopicByName(name)
-		if t == nil {
+	for _, name := range planned.Topics {
+		topic := image.TopicByName(name)
+		if topic == nil {
 			// 249 is the length of the longest valid name.
 			return wire.Errorf(wire.UnknownTopicOrPartition, "Topic %.249q does not exist.", name)
 		}
 		// A topic that is already below min.insync.replicas may stay below it, but must not lose replicas.
-		if minISR := b.minISR(image, t); p.Factor < min(minISR, largestFactor(t)) {
+		if minISR := b.minISR(image, topic); planned.Factor < min(minISR, largestFactor(topic)) {
 			return reject("Topic %s has min.insync.replicas=%d. Lower that first: kafka-configs --bootstrap-server HOST:PORT --alter "+
-				"--topic %[1]s --add-config min.insync.replicas=%[3]d", name, minISR, p.Factor)
+				"--topic %[1]s --add-config min.insync.replicas=%[3]d", name, minISR, planned.Factor)
 		}
 	}
 	return nil
@@ -50,55 +50,57 @@ func (p *plan) resizes(t *metadata.Topic, replicas int) bool {
 }
 
 // describeFactor explains a change of the replication factor. It rejects one that cannot be made in full.
-func (b *Balancer) describeFactor(image *metadata.Image, p *plan, obstacles []string) error {
+func (b *Balancer) describeFactor(image *metadata.Image, planned *plan, obstacles []string) error {
 	if len(obstacles) > 0 {
-		return reject("Cannot change the replication factor to %d. %s", p.Factor, strings.Join(obstacles, " "))
+		return reject("Cannot change the replication factor to %d. %s", planned.Factor, strings.Join(obstacles, " "))
 	}
 
-	var raised, lowered, kept, relaxed, tight, lax []partitionID
-	for t := range image.Topics() {
-		minISR := b.minISR(image, t)
-		for n, part := range t.Partitions() {
-			id, replicas := partitionID{t.ID, n}, len(target(part))
+	var raised, lowered, kept, belowMinISR, noSpare, minISRIsOne []partitionID
+	for topic := range image.Topics() {
+		minISR := b.minISR(image, topic)
+		for number, part := range topic.Partitions() {
+			id, replicas := partitionID{topic.ID, number}, len(target(part))
 			switch {
-			case !p.resizes(t, replicas):
-				if len(p.Topics) == 0 && replicas > p.Factor {
+			case !planned.resizes(topic, replicas):
+				if len(planned.Topics) == 0 && replicas > planned.Factor {
 					kept = append(kept, id)
 				}
 				continue
-			case replicas > p.Factor:
+			case replicas > planned.Factor:
 				lowered = append(lowered, id)
 			default:
 				raised = append(raised, id)
 				if replicas < minISR {
-					relaxed = append(relaxed, id)
+					belowMinISR = append(belowMinISR, id)
 				}
 			}
 
-			if p.Factor <= minISR {
-				tight = append(tight, id)
-			} else if minISR == 1 && p.Factor > 2 {
-				lax = append(lax, id)
+			if planned.Factor <= minISR {
+				noSpare = append(noSpare, id)
+			} else if minISR == 1 && planned.Factor > 2 {
+				minISRIsOne = append(minISRIsOne, id)
 			}
 		}
 	}
 
 	// The first argument of each format names the partitions.
-	say := func(add func(string, ...any), ids []partitionID, format string, args ...any) {
+	describe := func(add func(string, ...any), ids []partitionID, format string, args ...any) {
 		if len(ids) > 0 {
 			add(format, append([]any{partitionsText(image, ids)}, args...)...)
 		}
 	}
-	if len(p.moves) == 0 {
-		p.step("Nothing to do: no partition needs a change for replication factor %d.", p.Factor)
+	if len(planned.moves) == 0 {
+		planned.step("Nothing to do: no partition needs a change for replication factor %d.", planned.Factor)
 	}
-	say(p.step, raised, "Raise the replication factor of %s to %d.", p.Factor)
-	say(p.step, lowered, "Lower the replication factor of %s to %d, and delete the other replicas.", p.Factor)
-	say(p.warn, kept, "The higher replication factor of %s stays. To lower it, name the topic with --topic.")
-	say(p.warn, relaxed,
+	describe(planned.step, raised, "Raise the replication factor of %s to %d.", planned.Factor)
+	describe(planned.step, lowered, "Lower the replication factor of %s to %d, and delete the other replicas.", planned.Factor)
+	describe(planned.warn, kept, "The higher replication factor of %s stays. To lower it, name the topic with --topic.")
+	describe(planned.warn, belowMinISR,
 		"To keep %s writable, min.insync.replicas of the whole topic is lowered to the old replication factor during the copy.")
-	say(p.warn, tight, "Afterwards, the failure of any one replica blocks writes to %s, because min.insync.replicas requires all of them.")
-	say(p.warn, lax, "min.insync.replicas is 1 for %s. Raise it to 2 afterwards, so that acknowledged records are on two brokers.")
+	describe(planned.warn, noSpare,
+		"Afterwards, the failure of any one replica blocks writes to %s, because min.insync.replicas requires all of them.")
+	describe(planned.warn, minISRIsOne,
+		"min.insync.replicas is 1 for %s. Raise it to 2 afterwards, so that acknowledged records are on two brokers.")
 	return nil
 }
 

@@ -22,10 +22,10 @@ func transition(kind adminapi.BalanceKind) (from, to metadata.BrokerMode) {
 
 // planModeChange plans an operation that only changes broker modes and leaders, and reports whether there is anything
 // to do.
-func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, err error) {
-	from, to := transition(p.Kind)
-	for _, id := range p.Targets {
-		switch mode := p.modes.Of(id); mode {
+func (b *Balancer) planModeChange(image *metadata.Image, planned *plan) (needed bool, err error) {
+	from, to := transition(planned.Kind)
+	for _, id := range planned.Targets {
+		switch mode := planned.modes.Of(id); mode {
 		case from:
 			needed = true
 		case to: // nothing to do for this broker
@@ -38,47 +38,47 @@ func (b *Balancer) planModeChange(image *metadata.Image, p *plan) (needed bool, 
 		}
 	}
 
-	targets := adminapi.BrokersText(p.Targets)
-	resting := func(id int32) bool {
-		if slices.Contains(p.Targets, id) {
+	targets := adminapi.BrokersText(planned.Targets)
+	inMaintenance := func(id int32) bool {
+		if slices.Contains(planned.Targets, id) {
 			return to == metadata.Maintenance
 		}
-		return p.modes.Of(id) == metadata.Maintenance
+		return planned.modes.Of(id) == metadata.Maintenance
 	}
-	b.planLeaders(image, p, resting)
+	b.planLeaders(image, planned, inMaintenance)
 
 	switch {
-	case p.Kind == adminapi.Maintenance:
-		p.step("Move the leadership of %s away from %s. No data is copied.", wording.Count(p.Partitions, "partition"), targets)
-		p.step("Keep leadership away, also after a restart, until the maintenance ends.")
+	case planned.Kind == adminapi.Maintenance:
+		planned.step("Move the leadership of %s away from %s. No data is copied.", wording.Count(planned.Partitions, "partition"), targets)
+		planned.step("Keep leadership away, also after a restart, until the maintenance ends.")
 		// The safety checks run even if the maintenance has already begun.
-		if err := b.checkStop(image, p, resting); err != nil {
+		if err := b.checkStop(image, planned, inMaintenance); err != nil {
 			return false, err
 		}
-		if !needed && p.Partitions == 0 {
-			p.Steps = []string{"Nothing to do: the maintenance of " + targets + " has begun already."}
+		if !needed && planned.Partitions == 0 {
+			planned.Steps = []string{"Nothing to do: the maintenance of " + targets + " has begun already."}
 		}
-		return needed || p.Partitions > 0, nil
+		return needed || planned.Partitions > 0, nil
 	case !needed:
-		p.step("Nothing to do: there is no restriction on %s.", targets)
-	case p.Kind == adminapi.EndMaintenance:
-		p.step("End the maintenance of %s, and return the leadership of %s.", targets, wording.Count(p.Partitions, "partition"))
+		planned.step("Nothing to do: there is no restriction on %s.", targets)
+	case planned.Kind == adminapi.EndMaintenance:
+		planned.step("End the maintenance of %s, and return the leadership of %s.", targets, wording.Count(planned.Partitions, "partition"))
 	default:
-		p.step("Allow new partitions on %s. To move existing ones there, rebalance afterwards.", targets)
+		planned.step("Allow new partitions on %s. To move existing ones there, rebalance afterwards.", targets)
 	}
 	return needed, nil
 }
 
-// planLeaders predicts the elections that follow a change of modes. resting reports whether a broker is then in
+// planLeaders predicts the elections that follow a change of modes. inMaintenance reports whether a broker is then in
 // maintenance.
-func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int32) bool) {
+func (b *Balancer) planLeaders(image *metadata.Image, planned *plan, inMaintenance func(int32) bool) {
 	gained := map[int32]int{}
-	for t := range image.Topics() {
-		for n, part := range t.Partitions() {
-			mayLead := func(id int32) bool { return slices.Contains(part.ISR, id) && active(image, id) && !resting(id) }
+	for topic := range image.Topics() {
+		for number, part := range topic.Partitions() {
+			mayLead := func(id int32) bool { return slices.Contains(part.ISR, id) && active(image, id) && !inMaintenance(id) }
 			preferred := part.PreferredReplica()
 			// A leader changes only if it is in maintenance, or if a target that may lead is the preferred replica.
-			if !resting(part.Leader) && (!slices.Contains(p.Targets, preferred) || !mayLead(preferred)) {
+			if !inMaintenance(part.Leader) && (!slices.Contains(planned.Targets, preferred) || !mayLead(preferred)) {
 				continue
 			}
 			i := slices.IndexFunc(part.Replicas, mayLead)
@@ -88,47 +88,49 @@ func (b *Balancer) planLeaders(image *metadata.Image, p *plan, resting func(int3
 
 			gained[part.Leader]--
 			gained[part.Replicas[i]]++
-			p.Partitions++
-			if len(p.Moves) < adminapi.MaxListedMoves {
-				p.Moves = append(p.Moves, adminapi.Move{Topic: t.Name, Partition: n, From: []int32{part.Leader}, To: part.Replicas[i : i+1]})
+			planned.Partitions++
+			if len(planned.Moves) < adminapi.MaxListedMoves {
+				planned.Moves = append(planned.Moves, adminapi.Move{
+					Topic: topic.Name, Partition: number, From: []int32{part.Leader}, To: part.Replicas[i : i+1],
+				})
 			}
 		}
 	}
 
-	c := b.count(image)
-	for _, broker := range c.brokers(image, p.Targets) {
-		before := c.loads[broker.ID]
+	counts := b.count(image)
+	for _, broker := range counts.brokers(image, planned.Targets) {
+		before := counts.loads[broker.ID]
 		after := before
 		after.Leaders += gained[broker.ID]
-		p.Brokers = append(p.Brokers, adminapi.BrokerPlan{Broker: broker, Before: before, After: after})
+		planned.Brokers = append(planned.Brokers, adminapi.BrokerPlan{Broker: broker, Before: before, After: after})
 	}
 }
 
 // checkStop checks what happens when all brokers in maintenance are stopped. It warns about partitions that never have
 // a replica to spare, and rejects the plan if others would fall below min.insync.replicas, unless it is forced.
-func (b *Balancer) checkStop(image *metadata.Image, p *plan, resting func(int32) bool) error {
-	targets := adminapi.BrokersText(p.Targets)
-	if !slices.ContainsFunc(p.Brokers, func(other adminapi.BrokerPlan) bool {
-		return other.Online && !resting(other.ID) && !p.modes.Of(other.ID).Leaving()
+func (b *Balancer) checkStop(image *metadata.Image, planned *plan, inMaintenance func(int32) bool) error {
+	targets := adminapi.BrokersText(planned.Targets)
+	if !slices.ContainsFunc(planned.Brokers, func(other adminapi.BrokerPlan) bool {
+		return other.Online && !inMaintenance(other.ID) && !planned.modes.Of(other.ID).Leaving()
 	}) {
 		return reject("No other broker is in service to take over from %s.", targets)
 	}
 
-	var unreplicated, tight, unsafe []partitionID
-	for t := range image.Topics() {
-		minISR := b.minISR(image, t)
-		for n, part := range t.Partitions() {
-			if !overlap(part.ISR, p.Targets) {
+	var unreplicated, noSpare, unsafe []partitionID
+	for topic := range image.Topics() {
+		minISR := b.minISR(image, topic)
+		for number, part := range topic.Partitions() {
+			if !overlap(part.ISR, planned.Targets) {
 				continue
 			}
 
-			left := len(slices.DeleteFunc(slices.Clone(part.ISR), resting))
-			switch id, factor := (partitionID{t.ID, n}), len(target(part)); {
-			case left >= min(minISR, factor): // the effective min.insync.replicas is capped at the replication factor
+			remainingISR := len(slices.DeleteFunc(slices.Clone(part.ISR), inMaintenance))
+			switch id, factor := (partitionID{topic.ID, number}), len(target(part)); {
+			case remainingISR >= min(minISR, factor): // the effective min.insync.replicas is capped at the replication factor
 			case factor == 1:
 				unreplicated = append(unreplicated, id)
-			case factor <= minISR && left == factor-1:
-				tight = append(tight, id)
+			case factor <= minISR && remainingISR == factor-1:
+				noSpare = append(noSpare, id)
 			default:
 				unsafe = append(unsafe, id)
 			}
@@ -136,61 +138,62 @@ func (b *Balancer) checkStop(image *metadata.Image, p *plan, resting func(int32)
 	}
 
 	if len(unreplicated) > 0 {
-		p.warn("Stopping %s takes %s offline, because the replication factor is 1.", targets, partitionsText(image, unreplicated))
+		planned.warn("Stopping %s takes %s offline, because the replication factor is 1.", targets, partitionsText(image, unreplicated))
 	}
-	if len(tight) > 0 {
-		p.warn("Stopping %s blocks writes to %s, because min.insync.replicas requires every replica.", targets, partitionsText(image, tight))
+	if len(noSpare) > 0 {
+		planned.warn("Stopping %s blocks writes to %s, because min.insync.replicas requires every replica.",
+			targets, partitionsText(image, noSpare))
 	}
 	switch {
 	case len(unsafe) == 0:
-	case !p.force:
+	case !planned.force:
 		return reject("Stopping %s would take %s below min.insync.replicas, because other replicas are out of sync or in maintenance too. "+
 			"Wait until they are back, or use --force.", targets, partitionsText(image, unsafe))
 	default:
-		p.warn("Stopping %s takes %s below min.insync.replicas.", targets, partitionsText(image, unsafe))
+		planned.warn("Stopping %s takes %s below min.insync.replicas.", targets, partitionsText(image, unsafe))
 	}
-	return b.checkMajority(p, resting)
+	return b.checkMajority(planned, inMaintenance)
 }
 
 // checkMajority is like checkStop for the controller quorum. It only warns if the quorum never has a voter to spare.
-func (b *Balancer) checkMajority(p *plan, resting func(int32) bool) error {
-	voters, affected, left := b.Quorum.Status().Voters, false, 0
+func (b *Balancer) checkMajority(planned *plan, inMaintenance func(int32) bool) error {
+	voters, affected, running := b.Quorum.Status().Voters, false, 0
 	for _, v := range voters {
-		affected = affected || slices.Contains(p.Targets, v.NodeID)
-		if !resting(v.NodeID) && b.Sched.Now().UnixMilli()-v.LastFetchMs <= voterSilence.Milliseconds() {
-			left++
+		affected = affected || slices.Contains(planned.Targets, v.NodeID)
+		if !inMaintenance(v.NodeID) && b.Sched.Now().UnixMilli()-v.LastFetchMs <= voterSilence.Milliseconds() {
+			running++
 		}
 	}
 
-	switch targets := adminapi.BrokersText(p.Targets); {
-	case !affected || 2*left > len(voters):
-	case p.force || len(voters) < 3:
-		p.warn("Stopping %s stops the whole cluster, because the controller quorum loses its majority.", targets)
+	switch targets := adminapi.BrokersText(planned.Targets); {
+	case !affected || 2*running > len(voters):
+	case planned.force || len(voters) < 3:
+		planned.warn("Stopping %s stops the whole cluster, because the controller quorum loses its majority.", targets)
 	default:
 		return reject("Stopping %s would stop the whole cluster, because only %d of %d controllers would be running and not in "+
-			"maintenance. Wait until a majority would remain, or use --force.", targets, left, len(voters))
+			"maintenance. Wait until a majority would remain, or use --force.", targets, running, len(voters))
 	}
 	return nil
 }
 
 // changeModes executes a plan that is not a job.
-func (b *Balancer) changeModes(p *plan) error {
+func (b *Balancer) changeModes(planned *plan) error {
 	// Planning again repeats the safety checks, because a replica may have fallen out of sync since.
-	again, err := b.newPlan(adminapi.PlanOptions{Kind: p.Kind, Targets: p.Targets, Force: p.force})
+	again, err := b.newPlan(adminapi.PlanOptions{Kind: planned.Kind, Targets: planned.Targets, Force: planned.force})
 	if err != nil || again.ID == "" {
 		return err
 	}
 
-	_, to := transition(p.Kind)
+	_, to := transition(planned.Kind)
 	if err := b.Controller.Edit(func(e controller.Edit) error {
-		for _, id := range p.Targets {
+		for _, id := range planned.Targets {
 			modesTable.set(e, idText(id), string(to))
 		}
 		return nil
 	}); err != nil {
 		return err
 	}
-	return b.settle(p.Targets)
+	return b.settle(planned.Targets)
 }
 
 // settle moves leadership away from brokers in maintenance, and back to the given brokers. It takes as many edits as the elections need.

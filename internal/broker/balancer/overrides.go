@@ -36,7 +36,7 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 	}
 
 	// A move is throttled as a leader on each of its old replicas, any of which may lead, and as a follower on the new ones.
-	lists, topics := map[string][]string{}, map[wire.UUID]int{}
+	lists, smallestFactors := map[string][]string{}, map[wire.UUID]int{}
 	for _, m := range moving {
 		add := func(name string, brokers []int32) {
 			key := overrideKey(name, m.topic.String())
@@ -46,8 +46,8 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 		}
 		add(leaderReplicas, m.from)
 		add(followerReplicas, m.added())
-		if factor, seen := topics[m.topic]; !seen || len(m.from) < factor {
-			topics[m.topic] = len(m.from)
+		if factor, seen := smallestFactors[m.topic]; !seen || len(m.from) < factor {
+			smallestFactors[m.topic] = len(m.from)
 		}
 	}
 	for key, entries := range lists {
@@ -57,7 +57,7 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 
 	// The effective min.insync.replicas is capped at the number of replicas, including those that are being added. A topic
 	// with fewer replicas than that would reject writes during a move, so it is pinned to the value that was in effect before.
-	for id, factor := range topics {
+	for id, factor := range smallestFactors {
 		key, t := overrideKey(minISRKey, id.String()), image.TopicByID(id)
 		if b.configuredMinISR(image, t, stored[key]) > factor {
 			wanted[key] = strconv.Itoa(factor)
@@ -87,8 +87,8 @@ func largestFactor(t *metadata.Topic) (factor int) {
 }
 
 // applyOverrides sets the wanted overrides, and undoes all others.
-func applyOverrides(e controller.Edit, wanted map[string]string) {
-	stored := overridesTable.read(e.Image())
+func applyOverrides(edit controller.Edit, wanted map[string]string) {
+	stored := overridesTable.read(edit.Image())
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(wanted)), maps.Keys(stored))
 	slices.Sort(keys)
 
@@ -97,10 +97,10 @@ func applyOverrides(e controller.Edit, wanted map[string]string) {
 		resource := metadata.Resource{Type: metadata.BrokerResource, Name: owner}
 		if name != leaderRate && name != followerRate {
 			id, _ := wire.ParseUUID(owner) // an invalid ID matches no topic
-			t := e.Image().TopicByID(id)
+			t := edit.Image().TopicByID(id)
 			if t == nil {
 				// The topic has been deleted, and its configs with it.
-				overridesTable.set(e, key, "")
+				overridesTable.set(edit, key, "")
 				continue
 			}
 			resource = metadata.Resource{Type: metadata.TopicResource, Name: t.Name}
@@ -111,12 +111,12 @@ func applyOverrides(e controller.Edit, wanted map[string]string) {
 			override = overrideList
 		}
 
-		current := e.Image().Config(resource.Type, resource.Name)[name]
+		current := edit.Image().Config(resource.Type, resource.Name)[name]
 		value, record := override(current, stored[key], wanted[key])
 		if value != current {
-			e.SetConfig(resource, name, value)
+			edit.SetConfig(resource, name, value)
 		}
-		overridesTable.set(e, key, record)
+		overridesTable.set(edit, key, record)
 	}
 }
 

@@ -41,7 +41,7 @@ func (p *plan) warn(format string, args ...any) {
 }
 
 // newPlan plans an operation. The plan has no ID if there is nothing to do.
-func (b *Balancer) newPlan(o adminapi.PlanOptions) (*plan, error) {
+func (b *Balancer) newPlan(opts adminapi.PlanOptions) (*plan, error) {
 	image, err := b.latest()
 	if err != nil {
 		return nil, err
@@ -50,38 +50,38 @@ func (b *Balancer) newPlan(o adminapi.PlanOptions) (*plan, error) {
 		return nil, reject("%s", metadata.OwnFormatsRequired("balancing"))
 	}
 
-	p := &plan{
-		force:   o.Force,
+	planned := &plan{
+		force:   opts.Force,
 		lastJob: loadJob(image).id(),
 		modes:   maps.Clone(image.BrokerModes()),
 		BalancePlan: adminapi.BalancePlan{
-			Kind:         o.Kind,
-			Targets:      slices.Compact(slices.Sorted(slices.Values(o.Targets))),
-			Throttle:     o.Throttle,
-			FactorChange: adminapi.FactorChange{Factor: o.Factor, Topics: slices.Compact(slices.Sorted(slices.Values(o.Topics)))},
+			Kind:         opts.Kind,
+			Targets:      slices.Compact(slices.Sorted(slices.Values(opts.Targets))),
+			Throttle:     opts.Throttle,
+			FactorChange: adminapi.FactorChange{Factor: opts.Factor, Topics: slices.Compact(slices.Sorted(slices.Values(opts.Topics)))},
 			Warnings:     []string{},
 			Moves:        []adminapi.Move{},
 		},
 	}
-	if err := b.checkRequest(image, p); err != nil {
+	if err := b.checkRequest(image, planned); err != nil {
 		return nil, err
 	}
 
 	var needed bool
-	if o.Kind.IsJob() {
-		needed, err = b.planJob(image, p)
+	if opts.Kind.IsJob() {
+		needed, err = b.planJob(image, planned)
 	} else {
-		needed, err = b.planModeChange(image, p)
+		needed, err = b.planModeChange(image, planned)
 	}
 	if needed {
-		p.ID = rand.Text()
+		planned.ID = rand.Text()
 	}
-	return p, err
+	return planned, err
 }
 
 // checkRequest rejects an operation that is invalid regardless of the partitions.
-func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
-	if j := loadJob(image); j.running() && p.Kind.IsJob() {
+func (b *Balancer) checkRequest(image *metadata.Image, planned *plan) error {
+	if j := loadJob(image); j.running() && planned.Kind.IsJob() {
 		return &wire.Error{
 			Code:    wire.ReassignmentInProgress,
 			Message: fmt.Sprintf("The %s is still running. Wait for it, or cancel it with brolga cluster cancel.", j.Title()),
@@ -89,14 +89,14 @@ func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 	}
 
 	switch {
-	case p.Kind.TakesBrokers() == (len(p.Targets) == 0):
+	case planned.Kind.TakesBrokers() == (len(planned.Targets) == 0):
 		return reject("A rebalance or a change of the replication factor takes no broker ID, and every other operation at least one.")
-	case len(p.Targets) > maxTargets:
+	case len(planned.Targets) > maxTargets:
 		return reject("An operation takes at most %d brokers.", maxTargets)
 	}
 
 	status := b.Quorum.Status()
-	for _, id := range p.Targets {
+	for _, id := range planned.Targets {
 		switch {
 		case image.Broker(id) != nil || image.BrokerModes().Of(id) != metadata.InService || b.count(image).hosts([]int32{id}):
 		// The node is not known as a broker: it has no registration, no mode and no replicas.
@@ -106,90 +106,91 @@ func (b *Balancer) checkRequest(image *metadata.Image, p *plan) error {
 			return &wire.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
 		}
 	}
-	return b.checkFactor(image, p)
+	return b.checkFactor(image, planned)
 }
 
 // planJob plans an operation that moves replicas, and reports whether there is anything to do.
-func (b *Balancer) planJob(image *metadata.Image, p *plan) (needed bool, err error) {
-	if p.Throttle == 0 {
-		p.Throttle = b.settings(image).throttleBps
+func (b *Balancer) planJob(image *metadata.Image, planned *plan) (needed bool, err error) {
+	if planned.Throttle == 0 {
+		planned.Throttle = b.settings(image).throttleBps
 	}
 
-	s, image, err := b.takeSurvey(image)
+	usage, image, err := b.takeSurvey(image)
 	if err != nil {
 		return false, err
 	}
-	obstacles := b.planMoves(p, image, s, p.Targets)
-	if p.Kind == adminapi.ReplicationFactor {
-		if err := b.describeFactor(image, p, obstacles); err != nil {
+	obstacles := b.planMoves(planned, image, usage, planned.Targets)
+	if planned.Kind == adminapi.ReplicationFactor {
+		if err := b.describeFactor(image, planned, obstacles); err != nil {
 			return false, err
 		}
 	}
 
 	switch {
-	case p.Replicas > 0:
-		p.step("Copy %s (%s) at up to %s/s per broker, in about %s.", wording.Count(p.Replicas, "replica"), wording.FormatBytes(p.Bytes),
-			wording.FormatBytes(p.Throttle), wording.FormatDuration(time.Duration(p.Seconds)*time.Second))
-	case p.Kind == adminapi.Rebalance && len(p.moves) == 0:
-		p.step("Nothing to move: the cluster is as balanced as its partitions allow.")
+	case planned.Replicas > 0:
+		planned.step("Copy %s (%s) at up to %s/s per broker, in about %s.",
+			wording.Count(planned.Replicas, "replica"), wording.FormatBytes(planned.Bytes), wording.FormatBytes(planned.Throttle),
+			wording.FormatDuration(time.Duration(planned.Seconds)*time.Second))
+	case planned.Kind == adminapi.Rebalance && len(planned.moves) == 0:
+		planned.step("Nothing to move: the cluster is as balanced as its partitions allow.")
 	}
 
 	leaders := 0
-	for _, m := range p.moves {
+	for _, m := range planned.moves {
 		if _, partition := m.find(image); partition.Leader != m.to[0] {
 			leaders++
 		}
 	}
 	if leaders > 0 {
-		p.step("Change the leader of %s.", wording.Count(leaders, "partition"))
+		planned.step("Change the leader of %s.", wording.Count(leaders, "partition"))
 	}
 
 	// A rebalance or a repair does what it can, whereas a decommission must be able to move every replica.
-	if p.Kind != adminapi.Decommission {
-		p.Warnings = append(p.Warnings, obstacles...)
-		return len(p.moves) > 0, nil
+	if planned.Kind != adminapi.Decommission {
+		planned.Warnings = append(planned.Warnings, obstacles...)
+		return len(planned.moves) > 0, nil
 	}
-	return b.planDeparture(image, p, obstacles)
+	return b.planDeparture(image, planned, obstacles)
 }
 
 // planDeparture adds what a decommission does after the moves.
-func (b *Balancer) planDeparture(image *metadata.Image, p *plan, obstacles []string) (needed bool, err error) {
-	status, targets := b.Quorum.Status(), adminapi.BrokersText(p.Targets)
-	if !slices.ContainsFunc(p.Targets, func(id int32) bool { return p.modes.Of(id) != metadata.Decommissioned }) {
-		p.step("Nothing to do: the decommission of %s is complete.", targets)
+func (b *Balancer) planDeparture(image *metadata.Image, planned *plan, obstacles []string) (needed bool, err error) {
+	status, targets := b.Quorum.Status(), adminapi.BrokersText(planned.Targets)
+	if !slices.ContainsFunc(planned.Targets, func(id int32) bool { return planned.modes.Of(id) != metadata.Decommissioned }) {
+		planned.step("Nothing to do: the decommission of %s is complete.", targets)
 		return false, nil
 	}
 
-	if !slices.ContainsFunc(p.Brokers, func(other adminapi.BrokerPlan) bool {
-		return other.Online && !slices.Contains(p.Targets, other.ID) && !p.modes.Of(other.ID).Leaving()
+	if !slices.ContainsFunc(planned.Brokers, func(other adminapi.BrokerPlan) bool {
+		return other.Online && !slices.Contains(planned.Targets, other.ID) && !planned.modes.Of(other.ID).Leaving()
 	}) {
 		// This replaces the other obstacles, which would only be its consequences.
 		obstacles = []string{"No other broker is running. Add one first."}
 	}
-	if obstacle := quorumObstacle(status, p.Targets, b.Sched.Now()); obstacle != "" {
+	if obstacle := quorumObstacle(status, planned.Targets, b.Sched.Now()); obstacle != "" {
 		obstacles = append(obstacles, obstacle)
 	}
 	if len(obstacles) > 0 {
 		return false, reject("Cannot decommission %s. %s", targets, strings.Join(obstacles, " "))
 	}
 
-	members := votersAmong(status, p.Targets)
-	if p.Kind == adminapi.ReplicationFactor {
-		if err := b.describeFactor(image, p, obstacles); err != nil {
+	members := votersAmong(status, planned.Targets)
+	if planned.Kind == adminapi.ReplicationFactor {
+		if err := b.describeFactor(image, planned, obstacles); err != nil {
 			return false, err
 		}
 	}
 	for _, m := range members {
-		p.step("Remove node %d from the controller quorum.", m.NodeID)
+		planned.step("Remove node %d from the controller quorum.", m.NodeID)
 	}
 	if left := len(status.Voters) - len(members); len(members) > 0 && left < 3 {
-		p.warn("With %s, the controller quorum tolerates no failure.", wording.Count(left, "voter"))
+		planned.warn("With %s, the controller quorum tolerates no failure.", wording.Count(left, "voter"))
 	}
 	if len(members) > 0 && len(b.Static.Voters()) > 0 {
-		p.warn("Replace controller.quorum.voters with controller.quorum.bootstrap.servers on all nodes. A node with an empty disk " +
+		planned.warn("Replace controller.quorum.voters with controller.quorum.bootstrap.servers on all nodes. A node with an empty disk " +
 			"cannot join with the outdated list.")
 	}
-	p.step("Exclude %s from new partitions, and remove the registration after shutdown.", targets)
+	planned.step("Exclude %s from new partitions, and remove the registration after shutdown.", targets)
 	return true, nil
 }
 
@@ -204,12 +205,12 @@ type model struct {
 }
 
 // newModel describes the cluster for the planner. drain lists the brokers that must give up all their replicas.
-func (b *Balancer) newModel(planned *plan, image *metadata.Image, s *survey, brokers []adminapi.Broker, drain []int32) *model {
+func (b *Balancer) newModel(planned *plan, image *metadata.Image, usage *survey, brokers []adminapi.Broker, drain []int32) *model {
 	m := &model{ids: make([]partitionID, 0, image.PartitionCount())}
 	m.DrainOnly, m.Partitions = planned.Kind != adminapi.Rebalance, make([]planner.Partition, 0, image.PartitionCount())
 	for _, broker := range brokers {
 		described := planner.Broker{ID: broker.ID, Rack: broker.Rack, FreeBytes: -1}
-		if free, known := s.free[broker.ID]; known {
+		if free, known := usage.free[broker.ID]; known {
 			described.FreeBytes = free
 		}
 		switch {
@@ -221,27 +222,27 @@ func (b *Balancer) newModel(planned *plan, image *metadata.Image, s *survey, bro
 		m.Brokers = append(m.Brokers, described)
 	}
 
-	for t := range image.Topics() {
+	for topic := range image.Topics() {
 		// Adding a replica to a partition with fewer than this would raise its effective min.insync.replicas.
-		safeFactor := min(b.minISR(image, t), largestFactor(t))
-		topic := len(m.ids) // the index of its first partition identifies a topic for the planner
-		for n, p := range t.Partitions() {
-			id := partitionID{t.ID, n}
+		safeFactor := min(b.minISR(image, topic), largestFactor(topic))
+		topicKey := len(m.ids) // the index of its first partition identifies a topic for the planner
+		for number, current := range topic.Partitions() {
+			id := partitionID{topic.ID, number}
 			// A partition stays pinned unless one of the cases below allows it to move.
-			part := planner.Partition{Topic: topic, Replicas: target(p), Bytes: s.size(id), Pinned: true}
-			resized := planned.resizes(t, len(part.Replicas))
+			part := planner.Partition{Topic: topicKey, Replicas: target(current), Bytes: usage.size(id), Pinned: true}
+			resized := planned.resizes(topic, len(part.Replicas))
 			switch draining := overlap(part.Replicas, drain); {
-			case resized && p.Reassigning():
+			case resized && current.Reassigning():
 				m.reassigning = append(m.reassigning, id)
-			case p.Reassigning() || (!m.DrainOnly && (len(p.ISR) < len(p.Replicas) || p.Leader == metadata.NoLeader)):
+			case current.Reassigning() || (!m.DrainOnly && (len(current.ISR) < len(current.Replicas) || current.Leader == metadata.NoLeader)):
 				m.unhealthy++
-			case (draining || resized) && p.Leader == metadata.NoLeader:
+			case (draining || resized) && current.Leader == metadata.NoLeader:
 				m.leaderless = append(m.leaderless, id)
 			case resized:
 				part.Pinned = false
 				part.ReplicationFactor = planned.Factor
-				part.Lagging = difference(p.Replicas, p.ISR)
-			case len(p.Replicas) >= safeFactor:
+				part.Lagging = difference(current.Replicas, current.ISR)
+			case len(current.Replicas) >= safeFactor:
 				part.Pinned = false
 			case draining:
 				m.fragile = append(m.fragile, id)
@@ -253,42 +254,43 @@ func (b *Balancer) newModel(planned *plan, image *metadata.Image, s *survey, bro
 }
 
 // planMoves fills in the moves of a job. It returns the reasons why required moves are impossible.
-func (b *Balancer) planMoves(p *plan, image *metadata.Image, s *survey, drain []int32) (obstacles []string) {
+func (b *Balancer) planMoves(planned *plan, image *metadata.Image, usage *survey, drain []int32) (obstacles []string) {
 	brokers := b.count(image).brokers(image, drain)
-	m := b.newModel(p, image, s, brokers, drain)
-	result := planner.Plan(m.Input)
+	model := b.newModel(planned, image, usage, brokers, drain)
+	result := planner.Plan(model.Input)
 	for i, broker := range brokers {
-		p.Brokers = append(p.Brokers, adminapi.BrokerPlan{
+		planned.Brokers = append(planned.Brokers, adminapi.BrokerPlan{
 			Broker: broker, Before: adminapi.BrokerLoad(result.Before[i]), After: adminapi.BrokerLoad(result.After[i]),
 		})
 	}
 
 	sent, received := map[int32]int64{}, map[int32]int64{}
-	planned := result.Moves // sorted by partition, like m.Partitions
-	for i, part := range m.Partitions {
-		t, current := m.ids[i].find(image)
-		next := move{m.ids[i], part.Replicas, part.Replicas, part.Bytes}
-		if len(planned) > 0 && planned[0].Partition == i {
-			next.to, planned = planned[0].Replicas, planned[1:]
-		} else if m.DrainOnly || part.Pinned || current.Leader == part.Replicas[0] || p.modes.Of(part.Replicas[0]) != metadata.InService {
+	remaining := result.Moves // sorted by partition, like model.Partitions
+	for i, part := range model.Partitions {
+		topic, current := model.ids[i].find(image)
+		next := move{model.ids[i], part.Replicas, part.Replicas, part.Bytes}
+		if len(remaining) > 0 && remaining[0].Partition == i {
+			next.to, remaining = remaining[0].Replicas, remaining[1:]
+		} else if model.DrainOnly || part.Pinned || current.Leader == part.Replicas[0] ||
+			planned.modes.Of(part.Replicas[0]) != metadata.InService {
 			continue // otherwise the move only elects the preferred leader
 		}
 
-		p.moves = append(p.moves, next)
+		planned.moves = append(planned.moves, next)
 		for _, id := range next.added() {
 			sent[current.Leader] += next.size
 			received[id] += next.size
-			p.busiestBytes = max(p.busiestBytes, sent[current.Leader], received[id])
+			planned.busiestBytes = max(planned.busiestBytes, sent[current.Leader], received[id])
 		}
-		if len(p.Moves) < adminapi.MaxListedMoves {
-			p.Moves = append(p.Moves, next.describe(t))
+		if len(planned.Moves) < adminapi.MaxListedMoves {
+			planned.Moves = append(planned.Moves, next.describe(topic))
 		}
 	}
 
-	p.Partitions, p.Replicas, p.Bytes = len(p.moves), result.MovedReplicas, result.MovedBytes
-	p.Seconds = p.busiestBytes/p.Throttle + 1 // rounded up
-	p.addWarnings(m)
-	return m.obstacles(image, result.Failures)
+	planned.Partitions, planned.Replicas, planned.Bytes = len(planned.moves), result.MovedReplicas, result.MovedBytes
+	planned.Seconds = planned.busiestBytes/planned.Throttle + 1 // rounded up
+	planned.addWarnings(model)
+	return model.obstacles(image, result.Failures)
 }
 
 func (m move) describe(t *metadata.Topic) adminapi.Move {
@@ -346,12 +348,12 @@ func (p *plan) addWarnings(m *model) {
 
 // obstacles explains the partitions that cannot change as required, with an example of each reason.
 func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (sentences []string) {
-	var crowded, full []partitionID
+	var noBroker, noSpace []partitionID
 	for _, f := range failures {
 		if errors.Is(f.Err, planner.ErrNoSpace) {
-			full = append(full, m.ids[f.Partition])
+			noSpace = append(noSpace, m.ids[f.Partition])
 		} else {
-			crowded = append(crowded, m.ids[f.Partition])
+			noBroker = append(noBroker, m.ids[f.Partition])
 		}
 	}
 
@@ -359,9 +361,9 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 		partitions []partitionID
 		format     string
 	}{
-		{crowded, "Too few other brokers are available for the replication factor of %s. Add a broker, or lower the replication factor " +
+		{noBroker, "Too few other brokers are available for the replication factor of %s. Add a broker, or lower the replication factor " +
 			"with brolga cluster replication-factor."},
-		{full, "No suitable broker has enough free disk space for %s. Add a broker or disk space, or delete data."},
+		{noSpace, "No suitable broker has enough free disk space for %s. Add a broker or disk space, or delete data."},
 		{m.leaderless, "There is no leader to copy %s from. Start the brokers that have the data, or delete the topic."},
 		{m.fragile, "A move would take %s below min.insync.replicas. Give all partitions of the topic the same replication factor " +
 			"with brolga cluster replication-factor."},

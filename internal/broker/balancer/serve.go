@@ -44,30 +44,30 @@ func (b *Balancer) SetThrottle(id string, throttle int64) error {
 var errLowThrottle = reject("The throttle must be at least %d bytes per second.", adminapi.MinThrottle)
 
 // Plan returns what an operation would do, and keeps the plan for Start.
-func (b *Balancer) Plan(o adminapi.PlanOptions) (result *adminapi.BalancePlan, err error) {
-	if o.Throttle != 0 && o.Throttle < adminapi.MinThrottle {
+func (b *Balancer) Plan(opts adminapi.PlanOptions) (result *adminapi.BalancePlan, err error) {
+	if opts.Throttle != 0 && opts.Throttle < adminapi.MinThrottle {
 		return nil, errLowThrottle
 	}
-	switch o.Kind {
+	switch opts.Kind {
 	case adminapi.Rebalance, adminapi.Decommission, adminapi.Maintenance, adminapi.EndMaintenance, adminapi.Recommission,
 		adminapi.ReplicationFactor:
 	default: // includes Repair, which only the cluster itself starts
-		return nil, reject("Unknown operation %.40q.", o.Kind)
+		return nil, reject("Unknown operation %.40q.", opts.Kind)
 	}
 
 	err = b.with(b.planning, func() error {
-		p, err := b.newPlan(o)
+		planned, err := b.newPlan(opts)
 		if err != nil {
 			return err
 		}
-		result = new(p.BalancePlan)
-		if p.ID != "" {
-			p.expires = b.Sched.Now().Add(planLifetime)
+		result = new(planned.BalancePlan)
+		if planned.ID != "" {
+			planned.expires = b.Sched.Now().Add(planLifetime)
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			b.plans = slices.DeleteFunc(b.plans, b.expired)
 			// The oldest plans make room for this one.
-			b.plans = append(slices.Delete(b.plans, 0, max(len(b.plans)+1-maxPlans, 0)), p)
+			b.plans = append(slices.Delete(b.plans, 0, max(len(b.plans)+1-maxPlans, 0)), planned)
 		}
 		return nil
 	})
@@ -111,21 +111,21 @@ func (b *Balancer) startPlan(id, principal string) error {
 }
 
 // checkCurrent rejects the plan of a job if the cluster has changed in a way that affects it.
-func (b *Balancer) checkCurrent(image *metadata.Image, p *plan) error {
-	if err := b.checkRequest(image, p); err != nil {
+func (b *Balancer) checkCurrent(image *metadata.Image, planned *plan) error {
+	if err := b.checkRequest(image, planned); err != nil {
 		return err
 	}
-	if loadJob(image).id() != p.lastJob || !maps.Equal(image.BrokerModes(), p.modes) {
+	if loadJob(image).id() != planned.lastJob || !maps.Equal(image.BrokerModes(), planned.modes) {
 		return stale("another operation has run since")
 	}
 
-	for _, m := range p.moves {
+	for _, m := range planned.moves {
 		if t, current := m.find(image); current != nil && !slices.Equal(current.Replicas, m.from) {
 			return stale(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.partition))
 		}
 	}
 
-	if obstacle := quorumObstacle(b.Quorum.Status(), p.Targets, b.Sched.Now()); obstacle != "" && p.Kind == adminapi.Decommission {
+	if obstacle := quorumObstacle(b.Quorum.Status(), planned.Targets, b.Sched.Now()); obstacle != "" && planned.Kind == adminapi.Decommission {
 		return reject("%s", obstacle)
 	}
 	return nil
@@ -133,10 +133,10 @@ func (b *Balancer) checkCurrent(image *metadata.Image, p *plan) error {
 
 // startJob stores a plan and starts its job. also is part of the last edit. The job record comes last, so a plan that
 // was stored only in part never runs.
-func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit)) error {
+func (b *Balancer) startJob(planned *plan, principal string, also func(controller.Edit)) error {
 	image, err := b.latest()
 	if err == nil {
-		err = b.checkCurrent(image, p)
+		err = b.checkCurrent(image, planned)
 	}
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 	}
 
 	edit(pendingTable.clear) // an earlier plan may have been stored in part
-	chunks := chunk(p.moves)
+	chunks := chunk(planned.moves)
 	for first := 0; first < len(chunks); first += chunksPerBatch {
 		edit(func(e controller.Edit) {
 			for i := first; i < min(first+chunksPerBatch, len(chunks)); i++ {
@@ -168,26 +168,26 @@ func (b *Balancer) startJob(p *plan, principal string, also func(controller.Edit
 	}
 
 	j := &job{
-		BusiestBytes: p.busiestBytes,
+		BusiestBytes: planned.busiestBytes,
 		BalanceJob: adminapi.BalanceJob{
-			ID:           p.ID,
-			Kind:         p.Kind,
-			Targets:      p.Targets,
+			ID:           planned.ID,
+			Kind:         planned.Kind,
+			Targets:      planned.Targets,
 			State:        adminapi.Running,
 			StartedBy:    principal,
 			StartedMs:    b.Sched.WallMs(),
-			Throttle:     p.Throttle,
-			Partitions:   len(p.moves),
-			Bytes:        p.Bytes,
-			FactorChange: p.FactorChange,
+			Throttle:     planned.Throttle,
+			Partitions:   len(planned.moves),
+			Bytes:        planned.Bytes,
+			FactorChange: planned.FactorChange,
 		},
 	}
 	edit(func(e controller.Edit) {
-		for _, id := range p.Targets {
-			if p.Kind != adminapi.Decommission {
+		for _, id := range planned.Targets {
+			if planned.Kind != adminapi.Decommission {
 				break
 			}
-			if p.modes.Of(id) == metadata.Maintenance {
+			if planned.modes.Of(id) == metadata.Maintenance {
 				j.InMaintenance = append(j.InMaintenance, id)
 			}
 			modesTable.set(e, idText(id), string(metadata.Decommissioning))

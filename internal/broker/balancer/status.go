@@ -21,33 +21,33 @@ type census struct {
 // count returns the census of an image. The last one is cached.
 func (b *Balancer) count(image *metadata.Image) *census {
 	b.mu.Lock()
-	c := b.census
+	counts := b.census
 	b.mu.Unlock()
-	if c != nil && c.offset == image.EndOffset() {
-		return c
+	if counts != nil && counts.offset == image.EndOffset() {
+		return counts
 	}
 
-	c = &census{offset: image.EndOffset(), loads: map[int32]adminapi.BrokerLoad{}}
+	counts = &census{offset: image.EndOffset(), loads: map[int32]adminapi.BrokerLoad{}}
 	for t := range image.Topics() {
 		for _, p := range t.Partitions() {
 			if len(p.ISR) < len(p.Replicas) {
-				c.underReplicated++
+				counts.underReplicated++
 			}
 			for _, id := range p.Replicas {
-				load := c.loads[id]
+				load := counts.loads[id]
 				load.Replicas++
 				if id == p.Leader {
 					load.Leaders++
 				}
-				c.loads[id] = load
+				counts.loads[id] = load
 			}
 		}
 	}
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.census = c
-	return c
+	b.census = counts
+	return counts
 }
 
 // hosts reports whether any of the brokers has a replica.
@@ -141,27 +141,31 @@ func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
 		return nil, err
 	}
 
-	c, s := b.count(image), b.settings(image)
-	status := &adminapi.BalanceStatus{Automatic: s.automatic, DeadBrokerTimeoutMs: s.deadMs, DefaultThrottle: s.throttleBps}
-	for _, broker := range c.brokers(image, nil) {
-		load := c.loads[broker.ID]
+	counts, settings := b.count(image), b.settings(image)
+	status := &adminapi.BalanceStatus{
+		Automatic:           settings.automatic,
+		DeadBrokerTimeoutMs: settings.deadMs,
+		DefaultThrottle:     settings.throttleBps,
+	}
+	for _, broker := range counts.brokers(image, nil) {
+		load := counts.loads[broker.ID]
 		status.Brokers = append(status.Brokers, adminapi.BrokerStatus{Broker: broker, Replicas: load.Replicas, Leaders: load.Leaders})
 	}
 
-	j, moving := loadJob(image), movesInProgress(image)
+	job, moving := loadJob(image), movesInProgress(image)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	status.AutomaticMessage = b.automaticMessage
-	if j == nil {
+	if job == nil {
 		return status, nil
 	}
 
-	status.Job, j.Moving = &j.BalanceJob, []adminapi.Move{}
-	if !j.running() {
+	status.Job, job.Moving = &job.BalanceJob, []adminapi.Move{}
+	if !job.running() {
 		return status, nil
 	}
 
-	// j is a decoded copy, so the progress that is added to it is not stored.
+	// The job is a decoded copy, so the progress that is added to it is not stored.
 	for _, m := range moving {
 		t, p := m.find(image)
 		if p == nil {
@@ -171,11 +175,11 @@ func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
 		for _, id := range m.added() {
 			described.CopiedBytes += copiedBy(image, b.reports, m, id)
 		}
-		j.CopiedBytes += described.CopiedBytes
-		j.Moving = append(j.Moving, described)
+		job.CopiedBytes += described.CopiedBytes
+		job.Moving = append(job.Moving, described)
 	}
 
-	copying := slices.ContainsFunc(j.Moving, func(m adminapi.Move) bool { return m.CopiedBytes < m.Bytes })
-	j.RemainingSeconds, j.Message = b.progress.estimate(j, len(j.Moving) > 0 && !copying)
+	copying := slices.ContainsFunc(job.Moving, func(m adminapi.Move) bool { return m.CopiedBytes < m.Bytes })
+	job.RemainingSeconds, job.Message = b.progress.estimate(job, len(job.Moving) > 0 && !copying)
 	return status, nil
 }

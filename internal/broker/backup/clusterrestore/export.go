@@ -13,29 +13,29 @@ import (
 
 // withLaterUploads returns a metadata export whose tiered partitions include what the source uploaded after it, and warnings about
 // the uploads that it cannot include.
-func (r Request) withLaterUploads(ctx context.Context, d *catalog.Descriptor) (*catalog.Descriptor, []string, error) {
+func (r Request) withLaterUploads(ctx context.Context, export *catalog.Descriptor) (*catalog.Descriptor, []string, error) {
 	storage := remotelog.New(remotelog.Options{Store: r.Store})
-	inventory := storage.NewInventory(d.StorageID, r.Store.List)
-	extended := *d
-	extended.Partitions = slices.Clone(d.Partitions)
+	inventory := storage.NewInventory(export.StorageID, r.Store.List)
+	extended := *export
+	extended.Partitions = slices.Clone(export.Partitions)
 
 	var added, omitted, warnings []string
 	for i := range extended.Partitions {
-		p := &extended.Partitions[i]
-		later, err := storage.Log(d.StorageID, p.Key, p.Log).FindLater(ctx, inventory, d.Generation, r.AllowDamaged)
+		partition := &extended.Partitions[i]
+		later, err := storage.Log(export.StorageID, partition.Key, partition.Log).FindLater(ctx, inventory, export.Generation, r.AllowDamaged)
 		if err != nil {
 			return nil, nil, fmt.Errorf("failed to search for uploads after the export: %w", err)
 		}
 
-		topic := d.Image.TopicByID(p.Key.TopicID).Name
-		name := fmt.Sprintf("%s-%d", topic, p.Key.Partition)
+		topic := export.Image.TopicByID(partition.Key.TopicID).Name
+		name := fmt.Sprintf("%s-%d", topic, partition.Key.Partition)
 		// The objects of an untiered topic come from backups, and are consistent only as part of one.
-		tiered := config.IsTiered(d.Image.Config(metadata.TopicResource, topic))
-		if tiered && later.Log != p.Log {
-			p.Log = later.Log
+		tiered := config.IsTiered(export.Image.Config(metadata.TopicResource, topic))
+		if tiered && later.Log != partition.Log {
+			partition.Log = later.Log
 			added = append(added, name)
 		}
-		if later.Omitted || later.Log != p.Log { // the second case is an untiered topic with later uploads
+		if later.Omitted || later.Log != partition.Log { // the second case is an untiered topic with later uploads
 			omitted = append(omitted, name)
 		}
 	}
@@ -48,7 +48,9 @@ func (r Request) withLaterUploads(ctx context.Context, d *catalog.Descriptor) (*
 			"(see --allow-damaged), they conflict, or the topic was not tiered at the time of the export: "+Abbreviate(omitted)+".")
 	}
 
-	unknown := slices.DeleteFunc(inventory.UploadedAfter(d.TimeMs), func(key metadata.RemoteLogKey) bool { return d.Partition(key) != nil })
+	unknown := slices.DeleteFunc(inventory.UploadedAfter(export.TimeMs), func(key metadata.RemoteLogKey) bool {
+		return export.Partition(key) != nil
+	})
 	if len(unknown) > 0 {
 		warnings = append(warnings, fmt.Sprintf("Partitions that were created after the export are not restored. The store has "+
 			"records of %d.", len(unknown)))

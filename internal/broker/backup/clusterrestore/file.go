@@ -46,20 +46,20 @@ func decode(data []byte) (*Plan, error) {
 	}
 
 	in := wire.NewReader(data[len(fileMagic):end])
-	p := &Plan{SourceClusterID: in.CompactString()}
+	plan := &Plan{SourceClusterID: in.CompactString()}
 	complete := false
 	for in.Err() == nil && in.Remaining() > 0 {
-		r, _, err := wire.DecodeMetadataRecord(in.CompactBytes())
+		record, _, err := wire.DecodeMetadataRecord(in.CompactBytes())
 		if err != nil {
 			return nil, err
 		}
-		p.Records = append(p.Records, r)
-		_, complete = r.(*wire.RestoreRecord) // only the last record counts
+		plan.Records = append(plan.Records, record)
+		_, complete = record.(*wire.RestoreRecord) // only the last record counts
 	}
 	if in.Err() != nil || !complete {
 		return nil, errors.New("the records are incomplete")
 	}
-	return p, nil
+	return plan, nil
 }
 
 // ReadPlan returns the plan in a metadata directory, or nil if there is none.

@@ -17,24 +17,24 @@ func (p *planner) dropMirrors() {
 
 // stopMirrorTopic fails over a topic if it is mirrored. A stopped topic keeps its state too, because the backup's metadata can be newer
 // than its records.
-func (p *planner) stopMirrorTopic(t *metadata.Topic) {
+func (p *planner) stopMirrorTopic(topic *metadata.Topic) {
 	image := p.from.Image
-	mt, _ := image.MirrorTopic(t.ID)
-	if mt.State == metadata.MirrorReversing {
-		mt = image.BeforeReversing(mt)
+	mirrored, _ := image.MirrorTopic(topic.ID)
+	if mirrored.State == metadata.MirrorReversing {
+		mirrored = image.BeforeReversing(mirrored)
 	}
-	if mt.State == metadata.NotMirrored {
+	if mirrored.State == metadata.NotMirrored {
 		return
 	}
 
-	mt.Mirror = ""
-	if mt.State != metadata.MirrorStopped {
-		mt.State, mt.Failover, mt.StoppedMs = metadata.MirrorStopping, true, p.from.TimeMs
+	mirrored.Mirror = ""
+	if mirrored.State != metadata.MirrorStopped {
+		mirrored.State, mirrored.Failover, mirrored.StoppedMs = metadata.MirrorStopping, true, p.from.TimeMs
 	}
-	p.add(mt.Record())
+	p.add(mirrored.Record())
 
-	for number := range t.Partitions() {
-		old, ok := image.MirrorPartition(t.ID, number)
+	for number := range topic.Partitions() {
+		old, ok := image.MirrorPartition(topic.ID, number)
 		if !ok {
 			continue
 		}
@@ -48,6 +48,6 @@ func (p *planner) stopMirrorTopic(t *metadata.Topic) {
 			next.StopOffset, next.ResetOffset, next.ResetEpoch = old.StopOffset, old.ResetOffset, old.ResetEpoch
 			next.Writable = true
 		}
-		p.add(next.Record(t.ID, number))
+		p.add(next.Record(topic.ID, number))
 	}
 }

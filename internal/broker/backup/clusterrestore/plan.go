@@ -83,14 +83,14 @@ type planner struct {
 }
 
 // NewPlan returns the plan that restores a backup. It does not access the store, and equal arguments give equal plans. It
-// fails if this release does not support the backup's features, or if o.Topics selects no topic.
-func NewPlan(d *catalog.Descriptor, o Options) (*Plan, error) {
-	o.Brokers = slices.Compact(slices.Sorted(slices.Values(o.Brokers)))
-	if len(o.Brokers) == 0 || o.Brokers[0] < 0 {
+// fails if this release does not support the backup's features, or if opts.Topics selects no topic.
+func NewPlan(backup *catalog.Descriptor, opts Options) (*Plan, error) {
+	opts.Brokers = slices.Compact(slices.Sorted(slices.Values(opts.Brokers)))
+	if len(opts.Brokers) == 0 || opts.Brokers[0] < 0 {
 		return nil, errors.New("invalid --brokers: expected one or more broker IDs, such as 1,2,3")
 	}
 
-	p := &planner{Options: o, Plan: Plan{SourceClusterID: d.ClusterID}, from: d, placer: newPlacer(d.Image, o.Brokers)}
+	p := &planner{Options: opts, Plan: Plan{SourceClusterID: backup.ClusterID}, from: backup, placer: newPlacer(backup.Image, opts.Brokers)}
 	p.state = p.restoreRecord()
 	p.Summary.Downloads, p.Summary.Retention = map[int32]int64{}, map[string]string{}
 
@@ -115,7 +115,7 @@ func NewPlan(d *catalog.Descriptor, o Options) (*Plan, error) {
 
 	// The digest is taken while PlanId and HoldId are zero, so the hold does not affect the plan's ID.
 	digest := sha256.Sum256(appendRecords(nil, p.Records))
-	p.State().PlanId, p.State().HoldId = wire.UUID(digest[:16]), o.HoldID
+	p.State().PlanId, p.State().HoldId = wire.UUID(digest[:16]), opts.HoldID
 	return &p.Plan, nil
 }
 
@@ -128,27 +128,27 @@ func (p *planner) warn(format string, args ...any) {
 // restoreRecord returns the state of the restore. Its leader epoch and first producer ID are above all those in the backup, and its
 // SourceGeneration is the highest generation there.
 func (p *planner) restoreRecord() wire.RestoreRecord {
-	d := p.from
-	r := wire.RestoreRecord{
-		BackupId:         d.ID,
-		BackupTimeMs:     d.TimeMs,
+	backup := p.from
+	state := wire.RestoreRecord{
+		BackupId:         backup.ID,
+		BackupTimeMs:     backup.TimeMs,
 		SourceUrl:        p.SourceURL,
-		SourceId:         d.StorageID,
+		SourceId:         backup.StorageID,
 		Lazy:             p.Lazy,
-		SourceGeneration: max(d.Generation, d.Image.Storage().Generation),
-		FirstProducerId:  d.Image.NextProducerID() + producerIDJump,
+		SourceGeneration: max(backup.Generation, backup.Image.Storage().Generation),
+		FirstProducerId:  backup.Image.NextProducerID() + producerIDJump,
 	}
 
-	for t := range d.Image.Topics() {
+	for t := range backup.Image.Topics() {
 		for _, partition := range t.Partitions() {
-			r.LeaderEpoch = max(r.LeaderEpoch, partition.LeaderEpoch+1)
+			state.LeaderEpoch = max(state.LeaderEpoch, partition.LeaderEpoch+1)
 		}
 	}
-	for i := range d.Partitions {
-		l := &d.Partitions[i].Log
-		r.LeaderEpoch, r.SourceGeneration = max(r.LeaderEpoch, l.LastEpoch+1), max(r.SourceGeneration, l.Manifest.Generation)
+	for i := range backup.Partitions {
+		log := &backup.Partitions[i].Log
+		state.LeaderEpoch, state.SourceGeneration = max(state.LeaderEpoch, log.LastEpoch+1), max(state.SourceGeneration, log.Manifest.Generation)
 	}
-	return r
+	return state
 }
 
 // addFeatures adds the source's feature levels, starting with metadata.version.
@@ -196,40 +196,40 @@ func (p *planner) addTopics() error {
 
 // addTopic adds a topic whose partitions have no leader. All replicas are in the ISR, because they are equally empty, so
 // the controller elects the first one that starts.
-func (p *planner) addTopic(t *metadata.Topic) error {
-	p.add(&wire.TopicRecord{Name: t.Name, TopicId: t.ID})
-	configs, inherited := p.topicConfigs(t.Name)
-	p.add(&wire.RestoredTopicRecord{TopicId: t.ID, Inherited: inherited})
+func (p *planner) addTopic(topic *metadata.Topic) error {
+	p.add(&wire.TopicRecord{Name: topic.Name, TopicId: topic.ID})
+	configs, inherited := p.topicConfigs(topic.Name)
+	p.add(&wire.RestoredTopicRecord{TopicId: topic.ID, Inherited: inherited})
 
-	directories := metadata.DirectoriesSupported(p.from.Image.Feature(metadata.MetadataVersion))
-	excluded, fewer := false, false
+	hasDirectories := metadata.DirectoriesSupported(p.from.Image.Feature(metadata.MetadataVersion))
+	excluded, fewerReplicas := false, false
 	// A lazy copy still downloads the internal topics, because coordinators load only downloaded partitions.
-	downloaded := !config.IsTiered(configs) && (!p.Lazy || metadata.InternalTopic(t.Name))
-	for number, old := range t.Partitions() {
-		key := metadata.RemoteLogKey{TopicID: t.ID, Partition: number}
+	downloaded := !config.IsTiered(configs) && (!p.Lazy || metadata.InternalTopic(topic.Name))
+	for number, old := range topic.Partitions() {
+		key := metadata.RemoteLogKey{TopicID: topic.ID, Partition: number}
 		saved := p.from.Partition(key)
 		if saved == nil || !saved.Log.Valid() {
-			return fmt.Errorf("invalid backup: it has no valid entry for %s-%d", t.Name, number)
+			return fmt.Errorf("invalid backup: it has no valid entry for %s-%d", topic.Name, number)
 		}
 
 		replicas := p.placer.place(old)
-		r := &wire.PartitionRecord{
-			TopicId:     t.ID,
+		record := &wire.PartitionRecord{
+			TopicId:     topic.ID,
 			PartitionId: number,
 			Replicas:    replicas,
 			Isr:         replicas,
 			Leader:      metadata.NoLeader,
 			LeaderEpoch: p.state.LeaderEpoch,
 		}
-		if directories {
-			r.Directories = slices.Repeat([]wire.UUID{metadata.UnassignedDir}, len(replicas))
+		if hasDirectories {
+			record.Directories = slices.Repeat([]wire.UUID{metadata.UnassignedDir}, len(replicas))
 		}
 		pointer := saved.Log.Record(key)
 		pointer.Version = 1 // a descriptor has 0, which no pointer in the metadata may have
-		p.add(r)
+		p.add(record)
 		p.add(&pointer)
 
-		excluded, fewer = excluded || saved.Excluded, fewer || len(replicas) < len(assigned(old))
+		excluded, fewerReplicas = excluded || saved.Excluded, fewerReplicas || len(replicas) < len(assigned(old))
 		p.Summary.Partitions++
 		p.Summary.Bytes += saved.Log.Bytes
 		if downloaded {
@@ -238,24 +238,24 @@ func (p *planner) addTopic(t *metadata.Topic) error {
 			}
 		}
 		if saved.Incomplete {
-			p.Summary.Incomplete = append(p.Summary.Incomplete, t.Name+"-"+strconv.Itoa(int(number)))
+			p.Summary.Incomplete = append(p.Summary.Incomplete, topic.Name+"-"+strconv.Itoa(int(number)))
 		}
 	}
 
-	if len(p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: t.Name}, configs)) > 0 {
-		p.lowerMinISR = append(p.lowerMinISR, t.Name)
+	if len(p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: topic.Name}, configs)) > 0 {
+		p.lowerMinISR = append(p.lowerMinISR, topic.Name)
 	}
-	p.stopMirrorTopic(t)
+	p.stopMirrorTopic(topic)
 
 	p.Summary.Topics++
 	if config.IsTiered(configs) {
-		p.Summary.Tiered = append(p.Summary.Tiered, t.Name)
+		p.Summary.Tiered = append(p.Summary.Tiered, topic.Name)
 	}
 	if excluded {
-		p.excluded = append(p.excluded, t.Name)
+		p.excluded = append(p.excluded, topic.Name)
 	}
-	if fewer {
-		p.fewerReplicas = append(p.fewerReplicas, t.Name)
+	if fewerReplicas {
+		p.fewerReplicas = append(p.fewerReplicas, topic.Name)
 	}
 	return nil
 }
@@ -271,9 +271,9 @@ func (p *planner) topicConfigs(topic string) (configs map[string]string, kept []
 	configs = config.InheritedRetention(own, p.from.Defaults)
 	clusterWide := p.from.Image.Config(metadata.BrokerResource, "") // these are restored too
 	maps.DeleteFunc(configs, func(key, value string) bool {
-		d, _ := config.Topic(key)
+		definition, _ := config.Topic(key)
 		// A cluster-wide config takes precedence over the new brokers' server.properties.
-		inherited, known := clusterWide[d.Synonyms[0]]
+		inherited, known := clusterWide[definition.Synonyms[0]]
 		if !known {
 			inherited, known = p.Defaults[key]
 		}
@@ -393,16 +393,16 @@ func (p *planner) addWarnings() {
 			Abbreviate(p.tables))
 	}
 
-	n := len(p.Brokers)
+	brokerCount := len(p.Brokers)
 	if p.Defaults == nil && len(p.Summary.Retention) > 0 {
 		p.warn("The defaults of the new brokers are unknown here, so the inherited settings become topic configs, which ignore later changes " +
 			"of the defaults. brolga restore finish removes those that equal the default of every broker, so run it while all brokers are up.")
 	}
 	if len(p.fewerReplicas) > 0 {
-		p.warn("The replication factor is lowered to %d for %s.", n, Abbreviate(p.fewerReplicas))
+		p.warn("The replication factor is lowered to %d for %s.", brokerCount, Abbreviate(p.fewerReplicas))
 	}
 	if len(p.lowerMinISR) > 0 {
-		p.warn("%s is lowered to %d for %s.", minISRKey, n, Abbreviate(p.lowerMinISR))
+		p.warn("%s is lowered to %d for %s.", minISRKey, brokerCount, Abbreviate(p.lowerMinISR))
 	}
 	if p.placer.ignoresRacks {
 		p.warn("The source had racks, but replicas are placed without regard to them because the broker IDs differ. Run brolga cluster " +

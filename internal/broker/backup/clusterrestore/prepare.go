@@ -52,71 +52,71 @@ type Result struct {
 
 // Prepare verifies a backup, holds it unless the restore is lazy, and stores the plan in the node's metadata directory. It
 // may be repeated until the node has been started. An error leaves the directories as they were.
-func Prepare(ctx context.Context, r Request) (Result, error) {
-	cfg, d := r.Config, r.Backup
-	if err := CheckEmpty(r.FS, cfg); err != nil {
+func Prepare(ctx context.Context, req Request) (Result, error) {
+	cfg, backup := req.Config, req.Backup
+	if err := CheckEmpty(req.FS, cfg); err != nil {
 		return Result{}, err
 	}
-	brokers, err := r.chooseBrokers(d)
+	brokers, err := req.chooseBrokers(backup)
 	if err != nil {
 		return Result{}, err
 	}
 
 	var laterWarnings []string
-	if d.Export {
-		if d, laterWarnings, err = r.withLaterUploads(ctx, d); err != nil {
+	if backup.Export {
+		if backup, laterWarnings, err = req.withLaterUploads(ctx, backup); err != nil {
 			return Result{}, err
 		}
 	}
 
-	plan, err := NewPlan(d, Options{
+	plan, err := NewPlan(backup, Options{
 		Brokers:    brokers,
-		SourceURL:  strings.TrimRight(r.SourceURL, "/"),
-		Topics:     r.Topics,
-		Lazy:       r.Lazy,
-		NoSecurity: r.NoSecurity,
+		SourceURL:  strings.TrimRight(req.SourceURL, "/"),
+		Topics:     req.Topics,
+		Lazy:       req.Lazy,
+		NoSecurity: req.NoSecurity,
 		Defaults:   brokerDefaults(cfg, brokers),
 	})
 	if err != nil {
 		return Result{}, err
 	}
-	if tiered := plan.Summary.Tiered; len(tiered) > 0 && r.lacksStore() {
+	if tiered := plan.Summary.Tiered; len(tiered) > 0 && req.lacksStore() {
 		return Result{}, fmt.Errorf("storage.url is not set, but the backup has tiered topics (%s). Set storage.url, which may be the "+
 			"URL in --from, or omit those topics with --topics", Abbreviate(tiered))
 	}
 
-	r.Verify.Quick = true
-	if err := catalog.Verify(ctx, r.Store, restoredPart(d, plan), r.Verify); err != nil {
+	req.Verify.Quick = true
+	if err := catalog.Verify(ctx, req.Store, restoredPart(backup, plan), req.Verify); err != nil {
 		switch {
 		case !errors.Is(err, catalog.ErrDamaged):
-			return Result{}, fmt.Errorf("failed to verify backup %s: %w", r.Entry.ListedName(), err)
-		case !r.AllowDamaged:
+			return Result{}, fmt.Errorf("failed to verify backup %s: %w", req.Entry.ListedName(), err)
+		case !req.AllowDamaged:
 			return Result{}, fmt.Errorf("failed to verify backup %s: %w. Choose another backup with --at, or restore the intact records with "+
-				"--allow-damaged", r.Entry.ListedName(), err)
+				"--allow-damaged", req.Entry.ListedName(), err)
 		}
 		plan.Summary.Warnings = append(plan.Summary.Warnings, fmt.Sprintf("Run brolga storage repair after the start, because %v.", err))
 	}
 
-	earlier, _ := ReadPlan(r.FS, cfg.MetadataLogDir()) // an unreadable plan is replaced
+	earlier, _ := ReadPlan(req.FS, cfg.MetadataLogDir()) // an unreadable plan is replaced
 	plan.Summary.Warnings = append(plan.Summary.Warnings, laterWarnings...)
-	plan.Summary.Warnings = append(plan.Summary.Warnings, r.warnings(plan, earlier, brokers)...)
-	if r.Approve != nil {
-		if err := r.Approve(Result{plan, brokers}); err != nil {
+	plan.Summary.Warnings = append(plan.Summary.Warnings, req.warnings(plan, earlier, brokers)...)
+	if req.Approve != nil {
+		if err := req.Approve(Result{plan, brokers}); err != nil {
 			return Result{}, err
 		}
 	}
 
 	// Only a controller's plan reaches the metadata, so the cluster would never release a hold of a broker.
-	if !r.Lazy && cfg.HasRole(config.RoleController) {
-		plan.State().HoldId = r.holdID(plan, earlier)
-		if err := catalog.Hold(ctx, r.Store, r.Entry, d, plan.State().HoldId); errors.Is(err, catalog.ErrNotFound) || ctx.Err() != nil {
+	if !req.Lazy && cfg.HasRole(config.RoleController) {
+		plan.State().HoldId = req.holdID(plan, earlier)
+		if err := catalog.Hold(ctx, req.Store, req.Entry, backup, plan.State().HoldId); errors.Is(err, catalog.ErrNotFound) || ctx.Err() != nil {
 			return Result{}, cmp.Or(ctx.Err(), err)
 		} else if err != nil {
 			return Result{}, fmt.Errorf("%w. A restore must write a hold to the store, which keeps the source from deleting the backup. "+
 				"With read-only credentials, use --lazy", err)
 		}
 	}
-	return Result{plan, brokers}, r.write(plan)
+	return Result{plan, brokers}, req.write(plan)
 }
 
 // write stores the plan under the lock that a running node holds.
@@ -250,8 +250,8 @@ func restoredPart(d *catalog.Descriptor, plan *Plan) *catalog.Descriptor {
 // holdID returns the name of the hold. The cluster releases only one, so all its controllers must choose the same name without
 // communicating, and other restores of the backup should choose another. Controllers therefore derive it from their addresses.
 func (r Request) holdID(plan, earlier *Plan) wire.UUID {
-	cfg, id := r.Config, plan.State().PlanId
-	if earlier != nil && earlier.State().PlanId == id && !earlier.State().HoldId.IsZero() {
+	cfg, planID := r.Config, plan.State().PlanId
+	if earlier != nil && earlier.State().PlanId == planID && !earlier.State().HoldId.IsZero() {
 		return earlier.State().HoldId // a repeated run must not leave a second hold behind
 	}
 	if cfg.IsStandalone() || len(cfg.Voters()) == 1 {
@@ -267,19 +267,19 @@ func (r Request) holdID(plan, earlier *Plan) wire.UUID {
 	}
 
 	slices.Sort(addresses)
-	digest := sha256.Sum256(fmt.Append(id[:], addresses))
+	digest := sha256.Sum256(fmt.Append(planID[:], addresses))
 	return wire.UUID(digest[:16])
 }
 
 // warnings returns the warnings that depend on the node.
 func (r Request) warnings(plan, earlier *Plan, brokers []int32) (all []string) {
-	cfg, s := r.Config, &plan.Summary
+	cfg, summary := r.Config, &plan.Summary
 	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
 
-	switch _, everyone, authorizer := cfg.Authorizer(); {
-	case s.ACLs > 0 && !authorizer:
+	switch _, allowIfNoACL, hasAuthorizer := cfg.Authorizer(); {
+	case summary.ACLs > 0 && !hasAuthorizer:
 		warn("The ACLs will not be enforced, because authorizer.class.name is not set: every client will have full access.")
-	case s.ACLs == 0 && authorizer && !everyone:
+	case summary.ACLs == 0 && hasAuthorizer && !allowIfNoACL:
 		warn("No ACLs are restored, so only super.users will have access.")
 	}
 

@@ -40,9 +40,9 @@ func describe(b metadata.Backup) adminapi.Backup {
 	}
 }
 
-// Topics returns the topics in the backup that q selects, or else the deleted topics of all complete backups. It omits internal
+// Topics returns the topics in the backup that req selects, or else the deleted topics of all complete backups. It omits internal
 // topics. If several deleted topics had the same name, it lists each, newest first.
-func (r *Restorer) Topics(q adminapi.BackupQuery) (adminapi.BackupTopics, error) {
+func (r *Restorer) Topics(req adminapi.BackupQuery) (adminapi.BackupTopics, error) {
 	result := adminapi.BackupTopics{Topics: []adminapi.BackupTopic{}}
 	if err := r.startListing(); err != nil {
 		return result, err
@@ -54,8 +54,8 @@ func (r *Restorer) Topics(q adminapi.BackupQuery) (adminapi.BackupTopics, error)
 		return result, err
 	}
 
-	if q.Name != "" {
-		b, err := selectBackup(image, q.Name)
+	if req.Name != "" {
+		b, err := selectBackup(image, req.Name)
 		if err != nil {
 			return result, err
 		}
@@ -165,22 +165,22 @@ func without(topics, others []topicSummary) (rest []topicSummary) {
 
 // summarize returns the topics of a backup, sorted by name.
 func (r *Restorer) summarize(image *metadata.Image, b metadata.Backup) (all []topicSummary, _ error) {
-	d, err := r.load(image, b)
+	desc, err := r.load(image, b)
 	if err != nil {
 		return nil, err
 	}
 
-	for t := range d.Image.Topics() {
+	for t := range desc.Image.Topics() {
 		if metadata.InternalTopic(t.Name) {
 			continue
 		}
-		s := topicSummary{t.ID, adminapi.BackupTopic{Topic: t.Name, TopicID: t.ID.String(), Partitions: t.PartitionCount()}}
+		summary := topicSummary{t.ID, adminapi.BackupTopic{Topic: t.Name, TopicID: t.ID.String(), Partitions: t.PartitionCount()}}
 		for number := range t.Partitions() {
-			if p := d.Partition(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}); p != nil {
-				s.Bytes, s.Excluded = s.Bytes+p.Log.Bytes, s.Excluded || p.Excluded
+			if p := desc.Partition(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}); p != nil {
+				summary.Bytes, summary.Excluded = summary.Bytes+p.Log.Bytes, summary.Excluded || p.Excluded
 			}
 		}
-		all = append(all, s)
+		all = append(all, summary)
 	}
 	return all, nil
 }
@@ -211,55 +211,57 @@ func selectBackup(image *metadata.Image, at string) (metadata.Backup, error) {
 	return e.Backup, nil
 }
 
-// backupFor returns the backup from which q restores. Unless q names it, it also returns the deleted topics of the same name.
-func (r *Restorer) backupFor(image *metadata.Image, q *adminapi.RestoreTopic) (b metadata.Backup, namesakes []deletedTopic, err error) {
-	if !q.Deleted || q.At != "" {
-		if b, err = selectBackup(image, q.At); err != nil || (catalog.Entry{Backup: b}).Named(q.At) {
-			return b, nil, err
+// backupFor returns the backup from which req restores. Unless req names it, it also returns the deleted topics of the same name.
+func (r *Restorer) backupFor(
+	image *metadata.Image, req *adminapi.RestoreTopic,
+) (backup metadata.Backup, namesakes []deletedTopic, err error) {
+	if !req.Deleted || req.At != "" {
+		if backup, err = selectBackup(image, req.At); err != nil || (catalog.Entry{Backup: backup}).Named(req.At) {
+			return backup, nil, err
 		}
 	}
 
 	for t, err := range r.deletedTopics(image) {
 		if err != nil {
-			return b, nil, err
+			return backup, nil, err
 		}
-		if t.Topic == q.Topic {
+		if t.Topic == req.Topic {
 			namesakes = append(namesakes, t)
 		}
 	}
 
-	if b.ID.IsZero() {
-		// No backup has been selected, so q asks for the last one of the deleted topic.
+	if backup.ID.IsZero() {
+		// No backup has been selected, so req asks for the last one of the deleted topic.
 		if len(namesakes) == 0 {
-			return b, nil, wire.Errorf(wire.UnknownTopicOrPartition, "No complete backup has a deleted topic named %s.", q.Topic)
+			return backup, nil, wire.Errorf(wire.UnknownTopicOrPartition, "No complete backup has a deleted topic named %s.", req.Topic)
 		}
-		b = namesakes[0].backup
+		backup = namesakes[0].backup
 	}
-	return b, namesakes, nil
+	return backup, namesakes, nil
 }
 
 // checkChoice returns an error if the operator, who has not named the backup, may have meant another one.
-func (j *job) checkChoice(q *adminapi.RestoreTopic, namesakes []deletedTopic) error {
+func (j *job) checkChoice(req *adminapi.RestoreTopic, namesakes []deletedTopic) error {
 	source := j.source()
-	if q.Deleted && !source.Deleted {
+	if req.Deleted && !source.Deleted {
 		return wire.Errorf(wire.InvalidRequest, "The topic %s in backup %s has not been deleted. Choose an earlier backup, or omit --deleted.",
-			q.Topic, source.Backup.Name)
+			req.Topic, source.Backup.Name)
 	}
-	if (catalog.Entry{Backup: j.backup.Backup}).Named(q.At) {
+	if (catalog.Entry{Backup: j.backup.Backup}).Named(req.At) {
 		return nil
 	}
 
 	// The name may have belonged to several topics up to the requested time.
-	limit, limited := catalog.ParseTime(q.At)
+	limitMs, limited := catalog.ParseTime(req.At)
 	choices := []string{source.Choice()}
 	for _, t := range namesakes {
-		if t.TopicID != source.TopicID && (!limited || t.Backup.TimeMs <= limit) {
+		if t.TopicID != source.TopicID && (!limited || t.Backup.TimeMs <= limitMs) {
 			choices = append(choices, t.Choice())
 		}
 	}
 	if len(choices) > 1 {
 		return wire.Errorf(wire.InvalidRequest, "The backups have %d different topics named %s, because it was deleted and created again. "+
-			"Choose one of these backups with --at NAME:\n  %s", len(choices), q.Topic,
+			"Choose one of these backups with --at NAME:\n  %s", len(choices), req.Topic,
 			strings.Join(choices[:min(len(choices), maxChoices)], "\n  "))
 	}
 
@@ -269,11 +271,11 @@ func (j *job) checkChoice(q *adminapi.RestoreTopic, namesakes []deletedTopic) er
 		return wire.Errorf(wire.KafkaStorageError, "Failed to list the backups: %v.", err)
 	}
 	// The metadata is read after the listing, so that it includes the backups that have been taken since the job began.
-	now := j.o.Image()
+	latest := j.o.Image()
 	for _, o := range slices.Backward(published) {
 		b, ok := catalog.ParsePublishedName(j.backup.StorageID, o.Name)
-		_, registered := now.Backup(b.ID)
-		if ok && b.Complete && !registered && b.TimeMs > j.backup.TimeMs && (!limited || b.TimeMs <= limit) {
+		_, registered := latest.Backup(b.ID)
+		if ok && b.Complete && !registered && b.TimeMs > j.backup.TimeMs && (!limited || b.TimeMs <= limitMs) {
 			return wire.Errorf(wire.InvalidRequest, "The store has the later backup %s from another history of this cluster, as after a "+
 				"rollback or a quorum recovery. Only brolga restore cluster can use it. To use this cluster's own backup, choose it with "+
 				"--at NAME:\n  %s", catalog.ListedName(b), choices[0])

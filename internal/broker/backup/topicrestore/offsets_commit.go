@@ -78,29 +78,29 @@ func retriable(err error) bool {
 
 // commitGroup commits those of a group's offsets that it does not have yet. The coordinator rejects the commit if the group
 // has members.
-func (j *job) commitGroup(topicID wire.UUID, g *groupCommit) error {
-	t := j.o.Image().TopicByName(metadata.OffsetsTopic)
-	if t == nil {
+func (j *job) commitGroup(topicID wire.UUID, commit *groupCommit) error {
+	offsetsTopic := j.o.Image().TopicByName(metadata.OffsetsTopic)
+	if offsetsTopic == nil {
 		return wire.CoordinatorNotAvailable
 	}
-	coordinator := t.Partition(shard.PartitionOf(g.group, int32(t.PartitionCount()))).Leader
+	coordinator := offsetsTopic.Partition(shard.PartitionOf(commit.group, int32(offsetsTopic.PartitionCount()))).Leader
 	if coordinator == metadata.NoLeader {
 		return wire.CoordinatorNotAvailable
 	}
 
-	current, err := j.fetchOffsets(coordinator, topicID, g)
+	current, err := j.fetchOffsets(coordinator, topicID, commit)
 	if err != nil {
 		return err
 	}
 
 	// A partition that has an offset is left alone, so that a repeated restore does not rewind a group that has consumed since.
 	topic := wire.OffsetCommitRequestTopic{Name: j.result.Topic, TopicId: topicID}
-	g.kept = 0
-	for _, p := range g.partitions {
+	commit.kept = 0
+	for _, p := range commit.partitions {
 		if offset, ok := current[p.PartitionIndex]; !ok {
 			topic.Partitions = append(topic.Partitions, p)
 		} else if offset != p.CommittedOffset {
-			g.kept++
+			commit.kept++
 		}
 	}
 	if len(topic.Partitions) == 0 {
@@ -109,7 +109,7 @@ func (j *job) commitGroup(topicID wire.UUID, g *groupCommit) error {
 
 	req, resp := new(wire.OffsetCommitRequest), new(wire.OffsetCommitResponse)
 	req.SetDefaults() // no member ID and generation -1, as in a commit by an admin client
-	req.GroupId, req.Topics = g.group, []wire.OffsetCommitRequestTopic{topic}
+	req.GroupId, req.Topics = commit.group, []wire.OffsetCommitRequestTopic{topic}
 	if err := j.o.Send(coordinator, req, resp); err != nil {
 		return err
 	}
@@ -125,14 +125,14 @@ func (j *job) commitGroup(topicID wire.UUID, g *groupCommit) error {
 }
 
 // fetchOffsets returns the offsets that a group has committed for the new topic, by partition.
-func (j *job) fetchOffsets(coordinator int32, topicID wire.UUID, g *groupCommit) (map[int32]int64, error) {
+func (j *job) fetchOffsets(coordinator int32, topicID wire.UUID, commit *groupCommit) (map[int32]int64, error) {
 	topic := wire.OffsetFetchRequestTopics{Name: j.result.Topic, TopicId: topicID}
-	for _, p := range g.partitions {
+	for _, p := range commit.partitions {
 		topic.PartitionIndexes = append(topic.PartitionIndexes, p.PartitionIndex)
 	}
 	// With RequireStable, an offset that a transaction is committing causes a retriable error instead of counting as absent.
 	req := &wire.OffsetFetchRequest{RequireStable: true, Groups: []wire.OffsetFetchRequestGroup{
-		{GroupId: g.group, MemberEpoch: -1, Topics: []wire.OffsetFetchRequestTopics{topic}},
+		{GroupId: commit.group, MemberEpoch: -1, Topics: []wire.OffsetFetchRequestTopics{topic}},
 	}}
 	resp := new(wire.OffsetFetchResponse)
 	switch err := j.o.Send(coordinator, req, resp); {

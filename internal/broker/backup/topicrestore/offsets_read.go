@@ -84,27 +84,27 @@ func newOffsetReplay(topic *metadata.Topic, limit int) *offsetReplay {
 }
 
 // apply applies the next batch of a partition of the offsets topic.
-func (r *offsetReplay) apply(partition int32, h *batch.Header, raw []byte) error {
-	txn := offsetTxn{partition, h.ProducerID}
-	if h.IsControl() {
-		m, _, ok, err := batch.ParseMarker(raw)
+func (r *offsetReplay) apply(partition int32, header *batch.Header, raw []byte) error {
+	txn := offsetTxn{partition, header.ProducerID}
+	if header.IsControl() {
+		marker, _, ok, err := batch.ParseMarker(raw)
 		if ok {
-			r.end(txn, m.Commit)
+			r.end(txn, marker.Commit)
 		}
 		return err
 	}
 
-	return eachRecord(raw, func(position int64, k, v []byte) error {
-		key, value, ok, err := r.decode(k, v)
+	return eachRecord(raw, func(position int64, rawKey, rawValue []byte) error {
+		key, value, ok, err := r.decode(rawKey, rawValue)
 		switch {
 		case !ok:
 			return err
 		case value == nil:
 			r.dropPending(key, position)
 			r.committed.remove(key)
-		case h.IsTransactional():
+		case header.IsTransactional():
 			if r.pending[txn] == nil {
-				r.pending[txn] = &pendingOffsets{offsetSet{map[offsetKey]offsetValue{}, r.committed.bytes}, h.ProducerEpoch}
+				r.pending[txn] = &pendingOffsets{offsetSet{map[offsetKey]offsetValue{}, r.committed.bytes}, header.ProducerEpoch}
 			}
 			r.pending[txn].put(key, offsetValue{position, value.Offset, value.LeaderEpoch, value.Metadata})
 		default:
@@ -119,9 +119,9 @@ func (r *offsetReplay) apply(partition int32, h *batch.Header, raw []byte) error
 }
 
 // decode decodes a record. ok is false unless it concerns an offset of the topic. value is nil if the record deletes the offset.
-func (r *offsetReplay) decode(k, v []byte) (key offsetKey, value *wire.OffsetCommitValue, ok bool, _ error) {
+func (r *offsetReplay) decode(rawKey, rawValue []byte) (key offsetKey, value *wire.OffsetCommitValue, ok bool, _ error) {
 	const legacyOffsetCommit, offsetCommit = 0, 1 // the record types, which have the same formats
-	in := wire.NewReader(k)
+	in := wire.NewReader(rawKey)
 	if recordType := in.Int16(); recordType != legacyOffsetCommit && recordType != offsetCommit {
 		return key, nil, false, nil
 	}
@@ -133,11 +133,11 @@ func (r *offsetReplay) decode(k, v []byte) (key offsetKey, value *wire.OffsetCom
 	}
 
 	key = (offsetKey{decoded.Group, decoded.Partition})
-	if v == nil {
+	if rawValue == nil {
 		return key, nil, true, nil
 	}
 
-	record, _, err := wire.DecodeGroupRecordValue(offsetCommit, v)
+	record, _, err := wire.DecodeGroupRecordValue(offsetCommit, rawValue)
 	if err != nil {
 		return key, nil, false, err
 	}
@@ -164,13 +164,13 @@ func (r *offsetReplay) dropPending(key offsetKey, position int64) {
 
 // end commits or aborts the pending offsets of a transaction, if it has any.
 func (r *offsetReplay) end(txn offsetTxn, commit bool) {
-	p := r.pending[txn]
+	pending := r.pending[txn]
 	delete(r.pending, txn)
-	if p == nil {
+	if pending == nil {
 		return
 	}
-	for key, v := range p.values {
-		p.remove(key)
+	for key, v := range pending.values {
+		pending.remove(key)
 		if commit {
 			r.commit(key, v)
 		}

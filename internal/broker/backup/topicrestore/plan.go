@@ -13,9 +13,9 @@ import (
 )
 
 // Plan returns what Restore would do, and changes nothing. It does not check the topic's objects.
-func (r *Restorer) Plan(q adminapi.RestoreTopic) (plan adminapi.RestorePlan, _ error) {
-	q.As = cmp.Or(q.As, q.Topic)
-	if err := checkRequest(&q); err != nil {
+func (r *Restorer) Plan(req adminapi.RestoreTopic) (plan adminapi.RestorePlan, _ error) {
+	req.As = cmp.Or(req.As, req.Topic)
+	if err := checkRequest(&req); err != nil {
 		return plan, err
 	}
 
@@ -24,11 +24,11 @@ func (r *Restorer) Plan(q adminapi.RestoreTopic) (plan adminapi.RestorePlan, _ e
 	}
 	defer func() { <-r.listing }()
 
-	j, err := r.newJob(&q)
+	j, err := r.newJob(&req)
 	if err != nil {
 		return plan, err
 	}
-	plan, _, err = j.plan(&q)
+	plan, _, err = j.plan(&req)
 	return plan, err
 }
 
@@ -46,44 +46,44 @@ func (j *job) source() adminapi.BackupTopic {
 
 // plan returns the plan and the request for the controller. The controller has validated the request, unless the topic has already been
 // restored.
-func (j *job) plan(q *adminapi.RestoreTopic) (adminapi.RestorePlan, controller.TopicRestore, error) {
+func (j *job) plan(req *adminapi.RestoreTopic) (adminapi.RestorePlan, controller.TopicRestore, error) {
 	first := j.original.Partition(0)
-	req := controller.TopicRestore{
+	creation := controller.TopicRestore{
 		BackupID:          j.backup.ID,
-		Name:              q.As,
+		Name:              req.As,
 		Configs:           j.configs(),
 		LeaderEpoch:       j.lastEpoch() + epochGap,
 		ReplicationFactor: len(first.Replicas) - len(first.RemovingReplicas), // the target of a reassignment in progress
 		Logs:              controller.RemoteLogDocuments(j.logs),
 		ValidateOnly:      true,
 	}
-	plan := adminapi.RestorePlan{Source: j.source(), As: q.As, Retention: j.keepRetention(req.Configs)}
-	if restored := j.image.TopicByName(q.As); restored != nil { // by an earlier attempt
+	plan := adminapi.RestorePlan{Source: j.source(), As: req.As, Retention: j.keepRetention(creation.Configs)}
+	if restored := j.image.TopicByName(req.As); restored != nil { // by an earlier attempt
 		plan.ReplicationFactor = len(restored.Partition(0).Replicas)
-		return plan, req, nil
+		return plan, creation, nil
 	}
 
-	validated, err := j.callController(q, &req)
+	validated, err := j.callController(req, &creation)
 	if err != nil {
-		return plan, req, err
+		return plan, creation, err
 	}
-	if plan.ReplicationFactor = validated.ReplicationFactor; plan.ReplicationFactor < req.ReplicationFactor {
-		j.warnReplicas(plan.ReplicationFactor, req.ReplicationFactor)
+	if plan.ReplicationFactor = validated.ReplicationFactor; plan.ReplicationFactor < creation.ReplicationFactor {
+		j.warnReplicas(plan.ReplicationFactor, creation.ReplicationFactor)
 	}
 
-	if t := j.image.TopicByName(q.Topic); t != nil && t.ID != j.original.ID && !q.Deleted {
-		j.warn("The backup has an earlier topic named %s, not the current one with ID %v.", q.Topic, t.ID)
+	if t := j.image.TopicByName(req.Topic); t != nil && t.ID != j.original.ID && !req.Deleted {
+		j.warn("The backup has an earlier topic named %s, not the current one with ID %v.", req.Topic, t.ID)
 	}
-	if j.backup.Damaged && !q.AllowDamaged {
+	if j.backup.Damaged && !req.AllowDamaged {
 		j.warn("The backup is damaged. The restore fails if this topic is affected.")
 	}
 
-	if !config.IsTiered(req.Configs) && !j.checkDisks(&plan) && !q.SkipDiskCheck {
+	if !config.IsTiered(creation.Configs) && !j.checkDisks(&plan) && !req.SkipDiskCheck {
 		plan.Blocked = fmt.Sprintf("The replicas of %s do not fit on the brokers' disks (in total, %s). Free up space or add brokers. With "+
-			"--skip-disk-check, the records that do not fit are read from the store.", q.As, adminapi.DescribeDisk(plan.DiskBytes, plan.Space))
+			"--skip-disk-check, the records that do not fit are read from the store.", req.As, adminapi.DescribeDisk(plan.DiskBytes, plan.Space))
 	}
 	plan.Warnings = j.result.Warnings
-	return plan, req, nil
+	return plan, creation, nil
 }
 
 func (j *job) warnReplicas(actual, original int) {
@@ -143,8 +143,8 @@ func (j *job) checkDisks(plan *adminapi.RestorePlan) bool {
 	size := plan.Source.Bytes
 	plan.DiskBytes, plan.Space.Known = size*int64(plan.ReplicationFactor), true
 	largest := slices.MaxFunc(j.logs, func(a, b metadata.RemoteLog) int { return cmp.Compare(a.Bytes, b.Bytes) }).Bytes
-	n := int64(max(len(brokers), 1))
-	share := max(largest, (plan.DiskBytes+n-1)/n)
+	brokerCount := int64(max(len(brokers), 1))
+	share := max(largest, (plan.DiskBytes+brokerCount-1)/brokerCount)
 
 	usable, fitLargest := int64(0), 0
 	for i, space := range spaces {

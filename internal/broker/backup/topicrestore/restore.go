@@ -50,9 +50,9 @@ type job struct {
 // After an error, either nothing has changed or the topic has been restored completely. Repeating a request is safe: it
 // succeeds if the topic was restored from the same backup, and then commits only the offsets that are still missing. While another
 // restore is running, the error is THROTTLING_QUOTA_EXCEEDED.
-func (r *Restorer) Restore(q adminapi.RestoreTopic, mayCommit func(group string) bool) (result adminapi.RestoredTopic, _ error) {
-	q.As = cmp.Or(q.As, q.Topic)
-	if err := checkRequest(&q); err != nil {
+func (r *Restorer) Restore(req adminapi.RestoreTopic, mayCommit func(group string) bool) (result adminapi.RestoredTopic, _ error) {
+	req.As = cmp.Or(req.As, req.Topic)
+	if err := checkRequest(&req); err != nil {
 		return result, err
 	}
 
@@ -61,47 +61,47 @@ func (r *Restorer) Restore(q adminapi.RestoreTopic, mayCommit func(group string)
 	}
 	defer r.restoring.Store(false)
 
-	result, err := r.restore(q, mayCommit)
+	result, err := r.restore(req, mayCommit)
 	if r.ctx.Err() != nil {
 		return result, wire.Errorf(wire.NotCoordinator, "The storage coordinator is shutting down. It is safe to repeat the restore.")
 	}
 	return result, err
 }
 
-func (r *Restorer) restore(q adminapi.RestoreTopic, mayCommit func(group string) bool) (result adminapi.RestoredTopic, _ error) {
-	j, err := r.newJob(&q)
+func (r *Restorer) restore(req adminapi.RestoreTopic, mayCommit func(group string) bool) (result adminapi.RestoredTopic, _ error) {
+	job, err := r.newJob(&req)
 	if err != nil {
 		return result, err
 	}
 
 	// The offsets are read first, so that a failure to read them changes nothing.
 	var offsets []groupOffsets
-	if q.WithOffsets {
-		if offsets, err = j.readOffsets(); err != nil {
+	if req.WithOffsets {
+		if offsets, err = job.readOffsets(); err != nil {
 			return result, fmt.Errorf("%w To restore the topic without offsets, omit --with-offsets.", err)
 		}
 	}
 
 	var id wire.UUID
-	if existing := j.image.TopicByName(q.As); existing != nil {
+	if existing := job.image.TopicByName(req.As); existing != nil {
 		id = existing.ID
-		j.warn("Topic %s had already been restored from this backup. Its records were not changed.", q.As)
-	} else if id, err = j.create(&q); err != nil {
+		job.warn("Topic %s had already been restored from this backup. Its records were not changed.", req.As)
+	} else if id, err = job.create(&req); err != nil {
 		return result, err
 	}
 
-	if q.WithOffsets {
-		j.commitOffsets(id, offsets, mayCommit)
+	if req.WithOffsets {
+		job.commitOffsets(id, offsets, mayCommit)
 	}
 
-	if n := len(j.result.Warnings); n > maxWarnings {
-		j.result.Warnings = append(j.result.Warnings[:maxWarnings], fmt.Sprintf("%d more warnings were omitted.", n-maxWarnings))
+	if n := len(job.result.Warnings); n > maxWarnings {
+		job.result.Warnings = append(job.result.Warnings[:maxWarnings], fmt.Sprintf("%d more warnings were omitted.", n-maxWarnings))
 	}
-	return j.result, nil
+	return job.result, nil
 }
 
-func checkRequest(q *adminapi.RestoreTopic) error {
-	for _, name := range []string{q.Topic, q.As} {
+func checkRequest(req *adminapi.RestoreTopic) error {
+	for _, name := range []string{req.Topic, req.As} {
 		if reason := metadata.InvalidTopicNameReason(name); reason != "" {
 			return wire.Errorf(wire.InvalidTopicException, "%s", reason)
 		}
@@ -113,27 +113,27 @@ func checkRequest(q *adminapi.RestoreTopic) error {
 }
 
 // newJob selects and loads the backup. If a topic has the new name, it is the result of an earlier attempt.
-func (r *Restorer) newJob(q *adminapi.RestoreTopic) (*job, error) {
+func (r *Restorer) newJob(req *adminapi.RestoreTopic) (*job, error) {
 	image, err := r.image()
 	if err != nil {
 		return nil, err
 	}
 
-	b, namesakes, err := r.backupFor(image, q)
+	backup, namesakes, err := r.backupFor(image, req)
 	if err == nil {
-		err = checkUnused(image, b, q)
+		err = checkUnused(image, backup, req)
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	j := &job{Restorer: r, image: image, result: adminapi.RestoredTopic{Topic: q.As, Backup: describe(b)}}
-	if j.backup, err = r.load(image, b); err != nil {
+	j := &job{Restorer: r, image: image, result: adminapi.RestoredTopic{Topic: req.As, Backup: describe(backup)}}
+	if j.backup, err = r.load(image, backup); err != nil {
 		return nil, err
 	}
-	if j.original = j.backup.Image.TopicByName(q.Topic); j.original == nil {
+	if j.original = j.backup.Image.TopicByName(req.Topic); j.original == nil {
 		return nil, wire.Errorf(wire.UnknownTopicOrPartition, "Backup %s has no topic %s. If the topic was deleted before then, use --deleted.",
-			j.result.Backup.Name, q.Topic)
+			j.result.Backup.Name, req.Topic)
 	}
 
 	if j.logs, err = j.logsOf(j.original); err != nil {
@@ -142,57 +142,57 @@ func (r *Restorer) newJob(q *adminapi.RestoreTopic) (*job, error) {
 	for _, l := range j.logs {
 		j.result.Partitions, j.result.Bytes = j.result.Partitions+1, j.result.Bytes+l.Bytes
 	}
-	return j, j.checkChoice(q, namesakes)
+	return j, j.checkChoice(req, namesakes)
 }
 
-// origin returns the start of the ID of a topic that q restores from a backup.
-func origin(backup wire.UUID, q *adminapi.RestoreTopic) []byte {
-	sum := sha256.Sum256(fmt.Appendf(backup[:], "%s/%s", q.Topic, q.As))
+// origin returns the start of the ID of a topic that req restores from a backup.
+func origin(backup wire.UUID, req *adminapi.RestoreTopic) []byte {
+	sum := sha256.Sum256(fmt.Appendf(backup[:], "%s/%s", req.Topic, req.As))
 	sum[0] &= 0x7f // as in Kafka, the text of an ID must not start with a dash
 	return sum[:originBytes]
 }
 
-// checkUnused returns an error if the new name belongs to a topic, unless q has restored that topic from b.
-func checkUnused(image *metadata.Image, b metadata.Backup, q *adminapi.RestoreTopic) error {
-	t := image.TopicByName(q.As)
-	if t == nil {
+// checkUnused returns an error if the new name belongs to a topic, unless req has restored that topic from b.
+func checkUnused(image *metadata.Image, b metadata.Backup, req *adminapi.RestoreTopic) error {
+	existing := image.TopicByName(req.As)
+	if existing == nil {
 		return nil
 	}
 
 	// Once brolga restore finish has resumed the topic's retention, its restore can no longer be repeated.
 	backups := image.Backups()
-	switch i := slices.IndexFunc(backups, func(b metadata.Backup) bool { return bytes.HasPrefix(t.ID[:], origin(b.ID, q)) }); {
-	case i < 0 || !image.RetentionSuspended(t.ID):
-		return errExists(q)
+	switch i := slices.IndexFunc(backups, func(b metadata.Backup) bool { return bytes.HasPrefix(existing.ID[:], origin(b.ID, req)) }); {
+	case i < 0 || !image.RetentionSuspended(existing.ID):
+		return errExists(req)
 	case backups[i].ID != b.ID:
 		return wire.Errorf(wire.TopicAlreadyExists,
 			"Topic %s has already been restored from backup %[2]s. To resume that restore, use --at %[2]s. "+
-				"To restore backup %s, choose another name with --as.", q.As, catalog.ListedName(backups[i]), catalog.ListedName(b))
+				"To restore backup %s, choose another name with --as.", req.As, catalog.ListedName(backups[i]), catalog.ListedName(b))
 	}
 	return nil
 }
 
-func errExists(q *adminapi.RestoreTopic) error {
+func errExists(req *adminapi.RestoreTopic) error {
 	hint := ""
-	if q.Deleted && q.As == q.Topic {
+	if req.Deleted && req.As == req.Topic {
 		hint = " If clients have created it automatically, you can also stop them and delete it."
 	}
 	return wire.Errorf(wire.TopicAlreadyExists,
 		"Topic %s already exists, and a restore never overwrites a topic. Choose another name with --as.%s",
-		q.As, hint)
+		req.As, hint)
 }
 
 // logsOf returns the remote logs of a topic in the backup, by partition, or an error if one of them lacks records.
-func (j *job) logsOf(t *metadata.Topic) ([]metadata.RemoteLog, error) {
-	logs := make([]metadata.RemoteLog, t.PartitionCount())
+func (j *job) logsOf(topic *metadata.Topic) ([]metadata.RemoteLog, error) {
+	logs := make([]metadata.RemoteLog, topic.PartitionCount())
 	for i := range logs {
-		switch p := j.backup.Partition(metadata.RemoteLogKey{TopicID: t.ID, Partition: int32(i)}); {
+		switch p := j.backup.Partition(metadata.RemoteLogKey{TopicID: topic.ID, Partition: int32(i)}); {
 		case p == nil || p.Incomplete:
 			return nil, wire.Errorf(wire.InvalidRequest, "Backup %s is incomplete: it lacks records of %s-%d. Choose another backup with --at.",
-				j.result.Backup.Name, t.Name, i)
+				j.result.Backup.Name, topic.Name, i)
 		case p.Excluded:
 			return nil, wire.Errorf(wire.InvalidRequest, "Backup %s has no records of %s, because backup.exclude.topics excluded the topic.",
-				j.result.Backup.Name, t.Name)
+				j.result.Backup.Name, topic.Name)
 		default:
 			logs[i] = p.Log
 		}
@@ -227,20 +227,20 @@ func (j *job) warn(format string, args ...any) {
 }
 
 // create creates the new topic and returns its ID.
-func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
+func (j *job) create(req *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	if id, err = j.o.Storage.NewID(); err != nil {
 		return id, err
 	}
-	copy(id[:], origin(j.backup.ID, q))
+	copy(id[:], origin(j.backup.ID, req))
 
-	plan, req, err := j.plan(q)
+	plan, creation, err := j.plan(req)
 	if err != nil {
 		return id, err
 	}
 	if plan.Blocked != "" {
 		return id, wire.Errorf(wire.PolicyViolation, "%s", plan.Blocked)
 	}
-	req.TopicID = id
+	creation.TopicID = id
 	lastEpoch := j.lastEpoch()
 
 	if err := j.verify(); err != nil {
@@ -248,10 +248,10 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 		switch {
 		case !damaged:
 			return id, err
-		case !q.AllowDamaged:
+		case !req.AllowDamaged:
 			return id, fmt.Errorf("%w To restore the intact records, add --allow-damaged.", err)
 		}
-		j.warn("%s Consumers stop at the damage until you run brolga storage repair --topic %s.", damage.text, q.As)
+		j.warn("%s Consumers stop at the damage until you run brolga storage repair --topic %s.", damage.text, req.As)
 	}
 
 	if err := j.decideTransactions(); err != nil {
@@ -278,26 +278,26 @@ func (j *job) create(q *adminapi.RestoreTopic) (id wire.UUID, err error) {
 		return id, err
 	}
 
-	req.Logs, req.ValidateOnly = controller.RemoteLogDocuments(adopted), false
-	created, err := j.callController(q, &req)
+	creation.Logs, creation.ValidateOnly = controller.RemoteLogDocuments(adopted), false
+	created, err := j.callController(req, &creation)
 	if err != nil {
 		return id, err
 	}
 	// plan has already warned about the brokers that were missing at that time.
 	if created.ReplicationFactor < plan.ReplicationFactor {
-		j.warnReplicas(created.ReplicationFactor, req.ReplicationFactor)
+		j.warnReplicas(created.ReplicationFactor, creation.ReplicationFactor)
 	}
-	j.o.Log.Info("Restored topic", "topic", q.As, "topicId", id.String(), "original", q.Topic, "backup", j.result.Backup.Name)
+	j.o.Log.Info("Restored topic", "topic", req.As, "topicId", id.String(), "original", req.Topic, "backup", j.result.Backup.Name)
 	return id, nil
 }
 
 // callController has the controller validate or create the topic, and rewords its errors for the operator.
-func (j *job) callController(q *adminapi.RestoreTopic, req *controller.TopicRestore) (created controller.TopicRestored, _ error) {
-	err := j.o.Controller.Call(controller.CreateRestoredTopic, req, &created)
+func (j *job) callController(req *adminapi.RestoreTopic, creation *controller.TopicRestore) (created controller.TopicRestored, _ error) {
+	err := j.o.Controller.Call(controller.CreateRestoredTopic, creation, &created)
 	_, responded := errors.AsType[*wire.Error](err)
 	switch {
 	case errors.Is(err, wire.TopicAlreadyExists):
-		return created, errExists(q)
+		return created, errExists(req)
 	case err != nil && (!responded || errors.Is(err, wire.NotController) || errors.Is(err, wire.RequestTimedOut)):
 		return created, wire.Errorf(wire.RequestTimedOut, "The controller did not confirm the restore (%v). It is safe to repeat it.", err)
 	}

@@ -60,26 +60,26 @@ func (j *job) loadPrepared() error {
 // applyTransaction applies a record of the transaction log to the prepared commits, which are keyed by transactional ID.
 func applyTransaction(byID map[string]preparedCommit, key, value []byte) error {
 	decoded, err := wire.DecodeTransactionRecordKey(key)
-	k, ok := decoded.(*wire.TransactionLogKey)
+	logKey, ok := decoded.(*wire.TransactionLogKey)
 	if err != nil || !ok {
 		return ignoreUnknownType(err)
 	}
 
 	// The latest record of a transactional ID replaces the earlier ones, whatever its state.
-	delete(byID, k.TransactionalId)
+	delete(byID, logKey.TransactionalId)
 	if value == nil {
 		return nil
 	}
 
-	if decoded, _, err = wire.DecodeTransactionRecordValue(k.RecordType(), value); err != nil {
+	if decoded, _, err = wire.DecodeTransactionRecordValue(logKey.RecordType(), value); err != nil {
 		return err
 	}
-	if v := decoded.(*wire.TransactionLogValue); v.TransactionStatus == prepareCommit {
-		t := preparedCommit{v.ProducerId, v.ProducerEpoch, v.TransactionPartitions}
-		if v.ClientTransactionVersion >= 2 {
-			t.epoch-- // ending the transaction has bumped the epoch (KIP-890)
+	if state := decoded.(*wire.TransactionLogValue); state.TransactionStatus == prepareCommit {
+		prepared := preparedCommit{state.ProducerId, state.ProducerEpoch, state.TransactionPartitions}
+		if state.ClientTransactionVersion >= 2 {
+			prepared.epoch-- // ending the transaction has bumped the epoch (KIP-890)
 		}
-		byID[k.TransactionalId] = t
+		byID[logKey.TransactionalId] = prepared
 	}
 	return nil
 }
@@ -94,18 +94,18 @@ func ignoreUnknownType(err error) error {
 
 // scanInternal calls fn for every batch of an internal topic in the backup, one partition after another.
 func (j *job) scanInternal(name string, fn func(partition int32, h *batch.Header, raw []byte) error) error {
-	t := j.backup.Image.TopicByName(name)
-	if t == nil {
+	topic := j.backup.Image.TopicByName(name)
+	if topic == nil {
 		return nil
 	}
 
-	logs, err := j.logsOf(t)
+	logs, err := j.logsOf(topic)
 	if err != nil {
 		return err
 	}
 	for i, l := range logs {
-		if err := j.log(t, i, l).Scan(j.ctx, func(h batch.Header, raw []byte) error { return fn(int32(i), &h, raw) }); err != nil {
-			return j.storeError(t, i, err)
+		if err := j.log(topic, i, l).Scan(j.ctx, func(h batch.Header, raw []byte) error { return fn(int32(i), &h, raw) }); err != nil {
+			return j.storeError(topic, i, err)
 		}
 	}
 	return nil
