@@ -35,18 +35,23 @@ type attempt struct {
 
 // participant is a broker in an attempt. During a step, only that broker's goroutine uses it.
 type participant struct {
-	id       int32
-	err      error                           // excludes the broker from further steps
-	idle     bool                            // it led no partition at the start, so its failure matters only if plan misses a mark
-	request  []entry                         // the entries to send in the next step
-	response *message                        // the response to the last step, or nil if the broker has failed
-	marks    map[metadata.RemoteLogKey]entry // what the broker has recorded at the checkpoint; nil unless it has responded to opResume
-	counted  wire.BackupProgress             // what the job's status includes
+	id int32
+	// err excludes the broker from further steps.
+	err error
+	// idle is set if the broker led no partition at the start, so its failure matters only if planUploads misses a mark.
+	idle bool
+
+	request  []entry  // the entries to send in the next step
+	response *message // the response to the last step, or nil if the broker has failed
+	// marks has the offsets and leader epochs that the broker has recorded at the checkpoint. It is nil unless the broker has
+	// responded to opResume.
+	marks   map[metadata.RemoteLogKey]entry
+	counted wire.BackupProgress // what the job's status includes
 }
 
 // storeProbe stores the object by which brokers recognize that they share the coordinator's store.
 func (a *attempt) storeProbe() error {
-	base := &a.job.from
+	base := &a.job.baseline
 	id, err := a.m.storage.NewID()
 	if err != nil {
 		return err
@@ -60,7 +65,7 @@ func (a *attempt) storeProbe() error {
 
 	if base.unsaved {
 		// Uploads of earlier attempts are reused only if the store has not been replaced since.
-		if err := a.m.findProbe(a.ctx, a.job.probe); err != nil {
+		if err := a.m.checkProbe(a.ctx, a.job.probe); err != nil {
 			if errors.Is(err, errNoProbe) {
 				*base = baseline{}
 			}
@@ -88,7 +93,9 @@ func (a *attempt) setPhase(phase string) { a.m.update(func() { a.job.status.Phas
 
 // call runs an operation on a broker.
 func (a *attempt) call(broker int32, operation string, entries []entry) (*message, error) {
-	req := &wire.BackupRequest{Operation: operation, Arguments: (&message{attempt: a.id, entries: entries}).encode()}
+	args := &message{attempt: a.id, entries: entries}
+	req := &wire.BackupRequest{Operation: operation, Arguments: args.encode()}
+
 	var resp *wire.DocumentResponse
 	var err error
 	if broker == a.m.o.BrokerID {
@@ -118,7 +125,8 @@ func (a *attempt) step(operation string) error {
 		}
 
 		response, err := a.call(broker.id, operation, broker.request)
-		for err == nil && (operation == opBegin || operation == opUpload) && !a.count(broker, response.progress) {
+		uploads := operation == opBegin || operation == opUpload
+		for err == nil && uploads && !a.addProgress(broker, response.progress) {
 			if err = a.ctx.Err(); err == nil {
 				response, err = a.call(broker.id, opPoll, nil)
 			}
@@ -141,8 +149,8 @@ func (a *attempt) step(operation string) error {
 	return nil
 }
 
-// count adds a broker's progress to the job's status, and reports whether its uploads are done.
-func (a *attempt) count(broker *participant, progress wire.BackupProgress) bool {
+// addProgress adds a broker's progress to the job's status, and reports whether its uploads are done.
+func (a *attempt) addProgress(broker *participant, progress wire.BackupProgress) bool {
 	a.m.mu.Lock()
 	defer a.m.mu.Unlock()
 	a.job.status.UploadedBytes += progress.Bytes - broker.counted.Bytes
@@ -171,7 +179,7 @@ func (a *attempt) eachPartition(fn func(t *metadata.Topic, key metadata.RemoteLo
 
 // previous returns the manifest that a partition's leader should extend.
 func (a *attempt) previous(key metadata.RemoteLogKey) entry {
-	if e, ok := a.job.from.entries[key]; ok {
+	if e, ok := a.job.baseline.entries[key]; ok {
 		return e
 	}
 	return entry{Key: key, Log: emptyLog(0)}
@@ -186,9 +194,11 @@ func (a *attempt) run() error {
 		return (failure != nil && !a.last) || a.ctx.Err() != nil
 	}
 
-	if err := a.uploadBacklog(); errors.Is(err, errMoreBacklog) {
+	err := a.uploadBacklog()
+	if errors.Is(err, errMoreBacklog) {
 		return err
-	} else if stop(err) {
+	}
+	if stop(err) {
 		return failure
 	}
 
@@ -209,7 +219,7 @@ func (a *attempt) run() error {
 	a.image = image
 
 	a.warnOfStalledPartitions()
-	if stop(a.plan()) {
+	if stop(a.planUploads()) {
 		return failure
 	}
 
@@ -241,11 +251,12 @@ func (a *attempt) warnOfStalledPartitions() {
 	a.m.update(func() { a.job.status.Warning = warning })
 }
 
-// uploadBacklog begins the attempt on all leaders.
+// uploadBacklog chooses the participants, and has the leaders upload their full segments. It returns errMoreBacklog if one of them has
+// run out of time.
 func (a *attempt) uploadBacklog() error {
 	a.m.update(func() {
-		s := &a.job.status
-		s.Phase, s.Partitions, s.PartitionsDone = "uploading the backlog", a.image.PartitionCount(), 0
+		a.job.status.Phase = "uploading the backlog"
+		a.job.status.Partitions, a.job.status.PartitionsDone = a.image.PartitionCount(), 0
 	})
 
 	backlog := map[int32][]entry{}
@@ -268,7 +279,7 @@ func (a *attempt) uploadBacklog() error {
 	err := a.step(opBegin)
 	for _, b := range a.brokers {
 		if b.response != nil {
-			a.keep(b.response.entries)
+			a.addToBaseline(b.response.entries)
 			// errMoreBacklog does not count as a failed attempt, so it requires progress. Otherwise the job might never end.
 			if b.response.progress.More && len(b.response.entries) > 0 {
 				err = errMoreBacklog
@@ -278,11 +289,13 @@ func (a *attempt) uploadBacklog() error {
 	return err
 }
 
-// keep adds uploads to the job's baseline, so that later steps and attempts extend them.
-func (a *attempt) keep(entries []entry) {
-	base := &a.job.from
+// addToBaseline adds uploads to the job's baseline, so that later steps and attempts extend them.
+func (a *attempt) addToBaseline(entries []entry) {
+	base := &a.job.baseline
 	for _, e := range entries {
-		base.unsaved = base.unsaved || (!e.Log.Empty() && e.Log.Manifest != base.entries[e.Key].Log.Manifest)
+		if !e.Log.Empty() && e.Log.Manifest != base.entries[e.Key].Log.Manifest {
+			base.unsaved = true
+		}
 		base.entries[e.Key] = e
 	}
 }
@@ -291,8 +304,9 @@ func (a *attempt) keep(entries []entry) {
 func (a *attempt) checkpoint() (consistent bool, err error) {
 	a.timeMs = a.m.nowMs()
 	_ = a.step(opPause) // the next step returns the same error, and must run for the brokers that have paused
-	err, consistent = a.step(opResume), true
+	err = a.step(opResume)
 
+	consistent = true
 	var longest int64
 	for _, broker := range a.brokers {
 		if broker.response == nil {
@@ -315,23 +329,26 @@ func (a *attempt) checkpoint() (consistent bool, err error) {
 	return consistent, err
 }
 
-// plan compares the brokers' marks with the descriptor's image, and determines what each broker has to upload. It returns an error
-// if a partition lacks a valid mark.
-func (a *attempt) plan() (first error) {
+// planUploads compares the brokers' marks with the descriptor's image, and determines what each broker has to upload. It returns an
+// error if a partition lacks a valid mark.
+func (a *attempt) planUploads() (first error) {
 	a.exact = make(map[metadata.RemoteLogKey]entry, a.image.PartitionCount())
 	a.eachPartition(func(topic *metadata.Topic, key metadata.RemoteLogKey, partition *metadata.Partition, excluded bool) {
-		var mark entry
-		marked, leader := false, a.broker(partition.Leader)
+		var marks map[metadata.RemoteLogKey]entry
+		leader := a.broker(partition.Leader)
 		if leader != nil {
-			mark, marked = leader.marks[key]
+			marks = leader.marks
 		}
+		mark, marked := marks[key]
+		// The offsets of a deposed leader do not count, because its successor may have committed more.
+		validMark := marked && mark.Epoch == partition.LeaderEpoch
 
 		switch {
-		case marked && mark.Epoch == partition.LeaderEpoch && excluded:
+		case validMark && excluded:
 			a.exact[key] = entry{Key: key, Log: emptyLog(mark.Log.EndOffset)} // only its end offset is saved
-		case marked && mark.Epoch == partition.LeaderEpoch:
+		case validMark:
 			leader.request = append(leader.request, a.previous(key))
-		case !marked && leader != nil && leader.marks != nil && a.isNew(key, partition):
+		case !marked && marks != nil && a.isNew(key, partition):
 			a.exact[key] = entry{Key: key, Log: emptyLog(0), RewrittenMs: a.timeMs} // it had no records yet
 		case partition.Leader == metadata.NoLeader && excluded:
 			a.exact[key] = entry{Key: key, Log: emptyLog(a.previous(key).Log.EndOffset)} // its last known end offset will do
@@ -354,7 +371,11 @@ func (a *attempt) isNew(key metadata.RemoteLogKey, p *metadata.Partition) bool {
 	t := a.began.TopicByID(key.TopicID)
 	remote, _ := a.image.RemoteLog(key.TopicID, key.Partition)
 	mirrored, _ := a.image.MirrorPartition(key.TopicID, key.Partition) // other partitions start at epoch 0
-	return (t == nil || t.Partition(key.Partition) == nil) && p.LeaderEpoch == mirrored.BaseEpoch && remote.EndOffset == 0
+
+	created := t == nil || t.Partition(key.Partition) == nil
+	hasFirstLeader := p.LeaderEpoch == mirrored.BaseEpoch
+	startedEmpty := remote.EndOffset == 0 // unlike a restored partition
+	return created && hasFirstLeader && startedEmpty
 }
 
 // upload has the brokers upload their partitions. It returns nil if all have reached the checkpoint.
@@ -369,7 +390,7 @@ func (a *attempt) upload() error {
 		if broker.response == nil {
 			continue
 		}
-		a.keep(broker.response.entries)
+		a.addToBaseline(broker.response.entries)
 		for _, e := range broker.response.entries {
 			if mark, ok := broker.marks[e.Key]; ok && e.Complete && e.Log.EndOffset == mark.Log.EndOffset {
 				a.exact[e.Key] = e
@@ -382,13 +403,13 @@ func (a *attempt) upload() error {
 	}
 
 	for i, broker := range a.brokers {
-		switch {
-		case !slices.ContainsFunc(requested[i], func(e entry) bool { return a.lacks(e.Key) }): // the broker has uploaded all that is still needed
-		case broker.err != nil:
-			return broker.err
-		default:
-			return fmt.Errorf("broker %d: %s", broker.id, cmp.Or(broker.response.problem, "some partitions were not uploaded"))
+		if !slices.ContainsFunc(requested[i], func(e entry) bool { return a.lacks(e.Key) }) {
+			continue // the broker has uploaded all that is still needed
 		}
+		if broker.err != nil {
+			return broker.err
+		}
+		return fmt.Errorf("broker %d: %s", broker.id, cmp.Or(broker.response.problem, "some partitions were not uploaded"))
 	}
 	return nil
 }
@@ -435,8 +456,8 @@ func (a *attempt) dropDeletedTopics() error {
 	return nil
 }
 
-// overtaken reports whether a partition has been created or has changed its leader since the attempt began.
-func (a *attempt) overtaken() bool {
+// clusterChanged reports whether a partition has been created or has changed its leader since the attempt began.
+func (a *attempt) clusterChanged() bool {
 	latest, _ := a.m.current()
 	for t := range latest.Topics() {
 		before := a.began.TopicByID(t.ID)
@@ -454,16 +475,18 @@ const maxClockSkew = time.Minute
 
 // describe returns the descriptor. A partition that has not reached the checkpoint keeps its latest manifest.
 func (a *attempt) describe(complete bool) (*catalog.Descriptor, error) {
-	base := &a.job.from
+	base := &a.job.baseline
 	desc := &catalog.Descriptor{StorageID: base.storageID, ClusterID: a.m.o.ClusterID, Image: a.image, Defaults: a.config.Defaults}
-	desc.Generation, desc.TimeMs, desc.Complete = base.generation, a.timeMs, complete
+	desc.Generation = base.generation
+	desc.TimeMs = a.timeMs
+	desc.Complete = complete
 
 	// Backups of one generation are ordered by time, and the next one extends the last. This one must therefore sort after its base.
 	if aheadMs := base.backup.TimeMs - desc.TimeMs; aheadMs >= 0 && aheadMs < maxClockSkew.Milliseconds() {
 		desc.TimeMs += aheadMs + 1
 	}
 	if complete {
-		desc.Name = a.job.name // otherwise the command can be run again
+		desc.Name = a.job.name // an incomplete backup leaves the name free, so that the command can be run again
 	}
 
 	a.eachPartition(func(_ *metadata.Topic, key metadata.RemoteLogKey, _ *metadata.Partition, excluded bool) {

@@ -78,7 +78,8 @@ func (m *Manager) scheduleCheckLocked(ctx context.Context) time.Duration {
 func (m *Manager) checkPeriodically(ctx context.Context, image *metadata.Image) {
 	store := &pacedStore{Store: m.storage.Store(), sched: m.o.Sched}
 	// A pacedStore allows only one worker.
-	checker, checksBefore := m.newChecker(ctx, store, 1), m.checkCount.Load()
+	checker := m.newChecker(ctx, store, 1)
+	checksBefore := m.checkCount.Load()
 	checker.outdated = func() bool { return m.checkCount.Load() != checksBefore }
 	if _, err := checker.run(image, image.Backups()); err != nil && ctx.Err() == nil {
 		m.o.Log.Warn("The periodic check of the backups failed and will be repeated", "err", err)
@@ -150,7 +151,11 @@ type checker struct {
 // newChecker returns a checker. See catalog.Options for workers.
 func (m *Manager) newChecker(ctx context.Context, store objstore.Store, workers int) *checker {
 	return &checker{
-		m: m, ctx: objstore.WithRetries(ctx), store: store, intact: new(catalog.Descriptor), outdated: func() bool { return false },
+		m:        m,
+		ctx:      objstore.WithRetries(ctx),
+		store:    store,
+		intact:   new(catalog.Descriptor),
+		outdated: func() bool { return false },
 		verifier: catalog.NewVerifier(store, catalog.Options{Quick: true, Workers: workers, Sched: m.o.Sched}),
 	}
 }
@@ -181,13 +186,11 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 			err = c.verify(copies.Descriptor)
 		}
 
-		switch {
-		case err == nil:
-		case !errors.Is(err, catalog.ErrDamaged):
-			// A failure to read the store says nothing about the backup, so its flag stays as it is.
-			return nil, fmt.Errorf("backup %s: %w", catalog.ListedName(backup), err)
-		default:
+		if errors.Is(err, catalog.ErrDamaged) {
 			result.Problem = err.Error()
+		} else if err != nil {
+			// A failure to access the store says nothing about the backup, so its flag stays as it is.
+			return nil, fmt.Errorf("backup %s: %w", catalog.ListedName(backup), err)
 		}
 
 		// The markers come first, or another check could clear the flag again.
@@ -197,7 +200,7 @@ func (c *checker) run(image *metadata.Image, backups []metadata.Backup) (results
 		if c.outdated() && backup.Damaged != (result.Problem != "") {
 			return nil, nil // the next pass is already due
 		}
-		if err := c.flag(backup, result.Problem); err != nil {
+		if err := c.updateDamageFlag(backup, result.Problem); err != nil {
 			return nil, err
 		}
 		results = append(results, result)
@@ -241,15 +244,19 @@ func (c *checker) repair(copies catalog.Copies) (repaired bool, _ error) {
 	return true, copies.Repair(c.ctx, c.store)
 }
 
-// flag sets or clears the damage flag, if the check contradicts the registration with which it began.
-func (c *checker) flag(backup metadata.Backup, problem string) (err error) {
+// updateDamageFlag sets or clears the damage flag, if the check contradicts the registration with which it began.
+func (c *checker) updateDamageFlag(backup metadata.Backup, problem string) (err error) {
 	image, _ := c.m.current()
-	switch _, registered := image.Backup(backup.ID); {
-	case !registered, backup.Damaged == (problem != ""):
-	case backup.Damaged:
+	_, registered := image.Backup(backup.ID)
+	damaged := problem != ""
+	if !registered || damaged == backup.Damaged {
+		return nil
+	}
+
+	if backup.Damaged {
 		c.m.o.Log.Info("A backup is no longer damaged", "backup", catalog.ListedName(backup))
 		_, err = c.m.commit(c.ctx, controller.MarkBackupIntact, controller.BackupID{ID: backup.ID})
-	default:
+	} else {
 		c.m.o.Log.Error("A backup is damaged", "backup", catalog.ListedName(backup), "err", problem)
 		_, err = c.m.commit(c.ctx, controller.MarkBackupDamaged, controller.BackupID{ID: backup.ID})
 	}
@@ -275,7 +282,7 @@ func (a *attempt) verify(desc *catalog.Descriptor) error {
 	a.job.damage = map[string]bool{}
 	for _, problem := range damage.Problems {
 		key := metadata.RemoteLogKey{TopicID: desc.Image.TopicByName(problem.Topic).ID, Partition: problem.Partition}
-		a.job.from.entries[key] = entry{Key: key, Log: emptyLog(0)}
+		a.job.baseline.entries[key] = entry{Key: key, Log: emptyLog(0)}
 		a.job.damage[problem.String()] = true
 		delete(a.exact, key)
 		// If a problem outlasts the new upload, the manifest has inherited it from the partition's own remote log.

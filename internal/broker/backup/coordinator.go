@@ -38,9 +38,9 @@ type coordinator struct {
 	ranAt  time.Time
 	failed bool
 	// maintainAt is the time of the next check for expired backups. published is set while all backups are known to be published.
-	maintainAt time.Time
-	published  bool
-	editing    bool // lockCatalog is held
+	maintainAt    time.Time
+	published     bool
+	catalogLocked bool // lockCatalog is held
 
 	// checkAt is the time of the next periodic check of the backups' objects, and checking is set while one runs.
 	checkAt  time.Time
@@ -54,8 +54,8 @@ type coordinator struct {
 	collectedIn   int32
 }
 
-// unavailable returns why the cluster cannot take backups, or "".
-func unavailable(image *metadata.Image) string {
+// unavailableReason returns why the cluster cannot take backups, or "".
+func unavailableReason(image *metadata.Image) string {
 	switch r := image.Restore(); {
 	case !image.HasOwnFormats():
 		return metadata.OwnFormatsRequired("backups")
@@ -70,7 +70,8 @@ func unavailable(image *metadata.Image) string {
 // updateRoleLocked assumes or gives up the role of the coordinator. If review is set, it also checks what work is due.
 func (m *Manager) updateRoleLocked(review bool) {
 	id, _ := m.image.StorageCoordinator()
-	switch coordinates := id == m.o.BrokerID && unavailable(m.image) == ""; {
+	coordinates := id == m.o.BrokerID && unavailableReason(m.image) == ""
+	switch {
 	case coordinates && m.role == nil:
 		m.role, m.resign = context.WithCancel(m.ctx)
 		m.sinceMs = m.nowMs()
@@ -88,7 +89,8 @@ func (m *Manager) updateRoleLocked(review bool) {
 		// A job that has started ends on its own, because its context has been canceled.
 		for _, j := range m.jobs {
 			if j.status.Attempt == 0 {
-				j.status.Done, j.status.Phase, j.status.Error = true, "failed", errNotCoordinator.Error()
+				j.status.Done = true
+				j.status.Phase, j.status.Error = "failed", errNotCoordinator.Error()
 			}
 		}
 	}
@@ -105,7 +107,12 @@ func (m *Manager) stopTimerLocked() {
 
 // wakeLocked starts work on the coordinator, unless it is already running or the cluster does not use backups.
 func (m *Manager) wakeLocked() {
-	if m.role != nil && !m.working && (m.config.Interval > 0 || len(m.jobs) > 0 || len(m.image.Backups()) > 0) {
+	if m.role == nil || m.working {
+		return
+	}
+
+	usesBackups := m.config.Interval > 0 || len(m.jobs) > 0 || len(m.image.Backups()) > 0
+	if usesBackups {
 		m.stopTimerLocked()
 		m.working = true
 		m.startLocked(m.work)
@@ -135,7 +142,9 @@ func (m *Manager) nextTask() func() {
 		return func() { m.maintain(ctx) }
 	}
 
-	next, delay := m.waitingLocked(func(*job) bool { return true }), min(m.maintainAt.Sub(now), m.scheduleCheckLocked(ctx))
+	next := m.waitingLocked()
+	untilCheck := m.scheduleCheckLocked(ctx)
+	delay := min(m.maintainAt.Sub(now), untilCheck)
 	if next == nil && m.config.Interval > 0 {
 		// The pause after the last job also applies if its backup's time is far off because clocks differ.
 		pause := m.config.Interval
@@ -163,17 +172,19 @@ func (m *Manager) nextTask() func() {
 // changes of the coordinator. It ignores backups from before the clock was set back.
 func untilDue(backups []metadata.Backup, nowMs int64, interval time.Duration) (wait time.Duration) {
 	for _, b := range backups {
-		if ageMs := nowMs - b.TimeMs; b.Complete && !b.Damaged && max(ageMs, -ageMs) < interval.Milliseconds() {
+		ageMs := nowMs - b.TimeMs
+		withinInterval := max(ageMs, -ageMs) < interval.Milliseconds()
+		if b.Complete && !b.Damaged && withinInterval {
 			wait = max(wait, interval-time.Duration(ageMs)*time.Millisecond)
 		}
 	}
 	return wait
 }
 
-// waitingLocked returns the oldest matching job that has not started, or nil.
-func (m *Manager) waitingLocked(match func(*job) bool) *job {
+// waitingLocked returns the oldest job that has not started, or nil.
+func (m *Manager) waitingLocked() *job {
 	for _, j := range m.jobs {
-		if j.status.Attempt == 0 && !j.status.Done && match(j) {
+		if j.status.Attempt == 0 && !j.status.Done {
 			return j
 		}
 	}
@@ -197,7 +208,7 @@ func (m *Manager) addJobLocked(name string) *job {
 
 // checkRoleLocked returns the error for a request that only the coordinator serves.
 func (m *Manager) checkRoleLocked() error {
-	if reason := unavailable(m.image); reason != "" {
+	if reason := unavailableReason(m.image); reason != "" {
 		return wire.Errorf(wire.InvalidRequest, "%s", reason)
 	}
 	if m.role == nil {
@@ -217,13 +228,13 @@ func (m *Manager) Create(req adminapi.CreateBackup) (adminapi.BackupJob, error) 
 
 	unfinished := 0
 	for _, j := range m.jobs {
-		switch {
-		case j.status.Done:
-		case j.name == req.Name && (req.Name != "" || j.status.Attempt == 0):
-			return j.status, nil
-		default:
-			unfinished++
+		if j.status.Done {
+			continue
 		}
+		if j.name == req.Name && (req.Name != "" || j.status.Attempt == 0) {
+			return j.status, nil
+		}
+		unfinished++
 	}
 
 	if rejection := controller.CheckNewBackup(m.image, req.Name); rejection != nil {
@@ -255,15 +266,16 @@ func StatusOf(image *metadata.Image, cfg Config) adminapi.BackupStatus {
 	status := adminapi.BackupStatus{
 		URL:         cfg.URL,
 		IntervalMs:  cfg.Interval.Milliseconds(),
-		Unavailable: unavailable(image),
+		Unavailable: unavailableReason(image),
 		Backups:     []adminapi.Backup{},
 	}
 	if id := image.Storage().ID; !id.IsZero() {
 		status.StorageID = id.String()
 	}
 
+	status.Coordinator, _ = image.StorageCoordinator()
 	// A lazy copy keeps its own reason, because a store would not let it take backups.
-	if status.Coordinator, _ = image.StorageCoordinator(); status.Coordinator < 0 && !image.Restore().Lazy {
+	if status.Coordinator < 0 && !image.Restore().Lazy {
 		status.Unavailable = "No broker has an object store. Set storage.url on every broker."
 	}
 

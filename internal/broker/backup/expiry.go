@@ -19,14 +19,14 @@ import (
 func (m *Manager) lockCatalog(ctx context.Context) (release func(), _ error) {
 	// await calls the function with m.mu held, which makes it an atomic test-and-set.
 	locked := m.await(ctx, 0, func() bool {
-		free := !m.editing
-		m.editing = true
+		free := !m.catalogLocked
+		m.catalogLocked = true
 		return free
 	})
 	if !locked {
 		return nil, errNotCoordinator
 	}
-	return func() { m.update(func() { m.editing = false }) }, nil
+	return func() { m.update(func() { m.catalogLocked = false }) }, nil
 }
 
 // maintain deletes the expired backups, and publishes those whose coordinator failed after registering them.
@@ -46,7 +46,7 @@ func (m *Manager) expire(ctx context.Context) error {
 			break
 		}
 
-		if err := m.delete(ctx, image.Storage().ID, due[0]); err != nil {
+		if err := m.deleteIfOwner(ctx, image.Storage().ID, due[0]); err != nil {
 			return err
 		}
 		m.o.Log.Info("Deleted an expired backup", "name", catalog.ListedName(due[0]))
@@ -85,17 +85,18 @@ func expired(backups []metadata.Backup, generation int32, nowMs int64, cfg *Conf
 		// Each generation accounts for at most one CollectInterval of age. A clock that jumps ahead adds only one generation, and so cannot
 		// expire the backups at once.
 		ageMs := min(float64(nowMs-b.TimeMs), float64(generation-b.Generation)*float64(cfg.CollectInterval.Milliseconds()))
-		switch {
-		case b.Name != "" || b == best || i == len(backups)-1: // the next backup extends the last one
-		case ageMs > float64(cfg.Retention.Milliseconds()), ageMs > float64(day.Milliseconds()) && b != daily[b.TimeMs/day.Milliseconds()]:
+		tooOld := ageMs > float64(cfg.Retention.Milliseconds())
+		thinnedOut := ageMs > float64(day.Milliseconds()) && b != daily[b.TimeMs/day.Milliseconds()]
+		protected := b.Name != "" || b == best || i == len(backups)-1 // the next backup extends the last one
+		if !protected && (tooOld || thinnedOut) {
 			due = append(due, *b)
 		}
 	}
 	return due
 }
 
-// delete deletes a backup, unless another cluster uses the same objects.
-func (m *Manager) delete(ctx context.Context, storageID wire.UUID, b metadata.Backup) error {
+// deleteIfOwner deletes a backup, unless another cluster uses the same objects.
+func (m *Manager) deleteIfOwner(ctx context.Context, storageID wire.UUID, b metadata.Backup) error {
 	release, err := m.lockCatalog(ctx)
 	if err != nil {
 		return err
@@ -133,12 +134,12 @@ func (m *Manager) Delete(req adminapi.BackupQuery) error {
 	}
 
 	ctx = objstore.WithRetries(ctx)
-	backup, found, err := m.find(ctx, image, req.Name)
+	backup, found, err := m.findBackup(ctx, image, req.Name)
 	if err == nil && !found {
 		return wire.Errorf(wire.ResourceNotFound, "There is no backup named %s. Run brolga backup list to see the names.", req.Name)
 	}
 	if err == nil {
-		err = m.delete(ctx, image.Storage().ID, backup)
+		err = m.deleteIfOwner(ctx, image.Storage().ID, backup)
 	}
 	if err != nil {
 		return wire.Errorf(wire.KafkaStorageError, "Failed to delete the backup: %v.", err)
@@ -148,8 +149,8 @@ func (m *Manager) Delete(req adminapi.BackupQuery) error {
 	return nil
 }
 
-// find returns the backup with a listed name. It may be published without being registered, if the metadata has been rolled back.
-func (m *Manager) find(ctx context.Context, image *metadata.Image, name string) (_ metadata.Backup, found bool, _ error) {
+// findBackup returns the backup with a listed name. It may be published without being registered, if the metadata has been rolled back.
+func (m *Manager) findBackup(ctx context.Context, image *metadata.Image, name string) (_ metadata.Backup, found bool, _ error) {
 	for _, b := range image.Backups() {
 		if catalog.ListedName(b) == name {
 			return b, true, nil
@@ -160,12 +161,15 @@ func (m *Manager) find(ctx context.Context, image *metadata.Image, name string) 
 		return metadata.Backup{}, false, nil
 	}
 	entries, err := catalog.ListStorage(ctx, m.storage.Store(), image.Storage().ID)
+	if err != nil {
+		return metadata.Backup{}, false, err
+	}
 	for _, e := range entries {
 		if !e.Export && !e.ID.IsZero() && e.ListedName() == name {
 			return e.Backup, true, nil
 		}
 	}
-	return metadata.Backup{}, false, err
+	return metadata.Backup{}, false, nil
 }
 
 // publishMissing publishes the registered backups that the store does not list, unless all are known to be published.

@@ -18,8 +18,8 @@ import (
 // take over 20 seconds, which is enough to elect new leaders after a broker has failed.
 const maxAttempts = 10
 
-// maxOvertaken is the number of further attempts that may fail while partitions are created or leaders move.
-const maxOvertaken = 50
+// maxExcusedFailures is the number of further attempts that may fail while partitions are created or leaders move.
+const maxExcusedFailures = 50
 
 // errMoreBacklog ends an attempt that has uploaded as much backlog as it may. It does not count as a failure.
 var errMoreBacklog = errors.New("the backlog is still being uploaded")
@@ -30,13 +30,13 @@ type job struct {
 	status adminapi.BackupJob // guarded by Manager.mu
 
 	// The other fields are owned by Manager.run.
-	from baseline
+	baseline baseline
 	// probe is the last attempt that stored its probe object.
 	probe attemptID
 	// submitted has the backups that the job has asked the controller to register, whatever the outcome.
 	submitted []wire.UUID
-	// overtaken is set if the last attempt may have failed only because the cluster was changing.
-	overtaken bool
+	// clusterChanged is set if the last attempt may have failed only because the cluster was changing.
+	clusterChanged bool
 	// damage has the problems that the last failed verification has found.
 	damage map[string]bool
 }
@@ -51,35 +51,42 @@ type baseline struct {
 	unsaved    bool // entries has uploads that no backup refers to
 }
 
-// run makes attempts until one has registered and published a complete backup, or too many have failed.
-func (m *Manager) run(ctx context.Context, backupJob *job) {
-	var err error
-	began := m.o.Sched.Now()
+// makeAttempts makes attempts until one has registered and published a complete backup, or too many have failed. It returns the error
+// of the last one.
+func (m *Manager) makeAttempts(ctx context.Context, backupJob *job) error {
 	for failures, excused := 0, 0; ; {
-		backupJob.overtaken = false
-		if err = m.attempt(ctx, backupJob, failures == maxAttempts-1); err == nil || ctx.Err() != nil {
-			break
+		backupJob.clusterChanged = false
+		err := m.attempt(ctx, backupJob, failures == maxAttempts-1)
+		if err == nil || ctx.Err() != nil {
+			return err
 		}
 		if errors.Is(err, errMoreBacklog) {
 			continue
 		}
 
-		if backupJob.overtaken && excused < maxOvertaken {
+		if backupJob.clusterChanged && excused < maxExcusedFailures {
 			excused++
 		} else {
 			failures++
 		}
 		// Another attempt cannot help if the cluster has too many backups (PolicyViolation), or a remote log needs a repair.
 		if failures == maxAttempts || errors.Is(err, wire.PolicyViolation) || errors.Is(err, errRemoteDamage) {
-			break
+			return err
 		}
 
 		m.o.Metrics.Backup.Retries.Inc()
 		m.o.Log.Debug("A backup attempt failed and will be repeated", "attempt", failures, "err", err)
 		m.update(func() { backupJob.status.Phase, backupJob.status.Error = "waiting to retry", err.Error() })
-		m.o.Sched.Sleep(ctx, sched.Backoff{Min: m.o.Timing.Backoff, Max: 50 * m.o.Timing.Backoff}.Delay(max(failures-1, 0)))
+		backoff := sched.Backoff{Min: m.o.Timing.Backoff, Max: 50 * m.o.Timing.Backoff}
+		m.o.Sched.Sleep(ctx, backoff.Delay(max(failures-1, 0)))
 		m.update(func() { backupJob.status.Attempt++ })
 	}
+}
+
+// run runs a job, and records its outcome in its status, the metrics and the log.
+func (m *Manager) run(ctx context.Context, backupJob *job) {
+	began := m.o.Sched.Now()
+	err := m.makeAttempts(ctx, backupJob)
 	if err != nil && ctx.Err() != nil {
 		err = errNotCoordinator
 	}
@@ -99,7 +106,7 @@ func (m *Manager) run(ctx context.Context, backupJob *job) {
 			m.o.Log.Warn("A backup may lack acknowledged records", "name", catalog.ListedName(result), "reason", backupJob.status.Warning)
 		}
 
-		backupJob.from, backupJob.damage = baseline{}, nil
+		backupJob.baseline, backupJob.damage = baseline{}, nil
 		backupJob.status.Done = true
 		backupJob.status.Phase = "done"
 		backupJob.status.Error = ""
@@ -145,7 +152,7 @@ func (m *Manager) attempt(ctx context.Context, backupJob *job, last bool) error 
 		return rejection
 	}
 
-	if err := m.loadBaseline(ctx, &backupJob.from, image); err != nil {
+	if err := m.loadBaseline(ctx, &backupJob.baseline, image); err != nil {
 		return err
 	}
 
@@ -156,7 +163,7 @@ func (m *Manager) attempt(ctx context.Context, backupJob *job, last bool) error 
 	}
 
 	err = a.run()
-	backupJob.overtaken = err != nil && a.overtaken()
+	backupJob.clusterChanged = err != nil && a.clusterChanged()
 	if err == nil {
 		err = a.save(true)
 		if !errors.Is(err, catalog.ErrDamaged) && !errors.Is(err, errRemoteDamage) {
@@ -170,7 +177,8 @@ func (m *Manager) attempt(ctx context.Context, backupJob *job, last bool) error 
 	m.mu.Lock()
 	collectionDue := m.collectionDue // the next generation would invalidate the uploads
 	m.mu.Unlock()
-	if ctx.Err() == nil && (last || (backupJob.from.unsaved && (collectionDue || errors.Is(err, errMoreBacklog)))) {
+	saveProgress := backupJob.baseline.unsaved && (collectionDue || errors.Is(err, errMoreBacklog))
+	if ctx.Err() == nil && (last || saveProgress) {
 		if failure := a.save(false); failure != nil {
 			return fmt.Errorf("%v; also failed to save an incomplete backup: %w", err, failure)
 		}
@@ -184,13 +192,14 @@ func (m *Manager) loadBaseline(ctx context.Context, base *baseline, image *metad
 	if all := image.Backups(); len(all) > 0 {
 		next.backup = all[len(all)-1]
 		// The descriptor is read for every attempt, because that shows that the store is still the one that has the backup.
-		switch d, err := catalog.Load(ctx, m.storage.Store(), next.storageID, next.backup); {
+		desc, err := catalog.Load(ctx, m.storage.Store(), next.storageID, next.backup)
+		switch {
 		case errors.Is(err, catalog.ErrDamaged):
 			m.o.Log.Warn("The previous backup is missing or corrupt; uploading all records again", "err", err)
 		case err != nil:
 			return fmt.Errorf("failed to read the previous backup: %w", err)
 		default:
-			for _, p := range d.Partitions {
+			for _, p := range desc.Partitions {
 				next.entries[p.Key] = entry{Key: p.Key, Log: p.Log, RewrittenMs: p.RewrittenMs}
 			}
 		}
@@ -225,7 +234,7 @@ func (a *attempt) save(complete bool) error {
 		return fmt.Errorf("failed to upload the descriptor: %w", err)
 	}
 	// The store may have been emptied or replaced since the verification.
-	if err := m.findProbe(a.ctx, a.id); err != nil {
+	if err := m.checkProbe(a.ctx, a.id); err != nil {
 		return err
 	}
 
@@ -241,7 +250,7 @@ func (a *attempt) save(complete bool) error {
 	image, err := m.commit(a.ctx, controller.RegisterBackup, controller.BackupRegistration{
 		StorageID: desc.StorageID,
 		Backup:    controller.BackupDocument(desc.Backup),
-		Base:      controller.BackupDocument(backupJob.from.backup),
+		Base:      controller.BackupDocument(backupJob.baseline.backup),
 	})
 	if err == nil {
 		err = catalog.Publish(a.ctx, store, desc)
@@ -252,7 +261,7 @@ func (a *attempt) save(complete bool) error {
 		return err
 	}
 
-	if !complete && (backupJob.from.backup.Damaged || backupJob.damage != nil) {
+	if !complete && (backupJob.baseline.backup.Damaged || backupJob.damage != nil) {
 		m.checkSoon() // it may have inherited the damage
 	}
 

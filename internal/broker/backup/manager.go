@@ -107,14 +107,15 @@ func (m *Manager) Apply(image *metadata.Image, delta *metadata.Delta) {
 		}
 	}
 
-	if len(delta.Backups) > 0 && !m.attempting && !m.editing {
+	if len(delta.Backups) > 0 && !m.attempting && !m.catalogLocked {
 		m.published = false // a previous coordinator's registration may arrive late
 	}
-	if oldInterval != m.config.Interval {
+	intervalChanged := oldInterval != m.config.Interval
+	if intervalChanged {
 		m.sinceMs = m.nowMs()
 	}
 
-	m.updateRoleLocked(oldInterval != m.config.Interval || len(delta.Backups) > 0)
+	m.updateRoleLocked(intervalChanged || len(delta.Backups) > 0)
 	m.notifyLocked()
 }
 
@@ -200,7 +201,11 @@ func (m *Manager) await(ctx context.Context, limit time.Duration, ready func() b
 
 // awaitImage returns an image with at least the given end offset.
 func (m *Manager) awaitImage(ctx context.Context, endOffset int64) (image *metadata.Image, _ error) {
-	if !m.await(ctx, m.o.Timing.Wait, func() bool { image = m.image; return image.EndOffset() >= endOffset }) {
+	reached := m.await(ctx, m.o.Timing.Wait, func() bool {
+		image = m.image
+		return image.EndOffset() >= endOffset
+	})
+	if !reached {
 		return nil, fmt.Errorf("the metadata of broker %d is out of date", m.o.BrokerID)
 	}
 	return image, nil

@@ -26,13 +26,13 @@ type session struct {
 	checkpoint *replica.Checkpoint
 	pausedAt   time.Time
 	pauseTimer sched.Timer
-	// heardAt and progressAt are the times of the last request and of the last finished upload.
-	heardAt, progressAt time.Time
-	response            message // the entries are set when the uploads are done
+	// requestAt and progressAt are the times of the last request and of the last finished upload.
+	requestAt, progressAt time.Time
+	response              message // the entries are set when the uploads are done
 }
 
-// follows returns the step that precedes an operation.
-func follows(operation string) string {
+// previousStep returns the step that precedes an operation.
+func previousStep(operation string) string {
 	return map[string]string{opPrepare: opBegin, opPause: opPrepare, opResume: opPause, opUpload: opResume}[operation]
 }
 
@@ -67,7 +67,7 @@ func (m *Manager) serve(operation string, req *message) (*message, error) {
 	case opResume:
 		return session.resume(), nil
 	case opUpload:
-		session.run(func() []entry { return session.uploadAll(req.entries) })
+		session.startUploads(func() []entry { return session.uploadAll(req.entries) })
 		return session.poll(), nil
 	case opPoll:
 		return session.poll(), nil
@@ -94,12 +94,12 @@ func (m *Manager) enter(operation string, id attemptID) (*session, error) {
 	case operation == opPoll || operation == opEnd: // allowed at any time, so that the uploads of an aborted session can be collected
 	case current.ctx.Err() != nil:
 		return nil, context.Cause(current.ctx)
-	case current.busy || current.step != follows(operation):
+	case current.busy || current.step != previousStep(operation):
 		return nil, fmt.Errorf("the operation %q is out of order", operation)
 	default:
 		current.step, current.busy = operation, true
 	}
-	current.heardAt = m.o.Sched.Now()
+	current.requestAt = m.o.Sched.Now()
 	return current, nil
 }
 
@@ -115,9 +115,9 @@ func (m *Manager) begin(req *message) (*message, error) {
 	}
 
 	now := m.o.Sched.Now()
-	s := &session{m: m, id: id, step: opBegin, busy: true, heardAt: now, progressAt: now}
+	s := &session{m: m, id: id, step: opBegin, busy: true, requestAt: now, progressAt: now}
 	s.ctx, s.cancel = context.WithCancelCause(m.ctx)
-	if err := m.findProbe(s.ctx, id); err != nil {
+	if err := m.checkProbe(s.ctx, id); err != nil {
 		s.cancel(err)
 		return nil, err
 	}
@@ -131,15 +131,15 @@ func (m *Manager) begin(req *message) (*message, error) {
 		previous.abort(errors.New("another attempt has begun"))
 	}
 
-	s.run(func() []entry { return s.uploadBacklog(req.entries) })
+	s.startUploads(func() []entry { return s.uploadBacklog(req.entries) })
 	return s.poll(), nil
 }
 
 var errNoProbe = errors.New("the store lacks an object that the storage coordinator has just written; check that storage.url and " +
 	"the endpoint are the same on all brokers")
 
-// findProbe returns an error unless this broker's store is the one in which the coordinator began the attempt.
-func (m *Manager) findProbe(ctx context.Context, id attemptID) error {
+// checkProbe returns an error unless this broker's store is the one in which the coordinator began the attempt.
+func (m *Manager) checkProbe(ctx context.Context, id attemptID) error {
 	err := m.storage.Store().Get(ctx, id.Probe.Name(id.StorageID), 0, make([]byte, 1))
 	if errors.Is(err, remotelog.ErrMissing) {
 		return errNoProbe
@@ -147,17 +147,18 @@ func (m *Manager) findProbe(ctx context.Context, id attemptID) error {
 	return err
 }
 
-// run performs the uploads of a step in the background.
-func (s *session) run(uploads func() []entry) {
+// startUploads performs the uploads of a step in the background.
+func (s *session) startUploads(uploads func() []entry) {
 	m := s.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s.response.entries, s.response.problem, s.progressAt = nil, "", m.o.Sched.Now()
+	s.response.entries, s.response.problem = nil, ""
+	s.progressAt = m.o.Sched.Now()
 
 	m.startLocked(func() {
 		results := uploads()
 		// The store may have been replaced during the uploads. This also applies to what an aborted session has uploaded.
-		if err := m.findProbe(m.ctx, s.id); err != nil {
+		if err := m.checkProbe(m.ctx, s.id); err != nil {
 			s.noteProblem(err)
 			results = nil
 		}
@@ -179,7 +180,9 @@ func (s *session) poll() (response *message) {
 func (s *session) prepare() error {
 	checkpoint := s.m.o.Replicas().NewCheckpoint()
 	s.m.update(func() {
-		s.checkpoint, s.busy, s.progressAt = checkpoint, false, s.m.o.Sched.Now()
+		s.checkpoint = checkpoint
+		s.busy = false
+		s.progressAt = s.m.o.Sched.Now()
 		s.m.startLocked(s.watch) // the one that begin has started ends once the backlog is done
 	})
 
@@ -194,7 +197,8 @@ func (s *session) pause() {
 	m := s.m
 	m.mu.Lock()
 	checkpoint := s.checkpoint
-	s.pausedAt, s.pauseTimer = m.o.Sched.Now(), m.o.Sched.AfterFunc(PauseLimit, func() { checkpoint.Resume() })
+	s.pausedAt = m.o.Sched.Now()
+	s.pauseTimer = m.o.Sched.AfterFunc(PauseLimit, func() { checkpoint.Resume() })
 	m.mu.Unlock()
 
 	checkpoint.Pause()
@@ -206,12 +210,14 @@ func (s *session) pause() {
 func (s *session) resume() *message {
 	m := s.m
 	m.mu.Lock()
-	checkpoint, paused := s.checkpoint, min(m.o.Sched.Since(s.pausedAt), PauseLimit)
+	checkpoint := s.checkpoint
+	paused := min(m.o.Sched.Since(s.pausedAt), PauseLimit)
 	m.lastPause = paused
 	m.mu.Unlock()
 
 	response := &message{entries: make([]entry, 0, len(checkpoint.Marks))}
-	response.progress.Paused, response.progress.PauseMicros = checkpoint.Resume(), paused.Microseconds()
+	response.progress.Paused = checkpoint.Resume()
+	response.progress.PauseMicros = paused.Microseconds()
 
 	for i := range checkpoint.Marks {
 		if mark := &checkpoint.Marks[i]; mark.Epoch >= 0 {
@@ -269,7 +275,7 @@ func (s *session) check() (finished bool, _ error) {
 	step := s.step
 	busy := s.busy
 	now := m.o.Sched.Now()
-	sinceRequest, sinceProgress := now.Sub(s.heardAt), now.Sub(s.progressAt)
+	sinceRequest, sinceProgress := now.Sub(s.requestAt), now.Sub(s.progressAt)
 	m.mu.Unlock()
 
 	switch {

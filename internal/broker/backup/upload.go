@@ -71,18 +71,22 @@ func (s *session) uploadBacklogOf(partition *replica.Partition, saved *entry, de
 	// A replica cannot lead while its recovery from the store is pending, and the recovery has no timer of its own.
 	partition.ResumeRecovery()
 	epoch, leads := partition.Leads()
+	if s.ctx.Err() != nil || !leads || partition.Log().Unused() {
+		return
+	}
 	// Logs are loaded here, so that the later steps are short.
-	if s.ctx.Err() != nil || !leads || partition.Log().Unused() || partition.Log().Load() != nil {
+	if partition.Log().Load() != nil {
 		return
 	}
 
 	// The end is fixed at the start, so that the loop finishes although producers keep writing.
-	for end := partition.HighWatermark(); partition.Log().Size() >= m.storage.SegmentBytes() && s.pace() == nil; {
+	end := partition.HighWatermark()
+	for partition.Log().Size() >= m.storage.SegmentBytes() && s.pace() == nil {
 		pin, err := partition.Log().Pin()
 		if err != nil {
 			return
 		}
-		src := source{&replica.Mark{Partition: partition, Pin: pin, Epoch: epoch, End: end}, s}
+		src := source{Mark: &replica.Mark{Partition: partition, Pin: pin, Epoch: epoch, End: end}, s: s}
 		src.Remote, src.HasRemote = partition.Remote()
 		more := src.uploadFullSegment(saved, deadline)
 		pin.Release()
@@ -115,7 +119,11 @@ func (src source) uploadFullSegment(saved *entry, deadline time.Time) bool {
 		return false
 	}
 
-	if src.findLast(base) != nil || src.uploadSegment(&next, !src.isPointer(base)) != nil {
+	if src.checkManifest(base) != nil {
+		return false
+	}
+	requireDense := !src.isPointer(base)
+	if src.uploadSegment(&next, requireDense) != nil {
 		return false
 	}
 	*saved = next
@@ -134,10 +142,11 @@ func (s *session) uploadAll(entries []entry) []entry {
 	deadline := m.o.Sched.Now().Add(m.o.Timing.Wait)
 
 	// The logs that are not uploaded are released at once.
-	marks, wanted := make(map[metadata.RemoteLogKey]*replica.Mark, len(entries)), make(map[metadata.RemoteLogKey]bool, len(entries))
+	wanted := make(map[metadata.RemoteLogKey]bool, len(entries))
 	for i := range entries {
 		wanted[entries[i].Key] = true
 	}
+	marks := make(map[metadata.RemoteLogKey]*replica.Mark, len(entries))
 	for i := range checkpoint.Marks {
 		if mark := &checkpoint.Marks[i]; wanted[mark.Partition.Key()] && mark.Epoch >= 0 {
 			marks[mark.Partition.Key()] = mark
@@ -166,7 +175,8 @@ func (s *session) uploadAll(entries []entry) []entry {
 		mark.Release()
 		if err != nil {
 			mark.Partition.Report(err) // a disk failure or a corrupt log concerns more than the backup
-			s.noteProblem(fmt.Errorf("failed to upload %s-%d: %w", mark.Partition.Topic(), e.Key.Partition, cmp.Or(context.Cause(s.ctx), err)))
+			cause := cmp.Or(context.Cause(s.ctx), err)
+			s.noteProblem(fmt.Errorf("failed to upload %s-%d: %w", mark.Partition.Topic(), e.Key.Partition, cause))
 			return
 		}
 
@@ -304,20 +314,26 @@ func (src source) mismatch(previous metadata.RemoteLog) string {
 // extendPrevious extends the manifest of a previous backup. It returns false if that is impossible or wasteful, and the caller should start
 // a new manifest. With any error other than errCompacted, it returns true.
 func (src source) extendPrevious(saved *entry) (extended bool, err error) {
-	if previous := saved.Log; previous.Empty() || previous.EndOffset <= src.Pin.Start ||
-		(src.HasRemote && previous.EndOffset <= src.Remote.EndOffset) {
+	previous := saved.Log
+	behindLogStart := previous.EndOffset <= src.Pin.Start
+	behindPointer := src.HasRemote && previous.EndOffset <= src.Remote.EndOffset
+	if previous.Empty() || behindLogStart || behindPointer {
 		return false, nil // routine, for example because Kafka Streams purges its repartition topics
 	}
-	if reason := src.mismatch(saved.Log); reason != "" {
+	if reason := src.mismatch(previous); reason != "" {
 		src.s.m.o.Log.Warn("The previous backup of a partition cannot be extended, because "+reason+"; starting a new manifest",
-			"topic", src.Partition.Topic(), "partition", saved.Key.Partition, "backupEndOffset", saved.Log.EndOffset,
+			"topic", src.Partition.Topic(), "partition", saved.Key.Partition, "backupEndOffset", previous.EndOffset,
 			"logStartOffset", src.Pin.Start, "highWatermark", src.End)
 		return false, nil
 	}
 
 	if src.compacted() {
-		if rewrite, err := src.needsRewrite(saved); rewrite || err != nil {
-			return err != nil, err
+		rewrite, err := src.needsRewrite(saved)
+		if err != nil {
+			return true, err
+		}
+		if rewrite {
+			return false, nil
 		}
 	}
 
@@ -360,7 +376,7 @@ func (src source) extend(saved *entry, requireDense bool) error {
 		return src.check()
 	}
 
-	if err := src.findLast(saved.Log); err != nil {
+	if err := src.checkManifest(saved.Log); err != nil {
 		return err
 	}
 	for saved.Log.EndOffset < src.End {
@@ -372,8 +388,9 @@ func (src source) extend(saved *entry, requireDense bool) error {
 	return nil
 }
 
-// findLast returns a *remotelog.DamageError if a manifest is missing or corrupt in the store. An upload would take it from the cache.
-func (src source) findLast(p metadata.RemoteLog) error {
+// checkManifest returns a *remotelog.DamageError if a manifest is missing or corrupt in the store. An upload would not notice, because
+// it takes the manifest from the cache.
+func (src source) checkManifest(p metadata.RemoteLog) error {
 	// The first step of the iteration reads the manifest. The other segments are left to the verification.
 	for _, err := range src.log(p).StoredSegments(src.s.ctx) {
 		return err
@@ -381,9 +398,10 @@ func (src source) findLast(p metadata.RemoteLog) error {
 	return nil
 }
 
-// uploadSegment extends saved by one segment. dense is like requireDense in extend.
-func (src source) uploadSegment(saved *entry, dense bool) error {
-	s, m, from := src.s, src.s.m, saved.Log.EndOffset
+// uploadSegment extends saved by one segment. See extend for requireDense.
+func (src source) uploadSegment(saved *entry, requireDense bool) error {
+	s, m := src.s, src.s.m
+	from := saved.Log.EndOffset
 	bytes, err := src.Pin.Bytes(from, src.End, m.storage.SegmentBytes())
 	if err = cmp.Or(err, s.pace()); err != nil {
 		return err
@@ -410,8 +428,9 @@ func (src source) uploadSegment(saved *entry, dense bool) error {
 		upload = src.log(saved.Log).Upload // the replicas are downloading the existing segments
 	}
 	next, err := upload(s.ctx, src.Pin, src.End, s.id.Probe.Generation)
-	if err == nil && dense {
+	if err == nil && requireDense {
 		// The topic may have been compacted under an earlier config, or on another replica.
+		var dense bool
 		if dense, err = src.Pin.Dense(from, next.EndOffset); err == nil && !dense {
 			err = errCompacted
 		}

@@ -40,12 +40,12 @@ func (b *Balancer) stopped(id int32) bool {
 	return down && b.Sched.Since(since) >= stoppedAfter
 }
 
-// watch updates the timers of the brokers that are down, and unregisters those that are decommissioned. It reports
+// watchDownBrokers updates the timers of the brokers that are down, and unregisters those that are decommissioned. It reports
 // whether a timer is running.
-func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
+func (b *Balancer) watchDownBrokers(image *metadata.Image) (watching bool, err error) {
 	timers, settings, modes := &b.timers, b.settings(image), image.BrokerModes()
 	if !timers.settled && len(modes) > 0 { // the previous controller may have been interrupted
-		if err := b.settle(nil); err != nil {
+		if err := b.settleLeaders(nil); err != nil {
 			return true, err
 		}
 		timers.settled = true
@@ -53,7 +53,7 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 
 	counts := &census{} // without automatic operations, only registered brokers matter
 	if settings.automatic {
-		counts = b.count(image)
+		counts = b.takeCensus(image)
 	}
 
 	down := map[int32]time.Time{}
@@ -64,7 +64,8 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 		if broker.Online || mode == metadata.Maintenance {
 			continue // a broker in maintenance is expected to be down, for however long
 		}
-		if down[id] = timers.downSince[id]; down[id].IsZero() {
+		down[id] = timers.downSince[id]
+		if down[id].IsZero() {
 			down[id] = b.Sched.Now()
 		}
 
@@ -74,9 +75,9 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 			if b.stopped(id) {
 				leaving = append(leaving, id)
 			}
-		case settings.deadMs >= 0 && counts.hosts([]int32{id}): // a negative timeout disables repairs
+		case settings.deadTimeoutMs >= 0 && counts.hosts([]int32{id}): // a negative timeout disables repairs
 			watching = true
-			if b.Sched.Since(down[id]).Milliseconds() >= settings.deadMs {
+			if b.Sched.Since(down[id]).Milliseconds() >= settings.deadTimeoutMs {
 				timers.dead = append(timers.dead, id)
 			}
 		}
@@ -97,35 +98,36 @@ func (b *Balancer) watch(image *metadata.Image) (watching bool, err error) {
 	})
 }
 
-// automate starts an automatic job if one is due. last is the last job, or nil. It reports whether one will become due
+// startIfDue starts an automatic job if one is due. last is the last job, or nil. It reports whether one will become due
 // without a metadata change.
-func (b *Balancer) automate(image *metadata.Image, last *job) (due bool, err error) {
+func (b *Balancer) startIfDue(image *metadata.Image, last *job) (due bool, err error) {
 	timers, settings := &b.timers, b.settings(image)
 	if !settings.automatic {
 		timers.joined = nil
-		b.explain("")
+		b.setAutomaticMessage("")
 		return false, nil
 	}
 
-	counts := b.count(image)
+	counts := b.takeCensus(image)
 	if err := b.watchJoins(image, counts); err != nil {
 		return true, err
 	}
 
+	repairCanceled := last != nil && last.Kind == adminapi.Repair && last.State == adminapi.Canceled
+	pauseAfterCancelMs := max(settings.deadTimeoutMs, automaticRetry.Milliseconds())
 	due = len(timers.dead) > 0 || len(timers.joined) > 0
 	switch {
 	case !due:
 		timers.retryAt = time.Time{}
-		b.explain("")
+		b.setAutomaticMessage("")
 	case b.Sched.Now().Before(timers.retryAt): // the last try was too recent
-	case len(timers.dead) > 0 && last != nil && last.Kind == adminapi.Repair && last.State == adminapi.Canceled &&
-		b.Sched.WallMs()-last.EndedMs < max(settings.deadMs, automaticRetry.Milliseconds()):
-		b.explain("The repair was canceled. It starts again after another balancer.dead.broker.timeout.ms.")
+	case len(timers.dead) > 0 && repairCanceled && b.Sched.WallMs()-last.EndedMs < pauseAfterCancelMs:
+		b.setAutomaticMessage("The repair was canceled. It starts again after another balancer.dead.broker.timeout.ms.")
 	case len(timers.dead) > 0:
 		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Repair, Targets: timers.dead[:min(len(timers.dead), maxTargets)]}, nil)
 	case b.Sched.Since(timers.joinedAt) < joinDelay: // more brokers may be about to join
 	case counts.underReplicated > 0:
-		b.explain("The rebalance for " + adminapi.BrokersText(timers.joined) + " waits until all partitions are in sync.")
+		b.setAutomaticMessage("The rebalance for " + adminapi.BrokersText(timers.joined) + " waits until all partitions are in sync.")
 	default:
 		err = b.startAutomatic(adminapi.PlanOptions{Kind: adminapi.Rebalance}, timers.joined)
 	}
@@ -136,20 +138,25 @@ func (b *Balancer) automate(image *metadata.Image, last *job) (due bool, err err
 // replicas counts as new if it returns.
 func (b *Balancer) watchJoins(image *metadata.Image, counts *census) error {
 	balanced := balancedTable.read(image)
-	var joined, left []int32
+	var joined []int32
 	for broker := range image.Brokers() {
 		if broker.Active() && image.BrokerModes().Of(broker.ID) == metadata.InService && balanced[idText(broker.ID)] == "" {
 			joined = append(joined, broker.ID)
 		}
 	}
 	if t := &b.timers; !slices.Equal(joined, t.joined) {
-		t.joined, t.joinedAt, t.retryAt = joined, b.Sched.Now(), time.Time{}
+		t.joined, t.joinedAt = joined, b.Sched.Now()
+		t.retryAt = time.Time{}
 	}
 
+	var left []int32
 	for key := range balanced {
 		ids := splitIDs(key)
-		if len(ids) == 1 && !counts.hosts(ids) && (!active(image, ids[0]) || image.BrokerModes().Of(ids[0]).Leaving()) {
-			left = append(left, ids[0])
+		if len(ids) != 1 || counts.hosts(ids) {
+			continue
+		}
+		if id := ids[0]; !active(image, id) || image.BrokerModes().Of(id).Leaving() {
+			left = append(left, id)
 		}
 	}
 
@@ -166,7 +173,7 @@ func (b *Balancer) watchJoins(image *metadata.Image, counts *census) error {
 
 // startAutomatic plans and starts a job, and records that it has taken the joined brokers into account.
 func (b *Balancer) startAutomatic(opts adminapi.PlanOptions, joined []int32) error {
-	// The pause also applies if the job starts, and so limits how often plans are computed.
+
 	b.timers.retryAt = b.Sched.Now().Add(automaticRetry)
 	markBalanced := func(e controller.Edit) {
 		for _, id := range joined {
@@ -178,7 +185,7 @@ func (b *Balancer) startAutomatic(opts adminapi.PlanOptions, joined []int32) err
 	switch {
 	case err != nil:
 	case planned.ID != "":
-		err = b.with(b.changing, func() error { return b.startJob(planned, "", markBalanced) })
+		err = b.withLock(b.changing, func() error { return b.startJob(planned, "", markBalanced) })
 	case opts.Kind == adminapi.Repair:
 		// No replica can be moved, and the warnings say why.
 		err = reject("%s", strings.Join(planned.Warnings, " "))
@@ -193,15 +200,15 @@ func (b *Balancer) startAutomatic(opts adminapi.PlanOptions, joined []int32) err
 	// A rejection is shown in the status, and is not a failure of the step.
 	var rejected *wire.Error
 	if errors.As(err, &rejected) {
-		b.explain(strings.TrimSpace("The automatic " + string(opts.Kind) + " cannot start. " + rejected.Message))
+		b.setAutomaticMessage(strings.TrimSpace("The automatic " + string(opts.Kind) + " cannot start. " + rejected.Message))
 		return nil
 	}
-	b.explain("")
+	b.setAutomaticMessage("")
 	return err
 }
 
-// explain sets the reason why an automatic operation is not running, and logs it if it is new.
-func (b *Balancer) explain(message string) {
+// setAutomaticMessage sets the reason why an automatic operation is not running, and logs it if it is new.
+func (b *Balancer) setAutomaticMessage(message string) {
 	b.mu.Lock()
 	changed := message != b.automaticMessage
 	b.automaticMessage = message

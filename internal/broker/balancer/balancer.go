@@ -62,7 +62,7 @@ type Balancer struct {
 	survey   *survey                  // nil if none is in progress
 	reports  map[int32]progressReport // by broker
 	progress progress
-	census   *census // cached by count
+	census   *census // cached by takeCensus
 	// automaticMessage is adminapi.BalanceStatus.AutomaticMessage.
 	automaticMessage string
 }
@@ -110,8 +110,8 @@ func (b *Balancer) Wait() { <-b.done }
 // semaphore is a lock that may be held while waiting for the metadata log.
 type semaphore chan struct{}
 
-// with runs fn while holding lock. It gives up if the balancer stops, or if a client would no longer be waiting.
-func (b *Balancer) with(lock semaphore, fn func() error) error {
+// withLock runs fn while holding lock. It gives up if the balancer stops, or if a client would no longer be waiting.
+func (b *Balancer) withLock(lock semaphore, fn func() error) error {
 	late, timer := b.Sched.After(adminapi.PlanTimeout / 2)
 	defer timer.Stop()
 
@@ -161,23 +161,23 @@ func awaitTick(s sched.Scheduler, pause time.Duration, wake, stop <-chan struct{
 func (b *Balancer) tick() time.Duration {
 	// Another controller may have been active since the last tick.
 	if b.activated.Swap(false) {
-		b.forget()
+		b.resetState()
 	}
 	if !b.Controller.IsActive() {
-		b.forget()
+		b.resetState()
 		return 0
 	}
 
 	image := b.image.Load()
-	watching, err := b.watch(image)
+	watching, err := b.watchDownBrokers(image)
 	job := loadJob(image)
 	switch {
 	case err != nil:
 	case job.running():
-		err = b.with(b.changing, b.execute)
+		err = b.withLock(b.changing, b.execute)
 	default:
 		var due bool
-		due, err = b.automate(image, job)
+		due, err = b.startIfDue(image, job)
 		watching = watching || due
 	}
 
@@ -193,8 +193,8 @@ func (b *Balancer) tick() time.Duration {
 	return 0
 }
 
-// forget discards the state that is only valid while this node stays the active controller.
-func (b *Balancer) forget() {
+// resetState discards the state that is only valid while this node stays the active controller.
+func (b *Balancer) resetState() {
 	b.timers, b.nextReplan = timers{}, time.Time{}
 
 	b.mu.Lock()
@@ -206,8 +206,8 @@ func (b *Balancer) forget() {
 	b.automaticMessage = ""
 }
 
-// latest returns the controller's metadata once it is committed.
-func (b *Balancer) latest() (image *metadata.Image, err error) {
+// latestImage returns the controller's metadata once it is committed.
+func (b *Balancer) latestImage() (image *metadata.Image, err error) {
 	err = b.Controller.Edit(func(e controller.Edit) error {
 		image = e.Image()
 		return nil
@@ -217,17 +217,17 @@ func (b *Balancer) latest() (image *metadata.Image, err error) {
 
 // settings are the current values of the balancer's config keys.
 type settings struct {
-	automatic           bool
-	deadMs, throttleBps int64
+	automatic                  bool
+	deadTimeoutMs, throttleBps int64
 }
 
-// cluster returns the node's configuration with the cluster-wide dynamic configs of an image.
-func (b *Balancer) cluster(image *metadata.Image) config.Effective {
+// clusterConfig returns the node's configuration with the cluster-wide dynamic configs of an image.
+func (b *Balancer) clusterConfig(image *metadata.Image) config.Effective {
 	return config.Effective{Static: b.Static, Cluster: image.Config(metadata.BrokerResource, "")}
 }
 
 func (b *Balancer) settings(image *metadata.Image) settings {
-	cluster := b.cluster(image)
+	cluster := b.clusterConfig(image)
 	number := func(key string) int64 {
 		text, _ := cluster.Lookup(key)
 		n, _ := strconv.ParseInt(text, 10, 64) // Lookup skips invalid values
@@ -235,12 +235,16 @@ func (b *Balancer) settings(image *metadata.Image) settings {
 	}
 
 	automatic, _ := cluster.Lookup("balancer.auto.enable")
-	return settings{automatic == "true", number("balancer.dead.broker.timeout.ms"), number("balancer.throttle.bytes.per.second")}
+	return settings{
+		automatic:     automatic == "true",
+		deadTimeoutMs: number("balancer.dead.broker.timeout.ms"),
+		throttleBps:   number("balancer.throttle.bytes.per.second"),
+	}
 }
 
 // minISR returns a topic's min.insync.replicas.
 func (b *Balancer) minISR(image *metadata.Image, t *metadata.Topic) int {
-	minISR, _ := config.ElectionSettings(image.Config(metadata.TopicResource, t.Name), b.cluster(image).Lookup)
+	minISR, _ := config.ElectionSettings(image.Config(metadata.TopicResource, t.Name), b.clusterConfig(image).Lookup)
 	return minISR
 }
 

@@ -16,8 +16,8 @@ import (
 // voterSilence is the time without a message after which a voter counts as down.
 const voterSilence = 3 * time.Second
 
-// votersAmong returns the given nodes that are voters or learners of the quorum.
-func votersAmong(status quorum.Status, ids []int32) (members []quorum.ReplicaStatus) {
+// membersAmong returns the given nodes that are voters or learners of the quorum.
+func membersAmong(status quorum.Status, ids []int32) (members []quorum.ReplicaStatus) {
 	for _, m := range slices.Concat(status.Learners, status.Voters) {
 		if slices.Contains(ids, m.NodeID) {
 			members = append(members, m)
@@ -28,12 +28,13 @@ func votersAmong(status quorum.Status, ids []int32) (members []quorum.ReplicaSta
 
 // quorumObstacle explains why the nodes cannot leave the quorum, or returns "".
 func quorumObstacle(status quorum.Status, ids []int32, now time.Time) string {
-	leaving := votersAmong(status, ids)
+	leaving := membersAmong(status, ids)
 	if len(leaving) == 0 {
 		return ""
 	}
 
-	remaining, down := 0, []int32(nil)
+	remaining := 0
+	var down []int32
 	for _, v := range status.Voters {
 		if slices.Contains(ids, v.NodeID) {
 			continue
@@ -59,11 +60,11 @@ func quorumObstacle(status quorum.Status, ids []int32, now time.Time) string {
 // concludeDecommission moves the replicas that the plan has missed and then removes the votes. It returns true once
 // neither are left.
 func (b *Balancer) concludeDecommission(current *job) (done bool, err error) {
-	image, err := b.latest()
+	image, err := b.latestImage()
 	if err != nil {
 		return false, err
 	}
-	if b.count(image).hosts(current.Targets) {
+	if b.takeCensus(image).hosts(current.Targets) {
 		if b.Sched.Now().Before(b.nextReplan) {
 			return false, nil
 		}
@@ -72,7 +73,7 @@ func (b *Balancer) concludeDecommission(current *job) (done bool, err error) {
 	}
 
 	status := b.Quorum.Status()
-	members := votersAmong(status, current.Targets)
+	members := membersAmong(status, current.Targets)
 	if len(members) == 0 {
 		return !status.Changing, nil // the last removal must have been committed
 	}
@@ -80,11 +81,11 @@ func (b *Balancer) concludeDecommission(current *job) (done bool, err error) {
 	// Voters that are down go first, so that the quorum has a majority after each removal.
 	next := slices.MinFunc(members, func(a, b quorum.ReplicaStatus) int { return int(a.LastFetchMs - b.LastFetchMs) })
 	if obstacle := quorumObstacle(status, []int32{next.NodeID}, b.Sched.Now()); obstacle != "" {
-		b.observe(current, current.CopiedBytes, obstacle, false)
+		b.recordProgress(current, current.CopiedBytes, obstacle, false)
 		return false, nil
 	}
 
-	b.observe(current, current.CopiedBytes, fmt.Sprintf("Removing node %d from the controller quorum.", next.NodeID), true)
+	b.recordProgress(current, current.CopiedBytes, fmt.Sprintf("Removing node %d from the controller quorum.", next.NodeID), true)
 	b.Log.Info("Balancer is removing a decommissioned node from the quorum", "node", next.NodeID)
 	removed := make(chan error, 1)
 	b.Quorum.Remove(next.RaftID, func(err error) { removed <- err })
@@ -108,7 +109,7 @@ func (b *Balancer) replan(image *metadata.Image, current *job) error {
 	if len(planned.moves) == 0 {
 		// This is the explanation if the planner has none.
 		obstacles = append(obstacles, "Waiting for other reassignments to complete.")
-		b.observe(current, current.CopiedBytes, obstacles[0], false)
+		b.recordProgress(current, current.CopiedBytes, obstacles[0], false)
 		return nil
 	}
 
@@ -135,7 +136,7 @@ func (b *Balancer) replan(image *metadata.Image, current *job) error {
 // markDecommissioned records that the job's targets have left.
 func (b *Balancer) markDecommissioned(edit controller.Edit, current *job) error {
 	// A replica may have been assigned to a target since concludeDecommission has looked.
-	if b.count(edit.Image()).hosts(current.Targets) {
+	if b.takeCensus(edit.Image()).hosts(current.Targets) {
 		return wire.ReassignmentInProgress
 	}
 

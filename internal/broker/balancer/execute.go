@@ -57,23 +57,24 @@ func (b *Balancer) execute() error {
 	s.reports = maps.Clone(b.reports)
 	b.mu.Unlock()
 
-	if err := b.Controller.Edit(func(edit controller.Edit) error {
+	err := b.Controller.Edit(func(edit controller.Edit) error {
 		s.Edit, s.image, s.job = edit, edit.Image(), loadJob(edit.Image())
 		if s.job.running() {
-			s.review()
+			s.reviewMoves()
 			s.startMoves()
 			applyOverrides(edit, b.wantedOverrides(s.image, s.job, s.moving))
 			s.job.save(edit)
 		}
 		return nil
-	}); err != nil || !s.job.running() {
+	})
+	if err != nil || !s.job.running() {
 		return err
 	}
 
 	if !s.pending && len(s.moving) == 0 {
 		return b.conclude(s.job)
 	}
-	b.observe(s.job, s.copiedBytes(), s.blocked, s.progressing)
+	b.recordProgress(s.job, s.copiedBytes(), s.blocked, s.progressing)
 	return nil
 }
 
@@ -110,16 +111,16 @@ func (j *job) skip(m move) {
 
 // inProgress reports whether the partition's reassignment is the one that m has started.
 func (m move) inProgress(p *metadata.Partition) bool {
-	return p != nil && p.Reassigning() && slices.Equal(target(p), m.to)
+	return p != nil && p.Reassigning() && slices.Equal(targetReplicas(p), m.to)
 }
 
-// review accounts for the moves that have ended.
-func (s *step) review() {
+// reviewMoves tracks the moves that are still in progress, and accounts for the moves that have ended.
+func (s *step) reviewMoves() {
 	for _, started := range movesInProgress(s.image) {
 		switch topic, partition := started.find(s.image); {
 		case started.inProgress(partition):
 			// A move that needs a lost broker is reverted, unless the partition already depends on its new replicas.
-			if !s.hopeless(started) || !s.Revert(topic, started.partition, started.from) {
+			if !s.needsLostBroker(started) || !s.Revert(topic, started.partition, started.from) {
 				s.track(started, s.obstacle(started, topic, partition))
 				continue
 			}
@@ -135,8 +136,8 @@ func (s *step) review() {
 	}
 }
 
-// hopeless reports whether a move needs a broker that is not expected to return.
-func (s *step) hopeless(m move) bool {
+// needsLostBroker reports whether a move needs a broker that is not expected to return.
+func (s *step) needsLostBroker(m move) bool {
 	return overlap(m.to, s.dead) || slices.ContainsFunc(m.added(), func(id int32) bool { return s.image.Broker(id) == nil })
 }
 
@@ -171,7 +172,9 @@ func (s *step) track(m move, obstacle string) {
 	s.replicas += len(m.from) + len(m.added())
 	for _, id := range m.added() {
 		in := s.incoming[id]
-		s.incoming[id] = incoming{in.replicas + 1, in.remaining + m.size - copiedBy(s.image, s.reports, m, id)}
+		in.replicas++
+		in.remaining += m.size - copiedBy(s.image, s.reports, m, id)
+		s.incoming[id] = in
 	}
 }
 
@@ -200,8 +203,10 @@ func (s *step) startMoves() {
 func (s *step) start(next move) bool {
 	topic, partition := next.find(s.image)
 	added := next.added()
-	if partition == nil || partition.Reassigning() || !slices.Equal(partition.Replicas, next.from) || s.hopeless(next) ||
-		slices.ContainsFunc(added, func(id int32) bool { return !s.image.Broker(id).HasUncordonedDir() }) {
+	changed := partition == nil || partition.Reassigning() || !slices.Equal(partition.Replicas, next.from)
+	cordoned := func(id int32) bool { return !s.image.Broker(id).HasUncordonedDir() }
+	// needsLostBroker must come before cordoned, which requires a registered broker.
+	if changed || s.needsLostBroker(next) || slices.ContainsFunc(added, cordoned) {
 		s.job.skip(next)
 		return true
 	}
@@ -241,14 +246,15 @@ func (s *step) start(next move) bool {
 func (s *step) accepts(id int32, m move) bool {
 	receiving := s.incoming[id]
 	report, reported := s.reports[id]
-	switch bytes := receiving.remaining + m.size; {
+	bytes := receiving.remaining + m.size
+	switch {
 	case !reported: // its first report is due within a second
 		s.progressing = true
 		return false
 	case receiving.replicas >= maxPerBroker || (receiving.replicas >= minPerBroker && bytes/batchSeconds > s.job.Throttle):
 		return false
-	case report.free >= 0 && bytes > report.free-report.free/10: // a tenth of the free space is left; a negative value means unknown
-		// While the broker is receiving other replicas, the job is not waiting for space yet.
+	case report.free >= 0 && bytes > report.free-report.free/10:
+		// A tenth of the free space, if that is known, is kept. While the broker is receiving other replicas, the job is not blocked yet.
 		if receiving.replicas == 0 {
 			s.block(fmt.Sprintf("Waiting for free disk space on broker %d.", id))
 		}
@@ -290,7 +296,7 @@ func (b *Balancer) conclude(current *job) error {
 		return nil
 	})
 	if err == nil {
-		b.ended(current)
+		b.afterEnd(current)
 	}
 	return err
 }
@@ -304,8 +310,8 @@ func (b *Balancer) end(e controller.Edit, j *job, state adminapi.JobState) {
 	applyOverrides(e, nil)
 }
 
-// ended logs the outcome of a job whose end has been committed, and discards its progress.
-func (b *Balancer) ended(j *job) {
+// afterEnd logs the outcome of a job whose end has been committed, and discards its progress.
+func (b *Balancer) afterEnd(j *job) {
 	b.Log.Info(fmt.Sprintf("Balancer has %s the %s", j.State, j.Title()), "job", j.ID, "moved", j.Moved, "skipped", j.Skipped,
 		"bytes", j.CopiedBytes)
 	b.mu.Lock()
@@ -318,7 +324,7 @@ func (b *Balancer) cancel(id string) error {
 	var canceled *job
 	err := b.Controller.Edit(func(edit controller.Edit) error {
 		current := loadJob(edit.Image())
-		if current.id() == id && current != nil && current.State == adminapi.Canceled {
+		if current != nil && current.ID == id && current.State == adminapi.Canceled {
 			return nil // a repeated request
 		}
 		if err := current.checkRunning(id); err != nil {
@@ -340,13 +346,13 @@ func (b *Balancer) cancel(id string) error {
 		}
 
 		// The targets of a decommission return to their former modes.
-		for _, id := range current.Targets {
-			switch {
-			case current.Kind != adminapi.Decommission:
-			case slices.Contains(current.InMaintenance, id):
-				modesTable.set(edit, idText(id), string(metadata.Maintenance))
-			default:
-				modesTable.set(edit, idText(id), "")
+		if current.Kind == adminapi.Decommission {
+			for _, id := range current.Targets {
+				if slices.Contains(current.InMaintenance, id) {
+					modesTable.set(edit, idText(id), string(metadata.Maintenance))
+				} else {
+					modesTable.set(edit, idText(id), "")
+				}
 			}
 		}
 
@@ -358,8 +364,8 @@ func (b *Balancer) cancel(id string) error {
 		return err
 	}
 
-	b.ended(canceled)
-	return b.settle(nil) // a target that is in maintenance again gives up its leaderships
+	b.afterEnd(canceled)
+	return b.settleLeaders(nil) // a target that is in maintenance again gives up its leaderships
 }
 
 func (j *job) checkRunning(id string) error {

@@ -18,7 +18,7 @@ func (b *Balancer) checkFactor(image *metadata.Image, planned *plan) error {
 		return nil
 	}
 
-	switch brokers := len(b.count(image).brokers(image, nil)); {
+	switch brokers := len(b.takeCensus(image).brokers(image, nil)); {
 	case planned.Factor < 1 || planned.Factor > brokers:
 		return reject("The replication factor must be between 1 and %d, the number of brokers.", brokers)
 	case len(planned.Topics) > adminapi.MaxTopics:
@@ -55,11 +55,17 @@ func (b *Balancer) describeFactor(image *metadata.Image, planned *plan, obstacle
 		return reject("Cannot change the replication factor to %d. %s", planned.Factor, strings.Join(obstacles, " "))
 	}
 
-	var raised, lowered, kept, belowMinISR, noSpare, minISRIsOne []partitionID
+	var (
+		raised, lowered []partitionID
+		kept            []partitionID // have more replicas, which a change of all topics does not remove
+		belowMinISR     []partitionID // are raised from fewer replicas than min.insync.replicas
+		noSpare         []partitionID // will have no more replicas than min.insync.replicas
+		minISRIsOne     []partitionID // will have enough replicas for a higher min.insync.replicas
+	)
 	for topic := range image.Topics() {
 		minISR := b.minISR(image, topic)
 		for number, part := range topic.Partitions() {
-			id, replicas := partitionID{topic.ID, number}, len(target(part))
+			id, replicas := partitionID{topic.ID, number}, len(targetReplicas(part))
 			switch {
 			case !planned.resizes(topic, replicas):
 				if len(planned.Topics) == 0 && replicas > planned.Factor {
@@ -90,10 +96,10 @@ func (b *Balancer) describeFactor(image *metadata.Image, planned *plan, obstacle
 		}
 	}
 	if len(planned.moves) == 0 {
-		planned.step("Nothing to do: no partition needs a change for replication factor %d.", planned.Factor)
+		planned.addStep("Nothing to do: no partition needs a change for replication factor %d.", planned.Factor)
 	}
-	describe(planned.step, raised, "Raise the replication factor of %s to %d.", planned.Factor)
-	describe(planned.step, lowered, "Lower the replication factor of %s to %d, and delete the other replicas.", planned.Factor)
+	describe(planned.addStep, raised, "Raise the replication factor of %s to %d.", planned.Factor)
+	describe(planned.addStep, lowered, "Lower the replication factor of %s to %d, and delete the other replicas.", planned.Factor)
 	describe(planned.warn, kept, "The higher replication factor of %s stays. To lower it, name the topic with --topic.")
 	describe(planned.warn, belowMinISR,
 		"To keep %s writable, min.insync.replicas of the whole topic is lowered to the old replication factor during the copy.")
@@ -109,7 +115,7 @@ func missedPartitions(image *metadata.Image, j *job) (missed []partitionID) {
 	p := &plan{BalancePlan: adminapi.BalancePlan{FactorChange: j.FactorChange}}
 	for t := range image.Topics() {
 		for n, part := range t.Partitions() {
-			if p.resizes(t, len(target(part))) {
+			if p.resizes(t, len(targetReplicas(part))) {
 				missed = append(missed, partitionID{t.ID, n})
 			}
 		}

@@ -49,8 +49,8 @@ func (b *Balancer) planModeChange(image *metadata.Image, planned *plan) (needed 
 
 	switch {
 	case planned.Kind == adminapi.Maintenance:
-		planned.step("Move the leadership of %s away from %s. No data is copied.", wording.Count(planned.Partitions, "partition"), targets)
-		planned.step("Keep leadership away, also after a restart, until the maintenance ends.")
+		planned.addStep("Move the leadership of %s away from %s. No data is copied.", wording.Count(planned.Partitions, "partition"), targets)
+		planned.addStep("Keep leadership away, also after a restart, until the maintenance ends.")
 		// The safety checks run even if the maintenance has already begun.
 		if err := b.checkStop(image, planned, inMaintenance); err != nil {
 			return false, err
@@ -60,11 +60,11 @@ func (b *Balancer) planModeChange(image *metadata.Image, planned *plan) (needed 
 		}
 		return needed || planned.Partitions > 0, nil
 	case !needed:
-		planned.step("Nothing to do: there is no restriction on %s.", targets)
+		planned.addStep("Nothing to do: there is no restriction on %s.", targets)
 	case planned.Kind == adminapi.EndMaintenance:
-		planned.step("End the maintenance of %s, and return the leadership of %s.", targets, wording.Count(planned.Partitions, "partition"))
+		planned.addStep("End the maintenance of %s, and return the leadership of %s.", targets, wording.Count(planned.Partitions, "partition"))
 	default:
-		planned.step("Allow new partitions on %s. To move existing ones there, rebalance afterwards.", targets)
+		planned.addStep("Allow new partitions on %s. To move existing ones there, rebalance afterwards.", targets)
 	}
 	return needed, nil
 }
@@ -77,8 +77,9 @@ func (b *Balancer) planLeaders(image *metadata.Image, planned *plan, inMaintenan
 		for number, part := range topic.Partitions() {
 			mayLead := func(id int32) bool { return slices.Contains(part.ISR, id) && active(image, id) && !inMaintenance(id) }
 			preferred := part.PreferredReplica()
-			// A leader changes only if it is in maintenance, or if a target that may lead is the preferred replica.
-			if !inMaintenance(part.Leader) && (!slices.Contains(planned.Targets, preferred) || !mayLead(preferred)) {
+
+			returnsToTarget := slices.Contains(planned.Targets, preferred) && mayLead(preferred)
+			if !inMaintenance(part.Leader) && !returnsToTarget {
 				continue
 			}
 			i := slices.IndexFunc(part.Replicas, mayLead)
@@ -97,7 +98,7 @@ func (b *Balancer) planLeaders(image *metadata.Image, planned *plan, inMaintenan
 		}
 	}
 
-	counts := b.count(image)
+	counts := b.takeCensus(image)
 	for _, broker := range counts.brokers(image, planned.Targets) {
 		before := counts.loads[broker.ID]
 		after := before
@@ -110,9 +111,10 @@ func (b *Balancer) planLeaders(image *metadata.Image, planned *plan, inMaintenan
 // a replica to spare, and rejects the plan if others would fall below min.insync.replicas, unless it is forced.
 func (b *Balancer) checkStop(image *metadata.Image, planned *plan, inMaintenance func(int32) bool) error {
 	targets := adminapi.BrokersText(planned.Targets)
-	if !slices.ContainsFunc(planned.Brokers, func(other adminapi.BrokerPlan) bool {
+	canTakeOver := func(other adminapi.BrokerPlan) bool {
 		return other.Online && !inMaintenance(other.ID) && !planned.modes.Of(other.ID).Leaving()
-	}) {
+	}
+	if !slices.ContainsFunc(planned.Brokers, canTakeOver) {
 		return reject("No other broker is in service to take over from %s.", targets)
 	}
 
@@ -125,7 +127,9 @@ func (b *Balancer) checkStop(image *metadata.Image, planned *plan, inMaintenance
 			}
 
 			remainingISR := len(slices.DeleteFunc(slices.Clone(part.ISR), inMaintenance))
-			switch id, factor := (partitionID{topic.ID, number}), len(target(part)); {
+			id := partitionID{topic.ID, number}
+			factor := len(targetReplicas(part))
+			switch {
 			case remainingISR >= min(minISR, factor): // the effective min.insync.replicas is capped at the replication factor
 			case factor == 1:
 				unreplicated = append(unreplicated, id)
@@ -157,7 +161,8 @@ func (b *Balancer) checkStop(image *metadata.Image, planned *plan, inMaintenance
 
 // checkMajority is like checkStop for the controller quorum. It only warns if the quorum never has a voter to spare.
 func (b *Balancer) checkMajority(planned *plan, inMaintenance func(int32) bool) error {
-	voters, affected, running := b.Quorum.Status().Voters, false, 0
+	voters := b.Quorum.Status().Voters
+	affected, running := false, 0
 	for _, v := range voters {
 		affected = affected || slices.Contains(planned.Targets, v.NodeID)
 		if !inMaintenance(v.NodeID) && b.Sched.Now().UnixMilli()-v.LastFetchMs <= voterSilence.Milliseconds() {
@@ -165,15 +170,17 @@ func (b *Balancer) checkMajority(planned *plan, inMaintenance func(int32) bool) 
 		}
 	}
 
-	switch targets := adminapi.BrokersText(planned.Targets); {
-	case !affected || 2*running > len(voters):
-	case planned.force || len(voters) < 3:
-		planned.warn("Stopping %s stops the whole cluster, because the controller quorum loses its majority.", targets)
-	default:
-		return reject("Stopping %s would stop the whole cluster, because only %d of %d controllers would be running and not in "+
-			"maintenance. Wait until a majority would remain, or use --force.", targets, running, len(voters))
+	if !affected || 2*running > len(voters) {
+		return nil
 	}
-	return nil
+
+	targets := adminapi.BrokersText(planned.Targets)
+	if planned.force || len(voters) < 3 {
+		planned.warn("Stopping %s stops the whole cluster, because the controller quorum loses its majority.", targets)
+		return nil
+	}
+	return reject("Stopping %s would stop the whole cluster, because only %d of %d controllers would be running and not in "+
+		"maintenance. Wait until a majority would remain, or use --force.", targets, running, len(voters))
 }
 
 // changeModes executes a plan that is not a job.
@@ -185,19 +192,21 @@ func (b *Balancer) changeModes(planned *plan) error {
 	}
 
 	_, to := transition(planned.Kind)
-	if err := b.Controller.Edit(func(e controller.Edit) error {
+	err = b.Controller.Edit(func(e controller.Edit) error {
 		for _, id := range planned.Targets {
 			modesTable.set(e, idText(id), string(to))
 		}
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
-	return b.settle(planned.Targets)
+	return b.settleLeaders(planned.Targets)
 }
 
-// settle moves leadership away from brokers in maintenance, and back to the given brokers. It takes as many edits as the elections need.
-func (b *Balancer) settle(preferred []int32) (err error) {
+// settleLeaders moves leadership away from brokers in maintenance, and back to the given brokers. It takes as many edits as the
+// elections need.
+func (b *Balancer) settleLeaders(preferred []int32) (err error) {
 	for more := true; more && err == nil; {
 		err = b.Controller.Edit(func(e controller.Edit) error {
 			more = (len(preferred) > 0 || len(e.Image().BrokerModes()) > 0) && e.Settle(preferred)

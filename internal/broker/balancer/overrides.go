@@ -31,12 +31,14 @@ func (b *Balancer) wantedOverrides(image *metadata.Image, j *job, moving []move)
 	if len(moving) > 0 || len(stored) > 0 { // once set, the rates stay until the job ends
 		rate := strconv.FormatInt(j.Throttle, 10)
 		for broker := range image.Brokers() {
-			wanted[overrideKey(leaderRate, idText(broker.ID))], wanted[overrideKey(followerRate, idText(broker.ID))] = rate, rate
+			wanted[overrideKey(leaderRate, idText(broker.ID))] = rate
+			wanted[overrideKey(followerRate, idText(broker.ID))] = rate
 		}
 	}
 
 	// A move is throttled as a leader on each of its old replicas, any of which may lead, and as a follower on the new ones.
-	lists, smallestFactors := map[string][]string{}, map[wire.UUID]int{}
+	lists := map[string][]string{}
+	smallestFactors := map[wire.UUID]int{} // among the moving partitions of each topic
 	for _, m := range moving {
 		add := func(name string, brokers []int32) {
 			key := overrideKey(name, m.topic.String())
@@ -74,7 +76,7 @@ func (b *Balancer) configuredMinISR(image *metadata.Image, t *metadata.Topic, re
 	if value, _ := overrideNumber(image.Config(metadata.TopicResource, t.Name)[minISRKey], record, ""); value != "" {
 		configs[minISRKey] = value
 	}
-	minISR, _ := config.ElectionSettings(configs, b.cluster(image).Lookup)
+	minISR, _ := config.ElectionSettings(configs, b.clusterConfig(image).Lookup)
 	return minISR
 }
 

@@ -31,8 +31,8 @@ type plan struct {
 	expires time.Time
 }
 
-// step adds a sentence to the description of the plan.
-func (p *plan) step(format string, args ...any) {
+// addStep adds a sentence to the description of the plan.
+func (p *plan) addStep(format string, args ...any) {
 	p.Steps = append(p.Steps, fmt.Sprintf(format, args...))
 }
 
@@ -42,7 +42,7 @@ func (p *plan) warn(format string, args ...any) {
 
 // newPlan plans an operation. The plan has no ID if there is nothing to do.
 func (b *Balancer) newPlan(opts adminapi.PlanOptions) (*plan, error) {
-	image, err := b.latest()
+	image, err := b.latestImage()
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (b *Balancer) checkRequest(image *metadata.Image, planned *plan) error {
 	}
 
 	switch {
-	case planned.Kind.TakesBrokers() == (len(planned.Targets) == 0):
+	case planned.Kind.TakesBrokers() != (len(planned.Targets) > 0):
 		return reject("A rebalance or a change of the replication factor takes no broker ID, and every other operation at least one.")
 	case len(planned.Targets) > maxTargets:
 		return reject("An operation takes at most %d brokers.", maxTargets)
@@ -97,14 +97,15 @@ func (b *Balancer) checkRequest(image *metadata.Image, planned *plan) error {
 
 	status := b.Quorum.Status()
 	for _, id := range planned.Targets {
-		switch {
-		case image.Broker(id) != nil || image.BrokerModes().Of(id) != metadata.InService || b.count(image).hosts([]int32{id}):
-		// The node is not known as a broker: it has no registration, no mode and no replicas.
-		case len(votersAmong(status, []int32{id})) > 0:
-			return reject("Node %d is a controller without the broker role. To remove it, use kafka-metadata-quorum remove-controller.", id)
-		default:
-			return &wire.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
+		isBroker := image.Broker(id) != nil || image.BrokerModes().Of(id) != metadata.InService
+		// A broker that has been unregistered may still have replicas.
+		if isBroker || b.takeCensus(image).hosts([]int32{id}) {
+			continue
 		}
+		if len(membersAmong(status, []int32{id})) > 0 {
+			return reject("Node %d is a controller without the broker role. To remove it, use kafka-metadata-quorum remove-controller.", id)
+		}
+		return &wire.Error{Code: wire.BrokerIdNotRegistered, Message: fmt.Sprintf("Broker %d does not exist.", id)}
 	}
 	return b.checkFactor(image, planned)
 }
@@ -128,11 +129,11 @@ func (b *Balancer) planJob(image *metadata.Image, planned *plan) (needed bool, e
 
 	switch {
 	case planned.Replicas > 0:
-		planned.step("Copy %s (%s) at up to %s/s per broker, in about %s.",
+		planned.addStep("Copy %s (%s) at up to %s/s per broker, in about %s.",
 			wording.Count(planned.Replicas, "replica"), wording.FormatBytes(planned.Bytes), wording.FormatBytes(planned.Throttle),
 			wording.FormatDuration(time.Duration(planned.Seconds)*time.Second))
 	case planned.Kind == adminapi.Rebalance && len(planned.moves) == 0:
-		planned.step("Nothing to move: the cluster is as balanced as its partitions allow.")
+		planned.addStep("Nothing to move: the cluster is as balanced as its partitions allow.")
 	}
 
 	leaders := 0
@@ -142,7 +143,7 @@ func (b *Balancer) planJob(image *metadata.Image, planned *plan) (needed bool, e
 		}
 	}
 	if leaders > 0 {
-		planned.step("Change the leader of %s.", wording.Count(leaders, "partition"))
+		planned.addStep("Change the leader of %s.", wording.Count(leaders, "partition"))
 	}
 
 	// A rebalance or a repair does what it can, whereas a decommission must be able to move every replica.
@@ -150,21 +151,22 @@ func (b *Balancer) planJob(image *metadata.Image, planned *plan) (needed bool, e
 		planned.Warnings = append(planned.Warnings, obstacles...)
 		return len(planned.moves) > 0, nil
 	}
-	return b.planDeparture(image, planned, obstacles)
+	return b.planDecommission(planned, obstacles)
 }
 
-// planDeparture adds what a decommission does after the moves.
-func (b *Balancer) planDeparture(image *metadata.Image, planned *plan, obstacles []string) (needed bool, err error) {
+// planDecommission adds what a decommission does after the moves.
+func (b *Balancer) planDecommission(planned *plan, obstacles []string) (needed bool, err error) {
 	status, targets := b.Quorum.Status(), adminapi.BrokersText(planned.Targets)
 	if !slices.ContainsFunc(planned.Targets, func(id int32) bool { return planned.modes.Of(id) != metadata.Decommissioned }) {
-		planned.step("Nothing to do: the decommission of %s is complete.", targets)
+		planned.addStep("Nothing to do: the decommission of %s is complete.", targets)
 		return false, nil
 	}
 
-	if !slices.ContainsFunc(planned.Brokers, func(other adminapi.BrokerPlan) bool {
+	canTakeOver := func(other adminapi.BrokerPlan) bool {
 		return other.Online && !slices.Contains(planned.Targets, other.ID) && !planned.modes.Of(other.ID).Leaving()
-	}) {
-		// This replaces the other obstacles, which would only be its consequences.
+	}
+	if !slices.ContainsFunc(planned.Brokers, canTakeOver) {
+		// The planner's obstacles are dropped, because they do not matter until there is another broker.
 		obstacles = []string{"No other broker is running. Add one first."}
 	}
 	if obstacle := quorumObstacle(status, planned.Targets, b.Sched.Now()); obstacle != "" {
@@ -174,14 +176,9 @@ func (b *Balancer) planDeparture(image *metadata.Image, planned *plan, obstacles
 		return false, reject("Cannot decommission %s. %s", targets, strings.Join(obstacles, " "))
 	}
 
-	members := votersAmong(status, planned.Targets)
-	if planned.Kind == adminapi.ReplicationFactor {
-		if err := b.describeFactor(image, planned, obstacles); err != nil {
-			return false, err
-		}
-	}
+	members := membersAmong(status, planned.Targets)
 	for _, m := range members {
-		planned.step("Remove node %d from the controller quorum.", m.NodeID)
+		planned.addStep("Remove node %d from the controller quorum.", m.NodeID)
 	}
 	if left := len(status.Voters) - len(members); len(members) > 0 && left < 3 {
 		planned.warn("With %s, the controller quorum tolerates no failure.", wording.Count(left, "voter"))
@@ -190,7 +187,7 @@ func (b *Balancer) planDeparture(image *metadata.Image, planned *plan, obstacles
 		planned.warn("Replace controller.quorum.voters with controller.quorum.bootstrap.servers on all nodes. A node with an empty disk " +
 			"cannot join with the outdated list.")
 	}
-	planned.step("Exclude %s from new partitions, and remove the registration after shutdown.", targets)
+	planned.addStep("Exclude %s from new partitions, and remove the registration after shutdown.", targets)
 	return true, nil
 }
 
@@ -200,14 +197,16 @@ type model struct {
 	ids []partitionID // of Input.Partitions, in the same order
 	// unhealthy counts the partitions that are left alone because they are under-replicated or being reassigned.
 	unhealthy int
-	// leaderless, fragile and reassigning are partitions that have to change but cannot.
-	leaderless, fragile, reassigning []partitionID
+	// leaderless, belowMinISR and reassigning are partitions that have to change but cannot.
+	leaderless, belowMinISR, reassigning []partitionID
 }
 
 // newModel describes the cluster for the planner. drain lists the brokers that must give up all their replicas.
 func (b *Balancer) newModel(planned *plan, image *metadata.Image, usage *survey, brokers []adminapi.Broker, drain []int32) *model {
 	m := &model{ids: make([]partitionID, 0, image.PartitionCount())}
-	m.DrainOnly, m.Partitions = planned.Kind != adminapi.Rebalance, make([]planner.Partition, 0, image.PartitionCount())
+	m.DrainOnly = planned.Kind != adminapi.Rebalance
+	m.Partitions = make([]planner.Partition, 0, image.PartitionCount())
+
 	for _, broker := range brokers {
 		described := planner.Broker{ID: broker.ID, Rack: broker.Rack, FreeBytes: -1}
 		if free, known := usage.free[broker.ID]; known {
@@ -229,12 +228,14 @@ func (b *Balancer) newModel(planned *plan, image *metadata.Image, usage *survey,
 		for number, current := range topic.Partitions() {
 			id := partitionID{topic.ID, number}
 			// A partition stays pinned unless one of the cases below allows it to move.
-			part := planner.Partition{Topic: topicKey, Replicas: target(current), Bytes: usage.size(id), Pinned: true}
+			part := planner.Partition{Topic: topicKey, Replicas: targetReplicas(current), Bytes: usage.size(id), Pinned: true}
 			resized := planned.resizes(topic, len(part.Replicas))
-			switch draining := overlap(part.Replicas, drain); {
+			draining := overlap(part.Replicas, drain)
+			degraded := len(current.ISR) < len(current.Replicas) || current.Leader == metadata.NoLeader
+			switch {
 			case resized && current.Reassigning():
 				m.reassigning = append(m.reassigning, id)
-			case current.Reassigning() || (!m.DrainOnly && (len(current.ISR) < len(current.Replicas) || current.Leader == metadata.NoLeader)):
+			case current.Reassigning() || (!m.DrainOnly && degraded):
 				m.unhealthy++
 			case (draining || resized) && current.Leader == metadata.NoLeader:
 				m.leaderless = append(m.leaderless, id)
@@ -245,9 +246,11 @@ func (b *Balancer) newModel(planned *plan, image *metadata.Image, usage *survey,
 			case len(current.Replicas) >= safeFactor:
 				part.Pinned = false
 			case draining:
-				m.fragile = append(m.fragile, id)
+				m.belowMinISR = append(m.belowMinISR, id)
 			}
-			m.ids, m.Partitions = append(m.ids, id), append(m.Partitions, part)
+
+			m.ids = append(m.ids, id)
+			m.Partitions = append(m.Partitions, part)
 		}
 	}
 	return m
@@ -255,7 +258,7 @@ func (b *Balancer) newModel(planned *plan, image *metadata.Image, usage *survey,
 
 // planMoves fills in the moves of a job. It returns the reasons why required moves are impossible.
 func (b *Balancer) planMoves(planned *plan, image *metadata.Image, usage *survey, drain []int32) (obstacles []string) {
-	brokers := b.count(image).brokers(image, drain)
+	brokers := b.takeCensus(image).brokers(image, drain)
 	model := b.newModel(planned, image, usage, brokers, drain)
 	result := planner.Plan(model.Input)
 	for i, broker := range brokers {
@@ -268,12 +271,17 @@ func (b *Balancer) planMoves(planned *plan, image *metadata.Image, usage *survey
 	remaining := result.Moves // sorted by partition, like model.Partitions
 	for i, part := range model.Partitions {
 		topic, current := model.ids[i].find(image)
-		next := move{model.ids[i], part.Replicas, part.Replicas, part.Bytes}
+		next := move{partitionID: model.ids[i], from: part.Replicas, to: part.Replicas, size: part.Bytes}
 		if len(remaining) > 0 && remaining[0].Partition == i {
 			next.to, remaining = remaining[0].Replicas, remaining[1:]
-		} else if model.DrainOnly || part.Pinned || current.Leader == part.Replicas[0] ||
-			planned.modes.Of(part.Replicas[0]) != metadata.InService {
-			continue // otherwise the move only elects the preferred leader
+		} else {
+			// If the replicas stay, a rebalance still adds a move that only elects the preferred leader.
+			if model.DrainOnly || part.Pinned {
+				continue
+			}
+			if preferred := part.Replicas[0]; current.Leader == preferred || planned.modes.Of(preferred) != metadata.InService {
+				continue
+			}
 		}
 
 		planned.moves = append(planned.moves, next)
@@ -287,7 +295,8 @@ func (b *Balancer) planMoves(planned *plan, image *metadata.Image, usage *survey
 		}
 	}
 
-	planned.Partitions, planned.Replicas, planned.Bytes = len(planned.moves), result.MovedReplicas, result.MovedBytes
+	planned.Partitions = len(planned.moves)
+	planned.Replicas, planned.Bytes = result.MovedReplicas, result.MovedBytes
 	planned.Seconds = planned.busiestBytes/planned.Throttle + 1 // rounded up
 	planned.addWarnings(model)
 	return model.obstacles(image, result.Failures)
@@ -303,14 +312,15 @@ func (p *plan) addWarnings(m *model) {
 		p.warn("The plan leaves out %s that are under-replicated or being reassigned.", wording.Count(m.unhealthy, "partition"))
 	}
 
-	racks, rackless := map[int32]string{}, []int32(nil)
+	racks := map[int32]string{}
+	var rackless []int32
 	for i, broker := range p.Brokers {
 		racks[broker.ID] = broker.Rack
 		if broker.Rack == "" && m.Brokers[i].State == planner.Active {
 			rackless = append(rackless, broker.ID)
 		}
 		switch {
-		case m.Brokers[i].State != planner.Frozen:
+		case m.Brokers[i].State != planner.Frozen: // it is draining or may receive replicas
 		case broker.Mode == string(metadata.Decommissioned):
 			p.warn("Broker %d is decommissioned and receives no replicas. To use it again, run brolga cluster recommission %[1]d.", broker.ID)
 		case !broker.Online && slices.ContainsFunc(p.moves, func(m move) bool { return slices.Contains(m.to, broker.ID) }):
@@ -357,7 +367,7 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 		}
 	}
 
-	for _, reason := range []struct {
+	reasons := []struct {
 		partitions []partitionID
 		format     string
 	}{
@@ -365,10 +375,11 @@ func (m *model) obstacles(image *metadata.Image, failures []planner.Failure) (se
 			"with brolga cluster replication-factor."},
 		{noSpace, "No suitable broker has enough free disk space for %s. Add a broker or disk space, or delete data."},
 		{m.leaderless, "There is no leader to copy %s from. Start the brokers that have the data, or delete the topic."},
-		{m.fragile, "A move would take %s below min.insync.replicas. Give all partitions of the topic the same replication factor " +
+		{m.belowMinISR, "A move would take %s below min.insync.replicas. Give all partitions of the topic the same replication factor " +
 			"with brolga cluster replication-factor."},
 		{m.reassigning, "The reassignment of %s is still running. Wait until it has completed."},
-	} {
+	}
+	for _, reason := range reasons {
 		if len(reason.partitions) > 0 {
 			sentences = append(sentences, fmt.Sprintf(reason.format, partitionsText(image, reason.partitions)))
 		}

@@ -31,9 +31,9 @@ type Reporter struct {
 
 	image            atomic.Pointer[metadata.Image]
 	wake, stop, done chan struct{}
-	// answered is the ID of the last survey for which a report was sent, and reported the time of the last progress report.
-	answered string
-	reported time.Time
+	// lastSurvey is the ID of the last survey for which a report was sent, and reported the time of the last progress report.
+	lastSurvey string
+	reported   time.Time
 }
 
 // NewReporter starts a Reporter. The caller must call Close.
@@ -72,11 +72,11 @@ func (r *Reporter) run() {
 
 // tick sends the reports that are due. It returns the time until the next tick, or 0 to wait for a metadata change.
 func (r *Reporter) tick(image *metadata.Image) time.Duration {
-	if survey := stateTable.read(image)[surveyKey]; survey != "" && survey != r.answered {
+	if survey := stateTable.read(image)[surveyKey]; survey != "" && survey != r.lastSurvey {
 		if r.report(image, survey, func(string, int32) bool { return true }) != nil {
 			return reportRetry
 		}
-		r.answered = survey
+		r.lastSurvey = survey
 	}
 
 	if !loadJob(image).running() {
@@ -87,10 +87,11 @@ func (r *Reporter) tick(image *metadata.Image) time.Duration {
 		return wait
 	}
 
-	if r.report(image, "", func(topic string, partition int32) bool {
+	reassigning := func(topic string, partition int32) bool {
 		t := image.TopicByName(topic)
 		return t != nil && t.Partition(partition) != nil && t.Partition(partition).Reassigning()
-	}) != nil {
+	}
+	if r.report(image, "", reassigning) != nil {
 		return reportRetry
 	}
 	r.reported = r.sched.Now()

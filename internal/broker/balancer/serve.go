@@ -25,12 +25,12 @@ const (
 func (b *Balancer) Start(id, principal string) error {
 	// The cut may split a character, whose remains are dropped.
 	principal = strings.ToValidUTF8(principal[:min(len(principal), maxPrincipal)], "")
-	return b.with(b.changing, func() error { return b.startPlan(id, principal) })
+	return b.withLock(b.changing, func() error { return b.startPlan(id, principal) })
 }
 
 // Cancel cancels the running job.
 func (b *Balancer) Cancel(id string) error {
-	return b.with(b.changing, func() error { return b.cancel(id) })
+	return b.withLock(b.changing, func() error { return b.cancel(id) })
 }
 
 // SetThrottle changes the throttle of the running job, in bytes per second and broker. Its next step applies the rate.
@@ -38,7 +38,7 @@ func (b *Balancer) SetThrottle(id string, throttle int64) error {
 	if throttle < adminapi.MinThrottle {
 		return errLowThrottle
 	}
-	return b.with(b.changing, func() error { return b.setThrottle(id, throttle) })
+	return b.withLock(b.changing, func() error { return b.setThrottle(id, throttle) })
 }
 
 var errLowThrottle = reject("The throttle must be at least %d bytes per second.", adminapi.MinThrottle)
@@ -55,7 +55,7 @@ func (b *Balancer) Plan(opts adminapi.PlanOptions) (result *adminapi.BalancePlan
 		return nil, reject("Unknown operation %.40q.", opts.Kind)
 	}
 
-	err = b.with(b.planning, func() error {
+	err = b.withLock(b.planning, func() error {
 		planned, err := b.newPlan(opts)
 		if err != nil {
 			return err
@@ -66,8 +66,8 @@ func (b *Balancer) Plan(opts adminapi.PlanOptions) (result *adminapi.BalancePlan
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			b.plans = slices.DeleteFunc(b.plans, b.expired)
-			// The oldest plans make room for this one.
-			b.plans = append(slices.Delete(b.plans, 0, max(len(b.plans)+1-maxPlans, 0)), planned)
+			excess := max(len(b.plans)+1-maxPlans, 0) // the oldest plans make room for this one
+			b.plans = append(slices.Delete(b.plans, 0, excess), planned)
 		}
 		return nil
 	})
@@ -76,16 +76,19 @@ func (b *Balancer) Plan(opts adminapi.PlanOptions) (result *adminapi.BalancePlan
 
 func (b *Balancer) expired(p *plan) bool { return b.Sched.Now().After(p.expires) }
 
-// stale returns the error for a plan that must be computed again.
-func stale(reason string) error {
+// stalePlanError returns the error for a plan that must be computed again.
+func stalePlanError(reason string) error {
 	return &wire.Error{Code: adminapi.StalePlan, Message: "The plan is out of date because " + reason + ". Nothing was changed."}
 }
 
 // startPlan executes a plan that a client has confirmed.
 func (b *Balancer) startPlan(id, principal string) error {
-	image, err := b.latest()
-	if err != nil || (id != "" && loadJob(image).id() == id) { // a repeated request
+	image, err := b.latestImage()
+	if err != nil {
 		return err
+	}
+	if id != "" && loadJob(image).id() == id {
+		return nil // a repeated request
 	}
 
 	b.mu.Lock()
@@ -98,7 +101,7 @@ func (b *Balancer) startPlan(id, principal string) error {
 
 	switch {
 	case p == nil:
-		return stale("it has expired or the active controller has changed")
+		return stalePlanError("it has expired or the active controller has changed")
 	case p.Kind.IsJob():
 		return b.startJob(p, principal, func(controller.Edit) {})
 	}
@@ -116,12 +119,12 @@ func (b *Balancer) checkCurrent(image *metadata.Image, planned *plan) error {
 		return err
 	}
 	if loadJob(image).id() != planned.lastJob || !maps.Equal(image.BrokerModes(), planned.modes) {
-		return stale("another operation has run since")
+		return stalePlanError("another operation has run since")
 	}
 
 	for _, m := range planned.moves {
 		if t, current := m.find(image); current != nil && !slices.Equal(current.Replicas, m.from) {
-			return stale(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.partition))
+			return stalePlanError(fmt.Sprintf("%s-%d has been reassigned", t.Name, m.partition))
 		}
 	}
 
@@ -134,11 +137,11 @@ func (b *Balancer) checkCurrent(image *metadata.Image, planned *plan) error {
 // startJob stores a plan and starts its job. also is part of the last edit. The job record comes last, so a plan that
 // was stored only in part never runs.
 func (b *Balancer) startJob(planned *plan, principal string, also func(controller.Edit)) error {
-	image, err := b.latest()
-	if err == nil {
-		err = b.checkCurrent(image, planned)
-	}
+	image, err := b.latestImage()
 	if err != nil {
+		return err
+	}
+	if err := b.checkCurrent(image, planned); err != nil {
 		return err
 	}
 
@@ -150,7 +153,7 @@ func (b *Balancer) startJob(planned *plan, principal string, also func(controlle
 		}
 		err = b.Controller.Edit(func(e controller.Edit) error {
 			if stateTable.read(e.Image())[jobKey] != stateTable.read(image)[jobKey] {
-				return stale("another controller has started an operation")
+				return stalePlanError("another controller has started an operation")
 			}
 			fn(e)
 			return nil
@@ -183,28 +186,28 @@ func (b *Balancer) startJob(planned *plan, principal string, also func(controlle
 		},
 	}
 	edit(func(e controller.Edit) {
-		for _, id := range planned.Targets {
-			if planned.Kind != adminapi.Decommission {
-				break
+		if planned.Kind == adminapi.Decommission {
+			for _, id := range planned.Targets {
+				if planned.modes.Of(id) == metadata.Maintenance {
+					j.InMaintenance = append(j.InMaintenance, id)
+				}
+				modesTable.set(e, idText(id), string(metadata.Decommissioning))
 			}
-			if planned.modes.Of(id) == metadata.Maintenance {
-				j.InMaintenance = append(j.InMaintenance, id)
-			}
-			modesTable.set(e, idText(id), string(metadata.Decommissioning))
 		}
 		j.save(e)
 		also(e)
 	})
-
-	if err == nil {
-		b.Log.Info("Balancer has started the "+j.Title(), "job", j.ID, "partitions", j.Partitions, "bytes", j.Bytes, "throttle", j.Throttle,
-			"principal", principal)
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		// The plans of other jobs are out of date now.
-		b.plans = slices.DeleteFunc(b.plans, func(p *plan) bool { return p.Kind.IsJob() })
+	if err != nil {
+		return err
 	}
-	return err
+
+	b.Log.Info("Balancer has started the "+j.Title(), "job", j.ID, "partitions", j.Partitions, "bytes", j.Bytes, "throttle", j.Throttle,
+		"principal", principal)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	// The plans of other jobs are out of date now.
+	b.plans = slices.DeleteFunc(b.plans, func(p *plan) bool { return p.Kind.IsJob() })
+	return nil
 }
 
 func (b *Balancer) setThrottle(id string, throttle int64) error {

@@ -18,8 +18,8 @@ type census struct {
 	underReplicated int
 }
 
-// count returns the census of an image. The last one is cached.
-func (b *Balancer) count(image *metadata.Image) *census {
+// takeCensus returns the census of an image. The last one is cached.
+func (b *Balancer) takeCensus(image *metadata.Image) *census {
 	b.mu.Lock()
 	counts := b.census
 	b.mu.Unlock()
@@ -94,8 +94,8 @@ type sample struct {
 	finished int // partitions
 }
 
-// observe records the state of the running job after a step. message says what the job is waiting for or doing, and may be empty.
-func (b *Balancer) observe(j *job, copied int64, message string, progressing bool) {
+// recordProgress records the state of the running job after a step. message says what the job is waiting for or doing, and may be empty.
+func (b *Balancer) recordProgress(j *job, copied int64, message string, progressing bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -106,7 +106,7 @@ func (b *Balancer) observe(j *job, copied int64, message string, progressing boo
 	}
 	p.message, p.stalled = message, !progressing
 	p.samples = slices.DeleteFunc(p.samples, func(s sample) bool { return now.Sub(s.at) > rateWindow })
-	p.samples = append(p.samples, sample{now, copied, j.Moved + j.Skipped})
+	p.samples = append(p.samples, sample{at: now, copied: copied, finished: j.Moved + j.Skipped})
 }
 
 // estimate returns the remaining seconds, or -1 if the job is not making progress, and the message of the running job. It extrapolates the
@@ -136,15 +136,15 @@ func (p *progress) estimate(j *job, catchingUp bool) (seconds int64, message str
 
 // Status returns the state of the balancer.
 func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
-	image, err := b.latest()
+	image, err := b.latestImage()
 	if err != nil {
 		return nil, err
 	}
 
-	counts, settings := b.count(image), b.settings(image)
+	counts, settings := b.takeCensus(image), b.settings(image)
 	status := &adminapi.BalanceStatus{
 		Automatic:           settings.automatic,
-		DeadBrokerTimeoutMs: settings.deadMs,
+		DeadBrokerTimeoutMs: settings.deadTimeoutMs,
 		DefaultThrottle:     settings.throttleBps,
 	}
 	for _, broker := range counts.brokers(image, nil) {
@@ -160,7 +160,8 @@ func (b *Balancer) Status() (*adminapi.BalanceStatus, error) {
 		return status, nil
 	}
 
-	status.Job, job.Moving = &job.BalanceJob, []adminapi.Move{}
+	status.Job = &job.BalanceJob
+	job.Moving = []adminapi.Move{}
 	if !job.running() {
 		return status, nil
 	}

@@ -140,7 +140,7 @@ func decodeMoves(text string) (moves []move) {
 		size, sizeErr := strconv.ParseInt(fields[4], 10, 64)
 		partition, from, to := splitIDs(fields[1]), splitIDs(fields[2]), splitIDs(fields[3])
 		if topicErr == nil && sizeErr == nil && len(partition) == 1 && from != nil && to != nil {
-			moves = append(moves, move{partitionID{topic, partition[0]}, from, to, size})
+			moves = append(moves, move{partitionID: partitionID{topic, partition[0]}, from: from, to: to, size: size})
 		}
 	}
 	return moves
@@ -217,8 +217,8 @@ func overlap(a, b []int32) bool {
 	return slices.ContainsFunc(a, func(id int32) bool { return slices.Contains(b, id) })
 }
 
-// target returns the replicas that a partition has after its reassignment, if any.
-func target(p *metadata.Partition) []int32 {
+// targetReplicas returns the replicas that a partition has after its reassignment, if any.
+func targetReplicas(p *metadata.Partition) []int32 {
 	if len(p.RemovingReplicas) == 0 {
 		return p.Replicas
 	}

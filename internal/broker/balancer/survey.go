@@ -96,19 +96,19 @@ func (b *Balancer) takeSurvey(before *metadata.Image) (s *survey, image *metadat
 			return nil
 		})
 	}
-	err = b.with(b.surveying, func() (err error) {
+	err = b.withLock(b.surveying, func() (err error) {
 		if err = announce(s, s.id); err == nil {
-			image, err = b.awaitAnswers(s)
+			image, err = b.awaitReports(s)
 		}
 		return errors.Join(err, announce(nil, ""))
 	})
 	return s, image, err
 }
 
-// awaitAnswers polls until every active broker has reported, and returns the metadata of that moment.
-func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
+// awaitReports polls until every active broker has reported, and returns the metadata of that moment.
+func (b *Balancer) awaitReports(s *survey) (*metadata.Image, error) {
 	for deadline := b.Sched.Now().Add(surveyTimeout); b.Sched.SleepUnless(b.stop, surveyPoll); {
-		image, err := b.latest()
+		image, err := b.latestImage()
 		if err != nil {
 			return nil, err
 		}
@@ -116,7 +116,7 @@ func (b *Balancer) awaitAnswers(s *survey) (*metadata.Image, error) {
 		var silent []int32
 		b.mu.Lock()
 		for broker := range image.Brokers() {
-			if _, answered := s.free[broker.ID]; broker.Active() && !answered {
+			if _, reported := s.free[broker.ID]; broker.Active() && !reported {
 				silent = append(silent, broker.ID)
 			}
 		}

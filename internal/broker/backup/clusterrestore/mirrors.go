@@ -7,10 +7,10 @@ import (
 
 // dropMirrors omits the mirrors, so that a test restore never contacts a production cluster.
 func (p *planner) dropMirrors() {
-	for m := range p.from.Image.Mirrors() {
+	for m := range p.backup.Image.Mirrors() {
 		p.warn("Mirror %s is not restored. Its topics become writable as after a failover, which aborts their open transactions.", m.Name)
 	}
-	if jump := p.from.Image.ProducerIDJump(); jump.Skipped > 0 {
+	if jump := p.backup.Image.ProducerIDJump(); jump.Skipped > 0 {
 		p.add(&wire.ProducerIdJumpRecord{Floor: jump.Floor, Skipped: jump.Skipped})
 	}
 }
@@ -18,7 +18,7 @@ func (p *planner) dropMirrors() {
 // stopMirrorTopic fails over a topic if it is mirrored. A stopped topic keeps its state too, because the backup's metadata can be newer
 // than its records.
 func (p *planner) stopMirrorTopic(topic *metadata.Topic) {
-	image := p.from.Image
+	image := p.backup.Image
 	mirrored, _ := image.MirrorTopic(topic.ID)
 	if mirrored.State == metadata.MirrorReversing {
 		mirrored = image.BeforeReversing(mirrored)
@@ -29,7 +29,9 @@ func (p *planner) stopMirrorTopic(topic *metadata.Topic) {
 
 	mirrored.Mirror = ""
 	if mirrored.State != metadata.MirrorStopped {
-		mirrored.State, mirrored.Failover, mirrored.StoppedMs = metadata.MirrorStopping, true, p.from.TimeMs
+		mirrored.State = metadata.MirrorStopping
+		mirrored.Failover = true
+		mirrored.StoppedMs = p.backup.TimeMs
 	}
 	p.add(mirrored.Record())
 

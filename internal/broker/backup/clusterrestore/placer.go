@@ -19,7 +19,9 @@ type placer struct {
 func newPlacer(source *metadata.Image, brokers []int32) *placer {
 	p := &placer{brokers: brokers, keep: slices.Equal(SourceBrokers(source), brokers)}
 	for b := range source.Brokers() {
-		p.ignoresRacks = p.ignoresRacks || (b.Rack != nil && !p.keep && len(brokers) > 1)
+		if b.Rack != nil && !p.keep && len(brokers) > 1 {
+			p.ignoresRacks = true
+		}
 	}
 	return p
 }
@@ -43,7 +45,8 @@ func assigned(p *metadata.Partition) []int32 {
 // place returns the replicas of the next partition.
 func (p *placer) place(old *metadata.Partition) []int32 {
 	replicas := assigned(old)
-	if p.keep && len(replicas) > 0 && !slices.ContainsFunc(replicas, func(id int32) bool { return !slices.Contains(p.brokers, id) }) {
+	isMissing := func(id int32) bool { return !slices.Contains(p.brokers, id) }
+	if p.keep && len(replicas) > 0 && !slices.ContainsFunc(replicas, isMissing) {
 		return replicas
 	}
 
@@ -54,7 +57,8 @@ func (p *placer) place(old *metadata.Partition) []int32 {
 
 	placed := []int32{p.brokers[leader]}
 	for i := range min(len(replicas), n) - 1 {
-		placed = append(placed, p.brokers[(leader+1+(round+i)%(n-1))%n])
+		distance := 1 + (round+i)%(n-1)
+		placed = append(placed, p.brokers[(leader+distance)%n])
 	}
 	return placed
 }

@@ -74,7 +74,7 @@ func (p *Plan) State() *wire.RestoreRecord { return p.Records[len(p.Records)-1].
 type planner struct {
 	Options
 	Plan
-	from   *catalog.Descriptor
+	backup *catalog.Descriptor
 	state  wire.RestoreRecord // completed and added as the last record
 	placer *placer
 	// excluded, fewerReplicas and lowerMinISR list the topics that warnings refer to.
@@ -90,7 +90,7 @@ func NewPlan(backup *catalog.Descriptor, opts Options) (*Plan, error) {
 		return nil, errors.New("invalid --brokers: expected one or more broker IDs, such as 1,2,3")
 	}
 
-	p := &planner{Options: opts, Plan: Plan{SourceClusterID: backup.ClusterID}, from: backup, placer: newPlacer(backup.Image, opts.Brokers)}
+	p := &planner{Options: opts, Plan: Plan{SourceClusterID: backup.ClusterID}, backup: backup, placer: newPlacer(backup.Image, opts.Brokers)}
 	p.state = p.restoreRecord()
 	p.Summary.Downloads, p.Summary.Retention = map[int32]int64{}, map[string]string{}
 
@@ -128,7 +128,7 @@ func (p *planner) warn(format string, args ...any) {
 // restoreRecord returns the state of the restore. Its leader epoch and first producer ID are above all those in the backup, and its
 // SourceGeneration is the highest generation there.
 func (p *planner) restoreRecord() wire.RestoreRecord {
-	backup := p.from
+	backup := p.backup
 	state := wire.RestoreRecord{
 		BackupId:         backup.ID,
 		BackupTimeMs:     backup.TimeMs,
@@ -146,18 +146,19 @@ func (p *planner) restoreRecord() wire.RestoreRecord {
 	}
 	for i := range backup.Partitions {
 		log := &backup.Partitions[i].Log
-		state.LeaderEpoch, state.SourceGeneration = max(state.LeaderEpoch, log.LastEpoch+1), max(state.SourceGeneration, log.Manifest.Generation)
+		state.LeaderEpoch = max(state.LeaderEpoch, log.LastEpoch+1)
+		state.SourceGeneration = max(state.SourceGeneration, log.Manifest.Generation)
 	}
 	return state
 }
 
 // addFeatures adds the source's feature levels, starting with metadata.version.
 func (p *planner) addFeatures() error {
-	levels := p.from.Image.FinalizedFeatures()
+	levels := p.backup.Image.FinalizedFeatures()
 	if levels[metadata.MetadataVersion] == 0 {
 		return errors.New("invalid backup: it has no " + metadata.MetadataVersion)
 	}
-	if p.from.Image.IsFromDevelopmentBuild() {
+	if p.backup.Image.IsFromDevelopmentBuild() {
 		return errors.New("the backup was taken by a development build from before 0.1.0, which this release does not support; " +
 			"restore it with that build")
 	}
@@ -177,7 +178,7 @@ func (p *planner) addFeatures() error {
 
 func (p *planner) addTopics() error {
 	matched := false
-	for t := range p.from.Image.Topics() {
+	for t := range p.backup.Image.Topics() {
 		selected := p.Topics == nil || p.Topics.MatchString(t.Name)
 		matched = matched || selected
 		if !selected && !metadata.InternalTopic(t.Name) && t.Name != metadata.SchemasTopic {
@@ -201,13 +202,13 @@ func (p *planner) addTopic(topic *metadata.Topic) error {
 	configs, inherited := p.topicConfigs(topic.Name)
 	p.add(&wire.RestoredTopicRecord{TopicId: topic.ID, Inherited: inherited})
 
-	hasDirectories := metadata.DirectoriesSupported(p.from.Image.Feature(metadata.MetadataVersion))
+	hasDirectories := metadata.DirectoriesSupported(p.backup.Image.Feature(metadata.MetadataVersion))
 	excluded, fewerReplicas := false, false
 	// A lazy copy still downloads the internal topics, because coordinators load only downloaded partitions.
 	downloaded := !config.IsTiered(configs) && (!p.Lazy || metadata.InternalTopic(topic.Name))
 	for number, old := range topic.Partitions() {
 		key := metadata.RemoteLogKey{TopicID: topic.ID, Partition: number}
-		saved := p.from.Partition(key)
+		saved := p.backup.Partition(key)
 		if saved == nil || !saved.Log.Valid() {
 			return fmt.Errorf("invalid backup: it has no valid entry for %s-%d", topic.Name, number)
 		}
@@ -229,7 +230,8 @@ func (p *planner) addTopic(topic *metadata.Topic) error {
 		p.add(record)
 		p.add(&pointer)
 
-		excluded, fewerReplicas = excluded || saved.Excluded, fewerReplicas || len(replicas) < len(assigned(old))
+		excluded = excluded || saved.Excluded
+		fewerReplicas = fewerReplicas || len(replicas) < len(assigned(old))
 		p.Summary.Partitions++
 		p.Summary.Bytes += saved.Log.Bytes
 		if downloaded {
@@ -242,7 +244,8 @@ func (p *planner) addTopic(topic *metadata.Topic) error {
 		}
 	}
 
-	if len(p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: topic.Name}, configs)) > 0 {
+	lowered := p.addResource(metadata.Resource{Type: metadata.TopicResource, Name: topic.Name}, configs)
+	if len(lowered) > 0 {
 		p.lowerMinISR = append(p.lowerMinISR, topic.Name)
 	}
 	p.stopMirrorTopic(topic)
@@ -263,13 +266,13 @@ func (p *planner) addTopic(topic *metadata.Topic) error {
 // topicConfigs returns a topic's configs, and the retention settings that it inherited from the source's server.properties, except
 // those that it is known to inherit again. kept has the keys of those settings.
 func (p *planner) topicConfigs(topic string) (configs map[string]string, kept []string) {
-	own := p.from.Image.Config(metadata.TopicResource, topic)
+	own := p.backup.Image.Config(metadata.TopicResource, topic)
 	if metadata.InternalTopic(topic) {
 		return own, nil
 	}
 
-	configs = config.InheritedRetention(own, p.from.Defaults)
-	clusterWide := p.from.Image.Config(metadata.BrokerResource, "") // these are restored too
+	configs = config.InheritedRetention(own, p.backup.Defaults)
+	clusterWide := p.backup.Image.Config(metadata.BrokerResource, "") // these are restored too
 	maps.DeleteFunc(configs, func(key, value string) bool {
 		definition, _ := config.Topic(key)
 		// A cluster-wide config takes precedence over the new brokers' server.properties.
@@ -293,7 +296,7 @@ func (p *planner) topicConfigs(topic string) (configs map[string]string, kept []
 // addConfigs adds the configs of groups and client metrics, the cluster-wide ones, and the saved searches.
 func (p *planner) addConfigs() {
 	var brokers []string
-	for resource, configs := range p.from.Image.Configs() {
+	for resource, configs := range p.backup.Image.Configs() {
 		switch {
 		case resource.Type == metadata.GroupResource, resource.Type == metadata.ClientMetricsResource, resource.Type == metadata.SearchResource:
 			p.addResource(resource, configs)
@@ -325,9 +328,10 @@ func (p *planner) addResource(resource metadata.Resource, configs map[string]str
 			continue
 		}
 
-		if n, err := strconv.Atoi(strings.TrimSpace(value)); err == nil && n > len(p.Brokers) &&
-			(key == minISRKey || key == "default.replication.factor") {
-			value, lowered = strconv.Itoa(len(p.Brokers)), append(lowered, key)
+		countsReplicas := key == minISRKey || key == "default.replication.factor"
+		if n, err := strconv.Atoi(strings.TrimSpace(value)); countsReplicas && err == nil && n > len(p.Brokers) {
+			value = strconv.Itoa(len(p.Brokers))
+			lowered = append(lowered, key)
 		}
 		p.add(&wire.ConfigRecord{ResourceType: resource.Type, ResourceName: resource.Name, Name: key, Value: &value})
 	}
@@ -348,7 +352,7 @@ func isThrottleKey(key string) bool {
 func (p *planner) addPrincipals() {
 	users := map[string]bool{}
 	// The records are copied, because the iterator reuses them.
-	for r := range p.from.Image.Records() {
+	for r := range p.backup.Image.Records() {
 		switch r := r.(type) {
 		case *wire.ClientQuotaRecord:
 			p.add(new(*r))
@@ -374,7 +378,7 @@ func (p *planner) addPrincipals() {
 
 // addSchemaIDs adds the reservations of the schema registries.
 func (p *planner) addSchemaIDs() {
-	image := p.from.Image
+	image := p.backup.Image
 	for r := range image.SchemaRecords() {
 		if t, ok := r.(*wire.SchemaTopicRecord); ok {
 			// The metadata may be slightly newer than the records. Only an empty topic, as in a metadata export, counts as a loss.
@@ -411,7 +415,7 @@ func (p *planner) addWarnings() {
 	if len(p.excluded) > 0 {
 		p.warn("These topics are restored empty because of backup.exclude.topics: %s.", Abbreviate(p.excluded))
 	}
-	if p.from.Image.DelegationTokenCount() > 0 && !p.NoSecurity {
+	if p.backup.Image.DelegationTokenCount() > 0 && !p.NoSecurity {
 		p.warn("Delegation tokens are not restored. Their owners must create new ones.")
 	}
 }

@@ -109,9 +109,11 @@ func Prepare(ctx context.Context, req Request) (Result, error) {
 	// Only a controller's plan reaches the metadata, so the cluster would never release a hold of a broker.
 	if !req.Lazy && cfg.HasRole(config.RoleController) {
 		plan.State().HoldId = req.holdID(plan, earlier)
-		if err := catalog.Hold(ctx, req.Store, req.Entry, backup, plan.State().HoldId); errors.Is(err, catalog.ErrNotFound) || ctx.Err() != nil {
+		err := catalog.Hold(ctx, req.Store, req.Entry, backup, plan.State().HoldId)
+		if errors.Is(err, catalog.ErrNotFound) || ctx.Err() != nil {
 			return Result{}, cmp.Or(ctx.Err(), err)
-		} else if err != nil {
+		}
+		if err != nil {
 			return Result{}, fmt.Errorf("%w. A restore must write a hold to the store, which keeps the source from deleting the backup. "+
 				"With read-only credentials, use --lazy", err)
 		}
@@ -155,8 +157,9 @@ func CheckEmpty(fsys vfs.FS, cfg *config.Static) error {
 
 		for _, e := range entries {
 			path := filepath.Join(dir, e.Name())
-			harmless := slices.Contains([]string{lockName, ballastName, "lost+found", FileName, FileName + vfs.TempSuffix}, e.Name()) ||
-				slices.ContainsFunc(dirs, func(other string) bool { return filepath.Clean(other) == path })
+			hasNoData := slices.Contains([]string{lockName, ballastName, "lost+found", FileName, FileName + vfs.TempSuffix}, e.Name())
+			// One of the directories may be inside another, and is checked in its own turn.
+			harmless := hasNoData || slices.ContainsFunc(dirs, func(other string) bool { return filepath.Clean(other) == path })
 			if !harmless {
 				return fmt.Errorf("the directory %s is not empty: it contains %s. A restore never overwrites data; set log.dirs and "+
 					"metadata.log.dir to empty directories", dir, e.Name())
@@ -276,7 +279,8 @@ func (r Request) warnings(plan, earlier *Plan, brokers []int32) (all []string) {
 	cfg, summary := r.Config, &plan.Summary
 	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
 
-	switch _, allowIfNoACL, hasAuthorizer := cfg.Authorizer(); {
+	_, allowIfNoACL, hasAuthorizer := cfg.Authorizer()
+	switch {
 	case summary.ACLs > 0 && !hasAuthorizer:
 		warn("The ACLs will not be enforced, because authorizer.class.name is not set: every client will have full access.")
 	case summary.ACLs == 0 && hasAuthorizer && !allowIfNoACL:

@@ -60,11 +60,14 @@ func (r *Restorer) Topics(req adminapi.BackupQuery) (adminapi.BackupTopics, erro
 			return result, err
 		}
 		all, err := r.summarize(image, b)
+		if err != nil {
+			return result, err
+		}
 		for _, t := range all {
 			t.Backup, t.Deleted = describe(b), image.TopicByID(t.id) == nil
 			result.Topics = append(result.Topics, t.BackupTopic)
 		}
-		return result, err
+		return result, nil
 	}
 
 	for t, err := range r.deletedTopics(image) {
@@ -136,7 +139,8 @@ func (r *Restorer) deletedTopics(image *metadata.Image) iter.Seq2[deletedTopic, 
 					return
 				}
 
-				topics, newer, loaded = without(all, newer), all, i
+				topics = without(all, newer)
+				newer, loaded = all, i
 				r.mu.Lock()
 				r.lastSeen[keys[i]] = topics
 				r.mu.Unlock()
@@ -177,7 +181,8 @@ func (r *Restorer) summarize(image *metadata.Image, b metadata.Backup) (all []to
 		summary := topicSummary{t.ID, adminapi.BackupTopic{Topic: t.Name, TopicID: t.ID.String(), Partitions: t.PartitionCount()}}
 		for number := range t.Partitions() {
 			if p := desc.Partition(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}); p != nil {
-				summary.Bytes, summary.Excluded = summary.Bytes+p.Log.Bytes, summary.Excluded || p.Excluded
+				summary.Bytes += p.Log.Bytes
+				summary.Excluded = summary.Excluded || p.Excluded
 			}
 		}
 		all = append(all, summary)
@@ -253,9 +258,10 @@ func (j *job) checkChoice(req *adminapi.RestoreTopic, namesakes []deletedTopic) 
 
 	// The name may have belonged to several topics up to the requested time.
 	limitMs, limited := catalog.ParseTime(req.At)
+	inTime := func(timeMs int64) bool { return !limited || timeMs <= limitMs }
 	choices := []string{source.Choice()}
 	for _, t := range namesakes {
-		if t.TopicID != source.TopicID && (!limited || t.Backup.TimeMs <= limitMs) {
+		if t.TopicID != source.TopicID && inTime(t.Backup.TimeMs) {
 			choices = append(choices, t.Choice())
 		}
 	}
@@ -275,7 +281,8 @@ func (j *job) checkChoice(req *adminapi.RestoreTopic, namesakes []deletedTopic) 
 	for _, o := range slices.Backward(published) {
 		b, ok := catalog.ParsePublishedName(j.backup.StorageID, o.Name)
 		_, registered := latest.Backup(b.ID)
-		if ok && b.Complete && !registered && b.TimeMs > j.backup.TimeMs && (!limited || b.TimeMs <= limitMs) {
+		betterMatch := b.Complete && b.TimeMs > j.backup.TimeMs && inTime(b.TimeMs)
+		if ok && !registered && betterMatch {
 			return wire.Errorf(wire.InvalidRequest, "The store has the later backup %s from another history of this cluster, as after a "+
 				"rollback or a quorum recovery. Only brolga restore cluster can use it. To use this cluster's own backup, choose it with "+
 				"--at NAME:\n  %s", catalog.ListedName(b), choices[0])

@@ -48,7 +48,8 @@ func (j *job) commitOffsets(topicID wire.UUID, offsets []groupOffsets, mayCommit
 			}
 			return nil
 		})
-		if pending = slices.DeleteFunc(pending, func(g *groupCommit) bool { return !retriable(g.err) }); len(pending) > 0 {
+		pending = slices.DeleteFunc(pending, func(g *groupCommit) bool { return !retriable(g.err) })
+		if len(pending) > 0 {
 			j.o.Sched.Sleep(j.ctx, commitBackoff)
 		}
 	}
@@ -83,7 +84,8 @@ func (j *job) commitGroup(topicID wire.UUID, commit *groupCommit) error {
 	if offsetsTopic == nil {
 		return wire.CoordinatorNotAvailable
 	}
-	coordinator := offsetsTopic.Partition(shard.PartitionOf(commit.group, int32(offsetsTopic.PartitionCount()))).Leader
+	partition := shard.PartitionOf(commit.group, int32(offsetsTopic.PartitionCount()))
+	coordinator := offsetsTopic.Partition(partition).Leader
 	if coordinator == metadata.NoLeader {
 		return wire.CoordinatorNotAvailable
 	}

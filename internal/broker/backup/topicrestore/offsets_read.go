@@ -80,7 +80,12 @@ type offsetReplay struct {
 }
 
 func newOffsetReplay(topic *metadata.Topic, limit int) *offsetReplay {
-	return &offsetReplay{topic, offsetSet{map[offsetKey]offsetValue{}, new(int)}, map[offsetTxn]*pendingOffsets{}, limit}
+	return &offsetReplay{
+		topic:     topic,
+		committed: offsetSet{values: map[offsetKey]offsetValue{}, bytes: new(int)},
+		pending:   map[offsetTxn]*pendingOffsets{},
+		limit:     limit,
+	}
 }
 
 // apply applies the next batch of a partition of the offsets topic.
@@ -104,7 +109,10 @@ func (r *offsetReplay) apply(partition int32, header *batch.Header, raw []byte) 
 			r.committed.remove(key)
 		case header.IsTransactional():
 			if r.pending[txn] == nil {
-				r.pending[txn] = &pendingOffsets{offsetSet{map[offsetKey]offsetValue{}, r.committed.bytes}, header.ProducerEpoch}
+				r.pending[txn] = &pendingOffsets{
+					offsetSet: offsetSet{values: map[offsetKey]offsetValue{}, bytes: r.committed.bytes},
+					epoch:     header.ProducerEpoch,
+				}
 			}
 			r.pending[txn].put(key, offsetValue{position, value.Offset, value.LeaderEpoch, value.Metadata})
 		default:
@@ -132,7 +140,7 @@ func (r *offsetReplay) decode(rawKey, rawValue []byte) (key offsetKey, value *wi
 		return key, nil, false, in.Err()
 	}
 
-	key = (offsetKey{decoded.Group, decoded.Partition})
+	key = offsetKey{decoded.Group, decoded.Partition}
 	if rawValue == nil {
 		return key, nil, true, nil
 	}
@@ -184,9 +192,10 @@ func (r *offsetReplay) finish(prepared preparedCommits) (groups []groupOffsets) 
 		r.end(txn, prepared.commits(txn.producerID, p.epoch, metadata.OffsetsTopic, txn.partition))
 	}
 
-	for _, key := range slices.SortedFunc(maps.Keys(r.committed.values), func(a, b offsetKey) int {
+	keys := slices.SortedFunc(maps.Keys(r.committed.values), func(a, b offsetKey) int {
 		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.partition, b.partition))
-	}) {
+	})
+	for _, key := range keys {
 		v := r.committed.values[key]
 		if v.offset < 0 {
 			continue // some clients commit -1 to reset a group

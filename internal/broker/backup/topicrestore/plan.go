@@ -67,7 +67,8 @@ func (j *job) plan(req *adminapi.RestoreTopic) (adminapi.RestorePlan, controller
 	if err != nil {
 		return plan, creation, err
 	}
-	if plan.ReplicationFactor = validated.ReplicationFactor; plan.ReplicationFactor < creation.ReplicationFactor {
+	plan.ReplicationFactor = validated.ReplicationFactor
+	if plan.ReplicationFactor < creation.ReplicationFactor {
 		j.warnReplicas(plan.ReplicationFactor, creation.ReplicationFactor)
 	}
 
@@ -78,7 +79,9 @@ func (j *job) plan(req *adminapi.RestoreTopic) (adminapi.RestorePlan, controller
 		j.warn("The backup is damaged. The restore fails if this topic is affected.")
 	}
 
-	if !config.IsTiered(creation.Configs) && !j.checkDisks(&plan) && !req.SkipDiskCheck {
+	// A tiered topic is not downloaded. checkDisks also fills in the plan, so it runs even with SkipDiskCheck.
+	fits := config.IsTiered(creation.Configs) || j.checkDisks(&plan)
+	if !fits && !req.SkipDiskCheck {
 		plan.Blocked = fmt.Sprintf("The replicas of %s do not fit on the brokers' disks (in total, %s). Free up space or add brokers. With "+
 			"--skip-disk-check, the records that do not fit are read from the store.", req.As, adminapi.DescribeDisk(plan.DiskBytes, plan.Space))
 	}
@@ -141,11 +144,12 @@ func (j *job) checkDisks(plan *adminapi.RestorePlan) bool {
 	})
 
 	size := plan.Source.Bytes
-	plan.DiskBytes, plan.Space.Known = size*int64(plan.ReplicationFactor), true
+	plan.DiskBytes = size * int64(plan.ReplicationFactor)
 	largest := slices.MaxFunc(j.logs, func(a, b metadata.RemoteLog) int { return cmp.Compare(a.Bytes, b.Bytes) }).Bytes
 	brokerCount := int64(max(len(brokers), 1))
-	share := max(largest, (plan.DiskBytes+brokerCount-1)/brokerCount)
+	share := max(largest, (plan.DiskBytes+brokerCount-1)/brokerCount) // a replica cannot be divided among brokers
 
+	plan.Space.Known = true
 	usable, fitLargest := int64(0), 0
 	for i, space := range spaces {
 		plan.Space.Bytes += space.Bytes

@@ -23,8 +23,8 @@ const (
 	// epochGap separates the new topic's leader epochs from the known ones of the original. A deleted topic may have had more
 	// elections after the backup, and clients that do not track topic IDs ignore a leader whose epoch is lower than the last.
 	epochGap = 1000
-	// originBytes is the length of the hash at the start of a restored topic's ID. The other 80 bits are random.
-	originBytes = 6
+	// idPrefixBytes is the length of the hash at the start of a restored topic's ID. The other 80 bits are random.
+	idPrefixBytes = 6
 	// verifyPieceBytes is the size from which several workers verify a partition.
 	verifyPieceBytes = 1 << 30
 	// maxWarnings limits the warnings in a result.
@@ -140,16 +140,17 @@ func (r *Restorer) newJob(req *adminapi.RestoreTopic) (*job, error) {
 		return nil, err
 	}
 	for _, l := range j.logs {
-		j.result.Partitions, j.result.Bytes = j.result.Partitions+1, j.result.Bytes+l.Bytes
+		j.result.Partitions++
+		j.result.Bytes += l.Bytes
 	}
 	return j, j.checkChoice(req, namesakes)
 }
 
-// origin returns the start of the ID of a topic that req restores from a backup.
-func origin(backup wire.UUID, req *adminapi.RestoreTopic) []byte {
+// topicIDPrefix returns the start of the ID of a topic that req restores from a backup.
+func topicIDPrefix(backup wire.UUID, req *adminapi.RestoreTopic) []byte {
 	sum := sha256.Sum256(fmt.Appendf(backup[:], "%s/%s", req.Topic, req.As))
 	sum[0] &= 0x7f // as in Kafka, the text of an ID must not start with a dash
-	return sum[:originBytes]
+	return sum[:idPrefixBytes]
 }
 
 // checkUnused returns an error if the new name belongs to a topic, unless req has restored that topic from b.
@@ -159,9 +160,10 @@ func checkUnused(image *metadata.Image, b metadata.Backup, req *adminapi.Restore
 		return nil
 	}
 
-	// Once brolga restore finish has resumed the topic's retention, its restore can no longer be repeated.
 	backups := image.Backups()
-	switch i := slices.IndexFunc(backups, func(b metadata.Backup) bool { return bytes.HasPrefix(existing.ID[:], origin(b.ID, req)) }); {
+	i := slices.IndexFunc(backups, func(b metadata.Backup) bool { return bytes.HasPrefix(existing.ID[:], topicIDPrefix(b.ID, req)) })
+	// Once brolga restore finish has resumed the topic's retention, its restore can no longer be repeated.
+	switch {
 	case i < 0 || !image.RetentionSuspended(existing.ID):
 		return errExists(req)
 	case backups[i].ID != b.ID:
@@ -231,7 +233,7 @@ func (j *job) create(req *adminapi.RestoreTopic) (id wire.UUID, err error) {
 	if id, err = j.o.Storage.NewID(); err != nil {
 		return id, err
 	}
-	copy(id[:], origin(j.backup.ID, req))
+	copy(id[:], topicIDPrefix(j.backup.ID, req))
 
 	plan, creation, err := j.plan(req)
 	if err != nil {
@@ -295,10 +297,11 @@ func (j *job) create(req *adminapi.RestoreTopic) (id wire.UUID, err error) {
 func (j *job) callController(req *adminapi.RestoreTopic, creation *controller.TopicRestore) (created controller.TopicRestored, _ error) {
 	err := j.o.Controller.Call(controller.CreateRestoredTopic, creation, &created)
 	_, responded := errors.AsType[*wire.Error](err)
+	unconfirmed := !responded || errors.Is(err, wire.NotController) || errors.Is(err, wire.RequestTimedOut)
 	switch {
 	case errors.Is(err, wire.TopicAlreadyExists):
 		return created, errExists(req)
-	case err != nil && (!responded || errors.Is(err, wire.NotController) || errors.Is(err, wire.RequestTimedOut)):
+	case err != nil && unconfirmed:
 		return created, wire.Errorf(wire.RequestTimedOut, "The controller did not confirm the restore (%v). It is safe to repeat it.", err)
 	}
 	return created, err
@@ -362,7 +365,8 @@ func (j *job) verify() error {
 	}
 	var pieces []piece
 	for i, l := range j.logs {
-		size := (l.EndOffset-l.StartOffset)/min(1+l.Bytes/verifyPieceBytes, workers) + 1
+		count := min(1+l.Bytes/verifyPieceBytes, workers)
+		size := (l.EndOffset-l.StartOffset)/count + 1
 		for from := l.StartOffset; from < l.EndOffset; from += size {
 			pieces = append(pieces, piece{i, from, min(from+size, l.EndOffset)})
 		}
@@ -370,7 +374,8 @@ func (j *job) verify() error {
 
 	return j.o.Sched.Parallel(len(pieces), workers, func(i int) error {
 		p := pieces[i]
-		return j.storeError(j.original, p.partition, j.log(j.original, p.partition, j.logs[p.partition]).Verify(j.ctx, p.from, p.to))
+		err := j.log(j.original, p.partition, j.logs[p.partition]).Verify(j.ctx, p.from, p.to)
+		return j.storeError(j.original, p.partition, err)
 	})
 }
 

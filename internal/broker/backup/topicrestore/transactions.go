@@ -75,7 +75,7 @@ func applyTransaction(byID map[string]preparedCommit, key, value []byte) error {
 		return err
 	}
 	if state := decoded.(*wire.TransactionLogValue); state.TransactionStatus == prepareCommit {
-		prepared := preparedCommit{state.ProducerId, state.ProducerEpoch, state.TransactionPartitions}
+		prepared := preparedCommit{producerID: state.ProducerId, epoch: state.ProducerEpoch, partitions: state.TransactionPartitions}
 		if state.ClientTransactionVersion >= 2 {
 			prepared.epoch-- // ending the transaction has bumped the epoch (KIP-890)
 		}
