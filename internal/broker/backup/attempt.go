@@ -252,7 +252,7 @@ func (a *attempt) warnOfStalledPartitions() {
 }
 
 // uploadBacklog chooses the participants, and has the leaders upload their full segments. It returns errMoreBacklog if one of them has
-// run out of time.
+// run out of time after making progress.
 func (a *attempt) uploadBacklog() error {
 	a.m.update(func() {
 		a.job.status.Phase = "uploading the backlog"

@@ -265,7 +265,7 @@ func (a *attempt) save(complete bool) error {
 		m.checkSoon() // it may have inherited the damage
 	}
 
-	// The incomplete backups of earlier attempts are no longer needed.
+	// The new backup replaces the incomplete ones of this job's earlier attempts.
 	for _, id := range superseded {
 		// If this fails, the backup remains until it expires.
 		if b, ok := image.Backup(id); ok && !b.Complete && m.o.Tiering.CheckOwner(a.ctx) == nil {

@@ -274,7 +274,7 @@ func (src source) check() error {
 	return cmp.Or(context.Cause(src.s.ctx), src.Pin.Check())
 }
 
-// compacted reports whether the cleaner may remove records. It leaves a partition with a manifest pointer alone.
+// compacted reports whether the cleaner may remove records. The cleaner skips a partition that has a manifest pointer.
 func (src source) compacted() bool { return src.Pin.Config().Compact && !src.HasRemote }
 
 func (src source) log(p metadata.RemoteLog) remotelog.Log {
@@ -345,7 +345,7 @@ func (src source) extendPrevious(saved *entry) (extended bool, err error) {
 func (src source) needsRewrite(saved *entry) (bool, error) {
 	previous, m := saved.Log, src.s.m
 	if previous.Bytes > 0 && previous.Bytes >= 2*src.Pin.Size() {
-		return true, nil // at least half of the backup's size is obsolete
+		return true, nil // a new manifest would be at most half as large
 	}
 
 	if m.nowMs()-saved.RewrittenMs >= rewriteDays*m.o.Timing.Day.Milliseconds() {

@@ -173,7 +173,6 @@ func (b *Balancer) watchJoins(image *metadata.Image, counts *census) error {
 
 // startAutomatic plans and starts a job, and records that it has taken the joined brokers into account.
 func (b *Balancer) startAutomatic(opts adminapi.PlanOptions, joined []int32) error {
-
 	b.timers.retryAt = b.Sched.Now().Add(automaticRetry)
 	markBalanced := func(e controller.Edit) {
 		for _, id := range joined {

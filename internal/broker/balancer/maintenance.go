@@ -28,7 +28,7 @@ func (b *Balancer) planModeChange(image *metadata.Image, planned *plan) (needed 
 		switch mode := planned.modes.Of(id); mode {
 		case from:
 			needed = true
-		case to: // nothing to do for this broker
+		case to: // the broker already has the new mode
 		case metadata.Maintenance:
 			return false, reject("Broker %d is in maintenance. To end that, run brolga cluster maintenance %[1]d --end.", id)
 		case metadata.Decommissioning:

@@ -146,7 +146,8 @@ func (b *Balancer) planJob(image *metadata.Image, planned *plan) (needed bool, e
 		planned.addStep("Change the leader of %s.", wording.Count(leaders, "partition"))
 	}
 
-	// A rebalance or a repair does what it can, whereas a decommission must be able to move every replica.
+	// A rebalance or a repair does what it can, whereas a decommission must be able to move every replica. A change of the replication
+	// factor has no obstacles here, because describeFactor has rejected them.
 	if planned.Kind != adminapi.Decommission {
 		planned.Warnings = append(planned.Warnings, obstacles...)
 		return len(planned.moves) > 0, nil
@@ -297,7 +298,7 @@ func (b *Balancer) planMoves(planned *plan, image *metadata.Image, usage *survey
 
 	planned.Partitions = len(planned.moves)
 	planned.Replicas, planned.Bytes = result.MovedReplicas, result.MovedBytes
-	planned.Seconds = planned.busiestBytes/planned.Throttle + 1 // rounded up
+	planned.Seconds = planned.busiestBytes/planned.Throttle + 1 // at least one second
 	planned.addWarnings(model)
 	return model.obstacles(image, result.Failures)
 }

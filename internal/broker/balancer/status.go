@@ -83,7 +83,7 @@ const (
 type progress struct {
 	job      string // its ID
 	throttle int64
-	message  string // what the job is waiting for
+	message  string // what the job is waiting for or doing
 	stalled  bool
 	samples  []sample // oldest first
 }

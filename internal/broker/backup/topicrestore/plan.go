@@ -110,8 +110,8 @@ func (j *job) keepRetention(configs map[string]string) string {
 	for _, key := range slices.Sorted(maps.Keys(current)) {
 		if own, ok := configs[key]; ok {
 			settings[key] = own
-			// Any broker may host the topic, so this broker's default counts only if all are known to share it.
 		} else if inherited, ok := settings[key]; ok && (inherited != current[key] || shared[key] == "") {
+			// Any broker may host the topic, so this broker's default counts only if all are known to share it.
 			configs[key] = inherited
 			j.warn("%s=%s becomes a config of the topic, because a broker has another default or has not responded.", key, inherited)
 		}

@@ -162,9 +162,9 @@ func checkUnused(image *metadata.Image, b metadata.Backup, req *adminapi.Restore
 
 	backups := image.Backups()
 	i := slices.IndexFunc(backups, func(b metadata.Backup) bool { return bytes.HasPrefix(existing.ID[:], topicIDPrefix(b.ID, req)) })
-	// Once brolga restore finish has resumed the topic's retention, its restore can no longer be repeated.
 	switch {
 	case i < 0 || !image.RetentionSuspended(existing.ID):
+		// A restore also cannot be repeated once brolga restore finish has resumed the topic's retention.
 		return errExists(req)
 	case backups[i].ID != b.ID:
 		return wire.Errorf(wire.TopicAlreadyExists,
