@@ -16,6 +16,7 @@ func ValidateBroker(configs map[string]string, perBroker bool) error {
 	if err := checkUpdatable(configs); err != nil {
 		return err
 	}
+
 	var onlyOne []string
 	for _, name := range sortedKeys(configs) {
 		_, _, base := SplitListenerPrefix(name)
@@ -23,6 +24,7 @@ func ValidateBroker(configs map[string]string, perBroker bool) error {
 		if !ok {
 			continue
 		}
+
 		value, err := d.Parse(configs[name])
 		if err == nil {
 			err = checkDynamicValue(d, value, configs[name])
@@ -30,13 +32,16 @@ func ValidateBroker(configs map[string]string, perBroker bool) error {
 		if err != nil {
 			return err
 		}
+
 		if d.Update == PerBroker && !perBroker {
 			onlyOne = append(onlyOne, name)
 		}
 	}
+
 	if len(onlyOne) > 0 {
 		return invalid("Cannot update these configs at default cluster level, broker id must be specified: [", strings.Join(onlyOne, ", "), "]")
 	}
+
 	return checkStartupOnly(configs)
 }
 
@@ -57,13 +62,14 @@ func checkUpdatable(configs map[string]string) error {
 		listener, _, base := SplitListenerPrefix(name)
 		d, ok := Broker(base)
 		switch {
-		case !ok:
+		case !ok: // unknown names are accepted
 		case d.Update == ReadOnly && listener == "":
 			fixed = append(fixed, name)
 		case needsListener(base) && listener == "":
 			needPrefix = append(needPrefix, name)
 		}
 	}
+
 	if len(fixed) > 0 {
 		return invalid("Cannot update these configs dynamically: [", strings.Join(fixed, ", "), "]")
 	}
@@ -111,6 +117,7 @@ func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) e
 	stored := map[string]string{}
 	maps.Copy(stored, cluster)
 	maps.Copy(stored, perBroker)
+
 	for _, name := range sortedKeys(stored) {
 		listener, _, _ := SplitListenerPrefix(name)
 		own := slices.ContainsFunc(static.listeners, func(l Listener) bool { return strings.EqualFold(l.Name, listener) })
@@ -122,11 +129,13 @@ func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) e
 	return nil
 }
 
-// checkDynamicValue performs the checks that apply only to dynamic values.
+// checkDynamicValue performs the checks that a dynamic value must pass in addition to Def.Parse. value is the canonical form of given.
 func checkDynamicValue(d Def, value, given string) error {
+	// The canonical form has no duplicates, so it is shorter if the given list had any.
 	if d.Type == List && d.Name != "config.providers" && len(SplitList(value)) < len(SplitList(given)) {
 		return invalid("Configuration '", d.Name, "' values must not be duplicated.")
 	}
+
 	switch d.Name {
 	case "max.connections", "max.connection.creation.rate":
 		if toLong(value) < 1 {
@@ -134,11 +143,12 @@ func checkDynamicValue(d Def, value, given string) error {
 		}
 	case "metric.reporters":
 		for _, class := range SplitList(value) {
-			if class != d.Default {
+			if class != d.Default { // Kafka's JmxReporter
 				return invalidValue(d.Name, class, "Class "+class+" could not be found.")
 			}
 		}
 	}
+
 	return checkClass(d, value)
 }
 
@@ -148,6 +158,7 @@ func (e Effective) CheckRules(before Effective) error {
 	if err := cmp.Or(checkListenerSecurity(e.Cluster), checkListenerSecurity(e.PerBroker)); err != nil {
 		return err
 	}
+
 	merged := e.merged()
 	if err := merged.checkRules(); err != nil {
 		return err
@@ -155,14 +166,16 @@ func (e Effective) CheckRules(before Effective) error {
 	if err := checkLocalRetention(ResolveTopic(nil, merged.Lookup), "log."); err != nil {
 		return err
 	}
+
 	return merged.checkPools(before.merged(), e.Static)
 }
 
-// merged returns a Static that combines the static and dynamic values.
+// merged returns a Static that combines the static and dynamic values. It skips dynamic values that are unknown or cannot be parsed.
 func (e Effective) merged() *Static {
 	merged := *e.Static
 	merged.set = e.Static.Set()
-	for _, level := range []map[string]string{e.Cluster, e.PerBroker} {
+
+	for _, level := range []map[string]string{e.Cluster, e.PerBroker} { // the later level takes precedence
 		for name, value := range level {
 			_, _, base := SplitListenerPrefix(name)
 			if d, ok := Broker(base); ok {
@@ -172,6 +185,7 @@ func (e Effective) merged() *Static {
 			}
 		}
 	}
+
 	return &merged
 }
 
@@ -185,6 +199,7 @@ func checkLocalRetention(t TopicSettings, prefix string) error {
 		{"bytes", t.LocalRetentionBytes, t.RetentionBytes, t.RemoteCopyLagBytes},
 		{"ms", t.LocalRetentionMs, t.RetentionMs, t.RemoteCopyLagMs},
 	}
+
 	for _, r := range limits {
 		key, totalKey := prefix+"local.retention."+r.unit, prefix+"retention."+r.unit
 		local, total := strconv.FormatInt(r.local, 10), strconv.FormatInt(r.total, 10)
@@ -195,6 +210,7 @@ func checkLocalRetention(t TopicSettings, prefix string) error {
 			return invalidValue(key, local, "Value must not be more than "+totalKey+" property value: "+total)
 		}
 	}
+
 	for _, r := range limits {
 		effective := r.local
 		if effective == -2 {
@@ -215,6 +231,8 @@ var threadPoolKeys = []string{
 	"remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
 }
 
+// checkPools rejects an update that more than doubles or halves a thread pool. s is the configuration after the update, and started
+// the one with which the process started.
 func (s *Static) checkPools(before, started *Static) error {
 	for _, name := range threadPoolKeys {
 		now, was := s.Long(name), before.Long(name)
@@ -233,7 +251,7 @@ func (s *Static) checkPools(before, started *Static) error {
 
 // Ignored describes a dynamic config that is stored but not applied.
 type Ignored struct {
-	Name, Value string // Value is empty for sensitive keys
+	Name, Value string // Value is empty for sensitive and unknown keys
 	PerBroker   bool   // stored for one broker, not cluster-wide
 	Reason      error
 }
@@ -246,6 +264,8 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 	if whole.validateStored() == nil {
 		return whole, nil
 	}
+
+	// Start without any dynamic value, and add those with which the configuration stays valid.
 	type entry struct {
 		name      string
 		perBroker bool
@@ -257,6 +277,7 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 	for _, name := range sortedKeys(perBroker) {
 		rest = append(rest, entry{name, true})
 	}
+
 	good := Effective{Static: static, Cluster: map[string]string{}, PerBroker: map[string]string{}}
 	place := func(e entry) (from, to map[string]string) {
 		if e.perBroker {
@@ -264,6 +285,7 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 		}
 		return cluster, good.Cluster
 	}
+
 	reason := map[entry]error{}
 	// Repeat until nothing changes, because a value may be valid only together with a later one.
 	for before := -1; before != len(rest); {
@@ -277,6 +299,7 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 			return reason[e] == nil
 		})
 	}
+
 	var ignored []Ignored
 	for _, e := range rest {
 		from, _ := place(e)
@@ -289,6 +312,7 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 	return good, ignored
 }
 
+// isSensitive reports whether the value of a broker key must be hidden. An unknown key may hold a secret too.
 func isSensitive(name string) bool {
 	d, ok := Broker(name)
 	return !ok || d.Sensitive()
@@ -304,12 +328,14 @@ func (e Effective) validateStored() error {
 		if err := checkListenerSecurity(level.configs); err != nil {
 			return err
 		}
+
 		for name, value := range level.configs {
 			_, _, base := SplitListenerPrefix(name)
 			d, ok := Broker(base)
 			if !ok {
 				continue
 			}
+
 			value, err := d.Parse(value)
 			if err == nil {
 				err = checkDynamicValue(d, value, value)
@@ -319,5 +345,6 @@ func (e Effective) validateStored() error {
 			}
 		}
 	}
+
 	return e.merged().checkRules()
 }

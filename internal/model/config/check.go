@@ -8,6 +8,7 @@ import (
 
 // check resolves roles and listeners and validates constraints between keys, as Kafka's KafkaConfig does at startup.
 func (s *Static) check() error {
+	// The order matters, because a step uses the roles, voters and listeners that earlier steps have stored in s.
 	for _, step := range []func() error{
 		s.checkRoles, s.checkQuorum, s.checkListeners, s.checkAdvertised,
 		s.checkInterBroker, s.checkAdvertisedNames, s.checkEarlyStart, s.checkStorage, s.checkTables, s.checkRules,
@@ -32,13 +33,14 @@ func (s *Static) checkRules() error {
 // invalid returns an InvalidError whose text is the concatenation of parts.
 func invalid(parts ...string) error { return &InvalidError{strings.Join(parts, "")} }
 
-// checkRoles checks that the required keys are set.
+// checkRoles checks that process.roles and node.id are set, and stores their values.
 func (s *Static) checkRoles() error {
 	for _, name := range []string{"process.roles", "node.id"} {
 		if !s.IsSet(name) {
 			return missing(name)
 		}
 	}
+
 	for _, r := range s.List("process.roles") {
 		s.roles = append(s.roles, Role(r))
 	}
@@ -46,6 +48,7 @@ func (s *Static) checkRoles() error {
 	return nil
 }
 
+// missing returns an error with Kafka's message for a required key that is not set.
 func missing(name string) error {
 	return invalid(`Missing required configuration "`, name, `" which has no default value.`)
 }
@@ -59,10 +62,12 @@ func (s *Static) checkQuorum() (err error) {
 	if s.bootstrap, err = parseBootstrap(s.List(bootstrapKey)); err != nil {
 		return err
 	}
+
 	combined := s.HasRole(RoleBroker) && s.HasRole(RoleController)
 	if s.IsStandalone() && combined {
 		return nil
 	}
+
 	if !s.IsSet("controller.listener.names") {
 		return missing("controller.listener.names")
 	}
@@ -70,6 +75,7 @@ func (s *Static) checkQuorum() (err error) {
 		return invalid("If using process.roles, either ", bootstrapKey, " must contain the set of bootstrap controllers or ",
 			votersKey, " must contain a parseable set of controllers.")
 	}
+
 	return s.checkVoterID()
 }
 
@@ -79,12 +85,14 @@ func (s *Static) checkVoterID() error {
 	if len(s.voters) == 0 {
 		return nil
 	}
+
 	ids := make([]string, len(s.voters))
 	member := false
 	for i, v := range s.voters {
 		ids[i] = strconv.Itoa(int(v.ID))
 		member = member || v.ID == s.nodeID
 	}
+
 	rest := strconv.Itoa(int(s.nodeID))
 	voters := " the set of voters " + votersKey + "=Set(" + strings.Join(ids, ", ") + ")"
 	switch controller := s.HasRole(RoleController); {
@@ -101,16 +109,19 @@ func (s *Static) checkListeners() error {
 	for _, n := range s.List("controller.listener.names") {
 		s.controllerNames = append(s.controllerNames, strings.ToUpper(n))
 	}
+
 	protocols, err := s.protocolMap()
 	if err != nil {
 		return err
 	}
+
 	if s.listeners, err = parseListeners(s.List("listeners"), protocols, true); err != nil {
 		return err
 	}
 	if err := s.checkControllerListeners(); err != nil {
 		return err
 	}
+
 	for _, name := range s.controllerNames {
 		if _, ok := protocols[name]; !ok {
 			return invalid("Controller listener with name ", name,
@@ -129,12 +140,14 @@ func (s *Static) protocolMap() (map[string]Protocol, error) {
 	if err != nil || s.IsSet("listener.security.protocol.map") {
 		return protocols, err
 	}
+
 	for _, entry := range s.List("listeners") {
 		l, ok := parseListener(entry)
 		if p, known := protocols[l.Name]; ok && known && p != Plaintext {
 			return protocols, nil
 		}
 	}
+
 	for _, name := range s.controllerNames {
 		if _, ok := protocols[name]; !ok {
 			protocols[name] = Plaintext
@@ -156,6 +169,7 @@ func (s *Static) checkControllerListeners() error {
 		return invalid("The listeners config must only contain KRaft controller listeners from controller.listener.names " +
 			"when process.roles=controller")
 	case s.IsStandalone() && len(s.controllerNames) == 0:
+		// A single-node quorum needs no controller listener.
 	case len(own) == 0:
 		return invalid("controller.listener.names must contain at least one value appearing in the 'listeners' " +
 			"configuration when running the KRaft controller role")

@@ -10,6 +10,7 @@ func (s *Static) checkAdvertised() error {
 	if !s.HasRole(RoleBroker) {
 		return nil
 	}
+
 	all := s.listeners
 	if s.IsSet("advertised.listeners") {
 		protocols, err := s.protocolMap()
@@ -20,6 +21,7 @@ func (s *Static) checkAdvertised() error {
 			return err
 		}
 	}
+
 	if s.advertised = s.pick(all, false); len(s.advertised) == 0 {
 		return invalid("There must be at least one broker advertised listener. Perhaps all listeners appear in controller.listener.names?")
 	}
@@ -47,13 +49,16 @@ func (s *Static) checkInterBroker() error {
 	if s.IsSet("inter.broker.listener.name") && s.IsSet("security.inter.broker.protocol") {
 		return invalid("Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.")
 	}
+
 	s.interBroker = strings.ToUpper(s.String("inter.broker.listener.name"))
 	if s.interBroker == "" {
 		s.interBroker = s.String("security.inter.broker.protocol")
 	}
+
 	if !s.HasRole(RoleBroker) {
 		return nil
 	}
+
 	for _, l := range s.advertised {
 		if l.Name == s.interBroker {
 			return nil

@@ -48,21 +48,25 @@ func (s *Static) checkGroups() error {
 			return err
 		}
 	}
+
 	for _, prefix := range []string{"group.consumer.", "group.share.", "group.streams."} {
 		heartbeat, session := prefix+"heartbeat.interval.ms", prefix+"session.timeout.ms"
 		if s.Long(heartbeat) >= s.Long(session) {
 			return invalid(heartbeat, " must be less than ", session)
 		}
 	}
+
 	if s.Long("group.share.max.share.sessions") < s.Long("group.share.max.size") {
 		return invalid("group.share.max.share.sessions must be greater than or equal to group.share.max.size")
 	}
+
 	for _, name := range s.List("group.consumer.assignors") {
 		if _, ok := ConsumerAssignor(name); !ok {
 			return invalid("Invalid value ", name,
 				" for configuration group.consumer.assignors: supported values are uniform and range; Java classes cannot be loaded")
 		}
 	}
+
 	shared := s.List("group.share.assignors")
 	for _, name := range shared {
 		if name != "simple" && name != "org.apache.kafka.coordinator.group.assignor.SimpleAssignor" {
@@ -72,6 +76,7 @@ func (s *Static) checkGroups() error {
 	if len(shared) != 1 {
 		return invalid("group.share.assignors must contain exactly one assignor, but found ", strconv.Itoa(len(shared)))
 	}
+
 	for _, name := range s.List("group.streams.assignors") {
 		if name != "sticky" && name != "org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor" {
 			return invalid("Invalid value ", name, " for configuration group.streams.assignors: Class cannot be found")
@@ -82,6 +87,7 @@ func (s *Static) checkGroups() error {
 			"the only supported value is ",
 			inMemoryDescriptions, "; Java classes cannot be loaded")
 	}
+
 	if !slices.Contains(s.List("group.coordinator.rebalance.protocols"), "classic") {
 		return invalid("Disabling the 'classic' protocol is not supported.")
 	}
@@ -105,6 +111,7 @@ func (s *Static) checkBounds(prefix, name string, hasMin, hasMax bool) error {
 	key, lo, hi := prefix+name, boundName(prefix, "min.", name), boundName(prefix, "max.", name)
 	// For these two keys, Kafka's error message names the bound rather than the default.
 	boundFirst := name == "delivery.count.limit" || name == "partition.max.record.locks"
+
 	if hasMin && hasMax && s.Long(hi) < s.Long(lo) {
 		return invalid(hi, " must be greater than or equal to ", lo)
 	}

@@ -24,6 +24,7 @@ func (s *Static) checkLog() error {
 	case s.Long("log.cleaner.dedupe.buffer.size")/s.Long("log.cleaner.threads") <= bytesPerCleaner:
 		return invalid("log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.")
 	}
+
 	var foreign []string
 	for _, dir := range s.List("cordoned.log.dirs") {
 		if dir != "*" && !slices.Contains(s.LogDirs(), dir) {
@@ -54,12 +55,14 @@ func (s *Static) checkConnections() error {
 	if n := s.Long("queued.max.request.bytes"); n > 0 && n < s.Long("socket.request.max.bytes") {
 		return invalid("queued.max.request.bytes must be larger or equal to socket.request.max.bytes")
 	}
+
 	delay, idle := s.Long("connection.failed.authentication.delay.ms"), s.Long("connections.max.idle.ms")
 	if idle > 0 && delay >= idle {
 		return invalid("connection.failed.authentication.delay.ms=", strconv.FormatInt(delay, 10),
 			" should always be less than connections.max.idle.ms=", strconv.FormatInt(idle, 10),
 			" to prevent failed authentication responses from timing out")
 	}
+
 	overrides, err := ParseIPLimits(s.String("max.connections.per.ip.overrides"))
 	if err != nil {
 		return err
@@ -78,6 +81,7 @@ func ParseIPLimits(value string) (map[string]int, error) {
 		if i < 0 {
 			return nil, invalid("Error parsing configuration property 'max.connections.per.ip.overrides': ", pair, " is not of the form host:limit")
 		}
+
 		n, err := strconv.ParseInt(strings.TrimSpace(pair[i+1:]), 10, 32)
 		if err != nil {
 			return nil, invalid(`For input string: "`, strings.TrimSpace(pair[i+1:]), `"`)

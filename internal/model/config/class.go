@@ -11,6 +11,8 @@ func checkClass(d Def, value string) error {
 	if value == "" && d.Type != Class {
 		return nil
 	}
+
+	// A case that does not return rejects the class.
 	switch d.Name {
 	case "principal.builder.class":
 		if value == d.Default {
@@ -31,6 +33,7 @@ func checkClass(d Def, value string) error {
 		}
 	case "alter.config.policy.class.name", "create.topic.policy.class.name", "client.quota.callback.class",
 		"ssl.engine.factory.class", "sasl.client.callback.handler.class", "sasl.login.class":
+		// No class is accepted for these keys.
 	case "group.consumer.assignors":
 		for _, name := range SplitList(value) {
 			if !builtinAssignor(name) {
@@ -41,6 +44,7 @@ func checkClass(d Def, value string) error {
 	default:
 		return nil
 	}
+
 	return invalidValue(d.Name, value, "Class "+value+" could not be found.")
 }
 

@@ -30,6 +30,7 @@ func ValidateClientMetrics(configs map[string]string, checkPattern func(string) 
 		if err != nil {
 			return false, err
 		}
+
 		switch name {
 		case "interval.ms":
 			if n := toLong(value); n < minPushIntervalMs || n > maxPushIntervalMs {

@@ -62,6 +62,8 @@ func (n NodeAuth) Console() ConsoleAccess {
 	open := n.pick(func(l ListenerAuth) bool { return !l.SASL })
 	login := n.pick(func(l ListenerAuth) bool { return len(l.passwordMechanisms()) > 0 })
 	a.TokenListener = n.pick(func(l ListenerAuth) bool { return l.SASL && slices.Contains(l.Mechanisms, "OAUTHBEARER") }).Name
+
+	// If no case applies, the mode remains ConsoleLocked.
 	switch {
 	case login.Name != "" && (!n.AllowAnonymous || n.UsersFile || open.Name == ""):
 		a.Mode, a.Listener, a.Mechanisms = ConsoleClusterLogin, login.Name, login.passwordMechanisms()
@@ -96,6 +98,7 @@ func (n NodeAuth) pick(matches func(ListenerAuth) bool) ListenerAuth {
 	return found
 }
 
+// passwordMechanisms returns the listener's SASL mechanisms that take a user name and a password.
 func (l ListenerAuth) passwordMechanisms() []string {
 	if !l.SASL {
 		return nil

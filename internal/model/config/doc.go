@@ -2,7 +2,7 @@
 // It parses server.properties, applies --override arguments, validates the result with Kafka's rules and messages, and
 // resolves the topic, broker and group configs in the metadata log into typed settings.
 //
-// The package opens no files (callers pass a reader, and Sources for config.providers), stores nothing, and does not
+// Only ParseFile opens a file: elsewhere, callers pass a reader, or Sources for config.providers. The package stores nothing, and does not
 // translate environment variables into properties. Package kafkaui reads the settings of Kafka UI.
 //
 // # Invariants

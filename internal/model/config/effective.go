@@ -28,6 +28,7 @@ func (e Effective) Get(name string) (value string, source Source, ok bool) {
 			}
 		}
 	}
+
 	return e.Static.Get(name)
 }
 
@@ -60,6 +61,7 @@ type level struct {
 	source  Source
 }
 
+// dynamic returns the sources of dynamic values in order of precedence.
 func (e Effective) dynamic() [2]level {
 	return [2]level{{e.PerBroker, SourceDynamicBroker}, {e.Cluster, SourceDynamicDefaultBroker}}
 }
@@ -76,6 +78,7 @@ type Synonym struct {
 // no chain.
 func (e Effective) BrokerSynonyms(name string) []Synonym {
 	names := brokerSynonyms(name)
+
 	var chain []Synonym
 	for _, lvl := range e.dynamic() {
 		for _, n := range names {
@@ -84,16 +87,20 @@ func (e Effective) BrokerSynonyms(name string) []Synonym {
 			}
 		}
 	}
+
 	for _, n := range names {
 		if v, ok := e.Static.set[n]; ok {
 			chain = append(chain, synonym(n, v, SourceStaticBroker))
 		}
 	}
+
 	for _, n := range names {
 		if d, ok := Broker(n); ok && d.HasDefault() && !d.DynamicOnly {
 			chain = append(chain, synonym(n, e.Static.defaultOf(d), SourceDefault))
 		}
 	}
+
+	// As in Kafka, the chain starts with the key itself, even if a synonym is set at a level of higher precedence.
 	for i := range chain {
 		if chain[i].Name == name {
 			return chain[i:]
@@ -108,13 +115,15 @@ func brokerSynonyms(name string) []string {
 	if base != name {
 		return []string{name, base}
 	}
+
 	d, _ := Broker(name)
 	if name == "node.id" {
-		return []string{name}
+		return []string{name} // Kafka does not list broker.id as its synonym
 	}
 	return append([]string{name}, d.Synonyms...)
 }
 
+// synonym returns an entry of a chain, without the value if the key is sensitive or unknown.
 func synonym(name, value string, source Source) Synonym {
 	_, _, base := SplitListenerPrefix(name)
 	if d, ok := Broker(base); !ok || d.Sensitive() {
@@ -130,6 +139,7 @@ func (e Effective) TopicSynonyms(name string, overrides map[string]string) []Syn
 	if !ok {
 		return nil
 	}
+
 	var chain []Synonym
 	if v, set := overrides[name]; set {
 		if canonical, err := d.Parse(v); err == nil {
@@ -137,6 +147,7 @@ func (e Effective) TopicSynonyms(name string, overrides map[string]string) []Syn
 		}
 		chain = append(chain, Synonym{name, v, SourceTopic})
 	}
+
 	if len(d.Synonyms) > 0 {
 		chain = append(chain, e.BrokerSynonyms(d.Synonyms[0])...)
 	}
@@ -150,6 +161,7 @@ func (e Effective) GroupSynonyms(name string, configs map[string]string) []Synon
 	if !ok {
 		return nil
 	}
+
 	var chain []Synonym
 	if v, set := configs[name]; set {
 		if canonical, err := d.Parse(v); err == nil {
@@ -157,6 +169,7 @@ func (e Effective) GroupSynonyms(name string, configs map[string]string) []Synon
 		}
 		chain = append(chain, Synonym{name, v, SourceGroup})
 	}
+
 	switch {
 	case len(d.Synonyms) > 0:
 		chain = append(chain, e.BrokerSynonyms(d.Synonyms[0])...)
@@ -173,15 +186,18 @@ func (e Effective) GroupValue(name string, configs map[string]string) (value str
 	if !known {
 		return "", SourceUnknown, false
 	}
+
 	if v, set := configs[name]; set {
 		if v, err := d.Parse(v); err == nil {
 			return v, SourceGroup, true
 		}
 	}
+
 	for _, s := range d.Synonyms {
 		if v, source, ok := e.Get(s); ok {
 			return v, source, true
 		}
 	}
+
 	return d.Default, SourceDefault, !d.Null
 }

@@ -8,6 +8,7 @@ func ValidateGroup(configs map[string]string, broker Lookup) error {
 	if err := checkAll(configs, Group, "Unknown group config name: "); err != nil {
 		return err
 	}
+
 	for _, name := range sortedKeys(configs) {
 		if err := checkGroupBounds(name, configs[name], broker); err != nil {
 			return err
@@ -18,6 +19,7 @@ func ValidateGroup(configs map[string]string, broker Lookup) error {
 			return err
 		}
 	}
+
 	if strings.HasPrefix(configs["errors.deadletterqueue.topic.name"], "__") {
 		return invalid("errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'")
 	}
@@ -34,12 +36,14 @@ func ValidateGroup(configs map[string]string, broker Lookup) error {
 func checkGroupBounds(name, value string, broker Lookup) error {
 	for _, b := range groupBounds {
 		if "group."+name != b.prefix+b.name {
-			continue
+			continue // b is for the broker key, which is the group key with this prefix
 		}
+
 		lo, _ := broker(boundName(b.prefix, "min.", b.name))
 		hi, _ := broker(boundName(b.prefix, "max.", b.name))
 		n := toLong(value)
 		below, above := b.min && n < toLong(lo), b.max && n > toLong(hi)
+
 		switch {
 		case (below || above) && b.min && b.max:
 			return invalid(name, " must be in the range ", lo, " to ", hi, " inclusive.")
@@ -52,7 +56,7 @@ func checkGroupBounds(name, value string, broker Lookup) error {
 	return nil
 }
 
-// checkGroupTimes checks that the heartbeat interval is shorter than the session timeout.
+// checkGroupTimes checks that the heartbeat interval is shorter than the session timeout. kind is a key prefix such as "consumer.".
 func checkGroupTimes(kind string, configs map[string]string, broker Lookup) error {
 	value := func(name string) int64 {
 		if v, ok := configs[kind+name]; ok {
@@ -61,6 +65,7 @@ func checkGroupTimes(kind string, configs map[string]string, broker Lookup) erro
 		v, _ := broker("group." + kind + name)
 		return toLong(v)
 	}
+
 	if value("session.timeout.ms") <= value("heartbeat.interval.ms") {
 		return invalid(kind, "session.timeout.ms must be greater than ", kind, "heartbeat.interval.ms")
 	}

@@ -65,6 +65,7 @@ func parseListeners(entries []string, protocols map[string]Protocol, distinctPor
 	fail := func(reason string) ([]Listener, error) {
 		return nil, &InvalidError{"Error creating broker listeners from '" + shown + "': " + reason}
 	}
+
 	listeners := make([]Listener, 0, len(entries))
 	for _, entry := range entries {
 		l, ok := parseListener(entry)
@@ -73,6 +74,7 @@ func parseListeners(entries []string, protocols map[string]Protocol, distinctPor
 		}
 		listeners = append(listeners, l)
 	}
+
 	for i := range listeners {
 		p, ok := protocols[listeners[i].Name]
 		if !ok {
@@ -80,6 +82,7 @@ func parseListeners(entries []string, protocols map[string]Protocol, distinctPor
 		}
 		listeners[i].Protocol = p
 	}
+
 	for i, l := range listeners {
 		for _, other := range listeners[:i] {
 			if other.Name == l.Name {
@@ -87,6 +90,7 @@ func parseListeners(entries []string, protocols map[string]Protocol, distinctPor
 			}
 		}
 	}
+
 	if distinctPorts {
 		if reason := portConflict(listeners, shown); reason != "" {
 			return fail(reason)
@@ -108,7 +112,7 @@ func parseListener(entry string) (Listener, bool) {
 	return Listener{Name: strings.ToUpper(name), Host: host, Port: port}, true
 }
 
-// splitHostPort allows an empty host, but the port must be valid.
+// splitHostPort splits host:port. The host may be empty, and an IPv6 address may be in brackets, which are removed.
 func splitHostPort(s string) (host string, port int, ok bool) {
 	i := strings.LastIndexByte(s, ':')
 	if i < 0 || !digits(s[i+1:]) {
@@ -118,6 +122,7 @@ func splitHostPort(s string) (host string, port int, ok bool) {
 	if err != nil || port > 65535 {
 		return "", 0, false
 	}
+
 	host = s[:i]
 	if inner, found := strings.CutPrefix(host, "["); found {
 		inner, closed := strings.CutSuffix(inner, "]")
@@ -126,6 +131,7 @@ func splitHostPort(s string) (host string, port int, ok bool) {
 		}
 		return inner, port, true
 	}
+
 	if strings.Contains(host, ":") {
 		addr, err := netip.ParseAddr(host)
 		return host, port, err == nil && addr.Is6()
@@ -139,7 +145,7 @@ func isHostRune(r rune) bool {
 	return ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') || strings.ContainsRune("-%._", r)
 }
 
-// portConflict returns an error message if listeners conflict on a port, or "".
+// portConflict returns an error message if listeners conflict on a port, or "". shown is the list as the message quotes it.
 func portConflict(listeners []Listener, shown string) string {
 	checked := map[int]bool{0: true} // port 0 is ephemeral and never conflicts
 	for _, l := range listeners {
@@ -147,6 +153,7 @@ func portConflict(listeners []Listener, shown string) string {
 			continue
 		}
 		checked[l.Port] = true
+
 		var addresses []netip.Addr
 		names := 0
 		for _, other := range listeners {
@@ -159,6 +166,7 @@ func portConflict(listeners []Listener, shown string) string {
 				names++
 			}
 		}
+
 		if reason := sharedPort(addresses, names); reason != "" {
 			reason += ", listeners: " + shown
 			if len(addresses) > 0 {
@@ -170,7 +178,8 @@ func portConflict(listeners []Listener, shown string) string {
 	return ""
 }
 
-// sharedPort returns an error message if the given hosts cannot share a port, or "".
+// sharedPort returns an error message if the given hosts cannot share a port, or "". names is the number of hosts that are not IP
+// addresses.
 func sharedPort(addresses []netip.Addr, names int) string {
 	const pairOnly = "Each listener must have a different port unless exactly one listener has an IPv4 address and the other IPv6 address"
 	switch {
@@ -193,12 +202,14 @@ func parseProtocolMap(value string) (map[string]Protocol, error) {
 		if pair == "" {
 			continue
 		}
+
 		i := strings.LastIndexByte(pair, ':')
 		if i < 0 {
 			return nil, &InvalidError{
 				"Error parsing configuration property 'listener.security.protocol.map': " + pair + " is not of the form NAME:PROTOCOL",
 			}
 		}
+
 		name, protocol := strings.TrimSpace(pair[:i]), strings.TrimSpace(pair[i+1:])
 		p, ok := ParseProtocol(protocol)
 		if !ok {

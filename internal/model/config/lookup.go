@@ -73,6 +73,7 @@ func SplitListenerPrefix(name string) (listener, mechanism, base string) {
 	if !ok || listener == "" {
 		return "", "", name
 	}
+
 	if first, after, ok := strings.Cut(rest, "."); ok && perMechanism(after) {
 		return listener, first, after
 	}

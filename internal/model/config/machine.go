@@ -15,6 +15,7 @@ const (
 func (s *Static) ForMachine(cores int, heapBytes int64) *Static {
 	const coresPerFetcher, maxFetchers, heapSharePerLeader = 2, 16, 32
 	fetchers := int64(min(cores/coresPerFetcher, maxFetchers))
+
 	partitionBytes := s.Long("replica.fetch.max.bytes")
 	if heapBytes > 0 {
 		// However small the responses are, each fetcher buffers a whole batch.
@@ -22,14 +23,18 @@ func (s *Static) ForMachine(cores int, heapBytes int64) *Static {
 		if s.IsSet(fetchResponseKey) { // a configured size is not divided
 			bufferBytes = max(bufferBytes, s.Long(fetchResponseKey))
 		}
+		// The fetchers for one leader may together buffer only this fraction of the heap.
 		fetchers = min(fetchers, heapBytes/heapSharePerLeader/bufferBytes)
 	}
+
 	if s.IsSet(fetchersKey) || fetchers <= 1 {
 		return s
 	}
+
 	// The fetchers share Kafka's response size, but that must not reduce what one partition may receive.
 	const sharedBytes = 10 << 20
 	responseBytes := max(sharedBytes/fetchers, min(partitionBytes, sharedBytes))
+
 	scaled := *s
 	scaled.defaults = map[string]string{
 		fetchersKey:      strconv.FormatInt(fetchers, 10),

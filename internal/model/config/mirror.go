@@ -14,6 +14,7 @@ func MirroredTopicConfig(name string) bool {
 	if !known || def.Own || name == "min.insync.replicas" || name == "unclean.leader.election.enable" {
 		return false
 	}
+
 	for _, prefix := range []string{"remote.", "local.retention.", "leader.replication.", "follower.replication.", "internal."} {
 		if strings.HasPrefix(name, prefix) {
 			return false
@@ -37,6 +38,7 @@ func MirroredDefaults(broker Lookup) map[string]string {
 // MirroredValues returns the configs of a copy, given the effective configs of its source.
 func MirroredValues(source map[string]string) map[string]string {
 	values := maps.Clone(source)
+
 	// Kafka 3.6 split this config in two, which take precedence unless they have their default.
 	if both, ok := source["message.timestamp.difference.max.ms"]; ok {
 		for _, key := range []string{"message.timestamp.before.max.ms", "message.timestamp.after.max.ms"} {
@@ -45,6 +47,7 @@ func MirroredValues(source map[string]string) map[string]string {
 			}
 		}
 	}
+
 	maps.DeleteFunc(values, func(key, _ string) bool { return !MirroredTopicConfig(key) })
 	return values
 }

@@ -65,6 +65,7 @@ func WithoutEffect(names []string) map[string][]string {
 			idle[reason] = append(idle[reason], name)
 		}
 	}
+
 	for _, names := range idle {
 		slices.Sort(names)
 	}

@@ -21,6 +21,7 @@ func ResetTimestamp(value string, nowMs int64) int64 {
 	case "earliest":
 		return earliestTimestamp
 	}
+
 	ago := time.Duration(0)
 	for _, m := range regexp.MustCompile(`(\d+(?:[.,]\d*)?)([DHMS])`).FindAllStringSubmatch(strings.ToUpper(value[len("by_duration:"):]), -1) {
 		n, err := strconv.ParseFloat(strings.ReplaceAll(m[1], ",", "."), 64)

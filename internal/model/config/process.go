@@ -36,12 +36,14 @@ func (s *Static) AdvertisedControllerListeners() []Listener {
 	own := s.ControllerListeners()
 	protocols, err := s.protocolMap()
 	if err != nil {
-		return own
+		return own // Load has already parsed the map
 	}
+
 	advertised, err := parseListeners(s.List("advertised.listeners"), protocols, false)
 	if err != nil {
-		return own // a process with only the controller role may have none
+		return own // Load checks advertised.listeners only if the process has the broker role
 	}
+
 	if named := s.pick(advertised, true); len(named) > 0 {
 		return named
 	}

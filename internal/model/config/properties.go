@@ -27,6 +27,7 @@ func ParseFile(path string) (Properties, error) {
 		return nil, err
 	}
 	defer f.Close()
+
 	p, err := Parse(f)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -41,7 +42,7 @@ func ParseFile(path string) (Properties, error) {
 // It fails on an invalid \u escape, on more than 4 MiB, and if r fails.
 func Parse(r io.Reader) (Properties, error) {
 	props := Properties{}
-	in := bufio.NewReader(io.LimitReader(r, maxPropertiesBytes+1))
+	in := bufio.NewReader(io.LimitReader(r, maxPropertiesBytes+1)) // the extra byte reveals a file that is too large
 	for read := 0; ; {
 		line, n, err := logicalLine(in)
 		if read += n; read > maxPropertiesBytes {
@@ -50,6 +51,8 @@ func Parse(r io.Reader) (Properties, error) {
 		if err != nil && err != io.EOF {
 			return nil, fmt.Errorf("failed to read properties: %w", err)
 		}
+
+		// The last line may arrive together with io.EOF.
 		if line != "" {
 			key, value, uerr := splitProperty(line)
 			if uerr != nil {
@@ -57,6 +60,7 @@ func Parse(r io.Reader) (Properties, error) {
 			}
 			props[key] = value
 		}
+
 		if err == io.EOF {
 			return props, nil
 		}
@@ -75,10 +79,12 @@ func logicalLine(in *bufio.Reader) (string, int, error) {
 		if first && line != "" && (line[0] == '#' || line[0] == '!') {
 			return "", total, err
 		}
+
 		if !continues(line) {
 			joined.WriteString(line)
 			return joined.String(), total, err
 		}
+
 		joined.WriteString(line[:len(line)-1])
 		if err != nil {
 			return joined.String(), total, err
@@ -86,7 +92,7 @@ func logicalLine(in *bufio.Reader) (string, int, error) {
 	}
 }
 
-// naturalLine returns the bytes up to the next \n, \r or \r\n, or up to the end of the input.
+// naturalLine returns the bytes up to the next \n, \r or \r\n, or up to the end of the input, and the number of bytes read.
 func naturalLine(in *bufio.Reader) (string, int, error) {
 	var line []byte
 	for n := 0; ; {
@@ -95,6 +101,7 @@ func naturalLine(in *bufio.Reader) (string, int, error) {
 			return string(line), n, err
 		}
 		n++
+
 		switch c {
 		case '\n':
 			return string(line), n, nil
@@ -107,6 +114,7 @@ func naturalLine(in *bufio.Reader) (string, int, error) {
 			}
 			return string(line), n, nil
 		}
+
 		line = append(line, c)
 	}
 }
@@ -129,10 +137,13 @@ func splitProperty(line string) (key, value string, err error) {
 			break
 		}
 	}
+
+	// The separator is white space, or one = or : with optional white space around it.
 	rest := strings.TrimLeft(line[end:], " \t\f")
 	if rest != "" && (rest[0] == '=' || rest[0] == ':') {
 		rest = strings.TrimLeft(rest[1:], " \t\f")
 	}
+
 	if key, err = unescape(line[:end]); err != nil {
 		return "", "", err
 	}
@@ -145,6 +156,7 @@ func unescape(s string) (string, error) {
 	if strings.IndexByte(s, '\\') < 0 {
 		return s, nil
 	}
+
 	var out strings.Builder
 	for i := 0; i < len(s); i++ {
 		if s[i] != '\\' || i+1 == len(s) {
@@ -153,6 +165,7 @@ func unescape(s string) (string, error) {
 			}
 			continue
 		}
+
 		i++
 		switch s[i] {
 		case 't':
@@ -177,12 +190,13 @@ func unescape(s string) (string, error) {
 	return out.String(), nil
 }
 
-// unicodeEscape reads the digits after \u, and a second \uXXXX if both form a surrogate pair.
+// unicodeEscape reads the digits after \u, and a second \uXXXX if both form a surrogate pair. used is the number of bytes read.
 func unicodeEscape(s string) (r rune, used int, err error) {
 	first, err := hex4(s)
 	if err != nil {
 		return 0, 0, err
 	}
+
 	if utf16.IsSurrogate(first) && strings.HasPrefix(s[4:], `\u`) {
 		if second, err := hex4(s[6:]); err == nil {
 			if pair := utf16.DecodeRune(first, second); pair != '\uFFFD' {
@@ -190,9 +204,11 @@ func unicodeEscape(s string) (r rune, used int, err error) {
 			}
 		}
 	}
+
 	return first, 4, nil
 }
 
+// hex4 parses the four hexadecimal digits at the start of s.
 func hex4(s string) (rune, error) {
 	if len(s) < 4 || strings.IndexByte("+-", s[0]) >= 0 {
 		return 0, errMalformedUnicode

@@ -24,8 +24,8 @@ const (
 // provider is an entry of config.providers.
 type provider struct {
 	from    Sources
-	kind    string // EnvVar, File or Directory
-	allowed []string
+	kind    string         // EnvVar, File or Directory
+	allowed []string       // allowed.paths; if it is empty, all paths are allowed
 	names   *regexp.Regexp // allowed environment variable names
 }
 
@@ -37,18 +37,23 @@ func (p Properties) Resolve(from Sources) (Properties, error) {
 	if err != nil || len(providers) == 0 {
 		return p, err
 	}
+
 	resolved, reference := make(Properties, len(p)), regexp.MustCompile(reference)
 	for _, key := range sortedKeys(p) {
+		// The providers' own settings were needed to create them, so they are taken literally.
 		if strings.HasPrefix(key, providersKey) {
 			resolved[key] = p[key]
 			continue
 		}
+
+		// The callback cannot return an error, so it leaves the first one in err.
 		resolved[key] = reference.ReplaceAllStringFunc(p[key], func(text string) string {
 			parts := reference.FindStringSubmatch(text)
 			provider, known := providers[parts[1]]
 			if !known || err != nil {
 				return text
 			}
+
 			value, reason := provider.get(parts[2], parts[3])
 			if reason != "" {
 				err = invalid("Configuration ", key, " cannot be resolved: ", text, " ", reason)
@@ -71,16 +76,19 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 		if !given {
 			return nil, invalid(providersKey, " lists ", name, ", but ", prefix, "class is not set.")
 		}
+
 		one := provider{from: from, kind: strings.TrimSuffix(strings.TrimPrefix(class, providersClass), "ConfigProvider")}
 		if class != providersClass+one.kind+"ConfigProvider" || !slices.Contains([]string{"EnvVar", "File", "Directory"}, one.kind) {
 			return nil, invalidValue(prefix+"class", class, "Class "+class+" could not be found.")
 		}
+
 		for _, path := range SplitList(p[prefix+"param.allowed.paths"]) {
 			if !filepath.IsAbs(path) {
 				return nil, invalid("Path ", path, " is not absolute")
 			}
 			one.allowed = append(one.allowed, filepath.Clean(path))
 		}
+
 		if pattern, given := p[prefix+"param.allowlist.pattern"]; given {
 			names, err := regexp.Compile(pattern)
 			if err != nil {
@@ -88,6 +96,7 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 			}
 			one.names = names
 		}
+
 		providers[name] = one
 	}
 	return providers, nil
@@ -98,6 +107,7 @@ func (p provider) get(path, key string) (value, reason string) {
 	if p.kind == "EnvVar" {
 		return p.variable(path, key)
 	}
+
 	if path == "" {
 		return "", "does not specify a path"
 	}
@@ -117,6 +127,8 @@ func (p provider) get(path, key string) (value, reason string) {
 		}
 		return string(data), ""
 	}
+
+	// A File provider reads the key from a properties file.
 	data, err := p.from.File(path)
 	if err != nil {
 		return "", "cannot be read: " + err.Error()
@@ -125,6 +137,7 @@ func (p provider) get(path, key string) (value, reason string) {
 	if err != nil {
 		return "", "cannot be read: " + err.Error()
 	}
+
 	value, set := props[key]
 	if !set {
 		return "", "is not defined in the file"
@@ -132,6 +145,7 @@ func (p provider) get(path, key string) (value, reason string) {
 	return value, ""
 }
 
+// variable is get for an EnvVar provider.
 func (p provider) variable(path, key string) (value, reason string) {
 	switch {
 	case path != "":
@@ -141,6 +155,7 @@ func (p provider) variable(path, key string) (value, reason string) {
 	case p.from.Env == nil:
 		return "", "cannot be read in this context"
 	}
+
 	value, set := p.from.Env(key)
 	if !set {
 		return "", "is not set in the environment"
@@ -148,7 +163,7 @@ func (p provider) variable(path, key string) (value, reason string) {
 	return value, ""
 }
 
-// allows reports whether a path is below one of allowed.paths.
+// allows reports whether a clean path is in or below one of allowed.paths, or that list is empty.
 func (p provider) allows(path string) bool {
 	for _, dir := range p.allowed {
 		if path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/") {
@@ -164,6 +179,7 @@ func checkResolved(d Def, name, value string) error {
 	if begin < 0 || d.Type == Password || strings.HasSuffix(d.Name, ".rules") {
 		return nil
 	}
+
 	variable := value[begin:]
 	if end := strings.IndexByte(variable, '}'); end >= 0 {
 		variable = variable[:end+1]

@@ -38,6 +38,7 @@ func InheritedRetention(overrides, defaults map[string]string) map[string]string
 	if !own {
 		policy = defaults["cleanup.policy"]
 	}
+
 	inherited := map[string]string{}
 	for _, key := range retentionKeys(slices.Contains(SplitList(policy), "compact"), IsTiered(overrides)) {
 		_, own := overrides[key]

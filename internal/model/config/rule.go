@@ -101,6 +101,7 @@ func (r Rule) checkList(name string, items []string) error {
 		_, err := parseBootstrap(items)
 		return err
 	}
+
 	if len(items) == 0 {
 		switch r.Kind {
 		case NonEmptyList:
@@ -112,6 +113,7 @@ func (r Rule) checkList(name string, items []string) error {
 	if slices.Contains(items, "") {
 		return &InvalidError{"Configuration '" + name + "' values must not be empty."}
 	}
+
 	if r.Kind == ListOf || r.Kind == NonEmptyListOf {
 		for _, s := range items {
 			if !slices.Contains(r.Values, s) {
@@ -127,6 +129,7 @@ func checkThrottledReplicas(name string, items []string) error {
 	if len(items) == 0 || (len(items) == 1 && items[0] == "*") {
 		return nil
 	}
+
 	for _, s := range items {
 		p, b, ok := strings.Cut(s, ":")
 		if !ok || !digits(p) || !digits(b) {
@@ -146,16 +149,20 @@ func checkAutoOffsetReset(name, s string) error {
 	if s == "latest" || s == "earliest" {
 		return nil
 	}
+
 	if d, ok := strings.CutPrefix(s, "by_duration:"); ok {
+		// isoDuration also matches a P or T that nothing follows, and negative durations.
 		last := strings.ToUpper(d[max(0, len(d)-1):])
 		if regexp.MustCompile(isoDuration).MatchString(d) && last != "P" && last != "T" && !strings.Contains(d, "-") {
 			return nil
 		}
 	}
+
 	return invalidValue(name, s, "Invalid value `"+s+"` for configuration "+name+
 		". The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.")
 }
 
+// digits reports whether s consists of one or more decimal digits.
 func digits(s string) bool {
 	if s == "" {
 		return false

@@ -24,8 +24,8 @@ type Static struct {
 	unknown []string          // unknown keys, sorted
 
 	defaults      map[string]string // replace those of the keys' definitions; see ForMachine
-	unknownValues map[string]string
-	javaOptions   string // the value of KAFKA_OPTS
+	unknownValues map[string]string // the trimmed values of the unknown keys
+	javaOptions   string            // the value of KAFKA_OPTS
 
 	superUsers string // super.users, if an authorizer is configured
 	everyone   bool   // allow.everyone.if.no.acl.found
@@ -85,14 +85,17 @@ func LoadFrom(props Properties, overrides []string, from Sources) (*Static, erro
 		}
 		merged[k] = v
 	}
+
 	merged, err := merged.Resolve(from)
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Static{set: make(map[string]string, len(merged)), unknownValues: map[string]string{}}
 	if from.Env != nil {
 		s.javaOptions, _ = from.Env("KAFKA_OPTS")
 	}
+
 	if err := s.parseValues(merged); err != nil {
 		return nil, err
 	}
@@ -109,6 +112,7 @@ func (s *Static) parseValues(props Properties) error {
 		names = append(names, name)
 	}
 	slices.Sort(names)
+
 	for _, name := range names {
 		_, _, base := SplitListenerPrefix(name)
 		d, ok := Broker(base)
@@ -122,6 +126,7 @@ func (s *Static) parseValues(props Properties) error {
 			}
 			continue
 		}
+
 		if err := checkResolved(d, name, props[name]); err != nil {
 			return err
 		}
@@ -134,6 +139,8 @@ func (s *Static) parseValues(props Properties) error {
 		}
 		s.set[name] = value
 	}
+
+	// The authorizer's keys are not broker keys, so the loop has treated them as unknown.
 	if s.set[authorizerKey] != "" {
 		s.superUsers = props[superUsersKey]
 	}
@@ -141,20 +148,23 @@ func (s *Static) parseValues(props Properties) error {
 	return s.resolveNodeID()
 }
 
-// resolveNodeID merges node.id and broker.id.
+// resolveNodeID merges node.id and its deprecated name, broker.id.
 func (s *Static) resolveNodeID() error {
 	node, hasNode := s.set["node.id"]
 	broker, hasBroker := s.set["broker.id"]
 	if hasNode && hasBroker && node != broker {
 		return &InvalidError{"`node.id` and `broker.id` must be set to the same value. `broker.id` is deprecated, please use `node.id` instead."}
 	}
+
 	if hasBroker && !hasNode {
+		// broker.id may be negative, but node.id may not.
 		d, _ := Broker("node.id")
 		if _, err := d.Parse(broker); err != nil {
 			return err
 		}
 		s.set["node.id"] = broker
 	}
+
 	if hasNode {
 		s.set["broker.id"] = node
 	}
@@ -162,15 +172,17 @@ func (s *Static) resolveNodeID() error {
 }
 
 // Get returns the value of a broker key and its source; ok is false if the value is null or
-// the key is unknown. It ignores synonyms.
+// the key is unknown. It ignores synonyms, but a key with a listener prefix falls back to the key without it.
 func (s *Static) Get(name string) (value string, source Source, ok bool) {
 	if v, found := s.set[name]; found {
 		return v, SourceStaticBroker, true
 	}
+
 	_, _, base := SplitListenerPrefix(name)
 	if base != name {
 		return s.Get(base)
 	}
+
 	d, found := Broker(name)
 	if !found || !d.HasDefault() {
 		return "", SourceDefault, false
@@ -178,6 +190,7 @@ func (s *Static) Get(name string) (value string, source Source, ok bool) {
 	return s.defaultOf(d), SourceDefault, true
 }
 
+// defaultOf returns the default of a key, which ForMachine may have replaced.
 func (s *Static) defaultOf(d Def) string { return cmp.Or(s.defaults[d.Name], d.Default) }
 
 // IsSet reports whether the key was set in the file or as an override.
@@ -186,7 +199,7 @@ func (s *Static) IsSet(name string) bool {
 	return ok
 }
 
-// String returns the value of any broker key, "" if it is null.
+// String returns the value of any broker key, "" if it is null. Like the typed accessors below, it panics if the key is unknown.
 func (s *Static) String(name string) string {
 	v, _, ok := s.Get(name)
 	if !ok {

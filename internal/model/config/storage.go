@@ -38,13 +38,16 @@ func (s *Static) StorageLocation() (location StorageLocation, ok bool) {
 	return parseStorageURL(s.String(storageURLKey))
 }
 
+// parseStorageURL parses one of the StorageURLForms. The location is meaningless if the result is false.
 func parseStorageURL(value string) (StorageLocation, bool) {
 	if dir, ok := strings.CutPrefix(value, "file://"); ok {
 		return StorageLocation{Directory: path.Clean(dir)}, path.IsAbs(dir)
 	}
+
 	scheme, rest, _ := strings.Cut(value, "://")
 	bucket, prefix, _ := strings.Cut(rest, "/")
 	prefix = strings.Trim(prefix, "/")
+
 	azure := IsAzureURL(value) && regexp.MustCompile(azureAuthority).MatchString(bucket)
 	s3 := scheme == "s3" && len(bucket) >= 3 && len(bucket) <= 63 && !strings.ContainsAny(bucket, ":@ ")
 	ok := (azure || s3) && !strings.ContainsAny(rest, "?#") && (prefix == "" || path.Clean("/"+prefix) == "/"+prefix)
@@ -59,6 +62,7 @@ func (s *Static) checkStorage() error {
 			return err
 		}
 	}
+
 	if strings.ContainsAny(s.String("storage.azure.endpoint"), "@?;") { // the key is not a password, so its value is shown
 		return invalid("Invalid value for configuration storage.azure.endpoint: credentials belong in storage.azure.account.key or ",
 			"storage.azure.sas.token.")
@@ -67,9 +71,11 @@ func (s *Static) checkStorage() error {
 		return invalid("Invalid value for configuration storage.s3.endpoint: expected http://host[:port] or https://host[:port]. ",
 			"Credentials belong in storage.s3.access.key.id and storage.s3.secret.access.key.")
 	}
+
 	if s.String(storageURLKey) == "" {
 		return nil
 	}
+
 	if _, ok := s.StorageLocation(); !ok {
 		return invalid("Invalid value for configuration storage.url: expected ", StorageURLForms, ". ",
 			"The address of an S3-compatible server belongs in storage.s3.endpoint, and a SAS token in storage.azure.sas.token.")
@@ -81,12 +87,15 @@ func (s *Static) checkStorage() error {
 			return invalid("Invalid value for configuration storage.s3.endpoint: expected http://host[:port] or https://host[:port].")
 		}
 	}
+
 	if (s.String("storage.s3.access.key.id") == "") != (s.String("storage.s3.secret.access.key") == "") {
 		return invalid("storage.s3.access.key.id and storage.s3.secret.access.key must be set together.")
 	}
+
 	if s.IsSet(storageEnableKey) && !s.Bool(storageEnableKey) {
 		return invalid("storage.url enables tiered storage, but ", storageEnableKey, " is false. Remove one of the two settings.")
 	}
+
 	s.set[storageEnableKey] = "true" // clients read this key to find out whether the broker supports tiering
 	return nil
 }
@@ -98,16 +107,20 @@ func (s *Static) translateStoragePlugin() error {
 		return invalidValue(storageClassKey, class, "Java plug-ins cannot be loaded. Tiered storage is built in: remove this setting and "+
 			"set storage.url to "+StorageURLForms+".")
 	}
+
 	prefix := s.String("remote.log.storage.manager.impl.prefix")
+	// take returns a setting of the plug-in, and removes it from the unknown keys.
 	take := func(name string) string {
 		s.unknown = slices.DeleteFunc(s.unknown, func(unknown string) bool { return unknown == prefix+name })
 		return s.unknownValues[prefix+name]
 	}
+
 	// Ignoring this setting would store data with less protection than the operator asked for.
 	if strings.EqualFold(take("encryption.enabled"), "true") {
 		return invalid(prefix, "encryption.enabled is true, but client-side encryption is not supported. Remove the setting and use ",
 			"server-side encryption (storage.s3.kms.key).")
 	}
+
 	derived := [][2]string{
 		{"storage.s3.region", take("storage.s3.region")},
 		{"storage.s3.endpoint", take("storage.s3.endpoint.url")},
@@ -115,9 +128,11 @@ func (s *Static) translateStoragePlugin() error {
 		{"storage.s3.access.key.id", take("storage.aws.access.key.id")},
 		{"storage.s3.secret.access.key", take("storage.aws.secret.access.key")},
 	}
+
 	bucket, root, keyPrefix := take("storage.s3.bucket.name"), take("storage.root"), take("key.prefix")
 	switch backend := take("storage.backend.class"); {
 	case s.String(storageURLKey) != "":
+		// The explicit URL takes precedence, so the backend does not matter.
 	case backend == aivenPackage+"storage.s3.S3Storage" && bucket != "":
 		derived = append(derived, [2]string{storageURLKey, "s3://" + path.Join(bucket, keyPrefix)})
 	case backend == aivenPackage+"storage.filesystem.FileSystemStorage" && root != "":
@@ -127,11 +142,13 @@ func (s *Static) translateStoragePlugin() error {
 			"FileSystemStorage with "+prefix+"storage.root are supported. For another store, set storage.url and "+
 			"the storage.s3.* or storage.azure.* keys.")
 	}
+
 	for _, setting := range derived {
 		name, value := setting[0], setting[1]
 		if value == "" || s.String(name) != "" {
 			continue
 		}
+
 		d, _ := Broker(name)
 		value, err := d.Parse(value)
 		if err != nil {

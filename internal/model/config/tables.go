@@ -17,10 +17,12 @@ func (s *Static) checkTables() error {
 	if err := s.checkTableCatalog(); err != nil || s.String(tablesURLKey) == "" {
 		return err
 	}
+
 	tables, ok := parseStorageURL(s.String(tablesURLKey))
 	if !ok {
 		return invalid("Invalid value for configuration tables.url: expected ", StorageURLForms, ".")
 	}
+
 	if storage, ok := s.StorageLocation(); ok && tables.overlaps(storage) {
 		return invalid("tables.url must not overlap storage.url, because those who query tables could read all backups. ",
 			"Choose another bucket, prefix or directory.")
@@ -33,8 +35,10 @@ func (s *Static) checkTables() error {
 	return nil
 }
 
+// checkTableCatalog validates the tables.catalog.* keys.
 func (s *Static) checkTableCatalog() error {
 	const prefix = "tables.catalog."
+	// In each pair, the first key requires the second.
 	for _, pair := range [][2]string{
 		{"warehouse", "url"}, {"token", "url"}, {"client.id", "url"}, {"client.id", "client.secret"}, {"client.secret", "client.id"},
 		{"scope", "client.id"}, {"token.url", "client.id"},
@@ -43,9 +47,11 @@ func (s *Static) checkTableCatalog() error {
 			return invalid(prefix, pair[0], " requires ", prefix, pair[1], ".")
 		}
 	}
+
 	if s.String(prefix+"token") != "" && s.String(prefix+"client.id") != "" {
 		return invalid("Set either tables.catalog.token or tables.catalog.client.id, but not both.")
 	}
+
 	for _, key := range []string{prefix + "url", prefix + "token.url"} {
 		u, err := url.Parse(s.String(key))
 		if s.String(key) != "" && (err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil) {
@@ -57,6 +63,7 @@ func (s *Static) checkTableCatalog() error {
 
 // overlaps reports whether one location contains the other. It does not follow symbolic links.
 func (l StorageLocation) overlaps(other StorageLocation) bool {
+	// Only one of Directory and Prefix is set. The final slash keeps "ab" from counting as part of "a".
 	a := strings.TrimPrefix(l.Directory+l.Prefix, "/") + "/"
 	b := strings.TrimPrefix(other.Directory+other.Prefix, "/") + "/"
 	return l.Bucket == other.Bucket && (a == "/" || b == "/" || strings.HasPrefix(a, b) || strings.HasPrefix(b, a))

@@ -72,6 +72,7 @@ func TopicValue(d Def, overrides map[string]string, broker Lookup) (value string
 			return v, true
 		}
 	}
+
 	for _, name := range d.Synonyms {
 		if v, set := broker(name); set {
 			return inMilliseconds(name, v), true
@@ -91,6 +92,7 @@ func inMilliseconds(name, value string) string {
 	default:
 		return value
 	}
+
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
 		return value
@@ -146,8 +148,10 @@ func ResolveTopic(overrides map[string]string, broker Lookup) TopicSettings {
 		TableJSONColumns:            r.bool("table.json.columns"),
 		TableRetentionMs:            r.long("table.retention.ms"),
 		Schemas: SchemaValidation{
-			Keys: r.bool("confluent.key.schema.validation"), KeyStrategy: r.text("confluent.key.subject.name.strategy"),
-			Values: r.bool("confluent.value.schema.validation"), ValueStrategy: r.text("confluent.value.subject.name.strategy"),
+			Keys:          r.bool("confluent.key.schema.validation"),
+			KeyStrategy:   r.text("confluent.key.subject.name.strategy"),
+			Values:        r.bool("confluent.value.schema.validation"),
+			ValueStrategy: r.text("confluent.value.subject.name.strategy"),
 		},
 	}
 }
@@ -158,7 +162,7 @@ func ElectionSettings(overrides map[string]string, broker Lookup) (minInsyncRepl
 	return int(r.long("min.insync.replicas")), r.bool("unclean.leader.election.enable")
 }
 
-// resolver reads typed topic values.
+// resolver reads typed topic values. A number that is null reads as 0.
 type resolver struct {
 	overrides map[string]string
 	broker    Lookup

@@ -22,11 +22,13 @@ type TopicSpec struct {
 // the items of a list, as in compact+delete, because commas separate topics. partitions=N is accepted among the configs.
 func ParseTopicSpec(text string) (TopicSpec, error) {
 	const maxPartitions = 100_000
+
 	fields := strings.Split(text, ":")
 	spec := TopicSpec{Name: fields[0], Configs: map[string]string{}}
 	if spec.Name == "" {
 		return spec, errors.New("the name is empty")
 	}
+
 	for i, field := range fields[1:] {
 		var err error
 		key, value, isConfig := strings.Cut(field, "=")
@@ -35,7 +37,8 @@ func ParseTopicSpec(text string) (TopicSpec, error) {
 			spec.Partitions, err = parseCount("partitions", value, maxPartitions)
 		case isConfig:
 			err = spec.set(key, value)
-		case field == "" || i > 2 || strings.Contains(fields[i], "="): // numbers and the policy precede the configs
+		case field == "" || i > 2 || strings.Contains(fields[i], "="):
+			// The numbers and the policy must precede the configs. fields[i] is the previous field.
 			err = errors.New("expected " + TopicSpecSyntax)
 		case i == 0:
 			spec.Partitions, err = parseCount("partitions", field, maxPartitions)
@@ -51,6 +54,7 @@ func ParseTopicSpec(text string) (TopicSpec, error) {
 	return spec, nil
 }
 
+// parseCount parses a number from 1 to limit. of says what is counted, for the error.
 func parseCount(of, text string, limit int) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > limit {
@@ -59,11 +63,13 @@ func parseCount(of, text string, limit int) (int, error) {
 	return n, nil
 }
 
+// set validates a topic config, which may have a unit, and stores it in canonical form.
 func (s *TopicSpec) set(key, value string) error {
 	def, known := Topic(key)
 	if !known {
 		return fmt.Errorf("unknown topic config %q", key)
 	}
+
 	value, err := ExpandUnits(key, value)
 	if err != nil {
 		return err
@@ -71,6 +77,7 @@ func (s *TopicSpec) set(key, value string) error {
 	if def.Type == List {
 		value = strings.ReplaceAll(value, "+", ",")
 	}
+
 	s.Configs[key], err = def.Parse(value)
 	return err
 }

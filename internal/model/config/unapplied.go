@@ -63,9 +63,12 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 		if !IsSecurityKey(key) {
 			continue
 		}
+
+		// Rules contain regular expressions, in which ${…} may be intended.
 		if HasPlaceholder(value) && !strings.HasSuffix(key, ".rules") {
 			warnings = append(warnings, "The value of "+name+" contains an unresolved placeholder and is used literally")
 		}
+
 		reason := s.unappliedReason(name, known, listener, mechanism, key)
 		if reason == "" {
 			continue
@@ -76,6 +79,7 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 		}
 		warnings = append(warnings, "The security setting "+name+" is not applied, because "+reason)
 	}
+
 	for _, l := range s.listeners {
 		if s.ListenerProtocol(l.Name) == SASLSSL && s.String(clientAuthKey) != "none" &&
 			s.ListenerKey(l.Name, "", clientAuthKey) == clientAuthKey {
@@ -86,11 +90,12 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 	return warnings, nil
 }
 
-// intendedKey splits an unknown name, and corrects its case and up to two typing errors if the result is a restrictive
+// intendedKey splits an unknown name in lower case, and corrects up to two typing errors if the result is a restrictive
 // key.
 func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
 	lower := strings.ToLower(name)
 	listener, mechanism, key = SplitListenerPrefix(lower)
+
 	for _, candidate := range restrictiveKeys {
 		// A listener prefix may have any number of segments: in a container, SASL_SSL in an environment variable name
 		// becomes sasl.ssl.
@@ -98,6 +103,7 @@ func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
 			if (at > 0 && (lower[at-1] != '.' || !strings.HasPrefix(lower, "listener"))) || EditDistance(lower[at:], candidate) > 2 {
 				continue
 			}
+			// Prefer the longest name of one of this node's listeners that the prefix contains.
 			for _, l := range s.listeners {
 				if own := strings.ToLower(l.Name); strings.Contains(lower[:at], "."+strings.ReplaceAll(own, "_", ".")+".") && len(own) > len(listener) {
 					listener = own
@@ -106,6 +112,8 @@ func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
 			return listener, mechanism, candidate
 		}
 	}
+
+	// If the listener's name has dots, its later segments are still at the start of key.
 	if listener != "" && !IsSecurityKey(key) {
 		if at := max(strings.LastIndex(key, ".ssl."), strings.LastIndex(key, ".sasl.")); at >= 0 {
 			key = key[at+1:]
@@ -116,10 +124,12 @@ func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
 
 // EditDistance returns the Levenshtein distance of two strings, in bytes.
 func EditDistance(a, b string) int {
+	// row holds the distances between the first i bytes of a and each prefix of b.
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}
+
 	for i := range len(a) {
 		diagonal := row[0]
 		row[0] = i + 1
@@ -148,7 +158,8 @@ func (p Protocol) uses(key string) bool {
 	return p == SASLPlaintext || p == SASLSSL || key == "principal.builder.class"
 }
 
-// unappliedReason returns why a security key has no effect, or "" if it has one.
+// unappliedReason returns why a security key has no effect, or "" if it has one. listener, mechanism and key are the parts of name, and
+// known is false if name is not a broker key.
 func (s *Static) unappliedReason(name string, known bool, listener, mechanism, key string) string {
 	protocol, found := s.namedListener(listener)
 	switch {
@@ -169,7 +180,7 @@ func (s *Static) unappliedReason(name string, known bool, listener, mechanism, k
 	case name != strings.ToLower(name):
 		return "the names of the listener and the mechanism must be in lower case"
 	case listener == "console" || listener == "metrics":
-		return ""
+		return "" // console.listener and metrics.listener, which are not in the protocol map
 	case !found:
 		return "there is no listener " + strings.ToUpper(listener)
 	case !protocol.uses(key):
@@ -192,17 +203,20 @@ func (s *Static) weakenedWithout(listener, mechanism, key, value string) string 
 	case key == authorizerKey:
 		return ""
 	}
+
 	_, found := s.namedListener(listener)
 	oauth := strings.HasPrefix(key, "sasl.oauthbearer.") || key == "sasl.server.callback.handler.class"
 	if oauth {
 		mechanism = "oauthbearer"
 	}
+
 	for _, l := range s.listeners {
 		protocol, inForce := s.ListenerProtocol(l.Name), s.ListenerKey(l.Name, mechanism, key)
 		current := s.String(inForce)
 		if key == clientAuthKey && protocol == SASLSSL && inForce == key {
-			current = "none"
+			current = "none" // as in Kafka, a SASL_SSL listener ignores the key without a prefix
 		}
+
 		switch {
 		case found && !strings.EqualFold(l.Name, listener), !found && inForce != key:
 		case found && key == clientAuthKey && value == "required" && !protocol.uses(key) && !protocol.uses(reauthKey):

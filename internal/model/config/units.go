@@ -30,6 +30,7 @@ func ExpandUnits(key, value string) (string, error) {
 	if !known {
 		def, _ = Broker(key)
 	}
+
 	// Kafka's keys have their unit in their names.
 	units, expected := timeUnits, "a time in ms, s, min, h or d"
 	keyUnit := key[strings.LastIndexByte(key, '.')+1:]
@@ -37,17 +38,21 @@ func ExpandUnits(key, value string) (string, error) {
 		units, expected = sizeUnits, "a size in B, KiB, MiB, GiB or TiB"
 		keyUnit = "bytes"
 	}
+
 	match := quantity.FindStringSubmatch(value)
 	if match == nil || units[keyUnit] == 0 || (def.Type != Int && def.Type != Long) {
 		return value, nil
 	}
+
 	size := units[strings.ToLower(match[2])]
 	n, _ := new(big.Rat).SetString(match[1]) // quantity has checked the syntax
 	n.Mul(n, big.NewRat(size, units[keyUnit]))
+
 	limit := int64(math.MaxInt64)
 	if def.Type == Int {
 		limit = math.MaxInt32
 	}
+
 	switch {
 	case size == 0 || match[2] == "M": // M could be months
 		return "", fmt.Errorf("invalid value %s for %s: expected %s", value, key, expected)

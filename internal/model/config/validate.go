@@ -13,11 +13,13 @@ func ValidateTopic(overrides map[string]string, broker Lookup) error {
 	if err := checkAll(overrides, Topic, "Unknown topic config name: "); err != nil {
 		return err
 	}
+
 	r := resolver{overrides, broker}
 	if lo, hi := r.long("min.compaction.lag.ms"), r.long("max.compaction.lag.ms"); lo > hi {
 		return invalid("conflict topic config setting min.compaction.lag.ms (", strconv.FormatInt(lo, 10),
 			") > max.compaction.lag.ms (", strconv.FormatInt(hi, 10), ")")
 	}
+
 	if r.bool("remote.storage.enable") {
 		return validateTiered(ResolveTopic(overrides, broker), r)
 	}
@@ -29,9 +31,11 @@ func validateTiered(t TopicSettings, r resolver) error {
 	if t.Compact {
 		return invalid("Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.")
 	}
+
 	if err := checkLocalRetention(t, ""); err != nil || !t.RemoteCopyDisable {
 		return err
 	}
+
 	for _, unit := range []string{"bytes", "ms"} {
 		if local := r.long("local.retention." + unit); local != -2 && local != r.long("retention."+unit) {
 			return invalid("When `remote.log.copy.disable` is set to true, the `local.retention.", unit, "` and `retention.", unit,
@@ -58,13 +62,14 @@ func ValidateTieringChange(before, after map[string]string) error {
 		"delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`.")
 }
 
-// checkAll validates the name and value of each config, in name order.
+// checkAll validates the names of all configs and then their values, in name order. unknown begins the error for an unknown name.
 func checkAll(configs map[string]string, lookup func(string) (Def, bool), unknown string) error {
 	for _, name := range sortedKeys(configs) {
 		if _, ok := lookup(name); !ok {
 			return invalid(unknown, name)
 		}
 	}
+
 	for _, name := range sortedKeys(configs) {
 		d, _ := lookup(name)
 		if _, err := d.Parse(configs[name]); err != nil {

@@ -29,6 +29,7 @@ func (d Def) Parse(value string) (string, error) {
 	case Password:
 		return value, nil
 	}
+
 	value = strings.TrimSpace(value)
 	return value, d.Rule.checkString(d.Name, value)
 }
@@ -52,11 +53,13 @@ func (d Def) parseInteger(value string) (string, error) {
 	case Short:
 		bits = 16
 	}
+
 	s := strings.TrimSpace(value)
 	n, err := strconv.ParseInt(s, 10, bits)
 	if err != nil {
 		return "", invalidValue(d.Name, s, "Not a number of type "+d.Type.String())
 	}
+
 	text := strconv.FormatInt(n, 10)
 	return text, d.Rule.checkNumber(d.Name, text, float64(n))
 }
@@ -64,9 +67,11 @@ func (d Def) parseInteger(value string) (string, error) {
 func (d Def) parseDouble(value string) (string, error) {
 	s := strings.TrimSpace(value)
 	f, err := strconv.ParseFloat(s, 64)
+	// ParseFloat also accepts NaN, and hexadecimal numbers with their p exponents and underscores.
 	if err != nil || math.IsNaN(f) || strings.ContainsAny(s, "_xXpP") {
 		return "", invalidValue(d.Name, s, "Not a number of type DOUBLE")
 	}
+
 	text := formatDouble(f)
 	return text, d.Rule.checkNumber(d.Name, text, f)
 }
@@ -82,10 +87,12 @@ func formatDouble(f float64) string {
 		}
 		return s
 	}
+
 	mantissa, exponent, ok := strings.Cut(strconv.FormatFloat(f, 'E', -1, 64), "E")
 	if !ok { // infinite
 		return mantissa
 	}
+
 	if !strings.Contains(mantissa, ".") {
 		mantissa += ".0"
 	}
@@ -122,7 +129,7 @@ func SplitPatterns(lists ...string) (patterns []string) {
 	return patterns
 }
 
-// withoutDuplicates removes duplicates, as Kafka 4.2 and later do.
+// withoutDuplicates removes duplicates, as Kafka 4.2 and later do. It overwrites items.
 func withoutDuplicates(items []string) []string {
 	kept := items[:0]
 	for _, s := range items {

@@ -33,10 +33,12 @@ func parseVoters(entries []string) ([]Voter, error) {
 		if !ok {
 			return nil, &InvalidError{"Invalid configuration value for " + votersKey + ". " + voterForm}
 		}
+
 		n, err := strconv.ParseInt(id, 10, 32)
 		if err != nil {
 			return nil, &InvalidError{"Failed to parse voter ID as an integer from " + id}
 		}
+
 		host, port, ok := splitHostPort(address)
 		if !ok || host == "" {
 			return nil, &InvalidError{"Failed to parse host name from entry " + entry + " for the configuration " + votersKey + ". " + voterForm}
@@ -44,6 +46,7 @@ func parseVoters(entries []string) ([]Voter, error) {
 		if err := routable(host); err != nil {
 			return nil, err
 		}
+
 		voters = append(voters, Voter{ID: int32(n), Host: host, Port: port})
 	}
 	return voters, nil
@@ -63,6 +66,7 @@ func parseBootstrap(entries []string) ([]Address, error) {
 		if err := routable(host); err != nil {
 			return nil, err
 		}
+
 		addresses = append(addresses, Address{Host: host, Port: port})
 	}
 	return addresses, nil

@@ -18,15 +18,17 @@ func Normalize(flags *pflag.FlagSet, args []string) []string {
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
 		name, isOption := strings.CutPrefix(args[i], "-")
 		if !isOption || len(name) < 2 || name[1] == '=' {
-			continue
+			continue // not an option, or a one-letter option such as -h or -x=value
 		}
+
 		name = strings.TrimPrefix(name, "-")
 		if name == "bootstrap" || strings.HasPrefix(name, "bootstrap=") {
 			name = strings.Replace(name, "bootstrap", "bootstrap-server", 1)
 		}
 		args[i] = "--" + name
+
 		if f := flags.Lookup(name); f != nil && f.NoOptDefVal == "" {
-			i++
+			i++ // the next argument is this option's value
 		}
 	}
 	return args

@@ -36,14 +36,16 @@ func (s Settings) ProtobufTypes(prefix string) []ProtobufType {
 	prefix = keyOf(prefix)
 	serdes := s.protobufSerdes(prefix)
 	if len(serdes) == 0 {
-		serdes = []string{prefix}
+		serdes = []string{prefix} // early versions have no serdes
 	}
+
 	var types, defaults []ProtobufType
 	for _, serde := range serdes {
 		properties := serde + "PROPERTIESPROTOBUF"
 		if !s.has(properties) { // early versions have them among the cluster's own settings
 			properties = prefix + "PROTOBUF"
 		}
+
 		var paths []string
 		for _, key := range s.find(properties + `FILE(S\d*)?=.`) {
 			paths = append(paths, config.SplitList(s[key].Value)...)
@@ -51,19 +53,26 @@ func (s Settings) ProtobufTypes(prefix string) []ProtobufType {
 		if dir := s.Get(properties + "FILESDIR"); dir != "" { // as in Kafka UI, it replaces the files
 			paths = []string{dir}
 		}
+
 		name := properties + "MESSAGENAME"
+		// A type for a single topic precedes the serde's general one.
 		for _, key := range s.find(name + `BYTOPIC:[^=]+=.`) {
 			types = append(types, ProtobufType{s[key], paths, regexp.QuoteMeta(strings.TrimPrefix(key, name+"BYTOPIC:"))})
 		}
+
+		// Without a pattern of its own, the general type applies to all topics, unless the cluster selects formats in another way.
 		topics := s.Get(serde + "TOPICVALUESPATTERN")
 		otherFormats := s.has(prefix + `(DEFAULTVALUESERDE|SERDE\d+TOPICVALUESPATTERN)=.`)
 		if s.Get(name) != "" && (topics != "" || !otherFormats) {
 			types = append(types, ProtobufType{s[name], paths, cmp.Or(topics, ".*")})
 		}
+
+		// The default serde takes the topics that no serde has matched, so its type goes last.
 		if s.Get(name) != "" && s.Get(prefix+"DEFAULTVALUESERDE") == cmp.Or(s.Get(serde+"NAME"), "ProtobufFile") {
 			defaults = append(defaults, ProtobufType{s[name], paths, ".*"})
 		}
 	}
+
 	return append(types, defaults...)
 }
 

@@ -23,8 +23,9 @@ const (
 		`SPRING(SECURITY|LDAP|CONFIG)|SERVER(SSL|SERVLET|REACTIVE)|MANAGEMENT|WEBCLIENT|MCPENABLED|INTEGRATIONODD`
 )
 
-// rule decides about the settings that match a pattern of Settings.find, unless any setting matches a second one. They are ignored or
-// refused for a reason, or else applied.
+// A rule decides about the settings that match a pattern of Settings.find and that no earlier rule has matched. It rejects them if it
+// has a reason to, ignores them if it has a reason for that, and otherwise accepts them as applied. The rule is skipped if
+// any setting matches the pattern unless.
 type rule struct{ match, unless, ignore, refuse string }
 
 // rules returns the rules in order of precedence.
@@ -40,8 +41,10 @@ func (s Settings) rules() []rule {
 	audits = "(" + audits + ")AUDIT" // the audit settings of the clusters that enable auditing
 
 	return []rule{
-		{match: `[^=]*=$`},
+		{match: `[^=]*=$`}, // an empty value
 		{match: replaced + cluster, ignore: "a source of higher precedence lists the clusters"},
+
+		// Serdes, and services that the console does not use.
 		{match: cluster + `(\w*PROTOBUFMESSAGENAMEFORKEY|DEFAULTKEYSERDE=ProtobufFile$)|` + serdes + `TOPICKEYSPATTERN=`,
 			ignore: "the console applies Protobuf types only to values"},
 		{match: cluster + `(\w*PROTOBUFFILE|DEFAULTVALUESERDE=ProtobufFile$)`, unless: cluster + `\w*PROTOBUFMESSAGENAME(BYTOPIC[^=]+)?=.`,
@@ -50,6 +53,8 @@ func (s Settings) rules() []rule {
 			ignore: "it applies to no topic. Give the ProtobufFile serde a topicValuesPattern, or make it the defaultValueSerde"},
 		{match: cluster + protobuf + `|` + serdes + `((CLASS)?NAME=|TOPICVALUESPATTERN=|PROPERTIES` + protobuf + `)`},
 		{match: cluster + `(METRICS|JMX|KSQL|ZOOKEEPER|SERDE)`, ignore: "the console does not use JMX, ksqlDB, ZooKeeper or custom serdes"},
+
+		// Logins, and restrictions on what users may see and do.
 		{match: `SPRINGSECURITYUSER|SERVERREACTIVESESSION`, unless: loginForm, ignore: "AUTH_TYPE is not LOGIN_FORM"},
 		{match: `(SPRINGSECURITYUSER|` + cluster + `)\w+=.*` + placeholder, refuse: "it has a placeholder without a value. Set that variable"},
 		{match: `SPRINGSECURITYUSERPASSWORD=\{(noop|bcrypt)\}|AUTHTYPE=(LOGIN_FORM|DISABLED|NONE)$`},
@@ -63,10 +68,14 @@ func (s Settings) rules() []rule {
 		{match: cluster + `MASKING`, refuse: "the console does not mask records. Use ACLs to deny reading those topics"},
 		{match: `KAFKACONFIGSANITIZERPATTERNS`, unless: `KAFKACONFIGSANITIZERENABLED=` + off,
 			refuse: "the console has its own rules for hiding secrets. Move other secrets to a config provider"},
+
+		// Audit settings, of the clusters that enable auditing.
 		{match: audits + `REQUIREAUDITTOPIC=` + on, refuse: "the console writes no audit topic. Remove it to audit to standard output"},
 		{match: audits + `(CONSOLEAUDITENABLED=` + on + `|\w*ENABLED=` + off + `|LEVEL=ALTER.?ONLY$)`},
 		{match: audits + `LEVEL=`, refuse: "the audit log records logins and changes, but not reads. Use ALTER_ONLY"},
 		{match: audits, ignore: "the audit log goes to standard output or KAFKA_AUDIT_LOG_FILE, and never to a topic"},
+
+		// Other settings that the console cannot honor.
 		{match: `SERVERSSL(ENABLED|KEYSTORE|CERTIFICATE|BUNDLE)=|SERVERSSLCLIENTAUTH=need`, unless: `SERVERSSLENABLED=` + off,
 			refuse: "the console does not read Spring's TLS settings. Use a TLS proxy, or brolga console --certificate"},
 		{match: `SERVERREACTIVESESSIONTIMEOUT=(PT)?([1-5]?\dM|([12]?\d{1,3}|3[0-5]\d\d)S?)$`, // less than an hour
@@ -75,21 +84,28 @@ func (s Settings) rules() []rule {
 			refuse: "the console reads only named files. List them in SPRING_CONFIG_ADDITIONAL_LOCATION"},
 		{match: cluster + `PROPERTIESSASL(MECHANISM=GSSAPI|JAASCONFIG=\S*Krb5LoginModule)`,
 			refuse: "the console lacks this mechanism. Use PLAIN, SCRAM, OAUTHBEARER or a key store, or remove it if the cluster has no SASL"},
+
+		// The settings that the console applies.
 		{match: cluster + `(NAME|BOOTSTRAPSERVERS|PROPERTIES(` + keyOf(strings.Join(config.ClientSecurityKeys, "|")) + `)|SSL` + store + `)=`},
 		{match: cluster + `(SCHEMAREGISTRY(AUTH(USERNAME|PASSWORD)|SSL` + store + `)?|(KEY)?SCHEMANAMETEMPLATE|DEFAULT(KEY|VALUE)SERDE)=`},
 		{match: cluster + `(KAFKACONNECT\d+(NAME|ADDRESS|USERNAME|PASSWORD|` + store + `)=|(READONLY|SSLVERIFY(SSL)?)=(` + on + `|` + off + `))`},
 		{match: `(SPRINGSECURITYUSER(NAME|PASSWORD)|DYNAMICCONFIG(ENABLED|PATH)|SERVERSERVLETCONTEXTPATH)=`},
 		{match: `SPRINGCONFIG(NAME|(ADDITIONAL)?LOCATION)=|SPRINGCONFIGIMPORT=(optional:)?(file:)?[^:]*$`},
+
+		// What remains of a cluster's settings is rejected if it may be a protection.
 		{match: cluster + `READONLY=`, refuse: "its value is not a Boolean. Use true or false"},
 		{match: cluster + `\w+=(PLAINTEXT$|` + off + `)|` + cluster + `\w*PROPERTIES(\w+(MS|SECONDS|MANAGERALGORITHM)=|SASLOAUTHBEARERJWKS)`,
 			ignore: "the console has no such setting"},
 		{match: cluster + `\w*(SSL|SASL|SECUR|AUTH|READONLY)`,
 			refuse: "the console has no such security setting. See docs/reference/console.md for those that it has"},
+
+		// The console's own variables.
 		{match: `KAFKACONSOLE(CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`, unless: cluster, ignore: "no cluster is configured"},
 		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`},
 		{match: `KAFKACONSOLEOIDC(CAFILE|CLIENTID|CLIENTSECRET|ISSUERURL|PARAMETERS|REDIRECTURL|REQUIRED|SCOPES|TOKEN)=`},
 		{match: `KAFKACONSOLE\w+=` + off, ignore: "the console has no such setting"},
 		{match: `KAFKACONSOLE(OIDC|USERS|USERFILE|ALLOWED|READ|AUTH|SSL|TLS)`, refuse: "the console has no such setting. Check its spelling"},
+
 		{match: related + `|KAFKACONSOLE|JAVASECURITY|JAVAXNETSSLKEYSTORE`, ignore: "the console has no such setting"},
 	}
 }
@@ -105,6 +121,7 @@ func (s Settings) Check() (warnings []string, _ error) {
 		case r.refuse != "":
 			return nil, fmt.Errorf("%s is not supported: %s", s[keys[0]], r.refuse)
 		}
+
 		for _, key := range keys {
 			if r.ignore != "" {
 				warnings = append(warnings, fmt.Sprintf("Ignoring %s because %s", s[key], r.ignore))

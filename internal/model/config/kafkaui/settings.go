@@ -32,6 +32,7 @@ func (s Setting) String() string { return strings.TrimSuffix(s.Name+" in "+s.Sou
 // Settings are keyed by their names in upper case without punctuation, which is the same for all of Spring Boot's spellings.
 type Settings map[string]Setting
 
+// keyOf returns the key of a name in Settings. An entry in a map of topics has a colon and the topic after the map's key.
 func keyOf(name string) string {
 	if m := byTopic().FindStringSubmatch(name); m != nil { // the case and the punctuation of a topic matter
 		if m[2] == "_" { // Spring's rule for environment variables
@@ -39,6 +40,7 @@ func keyOf(name string) string {
 		}
 		return keyOf(m[1]) + ":" + m[3]
 	}
+
 	return strings.ToUpper(strings.Join(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("._-[]", r) }), ""))
 }
 
@@ -58,6 +60,7 @@ func (s Settings) find(pattern string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s)), mismatch)
 }
 
+// has reports whether find would return any key.
 func (s Settings) has(pattern string) bool { return len(s.find(pattern)) > 0 }
 
 // List returns the prefix of each element of a list, such as KAFKA_CLUSTERS_0_, in order. It omits elements without any value.
@@ -67,6 +70,8 @@ func (s Settings) List(name string) (prefixes []string) {
 		index := strings.TrimSuffix(rest, strings.TrimLeft(rest, "0123456789"))
 		prefixes = append(prefixes, name+"_"+index+"_")
 	}
+
+	// The keys were sorted as text. Sorting by length as well puts the indexes in numeric order.
 	slices.SortStableFunc(prefixes, func(a, b string) int { return len(a) - len(b) })
 	return slices.Compact(prefixes)
 }
@@ -118,23 +123,30 @@ var Injected = sync.OnceValue(func() *regexp.Regexp {
 // Load reads name=value variables, the JVM options and JSON in them, and Kafka UI's files, with Spring Boot's precedence. If a source
 // is unreadable, it returns the other settings together with the error.
 func Load(environ []string) (Settings, error) {
+	// The environment comes first, although it overrides the files, because it says which files to read.
 	env := Settings{}
 	for _, variable := range slices.Backward(slices.Sorted(slices.Values(environ))) { // the usual spelling sorts first, and wins
 		if name, value, _ := strings.Cut(variable, "="); !Injected().MatchString(variable) {
 			env[keyOf(name)] = Setting{Name: name, Value: value}
 		}
 	}
+
 	for _, variable := range []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "JAVA_OPTS", "_JAVA_OPTIONS"} {
 		env.override(SystemProperties(variable, env.Get(variable)))
 	}
+
+	// From here on, an error is only recorded, and the remaining sources are still read.
 	err := env.parse("SPRING_APPLICATION_JSON", []byte(env.Get("SPRING_APPLICATION_JSON")))
+
 	s := Settings{}
 	err = cmp.Or(err, s.readLocations(env, ""))
 	active := cmp.Or(env.Get("SPRING_PROFILES_ACTIVE"), s.Get("SPRING_PROFILES_ACTIVE"), "default")
 	for _, profile := range config.SplitList(strings.TrimPrefix(env.Get("SPRING_PROFILES_INCLUDE")+","+active, ",")) {
 		err = cmp.Or(err, s.readLocations(env, "-"+profile))
 	}
+
 	s.override(env)
+
 	dynamic := cmp.Or(s.Get("DYNAMIC_CONFIG_PATH"), "/etc/kafkaui/dynamic_config.yaml")
 	if s.On("DYNAMIC_CONFIG_ENABLED") {
 		err = cmp.Or(err, s.read(dynamic, true))
@@ -143,6 +155,7 @@ func Load(environ []string) (Settings, error) {
 		err = cmp.Or(err, s.read(dynamic, true))
 		s.override(others)
 	}
+
 	return s.expand(env).expand(env), err // a default may itself be a placeholder
 }
 
@@ -163,12 +176,15 @@ func (s Settings) readLocations(env Settings, suffix string) (err error) {
 	for _, key := range []string{"SPRINGCONFIGLOCATION", "SPRINGCONFIGADDITIONALLOCATION", "SPRINGCONFIGIMPORT"} {
 		list := strings.ReplaceAll(env.Get(key), ";", ",")
 		if key == "SPRINGCONFIGLOCATION" {
+			// Unless the variable replaces them, the locations are /, /config/ and the directories in /config/.
 			below, _ := filepath.Glob("/config/[^.]*") // the pattern is valid
 			list = cmp.Or(list, strings.Join(append([]string{"", "/config"}, below...), "/,")+"/")
 		}
+
 		for _, location := range config.SplitList(list) {
 			location, optional := strings.CutPrefix(location, "optional:")
 			path := "/" + strings.TrimLeft(strings.TrimPrefix(location, "file:"), "/")
+
 			if strings.HasSuffix(path, "/") {
 				for _, extension := range []string{".yaml", ".yml", ".properties"} {
 					err = cmp.Or(err, s.read(path+cmp.Or(env.Get("SPRING_CONFIG_NAME"), "application")+suffix+extension, true))
@@ -183,6 +199,7 @@ func (s Settings) readLocations(env Settings, suffix string) (err error) {
 	return err
 }
 
+// read overrides the settings with those of a file. It is not an error if an optional file is missing.
 func (s Settings) read(path string, optional bool) error {
 	text, err := os.ReadFile(path)
 	// Docker mounts an empty directory in place of a file that does not exist.
@@ -202,6 +219,7 @@ func (s Settings) parse(source string, text []byte) (err error) {
 			layer[keyOf(name)] = Setting{name, value, source}
 		}
 	} else {
+		// The loop ends with io.EOF after the last document.
 		for documents := yaml.NewDecoder(bytes.NewReader(text)); err == nil; {
 			var document yaml.Node
 			err = documents.Decode(&document)
@@ -210,10 +228,13 @@ func (s Settings) parse(source string, text []byte) (err error) {
 			}
 		}
 	}
+
+	// What was read before an error still applies; see Load.
 	s.override(layer)
 	if keys := layer.find(`SPRING(CONFIG(IMPORT|ACTIVATE)|PROFILES(=|INCLUDE|GROUP|ACTIVE\d))`); len(keys) > 0 {
 		return fmt.Errorf("%s is not supported: the console reads whole files. List them in SPRING_CONFIG_ADDITIONAL_LOCATION", layer[keys[0]])
 	}
+
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("Failed to read %s: %w", source, err)
 	}
@@ -231,8 +252,10 @@ func (s Settings) flatten(source, name string, node *yaml.Node) {
 	case node.Tag == "!!null":
 		s[keyOf(name)] = Setting{name, "", source}
 	case node.Decode(&fields) != nil:
+		// This is a scalar. For a mapping, Decode has filled fields instead, and resolved any merge keys (<<).
 		s[keyOf(name)] = Setting{name, node.Value, source}
 	}
+
 	for field, value := range fields {
 		s.flatten(source, strings.TrimPrefix(name+"."+field, "."), &value)
 	}
@@ -245,11 +268,12 @@ func (s Settings) override(layer Settings) {
 		restrictions := s.find(cluster + "(MASKING|READONLY=" + on + ")")
 		for _, key := range s.find(cluster) {
 			if !slices.Contains(restrictions, key) {
-				s[replaced+key] = s[key]
+				s[replaced+key] = s[key] // kept so that Check can warn about it
 				delete(s, key)
 			}
 		}
 	}
+
 	for key, setting := range layer {
 		if setting.Value != "" || s[key].Value == "" {
 			s[key] = setting
@@ -261,6 +285,7 @@ func (s Settings) override(layer Settings) {
 func (s Settings) expand(env Settings) Settings {
 	expanded := Settings{}
 	re := regexp.MustCompile(placeholder)
+
 	for key, setting := range s {
 		setting.Value = re.ReplaceAllStringFunc(setting.Value, func(text string) string {
 			name, fallback, hasFallback := strings.Cut(text[2:len(text)-1], ":")
