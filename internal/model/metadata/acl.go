@@ -9,8 +9,13 @@ import (
 // Entry returns the access control entry without its ID.
 func (a *ACL) Entry() auth.ACL {
 	return auth.ACL{
-		ResourceType: auth.ResourceType(a.ResourceType), PatternType: auth.PatternType(a.PatternType), ResourceName: a.ResourceName,
-		Principal: a.Principal, Host: a.Host, Operation: auth.Operation(a.Operation), Permission: auth.Permission(a.Permission),
+		ResourceType: auth.ResourceType(a.ResourceType),
+		PatternType:  auth.PatternType(a.PatternType),
+		ResourceName: a.ResourceName,
+		Principal:    a.Principal,
+		Host:         a.Host,
+		Operation:    auth.Operation(a.Operation),
+		Permission:   auth.Permission(a.Permission),
 	}
 }
 
@@ -23,6 +28,7 @@ func (e *Editor) indexACLs() {
 	if len(e.touched.acls) == 0 {
 		return
 	}
+
 	var remove, add []auth.ACL
 	for _, id := range sortedKeys(e.touched.acls, compareUUIDs) {
 		was, now := e.last.ACL(id), e.next.ACL(id)
@@ -36,6 +42,7 @@ func (e *Editor) indexACLs() {
 			add = append(add, now.Entry())
 		}
 	}
+
 	e.next.aclIndex = e.next.aclIndex.Change(remove, add)
 }
 
@@ -68,6 +75,7 @@ func (f *ACLFilter) Matches(a *ACL) bool {
 		text(f.Principal, a.Principal) && text(f.Host, a.Host) && f.matchesName(a)
 }
 
+// matchesName compares the pattern type and the resource name.
 func (f *ACLFilter) matchesName(a *ACL) bool {
 	if f.PatternType != anyACLValue && f.PatternType != matchPattern && f.PatternType != a.PatternType {
 		return false

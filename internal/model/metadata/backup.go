@@ -27,8 +27,15 @@ type Backup struct {
 
 // Record returns the record that registers the backup.
 func (b Backup) Record() wire.BackupRecord {
-	return wire.BackupRecord{Id: b.ID, Generation: b.Generation, Length: b.Length, Name: b.Name, TimeMs: b.TimeMs,
-		Complete: b.Complete, Damaged: b.Damaged}
+	return wire.BackupRecord{
+		Id:         b.ID,
+		Generation: b.Generation,
+		Length:     b.Length,
+		Name:       b.Name,
+		TimeMs:     b.TimeMs,
+		Complete:   b.Complete,
+		Damaged:    b.Damaged,
+	}
 }
 
 // Backup returns a registered backup.
@@ -45,6 +52,7 @@ func (i *Image) Backups() []Backup {
 	for _, b := range i.backups.all() {
 		all = append(all, *b)
 	}
+
 	slices.SortStableFunc(all, func(a, b Backup) int {
 		return cmp.Or(cmp.Compare(a.Generation, b.Generation), cmp.Compare(a.TimeMs, b.TimeMs))
 	})
@@ -83,9 +91,19 @@ func (r Restore) NeedsSource() bool { return !r.BackupID.IsZero() && !r.Copied }
 
 // Record returns the record that sets the state.
 func (r Restore) Record() wire.RestoreRecord {
-	return wire.RestoreRecord{BackupId: r.BackupID, BackupTimeMs: r.BackupTimeMs, SourceUrl: r.SourceURL, SourceId: r.SourceID,
-		SourceGeneration: r.SourceGeneration, HoldId: r.HoldID, LeaderEpoch: r.LeaderEpoch, Lazy: r.Lazy, Copied: r.Copied,
-		FirstProducerId: r.FirstProducerID, PlanId: r.PlanID}
+	return wire.RestoreRecord{
+		BackupId:         r.BackupID,
+		BackupTimeMs:     r.BackupTimeMs,
+		SourceUrl:        r.SourceURL,
+		SourceId:         r.SourceID,
+		SourceGeneration: r.SourceGeneration,
+		HoldId:           r.HoldID,
+		LeaderEpoch:      r.LeaderEpoch,
+		Lazy:             r.Lazy,
+		Copied:           r.Copied,
+		FirstProducerId:  r.FirstProducerID,
+		PlanId:           r.PlanID,
+	}
 }
 
 // Restore returns the state of the cluster's restore.
@@ -132,6 +150,7 @@ func (e *Editor) applyBackup(r wire.Record) error {
 		if e.next.TopicByID(r.TopicId) == nil {
 			return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
 		}
+
 		touch(&e.touched.restored, r.TopicId)
 		if r.Finished {
 			treeRemove(&e.next.restored, e.owner, r.TopicId)
@@ -148,9 +167,11 @@ func (i *Image) writeBackups(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	if !i.restore.BackupID.IsZero() && !yield(new(i.restore.Record())) {
 		return false
 	}
+
 	for id, inherited := range i.restored.all() {
 		if !yield(&wire.RestoredTopicRecord{TopicId: id, Inherited: inherited}) {
 			return false

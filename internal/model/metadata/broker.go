@@ -18,7 +18,7 @@ type Broker struct {
 	// Fenced is set for a broker that leads no partitions and is hidden from clients.
 	Fenced bool
 	// FencedMs is the controller's wall-clock time when it fenced the broker, in Unix milliseconds. It is 0 if unknown,
-	// for example after loading a snapshot.
+	// for example after loading a snapshot, and meaningless unless Fenced is set.
 	FencedMs int64
 	// InControlledShutdown is set for a broker that is shutting down and can no longer be elected.
 	InControlledShutdown bool
@@ -74,6 +74,8 @@ func (b *Broker) HasOnlineDir(dir wire.UUID) bool {
 	case LostDir:
 		return false
 	}
+
+	// A broker that registered before metadata.version 3.7-IV2 lists no directories. As in Kafka, all then count as online (KAFKA-16162).
 	return len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, dir)
 }
 

@@ -53,7 +53,7 @@ func (r Resource) ConfigBytes(values map[string]string) (bytes int64) {
 	return bytes
 }
 
-// entryBytes allows for the parsed form of a list, which is several times as large as its text.
+// entryBytes estimates the memory of one config. It allows for the parsed form of a list, which is several times as large as its text.
 func (r Resource) entryBytes(key, value string) int64 {
 	const overhead, expansion = 256, 8
 	return int64(overhead + len(r.Name) + len(key) + expansion*len(value))

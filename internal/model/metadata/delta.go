@@ -10,7 +10,8 @@ import (
 )
 
 // Delta lists the keys that changed between two images; the values are in the images. Unlisted keys are equal in both.
-// Listed keys may also be equal, for example if a config was rewritten with the same value.
+// Listed keys may also be equal, for example if a config was rewritten with the same value. Changes to roles, to the state of
+// schema registries and to an open transaction are not listed.
 type Delta struct {
 	From, To *Image
 
@@ -51,7 +52,7 @@ type TopicChange struct {
 	Partitions []int32
 }
 
-// Empty reports whether nothing has changed.
+// Empty reports whether the delta lists no change.
 func (d *Delta) Empty() bool {
 	return len(d.CreatedTopics) == 0 && len(d.DeletedTopics) == 0 && len(d.ChangedTopics) == 0 &&
 		len(d.Configs) == 0 && len(d.Brokers) == 0 && len(d.Controllers) == 0 && len(d.Features) == 0 &&
@@ -86,10 +87,11 @@ type touched struct {
 // partitions is not maintained.
 type touchedTopic struct {
 	old        *Topic
-	removed    bool
+	removed    bool // it stays set if a topic with the same ID is added again
 	partitions []int32
 }
 
+// touch adds k to a set, which it creates if necessary.
 func touch[K comparable](set *map[K]struct{}, k K) {
 	if *set == nil {
 		*set = make(map[K]struct{})
@@ -111,15 +113,18 @@ func (e *Editor) touchTopic(id wire.UUID, was *Topic) *touchedTopic {
 	return t
 }
 
+// partition records a change to partition p.
 func (t *touchedTopic) partition(p int32) {
 	if t.old != nil {
 		t.partitions = append(t.partitions, p)
 	}
 }
 
+// delta returns the collected keys as the Delta between two images.
 func (t *touched) delta(from, to *Image) *Delta {
 	d := &Delta{
-		From: from, To: to,
+		From:             from,
+		To:               to,
 		Configs:          sortedKeys(t.configs, compareResources),
 		Brokers:          sortedKeys(t.brokers, cmp.Compare),
 		Controllers:      sortedKeys(t.controllers, cmp.Compare),
@@ -135,6 +140,7 @@ func (t *touched) delta(from, to *Image) *Delta {
 		DelegationTokens: t.tokens,
 		ProducerIDs:      t.producerIDs,
 	}
+
 	for id, touched := range t.topics {
 		now := to.TopicByID(id)
 		switch {
@@ -149,6 +155,7 @@ func (t *touched) delta(from, to *Image) *Delta {
 			d.DeletedTopics = append(d.DeletedTopics, touched.old)
 		}
 	}
+
 	d.sortTopics()
 	d.listMirrors(t)
 	return d
@@ -161,6 +168,7 @@ func (d *Delta) sortTopics() {
 	slices.SortFunc(d.ChangedTopics, func(a, b TopicChange) int { return byName(a.New, b.New) })
 }
 
+// sortedKeys returns the elements of a set in order, or nil if it is empty.
 func sortedKeys[K comparable](set map[K]struct{}, compare func(a, b K) int) []K {
 	if len(set) == 0 {
 		return nil

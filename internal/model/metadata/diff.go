@@ -15,12 +15,15 @@ func Diff(from, to *Image) *Delta {
 	d := &Delta{From: from, To: to, ProducerIDs: from.producerIDs != to.producerIDs}
 	d.diffTopics()
 	d.diffMirrors()
+
 	d.Configs = diffKeys(from.configs.all(), to.configs.all(), compareResources, func(a, b *overrides) bool {
 		return a == b || maps.Equal(a.values, b.values)
 	})
+
 	d.Brokers = diffKeys(keyed(from.brokers, brokerID), keyed(to.brokers, brokerID), cmp.Compare, equalDeep)
 	d.Controllers = diffKeys(keyed(from.controllers, controllerID), keyed(to.controllers, controllerID), cmp.Compare, equalDeep)
 	d.Features = diffFeatures(from.features, to.features)
+
 	d.ACLs = diffKeys(from.acls.all(), to.acls.all(), compareUUIDs, func(a, b *ACL) bool { return *a == *b })
 	d.ScramCredentials = diffKeys(from.scram.all(), to.scram.all(), compareScramKeys, func(a, b *ScramCredential) bool {
 		return a == b || (a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
@@ -30,6 +33,7 @@ func Diff(from, to *Image) *Delta {
 		return a == b || maps.Equal(a.Values, b.Values)
 	})) > 0
 	d.DelegationTokens = len(diffKeys(from.tokens.all(), to.tokens.all(), cmp.Compare, equalDeep)) > 0
+
 	d.Backups = diffKeys(from.backups.all(), to.backups.all(), compareUUIDs, func(a, b *Backup) bool { return *a == *b })
 	d.RestoredTopics = diffKeys(from.restored.all(), to.restored.all(), compareUUIDs, slices.Equal)
 	d.Restore = from.restore != to.restore
@@ -49,6 +53,7 @@ func (d *Delta) diffTopics() {
 			d.ChangedTopics = append(d.ChangedTopics, TopicChange{old, now, changedPartitions(old, now)})
 		}
 	}
+
 	for now := range d.To.Topics() {
 		if d.From.TopicByID(now.ID) == nil {
 			d.CreatedTopics = append(d.CreatedTopics, now)
@@ -57,6 +62,7 @@ func (d *Delta) diffTopics() {
 	d.sortTopics()
 }
 
+// changedPartitions returns the partitions of now that are new or differ from those of old.
 func changedPartitions(old, now *Topic) []int32 {
 	var changed []int32
 	for p, part := range now.Partitions() {
@@ -89,7 +95,9 @@ func diffKeys[K, V any](from, to iter.Seq2[K, V], compare func(a, b K) int, equa
 	var changed []K
 	next, stop := iter.Pull2(to)
 	defer stop()
+
 	k2, v2, ok := next()
+	// Walk both sides in step, as in a merge.
 	for k1, v1 := range from {
 		for ok && compare(k2, k1) < 0 {
 			changed = append(changed, k2)
@@ -104,12 +112,14 @@ func diffKeys[K, V any](from, to iter.Seq2[K, V], compare func(a, b K) int, equa
 		}
 		k2, v2, ok = next()
 	}
+
 	for ; ok; k2, _, ok = next() {
 		changed = append(changed, k2)
 	}
 	return changed
 }
 
+// keyed yields the elements of a list with their IDs.
 func keyed[V any](list []V, id func(V) int32) iter.Seq2[int32, V] {
 	return func(yield func(int32, V) bool) {
 		for _, v := range list {

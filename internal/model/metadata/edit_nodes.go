@@ -8,9 +8,14 @@ import (
 
 func (e *Editor) registerBroker(r *wire.RegisterBrokerRecord) {
 	b := &Broker{
-		ID: r.BrokerId, Epoch: r.BrokerEpoch, IncarnationID: r.IncarnationId,
-		Rack: cloneString(r.Rack), Fenced: r.Fenced, InControlledShutdown: r.InControlledShutdown,
-		LogDirs: cloneList(r.LogDirs), CordonedLogDirs: cloneCordoned(r.CordonedLogDirs),
+		ID:                   r.BrokerId,
+		Epoch:                r.BrokerEpoch,
+		IncarnationID:        r.IncarnationId,
+		Rack:                 cloneString(r.Rack),
+		Fenced:               r.Fenced,
+		InControlledShutdown: r.InControlledShutdown,
+		LogDirs:              cloneList(r.LogDirs),
+		CordonedLogDirs:      cloneCordoned(r.CordonedLogDirs),
 	}
 	for _, p := range r.EndPoints {
 		b.Endpoints = append(b.Endpoints, Endpoint{Name: p.Name, Host: p.Host, Port: p.Port, Protocol: p.SecurityProtocol})
@@ -18,6 +23,7 @@ func (e *Editor) registerBroker(r *wire.RegisterBrokerRecord) {
 	for _, f := range r.Features {
 		b.Features = append(b.Features, FeatureRange{Name: f.Name, Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
 	}
+
 	touch(&e.touched.brokers, b.ID)
 	e.next.brokers = withID(e.next.brokers, brokerID, b)
 }
@@ -48,6 +54,7 @@ func (e *Editor) unregisterBroker(r *wire.UnregisterBrokerRecord) error {
 	if err != nil {
 		return err
 	}
+
 	touch(&e.touched.brokers, r.BrokerId)
 	e.next.brokers = withoutID(e.next.brokers, i)
 	return nil
@@ -68,6 +75,7 @@ func (e *Editor) changeRegistration(r *wire.BrokerRegistrationChangeRecord) erro
 	if r.InControlledShutdown < unchanged || r.InControlledShutdown > set {
 		return fmt.Errorf("%w: invalid InControlledShutdown value %d", ErrMismatch, r.InControlledShutdown)
 	}
+
 	return e.changeBroker(r.BrokerId, r.BrokerEpoch, func(b *Broker) {
 		if r.Fenced != unchanged {
 			b.Fenced, b.FencedMs = r.Fenced == set, e.TimestampMs
@@ -84,11 +92,14 @@ func (e *Editor) changeRegistration(r *wire.BrokerRegistrationChangeRecord) erro
 	})
 }
 
+// changeBroker replaces a registration with a changed copy, because published images share the original. The copy is shallow, so
+// change must replace slices instead of modifying them.
 func (e *Editor) changeBroker(id int32, epoch int64, change func(*Broker)) error {
 	i, err := e.registered(id, epoch)
 	if err != nil {
 		return err
 	}
+
 	b := *e.next.brokers[i]
 	change(&b)
 	touch(&e.touched.brokers, id)
@@ -104,6 +115,7 @@ func (e *Editor) registerController(r *wire.RegisterControllerRecord) {
 	for _, f := range r.Features {
 		c.Features = append(c.Features, FeatureRange{Name: f.Name, Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
 	}
+
 	touch(&e.touched.controllers, c.ID)
 	e.next.controllers = withID(e.next.controllers, controllerID, c)
 }
@@ -113,6 +125,7 @@ func (e *Editor) unregisterController(r *wire.UnregisterControllerRecord) error 
 	if !ok {
 		return fmt.Errorf("%w: controller %d is not registered", ErrMismatch, r.ControllerId)
 	}
+
 	touch(&e.touched.controllers, r.ControllerId)
 	e.next.controllers = withoutID(e.next.controllers, i)
 	return nil

@@ -10,8 +10,14 @@ import (
 func (e *Editor) setACL(r *wire.AccessControlEntryRecord) {
 	touch(&e.touched.acls, r.Id)
 	treeSet(&e.next.acls, e.owner, r.Id, &ACL{
-		ID: r.Id, ResourceType: r.ResourceType, ResourceName: r.ResourceName, PatternType: r.PatternType,
-		Principal: r.Principal, Host: r.Host, Operation: r.Operation, Permission: r.PermissionType,
+		ID:           r.Id,
+		ResourceType: r.ResourceType,
+		ResourceName: r.ResourceName,
+		PatternType:  r.PatternType,
+		Principal:    r.Principal,
+		Host:         r.Host,
+		Operation:    r.Operation,
+		Permission:   r.PermissionType,
 	})
 }
 
@@ -28,8 +34,11 @@ func (e *Editor) setScram(r *wire.UserScramCredentialRecord) {
 	key := ScramKey{r.Name, r.Mechanism}
 	touch(&e.touched.scram, key)
 	treeSet(&e.next.scram, e.owner, key, &ScramCredential{
-		ScramKey: key, Iterations: r.Iterations,
-		Salt: bytes.Clone(r.Salt), StoredKey: bytes.Clone(r.StoredKey), ServerKey: bytes.Clone(r.ServerKey),
+		ScramKey:   key,
+		Iterations: r.Iterations,
+		Salt:       bytes.Clone(r.Salt),
+		StoredKey:  bytes.Clone(r.StoredKey),
+		ServerKey:  bytes.Clone(r.ServerKey),
 	})
 }
 
@@ -45,8 +54,13 @@ func (e *Editor) removeScram(r *wire.RemoveUserScramCredentialRecord) error {
 func (e *Editor) setToken(r *wire.DelegationTokenRecord) {
 	e.touched.tokens = true
 	treeSet(&e.next.tokens, e.owner, r.TokenId, &DelegationToken{
-		ID: r.TokenId, Owner: r.Owner, Requester: r.Requester, Renewers: cloneList(r.Renewers),
-		IssueTimeMs: r.IssueTimestamp, MaxTimeMs: r.MaxTimestamp, ExpiryTimeMs: r.ExpirationTimestamp,
+		ID:           r.TokenId,
+		Owner:        r.Owner,
+		Requester:    r.Requester,
+		Renewers:     cloneList(r.Renewers),
+		IssueTimeMs:  r.IssueTimestamp,
+		MaxTimeMs:    r.MaxTimestamp,
+		ExpiryTimeMs: r.ExpirationTimestamp,
 	})
 }
 

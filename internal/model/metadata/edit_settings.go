@@ -7,15 +7,17 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// setConfig marks the resource as changed even if the value is the same, because rewriting a broker's config reloads
-// its keystore.
+// setConfig sets a config, or deletes it if the value is null. It marks the resource as changed even if the value is the same,
+// because rewriting a broker's config reloads its keystore.
 func (e *Editor) setConfig(r *wire.ConfigRecord) {
 	resource := Resource{r.ResourceType, r.ResourceName}
 	touch(&e.touched.configs, resource)
+
 	old, _ := e.next.configs.get(resource)
 	if r.Value == nil && (old == nil || len(old.values) == 0) {
 		return
 	}
+
 	c := old.own(e.owner)
 	if value, ok := c.values[r.Name]; ok {
 		e.next.configBytes -= resource.entryBytes(r.Name, value)
@@ -26,6 +28,8 @@ func (e *Editor) setConfig(r *wire.ConfigRecord) {
 	} else {
 		delete(c.values, r.Name)
 	}
+
+	// If the Editor already owned the overrides, they were changed in place and the tree has them.
 	switch {
 	case len(c.values) == 0:
 		treeRemove(&e.next.configs, e.owner, resource)
@@ -34,6 +38,7 @@ func (e *Editor) setConfig(r *wire.ConfigRecord) {
 	}
 }
 
+// setFeature sets the finalized level of a feature. Level 0 removes the feature.
 func (e *Editor) setFeature(r *wire.FeatureLevelRecord) error {
 	if r.Name == KRaftVersion {
 		return nil // the kraft.version level is stored in the log's control records (KAFKA-18979)
@@ -42,8 +47,10 @@ func (e *Editor) setFeature(r *wire.FeatureLevelRecord) error {
 		return fmt.Errorf("%w: unsupported %s %d (supported: %d to %d)", ErrMismatch,
 			MetadataVersion, r.FeatureLevel, MinMetadataVersion, LastMetadataVersion)
 	}
+
 	touch(&e.touched.features, r.Name)
-	features := maps.Clone(e.next.features)
+
+	features := maps.Clone(e.next.features) // published images share the map
 	if features == nil {
 		features = make(map[string]int16)
 	}
@@ -52,6 +59,7 @@ func (e *Editor) setFeature(r *wire.FeatureLevelRecord) error {
 	} else {
 		features[r.Name] = r.FeatureLevel
 	}
+
 	e.next.features = features
 	return nil
 }
@@ -61,18 +69,23 @@ func (e *Editor) setProducerIDs(r *wire.ProducerIdsRecord) error {
 		return fmt.Errorf("%w: next producer ID %d is not greater than %d", ErrMismatch,
 			r.NextProducerId, e.next.producerIDs.Next)
 	}
+
 	e.touched.producerIDs = true
 	e.next.producerIDs = ProducerIDs{Next: r.NextProducerId, Broker: r.BrokerId, BrokerEpoch: r.BrokerEpoch}
 	return nil
 }
 
+// setQuota sets or removes one quota of an entity. An entity without quotas is removed.
 func (e *Editor) setQuota(r *wire.ClientQuotaRecord) {
 	entity, key := quotaKey(r.Entity)
 	e.touched.quotas = true
+
 	old, _ := e.next.quotas.get(key)
 	if r.Remove && old == nil {
 		return
 	}
+
+	// Published images may share the quotas, so they are changed in place only if the Editor owns them.
 	q := old
 	switch {
 	case q == nil:
@@ -80,11 +93,13 @@ func (e *Editor) setQuota(r *wire.ClientQuotaRecord) {
 	case q.owner != e.owner:
 		q = &ClientQuota{owner: e.owner, Entity: old.Entity, Values: maps.Clone(old.Values)}
 	}
+
 	if r.Remove {
 		delete(q.Values, r.Key)
 	} else {
 		q.Values[r.Key] = r.Value
 	}
+
 	switch {
 	case len(q.Values) == 0:
 		treeRemove(&e.next.quotas, e.owner, key)

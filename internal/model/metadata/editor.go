@@ -18,11 +18,11 @@ type Editor struct {
 	// TimestampMs is the append time of the records being applied, or 0 if unknown.
 	TimestampMs int64
 
-	next    Image
+	next    Image  // the image being built
 	last    *Image // result of the last Publish
-	owner   *owner
+	owner   *owner // marks the parts of next that no published image shares
 	intern  interner
-	touched touched
+	touched touched // the keys that have changed since last
 }
 
 // NewEditor returns an Editor that continues from the image.
@@ -35,12 +35,15 @@ func NewEditor(from *Image) *Editor {
 func (e *Editor) Publish(endOffset int64, epoch int32) (*Image, *Delta) {
 	e.next.endOffset, e.next.epoch = endOffset, epoch
 	e.indexACLs()
+
 	image := e.next
 	delta := e.touched.delta(e.last, &image)
+
 	// The tree nodes are now shared with readers, so the Editor must copy them before any further change.
 	e.owner = new(owner)
 	e.touched = touched{}
 	e.last = &image
+
 	return &image, delta
 }
 
@@ -59,6 +62,7 @@ func (e *Editor) Apply(r wire.Record) error {
 	return nil
 }
 
+// apply applies a record at once. It passes the types that it does not know to applyNode, which passes the rest to applySecurity.
 func (e *Editor) apply(r wire.Record) error {
 	switch r := r.(type) {
 	case *wire.TopicRecord:

@@ -65,7 +65,7 @@ func (i *Image) IsFromDevelopmentBuild() bool {
 
 // CanRead reports whether this release can use metadata in which the feature is finalized at the given level.
 func CanRead(feature string, level int16) bool {
-	spec, _ := LookupFeature(feature)
+	spec, _ := LookupFeature(feature) // an unknown feature has only level 0
 	return level >= spec.Min && level <= spec.Max
 }
 
@@ -120,6 +120,7 @@ func (f FeatureSpec) DefaultLevel(metadataVersion int16) int16 {
 	if f.Name == MetadataVersion {
 		return metadataVersion
 	}
+
 	level := int16(0)
 	for i, since := range f.Since {
 		if metadataVersion >= since {

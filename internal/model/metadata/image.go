@@ -18,7 +18,7 @@ type Image struct {
 	controllers  []*Controller
 	topicsByName tree[string, *Topic]
 	topicsByID   tree[wire.UUID, *Topic]
-	partitions   int
+	partitions   int // the number of partitions of all topics
 	configBytes  int64
 	configs      tree[Resource, *overrides]
 	quotas       tree[string, *ClientQuota]
@@ -33,9 +33,9 @@ type Image struct {
 	storage      Storage
 	backups      tree[wire.UUID, *Backup]
 	restore      Restore
-	restored     tree[wire.UUID, []string]
+	restored     tree[wire.UUID, []string] // see SuspendedTopics
 	mirrors      mirrors
-	transaction  *transaction
+	transaction  *transaction // nil unless a transaction is open
 }
 
 // ProducerIDs is the producer ID allocation state. All IDs below Next have been allocated, and the last block went to
@@ -213,6 +213,7 @@ func (i *Image) Apply(recs []wire.Record, endOffset int64, epoch int32) (*Image,
 			return nil, nil, err
 		}
 	}
+
 	next, delta := e.Publish(endOffset, epoch)
 	return next, delta, nil
 }

@@ -10,12 +10,13 @@ const maxInterned = 8192
 
 // interner keeps one copy of equal placements.
 type interner struct {
-	table map[string]*Placement
-	key   []byte
+	table map[string]*Placement // by the encoded form of the placement
+	key   []byte                // buffer that intern reuses
 }
 
 // intern returns the shared copy of the placement. The caller may reuse p's slices.
 func (in *interner) intern(p *Placement) *Placement {
+	// Each list is preceded by its length, so that different placements have different keys. The last one needs none.
 	in.key = in.key[:0]
 	for _, list := range [][]int32{p.Replicas, p.ISR, p.AddingReplicas, p.RemovingReplicas, p.ELR, p.LastKnownELR} {
 		in.key = binary.AppendUvarint(in.key, uint64(len(list)))
@@ -26,12 +27,16 @@ func (in *interner) intern(p *Placement) *Placement {
 	for _, dir := range p.Directories {
 		in.key = append(in.key, dir[:]...)
 	}
+
 	if shared := in.table[string(in.key)]; shared != nil {
 		return shared
 	}
+
+	// A full table is simply dropped. Partitions keep the placements that they have.
 	if in.table == nil || len(in.table) >= maxInterned {
 		in.table = make(map[string]*Placement)
 	}
+
 	shared := p.clone()
 	in.table[string(in.key)] = shared
 	return shared

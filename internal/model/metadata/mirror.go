@@ -75,10 +75,12 @@ func (s *MirrorSettings) CheckFilters() error {
 			return fmt.Errorf("filter %.100q: %w", expr, err)
 		}
 	}
+
 	_, err := s.compile()
 	return err
 }
 
+// compile compiles the filters so that they match whole names. They must not be used after an error.
 func (s *MirrorSettings) compile() (f mirrorFilters, failed error) {
 	compile := func(exprs []string) (filter nameFilter) {
 		for _, expr := range exprs {
@@ -90,6 +92,7 @@ func (s *MirrorSettings) compile() (f mirrorFilters, failed error) {
 		}
 		return filter
 	}
+
 	f = mirrorFilters{compile(s.Topics), compile(s.ExcludeTopics), compile(s.PermittedTopics), compile(s.Groups), compile(s.ExcludeGroups)}
 	return f, failed
 }
@@ -240,6 +243,7 @@ func (i *Image) MirrorState(topic string) MirrorState {
 	if i.mirrors.topics.len() == 0 {
 		return NotMirrored
 	}
+
 	t := i.TopicByName(topic)
 	if t == nil {
 		return NotMirrored
@@ -315,6 +319,7 @@ func (i *Image) MirrorSuspendsRetention(topicID wire.UUID) bool {
 	if !t.State.Attached() {
 		return false
 	}
+
 	m := i.Mirror(t.Mirror)
 	return t.Cause != "" || t.Outdated || t.Unreachable || t.State == MirrorStopping || (m != nil && m.Unreachable)
 }

@@ -38,11 +38,25 @@ func newMirrors() mirrors {
 // Record returns the record that sets the mirror. It shares the filters.
 func (m *Mirror) Record() *wire.MirrorRecord {
 	r := &wire.MirrorRecord{
-		Name: m.Name, SourceClusterId: m.SourceClusterID, Reverse: m.Reverse, Paused: m.Paused, Ended: m.Ended,
-		Unreachable: m.Unreachable, Coordinator: m.Coordinator, Version: m.Version, CreatedMs: m.CreatedMs,
-		SnapshotMs: m.SnapshotMs, Topics: m.Topics, ExcludeTopics: m.ExcludeTopics, PermittedTopics: m.PermittedTopics,
-		Groups: m.Groups, ExcludeGroups: m.ExcludeGroups, ReplicationFactor: m.ReplicationFactor, Throttle: m.Throttle,
-		Omitted: m.Omitted, Inventory: m.Inventory,
+		Name:              m.Name,
+		SourceClusterId:   m.SourceClusterID,
+		Reverse:           m.Reverse,
+		Paused:            m.Paused,
+		Ended:             m.Ended,
+		Unreachable:       m.Unreachable,
+		Coordinator:       m.Coordinator,
+		Version:           m.Version,
+		CreatedMs:         m.CreatedMs,
+		SnapshotMs:        m.SnapshotMs,
+		Topics:            m.Topics,
+		ExcludeTopics:     m.ExcludeTopics,
+		PermittedTopics:   m.PermittedTopics,
+		Groups:            m.Groups,
+		ExcludeGroups:     m.ExcludeGroups,
+		ReplicationFactor: m.ReplicationFactor,
+		Throttle:          m.Throttle,
+		Omitted:           m.Omitted,
+		Inventory:         m.Inventory,
 	}
 	for _, key := range slices.Sorted(maps.Keys(m.Configs)) {
 		r.Configs = append(r.Configs, key+"="+m.Configs[key])
@@ -58,11 +72,26 @@ func (m *Mirror) Equal(other *Mirror) bool {
 // Record returns the record that sets the topic's state.
 func (t MirrorTopic) Record() *wire.MirrorTopicRecord {
 	return &wire.MirrorTopicRecord{
-		TopicId: t.ID, State: int8(t.State), RetentionChangedMs: t.RetentionChangedMs, Outdated: t.Outdated, Unreachable: t.Unreachable,
-		Mirror: t.Mirror, FormerMirror: t.FormerMirror, SourceClusterId: t.SourceClusterID, SourceId: t.SourceID, Cause: t.Cause,
-		Unverified: t.Unverified, UnverifiedAt: t.UnverifiedAt, IncompleteAt: t.IncompleteAt, StartedMs: t.StartedMs,
-		CopiedMs: t.CopiedMs, DeleteRetentionMs: t.DeleteRetentionMs, StoppedMs: t.StoppedMs, Failover: t.Failover,
-		SourceLost: t.SourceLost, Overrides: t.Overrides,
+		TopicId:            t.ID,
+		State:              int8(t.State),
+		RetentionChangedMs: t.RetentionChangedMs,
+		Outdated:           t.Outdated,
+		Unreachable:        t.Unreachable,
+		Mirror:             t.Mirror,
+		FormerMirror:       t.FormerMirror,
+		SourceClusterId:    t.SourceClusterID,
+		SourceId:           t.SourceID,
+		Cause:              t.Cause,
+		Unverified:         t.Unverified,
+		UnverifiedAt:       t.UnverifiedAt,
+		IncompleteAt:       t.IncompleteAt,
+		StartedMs:          t.StartedMs,
+		CopiedMs:           t.CopiedMs,
+		DeleteRetentionMs:  t.DeleteRetentionMs,
+		StoppedMs:          t.StoppedMs,
+		Failover:           t.Failover,
+		SourceLost:         t.SourceLost,
+		Overrides:          t.Overrides,
 	}
 }
 
@@ -74,17 +103,27 @@ func (r MirrorRelease) Record(mirror, topic string) *wire.MirrorReleaseRecord {
 // Record returns the record that sets the partition's state.
 func (p MirrorPartition) Record(topicID wire.UUID, partition int32) *wire.MirrorPartitionRecord {
 	return &wire.MirrorPartitionRecord{
-		TopicId: topicID, PartitionId: partition,
-		BaseEpoch: p.BaseEpoch, LogStart: p.LogStart, RestartOffset: p.RestartOffset, SkippedFrom: p.SkippedFrom,
-		RestartEpoch: p.RestartEpoch, StoppingEpoch: p.StoppingEpoch, ExpectedOffset: p.ExpectedOffset, StopOffset: p.StopOffset,
-		ResetOffset: p.ResetOffset, ResetEpoch: p.ResetEpoch, Writable: p.Writable, CopiedOffset: p.CopiedOffset,
+		TopicId:        topicID,
+		PartitionId:    partition,
+		BaseEpoch:      p.BaseEpoch,
+		LogStart:       p.LogStart,
+		RestartOffset:  p.RestartOffset,
+		SkippedFrom:    p.SkippedFrom,
+		RestartEpoch:   p.RestartEpoch,
+		StoppingEpoch:  p.StoppingEpoch,
+		ExpectedOffset: p.ExpectedOffset,
+		StopOffset:     p.StopOffset,
+		ResetOffset:    p.ResetOffset,
+		ResetEpoch:     p.ResetEpoch,
+		Writable:       p.Writable,
+		CopiedOffset:   p.CopiedOffset,
 	}
 }
 
 // BeforeReversing returns the state to which a MirrorReversing topic returns if it does not become a copy.
 func (i *Image) BeforeReversing(t MirrorTopic) MirrorTopic {
 	if _, wasCopy := i.MirrorPartition(t.ID, 0); !wasCopy {
-		return MirrorTopic{ID: t.ID}
+		return MirrorTopic{ID: t.ID} // a topic that has never been a copy has no MirrorPartition
 	}
 	t.State, t.Mirror, t.FormerMirror = MirrorStopped, t.FormerMirror, ""
 	return t
@@ -118,20 +157,36 @@ func (e *Editor) setMirror(r *wire.MirrorRecord) (err error) {
 		e.removeMirror(r.Name)
 		return nil
 	}
+
 	m := &Mirror{
-		Name: r.Name, SourceClusterID: r.SourceClusterId, Reverse: r.Reverse, Paused: r.Paused, Ended: r.Ended,
-		Unreachable: r.Unreachable, Coordinator: r.Coordinator, Version: r.Version, CreatedMs: r.CreatedMs,
-		SnapshotMs: r.SnapshotMs, Omitted: slices.Clone(r.Omitted), Inventory: r.Inventory,
+		Name:            r.Name,
+		SourceClusterID: r.SourceClusterId,
+		Reverse:         r.Reverse,
+		Paused:          r.Paused,
+		Ended:           r.Ended,
+		Unreachable:     r.Unreachable,
+		Coordinator:     r.Coordinator,
+		Version:         r.Version,
+		CreatedMs:       r.CreatedMs,
+		SnapshotMs:      r.SnapshotMs,
+		Omitted:         slices.Clone(r.Omitted),
+		Inventory:       r.Inventory,
 		MirrorSettings: MirrorSettings{
-			Topics: slices.Clone(r.Topics), ExcludeTopics: slices.Clone(r.ExcludeTopics), PermittedTopics: slices.Clone(r.PermittedTopics),
-			Groups: slices.Clone(r.Groups), ExcludeGroups: slices.Clone(r.ExcludeGroups),
-			Configs: map[string]string{}, ReplicationFactor: r.ReplicationFactor, Throttle: r.Throttle,
+			Topics:            slices.Clone(r.Topics),
+			ExcludeTopics:     slices.Clone(r.ExcludeTopics),
+			PermittedTopics:   slices.Clone(r.PermittedTopics),
+			Groups:            slices.Clone(r.Groups),
+			ExcludeGroups:     slices.Clone(r.ExcludeGroups),
+			Configs:           map[string]string{},
+			ReplicationFactor: r.ReplicationFactor,
+			Throttle:          r.Throttle,
 		},
 	}
 	for _, setting := range r.Configs {
 		key, value, _ := strings.Cut(setting, "=")
 		m.Configs[key] = value
 	}
+
 	if m.filters, err = m.compile(); err != nil {
 		return fmt.Errorf("%w: mirror %s: %v", ErrMismatch, r.Name, err)
 	}
@@ -143,6 +198,7 @@ func (e *Editor) setMirror(r *wire.MirrorRecord) (err error) {
 func (e *Editor) removeMirror(name string) {
 	all := &e.next.mirrors
 	treeRemove(&all.byName, e.owner, name)
+
 	var released []releasedName
 	for key := range all.released.all() {
 		if key.mirror == name {
@@ -152,6 +208,8 @@ func (e *Editor) removeMirror(name string) {
 	for _, key := range released {
 		treeRemove(&all.released, e.owner, key)
 	}
+
+	// The topics are collected first, because the tree must not change during an iteration.
 	for _, old := range slices.Collect(values(all.topics.all())) {
 		t := *old
 		if t.Mirror == name {
@@ -167,6 +225,7 @@ func (e *Editor) removeMirror(name string) {
 	}
 }
 
+// setMirrorTopic sets the mirror state of a topic. NotMirrored removes it.
 func (e *Editor) setMirrorTopic(r *wire.MirrorTopicRecord) error {
 	t, state := e.next.TopicByID(r.TopicId), MirrorState(r.State)
 	switch {
@@ -178,21 +237,39 @@ func (e *Editor) setMirrorTopic(r *wire.MirrorTopicRecord) error {
 		e.removeMirrorTopic(t)
 		return nil
 	}
+
 	touch(&e.touched.mirrorTopics, t.ID)
 	treeSet(&e.next.mirrors.topics, e.owner, t.ID, &MirrorTopic{
-		ID: t.ID, State: state, RetentionChangedMs: r.RetentionChangedMs, Outdated: r.Outdated, Unreachable: r.Unreachable,
-		Mirror: r.Mirror, FormerMirror: r.FormerMirror, SourceClusterID: r.SourceClusterId, SourceID: r.SourceId, Cause: r.Cause,
-		Unverified: r.Unverified, UnverifiedAt: r.UnverifiedAt, IncompleteAt: r.IncompleteAt, StartedMs: r.StartedMs,
-		CopiedMs: r.CopiedMs, DeleteRetentionMs: r.DeleteRetentionMs, StoppedMs: r.StoppedMs, Failover: r.Failover,
-		SourceLost: r.SourceLost, Overrides: r.Overrides,
+		ID:                 t.ID,
+		State:              state,
+		RetentionChangedMs: r.RetentionChangedMs,
+		Outdated:           r.Outdated,
+		Unreachable:        r.Unreachable,
+		Mirror:             r.Mirror,
+		FormerMirror:       r.FormerMirror,
+		SourceClusterID:    r.SourceClusterId,
+		SourceID:           r.SourceId,
+		Cause:              r.Cause,
+		Unverified:         r.Unverified,
+		UnverifiedAt:       r.UnverifiedAt,
+		IncompleteAt:       r.IncompleteAt,
+		StartedMs:          r.StartedMs,
+		CopiedMs:           r.CopiedMs,
+		DeleteRetentionMs:  r.DeleteRetentionMs,
+		StoppedMs:          r.StoppedMs,
+		Failover:           r.Failover,
+		SourceLost:         r.SourceLost,
+		Overrides:          r.Overrides,
 	})
 	return nil
 }
 
+// removeMirrorTopic removes the mirror state of a topic and of its partitions, if there is any.
 func (e *Editor) removeMirrorTopic(t *Topic) {
 	if !treeRemove(&e.next.mirrors.topics, e.owner, t.ID) {
 		return
 	}
+
 	touch(&e.touched.mirrorTopics, t.ID)
 	for number := range t.Partitions() {
 		treeRemove(&e.next.mirrors.partitions, e.owner, RemoteLogKey{t.ID, number})
@@ -203,11 +280,21 @@ func (e *Editor) setMirrorPartition(r *wire.MirrorPartitionRecord) error {
 	if _, ok := e.next.MirrorTopic(r.TopicId); !ok || e.next.TopicByID(r.TopicId).Partition(r.PartitionId) == nil {
 		return fmt.Errorf("%w: partition %d of topic ID %v is not mirrored", ErrMismatch, r.PartitionId, r.TopicId)
 	}
+
 	touch(&e.touched.mirrorTopics, r.TopicId)
 	treeSet(&e.next.mirrors.partitions, e.owner, RemoteLogKey{r.TopicId, r.PartitionId}, MirrorPartition{
-		BaseEpoch: r.BaseEpoch, LogStart: r.LogStart, RestartOffset: r.RestartOffset, SkippedFrom: r.SkippedFrom,
-		RestartEpoch: r.RestartEpoch, StoppingEpoch: r.StoppingEpoch, ExpectedOffset: r.ExpectedOffset, StopOffset: r.StopOffset,
-		ResetOffset: r.ResetOffset, ResetEpoch: r.ResetEpoch, Writable: r.Writable, CopiedOffset: r.CopiedOffset,
+		BaseEpoch:      r.BaseEpoch,
+		LogStart:       r.LogStart,
+		RestartOffset:  r.RestartOffset,
+		SkippedFrom:    r.SkippedFrom,
+		RestartEpoch:   r.RestartEpoch,
+		StoppingEpoch:  r.StoppingEpoch,
+		ExpectedOffset: r.ExpectedOffset,
+		StopOffset:     r.StopOffset,
+		ResetOffset:    r.ResetOffset,
+		ResetEpoch:     r.ResetEpoch,
+		Writable:       r.Writable,
+		CopiedOffset:   r.CopiedOffset,
 	})
 	return nil
 }
@@ -218,28 +305,34 @@ func (i *Image) writeMirrors(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	for name, release := range i.mirrors.released.all() {
 		if !yield(release.Record(name.mirror, name.topic)) {
 			return false
 		}
 	}
+
 	for _, t := range i.mirrors.topics.all() {
 		if !yield(t.Record()) {
 			return false
 		}
 	}
+
 	for key, p := range i.mirrors.partitions.all() {
 		if !yield(p.Record(key.TopicID, key.Partition)) {
 			return false
 		}
 	}
+
 	jump := i.mirrors.jump
 	return jump.Skipped == 0 || yield(&wire.ProducerIdJumpRecord{Floor: jump.Floor, Skipped: jump.Skipped})
 }
 
+// diffMirrors is the part of Diff that compares the mirrors.
 func (d *Delta) diffMirrors() {
 	from, to := &d.From.mirrors, &d.To.mirrors
 	d.ProducerIDs = d.ProducerIDs || from.jump != to.jump
+
 	var t touched
 	for _, name := range diffKeys(from.byName.all(), to.byName.all(), strings.Compare, (*Mirror).Equal) {
 		touch(&t.mirrors, name)
@@ -247,6 +340,7 @@ func (d *Delta) diffMirrors() {
 	for _, name := range diffKeys(from.released.all(), to.released.all(), compareReleasedNames, equalDeep) {
 		touch(&t.mirrors, name.mirror)
 	}
+
 	for _, id := range diffKeys(from.topics.all(), to.topics.all(), compareUUIDs, func(a, b *MirrorTopic) bool { return *a == *b }) {
 		touch(&t.mirrorTopics, id)
 	}
@@ -254,6 +348,7 @@ func (d *Delta) diffMirrors() {
 	for _, key := range diffKeys(from.partitions.all(), to.partitions.all(), compareRemoteLogKeys, same) {
 		touch(&t.mirrorTopics, key.TopicID)
 	}
+
 	d.listMirrors(&t)
 }
 

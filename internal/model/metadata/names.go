@@ -27,6 +27,7 @@ func InvalidTopicNameReason(name string) string {
 	case len(name) > maxTopicName:
 		return "Topic name is invalid: the length of '" + name + "' is longer than the max allowed length 249"
 	}
+
 	for i := range len(name) {
 		if !topicNameByte(name[i]) {
 			return "Topic name is invalid: '" + name + "' contains one or more characters other than " +

@@ -92,13 +92,18 @@ func (p *Placement) equal(q *Placement) bool {
 // fromRecord converts a PartitionRecord. The result's slices alias the record.
 func fromRecord(r *wire.PartitionRecord) (Partition, Placement, error) {
 	place := Placement{
-		Replicas: r.Replicas, ISR: r.Isr,
-		AddingReplicas: r.AddingReplicas, RemovingReplicas: r.RemovingReplicas,
-		ELR: r.EligibleLeaderReplicas, LastKnownELR: r.LastKnownElr,
-		Directories: r.Directories,
+		Replicas:         r.Replicas,
+		ISR:              r.Isr,
+		AddingReplicas:   r.AddingReplicas,
+		RemovingReplicas: r.RemovingReplicas,
+		ELR:              r.EligibleLeaderReplicas,
+		LastKnownELR:     r.LastKnownElr,
+		Directories:      r.Directories,
 	}
 	p := Partition{
-		Leader: r.Leader, LeaderEpoch: r.LeaderEpoch, PartitionEpoch: r.PartitionEpoch,
+		Leader:              r.Leader,
+		LeaderEpoch:         r.LeaderEpoch,
+		PartitionEpoch:      r.PartitionEpoch,
 		LeaderRecoveryState: r.LeaderRecoveryState,
 	}
 	return p, place, place.fitDirectories()
@@ -108,6 +113,8 @@ func fromRecord(r *wire.PartitionRecord) (Partition, Placement, error) {
 // contain.
 func (p *Partition) merge(r *wire.PartitionChangeRecord) (Partition, Placement, error) {
 	place, next := *p.Placement, *p
+
+	// A nil list means no change, whereas an empty one clears the field.
 	for _, change := range []struct {
 		to   *[]int32
 		from []int32
@@ -123,6 +130,8 @@ func (p *Partition) merge(r *wire.PartitionChangeRecord) (Partition, Placement, 
 	if r.Directories != nil {
 		place.Directories = r.Directories
 	}
+
+	// The leader epoch increases even if the record names the current leader.
 	if r.Leader != NoLeaderChange {
 		next.Leader = r.Leader
 		next.LeaderEpoch++
@@ -130,6 +139,7 @@ func (p *Partition) merge(r *wire.PartitionChangeRecord) (Partition, Placement, 
 	if r.LeaderRecoveryState != noRecoveryChange {
 		next.LeaderRecoveryState = r.LeaderRecoveryState
 	}
+
 	next.PartitionEpoch++
 	return next, place, place.fitDirectories()
 }

@@ -62,6 +62,7 @@ func newSchemaIDs() schemaIDs {
 	}
 }
 
+// usage returns the counters to which a topic contributes.
 func (s *schemaIDs) usage(topic string) *SchemaUsage {
 	if topic == SchemasTopic {
 		return &s.builtIn
@@ -155,22 +156,26 @@ func (e *Editor) setSchemaTopic(r *wire.SchemaTopicRecord) {
 	treeSet(&e.next.schemas.topics, e.owner, r.Topic, *r)
 }
 
+// addSchemaIDs sets the counter of a context and adds fingerprints to it. A record without a topic sets SkippedSchemaIDs instead.
 func (e *Editor) addSchemaIDs(r *wire.SchemaIdsRecord) {
 	s := &e.next.schemas
 	if r.Topic == "" {
 		s.skipped = r.Skipped
 		return
 	}
+
 	context := SchemaContext{r.Topic, r.Context}
 	c, ok := e.next.SchemaCounter(context)
 	if !ok {
 		s.usage(r.Topic).Contexts++
 	}
+
 	before := c.fingerprints.len()
 	for _, id := range r.Ids {
 		treeSet(&c.fingerprints, e.owner, id.Id, id.Fingerprint)
 	}
 	s.usage(r.Topic).Fingerprints += c.fingerprints.len() - before
+
 	c.Highest, c.Skipped = r.Highest, r.Skipped
 	treeSet(&s.counters, e.owner, context, c)
 }
@@ -186,11 +191,13 @@ func (i *Image) writeSchemaIDs(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	for _, usage := range i.schemas.principals.all() {
 		if !yield(&usage) {
 			return false
 		}
 	}
+
 	for context, c := range i.schemas.counters.all() {
 		r := wire.SchemaIdsRecord{Topic: context.Topic, Context: context.Name, Highest: c.Highest, Skipped: c.Skipped}
 		for id, fingerprint := range c.fingerprints.all() {
@@ -206,5 +213,6 @@ func (i *Image) writeSchemaIDs(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	return i.schemas.skipped == 0 || yield(&wire.SchemaIdsRecord{Skipped: i.schemas.skipped})
 }

@@ -81,6 +81,7 @@ func quotaKey(entity []wire.ClientQuotaRecordEntityData) ([]QuotaPart, string) {
 		parts = append(parts, QuotaPart{Type: e.EntityType, Name: cloneString(e.EntityName)})
 	}
 	slices.SortFunc(parts, func(a, b QuotaPart) int { return cmp.Compare(a.Type, b.Type) })
+
 	var key []byte
 	for _, p := range parts {
 		key = binary.AppendUvarint(key, uint64(len(p.Type)))

@@ -41,6 +41,7 @@ func SharedConfigs(brokers []*Broker) (safest map[string]string, warnings []stri
 		if values == nil {
 			continue
 		}
+
 		safest[key] = slices.MaxFunc(values, config.CompareSafety)
 		if len(slices.Compact(values)) > 1 {
 			warnings = append(warnings, fmt.Sprintf("The brokers disagree on %s (%s); of these, the safer %s counts. Give all brokers "+
@@ -59,6 +60,7 @@ func (i *Image) WithSharedConfigs(static *config.Static) *config.Static {
 	return static.With(shared)
 }
 
+// sharedConfig returns the canonical value that the broker advertises for a key. ok is false if there is none, or if it is invalid.
 func (b *Broker) sharedConfig(key string) (value string, ok bool) {
 	for _, f := range b.Features {
 		if text, found := strings.CutPrefix(f.Name, SharedConfigPrefix+key+"="); found {

@@ -12,6 +12,7 @@ import (
 // snapshot. Each record is only valid until the next iteration.
 func (i *Image) Records() iter.Seq[wire.Record] {
 	return func(yield func(wire.Record) bool) {
+		// Each method returns false once yield has, which skips the rest.
 		_ = i.writeFeatures(yield) && i.writeNodes(yield) && i.writeTopics(yield) && i.writeConfigs(yield) &&
 			i.writeQuotas(yield) && i.writeProducerIDs(yield) && i.writeSecurity(yield) && i.writeStorage(yield) &&
 			i.writeSchemaIDs(yield) && i.writeMirrors(yield) && i.writeTransaction(yield)
@@ -25,6 +26,7 @@ func (i *Image) writeFeatures(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(i.features)) {
 		if name == MetadataVersion {
 			continue
@@ -52,9 +54,14 @@ func (i *Image) writeNodes(yield func(wire.Record) bool) bool {
 
 func (b *Broker) record() *wire.RegisterBrokerRecord {
 	r := &wire.RegisterBrokerRecord{
-		BrokerId: b.ID, BrokerEpoch: b.Epoch, IncarnationId: b.IncarnationID, Rack: b.Rack,
-		Fenced: b.Fenced, InControlledShutdown: b.InControlledShutdown,
-		LogDirs: b.LogDirs, CordonedLogDirs: b.CordonedLogDirs,
+		BrokerId:             b.ID,
+		BrokerEpoch:          b.Epoch,
+		IncarnationId:        b.IncarnationID,
+		Rack:                 b.Rack,
+		Fenced:               b.Fenced,
+		InControlledShutdown: b.InControlledShutdown,
+		LogDirs:              b.LogDirs,
+		CordonedLogDirs:      b.CordonedLogDirs,
 	}
 	for _, p := range b.Endpoints {
 		r.EndPoints = append(r.EndPoints, wire.RegisterBrokerRecordBrokerEndpoint{
@@ -85,7 +92,7 @@ func (c *Controller) record() *wire.RegisterControllerRecord {
 }
 
 func (i *Image) writeTopics(yield func(wire.Record) bool) bool {
-	part := new(wire.PartitionRecord)
+	part := new(wire.PartitionRecord) // reused for all partitions
 	for t := range i.Topics() {
 		if !yield(&wire.TopicRecord{Name: t.Name, TopicId: t.ID}) {
 			return false
@@ -103,12 +110,19 @@ func (i *Image) writeTopics(yield func(wire.Record) bool) bool {
 // FillRecord fills r with the record that creates the partition. r shares the partition's slices.
 func (p *Partition) FillRecord(r *wire.PartitionRecord, topic wire.UUID, id int32) {
 	*r = wire.PartitionRecord{
-		TopicId: topic, PartitionId: id,
-		Replicas: p.Replicas, Isr: p.ISR,
-		AddingReplicas: p.AddingReplicas, RemovingReplicas: p.RemovingReplicas,
-		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
-		LeaderRecoveryState: p.LeaderRecoveryState, Directories: p.Directories,
-		EligibleLeaderReplicas: p.ELR, LastKnownElr: p.LastKnownELR,
+		TopicId:                topic,
+		PartitionId:            id,
+		Replicas:               p.Replicas,
+		Isr:                    p.ISR,
+		AddingReplicas:         p.AddingReplicas,
+		RemovingReplicas:       p.RemovingReplicas,
+		Leader:                 p.Leader,
+		LeaderEpoch:            p.LeaderEpoch,
+		PartitionEpoch:         p.PartitionEpoch,
+		LeaderRecoveryState:    p.LeaderRecoveryState,
+		Directories:            p.Directories,
+		EligibleLeaderReplicas: p.ELR,
+		LastKnownElr:           p.LastKnownELR,
 	}
 }
 
@@ -154,6 +168,7 @@ func (i *Image) writeSecurity(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	for a := range i.ACLs() {
 		r := &wire.AccessControlEntryRecord{
 			Id: a.ID, ResourceType: a.ResourceType, ResourceName: a.ResourceName, PatternType: a.PatternType,
@@ -163,6 +178,7 @@ func (i *Image) writeSecurity(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	for c := range i.ScramCredentials() {
 		r := &wire.UserScramCredentialRecord{
 			Name: c.User, Mechanism: c.Mechanism, Iterations: c.Iterations,
@@ -172,6 +188,7 @@ func (i *Image) writeSecurity(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	for t := range i.DelegationTokens() {
 		r := &wire.DelegationTokenRecord{
 			TokenId: t.ID, Owner: t.Owner, Requester: t.Requester, Renewers: t.Renewers,
@@ -190,6 +207,7 @@ func (i *Image) writeTransaction(yield func(wire.Record) bool) bool {
 	if i.transaction == nil {
 		return true
 	}
+
 	begin := &wire.BeginTransactionRecord{}
 	if i.transaction.name != "" {
 		begin.Name = &i.transaction.name
@@ -197,6 +215,7 @@ func (i *Image) writeTransaction(yield func(wire.Record) bool) bool {
 	if !yield(begin) {
 		return false
 	}
+
 	for _, stored := range i.transaction.records() {
 		r, _, err := wire.DecodeMetadataRecord(stored)
 		if err != nil {

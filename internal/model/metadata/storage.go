@@ -64,19 +64,30 @@ func (l RemoteLog) Valid() bool {
 // Record returns the record that sets the pointer.
 func (l RemoteLog) Record(key RemoteLogKey) wire.RemoteLogRecord {
 	return wire.RemoteLogRecord{
-		TopicId: key.TopicID, PartitionId: key.Partition,
-		ManifestObject: l.Manifest.Object, ManifestGeneration: l.Manifest.Generation,
-		ManifestOffset: l.Manifest.Offset, ManifestLength: l.Manifest.Length,
-		StartOffset: l.StartOffset, EndOffset: l.EndOffset, LastEpoch: l.LastEpoch, Bytes: l.Bytes, Version: l.Version,
-		StaleGeneration: l.StaleGeneration,
+		TopicId:            key.TopicID,
+		PartitionId:        key.Partition,
+		ManifestObject:     l.Manifest.Object,
+		ManifestGeneration: l.Manifest.Generation,
+		ManifestOffset:     l.Manifest.Offset,
+		ManifestLength:     l.Manifest.Length,
+		StartOffset:        l.StartOffset,
+		EndOffset:          l.EndOffset,
+		LastEpoch:          l.LastEpoch,
+		Bytes:              l.Bytes,
+		Version:            l.Version,
+		StaleGeneration:    l.StaleGeneration,
 	}
 }
 
 // RemoteLogOf is the inverse of RemoteLog.Record.
 func RemoteLogOf(r *wire.RemoteLogRecord) (RemoteLogKey, RemoteLog) {
 	return RemoteLogKey{r.TopicId, r.PartitionId}, RemoteLog{
-		Manifest:    ManifestLocation{r.ManifestObject, r.ManifestGeneration, r.ManifestOffset, r.ManifestLength},
-		StartOffset: r.StartOffset, EndOffset: r.EndOffset, LastEpoch: r.LastEpoch, Bytes: r.Bytes, Version: r.Version,
+		Manifest:        ManifestLocation{r.ManifestObject, r.ManifestGeneration, r.ManifestOffset, r.ManifestLength},
+		StartOffset:     r.StartOffset,
+		EndOffset:       r.EndOffset,
+		LastEpoch:       r.LastEpoch,
+		Bytes:           r.Bytes,
+		Version:         r.Version,
 		StaleGeneration: r.StaleGeneration,
 	}
 }
@@ -102,8 +113,14 @@ type Storage struct {
 
 // Record returns the record that sets the state. It shares Tokens.
 func (s Storage) Record() wire.StorageRecord {
-	return wire.StorageRecord{StorageId: s.ID, Generation: s.Generation, Version: s.Version, CollectedMs: s.CollectedMs, Tokens: s.Tokens,
-		StoreId: s.StoreID}
+	return wire.StorageRecord{
+		StorageId:   s.ID,
+		Generation:  s.Generation,
+		Version:     s.Version,
+		CollectedMs: s.CollectedMs,
+		Tokens:      s.Tokens,
+		StoreId:     s.StoreID,
+	}
 }
 
 // RemoteLog returns the manifest pointer of a partition, or false if it has none.
@@ -152,12 +169,15 @@ func (e *Editor) setRemoteLog(r *wire.RemoteLogRecord) error {
 	if t := e.next.TopicByID(key.TopicID); t == nil || t.Partition(key.Partition) == nil {
 		return fmt.Errorf("%w: unknown partition %d of topic ID %v", ErrMismatch, key.Partition, key.TopicID)
 	}
+
 	touch(&e.touched.remoteLogs, key)
 	treeSet(&e.next.remoteLogs, e.owner, key, &l)
 	return nil
 }
 
+// removeRemoteLogs removes the manifest pointers of all partitions of a topic.
 func (e *Editor) removeRemoteLogs(topicID wire.UUID) {
+	// The keys are collected first, because the tree must not change during an iteration.
 	var keys []RemoteLogKey
 	for key := range e.next.remoteLogs.from(RemoteLogKey{TopicID: topicID}) {
 		if key.TopicID != topicID {
@@ -165,12 +185,14 @@ func (e *Editor) removeRemoteLogs(topicID wire.UUID) {
 		}
 		keys = append(keys, key)
 	}
+
 	for _, key := range keys {
 		touch(&e.touched.remoteLogs, key)
 		treeRemove(&e.next.remoteLogs, e.owner, key)
 	}
 }
 
+// setStorage sets the cluster's state in the object store. A record without a storage ID clears it.
 func (e *Editor) setStorage(r *wire.StorageRecord) {
 	e.touched.storage, e.next.storage = true, Storage{}
 	if r.StorageId != wire.ZeroUUID {
@@ -178,10 +200,12 @@ func (e *Editor) setStorage(r *wire.StorageRecord) {
 	}
 }
 
+// writeStorage writes the state in the object store, the manifest pointers and the backups.
 func (i *Image) writeStorage(yield func(wire.Record) bool) bool {
 	if state := i.storage.Record(); state.StorageId != wire.ZeroUUID && !yield(&state) {
 		return false
 	}
+
 	r := new(wire.RemoteLogRecord)
 	for key, l := range i.RemoteLogs() {
 		*r = l.Record(key)
@@ -189,5 +213,6 @@ func (i *Image) writeStorage(yield func(wire.Record) bool) bool {
 			return false
 		}
 	}
+
 	return i.writeBackups(yield)
 }

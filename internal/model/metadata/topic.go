@@ -70,11 +70,13 @@ func (t *Topic) setPartition(o *owner, p int32, part Partition) {
 		t.chunks = append(t.chunks, &chunk{owner: o, parts: []Partition{part}})
 		return
 	}
+
 	own := t.chunks[c]
 	if own.owner != o {
 		own = &chunk{owner: o, parts: slices.Clone(own.parts)}
 		t.chunks[c] = own
 	}
+
 	if i == len(own.parts) {
 		own.parts = append(own.parts, part)
 		return
@@ -90,6 +92,7 @@ func (t *Topic) equal(u *Topic) bool {
 	if t.Name != u.Name || t.ID != u.ID || t.PartitionCount() != u.PartitionCount() {
 		return false
 	}
+
 	for p, part := range t.Partitions() {
 		if !part.equal(u.Partition(p)) {
 			return false

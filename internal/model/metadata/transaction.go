@@ -60,12 +60,15 @@ func (e *Editor) applyInTransaction(r wire.Record) error {
 		e.next.transaction = nil
 		return e.applyTransaction(t)
 	}
+
+	// The record is kept in encoded form, because the caller may reuse it.
 	_, version := r.RecordVersions()
 	stored := wire.AppendMetadataRecord(nil, r, version)
 	e.next.transaction = &transaction{name: t.name, last: &bufferedRecord{stored, t.last}}
 	return nil
 }
 
+// applyTransaction applies the buffered records of a transaction that has ended.
 func (e *Editor) applyTransaction(t *transaction) error {
 	for _, stored := range t.records() {
 		r, _, err := wire.DecodeMetadataRecord(stored)

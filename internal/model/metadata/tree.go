@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// maxFill is the maximum number of entries in a node. A node that shrinks below minFill is merged. The gap between
+// maxFill is the maximum number of entries in a node. A node that shrinks below minFill is merged if its sibling has room. The gap between
 // minFill and maxFill/2 prevents a key that is repeatedly added and removed from causing a split and a merge each time.
 const (
 	maxFill = 64
@@ -63,7 +63,7 @@ func (t *tree[K, V]) get(k K) (v V, ok bool) {
 	for n := t.root; n != nil; {
 		i, found := t.search(n.keys, k)
 		switch {
-		case i < 0:
+		case i < 0: // k is below the smallest key
 			return v, false
 		case n.children != nil:
 			n = n.children[i]
@@ -83,15 +83,17 @@ func treeSet[K, V any](t *tree[K, V], o *owner, k K, v V) {
 		t.count = 1
 		return
 	}
+
 	t.root = ownNode(t.root, o)
 	right, added := insertInto(t, o, t.root, k, v)
-	if right != nil {
+	if right != nil { // the root was split, so the tree grows by a level
 		t.root = &node[K, V]{
 			owner:    o,
 			keys:     []K{t.root.keys[0], right.keys[0]},
 			children: []*node[K, V]{t.root, right},
 		}
 	}
+
 	if added {
 		t.count++
 	}
@@ -109,32 +111,38 @@ func insertInto[K, V any](t *tree[K, V], o *owner, n *node[K, V], k K, v V) (rig
 		n.vals = slices.Insert(n.vals, i+1, v)
 		return splitNode(n, o, i+1), true
 	}
-	i = max(i, 0)
+
+	i = max(i, 0) // a key below all others goes to the first child
 	child := ownNode(n.children[i], o)
 	n.children[i] = child
 	right, added = insertInto(t, o, child, k, v)
 	n.keys[i] = child.keys[0]
+
 	if right == nil {
 		return nil, added
 	}
+
 	n.keys = slices.Insert(n.keys, i+1, right.keys[0])
 	n.children = slices.Insert(n.children, i+1, right)
 	return splitNode(n, o, i+1), added
 }
 
-// splitNode splits n if it is overfull. If the entry was appended at the end, only that entry moves to the new node, so
-// that sorted insertions produce full nodes.
+// splitNode splits n if it is overfull, and returns the new right sibling or nil. inserted is the index of the newest entry. If that
+// is the last, only that entry moves to the new node, so that sorted insertions produce full nodes.
 func splitNode[K, V any](n *node[K, V], o *owner, inserted int) *node[K, V] {
 	if len(n.keys) <= maxFill {
 		return nil
 	}
+
 	at := len(n.keys) / 2
 	if inserted == len(n.keys)-1 {
 		at = inserted
 	}
+
 	// Copy both halves, because the old array has twice the capacity of a full node.
 	right := &node[K, V]{owner: o, keys: slices.Clone(n.keys[at:])}
 	n.keys = slices.Clone(n.keys[:at])
+
 	if n.children == nil {
 		right.vals = slices.Clone(n.vals[at:])
 		n.vals = slices.Clone(n.vals[:at])
@@ -160,12 +168,15 @@ func ownNode[K, V any](n *node[K, V], o *owner) *node[K, V] {
 
 // treeRemove deletes a key and reports whether it existed.
 func treeRemove[K, V any](t *tree[K, V], o *owner, k K) bool {
+	// Look first, so that no node is copied for a missing key.
 	if _, ok := t.get(k); !ok {
 		return false
 	}
+
 	t.root = ownNode(t.root, o)
 	cutFrom(t, o, t.root, k)
 	t.count--
+
 	for t.root != nil && len(t.root.keys) <= 1 {
 		if len(t.root.keys) == 1 && t.root.children == nil {
 			break
@@ -187,17 +198,21 @@ func cutFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], k K) {
 		n.vals = slices.Delete(n.vals, i, i+1)
 		return
 	}
+
 	child := ownNode(n.children[i], o)
 	n.children[i] = child
 	cutFrom(t, o, child, k)
+
 	if len(child.keys) == 0 {
 		dropChild(n, i)
 		return
 	}
+
 	n.keys[i] = child.keys[0]
 	if len(child.keys) >= minFill {
 		return
 	}
+
 	if i+1 < len(n.children) {
 		mergeChildren(n, o, i)
 	} else if i > 0 {
@@ -205,12 +220,13 @@ func cutFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], k K) {
 	}
 }
 
-// mergeChildren joins children i and i+1 if they fit into one node.
+// mergeChildren joins children i and i+1 if they fit into one node with room for minFill more entries.
 func mergeChildren[K, V any](n *node[K, V], o *owner, i int) {
 	left, right := n.children[i], n.children[i+1]
 	if len(left.keys)+len(right.keys) > maxFill-minFill {
 		return
 	}
+
 	left = ownNode(left, o)
 	left.keys = append(left.keys, right.keys...)
 	left.vals = append(left.vals, right.vals...)
@@ -242,6 +258,7 @@ func (t *tree[K, V]) from(k K) iter.Seq2[K, V] {
 	}
 }
 
+// walk yields the entries of the subtree n in order. It returns false if yield did.
 func (n *node[K, V]) walk(yield func(K, V) bool) bool {
 	for i, v := range n.vals {
 		if !yield(n.keys[i], v) {
@@ -256,6 +273,7 @@ func (n *node[K, V]) walk(yield func(K, V) bool) bool {
 	return true
 }
 
+// walkFrom is like walk for the entries whose keys are at least k.
 func (t *tree[K, V]) walkFrom(n *node[K, V], k K, yield func(K, V) bool) bool {
 	i, found := t.search(n.keys, k)
 	if n.children == nil {
@@ -269,10 +287,13 @@ func (t *tree[K, V]) walkFrom(n *node[K, V], k K, yield func(K, V) bool) bool {
 		}
 		return true
 	}
+
+	// Only the child that would hold k can have both smaller and larger keys.
 	i = max(i, 0)
 	if !t.walkFrom(n.children[i], k, yield) {
 		return false
 	}
+
 	for _, child := range n.children[i+1:] {
 		if !child.walk(yield) {
 			return false

@@ -97,6 +97,7 @@ func changeVersion(r *wire.BrokerRegistrationChangeRecord) int16 {
 // at is a metadata.version level and the record version that applies from that level.
 type at struct{ level, version int16 }
 
+// step returns the record version of the last of the ascending steps that level has reached, or version if it has reached none.
 func step(level, version int16, steps ...at) int16 {
 	for _, s := range steps {
 		if level >= s.level {
