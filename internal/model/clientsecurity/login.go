@@ -52,9 +52,11 @@ func (l *Login) Prefetch(ctx context.Context) (err error) {
 	return err
 }
 
+// token obtains an OAUTHBEARER token within tokenTimeout. The error is a CredentialsError.
 func (l *Login) token(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
 	defer cancel()
+
 	token, err := l.Token(ctx)
 	if err != nil {
 		return "", CredentialsError{err}
@@ -62,12 +64,18 @@ func (l *Login) token(ctx context.Context) (string, error) {
 	return token, nil
 }
 
+// awsKeys obtains the current AWS credentials. The error is a CredentialsError.
 func (l *Login) awsKeys(ctx context.Context) (aws.Auth, error) {
 	keys, err := l.AWS.GetWithContext(&credentials.CredContext{Context: ctx})
 	if err != nil {
 		return aws.Auth{}, CredentialsError{fmt.Errorf("%s requires AWS credentials, but %w", auth.MSKIAM, err)}
 	}
-	return aws.Auth{AccessKey: keys.AccessKeyID, SecretKey: keys.SecretAccessKey, SessionToken: keys.SessionToken, UserAgent: "brolga"}, nil
+	return aws.Auth{
+		AccessKey:    keys.AccessKeyID,
+		SecretKey:    keys.SecretAccessKey,
+		SessionToken: keys.SessionToken,
+		UserAgent:    "brolga",
+	}, nil
 }
 
 // Name returns the mechanism.
@@ -83,6 +91,7 @@ func (l *Login) Authenticate(ctx context.Context, address string) (sasl.Session,
 	case auth.Plain:
 		return plain.Auth{User: l.User, Pass: l.Password}.AsMechanism().Authenticate(ctx, address)
 	}
+
 	password := scram.Auth{User: l.User, Pass: l.Password, IsToken: l.DelegationToken}
 	mechanism := password.AsSha512Mechanism()
 	if l.Mechanism == auth.ScramSHA256 {
@@ -97,6 +106,8 @@ func (l *Login) startIAM(ctx context.Context, address string) (sasl.Session, []b
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// The library signs for the region in the broker's host name, or else in the environment, and fails if it finds none.
 	session, message, err := keys.AsManagedStreamingIAMMechanism().Authenticate(ctx, address)
 	if err != nil {
 		return nil, nil, CredentialsError{fmt.Errorf("%s %w: set AWS_REGION", auth.MSKIAM, err)}
@@ -104,14 +115,19 @@ func (l *Login) startIAM(ctx context.Context, address string) (sasl.Session, []b
 	return session, message, nil
 }
 
+// startBearer returns the first message of an OAUTHBEARER exchange (RFC 7628, section 3.1).
 func (l *Login) startBearer(ctx context.Context) (sasl.Session, []byte, error) {
 	token, err := l.token(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// This byte separates the fields of the message, so a value that contains it could add fields.
 	if strings.Contains(l.User+token, "\x01") {
 		return nil, nil, kerr.SaslAuthenticationFailed
 	}
+
+	// The GS2 header has the optional authorization ID, in which = and , are escaped (RFC 5801).
 	header := "n,,"
 	if l.User != "" {
 		header = "n,a=" + strings.NewReplacer("=", "=3D", ",", "=2C").Replace(l.User) + ","
@@ -133,7 +149,7 @@ func (s *bearerSession) Challenge(challenge []byte) (done bool, response []byte,
 		return true, nil, nil
 	}
 	s.rejected = true
-	return false, []byte{1}, nil
+	return false, []byte{1}, nil // the acknowledgment is a single separator byte
 }
 
 // scramSession protects the library's session from a hostile server.
@@ -144,6 +160,7 @@ func (s scramSession) Challenge(challenge []byte) (done bool, response []byte, e
 	if regexp.MustCompile(`,i=[^,]{7}`).Match(challenge) { // hashing cannot be interrupted; Kafka's maximum is 16,384
 		return false, nil, fmt.Errorf("the server requested a million SCRAM iterations or more: %w", kerr.SaslAuthenticationFailed)
 	}
+
 	if done, response, err = s.Session.Challenge(challenge); err != nil {
 		reason, _, _ := strings.Cut(err.Error(), ";") // the rest is a signature that is derived from the password
 		return false, nil, fmt.Errorf("%.200s: %w", reason, kerr.SaslAuthenticationFailed)

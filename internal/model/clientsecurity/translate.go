@@ -50,6 +50,7 @@ func (h Host) readFile(path string) ([]byte, error) {
 	return h.ReadFile(path)
 }
 
+// mechanisms returns the SASL mechanisms that the Host allows.
 func (h Host) mechanisms() []string {
 	names := []string{auth.Plain, auth.ScramSHA256, auth.ScramSHA512}
 	if h.OAuth != nil {
@@ -86,6 +87,7 @@ func Translate(props map[string]string, host Host) (s Settings, err error) {
 		return s, fmt.Errorf("Invalid value %.50s for configuration security.protocol: "+
 			"String must be one of (case insensitive): PLAINTEXT, SASL_PLAINTEXT, SSL, SASL_SSL", given)
 	}
+
 	if strings.HasSuffix(protocol, "SSL") {
 		if s.TLS, err = host.LoadTLS(props); err != nil {
 			return s, err
@@ -125,21 +127,26 @@ func checkClasses(p properties, keys ...string) error {
 	return nil
 }
 
+// login returns the credentials that the sasl.* properties describe.
 func (h Host) login(p properties) (*Login, error) {
-	given := strings.ToUpper(cmp.Or(p.get("sasl.mechanism"), "GSSAPI"))
+	given := strings.ToUpper(cmp.Or(p.get("sasl.mechanism"), "GSSAPI")) // the default of Java's clients
 	mechanism := given
 	if given == auth.OAuthBearer && slices.Contains([]string{p.get(loginHandlerKey), p.get(clientHandlerKey)}, iamBearerHandler) {
 		mechanism = auth.MSKIAM // the same listener accepts both mechanisms, with the same identity
 	}
+
 	switch supported := h.mechanisms(); {
 	case mechanism == "GSSAPI":
 		return nil, errors.New("Kerberos (sasl.mechanism=GSSAPI) is not supported: use " + strings.Join(supported, ", "))
 	case !slices.Contains(supported, mechanism):
 		return nil, fmt.Errorf("sasl.mechanism=%.50s is not supported: use %s", mechanism, strings.Join(supported, ", "))
 	}
+
 	if err := checkClasses(p, loginHandlerKey, clientHandlerKey, "sasl.login.class", "sasl.oauthbearer.jwt.retriever.class"); err != nil {
 		return nil, err
 	}
+
+	// The JAAS entry is written for the mechanism in the properties, even if another one is used.
 	entry, err := h.JAAS(p, given)
 	if err != nil {
 		return nil, err
@@ -147,6 +154,7 @@ func (h Host) login(p properties) (*Login, error) {
 	if err := entry.CheckClient(given); err != nil {
 		return nil, invalidJAAS("%w", err)
 	}
+
 	switch mechanism {
 	case auth.OAuthBearer:
 		return h.tokenLogin(p, entry.Options)
@@ -175,6 +183,7 @@ func (h Host) JAAS(props map[string]string, mechanism string) (auth.JAAS, error)
 			return entry, fmt.Errorf("%s has no entry for %s in its KafkaClient section: add one, or set sasl.jaas.config", file.Path, mechanism)
 		}
 	}
+
 	entry, err := auth.ParseJAAS(text)
 	if err != nil {
 		return entry, invalidJAAS("%w", err)
@@ -182,20 +191,25 @@ func (h Host) JAAS(props map[string]string, mechanism string) (auth.JAAS, error)
 	return entry, nil
 }
 
+// passwordLogin returns the Login for PLAIN or SCRAM, given the options of a JAAS entry.
 func passwordLogin(mechanism string, options map[string]string) (*Login, error) {
 	l := &Login{Mechanism: mechanism, User: options["username"], Password: options["password"]}
 	if l.User == "" || l.Password == "" {
 		return nil, invalidJAAS(`%s requires username="…" and password="…"`, mechanism)
 	}
+
 	l.DelegationToken = strings.EqualFold(options["tokenauth"], "true")
 	return l, nil
 }
 
+// tokenLogin returns the Login for OAUTHBEARER, given the options of a JAAS entry.
 func (h Host) tokenLogin(p properties, options map[string]string) (_ *Login, err error) {
+	// Kafka has one prefix for the extensions of tokens from an endpoint, and another for those of unsecured tokens.
 	prefix := "extension_"
 	if p.get("sasl.oauthbearer.token.endpoint.url") == "" {
 		prefix = "unsecuredLoginExtension_"
 	}
+
 	valid := regexp.MustCompile(`^[A-Za-z]+\x00[ -~\t\r\n]+$`) // a name and a value, as in RFC 7628, section 3.1
 	l := &Login{Mechanism: auth.OAuthBearer}
 	for _, option := range slices.Sorted(maps.Keys(options)) {
@@ -208,6 +222,7 @@ func (h Host) tokenLogin(p properties, options map[string]string) (_ *Login, err
 		}
 		l.Extensions = append(l.Extensions, name+"="+options[option])
 	}
+
 	l.Token, err = h.OAuth(oauth.Settings{Get: p.get, Options: options, Now: time.Now})
 	return l, err
 }
@@ -223,6 +238,7 @@ func (h Host) iamLogin(options map[string]string) (_ *Login, err error) {
 				"or select a profile with awsProfileName", option)
 		}
 	}
+
 	l := &Login{Mechanism: auth.MSKIAM}
 	l.AWS, err = h.AWS(options["awsProfileName"])
 	return l, err
