@@ -17,29 +17,30 @@ func ValidateBroker(configs map[string]string, perBroker bool) error {
 		return err
 	}
 
-	var onlyOne []string
+	var perBrokerOnly []string
 	for _, name := range sortedKeys(configs) {
 		_, _, base := SplitListenerPrefix(name)
-		d, ok := Broker(base)
+		def, ok := Broker(base)
 		if !ok {
 			continue
 		}
 
-		value, err := d.Parse(configs[name])
+		value, err := def.Parse(configs[name])
 		if err == nil {
-			err = checkDynamicValue(d, value, configs[name])
+			err = checkDynamicValue(def, value, configs[name])
 		}
 		if err != nil {
 			return err
 		}
 
-		if d.Update == PerBroker && !perBroker {
-			onlyOne = append(onlyOne, name)
+		if def.Update == PerBroker && !perBroker {
+			perBrokerOnly = append(perBrokerOnly, name)
 		}
 	}
 
-	if len(onlyOne) > 0 {
-		return invalid("Cannot update these configs at default cluster level, broker id must be specified: [", strings.Join(onlyOne, ", "), "]")
+	if len(perBrokerOnly) > 0 {
+		return invalid("Cannot update these configs at default cluster level, broker id must be specified: [",
+			strings.Join(perBrokerOnly, ", "), "]")
 	}
 
 	return checkStartupOnly(configs)
@@ -57,21 +58,21 @@ func checkStartupOnly(configs map[string]string) error {
 
 // checkUpdatable rejects read-only keys, and keys that lack a required listener prefix.
 func checkUpdatable(configs map[string]string) error {
-	var fixed, needPrefix []string
+	var readOnly, needPrefix []string
 	for _, name := range sortedKeys(configs) {
 		listener, _, base := SplitListenerPrefix(name)
-		d, ok := Broker(base)
+		def, ok := Broker(base)
 		switch {
 		case !ok: // unknown names are accepted
-		case d.Update == ReadOnly && listener == "":
-			fixed = append(fixed, name)
+		case def.Update == ReadOnly && listener == "":
+			readOnly = append(readOnly, name)
 		case needsListener(base) && listener == "":
 			needPrefix = append(needPrefix, name)
 		}
 	}
 
-	if len(fixed) > 0 {
-		return invalid("Cannot update these configs dynamically: [", strings.Join(fixed, ", "), "]")
+	if len(readOnly) > 0 {
+		return invalid("Cannot update these configs dynamically: [", strings.Join(readOnly, ", "), "]")
 	}
 	if len(needPrefix) > 0 {
 		return invalid("These security configs can be dynamically updated only per-listener using the listener prefix: [",
@@ -130,26 +131,26 @@ func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) e
 }
 
 // checkDynamicValue performs the checks that a dynamic value must pass in addition to Def.Parse. value is the canonical form of given.
-func checkDynamicValue(d Def, value, given string) error {
+func checkDynamicValue(def Def, value, given string) error {
 	// The canonical form has no duplicates, so it is shorter if the given list had any.
-	if d.Type == List && d.Name != "config.providers" && len(SplitList(value)) < len(SplitList(given)) {
-		return invalid("Configuration '", d.Name, "' values must not be duplicated.")
+	if def.Type == List && def.Name != "config.providers" && len(SplitList(value)) < len(SplitList(given)) {
+		return invalid("Configuration '", def.Name, "' values must not be duplicated.")
 	}
 
-	switch d.Name {
+	switch def.Name {
 	case "max.connections", "max.connection.creation.rate":
 		if toLong(value) < 1 {
-			return invalid("Invalid ", d.Name, " ", value)
+			return invalid("Invalid ", def.Name, " ", value)
 		}
 	case "metric.reporters":
 		for _, class := range SplitList(value) {
-			if class != d.Default { // Kafka's JmxReporter
-				return invalidValue(d.Name, class, "Class "+class+" could not be found.")
+			if class != def.Default { // Kafka's JmxReporter
+				return invalidValue(def.Name, class, "Class "+class+" could not be found.")
 			}
 		}
 	}
 
-	return checkClass(d, value)
+	return checkClass(def, value)
 }
 
 // CheckRules validates the effective configuration against the constraints of a static configuration and against those
@@ -191,34 +192,34 @@ func (e Effective) merged() *Static {
 
 // checkLocalRetention checks that local retention does not exceed total retention, and that the remote copy lag does
 // not exceed local retention. prefix turns the names of topic configs into those that the error reports.
-func checkLocalRetention(t TopicSettings, prefix string) error {
+func checkLocalRetention(settings TopicSettings, prefix string) error {
 	limits := []struct {
 		unit              string
 		local, total, lag int64
 	}{
-		{"bytes", t.LocalRetentionBytes, t.RetentionBytes, t.RemoteCopyLagBytes},
-		{"ms", t.LocalRetentionMs, t.RetentionMs, t.RemoteCopyLagMs},
+		{"bytes", settings.LocalRetentionBytes, settings.RetentionBytes, settings.RemoteCopyLagBytes},
+		{"ms", settings.LocalRetentionMs, settings.RetentionMs, settings.RemoteCopyLagMs},
 	}
 
-	for _, r := range limits {
-		key, totalKey := prefix+"local.retention."+r.unit, prefix+"retention."+r.unit
-		local, total := strconv.FormatInt(r.local, 10), strconv.FormatInt(r.total, 10)
-		if r.total >= 0 && r.local == -1 {
+	for _, limit := range limits {
+		key, totalKey := prefix+"local.retention."+limit.unit, prefix+"retention."+limit.unit
+		local, total := strconv.FormatInt(limit.local, 10), strconv.FormatInt(limit.total, 10)
+		if limit.total >= 0 && limit.local == -1 {
 			return invalidValue(key, local, "Value must not be -1 as "+totalKey+" value is set as "+total+".")
 		}
-		if r.total >= 0 && r.local > r.total {
+		if limit.total >= 0 && limit.local > limit.total {
 			return invalidValue(key, local, "Value must not be more than "+totalKey+" property value: "+total)
 		}
 	}
 
-	for _, r := range limits {
-		effective := r.local
+	for _, limit := range limits {
+		effective := limit.local
 		if effective == -2 {
-			effective = r.total
+			effective = limit.total
 		}
-		if effective >= 0 && r.lag > effective {
-			return invalidValue(prefix+"remote.copy.lag."+r.unit, strconv.FormatInt(r.lag, 10),
-				"Value must not exceed "+prefix+"local.retention."+r.unit+" (effective value: "+strconv.FormatInt(effective, 10)+")")
+		if effective >= 0 && limit.lag > effective {
+			return invalidValue(prefix+"remote.copy.lag."+limit.unit, strconv.FormatInt(limit.lag, 10),
+				"Value must not exceed "+prefix+"local.retention."+limit.unit+" (effective value: "+strconv.FormatInt(effective, 10)+")")
 		}
 	}
 	return nil
@@ -236,14 +237,14 @@ var threadPoolKeys = []string{
 func (s *Static) checkPools(before, started *Static) error {
 	for _, name := range threadPoolKeys {
 		now, was := s.Long(name), before.Long(name)
-		change := "Dynamic thread count update validation failed for " + name + "=" + strconv.FormatInt(now, 10) + ", value should "
+		messageStart := "Dynamic thread count update validation failed for " + name + "=" + strconv.FormatInt(now, 10) + ", value should "
 		switch {
 		case name == fetchersKey && started.Long(name) > 1 && now <= started.Long(name):
 			// The default grows with the cores. That must not reject a change that is valid from Kafka's default, or its removal.
 		case now < was/2:
-			return invalid(change, "be at least half the current value ", strconv.FormatInt(was, 10))
+			return invalid(messageStart, "be at least half the current value ", strconv.FormatInt(was, 10))
 		case now > was*2:
-			return invalid(change, "not be greater than double the current value ", strconv.FormatInt(was, 10))
+			return invalid(messageStart, "not be greater than double the current value ", strconv.FormatInt(was, 10))
 		}
 	}
 	return nil
@@ -270,46 +271,46 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 		name      string
 		perBroker bool
 	}
-	var rest []entry
+	var rejected []entry
 	for _, name := range sortedKeys(cluster) {
-		rest = append(rest, entry{name, false})
+		rejected = append(rejected, entry{name, false})
 	}
 	for _, name := range sortedKeys(perBroker) {
-		rest = append(rest, entry{name, true})
+		rejected = append(rejected, entry{name, true})
 	}
 
-	good := Effective{Static: static, Cluster: map[string]string{}, PerBroker: map[string]string{}}
-	place := func(e entry) (from, to map[string]string) {
+	accepted := Effective{Static: static, Cluster: map[string]string{}, PerBroker: map[string]string{}}
+	levelsOf := func(e entry) (from, to map[string]string) {
 		if e.perBroker {
-			return perBroker, good.PerBroker
+			return perBroker, accepted.PerBroker
 		}
-		return cluster, good.Cluster
+		return cluster, accepted.Cluster
 	}
 
-	reason := map[entry]error{}
+	reasons := map[entry]error{}
 	// Repeat until nothing changes, because a value may be valid only together with a later one.
-	for before := -1; before != len(rest); {
-		before = len(rest)
-		rest = slices.DeleteFunc(rest, func(e entry) bool {
-			from, to := place(e)
+	for before := -1; before != len(rejected); {
+		before = len(rejected)
+		rejected = slices.DeleteFunc(rejected, func(e entry) bool {
+			from, to := levelsOf(e)
 			to[e.name] = from[e.name]
-			if reason[e] = good.validateStored(); reason[e] != nil {
+			if reasons[e] = accepted.validateStored(); reasons[e] != nil {
 				delete(to, e.name)
 			}
-			return reason[e] == nil
+			return reasons[e] == nil
 		})
 	}
 
 	var ignored []Ignored
-	for _, e := range rest {
-		from, _ := place(e)
-		i := Ignored{Name: e.name, Value: from[e.name], PerBroker: e.perBroker, Reason: reason[e]}
+	for _, e := range rejected {
+		from, _ := levelsOf(e)
+		omitted := Ignored{Name: e.name, Value: from[e.name], PerBroker: e.perBroker, Reason: reasons[e]}
 		if _, _, base := SplitListenerPrefix(e.name); isSensitive(base) {
-			i.Value = ""
+			omitted.Value = ""
 		}
-		ignored = append(ignored, i)
+		ignored = append(ignored, omitted)
 	}
-	return good, ignored
+	return accepted, ignored
 }
 
 // isSensitive reports whether the value of a broker key must be hidden. An unknown key may hold a secret too.
@@ -331,14 +332,14 @@ func (e Effective) validateStored() error {
 
 		for name, value := range level.configs {
 			_, _, base := SplitListenerPrefix(name)
-			d, ok := Broker(base)
+			def, ok := Broker(base)
 			if !ok {
 				continue
 			}
 
-			value, err := d.Parse(value)
+			value, err := def.Parse(value)
 			if err == nil {
-				err = checkDynamicValue(d, value, value)
+				err = checkDynamicValue(def, value, value)
 			}
 			if err != nil {
 				return err

@@ -87,19 +87,19 @@ func (s *Static) checkVoterID() error {
 	}
 
 	ids := make([]string, len(s.voters))
-	member := false
+	isVoter := false
 	for i, v := range s.voters {
 		ids[i] = strconv.Itoa(int(v.ID))
-		member = member || v.ID == s.nodeID
+		isVoter = isVoter || v.ID == s.nodeID
 	}
 
-	rest := strconv.Itoa(int(s.nodeID))
+	nodeID := strconv.Itoa(int(s.nodeID))
 	voters := " the set of voters " + votersKey + "=Set(" + strings.Join(ids, ", ") + ")"
 	switch controller := s.HasRole(RoleController); {
-	case controller && !member:
-		return invalid("If process.roles contains the 'controller' role, the node id ", rest, " must be included in", voters)
-	case !controller && member:
-		return invalid("If process.roles contains just the 'broker' role, the node id ", rest, " must not be included in", voters)
+	case controller && !isVoter:
+		return invalid("If process.roles contains the 'controller' role, the node id ", nodeID, " must be included in", voters)
+	case !controller && isVoter:
+		return invalid("If process.roles contains just the 'broker' role, the node id ", nodeID, " must not be included in", voters)
 	}
 	return nil
 }

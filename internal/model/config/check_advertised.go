@@ -11,18 +11,18 @@ func (s *Static) checkAdvertised() error {
 		return nil
 	}
 
-	all := s.listeners
+	listeners := s.listeners
 	if s.IsSet("advertised.listeners") {
 		protocols, err := s.protocolMap()
 		if err != nil {
 			return err
 		}
-		if all, err = parseListeners(s.List("advertised.listeners"), protocols, false); err != nil {
+		if listeners, err = parseListeners(s.List("advertised.listeners"), protocols, false); err != nil {
 			return err
 		}
 	}
 
-	if s.advertised = s.pick(all, false); len(s.advertised) == 0 {
+	if s.advertised = s.pick(listeners, false); len(s.advertised) == 0 {
 		return invalid("There must be at least one broker advertised listener. Perhaps all listeners appear in controller.listener.names?")
 	}
 	for _, l := range s.advertised {

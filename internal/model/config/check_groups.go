@@ -67,14 +67,14 @@ func (s *Static) checkGroups() error {
 		}
 	}
 
-	shared := s.List("group.share.assignors")
-	for _, name := range shared {
+	shareAssignors := s.List("group.share.assignors")
+	for _, name := range shareAssignors {
 		if name != "simple" && name != "org.apache.kafka.coordinator.group.assignor.SimpleAssignor" {
 			return invalid("Invalid value ", name, " for configuration group.share.assignors: Class cannot be found")
 		}
 	}
-	if len(shared) != 1 {
-		return invalid("group.share.assignors must contain exactly one assignor, but found ", strconv.Itoa(len(shared)))
+	if len(shareAssignors) != 1 {
+		return invalid("group.share.assignors must contain exactly one assignor, but found ", strconv.Itoa(len(shareAssignors)))
 	}
 
 	for _, name := range s.List("group.streams.assignors") {
@@ -108,21 +108,21 @@ func ConsumerAssignor(text string) (name string, ok bool) {
 
 // checkBounds checks that min ≤ max and that the default is between them.
 func (s *Static) checkBounds(prefix, name string, hasMin, hasMax bool) error {
-	key, lo, hi := prefix+name, boundName(prefix, "min.", name), boundName(prefix, "max.", name)
+	key, minKey, maxKey := prefix+name, boundName(prefix, "min.", name), boundName(prefix, "max.", name)
 	// For these two keys, Kafka's error message names the bound rather than the default.
 	boundFirst := name == "delivery.count.limit" || name == "partition.max.record.locks"
 
-	if hasMin && hasMax && s.Long(hi) < s.Long(lo) {
-		return invalid(hi, " must be greater than or equal to ", lo)
+	if hasMin && hasMax && s.Long(maxKey) < s.Long(minKey) {
+		return invalid(maxKey, " must be greater than or equal to ", minKey)
 	}
-	if hasMin && s.Long(key) < s.Long(lo) {
-		return invalid(key, " must be greater than or equal to ", lo)
+	if hasMin && s.Long(key) < s.Long(minKey) {
+		return invalid(key, " must be greater than or equal to ", minKey)
 	}
-	if hasMax && s.Long(key) > s.Long(hi) {
+	if hasMax && s.Long(key) > s.Long(maxKey) {
 		if boundFirst {
-			return invalid(hi, " must be greater than or equal to ", key)
+			return invalid(maxKey, " must be greater than or equal to ", key)
 		}
-		return invalid(key, " must be less than or equal to ", hi)
+		return invalid(key, " must be less than or equal to ", maxKey)
 	}
 	return nil
 }

@@ -11,13 +11,13 @@ const bytesPerCleaner = 1 << 20
 
 // checkLog validates constraints between log keys.
 func (s *Static) checkLog() error {
-	t := ResolveTopic(nil, s.Lookup)
+	defaults := ResolveTopic(nil, s.Lookup)
 	switch {
-	case t.SegmentMs < 1:
+	case defaults.SegmentMs < 1:
 		return invalid("log.roll.ms must be greater than or equal to 1")
-	case t.SegmentJitterMs < 0:
+	case defaults.SegmentJitterMs < 0:
 		return invalid("log.roll.jitter.ms must be greater than or equal to 0")
-	case t.RetentionMs == 0:
+	case defaults.RetentionMs == 0:
 		return invalid("log.retention.ms must be unlimited (-1) or, greater than or equal to 1")
 	case s.Long("log.cleaner.threads") == 0:
 		return invalid("log.cleaner.threads must be at least 1. To disable the log cleaner, set log.cleaner.enable=false.")

@@ -7,15 +7,15 @@ import (
 
 // checkClass rejects Java classes that are not built in, because ignoring a policy, an authorizer or a principal
 // builder would weaken security. Classes that only affect reporting or tuning are accepted and ignored.
-func checkClass(d Def, value string) error {
-	if value == "" && d.Type != Class {
+func checkClass(def Def, value string) error {
+	if value == "" && def.Type != Class {
 		return nil
 	}
 
 	// A case that does not return rejects the class.
-	switch d.Name {
+	switch def.Name {
 	case "principal.builder.class":
-		if value == d.Default {
+		if value == def.Default {
 			return nil
 		}
 	case "authorizer.class.name":
@@ -28,7 +28,7 @@ func checkClass(d Def, value string) error {
 		}
 	case "sasl.server.callback.handler.class", "sasl.login.callback.handler.class",
 		"sasl.oauthbearer.jwt.retriever.class", "sasl.oauthbearer.jwt.validator.class":
-		if name, ok := strings.CutPrefix(value, oauthPackage); ok && slices.Contains(oauthClasses[d.Name], name) {
+		if name, ok := strings.CutPrefix(value, oauthPackage); ok && slices.Contains(oauthClasses[def.Name], name) {
 			return nil
 		}
 	case "alter.config.policy.class.name", "create.topic.policy.class.name", "client.quota.callback.class",
@@ -37,7 +37,7 @@ func checkClass(d Def, value string) error {
 	case "group.consumer.assignors":
 		for _, name := range SplitList(value) {
 			if !builtinAssignor(name) {
-				return invalidValue(d.Name, name, "Class cannot be found")
+				return invalidValue(def.Name, name, "Class cannot be found")
 			}
 		}
 		return nil
@@ -45,7 +45,7 @@ func checkClass(d Def, value string) error {
 		return nil
 	}
 
-	return invalidValue(d.Name, value, "Class "+value+" could not be found.")
+	return invalidValue(def.Name, value, "Class "+value+" could not be found.")
 }
 
 // oauthClasses are the OAUTHBEARER classes that have built-in equivalents. The classes in the "secured" package are

@@ -22,11 +22,11 @@ var clientSelectors = []string{
 // regular expression.
 func ValidateClientMetrics(configs map[string]string, checkPattern func(string) error) (badRequest bool, err error) {
 	for _, name := range sortedKeys(configs) {
-		d, ok := ClientMetrics(name)
+		def, ok := ClientMetrics(name)
 		if !ok {
 			return true, invalid("Unknown client metrics configuration: ", name)
 		}
-		value, err := d.Parse(configs[name])
+		value, err := def.Parse(configs[name])
 		if err != nil {
 			return false, err
 		}

@@ -58,31 +58,31 @@ type ConsoleAccess struct {
 // a secured node never allows anonymous access unless AllowAnonymous is set: an unauthenticated listener may be safe
 // only because other machines cannot reach it, but they may be able to reach the console.
 func (n NodeAuth) Console() ConsoleAccess {
-	a := ConsoleAccess{Secured: n.DenyByDefault || slices.ContainsFunc(n.Listeners, ListenerAuth.Authenticates)}
-	open := n.pick(func(l ListenerAuth) bool { return !l.SASL })
-	login := n.pick(func(l ListenerAuth) bool { return len(l.passwordMechanisms()) > 0 })
-	a.TokenListener = n.pick(func(l ListenerAuth) bool { return l.SASL && slices.Contains(l.Mechanisms, "OAUTHBEARER") }).Name
+	access := ConsoleAccess{Secured: n.DenyByDefault || slices.ContainsFunc(n.Listeners, ListenerAuth.Authenticates)}
+	withoutSASL := n.pick(func(l ListenerAuth) bool { return !l.SASL })
+	withPassword := n.pick(func(l ListenerAuth) bool { return len(l.passwordMechanisms()) > 0 })
+	access.TokenListener = n.pick(func(l ListenerAuth) bool { return l.SASL && slices.Contains(l.Mechanisms, "OAUTHBEARER") }).Name
 
 	// If no case applies, the mode remains ConsoleLocked.
 	switch {
-	case login.Name != "" && (!n.AllowAnonymous || n.UsersFile || open.Name == ""):
-		a.Mode, a.Listener, a.Mechanisms = ConsoleClusterLogin, login.Name, login.passwordMechanisms()
+	case withPassword.Name != "" && (!n.AllowAnonymous || n.UsersFile || withoutSASL.Name == ""):
+		access.Mode, access.Listener, access.Mechanisms = ConsoleClusterLogin, withPassword.Name, withPassword.passwordMechanisms()
 	case n.UsersFile:
-		a.Mode, a.Listener = ConsoleUsersFile, open.Name
-	case !a.Secured || n.AllowAnonymous:
-		a.Mode, a.Listener = ConsoleAnonymous, open.Name
+		access.Mode, access.Listener = ConsoleUsersFile, withoutSASL.Name
+	case !access.Secured || n.AllowAnonymous:
+		access.Mode, access.Listener = ConsoleAnonymous, withoutSASL.Name
 	}
-	return a
+	return access
 }
 
 // Proxy determines the access mode of the HTTP proxy. On a secured node, it never lets callers share the identity User:ANONYMOUS.
 func (n NodeAuth) Proxy() ConsoleAccess {
 	n.AllowAnonymous = false
-	a := n.Console()
-	if a.Secured && a.Mode != ConsoleClusterLogin {
-		a.Mode, a.Listener = ConsoleLocked, ""
+	access := n.Console()
+	if access.Secured && access.Mode != ConsoleClusterLogin {
+		access.Mode, access.Listener = ConsoleLocked, ""
 	}
-	return a
+	return access
 }
 
 // pick returns a matching broker listener, or the zero value. It skips those that require a client

@@ -80,10 +80,10 @@ func (e Effective) BrokerSynonyms(name string) []Synonym {
 	names := brokerSynonyms(name)
 
 	var chain []Synonym
-	for _, lvl := range e.dynamic() {
+	for _, level := range e.dynamic() {
 		for _, n := range names {
-			if v, ok := lvl.configs[n]; ok {
-				chain = append(chain, synonym(n, v, lvl.source))
+			if v, ok := level.configs[n]; ok {
+				chain = append(chain, synonym(n, v, level.source))
 			}
 		}
 	}
@@ -135,21 +135,21 @@ func synonym(name, value string, source Source) Synonym {
 // TopicSynonyms returns the chain of a topic key: the topic's own value, then the chain of the
 // corresponding broker key.
 func (e Effective) TopicSynonyms(name string, overrides map[string]string) []Synonym {
-	d, ok := Topic(name)
+	def, ok := Topic(name)
 	if !ok {
 		return nil
 	}
 
 	var chain []Synonym
 	if v, set := overrides[name]; set {
-		if canonical, err := d.Parse(v); err == nil {
+		if canonical, err := def.Parse(v); err == nil {
 			v = canonical
 		}
 		chain = append(chain, Synonym{name, v, SourceTopic})
 	}
 
-	if len(d.Synonyms) > 0 {
-		chain = append(chain, e.BrokerSynonyms(d.Synonyms[0])...)
+	if len(def.Synonyms) > 0 {
+		chain = append(chain, e.BrokerSynonyms(def.Synonyms[0])...)
 	}
 	return chain
 }
@@ -157,24 +157,24 @@ func (e Effective) TopicSynonyms(name string, overrides map[string]string) []Syn
 // GroupSynonyms returns the chain of a group key: the group's own value, then the chain of the
 // corresponding broker key, or its own default.
 func (e Effective) GroupSynonyms(name string, configs map[string]string) []Synonym {
-	d, ok := Group(name)
+	def, ok := Group(name)
 	if !ok {
 		return nil
 	}
 
 	var chain []Synonym
 	if v, set := configs[name]; set {
-		if canonical, err := d.Parse(v); err == nil {
+		if canonical, err := def.Parse(v); err == nil {
 			v = canonical
 		}
 		chain = append(chain, Synonym{name, v, SourceGroup})
 	}
 
 	switch {
-	case len(d.Synonyms) > 0:
-		chain = append(chain, e.BrokerSynonyms(d.Synonyms[0])...)
-	case d.HasDefault():
-		chain = append(chain, Synonym{name, d.Default, SourceDefault})
+	case len(def.Synonyms) > 0:
+		chain = append(chain, e.BrokerSynonyms(def.Synonyms[0])...)
+	case def.HasDefault():
+		chain = append(chain, Synonym{name, def.Default, SourceDefault})
 	}
 	return chain
 }
@@ -182,22 +182,22 @@ func (e Effective) GroupSynonyms(name string, configs map[string]string) []Synon
 // GroupValue returns the current value of a group key: the group's own, else that of the
 // corresponding broker key, else the default.
 func (e Effective) GroupValue(name string, configs map[string]string) (value string, source Source, ok bool) {
-	d, known := Group(name)
+	def, known := Group(name)
 	if !known {
 		return "", SourceUnknown, false
 	}
 
 	if v, set := configs[name]; set {
-		if v, err := d.Parse(v); err == nil {
+		if v, err := def.Parse(v); err == nil {
 			return v, SourceGroup, true
 		}
 	}
 
-	for _, s := range d.Synonyms {
+	for _, s := range def.Synonyms {
 		if v, source, ok := e.Get(s); ok {
 			return v, source, true
 		}
 	}
 
-	return d.Default, SourceDefault, !d.Null
+	return def.Default, SourceDefault, !def.Null
 }

@@ -34,18 +34,18 @@ func ValidateGroup(configs map[string]string, broker Lookup) error {
 
 // checkGroupBounds checks that a group config is within the broker's limits.
 func checkGroupBounds(name, value string, broker Lookup) error {
-	for _, b := range groupBounds {
-		if "group."+name != b.prefix+b.name {
-			continue // b is for the broker key, which is the group key with this prefix
+	for _, bounds := range groupBounds {
+		if "group."+name != bounds.prefix+bounds.name {
+			continue // groupBounds has the broker's keys, which have this prefix
 		}
 
-		lo, _ := broker(boundName(b.prefix, "min.", b.name))
-		hi, _ := broker(boundName(b.prefix, "max.", b.name))
+		lo, _ := broker(boundName(bounds.prefix, "min.", bounds.name))
+		hi, _ := broker(boundName(bounds.prefix, "max.", bounds.name))
 		n := toLong(value)
-		below, above := b.min && n < toLong(lo), b.max && n > toLong(hi)
+		below, above := bounds.min && n < toLong(lo), bounds.max && n > toLong(hi)
 
 		switch {
-		case (below || above) && b.min && b.max:
+		case (below || above) && bounds.min && bounds.max:
 			return invalid(name, " must be in the range ", lo, " to ", hi, " inclusive.")
 		case below:
 			return invalid(name, " must be greater than or equal to ", lo)

@@ -113,17 +113,17 @@ func parseListener(entry string) (Listener, bool) {
 }
 
 // splitHostPort splits host:port. The host may be empty, and an IPv6 address may be in brackets, which are removed.
-func splitHostPort(s string) (host string, port int, ok bool) {
-	i := strings.LastIndexByte(s, ':')
-	if i < 0 || !digits(s[i+1:]) {
+func splitHostPort(address string) (host string, port int, ok bool) {
+	i := strings.LastIndexByte(address, ':')
+	if i < 0 || !digits(address[i+1:]) {
 		return "", 0, false
 	}
-	port, err := strconv.Atoi(s[i+1:])
+	port, err := strconv.Atoi(address[i+1:])
 	if err != nil || port > 65535 {
 		return "", 0, false
 	}
 
-	host = s[:i]
+	host = address[:i]
 	if inner, found := strings.CutPrefix(host, "["); found {
 		inner, closed := strings.CutSuffix(inner, "]")
 		if addr, err := netip.ParseAddr(inner); !closed || err != nil || !addr.Is6() {
@@ -148,16 +148,16 @@ func isHostRune(r rune) bool {
 // portConflict returns an error message if listeners conflict on a port, or "". shown is the list as the message quotes it.
 func portConflict(listeners []Listener, shown string) string {
 	checked := map[int]bool{0: true} // port 0 is ephemeral and never conflicts
-	for _, l := range listeners {
-		if checked[l.Port] {
+	for _, listener := range listeners {
+		if checked[listener.Port] {
 			continue
 		}
-		checked[l.Port] = true
+		checked[listener.Port] = true
 
 		var addresses []netip.Addr
 		names := 0
 		for _, other := range listeners {
-			if other.Port != l.Port {
+			if other.Port != listener.Port {
 				continue
 			}
 			if addr, err := netip.ParseAddr(other.Host); err == nil {
@@ -170,7 +170,7 @@ func portConflict(listeners []Listener, shown string) string {
 		if reason := sharedPort(addresses, names); reason != "" {
 			reason += ", listeners: " + shown
 			if len(addresses) > 0 {
-				reason += ", port: " + strconv.Itoa(l.Port)
+				reason += ", port: " + strconv.Itoa(listener.Port)
 			}
 			return reason
 		}

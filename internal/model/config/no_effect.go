@@ -59,15 +59,15 @@ func matchesAny(names []string, key string) bool {
 
 // WithoutEffect returns the given keys that have no effect, sorted and grouped by reason.
 func WithoutEffect(names []string) map[string][]string {
-	idle := map[string][]string{}
+	byReason := map[string][]string{}
 	for _, name := range names {
 		if reason, ok := NoEffect(name); ok {
-			idle[reason] = append(idle[reason], name)
+			byReason[reason] = append(byReason[reason], name)
 		}
 	}
 
-	for _, names := range idle {
+	for _, names := range byReason {
 		slices.Sort(names)
 	}
-	return idle
+	return byReason
 }

@@ -39,10 +39,10 @@ func ParseFile(path string) (Properties, error) {
 // `key value`, comments after # or !, lines continued with a backslash, escapes \t \n \r \f
 // \uXXXX. The last value of a key wins. Unlike Java, it reads bytes above 127 as UTF-8.
 //
-// It fails on an invalid \u escape, on more than 4 MiB, and if r fails.
-func Parse(r io.Reader) (Properties, error) {
+// It fails on an invalid \u escape, on more than 4 MiB, and if reader fails.
+func Parse(reader io.Reader) (Properties, error) {
 	props := Properties{}
-	in := bufio.NewReader(io.LimitReader(r, maxPropertiesBytes+1)) // the extra byte reveals a file that is too large
+	in := bufio.NewReader(io.LimitReader(reader, maxPropertiesBytes+1)) // the extra byte reveals a file that is too large
 	for read := 0; ; {
 		line, n, err := logicalLine(in)
 		if read += n; read > maxPropertiesBytes {
@@ -54,9 +54,9 @@ func Parse(r io.Reader) (Properties, error) {
 
 		// The last line may arrive together with io.EOF.
 		if line != "" {
-			key, value, uerr := splitProperty(line)
-			if uerr != nil {
-				return nil, uerr
+			key, value, splitErr := splitProperty(line)
+			if splitErr != nil {
+				return nil, splitErr
 			}
 			props[key] = value
 		}
@@ -152,22 +152,22 @@ func splitProperty(line string) (key, value string, err error) {
 }
 
 // unescape resolves backslash escapes.
-func unescape(s string) (string, error) {
-	if strings.IndexByte(s, '\\') < 0 {
-		return s, nil
+func unescape(text string) (string, error) {
+	if strings.IndexByte(text, '\\') < 0 {
+		return text, nil
 	}
 
 	var out strings.Builder
-	for i := 0; i < len(s); i++ {
-		if s[i] != '\\' || i+1 == len(s) {
-			if s[i] != '\\' {
-				out.WriteByte(s[i])
+	for i := 0; i < len(text); i++ {
+		if text[i] != '\\' || i+1 == len(text) {
+			if text[i] != '\\' {
+				out.WriteByte(text[i])
 			}
 			continue
 		}
 
 		i++
-		switch s[i] {
+		switch text[i] {
 		case 't':
 			out.WriteByte('\t')
 		case 'n':
@@ -177,14 +177,14 @@ func unescape(s string) (string, error) {
 		case 'f':
 			out.WriteByte('\f')
 		case 'u':
-			r, used, err := unicodeEscape(s[i+1:])
+			r, used, err := unicodeEscape(text[i+1:])
 			if err != nil {
 				return "", err
 			}
 			out.WriteRune(r)
 			i += used
 		default:
-			out.WriteByte(s[i])
+			out.WriteByte(text[i])
 		}
 	}
 	return out.String(), nil

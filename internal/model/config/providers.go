@@ -77,8 +77,8 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 			return nil, invalid(providersKey, " lists ", name, ", but ", prefix, "class is not set.")
 		}
 
-		one := provider{from: from, kind: strings.TrimSuffix(strings.TrimPrefix(class, providersClass), "ConfigProvider")}
-		if class != providersClass+one.kind+"ConfigProvider" || !slices.Contains([]string{"EnvVar", "File", "Directory"}, one.kind) {
+		entry := provider{from: from, kind: strings.TrimSuffix(strings.TrimPrefix(class, providersClass), "ConfigProvider")}
+		if class != providersClass+entry.kind+"ConfigProvider" || !slices.Contains([]string{"EnvVar", "File", "Directory"}, entry.kind) {
 			return nil, invalidValue(prefix+"class", class, "Class "+class+" could not be found.")
 		}
 
@@ -86,7 +86,7 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 			if !filepath.IsAbs(path) {
 				return nil, invalid("Path ", path, " is not absolute")
 			}
-			one.allowed = append(one.allowed, filepath.Clean(path))
+			entry.allowed = append(entry.allowed, filepath.Clean(path))
 		}
 
 		if pattern, given := p[prefix+"param.allowlist.pattern"]; given {
@@ -94,10 +94,10 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 			if err != nil {
 				return nil, invalidValue(prefix+"param.allowlist.pattern", pattern, "invalid regular expression")
 			}
-			one.names = names
+			entry.names = names
 		}
 
-		providers[name] = one
+		providers[name] = entry
 	}
 	return providers, nil
 }

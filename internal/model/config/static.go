@@ -78,12 +78,12 @@ func Load(props Properties, overrides []string) (*Static, error) {
 func LoadFrom(props Properties, overrides []string, from Sources) (*Static, error) {
 	merged := make(Properties, len(props)+len(overrides))
 	maps.Copy(merged, props)
-	for _, o := range overrides {
-		k, v, ok := strings.Cut(o, "=")
-		if !ok || k == "" {
-			return nil, &InvalidError{"Invalid command line properties: " + o}
+	for _, override := range overrides {
+		key, value, ok := strings.Cut(override, "=")
+		if !ok || key == "" {
+			return nil, &InvalidError{"Invalid command line properties: " + override}
 		}
-		merged[k] = v
+		merged[key] = value
 	}
 
 	merged, err := merged.Resolve(from)
@@ -115,9 +115,9 @@ func (s *Static) parseValues(props Properties) error {
 
 	for _, name := range names {
 		_, _, base := SplitListenerPrefix(name)
-		d, ok := Broker(base)
-		if !ok || d.DynamicOnly {
-			if !ok && !removed(name) && !strings.HasPrefix(name, providersKey+".") {
+		def, known := Broker(base)
+		if !known || def.DynamicOnly {
+			if !known && !removed(name) && !strings.HasPrefix(name, providersKey+".") {
 				if strings.ContainsAny(name, `"';`) { // the rest of a JAAS value, after a missing backslash
 					name = "(a line that may contain a password)"
 				}
@@ -127,14 +127,14 @@ func (s *Static) parseValues(props Properties) error {
 			continue
 		}
 
-		if err := checkResolved(d, name, props[name]); err != nil {
+		if err := checkResolved(def, name, props[name]); err != nil {
 			return err
 		}
-		value, err := d.Parse(props[name])
+		value, err := def.Parse(props[name])
 		if err != nil {
 			return err
 		}
-		if err := checkClass(d, value); err != nil {
+		if err := checkClass(def, value); err != nil {
 			return err
 		}
 		s.set[name] = value

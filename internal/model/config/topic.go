@@ -66,19 +66,19 @@ type SchemaValidation struct {
 // TopicValue returns the current value of a topic key in canonical form: the topic's own, else
 // the broker's from the first synonym that is not null (minutes and hours converted to
 // milliseconds), else the default. ok is false if it is null.
-func TopicValue(d Def, overrides map[string]string, broker Lookup) (value string, ok bool) {
-	if v, set := overrides[d.Name]; set {
-		if v, err := d.Parse(v); err == nil {
+func TopicValue(def Def, overrides map[string]string, broker Lookup) (value string, ok bool) {
+	if v, set := overrides[def.Name]; set {
+		if v, err := def.Parse(v); err == nil {
 			return v, true
 		}
 	}
 
-	for _, name := range d.Synonyms {
+	for _, name := range def.Synonyms {
 		if v, set := broker(name); set {
 			return inMilliseconds(name, v), true
 		}
 	}
-	return d.Default, !d.Null
+	return def.Default, !def.Null
 }
 
 // inMilliseconds converts the value of a key in minutes or hours.

@@ -54,11 +54,11 @@ func ParseTopicSpec(text string) (TopicSpec, error) {
 	return spec, nil
 }
 
-// parseCount parses a number from 1 to limit. of says what is counted, for the error.
-func parseCount(of, text string, limit int) (int, error) {
+// parseCount parses a number from 1 to limit. what names the counted things in the error.
+func parseCount(what, text string, limit int) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > limit {
-		return 0, fmt.Errorf("the number of %s must be between 1 and %d", of, limit)
+		return 0, fmt.Errorf("the number of %s must be between 1 and %d", what, limit)
 	}
 	return n, nil
 }

@@ -211,14 +211,14 @@ func (s *Static) weakenedWithout(listener, mechanism, key, value string) string 
 	}
 
 	for _, l := range s.listeners {
-		protocol, inForce := s.ListenerProtocol(l.Name), s.ListenerKey(l.Name, mechanism, key)
-		current := s.String(inForce)
-		if key == clientAuthKey && protocol == SASLSSL && inForce == key {
+		protocol, effectiveKey := s.ListenerProtocol(l.Name), s.ListenerKey(l.Name, mechanism, key)
+		current := s.String(effectiveKey)
+		if key == clientAuthKey && protocol == SASLSSL && effectiveKey == key {
 			current = "none" // as in Kafka, a SASL_SSL listener ignores the key without a prefix
 		}
 
 		switch {
-		case found && !strings.EqualFold(l.Name, listener), !found && inForce != key:
+		case found && !strings.EqualFold(l.Name, listener), !found && effectiveKey != key:
 		case found && key == clientAuthKey && value == "required" && !protocol.uses(key) && !protocol.uses(reauthKey):
 			return "listener " + l.Name // the listener performs no authentication
 		case !protocol.uses(key), key == clientAuthKey && current == "required":

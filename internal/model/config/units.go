@@ -44,9 +44,9 @@ func ExpandUnits(key, value string) (string, error) {
 		return value, nil
 	}
 
-	size := units[strings.ToLower(match[2])]
-	n, _ := new(big.Rat).SetString(match[1]) // quantity has checked the syntax
-	n.Mul(n, big.NewRat(size, units[keyUnit]))
+	unitSize := units[strings.ToLower(match[2])]
+	amount, _ := new(big.Rat).SetString(match[1]) // quantity has checked the syntax
+	amount.Mul(amount, big.NewRat(unitSize, units[keyUnit]))
 
 	limit := int64(math.MaxInt64)
 	if def.Type == Int {
@@ -54,12 +54,12 @@ func ExpandUnits(key, value string) (string, error) {
 	}
 
 	switch {
-	case size == 0 || match[2] == "M": // M could be months
+	case unitSize == 0 || match[2] == "M": // M could be months
 		return "", fmt.Errorf("invalid value %s for %s: expected %s", value, key, expected)
-	case n.Cmp(big.NewRat(limit, 1)) > 0:
+	case amount.Cmp(big.NewRat(limit, 1)) > 0:
 		return "", fmt.Errorf("invalid value %s for %s: the maximum is %d %s", value, key, limit, keyUnit)
-	case !n.IsInt():
+	case !amount.IsInt():
 		return "", fmt.Errorf("invalid value %s for %s: it is not a whole number of %s", value, key, keyUnit)
 	}
-	return n.RatString(), nil
+	return amount.RatString(), nil
 }

@@ -62,11 +62,12 @@ func ValidateTieringChange(before, after map[string]string) error {
 		"delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`.")
 }
 
-// checkAll validates the names of all configs and then their values, in name order. unknown begins the error for an unknown name.
-func checkAll(configs map[string]string, lookup func(string) (Def, bool), unknown string) error {
+// checkAll validates the names of all configs and then their values, in name order.
+// unknownMessage begins the error for an unknown name.
+func checkAll(configs map[string]string, lookup func(string) (Def, bool), unknownMessage string) error {
 	for _, name := range sortedKeys(configs) {
 		if _, ok := lookup(name); !ok {
-			return invalid(unknown, name)
+			return invalid(unknownMessage, name)
 		}
 	}
 

@@ -113,18 +113,18 @@ func (s Settings) rules() []rule {
 // Check returns warnings about the settings that the console ignores, or an error for a protection that it cannot apply.
 func (s Settings) Check() (warnings []string, _ error) {
 	undecided := maps.Clone(s)
-	for _, r := range s.rules() {
-		keys := undecided.find(r.match)
+	for _, rule := range s.rules() {
+		keys := undecided.find(rule.match)
 		switch {
-		case len(keys) == 0 || (r.unless != "" && s.has(r.unless)):
+		case len(keys) == 0 || (rule.unless != "" && s.has(rule.unless)):
 			continue
-		case r.refuse != "":
-			return nil, fmt.Errorf("%s is not supported: %s", s[keys[0]], r.refuse)
+		case rule.refuse != "":
+			return nil, fmt.Errorf("%s is not supported: %s", s[keys[0]], rule.refuse)
 		}
 
 		for _, key := range keys {
-			if r.ignore != "" {
-				warnings = append(warnings, fmt.Sprintf("Ignoring %s because %s", s[key], r.ignore))
+			if rule.ignore != "" {
+				warnings = append(warnings, fmt.Sprintf("Ignoring %s because %s", s[key], rule.ignore))
 			}
 			delete(undecided, key)
 		}

@@ -138,25 +138,25 @@ func Load(environ []string) (Settings, error) {
 	// From here on, an error is only recorded, and the remaining sources are still read.
 	err := env.parse("SPRING_APPLICATION_JSON", []byte(env.Get("SPRING_APPLICATION_JSON")))
 
-	s := Settings{}
-	err = cmp.Or(err, s.readLocations(env, ""))
-	active := cmp.Or(env.Get("SPRING_PROFILES_ACTIVE"), s.Get("SPRING_PROFILES_ACTIVE"), "default")
+	settings := Settings{}
+	err = cmp.Or(err, settings.readLocations(env, ""))
+	active := cmp.Or(env.Get("SPRING_PROFILES_ACTIVE"), settings.Get("SPRING_PROFILES_ACTIVE"), "default")
 	for _, profile := range config.SplitList(strings.TrimPrefix(env.Get("SPRING_PROFILES_INCLUDE")+","+active, ",")) {
-		err = cmp.Or(err, s.readLocations(env, "-"+profile))
+		err = cmp.Or(err, settings.readLocations(env, "-"+profile))
 	}
 
-	s.override(env)
+	settings.override(env)
 
-	dynamic := cmp.Or(s.Get("DYNAMIC_CONFIG_PATH"), "/etc/kafkaui/dynamic_config.yaml")
-	if s.On("DYNAMIC_CONFIG_ENABLED") {
-		err = cmp.Or(err, s.read(dynamic, true))
-	} else if !s.has(cluster + "|DYNAMICCONFIGENABLED=.") { // the file identifies Kafka UI, but must not switch off its protections
-		others := maps.Clone(s)
-		err = cmp.Or(err, s.read(dynamic, true))
-		s.override(others)
+	dynamic := cmp.Or(settings.Get("DYNAMIC_CONFIG_PATH"), "/etc/kafkaui/dynamic_config.yaml")
+	if settings.On("DYNAMIC_CONFIG_ENABLED") {
+		err = cmp.Or(err, settings.read(dynamic, true))
+	} else if !settings.has(cluster + "|DYNAMICCONFIGENABLED=.") { // the file identifies Kafka UI, but must not switch off its protections
+		others := maps.Clone(settings)
+		err = cmp.Or(err, settings.read(dynamic, true))
+		settings.override(others)
 	}
 
-	return s.expand(env).expand(env), err // a default may itself be a placeholder
+	return settings.expand(env).expand(env), err // a default may itself be a placeholder
 }
 
 // SystemProperties returns the -Dname=value options in the value of a variable.
