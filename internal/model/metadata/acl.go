@@ -68,25 +68,30 @@ func ResourceACLs(kind auth.ResourceType, name string) ACLFilter {
 }
 
 // Matches reports whether the filter selects an entry (Kafka's AclBindingFilter).
-func (f *ACLFilter) Matches(a *ACL) bool {
-	one := func(wanted, value int8) bool { return wanted == anyACLValue || wanted == value }
-	text := func(wanted *string, value string) bool { return wanted == nil || *wanted == value }
-	return one(f.ResourceType, a.ResourceType) && one(f.Operation, a.Operation) && one(f.Permission, a.Permission) &&
-		text(f.Principal, a.Principal) && text(f.Host, a.Host) && f.matchesName(a)
+func (f *ACLFilter) Matches(acl *ACL) bool {
+	matchesEnum := func(wanted, value int8) bool { return wanted == anyACLValue || wanted == value }
+	matchesText := func(wanted *string, value string) bool { return wanted == nil || *wanted == value }
+	return matchesEnum(f.ResourceType, acl.ResourceType) &&
+		matchesEnum(f.Operation, acl.Operation) &&
+		matchesEnum(f.Permission, acl.Permission) &&
+		matchesText(f.Principal, acl.Principal) &&
+		matchesText(f.Host, acl.Host) &&
+		f.matchesName(acl)
 }
 
 // matchesName compares the pattern type and the resource name.
-func (f *ACLFilter) matchesName(a *ACL) bool {
-	if f.PatternType != anyACLValue && f.PatternType != matchPattern && f.PatternType != a.PatternType {
+func (f *ACLFilter) matchesName(acl *ACL) bool {
+	if f.PatternType != anyACLValue && f.PatternType != matchPattern && f.PatternType != acl.PatternType {
 		return false
 	}
 	switch {
-	case f.ResourceName == nil, *f.ResourceName == a.ResourceName && (f.PatternType != matchPattern || a.PatternType == int8(auth.Literal)):
+	case f.ResourceName == nil,
+		*f.ResourceName == acl.ResourceName && (f.PatternType != matchPattern || acl.PatternType == int8(auth.Literal)):
 		return true
 	case f.PatternType != matchPattern:
 		return false
-	case a.PatternType == int8(auth.Literal):
-		return a.ResourceName == auth.Wildcard
+	case acl.PatternType == int8(auth.Literal):
+		return acl.ResourceName == auth.Wildcard
 	}
-	return strings.HasPrefix(*f.ResourceName, a.ResourceName)
+	return strings.HasPrefix(*f.ResourceName, acl.ResourceName)
 }

@@ -128,34 +128,36 @@ func (i *Image) Restoring(topicID wire.UUID, partition int32) bool {
 }
 
 // applyBackup applies records about backups and restores.
-func (e *Editor) applyBackup(r wire.Record) error {
-	switch r := r.(type) {
+func (e *Editor) applyBackup(record wire.Record) error {
+	switch record := record.(type) {
 	case *wire.BackupRecord:
-		touch(&e.touched.backups, r.Id)
-		treeSet(&e.next.backups, e.owner, r.Id, &Backup{r.Id, r.Generation, r.Length, r.Name, r.TimeMs, r.Complete, r.Damaged})
+		touch(&e.touched.backups, record.Id)
+		treeSet(&e.next.backups, e.owner, record.Id,
+			&Backup{record.Id, record.Generation, record.Length, record.Name, record.TimeMs, record.Complete, record.Damaged})
 	case *wire.RemoveBackupRecord:
-		touch(&e.touched.backups, r.Id)
-		treeRemove(&e.next.backups, e.owner, r.Id)
+		touch(&e.touched.backups, record.Id)
+		treeRemove(&e.next.backups, e.owner, record.Id)
 	case *wire.RemoveRemoteLogRecord:
-		key := RemoteLogKey{r.TopicId, r.PartitionId}
+		key := RemoteLogKey{record.TopicId, record.PartitionId}
 		touch(&e.touched.remoteLogs, key)
 		treeRemove(&e.next.remoteLogs, e.owner, key)
 	case *wire.RestoreRecord:
 		e.touched.restore, e.next.restore = true, Restore{}
-		if !r.BackupId.IsZero() {
-			e.next.restore = Restore{r.BackupId, r.BackupTimeMs, r.SourceUrl, r.SourceId, r.SourceGeneration, r.HoldId, r.LeaderEpoch,
-				r.Lazy, r.Copied, r.FirstProducerId, r.PlanId}
+		if !record.BackupId.IsZero() {
+			e.next.restore = Restore{record.BackupId, record.BackupTimeMs, record.SourceUrl, record.SourceId,
+				record.SourceGeneration, record.HoldId, record.LeaderEpoch,
+				record.Lazy, record.Copied, record.FirstProducerId, record.PlanId}
 		}
 	case *wire.RestoredTopicRecord:
-		if e.next.TopicByID(r.TopicId) == nil {
-			return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
+		if e.next.TopicByID(record.TopicId) == nil {
+			return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, record.TopicId)
 		}
 
-		touch(&e.touched.restored, r.TopicId)
-		if r.Finished {
-			treeRemove(&e.next.restored, e.owner, r.TopicId)
+		touch(&e.touched.restored, record.TopicId)
+		if record.Finished {
+			treeRemove(&e.next.restored, e.owner, record.TopicId)
 		} else {
-			treeSet(&e.next.restored, e.owner, r.TopicId, slices.Clone(r.Inherited))
+			treeSet(&e.next.restored, e.owner, record.TopicId, slices.Clone(record.Inherited))
 		}
 	}
 	return nil

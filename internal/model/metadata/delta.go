@@ -122,7 +122,7 @@ func (t *touchedTopic) partition(p int32) {
 
 // delta returns the collected keys as the Delta between two images.
 func (t *touched) delta(from, to *Image) *Delta {
-	d := &Delta{
+	delta := &Delta{
 		From:             from,
 		To:               to,
 		Configs:          sortedKeys(t.configs, compareResources),
@@ -146,19 +146,19 @@ func (t *touched) delta(from, to *Image) *Delta {
 		switch {
 		case touched.old != nil && now != nil && !touched.removed:
 			slices.Sort(touched.partitions)
-			d.ChangedTopics = append(d.ChangedTopics, TopicChange{touched.old, now, slices.Compact(touched.partitions)})
+			delta.ChangedTopics = append(delta.ChangedTopics, TopicChange{touched.old, now, slices.Compact(touched.partitions)})
 			continue
 		case now != nil:
-			d.CreatedTopics = append(d.CreatedTopics, now)
+			delta.CreatedTopics = append(delta.CreatedTopics, now)
 		}
 		if touched.old != nil {
-			d.DeletedTopics = append(d.DeletedTopics, touched.old)
+			delta.DeletedTopics = append(delta.DeletedTopics, touched.old)
 		}
 	}
 
-	d.sortTopics()
-	d.listMirrors(t)
-	return d
+	delta.sortTopics()
+	delta.listMirrors(t)
+	return delta
 }
 
 func (d *Delta) sortTopics() {

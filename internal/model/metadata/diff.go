@@ -12,34 +12,36 @@ import (
 // Diff returns the differences between any two images. It is used when a broker loads a snapshot instead of the
 // intervening records, and it scans both images completely. Unlike an Editor's delta, it never lists unchanged keys.
 func Diff(from, to *Image) *Delta {
-	d := &Delta{From: from, To: to, ProducerIDs: from.producerIDs != to.producerIDs}
-	d.diffTopics()
-	d.diffMirrors()
+	delta := &Delta{From: from, To: to, ProducerIDs: from.producerIDs != to.producerIDs}
+	delta.diffTopics()
+	delta.diffMirrors()
 
-	d.Configs = diffKeys(from.configs.all(), to.configs.all(), compareResources, func(a, b *overrides) bool {
+	delta.Configs = diffKeys(from.configs.all(), to.configs.all(), compareResources, func(a, b *overrides) bool {
 		return a == b || maps.Equal(a.values, b.values)
 	})
 
-	d.Brokers = diffKeys(keyed(from.brokers, brokerID), keyed(to.brokers, brokerID), cmp.Compare, equalDeep)
-	d.Controllers = diffKeys(keyed(from.controllers, controllerID), keyed(to.controllers, controllerID), cmp.Compare, equalDeep)
-	d.Features = diffFeatures(from.features, to.features)
+	delta.Brokers = diffKeys(keyed(from.brokers, brokerID), keyed(to.brokers, brokerID), cmp.Compare, equalDeep)
+	delta.Controllers = diffKeys(keyed(from.controllers, controllerID), keyed(to.controllers, controllerID), cmp.Compare, equalDeep)
+	delta.Features = diffFeatures(from.features, to.features)
 
-	d.ACLs = diffKeys(from.acls.all(), to.acls.all(), compareUUIDs, func(a, b *ACL) bool { return *a == *b })
-	d.ScramCredentials = diffKeys(from.scram.all(), to.scram.all(), compareScramKeys, func(a, b *ScramCredential) bool {
+	delta.ACLs = diffKeys(from.acls.all(), to.acls.all(), compareUUIDs, func(a, b *ACL) bool { return *a == *b })
+	delta.ScramCredentials = diffKeys(from.scram.all(), to.scram.all(), compareScramKeys, func(a, b *ScramCredential) bool {
 		return a == b || (a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
 			bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey))
 	})
-	d.ClientQuotas = len(diffKeys(from.quotas.all(), to.quotas.all(), cmp.Compare, func(a, b *ClientQuota) bool {
+	delta.ClientQuotas = len(diffKeys(from.quotas.all(), to.quotas.all(), cmp.Compare, func(a, b *ClientQuota) bool {
 		return a == b || maps.Equal(a.Values, b.Values)
 	})) > 0
-	d.DelegationTokens = len(diffKeys(from.tokens.all(), to.tokens.all(), cmp.Compare, equalDeep)) > 0
+	delta.DelegationTokens = len(diffKeys(from.tokens.all(), to.tokens.all(), cmp.Compare, equalDeep)) > 0
 
-	d.Backups = diffKeys(from.backups.all(), to.backups.all(), compareUUIDs, func(a, b *Backup) bool { return *a == *b })
-	d.RestoredTopics = diffKeys(from.restored.all(), to.restored.all(), compareUUIDs, slices.Equal)
-	d.Restore = from.restore != to.restore
-	d.RemoteLogs = diffKeys(from.remoteLogs.all(), to.remoteLogs.all(), compareRemoteLogKeys, func(a, b *RemoteLog) bool { return *a == *b })
-	d.Storage = !equalDeep(from.storage, to.storage)
-	return d
+	delta.Backups = diffKeys(from.backups.all(), to.backups.all(), compareUUIDs, func(a, b *Backup) bool { return *a == *b })
+	delta.RestoredTopics = diffKeys(from.restored.all(), to.restored.all(), compareUUIDs, slices.Equal)
+	delta.Restore = from.restore != to.restore
+	delta.RemoteLogs = diffKeys(from.remoteLogs.all(), to.remoteLogs.all(), compareRemoteLogKeys, func(a, b *RemoteLog) bool {
+		return *a == *b
+	})
+	delta.Storage = !equalDeep(from.storage, to.storage)
+	return delta
 }
 
 // diffTopics compares topics by ID, so a recreated topic counts as deleted and created.
@@ -96,25 +98,25 @@ func diffKeys[K, V any](from, to iter.Seq2[K, V], compare func(a, b K) int, equa
 	next, stop := iter.Pull2(to)
 	defer stop()
 
-	k2, v2, ok := next()
+	toKey, toValue, ok := next()
 	// Walk both sides in step, as in a merge.
-	for k1, v1 := range from {
-		for ok && compare(k2, k1) < 0 {
-			changed = append(changed, k2)
-			k2, v2, ok = next()
+	for fromKey, fromValue := range from {
+		for ok && compare(toKey, fromKey) < 0 {
+			changed = append(changed, toKey)
+			toKey, toValue, ok = next()
 		}
-		if !ok || compare(k1, k2) != 0 {
-			changed = append(changed, k1)
+		if !ok || compare(fromKey, toKey) != 0 {
+			changed = append(changed, fromKey)
 			continue
 		}
-		if !equal(v1, v2) {
-			changed = append(changed, k1)
+		if !equal(fromValue, toValue) {
+			changed = append(changed, fromKey)
 		}
-		k2, v2, ok = next()
+		toKey, toValue, ok = next()
 	}
 
-	for ; ok; k2, _, ok = next() {
-		changed = append(changed, k2)
+	for ; ok; toKey, _, ok = next() {
+		changed = append(changed, toKey)
 	}
 	return changed
 }

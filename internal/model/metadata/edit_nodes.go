@@ -6,26 +6,26 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-func (e *Editor) registerBroker(r *wire.RegisterBrokerRecord) {
-	b := &Broker{
-		ID:                   r.BrokerId,
-		Epoch:                r.BrokerEpoch,
-		IncarnationID:        r.IncarnationId,
-		Rack:                 cloneString(r.Rack),
-		Fenced:               r.Fenced,
-		InControlledShutdown: r.InControlledShutdown,
-		LogDirs:              cloneList(r.LogDirs),
-		CordonedLogDirs:      cloneCordoned(r.CordonedLogDirs),
+func (e *Editor) registerBroker(record *wire.RegisterBrokerRecord) {
+	broker := &Broker{
+		ID:                   record.BrokerId,
+		Epoch:                record.BrokerEpoch,
+		IncarnationID:        record.IncarnationId,
+		Rack:                 cloneString(record.Rack),
+		Fenced:               record.Fenced,
+		InControlledShutdown: record.InControlledShutdown,
+		LogDirs:              cloneList(record.LogDirs),
+		CordonedLogDirs:      cloneCordoned(record.CordonedLogDirs),
 	}
-	for _, p := range r.EndPoints {
-		b.Endpoints = append(b.Endpoints, Endpoint{Name: p.Name, Host: p.Host, Port: p.Port, Protocol: p.SecurityProtocol})
+	for _, p := range record.EndPoints {
+		broker.Endpoints = append(broker.Endpoints, Endpoint{Name: p.Name, Host: p.Host, Port: p.Port, Protocol: p.SecurityProtocol})
 	}
-	for _, f := range r.Features {
-		b.Features = append(b.Features, FeatureRange{Name: f.Name, Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
+	for _, f := range record.Features {
+		broker.Features = append(broker.Features, FeatureRange{Name: f.Name, Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
 	}
 
-	touch(&e.touched.brokers, b.ID)
-	e.next.brokers = withID(e.next.brokers, brokerID, b)
+	touch(&e.touched.brokers, broker.ID)
+	e.next.brokers = withID(e.next.brokers, brokerID, broker)
 }
 
 // cloneCordoned copies dirs, preserving the difference between nil (not reported) and empty (none cordoned).
@@ -68,26 +68,26 @@ const (
 	set       int8 = 1
 )
 
-func (e *Editor) changeRegistration(r *wire.BrokerRegistrationChangeRecord) error {
-	if r.Fenced < unfenced || r.Fenced > set {
-		return fmt.Errorf("%w: invalid Fenced value %d", ErrMismatch, r.Fenced)
+func (e *Editor) changeRegistration(record *wire.BrokerRegistrationChangeRecord) error {
+	if record.Fenced < unfenced || record.Fenced > set {
+		return fmt.Errorf("%w: invalid Fenced value %d", ErrMismatch, record.Fenced)
 	}
-	if r.InControlledShutdown < unchanged || r.InControlledShutdown > set {
-		return fmt.Errorf("%w: invalid InControlledShutdown value %d", ErrMismatch, r.InControlledShutdown)
+	if record.InControlledShutdown < unchanged || record.InControlledShutdown > set {
+		return fmt.Errorf("%w: invalid InControlledShutdown value %d", ErrMismatch, record.InControlledShutdown)
 	}
 
-	return e.changeBroker(r.BrokerId, r.BrokerEpoch, func(b *Broker) {
-		if r.Fenced != unchanged {
-			b.Fenced, b.FencedMs = r.Fenced == set, e.TimestampMs
+	return e.changeBroker(record.BrokerId, record.BrokerEpoch, func(b *Broker) {
+		if record.Fenced != unchanged {
+			b.Fenced, b.FencedMs = record.Fenced == set, e.TimestampMs
 		}
-		if r.InControlledShutdown == set {
+		if record.InControlledShutdown == set {
 			b.InControlledShutdown = true
 		}
-		if len(r.LogDirs) > 0 {
-			b.LogDirs = cloneList(r.LogDirs)
+		if len(record.LogDirs) > 0 {
+			b.LogDirs = cloneList(record.LogDirs)
 		}
-		if r.CordonedLogDirs != nil {
-			b.CordonedLogDirs = cloneCordoned(r.CordonedLogDirs)
+		if record.CordonedLogDirs != nil {
+			b.CordonedLogDirs = cloneCordoned(record.CordonedLogDirs)
 		}
 	})
 }

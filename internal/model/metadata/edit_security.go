@@ -7,17 +7,17 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-func (e *Editor) setACL(r *wire.AccessControlEntryRecord) {
-	touch(&e.touched.acls, r.Id)
-	treeSet(&e.next.acls, e.owner, r.Id, &ACL{
-		ID:           r.Id,
-		ResourceType: r.ResourceType,
-		ResourceName: r.ResourceName,
-		PatternType:  r.PatternType,
-		Principal:    r.Principal,
-		Host:         r.Host,
-		Operation:    r.Operation,
-		Permission:   r.PermissionType,
+func (e *Editor) setACL(record *wire.AccessControlEntryRecord) {
+	touch(&e.touched.acls, record.Id)
+	treeSet(&e.next.acls, e.owner, record.Id, &ACL{
+		ID:           record.Id,
+		ResourceType: record.ResourceType,
+		ResourceName: record.ResourceName,
+		PatternType:  record.PatternType,
+		Principal:    record.Principal,
+		Host:         record.Host,
+		Operation:    record.Operation,
+		Permission:   record.PermissionType,
 	})
 }
 
@@ -30,15 +30,15 @@ func (e *Editor) removeACL(r *wire.RemoveAccessControlEntryRecord) error {
 }
 
 // setScram stores a credential. It copies the byte slices, which alias the record's buffer.
-func (e *Editor) setScram(r *wire.UserScramCredentialRecord) {
-	key := ScramKey{r.Name, r.Mechanism}
+func (e *Editor) setScram(record *wire.UserScramCredentialRecord) {
+	key := ScramKey{record.Name, record.Mechanism}
 	touch(&e.touched.scram, key)
 	treeSet(&e.next.scram, e.owner, key, &ScramCredential{
 		ScramKey:   key,
-		Iterations: r.Iterations,
-		Salt:       bytes.Clone(r.Salt),
-		StoredKey:  bytes.Clone(r.StoredKey),
-		ServerKey:  bytes.Clone(r.ServerKey),
+		Iterations: record.Iterations,
+		Salt:       bytes.Clone(record.Salt),
+		StoredKey:  bytes.Clone(record.StoredKey),
+		ServerKey:  bytes.Clone(record.ServerKey),
 	})
 }
 
@@ -51,16 +51,16 @@ func (e *Editor) removeScram(r *wire.RemoveUserScramCredentialRecord) error {
 	return nil
 }
 
-func (e *Editor) setToken(r *wire.DelegationTokenRecord) {
+func (e *Editor) setToken(record *wire.DelegationTokenRecord) {
 	e.touched.tokens = true
-	treeSet(&e.next.tokens, e.owner, r.TokenId, &DelegationToken{
-		ID:           r.TokenId,
-		Owner:        r.Owner,
-		Requester:    r.Requester,
-		Renewers:     cloneList(r.Renewers),
-		IssueTimeMs:  r.IssueTimestamp,
-		MaxTimeMs:    r.MaxTimestamp,
-		ExpiryTimeMs: r.ExpirationTimestamp,
+	treeSet(&e.next.tokens, e.owner, record.TokenId, &DelegationToken{
+		ID:           record.TokenId,
+		Owner:        record.Owner,
+		Requester:    record.Requester,
+		Renewers:     cloneList(record.Renewers),
+		IssueTimeMs:  record.IssueTimestamp,
+		MaxTimeMs:    record.MaxTimestamp,
+		ExpiryTimeMs: record.ExpirationTimestamp,
 	})
 }
 

@@ -9,55 +9,55 @@ import (
 
 // setConfig sets a config, or deletes it if the value is null. It marks the resource as changed even if the value is the same,
 // because rewriting a broker's config reloads its keystore.
-func (e *Editor) setConfig(r *wire.ConfigRecord) {
-	resource := Resource{r.ResourceType, r.ResourceName}
+func (e *Editor) setConfig(record *wire.ConfigRecord) {
+	resource := Resource{record.ResourceType, record.ResourceName}
 	touch(&e.touched.configs, resource)
 
 	old, _ := e.next.configs.get(resource)
-	if r.Value == nil && (old == nil || len(old.values) == 0) {
+	if record.Value == nil && (old == nil || len(old.values) == 0) {
 		return
 	}
 
-	c := old.own(e.owner)
-	if value, ok := c.values[r.Name]; ok {
-		e.next.configBytes -= resource.entryBytes(r.Name, value)
+	owned := old.own(e.owner)
+	if value, ok := owned.values[record.Name]; ok {
+		e.next.configBytes -= resource.entryBytes(record.Name, value)
 	}
-	if r.Value != nil {
-		e.next.configBytes += resource.entryBytes(r.Name, *r.Value)
-		c.values[r.Name] = *r.Value
+	if record.Value != nil {
+		e.next.configBytes += resource.entryBytes(record.Name, *record.Value)
+		owned.values[record.Name] = *record.Value
 	} else {
-		delete(c.values, r.Name)
+		delete(owned.values, record.Name)
 	}
 
 	// If the Editor already owned the overrides, they were changed in place and the tree has them.
 	switch {
-	case len(c.values) == 0:
+	case len(owned.values) == 0:
 		treeRemove(&e.next.configs, e.owner, resource)
-	case c != old:
-		treeSet(&e.next.configs, e.owner, resource, c)
+	case owned != old:
+		treeSet(&e.next.configs, e.owner, resource, owned)
 	}
 }
 
 // setFeature sets the finalized level of a feature. Level 0 removes the feature.
-func (e *Editor) setFeature(r *wire.FeatureLevelRecord) error {
-	if r.Name == KRaftVersion {
+func (e *Editor) setFeature(record *wire.FeatureLevelRecord) error {
+	if record.Name == KRaftVersion {
 		return nil // the kraft.version level is stored in the log's control records (KAFKA-18979)
 	}
-	if r.Name == MetadataVersion && (r.FeatureLevel < MinMetadataVersion || r.FeatureLevel > LastMetadataVersion) {
+	if record.Name == MetadataVersion && (record.FeatureLevel < MinMetadataVersion || record.FeatureLevel > LastMetadataVersion) {
 		return fmt.Errorf("%w: unsupported %s %d (supported: %d to %d)", ErrMismatch,
-			MetadataVersion, r.FeatureLevel, MinMetadataVersion, LastMetadataVersion)
+			MetadataVersion, record.FeatureLevel, MinMetadataVersion, LastMetadataVersion)
 	}
 
-	touch(&e.touched.features, r.Name)
+	touch(&e.touched.features, record.Name)
 
 	features := maps.Clone(e.next.features) // published images share the map
 	if features == nil {
 		features = make(map[string]int16)
 	}
-	if r.FeatureLevel == 0 {
-		delete(features, r.Name)
+	if record.FeatureLevel == 0 {
+		delete(features, record.Name)
 	} else {
-		features[r.Name] = r.FeatureLevel
+		features[record.Name] = record.FeatureLevel
 	}
 
 	e.next.features = features
@@ -76,34 +76,34 @@ func (e *Editor) setProducerIDs(r *wire.ProducerIdsRecord) error {
 }
 
 // setQuota sets or removes one quota of an entity. An entity without quotas is removed.
-func (e *Editor) setQuota(r *wire.ClientQuotaRecord) {
-	entity, key := quotaKey(r.Entity)
+func (e *Editor) setQuota(record *wire.ClientQuotaRecord) {
+	entity, key := quotaKey(record.Entity)
 	e.touched.quotas = true
 
 	old, _ := e.next.quotas.get(key)
-	if r.Remove && old == nil {
+	if record.Remove && old == nil {
 		return
 	}
 
 	// Published images may share the quotas, so they are changed in place only if the Editor owns them.
-	q := old
+	quota := old
 	switch {
-	case q == nil:
-		q = &ClientQuota{owner: e.owner, Entity: entity, Values: make(map[string]float64)}
-	case q.owner != e.owner:
-		q = &ClientQuota{owner: e.owner, Entity: old.Entity, Values: maps.Clone(old.Values)}
+	case quota == nil:
+		quota = &ClientQuota{owner: e.owner, Entity: entity, Values: make(map[string]float64)}
+	case quota.owner != e.owner:
+		quota = &ClientQuota{owner: e.owner, Entity: old.Entity, Values: maps.Clone(old.Values)}
 	}
 
-	if r.Remove {
-		delete(q.Values, r.Key)
+	if record.Remove {
+		delete(quota.Values, record.Key)
 	} else {
-		q.Values[r.Key] = r.Value
+		quota.Values[record.Key] = record.Value
 	}
 
 	switch {
-	case len(q.Values) == 0:
+	case len(quota.Values) == 0:
 		treeRemove(&e.next.quotas, e.owner, key)
-	case q != old:
-		treeSet(&e.next.quotas, e.owner, key, q)
+	case quota != old:
+		treeSet(&e.next.quotas, e.owner, key, quota)
 	}
 }

@@ -27,25 +27,25 @@ func (e *Editor) storeTopic(t *Topic) {
 
 // removeTopic removes a topic with its configs, manifest pointers, and mirror and restore state, so that a recreated topic starts
 // without any.
-func (e *Editor) removeTopic(r *wire.RemoveTopicRecord) error {
-	t := e.next.TopicByID(r.TopicId)
-	if t == nil {
-		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
+func (e *Editor) removeTopic(record *wire.RemoveTopicRecord) error {
+	topic := e.next.TopicByID(record.TopicId)
+	if topic == nil {
+		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, record.TopicId)
 	}
 
-	e.touchTopic(t.ID, t).removed = true
-	e.next.partitions -= t.PartitionCount()
-	treeRemove(&e.next.topicsByName, e.owner, t.Name)
-	treeRemove(&e.next.topicsByID, e.owner, t.ID)
+	e.touchTopic(topic.ID, topic).removed = true
+	e.next.partitions -= topic.PartitionCount()
+	treeRemove(&e.next.topicsByName, e.owner, topic.Name)
+	treeRemove(&e.next.topicsByID, e.owner, topic.ID)
 
-	e.removeRemoteLogs(t.ID)
-	e.removeMirrorTopic(t)
-	if treeRemove(&e.next.restored, e.owner, t.ID) {
-		touch(&e.touched.restored, t.ID)
+	e.removeRemoteLogs(topic.ID)
+	e.removeMirrorTopic(topic)
+	if treeRemove(&e.next.restored, e.owner, topic.ID) {
+		touch(&e.touched.restored, topic.ID)
 	}
 
-	resource := Resource{TopicResource, t.Name}
-	e.next.configBytes -= resource.ConfigBytes(e.next.Config(TopicResource, t.Name))
+	resource := Resource{TopicResource, topic.Name}
+	e.next.configBytes -= resource.ConfigBytes(e.next.Config(TopicResource, topic.Name))
 	if treeRemove(&e.next.configs, e.owner, resource) {
 		touch(&e.touched.configs, resource)
 	}
@@ -53,57 +53,57 @@ func (e *Editor) removeTopic(r *wire.RemoveTopicRecord) error {
 }
 
 // setPartition replaces a partition, or adds the one that follows the topic's last.
-func (e *Editor) setPartition(r *wire.PartitionRecord) error {
-	t := e.next.TopicByID(r.TopicId)
-	if t == nil {
-		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
+func (e *Editor) setPartition(record *wire.PartitionRecord) error {
+	topic := e.next.TopicByID(record.TopicId)
+	if topic == nil {
+		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, record.TopicId)
 	}
-	count := t.PartitionCount()
-	if r.PartitionId < 0 || int(r.PartitionId) > count {
-		return fmt.Errorf("%w: invalid partition %d for topic %s, which has %d partitions", ErrMismatch, r.PartitionId, t.Name, count)
+	count := topic.PartitionCount()
+	if record.PartitionId < 0 || int(record.PartitionId) > count {
+		return fmt.Errorf("%w: invalid partition %d for topic %s, which has %d partitions", ErrMismatch, record.PartitionId, topic.Name, count)
 	}
 
-	part, place, err := fromRecord(r)
+	part, placement, err := fromRecord(record)
 	if err != nil {
-		return fmt.Errorf("%w: partition %d of %s: %v", ErrMismatch, r.PartitionId, t.Name, err)
+		return fmt.Errorf("%w: partition %d of %s: %v", ErrMismatch, record.PartitionId, topic.Name, err)
 	}
 
-	if int(r.PartitionId) == count {
+	if int(record.PartitionId) == count {
 		e.next.partitions++
 	}
-	e.storePartition(t, r.PartitionId, part, place)
+	e.storePartition(topic, record.PartitionId, part, placement)
 	return nil
 }
 
-func (e *Editor) changePartition(r *wire.PartitionChangeRecord) error {
-	t := e.next.TopicByID(r.TopicId)
-	if t == nil {
-		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
+func (e *Editor) changePartition(record *wire.PartitionChangeRecord) error {
+	topic := e.next.TopicByID(record.TopicId)
+	if topic == nil {
+		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, record.TopicId)
 	}
-	old := t.Partition(r.PartitionId)
+	old := topic.Partition(record.PartitionId)
 	if old == nil {
-		return fmt.Errorf("%w: %s has no partition %d", ErrMismatch, t.Name, r.PartitionId)
+		return fmt.Errorf("%w: %s has no partition %d", ErrMismatch, topic.Name, record.PartitionId)
 	}
 
-	part, place, err := old.merge(r)
+	part, placement, err := old.merge(record)
 	if err != nil {
-		return fmt.Errorf("%w: partition %d of %s: %v", ErrMismatch, r.PartitionId, t.Name, err)
+		return fmt.Errorf("%w: partition %d of %s: %v", ErrMismatch, record.PartitionId, topic.Name, err)
 	}
 
-	e.storePartition(t, r.PartitionId, part, place)
+	e.storePartition(topic, record.PartitionId, part, placement)
 	return nil
 }
 
 // storePartition sets partition p of t, which must be the topic as it is in the next image. It replaces part.Placement with the shared
-// copy of place.
-func (e *Editor) storePartition(t *Topic, p int32, part Partition, place Placement) {
+// copy of placement.
+func (e *Editor) storePartition(t *Topic, p int32, part Partition, placement Placement) {
 	e.touchTopic(t.ID, t).partition(p)
 	if own := t.own(e.owner); own != t {
 		t = own
 		e.storeTopic(t)
 	}
 
-	part.Placement = e.intern.intern(&place)
+	part.Placement = e.intern.intern(&placement)
 	t.setPartition(e.owner, p, part)
 }
 
@@ -111,17 +111,17 @@ func (e *Editor) storePartition(t *Topic, p int32, part Partition, place Placeme
 // min.insync.replicas, and may lack records that are acknowledged under the new value. Partitions with an empty ISR
 // keep their ELR, because they cannot acknowledge records. Kafka clears these too, which leaves such a partition
 // without any eligible leader.
-func (e *Editor) clearELR(r *wire.ClearElrRecord) error {
-	if r.TopicName == "" {
+func (e *Editor) clearELR(record *wire.ClearElrRecord) error {
+	if record.TopicName == "" {
 		for t := range e.next.Topics() {
 			e.clearTopicELR(t)
 		}
 		return nil
 	}
 
-	t := e.next.TopicByName(r.TopicName)
+	t := e.next.TopicByName(record.TopicName)
 	if t == nil {
-		return fmt.Errorf("%w: unknown topic %s", ErrMismatch, r.TopicName)
+		return fmt.Errorf("%w: unknown topic %s", ErrMismatch, record.TopicName)
 	}
 	e.clearTopicELR(t)
 	return nil
@@ -133,10 +133,10 @@ func (e *Editor) clearTopicELR(t *Topic) {
 			continue
 		}
 
-		next, place := *part, *part.Placement
+		next, placement := *part, *part.Placement
 		next.PartitionEpoch++
-		place.ELR, place.LastKnownELR = nil, nil
+		placement.ELR, placement.LastKnownELR = nil, nil
 		// t may be out of date, because storePartition replaces a topic that the Editor does not own with a copy.
-		e.storePartition(e.next.TopicByID(t.ID), p, next, place)
+		e.storePartition(e.next.TopicByID(t.ID), p, next, placement)
 	}
 }

@@ -63,94 +63,94 @@ func (e *Editor) Apply(r wire.Record) error {
 }
 
 // apply applies a record at once. It passes the types that it does not know to applyNode, which passes the rest to applySecurity.
-func (e *Editor) apply(r wire.Record) error {
-	switch r := r.(type) {
+func (e *Editor) apply(record wire.Record) error {
+	switch record := record.(type) {
 	case *wire.TopicRecord:
-		return e.addTopic(r)
+		return e.addTopic(record)
 	case *wire.RemoveTopicRecord:
-		return e.removeTopic(r)
+		return e.removeTopic(record)
 	case *wire.PartitionRecord:
-		return e.setPartition(r)
+		return e.setPartition(record)
 	case *wire.PartitionChangeRecord:
-		return e.changePartition(r)
+		return e.changePartition(record)
 	case *wire.ClearElrRecord:
-		return e.clearELR(r)
+		return e.clearELR(record)
 	case *wire.ConfigRecord:
-		e.setConfig(r)
+		e.setConfig(record)
 	case *wire.FeatureLevelRecord:
-		return e.setFeature(r)
+		return e.setFeature(record)
 	case *wire.SchemaIdsRecord:
-		e.addSchemaIDs(r)
+		e.addSchemaIDs(record)
 	case *wire.SchemaUsageRecord:
-		treeSet(&e.next.schemas.principals, e.owner, r.Principal, *r)
+		treeSet(&e.next.schemas.principals, e.owner, record.Principal, *record)
 	case *wire.SchemaTopicRecord:
-		e.setSchemaTopic(r)
+		e.setSchemaTopic(record)
 	case *wire.ProducerIdsRecord:
-		return e.setProducerIDs(r)
+		return e.setProducerIDs(record)
 	case *wire.RemoteLogRecord:
-		return e.setRemoteLog(r)
+		return e.setRemoteLog(record)
 	case *wire.RemoveRemoteLogsRecord:
-		e.removeRemoteLogs(r.TopicId)
+		e.removeRemoteLogs(record.TopicId)
 	case *wire.StorageRecord:
-		e.setStorage(r)
+		e.setStorage(record)
 	case *wire.BackupRecord, *wire.RemoveBackupRecord, *wire.RemoveRemoteLogRecord, *wire.RestoreRecord, *wire.RestoredTopicRecord:
-		return e.applyBackup(r)
+		return e.applyBackup(record)
 	case *wire.MirrorRecord, *wire.MirrorTopicRecord, *wire.MirrorPartitionRecord, *wire.MirrorReleaseRecord, *wire.ProducerIdJumpRecord:
-		return e.applyMirror(r)
+		return e.applyMirror(record)
 	case *wire.BeginTransactionRecord:
-		e.beginTransaction(r)
+		e.beginTransaction(record)
 	case *wire.EndTransactionRecord, *wire.AbortTransactionRecord:
 		return fmt.Errorf("%w: no transaction is in progress", ErrMismatch)
 	case *wire.NoOpRecord, *wire.ZkMigrationStateRecord:
 		// NoOpRecord only advances the log, and ZooKeeper migration is no longer supported.
 	default:
-		return e.applyNode(r)
+		return e.applyNode(record)
 	}
 	return nil
 }
 
 // applyNode applies records about brokers and controllers.
-func (e *Editor) applyNode(r wire.Record) error {
-	switch r := r.(type) {
+func (e *Editor) applyNode(record wire.Record) error {
+	switch record := record.(type) {
 	case *wire.RegisterBrokerRecord:
-		e.registerBroker(r)
+		e.registerBroker(record)
 	case *wire.UnregisterBrokerRecord:
-		return e.unregisterBroker(r)
+		return e.unregisterBroker(record)
 	case *wire.BrokerRegistrationChangeRecord:
-		return e.changeRegistration(r)
+		return e.changeRegistration(record)
 	case *wire.FenceBrokerRecord:
-		return e.changeBroker(r.Id, r.Epoch, func(b *Broker) { b.Fenced, b.FencedMs = true, e.TimestampMs })
+		return e.changeBroker(record.Id, record.Epoch, func(b *Broker) { b.Fenced, b.FencedMs = true, e.TimestampMs })
 	case *wire.UnfenceBrokerRecord:
-		return e.changeBroker(r.Id, r.Epoch, func(b *Broker) { b.Fenced = false })
+		return e.changeBroker(record.Id, record.Epoch, func(b *Broker) { b.Fenced = false })
 	case *wire.RegisterControllerRecord:
-		e.registerController(r)
+		e.registerController(record)
 	case *wire.UnregisterControllerRecord:
-		return e.unregisterController(r)
+		return e.unregisterController(record)
 	default:
-		return e.applySecurity(r)
+		return e.applySecurity(record)
 	}
 	return nil
 }
 
 // applySecurity applies records about ACLs, roles, credentials, quotas and delegation tokens.
-func (e *Editor) applySecurity(r wire.Record) error {
-	switch r := r.(type) {
+func (e *Editor) applySecurity(record wire.Record) error {
+	switch record := record.(type) {
 	case *wire.AccessControlEntryRecord:
-		e.setACL(r)
+		e.setACL(record)
 	case *wire.RemoveAccessControlEntryRecord:
-		return e.removeACL(r)
+		return e.removeACL(record)
 	case *wire.RoleMemberRecord:
-		e.setRoleMember(r)
+		e.setRoleMember(record)
 	case *wire.UserScramCredentialRecord:
-		e.setScram(r)
+		e.setScram(record)
 	case *wire.RemoveUserScramCredentialRecord:
-		return e.removeScram(r)
+		return e.removeScram(record)
 	case *wire.ClientQuotaRecord:
-		e.setQuota(r)
+		e.setQuota(record)
 	case *wire.DelegationTokenRecord:
-		e.setToken(r)
+		e.setToken(record)
 	case *wire.RemoveDelegationTokenRecord:
-		return e.removeToken(r)
+		return e.removeToken(record)
 	default:
 		return fmt.Errorf("%w: not a metadata record type", ErrMismatch)
 	}

@@ -14,17 +14,19 @@ type interner struct {
 	key   []byte                // buffer that intern reuses
 }
 
-// intern returns the shared copy of the placement. The caller may reuse p's slices.
-func (in *interner) intern(p *Placement) *Placement {
+// intern returns the shared copy of the placement. The caller may reuse the slices of its own.
+func (in *interner) intern(placement *Placement) *Placement {
 	// Each list is preceded by its length, so that different placements have different keys. The last one needs none.
 	in.key = in.key[:0]
-	for _, list := range [][]int32{p.Replicas, p.ISR, p.AddingReplicas, p.RemovingReplicas, p.ELR, p.LastKnownELR} {
+	for _, list := range [][]int32{
+		placement.Replicas, placement.ISR, placement.AddingReplicas, placement.RemovingReplicas, placement.ELR, placement.LastKnownELR,
+	} {
 		in.key = binary.AppendUvarint(in.key, uint64(len(list)))
 		for _, v := range list {
 			in.key = binary.BigEndian.AppendUint32(in.key, uint32(v))
 		}
 	}
-	for _, dir := range p.Directories {
+	for _, dir := range placement.Directories {
 		in.key = append(in.key, dir[:]...)
 	}
 
@@ -37,14 +39,14 @@ func (in *interner) intern(p *Placement) *Placement {
 		in.table = make(map[string]*Placement)
 	}
 
-	shared := p.clone()
+	shared := placement.clone()
 	in.table[string(in.key)] = shared
 	return shared
 }
 
 // clone returns a deep copy. If all replicas are in sync, ISR shares its slice with Replicas.
 func (p *Placement) clone() *Placement {
-	c := &Placement{
+	cloned := &Placement{
 		Replicas:         cloneList(p.Replicas),
 		AddingReplicas:   cloneList(p.AddingReplicas),
 		RemovingReplicas: cloneList(p.RemovingReplicas),
@@ -52,11 +54,11 @@ func (p *Placement) clone() *Placement {
 		LastKnownELR:     cloneList(p.LastKnownELR),
 		Directories:      cloneList(p.Directories),
 	}
-	c.ISR = c.Replicas
+	cloned.ISR = cloned.Replicas
 	if !slices.Equal(p.ISR, p.Replicas) {
-		c.ISR = cloneList(p.ISR)
+		cloned.ISR = cloneList(p.ISR)
 	}
-	return c
+	return cloned
 }
 
 // cloneList returns a copy of list, or nil if it is empty.

@@ -37,7 +37,7 @@ func newMirrors() mirrors {
 
 // Record returns the record that sets the mirror. It shares the filters.
 func (m *Mirror) Record() *wire.MirrorRecord {
-	r := &wire.MirrorRecord{
+	record := &wire.MirrorRecord{
 		Name:              m.Name,
 		SourceClusterId:   m.SourceClusterID,
 		Reverse:           m.Reverse,
@@ -59,9 +59,9 @@ func (m *Mirror) Record() *wire.MirrorRecord {
 		Inventory:         m.Inventory,
 	}
 	for _, key := range slices.Sorted(maps.Keys(m.Configs)) {
-		r.Configs = append(r.Configs, key+"="+m.Configs[key])
+		record.Configs = append(record.Configs, key+"="+m.Configs[key])
 	}
-	return r
+	return record
 }
 
 // Equal reports whether two mirrors have the same stored form.
@@ -129,68 +129,69 @@ func (i *Image) BeforeReversing(t MirrorTopic) MirrorTopic {
 	return t
 }
 
-func (e *Editor) applyMirror(r wire.Record) error {
-	switch r := r.(type) {
+func (e *Editor) applyMirror(record wire.Record) error {
+	switch record := record.(type) {
 	case *wire.MirrorRecord:
-		return e.setMirror(r)
+		return e.setMirror(record)
 	case *wire.MirrorTopicRecord:
-		return e.setMirrorTopic(r)
+		return e.setMirrorTopic(record)
 	case *wire.MirrorPartitionRecord:
-		return e.setMirrorPartition(r)
+		return e.setMirrorPartition(record)
 	case *wire.MirrorReleaseRecord:
-		touch(&e.touched.mirrors, r.Mirror)
-		if r.Released {
-			treeSet(&e.next.mirrors.released, e.owner, releasedName{r.Mirror, r.Topic}, MirrorRelease{r.UntilRecreated, r.SourceId})
+		touch(&e.touched.mirrors, record.Mirror)
+		if record.Released {
+			treeSet(&e.next.mirrors.released, e.owner, releasedName{record.Mirror, record.Topic},
+				MirrorRelease{record.UntilRecreated, record.SourceId})
 		} else {
-			treeRemove(&e.next.mirrors.released, e.owner, releasedName{r.Mirror, r.Topic})
+			treeRemove(&e.next.mirrors.released, e.owner, releasedName{record.Mirror, record.Topic})
 		}
 	case *wire.ProducerIdJumpRecord:
 		e.touched.producerIDs = true
-		e.next.mirrors.jump = ProducerIDJump{r.Floor, r.Skipped}
+		e.next.mirrors.jump = ProducerIDJump{record.Floor, record.Skipped}
 	}
 	return nil
 }
 
-func (e *Editor) setMirror(r *wire.MirrorRecord) (err error) {
-	touch(&e.touched.mirrors, r.Name)
-	if r.Removed {
-		e.removeMirror(r.Name)
+func (e *Editor) setMirror(record *wire.MirrorRecord) (err error) {
+	touch(&e.touched.mirrors, record.Name)
+	if record.Removed {
+		e.removeMirror(record.Name)
 		return nil
 	}
 
-	m := &Mirror{
-		Name:            r.Name,
-		SourceClusterID: r.SourceClusterId,
-		Reverse:         r.Reverse,
-		Paused:          r.Paused,
-		Ended:           r.Ended,
-		Unreachable:     r.Unreachable,
-		Coordinator:     r.Coordinator,
-		Version:         r.Version,
-		CreatedMs:       r.CreatedMs,
-		SnapshotMs:      r.SnapshotMs,
-		Omitted:         slices.Clone(r.Omitted),
-		Inventory:       r.Inventory,
+	mirror := &Mirror{
+		Name:            record.Name,
+		SourceClusterID: record.SourceClusterId,
+		Reverse:         record.Reverse,
+		Paused:          record.Paused,
+		Ended:           record.Ended,
+		Unreachable:     record.Unreachable,
+		Coordinator:     record.Coordinator,
+		Version:         record.Version,
+		CreatedMs:       record.CreatedMs,
+		SnapshotMs:      record.SnapshotMs,
+		Omitted:         slices.Clone(record.Omitted),
+		Inventory:       record.Inventory,
 		MirrorSettings: MirrorSettings{
-			Topics:            slices.Clone(r.Topics),
-			ExcludeTopics:     slices.Clone(r.ExcludeTopics),
-			PermittedTopics:   slices.Clone(r.PermittedTopics),
-			Groups:            slices.Clone(r.Groups),
-			ExcludeGroups:     slices.Clone(r.ExcludeGroups),
+			Topics:            slices.Clone(record.Topics),
+			ExcludeTopics:     slices.Clone(record.ExcludeTopics),
+			PermittedTopics:   slices.Clone(record.PermittedTopics),
+			Groups:            slices.Clone(record.Groups),
+			ExcludeGroups:     slices.Clone(record.ExcludeGroups),
 			Configs:           map[string]string{},
-			ReplicationFactor: r.ReplicationFactor,
-			Throttle:          r.Throttle,
+			ReplicationFactor: record.ReplicationFactor,
+			Throttle:          record.Throttle,
 		},
 	}
-	for _, setting := range r.Configs {
+	for _, setting := range record.Configs {
 		key, value, _ := strings.Cut(setting, "=")
-		m.Configs[key] = value
+		mirror.Configs[key] = value
 	}
 
-	if m.filters, err = m.compile(); err != nil {
-		return fmt.Errorf("%w: mirror %s: %v", ErrMismatch, r.Name, err)
+	if mirror.filters, err = mirror.compile(); err != nil {
+		return fmt.Errorf("%w: mirror %s: %v", ErrMismatch, record.Name, err)
 	}
-	treeSet(&e.next.mirrors.byName, e.owner, m.Name, m)
+	treeSet(&e.next.mirrors.byName, e.owner, mirror.Name, mirror)
 	return nil
 }
 
@@ -211,55 +212,55 @@ func (e *Editor) removeMirror(name string) {
 
 	// The topics are collected first, because the tree must not change during an iteration.
 	for _, old := range slices.Collect(values(all.topics.all())) {
-		t := *old
-		if t.Mirror == name {
-			t.Mirror = ""
+		topic := *old
+		if topic.Mirror == name {
+			topic.Mirror = ""
 		}
-		if t.FormerMirror == name {
-			t.FormerMirror = ""
+		if topic.FormerMirror == name {
+			topic.FormerMirror = ""
 		}
-		if t != *old {
-			touch(&e.touched.mirrorTopics, t.ID)
-			treeSet(&all.topics, e.owner, t.ID, &t)
+		if topic != *old {
+			touch(&e.touched.mirrorTopics, topic.ID)
+			treeSet(&all.topics, e.owner, topic.ID, &topic)
 		}
 	}
 }
 
 // setMirrorTopic sets the mirror state of a topic. NotMirrored removes it.
-func (e *Editor) setMirrorTopic(r *wire.MirrorTopicRecord) error {
-	t, state := e.next.TopicByID(r.TopicId), MirrorState(r.State)
+func (e *Editor) setMirrorTopic(record *wire.MirrorTopicRecord) error {
+	topic, state := e.next.TopicByID(record.TopicId), MirrorState(record.State)
 	switch {
-	case t == nil:
-		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
+	case topic == nil:
+		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, record.TopicId)
 	case state < NotMirrored || state > MirrorReversing:
-		return fmt.Errorf("%w: unknown mirror state %d", ErrMismatch, r.State)
+		return fmt.Errorf("%w: unknown mirror state %d", ErrMismatch, record.State)
 	case state == NotMirrored:
-		e.removeMirrorTopic(t)
+		e.removeMirrorTopic(topic)
 		return nil
 	}
 
-	touch(&e.touched.mirrorTopics, t.ID)
-	treeSet(&e.next.mirrors.topics, e.owner, t.ID, &MirrorTopic{
-		ID:                 t.ID,
+	touch(&e.touched.mirrorTopics, topic.ID)
+	treeSet(&e.next.mirrors.topics, e.owner, topic.ID, &MirrorTopic{
+		ID:                 topic.ID,
 		State:              state,
-		RetentionChangedMs: r.RetentionChangedMs,
-		Outdated:           r.Outdated,
-		Unreachable:        r.Unreachable,
-		Mirror:             r.Mirror,
-		FormerMirror:       r.FormerMirror,
-		SourceClusterID:    r.SourceClusterId,
-		SourceID:           r.SourceId,
-		Cause:              r.Cause,
-		Unverified:         r.Unverified,
-		UnverifiedAt:       r.UnverifiedAt,
-		IncompleteAt:       r.IncompleteAt,
-		StartedMs:          r.StartedMs,
-		CopiedMs:           r.CopiedMs,
-		DeleteRetentionMs:  r.DeleteRetentionMs,
-		StoppedMs:          r.StoppedMs,
-		Failover:           r.Failover,
-		SourceLost:         r.SourceLost,
-		Overrides:          r.Overrides,
+		RetentionChangedMs: record.RetentionChangedMs,
+		Outdated:           record.Outdated,
+		Unreachable:        record.Unreachable,
+		Mirror:             record.Mirror,
+		FormerMirror:       record.FormerMirror,
+		SourceClusterID:    record.SourceClusterId,
+		SourceID:           record.SourceId,
+		Cause:              record.Cause,
+		Unverified:         record.Unverified,
+		UnverifiedAt:       record.UnverifiedAt,
+		IncompleteAt:       record.IncompleteAt,
+		StartedMs:          record.StartedMs,
+		CopiedMs:           record.CopiedMs,
+		DeleteRetentionMs:  record.DeleteRetentionMs,
+		StoppedMs:          record.StoppedMs,
+		Failover:           record.Failover,
+		SourceLost:         record.SourceLost,
+		Overrides:          record.Overrides,
 	})
 	return nil
 }
@@ -276,25 +277,25 @@ func (e *Editor) removeMirrorTopic(t *Topic) {
 	}
 }
 
-func (e *Editor) setMirrorPartition(r *wire.MirrorPartitionRecord) error {
-	if _, ok := e.next.MirrorTopic(r.TopicId); !ok || e.next.TopicByID(r.TopicId).Partition(r.PartitionId) == nil {
-		return fmt.Errorf("%w: partition %d of topic ID %v is not mirrored", ErrMismatch, r.PartitionId, r.TopicId)
+func (e *Editor) setMirrorPartition(record *wire.MirrorPartitionRecord) error {
+	if _, ok := e.next.MirrorTopic(record.TopicId); !ok || e.next.TopicByID(record.TopicId).Partition(record.PartitionId) == nil {
+		return fmt.Errorf("%w: partition %d of topic ID %v is not mirrored", ErrMismatch, record.PartitionId, record.TopicId)
 	}
 
-	touch(&e.touched.mirrorTopics, r.TopicId)
-	treeSet(&e.next.mirrors.partitions, e.owner, RemoteLogKey{r.TopicId, r.PartitionId}, MirrorPartition{
-		BaseEpoch:      r.BaseEpoch,
-		LogStart:       r.LogStart,
-		RestartOffset:  r.RestartOffset,
-		SkippedFrom:    r.SkippedFrom,
-		RestartEpoch:   r.RestartEpoch,
-		StoppingEpoch:  r.StoppingEpoch,
-		ExpectedOffset: r.ExpectedOffset,
-		StopOffset:     r.StopOffset,
-		ResetOffset:    r.ResetOffset,
-		ResetEpoch:     r.ResetEpoch,
-		Writable:       r.Writable,
-		CopiedOffset:   r.CopiedOffset,
+	touch(&e.touched.mirrorTopics, record.TopicId)
+	treeSet(&e.next.mirrors.partitions, e.owner, RemoteLogKey{record.TopicId, record.PartitionId}, MirrorPartition{
+		BaseEpoch:      record.BaseEpoch,
+		LogStart:       record.LogStart,
+		RestartOffset:  record.RestartOffset,
+		SkippedFrom:    record.SkippedFrom,
+		RestartEpoch:   record.RestartEpoch,
+		StoppingEpoch:  record.StoppingEpoch,
+		ExpectedOffset: record.ExpectedOffset,
+		StopOffset:     record.StopOffset,
+		ResetOffset:    record.ResetOffset,
+		ResetEpoch:     record.ResetEpoch,
+		Writable:       record.Writable,
+		CopiedOffset:   record.CopiedOffset,
 	})
 	return nil
 }
@@ -333,36 +334,36 @@ func (d *Delta) diffMirrors() {
 	from, to := &d.From.mirrors, &d.To.mirrors
 	d.ProducerIDs = d.ProducerIDs || from.jump != to.jump
 
-	var t touched
+	var changed touched
 	for _, name := range diffKeys(from.byName.all(), to.byName.all(), strings.Compare, (*Mirror).Equal) {
-		touch(&t.mirrors, name)
+		touch(&changed.mirrors, name)
 	}
 	for _, name := range diffKeys(from.released.all(), to.released.all(), compareReleasedNames, equalDeep) {
-		touch(&t.mirrors, name.mirror)
+		touch(&changed.mirrors, name.mirror)
 	}
 
 	for _, id := range diffKeys(from.topics.all(), to.topics.all(), compareUUIDs, func(a, b *MirrorTopic) bool { return *a == *b }) {
-		touch(&t.mirrorTopics, id)
+		touch(&changed.mirrorTopics, id)
 	}
 	same := func(a, b MirrorPartition) bool { return a == b }
 	for _, key := range diffKeys(from.partitions.all(), to.partitions.all(), compareRemoteLogKeys, same) {
-		touch(&t.mirrorTopics, key.TopicID)
+		touch(&changed.mirrorTopics, key.TopicID)
 	}
 
-	d.listMirrors(&t)
+	d.listMirrors(&changed)
 }
 
 // listMirrors sets Mirrors and MirrorTopics. A source that becomes reachable or unreachable affects the retention of all its topics.
-func (d *Delta) listMirrors(t *touched) {
-	d.Mirrors = sortedKeys(t.mirrors, strings.Compare)
+func (d *Delta) listMirrors(changed *touched) {
+	d.Mirrors = sortedKeys(changed.mirrors, strings.Compare)
 	for _, name := range d.Mirrors {
 		old, now := d.From.Mirror(name), d.To.Mirror(name)
 		if old == nil || now == nil || old.Unreachable == now.Unreachable {
 			continue
 		}
 		for topic := range d.To.MirrorTopics(name) {
-			touch(&t.mirrorTopics, topic.ID)
+			touch(&changed.mirrorTopics, topic.ID)
 		}
 	}
-	d.MirrorTopics = sortedKeys(t.mirrorTopics, compareUUIDs)
+	d.MirrorTopics = sortedKeys(changed.mirrorTopics, compareUUIDs)
 }

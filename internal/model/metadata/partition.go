@@ -90,58 +90,58 @@ func (p *Placement) equal(q *Placement) bool {
 }
 
 // fromRecord converts a PartitionRecord. The result's slices alias the record.
-func fromRecord(r *wire.PartitionRecord) (Partition, Placement, error) {
-	place := Placement{
-		Replicas:         r.Replicas,
-		ISR:              r.Isr,
-		AddingReplicas:   r.AddingReplicas,
-		RemovingReplicas: r.RemovingReplicas,
-		ELR:              r.EligibleLeaderReplicas,
-		LastKnownELR:     r.LastKnownElr,
-		Directories:      r.Directories,
+func fromRecord(record *wire.PartitionRecord) (Partition, Placement, error) {
+	placement := Placement{
+		Replicas:         record.Replicas,
+		ISR:              record.Isr,
+		AddingReplicas:   record.AddingReplicas,
+		RemovingReplicas: record.RemovingReplicas,
+		ELR:              record.EligibleLeaderReplicas,
+		LastKnownELR:     record.LastKnownElr,
+		Directories:      record.Directories,
 	}
-	p := Partition{
-		Leader:              r.Leader,
-		LeaderEpoch:         r.LeaderEpoch,
-		PartitionEpoch:      r.PartitionEpoch,
-		LeaderRecoveryState: r.LeaderRecoveryState,
+	part := Partition{
+		Leader:              record.Leader,
+		LeaderEpoch:         record.LeaderEpoch,
+		PartitionEpoch:      record.PartitionEpoch,
+		LeaderRecoveryState: record.LeaderRecoveryState,
 	}
-	return p, place, place.fitDirectories()
+	return part, placement, placement.fitDirectories()
 }
 
 // merge applies a change record to p. It also updates both epochs, which the record does not
 // contain.
-func (p *Partition) merge(r *wire.PartitionChangeRecord) (Partition, Placement, error) {
-	place, next := *p.Placement, *p
+func (p *Partition) merge(record *wire.PartitionChangeRecord) (Partition, Placement, error) {
+	placement, next := *p.Placement, *p
 
 	// A nil list means no change, whereas an empty one clears the field.
 	for _, change := range []struct {
 		to   *[]int32
 		from []int32
 	}{
-		{&place.Replicas, r.Replicas}, {&place.ISR, r.Isr},
-		{&place.AddingReplicas, r.AddingReplicas}, {&place.RemovingReplicas, r.RemovingReplicas},
-		{&place.ELR, r.EligibleLeaderReplicas}, {&place.LastKnownELR, r.LastKnownElr},
+		{&placement.Replicas, record.Replicas}, {&placement.ISR, record.Isr},
+		{&placement.AddingReplicas, record.AddingReplicas}, {&placement.RemovingReplicas, record.RemovingReplicas},
+		{&placement.ELR, record.EligibleLeaderReplicas}, {&placement.LastKnownELR, record.LastKnownElr},
 	} {
 		if change.from != nil {
 			*change.to = change.from
 		}
 	}
-	if r.Directories != nil {
-		place.Directories = r.Directories
+	if record.Directories != nil {
+		placement.Directories = record.Directories
 	}
 
 	// The leader epoch increases even if the record names the current leader.
-	if r.Leader != NoLeaderChange {
-		next.Leader = r.Leader
+	if record.Leader != NoLeaderChange {
+		next.Leader = record.Leader
 		next.LeaderEpoch++
 	}
-	if r.LeaderRecoveryState != noRecoveryChange {
-		next.LeaderRecoveryState = r.LeaderRecoveryState
+	if record.LeaderRecoveryState != noRecoveryChange {
+		next.LeaderRecoveryState = record.LeaderRecoveryState
 	}
 
 	next.PartitionEpoch++
-	return next, place, place.fitDirectories()
+	return next, placement, placement.fitDirectories()
 }
 
 // fitDirectories defaults missing directories to MigratingDir, as Kafka does, and rejects a list whose length differs

@@ -157,27 +157,27 @@ func (e *Editor) setSchemaTopic(r *wire.SchemaTopicRecord) {
 }
 
 // addSchemaIDs sets the counter of a context and adds fingerprints to it. A record without a topic sets SkippedSchemaIDs instead.
-func (e *Editor) addSchemaIDs(r *wire.SchemaIdsRecord) {
-	s := &e.next.schemas
-	if r.Topic == "" {
-		s.skipped = r.Skipped
+func (e *Editor) addSchemaIDs(record *wire.SchemaIdsRecord) {
+	schemas := &e.next.schemas
+	if record.Topic == "" {
+		schemas.skipped = record.Skipped
 		return
 	}
 
-	context := SchemaContext{r.Topic, r.Context}
-	c, ok := e.next.SchemaCounter(context)
+	context := SchemaContext{record.Topic, record.Context}
+	counter, ok := e.next.SchemaCounter(context)
 	if !ok {
-		s.usage(r.Topic).Contexts++
+		schemas.usage(record.Topic).Contexts++
 	}
 
-	before := c.fingerprints.len()
-	for _, id := range r.Ids {
-		treeSet(&c.fingerprints, e.owner, id.Id, id.Fingerprint)
+	before := counter.fingerprints.len()
+	for _, id := range record.Ids {
+		treeSet(&counter.fingerprints, e.owner, id.Id, id.Fingerprint)
 	}
-	s.usage(r.Topic).Fingerprints += c.fingerprints.len() - before
+	schemas.usage(record.Topic).Fingerprints += counter.fingerprints.len() - before
 
-	c.Highest, c.Skipped = r.Highest, r.Skipped
-	treeSet(&s.counters, e.owner, context, c)
+	counter.Highest, counter.Skipped = record.Highest, record.Skipped
+	treeSet(&schemas.counters, e.owner, context, counter)
 }
 
 // SchemaRecords yields the part of Records that describes the schema registries. The caller may keep these records.
@@ -198,18 +198,18 @@ func (i *Image) writeSchemaIDs(yield func(wire.Record) bool) bool {
 		}
 	}
 
-	for context, c := range i.schemas.counters.all() {
-		r := wire.SchemaIdsRecord{Topic: context.Topic, Context: context.Name, Highest: c.Highest, Skipped: c.Skipped}
-		for id, fingerprint := range c.fingerprints.all() {
-			if len(r.Ids) == schemaIDsPerRecord {
-				if !yield(new(r)) {
+	for context, counter := range i.schemas.counters.all() {
+		record := wire.SchemaIdsRecord{Topic: context.Topic, Context: context.Name, Highest: counter.Highest, Skipped: counter.Skipped}
+		for id, fingerprint := range counter.fingerprints.all() {
+			if len(record.Ids) == schemaIDsPerRecord {
+				if !yield(new(record)) {
 					return false
 				}
-				r.Ids = nil
+				record.Ids = nil
 			}
-			r.Ids = append(r.Ids, wire.SchemaFingerprint{Id: id, Fingerprint: fingerprint})
+			record.Ids = append(record.Ids, wire.SchemaFingerprint{Id: id, Fingerprint: fingerprint})
 		}
-		if !yield(&r) {
+		if !yield(&record) {
 			return false
 		}
 	}

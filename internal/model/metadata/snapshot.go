@@ -53,7 +53,7 @@ func (i *Image) writeNodes(yield func(wire.Record) bool) bool {
 }
 
 func (b *Broker) record() *wire.RegisterBrokerRecord {
-	r := &wire.RegisterBrokerRecord{
+	record := &wire.RegisterBrokerRecord{
 		BrokerId:             b.ID,
 		BrokerEpoch:          b.Epoch,
 		IncarnationId:        b.IncarnationID,
@@ -64,16 +64,16 @@ func (b *Broker) record() *wire.RegisterBrokerRecord {
 		CordonedLogDirs:      b.CordonedLogDirs,
 	}
 	for _, p := range b.Endpoints {
-		r.EndPoints = append(r.EndPoints, wire.RegisterBrokerRecordBrokerEndpoint{
+		record.EndPoints = append(record.EndPoints, wire.RegisterBrokerRecordBrokerEndpoint{
 			Name: p.Name, Host: p.Host, Port: p.Port, SecurityProtocol: p.Protocol,
 		})
 	}
 	for _, f := range b.Features {
-		r.Features = append(r.Features, wire.RegisterBrokerRecordBrokerFeature{
+		record.Features = append(record.Features, wire.RegisterBrokerRecordBrokerFeature{
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
 	}
-	return r
+	return record
 }
 
 func (c *Controller) record() *wire.RegisterControllerRecord {

@@ -80,15 +80,15 @@ func (l RemoteLog) Record(key RemoteLogKey) wire.RemoteLogRecord {
 }
 
 // RemoteLogOf is the inverse of RemoteLog.Record.
-func RemoteLogOf(r *wire.RemoteLogRecord) (RemoteLogKey, RemoteLog) {
-	return RemoteLogKey{r.TopicId, r.PartitionId}, RemoteLog{
-		Manifest:        ManifestLocation{r.ManifestObject, r.ManifestGeneration, r.ManifestOffset, r.ManifestLength},
-		StartOffset:     r.StartOffset,
-		EndOffset:       r.EndOffset,
-		LastEpoch:       r.LastEpoch,
-		Bytes:           r.Bytes,
-		Version:         r.Version,
-		StaleGeneration: r.StaleGeneration,
+func RemoteLogOf(record *wire.RemoteLogRecord) (RemoteLogKey, RemoteLog) {
+	return RemoteLogKey{record.TopicId, record.PartitionId}, RemoteLog{
+		Manifest:        ManifestLocation{record.ManifestObject, record.ManifestGeneration, record.ManifestOffset, record.ManifestLength},
+		StartOffset:     record.StartOffset,
+		EndOffset:       record.EndOffset,
+		LastEpoch:       record.LastEpoch,
+		Bytes:           record.Bytes,
+		Version:         record.Version,
+		StaleGeneration: record.StaleGeneration,
 	}
 }
 

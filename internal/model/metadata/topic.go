@@ -65,23 +65,23 @@ func (t *Topic) own(o *owner) *Topic {
 
 // setPartition replaces or appends a partition. t must be owned by o.
 func (t *Topic) setPartition(o *owner, p int32, part Partition) {
-	c, i := int(p/chunkSize), int(p%chunkSize)
-	if c == len(t.chunks) {
+	chunkIndex, i := int(p/chunkSize), int(p%chunkSize)
+	if chunkIndex == len(t.chunks) {
 		t.chunks = append(t.chunks, &chunk{owner: o, parts: []Partition{part}})
 		return
 	}
 
-	own := t.chunks[c]
-	if own.owner != o {
-		own = &chunk{owner: o, parts: slices.Clone(own.parts)}
-		t.chunks[c] = own
+	target := t.chunks[chunkIndex]
+	if target.owner != o {
+		target = &chunk{owner: o, parts: slices.Clone(target.parts)}
+		t.chunks[chunkIndex] = target
 	}
 
-	if i == len(own.parts) {
-		own.parts = append(own.parts, part)
+	if i == len(target.parts) {
+		target.parts = append(target.parts, part)
 		return
 	}
-	own.parts[i] = part
+	target.parts[i] = part
 }
 
 // equal reports whether two topics have the same name, ID and partitions.

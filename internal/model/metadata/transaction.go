@@ -48,23 +48,23 @@ func (e *Editor) beginTransaction(r *wire.BeginTransactionRecord) {
 }
 
 // applyInTransaction buffers the record until the transaction ends.
-func (e *Editor) applyInTransaction(r wire.Record) error {
-	t := e.next.transaction
-	switch r.(type) {
+func (e *Editor) applyInTransaction(record wire.Record) error {
+	open := e.next.transaction
+	switch record.(type) {
 	case *wire.BeginTransactionRecord:
-		return fmt.Errorf("%w: transaction %q has not ended", ErrMismatch, t.name)
+		return fmt.Errorf("%w: transaction %q has not ended", ErrMismatch, open.name)
 	case *wire.AbortTransactionRecord:
 		e.next.transaction = nil
 		return nil
 	case *wire.EndTransactionRecord:
 		e.next.transaction = nil
-		return e.applyTransaction(t)
+		return e.applyTransaction(open)
 	}
 
 	// The record is kept in encoded form, because the caller may reuse it.
-	_, version := r.RecordVersions()
-	stored := wire.AppendMetadataRecord(nil, r, version)
-	e.next.transaction = &transaction{name: t.name, last: &bufferedRecord{stored, t.last}}
+	_, version := record.RecordVersions()
+	stored := wire.AppendMetadataRecord(nil, record, version)
+	e.next.transaction = &transaction{name: open.name, last: &bufferedRecord{stored, open.last}}
 	return nil
 }
 

@@ -41,12 +41,12 @@ func newTree[K, V any](compare func(a, b K) int) tree[K, V] {
 
 func (t *tree[K, V]) len() int { return t.count }
 
-// search returns the last index whose key is at most k, or -1, and whether that key equals k.
-func (t *tree[K, V]) search(keys []K, k K) (int, bool) {
+// search returns the index of the last element of keys that is at most key, or -1, and whether the two are equal.
+func (t *tree[K, V]) search(keys []K, key K) (int, bool) {
 	low, high := 0, len(keys)
 	for low < high {
 		mid := int(uint(low+high) >> 1)
-		c := t.compare(keys[mid], k)
+		c := t.compare(keys[mid], key)
 		if c == 0 {
 			return mid, true
 		}
@@ -59,33 +59,33 @@ func (t *tree[K, V]) search(keys []K, k K) (int, bool) {
 	return low - 1, false
 }
 
-func (t *tree[K, V]) get(k K) (v V, ok bool) {
+func (t *tree[K, V]) get(key K) (value V, ok bool) {
 	for n := t.root; n != nil; {
-		i, found := t.search(n.keys, k)
+		i, found := t.search(n.keys, key)
 		switch {
-		case i < 0: // k is below the smallest key
-			return v, false
+		case i < 0: // key is smaller than all others
+			return value, false
 		case n.children != nil:
 			n = n.children[i]
 		case found:
 			return n.vals[i], true
 		default:
-			return v, false
+			return value, false
 		}
 	}
-	return v, false
+	return value, false
 }
 
 // treeSet adds or replaces a key. Nodes of owner o are changed in place.
-func treeSet[K, V any](t *tree[K, V], o *owner, k K, v V) {
+func treeSet[K, V any](t *tree[K, V], o *owner, key K, value V) {
 	if t.root == nil {
-		t.root = &node[K, V]{owner: o, keys: []K{k}, vals: []V{v}}
+		t.root = &node[K, V]{owner: o, keys: []K{key}, vals: []V{value}}
 		t.count = 1
 		return
 	}
 
 	t.root = ownNode(t.root, o)
-	right, added := insertInto(t, o, t.root, k, v)
+	right, added := insertInto(t, o, t.root, key, value)
 	if right != nil { // the root was split, so the tree grows by a level
 		t.root = &node[K, V]{
 			owner:    o,
@@ -99,23 +99,23 @@ func treeSet[K, V any](t *tree[K, V], o *owner, k K, v V) {
 	}
 }
 
-// insertInto adds k to the subtree n, which o must own, and returns the new right sibling if n was split.
-func insertInto[K, V any](t *tree[K, V], o *owner, n *node[K, V], k K, v V) (right *node[K, V], added bool) {
-	i, found := t.search(n.keys, k)
+// insertInto adds key to the subtree n, which o must own, and returns the new right sibling if n was split.
+func insertInto[K, V any](t *tree[K, V], o *owner, n *node[K, V], key K, value V) (right *node[K, V], added bool) {
+	i, found := t.search(n.keys, key)
 	if n.children == nil {
 		if found {
-			n.vals[i] = v
+			n.vals[i] = value
 			return nil, false
 		}
-		n.keys = slices.Insert(n.keys, i+1, k)
-		n.vals = slices.Insert(n.vals, i+1, v)
+		n.keys = slices.Insert(n.keys, i+1, key)
+		n.vals = slices.Insert(n.vals, i+1, value)
 		return splitNode(n, o, i+1), true
 	}
 
 	i = max(i, 0) // a key below all others goes to the first child
 	child := ownNode(n.children[i], o)
 	n.children[i] = child
-	right, added = insertInto(t, o, child, k, v)
+	right, added = insertInto(t, o, child, key, value)
 	n.keys[i] = child.keys[0]
 
 	if right == nil {
@@ -167,14 +167,14 @@ func ownNode[K, V any](n *node[K, V], o *owner) *node[K, V] {
 }
 
 // treeRemove deletes a key and reports whether it existed.
-func treeRemove[K, V any](t *tree[K, V], o *owner, k K) bool {
+func treeRemove[K, V any](t *tree[K, V], o *owner, key K) bool {
 	// Look first, so that no node is copied for a missing key.
-	if _, ok := t.get(k); !ok {
+	if _, ok := t.get(key); !ok {
 		return false
 	}
 
 	t.root = ownNode(t.root, o)
-	cutFrom(t, o, t.root, k)
+	cutFrom(t, o, t.root, key)
 	t.count--
 
 	for t.root != nil && len(t.root.keys) <= 1 {
@@ -190,9 +190,9 @@ func treeRemove[K, V any](t *tree[K, V], o *owner, k K) bool {
 	return true
 }
 
-// cutFrom removes the existing key k from the subtree n, which o must own.
-func cutFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], k K) {
-	i, _ := t.search(n.keys, k)
+// cutFrom removes an existing key from the subtree n, which o must own.
+func cutFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], key K) {
+	i, _ := t.search(n.keys, key)
 	if n.children == nil {
 		n.keys = slices.Delete(n.keys, i, i+1)
 		n.vals = slices.Delete(n.vals, i, i+1)
@@ -201,7 +201,7 @@ func cutFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], k K) {
 
 	child := ownNode(n.children[i], o)
 	n.children[i] = child
-	cutFrom(t, o, child, k)
+	cutFrom(t, o, child, key)
 
 	if len(child.keys) == 0 {
 		dropChild(n, i)
@@ -249,11 +249,11 @@ func (t *tree[K, V]) all() iter.Seq2[K, V] {
 	}
 }
 
-// from returns the entries whose keys are at least k, in order.
-func (t *tree[K, V]) from(k K) iter.Seq2[K, V] {
+// from returns the entries whose keys are at least key, in order.
+func (t *tree[K, V]) from(key K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		if t.root != nil {
-			t.walkFrom(t.root, k, yield)
+			t.walkFrom(t.root, key, yield)
 		}
 	}
 }
@@ -273,9 +273,9 @@ func (n *node[K, V]) walk(yield func(K, V) bool) bool {
 	return true
 }
 
-// walkFrom is like walk for the entries whose keys are at least k.
-func (t *tree[K, V]) walkFrom(n *node[K, V], k K, yield func(K, V) bool) bool {
-	i, found := t.search(n.keys, k)
+// walkFrom is like walk for the entries whose keys are at least key.
+func (t *tree[K, V]) walkFrom(n *node[K, V], key K, yield func(K, V) bool) bool {
+	i, found := t.search(n.keys, key)
 	if n.children == nil {
 		if !found {
 			i++
@@ -288,9 +288,9 @@ func (t *tree[K, V]) walkFrom(n *node[K, V], k K, yield func(K, V) bool) bool {
 		return true
 	}
 
-	// Only the child that would hold k can have both smaller and larger keys.
+	// Only the child that would hold key can have both smaller and larger keys.
 	i = max(i, 0)
-	if !t.walkFrom(n.children[i], k, yield) {
+	if !t.walkFrom(n.children[i], key, yield) {
 		return false
 	}
 
