@@ -80,23 +80,23 @@ func (p properties) lookup(key string) (string, bool) {
 
 // Translate returns the settings of client properties. Like Java's clients, it ignores unknown keys, and those that security.protocol
 // does not use.
-func Translate(props map[string]string, host Host) (s Settings, err error) {
+func Translate(props map[string]string, host Host) (settings Settings, err error) {
 	given := properties(props).get("security.protocol")
 	protocol := strings.ToUpper(given)
 	if !slices.Contains([]string{"", "PLAINTEXT", "SASL_PLAINTEXT", "SSL", "SASL_SSL"}, protocol) {
-		return s, fmt.Errorf("Invalid value %.50s for configuration security.protocol: "+
+		return settings, fmt.Errorf("Invalid value %.50s for configuration security.protocol: "+
 			"String must be one of (case insensitive): PLAINTEXT, SASL_PLAINTEXT, SSL, SASL_SSL", given)
 	}
 
 	if strings.HasSuffix(protocol, "SSL") {
-		if s.TLS, err = host.LoadTLS(props); err != nil {
-			return s, err
+		if settings.TLS, err = host.LoadTLS(props); err != nil {
+			return settings, err
 		}
 	}
 	if strings.HasPrefix(protocol, "SASL_") {
-		s.Login, err = host.login(props)
+		settings.Login, err = host.login(props)
 	}
-	return s, err
+	return settings, err
 }
 
 // LoadTLS returns the settings of the ssl.* properties, whatever security.protocol is.
@@ -128,10 +128,10 @@ func checkClasses(p properties, keys ...string) error {
 }
 
 // login returns the credentials that the sasl.* properties describe.
-func (h Host) login(p properties) (*Login, error) {
-	given := strings.ToUpper(cmp.Or(p.get("sasl.mechanism"), "GSSAPI")) // the default of Java's clients
+func (h Host) login(props properties) (*Login, error) {
+	given := strings.ToUpper(cmp.Or(props.get("sasl.mechanism"), "GSSAPI")) // the default of Java's clients
 	mechanism := given
-	if given == auth.OAuthBearer && slices.Contains([]string{p.get(loginHandlerKey), p.get(clientHandlerKey)}, iamBearerHandler) {
+	if given == auth.OAuthBearer && slices.Contains([]string{props.get(loginHandlerKey), props.get(clientHandlerKey)}, iamBearerHandler) {
 		mechanism = auth.MSKIAM // the same listener accepts both mechanisms, with the same identity
 	}
 
@@ -142,12 +142,12 @@ func (h Host) login(p properties) (*Login, error) {
 		return nil, fmt.Errorf("sasl.mechanism=%.50s is not supported: use %s", mechanism, strings.Join(supported, ", "))
 	}
 
-	if err := checkClasses(p, loginHandlerKey, clientHandlerKey, "sasl.login.class", "sasl.oauthbearer.jwt.retriever.class"); err != nil {
+	if err := checkClasses(props, loginHandlerKey, clientHandlerKey, "sasl.login.class", "sasl.oauthbearer.jwt.retriever.class"); err != nil {
 		return nil, err
 	}
 
 	// The JAAS entry is written for the mechanism in the properties, even if another one is used.
-	entry, err := h.JAAS(p, given)
+	entry, err := h.JAAS(props, given)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +157,7 @@ func (h Host) login(p properties) (*Login, error) {
 
 	switch mechanism {
 	case auth.OAuthBearer:
-		return h.tokenLogin(p, entry.Options)
+		return h.tokenLogin(props, entry.Options)
 	case auth.MSKIAM:
 		return h.iamLogin(entry.Options)
 	}
@@ -203,15 +203,15 @@ func passwordLogin(mechanism string, options map[string]string) (*Login, error) 
 }
 
 // tokenLogin returns the Login for OAUTHBEARER, given the options of a JAAS entry.
-func (h Host) tokenLogin(p properties, options map[string]string) (_ *Login, err error) {
+func (h Host) tokenLogin(props properties, options map[string]string) (_ *Login, err error) {
 	// Kafka has one prefix for the extensions of tokens from an endpoint, and another for those of unsecured tokens.
 	prefix := "extension_"
-	if p.get("sasl.oauthbearer.token.endpoint.url") == "" {
+	if props.get("sasl.oauthbearer.token.endpoint.url") == "" {
 		prefix = "unsecuredLoginExtension_"
 	}
 
 	valid := regexp.MustCompile(`^[A-Za-z]+\x00[ -~\t\r\n]+$`) // a name and a value, as in RFC 7628, section 3.1
-	l := &Login{Mechanism: auth.OAuthBearer}
+	login := &Login{Mechanism: auth.OAuthBearer}
 	for _, option := range slices.Sorted(maps.Keys(options)) {
 		name, isExtension := strings.CutPrefix(option, prefix)
 		if !isExtension {
@@ -220,11 +220,11 @@ func (h Host) tokenLogin(p properties, options map[string]string) (_ *Login, err
 		if name == "auth" || !valid.MatchString(name+"\x00"+options[option]) {
 			return nil, invalidJAAS("%s is not a valid SASL extension: use letters other than auth as its name, and ASCII text as its value", option)
 		}
-		l.Extensions = append(l.Extensions, name+"="+options[option])
+		login.Extensions = append(login.Extensions, name+"="+options[option])
 	}
 
-	l.Token, err = h.OAuth(oauth.Settings{Get: p.get, Options: options, Now: time.Now})
-	return l, err
+	login.Token, err = h.OAuth(oauth.Settings{Get: props.get, Options: options, Now: time.Now})
+	return login, err
 }
 
 // iamLogin takes the options of MSKCredentialProvider in AWS's library aws-msk-iam-auth.
