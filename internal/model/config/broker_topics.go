@@ -1,7 +1,7 @@
 package config
 
-// topicsKeys configure topic defaults and leader election. Sorted by name.
-var topicsKeys = []Def{
+// brokerTopicKeys configure topic defaults and leader election. Sorted by name.
+var brokerTopicKeys = []Def{
 	{Name: "auto.create.topics.enable", Type: Boolean, Default: "true", Importance: High,
 		Doc: "Whether a topic is created automatically when a client first requests it."},
 	{Name: "auto.leader.rebalance.enable", Type: Boolean, Default: "true", Importance: High,

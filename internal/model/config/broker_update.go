@@ -94,13 +94,19 @@ func IsListenerStoreKey(name string) bool {
 	return listener != "" && needsListener(base)
 }
 
+// isFileOnlySecurityKey reports whether name is a security key with a listener prefix that IsListenerStoreKey does not cover.
+func isFileOnlySecurityKey(name string) bool {
+	listener, _, base := SplitListenerPrefix(name)
+	return listener != "" && IsSecurityKey(base) && !needsListener(base)
+}
+
 // checkListenerSecurity rejects a listener's security keys other than those of its key store and trust store.
 // Otherwise, ALTER_CONFIGS would suffice to add a super user's password, to disable authentication or to make the node
 // call any URL.
 func checkListenerSecurity(configs map[string]string) error {
 	var fixed []string
 	for _, name := range sortedKeys(configs) {
-		if listener, _, base := SplitListenerPrefix(name); listener != "" && IsSecurityKey(base) && !needsListener(base) {
+		if isFileOnlySecurityKey(name) {
 			fixed = append(fixed, name)
 		}
 	}
@@ -121,8 +127,8 @@ func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) e
 
 	for _, name := range sortedKeys(stored) {
 		listener, _, _ := SplitListenerPrefix(name)
-		own := slices.ContainsFunc(static.listeners, func(l Listener) bool { return strings.EqualFold(l.Name, listener) })
-		if own && checkListenerSecurity(map[string]string{name: ""}) != nil && static.set[name] != stored[name] {
+		ownListener := slices.ContainsFunc(static.listeners, func(l Listener) bool { return strings.EqualFold(l.Name, listener) })
+		if ownListener && isFileOnlySecurityKey(name) && static.set[name] != stored[name] {
 			return invalid("The dynamic config ", name, " is stored in the cluster, but can only be set in the configuration file. ",
 				"Set the same value in this node's file, or delete the dynamic config with kafka-configs on the previous release.")
 		}
@@ -168,7 +174,7 @@ func (e Effective) CheckRules(before Effective) error {
 		return err
 	}
 
-	return merged.checkPools(before.merged(), e.Static)
+	return merged.checkThreadPools(before.merged(), e.Static)
 }
 
 // merged returns a Static that combines the static and dynamic values. It skips dynamic values that are unknown or cannot be parsed.
@@ -190,6 +196,12 @@ func (e Effective) merged() *Static {
 	return &merged
 }
 
+// Special values of the retention configs.
+const (
+	noLimit      = -1
+	localAsTotal = -2 // for local retention: the same as the total retention
+)
+
 // checkLocalRetention checks that local retention does not exceed total retention, and that the remote copy lag does
 // not exceed local retention. prefix turns the names of topic configs into those that the error reports.
 func checkLocalRetention(settings TopicSettings, prefix string) error {
@@ -204,7 +216,7 @@ func checkLocalRetention(settings TopicSettings, prefix string) error {
 	for _, limit := range limits {
 		key, totalKey := prefix+"local.retention."+limit.unit, prefix+"retention."+limit.unit
 		local, total := strconv.FormatInt(limit.local, 10), strconv.FormatInt(limit.total, 10)
-		if limit.total >= 0 && limit.local == -1 {
+		if limit.total >= 0 && limit.local == noLimit {
 			return invalidValue(key, local, "Value must not be -1 as "+totalKey+" value is set as "+total+".")
 		}
 		if limit.total >= 0 && limit.local > limit.total {
@@ -214,7 +226,7 @@ func checkLocalRetention(settings TopicSettings, prefix string) error {
 
 	for _, limit := range limits {
 		effective := limit.local
-		if effective == -2 {
+		if effective == localAsTotal {
 			effective = limit.total
 		}
 		if effective >= 0 && limit.lag > effective {
@@ -232,9 +244,9 @@ var threadPoolKeys = []string{
 	"remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
 }
 
-// checkPools rejects an update that more than doubles or halves a thread pool. s is the configuration after the update, and started
+// checkThreadPools rejects an update that more than doubles or halves a thread pool. s is the configuration after the update, and started
 // the one with which the process started.
-func (s *Static) checkPools(before, started *Static) error {
+func (s *Static) checkThreadPools(before, started *Static) error {
 	for _, name := range threadPoolKeys {
 		now, was := s.Long(name), before.Long(name)
 		messageStart := "Dynamic thread count update validation failed for " + name + "=" + strconv.FormatInt(now, 10) + ", value should "
@@ -266,17 +278,17 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 		return whole, nil
 	}
 
-	// Start without any dynamic value, and add those with which the configuration stays valid.
+	// Every value starts out as rejected, and is accepted if the configuration stays valid with it.
 	type entry struct {
 		name      string
 		perBroker bool
 	}
 	var rejected []entry
 	for _, name := range sortedKeys(cluster) {
-		rejected = append(rejected, entry{name, false})
+		rejected = append(rejected, entry{name: name})
 	}
 	for _, name := range sortedKeys(perBroker) {
-		rejected = append(rejected, entry{name, true})
+		rejected = append(rejected, entry{name: name, perBroker: true})
 	}
 
 	accepted := Effective{Static: static, Cluster: map[string]string{}, PerBroker: map[string]string{}}
@@ -294,7 +306,8 @@ func ResolveEffective(static *Static, cluster, perBroker map[string]string) (Eff
 		rejected = slices.DeleteFunc(rejected, func(e entry) bool {
 			from, to := levelsOf(e)
 			to[e.name] = from[e.name]
-			if reasons[e] = accepted.validateStored(); reasons[e] != nil {
+			reasons[e] = accepted.validateStored()
+			if reasons[e] != nil {
 				delete(to, e.name)
 			}
 			return reasons[e] == nil
@@ -322,7 +335,7 @@ func isSensitive(name string) bool {
 // validateStored returns an error for a stored value that validation should have rejected. It skips the limit on resizing
 // thread pools, which applies only at the time of an update.
 func (e Effective) validateStored() error {
-	for _, level := range e.dynamic() {
+	for _, level := range e.dynamicLevels() {
 		if err := checkStartupOnly(level.configs); err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func invalid(parts ...string) error { return &InvalidError{strings.Join(parts, "
 func (s *Static) checkRoles() error {
 	for _, name := range []string{"process.roles", "node.id"} {
 		if !s.IsSet(name) {
-			return missing(name)
+			return missingKeyError(name)
 		}
 	}
 
@@ -48,8 +48,8 @@ func (s *Static) checkRoles() error {
 	return nil
 }
 
-// missing returns an error with Kafka's message for a required key that is not set.
-func missing(name string) error {
+// missingKeyError returns an error with Kafka's message for a required key that is not set.
+func missingKeyError(name string) error {
 	return invalid(`Missing required configuration "`, name, `" which has no default value.`)
 }
 
@@ -69,7 +69,7 @@ func (s *Static) checkQuorum() (err error) {
 	}
 
 	if !s.IsSet("controller.listener.names") {
-		return missing("controller.listener.names")
+		return missingKeyError("controller.listener.names")
 	}
 	if s.IsStandalone() {
 		return invalid("If using process.roles, either ", bootstrapKey, " must contain the set of bootstrap controllers or ",
@@ -183,11 +183,9 @@ func (s *Static) checkControllerListeners() error {
 // checkEarlyStart checks that the listeners in early.start.listeners exist.
 func (s *Static) checkEarlyStart() error {
 	for _, name := range s.List("early.start.listeners") {
-		known := slices.Contains(s.controllerNames, strings.ToUpper(name))
-		for _, l := range s.listeners {
-			known = known || strings.EqualFold(l.Name, name)
-		}
-		if !known {
+		inControllerNames := slices.Contains(s.controllerNames, strings.ToUpper(name))
+		inListeners := slices.ContainsFunc(s.listeners, func(l Listener) bool { return strings.EqualFold(l.Name, name) })
+		if !inControllerNames && !inListeners {
 			return invalid("early.start.listeners contains listener ", name, ", but this is not contained in listeners or controller.listener.names")
 		}
 	}

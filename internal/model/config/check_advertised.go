@@ -22,7 +22,7 @@ func (s *Static) checkAdvertised() error {
 		}
 	}
 
-	if s.advertised = s.pick(listeners, false); len(s.advertised) == 0 {
+	if s.advertised = s.filterListeners(listeners, false); len(s.advertised) == 0 {
 		return invalid("There must be at least one broker advertised listener. Perhaps all listeners appear in controller.listener.names?")
 	}
 	for _, l := range s.advertised {
@@ -36,7 +36,7 @@ func (s *Static) checkAdvertised() error {
 // checkAdvertisedNames checks that every advertised listener is in listeners.
 func (s *Static) checkAdvertisedNames() error {
 	for _, l := range s.advertised {
-		if !s.listens(l.Name) {
+		if !s.hasListener(l.Name) {
 			return invalid("advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. Found ",
 				listenerNames(s.advertised), ". The valid options based on the current configuration are ", listenerNames(s.listeners))
 		}
@@ -68,8 +68,8 @@ func (s *Static) checkInterBroker() error {
 		"The valid options based on currently configured listeners are ", listenerNames(s.advertised))
 }
 
-// listens reports whether a listener with the given name is configured.
-func (s *Static) listens(name string) bool {
+// hasListener reports whether a listener with the given name is configured.
+func (s *Static) hasListener(name string) bool {
 	for _, l := range s.listeners {
 		if l.Name == name {
 			return true

@@ -84,8 +84,7 @@ func (s *Static) checkGroups() error {
 	}
 	if class := s.String("group.streams.topology.description.plugin.class"); class != "" && class != inMemoryDescriptions {
 		return invalid("Invalid value ", class, " for configuration group.streams.topology.description.plugin.class: ",
-			"the only supported value is ",
-			inMemoryDescriptions, "; Java classes cannot be loaded")
+			"the only supported value is ", inMemoryDescriptions, "; Java classes cannot be loaded")
 	}
 
 	if !slices.Contains(s.List("group.coordinator.rebalance.protocols"), "classic") {
@@ -108,7 +107,8 @@ func ConsumerAssignor(text string) (name string, ok bool) {
 
 // checkBounds checks that min ≤ max and that the default is between them.
 func (s *Static) checkBounds(prefix, name string, hasMin, hasMax bool) error {
-	key, minKey, maxKey := prefix+name, boundName(prefix, "min.", name), boundName(prefix, "max.", name)
+	key := prefix + name
+	minKey, maxKey := boundName(prefix, "min.", name), boundName(prefix, "max.", name)
 	// For these two keys, Kafka's error message names the bound rather than the default.
 	boundFirst := name == "delivery.count.limit" || name == "partition.max.record.locks"
 

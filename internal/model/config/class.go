@@ -36,7 +36,7 @@ func checkClass(def Def, value string) error {
 		// No class is accepted for these keys.
 	case "group.consumer.assignors":
 		for _, name := range SplitList(value) {
-			if !builtinAssignor(name) {
+			if _, ok := ConsumerAssignor(name); !ok {
 				return invalidValue(def.Name, name, "Class cannot be found")
 			}
 		}
@@ -65,13 +65,3 @@ var oauthClasses = map[string][]string{
 }
 
 const oauthPackage = "org.apache.kafka.common.security.oauthbearer."
-
-// builtinAssignor reports whether a name is the uniform or range assignor, as a short name or
-// a Java class.
-func builtinAssignor(name string) bool {
-	switch strings.TrimPrefix(name, "org.apache.kafka.coordinator.group.assignor.") {
-	case "uniform", "range", "UniformAssignor", "RangeAssignor":
-		return true
-	}
-	return false
-}

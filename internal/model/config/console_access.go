@@ -63,10 +63,14 @@ func (n NodeAuth) Console() ConsoleAccess {
 	withPassword := n.pick(func(l ListenerAuth) bool { return len(l.passwordMechanisms()) > 0 })
 	access.TokenListener = n.pick(func(l ListenerAuth) bool { return l.SASL && slices.Contains(l.Mechanisms, "OAUTHBEARER") }).Name
 
+	// AllowAnonymous replaces the cluster login only if there is no users file, and a listener without SASL to connect to.
+	prefersAnonymous := n.AllowAnonymous && !n.UsersFile && withoutSASL.Name != ""
+
 	// If no case applies, the mode remains ConsoleLocked.
 	switch {
-	case withPassword.Name != "" && (!n.AllowAnonymous || n.UsersFile || withoutSASL.Name == ""):
-		access.Mode, access.Listener, access.Mechanisms = ConsoleClusterLogin, withPassword.Name, withPassword.passwordMechanisms()
+	case withPassword.Name != "" && !prefersAnonymous:
+		access.Mode, access.Listener = ConsoleClusterLogin, withPassword.Name
+		access.Mechanisms = withPassword.passwordMechanisms()
 	case n.UsersFile:
 		access.Mode, access.Listener = ConsoleUsersFile, withoutSASL.Name
 	case !access.Secured || n.AllowAnonymous:
@@ -91,7 +95,10 @@ func (n NodeAuth) Proxy() ConsoleAccess {
 func (n NodeAuth) pick(matches func(ListenerAuth) bool) ListenerAuth {
 	var found ListenerAuth
 	for _, l := range n.Listeners {
-		if !l.Controller && l.ClientAuth != "required" && matches(l) && (found.Name == "" || l.Name == n.InterBroker) {
+		if l.Controller || l.ClientAuth == "required" || !matches(l) {
+			continue
+		}
+		if found.Name == "" || l.Name == n.InterBroker {
 			found = l
 		}
 	}

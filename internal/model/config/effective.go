@@ -20,7 +20,7 @@ func (e Effective) Lookup(name string) (string, bool) {
 func (e Effective) Get(name string) (value string, source Source, ok bool) {
 	_, _, base := SplitListenerPrefix(name)
 	if d, known := Broker(base); known {
-		for _, level := range e.dynamic() {
+		for _, level := range e.dynamicLevels() {
 			if v, set := level.configs[name]; set {
 				if v, err := d.Parse(v); err == nil {
 					return v, level.source, true
@@ -34,7 +34,7 @@ func (e Effective) Get(name string) (value string, source Source, ok bool) {
 
 // IsSet reports whether the key was set explicitly, either statically or dynamically. Synonyms are ignored.
 func (e Effective) IsSet(name string) bool {
-	for _, level := range e.dynamic() {
+	for _, level := range e.dynamicLevels() {
 		if _, set := level.configs[name]; set {
 			return true
 		}
@@ -46,24 +46,27 @@ func (e Effective) IsSet(name string) bool {
 // defaults automatically, such as log.durability and min.insync.replicas. Sensitive keys are omitted.
 func (e Effective) Overridden() (names []string) {
 	for _, name := range sortedKeys(e.Cluster) {
+		if def, ok := Broker(name); !ok || def.Sensitive() {
+			continue
+		}
+
 		value, source, _ := e.Get(name)
-		if d, ok := Broker(name); ok && !d.Sensitive() && source == SourceDynamicDefaultBroker &&
-			e.Static.IsSet(name) && value != e.Static.String(name) {
+		if source == SourceDynamicDefaultBroker && e.Static.IsSet(name) && value != e.Static.String(name) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// level is a source of dynamic values.
-type level struct {
+// dynamicLevel is a source of dynamic values.
+type dynamicLevel struct {
 	configs map[string]string
 	source  Source
 }
 
-// dynamic returns the sources of dynamic values in order of precedence.
-func (e Effective) dynamic() [2]level {
-	return [2]level{{e.PerBroker, SourceDynamicBroker}, {e.Cluster, SourceDynamicDefaultBroker}}
+// dynamicLevels returns the sources of dynamic values in order of precedence.
+func (e Effective) dynamicLevels() [2]dynamicLevel {
+	return [2]dynamicLevel{{e.PerBroker, SourceDynamicBroker}, {e.Cluster, SourceDynamicDefaultBroker}}
 }
 
 // Synonym is a possible source of a value, as DescribeConfigs lists them. Value is empty for
@@ -80,23 +83,23 @@ func (e Effective) BrokerSynonyms(name string) []Synonym {
 	names := brokerSynonyms(name)
 
 	var chain []Synonym
-	for _, level := range e.dynamic() {
+	for _, level := range e.dynamicLevels() {
 		for _, n := range names {
 			if v, ok := level.configs[n]; ok {
-				chain = append(chain, synonym(n, v, level.source))
+				chain = append(chain, newSynonym(n, v, level.source))
 			}
 		}
 	}
 
 	for _, n := range names {
 		if v, ok := e.Static.set[n]; ok {
-			chain = append(chain, synonym(n, v, SourceStaticBroker))
+			chain = append(chain, newSynonym(n, v, SourceStaticBroker))
 		}
 	}
 
 	for _, n := range names {
 		if d, ok := Broker(n); ok && d.HasDefault() && !d.DynamicOnly {
-			chain = append(chain, synonym(n, e.Static.defaultOf(d), SourceDefault))
+			chain = append(chain, newSynonym(n, e.Static.defaultOf(d), SourceDefault))
 		}
 	}
 
@@ -116,17 +119,18 @@ func brokerSynonyms(name string) []string {
 		return []string{name, base}
 	}
 
-	d, _ := Broker(name)
 	if name == "node.id" {
 		return []string{name} // Kafka does not list broker.id as its synonym
 	}
-	return append([]string{name}, d.Synonyms...)
+
+	def, _ := Broker(name)
+	return append([]string{name}, def.Synonyms...)
 }
 
-// synonym returns an entry of a chain, without the value if the key is sensitive or unknown.
-func synonym(name, value string, source Source) Synonym {
+// newSynonym returns an entry of a chain, without the value if the key is sensitive or unknown.
+func newSynonym(name, value string, source Source) Synonym {
 	_, _, base := SplitListenerPrefix(name)
-	if d, ok := Broker(base); !ok || d.Sensitive() {
+	if isSensitive(base) {
 		value = ""
 	}
 	return Synonym{name, value, source}

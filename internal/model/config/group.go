@@ -5,7 +5,7 @@ import "strings"
 // ValidateGroup checks all configs of a group against their types and the limits in the
 // broker's configuration. The error code is INVALID_CONFIG.
 func ValidateGroup(configs map[string]string, broker Lookup) error {
-	if err := checkAll(configs, Group, "Unknown group config name: "); err != nil {
+	if err := checkNamesAndValues(configs, Group, "Unknown group config name: "); err != nil {
 		return err
 	}
 
@@ -15,7 +15,7 @@ func ValidateGroup(configs map[string]string, broker Lookup) error {
 		}
 	}
 	for _, kind := range []string{"consumer.", "share.", "streams."} {
-		if err := checkGroupTimes(kind, configs, broker); err != nil {
+		if err := checkGroupHeartbeat(kind, configs, broker); err != nil {
 			return err
 		}
 	}
@@ -56,8 +56,8 @@ func checkGroupBounds(name, value string, broker Lookup) error {
 	return nil
 }
 
-// checkGroupTimes checks that the heartbeat interval is shorter than the session timeout. kind is a key prefix such as "consumer.".
-func checkGroupTimes(kind string, configs map[string]string, broker Lookup) error {
+// checkGroupHeartbeat checks that the heartbeat interval is shorter than the session timeout. kind is a key prefix such as "consumer.".
+func checkGroupHeartbeat(kind string, configs map[string]string, broker Lookup) error {
 	value := func(name string) int64 {
 		if v, ok := configs[kind+name]; ok {
 			return toLong(v)

@@ -32,7 +32,7 @@ var removedKeys = []string{
 	"reserved.broker.max.id",
 }
 
-// removed reports whether name is an obsolete key of an earlier Kafka release.
-func removed(name string) bool {
+// isRemovedKey reports whether name is an obsolete key of an earlier Kafka release.
+func isRemovedKey(name string) bool {
 	return strings.HasPrefix(name, "zookeeper.") || slices.Contains(removedKeys, name)
 }

@@ -115,7 +115,7 @@ func parseListener(entry string) (Listener, bool) {
 // splitHostPort splits host:port. The host may be empty, and an IPv6 address may be in brackets, which are removed.
 func splitHostPort(address string) (host string, port int, ok bool) {
 	i := strings.LastIndexByte(address, ':')
-	if i < 0 || !digits(address[i+1:]) {
+	if i < 0 || !isDigits(address[i+1:]) {
 		return "", 0, false
 	}
 	port, err := strconv.Atoi(address[i+1:])
@@ -167,7 +167,7 @@ func portConflict(listeners []Listener, shown string) string {
 			}
 		}
 
-		if reason := sharedPort(addresses, names); reason != "" {
+		if reason := sharedPortConflict(addresses, names); reason != "" {
 			reason += ", listeners: " + shown
 			if len(addresses) > 0 {
 				reason += ", port: " + strconv.Itoa(listener.Port)
@@ -178,9 +178,9 @@ func portConflict(listeners []Listener, shown string) string {
 	return ""
 }
 
-// sharedPort returns an error message if the given hosts cannot share a port, or "". names is the number of hosts that are not IP
+// sharedPortConflict returns an error message if the given hosts cannot share a port, or "". names is the number of hosts that are not IP
 // addresses.
-func sharedPort(addresses []netip.Addr, names int) string {
+func sharedPortConflict(addresses []netip.Addr, names int) string {
 	const pairOnly = "Each listener must have a different port unless exactly one listener has an IPv4 address and the other IPv6 address"
 	switch {
 	case len(addresses)+names < 2:

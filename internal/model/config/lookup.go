@@ -8,7 +8,7 @@ import (
 
 // brokerTables are the tables of broker and controller keys, one per subject.
 var brokerTables = [...][]Def{
-	nodeKeys, networkKeys, topicsKeys, logKeys, replicaKeys, quorumKeys,
+	nodeKeys, networkKeys, brokerTopicKeys, logKeys, replicaKeys, quorumKeys,
 	groupCoordinatorKeys, shareKeys, streamsKeys, txnKeys, saslKeys, sslKeys,
 	metricsKeys, remoteKeys, throttleKeys, brolgaKeys,
 }
@@ -74,14 +74,14 @@ func SplitListenerPrefix(name string) (listener, mechanism, base string) {
 		return "", "", name
 	}
 
-	if first, after, ok := strings.Cut(rest, "."); ok && perMechanism(after) {
+	if first, after, ok := strings.Cut(rest, "."); ok && isPerMechanism(after) {
 		return listener, first, after
 	}
 	return listener, "", rest
 }
 
-// perMechanism reports whether a key exists per SASL mechanism of a listener.
-func perMechanism(name string) bool {
+// isPerMechanism reports whether a key exists per SASL mechanism of a listener.
+func isPerMechanism(name string) bool {
 	switch name {
 	case "connections.max.reauth.ms", "sasl.jaas.config", "sasl.login.callback.handler.class",
 		"sasl.login.class", "sasl.server.callback.handler.class":

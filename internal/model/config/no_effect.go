@@ -44,9 +44,9 @@ var keysWithoutEffect = []struct {
 // listener's prefix is ignored.
 func NoEffect(name string) (reason string, ok bool) {
 	_, _, name = SplitListenerPrefix(name)
-	for _, reason := range keysWithoutEffect {
-		if !slices.Contains(reason.except, name) && matchesAny(reason.names, name) {
-			return reason.reason, true
+	for _, group := range keysWithoutEffect {
+		if !slices.Contains(group.except, name) && matchesAny(group.names, name) {
+			return group.reason, true
 		}
 	}
 	return "", false

@@ -22,13 +22,17 @@ func ResetTimestamp(value string, nowMs int64) int64 {
 		return earliestTimestamp
 	}
 
+	units := map[string]time.Duration{"D": 24 * time.Hour, "H": time.Hour, "M": time.Minute, "S": time.Second}
+	component := regexp.MustCompile(`(\d+(?:[.,]\d*)?)([DHMS])`) // a number and its unit
+	duration := strings.ToUpper(value[len("by_duration:"):])
+
 	ago := time.Duration(0)
-	for _, m := range regexp.MustCompile(`(\d+(?:[.,]\d*)?)([DHMS])`).FindAllStringSubmatch(strings.ToUpper(value[len("by_duration:"):]), -1) {
-		n, err := strconv.ParseFloat(strings.ReplaceAll(m[1], ",", "."), 64)
+	for _, match := range component.FindAllStringSubmatch(duration, -1) {
+		amount, err := strconv.ParseFloat(strings.ReplaceAll(match[1], ",", "."), 64)
 		if err != nil {
 			panic("BUG: " + value + " passed validation but cannot be parsed")
 		}
-		ago += time.Duration(n * float64(map[string]time.Duration{"D": 24 * time.Hour, "H": time.Hour, "M": time.Minute, "S": time.Second}[m[2]]))
+		ago += time.Duration(amount * float64(units[match[2]]))
 	}
 	return max(nowMs-ago.Milliseconds(), 0)
 }

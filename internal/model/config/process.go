@@ -17,12 +17,12 @@ func (s *Static) IsStandalone() bool { return len(s.voters) == 0 && len(s.bootst
 
 // Listeners returns the listeners for clients and brokers.
 func (s *Static) Listeners() []Listener {
-	return s.pick(s.listeners, false)
+	return s.filterListeners(s.listeners, false)
 }
 
 // ControllerListeners returns the listeners of the controller role; a single-node quorum may have none.
 func (s *Static) ControllerListeners() []Listener {
-	return s.pick(s.listeners, true)
+	return s.filterListeners(s.listeners, true)
 }
 
 // AdvertisedListeners returns the listeners for clients, without the controller's. An empty host stands for the
@@ -44,7 +44,7 @@ func (s *Static) AdvertisedControllerListeners() []Listener {
 		return own // Load checks advertised.listeners only if the process has the broker role
 	}
 
-	if named := s.pick(advertised, true); len(named) > 0 {
+	if named := s.filterListeners(advertised, true); len(named) > 0 {
 		return named
 	}
 	return own
@@ -88,8 +88,8 @@ func (s *Static) MetadataLogDir() string {
 	return s.LogDirs()[0]
 }
 
-// pick returns the controller listeners in from or, if controllers is false, the other listeners.
-func (s *Static) pick(from []Listener, controllers bool) []Listener {
+// filterListeners returns the controller listeners in from or, if controllers is false, the other listeners.
+func (s *Static) filterListeners(from []Listener, controllers bool) []Listener {
 	var picked []Listener
 	for _, l := range from {
 		if slices.Contains(s.controllerNames, l.Name) == controllers {

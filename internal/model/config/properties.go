@@ -80,7 +80,7 @@ func logicalLine(in *bufio.Reader) (string, int, error) {
 			return "", total, err
 		}
 
-		if !continues(line) {
+		if !isContinued(line) {
 			joined.WriteString(line)
 			return joined.String(), total, err
 		}
@@ -119,8 +119,8 @@ func naturalLine(in *bufio.Reader) (string, int, error) {
 	}
 }
 
-// continues reports whether a line ends in an odd number of backslashes.
-func continues(line string) bool {
+// isContinued reports whether a line ends in an odd number of backslashes.
+func isContinued(line string) bool {
 	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
 }
 
@@ -159,14 +159,15 @@ func unescape(text string) (string, error) {
 
 	var out strings.Builder
 	for i := 0; i < len(text); i++ {
-		if text[i] != '\\' || i+1 == len(text) {
-			if text[i] != '\\' {
-				out.WriteByte(text[i])
-			}
+		if text[i] != '\\' {
+			out.WriteByte(text[i])
 			continue
 		}
 
 		i++
+		if i == len(text) {
+			break // a final backslash is dropped
+		}
 		switch text[i] {
 		case 't':
 			out.WriteByte('\t')

@@ -14,11 +14,11 @@ type Sources struct {
 }
 
 const (
-	// reference is ${provider:key} or ${provider:path:key} (KIP-297). It is compiled on first use,
+	// referencePattern matches ${provider:key} or ${provider:path:key} (KIP-297). It is compiled on first use,
 	// to keep start-up fast.
-	reference      = `\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}`
-	providersKey   = "config.providers"
-	providersClass = "org.apache.kafka.common.config.provider."
+	referencePattern = `\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}`
+	providersKey     = "config.providers"
+	providersClass   = "org.apache.kafka.common.config.provider."
 )
 
 // provider is an entry of config.providers.
@@ -38,7 +38,8 @@ func (p Properties) Resolve(from Sources) (Properties, error) {
 		return p, err
 	}
 
-	resolved, reference := make(Properties, len(p)), regexp.MustCompile(reference)
+	reference := regexp.MustCompile(referencePattern)
+	resolved := make(Properties, len(p))
 	for _, key := range sortedKeys(p) {
 		// The providers' own settings were needed to create them, so they are taken literally.
 		if strings.HasPrefix(key, providersKey) {
@@ -49,12 +50,13 @@ func (p Properties) Resolve(from Sources) (Properties, error) {
 		// The callback cannot return an error, so it leaves the first one in err.
 		resolved[key] = reference.ReplaceAllStringFunc(p[key], func(text string) string {
 			parts := reference.FindStringSubmatch(text)
-			provider, known := providers[parts[1]]
+			name, path, providerKey := parts[1], parts[2], parts[3]
+			provider, known := providers[name]
 			if !known || err != nil {
 				return text
 			}
 
-			value, reason := provider.get(parts[2], parts[3])
+			value, reason := provider.get(path, providerKey)
 			if reason != "" {
 				err = invalid("Configuration ", key, " cannot be resolved: ", text, " ", reason)
 			}
@@ -77,11 +79,12 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 			return nil, invalid(providersKey, " lists ", name, ", but ", prefix, "class is not set.")
 		}
 
-		entry := provider{from: from, kind: strings.TrimSuffix(strings.TrimPrefix(class, providersClass), "ConfigProvider")}
-		if class != providersClass+entry.kind+"ConfigProvider" || !slices.Contains([]string{"EnvVar", "File", "Directory"}, entry.kind) {
+		kind := strings.TrimSuffix(strings.TrimPrefix(class, providersClass), "ConfigProvider")
+		if class != providersClass+kind+"ConfigProvider" || !slices.Contains([]string{"EnvVar", "File", "Directory"}, kind) {
 			return nil, invalidValue(prefix+"class", class, "Class "+class+" could not be found.")
 		}
 
+		entry := provider{from: from, kind: kind}
 		for _, path := range SplitList(p[prefix+"param.allowed.paths"]) {
 			if !filepath.IsAbs(path) {
 				return nil, invalid("Path ", path, " is not absolute")
@@ -105,7 +108,7 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 // get returns the value of a reference, or the reason why it cannot be resolved.
 func (p provider) get(path, key string) (value, reason string) {
 	if p.kind == "EnvVar" {
-		return p.variable(path, key)
+		return p.getEnv(path, key)
 	}
 
 	if path == "" {
@@ -145,8 +148,8 @@ func (p provider) get(path, key string) (value, reason string) {
 	return value, ""
 }
 
-// variable is get for an EnvVar provider.
-func (p provider) variable(path, key string) (value, reason string) {
+// getEnv is get for an EnvVar provider.
+func (p provider) getEnv(path, key string) (value, reason string) {
 	switch {
 	case path != "":
 		return "", "specifies a path, which the environment variable provider does not support"

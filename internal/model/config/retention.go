@@ -38,9 +38,10 @@ func InheritedRetention(overrides, defaults map[string]string) map[string]string
 	if !own {
 		policy = defaults["cleanup.policy"]
 	}
+	compacted := slices.Contains(SplitList(policy), "compact")
 
 	inherited := map[string]string{}
-	for _, key := range retentionKeys(slices.Contains(SplitList(policy), "compact"), IsTiered(overrides)) {
+	for _, key := range retentionKeys(compacted, IsTiered(overrides)) {
 		_, own := overrides[key]
 		if value, known := defaults[key]; known && !own {
 			inherited[key] = value

@@ -48,14 +48,14 @@ func (r Rule) checkNumber(name, text string, n float64) error {
 	switch r.Kind {
 	case AtLeast, Between:
 		if n < r.Min {
-			return invalidValue(name, text, "Value must be at least "+number(r.Min))
+			return invalidValue(name, text, "Value must be at least "+formatBound(r.Min))
 		}
 		if r.Kind == Between && n > r.Max {
-			return invalidValue(name, text, "Value must be no more than "+number(r.Max))
+			return invalidValue(name, text, "Value must be no more than "+formatBound(r.Max))
 		}
 	case ZeroOrBetween:
 		if n != 0 && (n < r.Min || n > r.Max) {
-			return invalidValue(name, text, "Value must be 0, or between "+number(r.Min)+" and "+number(r.Max))
+			return invalidValue(name, text, "Value must be 0, or between "+formatBound(r.Min)+" and "+formatBound(r.Max))
 		}
 	case GzipLevel:
 		if n != gzipDefault && (n < gzipMin || n > gzipMax) {
@@ -132,7 +132,7 @@ func checkThrottledReplicas(name string, items []string) error {
 
 	for _, s := range items {
 		p, b, ok := strings.Cut(s, ":")
-		if !ok || !digits(p) || !digits(b) {
+		if !ok || !isDigits(p) || !isDigits(b) {
 			return invalidValue(name, "["+strings.Join(items, ", ")+"]",
 				name+" must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...")
 		}
@@ -150,10 +150,12 @@ func checkAutoOffsetReset(name, s string) error {
 		return nil
 	}
 
-	if d, ok := strings.CutPrefix(s, "by_duration:"); ok {
+	if duration, ok := strings.CutPrefix(s, "by_duration:"); ok {
 		// isoDuration also matches a P or T that nothing follows, and negative durations.
-		last := strings.ToUpper(d[max(0, len(d)-1):])
-		if regexp.MustCompile(isoDuration).MatchString(d) && last != "P" && last != "T" && !strings.Contains(d, "-") {
+		last := strings.ToUpper(duration[max(0, len(duration)-1):])
+		incomplete := last == "P" || last == "T"
+		negative := strings.Contains(duration, "-")
+		if regexp.MustCompile(isoDuration).MatchString(duration) && !incomplete && !negative {
 			return nil
 		}
 	}
@@ -162,8 +164,8 @@ func checkAutoOffsetReset(name, s string) error {
 		". The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.")
 }
 
-// digits reports whether s consists of one or more decimal digits.
-func digits(s string) bool {
+// isDigits reports whether s consists of one or more decimal digits.
+func isDigits(s string) bool {
 	if s == "" {
 		return false
 	}
@@ -175,5 +177,5 @@ func digits(s string) bool {
 	return true
 }
 
-// number formats a bound as Java does, without decimals if there are none.
-func number(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
+// formatBound formats a bound as Java does, without decimals if there are none.
+func formatBound(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }

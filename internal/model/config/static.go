@@ -116,15 +116,12 @@ func (s *Static) parseValues(props Properties) error {
 	for _, name := range names {
 		_, _, base := SplitListenerPrefix(name)
 		def, known := Broker(base)
-		if !known || def.DynamicOnly {
-			if !known && !removed(name) && !strings.HasPrefix(name, providersKey+".") {
-				if strings.ContainsAny(name, `"';`) { // the rest of a JAAS value, after a missing backslash
-					name = "(a line that may contain a password)"
-				}
-				s.unknown = append(s.unknown, name)
-				s.unknownValues[name] = strings.TrimSpace(props[name])
-			}
+		if !known {
+			s.recordUnknown(name, props[name])
 			continue
+		}
+		if def.DynamicOnly {
+			continue // it cannot be set in a file, but is not unknown either
 		}
 
 		if err := checkResolved(def, name, props[name]); err != nil {
@@ -143,9 +140,24 @@ func (s *Static) parseValues(props Properties) error {
 	// The authorizer's keys are not broker keys, so the loop has treated them as unknown.
 	if s.set[authorizerKey] != "" {
 		s.superUsers = props[superUsersKey]
+		s.everyone = IsTrue(props[everyoneKey])
 	}
-	s.everyone = s.set[authorizerKey] != "" && strings.EqualFold(strings.TrimSpace(props[everyoneKey]), "true")
+
 	return s.resolveNodeID()
+}
+
+// recordUnknown adds a key that is not a broker key to those that Unknown returns, unless it is obsolete or belongs to a config provider.
+func (s *Static) recordUnknown(name, value string) {
+	if isRemovedKey(name) || strings.HasPrefix(name, providersKey+".") {
+		return
+	}
+
+	if strings.ContainsAny(name, `"';`) { // the rest of a JAAS value, after a missing backslash
+		name = "(a line that may contain a password)"
+		value = ""
+	}
+	s.unknown = append(s.unknown, name)
+	s.unknownValues[name] = strings.TrimSpace(value)
 }
 
 // resolveNodeID merges node.id and its deprecated name, broker.id.

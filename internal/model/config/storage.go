@@ -50,7 +50,9 @@ func parseStorageURL(value string) (StorageLocation, bool) {
 
 	azure := IsAzureURL(value) && regexp.MustCompile(azureAuthority).MatchString(bucket)
 	s3 := scheme == "s3" && len(bucket) >= 3 && len(bucket) <= 63 && !strings.ContainsAny(bucket, ":@ ")
-	ok := (azure || s3) && !strings.ContainsAny(rest, "?#") && (prefix == "" || path.Clean("/"+prefix) == "/"+prefix)
+	hasQueryOrFragment := strings.ContainsAny(rest, "?#")
+	cleanPrefix := prefix == "" || path.Clean("/"+prefix) == "/"+prefix
+	ok := (azure || s3) && !hasQueryOrFragment && cleanPrefix
 	return StorageLocation{Azure: azure, Bucket: bucket, Prefix: prefix}, ok
 }
 
@@ -82,8 +84,7 @@ func (s *Static) checkStorage() error {
 	}
 	if endpoint := s.String("storage.s3.endpoint"); endpoint != "" {
 		u, err := url.Parse(endpoint)
-		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" ||
-			!strings.EqualFold(strings.TrimSuffix(endpoint, "/"), u.Scheme+"://"+u.Host) {
+		if err != nil || !isHTTP(u) || !strings.EqualFold(strings.TrimSuffix(endpoint, "/"), u.Scheme+"://"+u.Host) {
 			return invalid("Invalid value for configuration storage.s3.endpoint: expected http://host[:port] or https://host[:port].")
 		}
 	}
@@ -99,6 +100,9 @@ func (s *Static) checkStorage() error {
 	s.set[storageEnableKey] = "true" // clients read this key to find out whether the broker supports tiering
 	return nil
 }
+
+// isHTTP reports whether u is an http or https URL with a host.
+func isHTTP(u *url.URL) bool { return (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" }
 
 // translateStoragePlugin derives the storage.* keys from the settings of Aiven's RemoteStorageManager. Keys that are set
 // explicitly take precedence. The settings that it uses are no longer reported as unknown.
@@ -129,7 +133,9 @@ func (s *Static) translateStoragePlugin() error {
 		{"storage.s3.secret.access.key", take("storage.aws.secret.access.key")},
 	}
 
-	bucket, root, keyPrefix := take("storage.s3.bucket.name"), take("storage.root"), take("key.prefix")
+	bucket := take("storage.s3.bucket.name")
+	root := take("storage.root")
+	keyPrefix := take("key.prefix")
 	switch backend := take("storage.backend.class"); {
 	case s.String(storageURLKey) != "":
 		// The explicit URL takes precedence, so the backend does not matter.

@@ -14,8 +14,11 @@ const tablesURLKey = "tables.url"
 
 // checkTables validates the tables.* keys. The errors omit URLs, into which users may have put credentials.
 func (s *Static) checkTables() error {
-	if err := s.checkTableCatalog(); err != nil || s.String(tablesURLKey) == "" {
+	if err := s.checkTableCatalog(); err != nil {
 		return err
+	}
+	if s.String(tablesURLKey) == "" {
+		return nil
 	}
 
 	tables, ok := parseStorageURL(s.String(tablesURLKey))
@@ -53,8 +56,11 @@ func (s *Static) checkTableCatalog() error {
 	}
 
 	for _, key := range []string{prefix + "url", prefix + "token.url"} {
-		u, err := url.Parse(s.String(key))
-		if s.String(key) != "" && (err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil) {
+		value := s.String(key)
+		if value == "" {
+			continue
+		}
+		if u, err := url.Parse(value); err != nil || !isHTTP(u) || u.User != nil {
 			return invalid("Invalid value for configuration ", key, ": expected http[s]://host[:port][/path], without credentials.")
 		}
 	}
@@ -66,7 +72,8 @@ func (l StorageLocation) overlaps(other StorageLocation) bool {
 	// Only one of Directory and Prefix is set. The final slash keeps "ab" from counting as part of "a".
 	a := strings.TrimPrefix(l.Directory+l.Prefix, "/") + "/"
 	b := strings.TrimPrefix(other.Directory+other.Prefix, "/") + "/"
-	return l.Bucket == other.Bucket && (a == "/" || b == "/" || strings.HasPrefix(a, b) || strings.HasPrefix(b, a))
+	eitherIsRoot := a == "/" || b == "/"
+	return l.Bucket == other.Bucket && (eitherIsRoot || strings.HasPrefix(a, b) || strings.HasPrefix(b, a))
 }
 
 // ServesTableCatalog reports whether a broker with this configuration opens tables.listener.

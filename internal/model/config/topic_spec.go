@@ -21,7 +21,7 @@ type TopicSpec struct {
 // ParseTopicSpec parses a topic such as orders:6:1:compact or logs:retention.ms=7d, and validates its configs. A plus sign separates
 // the items of a list, as in compact+delete, because commas separate topics. partitions=N is accepted among the configs.
 func ParseTopicSpec(text string) (TopicSpec, error) {
-	const maxPartitions = 100_000
+	const maxPartitions, maxReplicas = 100_000, 32_767
 
 	fields := strings.Split(text, ":")
 	spec := TopicSpec{Name: fields[0], Configs: map[string]string{}}
@@ -43,7 +43,7 @@ func ParseTopicSpec(text string) (TopicSpec, error) {
 		case i == 0:
 			spec.Partitions, err = parseCount("partitions", field, maxPartitions)
 		case i == 1:
-			spec.Replicas, err = parseCount("replicas", field, 32_767)
+			spec.Replicas, err = parseCount("replicas", field, maxReplicas)
 		default:
 			err = spec.set("cleanup.policy", field)
 		}

@@ -81,8 +81,8 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 	}
 
 	for _, l := range s.listeners {
-		if s.ListenerProtocol(l.Name) == SASLSSL && s.String(clientAuthKey) != "none" &&
-			s.ListenerKey(l.Name, "", clientAuthKey) == clientAuthKey {
+		hasOwnValue := s.ListenerKey(l.Name, "", clientAuthKey) != clientAuthKey
+		if s.ListenerProtocol(l.Name) == SASLSSL && s.String(clientAuthKey) != "none" && !hasOwnValue {
 			warnings = append(warnings, "As in Kafka, "+clientAuthKey+" is not applied to the SASL_SSL listener "+l.Name+
 				": set listener.name."+strings.ToLower(l.Name)+"."+clientAuthKey+" to request client certificates on that listener")
 		}
@@ -93,6 +93,7 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 // intendedKey splits an unknown name in lower case, and corrects up to two typing errors if the result is a restrictive
 // key.
 func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
+	const maxTypos = 2
 	lower := strings.ToLower(name)
 	listener, mechanism, key = SplitListenerPrefix(lower)
 
@@ -100,12 +101,16 @@ func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
 		// A listener prefix may have any number of segments: in a container, SASL_SSL in an environment variable name
 		// becomes sasl.ssl.
 		for at := 0; at < len(lower); at++ {
-			if (at > 0 && (lower[at-1] != '.' || !strings.HasPrefix(lower, "listener"))) || EditDistance(lower[at:], candidate) > 2 {
+			canStartKey := at == 0 || (lower[at-1] == '.' && strings.HasPrefix(lower, "listener"))
+			if !canStartKey || EditDistance(lower[at:], candidate) > maxTypos {
 				continue
 			}
+
 			// Prefer the longest name of one of this node's listeners that the prefix contains.
 			for _, l := range s.listeners {
-				if own := strings.ToLower(l.Name); strings.Contains(lower[:at], "."+strings.ReplaceAll(own, "_", ".")+".") && len(own) > len(listener) {
+				own := strings.ToLower(l.Name)
+				dotted := "." + strings.ReplaceAll(own, "_", ".") + "."
+				if strings.Contains(lower[:at], dotted) && len(own) > len(listener) {
 					listener = own
 				}
 			}
@@ -143,8 +148,8 @@ func EditDistance(a, b string) int {
 	return row[len(b)]
 }
 
-// namedListener returns the protocol of the listener that a prefix refers to, ignoring case.
-func (s *Static) namedListener(prefix string) (Protocol, bool) {
+// protocolOfPrefix returns the protocol of the listener that a prefix refers to, ignoring case.
+func (s *Static) protocolOfPrefix(prefix string) (Protocol, bool) {
 	protocols, _ := s.protocolMap() // checked by Load
 	protocol, found := protocols[strings.ToUpper(prefix)]
 	return protocol, found
@@ -161,7 +166,7 @@ func (p Protocol) uses(key string) bool {
 // unappliedReason returns why a security key has no effect, or "" if it has one. listener, mechanism and key are the parts of name, and
 // known is false if name is not a broker key.
 func (s *Static) unappliedReason(name string, known bool, listener, mechanism, key string) string {
-	protocol, found := s.namedListener(listener)
+	protocol, found := s.protocolOfPrefix(listener)
 	switch {
 	case IsAuthorizerKey(name) && s.set[authorizerKey] == "":
 		return authorizerKey + " is not set"
@@ -195,8 +200,9 @@ func (s *Static) unappliedReason(name string, known bool, listener, mechanism, k
 // weakenedWithout names the listener or cluster that is less protected if a setting is ignored, or returns "". If the
 // prefix matches no listener, the setting may be intended for any listener that has no value of its own.
 func (s *Static) weakenedWithout(listener, mechanism, key, value string) string {
+	unrestricted := value == "" || (key == clientAuthKey && value == "none") || (key == reauthKey && value == "0")
 	switch {
-	case !slices.Contains(restrictiveKeys, key), value == "", key == clientAuthKey && value == "none", key == reauthKey && value == "0":
+	case !slices.Contains(restrictiveKeys, key), unrestricted:
 		return ""
 	case key == authorizerKey && s.set[authorizerKey] == "":
 		return "the cluster"
@@ -204,27 +210,35 @@ func (s *Static) weakenedWithout(listener, mechanism, key, value string) string 
 		return ""
 	}
 
-	_, found := s.namedListener(listener)
+	_, found := s.protocolOfPrefix(listener)
 	oauth := strings.HasPrefix(key, "sasl.oauthbearer.") || key == "sasl.server.callback.handler.class"
 	if oauth {
 		mechanism = "oauthbearer"
 	}
 
 	for _, l := range s.listeners {
-		protocol, effectiveKey := s.ListenerProtocol(l.Name), s.ListenerKey(l.Name, mechanism, key)
+		protocol := s.ListenerProtocol(l.Name)
+		effectiveKey := s.ListenerKey(l.Name, mechanism, key)
+		hasOwnValue := effectiveKey != key
 		current := s.String(effectiveKey)
-		if key == clientAuthKey && protocol == SASLSSL && effectiveKey == key {
+		if key == clientAuthKey && protocol == SASLSSL && !hasOwnValue {
 			current = "none" // as in Kafka, a SASL_SSL listener ignores the key without a prefix
 		}
 
 		switch {
-		case found && !strings.EqualFold(l.Name, listener), !found && effectiveKey != key:
-		case found && key == clientAuthKey && value == "required" && !protocol.uses(key) && !protocol.uses(reauthKey):
+		case found && !strings.EqualFold(l.Name, listener), !found && hasOwnValue:
+			// The setting is not intended for this listener.
+		case found && key == clientAuthKey && value == "required" && protocol == Plaintext:
 			return "listener " + l.Name // the listener performs no authentication
-		case !protocol.uses(key), key == clientAuthKey && current == "required":
+		case !protocol.uses(key):
+			// The setting would have no effect on this listener.
+		case key == clientAuthKey && current == "required":
+			// No value is stricter.
 		case oauth && !slices.Contains(s.List(s.ListenerKey(l.Name, "", "sasl.enabled.mechanisms")), "OAUTHBEARER"):
+			// The listener accepts no tokens.
 		case key == "sasl.server.callback.handler.class" &&
 			s.String(s.ListenerKey(l.Name, mechanism, "sasl.oauthbearer.jwks.endpoint.url")) != "":
+			// With the identity provider's keys, tokens are validated even if no handler is named.
 		case !slices.Equal(SplitList(current), SplitList(value)):
 			return "listener " + l.Name
 		}

@@ -45,6 +45,10 @@ func ExpandUnits(key, value string) (string, error) {
 	}
 
 	unitSize := units[strings.ToLower(match[2])]
+	if unitSize == 0 || match[2] == "M" { // M could be months
+		return "", fmt.Errorf("invalid value %s for %s: expected %s", value, key, expected)
+	}
+
 	amount, _ := new(big.Rat).SetString(match[1]) // quantity has checked the syntax
 	amount.Mul(amount, big.NewRat(unitSize, units[keyUnit]))
 
@@ -54,8 +58,6 @@ func ExpandUnits(key, value string) (string, error) {
 	}
 
 	switch {
-	case unitSize == 0 || match[2] == "M": // M could be months
-		return "", fmt.Errorf("invalid value %s for %s: expected %s", value, key, expected)
 	case amount.Cmp(big.NewRat(limit, 1)) > 0:
 		return "", fmt.Errorf("invalid value %s for %s: the maximum is %d %s", value, key, limit, keyUnit)
 	case !amount.IsInt():

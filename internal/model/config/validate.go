@@ -10,7 +10,7 @@ import (
 // Keys without an override use the broker's value. The error is an *InvalidError with the code INVALID_CONFIG.
 // The controller checks whether tiered storage is available.
 func ValidateTopic(overrides map[string]string, broker Lookup) error {
-	if err := checkAll(overrides, Topic, "Unknown topic config name: "); err != nil {
+	if err := checkNamesAndValues(overrides, Topic, "Unknown topic config name: "); err != nil {
 		return err
 	}
 
@@ -32,12 +32,15 @@ func validateTiered(t TopicSettings, r resolver) error {
 		return invalid("Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.")
 	}
 
-	if err := checkLocalRetention(t, ""); err != nil || !t.RemoteCopyDisable {
+	if err := checkLocalRetention(t, ""); err != nil {
 		return err
+	}
+	if !t.RemoteCopyDisable {
+		return nil
 	}
 
 	for _, unit := range []string{"bytes", "ms"} {
-		if local := r.long("local.retention." + unit); local != -2 && local != r.long("retention."+unit) {
+		if local := r.long("local.retention." + unit); local != localAsTotal && local != r.long("retention."+unit) {
 			return invalid("When `remote.log.copy.disable` is set to true, the `local.retention.", unit, "` and `retention.", unit,
 				"` must be set to the identical value because there will be no more logs copied to the remote storage.")
 		}
@@ -62,9 +65,9 @@ func ValidateTieringChange(before, after map[string]string) error {
 		"delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`.")
 }
 
-// checkAll validates the names of all configs and then their values, in name order.
+// checkNamesAndValues validates the names of all configs and then their values, in name order.
 // unknownMessage begins the error for an unknown name.
-func checkAll(configs map[string]string, lookup func(string) (Def, bool), unknownMessage string) error {
+func checkNamesAndValues(configs map[string]string, lookup func(string) (Def, bool), unknownMessage string) error {
 	for _, name := range sortedKeys(configs) {
 		if _, ok := lookup(name); !ok {
 			return invalid(unknownMessage, name)

@@ -43,7 +43,7 @@ func parseVoters(entries []string) ([]Voter, error) {
 		if !ok || host == "" {
 			return nil, &InvalidError{"Failed to parse host name from entry " + entry + " for the configuration " + votersKey + ". " + voterForm}
 		}
-		if err := routable(host); err != nil {
+		if err := checkRoutable(host); err != nil {
 			return nil, err
 		}
 
@@ -63,7 +63,7 @@ func parseBootstrap(entries []string) ([]Address, error) {
 					`. Each entry should be in the form "{host}:{port}"`,
 			}
 		}
-		if err := routable(host); err != nil {
+		if err := checkRoutable(host); err != nil {
 			return nil, err
 		}
 
@@ -72,8 +72,8 @@ func parseBootstrap(entries []string) ([]Address, error) {
 	return addresses, nil
 }
 
-// routable rejects the wildcard address.
-func routable(host string) error {
+// checkRoutable rejects the wildcard address.
+func checkRoutable(host string) error {
 	if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
 		return &InvalidError{"Host string (" + host + ") is not routeable"}
 	}

@@ -57,19 +57,21 @@ func (s Settings) ProtobufTypes(prefix string) []ProtobufType {
 		name := properties + "MESSAGENAME"
 		// A type for a single topic precedes the serde's general one.
 		for _, key := range s.find(name + `BYTOPIC:[^=]+=.`) {
-			types = append(types, ProtobufType{s[key], paths, regexp.QuoteMeta(strings.TrimPrefix(key, name+"BYTOPIC:"))})
+			topic := strings.TrimPrefix(key, name+"BYTOPIC:")
+			types = append(types, ProtobufType{Message: s[key], Paths: paths, Topics: regexp.QuoteMeta(topic)})
 		}
 
 		// Without a pattern of its own, the general type applies to all topics, unless the cluster selects formats in another way.
 		topics := s.Get(serde + "TOPICVALUESPATTERN")
 		otherFormats := s.has(prefix + `(DEFAULTVALUESERDE|SERDE\d+TOPICVALUESPATTERN)=.`)
 		if s.Get(name) != "" && (topics != "" || !otherFormats) {
-			types = append(types, ProtobufType{s[name], paths, cmp.Or(topics, ".*")})
+			types = append(types, ProtobufType{Message: s[name], Paths: paths, Topics: cmp.Or(topics, ".*")})
 		}
 
 		// The default serde takes the topics that no serde has matched, so its type goes last.
-		if s.Get(name) != "" && s.Get(prefix+"DEFAULTVALUESERDE") == cmp.Or(s.Get(serde+"NAME"), "ProtobufFile") {
-			defaults = append(defaults, ProtobufType{s[name], paths, ".*"})
+		isDefault := s.Get(prefix+"DEFAULTVALUESERDE") == cmp.Or(s.Get(serde+"NAME"), "ProtobufFile")
+		if s.Get(name) != "" && isDefault {
+			defaults = append(defaults, ProtobufType{Message: s[name], Paths: paths, Topics: ".*"})
 		}
 	}
 

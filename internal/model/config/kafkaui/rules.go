@@ -26,7 +26,7 @@ const (
 // A rule decides about the settings that match a pattern of Settings.find and that no earlier rule has matched. It rejects them if it
 // has a reason to, ignores them if it has a reason for that, and otherwise accepts them as applied. The rule is skipped if
 // any setting matches the pattern unless.
-type rule struct{ match, unless, ignore, refuse string }
+type rule struct{ match, unless, ignore, reject string }
 
 // rules returns the rules in order of precedence.
 func (s Settings) rules() []rule {
@@ -56,34 +56,34 @@ func (s Settings) rules() []rule {
 
 		// Logins, and restrictions on what users may see and do.
 		{match: `SPRINGSECURITYUSER|SERVERREACTIVESESSION`, unless: loginForm, ignore: "AUTH_TYPE is not LOGIN_FORM"},
-		{match: `(SPRINGSECURITYUSER|` + cluster + `)\w+=.*` + placeholder, refuse: "it has a placeholder without a value. Set that variable"},
+		{match: `(SPRINGSECURITYUSER|` + cluster + `)\w+=.*` + placeholder, reject: "it has a placeholder without a value. Set that variable"},
 		{match: `SPRINGSECURITYUSERPASSWORD=\{(noop|bcrypt)\}|AUTHTYPE=(LOGIN_FORM|DISABLED|NONE)$`},
-		{match: `SPRINGSECURITYUSERPASSWORD=\{.+\}`, refuse: "the console does not know its encoding. Use {bcrypt} or the password itself"},
-		{match: `SPRINGSECURITYUSERNAME=(#|.*[:\n])`, refuse: "a users file cannot hold this name. Remove any colon and leading #"},
-		{match: `AUTHTYPE=`, refuse: "the console has no login of this type. Use LOGIN_FORM, KAFKA_CONSOLE_USERS_FILE, " +
+		{match: `SPRINGSECURITYUSERPASSWORD=\{.+\}`, reject: "the console does not know its encoding. Use {bcrypt} or the password itself"},
+		{match: `SPRINGSECURITYUSERNAME=(#|.*[:\n])`, reject: "a users file cannot hold this name. Remove any colon and leading #"},
+		{match: `AUTHTYPE=`, reject: "the console has no login of this type. Use LOGIN_FORM, KAFKA_CONSOLE_USERS_FILE, " +
 			"or single sign-on (KAFKA_CONSOLE_OIDC_ISSUER_URL) with a cluster that accepts OAUTHBEARER"},
-		{match: `AUTHENABLED=` + on, unless: loginForm, refuse: "it names no kind of login. Use AUTH_TYPE=LOGIN_FORM"},
-		{match: `RBAC(ROLES\d|DEFAULTROLE)`, refuse: "the console has no RBAC. Let users log in with their SASL credentials, so that ACLs " +
+		{match: `AUTHENABLED=` + on, unless: loginForm, reject: "it names no kind of login. Use AUTH_TYPE=LOGIN_FORM"},
+		{match: `RBAC(ROLES\d|DEFAULTROLE)`, reject: "the console has no RBAC. Let users log in with their SASL credentials, so that ACLs " +
 			"apply, or list read-only users in KAFKA_CONSOLE_USERS_FILE"},
-		{match: cluster + `MASKING`, refuse: "the console does not mask records. Use ACLs to deny reading those topics"},
+		{match: cluster + `MASKING`, reject: "the console does not mask records. Use ACLs to deny reading those topics"},
 		{match: `KAFKACONFIGSANITIZERPATTERNS`, unless: `KAFKACONFIGSANITIZERENABLED=` + off,
-			refuse: "the console has its own rules for hiding secrets. Move other secrets to a config provider"},
+			reject: "the console has its own rules for hiding secrets. Move other secrets to a config provider"},
 
 		// Audit settings, of the clusters that enable auditing.
-		{match: audits + `REQUIREAUDITTOPIC=` + on, refuse: "the console writes no audit topic. Remove it to audit to standard output"},
+		{match: audits + `REQUIREAUDITTOPIC=` + on, reject: "the console writes no audit topic. Remove it to audit to standard output"},
 		{match: audits + `(CONSOLEAUDITENABLED=` + on + `|\w*ENABLED=` + off + `|LEVEL=ALTER.?ONLY$)`},
-		{match: audits + `LEVEL=`, refuse: "the audit log records logins and changes, but not reads. Use ALTER_ONLY"},
+		{match: audits + `LEVEL=`, reject: "the audit log records logins and changes, but not reads. Use ALTER_ONLY"},
 		{match: audits, ignore: "the audit log goes to standard output or KAFKA_AUDIT_LOG_FILE, and never to a topic"},
 
 		// Other settings that the console cannot honor.
 		{match: `SERVERSSL(ENABLED|KEYSTORE|CERTIFICATE|BUNDLE)=|SERVERSSLCLIENTAUTH=need`, unless: `SERVERSSLENABLED=` + off,
-			refuse: "the console does not read Spring's TLS settings. Use a TLS proxy, or brolga console --certificate"},
+			reject: "the console does not read Spring's TLS settings. Use a TLS proxy, or brolga console --certificate"},
 		{match: `SERVERREACTIVESESSIONTIMEOUT=(PT)?([1-5]?\dM|([12]?\d{1,3}|3[0-5]\d\d)S?)$`, // less than an hour
-			refuse: "sessions end after one idle hour. Remove it to accept that"},
+			reject: "sessions end after one idle hour. Remove it to accept that"},
 		{match: `SPRINGCONFIG\w+=(.*(configtree:|vault:|[*[])|(.*[,;] *)?configserver:)`,
-			refuse: "the console reads only named files. List them in SPRING_CONFIG_ADDITIONAL_LOCATION"},
+			reject: "the console reads only named files. List them in SPRING_CONFIG_ADDITIONAL_LOCATION"},
 		{match: cluster + `PROPERTIESSASL(MECHANISM=GSSAPI|JAASCONFIG=\S*Krb5LoginModule)`,
-			refuse: "the console lacks this mechanism. Use PLAIN, SCRAM, OAUTHBEARER or a key store, or remove it if the cluster has no SASL"},
+			reject: "the console lacks this mechanism. Use PLAIN, SCRAM, OAUTHBEARER or a key store, or remove it if the cluster has no SASL"},
 
 		// The settings that the console applies.
 		{match: cluster + `(NAME|BOOTSTRAPSERVERS|PROPERTIES(` + keyOf(strings.Join(config.ClientSecurityKeys, "|")) + `)|SSL` + store + `)=`},
@@ -93,18 +93,18 @@ func (s Settings) rules() []rule {
 		{match: `SPRINGCONFIG(NAME|(ADDITIONAL)?LOCATION)=|SPRINGCONFIGIMPORT=(optional:)?(file:)?[^:]*$`},
 
 		// What remains of a cluster's settings is rejected if it may be a protection.
-		{match: cluster + `READONLY=`, refuse: "its value is not a Boolean. Use true or false"},
+		{match: cluster + `READONLY=`, reject: "its value is not a Boolean. Use true or false"},
 		{match: cluster + `\w+=(PLAINTEXT$|` + off + `)|` + cluster + `\w*PROPERTIES(\w+(MS|SECONDS|MANAGERALGORITHM)=|SASLOAUTHBEARERJWKS)`,
 			ignore: "the console has no such setting"},
 		{match: cluster + `\w*(SSL|SASL|SECUR|AUTH|READONLY)`,
-			refuse: "the console has no such security setting. See docs/reference/console.md for those that it has"},
+			reject: "the console has no such security setting. See docs/reference/console.md for those that it has"},
 
 		// The console's own variables.
 		{match: `KAFKACONSOLE(CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`, unless: cluster, ignore: "no cluster is configured"},
 		{match: `KAFKACONSOLE(LISTENER|ALLOWEDHOSTS|ALLOWANONYMOUS|READONLY|USERSFILE|CONNECTURLS|PROTOBUFTYPES|SCHEMAREGISTRYURL)=`},
 		{match: `KAFKACONSOLEOIDC(CAFILE|CLIENTID|CLIENTSECRET|ISSUERURL|PARAMETERS|REDIRECTURL|REQUIRED|SCOPES|TOKEN)=`},
 		{match: `KAFKACONSOLE\w+=` + off, ignore: "the console has no such setting"},
-		{match: `KAFKACONSOLE(OIDC|USERS|USERFILE|ALLOWED|READ|AUTH|SSL|TLS)`, refuse: "the console has no such setting. Check its spelling"},
+		{match: `KAFKACONSOLE(OIDC|USERS|USERFILE|ALLOWED|READ|AUTH|SSL|TLS)`, reject: "the console has no such setting. Check its spelling"},
 
 		{match: related + `|KAFKACONSOLE|JAVASECURITY|JAVAXNETSSLKEYSTORE`, ignore: "the console has no such setting"},
 	}
@@ -115,11 +115,11 @@ func (s Settings) Check() (warnings []string, _ error) {
 	undecided := maps.Clone(s)
 	for _, rule := range s.rules() {
 		keys := undecided.find(rule.match)
-		switch {
-		case len(keys) == 0 || (rule.unless != "" && s.has(rule.unless)):
+		if len(keys) == 0 || (rule.unless != "" && s.has(rule.unless)) {
 			continue
-		case rule.refuse != "":
-			return nil, fmt.Errorf("%s is not supported: %s", s[keys[0]], rule.refuse)
+		}
+		if rule.reject != "" {
+			return nil, fmt.Errorf("%s is not supported: %s", s[keys[0]], rule.reject)
 		}
 
 		for _, key := range keys {

@@ -1,5 +1,5 @@
 // Package kafkaui reads the configuration of Kafka UI (Provectus and Kafbat), and decides whether the console applies, ignores or
-// refuses each setting.
+// rejects each setting.
 package kafkaui
 
 import (
@@ -34,14 +34,16 @@ type Settings map[string]Setting
 
 // keyOf returns the key of a name in Settings. An entry in a map of topics has a colon and the topic after the map's key.
 func keyOf(name string) string {
-	if m := byTopic().FindStringSubmatch(name); m != nil { // the case and the punctuation of a topic matter
-		if m[2] == "_" { // Spring's rule for environment variables
-			m[3] = strings.ToLower(strings.ReplaceAll(m[3], "_", "."))
+	if match := byTopic().FindStringSubmatch(name); match != nil { // the case and the punctuation of a topic matter
+		mapName, separator, topic := match[1], match[2], match[3]
+		if separator == "_" { // Spring's rule for environment variables
+			topic = strings.ToLower(strings.ReplaceAll(topic, "_", "."))
 		}
-		return keyOf(m[1]) + ":" + m[3]
+		return keyOf(mapName) + ":" + topic
 	}
 
-	return strings.ToUpper(strings.Join(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("._-[]", r) }), ""))
+	words := strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("._-[]", r) })
+	return strings.ToUpper(strings.Join(words, ""))
 }
 
 // Get returns the value of a setting with any spelling of the name.
@@ -141,7 +143,8 @@ func Load(environ []string) (Settings, error) {
 	settings := Settings{}
 	err = cmp.Or(err, settings.readLocations(env, ""))
 	active := cmp.Or(env.Get("SPRING_PROFILES_ACTIVE"), settings.Get("SPRING_PROFILES_ACTIVE"), "default")
-	for _, profile := range config.SplitList(strings.TrimPrefix(env.Get("SPRING_PROFILES_INCLUDE")+","+active, ",")) {
+	profiles := strings.TrimPrefix(env.Get("SPRING_PROFILES_INCLUDE")+","+active, ",")
+	for _, profile := range config.SplitList(profiles) {
 		err = cmp.Or(err, settings.readLocations(env, "-"+profile))
 	}
 
@@ -150,7 +153,8 @@ func Load(environ []string) (Settings, error) {
 	dynamic := cmp.Or(settings.Get("DYNAMIC_CONFIG_PATH"), "/etc/kafkaui/dynamic_config.yaml")
 	if settings.On("DYNAMIC_CONFIG_ENABLED") {
 		err = cmp.Or(err, settings.read(dynamic, true))
-	} else if !settings.has(cluster + "|DYNAMICCONFIGENABLED=.") { // the file identifies Kafka UI, but must not switch off its protections
+	} else if !settings.has(cluster + "|DYNAMICCONFIGENABLED=.") {
+		// The file identifies Kafka UI, but must not switch off its protections. Here, the other settings therefore override it.
 		others := maps.Clone(settings)
 		err = cmp.Or(err, settings.read(dynamic, true))
 		settings.override(others)
@@ -165,7 +169,7 @@ func SystemProperties(variable, options string) Settings {
 	for option := range strings.FieldsSeq(options) {
 		if property, ok := strings.CutPrefix(strings.Trim(option, `"'`), "-D"); ok {
 			name, value, _ := strings.Cut(property, "=")
-			s[keyOf(name)] = Setting{name, strings.TrimLeft(value, `"'`), variable}
+			s[keyOf(name)] = Setting{Name: name, Value: strings.TrimLeft(value, `"'`), Source: variable}
 		}
 	}
 	return s
@@ -176,21 +180,29 @@ func (s Settings) readLocations(env Settings, suffix string) (err error) {
 	for _, key := range []string{"SPRINGCONFIGLOCATION", "SPRINGCONFIGADDITIONALLOCATION", "SPRINGCONFIGIMPORT"} {
 		list := strings.ReplaceAll(env.Get(key), ";", ",")
 		if key == "SPRINGCONFIGLOCATION" {
-			// Unless the variable replaces them, the locations are /, /config/ and the directories in /config/.
+			// Unless the variable replaces them, the locations are /, /config/ and the directories in /config/. The final slash of
+			// each marks it as a directory.
 			below, _ := filepath.Glob("/config/[^.]*") // the pattern is valid
-			list = cmp.Or(list, strings.Join(append([]string{"", "/config"}, below...), "/,")+"/")
+			dirs := append([]string{"", "/config"}, below...)
+			list = cmp.Or(list, strings.Join(dirs, "/,")+"/")
 		}
 
 		for _, location := range config.SplitList(list) {
 			location, optional := strings.CutPrefix(location, "optional:")
 			path := "/" + strings.TrimLeft(strings.TrimPrefix(location, "file:"), "/")
 
-			if strings.HasSuffix(path, "/") {
+			switch {
+			case strings.HasSuffix(path, "/"):
+				base := path + cmp.Or(env.Get("SPRING_CONFIG_NAME"), "application") + suffix
 				for _, extension := range []string{".yaml", ".yml", ".properties"} {
-					err = cmp.Or(err, s.read(path+cmp.Or(env.Get("SPRING_CONFIG_NAME"), "application")+suffix+extension, true))
+					err = cmp.Or(err, s.read(base+extension, true))
 				}
-			} else if extension := filepath.Ext(path); !strings.Contains(path, ":") { // the rules decide about other kinds of locations
-				if failed := s.read(strings.TrimSuffix(path, extension)+suffix+extension, optional || suffix != ""); failed != nil {
+			case strings.Contains(path, ":"):
+				// This is not a file, but a location such as classpath:…. The rules decide about those.
+			default:
+				extension := filepath.Ext(path)
+				file := strings.TrimSuffix(path, extension) + suffix + extension
+				if failed := s.read(file, optional || suffix != ""); failed != nil {
 					err = fmt.Errorf("%s: %w", env[key], failed)
 				}
 			}
@@ -216,7 +228,7 @@ func (s Settings) parse(source string, text []byte) (err error) {
 		var properties config.Properties
 		properties, err = config.Parse(bytes.NewReader(text))
 		for name, value := range properties {
-			layer[keyOf(name)] = Setting{name, value, source}
+			layer[keyOf(name)] = Setting{Name: name, Value: value, Source: source}
 		}
 	} else {
 		// The loop ends with io.EOF after the last document.
@@ -244,16 +256,17 @@ func (s Settings) parse(source string, text []byte) (err error) {
 // flatten adds the scalars below a node. It keeps their text, because a password may look like a number.
 func (s Settings) flatten(source, name string, node *yaml.Node) {
 	var fields map[string]yaml.Node
-	switch node = cmp.Or(node.Alias, node); {
+	node = cmp.Or(node.Alias, node)
+	switch {
 	case node.Kind == yaml.SequenceNode:
 		for i, element := range node.Content {
 			s.flatten(source, fmt.Sprintf("%s[%d]", name, i), element)
 		}
 	case node.Tag == "!!null":
-		s[keyOf(name)] = Setting{name, "", source}
+		s[keyOf(name)] = Setting{Name: name, Source: source}
 	case node.Decode(&fields) != nil:
 		// This is a scalar. For a mapping, Decode has filled fields instead, and resolved any merge keys (<<).
-		s[keyOf(name)] = Setting{name, node.Value, source}
+		s[keyOf(name)] = Setting{Name: name, Value: node.Value, Source: source}
 	}
 
 	for field, value := range fields {
@@ -291,7 +304,8 @@ func (s Settings) expand(env Settings) Settings {
 			name, fallback, hasFallback := strings.Cut(text[2:len(text)-1], ":")
 			if other := cmp.Or(env[keyOf(name)], s[keyOf(name)]); other.Name != "" && other != setting {
 				return other.Value
-			} else if hasFallback {
+			}
+			if hasFallback {
 				return fallback
 			}
 			return text
