@@ -84,14 +84,14 @@ func (f *ACLFilter) matchesName(acl *ACL) bool {
 	if f.PatternType != anyACLValue && f.PatternType != matchPattern && f.PatternType != acl.PatternType {
 		return false
 	}
+
 	switch {
-	case f.ResourceName == nil,
-		*f.ResourceName == acl.ResourceName && (f.PatternType != matchPattern || acl.PatternType == int8(auth.Literal)):
+	case f.ResourceName == nil:
 		return true
 	case f.PatternType != matchPattern:
-		return false
+		return *f.ResourceName == acl.ResourceName
 	case acl.PatternType == int8(auth.Literal):
-		return acl.ResourceName == auth.Wildcard
+		return *f.ResourceName == acl.ResourceName || acl.ResourceName == auth.Wildcard
 	}
 	return strings.HasPrefix(*f.ResourceName, acl.ResourceName)
 }

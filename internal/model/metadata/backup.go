@@ -132,8 +132,15 @@ func (e *Editor) applyBackup(record wire.Record) error {
 	switch record := record.(type) {
 	case *wire.BackupRecord:
 		touch(&e.touched.backups, record.Id)
-		treeSet(&e.next.backups, e.owner, record.Id,
-			&Backup{record.Id, record.Generation, record.Length, record.Name, record.TimeMs, record.Complete, record.Damaged})
+		treeSet(&e.next.backups, e.owner, record.Id, &Backup{
+			ID:         record.Id,
+			Generation: record.Generation,
+			Length:     record.Length,
+			Name:       record.Name,
+			TimeMs:     record.TimeMs,
+			Complete:   record.Complete,
+			Damaged:    record.Damaged,
+		})
 	case *wire.RemoveBackupRecord:
 		touch(&e.touched.backups, record.Id)
 		treeRemove(&e.next.backups, e.owner, record.Id)
@@ -142,11 +149,22 @@ func (e *Editor) applyBackup(record wire.Record) error {
 		touch(&e.touched.remoteLogs, key)
 		treeRemove(&e.next.remoteLogs, e.owner, key)
 	case *wire.RestoreRecord:
-		e.touched.restore, e.next.restore = true, Restore{}
+		e.touched.restore = true
+		e.next.restore = Restore{}
 		if !record.BackupId.IsZero() {
-			e.next.restore = Restore{record.BackupId, record.BackupTimeMs, record.SourceUrl, record.SourceId,
-				record.SourceGeneration, record.HoldId, record.LeaderEpoch,
-				record.Lazy, record.Copied, record.FirstProducerId, record.PlanId}
+			e.next.restore = Restore{
+				BackupID:         record.BackupId,
+				BackupTimeMs:     record.BackupTimeMs,
+				SourceURL:        record.SourceUrl,
+				SourceID:         record.SourceId,
+				SourceGeneration: record.SourceGeneration,
+				HoldID:           record.HoldId,
+				LeaderEpoch:      record.LeaderEpoch,
+				Lazy:             record.Lazy,
+				Copied:           record.Copied,
+				FirstProducerID:  record.FirstProducerId,
+				PlanID:           record.PlanId,
+			}
 		}
 	case *wire.RestoredTopicRecord:
 		if e.next.TopicByID(record.TopicId) == nil {

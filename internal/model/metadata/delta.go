@@ -113,8 +113,8 @@ func (e *Editor) touchTopic(id wire.UUID, was *Topic) *touchedTopic {
 	return t
 }
 
-// partition records a change to partition p.
-func (t *touchedTopic) partition(p int32) {
+// touchPartition records a change to partition p.
+func (t *touchedTopic) touchPartition(p int32) {
 	if t.old != nil {
 		t.partitions = append(t.partitions, p)
 	}
@@ -143,12 +143,14 @@ func (t *touched) delta(from, to *Image) *Delta {
 
 	for id, touched := range t.topics {
 		now := to.TopicByID(id)
-		switch {
-		case touched.old != nil && now != nil && !touched.removed:
+		if touched.old != nil && now != nil && !touched.removed {
 			slices.Sort(touched.partitions)
-			delta.ChangedTopics = append(delta.ChangedTopics, TopicChange{touched.old, now, slices.Compact(touched.partitions)})
+			partitions := slices.Compact(touched.partitions)
+			delta.ChangedTopics = append(delta.ChangedTopics, TopicChange{Old: touched.old, New: now, Partitions: partitions})
 			continue
-		case now != nil:
+		}
+
+		if now != nil {
 			delta.CreatedTopics = append(delta.CreatedTopics, now)
 		}
 		if touched.old != nil {

@@ -29,9 +29,10 @@ func Diff(from, to *Image) *Delta {
 		return a == b || (a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
 			bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey))
 	})
-	delta.ClientQuotas = len(diffKeys(from.quotas.all(), to.quotas.all(), cmp.Compare, func(a, b *ClientQuota) bool {
+	changedQuotas := diffKeys(from.quotas.all(), to.quotas.all(), cmp.Compare, func(a, b *ClientQuota) bool {
 		return a == b || maps.Equal(a.Values, b.Values)
-	})) > 0
+	})
+	delta.ClientQuotas = len(changedQuotas) > 0
 	delta.DelegationTokens = len(diffKeys(from.tokens.all(), to.tokens.all(), cmp.Compare, equalDeep)) > 0
 
 	delta.Backups = diffKeys(from.backups.all(), to.backups.all(), compareUUIDs, func(a, b *Backup) bool { return *a == *b })

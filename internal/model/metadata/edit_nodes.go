@@ -36,9 +36,9 @@ func cloneCordoned(dirs []wire.UUID) []wire.UUID {
 	return append([]wire.UUID{}, dirs...)
 }
 
-// registered returns the broker's index if it has the given epoch. A record for an earlier incarnation must not modify
+// brokerIndex returns the broker's index if it has the given epoch. A record for an earlier incarnation must not modify
 // a later one.
-func (e *Editor) registered(id int32, epoch int64) (int, error) {
+func (e *Editor) brokerIndex(id int32, epoch int64) (int, error) {
 	i, ok := findID(e.next.brokers, brokerID, id)
 	if !ok {
 		return 0, fmt.Errorf("%w: broker %d is not registered", ErrMismatch, id)
@@ -50,7 +50,7 @@ func (e *Editor) registered(id int32, epoch int64) (int, error) {
 }
 
 func (e *Editor) unregisterBroker(r *wire.UnregisterBrokerRecord) error {
-	i, err := e.registered(r.BrokerId, r.BrokerEpoch)
+	i, err := e.brokerIndex(r.BrokerId, r.BrokerEpoch)
 	if err != nil {
 		return err
 	}
@@ -63,24 +63,25 @@ func (e *Editor) unregisterBroker(r *wire.UnregisterBrokerRecord) error {
 // Values of the BrokerRegistrationChangeRecord fields. Fenced may have any of the three values, and
 // InControlledShutdown only the last two.
 const (
-	unfenced  int8 = -1
-	unchanged int8 = 0
-	set       int8 = 1
+	flagCleared   int8 = -1
+	flagUnchanged int8 = 0
+	flagSet       int8 = 1
 )
 
 func (e *Editor) changeRegistration(record *wire.BrokerRegistrationChangeRecord) error {
-	if record.Fenced < unfenced || record.Fenced > set {
+	if record.Fenced < flagCleared || record.Fenced > flagSet {
 		return fmt.Errorf("%w: invalid Fenced value %d", ErrMismatch, record.Fenced)
 	}
-	if record.InControlledShutdown < unchanged || record.InControlledShutdown > set {
+	if record.InControlledShutdown < flagUnchanged || record.InControlledShutdown > flagSet {
 		return fmt.Errorf("%w: invalid InControlledShutdown value %d", ErrMismatch, record.InControlledShutdown)
 	}
 
 	return e.changeBroker(record.BrokerId, record.BrokerEpoch, func(b *Broker) {
-		if record.Fenced != unchanged {
-			b.Fenced, b.FencedMs = record.Fenced == set, e.TimestampMs
+		if record.Fenced != flagUnchanged {
+			b.Fenced = record.Fenced == flagSet
+			b.FencedMs = e.TimestampMs
 		}
-		if record.InControlledShutdown == set {
+		if record.InControlledShutdown == flagSet {
 			b.InControlledShutdown = true
 		}
 		if len(record.LogDirs) > 0 {
@@ -95,7 +96,7 @@ func (e *Editor) changeRegistration(record *wire.BrokerRegistrationChangeRecord)
 // changeBroker replaces a registration with a changed copy, because published images share the original. The copy is shallow, so
 // change must replace slices instead of modifying them.
 func (e *Editor) changeBroker(id int32, epoch int64, change func(*Broker)) error {
-	i, err := e.registered(id, epoch)
+	i, err := e.brokerIndex(id, epoch)
 	if err != nil {
 		return err
 	}

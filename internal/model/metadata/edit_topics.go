@@ -63,7 +63,7 @@ func (e *Editor) setPartition(record *wire.PartitionRecord) error {
 		return fmt.Errorf("%w: invalid partition %d for topic %s, which has %d partitions", ErrMismatch, record.PartitionId, topic.Name, count)
 	}
 
-	part, placement, err := fromRecord(record)
+	part, placement, err := partitionFromRecord(record)
 	if err != nil {
 		return fmt.Errorf("%w: partition %d of %s: %v", ErrMismatch, record.PartitionId, topic.Name, err)
 	}
@@ -97,13 +97,13 @@ func (e *Editor) changePartition(record *wire.PartitionChangeRecord) error {
 // storePartition sets partition p of t, which must be the topic as it is in the next image. It replaces part.Placement with the shared
 // copy of placement.
 func (e *Editor) storePartition(t *Topic, p int32, part Partition, placement Placement) {
-	e.touchTopic(t.ID, t).partition(p)
+	e.touchTopic(t.ID, t).touchPartition(p)
 	if own := t.own(e.owner); own != t {
 		t = own
 		e.storeTopic(t)
 	}
 
-	part.Placement = e.intern.intern(&placement)
+	part.Placement = e.placements.intern(&placement)
 	t.setPartition(e.owner, p, part)
 }
 

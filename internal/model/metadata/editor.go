@@ -18,11 +18,11 @@ type Editor struct {
 	// TimestampMs is the append time of the records being applied, or 0 if unknown.
 	TimestampMs int64
 
-	next    Image  // the image being built
-	last    *Image // result of the last Publish
-	owner   *owner // marks the parts of next that no published image shares
-	intern  interner
-	touched touched // the keys that have changed since last
+	next       Image  // the image being built
+	last       *Image // result of the last Publish
+	owner      *owner // marks the parts of next that no published image shares
+	placements interner
+	touched    touched // the keys that have changed since last
 }
 
 // NewEditor returns an Editor that continues from the image.

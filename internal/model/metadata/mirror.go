@@ -93,7 +93,13 @@ func (s *MirrorSettings) compile() (f mirrorFilters, failed error) {
 		return filter
 	}
 
-	f = mirrorFilters{compile(s.Topics), compile(s.ExcludeTopics), compile(s.PermittedTopics), compile(s.Groups), compile(s.ExcludeGroups)}
+	f = mirrorFilters{
+		topics:          compile(s.Topics),
+		excludeTopics:   compile(s.ExcludeTopics),
+		permittedTopics: compile(s.PermittedTopics),
+		groups:          compile(s.Groups),
+		excludeGroups:   compile(s.ExcludeGroups),
+	}
 	return f, failed
 }
 
@@ -294,15 +300,19 @@ func (i *Image) MirrorWants(m *Mirror, topic string) bool {
 // whose topics have all stopped reserves no names.
 func (i *Image) ReservedByMirror(topic string) bool {
 	for m := range i.Mirrors() {
-		if i.MirrorWants(m, topic) && (len(m.PermittedTopics) == 0 || m.filters.permittedTopics.matches(topic)) && !i.migrated(m) {
+		if !i.MirrorWants(m, topic) {
+			continue
+		}
+		permitted := len(m.PermittedTopics) == 0 || m.filters.permittedTopics.matches(topic)
+		if permitted && !i.allTopicsStopped(m) {
 			return true
 		}
 	}
 	return false
 }
 
-// migrated reports whether a mirror has topics, and all of them have stopped.
-func (i *Image) migrated(m *Mirror) (stopped bool) {
+// allTopicsStopped reports whether a mirror has topics, and all of them have stopped.
+func (i *Image) allTopicsStopped(m *Mirror) (stopped bool) {
 	for _, t := range i.MirrorTopics(m.Name) {
 		if t.State != MirrorStopped {
 			return false
@@ -321,7 +331,8 @@ func (i *Image) MirrorSuspendsRetention(topicID wire.UUID) bool {
 	}
 
 	m := i.Mirror(t.Mirror)
-	return t.Cause != "" || t.Outdated || t.Unreachable || t.State == MirrorStopping || (m != nil && m.Unreachable)
+	unreachable := t.Unreachable || (m != nil && m.Unreachable)
+	return t.Cause != "" || t.Outdated || unreachable || t.State == MirrorStopping
 }
 
 // MirrorCoordinator returns the broker that coordinates all mirrors: the unfenced one with the lowest ID.

@@ -125,7 +125,9 @@ func (i *Image) BeforeReversing(t MirrorTopic) MirrorTopic {
 	if _, wasCopy := i.MirrorPartition(t.ID, 0); !wasCopy {
 		return MirrorTopic{ID: t.ID} // a topic that has never been a copy has no MirrorPartition
 	}
-	t.State, t.Mirror, t.FormerMirror = MirrorStopped, t.FormerMirror, ""
+
+	t.State = MirrorStopped
+	t.Mirror, t.FormerMirror = t.FormerMirror, ""
 	return t
 }
 
@@ -139,11 +141,11 @@ func (e *Editor) applyMirror(record wire.Record) error {
 		return e.setMirrorPartition(record)
 	case *wire.MirrorReleaseRecord:
 		touch(&e.touched.mirrors, record.Mirror)
+		name := releasedName{record.Mirror, record.Topic}
 		if record.Released {
-			treeSet(&e.next.mirrors.released, e.owner, releasedName{record.Mirror, record.Topic},
-				MirrorRelease{record.UntilRecreated, record.SourceId})
+			treeSet(&e.next.mirrors.released, e.owner, name, MirrorRelease{UntilRecreated: record.UntilRecreated, SourceID: record.SourceId})
 		} else {
-			treeRemove(&e.next.mirrors.released, e.owner, releasedName{record.Mirror, record.Topic})
+			treeRemove(&e.next.mirrors.released, e.owner, name)
 		}
 	case *wire.ProducerIdJumpRecord:
 		e.touched.producerIDs = true
@@ -228,7 +230,8 @@ func (e *Editor) removeMirror(name string) {
 
 // setMirrorTopic sets the mirror state of a topic. NotMirrored removes it.
 func (e *Editor) setMirrorTopic(record *wire.MirrorTopicRecord) error {
-	topic, state := e.next.TopicByID(record.TopicId), MirrorState(record.State)
+	topic := e.next.TopicByID(record.TopicId)
+	state := MirrorState(record.State)
 	switch {
 	case topic == nil:
 		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, record.TopicId)

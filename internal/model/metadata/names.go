@@ -29,7 +29,7 @@ func InvalidTopicNameReason(name string) string {
 	}
 
 	for i := range len(name) {
-		if !topicNameByte(name[i]) {
+		if !isTopicNameByte(name[i]) {
 			return "Topic name is invalid: '" + name + "' contains one or more characters other than " +
 				"ASCII alphanumerics, '.', '_' and '-'"
 		}
@@ -37,7 +37,7 @@ func InvalidTopicNameReason(name string) string {
 	return ""
 }
 
-func topicNameByte(c byte) bool {
+func isTopicNameByte(c byte) bool {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
 		c == '.' || c == '_' || c == '-'
 }

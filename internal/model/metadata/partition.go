@@ -89,8 +89,8 @@ func (p *Placement) equal(q *Placement) bool {
 		slices.Equal(p.Directories, q.Directories)
 }
 
-// fromRecord converts a PartitionRecord. The result's slices alias the record.
-func fromRecord(record *wire.PartitionRecord) (Partition, Placement, error) {
+// partitionFromRecord converts a PartitionRecord. The result's slices alias the record.
+func partitionFromRecord(record *wire.PartitionRecord) (Partition, Placement, error) {
 	placement := Placement{
 		Replicas:         record.Replicas,
 		ISR:              record.Isr,
@@ -106,7 +106,9 @@ func fromRecord(record *wire.PartitionRecord) (Partition, Placement, error) {
 		PartitionEpoch:      record.PartitionEpoch,
 		LeaderRecoveryState: record.LeaderRecoveryState,
 	}
-	return part, placement, placement.fitDirectories()
+
+	err := placement.fitDirectories()
+	return part, placement, err
 }
 
 // merge applies a change record to p. It also updates both epochs, which the record does not
@@ -141,20 +143,21 @@ func (p *Partition) merge(record *wire.PartitionChangeRecord) (Partition, Placem
 	}
 
 	next.PartitionEpoch++
-	return next, placement, placement.fitDirectories()
+
+	err := placement.fitDirectories()
+	return next, placement, err
 }
 
-// fitDirectories defaults missing directories to MigratingDir, as Kafka does, and rejects a list whose length differs
-// from that of Replicas.
+// fitDirectories makes sure that there is one directory per replica. A list of another length is an error if it names any directory.
+// Otherwise, the directories are missing, and default to MigratingDir, as in Kafka.
 func (p *Placement) fitDirectories() error {
-	if !slices.ContainsFunc(p.Directories, func(d wire.UUID) bool { return d != MigratingDir }) {
-		if len(p.Directories) == len(p.Replicas) {
-			return nil
-		}
-		p.Directories = slices.Repeat([]wire.UUID{MigratingDir}, len(p.Replicas))
+	if len(p.Directories) == len(p.Replicas) {
+		return nil
 	}
-	if len(p.Directories) != len(p.Replicas) {
+	if slices.ContainsFunc(p.Directories, func(d wire.UUID) bool { return d != MigratingDir }) {
 		return fmt.Errorf("%d directories for %d replicas", len(p.Directories), len(p.Replicas))
 	}
+
+	p.Directories = slices.Repeat([]wire.UUID{MigratingDir}, len(p.Replicas))
 	return nil
 }

@@ -146,7 +146,8 @@ func SchemaIDGap(lost time.Duration) int64 {
 // SchemaIDFloor returns a number that new schema IDs must exceed. It accounts for the restores and recoveries that could not
 // record a gap; see HasOwnFormats. Their only trace is that each has skipped at least a billion producer IDs.
 func (i *Image) SchemaIDFloor() int32 {
-	return int32(min((i.NextProducerID()-i.mirrors.jump.Skipped)/1_000_000_000, 1000) * minSchemaIDGap)
+	billions := (i.NextProducerID() - i.mirrors.jump.Skipped) / 1_000_000_000 // the IDs that mirrors have skipped do not count
+	return int32(min(billions, 1000) * minSchemaIDGap)                        // the limit keeps the result within an int32
 }
 
 func (e *Editor) setSchemaTopic(r *wire.SchemaTopicRecord) {

@@ -55,10 +55,12 @@ func (l RemoteLog) Stale() bool { return l.StaleGeneration != 0 }
 
 // Valid reports whether the fields are consistent with each other.
 func (l RemoteLog) Valid() bool {
-	if m := l.Manifest; !l.Empty() {
-		return l.StartOffset >= 0 && l.StartOffset < l.EndOffset && l.Bytes >= 0 && m.Generation >= 0 && m.Offset >= 0 && m.Length > 0
+	if l.Empty() {
+		return l.StartOffset >= 0 && l.StartOffset == l.EndOffset && l.Bytes == 0
 	}
-	return l.StartOffset >= 0 && l.StartOffset == l.EndOffset && l.Bytes == 0
+
+	validManifest := l.Manifest.Generation >= 0 && l.Manifest.Offset >= 0 && l.Manifest.Length > 0
+	return validManifest && l.StartOffset >= 0 && l.StartOffset < l.EndOffset && l.Bytes >= 0
 }
 
 // Record returns the record that sets the pointer.
@@ -194,9 +196,17 @@ func (e *Editor) removeRemoteLogs(topicID wire.UUID) {
 
 // setStorage sets the cluster's state in the object store. A record without a storage ID clears it.
 func (e *Editor) setStorage(r *wire.StorageRecord) {
-	e.touched.storage, e.next.storage = true, Storage{}
+	e.touched.storage = true
+	e.next.storage = Storage{}
 	if r.StorageId != wire.ZeroUUID {
-		e.next.storage = Storage{r.StorageId, r.Generation, r.Version, r.CollectedMs, append([]wire.UUID(nil), r.Tokens...), r.StoreId}
+		e.next.storage = Storage{
+			ID:          r.StorageId,
+			Generation:  r.Generation,
+			Version:     r.Version,
+			CollectedMs: r.CollectedMs,
+			Tokens:      append([]wire.UUID(nil), r.Tokens...),
+			StoreID:     r.StoreId,
+		}
 	}
 }
 

@@ -174,24 +174,21 @@ func treeRemove[K, V any](t *tree[K, V], o *owner, key K) bool {
 	}
 
 	t.root = ownNode(t.root, o)
-	cutFrom(t, o, t.root, key)
+	removeFrom(t, o, t.root, key)
 	t.count--
 
-	for t.root != nil && len(t.root.keys) <= 1 {
-		if len(t.root.keys) == 1 && t.root.children == nil {
-			break
-		}
-		if len(t.root.keys) == 0 {
-			t.root = nil
-			break
-		}
+	// The tree shrinks by a level if its root is left with one child.
+	for len(t.root.children) == 1 {
 		t.root = t.root.children[0]
+	}
+	if len(t.root.keys) == 0 {
+		t.root = nil
 	}
 	return true
 }
 
-// cutFrom removes an existing key from the subtree n, which o must own.
-func cutFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], key K) {
+// removeFrom removes an existing key from the subtree n, which o must own.
+func removeFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], key K) {
 	i, _ := t.search(n.keys, key)
 	if n.children == nil {
 		n.keys = slices.Delete(n.keys, i, i+1)
@@ -201,7 +198,7 @@ func cutFrom[K, V any](t *tree[K, V], o *owner, n *node[K, V], key K) {
 
 	child := ownNode(n.children[i], o)
 	n.children[i] = child
-	cutFrom(t, o, child, key)
+	removeFrom(t, o, child, key)
 
 	if len(child.keys) == 0 {
 		dropChild(n, i)

@@ -71,18 +71,18 @@ func FlexibleCoordinatorRecords(metadataVersion int16) bool {
 func RecordVersion(r wire.Record, metadataVersion int16) int16 {
 	switch r := r.(type) {
 	case *wire.RegisterBrokerRecord:
-		return step(metadataVersion, 1, at{8, 2}, at{17, 3}, at{30, 4})
+		return versionAtLevel(metadataVersion, 1, versionStep{8, 2}, versionStep{17, 3}, versionStep{30, 4})
 	case *wire.BrokerRegistrationChangeRecord:
-		return changeVersion(r)
+		return registrationChangeVersion(r)
 	case *wire.PartitionRecord, *wire.PartitionChangeRecord:
-		return step(metadataVersion, 0, at{17, 1}, at{23, 2})
+		return versionAtLevel(metadataVersion, 0, versionStep{17, 1}, versionStep{23, 2})
 	}
 	return 0
 }
 
-// changeVersion returns the lowest version that can store the record. The code that filled in the record must have
+// registrationChangeVersion returns the lowest version that can store the record. The code that filled in the record must have
 // checked metadata.version.
-func changeVersion(r *wire.BrokerRegistrationChangeRecord) int16 {
+func registrationChangeVersion(r *wire.BrokerRegistrationChangeRecord) int16 {
 	switch {
 	case r.CordonedLogDirs != nil:
 		return 3
@@ -94,11 +94,11 @@ func changeVersion(r *wire.BrokerRegistrationChangeRecord) int16 {
 	return 0
 }
 
-// at is a metadata.version level and the record version that applies from that level.
-type at struct{ level, version int16 }
+// versionStep is a metadata.version level and the record version that applies from that level.
+type versionStep struct{ level, version int16 }
 
-// step returns the record version of the last of the ascending steps that level has reached, or version if it has reached none.
-func step(level, version int16, steps ...at) int16 {
+// versionAtLevel returns the record version of the last of the ascending steps that level has reached, or version if it has reached none.
+func versionAtLevel(level, version int16, steps ...versionStep) int16 {
 	for _, s := range steps {
 		if level >= s.level {
 			version = s.version
