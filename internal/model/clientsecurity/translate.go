@@ -131,7 +131,8 @@ func checkClasses(p properties, keys ...string) error {
 func (h Host) login(props properties) (*Login, error) {
 	given := strings.ToUpper(cmp.Or(props.get("sasl.mechanism"), "GSSAPI")) // the default of Java's clients
 	mechanism := given
-	if given == auth.OAuthBearer && slices.Contains([]string{props.get(loginHandlerKey), props.get(clientHandlerKey)}, iamBearerHandler) {
+	usesIAMHandler := props.get(loginHandlerKey) == iamBearerHandler || props.get(clientHandlerKey) == iamBearerHandler
+	if given == auth.OAuthBearer && usesIAMHandler {
 		mechanism = auth.MSKIAM // the same listener accepts both mechanisms, with the same identity
 	}
 
