@@ -1,6 +1,7 @@
 package config
 
 import (
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -32,7 +33,12 @@ func ResetTimestamp(value string, nowMs int64) int64 {
 		if err != nil {
 			panic("BUG: " + value + " passed validation but cannot be parsed")
 		}
-		ago += time.Duration(amount * float64(units[match[2]]))
+
+		nanos := amount * float64(units[match[2]])
+		if float64(ago)+nanos >= math.MaxInt64 {
+			return 0 // a Duration holds only 292 years, which reaches back beyond the epoch
+		}
+		ago += time.Duration(nanos)
 	}
 	return max(nowMs-ago.Milliseconds(), 0)
 }
