@@ -63,7 +63,7 @@ func (n NodeAuth) Console() ConsoleAccess {
 	withPassword := n.pick(func(l ListenerAuth) bool { return len(l.passwordMechanisms()) > 0 })
 	access.TokenListener = n.pick(func(l ListenerAuth) bool { return l.SASL && slices.Contains(l.Mechanisms, "OAUTHBEARER") }).Name
 
-	// AllowAnonymous replaces the cluster login only if there is no users file, and a listener without SASL to connect to.
+	// AllowAnonymous replaces the cluster login only if there is no users file and the console can connect without SASL.
 	prefersAnonymous := n.AllowAnonymous && !n.UsersFile && withoutSASL.Name != ""
 
 	// If no case applies, the mode remains ConsoleLocked.

@@ -36,7 +36,7 @@ func ResetTimestamp(value string, nowMs int64) int64 {
 
 		nanos := amount * float64(units[match[2]])
 		if float64(ago)+nanos >= math.MaxInt64 {
-			return 0 // a Duration holds only 292 years, which reaches back beyond the epoch
+			return 0 // the sum would overflow a Duration (292 years), so the time is before the Unix epoch
 		}
 		ago += time.Duration(nanos)
 	}

@@ -67,7 +67,7 @@ func (d Def) parseInteger(value string) (string, error) {
 func (d Def) parseDouble(value string) (string, error) {
 	s := strings.TrimSpace(value)
 	f, err := strconv.ParseFloat(s, 64)
-	// ParseFloat also accepts NaN, and hexadecimal numbers with their p exponents and underscores.
+	// ParseFloat also accepts NaN, underscores between digits, and hexadecimal numbers with their p exponents.
 	if err != nil || math.IsNaN(f) || strings.ContainsAny(s, "_xXpP") {
 		return "", invalidValue(d.Name, s, "Not a number of type DOUBLE")
 	}
