@@ -23,18 +23,22 @@ type BuilderOptions struct {
 
 // NoProducer returns options for a batch with no producer and no leader epoch.
 func NoProducer() BuilderOptions {
-	return BuilderOptions{LeaderEpoch: NoLeaderEpoch, ProducerID: NoProducerID,
-		ProducerEpoch: NoProducerEpoch, BaseSequence: NoSequence}
+	return BuilderOptions{
+		LeaderEpoch:   NoLeaderEpoch,
+		ProducerID:    NoProducerID,
+		ProducerEpoch: NoProducerEpoch,
+		BaseSequence:  NoSequence,
+	}
 }
 
 // Builder builds a batch. Call Append for each record and then Build. Reset allows it to be reused without
 // reallocating.
 type Builder struct {
 	opts          BuilderOptions
-	records       []byte
+	records       []byte // encoded, but not compressed
 	count         int32
-	lastOffset    int64
-	baseTimestamp int64
+	lastOffset    int64 // one below the base offset if there is no record
+	baseTimestamp int64 // timestamp of the first record
 	maxTimestamp  int64
 }
 
@@ -68,12 +72,14 @@ func (b *Builder) AppendAt(offset, timestamp int64, key, value []byte, headers .
 	if (offset <= b.lastOffset && b.count > 0) || offset < b.opts.BaseOffset {
 		panic("BUG: batch offsets must increase")
 	}
+
 	if b.count == 0 {
 		b.baseTimestamp = timestamp
 	}
 	b.maxTimestamp = max(b.maxTimestamp, timestamp)
 	b.lastOffset = offset
 	b.count++
+
 	delta := int32(offset - b.opts.BaseOffset)
 	body := recordBodySize(timestamp-b.baseTimestamp, delta, key, value, headers)
 	b.records = appendVarint(b.records, int64(body))
@@ -85,6 +91,7 @@ func (b *Builder) Build(dst []byte) []byte {
 	at := len(dst)
 	dst = append(dst, make([]byte, HeaderSize)...)
 	dst = appendCompressed(dst, b.records, b.opts.Codec, b.opts.Level)
+
 	h := Header{
 		BaseOffset:           b.opts.BaseOffset,
 		BatchLength:          int32(len(dst) - at - logOverhead),
@@ -119,7 +126,9 @@ func (b *Builder) attributes() int16 {
 // PutHeader encodes h into the first HeaderSize bytes of the batch b, with magic 2 and the CRC
 // of b; h.Magic and h.CRC are ignored.
 func PutHeader(b []byte, h Header) {
+	// This one bounds check lets the compiler omit those of the fields.
 	_ = b[HeaderSize-1]
+
 	be := binary.BigEndian
 	be.PutUint64(b[posBaseOffset:], uint64(h.BaseOffset))
 	be.PutUint32(b[posLength:], uint32(h.BatchLength))
@@ -133,6 +142,7 @@ func PutHeader(b []byte, h Header) {
 	be.PutUint16(b[posProducerEpoch:], uint16(h.ProducerEpoch))
 	be.PutUint32(b[posBaseSequence:], uint32(h.BaseSequence))
 	be.PutUint32(b[posCount:], uint32(h.Count))
+
 	setCRC(b)
 }
 
@@ -143,6 +153,7 @@ func appendRecordBody(dst []byte, timestampDelta int64, offsetDelta int32, key, 
 	dst = appendNullable(dst, key)
 	dst = appendNullable(dst, value)
 	dst = appendVarint(dst, int64(len(headers)))
+
 	for _, h := range headers {
 		dst = appendVarint(dst, int64(len(h.Key)))
 		dst = append(dst, h.Key...)
@@ -151,6 +162,7 @@ func appendRecordBody(dst []byte, timestampDelta int64, offsetDelta int32, key, 
 	return dst
 }
 
+// recordBodySize returns the number of bytes that appendRecordBody appends.
 func recordBodySize(timestampDelta int64, offsetDelta int32, key, value []byte, headers []RecordHeader) int {
 	n := 1 + varintSize(timestampDelta) + varintSize(int64(offsetDelta)) +
 		nullableSize(key) + nullableSize(value) + varintSize(int64(len(headers)))
@@ -176,8 +188,9 @@ func nullableSize(b []byte) int {
 
 func appendVarint(dst []byte, v int64) []byte { return binary.AppendVarint(dst, v) }
 
+// varintSize returns the number of bytes that appendVarint appends.
 func varintSize(v int64) int {
-	u := uint64(v)<<1 ^ uint64(v>>63)
+	u := uint64(v)<<1 ^ uint64(v>>63) // zigzag encoding
 	n := 1
 	for ; u >= 0x80; u >>= 7 {
 		n++

@@ -55,6 +55,7 @@ func (w *sliceWriter) compress(chunks iter.Seq[[]byte], codec Codec, level int) 
 		}
 		return
 	}
+
 	key := compressorKey{codec, level}
 	p, _ := compressors.LoadOrStore(key, new(sync.Pool))
 	pool := p.(*sync.Pool)
@@ -63,6 +64,7 @@ func (w *sliceWriter) compress(chunks iter.Seq[[]byte], codec Codec, level int) 
 		c = newCompressor(key)
 	}
 	c.Reset(w)
+
 	// Writing to memory cannot fail, so an error is a bug.
 	for chunk := range chunks {
 		if _, err := c.Write(chunk); err != nil {
@@ -72,6 +74,7 @@ func (w *sliceWriter) compress(chunks iter.Seq[[]byte], codec Codec, level int) 
 	if err := c.Close(); err != nil {
 		panic("BUG: failed to compress with " + codec.String() + ": " + err.Error())
 	}
+
 	pool.Put(c)
 }
 

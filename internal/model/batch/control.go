@@ -30,7 +30,7 @@ func ParseControlKey(key []byte) (ControlType, error) {
 
 // AppendControlKey appends the key of a control record.
 func AppendControlKey(dst []byte, t ControlType) []byte {
-	dst = binary.BigEndian.AppendUint16(dst, 0)
+	dst = binary.BigEndian.AppendUint16(dst, 0) // version
 	return binary.BigEndian.AppendUint16(dst, uint16(t))
 }
 
@@ -47,11 +47,14 @@ func BuildMarker(producerID int64, producerEpoch int16, m EndTxnMarker, timestam
 	if m.Commit {
 		t = ControlCommit
 	}
-	value := binary.BigEndian.AppendUint16(nil, 0)
+
+	value := binary.BigEndian.AppendUint16(nil, 0) // version
 	value = binary.BigEndian.AppendUint32(value, uint32(m.CoordinatorEpoch))
+
 	o := NoProducer()
 	o.ProducerID, o.ProducerEpoch = producerID, producerEpoch
 	o.Transactional, o.Control = true, true
+
 	b := NewBuilder(o)
 	b.Append(timestampMs, AppendControlKey(nil, t), value)
 	return b.Build(nil)
@@ -77,6 +80,7 @@ func ParseMarker(b []byte) (m EndTxnMarker, timestampMs int64, ok bool, err erro
 		}
 		return m, 0, false, err
 	}
+
 	rec := r.Record()
 	t, err := ParseControlKey(rec.Key)
 	if err != nil {
@@ -85,6 +89,8 @@ func ParseMarker(b []byte) (m EndTxnMarker, timestampMs int64, ok bool, err erro
 	if t != ControlAbort && t != ControlCommit {
 		return m, rec.Timestamp, false, nil
 	}
+
+	// The value has a version of two bytes and a coordinator epoch of four.
 	if len(rec.Value) < 6 {
 		return m, 0, false, errorf(InvalidRecord, "Invalid transaction marker of %d bytes", len(rec.Value))
 	}

@@ -63,6 +63,7 @@ func openDecompressor(codec Codec, src []byte, maxOutput int64) (*decompressor, 
 		d = &decompressor{codec: codec}
 	}
 	d.src.Reset(src)
+
 	var err error
 	switch codec {
 	case Gzip:
@@ -82,6 +83,7 @@ func openDecompressor(codec Codec, src []byte, maxOutput int64) (*decompressor, 
 	default:
 		panic("BUG: no decompressor for codec " + codec.String())
 	}
+
 	if err != nil {
 		closeDecompressor(d)
 		return nil, decompressError(codec, err, maxOutput)
@@ -89,6 +91,7 @@ func openDecompressor(codec Codec, src []byte, maxOutput int64) (*decompressor, 
 	return d, nil
 }
 
+// closeDecompressor returns d to its pool, without references to the compressed data.
 func closeDecompressor(d *decompressor) {
 	d.src.Reset(nil)
 	d.snappy.reset(nil, 0)
@@ -98,6 +101,7 @@ func closeDecompressor(d *decompressor) {
 
 // Read implements io.Reader. It never returns zero bytes without an error.
 func (d *decompressor) Read(p []byte) (int, error) {
+	// A decoder may return neither data nor an error, as that of Snappy does for an empty block.
 	for range 100 {
 		n, err := d.readCodec(p)
 		if n > 0 || err != nil || len(p) == 0 {
@@ -129,23 +133,27 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 	if codec == None {
 		return src, nil
 	}
+
 	d, err := openDecompressor(codec, src, maxOutput)
 	if err != nil {
 		return nil, err
 	}
 	defer closeDecompressor(d)
+
 	out := make([]byte, 0, min(int64(len(src))*4, maxOutput, 1<<20)+512)
 	for {
 		if len(out) == cap(out) {
-			// Doubling allocates twice the output in total; append would allocate five times as
-			// much.
+			// Doubling allocates twice the output in total; append would allocate five times as much. One byte beyond the limit is
+			// enough to detect that the limit is exceeded.
 			out = slices.Grow(out, int(min(int64(len(out)), maxOutput+1-int64(len(out)))))
 		}
+
 		n, err := d.Read(out[len(out):cap(out)])
 		out = out[:len(out)+n]
 		if int64(len(out)) > maxOutput {
-			err = errOutputCap
+			err = errOutputCap // it takes precedence over io.EOF
 		}
+
 		if errors.Is(err, io.EOF) {
 			return out, nil
 		}
@@ -164,6 +172,7 @@ func Stream(codec Codec, src []byte, read func(io.Reader) error) error {
 	if codec == None {
 		return read(bytes.NewReader(src))
 	}
+
 	d, err := openDecompressor(codec, src, math.MaxInt64)
 	if err != nil {
 		return err

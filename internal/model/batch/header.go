@@ -9,7 +9,7 @@ import (
 // HeaderSize is the size of a batch header in bytes.
 const HeaderSize = 61
 
-// Positions of the header's fields.
+// Positions of the header's fields. The attributes are big-endian, so all their known bits are in the byte at posAttributes+1.
 const (
 	posBaseOffset      = 0
 	posLength          = 8
@@ -83,6 +83,7 @@ func (h *Header) parse(b []byte) error {
 	if len(b) < HeaderSize {
 		return errorf(Corrupt, "Record batch is corrupt (the size %d is smaller than the minimum allowed overhead %d)", len(b), HeaderSize)
 	}
+
 	h.decode(b)
 	if h.Magic != Magic {
 		return magicError(h.Magic)
@@ -96,6 +97,7 @@ func (h *Header) parse(b []byte) error {
 	return nil
 }
 
+// magicError returns the error for a magic other than 2. Formats 0 and 1 exist, so they do not indicate corruption.
 func magicError(magic int8) *Error {
 	if magic == 0 || magic == 1 {
 		return errorf(InvalidRecord, "Message format version %d is not supported", magic)
@@ -105,7 +107,9 @@ func magicError(magic int8) *Error {
 
 // decode decodes the header without validation. b must have at least HeaderSize bytes.
 func (h *Header) decode(b []byte) {
+	// This one bounds check lets the compiler omit those of the fields.
 	_ = b[HeaderSize-1]
+
 	be := binary.BigEndian
 	h.BaseOffset = int64(be.Uint64(b[posBaseOffset:]))
 	h.BatchLength = int32(be.Uint32(b[posLength:]))

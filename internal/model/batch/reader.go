@@ -8,7 +8,7 @@ type Reader struct {
 	h         Header
 	records   []byte // remaining records, decompressed
 	left      int32  // number of remaining records
-	lastDelta int32
+	lastDelta int32  // offset delta of the previous record, or -1
 	record    Record
 	err       error
 }
@@ -28,6 +28,7 @@ func (r *Reader) Reset(b []byte, maxOutput int64) error {
 	if err != nil {
 		return err
 	}
+
 	if h.Count < 0 {
 		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", h.Count)
 	}
@@ -36,6 +37,7 @@ func (r *Reader) Reset(b []byte, maxOutput int64) error {
 		r.h = h
 		return nil
 	}
+
 	records, err := Decompress(h.Codec(), raw[HeaderSize:], maxOutput)
 	if err != nil {
 		return err
@@ -64,6 +66,7 @@ func (r *Reader) Next() bool {
 		}
 		return false
 	}
+
 	body, rest, ok := cutRecord(r.records)
 	if ok {
 		r.record, ok = decodeRecord(body, nil)
@@ -72,6 +75,8 @@ func (r *Reader) Next() bool {
 		r.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", r.h.Count-r.left, r.h.Count)
 		return false
 	}
+
+	// The record's Offset and Timestamp are still deltas. Compaction leaves gaps, so offsets need only increase.
 	if delta := r.record.Offset; delta <= int64(r.lastDelta) || delta > int64(r.h.LastOffsetDelta) {
 		r.err = errorf(InvalidRecord, "Offset delta %d out of order in batch", delta)
 		return false
@@ -79,6 +84,7 @@ func (r *Reader) Next() bool {
 	r.lastDelta = int32(r.record.Offset)
 	r.records = rest
 	r.left--
+
 	r.record.Offset += r.h.BaseOffset
 	switch {
 	case r.h.LogAppendTime():
@@ -89,7 +95,7 @@ func (r *Reader) Next() bool {
 	return true
 }
 
-// cutRecord splits the body of the first record from b.
+// cutRecord splits the body of the first record from b. ok is false if the record's length is invalid or exceeds b.
 func cutRecord(b []byte) (body, rest []byte, ok bool) {
 	n, i := varint(b, 0)
 	if i < 0 || n < 0 || int(n) > len(b)-i {

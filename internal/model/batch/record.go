@@ -13,6 +13,7 @@ func walkRecord(b []byte, r *recordInfo) bool {
 	if len(b) < 1 {
 		return false
 	}
+
 	i := 1 // attributes, which are unused
 	if r.timestampDelta, i = varlong(b, i); i < 0 {
 		return false
@@ -20,6 +21,8 @@ func walkRecord(b []byte, r *recordInfo) bool {
 	if r.offsetDelta, i = varint(b, i); i < 0 {
 		return false
 	}
+
+	// A negative length means null.
 	keyLen, i := varint(b, i)
 	if i < 0 || int(keyLen) > len(b)-i {
 		return false
@@ -28,6 +31,7 @@ func walkRecord(b []byte, r *recordInfo) bool {
 	if keyLen > 0 {
 		i += int(keyLen)
 	}
+
 	valueLen, i := varint(b, i)
 	if i < 0 || int(valueLen) > len(b)-i {
 		return false
@@ -35,6 +39,7 @@ func walkRecord(b []byte, r *recordInfo) bool {
 	if valueLen > 0 {
 		i += int(valueLen)
 	}
+
 	headers, i := varint(b, i)
 	if headers == 0 {
 		return i == len(b)
@@ -42,17 +47,21 @@ func walkRecord(b []byte, r *recordInfo) bool {
 	return walkHeaders(b, i, headers)
 }
 
+// walkHeaders checks that b[i:] consists of exactly count record headers. A negative i is the position after an invalid varint.
 func walkHeaders(b []byte, i int, count int32) bool {
 	// Each record header takes at least two bytes.
 	if i < 0 || count < 0 || int(count) > (len(b)-i)/2 {
 		return false
 	}
+
 	for ; count > 0; count-- {
 		var n int32
+		// Unlike the value of a header, its key cannot be null.
 		if n, i = varint(b, i); i < 0 || n < 0 || int(n) > len(b)-i {
 			return false
 		}
 		i += int(n)
+
 		if n, i = varint(b, i); i < 0 || int(n) > len(b)-i {
 			return false
 		}
@@ -85,12 +94,14 @@ func decodeRecord(b []byte, headers []RecordHeader) (Record, bool) {
 	if !walkRecord(b, &info) {
 		return Record{}, false
 	}
+
 	r := Record{Offset: int64(info.offsetDelta), Timestamp: info.timestampDelta}
 	// walkRecord has validated all lengths, so no further checks are needed.
-	_, i := varlong(b, 1)
-	_, i = varint(b, i)
+	_, i := varlong(b, 1) // timestamp delta
+	_, i = varint(b, i)   // offset delta
 	r.Key, i = sliceBytes(b, i)
 	r.Value, i = sliceBytes(b, i)
+
 	count, i := varint(b, i)
 	for ; count > 0; count-- {
 		var key, value []byte
@@ -102,7 +113,8 @@ func decodeRecord(b []byte, headers []RecordHeader) (Record, bool) {
 	return r, true
 }
 
-// sliceBytes reads a length and that many bytes; a negative length is null.
+// sliceBytes reads a length and that many bytes at b[i:], and returns the position after them. A negative length is null. The record
+// must have passed walkRecord.
 func sliceBytes(b []byte, i int) ([]byte, int) {
 	n, i := varint(b, i)
 	if n < 0 {

@@ -14,8 +14,8 @@ type recordCheck struct {
 	h            *Header
 	o            *ValidateOptions
 	lo, hi       int64 // range of allowed timestamps; NoTimestamp is also allowed
-	maxTimestamp int64
-	suspect      bool // some record may have an invalid timestamp or lack its key
+	maxTimestamp int64 // largest timestamp of the records so far
+	suspect      bool  // some record may have an invalid timestamp or lack its key
 }
 
 // check validates the records in b, which is compressed with the header's codec.
@@ -24,12 +24,14 @@ func (c *recordCheck) check(b []byte) error {
 	if c.h.Codec() == None && int64(c.h.Count)*7 > int64(len(b)) {
 		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", c.h.Count)
 	}
+
 	if err := c.walk(b, nil); err != nil {
 		return err
 	}
 	if !c.suspect {
 		return nil
 	}
+
 	var keyless, late []RecordError
 	err := c.walk(b, func(i int32, r recordInfo) {
 		ts := c.h.BaseTimestamp + r.timestampDelta
@@ -44,7 +46,9 @@ func (c *recordCheck) check(b []byte) error {
 	if err != nil {
 		return err
 	}
+
 	switch {
+	// As in Kafka, one invalid timestamp determines the error of the whole batch.
 	case len(late) > 0:
 		return c.timestampError(append(late, keyless...))
 	case len(keyless) > 0:
@@ -58,6 +62,7 @@ func (c *recordCheck) check(b []byte) error {
 // NoKey is the message for a record without a key in a compacted topic.
 const NoKey = "Compacted topic cannot accept message without key"
 
+// appendRecordError appends an error, unless errs already has maxRecordErrors.
 func appendRecordError(errs []RecordError, index int32, msg string) []RecordError {
 	if len(errs) == maxRecordErrors {
 		return errs
@@ -71,10 +76,12 @@ func (c *recordCheck) timestampError(records []RecordError) error {
 	return e
 }
 
+// walk checks that b has exactly the declared number of records, and applies checkRecord to each. visit may be nil.
 func (c *recordCheck) walk(b []byte, visit func(i int32, r recordInfo)) error {
 	if c.h.Codec() != None {
 		return c.walkCompressed(b, visit)
 	}
+
 	var r recordInfo
 	for i := int32(0); i < c.h.Count; i++ {
 		body, rest, ok := cutRecord(b)
@@ -86,38 +93,45 @@ func (c *recordCheck) walk(b []byte, visit func(i int32, r recordInfo)) error {
 		}
 		b = rest
 	}
+
 	if len(b) > 0 {
 		return errTrailing()
 	}
 	return nil
 }
 
-// checkRecord validates a single record.
+// checkRecord reports whether record i has the offset delta i. It also updates maxTimestamp and suspect.
 func (c *recordCheck) checkRecord(i int32, r *recordInfo) bool {
 	if r.offsetDelta != i {
 		return false
 	}
+
 	ts := c.h.BaseTimestamp + r.timestampDelta
 	if ts > c.maxTimestamp {
 		c.maxTimestamp = ts
 	}
+	// This also suspects NoTimestamp if it is out of range. The second pass allows it.
 	if ts < c.lo || ts > c.hi || (c.o.RequireKeys && !r.hasKey) {
 		c.suspect = true
 	}
 	return true
 }
 
+// walkCompressed is walk for a compressed batch. It also rejects data that these decoders could read, but those of clients could not.
 func (c *recordCheck) walkCompressed(b []byte, visit func(i int32, r recordInfo)) error {
 	if c.h.Codec() == LZ4 && !isKafkaLZ4(b) {
 		return errorf(InvalidRecord, "Failed to decompress records (lz4): they must be one complete frame with independent blocks")
 	}
+
 	w, err := openWindow(c.h.Codec(), b, cmp.Or(c.o.MaxOutput, OutputCap(len(b))))
 	if err != nil {
 		return err
 	}
 	defer w.close()
+
 	w.d.zstd.produced = true
 	w.d.snappy.decodeBlock = snappy.DecodeStrict // most consumers cannot read the extensions of S2
+
 	var r recordInfo
 	for i := int32(0); i < c.h.Count; i++ {
 		ok, err := w.scan(&r, c.o.MaxRecordBytes)
@@ -155,6 +169,8 @@ func isKafkaLZ4(b []byte) bool {
 	if len(b) < minHeaderSize || binary.LittleEndian.Uint32(b) != magic || flag(independent) == 0 {
 		return false
 	}
+
+	// The header is followed by blocks, each of which starts with its size in four bytes. A size of 0 ends the frame.
 	for at := minHeaderSize + 8*flag(contentSize); at+4 <= int64(len(b)); {
 		size := int64(binary.LittleEndian.Uint32(b[at:]) &^ uncompressed)
 		if size == 0 {

@@ -78,8 +78,8 @@ func Rewrite(buf []byte, h *Header, b []byte, to Header, keep func(index int) bo
 
 // appendRebased appends a valid record up to its timestamp delta, to which it adds shift. rest is the remainder of the record.
 func appendRebased(dst, record []byte, shift int64) (_, rest []byte) {
-	body, _, _ := cutRecord(record)
-	delta, end := varlong(body, 1)
+	body, _, _ := cutRecord(record) // the record is valid
+	delta, end := varlong(body, 1)  // it follows the attributes
 	delta, rest = delta+shift, body[end:]
 
 	dst = appendVarint(dst, int64(1+varintSize(delta)+len(rest)))
@@ -100,6 +100,7 @@ func Recompress(h *Header, b []byte, codec Codec, level, maxBytes int) ([]byte, 
 			return nil, err
 		}
 		defer w.close()
+
 		out.compress(func(yield func([]byte) bool) {
 			for err == nil && yield(w.buf) && !w.eof && fits() {
 				w.pos = len(w.buf)
@@ -110,12 +111,14 @@ func Recompress(h *Header, b []byte, codec Codec, level, maxBytes int) ([]byte, 
 			return nil, err
 		}
 	}
+
 	if !fits() {
 		return nil, errorf(TooLarge, "With the topic's compression (%s), the record batch exceeds the maximum of %d bytes", codec, maxBytes)
 	}
+
 	h.Attributes = h.Attributes&^attrCodec | int16(codec)
 	h.BatchLength = int32(len(out.b) - logOverhead)
 	PutHeader(out.b, *h)
-	h.decode(out.b)
+	h.decode(out.b) // for the new CRC
 	return out.b, nil
 }

@@ -1,35 +1,39 @@
 package batch
 
-// scan validates the structure of the next record, like walkRecord. A record larger than the window is streamed through
-// it, so highly compressed data costs time, which the output cap limits, but no memory. A record larger than maxBytes
-// is an error, unless maxBytes is 0.
+// scan validates the structure of the next record, like walkRecord, and consumes it. A record larger than the window is streamed
+// through it, so highly compressed data costs time, which the output cap limits, but no memory. A record larger than maxBytes is an
+// error, unless maxBytes is 0. ok is false without an error if the record's content is malformed.
 func (w *window) scan(r *recordInfo, maxBytes int) (ok bool, err error) {
 	for {
 		rest := w.buf[w.pos:]
 		if n, i := varint(rest, 0); maxBytes > 0 && i > 0 && int(n) > maxBytes {
 			return false, errorf(InvalidRecord, "Record of %d bytes after decompression exceeds the maximum of %d", n, maxBytes)
 		}
+
 		if body, after, whole := cutRecord(rest); whole {
 			w.pos = len(w.buf) - len(after)
 			return walkRecord(body, r), nil
 		}
+
 		if n, i := varint(rest, 0); i > 0 && n > windowSize {
 			w.pos += i
 			s := recordScanner{w: w, left: int(n)}
 			ok := s.record(r)
 			return ok, s.err
 		}
+
 		if err := w.moreOfRecord(); err != nil {
 			return false, err
 		}
 	}
 }
 
-// recordScanner streams one record from a window without buffering it.
+// recordScanner streams one record from a window without buffering it. After a failure, its methods read nothing and return 0, so that
+// record need not check each step.
 type recordScanner struct {
 	w    *window
-	left int // remaining bytes of the record
-	err  error
+	left int   // remaining bytes of the record, or -1 after a failure
+	err  error // set if the failure came from the window
 }
 
 // record is the streaming equivalent of walkRecord.
@@ -37,10 +41,12 @@ func (s *recordScanner) record(r *recordInfo) bool {
 	s.skip(1) // attributes, which are unused
 	r.timestampDelta = s.varlong()
 	r.offsetDelta = s.varint()
+
 	keyLen := s.varint()
 	s.skip(keyLen)
 	r.hasKey = keyLen >= 0
-	s.skip(s.varint())
+	s.skip(s.varint()) // value
+
 	// Each record header takes at least two bytes.
 	headers := s.varint()
 	if headers < 0 || int(headers) > s.left/2 {
@@ -52,7 +58,7 @@ func (s *recordScanner) record(r *recordInfo) bool {
 			return false
 		}
 		s.skip(keyLen)
-		s.skip(s.varint())
+		s.skip(s.varint()) // value
 	}
 	return s.left == 0 && headers == 0
 }
@@ -60,7 +66,8 @@ func (s *recordScanner) record(r *recordInfo) bool {
 // fail marks the record as invalid and stops reading it.
 func (s *recordScanner) fail() { s.left = -1 }
 
-// ahead returns the record's buffered bytes, which include at least the whole next varint.
+// ahead returns the record's buffered bytes, which include at least the whole next varint. It returns nil at the end of the record
+// and after a failure.
 func (s *recordScanner) ahead() []byte {
 	const numberBytes = 10
 	for s.left > 0 && len(s.w.buf)-s.w.pos < min(s.left, numberBytes) {
@@ -68,6 +75,7 @@ func (s *recordScanner) ahead() []byte {
 			s.fail()
 		}
 	}
+
 	if s.left <= 0 {
 		return nil
 	}
@@ -103,6 +111,7 @@ func (s *recordScanner) skip(n int32) {
 		s.fail()
 		return
 	}
+
 	for todo := int(n); todo > 0 && s.left > 0; {
 		step := min(todo, len(s.w.buf)-s.w.pos)
 		s.w.pos += step

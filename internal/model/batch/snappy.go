@@ -26,15 +26,16 @@ var errSnappy = errors.New("invalid snappy data")
 
 // snappyReader decodes either framing block by block.
 type snappyReader struct {
-	src         []byte
+	src         []byte // the data that has not been decoded yet
 	xerial      bool
-	begun       bool
+	begun       bool   // the framing has been detected
 	block       []byte // decoded block; the buffer is reused
 	pos         int    // read position in block
-	maxBlock    int64
+	maxBlock    int64  // limit on the decoded size of a block
 	decodeBlock func(dst, src []byte) ([]byte, error)
 }
 
+// reset starts reading src. It keeps the buffer unless that is large, because the reader is pooled.
 func (s *snappyReader) reset(src []byte, maxBlock int64) {
 	keep := s.block[:0]
 	if cap(keep) > 1<<20 {
@@ -54,6 +55,7 @@ func (s *snappyReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+// nextBlock decodes the next block into s.block. It returns io.EOF if there is none.
 func (s *snappyReader) nextBlock() error {
 	if !s.begun {
 		s.begun = true
@@ -64,9 +66,11 @@ func (s *snappyReader) nextBlock() error {
 			s.src = s.src[len(xerialHeader):]
 		}
 	}
+
 	if len(s.src) == 0 {
 		return io.EOF
 	}
+
 	raw := s.src
 	if s.xerial {
 		if len(raw) < 4 {
@@ -81,20 +85,25 @@ func (s *snappyReader) nextBlock() error {
 	} else {
 		s.src = nil
 	}
+
 	return s.decode(raw)
 }
 
+// decode decodes one block into s.block.
 func (s *snappyReader) decode(raw []byte) error {
 	n, err := s2.DecodedLen(raw)
 	if err != nil {
 		return err
 	}
+
+	// The block declares its decoded size, which must be checked before that much is allocated.
 	if n > maxSnappyRatio*len(raw) {
 		return errSnappy
 	}
 	if int64(n) > s.maxBlock {
 		return errOutputCap
 	}
+
 	if cap(s.block) < n {
 		s.block = make([]byte, n)
 	}
@@ -108,11 +117,14 @@ func appendXerialBlocks(dst, src []byte) []byte {
 	for len(src) > 0 {
 		n := min(len(src), xerialBlockSize)
 		at := len(dst)
+
+		// The block is encoded in place, after four bytes for its length.
 		dst = append(dst, 0, 0, 0, 0)
 		dst = append(dst, make([]byte, s2.MaxEncodedLen(n))...)
 		block := s2.EncodeSnappy(dst[at+4:], src[:n])
 		binary.BigEndian.PutUint32(dst[at:], uint32(len(block)))
 		dst = dst[:at+4+len(block)]
+
 		src = src[n:]
 	}
 	return dst

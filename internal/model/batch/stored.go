@@ -29,6 +29,7 @@ func checkBudget(what string, size, batchSize int) error {
 // ignores bytes after the compressed stream. A record or a zstd window that exceeds the memory budget is an error.
 func (w *Walker) OpenStored(h *Header, b []byte) error {
 	err := w.open(h, b, max(OutputCap(len(b)), maxStoredOutput))
+	// Only a compressed batch has a window.
 	if w.win != nil {
 		w.win.stored, w.win.d.zstd.stored = true, true
 	}

@@ -45,6 +45,7 @@ func ValidateTo(h *Header, b []byte, o *ValidateOptions) error {
 	if err := checkProduced(h, o.RejectZstd); err != nil {
 		return err
 	}
+
 	c := recordCheck{h: h, o: o, maxTimestamp: NoTimestamp, lo: math.MinInt64, hi: math.MaxInt64}
 	if !o.LogAppendTime {
 		c.lo = saturatingSub(o.NowMs, o.BeforeMaxMs)
@@ -53,18 +54,21 @@ func ValidateTo(h *Header, b []byte, o *ValidateOptions) error {
 	if err := c.check(b[HeaderSize:]); err != nil {
 		return err
 	}
+
 	if c.maxTimestamp != h.MaxTimestamp {
 		setMaxTimestamp(b, c.maxTimestamp)
-		h.decode(b)
+		h.decode(b) // for the new timestamp and CRC
 	}
 	return nil
 }
 
 // checkEnvelope checks that b is one intact batch, and decodes its header.
 func checkEnvelope(h *Header, b []byte, maxBytes int) error {
+	// A message in an older format can be shorter than HeaderSize, which parse would report as corruption.
 	if len(b) > posMagic && b[posMagic] != Magic {
 		return magicError(int8(b[posMagic]))
 	}
+
 	if err := h.parse(b); err != nil {
 		return err
 	}
@@ -75,6 +79,7 @@ func checkEnvelope(h *Header, b []byte, maxBytes int) error {
 		return errorf(TooLarge, "The record batch size in the append is %d bytes which exceeds the maximum configured value of %d",
 			len(b), maxBytes)
 	}
+
 	if !CheckCRC(b) {
 		return errorf(Corrupt, "Record is corrupt (its stored CRC %d does not match its contents)", h.CRC)
 	}
@@ -116,6 +121,7 @@ func checkProduced(h *Header, rejectZstd bool) error {
 	return checkProducer(h)
 }
 
+// checkProducer checks that the producer ID, epoch, sequence number and transactional flag are consistent.
 func checkProducer(h *Header) error {
 	switch {
 	case h.ProducerID >= 0 && h.BaseSequence < 0:
@@ -130,6 +136,7 @@ func checkProducer(h *Header) error {
 	return nil
 }
 
+// saturatingSub returns a-b, or math.MinInt64 if that overflows.
 func saturatingSub(a, b int64) int64 {
 	if d := a - b; (b >= 0) == (d <= a) {
 		return d
@@ -137,6 +144,7 @@ func saturatingSub(a, b int64) int64 {
 	return math.MinInt64
 }
 
+// saturatingAdd returns a+b, or math.MaxInt64 if that overflows.
 func saturatingAdd(a, b int64) int64 {
 	if s := a + b; (b >= 0) == (s >= a) {
 		return s

@@ -18,18 +18,20 @@ func varint(b []byte, i int) (int32, int) {
 	return longVarint(b, i)
 }
 
+// longVarint is the general case of varint. It also handles the last byte of b.
 func longVarint(b []byte, i int) (int32, int) {
 	var u uint32
 	for shift := 0; shift < 35; shift += 7 {
 		if i >= len(b) {
 			return 0, -1
 		}
+
 		c := b[i]
 		i++
 		u |= uint32(c&0x7f) << shift
 		if c < 0x80 {
 			if shift == 28 && c > 0x0f {
-				return 0, -1
+				return 0, -1 // the fifth byte has room for only four bits
 			}
 			return int32(u>>1) ^ -int32(u&1), i
 		}
@@ -43,6 +45,7 @@ func varlong(b []byte, i int) (int64, int) {
 		c := b[i]
 		return int64(c>>1) ^ -int64(c&1), i + 1
 	}
+
 	if i >= len(b) {
 		return 0, -1
 	}

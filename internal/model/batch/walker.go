@@ -14,7 +14,7 @@ type RecordSummary struct {
 
 // LastHeader returns the value of the last header with this key. It returns nil if there is none or its value is null.
 func (r *RecordSummary) LastHeader(key string) []byte {
-	if len(r.headers) <= 1 {
+	if len(r.headers) <= 1 { // only the count, which is 0
 		return nil
 	}
 	return r.findHeader(key)
@@ -44,8 +44,8 @@ type Walker struct {
 	h    Header
 	rest []byte  // remaining records of an uncompressed batch
 	win  *window // source of the records of a compressed batch
-	left int32
-	last int32 // offset delta of the previous record
+	left int32   // number of remaining records
+	last int32   // offset delta of the previous record, or -1
 	err  error
 }
 
@@ -66,6 +66,7 @@ func (w *Walker) open(h *Header, b []byte, maxOutput int64) error {
 	case !h.Codec().Valid():
 		return errorf(UnsupportedCompression, "Unknown compression type id: %d", h.Codec())
 	}
+
 	var err error
 	w.win, err = openWindow(h.Codec(), b[HeaderSize:], maxOutput)
 	return err
@@ -91,6 +92,7 @@ func (w *Walker) Next(r *RecordSummary) bool {
 		w.err = w.finish()
 		return false
 	}
+
 	body, ok := w.cut(r)
 	if !ok {
 		return false
@@ -124,7 +126,7 @@ func (w *Walker) advance(offsetDelta int32) bool {
 	return true
 }
 
-// cut returns the body of the next record.
+// cut consumes the next record, sets r.Raw and returns the record's body. If it fails, it sets w.err.
 func (w *Walker) cut(r *RecordSummary) ([]byte, bool) {
 	if w.win != nil {
 		body, err := w.win.next()
@@ -135,6 +137,7 @@ func (w *Walker) cut(r *RecordSummary) ([]byte, bool) {
 		r.Raw = w.win.buf[w.win.start:w.win.pos]
 		return body, true
 	}
+
 	body, rest, ok := cutRecord(w.rest)
 	if !ok {
 		w.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", w.h.Count-w.left, w.h.Count)
@@ -145,6 +148,7 @@ func (w *Walker) cut(r *RecordSummary) ([]byte, bool) {
 	return body, true
 }
 
+// finish checks that no bytes follow the last record.
 func (w *Walker) finish() error {
 	if w.win != nil {
 		return w.win.finish()
@@ -162,9 +166,10 @@ func (r *RecordSummary) decode(b []byte) bool {
 		return false
 	}
 	r.OffsetDelta, r.TimestampDelta = info.offsetDelta, info.timestampDelta
+
 	// walkRecord has validated all lengths, so no further checks are needed.
-	_, i := varlong(b, 1)
-	_, i = varint(b, i)
+	_, i := varlong(b, 1) // timestamp delta
+	_, i = varint(b, i)   // offset delta
 	r.Key, i = sliceBytes(b, i)
 	r.Value, i = sliceBytes(b, i)
 	r.HasValue, r.headers = r.Value != nil, b[i:]

@@ -29,6 +29,7 @@ type window struct {
 
 var windows = sync.Pool{New: func() any { return &window{buf: make([]byte, 0, windowSize)} }}
 
+// openWindow returns an empty window on the compressed data src. The caller must close it.
 func openWindow(codec Codec, src []byte, maxOutput int64) (*window, error) {
 	d, err := openDecompressor(codec, src, maxOutput)
 	if err != nil {
@@ -39,6 +40,7 @@ func openWindow(codec Codec, src []byte, maxOutput int64) (*window, error) {
 	return w, nil
 }
 
+// close returns the window and its decompressor to their pools. A buffer that has grown for a large record is not kept.
 func (w *window) close() {
 	closeDecompressor(w.d)
 	w.d = nil
@@ -87,6 +89,7 @@ func (w *window) more() error {
 
 // finish checks that no bytes are left.
 func (w *window) finish() error {
+	// Only another read can tell whether the stream has ended.
 	for w.pos == len(w.buf) && !w.eof {
 		if err := w.fill(); err != nil {
 			return err
@@ -106,6 +109,7 @@ func (w *window) fill() error {
 		// Doubling allocates twice the record in total; append would allocate five times as much.
 		w.buf = slices.Grow(w.buf, max(windowSize, len(w.buf)))
 	}
+
 	n, err := w.d.Read(w.buf[len(w.buf):cap(w.buf)])
 	w.buf = w.buf[:len(w.buf)+n]
 	w.output += int64(n)

@@ -29,10 +29,10 @@ const (
 type zstdReader struct {
 	src       []byte
 	maxOutput int64
-	produced  bool // the batch comes from a client
-	stored    bool // see Walker.OpenStored
-	out       io.Reader
-	read      int64 // bytes that Read has returned
+	produced  bool      // the batch comes from a client, so output that does not fit in step 3 is an error
+	stored    bool      // see Walker.OpenStored
+	out       io.Reader // the output of the current step
+	read      int64     // bytes that Read has returned
 
 	decoder *zstd.Decoder // only for DecodeAll, so it has no window
 	buf     []byte
@@ -60,28 +60,33 @@ func newZstdDecoder(maxWindow uint64) *zstd.Decoder {
 	return d
 }
 
+// open starts reading src with step 1 or 2. Read moves on to step 3 if a frame needs it.
 func (z *zstdReader) open(src []byte, maxOutput int64) error {
 	z.src, z.maxOutput = src, maxOutput
 	if z.decoder == nil {
 		z.decoder = newZstdDecoder(maxZstdWindow)
 	}
+
 	// A caller of Stream may need only the first records, so it skips step 1 if it can.
 	if first := new(zstd.Header); maxOutput < math.MaxInt64 || first.Decode(src) != nil || first.WindowSize > usualZstdWindow {
 		if done, err := z.decodeAll(&z.buf, OrdinaryOutput/16, OrdinaryOutput/4, OrdinaryOutput); done {
 			return err
 		}
 	}
+
 	z.stream = zstdStreams.Get().(*zstd.Decoder)
 	z.out = z.stream
 	return z.stream.Reset(bytes.NewReader(src))
 }
 
+// openLarge starts again from the beginning of the data, with step 3. It waits for largeZstd, which close releases even if this fails.
 func (z *zstdReader) openLarge() error {
 	largeZstd.Lock()
 	if z.large = largeZstd.buf.Value(); z.large == nil {
 		z.large = new([]byte)
 		largeZstd.buf = weak.Make(z.large)
 	}
+
 	if done, err := z.decodeAll(z.large, 4*OrdinaryOutput, minOutputCap); done {
 		return err
 	}
@@ -99,9 +104,10 @@ func (z *zstdReader) openLarge() error {
 	return d.Reset(bytes.NewReader(z.src))
 }
 
-// decodeAll decodes into buf, which it grows to each of the ascending sizes until the output fits. It is not done if none suffices.
+// decodeAll decodes into buf, which it grows to each of the ascending sizes until the output fits. It is not done if none suffices,
+// unless a larger buffer would be pointless.
 func (z *zstdReader) decodeAll(buf *[]byte, sizes ...int64) (done bool, err error) {
-	tried := int64(-1)
+	tried := int64(-1) // capacity of the last attempt, which a reused buffer can make larger than the next size
 	for _, size := range sizes {
 		if size <= tried {
 			continue
@@ -110,6 +116,7 @@ func (z *zstdReader) decodeAll(buf *[]byte, sizes ...int64) (done bool, err erro
 			*buf = make([]byte, 0, size)
 		}
 		tried = int64(cap(*buf))
+
 		out, err := z.decoder.DecodeAll(z.src, *buf)
 		// The ratio exposes a frame that only claims to be large.
 		if !errors.Is(err, zstd.ErrDecoderSizeExceeded) || tried > maxZstdRatio*int64(len(z.src)) {
@@ -127,6 +134,7 @@ func (z *zstdReader) decodeAll(buf *[]byte, sizes ...int64) (done bool, err erro
 func (z *zstdReader) Read(p []byte) (int, error) {
 	n, err := z.out.Read(p)
 	z.read += int64(n)
+
 	if z.large == nil && (errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded)) {
 		if err = z.openLarge(); err == nil {
 			_, err = io.CopyN(io.Discard, z.out, z.read) // the output of earlier frames
