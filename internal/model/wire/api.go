@@ -37,6 +37,7 @@ func LookupAPI(key int16) (API, bool) {
 	if key >= PrivateAPIKeys {
 		table = privateAPIs[:]
 	}
+
 	low, high := 0, len(table)
 	for low < high {
 		middle := (low + high) / 2

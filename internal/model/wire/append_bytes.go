@@ -46,6 +46,7 @@ func appendString(dst []byte, s string, flexible bool) []byte {
 	if len(s) > MaxStringLength {
 		s = s[:MaxStringLength]
 	}
+
 	if flexible {
 		dst = AppendUVarint(dst, uint32(len(s)+1))
 	} else {
@@ -54,6 +55,7 @@ func appendString(dst []byte, s string, flexible bool) []byte {
 	return append(dst, s...)
 }
 
+// appendNullableString appends *s. A nil s is null if the field is nullable in this version, and empty otherwise.
 func appendNullableString(dst []byte, s *string, flexible, nullable bool) []byte {
 	switch {
 	case s != nil:
@@ -71,7 +73,7 @@ func appendBytes(dst, b []byte, flexible, nullable bool) []byte {
 	return append(dst, b...)
 }
 
-// appendLength appends the length of an array or of bytes.
+// appendLength appends the length of an array or of bytes. A compact length is the length plus one, with 0 for null.
 func appendLength(dst []byte, n int, null, flexible bool) []byte {
 	switch {
 	case null && flexible:

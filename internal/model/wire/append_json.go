@@ -21,6 +21,7 @@ func jsonKey(dst []byte, name string) []byte {
 
 const hexDigits = "0123456789ABCDEF"
 
+// jsonString appends s in quotes. Bytes above ASCII are copied unchanged.
 func jsonString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	for i := 0; i < len(s); i++ {
@@ -53,6 +54,7 @@ func jsonNullableString(dst []byte, s *string) []byte {
 	return jsonString(dst, *s)
 }
 
+// jsonBytes appends b as a string in base64, or null.
 func jsonBytes(dst, b []byte, null bool) []byte {
 	if null {
 		return append(dst, "null"...)
@@ -67,6 +69,7 @@ func jsonArray(dst []byte, null bool, n int, element func([]byte, int) []byte) [
 	if null {
 		return append(dst, "null"...)
 	}
+
 	dst = append(dst, '[')
 	for i := range n {
 		if i > 0 {
@@ -102,8 +105,10 @@ func jsonFloat(dst []byte, v float64) []byte {
 	case abs == 0 || (abs >= 1e-3 && abs < 1e7):
 		return append(dst, withPoint(strconv.FormatFloat(v, 'f', -1, 64))...)
 	}
+
+	// Go writes 1e+07 where Java writes 1.0E7.
 	mantissa, exponent, _ := strings.Cut(strconv.FormatFloat(v, 'e', -1, 64), "e")
-	n, _ := strconv.Atoi(exponent)
+	n, _ := strconv.Atoi(exponent) // FormatFloat's exponent is always a number
 	dst = append(dst, withPoint(mantissa)...)
 	return strconv.AppendInt(append(dst, 'E'), int64(n), 10)
 }

@@ -17,6 +17,7 @@ func endTag(dst []byte, start int) []byte {
 		dst[start-1] = byte(size)
 		return dst
 	}
+
 	var buf [5]byte
 	prefix := AppendUVarint(buf[:0], uint32(size))
 	dst[start-1] = prefix[0]

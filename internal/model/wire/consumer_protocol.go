@@ -34,12 +34,14 @@ func AppendAssignment(dst []byte, a *ConsumerProtocolAssignment, version int16) 
 	return a.Append(AppendInt16(dst, version), version)
 }
 
+// decodeEmbedded decodes a version and then m. A version above newest is decoded as newest, and trailing bytes are ignored.
 func decodeEmbedded(b []byte, m Message, newest int16) error {
 	r := NewReader(b)
 	version := r.Int16()
 	if version < 0 {
 		return fmt.Errorf("%w: invalid consumer protocol version %d", ErrMalformed, version)
 	}
+
 	m.Decode(r, min(version, newest))
 	return r.err
 }

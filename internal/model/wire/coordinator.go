@@ -60,6 +60,7 @@ func decodeCoordinatorKey(b []byte, newKey func(recordType int16) Record) (Recor
 	if r.err != nil {
 		return nil, r.err
 	}
+
 	key := newKey(recordType)
 	if key == nil {
 		return nil, fmt.Errorf("%w %d", ErrUnknownRecordType, recordType)
@@ -72,6 +73,7 @@ func decodeCoordinatorValue(recordType int16, b []byte, newValue func(int16) Rec
 	if value == nil {
 		return nil, 0, fmt.Errorf("%w %d", ErrUnknownRecordType, recordType)
 	}
+
 	r := NewReader(b)
 	version := r.Int16()
 	if r.err != nil {

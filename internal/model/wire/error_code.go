@@ -14,7 +14,7 @@ type errorCodeInfo struct {
 
 // info returns the table entry for e, or false if the code is unknown.
 func (e ErrorCode) info() (errorCodeInfo, bool) {
-	i := int(e) - int(UnknownServerError)
+	i := int(e) - int(UnknownServerError) // the table starts at this code, which is -1
 	if i < 0 || i >= len(errorCodes) {
 		return errorCodeInfo{}, false
 	}

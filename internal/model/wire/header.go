@@ -32,10 +32,12 @@ func (h *RequestHeader) Decode(r *Reader) error {
 	if r.err != nil {
 		return r.err
 	}
+
 	api, known := LookupAPI(h.APIKey)
 	if !known {
 		return fmt.Errorf("%w %d", ErrUnknownAPIKey, h.APIKey)
 	}
+
 	h.decodeClientID(r)
 	if api.RequestHeaderVersion(h.APIVersion) == 2 {
 		r.skipTags()
@@ -63,12 +65,13 @@ func (h RequestHeader) Append(dst []byte) []byte {
 	if !known {
 		panic(fmt.Sprintf("BUG: request header has unknown API key %d", h.APIKey))
 	}
+
 	dst = AppendInt16(dst, h.APIKey)
 	dst = AppendInt16(dst, h.APIVersion)
 	dst = AppendInt32(dst, h.CorrelationID)
 	dst = AppendNullableString(dst, h.ClientID)
 	if api.RequestHeaderVersion(h.APIVersion) == 2 {
-		dst = append(dst, 0)
+		dst = append(dst, 0) // no tagged fields
 	}
 	return dst
 }
@@ -77,7 +80,7 @@ func (h RequestHeader) Append(dst []byte) []byte {
 func AppendResponseHeader(dst []byte, apiKey, version int16, correlationID int32) []byte {
 	dst = AppendInt32(dst, correlationID)
 	if api, _ := LookupAPI(apiKey); api.ResponseHeaderVersion(version) == 1 {
-		dst = append(dst, 0)
+		dst = append(dst, 0) // no tagged fields
 	}
 	return dst
 }

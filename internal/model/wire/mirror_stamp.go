@@ -20,12 +20,16 @@ const (
 
 // AppendStamped appends a whole record value, including its version, with the stamp in a tagged field.
 func (m *OffsetCommitValue) AppendStamped(dst []byte, stamp MirrorStamp) []byte {
+	// The generated encoder does not know the stamp, so both tagged fields are written here. Without a topic ID, it writes none,
+	// and its last byte is their number.
 	untagged := *m
 	untagged.TopicId = ZeroUUID
 	dst = untagged.Append(AppendInt16(dst, stampedVersion), stampedVersion)
 	dst[len(dst)-1] = 2 // the number of tagged fields
-	dst, field := beginTag(dst, 0)
+
+	dst, field := beginTag(dst, 0) // TopicId
 	dst = endTag(AppendUUID(dst, m.TopicId), field)
+
 	dst, field = beginTag(dst, mirrorStampTag)
 	return endTag(AppendInt64(AppendInt64(dst, stamp.Version), stamp.Snapshot), field)
 }
@@ -36,10 +40,12 @@ func MirrorStampOf(value []byte) (stamp MirrorStamp) {
 	if r.Int16() != stampedVersion {
 		return stamp
 	}
+
 	r.Int64()      // Offset
 	r.Int32()      // LeaderEpoch
 	r.string(true) // Metadata
 	r.Int64()      // CommitTimestamp
+
 	for tags := r.tags(); tags.next(&r); {
 		if tags.tag == mirrorStampTag {
 			stamp = MirrorStamp{Version: r.Int64(), Snapshot: r.Int64()}

@@ -8,6 +8,7 @@ func extend[T any](s []T, count int) []T {
 	if len(s) < cap(s) {
 		return s[:len(s)+1]
 	}
+
 	var element T
 	first := max(1, firstArrayBytes/max(1, int(unsafe.Sizeof(element))))
 	larger := make([]T, len(s)+1, min(count, max(2*len(s), first)))
@@ -88,10 +89,12 @@ func (r *Reader) strings(s []string, flexible, nullable bool) []string {
 	if flexible {
 		minElementBytes = 1
 	}
+
 	n := r.arrayLength(flexible, nullable, minElementBytes)
 	if n == nullLength {
 		return nil
 	}
+
 	s = emptied(s)
 	for i := 0; i < n && r.err == nil; i++ {
 		s = extend(s, n)

@@ -64,6 +64,7 @@ func (r *Reader) stringBytes(flexible, nullable bool) []byte {
 	} else {
 		n = int(r.Int16())
 	}
+
 	if n > MaxStringLength {
 		r.fail("string length %d exceeds the limit", n)
 		return nil
@@ -96,6 +97,7 @@ func (r *Reader) lengthChecked(n int, nullable bool) []byte {
 	return r.next(n)
 }
 
+// failNegative records the error for a negative length where it is not allowed.
 func (r *Reader) failNegative(n int) {
 	if n == nullLength {
 		r.fail("unexpected null")
@@ -130,6 +132,7 @@ func (r *Reader) numbersLength(flexible, nullable bool, minElementBytes int) int
 	} else {
 		n = int(r.Int32())
 	}
+
 	switch {
 	case r.err != nil:
 		return 0
@@ -142,6 +145,7 @@ func (r *Reader) numbersLength(flexible, nullable bool, minElementBytes int) int
 		r.fail("array length %d is too large (%d bytes remaining)", n, r.Remaining())
 		return 0
 	}
+
 	if r.elements += n; r.maxElements > 0 && r.elements > r.maxElements {
 		r.fail("more than %d array elements in one request", r.maxElements)
 		return 0

@@ -13,8 +13,8 @@ package wire
 //
 // While a field is open, the Reader ends at the end of the field.
 type tagSection struct {
-	tag   uint32
-	left  uint32
+	tag   uint32 // tag of the open field
+	left  uint32 // number of fields that have not been opened yet
 	last  int64  // the previous tag, -1 for none
 	open  bool   // a field is being read
 	outer []byte // the Reader's buffer outside the open field
@@ -39,6 +39,7 @@ func (t *tagSection) next(r *Reader) bool {
 	if t.left == 0 || r.err != nil {
 		return false
 	}
+
 	t.left--
 	t.tag = r.UVarint()
 	size := r.UVarint()
@@ -53,6 +54,7 @@ func (t *tagSection) next(r *Reader) bool {
 		r.fail("tag %d has size %d, but only %d bytes remain", t.tag, size, r.Remaining())
 		return false
 	}
+
 	t.last = int64(t.tag)
 	t.outer, t.open = r.buf, true
 	r.buf = r.buf[:r.off+int(size)]
@@ -64,13 +66,14 @@ func (t *tagSection) skip(r *Reader) {
 	r.off = len(r.buf)
 }
 
+// close checks that the open field was read completely, and gives the Reader its whole buffer back.
 func (t *tagSection) close(r *Reader) {
 	if r.err == nil && r.off != len(r.buf) {
 		r.fail("tag %d has %d trailing bytes", t.tag, r.Remaining())
 	}
 	r.buf, t.open = t.outer, false
 	if r.err != nil {
-		r.off = len(r.buf)
+		r.off = len(r.buf) // fail has dropped only the rest of the field
 	}
 }
 

@@ -29,11 +29,13 @@ func (r *Reader) varint(bits uint) uint64 {
 		if b == nil {
 			return 0
 		}
+
 		part := uint64(b[0] & 0x7f)
 		if shift+7 > bits && part>>(bits-shift) != 0 {
 			r.fail("varint overflows %d bits", bits)
 			return 0
 		}
+
 		value |= part << shift
 		if b[0] < 0x80 {
 			return value

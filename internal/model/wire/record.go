@@ -36,6 +36,7 @@ func DecodeRemoteLogRecord(b []byte) (Record, int16, error) {
 	return decodeFramed(b, NewRemoteLogRecord)
 }
 
+// decodeFramed decodes a record that AppendMetadataRecord has encoded. newRecord returns nil for an unknown type.
 func decodeFramed(b []byte, newRecord func(recordType int16) Record) (Record, int16, error) {
 	r := NewReader(b)
 	frame, recordType, version := r.UVarint(), r.UVarint(), r.UVarint()
@@ -48,10 +49,12 @@ func decodeFramed(b []byte, newRecord func(recordType int16) Record) (Record, in
 	if recordType > maxInt16 || version > maxInt16 {
 		return nil, 0, fmt.Errorf("%w: record type %d or version %d is out of range", ErrMalformed, recordType, version)
 	}
+
 	record := newRecord(int16(recordType))
 	if record == nil {
 		return nil, 0, fmt.Errorf("%w %d", ErrUnknownRecordType, recordType)
 	}
+
 	if err := decodeRecord(r, record, int16(version)); err != nil {
 		return nil, 0, err
 	}

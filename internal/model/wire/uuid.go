@@ -29,6 +29,7 @@ func ParseUUID(s string) (UUID, error) {
 	if len(s) != base64.RawURLEncoding.EncodedLen(len(u)) {
 		return UUID{}, fmt.Errorf("invalid UUID %q: expected 22 characters", s)
 	}
+
 	n, err := base64.RawURLEncoding.Decode(u[:], []byte(s))
 	if err != nil {
 		return UUID{}, fmt.Errorf("invalid UUID %q: %w", s, err)

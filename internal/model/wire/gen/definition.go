@@ -57,6 +57,7 @@ func (d *defaultValue) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &v); err != nil {
 		return err
 	}
+
 	switch v := v.(type) {
 	case nil:
 		*d = ""
@@ -96,6 +97,7 @@ func (v *versions) UnmarshalJSON(text []byte) error {
 		*v = versions{}
 		return nil
 	}
+
 	lowText, highText, isRange := strings.Cut(s, "-")
 	switch {
 	case strings.HasSuffix(s, "+"):
@@ -103,6 +105,7 @@ func (v *versions) UnmarshalJSON(text []byte) error {
 	case !isRange:
 		highText = lowText
 	}
+
 	low, errLow := strconv.Atoi(lowText)
 	high, errHigh := strconv.Atoi(highText)
 	if errLow != nil || errHigh != nil || low < 0 || low > high {

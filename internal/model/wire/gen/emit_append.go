@@ -10,10 +10,13 @@ func emitAppend(w *writer, s *structType) {
 	if s.top {
 		w.line("// Append implements Message.")
 	}
+
+	// The body is written first, because the variable flexible may be declared only if the body uses it.
 	body := &writer{}
 	e := encoder{writer: body, s: s}
 	e.fields()
 	e.taggedFields()
+
 	w.line("func (m *%s) %s(dst []byte, version int16) []byte {", s.goName, s.method("append"))
 	emitFlexible(w, s, body.String())
 	w.Write(body.Bytes())
@@ -32,7 +35,7 @@ func (e *encoder) fields() {
 	emitFixedPart(e.writer, e.s, e.field)
 }
 
-// field emits the code that encodes f. in is the range of versions possible at this point.
+// field emits the code that encodes f. It is a fieldEmitter.
 func (e *encoder) field(f *field, in versions, flexible string, tagged bool) {
 	nullable := f.nullable.and(in).condition(in)
 	name := "m." + f.goName
@@ -60,16 +63,18 @@ func (e *encoder) field(f *field, in versions, flexible string, tagged bool) {
 	}
 }
 
+// loop emits the code that encodes an array element by element. flexible and nullable are Go expressions.
 func (e *encoder) loop(f *field, flexible, nullable string) {
 	name := "m." + f.goName
 	null := "false"
 	switch nullable {
-	case "false":
+	case "false": // a nil slice is written as empty
 	case "true":
 		null = name + " == nil"
 	default:
 		null = name + " == nil && " + nullable
 	}
+
 	e.line("dst = appendLength(dst, len(%s), %s, %s)", name, null, flexible)
 	e.line("for i := range %s {", name)
 	e.field(f.element("i"), f.present, flexible, false)
@@ -89,6 +94,8 @@ func (e *encoder) nullableStruct(f *field, tagged bool) {
 	e.line("}")
 }
 
+// taggedFields emits the code that encodes the end of a flexible struct: the number of tagged fields, and those that differ from
+// their defaults.
 func (e *encoder) taggedFields() {
 	s := e.s
 	condition := s.flexible.condition(s.valid)
@@ -99,11 +106,14 @@ func (e *encoder) taggedFields() {
 		e.line("if flexible {")
 		defer e.line("}")
 	}
+
 	tagged := s.taggedFields()
 	if len(tagged) == 0 {
 		e.line("dst = append(dst, 0)")
 		return
 	}
+
+	// The generated code counts the fields in the byte dst[count] as it writes them.
 	e.line("count, field := len(dst), 0")
 	e.line("dst = append(dst, 0)")
 	for _, f := range tagged {
@@ -120,6 +130,7 @@ func (e *encoder) taggedFields() {
 	}
 }
 
+// arrayAppender names the functions of package wire that encode a whole array.
 var arrayAppender = map[kind]string{
 	kindInt8: "appendInt8s", kindInt16: "appendInt16s", kindInt32: "appendInt32s",
 	kindInt64: "appendInt64s", kindUUID: "appendUUIDs", kindString: "appendStrings",

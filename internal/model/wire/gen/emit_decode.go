@@ -10,10 +10,13 @@ func emitDecode(w *writer, s *structType) {
 	if s.top {
 		w.line("// Decode implements Message.")
 	}
+
+	// The body is written first, because the variable flexible may be declared only if the body uses it.
 	body := &writer{}
 	d := decoder{writer: body, s: s}
 	d.fields()
 	d.taggedFields()
+
 	w.line("func (m *%s) %s(r *Reader, version int16) {", s.goName, s.method("decode"))
 	w.line("m.SetDefaults()")
 	emitFlexible(w, s, body.String())
@@ -35,12 +38,13 @@ func (d *decoder) fields() {
 // emitFixedPart calls emit for each untagged field, inside a version check if the field is not in all versions.
 // Adjacent fields share a check.
 func emitFixedPart(w *writer, s *structType, emit func(*field, versions, string, bool)) {
-	open := "true"
+	open := "true" // the condition of the if statement that is open, or "true" if there is none
 	for _, f := range s.fields {
 		condition := f.untagged.condition(s.valid)
 		if condition == "false" {
 			continue
 		}
+
 		if condition != open {
 			if open != "true" {
 				w.line("}")
@@ -50,6 +54,7 @@ func emitFixedPart(w *writer, s *structType, emit func(*field, versions, string,
 			}
 			open = condition
 		}
+
 		emit(f, f.untagged, s.flexibleIn(f.untagged), false)
 	}
 	if open != "true" {
@@ -57,7 +62,7 @@ func emitFixedPart(w *writer, s *structType, emit func(*field, versions, string,
 	}
 }
 
-// field emits the code that decodes f. in is the range of versions possible at this point.
+// field emits the code that decodes f. It is a fieldEmitter.
 func (d *decoder) field(f *field, in versions, flexible string, tagged bool) {
 	nullable := f.nullable.and(in).condition(in)
 	name := "m." + f.goName
@@ -96,10 +101,13 @@ func (d *decoder) field(f *field, in versions, flexible string, tagged bool) {
 	}
 }
 
+// loop emits the code that decodes an array element by element. flexible and nullable are Go expressions.
 func (d *decoder) loop(f *field, flexible, nullable string) {
 	name := "m." + f.goName
+	// The slice grows by one element at a time, so the element to decode is always its last.
 	element := f.element("len(" + name + ")-1")
 	length := fmt.Sprintf("n := r.arrayLength(%s, %s, %d)", flexible, nullable, element.minBytes(d.s.flexible))
+
 	if nullable == "false" { // emptied by SetDefaults
 		d.line("for %s; len(%s) < n && r.err == nil; {", length, name)
 	} else {
@@ -108,13 +116,15 @@ func (d *decoder) loop(f *field, flexible, nullable string) {
 		d.line("} else {")
 		d.line("%s = emptied(%s)", name, name)
 		d.line("for len(%s) < n && r.err == nil {", name)
-		defer d.line("}")
+		defer d.line("}") // closes the else, after the loop
 	}
+
 	d.line("%s = extend(%s, n)", name, name)
 	d.field(element, f.present, flexible, false)
 	d.line("}")
 }
 
+// taggedFields emits the code that decodes the end of a flexible struct. It skips the tags that the version does not have.
 func (d *decoder) taggedFields() {
 	s := d.s
 	condition := s.flexible.condition(s.valid)
@@ -125,11 +135,13 @@ func (d *decoder) taggedFields() {
 		d.line("if flexible {")
 		defer d.line("}")
 	}
+
 	tagged := s.taggedFields()
 	if len(tagged) == 0 {
 		d.line("r.skipTags()")
 		return
 	}
+
 	d.line("for tags := r.tags(); tags.next(r); {")
 	d.line("switch tags.tag {")
 	for _, f := range tagged {
@@ -180,12 +192,15 @@ func emitFlexible(w *writer, s *structType, body string) {
 	}
 }
 
+// valueReader names the methods of wire.Reader that decode a value without a length. With the prefix Append, the names are those of
+// the functions that encode it.
 var valueReader = map[kind]string{
 	kindBool: "Bool", kindInt8: "Int8", kindInt16: "Int16", kindUint16: "Uint16",
 	kindInt32: "Int32", kindUint32: "Uint32", kindInt64: "Int64",
 	kindFloat64: "Float64", kindUUID: "UUID", kindVarint: "Varint", kindVarlong: "Varlong",
 }
 
+// arrayReader names the methods of wire.Reader that decode a whole array.
 var arrayReader = map[kind]string{
 	kindInt8: "int8s", kindInt16: "int16s", kindInt32: "int32s", kindInt64: "int64s",
 	kindUUID: "uuids", kindString: "strings",

@@ -20,18 +20,20 @@ func emitSetDefaults(w *writer, s *structType) {
 	w.line("")
 }
 
+// emitFieldDefault writes the statements that reset a field. Slices keep their capacity unless they default to nil.
 func emitFieldDefault(w *writer, f *field) {
 	name := "m." + f.goName
 	if f.external {
 		w.line("%sSize, %sAt = 0, 0", name, name)
 	}
+
 	switch {
 	case f.defaultsToNil():
 		w.line("%s = nil", name)
 	case f.array && f.nullable.empty():
 		w.line("%s = %s[:0]", name, name)
 	case f.array:
-		w.line("%s = emptied(%s)", name, name)
+		w.line("%s = emptied(%s)", name, name) // nil would mean null
 	case f.kind == kindBytes:
 		w.line("%s = []byte{}", name)
 	case f.pointer(): // a struct
@@ -75,6 +77,7 @@ func (f *field) defaultLiteral() string {
 	return f.def
 }
 
+// emitIsDefault writes the method that tells whether a struct in a tagged field can be omitted.
 func emitIsDefault(w *writer, s *structType) {
 	w.line("func (m *%s) isDefault() bool {", s.goName)
 	var all []string

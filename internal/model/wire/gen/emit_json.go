@@ -20,6 +20,7 @@ func emitJSON(w *writer, s *structType) {
 	if s.top {
 		w.line("// AppendJSON appends the message as Kafka's tools print it.")
 	}
+
 	w.line("func (m *%s) %s(dst []byte, version int16) []byte {", s.goName, s.method("appendJSON"))
 	w.line("dst = append(dst, '{')")
 	for _, f := range s.fields {
@@ -30,6 +31,7 @@ func emitJSON(w *writer, s *structType) {
 	w.line("")
 }
 
+// emitJSONField writes the code that prints a field, which can be untagged in some versions and tagged in later ones.
 func emitJSONField(w *writer, s *structType, f *field) {
 	if !f.untagged.empty() {
 		emitJSONIf(w, f.untagged.condition(s.valid), f)
@@ -37,6 +39,7 @@ func emitJSONField(w *writer, s *structType, f *field) {
 	if f.tagged.empty() {
 		return
 	}
+
 	must := f.differsFromDefault()
 	if known := f.tagged.condition(s.valid); known != "true" {
 		must = known + " && " + must
@@ -44,6 +47,7 @@ func emitJSONField(w *writer, s *structType, f *field) {
 	emitJSONIf(w, must, f)
 }
 
+// emitJSONIf writes the code that prints the key and value of f if the Go expression condition holds.
 func emitJSONIf(w *writer, condition string, f *field) {
 	if condition != "true" {
 		w.line("if %s {", condition)
@@ -60,6 +64,7 @@ func emitJSONValue(w *writer, f *field) {
 	if !f.nullable.empty() {
 		null = name + " == nil"
 	}
+
 	switch {
 	case f.array && f.kind == kindStruct:
 		w.line("dst = jsonArray(dst, %s, len(%s), func(dst []byte, i int) []byte { return %s[i].appendJSON(dst, version) })", null, name, name)

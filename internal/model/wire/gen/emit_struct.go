@@ -28,6 +28,7 @@ func emitStruct(w *writer, m *message, s *structType) {
 	} else {
 		w.line("// %s is a nested struct of %s.", s.goName, m.Name)
 	}
+
 	w.line("type %s struct {", s.goName)
 	for _, f := range s.fields {
 		if f.about != "" {
@@ -40,6 +41,7 @@ func emitStruct(w *writer, m *message, s *structType) {
 	}
 	w.line("}")
 	w.line("")
+
 	if s.top {
 		emitIdentity(w, m, s)
 	}
@@ -66,6 +68,7 @@ func emitTopComment(w *writer, m *message, s *structType) {
 	if m.LatestVersionUnstable {
 		versions += "; the latest version is unstable"
 	}
+
 	w.line("// %s is the %s (%s).", m.Name, m.role(), versions)
 	if m.family == familyPrivate && m.About != "" {
 		w.line("// %s", m.About)
@@ -162,6 +165,7 @@ func (f *field) remark(valid versions) string {
 	if f.def != "" && f.def != "0" && f.def != "false" {
 		parts = append(parts, "default "+f.def)
 	}
+
 	if len(parts) == 0 {
 		return ""
 	}

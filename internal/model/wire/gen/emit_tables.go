@@ -27,6 +27,7 @@ func emitAPIs(w *writer, table string, requests []*message) {
 	}
 	w.line(")")
 	w.line("")
+
 	w.line("// %s is sorted by key. Removed APIs are omitted.", table)
 	w.line("var %s = [...]API{", table)
 	for _, m := range requests {
@@ -44,6 +45,7 @@ func apiName(m *message) string {
 	return strings.TrimSuffix(strings.TrimSuffix(m.Name, "Request"), "Response")
 }
 
+// listeners returns the Go expression for the wire.Listeners of a request.
 func listeners(m *message) string {
 	var names []string
 	for _, l := range m.Listeners {
@@ -91,6 +93,7 @@ func emitConstructor(w *writer, name, result string, messages []*message) {
 	if result != "Record" {
 		parameter = "apiKey"
 	}
+
 	w.line("func %s(%s int16) %s {", name, parameter, result)
 	w.line("switch %s {", parameter)
 	for _, m := range messages {

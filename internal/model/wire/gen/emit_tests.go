@@ -24,6 +24,7 @@ func emitMessageInfos(w *writer, table string, messages []*message) {
 func emitMessageList(w *writer, messages []*message) {
 	w.line("// allMessages lists all of Kafka's messages.")
 	emitMessageInfos(w, "allMessages", messages)
+
 	w.line("// fieldVersions lists the versions in which a field is present and nullable, for")
 	w.line("// every field that is absent or nullable in some version.")
 	w.line("var fieldVersions = map[string]fieldInfo{")

@@ -23,6 +23,7 @@ func loadErrorCodes(name string) ([]errorCode, error) {
 		return nil, err
 	}
 	defer f.Close()
+
 	var codes []errorCode
 	lines := bufio.NewScanner(f)
 	for lines.Scan() {
@@ -39,6 +40,7 @@ func loadErrorCodes(name string) ([]errorCode, error) {
 	if err := lines.Err(); err != nil {
 		return nil, err
 	}
+
 	if len(codes) == 0 {
 		return nil, fmt.Errorf("%s is empty", name)
 	}
@@ -69,6 +71,7 @@ func emitErrorCodes(w *writer, codes []errorCode) {
 	}
 	w.line(")")
 	w.line("")
+
 	w.line("// errorCodes is indexed by code plus one.")
 	w.line("var errorCodes = [...]errorCodeInfo{")
 	for _, c := range codes {

@@ -27,16 +27,19 @@ func main() {
 	kafka := flag.String("kafka", "", "Kafka version of the jars")
 	out := flag.String("out", "", "output directory (package wire)")
 	flag.Parse()
+
 	if err := run(*jars, *errorsFile, *kafka, *out); err != nil {
 		fmt.Fprintln(os.Stderr, "gen:", err)
 		os.Exit(1)
 	}
 }
 
+// run generates the code for brolga's own definitions and, unless jars is empty, for Kafka's.
 func run(jars, errorsFile, kafka, out string) error {
 	if err := writePrivate(filepath.Join(out, "private"), out); err != nil || jars == "" {
 		return err
 	}
+
 	definitions, err := loadSources(jars)
 	if err != nil {
 		return err
@@ -44,10 +47,12 @@ func run(jars, errorsFile, kafka, out string) error {
 	if err := addTaggedFields(definitions, filepath.Join(out, "private", "tagged")); err != nil {
 		return err
 	}
+
 	codes, err := loadErrorCodes(errorsFile)
 	if err != nil {
 		return err
 	}
+
 	messages, err := resolveAll(definitions)
 	if err != nil {
 		return err
@@ -67,6 +72,7 @@ func resolveAll(definitions []definition) ([]*message, error) {
 			messages = append(messages, m)
 		}
 	}
+
 	slices.SortFunc(messages, func(a, b *message) int { return strings.Compare(a.Name, b.Name) })
 	return messages, checkNames(messages)
 }

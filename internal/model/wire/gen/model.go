@@ -14,7 +14,7 @@ type message struct {
 // structType is one Go struct.
 type structType struct {
 	goName   string
-	top      bool
+	top      bool     // it is the message itself, not a nested struct
 	valid    versions // valid versions of the message
 	flexible versions // flexible subset of valid
 	fields   []*field
@@ -33,13 +33,14 @@ type field struct {
 	present  versions    // valid versions that have the field
 	untagged versions    // subset of present in which the field is untagged
 	tagged   versions    // subset of present in which the field is tagged
-	nullable versions
-	tag      int
-	def      string
-	about    string
+	nullable versions    // subset of present in which the value may be null
+	tag      int         // -1 if the field has none
+	def      string      // text of the default; see defaultValue
+	about    string      // doc comment, which only brolga's own messages have
 	extensions
 }
 
+// kind is the type of a value. Except for kindStruct, it is the type's name in the definitions.
 type kind string
 
 const (
@@ -83,6 +84,7 @@ func resolve(d definition) (*message, error) {
 	if d.ValidVersions.high == maxVersion {
 		return nil, fmt.Errorf("valid versions %s have no upper bound", d.ValidVersions)
 	}
+
 	r := &resolver{
 		def:     d,
 		out:     &message{definition: d},
@@ -92,6 +94,7 @@ func resolve(d definition) (*message, error) {
 	for _, c := range d.CommonStructs {
 		r.common[c.Name] = c
 	}
+
 	if _, err := r.structOf("", d.Name, d.Fields); err != nil {
 		return nil, err
 	}
@@ -99,7 +102,7 @@ func resolve(d definition) (*message, error) {
 	return r.out, nil
 }
 
-// structOf resolves the struct with the given name and fields.
+// structOf resolves a struct and adds it to the message. name is its name in the definition, which is empty for the top-level struct.
 func (r *resolver) structOf(name, goName string, fields []fieldDefinition) (*structType, error) {
 	s := &structType{
 		goName:   goName,
@@ -109,6 +112,7 @@ func (r *resolver) structOf(name, goName string, fields []fieldDefinition) (*str
 	}
 	r.structs[name] = s
 	r.out.structs = append(r.out.structs, s)
+
 	for _, d := range fields {
 		f, err := r.fieldOf(d)
 		if err != nil {
@@ -121,6 +125,7 @@ func (r *resolver) structOf(name, goName string, fields []fieldDefinition) (*str
 	return s, nil
 }
 
+// fieldOf resolves a field, including the struct that it contains, if any.
 func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 	f := &field{
 		goName: exported(d.Name),
@@ -130,7 +135,8 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 	if r.def.family == familyPrivate {
 		f.about, f.extensions = d.About, d.extensions
 	}
-	present := d.TaggedVersions
+
+	present := d.TaggedVersions // a tagged field may omit its versions
 	if d.Versions != nil {
 		present = *d.Versions
 	}
@@ -138,6 +144,7 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 	f.tagged = d.TaggedVersions.and(f.present)
 	f.untagged = f.present.before(f.tagged)
 	f.nullable = d.NullableVersions.and(f.present)
+
 	if d.Tag != nil {
 		f.tag = *d.Tag
 	}
@@ -147,6 +154,7 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 	if !f.tagged.empty() && f.tagged.high != r.def.ValidVersions.high {
 		return nil, fmt.Errorf("tagged versions %s end before the highest valid version", d.TaggedVersions)
 	}
+
 	typeName, array := strings.CutPrefix(d.Type, "[]")
 	f.array = array
 	f.kind = kind(typeName)
@@ -161,6 +169,7 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 			elem.flexible = versions{}
 		}
 	}
+
 	f.external = f.kind == kindRecords && r.def.Type == "response"
 	f.errors = f.kind == kindInt16 && ((!f.array && strings.HasSuffix(f.goName, "ErrorCode")) || d.EntityType == "errorCode")
 	return f, f.check()
@@ -172,6 +181,7 @@ func (r *resolver) elemOf(name string, fields []fieldDefinition) (*structType, e
 	if s, ok := r.structs[name]; ok {
 		return s, nil
 	}
+
 	if d, ok := r.def.siblings[name]; ok && d.ValidVersions == r.def.ValidVersions {
 		m, err := resolve(d)
 		if err != nil {
@@ -179,6 +189,7 @@ func (r *resolver) elemOf(name string, fields []fieldDefinition) (*structType, e
 		}
 		return m.structs[0], nil
 	}
+
 	if fields == nil {
 		c, ok := r.common[name]
 		if !ok {
@@ -186,6 +197,8 @@ func (r *resolver) elemOf(name string, fields []fieldDefinition) (*structType, e
 		}
 		fields = c.Fields
 	}
+
+	// Only the names of Kafka's nested structs get a prefix; see private/README.md.
 	if r.def.family == familyPrivate {
 		return r.structOf(name, name, fields)
 	}
@@ -255,6 +268,8 @@ func (f *field) elementBytes(version int, flexible bool) int {
 	if n := wireBytes[f.kind]; n != 0 {
 		return n
 	}
+
+	// The shortest string or byte string is only its length.
 	switch {
 	case f.kind == kindStruct:
 		return f.elem.bytes(version)
@@ -271,13 +286,14 @@ func (s *structType) bytes(version int) int {
 	flexible := s.flexible.has(version)
 	total := 0
 	if flexible {
-		total = 1
+		total = 1 // the number of tagged fields
 	}
+
 	for _, f := range s.fields {
 		switch {
-		case !f.untagged.has(version):
+		case !f.untagged.has(version): // absent, or tagged and therefore optional
 		case f.array && flexible, f.pointer() && f.kind == kindStruct:
-			total++
+			total++ // a compact length, or the presence marker of a null struct
 		case f.array:
 			total += 4
 		default:

@@ -34,7 +34,7 @@ func checkNames(messages []*message) error {
 	return nil
 }
 
-// fileName returns gen_produce_request for ProduceRequest.
+// fileName returns gen_produce_request for ProduceRequest, and gen_k_raft_version_record for KRaftVersionRecord.
 func fileName(goName string) string {
 	var b strings.Builder
 	b.WriteString("gen")

@@ -23,19 +23,22 @@ func readDefinitions(dir string) ([]definition, error) {
 	if err != nil || len(names) == 0 {
 		return nil, fmt.Errorf("no message definitions found in %s", dir)
 	}
+
 	var definitions []definition
-	siblings := map[string]definition{}
+	siblings := map[string]definition{} // shared by all definitions, so that each also sees those that are read later
 	for _, name := range names {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			return nil, err
 		}
+
 		d := definition{family: familyPrivate, siblings: siblings}
 		decoder := json.NewDecoder(bytes.NewReader(text))
 		decoder.DisallowUnknownFields() // a misspelled attribute would change the encoding
 		if err := decoder.Decode(&d); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
+
 		siblings[d.Name] = d
 		definitions = append(definitions, d)
 	}
@@ -48,6 +51,7 @@ func writePrivate(from, to string) error {
 	if err != nil {
 		return err
 	}
+
 	code, tests := &writer{}, &writer{}
 	emitAPIs(code, "privateAPIs", byKey(messages, "request", familyPrivate))
 	emitConstructor(code, "newPrivateRecord", "Record", byKey(messages, "metadata", familyPrivate))
@@ -55,6 +59,7 @@ func writePrivate(from, to string) error {
 		emitMessage(code, m)
 	}
 	emitMessageInfos(tests, "allPrivateMessages", messages)
+
 	out := &output{dir: to, source: "in the directory private", written: map[string]bool{}}
 	if err := out.write("gen_private.go", code); err != nil {
 		return err

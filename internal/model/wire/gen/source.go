@@ -51,6 +51,7 @@ func loadSources(dir string) ([]definition, error) {
 		if len(jars) != 1 {
 			return nil, fmt.Errorf("found %d jars for %s in %s, expected one", len(jars), s.artifact, dir)
 		}
+
 		found, err := loadJar(jars[0])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", jars[0], err)
@@ -70,18 +71,21 @@ func loadJar(name string) ([]definition, error) {
 		return nil, err
 	}
 	defer jar.Close()
+
 	var found []definition
 	for _, f := range jar.File {
 		if path.Ext(f.Name) != ".json" || (!strings.Contains(path.Dir(f.Name)+"/", "message/") &&
 			!strings.Contains(path.Dir(f.Name)+"/", "metadata/")) {
 			continue
 		}
+
 		d, err := loadDefinition(f)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}
 		found = append(found, d)
 	}
+
 	if len(found) == 0 {
 		return nil, fmt.Errorf("no message definitions found")
 	}
@@ -98,6 +102,7 @@ func loadDefinition(f *zip.File) (definition, error) {
 		return d, err
 	}
 	defer r.Close()
+
 	text, err := io.ReadAll(r)
 	if err != nil {
 		return d, err

@@ -21,6 +21,7 @@ func Golden(t *testing.T, file string, got map[string]string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	missing := maps.Clone(got)
 	for line := range strings.Lines(string(text)) {
 		name, want, _ := strings.Cut(strings.TrimSpace(line), ": ")
