@@ -35,11 +35,13 @@ func (c Balancer) SetThrottle(ctx context.Context, job string, throttle int64) (
 	return callBalancer[BalanceStatus](ctx, c, BalanceThrottleOperation, JobThrottle{job, throttle})
 }
 
+// callBalancer is like Call, but the time for which the client waits for the response depends on the operation, not on ctx.
 func callBalancer[T any](ctx context.Context, c Balancer, operation string, arguments any) (*T, error) {
 	timeout := PlanTimeout
 	if operation == BalanceStatusOperation {
 		timeout = 0
 	}
+
 	req, err := newRequest(operation, arguments)
 	if err != nil {
 		return nil, err

@@ -23,6 +23,7 @@ func (j *BalanceJob) Title() string {
 	if j.Kind == ReplicationFactor {
 		return fmt.Sprintf("change to replication factor %d", j.Factor)
 	}
+
 	title := string(j.Kind)
 	if j.StartedBy == "" {
 		title = "automatic " + title

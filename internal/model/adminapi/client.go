@@ -38,6 +38,7 @@ func Call[T any](ctx context.Context, broker kmsg.Requestor, operation string, a
 	if err != nil {
 		return nil, err
 	}
+
 	var timeout time.Duration
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(max(0, time.Until(deadline)), time.Hour)
@@ -62,10 +63,12 @@ func send[T any](ctx context.Context, to kmsg.Requestor, body wire.Request, time
 		}
 		return nil, err
 	}
+
 	resp := raw.(*response).body
 	if err := resp.Err(); err != nil {
 		return nil, err
 	}
+
 	result := new(T)
 	if err := json.Unmarshal(resp.Body, result); err != nil {
 		return nil, fmt.Errorf("invalid response from the broker: %w", err)

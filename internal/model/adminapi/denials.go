@@ -138,12 +138,14 @@ type DenialCollector struct {
 
 	mu    sync.Mutex
 	byKey map[DenialKey]Denial
-	nodes []int32
+	nodes []int32 // the nodes that have responded
 }
 
-// Collect returns the entries of the brokers, newest first. A nil broker is offline. It fails if no broker responds.
+// Collect returns the entries of the brokers, newest first. A nil broker is offline. It fails if no broker responds. If Reserve fails,
+// its error is returned with the entries so far.
 func (m *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Requestor) ([]Denial, error) {
 	m.byKey, m.Missing = map[DenialKey]Denial{}, map[string]error{}
+
 	query := func(node string, broker kmsg.Requestor, controller bool) error {
 		if broker == nil {
 			return m.add(node, nil, wire.Errorf(wire.BrokerNotAvailable, "It is offline."))
@@ -155,34 +157,43 @@ func (m *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Re
 		result, err := Call[Denials](ctx, broker, DenialsOperation, q)
 		return m.add(node, result, err)
 	}
+
 	var running errgroup.Group
 	running.SetLimit(denialQueries)
 	for id, broker := range brokers {
 		running.Go(func() error { return query(fmt.Sprintf("broker %d", id), broker, false) })
 	}
 	err := running.Wait()
+
 	if len(m.nodes) == 0 {
+		// A rejection explains more than a network error. The deadline error is there for the case that there are no brokers.
 		problems := append(slices.Collect(maps.Values(m.Missing)), context.DeadlineExceeded)
 		isRejection := func(err error) bool { return IsUnsupported(err) || errors.Is(err, wire.ClusterAuthorizationFailed) }
 		return nil, problems[max(0, slices.IndexFunc(problems, isRejection))]
 	}
+
 	if err == nil && m.Query.Controller {
+		// Any broker forwards the query, so one that has just responded is used.
 		err = query("the active controller", brokers[m.nodes[0]], true)
 	}
+
+	// An earlier release ignores the query's filters, and a routine error is counted across all nodes.
 	maps.DeleteFunc(m.byKey, func(_ DenialKey, d Denial) bool { return !m.Query.Matches(&d) || (d.Routine && d.Count < FailingCount) })
 	return slices.SortedFunc(maps.Values(m.byKey), func(a, b Denial) int {
 		return cmp.Or(cmp.Compare(b.LastMs, a.LastMs), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.ResourceName, b.ResourceName))
 	}), err
 }
 
-// add merges the response of a node.
+// add merges the response of a node, or records the problem that prevented one. It fails only if Reserve does.
 func (m *DenialCollector) add(node string, result *Denials, problem error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if problem != nil {
 		m.Missing[node] = problem
 		return nil
 	}
+
 	if slices.Contains(m.nodes, result.Node) { // the active controller is also a broker
 		return nil
 	}
@@ -190,8 +201,10 @@ func (m *DenialCollector) add(node string, result *Denials, problem error) error
 	if m.Query.AllErrors && !result.AllErrors {
 		m.Missing[node] = wire.Errorf(wire.InvalidRequest, "It runs an earlier release, which reports only failed authorizations.")
 	}
+
 	for _, d := range result.Denials {
 		if old, ok := m.byKey[d.DenialKey]; ok {
+			// The entry with the later failure provides the details.
 			count, first, ages := old.Count+d.Count, min(old.FirstMs, d.FirstMs), slices.Concat(old.AgesMs, d.AgesMs)
 			if old.LastMs > d.LastMs {
 				d = old

@@ -330,6 +330,7 @@ func ChangeMirror(ctx context.Context, client *kgo.Client, operation string, arg
 	if operation == MirrorFailoverOperation { // every broker serves it, so that it depends on as little as possible
 		return Call[MirrorResult](ctx, client, operation, arguments)
 	}
+
 	status, err := Call[MirrorStatus](ctx, client, MirrorStatusOperation, MirrorQuery{CoordinatorOnly: true})
 	switch {
 	case errors.Is(err, wire.ClusterAuthorizationFailed): // let the broker audit the attempt, and name the right permission

@@ -30,8 +30,10 @@ func (s *MirrorStatus) Observe(now time.Time) (problems []health.MirrorProblem) 
 	return problems
 }
 
+// addMirrorProblem reports a problem of a topic or, if topic is empty, of the whole mirror.
 type addMirrorProblem func(name health.Name, topic, detail string)
 
+// observe reports the problems of the mirror's topics and, unless it is paused or stopped, those of the mirror itself.
 func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
 	copying, stopped := false, 0
 	for _, t := range m.Topics {
@@ -41,16 +43,20 @@ func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
 			stopped++
 		}
 	}
+
 	if m.State != MirrorMirroring {
 		return
 	}
+
 	for _, c := range m.Conflicts {
 		add(health.MirrorIncomplete, c.Topic, c.Reason)
 	}
+
 	migrated := stopped > 0 && stopped == len(m.Topics) // its source may have been shut down
 	if (m.Unreachable || m.Error != "") && !migrated {
 		add(health.MirrorStalled, "", cmp.Or(m.Error, "the source is unreachable"))
 	}
+
 	age, detail := now.Sub(time.UnixMilli(m.CreatedMs)), "no offsets are known to have been stored"
 	if m.OffsetAgeSeconds != nil {
 		age = duration(m.OffsetAgeSeconds)
@@ -64,6 +70,7 @@ func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
 	}
 }
 
+// observe reports the problems of a topic of the mirror m. A topic that has stopped, is stopping or has failed has at most one.
 func (t *MirrorTopic) observe(m *Mirror, now time.Time, add addMirrorProblem) {
 	switch {
 	case t.State == MirrorStopped:
@@ -81,18 +88,20 @@ func (t *MirrorTopic) observe(m *Mirror, now time.Time, add addMirrorProblem) {
 		return
 	case t.State == MirrorReversing:
 		add(health.MirrorStalled, t.Topic, "it rejects writes, but has not become a copy yet")
-	case t.State == MirrorMirroring && t.Error != "" && !m.Unreachable:
+	case t.State == MirrorMirroring && t.Error != "" && !m.Unreachable: // an unreachable source is reported once, for the mirror
 		add(health.MirrorStalled, t.Topic, t.Error)
 	}
+
 	if t.Unverified != "" {
 		add(health.MirrorIncomplete, t.Topic, t.Unverified)
 	}
+
 	switch lag := duration(t.LagSeconds); {
 	case t.TombstoneAgeSeconds != nil && t.TombstoneLimitSeconds != nil && *t.TombstoneAgeSeconds > *t.TombstoneLimitSeconds/2:
 		add(health.MirrorLagging, t.Topic, fmt.Sprintf("the source keeps tombstones for %s, and those of the last %s may not have been "+
 			"copied; raise delete.retention.ms there", wording.FormatDuration(duration(t.TombstoneLimitSeconds)),
 			wording.FormatDuration(duration(t.TombstoneAgeSeconds))))
-	case t.State == MirrorMirroring && !t.Incomplete && lag > maxMirrorDelay:
+	case t.State == MirrorMirroring && !t.Incomplete && lag > maxMirrorDelay: // the initial copy is expected to lag
 		add(health.MirrorLagging, t.Topic, "it is "+wording.FormatDuration(lag)+" behind the source")
 	}
 }

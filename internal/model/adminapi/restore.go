@@ -91,9 +91,11 @@ func DescribeExpiry(reports []*RestoreExpiry) (lines []string) {
 	if len(reports) == 0 {
 		return []string{"No broker has reported what retention will delete."}
 	}
+
 	totals := map[string]ExpiringTopic{}
 	for _, r := range reports {
 		for _, t := range r.Topics {
+			// Each broker reports the topic's own settings and partition count, so only the other fields are summed.
 			earlier := totals[t.Topic]
 			t.Checked += earlier.Checked
 			t.Offsets += earlier.Offsets
@@ -102,6 +104,7 @@ func DescribeExpiry(reports []*RestoreExpiry) (lines []string) {
 			totals[t.Topic] = t
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(totals)) {
 		t := totals[name]
 		var effects []string
@@ -112,6 +115,7 @@ func DescribeExpiry(reports []*RestoreExpiry) (lines []string) {
 		if t.Checked < t.Partitions {
 			effects = append(effects, "may lose uncounted records in "+wording.Count(t.Partitions-t.Checked, "downloading or unavailable partition"))
 		}
+
 		if name == "" {
 			lines = append(lines, "Topics that you may not describe may lose records.")
 		} else if len(effects) > 0 {
@@ -119,6 +123,7 @@ func DescribeExpiry(reports []*RestoreExpiry) (lines []string) {
 				strings.Join(effects, " and ")))
 		}
 	}
+
 	if len(lines) == 0 {
 		return []string{"No records are due for deletion at the moment."}
 	}

@@ -21,6 +21,7 @@ func (s *StorageStatus) Observe(broker int32, now time.Time) health.ObjectStore 
 	for _, t := range s.Topics {
 		o.Lag = max(o.Lag, time.Duration(t.LagMs)*time.Millisecond)
 	}
+
 	for _, p := range s.Partitions {
 		problem := health.PartitionProblem{Partition: fmt.Sprintf("%s-%d", p.Topic, p.Partition), Problem: p.Problem}
 		if p.Damaged {
@@ -29,6 +30,7 @@ func (s *StorageStatus) Observe(broker int32, now time.Time) health.ObjectStore 
 			o.Stalled = append(o.Stalled, problem)
 		}
 	}
+
 	if c := s.Collection; c != nil {
 		o.CollectionError, o.Contested = c.Error, c.Contested
 		for _, name := range c.Damaged {
@@ -64,6 +66,7 @@ func (s *BackupStatus) Observe(r *RestoreStatus, now time.Time) *health.Backups 
 	if s.IntervalMs == 0 && len(s.Backups) == 0 {
 		return nil
 	}
+
 	o := &health.Backups{Interval: time.Duration(s.IntervalMs) * time.Millisecond, Obstacle: s.Unavailable}
 	if b := s.LastGood(); b != nil {
 		o.Last = time.UnixMilli(b.TimeMs)
@@ -71,6 +74,7 @@ func (s *BackupStatus) Observe(r *RestoreStatus, now time.Time) *health.Backups 
 	if s.ScheduledSinceMs > 0 {
 		o.ScheduledFor = now.Sub(time.UnixMilli(s.ScheduledSinceMs))
 	}
+
 	switch {
 	case r.SourceURL != "" && s.Unavailable != "":
 		o.Interval = 0 // the schedule starts when the cluster no longer depends on the backup that it was restored from
@@ -81,6 +85,8 @@ func (s *BackupStatus) Observe(r *RestoreStatus, now time.Time) *health.Backups 
 			o.Obstacle = "There is no storage coordinator, because every broker that has an object store is fenced."
 		}
 	}
+
+	// The jobs are oldest first, so the last finished one determines the error.
 	for _, j := range s.Jobs {
 		if j.Done {
 			o.Error = j.Error
@@ -106,6 +112,8 @@ func SumTopics(statuses []*StorageStatus) []TieredTopic {
 		all = append(all, s.Topics...)
 	}
 	slices.SortFunc(all, func(a, b TieredTopic) int { return strings.Compare(a.Topic, b.Topic) })
+
+	// The entries of each topic are now adjacent, and are merged in place.
 	sums := all[:0]
 	for _, t := range all {
 		if len(sums) == 0 || sums[len(sums)-1].Topic != t.Topic {

@@ -68,6 +68,7 @@ func (t *Table) Problems() (all []health.TableProblem) {
 	add := func(name health.Name, detail string) {
 		all = append(all, health.TableProblem{Name: name, Topic: t.Topic, Detail: wording.Clip(detail, 1000)})
 	}
+
 	switch {
 	case t.State == TableBlocked:
 		add(health.TableBlocked, t.Problem)
@@ -76,6 +77,7 @@ func (t *Table) Problems() (all []health.TableProblem) {
 	case t.Behind:
 		add(health.TableBehind, "the writer has not caught up for "+wording.FormatDuration(time.Duration(t.StaleMs)*time.Millisecond))
 	}
+
 	if t.Lost {
 		add(health.TableLost, TableLoss)
 	}

@@ -20,6 +20,7 @@ func (b *Backup) collect(out *emitter) {
 	if !ok {
 		return
 	}
+
 	out.value(out.desc("brolga_backup_last_complete_timestamp_seconds", "Checkpoint time of the newest complete, undamaged backup, or 0."),
 		s.LastComplete)
 	out.value(out.desc("brolga_backup_interval_seconds", "Interval between scheduled backups, or 0 if there are none."), s.Interval)

@@ -46,6 +46,7 @@ func (t *ClientTelemetry) collect(out *emitter) {
 	if !ok {
 		return
 	}
+
 	out.gauge("brolga_client_telemetry_instances", "Number of client instances with a telemetry subscription.", usage.Instances)
 	out.gauge("brolga_client_telemetry_series", "Number of series that clients have pushed.", usage.Series)
 	out.plainCounter("brolga_client_telemetry_pushes_total", "Number of accepted telemetry pushes.", &t.Pushes)
@@ -61,6 +62,7 @@ func (t *ClientTelemetry) appendFamilies(families []*dto.MetricFamily) []*dto.Me
 	if len(all) == 0 {
 		return families
 	}
+
 	help := "Pushed by a client (KIP-714)."
 	byName := map[string]*dto.MetricFamily{}
 	for i := range all {
@@ -73,6 +75,7 @@ func (t *ClientTelemetry) appendFamilies(families []*dto.MetricFamily) []*dto.Me
 			}
 			byName[s.Name], families = family, append(families, family)
 		}
+
 		m := &dto.Metric{Label: make([]*dto.LabelPair, 0, len(s.Client)+len(s.Labels))}
 		for _, labels := range [][]Label{s.Client, s.Labels} {
 			for j := range labels {
@@ -86,6 +89,7 @@ func (t *ClientTelemetry) appendFamilies(families []*dto.MetricFamily) []*dto.Me
 		}
 		family.Metric = append(family.Metric, m)
 	}
+
 	slices.SortFunc(families, func(a, b *dto.MetricFamily) int { return strings.Compare(a.GetName(), b.GetName()) })
 	return families
 }

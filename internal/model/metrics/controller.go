@@ -42,12 +42,15 @@ func (c *Controller) collect(out *emitter, now time.Time, q *Quorum) {
 		"queue.", "", "", c.QueueTime.snapshot(now))
 	out.histogram(events+"eventqueueprocessingtimems", "Time in milliseconds spent processing controller "+
 		"events.", "", "", c.ProcessingTime.snapshot(now))
+
 	n, ok := c.Counts.call()
 	if !ok {
 		return
 	}
+
 	const prefix = "kafka_controller_kafkacontroller_"
 	count := func(name, help string, c *Counter) { out.gauge(prefix+name, help, int(c.Value())) }
+
 	out.gauge(prefix+"activecontrollercount", "1 if this node is the active controller.", flag(n.Active))
 	out.gauge(prefix+"globaltopiccount", "Number of topics in the cluster.", n.Topics)
 	out.gauge(prefix+"globalpartitioncount", "Number of partitions in the cluster.", n.Partitions)
@@ -58,6 +61,7 @@ func (c *Controller) collect(out *emitter, now time.Time, q *Quorum) {
 	out.gauge(prefix+"ignoredstaticvoters", "1 if controller.quorum.voters differs from the actual voters.", flag(n.IgnoredStaticVoters))
 	out.gauge(prefix+"lastappliedrecordoffset", "Offset of the last metadata record applied.", int(n.LastAppliedOffset))
 	out.gauge(prefix+"lastcommittedrecordoffset", "Offset of the last metadata record committed.", int(n.LastOffset))
+
 	if n.LastAppliedMs > 0 {
 		out.gauge(prefix+"lastappliedrecordtimestamp", "Append time of the last applied metadata record, in Unix "+
 			"milliseconds.", int(n.LastAppliedMs))
@@ -67,6 +71,7 @@ func (c *Controller) collect(out *emitter, now time.Time, q *Quorum) {
 		}
 		out.gauge(prefix+"lastappliedrecordlagms", "Time in milliseconds since the last applied metadata record was appended.", int(lagMs))
 	}
+
 	count("metadataerrorcount", "Failures to read or apply the metadata log.", &c.MetadataErrors)
 	count("newactivecontrollerscount", "Number of times this node has seen a new active controller.", &q.NewLeaders)
 	count("eventqueueoperationsstartedcount", "Controller operations started.", &c.Started)

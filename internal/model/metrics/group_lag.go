@@ -27,6 +27,7 @@ type GroupLag struct {
 // GroupLags returns the lag of all groups, or false if this process does not export it. Unlike a Source, it may send requests.
 type GroupLags func() ([]GroupLag, bool)
 
+// collectGroupLags reports at most MaxGroupLags pairs of a group and a topic, preferring the longest waits, and counts the rest.
 func collectGroupLags(out *emitter, source GroupLags) {
 	// The first name and the labels are those of kafka_exporter.
 	lag := out.desc("kafka_consumergroup_lag_sum", "Number of records in a topic that a group has not completed.", "consumergroup", "topic")
@@ -34,18 +35,22 @@ func collectGroupLags(out *emitter, source GroupLags) {
 		"consumergroup", "topic")
 	omitted := out.desc("brolga_consumergroup_omitted", "Number of pairs of a group and a topic whose lag is not exported.")
 	if lag == nil && wait == nil && omitted == nil {
-		return
+		return // none was requested, and source may be slow
 	}
+
 	all, ok := source()
 	if !ok {
 		return
 	}
+
 	total := len(all)
+	// Prometheus rejects label values that are not valid UTF-8.
 	all = slices.DeleteFunc(all, func(g GroupLag) bool {
 		return g.Lag < 0 || len(g.Group) > maxGroupLabelBytes || !utf8.ValidString(g.Group) || !utf8.ValidString(g.Topic)
 	})
 	slices.SortStableFunc(all, func(a, b GroupLag) int { return cmp.Or(cmp.Compare(b.Wait, a.Wait), cmp.Compare(b.Lag, a.Lag)) })
 	all = all[:min(len(all), MaxGroupLags)]
+
 	for _, g := range all {
 		out.value(lag, float64(g.Lag), g.Group, g.Topic)
 		out.value(wait, g.Wait.Seconds(), g.Group, g.Topic)

@@ -8,7 +8,7 @@ import (
 )
 
 // A Histogram has four buckets per power of two, from 1 µs to over an hour, so that a quantile
-// is off by at most an eighth of its value.
+// exceeds the exact value by at most a quarter.
 const (
 	subBuckets = 4
 	octaves    = 32
@@ -24,7 +24,7 @@ const windowLength = time.Minute
 type Histogram struct {
 	sumMicros atomic.Int64
 	count     atomic.Int64
-	current   [buckets]atomic.Uint32
+	current   [buckets]atomic.Uint32 // cumulative counts, which may wrap around
 
 	mu       sync.Mutex
 	previous [buckets]uint32 // values of current at the last rotation
@@ -81,12 +81,14 @@ var quantiles = [...]float64{0.50, 0.75, 0.95, 0.98, 0.99, 0.999}
 func (h *Histogram) snapshot(now time.Time) snapshot {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	var window [buckets]uint32
 	var total uint64
 	for i := range window {
 		window[i] = h.current[i].Load() - h.seen[i] // unsigned wrap-around gives the right difference
 		total += uint64(window[i])
 	}
+
 	s := snapshot{
 		count:     h.count.Load(),
 		sumMs:     float64(h.sumMicros.Load()) / 1000,
@@ -95,6 +97,7 @@ func (h *Histogram) snapshot(now time.Time) snapshot {
 	for _, q := range quantiles {
 		s.quantiles[q] = quantile(&window, total, q) / 1000
 	}
+
 	h.rotateLocked(now)
 	return s
 }
@@ -104,6 +107,7 @@ func (h *Histogram) rotateLocked(now time.Time) {
 	if now.Sub(h.rotated) < windowLength {
 		return
 	}
+
 	h.rotated = now
 	h.seen = h.previous
 	for i := range h.previous {
@@ -117,6 +121,7 @@ func quantile(window *[buckets]uint32, total uint64, q float64) float64 {
 	if total == 0 {
 		return 0
 	}
+
 	rank := max(1, uint64(q*float64(total)+0.5))
 	var below uint64
 	for i, n := range window {

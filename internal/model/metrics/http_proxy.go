@@ -14,6 +14,7 @@ func collectHTTPProxy(out *emitter, source *Source[HTTPProxyCounts]) {
 	if !ok {
 		return
 	}
+
 	counter := func(name, help string, n int64) { out.counter(out.desc(name, help), n) }
 	counter("brolga_http_proxy_requests_total", "Requests to the HTTP proxy.", counts.Requests)
 	counter("brolga_http_proxy_rejected_requests_total", "Requests that the HTTP proxy rejected because of a limit.", counts.Rejected)
@@ -21,6 +22,7 @@ func collectHTTPProxy(out *emitter, source *Source[HTTPProxyCounts]) {
 	counter("brolga_http_proxy_produced_records_total", "Records that the HTTP proxy has written.", counts.Produced)
 	counter("brolga_http_proxy_failed_records_total", "Records that the HTTP proxy sent without an acknowledgment.", counts.ProduceFailures)
 	counter("brolga_http_proxy_consumed_records_total", "Records that the HTTP proxy has sent to its clients.", counts.Consumed)
+
 	out.gauge("brolga_http_proxy_streams", "Number of open streams of the HTTP proxy.", counts.Streams)
 	out.gauge("brolga_http_proxy_consumer_instances", "Number of consumer instances of the HTTP proxy.", counts.Instances)
 }

@@ -57,10 +57,12 @@ func (l *Log) collect(out *emitter, now time.Time) {
 	if dirs, ok := l.Space.call(); ok {
 		collectSpace(out, dirs)
 	}
+
 	c, ok := l.Counts.call()
 	if !ok {
 		return
 	}
+
 	out.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that failed.", c.OfflineDirectories)
 	offline := out.desc("kafka_log_logmanager_logdirectoryoffline", "1 if the directory failed.", "logDirectory")
 	for path, failed := range c.Directories {
@@ -71,6 +73,7 @@ func (l *Log) collect(out *emitter, now time.Time) {
 		out.value(offline, value, path)
 	}
 	c.Cleaner.collect(out)
+
 	out.gauge("brolga_log_count", "Logs on this broker.", c.Logs)
 	out.gauge("brolga_log_segments", "Segments of all logs.", c.Segments)
 	out.gauge("brolga_log_bytes", "Total size of all logs in bytes.", int(c.Bytes))
@@ -103,15 +106,18 @@ func (c *CleanerCounts) collect(out *emitter) {
 	for path, n := range c.UncleanableByDirectory {
 		out.value(uncleanable, float64(n), path)
 	}
+
 	if c.SinceLastRunMs >= 0 {
 		out.gauge(manager+"time_since_last_run_ms", "Time in milliseconds since the log cleaner last ran.", int(c.SinceLastRunMs))
 	}
 	out.value(out.desc(manager+"max_dirty_percent", "Dirty percentage of the dirtiest log."), 100*c.MaxDirtyRatio)
+
 	recopied := 0.0
 	if c.ReadBytes > 0 {
 		recopied = 100 * float64(c.WrittenBytes) / float64(c.ReadBytes)
 	}
 	out.value(out.desc(cleaner+"cleaner_recopy_percent", "Bytes written by the log cleaner as a percentage of bytes read."), recopied)
+
 	out.counter(out.desc("brolga_log_cleaner_compactions_total", "Log compactions."), c.Compactions)
 	out.counter(out.desc("brolga_log_cleaner_read_bytes_total", "Bytes read by the log cleaner."), c.ReadBytes)
 	out.counter(out.desc("brolga_log_cleaner_written_bytes_total", "Bytes written by the log cleaner."), c.WrittenBytes)
@@ -125,6 +131,7 @@ func collectLogs(out *emitter, each iter.Seq[PartitionLog]) {
 	}
 	size, segments := desc("size", "Size of the log in bytes."), desc("numlogsegments", "Number of segments in the log.")
 	start, end := desc("logstartoffset", "Log start offset."), desc("logendoffset", "Log end offset.")
+
 	for l := range each {
 		number := strconv.Itoa(int(l.Partition))
 		size(float64(l.Bytes), &l, number)

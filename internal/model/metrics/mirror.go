@@ -33,6 +33,7 @@ func (m *Mirror) collect(out *emitter) {
 	if !ok {
 		return
 	}
+
 	out.plainCounter("brolga_mirror_copied_bytes_total", "Bytes of record batches that this broker copied from sources.", &m.CopiedBytes)
 	out.plainCounter("brolga_mirror_fetch_errors_total", "Failed attempts of this broker to copy a partition.", &m.FetchErrors)
 	for i := range mirrors {
@@ -44,12 +45,14 @@ func (s *MirrorState) collect(out *emitter) {
 	ofMirror := func(name, help string) *prometheus.Desc { return out.desc(name, help, "mirror") }
 	ofTopic := func(name, help string) *prometheus.Desc { return out.desc(name, help, "mirror", "topic") }
 	flag := map[bool]float64{true: 1}
+
 	if !s.Ended {
 		out.value(ofMirror("brolga_mirror_source_reachable", "1 if the coordinator can read from the source."), flag[s.Reachable], s.Name)
 	}
 	valueIfKnown(out, ofMirror("brolga_mirror_offset_age_seconds", "Time since the stored group offsets were read."), s.OffsetAge, s.Name)
 	out.value(ofMirror("brolga_mirror_skipped_groups", "Source groups whose offsets are not copied."), float64(s.SkippedGroups), s.Name)
 	out.value(ofMirror("brolga_mirror_conflicts", "Matching source topics that cannot be copied."), float64(s.Conflicts), s.Name)
+
 	var (
 		state      = out.desc("brolga_mirror_topic_state", "1 for the current state of a mirror topic.", "mirror", "topic", "state")
 		records    = ofTopic("brolga_mirror_lag_records", "Offsets that the source has and the copy lacks; absent if unknown.")

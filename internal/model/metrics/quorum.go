@@ -42,8 +42,10 @@ func (q *Quorum) collect(out *emitter, now time.Time) {
 	if !ok {
 		return
 	}
+
 	const prefix = "kafka_server_raftmetrics_"
 	value := func(name, help string, v float64) { out.value(out.desc(prefix+name, help), v) }
+
 	out.value(out.desc(prefix+"current_state", "Current quorum state of this node, as a label with the value "+
 		"1.", "current_state"), 1, n.State)
 	out.gauge(prefix+"current_leader", "Node ID of the quorum leader, or -1 if unknown.", int(n.Leader))
@@ -62,18 +64,21 @@ func (q *Quorum) collect(out *emitter, now time.Time) {
 	out.gauge(prefix+"uncommitted_voter_change", "1 while a voter change is uncommitted; reported by the leader.", flag(n.ChangingVoters))
 	out.gauge(prefix+"is_voter", "1 if this node is a voter.", flag(n.IsVoter))
 	out.gauge(prefix+"ignored_static_voters", "1 if controller.quorum.voters differs from the actual voters.", flag(n.IgnoredStaticVoters))
+
 	average, longest := q.Commits.averageAndMax(now)
 	value("commit_latency_avg", "Average time in milliseconds to commit an entry on the leader.", average)
 	value("commit_latency_max", "Maximum time in milliseconds to commit an entry on the leader.", longest)
 	average, longest = q.Elections.averageAndMax(now)
 	value("election_latency_avg", "Average time in milliseconds to elect a leader.", average)
 	value("election_latency_max", "Maximum time in milliseconds to elect a leader.", longest)
+
 	value("append_records_rate", "Records appended per second as the leader.", q.Appended.perSecond(now))
 	value("fetch_records_rate", "Records fetched from the leader per second.", q.Fetched.perSecond(now))
 	value("poll_idle_ratio_avg", "Fraction of time that the metadata log thread was idle.",
 		max(0, 1-q.Busy.perSecond(now)))
 }
 
+// flag returns the value of a gauge that is 1 or 0.
 func flag(b bool) int {
 	if b {
 		return 1

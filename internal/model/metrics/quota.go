@@ -34,6 +34,7 @@ func collectQuotas(out *emitter, source *Source[[]QuotaResource]) {
 	if !ok {
 		return
 	}
+
 	const prefix = "kafka_server_quota_"
 	labels := []string{"resource", "user", "clientId"}
 	var (
@@ -48,15 +49,17 @@ func collectQuotas(out *emitter, source *Source[[]QuotaResource]) {
 		buckets   = out.desc("brolga_quota_buckets", "Groups of clients whose usage of a quota is tracked.", "resource")
 		throttled = out.desc("brolga_quota_throttled_total", "Requests or connections that were throttled by a client quota.", "resource")
 	)
+
 	for _, r := range resources {
 		out.value(buckets, float64(r.Buckets), r.Name)
 		out.counter(throttled, r.Throttled, r.Name)
+
 		for _, u := range r.Top {
 			values := []string{r.Name, u.User, u.ClientID}
 			switch r.Name {
 			case QuotaConnection:
 				out.value(accepted, u.Rate, u.IP)
-				continue
+				continue // the metrics below have no label for its address
 			case QuotaRequest:
 				out.value(requests, u.Rate, values...)
 			case QuotaMutation:

@@ -70,10 +70,12 @@ func (r *Recent) averageAndMax(now time.Time) (average, longest float64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.rotateLocked(now)
+
 	count := s.now.count + s.before.count
 	if count == 0 {
 		return math.NaN(), math.NaN()
 	}
+
 	longest = s.now.max
 	if s.now.count == 0 || (s.before.count > 0 && s.before.max > longest) {
 		longest = s.before.max
@@ -87,11 +89,13 @@ type Rate struct{ samples samples }
 // Add records an amount.
 func (r *Rate) Add(now time.Time, n float64) { r.samples.add(now, n) }
 
+// perSecond returns the rate over the time that the windows cover, which counts as at least one second.
 func (r *Rate) perSecond(now time.Time) float64 {
 	s := &r.samples
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.rotateLocked(now)
+
 	passed := now.Sub(s.began)
 	if !s.beforeEmpty {
 		passed += recentSpan

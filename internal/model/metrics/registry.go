@@ -60,6 +60,7 @@ func (r *Registry) Gatherer() prometheus.Gatherer {
 			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		)
 	})
+
 	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		families, err := r.prom.Gather()
 		return r.Clients.appendFamilies(families), err
@@ -75,6 +76,7 @@ func (r *Registry) Only(names []string) prometheus.Gatherer {
 	if len(names) == 0 || slices.ContainsFunc(names, foreign) {
 		return nil
 	}
+
 	some := prometheus.NewRegistry()
 	some.MustRegister(collector{r, names})
 	return some
@@ -93,14 +95,18 @@ func (collector) Describe(chan<- *prometheus.Desc) {}
 func (c collector) Collect(ch chan<- prometheus.Metric) {
 	out := &emitter{ch, c.only}
 	now := c.r.now()
+
 	c.r.Topics.collect(out)
 	c.r.Requests.collect(out, now)
 	c.r.Storage.collect(out, &c.r.Topics)
 	c.r.Backup.collect(out)
 	c.r.Mirror.collect(out)
+
+	// Storage is above this test, because it also has names with the prefix kafka_server_brokertopicmetrics_.
 	if c.only != nil && !slices.ContainsFunc(c.only, isComputedAtScrape) {
 		return
 	}
+
 	c.r.Replica.collect(out)
 	c.r.Group.collect(out)
 	c.r.Share.collect(out)
@@ -129,10 +135,10 @@ func isComputedAtScrape(name string) bool {
 	return !strings.HasPrefix(name, "kafka_server_brokertopicmetrics_") && !strings.HasPrefix(name, "kafka_network_requestmetrics_")
 }
 
-// emitter creates Prometheus metrics.
+// emitter creates Prometheus metrics. Its methods do nothing for a nil descriptor, so callers need not check the result of desc.
 type emitter struct {
 	ch   chan<- prometheus.Metric
-	only []string
+	only []string // names of the requested metrics; nil for all
 }
 
 // desc returns the descriptor of a metric, or nil if the metric was not requested.

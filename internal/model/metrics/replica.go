@@ -58,10 +58,12 @@ func (r *Replica) collect(out *emitter) {
 	out.plainCounter("brolga_replica_salvagedlogs_total", "Corrupt logs that were recovered with partial data.", &r.SalvagedLogs)
 	out.plainCounter("brolga_replica_corruptions_total", "Corrupt log segments that were found.", &r.Corruptions)
 	out.plainCounter("brolga_replica_rebuilds_total", "Replicas whose log was replaced by a new copy from the leader.", &r.Rebuilds)
+
 	c, ok := r.Counts.call()
 	if !ok {
 		return
 	}
+
 	out.gauge("brolga_replica_corrupt_replicas", "Replicas with a corrupt log that has not been repaired.", c.Corrupt)
 	out.gauge(prefix+"partitioncount", "Replicas on this broker.", c.Partitions)
 	out.gauge(prefix+"leadercount", "Partitions this broker leads.", c.Leaders)
@@ -73,10 +75,12 @@ func (r *Replica) collect(out *emitter) {
 	out.gauge(prefix+"offlinereplicacount", "Replicas in failed log directories.", c.Offline)
 	out.gauge(prefix+"reassigningpartitions", "Partitions led by this broker that are being reassigned.", c.Reassigning)
 	out.gauge(prefix+"partitionswithlatetransactionscount", "Partitions with a hanging transaction.", c.LateTransaction)
+
 	waiting := out.desc("kafka_server_delayedoperationpurgatory_purgatorysize", "Requests waiting in the purgatory.", "delayedOperation")
 	out.value(waiting, float64(c.WaitingProduces), "Produce")
 	out.value(waiting, float64(c.WaitingFetches), "Fetch")
 	out.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Fetch sessions in use.", c.FetchSessions)
+
 	if led, ok := r.Led.call(); ok {
 		collectLed(out, led)
 	}
@@ -94,6 +98,7 @@ func collectLed(out *emitter, led iter.Seq[LedPartition]) {
 	under := desc("underreplicated", "1 if the partition is under-replicated.")
 	underMin := desc("underminisr", "1 if the ISR is smaller than min.insync.replicas.")
 	atMin := desc("atminisr", "1 if the ISR size equals min.insync.replicas.")
+
 	for p := range led {
 		number := strconv.Itoa(int(p.Partition))
 		replicas(p.Replicas, &p, number)

@@ -33,6 +33,7 @@ func (a *API) Version(version int16) *Request {
 	if r != nil {
 		return r
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if r = a.versions[version]; r == nil {
@@ -53,6 +54,7 @@ func (a *API) Error(name string) *Counter {
 	if c != nil {
 		return c
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if c = a.errors[name]; c == nil {
@@ -79,6 +81,7 @@ func (r *Requests) API(name string) *API {
 	if a != nil {
 		return a
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if a = r.byName[name]; a == nil {
@@ -95,9 +98,11 @@ func (r *Requests) API(name string) *API {
 func (r *Requests) collect(out *emitter, now time.Time) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
+
 	const prefix = "kafka_network_requestmetrics_"
 	requests := out.desc(prefix+"requests_total", "Requests received.", "request", "version")
 	errs := out.desc(prefix+"errors_total", "Responses by error; successful responses are counted as NONE.", "request", "error")
+
 	for _, a := range r.byName {
 		a.mu.RLock()
 		for version, v := range a.versions {
@@ -107,12 +112,14 @@ func (r *Requests) collect(out *emitter, now time.Time) {
 			out.counter(errs, c.Value(), a.name, name)
 		}
 		a.mu.RUnlock()
+
 		out.histogram(prefix+"totaltimems", "Total time in milliseconds from receiving a request to sending its "+
 			"response.", "request", a.name, a.Total.snapshot(now))
 		out.histogram(prefix+"localtimems", "Time in milliseconds spent processing a request.", "request", a.name, a.Local.snapshot(now))
 		out.histogram(prefix+"remotetimems", "Time in milliseconds that a request waited for data, replicas, a coordinator "+
 			"or the controller.", "request", a.name, a.Remote.snapshot(now))
 		out.histogram(prefix+"responsesendtimems", "Time in milliseconds spent sending a response.", "request", a.name, a.Send.snapshot(now))
+
 		// The goroutine that reads a request also processes it and writes the response: there are
 		// no queues.
 		for _, queue := range []string{"requestqueuetimems", "responsequeuetimems"} {

@@ -13,6 +13,7 @@ func collectSchemaRegistry(out *emitter, source *Source[SchemaRegistryCounts]) {
 	if !ok {
 		return
 	}
+
 	readOnly := 0
 	if counts.ReadOnly {
 		readOnly = 1

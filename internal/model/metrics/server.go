@@ -38,6 +38,7 @@ func (s *Server) collect(out *emitter) {
 	out.plainCounter(prefix+"successful_reauthentication_total", "Successful re-authentications.", &s.Reauthentications)
 	out.plainCounter(prefix+"connection_creation_total", "Connections accepted.", &s.ConnectionsAccepted)
 	out.plainCounter("brolga_server_connections_refused_total", "Connections rejected by a connection limit.", &s.ConnectionsRefused)
+
 	if b, ok := s.Build.call(); ok {
 		out.value(out.desc("brolga_build_info", "Always 1. The labels identify the build.", "version", "commit"), 1, b.Version, b.Commit)
 	}
@@ -51,6 +52,7 @@ func (s *Server) collect(out *emitter) {
 			out.value(d, float64(at), listener)
 		}
 	}
+
 	perListener, ok := s.Connections.call()
 	if !ok {
 		return

@@ -41,10 +41,12 @@ func (s *Share) collect(out *emitter) {
 	out.plainCounter("kafka_server_sharegroupmetrics_deadletterqueuerecordcount", "Records written to dead-letter topics.", &s.DeadLetters)
 	out.plainCounter("kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
 		"Batches that a dead-letter topic rejected with a non-retriable error.", &s.DroppedDeadLetters)
+
 	if c, ok := s.Counts.call(); ok {
 		out.gauge("kafka_server_sharesessioncache_sharesessionscount", "Share sessions on this broker.", c.Sessions)
 		out.gauge("kafka_server_sharesessioncache_sharepartitionscount", "Share partitions on this broker.", c.Partitions)
 	}
+
 	if all, ok := s.Records.call(); ok {
 		d := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records currently acquired by members of a share group.",
 			"group", "topic", "partition")

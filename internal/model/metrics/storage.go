@@ -87,11 +87,13 @@ func (s *Storage) collect(out *emitter, topics *Topics) {
 	if !ok {
 		return
 	}
+
 	out.value(out.desc("brolga_storage_cache_bytes", "Memory reserved for reads from the object store."), float64(state.CacheBytes))
 	out.gauge("brolga_storage_pending_reads", "Reads that are waiting for the object store.", state.PendingReads)
 	out.value(out.desc("brolga_storage_failing_seconds", "Time for which requests to the object store have been failing."),
 		state.FailingSeconds)
 	out.plainCounter("brolga_storage_corrupt_reads_total", "Responses of the object store that failed validation.", &s.CorruptReads)
+
 	requests := out.desc("brolga_storage_requests_total", "Requests to the object store.", "operation")
 	errors := out.desc("brolga_storage_request_errors_total", "Failed requests to the object store.", "operation")
 	for name, op := range map[string]*StoreOperation{"put": &s.Put, "get": &s.Get, "list": &s.List, "delete": &s.Delete} {
@@ -100,12 +102,14 @@ func (s *Storage) collect(out *emitter, topics *Topics) {
 	}
 	out.plainCounter("brolga_storage_uploaded_bytes_total", "Bytes written to the object store.", &s.Put.Bytes)
 	out.plainCounter("brolga_storage_downloaded_bytes_total", "Bytes read from the object store.", &s.Get.Bytes)
+
 	if gc, ok := s.Collector.call(); ok {
 		flag := map[bool]int{true: 1}
 		out.gauge("brolga_storage_gc_suspended", "Whether deletion is suspended because of an unknown ownership token.", flag[gc.Suspended])
 		out.gauge("brolga_storage_gc_failed", "Whether the last garbage collection failed.", flag[gc.Failed])
 		out.gauge("brolga_storage_missing_objects", "Referenced objects that the last garbage collection did not find.", gc.MissingObjects)
 	}
+
 	topics.collectRemote(out)
 	s.collectSizes(out)
 }
@@ -119,9 +123,12 @@ func (s *Storage) collectSizes(out *emitter) {
 		if perTopic == nil {
 			continue
 		}
+
+		// The sizes are computed at most once, and only if one of these gauges was requested.
 		if sizes == nil {
 			sizes, _ = s.Topics.call()
 		}
+
 		var sum int64
 		for i := range sizes {
 			sum += g.of(&sizes[i])
@@ -135,6 +142,7 @@ func (s *Storage) collectSizes(out *emitter) {
 func (t *Topics) collectRemote(out *emitter) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
+
 	for _, c := range remoteCounters {
 		name := "kafka_server_brokertopicmetrics_" + c.name + "_total"
 		sum := c.of(t.retired.Remote()).Value()

@@ -18,6 +18,7 @@ func collectTables(out *emitter, source *Source[[]Table]) {
 	missed := out.desc("brolga_table_missed_offsets", "Number of offsets that were deleted before they were copied to a table.", "topic")
 	lag := out.desc("brolga_table_lag", "Number of offsets that the last round did not copy to a table.", "topic")
 	stale := out.desc("brolga_table_stale_seconds", "Time since a table was last known to have all committed records.", "topic")
+
 	for _, t := range tables {
 		out.value(stale, float64(t.StaleMs)/1000, t.Topic)
 		if t.Lag >= 0 {

@@ -63,6 +63,7 @@ func (t *Topics) Get(name string) *Topic {
 	if topic != nil {
 		return topic
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if topic = t.byName[name]; topic == nil {
@@ -84,6 +85,7 @@ func (t *Topics) Remove(name string) {
 	if topic == nil {
 		return
 	}
+
 	delete(t.byName, name)
 	for _, c := range topicCounters {
 		c.of(&t.retired).Add(c.of(topic).Value())
@@ -99,6 +101,7 @@ func (t *Topics) Remove(name string) {
 func (t *Topics) collect(out *emitter) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
+
 	for _, c := range topicCounters {
 		name := "kafka_server_brokertopicmetrics_" + c.name + "_total"
 		sum := c.of(&t.retired).Value()
