@@ -146,22 +146,22 @@ type DenialCollector struct {
 func (m *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Requestor) ([]Denial, error) {
 	m.byKey, m.Missing = map[DenialKey]Denial{}, map[string]error{}
 
-	query := func(node string, broker kmsg.Requestor, controller bool) error {
+	queryNode := func(node string, broker kmsg.Requestor, controller bool) error {
 		if broker == nil {
 			return m.add(node, nil, wire.Errorf(wire.BrokerNotAvailable, "It is offline."))
 		}
 		ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 		defer cancel()
-		q := m.Query
-		q.Controller = controller
-		result, err := Call[Denials](ctx, broker, DenialsOperation, q)
+		query := m.Query
+		query.Controller = controller
+		result, err := Call[Denials](ctx, broker, DenialsOperation, query)
 		return m.add(node, result, err)
 	}
 
 	var running errgroup.Group
 	running.SetLimit(denialQueries)
 	for id, broker := range brokers {
-		running.Go(func() error { return query(fmt.Sprintf("broker %d", id), broker, false) })
+		running.Go(func() error { return queryNode(fmt.Sprintf("broker %d", id), broker, false) })
 	}
 	err := running.Wait()
 
@@ -174,7 +174,7 @@ func (m *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Re
 
 	if err == nil && m.Query.Controller {
 		// Any broker forwards the query, so one that has just responded is used.
-		err = query("the active controller", brokers[m.nodes[0]], true)
+		err = queryNode("the active controller", brokers[m.nodes[0]], true)
 	}
 
 	// An earlier release ignores the query's filters, and a routine error is counted across all nodes.
@@ -202,20 +202,21 @@ func (m *DenialCollector) add(node string, result *Denials, problem error) error
 		m.Missing[node] = wire.Errorf(wire.InvalidRequest, "It runs an earlier release, which reports only failed authorizations.")
 	}
 
-	for _, d := range result.Denials {
-		if old, ok := m.byKey[d.DenialKey]; ok {
+	for _, denial := range result.Denials {
+		if old, ok := m.byKey[denial.DenialKey]; ok {
 			// The entry with the later failure provides the details.
-			count, first, ages := old.Count+d.Count, min(old.FirstMs, d.FirstMs), slices.Concat(old.AgesMs, d.AgesMs)
-			if old.LastMs > d.LastMs {
-				d = old
+			count, first, ages := old.Count+denial.Count, min(old.FirstMs, denial.FirstMs), slices.Concat(old.AgesMs, denial.AgesMs)
+			if old.LastMs > denial.LastMs {
+				denial = old
 			}
-			d.Count, d.FirstMs, d.AgesMs = count, first, ages
+			denial.Count, denial.FirstMs, denial.AgesMs = count, first, ages
 		} else if m.Reserve != nil {
-			if err := m.Reserve(int64(denialBytes + len(d.Principal) + len(d.ResourceName) + len(d.ClientID) + len(d.Advice))); err != nil {
+			if err := m.Reserve(int64(denialBytes + len(denial.Principal) + len(denial.ResourceName) +
+				len(denial.ClientID) + len(denial.Advice))); err != nil {
 				return err
 			}
 		}
-		m.byKey[d.DenialKey] = d
+		m.byKey[denial.DenialKey] = denial
 	}
 	return nil
 }

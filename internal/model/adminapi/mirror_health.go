@@ -36,10 +36,10 @@ type addMirrorProblem func(name health.Name, topic, detail string)
 // observe reports the problems of the mirror's topics and, unless it is paused or stopped, those of the mirror itself.
 func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
 	copying, stopped := false, 0
-	for _, t := range m.Topics {
-		t.observe(m, now, add)
-		copying = copying || t.State == MirrorMirroring
-		if t.State == MirrorStopped {
+	for _, topic := range m.Topics {
+		topic.observe(m, now, add)
+		copying = copying || topic.State == MirrorMirroring
+		if topic.State == MirrorStopped {
 			stopped++
 		}
 	}
@@ -48,8 +48,8 @@ func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
 		return
 	}
 
-	for _, c := range m.Conflicts {
-		add(health.MirrorIncomplete, c.Topic, c.Reason)
+	for _, conflict := range m.Conflicts {
+		add(health.MirrorIncomplete, conflict.Topic, conflict.Reason)
 	}
 
 	migrated := stopped > 0 && stopped == len(m.Topics) // its source may have been shut down
@@ -64,14 +64,14 @@ func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
 	}
 	if copying && age > maxMirrorDelay && len(m.Settings.Groups) > 0 {
 		add(health.MirrorOffsetsStale, "", detail)
-		for _, o := range m.OffsetObstacles {
-			add(health.MirrorOffsetsStale, o.Topic, o.Reason)
+		for _, obstacle := range m.OffsetObstacles {
+			add(health.MirrorOffsetsStale, obstacle.Topic, obstacle.Reason)
 		}
 	}
 }
 
-// observe reports the problems of a topic of the mirror m. A topic that has stopped, is stopping or has failed has at most one.
-func (t *MirrorTopic) observe(m *Mirror, now time.Time, add addMirrorProblem) {
+// observe reports the problems of one of the mirror's topics. A topic that has stopped, is stopping or has failed has at most one.
+func (t *MirrorTopic) observe(mirror *Mirror, now time.Time, add addMirrorProblem) {
 	switch {
 	case t.State == MirrorStopped:
 		if t.SourceGrowth != nil && *t.SourceGrowth > 0 {
@@ -88,7 +88,7 @@ func (t *MirrorTopic) observe(m *Mirror, now time.Time, add addMirrorProblem) {
 		return
 	case t.State == MirrorReversing:
 		add(health.MirrorStalled, t.Topic, "it rejects writes, but has not become a copy yet")
-	case t.State == MirrorMirroring && t.Error != "" && !m.Unreachable: // an unreachable source is reported once, for the mirror
+	case t.State == MirrorMirroring && t.Error != "" && !mirror.Unreachable: // an unreachable source is reported once, for the mirror
 		add(health.MirrorStalled, t.Topic, t.Error)
 	}
 

@@ -54,11 +54,12 @@ func DescribeDisk(needed int64, space RestoreSpace) string {
 
 // Facts returns the labels and values that the command and the console show.
 func (p *RestorePlan) Facts() [][2]string {
-	s := p.Source
+	source := p.Source
 	return [][2]string{
-		{"Backup", s.Backup.Name},
-		{"Taken", time.UnixMilli(s.Backup.TimeMs).UTC().Format(time.RFC3339)},
-		{"Topic", fmt.Sprintf("%s (ID %s), %s, %s", s.Topic, s.TopicID, wording.Count(s.Partitions, "partition"), wording.FormatBytes(s.Bytes))},
+		{"Backup", source.Backup.Name},
+		{"Taken", time.UnixMilli(source.Backup.TimeMs).UTC().Format(time.RFC3339)},
+		{"Topic", fmt.Sprintf("%s (ID %s), %s, %s", source.Topic, source.TopicID,
+			wording.Count(source.Partitions, "partition"), wording.FormatBytes(source.Bytes))},
 		{"New topic", fmt.Sprintf("%s, replication factor %d", p.As, p.ReplicationFactor)},
 		{"Retention", p.Retention},
 		{"Disk", DescribeDisk(p.DiskBytes, p.Space)},
@@ -93,33 +94,34 @@ func DescribeExpiry(reports []*RestoreExpiry) (lines []string) {
 	}
 
 	totals := map[string]ExpiringTopic{}
-	for _, r := range reports {
-		for _, t := range r.Topics {
+	for _, report := range reports {
+		for _, topic := range report.Topics {
 			// Each broker reports the topic's own settings and partition count, so only the other fields are summed.
-			earlier := totals[t.Topic]
-			t.Checked += earlier.Checked
-			t.Offsets += earlier.Offsets
-			t.ExpiredOffsets += earlier.ExpiredOffsets
-			t.ExpiredBytes += earlier.ExpiredBytes
-			totals[t.Topic] = t
+			earlier := totals[topic.Topic]
+			topic.Checked += earlier.Checked
+			topic.Offsets += earlier.Offsets
+			topic.ExpiredOffsets += earlier.ExpiredOffsets
+			topic.ExpiredBytes += earlier.ExpiredBytes
+			totals[topic.Topic] = topic
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(totals)) {
-		t := totals[name]
+		topic := totals[name]
 		var effects []string
-		if t.ExpiredOffsets > 0 {
-			effects = append(effects, fmt.Sprintf("will lose the records at %d of its %d offsets (%s)", t.ExpiredOffsets, t.Offsets,
-				wording.FormatBytes(t.ExpiredBytes)))
+		if topic.ExpiredOffsets > 0 {
+			effects = append(effects, fmt.Sprintf("will lose the records at %d of its %d offsets (%s)", topic.ExpiredOffsets, topic.Offsets,
+				wording.FormatBytes(topic.ExpiredBytes)))
 		}
-		if t.Checked < t.Partitions {
-			effects = append(effects, "may lose uncounted records in "+wording.Count(t.Partitions-t.Checked, "downloading or unavailable partition"))
+		if topic.Checked < topic.Partitions {
+			effects = append(effects, "may lose uncounted records in "+
+				wording.Count(topic.Partitions-topic.Checked, "downloading or unavailable partition"))
 		}
 
 		if name == "" {
 			lines = append(lines, "Topics that you may not describe may lose records.")
 		} else if len(effects) > 0 {
-			lines = append(lines, fmt.Sprintf("Topic %s (retention.ms=%d, retention.bytes=%d) %s.", name, t.RetentionMs, t.RetentionBytes,
+			lines = append(lines, fmt.Sprintf("Topic %s (retention.ms=%d, retention.bytes=%d) %s.", name, topic.RetentionMs, topic.RetentionBytes,
 				strings.Join(effects, " and ")))
 		}
 	}

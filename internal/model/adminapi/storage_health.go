@@ -14,35 +14,35 @@ func (s *StorageStatus) InUse() bool { return s.URL != "" || s.StorageID != "" }
 
 // Observe converts the status of a broker to the input of the health model.
 func (s *StorageStatus) Observe(broker int32, now time.Time) health.ObjectStore {
-	o := health.ObjectStore{Broker: broker, Error: s.Error, BacklogBytes: s.BacklogBytes}
+	store := health.ObjectStore{Broker: broker, Error: s.Error, BacklogBytes: s.BacklogBytes}
 	if s.ErrorSinceMs > 0 {
-		o.FailingFor = now.Sub(time.UnixMilli(s.ErrorSinceMs))
+		store.FailingFor = now.Sub(time.UnixMilli(s.ErrorSinceMs))
 	}
 	for _, t := range s.Topics {
-		o.Lag = max(o.Lag, time.Duration(t.LagMs)*time.Millisecond)
+		store.Lag = max(store.Lag, time.Duration(t.LagMs)*time.Millisecond)
 	}
 
 	for _, p := range s.Partitions {
 		problem := health.PartitionProblem{Partition: fmt.Sprintf("%s-%d", p.Topic, p.Partition), Problem: p.Problem}
 		if p.Damaged {
-			o.Damaged = append(o.Damaged, problem)
+			store.Damaged = append(store.Damaged, problem)
 		} else if p.Problem != "" {
-			o.Stalled = append(o.Stalled, problem)
+			store.Stalled = append(store.Stalled, problem)
 		}
 	}
 
-	if c := s.Collection; c != nil {
-		o.CollectionError, o.Contested = c.Error, c.Contested
-		for _, name := range c.Damaged {
+	if collection := s.Collection; collection != nil {
+		store.CollectionError, store.Contested = collection.Error, collection.Contested
+		for _, name := range collection.Damaged {
 			if strings.Contains(name, " ") { // a backup, which is reported through its flag, or another cluster's hold
 				continue
 			}
-			if !slices.ContainsFunc(o.Damaged, func(p health.PartitionProblem) bool { return p.Partition == name }) {
-				o.Damaged = append(o.Damaged, health.PartitionProblem{Partition: name, Problem: "a referenced object is missing or corrupt"})
+			if !slices.ContainsFunc(store.Damaged, func(p health.PartitionProblem) bool { return p.Partition == name }) {
+				store.Damaged = append(store.Damaged, health.PartitionProblem{Partition: name, Problem: "a referenced object is missing or corrupt"})
 			}
 		}
 	}
-	return o
+	return store
 }
 
 // ReportsBackups reports whether the health model needs this broker's BackupStatus.
@@ -60,44 +60,44 @@ func (s *BackupStatus) LastGood() *Backup {
 	return nil
 }
 
-// Observe converts the status of a broker to the input of the health model. r is the same broker's RestoreStatus. It returns nil if
+// Observe converts the status of a broker to the input of the health model. restore is from the same broker. It returns nil if
 // the cluster does not use backups.
-func (s *BackupStatus) Observe(r *RestoreStatus, now time.Time) *health.Backups {
+func (s *BackupStatus) Observe(restore *RestoreStatus, now time.Time) *health.Backups {
 	if s.IntervalMs == 0 && len(s.Backups) == 0 {
 		return nil
 	}
 
-	o := &health.Backups{Interval: time.Duration(s.IntervalMs) * time.Millisecond, Obstacle: s.Unavailable}
+	backups := &health.Backups{Interval: time.Duration(s.IntervalMs) * time.Millisecond, Obstacle: s.Unavailable}
 	if b := s.LastGood(); b != nil {
-		o.Last = time.UnixMilli(b.TimeMs)
+		backups.Last = time.UnixMilli(b.TimeMs)
 	}
 	if s.ScheduledSinceMs > 0 {
-		o.ScheduledFor = now.Sub(time.UnixMilli(s.ScheduledSinceMs))
+		backups.ScheduledFor = now.Sub(time.UnixMilli(s.ScheduledSinceMs))
 	}
 
 	switch {
-	case r.SourceURL != "" && s.Unavailable != "":
-		o.Interval = 0 // the schedule starts when the cluster no longer depends on the backup that it was restored from
+	case restore.SourceURL != "" && s.Unavailable != "":
+		backups.Interval = 0 // the schedule starts when the cluster no longer depends on the backup that it was restored from
 	case s.Coordinator < 0 && s.URL != "":
 		// This broker will be the coordinator once it is unfenced. In a new cluster, no backup has been missed yet.
-		o.Obstacle = ""
+		backups.Obstacle = ""
 		if len(s.Backups) > 0 {
-			o.Obstacle = "There is no storage coordinator, because every broker that has an object store is fenced."
+			backups.Obstacle = "There is no storage coordinator, because every broker that has an object store is fenced."
 		}
 	}
 
 	// The jobs are oldest first, so the last finished one determines the error.
-	for _, j := range s.Jobs {
-		if j.Done {
-			o.Error = j.Error
+	for _, job := range s.Jobs {
+		if job.Done {
+			backups.Error = job.Error
 		}
 	}
 	for _, b := range s.Backups {
 		if b.Damaged {
-			o.Damaged = append(o.Damaged, b.Name)
+			backups.Damaged = append(backups.Damaged, b.Name)
 		}
 	}
-	return o
+	return backups
 }
 
 // Observe converts the status of a broker to the input of the health model.
@@ -115,17 +115,17 @@ func SumTopics(statuses []*StorageStatus) []TieredTopic {
 
 	// The entries of each topic are now adjacent, and are merged in place.
 	sums := all[:0]
-	for _, t := range all {
-		if len(sums) == 0 || sums[len(sums)-1].Topic != t.Topic {
-			sums = append(sums, t)
+	for _, topic := range all {
+		if len(sums) == 0 || sums[len(sums)-1].Topic != topic.Topic {
+			sums = append(sums, topic)
 			continue
 		}
 		sum := &sums[len(sums)-1]
-		sum.Partitions += t.Partitions
-		sum.LocalBytes += t.LocalBytes
-		sum.RemoteBytes += t.RemoteBytes
-		sum.LagBytes += t.LagBytes
-		sum.LagMs = max(sum.LagMs, t.LagMs)
+		sum.Partitions += topic.Partitions
+		sum.LocalBytes += topic.LocalBytes
+		sum.RemoteBytes += topic.RemoteBytes
+		sum.LagBytes += topic.LagBytes
+		sum.LagMs = max(sum.LagMs, topic.LagMs)
 	}
 	return sums
 }

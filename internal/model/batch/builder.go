@@ -80,21 +80,21 @@ func (b *Builder) AppendAt(offset, timestamp int64, key, value []byte, headers .
 	b.lastOffset = offset
 	b.count++
 
-	delta := int32(offset - b.opts.BaseOffset)
-	body := recordBodySize(timestamp-b.baseTimestamp, delta, key, value, headers)
-	b.records = appendVarint(b.records, int64(body))
-	b.records = appendRecordBody(b.records, timestamp-b.baseTimestamp, delta, key, value, headers)
+	offsetDelta := int32(offset - b.opts.BaseOffset)
+	bodySize := recordBodySize(timestamp-b.baseTimestamp, offsetDelta, key, value, headers)
+	b.records = appendVarint(b.records, int64(bodySize))
+	b.records = appendRecordBody(b.records, timestamp-b.baseTimestamp, offsetDelta, key, value, headers)
 }
 
 // Build appends the encoded batch to dst. A log accepts an empty batch only if it preserves an offset range.
 func (b *Builder) Build(dst []byte) []byte {
-	at := len(dst)
+	start := len(dst)
 	dst = append(dst, make([]byte, HeaderSize)...)
 	dst = appendCompressed(dst, b.records, b.opts.Codec, b.opts.Level)
 
-	h := Header{
+	header := Header{
 		BaseOffset:           b.opts.BaseOffset,
-		BatchLength:          int32(len(dst) - at - logOverhead),
+		BatchLength:          int32(len(dst) - start - logOverhead),
 		PartitionLeaderEpoch: b.opts.LeaderEpoch,
 		Attributes:           b.attributes(),
 		LastOffsetDelta:      int32(max(b.lastOffset-b.opts.BaseOffset, 0)),
@@ -105,43 +105,43 @@ func (b *Builder) Build(dst []byte) []byte {
 		BaseSequence:         b.opts.BaseSequence,
 		Count:                b.count,
 	}
-	PutHeader(dst[at:], h)
+	PutHeader(dst[start:], header)
 	return dst
 }
 
 func (b *Builder) attributes() int16 {
-	a := int16(b.opts.Codec)
+	attributes := int16(b.opts.Codec)
 	if b.opts.LogAppendTime {
-		a |= attrLogAppendTime
+		attributes |= attrLogAppendTime
 	}
 	if b.opts.Transactional {
-		a |= attrTransactional
+		attributes |= attrTransactional
 	}
 	if b.opts.Control {
-		a |= attrControl
+		attributes |= attrControl
 	}
-	return a
+	return attributes
 }
 
-// PutHeader encodes h into the first HeaderSize bytes of the batch b, with magic 2 and the CRC
-// of b; h.Magic and h.CRC are ignored.
-func PutHeader(b []byte, h Header) {
+// PutHeader encodes header into the first HeaderSize bytes of the batch b, with magic 2 and the CRC
+// of b; the Magic and CRC fields of header are ignored.
+func PutHeader(b []byte, header Header) {
 	// This one bounds check lets the compiler omit those of the fields.
 	_ = b[HeaderSize-1]
 
 	be := binary.BigEndian
-	be.PutUint64(b[posBaseOffset:], uint64(h.BaseOffset))
-	be.PutUint32(b[posLength:], uint32(h.BatchLength))
-	be.PutUint32(b[posLeaderEpoch:], uint32(h.PartitionLeaderEpoch))
+	be.PutUint64(b[posBaseOffset:], uint64(header.BaseOffset))
+	be.PutUint32(b[posLength:], uint32(header.BatchLength))
+	be.PutUint32(b[posLeaderEpoch:], uint32(header.PartitionLeaderEpoch))
 	b[posMagic] = Magic
-	be.PutUint16(b[posAttributes:], uint16(h.Attributes))
-	be.PutUint32(b[posLastOffsetDelta:], uint32(h.LastOffsetDelta))
-	be.PutUint64(b[posBaseTimestamp:], uint64(h.BaseTimestamp))
-	be.PutUint64(b[posMaxTimestamp:], uint64(h.MaxTimestamp))
-	be.PutUint64(b[posProducerID:], uint64(h.ProducerID))
-	be.PutUint16(b[posProducerEpoch:], uint16(h.ProducerEpoch))
-	be.PutUint32(b[posBaseSequence:], uint32(h.BaseSequence))
-	be.PutUint32(b[posCount:], uint32(h.Count))
+	be.PutUint16(b[posAttributes:], uint16(header.Attributes))
+	be.PutUint32(b[posLastOffsetDelta:], uint32(header.LastOffsetDelta))
+	be.PutUint64(b[posBaseTimestamp:], uint64(header.BaseTimestamp))
+	be.PutUint64(b[posMaxTimestamp:], uint64(header.MaxTimestamp))
+	be.PutUint64(b[posProducerID:], uint64(header.ProducerID))
+	be.PutUint16(b[posProducerEpoch:], uint16(header.ProducerEpoch))
+	be.PutUint32(b[posBaseSequence:], uint32(header.BaseSequence))
+	be.PutUint32(b[posCount:], uint32(header.Count))
 
 	setCRC(b)
 }

@@ -57,25 +57,25 @@ func (w *sliceWriter) compress(chunks iter.Seq[[]byte], codec Codec, level int) 
 	}
 
 	key := compressorKey{codec, level}
-	p, _ := compressors.LoadOrStore(key, new(sync.Pool))
-	pool := p.(*sync.Pool)
-	c, _ := pool.Get().(compressor)
-	if c == nil {
-		c = newCompressor(key)
+	entry, _ := compressors.LoadOrStore(key, new(sync.Pool))
+	pool := entry.(*sync.Pool)
+	encoder, _ := pool.Get().(compressor)
+	if encoder == nil {
+		encoder = newCompressor(key)
 	}
-	c.Reset(w)
+	encoder.Reset(w)
 
 	// Writing to memory cannot fail, so an error is a bug.
 	for chunk := range chunks {
-		if _, err := c.Write(chunk); err != nil {
+		if _, err := encoder.Write(chunk); err != nil {
 			panic("BUG: failed to compress with " + codec.String() + ": " + err.Error())
 		}
 	}
-	if err := c.Close(); err != nil {
+	if err := encoder.Close(); err != nil {
 		panic("BUG: failed to compress with " + codec.String() + ": " + err.Error())
 	}
 
-	pool.Put(c)
+	pool.Put(encoder)
 }
 
 func newCompressor(key compressorKey) compressor {

@@ -42,58 +42,58 @@ type EndTxnMarker struct {
 
 // BuildMarker returns the one-record control batch that ends a producer's
 // transaction.
-func BuildMarker(producerID int64, producerEpoch int16, m EndTxnMarker, timestampMs int64) []byte {
-	t := ControlAbort
-	if m.Commit {
-		t = ControlCommit
+func BuildMarker(producerID int64, producerEpoch int16, marker EndTxnMarker, timestampMs int64) []byte {
+	controlType := ControlAbort
+	if marker.Commit {
+		controlType = ControlCommit
 	}
 
 	value := binary.BigEndian.AppendUint16(nil, 0) // version
-	value = binary.BigEndian.AppendUint32(value, uint32(m.CoordinatorEpoch))
+	value = binary.BigEndian.AppendUint32(value, uint32(marker.CoordinatorEpoch))
 
-	o := NoProducer()
-	o.ProducerID, o.ProducerEpoch = producerID, producerEpoch
-	o.Transactional, o.Control = true, true
+	opts := NoProducer()
+	opts.ProducerID, opts.ProducerEpoch = producerID, producerEpoch
+	opts.Transactional, opts.Control = true, true
 
-	b := NewBuilder(o)
-	b.Append(timestampMs, AppendControlKey(nil, t), value)
-	return b.Build(nil)
+	builder := NewBuilder(opts)
+	builder.Append(timestampMs, AppendControlKey(nil, controlType), value)
+	return builder.Build(nil)
 }
 
 // BuildControl returns a control batch with one record and no producer, as in the metadata
 // log.
 func BuildControl(t ControlType, value []byte, timestampMs int64) []byte {
-	o := NoProducer()
-	o.Control = true
-	b := NewBuilder(o)
-	b.Append(timestampMs, AppendControlKey(nil, t), value)
-	return b.Build(nil)
+	opts := NoProducer()
+	opts.Control = true
+	builder := NewBuilder(opts)
+	builder.Append(timestampMs, AppendControlKey(nil, t), value)
+	return builder.Build(nil)
 }
 
 // ParseMarker decodes the transaction marker in the control batch b; ok is false if b is empty
 // or has another type of control record.
-func ParseMarker(b []byte) (m EndTxnMarker, timestampMs int64, ok bool, err error) {
-	r, err := NewReader(b, OutputCap(len(b)))
-	if err != nil || !r.Next() {
+func ParseMarker(b []byte) (marker EndTxnMarker, timestampMs int64, ok bool, err error) {
+	reader, err := NewReader(b, OutputCap(len(b)))
+	if err != nil || !reader.Next() {
 		if err == nil {
-			err = r.Err()
+			err = reader.Err()
 		}
-		return m, 0, false, err
+		return marker, 0, false, err
 	}
 
-	rec := r.Record()
-	t, err := ParseControlKey(rec.Key)
+	record := reader.Record()
+	controlType, err := ParseControlKey(record.Key)
 	if err != nil {
-		return m, 0, false, err
+		return marker, 0, false, err
 	}
-	if t != ControlAbort && t != ControlCommit {
-		return m, rec.Timestamp, false, nil
+	if controlType != ControlAbort && controlType != ControlCommit {
+		return marker, record.Timestamp, false, nil
 	}
 
 	// The value has a version of two bytes and a coordinator epoch of four.
-	if len(rec.Value) < 6 {
-		return m, 0, false, errorf(InvalidRecord, "Invalid transaction marker of %d bytes", len(rec.Value))
+	if len(record.Value) < 6 {
+		return marker, 0, false, errorf(InvalidRecord, "Invalid transaction marker of %d bytes", len(record.Value))
 	}
-	m = EndTxnMarker{Commit: t == ControlCommit, CoordinatorEpoch: int32(binary.BigEndian.Uint32(rec.Value[2:]))}
-	return m, rec.Timestamp, true, nil
+	marker = EndTxnMarker{Commit: controlType == ControlCommit, CoordinatorEpoch: int32(binary.BigEndian.Uint32(record.Value[2:]))}
+	return marker, record.Timestamp, true, nil
 }

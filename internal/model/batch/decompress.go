@@ -58,37 +58,37 @@ var decompressors [Zstd + 1]sync.Pool
 // openDecompressor returns a decoder for src; return it with closeDecompressor. maxOutput limits the decoder's own buffers, and the caller
 // must still limit what it reads.
 func openDecompressor(codec Codec, src []byte, maxOutput int64) (*decompressor, error) {
-	d, _ := decompressors[codec].Get().(*decompressor)
-	if d == nil {
-		d = &decompressor{codec: codec}
+	decoder, _ := decompressors[codec].Get().(*decompressor)
+	if decoder == nil {
+		decoder = &decompressor{codec: codec}
 	}
-	d.src.Reset(src)
+	decoder.src.Reset(src)
 
 	var err error
 	switch codec {
 	case Gzip:
-		if d.gzip == nil {
-			d.gzip = new(gzip.Reader)
+		if decoder.gzip == nil {
+			decoder.gzip = new(gzip.Reader)
 		}
-		err = d.gzip.Reset(&d.src)
+		err = decoder.gzip.Reset(&decoder.src)
 	case Snappy:
-		d.snappy.reset(src, maxOutput)
+		decoder.snappy.reset(src, maxOutput)
 	case LZ4:
-		if d.lz4 == nil {
-			d.lz4 = lz4.NewReader(nil)
+		if decoder.lz4 == nil {
+			decoder.lz4 = lz4.NewReader(nil)
 		}
-		d.lz4.Reset(&d.src)
+		decoder.lz4.Reset(&decoder.src)
 	case Zstd:
-		err = d.zstd.open(src, maxOutput)
+		err = decoder.zstd.open(src, maxOutput)
 	default:
 		panic("BUG: no decompressor for codec " + codec.String())
 	}
 
 	if err != nil {
-		closeDecompressor(d)
+		closeDecompressor(decoder)
 		return nil, decompressError(codec, err, maxOutput)
 	}
-	return d, nil
+	return decoder, nil
 }
 
 // closeDecompressor returns d to its pool, without references to the compressed data.
@@ -134,11 +134,11 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 		return src, nil
 	}
 
-	d, err := openDecompressor(codec, src, maxOutput)
+	decoder, err := openDecompressor(codec, src, maxOutput)
 	if err != nil {
 		return nil, err
 	}
-	defer closeDecompressor(d)
+	defer closeDecompressor(decoder)
 
 	out := make([]byte, 0, min(int64(len(src))*4, maxOutput, 1<<20)+512)
 	for {
@@ -148,7 +148,7 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 			out = slices.Grow(out, int(min(int64(len(out)), maxOutput+1-int64(len(out)))))
 		}
 
-		n, err := d.Read(out[len(out):cap(out)])
+		n, err := decoder.Read(out[len(out):cap(out)])
 		out = out[:len(out)+n]
 		if int64(len(out)) > maxOutput {
 			err = errOutputCap // it takes precedence over io.EOF

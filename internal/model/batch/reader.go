@@ -24,25 +24,25 @@ func NewReader(b []byte, maxOutput int64) (*Reader, error) {
 // Reset positions the reader at the start of another batch.
 func (r *Reader) Reset(b []byte, maxOutput int64) error {
 	*r = Reader{lastDelta: -1}
-	h, raw, _, err := Next(b)
+	header, raw, _, err := Next(b)
 	if err != nil {
 		return err
 	}
 
-	if h.Count < 0 {
-		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", h.Count)
+	if header.Count < 0 {
+		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", header.Count)
 	}
-	if h.Count == 0 {
+	if header.Count == 0 {
 		// Compaction leaves empty batches to preserve offsets.
-		r.h = h
+		r.h = header
 		return nil
 	}
 
-	records, err := Decompress(h.Codec(), raw[HeaderSize:], maxOutput)
+	records, err := Decompress(header.Codec(), raw[HeaderSize:], maxOutput)
 	if err != nil {
 		return err
 	}
-	r.h, r.records, r.left = h, records, h.Count
+	r.h, r.records, r.left = header, records, header.Count
 	return nil
 }
 

@@ -9,16 +9,16 @@ type recordInfo struct {
 
 // walkRecord checks the structure of the record body b (without its length) and skips key,
 // value and headers. It returns false if a length does not fit or bytes are left over.
-func walkRecord(b []byte, r *recordInfo) bool {
+func walkRecord(b []byte, info *recordInfo) bool {
 	if len(b) < 1 {
 		return false
 	}
 
 	i := 1 // attributes, which are unused
-	if r.timestampDelta, i = varlong(b, i); i < 0 {
+	if info.timestampDelta, i = varlong(b, i); i < 0 {
 		return false
 	}
-	if r.offsetDelta, i = varint(b, i); i < 0 {
+	if info.offsetDelta, i = varint(b, i); i < 0 {
 		return false
 	}
 
@@ -27,7 +27,7 @@ func walkRecord(b []byte, r *recordInfo) bool {
 	if i < 0 || int(keyLen) > len(b)-i {
 		return false
 	}
-	r.hasKey = keyLen >= 0
+	info.hasKey = keyLen >= 0
 	if keyLen > 0 {
 		i += int(keyLen)
 	}
@@ -40,11 +40,11 @@ func walkRecord(b []byte, r *recordInfo) bool {
 		i += int(valueLen)
 	}
 
-	headers, i := varint(b, i)
-	if headers == 0 {
+	headerCount, i := varint(b, i)
+	if headerCount == 0 {
 		return i == len(b)
 	}
-	return walkHeaders(b, i, headers)
+	return walkHeaders(b, i, headerCount)
 }
 
 // walkHeaders checks that b[i:] consists of exactly count record headers. A negative i is the position after an invalid varint.
@@ -55,18 +55,18 @@ func walkHeaders(b []byte, i int, count int32) bool {
 	}
 
 	for ; count > 0; count-- {
-		var n int32
+		var length int32
 		// Unlike the value of a header, its key cannot be null.
-		if n, i = varint(b, i); i < 0 || n < 0 || int(n) > len(b)-i {
+		if length, i = varint(b, i); i < 0 || length < 0 || int(length) > len(b)-i {
 			return false
 		}
-		i += int(n)
+		i += int(length)
 
-		if n, i = varint(b, i); i < 0 || int(n) > len(b)-i {
+		if length, i = varint(b, i); i < 0 || int(length) > len(b)-i {
 			return false
 		}
-		if n > 0 {
-			i += int(n)
+		if length > 0 {
+			i += int(length)
 		}
 	}
 	return i == len(b)
@@ -95,12 +95,12 @@ func decodeRecord(b []byte, headers []RecordHeader) (Record, bool) {
 		return Record{}, false
 	}
 
-	r := Record{Offset: int64(info.offsetDelta), Timestamp: info.timestampDelta}
+	record := Record{Offset: int64(info.offsetDelta), Timestamp: info.timestampDelta}
 	// walkRecord has validated all lengths, so no further checks are needed.
 	_, i := varlong(b, 1) // timestamp delta
 	_, i = varint(b, i)   // offset delta
-	r.Key, i = sliceBytes(b, i)
-	r.Value, i = sliceBytes(b, i)
+	record.Key, i = sliceBytes(b, i)
+	record.Value, i = sliceBytes(b, i)
 
 	count, i := varint(b, i)
 	for ; count > 0; count-- {
@@ -109,8 +109,8 @@ func decodeRecord(b []byte, headers []RecordHeader) (Record, bool) {
 		value, i = sliceBytes(b, i)
 		headers = append(headers, RecordHeader{Key: string(key), Value: value})
 	}
-	r.Headers = headers
-	return r, true
+	record.Headers = headers
+	return record, true
 }
 
 // sliceBytes reads a length and that many bytes at b[i:], and returns the position after them. A negative length is null. The record

@@ -32,15 +32,16 @@ func (c *recordCheck) check(b []byte) error {
 		return nil
 	}
 
-	var keyless, late []RecordError
-	err := c.walk(b, func(i int32, r recordInfo) {
-		ts := c.h.BaseTimestamp + r.timestampDelta
+	var keyless, outOfRange []RecordError
+	err := c.walk(b, func(i int32, info recordInfo) {
+		timestamp := c.h.BaseTimestamp + info.timestampDelta
 		switch {
-		case c.o.RequireKeys && !r.hasKey:
+		case c.o.RequireKeys && !info.hasKey:
 			keyless = appendRecordError(keyless, i, NoKey)
-		case ts != NoTimestamp && (ts < c.lo || ts > c.hi):
-			late = appendRecordError(late, i,
-				fmt.Sprintf("Timestamp %d of message with offset %d is out of range. The timestamp should be within [%d, %d]", ts, i, c.lo, c.hi))
+		case timestamp != NoTimestamp && (timestamp < c.lo || timestamp > c.hi):
+			outOfRange = appendRecordError(outOfRange, i,
+				fmt.Sprintf("Timestamp %d of message with offset %d is out of range. The timestamp should be within [%d, %d]",
+					timestamp, i, c.lo, c.hi))
 		}
 	})
 	if err != nil {
@@ -49,8 +50,8 @@ func (c *recordCheck) check(b []byte) error {
 
 	switch {
 	// As in Kafka, one invalid timestamp determines the error of the whole batch.
-	case len(late) > 0:
-		return c.timestampError(append(late, keyless...))
+	case len(outOfRange) > 0:
+		return c.timestampError(append(outOfRange, keyless...))
 	case len(keyless) > 0:
 		e := errorf(InvalidRecord, "One or more records have been rejected due to %d record errors in total", len(keyless))
 		e.Records = keyless
@@ -77,19 +78,19 @@ func (c *recordCheck) timestampError(records []RecordError) error {
 }
 
 // walk checks that b has exactly the declared number of records, and applies checkRecord to each. visit may be nil.
-func (c *recordCheck) walk(b []byte, visit func(i int32, r recordInfo)) error {
+func (c *recordCheck) walk(b []byte, visit func(i int32, info recordInfo)) error {
 	if c.h.Codec() != None {
 		return c.walkCompressed(b, visit)
 	}
 
-	var r recordInfo
+	var info recordInfo
 	for i := int32(0); i < c.h.Count; i++ {
 		body, rest, ok := cutRecord(b)
-		if !ok || !walkRecord(body, &r) || !c.checkRecord(i, &r) {
+		if !ok || !walkRecord(body, &info) || !c.checkRecord(i, &info) {
 			return c.invalid(i)
 		}
 		if visit != nil {
-			visit(i, r)
+			visit(i, info)
 		}
 		b = rest
 	}
@@ -101,51 +102,51 @@ func (c *recordCheck) walk(b []byte, visit func(i int32, r recordInfo)) error {
 }
 
 // checkRecord reports whether record i has the offset delta i. It also updates maxTimestamp and suspect.
-func (c *recordCheck) checkRecord(i int32, r *recordInfo) bool {
-	if r.offsetDelta != i {
+func (c *recordCheck) checkRecord(i int32, info *recordInfo) bool {
+	if info.offsetDelta != i {
 		return false
 	}
 
-	ts := c.h.BaseTimestamp + r.timestampDelta
-	if ts > c.maxTimestamp {
-		c.maxTimestamp = ts
+	timestamp := c.h.BaseTimestamp + info.timestampDelta
+	if timestamp > c.maxTimestamp {
+		c.maxTimestamp = timestamp
 	}
 	// This also suspects NoTimestamp if it is out of range. The second pass allows it.
-	if ts < c.lo || ts > c.hi || (c.o.RequireKeys && !r.hasKey) {
+	if timestamp < c.lo || timestamp > c.hi || (c.o.RequireKeys && !info.hasKey) {
 		c.suspect = true
 	}
 	return true
 }
 
 // walkCompressed is walk for a compressed batch. It also rejects data that these decoders could read, but those of clients could not.
-func (c *recordCheck) walkCompressed(b []byte, visit func(i int32, r recordInfo)) error {
+func (c *recordCheck) walkCompressed(b []byte, visit func(i int32, info recordInfo)) error {
 	if c.h.Codec() == LZ4 && !isKafkaLZ4(b) {
 		return errorf(InvalidRecord, "Failed to decompress records (lz4): they must be one complete frame with independent blocks")
 	}
 
-	w, err := openWindow(c.h.Codec(), b, cmp.Or(c.o.MaxOutput, OutputCap(len(b))))
+	source, err := openWindow(c.h.Codec(), b, cmp.Or(c.o.MaxOutput, OutputCap(len(b))))
 	if err != nil {
 		return err
 	}
-	defer w.close()
+	defer source.close()
 
-	w.d.zstd.produced = true
-	w.d.snappy.decodeBlock = snappy.DecodeStrict // most consumers cannot read the extensions of S2
+	source.d.zstd.produced = true
+	source.d.snappy.decodeBlock = snappy.DecodeStrict // most consumers cannot read the extensions of S2
 
-	var r recordInfo
+	var info recordInfo
 	for i := int32(0); i < c.h.Count; i++ {
-		ok, err := w.scan(&r, c.o.MaxRecordBytes)
+		ok, err := source.scan(&info, c.o.MaxRecordBytes)
 		if err != nil {
 			return err
 		}
-		if !ok || !c.checkRecord(i, &r) {
+		if !ok || !c.checkRecord(i, &info) {
 			return c.invalid(i)
 		}
 		if visit != nil {
-			visit(i, r)
+			visit(i, info)
 		}
 	}
-	return w.finish()
+	return source.finish()
 }
 
 func (c *recordCheck) invalid(i int32) error {

@@ -31,16 +31,16 @@ func (h *Header) SetDeleteHorizon(ms int64) {
 	h.BaseTimestamp = ms
 }
 
-// Rewrite returns a batch with the header to, and those records of the stored batch b for whose zero-based index keep is true. h is the
-// header of b. The records keep their timestamps, even if to has another base timestamp. They are streamed, with the limits of
-// Walker.OpenStored, and the result reuses buf.
-func Rewrite(buf []byte, h *Header, b []byte, to Header, keep func(index int) bool) ([]byte, error) {
-	var w Walker
-	err := w.OpenStored(h, b)
+// Rewrite returns a batch with the header to, and those records of the stored batch b for whose zero-based index keep is true. from is
+// the header of b. The records keep their timestamps, even if to has another base timestamp. They are streamed, with the limits
+// of Walker.OpenStored, and the result reuses buf.
+func Rewrite(buf []byte, from *Header, b []byte, to Header, keep func(index int) bool) ([]byte, error) {
+	var walker Walker
+	err := walker.OpenStored(from, b)
 	if err != nil {
 		return nil, err
 	}
-	defer w.Close()
+	defer walker.Close()
 
 	// Each chunk becomes at least one Snappy block, so small records are gathered in the buffer of an idle window.
 	gathered := windows.Get().(*window)
@@ -49,14 +49,14 @@ func Rewrite(buf []byte, h *Header, b []byte, to Header, keep func(index int) bo
 	out := sliceWriter{append(buf[:0], b[:HeaderSize]...)}
 	out.compress(func(yield func([]byte) bool) {
 		chunk := gathered.buf[:0]
-		var r RecordSummary
-		for i := 0; err == nil && w.Next(&r); i++ {
+		var record RecordSummary
+		for i := 0; err == nil && walker.Next(&record); i++ {
 			if !keep(i) {
 				continue
 			}
 
 			var rest []byte
-			chunk, rest = appendRebased(chunk, r.Raw, h.BaseTimestamp-to.BaseTimestamp)
+			chunk, rest = appendRebased(chunk, record.Raw, from.BaseTimestamp-to.BaseTimestamp)
 			if len(chunk)+len(rest) < windowSize/2 {
 				chunk = append(chunk, rest...)
 				continue
@@ -73,7 +73,7 @@ func Rewrite(buf []byte, h *Header, b []byte, to Header, keep func(index int) bo
 
 	to.BatchLength = int32(len(out.b) - logOverhead)
 	PutHeader(out.b, to)
-	return out.b, cmp.Or(err, w.Err())
+	return out.b, cmp.Or(err, walker.Err())
 }
 
 // appendRebased appends a valid record up to its timestamp delta, to which it adds shift. rest is the remainder of the record.
@@ -87,24 +87,24 @@ func appendRebased(dst, record []byte, shift int64) (_, rest []byte) {
 	return appendVarint(dst, delta), rest
 }
 
-// Recompress returns the valid batch b, recompressed with codec, and updates its header h. It does not buffer the decompressed records,
+// Recompress returns the valid batch b, recompressed with codec, and updates its header. It does not buffer the decompressed records,
 // and fails with TooLarge as soon as the result exceeds maxBytes, unless that is 0.
-func Recompress(h *Header, b []byte, codec Codec, level, maxBytes int) ([]byte, error) {
+func Recompress(header *Header, b []byte, codec Codec, level, maxBytes int) ([]byte, error) {
 	out := sliceWriter{make([]byte, HeaderSize)}
 	fits := func() bool { return maxBytes == 0 || len(out.b) <= maxBytes }
-	if h.Codec() == None {
+	if header.Codec() == None {
 		out.b = appendCompressed(out.b, b[HeaderSize:], codec, level)
 	} else {
-		w, err := openWindow(h.Codec(), b[HeaderSize:], OutputCap(len(b)))
+		source, err := openWindow(header.Codec(), b[HeaderSize:], OutputCap(len(b)))
 		if err != nil {
 			return nil, err
 		}
-		defer w.close()
+		defer source.close()
 
 		out.compress(func(yield func([]byte) bool) {
-			for err == nil && yield(w.buf) && !w.eof && fits() {
-				w.pos = len(w.buf)
-				err = w.fill()
+			for err == nil && yield(source.buf) && !source.eof && fits() {
+				source.pos = len(source.buf)
+				err = source.fill()
 			}
 		}, codec, level)
 		if err != nil {
@@ -116,9 +116,9 @@ func Recompress(h *Header, b []byte, codec Codec, level, maxBytes int) ([]byte, 
 		return nil, errorf(TooLarge, "With the topic's compression (%s), the record batch exceeds the maximum of %d bytes", codec, maxBytes)
 	}
 
-	h.Attributes = h.Attributes&^attrCodec | int16(codec)
-	h.BatchLength = int32(len(out.b) - logOverhead)
-	PutHeader(out.b, *h)
-	h.decode(out.b) // for the new CRC
+	header.Attributes = header.Attributes&^attrCodec | int16(codec)
+	header.BatchLength = int32(len(out.b) - logOverhead)
+	PutHeader(out.b, *header)
+	header.decode(out.b) // for the new CRC
 	return out.b, nil
 }

@@ -3,7 +3,7 @@ package batch
 // scan validates the structure of the next record, like walkRecord, and consumes it. A record larger than the window is streamed
 // through it, so highly compressed data costs time, which the output cap limits, but no memory. A record larger than maxBytes is an
 // error, unless maxBytes is 0. ok is false without an error if the record's content is malformed.
-func (w *window) scan(r *recordInfo, maxBytes int) (ok bool, err error) {
+func (w *window) scan(info *recordInfo, maxBytes int) (ok bool, err error) {
 	for {
 		rest := w.buf[w.pos:]
 		if n, i := varint(rest, 0); maxBytes > 0 && i > 0 && int(n) > maxBytes {
@@ -12,14 +12,14 @@ func (w *window) scan(r *recordInfo, maxBytes int) (ok bool, err error) {
 
 		if body, after, whole := cutRecord(rest); whole {
 			w.pos = len(w.buf) - len(after)
-			return walkRecord(body, r), nil
+			return walkRecord(body, info), nil
 		}
 
 		if n, i := varint(rest, 0); i > 0 && n > windowSize {
 			w.pos += i
-			s := recordScanner{w: w, left: int(n)}
-			ok := s.record(r)
-			return ok, s.err
+			scanner := recordScanner{w: w, left: int(n)}
+			ok := scanner.record(info)
+			return ok, scanner.err
 		}
 
 		if err := w.moreOfRecord(); err != nil {
@@ -37,22 +37,22 @@ type recordScanner struct {
 }
 
 // record is the streaming equivalent of walkRecord.
-func (s *recordScanner) record(r *recordInfo) bool {
+func (s *recordScanner) record(info *recordInfo) bool {
 	s.skip(1) // attributes, which are unused
-	r.timestampDelta = s.varlong()
-	r.offsetDelta = s.varint()
+	info.timestampDelta = s.varlong()
+	info.offsetDelta = s.varint()
 
 	keyLen := s.varint()
 	s.skip(keyLen)
-	r.hasKey = keyLen >= 0
+	info.hasKey = keyLen >= 0
 	s.skip(s.varint()) // value
 
 	// Each record header takes at least two bytes.
-	headers := s.varint()
-	if headers < 0 || int(headers) > s.left/2 {
+	headerCount := s.varint()
+	if headerCount < 0 || int(headerCount) > s.left/2 {
 		return false
 	}
-	for ; headers > 0 && s.left > 0; headers-- {
+	for ; headerCount > 0 && s.left > 0; headerCount-- {
 		keyLen := s.varint()
 		if keyLen < 0 {
 			return false
@@ -60,7 +60,7 @@ func (s *recordScanner) record(r *recordInfo) bool {
 		s.skip(keyLen)
 		s.skip(s.varint()) // value
 	}
-	return s.left == 0 && headers == 0
+	return s.left == 0 && headerCount == 0
 }
 
 // fail marks the record as invalid and stops reading it.

@@ -91,23 +91,23 @@ func (s *snappyReader) nextBlock() error {
 
 // decode decodes one block into s.block.
 func (s *snappyReader) decode(raw []byte) error {
-	n, err := s2.DecodedLen(raw)
+	size, err := s2.DecodedLen(raw)
 	if err != nil {
 		return err
 	}
 
 	// The block declares its decoded size, which must be checked before that much is allocated.
-	if n > maxSnappyRatio*len(raw) {
+	if size > maxSnappyRatio*len(raw) {
 		return errSnappy
 	}
-	if int64(n) > s.maxBlock {
+	if int64(size) > s.maxBlock {
 		return errOutputCap
 	}
 
-	if cap(s.block) < n {
-		s.block = make([]byte, n)
+	if cap(s.block) < size {
+		s.block = make([]byte, size)
 	}
-	s.block, err = s.decodeBlock(s.block[:n], raw)
+	s.block, err = s.decodeBlock(s.block[:size], raw)
 	s.pos = 0
 	return err
 }

@@ -37,28 +37,28 @@ func (w *Walker) OpenStored(h *Header, b []byte) error {
 }
 
 // FindRecord returns the offset and timestamp of the first record at or after offset from whose timestamp satisfies match. b is a stored
-// batch with header h; see OpenStored. Not even one whole record is kept in memory.
+// batch with the given header; see OpenStored. Not even one whole record is kept in memory.
 //
 // If the records cannot be read, any of them may be the right one. They then count as one record with the first possible offset and the
 // batch's largest timestamp, so that a consumer reads some records that it did not ask for instead of missing any.
-func FindRecord(h *Header, b []byte, from int64, match func(timestamp int64) bool) (offset, timestamp int64, found bool) {
-	var w Walker
-	opened := w.OpenStored(h, b) == nil
-	defer w.Close()
+func FindRecord(header *Header, b []byte, from int64, match func(timestamp int64) bool) (offset, timestamp int64, found bool) {
+	var walker Walker
+	opened := walker.OpenStored(header, b) == nil
+	defer walker.Close()
 
-	var r recordInfo
-	for opened && w.left > 0 && w.skip(&r) {
-		offset, timestamp = h.BaseOffset+int64(r.offsetDelta), h.BaseTimestamp+r.timestampDelta
-		if h.LogAppendTime() {
-			timestamp = h.MaxTimestamp
+	var info recordInfo
+	for opened && walker.left > 0 && walker.skip(&info) {
+		offset, timestamp = header.BaseOffset+int64(info.offsetDelta), header.BaseTimestamp+info.timestampDelta
+		if header.LogAppendTime() {
+			timestamp = header.MaxTimestamp
 		}
 		if offset >= from && match(timestamp) {
 			return offset, timestamp, true
 		}
 	}
-	if opened && w.left == 0 && w.finish() == nil {
+	if opened && walker.left == 0 && walker.finish() == nil {
 		return 0, 0, false
 	}
 
-	return max(h.BaseOffset, from), h.MaxTimestamp, from <= h.LastOffset() && match(h.MaxTimestamp)
+	return max(header.BaseOffset, from), header.MaxTimestamp, from <= header.LastOffset() && match(header.MaxTimestamp)
 }

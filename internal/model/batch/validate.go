@@ -30,49 +30,49 @@ type ValidateOptions struct {
 //
 // As in Kafka, Validate changes b in one case: if MaxTimestamp is not the largest timestamp of
 // the records, it corrects it and the CRC, because the time index relies on it.
-func Validate(b []byte, o ValidateOptions) (Header, error) {
+func Validate(b []byte, opts ValidateOptions) (Header, error) {
 	var h Header
-	err := ValidateTo(&h, b, &o)
+	err := ValidateTo(&h, b, &opts)
 	return h, err
 }
 
-// ValidateTo is like Validate, but stores the header in h. This avoids copies that cost as much as validating a
-// small batch. After an error, h is undefined.
-func ValidateTo(h *Header, b []byte, o *ValidateOptions) error {
-	if err := checkEnvelope(h, b, o.MaxBytes); err != nil {
+// ValidateTo is like Validate, but decodes into header. This avoids copies that cost as much as validating a
+// small batch. After an error, header is undefined.
+func ValidateTo(header *Header, b []byte, opts *ValidateOptions) error {
+	if err := checkEnvelope(header, b, opts.MaxBytes); err != nil {
 		return err
 	}
-	if err := checkProduced(h, o.RejectZstd); err != nil {
-		return err
-	}
-
-	c := recordCheck{h: h, o: o, maxTimestamp: NoTimestamp, lo: math.MinInt64, hi: math.MaxInt64}
-	if !o.LogAppendTime {
-		c.lo = saturatingSub(o.NowMs, o.BeforeMaxMs)
-		c.hi = saturatingAdd(o.NowMs, o.AfterMaxMs)
-	}
-	if err := c.check(b[HeaderSize:]); err != nil {
+	if err := checkProduced(header, opts.RejectZstd); err != nil {
 		return err
 	}
 
-	if c.maxTimestamp != h.MaxTimestamp {
-		setMaxTimestamp(b, c.maxTimestamp)
-		h.decode(b) // for the new timestamp and CRC
+	records := recordCheck{h: header, o: opts, maxTimestamp: NoTimestamp, lo: math.MinInt64, hi: math.MaxInt64}
+	if !opts.LogAppendTime {
+		records.lo = saturatingSub(opts.NowMs, opts.BeforeMaxMs)
+		records.hi = saturatingAdd(opts.NowMs, opts.AfterMaxMs)
+	}
+	if err := records.check(b[HeaderSize:]); err != nil {
+		return err
+	}
+
+	if records.maxTimestamp != header.MaxTimestamp {
+		setMaxTimestamp(b, records.maxTimestamp)
+		header.decode(b) // for the new timestamp and CRC
 	}
 	return nil
 }
 
 // checkEnvelope checks that b is one intact batch, and decodes its header.
-func checkEnvelope(h *Header, b []byte, maxBytes int) error {
+func checkEnvelope(header *Header, b []byte, maxBytes int) error {
 	// A message in an older format can be shorter than HeaderSize, which parse would report as corruption.
 	if len(b) > posMagic && b[posMagic] != Magic {
 		return magicError(int8(b[posMagic]))
 	}
 
-	if err := h.parse(b); err != nil {
+	if err := header.parse(b); err != nil {
 		return err
 	}
-	if h.Size() != len(b) {
+	if header.Size() != len(b) {
 		return sizeError(b)
 	}
 	if maxBytes > 0 && len(b) > maxBytes {
@@ -81,7 +81,7 @@ func checkEnvelope(h *Header, b []byte, maxBytes int) error {
 	}
 
 	if !CheckCRC(b) {
-		return errorf(Corrupt, "Record is corrupt (its stored CRC %d does not match its contents)", h.CRC)
+		return errorf(Corrupt, "Record is corrupt (its stored CRC %d does not match its contents)", header.CRC)
 	}
 	return nil
 }

@@ -53,22 +53,22 @@ type Walker struct {
 // decompress to at most OutputCap.
 func (w *Walker) Open(h *Header, b []byte) error { return w.open(h, b, OutputCap(len(b))) }
 
-func (w *Walker) open(h *Header, b []byte, maxOutput int64) error {
-	*w = Walker{h: *h, left: h.Count, last: -1}
+func (w *Walker) open(header *Header, b []byte, maxOutput int64) error {
+	*w = Walker{h: *header, left: header.Count, last: -1}
 	switch {
-	case h.Count < 0:
-		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", h.Count)
-	case h.Count == 0:
+	case header.Count < 0:
+		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", header.Count)
+	case header.Count == 0:
 		return nil // compaction leaves empty batches to preserve offsets
-	case h.Codec() == None:
+	case header.Codec() == None:
 		w.rest = b[HeaderSize:]
 		return nil
-	case !h.Codec().Valid():
-		return errorf(UnsupportedCompression, "Unknown compression type id: %d", h.Codec())
+	case !header.Codec().Valid():
+		return errorf(UnsupportedCompression, "Unknown compression type id: %d", header.Codec())
 	}
 
 	var err error
-	w.win, err = openWindow(h.Codec(), b[HeaderSize:], maxOutput)
+	w.win, err = openWindow(header.Codec(), b[HeaderSize:], maxOutput)
 	return err
 }
 
@@ -84,7 +84,7 @@ func (w *Walker) Close() {
 func (w *Walker) Err() error { return w.err }
 
 // Next moves to the next record. It returns false at the end and at a malformed record.
-func (w *Walker) Next(r *RecordSummary) bool {
+func (w *Walker) Next(record *RecordSummary) bool {
 	if w.err != nil {
 		return false
 	}
@@ -93,11 +93,11 @@ func (w *Walker) Next(r *RecordSummary) bool {
 		return false
 	}
 
-	body, ok := w.cut(r)
+	body, ok := w.cut(record)
 	if !ok {
 		return false
 	}
-	if !r.decode(body) || !w.advance(r.OffsetDelta) {
+	if !record.decode(body) || !w.advance(record.OffsetDelta) {
 		w.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", w.h.Count-w.left, w.h.Count)
 		return false
 	}
@@ -126,15 +126,15 @@ func (w *Walker) advance(offsetDelta int32) bool {
 	return true
 }
 
-// cut consumes the next record, sets r.Raw and returns the record's body. If it fails, it sets w.err.
-func (w *Walker) cut(r *RecordSummary) ([]byte, bool) {
+// cut consumes the next record, sets record.Raw and returns its body. If it fails, it sets w.err.
+func (w *Walker) cut(record *RecordSummary) ([]byte, bool) {
 	if w.win != nil {
 		body, err := w.win.next()
 		if err != nil {
 			w.err = err
 			return nil, false
 		}
-		r.Raw = w.win.buf[w.win.start:w.win.pos]
+		record.Raw = w.win.buf[w.win.start:w.win.pos]
 		return body, true
 	}
 
@@ -143,7 +143,7 @@ func (w *Walker) cut(r *RecordSummary) ([]byte, bool) {
 		w.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", w.h.Count-w.left, w.h.Count)
 		return nil, false
 	}
-	r.Raw = w.rest[:len(w.rest)-len(rest)]
+	record.Raw = w.rest[:len(w.rest)-len(rest)]
 	w.rest = rest
 	return body, true
 }

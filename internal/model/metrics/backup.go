@@ -16,17 +16,17 @@ type Backup struct {
 }
 
 func (b *Backup) collect(out *emitter) {
-	s, ok := b.State.call()
+	state, ok := b.State.call()
 	if !ok {
 		return
 	}
 
 	out.value(out.desc("brolga_backup_last_complete_timestamp_seconds", "Checkpoint time of the newest complete, undamaged backup, or 0."),
-		s.LastComplete)
-	out.value(out.desc("brolga_backup_interval_seconds", "Interval between scheduled backups, or 0 if there are none."), s.Interval)
-	out.value(out.desc("brolga_backup_pause_seconds", "Time for which the last checkpoint held this broker's high watermarks."), s.Pause)
-	out.gauge("brolga_backup_count", "Registered backups.", s.Count)
-	out.gauge("brolga_backup_damaged", "Registered backups with a missing or corrupt object.", s.Damaged)
+		state.LastComplete)
+	out.value(out.desc("brolga_backup_interval_seconds", "Interval between scheduled backups, or 0 if there are none."), state.Interval)
+	out.value(out.desc("brolga_backup_pause_seconds", "Time for which the last checkpoint held this broker's high watermarks."), state.Pause)
+	out.gauge("brolga_backup_count", "Registered backups.", state.Count)
+	out.gauge("brolga_backup_damaged", "Registered backups with a missing or corrupt object.", state.Damaged)
 	out.plainCounter("brolga_backup_failures_total", "Backup jobs that ended without a complete backup.", &b.Failures)
 	out.plainCounter("brolga_backup_retries_total", "Backup attempts that failed and were repeated.", &b.Retries)
 	out.plainCounter("brolga_backup_uploaded_bytes_total", "Bytes of record batches that this broker uploaded for backups.", &b.UploadedBytes)

@@ -66,28 +66,28 @@ func (t *ClientTelemetry) appendFamilies(families []*dto.MetricFamily) []*dto.Me
 	help := "Pushed by a client (KIP-714)."
 	byName := map[string]*dto.MetricFamily{}
 	for i := range all {
-		s := &all[i]
-		family := byName[s.Name]
+		series := &all[i]
+		family := byName[series.Name]
 		if family == nil {
-			family = &dto.MetricFamily{Name: &s.Name, Help: &help, Type: dto.MetricType_GAUGE.Enum()}
-			if strings.HasSuffix(s.Name, "_total") {
+			family = &dto.MetricFamily{Name: &series.Name, Help: &help, Type: dto.MetricType_GAUGE.Enum()}
+			if strings.HasSuffix(series.Name, "_total") {
 				family.Type = dto.MetricType_COUNTER.Enum()
 			}
-			byName[s.Name], families = family, append(families, family)
+			byName[series.Name], families = family, append(families, family)
 		}
 
-		m := &dto.Metric{Label: make([]*dto.LabelPair, 0, len(s.Client)+len(s.Labels))}
-		for _, labels := range [][]Label{s.Client, s.Labels} {
+		metric := &dto.Metric{Label: make([]*dto.LabelPair, 0, len(series.Client)+len(series.Labels))}
+		for _, labels := range [][]Label{series.Client, series.Labels} {
 			for j := range labels {
-				m.Label = append(m.Label, &dto.LabelPair{Name: &labels[j].Name, Value: &labels[j].Value})
+				metric.Label = append(metric.Label, &dto.LabelPair{Name: &labels[j].Name, Value: &labels[j].Value})
 			}
 		}
 		if family.GetType() == dto.MetricType_COUNTER {
-			m.Counter = &dto.Counter{Value: &s.Value}
+			metric.Counter = &dto.Counter{Value: &series.Value}
 		} else {
-			m.Gauge = &dto.Gauge{Value: &s.Value}
+			metric.Gauge = &dto.Gauge{Value: &series.Value}
 		}
-		family.Metric = append(family.Metric, m)
+		family.Metric = append(family.Metric, metric)
 	}
 
 	slices.SortFunc(families, func(a, b *dto.MetricFamily) int { return strings.Compare(a.GetName(), b.GetName()) })

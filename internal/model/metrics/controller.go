@@ -32,7 +32,7 @@ type ControllerCounts struct {
 	IgnoredStaticVoters bool
 }
 
-func (c *Controller) collect(out *emitter, now time.Time, q *Quorum) {
+func (c *Controller) collect(out *emitter, now time.Time, quorum *Quorum) {
 	const stats, events = "kafka_controller_controllerstats_", "kafka_controller_controllereventmanager_"
 	out.plainCounter(stats+"uncleanleaderelections_total", "Leaders elected from outside the ISR.", &c.UncleanElections)
 	out.plainCounter(stats+"electionfromeligibleleaderreplicas_total", "Leaders elected from the eligible leader replicas.",
@@ -43,7 +43,7 @@ func (c *Controller) collect(out *emitter, now time.Time, q *Quorum) {
 	out.histogram(events+"eventqueueprocessingtimems", "Time in milliseconds spent processing controller "+
 		"events.", "", "", c.ProcessingTime.snapshot(now))
 
-	n, ok := c.Counts.call()
+	counts, ok := c.Counts.call()
 	if !ok {
 		return
 	}
@@ -51,29 +51,29 @@ func (c *Controller) collect(out *emitter, now time.Time, q *Quorum) {
 	const prefix = "kafka_controller_kafkacontroller_"
 	count := func(name, help string, c *Counter) { out.gauge(prefix+name, help, int(c.Value())) }
 
-	out.gauge(prefix+"activecontrollercount", "1 if this node is the active controller.", flag(n.Active))
-	out.gauge(prefix+"globaltopiccount", "Number of topics in the cluster.", n.Topics)
-	out.gauge(prefix+"globalpartitioncount", "Number of partitions in the cluster.", n.Partitions)
-	out.gauge(prefix+"offlinepartitionscount", "Partitions without a leader.", n.OfflinePartitions)
-	out.gauge(prefix+"preferredreplicaimbalancecount", "Partitions not led by their preferred replica.", n.PreferredReplicaImbalance)
-	out.gauge(prefix+"activebrokercount", "Brokers that are registered and not fenced.", n.ActiveBrokers)
-	out.gauge(prefix+"fencedbrokercount", "Brokers that are registered and fenced.", n.FencedBrokers)
-	out.gauge(prefix+"ignoredstaticvoters", "1 if controller.quorum.voters differs from the actual voters.", flag(n.IgnoredStaticVoters))
-	out.gauge(prefix+"lastappliedrecordoffset", "Offset of the last metadata record applied.", int(n.LastAppliedOffset))
-	out.gauge(prefix+"lastcommittedrecordoffset", "Offset of the last metadata record committed.", int(n.LastOffset))
+	out.gauge(prefix+"activecontrollercount", "1 if this node is the active controller.", flag(counts.Active))
+	out.gauge(prefix+"globaltopiccount", "Number of topics in the cluster.", counts.Topics)
+	out.gauge(prefix+"globalpartitioncount", "Number of partitions in the cluster.", counts.Partitions)
+	out.gauge(prefix+"offlinepartitionscount", "Partitions without a leader.", counts.OfflinePartitions)
+	out.gauge(prefix+"preferredreplicaimbalancecount", "Partitions not led by their preferred replica.", counts.PreferredReplicaImbalance)
+	out.gauge(prefix+"activebrokercount", "Brokers that are registered and not fenced.", counts.ActiveBrokers)
+	out.gauge(prefix+"fencedbrokercount", "Brokers that are registered and fenced.", counts.FencedBrokers)
+	out.gauge(prefix+"ignoredstaticvoters", "1 if controller.quorum.voters differs from the actual voters.", flag(counts.IgnoredStaticVoters))
+	out.gauge(prefix+"lastappliedrecordoffset", "Offset of the last metadata record applied.", int(counts.LastAppliedOffset))
+	out.gauge(prefix+"lastcommittedrecordoffset", "Offset of the last metadata record committed.", int(counts.LastOffset))
 
-	if n.LastAppliedMs > 0 {
+	if counts.LastAppliedMs > 0 {
 		out.gauge(prefix+"lastappliedrecordtimestamp", "Append time of the last applied metadata record, in Unix "+
-			"milliseconds.", int(n.LastAppliedMs))
-		lagMs := now.UnixMilli() - n.LastAppliedMs
-		if n.Active {
+			"milliseconds.", int(counts.LastAppliedMs))
+		lagMs := now.UnixMilli() - counts.LastAppliedMs
+		if counts.Active {
 			lagMs = 0 // the active controller applies its own records immediately
 		}
 		out.gauge(prefix+"lastappliedrecordlagms", "Time in milliseconds since the last applied metadata record was appended.", int(lagMs))
 	}
 
 	count("metadataerrorcount", "Failures to read or apply the metadata log.", &c.MetadataErrors)
-	count("newactivecontrollerscount", "Number of times this node has seen a new active controller.", &q.NewLeaders)
+	count("newactivecontrollerscount", "Number of times this node has seen a new active controller.", &quorum.NewLeaders)
 	count("eventqueueoperationsstartedcount", "Controller operations started.", &c.Started)
 	count("eventqueueoperationstimedoutcount", "Controller operations that timed out.", &c.TimedOut)
 	count("timedoutbrokerheartbeatcount", "Broker heartbeats that timed out on the controller.", &c.TimedOutHeartbeats)

@@ -55,38 +55,40 @@ func (g *Group) collect(out *emitter) {
 	out.plainCounter(coordinator+"offset_expiration_count", "Groups and offsets that expired.", &g.ExpiredGroups)
 	out.plainCounter(coordinator+"streams_group_rebalance_count", "Rebalances of streams groups.", &g.StreamsRebalances)
 
-	c, ok := g.Counts.call()
+	counts, ok := g.Counts.call()
 	if !ok {
 		return
 	}
 
 	const manager = "kafka_coordinator_group_groupmetadatamanager_"
-	out.gauge(manager+"numgroups", "Classic groups managed by this coordinator.", c.Groups)
-	out.gauge(manager+"numoffsets", "Committed offsets stored by this coordinator.", c.Offsets)
-	out.gauge(manager+"numgroupsempty", "Groups without members.", c.Empty)
-	out.gauge(manager+"numgroupspreparingrebalance", "Groups waiting for members to join.", c.PreparingRebalance)
-	out.gauge(manager+"numgroupscompletingrebalance", "Groups waiting for the leader's assignment.", c.CompletingRebalance)
-	out.gauge(manager+"numgroupsstable", "Groups in the Stable state.", c.Stable)
-	out.gauge(manager+"numgroupsdead", "Groups being removed.", c.Dead)
+	out.gauge(manager+"numgroups", "Classic groups managed by this coordinator.", counts.Groups)
+	out.gauge(manager+"numoffsets", "Committed offsets stored by this coordinator.", counts.Offsets)
+	out.gauge(manager+"numgroupsempty", "Groups without members.", counts.Empty)
+	out.gauge(manager+"numgroupspreparingrebalance", "Groups waiting for members to join.", counts.PreparingRebalance)
+	out.gauge(manager+"numgroupscompletingrebalance", "Groups waiting for the leader's assignment.", counts.CompletingRebalance)
+	out.gauge(manager+"numgroupsstable", "Groups in the Stable state.", counts.Stable)
+	out.gauge(manager+"numgroupsdead", "Groups being removed.", counts.Dead)
 
 	protocols := out.desc(coordinator+"group_count", "Groups by protocol.", "protocol")
-	out.value(protocols, float64(c.Groups), "classic")
-	out.value(protocols, float64(c.Consumer.Empty+c.Consumer.Assigning+c.Consumer.Reconciling+c.Consumer.Stable), "consumer")
-	out.value(protocols, float64(c.Share), "share")
-	out.value(protocols, float64(c.Streams.Empty+c.Streams.NotReady+c.Streams.Assigning+c.Streams.Reconciling+c.Streams.Stable), "streams")
+	out.value(protocols, float64(counts.Groups), "classic")
+	out.value(protocols, float64(counts.Consumer.Empty+counts.Consumer.Assigning+counts.Consumer.Reconciling+counts.Consumer.Stable),
+		"consumer")
+	out.value(protocols, float64(counts.Share), "share")
+	out.value(protocols, float64(counts.Streams.Empty+counts.Streams.NotReady+counts.Streams.Assigning+
+		counts.Streams.Reconciling+counts.Streams.Stable), "streams")
 
 	states := out.desc(coordinator+"consumer_group_count", "Groups that use the consumer protocol, by state.", "state")
-	out.value(states, float64(c.Consumer.Empty), "Empty")
-	out.value(states, float64(c.Consumer.Assigning), "Assigning")
-	out.value(states, float64(c.Consumer.Reconciling), "Reconciling")
-	out.value(states, float64(c.Consumer.Stable), "Stable")
+	out.value(states, float64(counts.Consumer.Empty), "Empty")
+	out.value(states, float64(counts.Consumer.Assigning), "Assigning")
+	out.value(states, float64(counts.Consumer.Reconciling), "Reconciling")
+	out.value(states, float64(counts.Consumer.Stable), "Stable")
 
 	streams := out.desc(coordinator+"streams_group_count", "Streams groups by state.", "state")
-	out.value(streams, float64(c.Streams.Empty), "Empty")
-	out.value(streams, float64(c.Streams.NotReady), "NotReady")
-	out.value(streams, float64(c.Streams.Assigning), "Assigning")
-	out.value(streams, float64(c.Streams.Reconciling), "Reconciling")
-	out.value(streams, float64(c.Streams.Stable), "Stable")
+	out.value(streams, float64(counts.Streams.Empty), "Empty")
+	out.value(streams, float64(counts.Streams.NotReady), "NotReady")
+	out.value(streams, float64(counts.Streams.Assigning), "Assigning")
+	out.value(streams, float64(counts.Streams.Reconciling), "Reconciling")
+	out.value(streams, float64(counts.Streams.Stable), "Stable")
 
-	out.gauge("brolga_group_members", "Members of all groups managed by this coordinator.", c.Members)
+	out.gauge("brolga_group_members", "Members of all groups managed by this coordinator.", counts.Members)
 }

@@ -89,17 +89,17 @@ func (h *Histogram) snapshot(now time.Time) snapshot {
 		total += uint64(window[i])
 	}
 
-	s := snapshot{
+	result := snapshot{
 		count:     h.count.Load(),
 		sumMs:     float64(h.sumMicros.Load()) / 1000,
 		quantiles: make(map[float64]float64, len(quantiles)),
 	}
 	for _, q := range quantiles {
-		s.quantiles[q] = quantile(&window, total, q) / 1000
+		result.quantiles[q] = quantile(&window, total, q) / 1000
 	}
 
 	h.rotateLocked(now)
-	return s
+	return result
 }
 
 // rotateLocked drops observations older than one window, once per window.

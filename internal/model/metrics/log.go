@@ -58,25 +58,25 @@ func (l *Log) collect(out *emitter, now time.Time) {
 		collectSpace(out, dirs)
 	}
 
-	c, ok := l.Counts.call()
+	counts, ok := l.Counts.call()
 	if !ok {
 		return
 	}
 
-	out.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that failed.", c.OfflineDirectories)
+	out.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that failed.", counts.OfflineDirectories)
 	offline := out.desc("kafka_log_logmanager_logdirectoryoffline", "1 if the directory failed.", "logDirectory")
-	for path, failed := range c.Directories {
+	for path, failed := range counts.Directories {
 		value := 0.0
 		if failed {
 			value = 1
 		}
 		out.value(offline, value, path)
 	}
-	c.Cleaner.collect(out)
+	counts.Cleaner.collect(out)
 
-	out.gauge("brolga_log_count", "Logs on this broker.", c.Logs)
-	out.gauge("brolga_log_segments", "Segments of all logs.", c.Segments)
-	out.gauge("brolga_log_bytes", "Total size of all logs in bytes.", int(c.Bytes))
+	out.gauge("brolga_log_count", "Logs on this broker.", counts.Logs)
+	out.gauge("brolga_log_segments", "Segments of all logs.", counts.Segments)
+	out.gauge("brolga_log_bytes", "Total size of all logs in bytes.", int(counts.Bytes))
 	if each, ok := l.Each.call(); ok {
 		collectLogs(out, each)
 	}
@@ -87,15 +87,15 @@ func collectSpace(out *emitter, dirs []DirSpace) {
 	usable := out.desc("brolga_log_dir_usable_bytes", "Free space of the directory's volume.", "logDirectory")
 	reserve := out.desc("brolga_log_dir_reserve_bytes", "Free space below which client writes are rejected.", "logDirectory")
 	full := out.desc("brolga_log_dir_full", "1 while client writes are rejected for lack of space.", "logDirectory")
-	for _, d := range dirs {
-		out.value(total, float64(d.Total), d.Path)
-		out.value(usable, float64(d.Usable), d.Path)
-		out.value(reserve, float64(d.Reserve), d.Path)
+	for _, dir := range dirs {
+		out.value(total, float64(dir.Total), dir.Path)
+		out.value(usable, float64(dir.Usable), dir.Path)
+		out.value(reserve, float64(dir.Reserve), dir.Path)
 		value := 0.0
-		if d.Full {
+		if dir.Full {
 			value = 1
 		}
-		out.value(full, value, d.Path)
+		out.value(full, value, dir.Path)
 	}
 }
 

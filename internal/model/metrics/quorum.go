@@ -38,7 +38,7 @@ type QuorumCounts struct {
 }
 
 func (q *Quorum) collect(out *emitter, now time.Time) {
-	n, ok := q.Counts.call()
+	counts, ok := q.Counts.call()
 	if !ok {
 		return
 	}
@@ -47,23 +47,24 @@ func (q *Quorum) collect(out *emitter, now time.Time) {
 	value := func(name, help string, v float64) { out.value(out.desc(prefix+name, help), v) }
 
 	out.value(out.desc(prefix+"current_state", "Current quorum state of this node, as a label with the value "+
-		"1.", "current_state"), 1, n.State)
-	out.gauge(prefix+"current_leader", "Node ID of the quorum leader, or -1 if unknown.", int(n.Leader))
-	out.gauge(prefix+"current_epoch", "Current epoch of the quorum.", int(n.Epoch))
-	out.gauge(prefix+"current_vote", "ID of the node voted for in this epoch, or -1 if none.", int(n.Vote))
+		"1.", "current_state"), 1, counts.State)
+	out.gauge(prefix+"current_leader", "Node ID of the quorum leader, or -1 if unknown.", int(counts.Leader))
+	out.gauge(prefix+"current_epoch", "Current epoch of the quorum.", int(counts.Epoch))
+	out.gauge(prefix+"current_vote", "ID of the node voted for in this epoch, or -1 if none.", int(counts.Vote))
 	out.value(out.desc(prefix+"current_vote_directory_id", "Directory ID of the node voted for, as a label with the value "+
 		"1.", "current_vote_directory_id"),
-		1, n.VoteDirectory)
-	out.gauge(prefix+"high_watermark", "High watermark of the metadata log.", int(n.HighWatermark))
-	out.gauge(prefix+"log_end_offset", "End offset of the metadata log on this node.", int(n.LogEndOffset))
-	out.gauge(prefix+"log_end_epoch", "Epoch of the last record of the metadata log on this node.", int(n.LogEndEpoch))
-	out.gauge(prefix+"number_of_voters", "Number of voters in the quorum.", n.Voters)
-	out.gauge(prefix+"number_of_observers", "Number of observers that fetch the metadata log; reported by the leader.", n.Observers)
-	out.gauge(prefix+"number_unknown_voter_connections", "Voters whose address is not known.", n.UnknownVoters)
-	out.gauge(prefix+"pending_add_voter", "1 while a new controller is catching up and cannot vote yet.", flag(n.AddingVoter))
-	out.gauge(prefix+"uncommitted_voter_change", "1 while a voter change is uncommitted; reported by the leader.", flag(n.ChangingVoters))
-	out.gauge(prefix+"is_voter", "1 if this node is a voter.", flag(n.IsVoter))
-	out.gauge(prefix+"ignored_static_voters", "1 if controller.quorum.voters differs from the actual voters.", flag(n.IgnoredStaticVoters))
+		1, counts.VoteDirectory)
+	out.gauge(prefix+"high_watermark", "High watermark of the metadata log.", int(counts.HighWatermark))
+	out.gauge(prefix+"log_end_offset", "End offset of the metadata log on this node.", int(counts.LogEndOffset))
+	out.gauge(prefix+"log_end_epoch", "Epoch of the last record of the metadata log on this node.", int(counts.LogEndEpoch))
+	out.gauge(prefix+"number_of_voters", "Number of voters in the quorum.", counts.Voters)
+	out.gauge(prefix+"number_of_observers", "Number of observers that fetch the metadata log; reported by the leader.", counts.Observers)
+	out.gauge(prefix+"number_unknown_voter_connections", "Voters whose address is not known.", counts.UnknownVoters)
+	out.gauge(prefix+"pending_add_voter", "1 while a new controller is catching up and cannot vote yet.", flag(counts.AddingVoter))
+	out.gauge(prefix+"uncommitted_voter_change", "1 while a voter change is uncommitted; reported by the leader.", flag(counts.ChangingVoters))
+	out.gauge(prefix+"is_voter", "1 if this node is a voter.", flag(counts.IsVoter))
+	out.gauge(prefix+"ignored_static_voters", "1 if controller.quorum.voters differs from the actual voters.",
+		flag(counts.IgnoredStaticVoters))
 
 	average, longest := q.Commits.averageAndMax(now)
 	value("commit_latency_avg", "Average time in milliseconds to commit an entry on the leader.", average)

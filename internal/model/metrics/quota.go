@@ -50,26 +50,26 @@ func collectQuotas(out *emitter, source *Source[[]QuotaResource]) {
 		throttled = out.desc("brolga_quota_throttled_total", "Requests or connections that were throttled by a client quota.", "resource")
 	)
 
-	for _, r := range resources {
-		out.value(buckets, float64(r.Buckets), r.Name)
-		out.counter(throttled, r.Throttled, r.Name)
+	for _, resource := range resources {
+		out.value(buckets, float64(resource.Buckets), resource.Name)
+		out.counter(throttled, resource.Throttled, resource.Name)
 
-		for _, u := range r.Top {
-			values := []string{r.Name, u.User, u.ClientID}
-			switch r.Name {
+		for _, usage := range resource.Top {
+			values := []string{resource.Name, usage.User, usage.ClientID}
+			switch resource.Name {
 			case QuotaConnection:
-				out.value(accepted, u.Rate, u.IP)
+				out.value(accepted, usage.Rate, usage.IP)
 				continue // the metrics below have no label for its address
 			case QuotaRequest:
-				out.value(requests, u.Rate, values...)
+				out.value(requests, usage.Rate, values...)
 			case QuotaMutation:
-				out.value(mutations, u.Rate, values...)
-				out.value(tokens, u.Tokens, values...)
+				out.value(mutations, usage.Rate, values...)
+				out.value(tokens, usage.Tokens, values...)
 			default:
-				out.value(bytes, u.Rate, values...)
+				out.value(bytes, usage.Rate, values...)
 			}
-			out.value(throttle, u.ThrottleMs, values...)
-			out.value(limit, u.Limit, values...)
+			out.value(throttle, usage.ThrottleMs, values...)
+			out.value(limit, usage.Limit, values...)
 		}
 	}
 }

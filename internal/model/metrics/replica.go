@@ -59,27 +59,27 @@ func (r *Replica) collect(out *emitter) {
 	out.plainCounter("brolga_replica_corruptions_total", "Corrupt log segments that were found.", &r.Corruptions)
 	out.plainCounter("brolga_replica_rebuilds_total", "Replicas whose log was replaced by a new copy from the leader.", &r.Rebuilds)
 
-	c, ok := r.Counts.call()
+	counts, ok := r.Counts.call()
 	if !ok {
 		return
 	}
 
-	out.gauge("brolga_replica_corrupt_replicas", "Replicas with a corrupt log that has not been repaired.", c.Corrupt)
-	out.gauge(prefix+"partitioncount", "Replicas on this broker.", c.Partitions)
-	out.gauge(prefix+"leadercount", "Partitions this broker leads.", c.Leaders)
-	out.gauge(prefix+"underreplicatedpartitions", "Under-replicated partitions led by this broker.", c.UnderReplicated)
+	out.gauge("brolga_replica_corrupt_replicas", "Replicas with a corrupt log that has not been repaired.", counts.Corrupt)
+	out.gauge(prefix+"partitioncount", "Replicas on this broker.", counts.Partitions)
+	out.gauge(prefix+"leadercount", "Partitions this broker leads.", counts.Leaders)
+	out.gauge(prefix+"underreplicatedpartitions", "Under-replicated partitions led by this broker.", counts.UnderReplicated)
 	out.gauge(prefix+"underminisrpartitioncount", "Partitions led by this broker whose ISR is smaller than "+
-		"min.insync.replicas.", c.UnderMinISR)
+		"min.insync.replicas.", counts.UnderMinISR)
 	out.gauge(prefix+"atminisrpartitioncount", "Partitions led by this broker whose ISR size equals min.insync.replicas.",
-		c.AtMinISR)
-	out.gauge(prefix+"offlinereplicacount", "Replicas in failed log directories.", c.Offline)
-	out.gauge(prefix+"reassigningpartitions", "Partitions led by this broker that are being reassigned.", c.Reassigning)
-	out.gauge(prefix+"partitionswithlatetransactionscount", "Partitions with a hanging transaction.", c.LateTransaction)
+		counts.AtMinISR)
+	out.gauge(prefix+"offlinereplicacount", "Replicas in failed log directories.", counts.Offline)
+	out.gauge(prefix+"reassigningpartitions", "Partitions led by this broker that are being reassigned.", counts.Reassigning)
+	out.gauge(prefix+"partitionswithlatetransactionscount", "Partitions with a hanging transaction.", counts.LateTransaction)
 
 	waiting := out.desc("kafka_server_delayedoperationpurgatory_purgatorysize", "Requests waiting in the purgatory.", "delayedOperation")
-	out.value(waiting, float64(c.WaitingProduces), "Produce")
-	out.value(waiting, float64(c.WaitingFetches), "Fetch")
-	out.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Fetch sessions in use.", c.FetchSessions)
+	out.value(waiting, float64(counts.WaitingProduces), "Produce")
+	out.value(waiting, float64(counts.WaitingFetches), "Fetch")
+	out.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Fetch sessions in use.", counts.FetchSessions)
 
 	if led, ok := r.Led.call(); ok {
 		collectLed(out, led)

@@ -103,28 +103,28 @@ func (r *Requests) collect(out *emitter, now time.Time) {
 	requests := out.desc(prefix+"requests_total", "Requests received.", "request", "version")
 	errs := out.desc(prefix+"errors_total", "Responses by error; successful responses are counted as NONE.", "request", "error")
 
-	for _, a := range r.byName {
-		a.mu.RLock()
-		for version, v := range a.versions {
-			out.counter(requests, v.Requests.Value(), a.name, strconv.Itoa(int(version)))
+	for _, api := range r.byName {
+		api.mu.RLock()
+		for version, counters := range api.versions {
+			out.counter(requests, counters.Requests.Value(), api.name, strconv.Itoa(int(version)))
 		}
-		for name, c := range a.errors {
-			out.counter(errs, c.Value(), a.name, name)
+		for name, c := range api.errors {
+			out.counter(errs, c.Value(), api.name, name)
 		}
-		a.mu.RUnlock()
+		api.mu.RUnlock()
 
 		out.histogram(prefix+"totaltimems", "Total time in milliseconds from receiving a request to sending its "+
-			"response.", "request", a.name, a.Total.snapshot(now))
-		out.histogram(prefix+"localtimems", "Time in milliseconds spent processing a request.", "request", a.name, a.Local.snapshot(now))
+			"response.", "request", api.name, api.Total.snapshot(now))
+		out.histogram(prefix+"localtimems", "Time in milliseconds spent processing a request.", "request", api.name, api.Local.snapshot(now))
 		out.histogram(prefix+"remotetimems", "Time in milliseconds that a request waited for data, replicas, a coordinator "+
-			"or the controller.", "request", a.name, a.Remote.snapshot(now))
-		out.histogram(prefix+"responsesendtimems", "Time in milliseconds spent sending a response.", "request", a.name, a.Send.snapshot(now))
+			"or the controller.", "request", api.name, api.Remote.snapshot(now))
+		out.histogram(prefix+"responsesendtimems", "Time in milliseconds spent sending a response.", "request", api.name, api.Send.snapshot(now))
 
 		// The goroutine that reads a request also processes it and writes the response: there are
 		// no queues.
 		for _, queue := range []string{"requestqueuetimems", "responsequeuetimems"} {
-			out.histogram(prefix+queue, "Always 0, because brolga has no request or response queue.", "request", a.name,
-				snapshot{count: a.Total.count.Load(), quantiles: noQuantiles()})
+			out.histogram(prefix+queue, "Always 0, because brolga has no request or response queue.", "request", api.name,
+				snapshot{count: api.Total.count.Load(), quantiles: noQuantiles()})
 		}
 	}
 }

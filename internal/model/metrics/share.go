@@ -48,17 +48,17 @@ func (s *Share) collect(out *emitter) {
 	}
 
 	if all, ok := s.Records.call(); ok {
-		d := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records currently acquired by members of a share group.",
+		acquired := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records currently acquired by members of a share group.",
 			"group", "topic", "partition")
 		deadLettered := out.desc("brolga_share_dead_lettered_records_total", "Records that a share group wrote to its dead-letter topic.",
 			"group", "topic", "partition")
 		dropped := out.desc("brolga_share_dropped_records_total",
 			"Records that were rejected or ran out of attempts, and were not dead-lettered.", "group", "topic", "partition")
-		for _, a := range all {
-			labels := []string{a.Group, a.Topic, strconv.Itoa(int(a.Partition))}
-			out.value(d, float64(a.Acquired), labels...)
-			out.counter(deadLettered, a.DeadLettered, labels...)
-			out.counter(dropped, a.Dropped, labels...)
+		for _, records := range all {
+			labels := []string{records.Group, records.Topic, strconv.Itoa(int(records.Partition))}
+			out.value(acquired, float64(records.Acquired), labels...)
+			out.counter(deadLettered, records.DeadLettered, labels...)
+			out.counter(dropped, records.Dropped, labels...)
 		}
 	}
 }

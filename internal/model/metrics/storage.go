@@ -117,9 +117,9 @@ func (s *Storage) collect(out *emitter, topics *Topics) {
 // collectSizes reports each topic's gauges and, without a label, their sums.
 func (s *Storage) collectSizes(out *emitter) {
 	var sizes []RemoteTopicSizes
-	for _, g := range remoteGauges {
-		name := "kafka_server_brokertopicmetrics_" + g.name
-		perTopic := out.desc(name, g.help, "topic")
+	for _, gauge := range remoteGauges {
+		name := "kafka_server_brokertopicmetrics_" + gauge.name
+		perTopic := out.desc(name, gauge.help, "topic")
 		if perTopic == nil {
 			continue
 		}
@@ -131,10 +131,10 @@ func (s *Storage) collectSizes(out *emitter) {
 
 		var sum int64
 		for i := range sizes {
-			sum += g.of(&sizes[i])
-			out.value(perTopic, float64(g.of(&sizes[i])), sizes[i].Topic)
+			sum += gauge.of(&sizes[i])
+			out.value(perTopic, float64(gauge.of(&sizes[i])), sizes[i].Topic)
 		}
-		out.value(out.desc(name, g.help), float64(sum))
+		out.value(out.desc(name, gauge.help), float64(sum))
 	}
 }
 
@@ -143,16 +143,16 @@ func (t *Topics) collectRemote(out *emitter) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 
-	for _, c := range remoteCounters {
-		name := "kafka_server_brokertopicmetrics_" + c.name + "_total"
-		sum := c.of(t.retired.Remote()).Value()
-		perTopic := out.desc(name, c.help, "topic")
+	for _, counter := range remoteCounters {
+		name := "kafka_server_brokertopicmetrics_" + counter.name + "_total"
+		sum := counter.of(t.retired.Remote()).Value()
+		perTopic := out.desc(name, counter.help, "topic")
 		for topic, counters := range t.byName {
 			if remote := counters.remote.Load(); remote != nil {
-				sum += c.of(remote).Value()
-				out.counter(perTopic, c.of(remote).Value(), topic)
+				sum += counter.of(remote).Value()
+				out.counter(perTopic, counter.of(remote).Value(), topic)
 			}
 		}
-		out.counter(out.desc(name, c.help), sum)
+		out.counter(out.desc(name, counter.help), sum)
 	}
 }

@@ -19,17 +19,17 @@ func collectTables(out *emitter, source *Source[[]Table]) {
 	lag := out.desc("brolga_table_lag", "Number of offsets that the last round did not copy to a table.", "topic")
 	stale := out.desc("brolga_table_stale_seconds", "Time since a table was last known to have all committed records.", "topic")
 
-	for _, t := range tables {
-		out.value(stale, float64(t.StaleMs)/1000, t.Topic)
-		if t.Lag >= 0 {
-			out.value(lag, float64(t.Lag), t.Topic)
+	for _, table := range tables {
+		out.value(stale, float64(table.StaleMs)/1000, table.Topic)
+		if table.Lag >= 0 {
+			out.value(lag, float64(table.Lag), table.Topic)
 		}
-		if t.Loaded {
-			out.value(rows, float64(t.Rows), t.Topic)
-			out.value(files, float64(t.Files), t.Topic)
-			out.value(bytes, float64(t.Bytes), t.Topic)
-			out.value(errorRows, float64(t.ErrorRows), t.Topic)
-			out.value(missed, float64(t.MissedOffsets), t.Topic)
+		if table.Loaded {
+			out.value(rows, float64(table.Rows), table.Topic)
+			out.value(files, float64(table.Files), table.Topic)
+			out.value(bytes, float64(table.Bytes), table.Topic)
+			out.value(errorRows, float64(table.ErrorRows), table.Topic)
+			out.value(missed, float64(table.MissedOffsets), table.Topic)
 		}
 	}
 }

@@ -102,15 +102,15 @@ func (t *Topics) collect(out *emitter) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 
-	for _, c := range topicCounters {
-		name := "kafka_server_brokertopicmetrics_" + c.name + "_total"
-		sum := c.of(&t.retired).Value()
-		perTopic := out.desc(name, c.help, "topic")
+	for _, counter := range topicCounters {
+		name := "kafka_server_brokertopicmetrics_" + counter.name + "_total"
+		sum := counter.of(&t.retired).Value()
+		perTopic := out.desc(name, counter.help, "topic")
 		for topic, counters := range t.byName {
-			n := c.of(counters).Value()
+			n := counter.of(counters).Value()
 			sum += n
 			out.counter(perTopic, n, topic)
 		}
-		out.counter(out.desc(name, c.help), sum)
+		out.counter(out.desc(name, counter.help), sum)
 	}
 }

@@ -152,19 +152,19 @@ func (v versions) String() string {
 // condition returns a Go expression that tests whether the variable version is in v, assuming that it is in valid. The
 // result is "true", "false" or a comparison.
 func (v versions) condition(valid versions) string {
-	in := v.and(valid)
-	low := fmt.Sprintf("version >= %d", in.low())
-	high := fmt.Sprintf("version <= %d", in.high)
+	possible := v.and(valid)
+	low := fmt.Sprintf("version >= %d", possible.low())
+	high := fmt.Sprintf("version <= %d", possible.high)
 	switch {
-	case in.empty():
+	case possible.empty():
 		return "false"
-	case in == valid:
+	case possible == valid:
 		return "true"
-	case in.low() == in.high:
-		return fmt.Sprintf("version == %d", in.low())
-	case in.high == valid.high:
+	case possible.low() == possible.high:
+		return fmt.Sprintf("version == %d", possible.low())
+	case possible.high == valid.high:
 		return low
-	case in.low() == valid.low():
+	case possible.low() == valid.low():
 		return high
 	}
 	return low + " && " + high

@@ -36,8 +36,8 @@ func (e *encoder) fields() {
 }
 
 // field emits the code that encodes f. It is a fieldEmitter.
-func (e *encoder) field(f *field, in versions, flexible string, tagged bool) {
-	nullable := f.nullable.and(in).condition(in)
+func (e *encoder) field(f *field, possible versions, flexible string, tagged bool) {
+	nullable := f.nullable.and(possible).condition(possible)
 	name := "m." + f.goName
 	switch {
 	case f.looped():
@@ -117,11 +117,11 @@ func (e *encoder) taggedFields() {
 	e.line("count, field := len(dst), 0")
 	e.line("dst = append(dst, 0)")
 	for _, f := range tagged {
-		must := f.differsFromDefault()
+		isWritten := f.differsFromDefault()
 		if known := f.tagged.condition(s.flexible); known != "true" {
-			must = known + " && " + must
+			isWritten = known + " && " + isWritten
 		}
-		e.line("if %s {", must)
+		e.line("if %s {", isWritten)
 		e.line("dst[count]++")
 		e.line("dst, field = beginTag(dst, %d)", f.tag)
 		e.field(f, f.tagged, "true", true)

@@ -63,8 +63,8 @@ func emitFixedPart(w *writer, s *structType, emit func(*field, versions, string,
 }
 
 // field emits the code that decodes f. It is a fieldEmitter.
-func (d *decoder) field(f *field, in versions, flexible string, tagged bool) {
-	nullable := f.nullable.and(in).condition(in)
+func (d *decoder) field(f *field, possible versions, flexible string, tagged bool) {
+	nullable := f.nullable.and(possible).condition(possible)
 	name := "m." + f.goName
 	switch {
 	case f.looped():

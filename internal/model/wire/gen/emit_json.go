@@ -40,11 +40,11 @@ func emitJSONField(w *writer, s *structType, f *field) {
 		return
 	}
 
-	must := f.differsFromDefault()
+	isPrinted := f.differsFromDefault()
 	if known := f.tagged.condition(s.valid); known != "true" {
-		must = known + " && " + must
+		isPrinted = known + " && " + isPrinted
 	}
-	emitJSONIf(w, must, f)
+	emitJSONIf(w, isPrinted, f)
 }
 
 // emitJSONIf writes the code that prints the key and value of f if the Go expression condition holds.

@@ -81,9 +81,9 @@ func emitRecords(w *writer, messages []*message) {
 		familyMetadata, familyRemoteLog, familyGroup, familyGroup,
 		familyTransaction, familyTransaction, familyShare, familyShare,
 	}
-	for i, c := range constructors {
-		w.line("// %s returns an empty %s, or nil if the type is unknown.", c.name, c.what)
-		emitConstructor(w, c.name, "Record", byKey(messages, c.messageType, families[i]))
+	for i, constructor := range constructors {
+		w.line("// %s returns an empty %s, or nil if the type is unknown.", constructor.name, constructor.what)
+		emitConstructor(w, constructor.name, "Record", byKey(messages, constructor.messageType, families[i]))
 	}
 }
 

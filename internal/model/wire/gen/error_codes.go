@@ -18,14 +18,14 @@ type errorCode struct {
 
 // loadErrorCodes reads the table that DumpErrors.java prints.
 func loadErrorCodes(name string) ([]errorCode, error) {
-	f, err := os.Open(name)
+	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
+	defer file.Close()
 
 	var codes []errorCode
-	lines := bufio.NewScanner(f)
+	lines := bufio.NewScanner(file)
 	for lines.Scan() {
 		c, err := parseErrorCode(lines.Text())
 		if err != nil {

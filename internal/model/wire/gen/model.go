@@ -77,25 +77,25 @@ type resolver struct {
 
 // resolve converts a definition to Go structs. It returns nil for definitions that generate no code: the headers, which
 // are handwritten, and messages without a valid version.
-func resolve(d definition) (*message, error) {
-	if d.Type == "header" || d.ValidVersions.empty() {
+func resolve(def definition) (*message, error) {
+	if def.Type == "header" || def.ValidVersions.empty() {
 		return nil, nil
 	}
-	if d.ValidVersions.high == maxVersion {
-		return nil, fmt.Errorf("valid versions %s have no upper bound", d.ValidVersions)
+	if def.ValidVersions.high == maxVersion {
+		return nil, fmt.Errorf("valid versions %s have no upper bound", def.ValidVersions)
 	}
 
 	r := &resolver{
-		def:     d,
-		out:     &message{definition: d},
+		def:     def,
+		out:     &message{definition: def},
 		common:  map[string]fieldDefinition{},
 		structs: map[string]*structType{},
 	}
-	for _, c := range d.CommonStructs {
-		r.common[c.Name] = c
+	for _, common := range def.CommonStructs {
+		r.common[common.Name] = common
 	}
 
-	if _, err := r.structOf("", d.Name, d.Fields); err != nil {
+	if _, err := r.structOf("", def.Name, def.Fields); err != nil {
 		return nil, err
 	}
 	r.out.markComparable()
@@ -104,14 +104,14 @@ func resolve(d definition) (*message, error) {
 
 // structOf resolves a struct and adds it to the message. name is its name in the definition, which is empty for the top-level struct.
 func (r *resolver) structOf(name, goName string, fields []fieldDefinition) (*structType, error) {
-	s := &structType{
+	resolved := &structType{
 		goName:   goName,
 		top:      name == "",
 		valid:    r.def.ValidVersions,
 		flexible: r.def.FlexibleVersions.and(r.def.ValidVersions),
 	}
-	r.structs[name] = s
-	r.out.structs = append(r.out.structs, s)
+	r.structs[name] = resolved
+	r.out.structs = append(r.out.structs, resolved)
 
 	for _, d := range fields {
 		f, err := r.fieldOf(d)
@@ -119,48 +119,48 @@ func (r *resolver) structOf(name, goName string, fields []fieldDefinition) (*str
 			return nil, fmt.Errorf("%s.%s: %w", goName, d.Name, err)
 		}
 		if !f.present.empty() {
-			s.fields = append(s.fields, f)
+			resolved.fields = append(resolved.fields, f)
 		}
 	}
-	return s, nil
+	return resolved, nil
 }
 
 // fieldOf resolves a field, including the struct that it contains, if any.
-func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
+func (r *resolver) fieldOf(def fieldDefinition) (*field, error) {
 	f := &field{
-		goName: exported(d.Name),
-		def:    string(d.Default),
+		goName: exported(def.Name),
+		def:    string(def.Default),
 		tag:    -1,
 	}
 	if r.def.family == familyPrivate {
-		f.about, f.extensions = d.About, d.extensions
+		f.about, f.extensions = def.About, def.extensions
 	}
 
-	present := d.TaggedVersions // a tagged field may omit its versions
-	if d.Versions != nil {
-		present = *d.Versions
+	present := def.TaggedVersions // a tagged field may omit its versions
+	if def.Versions != nil {
+		present = *def.Versions
 	}
 	f.present = present.and(r.def.ValidVersions)
-	f.tagged = d.TaggedVersions.and(f.present)
+	f.tagged = def.TaggedVersions.and(f.present)
 	f.untagged = f.present.before(f.tagged)
-	f.nullable = d.NullableVersions.and(f.present)
+	f.nullable = def.NullableVersions.and(f.present)
 
-	if d.Tag != nil {
-		f.tag = *d.Tag
+	if def.Tag != nil {
+		f.tag = *def.Tag
 	}
-	if d.FlexibleVersions != nil {
+	if def.FlexibleVersions != nil {
 		return nil, fmt.Errorf("per-field flexible versions are not supported")
 	}
 	if !f.tagged.empty() && f.tagged.high != r.def.ValidVersions.high {
-		return nil, fmt.Errorf("tagged versions %s end before the highest valid version", d.TaggedVersions)
+		return nil, fmt.Errorf("tagged versions %s end before the highest valid version", def.TaggedVersions)
 	}
 
-	typeName, array := strings.CutPrefix(d.Type, "[]")
+	typeName, array := strings.CutPrefix(def.Type, "[]")
 	f.array = array
 	f.kind = kind(typeName)
 	if _, fixed := wireBytes[f.kind]; !fixed && f.kind != kindString && f.kind != kindBytes && f.kind != kindRecords {
 		f.kind = kindStruct
-		elem, err := r.elemOf(typeName, d.Fields)
+		elem, err := r.elemOf(typeName, def.Fields)
 		if err != nil {
 			return nil, err
 		}
@@ -171,7 +171,7 @@ func (r *resolver) fieldOf(d fieldDefinition) (*field, error) {
 	}
 
 	f.external = f.kind == kindRecords && r.def.Type == "response"
-	f.errors = f.kind == kindInt16 && ((!f.array && strings.HasSuffix(f.goName, "ErrorCode")) || d.EntityType == "errorCode")
+	f.errors = f.kind == kindInt16 && ((!f.array && strings.HasSuffix(f.goName, "ErrorCode")) || def.EntityType == "errorCode")
 	return f, f.check()
 }
 

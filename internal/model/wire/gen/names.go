@@ -39,9 +39,9 @@ func fileName(goName string) string {
 	var b strings.Builder
 	b.WriteString("gen")
 	for i, r := range goName {
-		next := i+1 < len(goName) && unicode.IsLower(rune(goName[i+1]))
-		previous := i > 0 && unicode.IsLower(rune(goName[i-1]))
-		if unicode.IsUpper(r) && (i == 0 || next || previous) {
+		beforeLower := i+1 < len(goName) && unicode.IsLower(rune(goName[i+1]))
+		afterLower := i > 0 && unicode.IsLower(rune(goName[i-1]))
+		if unicode.IsUpper(r) && (i == 0 || beforeLower || afterLower) {
 			b.WriteByte('_')
 		}
 		b.WriteRune(unicode.ToLower(r))

@@ -32,15 +32,15 @@ func readDefinitions(dir string) ([]definition, error) {
 			return nil, err
 		}
 
-		d := definition{family: familyPrivate, siblings: siblings}
+		def := definition{family: familyPrivate, siblings: siblings}
 		decoder := json.NewDecoder(bytes.NewReader(text))
 		decoder.DisallowUnknownFields() // a misspelled attribute would change the encoding
-		if err := decoder.Decode(&d); err != nil {
+		if err := decoder.Decode(&def); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 
-		siblings[d.Name] = d
-		definitions = append(definitions, d)
+		siblings[def.Name] = def
+		definitions = append(definitions, def)
 	}
 	return definitions, nil
 }

@@ -41,15 +41,15 @@ var sources = []struct {
 // loadSources reads all definitions from the jars in dir.
 func loadSources(dir string) ([]definition, error) {
 	var all []definition
-	for _, s := range sources {
+	for _, source := range sources {
 		// Require the version to start with a digit, so that kafka-clients-4.4.0.jar matches but
 		// kafka-clients-something-4.4.0.jar does not.
-		jars, err := filepath.Glob(filepath.Join(dir, s.artifact+"-[0-9]*.jar"))
+		jars, err := filepath.Glob(filepath.Join(dir, source.artifact+"-[0-9]*.jar"))
 		if err != nil {
 			return nil, err
 		}
 		if len(jars) != 1 {
-			return nil, fmt.Errorf("found %d jars for %s in %s, expected one", len(jars), s.artifact, dir)
+			return nil, fmt.Errorf("found %d jars for %s in %s, expected one", len(jars), source.artifact, dir)
 		}
 
 		found, err := loadJar(jars[0])
@@ -57,7 +57,7 @@ func loadSources(dir string) ([]definition, error) {
 			return nil, fmt.Errorf("%s: %w", jars[0], err)
 		}
 		for i := range found {
-			found[i].family = s.family
+			found[i].family = source.family
 		}
 		all = append(all, found...)
 	}
@@ -73,15 +73,15 @@ func loadJar(name string) ([]definition, error) {
 	defer jar.Close()
 
 	var found []definition
-	for _, f := range jar.File {
-		if path.Ext(f.Name) != ".json" || (!strings.Contains(path.Dir(f.Name)+"/", "message/") &&
-			!strings.Contains(path.Dir(f.Name)+"/", "metadata/")) {
+	for _, file := range jar.File {
+		if path.Ext(file.Name) != ".json" || (!strings.Contains(path.Dir(file.Name)+"/", "message/") &&
+			!strings.Contains(path.Dir(file.Name)+"/", "metadata/")) {
 			continue
 		}
 
-		d, err := loadDefinition(f)
+		d, err := loadDefinition(file)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.Name, err)
+			return nil, fmt.Errorf("%s: %w", file.Name, err)
 		}
 		found = append(found, d)
 	}
@@ -95,20 +95,20 @@ func loadJar(name string) ([]definition, error) {
 // commentLine matches the comments in a definition, which are not valid JSON.
 var commentLine = regexp.MustCompile(`(?m)^\s*//.*$`)
 
-func loadDefinition(f *zip.File) (definition, error) {
-	var d definition
-	r, err := f.Open()
+func loadDefinition(file *zip.File) (definition, error) {
+	var def definition
+	r, err := file.Open()
 	if err != nil {
-		return d, err
+		return def, err
 	}
 	defer r.Close()
 
 	text, err := io.ReadAll(r)
 	if err != nil {
-		return d, err
+		return def, err
 	}
-	if err := json.Unmarshal(commentLine.ReplaceAll(text, nil), &d); err != nil {
-		return d, err
+	if err := json.Unmarshal(commentLine.ReplaceAll(text, nil), &def); err != nil {
+		return def, err
 	}
-	return d, nil
+	return def, nil
 }

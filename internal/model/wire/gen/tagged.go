@@ -14,13 +14,13 @@ func addTaggedFields(definitions []definition, dir string) error {
 	if err != nil {
 		return err
 	}
-	for _, a := range additions {
-		i := slices.IndexFunc(definitions, func(d definition) bool { return d.Name == a.Name })
+	for _, addition := range additions {
+		i := slices.IndexFunc(definitions, func(d definition) bool { return d.Name == addition.Name })
 		if i < 0 {
-			return fmt.Errorf("%s is not one of Kafka's messages", a.Name)
+			return fmt.Errorf("%s is not one of Kafka's messages", addition.Name)
 		}
-		if definitions[i].Fields, err = mergeFields(definitions[i].Fields, a.Fields); err != nil {
-			return fmt.Errorf("%s: %w", a.Name, err)
+		if definitions[i].Fields, err = mergeFields(definitions[i].Fields, addition.Fields); err != nil {
+			return fmt.Errorf("%s: %w", addition.Name, err)
 		}
 	}
 	return nil
@@ -28,17 +28,17 @@ func addTaggedFields(definitions []definition, dir string) error {
 
 // mergeFields appends the new fields in additions. An addition without a tag names an existing struct to descend into.
 func mergeFields(fields, additions []fieldDefinition) (_ []fieldDefinition, err error) {
-	for _, a := range additions {
-		i := slices.IndexFunc(fields, func(f fieldDefinition) bool { return f.Name == a.Name })
+	for _, addition := range additions {
+		i := slices.IndexFunc(fields, func(f fieldDefinition) bool { return f.Name == addition.Name })
 		switch {
-		case i < 0 && a.Tag != nil && *a.Tag >= firstPrivateTag:
-			fields = append(fields, a)
-		case i >= 0 && a.Tag == nil:
-			if fields[i].Fields, err = mergeFields(fields[i].Fields, a.Fields); err != nil {
+		case i < 0 && addition.Tag != nil && *addition.Tag >= firstPrivateTag:
+			fields = append(fields, addition)
+		case i >= 0 && addition.Tag == nil:
+			if fields[i].Fields, err = mergeFields(fields[i].Fields, addition.Fields); err != nil {
 				return nil, err
 			}
 		default:
-			return nil, fmt.Errorf("%s must be an existing struct, or a new field with a tag of at least %d", a.Name, firstPrivateTag)
+			return nil, fmt.Errorf("%s must be an existing struct, or a new field with a tag of at least %d", addition.Name, firstPrivateTag)
 		}
 	}
 	return fields, nil
