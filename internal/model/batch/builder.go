@@ -69,7 +69,8 @@ func (b *Builder) Append(timestamp int64, key, value []byte, headers ...RecordHe
 // AppendAt adds a record at an offset greater than that of the previous record. Gaps are allowed, as in a compacted
 // log.
 func (b *Builder) AppendAt(offset, timestamp int64, key, value []byte, headers ...RecordHeader) {
-	if (offset <= b.lastOffset && b.count > 0) || offset < b.opts.BaseOffset {
+	outOfOrder := b.count > 0 && offset <= b.lastOffset
+	if outOfOrder || offset < b.opts.BaseOffset {
 		panic("BUG: batch offsets must increase")
 	}
 
@@ -81,9 +82,10 @@ func (b *Builder) AppendAt(offset, timestamp int64, key, value []byte, headers .
 	b.count++
 
 	offsetDelta := int32(offset - b.opts.BaseOffset)
-	bodySize := recordBodySize(timestamp-b.baseTimestamp, offsetDelta, key, value, headers)
+	timestampDelta := timestamp - b.baseTimestamp
+	bodySize := recordBodySize(timestampDelta, offsetDelta, key, value, headers)
 	b.records = appendVarint(b.records, int64(bodySize))
-	b.records = appendRecordBody(b.records, timestamp-b.baseTimestamp, offsetDelta, key, value, headers)
+	b.records = appendRecordBody(b.records, timestampDelta, offsetDelta, key, value, headers)
 }
 
 // Build appends the encoded batch to dst. A log accepts an empty batch only if it preserves an offset range.

@@ -56,7 +56,7 @@ func (w *sliceWriter) compress(chunks iter.Seq[[]byte], codec Codec, level int) 
 		return
 	}
 
-	key := compressorKey{codec, level}
+	key := compressorKey{codec: codec, level: level}
 	entry, _ := compressors.LoadOrStore(key, new(sync.Pool))
 	pool := entry.(*sync.Pool)
 	encoder, _ := pool.Get().(compressor)
@@ -113,10 +113,16 @@ func newLZ4(level int) compressor {
 	w := lz4.NewWriter(nil)
 	lz4Level := lz4.Fast
 	if level > 2 {
-		lz4Level = lz4.CompressionLevel(1 << (8 + min(level-2, 9)))
+		lz4Level = lz4.Level1 << min(level-3, 8) // Level1 to Level9 are consecutive bits
 	}
-	if err := w.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false),
-		lz4.CompressionLevelOption(lz4Level), lz4.ConcurrencyOption(1)); err != nil {
+
+	err := w.Apply(
+		lz4.BlockSizeOption(lz4.Block64Kb),
+		lz4.ChecksumOption(false),
+		lz4.CompressionLevelOption(lz4Level),
+		lz4.ConcurrencyOption(1),
+	)
+	if err != nil {
 		panic("BUG: lz4 options: " + err.Error())
 	}
 	return w

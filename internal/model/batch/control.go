@@ -74,11 +74,11 @@ func BuildControl(t ControlType, value []byte, timestampMs int64) []byte {
 // or has another type of control record.
 func ParseMarker(b []byte) (marker EndTxnMarker, timestampMs int64, ok bool, err error) {
 	reader, err := NewReader(b, OutputCap(len(b)))
-	if err != nil || !reader.Next() {
-		if err == nil {
-			err = reader.Err()
-		}
+	if err != nil {
 		return marker, 0, false, err
+	}
+	if !reader.Next() {
+		return marker, 0, false, reader.Err() // nil if the batch is empty
 	}
 
 	record := reader.Record()

@@ -32,11 +32,11 @@ var errOutputCap = errors.New("decompressed records exceed the limit")
 // decompressError classifies the failure of a decoder. Too much output is TooLarge, on which Java's producer splits the batch and retries.
 func decompressError(codec Codec, cause error, maxOutput int64) error {
 	e := errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, cause)
-	switch {
-	case errors.Is(cause, errOutputCap):
+	overCap := errors.Is(cause, errOutputCap)
+	if overCap {
 		e.Message += fmt.Sprintf(" of %d bytes", maxOutput)
-		fallthrough
-	case errors.Is(cause, errLargeZstd):
+	}
+	if overCap || errors.Is(cause, errLargeZstd) {
 		e.Kind, e.OverLimit = TooLarge, true
 	}
 	return e
@@ -140,12 +140,14 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 	}
 	defer closeDecompressor(decoder)
 
-	out := make([]byte, 0, min(int64(len(src))*4, maxOutput, 1<<20)+512)
+	guessedSize := min(int64(len(src))*4, maxOutput, 1<<20)
+	out := make([]byte, 0, guessedSize+512)
 	for {
 		if len(out) == cap(out) {
 			// Doubling allocates twice the output in total; append would allocate five times as much. One byte beyond the limit is
 			// enough to detect that the limit is exceeded.
-			out = slices.Grow(out, int(min(int64(len(out)), maxOutput+1-int64(len(out)))))
+			size := int64(len(out))
+			out = slices.Grow(out, int(min(size, maxOutput+1-size)))
 		}
 
 		n, err := decoder.Read(out[len(out):cap(out)])

@@ -91,7 +91,8 @@ func (h *Header) parse(b []byte) error {
 	if h.BatchLength < HeaderSize-logOverhead {
 		return errorf(Corrupt, "Record batch is corrupt (the length %d is smaller than the minimum %d)", h.BatchLength, HeaderSize-logOverhead)
 	}
-	if h.BaseOffset < 0 || h.LastOffsetDelta < 0 || h.BaseOffset > math.MaxInt64-int64(h.LastOffsetDelta)-1 {
+	nextOffsetOverflows := h.BaseOffset > math.MaxInt64-int64(h.LastOffsetDelta)-1
+	if h.BaseOffset < 0 || h.LastOffsetDelta < 0 || nextOffsetOverflows {
 		return errorf(InvalidRecord, "Batch has an invalid offset range: [%d, %d]", h.BaseOffset, h.LastOffset())
 	}
 	return nil

@@ -5,7 +5,7 @@ package batch
 //	for r.Next() { use(r.Record()) }
 //	if err := r.Err(); err != nil { … }
 type Reader struct {
-	h         Header
+	header    Header
 	records   []byte // remaining records, decompressed
 	left      int32  // number of remaining records
 	lastDelta int32  // offset delta of the previous record, or -1
@@ -34,7 +34,7 @@ func (r *Reader) Reset(b []byte, maxOutput int64) error {
 	}
 	if header.Count == 0 {
 		// Compaction leaves empty batches to preserve offsets.
-		r.h = header
+		r.header = header
 		return nil
 	}
 
@@ -42,12 +42,13 @@ func (r *Reader) Reset(b []byte, maxOutput int64) error {
 	if err != nil {
 		return err
 	}
-	r.h, r.records, r.left = header, records, header.Count
+	r.header = header
+	r.records, r.left = records, header.Count
 	return nil
 }
 
 // Header returns the header of the batch.
-func (r *Reader) Header() Header { return r.h }
+func (r *Reader) Header() Header { return r.header }
 
 // Record returns the current record. It stays valid after the next call of Next.
 func (r *Reader) Record() Record { return r.record }
@@ -72,12 +73,12 @@ func (r *Reader) Next() bool {
 		r.record, ok = decodeRecord(body, nil)
 	}
 	if !ok {
-		r.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", r.h.Count-r.left, r.h.Count)
+		r.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", r.header.Count-r.left, r.header.Count)
 		return false
 	}
 
 	// The record's Offset and Timestamp are still deltas. Compaction leaves gaps, so offsets need only increase.
-	if delta := r.record.Offset; delta <= int64(r.lastDelta) || delta > int64(r.h.LastOffsetDelta) {
+	if delta := r.record.Offset; delta <= int64(r.lastDelta) || delta > int64(r.header.LastOffsetDelta) {
 		r.err = errorf(InvalidRecord, "Offset delta %d out of order in batch", delta)
 		return false
 	}
@@ -85,22 +86,21 @@ func (r *Reader) Next() bool {
 	r.records = rest
 	r.left--
 
-	r.record.Offset += r.h.BaseOffset
-	switch {
-	case r.h.LogAppendTime():
-		r.record.Timestamp = r.h.MaxTimestamp
-	default:
-		r.record.Timestamp += r.h.BaseTimestamp
+	r.record.Offset += r.header.BaseOffset
+	if r.header.LogAppendTime() {
+		r.record.Timestamp = r.header.MaxTimestamp
+	} else {
+		r.record.Timestamp += r.header.BaseTimestamp
 	}
 	return true
 }
 
 // cutRecord splits the body of the first record from b. ok is false if the record's length is invalid or exceeds b.
 func cutRecord(b []byte) (body, rest []byte, ok bool) {
-	n, i := varint(b, 0)
-	if i < 0 || n < 0 || int(n) > len(b)-i {
+	size, start := varint(b, 0)
+	if start < 0 || size < 0 || int(size) > len(b)-start {
 		return nil, nil, false
 	}
-	end := i + int(n)
-	return b[i:end:end], b[end:], true
+	end := start + int(size)
+	return b[start:end:end], b[end:], true
 }

@@ -11,18 +11,18 @@ import (
 // recordCheck validates the records of a batch without copying or allocating. A second pass collects the invalid
 // records only if a timestamp or key is invalid.
 type recordCheck struct {
-	h            *Header
-	o            *ValidateOptions
-	lo, hi       int64 // range of allowed timestamps; NoTimestamp is also allowed
-	maxTimestamp int64 // largest timestamp of the records so far
-	suspect      bool  // some record may have an invalid timestamp or lack its key
+	header           *Header
+	opts             *ValidateOptions
+	earliest, latest int64 // range of allowed timestamps; NoTimestamp is also allowed
+	maxTimestamp     int64 // largest timestamp of the records so far
+	suspect          bool  // some record may have an invalid timestamp or lack its key
 }
 
 // check validates the records in b, which is compressed with the header's codec.
 func (c *recordCheck) check(b []byte) error {
 	// A record has at least seven bytes, so an impossible count in an uncompressed batch can be rejected early.
-	if c.h.Codec() == None && int64(c.h.Count)*7 > int64(len(b)) {
-		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", c.h.Count)
+	if c.header.Codec() == None && int64(c.header.Count)*7 > int64(len(b)) {
+		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", c.header.Count)
 	}
 
 	if err := c.walk(b, nil); err != nil {
@@ -34,22 +34,22 @@ func (c *recordCheck) check(b []byte) error {
 
 	var keyless, outOfRange []RecordError
 	err := c.walk(b, func(i int32, info recordInfo) {
-		timestamp := c.h.BaseTimestamp + info.timestampDelta
+		timestamp := c.header.BaseTimestamp + info.timestampDelta
 		switch {
-		case c.o.RequireKeys && !info.hasKey:
+		case c.opts.RequireKeys && !info.hasKey:
 			keyless = appendRecordError(keyless, i, NoKey)
-		case timestamp != NoTimestamp && (timestamp < c.lo || timestamp > c.hi):
-			outOfRange = appendRecordError(outOfRange, i,
-				fmt.Sprintf("Timestamp %d of message with offset %d is out of range. The timestamp should be within [%d, %d]",
-					timestamp, i, c.lo, c.hi))
+		case timestamp != NoTimestamp && (timestamp < c.earliest || timestamp > c.latest):
+			message := fmt.Sprintf("Timestamp %d of message with offset %d is out of range. The timestamp should be within [%d, %d]",
+				timestamp, i, c.earliest, c.latest)
+			outOfRange = appendRecordError(outOfRange, i, message)
 		}
 	})
 	if err != nil {
 		return err
 	}
 
-	switch {
 	// As in Kafka, one invalid timestamp determines the error of the whole batch.
+	switch {
 	case len(outOfRange) > 0:
 		return c.timestampError(append(outOfRange, keyless...))
 	case len(keyless) > 0:
@@ -79,12 +79,12 @@ func (c *recordCheck) timestampError(records []RecordError) error {
 
 // walk checks that b has exactly the declared number of records, and applies checkRecord to each. visit may be nil.
 func (c *recordCheck) walk(b []byte, visit func(i int32, info recordInfo)) error {
-	if c.h.Codec() != None {
+	if c.header.Codec() != None {
 		return c.walkCompressed(b, visit)
 	}
 
 	var info recordInfo
-	for i := int32(0); i < c.h.Count; i++ {
+	for i := int32(0); i < c.header.Count; i++ {
 		body, rest, ok := cutRecord(b)
 		if !ok || !walkRecord(body, &info) || !c.checkRecord(i, &info) {
 			return c.invalid(i)
@@ -107,12 +107,14 @@ func (c *recordCheck) checkRecord(i int32, info *recordInfo) bool {
 		return false
 	}
 
-	timestamp := c.h.BaseTimestamp + info.timestampDelta
+	timestamp := c.header.BaseTimestamp + info.timestampDelta
 	if timestamp > c.maxTimestamp {
 		c.maxTimestamp = timestamp
 	}
+
 	// This also suspects NoTimestamp if it is out of range. The second pass allows it.
-	if timestamp < c.lo || timestamp > c.hi || (c.o.RequireKeys && !info.hasKey) {
+	outOfRange := timestamp < c.earliest || timestamp > c.latest
+	if outOfRange || (c.opts.RequireKeys && !info.hasKey) {
 		c.suspect = true
 	}
 	return true
@@ -120,22 +122,22 @@ func (c *recordCheck) checkRecord(i int32, info *recordInfo) bool {
 
 // walkCompressed is walk for a compressed batch. It also rejects data that these decoders could read, but those of clients could not.
 func (c *recordCheck) walkCompressed(b []byte, visit func(i int32, info recordInfo)) error {
-	if c.h.Codec() == LZ4 && !isKafkaLZ4(b) {
+	if c.header.Codec() == LZ4 && !isKafkaLZ4(b) {
 		return errorf(InvalidRecord, "Failed to decompress records (lz4): they must be one complete frame with independent blocks")
 	}
 
-	source, err := openWindow(c.h.Codec(), b, cmp.Or(c.o.MaxOutput, OutputCap(len(b))))
+	source, err := openWindow(c.header.Codec(), b, cmp.Or(c.opts.MaxOutput, OutputCap(len(b))))
 	if err != nil {
 		return err
 	}
 	defer source.close()
 
-	source.d.zstd.produced = true
-	source.d.snappy.decodeBlock = snappy.DecodeStrict // most consumers cannot read the extensions of S2
+	source.decoder.zstd.fromClient = true
+	source.decoder.snappy.decodeBlock = snappy.DecodeStrict // most consumers cannot read the extensions of S2
 
 	var info recordInfo
-	for i := int32(0); i < c.h.Count; i++ {
-		ok, err := source.scan(&info, c.o.MaxRecordBytes)
+	for i := int32(0); i < c.header.Count; i++ {
+		ok, err := source.scan(&info, c.opts.MaxRecordBytes)
 		if err != nil {
 			return err
 		}
@@ -150,7 +152,7 @@ func (c *recordCheck) walkCompressed(b []byte, visit func(i int32, info recordIn
 }
 
 func (c *recordCheck) invalid(i int32) error {
-	return errorf(InvalidRecord, "Invalid record %d of %d in batch", i, c.h.Count)
+	return errorf(InvalidRecord, "Invalid record %d of %d in batch", i, c.header.Count)
 }
 
 func errTrailing() *Error {
@@ -161,10 +163,15 @@ func errTrailing() *Error {
 // and the legacy format, none of which the Java client can read.
 func isKafkaLZ4(b []byte) bool {
 	const (
-		magic, minHeaderSize = 0x184d2204, 7
-		uncompressed         = 1 << 31 // in the size of a block
-		// The positions of the frame's flags.
-		contentChecksum, contentSize, blockChecksums, independent = 2, 3, 4, 5
+		magic         = 0x184d2204
+		minHeaderSize = 7
+		uncompressed  = 1 << 31 // in the size of a block
+
+		// The positions of the frame's flags, which are in the byte after the magic.
+		contentChecksum = 2 // four bytes follow the last block
+		contentSize     = 3 // the header has eight more bytes
+		blockChecksums  = 4 // four bytes follow each block
+		independent     = 5
 	)
 	flag := func(position int) int64 { return int64(b[4] >> position & 1) }
 	if len(b) < minHeaderSize || binary.LittleEndian.Uint32(b) != magic || flag(independent) == 0 {
@@ -173,11 +180,12 @@ func isKafkaLZ4(b []byte) bool {
 
 	// The header is followed by blocks, each of which starts with its size in four bytes. A size of 0 ends the frame.
 	for at := minHeaderSize + 8*flag(contentSize); at+4 <= int64(len(b)); {
-		size := int64(binary.LittleEndian.Uint32(b[at:]) &^ uncompressed)
+		blockHeader := binary.LittleEndian.Uint32(b[at:])
+		size := int64(blockHeader &^ uncompressed)
 		if size == 0 {
 			return at+4+4*flag(contentChecksum) == int64(len(b))
 		}
-		if binary.LittleEndian.Uint32(b[at:]) == 1 {
+		if blockHeader == 1 {
 			return false // a compressed block of one byte is empty, and Java fails on one that precedes a record
 		}
 		at += 4 + size + 4*flag(blockChecksums)

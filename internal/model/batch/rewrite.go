@@ -46,7 +46,7 @@ func Rewrite(buf []byte, from *Header, b []byte, to Header, keep func(index int)
 	gathered := windows.Get().(*window)
 	defer windows.Put(gathered)
 
-	out := sliceWriter{append(buf[:0], b[:HeaderSize]...)}
+	out := sliceWriter{append(buf[:0], b[:HeaderSize]...)} // the header is overwritten below
 	out.compress(func(yield func([]byte) bool) {
 		chunk := gathered.buf[:0]
 		var record RecordSummary
@@ -79,8 +79,9 @@ func Rewrite(buf []byte, from *Header, b []byte, to Header, keep func(index int)
 // appendRebased appends a valid record up to its timestamp delta, to which it adds shift. rest is the remainder of the record.
 func appendRebased(dst, record []byte, shift int64) (_, rest []byte) {
 	body, _, _ := cutRecord(record) // the record is valid
-	delta, end := varlong(body, 1)  // it follows the attributes
-	delta, rest = delta+shift, body[end:]
+	delta, end := varlong(body, 1)  // the timestamp delta follows the attributes
+	delta += shift
+	rest = body[end:]
 
 	dst = appendVarint(dst, int64(1+varintSize(delta)+len(rest)))
 	dst = append(dst, body[0]) // attributes
@@ -102,9 +103,14 @@ func Recompress(header *Header, b []byte, codec Codec, level, maxBytes int) ([]b
 		defer source.close()
 
 		out.compress(func(yield func([]byte) bool) {
-			for err == nil && yield(source.buf) && !source.eof && fits() {
-				source.pos = len(source.buf)
-				err = source.fill()
+			for yield(source.buf) {
+				if source.eof || !fits() {
+					return
+				}
+				source.pos = len(source.buf) // all of it is consumed
+				if err = source.fill(); err != nil {
+					return
+				}
 			}
 		}, codec, level)
 		if err != nil {

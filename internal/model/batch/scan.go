@@ -1,13 +1,17 @@
 package batch
 
+import "encoding/binary"
+
 // scan validates the structure of the next record, like walkRecord, and consumes it. A record larger than the window is streamed
 // through it, so highly compressed data costs time, which the output cap limits, but no memory. A record larger than maxBytes is an
 // error, unless maxBytes is 0. ok is false without an error if the record's content is malformed.
 func (w *window) scan(info *recordInfo, maxBytes int) (ok bool, err error) {
 	for {
 		rest := w.buf[w.pos:]
-		if n, i := varint(rest, 0); maxBytes > 0 && i > 0 && int(n) > maxBytes {
-			return false, errorf(InvalidRecord, "Record of %d bytes after decompression exceeds the maximum of %d", n, maxBytes)
+		size, lengthBytes := varint(rest, 0)
+		sizeKnown := lengthBytes > 0
+		if sizeKnown && maxBytes > 0 && int(size) > maxBytes {
+			return false, errorf(InvalidRecord, "Record of %d bytes after decompression exceeds the maximum of %d", size, maxBytes)
 		}
 
 		if body, after, whole := cutRecord(rest); whole {
@@ -15,9 +19,9 @@ func (w *window) scan(info *recordInfo, maxBytes int) (ok bool, err error) {
 			return walkRecord(body, info), nil
 		}
 
-		if n, i := varint(rest, 0); i > 0 && n > windowSize {
-			w.pos += i
-			scanner := recordScanner{w: w, left: int(n)}
+		if sizeKnown && size > windowSize {
+			w.pos += lengthBytes
+			scanner := recordScanner{window: w, left: int(size)}
 			ok := scanner.record(info)
 			return ok, scanner.err
 		}
@@ -31,9 +35,9 @@ func (w *window) scan(info *recordInfo, maxBytes int) (ok bool, err error) {
 // recordScanner streams one record from a window without buffering it. After a failure, its methods read nothing and return 0, so that
 // record need not check each step.
 type recordScanner struct {
-	w    *window
-	left int   // remaining bytes of the record, or -1 after a failure
-	err  error // set if the failure came from the window
+	window *window
+	left   int   // remaining bytes of the record, or -1 after a failure
+	err    error // set if the failure came from the window
 }
 
 // record is the streaming equivalent of walkRecord.
@@ -66,12 +70,11 @@ func (s *recordScanner) record(info *recordInfo) bool {
 // fail marks the record as invalid and stops reading it.
 func (s *recordScanner) fail() { s.left = -1 }
 
-// ahead returns the record's buffered bytes, which include at least the whole next varint. It returns nil at the end of the record
+// peek returns the record's buffered bytes, which include at least the whole next varint. It returns nil at the end of the record
 // and after a failure.
-func (s *recordScanner) ahead() []byte {
-	const numberBytes = 10
-	for s.left > 0 && len(s.w.buf)-s.w.pos < min(s.left, numberBytes) {
-		if s.err = s.w.more(); s.err != nil {
+func (s *recordScanner) peek() []byte {
+	for s.left > 0 && len(s.window.buf)-s.window.pos < min(s.left, binary.MaxVarintLen64) {
+		if s.err = s.window.more(); s.err != nil {
 			s.fail()
 		}
 	}
@@ -79,18 +82,18 @@ func (s *recordScanner) ahead() []byte {
 	if s.left <= 0 {
 		return nil
 	}
-	b := s.w.buf[s.w.pos:]
+	b := s.window.buf[s.window.pos:]
 	return b[:min(len(b), s.left)]
 }
 
 func (s *recordScanner) varint() int32 {
-	n, i := varint(s.ahead(), 0)
+	n, i := varint(s.peek(), 0)
 	s.consume(i)
 	return n
 }
 
 func (s *recordScanner) varlong() int64 {
-	n, i := varlong(s.ahead(), 0)
+	n, i := varlong(s.peek(), 0)
 	s.consume(i)
 	return n
 }
@@ -101,7 +104,7 @@ func (s *recordScanner) consume(n int) {
 		s.fail()
 		return
 	}
-	s.w.pos += n
+	s.window.pos += n
 	s.left -= n
 }
 
@@ -113,13 +116,14 @@ func (s *recordScanner) skip(n int32) {
 	}
 
 	for todo := int(n); todo > 0 && s.left > 0; {
-		step := min(todo, len(s.w.buf)-s.w.pos)
-		s.w.pos += step
+		step := min(todo, len(s.window.buf)-s.window.pos)
+		s.window.pos += step
 		s.left -= step
-		if todo -= step; todo == 0 {
+		todo -= step
+		if todo == 0 {
 			return
 		}
-		if s.err = s.w.more(); s.err != nil {
+		if s.err = s.window.more(); s.err != nil {
 			s.fail()
 		}
 	}

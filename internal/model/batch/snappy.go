@@ -59,7 +59,8 @@ func (s *snappyReader) Read(p []byte) (int, error) {
 func (s *snappyReader) nextBlock() error {
 	if !s.begun {
 		s.begun = true
-		if s.xerial = bytes.HasPrefix(s.src, xerialHeader[:xerialMagicSize]); s.xerial {
+		s.xerial = bytes.HasPrefix(s.src, xerialHeader[:xerialMagicSize])
+		if s.xerial {
 			if len(s.src) < len(xerialHeader) {
 				return io.ErrUnexpectedEOF
 			}

@@ -30,8 +30,9 @@ func checkBudget(what string, size, batchSize int) error {
 func (w *Walker) OpenStored(h *Header, b []byte) error {
 	err := w.open(h, b, max(OutputCap(len(b)), maxStoredOutput))
 	// Only a compressed batch has a window.
-	if w.win != nil {
-		w.win.stored, w.win.d.zstd.stored = true, true
+	if w.window != nil {
+		w.window.stored = true
+		w.window.decoder.zstd.stored = true
 	}
 	return err
 }
@@ -48,7 +49,8 @@ func FindRecord(header *Header, b []byte, from int64, match func(timestamp int64
 
 	var info recordInfo
 	for opened && walker.left > 0 && walker.skip(&info) {
-		offset, timestamp = header.BaseOffset+int64(info.offsetDelta), header.BaseTimestamp+info.timestampDelta
+		offset = header.BaseOffset + int64(info.offsetDelta)
+		timestamp = header.BaseTimestamp + info.timestampDelta
 		if header.LogAppendTime() {
 			timestamp = header.MaxTimestamp
 		}
@@ -57,8 +59,9 @@ func FindRecord(header *Header, b []byte, from int64, match func(timestamp int64
 		}
 	}
 	if opened && walker.left == 0 && walker.finish() == nil {
-		return 0, 0, false
+		return 0, 0, false // all records were readable, and none matches
 	}
 
-	return max(header.BaseOffset, from), header.MaxTimestamp, from <= header.LastOffset() && match(header.MaxTimestamp)
+	found = from <= header.LastOffset() && match(header.MaxTimestamp)
+	return max(header.BaseOffset, from), header.MaxTimestamp, found
 }

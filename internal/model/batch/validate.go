@@ -46,10 +46,10 @@ func ValidateTo(header *Header, b []byte, opts *ValidateOptions) error {
 		return err
 	}
 
-	records := recordCheck{h: header, o: opts, maxTimestamp: NoTimestamp, lo: math.MinInt64, hi: math.MaxInt64}
+	records := recordCheck{header: header, opts: opts, maxTimestamp: NoTimestamp, earliest: math.MinInt64, latest: math.MaxInt64}
 	if !opts.LogAppendTime {
-		records.lo = saturatingSub(opts.NowMs, opts.BeforeMaxMs)
-		records.hi = saturatingAdd(opts.NowMs, opts.AfterMaxMs)
+		records.earliest = saturatingSub(opts.NowMs, opts.BeforeMaxMs)
+		records.latest = saturatingAdd(opts.NowMs, opts.AfterMaxMs)
 	}
 	if err := records.check(b[HeaderSize:]); err != nil {
 		return err

@@ -41,12 +41,12 @@ func (r *RecordSummary) findHeader(key string) (found []byte) {
 //
 // Close it after use; then it can be reused.
 type Walker struct {
-	h    Header
-	rest []byte  // remaining records of an uncompressed batch
-	win  *window // source of the records of a compressed batch
-	left int32   // number of remaining records
-	last int32   // offset delta of the previous record, or -1
-	err  error
+	header    Header
+	rest      []byte  // remaining records of an uncompressed batch
+	window    *window // source of the records of a compressed batch
+	left      int32   // number of remaining records
+	lastDelta int32   // offset delta of the previous record, or -1
+	err       error
 }
 
 // Open positions the walker at the start of the complete batch b, whose header is h. It does not check the CRC. The records may
@@ -54,7 +54,7 @@ type Walker struct {
 func (w *Walker) Open(h *Header, b []byte) error { return w.open(h, b, OutputCap(len(b))) }
 
 func (w *Walker) open(header *Header, b []byte, maxOutput int64) error {
-	*w = Walker{h: *header, left: header.Count, last: -1}
+	*w = Walker{header: *header, left: header.Count, lastDelta: -1}
 	switch {
 	case header.Count < 0:
 		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", header.Count)
@@ -68,15 +68,15 @@ func (w *Walker) open(header *Header, b []byte, maxOutput int64) error {
 	}
 
 	var err error
-	w.win, err = openWindow(header.Codec(), b[HeaderSize:], maxOutput)
+	w.window, err = openWindow(header.Codec(), b[HeaderSize:], maxOutput)
 	return err
 }
 
 // Close releases pooled memory.
 func (w *Walker) Close() {
-	if w.win != nil {
-		w.win.close()
-		w.win = nil
+	if w.window != nil {
+		w.window.close()
+		w.window = nil
 	}
 }
 
@@ -98,7 +98,7 @@ func (w *Walker) Next(record *RecordSummary) bool {
 		return false
 	}
 	if !record.decode(body) || !w.advance(record.OffsetDelta) {
-		w.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", w.h.Count-w.left, w.h.Count)
+		w.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", w.header.Count-w.left, w.header.Count)
 		return false
 	}
 	return true
@@ -106,8 +106,8 @@ func (w *Walker) Next(record *RecordSummary) bool {
 
 // skip moves past the next record without buffering it, and reports whether it is valid. The batch must have another record.
 func (w *Walker) skip(r *recordInfo) bool {
-	if w.win != nil {
-		ok, err := w.win.scan(r, 0)
+	if w.window != nil {
+		ok, err := w.window.scan(r, 0)
 		return ok && err == nil && w.advance(r.offsetDelta)
 	}
 
@@ -118,29 +118,29 @@ func (w *Walker) skip(r *recordInfo) bool {
 
 // advance counts a record, unless its offset is out of order.
 func (w *Walker) advance(offsetDelta int32) bool {
-	if offsetDelta <= w.last || offsetDelta > w.h.LastOffsetDelta {
+	if offsetDelta <= w.lastDelta || offsetDelta > w.header.LastOffsetDelta {
 		return false
 	}
-	w.last = offsetDelta
+	w.lastDelta = offsetDelta
 	w.left--
 	return true
 }
 
 // cut consumes the next record, sets record.Raw and returns its body. If it fails, it sets w.err.
 func (w *Walker) cut(record *RecordSummary) ([]byte, bool) {
-	if w.win != nil {
-		body, err := w.win.next()
+	if w.window != nil {
+		body, err := w.window.next()
 		if err != nil {
 			w.err = err
 			return nil, false
 		}
-		record.Raw = w.win.buf[w.win.start:w.win.pos]
+		record.Raw = w.window.buf[w.window.start:w.window.pos]
 		return body, true
 	}
 
 	body, rest, ok := cutRecord(w.rest)
 	if !ok {
-		w.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", w.h.Count-w.left, w.h.Count)
+		w.err = errorf(InvalidRecord, "Invalid record %d of %d in batch", w.header.Count-w.left, w.header.Count)
 		return nil, false
 	}
 	record.Raw = w.rest[:len(w.rest)-len(rest)]
@@ -150,8 +150,8 @@ func (w *Walker) cut(record *RecordSummary) ([]byte, bool) {
 
 // finish checks that no bytes follow the last record.
 func (w *Walker) finish() error {
-	if w.win != nil {
-		return w.win.finish()
+	if w.window != nil {
+		return w.window.finish()
 	}
 	if len(w.rest) > 0 {
 		return errTrailing()
@@ -172,6 +172,7 @@ func (r *RecordSummary) decode(b []byte) bool {
 	_, i = varint(b, i)   // offset delta
 	r.Key, i = sliceBytes(b, i)
 	r.Value, i = sliceBytes(b, i)
-	r.HasValue, r.headers = r.Value != nil, b[i:]
+	r.HasValue = r.Value != nil
+	r.headers = b[i:]
 	return true
 }

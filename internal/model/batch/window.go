@@ -17,7 +17,7 @@ const windowSize = 64 << 10
 // window splits a decompressed stream into records without buffering all of it. Even a single record is not fully
 // buffered if it is only validated; see scan.
 type window struct {
-	d         *decompressor
+	decoder   *decompressor
 	buf       []byte // buf[pos:] is decompressed and not consumed yet
 	start     int    // start of the last record that next returned, with its length
 	pos       int
@@ -36,14 +36,14 @@ func openWindow(codec Codec, src []byte, maxOutput int64) (*window, error) {
 		return nil, err
 	}
 	w := windows.Get().(*window)
-	*w = window{d: d, buf: w.buf[:0], maxOutput: maxOutput}
+	*w = window{decoder: d, buf: w.buf[:0], maxOutput: maxOutput}
 	return w, nil
 }
 
 // close returns the window and its decompressor to their pools. A buffer that has grown for a large record is not kept.
 func (w *window) close() {
-	closeDecompressor(w.d)
-	w.d = nil
+	closeDecompressor(w.decoder)
+	w.decoder = nil
 	if cap(w.buf) > 16*windowSize {
 		w.buf = make([]byte, 0, windowSize)
 	}
@@ -58,13 +58,18 @@ func (w *window) next() ([]byte, error) {
 			return body, nil
 		}
 
-		if size, lengthBytes := varint(w.buf[w.pos:], 0); w.stored && lengthBytes > 0 && int(size) > cap(w.buf)-lengthBytes {
-			if err := checkBudget("A record", int(size), int(w.d.src.Size())); err != nil {
+		size, lengthBytes := varint(w.buf[w.pos:], 0)
+		exceedsBuffer := lengthBytes > 0 && int(size) > cap(w.buf)-lengthBytes
+		if w.stored && exceedsBuffer {
+			if err := checkBudget("A record", int(size), int(w.decoder.src.Size())); err != nil {
 				return nil, err
 			}
 			// Growing by doubling, as fill does, could take three times the budget.
-			w.buf, w.pos = append(make([]byte, 0, int(size)+windowSize), w.buf[w.pos:]...), 0
+			larger := make([]byte, 0, int(size)+windowSize)
+			w.buf = append(larger, w.buf[w.pos:]...)
+			w.pos = 0
 		}
+
 		if err := w.moreOfRecord(); err != nil {
 			return nil, err
 		}
@@ -73,7 +78,10 @@ func (w *window) next() ([]byte, error) {
 
 // moreOfRecord calls more for the incomplete record that starts at pos, unless no amount of data could complete it.
 func (w *window) moreOfRecord() error {
-	if n, i := varint(w.buf, w.pos); (i > 0 && n < 0) || (i < 0 && len(w.buf)-w.pos >= binary.MaxVarintLen32) {
+	size, end := varint(w.buf, w.pos)
+	negative := end > 0 && size < 0
+	malformed := end < 0 && len(w.buf)-w.pos >= binary.MaxVarintLen32 // with fewer bytes, it may only be incomplete
+	if negative || malformed {
 		return errorf(InvalidRecord, "Invalid record size: it is negative or malformed")
 	}
 	return w.more()
@@ -110,7 +118,7 @@ func (w *window) fill() error {
 		w.buf = slices.Grow(w.buf, max(windowSize, len(w.buf)))
 	}
 
-	n, err := w.d.Read(w.buf[len(w.buf):cap(w.buf)])
+	n, err := w.decoder.Read(w.buf[len(w.buf):cap(w.buf)])
 	w.buf = w.buf[:len(w.buf)+n]
 	w.output += int64(n)
 
@@ -119,11 +127,11 @@ func (w *window) fill() error {
 	padded := w.stored && (errors.Is(err, gzip.ErrHeader) || errors.Is(err, io.ErrUnexpectedEOF))
 	switch {
 	case w.output > w.maxOutput:
-		return decompressError(w.d.codec, errOutputCap, w.maxOutput)
+		return decompressError(w.decoder.codec, errOutputCap, w.maxOutput)
 	case errors.Is(err, io.EOF), padded:
 		w.eof = true
 	case err != nil:
-		return decompressError(w.d.codec, err, w.maxOutput)
+		return decompressError(w.decoder.codec, err, w.maxOutput)
 	}
 	return nil
 }

@@ -27,12 +27,12 @@ const (
 //  2. Stream it with a window of at most usualZstdWindow.
 //  3. Decode all of it into largeZstd's buffer, of at most minOutputCap bytes. Only a stored batch can be larger, and is streamed.
 type zstdReader struct {
-	src       []byte
-	maxOutput int64
-	produced  bool      // the batch comes from a client, so output that does not fit in step 3 is an error
-	stored    bool      // see Walker.OpenStored
-	out       io.Reader // the output of the current step
-	read      int64     // bytes that Read has returned
+	src        []byte
+	maxOutput  int64
+	fromClient bool      // the batch comes from a client, so output that does not fit in step 3 is an error
+	stored     bool      // see Walker.OpenStored
+	out        io.Reader // the output of the current step
+	read       int64     // bytes that Read has returned
 
 	decoder *zstd.Decoder // only for DecodeAll, so it has no window
 	buf     []byte
@@ -67,8 +67,9 @@ func (z *zstdReader) open(src []byte, maxOutput int64) error {
 		z.decoder = newZstdDecoder(maxZstdWindow)
 	}
 
-	// A caller of Stream may need only the first records, so it skips step 1 if it can.
-	if first := new(zstd.Header); maxOutput < math.MaxInt64 || first.Decode(src) != nil || first.WindowSize > usualZstdWindow {
+	// Stream sets no limit. Its caller may need only the first records, so it skips step 1 if it can.
+	streamFirst := maxOutput == math.MaxInt64 && startsWithUsualWindow(src)
+	if !streamFirst {
 		if done, err := z.decodeAll(&z.buf, OrdinaryOutput/16, OrdinaryOutput/4, OrdinaryOutput); done {
 			return err
 		}
@@ -79,10 +80,17 @@ func (z *zstdReader) open(src []byte, maxOutput int64) error {
 	return z.stream.Reset(bytes.NewReader(src))
 }
 
+// startsWithUsualWindow reports whether src starts with a valid frame header that declares no window above usualZstdWindow.
+func startsWithUsualWindow(src []byte) bool {
+	var first zstd.Header
+	return first.Decode(src) == nil && first.WindowSize <= usualZstdWindow
+}
+
 // openLarge starts again from the beginning of the data, with step 3. It waits for largeZstd, which close releases even if this fails.
 func (z *zstdReader) openLarge() error {
 	largeZstd.Lock()
-	if z.large = largeZstd.buf.Value(); z.large == nil {
+	z.large = largeZstd.buf.Value()
+	if z.large == nil {
 		z.large = new([]byte)
 		largeZstd.buf = weak.Make(z.large)
 	}
@@ -90,7 +98,7 @@ func (z *zstdReader) openLarge() error {
 	if done, err := z.decodeAll(z.large, 4*OrdinaryOutput, minOutputCap); done {
 		return err
 	}
-	if z.produced {
+	if z.fromClient {
 		return errLargeZstd
 	}
 
@@ -118,8 +126,10 @@ func (z *zstdReader) decodeAll(buf *[]byte, sizes ...int64) (done bool, err erro
 		tried = int64(cap(*buf))
 
 		out, err := z.decoder.DecodeAll(z.src, *buf)
+		needsMore := errors.Is(err, zstd.ErrDecoderSizeExceeded)
 		// The ratio exposes a frame that only claims to be large.
-		if !errors.Is(err, zstd.ErrDecoderSizeExceeded) || tried > maxZstdRatio*int64(len(z.src)) {
+		cannotBeLarger := tried > maxZstdRatio*int64(len(z.src))
+		if !needsMore || cannotBeLarger {
 			z.out = bytes.NewReader(out)
 			return true, err
 		}
@@ -135,7 +145,8 @@ func (z *zstdReader) Read(p []byte) (int, error) {
 	n, err := z.out.Read(p)
 	z.read += int64(n)
 
-	if z.large == nil && (errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded)) {
+	windowTooLarge := errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded)
+	if windowTooLarge && z.large == nil {
 		if err = z.openLarge(); err == nil {
 			_, err = io.CopyN(io.Discard, z.out, z.read) // the output of earlier frames
 		}
