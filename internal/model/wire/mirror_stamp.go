@@ -24,14 +24,18 @@ func (m *OffsetCommitValue) AppendStamped(dst []byte, stamp MirrorStamp) []byte 
 	// and its last byte is their number.
 	untagged := *m
 	untagged.TopicId = ZeroUUID
-	dst = untagged.Append(AppendInt16(dst, stampedVersion), stampedVersion)
-	dst[len(dst)-1] = 2 // the number of tagged fields
+	dst = AppendInt16(dst, stampedVersion)
+	dst = untagged.Append(dst, stampedVersion)
+	dst[len(dst)-1] = 2
 
 	dst, field := beginTag(dst, 0) // TopicId
-	dst = endTag(AppendUUID(dst, m.TopicId), field)
+	dst = AppendUUID(dst, m.TopicId)
+	dst = endTag(dst, field)
 
 	dst, field = beginTag(dst, mirrorStampTag)
-	return endTag(AppendInt64(AppendInt64(dst, stamp.Version), stamp.Snapshot), field)
+	dst = AppendInt64(dst, stamp.Version)
+	dst = AppendInt64(dst, stamp.Snapshot)
+	return endTag(dst, field)
 }
 
 // MirrorStampOf returns the stamp in the value of an offset commit record. It is zero if there is no valid one.

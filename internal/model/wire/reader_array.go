@@ -10,8 +10,10 @@ func extend[T any](s []T, count int) []T {
 	}
 
 	var element T
-	first := max(1, firstArrayBytes/max(1, int(unsafe.Sizeof(element))))
-	larger := make([]T, len(s)+1, min(count, max(2*len(s), first)))
+	elementBytes := max(1, int(unsafe.Sizeof(element)))
+	firstCapacity := max(1, firstArrayBytes/elementBytes)
+	capacity := min(count, max(2*len(s), firstCapacity))
+	larger := make([]T, len(s)+1, capacity)
 	copy(larger, s)
 	return larger
 }

@@ -69,7 +69,7 @@ func (r *Reader) stringBytes(flexible, nullable bool) []byte {
 		r.fail("string length %d exceeds the limit", n)
 		return nil
 	}
-	return r.lengthChecked(n, nullable)
+	return r.bytesOrNull(n, nullable)
 }
 
 func (r *Reader) bytes(flexible, nullable bool) []byte {
@@ -79,11 +79,11 @@ func (r *Reader) bytes(flexible, nullable bool) []byte {
 	} else {
 		n = int(r.Int32())
 	}
-	return r.lengthChecked(n, nullable)
+	return r.bytesOrNull(n, nullable)
 }
 
-// lengthChecked returns the next n bytes, or nil for null and for an error.
-func (r *Reader) lengthChecked(n int, nullable bool) []byte {
+// bytesOrNull returns the next n bytes, or nil for null and for an error.
+func (r *Reader) bytesOrNull(n int, nullable bool) []byte {
 	if r.err != nil {
 		return nil
 	}
@@ -146,7 +146,8 @@ func (r *Reader) numbersLength(flexible, nullable bool, minElementBytes int) int
 		return 0
 	}
 
-	if r.elements += n; r.maxElements > 0 && r.elements > r.maxElements {
+	r.elements += n
+	if r.maxElements > 0 && r.elements > r.maxElements {
 		r.fail("more than %d array elements in one request", r.maxElements)
 		return 0
 	}

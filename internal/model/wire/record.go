@@ -39,12 +39,14 @@ func DecodeRemoteLogRecord(b []byte) (Record, int16, error) {
 // decodeFramed decodes a record that AppendMetadataRecord has encoded. newRecord returns nil for an unknown type.
 func decodeFramed(b []byte, newRecord func(recordType int16) Record) (Record, int16, error) {
 	r := NewReader(b)
-	frame, recordType, version := r.UVarint(), r.UVarint(), r.UVarint()
+	frameVersion := r.UVarint()
+	recordType := r.UVarint()
+	version := r.UVarint()
 	if r.err != nil {
 		return nil, 0, r.err
 	}
-	if frame != metadataFrameVersion {
-		return nil, 0, fmt.Errorf("%w: unsupported metadata frame version %d", ErrMalformed, frame)
+	if frameVersion != metadataFrameVersion {
+		return nil, 0, fmt.Errorf("%w: unsupported metadata frame version %d", ErrMalformed, frameVersion)
 	}
 	if recordType > maxInt16 || version > maxInt16 {
 		return nil, 0, fmt.Errorf("%w: record type %d or version %d is out of range", ErrMalformed, recordType, version)

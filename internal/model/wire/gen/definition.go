@@ -81,7 +81,7 @@ func versionRange(low, high int) versions {
 	if low > high {
 		return versions{}
 	}
-	return versions{low + 1, high}
+	return versions{lowPlusOne: low + 1, high: high}
 }
 
 func (v versions) low() int    { return v.lowPlusOne - 1 }
@@ -115,8 +115,8 @@ func (v *versions) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// and returns the intersection of two ranges.
-func (v versions) and(o versions) versions {
+// intersect returns the intersection of two ranges.
+func (v versions) intersect(o versions) versions {
 	if v.empty() || o.empty() {
 		return versions{}
 	}
@@ -152,7 +152,7 @@ func (v versions) String() string {
 // condition returns a Go expression that tests whether the variable version is in v, assuming that it is in valid. The
 // result is "true", "false" or a comparison.
 func (v versions) condition(valid versions) string {
-	possible := v.and(valid)
+	possible := v.intersect(valid)
 	low := fmt.Sprintf("version >= %d", possible.low())
 	high := fmt.Sprintf("version <= %d", possible.high)
 	switch {

@@ -32,15 +32,15 @@ type encoder struct {
 }
 
 func (e *encoder) fields() {
-	emitFixedPart(e.writer, e.s, e.field)
+	emitUntaggedFields(e.writer, e.s, e.field)
 }
 
 // field emits the code that encodes f. It is a fieldEmitter.
 func (e *encoder) field(f *field, possible versions, flexible string, tagged bool) {
-	nullable := f.nullable.and(possible).condition(possible)
+	nullable := f.nullable.intersect(possible).condition(possible)
 	name := "m." + f.goName
 	switch {
-	case f.looped():
+	case f.needsLoop():
 		e.loop(f, flexible, nullable)
 	case f.array:
 		e.line("dst = %s(dst, %s, %s, %s)", arrayAppender[f.kind], name, flexible, nullable)
@@ -56,7 +56,7 @@ func (e *encoder) field(f *field, possible versions, flexible string, tagged boo
 		e.line("dst, %sAt = appendRecords(dst, %s, %sSize, %s, %s)", name, name, name, flexible, nullable)
 	case f.kind == kindBytes, f.kind == kindRecords:
 		e.line("dst = appendBytes(dst, %s, %s, %s)", name, flexible, nullable)
-	case f.errors:
+	case f.isErrorCode:
 		e.line("dst = AppendInt16(dst, int16(%s))", name)
 	default:
 		e.line("dst = Append%s(dst, %s)", valueReader[f.kind], name)

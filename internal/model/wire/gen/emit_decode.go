@@ -32,12 +32,16 @@ type decoder struct {
 }
 
 func (d *decoder) fields() {
-	emitFixedPart(d.writer, d.s, d.field)
+	emitUntaggedFields(d.writer, d.s, d.field)
 }
 
-// emitFixedPart calls emit for each untagged field, inside a version check if the field is not in all versions.
+// A fieldEmitter emits the code that encodes or decodes f. possible is the range of versions that can reach that code, flexible is a
+// Go expression that tests whether the version is flexible, and tagged is set inside a tagged field.
+type fieldEmitter func(f *field, possible versions, flexible string, tagged bool)
+
+// emitUntaggedFields calls emit for each untagged field, inside a version check if the field is not in all versions.
 // Adjacent fields share a check.
-func emitFixedPart(w *writer, s *structType, emit func(*field, versions, string, bool)) {
+func emitUntaggedFields(w *writer, s *structType, emit fieldEmitter) {
 	open := "true" // the condition of the if statement that is open, or "true" if there is none
 	for _, f := range s.fields {
 		condition := f.untagged.condition(s.valid)
@@ -64,10 +68,10 @@ func emitFixedPart(w *writer, s *structType, emit func(*field, versions, string,
 
 // field emits the code that decodes f. It is a fieldEmitter.
 func (d *decoder) field(f *field, possible versions, flexible string, tagged bool) {
-	nullable := f.nullable.and(possible).condition(possible)
+	nullable := f.nullable.intersect(possible).condition(possible)
 	name := "m." + f.goName
 	switch {
-	case f.looped():
+	case f.needsLoop():
 		d.loop(f, flexible, nullable)
 	case f.array:
 		d.line("%s = r.%s(%s, %s, %s)", name, arrayReader[f.kind], name, flexible, nullable)
@@ -94,7 +98,7 @@ func (d *decoder) field(f *field, possible versions, flexible string, tagged boo
 		d.line("%s = slices.Clone(r.bytes(%s, %s))", name, flexible, nullable)
 	case f.kind == kindBytes, f.kind == kindRecords:
 		d.line("%s = r.bytes(%s, %s)", name, flexible, nullable)
-	case f.errors:
+	case f.isErrorCode:
 		d.line("%s = ErrorCode(r.Int16())", name)
 	default:
 		d.line("%s = r.%s()", name, valueReader[f.kind])
@@ -178,8 +182,8 @@ func (s *structType) taggedFields() []*field {
 // flexibleIn returns a Go expression that tests whether the version is flexible, assuming that it is in the given
 // range.
 func (s *structType) flexibleIn(in versions) string {
-	switch condition := s.flexible.and(in).condition(in); condition {
-	case "true", "false":
+	condition := s.flexible.intersect(in).condition(in)
+	if condition == "true" || condition == "false" {
 		return condition
 	}
 	return "flexible"

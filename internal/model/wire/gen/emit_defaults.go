@@ -50,31 +50,33 @@ func emitFieldDefault(w *writer, f *field) {
 // default, for which Kafka uses the empty string in versions that lack the field.
 func (f *field) defaultsToNil() bool {
 	switch {
-	case f.def == "null", f.kind == kindRecords:
+	case f.defaultText == "null", f.kind == kindRecords:
 		return true
 	case f.array:
 		return false
 	}
-	return (f.kind == kindBytes && f.nullable.empty()) || (f.kind == kindString && f.pointer())
+	nonNullableBytes := f.kind == kindBytes && f.nullable.empty()
+	nullableString := f.kind == kindString && f.pointer()
+	return nonNullableBytes || nullableString
 }
 
 // defaultLiteral returns the Go literal for a non-nil default.
 func (f *field) defaultLiteral() string {
 	switch f.kind {
 	case kindBool:
-		if f.def == "" {
+		if f.defaultText == "" {
 			return "false"
 		}
-		return f.def
+		return f.defaultText
 	case kindString:
-		return strconv.Quote(f.def)
+		return strconv.Quote(f.defaultText)
 	case kindUUID:
 		return "ZeroUUID"
 	}
-	if f.def == "" {
+	if f.defaultText == "" {
 		return "0"
 	}
-	return f.def
+	return f.defaultText
 }
 
 // emitIsDefault writes the method that tells whether a struct in a tagged field can be omitted.
@@ -104,7 +106,7 @@ func (f *field) equalsDefault() string {
 		return fmt.Sprintf("%s != nil && %s.isDefault()", name, name)
 	case f.kind == kindStruct:
 		return name + ".isDefault()"
-	case f.kind == kindBool && f.def == "true":
+	case f.kind == kindBool && f.defaultText == "true":
 		return name
 	case f.kind == kindBool:
 		return "!" + name
@@ -119,7 +121,8 @@ func (f *field) differsFromDefault() string {
 	case strings.Contains(same, "&&"):
 		return "!(" + same + ")"
 	case strings.Contains(same, " == "):
-		return strings.Replace(strings.Replace(same, " == ", " != ", 1), ") != 0", ") > 0", 1)
+		differs := strings.Replace(same, " == ", " != ", 1)
+		return strings.Replace(differs, ") != 0", ") > 0", 1) // as in len(m.Topics) > 0
 	case strings.HasPrefix(same, "!"):
 		return same[1:]
 	}

@@ -53,7 +53,7 @@ func emitJSONIf(w *writer, condition string, f *field) {
 		w.line("if %s {", condition)
 		defer w.line("}")
 	}
-	w.line("dst = jsonKey(dst, %q)", camelCase(f.goName))
+	w.line("dst = jsonKey(dst, %q)", jsonName(f.goName))
 	emitJSONValue(w, f)
 }
 
@@ -101,5 +101,5 @@ func emitJSONValue(w *writer, f *field) {
 	}
 }
 
-// camelCase returns the JSON name of a field.
-func camelCase(name string) string { return strings.ToLower(name[:1]) + name[1:] }
+// jsonName returns the JSON name of a field.
+func jsonName(name string) string { return strings.ToLower(name[:1]) + name[1:] }

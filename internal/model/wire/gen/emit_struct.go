@@ -34,7 +34,7 @@ func emitStruct(w *writer, m *message, s *structType) {
 		if f.about != "" {
 			w.line("// %s", f.about)
 		}
-		w.line("%s %s%s", f.goName, f.goType(), f.remark(s.valid))
+		w.line("%s %s%s", f.goName, f.goType(), f.trailingComment(s.valid))
 		if f.external {
 			emitExternalRecords(w, f)
 		}
@@ -117,7 +117,7 @@ func emitIdentity(w *writer, m *message, s *structType) {
 // valueType returns the Go type of the field's value or, for an array, of its elements.
 func (f *field) valueType() string {
 	switch {
-	case f.errors:
+	case f.isErrorCode:
 		return "ErrorCode"
 	case f.kind == kindStruct:
 		return f.elem.goName
@@ -143,27 +143,27 @@ func (f *field) goType() string {
 	return f.valueType()
 }
 
-// remark returns a field's trailing comment. It lists the versions in which the field is present, nullable and tagged,
+// trailingComment returns a field's trailing comment. It lists the versions in which the field is present, nullable and tagged,
 // and any non-zero default.
-func (f *field) remark(valid versions) string {
+func (f *field) trailingComment(valid versions) string {
 	var parts []string
 	if f.present != valid {
-		parts = append(parts, "versions "+f.present.open(valid))
+		parts = append(parts, "versions "+f.present.openEnded(valid))
 	}
 	if f.nullable == f.present && !f.nullable.empty() {
 		parts = append(parts, "nullable")
 	} else if !f.nullable.empty() {
-		parts = append(parts, "nullable "+f.nullable.open(valid))
+		parts = append(parts, "nullable "+f.nullable.openEnded(valid))
 	}
 	if !f.tagged.empty() {
 		tag := "tag " + strconv.Itoa(f.tag)
 		if f.tagged != f.present {
-			tag += " in " + f.tagged.open(valid)
+			tag += " in " + f.tagged.openEnded(valid)
 		}
 		parts = append(parts, tag)
 	}
-	if f.def != "" && f.def != "0" && f.def != "false" {
-		parts = append(parts, "default "+f.def)
+	if f.defaultText != "" && f.defaultText != "0" && f.defaultText != "false" {
+		parts = append(parts, "default "+f.defaultText)
 	}
 
 	if len(parts) == 0 {
@@ -172,8 +172,8 @@ func (f *field) remark(valid versions) string {
 	return " // " + strings.Join(parts, ", ")
 }
 
-// open formats the range, writing one that extends to the highest valid version as "3+".
-func (v versions) open(valid versions) string {
+// openEnded formats the range, writing one that extends to the highest valid version as "3+".
+func (v versions) openEnded(valid versions) string {
 	if v.high == valid.high {
 		v.high = maxVersion
 	}

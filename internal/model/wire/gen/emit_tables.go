@@ -32,7 +32,7 @@ func emitAPIs(w *writer, table string, requests []*message) {
 	w.line("var %s = [...]API{", table)
 	for _, m := range requests {
 		flexibleFrom := -1
-		if f := m.FlexibleVersions.and(m.ValidVersions); !f.empty() {
+		if f := m.FlexibleVersions.intersect(m.ValidVersions); !f.empty() {
 			flexibleFrom = f.low()
 		}
 		w.line("{APIKey%s, %q, %d, %d, %d, %s, %t},", apiName(m), apiName(m), m.ValidVersions.low(),
@@ -67,23 +67,22 @@ func emitBodies(w *writer, messages []*message) {
 
 // emitRecords writes the constructors of records by type.
 func emitRecords(w *writer, messages []*message) {
-	constructors := []struct{ name, what, messageType string }{
-		{"NewMetadataRecord", "metadata log record", "metadata"},
-		{"NewRemoteLogRecord", "remote log metadata record", "metadata"},
-		{"NewGroupKey", "group coordinator record key", "coordinator-key"},
-		{"NewGroupValue", "group coordinator record value", "coordinator-value"},
-		{"NewTransactionKey", "transaction coordinator record key", "coordinator-key"},
-		{"NewTransactionValue", "transaction coordinator record value", "coordinator-value"},
-		{"NewShareKey", "share coordinator record key", "coordinator-key"},
-		{"NewShareValue", "share coordinator record value", "coordinator-value"},
+	constructors := []struct {
+		name, what, messageType string
+		family                  family
+	}{
+		{"NewMetadataRecord", "metadata log record", "metadata", familyMetadata},
+		{"NewRemoteLogRecord", "remote log metadata record", "metadata", familyRemoteLog},
+		{"NewGroupKey", "group coordinator record key", "coordinator-key", familyGroup},
+		{"NewGroupValue", "group coordinator record value", "coordinator-value", familyGroup},
+		{"NewTransactionKey", "transaction coordinator record key", "coordinator-key", familyTransaction},
+		{"NewTransactionValue", "transaction coordinator record value", "coordinator-value", familyTransaction},
+		{"NewShareKey", "share coordinator record key", "coordinator-key", familyShare},
+		{"NewShareValue", "share coordinator record value", "coordinator-value", familyShare},
 	}
-	families := []family{
-		familyMetadata, familyRemoteLog, familyGroup, familyGroup,
-		familyTransaction, familyTransaction, familyShare, familyShare,
-	}
-	for i, constructor := range constructors {
+	for _, constructor := range constructors {
 		w.line("// %s returns an empty %s, or nil if the type is unknown.", constructor.name, constructor.what)
-		emitConstructor(w, constructor.name, "Record", byKey(messages, constructor.messageType, families[i]))
+		emitConstructor(w, constructor.name, "Record", byKey(messages, constructor.messageType, constructor.family))
 	}
 }
 

@@ -10,7 +10,7 @@ func emitMessageInfos(w *writer, table string, messages []*message) {
 		if m.APIKey != nil {
 			key = int(*m.APIKey)
 		}
-		if f := m.FlexibleVersions.and(m.ValidVersions); !f.empty() {
+		if f := m.FlexibleVersions.intersect(m.ValidVersions); !f.empty() {
 			flexibleFrom = f.low()
 		}
 		w.line("{%q, %q, %d, %d, %d, %d, func() Message { return new(%s) }},", m.Name, m.Type, key,

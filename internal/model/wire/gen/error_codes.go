@@ -60,14 +60,14 @@ func parseErrorCode(line string) (errorCode, error) {
 	if err != nil {
 		return errorCode{}, err
 	}
-	return errorCode{code, columns[1], retriable, columns[3]}, nil
+	return errorCode{code: code, name: columns[1], retriable: retriable, message: columns[3]}, nil
 }
 
 func emitErrorCodes(w *writer, codes []errorCode) {
 	w.line("// Protocol error codes, named as in Kafka.")
 	w.line("const (")
 	for _, c := range codes {
-		w.line("%s ErrorCode = %d", camel(c.name), c.code)
+		w.line("%s ErrorCode = %d", constantName(c.name), c.code)
 	}
 	w.line(")")
 	w.line("")

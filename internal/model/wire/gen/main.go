@@ -36,8 +36,11 @@ func main() {
 
 // run generates the code for brolga's own definitions and, unless jars is empty, for Kafka's.
 func run(jars, errorsFile, kafka, out string) error {
-	if err := writePrivate(filepath.Join(out, "private"), out); err != nil || jars == "" {
+	if err := writePrivate(filepath.Join(out, "private"), out); err != nil {
 		return err
+	}
+	if jars == "" {
+		return nil
 	}
 
 	definitions, err := loadSources(jars)

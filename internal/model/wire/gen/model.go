@@ -24,19 +24,19 @@ type structType struct {
 
 // field is one field of a struct that is present in at least one valid version.
 type field struct {
-	goName   string
-	kind     kind // kind of the value, or of the array's elements
-	array    bool
-	elem     *structType // for kindStruct
-	errors   bool        // the value is an ErrorCode
-	external bool        // the bytes may be sent from a file; see emitExternalRecords
-	present  versions    // valid versions that have the field
-	untagged versions    // subset of present in which the field is untagged
-	tagged   versions    // subset of present in which the field is tagged
-	nullable versions    // subset of present in which the value may be null
-	tag      int         // -1 if the field has none
-	def      string      // text of the default; see defaultValue
-	about    string      // doc comment, which only brolga's own messages have
+	goName      string
+	kind        kind // kind of the value, or of the array's elements
+	array       bool
+	elem        *structType // for kindStruct
+	isErrorCode bool        // the value is an ErrorCode
+	external    bool        // the bytes may be sent from a file; see emitExternalRecords
+	present     versions    // valid versions that have the field
+	untagged    versions    // subset of present in which the field is untagged
+	tagged      versions    // subset of present in which the field is tagged
+	nullable    versions    // subset of present in which the value may be null
+	tag         int         // -1 if the field has none
+	defaultText string      // text of the default; see defaultValue
+	about       string      // doc comment, which only brolga's own messages have
 	extensions
 }
 
@@ -61,8 +61,8 @@ const (
 	kindStruct  kind = "struct"
 )
 
-// wireBytes holds the minimum encoded sizes of the kinds that have no length prefix.
-var wireBytes = map[kind]int{
+// minScalarBytes holds the minimum encoded sizes of the kinds that have no length prefix.
+var minScalarBytes = map[kind]int{
 	kindBool: 1, kindInt8: 1, kindInt16: 2, kindUint16: 2, kindInt32: 4, kindUint32: 4,
 	kindInt64: 8, kindFloat64: 8, kindUUID: 16, kindVarint: 1, kindVarlong: 1,
 }
@@ -98,7 +98,7 @@ func resolve(def definition) (*message, error) {
 	if _, err := r.structOf("", def.Name, def.Fields); err != nil {
 		return nil, err
 	}
-	r.out.markComparable()
+	r.out.markNeedsIsDefault()
 	return r.out, nil
 }
 
@@ -108,7 +108,7 @@ func (r *resolver) structOf(name, goName string, fields []fieldDefinition) (*str
 		goName:   goName,
 		top:      name == "",
 		valid:    r.def.ValidVersions,
-		flexible: r.def.FlexibleVersions.and(r.def.ValidVersions),
+		flexible: r.def.FlexibleVersions.intersect(r.def.ValidVersions),
 	}
 	r.structs[name] = resolved
 	r.out.structs = append(r.out.structs, resolved)
@@ -128,9 +128,9 @@ func (r *resolver) structOf(name, goName string, fields []fieldDefinition) (*str
 // fieldOf resolves a field, including the struct that it contains, if any.
 func (r *resolver) fieldOf(def fieldDefinition) (*field, error) {
 	f := &field{
-		goName: exported(def.Name),
-		def:    string(def.Default),
-		tag:    -1,
+		goName:      exported(def.Name),
+		defaultText: string(def.Default),
+		tag:         -1,
 	}
 	if r.def.family == familyPrivate {
 		f.about, f.extensions = def.About, def.extensions
@@ -140,10 +140,10 @@ func (r *resolver) fieldOf(def fieldDefinition) (*field, error) {
 	if def.Versions != nil {
 		present = *def.Versions
 	}
-	f.present = present.and(r.def.ValidVersions)
-	f.tagged = def.TaggedVersions.and(f.present)
+	f.present = present.intersect(r.def.ValidVersions)
+	f.tagged = def.TaggedVersions.intersect(f.present)
 	f.untagged = f.present.before(f.tagged)
-	f.nullable = def.NullableVersions.and(f.present)
+	f.nullable = def.NullableVersions.intersect(f.present)
 
 	if def.Tag != nil {
 		f.tag = *def.Tag
@@ -158,7 +158,9 @@ func (r *resolver) fieldOf(def fieldDefinition) (*field, error) {
 	typeName, array := strings.CutPrefix(def.Type, "[]")
 	f.array = array
 	f.kind = kind(typeName)
-	if _, fixed := wireBytes[f.kind]; !fixed && f.kind != kindString && f.kind != kindBytes && f.kind != kindRecords {
+	_, isScalar := minScalarBytes[f.kind]
+	hasLength := f.kind == kindString || f.kind == kindBytes || f.kind == kindRecords
+	if !isScalar && !hasLength { // any other name is that of a struct
 		f.kind = kindStruct
 		elem, err := r.elemOf(typeName, def.Fields)
 		if err != nil {
@@ -171,7 +173,8 @@ func (r *resolver) fieldOf(def fieldDefinition) (*field, error) {
 	}
 
 	f.external = f.kind == kindRecords && r.def.Type == "response"
-	f.errors = f.kind == kindInt16 && ((!f.array && strings.HasSuffix(f.goName, "ErrorCode")) || def.EntityType == "errorCode")
+	namedErrorCode := !f.array && strings.HasSuffix(f.goName, "ErrorCode")
+	f.isErrorCode = f.kind == kindInt16 && (namedErrorCode || def.EntityType == "errorCode")
 	return f, f.check()
 }
 
@@ -207,28 +210,31 @@ func (r *resolver) elemOf(name string, fields []fieldDefinition) (*structType, e
 
 // check rejects field types that the generator does not support.
 func (f *field) check() error {
-	fixed := wireBytes[f.kind] != 0
+	isScalar := minScalarBytes[f.kind] != 0
+	nullableValue := !f.array && !f.nullable.empty() // as opposed to a nullable array
+	isTagged := !f.tagged.empty()
+
 	switch {
-	case f.kind == kindRecords && !f.tagged.empty():
+	case f.kind == kindRecords && isTagged:
 		return fmt.Errorf("tagged records are not supported")
 	case f.Packed && (f.elem == nil || f.elem.top || len(f.elem.taggedFields()) > 0):
 		return fmt.Errorf("only a nested struct without tagged fields can be packed")
 	case f.array && f.kind == kindRecords:
 		return fmt.Errorf("arrays of %s are not supported", f.kind)
-	case fixed && !f.array && !f.nullable.empty():
+	case isScalar && nullableValue:
 		return fmt.Errorf("nullable %s is not supported", f.kind)
-	case f.kind == kindStruct && !f.array && !f.nullable.empty() && f.nullable != f.present:
+	case f.kind == kindStruct && nullableValue && f.nullable != f.present:
 		return fmt.Errorf("a struct that is nullable in only some versions is not supported")
-	case f.kind == kindString && !f.array && !f.nullable.empty() && !f.tagged.empty() && f.def != "null":
+	case f.kind == kindString && nullableValue && isTagged && f.defaultText != "null":
 		return fmt.Errorf("a tagged nullable string must default to null")
-	case !f.tagged.empty() && f.tag < 0:
+	case isTagged && f.tag < 0:
 		return fmt.Errorf("field has tagged versions but no tag")
 	}
 	return nil
 }
 
-// looped reports whether the field is an array for which package wire has no helper, so that the generated code needs a loop.
-func (f *field) looped() bool { return f.array && (f.errors || arrayReader[f.kind] == "") }
+// needsLoop reports whether the field is an array for which package wire has no helper, so that the generated code needs a loop.
+func (f *field) needsLoop() bool { return f.array && (f.isErrorCode || arrayReader[f.kind] == "") }
 
 // element describes the element of an array at an index, which is a Go expression.
 func (f *field) element(index string) *field {
@@ -265,14 +271,14 @@ func (f *field) minBytes(flexible versions) int {
 
 // elementBytes returns the minimum encoded size of the value, or of one array element, in a version.
 func (f *field) elementBytes(version int, flexible bool) int {
-	if n := wireBytes[f.kind]; n != 0 {
+	if n := minScalarBytes[f.kind]; n != 0 {
 		return n
 	}
 
 	// The shortest string or byte string is only its length.
 	switch {
 	case f.kind == kindStruct:
-		return f.elem.bytes(version)
+		return f.elem.minBytes(version)
 	case flexible:
 		return 1
 	case f.kind == kindString:
@@ -281,8 +287,8 @@ func (f *field) elementBytes(version int, flexible bool) int {
 	return 4
 }
 
-// bytes returns the minimum encoded size of the struct in a version.
-func (s *structType) bytes(version int) int {
+// minBytes returns the minimum encoded size of the struct in a version.
+func (s *structType) minBytes(version int) int {
 	flexible := s.flexible.has(version)
 	total := 0
 	if flexible {
@@ -303,23 +309,24 @@ func (s *structType) bytes(version int) int {
 	return total
 }
 
-// markComparable marks the structs that need an isDefault method: those used as tagged fields, and the structs nested
+// markNeedsIsDefault marks the structs that need an isDefault method: those used as tagged fields, and the structs nested
 // in them.
-func (m *message) markComparable() {
+func (m *message) markNeedsIsDefault() {
 	for _, s := range m.structs {
 		for _, f := range s.fields {
-			if f.kind == kindStruct && !f.array && !f.tagged.empty() && f.def != "null" {
-				f.elem.markComparable()
+			taggedStruct := f.kind == kindStruct && !f.array && !f.tagged.empty()
+			if taggedStruct && f.defaultText != "null" { // a default of null is compared with nil instead
+				f.elem.markNeedsIsDefault()
 			}
 		}
 	}
 }
 
-func (s *structType) markComparable() {
+func (s *structType) markNeedsIsDefault() {
 	s.needsIsDefault = true
 	for _, f := range s.fields {
 		if f.kind == kindStruct && !f.array {
-			f.elem.markComparable()
+			f.elem.markNeedsIsDefault()
 		}
 	}
 }

@@ -82,7 +82,7 @@ func TestMinimumSizes(t *testing.T) {
 		3: 16 + 4,     // plus the ID
 		4: 16 + 1 + 1, // compact length and tagged fields
 	} {
-		if got := item.bytes(version); got != want {
+		if got := item.minBytes(version); got != want {
 			t.Errorf("version %d: %d bytes, want %d", version, got, want)
 		}
 	}

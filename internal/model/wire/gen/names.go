@@ -39,6 +39,7 @@ func fileName(goName string) string {
 	var b strings.Builder
 	b.WriteString("gen")
 	for i, r := range goName {
+		// A word starts at a capital that is next to a lowercase letter, which keeps acronyms together.
 		beforeLower := i+1 < len(goName) && unicode.IsLower(rune(goName[i+1]))
 		afterLower := i > 0 && unicode.IsLower(rune(goName[i-1]))
 		if unicode.IsUpper(r) && (i == 0 || beforeLower || afterLower) {
@@ -49,8 +50,8 @@ func fileName(goName string) string {
 	return b.String()
 }
 
-// camel returns OffsetOutOfRange for OFFSET_OUT_OF_RANGE.
-func camel(constant string) string {
+// constantName returns OffsetOutOfRange for OFFSET_OUT_OF_RANGE.
+func constantName(constant string) string {
 	var b strings.Builder
 	for word := range strings.SplitSeq(constant, "_") {
 		b.WriteString(exported(strings.ToLower(word)))

@@ -19,7 +19,7 @@ func TestNames(t *testing.T) {
 	if got := nestedName("MetadataResponse", "MetadataResponseTopic"); got != "MetadataResponseTopic" {
 		t.Error(got)
 	}
-	if got := camel("NOT_LEADER_OR_FOLLOWER"); got != "NotLeaderOrFollower" {
+	if got := constantName("NOT_LEADER_OR_FOLLOWER"); got != "NotLeaderOrFollower" {
 		t.Error(got)
 	}
 }

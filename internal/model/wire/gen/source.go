@@ -74,8 +74,9 @@ func loadJar(name string) ([]definition, error) {
 
 	var found []definition
 	for _, file := range jar.File {
-		if path.Ext(file.Name) != ".json" || (!strings.Contains(path.Dir(file.Name)+"/", "message/") &&
-			!strings.Contains(path.Dir(file.Name)+"/", "metadata/")) {
+		dir := path.Dir(file.Name) + "/"
+		inDefinitionsDir := strings.Contains(dir, "message/") || strings.Contains(dir, "metadata/")
+		if path.Ext(file.Name) != ".json" || !inDefinitionsDir {
 			continue
 		}
 

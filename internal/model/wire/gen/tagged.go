@@ -30,10 +30,12 @@ func addTaggedFields(definitions []definition, dir string) error {
 func mergeFields(fields, additions []fieldDefinition) (_ []fieldDefinition, err error) {
 	for _, addition := range additions {
 		i := slices.IndexFunc(fields, func(f fieldDefinition) bool { return f.Name == addition.Name })
+		exists := i >= 0
+		hasPrivateTag := addition.Tag != nil && *addition.Tag >= firstPrivateTag
 		switch {
-		case i < 0 && addition.Tag != nil && *addition.Tag >= firstPrivateTag:
+		case !exists && hasPrivateTag:
 			fields = append(fields, addition)
-		case i >= 0 && addition.Tag == nil:
+		case exists && addition.Tag == nil:
 			if fields[i].Fields, err = mergeFields(fields[i].Fields, addition.Fields); err != nil {
 				return nil, err
 			}

@@ -60,10 +60,10 @@ func TestCondition(t *testing.T) {
 }
 
 func TestVersionSets(t *testing.T) {
-	if got := versionRange(1, 5).and(versionRange(3, 9)); got != versionRange(3, 5) {
+	if got := versionRange(1, 5).intersect(versionRange(3, 9)); got != versionRange(3, 5) {
 		t.Errorf("and: %s", got)
 	}
-	if got := versionRange(1, 2).and(versionRange(3, 9)); !got.empty() {
+	if got := versionRange(1, 2).intersect(versionRange(3, 9)); !got.empty() {
 		t.Errorf("intersection of disjoint ranges: %s", got)
 	}
 	if got := versionRange(1, 9).before(versionRange(4, 9)); got != versionRange(1, 3) {

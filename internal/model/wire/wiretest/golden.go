@@ -57,10 +57,12 @@ func fill(t *testing.T, v reflect.Value, counter *int) {
 			return
 		}
 		for i := range v.NumField() {
-			if f := v.Type().Field(i); !f.Anonymous && f.Tag.Get("json") == "" {
-				t.Errorf("%v.%s has no JSON tag, so renaming it would change the protocol", v.Type(), f.Name)
+			field := v.Type().Field(i)
+			tag := field.Tag.Get("json")
+			if !field.Anonymous && tag == "" {
+				t.Errorf("%v.%s has no JSON tag, so renaming it would change the protocol", v.Type(), field.Name)
 			}
-			if v.Type().Field(i).Tag.Get("json") != "-" {
+			if tag != "-" {
 				fill(t, v.Field(i), counter)
 			}
 		}
@@ -73,7 +75,8 @@ func fill(t *testing.T, v reflect.Value, counter *int) {
 	case reflect.Array:
 		fill(t, v.Index(0), counter)
 	case reflect.Map:
-		key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+		key := reflect.New(v.Type().Key()).Elem()
+		value := reflect.New(v.Type().Elem()).Elem()
 		fill(t, key, counter)
 		fill(t, value, counter)
 		v.Set(reflect.MakeMap(v.Type()))
