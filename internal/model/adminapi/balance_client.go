@@ -32,7 +32,7 @@ func (c Balancer) Cancel(ctx context.Context, job string) (*BalanceStatus, error
 
 // SetThrottle changes the throttle of a running job, in bytes per second and broker.
 func (c Balancer) SetThrottle(ctx context.Context, job string, throttle int64) (*BalanceStatus, error) {
-	return callBalancer[BalanceStatus](ctx, c, BalanceThrottleOperation, JobThrottle{job, throttle})
+	return callBalancer[BalanceStatus](ctx, c, BalanceThrottleOperation, JobThrottle{ID: job, Throttle: throttle})
 }
 
 // callBalancer is like Call, but the time for which the client waits for the response depends on the operation, not on ctx.

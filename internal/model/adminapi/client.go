@@ -56,7 +56,8 @@ func newRequest(operation string, arguments any) (*wire.AdminRequest, error) {
 
 // send sends a private request and decodes the document in its response. timeout is added to the client's read timeout.
 func send[T any](ctx context.Context, to kmsg.Requestor, body wire.Request, timeout time.Duration) (*T, error) {
-	raw, err := to.Request(ctx, &request{header{body.APIKey()}, body, timeout})
+	req := &request{header: header{key: body.APIKey()}, body: body, timeout: timeout}
+	raw, err := to.Request(ctx, req)
 	if err != nil {
 		if strings.Contains(err.Error(), "broker is too old") { // the library does not export this error
 			return nil, wire.Errorf(wire.UnsupportedVersion, "The broker does not support this request. It runs Apache Kafka or an earlier release.")

@@ -42,8 +42,11 @@ func (q DenialsQuery) Matches(d *Denial) bool {
 	is := func(kind auth.ResourceType, name string) bool {
 		return name != "" && d.ResourceName == name && d.ResourceType == int8(kind)
 	}
-	selected := (q.Topic == "" && q.Group == "") || is(auth.Topic, q.Topic) || is(auth.Group, q.Group)
-	return selected && (q.AllErrors || d.Operation != 0) && (!q.OnlyRecent || len(d.AgesMs) > 0)
+	anyResource := q.Topic == "" && q.Group == ""
+	resourceMatches := anyResource || is(auth.Topic, q.Topic) || is(auth.Group, q.Group)
+	failedAuthorization := d.Operation != 0
+	recent := len(d.AgesMs) > 0
+	return resourceMatches && (q.AllErrors || failedAuthorization) && (!q.OnlyRecent || recent)
 }
 
 // Denials are the requests and connections that one node has rejected recently.
@@ -143,19 +146,19 @@ type DenialCollector struct {
 
 // Collect returns the entries of the brokers, newest first. A nil broker is offline. It fails if no broker responds. If Reserve fails,
 // its error is returned with the entries so far.
-func (m *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Requestor) ([]Denial, error) {
-	m.byKey, m.Missing = map[DenialKey]Denial{}, map[string]error{}
+func (c *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Requestor) ([]Denial, error) {
+	c.byKey, c.Missing = map[DenialKey]Denial{}, map[string]error{}
 
 	queryNode := func(node string, broker kmsg.Requestor, controller bool) error {
 		if broker == nil {
-			return m.add(node, nil, wire.Errorf(wire.BrokerNotAvailable, "It is offline."))
+			return c.add(node, nil, wire.Errorf(wire.BrokerNotAvailable, "It is offline."))
 		}
-		ctx, cancel := context.WithTimeout(ctx, m.Timeout)
+		ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
-		query := m.Query
+		query := c.Query
 		query.Controller = controller
 		result, err := Call[Denials](ctx, broker, DenialsOperation, query)
-		return m.add(node, result, err)
+		return c.add(node, result, err)
 	}
 
 	var running errgroup.Group
@@ -165,58 +168,67 @@ func (m *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Re
 	}
 	err := running.Wait()
 
-	if len(m.nodes) == 0 {
-		// A rejection explains more than a network error. The deadline error is there for the case that there are no brokers.
-		problems := append(slices.Collect(maps.Values(m.Missing)), context.DeadlineExceeded)
+	if len(c.nodes) == 0 {
+		// A rejection explains more than a network error. The deadline error is returned if there are no brokers at all.
+		problems := append(slices.Collect(maps.Values(c.Missing)), context.DeadlineExceeded)
 		isRejection := func(err error) bool { return IsUnsupported(err) || errors.Is(err, wire.ClusterAuthorizationFailed) }
-		return nil, problems[max(0, slices.IndexFunc(problems, isRejection))]
+		if i := slices.IndexFunc(problems, isRejection); i >= 0 {
+			return nil, problems[i]
+		}
+		return nil, problems[0]
 	}
 
-	if err == nil && m.Query.Controller {
+	if err == nil && c.Query.Controller {
 		// Any broker forwards the query, so one that has just responded is used.
-		err = queryNode("the active controller", brokers[m.nodes[0]], true)
+		err = queryNode("the active controller", brokers[c.nodes[0]], true)
 	}
 
 	// An earlier release ignores the query's filters, and a routine error is counted across all nodes.
-	maps.DeleteFunc(m.byKey, func(_ DenialKey, d Denial) bool { return !m.Query.Matches(&d) || (d.Routine && d.Count < FailingCount) })
-	return slices.SortedFunc(maps.Values(m.byKey), func(a, b Denial) int {
+	maps.DeleteFunc(c.byKey, func(_ DenialKey, d Denial) bool {
+		return !c.Query.Matches(&d) || (d.Routine && d.Count < FailingCount)
+	})
+	sorted := slices.SortedFunc(maps.Values(c.byKey), func(a, b Denial) int {
 		return cmp.Or(cmp.Compare(b.LastMs, a.LastMs), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.ResourceName, b.ResourceName))
-	}), err
+	})
+	return sorted, err
 }
 
 // add merges the response of a node, or records the problem that prevented one. It fails only if Reserve does.
-func (m *DenialCollector) add(node string, result *Denials, problem error) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (c *DenialCollector) add(node string, result *Denials, problem error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
 	if problem != nil {
-		m.Missing[node] = problem
+		c.Missing[node] = problem
 		return nil
 	}
 
-	if slices.Contains(m.nodes, result.Node) { // the active controller is also a broker
+	if slices.Contains(c.nodes, result.Node) { // the active controller is also a broker
 		return nil
 	}
-	m.nodes = append(m.nodes, result.Node)
-	if m.Query.AllErrors && !result.AllErrors {
-		m.Missing[node] = wire.Errorf(wire.InvalidRequest, "It runs an earlier release, which reports only failed authorizations.")
+	c.nodes = append(c.nodes, result.Node)
+	if c.Query.AllErrors && !result.AllErrors {
+		c.Missing[node] = wire.Errorf(wire.InvalidRequest, "It runs an earlier release, which reports only failed authorizations.")
 	}
 
 	for _, denial := range result.Denials {
-		if old, ok := m.byKey[denial.DenialKey]; ok {
+		if old, ok := c.byKey[denial.DenialKey]; ok {
 			// The entry with the later failure provides the details.
-			count, first, ages := old.Count+denial.Count, min(old.FirstMs, denial.FirstMs), slices.Concat(old.AgesMs, denial.AgesMs)
+			merged := denial
 			if old.LastMs > denial.LastMs {
-				denial = old
+				merged = old
 			}
-			denial.Count, denial.FirstMs, denial.AgesMs = count, first, ages
-		} else if m.Reserve != nil {
-			if err := m.Reserve(int64(denialBytes + len(denial.Principal) + len(denial.ResourceName) +
-				len(denial.ClientID) + len(denial.Advice))); err != nil {
+			merged.Count = old.Count + denial.Count
+			merged.FirstMs = min(old.FirstMs, denial.FirstMs)
+			merged.AgesMs = slices.Concat(old.AgesMs, denial.AgesMs)
+			denial = merged
+		} else if c.Reserve != nil {
+			size := denialBytes + len(denial.Principal) + len(denial.ResourceName) + len(denial.ClientID) + len(denial.Advice)
+			if err := c.Reserve(int64(size)); err != nil {
 				return err
 			}
 		}
-		m.byKey[denial.DenialKey] = denial
+		c.byKey[denial.DenialKey] = denial
 	}
 	return nil
 }

@@ -35,7 +35,8 @@ type addMirrorProblem func(name health.Name, topic, detail string)
 
 // observe reports the problems of the mirror's topics and, unless it is paused or stopped, those of the mirror itself.
 func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
-	copying, stopped := false, 0
+	copying := false
+	stopped := 0
 	for _, topic := range m.Topics {
 		topic.observe(m, now, add)
 		copying = copying || topic.State == MirrorMirroring
@@ -57,7 +58,8 @@ func (m *Mirror) observe(now time.Time, add addMirrorProblem) {
 		add(health.MirrorStalled, "", cmp.Or(m.Error, "the source is unreachable"))
 	}
 
-	age, detail := now.Sub(time.UnixMilli(m.CreatedMs)), "no offsets are known to have been stored"
+	age := now.Sub(time.UnixMilli(m.CreatedMs))
+	detail := "no offsets are known to have been stored"
 	if m.OffsetAgeSeconds != nil {
 		age = duration(m.OffsetAgeSeconds)
 		detail = "the stored offsets are " + wording.FormatDuration(age) + " old"
@@ -96,11 +98,14 @@ func (t *MirrorTopic) observe(mirror *Mirror, now time.Time, add addMirrorProble
 		add(health.MirrorIncomplete, t.Topic, t.Unverified)
 	}
 
-	switch lag := duration(t.LagSeconds); {
-	case t.TombstoneAgeSeconds != nil && t.TombstoneLimitSeconds != nil && *t.TombstoneAgeSeconds > *t.TombstoneLimitSeconds/2:
-		add(health.MirrorLagging, t.Topic, fmt.Sprintf("the source keeps tombstones for %s, and those of the last %s may not have been "+
-			"copied; raise delete.retention.ms there", wording.FormatDuration(duration(t.TombstoneLimitSeconds)),
-			wording.FormatDuration(duration(t.TombstoneAgeSeconds))))
+	lag := duration(t.LagSeconds)
+	tombstonesAtRisk := t.TombstoneAgeSeconds != nil && t.TombstoneLimitSeconds != nil && *t.TombstoneAgeSeconds > *t.TombstoneLimitSeconds/2
+	switch {
+	case tombstonesAtRisk:
+		limit := wording.FormatDuration(duration(t.TombstoneLimitSeconds))
+		age := wording.FormatDuration(duration(t.TombstoneAgeSeconds))
+		add(health.MirrorLagging, t.Topic, fmt.Sprintf(
+			"the source keeps tombstones for %s, and those of the last %s may not have been copied; raise delete.retention.ms there", limit, age))
 	case t.State == MirrorMirroring && !t.Incomplete && lag > maxMirrorDelay: // the initial copy is expected to lag
 		add(health.MirrorLagging, t.Topic, "it is "+wording.FormatDuration(lag)+" behind the source")
 	}

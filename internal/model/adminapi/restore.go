@@ -114,8 +114,8 @@ func DescribeExpiry(reports []*RestoreExpiry) (lines []string) {
 				wording.FormatBytes(topic.ExpiredBytes)))
 		}
 		if topic.Checked < topic.Partitions {
-			effects = append(effects, "may lose uncounted records in "+
-				wording.Count(topic.Partitions-topic.Checked, "downloading or unavailable partition"))
+			unchecked := wording.Count(topic.Partitions-topic.Checked, "downloading or unavailable partition")
+			effects = append(effects, "may lose uncounted records in "+unchecked)
 		}
 
 		if name == "" {

@@ -37,7 +37,8 @@ func (s *StorageStatus) Observe(broker int32, now time.Time) health.ObjectStore 
 			if strings.Contains(name, " ") { // a backup, which is reported through its flag, or another cluster's hold
 				continue
 			}
-			if !slices.ContainsFunc(store.Damaged, func(p health.PartitionProblem) bool { return p.Partition == name }) {
+			listed := slices.ContainsFunc(store.Damaged, func(p health.PartitionProblem) bool { return p.Partition == name })
+			if !listed {
 				store.Damaged = append(store.Damaged, health.PartitionProblem{Partition: name, Problem: "a referenced object is missing or corrupt"})
 			}
 		}

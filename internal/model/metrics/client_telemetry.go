@@ -73,7 +73,8 @@ func (t *ClientTelemetry) appendFamilies(families []*dto.MetricFamily) []*dto.Me
 			if strings.HasSuffix(series.Name, "_total") {
 				family.Type = dto.MetricType_COUNTER.Enum()
 			}
-			byName[series.Name], families = family, append(families, family)
+			byName[series.Name] = family
+			families = append(families, family)
 		}
 
 		metric := &dto.Metric{Label: make([]*dto.LabelPair, 0, len(series.Client)+len(series.Labels))}

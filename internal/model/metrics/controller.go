@@ -38,10 +38,10 @@ func (c *Controller) collect(out *emitter, now time.Time, quorum *Quorum) {
 	out.plainCounter(stats+"electionfromeligibleleaderreplicas_total", "Leaders elected from the eligible leader replicas.",
 		&c.EligibleElections)
 	out.plainCounter(stats+"leaderelections_total", "Leader elections.", &c.Elections)
-	out.histogram(events+"eventqueuetimems", "Time in milliseconds that controller events waited in the "+
-		"queue.", "", "", c.QueueTime.snapshot(now))
-	out.histogram(events+"eventqueueprocessingtimems", "Time in milliseconds spent processing controller "+
-		"events.", "", "", c.ProcessingTime.snapshot(now))
+	out.histogram(events+"eventqueuetimems", "Time in milliseconds that controller events waited in the queue.",
+		"", "", c.QueueTime.snapshot(now))
+	out.histogram(events+"eventqueueprocessingtimems", "Time in milliseconds spent processing controller events.",
+		"", "", c.ProcessingTime.snapshot(now))
 
 	counts, ok := c.Counts.call()
 	if !ok {
@@ -63,8 +63,8 @@ func (c *Controller) collect(out *emitter, now time.Time, quorum *Quorum) {
 	out.gauge(prefix+"lastcommittedrecordoffset", "Offset of the last metadata record committed.", int(counts.LastOffset))
 
 	if counts.LastAppliedMs > 0 {
-		out.gauge(prefix+"lastappliedrecordtimestamp", "Append time of the last applied metadata record, in Unix "+
-			"milliseconds.", int(counts.LastAppliedMs))
+		out.gauge(prefix+"lastappliedrecordtimestamp", "Append time of the last applied metadata record, in Unix milliseconds.",
+			int(counts.LastAppliedMs))
 		lagMs := now.UnixMilli() - counts.LastAppliedMs
 		if counts.Active {
 			lagMs = 0 // the active controller applies its own records immediately

@@ -69,26 +69,25 @@ func (g *Group) collect(out *emitter) {
 	out.gauge(manager+"numgroupsstable", "Groups in the Stable state.", counts.Stable)
 	out.gauge(manager+"numgroupsdead", "Groups being removed.", counts.Dead)
 
+	consumer, streams := counts.Consumer, counts.Streams
 	protocols := out.desc(coordinator+"group_count", "Groups by protocol.", "protocol")
 	out.value(protocols, float64(counts.Groups), "classic")
-	out.value(protocols, float64(counts.Consumer.Empty+counts.Consumer.Assigning+counts.Consumer.Reconciling+counts.Consumer.Stable),
-		"consumer")
+	out.value(protocols, float64(consumer.Empty+consumer.Assigning+consumer.Reconciling+consumer.Stable), "consumer")
 	out.value(protocols, float64(counts.Share), "share")
-	out.value(protocols, float64(counts.Streams.Empty+counts.Streams.NotReady+counts.Streams.Assigning+
-		counts.Streams.Reconciling+counts.Streams.Stable), "streams")
+	out.value(protocols, float64(streams.Empty+streams.NotReady+streams.Assigning+streams.Reconciling+streams.Stable), "streams")
 
-	states := out.desc(coordinator+"consumer_group_count", "Groups that use the consumer protocol, by state.", "state")
-	out.value(states, float64(counts.Consumer.Empty), "Empty")
-	out.value(states, float64(counts.Consumer.Assigning), "Assigning")
-	out.value(states, float64(counts.Consumer.Reconciling), "Reconciling")
-	out.value(states, float64(counts.Consumer.Stable), "Stable")
+	consumerStates := out.desc(coordinator+"consumer_group_count", "Groups that use the consumer protocol, by state.", "state")
+	out.value(consumerStates, float64(consumer.Empty), "Empty")
+	out.value(consumerStates, float64(consumer.Assigning), "Assigning")
+	out.value(consumerStates, float64(consumer.Reconciling), "Reconciling")
+	out.value(consumerStates, float64(consumer.Stable), "Stable")
 
-	streams := out.desc(coordinator+"streams_group_count", "Streams groups by state.", "state")
-	out.value(streams, float64(counts.Streams.Empty), "Empty")
-	out.value(streams, float64(counts.Streams.NotReady), "NotReady")
-	out.value(streams, float64(counts.Streams.Assigning), "Assigning")
-	out.value(streams, float64(counts.Streams.Reconciling), "Reconciling")
-	out.value(streams, float64(counts.Streams.Stable), "Stable")
+	streamsStates := out.desc(coordinator+"streams_group_count", "Streams groups by state.", "state")
+	out.value(streamsStates, float64(streams.Empty), "Empty")
+	out.value(streamsStates, float64(streams.NotReady), "NotReady")
+	out.value(streamsStates, float64(streams.Assigning), "Assigning")
+	out.value(streamsStates, float64(streams.Reconciling), "Reconciling")
+	out.value(streamsStates, float64(streams.Stable), "Stable")
 
 	out.gauge("brolga_group_members", "Members of all groups managed by this coordinator.", counts.Members)
 }

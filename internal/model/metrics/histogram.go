@@ -26,10 +26,10 @@ type Histogram struct {
 	count     atomic.Int64
 	current   [buckets]atomic.Uint32 // cumulative counts, which may wrap around
 
-	mu       sync.Mutex
-	previous [buckets]uint32 // values of current at the last rotation
-	seen     [buckets]uint32 // values of current at the rotation before that
-	rotated  time.Time       // time of the last rotation
+	mu            sync.Mutex
+	atRotation    [buckets]uint32 // values of current at the last rotation
+	atWindowStart [buckets]uint32 // values of current at the rotation before that
+	rotated       time.Time       // time of the last rotation
 }
 
 // Observe records one duration.
@@ -85,7 +85,7 @@ func (h *Histogram) snapshot(now time.Time) snapshot {
 	var window [buckets]uint32
 	var total uint64
 	for i := range window {
-		window[i] = h.current[i].Load() - h.seen[i] // unsigned wrap-around gives the right difference
+		window[i] = h.current[i].Load() - h.atWindowStart[i] // unsigned wrap-around gives the right difference
 		total += uint64(window[i])
 	}
 
@@ -109,9 +109,9 @@ func (h *Histogram) rotateLocked(now time.Time) {
 	}
 
 	h.rotated = now
-	h.seen = h.previous
-	for i := range h.previous {
-		h.previous[i] = h.current[i].Load()
+	h.atWindowStart = h.atRotation
+	for i := range h.atRotation {
+		h.atRotation[i] = h.current[i].Load()
 	}
 }
 
@@ -125,7 +125,8 @@ func quantile(window *[buckets]uint32, total uint64, q float64) float64 {
 	rank := max(1, uint64(q*float64(total)+0.5))
 	var below uint64
 	for i, n := range window {
-		if below += uint64(n); below >= rank {
+		below += uint64(n)
+		if below >= rank {
 			return upperBound(i)
 		}
 	}

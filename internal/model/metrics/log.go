@@ -4,6 +4,8 @@ import (
 	"iter"
 	"strconv"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Log holds the metrics of the data directories.
@@ -50,10 +52,10 @@ type CleanerCounts struct {
 }
 
 func (l *Log) collect(out *emitter, now time.Time) {
-	out.histogram("kafka_log_logflushstats_logflushrateandtimems", "Time in milliseconds to flush a log to "+
-		"disk.", "", "", l.Flush.snapshot(now))
-	out.plainCounter("brolga_log_unclean_recoveries_total", "Logs that were recovered at startup after an unclean "+
-		"shutdown.", &l.UncleanRecovery)
+	out.histogram("kafka_log_logflushstats_logflushrateandtimems", "Time in milliseconds to flush a log to disk.",
+		"", "", l.Flush.snapshot(now))
+	out.plainCounter("brolga_log_unclean_recoveries_total", "Logs that were recovered at startup after an unclean shutdown.",
+		&l.UncleanRecovery)
 	if dirs, ok := l.Space.call(); ok {
 		collectSpace(out, dirs)
 	}
@@ -66,11 +68,7 @@ func (l *Log) collect(out *emitter, now time.Time) {
 	out.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that failed.", counts.OfflineDirectories)
 	offline := out.desc("kafka_log_logmanager_logdirectoryoffline", "1 if the directory failed.", "logDirectory")
 	for path, failed := range counts.Directories {
-		value := 0.0
-		if failed {
-			value = 1
-		}
-		out.value(offline, value, path)
+		out.value(offline, float64(flag(failed)), path)
 	}
 	counts.Cleaner.collect(out)
 
@@ -91,18 +89,14 @@ func collectSpace(out *emitter, dirs []DirSpace) {
 		out.value(total, float64(dir.Total), dir.Path)
 		out.value(usable, float64(dir.Usable), dir.Path)
 		out.value(reserve, float64(dir.Reserve), dir.Path)
-		value := 0.0
-		if dir.Full {
-			value = 1
-		}
-		out.value(full, value, dir.Path)
+		out.value(full, float64(flag(dir.Full)), dir.Path)
 	}
 }
 
 func (c *CleanerCounts) collect(out *emitter) {
 	const manager, cleaner = "kafka_log_logcleanermanager_", "kafka_log_logcleaner_"
-	uncleanable := out.desc(manager+"uncleanable_partitions_count", "Partitions that the log cleaner has marked as "+
-		"uncleanable.", "logDirectory")
+	uncleanable := out.desc(manager+"uncleanable_partitions_count", "Partitions that the log cleaner has marked as uncleanable.",
+		"logDirectory")
 	for path, n := range c.UncleanableByDirectory {
 		out.value(uncleanable, float64(n), path)
 	}
@@ -125,22 +119,23 @@ func (c *CleanerCounts) collect(out *emitter) {
 
 // collectLogs reports every log by topic and partition.
 func collectLogs(out *emitter, each iter.Seq[PartitionLog]) {
-	desc := func(name, help string) func(v float64, l *PartitionLog, number string) {
-		d := out.desc("kafka_log_log_"+name, help, "topic", "partition")
-		return func(v float64, l *PartitionLog, number string) { out.value(d, v, l.Topic, number) }
+	desc := func(name, help string) *prometheus.Desc {
+		return out.desc("kafka_log_log_"+name, help, "topic", "partition")
 	}
-	size, segments := desc("size", "Size of the log in bytes."), desc("numlogsegments", "Number of segments in the log.")
-	start, end := desc("logstartoffset", "Log start offset."), desc("logendoffset", "Log end offset.")
+	size := desc("size", "Size of the log in bytes.")
+	segments := desc("numlogsegments", "Number of segments in the log.")
+	start := desc("logstartoffset", "Log start offset.")
+	end := desc("logendoffset", "Log end offset.")
 
-	for l := range each {
-		number := strconv.Itoa(int(l.Partition))
-		size(float64(l.Bytes), &l, number)
-		segments(float64(l.Segments), &l, number)
-		if l.Start >= 0 {
-			start(float64(l.Start), &l, number)
+	for log := range each {
+		partition := strconv.Itoa(int(log.Partition))
+		out.value(size, float64(log.Bytes), log.Topic, partition)
+		out.value(segments, float64(log.Segments), log.Topic, partition)
+		if log.Start >= 0 {
+			out.value(start, float64(log.Start), log.Topic, partition)
 		}
-		if l.End >= 0 {
-			end(float64(l.End), &l, number)
+		if log.End >= 0 {
+			out.value(end, float64(log.End), log.Topic, partition)
 		}
 	}
 }

@@ -44,10 +44,10 @@ func (m *Mirror) collect(out *emitter) {
 func (s *MirrorState) collect(out *emitter) {
 	ofMirror := func(name, help string) *prometheus.Desc { return out.desc(name, help, "mirror") }
 	ofTopic := func(name, help string) *prometheus.Desc { return out.desc(name, help, "mirror", "topic") }
-	flag := map[bool]float64{true: 1}
 
 	if !s.Ended {
-		out.value(ofMirror("brolga_mirror_source_reachable", "1 if the coordinator can read from the source."), flag[s.Reachable], s.Name)
+		reachable := ofMirror("brolga_mirror_source_reachable", "1 if the coordinator can read from the source.")
+		out.value(reachable, float64(flag(s.Reachable)), s.Name)
 	}
 	valueIfKnown(out, ofMirror("brolga_mirror_offset_age_seconds", "Time since the stored group offsets were read."), s.OffsetAge, s.Name)
 	out.value(ofMirror("brolga_mirror_skipped_groups", "Source groups whose offsets are not copied."), float64(s.SkippedGroups), s.Name)
@@ -65,9 +65,9 @@ func (s *MirrorState) collect(out *emitter) {
 	)
 	for _, t := range s.Topics {
 		out.value(state, 1, s.Name, t.Topic, t.State)
-		out.value(unverified, flag[t.Unverified], s.Name, t.Topic)
-		out.value(failing, flag[t.Error], s.Name, t.Topic)
-		out.value(blocks, flag[t.BlocksOffsets], s.Name, t.Topic)
+		out.value(unverified, float64(flag(t.Unverified)), s.Name, t.Topic)
+		out.value(failing, float64(flag(t.Error)), s.Name, t.Topic)
+		out.value(blocks, float64(flag(t.BlocksOffsets)), s.Name, t.Topic)
 		valueIfKnown(out, records, t.LagRecords, s.Name, t.Topic)
 		valueIfKnown(out, seconds, t.LagSeconds, s.Name, t.Topic)
 		valueIfKnown(out, tombstones, t.TombstoneAgeRatio, s.Name, t.Topic)

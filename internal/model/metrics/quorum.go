@@ -46,14 +46,15 @@ func (q *Quorum) collect(out *emitter, now time.Time) {
 	const prefix = "kafka_server_raftmetrics_"
 	value := func(name, help string, v float64) { out.value(out.desc(prefix+name, help), v) }
 
-	out.value(out.desc(prefix+"current_state", "Current quorum state of this node, as a label with the value "+
-		"1.", "current_state"), 1, counts.State)
+	state := out.desc(prefix+"current_state", "Current quorum state of this node, as a label with the value 1.", "current_state")
+	out.value(state, 1, counts.State)
 	out.gauge(prefix+"current_leader", "Node ID of the quorum leader, or -1 if unknown.", int(counts.Leader))
 	out.gauge(prefix+"current_epoch", "Current epoch of the quorum.", int(counts.Epoch))
 	out.gauge(prefix+"current_vote", "ID of the node voted for in this epoch, or -1 if none.", int(counts.Vote))
-	out.value(out.desc(prefix+"current_vote_directory_id", "Directory ID of the node voted for, as a label with the value "+
-		"1.", "current_vote_directory_id"),
-		1, counts.VoteDirectory)
+	voteDirectory := out.desc(prefix+"current_vote_directory_id", "Directory ID of the node voted for, as a label with the value 1.",
+		"current_vote_directory_id")
+	out.value(voteDirectory, 1, counts.VoteDirectory)
+
 	out.gauge(prefix+"high_watermark", "High watermark of the metadata log.", int(counts.HighWatermark))
 	out.gauge(prefix+"log_end_offset", "End offset of the metadata log on this node.", int(counts.LogEndOffset))
 	out.gauge(prefix+"log_end_epoch", "Epoch of the last record of the metadata log on this node.", int(counts.LogEndEpoch))

@@ -25,26 +25,28 @@ func (s *sample) add(v float64) {
 
 // samples holds the current and the previous window.
 type samples struct {
-	mu          sync.Mutex
-	began       time.Time // start of the current window
-	now, before sample
-	beforeEmpty bool // there is no previous window
+	mu                sync.Mutex
+	began             time.Time // start of the current window
+	current, previous sample
+	noPrevious        bool // the current window is the first, or follows an idle period
 }
 
 // rotateLocked starts the next window when it is due.
 func (s *samples) rotateLocked(now time.Time) {
 	switch passed := now.Sub(s.began); {
 	case s.began.IsZero():
-		s.began, s.beforeEmpty = now, true
+		s.began = now
+		s.noPrevious = true
 	case passed >= 2*recentSpan:
 		s.began = now
-		s.now = sample{}
-		s.before = sample{}
-		s.beforeEmpty = true
+		s.current = sample{}
+		s.previous = sample{}
+		s.noPrevious = true
 	case passed >= recentSpan:
 		s.began = s.began.Add(recentSpan)
-		s.before, s.beforeEmpty = s.now, false
-		s.now = sample{}
+		s.previous = s.current
+		s.current = sample{}
+		s.noPrevious = false
 	}
 }
 
@@ -52,7 +54,7 @@ func (s *samples) add(now time.Time, v float64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.rotateLocked(now)
-	s.now.add(v)
+	s.current.add(v)
 }
 
 // Recent tracks the average and the maximum of the durations in the last 30 to 60 seconds. The zero value is ready to
@@ -71,16 +73,16 @@ func (r *Recent) averageAndMax(now time.Time) (average, longest float64) {
 	defer s.mu.Unlock()
 	s.rotateLocked(now)
 
-	count := s.now.count + s.before.count
+	count := s.current.count + s.previous.count
 	if count == 0 {
 		return math.NaN(), math.NaN()
 	}
 
-	longest = s.now.max
-	if s.now.count == 0 || (s.before.count > 0 && s.before.max > longest) {
-		longest = s.before.max
+	longest = s.current.max
+	if s.current.count == 0 || (s.previous.count > 0 && s.previous.max > longest) {
+		longest = s.previous.max
 	}
-	return (s.now.sum + s.before.sum) / count, longest
+	return (s.current.sum + s.previous.sum) / count, longest
 }
 
 // Rate is an amount per second over the last 30 to 60 seconds. The zero value is ready to use.
@@ -97,8 +99,8 @@ func (r *Rate) perSecond(now time.Time) float64 {
 	s.rotateLocked(now)
 
 	passed := now.Sub(s.began)
-	if !s.beforeEmpty {
+	if !s.noPrevious {
 		passed += recentSpan
 	}
-	return (s.now.sum + s.before.sum) / max(1, passed.Seconds())
+	return (s.current.sum + s.previous.sum) / max(1, passed.Seconds())
 }

@@ -78,7 +78,7 @@ func (r *Registry) Only(names []string) prometheus.Gatherer {
 	}
 
 	some := prometheus.NewRegistry()
-	some.MustRegister(collector{r, names})
+	some.MustRegister(collector{r: r, only: names})
 	return some
 }
 
@@ -93,7 +93,7 @@ func (collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
 func (c collector) Collect(ch chan<- prometheus.Metric) {
-	out := &emitter{ch, c.only}
+	out := &emitter{ch: ch, only: c.only}
 	now := c.r.now()
 
 	c.r.Topics.collect(out)

@@ -3,6 +3,8 @@ package metrics
 import (
 	"iter"
 	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Replica holds the metrics of the partitions on this broker (ReplicaManager).
@@ -68,8 +70,8 @@ func (r *Replica) collect(out *emitter) {
 	out.gauge(prefix+"partitioncount", "Replicas on this broker.", counts.Partitions)
 	out.gauge(prefix+"leadercount", "Partitions this broker leads.", counts.Leaders)
 	out.gauge(prefix+"underreplicatedpartitions", "Under-replicated partitions led by this broker.", counts.UnderReplicated)
-	out.gauge(prefix+"underminisrpartitioncount", "Partitions led by this broker whose ISR is smaller than "+
-		"min.insync.replicas.", counts.UnderMinISR)
+	out.gauge(prefix+"underminisrpartitioncount", "Partitions led by this broker whose ISR is smaller than min.insync.replicas.",
+		counts.UnderMinISR)
 	out.gauge(prefix+"atminisrpartitioncount", "Partitions led by this broker whose ISR size equals min.insync.replicas.",
 		counts.AtMinISR)
 	out.gauge(prefix+"offlinereplicacount", "Replicas in failed log directories.", counts.Offline)
@@ -89,9 +91,8 @@ func (r *Replica) collect(out *emitter) {
 // collectLed reports each partition that this broker leads, with the names of Kafka's
 // Partition.
 func collectLed(out *emitter, led iter.Seq[LedPartition]) {
-	desc := func(name, help string) func(n int, p *LedPartition, number string) {
-		d := out.desc("kafka_cluster_partition_"+name, help, "topic", "partition")
-		return func(n int, p *LedPartition, number string) { out.value(d, float64(n), p.Topic, number) }
+	desc := func(name, help string) *prometheus.Desc {
+		return out.desc("kafka_cluster_partition_"+name, help, "topic", "partition")
 	}
 	replicas := desc("replicascount", "Number of replicas of the partition.")
 	inSync := desc("insyncreplicascount", "Number of in-sync replicas of the partition.")
@@ -100,11 +101,11 @@ func collectLed(out *emitter, led iter.Seq[LedPartition]) {
 	atMin := desc("atminisr", "1 if the ISR size equals min.insync.replicas.")
 
 	for p := range led {
-		number := strconv.Itoa(int(p.Partition))
-		replicas(p.Replicas, &p, number)
-		inSync(p.InSync, &p, number)
-		under(flag(p.InSync < p.Replicas-p.Adding), &p, number)
-		underMin(flag(p.InSync < p.MinISR), &p, number)
-		atMin(flag(p.InSync == p.MinISR), &p, number)
+		partition := strconv.Itoa(int(p.Partition))
+		out.value(replicas, float64(p.Replicas), p.Topic, partition)
+		out.value(inSync, float64(p.InSync), p.Topic, partition)
+		out.value(under, float64(flag(p.InSync < p.Replicas-p.Adding)), p.Topic, partition)
+		out.value(underMin, float64(flag(p.InSync < p.MinISR)), p.Topic, partition)
+		out.value(atMin, float64(flag(p.InSync == p.MinISR)), p.Topic, partition)
 	}
 }

@@ -113,11 +113,11 @@ func (r *Requests) collect(out *emitter, now time.Time) {
 		}
 		api.mu.RUnlock()
 
-		out.histogram(prefix+"totaltimems", "Total time in milliseconds from receiving a request to sending its "+
-			"response.", "request", api.name, api.Total.snapshot(now))
+		out.histogram(prefix+"totaltimems", "Total time in milliseconds from receiving a request to sending its response.",
+			"request", api.name, api.Total.snapshot(now))
 		out.histogram(prefix+"localtimems", "Time in milliseconds spent processing a request.", "request", api.name, api.Local.snapshot(now))
-		out.histogram(prefix+"remotetimems", "Time in milliseconds that a request waited for data, replicas, a coordinator "+
-			"or the controller.", "request", api.name, api.Remote.snapshot(now))
+		out.histogram(prefix+"remotetimems", "Time in milliseconds that a request waited for data, replicas, a coordinator or the controller.",
+			"request", api.name, api.Remote.snapshot(now))
 		out.histogram(prefix+"responsesendtimems", "Time in milliseconds spent sending a response.", "request", api.name, api.Send.snapshot(now))
 
 		// The goroutine that reads a request also processes it and writes the response: there are

@@ -14,11 +14,8 @@ func collectSchemaRegistry(out *emitter, source *Source[SchemaRegistryCounts]) {
 		return
 	}
 
-	readOnly := 0
-	if counts.ReadOnly {
-		readOnly = 1
-	}
 	out.gauge("brolga_schema_registry_subjects", "Number of subjects in the schema registry, including soft-deleted ones.", counts.Subjects)
 	out.gauge("brolga_schema_registry_bytes", "Estimated memory of the schemas and configurations in the schema registry.", counts.Bytes)
-	out.gauge("brolga_schema_registry_read_only", "1 if the schema registry rejects changes because of the state of its topic.", readOnly)
+	out.gauge("brolga_schema_registry_read_only", "1 if the schema registry rejects changes because of the state of its topic.",
+		flag(counts.ReadOnly))
 }

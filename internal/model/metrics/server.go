@@ -46,8 +46,8 @@ func (s *Server) collect(out *emitter) {
 		out.gauge("kafka_server_kafkaserver_brokerstate", "Broker state: 2 (RECOVERY) or 3 (RUNNING).", state)
 	}
 	if expiry, ok := s.CertificateExpiry.call(); ok {
-		d := out.desc("brolga_server_certificate_expiry_timestamp_seconds", "Expiration time of the listener's certificate or of its "+
-			"authority, whichever is earlier, in Unix seconds.", "listener")
+		d := out.desc("brolga_server_certificate_expiry_timestamp_seconds",
+			"Expiration time of the listener's certificate or of its authority, whichever is earlier, in Unix seconds.", "listener")
 		for listener, at := range expiry {
 			out.value(d, float64(at), listener)
 		}

@@ -104,9 +104,8 @@ func (s *Storage) collect(out *emitter, topics *Topics) {
 	out.plainCounter("brolga_storage_downloaded_bytes_total", "Bytes read from the object store.", &s.Get.Bytes)
 
 	if gc, ok := s.Collector.call(); ok {
-		flag := map[bool]int{true: 1}
-		out.gauge("brolga_storage_gc_suspended", "Whether deletion is suspended because of an unknown ownership token.", flag[gc.Suspended])
-		out.gauge("brolga_storage_gc_failed", "Whether the last garbage collection failed.", flag[gc.Failed])
+		out.gauge("brolga_storage_gc_suspended", "Whether deletion is suspended because of an unknown ownership token.", flag(gc.Suspended))
+		out.gauge("brolga_storage_gc_failed", "Whether the last garbage collection failed.", flag(gc.Failed))
 		out.gauge("brolga_storage_missing_objects", "Referenced objects that the last garbage collection did not find.", gc.MissingObjects)
 	}
 

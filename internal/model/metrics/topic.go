@@ -42,10 +42,10 @@ var topicCounters = [...]struct {
 	{"failedfetchrequests", "Failed fetch requests, counted per partition.", func(t *Topic) *Counter { return &t.FailedFetch }},
 	{"invalidmagicnumberrecords", "Records rejected for an invalid magic byte.", func(t *Topic) *Counter { return &t.InvalidMagic }},
 	{"invalidmessagecrcrecords", "Batches rejected for an invalid checksum.", func(t *Topic) *Counter { return &t.InvalidCRC }},
-	{"invalidoffsetorsequencerecords", "Batches rejected for an invalid offset or sequence " +
-		"number.", func(t *Topic) *Counter { return &t.InvalidSequence }},
-	{"nokeycompactedtopicrecords", "Records rejected by a compacted topic for having no " +
-		"key.", func(t *Topic) *Counter { return &t.NullKeyCompacted }},
+	{"invalidoffsetorsequencerecords", "Batches rejected for an invalid offset or sequence number.",
+		func(t *Topic) *Counter { return &t.InvalidSequence }},
+	{"nokeycompactedtopicrecords", "Records rejected by a compacted topic for having no key.",
+		func(t *Topic) *Counter { return &t.NullKeyCompacted }},
 }
 
 // Topics holds the counters of all topics.
