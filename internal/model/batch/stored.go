@@ -29,7 +29,7 @@ func checkBudget(what string, size, batchSize int) error {
 // ignores bytes after the compressed stream. A record or a zstd window that exceeds the memory budget is an error.
 func (w *Walker) OpenStored(h *Header, b []byte) error {
 	err := w.open(h, b, max(OutputCap(len(b)), maxStoredOutput))
-	// Only a compressed batch has a window.
+	// There is no window if the batch is uncompressed or empty, or if open failed.
 	if w.window != nil {
 		w.window.stored = true
 		w.window.decoder.zstd.stored = true

@@ -123,7 +123,7 @@ func (s *Storage) collectSizes(out *emitter) {
 			continue
 		}
 
-		// The sizes are computed at most once, and only if one of these gauges was requested.
+		// The gauges share the sizes, which are computed only if one of them was requested.
 		if sizes == nil {
 			sizes, _ = s.Topics.call()
 		}

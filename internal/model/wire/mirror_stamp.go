@@ -20,13 +20,13 @@ const (
 
 // AppendStamped appends a whole record value, including its version, with the stamp in a tagged field.
 func (m *OffsetCommitValue) AppendStamped(dst []byte, stamp MirrorStamp) []byte {
-	// The generated encoder does not know the stamp, so both tagged fields are written here. Without a topic ID, it writes none,
-	// and its last byte is their number.
+	// The generated encoder does not know the stamp, so both tagged fields are written here. Without a topic ID, the encoder
+	// writes no tagged field, and its output ends with their count.
 	untagged := *m
 	untagged.TopicId = ZeroUUID
 	dst = AppendInt16(dst, stampedVersion)
 	dst = untagged.Append(dst, stampedVersion)
-	dst[len(dst)-1] = 2
+	dst[len(dst)-1] = 2 // the number of tagged fields
 
 	dst, field := beginTag(dst, 0) // TopicId
 	dst = AppendUUID(dst, m.TopicId)

@@ -20,7 +20,7 @@ func emitSetDefaults(w *writer, s *structType) {
 	w.line("")
 }
 
-// emitFieldDefault writes the statements that reset a field. Slices keep their capacity unless they default to nil.
+// emitFieldDefault writes the statements that reset a field. Arrays keep their capacity unless they default to nil.
 func emitFieldDefault(w *writer, f *field) {
 	name := "m." + f.goName
 	if f.external {
