@@ -20,6 +20,7 @@ type Semaphore[Owner comparable] struct {
 	shares map[Owner]*share // only owners that hold something or are waiting
 }
 
+// share limits what one owner holds.
 type share struct {
 	free   *semaphore.Weighted
 	wanted int64 // held or waited for; guarded by Semaphore.mu
@@ -34,11 +35,13 @@ func NewSemaphore[Owner comparable](total, perOwner int64) *Semaphore[Owner] {
 func (s *Semaphore[Owner]) want(owner Owner, n int64) *semaphore.Weighted {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	own := s.shares[owner]
 	if own == nil {
 		own = &share{free: semaphore.NewWeighted(s.perOwner)}
 		s.shares[owner] = own
 	}
+
 	own.wanted += n
 	if own.wanted == 0 {
 		delete(s.shares, owner)
@@ -59,6 +62,7 @@ func (s *Semaphore[Owner]) TryAcquire(owner Owner, n int64) bool {
 	return s.acquire(owner, n, func(w *semaphore.Weighted) bool { return w.TryAcquire(n) })
 }
 
+// acquire takes n units from both the owner's share and the total, or from neither.
 func (s *Semaphore[Owner]) acquire(owner Owner, n int64, take func(*semaphore.Weighted) bool) bool {
 	// The share comes first, so that an owner's backlog is not queued ahead of other owners.
 	if own := s.want(owner, n); take(own) {

@@ -65,10 +65,11 @@ type StateBudget struct {
 
 	mu         sync.Mutex
 	owners     map[StateOwner]holding
-	overdrawn  int64
+	overdrawn  int64 // the sum over all owners
 	rejections int64
 }
 
+// holding is the state that an owner has stored, and how much it has been admitted from the overdraft and not paid back.
 type holding struct{ bytes, overdrawn int64 }
 
 // NewStateBudget returns a budget, which is nil if the capacity is 0.
@@ -97,14 +98,16 @@ func (b *StateBudget) Add(owner StateOwner, bytes int64) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	h := b.owners[owner]
 	h.bytes += bytes
 	if bytes < 0 {
-		h.overdrawn = max(0, h.overdrawn+bytes)
+		h.overdrawn = max(0, h.overdrawn+bytes) // a release pays the overdraft back
 	}
 	b.setLocked(owner, h)
 }
 
+// setLocked replaces an owner's holding, and updates the totals.
 func (b *StateBudget) setLocked(owner StateOwner, h holding) {
 	old := b.owners[owner]
 	b.used.Add(h.bytes - old.bytes)
@@ -122,10 +125,11 @@ func (b *StateBudget) Admit(owner StateOwner, bytes int64, kind Growth) bool {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	h := b.owners[owner]
 	switch {
 	case bytes <= b.roomLocked(h):
-		h.overdrawn = 0
+		h.overdrawn = 0 // an owner that has room again owes nothing
 	case b.mayOverdrawLocked(h, bytes, kind):
 		h.overdrawn += bytes
 	default:
@@ -136,6 +140,8 @@ func (b *StateBudget) Admit(owner StateOwner, bytes int64, kind Growth) bool {
 	return true
 }
 
+// roomLocked returns how much an owner may add without the overdraft. That is the largest n, apart from rounding, for which h.bytes+n <=
+// ownPerFree*(free-n).
 func (b *StateBudget) roomLocked(h holding) int64 {
 	free := b.capacity - b.used.Load()
 	return free - (free+h.bytes)/(ownPerFree+1)
@@ -180,6 +186,7 @@ func (b *StateBudget) Usage() Usage {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	u := Usage{Used: b.used.Load(), Capacity: b.capacity, Rejections: b.rejections}
 	var largest StateOwner
 	for owner, h := range b.owners {

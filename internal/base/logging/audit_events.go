@@ -44,6 +44,7 @@ type Client struct {
 	Host, Listener string
 }
 
+// attrs returns the fields that identify the client, followed by more.
 func (c Client) attrs(more ...slog.Attr) []slog.Attr {
 	var all []slog.Attr
 	if c.Principal != "" {
@@ -61,10 +62,12 @@ func AuditChange(audit *slog.Logger, by Client, request string, outcome Outcome,
 	if audit == nil {
 		return
 	}
+
 	level := slog.LevelInfo
 	if outcome.MayHaveChanged() {
 		level = levelChange
 	}
+
 	fields := by.attrs(slog.String("request", Clip(request)), slog.String("outcome", string(outcome)))
 	audit.LogAttrs(context.Background(), level, "change", append(fields, details...)...)
 }
@@ -82,6 +85,7 @@ func AuditRejectedLogin(audit *slog.Logger, by Client, mechanism, user string) {
 	if audit == nil {
 		return
 	}
+
 	by.Principal = ""
 	fields := by.attrs(slog.String("verdict", "Refused"), slog.String("mechanism", mechanism))
 	if user != "" {

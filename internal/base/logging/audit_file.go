@@ -31,25 +31,35 @@ type AuditFile struct {
 	events  *slog.Logger
 	repeats *repeats
 
+	// While run is running, only its goroutine uses these.
 	file      *os.File
-	lastCheck time.Time
-	queue     chan []byte
-	queued    atomic.Int64 // bytes in queue
-	lost      atomic.Int64
-	stop      chan struct{}
-	done      sync.WaitGroup
+	lastCheck time.Time // for rotation
+
+	queue  chan []byte
+	queued atomic.Int64 // bytes in queue
+	lost   atomic.Int64 // events that were dropped and have not been reported yet
+	stop   chan struct{}
+	done   sync.WaitGroup
 }
 
 // OpenAuditFile opens or creates the file at path for appending. Every event carries the node ID.
 // Later write errors are reported to log.
 func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error) {
-	f := &AuditFile{path: path, log: log, queue: make(chan []byte, auditChangeQueue), stop: make(chan struct{}), lastCheck: time.Now()}
+	f := &AuditFile{
+		path:      path,
+		log:       log,
+		queue:     make(chan []byte, auditChangeQueue),
+		stop:      make(chan struct{}),
+		lastCheck: time.Now(),
+	}
 	if err := f.open(); err != nil {
 		return nil, err
 	}
+
+	// An event has no level, and its message is its type.
 	options := &slog.HandlerOptions{ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
 		switch {
-		case len(groups) > 0:
+		case len(groups) > 0: // within a group, these keys are ordinary fields
 		case a.Key == slog.LevelKey:
 			return slog.Attr{}
 		case a.Key == slog.MessageKey:
@@ -57,6 +67,7 @@ func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error
 		}
 		return a
 	}}
+
 	lines := newRepeatHandler(slog.NewJSONHandler(f, options))
 	changes := slog.NewJSONHandler(changeWriter{f}, options)
 	lines.lines.field, lines.lines.summary = "repeated", "suppressed"
@@ -92,13 +103,15 @@ func (f *AuditFile) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+// enqueue queues a copy of a line, because the handler reuses its buffer. If the queue has reached either limit, the line is counted as
+// lost.
 func (f *AuditFile) enqueue(line []byte, maxLines int, maxBytes int64) {
 	if len(f.queue) < maxLines && f.queued.Load() < maxBytes {
 		select {
 		case f.queue <- bytes.Clone(line):
 			f.queued.Add(int64(len(line)))
 			return
-		default:
+		default: // other goroutines have filled the queue since the check
 		}
 	}
 	f.lost.Add(1)
@@ -156,21 +169,26 @@ func (f *AuditFile) run() {
 // write writes a line together with any lines queued behind it.
 func (f *AuditFile) write(batch []byte) {
 	count := int64(1)
+	// This goroutine is the only receiver, so the receive does not block.
 	for len(f.queue) > 0 && len(batch) < auditBatch {
 		batch = append(batch, <-f.queue...)
 		count++
 	}
 	f.queued.Add(-int64(len(batch)))
+
 	if now := time.Now(); now.Sub(f.lastCheck) >= auditCheckInterval {
 		f.lastCheck = now
 		f.reopenIfRotated()
 	}
+
 	_, err := f.file.Write(batch)
 	if err != nil {
 		f.log.Warn("Failed to write to the audit file; events were dropped", "file", f.path, "err", err)
 		f.lost.Add(count)
 		return
 	}
+
+	// The file works, so this is the time to report losses. The level keeps a flood of other events from displacing the report.
 	if lost := f.lost.Swap(0); lost > 0 {
 		f.events.Log(context.Background(), levelChange, "lost", "count", lost)
 	}
@@ -184,6 +202,7 @@ func (f *AuditFile) reopenIfRotated() {
 			return
 		}
 	}
+
 	if err := f.open(); err != nil {
 		f.log.Warn("Failed to reopen the rotated audit file; still writing to the old file", "file", f.path, "err", err)
 	}
@@ -194,6 +213,8 @@ func (f *AuditFile) Close() {
 	if f == nil {
 		return
 	}
+
+	// The pending repeat counts become events, so they must be queued before run stops.
 	f.repeats.end()
 	close(f.stop)
 	f.done.Wait()

@@ -16,7 +16,7 @@ type origin struct {
 	change      bool // attempted changes have an allowance of their own, so that denied reads cannot hide them
 }
 
-// deniedOrigin returns the origin of a record about a denied request, a failed change or a refused login, and otherwise zero.
+// deniedOrigin returns the origin of a record about a denied request, a failed change or a rejected login, and otherwise zero.
 func deniedOrigin(r slog.Record) origin {
 	var principal, host string
 	var denied, change bool
@@ -28,10 +28,10 @@ func deniedOrigin(r slog.Record) origin {
 		case "host":
 			host = a.Value.String()
 		case "verdict", "outcome":
-			change = change || a.Key == "outcome"
+			change = change || a.Key == "outcome" // logins and authorizations have a verdict, and changes an outcome
 			word := a.Value.String()
 			denied = word == string(Denied) || word == string(Failed) || word == "Refused"
-		case AuditKey:
+		case AuditKey: // the server log has the fields in a group
 			for _, field := range a.Value.Group() {
 				visit(field)
 			}
@@ -39,6 +39,7 @@ func deniedOrigin(r slog.Record) origin {
 		return true
 	}
 	r.Attrs(visit)
+
 	switch {
 	case !denied:
 		return origin{}
@@ -57,6 +58,8 @@ func (l *repeats) suppressLocked(h *repeatHandler, from origin, r slog.Record) b
 	if l.denials[from]++; l.denials[from] <= denialsShown {
 		return false
 	}
+
+	// However they differ, the origin's further rejections count as repeats of this one line.
 	summary := slog.NewRecord(r.Time, r.Level, l.summary, 0)
 	summary.AddAttrs(slog.String(from.field, from.name))
 	sum := l.add(0, from.field, from.name)

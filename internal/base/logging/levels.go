@@ -48,10 +48,10 @@ type Levels struct {
 	effective map[string]*slog.LevelVar // the current level of every logger
 }
 
+// newLevels creates the common loggers in advance, so that they can be listed and set before they are first used.
 func newLevels(root slog.Level) *Levels {
 	l := &Levels{own: map[string]slog.Level{Root: root}, effective: map[string]*slog.LevelVar{}}
-	for _, name := range []string{Root, defaultLogger, API, Server, Replica,
-		Controller, Group, Txn, Share, Quorum, Logs, Authorizer} {
+	for _, name := range []string{Root, defaultLogger, API, Server, Replica, Controller, Group, Txn, Share, Quorum, Logs, Authorizer} {
 		l.level(name)
 	}
 	return l
@@ -61,6 +61,7 @@ func newLevels(root slog.Level) *Levels {
 func (l *Levels) level(name string) *slog.LevelVar {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	v := l.effective[name]
 	if v == nil {
 		v = new(slog.LevelVar)
@@ -84,6 +85,7 @@ func (l *Levels) resolveLocked(name string) slog.Level {
 	}
 }
 
+// applyLocked recomputes the effective level of every logger.
 func (l *Levels) applyLocked() {
 	for name, v := range l.effective {
 		v.Set(l.resolveLocked(name))
@@ -101,7 +103,7 @@ func (l *Levels) Levels() map[string]string {
 	return levels
 }
 
-// Set implements api.Loggers.
+// Set implements api.Loggers. It ignores an unknown logger or level.
 func (l *Levels) Set(name, level string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -161,6 +163,7 @@ func (h *levelHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 
 // Handle implements slog.Handler. A record may override the logger name.
 func (h *levelHandler) Handle(ctx context.Context, r slog.Record) error {
+	// Enabled has checked only the level of the handler's logger, because it does not see the record's attributes.
 	quiet := false
 	r.Attrs(func(a slog.Attr) bool {
 		if a.Key == LoggerKey {

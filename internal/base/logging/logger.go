@@ -20,6 +20,7 @@ func New(w io.Writer, o Options) *slog.Logger {
 	if o.JSON {
 		format = slog.NewJSONHandler(w, &slog.HandlerOptions{Level: logLevels["TRACE"]})
 	}
+
 	levels := newLevels(slog.LevelInfo)
 	levels.start(o.Levels)
 	return slog.New(newLevelHandler(newRepeatHandler(format), levels))

@@ -37,24 +37,27 @@ type repeats struct {
 	summary string
 
 	mu      sync.Mutex
-	began   time.Time
-	seen    map[uint64]*repeated
-	denials map[origin]int // the rejections that were not repeats
-	armed   bool           // true if a timer is set to end the window
+	began   time.Time            // start of the current window
+	seen    map[uint64]*repeated // by hash
+	denials map[origin]int       // the rejections that were not repeats
+	armed   bool                 // true if a timer is set to end the window
 }
 
 // repeated tracks the occurrences of one line.
 type repeated struct {
-	shown   int
-	counted int
-	from    origin // zero unless the line is a rejection
-	handler slog.Handler
-	last    slog.Record // last counted record
+	shown   int          // occurrences that were written
+	counted int          // occurrences that were suppressed since the last count was logged
+	from    origin       // zero unless the line is a rejection
+	handler slog.Handler // of last; it has the attributes of that record's logger
+	last    slog.Record  // last counted record
 }
 
 func newRepeatHandler(next slog.Handler) *repeatHandler {
 	return &repeatHandler{Handler: next, lines: &repeats{
-		seed: maphash.MakeSeed(), seen: map[uint64]*repeated{}, denials: map[origin]int{}, summary: "A denial or failed login that is not shown",
+		seed:    maphash.MakeSeed(),
+		seen:    map[uint64]*repeated{},
+		denials: map[origin]int{},
+		summary: "A denial or failed login that is not shown",
 	}}
 }
 
@@ -105,6 +108,7 @@ func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
 		return true
 	})
 	from := deniedOrigin(r)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.armed && r.Time.Sub(l.began) >= repeatsWindow {
@@ -112,6 +116,7 @@ func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
 		clear(l.denials)
 		l.began = r.Time
 	}
+
 	line := l.seen[sum]
 	switch {
 	case from != origin{} && (line == nil || line.shown < repeatsShown) && l.suppressLocked(h, from, r):
@@ -122,6 +127,7 @@ func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
 		line = &repeated{from: from}
 		l.seen[sum] = line
 	}
+
 	if line.shown < repeatsShown {
 		line.shown++
 		return true
@@ -130,11 +136,13 @@ func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
 	return false
 }
 
+// countLocked counts a suppressed occurrence of a line, and makes sure that the count is logged at the end of the window.
 func (l *repeats) countLocked(h *repeatHandler, line *repeated, r slog.Record) {
 	line.counted++
 	line.handler, line.last = h.Handler, r
 	if !l.armed {
 		l.armed = true
+		// A record can be older than the window, because it gets its time before it waits for mu.
 		time.AfterFunc(min(repeatsWindow, repeatsWindow-r.Time.Sub(l.began)), l.end)
 	}
 }
@@ -143,6 +151,7 @@ func (l *repeats) countLocked(h *repeatHandler, line *repeated, r slog.Record) {
 func (l *repeats) end() {
 	l.mu.Lock()
 	now := time.Now()
+
 	var pending []repeated
 	clear(l.denials)
 	for sum, line := range l.seen {
@@ -156,16 +165,20 @@ func (l *repeats) end() {
 			l.denials[line.from]++ // its count is a line of the next window
 		}
 	}
+
+	// The lines that had a count stay suppressed, so another timer has to log their next count or forget them.
 	l.began = now
 	if l.armed = len(pending) > 0; l.armed {
 		time.AfterFunc(repeatsWindow, l.end)
 	}
 	l.mu.Unlock()
+
 	for _, line := range pending {
 		text := fmt.Sprintf("Repeated %d more time(s) in the last minute: %s", line.counted, line.last.Message)
 		if l.field != "" {
 			text = line.last.Message
 		}
+
 		r := slog.NewRecord(now, line.last.Level, text, line.last.PC)
 		if l.field != "" {
 			r.AddAttrs(slog.Int(l.field, line.counted))

@@ -67,12 +67,13 @@ func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
 	var b bytes.Buffer
 	b.WriteByte('[')
-	b.WriteString(strings.Replace(r.Time.Format("2006-01-02 15:04:05.000"), ".", ",", 1))
+	b.WriteString(strings.Replace(r.Time.Format("2006-01-02 15:04:05.000"), ".", ",", 1)) // log4j has a comma there
 	b.WriteString("] ")
 	b.WriteString(r.Level.String())
 	b.WriteByte(' ')
 	b.WriteString(printable(r.Message))
 	b.WriteString(h.attrs)
+
 	logger := h.logger
 	r.Attrs(func(a slog.Attr) bool {
 		if a.Key == LoggerKey {
@@ -83,24 +84,29 @@ func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
 		return true
 	})
 	b.WriteString(" (" + logger + ")\n")
+
 	h.out.mu.Lock()
 	defer h.out.mu.Unlock()
 	_, err := h.out.w.Write(b.Bytes())
 	return err
 }
 
+// appendAttr appends " key=value", except for AuditKey. It quotes a value that could be mistaken for other parts of the line.
 func appendAttr(b *bytes.Buffer, a slog.Attr) {
 	if a.Key == AuditKey {
 		return
 	}
+
 	b.WriteByte(' ')
 	b.WriteString(a.Key)
 	b.WriteByte('=')
+
 	v := a.Value.Resolve()
 	if v.Kind() == slog.KindTime {
 		b.WriteString(v.Time().Format(time.RFC3339Nano))
 		return
 	}
+
 	s := printable(v.String())
 	if strings.ContainsAny(s, " ()=") {
 		s = strconv.Quote(s)
@@ -117,6 +123,7 @@ func printable(s string) string {
 	if len(s) > maxLogText {
 		s = s[:maxLogText] + "…"
 	}
+
 	clean := true
 	for i := 0; i < len(s); i++ {
 		if s[i] < 0x20 || s[i] == 0x7f {
@@ -127,6 +134,7 @@ func printable(s string) string {
 	if clean {
 		return strings.ToValidUTF8(s, "�")
 	}
+
 	q := strconv.Quote(s)
-	return q[1 : len(q)-1]
+	return q[1 : len(q)-1] // only the escapes are wanted, not the quotes
 }

@@ -36,6 +36,7 @@ var ErrTooComplex = fmt.Errorf("it needs backtracking, so it can have at most %d
 // Budget is the cost that is left for a set of patterns, such as those of one schema.
 type Budget int
 
+// spend charges a cost. The budget stays overdrawn after an error, so later patterns are rejected too.
 func (b *Budget) spend(cost int) error {
 	*b -= Budget(cost)
 	if *b < 0 {
@@ -74,16 +75,20 @@ func (b *Budget) Parse(expr string) (*Pattern, error) {
 	if err := b.spend(cost); err != nil {
 		return nil, err
 	}
+
 	tree, err := syntax.Parse(expr, syntax.Perl)
 	if err != nil {
 		return nil, err
 	}
 	p := &Pattern{Tree: tree, expr: expr, instructions: instructions(tree)}
+
 	// While matching, each instruction can have a thread, and each thread has the positions of all groups.
 	threads := p.instructions * tree.MaxCap() / 32
 	if threads > MaxCost {
 		return nil, ErrTooLarge
 	}
+
+	// parseCost has already charged one instruction for each byte of the text.
 	if err := b.spend(max(p.instructions-len(expr), 0) + threads); err != nil {
 		return nil, err
 	}
@@ -99,18 +104,20 @@ func (b *Budget) Check(expr string) error {
 // ChargeBacktracking charges a pattern that the caller is about to compile with regexp2. The caller must
 // limit the time and the stack of each match.
 func (b *Budget) ChargeBacktracking(expr string) error {
-	// Its optimizer takes exponential time for nested loops and for nested alternatives, which it also forms from common prefixes.
-	// It spells out required repetitions to search for a prefix.
+	// The optimizer of regexp2 takes exponential time for nested loops and for nested alternatives, which it also forms from common
+	// prefixes. It spells out required repetitions to search for a prefix.
 	alternatives, depth, repeated := strings.Count(expr, "|"), nesting(expr), requiredRepetitions(expr)
 	if alternatives > maxAlternatives || depth > maxNesting || repeated > maxRepetitions {
 		return ErrTooComplex
 	}
+
 	groups := strings.Count(expr, "(")
 	cost := 200 + (10+1<<depth)*len(expr) + 4*parseCost(expr) + 5<<(alternatives/2) + groups*groups/16 + repeated/16
 	if ignoresCase(expr) { // this engine also folds the ranges of negated classes
 		cost += 40 * len(expr)
 		cost += countAll(expr, `\W`, `\S`, `\D`, `\P`, `\p`, `[:^`, ".") * lastFolded / foldsPerUnit
 	}
+
 	ranges := countRanges(expr)
 	return b.spend(cost + ranges*ranges/64) // it sorts a class again for each range
 }
@@ -134,7 +141,7 @@ func instructions(re *syntax.Regexp) int {
 		n += instructions(sub)
 	}
 	if re.Op == syntax.OpRepeat {
-		n *= max(re.Min, re.Max, 1)
+		n *= max(re.Min, re.Max, 1) // Max is -1 if there is no upper bound
 	}
 	return n
 }

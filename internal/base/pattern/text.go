@@ -13,7 +13,8 @@ const (
 	// unicodeClassCost is the cost of a class such as \pL, which has hundreds of ranges.
 	unicodeClassCost = 200
 	// lastFolded is the highest character that has another case. To ignore case, a parser visits each character of a range up to it.
-	lastFolded   = 0x1e943
+	lastFolded = 0x1e943
+	// foldsPerUnit is the number of those visits that cost as much as one instruction.
 	foldsPerUnit = 32
 )
 
@@ -22,6 +23,8 @@ func parseCost(expr string) int {
 	cost := len(expr) + countUnicodeClasses(expr)*unicodeClassCost
 	// Alternatives of single characters are merged into one class, which is sorted again in each enclosing group.
 	cost += min(strings.Count(expr, "(?"), strings.Count(expr, "|")) * countRanges(expr) / 64
+
+	// Any hyphen may be that of a range, whose characters the parser visits to fold their case.
 	if ignoresCase(expr) {
 		for _, rest, found := strings.Cut(expr, "-"); found; _, rest, found = strings.Cut(rest, "-") {
 			if end := rangeEnd(rest); end >= utf8.RuneSelf {
@@ -32,6 +35,7 @@ func parseCost(expr string) int {
 	return cost
 }
 
+// countAll returns how often the parts occur in expr, in total.
 func countAll(expr string, parts ...string) (n int) {
 	for _, part := range parts {
 		n += strings.Count(expr, part)
@@ -58,6 +62,7 @@ func countRanges(expr string) int {
 // ignoresCase reports whether a pattern may set the flag i.
 func ignoresCase(expr string) bool { return setsFlag(expr, "iI") }
 
+// setsFlag reports whether a group such as (?i) or (?s-m:x) names one of the letters, even if only to clear that flag.
 func setsFlag(expr, letters string) bool {
 	for _, rest, found := strings.Cut(expr, "(?"); found; _, rest, found = strings.Cut(rest, "(?") {
 		end := strings.IndexFunc(rest, func(r rune) bool { return !unicode.IsLetter(r) && r != '-' && r != '+' })
@@ -68,7 +73,8 @@ func setsFlag(expr, letters string) bool {
 	return false
 }
 
-// rangeEnd returns at least the character that starts text, which may be an escape sequence.
+// rangeEnd returns the code point that starts text, which may be an escape sequence, or a higher one if that is uncertain. A code
+// point above lastFolded may be reported as lastFolded.
 func rangeEnd(text string) int {
 	text, escaped := strings.CutPrefix(text, `\`)
 	r, _ := utf8.DecodeRuneInString(text)
@@ -82,11 +88,11 @@ func rangeEnd(text string) int {
 		if n, err := strconv.ParseUint(digits, 16, 31); closed && err == nil {
 			return int(n)
 		}
-		return lastFolded
+		return lastFolded // invalid, or padded with many zeros
 	case r == 'u': // it may be half of a surrogate pair
 		return lastFolded
 	}
-	return max(int(r), 0o777)
+	return max(int(r), 0o777) // the largest octal escape, which is also above any \xNN
 }
 
 // requiredRepetitions estimates how many characters the minimum counts of a pattern require, up to just above maxRepetitions. It
@@ -97,6 +103,8 @@ func requiredRepetitions(expr string) int {
 		digits := len(rest) - len(strings.TrimLeft(rest, "0123456789"))
 		count, _ := strconv.Atoi(rest[:digits]) // 0 without digits, and the largest int for too many
 		count = min(count, maxRepetitions+1)
+
+		// With the flag x, white space can separate a group from its count.
 		if last, _ := utf8.DecodeLastRuneInString(before); last == ')' || unicode.IsSpace(last) {
 			product = min(product*max(count, 1), maxRepetitions+1)
 		} else {
@@ -109,13 +117,14 @@ func requiredRepetitions(expr string) int {
 // nesting returns the depth of a pattern's groups. If dialects could disagree about where they end, it returns their number.
 func nesting(expr string) (deepest int) {
 	ambiguous := setsFlag(expr, "xX") || countAll(expr, "[]", "[^]", "(?#", `\c`, `\Q`) > 0
+
 	depth, inClass := 0, false
 	for i := 0; i < len(expr); i++ {
 		switch c := expr[i]; {
 		case c == '\\':
-			i++
+			i++ // an escaped character is neither a bracket nor a parenthesis
 		case inClass:
-			ambiguous = ambiguous || c == '['
+			ambiguous = ambiguous || c == '[' // some dialects have nested classes
 			inClass = c != ']'
 		case c == '[':
 			inClass = true
@@ -126,6 +135,7 @@ func nesting(expr string) (deepest int) {
 			depth = max(depth-1, 0)
 		}
 	}
+
 	if ambiguous {
 		return strings.Count(expr, "(")
 	}

@@ -48,6 +48,7 @@ func (l *Limiter) SetRate(perSecond float64) {
 		return
 	}
 	l.perSecond = perSecond
+
 	limit, burst := rate.Limit(max(perSecond, 0)), int(min(max(perSecond*l.window.Seconds(), 1), maxBurst))
 	switch {
 	case perSecond >= Unlimited:
@@ -69,6 +70,7 @@ func (l *Limiter) Take(n int) time.Duration {
 	if l.bucket == nil {
 		return 0
 	}
+
 	now := l.now()
 	if burst := l.bucket.Burst(); n > burst {
 		// The bucket rejects reservations above its size. No time passes while it is larger, so it
@@ -89,6 +91,7 @@ func (l *Limiter) Allow() bool {
 	if l.bucket == nil {
 		return true
 	}
+
 	now := l.now()
 	l.bucket.ReserveN(now, 0) // a rejection alone would not record that the clock was set back
 	return l.bucket.AllowN(now, 1)

@@ -15,9 +15,12 @@ func Hedge[T any](f func() (T, error)) (T, error) {
 		value T
 		err   error
 	}
+
+	// There is room for every result, so that a call that ends after Hedge has returned does not block forever.
 	results := make(chan result, hedgeAttempts)
-	next := time.NewTimer(0)
+	next := time.NewTimer(0) // the first call starts at once
 	defer next.Stop()
+
 	for started, failed := 0, 0; ; {
 		select {
 		case <-next.C:

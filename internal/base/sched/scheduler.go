@@ -91,6 +91,7 @@ func (s Scheduler) Wait(ctx context.Context, done <-chan struct{}) bool {
 	return s.wait(ctx.Done(), done)
 }
 
+// wait blocks until done or stop is closed, and reports whether done is. stop may be nil.
 func (s Scheduler) wait(stop, done <-chan struct{}) bool {
 	s.Park(func() bool { return Closed(done) || Closed(stop) })
 	select {
@@ -151,7 +152,7 @@ func Notify(ch chan<- struct{}) {
 // Parallel calls fn(0) to fn(n-1) on up to workers goroutines, and waits for them. After an error, it starts no further
 // calls and returns the first error.
 func (s Scheduler) Parallel(n, workers int, fn func(i int) error) error {
-	workers = max(min(n, workers), 1)
+	workers = max(min(n, workers), 1) // even if n is 0, one worker has to close done
 	var (
 		mu      sync.Mutex
 		next    int
@@ -159,21 +160,25 @@ func (s Scheduler) Parallel(n, workers int, fn func(i int) error) error {
 		running = workers
 		done    = make(chan struct{})
 	)
+
 	// take records the result of a worker's last call, and returns its next argument.
 	take := func(err error) (int, bool) {
 		mu.Lock()
 		defer mu.Unlock()
+
 		failure = cmp.Or(failure, err)
 		if failure == nil && next < n {
 			next++
 			return next - 1, true
 		}
+
 		running--
 		if running == 0 {
 			close(done)
 		}
 		return 0, false
 	}
+
 	for range workers {
 		s.Go(func() {
 			for i, ok := take(nil); ok; {
@@ -181,6 +186,8 @@ func (s Scheduler) Parallel(n, workers int, fn func(i int) error) error {
 			}
 		})
 	}
+
+	// Waiting for a sync.WaitGroup instead would not let a Stepper run the workers.
 	s.wait(nil, done)
 	return failure
 }

@@ -47,16 +47,19 @@ func Banner() string {
 	return "brolga " + Current().String() + ", compatible with Apache Kafka " + Kafka
 }
 
+// resolve chooses the version and the commit separately, in the order that Current describes. info may be nil.
 func resolve(linked Build, info *debug.BuildInfo, archived string) Build {
 	if strings.HasPrefix(archived, "$") {
-		archived = ""
+		archived = "" // the placeholder is intact, so the source is not from git archive
 	}
+
 	recorded := fromBuildInfo(info)
 	commit, dirty := strings.CutSuffix(cmp.Or(linked.Commit, recorded.Commit, archived, "unknown"), dirtySuffix)
 	commit = commit[:min(len(commit), commitLength)]
 	if dirty {
 		commit += dirtySuffix
 	}
+
 	return Build{Version: strings.TrimPrefix(cmp.Or(linked.Version, recorded.Version, Source), "v"), Commit: commit}
 }
 
@@ -66,6 +69,7 @@ func fromBuildInfo(info *debug.BuildInfo) Build {
 	if info == nil {
 		return Build{}
 	}
+
 	if info.Main.Path != modulePath {
 		i := slices.IndexFunc(info.Deps, func(m *debug.Module) bool { return m.Path == modulePath })
 		if i < 0 {
@@ -73,6 +77,7 @@ func fromBuildInfo(info *debug.BuildInfo) Build {
 		}
 		return fromModuleVersion(cmp.Or(info.Deps[i].Replace, info.Deps[i]).Version)
 	}
+
 	b, suffix := fromModuleVersion(info.Main.Version), ""
 	for _, s := range info.Settings {
 		switch {
@@ -82,6 +87,7 @@ func fromBuildInfo(info *debug.BuildInfo) Build {
 			suffix = dirtySuffix
 		}
 	}
+
 	if b.Commit != "" {
 		b.Commit += suffix
 	}
@@ -92,10 +98,12 @@ func fromBuildInfo(info *debug.BuildInfo) Build {
 // v0.0.0-20260102030405-0123456789ab.
 func fromModuleVersion(v string) Build {
 	const timestampLength = len("20060102150405")
-	v, _, _ = strings.Cut(v, "+")
+	v, _, _ = strings.Cut(v, "+") // without build metadata, such as +dirty
 	if !strings.HasPrefix(v, "v") {
 		return Build{} // "(devel)"
 	}
+
+	// A pseudo-version has three numbers, possibly a pre-release, and then a timestamp and a commit.
 	parts := strings.FieldsFunc(v, func(r rune) bool { return r == '-' || r == '.' })
 	if n := len(parts); n >= 5 && len(parts[n-2]) == timestampLength && len(parts[n-1]) == commitLength {
 		return Build{Commit: parts[n-1]}

@@ -37,11 +37,13 @@ func ReplaceFile(fsys FS, path string, data []byte) error {
 	return nil
 }
 
+// writeSynced is like WriteFile, but also syncs the file. It does not sync the directory.
 func writeSynced(fsys FS, name string, data []byte) error {
 	f, err := fsys.Open(name, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return fmt.Errorf("failed to create %s: %w", name, err)
 	}
+
 	if _, err = f.WriteAt(data, 0); err == nil {
 		err = f.Sync()
 	}
@@ -62,6 +64,7 @@ func ReadFile(fsys FS, name string, maxBytes int64) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
+
 	size, err := f.Size()
 	if err != nil {
 		return nil, err
@@ -69,6 +72,7 @@ func ReadFile(fsys FS, name string, maxBytes int64) ([]byte, error) {
 	if size > maxBytes {
 		return nil, fmt.Errorf("%s: %d bytes: %w", name, size, ErrTooLarge)
 	}
+
 	b := make([]byte, size)
 	if err := ReadFull(f, b, 0); err != nil {
 		return nil, fmt.Errorf("failed to read %s: %w", name, err)
@@ -82,6 +86,7 @@ func WriteFile(fsys FS, path string, data []byte) error {
 	if err != nil {
 		return fmt.Errorf("failed to create %s: %w", path, err)
 	}
+
 	_, err = f.WriteAt(data, 0)
 	if cerr := f.Close(); err == nil {
 		err = cerr
@@ -99,6 +104,7 @@ func MakeDir(fsys FS, dir string) (unsynced []string, err error) {
 	if _, err := fsys.Stat(dir); err == nil || !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	parent := filepath.Dir(dir)
 	if parent != dir {
 		if unsynced, err = MakeDir(fsys, parent); err != nil {

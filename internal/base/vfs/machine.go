@@ -17,6 +17,7 @@ func MachineOf(dir string) string {
 	if err != nil {
 		return ""
 	}
+
 	info, err := os.Stat(dir)
 	if err != nil {
 		return ""

@@ -15,6 +15,7 @@ import (
 // maxIOVec is the kernel's limit of buffers per pwritev (IOV_MAX).
 const maxIOVec = 1024
 
+// vecScratch is the argument of pwritev. It is empty on other systems.
 type vecScratch []unix.Iovec
 
 // Datasync calls fdatasync and retries only on EINTR. After any other error the state of the dirty pages is unknown, so
@@ -38,6 +39,7 @@ func (o *osFile) Datasync() error {
 func (o *osFile) WriteAtv(bufs [][]byte, off int64) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	total := 0
 	for len(bufs) > 0 {
 		n := min(len(bufs), maxIOVec)
@@ -64,16 +66,21 @@ func (o *osFile) pwritev(bufs [][]byte, off int64) (int, error) {
 	if want == 0 {
 		return 0, nil
 	}
+
+	// The kernel takes the offset in two words. On a 64-bit system, the first one holds all of it.
 	n, _, errno := unix.Syscall6(unix.SYS_PWRITEV, o.f.Fd(), uintptr(unsafe.Pointer(&o.vec[0])),
 		uintptr(len(o.vec)), uintptr(off), 0, 0)
 	runtime.KeepAlive(bufs)
-	clear(o.vec)
+	clear(o.vec) // the scratch space must not keep the caller's buffers alive
+
+	// Nothing was written. finishShort starts over with WriteAt, which retries after both errors.
 	if errno == unix.EINTR || errno == unix.ENOMEM {
 		errno, n = 0, 0
 	}
 	if errno != 0 {
 		return 0, &os.PathError{Op: "pwritev", Path: o.f.Name(), Err: errno}
 	}
+
 	if int(n) == want {
 		return want, nil
 	}
@@ -98,6 +105,7 @@ func (o *osFile) finishShort(bufs [][]byte, done int, off int64) (int, error) {
 	return done, nil
 }
 
+// flock is the file that holds the locks of lockFile. Closing it releases them.
 type flock struct{ f *os.File }
 
 func (l flock) Close() error { return l.f.Close() }
@@ -109,6 +117,7 @@ func lockFile(path string) (io.Closer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		f.Close()
 		if err == unix.EWOULDBLOCK {
@@ -116,6 +125,7 @@ func lockFile(path string) (io.Closer, error) {
 		}
 		return nil, &os.PathError{Op: "flock", Path: path, Err: err}
 	}
+
 	// Any other error means that the file system has no record locks, in which case Kafka cannot hold one either.
 	if err := unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err == unix.EAGAIN || err == unix.EACCES {
 		f.Close()

@@ -40,6 +40,7 @@ type overlayNode struct {
 	writes []overlayWrite // oldest first, all within size
 }
 
+// set adds or replaces an entry of a directory. A nil child hides the entry in the base.
 func (n *overlayNode) set(name string, child *overlayNode) {
 	if n.entries == nil {
 		n.entries = map[string]*overlayNode{}
@@ -55,7 +56,7 @@ func (n *overlayNode) truncate(size int64) {
 	}
 }
 
-// childLocked returns an entry of dir, or nil if there is none.
+// childLocked returns an entry of dir, or nil if there is none. An entry that it finds in the base is added to dir.
 func (o *Overlay) childLocked(dir *overlayNode, name string) (*overlayNode, error) {
 	if !dir.dir {
 		return nil, overlayError("stat", dir.origin, syscall.ENOTDIR)
@@ -63,6 +64,7 @@ func (o *Overlay) childLocked(dir *overlayNode, name string) (*overlayNode, erro
 	if child, known := dir.entries[name]; known || dir.origin == "" {
 		return child, nil
 	}
+
 	origin := filepath.Join(dir.origin, name)
 	info, err := o.base.Stat(origin)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -81,10 +83,12 @@ func (o *Overlay) walkLocked(name string, mkdir bool) (*overlayNode, error) {
 	if filepath.IsAbs(name) {
 		n = o.roots["/"]
 	}
+
 	for part := range strings.SplitSeq(filepath.Clean(name), "/") {
 		if part == "" || part == "." {
 			continue
 		}
+
 		next, err := o.childLocked(n, part)
 		switch {
 		case err != nil:
@@ -126,9 +130,11 @@ func (o *Overlay) Open(name string, flag int, _ fs.FileMode) (File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if flag&os.O_TRUNC != 0 {
 		n.truncate(0)
 	}
+
 	f := &overlayFile{fs: o, n: n, name: name}
 	if n.origin != "" {
 		if f.origin, err = o.base.Open(n.origin, os.O_RDONLY, 0); err != nil {
@@ -154,9 +160,11 @@ func (o *Overlay) Rename(oldName, newName string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n, err := o.walkLocked(oldName, false)
+	// Renaming a file to its own name must not reach the last step, which would remove it.
 	if err != nil || filepath.Clean(oldName) == filepath.Clean(newName) {
 		return err
 	}
+
 	if err := o.setLocked(newName, n); err != nil {
 		return err
 	}
@@ -168,6 +176,7 @@ func (o *Overlay) Remove(name string) error {
 	if _, err := o.Stat(name); err != nil {
 		return err
 	}
+	// ReadDir fails for a file, which can always be removed.
 	if entries, err := o.ReadDir(name); err == nil && len(entries) > 0 {
 		return overlayError("remove", name, syscall.ENOTEMPTY)
 	}
@@ -195,6 +204,7 @@ func (o *Overlay) ReadDir(dir string) ([]fs.DirEntry, error) {
 	if !n.dir {
 		return nil, overlayError("readdir", dir, syscall.ENOTDIR)
 	}
+
 	all := map[string]fs.DirEntry{}
 	if n.origin != "" {
 		below, err := o.base.ReadDir(n.origin)
@@ -205,6 +215,8 @@ func (o *Overlay) ReadDir(dir string) ([]fs.DirEntry, error) {
 			all[e.Name()] = e
 		}
 	}
+
+	// The Overlay's own entries replace those of the base, or hide them if they were removed.
 	for name, child := range n.entries {
 		delete(all, name)
 		if child != nil {
@@ -286,6 +298,8 @@ func (f *overlayFile) WriteAt(p []byte, off int64) (int, error) {
 func (f *overlayFile) ReadAt(p []byte, off int64) (int, error) {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
+
+	// The result has three layers: zeros, the part of the origin that has not been truncated, and the writes in their order.
 	out := p[:max(0, min(int64(len(p)), f.n.size-off))]
 	clear(out)
 	if kept := min(int64(len(out)), f.n.kept-off); kept > 0 {
@@ -298,6 +312,7 @@ func (f *overlayFile) ReadAt(p []byte, off int64) (int, error) {
 			copy(out[from-off:], w.data[from-w.off:to-w.off])
 		}
 	}
+
 	if len(out) < len(p) {
 		return len(out), io.EOF
 	}

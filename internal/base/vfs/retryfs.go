@@ -44,9 +44,11 @@ func (p *RetryFS) try(name string, f func() error) error {
 	if err == nil || !exhausted(err) {
 		return err
 	}
+
 	if p.Waiting != nil {
 		p.Waiting(name, err)
 	}
+
 	sleep := p.Sleep
 	if sleep == nil {
 		sleep = time.Sleep

@@ -22,6 +22,7 @@ func Space(dir string) (Usage, error) {
 	if err := errors.Join(unix.Statfs(dir, &s), unix.Stat(dir, &st)); err != nil {
 		return Usage{}, err
 	}
+
 	size := int64(s.Bsize)
 	return Usage{Volume: uint64(st.Dev), Total: int64(s.Blocks) * size, Usable: int64(s.Bavail) * size}, nil
 }
@@ -38,6 +39,7 @@ func Allocate(f File, size int64) error {
 	if err := fallocate(f.OSFile(), size); !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
+
 	at, err := f.Size()
 	zeros := make([]byte, min(size, 256<<10))
 	for ; err == nil && at < size; at += int64(len(zeros)) {

@@ -64,6 +64,7 @@ func WriteAtv(f File, bufs [][]byte, off int64) (int, error) {
 	if v, ok := f.(VectorWriter); ok {
 		return v.WriteAtv(bufs, off)
 	}
+
 	total := 0
 	for _, b := range bufs {
 		n, err := f.WriteAt(b, off+int64(total))

@@ -31,6 +31,7 @@ type opTracker struct {
 	polls int // polls since the generations were swapped; accessed only by the poller
 }
 
+// begin counts an operation, and returns the argument for end. In "defer t.end(t.begin())", only end is deferred.
 func (u *opTracker) begin() (generation uint32) {
 	generation = u.young.Load()
 	u.count[generation].Add(1)
@@ -39,12 +40,14 @@ func (u *opTracker) begin() (generation uint32) {
 
 func (u *opTracker) end(generation uint32) { u.count[generation].Add(-1) }
 
+// poll returns the number of consecutive polls that have found an operation in the old generation.
 func (u *opTracker) poll() int {
 	young := u.young.Load()
 	if u.count[1-young].Load() > 0 {
 		u.polls++
 		return u.polls
 	}
+
 	u.polls = 0
 	u.young.Store(1 - young)
 	return 0

@@ -45,6 +45,7 @@ func ParseAddressWithPath(text string) (Address, error) {
 	if !ok || u.Port() == "" || u.RawQuery != "" || u.User != nil {
 		return Address{}, errors.New("expected http[s]://host:port[/path]")
 	}
+
 	path, err := CleanBasePath(u.Path)
 	if err != nil {
 		return Address{}, err
@@ -78,6 +79,7 @@ var basePath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 // is inserted into HTML.
 func CleanBasePath(path string) (string, error) {
 	path = strings.TrimRight(path, "/")
+	// The pattern allows dots, so it would accept the segments "." and "..".
 	if !basePath().MatchString(path) || strings.Contains(path, "/.") {
 		return "", fmt.Errorf("invalid base path %q", path)
 	}
@@ -90,9 +92,10 @@ func CleanBasePath(path string) (string, error) {
 func IsAllowedHost(hostPort string, allowed []string) bool {
 	host, _, err := net.SplitHostPort(hostPort)
 	if err != nil {
-		host = strings.Trim(hostPort, "[]")
+		host = strings.Trim(hostPort, "[]") // the port is optional
 	}
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
+
 	switch {
 	case host == "":
 		return false

@@ -14,16 +14,18 @@ func CertificateFile(path string) (func() *tls.Config, error) {
 	return c.current, c.load()
 }
 
+// certificateFile caches the TLS configuration of a PEM file.
 type certificateFile struct {
 	path string
 
 	mu       sync.Mutex
-	modified time.Time
+	modified time.Time // of the file from which settings was loaded
 	settings *tls.Config
 }
 
 func (c *certificateFile) current() *tls.Config {
 	_ = c.load() // on error, keep the previous certificate
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.settings
@@ -35,11 +37,13 @@ func (c *certificateFile) load() error {
 	if err != nil {
 		return err
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if info.ModTime().Equal(c.modified) {
 		return nil
 	}
+
 	own, err := tls.LoadX509KeyPair(c.path, c.path)
 	if err != nil {
 		return err

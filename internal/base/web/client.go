@@ -28,11 +28,12 @@ func (t LimitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
+// limitedBody is a response body that fails once it has exceeded a limit of its transport.
 type limitedBody struct {
 	io.ReadCloser
 	limit         LimitedTransport
 	json          jsonCounter
-	bytes, values int64
+	bytes, values int64 // read so far
 }
 
 // Read implements io.Reader.
@@ -40,6 +41,7 @@ func (b *limitedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.bytes += int64(n)
 	b.values += int64(b.json.count(p[:n]))
+
 	if t := b.limit; b.bytes > t.MaxBytes || b.values > t.MaxBytes/16 {
 		return 0, fmt.Errorf("the response of %s exceeds the limit of %d bytes or %d values; %s", t.System, t.MaxBytes, t.MaxBytes/16, t.Advice)
 	}

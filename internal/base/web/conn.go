@@ -47,7 +47,7 @@ func withoutBody(part []byte) []byte {
 type limitedConn struct {
 	net.Conn
 	l    *limitedListener
-	from netip.Addr
+	from netip.Addr // the client's IPv4 address, or the /64 prefix of its IPv6 address
 	// handshaken is written before the first request, and read only by Read.
 	handshaken bool
 	// closed ends when the connection is closed.
@@ -55,7 +55,7 @@ type limitedConn struct {
 	cancel context.CancelFunc
 
 	// The other fields are guarded by l.mu.
-	kept, removed bool
+	kept, removed bool  // protected by KeepConn; no longer in the listener's list
 	inBody        bool  // the header of the current request is complete
 	own           int64 // the cost of the connection itself, until a request on it has been authenticated
 	header        int64 // the cost of the current header
@@ -78,6 +78,8 @@ func (c *limitedConn) update(change func()) {
 	c.l.bytes += c.charge() - before
 	victims := c.l.memoryVictimsLocked()
 	c.l.mu.Unlock()
+
+	// The victims have been removed from the listener, so only their sockets remain to be closed.
 	for _, victim := range victims {
 		c.l.log.Info("Closed HTTP connection: unauthenticated requests have exhausted their memory", "address", c.l.Addr(), "from", victim.from)
 		victim.Conn.Close()
@@ -90,9 +92,11 @@ func (c *limitedConn) received(part []byte) {
 		if c.kept {
 			return
 		}
+
 		if !c.inBody {
 			c.header += headerCost(withoutBody(part))
 		}
+		// Package http buffers what it reads, so this part may also contain the start of the next request.
 		c.readAhead = max(c.readAhead, headerCost(part[:min(len(part), readAheadBytes)]))
 	})
 }
@@ -103,6 +107,7 @@ func (c *limitedConn) endHeader() { c.update(func() { c.inBody = true }) }
 // awaitHeader is called when a response is complete.
 func (c *limitedConn) awaitHeader() { c.update(func() { c.inBody, c.header = false, c.readAhead }) }
 
+// setKept starts or ends the protection by KeepConn. Either way, it clears the charge and makes c the most recently used connection.
 func (c *limitedConn) setKept(kept bool) {
 	c.update(func() {
 		c.kept = kept
@@ -176,12 +181,16 @@ func (*tlsConn) HandshakeContext(context.Context) error { return nil }
 func (c *tlsConn) ConnectionState() tls.ConnectionState {
 	_ = c.SetDeadline(time.Now().Add(headerTimeout)) // fails only if the connection is closed
 	if err := c.Handshake(); err != nil {
+		// Package tls sets Conn if what the client sent first does not look like TLS.
 		if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
 			_, _ = io.WriteString(plain.Conn, "HTTP/1.0 400 Bad Request\r\n\r\nThis port requires TLS. Use an https:// URL.\n")
 		}
+
+		// This method cannot return the error. Package http gets one when it reads the request.
 		c.limited.l.log.Debug("Failed TLS handshake", "from", c.RemoteAddr(), "err", err)
 		c.limited.Close()
 	}
+
 	_ = c.SetDeadline(time.Time{})
 	c.limited.handshaken = true
 	return c.Conn.ConnectionState()

@@ -7,6 +7,7 @@ func CountJSONValues(text []byte) int { return new(jsonCounter).count(text) }
 // jsonCounter counts the values in consecutive parts of a text.
 type jsonCounter struct{ inString, escaped bool }
 
+// count returns the number of commas and opening brackets outside strings, one of which precedes each element or member.
 func (c *jsonCounter) count(text []byte) (n int) {
 	for _, b := range text {
 		switch {

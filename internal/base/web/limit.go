@@ -16,6 +16,7 @@ import (
 // have TLS and a long token at the same time. A process has up to four listeners.
 func memoryLimit(maxConns int) int64 {
 	const perConn, least = 128 << 10, 2 << 20
+	// A negative argument makes SetMemoryLimit return the limit without changing it.
 	return max(least, min(int64(maxConns)*perConn, debug.SetMemoryLimit(-1)/8))
 }
 
@@ -39,6 +40,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &limitedConn{Conn: nc, l: l}
 	c.closed, c.cancel = context.WithCancel(context.Background())
 	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
@@ -46,6 +48,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 			c.from = netip.PrefixFrom(c.from, 64).Masked().Addr() // one host can control a whole /64
 		}
 	}
+
 	var victim *limitedConn
 	l.mu.Lock()
 	if len(l.conns) >= l.maxConns {
@@ -54,8 +57,9 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	l.conns = append(l.conns, c)
 	l.mu.Unlock()
 	if victim != nil {
-		victim.Close()
+		victim.Close() // outside the lock, because Close takes it
 	}
+
 	if l.tls != nil {
 		c.update(func() { c.own = tlsConnCost })
 		return &tlsConn{Conn: tls.Server(handshakeConn{c}, l.tls), limited: c}, nil
@@ -91,9 +95,11 @@ func oldestOfLargest(conns []*limitedConn, size func(*limitedConn) int64) *limit
 	for _, c := range conns {
 		total[c.from] += size(c)
 	}
+	// Of equal elements, MaxFunc returns the first.
 	return slices.MaxFunc(conns, func(a, b *limitedConn) int { return cmp.Compare(total[a.from], total[b.from]) })
 }
 
+// removeLocked stops counting a connection and ends its requests, but leaves its socket open. A second call has no effect.
 func (l *limitedListener) removeLocked(c *limitedConn) {
 	l.bytes -= c.charge()
 	c.removed = true
@@ -101,6 +107,7 @@ func (l *limitedListener) removeLocked(c *limitedConn) {
 	c.cancel()
 }
 
+// connKey is the context key of a request's *limitedConn.
 type connKey struct{}
 
 // withConn makes a connection available to KeepConn, and ends its requests when it is closed. Package http does not notice that while

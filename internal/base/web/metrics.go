@@ -22,10 +22,12 @@ func ServeMetrics(address string, o Options, hosts []string, setting string, reg
 	if err != nil {
 		return nil, err
 	}
+
 	registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
+
 	s.Serve(context.Background(), CheckLoopbackHost(append([]string{a.Host}, hosts...), setting, mux))
 	return s, nil
 }

@@ -15,10 +15,13 @@ func ParseOrigins(list []string) (origins []string, _ error) {
 			origins = append(origins, text)
 			continue
 		}
+
 		u, ok := ParseURL(strings.ToLower(text))
 		if !ok || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil || strings.Contains(u.Host, "*") {
 			return nil, fmt.Errorf("invalid origin %s: expected http[s]://host[:port] or %s", text, AnyOrigin)
 		}
+
+		// Browsers omit the default port of the scheme.
 		defaultPort := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
 		origins = append(origins, u.Scheme+"://"+strings.TrimSuffix(u.Host, defaultPort))
 	}

@@ -57,10 +57,13 @@ func Listen(a Address, o Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrListen, err)
 	}
+
+	// The address is now the one that Server.Address shows to users.
 	a.Host, a.Port, _ = net.SplitHostPort(l.Addr().String()) // a TCP address always has both
 	if a.IsWildcard() {
 		a.Host = "localhost"
 	}
+
 	log := cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	// The limits are below TLS, so that they also count connections that never complete a handshake.
 	maxConns := cmp.Or(o.MaxConns, DefaultMaxConns)
@@ -71,6 +74,7 @@ func Listen(a Address, o Options) (*Server, error) {
 			GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return o.TLS(), nil },
 		}
 	}
+
 	readTimeout := cmp.Or(o.ReadTimeout, headerTimeout)
 	return &Server{address: a, listener: limited, http: &http.Server{
 		ReadHeaderTimeout: headerTimeout,
@@ -103,6 +107,7 @@ func (s *Server) Serve(ctx context.Context, h http.Handler) {
 		}
 		h.ServeHTTP(w, r)
 	})
+
 	s.http.BaseContext = func(net.Listener) context.Context { return ctx }
 	s.running.Go(func() { _ = s.http.Serve(s.listener) }) // always returns an error after Close
 }
@@ -113,6 +118,6 @@ func (s *Server) Address() Address { return s.address }
 // Close closes the port and all connections. It does not wait for handlers.
 func (s *Server) Close() {
 	_ = s.http.Close()
-	_ = s.listener.Close() // fails unless Serve has not started
+	_ = s.listener.Close() // needed if Serve was never called, and fails otherwise
 	s.running.Wait()
 }

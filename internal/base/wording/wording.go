@@ -29,6 +29,7 @@ func IDs(brokers []int32) string {
 	if len(brokers) == 0 {
 		return "none"
 	}
+
 	words := make([]string, len(brokers))
 	for i, id := range brokers {
 		words[i] = fmt.Sprint(id)
@@ -72,6 +73,7 @@ func FormatBytes(n int64) string {
 	for ; f >= 1024 && i < len(units)-1; i++ {
 		f /= 1024
 	}
+
 	if i == 0 || f >= 100 {
 		return fmt.Sprintf("%.0f %s", f, units[i])
 	}

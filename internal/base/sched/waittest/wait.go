@@ -29,6 +29,7 @@ func Poll(ctx context.Context, limit, interval time.Duration, cond func() error)
 		if time.Now().After(deadline) {
 			return fmt.Errorf("timed out after %v: %w", limit, err)
 		}
+
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)

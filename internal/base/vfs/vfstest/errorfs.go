@@ -68,6 +68,7 @@ func FailNth(op Op, nth int64, match func(name string) bool, err error) Injector
 	}
 }
 
+// check calls the Injector, and wraps its error as the operating system's would be.
 func (e *ErrorFS) check(op Op, name string) error {
 	if err := e.inject(op, name); err != nil {
 		return &fs.PathError{Op: "injected", Path: name, Err: err}

@@ -75,7 +75,8 @@ func (m *Mem) findLocked(name string) *node {
 	return n
 }
 
-// parentLocked returns the directory that holds name and the last element.
+// parentLocked returns the directory that holds name, and the last element of name. The directory is nil if it does not exist, or
+// if name is the root.
 func (m *Mem) parentLocked(name string) (*node, string) {
 	dir, base := path.Split(clean(name))
 	p := m.findLocked(dir)
@@ -89,10 +90,12 @@ func (m *Mem) parentLocked(name string) (*node, string) {
 func (m *Mem) Open(name string, flag int, _ fs.FileMode) (vfs.File, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	p, base := m.parentLocked(name)
 	if p == nil {
 		return nil, pathError("open", name, fs.ErrNotExist)
 	}
+
 	n := p.entries[base]
 	switch {
 	case n == nil && flag&os.O_CREATE == 0:
@@ -107,6 +110,7 @@ func (m *Mem) Open(name string, flag int, _ fs.FileMode) (vfs.File, error) {
 	case flag&os.O_TRUNC != 0:
 		n.truncate(0, m.now())
 	}
+
 	return &memFile{fs: m, n: n, name: name, writable: flag&(os.O_RDWR|os.O_WRONLY) != 0}, nil
 }
 
@@ -114,11 +118,13 @@ func (m *Mem) Open(name string, flag int, _ fs.FileMode) (vfs.File, error) {
 func (m *Mem) MkdirAll(name string, _ fs.FileMode) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	n, at := m.root, ""
 	for part := range strings.SplitSeq(clean(name), "/") {
 		if part == "" {
 			continue
 		}
+
 		at = path.Join(at, part)
 		next := n.entries[part]
 		if next == nil {
@@ -138,11 +144,13 @@ func (m *Mem) MkdirAll(name string, _ fs.FileMode) error {
 func (m *Mem) Rename(oldName, newName string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	from, fromBase := m.parentLocked(oldName)
 	to, toBase := m.parentLocked(newName)
 	if from == nil || to == nil || from.entries[fromBase] == nil {
 		return pathError("rename", oldName, fs.ErrNotExist)
 	}
+
 	n := from.entries[fromBase]
 	if from == to && fromBase == toBase {
 		return nil
@@ -150,8 +158,13 @@ func (m *Mem) Rename(oldName, newName string) error {
 	if old := to.entries[toBase]; old != nil && old.isDir() && len(old.entries) > 0 {
 		return pathError("rename", newName, fs.ErrExist)
 	}
-	m.changeLocked(Change{edits: []edit{{dir: from, name: fromBase}, {dir: to, name: toBase, to: n}},
-		Op: ChangeRename, Name: clean(oldName), NewName: clean(newName)})
+
+	m.changeLocked(Change{
+		edits:   []edit{{dir: from, name: fromBase}, {dir: to, name: toBase, to: n}},
+		Op:      ChangeRename,
+		Name:    clean(oldName),
+		NewName: clean(newName),
+	})
 	return nil
 }
 
@@ -159,6 +172,7 @@ func (m *Mem) Rename(oldName, newName string) error {
 func (m *Mem) Remove(name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	p, base := m.parentLocked(name)
 	if p == nil || p.entries[base] == nil {
 		return pathError("remove", name, fs.ErrNotExist)
@@ -166,6 +180,7 @@ func (m *Mem) Remove(name string) error {
 	if n := p.entries[base]; n.isDir() && len(n.entries) > 0 {
 		return pathError("remove", name, fs.ErrExist)
 	}
+
 	m.changeLocked(Change{edits: []edit{{dir: p, name: base}}, Op: ChangeRemove, Name: clean(name)})
 	return nil
 }
@@ -200,6 +215,7 @@ func (m *Mem) ReadDir(name string) ([]fs.DirEntry, error) {
 	if n == nil || !n.isDir() {
 		return nil, pathError("readdir", name, fs.ErrNotExist)
 	}
+
 	out := make([]fs.DirEntry, 0, len(n.entries))
 	for _, base := range slices.Sorted(maps.Keys(n.entries)) {
 		out = append(out, fs.FileInfoToDirEntry(infoOf(base, n.entries[base])))
@@ -232,11 +248,13 @@ func (m *Mem) SyncDir(name string) error {
 
 // Lock implements FS.
 func (m *Mem) Lock(name string) (io.Closer, error) {
+	// Like the real lock, this one creates its file.
 	f, err := m.Open(name, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return nil, err
 	}
 	f.Close()
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.locks[clean(name)] {

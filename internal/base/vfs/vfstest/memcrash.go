@@ -104,7 +104,9 @@ func (c *Change) makeDurable() {
 func (m *Mem) CrashClone(o CrashOptions) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	c := &crasher{opts: o, clones: map[*node]*node{}, overlay: map[*node]map[string]*node{}}
+	// The surviving changes are collected separately, because making them durable would change the original.
 	for _, ch := range m.pending {
 		if o.KeepChange == nil || !o.KeepChange(ch) {
 			continue
@@ -116,6 +118,7 @@ func (m *Mem) CrashClone(o CrashOptions) *Mem {
 			c.overlay[e.dir][e.name] = e.to
 		}
 	}
+
 	return &Mem{now: m.now, root: c.clone(m.root, ""), locks: map[string]bool{}}
 }
 
@@ -126,6 +129,7 @@ type crasher struct {
 	overlay map[*node]map[string]*node // surviving unsynced entries; nil = removed
 }
 
+// clone returns what survives of the file or directory n, whose path is name. All of the result is durable.
 func (c *crasher) clone(n *node, name string) *node {
 	if done := c.clones[n]; done != nil {
 		return done
@@ -135,9 +139,11 @@ func (c *crasher) clone(n *node, name string) *node {
 		c.clones[n] = f
 		return f
 	}
+
 	dir := newDir()
 	dir.modTime = n.modTime
 	c.clones[n] = dir
+
 	// Iterate in a fixed order, because the options may use a seeded random source.
 	for _, base := range slices.Sorted(maps.Keys(n.durable)) {
 		child := n.durable[base]
@@ -153,6 +159,7 @@ func (c *crasher) clone(n *node, name string) *node {
 	return dir
 }
 
+// add clones child into the entry base of dir, whose path is dirName.
 func (c *crasher) add(dir *node, dirName, base string, child *node) {
 	name := base
 	if dirName != "" {
@@ -162,11 +169,12 @@ func (c *crasher) add(dir *node, dirName, base string, child *node) {
 	dir.entries[base], dir.durable[base] = copied, copied
 }
 
+// cloneFile applies the unsynced changes that survive to the synced content of a file.
 func (c *crasher) cloneFile(n *node, name string) *node {
 	data := append([]byte{}, n.disk...)
 	for _, op := range n.ops {
 		switch {
-		case op.data == nil:
+		case op.data == nil: // a truncation
 			if c.opts.KeepTruncate != nil && c.opts.KeepTruncate(name, op.off) {
 				data = applyOp(data, op, 0)
 			}
@@ -187,6 +195,7 @@ func (c *crasher) keepSectors(data []byte, op dataOp, name string) []byte {
 	if end > int64(len(data)) {
 		data = resize(data, end)
 	}
+
 	for at := op.off; at < end; {
 		sector := at / SectorBytes
 		next := min((sector+1)*SectorBytes, end)

@@ -2,22 +2,27 @@ package vfstest
 
 import "math/rand/v2"
 
-// RandomCrash returns options that keep a random subset of the unsynced state. Each file either keeps its changes up to
-// a torn write, or loses random sectors. Each directory change survives independently.
+// RandomCrash returns options that keep a random subset of the unsynced state. Depending on the seed, either every file keeps its
+// changes up to a random one, which is torn if it is a write, or every file loses random sectors. Each directory change survives
+// independently.
 func RandomCrash(seed uint64) CrashOptions {
 	r := rand.New(rand.NewPCG(seed, 5))
 	coin := func() bool { return r.IntN(2) == 0 }
 	o := CrashOptions{KeepChange: func(Change) bool { return coin() }}
+
+	// Once a file has reached its cutoff, KeepTruncate and KeepWrite drop all its later changes.
 	over := map[string]bool{}
 	ends := func(name string) bool {
 		over[name] = over[name] || r.IntN(6) == 0
 		return over[name]
 	}
 	o.KeepTruncate = func(name string, _ int64) bool { return !ends(name) }
+
 	if coin() {
 		o.KeepSector = keepSectors(coin)
 		return o
 	}
+
 	o.KeepWrite = func(name string, _ int64, n int) int {
 		switch {
 		case over[name]:

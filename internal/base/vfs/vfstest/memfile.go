@@ -42,6 +42,7 @@ func (f *memFile) ReadAt(p []byte, off int64) (int, error) {
 	case off >= int64(len(f.n.data)):
 		return 0, io.EOF
 	}
+
 	n := copy(p, f.n.data[off:])
 	if n < len(p) {
 		return n, io.EOF
@@ -55,6 +56,8 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 	if err := f.writeErrLocked("write", off+int64(len(p))); err != nil {
 		return 0, err
 	}
+
+	// The part of the write that fits on the volume is applied. Overwriting existing bytes takes no space.
 	if u, limited := f.fs.usageLocked(f.name); limited {
 		if fits := int64(len(f.n.data)) + u.Usable - off; fits < int64(len(p)) {
 			if fits > 0 {
@@ -63,6 +66,7 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 			return int(max(fits, 0)), pathError("write", f.name, syscall.ENOSPC)
 		}
 	}
+
 	f.n.write(p, off, f.fs.now())
 	return len(p), nil
 }
@@ -80,6 +84,7 @@ func (f *memFile) WriteAtv(bufs [][]byte, off int64) (int, error) {
 	return total, nil
 }
 
+// writeErrLocked returns the reason, if any, why the file cannot be written or truncated up to the offset end.
 func (f *memFile) writeErrLocked(op string, end int64) error {
 	switch {
 	case f.closed:
@@ -108,6 +113,7 @@ func (f *memFile) Sync() error {
 	if f.closed {
 		return pathError("sync", f.name, fs.ErrClosed)
 	}
+
 	for _, op := range f.n.ops {
 		f.n.disk = applyOp(f.n.disk, op, len(op.data))
 	}
@@ -137,7 +143,7 @@ func (f *memFile) Close() error {
 }
 
 func (n *node) write(p []byte, off int64, now time.Time) {
-	op := dataOp{off: off, data: append([]byte{}, p...)}
+	op := dataOp{off: off, data: append([]byte{}, p...)} // not nil even if p is empty, as that would mean a truncation
 	n.ops = append(n.ops, op)
 	n.data = applyOp(n.data, op, len(p))
 	n.modTime = now
@@ -165,7 +171,7 @@ func applyOp(data []byte, op dataOp, keep int) []byte {
 // resize truncates data or extends it with zeros.
 func resize(data []byte, size int64) []byte {
 	if size <= int64(len(data)) {
-		clear(data[size:])
+		clear(data[size:]) // the spare capacity must be zeros if the file grows again
 		return data[:size]
 	}
 	if size <= int64(cap(data)) {

@@ -21,8 +21,7 @@ func (m *Mem) Mount(dir string, capacity int64) {
 	m.volumes = append(m.volumes, memVolume{clean(dir), capacity})
 }
 
-// Space is the equivalent of the package-level Space function. It returns errors.ErrUnsupported for a name outside the
-// volumes created by Mount.
+// Space is the equivalent of vfs.Space. It returns errors.ErrUnsupported for a name outside the volumes created by Mount.
 func (m *Mem) Space(name string) (vfs.Usage, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -32,6 +31,7 @@ func (m *Mem) Space(name string) (vfs.Usage, error) {
 	return vfs.Usage{}, errors.ErrUnsupported
 }
 
+// usageLocked returns the usage of the volume that contains name, or false if there is none.
 func (m *Mem) usageLocked(name string) (vfs.Usage, bool) {
 	for i, v := range m.volumes {
 		if v.dir == "" || strings.HasPrefix(clean(name)+"/", v.dir+"/") {
