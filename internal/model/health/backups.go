@@ -50,6 +50,7 @@ func (b *Backups) overdue(now time.Time) bool {
 	return b.ScheduledFor > backupSlack
 }
 
+// checkBackups reports overdue and damaged backups, and sets Report.Backup.
 func (e *evaluation) checkBackups(stores []ObjectStore) {
 	var b *Backups
 	for _, s := range stores {
@@ -60,6 +61,7 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 	if b == nil {
 		return
 	}
+
 	age := "the cluster has no good backup"
 	if !b.Last.IsZero() {
 		age = "the last good backup is " + wording.FormatDuration(e.now.Sub(b.Last)) + " old"
@@ -67,28 +69,40 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 	if b.Interval > 0 || !b.Last.IsZero() {
 		e.Backup = capitalize(age) + "."
 	}
+
 	if b.overdue(e.now) {
 		cause := "The coordinator has not finished one. The first backup, or one after an outage, may be large."
 		if b.Error != "" {
 			cause = "The last one failed: " + b.Error + "."
 		}
-		e.add(Finding{Name: BackupOverdue, Count: 1, Summary: age,
-			Cause:  "Backups are scheduled every " + wording.FormatDuration(b.Interval) + ". " + cmp.Or(b.Obstacle, cause),
-			Remedy: "Resolve any other findings first. Then run brolga backup create, which shows the progress and any error."})
+		e.add(Finding{
+			Name:    BackupOverdue,
+			Count:   1,
+			Summary: age,
+			Cause:   "Backups are scheduled every " + wording.FormatDuration(b.Interval) + ". " + cmp.Or(b.Obstacle, cause),
+			Remedy:  "Resolve any other findings first. Then run brolga backup create, which shows the progress and any error.",
+		})
 	}
+
 	if n := len(b.Damaged); n > 0 {
-		e.add(Finding{Name: BackupDamaged, Count: n, Summary: wording.Count(n, "backup") + pick(n, " is", " are") + " damaged",
-			Cause: "Objects of " + list(b.Damaged) + " are missing or corrupt.",
+		e.add(Finding{
+			Name:    BackupDamaged,
+			Count:   n,
+			Summary: wording.Count(n, "backup") + pick(n, " is", " are") + " damaged",
+			Cause:   "Objects of " + list(b.Damaged) + " are missing or corrupt.",
 			Remedy: "Check that no lifecycle rule deletes from the bucket. Take a new backup with brolga backup create. Then put " +
-				"back the objects that brolga backup verify --all lists and run it again, or remove the damaged backups with brolga backup delete."})
+				"back the objects that brolga backup verify --all lists and run it again, or remove the damaged backups with brolga backup delete.",
+		})
 	}
 }
 
+// checkRestores reports failing and unfinished restores, and a cluster that is a lazy copy.
 func (e *evaluation) checkRestores(stores []ObjectStore) {
 	var all Restore
 	var failing []int32
 	var causes problems
 	for _, s := range stores {
+		// The brokers describe the same restores, so their counts are not added up.
 		r := s.Restore
 		all = Restore{Source: cmp.Or(all.Source, r.Source), Lazy: all.Lazy || r.Lazy,
 			SuspendedTopics: max(all.SuspendedTopics, r.SuspendedTopics), Downloading: max(all.Downloading, r.Downloading)}
@@ -97,23 +111,39 @@ func (e *evaluation) checkRestores(stores []ObjectStore) {
 			causes.add("", "", s.Broker, r.Error)
 		}
 	}
+
 	if len(failing) > 0 {
-		e.add(Finding{Name: RestoreFailing, Count: len(failing), Brokers: failing,
+		e.add(Finding{
+			Name:    RestoreFailing,
+			Count:   len(failing),
+			Brokers: failing,
 			Summary: "the restore is failing on " + nodes("broker", failing),
 			Cause:   causes.String() + " Records that have not been downloaded may be unreadable.",
-			Remedy:  "Run brolga restore status. Check that the backup still exists and that the brokers can access its store."})
+			Remedy:  "Run brolga restore status. Check that the backup still exists and that the brokers can access its store.",
+		})
 	}
+
 	switch n := all.SuspendedTopics; {
 	case all.Lazy:
-		e.add(Finding{Name: LazyCopy, Count: 1, Summary: "the cluster is a lazy copy of a backup",
-			Cause:  "It reads restored records from " + all.Source + ", and loses them when that backup is deleted or expires. It takes no backups.",
-			Remedy: "Use it only for tests. For a permanent cluster, restore the backup again without --lazy."})
+		e.add(Finding{
+			Name:    LazyCopy,
+			Count:   1,
+			Summary: "the cluster is a lazy copy of a backup",
+			Cause: "It reads restored records from " + all.Source +
+				", and loses them when that backup is deleted or expires. It takes no backups.",
+			Remedy: "Use it only for tests. For a permanent cluster, restore the backup again without --lazy.",
+		})
 	case n > 0:
 		cause := "Their records and committed offsets do not expire, so they keep growing."
 		if all.Downloading > 0 {
 			cause += " " + wording.Count(all.Downloading, "partition") + pick(all.Downloading, " is", " are") + " still being restored."
 		}
-		e.add(Finding{Name: RestoreUnfinished, Count: n, Summary: "retention is suspended for " + wording.Count(n, "restored topic"),
-			Cause: cause, Remedy: "Check the applications and the topics' retention settings, then run brolga restore finish."})
+		e.add(Finding{
+			Name:    RestoreUnfinished,
+			Count:   n,
+			Summary: "retention is suspended for " + wording.Count(n, "restored topic"),
+			Cause:   cause,
+			Remedy:  "Check the applications and the topics' retention settings, then run brolga restore finish.",
+		})
 	}
 }

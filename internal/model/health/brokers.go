@@ -27,9 +27,15 @@ func (f *Failure) reason() string {
 	return "failed the request (" + f.Detail + ")"
 }
 
+// checkUnreachable reports that nothing responds. It must be called only if Unreachable is set.
 func (e *evaluation) checkUnreachable(b Brokers) {
-	f := Finding{Name: ClusterUnreachable, Count: 1, Summary: "no broker is reachable",
-		Remedy: "Start the brokers. If they are running, check the bootstrap address, the security settings and the network."}
+	f := Finding{
+		Name:    ClusterUnreachable,
+		Count:   1,
+		Summary: "no broker is reachable",
+		Remedy:  "Start the brokers. If they are running, check the bootstrap address, the security settings and the network.",
+	}
+
 	causes := connectionFailures(b.List)
 	for _, broker := range b.List {
 		if broker.Failure != nil {
@@ -38,8 +44,9 @@ func (e *evaluation) checkUnreachable(b Brokers) {
 	}
 	f.Cause = sentences(causes)
 	if len(causes) == 0 {
-		f.Cause = fmt.Sprintf("Bootstrap server %s.", b.Unreachable)
+		f.Cause = fmt.Sprintf("Bootstrap server %s.", b.Unreachable) // the observer has no failure of a known broker to show
 	}
+
 	if b.Unreachable.Kind == FailedCertificate {
 		f.Remedy = "Renew the expired certificate."
 	}
@@ -48,13 +55,14 @@ func (e *evaluation) checkUnreachable(b Brokers) {
 		f.Remedy = "Use the listener's security protocol and valid credentials: see the --tls, --sasl-user and --command-config flags. " +
 			"If the address is a proxy or a container's port, also check that the broker behind it is running."
 	}
+
 	e.add(f)
 }
 
 // checkBrokers reports the brokers that are not online and returns the IDs of all brokers by state.
 func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[BrokerState][]int32 {
 	ids, byState, leaders := map[BrokerState][]int32{}, map[BrokerState][]Broker{}, map[BrokerState]int{}
-	var silent []int32
+	var silent []int32 // fenced, and not contacted by the observer
 	for _, b := range brokers {
 		state := b.State(hasController)
 		ids[state] = append(ids[state], b.ID)
@@ -64,12 +72,20 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 			silent = append(silent, b.ID)
 		}
 	}
+
 	add := func(name Name, state BrokerState, predicate, cause, remedy string) {
 		if len(ids[state]) > 0 {
-			e.add(Finding{Name: name, Brokers: ids[state], Count: len(ids[state]), Summary: nodesAre("broker", ids[state]) + " " + predicate,
-				Cause: cause, Remedy: remedy})
+			e.add(Finding{
+				Name:    name,
+				Brokers: ids[state],
+				Count:   len(ids[state]),
+				Summary: nodesAre("broker", ids[state]) + " " + predicate,
+				Cause:   cause,
+				Remedy:  remedy,
+			})
 		}
 	}
+
 	causes := connectionFailures(byState[StateDown])
 	if len(silent) > 0 {
 		causes = append(causes, capitalize(nodesAre("broker", silent))+" not sending heartbeats to the controller.")
@@ -82,12 +98,15 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+diagnoseNode+" "+
 			"To remove a broker permanently, run brolga cluster decommission. With Apache Kafka, reassign its replicas and "+
 			"unregister it.")
+
 	add(BrokerUnreachable, StateUnreachable, "running but unreachable",
 		sentences(connectionFailures(byState[StateUnreachable])),
 		"Check that the advertised address is correct, that its certificate is valid and that no firewall blocks it.")
+
 	add(BrokerIsolated, StateIsolated, "cut off from the active controller",
 		"Other brokers can reach the active controller, which indicates a network partition.",
 		"Restore the network between "+nodes("broker", ids[StateIsolated])+" and the controller listeners. "+diagnoseNode)
+
 	add(BrokerFenced, StateFenced, "fenced",
 		"A fenced broker is running but leads no partitions: it is starting, shutting down or missing heartbeats.",
 		"If this persists, check the broker's log and its connection to the controllers.")
@@ -115,11 +134,14 @@ func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown
 	if len(failed) > 0 {
 		return "Clients are not being served on partitions that have an in-sync replica on " + nodes("broker", failed) + "."
 	}
+
 	if !brokers.Probed || !partitionsKnown {
 		return "Clients are still being served on partitions that have enough in-sync replicas, all of them running."
 	}
+
 	unavailable := 0
 	for _, p := range degraded {
+		// Without a controller, a broker serves a replicated partition only if the ISR has a follower; see docs/reference/quorum.md.
 		if p.Leader < 0 || len(p.ISR) < max(2, min(p.MinISR, len(p.Replicas))) {
 			unavailable++
 		}
@@ -130,19 +152,26 @@ func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown
 	return "Clients are still being served."
 }
 
+// checkQuorum reports a missing active controller, or else the voters that are lagging. brokers is the result of checkBrokers, and
+// service that of serviceWithoutQuorum.
 func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, service string) {
 	command := []string{"kafka-metadata-quorum", "describe", "--replication"}
 	if q.Leader < 0 {
 		if len(q.LastKnown) > 0 {
 			service += " The quorum consists of " + joinAnd(q.LastKnown) + "."
 		}
-		e.add(Finding{Name: NoQuorum, Count: 1, Summary: "no quorum of controllers",
+		e.add(Finding{
+			Name:    NoQuorum,
+			Count:   1,
+			Summary: "no quorum of controllers",
 			Cause: service + " There is no active controller that responds, usually because a majority of the controllers is " +
 				"down or unreachable. Partition leaders cannot be elected and metadata cannot be changed. " +
 				"A new producer may have to wait, because producer IDs come from the controller.",
-			Remedy: "Start the stopped controllers or repair the network between them. " + diagnoseNode})
+			Remedy: "Start the stopped controllers or repair the network between them. " + diagnoseNode,
+		})
 		return
 	}
+
 	var ids []int32
 	for _, v := range q.Voters {
 		// A combined node that is down or isolated has been reported as a broker.
@@ -151,11 +180,17 @@ func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, serv
 			ids = append(ids, v.ID)
 		}
 	}
+
 	if len(ids) > 0 {
-		e.add(Finding{Name: ControllerDown, Count: len(ids), Summary: nodesAre("controller", ids) + " down or lagging", Command: command,
+		e.add(Finding{
+			Name:    ControllerDown,
+			Count:   len(ids),
+			Summary: nodesAre("controller", ids) + " down or lagging",
+			Command: command,
 			Cause: fmt.Sprintf("%s not replicating the metadata log. The quorum needs %d of its %d voters.",
 				capitalize(nodesAre("controller", ids)), len(q.Voters)/2+1, len(q.Voters)),
-			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d.", nodes("controller", ids), q.Leader)})
+			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d.", nodes("controller", ids), q.Leader),
+		})
 	}
 }
 
@@ -163,14 +198,18 @@ func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, serv
 const certificateNotice = 14 * 24 * time.Hour
 
 func (e *evaluation) checkCertificates(all []Certificate) {
+	// add reports the certificates that match. The summary uses singular or plural, and each cause uses verb.
 	add := func(name Name, singular, plural, verb string, matches func(Certificate) bool) {
-		f := Finding{Name: name,
-			Remedy: "Replace the certificate in the key store, or run brolga secure again. A brolga node reloads it without a restart."}
+		f := Finding{
+			Name:   name,
+			Remedy: "Replace the certificate in the key store, or run brolga secure again. A brolga node reloads it without a restart.",
+		}
 		var causes []string
 		for _, c := range all {
 			if !matches(c) {
 				continue
 			}
+
 			where := c.Listener
 			if c.Authority {
 				where = "the authority for " + where
@@ -185,6 +224,7 @@ func (e *evaluation) checkCertificates(all []Certificate) {
 			}
 			causes = append(causes, fmt.Sprintf("The certificate of %s %s at %s UTC.", where, verb, c.NotAfter.UTC().Format(time.DateTime)))
 		}
+
 		if f.Count = len(causes); f.Count > 0 {
 			f.Summary, f.Cause = wording.Count(f.Count, "TLS certificate")+" "+pick(f.Count, singular, plural), sentences(causes)
 			if name == CertificateExpired {
@@ -193,6 +233,7 @@ func (e *evaluation) checkCertificates(all []Certificate) {
 			e.add(f)
 		}
 	}
+
 	add(CertificateExpired, "has expired", "have expired", "expired", func(c Certificate) bool { return e.now.After(c.NotAfter) })
 	add(CertificateExpiring, "expires soon", "expire soon", "expires", func(c Certificate) bool {
 		return !e.now.After(c.NotAfter) && c.NotAfter.Sub(e.now) < certificateNotice

@@ -12,6 +12,8 @@ func (e *evaluation) linkCauses(brokers int) {
 			}
 		}
 	}
+
+	// The findings about partitions are sorted before those about groups, so this map is complete when the groups need it.
 	unavailable := map[string]Name{} // by topic
 	for i := range e.Findings {
 		switch f := &e.Findings[i]; f.Name {
@@ -20,7 +22,7 @@ func (e *evaluation) linkCauses(brokers int) {
 				continue // a broker that seems healthy is a problem of its own
 			}
 			f.CausedBy = causeOf[f.Brokers[0]]
-			if f.Name != UnderReplicated {
+			if f.Name != UnderReplicated { // under-replication alone leaves a topic available
 				for _, topic := range f.Topics {
 					unavailable[topic] = f.CausedBy
 				}
@@ -30,12 +32,14 @@ func (e *evaluation) linkCauses(brokers int) {
 				f.CausedBy = BrokerDown
 			}
 		case GroupLate, GroupLateWithoutMembers:
+			// A group cannot commit anything while its partition of this topic is unavailable.
 			if cause := unavailable["__consumer_offsets"]; cause != "" {
 				f.CausedBy = cause
 			} else if len(f.Topics) > 0 && !slices.ContainsFunc(f.Topics, func(topic string) bool { return unavailable[topic] == "" }) {
 				f.CausedBy = unavailable[f.Topics[0]]
 			}
 		case StatusUnknown:
+			// An outage explains why data is missing. The first finding is the most severe one.
 			if e.Critical() && e.Findings[0].CausedBy == "" {
 				f.CausedBy = e.Findings[0].Name
 			}

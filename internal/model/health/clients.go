@@ -20,6 +20,7 @@ func (b BlockedGroup) Cause() string {
 	case b.Producer >= 0:
 		transaction = fmt.Sprintf("a transaction of producer %d", b.Producer)
 	}
+
 	if b.Open > 0 {
 		transaction += ", which has been open for " + wording.FormatDuration(b.Open)
 	}
@@ -51,12 +52,15 @@ func GroupTool(groupType string) string {
 	return "kafka-consumer-groups"
 }
 
+// checkBlocked reports the groups that wait for a transaction. The one with the oldest transaction must come first.
 func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 	if len(blocked) == 0 {
 		return
 	}
+
 	oldest := blocked[0]
 	f := Finding{Name: GroupBlocked, Remedy: oldest.Remedy(), Command: []string{"kafka-transactions", "list"}}
+
 	var causes []string
 	for _, b := range blocked {
 		causes = append(causes, b.Cause())
@@ -64,6 +68,7 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 	}
 	f.Cause, f.Groups = sentences(causes), distinct(f.Groups)
 	f.Count = len(f.Groups)
+
 	subject := "an open transaction is"
 	switch {
 	case slices.ContainsFunc(blocked, func(b BlockedGroup) bool { return b.Producer != oldest.Producer }):
@@ -77,6 +82,7 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 		f.Command = describeProducers(oldest.Partitions[0]) // this user cannot list it
 	}
 	f.Summary = subject + " blocking " + pick(f.Count, "group "+oldest.Group, wording.Count(f.Count, "group"))
+
 	if oldest.Producer >= 0 {
 		f.Producer = &oldest.Producer
 	}
@@ -100,28 +106,41 @@ func (e *evaluation) checkConnect(clusters []ConnectCluster) {
 			causes = append(causes, fmt.Sprintf("Failed to get the connector status from %s: %s.", c.Name, c.Error))
 		}
 	}
+
 	if n := len(failed); n > 0 {
-		f := Finding{Name: ConnectorFailed, Count: n, Summary: "connector " + failed[0] + " has failed",
-			Cause:  "Kafka Connect reports a FAILED connector or task for " + list(failed) + ", and does not restart it automatically.",
-			Remedy: "Read the stack trace in the connector's status, fix the cause and restart the failed tasks."}
+		f := Finding{
+			Name:    ConnectorFailed,
+			Count:   n,
+			Summary: "connector " + failed[0] + " has failed",
+			Cause:   "Kafka Connect reports a FAILED connector or task for " + list(failed) + ", and does not restart it automatically.",
+			Remedy:  "Read the stack trace in the connector's status, fix the cause and restart the failed tasks.",
+		}
 		if n > 1 {
 			f.Summary = fmt.Sprintf("%d connectors have failed", n)
 		}
 		e.add(f)
 	}
+
 	if len(causes) > 0 {
-		e.add(Finding{Name: ConnectUnreachable, Count: len(causes), Summary: "Kafka Connect is unreachable", Cause: sentences(causes),
-			Remedy: "Start the Connect workers, or correct the configured URL."})
+		e.add(Finding{
+			Name:    ConnectUnreachable,
+			Count:   len(causes),
+			Summary: "Kafka Connect is unreachable",
+			Cause:   sentences(causes),
+			Remedy:  "Start the Connect workers, or correct the configured URL.",
+		})
 	}
 }
 
 // Rejection describes a client whose writes to a topic keep being rejected. Advice consists of complete sentences.
 type Rejection struct{ Topic, ClientID, Host, Error, Advice string }
 
+// checkRejections reports the topics that keep rejecting writes, with the first client of each as the example.
 func (e *evaluation) checkRejections(all []Rejection) {
 	if len(all) == 0 {
 		return
 	}
+
 	var topics, causes []string
 	for _, r := range all {
 		if !slices.Contains(topics, r.Topic) {
@@ -129,9 +148,15 @@ func (e *evaluation) checkRejections(all []Rejection) {
 			causes = append(causes, fmt.Sprintf("Topic %s rejects client %q at %s with %s. %s", r.Topic, r.ClientID, r.Host, r.Error, r.Advice))
 		}
 	}
+
 	slices.Sort(topics)
 	slices.Sort(causes)
-	e.add(Finding{Name: WritesRejected, Count: len(topics), Topics: topics, Cause: sentences(causes),
+	e.add(Finding{
+		Name:    WritesRejected,
+		Count:   len(topics),
+		Topics:  topics,
+		Cause:   sentences(causes),
 		Summary: "writes to " + pick(len(topics), "topic ", "topics ") + list(topics) + " keep being rejected",
-		Remedy:  "Fix the producer or the topic, and send the rejected records again. brolga client-errors lists all affected clients."})
+		Remedy:  "Fix the producer or the topic, and send the rejected records again. brolga client-errors lists all affected clients.",
+	})
 }

@@ -26,7 +26,7 @@ func use[T any](e *evaluation, source string, s Sample[T], findings ...Name) (va
 	case s.Denied || s.Hidden:
 		e.hidden = e.hidden || !s.Denied
 		e.Unchecked = append(e.Unchecked, source)
-	case s.MaxAge == 0:
+	case s.MaxAge == 0: // the observer does not collect this value
 	case s.At.IsZero() || e.now.Sub(s.At) > s.MaxAge:
 		e.Stale = append(e.Stale, Stale{source, s.At})
 	default:
@@ -39,6 +39,9 @@ func use[T any](e *evaluation, source string, s Sample[T], findings ...Name) (va
 // Evaluate returns the findings that follow from the observations.
 func Evaluate(o Observations) Report {
 	e := &evaluation{now: o.Now}
+
+	// An unavailable sample yields the zero value, in which most checks find nothing. The quorum and the partitions are exceptions: their
+	// zero values would claim that node 0 leads, and that no partition is degraded.
 	brokers, _ := use(e, "brokers", o.Brokers, BrokerDown, BrokerFenced)
 	quorum, quorumKnown := use(e, "controllers", o.Quorum, NoQuorum, ControllerDown)
 	partitions, partitionsKnown := use(e, "partitions", o.Partitions, OfflinePartitions, UnderMinISR, UnderReplicated)
@@ -57,11 +60,13 @@ func Evaluate(o Observations) Report {
 	tables, _ := use(e, "tables", o.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
 	rejections, _ := use(e, "client errors", o.Rejections, WritesRejected)
 	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
+
 	e.Checked = append(e.Checked, StatusUnknown)
 	if brokers.Probed {
 		e.Checked = append(e.Checked, ClusterUnreachable, BrokerUnreachable, BrokerIsolated)
 	}
 
+	// An expired certificate can be the reason why no broker is reachable.
 	e.checkCertificates(certificates)
 	if brokers.Unreachable != nil {
 		e.checkUnreachable(brokers)
@@ -87,6 +92,7 @@ func Evaluate(o Observations) Report {
 	}
 	e.checkConnect(connect)
 	e.checkStale()
+
 	slices.SortFunc(e.Findings, func(a, b Finding) int { return cmp.Compare(a.Name.rank(), b.Name.rank()) })
 	e.linkCauses(len(brokers.List))
 	e.summarize(len(brokers.List), partitions.Total)
@@ -96,10 +102,12 @@ func Evaluate(o Observations) Report {
 	return e.Report
 }
 
+// checkStale reports the observations that are missing or have expired.
 func (e *evaluation) checkStale() {
 	if len(e.Stale) == 0 {
 		return
 	}
+
 	var sources, ages []string
 	for _, s := range e.Stale {
 		sources = append(sources, s.Source)
@@ -109,11 +117,17 @@ func (e *evaluation) checkStale() {
 			ages = append(ages, fmt.Sprintf("%s (last sampled %s ago)", s.Source, wording.FormatDuration(e.now.Sub(s.At))))
 		}
 	}
-	e.add(Finding{Name: StatusUnknown, Count: len(sources), Summary: "the status of " + joinAnd(sources) + " is unknown",
-		Cause:  "No current data is available for " + joinAnd(ages) + ".",
-		Remedy: "Resolve any other findings first. If this persists, check the brokers for overload and slow disks."})
+
+	e.add(Finding{
+		Name:    StatusUnknown,
+		Count:   len(sources),
+		Summary: "the status of " + joinAnd(sources) + " is unknown",
+		Cause:   "No current data is available for " + joinAnd(ages) + ".",
+		Remedy:  "Resolve any other findings first. If this persists, check the brokers for overload and slow disks.",
+	})
 }
 
+// summarize sets Report.Summary. The findings must be sorted. Notices are left out, because the cluster counts as healthy despite them.
 func (e *evaluation) summarize(brokers, partitions int) {
 	var clauses []string
 	for _, f := range e.Findings {
@@ -126,6 +140,7 @@ func (e *evaluation) summarize(brokers, partitions int) {
 		e.Summary = capitalize(strings.Join(clauses, "; ")) + "."
 		return
 	}
+
 	state := wording.Count(brokers, "broker") + ", no topics yet."
 	if partitions > 0 {
 		state = fmt.Sprintf("%s, %s, every replica in sync.", wording.Count(brokers, "broker"), wording.Count(partitions, "partition"))

@@ -103,6 +103,7 @@ const (
 
 // Severity returns the severity of all findings with this name.
 func (n Name) Severity() Severity {
+	// In the order of Names, the warnings start at ControllerDown and end before StatusUnknown.
 	switch {
 	case n == StatusUnknown:
 		return Unknown
@@ -114,6 +115,7 @@ func (n Name) Severity() Severity {
 	return Warning
 }
 
+// rank returns the position of n in Names.
 func (n Name) rank() int { return slices.Index(Names(), n) }
 
 // Finding is a problem of a cluster.
@@ -190,8 +192,10 @@ func (r Report) Critical() bool {
 	return len(r.Findings) > 0 && r.Findings[0].Name.Severity() == Critical
 }
 
+// capitalize converts the first byte of s, which must not be empty, to upper case.
 func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
+// pick returns the form that agrees with the count n.
 func pick(n int, singular, plural string) string {
 	if n == 1 {
 		return singular

@@ -121,10 +121,19 @@ func (g Group) Finding() *Finding {
 	if name == "" {
 		return nil
 	}
+
 	late := g.late()
-	f := &Finding{Name: name, Summary: "group " + g.Name + " is " + phrase, Count: 1, Groups: []string{g.Name}, Since: late[0].Since,
-		Cause: g.Explain(), Remedy: OvertakenRemedy(g.overtaken()...) + g.advice(name) + groupFindings[name].remedy,
-		Command: []string{GroupTool(g.Type), "--describe", "--group", g.Name}}
+	f := &Finding{
+		Name:    name,
+		Summary: "group " + g.Name + " is " + phrase,
+		Count:   1,
+		Groups:  []string{g.Name},
+		Since:   late[0].Since,
+		Cause:   g.Explain(),
+		Remedy:  OvertakenRemedy(g.overtaken()...) + g.advice(name) + groupFindings[name].remedy,
+		Command: []string{GroupTool(g.Type), "--describe", "--group", g.Name},
+	}
+
 	for i, w := range late {
 		f.Topics = append(f.Topics, w.Topic)
 		if i < maxListed {
@@ -135,7 +144,7 @@ func (g Group) Finding() *Finding {
 	return f
 }
 
-// advice returns the sentences that precede the remedy of a finding, if the group's behavior suggests a cause.
+// advice returns the sentences that precede the remedy of a finding, if the group's behavior suggests a cause. The group must be late.
 func (g Group) advice(name Name) string {
 	switch late := g.late(); {
 	case name != GroupLate:
@@ -184,8 +193,10 @@ func (g Group) Explain() string {
 	if len(g.Waits) == 0 {
 		return ""
 	}
+
 	w, late := g.Longest(), g.late()
 	facts := []string{GroupWait{w, g.Name, g.Type, g.Limit}.describe()}
+
 	if w.Deleted > 0 {
 		facts = append(facts, fmt.Sprintf("It has lost up to %s to retention or deletion.", wording.Count(int(w.Deleted), "record")))
 	}
@@ -196,6 +207,7 @@ func (g Group) Explain() string {
 		facts = append(facts, "The partition could not be read, and its backlog has not grown, so that may be only transaction markers.")
 	}
 	facts = append(facts, g.explainCommits(w, len(late) > 0))
+
 	if g.Members == 0 {
 		facts = append(facts, "It has no members.")
 	} else if g.Members > 0 { // -1 if they are hidden
@@ -208,6 +220,7 @@ func (g Group) Explain() string {
 	return strings.Join(facts, " ")
 }
 
+// explainCommits describes the group's commits in the partition of w. late is set if the group is late in any partition.
 func (g Group) explainCommits(w Wait, late bool) string {
 	switch {
 	case g.CatchingUp:
@@ -229,6 +242,7 @@ const maxGroupCards = 10
 
 // checkGroups merges the findings of all groups by name. truncated is set if more groups are late.
 func (e *evaluation) checkGroups(groups []Group, truncated bool) {
+
 	byName, overtaken := map[Name][]Finding{}, map[Name][]string{}
 	for _, g := range groups {
 		if f := g.Finding(); f != nil {
@@ -236,16 +250,25 @@ func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 			overtaken[f.Name] = append(overtaken[f.Name], g.overtaken()...)
 		}
 	}
+
 	for name, all := range byName {
 		if len(all) == 1 {
 			e.add(all[0])
 			continue
 		}
-		merged := Finding{Name: name, Count: len(all), Summary: fmt.Sprintf("%d groups are %s", len(all), groupFindings[name].many),
-			Remedy: OvertakenRemedy(overtaken[name]...) + groupFindings[name].remedy, Command: all[0].Command, Since: all[0].Since}
+
+		merged := Finding{
+			Name:    name,
+			Count:   len(all),
+			Summary: fmt.Sprintf("%d groups are %s", len(all), groupFindings[name].many),
+			Remedy:  OvertakenRemedy(overtaken[name]...) + groupFindings[name].remedy,
+			Command: all[0].Command,
+			Since:   all[0].Since,
+		}
 		if truncated {
 			merged.Summary = "at least " + merged.Summary
 		}
+
 		var causes []string
 		for _, f := range all {
 			causes = append(causes, f.Waits[0].describe())
@@ -257,8 +280,9 @@ func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 			}
 		}
 		merged.Cause, merged.Topics = sentences(causes), distinct(merged.Topics)
+
 		if name == GroupLate && len(all) <= maxGroupCards {
-			merged.parts = all
+			merged.parts = all // Report.Cards can show them separately
 		}
 		e.add(merged)
 	}

@@ -33,6 +33,7 @@ func (p MemoryProblem) Cause() string {
 	} else if p.Used >= p.Capacity {
 		state = "has reached"
 	}
+
 	cause := fmt.Sprintf("Node %d %s %s, with %s of %s in use",
 		p.Node, state, p.Setting, wording.FormatBytes(p.Used), wording.FormatBytes(p.Capacity))
 	if p.Largest != "" {
@@ -48,6 +49,7 @@ func (e *evaluation) checkMemory(problems []MemoryProblem) {
 	if len(problems) == 0 {
 		return
 	}
+
 	var ids []int32
 	var causes, remedies []string
 	state := " near a memory limit"
@@ -61,6 +63,13 @@ func (e *evaluation) checkMemory(problems []MemoryProblem) {
 		causes = append(causes, p.Cause())
 		remedies = append(remedies, p.Remedy)
 	}
-	e.add(Finding{Name: MemoryLimit, Count: len(problems), Brokers: ids, Summary: nodesAre("node", ids) + state,
-		Cause: sentences(causes), Remedy: strings.Join(distinct(remedies), " ")})
+
+	e.add(Finding{
+		Name:    MemoryLimit,
+		Count:   len(problems),
+		Brokers: ids,
+		Summary: nodesAre("node", ids) + state,
+		Cause:   sentences(causes),
+		Remedy:  strings.Join(distinct(remedies), " "),
+	})
 }

@@ -10,9 +10,9 @@ import (
 
 // problems collects errors and merges identical ones, so that a shared cause is stated once.
 type problems struct {
-	count  int
-	merged []*problem
-	byText map[[2]string]*problem
+	count  int                    // errors before merging
+	merged []*problem             // in the order of their first occurrence
+	byText map[[2]string]*problem // by noun and text
 }
 
 // problem is an error and the places where it occurs.
@@ -32,6 +32,7 @@ func (all *problems) add(noun, name string, broker int32, text string) *problem 
 	if noun == "" { // for a partition, the path says which file is damaged
 		key[1] = withoutPaths(text)
 	}
+
 	p := all.byText[key]
 	if p == nil {
 		p = &problem{noun: noun, text: text, brokers: map[string][]int32{}}
@@ -40,6 +41,7 @@ func (all *problems) add(noun, name string, broker int32, text string) *problem 
 		}
 		all.byText[key], all.merged = p, append(all.merged, p)
 	}
+
 	all.count++
 	p.varies = p.varies || p.text != text
 	p.names = append(p.names, name)
@@ -53,7 +55,7 @@ func (all *problems) add(noun, name string, broker int32, text string) *problem 
 func withoutPaths(text string) string {
 	words := strings.Fields(text)
 	for i, word := range words {
-		if parts := strings.SplitN(word, "/", 4); len(parts) == 4 {
+		if parts := strings.SplitN(word, "/", 4); len(parts) == 4 { // the scheme, the empty text between the slashes, the host and the path
 			words[i] = strings.Join(parts[:3], "/")
 		}
 	}
@@ -71,20 +73,25 @@ func (p *problem) place() string {
 		}
 		order, names[on] = append(order, on), append(names[on], name)
 	}
+
+	// An error of brokers has only the empty name, so there is one list of them, or none.
 	if p.noun == "" {
 		return strings.TrimPrefix(order[0], " on ")
 	}
+
 	for _, on := range distinct(order) {
 		places = append(places, pick(len(names[on]), p.noun, p.noun+"s")+" "+list(names[on])+on)
 	}
 	return list(places)
 }
 
+// sentence returns the error, preceded by where and for how long it occurs, if that is known.
 func (p *problem) sentence() string {
 	place := p.place()
 	if place == "" {
 		return p.text + "."
 	}
+
 	place = capitalize(place)
 	if p.period > 0 {
 		place += pick(len(p.names), ", for ", ", for up to ") + wording.FormatDuration(p.period)
@@ -141,6 +148,7 @@ func connectionFailures(brokers []Broker) []string {
 			ids[reason], addresses[reason] = append(ids[reason], b.ID), append(addresses[reason], b.Failure.Address)
 		}
 	}
+
 	for _, reason := range distinct(reasons) {
 		subject := nodes("broker", ids[reason]) + " at " + list(addresses[reason])
 		result = append(result, capitalize(pick(len(ids[reason]), "", "each of ")+subject+" "+reason+"."))

@@ -35,8 +35,9 @@ type PartitionProblem struct{ Partition, Problem string }
 // MaxUploadLag is how long a segment may wait for its upload before it is reported.
 const MaxUploadLag = 10 * time.Minute
 
+// checkObjectStores reports the problems of tiered storage. dirs is needed only to forecast when an outage will fill the disks.
 func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
-	// add reports the brokers for which collect adds something.
+	// add reports the brokers for which collect adds something. Their IDs are appended to summary, and effect to the cause.
 	add := func(f Finding, summary, effect string, collect func(ObjectStore, *problems)) {
 		var all problems
 		for _, s := range stores {
@@ -46,12 +47,14 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 				f.Brokers = append(f.Brokers, s.Broker)
 			}
 		}
+
 		if all.count > 0 {
 			all.describe(&f)
 			f.Summary, f.Cause = summary+nodes("broker", f.Brokers), f.Cause+effect
 			e.add(f)
 		}
 	}
+
 	add(Finding{Name: StorageUnavailable, Remedy: "Run brolga storage check, and repair the store or correct the setting that it names."},
 		"the object store is unavailable on ",
 		" Producing continues, but local disks are not freed and remote records cannot be read."+diskForecast(stores, dirs),
@@ -61,16 +64,18 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 				p.period = max(p.period, s.FailingFor)
 			}
 		})
+
 	add(Finding{Name: RemoteDataLost, Remedy: "Run brolga storage repair, which shows what can be recovered. " +
 		"Check that no lifecycle rule deletes from the bucket."},
 		"remote data is missing or corrupt according to ", " Consumers that reach these records wait.",
 		func(s ObjectStore, all *problems) { s.collect(all, s.Damaged) })
+
 	add(Finding{Name: UploadsLagging, Remedy: "Run brolga storage status, and check the bandwidth to the store and " +
 		"remote.log.manager.copy.max.bytes.per.second."},
 		"tiered storage is lagging on ", " Local segments are kept until they are safely in the store.",
 		func(s ObjectStore, all *problems) {
 			switch {
-			case s.Error != "":
+			case s.Error != "": // the outage is reported as StorageUnavailable
 			case s.Lag > MaxUploadLag:
 				s.collect(all, s.Stalled)
 				p := all.add("", "", s.Broker, "an upload is overdue")
@@ -79,6 +84,7 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 				s.collect(all, s.Stalled)
 			}
 		})
+
 	remedy := "Resolve the error. The next run starts within storage.gc.interval.ms."
 	if slices.ContainsFunc(stores, func(s ObjectStore) bool { return s.Contested }) {
 		remedy = "Shut down the copy of this cluster, if there is one. Then run brolga storage claim."
@@ -95,6 +101,7 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 		})
 }
 
+// collect adds problems that this broker has with partitions.
 func (s ObjectStore) collect(all *problems, own []PartitionProblem) {
 	for _, p := range own {
 		all.add("partition", p.Partition, s.Broker, p.Problem)
@@ -105,10 +112,13 @@ func (s ObjectStore) collect(all *problems, own []PartitionProblem) {
 // the data for an estimate is missing. It assumes that each backlog keeps growing at its average rate.
 func diskForecast(stores []ObjectStore, dirs []LogDir) string {
 	const minPeriod, horizon = 10 * time.Second, 365 * 24 * time.Hour
+
+	// The backlogs are taken to have built up during the longest delay that any broker reports.
 	var period time.Duration
 	for _, s := range stores {
 		period = max(period, s.Lag, s.FailingFor)
 	}
+
 	broker, soonest := int32(-1), horizon.Seconds()
 	for _, s := range stores {
 		free, known := int64(0), false
@@ -124,6 +134,7 @@ func diskForecast(stores []ObjectStore, dirs []LogDir) string {
 			broker, soonest = s.Broker, seconds
 		}
 	}
+
 	if broker < 0 {
 		return ""
 	}

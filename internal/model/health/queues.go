@@ -35,7 +35,8 @@ func (p QueueProblem) Compare(o QueueProblem) int {
 		cmp.Compare(p.Reason, o.Reason))
 }
 
-// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic and the reason.
+// queueFindings has the wording of each QueueProblem. A cause is formatted with the group, the topic and the reason. One that omits
+// the reason needs explicit argument indexes, or package fmt would complain about it.
 var queueFindings = map[Name]struct{ predicate, cause, remedy string }{
 	QueueRetentionShort: {"may lose delayed records",
 		"The delivery delay of group %[1]s is at least the retention time of topic %[2]s, so records can be deleted before they are due.",
@@ -61,8 +62,16 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 		if groups = distinct(groups); len(groups) == 0 {
 			continue
 		}
-		e.add(Finding{Name: name, Count: len(groups), Groups: groups, Topics: distinct(topics), Cause: sentences(causes), Remedy: text.remedy,
+
+		e.add(Finding{
+			Name:    name,
+			Count:   len(groups),
+			Groups:  groups,
+			Topics:  distinct(topics),
+			Cause:   sentences(causes),
+			Remedy:  text.remedy,
 			Summary: pick(len(groups), "share group "+groups[0], wording.Count(len(groups), "share group")) + " " + text.predicate,
-			Command: []string{"kafka-configs", "--describe", "--group", groups[0]}})
+			Command: []string{"kafka-configs", "--describe", "--group", groups[0]},
+		})
 	}
 }

@@ -14,22 +14,38 @@ type ReplicaProblem struct {
 	Detail    string `json:"detail"`
 }
 
+// checkReplicas adds one finding for each kind of problem except SchemasLost. The affected brokers complete its summary.
 func (e *evaluation) checkReplicas(all []ReplicaProblem) {
 	for _, f := range []Finding{
-		{Name: CoordinatorFailed, Summary: "a coordinator has failed to load on ",
+		{
+			Name:    CoordinatorFailed,
+			Summary: "a coordinator has failed to load on ",
 			Remedy: "The broker retries, and hands over to an intact replica if there is one. If this persists, " +
-				"see docs/operate/corruption.md."},
-		{Name: ReplicaCorrupt, Summary: "records are missing or corrupt on ",
+				"see docs/operate/corruption.md.",
+		},
+		{
+			Name:    ReplicaCorrupt,
+			Summary: "records are missing or corrupt on ",
 			Remedy: "Check the disk. The broker rebuilds the log if an intact replica is in sync. Otherwise stop the broker, and " +
-				"restore the file or run brolga log accept-loss."},
-		{Name: RebuildBlocked, Summary: "replicas cannot be rebuilt on ",
+				"restore the file or run brolga log accept-loss.",
+		},
+		{
+			Name:    RebuildBlocked,
+			Summary: "replicas cannot be rebuilt on ",
 			Remedy: "If disk space is short, free some or reassign the partition. Otherwise see the leader's findings and log. " +
-				"The rebuild continues automatically."},
-		{Name: LostRecords, Summary: "copies of removed records are kept on ",
-			Remedy: "Read the .lost files as described in docs/operate/corruption.md, produce what you need again, and delete them."},
-		{Name: CompactionStuck, Summary: "compaction has stopped for partitions on ",
+				"The rebuild continues automatically.",
+		},
+		{
+			Name:    LostRecords,
+			Summary: "copies of removed records are kept on ",
+			Remedy:  "Read the .lost files as described in docs/operate/corruption.md, produce what you need again, and delete them.",
+		},
+		{
+			Name:    CompactionStuck,
+			Summary: "compaction has stopped for partitions on ",
 			Remedy: "They keep growing. Resolve the cause as described under KafkaCompactionStuck in docs/operate/runbook.md, " +
-				"and restart the broker."},
+				"and restart the broker.",
+		},
 	} {
 		var causes problems
 		for _, p := range all {
@@ -41,6 +57,7 @@ func (e *evaluation) checkReplicas(all []ReplicaProblem) {
 				f.Brokers = append(f.Brokers, p.Broker)
 			}
 		}
+
 		if causes.count > 0 {
 			causes.describe(&f)
 			f.Summary += nodes("broker", f.Brokers)
@@ -49,13 +66,19 @@ func (e *evaluation) checkReplicas(all []ReplicaProblem) {
 	}
 }
 
+// checkSchemas reports lost schemas once, although every broker reports them.
 func (e *evaluation) checkSchemas(problems []ReplicaProblem) {
 	i := slices.IndexFunc(problems, func(p ReplicaProblem) bool { return p.Name == SchemasLost })
 	if i < 0 {
 		return
 	}
-	e.add(Finding{Name: SchemasLost, Count: 1, Summary: "the schema registry has lost schemas",
-		Cause: "Records that use the lost schemas cannot be decoded: " + problems[i].Detail + ".",
+
+	e.add(Finding{
+		Name:    SchemasLost,
+		Count:   1,
+		Summary: "the schema registry has lost schemas",
+		Cause:   "Records that use the lost schemas cannot be decoded: " + problems[i].Detail + ".",
 		Remedy: "Before you restart a registry, save the schemas in its memory with brolga schema export. Then restore the topic with " +
-			"brolga restore topic, or accept the loss with brolga schema take-over, and import them. See docs/use/schema-registry.md."})
+			"brolga restore topic, or accept the loss with brolga schema take-over, and import them. See docs/use/schema-registry.md.",
+	})
 }

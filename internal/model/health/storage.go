@@ -9,12 +9,14 @@ import (
 
 // checkPartitions reports offline and under-replicated partitions.
 func (e *evaluation) checkPartitions(degraded []Partition) {
+	// add reports the partitions that match. option makes kafka-topics list them, and describe supplies the wording.
 	add := func(f Finding, option string, matches func(Partition) bool, describe func(f *Finding, names, brokers string)) {
 		var names, internal []string
 		for _, p := range degraded {
 			if !matches(p) {
 				continue
 			}
+
 			names = append(names, fmt.Sprintf("%s-%d", p.Topic, p.Number))
 			if p.Internal {
 				internal = append(internal, p.Topic)
@@ -27,6 +29,7 @@ func (e *evaluation) checkPartitions(degraded []Partition) {
 				}
 			}
 		}
+
 		if f.Count = len(names); f.Count > 0 {
 			slices.Sort(f.Brokers)
 			f.Command = []string{"kafka-topics", "--describe", option}
@@ -38,19 +41,23 @@ func (e *evaluation) checkPartitions(degraded []Partition) {
 			e.add(f)
 		}
 	}
+
 	add(Finding{Name: OfflinePartitions}, "--unavailable-partitions", func(p Partition) bool { return p.Leader < 0 },
 		func(f *Finding, names, brokers string) {
 			f.Summary = wording.Count(f.Count, "offline partition")
 			f.Cause = "No in-sync replica is available to lead " + names + ", so produce and fetch requests fail."
 			f.Remedy = "Bring the replicas on " + brokers + " back online. If they are permanently lost, run an unclean leader election."
 		})
+
 	add(Finding{Name: UnderMinISR}, "--under-min-isr-partitions",
+		// min.insync.replicas counts only up to the replication factor.
 		func(p Partition) bool { return p.Leader >= 0 && len(p.ISR) < min(p.MinISR, len(p.Replicas)) },
 		func(f *Finding, names, brokers string) {
 			f.Summary = wording.Count(f.Count, "partition") + " below min.insync.replicas"
 			f.Cause = "The ISR of " + names + " is smaller than min.insync.replicas, so produce requests with acks=all are rejected."
 			f.Remedy = "Bring the replicas on " + brokers + " back in sync."
 		})
+
 	add(Finding{Name: UnderReplicated}, "--under-replicated-partitions", func(p Partition) bool { return len(p.ISR) < len(p.Replicas) },
 		func(f *Finding, names, brokers string) {
 			f.Summary = wording.Count(f.Count, "under-replicated partition")
@@ -95,6 +102,7 @@ func (e *evaluation) checkLogDirs(dirs []LogDir) {
 			if !slices.Contains(f.Brokers, d.Broker) {
 				f.Brokers = append(f.Brokers, d.Broker)
 			}
+
 			state := "has failed"
 			if !d.Offline {
 				state = fmt.Sprintf("has %s of %s free", wording.FormatBytes(d.Usable), wording.FormatBytes(d.Total))
@@ -104,6 +112,7 @@ func (e *evaluation) checkLogDirs(dirs []LogDir) {
 			}
 			causes = append(causes, fmt.Sprintf("Log directory %s on broker %d %s.", d.Path, d.Broker, state))
 		}
+
 		if f.Count = len(causes); f.Count > 0 {
 			f.Summary, f.Cause = kind.summary+nodes("broker", f.Brokers), sentences(causes)+kind.effect
 			e.add(f)

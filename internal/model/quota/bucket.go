@@ -47,10 +47,10 @@ type bucket struct {
 	// forgiven is set from the expiry of a debt until the next throttle time or busy period.
 	forgiven bool
 
-	lastUsed       float64
+	lastUsed       float64 // by a client; advance also runs for sweeps and changes of the quota
 	throttledUntil float64 // end of the latest throttle time, or 0
 
-	used, throttles, throttleTime recent
+	used, throttles, throttleTime recent // units charged, number of throttle times and their total, for Usage
 }
 
 // sample is the usage in one interval of quota.window.size.seconds.
@@ -65,6 +65,8 @@ func (b *bucket) advance(w *window, now float64) {
 	b.backlog -= elapsed
 	b.joined = max(b.joined-elapsed/w.span(), 0)
 	b.updated = now
+
+	// The busy period ends once the bucket is empty. Until busyUntil, a client that has waited too long keeps the credit for that.
 	if b.backlog <= 0 && (w.refills || now >= b.busyUntil) {
 		b.backlog, b.started, b.forgiven = 0, now, false
 	}
@@ -101,6 +103,8 @@ func (b *bucket) debt(w *window) float64 {
 	if b.forgiven && b.unexpired() <= w.burst {
 		return b.unexpired() - w.burst
 	}
+
+	// A burst is an advance on the first seconds of the busy period, so the allowance shrinks as they pass.
 	return b.backlog - max(w.burst-(b.updated-b.started), 0)
 }
 
@@ -109,6 +113,7 @@ func (b *bucket) add(w *window, units float64) {
 	b.backlog = min(b.backlog+units/b.rate, maxBacklog)
 	b.used.add(w.span(), b.updated, units)
 
+	// A charge in the same interval as the previous one is merged into its sample.
 	if last := len(b.samples) - 1; last >= 0 && int64(b.samples[last].last/w.sample) == int64(b.updated/w.sample) {
 		units += b.samples[last].units
 		b.samples = b.samples[:last]
@@ -122,6 +127,7 @@ const maxBacklog = math.MaxInt32 / 1000
 // throttled records that a client has to wait.
 func (b *bucket) throttled(w *window, wait float64) {
 	b.throttledUntil = max(b.throttledUntil, b.updated+wait)
+	// The period outlasts the wait by one sample, so that the client's next request continues it instead of getting a new burst.
 	b.busyUntil, b.forgiven = max(b.busyUntil, b.updated+wait+w.sample), false
 	b.throttles.add(w.span(), b.updated, 1)
 	b.throttleTime.add(w.span(), b.updated, wait)
@@ -143,9 +149,10 @@ type recent struct {
 	current, previous float64
 }
 
+// roll advances the fixed windows to now.
 func (r *recent) roll(span, now float64) {
 	switch index := math.Floor(now / span); index - r.index {
-	case 0:
+	case 0: // still in the current window
 	case 1:
 		*r = recent{index: index, previous: r.current}
 	default:

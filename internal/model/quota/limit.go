@@ -10,9 +10,9 @@ import (
 // never throttle. Throttle times are whole milliseconds and fit in an int32.
 type Limit struct {
 	pool *pool
-	key  bucketKey
-	rule entity
-	rate float64
+	key  bucketKey // selects the bucket, which other clients may share
+	rule entity    // the entity whose quota this is
+	rate float64   // units per second
 }
 
 // Applies reports whether the client has a quota.
@@ -24,6 +24,7 @@ func (l *Limit) Charge(units int) time.Duration {
 	if p == nil {
 		return 0
 	}
+
 	b := p.lock(l)
 	defer p.mu.Unlock()
 	b.add(&p.window, float64(units))
@@ -44,8 +45,11 @@ func (l *Limit) TryCharge(units int) time.Duration {
 	if p == nil {
 		return 0
 	}
+
 	b := p.lock(l)
 	defer p.mu.Unlock()
+
+	// The debt is computed as if the units had been charged.
 	wait := p.throttleLocked(b, b.debt(&p.window)+float64(units)/b.rate)
 	if wait == 0 {
 		b.add(&p.window, float64(units))
@@ -61,6 +65,7 @@ func (l *Limit) TryChargeAfterWait(units int, waited time.Duration) time.Duratio
 	if p == nil {
 		return 0
 	}
+
 	b := p.lock(l)
 	defer p.mu.Unlock()
 
@@ -82,9 +87,10 @@ func (l *Limit) ChargeTime(took time.Duration, throttle bool) time.Duration {
 	if p == nil {
 		return 0
 	}
+
 	b := p.lock(l)
 	defer p.mu.Unlock()
-	b.add(&p.window, took.Seconds()*100)
+	b.add(&p.window, took.Seconds()*100) // in the unit of Request
 	if !throttle {
 		return 0
 	}
@@ -98,6 +104,7 @@ func (l *Limit) Allowance() (bytes int32, exceeded bool) {
 	if p == nil {
 		return math.MaxInt32, false
 	}
+
 	b := p.lock(l)
 	defer p.mu.Unlock()
 	debt := b.debt(&p.window)
@@ -105,7 +112,7 @@ func (l *Limit) Allowance() (bytes int32, exceeded bool) {
 }
 
 // maxJoined is the number of new connections whose first request is processed although the quota is already exceeded. The
-// number recovers by one per quota window.
+// number recovers by one per window.span.
 const maxJoined = 16
 
 // Join admits the first Produce request of a connection. A request is normally processed first and paid for afterwards, so a
@@ -116,8 +123,10 @@ func (l *Limit) Join(units int) time.Duration {
 	if p == nil {
 		return 0
 	}
+
 	b := p.lock(l)
 	defer p.mu.Unlock()
+
 	if duration(b.debt(&p.window)) == 0 {
 		return 0
 	}
@@ -125,6 +134,8 @@ func (l *Limit) Join(units int) time.Duration {
 		b.joined++
 		return 0
 	}
+
+	// The request waits for the whole backlog. It is charged now, so that the next new connection waits for it too.
 	wait := p.throttleLocked(b, b.backlog)
 	b.add(&p.window, float64(units))
 	return wait
@@ -152,9 +163,13 @@ func (m *Mutations) Admit(partitions int) bool {
 	if m == nil {
 		return true
 	}
+
 	p := m.limit.pool
 	b := p.lock(&m.limit)
 	defer p.mu.Unlock()
+
+	// A permissive account is charged first, so that the throttle time covers this mutation. A strict one is charged only if there is no
+	// debt yet, so it admits a mutation of any size and rejects the following ones.
 	if !m.strict {
 		b.add(&p.window, float64(partitions))
 	}

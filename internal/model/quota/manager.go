@@ -32,8 +32,10 @@ type Options struct {
 func OptionsOf(cfg *config.Static, log *slog.Logger) Options {
 	seconds := func(key string) time.Duration { return time.Duration(cfg.Int(key)) * time.Second }
 	return Options{
-		Samples: cfg.Int("quota.window.num"), Sample: seconds("quota.window.size.seconds"),
-		MutationSamples: cfg.Int("controller.quota.window.num"), MutationSample: seconds("controller.quota.window.size.seconds"),
+		Samples:         cfg.Int("quota.window.num"),
+		Sample:          seconds("quota.window.size.seconds"),
+		MutationSamples: cfg.Int("controller.quota.window.num"),
+		MutationSample:  seconds("controller.quota.window.size.seconds"),
 		LookupHost: func(ctx context.Context, host string) ([]netip.Addr, error) {
 			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		},
@@ -50,7 +52,7 @@ type Manager struct {
 	mu        sync.Mutex
 	image     *metadata.Image       // source of the table, kept only while host names are being resolved
 	hosts     map[string]netip.Addr // resolved host names of IP entities
-	resolving bool
+	resolving bool                  // the goroutine of resolve is running
 }
 
 // New returns a manager without quotas.
@@ -58,10 +60,12 @@ func New(o Options) *Manager {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
+
 	m := &Manager{o: o, hosts: map[string]netip.Addr{}}
 	for kind := range kinds {
 		p := &m.pools[kind]
 		p.epoch = time.Now()
+		// Kafka averages a rate over at least all but one of the samples; see bucket.
 		p.window = window{sample: o.Sample.Seconds(), burst: float64(o.Samples-1) * o.Sample.Seconds()}
 		if kind == Mutation {
 			p.window = window{sample: o.MutationSample.Seconds(), burst: float64(o.MutationSamples) * o.MutationSample.Seconds(), refills: true}
@@ -78,9 +82,12 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	if !d.ClientQuotas {
 		return
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	unresolved := m.publishLocked(image)
+
+	// Only one resolve runs at a time. If it is already running, it finds the new image in m.image.
 	if m.resolving || len(unresolved) > 0 {
 		m.image = image
 	}
@@ -90,9 +97,12 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	}
 }
 
+// publishLocked replaces the table with that of an image, applies it to the existing buckets, and returns the host names whose addresses
+// are not known yet.
 func (m *Manager) publishLocked(image *metadata.Image) (unresolved []string) {
 	t, unresolved := m.newTable(image, m.hosts)
 	old := m.table.Swap(t)
+
 	for kind := range kinds {
 		var rates map[entity]float64
 		if t != nil {
@@ -100,6 +110,7 @@ func (m *Manager) publishLocked(image *metadata.Image) (unresolved []string) {
 		}
 		m.pools[kind].update(rates)
 	}
+
 	if old != nil {
 		close(old.replaced)
 	}
@@ -119,6 +130,9 @@ func (m *Manager) resolve(image *metadata.Image, names []string) {
 			m.hosts[name] = addr
 			m.mu.Unlock()
 		}
+
+		// Apply may have stored a newer image during the lookups. Only then is there another round, so a name that keeps failing does not keep
+		// this loop running.
 		m.mu.Lock()
 		names = m.publishLocked(m.image)
 		if m.image == image || len(names) == 0 {
@@ -139,6 +153,7 @@ func (m *Manager) lookup(ctx context.Context, host string) (netip.Addr, bool) {
 	if m.o.LookupHost == nil {
 		return netip.Addr{}, false
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, LookupTimeout)
 	defer cancel()
 	addrs, err := m.o.LookupHost(ctx, host)
@@ -165,13 +180,16 @@ func (m *Manager) AdmitConnection(from netip.Addr, interBroker bool) time.Durati
 	if t == nil || t.rules[Connection].rates == nil || !from.IsValid() {
 		return 0
 	}
+
 	l := t.Limit(Connection, ipName(from), "")
 	p := l.pool
 	if p == nil || (interBroker && l.rule.userMatch == byDefault) {
 		return 0
 	}
+
 	b := p.lock(&l)
 	defer p.mu.Unlock()
+	// The debt is computed as if the connection had been charged. One that is rejected is not charged.
 	wait := p.throttleLocked(b, min(b.debt(&p.window)+1/b.rate, p.sample))
 	if wait == 0 {
 		b.add(&p.window, 1)

@@ -22,17 +22,17 @@ type bucketKey struct{ user, client string }
 // pool holds the buckets of one kind of quota.
 type pool struct {
 	window
-	epoch time.Time
+	epoch time.Time // the origin of the times of its buckets
 
 	mu        sync.Mutex
 	buckets   map[bucketKey]*bucket
 	swept     float64 // time of the last sweep
-	throttles int64
+	throttles int64   // number of throttle times since the start
 }
 
 func (p *pool) now() float64 { return time.Since(p.epoch).Seconds() }
 
-// lock locks the pool and returns the up-to-date bucket of a limit.
+// lock locks the pool and returns the up-to-date bucket of a limit. The caller must unlock mu.
 func (p *pool) lock(l *Limit) *bucket {
 	p.mu.Lock()
 	now := p.now()
@@ -40,11 +40,13 @@ func (p *pool) lock(l *Limit) *bucket {
 	if b == nil {
 		b = p.createLocked(l, now)
 	}
+
 	b.advance(&p.window, now)
-	if b.rule != l.rule || b.rate != l.rate {
+	if b.rule != l.rule || b.rate != l.rate { // another entity now applies to these clients, or its quota has changed
 		b.rule = l.rule.clone()
 		b.setRate(l.rate)
 	}
+
 	// Sweeps do not expire debts: a scrape of the metrics would end the busy period of a client that is waiting.
 	b.expire(&p.window)
 	b.lastUsed = now
@@ -60,9 +62,11 @@ func (e entity) clone() entity {
 // createLocked adds a bucket. If the pool is full of buckets that are in use, the clients that match the same default
 // entity share one, so that inventing client IDs can neither exhaust the memory nor erase a debt.
 func (p *pool) createLocked(l *Limit, now float64) *bucket {
+	// A sweep visits every bucket, so even a full pool is swept here at most once a second.
 	if since := now - p.swept; since >= keepIdle || (since >= 1 && len(p.buckets) >= maxBuckets) {
 		p.sweepLocked(now)
 	}
+
 	key := l.key
 	if len(p.buckets) >= maxBuckets {
 		if l.rule.userMatch == byDefault {
@@ -75,6 +79,7 @@ func (p *pool) createLocked(l *Limit, now float64) *bucket {
 			return b
 		}
 	}
+
 	if p.buckets == nil {
 		p.buckets = map[bucketKey]*bucket{}
 	}
@@ -99,6 +104,7 @@ func (p *pool) update(rates map[entity]float64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
+
 	maps.DeleteFunc(p.buckets, func(_ bucketKey, b *bucket) bool {
 		rate, ok := rates[b.rule]
 		if !ok || isUnlimited(rate) {
@@ -109,7 +115,7 @@ func (p *pool) update(rates map[entity]float64) {
 		return false
 	})
 	if len(p.buckets) == 0 {
-		p.buckets = nil
+		p.buckets = nil // a map keeps its memory when it is emptied
 	}
 }
 
@@ -123,6 +129,7 @@ func (p *pool) throttleLocked(b *bucket, wait float64) time.Duration {
 	return d
 }
 
+// duration converts a throttle time in seconds to whole milliseconds, between 0 and maxBacklog.
 func duration(seconds float64) time.Duration {
 	return time.Duration(min(max(seconds, 0), maxBacklog) * float64(time.Second)).Round(time.Millisecond)
 }

@@ -15,9 +15,9 @@ import (
 type match int8
 
 const (
-	absent match = iota
-	named
-	byDefault
+	absent    match = iota // the entity lacks this component
+	named                  // it has a specific name
+	byDefault              // it is the default for all names
 )
 
 // entity identifies a configured quota. For Connection, the user fields hold the IP address.
@@ -62,11 +62,13 @@ func (t *Table) Limit(kind Kind, user, clientID string) Limit {
 	if r.rates == nil {
 		return Limit{}
 	}
+
 	user, clientID = shorten(user), shorten(clientID)
 	for _, shape := range precedence {
 		if !r.shapes[shape.user][shape.client] {
 			continue
 		}
+
 		e := entity{userMatch: shape.user, clientMatch: shape.client}
 		if shape.user == named {
 			e.user = user
@@ -81,6 +83,7 @@ func (t *Table) Limit(kind Kind, user, clientID string) Limit {
 		if isUnlimited(rate) {
 			break
 		}
+
 		// Clients share a bucket if they agree in the components that the entity has.
 		l := Limit{pool: &t.m.pools[kind], rule: e, rate: rate}
 		if shape.user != absent {
@@ -116,6 +119,7 @@ func (m *Manager) newTable(image *metadata.Image, hosts map[string]netip.Addr) (
 		if t == nil {
 			t = &Table{m: m, replaced: make(chan struct{})}
 		}
+
 		e, isIP := entityOf(q.Entity)
 		if isIP && e.userMatch == named {
 			name := *q.Entity[0].Name
@@ -126,8 +130,9 @@ func (m *Manager) newTable(image *metadata.Image, hosts map[string]netip.Addr) (
 					continue
 				}
 			}
-			e.user = ipName(addr)
+			e.user = ipName(addr) // the form in which AdmitConnection looks it up
 		}
+
 		for key, rate := range q.Values {
 			// Metadata imported from an earlier Kafka release can contain NaN, which never throttles, and infinity.
 			if kind, ok := KindOf(key); ok && (kind == Connection) == isIP && rate > 0 {
@@ -138,6 +143,7 @@ func (m *Manager) newTable(image *metadata.Image, hosts map[string]netip.Addr) (
 	return t, unresolved
 }
 
+// entityOf converts an entity of the metadata, and reports whether it is an IP entity.
 func entityOf(parts []metadata.QuotaPart) (e entity, isIP bool) {
 	for _, p := range parts {
 		m, name := byDefault, ""
@@ -162,4 +168,5 @@ func parseIP(name string) (netip.Addr, bool) {
 	return addr, err == nil
 }
 
+// ipName returns the canonical text of an address, without a zone and not mapped to IPv6.
 func ipName(addr netip.Addr) string { return addr.Unmap().WithZone("").String() }

@@ -48,11 +48,14 @@ func (m *Manager) Metrics() []metrics.QuotaResource {
 	return resources
 }
 
+// report sweeps the pool, and returns its first MaxReported buckets in the order of Manager.Usage, the number of all its buckets, and
+// the number of throttle times since the start.
 func (p *pool) report(kind Kind) (top []Usage, buckets int, throttles int64) {
 	type row struct {
 		Usage
 		rule entity
 	}
+
 	p.mu.Lock()
 	now, span := p.now(), p.span()
 	p.sweepLocked(now)
@@ -79,10 +82,11 @@ func (p *pool) report(kind Kind) (top []Usage, buckets int, throttles int64) {
 		}
 		return cmp.Or(cmp.Compare(b.Rate/b.Limit, a.Rate/a.Limit), cmp.Compare(a.User, b.User), cmp.Compare(a.ClientID, b.ClientID))
 	})
+
 	for _, r := range rows[:min(len(rows), MaxReported)] {
 		r.Kind, r.Entity = kind, r.rule.parts(kind)
 		if kind == Connection {
-			r.IP, r.User = r.User, ""
+			r.IP, r.User = r.User, "" // an IP entity has its address in the user fields
 		}
 		top = append(top, r.Usage)
 	}
