@@ -99,21 +99,21 @@ func (b *StateBudget) Add(owner StateOwner, bytes int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	h := b.owners[owner]
-	h.bytes += bytes
+	held := b.owners[owner]
+	held.bytes += bytes
 	if bytes < 0 {
-		h.overdrawn = max(0, h.overdrawn+bytes) // a release pays the overdraft back
+		held.overdrawn = max(0, held.overdrawn+bytes) // a release pays the overdraft back
 	}
-	b.setLocked(owner, h)
+	b.setLocked(owner, held)
 }
 
 // setLocked replaces an owner's holding, and updates the totals.
-func (b *StateBudget) setLocked(owner StateOwner, h holding) {
+func (b *StateBudget) setLocked(owner StateOwner, held holding) {
 	old := b.owners[owner]
-	b.used.Add(h.bytes - old.bytes)
-	b.overdrawn += h.overdrawn - old.overdrawn
-	b.owners[owner] = h
-	if h == (holding{}) {
+	b.used.Add(held.bytes - old.bytes)
+	b.overdrawn += held.overdrawn - old.overdrawn
+	b.owners[owner] = held
+	if held == (holding{}) {
 		delete(b.owners, owner)
 	}
 }
@@ -126,37 +126,37 @@ func (b *StateBudget) Admit(owner StateOwner, bytes int64, kind Growth) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	h := b.owners[owner]
+	held := b.owners[owner]
 	switch {
-	case bytes <= b.roomLocked(h):
-		h.overdrawn = 0 // an owner that has room again owes nothing
-	case b.mayOverdrawLocked(h, bytes, kind):
-		h.overdrawn += bytes
+	case bytes <= b.roomLocked(held):
+		held.overdrawn = 0 // an owner that has room again owes nothing
+	case b.mayOverdrawLocked(held, bytes, kind):
+		held.overdrawn += bytes
 	default:
 		b.rejections++
 		return false
 	}
-	b.setLocked(owner, h)
+	b.setLocked(owner, held)
 	return true
 }
 
-// roomLocked returns how much an owner may add without the overdraft. That is the largest n, apart from rounding, for which h.bytes+n <=
-// ownPerFree*(free-n).
-func (b *StateBudget) roomLocked(h holding) int64 {
+// roomLocked returns how much an owner may add without the overdraft. That is the largest n, apart from rounding, for which
+// held.bytes+n <= ownPerFree*(free-n).
+func (b *StateBudget) roomLocked(held holding) int64 {
 	free := b.capacity - b.used.Load()
-	return free - (free+h.bytes)/(ownPerFree+1)
+	return free - (free+held.bytes)/(ownPerFree+1)
 }
 
 // mayOverdrawLocked compares what an owner would have with what it would leave of the overdraft, so that some is left for the next.
-func (b *StateBudget) mayOverdrawLocked(h holding, bytes int64, kind Growth) bool {
+func (b *StateBudget) mayOverdrawLocked(held holding, bytes int64, kind Growth) bool {
 	left := b.capacity/overdraftDivisor - b.overdrawn - bytes
 	switch kind {
 	case Update:
-		return h.overdrawn+bytes <= left
+		return held.overdrawn+bytes <= left
 	case Extend:
-		return h.overdrawn+bytes <= left/2
+		return held.overdrawn+bytes <= left/2
 	default:
-		return h.bytes <= b.capacity/overdraftDivisor/2 && h.overdrawn+bytes <= left/4
+		return held.bytes <= b.capacity/overdraftDivisor/2 && held.overdrawn+bytes <= left/4
 	}
 }
 
@@ -167,8 +167,8 @@ func (b *StateBudget) Share(owner StateOwner) (bytes, room int64) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	h := b.owners[owner]
-	return h.bytes, b.roomLocked(h)
+	held := b.owners[owner]
+	return held.bytes, b.roomLocked(held)
 }
 
 // Used returns what all owners hold. It takes no lock.
@@ -187,13 +187,13 @@ func (b *StateBudget) Usage() Usage {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	u := Usage{Used: b.used.Load(), Capacity: b.capacity, Rejections: b.rejections}
+	usage := Usage{Used: b.used.Load(), Capacity: b.capacity, Rejections: b.rejections}
 	var largest StateOwner
-	for owner, h := range b.owners {
-		if h.bytes > u.LargestUsed {
-			largest, u.LargestUsed = owner, h.bytes
+	for owner, held := range b.owners {
+		if held.bytes > usage.LargestUsed {
+			largest, usage.LargestUsed = owner, held.bytes
 		}
 	}
-	u.Largest = largest.String()
-	return u
+	usage.Largest = largest.String()
+	return usage
 }

@@ -196,9 +196,9 @@ func (f *AuditFile) write(batch []byte) {
 
 // reopenIfRotated reopens the file if it was renamed or deleted, for example by log rotation.
 func (f *AuditFile) reopenIfRotated() {
-	at, err := os.Stat(f.path)
+	atPath, err := os.Stat(f.path)
 	if err == nil {
-		if open, err := f.file.Stat(); err == nil && os.SameFile(at, open) {
+		if open, err := f.file.Stat(); err == nil && os.SameFile(atPath, open) {
 			return
 		}
 	}

@@ -17,28 +17,28 @@ type origin struct {
 }
 
 // deniedOrigin returns the origin of a record about a denied request, a failed change or a rejected login, and otherwise zero.
-func deniedOrigin(r slog.Record) origin {
+func deniedOrigin(record slog.Record) origin {
 	var principal, host string
 	var denied, change bool
-	var visit func(a slog.Attr) bool
-	visit = func(a slog.Attr) bool {
-		switch a.Key {
+	var visit func(attr slog.Attr) bool
+	visit = func(attr slog.Attr) bool {
+		switch attr.Key {
 		case "principal":
-			principal = a.Value.String()
+			principal = attr.Value.String()
 		case "host":
-			host = a.Value.String()
+			host = attr.Value.String()
 		case "verdict", "outcome":
-			change = change || a.Key == "outcome" // logins and authorizations have a verdict, and changes an outcome
-			word := a.Value.String()
+			change = change || attr.Key == "outcome" // logins and authorizations have a verdict, and changes an outcome
+			word := attr.Value.String()
 			denied = word == string(Denied) || word == string(Failed) || word == "Refused"
 		case AuditKey: // the server log has the fields in a group
-			for _, field := range a.Value.Group() {
+			for _, field := range attr.Value.Group() {
 				visit(field)
 			}
 		}
 		return true
 	}
-	r.Attrs(visit)
+	record.Attrs(visit)
 
 	switch {
 	case !denied:
@@ -51,7 +51,7 @@ func deniedOrigin(r slog.Record) origin {
 
 // suppressLocked counts a rejection as a repeat of its origin's summary if the origin has had its share of lines, and reports whether
 // it has. Any client can cause rejections that all differ, so combining equal lines is not enough.
-func (l *repeats) suppressLocked(h *repeatHandler, from origin, r slog.Record) bool {
+func (l *repeats) suppressLocked(handler *repeatHandler, from origin, record slog.Record) bool {
 	if from.field == "host" && l.denials[from] == 0 && len(l.denials) >= maxHosts {
 		from.name = "*"
 	}
@@ -60,12 +60,12 @@ func (l *repeats) suppressLocked(h *repeatHandler, from origin, r slog.Record) b
 	}
 
 	// However they differ, the origin's further rejections count as repeats of this one line.
-	summary := slog.NewRecord(r.Time, r.Level, l.summary, 0)
+	summary := slog.NewRecord(record.Time, record.Level, l.summary, 0)
 	summary.AddAttrs(slog.String(from.field, from.name))
-	sum := l.add(0, from.field, from.name)
-	if l.seen[sum] == nil {
-		l.seen[sum] = new(repeated)
+	hash := l.add(0, from.field, from.name)
+	if l.seen[hash] == nil {
+		l.seen[hash] = new(repeated)
 	}
-	l.countLocked(h, l.seen[sum], summary)
+	l.countLocked(handler, l.seen[hash], summary)
 	return true
 }

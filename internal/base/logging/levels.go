@@ -152,29 +152,29 @@ func (h *levelHandler) WithGroup(name string) slog.Handler {
 
 // WithAttrs implements slog.Handler; the attribute "logger" names the logger.
 func (h *levelHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	c := &levelHandler{h.Handler.WithAttrs(attrs), h.all, h.level}
+	derived := &levelHandler{h.Handler.WithAttrs(attrs), h.all, h.level}
 	for _, a := range attrs {
 		if a.Key == LoggerKey {
-			c.level = h.all.level(a.Value.String())
+			derived.level = h.all.level(a.Value.String())
 		}
 	}
-	return c
+	return derived
 }
 
 // Handle implements slog.Handler. A record may override the logger name.
-func (h *levelHandler) Handle(ctx context.Context, r slog.Record) error {
+func (h *levelHandler) Handle(ctx context.Context, record slog.Record) error {
 	// Enabled has checked only the level of the handler's logger, because it does not see the record's attributes.
 	quiet := false
-	r.Attrs(func(a slog.Attr) bool {
+	record.Attrs(func(a slog.Attr) bool {
 		if a.Key == LoggerKey {
-			quiet = r.Level < h.all.level(a.Value.String()).Level()
+			quiet = record.Level < h.all.level(a.Value.String()).Level()
 		}
 		return !quiet
 	})
 	if quiet {
 		return nil
 	}
-	return h.Handler.Handle(ctx, r)
+	return h.Handler.Handle(ctx, record)
 }
 
 // LevelsOf returns the levels of a logger from New. For any other logger, changing the result has no effect.

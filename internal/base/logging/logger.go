@@ -15,13 +15,13 @@ type Options struct {
 
 // New returns a logger that writes to w. Each line is written with a single call to w.Write, and the calls are
 // serialized.
-func New(w io.Writer, o Options) *slog.Logger {
+func New(w io.Writer, opts Options) *slog.Logger {
 	var format slog.Handler = newLogHandler(w)
-	if o.JSON {
+	if opts.JSON {
 		format = slog.NewJSONHandler(w, &slog.HandlerOptions{Level: logLevels["TRACE"]})
 	}
 
 	levels := newLevels(slog.LevelInfo)
-	levels.start(o.Levels)
+	levels.start(opts.Levels)
 	return slog.New(newLevelHandler(newRepeatHandler(format), levels))
 }

@@ -68,11 +68,11 @@ func (h *repeatHandler) WithGroup(name string) slog.Handler {
 
 // WithAttrs implements slog.Handler.
 func (h *repeatHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	sum := h.sum
+	hash := h.sum
 	for _, a := range attrs {
-		sum = h.lines.add(sum, a.Key, a.Value.Resolve().String())
+		hash = h.lines.add(hash, a.Key, a.Value.Resolve().String())
 	}
-	return &repeatHandler{h.Handler.WithAttrs(attrs), h.lines, sum}
+	return &repeatHandler{h.Handler.WithAttrs(attrs), h.lines, hash}
 }
 
 // Handle implements slog.Handler.
@@ -93,57 +93,57 @@ func Flush(log *slog.Logger) {
 }
 
 // add adds texts to a hash.
-func (l *repeats) add(sum uint64, texts ...string) uint64 {
+func (l *repeats) add(hash uint64, texts ...string) uint64 {
 	for _, s := range texts {
-		sum = sum*31 + maphash.String(l.seed, s)
+		hash = hash*31 + maphash.String(l.seed, s)
 	}
-	return sum
+	return hash
 }
 
 // shouldWrite reports whether the line is to be written; if not, it is counted.
-func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
-	sum := l.add(h.sum, r.Level.String(), r.Message)
-	r.Attrs(func(a slog.Attr) bool {
-		sum = l.add(sum, a.Key, a.Value.Resolve().String())
+func (l *repeats) shouldWrite(handler *repeatHandler, record slog.Record) bool {
+	hash := l.add(handler.sum, record.Level.String(), record.Message)
+	record.Attrs(func(a slog.Attr) bool {
+		hash = l.add(hash, a.Key, a.Value.Resolve().String())
 		return true
 	})
-	from := deniedOrigin(r)
+	from := deniedOrigin(record)
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.armed && r.Time.Sub(l.began) >= repeatsWindow {
+	if !l.armed && record.Time.Sub(l.began) >= repeatsWindow {
 		clear(l.seen) // no counts are pending, or a timer would be armed
 		clear(l.denials)
-		l.began = r.Time
+		l.began = record.Time
 	}
 
-	line := l.seen[sum]
+	line := l.seen[hash]
 	switch {
-	case from != origin{} && (line == nil || line.shown < repeatsShown) && l.suppressLocked(h, from, r):
+	case from != origin{} && (line == nil || line.shown < repeatsShown) && l.suppressLocked(handler, from, record):
 		return false
 	case line == nil && len(l.seen) >= maxRepeats:
 		return true
 	case line == nil:
 		line = &repeated{from: from}
-		l.seen[sum] = line
+		l.seen[hash] = line
 	}
 
 	if line.shown < repeatsShown {
 		line.shown++
 		return true
 	}
-	l.countLocked(h, line, r)
+	l.countLocked(handler, line, record)
 	return false
 }
 
 // countLocked counts a suppressed occurrence of a line, and makes sure that the count is logged at the end of the window.
-func (l *repeats) countLocked(h *repeatHandler, line *repeated, r slog.Record) {
+func (l *repeats) countLocked(h *repeatHandler, line *repeated, record slog.Record) {
 	line.counted++
-	line.handler, line.last = h.Handler, r
+	line.handler, line.last = h.Handler, record
 	if !l.armed {
 		l.armed = true
 		// A record can be older than the window, because it gets its time before it waits for mu.
-		time.AfterFunc(min(repeatsWindow, repeatsWindow-r.Time.Sub(l.began)), l.end)
+		time.AfterFunc(min(repeatsWindow, repeatsWindow-record.Time.Sub(l.began)), l.end)
 	}
 }
 
@@ -154,9 +154,9 @@ func (l *repeats) end() {
 
 	var pending []repeated
 	clear(l.denials)
-	for sum, line := range l.seen {
+	for hash, line := range l.seen {
 		if line.counted == 0 {
-			delete(l.seen, sum)
+			delete(l.seen, hash)
 			continue
 		}
 		pending = append(pending, *line)
@@ -179,14 +179,14 @@ func (l *repeats) end() {
 			text = line.last.Message
 		}
 
-		r := slog.NewRecord(now, line.last.Level, text, line.last.PC)
+		record := slog.NewRecord(now, line.last.Level, text, line.last.PC)
 		if l.field != "" {
-			r.AddAttrs(slog.Int(l.field, line.counted))
+			record.AddAttrs(slog.Int(l.field, line.counted))
 		}
 		line.last.Attrs(func(a slog.Attr) bool {
-			r.AddAttrs(a)
+			record.AddAttrs(a)
 			return true
 		})
-		_ = line.handler.Handle(context.Background(), r) // errors are ignored, as in slog
+		_ = line.handler.Handle(context.Background(), record) // errors are ignored, as in slog
 	}
 }

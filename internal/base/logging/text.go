@@ -49,33 +49,33 @@ func (h *logHandler) WithGroup(string) slog.Handler { return h }
 
 // WithAttrs implements slog.Handler.
 func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	c := *h
+	derived := *h
 	var b bytes.Buffer
 	b.WriteString(h.attrs)
 	for _, a := range attrs {
 		if a.Key == LoggerKey {
-			c.logger = a.Value.String()
+			derived.logger = a.Value.String()
 			continue
 		}
 		appendAttr(&b, a)
 	}
-	c.attrs = b.String()
-	return &c
+	derived.attrs = b.String()
+	return &derived
 }
 
 // Handle implements slog.Handler.
-func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
+func (h *logHandler) Handle(_ context.Context, record slog.Record) error {
 	var b bytes.Buffer
 	b.WriteByte('[')
-	b.WriteString(strings.Replace(r.Time.Format("2006-01-02 15:04:05.000"), ".", ",", 1)) // log4j has a comma there
+	b.WriteString(strings.Replace(record.Time.Format("2006-01-02 15:04:05.000"), ".", ",", 1)) // log4j has a comma there
 	b.WriteString("] ")
-	b.WriteString(r.Level.String())
+	b.WriteString(record.Level.String())
 	b.WriteByte(' ')
-	b.WriteString(printable(r.Message))
+	b.WriteString(printable(record.Message))
 	b.WriteString(h.attrs)
 
 	logger := h.logger
-	r.Attrs(func(a slog.Attr) bool {
+	record.Attrs(func(a slog.Attr) bool {
 		if a.Key == LoggerKey {
 			logger = a.Value.String()
 		} else {
@@ -92,26 +92,26 @@ func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
 }
 
 // appendAttr appends " key=value", except for AuditKey. It quotes a value that could be mistaken for other parts of the line.
-func appendAttr(b *bytes.Buffer, a slog.Attr) {
-	if a.Key == AuditKey {
+func appendAttr(b *bytes.Buffer, attr slog.Attr) {
+	if attr.Key == AuditKey {
 		return
 	}
 
 	b.WriteByte(' ')
-	b.WriteString(a.Key)
+	b.WriteString(attr.Key)
 	b.WriteByte('=')
 
-	v := a.Value.Resolve()
-	if v.Kind() == slog.KindTime {
-		b.WriteString(v.Time().Format(time.RFC3339Nano))
+	value := attr.Value.Resolve()
+	if value.Kind() == slog.KindTime {
+		b.WriteString(value.Time().Format(time.RFC3339Nano))
 		return
 	}
 
-	s := printable(v.String())
-	if strings.ContainsAny(s, " ()=") {
-		s = strconv.Quote(s)
+	text := printable(value.String())
+	if strings.ContainsAny(text, " ()=") {
+		text = strconv.Quote(text)
 	}
-	b.WriteString(s)
+	b.WriteString(text)
 }
 
 // maxLogText limits the length of a message or value, which may come from the network.
@@ -119,22 +119,22 @@ const maxLogText = 1024
 
 // printable escapes control characters and truncates long text, so that nothing a client sends
 // can forge a line or a terminal sequence.
-func printable(s string) string {
-	if len(s) > maxLogText {
-		s = s[:maxLogText] + "…"
+func printable(text string) string {
+	if len(text) > maxLogText {
+		text = text[:maxLogText] + "…"
 	}
 
 	clean := true
-	for i := 0; i < len(s); i++ {
-		if s[i] < 0x20 || s[i] == 0x7f {
+	for i := 0; i < len(text); i++ {
+		if text[i] < 0x20 || text[i] == 0x7f {
 			clean = false
 			break
 		}
 	}
 	if clean {
-		return strings.ToValidUTF8(s, "�")
+		return strings.ToValidUTF8(text, "�")
 	}
 
-	q := strconv.Quote(s)
-	return q[1 : len(q)-1] // only the escapes are wanted, not the quotes
+	quoted := strconv.Quote(text)
+	return quoted[1 : len(quoted)-1] // only the escapes are wanted, not the quotes
 }

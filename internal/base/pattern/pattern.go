@@ -80,19 +80,19 @@ func (b *Budget) Parse(expr string) (*Pattern, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Pattern{Tree: tree, expr: expr, instructions: instructions(tree)}
+	parsed := &Pattern{Tree: tree, expr: expr, instructions: instructions(tree)}
 
 	// While matching, each instruction can have a thread, and each thread has the positions of all groups.
-	threads := p.instructions * tree.MaxCap() / 32
+	threads := parsed.instructions * tree.MaxCap() / 32
 	if threads > MaxCost {
 		return nil, ErrTooLarge
 	}
 
 	// parseCost has already charged one instruction for each byte of the text.
-	if err := b.spend(max(p.instructions-len(expr), 0) + threads); err != nil {
+	if err := b.spend(max(parsed.instructions-len(expr), 0) + threads); err != nil {
 		return nil, err
 	}
-	return p, nil
+	return parsed, nil
 }
 
 // Check is Parse for a caller that only validates.

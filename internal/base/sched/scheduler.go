@@ -161,8 +161,8 @@ func (s Scheduler) Parallel(n, workers int, fn func(i int) error) error {
 		done    = make(chan struct{})
 	)
 
-	// take records the result of a worker's last call, and returns its next argument.
-	take := func(err error) (int, bool) {
+	// claim records the result of a worker's last call, and returns its next argument.
+	claim := func(err error) (int, bool) {
 		mu.Lock()
 		defer mu.Unlock()
 
@@ -181,8 +181,8 @@ func (s Scheduler) Parallel(n, workers int, fn func(i int) error) error {
 
 	for range workers {
 		s.Go(func() {
-			for i, ok := take(nil); ok; {
-				i, ok = take(fn(i))
+			for i, ok := claim(nil); ok; {
+				i, ok = claim(fn(i))
 			}
 		})
 	}

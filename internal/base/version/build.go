@@ -78,35 +78,35 @@ func fromBuildInfo(info *debug.BuildInfo) Build {
 		return fromModuleVersion(cmp.Or(info.Deps[i].Replace, info.Deps[i]).Version)
 	}
 
-	b, suffix := fromModuleVersion(info.Main.Version), ""
-	for _, s := range info.Settings {
+	build, suffix := fromModuleVersion(info.Main.Version), ""
+	for _, setting := range info.Settings {
 		switch {
-		case s.Key == "vcs.revision":
-			b.Commit = s.Value
-		case s.Key == "vcs.modified" && s.Value == "true":
+		case setting.Key == "vcs.revision":
+			build.Commit = setting.Value
+		case setting.Key == "vcs.modified" && setting.Value == "true":
 			suffix = dirtySuffix
 		}
 	}
 
-	if b.Commit != "" {
-		b.Commit += suffix
+	if build.Commit != "" {
+		build.Commit += suffix
 	}
-	return b
+	return build
 }
 
 // fromModuleVersion returns the version of a tag, or the commit of a pseudo-version such as
 // v0.0.0-20260102030405-0123456789ab.
-func fromModuleVersion(v string) Build {
+func fromModuleVersion(version string) Build {
 	const timestampLength = len("20060102150405")
-	v, _, _ = strings.Cut(v, "+") // without build metadata, such as +dirty
-	if !strings.HasPrefix(v, "v") {
+	version, _, _ = strings.Cut(version, "+") // without build metadata, such as +dirty
+	if !strings.HasPrefix(version, "v") {
 		return Build{} // "(devel)"
 	}
 
 	// A pseudo-version has three numbers, possibly a pre-release, and then a timestamp and a commit.
-	parts := strings.FieldsFunc(v, func(r rune) bool { return r == '-' || r == '.' })
+	parts := strings.FieldsFunc(version, func(r rune) bool { return r == '-' || r == '.' })
 	if n := len(parts); n >= 5 && len(parts[n-2]) == timestampLength && len(parts[n-1]) == commitLength {
 		return Build{Commit: parts[n-1]}
 	}
-	return Build{Version: v}
+	return Build{Version: version}
 }

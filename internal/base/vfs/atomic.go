@@ -39,15 +39,15 @@ func ReplaceFile(fsys FS, path string, data []byte) error {
 
 // writeSynced is like WriteFile, but also syncs the file. It does not sync the directory.
 func writeSynced(fsys FS, name string, data []byte) error {
-	f, err := fsys.Open(name, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	file, err := fsys.Open(name, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return fmt.Errorf("failed to create %s: %w", name, err)
 	}
 
-	if _, err = f.WriteAt(data, 0); err == nil {
-		err = f.Sync()
+	if _, err = file.WriteAt(data, 0); err == nil {
+		err = file.Sync()
 	}
-	if cerr := f.Close(); err == nil {
+	if cerr := file.Close(); err == nil {
 		err = cerr
 	}
 	if err != nil {
@@ -59,13 +59,13 @@ func writeSynced(fsys FS, name string, data []byte) error {
 // ReadFile returns the whole content of name, or ErrTooLarge if the file is longer than
 // maxBytes.
 func ReadFile(fsys FS, name string, maxBytes int64) ([]byte, error) {
-	f, err := fsys.Open(name, os.O_RDONLY, 0)
+	file, err := fsys.Open(name, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
+	defer file.Close()
 
-	size, err := f.Size()
+	size, err := file.Size()
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func ReadFile(fsys FS, name string, maxBytes int64) ([]byte, error) {
 	}
 
 	b := make([]byte, size)
-	if err := ReadFull(f, b, 0); err != nil {
+	if err := ReadFull(file, b, 0); err != nil {
 		return nil, fmt.Errorf("failed to read %s: %w", name, err)
 	}
 	return b, nil
@@ -82,13 +82,13 @@ func ReadFile(fsys FS, name string, maxBytes int64) ([]byte, error) {
 
 // WriteFile replaces the content of path without syncing it.
 func WriteFile(fsys FS, path string, data []byte) error {
-	f, err := fsys.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	file, err := fsys.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return fmt.Errorf("failed to create %s: %w", path, err)
 	}
 
-	_, err = f.WriteAt(data, 0)
-	if cerr := f.Close(); err == nil {
+	_, err = file.WriteAt(data, 0)
+	if cerr := file.Close(); err == nil {
 		err = cerr
 	}
 	if err != nil {

@@ -42,13 +42,13 @@ func (o *osFile) WriteAtv(bufs [][]byte, off int64) (int, error) {
 
 	total := 0
 	for len(bufs) > 0 {
-		n := min(len(bufs), maxIOVec)
-		w, err := o.pwritev(bufs[:n], off+int64(total))
-		total += w
+		count := min(len(bufs), maxIOVec)
+		written, err := o.pwritev(bufs[:count], off+int64(total))
+		total += written
 		if err != nil {
 			return total, err
 		}
-		bufs = bufs[n:]
+		bufs = bufs[count:]
 	}
 	return total, nil
 }
@@ -68,23 +68,23 @@ func (o *osFile) pwritev(bufs [][]byte, off int64) (int, error) {
 	}
 
 	// The kernel takes the offset in two words. On a 64-bit system, the first one holds all of it.
-	n, _, errno := unix.Syscall6(unix.SYS_PWRITEV, o.f.Fd(), uintptr(unsafe.Pointer(&o.vec[0])),
+	written, _, errno := unix.Syscall6(unix.SYS_PWRITEV, o.f.Fd(), uintptr(unsafe.Pointer(&o.vec[0])),
 		uintptr(len(o.vec)), uintptr(off), 0, 0)
 	runtime.KeepAlive(bufs)
 	clear(o.vec) // the scratch space must not keep the caller's buffers alive
 
 	// Nothing was written. finishShort starts over with WriteAt, which retries after both errors.
 	if errno == unix.EINTR || errno == unix.ENOMEM {
-		errno, n = 0, 0
+		errno, written = 0, 0
 	}
 	if errno != 0 {
 		return 0, &os.PathError{Op: "pwritev", Path: o.f.Name(), Err: errno}
 	}
 
-	if int(n) == want {
+	if int(written) == want {
 		return want, nil
 	}
-	return o.finishShort(bufs, int(n), off)
+	return o.finishShort(bufs, int(written), off)
 }
 
 // finishShort completes a short pwritev buffer by buffer, which surfaces the underlying error, such as a full disk.
@@ -113,13 +113,13 @@ func (l flock) Close() error { return l.f.Close() }
 // lockFile takes two locks, which the kernel releases when the process dies: flock, and the record lock that Java's
 // FileChannel uses. On Linux they are independent, so flock alone would not exclude Apache Kafka.
 func lockFile(path string) (io.Closer, error) {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		f.Close()
+	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		file.Close()
 		if err == unix.EWOULDBLOCK {
 			return nil, fmt.Errorf("%s: %w", path, ErrLocked)
 		}
@@ -127,11 +127,11 @@ func lockFile(path string) (io.Closer, error) {
 	}
 
 	// Any other error means that the file system has no record locks, in which case Kafka cannot hold one either.
-	if err := unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err == unix.EAGAIN || err == unix.EACCES {
-		f.Close()
+	if err := unix.FcntlFlock(file.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err == unix.EAGAIN || err == unix.EACCES {
+		file.Close()
 		return nil, fmt.Errorf("%s: %w", path, ErrLocked)
 	}
-	return flock{f}, nil
+	return flock{file}, nil
 }
 
 // fallocate allocates the first size bytes of f, which may be nil.

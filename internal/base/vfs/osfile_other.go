@@ -20,18 +20,18 @@ type flock struct{ f *os.File }
 func (l flock) Close() error { return l.f.Close() }
 
 func lockFile(path string) (io.Closer, error) {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return nil, err
 	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		f.Close()
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		file.Close()
 		if err == syscall.EWOULDBLOCK {
 			return nil, fmt.Errorf("%s: %w", path, ErrLocked)
 		}
 		return nil, &os.PathError{Op: "flock", Path: path, Err: err}
 	}
-	return flock{f}, nil
+	return flock{file}, nil
 }
 
 func fallocate(*os.File, int64) error { return errors.ErrUnsupported }

@@ -79,9 +79,9 @@ func (o *Overlay) childLocked(dir *overlayNode, name string) (*overlayNode, erro
 
 // walkLocked returns the node of a path. If mkdir is set, it creates missing path elements as directories.
 func (o *Overlay) walkLocked(name string, mkdir bool) (*overlayNode, error) {
-	n := o.roots["."]
+	node := o.roots["."]
 	if filepath.IsAbs(name) {
-		n = o.roots["/"]
+		node = o.roots["/"]
 	}
 
 	for part := range strings.SplitSeq(filepath.Clean(name), "/") {
@@ -89,7 +89,7 @@ func (o *Overlay) walkLocked(name string, mkdir bool) (*overlayNode, error) {
 			continue
 		}
 
-		next, err := o.childLocked(n, part)
+		next, err := o.childLocked(node, part)
 		switch {
 		case err != nil:
 			return nil, err
@@ -97,18 +97,18 @@ func (o *Overlay) walkLocked(name string, mkdir bool) (*overlayNode, error) {
 			return nil, overlayError("open", name, fs.ErrNotExist)
 		case next == nil:
 			next = &overlayNode{dir: true}
-			n.set(part, next)
+			node.set(part, next)
 		}
-		n = next
+		node = next
 	}
-	return n, nil
+	return node, nil
 }
 
-// setLocked puts n at a path whose parent exists; nil removes the path.
-func (o *Overlay) setLocked(name string, n *overlayNode) error {
+// setLocked puts node at a path whose parent exists; nil removes the path.
+func (o *Overlay) setLocked(name string, node *overlayNode) error {
 	parent, err := o.walkLocked(filepath.Dir(filepath.Clean(name)), false)
 	if err == nil {
-		parent.set(filepath.Base(name), n)
+		parent.set(filepath.Base(name), node)
 	}
 	return err
 }
@@ -117,14 +117,14 @@ func (o *Overlay) setLocked(name string, n *overlayNode) error {
 func (o *Overlay) Open(name string, flag int, _ fs.FileMode) (File, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	n, err := o.walkLocked(name, false)
+	node, err := o.walkLocked(name, false)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && flag&os.O_CREATE != 0:
-		n = &overlayNode{}
-		err = o.setLocked(name, n)
+		node = &overlayNode{}
+		err = o.setLocked(name, node)
 	case err == nil && flag&os.O_EXCL != 0:
 		err = overlayError("open", name, fs.ErrExist)
-	case err == nil && n.dir:
+	case err == nil && node.dir:
 		err = overlayError("open", name, syscall.EISDIR)
 	}
 	if err != nil {
@@ -132,24 +132,24 @@ func (o *Overlay) Open(name string, flag int, _ fs.FileMode) (File, error) {
 	}
 
 	if flag&os.O_TRUNC != 0 {
-		n.truncate(0)
+		node.truncate(0)
 	}
 
-	f := &overlayFile{fs: o, n: n, name: name}
-	if n.origin != "" {
-		if f.origin, err = o.base.Open(n.origin, os.O_RDONLY, 0); err != nil {
+	file := &overlayFile{fs: o, n: node, name: name}
+	if node.origin != "" {
+		if file.origin, err = o.base.Open(node.origin, os.O_RDONLY, 0); err != nil {
 			return nil, err
 		}
 	}
-	return f, nil
+	return file, nil
 }
 
 // MkdirAll implements FS.
 func (o *Overlay) MkdirAll(path string, _ fs.FileMode) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	n, err := o.walkLocked(path, true)
-	if err == nil && !n.dir {
+	node, err := o.walkLocked(path, true)
+	if err == nil && !node.dir {
 		return overlayError("mkdir", path, syscall.ENOTDIR)
 	}
 	return err
@@ -159,13 +159,13 @@ func (o *Overlay) MkdirAll(path string, _ fs.FileMode) error {
 func (o *Overlay) Rename(oldName, newName string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	n, err := o.walkLocked(oldName, false)
+	node, err := o.walkLocked(oldName, false)
 	// Renaming a file to its own name must not reach the last step, which would remove it.
 	if err != nil || filepath.Clean(oldName) == filepath.Clean(newName) {
 		return err
 	}
 
-	if err := o.setLocked(newName, n); err != nil {
+	if err := o.setLocked(newName, node); err != nil {
 		return err
 	}
 	return o.setLocked(oldName, nil)
@@ -197,44 +197,44 @@ func (o *Overlay) RemoveAll(path string) error {
 func (o *Overlay) ReadDir(dir string) ([]fs.DirEntry, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	n, err := o.walkLocked(dir, false)
+	node, err := o.walkLocked(dir, false)
 	if err != nil {
 		return nil, err
 	}
-	if !n.dir {
+	if !node.dir {
 		return nil, overlayError("readdir", dir, syscall.ENOTDIR)
 	}
 
-	all := map[string]fs.DirEntry{}
-	if n.origin != "" {
-		below, err := o.base.ReadDir(n.origin)
+	byName := map[string]fs.DirEntry{}
+	if node.origin != "" {
+		inBase, err := o.base.ReadDir(node.origin)
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range below {
-			all[e.Name()] = e
+		for _, e := range inBase {
+			byName[e.Name()] = e
 		}
 	}
 
 	// The Overlay's own entries replace those of the base, or hide them if they were removed.
-	for name, child := range n.entries {
-		delete(all, name)
+	for name, child := range node.entries {
+		delete(byName, name)
 		if child != nil {
-			all[name] = fs.FileInfoToDirEntry(overlayInfo{name: name, size: child.size, dir: child.dir})
+			byName[name] = fs.FileInfoToDirEntry(overlayInfo{name: name, size: child.size, dir: child.dir})
 		}
 	}
-	return slices.SortedFunc(maps.Values(all), func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) }), nil
+	return slices.SortedFunc(maps.Values(byName), func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) }), nil
 }
 
 // Stat implements FS. The modification time is always zero.
 func (o *Overlay) Stat(name string) (fs.FileInfo, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	n, err := o.walkLocked(name, false)
+	node, err := o.walkLocked(name, false)
 	if err != nil {
 		return nil, err
 	}
-	return overlayInfo{name: filepath.Base(name), size: n.size, dir: n.dir}, nil
+	return overlayInfo{name: filepath.Base(name), size: node.size, dir: node.dir}, nil
 }
 
 // SyncDir implements FS.

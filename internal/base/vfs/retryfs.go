@@ -38,9 +38,9 @@ func exhausted(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
 }
 
-// try repeats f until the resource is available.
-func (p *RetryFS) try(name string, f func() error) error {
-	err := f()
+// try repeats op until the resource is available.
+func (p *RetryFS) try(name string, op func() error) error {
+	err := op()
 	if err == nil || !exhausted(err) {
 		return err
 	}
@@ -55,7 +55,7 @@ func (p *RetryFS) try(name string, f func() error) error {
 	}
 	for pause := minRetryPause; exhausted(err); pause = min(2*pause, maxRetryPause) {
 		sleep(pause)
-		err = f()
+		err = op()
 	}
 	return err
 }

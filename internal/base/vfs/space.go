@@ -17,14 +17,14 @@ type Usage struct {
 
 // Space returns the usage of the volume that contains a directory of the real file system.
 func Space(dir string) (Usage, error) {
-	var s unix.Statfs_t
-	var st unix.Stat_t
-	if err := errors.Join(unix.Statfs(dir, &s), unix.Stat(dir, &st)); err != nil {
+	var volume unix.Statfs_t
+	var stat unix.Stat_t
+	if err := errors.Join(unix.Statfs(dir, &volume), unix.Stat(dir, &stat)); err != nil {
 		return Usage{}, err
 	}
 
-	size := int64(s.Bsize)
-	return Usage{Volume: uint64(st.Dev), Total: int64(s.Blocks) * size, Usable: int64(s.Bavail) * size}, nil
+	blockSize := int64(volume.Bsize)
+	return Usage{Volume: uint64(stat.Dev), Total: int64(volume.Blocks) * blockSize, Usable: int64(volume.Bavail) * blockSize}, nil
 }
 
 // IsNoSpace reports whether err indicates a full volume or an exceeded quota. An fsync that fails with such an error

@@ -32,11 +32,11 @@ func ParseURL(text string) (u *url.URL, ok bool) {
 
 // ParseAddress parses http[s]://host:port. The error does not repeat the text.
 func ParseAddress(text string) (Address, error) {
-	a, err := ParseAddressWithPath(text)
-	if err != nil || a.Path != "" {
+	addr, err := ParseAddressWithPath(text)
+	if err != nil || addr.Path != "" {
 		return Address{}, errors.New("expected http[s]://host:port")
 	}
-	return a, nil
+	return addr, nil
 }
 
 // ParseAddressWithPath is like ParseAddress, but also accepts a base path.

@@ -44,10 +44,10 @@ func (c *certificateFile) load() error {
 		return nil
 	}
 
-	own, err := tls.LoadX509KeyPair(c.path, c.path)
+	certificate, err := tls.LoadX509KeyPair(c.path, c.path)
 	if err != nil {
 		return err
 	}
-	c.modified, c.settings = info.ModTime(), &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{own}}
+	c.modified, c.settings = info.ModTime(), &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{certificate}}
 	return nil
 }

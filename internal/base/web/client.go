@@ -20,9 +20,9 @@ type LimitedTransport struct {
 }
 
 // RoundTrip implements http.RoundTripper.
-func (t LimitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := cmp.Or(t.Next, http.DefaultTransport).RoundTrip(r)
-	if err == nil && (r.Header.Get("Range") == "" || resp.StatusCode >= http.StatusMultipleChoices) {
+func (t LimitedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := cmp.Or(t.Next, http.DefaultTransport).RoundTrip(req)
+	if err == nil && (req.Header.Get("Range") == "" || resp.StatusCode >= http.StatusMultipleChoices) {
 		resp.Body = &limitedBody{ReadCloser: resp.Body, limit: t}
 	}
 	return resp, err

@@ -36,16 +36,16 @@ type limitedListener struct {
 
 // Accept accepts the next connection, and closes others if that exceeds a limit.
 func (l *limitedListener) Accept() (net.Conn, error) {
-	nc, err := l.Listener.Accept()
+	socket, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
 
-	c := &limitedConn{Conn: nc, l: l}
-	c.closed, c.cancel = context.WithCancel(context.Background())
-	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
-		if c.from = tcp.AddrPort().Addr().Unmap(); c.from.Is6() {
-			c.from = netip.PrefixFrom(c.from, 64).Masked().Addr() // one host can control a whole /64
+	conn := &limitedConn{Conn: socket, l: l}
+	conn.closed, conn.cancel = context.WithCancel(context.Background())
+	if tcp, ok := socket.RemoteAddr().(*net.TCPAddr); ok {
+		if conn.from = tcp.AddrPort().Addr().Unmap(); conn.from.Is6() {
+			conn.from = netip.PrefixFrom(conn.from, 64).Masked().Addr() // one host can control a whole /64
 		}
 	}
 
@@ -54,18 +54,18 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	if len(l.conns) >= l.maxConns {
 		victim = l.connVictimLocked()
 	}
-	l.conns = append(l.conns, c)
+	l.conns = append(l.conns, conn)
 	l.mu.Unlock()
 	if victim != nil {
 		victim.Close() // outside the lock, because Close takes it
 	}
 
 	if l.tls != nil {
-		c.update(func() { c.own = tlsConnCost })
-		return &tlsConn{Conn: tls.Server(handshakeConn{c}, l.tls), limited: c}, nil
+		conn.update(func() { conn.own = tlsConnCost })
+		return &tlsConn{Conn: tls.Server(handshakeConn{conn}, l.tls), limited: conn}, nil
 	}
-	c.update(func() { c.own = plainConnCost })
-	return plainConn{c}, nil
+	conn.update(func() { conn.own = plainConnCost })
+	return plainConn{conn}, nil
 }
 
 // connVictimLocked chooses the connection to close at the limit on their number. Connections protected by KeepConn are considered

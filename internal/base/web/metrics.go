@@ -11,14 +11,14 @@ import (
 )
 
 // ServeMetrics serves /metrics and /healthz for a standalone service, without a login, until the result is closed. It adds the metrics of
-// the process to registry. Only TLS and Log are used from o, and hosts and setting are as for CheckLoopbackHost. The errors are those of
-// ParseAddress and Listen.
-func ServeMetrics(address string, o Options, hosts []string, setting string, registry *prometheus.Registry) (*Server, error) {
-	a, err := ParseAddress(address)
+// the process to registry. Only TLS and Log are used from opts, and hosts and setting are as for CheckLoopbackHost. The errors are those
+// of ParseAddress and Listen.
+func ServeMetrics(address string, opts Options, hosts []string, setting string, registry *prometheus.Registry) (*Server, error) {
+	addr, err := ParseAddress(address)
 	if err != nil {
 		return nil, err
 	}
-	s, err := Listen(a, Options{TLS: o.TLS, MaxConns: 64, WriteTimeout: 30 * time.Second, Log: o.Log})
+	server, err := Listen(addr, Options{TLS: opts.TLS, MaxConns: 64, WriteTimeout: 30 * time.Second, Log: opts.Log})
 	if err != nil {
 		return nil, err
 	}
@@ -28,6 +28,6 @@ func ServeMetrics(address string, o Options, hosts []string, setting string, reg
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 
-	s.Serve(context.Background(), CheckLoopbackHost(append([]string{a.Host}, hosts...), setting, mux))
-	return s, nil
+	server.Serve(context.Background(), CheckLoopbackHost(append([]string{addr.Host}, hosts...), setting, mux))
+	return server, nil
 }

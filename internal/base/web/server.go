@@ -49,43 +49,43 @@ type Server struct {
 }
 
 // Listen opens the port of an address. Connections wait until Serve is called.
-func Listen(a Address, o Options) (*Server, error) {
-	if a.TLS && o.TLS == nil {
-		return nil, fmt.Errorf("the listener %s requires a certificate", a)
+func Listen(addr Address, opts Options) (*Server, error) {
+	if addr.TLS && opts.TLS == nil {
+		return nil, fmt.Errorf("the listener %s requires a certificate", addr)
 	}
-	l, err := net.Listen("tcp", a.HostPort())
+	listener, err := net.Listen("tcp", addr.HostPort())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrListen, err)
 	}
 
 	// The address is now the one that Server.Address shows to users.
-	a.Host, a.Port, _ = net.SplitHostPort(l.Addr().String()) // a TCP address always has both
-	if a.IsWildcard() {
-		a.Host = "localhost"
+	addr.Host, addr.Port, _ = net.SplitHostPort(listener.Addr().String()) // a TCP address always has both
+	if addr.IsWildcard() {
+		addr.Host = "localhost"
 	}
 
-	log := cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	log := cmp.Or(opts.Log, slog.New(slog.DiscardHandler))
 	// The limits are below TLS, so that they also count connections that never complete a handshake.
-	maxConns := cmp.Or(o.MaxConns, DefaultMaxConns)
-	limited := &limitedListener{Listener: l, maxConns: maxConns, maxBytes: memoryLimit(maxConns), log: log}
-	if a.TLS {
+	maxConns := cmp.Or(opts.MaxConns, DefaultMaxConns)
+	limited := &limitedListener{Listener: listener, maxConns: maxConns, maxBytes: memoryLimit(maxConns), log: log}
+	if addr.TLS {
 		limited.tls = &tls.Config{
 			MinVersion:         tls.VersionTLS12,
-			GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return o.TLS(), nil },
+			GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return opts.TLS(), nil },
 		}
 	}
 
-	readTimeout := cmp.Or(o.ReadTimeout, headerTimeout)
-	return &Server{address: a, listener: limited, http: &http.Server{
+	readTimeout := cmp.Or(opts.ReadTimeout, headerTimeout)
+	return &Server{address: addr, listener: limited, http: &http.Server{
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       readTimeout,
-		WriteTimeout:      o.WriteTimeout,
-		IdleTimeout:       cmp.Or(o.IdleTimeout, readTimeout),
+		WriteTimeout:      opts.WriteTimeout,
+		IdleTimeout:       cmp.Or(opts.IdleTimeout, readTimeout),
 		MaxHeaderBytes:    maxHeaderBytes,
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 		ConnContext: func(ctx context.Context, nc net.Conn) context.Context {
-			if o.ConnContext != nil {
-				ctx = o.ConnContext(ctx)
+			if opts.ConnContext != nil {
+				ctx = opts.ConnContext(ctx)
 			}
 			return withConn(ctx, limitedOf(nc))
 		},
@@ -98,14 +98,14 @@ func Listen(a Address, o Options) (*Server, error) {
 }
 
 // Serve handles requests in the background until Close. Their contexts derive from ctx. It may be called only once.
-func (s *Server) Serve(ctx context.Context, h http.Handler) {
+func (s *Server) Serve(ctx context.Context, handler http.Handler) {
 	s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Context().Value(connKey{}).(*limitedConn).endHeader()
 		if len(r.Header)+len(r.Trailer) > maxHeaderFields { // KeepConn would exempt them from the memory limit
 			http.Error(w, "The request has too many header fields.", http.StatusRequestHeaderFieldsTooLarge)
 			return
 		}
-		h.ServeHTTP(w, r)
+		handler.ServeHTTP(w, r)
 	})
 
 	s.http.BaseContext = func(net.Listener) context.Context { return ctx }

@@ -60,30 +60,30 @@ func pathError(op, name string, err error) error {
 
 // findLocked returns the node of name, or nil.
 func (m *Mem) findLocked(name string) *node {
-	n := m.root
+	current := m.root
 	for part := range strings.SplitSeq(clean(name), "/") {
 		if part == "" {
 			continue
 		}
-		if !n.isDir() {
+		if !current.isDir() {
 			return nil
 		}
-		if n = n.entries[part]; n == nil {
+		if current = current.entries[part]; current == nil {
 			return nil
 		}
 	}
-	return n
+	return current
 }
 
 // parentLocked returns the directory that holds name, and the last element of name. The directory is nil if it does not exist, or
 // if name is the root.
 func (m *Mem) parentLocked(name string) (*node, string) {
 	dir, base := path.Split(clean(name))
-	p := m.findLocked(dir)
-	if p == nil || !p.isDir() || base == "" {
+	parent := m.findLocked(dir)
+	if parent == nil || !parent.isDir() || base == "" {
 		return nil, base
 	}
-	return p, base
+	return parent, base
 }
 
 // Open implements FS.
@@ -91,27 +91,27 @@ func (m *Mem) Open(name string, flag int, _ fs.FileMode) (vfs.File, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	p, base := m.parentLocked(name)
-	if p == nil {
+	parent, base := m.parentLocked(name)
+	if parent == nil {
 		return nil, pathError("open", name, fs.ErrNotExist)
 	}
 
-	n := p.entries[base]
+	file := parent.entries[base]
 	switch {
-	case n == nil && flag&os.O_CREATE == 0:
+	case file == nil && flag&os.O_CREATE == 0:
 		return nil, pathError("open", name, fs.ErrNotExist)
-	case n != nil && flag&os.O_CREATE != 0 && flag&os.O_EXCL != 0:
+	case file != nil && flag&os.O_CREATE != 0 && flag&os.O_EXCL != 0:
 		return nil, pathError("open", name, fs.ErrExist)
-	case n != nil && n.isDir():
+	case file != nil && file.isDir():
 		return nil, pathError("open", name, fs.ErrInvalid)
-	case n == nil:
-		n = &node{modTime: m.now()}
-		m.changeLocked(Change{edits: []edit{{dir: p, name: base, to: n}}, Op: ChangeCreate, Name: clean(name)})
+	case file == nil:
+		file = &node{modTime: m.now()}
+		m.changeLocked(Change{edits: []edit{{dir: parent, name: base, to: file}}, Op: ChangeCreate, Name: clean(name)})
 	case flag&os.O_TRUNC != 0:
-		n.truncate(0, m.now())
+		file.truncate(0, m.now())
 	}
 
-	return &memFile{fs: m, n: n, name: name, writable: flag&(os.O_RDWR|os.O_WRONLY) != 0}, nil
+	return &memFile{fs: m, n: file, name: name, writable: flag&(os.O_RDWR|os.O_WRONLY) != 0}, nil
 }
 
 // MkdirAll implements FS.
@@ -119,23 +119,23 @@ func (m *Mem) MkdirAll(name string, _ fs.FileMode) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	n, at := m.root, ""
+	dir, prefix := m.root, ""
 	for part := range strings.SplitSeq(clean(name), "/") {
 		if part == "" {
 			continue
 		}
 
-		at = path.Join(at, part)
-		next := n.entries[part]
+		prefix = path.Join(prefix, part)
+		next := dir.entries[part]
 		if next == nil {
 			next = newDir()
 			next.modTime = m.now()
-			m.changeLocked(Change{edits: []edit{{dir: n, name: part, to: next}}, Op: ChangeCreate, Name: at})
+			m.changeLocked(Change{edits: []edit{{dir: dir, name: part, to: next}}, Op: ChangeCreate, Name: prefix})
 		}
 		if !next.isDir() {
 			return pathError("mkdir", name, fs.ErrExist)
 		}
-		n = next
+		dir = next
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func (m *Mem) Rename(oldName, newName string) error {
 		return pathError("rename", oldName, fs.ErrNotExist)
 	}
 
-	n := from.entries[fromBase]
+	moved := from.entries[fromBase]
 	if from == to && fromBase == toBase {
 		return nil
 	}
@@ -160,7 +160,7 @@ func (m *Mem) Rename(oldName, newName string) error {
 	}
 
 	m.changeLocked(Change{
-		edits:   []edit{{dir: from, name: fromBase}, {dir: to, name: toBase, to: n}},
+		edits:   []edit{{dir: from, name: fromBase}, {dir: to, name: toBase, to: moved}},
 		Op:      ChangeRename,
 		Name:    clean(oldName),
 		NewName: clean(newName),
@@ -173,15 +173,15 @@ func (m *Mem) Remove(name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	p, base := m.parentLocked(name)
-	if p == nil || p.entries[base] == nil {
+	parent, base := m.parentLocked(name)
+	if parent == nil || parent.entries[base] == nil {
 		return pathError("remove", name, fs.ErrNotExist)
 	}
-	if n := p.entries[base]; n.isDir() && len(n.entries) > 0 {
+	if n := parent.entries[base]; n.isDir() && len(n.entries) > 0 {
 		return pathError("remove", name, fs.ErrExist)
 	}
 
-	m.changeLocked(Change{edits: []edit{{dir: p, name: base}}, Op: ChangeRemove, Name: clean(name)})
+	m.changeLocked(Change{edits: []edit{{dir: parent, name: base}}, Op: ChangeRemove, Name: clean(name)})
 	return nil
 }
 
@@ -189,22 +189,22 @@ func (m *Mem) Remove(name string) error {
 func (m *Mem) RemoveAll(name string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	p, base := m.parentLocked(name)
-	if p == nil || p.entries[base] == nil {
+	parent, base := m.parentLocked(name)
+	if parent == nil || parent.entries[base] == nil {
 		return nil
 	}
-	m.removeTreeLocked(p, base, clean(name))
+	m.removeTreeLocked(parent, base, clean(name))
 	return nil
 }
 
 // removeTreeLocked removes children before their parent, as os.RemoveAll does.
-func (m *Mem) removeTreeLocked(p *node, base, name string) {
-	if n := p.entries[base]; n.isDir() {
+func (m *Mem) removeTreeLocked(parent *node, base, name string) {
+	if n := parent.entries[base]; n.isDir() {
 		for _, child := range slices.Sorted(maps.Keys(n.entries)) {
 			m.removeTreeLocked(n, child, path.Join(name, child))
 		}
 	}
-	m.changeLocked(Change{edits: []edit{{dir: p, name: base}}, Op: ChangeRemove, Name: name})
+	m.changeLocked(Change{edits: []edit{{dir: parent, name: base}}, Op: ChangeRemove, Name: name})
 }
 
 // ReadDir implements FS.

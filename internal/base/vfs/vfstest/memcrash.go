@@ -101,25 +101,25 @@ func (c *Change) makeDurable() {
 
 // CrashClone returns a new file system in the state that a power failure at this moment would leave. The original is
 // unaffected, and the clone holds no locks.
-func (m *Mem) CrashClone(o CrashOptions) *Mem {
+func (m *Mem) CrashClone(opts CrashOptions) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	c := &crasher{opts: o, clones: map[*node]*node{}, overlay: map[*node]map[string]*node{}}
+	crash := &crasher{opts: opts, clones: map[*node]*node{}, overlay: map[*node]map[string]*node{}}
 	// The surviving changes are collected separately, because making them durable would change the original.
-	for _, ch := range m.pending {
-		if o.KeepChange == nil || !o.KeepChange(ch) {
+	for _, change := range m.pending {
+		if opts.KeepChange == nil || !opts.KeepChange(change) {
 			continue
 		}
-		for _, e := range ch.edits {
-			if c.overlay[e.dir] == nil {
-				c.overlay[e.dir] = map[string]*node{}
+		for _, e := range change.edits {
+			if crash.overlay[e.dir] == nil {
+				crash.overlay[e.dir] = map[string]*node{}
 			}
-			c.overlay[e.dir][e.name] = e.to
+			crash.overlay[e.dir][e.name] = e.to
 		}
 	}
 
-	return &Mem{now: m.now, root: c.clone(m.root, ""), locks: map[string]bool{}}
+	return &Mem{now: m.now, root: crash.clone(m.root, ""), locks: map[string]bool{}}
 }
 
 // crasher builds the tree of a crash clone.
@@ -129,30 +129,30 @@ type crasher struct {
 	overlay map[*node]map[string]*node // surviving unsynced entries; nil = removed
 }
 
-// clone returns what survives of the file or directory n, whose path is name. All of the result is durable.
-func (c *crasher) clone(n *node, name string) *node {
-	if done := c.clones[n]; done != nil {
+// clone returns what survives of a file or directory whose path is name. All of the result is durable.
+func (c *crasher) clone(original *node, name string) *node {
+	if done := c.clones[original]; done != nil {
 		return done
 	}
-	if !n.isDir() {
-		f := c.cloneFile(n, name)
-		c.clones[n] = f
+	if !original.isDir() {
+		f := c.cloneFile(original, name)
+		c.clones[original] = f
 		return f
 	}
 
 	dir := newDir()
-	dir.modTime = n.modTime
-	c.clones[n] = dir
+	dir.modTime = original.modTime
+	c.clones[original] = dir
 
 	// Iterate in a fixed order, because the options may use a seeded random source.
-	for _, base := range slices.Sorted(maps.Keys(n.durable)) {
-		child := n.durable[base]
-		if to, changed := c.overlay[n][base]; !changed || to == child {
+	for _, base := range slices.Sorted(maps.Keys(original.durable)) {
+		child := original.durable[base]
+		if to, changed := c.overlay[original][base]; !changed || to == child {
 			c.add(dir, name, base, child)
 		}
 	}
-	for _, base := range slices.Sorted(maps.Keys(c.overlay[n])) {
-		if child := c.overlay[n][base]; child != nil {
+	for _, base := range slices.Sorted(maps.Keys(c.overlay[original])) {
+		if child := c.overlay[original][base]; child != nil {
 			c.add(dir, name, base, child)
 		}
 	}
@@ -170,9 +170,9 @@ func (c *crasher) add(dir *node, dirName, base string, child *node) {
 }
 
 // cloneFile applies the unsynced changes that survive to the synced content of a file.
-func (c *crasher) cloneFile(n *node, name string) *node {
-	data := append([]byte{}, n.disk...)
-	for _, op := range n.ops {
+func (c *crasher) cloneFile(original *node, name string) *node {
+	data := append([]byte{}, original.disk...)
+	for _, op := range original.ops {
 		switch {
 		case op.data == nil: // a truncation
 			if c.opts.KeepTruncate != nil && c.opts.KeepTruncate(name, op.off) {
@@ -186,7 +186,7 @@ func (c *crasher) cloneFile(n *node, name string) *node {
 			}
 		}
 	}
-	return &node{modTime: n.modTime, data: data, disk: append([]byte{}, data...)}
+	return &node{modTime: original.modTime, data: data, disk: append([]byte{}, data...)}
 }
 
 // keepSectors applies the surviving sectors of a write.

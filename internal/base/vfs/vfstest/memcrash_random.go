@@ -6,33 +6,33 @@ import "math/rand/v2"
 // changes up to a random one, which is torn if it is a write, or every file loses random sectors. Each directory change survives
 // independently.
 func RandomCrash(seed uint64) CrashOptions {
-	r := rand.New(rand.NewPCG(seed, 5))
-	coin := func() bool { return r.IntN(2) == 0 }
-	o := CrashOptions{KeepChange: func(Change) bool { return coin() }}
+	random := rand.New(rand.NewPCG(seed, 5))
+	coin := func() bool { return random.IntN(2) == 0 }
+	opts := CrashOptions{KeepChange: func(Change) bool { return coin() }}
 
 	// Once a file has reached its cutoff, KeepTruncate and KeepWrite drop all its later changes.
-	over := map[string]bool{}
-	ends := func(name string) bool {
-		over[name] = over[name] || r.IntN(6) == 0
-		return over[name]
+	pastCutoff := map[string]bool{}
+	drawCutoff := func(name string) bool {
+		pastCutoff[name] = pastCutoff[name] || random.IntN(6) == 0
+		return pastCutoff[name]
 	}
-	o.KeepTruncate = func(name string, _ int64) bool { return !ends(name) }
+	opts.KeepTruncate = func(name string, _ int64) bool { return !drawCutoff(name) }
 
 	if coin() {
-		o.KeepSector = keepSectors(coin)
-		return o
+		opts.KeepSector = keepSectors(coin)
+		return opts
 	}
 
-	o.KeepWrite = func(name string, _ int64, n int) int {
+	opts.KeepWrite = func(name string, _ int64, n int) int {
 		switch {
-		case over[name]:
+		case pastCutoff[name]:
 			return 0
-		case ends(name):
-			return r.IntN(n + 1)
+		case drawCutoff(name):
+			return random.IntN(n + 1)
 		}
 		return n
 	}
-	return o
+	return opts
 }
 
 // keepSectors makes one decision per sector of each file, because all unsynced writes to a sector share a page, which

@@ -58,8 +58,8 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 	}
 
 	// The part of the write that fits on the volume is applied. Overwriting existing bytes takes no space.
-	if u, limited := f.fs.usageLocked(f.name); limited {
-		if fits := int64(len(f.n.data)) + u.Usable - off; fits < int64(len(p)) {
+	if usage, limited := f.fs.usageLocked(f.name); limited {
+		if fits := int64(len(f.n.data)) + usage.Usable - off; fits < int64(len(p)) {
 			if fits > 0 {
 				f.n.write(p[:fits], off, f.fs.now())
 			}
