@@ -52,44 +52,44 @@ func (b *Backups) overdue(now time.Time) bool {
 
 // checkBackups reports overdue and damaged backups, and sets Report.Backup.
 func (e *evaluation) checkBackups(stores []ObjectStore) {
-	var b *Backups
-	for _, s := range stores {
-		if s.Backups != nil && (b == nil || s.Backups.Last.After(b.Last)) { // a deposed coordinator may also report
-			b = s.Backups
+	var backups *Backups
+	for _, store := range stores {
+		if store.Backups != nil && (backups == nil || store.Backups.Last.After(backups.Last)) { // a deposed coordinator may also report
+			backups = store.Backups
 		}
 	}
-	if b == nil {
+	if backups == nil {
 		return
 	}
 
 	age := "the cluster has no good backup"
-	if !b.Last.IsZero() {
-		age = "the last good backup is " + wording.FormatDuration(e.now.Sub(b.Last)) + " old"
+	if !backups.Last.IsZero() {
+		age = "the last good backup is " + wording.FormatDuration(e.now.Sub(backups.Last)) + " old"
 	}
-	if b.Interval > 0 || !b.Last.IsZero() {
+	if backups.Interval > 0 || !backups.Last.IsZero() {
 		e.Backup = capitalize(age) + "."
 	}
 
-	if b.overdue(e.now) {
+	if backups.overdue(e.now) {
 		cause := "The coordinator has not finished one. The first backup, or one after an outage, may be large."
-		if b.Error != "" {
-			cause = "The last one failed: " + b.Error + "."
+		if backups.Error != "" {
+			cause = "The last one failed: " + backups.Error + "."
 		}
 		e.add(Finding{
 			Name:    BackupOverdue,
 			Count:   1,
 			Summary: age,
-			Cause:   "Backups are scheduled every " + wording.FormatDuration(b.Interval) + ". " + cmp.Or(b.Obstacle, cause),
+			Cause:   "Backups are scheduled every " + wording.FormatDuration(backups.Interval) + ". " + cmp.Or(backups.Obstacle, cause),
 			Remedy:  "Resolve any other findings first. Then run brolga backup create, which shows the progress and any error.",
 		})
 	}
 
-	if n := len(b.Damaged); n > 0 {
+	if n := len(backups.Damaged); n > 0 {
 		e.add(Finding{
 			Name:    BackupDamaged,
 			Count:   n,
 			Summary: wording.Count(n, "backup") + pick(n, " is", " are") + " damaged",
-			Cause:   "Objects of " + list(b.Damaged) + " are missing or corrupt.",
+			Cause:   "Objects of " + list(backups.Damaged) + " are missing or corrupt.",
 			Remedy: "Check that no lifecycle rule deletes from the bucket. Take a new backup with brolga backup create. Then put " +
 				"back the objects that brolga backup verify --all lists and run it again, or remove the damaged backups with brolga backup delete.",
 		})
@@ -101,14 +101,14 @@ func (e *evaluation) checkRestores(stores []ObjectStore) {
 	var all Restore
 	var failing []int32
 	var causes problems
-	for _, s := range stores {
+	for _, store := range stores {
 		// The brokers describe the same restores, so their counts are not added up.
-		r := s.Restore
-		all = Restore{Source: cmp.Or(all.Source, r.Source), Lazy: all.Lazy || r.Lazy,
-			SuspendedTopics: max(all.SuspendedTopics, r.SuspendedTopics), Downloading: max(all.Downloading, r.Downloading)}
-		if r.Error != "" {
-			failing = append(failing, s.Broker)
-			causes.add("", "", s.Broker, r.Error)
+		restore := store.Restore
+		all = Restore{Source: cmp.Or(all.Source, restore.Source), Lazy: all.Lazy || restore.Lazy,
+			SuspendedTopics: max(all.SuspendedTopics, restore.SuspendedTopics), Downloading: max(all.Downloading, restore.Downloading)}
+		if restore.Error != "" {
+			failing = append(failing, store.Broker)
+			causes.add("", "", store.Broker, restore.Error)
 		}
 	}
 

@@ -28,48 +28,48 @@ func (f *Failure) reason() string {
 }
 
 // checkUnreachable reports that nothing responds. It must be called only if Unreachable is set.
-func (e *evaluation) checkUnreachable(b Brokers) {
-	f := Finding{
+func (e *evaluation) checkUnreachable(brokers Brokers) {
+	finding := Finding{
 		Name:    ClusterUnreachable,
 		Count:   1,
 		Summary: "no broker is reachable",
 		Remedy:  "Start the brokers. If they are running, check the bootstrap address, the security settings and the network.",
 	}
 
-	causes := connectionFailures(b.List)
-	for _, broker := range b.List {
+	causes := connectionFailures(brokers.List)
+	for _, broker := range brokers.List {
 		if broker.Failure != nil {
-			f.Brokers = append(f.Brokers, broker.ID)
+			finding.Brokers = append(finding.Brokers, broker.ID)
 		}
 	}
-	f.Cause = sentences(causes)
+	finding.Cause = sentences(causes)
 	if len(causes) == 0 {
-		f.Cause = fmt.Sprintf("Bootstrap server %s.", b.Unreachable) // the observer has no failure of a known broker to show
+		finding.Cause = fmt.Sprintf("Bootstrap server %s.", brokers.Unreachable) // the observer has no failure of a known broker to show
 	}
 
-	if b.Unreachable.Kind == FailedCertificate {
-		f.Remedy = "Renew the expired certificate."
+	if brokers.Unreachable.Kind == FailedCertificate {
+		finding.Remedy = "Renew the expired certificate."
 	}
-	if u := b.Unreachable; u.Kind == FailedRejected {
-		f.Summary, f.Cause = "the connection to "+u.Address+" was rejected", "The server "+u.Detail+"."
-		f.Remedy = "Use the listener's security protocol and valid credentials: see the --tls, --sasl-user and --command-config flags. " +
+	if u := brokers.Unreachable; u.Kind == FailedRejected {
+		finding.Summary, finding.Cause = "the connection to "+u.Address+" was rejected", "The server "+u.Detail+"."
+		finding.Remedy = "Use the listener's security protocol and valid credentials: see the --tls, --sasl-user and --command-config flags. " +
 			"If the address is a proxy or a container's port, also check that the broker behind it is running."
 	}
 
-	e.add(f)
+	e.add(finding)
 }
 
 // checkBrokers reports the brokers that are not online and returns the IDs of all brokers by state.
 func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[BrokerState][]int32 {
 	ids, byState, leaders := map[BrokerState][]int32{}, map[BrokerState][]Broker{}, map[BrokerState]int{}
 	var silent []int32 // fenced, and not contacted by the observer
-	for _, b := range brokers {
-		state := b.State(hasController)
-		ids[state] = append(ids[state], b.ID)
-		leaders[state] += b.Leaders
-		byState[state] = append(byState[state], b)
-		if b.Failure == nil && state == StateDown {
-			silent = append(silent, b.ID)
+	for _, broker := range brokers {
+		state := broker.State(hasController)
+		ids[state] = append(ids[state], broker.ID)
+		leaders[state] += broker.Leaders
+		byState[state] = append(byState[state], broker)
+		if broker.Failure == nil && state == StateDown {
+			silent = append(silent, broker.ID)
 		}
 	}
 
@@ -90,11 +90,11 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 	if len(silent) > 0 {
 		causes = append(causes, capitalize(nodesAre("broker", silent))+" not sending heartbeats to the controller.")
 	}
-	down := sentences(causes)
+	downCause := sentences(causes)
 	if n := leaders[StateDown]; n > 0 {
-		down += fmt.Sprintf(" %s %s unavailable until a new leader is elected.", wording.Count(n, "partition"), pick(n, "is", "are"))
+		downCause += fmt.Sprintf(" %s %s unavailable until a new leader is elected.", wording.Count(n, "partition"), pick(n, "is", "are"))
 	}
-	add(BrokerDown, StateDown, "down", down,
+	add(BrokerDown, StateDown, "down", downCause,
 		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+diagnoseNode+" "+
 			"To remove a broker permanently, run brolga cluster decommission. With Apache Kafka, reassign its replicas and "+
 			"unregister it.")
@@ -154,11 +154,11 @@ func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown
 
 // checkQuorum reports a missing active controller, or else the voters that are lagging. brokers is the result of checkBrokers, and
 // service that of serviceWithoutQuorum.
-func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, service string) {
+func (e *evaluation) checkQuorum(quorum Quorum, brokers map[BrokerState][]int32, service string) {
 	command := []string{"kafka-metadata-quorum", "describe", "--replication"}
-	if q.Leader < 0 {
-		if len(q.LastKnown) > 0 {
-			service += " The quorum consists of " + joinAnd(q.LastKnown) + "."
+	if quorum.Leader < 0 {
+		if len(quorum.LastKnown) > 0 {
+			service += " The quorum consists of " + joinAnd(quorum.LastKnown) + "."
 		}
 		e.add(Finding{
 			Name:    NoQuorum,
@@ -172,24 +172,24 @@ func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, serv
 		return
 	}
 
-	var ids []int32
-	for _, v := range q.Voters {
+	var lagging []int32
+	for _, voter := range quorum.Voters {
 		// A combined node that is down or isolated has been reported as a broker.
-		reported := slices.Contains(brokers[StateDown], v.ID) || slices.Contains(brokers[StateIsolated], v.ID)
-		if v.ID != q.Leader && v.Lagging() && !reported {
-			ids = append(ids, v.ID)
+		reported := slices.Contains(brokers[StateDown], voter.ID) || slices.Contains(brokers[StateIsolated], voter.ID)
+		if voter.ID != quorum.Leader && voter.Lagging() && !reported {
+			lagging = append(lagging, voter.ID)
 		}
 	}
 
-	if len(ids) > 0 {
+	if len(lagging) > 0 {
 		e.add(Finding{
 			Name:    ControllerDown,
-			Count:   len(ids),
-			Summary: nodesAre("controller", ids) + " down or lagging",
+			Count:   len(lagging),
+			Summary: nodesAre("controller", lagging) + " down or lagging",
 			Command: command,
 			Cause: fmt.Sprintf("%s not replicating the metadata log. The quorum needs %d of its %d voters.",
-				capitalize(nodesAre("controller", ids)), len(q.Voters)/2+1, len(q.Voters)),
-			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d.", nodes("controller", ids), q.Leader),
+				capitalize(nodesAre("controller", lagging)), len(quorum.Voters)/2+1, len(quorum.Voters)),
+			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d.", nodes("controller", lagging), quorum.Leader),
 		})
 	}
 }
@@ -197,45 +197,46 @@ func (e *evaluation) checkQuorum(q Quorum, brokers map[BrokerState][]int32, serv
 // certificateNotice is how long before its expiry a certificate is reported.
 const certificateNotice = 14 * 24 * time.Hour
 
-func (e *evaluation) checkCertificates(all []Certificate) {
+func (e *evaluation) checkCertificates(certificates []Certificate) {
 	// add reports the certificates that match. The summary uses singular or plural, and each cause uses verb.
 	add := func(name Name, singular, plural, verb string, matches func(Certificate) bool) {
-		f := Finding{
+		finding := Finding{
 			Name:   name,
 			Remedy: "Replace the certificate in the key store, or run brolga secure again. A brolga node reloads it without a restart.",
 		}
 		var causes []string
-		for _, c := range all {
-			if !matches(c) {
+		for _, cert := range certificates {
+			if !matches(cert) {
 				continue
 			}
 
-			where := c.Listener
-			if c.Authority {
+			where := cert.Listener
+			if cert.Authority {
 				where = "the authority for " + where
-				f.Remedy = "Replace the certificate authority as described in docs/operate/credentials.md. Renewing the nodes' " +
+				finding.Remedy = "Replace the certificate authority as described in docs/operate/credentials.md. Renewing the nodes' " +
 					"certificates is not enough."
 			}
-			if c.Broker >= 0 {
-				where += fmt.Sprintf(" (broker %d)", c.Broker)
-				if !slices.Contains(f.Brokers, c.Broker) {
-					f.Brokers = append(f.Brokers, c.Broker)
+			if cert.Broker >= 0 {
+				where += fmt.Sprintf(" (broker %d)", cert.Broker)
+				if !slices.Contains(finding.Brokers, cert.Broker) {
+					finding.Brokers = append(finding.Brokers, cert.Broker)
 				}
 			}
-			causes = append(causes, fmt.Sprintf("The certificate of %s %s at %s UTC.", where, verb, c.NotAfter.UTC().Format(time.DateTime)))
+			causes = append(causes, fmt.Sprintf("The certificate of %s %s at %s UTC.", where, verb, cert.NotAfter.UTC().Format(time.DateTime)))
 		}
 
-		if f.Count = len(causes); f.Count > 0 {
-			f.Summary, f.Cause = wording.Count(f.Count, "TLS certificate")+" "+pick(f.Count, singular, plural), sentences(causes)
+		if finding.Count = len(causes); finding.Count > 0 {
+			finding.Summary, finding.Cause = wording.Count(finding.Count, "TLS certificate")+" "+pick(finding.Count, singular, plural),
+				sentences(causes)
 			if name == CertificateExpired {
-				f.Cause += " New connections fail the TLS handshake."
+				finding.Cause += " New connections fail the TLS handshake."
 			}
-			e.add(f)
+			e.add(finding)
 		}
 	}
 
-	add(CertificateExpired, "has expired", "have expired", "expired", func(c Certificate) bool { return e.now.After(c.NotAfter) })
-	add(CertificateExpiring, "expires soon", "expire soon", "expires", func(c Certificate) bool {
-		return !e.now.After(c.NotAfter) && c.NotAfter.Sub(e.now) < certificateNotice
+	add(CertificateExpired, "has expired", "have expired", "expired", func(cert Certificate) bool { return e.now.After(cert.NotAfter) })
+	add(CertificateExpiring, "expires soon", "expire soon", "expires", func(cert Certificate) bool {
+		return !e.now.After(cert.NotAfter) && cert.NotAfter.Sub(e.now) < certificateNotice
 	})
 }

@@ -59,15 +59,15 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 	}
 
 	oldest := blocked[0]
-	f := Finding{Name: GroupBlocked, Remedy: oldest.Remedy(), Command: []string{"kafka-transactions", "list"}}
+	finding := Finding{Name: GroupBlocked, Remedy: oldest.Remedy(), Command: []string{"kafka-transactions", "list"}}
 
 	var causes []string
 	for _, b := range blocked {
 		causes = append(causes, b.Cause())
-		f.Groups = append(f.Groups, b.Group)
+		finding.Groups = append(finding.Groups, b.Group)
 	}
-	f.Cause, f.Groups = sentences(causes), distinct(f.Groups)
-	f.Count = len(f.Groups)
+	finding.Cause, finding.Groups = sentences(causes), distinct(finding.Groups)
+	finding.Count = len(finding.Groups)
 
 	subject := "an open transaction is"
 	switch {
@@ -75,21 +75,21 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 		subject = "open transactions are"
 	case oldest.Hanging:
 		subject = "a hanging transaction is"
-		f.Command = describeProducers(oldest.Partitions[0]) // no coordinator lists it
+		finding.Command = describeProducers(oldest.Partitions[0]) // no coordinator lists it
 	case oldest.TransactionalID != "":
 		subject = "open transaction " + oldest.TransactionalID + " is"
 	case oldest.Producer >= 0:
-		f.Command = describeProducers(oldest.Partitions[0]) // this user cannot list it
+		finding.Command = describeProducers(oldest.Partitions[0]) // this user cannot list it
 	}
-	f.Summary = subject + " blocking " + pick(f.Count, "group "+oldest.Group, wording.Count(f.Count, "group"))
+	finding.Summary = subject + " blocking " + pick(finding.Count, "group "+oldest.Group, wording.Count(finding.Count, "group"))
 
 	if oldest.Producer >= 0 {
-		f.Producer = &oldest.Producer
+		finding.Producer = &oldest.Producer
 	}
 	if oldest.Open > 0 {
-		f.Since = e.now.Add(-oldest.Open)
+		finding.Since = e.now.Add(-oldest.Open)
 	}
-	e.add(f)
+	e.add(finding)
 }
 
 // describeProducers returns the command that shows where the open transactions of a partition such as orders-2 start.
@@ -108,7 +108,7 @@ func (e *evaluation) checkConnect(clusters []ConnectCluster) {
 	}
 
 	if n := len(failed); n > 0 {
-		f := Finding{
+		finding := Finding{
 			Name:    ConnectorFailed,
 			Count:   n,
 			Summary: "connector " + failed[0] + " has failed",
@@ -116,9 +116,9 @@ func (e *evaluation) checkConnect(clusters []ConnectCluster) {
 			Remedy:  "Read the stack trace in the connector's status, fix the cause and restart the failed tasks.",
 		}
 		if n > 1 {
-			f.Summary = fmt.Sprintf("%d connectors have failed", n)
+			finding.Summary = fmt.Sprintf("%d connectors have failed", n)
 		}
-		e.add(f)
+		e.add(finding)
 	}
 
 	if len(causes) > 0 {
@@ -136,13 +136,13 @@ func (e *evaluation) checkConnect(clusters []ConnectCluster) {
 type Rejection struct{ Topic, ClientID, Host, Error, Advice string }
 
 // checkRejections reports the topics that keep rejecting writes, with the first client of each as the example.
-func (e *evaluation) checkRejections(all []Rejection) {
-	if len(all) == 0 {
+func (e *evaluation) checkRejections(rejections []Rejection) {
+	if len(rejections) == 0 {
 		return
 	}
 
 	var topics, causes []string
-	for _, r := range all {
+	for _, r := range rejections {
 		if !slices.Contains(topics, r.Topic) {
 			topics = append(topics, r.Topic)
 			causes = append(causes, fmt.Sprintf("Topic %s rejects client %q at %s with %s. %s", r.Topic, r.ClientID, r.Host, r.Error, r.Advice))

@@ -21,45 +21,46 @@ func (e *evaluation) add(f Finding) { e.Findings = append(e.Findings, f) }
 
 // use returns the value of a sample if it is current, and records the findings that are based on it as
 // checked. Otherwise it records why the sample is unavailable.
-func use[T any](e *evaluation, source string, s Sample[T], findings ...Name) (value T, ok bool) {
+func use[T any](e *evaluation, source string, sample Sample[T], findings ...Name) (value T, ok bool) {
 	switch {
-	case s.Denied || s.Hidden:
-		e.hidden = e.hidden || !s.Denied
+	case sample.Denied || sample.Hidden:
+		e.hidden = e.hidden || !sample.Denied
 		e.Unchecked = append(e.Unchecked, source)
-	case s.MaxAge == 0: // the observer does not collect this value
-	case s.At.IsZero() || e.now.Sub(s.At) > s.MaxAge:
-		e.Stale = append(e.Stale, Stale{source, s.At})
+	case sample.MaxAge == 0: // the observer does not collect this value
+	case sample.At.IsZero() || e.now.Sub(sample.At) > sample.MaxAge:
+		e.Stale = append(e.Stale, Stale{source, sample.At})
 	default:
 		e.Checked = append(e.Checked, findings...)
-		return s.Value, true
+		return sample.Value, true
 	}
 	return value, false
 }
 
 // Evaluate returns the findings that follow from the observations.
-func Evaluate(o Observations) Report {
-	e := &evaluation{now: o.Now}
+func Evaluate(observed Observations) Report {
+	e := &evaluation{now: observed.Now}
 
 	// An unavailable sample yields the zero value, in which most checks find nothing. The quorum and the partitions are exceptions: their
 	// zero values would claim that node 0 leads, and that no partition is degraded.
-	brokers, _ := use(e, "brokers", o.Brokers, BrokerDown, BrokerFenced)
-	quorum, quorumKnown := use(e, "controllers", o.Quorum, NoQuorum, ControllerDown)
-	partitions, partitionsKnown := use(e, "partitions", o.Partitions, OfflinePartitions, UnderMinISR, UnderReplicated)
-	dirs, _ := use(e, "log directories", o.LogDirs, LogDirOffline, DiskFull, DiskLow)
-	stores, _ := use(e, "object stores", o.ObjectStores, RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
+	brokers, _ := use(e, "brokers", observed.Brokers, BrokerDown, BrokerFenced)
+	quorum, quorumKnown := use(e, "controllers", observed.Quorum, NoQuorum, ControllerDown)
+	partitions, partitionsKnown := use(e, "partitions", observed.Partitions, OfflinePartitions, UnderMinISR, UnderReplicated)
+	dirs, _ := use(e, "log directories", observed.LogDirs, LogDirOffline, DiskFull, DiskLow)
+	stores, _ := use(e, "object stores", observed.ObjectStores, RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy)
-	replicas, _ := use(e, "replicas", o.Replicas, ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost, CompactionStuck)
-	mirrors, _ := use(e, "mirrors", o.Mirrors,
+	replicas, _ := use(e, "replicas", observed.Replicas,
+		ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost, CompactionStuck)
+	mirrors, _ := use(e, "mirrors", observed.Mirrors,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
-	memory, _ := use(e, "memory limits", o.Memory, MemoryLimit)
-	certificates, _ := use(e, "certificates", o.Certificates, CertificateExpired, CertificateExpiring)
-	groups, _ := use(e, "consumer groups", o.Groups,
+	memory, _ := use(e, "memory limits", observed.Memory, MemoryLimit)
+	certificates, _ := use(e, "certificates", observed.Certificates, CertificateExpired, CertificateExpiring)
+	groups, _ := use(e, "consumer groups", observed.Groups,
 		GroupLate, GroupLateWithoutMembers, GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned)
-	blocked, _ := use(e, "transactions", o.Blocked, GroupBlocked)
-	queues, _ := use(e, "share groups", o.Queues, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull)
-	tables, _ := use(e, "tables", o.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
-	rejections, _ := use(e, "client errors", o.Rejections, WritesRejected)
-	connect, _ := use(e, "connectors", o.Connect, ConnectorFailed, ConnectUnreachable)
+	blocked, _ := use(e, "transactions", observed.Blocked, GroupBlocked)
+	queues, _ := use(e, "share groups", observed.Queues, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull)
+	tables, _ := use(e, "tables", observed.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
+	rejections, _ := use(e, "client errors", observed.Rejections, WritesRejected)
+	connect, _ := use(e, "connectors", observed.Connect, ConnectorFailed, ConnectUnreachable)
 
 	e.Checked = append(e.Checked, StatusUnknown)
 	if brokers.Probed {
@@ -85,7 +86,7 @@ func Evaluate(o Observations) Report {
 		e.checkRestores(stores)
 		e.checkMirrors(mirrors)
 		e.checkBlocked(blocked)
-		e.checkGroups(groups, o.GroupsTruncated)
+		e.checkGroups(groups, observed.GroupsTruncated)
 		e.checkQueues(queues)
 		e.checkTables(tables)
 		e.checkRejections(rejections)
@@ -96,7 +97,7 @@ func Evaluate(o Observations) Report {
 	slices.SortFunc(e.Findings, func(a, b Finding) int { return cmp.Compare(a.Name.rank(), b.Name.rank()) })
 	e.linkCauses(len(brokers.List))
 	e.summarize(len(brokers.List), partitions.Total)
-	if o.GroupsUnwatched && len(e.Findings) == 0 {
+	if observed.GroupsUnwatched && len(e.Findings) == 0 {
 		e.Summary += " Groups were not checked for late consumers, because no broker has a built-in console that watches them."
 	}
 	return e.Report

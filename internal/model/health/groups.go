@@ -123,7 +123,7 @@ func (g Group) Finding() *Finding {
 	}
 
 	late := g.late()
-	f := &Finding{
+	finding := &Finding{
 		Name:    name,
 		Summary: "group " + g.Name + " is " + phrase,
 		Count:   1,
@@ -135,13 +135,13 @@ func (g Group) Finding() *Finding {
 	}
 
 	for i, w := range late {
-		f.Topics = append(f.Topics, w.Topic)
+		finding.Topics = append(finding.Topics, w.Topic)
 		if i < maxListed {
-			f.Waits = append(f.Waits, GroupWait{w, g.Name, g.Type, g.Limit})
+			finding.Waits = append(finding.Waits, GroupWait{w, g.Name, g.Type, g.Limit})
 		}
 	}
-	f.Topics = distinct(f.Topics)
-	return f
+	finding.Topics = distinct(finding.Topics)
+	return finding
 }
 
 // advice returns the sentences that precede the remedy of a finding, if the group's behavior suggests a cause. The group must be late.
@@ -194,19 +194,19 @@ func (g Group) Explain() string {
 		return ""
 	}
 
-	w, late := g.Longest(), g.late()
-	facts := []string{GroupWait{w, g.Name, g.Type, g.Limit}.describe()}
+	longest, late := g.Longest(), g.late()
+	facts := []string{GroupWait{longest, g.Name, g.Type, g.Limit}.describe()}
 
-	if w.Deleted > 0 {
-		facts = append(facts, fmt.Sprintf("It has lost up to %s to retention or deletion.", wording.Count(int(w.Deleted), "record")))
+	if longest.Deleted > 0 {
+		facts = append(facts, fmt.Sprintf("It has lost up to %s to retention or deletion.", wording.Count(int(longest.Deleted), "record")))
 	}
 	if len(late) > 1 {
 		facts = append(facts, fmt.Sprintf("It is also late in %s.", wording.Count(len(late)-1, "other partition")))
 	}
-	if w.Unconfirmed {
+	if longest.Unconfirmed {
 		facts = append(facts, "The partition could not be read, and its backlog has not grown, so that may be only transaction markers.")
 	}
-	facts = append(facts, g.explainCommits(w, len(late) > 0))
+	facts = append(facts, g.explainCommits(longest, len(late) > 0))
 
 	if g.Members == 0 {
 		facts = append(facts, "It has no members.")
@@ -220,17 +220,17 @@ func (g Group) Explain() string {
 	return strings.Join(facts, " ")
 }
 
-// explainCommits describes the group's commits in the partition of w. late is set if the group is late in any partition.
-func (g Group) explainCommits(w Wait, late bool) string {
+// explainCommits describes the group's commits in the partition of wait. late is set if the group is late in any partition.
+func (g Group) explainCommits(wait Wait, late bool) string {
 	switch {
 	case g.CatchingUp:
 		return "Its commits are advancing faster than records arrive."
-	case w.Stopped > 0 && late && g.Committing:
-		return fmt.Sprintf("Its commits have stopped in that partition for %s, but continue in others.", wording.FormatDuration(w.Stopped))
-	case w.Stopped > 0 && late:
-		return fmt.Sprintf("Its commits have stopped for at least %s.", wording.FormatDuration(w.Stopped))
-	case w.Stopped > 0:
-		return fmt.Sprintf("It has not committed in that partition for %s.", wording.FormatDuration(w.Stopped))
+	case wait.Stopped > 0 && late && g.Committing:
+		return fmt.Sprintf("Its commits have stopped in that partition for %s, but continue in others.", wording.FormatDuration(wait.Stopped))
+	case wait.Stopped > 0 && late:
+		return fmt.Sprintf("Its commits have stopped for at least %s.", wording.FormatDuration(wait.Stopped))
+	case wait.Stopped > 0:
+		return fmt.Sprintf("It has not committed in that partition for %s.", wording.FormatDuration(wait.Stopped))
 	case late:
 		return "It is committing, but too slowly to catch up."
 	}
@@ -251,26 +251,26 @@ func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 		}
 	}
 
-	for name, all := range byName {
-		if len(all) == 1 {
-			e.add(all[0])
+	for name, findings := range byName {
+		if len(findings) == 1 {
+			e.add(findings[0])
 			continue
 		}
 
 		merged := Finding{
 			Name:    name,
-			Count:   len(all),
-			Summary: fmt.Sprintf("%d groups are %s", len(all), groupFindings[name].many),
+			Count:   len(findings),
+			Summary: fmt.Sprintf("%d groups are %s", len(findings), groupFindings[name].many),
 			Remedy:  OvertakenRemedy(overtaken[name]...) + groupFindings[name].remedy,
-			Command: all[0].Command,
-			Since:   all[0].Since,
+			Command: findings[0].Command,
+			Since:   findings[0].Since,
 		}
 		if truncated {
 			merged.Summary = "at least " + merged.Summary
 		}
 
 		var causes []string
-		for _, f := range all {
+		for _, f := range findings {
 			causes = append(causes, f.Waits[0].describe())
 			merged.Groups = append(merged.Groups, f.Groups...)
 			merged.Topics = append(merged.Topics, f.Topics...)
@@ -281,8 +281,8 @@ func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 		}
 		merged.Cause, merged.Topics = sentences(causes), distinct(merged.Topics)
 
-		if name == GroupLate && len(all) <= maxGroupCards {
-			merged.parts = all // Report.Cards can show them separately
+		if name == GroupLate && len(findings) <= maxGroupCards {
+			merged.parts = findings // Report.Cards can show them separately
 		}
 		e.add(merged)
 	}

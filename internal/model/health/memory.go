@@ -53,15 +53,15 @@ func (e *evaluation) checkMemory(problems []MemoryProblem) {
 	var ids []int32
 	var causes, remedies []string
 	state := " near a memory limit"
-	for _, p := range problems {
-		if !slices.Contains(ids, p.Node) {
-			ids = append(ids, p.Node)
+	for _, problem := range problems {
+		if !slices.Contains(ids, problem.Node) {
+			ids = append(ids, problem.Node)
 		}
-		if p.Rejected || p.Used >= p.Capacity {
+		if problem.Rejected || problem.Used >= problem.Capacity {
 			state = " at a memory limit"
 		}
-		causes = append(causes, p.Cause())
-		remedies = append(remedies, p.Remedy)
+		causes = append(causes, problem.Cause())
+		remedies = append(remedies, problem.Remedy)
 	}
 
 	e.add(Finding{

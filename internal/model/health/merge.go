@@ -33,22 +33,22 @@ func (all *problems) add(noun, name string, broker int32, text string) *problem 
 		key[1] = withoutPaths(text)
 	}
 
-	p := all.byText[key]
-	if p == nil {
-		p = &problem{noun: noun, text: text, brokers: map[string][]int32{}}
+	entry := all.byText[key]
+	if entry == nil {
+		entry = &problem{noun: noun, text: text, brokers: map[string][]int32{}}
 		if all.byText == nil {
 			all.byText = map[[2]string]*problem{}
 		}
-		all.byText[key], all.merged = p, append(all.merged, p)
+		all.byText[key], all.merged = entry, append(all.merged, entry)
 	}
 
 	all.count++
-	p.varies = p.varies || p.text != text
-	p.names = append(p.names, name)
+	entry.varies = entry.varies || entry.text != text
+	entry.names = append(entry.names, name)
 	if broker >= 0 {
-		p.brokers[name] = append(p.brokers[name], broker)
+		entry.brokers[name] = append(entry.brokers[name], broker)
 	}
-	return p
+	return entry
 }
 
 // withoutPaths cuts URLs off after the host, because one failure of a store shows up with a different object each time.

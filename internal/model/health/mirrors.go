@@ -15,8 +15,8 @@ type MirrorProblem struct {
 }
 
 // checkMirrors adds one finding for each kind of problem. The names of the affected mirrors complete its summary.
-func (e *evaluation) checkMirrors(all []MirrorProblem) {
-	for _, f := range []Finding{
+func (e *evaluation) checkMirrors(reported []MirrorProblem) {
+	for _, finding := range []Finding{
 		{
 			Name:    MirrorFailed,
 			Summary: "a topic has failed in ",
@@ -50,8 +50,8 @@ func (e *evaluation) checkMirrors(all []MirrorProblem) {
 	} {
 		var mirrors []string
 		var causes problems
-		for _, p := range all {
-			if p.Name != f.Name {
+		for _, p := range reported {
+			if p.Name != finding.Name {
 				continue
 			}
 			if p.Topic != "" {
@@ -65,10 +65,10 @@ func (e *evaluation) checkMirrors(all []MirrorProblem) {
 		}
 
 		if causes.count > 0 {
-			causes.describe(&f)
-			f.Mirror = mirrors[0]
-			f.Summary += pick(len(mirrors), "mirror ", "mirrors ") + list(mirrors)
-			e.add(f)
+			causes.describe(&finding)
+			finding.Mirror = mirrors[0]
+			finding.Summary += pick(len(mirrors), "mirror ", "mirrors ") + list(mirrors)
+			e.add(finding)
 		}
 	}
 }

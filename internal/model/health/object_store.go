@@ -38,73 +38,73 @@ const MaxUploadLag = 10 * time.Minute
 // checkObjectStores reports the problems of tiered storage. dirs is needed only to forecast when an outage will fill the disks.
 func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 	// add reports the brokers for which collect adds something. Their IDs are appended to summary, and effect to the cause.
-	add := func(f Finding, summary, effect string, collect func(ObjectStore, *problems)) {
-		var all problems
-		for _, s := range stores {
-			before := all.count
-			collect(s, &all)
-			if all.count > before {
-				f.Brokers = append(f.Brokers, s.Broker)
+	add := func(finding Finding, summary, effect string, collect func(ObjectStore, *problems)) {
+		var errs problems
+		for _, store := range stores {
+			before := errs.count
+			collect(store, &errs)
+			if errs.count > before {
+				finding.Brokers = append(finding.Brokers, store.Broker)
 			}
 		}
 
-		if all.count > 0 {
-			all.describe(&f)
-			f.Summary, f.Cause = summary+nodes("broker", f.Brokers), f.Cause+effect
-			e.add(f)
+		if errs.count > 0 {
+			errs.describe(&finding)
+			finding.Summary, finding.Cause = summary+nodes("broker", finding.Brokers), finding.Cause+effect
+			e.add(finding)
 		}
 	}
 
 	add(Finding{Name: StorageUnavailable, Remedy: "Run brolga storage check, and repair the store or correct the setting that it names."},
 		"the object store is unavailable on ",
 		" Producing continues, but local disks are not freed and remote records cannot be read."+diskForecast(stores, dirs),
-		func(s ObjectStore, all *problems) {
-			if s.Error != "" {
-				p := all.add("", "", s.Broker, s.Error)
-				p.period = max(p.period, s.FailingFor)
+		func(store ObjectStore, errs *problems) {
+			if store.Error != "" {
+				entry := errs.add("", "", store.Broker, store.Error)
+				entry.period = max(entry.period, store.FailingFor)
 			}
 		})
 
 	add(Finding{Name: RemoteDataLost, Remedy: "Run brolga storage repair, which shows what can be recovered. " +
 		"Check that no lifecycle rule deletes from the bucket."},
 		"remote data is missing or corrupt according to ", " Consumers that reach these records wait.",
-		func(s ObjectStore, all *problems) { s.collect(all, s.Damaged) })
+		func(store ObjectStore, errs *problems) { store.collect(errs, store.Damaged) })
 
 	add(Finding{Name: UploadsLagging, Remedy: "Run brolga storage status, and check the bandwidth to the store and " +
 		"remote.log.manager.copy.max.bytes.per.second."},
 		"tiered storage is lagging on ", " Local segments are kept until they are safely in the store.",
-		func(s ObjectStore, all *problems) {
+		func(store ObjectStore, errs *problems) {
 			switch {
-			case s.Error != "": // the outage is reported as StorageUnavailable
-			case s.Lag > MaxUploadLag:
-				s.collect(all, s.Stalled)
-				p := all.add("", "", s.Broker, "an upload is overdue")
-				p.period = max(p.period, s.Lag)
-			case s.Restore.Error == "": // replicas that cannot download are reported as RestoreFailing
-				s.collect(all, s.Stalled)
+			case store.Error != "": // the outage is reported as StorageUnavailable
+			case store.Lag > MaxUploadLag:
+				store.collect(errs, store.Stalled)
+				entry := errs.add("", "", store.Broker, "an upload is overdue")
+				entry.period = max(entry.period, store.Lag)
+			case store.Restore.Error == "": // replicas that cannot download are reported as RestoreFailing
+				store.collect(errs, store.Stalled)
 			}
 		})
 
 	remedy := "Resolve the error. The next run starts within storage.gc.interval.ms."
-	if slices.ContainsFunc(stores, func(s ObjectStore) bool { return s.Contested }) {
+	if slices.ContainsFunc(stores, func(store ObjectStore) bool { return store.Contested }) {
 		remedy = "Shut down the copy of this cluster, if there is one. Then run brolga storage claim."
 	}
 	add(Finding{Name: StorageGCSuspended, Remedy: remedy},
 		"garbage collection of the object store has stopped on ", " Expired and deleted records stay in the store.",
-		func(s ObjectStore, all *problems) {
+		func(store ObjectStore, errs *problems) {
 			switch {
-			case s.Contested:
-				all.add("", "", -1, "The store has an unknown ownership token: a copy of this cluster uses it, or the metadata was rolled back.")
-			case s.CollectionError != "" && s.Error == "":
-				all.add("", "", -1, "The last run failed: "+s.CollectionError+".")
+			case store.Contested:
+				errs.add("", "", -1, "The store has an unknown ownership token: a copy of this cluster uses it, or the metadata was rolled back.")
+			case store.CollectionError != "" && store.Error == "":
+				errs.add("", "", -1, "The last run failed: "+store.CollectionError+".")
 			}
 		})
 }
 
 // collect adds problems that this broker has with partitions.
-func (s ObjectStore) collect(all *problems, own []PartitionProblem) {
-	for _, p := range own {
-		all.add("partition", p.Partition, s.Broker, p.Problem)
+func (s ObjectStore) collect(errs *problems, partitions []PartitionProblem) {
+	for _, p := range partitions {
+		errs.add("partition", p.Partition, s.Broker, p.Problem)
 	}
 }
 
@@ -115,23 +115,23 @@ func diskForecast(stores []ObjectStore, dirs []LogDir) string {
 
 	// The backlogs are taken to have built up during the longest delay that any broker reports.
 	var period time.Duration
-	for _, s := range stores {
-		period = max(period, s.Lag, s.FailingFor)
+	for _, store := range stores {
+		period = max(period, store.Lag, store.FailingFor)
 	}
 
 	broker, soonest := int32(-1), horizon.Seconds()
-	for _, s := range stores {
+	for _, store := range stores {
 		free, known := int64(0), false
-		for _, d := range dirs {
-			if d.Broker == s.Broker && !d.Offline && d.Total > 0 {
-				free, known = free+max(0, d.Usable-d.Reserve), true
+		for _, dir := range dirs {
+			if dir.Broker == store.Broker && !dir.Offline && dir.Total > 0 {
+				free, known = free+max(0, dir.Usable-dir.Reserve), true
 			}
 		}
-		if !known || s.BacklogBytes == 0 || period < minPeriod {
+		if !known || store.BacklogBytes == 0 || period < minPeriod {
 			continue
 		}
-		if seconds := float64(free) / float64(s.BacklogBytes) * period.Seconds(); seconds < soonest {
-			broker, soonest = s.Broker, seconds
+		if seconds := float64(free) / float64(store.BacklogBytes) * period.Seconds(); seconds < soonest {
+			broker, soonest = store.Broker, seconds
 		}
 	}
 

@@ -15,8 +15,8 @@ type ReplicaProblem struct {
 }
 
 // checkReplicas adds one finding for each kind of problem except SchemasLost. The affected brokers complete its summary.
-func (e *evaluation) checkReplicas(all []ReplicaProblem) {
-	for _, f := range []Finding{
+func (e *evaluation) checkReplicas(reported []ReplicaProblem) {
+	for _, finding := range []Finding{
 		{
 			Name:    CoordinatorFailed,
 			Summary: "a coordinator has failed to load on ",
@@ -48,20 +48,20 @@ func (e *evaluation) checkReplicas(all []ReplicaProblem) {
 		},
 	} {
 		var causes problems
-		for _, p := range all {
-			if p.Name != f.Name {
+		for _, p := range reported {
+			if p.Name != finding.Name {
 				continue
 			}
 			causes.add("partition", p.Partition, p.Broker, p.Detail)
-			if !slices.Contains(f.Brokers, p.Broker) {
-				f.Brokers = append(f.Brokers, p.Broker)
+			if !slices.Contains(finding.Brokers, p.Broker) {
+				finding.Brokers = append(finding.Brokers, p.Broker)
 			}
 		}
 
 		if causes.count > 0 {
-			causes.describe(&f)
-			f.Summary += nodes("broker", f.Brokers)
-			e.add(f)
+			causes.describe(&finding)
+			finding.Summary += nodes("broker", finding.Brokers)
+			e.add(finding)
 		}
 	}
 }

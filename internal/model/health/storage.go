@@ -10,7 +10,7 @@ import (
 // checkPartitions reports offline and under-replicated partitions.
 func (e *evaluation) checkPartitions(degraded []Partition) {
 	// add reports the partitions that match. option makes kafka-topics list them, and describe supplies the wording.
-	add := func(f Finding, option string, matches func(Partition) bool, describe func(f *Finding, names, brokers string)) {
+	add := func(finding Finding, option string, matches func(Partition) bool, describe func(finding *Finding, names, brokers string)) {
 		var names, internal []string
 		for _, p := range degraded {
 			if !matches(p) {
@@ -21,48 +21,48 @@ func (e *evaluation) checkPartitions(degraded []Partition) {
 			if p.Internal {
 				internal = append(internal, p.Topic)
 			} else {
-				f.Topics = append(f.Topics, p.Topic)
+				finding.Topics = append(finding.Topics, p.Topic)
 			}
 			for _, id := range p.Replicas {
-				if ((p.Leader < 0 && f.Name == OfflinePartitions) || !slices.Contains(p.ISR, id)) && !slices.Contains(f.Brokers, id) {
-					f.Brokers = append(f.Brokers, id)
+				if ((p.Leader < 0 && finding.Name == OfflinePartitions) || !slices.Contains(p.ISR, id)) && !slices.Contains(finding.Brokers, id) {
+					finding.Brokers = append(finding.Brokers, id)
 				}
 			}
 		}
 
-		if f.Count = len(names); f.Count > 0 {
-			slices.Sort(f.Brokers)
-			f.Command = []string{"kafka-topics", "--describe", option}
-			describe(&f, list(names), nodes("broker", f.Brokers))
-			f.Topics = distinct(append(f.Topics, internal...))
+		if finding.Count = len(names); finding.Count > 0 {
+			slices.Sort(finding.Brokers)
+			finding.Command = []string{"kafka-topics", "--describe", option}
+			describe(&finding, list(names), nodes("broker", finding.Brokers))
+			finding.Topics = distinct(append(finding.Topics, internal...))
 			if len(internal) > 0 { // Partitions.Total leaves them out
-				f.Summary += fmt.Sprintf(" (%d in internal topics)", len(internal))
+				finding.Summary += fmt.Sprintf(" (%d in internal topics)", len(internal))
 			}
-			e.add(f)
+			e.add(finding)
 		}
 	}
 
 	add(Finding{Name: OfflinePartitions}, "--unavailable-partitions", func(p Partition) bool { return p.Leader < 0 },
-		func(f *Finding, names, brokers string) {
-			f.Summary = wording.Count(f.Count, "offline partition")
-			f.Cause = "No in-sync replica is available to lead " + names + ", so produce and fetch requests fail."
-			f.Remedy = "Bring the replicas on " + brokers + " back online. If they are permanently lost, run an unclean leader election."
+		func(finding *Finding, names, brokers string) {
+			finding.Summary = wording.Count(finding.Count, "offline partition")
+			finding.Cause = "No in-sync replica is available to lead " + names + ", so produce and fetch requests fail."
+			finding.Remedy = "Bring the replicas on " + brokers + " back online. If they are permanently lost, run an unclean leader election."
 		})
 
 	add(Finding{Name: UnderMinISR}, "--under-min-isr-partitions",
 		// min.insync.replicas counts only up to the replication factor.
 		func(p Partition) bool { return p.Leader >= 0 && len(p.ISR) < min(p.MinISR, len(p.Replicas)) },
-		func(f *Finding, names, brokers string) {
-			f.Summary = wording.Count(f.Count, "partition") + " below min.insync.replicas"
-			f.Cause = "The ISR of " + names + " is smaller than min.insync.replicas, so produce requests with acks=all are rejected."
-			f.Remedy = "Bring the replicas on " + brokers + " back in sync."
+		func(finding *Finding, names, brokers string) {
+			finding.Summary = wording.Count(finding.Count, "partition") + " below min.insync.replicas"
+			finding.Cause = "The ISR of " + names + " is smaller than min.insync.replicas, so produce requests with acks=all are rejected."
+			finding.Remedy = "Bring the replicas on " + brokers + " back in sync."
 		})
 
 	add(Finding{Name: UnderReplicated}, "--under-replicated-partitions", func(p Partition) bool { return len(p.ISR) < len(p.Replicas) },
-		func(f *Finding, names, brokers string) {
-			f.Summary = wording.Count(f.Count, "under-replicated partition")
-			f.Cause = "Replicas on " + brokers + " are missing from the ISR of " + names + "."
-			f.Remedy = "Replicas rejoin the ISR when they catch up. If they do not, check the logs, disks and network of " + brokers + "."
+		func(finding *Finding, names, brokers string) {
+			finding.Summary = wording.Count(finding.Count, "under-replicated partition")
+			finding.Cause = "Replicas on " + brokers + " are missing from the ISR of " + names + "."
+			finding.Remedy = "Replicas rejoin the ISR when they catch up. If they do not, check the logs, disks and network of " + brokers + "."
 		})
 }
 
@@ -93,29 +93,29 @@ func (e *evaluation) checkLogDirs(dirs []LogDir) {
 		{DiskFull, "disk full on ", " Produce requests are rejected for the partitions that the broker leads on it.", freeSpace},
 		{DiskLow, "low disk space on ", "", freeSpace},
 	} {
-		f := Finding{Name: kind.name, Remedy: kind.remedy, Command: []string{"kafka-log-dirs", "--describe"}}
+		finding := Finding{Name: kind.name, Remedy: kind.remedy, Command: []string{"kafka-log-dirs", "--describe"}}
 		var causes []string
-		for _, d := range dirs {
-			if d.Problem() != kind.name {
+		for _, dir := range dirs {
+			if dir.Problem() != kind.name {
 				continue
 			}
-			if !slices.Contains(f.Brokers, d.Broker) {
-				f.Brokers = append(f.Brokers, d.Broker)
+			if !slices.Contains(finding.Brokers, dir.Broker) {
+				finding.Brokers = append(finding.Brokers, dir.Broker)
 			}
 
 			state := "has failed"
-			if !d.Offline {
-				state = fmt.Sprintf("has %s of %s free", wording.FormatBytes(d.Usable), wording.FormatBytes(d.Total))
+			if !dir.Offline {
+				state = fmt.Sprintf("has %s of %s free", wording.FormatBytes(dir.Usable), wording.FormatBytes(dir.Total))
 			}
-			if !d.Offline && d.Usable/2 < d.Reserve {
-				state += fmt.Sprintf(", and log.dir.reserve.bytes is %s", wording.FormatBytes(d.Reserve))
+			if !dir.Offline && dir.Usable/2 < dir.Reserve {
+				state += fmt.Sprintf(", and log.dir.reserve.bytes is %s", wording.FormatBytes(dir.Reserve))
 			}
-			causes = append(causes, fmt.Sprintf("Log directory %s on broker %d %s.", d.Path, d.Broker, state))
+			causes = append(causes, fmt.Sprintf("Log directory %s on broker %d %s.", dir.Path, dir.Broker, state))
 		}
 
-		if f.Count = len(causes); f.Count > 0 {
-			f.Summary, f.Cause = kind.summary+nodes("broker", f.Brokers), sentences(causes)+kind.effect
-			e.add(f)
+		if finding.Count = len(causes); finding.Count > 0 {
+			finding.Summary, finding.Cause = kind.summary+nodes("broker", finding.Brokers), sentences(causes)+kind.effect
+			e.add(finding)
 		}
 	}
 }

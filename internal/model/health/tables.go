@@ -9,8 +9,8 @@ type TableProblem struct {
 }
 
 // checkTables adds one finding for each kind of problem. The names of the affected tables complete its summary.
-func (e *evaluation) checkTables(all []TableProblem) {
-	for _, f := range []Finding{
+func (e *evaluation) checkTables(reported []TableProblem) {
+	for _, finding := range []Finding{
 		{
 			Name:    TableBlocked,
 			Summary: "copying is blocked for ",
@@ -39,16 +39,16 @@ func (e *evaluation) checkTables(all []TableProblem) {
 		},
 	} {
 		var causes problems
-		for _, p := range all {
-			if p.Name == f.Name {
+		for _, p := range reported {
+			if p.Name == finding.Name {
 				causes.add("topic", p.Topic, -1, p.Detail)
 			}
 		}
 
 		if causes.count > 0 {
-			causes.describe(&f)
-			f.Summary += pick(len(f.Topics), "table ", "tables ") + list(f.Topics)
-			e.add(f)
+			causes.describe(&finding)
+			finding.Summary += pick(len(finding.Topics), "table ", "tables ") + list(finding.Topics)
+			e.add(finding)
 		}
 	}
 }

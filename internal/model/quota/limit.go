@@ -20,39 +20,39 @@ func (l *Limit) Applies() bool { return l.pool != nil }
 
 // Charge records usage and returns the throttle time.
 func (l *Limit) Charge(units int) time.Duration {
-	p := l.pool
-	if p == nil {
+	pool := l.pool
+	if pool == nil {
 		return 0
 	}
 
-	b := p.lock(l)
-	defer p.mu.Unlock()
-	b.add(&p.window, float64(units))
-	return p.throttleLocked(b, b.debt(&p.window))
+	bucket := pool.lock(l)
+	defer pool.mu.Unlock()
+	bucket.add(&pool.window, float64(units))
+	return pool.throttleLocked(bucket, bucket.debt(&pool.window))
 }
 
 // Record records usage for which the client is not throttled until its next request.
 func (l *Limit) Record(units int) {
-	if p := l.pool; p != nil {
-		p.lock(l).add(&p.window, float64(units))
-		p.mu.Unlock()
+	if pool := l.pool; pool != nil {
+		pool.lock(l).add(&pool.window, float64(units))
+		pool.mu.Unlock()
 	}
 }
 
 // TryCharge records usage if it is within the quota. Otherwise it records nothing and returns the throttle time.
 func (l *Limit) TryCharge(units int) time.Duration {
-	p := l.pool
-	if p == nil {
+	pool := l.pool
+	if pool == nil {
 		return 0
 	}
 
-	b := p.lock(l)
-	defer p.mu.Unlock()
+	bucket := pool.lock(l)
+	defer pool.mu.Unlock()
 
 	// The debt is computed as if the units had been charged.
-	wait := p.throttleLocked(b, b.debt(&p.window)+float64(units)/b.rate)
+	wait := pool.throttleLocked(bucket, bucket.debt(&pool.window)+float64(units)/bucket.rate)
 	if wait == 0 {
-		b.add(&p.window, float64(units))
+		bucket.add(&pool.window, float64(units))
 	}
 	return wait
 }
@@ -61,54 +61,54 @@ func (l *Limit) TryCharge(units int) time.Duration {
 // quota. If many have waited at once, they could run up a debt that expires before it is paid. So they wait again while the debt
 // is too large, whatever the size of their batches.
 func (l *Limit) TryChargeAfterWait(units int, waited time.Duration) time.Duration {
-	p := l.pool
-	if p == nil {
+	pool := l.pool
+	if pool == nil {
 		return 0
 	}
 
-	b := p.lock(l)
-	defer p.mu.Unlock()
+	bucket := pool.lock(l)
+	defer pool.mu.Unlock()
 
 	// The allowed debt grows with the wait, to at most half of the window, so the connection that has waited longest returns first.
 	// A queue would be fair too, but the places of closed connections would be another debt.
 	seniority := waited.Seconds() / (waited + time.Minute).Seconds()
-	allowed := seniority * p.length() / 2
-	if wait := b.debt(&p.window) - allowed; wait > p.sample { // shorter waits would make consumers poll the broker
-		return p.throttleLocked(b, wait)
+	allowed := seniority * pool.length() / 2
+	if wait := bucket.debt(&pool.window) - allowed; wait > pool.sample { // shorter waits would make consumers poll the broker
+		return pool.throttleLocked(bucket, wait)
 	}
-	b.add(&p.window, float64(units))
+	bucket.add(&pool.window, float64(units))
 	return 0
 }
 
 // ChargeTime records the time spent on a request and returns the throttle time, which is at most one sample (KIP-124). If
 // throttle is false, the time only counts against later requests.
 func (l *Limit) ChargeTime(took time.Duration, throttle bool) time.Duration {
-	p := l.pool
-	if p == nil {
+	pool := l.pool
+	if pool == nil {
 		return 0
 	}
 
-	b := p.lock(l)
-	defer p.mu.Unlock()
-	b.add(&p.window, took.Seconds()*100) // in the unit of Request
+	bucket := pool.lock(l)
+	defer pool.mu.Unlock()
+	bucket.add(&pool.window, took.Seconds()*100) // in the unit of Request
 	if !throttle {
 		return 0
 	}
-	return p.throttleLocked(b, min(b.debt(&p.window), p.sample))
+	return pool.throttleLocked(bucket, min(bucket.debt(&pool.window), pool.sample))
 }
 
 // Allowance returns the number of bytes that a fetch should be limited to, and whether the client is over its quota. It is
 // what is left of the burst, but at least a quarter of a sample's worth, so that a throttled consumer makes steady progress.
 func (l *Limit) Allowance() (bytes int32, exceeded bool) {
-	p := l.pool
-	if p == nil {
+	pool := l.pool
+	if pool == nil {
 		return math.MaxInt32, false
 	}
 
-	b := p.lock(l)
-	defer p.mu.Unlock()
-	debt := b.debt(&p.window)
-	return int32(min(max(max(-debt, p.sample/4)*b.rate, 1), math.MaxInt32)), duration(debt) > 0
+	bucket := pool.lock(l)
+	defer pool.mu.Unlock()
+	debt := bucket.debt(&pool.window)
+	return int32(min(max(max(-debt, pool.sample/4)*bucket.rate, 1), math.MaxInt32)), duration(debt) > 0
 }
 
 // maxJoined is the number of new connections whose first request is processed although the quota is already exceeded. The
@@ -119,25 +119,25 @@ const maxJoined = 16
 // client could evade its quota by using a new connection for each. If many connections have done so, Join charges the
 // request in advance and returns how long to delay it. If it returns 0, it has charged nothing.
 func (l *Limit) Join(units int) time.Duration {
-	p := l.pool
-	if p == nil {
+	pool := l.pool
+	if pool == nil {
 		return 0
 	}
 
-	b := p.lock(l)
-	defer p.mu.Unlock()
+	bucket := pool.lock(l)
+	defer pool.mu.Unlock()
 
-	if duration(b.debt(&p.window)) == 0 {
+	if duration(bucket.debt(&pool.window)) == 0 {
 		return 0
 	}
-	if b.joined+1 <= maxJoined {
-		b.joined++
+	if bucket.joined+1 <= maxJoined {
+		bucket.joined++
 		return 0
 	}
 
 	// The request waits for the whole backlog. It is charged now, so that the next new connection waits for it too.
-	wait := p.throttleLocked(b, b.backlog)
-	b.add(&p.window, float64(units))
+	wait := pool.throttleLocked(bucket, bucket.backlog)
+	bucket.add(&pool.window, float64(units))
 	return wait
 }
 
@@ -164,21 +164,21 @@ func (m *Mutations) Admit(partitions int) bool {
 		return true
 	}
 
-	p := m.limit.pool
-	b := p.lock(&m.limit)
-	defer p.mu.Unlock()
+	pool := m.limit.pool
+	bucket := pool.lock(&m.limit)
+	defer pool.mu.Unlock()
 
 	// A permissive account is charged first, so that the throttle time covers this mutation. A strict one is charged only if there is no
 	// debt yet, so it admits a mutation of any size and rejects the following ones.
 	if !m.strict {
-		b.add(&p.window, float64(partitions))
+		bucket.add(&pool.window, float64(partitions))
 	}
-	wait := p.throttleLocked(b, b.debt(&p.window))
+	wait := pool.throttleLocked(bucket, bucket.debt(&pool.window))
 	switch {
 	case wait > 0:
-		m.until.Store(int64(time.Since(p.epoch) + wait))
+		m.until.Store(int64(time.Since(pool.epoch) + wait))
 	case m.strict:
-		b.add(&p.window, float64(partitions))
+		bucket.add(&pool.window, float64(partitions))
 	}
 	return wait == 0 || !m.strict
 }

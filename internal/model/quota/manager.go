@@ -56,19 +56,23 @@ type Manager struct {
 }
 
 // New returns a manager without quotas.
-func New(o Options) *Manager {
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+func New(opts Options) *Manager {
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
 
-	m := &Manager{o: o, hosts: map[string]netip.Addr{}}
+	m := &Manager{o: opts, hosts: map[string]netip.Addr{}}
 	for kind := range kinds {
 		p := &m.pools[kind]
 		p.epoch = time.Now()
 		// Kafka averages a rate over at least all but one of the samples; see bucket.
-		p.window = window{sample: o.Sample.Seconds(), burst: float64(o.Samples-1) * o.Sample.Seconds()}
+		p.window = window{sample: opts.Sample.Seconds(), burst: float64(opts.Samples-1) * opts.Sample.Seconds()}
 		if kind == Mutation {
-			p.window = window{sample: o.MutationSample.Seconds(), burst: float64(o.MutationSamples) * o.MutationSample.Seconds(), refills: true}
+			p.window = window{
+				sample:  opts.MutationSample.Seconds(),
+				burst:   float64(opts.MutationSamples) * opts.MutationSample.Seconds(),
+				refills: true,
+			}
 		}
 	}
 	return m
@@ -78,8 +82,8 @@ func New(o Options) *Manager {
 func (m *Manager) Table() *Table { return m.table.Load() }
 
 // Apply makes the quotas of a new metadata image take effect. It does not block: host names are resolved in the background.
-func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
-	if !d.ClientQuotas {
+func (m *Manager) Apply(image *metadata.Image, delta *metadata.Delta) {
+	if !delta.ClientQuotas {
 		return
 	}
 
@@ -100,13 +104,13 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 // publishLocked replaces the table with that of an image, applies it to the existing buckets, and returns the host names whose addresses
 // are not known yet.
 func (m *Manager) publishLocked(image *metadata.Image) (unresolved []string) {
-	t, unresolved := m.newTable(image, m.hosts)
-	old := m.table.Swap(t)
+	table, unresolved := m.newTable(image, m.hosts)
+	old := m.table.Swap(table)
 
 	for kind := range kinds {
 		var rates map[entity]float64
-		if t != nil {
-			rates = t.rules[kind].rates
+		if table != nil {
+			rates = table.rules[kind].rates
 		}
 		m.pools[kind].update(rates)
 	}
@@ -176,23 +180,23 @@ func (m *Manager) IsValidHost(ctx context.Context, name string) bool {
 // that the connection exceeds the quota and must be closed after that delay. The default quota does not apply to a listener
 // that is reserved for brokers.
 func (m *Manager) AdmitConnection(from netip.Addr, interBroker bool) time.Duration {
-	t := m.Table()
-	if t == nil || t.rules[Connection].rates == nil || !from.IsValid() {
+	table := m.Table()
+	if table == nil || table.rules[Connection].rates == nil || !from.IsValid() {
 		return 0
 	}
 
-	l := t.Limit(Connection, ipName(from), "")
-	p := l.pool
-	if p == nil || (interBroker && l.rule.userMatch == byDefault) {
+	limit := table.Limit(Connection, ipName(from), "")
+	pool := limit.pool
+	if pool == nil || (interBroker && limit.rule.userMatch == byDefault) {
 		return 0
 	}
 
-	b := p.lock(&l)
-	defer p.mu.Unlock()
+	bucket := pool.lock(&limit)
+	defer pool.mu.Unlock()
 	// The debt is computed as if the connection had been charged. One that is rejected is not charged.
-	wait := p.throttleLocked(b, min(b.debt(&p.window)+1/b.rate, p.sample))
+	wait := pool.throttleLocked(bucket, min(bucket.debt(&pool.window)+1/bucket.rate, pool.sample))
 	if wait == 0 {
-		b.add(&p.window, 1)
+		bucket.add(&pool.window, 1)
 	}
 	return wait
 }

@@ -33,18 +33,18 @@ type pool struct {
 func (p *pool) now() float64 { return time.Since(p.epoch).Seconds() }
 
 // lock locks the pool and returns the up-to-date bucket of a limit. The caller must unlock mu.
-func (p *pool) lock(l *Limit) *bucket {
+func (p *pool) lock(limit *Limit) *bucket {
 	p.mu.Lock()
 	now := p.now()
-	b := p.buckets[l.key]
+	b := p.buckets[limit.key]
 	if b == nil {
-		b = p.createLocked(l, now)
+		b = p.createLocked(limit, now)
 	}
 
 	b.advance(&p.window, now)
-	if b.rule != l.rule || b.rate != l.rate { // another entity now applies to these clients, or its quota has changed
-		b.rule = l.rule.clone()
-		b.setRate(l.rate)
+	if b.rule != limit.rule || b.rate != limit.rate { // another entity now applies to these clients, or its quota has changed
+		b.rule = limit.rule.clone()
+		b.setRate(limit.rate)
 	}
 
 	// Sweeps do not expire debts: a scrape of the metrics would end the busy period of a client that is waiting.
@@ -61,18 +61,18 @@ func (e entity) clone() entity {
 
 // createLocked adds a bucket. If the pool is full of buckets that are in use, the clients that match the same default
 // entity share one, so that inventing client IDs can neither exhaust the memory nor erase a debt.
-func (p *pool) createLocked(l *Limit, now float64) *bucket {
+func (p *pool) createLocked(limit *Limit, now float64) *bucket {
 	// A sweep visits every bucket, so even a full pool is swept here at most once a second.
 	if since := now - p.swept; since >= keepIdle || (since >= 1 && len(p.buckets) >= maxBuckets) {
 		p.sweepLocked(now)
 	}
 
-	key := l.key
+	key := limit.key
 	if len(p.buckets) >= maxBuckets {
-		if l.rule.userMatch == byDefault {
+		if limit.rule.userMatch == byDefault {
 			key.user = Overflow
 		}
-		if l.rule.clientMatch == byDefault {
+		if limit.rule.clientMatch == byDefault {
 			key.client = Overflow
 		}
 		if b := p.buckets[key]; b != nil {
@@ -83,7 +83,7 @@ func (p *pool) createLocked(l *Limit, now float64) *bucket {
 	if p.buckets == nil {
 		p.buckets = map[bucketKey]*bucket{}
 	}
-	b := &bucket{rule: l.rule.clone(), rate: l.rate, updated: now, started: now}
+	b := &bucket{rule: limit.rule.clone(), rate: limit.rate, updated: now, started: now}
 	p.buckets[bucketKey{strings.Clone(key.user), strings.Clone(key.client)}] = b
 	return b
 }

@@ -58,25 +58,25 @@ func (t *Table) Replaced() <-chan struct{} { return t.replaced }
 
 // Limit returns the quota of the given kind that applies to a client. user is the name of its principal.
 func (t *Table) Limit(kind Kind, user, clientID string) Limit {
-	r := &t.rules[kind]
-	if r.rates == nil {
+	configured := &t.rules[kind]
+	if configured.rates == nil {
 		return Limit{}
 	}
 
 	user, clientID = shorten(user), shorten(clientID)
 	for _, shape := range precedence {
-		if !r.shapes[shape.user][shape.client] {
+		if !configured.shapes[shape.user][shape.client] {
 			continue
 		}
 
-		e := entity{userMatch: shape.user, clientMatch: shape.client}
+		rule := entity{userMatch: shape.user, clientMatch: shape.client}
 		if shape.user == named {
-			e.user = user
+			rule.user = user
 		}
 		if shape.client == named {
-			e.client = clientID
+			rule.client = clientID
 		}
-		rate, ok := r.rates[e]
+		rate, ok := configured.rates[rule]
 		if !ok {
 			continue
 		}
@@ -85,14 +85,14 @@ func (t *Table) Limit(kind Kind, user, clientID string) Limit {
 		}
 
 		// Clients share a bucket if they agree in the components that the entity has.
-		l := Limit{pool: &t.m.pools[kind], rule: e, rate: rate}
+		limit := Limit{pool: &t.m.pools[kind], rule: rule, rate: rate}
 		if shape.user != absent {
-			l.key.user = user
+			limit.key.user = user
 		}
 		if shape.client != absent {
-			l.key.client = clientID
+			limit.key.client = clientID
 		}
-		return l
+		return limit
 	}
 	return Limit{}
 }
@@ -114,15 +114,15 @@ func shorten(name string) string {
 
 // newTable builds the table for the quotas in an image. It returns nil if there are none. hosts holds the addresses of
 // host names; the names that it lacks are returned as unresolved.
-func (m *Manager) newTable(image *metadata.Image, hosts map[string]netip.Addr) (t *Table, unresolved []string) {
-	for q := range image.ClientQuotas() {
-		if t == nil {
-			t = &Table{m: m, replaced: make(chan struct{})}
+func (m *Manager) newTable(image *metadata.Image, hosts map[string]netip.Addr) (table *Table, unresolved []string) {
+	for quota := range image.ClientQuotas() {
+		if table == nil {
+			table = &Table{m: m, replaced: make(chan struct{})}
 		}
 
-		e, isIP := entityOf(q.Entity)
-		if isIP && e.userMatch == named {
-			name := *q.Entity[0].Name
+		rule, isIP := entityOf(quota.Entity)
+		if isIP && rule.userMatch == named {
+			name := *quota.Entity[0].Name
 			addr, ok := parseIP(name)
 			if !ok {
 				if addr, ok = hosts[name]; !ok {
@@ -130,30 +130,30 @@ func (m *Manager) newTable(image *metadata.Image, hosts map[string]netip.Addr) (
 					continue
 				}
 			}
-			e.user = ipName(addr) // the form in which AdmitConnection looks it up
+			rule.user = ipName(addr) // the form in which AdmitConnection looks it up
 		}
 
-		for key, rate := range q.Values {
+		for key, rate := range quota.Values {
 			// Metadata imported from an earlier Kafka release can contain NaN, which never throttles, and infinity.
 			if kind, ok := KindOf(key); ok && (kind == Connection) == isIP && rate > 0 {
-				t.rules[kind].set(e, rate)
+				table.rules[kind].set(rule, rate)
 			}
 		}
 	}
-	return t, unresolved
+	return table, unresolved
 }
 
 // entityOf converts an entity of the metadata, and reports whether it is an IP entity.
 func entityOf(parts []metadata.QuotaPart) (e entity, isIP bool) {
-	for _, p := range parts {
-		m, name := byDefault, ""
-		if p.Name != nil {
-			m, name = named, shorten(*p.Name)
+	for _, part := range parts {
+		how, name := byDefault, ""
+		if part.Name != nil {
+			how, name = named, shorten(*part.Name)
 		}
-		if p.Type == EntityClientID {
-			e.clientMatch, e.client = m, name
+		if part.Type == EntityClientID {
+			e.clientMatch, e.client = how, name
 		} else {
-			e.userMatch, e.user = m, name
+			e.userMatch, e.user = how, name
 		}
 	}
 	return e, len(parts) == 1 && parts[0].Type == EntityIP

@@ -60,14 +60,14 @@ func (p *pool) report(kind Kind) (top []Usage, buckets int, throttles int64) {
 	now, span := p.now(), p.span()
 	p.sweepLocked(now)
 	rows := make([]*row, 0, len(p.buckets))
-	for key, b := range p.buckets {
-		r := &row{rule: b.rule}
+	for key, bucket := range p.buckets {
+		r := &row{rule: bucket.rule}
 		r.User, r.ClientID = key.user, key.client
-		r.Rate, r.Limit, r.Tokens = b.used.sum(span, now)/span, b.rate, -b.debt(&p.window)*b.rate
-		if n := b.throttles.sum(span, now); n > 0 {
-			r.ThrottleMs = 1000 * b.throttleTime.sum(span, now) / n
+		r.Rate, r.Limit, r.Tokens = bucket.used.sum(span, now)/span, bucket.rate, -bucket.debt(&p.window)*bucket.rate
+		if n := bucket.throttles.sum(span, now); n > 0 {
+			r.ThrottleMs = 1000 * bucket.throttleTime.sum(span, now) / n
 		}
-		r.Throttled, r.Remaining = b.throttledUntil > 0 && now < b.throttledUntil+span, duration(b.throttledUntil-now)
+		r.Throttled, r.Remaining = bucket.throttledUntil > 0 && now < bucket.throttledUntil+span, duration(bucket.throttledUntil-now)
 		rows = append(rows, r)
 	}
 	throttles = p.throttles
