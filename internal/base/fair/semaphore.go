@@ -31,8 +31,8 @@ func NewSemaphore[Owner comparable](total, perOwner int64) *Semaphore[Owner] {
 	return &Semaphore[Owner]{total: semaphore.NewWeighted(total), perOwner: perOwner, shares: map[Owner]*share{}}
 }
 
-// want adds n to the units that an owner holds or waits for, and returns its share.
-func (s *Semaphore[Owner]) want(owner Owner, n int64) *semaphore.Weighted {
+// addWanted adds n, which may be negative, to the units that an owner holds or waits for, and returns its share.
+func (s *Semaphore[Owner]) addWanted(owner Owner, n int64) *semaphore.Weighted {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -65,22 +65,26 @@ func (s *Semaphore[Owner]) TryAcquire(owner Owner, n int64) bool {
 // acquire takes n units from both the owner's share and the total, or from neither.
 func (s *Semaphore[Owner]) acquire(owner Owner, n int64, take func(*semaphore.Weighted) bool) bool {
 	// The share comes first, so that an owner's backlog is not queued ahead of other owners.
-	if own := s.want(owner, n); take(own) {
-		if take(s.total) {
-			s.used.Add(n)
-			return true
-		}
-		own.Release(n)
+	own := s.addWanted(owner, n)
+	if !take(own) {
+		s.addWanted(owner, -n)
+		return false
 	}
-	s.want(owner, -n)
-	return false
+	if !take(s.total) {
+		own.Release(n)
+		s.addWanted(owner, -n)
+		return false
+	}
+
+	s.used.Add(n)
+	return true
 }
 
 // Release returns n of the units that an owner holds.
 func (s *Semaphore[Owner]) Release(owner Owner, n int64) {
 	s.used.Add(-n)
 	s.total.Release(n)
-	s.want(owner, -n).Release(n)
+	s.addWanted(owner, -n).Release(n)
 }
 
 // Used returns the units that all owners hold.

@@ -155,8 +155,9 @@ func (b *StateBudget) mayOverdrawLocked(held holding, bytes int64, kind Growth) 
 		return held.overdrawn+bytes <= left
 	case Extend:
 		return held.overdrawn+bytes <= left/2
-	default:
-		return held.bytes <= b.capacity/overdraftDivisor/2 && held.overdrawn+bytes <= left/4
+	default: // Create
+		isSmallOwner := held.bytes <= b.capacity/overdraftDivisor/2
+		return isSmallOwner && held.overdrawn+bytes <= left/4
 	}
 }
 

@@ -11,14 +11,15 @@ import (
 )
 
 const (
-	// auditQueue is the maximum number of events waiting to be written. Further events are dropped and counted, so that
+	// maxQueuedEvents is the maximum number of events waiting to be written. Further events are dropped and counted, so that
 	// clients never wait for this file.
-	auditQueue = 10_000
-	// Changes are queued up to these higher limits, so that a flood of denials or logins cannot displace them.
-	auditChangeQueue = 50_000
-	auditChangeBytes = 32 << 20
-	// auditBatch is the approximate number of bytes per write.
-	auditBatch = 64 << 10
+	maxQueuedEvents = 10_000
+	// Changes are queued up to these higher limits, so that a flood of denials or logins cannot displace them. Other events stop at
+	// half of the bytes.
+	maxQueuedWithChanges = 50_000
+	maxQueuedBytes       = 32 << 20
+	// auditBatchBytes is the approximate number of bytes per write.
+	auditBatchBytes = 64 << 10
 	// auditCheckInterval is the interval between checks whether the file was rotated.
 	auditCheckInterval = time.Second
 )
@@ -29,7 +30,7 @@ type AuditFile struct {
 	path    string
 	log     *slog.Logger // the server log, for reporting write errors
 	events  *slog.Logger
-	repeats *repeats
+	repeats *repeatTracker
 
 	// While run is running, only its goroutine uses these.
 	file      *os.File
@@ -48,7 +49,7 @@ func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error
 	f := &AuditFile{
 		path:      path,
 		log:       log,
-		queue:     make(chan []byte, auditChangeQueue),
+		queue:     make(chan []byte, maxQueuedWithChanges),
 		stop:      make(chan struct{}),
 		lastCheck: time.Now(),
 	}
@@ -68,10 +69,13 @@ func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error
 		return a
 	}}
 
-	lines := newRepeatHandler(slog.NewJSONHandler(f, options))
 	changes := slog.NewJSONHandler(changeWriter{f}, options)
-	lines.lines.field, lines.lines.summary = "repeated", "suppressed"
-	f.repeats, f.events = lines.lines, slog.New(auditHandler{lines, changes}).With("node", node)
+	others := newRepeatHandler(slog.NewJSONHandler(f, options))
+	f.repeats = others.repeats
+	f.repeats.countKey = "repeated"
+	f.repeats.summary = "suppressed"
+	f.events = slog.New(auditHandler{Handler: others, changes: changes}).With("node", node)
+
 	f.done.Go(f.run)
 	return f, nil
 }
@@ -99,7 +103,7 @@ func (f *AuditFile) open() error {
 
 // Write queues a line without blocking.
 func (f *AuditFile) Write(line []byte) (int, error) {
-	f.enqueue(line, auditQueue, auditChangeBytes/2)
+	f.enqueue(line, maxQueuedEvents, maxQueuedBytes/2)
 	return len(line), nil
 }
 
@@ -122,7 +126,7 @@ type changeWriter struct{ f *AuditFile }
 
 // Write implements io.Writer.
 func (w changeWriter) Write(line []byte) (int, error) {
-	w.f.enqueue(line, auditChangeQueue, auditChangeBytes)
+	w.f.enqueue(line, maxQueuedWithChanges, maxQueuedBytes)
 	return len(line), nil
 }
 
@@ -170,7 +174,7 @@ func (f *AuditFile) run() {
 func (f *AuditFile) write(batch []byte) {
 	count := int64(1)
 	// This goroutine is the only receiver, so the receive does not block.
-	for len(f.queue) > 0 && len(batch) < auditBatch {
+	for len(f.queue) > 0 && len(batch) < auditBatchBytes {
 		batch = append(batch, <-f.queue...)
 		count++
 	}
@@ -181,8 +185,7 @@ func (f *AuditFile) write(batch []byte) {
 		f.reopenIfRotated()
 	}
 
-	_, err := f.file.Write(batch)
-	if err != nil {
+	if _, err := f.file.Write(batch); err != nil {
 		f.log.Warn("Failed to write to the audit file; events were dropped", "file", f.path, "err", err)
 		f.lost.Add(count)
 		return
@@ -215,7 +218,7 @@ func (f *AuditFile) Close() {
 	}
 
 	// The pending repeat counts become events, so they must be queued before run stops.
-	f.repeats.end()
+	f.repeats.endWindow()
 	close(f.stop)
 	f.done.Wait()
 	_ = f.file.Close() // write errors have already been reported

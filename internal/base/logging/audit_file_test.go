@@ -22,7 +22,7 @@ func TestAuditFileIsFull(t *testing.T) {
 	}
 	close(f.stop) // simulate a hung disk
 	f.done.Wait()
-	for i := range auditQueue + 3 {
+	for i := range maxQueuedEvents + 3 {
 		f.events.Info("login", "principal", i)
 	}
 	const changes = 2 * repeatsShown // which are neither dropped nor combined
@@ -37,7 +37,7 @@ func TestAuditFileIsFull(t *testing.T) {
 		f.write(<-f.queue)
 	}
 	events := auditEvents(t, path)
-	if len(events) != auditQueue+changes+1 || events[0] != "login 0" || !slices.Contains(events, "lost 3") {
+	if len(events) != maxQueuedEvents+changes+1 || events[0] != "login 0" || !slices.Contains(events, "lost 3") {
 		t.Errorf("%d events, the first is %q", len(events), events[0])
 	}
 	if old := auditEvents(t, path+".1"); len(old) != 0 {

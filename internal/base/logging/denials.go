@@ -44,28 +44,30 @@ func deniedOrigin(record slog.Record) origin {
 	case !denied:
 		return origin{}
 	case principal == "" || principal == "User:ANONYMOUS":
-		return origin{"host", host, change}
+		return origin{field: "host", name: host, change: change}
 	}
-	return origin{"principal", Clip(principal), change}
+	return origin{field: "principal", name: Clip(principal), change: change}
 }
 
 // suppressLocked counts a rejection as a repeat of its origin's summary if the origin has had its share of lines, and reports whether
 // it has. Any client can cause rejections that all differ, so combining equal lines is not enough.
-func (l *repeats) suppressLocked(handler *repeatHandler, from origin, record slog.Record) bool {
-	if from.field == "host" && l.denials[from] == 0 && len(l.denials) >= maxHosts {
+func (t *repeatTracker) suppressLocked(handler *repeatHandler, from origin, record slog.Record) bool {
+	if from.field == "host" && t.denials[from] == 0 && len(t.denials) >= maxHosts {
 		from.name = "*"
 	}
-	if l.denials[from]++; l.denials[from] <= denialsShown {
+
+	t.denials[from]++
+	if t.denials[from] <= denialsShown {
 		return false
 	}
 
 	// However they differ, the origin's further rejections count as repeats of this one line.
-	summary := slog.NewRecord(record.Time, record.Level, l.summary, 0)
+	summary := slog.NewRecord(record.Time, record.Level, t.summary, 0)
 	summary.AddAttrs(slog.String(from.field, from.name))
-	hash := l.add(0, from.field, from.name)
-	if l.seen[hash] == nil {
-		l.seen[hash] = new(repeated)
+	hash := t.extendHash(0, from.field, from.name)
+	if t.seen[hash] == nil {
+		t.seen[hash] = new(trackedLine)
 	}
-	l.countLocked(handler, l.seen[hash], summary)
+	t.countLocked(handler, t.seen[hash], summary)
 	return true
 }

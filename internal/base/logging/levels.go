@@ -44,13 +44,13 @@ func levelName(l slog.Level) string {
 // KIP-412). Changes are lost when the process exits. It implements api.Loggers.
 type Levels struct {
 	mu        sync.Mutex
-	own       map[string]slog.Level     // explicitly set levels; always includes root
+	explicit  map[string]slog.Level     // always includes root
 	effective map[string]*slog.LevelVar // the current level of every logger
 }
 
 // newLevels creates the common loggers in advance, so that they can be listed and set before they are first used.
 func newLevels(root slog.Level) *Levels {
-	l := &Levels{own: map[string]slog.Level{Root: root}, effective: map[string]*slog.LevelVar{}}
+	l := &Levels{explicit: map[string]slog.Level{Root: root}, effective: map[string]*slog.LevelVar{}}
 	for _, name := range []string{Root, defaultLogger, API, Server, Replica, Controller, Group, Txn, Share, Quorum, Logs, Authorizer} {
 		l.level(name)
 	}
@@ -74,12 +74,12 @@ func (l *Levels) level(name string) *slog.LevelVar {
 // resolveLocked returns the logger's own level, or that of its nearest ancestor.
 func (l *Levels) resolveLocked(name string) slog.Level {
 	for {
-		if level, set := l.own[name]; set {
+		if level, set := l.explicit[name]; set {
 			return level
 		}
 		i := strings.LastIndexByte(name, '.')
 		if i < 0 {
-			return l.own[Root]
+			return l.explicit[Root]
 		}
 		name = name[:i]
 	}
@@ -108,7 +108,7 @@ func (l *Levels) Set(name, level string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if v, ok := logLevels[level]; ok && l.effective[name] != nil {
-		l.own[name] = v
+		l.explicit[name] = v
 		l.applyLocked()
 	}
 }
@@ -126,7 +126,7 @@ func (l *Levels) Unset(name string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if name != Root {
-		delete(l.own, name)
+		delete(l.explicit, name)
 		l.applyLocked()
 	}
 }
@@ -134,12 +134,12 @@ func (l *Levels) Unset(name string) {
 // levelHandler drops records below the level of their logger.
 type levelHandler struct {
 	slog.Handler
-	all   *Levels
-	level *slog.LevelVar
+	levels *Levels
+	level  *slog.LevelVar // of this handler's logger
 }
 
-func newLevelHandler(next slog.Handler, all *Levels) *levelHandler {
-	return &levelHandler{next, all, all.level(defaultLogger)}
+func newLevelHandler(next slog.Handler, levels *Levels) *levelHandler {
+	return &levelHandler{Handler: next, levels: levels, level: levels.level(defaultLogger)}
 }
 
 // Enabled implements slog.Handler.
@@ -147,15 +147,15 @@ func (h *levelHandler) Enabled(_ context.Context, l slog.Level) bool { return l 
 
 // WithGroup implements slog.Handler.
 func (h *levelHandler) WithGroup(name string) slog.Handler {
-	return &levelHandler{h.Handler.WithGroup(name), h.all, h.level}
+	return &levelHandler{h.Handler.WithGroup(name), h.levels, h.level}
 }
 
 // WithAttrs implements slog.Handler; the attribute "logger" names the logger.
 func (h *levelHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	derived := &levelHandler{h.Handler.WithAttrs(attrs), h.all, h.level}
+	derived := &levelHandler{h.Handler.WithAttrs(attrs), h.levels, h.level}
 	for _, a := range attrs {
 		if a.Key == LoggerKey {
-			derived.level = h.all.level(a.Value.String())
+			derived.level = h.levels.level(a.Value.String())
 		}
 	}
 	return derived
@@ -167,7 +167,7 @@ func (h *levelHandler) Handle(ctx context.Context, record slog.Record) error {
 	quiet := false
 	record.Attrs(func(a slog.Attr) bool {
 		if a.Key == LoggerKey {
-			quiet = record.Level < h.all.level(a.Value.String()).Level()
+			quiet = record.Level < h.levels.level(a.Value.String()).Level()
 		}
 		return !quiet
 	})
@@ -180,7 +180,7 @@ func (h *levelHandler) Handle(ctx context.Context, record slog.Record) error {
 // LevelsOf returns the levels of a logger from New. For any other logger, changing the result has no effect.
 func LevelsOf(log *slog.Logger) *Levels {
 	if h, ok := log.Handler().(*levelHandler); ok {
-		return h.all
+		return h.levels
 	}
 	return newLevels(slog.LevelInfo)
 }

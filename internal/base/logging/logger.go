@@ -16,7 +16,7 @@ type Options struct {
 // New returns a logger that writes to w. Each line is written with a single call to w.Write, and the calls are
 // serialized.
 func New(w io.Writer, opts Options) *slog.Logger {
-	var format slog.Handler = newLogHandler(w)
+	var format slog.Handler = newTextHandler(w)
 	if opts.JSON {
 		format = slog.NewJSONHandler(w, &slog.HandlerOptions{Level: logLevels["TRACE"]})
 	}

@@ -22,9 +22,9 @@ const AuditKey = "audit"
 // defaultLogger is used for records without a logger name.
 const defaultLogger = "brolga"
 
-// logHandler formats records like Kafka's log4j pattern `[%d] %p %m (%c)`, so that scripts
+// textHandler formats records like Kafka's log4j pattern `[%d] %p %m (%c)`, so that scripts
 // that wait for a Kafka log line work. Attributes follow the message as key=value.
-type logHandler struct {
+type textHandler struct {
 	out    *lockedWriter
 	logger string
 	attrs  string // already formatted
@@ -36,19 +36,19 @@ type lockedWriter struct {
 	w  io.Writer
 }
 
-func newLogHandler(w io.Writer) *logHandler {
-	return &logHandler{out: &lockedWriter{w: w}, logger: defaultLogger}
+func newTextHandler(w io.Writer) *textHandler {
+	return &textHandler{out: &lockedWriter{w: w}, logger: defaultLogger}
 }
 
 // Enabled implements slog.Handler. Filtering by level is done by levelHandler.
-func (h *logHandler) Enabled(context.Context, slog.Level) bool { return true }
+func (h *textHandler) Enabled(context.Context, slog.Level) bool { return true }
 
 // WithGroup implements slog.Handler. Groups are flattened: the fixed keys of
 // this project never collide.
-func (h *logHandler) WithGroup(string) slog.Handler { return h }
+func (h *textHandler) WithGroup(string) slog.Handler { return h }
 
 // WithAttrs implements slog.Handler.
-func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+func (h *textHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	derived := *h
 	var b bytes.Buffer
 	b.WriteString(h.attrs)
@@ -64,7 +64,7 @@ func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 }
 
 // Handle implements slog.Handler.
-func (h *logHandler) Handle(_ context.Context, record slog.Record) error {
+func (h *textHandler) Handle(_ context.Context, record slog.Record) error {
 	var b bytes.Buffer
 	b.WriteByte('[')
 	b.WriteString(strings.Replace(record.Time.Format("2006-01-02 15:04:05.000"), ".", ",", 1)) // log4j has a comma there

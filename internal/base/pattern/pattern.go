@@ -106,13 +106,20 @@ func (b *Budget) Check(expr string) error {
 func (b *Budget) ChargeBacktracking(expr string) error {
 	// The optimizer of regexp2 takes exponential time for nested loops and for nested alternatives, which it also forms from common
 	// prefixes. It spells out required repetitions to search for a prefix.
-	alternatives, depth, repeated := strings.Count(expr, "|"), nesting(expr), requiredRepetitions(expr)
+	alternatives := strings.Count(expr, "|")
+	depth := nesting(expr)
+	repeated := requiredRepetitions(expr)
 	if alternatives > maxAlternatives || depth > maxNesting || repeated > maxRepetitions {
 		return ErrTooComplex
 	}
 
 	groups := strings.Count(expr, "(")
-	cost := 200 + (10+1<<depth)*len(expr) + 4*parseCost(expr) + 5<<(alternatives/2) + groups*groups/16 + repeated/16
+	cost := 200 + 4*parseCost(expr)
+	cost += (10 + (1 << depth)) * len(expr)
+	cost += 5 << (alternatives / 2)
+	cost += groups * groups / 16
+	cost += repeated / 16
+
 	if ignoresCase(expr) { // this engine also folds the ranges of negated classes
 		cost += 40 * len(expr)
 		cost += countAll(expr, `\W`, `\S`, `\D`, `\P`, `\p`, `[:^`, ".") * lastFolded / foldsPerUnit

@@ -60,10 +60,10 @@ func countRanges(expr string) int {
 }
 
 // ignoresCase reports whether a pattern may set the flag i.
-func ignoresCase(expr string) bool { return setsFlag(expr, "iI") }
+func ignoresCase(expr string) bool { return namesFlag(expr, "iI") }
 
-// setsFlag reports whether a group such as (?i) or (?s-m:x) names one of the letters, even if only to clear that flag.
-func setsFlag(expr, letters string) bool {
+// namesFlag reports whether a group such as (?i) or (?s-m:x) names one of the letters, even if only to clear that flag.
+func namesFlag(expr, letters string) bool {
 	for _, rest, found := strings.Cut(expr, "(?"); found; _, rest, found = strings.Cut(rest, "(?") {
 		end := strings.IndexFunc(rest, func(r rune) bool { return !unicode.IsLetter(r) && r != '-' && r != '+' })
 		if end > 0 && strings.ContainsAny(rest[:end], letters) {
@@ -116,7 +116,7 @@ func requiredRepetitions(expr string) int {
 
 // nesting returns the depth of a pattern's groups. If dialects could disagree about where they end, it returns their number.
 func nesting(expr string) (deepest int) {
-	ambiguous := setsFlag(expr, "xX") || countAll(expr, "[]", "[^]", "(?#", `\c`, `\Q`) > 0
+	ambiguous := namesFlag(expr, "xX") || countAll(expr, "[]", "[^]", "(?#", `\c`, `\Q`) > 0
 
 	depth, inClass := 0, false
 	for i := 0; i < len(expr); i++ {

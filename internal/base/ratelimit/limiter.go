@@ -49,7 +49,8 @@ func (l *Limiter) SetRate(perSecond float64) {
 	}
 	l.perSecond = perSecond
 
-	limit, burst := rate.Limit(max(perSecond, 0)), int(min(max(perSecond*l.window.Seconds(), 1), maxBurst))
+	limit := rate.Limit(max(perSecond, 0))
+	burst := int(min(max(perSecond*l.window.Seconds(), 1), maxBurst))
 	switch {
 	case perSecond >= Unlimited:
 		l.bucket = nil

@@ -21,18 +21,21 @@ func Hedge[T any](f func() (T, error)) (T, error) {
 	next := time.NewTimer(0) // the first call starts at once
 	defer next.Stop()
 
-	for started, failed := 0, 0; ; {
+	started, finished := 0, 0
+	for {
 		select {
 		case <-next.C:
 			go func() {
 				value, err := f()
 				results <- result{value, err}
 			}()
-			if started++; started < hedgeAttempts {
+			started++
+			if started < hedgeAttempts {
 				next.Reset(hedgeDelay)
 			}
 		case r := <-results:
-			if failed++; r.err == nil || failed == started {
+			finished++
+			if r.err == nil || finished == started {
 				return r.value, r.err
 			}
 		}

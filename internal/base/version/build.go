@@ -54,13 +54,16 @@ func resolve(linked Build, info *debug.BuildInfo, archived string) Build {
 	}
 
 	recorded := fromBuildInfo(info)
-	commit, dirty := strings.CutSuffix(cmp.Or(linked.Commit, recorded.Commit, archived, "unknown"), dirtySuffix)
+	version := cmp.Or(linked.Version, recorded.Version, Source)
+	commit := cmp.Or(linked.Commit, recorded.Commit, archived, "unknown")
+
+	commit, dirty := strings.CutSuffix(commit, dirtySuffix)
 	commit = commit[:min(len(commit), commitLength)]
 	if dirty {
 		commit += dirtySuffix
 	}
 
-	return Build{Version: strings.TrimPrefix(cmp.Or(linked.Version, recorded.Version, Source), "v"), Commit: commit}
+	return Build{Version: strings.TrimPrefix(version, "v"), Commit: commit}
 }
 
 // fromBuildInfo returns what the go command recorded about brolga's module, which is a dependency in programs that
@@ -78,7 +81,8 @@ func fromBuildInfo(info *debug.BuildInfo) Build {
 		return fromModuleVersion(cmp.Or(info.Deps[i].Replace, info.Deps[i]).Version)
 	}
 
-	build, suffix := fromModuleVersion(info.Main.Version), ""
+	build := fromModuleVersion(info.Main.Version)
+	suffix := ""
 	for _, setting := range info.Settings {
 		switch {
 		case setting.Key == "vcs.revision":

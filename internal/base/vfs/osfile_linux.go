@@ -73,7 +73,7 @@ func (o *osFile) pwritev(bufs [][]byte, off int64) (int, error) {
 	runtime.KeepAlive(bufs)
 	clear(o.vec) // the scratch space must not keep the caller's buffers alive
 
-	// Nothing was written. finishShort starts over with WriteAt, which retries after both errors.
+	// These two errors count as a short write of no bytes, so that finishShort starts over with WriteAt, which retries after both.
 	if errno == unix.EINTR || errno == unix.ENOMEM {
 		errno, written = 0, 0
 	}
@@ -127,7 +127,8 @@ func lockFile(path string) (io.Closer, error) {
 	}
 
 	// Any other error means that the file system has no record locks, in which case Kafka cannot hold one either.
-	if err := unix.FcntlFlock(file.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err == unix.EAGAIN || err == unix.EACCES {
+	err = unix.FcntlFlock(file.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
+	if err == unix.EAGAIN || err == unix.EACCES {
 		file.Close()
 		return nil, fmt.Errorf("%s: %w", path, ErrLocked)
 	}

@@ -26,7 +26,10 @@ type Overlay struct {
 
 // NewOverlay returns an Overlay without changes.
 func NewOverlay(base FS) *Overlay {
-	return &Overlay{base: base, roots: map[string]*overlayNode{"/": {origin: "/", dir: true}, ".": {origin: ".", dir: true}}}
+	return &Overlay{base: base, roots: map[string]*overlayNode{
+		"/": {origin: "/", dir: true},
+		".": {origin: ".", dir: true},
+	}}
 }
 
 // overlayNode is a file or directory of an Overlay.
@@ -135,7 +138,7 @@ func (o *Overlay) Open(name string, flag int, _ fs.FileMode) (File, error) {
 		node.truncate(0)
 	}
 
-	file := &overlayFile{fs: o, n: node, name: name}
+	file := &overlayFile{fs: o, node: node, name: name}
 	if node.origin != "" {
 		if file.origin, err = o.base.Open(node.origin, os.O_RDONLY, 0); err != nil {
 			return nil, err
@@ -255,7 +258,7 @@ func (o *Overlay) Lock(path string) (io.Closer, error) {
 // overlayFile is an open file of an Overlay.
 type overlayFile struct {
 	fs     *Overlay
-	n      *overlayNode
+	node   *overlayNode
 	name   string
 	origin File // nil if the file is not in the base
 }
@@ -275,13 +278,13 @@ func (f *overlayFile) Close() error {
 func (f *overlayFile) Size() (int64, error) {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
-	return f.n.size, nil
+	return f.node.size, nil
 }
 
 func (f *overlayFile) Truncate(size int64) error {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
-	f.n.truncate(size)
+	f.node.truncate(size)
 	return nil
 }
 
@@ -289,8 +292,8 @@ func (f *overlayFile) WriteAt(p []byte, off int64) (int, error) {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
 	if len(p) > 0 {
-		f.n.writes = append(f.n.writes, overlayWrite{off: off, data: slices.Clone(p)})
-		f.n.size = max(f.n.size, off+int64(len(p)))
+		f.node.writes = append(f.node.writes, overlayWrite{off: off, data: slices.Clone(p)})
+		f.node.size = max(f.node.size, off+int64(len(p)))
 	}
 	return len(p), nil
 }
@@ -300,15 +303,17 @@ func (f *overlayFile) ReadAt(p []byte, off int64) (int, error) {
 	defer f.fs.mu.Unlock()
 
 	// The result has three layers: zeros, the part of the origin that has not been truncated, and the writes in their order.
-	out := p[:max(0, min(int64(len(p)), f.n.size-off))]
+	out := p[:max(0, min(int64(len(p)), f.node.size-off))]
 	clear(out)
-	if kept := min(int64(len(out)), f.n.kept-off); kept > 0 {
+	if kept := min(int64(len(out)), f.node.kept-off); kept > 0 {
 		if err := ReadFull(f.origin, out[:kept], off); err != nil {
 			return 0, err
 		}
 	}
-	for _, w := range f.n.writes {
-		if from, to := max(off, w.off), min(off+int64(len(out)), w.off+int64(len(w.data))); from < to {
+	for _, w := range f.node.writes {
+		from := max(off, w.off)
+		to := min(off+int64(len(out)), w.off+int64(len(w.data)))
+		if from < to {
 			copy(out[from-off:], w.data[from-w.off:to-w.off])
 		}
 	}

@@ -39,17 +39,17 @@ func exhausted(err error) bool {
 }
 
 // try repeats op until the resource is available.
-func (p *RetryFS) try(name string, op func() error) error {
+func (r *RetryFS) try(name string, op func() error) error {
 	err := op()
 	if err == nil || !exhausted(err) {
 		return err
 	}
 
-	if p.Waiting != nil {
-		p.Waiting(name, err)
+	if r.Waiting != nil {
+		r.Waiting(name, err)
 	}
 
-	sleep := p.Sleep
+	sleep := r.Sleep
 	if sleep == nil {
 		sleep = time.Sleep
 	}
@@ -61,50 +61,62 @@ func (p *RetryFS) try(name string, op func() error) error {
 }
 
 // Open implements FS.
-func (p *RetryFS) Open(name string, flag int, perm fs.FileMode) (f File, err error) {
-	err = p.try(name, func() error { f, err = p.FS.Open(name, flag, perm); return err })
+func (r *RetryFS) Open(name string, flag int, perm fs.FileMode) (f File, err error) {
+	err = r.try(name, func() error {
+		f, err = r.FS.Open(name, flag, perm)
+		return err
+	})
 	return f, err
 }
 
 // MkdirAll implements FS.
-func (p *RetryFS) MkdirAll(path string, perm fs.FileMode) error {
-	return p.try(path, func() error { return p.FS.MkdirAll(path, perm) })
+func (r *RetryFS) MkdirAll(path string, perm fs.FileMode) error {
+	return r.try(path, func() error { return r.FS.MkdirAll(path, perm) })
 }
 
 // Rename implements FS.
-func (p *RetryFS) Rename(oldName, newName string) error {
-	return p.try(oldName, func() error { return p.FS.Rename(oldName, newName) })
+func (r *RetryFS) Rename(oldName, newName string) error {
+	return r.try(oldName, func() error { return r.FS.Rename(oldName, newName) })
 }
 
 // Remove implements FS.
-func (p *RetryFS) Remove(name string) error {
-	return p.try(name, func() error { return p.FS.Remove(name) })
+func (r *RetryFS) Remove(name string) error {
+	return r.try(name, func() error { return r.FS.Remove(name) })
 }
 
 // RemoveAll implements FS.
-func (p *RetryFS) RemoveAll(path string) error {
-	return p.try(path, func() error { return p.FS.RemoveAll(path) })
+func (r *RetryFS) RemoveAll(path string) error {
+	return r.try(path, func() error { return r.FS.RemoveAll(path) })
 }
 
 // ReadDir implements FS.
-func (p *RetryFS) ReadDir(dir string) (entries []fs.DirEntry, err error) {
-	err = p.try(dir, func() error { entries, err = p.FS.ReadDir(dir); return err })
+func (r *RetryFS) ReadDir(dir string) (entries []fs.DirEntry, err error) {
+	err = r.try(dir, func() error {
+		entries, err = r.FS.ReadDir(dir)
+		return err
+	})
 	return entries, err
 }
 
 // Stat implements FS.
-func (p *RetryFS) Stat(name string) (info fs.FileInfo, err error) {
-	err = p.try(name, func() error { info, err = p.FS.Stat(name); return err })
+func (r *RetryFS) Stat(name string) (info fs.FileInfo, err error) {
+	err = r.try(name, func() error {
+		info, err = r.FS.Stat(name)
+		return err
+	})
 	return info, err
 }
 
 // SyncDir implements FS.
-func (p *RetryFS) SyncDir(dir string) error {
-	return p.try(dir, func() error { return p.FS.SyncDir(dir) })
+func (r *RetryFS) SyncDir(dir string) error {
+	return r.try(dir, func() error { return r.FS.SyncDir(dir) })
 }
 
 // Lock implements FS.
-func (p *RetryFS) Lock(path string) (lock io.Closer, err error) {
-	err = p.try(path, func() error { lock, err = p.FS.Lock(path); return err })
+func (r *RetryFS) Lock(path string) (lock io.Closer, err error) {
+	err = r.try(path, func() error {
+		lock, err = r.FS.Lock(path)
+		return err
+	})
 	return lock, err
 }

@@ -24,7 +24,11 @@ func Space(dir string) (Usage, error) {
 	}
 
 	blockSize := int64(volume.Bsize)
-	return Usage{Volume: uint64(stat.Dev), Total: int64(volume.Blocks) * blockSize, Usable: int64(volume.Bavail) * blockSize}, nil
+	return Usage{
+		Volume: uint64(stat.Dev),
+		Total:  int64(volume.Blocks) * blockSize,
+		Usable: int64(volume.Bavail) * blockSize,
+	}, nil
 }
 
 // IsNoSpace reports whether err indicates a full volume or an exceeded quota. An fsync that fails with such an error
@@ -41,9 +45,16 @@ func Allocate(f File, size int64) error {
 	}
 
 	at, err := f.Size()
-	zeros := make([]byte, min(size, 256<<10))
-	for ; err == nil && at < size; at += int64(len(zeros)) {
-		_, err = f.WriteAt(zeros[:min(int64(len(zeros)), size-at)], at)
+	if err != nil {
+		return err
 	}
-	return err
+
+	zeros := make([]byte, min(size, 256<<10))
+	for ; at < size; at += int64(len(zeros)) {
+		n := min(int64(len(zeros)), size-at)
+		if _, err := f.WriteAt(zeros[:n], at); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -32,24 +32,24 @@ type opTracker struct {
 }
 
 // begin counts an operation, and returns the argument for end. In "defer t.end(t.begin())", only end is deferred.
-func (u *opTracker) begin() (generation uint32) {
-	generation = u.young.Load()
-	u.count[generation].Add(1)
+func (t *opTracker) begin() (generation uint32) {
+	generation = t.young.Load()
+	t.count[generation].Add(1)
 	return generation
 }
 
-func (u *opTracker) end(generation uint32) { u.count[generation].Add(-1) }
+func (t *opTracker) end(generation uint32) { t.count[generation].Add(-1) }
 
 // poll returns the number of consecutive polls that have found an operation in the old generation.
-func (u *opTracker) poll() int {
-	young := u.young.Load()
-	if u.count[1-young].Load() > 0 {
-		u.polls++
-		return u.polls
+func (t *opTracker) poll() int {
+	young := t.young.Load()
+	if t.count[1-young].Load() > 0 {
+		t.polls++
+		return t.polls
 	}
 
-	u.polls = 0
-	u.young.Store(1 - young)
+	t.polls = 0
+	t.young.Store(1 - young)
 	return 0
 }
 

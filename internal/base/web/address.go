@@ -112,8 +112,9 @@ func IsAllowedHost(hostPort string, allowed []string) bool {
 func CheckLoopbackHost(allowed []string, setting string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+		mayBeLoopback := !ok || local.IP.IsLoopback()
 		// Browsers always send a host, but the HTTP/1.0 requests of some health checks have none.
-		if (!ok || local.IP.IsLoopback()) && r.Host != "" && !IsAllowedHost(r.Host, allowed) && !IsClusterLocal(r.Host) {
+		if mayBeLoopback && r.Host != "" && !IsAllowedHost(r.Host, allowed) && !IsClusterLocal(r.Host) {
 			http.Error(w, "This host name is not allowed. Add it to "+setting+".", http.StatusForbidden)
 			return
 		}

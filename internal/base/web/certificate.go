@@ -48,6 +48,7 @@ func (c *certificateFile) load() error {
 	if err != nil {
 		return err
 	}
-	c.modified, c.settings = info.ModTime(), &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{certificate}}
+	c.modified = info.ModTime()
+	c.settings = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{certificate}}
 	return nil
 }

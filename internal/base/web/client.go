@@ -22,10 +22,15 @@ type LimitedTransport struct {
 // RoundTrip implements http.RoundTripper.
 func (t LimitedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := cmp.Or(t.Next, http.DefaultTransport).RoundTrip(req)
-	if err == nil && (req.Header.Get("Range") == "" || resp.StatusCode >= http.StatusMultipleChoices) {
+	if err != nil {
+		return resp, err
+	}
+
+	successfulRange := req.Header.Get("Range") != "" && resp.StatusCode < http.StatusMultipleChoices
+	if !successfulRange {
 		resp.Body = &limitedBody{ReadCloser: resp.Body, limit: t}
 	}
-	return resp, err
+	return resp, nil
 }
 
 // limitedBody is a response body that fails once it has exceeded a limit of its transport.
@@ -42,8 +47,10 @@ func (b *limitedBody) Read(p []byte) (int, error) {
 	b.bytes += int64(n)
 	b.values += int64(b.json.count(p[:n]))
 
-	if t := b.limit; b.bytes > t.MaxBytes || b.values > t.MaxBytes/16 {
-		return 0, fmt.Errorf("the response of %s exceeds the limit of %d bytes or %d values; %s", t.System, t.MaxBytes, t.MaxBytes/16, t.Advice)
+	maxBytes, maxValues := b.limit.MaxBytes, b.limit.MaxBytes/16
+	if b.bytes > maxBytes || b.values > maxValues {
+		return 0, fmt.Errorf("the response of %s exceeds the limit of %d bytes or %d values; %s",
+			b.limit.System, maxBytes, maxValues, b.limit.Advice)
 	}
 	return n, err
 }

@@ -46,20 +46,21 @@ func withoutBody(part []byte) []byte {
 // limitedConn is a TCP connection of a limitedListener.
 type limitedConn struct {
 	net.Conn
-	l    *limitedListener
-	from netip.Addr // the client's IPv4 address, or the /64 prefix of its IPv6 address
+	listener *limitedListener
+	from     netip.Addr // the client's IPv4 address, or the /64 prefix of its IPv6 address
 	// handshaken is written before the first request, and read only by Read.
 	handshaken bool
 	// closed ends when the connection is closed.
 	closed context.Context
 	cancel context.CancelFunc
 
-	// The other fields are guarded by l.mu.
-	kept, removed bool  // protected by KeepConn; no longer in the listener's list
-	inBody        bool  // the header of the current request is complete
-	own           int64 // the cost of the connection itself, until a request on it has been authenticated
-	header        int64 // the cost of the current header
-	readAhead     int64 // the most that the start of a pipelined request can cost, which is read along with the current one
+	// The other fields are guarded by listener.mu.
+	kept      bool  // protected by KeepConn
+	removed   bool  // no longer counted by the listener
+	inBody    bool  // the header of the current request is complete
+	overhead  int64 // the cost of the connection itself, until a request on it has been authenticated
+	header    int64 // the cost of the current header
+	readAhead int64 // the most that the start of a pipelined request can cost, which is read along with the current one
 }
 
 // charge returns what the connection counts against the memory limit.
@@ -67,21 +68,22 @@ func (c *limitedConn) charge() int64 {
 	if c.removed {
 		return 0
 	}
-	return c.own + c.header
+	return c.overhead + c.header
 }
 
 // update changes the state of the connection, and then enforces the memory limit.
 func (c *limitedConn) update(change func()) {
-	c.l.mu.Lock()
+	c.listener.mu.Lock()
 	before := c.charge()
 	change()
-	c.l.bytes += c.charge() - before
-	victims := c.l.memoryVictimsLocked()
-	c.l.mu.Unlock()
+	c.listener.bytes += c.charge() - before
+	victims := c.listener.evictForMemoryLocked()
+	c.listener.mu.Unlock()
 
 	// The victims have been removed from the listener, so only their sockets remain to be closed.
 	for _, victim := range victims {
-		c.l.log.Info("Closed HTTP connection: unauthenticated requests have exhausted their memory", "address", c.l.Addr(), "from", victim.from)
+		c.listener.log.Info("Closed HTTP connection: unauthenticated requests have exhausted their memory",
+			"address", c.listener.Addr(), "from", victim.from)
 		victim.Conn.Close()
 	}
 }
@@ -111,18 +113,18 @@ func (c *limitedConn) awaitHeader() { c.update(func() { c.inBody, c.header = fal
 func (c *limitedConn) setKept(kept bool) {
 	c.update(func() {
 		c.kept = kept
-		c.own, c.header, c.readAhead = 0, 0, 0
-		if i := slices.Index(c.l.conns, c); i >= 0 {
-			c.l.conns = append(slices.Delete(c.l.conns, i, i+1), c)
+		c.overhead, c.header, c.readAhead = 0, 0, 0
+		if i := slices.Index(c.listener.conns, c); i >= 0 { // it may have been removed
+			c.listener.conns = append(slices.Delete(c.listener.conns, i, i+1), c)
 		}
 	})
 }
 
 // Close closes the connection.
 func (c *limitedConn) Close() error {
-	c.l.mu.Lock()
-	c.l.removeLocked(c)
-	c.l.mu.Unlock()
+	c.listener.mu.Lock()
+	c.listener.removeLocked(c)
+	c.listener.mu.Unlock()
 	return c.Conn.Close()
 }
 
@@ -137,8 +139,8 @@ func (c *limitedConn) CloseWrite() error {
 	return nil
 }
 
-// limitedOf returns the state of a connection that a limitedListener has accepted.
-func limitedOf(nc net.Conn) *limitedConn {
+// limitedConnOf returns the state of a connection that a limitedListener has accepted.
+func limitedConnOf(nc net.Conn) *limitedConn {
 	if secured, ok := nc.(*tlsConn); ok {
 		return secured.limited
 	}
@@ -162,7 +164,7 @@ type handshakeConn struct{ *limitedConn }
 func (c handshakeConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if !c.handshaken {
-		c.update(func() { c.own += int64(n) * byteCost })
+		c.update(func() { c.overhead += int64(n) * byteCost })
 	}
 	return n, err
 }
@@ -187,7 +189,7 @@ func (c *tlsConn) ConnectionState() tls.ConnectionState {
 		}
 
 		// This method cannot return the error. Package http gets one when it reads the request.
-		c.limited.l.log.Debug("Failed TLS handshake", "from", c.RemoteAddr(), "err", err)
+		c.limited.listener.log.Debug("Failed TLS handshake", "from", c.RemoteAddr(), "err", err)
 		c.limited.Close()
 	}
 

@@ -41,10 +41,11 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 
-	conn := &limitedConn{Conn: socket, l: l}
+	conn := &limitedConn{Conn: socket, listener: l}
 	conn.closed, conn.cancel = context.WithCancel(context.Background())
 	if tcp, ok := socket.RemoteAddr().(*net.TCPAddr); ok {
-		if conn.from = tcp.AddrPort().Addr().Unmap(); conn.from.Is6() {
+		conn.from = tcp.AddrPort().Addr().Unmap()
+		if conn.from.Is6() {
 			conn.from = netip.PrefixFrom(conn.from, 64).Masked().Addr() // one host can control a whole /64
 		}
 	}
@@ -61,10 +62,10 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	}
 
 	if l.tls != nil {
-		conn.update(func() { conn.own = tlsConnCost })
+		conn.update(func() { conn.overhead = tlsConnCost })
 		return &tlsConn{Conn: tls.Server(handshakeConn{conn}, l.tls), limited: conn}, nil
 	}
-	conn.update(func() { conn.own = plainConnCost })
+	conn.update(func() { conn.overhead = plainConnCost })
 	return plainConn{conn}, nil
 }
 
@@ -72,25 +73,26 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 // only if they make up more than three quarters of the total.
 func (l *limitedListener) connVictimLocked() *limitedConn {
 	candidates := slices.DeleteFunc(slices.Clone(l.conns), func(c *limitedConn) bool { return c.kept })
-	if 4*len(candidates) < len(l.conns) {
+	mostAreKept := 4*len(candidates) < len(l.conns)
+	if mostAreKept {
 		candidates = l.conns
 	}
-	return oldestOfLargest(candidates, func(*limitedConn) int64 { return 1 })
+	return firstOfLargestAddress(candidates, func(*limitedConn) int64 { return 1 })
 }
 
-// memoryVictimsLocked removes connections until the rest are within the memory limit. The caller must close them.
-func (l *limitedListener) memoryVictimsLocked() (victims []*limitedConn) {
+// evictForMemoryLocked removes connections until the rest are within the memory limit. The caller must close them.
+func (l *limitedListener) evictForMemoryLocked() (victims []*limitedConn) {
 	for l.bytes > l.maxBytes {
 		candidates := slices.DeleteFunc(slices.Clone(l.conns), func(c *limitedConn) bool { return c.charge() == 0 })
-		victim := oldestOfLargest(candidates, (*limitedConn).charge)
+		victim := firstOfLargestAddress(candidates, (*limitedConn).charge)
 		l.removeLocked(victim)
 		victims = append(victims, victim)
 	}
 	return victims
 }
 
-// oldestOfLargest returns the first connection from the address whose connections have the largest total size.
-func oldestOfLargest(conns []*limitedConn, size func(*limitedConn) int64) *limitedConn {
+// firstOfLargestAddress returns the first connection from the address whose connections have the largest total size.
+func firstOfLargestAddress(conns []*limitedConn, size func(*limitedConn) int64) *limitedConn {
 	total := map[netip.Addr]int64{}
 	for _, c := range conns {
 		total[c.from] += size(c)

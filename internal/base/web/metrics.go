@@ -28,6 +28,7 @@ func ServeMetrics(address string, opts Options, hosts []string, setting string, 
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}))
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 
-	server.Serve(context.Background(), CheckLoopbackHost(append([]string{addr.Host}, hosts...), setting, mux))
+	allowed := append([]string{addr.Host}, hosts...)
+	server.Serve(context.Background(), CheckLoopbackHost(allowed, setting, mux))
 	return server, nil
 }

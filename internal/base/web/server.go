@@ -76,7 +76,7 @@ func Listen(addr Address, opts Options) (*Server, error) {
 	}
 
 	readTimeout := cmp.Or(opts.ReadTimeout, headerTimeout)
-	return &Server{address: addr, listener: limited, http: &http.Server{
+	httpServer := &http.Server{
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      opts.WriteTimeout,
@@ -87,14 +87,15 @@ func Listen(addr Address, opts Options) (*Server, error) {
 			if opts.ConnContext != nil {
 				ctx = opts.ConnContext(ctx)
 			}
-			return withConn(ctx, limitedOf(nc))
+			return withConn(ctx, limitedConnOf(nc))
 		},
 		ConnState: func(nc net.Conn, state http.ConnState) {
 			if state == http.StateIdle {
-				limitedOf(nc).awaitHeader()
+				limitedConnOf(nc).awaitHeader()
 			}
 		},
-	}}, nil
+	}
+	return &Server{address: addr, listener: limited, http: httpServer}, nil
 }
 
 // Serve handles requests in the background until Close. Their contexts derive from ctx. It may be called only once.

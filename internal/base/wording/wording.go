@@ -69,13 +69,14 @@ func FormatDuration(d time.Duration) string {
 // FormatBytes formats a size with a binary unit, as in "1.5 GiB".
 func FormatBytes(n int64) string {
 	units := []string{"bytes", "KiB", "MiB", "GiB", "TiB"}
-	i, f := 0, float64(n)
-	for ; f >= 1024 && i < len(units)-1; i++ {
-		f /= 1024
+	i, size := 0, float64(n)
+	for size >= 1024 && i < len(units)-1 {
+		size /= 1024
+		i++
 	}
 
-	if i == 0 || f >= 100 {
-		return fmt.Sprintf("%.0f %s", f, units[i])
+	if i == 0 || size >= 100 {
+		return fmt.Sprintf("%.0f %s", size, units[i])
 	}
-	return fmt.Sprintf("%.1f %s", f, units[i])
+	return fmt.Sprintf("%.1f %s", size, units[i])
 }

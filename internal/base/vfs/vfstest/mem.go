@@ -111,7 +111,8 @@ func (m *Mem) Open(name string, flag int, _ fs.FileMode) (vfs.File, error) {
 		file.truncate(0, m.now())
 	}
 
-	return &memFile{fs: m, n: file, name: name, writable: flag&(os.O_RDWR|os.O_WRONLY) != 0}, nil
+	writable := flag&(os.O_RDWR|os.O_WRONLY) != 0
+	return &memFile{fs: m, node: file, name: name, writable: writable}, nil
 }
 
 // MkdirAll implements FS.

@@ -105,32 +105,32 @@ func (m *Mem) CrashClone(opts CrashOptions) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	crash := &crasher{opts: opts, clones: map[*node]*node{}, overlay: map[*node]map[string]*node{}}
+	crash := &crashCloner{opts: opts, clones: map[*node]*node{}, surviving: map[*node]map[string]*node{}}
 	// The surviving changes are collected separately, because making them durable would change the original.
 	for _, change := range m.pending {
 		if opts.KeepChange == nil || !opts.KeepChange(change) {
 			continue
 		}
 		for _, e := range change.edits {
-			if crash.overlay[e.dir] == nil {
-				crash.overlay[e.dir] = map[string]*node{}
+			if crash.surviving[e.dir] == nil {
+				crash.surviving[e.dir] = map[string]*node{}
 			}
-			crash.overlay[e.dir][e.name] = e.to
+			crash.surviving[e.dir][e.name] = e.to
 		}
 	}
 
 	return &Mem{now: m.now, root: crash.clone(m.root, ""), locks: map[string]bool{}}
 }
 
-// crasher builds the tree of a crash clone.
-type crasher struct {
-	opts    CrashOptions
-	clones  map[*node]*node            // one clone per node, even if two names survive
-	overlay map[*node]map[string]*node // surviving unsynced entries; nil = removed
+// crashCloner builds the tree of a crash clone.
+type crashCloner struct {
+	opts      CrashOptions
+	clones    map[*node]*node            // one clone per node, even if two names survive
+	surviving map[*node]map[string]*node // unsynced entries by directory; nil for a removal
 }
 
 // clone returns what survives of a file or directory whose path is name. All of the result is durable.
-func (c *crasher) clone(original *node, name string) *node {
+func (c *crashCloner) clone(original *node, name string) *node {
 	if done := c.clones[original]; done != nil {
 		return done
 	}
@@ -147,12 +147,12 @@ func (c *crasher) clone(original *node, name string) *node {
 	// Iterate in a fixed order, because the options may use a seeded random source.
 	for _, base := range slices.Sorted(maps.Keys(original.durable)) {
 		child := original.durable[base]
-		if to, changed := c.overlay[original][base]; !changed || to == child {
+		if to, changed := c.surviving[original][base]; !changed || to == child {
 			c.add(dir, name, base, child)
 		}
 	}
-	for _, base := range slices.Sorted(maps.Keys(c.overlay[original])) {
-		if child := c.overlay[original][base]; child != nil {
+	for _, base := range slices.Sorted(maps.Keys(c.surviving[original])) {
+		if child := c.surviving[original][base]; child != nil {
 			c.add(dir, name, base, child)
 		}
 	}
@@ -160,7 +160,7 @@ func (c *crasher) clone(original *node, name string) *node {
 }
 
 // add clones child into the entry base of dir, whose path is dirName.
-func (c *crasher) add(dir *node, dirName, base string, child *node) {
+func (c *crashCloner) add(dir *node, dirName, base string, child *node) {
 	name := base
 	if dirName != "" {
 		name = dirName + "/" + base
@@ -170,7 +170,7 @@ func (c *crasher) add(dir *node, dirName, base string, child *node) {
 }
 
 // cloneFile applies the unsynced changes that survive to the synced content of a file.
-func (c *crasher) cloneFile(original *node, name string) *node {
+func (c *crashCloner) cloneFile(original *node, name string) *node {
 	data := append([]byte{}, original.disk...)
 	for _, op := range original.ops {
 		switch {
@@ -179,7 +179,7 @@ func (c *crasher) cloneFile(original *node, name string) *node {
 				data = applyOp(data, op, 0)
 			}
 		case c.opts.KeepSector != nil:
-			data = c.keepSectors(data, op, name)
+			data = c.applySectors(data, op, name)
 		case c.opts.KeepWrite != nil:
 			if keep := c.opts.KeepWrite(name, op.off, len(op.data)); keep > 0 {
 				data = applyOp(data, op, min(keep, len(op.data)))
@@ -189,8 +189,8 @@ func (c *crasher) cloneFile(original *node, name string) *node {
 	return &node{modTime: original.modTime, data: data, disk: append([]byte{}, data...)}
 }
 
-// keepSectors applies the surviving sectors of a write.
-func (c *crasher) keepSectors(data []byte, op dataOp, name string) []byte {
+// applySectors applies the surviving sectors of a write.
+func (c *crashCloner) applySectors(data []byte, op dataOp, name string) []byte {
 	end := op.off + int64(len(op.data))
 	if end > int64(len(data)) {
 		data = resize(data, end)

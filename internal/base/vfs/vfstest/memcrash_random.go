@@ -19,7 +19,7 @@ func RandomCrash(seed uint64) CrashOptions {
 	opts.KeepTruncate = func(name string, _ int64) bool { return !drawCutoff(name) }
 
 	if coin() {
-		opts.KeepSector = keepSectors(coin)
+		opts.KeepSector = randomSectors(coin)
 		return opts
 	}
 
@@ -35,9 +35,9 @@ func RandomCrash(seed uint64) CrashOptions {
 	return opts
 }
 
-// keepSectors makes one decision per sector of each file, because all unsynced writes to a sector share a page, which
+// randomSectors makes one decision per sector of each file, because all unsynced writes to a sector share a page, which
 // either reached the disk or did not.
-func keepSectors(coin func() bool) func(name string, sector int64) bool {
+func randomSectors(coin func() bool) func(name string, sector int64) bool {
 	type place struct {
 		name   string
 		sector int64

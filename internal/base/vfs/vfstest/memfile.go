@@ -22,7 +22,7 @@ type dataOp struct {
 // memFile is an open file of Mem.
 type memFile struct {
 	fs       *Mem
-	n        *node
+	node     *node
 	name     string
 	writable bool
 	closed   bool // guarded by fs.mu
@@ -39,11 +39,11 @@ func (f *memFile) ReadAt(p []byte, off int64) (int, error) {
 		return 0, pathError("read", f.name, fs.ErrClosed)
 	case off < 0:
 		return 0, pathError("read", f.name, fs.ErrInvalid)
-	case off >= int64(len(f.n.data)):
+	case off >= int64(len(f.node.data)):
 		return 0, io.EOF
 	}
 
-	n := copy(p, f.n.data[off:])
+	n := copy(p, f.node.data[off:])
 	if n < len(p) {
 		return n, io.EOF
 	}
@@ -59,15 +59,16 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 
 	// The part of the write that fits on the volume is applied. Overwriting existing bytes takes no space.
 	if usage, limited := f.fs.usageLocked(f.name); limited {
-		if fits := int64(len(f.n.data)) + usage.Usable - off; fits < int64(len(p)) {
+		fits := int64(len(f.node.data)) + usage.Usable - off
+		if fits < int64(len(p)) {
 			if fits > 0 {
-				f.n.write(p[:fits], off, f.fs.now())
+				f.node.write(p[:fits], off, f.fs.now())
 			}
 			return int(max(fits, 0)), pathError("write", f.name, syscall.ENOSPC)
 		}
 	}
 
-	f.n.write(p, off, f.fs.now())
+	f.node.write(p, off, f.fs.now())
 	return len(p), nil
 }
 
@@ -103,7 +104,7 @@ func (f *memFile) Truncate(size int64) error {
 	if err := f.writeErrLocked("truncate", size); err != nil {
 		return err
 	}
-	f.n.truncate(size, f.fs.now())
+	f.node.truncate(size, f.fs.now())
 	return nil
 }
 
@@ -114,10 +115,10 @@ func (f *memFile) Sync() error {
 		return pathError("sync", f.name, fs.ErrClosed)
 	}
 
-	for _, op := range f.n.ops {
-		f.n.disk = applyOp(f.n.disk, op, len(op.data))
+	for _, op := range f.node.ops {
+		f.node.disk = applyOp(f.node.disk, op, len(op.data))
 	}
-	f.n.ops = nil
+	f.node.ops = nil
 	return nil
 }
 
@@ -129,7 +130,7 @@ func (f *memFile) Size() (int64, error) {
 	if f.closed {
 		return 0, pathError("stat", f.name, fs.ErrClosed)
 	}
-	return int64(len(f.n.data)), nil
+	return int64(len(f.node.data)), nil
 }
 
 func (f *memFile) Close() error {

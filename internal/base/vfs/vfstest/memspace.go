@@ -35,7 +35,8 @@ func (m *Mem) Space(name string) (vfs.Usage, error) {
 func (m *Mem) usageLocked(name string) (vfs.Usage, bool) {
 	for i, v := range m.volumes {
 		if v.dir == "" || strings.HasPrefix(clean(name)+"/", v.dir+"/") {
-			return vfs.Usage{Volume: uint64(i), Total: v.capacity, Usable: max(0, v.capacity-m.findLocked(v.dir).bytes())}, true
+			used := m.findLocked(v.dir).bytes()
+			return vfs.Usage{Volume: uint64(i), Total: v.capacity, Usable: max(0, v.capacity-used)}, true
 		}
 	}
 	return vfs.Usage{}, false
