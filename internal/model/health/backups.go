@@ -40,7 +40,9 @@ const backupSlack = 5 * time.Minute
 func (b *Backups) overdue(now time.Time) bool {
 	limit := 2*b.Interval + backupSlack
 	switch {
-	case b.Interval <= 0, !b.Last.IsZero() && now.Sub(b.Last) <= limit:
+	case b.Interval <= 0:
+		return false
+	case !b.Last.IsZero() && now.Sub(b.Last) <= limit:
 		return false
 	case b.Obstacle != "" || b.Error != "":
 		return true
@@ -88,10 +90,11 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 		e.add(Finding{
 			Name:    BackupDamaged,
 			Count:   n,
-			Summary: wording.Count(n, "backup") + pick(n, " is", " are") + " damaged",
-			Cause:   "Objects of " + list(backups.Damaged) + " are missing or corrupt.",
-			Remedy: "Check that no lifecycle rule deletes from the bucket. Take a new backup with brolga backup create. Then put " +
-				"back the objects that brolga backup verify --all lists and run it again, or remove the damaged backups with brolga backup delete.",
+			Summary: wording.CountThat(n, "backup", "is", "are") + " damaged",
+			Cause:   "Objects of " + shortList(backups.Damaged) + " are missing or corrupt.",
+			Remedy: "Check that no lifecycle rule deletes from the bucket. Take a new backup with brolga backup create. " +
+				"Then put back the objects that brolga backup verify --all lists and run it again, " +
+				"or remove the damaged backups with brolga backup delete.",
 		})
 	}
 }
@@ -100,12 +103,15 @@ func (e *evaluation) checkBackups(stores []ObjectStore) {
 func (e *evaluation) checkRestores(stores []ObjectStore) {
 	var all Restore
 	var failing []int32
-	var causes problems
+	var causes errorSet
 	for _, store := range stores {
-		// The brokers describe the same restores, so their counts are not added up.
 		restore := store.Restore
-		all = Restore{Source: cmp.Or(all.Source, restore.Source), Lazy: all.Lazy || restore.Lazy,
-			SuspendedTopics: max(all.SuspendedTopics, restore.SuspendedTopics), Downloading: max(all.Downloading, restore.Downloading)}
+		all.Source = cmp.Or(all.Source, restore.Source)
+		all.Lazy = all.Lazy || restore.Lazy
+		// The brokers describe the same restores, so their counts are not added up.
+		all.SuspendedTopics = max(all.SuspendedTopics, restore.SuspendedTopics)
+		all.Downloading = max(all.Downloading, restore.Downloading)
+
 		if restore.Error != "" {
 			failing = append(failing, store.Broker)
 			causes.add("", "", store.Broker, restore.Error)
@@ -123,7 +129,7 @@ func (e *evaluation) checkRestores(stores []ObjectStore) {
 		})
 	}
 
-	switch n := all.SuspendedTopics; {
+	switch {
 	case all.Lazy:
 		e.add(Finding{
 			Name:    LazyCopy,
@@ -133,15 +139,15 @@ func (e *evaluation) checkRestores(stores []ObjectStore) {
 				", and loses them when that backup is deleted or expires. It takes no backups.",
 			Remedy: "Use it only for tests. For a permanent cluster, restore the backup again without --lazy.",
 		})
-	case n > 0:
+	case all.SuspendedTopics > 0:
 		cause := "Their records and committed offsets do not expire, so they keep growing."
 		if all.Downloading > 0 {
-			cause += " " + wording.Count(all.Downloading, "partition") + pick(all.Downloading, " is", " are") + " still being restored."
+			cause += " " + wording.CountThat(all.Downloading, "partition", "is", "are") + " still being restored."
 		}
 		e.add(Finding{
 			Name:    RestoreUnfinished,
-			Count:   n,
-			Summary: "retention is suspended for " + wording.Count(n, "restored topic"),
+			Count:   all.SuspendedTopics,
+			Summary: "retention is suspended for " + wording.Count(all.SuspendedTopics, "restored topic"),
 			Cause:   cause,
 			Remedy:  "Check the applications and the topics' retention settings, then run brolga restore finish.",
 		})

@@ -36,22 +36,25 @@ func (e *evaluation) checkUnreachable(brokers Brokers) {
 		Remedy:  "Start the brokers. If they are running, check the bootstrap address, the security settings and the network.",
 	}
 
-	causes := connectionFailures(brokers.List)
 	for _, broker := range brokers.List {
 		if broker.Failure != nil {
 			finding.Brokers = append(finding.Brokers, broker.ID)
 		}
 	}
-	finding.Cause = sentences(causes)
-	if len(causes) == 0 {
-		finding.Cause = fmt.Sprintf("Bootstrap server %s.", brokers.Unreachable) // the observer has no failure of a known broker to show
+
+	failure := brokers.Unreachable
+	if causes := connectionFailures(brokers.List); len(causes) > 0 {
+		finding.Cause = joinSentences(causes)
+	} else {
+		finding.Cause = fmt.Sprintf("Bootstrap server %s.", failure)
 	}
 
-	if brokers.Unreachable.Kind == FailedCertificate {
+	if failure.Kind == FailedCertificate {
 		finding.Remedy = "Renew the expired certificate."
 	}
-	if u := brokers.Unreachable; u.Kind == FailedRejected {
-		finding.Summary, finding.Cause = "the connection to "+u.Address+" was rejected", "The server "+u.Detail+"."
+	if failure.Kind == FailedRejected {
+		finding.Summary = "the connection to " + failure.Address + " was rejected"
+		finding.Cause = "The server " + failure.Detail + "."
 		finding.Remedy = "Use the listener's security protocol and valid credentials: see the --tls, --sasl-user and --command-config flags. " +
 			"If the address is a proxy or a container's port, also check that the broker behind it is running."
 	}
@@ -61,12 +64,14 @@ func (e *evaluation) checkUnreachable(brokers Brokers) {
 
 // checkBrokers reports the brokers that are not online and returns the IDs of all brokers by state.
 func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[BrokerState][]int32 {
-	ids, byState, leaders := map[BrokerState][]int32{}, map[BrokerState][]Broker{}, map[BrokerState]int{}
+	byState := map[BrokerState][]Broker{}
+	ids := map[BrokerState][]int32{}
+	ledPartitions := map[BrokerState]int{}
 	var silent []int32 // fenced, and not contacted by the observer
 	for _, broker := range brokers {
 		state := broker.State(hasController)
 		ids[state] = append(ids[state], broker.ID)
-		leaders[state] += broker.Leaders
+		ledPartitions[state] += broker.Leaders
 		byState[state] = append(byState[state], broker)
 		if broker.Failure == nil && state == StateDown {
 			silent = append(silent, broker.ID)
@@ -90,17 +95,17 @@ func (e *evaluation) checkBrokers(brokers []Broker, hasController bool) map[Brok
 	if len(silent) > 0 {
 		causes = append(causes, capitalize(nodesAre("broker", silent))+" not sending heartbeats to the controller.")
 	}
-	downCause := sentences(causes)
-	if n := leaders[StateDown]; n > 0 {
-		downCause += fmt.Sprintf(" %s %s unavailable until a new leader is elected.", wording.Count(n, "partition"), pick(n, "is", "are"))
+	downCause := joinSentences(causes)
+	if n := ledPartitions[StateDown]; n > 0 {
+		downCause += fmt.Sprintf(" %s unavailable until a new leader is elected.", wording.CountThat(n, "partition", "is", "are"))
 	}
 	add(BrokerDown, StateDown, "down", downCause,
 		"Start or restart "+nodes("broker", ids[StateDown])+", or repair the network. "+diagnoseNode+" "+
-			"To remove a broker permanently, run brolga cluster decommission. With Apache Kafka, reassign its replicas and "+
-			"unregister it.")
+			"To remove a broker permanently, run brolga cluster decommission. "+
+			"With Apache Kafka, reassign its replicas and unregister it.")
 
 	add(BrokerUnreachable, StateUnreachable, "running but unreachable",
-		sentences(connectionFailures(byState[StateUnreachable])),
+		joinSentences(connectionFailures(byState[StateUnreachable])),
 		"Check that the advertised address is correct, that its certificate is valid and that no firewall blocks it.")
 
 	add(BrokerIsolated, StateIsolated, "cut off from the active controller",
@@ -142,7 +147,8 @@ func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown
 	unavailable := 0
 	for _, p := range degraded {
 		// Without a controller, a broker serves a replicated partition only if the ISR has a follower; see docs/reference/quorum.md.
-		if p.Leader < 0 || len(p.ISR) < max(2, min(p.MinISR, len(p.Replicas))) {
+		requiredISR := max(2, min(p.MinISR, len(p.Replicas)))
+		if p.Leader < 0 || len(p.ISR) < requiredISR {
 			unavailable++
 		}
 	}
@@ -155,7 +161,6 @@ func serviceWithoutQuorum(brokers Brokers, degraded []Partition, partitionsKnown
 // checkQuorum reports a missing active controller, or else the voters that are lagging. brokers is the result of checkBrokers, and
 // service that of serviceWithoutQuorum.
 func (e *evaluation) checkQuorum(quorum Quorum, brokers map[BrokerState][]int32, service string) {
-	command := []string{"kafka-metadata-quorum", "describe", "--replication"}
 	if quorum.Leader < 0 {
 		if len(quorum.LastKnown) > 0 {
 			service += " The quorum consists of " + joinAnd(quorum.LastKnown) + "."
@@ -164,8 +169,9 @@ func (e *evaluation) checkQuorum(quorum Quorum, brokers map[BrokerState][]int32,
 			Name:    NoQuorum,
 			Count:   1,
 			Summary: "no quorum of controllers",
-			Cause: service + " There is no active controller that responds, usually because a majority of the controllers is " +
-				"down or unreachable. Partition leaders cannot be elected and metadata cannot be changed. " +
+			Cause: service + " There is no active controller that responds, " +
+				"usually because a majority of the controllers is down or unreachable. " +
+				"Partition leaders cannot be elected and metadata cannot be changed. " +
 				"A new producer may have to wait, because producer IDs come from the controller.",
 			Remedy: "Start the stopped controllers or repair the network between them. " + diagnoseNode,
 		})
@@ -186,7 +192,7 @@ func (e *evaluation) checkQuorum(quorum Quorum, brokers map[BrokerState][]int32,
 			Name:    ControllerDown,
 			Count:   len(lagging),
 			Summary: nodesAre("controller", lagging) + " down or lagging",
-			Command: command,
+			Command: []string{"kafka-metadata-quorum", "describe", "--replication"},
 			Cause: fmt.Sprintf("%s not replicating the metadata log. The quorum needs %d of its %d voters.",
 				capitalize(nodesAre("controller", lagging)), len(quorum.Voters)/2+1, len(quorum.Voters)),
 			Remedy: fmt.Sprintf("Start %s, or repair the network to controller %d.", nodes("controller", lagging), quorum.Leader),
@@ -213,8 +219,8 @@ func (e *evaluation) checkCertificates(certificates []Certificate) {
 			where := cert.Listener
 			if cert.Authority {
 				where = "the authority for " + where
-				finding.Remedy = "Replace the certificate authority as described in docs/operate/credentials.md. Renewing the nodes' " +
-					"certificates is not enough."
+				finding.Remedy = "Replace the certificate authority as described in docs/operate/credentials.md. " +
+					"Renewing the nodes' certificates is not enough."
 			}
 			if cert.Broker >= 0 {
 				where += fmt.Sprintf(" (broker %d)", cert.Broker)
@@ -224,15 +230,17 @@ func (e *evaluation) checkCertificates(certificates []Certificate) {
 			}
 			causes = append(causes, fmt.Sprintf("The certificate of %s %s at %s UTC.", where, verb, cert.NotAfter.UTC().Format(time.DateTime)))
 		}
-
-		if finding.Count = len(causes); finding.Count > 0 {
-			finding.Summary, finding.Cause = wording.Count(finding.Count, "TLS certificate")+" "+pick(finding.Count, singular, plural),
-				sentences(causes)
-			if name == CertificateExpired {
-				finding.Cause += " New connections fail the TLS handshake."
-			}
-			e.add(finding)
+		if len(causes) == 0 {
+			return
 		}
+
+		finding.Count = len(causes)
+		finding.Summary = wording.CountThat(finding.Count, "TLS certificate", singular, plural)
+		finding.Cause = joinSentences(causes)
+		if name == CertificateExpired {
+			finding.Cause += " New connections fail the TLS handshake."
+		}
+		e.add(finding)
 	}
 
 	add(CertificateExpired, "has expired", "have expired", "expired", func(cert Certificate) bool { return e.now.After(cert.NotAfter) })

@@ -16,9 +16,11 @@ func (e *evaluation) linkCauses(brokerCount int) {
 	// The findings about partitions are sorted before those about groups, so this map is complete when the groups need it.
 	unavailable := map[string]Name{} // by topic
 	for i := range e.Findings {
-		switch finding := &e.Findings[i]; finding.Name {
+		finding := &e.Findings[i]
+		switch finding.Name {
 		case OfflinePartitions, UnderMinISR, UnderReplicated:
-			if len(finding.Brokers) == 0 || slices.ContainsFunc(finding.Brokers, func(id int32) bool { return causeOf[id] == "" }) {
+			someSeemHealthy := slices.ContainsFunc(finding.Brokers, func(id int32) bool { return causeOf[id] == "" })
+			if len(finding.Brokers) == 0 || someSeemHealthy {
 				continue // a broker that seems healthy is a problem of its own
 			}
 			finding.CausedBy = causeOf[finding.Brokers[0]]
@@ -32,10 +34,11 @@ func (e *evaluation) linkCauses(brokerCount int) {
 				finding.CausedBy = BrokerDown
 			}
 		case GroupLate, GroupLateWithoutMembers:
+			someAreAvailable := slices.ContainsFunc(finding.Topics, func(topic string) bool { return unavailable[topic] == "" })
 			// A group cannot commit anything while its partition of this topic is unavailable.
 			if cause := unavailable["__consumer_offsets"]; cause != "" {
 				finding.CausedBy = cause
-			} else if len(finding.Topics) > 0 && !slices.ContainsFunc(finding.Topics, func(topic string) bool { return unavailable[topic] == "" }) {
+			} else if len(finding.Topics) > 0 && !someAreAvailable {
 				finding.CausedBy = unavailable[finding.Topics[0]]
 			}
 		case StatusUnknown:
@@ -43,7 +46,7 @@ func (e *evaluation) linkCauses(brokerCount int) {
 			if e.Critical() && e.Findings[0].CausedBy == "" {
 				finding.CausedBy = e.Findings[0].Name
 			}
-		default:
+		default: // no other finding is linked to a cause
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (b BlockedGroup) Cause() string {
 	if b.Open > 0 {
 		transaction += ", which has been open for " + wording.FormatDuration(b.Open)
 	}
-	return fmt.Sprintf("Group %s is blocked on %s by %s.", b.Group, list(b.Partitions), transaction)
+	return fmt.Sprintf("Group %s is blocked on %s by %s.", b.Group, shortList(b.Partitions), transaction)
 }
 
 // Remedy describes how to unblock the group.
@@ -66,7 +66,8 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 		causes = append(causes, b.Cause())
 		finding.Groups = append(finding.Groups, b.Group)
 	}
-	finding.Cause, finding.Groups = sentences(causes), distinct(finding.Groups)
+	finding.Cause = joinSentences(causes)
+	finding.Groups = distinct(finding.Groups)
 	finding.Count = len(finding.Groups)
 
 	subject := "an open transaction is"
@@ -81,7 +82,7 @@ func (e *evaluation) checkBlocked(blocked []BlockedGroup) {
 	case oldest.Producer >= 0:
 		finding.Command = describeProducers(oldest.Partitions[0]) // this user cannot list it
 	}
-	finding.Summary = subject + " blocking " + pick(finding.Count, "group "+oldest.Group, wording.Count(finding.Count, "group"))
+	finding.Summary = subject + " blocking " + pluralize(finding.Count, "group "+oldest.Group, wording.Count(finding.Count, "group"))
 
 	if oldest.Producer >= 0 {
 		finding.Producer = &oldest.Producer
@@ -112,7 +113,7 @@ func (e *evaluation) checkConnect(clusters []ConnectCluster) {
 			Name:    ConnectorFailed,
 			Count:   n,
 			Summary: "connector " + failed[0] + " has failed",
-			Cause:   "Kafka Connect reports a FAILED connector or task for " + list(failed) + ", and does not restart it automatically.",
+			Cause:   "Kafka Connect reports a FAILED connector or task for " + shortList(failed) + ", and does not restart it automatically.",
 			Remedy:  "Read the stack trace in the connector's status, fix the cause and restart the failed tasks.",
 		}
 		if n > 1 {
@@ -126,7 +127,7 @@ func (e *evaluation) checkConnect(clusters []ConnectCluster) {
 			Name:    ConnectUnreachable,
 			Count:   len(causes),
 			Summary: "Kafka Connect is unreachable",
-			Cause:   sentences(causes),
+			Cause:   joinSentences(causes),
 			Remedy:  "Start the Connect workers, or correct the configured URL.",
 		})
 	}
@@ -155,8 +156,8 @@ func (e *evaluation) checkRejections(rejections []Rejection) {
 		Name:    WritesRejected,
 		Count:   len(topics),
 		Topics:  topics,
-		Cause:   sentences(causes),
-		Summary: "writes to " + pick(len(topics), "topic ", "topics ") + list(topics) + " keep being rejected",
+		Cause:   joinSentences(causes),
+		Summary: "writes to " + pluralize(len(topics), "topic ", "topics ") + shortList(topics) + " keep being rejected",
 		Remedy:  "Fix the producer or the topic, and send the rejected records again. brolga client-errors lists all affected clients.",
 	})
 }

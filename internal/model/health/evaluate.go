@@ -19,16 +19,16 @@ type evaluation struct {
 
 func (e *evaluation) add(f Finding) { e.Findings = append(e.Findings, f) }
 
-// use returns the value of a sample if it is current, and records the findings that are based on it as
+// useSample returns the value of a sample if it is current, and records the findings that are based on it as
 // checked. Otherwise it records why the sample is unavailable.
-func use[T any](e *evaluation, source string, sample Sample[T], findings ...Name) (value T, ok bool) {
+func useSample[T any](e *evaluation, source string, sample Sample[T], findings ...Name) (value T, ok bool) {
 	switch {
 	case sample.Denied || sample.Hidden:
 		e.hidden = e.hidden || !sample.Denied
 		e.Unchecked = append(e.Unchecked, source)
 	case sample.MaxAge == 0: // the observer does not collect this value
 	case sample.At.IsZero() || e.now.Sub(sample.At) > sample.MaxAge:
-		e.Stale = append(e.Stale, Stale{source, sample.At})
+		e.Stale = append(e.Stale, Stale{Source: source, At: sample.At})
 	default:
 		e.Checked = append(e.Checked, findings...)
 		return sample.Value, true
@@ -42,25 +42,27 @@ func Evaluate(observed Observations) Report {
 
 	// An unavailable sample yields the zero value, in which most checks find nothing. The quorum and the partitions are exceptions: their
 	// zero values would claim that node 0 leads, and that no partition is degraded.
-	brokers, _ := use(e, "brokers", observed.Brokers, BrokerDown, BrokerFenced)
-	quorum, quorumKnown := use(e, "controllers", observed.Quorum, NoQuorum, ControllerDown)
-	partitions, partitionsKnown := use(e, "partitions", observed.Partitions, OfflinePartitions, UnderMinISR, UnderReplicated)
-	dirs, _ := use(e, "log directories", observed.LogDirs, LogDirOffline, DiskFull, DiskLow)
-	stores, _ := use(e, "object stores", observed.ObjectStores, RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
+	brokers, _ := useSample(e, "brokers", observed.Brokers, BrokerDown, BrokerFenced)
+	quorum, quorumKnown := useSample(e, "controllers", observed.Quorum, NoQuorum, ControllerDown)
+	partitions, partitionsKnown := useSample(e, "partitions", observed.Partitions,
+		OfflinePartitions, UnderMinISR, UnderReplicated)
+	dirs, _ := useSample(e, "log directories", observed.LogDirs, LogDirOffline, DiskFull, DiskLow)
+	stores, _ := useSample(e, "object stores", observed.ObjectStores,
+		RemoteDataLost, StorageUnavailable, UploadsLagging, StorageGCSuspended,
 		BackupOverdue, BackupDamaged, RestoreFailing, RestoreUnfinished, LazyCopy)
-	replicas, _ := use(e, "replicas", observed.Replicas,
+	replicas, _ := useSample(e, "replicas", observed.Replicas,
 		ReplicaCorrupt, CoordinatorFailed, RebuildBlocked, LostRecords, SchemasLost, CompactionStuck)
-	mirrors, _ := use(e, "mirrors", observed.Mirrors,
+	mirrors, _ := useSample(e, "mirrors", observed.Mirrors,
 		MirrorFailed, MirrorSourceWritten, MirrorStalled, MirrorIncomplete, MirrorLagging, MirrorOffsetsStale)
-	memory, _ := use(e, "memory limits", observed.Memory, MemoryLimit)
-	certificates, _ := use(e, "certificates", observed.Certificates, CertificateExpired, CertificateExpiring)
-	groups, _ := use(e, "consumer groups", observed.Groups,
+	memory, _ := useSample(e, "memory limits", observed.Memory, MemoryLimit)
+	certificates, _ := useSample(e, "certificates", observed.Certificates, CertificateExpired, CertificateExpiring)
+	groups, _ := useSample(e, "consumer groups", observed.Groups,
 		GroupLate, GroupLateWithoutMembers, GroupCatchingUp, GroupLagUnconfirmed, GroupAbandoned)
-	blocked, _ := use(e, "transactions", observed.Blocked, GroupBlocked)
-	queues, _ := use(e, "share groups", observed.Queues, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull)
-	tables, _ := use(e, "tables", observed.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
-	rejections, _ := use(e, "client errors", observed.Rejections, WritesRejected)
-	connect, _ := use(e, "connectors", observed.Connect, ConnectorFailed, ConnectUnreachable)
+	blocked, _ := useSample(e, "transactions", observed.Blocked, GroupBlocked)
+	queues, _ := useSample(e, "share groups", observed.Queues, QueueRetentionShort, QueueRecordsDropped, QueueWindowFull)
+	tables, _ := useSample(e, "tables", observed.Tables, TableBlocked, TableBehind, TableGaps, TableLost, TableMaintenanceFailing)
+	rejections, _ := useSample(e, "client errors", observed.Rejections, WritesRejected)
+	connect, _ := useSample(e, "connectors", observed.Connect, ConnectorFailed, ConnectUnreachable)
 
 	e.Checked = append(e.Checked, StatusUnknown)
 	if brokers.Probed {
@@ -132,8 +134,8 @@ func (e *evaluation) checkStale() {
 func (e *evaluation) summarize(brokers, partitions int) {
 	var clauses []string
 	for _, f := range e.Findings {
-		// An outage explains why data is missing.
-		if f.Name.Severity() != Notice && (f.Name != StatusUnknown || !e.Critical()) {
+		explainedByOutage := f.Name == StatusUnknown && e.Critical()
+		if f.Name.Severity() != Notice && !explainedByOutage {
 			clauses = append(clauses, f.Summary)
 		}
 	}

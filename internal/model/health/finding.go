@@ -195,8 +195,8 @@ func (r Report) Critical() bool {
 // capitalize converts the first byte of s, which must not be empty, to upper case.
 func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
-// pick returns the form that agrees with the count n.
-func pick(n int, singular, plural string) string {
+// pluralize returns the form that agrees with the count n.
+func pluralize(n int, singular, plural string) string {
 	if n == 1 {
 		return singular
 	}
@@ -206,8 +206,8 @@ func pick(n int, singular, plural string) string {
 // maxListed limits the items that a finding names, so that its size does not depend on the cluster's.
 const maxListed = 3
 
-// list returns "a, b, c and 2 more".
-func list(items []string) string {
+// shortList returns "a, b, c and 2 more".
+func shortList(items []string) string {
 	if len(items) <= maxListed {
 		return strings.Join(items, ", ")
 	}
@@ -223,8 +223,8 @@ func joinAnd(items []string) string {
 	return strings.Join(items[:last], ", ") + " and " + items[last]
 }
 
-// sentences joins the first few distinct sentences.
-func sentences(all []string) string {
+// joinSentences joins the first few distinct sentences.
+func joinSentences(all []string) string {
 	all = distinct(all)
 	if len(all) <= maxListed {
 		return strings.Join(all, " ")
@@ -238,10 +238,10 @@ func nodes(noun string, ids []int32) string {
 	for i, id := range ids {
 		words[i] = fmt.Sprint(id)
 	}
-	return pick(len(ids), noun, noun+"s") + " " + strings.Join(words, ", ")
+	return pluralize(len(ids), noun, noun+"s") + " " + strings.Join(words, ", ")
 }
 
 // nodesAre returns "broker 2 is" or "brokers 2, 3 are".
 func nodesAre(noun string, ids []int32) string {
-	return nodes(noun, ids) + pick(len(ids), " is", " are")
+	return nodes(noun, ids) + pluralize(len(ids), " is", " are")
 }

@@ -84,8 +84,8 @@ func (g Group) late() []Wait {
 var groupFindings = map[Name]struct{ one, many, remedy string }{
 	GroupLate: {"late", "late", "Check the consumers' logs. If this wait is normal, raise the group's lag.warning.ms."},
 	GroupLateWithoutMembers: {"late and has no members", "late and have no members",
-		"Start the consumers, or check them if they assign partitions manually. If a group runs on a schedule, raise its " +
-			"lag.warning.ms. If it is no longer needed, delete it."},
+		"Start the consumers, or check them if they assign partitions manually. " +
+			"If a group runs on a schedule, raise its lag.warning.ms. If it is no longer needed, delete it."},
 	GroupCatchingUp: {"late, but catching up", "late, but catching up", "No action is needed, unless the records are needed sooner."},
 	GroupAbandoned: {"late, but has not been used for a day", "late, but have not been used for a day",
 		"Delete the groups that are no longer needed, and start the consumers of the others."},
@@ -95,7 +95,8 @@ var groupFindings = map[Name]struct{ one, many, remedy string }{
 
 // Problem returns the group's finding and a phrase such as "late at orders-2, offset 1297". Both are empty if it is not late.
 func (g Group) Problem() (Name, string) {
-	late, name := g.late(), GroupLate
+	late := g.late()
+	name := GroupLate
 	switch {
 	case len(late) == 0:
 		return "", ""
@@ -146,7 +147,8 @@ func (g Group) Finding() *Finding {
 
 // advice returns the sentences that precede the remedy of a finding, if the group's behavior suggests a cause. The group must be late.
 func (g Group) advice(name Name) string {
-	switch late := g.late(); {
+	late := g.late()
+	switch {
 	case name != GroupLate:
 		return ""
 	case g.Restarting && (late[0].Stopped > 0 || g.Members == 0):
@@ -175,7 +177,8 @@ func OvertakenRemedy(groups ...string) string {
 	if len(groups) == 0 {
 		return ""
 	}
-	return "Records were deleted before " + list(groups) + " committed them, so by default the consumers skip the retained records too. " +
+	return "Records were deleted before " + shortList(groups) + " committed them, " +
+		"so by default the consumers skip the retained records too. " +
 		"Before they next start, set auto.offset.reset=earliest in them. If you cannot, raise the topic's retention, " +
 		"and then run brolga group reset-offsets GROUP --shift-by 0. "
 }
@@ -194,7 +197,8 @@ func (g Group) Explain() string {
 		return ""
 	}
 
-	longest, late := g.Longest(), g.late()
+	longest := g.Longest()
+	late := g.late()
 	facts := []string{GroupWait{longest, g.Name, g.Type, g.Limit}.describe()}
 
 	if longest.Deleted > 0 {
@@ -212,7 +216,7 @@ func (g Group) Explain() string {
 		facts = append(facts, "It has no members.")
 	} else if g.Members > 0 { // -1 if they are hidden
 		facts = append(facts, fmt.Sprintf("It has %s, %s %s.", wording.Count(g.Members, "member"),
-			pick(g.Members, "client", "including"), strings.Join(distinct(slices.Clone(g.Clients)), ", ")))
+			pluralize(g.Members, "client", "including"), strings.Join(distinct(slices.Clone(g.Clients)), ", ")))
 	}
 	if g.Rebalances > 1 {
 		facts = append(facts, fmt.Sprintf("It has rebalanced at least %d times during the wait, as members joined.", g.Rebalances))
@@ -243,7 +247,8 @@ const maxGroupCards = 10
 // checkGroups merges the findings of all groups by name. truncated is set if more groups are late.
 func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 
-	byName, overtaken := map[Name][]Finding{}, map[Name][]string{}
+	byName := map[Name][]Finding{}
+	overtaken := map[Name][]string{}
 	for _, g := range groups {
 		if f := g.Finding(); f != nil {
 			byName[f.Name] = append(byName[f.Name], *f)
@@ -279,7 +284,8 @@ func (e *evaluation) checkGroups(groups []Group, truncated bool) {
 				merged.Since = f.Since
 			}
 		}
-		merged.Cause, merged.Topics = sentences(causes), distinct(merged.Topics)
+		merged.Cause = joinSentences(causes)
+		merged.Topics = distinct(merged.Topics)
 
 		if name == GroupLate && len(findings) <= maxGroupCards {
 			merged.parts = findings // Report.Cards can show them separately

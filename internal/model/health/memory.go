@@ -69,7 +69,7 @@ func (e *evaluation) checkMemory(problems []MemoryProblem) {
 		Count:   len(problems),
 		Brokers: ids,
 		Summary: nodesAre("node", ids) + state,
-		Cause:   sentences(causes),
+		Cause:   joinSentences(causes),
 		Remedy:  strings.Join(distinct(remedies), " "),
 	})
 }

@@ -8,15 +8,15 @@ import (
 	"github.com/brolga-io/brolga/internal/base/wording"
 )
 
-// problems collects errors and merges identical ones, so that a shared cause is stated once.
-type problems struct {
-	count  int                    // errors before merging
-	merged []*problem             // in the order of their first occurrence
-	byText map[[2]string]*problem // by noun and text
+// errorSet collects errors and merges identical ones, so that a shared cause is stated once.
+type errorSet struct {
+	count  int                        // errors before merging
+	merged []*mergedError             // in the order of their first occurrence
+	byText map[[2]string]*mergedError // by noun and text
 }
 
-// problem is an error and the places where it occurs.
-type problem struct {
+// mergedError is an error and the places where it occurs.
+type mergedError struct {
 	text    string
 	varies  bool   // text is one example, and the others name different paths
 	noun    string // what the names are, such as "partition"
@@ -25,24 +25,28 @@ type problem struct {
 	period  time.Duration      // the longest time for which it has occurred
 }
 
-// add records an error of a named resource or, if noun is empty, of a broker. broker is negative if the error is not specific to one.
-func (all *problems) add(noun, name string, broker int32, text string) *problem {
+// noBroker is the broker of an error that is not specific to one.
+const noBroker = -1
+
+// add records an error of a named resource or, if noun is empty, of a broker. broker may be noBroker.
+func (s *errorSet) add(noun, name string, broker int32, text string) *mergedError {
 	text = strings.TrimSuffix(text, ".")
 	key := [2]string{noun, text}
 	if noun == "" { // for a partition, the path says which file is damaged
 		key[1] = withoutPaths(text)
 	}
 
-	entry := all.byText[key]
+	entry := s.byText[key]
 	if entry == nil {
-		entry = &problem{noun: noun, text: text, brokers: map[string][]int32{}}
-		if all.byText == nil {
-			all.byText = map[[2]string]*problem{}
+		entry = &mergedError{noun: noun, text: text, brokers: map[string][]int32{}}
+		if s.byText == nil {
+			s.byText = map[[2]string]*mergedError{}
 		}
-		all.byText[key], all.merged = entry, append(all.merged, entry)
+		s.byText[key] = entry
+		s.merged = append(s.merged, entry)
 	}
 
-	all.count++
+	s.count++
 	entry.varies = entry.varies || entry.text != text
 	entry.names = append(entry.names, name)
 	if broker >= 0 {
@@ -63,66 +67,74 @@ func withoutPaths(text string) string {
 }
 
 // place says where the error occurs. Only names on the same brokers are combined, so that no intact replica is implicated.
-func (p *problem) place() string {
-	var order, places []string
-	names := map[string][]string{}
-	for _, name := range distinct(p.names) {
+func (m *mergedError) place() string {
+	var order []string
+	names := map[string][]string{} // by the phrase that names their brokers
+	for _, name := range distinct(m.names) {
 		on := ""
-		if ids := p.brokers[name]; len(ids) > 0 {
+		if ids := m.brokers[name]; len(ids) > 0 {
 			on = " on " + nodes("broker", ids)
 		}
-		order, names[on] = append(order, on), append(names[on], name)
+		order = append(order, on)
+		names[on] = append(names[on], name)
 	}
 
 	// An error of brokers has only the empty name, so there is one list of them, or none.
-	if p.noun == "" {
+	if m.noun == "" {
 		return strings.TrimPrefix(order[0], " on ")
 	}
 
+	var places []string
 	for _, on := range distinct(order) {
-		places = append(places, pick(len(names[on]), p.noun, p.noun+"s")+" "+list(names[on])+on)
+		places = append(places, pluralize(len(names[on]), m.noun, m.noun+"s")+" "+shortList(names[on])+on)
 	}
-	return list(places)
+	return shortList(places)
 }
 
 // sentence returns the error, preceded by where and for how long it occurs, if that is known.
-func (p *problem) sentence() string {
-	place := p.place()
+func (m *mergedError) sentence() string {
+	place := m.place()
 	if place == "" {
-		return p.text + "."
+		return m.text + "."
 	}
 
 	place = capitalize(place)
-	if p.period > 0 {
-		place += pick(len(p.names), ", for ", ", for up to ") + wording.FormatDuration(p.period)
+	if m.period > 0 {
+		place += pluralize(len(m.names), ", for ", ", for up to ") + wording.FormatDuration(m.period)
 	}
-	if p.varies {
+	if m.varies {
 		place += " (the paths differ)"
 	}
-	return fmt.Sprintf("%s: %s.", place, p.text)
+	return fmt.Sprintf("%s: %s.", place, m.text)
 }
 
 // String describes the first few errors.
-func (all *problems) String() string {
+func (s *errorSet) String() string {
 	var causes []string
-	for _, p := range all.merged {
-		causes = append(causes, p.sentence())
+	for _, m := range s.merged {
+		causes = append(causes, m.sentence())
 	}
-	return sentences(causes)
+	return joinSentences(causes)
 }
 
-// describe sets the count, the cause and the topics of a finding.
-func (all *problems) describe(f *Finding) {
-	for _, p := range all.merged {
-		for _, name := range p.names {
-			if end := strings.LastIndexByte(name, '-'); p.noun == "partition" && end > 0 {
-				f.Topics = append(f.Topics, name[:end])
-			} else if p.noun == "topic" {
+// fillIn sets the count, the cause and the topics of a finding.
+func (s *errorSet) fillIn(f *Finding) {
+	for _, m := range s.merged {
+		for _, name := range m.names {
+			switch m.noun {
+			case "partition": // named as TOPIC-N
+				if end := strings.LastIndexByte(name, '-'); end > 0 {
+					f.Topics = append(f.Topics, name[:end])
+				}
+			case "topic":
 				f.Topics = append(f.Topics, name)
 			}
 		}
 	}
-	f.Count, f.Cause, f.Topics = all.count, all.String(), distinct(f.Topics)
+
+	f.Count = s.count
+	f.Cause = s.String()
+	f.Topics = distinct(f.Topics)
 }
 
 // distinct returns the first occurrence of each item.
@@ -131,7 +143,8 @@ func distinct(items []string) []string {
 	seen := map[string]bool{}
 	for _, item := range items {
 		if !seen[item] {
-			seen[item], result = true, append(result, item)
+			seen[item] = true
+			result = append(result, item)
 		}
 	}
 	return result
@@ -139,19 +152,24 @@ func distinct(items []string) []string {
 
 // connectionFailures returns a sentence for each way in which brokers fail to respond.
 func connectionFailures(brokers []Broker) []string {
-	var reasons, result []string
+	var reasons []string
 	ids, addresses := map[string][]int32{}, map[string][]string{}
 	for _, b := range brokers {
 		if b.Failure != nil {
 			reason := b.Failure.reason()
 			reasons = append(reasons, reason)
-			ids[reason], addresses[reason] = append(ids[reason], b.ID), append(addresses[reason], b.Failure.Address)
+			ids[reason] = append(ids[reason], b.ID)
+			addresses[reason] = append(addresses[reason], b.Failure.Address)
 		}
 	}
 
+	var result []string
 	for _, reason := range distinct(reasons) {
-		subject := nodes("broker", ids[reason]) + " at " + list(addresses[reason])
-		result = append(result, capitalize(pick(len(ids[reason]), "", "each of ")+subject+" "+reason+"."))
+		subject := nodes("broker", ids[reason]) + " at " + shortList(addresses[reason])
+		if len(ids[reason]) > 1 {
+			subject = "each of " + subject // the verb of a reason is singular
+		}
+		result = append(result, capitalize(subject+" "+reason+"."))
 	}
 	return result
 }

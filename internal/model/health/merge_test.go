@@ -32,7 +32,7 @@ func TestIdenticalErrorsAreMerged(t *testing.T) {
 }
 
 func TestErrorsThatDifferInTheirPathsAreMerged(t *testing.T) {
-	var all problems
+	var all errorSet
 	all.add("", "", 1, "failed to write s3://b/x: denied")
 	all.add("", "", 2, "failed to write s3://b/y: denied")
 	all.add("", "", 3, "failed to write s3://b/z: timeout")
@@ -43,7 +43,7 @@ func TestErrorsThatDifferInTheirPathsAreMerged(t *testing.T) {
 }
 
 func TestMergingImplicatesNoIntactReplica(t *testing.T) {
-	var all problems
+	var all errorSet
 	all.add("partition", "a-0", 1, "corrupt")
 	all.add("partition", "b-0", 2, "corrupt")
 	if got, want := all.String(), "Partition a-0 on broker 1, partition b-0 on broker 2: corrupt."; got != want {

@@ -49,15 +49,15 @@ func (e *evaluation) checkMirrors(reported []MirrorProblem) {
 		},
 	} {
 		var mirrors []string
-		var causes problems
+		var causes errorSet
 		for _, p := range reported {
 			if p.Name != finding.Name {
 				continue
 			}
 			if p.Topic != "" {
-				causes.add("topic", p.Topic, -1, p.Detail)
+				causes.add("topic", p.Topic, noBroker, p.Detail)
 			} else {
-				causes.add("mirror", p.Mirror, -1, p.Detail)
+				causes.add("mirror", p.Mirror, noBroker, p.Detail)
 			}
 			if !slices.Contains(mirrors, p.Mirror) {
 				mirrors = append(mirrors, p.Mirror)
@@ -65,9 +65,9 @@ func (e *evaluation) checkMirrors(reported []MirrorProblem) {
 		}
 
 		if causes.count > 0 {
-			causes.describe(&finding)
+			causes.fillIn(&finding)
 			finding.Mirror = mirrors[0]
-			finding.Summary += pick(len(mirrors), "mirror ", "mirrors ") + list(mirrors)
+			finding.Summary += pluralize(len(mirrors), "mirror ", "mirrors ") + shortList(mirrors)
 			e.add(finding)
 		}
 	}

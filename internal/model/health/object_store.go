@@ -38,8 +38,9 @@ const MaxUploadLag = 10 * time.Minute
 // checkObjectStores reports the problems of tiered storage. dirs is needed only to forecast when an outage will fill the disks.
 func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 	// add reports the brokers for which collect adds something. Their IDs are appended to summary, and effect to the cause.
-	add := func(finding Finding, summary, effect string, collect func(ObjectStore, *problems)) {
-		var errs problems
+	add := func(name Name, summary, effect, remedy string, collect func(ObjectStore, *errorSet)) {
+		finding := Finding{Name: name, Remedy: remedy}
+		var errs errorSet
 		for _, store := range stores {
 			before := errs.count
 			collect(store, &errs)
@@ -49,31 +50,35 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 		}
 
 		if errs.count > 0 {
-			errs.describe(&finding)
-			finding.Summary, finding.Cause = summary+nodes("broker", finding.Brokers), finding.Cause+effect
+			errs.fillIn(&finding)
+			finding.Summary = summary + nodes("broker", finding.Brokers)
+			finding.Cause += effect
 			e.add(finding)
 		}
 	}
 
-	add(Finding{Name: StorageUnavailable, Remedy: "Run brolga storage check, and repair the store or correct the setting that it names."},
+	add(StorageUnavailable,
 		"the object store is unavailable on ",
 		" Producing continues, but local disks are not freed and remote records cannot be read."+diskForecast(stores, dirs),
-		func(store ObjectStore, errs *problems) {
+		"Run brolga storage check, and repair the store or correct the setting that it names.",
+		func(store ObjectStore, errs *errorSet) {
 			if store.Error != "" {
 				entry := errs.add("", "", store.Broker, store.Error)
 				entry.period = max(entry.period, store.FailingFor)
 			}
 		})
 
-	add(Finding{Name: RemoteDataLost, Remedy: "Run brolga storage repair, which shows what can be recovered. " +
-		"Check that no lifecycle rule deletes from the bucket."},
-		"remote data is missing or corrupt according to ", " Consumers that reach these records wait.",
-		func(store ObjectStore, errs *problems) { store.collect(errs, store.Damaged) })
+	add(RemoteDataLost,
+		"remote data is missing or corrupt according to ",
+		" Consumers that reach these records wait.",
+		"Run brolga storage repair, which shows what can be recovered. Check that no lifecycle rule deletes from the bucket.",
+		func(store ObjectStore, errs *errorSet) { store.collect(errs, store.Damaged) })
 
-	add(Finding{Name: UploadsLagging, Remedy: "Run brolga storage status, and check the bandwidth to the store and " +
-		"remote.log.manager.copy.max.bytes.per.second."},
-		"tiered storage is lagging on ", " Local segments are kept until they are safely in the store.",
-		func(store ObjectStore, errs *problems) {
+	add(UploadsLagging,
+		"tiered storage is lagging on ",
+		" Local segments are kept until they are safely in the store.",
+		"Run brolga storage status, and check the bandwidth to the store and remote.log.manager.copy.max.bytes.per.second.",
+		func(store ObjectStore, errs *errorSet) {
 			switch {
 			case store.Error != "": // the outage is reported as StorageUnavailable
 			case store.Lag > MaxUploadLag:
@@ -89,20 +94,23 @@ func (e *evaluation) checkObjectStores(stores []ObjectStore, dirs []LogDir) {
 	if slices.ContainsFunc(stores, func(store ObjectStore) bool { return store.Contested }) {
 		remedy = "Shut down the copy of this cluster, if there is one. Then run brolga storage claim."
 	}
-	add(Finding{Name: StorageGCSuspended, Remedy: remedy},
-		"garbage collection of the object store has stopped on ", " Expired and deleted records stay in the store.",
-		func(store ObjectStore, errs *problems) {
+	add(StorageGCSuspended,
+		"garbage collection of the object store has stopped on ",
+		" Expired and deleted records stay in the store.",
+		remedy,
+		func(store ObjectStore, errs *errorSet) {
 			switch {
 			case store.Contested:
-				errs.add("", "", -1, "The store has an unknown ownership token: a copy of this cluster uses it, or the metadata was rolled back.")
+				errs.add("", "", noBroker,
+					"The store has an unknown ownership token: a copy of this cluster uses it, or the metadata was rolled back.")
 			case store.CollectionError != "" && store.Error == "":
-				errs.add("", "", -1, "The last run failed: "+store.CollectionError+".")
+				errs.add("", "", noBroker, "The last run failed: "+store.CollectionError+".")
 			}
 		})
 }
 
 // collect adds problems that this broker has with partitions.
-func (s ObjectStore) collect(errs *problems, partitions []PartitionProblem) {
+func (s ObjectStore) collect(errs *errorSet, partitions []PartitionProblem) {
 	for _, p := range partitions {
 		errs.add("partition", p.Partition, s.Broker, p.Problem)
 	}
@@ -124,14 +132,17 @@ func diskForecast(stores []ObjectStore, dirs []LogDir) string {
 		free, known := int64(0), false
 		for _, dir := range dirs {
 			if dir.Broker == store.Broker && !dir.Offline && dir.Total > 0 {
-				free, known = free+max(0, dir.Usable-dir.Reserve), true
+				free += max(0, dir.Usable-dir.Reserve)
+				known = true
 			}
 		}
 		if !known || store.BacklogBytes == 0 || period < minPeriod {
 			continue
 		}
-		if seconds := float64(free) / float64(store.BacklogBytes) * period.Seconds(); seconds < soonest {
-			broker, soonest = store.Broker, seconds
+
+		secondsLeft := float64(free) / float64(store.BacklogBytes) * period.Seconds()
+		if secondsLeft < soonest {
+			broker, soonest = store.Broker, secondsLeft
 		}
 	}
 

@@ -136,9 +136,9 @@ type Voter struct {
 // lastCaughtUpMs is negative if the voter has not caught up since the election.
 func NewVoter(id int32, lastCaughtUpMs, nowMs int64) Voter {
 	if lastCaughtUpMs < 0 {
-		return Voter{id, -1}
+		return Voter{ID: id, Behind: -1}
 	}
-	return Voter{id, time.Duration(max(0, nowMs-lastCaughtUpMs)) * time.Millisecond}
+	return Voter{ID: id, Behind: time.Duration(max(0, nowMs-lastCaughtUpMs)) * time.Millisecond}
 }
 
 // Partitions is the replication state of the cluster.

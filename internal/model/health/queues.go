@@ -55,11 +55,13 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 		var groups, topics, causes []string
 		for _, p := range problems {
 			if p.Name == name {
-				groups, topics = append(groups, p.Group), append(topics, p.Topic)
+				groups = append(groups, p.Group)
+				topics = append(topics, p.Topic)
 				causes = append(causes, fmt.Sprintf(text.cause, p.Group, p.Topic, p.Reason))
 			}
 		}
-		if groups = distinct(groups); len(groups) == 0 {
+		groups = distinct(groups)
+		if len(groups) == 0 {
 			continue
 		}
 
@@ -68,9 +70,9 @@ func (e *evaluation) checkQueues(problems []QueueProblem) {
 			Count:   len(groups),
 			Groups:  groups,
 			Topics:  distinct(topics),
-			Cause:   sentences(causes),
+			Cause:   joinSentences(causes),
 			Remedy:  text.remedy,
-			Summary: pick(len(groups), "share group "+groups[0], wording.Count(len(groups), "share group")) + " " + text.predicate,
+			Summary: pluralize(len(groups), "share group "+groups[0], wording.Count(len(groups), "share group")) + " " + text.predicate,
 			Command: []string{"kafka-configs", "--describe", "--group", groups[0]},
 		})
 	}

@@ -20,14 +20,14 @@ func (e *evaluation) checkReplicas(reported []ReplicaProblem) {
 		{
 			Name:    CoordinatorFailed,
 			Summary: "a coordinator has failed to load on ",
-			Remedy: "The broker retries, and hands over to an intact replica if there is one. If this persists, " +
-				"see docs/operate/corruption.md.",
+			Remedy: "The broker retries, and hands over to an intact replica if there is one. " +
+				"If this persists, see docs/operate/corruption.md.",
 		},
 		{
 			Name:    ReplicaCorrupt,
 			Summary: "records are missing or corrupt on ",
-			Remedy: "Check the disk. The broker rebuilds the log if an intact replica is in sync. Otherwise stop the broker, and " +
-				"restore the file or run brolga log accept-loss.",
+			Remedy: "Check the disk. The broker rebuilds the log if an intact replica is in sync. " +
+				"Otherwise stop the broker, and restore the file or run brolga log accept-loss.",
 		},
 		{
 			Name:    RebuildBlocked,
@@ -47,7 +47,7 @@ func (e *evaluation) checkReplicas(reported []ReplicaProblem) {
 				"and restart the broker.",
 		},
 	} {
-		var causes problems
+		var causes errorSet
 		for _, p := range reported {
 			if p.Name != finding.Name {
 				continue
@@ -59,7 +59,7 @@ func (e *evaluation) checkReplicas(reported []ReplicaProblem) {
 		}
 
 		if causes.count > 0 {
-			causes.describe(&finding)
+			causes.fillIn(&finding)
 			finding.Summary += nodes("broker", finding.Brokers)
 			e.add(finding)
 		}
@@ -78,7 +78,8 @@ func (e *evaluation) checkSchemas(problems []ReplicaProblem) {
 		Count:   1,
 		Summary: "the schema registry has lost schemas",
 		Cause:   "Records that use the lost schemas cannot be decoded: " + problems[i].Detail + ".",
-		Remedy: "Before you restart a registry, save the schemas in its memory with brolga schema export. Then restore the topic with " +
-			"brolga restore topic, or accept the loss with brolga schema take-over, and import them. See docs/use/schema-registry.md.",
+		Remedy: "Before you restart a registry, save the schemas in its memory with brolga schema export. " +
+			"Then restore the topic with brolga restore topic, or accept the loss with brolga schema take-over, and import them. " +
+			"See docs/use/schema-registry.md.",
 	})
 }

@@ -19,8 +19,8 @@ func (e *evaluation) checkTables(reported []TableProblem) {
 		{
 			Name:    TableBehind,
 			Summary: "copying is behind for ",
-			Remedy: "Run brolga table describe TOPIC, and check the store, the catalog and the schema registry. The topic's retention " +
-				"does not wait for its table, so raise it if records could expire first.",
+			Remedy: "Run brolga table describe TOPIC, and check the store, the catalog and the schema registry. " +
+				"The topic's retention does not wait for its table, so raise it if records could expire first.",
 		},
 		{
 			Name:    TableGaps,
@@ -38,16 +38,16 @@ func (e *evaluation) checkTables(reported []TableProblem) {
 			Remedy:  "Rows are still added, but files pile up. Check that the writer may list, read and delete objects in tables.url.",
 		},
 	} {
-		var causes problems
+		var causes errorSet
 		for _, p := range reported {
 			if p.Name == finding.Name {
-				causes.add("topic", p.Topic, -1, p.Detail)
+				causes.add("topic", p.Topic, noBroker, p.Detail)
 			}
 		}
 
 		if causes.count > 0 {
-			causes.describe(&finding)
-			finding.Summary += pick(len(finding.Topics), "table ", "tables ") + list(finding.Topics)
+			causes.fillIn(&finding)
+			finding.Summary += pluralize(len(finding.Topics), "table ", "tables ") + shortList(finding.Topics)
 			e.add(finding)
 		}
 	}

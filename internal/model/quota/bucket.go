@@ -50,7 +50,7 @@ type bucket struct {
 	lastUsed       float64 // by a client; advance also runs for sweeps and changes of the quota
 	throttledUntil float64 // end of the latest throttle time, or 0
 
-	used, throttles, throttleTime recent // units charged, number of throttle times and their total, for Usage
+	used, throttles, throttleTime slidingSum // units charged, number of throttle times and their total, for Usage
 }
 
 // sample is the usage in one interval of quota.window.size.seconds.
@@ -68,7 +68,9 @@ func (b *bucket) advance(w *window, now float64) {
 
 	// The busy period ends once the bucket is empty. Until busyUntil, a client that has waited too long keeps the credit for that.
 	if b.backlog <= 0 && (w.refills || now >= b.busyUntil) {
-		b.backlog, b.started, b.forgiven = 0, now, false
+		b.backlog = 0
+		b.started = now
+		b.forgiven = false
 	}
 }
 
@@ -77,7 +79,7 @@ func (b *bucket) advance(w *window, now float64) {
 func (b *bucket) expire(w *window) {
 	b.samples = slices.DeleteFunc(b.samples, func(s sample) bool { return b.updated-s.last >= w.length() })
 
-	if unexpired := b.unexpired(); !w.refills && duration(b.backlog-unexpired) > 0 {
+	if unexpired := b.unexpired(); !w.refills && throttleDuration(b.backlog-unexpired) > 0 {
 		b.backlog, b.forgiven = unexpired, true
 		// The time that those connections still wait must not turn into credit.
 		b.busyUntil = min(b.busyUntil, b.updated+w.sample)
@@ -118,17 +120,19 @@ func (b *bucket) add(w *window, units float64) {
 		units += b.samples[last].units
 		b.samples = b.samples[:last]
 	}
-	b.samples = append(b.samples, sample{b.updated, units})
+	b.samples = append(b.samples, sample{last: b.updated, units: units})
 }
 
 // maxBacklog is the longest throttle time that a response can express.
 const maxBacklog = math.MaxInt32 / 1000
 
-// throttled records that a client has to wait.
-func (b *bucket) throttled(w *window, wait float64) {
+// recordThrottle records that a client has to wait.
+func (b *bucket) recordThrottle(w *window, wait float64) {
 	b.throttledUntil = max(b.throttledUntil, b.updated+wait)
 	// The period outlasts the wait by one sample, so that the client's next request continues it instead of getting a new burst.
-	b.busyUntil, b.forgiven = max(b.busyUntil, b.updated+wait+w.sample), false
+	b.busyUntil = max(b.busyUntil, b.updated+wait+w.sample)
+	b.forgiven = false
+
 	b.throttles.add(w.span(), b.updated, 1)
 	b.throttleTime.add(w.span(), b.updated, wait)
 }
@@ -139,34 +143,37 @@ func (b *bucket) setRate(rate float64) {
 	if rate == b.rate {
 		return
 	}
+
 	b.backlog = max(b.backlog, 0) * min(b.rate/rate, 1)
-	b.rate, b.busyUntil, b.throttledUntil = rate, 0, min(b.throttledUntil, b.updated+b.backlog)
+	b.rate = rate
+	b.busyUntil = 0
+	b.throttledUntil = min(b.throttledUntil, b.updated+b.backlog)
 }
 
-// recent estimates a sum over a sliding window from the sums of two consecutive fixed windows.
-type recent struct {
+// slidingSum estimates a sum over a sliding window from the sums of two consecutive fixed windows.
+type slidingSum struct {
 	index             float64 // number of the current fixed window
 	current, previous float64
 }
 
 // roll advances the fixed windows to now.
-func (r *recent) roll(span, now float64) {
-	switch index := math.Floor(now / span); index - r.index {
+func (s *slidingSum) roll(span, now float64) {
+	switch index := math.Floor(now / span); index - s.index {
 	case 0: // still in the current window
 	case 1:
-		*r = recent{index: index, previous: r.current}
+		*s = slidingSum{index: index, previous: s.current}
 	default:
-		*r = recent{index: index}
+		*s = slidingSum{index: index}
 	}
 }
 
-func (r *recent) add(span, now, value float64) {
-	r.roll(span, now)
-	r.current += value
+func (s *slidingSum) add(span, now, value float64) {
+	s.roll(span, now)
+	s.current += value
 }
 
 // sum returns the estimate for the last span.
-func (r *recent) sum(span, now float64) float64 {
-	r.roll(span, now)
-	return r.current + r.previous*(r.index+1-now/span)
+func (s *slidingSum) sum(span, now float64) float64 {
+	s.roll(span, now)
+	return s.current + s.previous*(s.index+1-now/span)
 }

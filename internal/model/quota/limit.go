@@ -25,7 +25,7 @@ func (l *Limit) Charge(units int) time.Duration {
 		return 0
 	}
 
-	bucket := pool.lock(l)
+	bucket := pool.lockBucket(l)
 	defer pool.mu.Unlock()
 	bucket.add(&pool.window, float64(units))
 	return pool.throttleLocked(bucket, bucket.debt(&pool.window))
@@ -34,7 +34,7 @@ func (l *Limit) Charge(units int) time.Duration {
 // Record records usage for which the client is not throttled until its next request.
 func (l *Limit) Record(units int) {
 	if pool := l.pool; pool != nil {
-		pool.lock(l).add(&pool.window, float64(units))
+		pool.lockBucket(l).add(&pool.window, float64(units))
 		pool.mu.Unlock()
 	}
 }
@@ -46,7 +46,7 @@ func (l *Limit) TryCharge(units int) time.Duration {
 		return 0
 	}
 
-	bucket := pool.lock(l)
+	bucket := pool.lockBucket(l)
 	defer pool.mu.Unlock()
 
 	// The debt is computed as if the units had been charged.
@@ -66,7 +66,7 @@ func (l *Limit) TryChargeAfterWait(units int, waited time.Duration) time.Duratio
 		return 0
 	}
 
-	bucket := pool.lock(l)
+	bucket := pool.lockBucket(l)
 	defer pool.mu.Unlock()
 
 	// The allowed debt grows with the wait, to at most half of the window, so the connection that has waited longest returns first.
@@ -88,7 +88,7 @@ func (l *Limit) ChargeTime(took time.Duration, throttle bool) time.Duration {
 		return 0
 	}
 
-	bucket := pool.lock(l)
+	bucket := pool.lockBucket(l)
 	defer pool.mu.Unlock()
 	bucket.add(&pool.window, took.Seconds()*100) // in the unit of Request
 	if !throttle {
@@ -105,10 +105,12 @@ func (l *Limit) Allowance() (bytes int32, exceeded bool) {
 		return math.MaxInt32, false
 	}
 
-	bucket := pool.lock(l)
+	bucket := pool.lockBucket(l)
 	defer pool.mu.Unlock()
 	debt := bucket.debt(&pool.window)
-	return int32(min(max(max(-debt, pool.sample/4)*bucket.rate, 1), math.MaxInt32)), duration(debt) > 0
+	allowedSeconds := max(-debt, pool.sample/4)
+	allowedBytes := min(max(allowedSeconds*bucket.rate, 1), math.MaxInt32)
+	return int32(allowedBytes), throttleDuration(debt) > 0
 }
 
 // maxJoined is the number of new connections whose first request is processed although the quota is already exceeded. The
@@ -124,10 +126,10 @@ func (l *Limit) Join(units int) time.Duration {
 		return 0
 	}
 
-	bucket := pool.lock(l)
+	bucket := pool.lockBucket(l)
 	defer pool.mu.Unlock()
 
-	if duration(bucket.debt(&pool.window)) == 0 {
+	if throttleDuration(bucket.debt(&pool.window)) == 0 {
 		return 0
 	}
 	if bucket.joined+1 <= maxJoined {
@@ -165,7 +167,7 @@ func (m *Mutations) Admit(partitions int) bool {
 	}
 
 	pool := m.limit.pool
-	bucket := pool.lock(&m.limit)
+	bucket := pool.lockBucket(&m.limit)
 	defer pool.mu.Unlock()
 
 	// A permissive account is charged first, so that the throttle time covers this mutation. A strict one is charged only if there is no

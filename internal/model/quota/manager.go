@@ -45,7 +45,7 @@ func OptionsOf(cfg *config.Static, log *slog.Logger) Options {
 
 // Manager holds the quotas and the usage of one node. It is safe for concurrent use.
 type Manager struct {
-	o     Options
+	opts  Options
 	table atomic.Pointer[Table]
 	pools [kinds]pool
 
@@ -61,7 +61,7 @@ func New(opts Options) *Manager {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 
-	m := &Manager{o: opts, hosts: map[string]netip.Addr{}}
+	m := &Manager{opts: opts, hosts: map[string]netip.Addr{}}
 	for kind := range kinds {
 		p := &m.pools[kind]
 		p.epoch = time.Now()
@@ -127,7 +127,7 @@ func (m *Manager) resolve(image *metadata.Image, names []string) {
 		for _, name := range names {
 			addr, ok := m.lookup(context.Background(), name)
 			if !ok {
-				m.o.Log.Warn("Failed to resolve the host name of a connection quota; the quota is not enforced", "host", name)
+				m.opts.Log.Warn("Failed to resolve the host name of a connection quota; the quota is not enforced", "host", name)
 				continue
 			}
 			m.mu.Lock()
@@ -154,17 +154,21 @@ const LookupTimeout = 5 * time.Second
 
 // lookup returns one address of a host. Like Java, it prefers IPv4.
 func (m *Manager) lookup(ctx context.Context, host string) (netip.Addr, bool) {
-	if m.o.LookupHost == nil {
+	if m.opts.LookupHost == nil {
 		return netip.Addr{}, false
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, LookupTimeout)
 	defer cancel()
-	addrs, err := m.o.LookupHost(ctx, host)
+	addrs, err := m.opts.LookupHost(ctx, host)
 	if err != nil || len(addrs) == 0 {
 		return netip.Addr{}, false
 	}
-	return addrs[max(slices.IndexFunc(addrs, func(a netip.Addr) bool { return a.Unmap().Is4() }), 0)], true
+
+	if i := slices.IndexFunc(addrs, func(a netip.Addr) bool { return a.Unmap().Is4() }); i >= 0 {
+		return addrs[i], true
+	}
+	return addrs[0], true
 }
 
 // IsValidHost reports whether name is an IP address or a host name that can be resolved. It may block for LookupTimeout.
@@ -191,7 +195,7 @@ func (m *Manager) AdmitConnection(from netip.Addr, interBroker bool) time.Durati
 		return 0
 	}
 
-	bucket := pool.lock(&limit)
+	bucket := pool.lockBucket(&limit)
 	defer pool.mu.Unlock()
 	// The debt is computed as if the connection had been charged. One that is rejected is not charged.
 	wait := pool.throttleLocked(bucket, min(bucket.debt(&pool.window)+1/bucket.rate, pool.sample))

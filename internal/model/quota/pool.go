@@ -32,8 +32,8 @@ type pool struct {
 
 func (p *pool) now() float64 { return time.Since(p.epoch).Seconds() }
 
-// lock locks the pool and returns the up-to-date bucket of a limit. The caller must unlock mu.
-func (p *pool) lock(limit *Limit) *bucket {
+// lockBucket locks the pool and returns the up-to-date bucket of a limit. The caller must unlock mu.
+func (p *pool) lockBucket(limit *Limit) *bucket {
 	p.mu.Lock()
 	now := p.now()
 	b := p.buckets[limit.key]
@@ -63,7 +63,8 @@ func (e entity) clone() entity {
 // entity share one, so that inventing client IDs can neither exhaust the memory nor erase a debt.
 func (p *pool) createLocked(limit *Limit, now float64) *bucket {
 	// A sweep visits every bucket, so even a full pool is swept here at most once a second.
-	if since := now - p.swept; since >= keepIdle || (since >= 1 && len(p.buckets) >= maxBuckets) {
+	sinceSweep := now - p.swept
+	if sinceSweep >= keepIdle || (sinceSweep >= 1 && len(p.buckets) >= maxBuckets) {
 		p.sweepLocked(now)
 	}
 
@@ -84,7 +85,8 @@ func (p *pool) createLocked(limit *Limit, now float64) *bucket {
 		p.buckets = map[bucketKey]*bucket{}
 	}
 	b := &bucket{rule: limit.rule.clone(), rate: limit.rate, updated: now, started: now}
-	p.buckets[bucketKey{strings.Clone(key.user), strings.Clone(key.client)}] = b
+	// The names may point into a request, which the pool must not keep in memory.
+	p.buckets[bucketKey{user: strings.Clone(key.user), client: strings.Clone(key.client)}] = b
 	return b
 }
 
@@ -95,7 +97,9 @@ func (p *pool) sweepLocked(now float64) {
 	p.swept = now
 	maps.DeleteFunc(p.buckets, func(_ bucketKey, b *bucket) bool {
 		b.advance(&p.window, now)
-		return b.backlog <= 0 && now >= b.busyUntil && (full || now-b.lastUsed >= keepIdle)
+		empty := b.backlog <= 0 && now >= b.busyUntil
+		idle := now-b.lastUsed >= keepIdle
+		return empty && (full || idle)
 	})
 }
 
@@ -121,15 +125,15 @@ func (p *pool) update(rates map[entity]float64) {
 
 // throttleLocked records a throttle time in seconds and returns it in whole milliseconds. It returns 0 for a negative time.
 func (p *pool) throttleLocked(b *bucket, wait float64) time.Duration {
-	d := duration(wait)
+	d := throttleDuration(wait)
 	if d > 0 {
 		p.throttles++
-		b.throttled(&p.window, wait)
+		b.recordThrottle(&p.window, wait)
 	}
 	return d
 }
 
-// duration converts a throttle time in seconds to whole milliseconds, between 0 and maxBacklog.
-func duration(seconds float64) time.Duration {
+// throttleDuration converts a throttle time in seconds to whole milliseconds, between 0 and maxBacklog.
+func throttleDuration(seconds float64) time.Duration {
 	return time.Duration(min(max(seconds, 0), maxBacklog) * float64(time.Second)).Round(time.Millisecond)
 }

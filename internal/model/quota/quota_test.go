@@ -183,7 +183,7 @@ func TestMutations(t *testing.T) {
 
 func TestConnectionRate(t *testing.T) {
 	inBubble(t, func(t *testing.T, f *fixture) {
-		f.o.LookupHost = func(_ context.Context, host string) ([]netip.Addr, error) {
+		f.opts.LookupHost = func(_ context.Context, host string) ([]netip.Addr, error) {
 			if host != "app" {
 				return nil, errors.New("no such host")
 			}

@@ -43,12 +43,13 @@ func (r *rules) set(e entity, rate float64) {
 	if r.rates == nil {
 		r.rates = map[entity]float64{}
 	}
-	r.rates[e], r.shapes[e.userMatch][e.clientMatch] = rate, true
+	r.rates[e] = rate
+	r.shapes[e.userMatch][e.clientMatch] = true
 }
 
 // Table is an immutable set of quotas.
 type Table struct {
-	m        *Manager
+	manager  *Manager
 	rules    [kinds]rules
 	replaced chan struct{}
 }
@@ -85,7 +86,7 @@ func (t *Table) Limit(kind Kind, user, clientID string) Limit {
 		}
 
 		// Clients share a bucket if they agree in the components that the entity has.
-		limit := Limit{pool: &t.m.pools[kind], rule: rule, rate: rate}
+		limit := Limit{pool: &t.manager.pools[kind], rule: rule, rate: rate}
 		if shape.user != absent {
 			limit.key.user = user
 		}
@@ -117,7 +118,7 @@ func shorten(name string) string {
 func (m *Manager) newTable(image *metadata.Image, hosts map[string]netip.Addr) (table *Table, unresolved []string) {
 	for quota := range image.ClientQuotas() {
 		if table == nil {
-			table = &Table{m: m, replaced: make(chan struct{})}
+			table = &Table{manager: m, replaced: make(chan struct{})}
 		}
 
 		rule, isIP := entityOf(quota.Entity)
@@ -125,17 +126,20 @@ func (m *Manager) newTable(image *metadata.Image, hosts map[string]netip.Addr) (
 			name := *quota.Entity[0].Name
 			addr, ok := parseIP(name)
 			if !ok {
-				if addr, ok = hosts[name]; !ok {
-					unresolved = append(unresolved, name)
-					continue
-				}
+				addr, ok = hosts[name]
+			}
+			if !ok {
+				unresolved = append(unresolved, name)
+				continue
 			}
 			rule.user = ipName(addr) // the form in which AdmitConnection looks it up
 		}
 
 		for key, rate := range quota.Values {
+			kind, known := KindOf(key)
+			fitsEntity := (kind == Connection) == isIP // connection quotas are for IP entities, and the other kinds are not
 			// Metadata imported from an earlier Kafka release can contain NaN, which never throttles, and infinity.
-			if kind, ok := KindOf(key); ok && (kind == Connection) == isIP && rate > 0 {
+			if known && fitsEntity && rate > 0 {
 				table.rules[kind].set(rule, rate)
 			}
 		}

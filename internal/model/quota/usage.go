@@ -28,7 +28,8 @@ type Usage struct {
 func (m *Manager) Usage() (top []Usage, omitted int) {
 	for kind := range kinds {
 		some, buckets, _ := m.pools[kind].report(kind)
-		top, omitted = append(top, some...), omitted+buckets-len(some)
+		top = append(top, some...)
+		omitted += buckets - len(some)
 	}
 	return top, omitted
 }
@@ -63,11 +64,14 @@ func (p *pool) report(kind Kind) (top []Usage, buckets int, throttles int64) {
 	for key, bucket := range p.buckets {
 		r := &row{rule: bucket.rule}
 		r.User, r.ClientID = key.user, key.client
-		r.Rate, r.Limit, r.Tokens = bucket.used.sum(span, now)/span, bucket.rate, -bucket.debt(&p.window)*bucket.rate
+		r.Rate = bucket.used.sum(span, now) / span
+		r.Limit = bucket.rate
+		r.Tokens = -bucket.debt(&p.window) * bucket.rate
 		if n := bucket.throttles.sum(span, now); n > 0 {
 			r.ThrottleMs = 1000 * bucket.throttleTime.sum(span, now) / n
 		}
-		r.Throttled, r.Remaining = bucket.throttledUntil > 0 && now < bucket.throttledUntil+span, duration(bucket.throttledUntil-now)
+		r.Throttled = bucket.throttledUntil > 0 && now < bucket.throttledUntil+span
+		r.Remaining = throttleDuration(bucket.throttledUntil - now)
 		rows = append(rows, r)
 	}
 	throttles = p.throttles
@@ -84,7 +88,8 @@ func (p *pool) report(kind Kind) (top []Usage, buckets int, throttles int64) {
 	})
 
 	for _, r := range rows[:min(len(rows), MaxReported)] {
-		r.Kind, r.Entity = kind, r.rule.parts(kind)
+		r.Kind = kind
+		r.Entity = r.rule.parts(kind)
 		if kind == Connection {
 			r.IP, r.User = r.User, "" // an IP entity has its address in the user fields
 		}

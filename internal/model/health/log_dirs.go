@@ -1,0 +1,79 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/base/wording"
+)
+
+// lowSpacePercent is the free share of a volume below which it is reported.
+const lowSpacePercent = 10
+
+// Problem returns LogDirOffline, DiskFull or DiskLow, or "" if the directory is healthy.
+func (d LogDir) Problem() Name {
+	sizesKnown := d.Total > 0
+	exhausted := d.Usable < max(d.Reserve, 1) // even without a reserve
+	lowForVolume := d.Usable < d.Total/100*lowSpacePercent
+	nearReserve := d.Usable-d.Reserve < d.Reserve/10
+
+	switch {
+	case d.Offline:
+		return LogDirOffline
+	case d.Full, sizesKnown && exhausted:
+		return DiskFull
+	case sizesKnown && (lowForVolume || nearReserve):
+		return DiskLow
+	}
+	return ""
+}
+
+// checkLogDirs adds one finding for each kind of problem. The affected brokers complete its summary.
+func (e *evaluation) checkLogDirs(dirs []LogDir) {
+	const freeSpace = "Check first whether other files fill the disk. If the logs do, enlarge it, or reduce retention or delete topics."
+	for _, kind := range []struct {
+		name                    Name
+		summary, effect, remedy string
+	}{
+		{
+			name:    LogDirOffline,
+			summary: "offline log directory on ",
+			effect:  " Its replicas are unavailable.",
+			remedy:  "Check the broker's log for the I/O error, repair or replace the disk, and restart the broker.",
+		},
+		{
+			name:    DiskFull,
+			summary: "disk full on ",
+			effect:  " Produce requests are rejected for the partitions that the broker leads on it.",
+			remedy:  freeSpace,
+		},
+		{name: DiskLow, summary: "low disk space on ", remedy: freeSpace},
+	} {
+		finding := Finding{Name: kind.name, Remedy: kind.remedy, Command: []string{"kafka-log-dirs", "--describe"}}
+		var causes []string
+		for _, dir := range dirs {
+			if dir.Problem() != kind.name {
+				continue
+			}
+			if !slices.Contains(finding.Brokers, dir.Broker) {
+				finding.Brokers = append(finding.Brokers, dir.Broker)
+			}
+
+			state := "has failed"
+			if !dir.Offline {
+				state = fmt.Sprintf("has %s of %s free", wording.FormatBytes(dir.Usable), wording.FormatBytes(dir.Total))
+			}
+			if !dir.Offline && dir.Usable/2 < dir.Reserve {
+				state += fmt.Sprintf(", and log.dir.reserve.bytes is %s", wording.FormatBytes(dir.Reserve))
+			}
+			causes = append(causes, fmt.Sprintf("Log directory %s on broker %d %s.", dir.Path, dir.Broker, state))
+		}
+
+		if len(causes) > 0 {
+			finding.Count = len(causes)
+			finding.Summary = kind.summary + nodes("broker", finding.Brokers)
+			finding.Cause = joinSentences(causes) + kind.effect
+			e.add(finding)
+		}
+	}
+}
