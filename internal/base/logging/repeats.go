@@ -146,7 +146,7 @@ func (t *repeatTracker) countLocked(h *repeatHandler, line *trackedLine, record 
 	line.handler, line.last = h.Handler, record
 	if !t.timerSet {
 		t.timerSet = true
-		// A record can be older than the window, because it gets its time before it waits for mu.
+		// A record can predate the start of the window, because it gets its time before it waits for mu.
 		time.AfterFunc(min(repeatsWindow, repeatsWindow-record.Time.Sub(t.windowStart)), t.endWindow)
 	}
 }

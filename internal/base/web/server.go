@@ -58,7 +58,7 @@ func Listen(addr Address, opts Options) (*Server, error) {
 		return nil, fmt.Errorf("%w: %w", ErrListen, err)
 	}
 
-	// The address is now the one that Server.Address shows to users.
+	// From here on, addr is what Server.Address shows to users.
 	addr.Host, addr.Port, _ = net.SplitHostPort(listener.Addr().String()) // a TCP address always has both
 	if addr.IsWildcard() {
 		addr.Host = "localhost"
@@ -119,6 +119,6 @@ func (s *Server) Address() Address { return s.address }
 // Close closes the port and all connections. It does not wait for handlers.
 func (s *Server) Close() {
 	_ = s.http.Close()
-	_ = s.listener.Close() // needed if Serve was never called, and fails otherwise
+	_ = s.listener.Close() // http.Close closes it only if http.Serve has started, in which case this fails
 	s.running.Wait()
 }

@@ -35,7 +35,7 @@ func (e *evaluation) linkCauses(brokerCount int) {
 			}
 		case GroupLate, GroupLateWithoutMembers:
 			someAreAvailable := slices.ContainsFunc(finding.Topics, func(topic string) bool { return unavailable[topic] == "" })
-			// A group cannot commit anything while its partition of this topic is unavailable.
+			// A group cannot commit while its partition of __consumer_offsets is unavailable. Any partition is taken to be the group's.
 			if cause := unavailable["__consumer_offsets"]; cause != "" {
 				finding.CausedBy = cause
 			} else if len(finding.Topics) > 0 && !someAreAvailable {

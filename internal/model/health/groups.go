@@ -246,7 +246,6 @@ const maxGroupCards = 10
 
 // checkGroups merges the findings of all groups by name. truncated is set if more groups are late.
 func (e *evaluation) checkGroups(groups []Group, truncated bool) {
-
 	byName := map[Name][]Finding{}
 	overtaken := map[Name][]string{}
 	for _, g := range groups {

@@ -13,7 +13,7 @@ const lowSpacePercent = 10
 // Problem returns LogDirOffline, DiskFull or DiskLow, or "" if the directory is healthy.
 func (d LogDir) Problem() Name {
 	sizesKnown := d.Total > 0
-	exhausted := d.Usable < max(d.Reserve, 1) // even without a reserve
+	exhausted := d.Usable < max(d.Reserve, 1) // the 1 covers a volume that has no reserve and no free space
 	lowForVolume := d.Usable < d.Total/100*lowSpacePercent
 	nearReserve := d.Usable-d.Reserve < d.Reserve/10
 

@@ -66,7 +66,8 @@ func (b *bucket) advance(w *window, now float64) {
 	b.joined = max(b.joined-elapsed/w.span(), 0)
 	b.updated = now
 
-	// The busy period ends once the bucket is empty. Until busyUntil, a client that has waited too long keeps the credit for that.
+	// An empty bucket ends the busy period, but not before busyUntil: until then, a client that has waited too long keeps the credit
+	// for that. A token bucket gives no such credit.
 	if b.backlog <= 0 && (w.refills || now >= b.busyUntil) {
 		b.backlog = 0
 		b.started = now

@@ -171,7 +171,7 @@ func (m *Mutations) Admit(partitions int) bool {
 	defer pool.mu.Unlock()
 
 	// A permissive account is charged first, so that the throttle time covers this mutation. A strict one is charged only if there is no
-	// debt yet, so it admits a mutation of any size and rejects the following ones.
+	// debt yet, so it admits a mutation of any size, and then rejects others for as long as that leaves a debt.
 	if !m.strict {
 		bucket.add(&pool.window, float64(partitions))
 	}

@@ -12,13 +12,14 @@ import (
 // MaxReported is the number of buckets of each kind that Usage and Metrics report.
 const MaxReported = 100
 
-// Usage describes the clients that share a quota. The rates are averages over the quota window.
+// Usage describes the clients that share a quota. Rate and ThrottleMs are estimated averages over the reporting period (window.span).
+// That is all but one of the samples of the quota window, and at least one: 10 seconds by default. For Mutation, it is all of them.
 type Usage struct {
 	metrics.QuotaUsage
 	Kind Kind
 	// Entity is the entity whose quota applies.
 	Entity []metadata.QuotaPart
-	// Throttled is true if a throttle time ended less than one quota window ago, or has not ended. Remaining is the rest of it.
+	// Throttled is true if a throttle time ended less than one reporting period ago, or has not ended. Remaining is the rest of it.
 	Throttled bool
 	Remaining time.Duration
 }
