@@ -18,6 +18,7 @@ const (
 // runAccept accepts connections on a listener until it is closed.
 func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 	defer s.loops.Done()
+
 	backoff := sched.Backoff{Min: minAcceptPause, Max: maxAcceptPause}
 	own := s.newCreationLimiter()
 	for s.waitForSlot(name) {
@@ -49,6 +50,7 @@ func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	if tcp, ok := nc.(*net.TCPConn); ok && (s.cfg.SendBufferBytes > 0 || s.cfg.ReceiveBufferBytes > 0) {
 		s.tune(tcp)
 	}
+
 	c := newConn(s, nc, listener, security)
 	if reason := s.admit(c); reason != "" {
 		s.logRejected(listener, c.ip, reason)
@@ -58,8 +60,10 @@ func (s *Server) start(nc net.Conn, listener string, security *Security) {
 		}
 		return
 	}
+
 	s.cfg.Metrics.ConnectionsAccepted.Inc()
 	s.handler.Connected(c)
+
 	if c.secured != nil {
 		go c.runSecured()
 		return

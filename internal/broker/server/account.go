@@ -38,10 +38,13 @@ func (c *Conn) openAccount() {
 	}
 	admitted := m.Admit(bytes)
 	c.setMeter(m)
+
 	c.authenticating = false
 	if admitted {
 		return
 	}
+
+	// The connection does not fit in its user's memory, but it may be another node's. It stays open until identify can tell.
 	c.unadmitted.Store(true)
 	place := c.srv.unadmittedCount.Add(1) % maxUnadmitted
 	if oldest := c.srv.unadmitted[place].Swap(c); oldest != nil && oldest.unadmitted.Load() {
@@ -53,22 +56,27 @@ func (c *Conn) openAccount() {
 func (c *Conn) setMeter(m *memory.Meter) {
 	c.in.chargeTo(m)
 	c.meter.Swap(m).Close()
+
+	// An earlier abort or shutdown has canceled only the previous meter.
 	if c.closing.Load() || c.srv.draining.Load() {
 		m.Cancel()
 	}
 }
 
 // identify inspects the start of the first request after authentication. Replication and the quorum must never wait for clients, so
-// another node's connection leaves its account, even if clients have the same principal and host.
+// another node's connection leaves its account, even if clients have the same principal and host. It returns memory.ErrExhausted for a
+// client's connection that does not fit in its user's memory.
 func (c *Conn) identify(request []byte) error {
 	if c.identified || c.authenticating {
 		return nil
 	}
 	c.identified = true
+
 	if sentByNode(request) && c.srv.handler.MayBeNode(c) {
 		c.setMeter(nil)
 		c.unadmitted.Store(false)
 	}
+
 	if c.unadmitted.Load() {
 		return memory.ErrExhausted
 	}

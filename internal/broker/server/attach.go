@@ -26,6 +26,7 @@ func (s *Server) AttachAs(listener string, principal auth.Principal) (net.Conn, 
 	return s.attach(listener, netip.AddrFrom4([4]byte{127, 0, 0, 1}), &Security{preset: &principal})
 }
 
+// attach implements Attach and AttachAs. override, if not nil, replaces the listener's security settings.
 func (s *Server) attach(listener string, from netip.Addr, override *Security) (net.Conn, error) {
 	s.mu.Lock()
 	security, hasSlot := s.security[listener], s.hasSlotLocked(listener)
@@ -33,10 +34,12 @@ func (s *Server) attach(listener string, from netip.Addr, override *Security) (n
 	if security == nil || !hasSlot {
 		return nil, fmt.Errorf("listener %s is not accepting connections", listener)
 	}
+
 	client, own, err := socketPair()
 	if err != nil {
 		return nil, err
 	}
+
 	s.start(attachedConn{own, net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))}, listener, cmp.Or(override, security))
 	return client, nil
 }
@@ -59,6 +62,7 @@ func (c attachedConn) RemoteAddr() net.Addr { return c.remote }
 // socketPair returns two connected sockets. Unlike net.Pipe they are buffered, which TLS and
 // pipelined requests rely on.
 func socketPair() (a, b *net.UnixConn, err error) {
+	// ForkLock keeps a child process from inheriting the descriptors before they are marked as close-on-exec.
 	syscall.ForkLock.RLock()
 	fds, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
 	if err == nil {
@@ -69,6 +73,8 @@ func socketPair() (a, b *net.UnixConn, err error) {
 	if err != nil {
 		return nil, nil, os.NewSyscallError("socketpair", err)
 	}
+
+	// net.FileConn duplicates the descriptor, so the file is closed even if it succeeds.
 	var conns []*net.UnixConn
 	for _, fd := range fds {
 		f := os.NewFile(uintptr(fd), "socketpair")

@@ -56,6 +56,7 @@ func (p *bufferPool) put(buf *buffer) {
 	if c < 1<<minClassBits || c > maxPooledBytes {
 		return
 	}
+
 	buf.b = buf.b[:c]
 	p.classes[bits.Len(uint(c))-1].Put(buf)
 }

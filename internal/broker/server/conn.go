@@ -24,7 +24,7 @@ type Conn struct {
 	State, Login any
 
 	srv        *Server
-	socket     net.Conn
+	socket     net.Conn        // the accepted connection, underneath any TLS
 	nc         net.Conn        // used for I/O: socket, or a TLS connection on top of it
 	secured    *tls.Conn       // nc if the connection uses TLS, otherwise nil
 	raw        syscall.RawConn // nil if nc has no descriptor
@@ -50,7 +50,7 @@ type Conn struct {
 	unadmitted     atomic.Bool                  // the connection exceeds its user's memory; only another node may keep it
 
 	in         frameBuffer
-	readErr    error
+	readErr    error                 // result of the last readReady, for fill
 	onRead     func(fd uintptr) bool // c.readReady, bound once
 	nowMs      int64                 // when the current bytes were read
 	acceptedMs int64
@@ -62,10 +62,10 @@ type Conn struct {
 	phase            atomic.Int64 // current phase and its start time; see sweep.go
 	writingSince     atomic.Int64 // time of the last write progress in ms, or 0 if not writing
 	partialSince     atomic.Int64 // when the request that is being awaited last made progress, in ms, or 0
-	closing          atomic.Bool
-	discarding       atomic.Bool // see DiscardResponses
-	handshakeStarted atomic.Bool // TLS handshake bytes have been received
-	used             atomic.Bool // a request has arrived since the sweep last found the connection idle
+	closing          atomic.Bool  // abort or end has been called
+	discarding       atomic.Bool  // see DiscardResponses
+	handshakeStarted atomic.Bool  // TLS handshake bytes have been received
+	used             atomic.Bool  // a request has arrived since the sweep last found the connection idle
 
 	muted  *mute                         // set by Mute; owned by the connection's goroutine
 	paused atomic.Pointer[chan struct{}] // set during a pause; abort closes it
@@ -113,36 +113,44 @@ func (c *Conn) DiscardResponses() {
 	c.discarding.Store(true)
 }
 
+// newConn sets up the state and the memory account of an accepted connection. The server has yet to admit it.
 func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn {
 	c := &Conn{srv: s, socket: nc, nc: nc, listener: listener, security: security}
 	c.session = session{principal: auth.Anonymous, openUntilMs: forever}
 	if security.preset != nil {
 		c.session.principal = *security.preset
 	}
+
 	if security.TLS != nil {
 		c.secured = tls.Server(handshakeConn{nc, c}, security.TLS())
 		c.handshaking = true
 		c.nc = c.secured
 	} else if sc, ok := nc.(syscall.Conn); ok {
+		// If this fails, c.raw stays nil and all I/O goes through c.nc.
 		if raw, err := sc.SyscallConn(); err == nil {
 			c.raw = raw
 		}
 	}
+
 	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
 		c.remote = tcp.AddrPort()
 		c.ip = c.remote.Addr().Unmap()
 	}
+
 	c.in = frameBuffer{pool: &s.buffers, minBytes: minFrameBytes, maxBytes: s.cfg.MaxRequestBytes}
 	if security.Login {
 		c.session.openUntilMs = 0
 		c.in.maxBytes = min(c.in.maxBytes, cmp.Or(security.MaxLoginBytes, defaultLoginBytes))
 	}
+
+	// With SASL or TLS, the user to charge is not known until the login or the handshake has completed.
 	if security.Login || c.secured != nil {
 		c.authenticating = true
 		c.setMeter(s.loginMemory.Open(memory.Owner{}, nil))
 	} else {
 		c.openAccount()
 	}
+
 	c.onRead = c.readReady
 	c.nowMs = s.now().UnixMilli()
 	c.acceptedMs = c.nowMs
@@ -169,10 +177,13 @@ func (c *Conn) serveNext() error {
 	if err := c.dispatch(); err != nil {
 		return err
 	}
+
 	size := c.in.prepareRead()
+	// An overdraft lets one request exceed the memory limits, so it ends once a request has been processed.
 	if c.in.frames != before {
 		c.Memory().EndOverdraft()
 	}
+
 	if size > 0 {
 		return c.grow(size)
 	}
@@ -181,17 +192,22 @@ func (c *Conn) serveNext() error {
 
 // grow enlarges the read buffer for a large request, waiting for memory if necessary.
 func (c *Conn) grow(size int) error {
+	// Another node must not wait for memory, so the connection is identified before its request is complete.
 	if err := c.identify(c.in.buf.b[c.in.at+lengthBytes : c.in.have]); err != nil {
 		return err
 	}
+
+	// Unauthenticated connections do not wait for memory. One that would exceed their common limit is closed instead.
 	more := int64(size - c.in.held)
 	if c.authenticating && size > readBufBytes && c.srv.loginMemory.Used()+more > loginMemoryBytes {
 		c.srv.closeOldestPartialRequest()
 		return errBroken
 	}
+
 	if err := c.in.mem.Acquire(more); err != nil {
 		return err
 	}
+
 	c.in.held = size
 	c.in.stalledSince = 0 // the wait was not the client's fault
 	c.in.move(size)
@@ -203,6 +219,7 @@ func (c *Conn) fill() error {
 	if c.closing.Load() || c.srv.draining.Load() {
 		return net.ErrClosed
 	}
+
 	before := c.in.pending()
 	var err error
 	if c.raw != nil {
@@ -213,7 +230,7 @@ func (c *Conn) fill() error {
 	} else {
 		var n int
 		if c.authenticating {
-			c.in.park()
+			c.in.park() // the read below blocks with its buffer, which counts against loginMemoryBytes
 		}
 		c.awaitRest()
 		if c.secured != nil {
@@ -224,6 +241,8 @@ func (c *Conn) fill() error {
 		c.partialSince.Store(0)
 		c.in.received(n)
 	}
+
+	// Bytes that arrived together with an error are still processed.
 	if c.in.pending() > before {
 		return nil
 	}
@@ -259,7 +278,8 @@ func (c *Conn) readReady(fd uintptr) bool {
 	}
 }
 
-// awaitRest records the time at which the connection started waiting for the rest of a request.
+// awaitRest is called before a read that may block. If part of a request has arrived, it publishes when that request last made progress,
+// for the sweep. On an unauthenticated connection it also enforces loginMemoryBytes, which may abort this connection or another.
 func (c *Conn) awaitRest() {
 	if c.in.pending() > 0 {
 		if c.in.stalledSince == 0 {
@@ -278,8 +298,11 @@ func (c *Conn) abort() {
 	if c.closing.Swap(true) {
 		return
 	}
+
+	// A deadline in the past interrupts blocked I/O. The goroutine may also be waiting for memory, a pause or the response queue.
 	_ = c.nc.SetDeadline(time.Unix(1, 0)) // fails only if the socket is already closed
 	c.Memory().Cancel()
+
 	if paused := c.paused.Load(); paused != nil {
 		close(*paused)
 	}
@@ -291,40 +314,51 @@ func (c *Conn) abort() {
 // end tears down the connection when its goroutine exits. err is the cause.
 func (c *Conn) end(err error) {
 	defer c.srv.conns.Done()
+
+	// A connection that was never admitted counts as rejected for lack of memory, whatever has ended it.
 	if c.unadmitted.Load() {
 		c.Memory().Account().CountRejection()
 		err = memory.ErrExhausted
 	}
 	c.srv.logClose(c, err)
 	c.in.release()
+
+	// Queued responses are dropped, unless the server is shutting down or DiscardResponses has asked for the close to wait for them.
 	if q := c.queue.Load(); q != nil {
 		if c.srv.stopped() || c.discarding.Load() {
 			q.waitBelow(1) // Shutdown unblocks this by aborting the connection
 		}
 		q.fail()
 	}
+
 	aborted := c.closing.Swap(true)
 	c.peerClosed = !aborted && !c.srv.stopped() && (errors.Is(err, io.EOF) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE))
 	c.cause = err
 	c.srv.handler.Disconnected(c)
+
 	c.Memory().Close()
+
 	if err := c.closeSocket(aborted); err != nil && !errors.Is(err, net.ErrClosed) {
 		c.srv.log.Debug("Failed to close connection", "remote", c.remote, "err", err)
 	}
 	c.srv.forget(c)
 }
 
-// write sends b. It must not be called concurrently. The write timeout restarts after every writeStepBytes, so it
-// limits the time without progress.
+// write sends b, unless DiscardResponses has been called. It must not be called concurrently. The write timeout restarts as the data
+// is sent, so it limits the time without progress.
 func (c *Conn) write(b []byte) error {
 	if c.discarding.Load() {
 		return nil
 	}
+
 	defer c.writingSince.Store(0)
+
+	// The raw socket shows the progress of a large write after each system call. Without it, progress is visible only between steps.
 	if len(b) > readBufBytes && c.raw != nil {
 		return c.writeRaw(b)
 	}
+
 	for len(b) > writeStepBytes {
 		c.markWriteStart()
 		if _, err := c.nc.Write(b[:writeStepBytes]); err != nil {
@@ -337,6 +371,7 @@ func (c *Conn) write(b []byte) error {
 	return err
 }
 
+// writeStepBytes is the most that one Write sends, and so the least that a TLS client must read within the write timeout.
 const writeStepBytes = copyMaxBytes
 
 // writeRaw sends b on the raw socket, restarting the write timeout whenever it makes progress.
@@ -360,12 +395,14 @@ func (c *Conn) writeRaw(b []byte) error {
 		}
 		return true
 	})
+
 	if failed == nil {
 		failed = err
 	}
 	return failed
 }
 
+// markWriteStart starts or restarts the write timeout, which the sweep enforces.
 func (c *Conn) markWriteStart() {
 	c.writingSince.Store(c.srv.now().UnixMilli())
 }

@@ -13,12 +13,13 @@ import (
 var ErrClose = errors.New("connection closed by the handler")
 
 // dispatch processes every complete request in the frame buffer. Consecutive staged requests form a run. Any other request is
-// served on its own, after all earlier responses have been written. An error closes the connection once the responses
-// to the preceding requests have been sent.
+// served on its own, after all earlier responses have been written. After an error, which closes the connection, the preceding
+// requests are still committed, and their responses are written or queued.
 func (c *Conn) dispatch() error {
 	c.nowMs = c.srv.now().UnixMilli()
 	defer c.enterPhase(phaseParked)
-	var run *stagedRun
+
+	var run *stagedRun // the open run, whose requests are staged but not committed
 	var failed error
 	for failed == nil {
 		if c.muted != nil { // no run is open, because a mute ends it
@@ -26,14 +27,17 @@ func (c *Conn) dispatch() error {
 				return err
 			}
 		}
+
 		frame, err := c.in.next()
 		if err != nil {
 			failed = c.srv.describeBadFrame(c, err)
 			break
 		}
 		if frame == nil {
-			break
+			break // the rest of the buffer is not a complete request
 		}
+
+		// A connection beyond Config.MaxOpen was admitted only in case it is another node's.
 		if c.reserved && !sentByNode(frame) {
 			c.srv.logRejected(c.listener, c.ip, reasonNoDescriptors)
 			failed = ErrClose
@@ -42,8 +46,11 @@ func (c *Conn) dispatch() error {
 		if failed = c.identify(frame); failed != nil {
 			break
 		}
+
 		c.enterPhase(phaseBusy)
 		c.established = c.established || !isAPIVersions(frame)
+
+		// Without a valid session, every request goes to Serve, which authenticates the client. A frame begins with its API key.
 		if c.Open() && c.srv.handler.Stages(int16(binary.BigEndian.Uint16(frame))) {
 			if run == nil {
 				run = c.beginRun()
@@ -54,6 +61,9 @@ func (c *Conn) dispatch() error {
 					return failed
 				}
 			}
+
+			// The run stays open until its responses would fill the queue or Stage mutes the connection. After an error from Stage, the
+			// loop ends, and a run that is still open is committed below.
 			if run.responses.Next() < run.capacity && c.muted == nil {
 				continue
 			}
@@ -63,14 +73,18 @@ func (c *Conn) dispatch() error {
 			run = nil
 			continue
 		}
+
+		// This request must see the effects of the staged ones before it.
 		if run != nil {
 			if failed = c.commitRun(run); failed != nil {
 				return failed
 			}
 			run = nil
 		}
+
 		failed = c.serve(frame)
 	}
+
 	if run != nil {
 		if err := c.commitRun(run); failed == nil {
 			failed = err
@@ -89,12 +103,14 @@ func (c *Conn) stageLater(run *stagedRun, frame []byte) (*stagedRun, error) {
 	if err := c.commitRun(run); err != nil {
 		return nil, err
 	}
+
 	if err := c.srv.handler.Prepare(c, frame); err != nil {
 		return nil, err
 	}
-	if c.closing.Load() {
+	if c.closing.Load() { // for example by a Delay in Prepare that was interrupted
 		return nil, net.ErrClosed
 	}
+
 	run = c.beginRun()
 	return run, run.handler.Stage(frame)
 }
@@ -106,11 +122,13 @@ type stagedRun struct {
 	capacity  int // number of responses that fit before MaxWaitingResponses is reached
 }
 
+// beginRun starts a run whose tickets follow those of the responses that are already queued.
 func (c *Conn) beginRun() *stagedRun {
 	run, _ := c.srv.runs.Get().(*stagedRun)
 	if run == nil {
 		run = &stagedRun{}
 	}
+
 	var nextTicket uint64
 	run.capacity = MaxWaitingResponses
 	if q := c.queue.Load(); q != nil {
@@ -118,6 +136,7 @@ func (c *Conn) beginRun() *stagedRun {
 		waiting, nextTicket = q.waiting()
 		run.capacity -= waiting // commitRun guarantees capacity for at least one response
 	}
+
 	run.responses.reset(nextTicket)
 	run.handler = c.srv.handler.NewRun(c, &run.responses)
 	return run
@@ -127,23 +146,29 @@ func (c *Conn) beginRun() *stagedRun {
 const largestKeptRun = 256 << 10
 
 // commitRun commits the run's requests and sends the responses: in a single write if none is delayed, and otherwise
-// through the queue.
+// through the queue. It then waits until the queue has room for another run. The caller must not use run afterwards.
 func (c *Conn) commitRun(run *stagedRun) error {
+	// Even after an error from Commit, the responses are sent and the handler gets its OnQueued.
 	err := run.handler.Commit()
 	queued, sendErr := c.sendStaged(&run.responses)
 	run.handler.OnQueued()
+
 	run.handler = nil
 	if cap(run.responses.b) <= largestKeptRun {
 		c.srv.runs.Put(run)
 	}
+
 	limit := MaxWaitingResponses
-	c.Memory().Shrink(0)
+	c.Memory().Shrink(0) // queued responses have a charge of their own
 	if c.Memory().Overdrawn() {
 		limit = 1 // the overdraft lasts until its responses are gone
 	}
+
+	// No further request is read during this wait, which slows down a client that pipelines too much.
 	if queued && !c.queue.Load().waitBelow(limit) {
 		sendErr = errBroken
 	}
+
 	if err == nil {
 		err = sendErr
 	}
@@ -157,14 +182,17 @@ func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 		q = newResponseQueue(c.Memory())
 		c.queue.Store(q)
 	}
+
 	idle := true
 	if q != nil {
 		idle = q.idle()
 	}
+
 	if idle && len(a.pendingCodes) == 0 {
 		if len(a.b) == 0 {
-			return false, nil
+			return false, nil // requests with acks=0 have no response
 		}
+		// The connection's own charge covers small responses. For larger ones the reservation may grow here, and commitRun ends it.
 		if len(a.b) > smallBytes {
 			if err := c.Memory().Settle(max(c.Memory().Reserved(), int64(len(a.b)))); err != nil {
 				return false, err
@@ -175,11 +203,14 @@ func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 		a.timing.record(len(a.ends), sending, time.Now())
 		return false, err
 	}
+
+	// The responses outlive their requests, so their charge passes from the reservation to the queue.
 	cost := queuedCost(len(a.b))
 	if err := c.Memory().Settle(cost); err != nil {
 		return false, err
 	}
 	c.Memory().Detach(cost)
+
 	if q.push(a, c.srv.now()) {
 		c.srv.conns.Add(1)
 		go c.runResponses()
@@ -189,11 +220,14 @@ func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 
 // serve handles a request that is not staged.
 func (c *Conn) serve(frame []byte) error {
+	// Waiting for the earlier responses keeps the order, and leaves this goroutine as the only writer.
 	if q := c.queue.Load(); q != nil && !q.waitBelow(1) {
 		return errBroken
 	}
+
 	request, own, held := c.in.detach(frame)
 	mem := c.in.mem // authentication changes c.in.mem
+
 	out, _ := c.srv.responses.Get().(*Response)
 	if out == nil {
 		out = &Response{}
@@ -202,25 +236,30 @@ func (c *Conn) serve(frame []byte) error {
 		c.srv.recycle(out)
 		c.Memory().Shrink(0)
 	}()
+
 	out.begin(out.B)
 	err := c.srv.handler.Serve(c, request, out)
 	c.srv.buffers.put(own)
 	mem.Release(int64(held))
 	if err != nil {
-		out.sent(time.Now())
+		out.sent(time.Now()) // a request without a response is measured too
 		return err
 	}
+
 	out.seal()
 	if err := c.settle(out); err != nil {
 		out.sent(time.Now())
 		return err
 	}
+
 	sending := time.Now()
 	err = c.send(out)
 	out.sent(sending)
 	if err != nil {
 		return err
 	}
+
+	// Serving may have taken long. The connection's idle time and the session check of the next request count from now.
 	c.nowMs = c.srv.now().UnixMilli()
 	if out.CloseAfter {
 		return ErrClose

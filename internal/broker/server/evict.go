@@ -39,12 +39,13 @@ type idleConn struct {
 }
 
 // evictIdleLocked evicts idle connections, except on the spared listener. It evicts several at a time, so that not every
-// new connection causes a search. It returns false if no connection is idle.
+// new connection causes a search. It returns false if no connection is idle, or if none was within the last evictRetryDelay.
 func (s *Server) evictIdleLocked(spared string) bool {
 	now := s.now()
 	if now.Before(s.evictionState.retryAfter) {
 		return false
 	}
+
 	var idle []idleConn
 	for c := range s.open {
 		if c.listener != spared && !c.reserved { // a client must not take the place of a reserved connection
@@ -53,15 +54,19 @@ func (s *Server) evictIdleLocked(spared string) bool {
 			}
 		}
 	}
+
 	if now.After(s.evictionState.logAfter) {
 		s.evictionState.logAfter = now.Add(evictLogInterval)
 		s.log.Warn("Too many connections; closing idle connections to accept new ones", "open", len(s.open), "idle", len(idle),
 			"max.connections", s.limits.MaxConnections, "descriptorLimit", s.cfg.MaxOpen)
 	}
+
 	if len(idle) == 0 {
 		s.evictionState.retryAfter = now.Add(evictRetryDelay)
 		return false
 	}
+
+	// phaseFirst sorts before phaseParked, so connections that are still waiting for their first request or login go first.
 	slices.SortFunc(idle, func(a, b idleConn) int {
 		return cmp.Or(cmp.Compare(a.phase, b.phase), cmp.Compare(a.since, b.since))
 	})

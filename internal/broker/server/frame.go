@@ -64,6 +64,7 @@ func (in *frameBuffer) optionalSize(size int) int {
 
 // received records that n bytes were read into the slice returned by free.
 func (in *frameBuffer) received(n int) {
+	// Only reaching the next multiple of progressBytes counts, so that a client cannot keep its memory by sending a byte now and then.
 	if in.pending()/progressBytes != (in.pending()+n)/progressBytes {
 		in.stalledSince = 0
 	}
@@ -79,6 +80,7 @@ func (in *frameBuffer) next() ([]byte, error) {
 	if in.pending() < 4 {
 		return nil, nil
 	}
+
 	size := int(int32(binary.BigEndian.Uint32(in.buf.b[in.at:])))
 	if size < in.minBytes || size > in.maxBytes {
 		return nil, errFrameSize
@@ -86,9 +88,11 @@ func (in *frameBuffer) next() ([]byte, error) {
 	if in.pending() < 4+size {
 		return nil, nil
 	}
+
 	frame := in.buf.b[in.at+4 : in.at+4+size : in.at+4+size]
 	in.at += 4 + size
 	in.frames++
+
 	in.lastFrame, in.stalledSince = 0, 0
 	if 4+size > readBufBytes {
 		in.lastFrame = min(4+size, maxPooledBytes)
@@ -114,7 +118,7 @@ func (in *frameBuffer) prepareRead() (size int) {
 		in.release()
 	case frame > len(in.buf.b) && rest >= smallBytes:
 		return sizeFor(frame)
-	case in.at > 0 || len(in.buf.b) < smallBytes:
+	case in.at > 0 || len(in.buf.b) < smallBytes: // park may have left a very small buffer
 		in.move(smallBytes)
 	}
 	return 0
@@ -160,10 +164,13 @@ func (in *frameBuffer) park() {
 		in.release()
 		return
 	}
+
+	// As in prepareRead, the announced length counts only once smallBytes of the request have arrived.
 	need := 2 * rest
 	if rest >= smallBytes {
 		need = max(rest, in.frameBytes())
 	}
+
 	if len(in.buf.b) >= 4*sizeFor(need) {
 		smaller := in.pool.get(need)
 		copy(smaller.b, in.buf.b[in.at:in.have])
@@ -193,6 +200,7 @@ func (in *frameBuffer) detach(frame []byte) (request []byte, own *buffer, held i
 		rest := own.b[in.at:in.have]
 		in.buf, in.held = nil, 0
 		in.at, in.have = 0, 0
+		// The requests that follow this one move to a new read buffer.
 		if len(rest) > 0 {
 			in.buf = in.pool.get(len(rest))
 			in.have = copy(in.buf.b, rest)
@@ -200,12 +208,14 @@ func (in *frameBuffer) detach(frame []byte) (request []byte, own *buffer, held i
 		}
 		return frame, own, held
 	}
+
 	own = in.pool.get(len(frame))
 	request = own.b[:copy(own.b, frame)]
-	if len(frame) > smallBytes {
+	if len(frame) > smallBytes { // the connection's own charge covers a smaller copy
 		held = len(own.b)
 		in.mem.Add(int64(held))
 	}
+
 	in.park()
 	return request, own, held
 }

@@ -53,11 +53,12 @@ var ErrOutdatedRequest = fmt.Errorf("%w", ErrUnsupportedRequest)
 type Run interface {
 	// Stage processes one request and writes the response that applies if Commit succeeds. The frame stays valid, and
 	// may be modified in place, until Commit returns. An error closes the connection after this run's responses are
-	// sent, and later requests are dropped.
+	// written or queued. Later requests are dropped, and so are queued responses, except during a shutdown or after
+	// Conn.DiscardResponses.
 	Stage(frame []byte) error
 
 	// Commit commits all staged requests, patches the responses of those that failed, and marks the pending error codes
-	// of those that must wait. An error closes the connection after the responses are sent.
+	// of those that must wait. An error closes the connection like one from Stage.
 	Commit() error
 
 	// OnQueued is called once the responses have been written or queued. From then on, the pending error codes may be

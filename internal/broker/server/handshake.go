@@ -38,21 +38,27 @@ type handshakeConn struct {
 	c *Conn
 }
 
+// Read implements net.Conn. During the handshake, it returns data only once the connection holds a slot.
 func (h handshakeConn) Read(b []byte) (int, error) {
 	c := h.c
 	if !c.handshaking {
 		return h.Conn.Read(b)
 	}
+
+	// A client must not keep its slot by being slow, or by sending more than usual.
 	if c.handshakeSlot != nil && (c.handshakeBytes > usualHandshakeBytes || peek(c.socket) != hasData) {
 		c.releaseHandshakeSlot()
 	}
 	if c.handshakeBytes > maxHandshakeBytes {
 		return 0, errHandshakeSize
 	}
+
+	// A handshake that has begun holds memory like a partial request, and is subject to the same limit.
 	if c.handshakeBytes > 0 {
 		c.partialSince.Store(c.srv.now().UnixMilli())
 		c.srv.limitLoginMemory()
 	}
+
 	n, err := h.Conn.Read(b)
 	if n == 0 {
 		return 0, err
@@ -60,9 +66,11 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 	c.handshakeStarted.Store(true)
 	c.handshakeBytes += 2 * n // crypto/tls doubles its buffers as they grow
 	c.Memory().Add(int64(2 * n))
+
 	if c.handshakeSlot == nil && !c.awaitHandshakeSlot() {
 		return 0, net.ErrClosed
 	}
+
 	// Clients that time out in the queue connect again. Signing for their old connections would keep the queue from ever draining.
 	if !c.handshakeAnswered && peek(c.socket) == hasEnded {
 		return 0, io.EOF
@@ -70,6 +78,7 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// Write implements net.Conn. It gives up the slot, because the write may block until the client reads.
 func (h handshakeConn) Write(b []byte) (int, error) {
 	if c := h.c; c.handshaking {
 		c.releaseHandshakeSlot()
@@ -84,6 +93,7 @@ func (c *Conn) awaitHandshakeSlot() bool {
 	if c.handshakeAnswered {
 		slots = c.security.handshakes.answered
 	}
+
 	begin := c.srv.now()
 	c.queued.Store(true)
 	defer c.queued.Store(false)
@@ -92,6 +102,7 @@ func (c *Conn) awaitHandshakeSlot() bool {
 	case <-c.srv.stopping:
 		return false
 	}
+
 	c.handshakeSlot = slots
 	c.queuedMs.Add(c.srv.now().Sub(begin).Milliseconds())
 	return !c.closing.Load()
@@ -121,6 +132,7 @@ const (
 	hasEnded
 )
 
+// peek examines a socket without blocking and without consuming its data.
 func peek(socket net.Conn) (r readiness) {
 	sc, ok := socket.(syscall.Conn)
 	if !ok {
@@ -130,6 +142,7 @@ func peek(socket net.Conn) (r readiness) {
 	if err != nil {
 		return hasEnded
 	}
+
 	_ = raw.Control(func(fd uintptr) { // it fails only for a closed socket, which the next read reports
 		n, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK) // Go's sockets do not block
 		switch {

@@ -44,6 +44,7 @@ func (s *Server) SetLimits(l Limits) {
 func (s *Server) waitForSlot(listener string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// hasUnauthSlotLocked may close a connection to make room. In that case and in the others, slotFreed signals when to check again.
 	for !s.stopped() && !(s.hasSlotLocked(listener) && s.hasUnauthSlotLocked(listener)) {
 		s.slotFreed.Wait()
 	}
@@ -77,7 +78,7 @@ func countCreation(limiter *ratelimit.Limiter, perSecond int) time.Duration {
 }
 
 // waitForRate pauses while connections exceed max.connection.creation.rate. It returns false
-// if the server stops.
+// if the server stops. own is the listener's limiter, which applies in addition to that of the whole server.
 func (s *Server) waitForRate(listener string, own *ratelimit.Limiter) bool {
 	s.mu.Lock()
 	pause := countCreation(own, s.limits.PerListener[listener].MaxCreationRate)
@@ -92,9 +93,12 @@ func (s *Server) waitForRate(listener string, own *ratelimit.Limiter) bool {
 func (s *Server) admit(c *Conn) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if s.stopped() {
 		return "stopping"
 	}
+
+	// An override of 0 rejects every connection from its address, whereas a MaxConnectionsPerIP of 0 means no limit.
 	limit, override := s.limits.PerIP[c.ip]
 	if !override {
 		limit = s.limits.MaxConnectionsPerIP
@@ -102,6 +106,9 @@ func (s *Server) admit(c *Conn) string {
 	if c.ip.IsValid() && (override || limit > 0) && s.perIP[c.ip] >= limit {
 		return "max.connections.per.ip"
 	}
+
+	// At the descriptor limit, idle connections make room. If there are none, the connection may take a reserved place, and dispatch
+	// closes it unless it is another node's.
 	if s.cfg.MaxOpen > 0 && len(s.open)-s.reserved >= s.cfg.MaxOpen && !s.evictIdleLocked("") {
 		if s.reserved >= s.cfg.Reserved || !slices.Contains(s.cfg.ReservedListeners, c.listener) {
 			return reasonNoDescriptors
@@ -109,9 +116,11 @@ func (s *Server) admit(c *Conn) string {
 		c.reserved = true
 		s.reserved++
 	}
+
 	if most := s.limits.MaxConnections; most > 0 && len(s.open) >= most {
 		s.evictIdleLocked(c.listener) // only the protected listener accepts beyond the limit
 	}
+
 	s.open[c] = struct{}{}
 	s.perIP[c.ip]++
 	s.perListener[c.listener]++

@@ -24,8 +24,10 @@ func (c *Conn) Mute(d time.Duration, lifted <-chan struct{}) {
 func (c *Conn) serveMute() error {
 	m := c.muted
 	c.muted = nil
+
 	c.in.park()
 	c.Memory().EndOverdraft()
+
 	if !c.pause(m.duration, m.lifted) {
 		return net.ErrClosed
 	}
@@ -40,17 +42,20 @@ func (c *Conn) Delay(d time.Duration, lifted <-chan struct{}) {
 	}
 }
 
-// pause returns false if the connection must be closed. The connection counts as idle meanwhile, so a long throttle time
-// cannot tie up a file descriptor that other clients need.
+// pause blocks until d has passed or lifted is closed. It returns false if the connection must be closed. The connection counts as idle
+// meanwhile, so a long throttle time cannot tie up a file descriptor that other clients need.
 func (c *Conn) pause(d time.Duration, lifted <-chan struct{}) bool {
+	// closing is checked after the channel is published, so that a concurrent abort is noticed in one way or the other.
 	aborted := make(chan struct{})
 	c.paused.Store(&aborted)
 	defer c.paused.Store(nil)
 	if c.closing.Load() {
 		return false
 	}
+
 	c.nowMs = c.srv.now().UnixMilli()
 	c.enterPhase(phaseParked)
+
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
@@ -61,6 +66,7 @@ func (c *Conn) pause(d time.Duration, lifted <-chan struct{}) bool {
 	case <-c.srv.stopping:
 		return false
 	}
+
 	c.nowMs = c.srv.now().UnixMilli()
 	c.enterPhase(phaseBusy)
 	return true
@@ -75,6 +81,7 @@ func (s *Server) rejectOverQuota(nc net.Conn, listener string) bool {
 	if s.cfg.AdmitConnection == nil {
 		return false
 	}
+
 	var from netip.Addr
 	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
 		from = tcp.AddrPort().Addr().Unmap()
@@ -86,7 +93,10 @@ func (s *Server) rejectOverQuota(nc net.Conn, listener string) bool {
 	if delay <= 0 {
 		return false
 	}
+
 	s.logRejected(listener, from, "connection_creation_rate")
+
+	// Each delayed close keeps a descriptor, so together they get only a small share of MaxOpen.
 	if n := int(s.delayedCloses.Add(1)); n > maxDelayedCloses || (s.cfg.MaxOpen > 0 && n > s.cfg.MaxOpen/32) {
 		delay = 0
 	}

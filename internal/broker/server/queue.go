@@ -33,18 +33,20 @@ type responseQueue struct {
 	wake chan struct{} // notifies runResponses that the first response may be complete
 }
 
+// queuedResponse describes a response in responseQueue.b. At its deadline, the error codes that are still pending become timeoutCode.
 type queuedResponse struct {
 	end          uint64 // position after the response's last byte
 	open         int    // number of error codes still pending
 	firstTicket  uint64 // ticket of the response's first pending error code
-	pendingCodes int
+	pendingCodes int    // number of tickets, including those that have been completed
 	deadline     time.Time
 	timeoutCode  int16
 	timing       timing
 }
 
+// queuedCode is a pending error code. Its sequence number in responseQueue.pendingCodes is its ticket.
 type queuedCode struct {
-	pos      uint64
+	pos      uint64 // position of the int16 to fill in
 	response uint64 // sequence number of the containing response in the ring
 	filled   bool
 }
@@ -78,16 +80,19 @@ func (q *responseQueue) waiting() (responses int, nextTicket uint64) {
 func (q *responseQueue) push(a *StagedResponses, now time.Time) (start bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	if q.broken {
 		dropped := time.Now()
 		a.timing.record(len(a.ends), dropped, dropped)
 		q.meter.Release(queuedCost(len(a.b)))
 		return false
 	}
+
 	q.charged += queuedCost(len(a.b))
 	from := q.base + uint64(len(q.b))
 	q.b = append(q.b, a.b...)
-	code := 0
+
+	code := 0 // index in the run's pending error codes of the current response's first one
 	for _, e := range a.ends {
 		number := q.responses.next
 		for i := range e.pendingCodes {
@@ -104,6 +109,7 @@ func (q *responseQueue) push(a *StagedResponses, now time.Time) (start bool) {
 		})
 		code += e.pendingCodes
 	}
+
 	start = !q.writing
 	q.writing = true
 	return start
@@ -116,19 +122,24 @@ func (q *responseQueue) complete(ticket uint64, code int16) {
 	q.fillLocked(ticket, code)
 }
 
+// fillLocked implements complete. The first value for a ticket wins.
 func (q *responseQueue) fillLocked(ticket uint64, code int16) {
 	h := q.pendingCodes.at(ticket)
 	if h == nil || h.filled || q.broken {
 		return
 	}
+
 	h.filled = true
-	if code != 0 {
+	if code != 0 { // the staged response already reports success
 		binary.BigEndian.PutUint16(q.b[h.pos-q.base:], uint16(code))
 	}
+
 	a := q.responses.at(h.response)
 	if m := a.timing.meter; m != nil {
 		m.Completed(code)
 	}
+
+	// Responses are sent in order, so only the completion of the first one gives the writer anything to do.
 	a.open--
 	if a.open == 0 && h.response == q.responses.first() {
 		q.wakeWriter()
@@ -147,6 +158,7 @@ func (q *responseQueue) expire(now time.Time) {
 	if head == nil || now.Before(head.deadline) {
 		return
 	}
+
 	code := head.timeoutCode
 	for t := head.firstTicket; t < head.firstTicket+uint64(head.pendingCodes); t++ {
 		q.fillLocked(t, code)
@@ -158,6 +170,7 @@ func (q *responseQueue) expire(now time.Time) {
 func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	if q.broken || q.responses.len() == 0 {
 		q.writing = false
 		if cap(q.b) > busyQueueBytes || len(q.responses.items) > busyQueueResponses || len(q.pendingCodes.items) > busyQueueResponses {
@@ -166,9 +179,11 @@ func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time
 		q.changed.Broadcast()
 		return dst, time.Time{}, true
 	}
+
 	end := q.base
 	for a := q.responses.head(); a != nil && a.open == 0; a = q.responses.head() {
 		end = a.end
+		// Consecutive responses of one run share an entry, for written to record.
 		if n := len(q.taken); n == 0 || q.taken[n-1].timing != a.timing {
 			q.taken = append(q.taken, timedResponses{timing: a.timing})
 		}
@@ -181,6 +196,7 @@ func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time
 	if end == q.base {
 		return dst, q.responses.head().deadline, false
 	}
+
 	n := int(end - q.base)
 	dst = append(dst, q.b[:n]...)
 	q.b = q.b[:copy(q.b, q.b[n:])]
@@ -207,6 +223,7 @@ func (q *responseQueue) shrinkIfIdle() {
 // keepQueueBytes is the buffer capacity that the queue of an idle connection retains.
 const keepQueueBytes = 512
 
+// shrinkLocked releases the spare capacity of an empty queue.
 func (q *responseQueue) shrinkLocked() {
 	if cap(q.b) > keepQueueBytes {
 		q.b = nil
@@ -221,11 +238,13 @@ func (q *responseQueue) written(n int, since time.Time) {
 	now := time.Now()
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	for i := range q.taken {
 		q.taken[i].record(q.taken[i].count, since, now)
 	}
 	q.taken = q.taken[:0]
-	q.releaseLocked(min(queuedCost(n), q.charged))
+
+	q.releaseLocked(min(queuedCost(n), q.charged)) // fail may have released the charge during the write
 	q.changed.Broadcast()
 }
 
@@ -238,12 +257,14 @@ func (q *responseQueue) releaseLocked(n int64) {
 func (q *responseQueue) fail() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	if !q.broken { // a client that gives up has waited longest, so its requests must count
 		now := time.Now()
 		for n := q.responses.first(); n < q.responses.next; n++ {
 			q.responses.at(n).timing.record(1, now, now)
 		}
 	}
+
 	q.broken = true
 	q.releaseLocked(q.charged)
 	q.wakeWriter()

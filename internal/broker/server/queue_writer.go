@@ -14,9 +14,11 @@ var errBroken = errors.New("connection closed while responses were pending")
 // empty.
 func (c *Conn) runResponses() {
 	defer c.srv.conns.Done()
+
 	q := c.queue.Load()
 	out := c.srv.buffers.get(readBufBytes / 4)
 	defer func() { c.srv.buffers.put(out) }()
+
 	var timer *time.Timer
 	for {
 		var deadline time.Time
@@ -28,12 +30,15 @@ func (c *Conn) runResponses() {
 		case len(out.b) > 0:
 			sending := time.Now()
 			if err := c.write(out.b); err != nil {
+				// The next takeComplete reports done.
 				q.fail()
 				c.abort()
 			}
 			q.written(len(out.b), sending)
 			continue
 		}
+
+		// The first response has pending error codes. The timer is created only now, because many writers never have to wait.
 		wait := deadline.Sub(c.srv.now())
 		if timer == nil {
 			timer = time.NewTimer(wait)

@@ -28,7 +28,7 @@ func (c *Conn) send(r *Response) error {
 	switch {
 	case len(r.cuts) == 0:
 		return c.write(r.B)
-	case size <= smallBytes:
+	case size <= smallBytes: // the connection's own charge covers the copy
 		return c.sendCopied(r)
 	case size > copyMaxBytes || !c.Memory().TryOptional(int64(sizeFor(size))):
 		return c.sendParts(r) // send directly from the file
@@ -41,7 +41,8 @@ func (c *Conn) send(r *Response) error {
 func (c *Conn) sendCopied(r *Response) error {
 	buf := c.srv.buffers.get(r.Len())
 	defer c.srv.buffers.put(buf)
-	n, at := 0, 0
+
+	n, at := 0, 0 // bytes filled in buf, and bytes taken from r.B
 	for _, cut := range r.cuts {
 		n += copy(buf.b[n:], r.B[at:cut.at])
 		at = cut.at
@@ -79,9 +80,12 @@ func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 			return err
 		}
 	}
+
+	// The slice has no file, the connection has no raw socket (as with TLS), or the platform has no sendfile.
 	if err := c.write(head); err != nil {
 		return err
 	}
+
 	step := smallBytes
 	if c.Memory().TryOptional(copyStepBytes) {
 		defer c.Memory().Release(copyStepBytes)
@@ -89,6 +93,7 @@ func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 	}
 	buf := c.srv.buffers.get(min(s.Len(), step))
 	defer c.srv.buffers.put(buf)
+
 	for off := 0; off < s.Len(); {
 		chunk := buf.b[:min(s.Len()-off, len(buf.b))]
 		if err := readSlice(s, chunk, int64(off)); err != nil {

@@ -19,8 +19,12 @@ var errSliceChanged = errors.New("the file changed while it was being sent")
 func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done bool, err error) {
 	sent, left := 0, s.Len()
 	var opErr error
+
 	c.markWriteStart()
 	defer c.writingSince.Store(0)
+
+	// When the socket is full, the callback returns false and is called again later. It then resumes from the progress in the variables
+	// above. It returns true when it has finished or failed.
 	werr := c.raw.Write(func(sock uintptr) bool {
 		for sent < len(head) {
 			// MSG_MORE sends the head in the same TCP segment as the first file bytes.
@@ -32,19 +36,21 @@ func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done b
 			}
 			sent += m
 		}
+
 		for left > 0 {
 			// With a slow peer, the file may be truncated and overwritten during the transfer.
 			if _, _, ok := s.Region(); !ok {
 				opErr = errSliceChanged
 				return true
 			}
+
 			m, err := syscall.Sendfile(int(sock), int(fd), &pos, min(left, sendfileStepBytes))
 			if again, stop := retry(err, &opErr); again {
 				continue
 			} else if stop {
 				return opErr != nil
 			}
-			if m == 0 {
+			if m == 0 { // the file is shorter than the slice
 				opErr = os.NewSyscallError("sendfile", syscall.ENODATA)
 				return true
 			}
@@ -53,10 +59,12 @@ func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done b
 		}
 		return true
 	})
+
 	if errors.Is(opErr, syscall.EIO) || errors.Is(opErr, syscall.ENODATA) {
 		// Only a read through s tells its owner that the file is damaged.
 		_, _ = s.ReadAt(make([]byte, min(left, sendfileStepBytes)), int64(s.Len()-left))
 	}
+
 	if opErr == nil {
 		opErr = werr
 	}

@@ -126,6 +126,7 @@ func New(cfg Config, h Handler) *Server {
 		limits:      cfg.Limits,
 		loginMemory: memory.New(memory.Limits{}),
 	}
+
 	s.creations = s.newCreationLimiter()
 	s.slotFreed = sync.NewCond(&s.mu)
 	s.loops.Add(1)
@@ -139,6 +140,7 @@ func (s *Server) Serve(name string, l net.Listener) { s.ServeSecured(name, l, Se
 // ServeSecured is like Serve, for a listener with TLS or authentication.
 func (s *Server) ServeSecured(name string, l net.Listener, security Security) {
 	security.handshakes = newHandshakeSlots()
+
 	s.mu.Lock()
 	s.listeners = append(s.listeners, l)
 	if s.security == nil {
@@ -146,6 +148,7 @@ func (s *Server) ServeSecured(name string, l net.Listener, security Security) {
 	}
 	s.security[name] = &security
 	s.mu.Unlock()
+
 	s.loops.Add(1)
 	go s.runAccept(name, l, &security)
 }
@@ -164,6 +167,7 @@ func (s *Server) Disconnect() {
 	defer s.mu.Unlock()
 	for c := range s.open {
 		c.abort()
+		// The connection's goroutine may be stuck and unable to close the socket. This lets the client see the end anyway.
 		if nc, ok := c.socket.(interface{ CloseWrite() error }); ok {
 			_ = nc.CloseWrite() // fails only if the socket is already closed
 		}
@@ -181,6 +185,8 @@ func (s *Server) Shutdown(grace time.Duration) {
 	s.draining.Store(true)
 	s.stopOnce.Do(func() { close(s.stopping) })
 	s.peers.close()
+
+	// Each accept loop is woken by its listener being closed or, if it is waiting for a slot, by the broadcast.
 	s.mu.Lock()
 	for _, l := range s.listeners {
 		if err := l.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
@@ -203,6 +209,8 @@ func (s *Server) Shutdown(grace time.Duration) {
 		return
 	case <-timer.C:
 	}
+
+	// The grace period is over.
 	s.mu.Lock()
 	for c := range s.open {
 		c.abort()

@@ -65,7 +65,8 @@ func (c *Conn) LoggedIn(p auth.Principal, untilMs int64) {
 	}
 	c.session = session{principal: p, openUntilMs: untilMs}
 	c.in.maxBytes = c.srv.cfg.MaxRequestBytes
-	if c.authenticating {
+
+	if c.authenticating { // false when the client reauthenticates
 		c.openAccount()
 		c.srv.markAuthenticated(c)
 	}
@@ -80,6 +81,7 @@ func (c *Conn) AcceptRawTokens(bare bool) {
 	}
 }
 
+// defaultLoginBytes is the default of Security.MaxLoginBytes.
 const defaultLoginBytes = 512 << 10
 
 // handshakeError indicates a failed TLS handshake, or a certificate that maps to no principal.
@@ -106,31 +108,36 @@ func (c *Conn) reportCertificate(err error) {
 	if c.security.CertificateChecked == nil {
 		return
 	}
+
 	chain, subject := c.secured.ConnectionState().PeerCertificates, ""
 	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		chain = untrusted.UnverifiedCertificates
+		chain = untrusted.UnverifiedCertificates // a chain that was rejected is not in the connection state
 	}
 	if len(chain) > 0 {
 		subject = chain[0].Subject.String()
 	}
+
 	switch from := c.RemoteAddr().Addr().Unmap(); {
 	case errors.Is(err, io.EOF): // a port check
 	case err != nil:
 		c.security.CertificateChecked(from, auth.Principal{}, subject)
-	case len(chain) > 0 && !c.security.Login:
+	case len(chain) > 0 && !c.security.Login: // with SASL, the certificate does not authenticate the client
 		c.security.CertificateChecked(from, c.session.principal, subject)
 	}
 }
 
+// handshake performs the TLS handshake. On a listener without SASL, that completes the authentication.
 func (c *Conn) handshake() error {
 	err := c.secured.Handshake()
 	c.endHandshake()
 	if err != nil {
 		return err
 	}
+
 	if c.security.Login {
-		return nil
+		return nil // LoggedIn sets the principal and opens the account
 	}
+
 	if c.security.Certified != nil {
 		p, err := c.security.Certified(c.secured.ConnectionState())
 		if err != nil {
@@ -138,6 +145,7 @@ func (c *Conn) handshake() error {
 		}
 		c.session.principal = p
 	}
+
 	c.openAccount()
 	c.srv.markAuthenticated(c)
 	return nil
@@ -165,6 +173,7 @@ func (c *Conn) closeSocket(aborted bool) error {
 		_ = tcp.SetLinger(0) // fails only if the connection has already ended
 		aborted = true
 	}
+
 	if aborted || c.secured == nil {
 		return c.socket.Close()
 	}

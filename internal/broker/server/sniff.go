@@ -38,11 +38,12 @@ func (s *Server) describeBadFrame(c *Conn, err error) error {
 	if name := sniff(opening); name != "" {
 		return wrongProtocolError{name: name}
 	}
+
 	size := int(int32(binary.BigEndian.Uint32(opening)))
 	switch {
-	case size <= c.in.maxBytes:
+	case size <= c.in.maxBytes: // too short, or negative
 		return fmt.Errorf("%w: %d", err, size)
-	case c.in.maxBytes < s.cfg.MaxRequestBytes:
+	case c.in.maxBytes < s.cfg.MaxRequestBytes: // the client has not authenticated yet
 		return LimitError{Limit: "sasl.server.max.receive.size", Max: c.in.maxBytes}
 	}
 	return LimitError{Limit: "socket.request.max.bytes", Max: c.in.maxBytes}

@@ -26,6 +26,8 @@ func (c *Conn) enterPhase(p phase) {
 		c.phase.Store(c.acceptedMs<<phaseBits | int64(phaseFirst)) // authentication must complete within FirstRequestTimeout
 		return
 	}
+
+	// Consecutive requests leave the phase as it is, including its start time.
 	if p == old && p == phaseBusy {
 		return
 	}
@@ -45,15 +47,17 @@ func (c *Conn) overdue(nowMs int64, cfg *Config) string {
 	switch phase(v & (1<<phaseBits - 1)) {
 	case phaseFirst:
 		ageMs = c.clientTimeMs(ageMs)
+		// A reserved or unadmitted connection is open only in case it is another node's, so it gets less time to show that.
 		if ageMs > cfg.FirstRequestTimeout.Milliseconds() || ((c.reserved || c.unadmitted.Load()) && ageMs > reservedGraceMs) {
 			return "timed out waiting for the first request"
 		}
 	case phaseParked:
-		if ageMs > cfg.MaxIdle.Milliseconds() && !c.responsesWait() {
+		if ageMs > cfg.MaxIdle.Milliseconds() && !c.responsesWait() { // a client that awaits a response is not idle
 			return "idle"
 		}
 	case phaseBusy:
 	}
+
 	if since := c.writingSince.Load(); since != 0 && nowMs-since > cfg.WriteTimeout.Milliseconds() {
 		return "write timed out: the client is not reading"
 	}
@@ -67,7 +71,9 @@ func (c *Conn) stalled(nowMs int64, cfg *Config, leastWaiting int64) bool {
 		ms := since.Load()
 		return ms != 0 && nowMs-ms > cfg.WriteTimeout.Milliseconds()/stallDivisor
 	}
+
 	m := c.Memory()
+	// Closing a connection that holds little would not help, and unauthenticated ones are charged to Server.loginMemory instead.
 	if m.Held() <= smallBytes || c.unauthElem != nil || m.Account().Requests() < leastWaiting {
 		return false
 	}
@@ -96,6 +102,7 @@ func (c *Conn) becameIdle(nowMs int64) bool {
 	return phase(v&(1<<phaseBits-1)) == phaseParked && nowMs-v>>phaseBits > idleAfterMs && c.used.Load()
 }
 
+// markIdle shrinks the response queue, and keeps becameIdle from reporting the connection again until its next request.
 func (c *Conn) markIdle() {
 	c.used.Store(false)
 	if q := c.queue.Load(); q != nil {
@@ -122,9 +129,11 @@ func (s *Server) runSweep() {
 			return
 		case <-tick.C:
 		}
+
 		nowMs := s.now().UnixMilli()
 		s.cfg.Accounts.Tidy()
 		leastWaiting, contended := s.cfg.Accounts.Contention()
+
 		due, idle = due[:0], idle[:0]
 		var stalled []*Conn
 		s.mu.Lock()
@@ -139,6 +148,7 @@ func (s *Server) runSweep() {
 			}
 		}
 		s.mu.Unlock()
+
 		for _, c := range due {
 			s.log.Debug("Closing connection", "remote", c.remote, "reason", c.overdue(nowMs, &s.cfg))
 			c.abort()
@@ -151,7 +161,8 @@ func (s *Server) runSweep() {
 		for _, c := range idle {
 			c.markIdle()
 		}
-		clear(due)
+
+		clear(due) // the slices are reused, and must not keep closed connections alive
 		clear(idle)
 	}
 }

@@ -25,8 +25,8 @@ const (
 
 // unauthList holds the unauthenticated connections of a listener, oldest first. It is guarded by Server.mu.
 type unauthList struct {
-	conns    list.List // elements are *Conn
-	recheck  *time.Timer
+	conns    list.List   // elements are *Conn
+	recheck  *time.Timer // wakes the accept loop when a grace period ends
 	logAfter time.Time
 }
 
@@ -35,6 +35,7 @@ func (s *Server) trackUnauthLocked(c *Conn) {
 	if !c.security.Login && c.secured == nil {
 		return
 	}
+
 	e := s.unauth[c.listener]
 	if e == nil {
 		e = &unauthList{}
@@ -65,6 +66,7 @@ func (s *Server) hasUnauthSlotLocked(listener string) bool {
 	if e == nil || e.conns.Len() < maxUnauthConns {
 		return true
 	}
+
 	now := s.now()
 	wait := int64(authGraceMs)
 	for at := e.conns.Front(); at != nil; at = at.Next() {
@@ -72,6 +74,7 @@ func (s *Server) hasUnauthSlotLocked(listener string) bool {
 		if c.closing.Load() {
 			return false // s.slotFreed is signaled once that connection has closed
 		}
+
 		left := authGraceMs - c.clientTimeMs(now.UnixMilli()-c.acceptedMs)
 		if !c.receivedData() {
 			left -= authGraceMs - silentGraceMs
@@ -87,6 +90,8 @@ func (s *Server) hasUnauthSlotLocked(listener string) bool {
 		}
 		wait = min(wait, left)
 	}
+
+	// Every connection is still within its grace period. A new timer's delay is only a placeholder until the Reset.
 	if e.recheck == nil {
 		e.recheck = time.AfterFunc(time.Hour, s.signalSlotFreed)
 	}
@@ -113,9 +118,11 @@ func (s *Server) limitLoginMemory() {
 	}
 }
 
+// closeOldestPartialRequest aborts the oldest unauthenticated connection, on any listener, that is waiting for the rest of a message.
 func (s *Server) closeOldestPartialRequest() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	var oldest *Conn
 	for _, e := range s.unauth {
 		for at := e.conns.Front(); at != nil; at = at.Next() {
@@ -123,10 +130,11 @@ func (s *Server) closeOldestPartialRequest() {
 				if oldest == nil || c.acceptedMs < oldest.acceptedMs {
 					oldest = c
 				}
-				break
+				break // the rest of this listener's connections are newer
 			}
 		}
 	}
+
 	if oldest != nil {
 		oldest.abort()
 	}

@@ -13,8 +13,8 @@ type peerWatch struct {
 	closed bool
 	epoll  *os.File // nil before the first watch
 	raw    syscall.RawConn
-	last   uint64
-	gone   map[uint64]func()
+	last   uint64            // ID of the latest watch
+	gone   map[uint64]func() // callbacks by watch ID
 }
 
 // WatchPeer calls gone, on another goroutine, if the peer closes or resets the connection before stop is called. It is
@@ -25,15 +25,18 @@ func (c *Conn) WatchPeer(gone func()) (stop func()) {
 	if sc, ok := c.socket.(syscall.Conn); ok && socket == nil {
 		socket, _ = sc.SyscallConn() // the socket underneath TLS
 	}
+
 	w := &c.srv.peers
 	if socket == nil || !w.start(&c.srv.loops) {
 		return func() {}
 	}
+
 	w.mu.Lock()
 	w.last++
 	id := w.last
 	w.gone[id] = gone
 	w.mu.Unlock()
+
 	w.control(syscall.EPOLL_CTL_ADD, socket, id)
 	return func() {
 		w.control(syscall.EPOLL_CTL_DEL, socket, id)
@@ -43,6 +46,7 @@ func (c *Conn) WatchPeer(gone func()) (stop func()) {
 
 // control adds or removes a socket. It does nothing if one of the two descriptors is closed.
 func (w *peerWatch) control(op int, socket syscall.RawConn, id uint64) {
+	// Fd and Pad together are the event's 64 bits of user data, which carry the ID to run.
 	event := syscall.EpollEvent{Events: syscall.EPOLLRDHUP | syscall.EPOLLONESHOT, Fd: int32(id), Pad: int32(id >> 32)}
 	_ = w.raw.Control(func(epoll uintptr) {
 		_ = socket.Control(func(fd uintptr) { _ = syscall.EpollCtl(int(epoll), op, int(fd), &event) })
@@ -66,6 +70,7 @@ func (w *peerWatch) start(loops *sync.WaitGroup) bool {
 	if w.closed || w.epoll != nil {
 		return !w.closed
 	}
+
 	fd, err := syscall.EpollCreate1(syscall.EPOLL_CLOEXEC)
 	if err != nil {
 		return false
@@ -78,12 +83,14 @@ func (w *peerWatch) start(loops *sync.WaitGroup) bool {
 	if w.raw, err = w.epoll.SyscallConn(); err != nil {
 		return false
 	}
+
 	loops.Go(func() {
 		w.run()
 	})
 	return true
 }
 
+// run calls the callbacks of the peers that disconnect, until the watcher is closed.
 func (w *peerWatch) run() {
 	events := make([]syscall.EpollEvent, 64)
 	for {
@@ -91,6 +98,7 @@ func (w *peerWatch) run() {
 			n      int
 			failed error
 		)
+		// With a timeout of 0, EpollWait does not block a thread. Returning false waits in the network poller instead.
 		err := w.raw.Read(func(epoll uintptr) bool {
 			n, failed = syscall.EpollWait(int(epoll), events, 0)
 			return n > 0 || (failed != nil && failed != syscall.EINTR)
@@ -98,6 +106,7 @@ func (w *peerWatch) run() {
 		if err != nil || failed != nil {
 			return // the watcher was closed
 		}
+
 		for _, e := range events[:n] {
 			if gone := w.take(uint64(uint32(e.Fd)) | uint64(uint32(e.Pad))<<32); gone != nil {
 				gone()
@@ -106,6 +115,7 @@ func (w *peerWatch) run() {
 	}
 }
 
+// close stops the watcher. Later calls of WatchPeer do nothing.
 func (w *peerWatch) close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

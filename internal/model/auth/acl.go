@@ -100,12 +100,13 @@ func newRule(a ACL) rule {
 	return r
 }
 
-// parseHost parses an IP address or a range (since metadata.version 4.4-IV1).
+// parseHost parses an IP address or a range (since metadata.version 4.4-IV1). The boolean is true if the text is neither.
 func parseHost(text string) (from netip.Prefix, none bool) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		addr = addr.Unmap()
 		return netip.PrefixFrom(addr, addr.BitLen()), false
 	}
+
 	from, err := netip.ParsePrefix(text)
 	if mapped := 128 - 32; from.Addr().Is4In6() && from.Bits() >= mapped {
 		from = netip.PrefixFrom(from.Addr().Unmap(), from.Bits()-mapped) // client addresses are also unmapped
@@ -188,16 +189,19 @@ func (a *ACL) CheckEffective() error {
 			return fmt.Errorf("the principal %q or the name %q has a stray space", a.Principal, a.ResourceName)
 		}
 	}
+
 	for _, known := range []string{UserType, GroupType, RoleType} {
 		if kind != known && strings.EqualFold(kind, known) {
 			return fmt.Errorf("principals are case-sensitive; write %s: instead of %s:", known, kind)
 		}
 	}
+
 	_, notAddress := netip.ParseAddr(a.Host)
 	_, notRange := netip.ParsePrefix(a.Host)
 	if a.Host != Wildcard && notAddress != nil && notRange != nil {
 		return fmt.Errorf("host %q is neither an IP address nor a range such as 10.0.0.0/8", a.Host)
 	}
+
 	if strings.HasSuffix(a.ResourceName, Wildcard) && (a.ResourceName != Wildcard || a.PatternType != Literal) {
 		return fmt.Errorf(`%q is not a pattern; use a prefix without "*" and the pattern type prefixed, or "*" alone as a literal name`,
 			a.ResourceName)

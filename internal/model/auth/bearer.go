@@ -22,7 +22,7 @@ func (e ReservedNameError) Error() string {
 // bearerServer is the server side of an OAUTHBEARER exchange (RFC 7628).
 type bearerServer struct {
 	check   TokenCheck
-	claimed string
+	claimed string // see Exchange.ClaimedUser
 	untilMs int64
 	groups  Groups
 }
@@ -37,7 +37,9 @@ func (s *bearerServer) step(message []byte) (response []byte, user string, err e
 	if err != nil {
 		return nil, "", &LoginError{text: invalidCredentials(OAuthBearer), Reason: err}
 	}
+
 	principal, untilMs, err := s.check(token)
+	// The claimed user is recorded before the error check, so that the log can name it for a rejected token too.
 	s.claimed = cmp.Or(principal.Name, authzID)
 	if reserved, ok := errors.AsType[ReservedNameError](err); ok {
 		s.claimed = string(reserved)
@@ -45,10 +47,12 @@ func (s *bearerServer) step(message []byte) (response []byte, user string, err e
 	if err != nil {
 		return nil, "", &LoginError{text: rejectedToken, Reason: err, Response: []byte(rejectedToken)}
 	}
+
 	if authzID != "" && authzID != principal.Name {
 		return nil, "",
 			loginError("Authentication failed: Client requested an authorization id that is different from the token's principal name")
 	}
+
 	s.untilMs, s.groups = untilMs, principal.Groups
 	return []byte{}, principal.Name, nil
 }
@@ -64,12 +68,14 @@ func parseBearer(message string) (authzID, token string, err error) {
 	if !ok || !ends || !closed || !strings.HasPrefix(header, "n,") {
 		return "", "", errBearer
 	}
+
 	if authzID != "" {
 		if authzID, ok = strings.CutPrefix(authzID, "a="); !ok || authzID == "" || strings.ContainsAny(authzID, ",\x00") {
 			return "", "", errBearer
 		}
-		authzID = strings.NewReplacer("=2C", ",", "=3D", "=").Replace(authzID)
+		authzID = strings.NewReplacer("=2C", ",", "=3D", "=").Replace(authzID) // RFC 5801 escapes these two characters
 	}
+
 	for pairs != "" {
 		var pair string
 		if pair, pairs, ok = strings.Cut(pairs, "\x01"); !ok {
@@ -81,15 +87,17 @@ func parseBearer(message string) (authzID, token string, err error) {
 			return "", "", errBearer
 		case key != "auth":
 			continue
-		case token != "":
+		case token != "": // a second auth key
 			return "", "", errBearer
 		}
+
 		scheme, rest, _ := strings.Cut(value, " ")
 		token = strings.TrimLeft(rest, " ")
 		if !strings.EqualFold(scheme, "bearer") || !tokenText(token) {
 			return "", "", errBearer
 		}
 	}
+
 	if token == "" {
 		return "", "", errBearer
 	}

@@ -32,16 +32,20 @@ type tokenCredentialKey struct{ mechanism, password string }
 // Get returns the credential of a token. The caller must have checked that the token exists.
 func (t *TokenCredentials) Get(secret, tokenID, mechanism string) (ScramCredential, error) {
 	key := tokenCredentialKey{mechanism, base64.StdEncoding.EncodeToString(TokenHMAC(secret, tokenID))}
+
 	t.mu.Lock()
 	c, ok := t.cached[key]
 	t.mu.Unlock()
 	if ok {
 		return c, nil
 	}
+
+	// The lock is not held during the slow derivation. Concurrent callers may each derive a credential, and all of them are valid.
 	c, err := NewScramCredential(mechanism, key.password)
 	if err != nil {
 		return c, err
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.cached == nil || len(t.cached) >= maxTokenCredentials {

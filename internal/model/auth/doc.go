@@ -1,5 +1,5 @@
 // Package auth implements authentication and authorization: principals, SASL mechanisms, certificates, key stores and
-// access control lists. It keeps no state, and callers supply the functions that read files. Package api decides which
+// access control lists. It stores nothing on disk, and callers supply the functions that read files. Package api decides which
 // permission each request requires.
 //
 // # Invariants
@@ -10,5 +10,6 @@
 //
 // # Concurrency
 //
-// Values, including an Index, are immutable or belong to a single SASL exchange, so there are no locks.
+// Most values, including an Index, are immutable or belong to a single SASL exchange. Lockout and TokenCredentials are shared, and have
+// their own locks.
 package auth

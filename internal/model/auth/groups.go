@@ -33,6 +33,7 @@ func NewGroups(names ...string) (Groups, error) {
 	if len(names) > MaxGroups {
 		return Groups{}, fmt.Errorf("there are more than %d groups", MaxGroups)
 	}
+
 	var text strings.Builder
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		if !isValidName(name) {
@@ -43,6 +44,7 @@ func NewGroups(names ...string) (Groups, error) {
 	if text.Len() > maxGroupBytes {
 		return Groups{}, fmt.Errorf("the group names exceed %d bytes", maxGroupBytes)
 	}
+
 	return Groups{unique.Make(text.String())}, nil
 }
 
@@ -76,6 +78,7 @@ func (g Groups) Encode() string {
 
 // DecodeGroups is the inverse of Encode for a reported set.
 func DecodeGroups(text string) (Groups, error) {
+	// Each name is followed by groupEnd, so the last part must be empty. With more than MaxGroups names, it holds the excess.
 	names := strings.SplitN(text, groupEnd, MaxGroups+1)
 	last := len(names) - 1
 	if names[last] != "" {

@@ -43,6 +43,7 @@ func (x *Index) Decide(q *Request) Decision {
 	if !isKnownResourceType(q.Resource) {
 		return Decision{NoACLs: true}
 	}
+
 	r := &x.types[q.Resource]
 	if by := x.decide(q, Literal); by != nil {
 		return Decision{Allowed: by.permission == Allow, By: by.acl}
@@ -58,6 +59,9 @@ func (x *Index) decide(q *Request, pattern PatternType) *rule {
 	if !x.HasMemberships(&q.Principal) {
 		return by
 	}
+
+	// The ACLs of the principal's groups and roles count like its own. A rule compares the principal's type, so the copy of the request
+	// takes the type of each membership in turn.
 	as := *q
 	for m := range x.Memberships(q.Principal) {
 		as.Principal.Type = m.Type
@@ -92,7 +96,8 @@ func decide(names *node[patterns], q *Request, pattern PatternType) *rule {
 	return decidingRule(search(names, q.Name, q, pattern), names.get(Wildcard).literal, q)
 }
 
-// search examines the ACLs for a name and for all its prefixes, longest first.
+// search examines the ACLs for a name and for all its prefixes, longest first. name is the part of the requested name that the
+// ancestors of n have not matched.
 func search(n *node[patterns], name string, q *Request, pattern PatternType) (by *rule) {
 	if n == nil || !strings.HasPrefix(name, n.label) {
 		return nil
@@ -122,6 +127,7 @@ func decidingRule(by *rule, others []rule, q *Request) *rule {
 
 // hasACLs reports whether any principal has an ACL that matches a name.
 func hasACLs(names *node[aclCounts], name string) bool {
+	// This follows the path to the name, on which all its prefixes lie.
 	for n, rest := names, name; n != nil && strings.HasPrefix(rest, n.label); {
 		rest = rest[len(n.label):]
 		if n.value.prefixed > 0 || (rest == "" && n.value.literal > 0) {
@@ -138,11 +144,14 @@ func hasACLs(names *node[aclCounts], name string) bool {
 // AnyAllowed reports whether the ACLs allow the operation on at least one resource of the
 // type. That requires an ALLOW that no DENY overrides.
 func (x *Index) AnyAllowed(q Request) bool {
+
 	r := &x.types[q.Resource]
 	q.Name = "" // only the ACLs for all resources cover the empty prefix
 	if by := x.decide(&q, Prefixed); by != nil {
 		return by.permission == Allow
 	}
+
+	// Otherwise, it takes an ALLOW for a particular name or prefix: for User:*, the principal, or one of its groups and roles.
 	if x.anyAllowed(r.anyUser, &q, q.Principal.Type) || x.anyAllowed(r.named.get(q.Principal.Name), &q, q.Principal.Type) {
 		return true
 	}
@@ -154,21 +163,25 @@ func (x *Index) AnyAllowed(q Request) bool {
 	return false
 }
 
-// anyAllowed searches the subtree at n for an ALLOW for a type of principal that no DENY overrides.
+// anyAllowed searches the subtree at n for an ALLOW for a type of principal that no DENY overrides. It overwrites the request's name.
 func (x *Index) anyAllowed(n *node[patterns], q *Request, kind string) bool {
 	if n == nil {
 		return false
 	}
+
 	as := *q
 	as.Principal.Type = kind
 	for _, pattern := range [...]PatternType{Literal, Prefixed} {
 		if by := decidingRule(nil, *n.value.at(pattern), &as); by != nil && by.permission == Allow {
+			// A DENY may be elsewhere: under a shorter prefix, or for another of the user's principals. decide finds at least the ALLOW, so
+			// its result is not nil.
 			q.Name = by.acl.ResourceName
 			if x.decide(q, pattern).permission == Allow {
 				return true
 			}
 		}
 	}
+
 	return slices.ContainsFunc(n.children, func(child *node[patterns]) bool { return x.anyAllowed(child, q, kind) })
 }
 
@@ -187,6 +200,7 @@ func isKnownResourceType(t ResourceType) bool { return t >= 0 && t < resourceTyp
 // Change returns a new index with the given ACLs removed and added. Its cost does not depend on the size of the index.
 func (x *Index) Change(remove, add []ACL) *Index {
 	next := *x
+	// The rule slices are shared with x, so Clone and Clip keep the edits from writing to them.
 	for _, a := range remove {
 		next.change(&a, func(all []rule) []rule {
 			if i := slices.IndexFunc(all, func(r rule) bool { return *r.acl == a }); i >= 0 {
@@ -201,11 +215,12 @@ func (x *Index) Change(remove, add []ACL) *Index {
 	return &next
 }
 
-// change replaces the rules that have the resource and the principal of an ACL.
+// change replaces the rules that have the resource and the principal of an ACL. x must be a copy that is not in use yet.
 func (x *Index) change(a *ACL, edit func([]rule) []rule) {
 	if !isKnownResourceType(a.ResourceType) {
 		return
 	}
+
 	r := &x.types[a.ResourceType]
 	names := r.of(a.Principal)
 	p := names.get(a.ResourceName)
@@ -213,12 +228,14 @@ func (x *Index) change(a *ACL, edit func([]rule) []rule) {
 	before := len(*at)
 	*at = edit(*at)
 	more := len(*at) - before
+
 	names = withKey(names, a.ResourceName, p, len(p.literal)+len(p.prefixed) > 0)
 	if a.Principal == anyUser {
 		r.anyUser = names
 	} else {
 		r.named = withKey(r.named, nameOf(a.Principal), names, names != nil)
 	}
+
 	c := r.hasACLs.get(a.ResourceName)
 	if a.PatternType == Prefixed {
 		c.prefixed += more

@@ -67,15 +67,18 @@ func ParseJAASFile(text string) (map[string][]JAAS, error) {
 		case name.kind != jaasWord || !t.next().is('{'):
 			return nil, errors.New("a section of a JAAS file must begin with its name and an opening brace")
 		}
+
 		for first := t.next(); !first.is('}'); first = t.next() {
 			entry, err := t.entry(first)
 			switch {
 			case err == nil:
 				sections[name.text] = append(sections[name.text], entry)
+				// A section for the broker is not another program's, so an unsupported module in it is an error.
 			case !errors.Is(err, errJAASModule) || strings.HasSuffix(name.text, "KafkaServer"):
 				return nil, err
 			}
 		}
+
 		if !t.next().is(';') {
 			return nil, errors.New("a section of a JAAS file must end with a closing brace and a semicolon")
 		}
@@ -97,16 +100,19 @@ func (t *jaasText) entry(module jaasToken) (JAAS, error) {
 	case !slices.Contains([]string{"REQUIRED", "REQUISITE", "SUFFICIENT", "OPTIONAL"}, strings.ToUpper(flag.text)):
 		return JAAS{}, errors.New("Invalid login module control flag in JAAS config: expected 'required' after the login module")
 	}
+
 	for number := 1; ; number++ {
 		key := t.next()
 		switch {
 		case key.kind == jaasEnd:
 			return JAAS{}, errJAASEnd
+			// The module is checked only at the end of the entry, so that ParseJAASFile can skip the entry and continue after it.
 		case key.is(';') && !slices.Contains([]string{PlainModule, ScramModule, OAuthModule, IAMModule}, module.text):
 			return JAAS{}, fmt.Errorf("the login module %s %w", module.text, errJAASModule)
 		case key.is(';'):
 			return entry, nil
 		}
+
 		equals, value := t.next(), t.next()
 		if key.kind != jaasWord || !equals.is('=') || value.kind != jaasWord {
 			return JAAS{}, fmt.Errorf("Value not specified for key number %d in JAAS config: check the quotes up to that option", number)
@@ -165,15 +171,18 @@ func (t jaasToken) is(sign byte) bool { return t.kind == jaasSign && t.text == s
 // jaasText splits a text into words, which may be quoted, and punctuation.
 type jaasText struct{ rest string }
 
+// next returns the next token, whose kind is jaasEnd at the end of the text.
 func (t *jaasText) next() jaasToken {
 	t.skip()
 	if t.rest == "" {
 		return jaasToken{}
 	}
+
 	c := t.rest[0]
 	if c == '"' || c == '\'' {
 		return t.quoted(c)
 	}
+
 	n := 0
 	for n < len(t.rest) && jaasLetter(t.rest[n]) {
 		n++
@@ -182,6 +191,7 @@ func (t *jaasText) next() jaasToken {
 		t.rest = t.rest[1:]
 		return jaasToken{jaasSign, string(c)}
 	}
+
 	word := t.rest[:n]
 	t.rest = t.rest[n:]
 	return jaasToken{jaasWord, word}
@@ -206,7 +216,7 @@ func jaasLetter(c byte) bool {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || strings.IndexByte("-_$.", c) >= 0 || c >= 0x80
 }
 
-// quoted parses a quoted string with Java's escape sequences. It must end on the same line.
+// quoted parses a quoted string with Java's escape sequences. Without a closing quote, it ends at the end of the line.
 func (t *jaasText) quoted(quote byte) jaasToken {
 	var b strings.Builder
 	i := 1
@@ -227,6 +237,7 @@ func (t *jaasText) quoted(quote byte) jaasToken {
 		}
 		b.WriteByte(c)
 	}
+
 	t.rest = t.rest[min(i+1, len(t.rest)):]
 	return jaasToken{jaasWord, b.String()}
 }

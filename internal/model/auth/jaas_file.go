@@ -19,16 +19,19 @@ type JAASFile struct {
 // JAASFile.
 func LoadJAASFile(javaOptions string, read func(path string) ([]byte, error)) (*JAASFile, error) {
 	f := &JAASFile{properties: systemProperties(javaOptions)}
+
 	// A second equals sign tells Java to use no other file.
 	path := strings.TrimPrefix(f.properties["java.security.auth.login.config"], "=")
 	if path == "" {
 		return f, nil
 	}
+
 	path, err := f.expand(strings.Trim(path, `"'`))
 	if err != nil {
 		return nil, fmt.Errorf("KAFKA_OPTS: %w", err)
 	}
 	f.Path = strings.TrimPrefix(strings.TrimPrefix(path, "file://"), "file:")
+
 	text, err := read(f.Path)
 	if err != nil {
 		return nil, fmt.Errorf("failed to read the JAAS file named in KAFKA_OPTS: %w", err)
@@ -51,6 +54,7 @@ func systemProperties(javaOptions string) map[string]string {
 	if name := os.Getenv("USER"); name != "" {
 		all["user.name"] = name
 	}
+
 	for option := range strings.FieldsSeq(javaOptions) {
 		if option[0] == '"' || option[0] == '\'' {
 			option = strings.Trim(option, option[:1])
@@ -72,6 +76,7 @@ func (f *JAASFile) expand(text string) (string, error) {
 		if !found || !closed {
 			return b.String() + text, nil
 		}
+
 		value, defined := f.properties[name]
 		switch {
 		case strings.HasPrefix(name, "{"):
@@ -100,6 +105,7 @@ func (f *JAASFile) Client(mechanism string) (JAAS, error) {
 	if err != nil || entry.Module != "" || !holdsPassword(moduleOf(mechanism)) {
 		return entry, err
 	}
+
 	// In Java, the modules of PLAIN and SCRAM both provide the user name and password for either mechanism.
 	other := Plain
 	if mechanism == Plain {
@@ -114,12 +120,14 @@ func (f *JAASFile) Client(mechanism string) (JAAS, error) {
 // entry merges the entries of a mechanism's module. The first value of an option wins, as in Kafka's JaasContext.
 func (f *JAASFile) entry(section []JAAS, mechanism string) (JAAS, error) {
 	merged := JAAS{Options: map[string]string{}}
+	// In reverse order, earlier entries overwrite later ones.
 	for i := len(section) - 1; i >= 0; i-- {
 		if section[i].Supports(mechanism) {
 			merged.Module = section[i].Module
 			maps.Copy(merged.Options, section[i].Options)
 		}
 	}
+
 	for key, text := range merged.Options {
 		value, err := f.expand(text)
 		if err == nil && value == "" && text != "" {

@@ -18,8 +18,8 @@ type Lockout struct {
 	mu       sync.Mutex
 	finished *sync.Cond // signaled when an attempt finishes or a waiting one is abandoned
 	running  int
-	byKey    map[lockoutKey]*attempts
-	known    map[string][]string // by user, the addresses of successful logins, the most recent last
+	byKey    map[lockoutKey]*attempts // attempts in progress, for all keys together
+	known    map[string][]string      // by user, the addresses of successful logins, the most recent last
 }
 
 // lockoutKey is a user, an address, or a user at an address.
@@ -32,6 +32,7 @@ func (k lockoutKey) limit() int {
 	return MaxLoginAttempts
 }
 
+// attempts holds the recent failures and the attempts in progress of one lockoutKey.
 type attempts struct {
 	failed  []time.Time
 	running int
@@ -76,6 +77,9 @@ func AddressKey(addr netip.Addr) string {
 func (l *Lockout) Begin(ctx context.Context, name string, from netip.Addr) (end func(accepted bool, err error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
+	// An attempt always counts for the user and for the address. If the user has logged in from there before, it also counts for the
+	// pair, and only the pair's limit applies.
 	pair := lockoutKey{"user " + name[:min(len(name), maxLockoutName)], AddressKey(from)}
 	keys := []lockoutKey{{user: pair.user}, {address: pair.address}}
 	limiting := keys
@@ -85,6 +89,7 @@ func (l *Lockout) Begin(ctx context.Context, name string, from netip.Addr) (end 
 	if !l.reserve(ctx, limiting, keys...) {
 		return nil
 	}
+
 	return func(accepted bool, err error) {
 		l.finish(!accepted && err == nil, keys...)
 		if accepted {
@@ -109,6 +114,8 @@ func (l *Lockout) remember(pair lockoutKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	others := slices.DeleteFunc(l.known[pair.user], func(address string) bool { return address == pair.address })
+
+	// In a full table, arbitrary other users make room.
 	delete(l.known, pair.user)
 	for user := range l.known {
 		if len(l.known) < maxKnownUsers {
@@ -116,18 +123,22 @@ func (l *Lockout) remember(pair lockoutKey) {
 		}
 		delete(l.known, user)
 	}
+
 	l.known[pair.user] = append(others[max(0, len(others)+1-maxKnownAddresses):], pair.address)
 }
 
 // reserve starts an attempt for all keys, or returns false if a limiting one is locked out or the wait is abandoned. The caller holds l.mu.
 func (l *Lockout) reserve(ctx context.Context, limiting []lockoutKey, keys ...lockoutKey) bool {
+	// A sync.Cond cannot wait for a context, so the end of ctx wakes all waiters.
 	defer context.AfterFunc(ctx, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.finished.Broadcast()
 	})()
+
 	isKnown := len(limiting) < len(keys) // strangers must not delay a user at a known address
 	for {
+		// The attempt waits while too many are in progress, or while the failure of those in progress would reach a limit.
 		undecided := l.running >= maxRunningAttempts && !isKnown
 		for _, key := range limiting {
 			if a := l.byKey[key]; a != nil {
@@ -145,8 +156,10 @@ func (l *Lockout) reserve(ctx context.Context, limiting []lockoutKey, keys ...lo
 		}
 		l.finished.Wait()
 	}
+
 	l.running++
 	l.evict()
+
 	for _, key := range keys {
 		if l.byKey[key] == nil {
 			l.byKey[key] = &attempts{}
@@ -165,7 +178,7 @@ func (l *Lockout) finish(failed bool, keys ...lockoutKey) {
 		a := l.byKey[key]
 		a.running--
 		if failed {
-			a.failed = append(a.failed[max(0, len(a.failed)+1-key.limit()):], l.now())
+			a.failed = append(a.failed[max(0, len(a.failed)+1-key.limit()):], l.now()) // older failures cannot affect the limit
 		}
 		if a.running == 0 && len(a.failed) == 0 {
 			delete(l.byKey, key)

@@ -33,11 +33,11 @@ type Exchange struct {
 	scram  *ScramServer
 	bearer *bearerServer
 
-	plainUser string
+	plainUser string // the user that a PLAIN client has claimed to be
 }
 
-// Begin starts an exchange. find looks up SCRAM users in the metadata, and strangers provides fake credentials for
-// unknown users.
+// Begin starts an exchange. find looks up SCRAM users in the metadata, and unknown provides fake credentials for
+// users that do not exist.
 func (l *Logins) Begin(mechanism string, find ScramLookup, unknown UnknownUsers) *Exchange {
 	switch mechanism {
 	case Plain:
@@ -63,6 +63,8 @@ func (x *Exchange) Step(token []byte) (response []byte, user string, err error) 
 	case x.bearer != nil:
 		return x.bearer.step(token)
 	}
+
+	// The claimed user is recorded even if the check fails. A PLAIN message is the authorization ID, the user and the password.
 	if parts := bytes.SplitN(token, []byte{0}, 4); len(parts) == 3 {
 		x.plainUser = string(parts[1])
 	}
@@ -111,6 +113,8 @@ func NewScramCredential(mechanism, password string) (ScramCredential, error) {
 	if err != nil {
 		return c, err
 	}
+
+	// The keys are derived as in RFC 5802, section 3.
 	keyed := func(text string) []byte {
 		mac := hmac.New(newHash, salted)
 		mac.Write([]byte(text))

@@ -19,6 +19,7 @@ type nameAttribute struct {
 	Value asn1.RawValue
 }
 
+// nameAttributesSET is one component of a name. The suffix SET makes encoding/asn1 decode it as a SET OF instead of a SEQUENCE OF.
 type nameAttributesSET []nameAttribute
 
 // DistinguishedName formats the subject of a certificate (RawSubject) like Java's
@@ -28,7 +29,9 @@ func DistinguishedName(subject []byte) (string, error) {
 	if rest, err := asn1.Unmarshal(subject, &parts); err != nil || len(rest) > 0 {
 		return "", asn1.StructuralError{Msg: "invalid name"}
 	}
+
 	var b strings.Builder
+	// RFC 2253 writes the components in reverse order.
 	for i := len(parts) - 1; i >= 0; i-- {
 		if b.Len() > 0 {
 			b.WriteByte(',')
@@ -51,6 +54,7 @@ func writeAttribute(b *strings.Builder, a nameAttribute) {
 		escapeName(b, string(a.Value.Bytes))
 		return
 	}
+
 	if keyword == "" {
 		keyword = a.Type.String()
 	}
@@ -71,6 +75,7 @@ func isText(v asn1.RawValue) bool {
 // escapeName escapes a value, so that a comma in it does not look like the start of another
 // attribute.
 func escapeName(b *strings.Builder, value string) {
+	// Spaces are escaped only at the start and at the end of the value.
 	first := len(value) - len(strings.TrimLeft(value, " "))
 	last := len(strings.TrimRight(value, " "))
 	for i := range len(value) {

@@ -22,6 +22,7 @@ import (
 // block cipher in CBC mode (RFC 8018), or PBE-SHA1-3DES (RFC 7292), which Kafka's documentation uses.
 // Other schemes are rejected.
 
+// encryptedKey is EncryptedPrivateKeyInfo of RFC 5958.
 type encryptedKey struct {
 	Algorithm pkix.AlgorithmIdentifier
 	Data      []byte
@@ -67,6 +68,7 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 	if password == "" {
 		return nil, errors.New("the private key is encrypted, but ssl.key.password is not set")
 	}
+
 	open := pbes2Cipher
 	if sealed.Algorithm.Algorithm.String() == pbeSHA1TripleDES {
 		open = tripleDESCipher
@@ -78,8 +80,11 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 	if len(iv) != block.BlockSize() || len(sealed.Data) == 0 || len(sealed.Data)%block.BlockSize() != 0 {
 		return nil, errKeyScheme
 	}
+
 	clear := make([]byte, len(sealed.Data))
 	cipher.NewCBCDecrypter(block, iv).CryptBlocks(clear, sealed.Data)
+
+	// The last byte is the length of the padding. A wrong password yields random bytes, which mostly fail this check.
 	padding := int(clear[len(clear)-1])
 	if padding < 1 || padding > block.BlockSize() {
 		return nil, errors.New("incorrect password for the private key")
@@ -87,6 +92,7 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 	return clear[:len(clear)-padding], nil
 }
 
+// pbes2Cipher derives the cipher and the initialization vector of PBES2 from its DER-encoded parameters.
 func pbes2Cipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
 	var scheme pbes2Parameters
 	var derive pbkdf2Parameters
@@ -98,11 +104,13 @@ func pbes2Cipher(parameters []byte, password string) (block cipher.Block, iv []b
 			return nil, nil, errKeyScheme
 		}
 	}
+
 	newHash, known := keyHashes[derive.Hash.Algorithm.String()]
 	suite, ok := keyCiphers[scheme.Cipher.Algorithm.String()]
 	if !known || !ok || derive.Iterations < 1 || derive.Iterations > maxKeyIterations {
 		return nil, nil, errKeyScheme
 	}
+
 	key, err := pbkdf2.Key(newHash, password, derive.Salt, derive.Iterations, suite.keyBytes)
 	if err != nil {
 		return nil, nil, err
@@ -113,6 +121,7 @@ func pbes2Cipher(parameters []byte, password string) (block cipher.Block, iv []b
 
 const pbeSHA1TripleDES = "1.2.840.113549.1.12.1.3"
 
+// tripleDESCipher is like pbes2Cipher for PBE-SHA1-3DES.
 func tripleDESCipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
 	var p struct {
 		Salt       []byte
@@ -121,10 +130,13 @@ func tripleDESCipher(parameters []byte, password string) (block cipher.Block, iv
 	if _, err := asn1.Unmarshal(parameters, &p); err != nil || len(p.Salt) == 0 || p.Iterations < 1 || p.Iterations > maxKeyIterations {
 		return nil, nil, errKeyScheme
 	}
+
+	// RFC 7292 encodes the password as big-endian UTF-16 with a terminating zero.
 	var secret []byte
 	for _, unit := range utf16.Encode([]rune(password + "\x00")) {
 		secret = binary.BigEndian.AppendUint16(secret, unit)
 	}
+
 	const forKey, forIV = 1, 2
 	block, err = des.NewTripleDESCipher(derivePKCS12(forKey, p.Salt, secret, p.Iterations, 3*des.BlockSize))
 	return block, derivePKCS12(forIV, p.Salt, secret, p.Iterations, des.BlockSize), err
@@ -133,6 +145,7 @@ func tripleDESCipher(parameters []byte, password string) (block cipher.Block, iv
 // derivePKCS12 is the key derivation of RFC 7292, appendix B.2, with SHA-1. salt and secret must not be empty.
 func derivePKCS12(purpose byte, salt, secret []byte, iterations, size int) (derived []byte) {
 	const v = sha1.BlockSize
+	// fill repeats its argument up to the next multiple of the block size.
 	fill := func(b []byte) []byte { return bytes.Repeat(b, v/len(b)+2)[:(len(b)+v-1)/v*v] }
 	input := slices.Concat(fill([]byte{purpose}), fill(salt), fill(secret))
 	for len(derived) < size {
@@ -141,6 +154,8 @@ func derivePKCS12(purpose byte, salt, secret []byte, iterations, size int) (deri
 			sum = sha1.Sum(sum[:])
 		}
 		derived = append(derived, sum[:]...)
+
+		// For the next round, each block of the salt and the secret is a big-endian number to which the repeated hash, plus 1, is added.
 		for block := range slices.Chunk(input[v:], v) {
 			for i, carry := v-1, 1; i >= 0; i-- {
 				carry += int(block[i]) + int(sum[i%sha1.Size])

@@ -38,12 +38,15 @@ func (u PlainUsers) Check(token []byte) (string, error) {
 		return "", loginError("Authentication failed: username not specified")
 	case password == "":
 		return "", loginError("Authentication failed: password not specified")
+
 	}
+	// An unknown user's password is hashed and compared too, so that the time does not reveal which users exist.
 	want, known := u[name]
 	got := sha256.Sum256([]byte(password))
 	if match := subtle.ConstantTimeCompare(got[:], want[:]) == 1; !match || !known {
 		return "", loginError("Authentication failed: Invalid username or password")
 	}
+
 	if authzID != "" && authzID != name {
 		return "", loginError("Authentication failed: Client requested an authorization id that is different from username")
 	}

@@ -59,16 +59,18 @@ func (x *Index) ChangeRoles(remove, add []RoleMember) *Index {
 	return &next
 }
 
+// setMember adds or removes a membership. x must be a copy that is not in use yet.
 func (x *Index) setMember(m RoleMember, isMember bool) {
 	kind, name, _ := strings.Cut(m.Member, ":")
 	members := x.roles.get(kind)
-	roles := slices.Clone(members.get(name))
+	roles := slices.Clone(members.get(name)) // other indexes share the slice
 	switch i, found := slices.BinarySearch(roles, m.Role); {
 	case isMember && !found:
 		roles = slices.Insert(roles, i, m.Role)
 	case !isMember && found:
 		roles = slices.Delete(roles, i, i+1)
 	}
+
 	members = withKey(members, name, roles, len(roles) > 0)
 	x.roles = withKey(x.roles, kind, members, members != nil)
 }
@@ -94,6 +96,7 @@ func (x *Index) eachMembership(p *Principal, yield func(Membership) bool) {
 			return
 		}
 	}
+
 	groupRoles := x.roles.get(GroupType)
 	for group := range p.Groups.All() {
 		if !yield(Membership{Type: GroupType, Name: group}) {
@@ -125,7 +128,7 @@ func (x *Index) ACLPrincipals(p Principal) map[string]bool {
 func (x *Index) ExplainMembership(p Principal, a *ACL) string {
 	for m := range x.Memberships(p) {
 		switch {
-		case m.Type+":"+m.Name != a.Principal:
+		case m.Type+":"+m.Name != a.Principal: // not the ACL's principal
 		case m.Through == "":
 			return fmt.Sprintf("%s is a member of %s.", p, a.Principal)
 		default:

@@ -41,9 +41,11 @@ func ParseNameRules(text string) (NameRules, error) {
 				}
 				parts[i], rest = rest[:end], rest[end+1:]
 			}
+
 			if rest != "" && (rest[0] == 'L' || rest[0] == 'U') {
 				r.caseConversion, rest = rest[0], rest[1:]
 			}
+
 			var errs [3]error
 			r.part, errs[0] = regexp.Compile(parts[0])
 			r.whole, errs[1] = regexp.Compile(`^(?:` + parts[0] + `)$`)
@@ -58,6 +60,7 @@ func ParseNameRules(text string) (NameRules, error) {
 		default:
 			return nil, fmt.Errorf("Invalid rule: `%s`", rest)
 		}
+
 		rules = append(rules, r)
 		rest = strings.TrimSpace(rest)
 		if rest != "" && rest[0] != ',' {
@@ -89,6 +92,7 @@ func (rules NameRules) Name(distinguished string) (string, error) {
 		if !r.whole.MatchString(distinguished) {
 			continue
 		}
+
 		name := r.replace(distinguished)
 		switch r.caseConversion { // as in Java, İ and ß expand to two characters; mapping İ to i would merge distinct users
 		case 'L':
@@ -96,6 +100,7 @@ func (rules NameRules) Name(distinguished string) (string, error) {
 		case 'U':
 			name = strings.ToUpper(strings.ReplaceAll(name, "ß", "SS"))
 		}
+
 		if name == "" {
 			return "", ErrNoRule
 		}
@@ -108,11 +113,14 @@ func (rules NameRules) Name(distinguished string) (string, error) {
 // pattern may match again at the empty end. It returns "" if the replacement refers to a group that does not exist.
 func (r *nameRule) replace(name string) string {
 	found := r.part.FindAllStringSubmatchIndex(name, -1)
+	// Go skips an empty match directly after another match, but Java does not. In r.end, group 1 (indexes 2 and 3) is everything before
+	// the pattern. If it covers the whole name, the pattern has matched the empty end, and its own groups follow from index 4.
 	if last := found[len(found)-1]; last[0] < last[1] && last[1] == len(name) {
 		if at := r.end.FindStringSubmatchIndex(name); at != nil && at[3] == len(name) {
 			found = append(found, append([]int{len(name), len(name)}, at[4:]...))
 		}
 	}
+
 	var b strings.Builder
 	done := 0
 	for _, at := range found {
@@ -127,15 +135,17 @@ func (r *nameRule) replace(name string) string {
 }
 
 // expand appends the replacement for a match, substituting groups for $1 and ${name}. Like Java's Matcher, it consumes
-// as many digits as form the number of an existing group.
+// as many digits as form the number of an existing group. It returns false if a reference is malformed or cannot be resolved.
 func (r *nameRule) expand(b *strings.Builder, name string, at []int) bool {
-	groups, text := len(at)/2, r.replacement
+	groups, text := len(at)/2, r.replacement // group 0 is the whole match
 	for i := 0; i < len(text); i++ {
 		c, next := text[i], byte(0)
 		if i+1 < len(text) {
 			next = text[i+1]
 		}
-		group := int(next - '0')
+		group := int(next - '0') // meaningful only if next is a digit
+
+		// The cases that fall out of the switch have found a reference to a group, and leave i at its last byte.
 		switch {
 		case c == '\\' && next != 0:
 			i++
@@ -160,7 +170,8 @@ func (r *nameRule) expand(b *strings.Builder, name string, at []int) bool {
 				group = group*10 + int(text[i+1]-'0')
 			}
 		}
-		if at[2*group] >= 0 {
+
+		if at[2*group] >= 0 { // negative if the group took no part in the match
 			b.WriteString(name[at[2*group]:at[2*group+1]])
 		}
 	}

@@ -52,7 +52,7 @@ type ScramLookup func(user string) (ScramCredential, bool)
 type ScramServer struct {
 	mechanism    string
 	conversation *scram.ServerConversation
-	known        bool
+	known        bool // the user exists, so the credential is not a fake one
 	// findToken looks up delegation tokens, and is nil if none are accepted. tokenAuth is set if the client presented one.
 	findToken ScramLookup
 	tokenAuth bool
@@ -86,14 +86,17 @@ func NewScramServer(mechanism string, find ScramLookup, unknown UnknownUsers) *S
 			c, ok = s.findToken(user)
 		}
 		s.known = ok
+
 		if fake := unknown.credential(mechanism, user); !ok { // computed for all users, so that both cases take equally long
 			c = fake
 		}
 		s.credential = c
+
 		return scram.StoredCredentials{
 			KeyFactors: scram.KeyFactors{Salt: string(c.Salt), Iters: c.Iterations}, StoredKey: c.StoredKey, ServerKey: c.ServerKey,
 		}, nil
 	}
+
 	server, err := scramHash(mechanism).NewServer(lookup)
 	if err != nil {
 		panic("BUG: SCRAM server has no credential lookup: " + err.Error())
@@ -112,8 +115,10 @@ const (
 func (s *UnknownUsers) credential(mechanism, user string) ScramCredential {
 	mac := hmac.New(sha256.New, s.Secret)
 	mac.Write([]byte(mechanism + "\x00" + user))
+
 	seed, size := mac.Sum(nil), scramHash(mechanism)().Size()
 	c := ScramCredential{Iterations: fakeIterations, StoredKey: make([]byte, size), ServerKey: make([]byte, size)}
+
 	model := make([]byte, fakeSaltBytes)
 	// Scaling, unlike a modulo, maps most names to the same entry when the sorted sample grows.
 	if i := int(uint64(binary.BigEndian.Uint32(seed)) * uint64(len(s.Iterations)) >> 32); i < len(s.Iterations) {
@@ -122,6 +127,7 @@ func (s *UnknownUsers) credential(mechanism, user string) ScramCredential {
 			model = s.Salts[i]
 		}
 	}
+
 	c.Salt = fakeSalt(model, seed)
 	return c
 }
@@ -133,6 +139,8 @@ func fakeSalt(model, seed []byte) []byte {
 	if len(model) == 0 || strings.Trim(string(model), digits) != "" {
 		return salt
 	}
+
+	// A number has no leading zero.
 	first := 1 + int(salt[0])%(len(digits)-1)
 	for i, b := range salt {
 		salt[i] = digits[int(b)%len(digits)]
@@ -153,6 +161,7 @@ func invalidCredentials(mechanism string) string {
 // is the authenticated user. All errors have the same text.
 func (s *ScramServer) Step(token []byte) (response []byte, user string, err error) {
 	errRejected := loginError(invalidCredentials(s.mechanism))
+
 	first := s.conversation.Username() == ""
 	if first {
 		s.tokenAuth = requestsTokenAuth(string(token))
@@ -160,6 +169,8 @@ func (s *ScramServer) Step(token []byte) (response []byte, user string, err erro
 	if first && (!strings.HasPrefix(string(token), "n,") || strings.HasSuffix(string(token), ",r=")) {
 		return nil, "", errRejected // Kafka accepts neither a channel binding flag nor an empty nonce
 	}
+
+	// The library rejects the repeated nonce of old librdkafka versions, so a final message that fails gets a second check.
 	final := !first && !s.conversation.Done()
 	text, err := s.conversation.Step(string(token))
 	valid := s.conversation.Valid()
@@ -171,11 +182,12 @@ func (s *ScramServer) Step(token []byte) (response []byte, user string, err erro
 	if (err != nil && !valid) || (!first && !final) {
 		return nil, "", errRejected
 	}
+
 	name, authzID := s.conversation.Username(), s.conversation.AuthzID()
 	switch {
 	case name == "" || (authzID != "" && authzID != name):
 		return nil, "", errRejected
-	case !s.conversation.Done():
+	case !s.conversation.Done(): // the first round has succeeded
 		return []byte(text), "", nil
 	case !valid || !s.known:
 		return nil, "", errRejected
@@ -189,26 +201,33 @@ func (s *ScramServer) Step(token []byte) (response []byte, user string, err erro
 func (s *ScramServer) finishRepeatedNonce(message string) (response string, valid bool) {
 	fields := strings.Split(s.clientFirst, ",") // flag, authorization ID, user and nonce; already validated by the library
 	nonce, _, _ := strings.Cut(strings.TrimPrefix(s.serverFirst, "r="), ",")
+	// "c=" carries the header of the first message. fields[3] is "r=" and the client's nonce.
 	withoutProof := "c=" + base64.StdEncoding.EncodeToString([]byte(fields[0]+","+fields[1]+",")) + "," + fields[3] + nonce
 	encoded, ok := strings.CutPrefix(message, withoutProof+",p=")
 	proof, err := base64.StdEncoding.DecodeString(encoded)
 	if !ok || err != nil {
 		return "", false
 	}
+
 	sign := func(key []byte) []byte {
 		mac := hmac.New(scramHash(s.mechanism), key)
 		mac.Write([]byte(strings.Join(fields[2:], ",") + "," + s.serverFirst + "," + withoutProof))
 		return mac.Sum(nil)
 	}
+
+	// As in RFC 5802, section 3, the proof XOR the client's signature is the client key, whose hash must be the stored key.
 	clientKey := sign(s.credential.StoredKey)
+	// This is a subtraction because TestSecretsAreComparedInConstantTime allows != only with a constant or between names.
 	if len(proof)-len(clientKey) != 0 {
 		return "", false
 	}
+
 	subtle.XORBytes(clientKey, clientKey, proof)
 	stored := scramHash(s.mechanism)()
 	stored.Write(clientKey)
 	if !hmac.Equal(stored.Sum(nil), s.credential.StoredKey) {
 		return "", false
 	}
+
 	return "v=" + base64.StdEncoding.EncodeToString(sign(s.credential.ServerKey)), true
 }

@@ -32,6 +32,7 @@ func ParseKeyStore(store []byte, storePassword, keyPassword string) (tls.Certifi
 	if keyPassword == "" {
 		keyPassword = storePassword
 	}
+
 	var key any
 	var chain []*x509.Certificate
 	var err error
@@ -57,8 +58,10 @@ func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
 	if !ok {
 		return tls.Certificate{}, fmt.Errorf("unsupported private key type %T", key)
 	}
+
 	own := tls.Certificate{PrivateKey: key}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
+	// The certificates may be in any order. Each one that is used is removed from a copy of the list, so a cycle of issuers ends.
 	for i, c := range all {
 		if ok && public.Equal(c.PublicKey) {
 			own.Leaf = c
@@ -69,6 +72,8 @@ func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
 	if own.Leaf == nil {
 		return tls.Certificate{}, errors.New("the private key does not match any of the certificates")
 	}
+
+	// The chain ends at a self-signed certificate, or at one whose issuer is not in the store.
 	own.Certificate = [][]byte{own.Leaf.Raw}
 	for last := own.Leaf; !bytes.Equal(last.RawIssuer, last.RawSubject); {
 		i := 0
@@ -102,6 +107,7 @@ func parseTrustStore(store []byte, password string, skipped func(error)) ([]*x50
 	if err != nil {
 		return nil, err
 	}
+
 	var trusted []*x509.Certificate
 	none := errors.New("no trusted certificate found")
 	for _, der := range encoded {
@@ -122,14 +128,17 @@ func parseTrustStore(store []byte, password string, skipped func(error)) ([]*x50
 // javaTrustAttribute is the object identifier with which keytool marks trusted certificates in PKCS12.
 const javaTrustAttribute = "2.16.840.1.113894.746875.1.1"
 
+// pkcs12Trusted returns the DER encodings of the trusted certificates in a PKCS12 store.
 func pkcs12Trusted(store []byte, password string) (encoded [][]byte, err error) {
 	trusted, err := pkcs12.DecodeTrustStore(store, password)
 	if err != nil {
+		// DecodeTrustStore does not accept a store that has a private key. If this is no key store either, the first error is reported.
 		key, first, rest, keyErr := pkcs12.DecodeChain(store, password)
 		if keyErr != nil {
 			return nil, err
 		}
 		all := append([]*x509.Certificate{first}, rest...)
+
 		own, err := keyWithChain(key, all)
 		if err != nil {
 			return nil, err
@@ -142,6 +151,7 @@ func pkcs12Trusted(store []byte, password string) (encoded [][]byte, err error) 
 			trusted = append(trusted, all[min(len(own.Certificate), len(all)-1):]...)
 		}
 	}
+
 	for _, c := range trusted {
 		encoded = append(encoded, c.Raw)
 	}
@@ -165,11 +175,13 @@ func openJKS(store []byte, password string) (keystore.KeyStore, error) {
 	return ks, nil
 }
 
+// jksKey returns the first private key in a JKS store, in the order of the aliases, and its certificates.
 func jksKey(store []byte, storePassword, keyPassword string) (any, []*x509.Certificate, error) {
 	ks, err := openJKS(store, storePassword)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for _, alias := range ks.Aliases() {
 		if !ks.IsPrivateKeyEntry(alias) {
 			continue
@@ -182,6 +194,7 @@ func jksKey(store []byte, storePassword, keyPassword string) (any, []*x509.Certi
 		if err != nil {
 			return nil, nil, err
 		}
+
 		var chain []*x509.Certificate
 		for _, c := range entry.CertificateChain {
 			parsed, err := x509.ParseCertificate(c.Content)
@@ -195,6 +208,7 @@ func jksKey(store []byte, storePassword, keyPassword string) (any, []*x509.Certi
 	return nil, nil, errNoKey
 }
 
+// jksTrusted returns the DER encodings of a JKS store's trusted certificates, and of the first certificate of each private key.
 func jksTrusted(store []byte, password string) ([][]byte, error) {
 	ks, err := openJKS(store, password)
 	if err != nil {
@@ -241,12 +255,14 @@ func pemKey(text []byte, password string) (any, []*x509.Certificate, error) {
 		if err != nil {
 			return nil, nil, err
 		}
+
 		chain, err := x509.ParseCertificates(bytes.Join(pemCertificates(text), nil))
 		return key, chain, err
 	}
 	return nil, nil, errNoKey
 }
 
+// pemCertificates returns the DER encodings of the certificates in a PEM text.
 func pemCertificates(text []byte) (encoded [][]byte) {
 	for _, block := range pemBlocks(text) {
 		if block.Type == "CERTIFICATE" {

@@ -49,12 +49,14 @@ func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error)
 			return nil, err
 		}
 	}
+
 	switch auth := value("ssl.client.auth"); auth {
 	case "required":
 		t.clientAuth = tls.RequireAndVerifyClientCert
 	case "requested":
 		t.clientAuth = tls.VerifyClientCertIfGiven
 	}
+
 	switch algorithm, set := get("ssl.endpoint.identification.algorithm"); {
 	case set && algorithm == "":
 		t.checkHost = false
@@ -66,18 +68,20 @@ func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error)
 }
 
 // store returns the content of ssl.keystore.* or ssl.truststore.*, or nil. PEM texts in the
-// configuration can replace the file.
+// configuration can replace the file; inline lists their keys. The second result names the file or the key, for messages.
 func store(kind string, value func(string) string, read func(string) ([]byte, error), inline ...string) ([]byte, string, error) {
 	format, path := strings.ToUpper(value(kind+".type")), value(kind+".location")
 	if !slices.Contains([]string{"", "JKS", "PKCS12", "PEM"}, format) {
 		return nil, "", fmt.Errorf("Invalid value %s for configuration %s.type: expected JKS, PKCS12 or PEM", format, kind)
 	}
+
 	var text []byte
 	for _, key := range inline {
 		if v := value(key); v != "" {
 			text = append(append(text, '\n'), v...) // the leading newline prevents detection as a binary store
 		}
 	}
+
 	switch {
 	case text != nil && path != "":
 		return nil, "", fmt.Errorf("Only one of %s and %s.location may be set", inline[0], kind)
@@ -86,6 +90,7 @@ func store(kind string, value func(string) string, read func(string) ([]byte, er
 	case path == "":
 		return nil, "", nil
 	}
+
 	b, err := read(path)
 	if err != nil {
 		return nil, "", fmt.Errorf("Failed to load %s.location: %w", kind, err)
@@ -99,6 +104,7 @@ func (t *TLS) loadKeyStore(value func(string) string, read func(string) ([]byte,
 	if err != nil || content == nil {
 		return err
 	}
+
 	own, err := ParseKeyStore(content, value(kind+".password"), value("ssl.key.password"))
 	if err != nil {
 		return fmt.Errorf("Failed to load SSL keystore %s: %w", name, err)
@@ -117,6 +123,7 @@ func (t *TLS) loadTrustStore(value func(string) string, read func(string) ([]byt
 	if t.trusted, err = parseTrustStore(content, value(kind+".password"), skipped); err != nil {
 		return fmt.Errorf("Failed to load SSL truststore %s: %w", name, err)
 	}
+
 	t.roots = x509.NewCertPool()
 	for _, c := range t.trusted {
 		t.roots.AddCert(c)
@@ -144,6 +151,7 @@ func (t *TLS) loadVersions(value func(string) string) error {
 		}
 		t.min, t.max = slices.Min(found), slices.Max(found)
 	}
+
 	switch protocol := value("ssl.protocol"); protocol {
 	case "", "TLS", "TLSv1.3":
 	case "TLSv1.2":
@@ -162,6 +170,7 @@ func (t *TLS) loadSuites(names string) error {
 	if names == "" {
 		return nil
 	}
+
 	for name := range strings.SplitSeq(names, ",") {
 		name = strings.TrimSpace(name)
 		i := slices.IndexFunc(tls.CipherSuites(), func(s *tls.CipherSuite) bool { return s.Name == name })
@@ -179,6 +188,8 @@ func (t *TLS) loadSuites(names string) error {
 	if t.suites == nil && t.suites13 == nil {
 		return fmt.Errorf("Invalid value %s for configuration ssl.cipher.suites: all listed suites are unsupported or insecure", names)
 	}
+
+	// A version for which no suite is listed is disabled.
 	if len(t.suites) == 0 {
 		t.min = tls.VersionTLS13
 	}
@@ -201,6 +212,7 @@ func (t *TLS) Server() (*tls.Config, error) {
 		return nil, errors.New("a listener that requests or requires client certificates needs a trust store, because anyone can get a " +
 			"certificate from a public authority: set ssl.truststore.location to the authorities of your clients")
 	}
+
 	conf := &tls.Config{
 		Certificates: []tls.Certificate{*t.own}, ClientCAs: t.roots, ClientAuth: t.clientAuth,
 		MinVersion: t.min, MaxVersion: t.max, CipherSuites: t.suites,
@@ -209,6 +221,8 @@ func (t *TLS) Server() (*tls.Config, error) {
 		// Kafka's responses are large, so starting with small TLS records has no benefit.
 		DynamicRecordSizingDisabled: true,
 	}
+
+	// Go ignores CipherSuites for TLS 1.3, so all that can be done is to reject a client that offers none of the configured suites.
 	if t.suites13 != nil && t.max == tls.VersionTLS13 {
 		conf.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			if slices.Contains(hello.SupportedVersions, tls.VersionTLS13) &&
@@ -239,6 +253,7 @@ func (t *TLS) Client(host string) *tls.Config {
 	return c
 }
 
+// verify checks a server's certificate chain and, unless that is disabled, its host name. The chain must not be empty.
 func (t *TLS) verify(chain []*x509.Certificate, host string) error {
 	o := x509.VerifyOptions{Roots: t.roots, Intermediates: x509.NewCertPool()}
 	for _, c := range chain[1:] {
@@ -256,6 +271,7 @@ func (t *TLS) verify(chain []*x509.Certificate, host string) error {
 		return err
 	}
 
+	// As in Java, a certificate without alternative names is valid for its common name.
 	matchesCommonName := len(own.DNSNames)+len(own.IPAddresses) == 0 && strings.EqualFold(own.Subject.CommonName, host)
 	if !t.checkHost || matchesCommonName {
 		return nil
@@ -268,6 +284,7 @@ func (t *TLS) CheckMutualTrust() error {
 	if t.own == nil {
 		return nil
 	}
+
 	chain := make([]*x509.Certificate, 0, len(t.own.Certificate))
 	for _, der := range t.own.Certificate {
 		c, err := x509.ParseCertificate(der)
@@ -276,6 +293,7 @@ func (t *TLS) CheckMutualTrust() error {
 		}
 		chain = append(chain, c)
 	}
+
 	anyHost := *t
 	anyHost.checkHost = false
 	if err := anyHost.verify(chain, ""); err != nil {
@@ -294,11 +312,13 @@ func (t *TLS) Replaces(earlier *TLS, otherName, otherHosts bool) error {
 	if t.own == nil || earlier.own == nil {
 		return nil
 	}
+
 	now, was := t.own.Leaf, earlier.own.Leaf
 	if !otherName && !bytes.Equal(now.RawSubject, was.RawSubject) {
 		return fmt.Errorf("the new certificate is for %s, but the current one is for %s; set ssl.allow.dn.changes=true to allow "+
 			"this", now.Subject, was.Subject)
 	}
+
 	if otherHosts {
 		return nil
 	}
@@ -334,12 +354,15 @@ func (t *TLS) Authority() *x509.Certificate {
 	if t.own == nil {
 		return nil
 	}
+
 	chain, _ := x509.ParseCertificates(slices.Concat(t.own.Certificate...)) // ParseKeyStore has parsed them before
+	// The issuers are the trusted certificates, other than the leaf itself, that have signed a certificate of the chain.
 	issuers := slices.DeleteFunc(slices.Clone(t.trusted), func(trusted *x509.Certificate) bool {
 		return trusted.Equal(t.own.Leaf) || !slices.ContainsFunc(chain, func(c *x509.Certificate) bool {
 			return bytes.Equal(c.RawIssuer, trusted.RawSubject) && c.CheckSignatureFrom(trusted) == nil
 		})
 	})
+
 	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 	if len(issuers) > 0 { // any one of them is enough
 		chain = append(chain, slices.MaxFunc(issuers, byExpiry))

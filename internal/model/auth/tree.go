@@ -58,11 +58,14 @@ func withKey[V any](n *node[V], key string, value V, holds bool) *node[V] {
 		}
 		return &node[V]{label: key, value: value, hasValue: true}
 	}
+
 	shared := 0
 	for shared < len(n.label) && shared < len(key) && n.label[shared] == key[shared] {
 		shared++
 	}
+
 	changed := *n
+	// The key leaves the path within this node's label, so it is not in the tree. To add it, the node is split at that point.
 	if shared < len(n.label) {
 		if !holds {
 			return n
@@ -72,13 +75,15 @@ func withKey[V any](n *node[V], key string, value V, holds bool) *node[V] {
 		changed = node[V]{edge: n.edge, label: n.label[:shared]}
 		setChild(&changed, rest.edge, &rest)
 	}
+
 	if key = key[shared:]; key == "" {
 		changed.value, changed.hasValue = value, holds
 	} else {
 		setChild(&changed, key[0], withKey(changed.next(key[0]), key[1:], value, holds))
 	}
+
 	switch {
-	case changed.hasValue || len(changed.children) > 1:
+	case changed.hasValue || len(changed.children) > 1: // the node is still needed
 	case len(changed.children) == 0:
 		return nil
 	default: // merge a node without a value into its only child
@@ -96,6 +101,8 @@ func setChild[V any](n *node[V], edge byte, child *node[V]) {
 	if n.has(edge) {
 		after++
 	}
+
+	// The children are copied, because the node from which n was copied shares the slice.
 	children := append(make([]*node[V], 0, len(n.children)+1), n.children[:at]...)
 	n.edges[edge/64] &^= 1 << (edge % 64)
 	if child != nil {

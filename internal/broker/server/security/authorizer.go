@@ -20,6 +20,7 @@ func (s *Listeners) openAuthorizer(nodeListeners []string) error {
 	if !on {
 		return nil
 	}
+
 	super, err := auth.ParsePrincipals(superUsers)
 	if err != nil {
 		return fmt.Errorf("Invalid value %s for configuration super.users: %w", superUsers, err)
@@ -31,11 +32,15 @@ func (s *Listeners) openAuthorizer(nodeListeners []string) error {
 		}
 		return ignored
 	})
+
 	s.authorizer = &auth.Authorizer{Super: super, AllowIfNoACL: everyone}
+
+	// A standalone node has no other nodes to authenticate to, so it needs no entry in super.users.
 	if s.cfg.IsStandalone() {
 		s.authorizer.Self = &auth.Principal{Type: "Node", Name: rand.Text()} // random, so that no Envelope can claim it
 		return nil
 	}
+
 	for _, listener := range nodeListeners {
 		if principal := s.ownPrincipal(listener); !s.authorizer.IsSuper(principal) {
 			s.log.Warn(fmt.Sprintf("On listener %s this node authenticates as %s, which is not in super.users; other nodes will deny its "+
@@ -62,16 +67,20 @@ func (s *Listeners) ownPrincipal(listener string) auth.Principal {
 		}
 		return auth.Anonymous
 	}
+
 	l := s.tls[listener]
 	if l == nil {
 		return auth.Anonymous
 	}
+
+	// The principal is derived as the other node would derive it. That node sees a certificate only if it asks for one.
 	var state tls.ConnectionState
 	if wants, _ := s.settings(listener)("ssl.client.auth"); wants == "required" || wants == "requested" {
 		if c := l.current.Load().Certificate(); c != nil {
 			state.PeerCertificates = []*x509.Certificate{c}
 		}
 	}
+
 	principal, err := l.rules.CertificatePrincipal(state)
 	if err != nil {
 		return auth.Anonymous

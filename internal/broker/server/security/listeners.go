@@ -68,6 +68,7 @@ func Open(effective func() *config.Effective, log *slog.Logger) (*Listeners, err
 		return nil, fmt.Errorf("%s contains an unresolved placeholder, which would become the secret: set config.providers, or "+
 			"specify the secret directly", key)
 	}
+
 	s := &Listeners{
 		cfg: effective().Static, effective: effective, log: log,
 		tls: map[string]*listenerTLS{}, logins: map[string]*listenerLogins{}, stop: make(chan struct{}),
@@ -76,12 +77,14 @@ func Open(effective func() *config.Effective, log *slog.Logger) (*Listeners, err
 		s.Close()
 		return nil, err
 	}
+
 	if len(s.tls) > 0 {
 		s.done.Go(s.run)
 	}
 	return s, nil
 }
 
+// open loads the TLS settings, the SASL settings and the authorizer, in that order, because each step uses the earlier ones.
 func (s *Listeners) open() error {
 	warnings, err := s.cfg.UnappliedSecurity()
 	if err != nil {
@@ -90,6 +93,8 @@ func (s *Listeners) open() error {
 	for _, warning := range warnings {
 		s.log.Warn(warning)
 	}
+
+	// A node also needs the settings of listeners that it only connects to.
 	nodeListeners := s.nodeListeners()
 	names := slices.Clone(nodeListeners)
 	for _, l := range slices.Concat(s.cfg.Listeners(), s.cfg.ControllerListeners()) {
@@ -100,6 +105,7 @@ func (s *Listeners) open() error {
 			s.tls[name] = &listenerTLS{betweenNodes: slices.Contains(nodeListeners, name)}
 		}
 	}
+
 	for name, key := range webListeners {
 		// An invalid address is reported by the component that would listen on it.
 		if a, err := web.ParseAddressWithPath(s.cfg.String(key)); err == nil && a.TLS {
@@ -108,21 +114,25 @@ func (s *Listeners) open() error {
 			return fmt.Errorf("listener.name.%s.ssl.client.auth=required needs an https address in %s", name, key)
 		}
 	}
+
 	for name, l := range s.tls {
 		rulesKey := s.cfg.ListenerKey(name, "", "ssl.principal.mapping.rules")
 		if l.rules, err = auth.ParseNameRules(s.cfg.String(rulesKey)); err != nil {
 			return fmt.Errorf("Invalid value for configuration %s: %w", rulesKey, err)
 		}
+
 		if err := s.load(name, l); err != nil {
 			if key := webListeners[name]; key != "" {
 				return fmt.Errorf("Invalid value %s for configuration %s: %w", s.cfg.String(key), key, err)
 			}
 			return fmt.Errorf("Listener %s: %w", name, err)
 		}
+
 		if c := l.current.Load().Certificate(); c != nil && time.Until(c.NotAfter) < expiryWarning {
 			s.log.Warn(fmt.Sprintf("The certificate of listener %s expires on %s", name, c.NotAfter.Format(time.DateOnly)))
 		}
 	}
+
 	slices.Sort(names)
 	if err := s.openLogins(slices.Compact(names)); err != nil {
 		return err
@@ -130,6 +140,7 @@ func (s *Listeners) open() error {
 	if err := s.openAuthorizer(nodeListeners); err != nil {
 		return err
 	}
+
 	s.reserveNodeNames()
 	return nil
 }
@@ -151,6 +162,7 @@ func (s *Listeners) settings(listener string) auth.Settings {
 	return s.settingsIn(s.effective(), listener)
 }
 
+// settingsIn is like settings, for a configuration that need not be the current one.
 func (s *Listeners) settingsIn(effective *config.Effective, listener string) auth.Settings {
 	prefix := "listener.name." + strings.ToLower(listener) + "."
 	return func(key string) (string, bool) {
@@ -168,6 +180,7 @@ func (s *Listeners) settingsIn(effective *config.Effective, listener string) aut
 // fails, the old settings stay in use.
 func (s *Listeners) load(name string, l *listenerTLS) error {
 	get := s.settings(name)
+	// A digest of all ssl.* configs and of the stores' contents shows whether anything has changed.
 	seen := sha256.New()
 	read := func(path string) ([]byte, error) {
 		b, err := readStore(path)
@@ -185,15 +198,18 @@ func (s *Listeners) load(name string, l *listenerTLS) error {
 			_, _ = read(path) // LoadTLS reports the error
 		}
 	}
+
 	now := seen.Sum(nil)
 	if bytes.Equal(now, l.loadedDigest) {
 		return nil
 	}
-	l.loadedDigest = now
+	l.loadedDigest = now // even if loading fails, so that the same failure is not reported at every check
+
 	next, err := s.prepare(name, l, get)
 	if err != nil {
 		return err
 	}
+
 	for _, warning := range next.Warnings() {
 		s.log.Warn(warning, "listener", name)
 	}
@@ -238,6 +254,7 @@ func readStore(path string) ([]byte, error) {
 	if !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > maxStoreBytes {
 		return nil, fmt.Errorf("%s is not a regular file of 1 byte to %d MiB", path, maxStoreBytes>>20)
 	}
+
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
@@ -251,6 +268,7 @@ func readStore(path string) ([]byte, error) {
 func (s *Listeners) CheckStores(perBroker map[string]string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	proposed := &config.Effective{Static: s.cfg, PerBroker: perBroker}
 	for name, l := range s.tls {
 		if _, err := s.prepare(name, l, s.settingsIn(proposed, name)); err != nil {
@@ -279,6 +297,8 @@ func (s *Listeners) Reload() {
 			s.log.Info("Reloaded the TLS certificates and settings of listener " + name)
 		}
 	}
+
+	// The warning about dynamic configs that are not applied is repeated only when their keys change.
 	unapplied := slices.DeleteFunc(slices.Sorted(maps.Keys(s.effective().PerBroker)),
 		func(key string) bool { return !config.IsSecurityKey(key) })
 	if len(unapplied) > 0 && !slices.Equal(unapplied, s.unapplied) {
@@ -287,6 +307,7 @@ func (s *Listeners) Reload() {
 	s.unapplied = unapplied
 }
 
+// run reloads the TLS settings periodically until Close.
 func (s *Listeners) run() {
 	tick := time.NewTicker(reloadInterval)
 	defer tick.Stop()
@@ -340,6 +361,7 @@ func (s *Listeners) dial(listener string, plain peer.Dial) peer.Dial {
 	return s.outgoing(listener).Wrap(plain)
 }
 
+// outgoing returns the settings with which this node connects to a listener on other nodes.
 func (s *Listeners) outgoing(listener string) peer.Security {
 	security := peer.Security{ClientID: fmt.Sprint(wire.NodeClientPrefix, s.cfg.NodeID())}
 	if l := s.tls[listener]; l != nil {

@@ -27,6 +27,7 @@ func (s *Listeners) loadTokens(next *auth.Logins, l *listenerLogins, settings oa
 		}
 		l.own = &clientsecurity.Login{Mechanism: auth.OAuthBearer, Token: token}
 	}
+
 	if !listens {
 		return nil
 	}

@@ -27,20 +27,25 @@ const migrationKey = "sasl.node.migration.listeners"
 
 // openLogins loads the SASL settings of the listeners. They come from the static configuration only.
 func (s *Listeners) openLogins(names []string) error {
+	// The JAAS file is read at most once, and only if a mechanism has no sasl.jaas.config.
 	file := sync.OnceValues(func() (*auth.JAASFile, error) { return auth.LoadJAASFile(s.cfg.JavaOptions(), os.ReadFile) })
 	for _, name := range names {
 		if p := s.cfg.ListenerProtocol(name); p != config.SASLPlaintext && p != config.SASLSSL {
 			continue
 		}
+
 		l := &listenerLogins{closeKeys: func() {}}
 		s.logins[name] = l
 		if err := s.loadLogins(name, l, file); err != nil {
 			return fmt.Errorf("Listener %s: %w", name, err)
 		}
+
 		if s.tls[name] == nil && slices.Contains(l.current.Mechanisms, auth.Plain) {
 			s.log.Warn("Listener " + name + " accepts unencrypted passwords; use SASL_SSL or a SCRAM mechanism")
 		}
 	}
+
+	// A listener in migrationKey accepts the nodes' credential although they do not use it, which should not outlast the migration.
 	for _, name := range s.cfg.List(migrationKey) {
 		if s.logins[strings.ToUpper(name)] == nil {
 			s.log.Warn(migrationKey + " lists " + name + ", which is not a SASL listener of this node")
@@ -55,6 +60,8 @@ func (s *Listeners) openLogins(names []string) error {
 func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*auth.JAASFile, error)) error {
 	prefix := "listener.name." + strings.ToLower(name) + "."
 	enabled := s.cfg.List(s.cfg.ListenerKey(name, "", "sasl.enabled.mechanisms"))
+
+	// Nodes may log in on more listeners than this node connects to, for example during a migration (see nodeMechanism).
 	own, nodes := "", s.nodeMechanism(name)
 	if slices.Contains(s.nodeListeners(), name) {
 		own = nodes
@@ -62,6 +69,7 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 	if own != "" && !slices.Contains(enabled, own) && !s.listens(name) {
 		enabled = []string{own} // this node connects to the listener on other nodes but does not serve it
 	}
+
 	next := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, NodeCredentials: map[string]map[string]auth.ScramCredential{}}
 	tokens := s.tokenSettings(name)
 	for _, m := range enabled {
@@ -69,17 +77,19 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 			return fmt.Errorf("Kerberos (GSSAPI) is not supported: set sasl.enabled.mechanisms to one or more of "+
 				"%s", strings.Join(auth.Mechanisms, ", "))
 		}
+
 		if !slices.Contains(auth.Mechanisms, m) {
 			return fmt.Errorf("the SASL mechanism %s is not supported: set sasl.enabled.mechanisms to one or more of %s",
 				m, strings.Join(auth.Mechanisms, ", "))
 		}
 		next.LifeMs[m] = s.cfg.Long(s.cfg.ListenerKey(name, m, "connections.max.reauth.ms"))
+
 		key := prefix + strings.ToLower(m) + ".sasl.jaas.config"
 		entry, source, err := s.jaasEntry(key, name, m, file)
 		switch {
 		case err != nil:
 			return err
-		case entry.Module == "":
+		case entry.Module == "": // no entry; the checks below report it if one is required
 		case m == auth.OAuthBearer:
 			tokens.Options = entry.Options
 		default:
@@ -88,11 +98,13 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 			}
 		}
 	}
+
 	if slices.Contains(enabled, auth.OAuthBearer) {
 		if err := s.loadTokens(next, l, tokens, s.listens(name), own == auth.OAuthBearer); err != nil {
 			return err
 		}
 	}
+
 	switch {
 	case slices.Contains(enabled, auth.Plain) && next.Plain == nil:
 		return fmt.Errorf("PLAIN has no users: set %splain.sasl.jaas.config, or specify a JAAS file with a KafkaServer section in KAFKA_OPTS",
@@ -101,6 +113,7 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 		return fmt.Errorf("nodes must authenticate to each other on this listener: set %s%s.sasl.jaas.config with username and password",
 			prefix, strings.ToLower(own))
 	}
+
 	l.current = next
 	return nil
 }
@@ -118,6 +131,7 @@ func (s *Listeners) jaasEntry(
 		entry, err = f.Server(listener, mechanism)
 		return entry, "the entry for " + mechanism + " in " + f.Path, err
 	}
+
 	if entry, err = auth.ParseJAAS(s.cfg.String(key)); err == nil {
 		err = entry.Check(mechanism)
 	}
@@ -142,6 +156,7 @@ func (s *Listeners) nodeMechanism(name string) string {
 // addEntry adds the users and the node's credential from a JAAS entry. own is true if this node authenticates with the
 // entry, and forNodes if other nodes do. Otherwise, as in Kafka, its username and password are not an account.
 func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth.JAAS, own, forNodes bool) error {
+	// Only the passwords that clients or nodes could log in with are checked.
 	for option, value := range entry.Options {
 		isPassword := option == "password" || option == "secondPassword"
 		accepted := (mechanism == auth.Plain && strings.HasPrefix(option, "user_")) || (mechanism != auth.Plain && forNodes && isPassword)
@@ -150,9 +165,11 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 				"specify the password directly", option)
 		}
 	}
+
 	if mechanism == auth.Plain {
 		next.Plain = auth.PlainUsersOf(entry)
 	}
+
 	user, password := entry.Options["username"], entry.Options["password"]
 	switch {
 	case user != "" && password != "":
@@ -161,15 +178,18 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	default:
 		return nil
 	}
+
 	if own {
 		l.own = &clientsecurity.Login{Mechanism: mechanism, User: user, Password: password}
 	}
 	if forNodes {
 		l.nodeUsers = append(l.nodeUsers, user)
 	}
+
 	if mechanism == auth.Plain || !forNodes {
-		return nil
+		return nil // PLAIN accepts only the users in its user_ options
 	}
+
 	// The controllers of a new quorum must be able to connect before the metadata has any users.
 	credential, err := auth.NewScramCredential(mechanism, password)
 	if err != nil {

@@ -20,10 +20,10 @@ const ownTokenTimeout = 5 * time.Second
 
 // tokenIdentity is the user as which this node authenticates with a token.
 type tokenIdentity struct {
-	provider [3]string
+	provider [3]string // see Listeners.provider
 	token    func(context.Context) (string, error)
-	claim    string
-	known    atomic.Pointer[string]
+	claim    string                 // the claim that holds the user name
+	known    atomic.Pointer[string] // the user name, once a token has been obtained
 }
 
 // name returns the user name, which is only known once the provider has issued a token.
@@ -31,12 +31,14 @@ func (id *tokenIdentity) name() (string, error) {
 	if name := id.known.Load(); name != nil {
 		return *name, nil
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), ownTokenTimeout)
 	defer cancel()
 	token, err := id.token(ctx)
 	if err != nil {
 		return "", fmt.Errorf("cannot compare the token's user with this node's: %w", err)
 	}
+
 	name := oauth.UnverifiedClaim(token, id.claim)
 	id.known.Store(&name)
 	return name, nil
@@ -60,11 +62,13 @@ func (s *Listeners) reserveNodeNames() {
 			own = append(own, &tokenIdentity{provider: s.provider(listener), token: l.own.Token, claim: s.tokenSettings(listener).Get(subClaimKey)})
 		}
 	}
+
 	for listener, l := range s.logins {
 		check, provider := l.current.Tokens, s.provider(listener)
 		if check == nil {
 			continue
 		}
+
 		reserved := slices.Concat(nodes, s.cfg.List(s.cfg.ListenerKey(listener, auth.OAuthBearer, reservedSubjectsKey)))
 		l.current.Tokens = func(token string) (auth.Principal, int64, error) {
 			user, untilMs, err := check(token)
@@ -82,20 +86,24 @@ func (s *Listeners) reserveNodeNames() {
 // checkSubject returns an error if a provider may not issue tokens for a user. Only the provider of this node's own tokens
 // may issue them for the node's name. taken is set if the name is reserved for another reason.
 func checkSubject(user string, provider [3]string, taken bool, own []*tokenIdentity) error {
+	// The node's own names matter only to exempt a reserved name or to reject another provider. Otherwise they are not looked up, because
+	// that may take a request to the provider.
 	if !taken && !slices.ContainsFunc(own, func(id *tokenIdentity) bool { return id.provider != provider }) {
 		return nil
 	}
+
 	for _, id := range own {
 		switch name, err := id.name(); {
 		case err != nil:
 			return err
-		case name != user:
+		case name != user: // not this identity's name
 		case id.provider == provider:
 			return nil
 		default:
-			taken = true
+			taken = true // another provider's name for this node, unless a later identity has it from this provider too
 		}
 	}
+
 	if taken {
 		return fmt.Errorf("%w: it belongs to a node or to a super user with a password, or it is in %s",
 			auth.ReservedNameError(user), reservedSubjectsKey)
@@ -127,7 +135,7 @@ func (s *Listeners) mayBeOtherNode(user auth.Principal) bool {
 
 // nodeNames returns the users as which nodes authenticate without a token, as far as this node can know them.
 func (s *Listeners) nodeNames() []string {
-	names := []string{auth.Anonymous.Name}
+	names := []string{auth.Anonymous.Name} // a node on a listener without authentication
 	for _, l := range s.logins {
 		names = append(names, l.nodeUsers...)
 	}

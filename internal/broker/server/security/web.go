@@ -14,11 +14,11 @@ import (
 const (
 	Console = "console"
 	Metrics = "metrics"
-	// SchemaRegistry is the same for the schema registry.
+	// SchemaRegistry is the listener name of the schema registry.
 	SchemaRegistry = "schemaregistry"
-	// HTTPProxy is the same for the HTTP proxy.
+	// HTTPProxy is the listener name of the HTTP proxy.
 	HTTPProxy = "httpproxy"
-	// Tables is the same for the table catalog.
+	// Tables is the listener name of the table catalog.
 	Tables = "tables"
 )
 
@@ -42,11 +42,13 @@ func (s *Listeners) ConsoleAccess() config.ConsoleAccess { return s.nodeAuth().C
 // ProxyAccess is the same for the HTTP proxy.
 func (s *Listeners) ProxyAccess() config.ConsoleAccess { return s.nodeAuth().Proxy() }
 
+// nodeAuth summarizes how this node's listeners authenticate, for the rules that decide who may use the console and the HTTP proxy.
 func (s *Listeners) nodeAuth() config.NodeAuth {
 	n := config.NodeAuth{
 		InterBroker: s.cfg.InterBrokerListener(), DenyByDefault: s.authorizer != nil && !s.authorizer.AllowIfNoACL,
 		UsersFile: s.cfg.String("console.users.file") != "", AllowAnonymous: s.cfg.Bool("console.allow.anonymous"),
 	}
+
 	controllers := s.cfg.ControllerListenerNames()
 	var names []string
 	for _, l := range s.cfg.Listeners() {
@@ -73,6 +75,7 @@ func (s *Listeners) ConsoleHandshake(ctx context.Context, listener, address stri
 	if l == nil {
 		return nc, nil
 	}
+
 	host, _, err := net.SplitHostPort(address)
 	if err == nil {
 		conf := l.current.Load().Client(host)

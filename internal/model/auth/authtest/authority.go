@@ -39,15 +39,18 @@ func NewAuthorityUntil(t *testing.T, notAfter time.Time) *Authority {
 	return a
 }
 
+// issue returns a new certificate and its key. The first one is self-signed, and is the authority's own.
 func (a *Authority) issue(name pkix.Name, hosts []string) (*x509.Certificate, *ecdsa.PrivateKey) {
 	a.t.Helper()
 	a.next++
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(a.t)
+
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(a.next), Subject: name, NotBefore: time.Now().Add(-time.Hour),
 		NotAfter:    cmp.Or(a.NotAfter, time.Now().Add(100*24*time.Hour)),
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: hosts, IsCA: a.Cert == nil, BasicConstraintsValid: true,
 	}
+
 	issuer, by := a.Cert, a.key
 	if issuer == nil {
 		issuer, by = template, key

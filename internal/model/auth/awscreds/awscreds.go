@@ -40,9 +40,11 @@ func Default(region string) *credentials.Credentials {
 // ForProfile is like Default, but never replaces the selected identity with another. Once it has selected a profile, there is
 // no fallback, and a profile that assumes a role is an error. It makes no request.
 func ForProfile(name string) (*credentials.Credentials, error) {
+	// Unless a profile is named, keys in the environment take precedence, as they do in Default.
 	if keys, _ := new(credentials.EnvAWS).Retrieve(); name == "" && !keys.SignerType.IsAnonymous() {
 		return Default(""), nil
 	}
+
 	profile := cmp.Or(name, os.Getenv("AWS_PROFILE"), "default")
 	settings, err := profileSettings(profile)
 	identity := regexp.MustCompile(`^(aws_(access|secret|session|security)_|sso_|login_|web_identity_|credential_process)`)
@@ -56,6 +58,7 @@ func ForProfile(name string) (*credentials.Credentials, error) {
 	case !hasIdentity && profile == "default" && os.Getenv("AWS_PROFILE") == "": // Kafka UI's examples name it even for a role
 		return Default(""), nil
 	}
+
 	only := []credentials.Provider{&credentials.FileAWSCredentials{Profile: profile}}
 	return credentials.New(&providerChain{providers: only, places: "the AWS profile " + profile}), nil
 }
@@ -90,11 +93,14 @@ func (c *providerChain) RetrieveWithCredContext(cc *credentials.CredContext) (va
 			c.current = p
 			return value, nil
 		}
+
+		// minio-go's error for an unreadable file may quote a secret, so that of profileSettings replaces it.
 		if file, ok := p.(*credentials.FileAWSCredentials); ok {
 			_, unreadable := profileSettings(file.Profile)
 			err = cmp.Or(unreadable, err)
 		}
 	}
+
 	// The cause is not wrapped, because it would look like an error of the store or the broker.
 	cause := fmt.Sprint(cmp.Or(err, errors.New("no access key is set")))
 	return credentials.Value{}, fmt.Errorf("%w in %s (%s)", ErrNotFound, c.places, cause)

@@ -57,6 +57,7 @@ func (a *assertion) make(now time.Time) (string, error) {
 		text, err := os.ReadFile(a.File)
 		return strings.TrimSpace(string(text)), err
 	}
+
 	if a.Key == "" {
 		return "", errors.New("an assertion requires a signing key: set " + assertionKeys + "private.key.file")
 	}
@@ -64,6 +65,7 @@ func (a *assertion) make(now time.Time) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if a.Passphrase == "" && bytes.Contains(text, []byte("BEGIN ENCRYPTED PRIVATE KEY")) {
 		return "", fmt.Errorf("the key in %sprivate.key.file is encrypted: set %[1]sprivate.key.passphrase", assertionKeys)
 	}
@@ -71,10 +73,12 @@ func (a *assertion) make(now time.Time) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%sprivate.key.file: %w", assertionKeys, err)
 	}
+
 	claims := map[string]any{}
 	for name, value := range a.Claims {
 		claims[name] = value
 	}
+
 	var template struct{ Header, Payload map[string]any }
 	if a.Template != "" {
 		if text, err = os.ReadFile(a.Template); err != nil {
@@ -84,11 +88,14 @@ func (a *assertion) make(now time.Time) (string, error) {
 			return "", fmt.Errorf("%stemplate.file must be a JSON object with header and payload: %w", assertionKeys, err)
 		}
 	}
+
+	// The template overrides the configured claims, but not the times or a generated ID.
 	maps.Copy(claims, template.Payload)
 	claims["iat"], claims["exp"], claims["nbf"] = now.Unix(), now.Add(a.Expires).Unix(), now.Add(-a.NotBefore).Unix()
 	if a.ID {
 		claims["jti"] = rand.Text()
 	}
+
 	options := new(jose.SignerOptions)
 	for name, value := range template.Header {
 		options.WithHeader(jose.HeaderKey(name), value)

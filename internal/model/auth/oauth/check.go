@@ -50,16 +50,20 @@ func (c *Checker) Check(token string) (user auth.Principal, untilMs int64, err e
 	if strings.IndexByte(token, '.') > maxHeaderBytes {
 		return auth.Principal{}, 0, errors.New("the token's header is too long")
 	}
+
 	parsed, err := jwt.ParseSigned(token, algorithms)
 	if err != nil {
 		return auth.Principal{}, 0, fmt.Errorf("malformed token: %w", err)
 	}
+
+	// The claims are decoded only if the signature is valid. ErrCryptoFailure means that it is not for this key, so the next is tried.
 	header := parsed.Headers[0]
 	keys := c.Keys(header.KeyID)
 	for i := range keys[:min(len(keys), maxTriedKeys)] {
 		if keys[i].Algorithm != "" && keys[i].Algorithm != header.Algorithm {
 			continue
 		}
+
 		var claims jwt.Claims
 		all := map[string]any{}
 		if err := parsed.Claims(keys[i].Key, &claims, &all); errors.Is(err, jose.ErrCryptoFailure) {
@@ -77,6 +81,7 @@ func (r *Rules) check(claims *jwt.Claims, all map[string]any, now time.Time) (us
 	if claims.Expiry == nil || claims.IssuedAt == nil {
 		return auth.Principal{}, 0, errors.New("the token is missing the exp or iat claim")
 	}
+
 	expected := jwt.Expected{Issuer: r.ExpectedIssuer, AnyAudience: r.ExpectedAudience, Time: now}
 	if err := claims.ValidateWithLeeway(expected, r.ClockSkew); err != nil {
 		return auth.Principal{}, 0, err
@@ -84,6 +89,7 @@ func (r *Rules) check(claims *jwt.Claims, all map[string]any, now time.Time) (us
 	if err := checkScope(r.ScopeClaim, all[r.ScopeClaim]); err != nil {
 		return auth.Principal{}, 0, err
 	}
+
 	user, err = principalOf(all, r.SubClaim, r.GroupsClaim)
 	if err != nil {
 		return auth.Principal{}, 0, err
@@ -99,10 +105,11 @@ func checkScope(name string, value any) error {
 		scopes = []string{v}
 	case []any:
 		for _, s := range v {
-			text, _ := s.(string)
+			text, _ := s.(string) // anything else counts as an empty scope
 			scopes = append(scopes, text)
 		}
 	}
+
 	for i, s := range scopes {
 		if s = strings.TrimSpace(s); s == "" || slices.Contains(scopes[:i], s) {
 			return fmt.Errorf("the token's %s claim has an empty or duplicate scope", name)

@@ -34,6 +34,7 @@ func NewClient(connect, read time.Duration, conf *tls.Config) *Client {
 		}
 		return d
 	}
+
 	return &Client{http.Client{
 		Timeout: orDefault(connect) + orDefault(read),
 		Transport: Limit(&http.Transport{
@@ -80,6 +81,7 @@ func (c *Client) do(req *http.Request) ([]byte, error) {
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	body, err := io.ReadAll(resp.Body)
 	switch {
 	case err != nil:

@@ -17,10 +17,12 @@ func principalOf(claims map[string]any, userClaim, groupsClaim string) (auth.Pri
 	if strings.TrimSpace(name) == "" {
 		return auth.Principal{}, fmt.Errorf("the token's %s claim does not contain a user name", userClaim)
 	}
+
 	user := auth.User(name)
 	if groupsClaim == "" {
 		return user, nil
 	}
+
 	names, err := groupNames(claims, groupsClaim)
 	if err == nil {
 		user.Groups, err = auth.NewGroups(names...)
@@ -39,8 +41,9 @@ func groupNames(claims map[string]any, claim string) ([]string, error) {
 	if distributed[claim] != nil || (claim == "groups" && claims["hasgroups"] != nil) {
 		return nil, errors.New("the provider left the groups out of the token; configure it to send only those that the cluster uses")
 	}
+
 	switch value := claims[claim].(type) {
-	case nil:
+	case nil: // no claim has this exact name, so it may be a path
 		return nestedGroupNames(claims, claim)
 	case string:
 		if strings.ContainsAny(value, ", ;") {
@@ -65,6 +68,7 @@ var errGroupsType = errors.New("expected an array of strings")
 
 // nestedGroupNames follows a path such as realm_access.roles. The names in the path may contain dots themselves.
 func nestedGroupNames(claims map[string]any, path string) ([]string, error) {
+	// The longest name that exists is followed.
 	for i := strings.LastIndexByte(path, '.'); i >= 0; i = strings.LastIndexByte(path[:i], '.') {
 		switch inner := claims[path[:i]].(type) {
 		case nil:

@@ -49,7 +49,8 @@ func OpenKeys(cfg KeysConfig) *Keys {
 	ctx, stop := context.WithCancel(context.Background())
 	k := &Keys{cfg: cfg, refreshNow: make(chan struct{}, 1), stop: stop}
 	k.current.Store(&[]jose.JSONWebKey{})
-	err := k.fetch(ctx)
+
+	err := k.fetch(ctx) // run logs the error and retries
 	k.done.Go(func() { k.run(ctx, err) })
 	return k
 }
@@ -66,6 +67,7 @@ func (k *Keys) Find(id string) []jose.JSONWebKey {
 	if id == "" {
 		return all
 	}
+
 	var found []jose.JSONWebKey
 	for _, key := range all {
 		if key.KeyID == id {
@@ -85,10 +87,12 @@ func (k *Keys) run(ctx context.Context, failed error) {
 		wait, refreshNow := max(k.cfg.Refresh, minFetchInterval), k.refreshNow
 		if failed != nil {
 			k.cfg.Log.Warn("Failed to fetch the identity provider's keys; retrying", "url", k.cfg.Name, "err", failed)
-			wait, refreshNow = backoff.Next(), nil
+			wait, refreshNow = backoff.Next(), nil // an unknown key ID does not shorten the backoff
 		} else {
 			backoff.Reset()
 		}
+
+		// An early refresh can interrupt only the part of the wait that exceeds minFetchInterval.
 		minWait := min(wait, minFetchInterval)
 		if sched.Sleep(ctx, minWait) != nil {
 			return
@@ -109,6 +113,7 @@ func (k *Keys) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	keys, err := parseKeys(content, func(id string, cause error) {
 		k.cfg.Log.Warn("Skipping an unusable key of the identity provider", "url", k.cfg.Name, "kid", id, "err", cause)
 	})
@@ -123,16 +128,19 @@ const minRSABits = 2048
 
 // parseKey parses a JWK. Like Kafka it accepts padded base64 and does not check the optional certificate and thumbprints.
 func parseKey(fields map[string]any) (key jose.JSONWebKey, err error) {
+	// The x5* fields are the certificate and its thumbprints. n and e hold an RSA key, and x and y a point on a curve.
 	maps.DeleteFunc(fields, func(name string, _ any) bool { return strings.HasPrefix(name, "x5") })
 	for _, name := range []string{"n", "e", "x", "y"} {
 		if text, ok := fields[name].(string); ok {
 			fields[name] = strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(text)
 		}
 	}
+
 	text, err := json.Marshal(fields)
 	if err == nil {
 		err = key.UnmarshalJSON(text)
 	}
+
 	switch public, isRSA := key.Key.(*rsa.PublicKey); {
 	case err != nil:
 	case !key.IsPublic():
@@ -150,6 +158,7 @@ func parseKeys(content []byte, skipped func(id string, cause error)) ([]jose.JSO
 	if err := json.Unmarshal(content, &set); err != nil {
 		return nil, fmt.Errorf("invalid JWKS: %w", err)
 	}
+
 	var keys []jose.JSONWebKey
 	for _, entry := range set.Keys {
 		fields, _ := entry.(map[string]any)
@@ -163,6 +172,7 @@ func parseKeys(content []byte, skipped func(id string, cause error)) ([]jose.JSO
 			keys = append(keys, key)
 		}
 	}
+
 	if len(keys) == 0 {
 		return nil, errors.New("the JWKS contains no public signing key")
 	}

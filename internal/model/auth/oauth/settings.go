@@ -44,6 +44,7 @@ func (s Settings) Token() (func(context.Context) (string, error), error) {
 	case s.Get(key) == "":
 		return nil, errors.New("OAUTHBEARER requires a token endpoint: set " + key)
 	}
+
 	at, err := ParseURL(key, s.Get(key))
 	if err != nil {
 		return nil, err
@@ -64,17 +65,19 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 		Scope:        orElse(s.Get("sasl.oauthbearer.scope"), s.Options["scope"]),
 		EncodeHeader: s.Get("sasl.oauthbearer.header.urlencode") == "true",
 	}
+
 	var errs []error
 	switch cfg.Bearer = s.Get("sasl.oauthbearer.jwt.retriever.class") == assertedRetriever; {
 	case at.Scheme == "file" && cfg.Bearer:
 		return cfg, errors.New("JwtBearerJwtRetriever requires an http or https URL in sasl.oauthbearer.token.endpoint.url")
-	case at.Scheme == "file":
+	case at.Scheme == "file": // the file holds the token, so no credentials are needed
 	case cfg.Bearer, s.Get(assertionKeys+"file") != "", s.Get(assertionKeys+"claim.iss") != "":
 		cfg.Assertion = s.assertion(&errs)
 	case cfg.ClientID == "" || cfg.ClientSecret == "":
 		return cfg, errors.New("the token endpoint requires sasl.oauthbearer.client.credentials.client.id and " +
 			"sasl.oauthbearer.client.credentials.client.secret, or a signed assertion (sasl.oauthbearer.assertion.*)")
 	}
+
 	number := func(key string, orElse float64) float64 { return s.number(key, orElse, &errs) }
 	cfg.RetryBackoff = time.Duration(number("sasl.login.retry.backoff.ms", 100)) * time.Millisecond
 	cfg.RetryBackoffMax = time.Duration(number("sasl.login.retry.backoff.max.ms", 10_000)) * time.Millisecond
@@ -84,6 +87,7 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 		MinPeriod:    time.Duration(number("sasl.login.refresh.min.period.seconds", 60)) * time.Second,
 		Buffer:       time.Duration(number("sasl.login.refresh.buffer.seconds", 300)) * time.Second,
 	}
+
 	cfg.Client = s.client(at, &errs)
 	return cfg, errors.Join(errs...)
 }
@@ -92,6 +96,8 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), err error) {
 	const key = "sasl.oauthbearer.jwks.endpoint.url"
 	unsecured := s.Get("sasl.server.callback.handler.class") == unsecuredHandler
+	// Without the provider's keys, only unsecured tokens could be accepted. That must be requested explicitly, and must not result from
+	// a missing or misspelled key.
 	switch address := s.Get(key); {
 	case address != "" && unsecured:
 		return nil, nil, errors.New("unsecured tokens cannot be validated with keys: " +
@@ -112,10 +118,12 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 		u.groups = strings.TrimSpace(s.Get(GroupsClaimKey))
 		return u.Check, func() {}, nil
 	}
+
 	rules, err := s.rules(log)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	at, err := ParseURL(key, s.Get(key))
 	if err != nil {
 		return nil, nil, err
@@ -125,6 +133,7 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 			"authenticate as any user. Use https",
 			"url", at.Redacted())
 	}
+
 	cfg, err := s.keys(at, log)
 	if err != nil {
 		return nil, nil, err
@@ -172,11 +181,13 @@ func (s Settings) rules(log *slog.Logger) (Rules, error) {
 		GroupsClaim:    strings.TrimSpace(s.Get(GroupsClaimKey)),
 		ClockSkew:      time.Duration(s.number("sasl.oauthbearer.clock.skew.seconds", 30, &errs)) * time.Second,
 	}
+
 	for name := range strings.SplitSeq(s.Get("sasl.oauthbearer.expected.audience"), ",") {
 		if name = strings.TrimSpace(name); name != "" {
 			r.ExpectedAudience = append(r.ExpectedAudience, name)
 		}
 	}
+
 	for what, set := range map[string]bool{"audience": len(r.ExpectedAudience) > 0, "issuer": r.ExpectedIssuer != ""} {
 		allow := "sasl.oauthbearer.allow.unverified." + what
 		switch {
@@ -202,14 +213,14 @@ func (s Settings) client(at *url.URL, errs *[]error) *Client {
 	return NewClient(ms("sasl.login.connect.timeout.ms"), ms("sasl.login.read.timeout.ms"), secure.Client(at.Hostname()))
 }
 
-// number parses a non-negative number.
+// number parses a non-negative number. It returns the default if the key is not set, and appends to errs if the value is invalid.
 func (s Settings) number(key string, orElse float64, errs *[]error) float64 {
 	text := s.Get(key)
 	if text == "" {
 		return orElse
 	}
 	n, err := strconv.ParseFloat(text, 64)
-	if err != nil || !(n >= 0) {
+	if err != nil || !(n >= 0) { // unlike n < 0, this also rejects NaN
 		*errs = append(*errs, fmt.Errorf("Invalid value %s for configuration %s: expected a non-negative number", text, key))
 	}
 	return n

@@ -61,18 +61,22 @@ func NewTokens(cfg TokensConfig) *Tokens { return &Tokens{cfg: cfg} }
 func (t *Tokens) Token(ctx context.Context) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if !t.cfg.Now().Before(t.renewAt) {
 		t.failure = t.renew(ctx)
+		// A canceled request says nothing about the provider, so the next caller may try at once.
 		if t.failure != nil && !errors.Is(ctx.Err(), context.Canceled) {
 			t.renewAt = t.cfg.Now().Add(failurePause)
 		}
 	}
+
 	if t.failure != nil && !t.cfg.Now().Before(t.expires) {
 		return "", fmt.Errorf("failed to obtain a token from %s: %w", t.cfg.URL.Redacted(), t.failure)
 	}
 	return t.token, nil
 }
 
+// renew replaces the cached token. On an error, it keeps the current one. The caller holds t.mu.
 func (t *Tokens) renew(ctx context.Context) error {
 	now := t.cfg.Now()
 	// Waiting for the provider would withhold a token that is still valid, or an error that is already known.
@@ -81,10 +85,12 @@ func (t *Tokens) renew(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	until, err := expiry(token)
 	if err != nil {
 		return err
 	}
+
 	t.token, t.expires = token, until
 	t.renewAt = t.cfg.Refresh.at(now, until, rand.Float64())
 	return nil
@@ -107,6 +113,7 @@ func (t *Tokens) retrieve(ctx context.Context, retry bool) (string, error) {
 		content, err := t.cfg.Client.Get(ctx, t.cfg.URL)
 		return strings.TrimSpace(string(content)), err
 	}
+
 	backoff := sched.Backoff{Min: t.cfg.RetryBackoff, Max: t.cfg.RetryBackoffMax}
 	for {
 		token, err := t.request(ctx)
@@ -126,9 +133,11 @@ func (t *Tokens) form() (form url.Values, secret bool, err error) {
 	if t.cfg.Scope != "" {
 		form.Set("scope", t.cfg.Scope)
 	}
-	if t.cfg.Assertion.Claims == nil {
+
+	if t.cfg.Assertion.Claims == nil { // no assertion is configured
 		return form, true, nil
 	}
+
 	signed, err := t.cfg.Assertion.make(t.cfg.Now())
 	if t.cfg.Bearer {
 		form.Set("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer")
@@ -149,6 +158,7 @@ func (t *Tokens) request(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, t.cfg.URL.String(), strings.NewReader(form.Encode()))
 	if err != nil {
 		return "", err
@@ -160,10 +170,12 @@ func (t *Tokens) request(ctx context.Context) (string, error) {
 	case secret:
 		req.SetBasicAuth(t.cfg.ClientID, t.cfg.ClientSecret)
 	}
+
 	body, err := t.cfg.Client.do(req)
 	if err != nil {
 		return "", err
 	}
+
 	var result struct {
 		AccessToken string `json:"access_token"`
 	}

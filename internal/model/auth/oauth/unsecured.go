@@ -54,15 +54,18 @@ func UnsecuredToken(options map[string]string, now time.Time) (string, error) {
 			claims[name] = strings.Split(value[1:], value[:1]) // the first character is the separator
 		}
 	}
+
 	principal := orElse(options[loginPrincipal], "sub")
 	if name, _ := claims[principal].(string); strings.TrimSpace(name) == "" {
 		return "", fmt.Errorf("an unsecured token requires a principal: set %s%s", stringClaim, principal)
 	}
+
 	life, err := strconv.ParseInt(orElse(options[lifetimeSeconds], "3600"), 10, 32)
 	if err != nil || life <= 0 {
 		return "", fmt.Errorf("%s: %s is not a positive number", lifetimeSeconds, options[lifetimeSeconds])
 	}
 	claims["iat"], claims["exp"] = now.Unix(), now.Unix()+life
+
 	content, err := json.Marshal(claims)
 	if err != nil {
 		return "", err
@@ -94,6 +97,7 @@ func NewUnsecured(options map[string]string, now func() time.Time) (*Unsecured, 
 
 // Check implements auth.TokenCheck.
 func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err error) {
+	// The token is header.payload. with nothing after the second dot, where the signature would be.
 	header, rest, _ := strings.Cut(token, ".")
 	content, unsigned := strings.CutSuffix(rest, ".")
 	var h struct{ Alg string }
@@ -101,6 +105,7 @@ func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err
 	if !unsigned || decodePart(header, &h) != nil || h.Alg != "none" || decodePart(content, &claims) != nil {
 		return auth.Principal{}, 0, errors.New("not an unsecured token")
 	}
+
 	seconds := func(claim string) (at float64, set bool, err error) {
 		value, set := claims[claim]
 		at, number := value.(float64)
@@ -115,6 +120,7 @@ func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return auth.Principal{}, 0, err
 	}
+
 	now, skew := float64(u.now().UnixMilli())/1000, u.skew.Seconds()
 	switch {
 	case !hasExp || exp <= iat || exp <= nbf || now-skew >= exp:
@@ -122,9 +128,11 @@ func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err
 	case now+skew < max(iat, nbf):
 		return auth.Principal{}, 0, errors.New("the token is not valid yet")
 	}
+
 	if has := scopes(claims[u.scope]); slices.ContainsFunc(u.required, func(s string) bool { return !slices.Contains(has, s) }) {
 		return auth.Principal{}, 0, fmt.Errorf("the token does not have all required scopes %v", u.required)
 	}
+
 	user, err = principalOf(claims, u.principal, u.groups)
 	if err != nil {
 		return auth.Principal{}, 0, err
@@ -135,6 +143,7 @@ func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err
 // maxSeconds bounds timestamps, so that converting them to milliseconds cannot overflow.
 const maxSeconds = 1 << 40
 
+// decodePart decodes the header or the payload of a JWT.
 func decodePart(text string, into any) error {
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
@@ -158,6 +167,7 @@ func scopes(value any) []string {
 	return all
 }
 
+// orElse returns value without surrounding white space, or the default if nothing is left.
 func orElse(value, other string) string {
 	if value = strings.TrimSpace(value); value == "" {
 		return other

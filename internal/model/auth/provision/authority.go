@@ -42,10 +42,12 @@ func openAuthority(certFile, keyFile string, now time.Time) (*authority, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	keyText, err := os.ReadFile(keyFile)
 	if err != nil {
 		return nil, fmt.Errorf("Failed to read the certificate authority's key, which is needed to issue certificates: %w", err)
 	}
+
 	a, err := parseAuthority(certText, keyText)
 	if err != nil {
 		return nil, fmt.Errorf("%s must begin with the certificate of the authority whose key is in %s: %w", certFile, keyFile, err)
@@ -66,11 +68,13 @@ func parseAuthority(certText, keyText []byte) (*authority, error) {
 	return &authority{cert: pair.Leaf, key: signer, pem: certText}, nil
 }
 
+// newAuthority creates an authority and writes its files.
 func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
 	key, keyText, err := newKey()
 	if err != nil {
 		return nil, err
 	}
+
 	host, _ := os.Hostname() // informational only
 	template := &x509.Certificate{
 		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: "brolga " + host + " " + now.Format(time.DateOnly)},
@@ -85,6 +89,7 @@ func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
 	if a.cert, err = x509.ParseCertificate(der); err != nil {
 		return nil, err
 	}
+
 	// Write the key first, because a later run cannot use the certificate without it.
 	if err := replaceFile(keyFile, keyText, secret); err != nil {
 		return nil, err
@@ -98,6 +103,7 @@ func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, err
 	if err != nil {
 		return nil, time.Time{}, err
 	}
+
 	template := &x509.Certificate{
 		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: NodeUser},
 		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(nodeLifetime),
@@ -113,6 +119,7 @@ func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, err
 			template.DNSNames = append(template.DNSNames, host)
 		}
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 	return slices.Concat(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), a.pem), template.NotAfter, err
 }
@@ -132,6 +139,7 @@ func Issue(caCert, caKey []byte, hosts []string, now time.Time) ([]byte, error) 
 	return text, err
 }
 
+// newKey returns a new private key and its PEM encoding.
 func newKey() (crypto.Signer, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -141,6 +149,7 @@ func newKey() (crypto.Signer, []byte, error) {
 	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
+// serialNumber returns a random number of 127 bits.
 func serialNumber() *big.Int {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails

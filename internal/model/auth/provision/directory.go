@@ -34,7 +34,7 @@ type Options struct {
 	Ports []int
 	// Nodes is the number of nodes that get a private key: at least 3, and one for each port.
 	Nodes int
-	// DataDir is the data directory in server.properties. If it is empty, that file is not written.
+	// DataDir is the data directory in server.properties. If it is empty, neither that file nor the Compose files are written.
 	DataDir string
 	Now     time.Time
 }
@@ -72,6 +72,8 @@ func Make(o Options) (*Directory, error) {
 		return nil, err
 	}
 	d := &Directory{path: path}
+
+	// Nodes that an earlier run has added keep being renewed, even if fewer are requested now.
 	modes := map[string]fs.FileMode{"": privateDir, "clients": privateDir}
 	for d.nodes < max(composeNodes, o.Nodes, len(o.Ports)) || exists(d.file(nodeDir(d.nodes+1))) {
 		d.nodes++
@@ -81,24 +83,29 @@ func Make(o Options) (*Directory, error) {
 		if err := os.MkdirAll(d.file(dir), mode); err != nil {
 			return nil, err
 		}
+		// MkdirAll applies the umask, and does not change a directory that exists.
 		if err := os.Chmod(d.file(dir), mode); err != nil {
 			return nil, err
 		}
 	}
+
 	ca, err := openAuthority(d.file("ca.pem"), d.file("ca.key"), o.Now)
 	if err != nil {
 		return nil, err
 	}
 	d.authority = string(ca.pem)
+
 	if d.logins, err = openLogins(d.file("logins.properties")); err != nil {
 		return nil, err
 	}
 	if err := d.findHosts(d.Certificate(1), o.Hosts); err != nil {
 		return nil, err
 	}
+
 	if err := d.write(o); err != nil {
 		return nil, err
 	}
+
 	// Write the first node's certificate last, so that its presence implies that all other files were written.
 	for node := d.nodes; node >= 1; node-- {
 		var text []byte
@@ -144,6 +151,7 @@ func (d *Directory) findHosts(node string, hosts []string) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
+
 	slices.Sort(d.Hosts)
 	d.Hosts = slices.Compact(d.Hosts)
 	return nil
@@ -160,6 +168,7 @@ func openLogins(file string) (config.Properties, error) {
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, err
 	}
+
 	missing := false
 	text := "# Passwords of the super users: the nodes and the administrator.\n"
 	for _, user := range []string{NodeUser, AdminUser} {
@@ -180,6 +189,7 @@ func replaceFile(file string, text []byte, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = next.Write(text)
 	if err = errors.Join(err, next.Chmod(mode), next.Sync(), next.Close()); err == nil {
 		err = os.Rename(next.Name(), file)

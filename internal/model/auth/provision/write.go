@@ -30,6 +30,7 @@ func (d *Directory) write(o Options) error {
 		values["Port"] = o.Ports[0]
 		values["Advertised"] = net.JoinHostPort(o.Hosts[0], strconv.Itoa(o.Ports[0]))
 	}
+
 	for _, name := range clientFiles {
 		text, err := render(name, values)
 		if err == nil {
@@ -42,11 +43,14 @@ func (d *Directory) write(o Options) error {
 	if err := replaceFile(d.file(filepath.Join("clients", "ca.pem")), []byte(d.authority), public); err != nil {
 		return err
 	}
+
 	for node := 1; node <= d.nodes; node++ {
 		if err := d.writeNode(nodeDir(node), values); err != nil {
 			return err
 		}
 	}
+
+	// A renewal follows a run that was complete (see Make), so it does not add the following files.
 	if o.DataDir == "" || d.Renewed {
 		return nil
 	}
@@ -69,11 +73,12 @@ func (d *Directory) writeNode(dir string, values map[string]any) error {
 	if err := replaceFile(d.file(filepath.Join(dir, "ca.pem")), []byte(d.authority), public); err != nil {
 		return err
 	}
+
 	// The tools in a container also need client.properties.
 	for _, name := range []string{"jaas.conf", "client.properties"} {
 		text, err := os.ReadFile(d.file(filepath.Join(nodeDir(1), name)))
 		if err != nil {
-			text, err = render(name, values)
+			text, err = render(name, values) // there is no file to copy yet
 		}
 		if err == nil {
 			err = createFile(d.file(filepath.Join(dir, name)), text, public)
@@ -85,6 +90,7 @@ func (d *Directory) writeNode(dir string, values map[string]any) error {
 	return nil
 }
 
+// render executes the embedded template for a file.
 func render(name string, values any) ([]byte, error) {
 	t, err := template.New(name+".tmpl").Option("missingkey=error").Funcs(template.FuncMap{
 		"continued": func(text string) string { return strings.ReplaceAll(text, "\n", "\\n\\\n") }, // line continuation in Java properties

@@ -106,19 +106,24 @@ func (v *Verifier[U]) Password(r *http.Request, from netip.Addr) (found *Login[U
 	if !ok || name == "" || password == "" || len(name) > maxCredentialBytes || len(password) > maxCredentialBytes {
 		return nil, ErrMissing
 	}
+
 	c := credentials[U]{
 		attempt: Attempt{"Basic", name, from}, digest: v.digest(fmt.Sprintf("Basic %s %s:%s", from, name, password)),
 		check: func(ctx context.Context) (U, error) { return v.o.Password(ctx, name, password, from) },
 	}
+
 	onConn, _ := r.Context().Value(connKey{}).(*atomic.Pointer[digest])
 	if onConn == nil {
 		onConn = new(atomic.Pointer[digest])
 	}
+
+	// The connection is exempt from the lockout only for the credentials of its last login, and loses the exemption if this one fails.
 	if last := onConn.Swap(nil); last != nil && *last == c.digest {
 		found, err = v.verify(r.Context(), c)
 	} else {
 		found, err = v.verifyCounted(r.Context(), c, v.lockout.Begin(r.Context(), name, from))
 	}
+
 	if err == nil {
 		onConn.Store(new(c.digest))
 	}
@@ -131,9 +136,12 @@ func (v *Verifier[U]) Token(ctx context.Context, token string, from netip.Addr) 
 		attempt: Attempt{Scheme: "Bearer", From: from}, digest: v.digest(fmt.Sprintf("Bearer %s %s", from, token)),
 		check: func(ctx context.Context) (U, error) { return v.o.Token(ctx, token, from) },
 	}
+
+	// The claim is not verified yet, but it can only shorten the time for which the token is remembered.
 	if expiry := ClaimsOf(token).Exp; expiry != 0 {
 		c.notAfter = time.Unix(int64(expiry), 0)
 	}
+
 	if v.last(c.digest) != nil {
 		return v.verify(ctx, c)
 	}
@@ -165,6 +173,7 @@ func ClaimsOf(token string) (claims Claims) {
 
 // verifyCounted is verify for an attempt that counts towards a lockout. end comes from auth.Lockout.
 func (v *Verifier[U]) verifyCounted(ctx context.Context, c credentials[U], end func(accepted bool, err error)) (*Login[U], error) {
+	// The lockout returns nil both for an attempt that it rejects and for one whose wait was abandoned.
 	if end == nil && ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -173,6 +182,7 @@ func (v *Verifier[U]) verifyCounted(ctx context.Context, c credentials[U], end f
 		v.o.Report(c.attempt, nobody, ErrLockedOut)
 		return nil, ErrLockedOut
 	}
+
 	found, err := v.verify(context.WithoutCancel(ctx), c) // the result counts even if the client is gone
 	if errors.Is(err, ErrCredentials) {
 		end(false, nil)
@@ -188,6 +198,8 @@ func (v *Verifier[U]) verify(ctx context.Context, c credentials[U]) (*Login[U], 
 	if found := v.last(c.digest); found != nil && v.o.Now().Before(found.expires) {
 		return found, nil
 	}
+
+	// Concurrent requests with the same credentials share one check.
 	select {
 	case result := <-v.checks.DoChan(string(c.digest[:]), func() (any, error) { return v.check(c) }):
 		return result.Val.(*Login[U]), result.Err
@@ -196,6 +208,7 @@ func (v *Verifier[U]) verify(ctx context.Context, c credentials[U]) (*Login[U], 
 	}
 }
 
+// check verifies credentials with the caller's function, reports the result, and remembers them if they are accepted.
 func (v *Verifier[U]) check(c credentials[U]) (*Login[U], error) {
 	// A client that disconnects must not cancel the check: a broker delays only failures, so the client would learn the
 	// result without being counted.
@@ -203,17 +216,21 @@ func (v *Verifier[U]) check(c credentials[U]) (*Login[U], error) {
 	defer cancel()
 	user, err := c.check(ctx)
 	v.o.Report(c.attempt, user, err)
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	// Wrong credentials are forgotten. Those that merely could not be checked keep their entry, though it has expired.
 	if errors.Is(err, ErrCredentials) {
 		delete(v.recent, c.digest)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	if len(v.recent) >= maxLogins {
 		clear(v.recent)
 	}
+
 	found := &Login[U]{User: user, credentials: c, expires: v.o.Now().Add(Lifetime)}
 	if !c.notAfter.IsZero() && c.notAfter.Before(found.expires) {
 		found.expires = c.notAfter
@@ -222,6 +239,7 @@ func (v *Verifier[U]) check(c credentials[U]) (*Login[U], error) {
 	return found, nil
 }
 
+// digest returns a keyed hash of credentials.
 func (v *Verifier[U]) digest(text string) digest {
 	mac := hmac.New(sha256.New, v.secret)
 	mac.Write([]byte(text))

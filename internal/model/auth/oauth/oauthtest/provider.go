@@ -36,9 +36,11 @@ func Start(t testing.TB, life time.Duration) *Provider {
 	t.Helper()
 	p := &Provider{life: life}
 	p.Rotate(t)
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /keys", p.serveKeys)
 	mux.HandleFunc("POST /token", p.serveToken)
+
 	s := httptest.NewServer(mux)
 	t.Cleanup(s.Close)
 	p.URL = s.URL
@@ -85,6 +87,7 @@ func (p *Provider) Sign(claims map[string]any) (string, error) {
 	id := len(p.keys) - 1
 	key := jose.JSONWebKey{Key: p.keys[id], KeyID: keyID(id)}
 	p.mu.Unlock()
+
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, nil)
 	if err != nil {
 		return "", err
@@ -105,6 +108,7 @@ func (p *Provider) asserted(assertion string) string {
 	if err != nil {
 		return ""
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, key := range p.clients {
@@ -117,8 +121,8 @@ func (p *Provider) asserted(assertion string) string {
 	return ""
 }
 
-// client authenticates a token request by its secret or assertion. It returns the client ID, or "" and an OAuth error
-// code.
+// client authenticates a token request by its secret, which must equal the client ID, or by its assertion. It returns the client ID,
+// or "" on failure. errorCode is the OAuth error to report in that case.
 func (p *Provider) client(r *http.Request) (id, errorCode string) {
 	switch r.FormValue("grant_type") {
 	case "urn:ietf:params:oauth:grant-type:jwt-bearer":
@@ -154,11 +158,13 @@ func (p *Provider) serveToken(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, http.StatusUnauthorized, map[string]string{"error": errorCode})
 		return
 	}
+
 	token, err := p.Sign(p.Claims(id))
 	if err != nil {
 		writeJSON(w, http.StatusInternalServerError, map[string]string{"error": err.Error()})
 		return
 	}
+
 	p.mu.Lock()
 	p.issued++
 	p.mu.Unlock()
