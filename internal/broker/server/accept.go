@@ -16,20 +16,20 @@ const (
 )
 
 // runAccept accepts connections on a listener until it is closed.
-func (s *Server) runAccept(name string, l net.Listener, security *Security) {
+func (s *Server) runAccept(listener string, ln net.Listener, security *Security) {
 	defer s.loops.Done()
 
 	backoff := sched.Backoff{Min: minAcceptPause, Max: maxAcceptPause}
-	own := s.newCreationLimiter()
-	for s.waitForSlot(name) {
-		nc, err := l.Accept()
+	limiter := s.newCreationLimiter()
+	for s.waitForSlot(listener) {
+		nc, err := ln.Accept()
 		if err == nil {
 			backoff.Reset()
-			if s.rejectOverQuota(nc, name) {
+			if s.rejectOverQuota(nc, listener) {
 				continue // it does not count against the other clients' creation rate
 			}
-			s.start(nc, name, security)
-			if !s.waitForRate(name, own) {
+			s.start(nc, listener, security)
+			if !s.waitForRate(listener, limiter) {
 				return
 			}
 			continue
@@ -38,7 +38,7 @@ func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 			return
 		}
 		pause := backoff.Next()
-		s.log.Warn("Failed to accept connection", "listener", name, "err", err, "pause", pause)
+		s.log.Warn("Failed to accept connection", "listener", listener, "err", err, "pause", pause)
 		if !sched.SleepUnless(s.stopping, pause) {
 			return
 		}

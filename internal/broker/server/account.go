@@ -31,13 +31,13 @@ func (c *Conn) Memory() *memory.Meter { return c.meter.Load() }
 
 // openAccount charges the connection to its user, once that is known.
 func (c *Conn) openAccount() {
-	m := c.srv.cfg.Accounts.Open(OwnerOf(c.session.principal, c.ip), c.abort)
+	meter := c.srv.cfg.Accounts.Open(OwnerOf(c.session.principal, c.ip), c.abort)
 	bytes := int64(plainConnBytes)
 	if c.secured != nil {
 		bytes = securedConnBytes
 	}
-	admitted := m.Admit(bytes)
-	c.setMeter(m)
+	admitted := meter.Admit(bytes)
+	c.setMeter(meter)
 
 	c.authenticating = false
 	if admitted {
@@ -53,13 +53,13 @@ func (c *Conn) openAccount() {
 }
 
 // setMeter moves the connection and its read buffer to another meter.
-func (c *Conn) setMeter(m *memory.Meter) {
-	c.in.chargeTo(m)
-	c.meter.Swap(m).Close()
+func (c *Conn) setMeter(meter *memory.Meter) {
+	c.in.chargeTo(meter)
+	c.meter.Swap(meter).Close()
 
 	// An earlier abort or shutdown has canceled only the previous meter.
 	if c.closing.Load() || c.srv.draining.Load() {
-		m.Cancel()
+		meter.Cancel()
 	}
 }
 

@@ -78,11 +78,11 @@ func socketPair() (a, b *net.UnixConn, err error) {
 	var conns []*net.UnixConn
 	for _, fd := range fds {
 		f := os.NewFile(uintptr(fd), "socketpair")
-		nc, failed := net.FileConn(f)
+		nc, connErr := net.FileConn(f)
 		if c, ok := nc.(*net.UnixConn); ok {
 			conns = append(conns, c)
 		}
-		err = errors.Join(err, failed, f.Close())
+		err = errors.Join(err, connErr, f.Close())
 	}
 	if err != nil {
 		for _, c := range conns {

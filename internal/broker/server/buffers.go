@@ -52,11 +52,11 @@ func (p *bufferPool) get(n int) *buffer {
 
 // put returns a buffer to the pool. A slice that has grown is placed in the largest size class that it can serve.
 func (p *bufferPool) put(buf *buffer) {
-	c := cap(buf.b)
-	if c < 1<<minClassBits || c > maxPooledBytes {
+	capacity := cap(buf.b)
+	if capacity < 1<<minClassBits || capacity > maxPooledBytes {
 		return
 	}
 
-	buf.b = buf.b[:c]
-	p.classes[bits.Len(uint(c))-1].Put(buf)
+	buf.b = buf.b[:capacity]
+	p.classes[bits.Len(uint(capacity))-1].Put(buf)
 }

@@ -173,14 +173,14 @@ func (c *Conn) serveNext() error {
 	if err := c.fill(); err != nil {
 		return err
 	}
-	before := c.in.frames
+	framesBefore := c.in.frames
 	if err := c.dispatch(); err != nil {
 		return err
 	}
 
 	size := c.in.prepareRead()
 	// An overdraft lets one request exceed the memory limits, so it ends once a request has been processed.
-	if c.in.frames != before {
+	if c.in.frames != framesBefore {
 		c.Memory().EndOverdraft()
 	}
 
@@ -220,7 +220,7 @@ func (c *Conn) fill() error {
 		return net.ErrClosed
 	}
 
-	before := c.in.pending()
+	pendingBefore := c.in.pending()
 	var err error
 	if c.raw != nil {
 		err = c.raw.Read(c.onRead)
@@ -243,7 +243,7 @@ func (c *Conn) fill() error {
 	}
 
 	// Bytes that arrived together with an error are still processed.
-	if c.in.pending() > before {
+	if c.in.pending() > pendingBefore {
 		return nil
 	}
 	if err == nil {
@@ -376,7 +376,7 @@ const writeStepBytes = copyMaxBytes
 
 // writeRaw sends b on the raw socket, restarting the write timeout whenever it makes progress.
 func (c *Conn) writeRaw(b []byte) error {
-	var failed error
+	var writeErr error
 	c.markWriteStart()
 	err := c.raw.Write(func(fd uintptr) bool {
 		for len(b) > 0 {
@@ -387,7 +387,7 @@ func (c *Conn) writeRaw(b []byte) error {
 			case err == syscall.EAGAIN:
 				return false
 			case err != nil:
-				failed = os.NewSyscallError("write", err)
+				writeErr = os.NewSyscallError("write", err)
 				return true
 			}
 			b = b[n:]
@@ -396,10 +396,10 @@ func (c *Conn) writeRaw(b []byte) error {
 		return true
 	})
 
-	if failed == nil {
-		failed = err
+	if writeErr == nil {
+		writeErr = err
 	}
-	return failed
+	return writeErr
 }
 
 // markWriteStart starts or restarts the write timeout, which the sweep enforces.

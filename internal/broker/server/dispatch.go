@@ -176,42 +176,42 @@ func (c *Conn) commitRun(run *stagedRun) error {
 }
 
 // sendStaged writes the responses, or queues them if any of them, or an earlier response, is delayed.
-func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
-	q := c.queue.Load()
-	if q == nil && len(a.pendingCodes) > 0 {
-		q = newResponseQueue(c.Memory())
-		c.queue.Store(q)
+func (c *Conn) sendStaged(staged *StagedResponses) (queued bool, err error) {
+	queue := c.queue.Load()
+	if queue == nil && len(staged.pendingCodes) > 0 {
+		queue = newResponseQueue(c.Memory())
+		c.queue.Store(queue)
 	}
 
 	idle := true
-	if q != nil {
-		idle = q.idle()
+	if queue != nil {
+		idle = queue.idle()
 	}
 
-	if idle && len(a.pendingCodes) == 0 {
-		if len(a.b) == 0 {
+	if idle && len(staged.pendingCodes) == 0 {
+		if len(staged.b) == 0 {
 			return false, nil // requests with acks=0 have no response
 		}
 		// The connection's own charge covers small responses. For larger ones the reservation may grow here, and commitRun ends it.
-		if len(a.b) > smallBytes {
-			if err := c.Memory().Settle(max(c.Memory().Reserved(), int64(len(a.b)))); err != nil {
+		if len(staged.b) > smallBytes {
+			if err := c.Memory().Settle(max(c.Memory().Reserved(), int64(len(staged.b)))); err != nil {
 				return false, err
 			}
 		}
 		sending := time.Now()
-		err = c.write(a.b)
-		a.timing.record(len(a.ends), sending, time.Now())
+		err = c.write(staged.b)
+		staged.timing.record(len(staged.ends), sending, time.Now())
 		return false, err
 	}
 
 	// The responses outlive their requests, so their charge passes from the reservation to the queue.
-	cost := queuedCost(len(a.b))
+	cost := queuedCost(len(staged.b))
 	if err := c.Memory().Settle(cost); err != nil {
 		return false, err
 	}
 	c.Memory().Detach(cost)
 
-	if q.push(a, c.srv.now()) {
+	if queue.push(staged, c.srv.now()) {
 		c.srv.conns.Add(1)
 		go c.runResponses()
 	}
@@ -225,43 +225,43 @@ func (c *Conn) serve(frame []byte) error {
 		return errBroken
 	}
 
-	request, own, held := c.in.detach(frame)
-	mem := c.in.mem // authentication changes c.in.mem
+	request, requestBuf, held := c.in.detach(frame)
+	meter := c.in.mem // authentication changes c.in.mem
 
-	out, _ := c.srv.responses.Get().(*Response)
-	if out == nil {
-		out = &Response{}
+	resp, _ := c.srv.responses.Get().(*Response)
+	if resp == nil {
+		resp = &Response{}
 	}
 	defer func() {
-		c.srv.recycle(out)
+		c.srv.recycle(resp)
 		c.Memory().Shrink(0)
 	}()
 
-	out.begin(out.B)
-	err := c.srv.handler.Serve(c, request, out)
-	c.srv.buffers.put(own)
-	mem.Release(int64(held))
+	resp.begin(resp.B)
+	err := c.srv.handler.Serve(c, request, resp)
+	c.srv.buffers.put(requestBuf)
+	meter.Release(int64(held))
 	if err != nil {
-		out.sent(time.Now()) // a request without a response is measured too
+		resp.sent(time.Now()) // a request without a response is measured too
 		return err
 	}
 
-	out.seal()
-	if err := c.settle(out); err != nil {
-		out.sent(time.Now())
+	resp.seal()
+	if err := c.settle(resp); err != nil {
+		resp.sent(time.Now())
 		return err
 	}
 
 	sending := time.Now()
-	err = c.send(out)
-	out.sent(sending)
+	err = c.send(resp)
+	resp.sent(sending)
 	if err != nil {
 		return err
 	}
 
 	// Serving may have taken long. The connection's idle time and the session check of the next request count from now.
 	c.nowMs = c.srv.now().UnixMilli()
-	if out.CloseAfter {
+	if resp.CloseAfter {
 		return ErrClose
 	}
 	return nil

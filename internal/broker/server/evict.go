@@ -49,8 +49,8 @@ func (s *Server) evictIdleLocked(spared string) bool {
 	var idle []idleConn
 	for c := range s.open {
 		if c.listener != spared && !c.reserved { // a client must not take the place of a reserved connection
-			if i, ok := c.idleConn(now.UnixMilli()); ok {
-				idle = append(idle, i)
+			if candidate, ok := c.idleConn(now.UnixMilli()); ok {
+				idle = append(idle, candidate)
 			}
 		}
 	}
@@ -70,8 +70,8 @@ func (s *Server) evictIdleLocked(spared string) bool {
 	slices.SortFunc(idle, func(a, b idleConn) int {
 		return cmp.Or(cmp.Compare(a.phase, b.phase), cmp.Compare(a.since, b.since))
 	})
-	for _, i := range idle[:min(len(idle), 1+len(s.open)/64)] {
-		i.c.abort()
+	for _, candidate := range idle[:min(len(idle), 1+len(s.open)/64)] {
+		candidate.c.abort()
 	}
 	return true
 }
@@ -79,11 +79,11 @@ func (s *Server) evictIdleLocked(spared string) bool {
 // idleConn reports whether a connection is idle, and since when.
 func (c *Conn) idleConn(nowMs int64) (idleConn, bool) {
 	v := c.phase.Load()
-	i := idleConn{c: c, phase: phase(v & (1<<phaseBits - 1)), since: v >> phaseBits}
-	least := int64(idleMs)
-	if i.phase == phaseFirst {
-		least = firstRequestGraceMs
-		i.since = nowMs - c.clientTimeMs(nowMs-i.since)
+	candidate := idleConn{c: c, phase: phase(v & (1<<phaseBits - 1)), since: v >> phaseBits}
+	graceMs := int64(idleMs)
+	if candidate.phase == phaseFirst {
+		graceMs = firstRequestGraceMs
+		candidate.since = nowMs - c.clientTimeMs(nowMs-candidate.since)
 	}
-	return i, i.phase != phaseBusy && nowMs-i.since >= least && !c.closing.Load() && !c.responsesWait()
+	return candidate, candidate.phase != phaseBusy && nowMs-candidate.since >= graceMs && !c.closing.Load() && !c.responsesWait()
 }

@@ -112,12 +112,12 @@ func (in *frameBuffer) frameBytes() int {
 // front of a buffer with room for more. If the frame needs a larger buffer, it returns that size instead; the caller must then
 // acquire the memory and call move. A frame is charged as a whole, so that partial requests do not wait for each other.
 func (in *frameBuffer) prepareRead() (size int) {
-	rest, frame := in.pending(), in.frameBytes()
+	rest, frameSize := in.pending(), in.frameBytes()
 	switch {
 	case rest == 0:
 		in.release()
-	case frame > len(in.buf.b) && rest >= smallBytes:
-		return sizeFor(frame)
+	case frameSize > len(in.buf.b) && rest >= smallBytes:
+		return sizeFor(frameSize)
 	case in.at > 0 || len(in.buf.b) < smallBytes: // park may have left a very small buffer
 		in.move(smallBytes)
 	}
@@ -192,12 +192,12 @@ func (in *frameBuffer) release() {
 }
 
 // detach moves a frame out of the read buffer, because serving it may take minutes. A small frame is copied, so that
-// the read buffer can be released; a large one takes over the read buffer. The caller must return own to the pool and
+// the read buffer can be released; a large one takes over the read buffer. The caller must return requestBuf to the pool and
 // release held bytes from mem.
-func (in *frameBuffer) detach(frame []byte) (request []byte, own *buffer, held int) {
+func (in *frameBuffer) detach(frame []byte) (request []byte, requestBuf *buffer, held int) {
 	if len(frame) > smallBytes && len(frame) > len(in.buf.b)/4 {
-		own, held = in.buf, in.held
-		rest := own.b[in.at:in.have]
+		requestBuf, held = in.buf, in.held
+		rest := requestBuf.b[in.at:in.have]
 		in.buf, in.held = nil, 0
 		in.at, in.have = 0, 0
 		// The requests that follow this one move to a new read buffer.
@@ -206,16 +206,16 @@ func (in *frameBuffer) detach(frame []byte) (request []byte, own *buffer, held i
 			in.have = copy(in.buf.b, rest)
 			in.hold(len(in.buf.b))
 		}
-		return frame, own, held
+		return frame, requestBuf, held
 	}
 
-	own = in.pool.get(len(frame))
-	request = own.b[:copy(own.b, frame)]
+	requestBuf = in.pool.get(len(frame))
+	request = requestBuf.b[:copy(requestBuf.b, frame)]
 	if len(frame) > smallBytes { // the connection's own charge covers a smaller copy
-		held = len(own.b)
+		held = len(requestBuf.b)
 		in.mem.Add(int64(held))
 	}
 
 	in.park()
-	return request, own, held
+	return request, requestBuf, held
 }

@@ -133,7 +133,7 @@ const (
 )
 
 // peek examines a socket without blocking and without consuming its data.
-func peek(socket net.Conn) (r readiness) {
+func peek(socket net.Conn) (result readiness) {
 	sc, ok := socket.(syscall.Conn)
 	if !ok {
 		return mayBlock
@@ -147,12 +147,12 @@ func peek(socket net.Conn) (r readiness) {
 		n, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK) // Go's sockets do not block
 		switch {
 		case n > 0:
-			r = hasData
+			result = hasData
 		case err == nil || err == syscall.ECONNRESET:
-			r = hasEnded
+			result = hasEnded
 		}
 	})
-	return r
+	return result
 }
 
 // endHandshake releases the slot and the memory of the handshake.

@@ -53,10 +53,10 @@ func (s *Server) waitForSlot(listener string) bool {
 
 // hasSlotLocked reports whether a listener may accept one more connection.
 func (s *Server) hasSlotLocked(listener string) bool {
-	if most := s.limits.PerListener[listener].MaxConnections; most > 0 && s.perListener[listener] >= most {
+	if limit := s.limits.PerListener[listener].MaxConnections; limit > 0 && s.perListener[listener] >= limit {
 		return false
 	}
-	if most := s.cfg.MaxOpen; most > 0 && len(s.open)-s.reserved >= most+closingSlack {
+	if limit := s.cfg.MaxOpen; limit > 0 && len(s.open)-s.reserved >= limit+closingSlack {
 		return false // evicted connections are still closing
 	}
 	return s.limits.MaxConnections <= 0 || len(s.open) < s.limits.MaxConnections || listener == s.limits.Protected
@@ -78,10 +78,10 @@ func countCreation(limiter *ratelimit.Limiter, perSecond int) time.Duration {
 }
 
 // waitForRate pauses while connections exceed max.connection.creation.rate. It returns false
-// if the server stops. own is the listener's limiter, which applies in addition to that of the whole server.
-func (s *Server) waitForRate(listener string, own *ratelimit.Limiter) bool {
+// if the server stops. limiter is the listener's own, which applies in addition to that of the whole server.
+func (s *Server) waitForRate(listener string, limiter *ratelimit.Limiter) bool {
 	s.mu.Lock()
-	pause := countCreation(own, s.limits.PerListener[listener].MaxCreationRate)
+	pause := countCreation(limiter, s.limits.PerListener[listener].MaxCreationRate)
 	if listener != s.limits.Protected {
 		pause = max(pause, countCreation(s.creations, s.limits.MaxCreationRate))
 	}
@@ -117,7 +117,7 @@ func (s *Server) admit(c *Conn) string {
 		s.reserved++
 	}
 
-	if most := s.limits.MaxConnections; most > 0 && len(s.open) >= most {
+	if maxConns := s.limits.MaxConnections; maxConns > 0 && len(s.open) >= maxConns {
 		s.evictIdleLocked(c.listener) // only the protected listener accepts beyond the limit
 	}
 

@@ -20,15 +20,15 @@ const (
 // accepting.
 func Listen(address string) (net.Listener, error) {
 	lc := net.ListenConfig{KeepAlive: -1, Control: func(_, _ string, socket syscall.RawConn) error {
-		var failed error
+		var optionErr error
 		err := socket.Control(func(fd uintptr) {
-			failed = errors.Join(
+			optionErr = errors.Join(
 				unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1),
 				unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, keepAliveSeconds),
 				unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, keepAliveSeconds),
 				unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_KEEPCNT, keepAliveProbes))
 		})
-		return errors.Join(err, failed)
+		return errors.Join(err, optionErr)
 	}}
 	lc.SetMultipathTCP(false)
 	return lc.Listen(context.Background(), "tcp", address)

@@ -22,8 +22,8 @@ type timing struct {
 
 // Measure arranges for the remote, send and total times of the responses to be recorded in m, along with their pending error
 // codes. The requests arrived at began, and took local to process.
-func (a *StagedResponses) Measure(m *Meter, began time.Time, local time.Duration) {
-	a.timing = timing{m, began, local}
+func (s *StagedResponses) Measure(m *Meter, began time.Time, local time.Duration) {
+	s.timing = timing{m, began, local}
 }
 
 // record records n responses that were complete at one time, and sent or dropped at another.

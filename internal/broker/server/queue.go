@@ -76,38 +76,38 @@ func (q *responseQueue) waiting() (responses int, nextTicket uint64) {
 }
 
 // push appends the responses of a run and reports whether runResponses must be started for them.
-// It keeps no reference to a. The caller has charged their queuedCost, which the queue releases.
-func (q *responseQueue) push(a *StagedResponses, now time.Time) (start bool) {
+// It keeps no reference to staged. The caller has charged their queuedCost, which the queue releases.
+func (q *responseQueue) push(staged *StagedResponses, now time.Time) (start bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
 	if q.broken {
 		dropped := time.Now()
-		a.timing.record(len(a.ends), dropped, dropped)
-		q.meter.Release(queuedCost(len(a.b)))
+		staged.timing.record(len(staged.ends), dropped, dropped)
+		q.meter.Release(queuedCost(len(staged.b)))
 		return false
 	}
 
-	q.charged += queuedCost(len(a.b))
+	q.charged += queuedCost(len(staged.b))
 	from := q.base + uint64(len(q.b))
-	q.b = append(q.b, a.b...)
+	q.b = append(q.b, staged.b...)
 
-	code := 0 // index in the run's pending error codes of the current response's first one
-	for _, e := range a.ends {
+	firstCode := 0 // index in the run's pending error codes of the current response's first one
+	for _, resp := range staged.ends {
 		number := q.responses.next
-		for i := range e.pendingCodes {
-			q.pendingCodes.push(queuedCode{pos: from + uint64(a.pendingCodes[code+i].pos), response: number})
+		for i := range resp.pendingCodes {
+			q.pendingCodes.push(queuedCode{pos: from + uint64(staged.pendingCodes[firstCode+i].pos), response: number})
 		}
 		q.responses.push(queuedResponse{
-			end:          from + uint64(e.end),
-			open:         e.pendingCodes,
-			firstTicket:  a.firstTicket + uint64(code),
-			pendingCodes: e.pendingCodes,
-			deadline:     now.Add(time.Duration(e.timeoutMs) * time.Millisecond),
-			timeoutCode:  e.timeoutCode,
-			timing:       a.timing,
+			end:          from + uint64(resp.end),
+			open:         resp.pendingCodes,
+			firstTicket:  staged.firstTicket + uint64(firstCode),
+			pendingCodes: resp.pendingCodes,
+			deadline:     now.Add(time.Duration(resp.timeoutMs) * time.Millisecond),
+			timeoutCode:  resp.timeoutCode,
+			timing:       staged.timing,
 		})
-		code += e.pendingCodes
+		firstCode += resp.pendingCodes
 	}
 
 	start = !q.writing
@@ -124,24 +124,24 @@ func (q *responseQueue) complete(ticket uint64, code int16) {
 
 // fillLocked implements complete. The first value for a ticket wins.
 func (q *responseQueue) fillLocked(ticket uint64, code int16) {
-	h := q.pendingCodes.at(ticket)
-	if h == nil || h.filled || q.broken {
+	pending := q.pendingCodes.at(ticket)
+	if pending == nil || pending.filled || q.broken {
 		return
 	}
 
-	h.filled = true
+	pending.filled = true
 	if code != 0 { // the staged response already reports success
-		binary.BigEndian.PutUint16(q.b[h.pos-q.base:], uint16(code))
+		binary.BigEndian.PutUint16(q.b[pending.pos-q.base:], uint16(code))
 	}
 
-	a := q.responses.at(h.response)
-	if m := a.timing.meter; m != nil {
-		m.Completed(code)
+	resp := q.responses.at(pending.response)
+	if meter := resp.timing.meter; meter != nil {
+		meter.Completed(code)
 	}
 
 	// Responses are sent in order, so only the completion of the first one gives the writer anything to do.
-	a.open--
-	if a.open == 0 && h.response == q.responses.first() {
+	resp.open--
+	if resp.open == 0 && pending.response == q.responses.first() {
 		q.wakeWriter()
 	}
 }
@@ -160,8 +160,8 @@ func (q *responseQueue) expire(now time.Time) {
 	}
 
 	code := head.timeoutCode
-	for t := head.firstTicket; t < head.firstTicket+uint64(head.pendingCodes); t++ {
-		q.fillLocked(t, code)
+	for ticket := head.firstTicket; ticket < head.firstTicket+uint64(head.pendingCodes); ticket++ {
+		q.fillLocked(ticket, code)
 	}
 }
 
@@ -181,14 +181,14 @@ func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time
 	}
 
 	end := q.base
-	for a := q.responses.head(); a != nil && a.open == 0; a = q.responses.head() {
-		end = a.end
+	for resp := q.responses.head(); resp != nil && resp.open == 0; resp = q.responses.head() {
+		end = resp.end
 		// Consecutive responses of one run share an entry, for written to record.
-		if n := len(q.taken); n == 0 || q.taken[n-1].timing != a.timing {
-			q.taken = append(q.taken, timedResponses{timing: a.timing})
+		if n := len(q.taken); n == 0 || q.taken[n-1].timing != resp.timing {
+			q.taken = append(q.taken, timedResponses{timing: resp.timing})
 		}
 		q.taken[len(q.taken)-1].count++
-		for range a.pendingCodes {
+		for range resp.pendingCodes {
 			q.pendingCodes.pop()
 		}
 		q.responses.pop()

@@ -15,7 +15,7 @@ var errBroken = errors.New("connection closed while responses were pending")
 func (c *Conn) runResponses() {
 	defer c.srv.conns.Done()
 
-	q := c.queue.Load()
+	queue := c.queue.Load()
 	out := c.srv.buffers.get(readBufBytes / 4)
 	defer func() { c.srv.buffers.put(out) }()
 
@@ -23,7 +23,7 @@ func (c *Conn) runResponses() {
 	for {
 		var deadline time.Time
 		var done bool
-		out.b, deadline, done = q.takeComplete(out.b[:0])
+		out.b, deadline, done = queue.takeComplete(out.b[:0])
 		switch {
 		case done:
 			return
@@ -31,10 +31,10 @@ func (c *Conn) runResponses() {
 			sending := time.Now()
 			if err := c.write(out.b); err != nil {
 				// The next takeComplete reports done.
-				q.fail()
+				queue.fail()
 				c.abort()
 			}
-			q.written(len(out.b), sending)
+			queue.written(len(out.b), sending)
 			continue
 		}
 
@@ -47,9 +47,9 @@ func (c *Conn) runResponses() {
 			timer.Reset(wait)
 		}
 		select {
-		case <-q.wake:
+		case <-queue.wake:
 		case <-timer.C:
-			q.expire(c.srv.now())
+			queue.expire(c.srv.now())
 		}
 	}
 }

@@ -11,72 +11,72 @@ import (
 const copyMaxBytes = 1<<20 + 64<<10
 
 // settle replaces the reservation of a request with the memory that its response holds until it has been sent.
-func (c *Conn) settle(r *Response) error {
+func (c *Conn) settle(resp *Response) error {
 	var bytes int64
-	if len(r.B) > smallBytes {
-		bytes = int64(cap(r.B))
+	if len(resp.B) > smallBytes {
+		bytes = int64(cap(resp.B))
 	}
-	if r.Owner != nil {
+	if resp.Owner != nil {
 		bytes = max(bytes, c.Memory().Reserved()) // the owner keeps the decoded request
 	}
 	return c.Memory().Settle(bytes)
 }
 
 // send writes a whole response.
-func (c *Conn) send(r *Response) error {
-	size := r.Len()
+func (c *Conn) send(resp *Response) error {
+	size := resp.Len()
 	switch {
-	case len(r.cuts) == 0:
-		return c.write(r.B)
+	case len(resp.cuts) == 0:
+		return c.write(resp.B)
 	case size <= smallBytes: // the connection's own charge covers the copy
-		return c.sendCopied(r)
+		return c.sendCopied(resp)
 	case size > copyMaxBytes || !c.Memory().TryOptional(int64(sizeFor(size))):
-		return c.sendParts(r) // send directly from the file
+		return c.sendParts(resp) // send directly from the file
 	}
 	defer c.Memory().Release(int64(sizeFor(size)))
-	return c.sendCopied(r)
+	return c.sendCopied(resp)
 }
 
 // sendCopied builds the response in one pooled buffer.
-func (c *Conn) sendCopied(r *Response) error {
-	buf := c.srv.buffers.get(r.Len())
+func (c *Conn) sendCopied(resp *Response) error {
+	buf := c.srv.buffers.get(resp.Len())
 	defer c.srv.buffers.put(buf)
 
-	n, at := 0, 0 // bytes filled in buf, and bytes taken from r.B
-	for _, cut := range r.cuts {
-		n += copy(buf.b[n:], r.B[at:cut.at])
+	n, at := 0, 0 // bytes filled in buf, and bytes taken from resp.B
+	for _, cut := range resp.cuts {
+		n += copy(buf.b[n:], resp.B[at:cut.at])
 		at = cut.at
 		if err := readSlice(cut.slice, buf.b[n:n+cut.slice.Len()], 0); err != nil {
 			return err
 		}
 		n += cut.slice.Len()
 	}
-	n += copy(buf.b[n:], r.B[at:])
+	n += copy(buf.b[n:], resp.B[at:])
 	return c.write(buf.b[:n])
 }
 
 // sendParts writes the response's bytes and file slices in sequence.
-func (c *Conn) sendParts(r *Response) error {
+func (c *Conn) sendParts(resp *Response) error {
 	at := 0
-	for _, cut := range r.cuts {
-		if err := c.sendSlice(r.B[at:cut.at], cut.slice); err != nil {
+	for _, cut := range resp.cuts {
+		if err := c.sendSlice(resp.B[at:cut.at], cut.slice); err != nil {
 			return err
 		}
 		at = cut.at
 	}
-	if at == len(r.B) {
+	if at == len(resp.B) {
 		return nil
 	}
-	return c.write(r.B[at:])
+	return c.write(resp.B[at:])
 }
 
 // copyStepBytes is the buffer size for a slice that cannot use sendfile. It is small, because a client that does not read keeps it.
 const copyStepBytes = 64 << 10
 
 // sendSlice writes head and then the slice.
-func (c *Conn) sendSlice(head []byte, s FileSlice) error {
-	if fd, pos, ok := s.Region(); ok && c.raw != nil {
-		if done, err := c.sendfile(head, s, fd, pos); done {
+func (c *Conn) sendSlice(head []byte, slice FileSlice) error {
+	if fd, pos, ok := slice.Region(); ok && c.raw != nil {
+		if done, err := c.sendfile(head, slice, fd, pos); done {
 			return err
 		}
 	}
@@ -91,12 +91,12 @@ func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 		defer c.Memory().Release(copyStepBytes)
 		step = copyStepBytes
 	}
-	buf := c.srv.buffers.get(min(s.Len(), step))
+	buf := c.srv.buffers.get(min(slice.Len(), step))
 	defer c.srv.buffers.put(buf)
 
-	for off := 0; off < s.Len(); {
-		chunk := buf.b[:min(s.Len()-off, len(buf.b))]
-		if err := readSlice(s, chunk, int64(off)); err != nil {
+	for off := 0; off < slice.Len(); {
+		chunk := buf.b[:min(slice.Len()-off, len(buf.b))]
+		if err := readSlice(slice, chunk, int64(off)); err != nil {
 			return err
 		}
 		if err := c.write(chunk); err != nil {

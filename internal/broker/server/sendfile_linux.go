@@ -14,10 +14,10 @@ const sendfileStepBytes = 256 << 10
 
 var errSliceChanged = errors.New("the file changed while it was being sent")
 
-// sendfile writes head followed by s, which is at position pos in fd, without copying the file data through user space.
+// sendfile writes head followed by slice, which is at position pos in fd, without copying the file data through user space.
 // If done is false, nothing was written and the caller must copy instead.
-func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done bool, err error) {
-	sent, left := 0, s.Len()
+func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (done bool, err error) {
+	headSent, left := 0, slice.Len()
 	var opErr error
 
 	c.markWriteStart()
@@ -25,48 +25,48 @@ func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done b
 
 	// When the socket is full, the callback returns false and is called again later. It then resumes from the progress in the variables
 	// above. It returns true when it has finished or failed.
-	werr := c.raw.Write(func(sock uintptr) bool {
-		for sent < len(head) {
+	pollErr := c.raw.Write(func(sock uintptr) bool {
+		for headSent < len(head) {
 			// MSG_MORE sends the head in the same TCP segment as the first file bytes.
-			m, err := unix.SendmsgN(int(sock), head[sent:], nil, nil, unix.MSG_MORE|unix.MSG_NOSIGNAL)
+			n, err := unix.SendmsgN(int(sock), head[headSent:], nil, nil, unix.MSG_MORE|unix.MSG_NOSIGNAL)
 			if again, stop := retry(err, &opErr); again {
 				continue
 			} else if stop {
 				return opErr != nil
 			}
-			sent += m
+			headSent += n
 		}
 
 		for left > 0 {
 			// With a slow peer, the file may be truncated and overwritten during the transfer.
-			if _, _, ok := s.Region(); !ok {
+			if _, _, ok := slice.Region(); !ok {
 				opErr = errSliceChanged
 				return true
 			}
 
-			m, err := syscall.Sendfile(int(sock), int(fd), &pos, min(left, sendfileStepBytes))
+			n, err := syscall.Sendfile(int(sock), int(fd), &pos, min(left, sendfileStepBytes))
 			if again, stop := retry(err, &opErr); again {
 				continue
 			} else if stop {
 				return opErr != nil
 			}
-			if m == 0 { // the file is shorter than the slice
+			if n == 0 { // the file is shorter than the slice
 				opErr = os.NewSyscallError("sendfile", syscall.ENODATA)
 				return true
 			}
-			left -= m
+			left -= n
 			c.markWriteStart()
 		}
 		return true
 	})
 
 	if errors.Is(opErr, syscall.EIO) || errors.Is(opErr, syscall.ENODATA) {
-		// Only a read through s tells its owner that the file is damaged.
-		_, _ = s.ReadAt(make([]byte, min(left, sendfileStepBytes)), int64(s.Len()-left))
+		// Only a read through the slice tells its owner that the file is damaged.
+		_, _ = slice.ReadAt(make([]byte, min(left, sendfileStepBytes)), int64(slice.Len()-left))
 	}
 
 	if opErr == nil {
-		opErr = werr
+		opErr = pollErr
 	}
 	return true, opErr
 }

@@ -3,6 +3,6 @@
 package server
 
 // sendfile is implemented only on Linux. It returns false, so that the caller copies the data.
-func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done bool, err error) {
+func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (done bool, err error) {
 	return false, nil
 }

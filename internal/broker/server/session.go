@@ -74,9 +74,9 @@ func (c *Conn) LoggedIn(p auth.Principal, untilMs int64) {
 
 // AcceptRawTokens sets whether frames shorter than a request header are accepted. This is needed after SaslHandshake version
 // 0, which is followed by raw SASL tokens.
-func (c *Conn) AcceptRawTokens(bare bool) {
+func (c *Conn) AcceptRawTokens(accept bool) {
 	c.in.minBytes = minFrameBytes
-	if bare {
+	if accept {
 		c.in.minBytes = 0
 	}
 }
@@ -139,11 +139,11 @@ func (c *Conn) handshake() error {
 	}
 
 	if c.security.Certified != nil {
-		p, err := c.security.Certified(c.secured.ConnectionState())
+		principal, err := c.security.Certified(c.secured.ConnectionState())
 		if err != nil {
 			return err
 		}
-		c.session.principal = p
+		c.session.principal = principal
 	}
 
 	c.openAccount()

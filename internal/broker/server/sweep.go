@@ -17,24 +17,24 @@ const (
 )
 
 // enterPhase records the connection's new phase. A connection stays in phaseFirst until its first complete request.
-func (c *Conn) enterPhase(p phase) {
+func (c *Conn) enterPhase(next phase) {
 	old := phase(c.phase.Load() & (1<<phaseBits - 1))
-	if p == phaseParked && old == phaseFirst {
+	if next == phaseParked && old == phaseFirst {
 		return
 	}
-	if p == phaseParked && c.session.openUntilMs == 0 {
+	if next == phaseParked && c.session.openUntilMs == 0 {
 		c.phase.Store(c.acceptedMs<<phaseBits | int64(phaseFirst)) // authentication must complete within FirstRequestTimeout
 		return
 	}
 
 	// Consecutive requests leave the phase as it is, including its start time.
-	if p == old && p == phaseBusy {
+	if next == old && next == phaseBusy {
 		return
 	}
-	if p == phaseBusy {
+	if next == phaseBusy {
 		c.used.Store(true)
 	}
-	c.phase.Store(c.nowMs<<phaseBits | int64(p))
+	c.phase.Store(c.nowMs<<phaseBits | int64(next))
 }
 
 // reservedGraceMs is how long a reserved connection may take to authenticate and send its first request.
@@ -72,9 +72,9 @@ func (c *Conn) stalled(nowMs int64, cfg *Config, leastWaiting int64) bool {
 		return ms != 0 && nowMs-ms > cfg.WriteTimeout.Milliseconds()/stallDivisor
 	}
 
-	m := c.Memory()
+	meter := c.Memory()
 	// Closing a connection that holds little would not help, and unauthenticated ones are charged to Server.loginMemory instead.
-	if m.Held() <= smallBytes || c.unauthElem != nil || m.Account().Requests() < leastWaiting {
+	if meter.Held() <= smallBytes || c.unauthElem != nil || meter.Account().Requests() < leastWaiting {
 		return false
 	}
 	return late(&c.partialSince) || late(&c.writingSince)

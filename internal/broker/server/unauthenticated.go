@@ -36,12 +36,12 @@ func (s *Server) trackUnauthLocked(c *Conn) {
 		return
 	}
 
-	e := s.unauth[c.listener]
-	if e == nil {
-		e = &unauthList{}
-		s.unauth[c.listener] = e
+	unauth := s.unauth[c.listener]
+	if unauth == nil {
+		unauth = &unauthList{}
+		s.unauth[c.listener] = unauth
 	}
-	c.unauthElem = e.conns.PushBack(c)
+	c.unauthElem = unauth.conns.PushBack(c)
 }
 
 // markAuthenticated stops tracking a connection as unauthenticated.
@@ -62,40 +62,40 @@ func (s *Server) untrackUnauthLocked(c *Conn) {
 // hasUnauthSlotLocked reports whether a listener can accept another unauthenticated connection. If not, it closes the
 // oldest one whose grace period has expired, or schedules a wakeup for when one will have.
 func (s *Server) hasUnauthSlotLocked(listener string) bool {
-	e := s.unauth[listener]
-	if e == nil || e.conns.Len() < maxUnauthConns {
+	unauth := s.unauth[listener]
+	if unauth == nil || unauth.conns.Len() < maxUnauthConns {
 		return true
 	}
 
 	now := s.now()
-	wait := int64(authGraceMs)
-	for at := e.conns.Front(); at != nil; at = at.Next() {
-		c := at.Value.(*Conn)
+	waitMs := int64(authGraceMs)
+	for elem := unauth.conns.Front(); elem != nil; elem = elem.Next() {
+		c := elem.Value.(*Conn)
 		if c.closing.Load() {
 			return false // s.slotFreed is signaled once that connection has closed
 		}
 
-		left := authGraceMs - c.clientTimeMs(now.UnixMilli()-c.acceptedMs)
+		graceLeftMs := authGraceMs - c.clientTimeMs(now.UnixMilli()-c.acceptedMs)
 		if !c.receivedData() {
-			left -= authGraceMs - silentGraceMs
+			graceLeftMs -= authGraceMs - silentGraceMs
 		}
-		if left <= 0 {
-			if now.After(e.logAfter) {
-				e.logAfter = now.Add(unauthLogInterval)
+		if graceLeftMs <= 0 {
+			if now.After(unauth.logAfter) {
+				unauth.logAfter = now.Add(unauthLogInterval)
 				s.log.Warn("Too many unauthenticated connections; closing the oldest to accept new ones", "listener", listener,
-					"open", e.conns.Len())
+					"open", unauth.conns.Len())
 			}
 			c.abort()
 			return false
 		}
-		wait = min(wait, left)
+		waitMs = min(waitMs, graceLeftMs)
 	}
 
 	// Every connection is still within its grace period. A new timer's delay is only a placeholder until the Reset.
-	if e.recheck == nil {
-		e.recheck = time.AfterFunc(time.Hour, s.signalSlotFreed)
+	if unauth.recheck == nil {
+		unauth.recheck = time.AfterFunc(time.Hour, s.signalSlotFreed)
 	}
-	e.recheck.Reset(time.Duration(wait) * time.Millisecond)
+	unauth.recheck.Reset(time.Duration(waitMs) * time.Millisecond)
 	return false
 }
 
@@ -124,9 +124,9 @@ func (s *Server) closeOldestPartialRequest() {
 	defer s.mu.Unlock()
 
 	var oldest *Conn
-	for _, e := range s.unauth {
-		for at := e.conns.Front(); at != nil; at = at.Next() {
-			if c := at.Value.(*Conn); c.partialSince.Load() != 0 && !c.closing.Load() {
+	for _, unauth := range s.unauth {
+		for elem := unauth.conns.Front(); elem != nil; elem = elem.Next() {
+			if c := elem.Value.(*Conn); c.partialSince.Load() != 0 && !c.closing.Load() {
 				if oldest == nil || c.acceptedMs < oldest.acceptedMs {
 					oldest = c
 				}

@@ -26,21 +26,21 @@ func (c *Conn) WatchPeer(gone func()) (stop func()) {
 		socket, _ = sc.SyscallConn() // the socket underneath TLS
 	}
 
-	w := &c.srv.peers
-	if socket == nil || !w.start(&c.srv.loops) {
+	watch := &c.srv.peers
+	if socket == nil || !watch.start(&c.srv.loops) {
 		return func() {}
 	}
 
-	w.mu.Lock()
-	w.last++
-	id := w.last
-	w.gone[id] = gone
-	w.mu.Unlock()
+	watch.mu.Lock()
+	watch.last++
+	id := watch.last
+	watch.gone[id] = gone
+	watch.mu.Unlock()
 
-	w.control(syscall.EPOLL_CTL_ADD, socket, id)
+	watch.control(syscall.EPOLL_CTL_ADD, socket, id)
 	return func() {
-		w.control(syscall.EPOLL_CTL_DEL, socket, id)
-		w.take(id)
+		watch.control(syscall.EPOLL_CTL_DEL, socket, id)
+		watch.take(id)
 	}
 }
 
@@ -95,20 +95,20 @@ func (w *peerWatch) run() {
 	events := make([]syscall.EpollEvent, 64)
 	for {
 		var (
-			n      int
-			failed error
+			n       int
+			waitErr error
 		)
 		// With a timeout of 0, EpollWait does not block a thread. Returning false waits in the network poller instead.
 		err := w.raw.Read(func(epoll uintptr) bool {
-			n, failed = syscall.EpollWait(int(epoll), events, 0)
-			return n > 0 || (failed != nil && failed != syscall.EINTR)
+			n, waitErr = syscall.EpollWait(int(epoll), events, 0)
+			return n > 0 || (waitErr != nil && waitErr != syscall.EINTR)
 		})
-		if err != nil || failed != nil {
+		if err != nil || waitErr != nil {
 			return // the watcher was closed
 		}
 
-		for _, e := range events[:n] {
-			if gone := w.take(uint64(uint32(e.Fd)) | uint64(uint32(e.Pad))<<32); gone != nil {
+		for _, event := range events[:n] {
+			if gone := w.take(uint64(uint32(event.Fd)) | uint64(uint32(event.Pad))<<32); gone != nil {
 				gone()
 			}
 		}

@@ -101,17 +101,17 @@ func newRule(a ACL) rule {
 }
 
 // parseHost parses an IP address or a range (since metadata.version 4.4-IV1). The boolean is true if the text is neither.
-func parseHost(text string) (from netip.Prefix, none bool) {
+func parseHost(text string) (hosts netip.Prefix, invalid bool) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		addr = addr.Unmap()
 		return netip.PrefixFrom(addr, addr.BitLen()), false
 	}
 
-	from, err := netip.ParsePrefix(text)
-	if mapped := 128 - 32; from.Addr().Is4In6() && from.Bits() >= mapped {
-		from = netip.PrefixFrom(from.Addr().Unmap(), from.Bits()-mapped) // client addresses are also unmapped
+	hosts, err := netip.ParsePrefix(text)
+	if mapped := 128 - 32; hosts.Addr().Is4In6() && hosts.Bits() >= mapped {
+		hosts = netip.PrefixFrom(hosts.Addr().Unmap(), hosts.Bits()-mapped) // client addresses are also unmapped
 	}
-	return from, err != nil
+	return hosts, err != nil
 }
 
 // grants reports whether the rule's operation includes another one. An ALLOW for Write, for
@@ -141,8 +141,8 @@ type Request struct {
 
 // applies reports whether a rule applies to a request. The names of the resource and of the
 // principal have already been compared.
-func (r *rule) applies(q *Request) bool {
-	return !r.none && (r.anyUser || r.kind == q.Principal.Type) && (!r.from.IsValid() || r.from.Contains(q.Host)) && r.grants(q.Operation)
+func (r *rule) applies(req *Request) bool {
+	return !r.none && (r.anyUser || r.kind == req.Principal.Type) && (!r.from.IsValid() || r.from.Contains(req.Host)) && r.grants(req.Operation)
 }
 
 // Decision is the result of looking up a request in the ACLs.

@@ -11,22 +11,22 @@ type Authorizer struct {
 }
 
 // Decide reports whether a request is allowed by the settings and ACLs.
-func (a *Authorizer) Decide(x *Index, q *Request) Decision {
-	if a.isSuper(&q.Principal) {
+func (a *Authorizer) Decide(index *Index, req *Request) Decision {
+	if a.isSuper(&req.Principal) {
 		return Decision{Allowed: true}
 	}
-	v := x.Decide(q)
-	if v.NoACLs {
-		v.Allowed = a.AllowIfNoACL
+	decision := index.Decide(req)
+	if decision.NoACLs {
+		decision.Allowed = a.AllowIfNoACL
 	}
-	return v
+	return decision
 }
 
 // DecideAny reports whether the principal may perform the operation on at least one resource
 // of a type.
-func (a *Authorizer) DecideAny(x *Index, q Request) bool {
-	q.Name = "hardcode" // like Kafka, which checks a name that is unlikely to have ACLs
-	return a.Decide(x, &q).Allowed || x.AnyAllowed(q)
+func (a *Authorizer) DecideAny(index *Index, req Request) bool {
+	req.Name = "hardcode" // like Kafka, which checks a name that is unlikely to have ACLs
+	return a.Decide(index, &req).Allowed || index.AnyAllowed(req)
 }
 
 // IsSuper reports whether a principal is a super user.

@@ -63,9 +63,9 @@ var errBearer = errors.New("Invalid OAUTHBEARER client first message")
 // other than auth are extensions (KIP-342), which are validated and ignored.
 func parseBearer(message string) (authzID, token string, err error) {
 	header, pairs, ok := strings.Cut(message, "\x01")
-	authzID, ends := strings.CutSuffix(strings.TrimPrefix(header, "n,"), ",")
-	pairs, closed := strings.CutSuffix(pairs, "\x01")
-	if !ok || !ends || !closed || !strings.HasPrefix(header, "n,") {
+	authzID, headerClosed := strings.CutSuffix(strings.TrimPrefix(header, "n,"), ",")
+	pairs, pairsClosed := strings.CutSuffix(pairs, "\x01")
+	if !ok || !headerClosed || !pairsClosed || !strings.HasPrefix(header, "n,") {
 		return "", "", errBearer
 	}
 

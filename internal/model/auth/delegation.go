@@ -34,16 +34,16 @@ func (t *TokenCredentials) Get(secret, tokenID, mechanism string) (ScramCredenti
 	key := tokenCredentialKey{mechanism, base64.StdEncoding.EncodeToString(TokenHMAC(secret, tokenID))}
 
 	t.mu.Lock()
-	c, ok := t.cached[key]
+	credential, ok := t.cached[key]
 	t.mu.Unlock()
 	if ok {
-		return c, nil
+		return credential, nil
 	}
 
 	// The lock is not held during the slow derivation. Concurrent callers may each derive a credential, and all of them are valid.
-	c, err := NewScramCredential(mechanism, key.password)
+	credential, err := NewScramCredential(mechanism, key.password)
 	if err != nil {
-		return c, err
+		return credential, err
 	}
 
 	t.mu.Lock()
@@ -51,8 +51,8 @@ func (t *TokenCredentials) Get(secret, tokenID, mechanism string) (ScramCredenti
 	if t.cached == nil || len(t.cached) >= maxTokenCredentials {
 		t.cached = map[tokenCredentialKey]ScramCredential{}
 	}
-	t.cached[key] = c
-	return c, nil
+	t.cached[key] = credential
+	return credential, nil
 }
 
 // requestsTokenAuth reports whether a client's first SCRAM message has the extension tokenauth=true. As in Kafka, the value

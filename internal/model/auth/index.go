@@ -39,33 +39,33 @@ func (x *Index) Len() int { return x.count }
 
 // Decide looks up a request. If any DENY applies, the request is denied; otherwise an ALLOW
 // is needed. It does not allocate.
-func (x *Index) Decide(q *Request) Decision {
-	if !isKnownResourceType(q.Resource) {
+func (x *Index) Decide(req *Request) Decision {
+	if !isKnownResourceType(req.Resource) {
 		return Decision{NoACLs: true}
 	}
 
-	r := &x.types[q.Resource]
-	if by := x.decide(q, Literal); by != nil {
+	acls := &x.types[req.Resource]
+	if by := x.decide(req, Literal); by != nil {
 		return Decision{Allowed: by.permission == Allow, By: by.acl}
 	}
-	return Decision{NoACLs: !hasACLs(r.hasACLs, q.Name)}
+	return Decision{NoACLs: !hasACLs(acls.hasACLs, req.Name)}
 }
 
 // decide returns the deciding rule for a name or, with Prefixed, for all names that begin with it. It returns nil if no
 // rule applies.
-func (x *Index) decide(q *Request, pattern PatternType) *rule {
-	r := &x.types[q.Resource]
-	by := precedence(decide(r.anyUser, q, pattern), decide(r.named.get(q.Principal.Name), q, pattern))
-	if !x.HasMemberships(&q.Principal) {
+func (x *Index) decide(req *Request, pattern PatternType) *rule {
+	acls := &x.types[req.Resource]
+	by := precedence(decide(acls.anyUser, req, pattern), decide(acls.named.get(req.Principal.Name), req, pattern))
+	if !x.HasMemberships(&req.Principal) {
 		return by
 	}
 
 	// The ACLs of the principal's groups and roles count like its own. A rule compares the principal's type, so the copy of the request
 	// takes the type of each membership in turn.
-	as := *q
-	for m := range x.Memberships(q.Principal) {
-		as.Principal.Type = m.Type
-		by = precedence(by, decide(r.named.get(m.Name), &as, pattern))
+	asMember := *req
+	for membership := range x.Memberships(req.Principal) {
+		asMember.Principal.Type = membership.Type
+		by = precedence(by, decide(acls.named.get(membership.Name), &asMember, pattern))
 	}
 	return by
 }
@@ -89,36 +89,36 @@ func precedence(a, b *rule) *rule {
 }
 
 // decide returns the deciding rule among the ACLs of one principal.
-func decide(names *node[patterns], q *Request, pattern PatternType) *rule {
+func decide(names *node[patterns], req *Request, pattern PatternType) *rule {
 	if names == nil {
 		return nil
 	}
-	return decidingRule(search(names, q.Name, q, pattern), names.get(Wildcard).literal, q)
+	return decidingRule(search(names, req.Name, req, pattern), names.get(Wildcard).literal, req)
 }
 
 // search examines the ACLs for a name and for all its prefixes, longest first. name is the part of the requested name that the
 // ancestors of n have not matched.
-func search(n *node[patterns], name string, q *Request, pattern PatternType) (by *rule) {
+func search(n *node[patterns], name string, req *Request, pattern PatternType) (by *rule) {
 	if n == nil || !strings.HasPrefix(name, n.label) {
 		return nil
 	}
 	switch name = name[len(n.label):]; {
 	case name != "":
-		by = search(n.next(name[0]), name[1:], q, pattern)
+		by = search(n.next(name[0]), name[1:], req, pattern)
 	case pattern == Literal:
-		by = decidingRule(nil, n.value.literal, q)
+		by = decidingRule(nil, n.value.literal, req)
 	}
-	return decidingRule(by, n.value.prefixed, q)
+	return decidingRule(by, n.value.prefixed, req)
 }
 
 // decidingRule returns the deciding rule among by, which was found earlier and may be nil, and others. The first applicable
 // rule wins, except that a DENY overrides an ALLOW.
-func decidingRule(by *rule, others []rule, q *Request) *rule {
+func decidingRule(by *rule, others []rule, req *Request) *rule {
 	for i := range others {
 		if by != nil && by.permission == Deny {
 			break
 		}
-		if r := &others[i]; (by == nil || r.permission == Deny) && r.applies(q) {
+		if r := &others[i]; (by == nil || r.permission == Deny) && r.applies(req) {
 			by = r
 		}
 	}
@@ -143,20 +143,20 @@ func hasACLs(names *node[aclCounts], name string) bool {
 
 // AnyAllowed reports whether the ACLs allow the operation on at least one resource of the
 // type. That requires an ALLOW that no DENY overrides.
-func (x *Index) AnyAllowed(q Request) bool {
+func (x *Index) AnyAllowed(req Request) bool {
 
-	r := &x.types[q.Resource]
-	q.Name = "" // only the ACLs for all resources cover the empty prefix
-	if by := x.decide(&q, Prefixed); by != nil {
+	acls := &x.types[req.Resource]
+	req.Name = "" // only the ACLs for all resources cover the empty prefix
+	if by := x.decide(&req, Prefixed); by != nil {
 		return by.permission == Allow
 	}
 
 	// Otherwise, it takes an ALLOW for a particular name or prefix: for User:*, the principal, or one of its groups and roles.
-	if x.anyAllowed(r.anyUser, &q, q.Principal.Type) || x.anyAllowed(r.named.get(q.Principal.Name), &q, q.Principal.Type) {
+	if x.anyAllowed(acls.anyUser, &req, req.Principal.Type) || x.anyAllowed(acls.named.get(req.Principal.Name), &req, req.Principal.Type) {
 		return true
 	}
-	for m := range x.Memberships(q.Principal) {
-		if x.anyAllowed(r.named.get(m.Name), &q, m.Type) {
+	for membership := range x.Memberships(req.Principal) {
+		if x.anyAllowed(acls.named.get(membership.Name), &req, membership.Type) {
 			return true
 		}
 	}
@@ -164,25 +164,25 @@ func (x *Index) AnyAllowed(q Request) bool {
 }
 
 // anyAllowed searches the subtree at n for an ALLOW for a type of principal that no DENY overrides. It overwrites the request's name.
-func (x *Index) anyAllowed(n *node[patterns], q *Request, kind string) bool {
+func (x *Index) anyAllowed(n *node[patterns], req *Request, kind string) bool {
 	if n == nil {
 		return false
 	}
 
-	as := *q
-	as.Principal.Type = kind
+	asKind := *req
+	asKind.Principal.Type = kind
 	for _, pattern := range [...]PatternType{Literal, Prefixed} {
-		if by := decidingRule(nil, *n.value.at(pattern), &as); by != nil && by.permission == Allow {
+		if by := decidingRule(nil, *n.value.at(pattern), &asKind); by != nil && by.permission == Allow {
 			// A DENY may be elsewhere: under a shorter prefix, or for another of the user's principals. decide finds at least the ALLOW, so
 			// its result is not nil.
-			q.Name = by.acl.ResourceName
-			if x.decide(q, pattern).permission == Allow {
+			req.Name = by.acl.ResourceName
+			if x.decide(req, pattern).permission == Allow {
 				return true
 			}
 		}
 	}
 
-	return slices.ContainsFunc(n.children, func(child *node[patterns]) bool { return x.anyAllowed(child, q, kind) })
+	return slices.ContainsFunc(n.children, func(child *node[patterns]) bool { return x.anyAllowed(child, req, kind) })
 }
 
 // Has reports whether the index contains an ACL.
@@ -216,34 +216,34 @@ func (x *Index) Change(remove, add []ACL) *Index {
 }
 
 // change replaces the rules that have the resource and the principal of an ACL. x must be a copy that is not in use yet.
-func (x *Index) change(a *ACL, edit func([]rule) []rule) {
-	if !isKnownResourceType(a.ResourceType) {
+func (x *Index) change(acl *ACL, edit func([]rule) []rule) {
+	if !isKnownResourceType(acl.ResourceType) {
 		return
 	}
 
-	r := &x.types[a.ResourceType]
-	names := r.of(a.Principal)
-	p := names.get(a.ResourceName)
-	at := p.at(a.PatternType)
-	before := len(*at)
-	*at = edit(*at)
-	more := len(*at) - before
+	acls := &x.types[acl.ResourceType]
+	names := acls.of(acl.Principal)
+	entry := names.get(acl.ResourceName)
+	rules := entry.at(acl.PatternType)
+	before := len(*rules)
+	*rules = edit(*rules)
+	added := len(*rules) - before
 
-	names = withKey(names, a.ResourceName, p, len(p.literal)+len(p.prefixed) > 0)
-	if a.Principal == anyUser {
-		r.anyUser = names
+	names = withKey(names, acl.ResourceName, entry, len(entry.literal)+len(entry.prefixed) > 0)
+	if acl.Principal == anyUser {
+		acls.anyUser = names
 	} else {
-		r.named = withKey(r.named, nameOf(a.Principal), names, names != nil)
+		acls.named = withKey(acls.named, nameOf(acl.Principal), names, names != nil)
 	}
 
-	c := r.hasACLs.get(a.ResourceName)
-	if a.PatternType == Prefixed {
-		c.prefixed += more
+	counts := acls.hasACLs.get(acl.ResourceName)
+	if acl.PatternType == Prefixed {
+		counts.prefixed += added
 	} else {
-		c.literal += more
+		counts.literal += added
 	}
-	r.hasACLs = withKey(r.hasACLs, a.ResourceName, c, c != aclCounts{})
-	x.count += more
+	acls.hasACLs = withKey(acls.hasACLs, acl.ResourceName, counts, counts != aclCounts{})
+	x.count += added
 }
 
 // of returns the ACLs stored under a principal's name, which may include those of other principal types.

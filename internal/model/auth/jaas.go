@@ -43,9 +43,9 @@ var errJAASEnd = errors.New("JAAS config entry not terminated by semi-colon")
 //
 //	org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";
 func ParseJAAS(text string) (JAAS, error) {
-	t := jaasText{rest: text}
-	entry, err := t.entry(t.next())
-	if err == nil && t.next().kind != jaasEnd {
+	scanner := jaasText{rest: text}
+	entry, err := scanner.entry(scanner.next())
+	if err == nil && scanner.next().kind != jaasEnd {
 		return JAAS{}, errors.New("JAAS config property contains more than one login module")
 	}
 	return entry, err
@@ -57,19 +57,19 @@ func ParseJAAS(text string) (JAAS, error) {
 //
 // Sections with unsupported modules are skipped, because they belong to other programs.
 func ParseJAASFile(text string) (map[string][]JAAS, error) {
-	t := jaasText{rest: text}
+	scanner := jaasText{rest: text}
 	sections := map[string][]JAAS{}
 	for {
-		name := t.next()
+		name := scanner.next()
 		switch {
 		case name.kind == jaasEnd:
 			return sections, nil
-		case name.kind != jaasWord || !t.next().is('{'):
+		case name.kind != jaasWord || !scanner.next().is('{'):
 			return nil, errors.New("a section of a JAAS file must begin with its name and an opening brace")
 		}
 
-		for first := t.next(); !first.is('}'); first = t.next() {
-			entry, err := t.entry(first)
+		for first := scanner.next(); !first.is('}'); first = scanner.next() {
+			entry, err := scanner.entry(first)
 			switch {
 			case err == nil:
 				sections[name.text] = append(sections[name.text], entry)
@@ -79,7 +79,7 @@ func ParseJAASFile(text string) (map[string][]JAAS, error) {
 			}
 		}
 
-		if !t.next().is(';') {
+		if !scanner.next().is(';') {
 			return nil, errors.New("a section of a JAAS file must end with a closing brace and a semicolon")
 		}
 	}

@@ -18,41 +18,41 @@ type JAASFile struct {
 // LoadJAASFile reads the JAAS file named in javaOptions, the value of KAFKA_OPTS. If none is named, it returns an empty
 // JAASFile.
 func LoadJAASFile(javaOptions string, read func(path string) ([]byte, error)) (*JAASFile, error) {
-	f := &JAASFile{properties: systemProperties(javaOptions)}
+	file := &JAASFile{properties: systemProperties(javaOptions)}
 
 	// A second equals sign tells Java to use no other file.
-	path := strings.TrimPrefix(f.properties["java.security.auth.login.config"], "=")
+	path := strings.TrimPrefix(file.properties["java.security.auth.login.config"], "=")
 	if path == "" {
-		return f, nil
+		return file, nil
 	}
 
-	path, err := f.expand(strings.Trim(path, `"'`))
+	path, err := file.expand(strings.Trim(path, `"'`))
 	if err != nil {
 		return nil, fmt.Errorf("KAFKA_OPTS: %w", err)
 	}
-	f.Path = strings.TrimPrefix(strings.TrimPrefix(path, "file://"), "file:")
+	file.Path = strings.TrimPrefix(strings.TrimPrefix(path, "file://"), "file:")
 
-	text, err := read(f.Path)
+	text, err := read(file.Path)
 	if err != nil {
 		return nil, fmt.Errorf("failed to read the JAAS file named in KAFKA_OPTS: %w", err)
 	}
-	if f.sections, err = ParseJAASFile(string(text)); err != nil {
-		return nil, fmt.Errorf("%s: %w", f.Path, err)
+	if file.sections, err = ParseJAASFile(string(text)); err != nil {
+		return nil, fmt.Errorf("%s: %w", file.Path, err)
 	}
-	return f, nil
+	return file, nil
 }
 
 // systemProperties returns the -Dname=value options, and the standard JVM properties that commonly appear in paths.
 func systemProperties(javaOptions string) map[string]string {
-	all := map[string]string{"/": "/", "file.separator": "/", "path.separator": ":", "java.io.tmpdir": "/tmp"}
+	properties := map[string]string{"/": "/", "file.separator": "/", "path.separator": ":", "java.io.tmpdir": "/tmp"}
 	if dir, err := os.Getwd(); err == nil {
-		all["user.dir"] = dir
+		properties["user.dir"] = dir
 	}
 	if dir, err := os.UserHomeDir(); err == nil {
-		all["user.home"] = dir
+		properties["user.home"] = dir
 	}
 	if name := os.Getenv("USER"); name != "" {
-		all["user.name"] = name
+		properties["user.name"] = name
 	}
 
 	for option := range strings.FieldsSeq(javaOptions) {
@@ -61,10 +61,10 @@ func systemProperties(javaOptions string) map[string]string {
 		}
 		if property, ok := strings.CutPrefix(option, "-D"); ok {
 			name, value, _ := strings.Cut(property, "=")
-			all[name] = value
+			properties[name] = value
 		}
 	}
-	return all
+	return properties
 }
 
 // expand replaces ${name} with a system property. As in Java, an undefined property is an error, and ${{…}} is literal.

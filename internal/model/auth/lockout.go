@@ -139,16 +139,16 @@ func (l *Lockout) reserve(ctx context.Context, limiting []lockoutKey, keys ...lo
 	isKnown := len(limiting) < len(keys) // strangers must not delay a user at a known address
 	for {
 		// The attempt waits while too many are in progress, or while the failure of those in progress would reach a limit.
-		undecided := l.running >= maxRunningAttempts && !isKnown
+		mustWait := l.running >= maxRunningAttempts && !isKnown
 		for _, key := range limiting {
-			if a := l.byKey[key]; a != nil {
-				if l.recent(a) >= key.limit() {
+			if counts := l.byKey[key]; counts != nil {
+				if l.recent(counts) >= key.limit() {
 					return false
 				}
-				undecided = undecided || len(a.failed)+a.running >= key.limit()
+				mustWait = mustWait || len(counts.failed)+counts.running >= key.limit()
 			}
 		}
-		if !undecided {
+		if !mustWait {
 			break
 		}
 		if ctx.Err() != nil {
@@ -175,12 +175,12 @@ func (l *Lockout) finish(failed bool, keys ...lockoutKey) {
 	defer l.mu.Unlock()
 	l.running--
 	for _, key := range keys {
-		a := l.byKey[key]
-		a.running--
+		counts := l.byKey[key]
+		counts.running--
 		if failed {
-			a.failed = append(a.failed[max(0, len(a.failed)+1-key.limit()):], l.now()) // older failures cannot affect the limit
+			counts.failed = append(counts.failed[max(0, len(counts.failed)+1-key.limit()):], l.now()) // older failures cannot affect the limit
 		}
-		if a.running == 0 && len(a.failed) == 0 {
+		if counts.running == 0 && len(counts.failed) == 0 {
 			delete(l.byKey, key)
 		}
 	}

@@ -107,11 +107,11 @@ const (
 // NewScramCredential derives the credential that a server stores for a password.
 func NewScramCredential(mechanism, password string) (ScramCredential, error) {
 	newHash := func() hash.Hash { return scramHash(mechanism)() }
-	c := ScramCredential{Salt: make([]byte, nodeSaltBytes), Iterations: nodeIterations}
-	_, _ = rand.Read(c.Salt) // never fails: Go aborts the program if no randomness is available
-	salted, err := pbkdf2.Key(newHash, password, c.Salt, c.Iterations, newHash().Size())
+	credential := ScramCredential{Salt: make([]byte, nodeSaltBytes), Iterations: nodeIterations}
+	_, _ = rand.Read(credential.Salt) // never fails: Go aborts the program if no randomness is available
+	salted, err := pbkdf2.Key(newHash, password, credential.Salt, credential.Iterations, newHash().Size())
 	if err != nil {
-		return c, err
+		return credential, err
 	}
 
 	// The keys are derived as in RFC 5802, section 3.
@@ -122,6 +122,6 @@ func NewScramCredential(mechanism, password string) (ScramCredential, error) {
 	}
 	stored := newHash()
 	stored.Write(keyed("Client Key"))
-	c.StoredKey, c.ServerKey = stored.Sum(nil), keyed("Server Key")
-	return c, nil
+	credential.StoredKey, credential.ServerKey = stored.Sum(nil), keyed("Server Key")
+	return credential, nil
 }

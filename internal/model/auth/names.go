@@ -46,21 +46,21 @@ func DistinguishedName(subject []byte) (string, error) {
 	return b.String(), nil
 }
 
-func writeAttribute(b *strings.Builder, a nameAttribute) {
-	keyword := nameKeywords[a.Type.String()]
-	if keyword != "" && isText(a.Value) {
+func writeAttribute(b *strings.Builder, attribute nameAttribute) {
+	keyword := nameKeywords[attribute.Type.String()]
+	if keyword != "" && isText(attribute.Value) {
 		b.WriteString(keyword)
 		b.WriteByte('=')
-		escapeName(b, string(a.Value.Bytes))
+		escapeName(b, string(attribute.Value.Bytes))
 		return
 	}
 
 	if keyword == "" {
-		keyword = a.Type.String()
+		keyword = attribute.Type.String()
 	}
 	b.WriteString(keyword)
 	b.WriteString("=#")
-	b.WriteString(hex.EncodeToString(a.Value.FullBytes))
+	b.WriteString(hex.EncodeToString(attribute.Value.FullBytes))
 }
 
 // isText reports whether a value is one of ASN.1's string types with single bytes or UTF-8.

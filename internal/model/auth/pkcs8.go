@@ -61,57 +61,57 @@ var keyCiphers = map[string]struct {
 
 // decryptPKCS8 decrypts a private key.
 func decryptPKCS8(der []byte, password string) ([]byte, error) {
-	var sealed encryptedKey
-	if _, err := asn1.Unmarshal(der, &sealed); err != nil {
+	var encrypted encryptedKey
+	if _, err := asn1.Unmarshal(der, &encrypted); err != nil {
 		return nil, errKeyScheme
 	}
 	if password == "" {
 		return nil, errors.New("the private key is encrypted, but ssl.key.password is not set")
 	}
 
-	open := pbes2Cipher
-	if sealed.Algorithm.Algorithm.String() == pbeSHA1TripleDES {
-		open = tripleDESCipher
+	newCipher := pbes2Cipher
+	if encrypted.Algorithm.Algorithm.String() == pbeSHA1TripleDES {
+		newCipher = tripleDESCipher
 	}
-	block, iv, err := open(sealed.Algorithm.Parameters.FullBytes, password)
+	block, iv, err := newCipher(encrypted.Algorithm.Parameters.FullBytes, password)
 	if err != nil {
 		return nil, err
 	}
-	if len(iv) != block.BlockSize() || len(sealed.Data) == 0 || len(sealed.Data)%block.BlockSize() != 0 {
+	if len(iv) != block.BlockSize() || len(encrypted.Data) == 0 || len(encrypted.Data)%block.BlockSize() != 0 {
 		return nil, errKeyScheme
 	}
 
-	clear := make([]byte, len(sealed.Data))
-	cipher.NewCBCDecrypter(block, iv).CryptBlocks(clear, sealed.Data)
+	plaintext := make([]byte, len(encrypted.Data))
+	cipher.NewCBCDecrypter(block, iv).CryptBlocks(plaintext, encrypted.Data)
 
 	// The last byte is the length of the padding. A wrong password yields random bytes, which mostly fail this check.
-	padding := int(clear[len(clear)-1])
+	padding := int(plaintext[len(plaintext)-1])
 	if padding < 1 || padding > block.BlockSize() {
 		return nil, errors.New("incorrect password for the private key")
 	}
-	return clear[:len(clear)-padding], nil
+	return plaintext[:len(plaintext)-padding], nil
 }
 
 // pbes2Cipher derives the cipher and the initialization vector of PBES2 from its DER-encoded parameters.
 func pbes2Cipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
 	var scheme pbes2Parameters
-	var derive pbkdf2Parameters
+	var derivation pbkdf2Parameters
 	for _, part := range []struct {
 		from *[]byte
 		to   any
-	}{{&parameters, &scheme}, {&scheme.KeyDerivation.Parameters.FullBytes, &derive}, {&scheme.Cipher.Parameters.FullBytes, &iv}} {
+	}{{&parameters, &scheme}, {&scheme.KeyDerivation.Parameters.FullBytes, &derivation}, {&scheme.Cipher.Parameters.FullBytes, &iv}} {
 		if _, err := asn1.Unmarshal(*part.from, part.to); err != nil {
 			return nil, nil, errKeyScheme
 		}
 	}
 
-	newHash, known := keyHashes[derive.Hash.Algorithm.String()]
-	suite, ok := keyCiphers[scheme.Cipher.Algorithm.String()]
-	if !known || !ok || derive.Iterations < 1 || derive.Iterations > maxKeyIterations {
+	newHash, knownHash := keyHashes[derivation.Hash.Algorithm.String()]
+	suite, knownCipher := keyCiphers[scheme.Cipher.Algorithm.String()]
+	if !knownHash || !knownCipher || derivation.Iterations < 1 || derivation.Iterations > maxKeyIterations {
 		return nil, nil, errKeyScheme
 	}
 
-	key, err := pbkdf2.Key(newHash, password, derive.Salt, derive.Iterations, suite.keyBytes)
+	key, err := pbkdf2.Key(newHash, password, derivation.Salt, derivation.Iterations, suite.keyBytes)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -123,11 +123,11 @@ const pbeSHA1TripleDES = "1.2.840.113549.1.12.1.3"
 
 // tripleDESCipher is like pbes2Cipher for PBE-SHA1-3DES.
 func tripleDESCipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
-	var p struct {
+	var params struct {
 		Salt       []byte
 		Iterations int
 	}
-	if _, err := asn1.Unmarshal(parameters, &p); err != nil || len(p.Salt) == 0 || p.Iterations < 1 || p.Iterations > maxKeyIterations {
+	if _, err := asn1.Unmarshal(parameters, &params); err != nil || len(params.Salt) == 0 || params.Iterations < 1 || params.Iterations > maxKeyIterations {
 		return nil, nil, errKeyScheme
 	}
 
@@ -138,15 +138,17 @@ func tripleDESCipher(parameters []byte, password string) (block cipher.Block, iv
 	}
 
 	const forKey, forIV = 1, 2
-	block, err = des.NewTripleDESCipher(derivePKCS12(forKey, p.Salt, secret, p.Iterations, 3*des.BlockSize))
-	return block, derivePKCS12(forIV, p.Salt, secret, p.Iterations, des.BlockSize), err
+	block, err = des.NewTripleDESCipher(derivePKCS12(forKey, params.Salt, secret, params.Iterations, 3*des.BlockSize))
+	return block, derivePKCS12(forIV, params.Salt, secret, params.Iterations, des.BlockSize), err
 }
 
 // derivePKCS12 is the key derivation of RFC 7292, appendix B.2, with SHA-1. salt and secret must not be empty.
 func derivePKCS12(purpose byte, salt, secret []byte, iterations, size int) (derived []byte) {
-	const v = sha1.BlockSize
+	const blockSize = sha1.BlockSize
 	// fill repeats its argument up to the next multiple of the block size.
-	fill := func(b []byte) []byte { return bytes.Repeat(b, v/len(b)+2)[:(len(b)+v-1)/v*v] }
+	fill := func(b []byte) []byte {
+		return bytes.Repeat(b, blockSize/len(b)+2)[:(len(b)+blockSize-1)/blockSize*blockSize]
+	}
 	input := slices.Concat(fill([]byte{purpose}), fill(salt), fill(secret))
 	for len(derived) < size {
 		sum := sha1.Sum(input)
@@ -156,8 +158,8 @@ func derivePKCS12(purpose byte, salt, secret []byte, iterations, size int) (deri
 		derived = append(derived, sum[:]...)
 
 		// For the next round, each block of the salt and the secret is a big-endian number to which the repeated hash, plus 1, is added.
-		for block := range slices.Chunk(input[v:], v) {
-			for i, carry := v-1, 1; i >= 0; i-- {
+		for block := range slices.Chunk(input[blockSize:], blockSize) {
+			for i, carry := blockSize-1, 1; i >= 0; i-- {
 				carry += int(block[i]) + int(sum[i%sha1.Size])
 				block[i], carry = byte(carry), carry>>8
 			}

@@ -27,7 +27,7 @@ var ErrNoRule = errors.New("no rule in ssl.principal.mapping.rules matches")
 func ParseNameRules(text string) (NameRules, error) {
 	var rules NameRules
 	for rest := strings.TrimSpace(text); rest != ""; {
-		var r nameRule
+		var rule nameRule
 		switch {
 		case strings.HasPrefix(rest, "DEFAULT"):
 			rest = rest[len("DEFAULT"):]
@@ -43,17 +43,17 @@ func ParseNameRules(text string) (NameRules, error) {
 			}
 
 			if rest != "" && (rest[0] == 'L' || rest[0] == 'U') {
-				r.caseConversion, rest = rest[0], rest[1:]
+				rule.caseConversion, rest = rest[0], rest[1:]
 			}
 
 			var errs [3]error
-			r.part, errs[0] = regexp.Compile(parts[0])
-			r.whole, errs[1] = regexp.Compile(`^(?:` + parts[0] + `)$`)
-			r.end, errs[2] = regexp.Compile(`^((?s:.*))(?:` + parts[0] + `)$`)
+			rule.part, errs[0] = regexp.Compile(parts[0])
+			rule.whole, errs[1] = regexp.Compile(`^(?:` + parts[0] + `)$`)
+			rule.end, errs[2] = regexp.Compile(`^((?s:.*))(?:` + parts[0] + `)$`)
 			if err := cmp.Or(errs[:]...); err != nil {
 				return nil, fmt.Errorf("Invalid rule: `RULE:%s/%s/`: %w", parts[0], parts[1], err)
 			}
-			r.replacement = parts[1]
+			rule.replacement = parts[1]
 		case strings.HasPrefix(rest, ","):
 			rest = strings.TrimSpace(rest[1:]) // an empty rule
 			continue
@@ -61,7 +61,7 @@ func ParseNameRules(text string) (NameRules, error) {
 			return nil, fmt.Errorf("Invalid rule: `%s`", rest)
 		}
 
-		rules = append(rules, r)
+		rules = append(rules, rule)
 		rest = strings.TrimSpace(rest)
 		if rest != "" && rest[0] != ',' {
 			return nil, fmt.Errorf("Invalid rule: unmatched substring: `%s`", rest)
@@ -85,16 +85,16 @@ func unescapedSlash(s string) int {
 
 // Name returns the user name for a distinguished name, or ErrNoRule.
 func (rules NameRules) Name(distinguished string) (string, error) {
-	for _, r := range rules {
-		if r.whole == nil {
+	for _, rule := range rules {
+		if rule.whole == nil {
 			return distinguished, nil
 		}
-		if !r.whole.MatchString(distinguished) {
+		if !rule.whole.MatchString(distinguished) {
 			continue
 		}
 
-		name := r.replace(distinguished)
-		switch r.caseConversion { // as in Java, İ and ß expand to two characters; mapping İ to i would merge distinct users
+		name := rule.replace(distinguished)
+		switch rule.caseConversion { // as in Java, İ and ß expand to two characters; mapping İ to i would merge distinct users
 		case 'L':
 			name = strings.ToLower(strings.ReplaceAll(name, "İ", "i\u0307"))
 		case 'U':
@@ -112,32 +112,32 @@ func (rules NameRules) Name(distinguished string) (string, error) {
 // replace mimics Java's replaceAll, which Kafka uses to apply a rule: a match may cover only part of the name, and the
 // pattern may match again at the empty end. It returns "" if the replacement refers to a group that does not exist.
 func (r *nameRule) replace(name string) string {
-	found := r.part.FindAllStringSubmatchIndex(name, -1)
+	matches := r.part.FindAllStringSubmatchIndex(name, -1)
 	// Go skips an empty match directly after another match, but Java does not. In r.end, group 1 (indexes 2 and 3) is everything before
 	// the pattern. If it covers the whole name, the pattern has matched the empty end, and its own groups follow from index 4.
-	if last := found[len(found)-1]; last[0] < last[1] && last[1] == len(name) {
-		if at := r.end.FindStringSubmatchIndex(name); at != nil && at[3] == len(name) {
-			found = append(found, append([]int{len(name), len(name)}, at[4:]...))
+	if last := matches[len(matches)-1]; last[0] < last[1] && last[1] == len(name) {
+		if match := r.end.FindStringSubmatchIndex(name); match != nil && match[3] == len(name) {
+			matches = append(matches, append([]int{len(name), len(name)}, match[4:]...))
 		}
 	}
 
 	var b strings.Builder
-	done := 0
-	for _, at := range found {
-		b.WriteString(name[done:at[0]])
-		if !r.expand(&b, name, at) {
+	copied := 0
+	for _, match := range matches {
+		b.WriteString(name[copied:match[0]])
+		if !r.expand(&b, name, match) {
 			return ""
 		}
-		done = at[1]
+		copied = match[1]
 	}
-	b.WriteString(name[done:])
+	b.WriteString(name[copied:])
 	return b.String()
 }
 
 // expand appends the replacement for a match, substituting groups for $1 and ${name}. Like Java's Matcher, it consumes
 // as many digits as form the number of an existing group. It returns false if a reference is malformed or cannot be resolved.
-func (r *nameRule) expand(b *strings.Builder, name string, at []int) bool {
-	groups, text := len(at)/2, r.replacement // group 0 is the whole match
+func (r *nameRule) expand(b *strings.Builder, name string, match []int) bool {
+	groups, text := len(match)/2, r.replacement // group 0 is the whole match
 	for i := 0; i < len(text); i++ {
 		c, next := text[i], byte(0)
 		if i+1 < len(text) {
@@ -171,8 +171,8 @@ func (r *nameRule) expand(b *strings.Builder, name string, at []int) bool {
 			}
 		}
 
-		if at[2*group] >= 0 { // negative if the group took no part in the match
-			b.WriteString(name[at[2*group]:at[2*group+1]])
+		if match[2*group] >= 0 { // negative if the group took no part in the match
+			b.WriteString(name[match[2*group]:match[2*group+1]])
 		}
 	}
 	return true

@@ -77,23 +77,23 @@ type UnknownUsers struct {
 func NewScramServer(mechanism string, find ScramLookup, unknown UnknownUsers) *ScramServer {
 	s := &ScramServer{mechanism: mechanism}
 	lookup := func(user string) (scram.StoredCredentials, error) {
-		var c ScramCredential
+		var credential ScramCredential
 		var ok bool
 		switch {
 		case !s.tokenAuth:
-			c, ok = find(user)
+			credential, ok = find(user)
 		case s.findToken != nil:
-			c, ok = s.findToken(user)
+			credential, ok = s.findToken(user)
 		}
 		s.known = ok
 
 		if fake := unknown.credential(mechanism, user); !ok { // computed for all users, so that both cases take equally long
-			c = fake
+			credential = fake
 		}
-		s.credential = c
+		s.credential = credential
 
 		return scram.StoredCredentials{
-			KeyFactors: scram.KeyFactors{Salt: string(c.Salt), Iters: c.Iterations}, StoredKey: c.StoredKey, ServerKey: c.ServerKey,
+			KeyFactors: scram.KeyFactors{Salt: string(credential.Salt), Iters: credential.Iterations}, StoredKey: credential.StoredKey, ServerKey: credential.ServerKey,
 		}, nil
 	}
 
@@ -112,24 +112,24 @@ const (
 )
 
 // credential returns a fake credential for an unknown user. No password matches it.
-func (s *UnknownUsers) credential(mechanism, user string) ScramCredential {
-	mac := hmac.New(sha256.New, s.Secret)
+func (u *UnknownUsers) credential(mechanism, user string) ScramCredential {
+	mac := hmac.New(sha256.New, u.Secret)
 	mac.Write([]byte(mechanism + "\x00" + user))
 
 	seed, size := mac.Sum(nil), scramHash(mechanism)().Size()
-	c := ScramCredential{Iterations: fakeIterations, StoredKey: make([]byte, size), ServerKey: make([]byte, size)}
+	fake := ScramCredential{Iterations: fakeIterations, StoredKey: make([]byte, size), ServerKey: make([]byte, size)}
 
 	model := make([]byte, fakeSaltBytes)
 	// Scaling, unlike a modulo, maps most names to the same entry when the sorted sample grows.
-	if i := int(uint64(binary.BigEndian.Uint32(seed)) * uint64(len(s.Iterations)) >> 32); i < len(s.Iterations) {
-		c.Iterations = s.Iterations[i]
-		if i < len(s.Salts) {
-			model = s.Salts[i]
+	if i := int(uint64(binary.BigEndian.Uint32(seed)) * uint64(len(u.Iterations)) >> 32); i < len(u.Iterations) {
+		fake.Iterations = u.Iterations[i]
+		if i < len(u.Salts) {
+			model = u.Salts[i]
 		}
 	}
 
-	c.Salt = fakeSalt(model, seed)
-	return c
+	fake.Salt = fakeSalt(model, seed)
+	return fake
 }
 
 // fakeSalt expands seed to a salt with the length and alphabet of model. Java's tools write a 130-bit number in base 36.

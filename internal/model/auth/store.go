@@ -53,7 +53,7 @@ func ParseKeyStore(store []byte, storePassword, keyPassword string) (tls.Certifi
 }
 
 // keyWithChain builds the certificate chain of a key: its own certificate, followed by the issuers.
-func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
+func keyWithChain(key any, certs []*x509.Certificate) (tls.Certificate, error) {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
 		return tls.Certificate{}, fmt.Errorf("unsupported private key type %T", key)
@@ -62,10 +62,10 @@ func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
 	own := tls.Certificate{PrivateKey: key}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
 	// The certificates may be in any order. Each one that is used is removed from a copy of the list, so a cycle of issuers ends.
-	for i, c := range all {
+	for i, c := range certs {
 		if ok && public.Equal(c.PublicKey) {
 			own.Leaf = c
-			all = append(all[:i:i], all[i+1:]...)
+			certs = append(certs[:i:i], certs[i+1:]...)
 			break
 		}
 	}
@@ -77,14 +77,14 @@ func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
 	own.Certificate = [][]byte{own.Leaf.Raw}
 	for last := own.Leaf; !bytes.Equal(last.RawIssuer, last.RawSubject); {
 		i := 0
-		for i < len(all) && !bytes.Equal(all[i].RawSubject, last.RawIssuer) {
+		for i < len(certs) && !bytes.Equal(certs[i].RawSubject, last.RawIssuer) {
 			i++
 		}
-		if i == len(all) {
+		if i == len(certs) {
 			break
 		}
-		last = all[i]
-		all = append(all[:i:i], all[i+1:]...)
+		last = certs[i]
+		certs = append(certs[:i:i], certs[i+1:]...)
 		own.Certificate = append(own.Certificate, last.Raw)
 	}
 	return own, nil
@@ -109,18 +109,18 @@ func parseTrustStore(store []byte, password string, skipped func(error)) ([]*x50
 	}
 
 	var trusted []*x509.Certificate
-	none := errors.New("no trusted certificate found")
+	errNone := errors.New("no trusted certificate found")
 	for _, der := range encoded {
 		c, err := x509.ParseCertificate(der)
 		if err != nil {
 			skipped(err)
-			none = fmt.Errorf("no usable certificate found: %w", err)
+			errNone = fmt.Errorf("no usable certificate found: %w", err)
 			continue
 		}
 		trusted = append(trusted, c)
 	}
 	if trusted == nil {
-		return nil, none
+		return nil, errNone
 	}
 	return trusted, nil
 }

@@ -38,33 +38,33 @@ func (t *TLS) warn(format string, args ...any) {
 // LoadTLS reads the settings and the stores they refer to. An error names the invalid config.
 func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error) {
 	value := func(key string) string { v, _ := get(key); return v }
-	t := &TLS{checkHost: true}
-	for _, part := range []func() error{
-		func() error { return t.loadKeyStore(value, read) },
-		func() error { return t.loadTrustStore(value, read) },
-		func() error { return t.loadVersions(value) },
-		func() error { return t.loadSuites(value("ssl.cipher.suites")) },
+	settings := &TLS{checkHost: true}
+	for _, load := range []func() error{
+		func() error { return settings.loadKeyStore(value, read) },
+		func() error { return settings.loadTrustStore(value, read) },
+		func() error { return settings.loadVersions(value) },
+		func() error { return settings.loadSuites(value("ssl.cipher.suites")) },
 	} {
-		if err := part(); err != nil {
+		if err := load(); err != nil {
 			return nil, err
 		}
 	}
 
 	switch auth := value("ssl.client.auth"); auth {
 	case "required":
-		t.clientAuth = tls.RequireAndVerifyClientCert
+		settings.clientAuth = tls.RequireAndVerifyClientCert
 	case "requested":
-		t.clientAuth = tls.VerifyClientCertIfGiven
+		settings.clientAuth = tls.VerifyClientCertIfGiven
 	}
 
 	switch algorithm, set := get("ssl.endpoint.identification.algorithm"); {
 	case set && algorithm == "":
-		t.checkHost = false
+		settings.checkHost = false
 	case set && !strings.EqualFold(algorithm, "https"):
 		return nil, fmt.Errorf("Invalid value %s for configuration ssl.endpoint.identification.algorithm: expected https, or an empty "+
 			"value to disable host name verification", algorithm)
 	}
-	return t, nil
+	return settings, nil
 }
 
 // store returns the content of ssl.keystore.* or ssl.truststore.*, or nil. PEM texts in the
@@ -237,7 +237,7 @@ func (t *TLS) Server() (*tls.Config, error) {
 
 // Client returns the TLS configuration for connections to a host.
 func (t *TLS) Client(host string) *tls.Config {
-	c := &tls.Config{
+	conf := &tls.Config{
 		ServerName: host, MinVersion: t.min, MaxVersion: t.max, CipherSuites: t.suites, DynamicRecordSizingDisabled: true,
 		// verify replaces Go's verification, which rejects certificates without alternative names.
 		// Java accepts them.
@@ -248,21 +248,21 @@ func (t *TLS) Client(host string) *tls.Config {
 		own := t.own
 		// Send the certificate even if the server's list of issuers does not contain ours, as the
 		// list may be incomplete.
-		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil }
+		conf.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil }
 	}
-	return c
+	return conf
 }
 
 // verify checks a server's certificate chain and, unless that is disabled, its host name. The chain must not be empty.
 func (t *TLS) verify(chain []*x509.Certificate, host string) error {
-	o := x509.VerifyOptions{Roots: t.roots, Intermediates: x509.NewCertPool()}
+	opts := x509.VerifyOptions{Roots: t.roots, Intermediates: x509.NewCertPool()}
 	for _, c := range chain[1:] {
-		o.Intermediates.AddCert(c)
+		opts.Intermediates.AddCert(c)
 	}
 
-	own := chain[0]
+	leaf := chain[0]
 	var invalid x509.CertificateInvalidError
-	switch _, err := own.Verify(o); {
+	switch _, err := leaf.Verify(opts); {
 	case errors.As(err, &invalid): // Go's message does not say which certificate of the chain it means
 		return fmt.Errorf("invalid certificate %q: %w", invalid.Cert.Subject, err)
 	case errors.As(err, new(x509.UnknownAuthorityError)):
@@ -272,11 +272,11 @@ func (t *TLS) verify(chain []*x509.Certificate, host string) error {
 	}
 
 	// As in Java, a certificate without alternative names is valid for its common name.
-	matchesCommonName := len(own.DNSNames)+len(own.IPAddresses) == 0 && strings.EqualFold(own.Subject.CommonName, host)
+	matchesCommonName := len(leaf.DNSNames)+len(leaf.IPAddresses) == 0 && strings.EqualFold(leaf.Subject.CommonName, host)
 	if !t.checkHost || matchesCommonName {
 		return nil
 	}
-	return own.VerifyHostname(host)
+	return leaf.VerifyHostname(host)
 }
 
 // CheckMutualTrust returns an error unless two nodes with these settings would accept each other's certificates.
@@ -304,7 +304,7 @@ func (t *TLS) CheckMutualTrust() error {
 
 // Replaces returns an error if these settings must not replace earlier ones while the node runs. Changing a
 // certificate's names requires ssl.allow.dn.changes or ssl.allow.san.changes, because peers may rely on them.
-func (t *TLS) Replaces(earlier *TLS, otherName, otherHosts bool) error {
+func (t *TLS) Replaces(earlier *TLS, allowDNChanges, allowSANChanges bool) error {
 	if t.roots == nil && earlier.roots != nil {
 		return errors.New("the truststore cannot be removed while the node is running, because all public certificate authorities would " +
 			"then be trusted")
@@ -313,17 +313,17 @@ func (t *TLS) Replaces(earlier *TLS, otherName, otherHosts bool) error {
 		return nil
 	}
 
-	now, was := t.own.Leaf, earlier.own.Leaf
-	if !otherName && !bytes.Equal(now.RawSubject, was.RawSubject) {
+	newCert, oldCert := t.own.Leaf, earlier.own.Leaf
+	if !allowDNChanges && !bytes.Equal(newCert.RawSubject, oldCert.RawSubject) {
 		return fmt.Errorf("the new certificate is for %s, but the current one is for %s; set ssl.allow.dn.changes=true to allow "+
-			"this", now.Subject, was.Subject)
+			"this", newCert.Subject, oldCert.Subject)
 	}
 
-	if otherHosts {
+	if allowSANChanges {
 		return nil
 	}
-	for _, name := range CertificateHosts(was) {
-		if !slices.Contains(CertificateHosts(now), name) {
+	for _, name := range CertificateHosts(oldCert) {
+		if !slices.Contains(CertificateHosts(newCert), name) {
 			return fmt.Errorf("the new certificate does not cover %s, but the current one does; set ssl.allow.san.changes=true to allow "+
 				"this", name)
 		}

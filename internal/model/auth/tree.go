@@ -49,11 +49,11 @@ func (n *node[V]) get(key string) (value V) {
 	return value
 }
 
-// withKey returns a tree in which key maps to value or, if holds is false, is absent. It is not a method, because Go would then compile
-// it again in every package that depends on this one.
-func withKey[V any](n *node[V], key string, value V, holds bool) *node[V] {
+// withKey returns a tree in which key maps to value or, if present is false, is absent. It is not a method, because Go would then
+// compile it again in every package that depends on this one.
+func withKey[V any](n *node[V], key string, value V, present bool) *node[V] {
 	if n == nil {
-		if !holds {
+		if !present {
 			return nil
 		}
 		return &node[V]{label: key, value: value, hasValue: true}
@@ -67,7 +67,7 @@ func withKey[V any](n *node[V], key string, value V, holds bool) *node[V] {
 	changed := *n
 	// The key leaves the path within this node's label, so it is not in the tree. To add it, the node is split at that point.
 	if shared < len(n.label) {
-		if !holds {
+		if !present {
 			return n
 		}
 		rest := *n
@@ -77,9 +77,9 @@ func withKey[V any](n *node[V], key string, value V, holds bool) *node[V] {
 	}
 
 	if key = key[shared:]; key == "" {
-		changed.value, changed.hasValue = value, holds
+		changed.value, changed.hasValue = value, present
 	} else {
-		setChild(&changed, key[0], withKey(changed.next(key[0]), key[1:], value, holds))
+		setChild(&changed, key[0], withKey(changed.next(key[0]), key[1:], value, present))
 	}
 
 	switch {

@@ -16,8 +16,8 @@ func (s *Listeners) Authorizer() *auth.Authorizer { return s.authorizer }
 // openAuthorizer creates the authorizer. It warns if this node is not a super user on one of nodeListeners, which nodes
 // use to connect to each other.
 func (s *Listeners) openAuthorizer(nodeListeners []string) error {
-	superUsers, everyone, on := s.cfg.Authorizer()
-	if !on {
+	superUsers, allowIfNoACL, enabled := s.cfg.Authorizer()
+	if !enabled {
 		return nil
 	}
 
@@ -33,7 +33,7 @@ func (s *Listeners) openAuthorizer(nodeListeners []string) error {
 		return ignored
 	})
 
-	s.authorizer = &auth.Authorizer{Super: super, AllowIfNoACL: everyone}
+	s.authorizer = &auth.Authorizer{Super: super, AllowIfNoACL: allowIfNoACL}
 
 	// A standalone node has no other nodes to authenticate to, so it needs no entry in super.users.
 	if s.cfg.IsStandalone() {
@@ -75,9 +75,9 @@ func (s *Listeners) ownPrincipal(listener string) auth.Principal {
 
 	// The principal is derived as the other node would derive it. That node sees a certificate only if it asks for one.
 	var state tls.ConnectionState
-	if wants, _ := s.settings(listener)("ssl.client.auth"); wants == "required" || wants == "requested" {
-		if c := l.current.Load().Certificate(); c != nil {
-			state.PeerCertificates = []*x509.Certificate{c}
+	if clientAuth, _ := s.settings(listener)("ssl.client.auth"); clientAuth == "required" || clientAuth == "requested" {
+		if cert := l.current.Load().Certificate(); cert != nil {
+			state.PeerCertificates = []*x509.Certificate{cert}
 		}
 	}
 

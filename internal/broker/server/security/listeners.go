@@ -178,19 +178,19 @@ func (s *Listeners) settingsIn(effective *config.Effective, listener string) aut
 
 // load loads the TLS settings of a listener if they or the key stores have changed. If that
 // fails, the old settings stay in use.
-func (s *Listeners) load(name string, l *listenerTLS) error {
+func (s *Listeners) load(name string, listener *listenerTLS) error {
 	get := s.settings(name)
 	// A digest of all ssl.* configs and of the stores' contents shows whether anything has changed.
-	seen := sha256.New()
+	hash := sha256.New()
 	read := func(path string) ([]byte, error) {
 		b, err := readStore(path)
-		fmt.Fprintf(seen, "%s\x00%d\x00%s", path, len(b), b)
+		fmt.Fprintf(hash, "%s\x00%d\x00%s", path, len(b), b)
 		return b, err
 	}
-	for _, d := range config.BrokerDefs() {
-		if strings.HasPrefix(d.Name, "ssl.") {
-			value, set := get(d.Name)
-			fmt.Fprintf(seen, "%s\x00%v\x00%s\x00", d.Name, set, value)
+	for _, def := range config.BrokerDefs() {
+		if strings.HasPrefix(def.Name, "ssl.") {
+			value, set := get(def.Name)
+			fmt.Fprintf(hash, "%s\x00%v\x00%s\x00", def.Name, set, value)
 		}
 	}
 	for _, key := range []string{"ssl.keystore.location", "ssl.truststore.location"} {
@@ -199,13 +199,13 @@ func (s *Listeners) load(name string, l *listenerTLS) error {
 		}
 	}
 
-	now := seen.Sum(nil)
-	if bytes.Equal(now, l.loadedDigest) {
+	digest := hash.Sum(nil)
+	if bytes.Equal(digest, listener.loadedDigest) {
 		return nil
 	}
-	l.loadedDigest = now // even if loading fails, so that the same failure is not reported at every check
+	listener.loadedDigest = digest // even if loading fails, so that the same failure is not reported at every check
 
-	next, err := s.prepare(name, l, get)
+	next, err := s.prepare(name, listener, get)
 	if err != nil {
 		return err
 	}
@@ -218,19 +218,19 @@ func (s *Listeners) load(name string, l *listenerTLS) error {
 		if err != nil {
 			return err
 		}
-		l.server.Store(conf)
+		listener.server.Store(conf)
 	}
-	l.current.Store(next)
+	listener.current.Store(next)
 	return nil
 }
 
 // prepare loads TLS settings and checks that they can replace the current ones of a listener.
-func (s *Listeners) prepare(name string, l *listenerTLS, get auth.Settings) (*auth.TLS, error) {
+func (s *Listeners) prepare(name string, listener *listenerTLS, get auth.Settings) (*auth.TLS, error) {
 	next, err := auth.LoadTLS(get, readStore)
-	if err == nil && l.betweenNodes {
+	if err == nil && listener.betweenNodes {
 		err = next.CheckMutualTrust()
 	}
-	if before := l.current.Load(); err == nil && before != nil {
+	if before := listener.current.Load(); err == nil && before != nil {
 		allowed := func(key string) bool { return s.cfg.Bool(s.cfg.ListenerKey(name, "", key)) }
 		err = next.Replaces(before, allowed("ssl.allow.dn.changes"), allowed("ssl.allow.san.changes"))
 	}
@@ -333,11 +333,11 @@ func (s *Listeners) Close() {
 // Server returns the security requirements for connections to a listener.
 func (s *Listeners) Server(listener string) server.Security {
 	limit := s.cfg.Int(s.cfg.ListenerKey(listener, "", "sasl.server.max.receive.size"))
-	wants := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: limit}
+	security := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: limit}
 	if l := s.tls[listener]; l != nil {
-		wants.TLS, wants.Certified = l.server.Load, l.rules.CertificatePrincipal
+		security.TLS, security.Certified = l.server.Load, l.rules.CertificatePrincipal
 	}
-	return wants
+	return security
 }
 
 // DialController wraps plain, which opens a TCP connection, with the TLS handshake and SASL authentication of the

@@ -19,13 +19,13 @@ func (s *Listeners) tokenSettings(listener string) oauth.Settings {
 
 // loadTokens applies the OAUTHBEARER settings: token validation if this node serves the listener, and token retrieval
 // if it authenticates to other nodes with tokens.
-func (s *Listeners) loadTokens(next *auth.Logins, l *listenerLogins, settings oauth.Settings, listens, own bool) error {
-	if own {
+func (s *Listeners) loadTokens(logins *auth.Logins, listener *listenerLogins, settings oauth.Settings, listens, logsIn bool) error {
+	if logsIn {
 		token, err := settings.Token()
 		if err != nil {
 			return err
 		}
-		l.own = &clientsecurity.Login{Mechanism: auth.OAuthBearer, Token: token}
+		listener.own = &clientsecurity.Login{Mechanism: auth.OAuthBearer, Token: token}
 	}
 
 	if !listens {
@@ -35,6 +35,6 @@ func (s *Listeners) loadTokens(next *auth.Logins, l *listenerLogins, settings oa
 	if err != nil {
 		return err
 	}
-	next.Tokens, l.closeKeys = check, closeKeys
+	logins.Tokens, listener.closeKeys = check, closeKeys
 	return nil
 }

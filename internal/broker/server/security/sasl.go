@@ -57,64 +57,64 @@ func (s *Listeners) openLogins(names []string) error {
 }
 
 // loadLogins loads the SASL settings of a listener.
-func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*auth.JAASFile, error)) error {
+func (s *Listeners) loadLogins(name string, listener *listenerLogins, jaasFile func() (*auth.JAASFile, error)) error {
 	prefix := "listener.name." + strings.ToLower(name) + "."
 	enabled := s.cfg.List(s.cfg.ListenerKey(name, "", "sasl.enabled.mechanisms"))
 
 	// Nodes may log in on more listeners than this node connects to, for example during a migration (see nodeMechanism).
-	own, nodes := "", s.nodeMechanism(name)
+	ownMechanism, nodeMechanism := "", s.nodeMechanism(name)
 	if slices.Contains(s.nodeListeners(), name) {
-		own = nodes
+		ownMechanism = nodeMechanism
 	}
-	if own != "" && !slices.Contains(enabled, own) && !s.listens(name) {
-		enabled = []string{own} // this node connects to the listener on other nodes but does not serve it
+	if ownMechanism != "" && !slices.Contains(enabled, ownMechanism) && !s.listens(name) {
+		enabled = []string{ownMechanism} // this node connects to the listener on other nodes but does not serve it
 	}
 
-	next := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, NodeCredentials: map[string]map[string]auth.ScramCredential{}}
+	logins := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, NodeCredentials: map[string]map[string]auth.ScramCredential{}}
 	tokens := s.tokenSettings(name)
-	for _, m := range enabled {
-		if m == "GSSAPI" {
+	for _, mechanism := range enabled {
+		if mechanism == "GSSAPI" {
 			return fmt.Errorf("Kerberos (GSSAPI) is not supported: set sasl.enabled.mechanisms to one or more of "+
 				"%s", strings.Join(auth.Mechanisms, ", "))
 		}
 
-		if !slices.Contains(auth.Mechanisms, m) {
+		if !slices.Contains(auth.Mechanisms, mechanism) {
 			return fmt.Errorf("the SASL mechanism %s is not supported: set sasl.enabled.mechanisms to one or more of %s",
-				m, strings.Join(auth.Mechanisms, ", "))
+				mechanism, strings.Join(auth.Mechanisms, ", "))
 		}
-		next.LifeMs[m] = s.cfg.Long(s.cfg.ListenerKey(name, m, "connections.max.reauth.ms"))
+		logins.LifeMs[mechanism] = s.cfg.Long(s.cfg.ListenerKey(name, mechanism, "connections.max.reauth.ms"))
 
-		key := prefix + strings.ToLower(m) + ".sasl.jaas.config"
-		entry, source, err := s.jaasEntry(key, name, m, file)
+		key := prefix + strings.ToLower(mechanism) + ".sasl.jaas.config"
+		entry, source, err := s.jaasEntry(key, name, mechanism, jaasFile)
 		switch {
 		case err != nil:
 			return err
 		case entry.Module == "": // no entry; the checks below report it if one is required
-		case m == auth.OAuthBearer:
+		case mechanism == auth.OAuthBearer:
 			tokens.Options = entry.Options
 		default:
-			if err := addEntry(next, l, m, entry, m == own, m == nodes); err != nil {
+			if err := addEntry(logins, listener, mechanism, entry, mechanism == ownMechanism, mechanism == nodeMechanism); err != nil {
 				return fmt.Errorf("Invalid value for %s: %w", source, err)
 			}
 		}
 	}
 
 	if slices.Contains(enabled, auth.OAuthBearer) {
-		if err := s.loadTokens(next, l, tokens, s.listens(name), own == auth.OAuthBearer); err != nil {
+		if err := s.loadTokens(logins, listener, tokens, s.listens(name), ownMechanism == auth.OAuthBearer); err != nil {
 			return err
 		}
 	}
 
 	switch {
-	case slices.Contains(enabled, auth.Plain) && next.Plain == nil:
+	case slices.Contains(enabled, auth.Plain) && logins.Plain == nil:
 		return fmt.Errorf("PLAIN has no users: set %splain.sasl.jaas.config, or specify a JAAS file with a KafkaServer section in KAFKA_OPTS",
 			prefix)
-	case own != "" && l.own == nil:
+	case ownMechanism != "" && listener.own == nil:
 		return fmt.Errorf("nodes must authenticate to each other on this listener: set %s%s.sasl.jaas.config with username and password",
-			prefix, strings.ToLower(own))
+			prefix, strings.ToLower(ownMechanism))
 	}
 
-	l.current = next
+	listener.current = logins
 	return nil
 }
 
@@ -155,7 +155,7 @@ func (s *Listeners) nodeMechanism(name string) string {
 
 // addEntry adds the users and the node's credential from a JAAS entry. own is true if this node authenticates with the
 // entry, and forNodes if other nodes do. Otherwise, as in Kafka, its username and password are not an account.
-func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth.JAAS, own, forNodes bool) error {
+func addEntry(logins *auth.Logins, listener *listenerLogins, mechanism string, entry auth.JAAS, own, forNodes bool) error {
 	// Only the passwords that clients or nodes could log in with are checked.
 	for option, value := range entry.Options {
 		isPassword := option == "password" || option == "secondPassword"
@@ -167,7 +167,7 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	}
 
 	if mechanism == auth.Plain {
-		next.Plain = auth.PlainUsersOf(entry)
+		logins.Plain = auth.PlainUsersOf(entry)
 	}
 
 	user, password := entry.Options["username"], entry.Options["password"]
@@ -180,10 +180,10 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	}
 
 	if own {
-		l.own = &clientsecurity.Login{Mechanism: mechanism, User: user, Password: password}
+		listener.own = &clientsecurity.Login{Mechanism: mechanism, User: user, Password: password}
 	}
 	if forNodes {
-		l.nodeUsers = append(l.nodeUsers, user)
+		listener.nodeUsers = append(listener.nodeUsers, user)
 	}
 
 	if mechanism == auth.Plain || !forNodes {
@@ -195,7 +195,7 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	if err != nil {
 		return err
 	}
-	next.NodeCredentials[mechanism] = map[string]auth.ScramCredential{user: credential}
+	logins.NodeCredentials[mechanism] = map[string]auth.ScramCredential{user: credential}
 
 	// A second user lets the nodes change to a new password one at a time. It cannot be in the metadata, because a controller
 	// that restarts reads no metadata until the leader has logged in to it.
@@ -206,8 +206,8 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	if second == "" || second == user || secondPassword == "" {
 		return errors.New("secondUsername and secondPassword must be set together, and secondUsername must differ from username")
 	}
-	l.nodeUsers = append(l.nodeUsers, second)
-	next.NodeCredentials[mechanism][second], err = auth.NewScramCredential(mechanism, secondPassword)
+	listener.nodeUsers = append(listener.nodeUsers, second)
+	logins.NodeCredentials[mechanism][second], err = auth.NewScramCredential(mechanism, secondPassword)
 	return err
 }
 

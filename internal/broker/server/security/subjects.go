@@ -56,24 +56,24 @@ const subClaimKey = "sasl.oauthbearer.sub.claim.name"
 // users, so anyone who can choose a name at the identity provider would otherwise get the nodes' permissions.
 func (s *Listeners) reserveNodeNames() {
 	nodes := s.nodeNames()
-	var own []*tokenIdentity
-	for listener, l := range s.logins {
-		if l.own != nil && l.own.Token != nil {
-			own = append(own, &tokenIdentity{provider: s.provider(listener), token: l.own.Token, claim: s.tokenSettings(listener).Get(subClaimKey)})
+	var identities []*tokenIdentity
+	for listener, logins := range s.logins {
+		if logins.own != nil && logins.own.Token != nil {
+			identities = append(identities, &tokenIdentity{provider: s.provider(listener), token: logins.own.Token, claim: s.tokenSettings(listener).Get(subClaimKey)})
 		}
 	}
 
-	for listener, l := range s.logins {
-		check, provider := l.current.Tokens, s.provider(listener)
+	for listener, logins := range s.logins {
+		check, provider := logins.current.Tokens, s.provider(listener)
 		if check == nil {
 			continue
 		}
 
 		reserved := slices.Concat(nodes, s.cfg.List(s.cfg.ListenerKey(listener, auth.OAuthBearer, reservedSubjectsKey)))
-		l.current.Tokens = func(token string) (auth.Principal, int64, error) {
+		logins.current.Tokens = func(token string) (auth.Principal, int64, error) {
 			user, untilMs, err := check(token)
 			if err == nil {
-				err = checkSubject(user.Name, provider, slices.Contains(reserved, user.Name) || s.mayBeOtherNode(user), own)
+				err = checkSubject(user.Name, provider, slices.Contains(reserved, user.Name) || s.mayBeOtherNode(user), identities)
 			}
 			if err != nil {
 				return auth.Principal{}, 0, err
@@ -84,15 +84,15 @@ func (s *Listeners) reserveNodeNames() {
 }
 
 // checkSubject returns an error if a provider may not issue tokens for a user. Only the provider of this node's own tokens
-// may issue them for the node's name. taken is set if the name is reserved for another reason.
-func checkSubject(user string, provider [3]string, taken bool, own []*tokenIdentity) error {
+// may issue them for the node's name. reserved is set if the name is reserved for another reason.
+func checkSubject(user string, provider [3]string, reserved bool, identities []*tokenIdentity) error {
 	// The node's own names matter only to exempt a reserved name or to reject another provider. Otherwise they are not looked up, because
 	// that may take a request to the provider.
-	if !taken && !slices.ContainsFunc(own, func(id *tokenIdentity) bool { return id.provider != provider }) {
+	if !reserved && !slices.ContainsFunc(identities, func(id *tokenIdentity) bool { return id.provider != provider }) {
 		return nil
 	}
 
-	for _, id := range own {
+	for _, id := range identities {
 		switch name, err := id.name(); {
 		case err != nil:
 			return err
@@ -100,11 +100,11 @@ func checkSubject(user string, provider [3]string, taken bool, own []*tokenIdent
 		case id.provider == provider:
 			return nil
 		default:
-			taken = true // another provider's name for this node, unless a later identity has it from this provider too
+			reserved = true // another provider's name for this node, unless a later identity has it from this provider too
 		}
 	}
 
-	if taken {
+	if reserved {
 		return fmt.Errorf("%w: it belongs to a node or to a super user with a password, or it is in %s",
 			auth.ReservedNameError(user), reservedSubjectsKey)
 	}

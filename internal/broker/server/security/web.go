@@ -44,7 +44,7 @@ func (s *Listeners) ProxyAccess() config.ConsoleAccess { return s.nodeAuth().Pro
 
 // nodeAuth summarizes how this node's listeners authenticate, for the rules that decide who may use the console and the HTTP proxy.
 func (s *Listeners) nodeAuth() config.NodeAuth {
-	n := config.NodeAuth{
+	summary := config.NodeAuth{
 		InterBroker: s.cfg.InterBrokerListener(), DenyByDefault: s.authorizer != nil && !s.authorizer.AllowIfNoACL,
 		UsersFile: s.cfg.String("console.users.file") != "", AllowAnonymous: s.cfg.Bool("console.allow.anonymous"),
 	}
@@ -62,9 +62,9 @@ func (s *Listeners) nodeAuth() config.NodeAuth {
 		if s.tls[name] != nil {
 			l.ClientAuth, _ = s.settings(name)("ssl.client.auth")
 		}
-		n.Listeners = append(n.Listeners, l)
+		summary.Listeners = append(summary.Listeners, l)
 	}
-	return n
+	return summary
 }
 
 // ConsoleHandshake performs the TLS handshake on a connection from the console. It never presents this node's

@@ -51,11 +51,11 @@ func (a *Authority) issue(name pkix.Name, hosts []string) (*x509.Certificate, *e
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: hosts, IsCA: a.Cert == nil, BasicConstraintsValid: true,
 	}
 
-	issuer, by := a.Cert, a.key
+	issuer, issuerKey := a.Cert, a.key
 	if issuer == nil {
-		issuer, by = template, key
+		issuer, issuerKey = template, key
 	}
-	der := must(x509.CreateCertificate(rand.Reader, template, issuer, &key.PublicKey, by))(a.t)
+	der := must(x509.CreateCertificate(rand.Reader, template, issuer, &key.PublicKey, issuerKey))(a.t)
 	return must(x509.ParseCertificate(der))(a.t), key
 }
 

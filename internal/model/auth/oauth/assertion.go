@@ -34,8 +34,8 @@ const assertionKeys = "sasl.oauthbearer.assertion."
 // assertion reads the sasl.oauthbearer.assertion.* settings.
 func (s Settings) assertion(errs *[]error) assertion {
 	get := func(key string) string { return s.Get(assertionKeys + key) }
-	seconds := func(key string, orElse float64) time.Duration {
-		return time.Duration(s.number(assertionKeys+key, orElse, errs)) * time.Second
+	seconds := func(key string, fallback float64) time.Duration {
+		return time.Duration(s.number(assertionKeys+key, fallback, errs)) * time.Second
 	}
 	a := assertion{
 		File: get("file"), Algorithm: strings.ToUpper(orElse(get("algorithm"), "RS256")), Key: get("private.key.file"),

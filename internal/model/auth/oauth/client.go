@@ -94,17 +94,17 @@ func (c *Client) do(req *http.Request) ([]byte, error) {
 
 // ParseURL parses and validates the URL in the configuration key named key.
 func ParseURL(key, value string) (*url.URL, error) {
-	at, err := url.Parse(strings.TrimSpace(value))
+	parsed, err := url.Parse(strings.TrimSpace(value))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("The OAuth configuration option %s contains a URL (%s) that is malformed: %w", key, value, err)
-	case at.Scheme == "":
+	case parsed.Scheme == "":
 		return nil, fmt.Errorf("The OAuth configuration option %s contains a URL (%s) that is missing the protocol", key, value)
-	case at.Scheme != "http" && at.Scheme != "https" && at.Scheme != "file":
+	case parsed.Scheme != "http" && parsed.Scheme != "https" && parsed.Scheme != "file":
 		return nil, fmt.Errorf(`The OAuth configuration option %s contains a URL (%s) that contains an invalid protocol (%s); `+
-			`only "http", "https", and "file" protocol are supported`, key, value, at.Scheme)
-	case at.Scheme != "file" && at.Host == "", at.Scheme == "file" && at.Path == "":
+			`only "http", "https", and "file" protocol are supported`, key, value, parsed.Scheme)
+	case parsed.Scheme != "file" && parsed.Host == "", parsed.Scheme == "file" && parsed.Path == "":
 		return nil, fmt.Errorf("The OAuth configuration option %s contains a URL (%s) that is missing the host or path", key, value)
 	}
-	return at, nil
+	return parsed, nil
 }

@@ -80,13 +80,13 @@ func (k *Keys) Find(id string) []jose.JSONWebKey {
 	return found
 }
 
-// run refreshes the keys until ctx is done. failed is the error of the previous fetch.
-func (k *Keys) run(ctx context.Context, failed error) {
+// run refreshes the keys until ctx is done. fetchErr is the error of the previous fetch.
+func (k *Keys) run(ctx context.Context, fetchErr error) {
 	backoff := sched.Backoff{Min: k.cfg.RetryBackoff, Max: k.cfg.RetryBackoffMax}
 	for {
 		wait, refreshNow := max(k.cfg.Refresh, minFetchInterval), k.refreshNow
-		if failed != nil {
-			k.cfg.Log.Warn("Failed to fetch the identity provider's keys; retrying", "url", k.cfg.Name, "err", failed)
+		if fetchErr != nil {
+			k.cfg.Log.Warn("Failed to fetch the identity provider's keys; retrying", "url", k.cfg.Name, "err", fetchErr)
 			wait, refreshNow = backoff.Next(), nil // an unknown key ID does not shorten the backoff
 		} else {
 			backoff.Reset()
@@ -103,7 +103,7 @@ func (k *Keys) run(ctx context.Context, failed error) {
 		case <-ctx.Done():
 			return
 		}
-		failed = k.fetch(ctx)
+		fetchErr = k.fetch(ctx)
 	}
 }
 

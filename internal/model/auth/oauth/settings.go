@@ -45,11 +45,11 @@ func (s Settings) Token() (func(context.Context) (string, error), error) {
 		return nil, errors.New("OAUTHBEARER requires a token endpoint: set " + key)
 	}
 
-	at, err := ParseURL(key, s.Get(key))
+	endpoint, err := ParseURL(key, s.Get(key))
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := s.tokens(at)
+	cfg, err := s.tokens(endpoint)
 	if err == nil && cfg.Assertion.Claims != nil {
 		_, err = cfg.Assertion.make(s.Now()) // report an invalid key at startup
 	}
@@ -57,9 +57,9 @@ func (s Settings) Token() (func(context.Context) (string, error), error) {
 }
 
 // tokens returns the configuration for obtaining tokens from a URL.
-func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
+func (s Settings) tokens(endpoint *url.URL) (TokensConfig, error) {
 	cfg := TokensConfig{
-		URL: at, Now: s.Now,
+		URL: endpoint, Now: s.Now,
 		ClientID:     orElse(s.Get("sasl.oauthbearer.client.credentials.client.id"), s.Options["clientId"]),
 		ClientSecret: orElse(s.Get("sasl.oauthbearer.client.credentials.client.secret"), s.Options["clientSecret"]),
 		Scope:        orElse(s.Get("sasl.oauthbearer.scope"), s.Options["scope"]),
@@ -68,9 +68,9 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 
 	var errs []error
 	switch cfg.Bearer = s.Get("sasl.oauthbearer.jwt.retriever.class") == assertedRetriever; {
-	case at.Scheme == "file" && cfg.Bearer:
+	case endpoint.Scheme == "file" && cfg.Bearer:
 		return cfg, errors.New("JwtBearerJwtRetriever requires an http or https URL in sasl.oauthbearer.token.endpoint.url")
-	case at.Scheme == "file": // the file holds the token, so no credentials are needed
+	case endpoint.Scheme == "file": // the file holds the token, so no credentials are needed
 	case cfg.Bearer, s.Get(assertionKeys+"file") != "", s.Get(assertionKeys+"claim.iss") != "":
 		cfg.Assertion = s.assertion(&errs)
 	case cfg.ClientID == "" || cfg.ClientSecret == "":
@@ -78,7 +78,7 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 			"sasl.oauthbearer.client.credentials.client.secret, or a signed assertion (sasl.oauthbearer.assertion.*)")
 	}
 
-	number := func(key string, orElse float64) float64 { return s.number(key, orElse, &errs) }
+	number := func(key string, fallback float64) float64 { return s.number(key, fallback, &errs) }
 	cfg.RetryBackoff = time.Duration(number("sasl.login.retry.backoff.ms", 100)) * time.Millisecond
 	cfg.RetryBackoffMax = time.Duration(number("sasl.login.retry.backoff.max.ms", 10_000)) * time.Millisecond
 	cfg.Refresh = Refresh{
@@ -88,12 +88,12 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 		Buffer:       time.Duration(number("sasl.login.refresh.buffer.seconds", 300)) * time.Second,
 	}
 
-	cfg.Client = s.client(at, &errs)
+	cfg.Client = s.client(endpoint, &errs)
 	return cfg, errors.Join(errs...)
 }
 
-// Check returns the function with which a broker validates tokens. close stops the background key refresh.
-func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), err error) {
+// Check returns the function with which a broker validates tokens. closeKeys stops the background key refresh.
+func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, closeKeys func(), err error) {
 	const key = "sasl.oauthbearer.jwks.endpoint.url"
 	unsecured := s.Get("sasl.server.callback.handler.class") == unsecuredHandler
 	// Without the provider's keys, only unsecured tokens could be accepted. That must be requested explicitly, and must not result from
@@ -110,13 +110,13 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 			`. To accept unsigned tokens, for development only, add unsecuredLoginStringClaim_sub="…" to the OAuthBearerLoginModule, ` +
 			"or set sasl.server.callback.handler.class=" + unsecuredHandler)
 	case address == "":
-		u, err := NewUnsecured(s.Options, s.Now)
+		validator, err := NewUnsecured(s.Options, s.Now)
 		if err != nil {
 			return nil, nil, err
 		}
 		log.Warn("Unsecured tokens are accepted, so any client can authenticate as any user. Set " + key + " for production")
-		u.groups = strings.TrimSpace(s.Get(GroupsClaimKey))
-		return u.Check, func() {}, nil
+		validator.groups = strings.TrimSpace(s.Get(GroupsClaimKey))
+		return validator.Check, func() {}, nil
 	}
 
 	rules, err := s.rules(log)
@@ -124,17 +124,17 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 		return nil, nil, err
 	}
 
-	at, err := ParseURL(key, s.Get(key))
+	endpoint, err := ParseURL(key, s.Get(key))
 	if err != nil {
 		return nil, nil, err
 	}
-	if at.Scheme == "http" && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, at.Hostname()) {
+	if endpoint.Scheme == "http" && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, endpoint.Hostname()) {
 		log.Warn("The identity provider's keys are fetched over unencrypted HTTP; an attacker on the network could replace them and "+
 			"authenticate as any user. Use https",
-			"url", at.Redacted())
+			"url", endpoint.Redacted())
 	}
 
-	cfg, err := s.keys(at, log)
+	cfg, err := s.keys(endpoint, log)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -158,14 +158,14 @@ func (s Settings) validatorKey() string {
 }
 
 // keys returns the configuration for fetching the provider's keys from a URL.
-func (s Settings) keys(at *url.URL, log *slog.Logger) (KeysConfig, error) {
+func (s Settings) keys(endpoint *url.URL, log *slog.Logger) (KeysConfig, error) {
 	var errs []error
-	ms := func(key string, orElse float64) time.Duration {
-		return time.Duration(s.number("sasl.oauthbearer.jwks.endpoint."+key, orElse, &errs)) * time.Millisecond
+	ms := func(key string, fallback float64) time.Duration {
+		return time.Duration(s.number("sasl.oauthbearer.jwks.endpoint."+key, fallback, &errs)) * time.Millisecond
 	}
-	client := s.client(at, &errs)
+	client := s.client(endpoint, &errs)
 	return KeysConfig{
-		Name: at.Redacted(), Read: func(ctx context.Context) ([]byte, error) { return client.Get(ctx, at) }, Log: log,
+		Name: endpoint.Redacted(), Read: func(ctx context.Context) ([]byte, error) { return client.Get(ctx, endpoint) }, Log: log,
 		Refresh: ms("refresh.ms", 3_600_000), RetryBackoff: ms("retry.backoff.ms", 100), RetryBackoffMax: ms("retry.backoff.max.ms", 10_000),
 	}, errors.Join(errs...)
 }
@@ -174,7 +174,7 @@ func (s Settings) keys(at *url.URL, log *slog.Logger) (KeysConfig, error) {
 // their verification is explicitly disabled.
 func (s Settings) rules(log *slog.Logger) (Rules, error) {
 	var errs []error
-	r := Rules{
+	rules := Rules{
 		ExpectedIssuer: s.Get("sasl.oauthbearer.expected.issuer"),
 		ScopeClaim:     orElse(s.Get("sasl.oauthbearer.scope.claim.name"), "scope"),
 		SubClaim:       orElse(s.Get("sasl.oauthbearer.sub.claim.name"), "sub"),
@@ -184,11 +184,11 @@ func (s Settings) rules(log *slog.Logger) (Rules, error) {
 
 	for name := range strings.SplitSeq(s.Get("sasl.oauthbearer.expected.audience"), ",") {
 		if name = strings.TrimSpace(name); name != "" {
-			r.ExpectedAudience = append(r.ExpectedAudience, name)
+			rules.ExpectedAudience = append(rules.ExpectedAudience, name)
 		}
 	}
 
-	for what, set := range map[string]bool{"audience": len(r.ExpectedAudience) > 0, "issuer": r.ExpectedIssuer != ""} {
+	for what, set := range map[string]bool{"audience": len(rules.ExpectedAudience) > 0, "issuer": rules.ExpectedIssuer != ""} {
 		allow := "sasl.oauthbearer.allow.unverified." + what
 		switch {
 		case set:
@@ -198,26 +198,26 @@ func (s Settings) rules(log *slog.Logger) (Rules, error) {
 			log.Warn("Tokens with any " + what + " are accepted because " + allow + " is true")
 		}
 	}
-	return r, errors.Join(errs...)
+	return rules, errors.Join(errs...)
 }
 
 // client returns an HTTP client for a URL. It trusts the operating system's certificates unless the options specify a
 // trust store.
-func (s Settings) client(at *url.URL, errs *[]error) *Client {
+func (s Settings) client(endpoint *url.URL, errs *[]error) *Client {
 	ms := func(key string) time.Duration { return time.Duration(s.number(key, 0, errs)) * time.Millisecond }
 	secure, err := auth.LoadTLS(func(key string) (string, bool) { v, set := s.Options[key]; return v, set }, os.ReadFile)
 	if err != nil {
 		*errs = append(*errs, err)
 		return nil
 	}
-	return NewClient(ms("sasl.login.connect.timeout.ms"), ms("sasl.login.read.timeout.ms"), secure.Client(at.Hostname()))
+	return NewClient(ms("sasl.login.connect.timeout.ms"), ms("sasl.login.read.timeout.ms"), secure.Client(endpoint.Hostname()))
 }
 
 // number parses a non-negative number. It returns the default if the key is not set, and appends to errs if the value is invalid.
-func (s Settings) number(key string, orElse float64, errs *[]error) float64 {
+func (s Settings) number(key string, fallback float64, errs *[]error) float64 {
 	text := s.Get(key)
 	if text == "" {
-		return orElse
+		return fallback
 	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || !(n >= 0) { // unlike n < 0, this also rejects NaN

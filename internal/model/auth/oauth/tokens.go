@@ -128,7 +128,7 @@ func (t *Tokens) retrieve(ctx context.Context, retry bool) (string, error) {
 }
 
 // form returns the parameters of the token request, and whether the request needs the client secret.
-func (t *Tokens) form() (form url.Values, secret bool, err error) {
+func (t *Tokens) form() (form url.Values, needsSecret bool, err error) {
 	form = url.Values{"grant_type": {"client_credentials"}}
 	if t.cfg.Scope != "" {
 		form.Set("scope", t.cfg.Scope)
@@ -154,7 +154,7 @@ func (t *Tokens) form() (form url.Values, secret bool, err error) {
 
 // request sends one token request.
 func (t *Tokens) request(ctx context.Context) (string, error) {
-	form, secret, err := t.form()
+	form, needsSecret, err := t.form()
 	if err != nil {
 		return "", err
 	}
@@ -165,9 +165,9 @@ func (t *Tokens) request(ctx context.Context) (string, error) {
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	switch {
-	case secret && t.cfg.EncodeHeader:
+	case needsSecret && t.cfg.EncodeHeader:
 		req.SetBasicAuth(url.QueryEscape(t.cfg.ClientID), url.QueryEscape(t.cfg.ClientSecret))
-	case secret:
+	case needsSecret:
 		req.SetBasicAuth(t.cfg.ClientID, t.cfg.ClientSecret)
 	}
 

@@ -100,9 +100,9 @@ func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err
 	// The token is header.payload. with nothing after the second dot, where the signature would be.
 	header, rest, _ := strings.Cut(token, ".")
 	content, unsigned := strings.CutSuffix(rest, ".")
-	var h struct{ Alg string }
+	var fields struct{ Alg string }
 	claims := map[string]any{}
-	if !unsigned || decodePart(header, &h) != nil || h.Alg != "none" || decodePart(content, &claims) != nil {
+	if !unsigned || decodePart(header, &fields) != nil || fields.Alg != "none" || decodePart(content, &claims) != nil {
 		return auth.Principal{}, 0, errors.New("not an unsecured token")
 	}
 
@@ -114,10 +114,10 @@ func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err
 		}
 		return at, set, nil
 	}
-	exp, hasExp, err1 := seconds("exp")
-	iat, _, err2 := seconds("iat")
-	nbf, _, err3 := seconds("nbf")
-	if err := errors.Join(err1, err2, err3); err != nil {
+	exp, hasExp, expErr := seconds("exp")
+	iat, _, iatErr := seconds("iat")
+	nbf, _, nbfErr := seconds("nbf")
+	if err := errors.Join(expErr, iatErr, nbfErr); err != nil {
 		return auth.Principal{}, 0, err
 	}
 
@@ -168,9 +168,9 @@ func scopes(value any) []string {
 }
 
 // orElse returns value without surrounding white space, or the default if nothing is left.
-func orElse(value, other string) string {
+func orElse(value, fallback string) string {
 	if value = strings.TrimSpace(value); value == "" {
-		return other
+		return fallback
 	}
 	return value
 }

@@ -85,8 +85,8 @@ func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &authority{key: key, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
-	if a.cert, err = x509.ParseCertificate(der); err != nil {
+	ca := &authority{key: key, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
+	if ca.cert, err = x509.ParseCertificate(der); err != nil {
 		return nil, err
 	}
 
@@ -94,7 +94,7 @@ func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
 	if err := replaceFile(keyFile, keyText, secret); err != nil {
 		return nil, err
 	}
-	return a, replaceFile(certFile, a.pem, public)
+	return ca, replaceFile(certFile, ca.pem, public)
 }
 
 // issue returns a node's PEM-encoded key and certificate chain, and the certificate's expiration time.

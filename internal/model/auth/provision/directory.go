@@ -66,57 +66,57 @@ const (
 var defaultHosts = []string{"localhost", "127.0.0.1", "::1", "kafka1", "kafka2", "kafka3"}
 
 // Make creates the directory and its files, or renews the certificates in an existing directory.
-func Make(o Options) (*Directory, error) {
-	path, err := filepath.Abs(o.Dir)
+func Make(opts Options) (*Directory, error) {
+	path, err := filepath.Abs(opts.Dir)
 	if err != nil {
 		return nil, err
 	}
-	d := &Directory{path: path}
+	dir := &Directory{path: path}
 
 	// Nodes that an earlier run has added keep being renewed, even if fewer are requested now.
 	modes := map[string]fs.FileMode{"": privateDir, "clients": privateDir}
-	for d.nodes < max(composeNodes, o.Nodes, len(o.Ports)) || exists(d.file(nodeDir(d.nodes+1))) {
-		d.nodes++
-		modes[nodeDir(d.nodes)] = publicDir
+	for dir.nodes < max(composeNodes, opts.Nodes, len(opts.Ports)) || exists(dir.file(nodeDir(dir.nodes+1))) {
+		dir.nodes++
+		modes[nodeDir(dir.nodes)] = publicDir
 	}
-	for dir, mode := range modes {
-		if err := os.MkdirAll(d.file(dir), mode); err != nil {
+	for name, mode := range modes {
+		if err := os.MkdirAll(dir.file(name), mode); err != nil {
 			return nil, err
 		}
 		// MkdirAll applies the umask, and does not change a directory that exists.
-		if err := os.Chmod(d.file(dir), mode); err != nil {
+		if err := os.Chmod(dir.file(name), mode); err != nil {
 			return nil, err
 		}
 	}
 
-	ca, err := openAuthority(d.file("ca.pem"), d.file("ca.key"), o.Now)
+	ca, err := openAuthority(dir.file("ca.pem"), dir.file("ca.key"), opts.Now)
 	if err != nil {
 		return nil, err
 	}
-	d.authority = string(ca.pem)
+	dir.authority = string(ca.pem)
 
-	if d.logins, err = openLogins(d.file("logins.properties")); err != nil {
+	if dir.logins, err = openLogins(dir.file("logins.properties")); err != nil {
 		return nil, err
 	}
-	if err := d.findHosts(d.Certificate(1), o.Hosts); err != nil {
+	if err := dir.findHosts(dir.Certificate(1), opts.Hosts); err != nil {
 		return nil, err
 	}
 
-	if err := d.write(o); err != nil {
+	if err := dir.write(opts); err != nil {
 		return nil, err
 	}
 
 	// Write the first node's certificate last, so that its presence implies that all other files were written.
-	for node := d.nodes; node >= 1; node-- {
+	for node := dir.nodes; node >= 1; node-- {
 		var text []byte
-		if text, d.Until, err = ca.issue(d.Hosts, o.Now); err != nil {
+		if text, dir.Until, err = ca.issue(dir.Hosts, opts.Now); err != nil {
 			return nil, err
 		}
-		if err := replaceFile(d.Certificate(node), text, public); err != nil {
+		if err := replaceFile(dir.Certificate(node), text, public); err != nil {
 			return nil, err
 		}
 	}
-	return d, nil
+	return dir, nil
 }
 
 // composeNodes is the number of nodes in the Compose files.
@@ -139,13 +139,13 @@ func (d *Directory) file(name string) string { return filepath.Join(d.path, name
 
 // findHosts sets the names of a new certificate. They include those of the old one, because a running node rejects a
 // certificate that drops any name.
-func (d *Directory) findHosts(node string, hosts []string) error {
+func (d *Directory) findHosts(certFile string, hosts []string) error {
 	d.Hosts = slices.Concat(hosts, defaultHosts)
-	switch text, err := os.ReadFile(node); {
+	switch text, err := os.ReadFile(certFile); {
 	case err == nil:
 		old, err := parseCertificate(text)
 		if err != nil {
-			return fmt.Errorf("%s: %w", node, err)
+			return fmt.Errorf("%s: %w", certFile, err)
 		}
 		d.Hosts, d.Renewed = append(d.Hosts, auth.CertificateHosts(old)...), true
 	case !errors.Is(err, fs.ErrNotExist):
@@ -185,17 +185,17 @@ func openLogins(file string) (config.Properties, error) {
 
 // replaceFile writes a file atomically, so that a node that reloads it never sees a partial file.
 func replaceFile(file string, text []byte, mode fs.FileMode) error {
-	next, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+"-*")
+	temp, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+"-*")
 	if err != nil {
 		return err
 	}
 
-	_, err = next.Write(text)
-	if err = errors.Join(err, next.Chmod(mode), next.Sync(), next.Close()); err == nil {
-		err = os.Rename(next.Name(), file)
+	_, err = temp.Write(text)
+	if err = errors.Join(err, temp.Chmod(mode), temp.Sync(), temp.Close()); err == nil {
+		err = os.Rename(temp.Name(), file)
 	}
 	if err != nil {
-		_ = os.Remove(next.Name()) // the first error is the one to report
+		_ = os.Remove(temp.Name()) // the first error is the one to report
 	}
 	return err
 }

@@ -21,14 +21,14 @@ var templates embed.FS
 var clientFiles = []string{"client.properties", "client.py", "client.js", "client.go", "kcat.conf"}
 
 // write writes the files that refer to certificates and passwords.
-func (d *Directory) write(o Options) error {
+func (d *Directory) write(opts Options) error {
 	values := map[string]any{
 		"Dir": d.path, "CA": strings.TrimSpace(d.authority), "User": AdminUser, "Password": d.logins[AdminUser],
-		"Bootstrap": o.bootstrap(), "Host": o.Hosts[0], "DataDir": o.DataDir, "Plain": d.plain(), "Scram": d.scram(),
+		"Bootstrap": opts.bootstrap(), "Host": opts.Hosts[0], "DataDir": opts.DataDir, "Plain": d.plain(), "Scram": d.scram(),
 	}
-	if len(o.Ports) > 0 {
-		values["Port"] = o.Ports[0]
-		values["Advertised"] = net.JoinHostPort(o.Hosts[0], strconv.Itoa(o.Ports[0]))
+	if len(opts.Ports) > 0 {
+		values["Port"] = opts.Ports[0]
+		values["Advertised"] = net.JoinHostPort(opts.Hosts[0], strconv.Itoa(opts.Ports[0]))
 	}
 
 	for _, name := range clientFiles {
@@ -51,7 +51,7 @@ func (d *Directory) write(o Options) error {
 	}
 
 	// A renewal follows a run that was complete (see Make), so it does not add the following files.
-	if o.DataDir == "" || d.Renewed {
+	if opts.DataDir == "" || d.Renewed {
 		return nil
 	}
 	values["Settings"] = d.Properties("SASL_SSL")

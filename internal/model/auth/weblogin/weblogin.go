@@ -87,8 +87,8 @@ type credentials[U any] struct {
 }
 
 // New returns a Verifier whose checks end when ctx is canceled.
-func New[U any](ctx context.Context, o Options[U]) *Verifier[U] {
-	return &Verifier[U]{o: o, ctx: ctx, lockout: auth.NewLockout(o.Now), secret: []byte(rand.Text()), recent: map[digest]*Login[U]{}}
+func New[U any](ctx context.Context, opts Options[U]) *Verifier[U] {
+	return &Verifier[U]{o: opts, ctx: ctx, lockout: auth.NewLockout(opts.Now), secret: []byte(rand.Text()), recent: map[digest]*Login[U]{}}
 }
 
 // connKey is the context key of the digest of a connection's last login.
@@ -101,51 +101,51 @@ func ConnContext(ctx context.Context) context.Context {
 
 // Password checks the credentials of HTTP Basic authentication. A lockout does not affect connections that have already logged in,
 // just as it does not end the console's sessions.
-func (v *Verifier[U]) Password(r *http.Request, from netip.Addr) (found *Login[U], err error) {
-	name, password, ok := r.BasicAuth()
+func (v *Verifier[U]) Password(req *http.Request, from netip.Addr) (login *Login[U], err error) {
+	name, password, ok := req.BasicAuth()
 	if !ok || name == "" || password == "" || len(name) > maxCredentialBytes || len(password) > maxCredentialBytes {
 		return nil, ErrMissing
 	}
 
-	c := credentials[U]{
+	creds := credentials[U]{
 		attempt: Attempt{"Basic", name, from}, digest: v.digest(fmt.Sprintf("Basic %s %s:%s", from, name, password)),
 		check: func(ctx context.Context) (U, error) { return v.o.Password(ctx, name, password, from) },
 	}
 
-	onConn, _ := r.Context().Value(connKey{}).(*atomic.Pointer[digest])
-	if onConn == nil {
-		onConn = new(atomic.Pointer[digest])
+	lastOnConn, _ := req.Context().Value(connKey{}).(*atomic.Pointer[digest])
+	if lastOnConn == nil {
+		lastOnConn = new(atomic.Pointer[digest])
 	}
 
 	// The connection is exempt from the lockout only for the credentials of its last login, and loses the exemption if this one fails.
-	if last := onConn.Swap(nil); last != nil && *last == c.digest {
-		found, err = v.verify(r.Context(), c)
+	if last := lastOnConn.Swap(nil); last != nil && *last == creds.digest {
+		login, err = v.verify(req.Context(), creds)
 	} else {
-		found, err = v.verifyCounted(r.Context(), c, v.lockout.Begin(r.Context(), name, from))
+		login, err = v.verifyCounted(req.Context(), creds, v.lockout.Begin(req.Context(), name, from))
 	}
 
 	if err == nil {
-		onConn.Store(new(c.digest))
+		lastOnConn.Store(new(creds.digest))
 	}
-	return found, err
+	return login, err
 }
 
 // Token checks a bearer token. Tokens cannot be guessed, so a lockout does not affect those that have been accepted.
 func (v *Verifier[U]) Token(ctx context.Context, token string, from netip.Addr) (*Login[U], error) {
-	c := credentials[U]{
+	creds := credentials[U]{
 		attempt: Attempt{Scheme: "Bearer", From: from}, digest: v.digest(fmt.Sprintf("Bearer %s %s", from, token)),
 		check: func(ctx context.Context) (U, error) { return v.o.Token(ctx, token, from) },
 	}
 
 	// The claim is not verified yet, but it can only shorten the time for which the token is remembered.
 	if expiry := ClaimsOf(token).Exp; expiry != 0 {
-		c.notAfter = time.Unix(int64(expiry), 0)
+		creds.notAfter = time.Unix(int64(expiry), 0)
 	}
 
-	if v.last(c.digest) != nil {
-		return v.verify(ctx, c)
+	if v.last(creds.digest) != nil {
+		return v.verify(ctx, creds)
 	}
-	return v.verifyCounted(ctx, c, v.lockout.BeginToken(ctx, from))
+	return v.verifyCounted(ctx, creds, v.lockout.BeginToken(ctx, from))
 }
 
 // Recheck returns an error unless the credentials of an earlier login are still valid. A lockout does not affect it.
@@ -172,36 +172,36 @@ func ClaimsOf(token string) (claims Claims) {
 }
 
 // verifyCounted is verify for an attempt that counts towards a lockout. end comes from auth.Lockout.
-func (v *Verifier[U]) verifyCounted(ctx context.Context, c credentials[U], end func(accepted bool, err error)) (*Login[U], error) {
+func (v *Verifier[U]) verifyCounted(ctx context.Context, creds credentials[U], end func(accepted bool, err error)) (*Login[U], error) {
 	// The lockout returns nil both for an attempt that it rejects and for one whose wait was abandoned.
 	if end == nil && ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	if end == nil {
 		var nobody U
-		v.o.Report(c.attempt, nobody, ErrLockedOut)
+		v.o.Report(creds.attempt, nobody, ErrLockedOut)
 		return nil, ErrLockedOut
 	}
 
-	found, err := v.verify(context.WithoutCancel(ctx), c) // the result counts even if the client is gone
+	login, err := v.verify(context.WithoutCancel(ctx), creds) // the result counts even if the client is gone
 	if errors.Is(err, ErrCredentials) {
 		end(false, nil)
 	} else {
 		end(err == nil, err)
 	}
-	return found, err
+	return login, err
 }
 
 // verify checks credentials, unless they were accepted recently. It stops waiting when ctx ends, because a request whose connection is
 // closed counts against no limit.
-func (v *Verifier[U]) verify(ctx context.Context, c credentials[U]) (*Login[U], error) {
-	if found := v.last(c.digest); found != nil && v.o.Now().Before(found.expires) {
-		return found, nil
+func (v *Verifier[U]) verify(ctx context.Context, creds credentials[U]) (*Login[U], error) {
+	if login := v.last(creds.digest); login != nil && v.o.Now().Before(login.expires) {
+		return login, nil
 	}
 
 	// Concurrent requests with the same credentials share one check.
 	select {
-	case result := <-v.checks.DoChan(string(c.digest[:]), func() (any, error) { return v.check(c) }):
+	case result := <-v.checks.DoChan(string(creds.digest[:]), func() (any, error) { return v.check(creds) }):
 		return result.Val.(*Login[U]), result.Err
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -209,19 +209,19 @@ func (v *Verifier[U]) verify(ctx context.Context, c credentials[U]) (*Login[U], 
 }
 
 // check verifies credentials with the caller's function, reports the result, and remembers them if they are accepted.
-func (v *Verifier[U]) check(c credentials[U]) (*Login[U], error) {
+func (v *Verifier[U]) check(creds credentials[U]) (*Login[U], error) {
 	// A client that disconnects must not cancel the check: a broker delays only failures, so the client would learn the
 	// result without being counted.
 	ctx, cancel := context.WithTimeout(v.ctx, checkTimeout)
 	defer cancel()
-	user, err := c.check(ctx)
-	v.o.Report(c.attempt, user, err)
+	user, err := creds.check(ctx)
+	v.o.Report(creds.attempt, user, err)
 
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	// Wrong credentials are forgotten. Those that merely could not be checked keep their entry, though it has expired.
 	if errors.Is(err, ErrCredentials) {
-		delete(v.recent, c.digest)
+		delete(v.recent, creds.digest)
 	}
 	if err != nil {
 		return nil, err
@@ -231,12 +231,12 @@ func (v *Verifier[U]) check(c credentials[U]) (*Login[U], error) {
 		clear(v.recent)
 	}
 
-	found := &Login[U]{User: user, credentials: c, expires: v.o.Now().Add(Lifetime)}
-	if !c.notAfter.IsZero() && c.notAfter.Before(found.expires) {
-		found.expires = c.notAfter
+	login := &Login[U]{User: user, credentials: creds, expires: v.o.Now().Add(Lifetime)}
+	if !creds.notAfter.IsZero() && creds.notAfter.Before(login.expires) {
+		login.expires = creds.notAfter
 	}
-	v.recent[c.digest] = found
-	return found, nil
+	v.recent[creds.digest] = login
+	return login, nil
 }
 
 // digest returns a keyed hash of credentials.
