@@ -23,23 +23,24 @@ func (s *Server) runAccept(listener string, ln net.Listener, security *Security)
 	limiter := s.newCreationLimiter()
 	for s.waitForSlot(listener) {
 		nc, err := ln.Accept()
-		if err == nil {
-			backoff.Reset()
-			if s.rejectOverQuota(nc, listener) {
-				continue // it does not count against the other clients' creation rate
+		if err != nil {
+			if errors.Is(err, net.ErrClosed) || s.stopped() {
+				return
 			}
-			s.start(nc, listener, security)
-			if !s.waitForRate(listener, limiter) {
+			pause := backoff.Next()
+			s.log.Warn("Failed to accept connection", "listener", listener, "err", err, "pause", pause)
+			if !sched.SleepUnless(s.stopping, pause) {
 				return
 			}
 			continue
 		}
-		if errors.Is(err, net.ErrClosed) || s.stopped() {
-			return
+		backoff.Reset()
+
+		if s.rejectOverQuota(nc, listener) {
+			continue // it does not count against the other clients' creation rate
 		}
-		pause := backoff.Next()
-		s.log.Warn("Failed to accept connection", "listener", listener, "err", err, "pause", pause)
-		if !sched.SleepUnless(s.stopping, pause) {
+		s.start(nc, listener, security)
+		if !s.waitForRate(listener, limiter) {
 			return
 		}
 	}
@@ -48,7 +49,7 @@ func (s *Server) runAccept(listener string, ln net.Listener, security *Security)
 // start serves a new connection, or closes it if it is not admitted.
 func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	if tcp, ok := nc.(*net.TCPConn); ok && (s.cfg.SendBufferBytes > 0 || s.cfg.ReceiveBufferBytes > 0) {
-		s.tune(tcp)
+		s.setSocketBuffers(tcp)
 	}
 
 	c := newConn(s, nc, listener, security)
@@ -71,9 +72,9 @@ func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	go c.runRequests()
 }
 
-// tune sets the socket buffer sizes. On error the system defaults apply, which affects only performance. Package net
-// already sets TCP_NODELAY, and keep-alive is inherited from the listener.
-func (s *Server) tune(tcp *net.TCPConn) {
+// setSocketBuffers sets the socket buffer sizes. On error the system defaults apply, which affects only performance.
+// Package net already sets TCP_NODELAY, and keep-alive is inherited from the listener.
+func (s *Server) setSocketBuffers(tcp *net.TCPConn) {
 	var err error
 	if n := s.cfg.SendBufferBytes; n > 0 {
 		err = errors.Join(err, tcp.SetWriteBuffer(n))

@@ -38,7 +38,6 @@ func (c *Conn) openAccount() {
 	}
 	admitted := meter.Admit(bytes)
 	c.setMeter(meter)
-
 	c.authenticating = false
 	if admitted {
 		return

@@ -40,7 +40,8 @@ func (s *Server) attach(listener string, from netip.Addr, override *Security) (n
 		return nil, err
 	}
 
-	s.start(attachedConn{own, net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))}, listener, cmp.Or(override, security))
+	remote := net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))
+	s.start(attachedConn{UnixConn: own, remote: remote}, listener, cmp.Or(override, security))
 	return client, nil
 }
 

@@ -37,12 +37,12 @@ type Conn struct {
 	firstBytes [lengthBytes]byte // first bytes of a request, read before a buffer is allocated
 
 	// The TLS handshake; owned by the connection's goroutine.
-	handshaking       bool
-	handshakeAnswered bool          // the server has sent its first message
-	handshakeSlot     chan struct{} // the slots of which the connection holds one, or nil
-	handshakeBytes    int           // bytes charged for the handshake
-	queued            atomic.Bool   // the handshake is waiting for a slot
-	queuedMs          atomic.Int64  // total time of its earlier waits
+	handshaking        bool
+	handshakeResponded bool          // the server has sent its first message
+	handshakeSlot      chan struct{} // the slots of which the connection holds one, or nil
+	handshakeBytes     int           // bytes charged for the handshake
+	awaitingSlot       atomic.Bool   // the handshake is waiting for a slot
+	slotWaitMs         atomic.Int64  // total time of its earlier waits
 
 	meter          atomic.Pointer[memory.Meter] // see account.go
 	authenticating bool                         // the meter belongs to Server.loginMemory
@@ -193,7 +193,7 @@ func (c *Conn) serveNext() error {
 // grow enlarges the read buffer for a large request, waiting for memory if necessary.
 func (c *Conn) grow(size int) error {
 	// Another node must not wait for memory, so the connection is identified before its request is complete.
-	if err := c.identify(c.in.buf.b[c.in.at+lengthBytes : c.in.have]); err != nil {
+	if err := c.identify(c.in.buf.b[c.in.start+lengthBytes : c.in.end]); err != nil {
 		return err
 	}
 
@@ -228,11 +228,12 @@ func (c *Conn) fill() error {
 			err, c.readErr = c.readErr, nil
 		}
 	} else {
-		var n int
 		if c.authenticating {
 			c.in.park() // the read below blocks with its buffer, which counts against loginMemoryBytes
 		}
-		c.awaitRest()
+		c.notePartialRequest()
+
+		var n int
 		if c.secured != nil {
 			n, err = c.readSecured()
 		} else {
@@ -262,7 +263,7 @@ func (c *Conn) readReady(fd uintptr) bool {
 			continue
 		case err == syscall.EAGAIN:
 			c.in.park()
-			c.awaitRest()
+			c.notePartialRequest()
 			return false
 		case err != nil:
 			c.readErr = os.NewSyscallError("read", err)
@@ -278,17 +279,20 @@ func (c *Conn) readReady(fd uintptr) bool {
 	}
 }
 
-// awaitRest is called before a read that may block. If part of a request has arrived, it publishes when that request last made progress,
-// for the sweep. On an unauthenticated connection it also enforces loginMemoryBytes, which may abort this connection or another.
-func (c *Conn) awaitRest() {
-	if c.in.pending() > 0 {
-		if c.in.stalledSince == 0 {
-			c.in.stalledSince = c.srv.now().UnixMilli()
-		}
-		c.partialSince.Store(c.in.stalledSince)
-		if c.authenticating {
-			c.srv.limitLoginMemory()
-		}
+// notePartialRequest is called before a read that may block. If part of a request has arrived, it publishes when that request last
+// made progress, for the sweep. On an unauthenticated connection it then enforces loginMemoryBytes, which may abort this connection or
+// another.
+func (c *Conn) notePartialRequest() {
+	if c.in.pending() == 0 {
+		return
+	}
+
+	if c.in.stalledSince == 0 {
+		c.in.stalledSince = c.srv.now().UnixMilli()
+	}
+	c.partialSince.Store(c.in.stalledSince)
+	if c.authenticating {
+		c.srv.limitLoginMemory()
 	}
 }
 
@@ -332,13 +336,12 @@ func (c *Conn) end(err error) {
 	}
 
 	aborted := c.closing.Swap(true)
-	c.peerClosed = !aborted && !c.srv.stopped() && (errors.Is(err, io.EOF) ||
-		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE))
+	peerGone := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	c.peerClosed = !aborted && !c.srv.stopped() && peerGone
 	c.cause = err
 	c.srv.handler.Disconnected(c)
 
 	c.Memory().Close()
-
 	if err := c.closeSocket(aborted); err != nil && !errors.Is(err, net.ErrClosed) {
 		c.srv.log.Debug("Failed to close connection", "remote", c.remote, "err", err)
 	}
@@ -351,7 +354,6 @@ func (c *Conn) write(b []byte) error {
 	if c.discarding.Load() {
 		return nil
 	}
-
 	defer c.writingSince.Store(0)
 
 	// The raw socket shows the progress of a large write after each system call. Without it, progress is visible only between steps.

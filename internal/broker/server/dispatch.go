@@ -23,7 +23,7 @@ func (c *Conn) dispatch() error {
 	var failed error
 	for failed == nil {
 		if c.muted != nil { // no run is open, because a mute ends it
-			if err := c.serveMute(); err != nil {
+			if err := c.waitOutMute(); err != nil {
 				return err
 			}
 		}
@@ -107,7 +107,7 @@ func (c *Conn) stageLater(run *stagedRun, frame []byte) (*stagedRun, error) {
 	if err := c.srv.handler.Prepare(c, frame); err != nil {
 		return nil, err
 	}
-	if c.closing.Load() { // for example by a Delay in Prepare that was interrupted
+	if c.closing.Load() { // for example, a Delay in Prepare was interrupted
 		return nil, net.ErrClosed
 	}
 
@@ -158,8 +158,8 @@ func (c *Conn) commitRun(run *stagedRun) error {
 		c.srv.runs.Put(run)
 	}
 
-	limit := MaxWaitingResponses
 	c.Memory().Shrink(0) // queued responses have a charge of their own
+	limit := MaxWaitingResponses
 	if c.Memory().Overdrawn() {
 		limit = 1 // the overdraft lasts until its responses are gone
 	}
@@ -183,11 +183,7 @@ func (c *Conn) sendStaged(staged *StagedResponses) (queued bool, err error) {
 		c.queue.Store(queue)
 	}
 
-	idle := true
-	if queue != nil {
-		idle = queue.idle()
-	}
-
+	idle := queue == nil || queue.idle()
 	if idle && len(staged.pendingCodes) == 0 {
 		if len(staged.b) == 0 {
 			return false, nil // requests with acks=0 have no response

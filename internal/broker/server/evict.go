@@ -33,9 +33,9 @@ type evictionState struct {
 
 // idleConn is a candidate for eviction.
 type idleConn struct {
-	c     *Conn
+	conn  *Conn
 	phase phase
-	since int64
+	since int64 // Unix time in ms
 }
 
 // evictIdleLocked evicts idle connections, except on the spared listener. It evicts several at a time, so that not every
@@ -48,10 +48,11 @@ func (s *Server) evictIdleLocked(spared string) bool {
 
 	var idle []idleConn
 	for c := range s.open {
-		if c.listener != spared && !c.reserved { // a client must not take the place of a reserved connection
-			if candidate, ok := c.idleConn(now.UnixMilli()); ok {
-				idle = append(idle, candidate)
-			}
+		if c.listener == spared || c.reserved { // a client must not take the place of a reserved connection
+			continue
+		}
+		if candidate, ok := c.evictable(now.UnixMilli()); ok {
+			idle = append(idle, candidate)
 		}
 	}
 
@@ -70,20 +71,23 @@ func (s *Server) evictIdleLocked(spared string) bool {
 	slices.SortFunc(idle, func(a, b idleConn) int {
 		return cmp.Or(cmp.Compare(a.phase, b.phase), cmp.Compare(a.since, b.since))
 	})
-	for _, candidate := range idle[:min(len(idle), 1+len(s.open)/64)] {
-		candidate.c.abort()
+	batchSize := 1 + len(s.open)/64
+	for _, candidate := range idle[:min(len(idle), batchSize)] {
+		candidate.conn.abort()
 	}
 	return true
 }
 
-// idleConn reports whether a connection is idle, and since when.
-func (c *Conn) idleConn(nowMs int64) (idleConn, bool) {
-	v := c.phase.Load()
-	candidate := idleConn{c: c, phase: phase(v & (1<<phaseBits - 1)), since: v >> phaseBits}
+// evictable reports whether a connection has been idle for long enough to be evicted, and since when.
+func (c *Conn) evictable(nowMs int64) (idleConn, bool) {
+	candidate := idleConn{conn: c}
+	candidate.phase, candidate.since = c.loadPhase()
 	graceMs := int64(idleMs)
 	if candidate.phase == phaseFirst {
 		graceMs = firstRequestGraceMs
 		candidate.since = nowMs - c.clientTimeMs(nowMs-candidate.since)
 	}
-	return candidate, candidate.phase != phaseBusy && nowMs-candidate.since >= graceMs && !c.closing.Load() && !c.responsesWait()
+
+	idleLongEnough := candidate.phase != phaseBusy && nowMs-candidate.since >= graceMs
+	return candidate, idleLongEnough && !c.closing.Load() && !c.hasQueuedResponses()
 }

@@ -17,9 +17,7 @@ const progressBytes = 64 << 10
 // minFrameBytes is the combined size of the API key, API version and correlation ID.
 const minFrameBytes = 8
 
-var (
-	errFrameSize = errors.New("frame length is not between 8 and socket.request.max.bytes")
-)
+var errFrameSize = errors.New("frame length is not between 8 and socket.request.max.bytes")
 
 // frameBuffer collects the bytes of a connection and splits them into frames.
 type frameBuffer struct {
@@ -28,10 +26,10 @@ type frameBuffer struct {
 	maxBytes int // largest accepted frame
 	minBytes int // smallest frame accepted
 
-	buf  *buffer // nil while the connection is idle with no partial request
-	held int     // bytes of buf charged to mem
-	at   int     // start of the first frame that was not returned yet
-	have int     // end of the received bytes
+	buf   *buffer // nil while the connection is idle with no partial request
+	held  int     // bytes of buf charged to mem
+	start int     // start of the first frame that was not returned yet
+	end   int     // end of the received bytes
 
 	frames uint // number of frames returned
 
@@ -48,9 +46,9 @@ func (in *frameBuffer) free() []byte {
 	if in.buf == nil {
 		size := in.optionalSize(sizeFor(max(in.lastFrame, readBufBytes)))
 		in.buf = in.pool.get(size)
-		in.at, in.have = 0, 0
+		in.start, in.end = 0, 0
 	}
-	return in.buf.b[in.have:]
+	return in.buf.b[in.end:]
 }
 
 // optionalSize charges a buffer of size bytes if memory is plentiful, and returns that size. Otherwise it returns smallBytes.
@@ -68,34 +66,36 @@ func (in *frameBuffer) received(n int) {
 	if in.pending()/progressBytes != (in.pending()+n)/progressBytes {
 		in.stalledSince = 0
 	}
-	in.have += n
+	in.end += n
 }
 
 // pending returns the number of received bytes that have not been consumed.
-func (in *frameBuffer) pending() int { return in.have - in.at }
+func (in *frameBuffer) pending() int { return in.end - in.start }
 
 // next returns the next complete frame without its length, or nil if there is none. The slice
 // aliases the buffer.
 func (in *frameBuffer) next() ([]byte, error) {
-	if in.pending() < 4 {
+	if in.pending() < lengthBytes {
 		return nil, nil
 	}
 
-	size := int(int32(binary.BigEndian.Uint32(in.buf.b[in.at:])))
+	size := int(int32(binary.BigEndian.Uint32(in.buf.b[in.start:])))
 	if size < in.minBytes || size > in.maxBytes {
 		return nil, errFrameSize
 	}
-	if in.pending() < 4+size {
+	total := lengthBytes + size
+	if in.pending() < total {
 		return nil, nil
 	}
 
-	frame := in.buf.b[in.at+4 : in.at+4+size : in.at+4+size]
-	in.at += 4 + size
+	frame := in.buf.b[in.start+lengthBytes : in.start+total : in.start+total]
+	in.start += total
 	in.frames++
 
-	in.lastFrame, in.stalledSince = 0, 0
-	if 4+size > readBufBytes {
-		in.lastFrame = min(4+size, maxPooledBytes)
+	in.stalledSince = 0
+	in.lastFrame = 0
+	if total > readBufBytes {
+		in.lastFrame = min(total, maxPooledBytes)
 	}
 	return frame, nil
 }
@@ -105,7 +105,7 @@ func (in *frameBuffer) frameBytes() int {
 	if in.pending() < lengthBytes {
 		return 0
 	}
-	return lengthBytes + int(min(binary.BigEndian.Uint32(in.buf.b[in.at:]), uint32(in.maxBytes)))
+	return lengthBytes + int(min(binary.BigEndian.Uint32(in.buf.b[in.start:]), uint32(in.maxBytes)))
 }
 
 // prepareRead prepares for the next read after all complete frames have been consumed, by moving any partial frame to the
@@ -118,7 +118,7 @@ func (in *frameBuffer) prepareRead() (size int) {
 		in.release()
 	case frameSize > len(in.buf.b) && rest >= smallBytes:
 		return sizeFor(frameSize)
-	case in.at > 0 || len(in.buf.b) < smallBytes: // park may have left a very small buffer
+	case in.start > 0 || len(in.buf.b) < smallBytes: // park may have left a very small buffer
 		in.move(smallBytes)
 	}
 	return 0
@@ -126,7 +126,7 @@ func (in *frameBuffer) prepareRead() (size int) {
 
 // move moves the unconsumed bytes to the front of a buffer of at least size bytes.
 func (in *frameBuffer) move(size int) {
-	rest := in.buf.b[in.at:in.have]
+	rest := in.buf.b[in.start:in.end]
 	if size <= len(in.buf.b) {
 		copy(in.buf.b, rest)
 	} else {
@@ -135,7 +135,7 @@ func (in *frameBuffer) move(size int) {
 		in.pool.put(in.buf)
 		in.buf = bigger
 	}
-	in.at, in.have = 0, len(rest)
+	in.start, in.end = 0, len(rest)
 }
 
 // hold sets the number of bytes charged for the buffer to n.
@@ -173,10 +173,10 @@ func (in *frameBuffer) park() {
 
 	if len(in.buf.b) >= 4*sizeFor(need) {
 		smaller := in.pool.get(need)
-		copy(smaller.b, in.buf.b[in.at:in.have])
+		copy(smaller.b, in.buf.b[in.start:in.end])
 		in.pool.put(in.buf)
 		in.buf = smaller
-		in.at, in.have = 0, rest
+		in.start, in.end = 0, rest
 		in.hold(min(in.held, len(smaller.b)))
 	}
 }
@@ -188,7 +188,7 @@ func (in *frameBuffer) release() {
 		in.buf = nil
 		in.hold(0)
 	}
-	in.at, in.have = 0, 0
+	in.start, in.end = 0, 0
 }
 
 // detach moves a frame out of the read buffer, because serving it may take minutes. A small frame is copied, so that
@@ -197,13 +197,13 @@ func (in *frameBuffer) release() {
 func (in *frameBuffer) detach(frame []byte) (request []byte, requestBuf *buffer, held int) {
 	if len(frame) > smallBytes && len(frame) > len(in.buf.b)/4 {
 		requestBuf, held = in.buf, in.held
-		rest := requestBuf.b[in.at:in.have]
+		rest := requestBuf.b[in.start:in.end]
 		in.buf, in.held = nil, 0
-		in.at, in.have = 0, 0
+		in.start, in.end = 0, 0
 		// The requests that follow this one move to a new read buffer.
 		if len(rest) > 0 {
 			in.buf = in.pool.get(len(rest))
-			in.have = copy(in.buf.b, rest)
+			in.end = copy(in.buf.b, rest)
 			in.hold(len(in.buf.b))
 		}
 		return frame, requestBuf, held

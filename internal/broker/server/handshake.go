@@ -12,13 +12,13 @@ import (
 // goroutines, so thousands of handshakes would starve heartbeats and replication. Each listener has its own slots, so that nodes with
 // a listener of their own do not queue behind clients.
 type handshakeSlots struct {
-	// A handshake that has been answered has its own queue, so that it finishes without waiting behind all the new ones again.
-	opening, answered chan struct{}
+	// A handshake to which the server has responded has its own queue, so that it does not wait behind all the new ones again.
+	opening, responded chan struct{}
 }
 
 func newHandshakeSlots() *handshakeSlots {
 	n := max(1, runtime.GOMAXPROCS(0)/2)
-	return &handshakeSlots{opening: make(chan struct{}, n), answered: make(chan struct{}, n)}
+	return &handshakeSlots{opening: make(chan struct{}, n), responded: make(chan struct{}, n)}
 }
 
 // These count as Conn.handshakeBytes does, at twice the bytes received. A handshake beyond the usual size queues again for each read, so
@@ -72,7 +72,7 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 	}
 
 	// Clients that time out in the queue connect again. Signing for their old connections would keep the queue from ever draining.
-	if !c.handshakeAnswered && peek(c.socket) == hasEnded {
+	if !c.handshakeResponded && peek(c.socket) == hasEnded {
 		return 0, io.EOF
 	}
 	return n, err
@@ -82,7 +82,7 @@ func (h handshakeConn) Read(b []byte) (int, error) {
 func (h handshakeConn) Write(b []byte) (int, error) {
 	if c := h.c; c.handshaking {
 		c.releaseHandshakeSlot()
-		c.handshakeAnswered = true
+		c.handshakeResponded = true
 	}
 	return h.Conn.Write(b)
 }
@@ -90,13 +90,13 @@ func (h handshakeConn) Write(b []byte) (int, error) {
 // awaitHandshakeSlot waits for the connection's turn. It returns false if the connection must be closed.
 func (c *Conn) awaitHandshakeSlot() bool {
 	slots := c.security.handshakes.opening
-	if c.handshakeAnswered {
-		slots = c.security.handshakes.answered
+	if c.handshakeResponded {
+		slots = c.security.handshakes.responded
 	}
 
 	begin := c.srv.now()
-	c.queued.Store(true)
-	defer c.queued.Store(false)
+	c.awaitingSlot.Store(true)
+	defer c.awaitingSlot.Store(false)
 	select {
 	case slots <- struct{}{}:
 	case <-c.srv.stopping:
@@ -104,16 +104,16 @@ func (c *Conn) awaitHandshakeSlot() bool {
 	}
 
 	c.handshakeSlot = slots
-	c.queuedMs.Add(c.srv.now().Sub(begin).Milliseconds())
+	c.slotWaitMs.Add(c.srv.now().Sub(begin).Milliseconds())
 	return !c.closing.Load()
 }
 
 // clientTimeMs returns the part of a connection's age that counts toward its timeouts, which excludes waiting for a slot.
 func (c *Conn) clientTimeMs(ageMs int64) int64 {
-	if c.queued.Load() {
+	if c.awaitingSlot.Load() {
 		return 0
 	}
-	return ageMs - c.queuedMs.Load()
+	return ageMs - c.slotWaitMs.Load()
 }
 
 func (c *Conn) releaseHandshakeSlot() {

@@ -52,7 +52,7 @@ func (g *gatedHandshakes) queued() (n int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for c := range g.open {
-		if c.queued.Load() {
+		if c.awaitingSlot.Load() {
 			n++
 		}
 	}
@@ -70,7 +70,7 @@ func TestHandshakesAreQueuedAndAllComplete(t *testing.T) {
 	g.clockAdvanceMs.Store(time.Minute.Milliseconds())
 	g.mu.Lock()
 	for c := range g.open {
-		if reason := c.overdue(g.now().UnixMilli(), &g.cfg); c.queued.Load() && reason != "" {
+		if reason := c.overdue(g.now().UnixMilli(), &g.cfg); c.awaitingSlot.Load() && reason != "" {
 			t.Errorf("a queued connection is closed: %s", reason)
 		}
 	}

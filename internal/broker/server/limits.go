@@ -103,13 +103,15 @@ func (s *Server) admit(c *Conn) string {
 	if !override {
 		limit = s.limits.MaxConnectionsPerIP
 	}
-	if c.ip.IsValid() && (override || limit > 0) && s.perIP[c.ip] >= limit {
+	limited := c.ip.IsValid() && (override || limit > 0)
+	if limited && s.perIP[c.ip] >= limit {
 		return "max.connections.per.ip"
 	}
 
 	// At the descriptor limit, idle connections make room. If there are none, the connection may take a reserved place, and dispatch
 	// closes it unless it is another node's.
-	if s.cfg.MaxOpen > 0 && len(s.open)-s.reserved >= s.cfg.MaxOpen && !s.evictIdleLocked("") {
+	atDescriptorLimit := s.cfg.MaxOpen > 0 && len(s.open)-s.reserved >= s.cfg.MaxOpen
+	if atDescriptorLimit && !s.evictIdleLocked("") {
 		if s.reserved >= s.cfg.Reserved || !slices.Contains(s.cfg.ReservedListeners, c.listener) {
 			return reasonNoDescriptors
 		}

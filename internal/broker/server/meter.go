@@ -23,7 +23,7 @@ type timing struct {
 // Measure arranges for the remote, send and total times of the responses to be recorded in m, along with their pending error
 // codes. The requests arrived at began, and took local to process.
 func (s *StagedResponses) Measure(m *Meter, began time.Time, local time.Duration) {
-	s.timing = timing{m, began, local}
+	s.timing = timing{meter: m, began: began, local: local}
 }
 
 // record records n responses that were complete at one time, and sent or dropped at another.

@@ -17,14 +17,13 @@ type mute struct {
 // Mute throttles the connection (KIP-219): once the response to the current request has been sent or queued, no further
 // request is read or processed until d has passed or lifted is closed. Only the handler may call it, from Serve or Stage.
 func (c *Conn) Mute(d time.Duration, lifted <-chan struct{}) {
-	c.muted = &mute{d, lifted}
+	c.muted = &mute{duration: d, lifted: lifted}
 }
 
-// serveMute waits out the pending mute, holding only the memory that already received requests need.
-func (c *Conn) serveMute() error {
+// waitOutMute waits out the pending mute, holding only the memory that already received requests need.
+func (c *Conn) waitOutMute() error {
 	m := c.muted
 	c.muted = nil
-
 	c.in.park()
 	c.Memory().EndOverdraft()
 

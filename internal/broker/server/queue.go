@@ -36,7 +36,7 @@ type responseQueue struct {
 // queuedResponse describes a response in responseQueue.b. At its deadline, the error codes that are still pending become timeoutCode.
 type queuedResponse struct {
 	end          uint64 // position after the response's last byte
-	open         int    // number of error codes still pending
+	unfilled     int    // number of error codes still pending
 	firstTicket  uint64 // ticket of the response's first pending error code
 	pendingCodes int    // number of tickets, including those that have been completed
 	deadline     time.Time
@@ -96,11 +96,12 @@ func (q *responseQueue) push(staged *StagedResponses, now time.Time) (start bool
 	for _, resp := range staged.ends {
 		number := q.responses.next
 		for i := range resp.pendingCodes {
-			q.pendingCodes.push(queuedCode{pos: from + uint64(staged.pendingCodes[firstCode+i].pos), response: number})
+			pos := from + uint64(staged.pendingCodes[firstCode+i].pos)
+			q.pendingCodes.push(queuedCode{pos: pos, response: number})
 		}
 		q.responses.push(queuedResponse{
 			end:          from + uint64(resp.end),
-			open:         resp.pendingCodes,
+			unfilled:     resp.pendingCodes,
 			firstTicket:  staged.firstTicket + uint64(firstCode),
 			pendingCodes: resp.pendingCodes,
 			deadline:     now.Add(time.Duration(resp.timeoutMs) * time.Millisecond),
@@ -140,8 +141,8 @@ func (q *responseQueue) fillLocked(ticket uint64, code int16) {
 	}
 
 	// Responses are sent in order, so only the completion of the first one gives the writer anything to do.
-	resp.open--
-	if resp.open == 0 && pending.response == q.responses.first() {
+	resp.unfilled--
+	if resp.unfilled == 0 && pending.response == q.responses.first() {
 		q.wakeWriter()
 	}
 }
@@ -173,7 +174,8 @@ func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time
 
 	if q.broken || q.responses.len() == 0 {
 		q.writing = false
-		if cap(q.b) > busyQueueBytes || len(q.responses.items) > busyQueueResponses || len(q.pendingCodes.items) > busyQueueResponses {
+		largestRing := max(len(q.responses.items), len(q.pendingCodes.items))
+		if cap(q.b) > busyQueueBytes || largestRing > busyQueueResponses {
 			q.shrinkLocked()
 		}
 		q.changed.Broadcast()
@@ -181,7 +183,7 @@ func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time
 	}
 
 	end := q.base
-	for resp := q.responses.head(); resp != nil && resp.open == 0; resp = q.responses.head() {
+	for resp := q.responses.head(); resp != nil && resp.unfilled == 0; resp = q.responses.head() {
 		end = resp.end
 		// Consecutive responses of one run share an entry, for written to record.
 		if n := len(q.taken); n == 0 || q.taken[n-1].timing != resp.timing {

@@ -23,12 +23,12 @@ type Response struct {
 	measured *metrics.API // may be nil
 	began    time.Time
 
-	cuts      []fileCut
+	fileParts []filePart
 	fileBytes int
 }
 
-// fileCut is a file slice that is sent before byte at of B.
-type fileCut struct {
+// filePart is a file slice that is sent before byte at of B.
+type filePart struct {
 	at    int
 	slice FileSlice
 }
@@ -51,7 +51,7 @@ func (r *Response) sent(since time.Time) {
 // AddFile inserts a file slice before byte at of B. Add slices in the order in which they are
 // to be sent.
 func (r *Response) AddFile(at int, s FileSlice) {
-	r.cuts = append(r.cuts, fileCut{at: at, slice: s})
+	r.fileParts = append(r.fileParts, filePart{at: at, slice: s})
 	r.fileBytes += s.Len()
 }
 
@@ -72,8 +72,8 @@ func (r *Response) seal() {
 
 // release releases the response's owner and drops its file slices.
 func (r *Response) release() {
-	clear(r.cuts)
-	r.cuts, r.fileBytes = r.cuts[:0], 0
+	clear(r.fileParts)
+	r.fileParts, r.fileBytes = r.fileParts[:0], 0
 	if r.Owner != nil {
 		r.Owner.Release()
 		r.Owner = nil

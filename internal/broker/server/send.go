@@ -26,7 +26,7 @@ func (c *Conn) settle(resp *Response) error {
 func (c *Conn) send(resp *Response) error {
 	size := resp.Len()
 	switch {
-	case len(resp.cuts) == 0:
+	case len(resp.fileParts) == 0:
 		return c.write(resp.B)
 	case size <= smallBytes: // the connection's own charge covers the copy
 		return c.sendCopied(resp)
@@ -43,13 +43,13 @@ func (c *Conn) sendCopied(resp *Response) error {
 	defer c.srv.buffers.put(buf)
 
 	n, at := 0, 0 // bytes filled in buf, and bytes taken from resp.B
-	for _, cut := range resp.cuts {
-		n += copy(buf.b[n:], resp.B[at:cut.at])
-		at = cut.at
-		if err := readSlice(cut.slice, buf.b[n:n+cut.slice.Len()], 0); err != nil {
+	for _, part := range resp.fileParts {
+		n += copy(buf.b[n:], resp.B[at:part.at])
+		at = part.at
+		if err := readSlice(part.slice, buf.b[n:n+part.slice.Len()], 0); err != nil {
 			return err
 		}
-		n += cut.slice.Len()
+		n += part.slice.Len()
 	}
 	n += copy(buf.b[n:], resp.B[at:])
 	return c.write(buf.b[:n])
@@ -58,11 +58,11 @@ func (c *Conn) sendCopied(resp *Response) error {
 // sendParts writes the response's bytes and file slices in sequence.
 func (c *Conn) sendParts(resp *Response) error {
 	at := 0
-	for _, cut := range resp.cuts {
-		if err := c.sendSlice(resp.B[at:cut.at], cut.slice); err != nil {
+	for _, part := range resp.fileParts {
+		if err := c.sendSlice(resp.B[at:part.at], part.slice); err != nil {
 			return err
 		}
-		at = cut.at
+		at = part.at
 	}
 	if at == len(resp.B) {
 		return nil

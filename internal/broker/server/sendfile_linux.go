@@ -29,10 +29,10 @@ func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (do
 		for headSent < len(head) {
 			// MSG_MORE sends the head in the same TCP segment as the first file bytes.
 			n, err := unix.SendmsgN(int(sock), head[headSent:], nil, nil, unix.MSG_MORE|unix.MSG_NOSIGNAL)
-			if again, stop := retry(err, &opErr); again {
+			if again, stop := classifyErrno(err, &opErr); again {
 				continue
 			} else if stop {
-				return opErr != nil
+				return opErr != nil // false after EAGAIN
 			}
 			headSent += n
 		}
@@ -45,10 +45,10 @@ func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (do
 			}
 
 			n, err := syscall.Sendfile(int(sock), int(fd), &pos, min(left, sendfileStepBytes))
-			if again, stop := retry(err, &opErr); again {
+			if again, stop := classifyErrno(err, &opErr); again {
 				continue
 			} else if stop {
-				return opErr != nil
+				return opErr != nil // false after EAGAIN
 			}
 			if n == 0 { // the file is shorter than the slice
 				opErr = os.NewSyscallError("sendfile", syscall.ENODATA)
@@ -71,9 +71,9 @@ func (c *Conn) sendfile(head []byte, slice FileSlice, fd uintptr, pos int64) (do
 	return true, opErr
 }
 
-// retry classifies the error of a system call: again for EINTR, and stop for any other error. It stores the error in
+// classifyErrno interprets the error of a system call: again for EINTR, and stop for any other error. It stores the error in
 // fatal unless it is EAGAIN.
-func retry(err error, fatal *error) (again, stop bool) {
+func classifyErrno(err error, fatal *error) (again, stop bool) {
 	switch err {
 	case nil:
 		return false, false

@@ -109,10 +109,11 @@ func (c *Conn) reportCertificate(err error) {
 		return
 	}
 
-	chain, subject := c.secured.ConnectionState().PeerCertificates, ""
+	chain := c.secured.ConnectionState().PeerCertificates
 	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		chain = untrusted.UnverifiedCertificates // a chain that was rejected is not in the connection state
 	}
+	var subject string
 	if len(chain) > 0 {
 		subject = chain[0].Subject.String()
 	}

@@ -34,7 +34,7 @@ func sniff(b []byte) string {
 
 // describeBadFrame returns the error for an invalid frame length.
 func (s *Server) describeBadFrame(c *Conn, err error) error {
-	opening := c.in.buf.b[c.in.at:c.in.have]
+	opening := c.in.buf.b[c.in.start:c.in.end]
 	if name := sniff(opening); name != "" {
 		return wrongProtocolError{name: name}
 	}

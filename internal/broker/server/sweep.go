@@ -16,9 +16,15 @@ const (
 	phaseBits   = 2
 )
 
+// loadPhase returns the connection's phase and the Unix time in ms at which it began.
+func (c *Conn) loadPhase() (current phase, sinceMs int64) {
+	packed := c.phase.Load()
+	return phase(packed & (1<<phaseBits - 1)), packed >> phaseBits
+}
+
 // enterPhase records the connection's new phase. A connection stays in phaseFirst until its first complete request.
 func (c *Conn) enterPhase(next phase) {
-	old := phase(c.phase.Load() & (1<<phaseBits - 1))
+	old, _ := c.loadPhase()
 	if next == phaseParked && old == phaseFirst {
 		return
 	}
@@ -42,17 +48,18 @@ const reservedGraceMs = 3000
 
 // overdue returns the reason to close the connection now, or "".
 func (c *Conn) overdue(nowMs int64, cfg *Config) string {
-	v := c.phase.Load()
-	ageMs := nowMs - v>>phaseBits
-	switch phase(v & (1<<phaseBits - 1)) {
+	current, sinceMs := c.loadPhase()
+	ageMs := nowMs - sinceMs
+	switch current {
 	case phaseFirst:
 		ageMs = c.clientTimeMs(ageMs)
 		// A reserved or unadmitted connection is open only in case it is another node's, so it gets less time to show that.
-		if ageMs > cfg.FirstRequestTimeout.Milliseconds() || ((c.reserved || c.unadmitted.Load()) && ageMs > reservedGraceMs) {
+		onlyForNodes := c.reserved || c.unadmitted.Load()
+		if ageMs > cfg.FirstRequestTimeout.Milliseconds() || (onlyForNodes && ageMs > reservedGraceMs) {
 			return "timed out waiting for the first request"
 		}
 	case phaseParked:
-		if ageMs > cfg.MaxIdle.Milliseconds() && !c.responsesWait() { // a client that awaits a response is not idle
+		if ageMs > cfg.MaxIdle.Milliseconds() && !c.hasQueuedResponses() { // a client that awaits a response is not idle
 			return "idle"
 		}
 	case phaseBusy:
@@ -84,8 +91,8 @@ func (c *Conn) stalled(nowMs int64, cfg *Config, leastWaiting int64) bool {
 // divided by stallDivisor.
 const stallDivisor = 10
 
-// responsesWait reports whether some responses have not been sent yet.
-func (c *Conn) responsesWait() bool {
+// hasQueuedResponses reports whether some responses have not been sent yet.
+func (c *Conn) hasQueuedResponses() bool {
 	q := c.queue.Load()
 	if q == nil {
 		return false
@@ -98,8 +105,8 @@ const idleAfterMs = 5_000
 
 // becameIdle reports whether the connection is idle and has not been marked as such.
 func (c *Conn) becameIdle(nowMs int64) bool {
-	v := c.phase.Load()
-	return phase(v&(1<<phaseBits-1)) == phaseParked && nowMs-v>>phaseBits > idleAfterMs && c.used.Load()
+	current, sinceMs := c.loadPhase()
+	return current == phaseParked && nowMs-sinceMs > idleAfterMs && c.used.Load()
 }
 
 // markIdle shrinks the response queue, and keeps becameIdle from reporting the connection again until its next request.

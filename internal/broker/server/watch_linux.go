@@ -13,7 +13,7 @@ type peerWatch struct {
 	closed bool
 	epoll  *os.File // nil before the first watch
 	raw    syscall.RawConn
-	last   uint64            // ID of the latest watch
+	lastID uint64
 	gone   map[uint64]func() // callbacks by watch ID
 }
 
@@ -32,8 +32,8 @@ func (c *Conn) WatchPeer(gone func()) (stop func()) {
 	}
 
 	watch.mu.Lock()
-	watch.last++
-	id := watch.last
+	watch.lastID++
+	id := watch.lastID
 	watch.gone[id] = gone
 	watch.mu.Unlock()
 
@@ -79,7 +79,8 @@ func (w *peerWatch) start(loops *sync.WaitGroup) bool {
 		_ = syscall.Close(fd)
 		return false
 	}
-	w.epoll, w.gone = os.NewFile(uintptr(fd), "epoll"), map[uint64]func(){}
+	w.epoll = os.NewFile(uintptr(fd), "epoll")
+	w.gone = map[uint64]func(){}
 	if w.raw, err = w.epoll.SyscallConn(); err != nil {
 		return false
 	}
@@ -108,7 +109,8 @@ func (w *peerWatch) run() {
 		}
 
 		for _, event := range events[:n] {
-			if gone := w.take(uint64(uint32(event.Fd)) | uint64(uint32(event.Pad))<<32); gone != nil {
+			id := uint64(uint32(event.Fd)) | uint64(uint32(event.Pad))<<32
+			if gone := w.take(id); gone != nil {
 				gone()
 			}
 		}

@@ -82,25 +82,25 @@ const anyUser = UserType + ":" + Wildcard
 
 // rule is an ACL, prepared for fast comparison. It fits into 64 bytes.
 type rule struct {
-	kind       string       // the principal's type
-	from       netip.Prefix // the zero value matches every host
-	none       bool         // the host is invalid, so the rule never matches
-	anyUser    bool         // the principal is User:*, which also matches other principal types
-	operation  Operation
-	permission Permission
-	acl        *ACL
+	principalType string
+	hosts         netip.Prefix // the zero value matches every host
+	invalidHost   bool         // the rule never matches
+	anyUser       bool         // the principal is User:*, which also matches other principal types
+	operation     Operation
+	permission    Permission
+	acl           *ACL
 }
 
 func newRule(a ACL) rule {
 	kind, _, _ := strings.Cut(a.Principal, ":")
-	r := rule{kind: kind, anyUser: a.Principal == anyUser, operation: a.Operation, permission: a.Permission, acl: &a}
+	r := rule{principalType: kind, anyUser: a.Principal == anyUser, operation: a.Operation, permission: a.Permission, acl: &a}
 	if a.Host != Wildcard {
-		r.from, r.none = parseHost(a.Host)
+		r.hosts, r.invalidHost = parseHost(a.Host)
 	}
 	return r
 }
 
-// parseHost parses an IP address or a range (since metadata.version 4.4-IV1). The boolean is true if the text is neither.
+// parseHost parses an IP address or a range (since metadata.version 4.4-IV1). invalid is true if the text is neither.
 func parseHost(text string) (hosts netip.Prefix, invalid bool) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		addr = addr.Unmap()
@@ -114,9 +114,9 @@ func parseHost(text string) (hosts netip.Prefix, invalid bool) {
 	return hosts, err != nil
 }
 
-// grants reports whether the rule's operation includes another one. An ALLOW for Write, for
+// covers reports whether the rule's operation includes another one. An ALLOW for Write, for
 // example, also allows Describe; a DENY only applies to its own operation.
-func (r *rule) grants(op Operation) bool {
+func (r *rule) covers(op Operation) bool {
 	switch {
 	case r.operation == op, r.operation == All:
 		return true
@@ -142,7 +142,11 @@ type Request struct {
 // applies reports whether a rule applies to a request. The names of the resource and of the
 // principal have already been compared.
 func (r *rule) applies(req *Request) bool {
-	return !r.none && (r.anyUser || r.kind == req.Principal.Type) && (!r.from.IsValid() || r.from.Contains(req.Host)) && r.grants(req.Operation)
+	if r.invalidHost || (!r.anyUser && r.principalType != req.Principal.Type) {
+		return false
+	}
+	matchesHost := !r.hosts.IsValid() || r.hosts.Contains(req.Host)
+	return matchesHost && r.covers(req.Operation)
 }
 
 // Decision is the result of looking up a request in the ACLs.
@@ -170,9 +174,8 @@ func (t ResourceType) String() string {
 func (o Operation) String() string {
 	names := [...]string{
 		All: "ALL", Read: "READ", Write: "WRITE", Create: "CREATE", Delete: "DELETE", Alter: "ALTER", Describe: "DESCRIBE",
-		ClusterAction:   "CLUSTER_ACTION",
-		DescribeConfigs: "DESCRIBE_CONFIGS", AlterConfigs: "ALTER_CONFIGS", IdempotentWrite: "IDEMPOTENT_WRITE", CreateTokens: "CREATE_TOKENS",
-		DescribeTokens: "DESCRIBE_TOKENS", TwoPhaseCommit: "TWO_PHASE_COMMIT",
+		ClusterAction: "CLUSTER_ACTION", DescribeConfigs: "DESCRIBE_CONFIGS", AlterConfigs: "ALTER_CONFIGS", IdempotentWrite: "IDEMPOTENT_WRITE",
+		CreateTokens: "CREATE_TOKENS", DescribeTokens: "DESCRIBE_TOKENS", TwoPhaseCommit: "TWO_PHASE_COMMIT",
 	}
 	if o < All || int(o) >= len(names) {
 		return "UNKNOWN"

@@ -83,7 +83,7 @@ func parseBearer(message string) (authzID, token string, err error) {
 		}
 		key, value, ok := strings.Cut(pair, "=")
 		switch {
-		case !ok || value == "" || !letters(key):
+		case !ok || value == "" || !isLetters(key):
 			return "", "", errBearer
 		case key != "auth":
 			continue
@@ -93,7 +93,7 @@ func parseBearer(message string) (authzID, token string, err error) {
 
 		scheme, rest, _ := strings.Cut(value, " ")
 		token = strings.TrimLeft(rest, " ")
-		if !strings.EqualFold(scheme, "bearer") || !tokenText(token) {
+		if !strings.EqualFold(scheme, "bearer") || !isTokenText(token) {
 			return "", "", errBearer
 		}
 	}
@@ -104,12 +104,12 @@ func parseBearer(message string) (authzID, token string, err error) {
 	return authzID, token, nil
 }
 
-func letters(s string) bool {
+func isLetters(s string) bool {
 	return s != "" && !strings.ContainsFunc(s, func(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') })
 }
 
-// tokenText reports whether s consists of the characters of a JWT.
-func tokenText(s string) bool {
+// isTokenText reports whether s consists of the characters of a JWT.
+func isTokenText(s string) bool {
 	return s != "" && !strings.ContainsFunc(s, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '-' && r != '_' && r != '.'
 	})

@@ -75,7 +75,7 @@ func FuzzBearer(f *testing.F) {
 	f.Add("n,,\x01auth=Bearer \x01\x01")
 	f.Fuzz(func(t *testing.T, message string) {
 		user, token, err := parseBearer(message)
-		if err == nil && (!tokenText(token) || strings.Contains(user, "\x01") || !strings.Contains(message, token)) {
+		if err == nil && (!isTokenText(token) || strings.Contains(user, "\x01") || !strings.Contains(message, token)) {
 			t.Errorf("%q: %q, %q", message, user, token)
 		}
 	})

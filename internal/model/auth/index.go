@@ -24,7 +24,7 @@ type resources struct {
 // patterns holds the literal and prefixed ACLs of one principal for one resource name.
 type patterns struct{ literal, prefixed []rule }
 
-func (p *patterns) at(t PatternType) *[]rule {
+func (p *patterns) ofType(t PatternType) *[]rule {
 	if t == Prefixed {
 		return &p.prefixed
 	}
@@ -55,7 +55,9 @@ func (x *Index) Decide(req *Request) Decision {
 // rule applies.
 func (x *Index) decide(req *Request, pattern PatternType) *rule {
 	acls := &x.types[req.Resource]
-	by := precedence(decide(acls.anyUser, req, pattern), decide(acls.named.get(req.Principal.Name), req, pattern))
+	forAnyUser := decideForPrincipal(acls.anyUser, req, pattern)
+	forPrincipal := decideForPrincipal(acls.named.get(req.Principal.Name), req, pattern)
+	by := precedence(forAnyUser, forPrincipal)
 	if !x.HasMemberships(&req.Principal) {
 		return by
 	}
@@ -65,7 +67,7 @@ func (x *Index) decide(req *Request, pattern PatternType) *rule {
 	asMember := *req
 	for membership := range x.Memberships(req.Principal) {
 		asMember.Principal.Type = membership.Type
-		by = precedence(by, decide(acls.named.get(membership.Name), &asMember, pattern))
+		by = precedence(by, decideForPrincipal(acls.named.get(membership.Name), &asMember, pattern))
 	}
 	return by
 }
@@ -88,8 +90,8 @@ func precedence(a, b *rule) *rule {
 	return a
 }
 
-// decide returns the deciding rule among the ACLs of one principal.
-func decide(names *node[patterns], req *Request, pattern PatternType) *rule {
+// decideForPrincipal returns the deciding rule among the ACLs of one principal.
+func decideForPrincipal(names *node[patterns], req *Request, pattern PatternType) *rule {
 	if names == nil {
 		return nil
 	}
@@ -144,7 +146,6 @@ func hasACLs(names *node[aclCounts], name string) bool {
 // AnyAllowed reports whether the ACLs allow the operation on at least one resource of the
 // type. That requires an ALLOW that no DENY overrides.
 func (x *Index) AnyAllowed(req Request) bool {
-
 	acls := &x.types[req.Resource]
 	req.Name = "" // only the ACLs for all resources cover the empty prefix
 	if by := x.decide(&req, Prefixed); by != nil {
@@ -172,7 +173,7 @@ func (x *Index) anyAllowed(n *node[patterns], req *Request, kind string) bool {
 	asKind := *req
 	asKind.Principal.Type = kind
 	for _, pattern := range [...]PatternType{Literal, Prefixed} {
-		if by := decidingRule(nil, *n.value.at(pattern), &asKind); by != nil && by.permission == Allow {
+		if by := decidingRule(nil, *n.value.ofType(pattern), &asKind); by != nil && by.permission == Allow {
 			// A DENY may be elsewhere: under a shorter prefix, or for another of the user's principals. decide finds at least the ALLOW, so
 			// its result is not nil.
 			req.Name = by.acl.ResourceName
@@ -190,8 +191,8 @@ func (x *Index) Has(a ACL) bool {
 	if !isKnownResourceType(a.ResourceType) {
 		return false
 	}
-	p := x.types[a.ResourceType].of(a.Principal).get(a.ResourceName)
-	return slices.ContainsFunc(*p.at(a.PatternType), func(r rule) bool { return *r.acl == a })
+	p := x.types[a.ResourceType].rulesOf(a.Principal).get(a.ResourceName)
+	return slices.ContainsFunc(*p.ofType(a.PatternType), func(r rule) bool { return *r.acl == a })
 }
 
 // isKnownResourceType reports whether this release supports a resource type. Later releases may store others.
@@ -222,9 +223,9 @@ func (x *Index) change(acl *ACL, edit func([]rule) []rule) {
 	}
 
 	acls := &x.types[acl.ResourceType]
-	names := acls.of(acl.Principal)
+	names := acls.rulesOf(acl.Principal)
 	entry := names.get(acl.ResourceName)
-	rules := entry.at(acl.PatternType)
+	rules := entry.ofType(acl.PatternType)
 	before := len(*rules)
 	*rules = edit(*rules)
 	added := len(*rules) - before
@@ -233,7 +234,7 @@ func (x *Index) change(acl *ACL, edit func([]rule) []rule) {
 	if acl.Principal == anyUser {
 		acls.anyUser = names
 	} else {
-		acls.named = withKey(acls.named, nameOf(acl.Principal), names, names != nil)
+		acls.named = withKey(acls.named, principalName(acl.Principal), names, names != nil)
 	}
 
 	counts := acls.hasACLs.get(acl.ResourceName)
@@ -246,15 +247,15 @@ func (x *Index) change(acl *ACL, edit func([]rule) []rule) {
 	x.count += added
 }
 
-// of returns the ACLs stored under a principal's name, which may include those of other principal types.
-func (r *resources) of(principal string) *node[patterns] {
+// rulesOf returns the ACLs stored under a principal's name, which may include those of other principal types.
+func (r *resources) rulesOf(principal string) *node[patterns] {
 	if principal == anyUser {
 		return r.anyUser
 	}
-	return r.named.get(nameOf(principal))
+	return r.named.get(principalName(principal))
 }
 
-func nameOf(principal string) string {
+func principalName(principal string) string {
 	_, name, _ := strings.Cut(principal, ":")
 	return name
 }

@@ -43,7 +43,7 @@ var errJAASEnd = errors.New("JAAS config entry not terminated by semi-colon")
 //
 //	org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";
 func ParseJAAS(text string) (JAAS, error) {
-	scanner := jaasText{rest: text}
+	scanner := jaasScanner{rest: text}
 	entry, err := scanner.entry(scanner.next())
 	if err == nil && scanner.next().kind != jaasEnd {
 		return JAAS{}, errors.New("JAAS config property contains more than one login module")
@@ -57,7 +57,7 @@ func ParseJAAS(text string) (JAAS, error) {
 //
 // Sections with unsupported modules are skipped, because they belong to other programs.
 func ParseJAASFile(text string) (map[string][]JAAS, error) {
-	scanner := jaasText{rest: text}
+	scanner := jaasScanner{rest: text}
 	sections := map[string][]JAAS{}
 	for {
 		name := scanner.next()
@@ -89,7 +89,7 @@ var errJAASModule = errors.New("is not supported: use " + PlainModule + ", " + S
 
 // entry parses an entry whose first word has already been read. Syntax errors quote nothing, because a typo can turn a password into
 // any other token.
-func (t *jaasText) entry(module jaasToken) (JAAS, error) {
+func (t *jaasScanner) entry(module jaasToken) (JAAS, error) {
 	entry := JAAS{Module: module.text, Options: map[string]string{}}
 	if module.kind == jaasEnd {
 		return JAAS{}, errors.New("Login module not specified in JAAS config")
@@ -158,7 +158,7 @@ type jaasKind int8
 const (
 	jaasEnd jaasKind = iota
 	jaasWord
-	jaasSign
+	jaasPunctuation
 )
 
 type jaasToken struct {
@@ -166,13 +166,13 @@ type jaasToken struct {
 	text string
 }
 
-func (t jaasToken) is(sign byte) bool { return t.kind == jaasSign && t.text == string(sign) }
+func (t jaasToken) is(sign byte) bool { return t.kind == jaasPunctuation && t.text == string(sign) }
 
-// jaasText splits a text into words, which may be quoted, and punctuation.
-type jaasText struct{ rest string }
+// jaasScanner splits a text into words, which may be quoted, and punctuation.
+type jaasScanner struct{ rest string }
 
 // next returns the next token, whose kind is jaasEnd at the end of the text.
-func (t *jaasText) next() jaasToken {
+func (t *jaasScanner) next() jaasToken {
 	t.skip()
 	if t.rest == "" {
 		return jaasToken{}
@@ -184,21 +184,21 @@ func (t *jaasText) next() jaasToken {
 	}
 
 	n := 0
-	for n < len(t.rest) && jaasLetter(t.rest[n]) {
+	for n < len(t.rest) && isJAASWordByte(t.rest[n]) {
 		n++
 	}
 	if n == 0 {
 		t.rest = t.rest[1:]
-		return jaasToken{jaasSign, string(c)}
+		return jaasToken{kind: jaasPunctuation, text: string(c)}
 	}
 
 	word := t.rest[:n]
 	t.rest = t.rest[n:]
-	return jaasToken{jaasWord, word}
+	return jaasToken{kind: jaasWord, text: word}
 }
 
 // skip skips white space and comments.
-func (t *jaasText) skip() {
+func (t *jaasScanner) skip() {
 	for {
 		t.rest = strings.TrimLeft(t.rest, " \t\r\n\f\v")
 		switch {
@@ -212,12 +212,12 @@ func (t *jaasText) skip() {
 	}
 }
 
-func jaasLetter(c byte) bool {
+func isJAASWordByte(c byte) bool {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || strings.IndexByte("-_$.", c) >= 0 || c >= 0x80
 }
 
 // quoted parses a quoted string with Java's escape sequences. Without a closing quote, it ends at the end of the line.
-func (t *jaasText) quoted(quote byte) jaasToken {
+func (t *jaasScanner) quoted(quote byte) jaasToken {
 	var b strings.Builder
 	i := 1
 	for ; i < len(t.rest) && t.rest[i] != quote && t.rest[i] != '\n' && t.rest[i] != '\r'; i++ {
@@ -239,7 +239,7 @@ func (t *jaasText) quoted(quote byte) jaasToken {
 	}
 
 	t.rest = t.rest[min(i+1, len(t.rest)):]
-	return jaasToken{jaasWord, b.String()}
+	return jaasToken{kind: jaasWord, text: b.String()}
 }
 
 // octal parses an octal escape of up to three digits, whose value is at most 0377.

@@ -17,9 +17,9 @@ type Lockout struct {
 
 	mu       sync.Mutex
 	finished *sync.Cond // signaled when an attempt finishes or a waiting one is abandoned
-	running  int
-	byKey    map[lockoutKey]*attempts // attempts in progress, for all keys together
-	known    map[string][]string      // by user, the addresses of successful logins, the most recent last
+	running  int        // attempts in progress, for all keys together
+	byKey    map[lockoutKey]*attempts
+	known    map[string][]string // by user, the addresses of successful logins, the most recent last
 }
 
 // lockoutKey is a user, an address, or a user at an address.
@@ -80,11 +80,12 @@ func (l *Lockout) Begin(ctx context.Context, name string, from netip.Addr) (end 
 
 	// An attempt always counts for the user and for the address. If the user has logged in from there before, it also counts for the
 	// pair, and only the pair's limit applies.
-	pair := lockoutKey{"user " + name[:min(len(name), maxLockoutName)], AddressKey(from)}
+	pair := lockoutKey{user: "user " + name[:min(len(name), maxLockoutName)], address: AddressKey(from)}
 	keys := []lockoutKey{{user: pair.user}, {address: pair.address}}
 	limiting := keys
 	if slices.Contains(l.known[pair.user], pair.address) {
-		limiting, keys = []lockoutKey{pair}, append(keys, pair)
+		limiting = []lockoutKey{pair}
+		keys = append(keys, pair)
 	}
 	if !l.reserve(ctx, limiting, keys...) {
 		return nil
@@ -102,7 +103,7 @@ func (l *Lockout) Begin(ctx context.Context, name string, from netip.Addr) (end 
 func (l *Lockout) BeginToken(ctx context.Context, from netip.Addr) (end func(accepted bool, err error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	key := lockoutKey{"token", AddressKey(from)}
+	key := lockoutKey{user: "token", address: AddressKey(from)}
 	if !l.reserve(ctx, []lockoutKey{key}, key) {
 		return nil
 	}
@@ -124,7 +125,8 @@ func (l *Lockout) remember(pair lockoutKey) {
 		delete(l.known, user)
 	}
 
-	l.known[pair.user] = append(others[max(0, len(others)+1-maxKnownAddresses):], pair.address)
+	excess := max(0, len(others)+1-maxKnownAddresses)
+	l.known[pair.user] = append(others[excess:], pair.address)
 }
 
 // reserve starts an attempt for all keys, or returns false if a limiting one is locked out or the wait is abandoned. The caller holds l.mu.
@@ -159,7 +161,6 @@ func (l *Lockout) reserve(ctx context.Context, limiting []lockoutKey, keys ...lo
 
 	l.running++
 	l.evict()
-
 	for _, key := range keys {
 		if l.byKey[key] == nil {
 			l.byKey[key] = &attempts{}
@@ -178,7 +179,8 @@ func (l *Lockout) finish(failed bool, keys ...lockoutKey) {
 		counts := l.byKey[key]
 		counts.running--
 		if failed {
-			counts.failed = append(counts.failed[max(0, len(counts.failed)+1-key.limit()):], l.now()) // older failures cannot affect the limit
+			excess := max(0, len(counts.failed)+1-key.limit()) // these older failures cannot affect the limit
+			counts.failed = append(counts.failed[excess:], l.now())
 		}
 		if counts.running == 0 && len(counts.failed) == 0 {
 			delete(l.byKey, key)

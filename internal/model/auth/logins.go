@@ -45,13 +45,15 @@ func (l *Logins) Begin(mechanism string, find ScramLookup, unknown UnknownUsers)
 	case OAuthBearer:
 		return &Exchange{bearer: &bearerServer{check: l.Tokens}}
 	}
-	return &Exchange{scram: NewScramServer(mechanism, func(user string) (ScramCredential, bool) {
+
+	findUserOrNode := func(user string) (ScramCredential, bool) {
 		if c, ok := find(user); ok {
 			return c, true
 		}
 		c, ok := l.NodeCredentials[mechanism][user]
 		return c, ok
-	}, unknown)}
+	}
+	return &Exchange{scram: NewScramServer(mechanism, findUserOrNode, unknown)}
 }
 
 // Step processes a message from the client and returns the response. After the last step, user
@@ -122,6 +124,7 @@ func NewScramCredential(mechanism, password string) (ScramCredential, error) {
 	}
 	stored := newHash()
 	stored.Write(keyed("Client Key"))
-	credential.StoredKey, credential.ServerKey = stored.Sum(nil), keyed("Server Key")
+	credential.StoredKey = stored.Sum(nil)
+	credential.ServerKey = keyed("Server Key")
 	return credential, nil
 }

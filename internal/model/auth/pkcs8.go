@@ -95,14 +95,15 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 // pbes2Cipher derives the cipher and the initialization vector of PBES2 from its DER-encoded parameters.
 func pbes2Cipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
 	var scheme pbes2Parameters
+	if _, err := asn1.Unmarshal(parameters, &scheme); err != nil {
+		return nil, nil, errKeyScheme
+	}
 	var derivation pbkdf2Parameters
-	for _, part := range []struct {
-		from *[]byte
-		to   any
-	}{{&parameters, &scheme}, {&scheme.KeyDerivation.Parameters.FullBytes, &derivation}, {&scheme.Cipher.Parameters.FullBytes, &iv}} {
-		if _, err := asn1.Unmarshal(*part.from, part.to); err != nil {
-			return nil, nil, errKeyScheme
-		}
+	if _, err := asn1.Unmarshal(scheme.KeyDerivation.Parameters.FullBytes, &derivation); err != nil {
+		return nil, nil, errKeyScheme
+	}
+	if _, err := asn1.Unmarshal(scheme.Cipher.Parameters.FullBytes, &iv); err != nil {
+		return nil, nil, errKeyScheme
 	}
 
 	newHash, knownHash := keyHashes[derivation.Hash.Algorithm.String()]
@@ -127,7 +128,10 @@ func tripleDESCipher(parameters []byte, password string) (block cipher.Block, iv
 		Salt       []byte
 		Iterations int
 	}
-	if _, err := asn1.Unmarshal(parameters, &params); err != nil || len(params.Salt) == 0 || params.Iterations < 1 || params.Iterations > maxKeyIterations {
+	if _, err := asn1.Unmarshal(parameters, &params); err != nil {
+		return nil, nil, errKeyScheme
+	}
+	if len(params.Salt) == 0 || params.Iterations < 1 || params.Iterations > maxKeyIterations {
 		return nil, nil, errKeyScheme
 	}
 
@@ -147,9 +151,11 @@ func derivePKCS12(purpose byte, salt, secret []byte, iterations, size int) (deri
 	const blockSize = sha1.BlockSize
 	// fill repeats its argument up to the next multiple of the block size.
 	fill := func(b []byte) []byte {
-		return bytes.Repeat(b, blockSize/len(b)+2)[:(len(b)+blockSize-1)/blockSize*blockSize]
+		length := (len(b) + blockSize - 1) / blockSize * blockSize
+		return bytes.Repeat(b, blockSize/len(b)+2)[:length]
 	}
 	input := slices.Concat(fill([]byte{purpose}), fill(salt), fill(secret))
+
 	for len(derived) < size {
 		sum := sha1.Sum(input)
 		for range iterations - 1 {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// plainUser is the prefix of PlainLoginModule's options that define users.
-const plainUser = "user_"
+// plainUserPrefix is the prefix of PlainLoginModule's options that define users.
+const plainUserPrefix = "user_"
 
 // PlainUsers maps the users of a listener's PLAIN mechanism to password hashes. Comparing
 // hashes takes the same time for all passwords.
@@ -18,7 +18,7 @@ type PlainUsers map[string][sha256.Size]byte
 func PlainUsersOf(entry JAAS) PlainUsers {
 	users := PlainUsers{}
 	for key, password := range entry.Options {
-		if name, ok := strings.CutPrefix(key, plainUser); ok {
+		if name, ok := strings.CutPrefix(key, plainUserPrefix); ok {
 			users[name] = sha256.Sum256([]byte(password))
 		}
 	}
@@ -38,8 +38,8 @@ func (u PlainUsers) Check(token []byte) (string, error) {
 		return "", loginError("Authentication failed: username not specified")
 	case password == "":
 		return "", loginError("Authentication failed: password not specified")
-
 	}
+
 	// An unknown user's password is hashed and compared too, so that the time does not reveal which users exist.
 	want, known := u[name]
 	got := sha256.Sum256([]byte(password))

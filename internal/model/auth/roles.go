@@ -141,5 +141,5 @@ func (x *Index) ExplainMembership(p Principal, a *ACL) string {
 // Covers reports whether the ACL allows or denies an operation, explicitly or by implication.
 func (a *ACL) Covers(op Operation) bool {
 	r := rule{operation: a.Operation, permission: a.Permission}
-	return r.grants(op)
+	return r.covers(op)
 }

@@ -32,7 +32,7 @@ func ParseNameRules(text string) (NameRules, error) {
 		case strings.HasPrefix(rest, "DEFAULT"):
 			rest = rest[len("DEFAULT"):]
 		case strings.HasPrefix(rest, "RULE:"):
-			var parts [2]string
+			var parts [2]string // the pattern and the replacement
 			rest = rest[len("RULE:"):]
 			for i := range parts {
 				end := unescapedSlash(rest)
@@ -137,9 +137,11 @@ func (r *nameRule) replace(name string) string {
 // expand appends the replacement for a match, substituting groups for $1 and ${name}. Like Java's Matcher, it consumes
 // as many digits as form the number of an existing group. It returns false if a reference is malformed or cannot be resolved.
 func (r *nameRule) expand(b *strings.Builder, name string, match []int) bool {
-	groups, text := len(match)/2, r.replacement // group 0 is the whole match
+	groups := len(match) / 2 // group 0 is the whole match
+	text := r.replacement
 	for i := 0; i < len(text); i++ {
-		c, next := text[i], byte(0)
+		c := text[i]
+		var next byte // 0 at the end of the text
 		if i+1 < len(text) {
 			next = text[i+1]
 		}

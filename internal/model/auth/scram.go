@@ -93,7 +93,9 @@ func NewScramServer(mechanism string, find ScramLookup, unknown UnknownUsers) *S
 		s.credential = credential
 
 		return scram.StoredCredentials{
-			KeyFactors: scram.KeyFactors{Salt: string(credential.Salt), Iters: credential.Iterations}, StoredKey: credential.StoredKey, ServerKey: credential.ServerKey,
+			KeyFactors: scram.KeyFactors{Salt: string(credential.Salt), Iters: credential.Iterations},
+			StoredKey:  credential.StoredKey,
+			ServerKey:  credential.ServerKey,
 		}, nil
 	}
 
@@ -115,10 +117,10 @@ const (
 func (u *UnknownUsers) credential(mechanism, user string) ScramCredential {
 	mac := hmac.New(sha256.New, u.Secret)
 	mac.Write([]byte(mechanism + "\x00" + user))
+	seed := mac.Sum(nil)
 
-	seed, size := mac.Sum(nil), scramHash(mechanism)().Size()
+	size := scramHash(mechanism)().Size()
 	fake := ScramCredential{Iterations: fakeIterations, StoredKey: make([]byte, size), ServerKey: make([]byte, size)}
-
 	model := make([]byte, fakeSaltBytes)
 	// Scaling, unlike a modulo, maps most names to the same entry when the sorted sample grows.
 	if i := int(uint64(binary.BigEndian.Uint32(seed)) * uint64(len(u.Iterations)) >> 32); i < len(u.Iterations) {
@@ -134,7 +136,8 @@ func (u *UnknownUsers) credential(mechanism, user string) ScramCredential {
 
 // fakeSalt expands seed to a salt with the length and alphabet of model. Java's tools write a 130-bit number in base 36.
 func fakeSalt(model, seed []byte) []byte {
-	const digits, longest = "0123456789abcdefghijklmnopqrstuvwxyz", 26
+	const digits = "0123456789abcdefghijklmnopqrstuvwxyz"
+	const longest = 26 // the most digits that such a number has
 	salt := sha3.SumSHAKE256(fmt.Append(nil, seed, len(model)), len(model))
 	if len(model) == 0 || strings.Trim(string(model), digits) != "" {
 		return salt
@@ -165,9 +168,9 @@ func (s *ScramServer) Step(token []byte) (response []byte, user string, err erro
 	first := s.conversation.Username() == ""
 	if first {
 		s.tokenAuth = requestsTokenAuth(string(token))
-	}
-	if first && (!strings.HasPrefix(string(token), "n,") || strings.HasSuffix(string(token), ",r=")) {
-		return nil, "", errRejected // Kafka accepts neither a channel binding flag nor an empty nonce
+		if !strings.HasPrefix(string(token), "n,") || strings.HasSuffix(string(token), ",r=") {
+			return nil, "", errRejected // Kafka accepts neither a channel binding flag nor an empty nonce
+		}
 	}
 
 	// The library rejects the repeated nonce of old librdkafka versions, so a final message that fails gets a second check.
@@ -179,7 +182,8 @@ func (s *ScramServer) Step(token []byte) (response []byte, user string, err erro
 	} else if final && err != nil {
 		text, valid = s.finishRepeatedNonce(string(token))
 	}
-	if (err != nil && !valid) || (!first && !final) {
+	afterEnd := !first && !final
+	if (err != nil && !valid) || afterEnd {
 		return nil, "", errRejected
 	}
 

@@ -11,6 +11,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
@@ -19,8 +20,8 @@ import (
 
 // The format of a store is determined by its first bytes, because file names are often wrong.
 const (
-	jksMagic  = 0xfeedfeed
-	derBegins = 0x30 // first byte of a PKCS12 store
+	jksMagic       = 0xfeedfeed
+	derSequenceTag = 0x30 // first byte of a PKCS12 store
 )
 
 // errNoKey is returned for a key store that only contains certificates.
@@ -39,7 +40,7 @@ func ParseKeyStore(store []byte, storePassword, keyPassword string) (tls.Certifi
 	switch {
 	case isJKS(store):
 		key, chain, err = jksKey(store, storePassword, keyPassword)
-	case len(store) > 0 && store[0] == derBegins:
+	case len(store) > 0 && store[0] == derSequenceTag:
 		var leaf *x509.Certificate
 		key, leaf, chain, err = pkcs12.DecodeChain(store, storePassword)
 		chain = append([]*x509.Certificate{leaf}, chain...)
@@ -61,7 +62,7 @@ func keyWithChain(key any, certs []*x509.Certificate) (tls.Certificate, error) {
 
 	own := tls.Certificate{PrivateKey: key}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
-	// The certificates may be in any order. Each one that is used is removed from a copy of the list, so a cycle of issuers ends.
+	// The certificates may be in any order. Each one that is used is removed from a copy of the list, so that none is used twice.
 	for i, c := range certs {
 		if ok && public.Equal(c.PublicKey) {
 			own.Leaf = c
@@ -76,11 +77,8 @@ func keyWithChain(key any, certs []*x509.Certificate) (tls.Certificate, error) {
 	// The chain ends at a self-signed certificate, or at one whose issuer is not in the store.
 	own.Certificate = [][]byte{own.Leaf.Raw}
 	for last := own.Leaf; !bytes.Equal(last.RawIssuer, last.RawSubject); {
-		i := 0
-		for i < len(certs) && !bytes.Equal(certs[i].RawSubject, last.RawIssuer) {
-			i++
-		}
-		if i == len(certs) {
+		i := slices.IndexFunc(certs, func(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, last.RawIssuer) })
+		if i < 0 {
 			break
 		}
 		last = certs[i]
@@ -99,7 +97,7 @@ func parseTrustStore(store []byte, password string, skipped func(error)) ([]*x50
 	switch {
 	case isJKS(store):
 		encoded, err = jksTrusted(store, password)
-	case len(store) > 0 && store[0] == derBegins:
+	case len(store) > 0 && store[0] == derSequenceTag:
 		encoded, err = pkcs12Trusted(store, password)
 	default:
 		encoded = pemCertificates(store)
@@ -137,8 +135,8 @@ func pkcs12Trusted(store []byte, password string) (encoded [][]byte, err error) 
 		if keyErr != nil {
 			return nil, err
 		}
-		all := append([]*x509.Certificate{first}, rest...)
 
+		all := append([]*x509.Certificate{first}, rest...)
 		own, err := keyWithChain(key, all)
 		if err != nil {
 			return nil, err
@@ -278,7 +276,8 @@ func pemBlocks(text []byte) (blocks []pem.Block) {
 	for _, part := range strings.Split(string(text), "-----BEGIN ")[1:] {
 		kind, rest, _ := strings.Cut(part, "-----")
 		body, _, closed := strings.Cut(rest, "-----END "+kind+"-----")
-		if der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(body), "")); closed && err == nil {
+		encoded := strings.Join(strings.Fields(body), "")
+		if der, err := base64.StdEncoding.DecodeString(encoded); closed && err == nil {
 			blocks = append(blocks, pem.Block{Type: kind, Bytes: der})
 		}
 	}

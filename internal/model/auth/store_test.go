@@ -66,7 +66,7 @@ func FuzzStores(f *testing.F) {
 		f.Add(testFile(f, name), "secret")
 	}
 	f.Fuzz(func(t *testing.T, store []byte, password string) {
-		if len(store) > 0 && store[0] == derBegins {
+		if len(store) > 0 && store[0] == derSequenceTag {
 			t.Skip("the library hashes as often as a PKCS12 file says: it hangs, and is the owner's own")
 		}
 		if own, err := ParseKeyStore(store, password, ""); err == nil && (own.Leaf == nil || own.PrivateKey == nil) {

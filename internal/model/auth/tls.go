@@ -67,9 +67,9 @@ func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error)
 	return settings, nil
 }
 
-// store returns the content of ssl.keystore.* or ssl.truststore.*, or nil. PEM texts in the
+// loadStore returns the content of ssl.keystore.* or ssl.truststore.*, or nil. PEM texts in the
 // configuration can replace the file; inline lists their keys. The second result names the file or the key, for messages.
-func store(kind string, value func(string) string, read func(string) ([]byte, error), inline ...string) ([]byte, string, error) {
+func loadStore(kind string, value func(string) string, read func(string) ([]byte, error), inline ...string) ([]byte, string, error) {
 	format, path := strings.ToUpper(value(kind+".type")), value(kind+".location")
 	if !slices.Contains([]string{"", "JKS", "PKCS12", "PEM"}, format) {
 		return nil, "", fmt.Errorf("Invalid value %s for configuration %s.type: expected JKS, PKCS12 or PEM", format, kind)
@@ -100,7 +100,7 @@ func store(kind string, value func(string) string, read func(string) ([]byte, er
 
 func (t *TLS) loadKeyStore(value func(string) string, read func(string) ([]byte, error)) error {
 	const kind = "ssl.keystore"
-	content, name, err := store(kind, value, read, kind+".certificate.chain", kind+".key")
+	content, name, err := loadStore(kind, value, read, kind+".certificate.chain", kind+".key")
 	if err != nil || content == nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (t *TLS) loadKeyStore(value func(string) string, read func(string) ([]byte,
 
 func (t *TLS) loadTrustStore(value func(string) string, read func(string) ([]byte, error)) error {
 	const kind = "ssl.truststore"
-	content, name, err := store(kind, value, read, kind+".certificates")
+	content, name, err := loadStore(kind, value, read, kind+".certificates")
 	if err != nil || content == nil {
 		return err
 	}
@@ -225,8 +225,8 @@ func (t *TLS) Server() (*tls.Config, error) {
 	// Go ignores CipherSuites for TLS 1.3, so all that can be done is to reject a client that offers none of the configured suites.
 	if t.suites13 != nil && t.max == tls.VersionTLS13 {
 		conf.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			if slices.Contains(hello.SupportedVersions, tls.VersionTLS13) &&
-				!slices.ContainsFunc(hello.CipherSuites, func(id uint16) bool { return slices.Contains(t.suites13, id) }) {
+			isConfigured := func(id uint16) bool { return slices.Contains(t.suites13, id) }
+			if slices.Contains(hello.SupportedVersions, tls.VersionTLS13) && !slices.ContainsFunc(hello.CipherSuites, isConfigured) {
 				return nil, errors.New("the client offers none of the TLS 1.3 suites in ssl.cipher.suites")
 			}
 			return conf, nil
@@ -315,8 +315,8 @@ func (t *TLS) Replaces(earlier *TLS, allowDNChanges, allowSANChanges bool) error
 
 	newCert, oldCert := t.own.Leaf, earlier.own.Leaf
 	if !allowDNChanges && !bytes.Equal(newCert.RawSubject, oldCert.RawSubject) {
-		return fmt.Errorf("the new certificate is for %s, but the current one is for %s; set ssl.allow.dn.changes=true to allow "+
-			"this", newCert.Subject, oldCert.Subject)
+		return fmt.Errorf("the new certificate is for %s, but the current one is for %s; set ssl.allow.dn.changes=true to allow this",
+			newCert.Subject, oldCert.Subject)
 	}
 
 	if allowSANChanges {
@@ -324,8 +324,8 @@ func (t *TLS) Replaces(earlier *TLS, allowDNChanges, allowSANChanges bool) error
 	}
 	for _, name := range CertificateHosts(oldCert) {
 		if !slices.Contains(CertificateHosts(newCert), name) {
-			return fmt.Errorf("the new certificate does not cover %s, but the current one does; set ssl.allow.san.changes=true to allow "+
-				"this", name)
+			return fmt.Errorf("the new certificate does not cover %s, but the current one does; set ssl.allow.san.changes=true to allow this",
+				name)
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func withKey[V any](n *node[V], key string, value V, present bool) *node[V] {
 	}
 
 	changed := *n
-	// The key leaves the path within this node's label, so it is not in the tree. To add it, the node is split at that point.
+	// If the key leaves the path within this node's label, it is not in the tree. To add it, the node is split at that point.
 	if shared < len(n.label) {
 		if !present {
 			return n
@@ -88,7 +88,8 @@ func withKey[V any](n *node[V], key string, value V, present bool) *node[V] {
 		return nil
 	default: // merge a node without a value into its only child
 		child := *changed.children[0]
-		child.edge, child.label = changed.edge, changed.label+string([]byte{child.edge})+child.label
+		child.label = changed.label + string([]byte{child.edge}) + child.label
+		child.edge = changed.edge
 		return &child
 	}
 	return &changed

@@ -11,8 +11,9 @@ import (
 // Certificates returns the certificate of each listener, followed by its authority. It includes the HTTP listeners, and the listeners
 // of other nodes to which this one presents its certificate as a client.
 func (s *Listeners) Certificates() (all []health.Certificate) {
+	id := s.cfg.NodeID()
 	for _, name := range slices.Sorted(maps.Keys(s.tls)) {
-		current, id := s.tls[name].current.Load(), s.cfg.NodeID()
+		current := s.tls[name].current.Load()
 		if c := current.Certificate(); c != nil {
 			all = append(all, health.Certificate{Broker: id, Listener: "listener " + name, NotAfter: c.NotAfter})
 		}

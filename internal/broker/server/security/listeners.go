@@ -70,8 +70,12 @@ func Open(effective func() *config.Effective, log *slog.Logger) (*Listeners, err
 	}
 
 	s := &Listeners{
-		cfg: effective().Static, effective: effective, log: log,
-		tls: map[string]*listenerTLS{}, logins: map[string]*listenerLogins{}, stop: make(chan struct{}),
+		cfg:       effective().Static,
+		effective: effective,
+		log:       log,
+		tls:       map[string]*listenerTLS{},
+		logins:    map[string]*listenerLogins{},
+		stop:      make(chan struct{}),
 	}
 	if err := s.open(); err != nil {
 		s.Close()
@@ -107,10 +111,13 @@ func (s *Listeners) open() error {
 	}
 
 	for name, key := range webListeners {
-		// An invalid address is reported by the component that would listen on it.
-		if a, err := web.ParseAddressWithPath(s.cfg.String(key)); err == nil && a.TLS {
+		address, err := web.ParseAddressWithPath(s.cfg.String(key))
+		if err != nil {
+			continue // an invalid address is reported by the component that would listen on it
+		}
+		if address.TLS {
 			s.tls[name] = &listenerTLS{}
-		} else if clientAuth, _ := s.settings(name)("ssl.client.auth"); err == nil && strings.EqualFold(clientAuth, "required") {
+		} else if clientAuth, _ := s.settings(name)("ssl.client.auth"); strings.EqualFold(clientAuth, "required") {
 			return fmt.Errorf("listener.name.%s.ssl.client.auth=required needs an https address in %s", name, key)
 		}
 	}
@@ -227,17 +234,27 @@ func (s *Listeners) load(name string, listener *listenerTLS) error {
 // prepare loads TLS settings and checks that they can replace the current ones of a listener.
 func (s *Listeners) prepare(name string, listener *listenerTLS, get auth.Settings) (*auth.TLS, error) {
 	next, err := auth.LoadTLS(get, readStore)
-	if err == nil && listener.betweenNodes {
-		err = next.CheckMutualTrust()
+	if err != nil {
+		return nil, err
 	}
-	if before := listener.current.Load(); err == nil && before != nil {
+
+	if listener.betweenNodes {
+		if err := next.CheckMutualTrust(); err != nil {
+			return nil, err
+		}
+	}
+	if before := listener.current.Load(); before != nil {
 		allowed := func(key string) bool { return s.cfg.Bool(s.cfg.ListenerKey(name, "", key)) }
-		err = next.Replaces(before, allowed("ssl.allow.dn.changes"), allowed("ssl.allow.san.changes"))
+		if err := next.Replaces(before, allowed("ssl.allow.dn.changes"), allowed("ssl.allow.san.changes")); err != nil {
+			return nil, err
+		}
 	}
-	if err == nil && (webListeners[name] != "" || s.listens(name)) {
-		_, err = next.Server()
+	if webListeners[name] != "" || s.listens(name) {
+		if _, err := next.Server(); err != nil {
+			return nil, err
+		}
 	}
-	return next, err
+	return next, nil
 }
 
 // maxStoreBytes limits a key store or trust store. A store with all public certificate authorities has about 250 KiB.

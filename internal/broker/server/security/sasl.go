@@ -62,7 +62,8 @@ func (s *Listeners) loadLogins(name string, listener *listenerLogins, jaasFile f
 	enabled := s.cfg.List(s.cfg.ListenerKey(name, "", "sasl.enabled.mechanisms"))
 
 	// Nodes may log in on more listeners than this node connects to, for example during a migration (see nodeMechanism).
-	ownMechanism, nodeMechanism := "", s.nodeMechanism(name)
+	nodeMechanism := s.nodeMechanism(name)
+	var ownMechanism string // "" unless this node connects to the listener
 	if slices.Contains(s.nodeListeners(), name) {
 		ownMechanism = nodeMechanism
 	}
@@ -70,14 +71,17 @@ func (s *Listeners) loadLogins(name string, listener *listenerLogins, jaasFile f
 		enabled = []string{ownMechanism} // this node connects to the listener on other nodes but does not serve it
 	}
 
-	logins := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, NodeCredentials: map[string]map[string]auth.ScramCredential{}}
+	logins := &auth.Logins{
+		Mechanisms:      enabled,
+		LifeMs:          map[string]int64{},
+		NodeCredentials: map[string]map[string]auth.ScramCredential{},
+	}
 	tokens := s.tokenSettings(name)
 	for _, mechanism := range enabled {
 		if mechanism == "GSSAPI" {
-			return fmt.Errorf("Kerberos (GSSAPI) is not supported: set sasl.enabled.mechanisms to one or more of "+
-				"%s", strings.Join(auth.Mechanisms, ", "))
+			return fmt.Errorf("Kerberos (GSSAPI) is not supported: set sasl.enabled.mechanisms to one or more of %s",
+				strings.Join(auth.Mechanisms, ", "))
 		}
-
 		if !slices.Contains(auth.Mechanisms, mechanism) {
 			return fmt.Errorf("the SASL mechanism %s is not supported: set sasl.enabled.mechanisms to one or more of %s",
 				mechanism, strings.Join(auth.Mechanisms, ", "))
@@ -158,9 +162,9 @@ func (s *Listeners) nodeMechanism(name string) string {
 func addEntry(logins *auth.Logins, listener *listenerLogins, mechanism string, entry auth.JAAS, own, forNodes bool) error {
 	// Only the passwords that clients or nodes could log in with are checked.
 	for option, value := range entry.Options {
-		isPassword := option == "password" || option == "secondPassword"
-		accepted := (mechanism == auth.Plain && strings.HasPrefix(option, "user_")) || (mechanism != auth.Plain && forNodes && isPassword)
-		if accepted && config.HasPlaceholder(value) {
+		isPlainUser := mechanism == auth.Plain && strings.HasPrefix(option, "user_")
+		isNodePassword := mechanism != auth.Plain && forNodes && (option == "password" || option == "secondPassword")
+		if (isPlainUser || isNodePassword) && config.HasPlaceholder(value) {
 			return fmt.Errorf("the option %s contains an unresolved placeholder, which would become the password: set config.providers, or "+
 				"specify the password directly", option)
 		}
@@ -171,11 +175,10 @@ func addEntry(logins *auth.Logins, listener *listenerLogins, mechanism string, e
 	}
 
 	user, password := entry.Options["username"], entry.Options["password"]
-	switch {
-	case user != "" && password != "":
-	case own:
-		return errors.New("username and password are required, because nodes authenticate with this entry")
-	default:
+	if user == "" || password == "" {
+		if own {
+			return errors.New("username and password are required, because nodes authenticate with this entry")
+		}
 		return nil
 	}
 
@@ -186,8 +189,9 @@ func addEntry(logins *auth.Logins, listener *listenerLogins, mechanism string, e
 		listener.nodeUsers = append(listener.nodeUsers, user)
 	}
 
+	// Only SCRAM turns the entry into an account. PLAIN accepts just the users in its user_ options.
 	if mechanism == auth.Plain || !forNodes {
-		return nil // PLAIN accepts only the users in its user_ options
+		return nil
 	}
 
 	// The controllers of a new quorum must be able to connect before the metadata has any users.

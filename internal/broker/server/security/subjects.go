@@ -59,7 +59,11 @@ func (s *Listeners) reserveNodeNames() {
 	var identities []*tokenIdentity
 	for listener, logins := range s.logins {
 		if logins.own != nil && logins.own.Token != nil {
-			identities = append(identities, &tokenIdentity{provider: s.provider(listener), token: logins.own.Token, claim: s.tokenSettings(listener).Get(subClaimKey)})
+			identities = append(identities, &tokenIdentity{
+				provider: s.provider(listener),
+				token:    logins.own.Token,
+				claim:    s.tokenSettings(listener).Get(subClaimKey),
+			})
 		}
 	}
 
@@ -72,10 +76,11 @@ func (s *Listeners) reserveNodeNames() {
 		reserved := slices.Concat(nodes, s.cfg.List(s.cfg.ListenerKey(listener, auth.OAuthBearer, reservedSubjectsKey)))
 		logins.current.Tokens = func(token string) (auth.Principal, int64, error) {
 			user, untilMs, err := check(token)
-			if err == nil {
-				err = checkSubject(user.Name, provider, slices.Contains(reserved, user.Name) || s.mayBeOtherNode(user), identities)
-			}
 			if err != nil {
+				return auth.Principal{}, 0, err
+			}
+			isReserved := slices.Contains(reserved, user.Name) || s.mayBeOtherNode(user)
+			if err := checkSubject(user.Name, provider, isReserved, identities); err != nil {
 				return auth.Principal{}, 0, err
 			}
 			return user, untilMs, nil
@@ -88,7 +93,8 @@ func (s *Listeners) reserveNodeNames() {
 func checkSubject(user string, provider [3]string, reserved bool, identities []*tokenIdentity) error {
 	// The node's own names matter only to exempt a reserved name or to reject another provider. Otherwise they are not looked up, because
 	// that may take a request to the provider.
-	if !reserved && !slices.ContainsFunc(identities, func(id *tokenIdentity) bool { return id.provider != provider }) {
+	usesOtherProvider := slices.ContainsFunc(identities, func(id *tokenIdentity) bool { return id.provider != provider })
+	if !reserved && !usesOtherProvider {
 		return nil
 	}
 

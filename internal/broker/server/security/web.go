@@ -24,8 +24,11 @@ const (
 
 // webListeners maps the names of the HTTP listeners to the keys that hold their addresses.
 var webListeners = map[string]string{
-	Console: "console.listener", Metrics: "metrics.listener", SchemaRegistry: "schema.registry.listener", HTTPProxy: "http.proxy.listener",
-	Tables: "tables.listener",
+	Console:        "console.listener",
+	Metrics:        "metrics.listener",
+	SchemaRegistry: "schema.registry.listener",
+	HTTPProxy:      "http.proxy.listener",
+	Tables:         "tables.listener",
 }
 
 // WebTLS returns a function that provides the current TLS settings of an HTTP listener, or nil without TLS.
@@ -45,8 +48,10 @@ func (s *Listeners) ProxyAccess() config.ConsoleAccess { return s.nodeAuth().Pro
 // nodeAuth summarizes how this node's listeners authenticate, for the rules that decide who may use the console and the HTTP proxy.
 func (s *Listeners) nodeAuth() config.NodeAuth {
 	summary := config.NodeAuth{
-		InterBroker: s.cfg.InterBrokerListener(), DenyByDefault: s.authorizer != nil && !s.authorizer.AllowIfNoACL,
-		UsersFile: s.cfg.String("console.users.file") != "", AllowAnonymous: s.cfg.Bool("console.allow.anonymous"),
+		InterBroker:    s.cfg.InterBrokerListener(),
+		DenyByDefault:  s.authorizer != nil && !s.authorizer.AllowIfNoACL,
+		UsersFile:      s.cfg.String("console.users.file") != "",
+		AllowAnonymous: s.cfg.Bool("console.allow.anonymous"),
 	}
 
 	controllers := s.cfg.ControllerListenerNames()

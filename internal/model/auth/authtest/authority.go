@@ -46,9 +46,14 @@ func (a *Authority) issue(name pkix.Name, hosts []string) (*x509.Certificate, *e
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(a.t)
 
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(a.next), Subject: name, NotBefore: time.Now().Add(-time.Hour),
-		NotAfter:    cmp.Or(a.NotAfter, time.Now().Add(100*24*time.Hour)),
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: hosts, IsCA: a.Cert == nil, BasicConstraintsValid: true,
+		SerialNumber:          big.NewInt(a.next),
+		Subject:               name,
+		NotBefore:             time.Now().Add(-time.Hour),
+		NotAfter:              cmp.Or(a.NotAfter, time.Now().Add(100*24*time.Hour)),
+		IPAddresses:           []net.IP{net.IPv4(127, 0, 0, 1)},
+		DNSNames:              hosts,
+		IsCA:                  a.Cert == nil,
+		BasicConstraintsValid: true,
 	}
 
 	issuer, issuerKey := a.Cert, a.key

@@ -40,7 +40,7 @@ func Default(region string) *credentials.Credentials {
 // ForProfile is like Default, but never replaces the selected identity with another. Once it has selected a profile, there is
 // no fallback, and a profile that assumes a role is an error. It makes no request.
 func ForProfile(name string) (*credentials.Credentials, error) {
-	// Unless a profile is named, keys in the environment take precedence, as they do in Default.
+	// If name is empty, keys in the environment take precedence, as they do in Default.
 	if keys, _ := new(credentials.EnvAWS).Retrieve(); name == "" && !keys.SignerType.IsAnonymous() {
 		return Default(""), nil
 	}

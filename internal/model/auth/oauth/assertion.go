@@ -38,10 +38,15 @@ func (s Settings) assertion(errs *[]error) assertion {
 		return time.Duration(s.number(assertionKeys+key, fallback, errs)) * time.Second
 	}
 	a := assertion{
-		File: get("file"), Algorithm: strings.ToUpper(orElse(get("algorithm"), "RS256")), Key: get("private.key.file"),
+		File:       get("file"),
+		Algorithm:  strings.ToUpper(orElse(get("algorithm"), "RS256")),
+		Key:        get("private.key.file"),
 		Passphrase: get("private.key.passphrase"),
-		Template:   get("template.file"), Claims: map[string]string{},
-		Expires: seconds("claim.exp.seconds", 300), NotBefore: seconds("claim.nbf.seconds", 60), ID: get("claim.jti.include") == "true",
+		Template:   get("template.file"),
+		Claims:     map[string]string{},
+		Expires:    seconds("claim.exp.seconds", 300),
+		NotBefore:  seconds("claim.nbf.seconds", 60),
+		ID:         get("claim.jti.include") == "true",
 	}
 	for _, claim := range []string{"aud", "iss", "sub"} {
 		if value := get("claim." + claim); value != "" {
@@ -51,8 +56,8 @@ func (s Settings) assertion(errs *[]error) assertion {
 	return a
 }
 
-// make returns a new assertion. The files are read on every call, because they may be rotated.
-func (a *assertion) make(now time.Time) (string, error) {
+// generate returns a new assertion. The files are read on every call, because they may be rotated.
+func (a *assertion) generate(now time.Time) (string, error) {
 	if a.File != "" {
 		text, err := os.ReadFile(a.File)
 		return strings.TrimSpace(string(text)), err
@@ -91,7 +96,9 @@ func (a *assertion) make(now time.Time) (string, error) {
 
 	// The template overrides the configured claims, but not the times or a generated ID.
 	maps.Copy(claims, template.Payload)
-	claims["iat"], claims["exp"], claims["nbf"] = now.Unix(), now.Add(a.Expires).Unix(), now.Add(-a.NotBefore).Unix()
+	claims["iat"] = now.Unix()
+	claims["exp"] = now.Add(a.Expires).Unix()
+	claims["nbf"] = now.Add(-a.NotBefore).Unix()
 	if a.ID {
 		claims["jti"] = rand.Text()
 	}

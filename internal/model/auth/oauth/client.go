@@ -87,7 +87,7 @@ func (c *Client) do(req *http.Request) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case resp.StatusCode != http.StatusOK:
-		return nil, &statusError{resp.StatusCode, oauthError(body)}
+		return nil, &statusError{code: resp.StatusCode, text: oauthError(body)}
 	}
 	return body, nil
 }

@@ -84,10 +84,12 @@ func (k *Keys) Find(id string) []jose.JSONWebKey {
 func (k *Keys) run(ctx context.Context, fetchErr error) {
 	backoff := sched.Backoff{Min: k.cfg.RetryBackoff, Max: k.cfg.RetryBackoffMax}
 	for {
-		wait, refreshNow := max(k.cfg.Refresh, minFetchInterval), k.refreshNow
+		wait := max(k.cfg.Refresh, minFetchInterval)
+		refreshNow := k.refreshNow
 		if fetchErr != nil {
 			k.cfg.Log.Warn("Failed to fetch the identity provider's keys; retrying", "url", k.cfg.Name, "err", fetchErr)
-			wait, refreshNow = backoff.Next(), nil // an unknown key ID does not shorten the backoff
+			wait = backoff.Next()
+			refreshNow = nil // an unknown key ID does not shorten the backoff
 		} else {
 			backoff.Reset()
 		}
@@ -117,10 +119,11 @@ func (k *Keys) fetch(ctx context.Context) error {
 	keys, err := parseKeys(content, func(id string, cause error) {
 		k.cfg.Log.Warn("Skipping an unusable key of the identity provider", "url", k.cfg.Name, "kid", id, "err", cause)
 	})
-	if err == nil {
-		k.current.Store(&keys)
+	if err != nil {
+		return err
 	}
-	return err
+	k.current.Store(&keys)
+	return nil
 }
 
 // minRSABits is the smallest RSA key that Kafka accepts (RFC 7518, section 3.3).

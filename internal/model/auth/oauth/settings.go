@@ -27,9 +27,9 @@ type Settings struct {
 
 // Names of Java classes that have built-in equivalents.
 const (
-	packageName       = "org.apache.kafka.common.security.oauthbearer."
-	unsecuredHandler  = packageName + "internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"
-	assertedRetriever = packageName + "JwtBearerJwtRetriever"
+	packageName        = "org.apache.kafka.common.security.oauthbearer."
+	unsecuredHandler   = packageName + "internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"
+	jwtBearerRetriever = packageName + "JwtBearerJwtRetriever"
 )
 
 // Token returns a function that obtains access tokens for this process.
@@ -51,7 +51,7 @@ func (s Settings) Token() (func(context.Context) (string, error), error) {
 	}
 	cfg, err := s.tokens(endpoint)
 	if err == nil && cfg.Assertion.Claims != nil {
-		_, err = cfg.Assertion.make(s.Now()) // report an invalid key at startup
+		_, err = cfg.Assertion.generate(s.Now()) // report an invalid key at startup
 	}
 	return NewTokens(cfg).Token, err
 }
@@ -59,7 +59,8 @@ func (s Settings) Token() (func(context.Context) (string, error), error) {
 // tokens returns the configuration for obtaining tokens from a URL.
 func (s Settings) tokens(endpoint *url.URL) (TokensConfig, error) {
 	cfg := TokensConfig{
-		URL: endpoint, Now: s.Now,
+		URL:          endpoint,
+		Now:          s.Now,
 		ClientID:     orElse(s.Get("sasl.oauthbearer.client.credentials.client.id"), s.Options["clientId"]),
 		ClientSecret: orElse(s.Get("sasl.oauthbearer.client.credentials.client.secret"), s.Options["clientSecret"]),
 		Scope:        orElse(s.Get("sasl.oauthbearer.scope"), s.Options["scope"]),
@@ -67,7 +68,8 @@ func (s Settings) tokens(endpoint *url.URL) (TokensConfig, error) {
 	}
 
 	var errs []error
-	switch cfg.Bearer = s.Get("sasl.oauthbearer.jwt.retriever.class") == assertedRetriever; {
+	cfg.Bearer = s.Get("sasl.oauthbearer.jwt.retriever.class") == jwtBearerRetriever
+	switch {
 	case endpoint.Scheme == "file" && cfg.Bearer:
 		return cfg, errors.New("JwtBearerJwtRetriever requires an http or https URL in sasl.oauthbearer.token.endpoint.url")
 	case endpoint.Scheme == "file": // the file holds the token, so no credentials are needed
@@ -139,7 +141,8 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, closeKeys func
 		return nil, nil, err
 	}
 	keys := OpenKeys(cfg)
-	return (&Checker{Rules: rules, Keys: keys.Find, Now: s.Now}).Check, keys.Close, nil
+	checker := &Checker{Rules: rules, Keys: keys.Find, Now: s.Now}
+	return checker.Check, keys.Close, nil
 }
 
 // validatorKey returns a key that is set and only applies to signed tokens, or "".
@@ -165,8 +168,12 @@ func (s Settings) keys(endpoint *url.URL, log *slog.Logger) (KeysConfig, error) 
 	}
 	client := s.client(endpoint, &errs)
 	return KeysConfig{
-		Name: endpoint.Redacted(), Read: func(ctx context.Context) ([]byte, error) { return client.Get(ctx, endpoint) }, Log: log,
-		Refresh: ms("refresh.ms", 3_600_000), RetryBackoff: ms("retry.backoff.ms", 100), RetryBackoffMax: ms("retry.backoff.max.ms", 10_000),
+		Name:            endpoint.Redacted(),
+		Read:            func(ctx context.Context) ([]byte, error) { return client.Get(ctx, endpoint) },
+		Log:             log,
+		Refresh:         ms("refresh.ms", 3_600_000),
+		RetryBackoff:    ms("retry.backoff.ms", 100),
+		RetryBackoffMax: ms("retry.backoff.max.ms", 10_000),
 	}, errors.Join(errs...)
 }
 
@@ -205,7 +212,8 @@ func (s Settings) rules(log *slog.Logger) (Rules, error) {
 // trust store.
 func (s Settings) client(endpoint *url.URL, errs *[]error) *Client {
 	ms := func(key string) time.Duration { return time.Duration(s.number(key, 0, errs)) * time.Millisecond }
-	secure, err := auth.LoadTLS(func(key string) (string, bool) { v, set := s.Options[key]; return v, set }, os.ReadFile)
+	option := func(key string) (string, bool) { v, set := s.Options[key]; return v, set }
+	secure, err := auth.LoadTLS(option, os.ReadFile)
 	if err != nil {
 		*errs = append(*errs, err)
 		return nil

@@ -44,7 +44,7 @@ func TestConfiguredValuesReachOptions(t *testing.T) {
 		oauth + "jwks.endpoint.refresh.ms": "2", oauth + "jwks.endpoint.retry.backoff.ms": "3",
 		oauth + "jwks.endpoint.retry.backoff.max.ms": "4",
 		oauth + "token.endpoint.url":                 "https://provider/token", oauth + "scope": "kafka",
-		oauth + "jwt.retriever.class":          assertedRetriever,
+		oauth + "jwt.retriever.class":          jwtBearerRetriever,
 		oauth + "client.credentials.client.id": "id", oauth + "client.credentials.client.secret": "secret",
 		login + "connect.timeout.ms": "5", login + "read.timeout.ms": "6",
 		login + "retry.backoff.ms": "7", login + "retry.backoff.max.ms": "8",
@@ -141,7 +141,7 @@ func TestAssertionHasConfiguredClaims(t *testing.T) {
 			Algorithm: "ES256", Key: "../testdata/node.pem", Passphrase: "secret",
 			Claims: map[string]string{"aud": "A", "iss": "I", "sub": "S"}, Expires: 11 * time.Second, NotBefore: 12 * time.Second, ID: withID,
 		}
-		text, err := a.make(time.Unix(100, 0))
+		text, err := a.generate(time.Unix(100, 0))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -118,7 +118,8 @@ func (t *Tokens) retrieve(ctx context.Context, retry bool) (string, error) {
 	for {
 		token, err := t.request(ctx)
 		var status *statusError
-		if err == nil || (errors.As(err, &status) && status.code < 500 && status.code != http.StatusRequestTimeout) {
+		rejected := errors.As(err, &status) && status.code < 500 && status.code != http.StatusRequestTimeout
+		if err == nil || rejected {
 			return token, err
 		}
 		if !retry || sched.Sleep(ctx, backoff.Next()) != nil {
@@ -138,7 +139,7 @@ func (t *Tokens) form() (form url.Values, needsSecret bool, err error) {
 		return form, true, nil
 	}
 
-	signed, err := t.cfg.Assertion.make(t.cfg.Now())
+	signed, err := t.cfg.Assertion.generate(t.cfg.Now())
 	if t.cfg.Bearer {
 		form.Set("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer")
 		form.Set("assertion", signed)

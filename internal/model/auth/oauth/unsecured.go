@@ -16,16 +16,16 @@ import (
 // Kafka's unsecured tokens (RFC 7515, appendix A.5) have no signature, so any client can claim any identity. They are
 // for development only. These options of OAuthBearerLoginModule set their claims and how they are validated.
 const (
-	unsecuredOption  = "unsecured"
-	stringClaim      = unsecuredOption + "LoginStringClaim_"
-	numberClaim      = unsecuredOption + "LoginNumberClaim_"
-	listClaim        = unsecuredOption + "LoginListClaim_"
-	lifetimeSeconds  = unsecuredOption + "LoginLifetimeSeconds"
-	loginPrincipal   = unsecuredOption + "LoginPrincipalClaimName"
-	checkedPrincipal = unsecuredOption + "ValidatorPrincipalClaimName"
-	checkedScope     = unsecuredOption + "ValidatorScopeClaimName"
-	requiredScope    = unsecuredOption + "ValidatorRequiredScope"
-	checkedSkewMs    = unsecuredOption + "ValidatorAllowableClockSkewMs"
+	unsecuredOption    = "unsecured"
+	stringClaim        = unsecuredOption + "LoginStringClaim_"
+	numberClaim        = unsecuredOption + "LoginNumberClaim_"
+	listClaim          = unsecuredOption + "LoginListClaim_"
+	lifetimeSeconds    = unsecuredOption + "LoginLifetimeSeconds"
+	loginPrincipal     = unsecuredOption + "LoginPrincipalClaimName"
+	validatorPrincipal = unsecuredOption + "ValidatorPrincipalClaimName"
+	validatorScope     = unsecuredOption + "ValidatorScopeClaimName"
+	requiredScope      = unsecuredOption + "ValidatorRequiredScope"
+	validatorSkewMs    = unsecuredOption + "ValidatorAllowableClockSkewMs"
 )
 
 // WantsUnsecured reports whether any option of OAuthBearerLoginModule configures unsecured tokens.
@@ -85,13 +85,16 @@ type Unsecured struct {
 
 // NewUnsecured returns a validator for the given options. An error names the invalid option.
 func NewUnsecured(options map[string]string, now func() time.Time) (*Unsecured, error) {
-	skew, err := strconv.ParseInt(orElse(options[checkedSkewMs], "0"), 10, 32)
+	skew, err := strconv.ParseInt(orElse(options[validatorSkewMs], "0"), 10, 32)
 	if err != nil || skew < 0 {
-		return nil, fmt.Errorf("%s: %s is not a valid number of milliseconds", checkedSkewMs, options[checkedSkewMs])
+		return nil, fmt.Errorf("%s: %s is not a valid number of milliseconds", validatorSkewMs, options[validatorSkewMs])
 	}
 	return &Unsecured{
-		principal: orElse(options[checkedPrincipal], "sub"), scope: orElse(options[checkedScope], "scope"),
-		required: strings.Fields(options[requiredScope]), skew: time.Duration(skew) * time.Millisecond, now: now,
+		principal: orElse(options[validatorPrincipal], "sub"),
+		scope:     orElse(options[validatorScope], "scope"),
+		required:  strings.Fields(options[requiredScope]),
+		skew:      time.Duration(skew) * time.Millisecond,
+		now:       now,
 	}, nil
 }
 
@@ -121,9 +124,11 @@ func (u *Unsecured) Check(token string) (user auth.Principal, untilMs int64, err
 		return auth.Principal{}, 0, err
 	}
 
-	now, skew := float64(u.now().UnixMilli())/1000, u.skew.Seconds()
+	now := float64(u.now().UnixMilli()) / 1000
+	skew := u.skew.Seconds()
+	hasValidExpiry := hasExp && exp > iat && exp > nbf
 	switch {
-	case !hasExp || exp <= iat || exp <= nbf || now-skew >= exp:
+	case !hasValidExpiry || now-skew >= exp:
 		return auth.Principal{}, 0, errors.New("the token has expired or has no valid expiration time")
 	case now+skew < max(iat, nbf):
 		return auth.Principal{}, 0, errors.New("the token is not valid yet")

@@ -77,9 +77,14 @@ func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
 
 	host, _ := os.Hostname() // informational only
 	template := &x509.Certificate{
-		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: "brolga " + host + " " + now.Format(time.DateOnly)},
-		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityLifetime),
-		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+		SerialNumber:          serialNumber(),
+		Subject:               pkix.Name{CommonName: "brolga " + host + " " + now.Format(time.DateOnly)},
+		NotBefore:             now.Add(-clockSkew),
+		NotAfter:              now.Add(authorityLifetime),
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		MaxPathLenZero:        true,
+		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
@@ -105,9 +110,12 @@ func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, err
 	}
 
 	template := &x509.Certificate{
-		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: NodeUser},
-		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(nodeLifetime),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+		SerialNumber: serialNumber(),
+		Subject:      pkix.Name{CommonName: NodeUser},
+		NotBefore:    now.Add(-clockSkew),
+		NotAfter:     now.Add(nodeLifetime),
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	if template.NotAfter.After(a.cert.NotAfter) {
 		template.NotAfter = a.cert.NotAfter
@@ -121,7 +129,8 @@ func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, err
 	}
 
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
-	return slices.Concat(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), a.pem), template.NotAfter, err
+	certText := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	return slices.Concat(text, certText, a.pem), template.NotAfter, err
 }
 
 // Issue returns a new PEM-encoded key and certificate chain for a node with these names and addresses. caCert and caKey

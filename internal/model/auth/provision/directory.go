@@ -147,7 +147,8 @@ func (d *Directory) findHosts(certFile string, hosts []string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", certFile, err)
 		}
-		d.Hosts, d.Renewed = append(d.Hosts, auth.CertificateHosts(old)...), true
+		d.Hosts = append(d.Hosts, auth.CertificateHosts(old)...)
+		d.Renewed = true
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
@@ -173,7 +174,8 @@ func openLogins(file string) (config.Properties, error) {
 	text := "# Passwords of the super users: the nodes and the administrator.\n"
 	for _, user := range []string{NodeUser, AdminUser} {
 		if logins[user] == "" {
-			logins[user], missing = rand.Text(), true
+			logins[user] = rand.Text()
+			missing = true
 		}
 		text += user + "=" + logins[user] + "\n"
 	}

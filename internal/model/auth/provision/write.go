@@ -78,7 +78,7 @@ func (d *Directory) writeNode(dir string, values map[string]any) error {
 	for _, name := range []string{"jaas.conf", "client.properties"} {
 		text, err := os.ReadFile(d.file(filepath.Join(nodeDir(1), name)))
 		if err != nil {
-			text, err = render(name, values) // there is no file to copy yet
+			text, err = render(name, values) // normally, there is no file to copy yet
 		}
 		if err == nil {
 			err = createFile(d.file(filepath.Join(dir, name)), text, public)

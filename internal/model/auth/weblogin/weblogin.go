@@ -59,7 +59,7 @@ type Options[U any] struct {
 
 // Verifier verifies credentials. It is safe for concurrent use.
 type Verifier[U any] struct {
-	o       Options[U]
+	opts    Options[U]
 	ctx     context.Context
 	lockout *auth.Lockout
 	secret  []byte
@@ -88,7 +88,13 @@ type credentials[U any] struct {
 
 // New returns a Verifier whose checks end when ctx is canceled.
 func New[U any](ctx context.Context, opts Options[U]) *Verifier[U] {
-	return &Verifier[U]{o: opts, ctx: ctx, lockout: auth.NewLockout(opts.Now), secret: []byte(rand.Text()), recent: map[digest]*Login[U]{}}
+	return &Verifier[U]{
+		opts:    opts,
+		ctx:     ctx,
+		lockout: auth.NewLockout(opts.Now),
+		secret:  []byte(rand.Text()),
+		recent:  map[digest]*Login[U]{},
+	}
 }
 
 // connKey is the context key of the digest of a connection's last login.
@@ -108,8 +114,9 @@ func (v *Verifier[U]) Password(req *http.Request, from netip.Addr) (login *Login
 	}
 
 	creds := credentials[U]{
-		attempt: Attempt{"Basic", name, from}, digest: v.digest(fmt.Sprintf("Basic %s %s:%s", from, name, password)),
-		check: func(ctx context.Context) (U, error) { return v.o.Password(ctx, name, password, from) },
+		attempt: Attempt{Scheme: "Basic", Name: name, From: from},
+		digest:  v.digest(fmt.Sprintf("Basic %s %s:%s", from, name, password)),
+		check:   func(ctx context.Context) (U, error) { return v.opts.Password(ctx, name, password, from) },
 	}
 
 	lastOnConn, _ := req.Context().Value(connKey{}).(*atomic.Pointer[digest])
@@ -133,8 +140,9 @@ func (v *Verifier[U]) Password(req *http.Request, from netip.Addr) (login *Login
 // Token checks a bearer token. Tokens cannot be guessed, so a lockout does not affect those that have been accepted.
 func (v *Verifier[U]) Token(ctx context.Context, token string, from netip.Addr) (*Login[U], error) {
 	creds := credentials[U]{
-		attempt: Attempt{Scheme: "Bearer", From: from}, digest: v.digest(fmt.Sprintf("Bearer %s %s", from, token)),
-		check: func(ctx context.Context) (U, error) { return v.o.Token(ctx, token, from) },
+		attempt: Attempt{Scheme: "Bearer", From: from},
+		digest:  v.digest(fmt.Sprintf("Bearer %s %s", from, token)),
+		check:   func(ctx context.Context) (U, error) { return v.opts.Token(ctx, token, from) },
 	}
 
 	// The claim is not verified yet, but it can only shorten the time for which the token is remembered.
@@ -179,7 +187,7 @@ func (v *Verifier[U]) verifyCounted(ctx context.Context, creds credentials[U], e
 	}
 	if end == nil {
 		var nobody U
-		v.o.Report(creds.attempt, nobody, ErrLockedOut)
+		v.opts.Report(creds.attempt, nobody, ErrLockedOut)
 		return nil, ErrLockedOut
 	}
 
@@ -195,7 +203,7 @@ func (v *Verifier[U]) verifyCounted(ctx context.Context, creds credentials[U], e
 // verify checks credentials, unless they were accepted recently. It stops waiting when ctx ends, because a request whose connection is
 // closed counts against no limit.
 func (v *Verifier[U]) verify(ctx context.Context, creds credentials[U]) (*Login[U], error) {
-	if login := v.last(creds.digest); login != nil && v.o.Now().Before(login.expires) {
+	if login := v.last(creds.digest); login != nil && v.opts.Now().Before(login.expires) {
 		return login, nil
 	}
 
@@ -215,11 +223,11 @@ func (v *Verifier[U]) check(creds credentials[U]) (*Login[U], error) {
 	ctx, cancel := context.WithTimeout(v.ctx, checkTimeout)
 	defer cancel()
 	user, err := creds.check(ctx)
-	v.o.Report(creds.attempt, user, err)
+	v.opts.Report(creds.attempt, user, err)
 
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	// Wrong credentials are forgotten. Those that merely could not be checked keep their entry, though it has expired.
+	// Wrong credentials are forgotten. Those that merely could not be checked keep their entry, which verify uses only until it expires.
 	if errors.Is(err, ErrCredentials) {
 		delete(v.recent, creds.digest)
 	}
@@ -231,7 +239,7 @@ func (v *Verifier[U]) check(creds credentials[U]) (*Login[U], error) {
 		clear(v.recent)
 	}
 
-	login := &Login[U]{User: user, credentials: creds, expires: v.o.Now().Add(Lifetime)}
+	login := &Login[U]{User: user, credentials: creds, expires: v.opts.Now().Add(Lifetime)}
 	if !creds.notAfter.IsZero() && creds.notAfter.Before(login.expires) {
 		login.expires = creds.notAfter
 	}

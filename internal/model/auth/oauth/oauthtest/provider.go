@@ -102,8 +102,8 @@ func (p *Provider) Trust(public any) {
 	p.clients = append(p.clients, public)
 }
 
-// asserted returns the subject of an assertion (RFC 7523), or "" if the assertion is invalid.
-func (p *Provider) asserted(assertion string) string {
+// assertionSubject returns the subject of an assertion (RFC 7523), or "" if the assertion is invalid.
+func (p *Provider) assertionSubject(assertion string) string {
 	parsed, err := jwt.ParseSigned(assertion, []jose.SignatureAlgorithm{jose.RS256, jose.ES256})
 	if err != nil {
 		return ""
@@ -126,10 +126,10 @@ func (p *Provider) asserted(assertion string) string {
 func (p *Provider) client(r *http.Request) (id, errorCode string) {
 	switch r.FormValue("grant_type") {
 	case "urn:ietf:params:oauth:grant-type:jwt-bearer":
-		return p.asserted(r.FormValue("assertion")), "invalid_grant"
+		return p.assertionSubject(r.FormValue("assertion")), "invalid_grant"
 	case "client_credentials":
 		if r.FormValue("client_assertion_type") == "urn:ietf:params:oauth:client-assertion-type:jwt-bearer" {
-			return p.asserted(r.FormValue("client_assertion")), "invalid_client"
+			return p.assertionSubject(r.FormValue("client_assertion")), "invalid_client"
 		}
 		if id, secret, _ := r.BasicAuth(); id == secret {
 			return id, "invalid_client"
