@@ -197,7 +197,8 @@ func (c *Conn) grow(size int) error {
 		return err
 	}
 
-	// Unauthenticated connections do not wait for memory. One that would exceed their common limit is closed instead.
+	// Unauthenticated connections do not wait for memory. A large request that would exceed their common limit closes this
+	// connection, and also the oldest one that is waiting for the rest of a request.
 	more := int64(size - c.in.held)
 	if c.authenticating && size > readBufBytes && c.srv.loginMemory.Used()+more > loginMemoryBytes {
 		c.srv.closeOldestPartialRequest()
@@ -243,7 +244,7 @@ func (c *Conn) fill() error {
 		c.in.received(n)
 	}
 
-	// Bytes that arrived together with an error are still processed.
+	// Bytes that have reached the buffer are processed even if the read also returned an error.
 	if c.in.pending() > pendingBefore {
 		return nil
 	}
@@ -327,7 +328,8 @@ func (c *Conn) end(err error) {
 	c.srv.logClose(c, err)
 	c.in.release()
 
-	// Queued responses are dropped, unless the server is shutting down or DiscardResponses has asked for the close to wait for them.
+	// Queued responses are dropped, although their requests have been committed. Only a shutdown waits for them to be sent. After
+	// DiscardResponses, the close waits for them too, but write discards them.
 	if q := c.queue.Load(); q != nil {
 		if c.srv.stopped() || c.discarding.Load() {
 			q.waitBelow(1) // Shutdown unblocks this by aborting the connection

@@ -14,7 +14,7 @@ var ErrClose = errors.New("connection closed by the handler")
 
 // dispatch processes every complete request in the frame buffer. Consecutive staged requests form a run. Any other request is
 // served on its own, after all earlier responses have been written. After an error, which closes the connection, the preceding
-// requests are still committed, and their responses are written or queued.
+// requests are still committed, and their responses are written or queued. The close does not wait for the queue (see Conn.end).
 func (c *Conn) dispatch() error {
 	c.nowMs = c.srv.now().UnixMilli()
 	defer c.enterPhase(phaseParked)
@@ -149,7 +149,7 @@ const largestKeptRun = 256 << 10
 // commitRun commits the run's requests and sends the responses: in a single write if none is delayed, and otherwise
 // through the queue. It then waits until the queue has room for another run. The caller must not use run afterwards.
 func (c *Conn) commitRun(run *stagedRun) error {
-	// Even after an error from Commit, the responses are sent and the handler gets its OnQueued.
+	// Even after an error from Commit, the responses are written or queued, and the handler gets its OnQueued.
 	err := run.handler.Commit()
 	queued, sendErr := c.sendStaged(&run.responses)
 	run.handler.OnQueued()

@@ -39,7 +39,7 @@ type idleConn struct {
 }
 
 // evictIdleLocked evicts idle connections, except on the spared listener. It evicts several at a time, so that not every
-// new connection causes a search. It returns false if no connection is idle, or if none was within the last evictRetryDelay.
+// new connection causes a search. It returns false if it finds none, and then does not search again for evictRetryDelay.
 func (s *Server) evictIdleLocked(spared string) bool {
 	now := s.now()
 	if now.Before(s.evictionState.retryAfter) {

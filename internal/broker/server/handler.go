@@ -53,8 +53,7 @@ var ErrOutdatedRequest = fmt.Errorf("%w", ErrUnsupportedRequest)
 type Run interface {
 	// Stage processes one request and writes the response that applies if Commit succeeds. The frame stays valid, and
 	// may be modified in place, until Commit returns. An error closes the connection after this run's responses are
-	// written or queued. Later requests are dropped, and so are queued responses, except during a shutdown or after
-	// Conn.DiscardResponses.
+	// written or queued. Later requests are dropped, and so are the responses that are still queued, except during a shutdown.
 	Stage(frame []byte) error
 
 	// Commit commits all staged requests, patches the responses of those that failed, and marks the pending error codes

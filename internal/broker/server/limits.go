@@ -44,7 +44,7 @@ func (s *Server) SetLimits(l Limits) {
 func (s *Server) waitForSlot(listener string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// hasUnauthSlotLocked may close a connection to make room. In that case and in the others, slotFreed signals when to check again.
+	// hasUnauthSlotLocked may abort a connection to make room, but its slot is free only once it has closed.
 	for !s.stopped() && !(s.hasSlotLocked(listener) && s.hasUnauthSlotLocked(listener)) {
 		s.slotFreed.Wait()
 	}
@@ -109,7 +109,7 @@ func (s *Server) admit(c *Conn) string {
 	}
 
 	// At the descriptor limit, idle connections make room. If there are none, the connection may take a reserved place, and dispatch
-	// closes it unless it is another node's.
+	// closes it unless its requests have a node's client ID.
 	atDescriptorLimit := s.cfg.MaxOpen > 0 && len(s.open)-s.reserved >= s.cfg.MaxOpen
 	if atDescriptorLimit && !s.evictIdleLocked("") {
 		if s.reserved >= s.cfg.Reserved || !slices.Contains(s.cfg.ReservedListeners, c.listener) {

@@ -210,7 +210,6 @@ func (s *Server) Shutdown(grace time.Duration) {
 	case <-timer.C:
 	}
 
-	// The grace period is over.
 	s.mu.Lock()
 	for c := range s.open {
 		c.abort()

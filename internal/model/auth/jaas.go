@@ -73,7 +73,7 @@ func ParseJAASFile(text string) (map[string][]JAAS, error) {
 			switch {
 			case err == nil:
 				sections[name.text] = append(sections[name.text], entry)
-				// A section for the broker is not another program's, so an unsupported module in it is an error.
+			// A section for the broker is not another program's, so an unsupported module in it is an error.
 			case !errors.Is(err, errJAASModule) || strings.HasSuffix(name.text, "KafkaServer"):
 				return nil, err
 			}
@@ -106,7 +106,7 @@ func (t *jaasScanner) entry(module jaasToken) (JAAS, error) {
 		switch {
 		case key.kind == jaasEnd:
 			return JAAS{}, errJAASEnd
-			// The module is checked only at the end of the entry, so that ParseJAASFile can skip the entry and continue after it.
+		// The module is checked only at the end of the entry, so that ParseJAASFile can skip the entry and continue after it.
 		case key.is(';') && !slices.Contains([]string{PlainModule, ScramModule, OAuthModule, IAMModule}, module.text):
 			return JAAS{}, fmt.Errorf("the login module %s %w", module.text, errJAASModule)
 		case key.is(';'):

@@ -221,7 +221,7 @@ func (s *ScramServer) finishRepeatedNonce(message string) (response string, vali
 
 	// As in RFC 5802, section 3, the proof XOR the client's signature is the client key, whose hash must be the stored key.
 	clientKey := sign(s.credential.StoredKey)
-	// This is a subtraction because TestSecretsAreComparedInConstantTime allows != only with a constant or between names.
+	// This is a subtraction because TestSecretsAreComparedInConstantTime allows != only with a constant or between user names.
 	if len(proof)-len(clientKey) != 0 {
 		return "", false
 	}

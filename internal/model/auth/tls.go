@@ -271,7 +271,7 @@ func (t *TLS) verify(chain []*x509.Certificate, host string) error {
 		return err
 	}
 
-	// As in Java, a certificate without alternative names is valid for its common name.
+	// A certificate that lists no DNS names or IP addresses is valid for its common name, which VerifyHostname ignores.
 	matchesCommonName := len(leaf.DNSNames)+len(leaf.IPAddresses) == 0 && strings.EqualFold(leaf.Subject.CommonName, host)
 	if !t.checkHost || matchesCommonName {
 		return nil

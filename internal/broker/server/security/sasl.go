@@ -189,7 +189,7 @@ func addEntry(logins *auth.Logins, listener *listenerLogins, mechanism string, e
 		listener.nodeUsers = append(listener.nodeUsers, user)
 	}
 
-	// Only SCRAM turns the entry into an account. PLAIN accepts just the users in its user_ options.
+	// The entry becomes an account only with SCRAM, and only where nodes log in. PLAIN accepts just the users in its user_ options.
 	if mechanism == auth.Plain || !forNodes {
 		return nil
 	}
