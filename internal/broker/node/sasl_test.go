@@ -157,6 +157,29 @@ func TestExpiredSessionRequiresReauthenticationAsSameUser(t *testing.T) {
 	other.mustBeClosed("another user")
 }
 
+// TestShortFrameDuringReauthenticationClosesConnection verifies that the node survives frames without a complete request header, which
+// SaslHandshake version 0 permits. Their zeros are the API key of Produce, which is parsed on a path of its own.
+func TestShortFrameDuringReauthenticationClosesConnection(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), withLogins("connections.max.reauth.ms=120000")...)
+	defer n.stop()
+	for size := range 12 {
+		for _, authenticated := range []bool{false, true} {
+			c := n.raw()
+			if authenticated {
+				mustEqual(t, c.authenticate("alice", "pw").ErrorCode, wire.None)
+			}
+			var shaken wire.SaslHandshakeResponse
+			c.roundTrip(handshake("PLAIN"), 0, &shaken)
+			mustEqual(t, shaken.ErrorCode, wire.None)
+
+			frame := append(binary.BigEndian.AppendUint32(nil, uint32(size)), make([]byte, size)...)
+			must(c.c.Write(frame))(t)
+			c.mustBeClosed("a short frame")
+		}
+	}
+}
+
 // TestSessionEndsWithOAuthToken verifies that a connection outlives its token only if it re-authenticates with a newer one.
 func TestSessionEndsWithOAuthToken(t *testing.T) {
 	t.Parallel()
