@@ -20,19 +20,31 @@ import (
 func (n *Node) buildBackups() {
 	n.backupConns = newBrokerConns(n, 15*time.Second)
 	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
+
 	n.topicRestorer = topicrestore.New(topicrestore.Options{
-		Image: n.Image, Storage: n.tiering.Storage(), Controller: client, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler,
-		Config: func() config.Effective { return *n.effective.Load() }, Space: n.askRestoreSpace,
-		Defaults: func() map[string]string { return n.mirrors.TopicDefaults() },
+		Image:      n.Image,
+		Storage:    n.tiering.Storage(),
+		Controller: client,
+		Log:        n.logger(logging.Remote),
+		Sched:      n.runtime.Scheduler,
+		Config:     func() config.Effective { return *n.effective.Load() },
+		Space:      n.askRestoreSpace,
+		Defaults:   func() map[string]string { return n.mirrors.TopicDefaults() },
 		Send: func(broker int32, req wire.Request, resp wire.Message) error {
 			return n.shareSender.send(broker, "topic restore", "", req, resp)
 		},
 	})
+
 	n.backups = backup.New(backup.Options{
-		BrokerID: n.cfg.NodeID(), ClusterID: n.clusterID, Tiering: n.tiering, Replicas: func() *replica.Set { return n.replicas },
+		BrokerID:   n.cfg.NodeID(),
+		ClusterID:  n.clusterID,
+		Tiering:    n.tiering,
+		Replicas:   func() *replica.Set { return n.replicas },
 		Controller: client,
 		Config:     func() backup.Config { return backup.ConfigOf(n.effective.Load()) },
-		Metrics:    n.metrics, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler,
+		Metrics:    n.metrics,
+		Log:        n.logger(logging.Remote),
+		Sched:      n.runtime.Scheduler,
 		Send: func(broker int32, req *wire.BackupRequest) (*wire.DocumentResponse, error) {
 			resp := new(wire.DocumentResponse)
 			return resp, n.backupConns.pool.RoundTrip(broker, "backup", "", req, 0, resp)
@@ -43,6 +55,7 @@ func (n *Node) buildBackups() {
 	})
 }
 
+// backupStatus returns the status of backups. A node without a backup manager reports what its metadata and configuration show.
 func (n *Node) backupStatus() adminapi.BackupStatus {
 	if n.backups == nil {
 		return backup.StatusOf(n.Image(), backup.ConfigOf(n.effective.Load()))
@@ -50,6 +63,7 @@ func (n *Node) backupStatus() adminapi.BackupStatus {
 	return n.backups.Status()
 }
 
+// restoreSpace returns the disk space that this broker has for a restore, less what it has yet to download for others.
 func (n *Node) restoreSpace() adminapi.RestoreSpace {
 	bytes, known := n.space.Space(n.cfg.LogDirs()...)
 	return adminapi.RestoreSpace{Bytes: max(0, bytes-n.remote.RestoreStatus().DownloadBytes), Known: known}
@@ -60,6 +74,7 @@ func (n *Node) askRestoreSpace(broker int32) (space adminapi.RestoreSpace) {
 	if broker == n.cfg.NodeID() {
 		return n.restoreSpace()
 	}
+
 	req, resp := &wire.AdminRequest{Operation: adminapi.RestoreSpaceOperation, Arguments: []byte("{}")}, new(wire.DocumentResponse)
 	if n.backupConns.send(broker, "restore plan", "", req, resp) != nil || resp.Err() != nil || json.Unmarshal(resp.Body, &space) != nil {
 		return adminapi.RestoreSpace{}

@@ -37,6 +37,7 @@ func (n *Node) bind(all []boundListener, skip func(address string) bool) error {
 		if l.socket != nil || (skip != nil && skip(address)) {
 			continue
 		}
+
 		socket, err := n.o.Listen(address)
 		if err == nil {
 			all[i].socket = socket
@@ -64,9 +65,12 @@ func canBind(address string) bool {
 		if network == "tcp4" {
 			local = &unix.SockaddrInet4{Port: at.Port, Addr: cmp.Or(at.AddrPort().Addr(), netip.IPv4Unspecified()).As4()}
 		}
+
+		// ListenConfig calls Control before it binds, so the bind is attempted here and the socket never listens.
 		_ = raw.Control(func(fd uintptr) { bound = unix.Bind(int(fd), local) == nil })
 		return net.ErrClosed // makes Listen close the socket
 	}}
+
 	_, _ = lc.Listen(context.Background(), "tcp", address)
 	return bound
 }
@@ -102,6 +106,7 @@ func advertise(advertised []config.Listener, all []boundListener) ([]metadata.En
 				l.Port = b.port()
 			}
 		}
+
 		if l.Host == "" {
 			name, err := os.Hostname()
 			if err != nil {
@@ -109,6 +114,7 @@ func advertise(advertised []config.Listener, all []boundListener) ([]metadata.En
 			}
 			l.Host = name
 		}
+
 		endpoints = append(endpoints, metadata.Endpoint{
 			Name: l.Name, Host: l.Host, Port: uint16(l.Port), Protocol: int16(l.Protocol),
 		})

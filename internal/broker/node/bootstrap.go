@@ -13,12 +13,19 @@ import (
 // bootstrapOptions connects package bootstrap to this node's files and controller listeners.
 func (n *Node) bootstrapOptions() bootstrap.Options {
 	conn := n.peerOptions("join", time.Second)
-	conn.Negotiate = false
+	conn.Negotiate = false // a voter that is waiting for the cluster ID does not serve ApiVersions
+
 	// There is no metadata yet, so only the nodes' own credentials are valid.
 	logins := &api.Logins{Of: n.security.Logins, Image: metadata.Empty}
 	return bootstrap.Options{
-		Config: n.cfg, FS: n.o.FS, Log: n.log, ClusterID: n.o.ClusterID, Peer: conn,
-		Serve: n.serveBootstrap, Authenticate: logins.Serve, AwaitControllers: n.o.AutoFormatted,
+		Config:           n.cfg,
+		FS:               n.o.FS,
+		Log:              n.log,
+		ClusterID:        n.o.ClusterID,
+		Peer:             conn,
+		Serve:            n.serveBootstrap,
+		Authenticate:     logins.Serve,
+		AwaitControllers: n.o.AutoFormatted,
 	}
 }
 
@@ -28,6 +35,7 @@ func (n *Node) serveBootstrap(h server.Handler) (stop func(), err error) {
 	if err := n.bind(sockets, nil); err != nil {
 		return nil, err
 	}
+
 	s := server.New(server.Config{MaxRequestBytes: 1 << 16, Log: n.logger(logging.Server)}, h)
 	for _, l := range sockets {
 		s.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))

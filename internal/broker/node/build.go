@@ -24,12 +24,15 @@ import (
 // build creates the node's components and wires them together, without starting them.
 func (n *Node) build() error {
 	n.runtime = shard.NewRuntime(n.o.Clock)
+	// The controller needs the probes, so it does not exist yet. Probes are started only on a node that has one.
 	n.probes = membership.NewProbes(n.o.Dial, n.cfg.InterBrokerListener(), func(id int32, epoch int64) {
 		n.controller.BrokerProcessDead(id, epoch)
 	})
+
 	if err := n.openMetadata(); err != nil {
 		return err
 	}
+
 	n.publisher = newPublisher(n.log)
 	n.security.SetScramUsers(n.hasScramCredential)
 	n.publisher.failed = func(err error) {
@@ -37,9 +40,13 @@ func (n *Node) build() error {
 		n.fail(err)
 	}
 	n.snapshots = &snapshots{
-		log: n.metadataLog, maxBytes: n.cfg.Long("metadata.log.max.record.bytes.between.snapshots"),
-		intervalMs: n.cfg.Long("metadata.log.max.snapshot.interval.ms"), nowMs: n.nowMs, failed: n.fail,
+		log:        n.metadataLog,
+		maxBytes:   n.cfg.Long("metadata.log.max.record.bytes.between.snapshots"),
+		intervalMs: n.cfg.Long("metadata.log.max.snapshot.interval.ms"),
+		nowMs:      n.nowMs,
+		failed:     n.fail,
 	}
+
 	n.channel = n.newChannel()
 	if err := n.buildTiering(); err != nil {
 		return err
@@ -47,6 +54,7 @@ func (n *Node) build() error {
 	n.buildBroker()
 	n.buildMirrors()
 	n.buildServers()
+
 	n.watchMemory()
 	n.connectMetrics()
 	return nil
@@ -56,12 +64,19 @@ func (n *Node) build() error {
 // state.
 func (n *Node) buildBroker() {
 	o := replica.Options{
-		BrokerID: n.cfg.NodeID(), Logs: replicaLogs{n.dirs}, Rebuilder: n.dirs, Settings: n.topicSettings, RandomInt32: rand.Int32,
+		BrokerID:       n.cfg.NodeID(),
+		Logs:           replicaLogs{n.dirs},
+		Rebuilder:      n.dirs,
+		Settings:       n.topicSettings,
+		RandomInt32:    rand.Int32,
 		MaxSessions:    n.cfg.Int("max.incremental.fetch.session.cache.slots"),
 		FetchLimits:    replica.FetchLimits{MaxBytes: n.cfg.Int("fetch.max.bytes")},
-		ReplicaMetrics: &n.metrics.Replica, Metrics: &n.metrics.Topics, Log: n.logger(logging.Replica), Admit: n.space.Admit,
-		FreeBytes:    n.space.FreeBytes,
-		RemoteConfig: func() replica.RemoteConfig { return replica.RemoteConfigOf(n.effective.Load()) },
+		ReplicaMetrics: &n.metrics.Replica,
+		Metrics:        &n.metrics.Topics,
+		Log:            n.logger(logging.Replica),
+		Admit:          n.space.Admit,
+		FreeBytes:      n.space.FreeBytes,
+		RemoteConfig:   func() replica.RemoteConfig { return replica.RemoteConfigOf(n.effective.Load()) },
 	}
 	if !n.cfg.IsStandalone() {
 		o.Connect, o.AlterPartition, o.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch
@@ -72,26 +87,41 @@ func (n *Node) buildBroker() {
 	if n.remote != nil {
 		n.remote.Connect(&o)
 	}
+
 	n.replicas = replica.NewSet(o)
 	n.dirs.SetHighWatermarks(n.watermark)
 	n.dirs.SetReplicas(n.replicas)
 	n.dirs.SetOnMoved(n.replicaMoved)
 	n.dirs.SetOnShortened(n.replicas.LogShortened)
+
+	// The group coordinator needs the persister, which buildShareGroups creates.
 	n.buildShareGroups()
 	n.buildShareLeader()
+
 	n.groups = group.New(group.Options{
 		Stored:  n.stored,
-		Runtime: n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics {
+		Runtime: n.runtime,
+		Config:  groupConfig(n.cfg),
+		Topics: func() group.Topics {
 			return group.TopicsOf(n.publisher.Image())
-		}, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
-		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID,
-		Log: n.logger(logging.Group), MetadataVersion: func() int16 { return n.Image().Feature(metadata.MetadataVersion) },
-		Metrics: &n.metrics.Group, StreamsGroup: group.StreamsConfigs(n.effective.Load, n.Image),
-		Expired: func(e group.Expiry) { n.api.SessionExpired(e) },
+		},
+		ConsumerGroup:   n.consumerGroupConfig,
+		ShareGroup:      n.shareGroupConfig,
+		ShareStates:     n.sharePersister,
+		ListOffsets:     n.listOffsets,
+		Partitions:      n.offsetsPartitions,
+		MaxMessageBytes: n.offsetsMaxMessageBytes,
+		NewUUID:         bootstrap.NewUUID,
+		Log:             n.logger(logging.Group),
+		MetadataVersion: func() int16 { return n.Image().Feature(metadata.MetadataVersion) },
+		Metrics:         &n.metrics.Group,
+		StreamsGroup:    group.StreamsConfigs(n.effective.Load, n.Image),
+		Expired:         func(e group.Expiry) { n.api.SessionExpired(e) },
 		RestoredEnd: func(partition int32) int64 {
 			return n.replicas.RestoredEnd(n.Image(), metadata.OffsetsTopic, partition)
 		},
 	})
+
 	n.buildTransactions()
 }
 
@@ -100,23 +130,54 @@ func (n *Node) buildBroker() {
 func (n *Node) buildServers() {
 	n.quotas = quota.New(quota.OptionsOf(n.cfg, n.log))
 	n.metrics.Quotas.Set(n.quotas.Metrics)
+
 	o := api.Options{
-		BrokerID: n.cfg.NodeID(), ClusterID: n.clusterID, Image: n.publisher.Image, Replicas: n.replicas,
-		Controller: n.controller, MetadataLog: n.quorum, Dial: n.o.Dial,
-		Groups: n.groups, GroupProtocols: n.cfg.List("group.coordinator.rebalance.protocols"),
-		ProducerIDs: n.producerIDs, ShareStates: n.shareStates, Shares: n.shares, Transactions: n.transactions, Verifier: n.verifier,
-		Config: func() config.Effective { return *n.effective.Load() }, AwaitMetadata: n.awaitMetadata,
-		LogDirs: n.logDirs, MoveReplica: n.moveReplica, Quorum: n.metadataLog.Status, QuorumMode: n.metadataLog.Mode,
-		Metrics: &n.metrics.Requests, Schemas: n.o.Schemas, Faults: n.o.Faults, Quotas: n.quotas, BackupStatus: n.backupStatus,
-		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress,
-		Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.Authorizer(),
-		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API), CheckStores: n.security.CheckStores,
+		BrokerID:    n.cfg.NodeID(),
+		ClusterID:   n.clusterID,
+		Image:       n.publisher.Image,
+		Replicas:    n.replicas,
+		Controller:  n.controller,
+		MetadataLog: n.quorum,
+		Dial:        n.o.Dial,
+
+		Groups:         n.groups,
+		GroupProtocols: n.cfg.List("group.coordinator.rebalance.protocols"),
+		ProducerIDs:    n.producerIDs,
+		ShareStates:    n.shareStates,
+		Shares:         n.shares,
+		Transactions:   n.transactions,
+		Verifier:       n.verifier,
+
+		Config:        func() config.Effective { return *n.effective.Load() },
+		AwaitMetadata: n.awaitMetadata,
+		LogDirs:       n.logDirs,
+		MoveReplica:   n.moveReplica,
+		Quorum:        n.metadataLog.Status,
+		QuorumMode:    n.metadataLog.Mode,
+
+		Metrics:             &n.metrics.Requests,
+		Schemas:             n.o.Schemas,
+		Faults:              n.o.Faults,
+		Quotas:              n.quotas,
+		BackupStatus:        n.backupStatus,
+		ControllerListeners: n.cfg.ControllerListenerNames(),
+		ControllerAddress:   n.controllerAddress,
+
+		Loggers:     logging.LevelsOf(n.log),
+		Logins:      n.apiLogins(),
+		Authorizer:  n.security.Authorizer(),
+		Audit:       n.logger(logging.Authorizer),
+		Events:      n.audit.Logger(),
+		Log:         n.logger(logging.API),
+		CheckStores: n.security.CheckStores,
 	}
+
 	o.ConfiguredUsers.Nodes, o.ConfiguredUsers.Plain = n.security.ConfiguredUsers()
 	o.ConfiguredUsers.Secret = n.o.SecretUsers
 	o.Telemetry = telemetry.New(telemetry.Options{
 		Config: n.cfg, Image: o.Image, NowMs: n.runtime.SteadyMs, NewUUID: bootstrap.NewUUID, Metrics: &n.metrics.Clients, Log: o.Log,
 	})
+
 	if !n.cfg.IsStandalone() {
 		n.forwarder = membership.NewForwarder(func() *peer.Conn {
 			return peer.NewConn(n.peerOptions("forwarding", membership.ForwardTimeout), n.channel.Address)
@@ -125,6 +186,7 @@ func (n *Node) buildServers() {
 		o.ControllerVersions = n.channel.Heartbeats.Serves
 		o.AwaitOffset = n.await
 	}
+
 	if n.isBroker() {
 		client := controller.StorageClient{BrokerID: o.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
 		o.FinishRestore = func() (int, error) { return client.FinishRestore(n.mirrors.TopicDefaults()) }
@@ -132,6 +194,7 @@ func (n *Node) buildServers() {
 		o.TableStatus = n.tableStatus
 		o.GroupWaits, o.LagExport = n.groupWaits, n.lagExport
 	}
+
 	if n.balancer != nil {
 		o.Balancer = n.balancer
 	}
@@ -141,10 +204,12 @@ func (n *Node) buildServers() {
 	if n.tiering != nil {
 		o.Tiering, o.Backups, o.TopicRestorer = n.tiering, n.backups, n.topicRestorer
 	}
+
 	n.openAccounts()
 	o.Accounts, o.MaxReservation = n.accounts, maxReservation(fair.HeapTarget())
 	o.LightDecoders, o.HeavyDecoders = decoders(fair.HeapTarget())
 	n.api = api.New(o)
+
 	cfg := server.Config{
 		Now:             n.o.Clock.Now,
 		MaxRequestBytes: maxRequestBytes(n.cfg, fair.HeapTarget()),
@@ -152,13 +217,17 @@ func (n *Node) buildServers() {
 		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,
 		Log:             n.logger(logging.Server),
 	}
+
 	if len(n.controllerListeners) > 0 {
+		// Half of the connections are reserved for other nodes, so that clients cannot lock them out.
 		cfg.MaxOpen, cfg.Reserved = n.descriptors.controllers/2, n.descriptors.controllers/2
 		for _, l := range n.cfg.ControllerListeners() {
 			cfg.ReservedListeners = append(cfg.ReservedListeners, l.Name)
 		}
 		n.controllerServer = server.New(cfg, n.api)
 	}
+
+	// The remaining settings are made after the controller's server has taken its copy, so they apply only to the broker listeners.
 	cfg.MaxOpen, cfg.Reserved = n.descriptors.clients, n.descriptors.brokers
 	cfg.ReservedListeners = []string{n.cfg.InterBrokerListener()}
 	cfg.SendBufferBytes = bufferBytes(n.cfg, "socket.send.buffer.bytes")

@@ -22,10 +22,12 @@ func cleanerConfig(static *config.Static, e *config.Effective) logdir.CleanerCon
 		}
 		return v
 	}
+
 	buffers := 0
 	if key := "log.cleaner.io.buffer.size"; e.IsSet(key) {
 		buffers = int(max(number(key), 1))
 	}
+
 	return logdir.CleanerConfig{
 		BufferBytes:       buffers,
 		Enable:            static.Bool("log.cleaner.enable"),

@@ -25,19 +25,21 @@ const (
 	defaultRequestMemory = 256 << 20
 )
 
-// clientLimits returns the limits of the users' accounts. stored returns the memory of the node's stored state.
+// clientLimits returns the limits of the users' accounts. Here and below, target is fair.HeapTarget, which is 0 without a memory limit.
+// stored returns the memory of the node's stored state.
 func clientLimits(cfg *config.Static, target int64, stored func() int64) memory.Limits {
 	var limits memory.Limits
 	switch total := cfg.Long(clientMemoryKey); {
 	case total > 0:
 		limits.Total = func() int64 { return total }
-	case total == 0:
+	case total == 0: // no limit
 	case target == 0:
 		limits.Total = func() int64 { return defaultClientMemory }
 	default:
 		// The last third is for overdrafts, replication and the node itself.
 		limits.Total = func() int64 { return max(target/3*2-stored(), target/4) }
 	}
+
 	if cfg.IsSet(requestMemoryKey) {
 		limits.Requests = cfg.Long(requestMemoryKey)
 	} else if target == 0 {
@@ -77,7 +79,7 @@ func maxReservation(target int64) int64 {
 func decoders(target int64) (light, heavy int) {
 	const targetPerLight, targetPerHeavy = 32 << 20, 192 << 20
 	if target == 0 {
-		return 0, 0
+		return 0, 0 // one of each for every core
 	}
 	cores := runtime.GOMAXPROCS(0)
 	return min(cores, int(max(1, target/targetPerLight))), min(cores, int(max(1, target/targetPerHeavy)))

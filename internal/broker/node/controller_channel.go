@@ -10,7 +10,9 @@ import (
 
 // newChannel creates the channel to the active controller. It connects lazily.
 func (n *Node) newChannel() *membership.Channel {
-	c := &membership.Channel{Self: n.cfg.NodeID(), Local: n.controller, Leader: n.ActiveController}
+	c := &membership.Channel{Self: n.cfg.NodeID(),
+		Local:  n.controller,
+		Leader: n.ActiveController}
 	c.Address = func() (string, bool) {
 		id := c.Leader()
 		if id < 0 {
@@ -18,6 +20,7 @@ func (n *Node) newChannel() *membership.Channel {
 		}
 		return n.controllerAddress(id)
 	}
+
 	c.Heartbeats = peer.NewConn(n.peerOptions("heartbeat", membership.HeartbeatTimeout), c.Address)
 	c.Requests = peer.NewConn(n.peerOptions("controller",
 		n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())), c.Address)
@@ -33,23 +36,35 @@ func (n *Node) becameActive() {
 	})
 }
 
-// newVoter returns nil for a broker-only or standalone node.
+// newVoter creates the component that keeps this controller's entry in the quorum up to date. It returns nil for a broker-only or
+// standalone node.
 func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) *membership.Voter {
 	if !n.isController() || n.cfg.IsStandalone() {
 		return nil
 	}
+
 	o := membership.VoterOptions{
-		Log: n.log, ClusterID: n.clusterID, Self: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
-		AutoJoin: n.cfg.Bool("controller.quorum.auto.join.enable"),
-		Quorum:   n.quorum, Leader: n.metadataLog.Leader, Members: n.metadataLog.Members, LeaderAddress: n.channel.Address,
-		Candidates: n.controllerCandidates, Connection: n.peerOptions("voter", membership.ForwardTimeout), Removed: n.leave,
+		Log:           n.log,
+		ClusterID:     n.clusterID,
+		Self:          n.cfg.NodeID(),
+		DirectoryID:   n.metadata.ID,
+		AutoJoin:      n.cfg.Bool("controller.quorum.auto.join.enable"),
+		Quorum:        n.quorum,
+		Leader:        n.metadataLog.Leader,
+		Members:       n.metadataLog.Members,
+		LeaderAddress: n.channel.Address,
+		Candidates:    n.controllerCandidates,
+		Connection:    n.peerOptions("voter", membership.ForwardTimeout),
+		Removed:       n.leave,
 	}
+
 	for _, m := range bootstrap.ConfiguredVoters(n.cfg) {
 		if m.NodeID == o.Self { // a configured voter uses its configured endpoints
 			o.Replace, o.Endpoints = true, m.Endpoints
 			return membership.NewVoter(o)
 		}
 	}
+
 	for _, l := range listeners {
 		o.Endpoints = append(o.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}

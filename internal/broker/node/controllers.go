@@ -73,25 +73,38 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 		n.network = n.newNetwork()
 		o.Transport, o.Peers = n.network, n.network
 	}
+
 	if n.quorum, err = quorum.Open(o); err != nil {
 		return err
 	}
 	n.metadataLog = n.quorum
+
 	first, err := bootstrap.Records(n.o.FS, n.metadata.Path)
 	if err != nil {
 		return err
 	}
-	n.controller = controller.New(controller.Options{
-		Runtime: n.runtime, MetadataLog: n.quorum, Quorum: n.quorum, NodeID: n.cfg.NodeID(), ClusterID: n.clusterID, Static: n.cfg,
-		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), NewUUID: bootstrap.NewUUID, Bootstrap: first,
-		Crashed:          n.dirs != nil && n.dirs.Crashed(), // preflight opens no data directories
-		Stored:           n.stored,
-		SharedShutdownMs: clusterStopDelay.Milliseconds(),
-		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
 
+	n.controller = controller.New(controller.Options{
+		Runtime:              n.runtime,
+		MetadataLog:          n.quorum,
+		Quorum:               n.quorum,
+		NodeID:               n.cfg.NodeID(),
+		ClusterID:            n.clusterID,
+		Static:               n.cfg,
+		Rand:                 rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
+		NewUUID:              bootstrap.NewUUID,
+		Bootstrap:            first,
+		Crashed:              n.dirs != nil && n.dirs.Crashed(), // preflight opens no data directories
+		Stored:               n.stored,
+		SharedShutdownMs:     clusterStopDelay.Milliseconds(),
+		Probe:                n.probes.Begin,
+		Active:               n.becameActive,
+		Metrics:              &n.metrics.Controller,
+		Log:                  n.logger(logging.Controller),
 		MaxReplicationFactor: n.o.MaxReplicationFactor,
 	})
 	relay.controller = n.controller
+
 	n.balancer = balancer.New(balancer.Options{
 		Controller: n.controller, Quorum: n.quorum, Static: n.cfg, Log: n.logger(logging.Controller), Sched: n.runtime.Scheduler,
 	})
@@ -110,12 +123,20 @@ func (n *Node) awaitsAllVoters() bool {
 // openObserver opens this node's copy of the metadata log.
 func (n *Node) openObserver() error {
 	n.source = quorum.NewNetworkSource(quorum.NetworkSourceOptions{
-		Peer: n.peerOptions("observer", 0), ClusterID: n.clusterID, NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
-		Candidates: n.controllerCandidates, AddressOf: n.controllerAddress, Logger: n.logger(logging.Quorum),
+		Peer:        n.peerOptions("observer", 0),
+		ClusterID:   n.clusterID,
+		NodeID:      n.cfg.NodeID(),
+		DirectoryID: n.metadata.ID,
+		Candidates:  n.controllerCandidates,
+		AddressOf:   n.controllerAddress,
+		Logger:      n.logger(logging.Quorum),
 	})
+
 	o := n.quorumOptions(n.log)
 	o.RaftID, o.Voters, o.Static = quorum.JoinedRaftID(n.metadata.ID), n.plan.Voters, true
+	// Only a broker's copy is disposable: the log of a controller may have counted toward a majority.
 	o.Source, o.Disposable, o.Failed = n.source, !n.isController(), n.quorumFailed
+
 	observer, err := quorum.Open(o)
 	if err != nil {
 		return err
@@ -143,24 +164,32 @@ func (n *Node) controllerCandidates() []string {
 
 // newNetwork creates the transport to the other controllers.
 func (n *Node) newNetwork() *quorum.Network {
+	// The callbacks are closures because n.quorum is opened after its transport.
 	return quorum.NewNetwork(quorum.NetworkOptions{
-		Peer: n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)), ClusterID: n.clusterID,
-		NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID, MaxLevel: metadata.LatestBrolgaLevel,
-		Address:     n.raftAddress,
-		Name:        func(raftID uint64) string { return n.quorum.Name(raftID) },
-		Dead:        func(raftID uint64) { n.quorum.LeaderDead(raftID) },
-		Unreachable: func(raftID uint64) { n.quorum.Unreachable(raftID) },
-		Envelope:    func(raftID uint64) quorum.Envelope { return n.quorum.Envelope(raftID) },
-		Rejected:    func() { n.quorum.RequestSurvey() },
-		Logger:      n.logger(logging.Quorum), RetryBackoff: quorumOptions(n.cfg).RetryBackoff,
+		Peer:         n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)),
+		ClusterID:    n.clusterID,
+		NodeID:       n.cfg.NodeID(),
+		DirectoryID:  n.metadata.ID,
+		MaxLevel:     metadata.LatestBrolgaLevel,
+		Address:      n.raftAddress,
+		Name:         func(raftID uint64) string { return n.quorum.Name(raftID) },
+		Dead:         func(raftID uint64) { n.quorum.LeaderDead(raftID) },
+		Unreachable:  func(raftID uint64) { n.quorum.Unreachable(raftID) },
+		Envelope:     func(raftID uint64) quorum.Envelope { return n.quorum.Envelope(raftID) },
+		Rejected:     func() { n.quorum.RequestSurvey() },
+		Logger:       n.logger(logging.Quorum),
+		RetryBackoff: quorumOptions(n.cfg).RetryBackoff,
 	})
 }
 
-// peerOptions returns the options for connections to controllers.
+// peerOptions returns the options for connections to controllers. For connections to brokers, the caller replaces Dial.
 func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Options {
 	return peer.Options{
-		ClientID: fmt.Sprintf("%s%d-%s", wire.NodeClientPrefix, n.cfg.NodeID(), purpose), Dial: n.security.DialController(n.o.Dial),
-		ConnectTimeout: connectTimeout(n.cfg), RequestTimeout: requestTimeout, Negotiate: true,
+		ClientID:       fmt.Sprintf("%s%d-%s", wire.NodeClientPrefix, n.cfg.NodeID(), purpose),
+		Dial:           n.security.DialController(n.o.Dial),
+		ConnectTimeout: connectTimeout(n.cfg),
+		RequestTimeout: requestTimeout,
+		Negotiate:      true,
 	}
 }
 
@@ -180,7 +209,8 @@ func (n *Node) raftAddress(raftID uint64) (string, bool) {
 	return "", false
 }
 
-// controllerAddress returns the address of the controller with that node ID.
+// controllerAddress returns the address of the controller with that node ID. It prefers the configuration to the quorum's voters,
+// and those to what an observer has learned from its fetches.
 func (n *Node) controllerAddress(nodeID int32) (string, bool) {
 	for _, v := range n.cfg.Voters() {
 		if v.ID == nodeID {

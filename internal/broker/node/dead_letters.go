@@ -26,7 +26,9 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 	if prefix, _ := n.effective.Load().Lookup("errors.deadletterqueue.topic.name.prefix"); !strings.HasPrefix(topic, prefix) {
 		return errNoDeadLetters(topic, "its name does not start with "+prefix+" (errors.deadletterqueue.topic.name.prefix)")
 	}
+
 	t := n.publisher.Image().TopicByName(topic)
+	// This comes before the test for a missing topic, because a topic whose name a mirror has reserved must not be created.
 	if awaitsMirror(n.publisher.Image(), topic) {
 		return wire.LeaderNotAvailable
 	}
@@ -36,19 +38,25 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 	if !n.topicSettings(n.publisher.Image(), topic).DeadLetterQueue {
 		return errNoDeadLetters(topic, "it does not have "+deadLettersKey+"=true")
 	}
+
 	number := source % int32(t.PartitionCount()) // as in Kafka, this preserves the order within a source partition
 	leader := t.Partition(number).Leader
 	if leader == metadata.NoLeader {
 		return wire.LeaderNotAvailable
 	}
-	req := &wire.ProduceRequest{Acks: -1, TimeoutMs: int32(shareRequestTimeout.Milliseconds()),
+
+	req := &wire.ProduceRequest{
+		Acks:      -1,
+		TimeoutMs: int32(shareRequestTimeout.Milliseconds()),
 		TopicData: []wire.ProduceRequestTopicProduceData{{
 			Name: topic, TopicId: t.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: number, Records: batch}},
-		}}}
+		}},
+	}
 	resp := new(wire.ProduceResponse)
 	if err := n.shareSender.send(leader, "dead letters", fmt.Sprint(topic, "-", number), req, resp); err != nil {
 		return wire.NetworkException // the write may have succeeded, so a retry can duplicate it
 	}
+
 	if len(resp.Responses) != 1 || len(resp.Responses[0].PartitionResponses) != 1 {
 		return wire.UnknownServerError
 	}
@@ -68,21 +76,27 @@ func awaitsMirror(image *metadata.Image, topic string) bool {
 	return image.MirrorState(topic).Attached() || (image.TopicByName(topic) == nil && image.ReservedByMirror(topic))
 }
 
-// create creates a missing dead-letter topic if the cluster allows it.
+// create creates a missing dead-letter topic if the cluster allows it. It never returns nil, because the records are still to be
+// written: a retriable error makes the caller try again.
 func (d deadLetters) create(topic string) error {
 	n := d.n
 	if v, _ := n.effective.Load().Lookup("errors.deadletterqueue.auto.create.topics.enable"); v != "true" {
 		return errNoDeadLetters(topic, "it does not exist, and errors.deadletterqueue.auto.create.topics.enable is false")
 	}
+
 	yes := "true"
-	req := &wire.CreateTopicsRequest{TimeoutMs: int32(shareRequestTimeout.Milliseconds()), Topics: []wire.CreateTopicsRequestCreatableTopic{{
-		Name: topic, NumPartitions: -1, ReplicationFactor: -1,
-		Configs: []wire.CreateTopicsRequestCreatableTopicConfig{{Name: deadLettersKey, Value: &yes}},
-	}}}
+	req := &wire.CreateTopicsRequest{
+		TimeoutMs: int32(shareRequestTimeout.Milliseconds()),
+		Topics: []wire.CreateTopicsRequestCreatableTopic{{
+			Name: topic, NumPartitions: -1, ReplicationFactor: -1, // the cluster's defaults
+			Configs: []wire.CreateTopicsRequestCreatableTopicConfig{{Name: deadLettersKey, Value: &yes}},
+		}},
+	}
 	resp := new(wire.CreateTopicsResponse)
 	if err := n.shareSender.send(n.cfg.NodeID(), "dead letters", topic, req, resp); err != nil {
 		return wire.NetworkException
 	}
+
 	for _, t := range resp.Topics {
 		if t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists && !t.ErrorCode.Retriable() {
 			return errNoDeadLetters(topic, t.ErrorCode.Error())

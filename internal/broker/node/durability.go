@@ -28,7 +28,7 @@ const (
 type durability struct {
 	record chan struct{} // capacity 1; signaled if the setting is in this node's file but not yet recorded
 	stop   chan struct{}
-	done   chan struct{}
+	done   chan struct{} // closed when runRecordDurability has returned
 
 	effective atomic.Bool    // log.durability is fsync
 	syncing   sync.WaitGroup // calls of claimOnceSynced
@@ -80,6 +80,7 @@ func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 	if !recorded && n.cfg.IsSet(durabilityKey) {
 		sched.Notify(n.durability.record)
 	}
+
 	if fsync := value == durableFsync; fsync != n.fsyncs() {
 		n.switchDurability(fsync, image)
 	}
@@ -106,16 +107,20 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	n.log.Info("Writes are acknowledged "+map[bool]string{true: "after fsync", false: "from the page cache"}[fsync],
 		durabilityKey,
 		map[bool]string{true: durableFsync, false: "os"}[fsync])
+
 	if fsync && first && n.cfg.IsStandalone() { // in a cluster, syncBeforeRegistration has already synced
 		if err := n.dirs.SyncAll(); err != nil {
 			n.log.Error("Failed to sync the logs", "err", err) // the directory is offline
 		}
 	}
+
 	d := n.durability
 	d.effective.Store(fsync)
+
 	d.mu.Lock()
 	d.switches++
 	switches := d.switches
+	// Before the first image, this process has acknowledged nothing, and what earlier ones wrote has been synced.
 	d.synced = fsync && first
 	if b := image.Broker(n.cfg.NodeID()); b != nil {
 		d.epoch = b.Epoch
@@ -124,6 +129,8 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
 	}
 	d.mu.Unlock()
+
+	// The flusher is set before claimOnceSynced starts, so that each record is synced by one or the other.
 	if fsync {
 		n.replicas.SetFlusher(n.dirs)
 	} else {
@@ -135,15 +142,17 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 }
 
 // claimOnceSynced syncs the records that were acknowledged before fsync was enabled, which takes too long for the metadata publisher.
-// It then writes the marker, unless the setting has changed again.
+// It then writes the marker, unless the setting has changed again. switches is the value of durability.switches at the change.
 func (n *Node) claimOnceSynced(switches int) {
 	n.dirs.SyncLoaded()
+
 	d := n.durability
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.switches != switches {
 		return
 	}
+
 	d.synced = true
 	if err := n.claimLocked(); err != nil {
 		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
@@ -181,7 +190,9 @@ func (n *Node) runRecordDurability() {
 		return
 	case <-d.record:
 	}
+
 	own := n.cfg.String(durabilityKey)
+	// Even a successful request is followed by another round, since only the metadata shows which node's value was recorded.
 	for {
 		if value, recorded := n.publisher.Image().Config(metadata.BrokerResource, "")[durabilityKey]; recorded {
 			n.log.Info("Using the cluster-wide durability setting", durabilityKey, value)
@@ -196,6 +207,7 @@ func (n *Node) runRecordDurability() {
 	}
 }
 
+// recordDurability requests that the controller store value as the cluster-wide default of log.durability.
 func (n *Node) recordDurability(value string) error {
 	resp, err := n.channel.AlterConfigs(
 		&wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
@@ -205,6 +217,7 @@ func (n *Node) recordDurability(value string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, r := range resp.Responses {
 		if r.ErrorCode != wire.None {
 			err = errors.Join(err, r.ErrorCode)

@@ -32,13 +32,16 @@ func maxPartitionFiles(target int64) int {
 // budgetDescriptors divides limit among the users of file descriptors.
 func budgetDescriptors(limit, maxFiles int, controller bool) descriptors {
 	const maxBrokers, maxControllers, maxWeb, minSpare = 1024, 1024, 256, 64
+
 	d := descriptors{files: min(limit/4, maxFiles), brokers: min(limit/16, maxBrokers), web: min(limit/32, maxWeb)}
 	if controller {
 		d.controllers = min(limit/8, maxControllers)
 	}
+
 	// The spare descriptors are for the metadata log, sockets to other nodes, and short-lived files and directories.
 	spare := max(d.brokers, min(minSpare, limit/4))
 	d.pooled = max(1, spare/8)
+	// The console and the metrics listener each get the share for web connections.
 	d.clients = max(1, limit-d.files-d.brokers-d.controllers-2*d.web-spare)
 	return d
 }

@@ -66,6 +66,7 @@ func (n *Node) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
 	if len(configs) > 0 {
 		return resolveGroupConfig(effective, kind, configs)
 	}
+
 	d := n.groupDefaults.Load()
 	if d == nil || d.of != effective {
 		d = &groupDefaults{
@@ -85,6 +86,7 @@ type groupDefaults struct {
 	consumer, share group.ConsumerGroupConfig
 }
 
+// resolveGroupConfig returns the settings of a group that has the given overrides. kind is "consumer" or "share".
 func resolveGroupConfig(effective *config.Effective, kind string, configs map[string]string) group.ConsumerGroupConfig {
 	value := func(name string) int32 {
 		text, _, _ := effective.GroupValue(name, configs)
@@ -94,6 +96,7 @@ func resolveGroupConfig(effective *config.Effective, kind string, configs map[st
 		}
 		return int32(ms)
 	}
+
 	return group.ConsumerGroupConfig{
 		SessionTimeoutMs: value(kind + ".session.timeout.ms"), HeartbeatIntervalMs: value(kind + ".heartbeat.interval.ms"),
 		AssignmentIntervalMs: int64(value(kind + ".assignment.interval.ms")),
@@ -144,7 +147,9 @@ func (n *Node) notifyCoordinators(image *metadata.Image, delta *metadata.Delta) 
 		}
 		n.groups.TopicDeleted(t.Name, t.ID)
 	}
+
 	n.groups.TopicsChanged(delta)
+
 	for _, t := range delta.CreatedTopics {
 		if c := n.coordinatorOf(t.Name); c != nil {
 			for p := range t.Partitions() {
@@ -161,6 +166,7 @@ func (n *Node) notifyCoordinators(image *metadata.Image, delta *metadata.Delta) 
 	}
 }
 
+// notifyCoordinator reports to c whether this broker leads one partition of its topic and, if so, gives it the partition's log.
 func (n *Node) notifyCoordinator(c coordinator, image *metadata.Image, t *metadata.Topic, number int32) {
 	partition, err := n.replicas.FindByID(image, t.ID, number)
 	if err != nil {
@@ -172,6 +178,7 @@ func (n *Node) notifyCoordinator(c coordinator, image *metadata.Image, t *metada
 		c.Resigned(number)
 		return
 	}
+
 	o := shardLogOptions(n.cfg, t.Name)
 	kept := &n.cachedBufferBytes
 	if t.Name == metadata.ShareStateTopic {

@@ -26,6 +26,7 @@ func (n *Node) ExportLagWith(lags metrics.GroupLags) {
 	}
 }
 
+// lagExport reports since when this node has exported the lag of groups. That is 0 unless its console has recently observed them.
 func (n *Node) lagExport() (export adminapi.LagExport) {
 	if _, watched := n.groupWaits(); watched {
 		export.SinceMs = n.exportsLagSinceMs.Load()
@@ -40,17 +41,26 @@ func (n *Node) Health() health.Report {
 	for b := range image.Brokers() {
 		brokers.List = append(brokers.List, health.Broker{ID: b.ID, Fenced: b.Fenced, Responds: b.ID == n.cfg.NodeID()})
 	}
-	o := health.Observations{Now: now, Brokers: health.Current(brokers, now), Quorum: health.Current(n.quorumHealth(now), now),
-		Partitions: health.Current(n.partitionHealth(image), now), LogDirs: health.Current(n.logDirHealth(), now),
-		ObjectStores: health.Current(n.storeHealth(image, now), now)}
+
+	o := health.Observations{
+		Now:          now,
+		Brokers:      health.Current(brokers, now),
+		Quorum:       health.Current(n.quorumHealth(now), now),
+		Partitions:   health.Current(n.partitionHealth(image), now),
+		LogDirs:      health.Current(n.logDirHealth(), now),
+		ObjectStores: health.Current(n.storeHealth(image, now), now),
+	}
+
 	status := n.replicaStatus()
 	o.Certificates = health.Current(status.Certificates, now)
 	o.Replicas, o.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
 	o.Memory, o.Queues = health.Current(status.Memory, now), health.Current(status.Queues, now)
 	o.Tables = health.Current(status.Tables, now)
+
 	if o.Quorum.Value.Leader < 0 {
 		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
 	}
+
 	if add := n.observeClients.Load(); add != nil {
 		(*add)(&o)
 	}
@@ -90,33 +100,41 @@ func (n *Node) quorumHealth(now time.Time) health.Quorum {
 	return q
 }
 
+// partitionHealth returns the partitions that have no leader or have replicas outside the ISR.
 func (n *Node) partitionHealth(image *metadata.Image) health.Partitions {
 	var all health.Partitions // Total is only needed for the summary
 	for t := range image.Topics() {
 		for number, p := range t.Partitions() {
 			if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) {
-				all.Degraded = append(all.Degraded, health.Partition{Topic: t.Name, Number: int32(number), Leader: p.Leader,
-					Replicas: p.Replicas, ISR: p.ISR, MinISR: int(n.topicSettings(image, t.Name).MinInsyncReplicas)})
+				all.Degraded = append(all.Degraded, health.Partition{
+					Topic: t.Name, Number: int32(number), Leader: p.Leader,
+					Replicas: p.Replicas, ISR: p.ISR, MinISR: int(n.topicSettings(image, t.Name).MinInsyncReplicas),
+				})
 			}
 		}
 	}
 	return all
 }
 
+// replicaStatus returns the problems that only this node knows about. Besides those of its replicas, they concern its memory,
+// certificates, share groups, tables and mirrors.
 func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 	status.Memory = n.memory.check()
 	status.Certificates = n.security.Certificates()
 	if !n.isBroker() {
 		return status
 	}
+
 	counts := map[health.Name]int{}
 	add := func(name health.Name, p *replica.Partition, detail string) {
 		counts[name]++
 		if counts[name] <= adminapi.MaxReplicaProblems {
-			status.Problems = append(status.Problems,
-				health.ReplicaProblem{Name: name, Broker: n.cfg.NodeID(), Partition: fmt.Sprintf("%s-%d", p.Topic(), p.Number()), Detail: detail})
+			status.Problems = append(status.Problems, health.ReplicaProblem{
+				Name: name, Broker: n.cfg.NodeID(), Partition: fmt.Sprintf("%s-%d", p.Topic(), p.Number()), Detail: detail,
+			})
 		}
 	}
+
 	uncleanable := n.dirs.Cleaner().Uncleanable
 	n.replicas.All(func(p *replica.Partition) {
 		found := p.Problems()
@@ -138,12 +156,14 @@ func (n *Node) replicaStatus() (status adminapi.ReplicaStatus) {
 			add(health.LostRecords, p, fmt.Sprintf("%s and %d more in that directory", files[0], len(files)-1))
 		}
 	})
+
 	if loss := n.Image().SchemaLoss(metadata.SchemasTopic); loss != "" {
 		status.Problems = append(status.Problems, health.ReplicaProblem{
 			Name: health.SchemasLost, Broker: n.cfg.NodeID(), Partition: metadata.SchemasTopic + "-0",
 			Detail: "topic " + metadata.SchemasTopic + " " + loss,
 		})
 	}
+
 	status.Queues = n.queueProblems()
 	status.Tables = n.tableProblems()
 	mirrors := n.mirrors.LastStatus()

@@ -37,13 +37,18 @@ func (n *Node) join(ctx context.Context) error {
 		}
 	}
 	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
-		n.reconfigure, countNewElections, n.logReplicaChanges, n.snapshots.step,
+		n.reconfigure,
+		countNewElections,
+		n.logReplicaChanges,
+		n.snapshots.step,
 	}
+
 	if n.isBroker() {
 		if err := n.prepareRegistration(); err != nil {
 			return err
 		}
 		n.publisher.ready = n.registrar.Registered
+
 		n.assigner = assignment.NewAssigner(assignment.AssignerOptions{
 			Log: n.log, Broker: n.cfg.NodeID(), Dirs: n.dirs, Epoch: n.brokerEpoch, Send: n.channel.AssignDirs,
 		})
@@ -54,13 +59,27 @@ func (n *Node) join(ctx context.Context) error {
 			return n.channel.ReportDiskUsage(req, n.balancer.Report)
 		})
 		strays := assignment.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })
+
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
-			n.reconfigure, strays.Step, n.replicas.Apply, n.notifyCoordinators,
-			n.countElections, n.logReplicaChanges, n.snapshots.step, n.confirmShutdowns,
-			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs, n.diskUsage.Step, n.orphans.Apply, n.discardProducerIDs,
-			n.reconfigureShares, n.indexTables,
+			n.reconfigure,
+			strays.Step,
+			n.replicas.Apply,
+			n.notifyCoordinators, // needs the replicas' new roles
+			n.countElections,
+			n.logReplicaChanges,
+			n.snapshots.step,
+			n.confirmShutdowns,
+			n.assigner.Step,
+			n.logEnds.Step, // needs logs that no longer change
+			n.logIneffectiveConfigs,
+			n.diskUsage.Step,
+			n.orphans.Apply,
+			n.discardProducerIDs,
+			n.reconfigureShares,
+			n.indexTables,
 		}
 	}
+
 	n.publisher.steps = append(n.publisher.steps, n.quotas.Apply, bootstrap.RestoreStep(n.bootstrapOptions(), n.identity, n.fail))
 	if n.stored != nil {
 		n.publisher.steps = append(n.publisher.steps, n.chargeMetadata)
@@ -77,22 +96,27 @@ func (n *Node) join(ctx context.Context) error {
 	if n.balancer != nil {
 		n.publisher.steps = append(n.publisher.steps, n.balancer.Step)
 	}
+
 	switch {
-	case !n.isController() || n.cfg.IsStandalone():
-	case n.quorum == nil:
+	case !n.isController() || n.cfg.IsStandalone(): // its role in the quorum cannot change
+	case n.quorum == nil: // an observer
 		n.publisher.seen = n.joinQuorum
 	default:
 		n.publisher.seen = n.leaveQuorum
 	}
+
 	for _, l := range n.controllerListeners {
 		n.controllerServer.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
 	}
 	n.metadataLog.Start()
+
 	if !n.cfg.IsStandalone() {
+		// The warnings continue until Close, whereas ctx only governs the start.
 		running, stop := context.WithCancel(context.WithoutCancel(ctx))
 		n.stopLeaderless = stop
 		n.leaderless.Go(func() { n.logLeaderless(running) })
 	}
+
 	if len(n.controllerListeners) > 0 {
 		req, err := n.controllerRegistration()
 		if err != nil {
@@ -104,13 +128,16 @@ func (n *Node) join(ctx context.Context) error {
 			go n.voter.Run()
 		}
 	}
+
 	n.unobserve = n.metadataLog.Observe(0, n.publisher)
 	if !n.isBroker() {
 		return nil
 	}
+
 	if err := n.awaitUnfenced(ctx); err != nil {
 		return err
 	}
+
 	if !n.publisher.Image().HasOwnFormats() {
 		n.log.Warn(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
 	}
@@ -118,6 +145,7 @@ func (n *Node) join(ctx context.Context) error {
 	for _, warning := range disagreements {
 		n.log.Warn(warning)
 	}
+
 	n.dirs.StartScrubber()
 	if !n.cfg.IsStandalone() {
 		n.hanging.Start()
@@ -131,20 +159,29 @@ func (n *Node) prepareRegistration() error {
 	if n.cfg.IsStandalone() {
 		heartbeatMs, sessionMs = standaloneHeartbeatMs, 3*standaloneHeartbeatMs
 	}
+
 	n.registrar = membership.NewRegistrar(membership.RegistrarOptions{
-		Log: n.log, Channel: n.channel, Image: n.publisher.Image, Request: n.registration(), OfflineDirs: n.offlineDirs,
-		CordonedDirs: n.cordonedDirs, WantsFence: func() bool { return !n.listening.Load() || (n.hanging != nil && n.hanging.Hangs.Load()) },
-		Wake: n.heartbeatWanted, RegisteredAs: n.noteRegistration,
-		Interval:    n.durationOr("broker.heartbeat.interval.ms", heartbeatMs),
-		Session:     n.durationOr("broker.session.timeout.ms", sessionMs),
-		ReportLimit: time.Duration(n.cfg.Long("log.dir.failure.timeout.ms")) * time.Millisecond,
+		Log:          n.log,
+		Channel:      n.channel,
+		Image:        n.publisher.Image,
+		Request:      n.registration(),
+		OfflineDirs:  n.offlineDirs,
+		CordonedDirs: n.cordonedDirs,
+		WantsFence:   func() bool { return !n.listening.Load() || (n.hanging != nil && n.hanging.Hangs.Load()) },
+		Wake:         n.heartbeatWanted,
+		RegisteredAs: n.noteRegistration,
+		Interval:     n.durationOr("broker.heartbeat.interval.ms", heartbeatMs),
+		Session:      n.durationOr("broker.session.timeout.ms", sessionMs),
+		ReportLimit:  time.Duration(n.cfg.Long("log.dir.failure.timeout.ms")) * time.Millisecond,
 	})
+
 	if !n.isController() {
 		n.registrar.Controllers = n.controllerCandidates
 	}
 	if n.quorum != nil {
 		n.registrar.RolledBack, n.registrar.MarkIncomplete = n.quorum.RolledBack, n.dirs.MarkIncomplete
 	}
+
 	endpoints, err := advertise(n.cfg.AdvertisedListeners(), n.listeners)
 	if err != nil {
 		return err
@@ -166,7 +203,7 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 	timeout := cmp.Or(n.o.joinTimeout, startupTimeout(n.cfg))
 	late := time.NewTimer(timeout)
 	defer late.Stop()
-	var fetched int64
+	var fetched int64 // as of the previous timeout, like waitedForQuorum
 	var waitedForQuorum bool
 	for {
 		changed := n.publisher.NextChange()

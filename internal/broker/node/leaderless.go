@@ -17,7 +17,7 @@ import (
 // leaderlessAfter is how long a node may know no leader before it logs why, and the interval between those warnings.
 const leaderlessAfter = 10 * time.Second
 
-// logLeaderless logs what each controller answers while this node knows no leader, until ctx ends.
+// logLeaderless logs each controller's response while this node knows no leader, until ctx ends.
 func (n *Node) logLeaderless(ctx context.Context) {
 	whileLeaderless(ctx, func() bool { return n.metadataLog.Status().LeaderID >= 0 }, func() {
 		contact := n.bootstrapOptions().Contact(n.controllerCandidates()...)
@@ -46,6 +46,7 @@ func Inspect(cfg *config.Static) (health.Contact, []health.Certificate, error) {
 		return health.Contact{}, nil, err
 	}
 	defer s.Close()
+
 	o := bootstrap.Options{Config: cfg, Peer: peer.Options{ClientID: "brolga-doctor", Dial: s.DialController(peer.DialTCP)}}
 	return o.Contact(), s.Certificates(), nil
 }

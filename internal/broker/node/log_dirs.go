@@ -15,11 +15,15 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 	at := make(map[string]int, len(dirs))
 	for i, d := range dirs {
 		at[d.Path] = i
-		described[i] = api.LogDir{Path: logdir.AbsolutePath(d.Path), Offline: d.Offline, Cordoned: d.Cordoned, TotalBytes: -1, UsableBytes: -1}
+		described[i] = api.LogDir{
+			Path: logdir.AbsolutePath(d.Path), Offline: d.Offline, Cordoned: d.Cordoned,
+			TotalBytes: -1, UsableBytes: -1, // unknown
+		}
 		if u, err := n.o.Space(d.Path); err == nil && !d.Offline {
 			described[i].TotalBytes, described[i].UsableBytes = u.Total, u.Usable
 		}
 	}
+
 	for _, tp := range n.dirs.All() {
 		if !wanted(tp.Topic, tp.Partition) {
 			continue
@@ -32,6 +36,7 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 		if err != nil {
 			continue // its directory is offline, or it was just deleted
 		}
+
 		r := api.LogDirReplica{Topic: tp.Topic, Partition: tp.Partition, Bytes: log.Size()}
 		if watermark, ok := n.replicas.HighWatermarkOf(tp); ok {
 			r.OffsetLag = max(0, watermark-log.EndOffset())
@@ -39,19 +44,23 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 		d := &described[at[place.Dir]]
 		d.Replicas = append(d.Replicas, r)
 	}
+
+	// A replica that is being moved is also listed in its destination, where its lag is relative to the original log.
 	for _, f := range n.dirs.Futures() {
 		log, err := n.dirs.Get(f.TopicPartition)
 		if err != nil || !wanted(f.Topic, f.Partition) {
 			continue
 		}
 		d := &described[at[f.Dir]]
-		d.Replicas = append(d.Replicas, api.LogDirReplica{Topic: f.Topic, Partition: f.Partition, Bytes: f.Bytes,
-			OffsetLag: max(0, log.EndOffset()-f.End), Future: true})
+		d.Replicas = append(d.Replicas, api.LogDirReplica{
+			Topic: f.Topic, Partition: f.Partition, Bytes: f.Bytes,
+			OffsetLag: max(0, log.EndOffset()-f.End), Future: true,
+		})
 	}
 	return described
 }
 
-// measureDisks implements balancer.Measure.
+// measureDisks implements balancer.Measure. free is the usable space of the directories that are not cordoned, or -1 if none is known.
 func (n *Node) measureDisks(wanted func(string, int32) bool, each func(topic string, partition int32, bytes int64)) (free int64) {
 	free = -1
 	for _, d := range n.logDirs(wanted) {

@@ -28,6 +28,7 @@ func (r replicaLogs) Create(
 	if err != nil {
 		return nil, err
 	}
+
 	log.SetConfig(cfg)
 	return log, nil
 }

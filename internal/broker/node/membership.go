@@ -61,14 +61,16 @@ func (n *Node) openJoined() error {
 	if err := n.openObserver(); err != nil {
 		return err
 	}
+
 	me := quorum.JoinedRaftID(n.metadata.ID)
 	known := n.metadataLog.Members()
 	if !n.metadataLog.MemberSince(n.metadataLog.HighWatermark()) {
 		n.log.Info("This controller is not a member of the quorum; it runs as an observer until it is added with kafka-metadata-quorum "+
-			"add-controller",
-			"directoryId", n.metadata.ID.String())
+			"add-controller", "directoryId", n.metadata.ID.String())
 		return nil
 	}
+
+	// The observer was needed only to read the membership. The same log is now opened as a member's.
 	if err := n.metadataLog.Close(); err != nil {
 		return err
 	}
@@ -83,6 +85,7 @@ func (n *Node) joinQuorum(image *metadata.Image) {
 	if !n.metadataLog.MemberSince(image.EndOffset()) || n.joined.Swap(true) {
 		return
 	}
+
 	if err := n.snapshots.writeNow(image); err != nil {
 		n.fail(err)
 		return
@@ -94,7 +97,7 @@ func (n *Node) joinQuorum(image *metadata.Image) {
 // quorumFailed stops the node after a fatal quorum error, and adds advice for the operator.
 func (n *Node) quorumFailed(err error) {
 	if errors.Is(err, quorum.ErrNotMember) {
-		n.leave()
+		n.leave() // its ErrRestart comes first, so the error below is dropped
 	}
 	n.fail(bootstrap.Explain(n.bootstrapOptions(), err))
 }

@@ -91,6 +91,7 @@ func (w *memoryWatch) run(ctx context.Context) {
 func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	now := w.clock.Now()
 	for _, l := range w.limits {
 		u := l.usage()
@@ -98,19 +99,22 @@ func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 		if l.failover != nil && u.Capacity > 0 {
 			failover = l.failover()
 		}
+
 		if u.Capacity == 0 || u.Used+failover < u.Capacity/100*memoryWarningPercent {
 			l.highSince = time.Time{}
 		} else if l.highSince.IsZero() {
 			l.highSince = now
 		}
+
 		rejects := u.Rejections > l.rejected.Rejections
 		if rejects {
 			if now.Sub(l.rejectedAt) >= rejectionReportedFor {
-				l.loggedAt = time.Time{}
+				l.loggedAt = time.Time{} // this is the first rejection in a while, so it is logged at once
 			}
 			u.Used = max(u.Used, u.LargestUsed) // the largest owner may have been disconnected since
 			l.rejectedAt, l.rejected = now, u
 		}
+
 		high := !l.highSince.IsZero() && now.Sub(l.highSince) >= l.grace
 		rejected := now.Sub(l.rejectedAt) < rejectionReportedFor
 		if rejected {
@@ -118,6 +122,7 @@ func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 		} else if !high {
 			continue
 		}
+
 		p := health.MemoryProblem{
 			Node: w.node, Limit: l.name, Setting: l.setting, Remedy: l.remedy,
 			Used: u.Used, Capacity: u.Capacity, Largest: u.Largest, LargestUsed: u.LargestUsed, Rejected: rejected,

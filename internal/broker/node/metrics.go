@@ -32,10 +32,14 @@ func (n *Node) metricsAddress() (*web.Address, error) {
 func (n *Node) serveMetrics() error {
 	address, err := n.metricsAddress()
 	if address == nil {
-		return err
+		return err // nil if the listener is disabled
 	}
+
 	n.metricsHTTP, err = web.Listen(*address, web.Options{
-		TLS: n.security.WebTLS(security.Metrics), MaxConns: n.descriptors.web, WriteTimeout: 30 * time.Second, Log: n.log,
+		TLS:          n.security.WebTLS(security.Metrics),
+		MaxConns:     n.descriptors.web,
+		WriteTimeout: 30 * time.Second,
+		Log:          n.log,
 	})
 	if errors.Is(err, web.ErrListen) {
 		n.log.Warn("Metrics and health checks are disabled: failed to open the port ("+metricsKey+")", "err", err)
@@ -44,11 +48,13 @@ func (n *Node) serveMetrics() error {
 	if err != nil {
 		return err
 	}
+
 	const hostsKey = "console.allowed.hosts"
 	hosts := append([]string{address.Host}, n.cfg.List(hostsKey)...)
 	for _, l := range n.cfg.AdvertisedListeners() {
 		hosts = append(hosts, l.Host)
 	}
+
 	n.metricsHTTP.Serve(context.Background(), web.CheckLoopbackHost(hosts, hostsKey, n.metricsHandler()))
 	n.log.Info("Metrics are available at " + n.MetricsURL())
 	return nil
@@ -64,7 +70,8 @@ func (n *Node) MetricsURL() string {
 
 func (n *Node) metricsHandler() http.Handler {
 	mux := http.NewServeMux()
-	scrapes := make(chan struct{}, 4)
+	scrapes := make(chan struct{}, 4) // a semaphore that limits the concurrent scrapes
+
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case scrapes <- struct{}{}:
@@ -72,12 +79,14 @@ func (n *Node) metricsHandler() http.Handler {
 		case <-r.Context().Done():
 			return
 		}
+
 		gatherer := n.metrics.Only(r.URL.Query()["name[]"])
 		if gatherer == nil {
 			gatherer = n.metrics.Gatherer()
 		}
 		promhttp.HandlerFor(gatherer, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	})
+
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, n.Unhealthy()) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, n.Unready()) })
 	return mux
@@ -105,6 +114,7 @@ func (n *Node) Unhealthy() string {
 // Unready returns the reason why the node cannot serve clients, or "" if it is ready.
 func (n *Node) Unready() string {
 	b := n.publisher.Image().Broker(n.cfg.NodeID())
+
 	switch {
 	case n.Unhealthy() != "":
 		return n.Unhealthy()

@@ -19,6 +19,7 @@ func (n *Node) ledPartitions() iter.Seq[metrics.LedPartition] {
 				if minISR < 0 {
 					minISR = int(n.topicSettings(image, t.Name).MinInsyncReplicas)
 				}
+
 				led := metrics.LedPartition{Topic: t.Name, Partition: int32(number), Replicas: len(p.Replicas), InSync: len(p.ISR)}
 				led.Adding = len(p.AddingReplicas)
 				led.MinISR = min(minISR, led.Replicas)

@@ -21,6 +21,7 @@ func (n *Node) connectMetrics() {
 	n.metrics.Log.Counts.Set(n.dirs.Counts)
 	n.metrics.Log.Space.Set(n.space.Spaces)
 	n.metrics.Log.Each.Set(n.dirs.EachLog)
+
 	n.metrics.Server.BrokerState.Set(func() int {
 		if n.Unready() != "" {
 			return metrics.BrokerRecovery
@@ -39,10 +40,15 @@ func (n *Node) controllerCounts() metrics.ControllerCounts {
 	image := n.publisher.Image()
 	status := n.metadataLog.Status()
 	c := metrics.ControllerCounts{
-		Active: status.LeaderID == n.cfg.NodeID(), Topics: image.TopicCount(), Partitions: image.PartitionCount(),
-		LastAppliedOffset: image.EndOffset() - 1, LastOffset: status.HighWatermark - 1,
-		LastAppliedMs: n.publisher.appliedMs.Load(), IgnoredStaticVoters: n.ignoresStaticVoters(status),
+		Active:              status.LeaderID == n.cfg.NodeID(),
+		Topics:              image.TopicCount(),
+		Partitions:          image.PartitionCount(),
+		LastAppliedOffset:   image.EndOffset() - 1,
+		LastOffset:          status.HighWatermark - 1,
+		LastAppliedMs:       n.publisher.appliedMs.Load(),
+		IgnoredStaticVoters: n.ignoresStaticVoters(status),
 	}
+
 	for b := range image.Brokers() {
 		if b.Fenced {
 			c.FencedBrokers++
@@ -50,6 +56,7 @@ func (n *Node) controllerCounts() metrics.ControllerCounts {
 			c.ActiveBrokers++
 		}
 	}
+
 	for t := range image.Topics() {
 		for _, p := range t.Partitions() {
 			switch {
@@ -71,6 +78,7 @@ func (n *Node) quorumCounts() metrics.QuorumCounts {
 		Voters: len(s.Voters), Observers: len(s.Observers), AddingVoter: len(s.Learners) > 0, ChangingVoters: s.Changing,
 		IgnoredStaticVoters: n.ignoresStaticVoters(s),
 	}
+
 	for _, v := range s.Voters {
 		if v.NodeID == n.cfg.NodeID() {
 			c.IsVoter = n.quorum != nil
@@ -100,9 +108,13 @@ func (n *Node) ignoresStaticVoters(s quorum.Status) bool {
 func (n *Node) replicaCounts() metrics.ReplicaCounts {
 	image, self := n.publisher.Image(), n.cfg.NodeID()
 	c := metrics.ReplicaCounts{
-		FetchSessions: n.replicas.Sessions().Len(), WaitingFetches: n.replicas.WaitingFetches(), WaitingProduces: n.server.WaitingResponses(),
-		LateTransaction: n.dirs.LateTransactions(), Corrupt: n.replicas.CorruptReplicas(),
+		FetchSessions:   n.replicas.Sessions().Len(),
+		WaitingFetches:  n.replicas.WaitingFetches(),
+		WaitingProduces: n.server.WaitingResponses(),
+		LateTransaction: n.dirs.LateTransactions(),
+		Corrupt:         n.replicas.CorruptReplicas(),
 	}
+
 	for t := range image.Topics() {
 		minISR := -1 // looked up lazily, once per topic
 		for _, p := range t.Partitions() {
@@ -119,6 +131,7 @@ func (n *Node) replicaCounts() metrics.ReplicaCounts {
 			countLed(&c, p, min(minISR, len(p.Replicas)))
 		}
 	}
+
 	for _, err := range n.dirs.Damaged() {
 		if err != nil {
 			c.Offline++
@@ -130,6 +143,7 @@ func (n *Node) replicaCounts() metrics.ReplicaCounts {
 // countLed counts a partition that this broker leads.
 func countLed(c *metrics.ReplicaCounts, p *metadata.Partition, minISR int) {
 	c.Leaders++
+	// A replica that a reassignment is still adding does not make the partition under-replicated.
 	if len(p.ISR) < len(p.Replicas)-len(p.AddingReplicas) {
 		c.UnderReplicated++
 	}
@@ -152,6 +166,7 @@ func (n *Node) countElections(_ *metadata.Image, d *metadata.Delta) {
 			if was == nil || is == nil || was.Leader == is.Leader || is.Leader == metadata.NoLeader {
 				continue
 			}
+
 			n.metrics.Controller.Elections.Inc()
 			if !slices.Contains(was.ISR, is.Leader) && slices.Contains(was.ELR, is.Leader) {
 				n.metrics.Controller.EligibleElections.Inc()

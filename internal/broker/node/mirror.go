@@ -24,10 +24,12 @@ func (p mirrorPeers) send(broker int32, q mirror.PeerRequest) (result mirror.Pee
 	if err != nil {
 		return result, err
 	}
+
 	conns := p.reports
 	if q.Slow() {
 		conns = p.slow
 	}
+
 	req, resp := &wire.AdminRequest{Operation: adminapi.MirrorPeerOperation, Arguments: arguments}, new(wire.DocumentResponse)
 	if err := cmp.Or(conns.send(broker, "mirror", q.Mirror, req, resp), resp.Err()); err != nil {
 		return result, err
@@ -41,13 +43,23 @@ func (n *Node) buildMirrors() {
 	if !n.isBroker() {
 		return
 	}
+
 	n.mirrorPeers = mirrorPeers{reports: newBrokerConns(n, 2*time.Second), slow: newBrokerConns(n, time.Minute)}
 	files := mirror.Files{Dir: n.cfg.String("mirror.config.dir"), System: config.Sources{Env: os.LookupEnv, File: os.ReadFile}, Dial: n.o.Dial}
 	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
+
 	n.mirrors = mirror.New(mirror.Options{
-		BrokerID: n.cfg.NodeID(), ClusterID: n.clusterID, Config: mirror.ConfigOf(n.cfg), Source: files.Load,
-		Controller: controller.MirrorClient{StorageClient: client}, Replicas: n.replicas, Groups: n.groups, Send: n.mirrorPeers.send,
-		Sched: n.runtime.Scheduler, Metrics: &n.metrics.Mirror, Log: n.logger(logging.Replica),
+		BrokerID:   n.cfg.NodeID(),
+		ClusterID:  n.clusterID,
+		Config:     mirror.ConfigOf(n.cfg),
+		Source:     files.Load,
+		Controller: controller.MirrorClient{StorageClient: client},
+		Replicas:   n.replicas,
+		Groups:     n.groups,
+		Send:       n.mirrorPeers.send,
+		Sched:      n.runtime.Scheduler,
+		Metrics:    &n.metrics.Mirror,
+		Log:        n.logger(logging.Replica),
 		TopicDefaults: func(image *metadata.Image) map[string]string {
 			return config.MirroredDefaults(n.effectiveIn(image).Lookup)
 		},
@@ -56,6 +68,7 @@ func (n *Node) buildMirrors() {
 			if name == metadata.ShareStateTopic {
 				req.KeyType, req.CoordinatorKeys = 2, []string{share.KeyOf("mirror", wire.UUID{}, 0)} // a share partition
 			}
+
 			err := n.shareSender.send(n.cfg.NodeID(), "mirror", "", req, resp)
 			if err == nil && len(resp.Coordinators) == 1 && resp.Coordinators[0].ErrorCode != wire.None {
 				return resp.Coordinators[0].ErrorCode

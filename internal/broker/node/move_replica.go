@@ -35,6 +35,7 @@ func (n *Node) moveReplica(topic string, partition int32, dir string) error {
 	case errors.Is(err, logdir.ErrNameTooLong):
 		return wire.InvalidTopicException
 	}
+
 	n.log.Warn("Failed to move a replica to another data directory", "topic", topic, "partition", partition, "dir", dir, "err", err)
 	return wire.KafkaStorageError
 }

@@ -158,16 +158,25 @@ type Node struct {
 // request that is in progress is not interrupted. After Start has returned, ctx has no effect: call Close.
 func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n := &Node{
-		cfg: cfg, o: o.withDefaults(), log: o.Log, failed: make(chan error, 1), heartbeatWanted: make(chan struct{}, 1),
-		metrics: metrics.New(time.Now), durability: newDurability(), stored: newStateBudget(cfg),
-		tables: tableIndex{enabled: map[string]config.TopicSettings{}},
+		cfg:             cfg,
+		o:               o.withDefaults(),
+		log:             o.Log,
+		failed:          make(chan error, 1),
+		heartbeatWanted: make(chan struct{}, 1),
+		metrics:         metrics.New(time.Now),
+		durability:      newDurability(),
+		stored:          newStateBudget(cfg),
+		tables:          tableIndex{enabled: map[string]config.TopicSettings{}},
 	}
 
 	// n.o.FS is replaced with the file system of n.space, which therefore sees the writes to it that fail on a full disk.
 	n.space = diskspace.New(diskspace.Options{
-		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry}, Space: n.o.Space,
+		FS:           &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry},
+		Space:        n.o.Space,
 		Dirs:         append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),
-		ReserveBytes: cfg.Long("log.dir.reserve.bytes"), Optional: commitlog.IsCompactionOutput, Log: n.logger(logging.Logs),
+		ReserveBytes: cfg.Long("log.dir.reserve.bytes"),
+		Optional:     commitlog.IsCompactionOutput,
+		Log:          n.logger(logging.Logs),
 	})
 	n.o.FS = n.space.FS()
 	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
@@ -199,8 +208,16 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 
 	// Close also handles a node that has completed only some of these steps.
 	for _, step := range []func() error{
-		ctx.Err, n.openSecurity, func() error { return n.preflight(ctx) }, n.openAudit,
-		n.openStorage, n.listen, n.build, func() error { return n.join(ctx) }, n.serve, n.serveMetrics,
+		ctx.Err,
+		n.openSecurity,
+		func() error { return n.preflight(ctx) }, // the steps before and including this one modify no file
+		n.openAudit,
+		n.openStorage,
+		n.listen,
+		n.build,
+		func() error { return n.join(ctx) },
+		n.serve,
+		n.serveMetrics,
 	} {
 		if err := step(); err != nil {
 			return nil, errors.Join(explainDiskError(err), n.Close())
@@ -242,6 +259,7 @@ func (n *Node) isController() bool { return n.cfg.HasRole(config.RoleController)
 // their numbers to register, and nobody can be waiting for them.
 func (n *Node) listen() error {
 	n.listeners, n.controllerListeners = withoutSockets(n.cfg.Listeners()), withoutSockets(n.cfg.ControllerListeners())
+
 	if err := n.bind(n.listeners, func(address string) bool { return !strings.HasSuffix(address, ":0") }); err != nil {
 		return err
 	}
@@ -264,6 +282,7 @@ func (n *Node) Address(listener string) string {
 		if l.Name != listener {
 			continue
 		}
+
 		host := l.Host
 		if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
 			host = "localhost"

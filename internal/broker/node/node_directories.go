@@ -24,7 +24,8 @@ func (n *Node) cordonedDirs() []wire.UUID {
 	if n.publisher.Image().EndOffset() == 0 {
 		return nil
 	}
-	cordoned := []wire.UUID{}
+
+	cordoned := []wire.UUID{} // not nil, which would mean that they are unknown
 	for _, d := range n.dirs.Dirs() {
 		if id := wire.UUID(d.DirectoryID); d.Cordoned && !id.IsZero() {
 			cordoned = append(cordoned, id)
@@ -38,16 +39,22 @@ func (n *Node) watchDisks() {
 	if n.cfg.IsStandalone() || !n.isBroker() {
 		return
 	}
+
 	session := n.durationOr("broker.session.timeout.ms", defaultSessionMs)
 	n.hanging = assignment.NewHangingDisk(n.o.FS, assignment.HangingDiskOptions{
-		Log: n.log, Broker: n.cfg.NodeID(), Session: session, Image: n.Image,
+		Log:     n.log,
+		Broker:  n.cfg.NodeID(),
+		Session: session,
+		Image:   n.Image,
 		Probe: func() {
 			if n.quorum != nil {
 				n.quorum.ProbeDisk()
 			}
 		},
-		Syncs: n.fsyncs, Fenced: func() bool { return n.registrar.Fenced.Load() },
-		Disconnect: func() { n.server.Disconnect() }, SendHeartbeat: n.heartbeatNow,
+		Syncs:         n.fsyncs,
+		Fenced:        func() bool { return n.registrar.Fenced.Load() },
+		Disconnect:    func() { n.server.Disconnect() },
+		SendHeartbeat: n.heartbeatNow,
 	})
 }
 

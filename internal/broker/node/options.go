@@ -59,9 +59,11 @@ type Options struct {
 	joinTimeout time.Duration // replaces startupTimeout in tests
 }
 
+// withDefaults fills in the dependencies that are not set.
 func (o Options) withDefaults() Options {
 	if o.FS == nil {
 		o.FS = vfs.OS
+		// These two inspect the real disks, so they are the defaults only with the real file system.
 		if o.Space == nil {
 			o.Space = vfs.Space
 		}
@@ -72,6 +74,7 @@ func (o Options) withDefaults() Options {
 	if o.Space == nil {
 		o.Space = func(string) (vfs.Usage, error) { return vfs.Usage{}, errors.ErrUnsupported }
 	}
+
 	if o.Listen == nil {
 		o.Listen, o.canBind = server.Listen, canBind
 	}

@@ -21,6 +21,8 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	overlay := vfs.NewOverlay(n.o.FS)
 	o := n.bootstrapOptions()
 	o.FS = overlay
+
+	// The import runs first, in the overlay, because bootstrap.Preflight rejects directories on which Kafka was the last to run.
 	if err := kafkaimport.Check(overlay, n.cfg); err != nil {
 		return err
 	}
@@ -29,27 +31,41 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	if n.identity, err = bootstrap.Identify(ctx, o); err != nil {
 		return err
 	}
+
 	dirs, err := logdir.Check(n.logDirConfig(), overlay)
 	if err = n.explainUnformatted(err); err != nil {
 		return err
 	}
-	dry := &Node{cfg: n.cfg, o: n.o, log: slog.New(slog.DiscardHandler), security: n.security, clusterID: n.identity.ClusterID,
-		metrics: new(metrics.Registry), runtime: shard.NewRuntime(n.o.Clock)}
+
+	dry := &Node{
+		cfg:       n.cfg,
+		o:         n.o,
+		log:       slog.New(slog.DiscardHandler),
+		security:  n.security,
+		clusterID: n.identity.ClusterID,
+		metrics:   new(metrics.Registry),
+		runtime:   shard.NewRuntime(n.o.Clock),
+	}
 	defer dry.runtime.Close()
 	dry.o.FS = overlay
+
 	if dry.metadata, err = bootstrap.OpenMetadataDir(o, n.identity, dirs); err != nil {
 		return err
 	}
+
 	if n.plan, err = bootstrap.PlanQuorum(ctx, o, n.identity, dry.metadata); err != nil {
 		return errors.Join(err, dry.metadata.Close())
 	}
+
 	dry.plan = n.plan
 	if err = bootstrap.Explain(o, dry.openMetadata()); err == nil {
 		err = dry.checkStoredMetadata()
 	}
+	// An openMetadata that has failed may still have opened the quorum.
 	return errors.Join(append(dry.stopController(), err, dry.metadata.Close())...)
 }
 
@@ -74,6 +90,7 @@ func (n *Node) checkListeners() error {
 		return err
 	}
 	closeAll(all)
+
 	if _, err := n.metricsAddress(); err != nil || n.o.Preflight == nil {
 		return err
 	}

@@ -13,6 +13,7 @@ func (n *Node) allocateProducerIDs() (txn.Block, error) {
 	if b == nil {
 		return txn.Block{}, wire.BrokerIdNotRegistered
 	}
+
 	resp, err := n.channel.AllocateProducerIDs(&wire.AllocateProducerIdsRequest{BrokerId: id, BrokerEpoch: b.Epoch})
 	switch {
 	case err != nil:

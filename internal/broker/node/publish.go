@@ -33,7 +33,7 @@ type publisher struct {
 	// Owned by the observer's goroutine.
 	editor    *metadata.Editor
 	next      *metadata.Image // ahead of image until ready
-	published bool
+	published bool            // the first image has been published
 
 	// applied is the latest image that all steps have applied.
 	applied atomic.Pointer[metadata.Image]
@@ -73,10 +73,12 @@ func (p *publisher) Batch(b quorum.Batch) error {
 			return fmt.Errorf("metadata record at offset %d: %w", b.BaseOffset+int64(i), explainNewer(err))
 		}
 	}
+
 	image, delta := p.editor.Publish(b.EndOffset, b.Epoch)
 	if err := checkLevels(image); err != nil {
 		return err
 	}
+
 	p.publish(image, delta)
 	p.appliedMs.Store(b.TimestampMs)
 	return nil
@@ -112,11 +114,14 @@ func (p *publisher) Snapshot(id quorum.SnapshotID, read func(each func([]byte) e
 	if err != nil {
 		return fmt.Errorf("metadata snapshot %s: %w", id, explainNewer(err))
 	}
+
 	image, _ := editor.Publish(id.EndOffset, id.Epoch)
 	if err := checkLevels(image); err != nil {
 		return err
 	}
+
 	p.editor = editor
+	// A snapshot replaces the whole image, so its changes are found by comparing it with the previous one.
 	p.publish(image, metadata.Diff(p.next, image))
 	return nil
 }
@@ -130,13 +135,16 @@ func (p *publisher) publish(image *metadata.Image, delta *metadata.Delta) {
 	if p.seen != nil {
 		p.seen(image)
 	}
+
 	if !p.published {
 		if !p.ready(image) {
 			return
 		}
 		p.published = true
+		// The steps have seen none of the earlier images.
 		delta = metadata.Diff(metadata.Empty(), image)
 	}
+
 	p.image.Store(image)
 	for _, step := range p.steps {
 		step(image, delta)
@@ -167,12 +175,15 @@ func (p *publisher) NextChange() <-chan struct{} {
 func (p *publisher) Await(timeout time.Duration, cond func(*metadata.Image) bool) *metadata.Image {
 	late := time.NewTimer(timeout)
 	defer late.Stop()
+
 	for {
+		// The channel is taken before the image, so that a change between the two is not missed.
 		changed := p.NextChange()
 		image := p.applied.Load()
 		if cond(image) {
 			return image
 		}
+
 		select {
 		case <-changed:
 		case <-p.stopped:

@@ -13,6 +13,7 @@ import (
 // than Kafka's.
 func quorumOptions(cfg *config.Static) quorum.Options {
 	o := quorum.Options{Log: metadataLogConfig(cfg), ElectionTicks: electionTicks(cfg)}
+
 	for key, field := range map[string]*int{
 		"controller.quorum.fetch.max.bytes":          &o.MaxMessageBytes,
 		"controller.quorum.fetch.snapshot.max.bytes": &o.MaxSnapshotPart,
@@ -22,6 +23,7 @@ func quorumOptions(cfg *config.Static) quorum.Options {
 			*field = cfg.Int(key)
 		}
 	}
+
 	for key, field := range map[string]*time.Duration{
 		"controller.quorum.append.linger.ms":        &o.Linger,
 		"controller.quorum.election.backoff.max.ms": &o.ElectionBackoff,
@@ -30,12 +32,14 @@ func quorumOptions(cfg *config.Static) quorum.Options {
 			*field = time.Duration(cfg.Long(key)) * time.Millisecond
 		}
 	}
+
 	if key := "controller.quorum.retry.backoff.ms"; cfg.IsSet(key) {
 		o.RetryBackoff = max(time.Duration(cfg.Long(key)), 1) * time.Millisecond // 0 would select the default
 	}
 	if key := "internal.metadata.delete.delay.millis"; cfg.IsSet(key) {
 		o.DeleteDelayMs = cfg.Long(key)
 	}
+
 	const bytes, ms = "metadata.max.retention.bytes", "metadata.max.retention.ms"
 	if cfg.IsSet(bytes) || cfg.IsSet(ms) {
 		o.Retention = &quorum.Retention{Bytes: cfg.Long(bytes), Ms: cfg.Long(ms)}
@@ -49,6 +53,7 @@ func electionTicks(cfg *config.Static) int {
 	ticks := 0
 	for _, key := range []string{"controller.quorum.fetch.timeout.ms", "controller.quorum.election.timeout.ms"} {
 		if cfg.IsSet(key) {
+			// Raft requires an election timeout that is longer than the heartbeat interval.
 			ticks = max(ticks, cfg.Int(key)/quorum.DefaultTickMs, quorum.DefaultHeartbeatTicks+1)
 		}
 	}

@@ -16,6 +16,7 @@ func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, err
 			Name: e.Name, Host: e.Host, Port: e.Port, SecurityProtocol: e.Protocol,
 		})
 	}
+
 	for _, f := range metadata.Features() {
 		req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
@@ -24,24 +25,32 @@ func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, err
 	return req, err
 }
 
-// registration returns the request that registers this broker.
+// registration returns the request that registers this broker, without its listeners. It also records the new incarnation ID in the
+// data directories.
 func (n *Node) registration() wire.BrokerRegistrationRequest {
 	req := wire.BrokerRegistrationRequest{
-		BrokerId: n.cfg.NodeID(), ClusterId: n.clusterID, PreviousBrokerEpoch: n.dirs.PreviousBrokerEpoch(), IncarnationId: n.incarnation(),
+		BrokerId:            n.cfg.NodeID(),
+		ClusterId:           n.clusterID,
+		PreviousBrokerEpoch: n.dirs.PreviousBrokerEpoch(),
+		IncarnationId:       n.incarnation(),
 	}
 	if rack := n.cfg.String("broker.rack"); rack != "" {
 		req.Rack = &rack
 	}
+
 	for _, d := range n.dirs.Dirs() {
 		if !d.Offline {
 			req.LogDirs = append(req.LogDirs, wire.UUID(d.DirectoryID))
 		}
 	}
+
 	for _, f := range metadata.Features() {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
 	}
+
+	// These are not real features. They carry parts of this broker's configuration into the cluster's metadata.
 	if n.tiering != nil {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: metadata.StorageConfigured, MaxSupportedVersion: 1})
 	}

@@ -34,6 +34,7 @@ func (n *Node) connectLeader(brokerID int32) replica.Leader {
 	dial := n.o.Dial
 	o.MaxResponseBytes = n.cfg.Int("socket.request.max.bytes")
 	o.Repeatable = true
+
 	if n.cfg.IsSet("replica.socket.receive.buffer.bytes") {
 		if bytes := n.cfg.Int("replica.socket.receive.buffer.bytes"); bytes > 0 {
 			dial = withReceiveBuffer(dial, bytes)
@@ -59,6 +60,7 @@ func (n *Node) brokerEpoch() int64 {
 	if n.registrar == nil {
 		return -1
 	}
+
 	epoch := n.registrar.Epoch.Load()
 	if image := n.publisher.Image(); epoch < 0 && n.registrar.Registered(image) {
 		return image.Broker(n.cfg.NodeID()).Epoch

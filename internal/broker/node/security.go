@@ -29,6 +29,7 @@ func (n *Node) openAudit() error {
 	if path == "" {
 		return nil
 	}
+
 	var err error
 	if n.audit, err = logging.OpenAuditFile(path, n.cfg.NodeID(), n.log); err != nil {
 		return fmt.Errorf("Invalid value %s for configuration %s: %w", path, key, err)
@@ -39,10 +40,14 @@ func (n *Node) openAudit() error {
 // apiLogins returns the client authentication settings for package api.
 func (n *Node) apiLogins() *api.Logins {
 	return &api.Logins{
-		Of: n.security.Logins, Image: n.publisher.Image, Log: n.logger(logging.Server),
-		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(),
+		Of:           n.security.Logins,
+		Image:        n.publisher.Image,
+		Log:          n.logger(logging.Server),
+		Audit:        n.logger(logging.Authorizer),
+		Events:       n.audit.Logger(),
 		FailureDelay: time.Duration(n.cfg.Int("connection.failed.authentication.delay.ms")) * time.Millisecond,
-		Metrics:      &n.metrics.Server, TokenSecret: n.cfg.String("delegation.token.secret.key"),
+		Metrics:      &n.metrics.Server,
+		TokenSecret:  n.cfg.String("delegation.token.secret.key"),
 	}
 }
 

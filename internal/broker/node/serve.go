@@ -23,10 +23,12 @@ func (n *Node) serve() error {
 	if err := config.CheckStoredSecurity(n.cfg, stored.cluster, stored.broker); err != nil {
 		return err
 	}
+
 	n.serving.Store(true)
 	for _, l := range n.listeners {
 		n.server.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
 	}
+
 	if n.isBroker() {
 		for _, e := range n.registrar.Request.Listeners {
 			n.log.Info(fmt.Sprintf("Listener %s is advertised as %s:%d", e.Name, e.Host, e.Port))
@@ -63,10 +65,15 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 		}
 		return 0
 	}
+
 	l := server.Limits{
-		MaxConnections: limit(connections), MaxConnectionsPerIP: limit("max.connections.per.ip"), MaxCreationRate: limit(rate),
-		PerIP: map[netip.Addr]int{}, PerListener: map[string]server.ListenerLimits{},
+		MaxConnections:      limit(connections),
+		MaxConnectionsPerIP: limit("max.connections.per.ip"),
+		MaxCreationRate:     limit(rate),
+		PerIP:               map[netip.Addr]int{},
+		PerListener:         map[string]server.ListenerLimits{},
 	}
+
 	own := func(listener, key string) int {
 		if key = "listener.name." + strings.ToLower(listener) + "." + key; cfg.IsSet(key) {
 			return limit(key)
@@ -78,8 +85,10 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 		l.PerListener[on.Name] = server.ListenerLimits{MaxConnections: own(on.Name, connections), MaxCreationRate: own(on.Name, rate)}
 	}
 	if len(listeners) > 1 {
+		// Brokers may exceed max.connections only if clients have another listener.
 		l.Protected = cfg.Static.InterBrokerListener()
 	}
+
 	overrides, _ := cfg.Lookup("max.connections.per.ip.overrides")
 	for _, entry := range config.SplitList(overrides) {
 		host, count, _ := strings.Cut(entry, ":")
@@ -94,12 +103,16 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 
 // Close stops serving clients and then stops the other components in reverse startup order. The clean-shutdown file is
 // written last, and only if all logs were synced. That has no time limit, so Close blocks while a disk hangs.
+//
+// Start also calls Close after any of its steps has failed, so most components may be missing.
 func (n *Node) Close() error {
 	begin := time.Now()
+
 	if n.publisher != nil {
 		defer n.publisher.stop() // a topic creation that outlasted its request may still be waiting for metadata
 	}
 	n.space.Stop() // writes that are waiting for disk space would block the shutdown
+
 	if n.balancer != nil {
 		n.balancer.Stop()
 		defer n.balancer.Wait()
@@ -117,42 +130,48 @@ func (n *Node) Close() error {
 	if n.metricsHTTP != nil {
 		n.metricsHTTP.Close()
 	}
+
+	// The leaderships are transferred while the server is still running, so that followers can fetch and clients learn the new leaders.
 	approved := false
 	if n.serving.Load() && n.registrar != nil && usesControlledShutdown(n.cfg) {
 		extra := time.Duration(n.publisher.Image().PartitionCount()) * handoverPerPartition
 		approved = n.registrar.ControlledShutdown(handoverTimeout + extra)
-		begin = begin.Add(max(0, time.Since(begin)-handoverTimeout)) // a long handover postpones the other deadlines
+		begin = begin.Add(max(0, time.Since(begin)-handoverTimeout)) // a long leadership transfer postpones the other deadlines
 	}
+
 	n.stopServer(max(minRequestGrace, requestsDeadline-time.Since(begin)))
 	if approved && n.isController() {
 		membership.AwaitOtherShutdowns(n.publisher, n.cfg.NodeID(), controllerDeadline-time.Since(begin))
 	}
 	if !n.serving.Load() {
-		closeAll(n.listeners)
+		closeAll(n.listeners) // the server has never been given these sockets
 	}
+
 	if n.unobserve != nil {
-		n.stopBroker()
+		n.stopBroker() // join has started the components
 	}
 	n.interruptMirrors() // the node may never have started
 	if n.logEnds != nil {
 		n.logEnds.Close()
 		n.diskUsage.Close()
 	}
+
 	if n.groups != nil {
 		n.groups.Close()
 	}
 	if n.shareStates != nil {
-		n.shareSender.close()
+		n.shareSender.close() // first, to abort the requests to other brokers that are in flight
 		n.sharePersister.Close()
 		n.shares.Close()
 		n.shareStates.Close()
 	}
 	if n.transactions != nil {
-		n.txnSender.close()
+		n.txnSender.close() // likewise
 		n.transactions.Close()
 		n.verifier.Close()
 		n.orphans.Close()
 	}
+
 	errs := n.stopController()
 	if n.runtime != nil {
 		n.runtime.Close()
@@ -160,12 +179,14 @@ func (n *Node) Close() error {
 	if n.security != nil {
 		n.security.Close()
 	}
+
 	n.audit.Close()
 	n.space.Close()
 	if n.dirs != nil {
 		disposable := n.o.Disposable != nil && n.o.Disposable()
 		errs = append(errs, n.dirs.Close(!disposable), n.metadata.Close())
 	}
+
 	n.log.Info(fmt.Sprintf("[KafkaServer id=%d] shut down completed", n.cfg.NodeID()), logging.LoggerKey, "kafka.server.KafkaServer")
 	return errors.Join(errs...)
 }
@@ -177,6 +198,7 @@ func (n *Node) stopServer(grace time.Duration) {
 		n.topicRestorer.Close() // a restore can be repeated on the next coordinator
 	}
 	n.interruptMirrors()
+
 	if n.forwarder != nil {
 		late := time.AfterFunc(forwardGrace, n.forwarder.Close)
 		defer n.forwarder.Close()
@@ -189,6 +211,7 @@ func (n *Node) stopServer(grace time.Duration) {
 		})
 		defer late.Stop()
 	}
+
 	if n.server != nil {
 		n.server.Shutdown(grace)
 	}
@@ -211,8 +234,10 @@ func (n *Node) stopBroker() {
 		n.assigner.Close()
 		n.durability.close()
 	}
+
 	n.unobserve()
-	n.durability.syncing.Wait()
+	n.durability.syncing.Wait() // after unobserve, because a publisher step starts these syncs
+
 	if n.mirrors != nil {
 		n.mirrors.Close()
 	}
@@ -227,7 +252,7 @@ func (n *Node) stopBroker() {
 	n.replicas.Close()
 }
 
-// stopController stops the controller and leaves the quorum. The node stays reachable until it has handed over the
+// stopController stops the controller and closes the metadata log. The node stays reachable until it has transferred the
 // quorum leadership.
 func (n *Node) stopController() (errs []error) {
 	if n.controller != nil {

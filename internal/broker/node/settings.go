@@ -22,15 +22,18 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	stored := n.brokerConfigsIn(image)
 	e := &stored.effective
 	if e == n.effective.Load() {
-		return
+		return // brokerConfigsIn returns the same value as long as the stored configs are unchanged
 	}
+
 	n.applyDurability(image, e)
 	if cleaner := cleanerConfig(n.cfg, e); cleaner != cleanerConfig(n.cfg, n.effective.Load()) {
 		n.dirs.SetCleaner(cleaner)
 	}
 	n.cachedBufferBytes.Store(cachedBufferBytes(e, groupBufferKey))
 	n.cachedShareBufferBytes.Store(cachedBufferBytes(e, shareBufferKey))
+
 	before := n.effective.Swap(e)
+	// Only the keys that are new or have changed are logged.
 	for _, level := range []struct{ now, was map[string]string }{{e.Cluster, before.Cluster}, {e.PerBroker, before.PerBroker}} {
 		n.logIneffective("Dynamic configuration", func(yield func(string) bool) {
 			for name, value := range level.now {
@@ -40,6 +43,7 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 			}
 		})
 	}
+
 	n.logIgnored(stored.ignored)
 	for _, name := range e.Overridden() {
 		if value := e.Cluster[name]; value != before.Cluster[name] && image.ConfigOrigin(name) != metadata.FromBrokers {
@@ -47,6 +51,7 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 				"kafka-configs --alter --entity-type brokers --entity-default --add-config %[1]s=%[2]s", name, n.cfg.String(name), value))
 		}
 	}
+
 	n.cordon(e)
 	if ms, ok := e.Lookup("producer.id.expiration.ms"); ok {
 		if ms, err := strconv.ParseInt(ms, 10, 64); err == nil {
@@ -98,15 +103,18 @@ type brokerConfigs struct {
 	ignored         []config.Ignored
 }
 
+// effectiveIn returns this node's effective configuration in an image. It may be newer than n.effective, which reconfigure updates.
 func (n *Node) effectiveIn(image *metadata.Image) *config.Effective {
 	return &n.brokerConfigsIn(image).effective
 }
 
+// brokerConfigsIn returns this node's dynamic configs in an image, from the cache if they are the same as in the previous call.
 func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
 	cluster, broker := image.Config(metadata.BrokerResource, ""), image.Config(metadata.BrokerResource, strconv.Itoa(int(n.cfg.NodeID())))
 	if last := n.brokerConfigs.Load(); last != nil && maps.Equal(last.cluster, cluster) && maps.Equal(last.broker, broker) {
 		return last
 	}
+
 	c := &brokerConfigs{cluster: cluster, broker: broker}
 	c.effective, c.ignored = config.ResolveEffective(n.cfg, cluster, broker)
 	n.brokerConfigs.Store(c)
@@ -121,11 +129,13 @@ func (n *Node) logIgnored(ignored []config.Ignored) {
 			entity = fmt.Sprintf("--entity-name %d", n.cfg.NodeID())
 		}
 		fallback := "It is treated as unset."
+
 		if effective, set := n.effective.Load().Lookup(i.Name); set && i.Value == "" {
 			fallback = "The previous value applies." // the value may be sensitive
 		} else if set {
 			fallback = "The effective value is " + effective + "."
 		}
+
 		n.log.Error(fmt.Sprintf("Ignoring stored dynamic config %s=%s: %s %s To remove it, run: kafka-configs --alter --entity-type "+
 			"brokers %s --delete-config %s",
 			i.Name, i.Value, errorSentence(i.Reason), fallback, entity, i.Name))

@@ -39,6 +39,7 @@ func (n *Node) buildShareGroups() {
 			return t != nil && t.Partition(partition) != nil
 		},
 	})
+
 	n.shareSender = &shareSender{n: n, brokerConns: newBrokerConns(n, shareRequestTimeout)}
 	n.sharePersister = share.NewPersister(share.PersisterOptions{
 		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.shareSender, RetryTimeout: shareRequestTimeout,
@@ -72,6 +73,7 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 			Name: topic, Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{row},
 		})
 	}
+
 	for _, t := range req.Topics {
 		topic := image.TopicByName(t.Name)
 		for _, p := range t.Partitions {
@@ -79,6 +81,7 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 				unknown(t.Name, p.PartitionIndex)
 				continue
 			}
+
 			leader := topic.Partition(p.PartitionIndex).Leader
 			q := byLeader[leader]
 			if q == nil {
@@ -92,6 +95,8 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 			row.Partitions = append(row.Partitions, p)
 		}
 	}
+
+	// The partitions of a leader that cannot be reached get the same error as those without a leader.
 	for leader, q := range byLeader {
 		leaderResp := new(wire.ListOffsetsResponse)
 		if leader == n.cfg.NodeID() {

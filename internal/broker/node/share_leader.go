@@ -24,8 +24,13 @@ func (n *Node) buildShareLeader() {
 			}
 			return p, nil
 		},
-		States: n.sharePersister, Group: n.sharedRecordsConfig, MaxSessions: n.cfg.Int("group.share.max.share.sessions"),
-		MaxBytes: n.cfg.Int("fetch.max.bytes"), DeadLetters: deadLetters{n}, Metrics: &n.metrics.Share, Log: n.logger(logging.Share),
+		States:      n.sharePersister,
+		Group:       n.sharedRecordsConfig,
+		MaxSessions: n.cfg.Int("group.share.max.share.sessions"),
+		MaxBytes:    n.cfg.Int("fetch.max.bytes"),
+		DeadLetters: deadLetters{n},
+		Metrics:     &n.metrics.Share,
+		Log:         n.logger(logging.Share),
 	})
 }
 
@@ -44,8 +49,9 @@ func (n *Node) queueProblems() []health.QueueProblem {
 		if settings := n.topicSettings(n.publisher.Image(), topic); settings.Delete {
 			return settings.RetentionMs
 		}
-		return -1
+		return -1 // the topic does not delete records by age
 	})
+
 	slices.SortFunc(all, health.QueueProblem.Compare)
 	all = slices.Compact(all)
 	return all[:min(len(all), adminapi.MaxReplicaProblems)]
@@ -66,15 +72,21 @@ func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
 		}
 		return v
 	}
+
 	reset := text("share.auto.offset.reset")
 	c := share.GroupConfig{
-		LockMs: number("share.record.lock.duration.ms"), Deliveries: int16(number("share.delivery.count.limit")),
-		Locks: number("share.partition.max.record.locks"), Renew: text("share.renew.acknowledge.enable") == "true",
+		LockMs:        number("share.record.lock.duration.ms"),
+		Deliveries:    int16(number("share.delivery.count.limit")),
+		Locks:         number("share.partition.max.record.locks"),
+		Renew:         text("share.renew.acknowledge.enable") == "true",
 		CommittedOnly: text("share.isolation.level") == "read_committed",
 		Begin:         func(nowMs int64) int64 { return config.ResetTimestamp(reset, nowMs) },
-		BackoffMs:     number("share.retry.backoff.ms"), MaxBackoffMs: number("share.retry.backoff.max.ms"),
-		DelayMs: number("share.delivery.delay.ms"),
+		BackoffMs:     number("share.retry.backoff.ms"),
+		MaxBackoffMs:  number("share.retry.backoff.max.ms"),
+		DelayMs:       number("share.delivery.delay.ms"),
 	}
+
+	// Dead-letter topics (KIP-1191) require level 2 of share.version.
 	if image.Feature(metadata.ShareVersion) >= 2 {
 		c.DeadLetters, c.CopyDeadLetters = text("errors.deadletterqueue.topic.name"), text("errors.deadletterqueue.copy.record.enable") == "true"
 	}

@@ -11,7 +11,7 @@ import (
 // The steps of Close that wait for clients or other nodes have deadlines, measured from the start of the shutdown, so a slow step
 // leaves less time for the following ones. The logs are synced afterwards.
 const (
-	// handoverTimeout is how long a broker waits for others to take over its leaderships.
+	// handoverTimeout is how long a broker waits for its leadership transfers.
 	handoverTimeout = 900 * time.Millisecond
 	// handoverPerPartition extends that, because the controller writes a record for each partition of the broker.
 	handoverPerPartition = 200 * time.Microsecond

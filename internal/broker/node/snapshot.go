@@ -19,8 +19,8 @@ type snapshots struct {
 	testNode sync.WaitGroup
 
 	mu     sync.Mutex
-	busy   bool
-	lastMs int64
+	busy   bool  // a snapshot is being written
+	lastMs int64 // when the last snapshot was started, or the first image arrived
 }
 
 // step is a publisher step that starts a snapshot when one is due. Images are immutable, so one can be written while
@@ -32,10 +32,12 @@ func (s *snapshots) step(image *metadata.Image, _ *metadata.Delta) {
 	if s.lastMs == 0 {
 		s.lastMs = now
 	}
+
 	due := bytes >= s.maxBytes || (s.intervalMs > 0 && bytes > 0 && now-s.lastMs >= s.intervalMs)
 	if s.busy || !due || image.InTransaction() {
 		return
 	}
+
 	s.busy, s.lastMs = true, now
 	s.testNode.Add(1)
 	go s.runWrite(image)
@@ -44,6 +46,7 @@ func (s *snapshots) step(image *metadata.Image, _ *metadata.Delta) {
 func (s *snapshots) runWrite(image *metadata.Image) {
 	defer s.testNode.Done()
 	err := s.writeNow(image)
+
 	s.mu.Lock()
 	s.busy = false
 	s.mu.Unlock()

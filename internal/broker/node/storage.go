@@ -26,6 +26,7 @@ func (n *Node) openStorage() (err error) {
 	if err := kafkaimport.Import(n.o.FS, n.cfg, n.log); err != nil {
 		return err
 	}
+
 	if n.dirs, err = logdir.Open(n.logDirConfig(), n.dataFS(), n.nowMs); err != nil {
 		return n.explainUnformatted(err)
 	}
@@ -33,9 +34,11 @@ func (n *Node) openStorage() (err error) {
 		n.log.Info("Formatted the data directories for a new cluster", "clusterId", n.clusterID, "dirs", n.cfg.LogDirs())
 	}
 	n.warnIfCaseInsensitive(n.o.FS)
+
 	if err := n.syncBeforeRegistration(); err != nil {
 		return err
 	}
+
 	if n.metadata, err = bootstrap.OpenMetadataDir(n.bootstrapOptions(), n.identity, n.dirs.Dirs()); err != nil {
 		return err
 	}
@@ -48,9 +51,14 @@ func (n *Node) logDirConfig() logdir.Config {
 	id := n.identity
 	movers, window := moveLimits(n.cfg)
 	return logdir.Config{
-		MoveThreads: movers, MoveWindow: window,
-		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id.ClusterID, Format: id.MayFormat,
-		Log: n.logConfig(), RecoveryThreads: n.cfg.Int("num.recovery.threads.per.data.dir"),
+		MoveThreads:             movers,
+		MoveWindow:              window,
+		Dirs:                    n.cfg.LogDirs(),
+		NodeID:                  n.cfg.NodeID(),
+		ClusterID:               id.ClusterID,
+		Format:                  id.MayFormat,
+		Log:                     n.logConfig(),
+		RecoveryThreads:         n.cfg.Int("num.recovery.threads.per.data.dir"),
 		ProducerIDExpirationMs:  n.cfg.Long("producer.id.expiration.ms"),
 		Stored:                  n.stored,
 		LateTransactionMs:       n.cfg.Long("transaction.max.timeout.ms") + lateTransactionBufferMs,
@@ -63,8 +71,14 @@ func (n *Node) logDirConfig() logdir.Config {
 		ScrubInterval:           time.Duration(n.cfg.Long("log.scrub.interval.ms")) * time.Millisecond,
 		Replicated:              !n.cfg.IsStandalone(),
 		MaxOpenFiles:            n.descriptors.files,
-		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush,
-		Logger: n.logger(logging.Logs), NewID: newID, Admit: n.space.Admit, JournalBytes: n.journalBytes, OnProgress: n.o.OnProgress,
+		Machine:                 n.o.Machine,
+		OnFailure:               n.directoryFailed,
+		FlushTimes:              &n.metrics.Log.Flush,
+		Logger:                  n.logger(logging.Logs),
+		NewID:                   newID,
+		Admit:                   n.space.Admit,
+		JournalBytes:            n.journalBytes,
+		OnProgress:              n.o.OnProgress,
 	}
 }
 
@@ -85,7 +99,7 @@ func (n *Node) logConfig() *commitlog.Config {
 	return replica.LogConfig(config.ResolveTopic(nil, n.cfg.Lookup))
 }
 
-// explainDiskError adds advice to a failed file operation. Other errors are returned unchanged.
+// explainDiskError adds advice to a failed file operation, unless it has that advice already. Other errors are returned unchanged.
 func explainDiskError(err error) error {
 	const advice = "Check the mount and the files' permissions, repair or replace the disk if it has failed, and restart the node"
 	if (!errors.Is(err, commitlog.ErrStorage) && !errors.Is(err, syscall.EIO)) || strings.Contains(err.Error(), advice) {
@@ -94,11 +108,11 @@ func explainDiskError(err error) error {
 	return fmt.Errorf("%w. %s", err, advice)
 }
 
-// directoryFailed is called when a data directory goes offline.
+// directoryFailed is called when a data directory goes offline. The node stops if it was the only one or held the metadata log.
 func (n *Node) directoryFailed(f logdir.Failure) {
 	n.log.Error("Data directory is offline", "dir", f.Dir, "partitions", len(f.Partitions), "err", explainDiskError(f.Err))
 	n.resignOffline(f.Partitions)
-	n.heartbeatNow()
+	n.heartbeatNow() // heartbeats report offline directories to the controller
 	if len(n.cfg.LogDirs()) == 1 || f.Dir == n.cfg.MetadataLogDir() {
 		n.fail(fmt.Errorf("data directory %s failed: %w", f.Dir, f.Err))
 	}

@@ -14,6 +14,7 @@ const (
 		storedStateKey + "."
 )
 
+// newStateBudget returns the budget for stored state, or nil if there is no limit. A negative setting selects the default.
 func newStateBudget(cfg *config.Static) *fair.StateBudget {
 	if capacity := cfg.Long(storedStateKey); capacity >= 0 {
 		return fair.NewStateBudget(capacity)
@@ -24,7 +25,7 @@ func newStateBudget(cfg *config.Static) *fair.StateBudget {
 // StoredState returns the budget that a schema registry in the node's process shares. It is nil if there is no limit.
 func (n *Node) StoredState() *fair.StateBudget { return n.stored }
 
-// chargeMetadata is a publisher step.
+// chargeMetadata is a publisher step that charges changed configs and this node's replicas to the budget for stored state.
 func (n *Node) chargeMetadata(_ *metadata.Image, delta *metadata.Delta) {
 	controller.ChargeMetadata(n.stored, n.cfg.NodeID(), delta)
 }

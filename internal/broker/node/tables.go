@@ -36,6 +36,7 @@ type tableIndex struct {
 	enabled map[string]config.TopicSettings
 }
 
+// indexTables is a publisher step that updates the index, and wakes the table writer if the change concerns a topic with a table.
 func (n *Node) indexTables(image *metadata.Image, delta *metadata.Delta) {
 	x := &n.tables
 	changed := false
@@ -51,6 +52,7 @@ func (n *Node) indexTables(image *metadata.Image, delta *metadata.Delta) {
 			x.enabled[topic] = settings
 		}
 	}
+
 	for _, resource := range delta.Configs {
 		if resource.Type == metadata.TopicResource {
 			update(resource.Name)
@@ -60,13 +62,15 @@ func (n *Node) indexTables(image *metadata.Image, delta *metadata.Delta) {
 		update(t.Name)
 	}
 	for _, t := range delta.ChangedTopics {
-		update(t.New.Name)
+		update(t.New.Name) // the leader of partition 0 may have changed
 	}
+
 	if s := x.service.Load(); s != nil && changed {
 		s.Wake()
 	}
 }
 
+// topics returns a copy of the index.
 func (x *tableIndex) topics() map[string]config.TopicSettings {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -90,12 +94,13 @@ func (n *Node) IsSecured() bool {
 	return n.security.Authorizer() != nil || n.security.ConsoleAccess().Secured
 }
 
+// leadsTable reports whether this broker is responsible for a topic's table, which is the case if it leads partition 0.
 func (n *Node) leadsTable(topic string) bool {
 	t := n.Image().TopicByName(topic)
 	return t != nil && t.Partition(0) != nil && t.Partition(0).Leader == n.cfg.NodeID()
 }
 
-// tableRefusal returns adminapi.TableNotes.Refusal.
+// tableRefusal returns why this broker may not export a topic, or "" if it may. For the topic "", it returns why it may export none.
 func (n *Node) tableRefusal(topic string) string {
 	allowed := n.cfg.List("tables.allowed.topics")
 	switch {
@@ -103,6 +108,7 @@ func (n *Node) tableRefusal(topic string) string {
 		return fmt.Sprintf("tables are disabled on broker %d; set tables.url on all brokers and restart them", n.cfg.NodeID())
 	case strings.HasPrefix(topic, "__") || topic == metadata.SchemasTopic:
 		return "an internal topic cannot be exported as a table; leave table.enable unset"
+		// On a secured node, an empty list allows no topic. Otherwise it allows all.
 	case topic != "" && !config.MatchesTopic(allowed, topic) && (len(allowed) > 0 || n.IsSecured()):
 		return fmt.Sprintf("broker %d may not export the topic; add it to tables.allowed.topics on all brokers and restart them", n.cfg.NodeID())
 	}
@@ -117,10 +123,12 @@ func (n *Node) enabledTables(visible func(string) bool) (own, others []adminapi.
 			written[t.Topic] = t
 		}
 	}
+
 	for _, topic := range slices.Sorted(maps.Keys(n.tables.topics())) {
 		if !visible(topic) {
 			continue
 		}
+
 		t, known := written[topic]
 		switch refusal := n.tableRefusal(topic); {
 		case !n.leadsTable(topic):
@@ -137,10 +145,12 @@ func (n *Node) enabledTables(visible func(string) bool) (own, others []adminapi.
 	return own, others
 }
 
+// unwrittenTable returns the entry for a table that this broker's writer has not reported on, and whose lag is therefore unknown.
 func unwrittenTable(topic string, state adminapi.TableState, problem string) adminapi.Table {
 	return adminapi.Table{Topic: topic, TableProgress: adminapi.TableProgress{State: state, Problem: problem, Lag: -1}}
 }
 
+// tableProblems returns the problems of the tables that this broker is responsible for, up to a limit for each kind.
 func (n *Node) tableProblems() (all []health.TableProblem) {
 	own, _ := n.enabledTables(n.leadsTable)
 	counts := map[health.Name]int{}
@@ -163,6 +173,7 @@ func (n *Node) tableStatus(q adminapi.TableQuery, user string, visible func(stri
 	status.Leader = n.leadsTable(q.Topic)
 	status.Refusal = n.tableRefusal(q.Topic)
 	status.Tables, status.Others = n.enabledTables(visible)
+
 	s := n.tables.service.Load()
 	if s != nil && q.Topic != "" {
 		status.Settings = s.Settings
@@ -175,12 +186,14 @@ func (n *Node) tableStatus(q adminapi.TableQuery, user string, visible func(stri
 	case n.cfg.String("tables.url") != "":
 		status.StoreError = "the broker is starting; try again"
 	}
+
 	status.Truncated = max(len(status.Tables), len(status.Others)) > adminapi.MaxTables
 	status.Tables = status.Tables[:min(len(status.Tables), adminapi.MaxTables)]
 	status.Others = status.Others[:min(len(status.Others), adminapi.MaxTables)]
 	return status
 }
 
+// addStoredTables adds what the store contains to status: the contents of the enabled tables, and entries for the stopped ones.
 func (n *Node) addStoredTables(status *adminapi.TableStatus, topic, user string, visible func(string) bool) {
 	enabled := map[string]*adminapi.Table{}
 	for _, tables := range [][]adminapi.Table{status.Tables, status.Others} {
@@ -188,12 +201,14 @@ func (n *Node) addStoredTables(status *adminapi.TableStatus, topic, user string,
 			enabled[tables[i].Topic] = &tables[i]
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), tableStoreTimeout)
 	defer cancel()
 	stored, err := n.tables.service.Load().Stored(ctx, user, topic, func(name string) bool { return enabled[name] == nil && visible(name) })
 	if err != nil {
-		status.StoreError = err.Error()
+		status.StoreError = err.Error() // stored is partial, and is still used
 	}
+
 	for name, contents := range stored {
 		if config.TableRetention(n.topicSettings(n.Image(), name).TableRetentionMs) > 0 {
 			contents.Retention = true
@@ -202,6 +217,7 @@ func (n *Node) addStoredTables(status *adminapi.TableStatus, topic, user string,
 			t.TableContents = contents
 			continue
 		}
+
 		t := unwrittenTable(name, adminapi.TableStopped, "")
 		t.TableContents = contents
 		if contents.ClusterID == n.clusterID {

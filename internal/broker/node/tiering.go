@@ -24,16 +24,25 @@ func (n *Node) buildTiering() error {
 	if err != nil || !n.isBroker() {
 		return err
 	}
+
 	n.remote = tiering.New(tiering.Options{
-		BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Store: store, Settings: n.topicSettings, Controller: n.channel,
-		Config:  func() tiering.Config { return tiering.ConfigOf(n.effective.Load()) },
-		Metrics: n.metrics, Log: n.logger(logging.Remote), Sched: n.runtime.Scheduler, ChangeStorage: n.channel.ChangeStorage,
-		Space:      n.space.Space,
-		OpenSource: func(url string) (objstore.Store, error) { return remotelog.OpenURL(url, n.cfg.Set()) },
+		BrokerID:      n.cfg.NodeID(),
+		BrokerEpoch:   n.brokerEpoch,
+		Store:         store,
+		Settings:      n.topicSettings,
+		Controller:    n.channel,
+		Config:        func() tiering.Config { return tiering.ConfigOf(n.effective.Load()) },
+		Metrics:       n.metrics,
+		Log:           n.logger(logging.Remote),
+		Sched:         n.runtime.Scheduler,
+		ChangeStorage: n.channel.ChangeStorage,
+		Space:         n.space.Space,
+		OpenSource:    func(url string) (objstore.Store, error) { return remotelog.OpenURL(url, n.cfg.Set()) },
 		Find: func(image *metadata.Image, topicID wire.UUID, partition int32) (*replica.Partition, error) {
 			return n.replicas.FindByID(image, topicID, partition)
 		},
 	})
+
 	if store != nil {
 		n.tiering = n.remote
 		n.buildBackups()
@@ -41,14 +50,17 @@ func (n *Node) buildTiering() error {
 	return nil
 }
 
+// storeHealth returns a broker's observation of the object store, which includes restores and may include backups.
 func (n *Node) storeHealth(image *metadata.Image, now time.Time) []health.ObjectStore {
 	if !n.isBroker() {
 		return nil
 	}
+
 	status := api.StatusWithoutStore(image)
 	if n.remote.UsesStore() {
 		status = n.remote.Status(adminapi.StorageStatusQuery{})
 	}
+
 	o, restore := status.Observe(n.cfg.NodeID(), now), n.remote.RestoreStatus()
 	o.Restore = restore.Observe()
 	if status.ReportsBackups(o.Broker) {

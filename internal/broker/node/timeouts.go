@@ -23,7 +23,7 @@ func startupTimeout(cfg *config.Static) time.Duration {
 	return limit
 }
 
-// connectTimeout returns the timeout for connecting to another node.
+// connectTimeout returns the timeout for connecting to another node. If both of Kafka's settings are configured, the lower applies.
 func connectTimeout(cfg *config.Static) time.Duration {
 	limit := time.Second // latency within a cluster is low
 	for _, key := range []string{"socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.max.ms"} {
@@ -64,7 +64,9 @@ func setBacklog(l net.Listener, backlog int) error {
 	if err != nil {
 		return err
 	}
+
 	var failed error
+	// Package net has no option for the backlog, but calling listen again changes it.
 	if err := raw.Control(func(fd uintptr) { failed = unix.Listen(int(fd), backlog) }); err != nil {
 		return err
 	}

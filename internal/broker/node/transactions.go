@@ -39,18 +39,30 @@ func (n *Node) transactionPartitions() int32 {
 func (n *Node) buildTransactions() {
 	n.producerIDs = txn.NewProducerIDs(n.allocateProducerIDs)
 	n.txnSender = &txnSender{n, newBrokerConns(n, txnRequestTimeout)}
+
 	n.transactions = txn.New(txn.Options{
-		Stored:  n.stored,
-		Runtime: n.runtime, Config: transactionConfig(n.cfg), Image: n.publisher.Image, Partitions: n.transactionPartitions,
-		IDs: n.producerIDs, Sender: n.txnSender, Log: n.logger(logging.Txn),
+		Stored:     n.stored,
+		Runtime:    n.runtime,
+		Config:     transactionConfig(n.cfg),
+		Image:      n.publisher.Image,
+		Partitions: n.transactionPartitions,
+		IDs:        n.producerIDs,
+		Sender:     n.txnSender,
+		Log:        n.logger(logging.Txn),
 	})
+
 	n.orphans = txn.NewOrphans(txn.OrphanOptions{
-		Runtime: n.runtime, BrokerID: n.cfg.NodeID(), Coordinator: n.transactions, Producers: n.replicas.LeaderProducers,
-		Log: n.logger(logging.Txn), Admin: func(broker int32, req *wire.AdminRequest) (*wire.DocumentResponse, error) {
+		Runtime:     n.runtime,
+		BrokerID:    n.cfg.NodeID(),
+		Coordinator: n.transactions,
+		Producers:   n.replicas.LeaderProducers,
+		Log:         n.logger(logging.Txn),
+		Admin: func(broker int32, req *wire.AdminRequest) (*wire.DocumentResponse, error) {
 			resp := new(wire.DocumentResponse)
 			return resp, n.txnSender.send(broker, "restore", "", req, resp)
 		},
 	})
+
 	pause, timeout := verifyBackoff(n.cfg)
 	n.verifier = txn.NewVerifier(txn.VerifierOptions{
 		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.txnSender, Pause: pause, GiveUpAfter: timeout,

@@ -26,13 +26,15 @@ func (o Options) Contact(more ...string) health.Contact {
 
 // contactOf summarizes the results of queryAll.
 func (o Options) contactOf(results []controller) (result health.Contact) {
-	var answers []string
-	var peerAnswered, peerHasLeader bool
+	var answers []string                 // one for each address
+	var peerAnswered, peerHasLeader bool // these concern the other controllers
 	for _, c := range results {
 		answer := fmt.Sprintf("answers, knows a leader: %t", c.LeaderID >= 0)
 		var failed *net.OpError
+
 		switch {
 		case c.err != nil:
+			// A controller that fails after the connection was made is at least running.
 			answer = c.err.Error()
 			isSilent := peer.Refused(c.err) || (errors.As(c.err, &failed) && failed.Op == "dial")
 			peerAnswered = peerAnswered || !isSilent
@@ -47,6 +49,8 @@ func (o Options) contactOf(results []controller) (result health.Contact) {
 		answers = append(answers, c.address+": "+answer)
 	}
 	result.Answers = strings.Join(answers, "; ")
+
+	// If this node is running as a member, only its own view of the leader counts.
 	result.HasLeader = result.HasLeader || (!result.Running && peerHasLeader)
 
 	switch {

@@ -77,6 +77,7 @@ func (o Options) queryControllers(addresses []string) []controller {
 // byAuthority returns the successful results of queryAll, the most authoritative first.
 func byAuthority(results []controller) []controller {
 	all := slices.DeleteFunc(slices.Clone(results), func(c controller) bool { return c.err != nil })
+	// The rank is the position of the first condition that holds.
 	rank := func(c controller) int {
 		return slices.Index([]bool{c.Active, c.LeaderID >= 0, c.hasLog(), true}, true)
 	}
@@ -89,6 +90,7 @@ func byAuthority(results []controller) []controller {
 	return all
 }
 
+// query returns the state of the controller at an address. For an observer, it contains only the cluster ID and the leader.
 func (o Options) query(address string) (quorum.PeerState, error) {
 	conn := peer.NewConn(o.Peer, func() (string, bool) { return address, true })
 	defer conn.Close()
@@ -96,6 +98,7 @@ func (o Options) query(address string) (quorum.PeerState, error) {
 	if err != error(wire.NotController) {
 		return state, err
 	}
+
 	// A controller that is an observer reports only its cluster ID and leader, through DescribeCluster.
 	req := &wire.DescribeClusterRequest{}
 	req.SetDefaults()
@@ -107,6 +110,7 @@ func (o Options) query(address string) (quorum.PeerState, error) {
 	if resp.ErrorCode != wire.None {
 		return state, resp.ErrorCode
 	}
+
 	state.ClusterID, state.LeaderID = resp.ClusterId, resp.ControllerId
 	return state, nil
 }
@@ -116,9 +120,10 @@ func (o Options) query(address string) (quorum.PeerState, error) {
 // misconfigured.
 func (o Options) checkJoin(controllers []controller, clusterID string) (err error) {
 	configured := idsOf(o.Config.Voters())
+	// The controllers are sorted by authority. Going backward leaves the error of the most authoritative one.
 	for _, c := range slices.Backward(controllers) {
 		switch peerVoters := quorum.NodeIDs(c.Members); {
-		case !c.hasLog():
+		case !c.hasLog(): // it has no quorum to compare with
 		case clusterID != "" && c.ClusterID != clusterID:
 			err = fmt.Errorf("Node %d belongs to cluster %s, but the controllers belong to another cluster: the controller at %s belongs to "+
 				"cluster %s. To join them, empty the data directories (log.dirs) and use CLUSTER_ID=%[4]s or kafka-storage format "+

@@ -32,6 +32,8 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer stop()
+
+	// The first warning is due after discoveryTimeout, and later ones after logInterval.
 	for logged := time.Now().Add(discoveryTimeout - logInterval); ; {
 		controllers := o.queryControllers(o.configuredControllers())
 		if err := o.checkJoin(controllers, ""); err != nil {
@@ -41,6 +43,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 		if id != "" {
 			return id, nil
 		}
+
 		if waitsFor != "" && time.Since(logged) >= logInterval {
 			contact := o.Contact()
 			if contact.Rejected {
@@ -49,6 +52,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 			o.Log.Warn("This node has no data and is waiting to join a cluster: "+waitsFor, "controllers", contact.Answers)
 			logged = time.Now()
 		}
+
 		if sched.Sleep(ctx, discoveryBackoff) != nil {
 			return "", ctx.Err()
 		}
@@ -56,7 +60,8 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 }
 
 // chooseClusterID returns the cluster ID determined by the other voters' responses, or else a description of what this
-// node is waiting for.
+// node is waiting for. Both are empty if it only waits for the lowest voter to generate the ID. It also updates the rejoining flag
+// that the handler reports to the other voters.
 func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler) (id, waitsFor string) {
 	self := o.Config.NodeID()
 	for _, c := range controllers {
@@ -64,7 +69,8 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 		case !o.hasConfiguredVoters(c):
 			waitsFor = fmt.Sprintf("controller.quorum.voters lists the controllers %v on this node but %v on controller %d; it must be the "+
 				"same on all controllers", idsOf(o.Config.Voters()), quorum.NodeIDs(c.Members), c.NodeID)
-		case c.ClusterID == "":
+		case c.ClusterID == "": // it is also waiting for the ID
+			// This node may have voted before it lost its disk, so it stays unformatted until the others have a leader.
 		case c.LeaderID < 0 && (c.Rejoining || (c.hasLog() && !c.NeverContacted(self))):
 			u.rejoining.Store(true)
 			return "", fmt.Sprintf("the controller at %s belongs to cluster %s, whose quorum has no leader. Start the other voters, or "+
@@ -74,6 +80,8 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 			return c.ClusterID, ""
 		}
 	}
+
+	// No ID could be adopted. A new one requires a response from every other voter, with the expected node ID and the same plan.
 	var missing []string
 	for _, v := range o.Config.Voters() {
 		i := slices.IndexFunc(controllers, func(c controller) bool { return c.address == addressOf(v) })
@@ -88,6 +96,7 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 			waitsFor = o.describeOtherPlan(controllers[i])
 		}
 	}
+
 	switch {
 	case waitsFor != "":
 		return "", waitsFor
@@ -99,10 +108,12 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 			"requires all of them. To start without them, format every node: kafka-storage format --cluster-id <id> --config <file>",
 			strings.Join(missing, ", "))
 	}
+
 	u.rejoining.Store(false) // no voter has data anymore
 	if idsOf(o.Config.Voters())[0] != self {
 		return "", "" // the voter with the lowest ID will generate the cluster ID
 	}
+
 	id = NewUUID().String()
 	o.Log.Info("Starting a new cluster: all controllers in controller.quorum.voters are reachable and none has existing data",
 		"clusterId", id)
@@ -133,6 +144,7 @@ func (u *preClusterHandler) Serve(c *server.Conn, frame []byte, out *server.Resp
 	if !c.Open() {
 		return u.authenticate(c, frame, out)
 	}
+
 	header, err := wire.DecodeRequestHeader(wire.NewReader(frame))
 	if err != nil {
 		return err
@@ -141,6 +153,7 @@ func (u *preClusterHandler) Serve(c *server.Conn, frame []byte, out *server.Resp
 		return fmt.Errorf("received a request with API key %d version %d before the cluster ID was "+
 			"determined", header.APIKey, header.APIVersion)
 	}
+
 	state := u.state
 	state.Rejoining = u.rejoining.Load()
 	out.B = wire.AppendResponseHeader(out.B, header.APIKey, header.APIVersion, header.CorrelationID)

@@ -23,8 +23,8 @@ import (
 func NewUUID() wire.UUID {
 	for {
 		var id wire.UUID
-		rand.Read(id[:]) // never fails: see crypto/rand
-		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
+		rand.Read(id[:])                                // never fails: see crypto/rand
+		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80 // the version and variant bits
 		if id.String()[0] != '-' {
 			return id
 		}
@@ -70,16 +70,19 @@ func Identify(ctx context.Context, o Options) (Identity, error) {
 	if plan != nil {
 		o.restorePlan = plan.State().PlanId
 	} else if err := o.checkMisplacedPlan(); err != nil && planErr == nil {
-		return Identity{}, err
+		return Identity{}, err // an unreadable plan is reported below instead
 	}
+
 	// findClusterID explains an unreadable directory better, but must not wait for other voters without the plan.
 	if ids, _ := readIdentities(o.FS, o.Config.LogDirs()); planErr != nil && ids.broken == nil {
 		return Identity{}, planErr
 	}
+
 	id, err := o.findClusterID(ctx)
 	if err = cmp.Or(err, checkNotSource(plan, id)); err != nil {
 		return Identity{}, err
 	}
+
 	id.MayFormat, id.RestorePlan = id.New || o.hasNoLogs(), o.restorePlan
 	return id, nil
 }
@@ -92,6 +95,7 @@ type identities struct {
 	lostDir   string // a directory with logs but no meta.properties
 }
 
+// readIdentities reads the meta.properties files in dirs. It returns an error only if they name different clusters.
 func readIdentities(fsys vfs.FS, dirs []string) (ids identities, err error) {
 	for _, dir := range dirs {
 		meta, err := logdir.ReadMetaProperties(fsys, dir)
@@ -106,6 +110,8 @@ func readIdentities(fsys vfs.FS, dirs []string) (ids identities, err error) {
 			ids.broken = err
 			continue
 		}
+
+		// The directory is not formatted, so any logs in it have lost their meta.properties.
 		if holds, err := logdir.HoldsLogs(fsys, dir); err != nil {
 			ids.broken = err
 		} else if holds {

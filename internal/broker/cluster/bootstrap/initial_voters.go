@@ -28,6 +28,7 @@ func FormattedVoters(fsys vfs.FS, metadataDir string) ([]quorum.Member, error) {
 	if err != nil {
 		return nil, fmt.Errorf("failed to read %s: %w", path, err)
 	}
+
 	voters, err := decodeVoters(data)
 	if err != nil {
 		return nil, fmt.Errorf("failed to decode %s: %w. The file lists the initial controllers: restore it, or format an empty "+
@@ -45,6 +46,7 @@ func decodeVoters(data []byte) (voters []quorum.Member, err error) {
 		if !h.IsControl() {
 			return nil
 		}
+
 		r, err := batch.NewReader(raw, maxBootstrapBytes)
 		if err != nil {
 			return err
@@ -57,6 +59,7 @@ func decodeVoters(data []byte) (voters []quorum.Member, err error) {
 			if t != batch.ControlKRaftVoters {
 				continue
 			}
+
 			var rec wire.VotersRecord
 			in := wire.NewReader(r.Record().Value)
 			rec.Decode(in, 0)

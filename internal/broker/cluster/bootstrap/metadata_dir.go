@@ -37,6 +37,7 @@ func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataD
 			return MetadataDir{Path: path, ID: wire.UUID(d.DirectoryID)}, nil
 		}
 	}
+
 	if err := o.FS.MkdirAll(path, 0o750); err != nil {
 		return MetadataDir{}, fmt.Errorf("failed to create metadata.log.dir: %w", err)
 	}
@@ -50,6 +51,7 @@ func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataD
 			err = errors.Join(err, lock.Close())
 		}
 	}()
+
 	meta, err := logdir.ReadMetaProperties(o.FS, path)
 	if errors.Is(err, logdir.ErrNotFormatted) && id.MayFormat {
 		meta = logdir.MetaProperties{
@@ -61,6 +63,7 @@ func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataD
 	if err != nil {
 		return MetadataDir{}, err
 	}
+
 	if meta.ClusterID != id.ClusterID || meta.NodeID != o.Config.NodeID() {
 		return MetadataDir{}, fmt.Errorf("metadata.log.dir %s belongs to node %d of cluster %s, but this is node %d of cluster %s",
 			path, meta.NodeID, meta.ClusterID, o.Config.NodeID(), id.ClusterID)

@@ -31,6 +31,7 @@ func PlanQuorum(ctx context.Context, o Options, id Identity, dir MetadataDir) (P
 	if !o.Config.HasRole(config.RoleController) {
 		return Plan{Observer: true, Static: true, Voters: ConfiguredVoters(o.Config)}, o.checkBroker(id.ClusterID)
 	}
+
 	stored, err := quorum.Inspect(o.FS, dir.LogPath())
 	if err != nil {
 		return Plan{}, Explain(o, fmt.Errorf("metadata quorum: %w", err))
@@ -39,7 +40,9 @@ func PlanQuorum(ctx context.Context, o Options, id Identity, dir MetadataDir) (P
 	if err != nil {
 		return Plan{}, err
 	}
+
 	switch {
+	// A log with this raft ID was begun as an observer's copy, so the node is not an initial voter.
 	case stored.RaftID == quorum.JoinedRaftID(dir.ID) && o.Config.IsStandalone():
 		return Plan{}, fmt.Errorf("Node %d has a copy of another quorum's metadata log and cannot run standalone: configure "+
 			"controller.quorum.bootstrap.servers, or make it a single-node quorum with brolga quorum recover", o.Config.NodeID())
@@ -63,6 +66,7 @@ func (o Options) checkBroker(clusterID string) error {
 	}
 	var err error
 	for _, address := range o.configuredControllers() {
+		// A controller that does not respond has an empty cluster ID here, and matches neither case.
 		switch state, _ := o.query(address); {
 		case state.ClusterID == clusterID:
 			return nil
@@ -79,6 +83,8 @@ func (o Options) checkBroker(clusterID string) error {
 func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Plan, error) {
 	cfg, self := o.Config, o.Config.NodeID()
 	p := Plan{RaftID: quorum.InitialRaftID(self), Voters: ConfiguredVoters(cfg), Static: !stored.Mode.Dynamic && formatted == nil}
+
+	// members stays nil if neither the log nor the formatted directory shows who the voters are.
 	members := stored.Members
 	switch {
 	case members != nil:
@@ -87,6 +93,8 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 	case stored.EndOffset > 0 && !stored.HadPeers:
 		members = []quorum.Member{{NodeID: self}} // a standalone node records no members
 	}
+
+	// No command has changed this quorum, so the configuration must still describe it.
 	if p.Static && !stored.Mode.Explicit() {
 		configured := idsOf(cfg.Voters())
 		if cfg.IsStandalone() {
@@ -101,11 +109,14 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 		}
 		return p, nil
 	}
+
 	if cfg.IsStandalone() && slices.ContainsFunc(members, func(m quorum.Member) bool { return m.NodeID != self && !m.Vacant() }) {
 		return Plan{}, fmt.Errorf("The quorum of node %d has the controllers %v, so the node cannot run standalone: configure a controller "+
 			"listener and controller.quorum.bootstrap.servers. If the others are lost, run brolga quorum recover", self, quorum.NodeIDs(members))
 	}
+
 	o.warnOfOutdatedVoters(members)
+	// A static quorum with the configured node IDs keeps the configured voters, whose endpoints override the stored ones.
 	switch {
 	case formatted != nil:
 		p.Voters = formatted
@@ -120,8 +131,10 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, formatted []quorum.Member) (Plan, error) {
 	self := o.Config.NodeID()
 	p := Plan{RaftID: quorum.InitialRaftID(self), Voters: ConfiguredVoters(o.Config), Static: true}
+
 	addresses := o.configuredControllers()
 	switch {
+	// kafka-storage format has made this very directory an initial voter of a dynamic quorum.
 	case slices.ContainsFunc(formatted, func(m quorum.Member) bool { return m.NodeID == self && m.DirectoryID == dir.ID }):
 		p.Voters, p.Static = formatted, false
 		for _, m := range formatted {
@@ -130,20 +143,23 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 			}
 		}
 	case !o.Config.IsStandalone() && len(p.Voters) == 0:
-		p = Plan{Observer: true}
+		p = Plan{Observer: true} // the node knows only bootstrap servers, so it must be added to the quorum
 	}
+
 	controllers, err := o.awaitOwnNodeID(ctx, addresses)
 	if err == nil && len(p.Voters) > 0 && len(controllers) > 0 && controllers[0].excludes(self, id.ClusterID) {
 		// A removed voter has discarded its log, and may still have the list from before the quorum became dynamic.
 		o.warnOfOutdatedVoters(controllers[0].Members)
 		return Plan{Observer: true}, nil
 	}
+
 	if err == nil {
 		err = o.checkJoin(controllers, id.ClusterID)
 	}
 	if err != nil || p.Observer {
 		return p, err
 	}
+
 	// Existing partitions prove that the cluster has had metadata, even if no other controller responds.
 	p.Rejoin = o.holdsPartitions()
 	for _, c := range controllers {
@@ -154,8 +170,10 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 			o.Log.Warn("The cluster already has a quorum, in which this node's metadata directory is not a voter", "controller", c.address)
 			return Plan{Observer: true}, nil
 		}
+		// A voter that has been in contact may have lost votes along with its disk.
 		p.Rejoin = p.Rejoin || !c.NeverContacted(self)
 	}
+
 	if p.Rejoin && len(p.Voters) <= 1 {
 		return Plan{}, fmt.Errorf("The data directories contain partitions, but %s has no metadata log, and there is no other voter to "+
 			"copy it from: set metadata.log.dir to the directory that contains the log, or start with empty directories (log.dirs)", dir.Path)
@@ -163,6 +181,7 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 	return p, nil
 }
 
+// holdsPartitions reports whether any data directory contains a partition.
 func (o Options) holdsPartitions() bool {
 	return slices.ContainsFunc(o.Config.LogDirs(), func(dir string) bool { return len(logdir.Partitions(o.FS, dir)) > 0 })
 }
@@ -181,10 +200,12 @@ func (o Options) votersChanged(stored []int32) error {
 	if len(o.Config.Voters()) == 0 {
 		configured = "controller.quorum.voters is not set"
 	}
+
 	mistake := ""
 	if slices.Equal(stored, []int32{o.Config.NodeID()}) {
 		mistake = ". If this node has created a separate cluster by mistake, move its data directories aside and start it with empty ones"
 	}
+
 	return fmt.Errorf("The metadata log in %s belongs to a static quorum with the voters %v, but %s. Editing the configuration does not "+
 		"change a quorum. Restore the previous setting; then, to add or remove voters, run kafka-features upgrade --feature "+
 		"kraft.version=1 and kafka-metadata-quorum add-controller or remove-controller. If a majority of the voters is permanently lost, "+
@@ -195,6 +216,7 @@ func (o Options) votersChanged(stored []int32) error {
 func Explain(o Options, err error) error {
 	path := MetadataDir{Path: o.Config.MetadataLogDir()}.LogPath()
 	rejoin := fmt.Sprintf("rename %s to %[1]s.old and start this node again; it will keep its partitions and fetch the metadata", path)
+
 	advice := ""
 	switch {
 	case errors.Is(err, quorum.ErrOtherCluster):
@@ -213,6 +235,7 @@ func Explain(o Options, err error) error {
 		advice = fmt.Sprintf("Two processes have node.id=%d: stop the other one, or give this one its own node.id and empty data "+
 			"directories", o.Config.NodeID())
 	case !errors.Is(err, quorum.ErrLostEntries) && !errors.Is(err, quorum.ErrOtherOwner) && !errors.Is(err, quorum.ErrDamagedState):
+		// The remaining cases are for these three errors only.
 	case !o.Config.HasRole(config.RoleController):
 		advice = "To replace this broker's copy, " + rejoin
 	case isWholeQuorum(o.Config):
@@ -220,6 +243,7 @@ func Explain(o Options, err error) error {
 	default:
 		advice = "If a majority of the voters is intact, " + rejoin + ". Otherwise run brolga quorum recover"
 	}
+
 	if errors.Is(err, quorum.ErrOtherVoters) {
 		advice = joinAdvice
 	}

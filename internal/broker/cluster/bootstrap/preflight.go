@@ -17,10 +17,13 @@ func Preflight(o Options) error {
 	if err := logdir.CheckPartitionsNotKafka(o.FS, o.ownDirs()); err != nil {
 		return err
 	}
+
 	home := o.Config.MetadataLogDir()
 	if !o.Config.HasRole(config.RoleController) || logdir.HoldsMetadataLog(o.FS, home) {
 		return nil
 	}
+
+	// This controller has no metadata log where it expects one. The log may be in another of its directories.
 	for _, dir := range o.Config.LogDirs() {
 		if _, err := logdir.ReadMetaProperties(o.FS, dir); err != nil {
 			continue // Identify reports this error
@@ -29,6 +32,8 @@ func Preflight(o Options) error {
 			return fmt.Errorf("The metadata log is in %s, but the configuration expects it in %s: set metadata.log.dir=%s", dir, home, dir)
 		}
 	}
+
+	// If it is nowhere, only another controller can supply it.
 	for _, dir := range o.Config.LogDirs() {
 		if _, err := logdir.ReadMetaProperties(o.FS, dir); err != nil {
 			continue

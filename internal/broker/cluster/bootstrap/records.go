@@ -31,6 +31,7 @@ func Records(fsys vfs.FS, dir string) ([]wire.Record, error) {
 	return withRestorePlan(plan, formatted), err
 }
 
+// formattedRecords returns the records in the directory's bootstrap.checkpoint, or nil if there is no such file.
 func formattedRecords(fsys vfs.FS, dir string) ([]wire.Record, error) {
 	path := filepath.Join(dir, bootstrapName)
 	data, err := vfs.ReadFile(fsys, path, maxBootstrapBytes)
@@ -40,6 +41,7 @@ func formattedRecords(fsys vfs.FS, dir string) ([]wire.Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("failed to read %s: %w", path, err)
 	}
+
 	var records []wire.Record
 	err = batch.ForEach(data, func(h batch.Header, raw []byte) error {
 		if h.IsControl() {
@@ -48,6 +50,7 @@ func formattedRecords(fsys vfs.FS, dir string) ([]wire.Record, error) {
 		if !batch.CheckCRC(raw) {
 			return errors.New("batch checksum mismatch")
 		}
+
 		r, err := batch.NewReader(raw, maxBootstrapBytes)
 		if err != nil {
 			return err

@@ -70,10 +70,12 @@ func (o Options) describeOtherPlan(c controller) string {
 func RestoreStep(o Options, id Identity, fail func(error)) func(*metadata.Image, *metadata.Delta) {
 	done := id.RestorePlan.IsZero()
 	return func(image *metadata.Image, _ *metadata.Delta) {
+		// An image without a metadata version precedes the cluster's first records.
 		if done || image.Feature(metadata.MetadataVersion) == 0 {
 			return
 		}
 		done = true
+
 		path := filepath.Join(o.Config.MetadataLogDir(), clusterrestore.FileName)
 		if r := image.Restore(); r.PlanID != id.RestorePlan {
 			what := "was restored from another backup, or with other options"
@@ -84,6 +86,7 @@ func RestoreStep(o Options, id Identity, fail func(error)) func(*metadata.Image,
 				"To join the cluster as it is, delete %s", what, restoreAdvice, path))
 			return
 		}
+
 		o.Log.Info("The cluster has been restored from a backup", "source", image.Restore().SourceURL, "topics", image.TopicCount())
 		if err := o.FS.Remove(path); err != nil {
 			o.Log.Warn("Failed to delete the restore plan", "err", err)

@@ -75,6 +75,7 @@ func (v *volume) checkFeatures() error {
 	if v.image.Feature(metadata.MetadataVersion) == 0 {
 		return errors.New("its metadata has no metadata.version; start Kafka 3.3 or later and run kafka-features upgrade")
 	}
+
 	features := v.image.FinalizedFeatures()
 	for _, name := range slices.Sorted(maps.Keys(features)) {
 		if !metadata.CanRead(name, features[name]) {
@@ -87,12 +88,13 @@ func (v *volume) checkFeatures() error {
 // checkTopics verifies that all records of all partitions are in the configured directories.
 func (v *volume) checkTopics() error {
 	self := v.cfg.NodeID()
-	var missing []wire.UUID // directories that were online when Kafka stopped
+	var missing []wire.UUID // directories that were online when Kafka stopped, but are not in log.dirs
 	if b := v.image.Broker(self); b != nil {
 		missing = slices.DeleteFunc(slices.Clone(b.LogDirs), func(id wire.UUID) bool {
 			return slices.ContainsFunc(v.cfg.LogDirs(), func(dir string) bool { return wire.UUID(v.metas[dir].DirectoryID) == id })
 		})
 	}
+
 	// The assigned directory is not enough: Kafka records it late for a new partition, and early for one that it moves.
 	present := map[commitlog.TopicPartition]bool{}
 	for _, dir := range v.cfg.LogDirs() {
@@ -100,16 +102,20 @@ func (v *volume) checkTopics() error {
 			present[tp] = true
 		}
 	}
+
+	// A partition that is merely absent is reported last, because the other errors are more certain.
 	var absent error
 	for t := range v.image.Topics() {
 		remote := v.image.Config(metadata.TopicResource, t.Name)["remote.storage.enable"]
 		if strings.EqualFold(strings.TrimSpace(remote), "true") {
 			return fmt.Errorf("topic %s has remote.storage.enable=true, and remote segments cannot be imported", t.Name)
 		}
+
 		for number, p := range t.Partitions() {
 			if !slices.Equal(p.Replicas, []int32{self}) {
 				return fmt.Errorf("partition %s-%d has the replicas %v, and %s", t.Name, number, p.Replicas, onlySingleNode)
 			}
+
 			tp := commitlog.TopicPartition{Topic: t.Name, Partition: number}
 			if dir := p.Directory(self); slices.Contains(missing, dir) {
 				return fmt.Errorf("partition %v is in the directory with the ID %v, %s", tp, dir, notInLogDirs)
@@ -173,6 +179,7 @@ func checkSegmentFormat(fsys vfs.FS, path string, whole bool) error {
 		return err
 	}
 	defer f.Close()
+
 	// All formats start with the offset, the length, four more bytes and the format version.
 	const lengthAt, lengthEnd, magicAt = 8, 12, 16
 	var window []byte // the file's content at pos
@@ -184,17 +191,21 @@ func checkSegmentFormat(fsys vfs.FS, path string, whole bool) error {
 				return err
 			}
 		}
+
 		n := lengthEnd + int64(binary.BigEndian.Uint32(window[lengthAt:]))
 		if n <= magicAt || n > size-pos {
-			return nil
+			return nil // the length is corrupt
 		}
+
 		if magic := window[magicAt]; magic != batch.Magic {
 			message := make([]byte, min(n, maxBatchBytes))
+			// Anything but an intact old message is corruption. In that case err is nil.
 			if err := vfs.ReadFull(f, message, pos); err != nil || !commitlog.IsLegacy(message) {
 				return err
 			}
 			return fmt.Errorf("%s contains messages in the old message format v%d", path, magic)
 		}
+
 		pos += n
 		window = window[min(n, int64(len(window))):]
 	}

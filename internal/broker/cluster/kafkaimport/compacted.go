@@ -40,6 +40,7 @@ func (v *volume) adoptCompactedLogs() error {
 	return nil
 }
 
+// isCompacted reports whether a topic is compacted, according to its configs, the dynamic broker configs and the static ones.
 func (v *volume) isCompacted(topic string) bool {
 	broker := func(key string) (string, bool) {
 		for _, name := range []string{strconv.Itoa(int(v.cfg.NodeID())), ""} {
@@ -59,18 +60,22 @@ func adoptCompactedLog(fsys vfs.FS, dir string, point int64) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
+	// The segments are visited from the newest to the oldest, so the first is the active one.
 	active, next, epoch := int64(-1), int64(-1), batch.NoLeaderEpoch // next and epoch describe the following segments
 	for _, e := range slices.Backward(entries) {
 		base, ok := segmentOffset(strings.TrimSuffix(e.Name(), ".swap")) // the result of an interrupted compaction
 		if !ok {
 			continue
 		}
+
 		path := filepath.Join(dir, e.Name())
 		first, empty, err := firstHeader(fsys, path)
 		switch {
 		case err != nil:
 			return 0, err
 		case empty && base < active:
+			// The batch covers the offsets up to the next segment.
 			h := batch.Header{
 				BaseOffset: base, LastOffsetDelta: int32(min(max(next-1-base, 0), math.MaxInt32)), PartitionLeaderEpoch: epoch,
 				MaxTimestamp: batch.NoTimestamp, ProducerID: batch.NoProducerID, ProducerEpoch: batch.NoProducerEpoch,
@@ -82,21 +87,24 @@ func adoptCompactedLog(fsys vfs.FS, dir string, point int64) (int64, error) {
 		case first.Magic == batch.Magic:
 			epoch = first.PartitionLeaderEpoch
 		}
+
 		active, next = max(active, base), base
 	}
+
 	if active <= point {
 		return point, nil
 	}
 	return active, syncFiles(fsys, dir, entries)
 }
 
-// firstHeader returns the first batch header of a segment, or the zero value if it is invalid.
+// firstHeader returns the first batch header of a segment, or the zero value if it is invalid, and reports whether the file is empty.
 func firstHeader(fsys vfs.FS, path string) (h batch.Header, empty bool, err error) {
 	f, size, err := open(fsys, path)
 	if err != nil {
 		return h, false, err
 	}
 	defer f.Close()
+
 	head := make([]byte, min(size, batch.HeaderSize))
 	if err := vfs.ReadFull(f, head, 0); err != nil {
 		return h, false, err
@@ -107,6 +115,7 @@ func firstHeader(fsys vfs.FS, path string) (h batch.Header, empty bool, err erro
 	return h, size == 0, nil
 }
 
+// syncFiles syncs the files among a directory's entries, except temporary ones, and then the directory.
 func syncFiles(fsys vfs.FS, dir string, entries []fs.DirEntry) error {
 	for _, e := range entries {
 		if e.IsDir() || strings.HasSuffix(e.Name(), vfs.TempSuffix) {

@@ -31,6 +31,7 @@ func replay(fsys vfs.FS, dir string) (*replayed, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := newReplayer()
 	var snapshot string
 	var segments []string
@@ -39,6 +40,7 @@ func replay(fsys vfs.FS, dir string) (*replayed, error) {
 			snapshot, r.snapshot = e.Name(), id
 		}
 	}
+
 	for _, e := range entries {
 		if offset, ok := segmentOffset(e.Name()); ok {
 			if offset <= r.snapshot.EndOffset {
@@ -47,17 +49,20 @@ func replay(fsys vfs.FS, dir string) (*replayed, error) {
 			segments = append(segments, e.Name())
 		}
 	}
+
 	if snapshot != "" {
 		if err := r.readSnapshot(fsys, filepath.Join(dir, snapshot)); err != nil {
 			return nil, fmt.Errorf("%s: %w", filepath.Join(dir, snapshot), err)
 		}
 	}
+
 	r.end = r.snapshot
 	for i, name := range segments {
 		if err := r.readSegment(fsys, filepath.Join(dir, name), i == len(segments)-1); err != nil {
 			return nil, fmt.Errorf("%s: %w", filepath.Join(dir, name), err)
 		}
 	}
+
 	if err := r.readState(fsys, filepath.Join(dir, quorum.KafkaStateName)); err != nil {
 		return nil, err
 	}
@@ -77,6 +82,7 @@ func (r *replayer) readState(fsys vfs.FS, path string) error {
 	if err != nil {
 		return err
 	}
+
 	var state struct {
 		LeaderEpoch   int32
 		CurrentVoters []struct{ VoterID int32 }
@@ -84,6 +90,7 @@ func (r *replayer) readState(fsys vfs.FS, path string) error {
 	if err := json.Unmarshal(data, &state); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
+
 	r.end.Epoch = max(r.end.Epoch, state.LeaderEpoch)
 	if len(state.CurrentVoters) > 0 && !r.dynamic {
 		r.voters = nil
@@ -101,7 +108,8 @@ func (r *replayer) readSnapshot(fsys vfs.FS, path string) error {
 		return err
 	}
 	defer f.Close()
-	complete := false
+
+	complete := false // the latest record is the footer
 	_, err = eachBatch(f, size, func(h batch.Header, raw []byte) error {
 		return eachRecord(raw, func(record batch.Record) error {
 			complete = false
@@ -127,16 +135,20 @@ func (r *replayer) readSegment(fsys vfs.FS, path string, last bool) error {
 	if base, _ := segmentOffset(filepath.Base(path)); base > r.end.EndOffset {
 		return fmt.Errorf("the offsets from %d to %d are missing", r.end.EndOffset, base-1)
 	}
+
 	f, size, err := open(fsys, path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+
 	pos, err := eachBatch(f, size, r.logBatch)
 	if !errors.Is(err, errCorrupt) || !last {
 		return err
 	}
-	// Treating corruption as the end of the log would lose the topics that were created after it.
+
+	// Treating corruption as the end of the log would lose the topics that were created after it. An incomplete write has no
+	// intact batch after it, so every later position is searched for one.
 	rest := make([]byte, min(size-pos, 2*maxBatchBytes))
 	if err := vfs.ReadFull(f, rest, pos); err != nil {
 		return err
@@ -150,6 +162,7 @@ func (r *replayer) readSegment(fsys vfs.FS, path string, last bool) error {
 			return fmt.Errorf("%w, followed by intact batches", err)
 		}
 	}
+
 	r.tornBytes = size - pos
 	return nil
 }
@@ -158,10 +171,11 @@ func (r *replayer) readSegment(fsys vfs.FS, path string, last bool) error {
 func (r *replayer) logBatch(h batch.Header, raw []byte) error {
 	switch {
 	case h.NextOffset() <= r.snapshot.EndOffset && r.end == r.snapshot:
-		return nil
+		return nil // the snapshot covers the batch, and no later one has been applied
 	case h.BaseOffset != r.end.EndOffset:
 		return fmt.Errorf("expected a batch at offset %d, but found one at offset %d", r.end.EndOffset, h.BaseOffset)
 	}
+
 	r.end = quorum.SnapshotID{EndOffset: h.NextOffset(), Epoch: max(r.end.Epoch, h.PartitionLeaderEpoch)}
 	err := eachRecord(raw, func(record batch.Record) error {
 		if h.IsControl() {
@@ -189,7 +203,8 @@ func open(fsys vfs.FS, path string) (vfs.File, int64, error) {
 	return f, size, nil
 }
 
-// eachBatch calls fn, which may retain raw, with each batch of a file. It returns the position at which it stopped.
+// eachBatch calls fn, which may retain raw, with each batch of a file. It returns the position at which it stopped, and errCorrupt
+// if there is no intact batch at that position.
 func eachBatch(f vfs.File, size int64, fn func(h batch.Header, raw []byte) error) (pos int64, err error) {
 	var head [batch.HeaderSize]byte
 	for pos < size {
@@ -199,10 +214,12 @@ func eachBatch(f vfs.File, size int64, fn func(h batch.Header, raw []byte) error
 		if err := vfs.ReadFull(f, head[:], pos); err != nil {
 			return pos, err
 		}
+
 		h, err := batch.ParseHeader(head[:])
 		if err != nil || int64(h.Size()) > min(size-pos, maxBatchBytes) {
 			break
 		}
+
 		raw := make([]byte, h.Size())
 		if err := vfs.ReadFull(f, raw, pos); err != nil {
 			return pos, err
@@ -210,11 +227,13 @@ func eachBatch(f vfs.File, size int64, fn func(h batch.Header, raw []byte) error
 		if !batch.CheckCRC(raw) {
 			break
 		}
+
 		if err := fn(h, raw); err != nil {
 			return pos, err
 		}
 		pos += int64(len(raw))
 	}
+
 	if pos < size {
 		return pos, fmt.Errorf("%w at position %d", errCorrupt, pos)
 	}

@@ -42,8 +42,8 @@ type replayer struct {
 	inTransaction bool
 
 	// Kafka writes a topic's partitions in the order of a hash table, but an Editor needs them in sequence.
-	partitions map[wire.UUID]int32 // number of partitions of each topic
-	early      map[partitionKey]*wire.PartitionRecord
+	partitions map[wire.UUID]int32                    // number of partitions of each topic
+	early      map[partitionKey]*wire.PartitionRecord // partitions that have arrived before their predecessors
 }
 
 type partitionKey struct {
@@ -59,7 +59,7 @@ func newReplayer() *replayer {
 	}
 }
 
-// finish returns the result.
+// finish returns the result, or an error if a topic's partitions are incomplete.
 func (r *replayer) finish() (*replayed, error) {
 	for key := range r.early {
 		return nil, fmt.Errorf("the metadata has partition %d of topic %v, but not all partitions before it", key.number, key.topic)
@@ -68,12 +68,13 @@ func (r *replayer) finish() (*replayed, error) {
 	return &r.replayed, nil
 }
 
-// record applies a metadata record. It retains value until the end of the transaction.
+// record applies a metadata record, or holds it back if a transaction is open. It retains value until the end of the transaction.
 func (r *replayer) record(value []byte) error {
 	record, _, err := wire.DecodeMetadataRecord(value)
 	if err != nil {
 		return err
 	}
+
 	switch record.(type) {
 	case *wire.BeginTransactionRecord:
 		if r.inTransaction {
@@ -87,8 +88,9 @@ func (r *replayer) record(value []byte) error {
 	case *wire.EndTransactionRecord:
 		r.inTransaction = false
 	default:
-		r.transaction = append(r.transaction, record)
+		r.transaction = append(r.transaction, record) // outside a transaction, it is the only one and is applied below
 	}
+
 	if r.inTransaction {
 		return nil
 	}
@@ -101,6 +103,8 @@ func (r *replayer) record(value []byte) error {
 	return nil
 }
 
+// apply passes a committed record to the editor, and notes what the checks need. It holds a partition back until all partitions
+// with lower numbers have been applied.
 func (r *replayer) apply(record wire.Record) error {
 	switch record := record.(type) {
 	case *wire.ZkMigrationStateRecord:
@@ -110,8 +114,9 @@ func (r *replayer) apply(record wire.Record) error {
 	case *wire.PartitionRecord:
 		next := partitionKey{record.TopicId, r.partitions[record.TopicId]}
 		if record.PartitionId < next.number {
-			break
+			break // the record replaces an existing partition, so it needs no ordering
 		}
+
 		r.early[partitionKey{record.TopicId, record.PartitionId}] = record
 		for ; r.early[next] != nil; next.number++ {
 			if err := r.editor.Apply(r.early[next]); err != nil {
@@ -131,10 +136,11 @@ func (r *replayer) control(key, value []byte) (batch.ControlType, error) {
 	if err != nil {
 		return t, err
 	}
+
 	in := wire.NewReader(value)
 	version := wire.NewReader(value).Int16() // each value starts with its own version
 	switch {
-	case t == batch.ControlSnapshotHeader, t == batch.ControlSnapshotFooter:
+	case t == batch.ControlSnapshotHeader, t == batch.ControlSnapshotFooter: // they contain nothing that the import needs
 	case t == batch.ControlLeaderChange && (version == 0 || version == 1):
 		var m wire.LeaderChangeMessage
 		m.Decode(in, version)

@@ -78,7 +78,9 @@ func withVolume(fsys vfs.FS, cfg *config.Static, use func(*volume) error) (err e
 	dirs := slices.Concat(cfg.LogDirs(), []string{cfg.MetadataLogDir()})
 	slices.Sort(dirs)
 	dirs = slices.Compact(dirs)
+
 	if !ranKafka(fsys, v.logDir) {
+		// The node would otherwise start without the metadata that Kafka has left in another directory.
 		for _, dir := range dirs {
 			if other := metadataLogIn(dir); ranKafka(fsys, other) && !quorum.HasOwnState(fsys, other) {
 				return fmt.Errorf("its metadata log is in %s, but the configuration expects it in %s; set metadata.log.dir=%[1]s",
@@ -87,12 +89,14 @@ func withVolume(fsys vfs.FS, cfg *config.Static, use func(*volume) error) (err e
 		}
 		return nil
 	}
+
 	if err := checkConfig(cfg); err != nil {
 		if quorum.HasOwnState(fsys, v.logDir) {
 			return nil // Kafka was started by mistake on a node of a brolga cluster; package quorum verifies the log
 		}
 		return err
 	}
+
 	for _, dir := range dirs {
 		if v.metas[dir], err = logdir.ReadMetaProperties(fsys, dir); err != nil {
 			return fmt.Errorf("%w; use the same log.dirs and metadata.log.dir as Kafka did", err)
@@ -104,11 +108,13 @@ func withVolume(fsys vfs.FS, cfg *config.Static, use func(*volume) error) (err e
 		if err != nil {
 			return err
 		}
-		defer lock.Close()
+		defer lock.Close() // all directories stay locked until use has returned
 	}
+
 	if err := v.checkIdentity(dirs); err != nil {
 		return err
 	}
+
 	if v.replayed, err = replay(fsys, v.logDir); err != nil {
 		return err
 	}
@@ -134,10 +140,13 @@ func (v *volume) backUp() (string, error) {
 	if v.end.EndOffset == v.snapshot.EndOffset && quorum.IsOwnSnapshot(v.fs, v.logDir, v.snapshot) {
 		return "", nil
 	}
+
 	backup := filepath.Join(v.logDir, fmt.Sprintf("%s%d", backupPrefix, v.end.EndOffset))
 	if _, err := v.fs.Stat(backup); err == nil {
-		return backup, v.fs.SyncDir(v.logDir)
+		return backup, v.fs.SyncDir(v.logDir) // an interrupted import has made this backup, but may not have synced its name
 	}
+
+	// The files are copied under a temporary name, so that a backup with the final name is always complete.
 	entries, err := v.fs.ReadDir(v.logDir)
 	if err != nil {
 		return "", err
@@ -154,6 +163,7 @@ func (v *volume) backUp() (string, error) {
 			}
 		}
 	}
+
 	if err := v.fs.SyncDir(partial); err != nil {
 		return "", err
 	}
@@ -169,6 +179,7 @@ func copyFile(fsys vfs.FS, from, to string) error {
 		return err
 	}
 	defer in.Close()
+
 	out, err := fsys.Open(to, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o640)
 	if err != nil {
 		return err
@@ -181,6 +192,7 @@ func copyFile(fsys vfs.FS, from, to string) error {
 
 // replaceLog replaces Kafka's metadata log with a snapshot of the replayed image.
 func (v *volume) replaceLog() error {
+	// Directories from before Kafka 3.7 have no ID, and the voter needs one.
 	for dir, meta := range v.metas {
 		if meta.DirectoryID != (logdir.UUID{}) {
 			continue
@@ -194,6 +206,7 @@ func (v *volume) replaceLog() error {
 		}
 		v.metas[dir] = meta
 	}
+
 	home := v.metas[v.cfg.MetadataLogDir()]
 	self := quorum.Member{NodeID: home.NodeID, DirectoryID: wire.UUID(home.DirectoryID), Endpoints: v.endpoints}
 	return quorum.Import(v.fs, v.logDir, quorum.Imported{After: v.end, Self: self, Dynamic: v.dynamic, Records: v.writeRecords})

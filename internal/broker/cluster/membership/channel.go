@@ -110,6 +110,7 @@ func (c *Channel) ReportDiskUsage(req *wire.ReportDiskUsageRequest, local func(*
 	if c.Local != nil && c.Leader() == c.Self {
 		return local(req)
 	}
+
 	var resp wire.ReportDiskUsageResponse
 	if err := c.Requests.RoundTrip(req, NewestVersion(req), &resp); err != nil || resp.ErrorCode == wire.None {
 		return err

@@ -21,6 +21,7 @@ func (r *Registrar) ControlledShutdown(timeout time.Duration) bool {
 	begin := time.Now()
 	ticker := time.NewTicker(shutdownCheckInterval)
 	defer ticker.Stop()
+
 	for {
 		select {
 		case <-r.shutdownApproved:
@@ -30,6 +31,7 @@ func (r *Registrar) ControlledShutdown(timeout time.Duration) bool {
 			return false
 		case <-ticker.C:
 		}
+
 		silent := time.Since(r.begin) - time.Duration(r.aliveNs.Load())
 		if waited := time.Since(begin); waited > timeout || (waited > HeartbeatTimeout && silent > HeartbeatTimeout) {
 			r.Log.Warn("Controlled shutdown did not complete; stopping without transferring all "+
@@ -46,6 +48,8 @@ func AwaitOtherShutdowns(p metadataView, self int32, timeout time.Duration) {
 	together, late := time.NewTimer(stopSpread), time.NewTimer(timeout)
 	defer together.Stop()
 	defer late.Stop()
+
+	// The other nodes may not have been signaled yet, so the metadata is not trusted until stopSpread has passed.
 	early := true
 	for {
 		changed := p.NextChange()

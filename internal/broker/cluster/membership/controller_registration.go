@@ -33,6 +33,8 @@ func (r *ControllerRegistrar) Run() {
 		image := r.image.Applied()
 		c := image.Controller(r.request.ControllerId)
 		seen = seen || (c != nil && c.IncarnationID == r.request.IncarnationId)
+
+		// An existing registration counts only once this process has seen its own, because it may be that of the previous process.
 		var again <-chan time.Time
 		if (c == nil || !seen) && metadata.ControllersRegister(image.Feature(metadata.MetadataVersion)) {
 			again = time.After(controllerRegistrationPause)
@@ -45,6 +47,7 @@ func (r *ControllerRegistrar) Run() {
 				changed = nil // wait for the retry delay, even if the metadata changes
 			}
 		}
+
 		select {
 		case <-r.stop:
 			return

@@ -51,10 +51,12 @@ func (f *Forwarder) Forward(req *wire.EnvelopeRequest) (*wire.EnvelopeResponse, 
 		return nil, fmt.Errorf("%w: %w", wire.NotController, peer.ErrClosed)
 	}
 	defer func() { <-f.slots }()
+
 	conn, err := f.acquire()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.NotController, err)
 	}
+
 	resp := new(wire.EnvelopeResponse)
 	err = conn.RoundTrip(req, NewestVersion(req), resp)
 	switch {
@@ -69,12 +71,14 @@ func (f *Forwarder) Forward(req *wire.EnvelopeRequest) (*wire.EnvelopeResponse, 
 	return nil, err
 }
 
+// acquire returns the most recently used idle connection, or a new one. It closes the expired connections that it comes across.
 func (f *Forwarder) acquire() (*peer.Conn, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return nil, peer.ErrClosed
 	}
+
 	var conn *peer.Conn
 	for n := len(f.idle); n > 0 && conn == nil; n = len(f.idle) {
 		last := f.idle[n-1]
@@ -85,13 +89,16 @@ func (f *Forwarder) acquire() (*peer.Conn, error) {
 			_ = last.conn.Close() // the connection is idle
 		}
 	}
+
 	if conn == nil {
 		conn = f.connect()
 	}
+
 	f.busy[conn] = struct{}{}
 	return conn, nil
 }
 
+// put returns a healthy connection to the pool. If the Forwarder is closed, Close has already closed the connection.
 func (f *Forwarder) put(conn *peer.Conn) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -101,6 +108,7 @@ func (f *Forwarder) put(conn *peer.Conn) {
 	}
 }
 
+// drop closes a connection whose request has failed.
 func (f *Forwarder) drop(conn *peer.Conn) {
 	_ = conn.Close() // the connection has already failed
 	f.mu.Lock()
@@ -115,6 +123,7 @@ func (f *Forwarder) Close() {
 	if f.closed {
 		return
 	}
+
 	f.closed = true
 	close(f.stop)
 	for _, i := range f.idle {

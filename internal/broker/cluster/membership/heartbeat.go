@@ -20,7 +20,7 @@ type Registrar struct {
 	reportedDirs    int       // number of failed directories reported to the controller
 	unreportedSince time.Time // when a directory failure first could not be reported
 
-	begin time.Time
+	begin time.Time // origin of aliveNs
 	// aliveNs is the send time of the last successful heartbeat, in monotonic nanoseconds since begin, or -1 if there
 	// was none.
 	aliveNs atomic.Int64
@@ -67,8 +67,14 @@ type RegistrarOptions struct {
 
 // NewRegistrar returns a Registrar that is not running yet. Its broker epoch is -1 until it has registered.
 func NewRegistrar(o RegistrarOptions) *Registrar {
-	r := &Registrar{RegistrarOptions: o, begin: time.Now(), shutdownRequested: make(chan struct{}), shutdownApproved: make(chan struct{}),
-		stop: make(chan struct{}), done: make(chan struct{})}
+	r := &Registrar{
+		RegistrarOptions:  o,
+		begin:             time.Now(),
+		shutdownRequested: make(chan struct{}),
+		shutdownApproved:  make(chan struct{}),
+		stop:              make(chan struct{}),
+		done:              make(chan struct{}),
+	}
 	r.aliveNs.Store(-1)
 	r.Epoch.Store(-1)
 	return r
@@ -144,6 +150,7 @@ func (r *Registrar) register() (epoch int64, err error) {
 		case err != nil:
 			r.recordFailure(err)
 		}
+
 		if !r.pause(pause) {
 			return 0, ErrStopped
 		}
@@ -156,6 +163,7 @@ func (r *Registrar) tryRegister() (*wire.BrokerRegistrationResponse, error) {
 	if r.RolledBack == nil || r.Request.PreviousBrokerEpoch < 0 {
 		return r.Channel.register(&r.Request)
 	}
+
 	leader := r.Channel.Leader() // read first, because RolledBack is conclusive only once there is a leader
 	if r.RolledBack() {
 		r.Log.Warn("This node's disk is an older copy; its replicas are not eligible to lead until they have caught up")
@@ -164,6 +172,7 @@ func (r *Registrar) tryRegister() (*wire.BrokerRegistrationResponse, error) {
 			r.Log.Error("Failed to remove the broker epoch from all data directories", "broker", r.Request.BrokerId, "err", err)
 		}
 	}
+
 	if leader < 0 {
 		return nil, peer.ErrNoAddress
 	}
@@ -174,27 +183,32 @@ func (r *Registrar) tryRegister() (*wire.BrokerRegistrationResponse, error) {
 // log would otherwise show nothing.
 func (r *Registrar) recordFailure(err error) {
 	r.Log.Debug("No response from the controller", "err", err)
+
 	now := time.Now()
 	if r.outageStart.IsZero() {
 		r.outageStart = now
 	}
+
 	const again = time.Minute
 	if r.Controllers == nil || now.Sub(r.outageStart) < LogInterval || now.Sub(r.outageLogged) < again {
 		return
 	}
+
 	r.outageLogged = now
 	r.Log.Warn("Cannot reach the active controller; this broker cannot start or learn of changes without it. Check that the "+
 		"controllers are running and that their addresses are correct",
 		"controllers", r.Controllers(), "duration", now.Sub(r.outageStart).Round(time.Second).String(), "err", err)
 }
 
-// pause waits for d and returns false if the registrar is stopped first. It returns early on Wake or when a shutdown is
-// requested.
+// pause waits for d and returns false if the registrar is stopped first. It returns early on Wake and, if d is longer than
+// catchUpPause, when a shutdown is requested.
 func (r *Registrar) pause(d time.Duration) bool {
+	// The channel stays closed throughout a shutdown, whose heartbeats would be sent in a busy loop if it ended short pauses too.
 	leaving := r.shutdownRequested
 	if d <= catchUpPause {
 		leaving = nil
 	}
+
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
@@ -209,7 +223,8 @@ func (r *Registrar) pause(d time.Duration) bool {
 	}
 }
 
-// Run registers and then sends heartbeats until stopped.
+// Run registers and then sends heartbeats, until it is stopped or the controller approves a shutdown. After a fatal error, it calls
+// failed and returns.
 func (r *Registrar) Run(p metadataView, failed func(error)) {
 	defer close(r.done)
 	epoch, err := r.register()
@@ -217,20 +232,25 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 		failed(err)
 		return
 	}
+
 	if err := r.RegisteredAs(epoch); err != nil {
 		r.Log.Error("Failed to write the broker epoch to all data directories", "broker", r.Request.BrokerId, "err", err)
 	}
 	r.Epoch.Store(epoch)
 	r.Log.Info("Registered broker", "broker", r.Request.BrokerId, "epoch", epoch)
+
 	p.Await(StartTimeout, r.Registered) // the broker is unfenced only after it has replayed its registration
-	started := false                    // the first unfencing is not logged here; the node logs when it has started
+
+	started := false // the first unfencing is not logged here; the node logs when it has started
 	for wait, fenced := time.Duration(0), true; r.pause(wait); {
 		begin := time.Now()
 		hb := r.heartbeat(epoch)
 		resp, err := r.Channel.heartbeat(hb)
+
 		wait = catchUpPause
 		switch {
 		case err == nil && resp.ErrorCode == wire.StaleBrokerEpoch:
+			// The metadata will show whether the broker was unregistered or replaced.
 			p.Await(HeartbeatTimeout, func(image *metadata.Image) bool { return !r.Registered(image) })
 			failed(r.replaced(p.Image()))
 			return
@@ -245,6 +265,8 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 			close(r.shutdownApproved)
 			return
 		}
+
+		// The controller has accepted the heartbeat, and with it the list of failed directories.
 		r.reportedDirs, r.unreportedSince, r.outageStart = len(hb.OfflineLogDirs), time.Time{}, time.Time{}
 		if resp.IsFenced != fenced { // log before publishing the state, so that log messages are in order
 			fenced = resp.IsFenced
@@ -254,6 +276,7 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 			}
 			started = true
 		}
+
 		r.recordResponse(begin, resp.IsFenced)
 		if !fenced && !r.wantsShutdown() {
 			wait = max(0, r.Interval-time.Since(begin))
@@ -289,6 +312,7 @@ func (r *Registrar) wantsShutdown() bool {
 	return sched.Closed(r.shutdownRequested)
 }
 
+// heartbeat returns the next heartbeat request.
 func (r *Registrar) heartbeat(epoch int64) *wire.BrokerHeartbeatRequest {
 	hb := &wire.BrokerHeartbeatRequest{}
 	hb.SetDefaults()

@@ -63,6 +63,7 @@ func (r *LogEndReporter) Step(image *metadata.Image, delta *metadata.Delta) {
 	if b := image.Broker(r.o.Broker); b != nil && r.epoch == 0 { // the first image has this process's registration
 		r.epoch = b.Epoch
 	}
+
 	for _, t := range delta.DeletedTopics {
 		for number := range t.Partitions() {
 			delete(r.leaderless, partitionID{t.ID, number})
@@ -102,6 +103,7 @@ func (r *LogEndReporter) run() {
 		case <-r.wake:
 		case <-again:
 		}
+
 		again = nil
 		if r.report() {
 			again = time.After(logEndsInterval)
@@ -117,9 +119,11 @@ func (r *LogEndReporter) report() bool {
 		ends = append(ends, wire.LogEnd{TopicId: id.topic, Partition: id.number, CurrentLeaderEpoch: leaderEpoch})
 	}
 	r.mu.Unlock()
+
 	for i := range ends {
 		ends[i].LastEpoch, ends[i].EndOffset = r.o.LogEnd(ends[i].TopicId, ends[i].Partition)
 	}
+
 	for part := range slices.Chunk(ends, wire.MaxLogEnds) {
 		resp, err := r.o.Send(&wire.ReportLogEndsRequest{BrokerId: r.o.Broker, BrokerEpoch: epoch, Partitions: part})
 		if err == nil && resp.ErrorCode != wire.None {
@@ -127,7 +131,7 @@ func (r *LogEndReporter) report() bool {
 		}
 		if err != nil {
 			r.o.Log.Debug("Failed to report the log ends of leaderless partitions", "err", err)
-			break
+			break // the next report includes all partitions again
 		}
 	}
 	return len(ends) > 0

@@ -39,6 +39,7 @@ func (p *Probes) Begin(brokerID int32, brokerEpoch int64, endpoints []metadata.E
 	}
 }
 
+// address returns the address at which to probe a broker, or false if it has no endpoints.
 func (p *Probes) address(endpoints []metadata.Endpoint) (string, bool) {
 	for _, e := range endpoints {
 		if e.Name == p.listener {
@@ -67,6 +68,7 @@ func (p *Probes) run(brokerID int32, brokerEpoch int64, address string) {
 	}
 }
 
+// refused reports whether a connection to the address is refused. A timeout or any other error does not count.
 func (p *Probes) refused(address string) bool {
 	nc, err := p.dial(address, probeTimeout)
 	if err == nil {

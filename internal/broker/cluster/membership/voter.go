@@ -104,6 +104,7 @@ func (v *Voter) send(address string, req wire.Request, resp wire.Message) error 
 // withConn calls use with a connection that Close interrupts.
 func (v *Voter) withConn(address string, use func(*peer.Conn) error) error {
 	conn := peer.NewConn(v.Connection, func() (string, bool) { return address, true })
+
 	v.mu.Lock()
 	if v.closed {
 		v.mu.Unlock()
@@ -111,7 +112,9 @@ func (v *Voter) withConn(address string, use func(*peer.Conn) error) error {
 	}
 	v.conn = conn
 	v.mu.Unlock()
+
 	err := use(conn)
+
 	v.mu.Lock()
 	v.conn = nil
 	v.mu.Unlock()
@@ -119,7 +122,8 @@ func (v *Voter) withConn(address string, use func(*peer.Conn) error) error {
 	return err
 }
 
-// sendToLeader sends a request to the active controller, if it is known.
+// sendToLeader sends a request to the active controller, if it is known. code must point to the error code in resp, which is returned
+// as the error.
 func (v *Voter) sendToLeader(req wire.Request, resp wire.Message, code *wire.ErrorCode) error {
 	address, ok := v.LeaderAddress()
 	if !ok {
@@ -141,10 +145,13 @@ func (v *Voter) step() error {
 	case !v.Quorum.Dynamic() || v.Quorum.Rejoining():
 		return nil
 	}
+
 	v.leaderlessChecks++
 	if leader >= 0 {
 		v.leaderlessChecks = 0
 	}
+
+	// An update also serves as the check for a removal, because the leader rejects it with VOTER_NOT_FOUND.
 	for _, m := range v.Quorum.Members() {
 		if m.RaftID == v.Quorum.RaftID() && (!sameEndpoints(m.Endpoints, v.Endpoints) || v.leaderlessChecks >= maxLeaderlessChecks) {
 			return v.update(leader, epoch)
@@ -157,14 +164,16 @@ func (v *Voter) step() error {
 // that no longer exists, because that voter silently reduces the quorum's fault tolerance.
 func (v *Voter) observe(leader int32) error {
 	members := v.Members()
+	// A member with this node's ID and another directory is its former self, from before its disk was replaced.
 	i := slices.IndexFunc(members, func(m quorum.Member) bool {
 		return m.NodeID == v.Self && m.RaftID != quorum.JoinedRaftID(v.DirectoryID) && !m.DirectoryID.IsZero()
 	})
+
 	switch {
-	case leader < 0:
+	case leader < 0: // joining needs a leader
 	case i >= 0 && (v.AutoJoin || v.Replace):
 		err := v.removeFormer(members[i])
-		v.AutoJoin = v.AutoJoin || err == nil
+		v.AutoJoin = v.AutoJoin || err == nil // with Replace alone, the next check would find no former voter and not join
 		return err
 	case v.AutoJoin:
 		return v.join()
@@ -195,10 +204,12 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 		v.Quorum.Update(v.Quorum.RaftID(), v.Endpoints, func(e error) { err = e })
 		return err
 	}
+
 	addresses, known := v.Candidates(), epoch
 	if address, ok := v.LeaderAddress(); ok {
 		addresses = []string{address}
 	}
+
 	for _, address := range addresses {
 		var next string
 		for range 3 { // the first controller, plus up to two redirects
@@ -213,6 +224,7 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 			}
 			address = next
 		}
+
 		if err == nil {
 			return nil
 		}
@@ -225,15 +237,18 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 	return err
 }
 
-// updateAt sends UpdateRaftVoter to one controller. If it is rejected, the response identifies the leader and its
-// epoch.
+// updateAt sends UpdateRaftVoter to one controller. If that rejects it and knows the leader, updateAt returns the leader's address
+// and epoch along with the error. Otherwise it returns "" and the given epoch.
 func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEpoch int32, err error) {
-	req := &wire.UpdateRaftVoterRequest{ClusterId: &v.ClusterID, CurrentLeaderEpoch: epoch,
-		VoterId: v.Self, VoterDirectoryId: v.DirectoryID}
+	req := &wire.UpdateRaftVoterRequest{
+		ClusterId: &v.ClusterID, CurrentLeaderEpoch: epoch,
+		VoterId: v.Self, VoterDirectoryId: v.DirectoryID,
+	}
 	req.KRaftVersionFeature.MaxSupportedVersion = 1
 	for _, e := range v.Endpoints {
 		req.Listeners = append(req.Listeners, wire.UpdateRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
 	}
+
 	var resp wire.UpdateRaftVoterResponse
 	if err = v.send(address, req, &resp); err != nil {
 		return "", epoch, err
@@ -241,6 +256,7 @@ func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEp
 	if resp.ErrorCode == wire.None {
 		return "", epoch, nil
 	}
+
 	if l := &resp.CurrentLeader; l.LeaderId >= 0 && l.Host != "" {
 		leaderAt, epoch = net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port))), l.LeaderEpoch
 	}
@@ -249,11 +265,14 @@ func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEp
 
 // join sends AddRaftVoter for this controller.
 func (v *Voter) join() error {
-	req := &wire.AddRaftVoterRequest{ClusterId: &v.ClusterID, TimeoutMs: int32(ForwardTimeout.Milliseconds()),
-		VoterId: v.Self, VoterDirectoryId: v.DirectoryID}
+	req := &wire.AddRaftVoterRequest{
+		ClusterId: &v.ClusterID, TimeoutMs: int32(ForwardTimeout.Milliseconds()),
+		VoterId: v.Self, VoterDirectoryId: v.DirectoryID,
+	}
 	for _, e := range v.Endpoints {
 		req.Listeners = append(req.Listeners, wire.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
 	}
+
 	var resp wire.AddRaftVoterResponse
 	err := v.sendToLeader(req, &resp, &resp.ErrorCode)
 	if err == nil {
@@ -283,8 +302,8 @@ func (v *Voter) removeFormer(m quorum.Member) error {
 	if err := v.checkNotInUse(address); err != nil {
 		return err
 	}
-	v.Log.Info("Removing this node's previous metadata directory from the quorum",
-		"directoryId", m.DirectoryID.String())
+
+	v.Log.Info("Removing this node's previous metadata directory from the quorum", "directoryId", m.DirectoryID.String())
 	req := &wire.RemoveRaftVoterRequest{ClusterId: &v.ClusterID, VoterId: m.NodeID, VoterDirectoryId: m.DirectoryID}
 	var resp wire.RemoveRaftVoterResponse
 	return v.sendToLeader(req, &resp, &resp.ErrorCode)

@@ -46,6 +46,7 @@ func (h Host) Recover(cfg *config.Static, dryRun bool) (summary Summary, err err
 		return summary, err
 	}
 	defer func() { err = errors.Join(err, s.lock.Close()) }()
+
 	s.report(h.Stdout)
 	summary = Summary{
 		Node: cfg.NodeID(), ClusterID: s.meta.ClusterID, OtherVoters: s.otherVoters(),
@@ -56,12 +57,14 @@ func (h Host) Recover(cfg *config.Static, dryRun bool) (summary Summary, err err
 		fmt.Fprintln(h.Stdout, "\nThis was a dry run: nothing was changed.")
 		return summary, nil
 	}
+
 	if err := s.checkOthersStopped(h.Dial); err != nil {
 		return summary, err
 	}
 	if err := h.Confirm(s.question()); err != nil {
 		return summary, err
 	}
+
 	if summary.Backup, err = s.replaceLog(h.Now()); err != nil {
 		return summary, err
 	}
@@ -71,21 +74,24 @@ func (h Host) Recover(cfg *config.Static, dryRun bool) (summary Summary, err err
 
 // RecoverOnlyVoter is Recover for the data directory of a single node, without its configuration and without a question. It does nothing
 // unless dir has partitions and the damaged metadata log of a node that has never had a peer or another broker, and reports whether
-// it has.
+// that is the case.
 func (h Host) RecoverOnlyVoter(dir string, dryRun bool) (damaged bool, err error) {
 	meta, err := logdir.ReadMetaProperties(h.FS, dir)
 	if err != nil || !logdir.HoldsMetadataLog(h.FS, dir) || len(logdir.Partitions(h.FS, dir)) == 0 {
 		return false, err
 	}
+
 	cfg, err := config.Load(config.Standalone(), []string{fmt.Sprint("node.id=", meta.NodeID), "log.dirs=" + dir})
 	if err != nil {
 		return false, err
 	}
+
 	s, err := openSurvivor(h.FS, cfg, dryRun)
 	if err != nil {
 		return false, err
 	}
 	defer func() { err = errors.Join(err, s.lock.Close()) }()
+
 	alone := s.stored.RaftID == quorum.InitialRaftID(meta.NodeID) && !s.stored.HadPeers && len(s.otherVoters()) == 0
 	for b := range s.replay.image.Brokers() {
 		alone = alone && b.ID == meta.NodeID // other brokers would give up the topics whose metadata is lost
@@ -93,6 +99,7 @@ func (h Host) RecoverOnlyVoter(dir string, dryRun bool) (damaged bool, err error
 	if s.stored.Damage == nil || !alone {
 		return false, nil
 	}
+
 	if dryRun {
 		s.report(h.Stdout)
 		return true, nil
@@ -112,6 +119,7 @@ func (s *survivor) replaceLog(now time.Time) (backup string, err error) {
 	return backup, nil
 }
 
+// question returns what the operator must confirm before the log is replaced.
 func (s *survivor) question() string {
 	if others := s.otherVoters(); len(others) > 0 {
 		return fmt.Sprintf("If the voters %s are still running, the cluster will split in two. Are they stopped?", joinIDs(others))

@@ -68,9 +68,11 @@ func writeRecovered(image *metadata.Image, lost []int32, age time.Duration, add 
 	write := func(r wire.Record) error {
 		return add(wire.AppendMetadataRecord(nil, r, metadata.RecordVersion(r, level)))
 	}
+
 	for r := range image.Records() {
 		switch r := r.(type) {
 		case *wire.RegisterBrokerRecord:
+			// No broker may lead before it has contacted the recovered controller.
 			r.Fenced, r.InControlledShutdown = true, false
 		case *wire.PartitionRecord:
 			if max(r.LeaderEpoch, r.PartitionEpoch) > math.MaxInt32-2*epochGap {
@@ -83,16 +85,18 @@ func writeRecovered(image *metadata.Image, lost []int32, age time.Duration, add 
 			// cluster deletes nothing until an operator claims the store.
 			r.Tokens = nil
 		case *wire.RemoteLogRecord:
+			// The lost voters may have recorded later uploads, for which the leader of a stale remote log searches the store.
 			if r.StaleGeneration == 0 && !image.Restoring(r.TopicId, r.PartitionId) && !image.Restore().Lazy {
 				r.StaleGeneration = image.Storage().Generation + 1
 			}
 		case *wire.ProducerIdsRecord:
-			continue
+			continue // it is written last, with the gap added
 		}
 		if err := write(r); err != nil {
 			return err
 		}
 	}
+
 	if image.HasOwnFormats() {
 		if err := write(&wire.SchemaIdsRecord{Skipped: image.SkippedSchemaIDs() + metadata.SchemaIDGap(age)}); err != nil {
 			return err
@@ -112,15 +116,17 @@ func recoverPartition(r *wire.PartitionRecord, lost []int32, elr bool) {
 		}
 	}
 	left := surviving(candidates, lost)
+
 	r.Leader, r.LeaderEpoch, r.PartitionEpoch = metadata.NoLeader, r.LeaderEpoch+epochGap, r.PartitionEpoch+epochGap
 	switch {
-	case len(r.Replicas) == 1:
+	case len(r.Replicas) == 1: // there is no other log to compare with
 	case !elr && len(left) > 0:
-		r.Isr = left[:1]
-	case !elr:
+		r.Isr = left[:1] // without ELR, the best surviving candidate becomes the whole ISR
+	case !elr: // no replica has survived, so the ISR stays as it is
 	case len(left) == 0:
 		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, nil, candidates[:1]
 	case len(left) == 1 && slices.Contains(slices.Concat(r.Isr, r.EligibleLeaderReplicas), left[0]):
+		// The only survivor was in sync, so it can be elected without a comparison.
 		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, left, left
 	default:
 		// With an empty ISR and ELR, the controller compares the logs once the last known leader returns. This also
@@ -130,6 +136,7 @@ func recoverPartition(r *wire.PartitionRecord, lost []int32, elr bool) {
 	}
 }
 
+// surviving returns a copy of replicas without the lost ones.
 func surviving(replicas, lost []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(replicas), func(id int32) bool { return slices.Contains(lost, id) })
 }

@@ -21,6 +21,7 @@ func (s *survivor) report(w io.Writer) {
 	line := func(name, format string, args ...any) {
 		fmt.Fprintf(w, "  %-14s %s\n", name+":", fmt.Sprintf(format, args...))
 	}
+
 	fmt.Fprintf(w, "The metadata log of node %d in %s\n", s.cfg.NodeID(), s.dir)
 	line("Cluster ID", "%s", s.meta.ClusterID)
 	kind := "static"
@@ -35,6 +36,7 @@ func (s *survivor) report(w io.Writer) {
 		since = time.UnixMilli(s.replay.timestampMs).UTC().Format(time.RFC3339)
 		line("Last change", "%s", since)
 	}
+
 	var brokers []int32
 	for b := range image.Brokers() {
 		brokers = append(brokers, b.ID)
@@ -66,6 +68,7 @@ func (s *survivor) report(w io.Writer) {
 	if s.stored.Rejoining {
 		fmt.Fprintln(w, "  - This controller had not finished copying the log. Prefer another survivor, or a broker's copy.")
 	}
+
 	gone, behind := s.partitionsAtRisk()
 	if lost := slices.DeleteFunc(s.lostBrokers(), func(id int32) bool { return image.Broker(id) == nil }); len(lost) > 0 {
 		fmt.Fprintf(w, "  - Records that are stored only on the brokers %s.\n", joinIDs(lost))
@@ -76,6 +79,7 @@ func (s *survivor) report(w io.Writer) {
 	if len(behind) > 0 {
 		fmt.Fprintf(w, "  - Partitions whose surviving replicas were not in sync: %s\n", list(behind))
 	}
+
 	if unknown := s.unknownPartitions(); len(unknown) > 0 {
 		fmt.Fprintf(w, "\nPartitions on this node that are missing from the metadata: %s\nTheir data is kept: at the next start, their "+
 			"directories will get the suffix -stray.\n", list(unknown))
@@ -137,6 +141,7 @@ func joinIDs(ids []int32) string {
 	return list(names)
 }
 
+// list joins names for the report, and truncates them after maxListed.
 func list(names []string) string {
 	switch {
 	case len(names) == 0:

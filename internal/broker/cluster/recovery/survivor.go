@@ -43,6 +43,7 @@ func openSurvivor(fsys vfs.FS, cfg *config.Static, dryRun bool) (_ *survivor, er
 		return nil, fmt.Errorf("Node %d is not a controller. To recover from this broker's copy of the metadata, copy %s into the "+
 			"metadata directory of a formatted, stopped controller and run the command there", cfg.NodeID(), s.dir)
 	}
+
 	if err := logdir.CheckNotKafka(fsys, []string{home}); err != nil {
 		return nil, err
 	}
@@ -52,23 +53,27 @@ func openSurvivor(fsys vfs.FS, cfg *config.Static, dryRun bool) (_ *survivor, er
 	if s.meta.NodeID != cfg.NodeID() {
 		return nil, fmt.Errorf("%s belongs to node %d, but the configuration has node.id=%d", home, s.meta.NodeID, cfg.NodeID())
 	}
+
 	if dryRun {
 		s.fs = vfs.NewOverlay(fsys)
 	}
 	if s.lock, err = s.fs.Lock(filepath.Join(home, ".lock")); err != nil {
 		return nil, fmt.Errorf("%s is in use: stop node %d first (%w)", home, cfg.NodeID(), err)
 	}
+
 	if err := s.read(); err != nil {
 		return nil, errors.Join(err, s.lock.Close())
 	}
 	return s, nil
 }
 
+// read replays what can be read of the metadata log, and determines the members and the kind of the lost quorum.
 func (s *survivor) read() (err error) {
 	s.replay = newReplay()
 	if s.stored, err = quorum.Salvage(s.fs, s.dir, &s.replay); err != nil {
 		return fmt.Errorf("Failed to read the metadata log in %s: %w", s.dir, err)
 	}
+
 	// The only voter has no other controller to turn to, so its operator may accept even the loss of everything.
 	lastResort := s.stored.Damage != nil && (s.cfg.IsStandalone() || len(s.cfg.Voters()) == 1)
 	if s.replay.image.IsFromDevelopmentBuild() {
@@ -79,6 +84,7 @@ func (s *survivor) read() (err error) {
 		return fmt.Errorf("%s contains no metadata: run the command on a controller that still has its data, or copy that "+
 			"directory from a stopped broker or a backup first", s.dir)
 	}
+
 	formatted, err := bootstrap.FormattedVoters(s.fs, s.cfg.MetadataLogDir())
 	if s.members = s.stored.Members; s.members == nil {
 		s.members = formatted
@@ -119,10 +125,12 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 		return err
 	}
 	defer sec.Close()
+
 	o := peer.Options{ClientID: "quorum-recover", ConnectTimeout: peer.RejectionTimeout, RequestTimeout: 2 * time.Second}
 	if !s.cfg.IsStandalone() {
 		o.Dial = sec.DialController(dial)
 	}
+
 	for _, m := range slices.Concat(s.members, bootstrap.ConfiguredVoters(s.cfg)) {
 		if m.NodeID == s.cfg.NodeID() || len(m.Endpoints) == 0 || o.Dial == nil {
 			continue
@@ -131,6 +139,8 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 		conn := peer.NewConn(o, func() (string, bool) { return address, true })
 		state, err := quorum.QueryPeer(conn, s.cfg.NodeID(), wire.ZeroUUID, quorum.Query{})
 		_ = conn.Close() // the error is ignored because no data can be lost
+
+		// A controller that rejects this node is running, but its log cannot be checked. Any other error counts as stopped.
 		if peer.Rejected(err) {
 			return fmt.Errorf("Controller %d is running at %s, and may have a metadata log: %w. Correct the credentials and certificates, "+
 				"or stop it. Nothing was changed", m.NodeID, address, err)
@@ -153,6 +163,7 @@ func (s *survivor) backUp(now time.Time) (string, error) {
 		}
 		backup = fmt.Sprint(base, "-", n)
 	}
+
 	entries, err := s.fs.ReadDir(s.dir)
 	if err != nil {
 		return "", err
@@ -168,6 +179,7 @@ func (s *survivor) backUp(now time.Time) (string, error) {
 			return "", errors.Join(err, s.fs.RemoveAll(backup))
 		}
 	}
+
 	return backup, errors.Join(s.fs.SyncDir(backup), s.fs.SyncDir(filepath.Dir(backup)))
 }
 
@@ -181,6 +193,7 @@ func copyFile(fsys vfs.FS, from, to string) (err error) {
 	if err != nil {
 		return err
 	}
+
 	out, err := fsys.Open(to, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o640)
 	if err != nil {
 		return err
@@ -191,7 +204,7 @@ func copyFile(fsys vfs.FS, from, to string) (err error) {
 	return errors.Join(err, out.Close())
 }
 
-// vacancies returns the lost voters that rejoin automatically: those that a static quorum still lists in its configuration.
+// vacancies returns the lost voters that rejoin automatically: those that controller.quorum.voters still lists.
 func (s *survivor) vacancies() []quorum.Member {
 	if s.dynamic && len(s.cfg.Voters()) == 0 {
 		return nil
@@ -207,12 +220,14 @@ func (s *survivor) recover(now time.Time) error {
 	if s.replay.timestampMs > 0 {
 		age = now.Sub(time.UnixMilli(s.replay.timestampMs))
 	}
+
 	self := quorum.Member{NodeID: s.cfg.NodeID(), DirectoryID: wire.UUID(s.meta.DirectoryID)}
 	for _, m := range slices.Concat(s.members, bootstrap.ConfiguredVoters(s.cfg)) { // the configuration comes last and takes precedence
 		if m.NodeID == self.NodeID {
 			self.Endpoints = m.Endpoints
 		}
 	}
+
 	_, err := quorum.Recover(s.fs, s.dir, quorum.Recovery{
 		Old: s.stored, Self: self, Vacant: s.vacancies(), Dynamic: s.dynamic,
 		Records: func(add func(value []byte) error) error {
