@@ -31,23 +31,23 @@ func withoutSockets(listeners []config.Listener) (all []boundListener) {
 }
 
 // bind opens the ports that are not open yet, except those for which skip, if not nil, is true. If one fails, it closes all.
-func (n *Node) bind(all []boundListener, skip func(address string) bool) error {
-	for i, l := range all {
-		address := net.JoinHostPort(l.Host, strconv.Itoa(l.Port))
-		if l.socket != nil || (skip != nil && skip(address)) {
+func (n *Node) bind(listeners []boundListener, skip func(address string) bool) error {
+	for i, listener := range listeners {
+		address := net.JoinHostPort(listener.Host, strconv.Itoa(listener.Port))
+		if listener.socket != nil || (skip != nil && skip(address)) {
 			continue
 		}
 
 		socket, err := n.o.Listen(address)
 		if err == nil {
-			all[i].socket = socket
+			listeners[i].socket = socket
 			if n.cfg.IsSet("socket.listen.backlog.size") {
 				err = setBacklog(socket, n.cfg.Int("socket.listen.backlog.size"))
 			}
 		}
 		if err != nil {
-			closeAll(all)
-			return fmt.Errorf("Failed to listen on %s: %w", l.Listener, err)
+			closeAll(listeners)
+			return fmt.Errorf("Failed to listen on %s: %w", listener.Listener, err)
 		}
 	}
 	return nil
@@ -56,14 +56,14 @@ func (n *Node) bind(all []boundListener, skip func(address string) bool) error {
 // canBind reports whether a TCP address is free. It does not listen, because a script that waits for the port could see that.
 func canBind(address string) bool {
 	var bound bool
-	lc := net.ListenConfig{Control: func(network, resolved string, raw syscall.RawConn) error {
-		at, _ := net.ResolveTCPAddr("tcp", resolved) // it is numeric
-		if at.IP.IsUnspecified() {
-			at.IP = nil // 0.0.0.0 stands for IPv6 too
+	listenConfig := net.ListenConfig{Control: func(network, resolved string, raw syscall.RawConn) error {
+		addr, _ := net.ResolveTCPAddr("tcp", resolved) // it is numeric
+		if addr.IP.IsUnspecified() {
+			addr.IP = nil // 0.0.0.0 stands for IPv6 too
 		}
-		var local unix.Sockaddr = &unix.SockaddrInet6{Port: at.Port, Addr: at.AddrPort().Addr().As16()}
+		var local unix.Sockaddr = &unix.SockaddrInet6{Port: addr.Port, Addr: addr.AddrPort().Addr().As16()}
 		if network == "tcp4" {
-			local = &unix.SockaddrInet4{Port: at.Port, Addr: cmp.Or(at.AddrPort().Addr(), netip.IPv4Unspecified()).As4()}
+			local = &unix.SockaddrInet4{Port: addr.Port, Addr: cmp.Or(addr.AddrPort().Addr(), netip.IPv4Unspecified()).As4()}
 		}
 
 		// ListenConfig calls Control before it binds, so the bind is attempted here and the socket never listens.
@@ -71,7 +71,7 @@ func canBind(address string) bool {
 		return net.ErrClosed // makes Listen close the socket
 	}}
 
-	_, _ = lc.Listen(context.Background(), "tcp", address)
+	_, _ = listenConfig.Listen(context.Background(), "tcp", address)
 	return bound
 }
 
@@ -98,25 +98,25 @@ func (b boundListener) port() int {
 
 // advertise completes the advertised listeners: it replaces port 0 with the bound port, and an empty host with the
 // machine's host name.
-func advertise(advertised []config.Listener, all []boundListener) ([]metadata.Endpoint, error) {
+func advertise(advertised []config.Listener, bound []boundListener) ([]metadata.Endpoint, error) {
 	endpoints := make([]metadata.Endpoint, 0, len(advertised))
-	for _, l := range advertised {
-		for _, b := range all {
-			if l.Port == 0 && b.Name == l.Name {
-				l.Port = b.port()
+	for _, listener := range advertised {
+		for _, b := range bound {
+			if listener.Port == 0 && b.Name == listener.Name {
+				listener.Port = b.port()
 			}
 		}
 
-		if l.Host == "" {
+		if listener.Host == "" {
 			name, err := os.Hostname()
 			if err != nil {
-				return nil, fmt.Errorf("failed to determine the host name to advertise for listener %s: %w", l.Name, err)
+				return nil, fmt.Errorf("failed to determine the host name to advertise for listener %s: %w", listener.Name, err)
 			}
-			l.Host = name
+			listener.Host = name
 		}
 
 		endpoints = append(endpoints, metadata.Endpoint{
-			Name: l.Name, Host: l.Host, Port: uint16(l.Port), Protocol: int16(l.Protocol),
+			Name: listener.Name, Host: listener.Host, Port: uint16(listener.Port), Protocol: int16(listener.Protocol),
 		})
 	}
 	return endpoints, nil

@@ -12,8 +12,8 @@ import (
 
 // bootstrapOptions connects package bootstrap to this node's files and controller listeners.
 func (n *Node) bootstrapOptions() bootstrap.Options {
-	conn := n.peerOptions("join", time.Second)
-	conn.Negotiate = false // a voter that is waiting for the cluster ID does not serve ApiVersions
+	peerOpts := n.peerOptions("join", time.Second)
+	peerOpts.Negotiate = false // a voter that is waiting for the cluster ID does not serve ApiVersions
 
 	// There is no metadata yet, so only the nodes' own credentials are valid.
 	logins := &api.Logins{Of: n.security.Logins, Image: metadata.Empty}
@@ -22,7 +22,7 @@ func (n *Node) bootstrapOptions() bootstrap.Options {
 		FS:               n.o.FS,
 		Log:              n.log,
 		ClusterID:        n.o.ClusterID,
-		Peer:             conn,
+		Peer:             peerOpts,
 		Serve:            n.serveBootstrap,
 		Authenticate:     logins.Serve,
 		AwaitControllers: n.o.AutoFormatted,

@@ -63,7 +63,7 @@ func (n *Node) build() error {
 // buildBroker creates the components of the broker role. A controller-only node also creates them, but they hold no
 // state.
 func (n *Node) buildBroker() {
-	o := replica.Options{
+	opts := replica.Options{
 		BrokerID:       n.cfg.NodeID(),
 		Logs:           replicaLogs{n.dirs},
 		Rebuilder:      n.dirs,
@@ -79,16 +79,16 @@ func (n *Node) buildBroker() {
 		RemoteConfig:   func() replica.RemoteConfig { return replica.RemoteConfigOf(n.effective.Load()) },
 	}
 	if !n.cfg.IsStandalone() {
-		o.Connect, o.AlterPartition, o.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch
-		o.Alive, o.Fenced, o.Replication = n.alive, n.fenced, replicationConfig(n.cfg)
-		o.Replication.SessionTimeout = n.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as in alive
-		o.ThrottledRates = n.throttled.both
+		opts.Connect, opts.AlterPartition, opts.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch
+		opts.Alive, opts.Fenced, opts.Replication = n.alive, n.fenced, replicationConfig(n.cfg)
+		opts.Replication.SessionTimeout = n.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as in alive
+		opts.ThrottledRates = n.throttled.both
 	}
 	if n.remote != nil {
-		n.remote.Connect(&o)
+		n.remote.Connect(&opts)
 	}
 
-	n.replicas = replica.NewSet(o)
+	n.replicas = replica.NewSet(opts)
 	n.dirs.SetHighWatermarks(n.watermark)
 	n.dirs.SetReplicas(n.replicas)
 	n.dirs.SetOnMoved(n.replicaMoved)
@@ -131,7 +131,7 @@ func (n *Node) buildServers() {
 	n.quotas = quota.New(quota.OptionsOf(n.cfg, n.log))
 	n.metrics.Quotas.Set(n.quotas.Metrics)
 
-	o := api.Options{
+	opts := api.Options{
 		BrokerID:    n.cfg.NodeID(),
 		ClusterID:   n.clusterID,
 		Image:       n.publisher.Image,
@@ -172,43 +172,43 @@ func (n *Node) buildServers() {
 		CheckStores: n.security.CheckStores,
 	}
 
-	o.ConfiguredUsers.Nodes, o.ConfiguredUsers.Plain = n.security.ConfiguredUsers()
-	o.ConfiguredUsers.Secret = n.o.SecretUsers
-	o.Telemetry = telemetry.New(telemetry.Options{
-		Config: n.cfg, Image: o.Image, NowMs: n.runtime.SteadyMs, NewUUID: bootstrap.NewUUID, Metrics: &n.metrics.Clients, Log: o.Log,
+	opts.ConfiguredUsers.Nodes, opts.ConfiguredUsers.Plain = n.security.ConfiguredUsers()
+	opts.ConfiguredUsers.Secret = n.o.SecretUsers
+	opts.Telemetry = telemetry.New(telemetry.Options{
+		Config: n.cfg, Image: opts.Image, NowMs: n.runtime.SteadyMs, NewUUID: bootstrap.NewUUID, Metrics: &n.metrics.Clients, Log: opts.Log,
 	})
 
 	if !n.cfg.IsStandalone() {
 		n.forwarder = membership.NewForwarder(func() *peer.Conn {
 			return peer.NewConn(n.peerOptions("forwarding", membership.ForwardTimeout), n.channel.Address)
 		})
-		o.Forward = n.forwarder.Forward
-		o.ControllerVersions = n.channel.Heartbeats.Serves
-		o.AwaitOffset = n.await
+		opts.Forward = n.forwarder.Forward
+		opts.ControllerVersions = n.channel.Heartbeats.Serves
+		opts.AwaitOffset = n.await
 	}
 
 	if n.isBroker() {
-		client := controller.StorageClient{BrokerID: o.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
-		o.FinishRestore = func() (int, error) { return client.FinishRestore(n.mirrors.TopicDefaults()) }
-		o.ReplicaStatus, o.Mirrors = n.replicaStatus, n.mirrors
-		o.TableStatus = n.tableStatus
-		o.GroupWaits, o.LagExport = n.groupWaits, n.lagExport
+		client := controller.StorageClient{BrokerID: opts.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
+		opts.FinishRestore = func() (int, error) { return client.FinishRestore(n.mirrors.TopicDefaults()) }
+		opts.ReplicaStatus, opts.Mirrors = n.replicaStatus, n.mirrors
+		opts.TableStatus = n.tableStatus
+		opts.GroupWaits, opts.LagExport = n.groupWaits, n.lagExport
 	}
 
 	if n.balancer != nil {
-		o.Balancer = n.balancer
+		opts.Balancer = n.balancer
 	}
 	if n.remote != nil {
-		o.Downloads, o.RestoreSpace = n.remote, n.restoreSpace
+		opts.Downloads, opts.RestoreSpace = n.remote, n.restoreSpace
 	}
 	if n.tiering != nil {
-		o.Tiering, o.Backups, o.TopicRestorer = n.tiering, n.backups, n.topicRestorer
+		opts.Tiering, opts.Backups, opts.TopicRestorer = n.tiering, n.backups, n.topicRestorer
 	}
 
 	n.openAccounts()
-	o.Accounts, o.MaxReservation = n.accounts, maxReservation(fair.HeapTarget())
-	o.LightDecoders, o.HeavyDecoders = decoders(fair.HeapTarget())
-	n.api = api.New(o)
+	opts.Accounts, opts.MaxReservation = n.accounts, maxReservation(fair.HeapTarget())
+	opts.LightDecoders, opts.HeavyDecoders = decoders(fair.HeapTarget())
+	n.api = api.New(opts)
 
 	cfg := server.Config{
 		Now:             n.o.Clock.Now,

@@ -8,11 +8,11 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/logdir"
 )
 
-// cleanerConfig returns the log.cleaner.* settings in e. The values are already validated. log.cleaner.enable is read
+// cleanerConfig returns the log.cleaner.* settings. The values are already validated. log.cleaner.enable is read
 // only at startup.
-func cleanerConfig(static *config.Static, e *config.Effective) logdir.CleanerConfig {
+func cleanerConfig(static *config.Static, effective *config.Effective) logdir.CleanerConfig {
 	number := func(name string) float64 {
-		text, ok := e.Lookup(name)
+		text, ok := effective.Lookup(name)
 		if !ok {
 			text = static.String(name)
 		}
@@ -23,13 +23,13 @@ func cleanerConfig(static *config.Static, e *config.Effective) logdir.CleanerCon
 		return v
 	}
 
-	buffers := 0
-	if key := "log.cleaner.io.buffer.size"; e.IsSet(key) {
-		buffers = int(max(number(key), 1))
+	bufferBytes := 0
+	if key := "log.cleaner.io.buffer.size"; effective.IsSet(key) {
+		bufferBytes = int(max(number(key), 1))
 	}
 
 	return logdir.CleanerConfig{
-		BufferBytes:       buffers,
+		BufferBytes:       bufferBytes,
 		Enable:            static.Bool("log.cleaner.enable"),
 		Threads:           int(number("log.cleaner.threads")),
 		Backoff:           time.Duration(number("log.cleaner.backoff.ms")) * time.Millisecond,

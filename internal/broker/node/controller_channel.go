@@ -10,21 +10,21 @@ import (
 
 // newChannel creates the channel to the active controller. It connects lazily.
 func (n *Node) newChannel() *membership.Channel {
-	c := &membership.Channel{Self: n.cfg.NodeID(),
+	channel := &membership.Channel{Self: n.cfg.NodeID(),
 		Local:  n.controller,
 		Leader: n.ActiveController}
-	c.Address = func() (string, bool) {
-		id := c.Leader()
+	channel.Address = func() (string, bool) {
+		id := channel.Leader()
 		if id < 0 {
 			return "", false
 		}
 		return n.controllerAddress(id)
 	}
 
-	c.Heartbeats = peer.NewConn(n.peerOptions("heartbeat", membership.HeartbeatTimeout), c.Address)
-	c.Requests = peer.NewConn(n.peerOptions("controller",
-		n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())), c.Address)
-	return c
+	channel.Heartbeats = peer.NewConn(n.peerOptions("heartbeat", membership.HeartbeatTimeout), channel.Address)
+	channel.Requests = peer.NewConn(n.peerOptions("controller",
+		n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())), channel.Address)
+	return channel
 }
 
 // becameActive is called when this node has become the active controller.
@@ -43,7 +43,7 @@ func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) 
 		return nil
 	}
 
-	o := membership.VoterOptions{
+	opts := membership.VoterOptions{
 		Log:           n.log,
 		ClusterID:     n.clusterID,
 		Self:          n.cfg.NodeID(),
@@ -59,14 +59,14 @@ func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) 
 	}
 
 	for _, m := range bootstrap.ConfiguredVoters(n.cfg) {
-		if m.NodeID == o.Self { // a configured voter uses its configured endpoints
-			o.Replace, o.Endpoints = true, m.Endpoints
-			return membership.NewVoter(o)
+		if m.NodeID == opts.Self { // a configured voter uses its configured endpoints
+			opts.Replace, opts.Endpoints = true, m.Endpoints
+			return membership.NewVoter(opts)
 		}
 	}
 
 	for _, l := range listeners {
-		o.Endpoints = append(o.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
+		opts.Endpoints = append(opts.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}
-	return membership.NewVoter(o)
+	return membership.NewVoter(opts)
 }

@@ -62,24 +62,24 @@ func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 // openController opens this node's quorum replica and creates the controller.
 func (n *Node) openController(plan bootstrap.Plan) (err error) {
 	relay := &role{}
-	o := n.quorumOptions(n.logger(logging.Quorum))
-	o.RaftID = plan.RaftID
-	o.Voters = plan.Voters
-	o.Static = plan.Static
-	o.Rejoin = plan.Rejoin
-	o.AwaitAllVoters = n.awaitsAllVoters()
-	o.Role, o.Failed = relay, n.quorumFailed
+	opts := n.quorumOptions(n.logger(logging.Quorum))
+	opts.RaftID = plan.RaftID
+	opts.Voters = plan.Voters
+	opts.Static = plan.Static
+	opts.Rejoin = plan.Rejoin
+	opts.AwaitAllVoters = n.awaitsAllVoters()
+	opts.Role, opts.Failed = relay, n.quorumFailed
 	if !n.cfg.IsStandalone() {
 		n.network = n.newNetwork()
-		o.Transport, o.Peers = n.network, n.network
+		opts.Transport, opts.Peers = n.network, n.network
 	}
 
-	if n.quorum, err = quorum.Open(o); err != nil {
+	if n.quorum, err = quorum.Open(opts); err != nil {
 		return err
 	}
 	n.metadataLog = n.quorum
 
-	first, err := bootstrap.Records(n.o.FS, n.metadata.Path)
+	bootstrapRecords, err := bootstrap.Records(n.o.FS, n.metadata.Path)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 		Static:               n.cfg,
 		Rand:                 rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 		NewUUID:              bootstrap.NewUUID,
-		Bootstrap:            first,
+		Bootstrap:            bootstrapRecords,
 		Crashed:              n.dirs != nil && n.dirs.Crashed(), // preflight opens no data directories
 		Stored:               n.stored,
 		SharedShutdownMs:     clusterStopDelay.Milliseconds(),
@@ -132,12 +132,12 @@ func (n *Node) openObserver() error {
 		Logger:      n.logger(logging.Quorum),
 	})
 
-	o := n.quorumOptions(n.log)
-	o.RaftID, o.Voters, o.Static = quorum.JoinedRaftID(n.metadata.ID), n.plan.Voters, true
+	opts := n.quorumOptions(n.log)
+	opts.RaftID, opts.Voters, opts.Static = quorum.JoinedRaftID(n.metadata.ID), n.plan.Voters, true
 	// Only a broker's copy is disposable: the log of a controller may have counted toward a majority.
-	o.Source, o.Disposable, o.Failed = n.source, !n.isController(), n.quorumFailed
+	opts.Source, opts.Disposable, opts.Failed = n.source, !n.isController(), n.quorumFailed
 
-	observer, err := quorum.Open(o)
+	observer, err := quorum.Open(opts)
 	if err != nil {
 		return err
 	}

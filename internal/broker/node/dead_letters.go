@@ -21,26 +21,26 @@ func errNoDeadLetters(topic, reason string) error {
 }
 
 // WriteDeadLetters implements share.DeadLetterWriter. resources.Cluster.DeadLetterWarning checks the same conditions for clients.
-func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) error {
+func (d deadLetters) WriteDeadLetters(name string, source int32, batch []byte) error {
 	n := d.n
-	if prefix, _ := n.effective.Load().Lookup("errors.deadletterqueue.topic.name.prefix"); !strings.HasPrefix(topic, prefix) {
-		return errNoDeadLetters(topic, "its name does not start with "+prefix+" (errors.deadletterqueue.topic.name.prefix)")
+	if prefix, _ := n.effective.Load().Lookup("errors.deadletterqueue.topic.name.prefix"); !strings.HasPrefix(name, prefix) {
+		return errNoDeadLetters(name, "its name does not start with "+prefix+" (errors.deadletterqueue.topic.name.prefix)")
 	}
 
-	t := n.publisher.Image().TopicByName(topic)
+	topic := n.publisher.Image().TopicByName(name)
 	// This comes before the test for a missing topic, because a topic whose name a mirror has reserved must not be created.
-	if awaitsMirror(n.publisher.Image(), topic) {
+	if awaitsMirror(n.publisher.Image(), name) {
 		return wire.LeaderNotAvailable
 	}
-	if t == nil {
-		return d.create(topic)
+	if topic == nil {
+		return d.create(name)
 	}
-	if !n.topicSettings(n.publisher.Image(), topic).DeadLetterQueue {
-		return errNoDeadLetters(topic, "it does not have "+deadLettersKey+"=true")
+	if !n.topicSettings(n.publisher.Image(), name).DeadLetterQueue {
+		return errNoDeadLetters(name, "it does not have "+deadLettersKey+"=true")
 	}
 
-	number := source % int32(t.PartitionCount()) // as in Kafka, this preserves the order within a source partition
-	leader := t.Partition(number).Leader
+	partition := source % int32(topic.PartitionCount()) // as in Kafka, this preserves the order within a source partition
+	leader := topic.Partition(partition).Leader
 	if leader == metadata.NoLeader {
 		return wire.LeaderNotAvailable
 	}
@@ -49,11 +49,11 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 		Acks:      -1,
 		TimeoutMs: int32(shareRequestTimeout.Milliseconds()),
 		TopicData: []wire.ProduceRequestTopicProduceData{{
-			Name: topic, TopicId: t.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: number, Records: batch}},
+			Name: name, TopicId: topic.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: partition, Records: batch}},
 		}},
 	}
 	resp := new(wire.ProduceResponse)
-	if err := n.shareSender.send(leader, "dead letters", fmt.Sprint(topic, "-", number), req, resp); err != nil {
+	if err := n.shareSender.send(leader, "dead letters", fmt.Sprint(name, "-", partition), req, resp); err != nil {
 		return wire.NetworkException // the write may have succeeded, so a retry can duplicate it
 	}
 

@@ -74,8 +74,8 @@ func (n *Node) incarnation() wire.UUID {
 
 // applyDurability applies the log.durability of an image. It runs before the replicas see the image, so that the
 // setting takes effect before the broker leads any partition.
-func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
-	value, source, _ := e.Get(durabilityKey)
+func (n *Node) applyDurability(image *metadata.Image, effective *config.Effective) {
+	value, source, _ := effective.Get(durabilityKey)
 	recorded := source == config.SourceDynamicDefaultBroker
 	if !recorded && n.cfg.IsSet(durabilityKey) {
 		sched.Notify(n.durability.record)
@@ -103,32 +103,32 @@ func (n *Node) journalBytes(dir string) int64 {
 // switchDurability turns fsync on or off. The marker in the directories that says all acknowledged records are synced
 // must never be wrong, so it is written only after that is true and removed before fsync is turned off.
 func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
-	first := n.publisher.Applied().EndOffset() == 0
+	firstImage := n.publisher.Applied().EndOffset() == 0
 	n.log.Info("Writes are acknowledged "+map[bool]string{true: "after fsync", false: "from the page cache"}[fsync],
 		durabilityKey,
 		map[bool]string{true: durableFsync, false: "os"}[fsync])
 
-	if fsync && first && n.cfg.IsStandalone() { // in a cluster, syncBeforeRegistration has already synced
+	if fsync && firstImage && n.cfg.IsStandalone() { // in a cluster, syncBeforeRegistration has already synced
 		if err := n.dirs.SyncAll(); err != nil {
 			n.log.Error("Failed to sync the logs", "err", err) // the directory is offline
 		}
 	}
 
-	d := n.durability
-	d.effective.Store(fsync)
+	state := n.durability
+	state.effective.Store(fsync)
 
-	d.mu.Lock()
-	d.switches++
-	switches := d.switches
+	state.mu.Lock()
+	state.switches++
+	switches := state.switches
 	// Before the first image, this process has acknowledged nothing, and what earlier ones wrote has been synced.
-	d.synced = fsync && first
+	state.synced = fsync && firstImage
 	if b := image.Broker(n.cfg.NodeID()); b != nil {
-		d.epoch = b.Epoch
+		state.epoch = b.Epoch
 	}
 	if err := n.claimLocked(); err != nil {
 		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
 	}
-	d.mu.Unlock()
+	state.mu.Unlock()
 
 	// The flusher is set before claimOnceSynced starts, so that each record is synced by one or the other.
 	if fsync {
@@ -136,8 +136,8 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	} else {
 		n.replicas.SetFlusher(nil)
 	}
-	if fsync && !first {
-		d.syncing.Go(func() { n.claimOnceSynced(switches) })
+	if fsync && !firstImage {
+		state.syncing.Go(func() { n.claimOnceSynced(switches) })
 	}
 }
 
@@ -146,14 +146,14 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 func (n *Node) claimOnceSynced(switches int) {
 	n.dirs.SyncLoaded()
 
-	d := n.durability
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.switches != switches {
+	state := n.durability
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	if state.switches != switches {
 		return
 	}
 
-	d.synced = true
+	state.synced = true
 	if err := n.claimLocked(); err != nil {
 		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
 		return
@@ -183,25 +183,25 @@ func (n *Node) claimLocked() error {
 
 // runRecordDurability stores this node's log.durability as the cluster default, unless one exists.
 func (n *Node) runRecordDurability() {
-	d := n.durability
-	defer close(d.done)
+	state := n.durability
+	defer close(state.done)
 	select {
-	case <-d.stop:
+	case <-state.stop:
 		return
-	case <-d.record:
+	case <-state.record:
 	}
 
-	own := n.cfg.String(durabilityKey)
+	configured := n.cfg.String(durabilityKey)
 	// Even a successful request is followed by another round, since only the metadata shows which node's value was recorded.
 	for {
 		if value, recorded := n.publisher.Image().Config(metadata.BrokerResource, "")[durabilityKey]; recorded {
 			n.log.Info("Using the cluster-wide durability setting", durabilityKey, value)
 			return
 		}
-		if err := n.recordDurability(own); err != nil {
+		if err := n.recordDurability(configured); err != nil {
 			n.log.Debug("Failed to record log.durability; retrying", "err", err)
 		}
-		if !sched.SleepUnless(d.stop, recordBackoff) {
+		if !sched.SleepUnless(state.stop, recordBackoff) {
 			return
 		}
 	}

@@ -33,17 +33,17 @@ func maxPartitionFiles(target int64) int {
 func budgetDescriptors(limit, maxFiles int, controller bool) descriptors {
 	const maxBrokers, maxControllers, maxWeb, minSpare = 1024, 1024, 256, 64
 
-	d := descriptors{files: min(limit/4, maxFiles), brokers: min(limit/16, maxBrokers), web: min(limit/32, maxWeb)}
+	budget := descriptors{files: min(limit/4, maxFiles), brokers: min(limit/16, maxBrokers), web: min(limit/32, maxWeb)}
 	if controller {
-		d.controllers = min(limit/8, maxControllers)
+		budget.controllers = min(limit/8, maxControllers)
 	}
 
 	// The spare descriptors are for the metadata log, sockets to other nodes, and short-lived files and directories.
-	spare := max(d.brokers, min(minSpare, limit/4))
-	d.pooled = max(1, spare/8)
+	spare := max(budget.brokers, min(minSpare, limit/4))
+	budget.pooled = max(1, spare/8)
 	// The console and the metrics listener each get the share for web connections.
-	d.clients = max(1, limit-d.files-d.brokers-d.controllers-2*d.web-spare)
-	return d
+	budget.clients = max(1, limit-budget.files-budget.brokers-budget.controllers-2*budget.web-spare)
+	return budget
 }
 
 // descriptorLimit returns the maximum number of open descriptors.

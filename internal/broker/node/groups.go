@@ -67,17 +67,17 @@ func (n *Node) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
 		return resolveGroupConfig(effective, kind, configs)
 	}
 
-	d := n.groupDefaults.Load()
-	if d == nil || d.of != effective {
-		d = &groupDefaults{
+	defaults := n.groupDefaults.Load()
+	if defaults == nil || defaults.of != effective {
+		defaults = &groupDefaults{
 			of: effective, consumer: resolveGroupConfig(effective, "consumer", nil), share: resolveGroupConfig(effective, "share", nil),
 		}
-		n.groupDefaults.Store(d)
+		n.groupDefaults.Store(defaults)
 	}
 	if kind == "share" {
-		return d.share
+		return defaults.share
 	}
-	return d.consumer
+	return defaults.consumer
 }
 
 // groupDefaults caches the settings of groups without overrides for one effective broker configuration.
@@ -166,42 +166,42 @@ func (n *Node) notifyCoordinators(image *metadata.Image, delta *metadata.Delta) 
 	}
 }
 
-// notifyCoordinator reports to c whether this broker leads one partition of its topic and, if so, gives it the partition's log.
-func (n *Node) notifyCoordinator(c coordinator, image *metadata.Image, t *metadata.Topic, number int32) {
-	partition, err := n.replicas.FindByID(image, t.ID, number)
+// notifyCoordinator reports to a coordinator whether this broker leads a partition of its topic and, if so, gives it the log.
+func (n *Node) notifyCoordinator(coord coordinator, image *metadata.Image, topic *metadata.Topic, number int32) {
+	partition, err := n.replicas.FindByID(image, topic.ID, number)
 	if err != nil {
-		c.Resigned(number)
+		coord.Resigned(number)
 		return
 	}
 	epoch, leads := partition.Elected()
 	if !leads {
-		c.Resigned(number)
+		coord.Resigned(number)
 		return
 	}
 
-	o := shardLogOptions(n.cfg, t.Name)
+	opts := shardLogOptions(n.cfg, topic.Name)
 	kept := &n.cachedBufferBytes
-	if t.Name == metadata.ShareStateTopic {
+	if topic.Name == metadata.ShareStateTopic {
 		kept = &n.cachedShareBufferBytes
 	}
-	o.NowMs, o.KeptBytes = n.nowMs, func() int { return int(kept.Load()) }
-	c.Elected(number, epoch, partition.ShardLog(o))
+	opts.NowMs, opts.KeptBytes = n.nowMs, func() int { return int(kept.Load()) }
+	coord.Elected(number, epoch, partition.ShardLog(opts))
 }
 
 // shardLogOptions returns the options with which a coordinator reads and writes its topic.
 func shardLogOptions(cfg *config.Static, topic string) replica.ShardLogOptions {
-	var o replica.ShardLogOptions
-	load := "transaction.state.log.load.buffer.size"
+	var opts replica.ShardLogOptions
+	loadKey := "transaction.state.log.load.buffer.size"
 	switch topic {
 	case metadata.OffsetsTopic:
-		o.Codec, load = offsetsCodec(cfg), "offsets.load.buffer.size"
+		opts.Codec, loadKey = offsetsCodec(cfg), "offsets.load.buffer.size"
 	case metadata.ShareStateTopic:
-		o.Codec, load = batch.Codec(cfg.Int("share.coordinator.state.topic.compression.codec")), "share.coordinator.load.buffer.size"
+		opts.Codec, loadKey = batch.Codec(cfg.Int("share.coordinator.state.topic.compression.codec")), "share.coordinator.load.buffer.size"
 	}
-	if cfg.IsSet(load) {
-		o.LoadBytes = cfg.Int(load)
+	if cfg.IsSet(loadKey) {
+		opts.LoadBytes = cfg.Int(loadKey)
 	}
-	return o
+	return opts
 }
 
 // cachedBufferBytes returns the value of a coordinator's cached.buffer.max.bytes key.

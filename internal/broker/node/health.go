@@ -42,7 +42,7 @@ func (n *Node) Health() health.Report {
 		brokers.List = append(brokers.List, health.Broker{ID: b.ID, Fenced: b.Fenced, Responds: b.ID == n.cfg.NodeID()})
 	}
 
-	o := health.Observations{
+	observed := health.Observations{
 		Now:          now,
 		Brokers:      health.Current(brokers, now),
 		Quorum:       health.Current(n.quorumHealth(now), now),
@@ -52,19 +52,19 @@ func (n *Node) Health() health.Report {
 	}
 
 	status := n.replicaStatus()
-	o.Certificates = health.Current(status.Certificates, now)
-	o.Replicas, o.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
-	o.Memory, o.Queues = health.Current(status.Memory, now), health.Current(status.Queues, now)
-	o.Tables = health.Current(status.Tables, now)
+	observed.Certificates = health.Current(status.Certificates, now)
+	observed.Replicas, observed.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
+	observed.Memory, observed.Queues = health.Current(status.Memory, now), health.Current(status.Queues, now)
+	observed.Tables = health.Current(status.Tables, now)
 
-	if o.Quorum.Value.Leader < 0 {
-		o.Brokers.At, o.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
+	if observed.Quorum.Value.Leader < 0 {
+		observed.Brokers.At, observed.Partitions.At = time.Time{}, time.Time{} // the metadata is no longer being updated
 	}
 
 	if add := n.observeClients.Load(); add != nil {
-		(*add)(&o)
+		(*add)(&observed)
 	}
-	return health.Evaluate(o)
+	return health.Evaluate(observed)
 }
 
 // groupWaits returns the waits of groups that the node's console has recently observed, or false if there is no such observation.

@@ -201,8 +201,8 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 	go n.runRecordDurability()
 
 	timeout := cmp.Or(n.o.joinTimeout, startupTimeout(n.cfg))
-	late := time.NewTimer(timeout)
-	defer late.Stop()
+	deadline := time.NewTimer(timeout)
+	defer deadline.Stop()
 	var fetched int64 // as of the previous timeout, like waitedForQuorum
 	var waitedForQuorum bool
 	for {
@@ -226,16 +226,16 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 			return err
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-late.C:
-			now := n.metadataLog.FetchedBytes()
-			catchingUp := now > fetched // this may take arbitrarily long on a slow link
+		case <-deadline.C:
+			fetchedNow := n.metadataLog.FetchedBytes()
+			catchingUp := fetchedNow > fetched // this may take arbitrarily long on a slow link
 			// A wait for the quorum is followed by one more timeout: the controller may be restarting, or a leader may just have been elected.
 			waitsForQuorum := n.waitsForQuorum()
 			if !catchingUp && !waitsForQuorum && !waitedForQuorum {
 				return fmt.Errorf("The broker failed to join the cluster within %s. %s", timeout, n.registrar.Advice())
 			}
-			fetched, waitedForQuorum = now, waitsForQuorum
-			late.Reset(timeout)
+			fetched, waitedForQuorum = fetchedNow, waitsForQuorum
+			deadline.Reset(timeout)
 		}
 	}
 }

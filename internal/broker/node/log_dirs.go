@@ -12,9 +12,9 @@ import (
 func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.LogDir {
 	dirs := n.dirs.Dirs()
 	described := make([]api.LogDir, len(dirs))
-	at := make(map[string]int, len(dirs))
+	indexOf := make(map[string]int, len(dirs))
 	for i, d := range dirs {
-		at[d.Path] = i
+		indexOf[d.Path] = i
 		described[i] = api.LogDir{
 			Path: logdir.AbsolutePath(d.Path), Offline: d.Offline, Cordoned: d.Cordoned,
 			TotalBytes: -1, UsableBytes: -1, // unknown
@@ -37,12 +37,12 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 			continue // its directory is offline, or it was just deleted
 		}
 
-		r := api.LogDirReplica{Topic: tp.Topic, Partition: tp.Partition, Bytes: log.Size()}
+		entry := api.LogDirReplica{Topic: tp.Topic, Partition: tp.Partition, Bytes: log.Size()}
 		if watermark, ok := n.replicas.HighWatermarkOf(tp); ok {
-			r.OffsetLag = max(0, watermark-log.EndOffset())
+			entry.OffsetLag = max(0, watermark-log.EndOffset())
 		}
-		d := &described[at[place.Dir]]
-		d.Replicas = append(d.Replicas, r)
+		d := &described[indexOf[place.Dir]]
+		d.Replicas = append(d.Replicas, entry)
 	}
 
 	// A replica that is being moved is also listed in its destination, where its lag is relative to the original log.
@@ -51,7 +51,7 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 		if err != nil || !wanted(f.Topic, f.Partition) {
 			continue
 		}
-		d := &described[at[f.Dir]]
+		d := &described[indexOf[f.Dir]]
 		d.Replicas = append(d.Replicas, api.LogDirReplica{
 			Topic: f.Topic, Partition: f.Partition, Bytes: f.Bytes,
 			OffsetLag: max(0, log.EndOffset()-f.End), Future: true,

@@ -62,8 +62,8 @@ func (n *Node) openJoined() error {
 		return err
 	}
 
-	me := quorum.JoinedRaftID(n.metadata.ID)
-	known := n.metadataLog.Members()
+	raftID := quorum.JoinedRaftID(n.metadata.ID)
+	members := n.metadataLog.Members()
 	if !n.metadataLog.MemberSince(n.metadataLog.HighWatermark()) {
 		n.log.Info("This controller is not a member of the quorum; it runs as an observer until it is added with kafka-metadata-quorum "+
 			"add-controller", "directoryId", n.metadata.ID.String())
@@ -75,7 +75,7 @@ func (n *Node) openJoined() error {
 		return err
 	}
 	n.source, n.metadataLog = nil, nil
-	return n.openController(bootstrap.Plan{RaftID: me, Voters: known})
+	return n.openController(bootstrap.Plan{RaftID: raftID, Voters: members})
 }
 
 // joinQuorum is called with every image on an observing controller. Once the controller has been added to the quorum,

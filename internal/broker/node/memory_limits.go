@@ -93,46 +93,46 @@ func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 	defer w.mu.Unlock()
 
 	now := w.clock.Now()
-	for _, l := range w.limits {
-		u := l.usage()
+	for _, limit := range w.limits {
+		usage := limit.usage()
 		var failover int64
-		if l.failover != nil && u.Capacity > 0 {
-			failover = l.failover()
+		if limit.failover != nil && usage.Capacity > 0 {
+			failover = limit.failover()
 		}
 
-		if u.Capacity == 0 || u.Used+failover < u.Capacity/100*memoryWarningPercent {
-			l.highSince = time.Time{}
-		} else if l.highSince.IsZero() {
-			l.highSince = now
+		if usage.Capacity == 0 || usage.Used+failover < usage.Capacity/100*memoryWarningPercent {
+			limit.highSince = time.Time{}
+		} else if limit.highSince.IsZero() {
+			limit.highSince = now
 		}
 
-		rejects := u.Rejections > l.rejected.Rejections
-		if rejects {
-			if now.Sub(l.rejectedAt) >= rejectionReportedFor {
-				l.loggedAt = time.Time{} // this is the first rejection in a while, so it is logged at once
+		newRejections := usage.Rejections > limit.rejected.Rejections
+		if newRejections {
+			if now.Sub(limit.rejectedAt) >= rejectionReportedFor {
+				limit.loggedAt = time.Time{} // this is the first rejection in a while, so it is logged at once
 			}
-			u.Used = max(u.Used, u.LargestUsed) // the largest owner may have been disconnected since
-			l.rejectedAt, l.rejected = now, u
+			usage.Used = max(usage.Used, usage.LargestUsed) // the largest owner may have been disconnected since
+			limit.rejectedAt, limit.rejected = now, usage
 		}
 
-		high := !l.highSince.IsZero() && now.Sub(l.highSince) >= l.grace
-		rejected := now.Sub(l.rejectedAt) < rejectionReportedFor
-		if rejected {
-			u = l.rejected // by now, the responsible user may be gone
+		high := !limit.highSince.IsZero() && now.Sub(limit.highSince) >= limit.grace
+		recentlyRejected := now.Sub(limit.rejectedAt) < rejectionReportedFor
+		if recentlyRejected {
+			usage = limit.rejected // by now, the responsible user may be gone
 		} else if !high {
 			continue
 		}
 
-		p := health.MemoryProblem{
-			Node: w.node, Limit: l.name, Setting: l.setting, Remedy: l.remedy,
-			Used: u.Used, Capacity: u.Capacity, Largest: u.Largest, LargestUsed: u.LargestUsed, Rejected: rejected,
+		problem := health.MemoryProblem{
+			Node: w.node, Limit: limit.name, Setting: limit.setting, Remedy: limit.remedy,
+			Used: usage.Used, Capacity: usage.Capacity, Largest: usage.Largest, LargestUsed: usage.LargestUsed, Rejected: recentlyRejected,
 			Failover: failover,
 		}
-		if (rejects || high) && now.Sub(l.loggedAt) >= memoryLogInterval {
-			l.loggedAt = now
-			w.log.Warn(p.Cause()+" "+p.Remedy, "limit", l.name)
+		if (newRejections || high) && now.Sub(limit.loggedAt) >= memoryLogInterval {
+			limit.loggedAt = now
+			w.log.Warn(problem.Cause()+" "+problem.Remedy, "limit", limit.name)
 		}
-		problems = append(problems, p)
+		problems = append(problems, problem)
 	}
 	return problems
 }

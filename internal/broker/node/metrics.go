@@ -113,7 +113,7 @@ func (n *Node) Unhealthy() string {
 
 // Unready returns the reason why the node cannot serve clients, or "" if it is ready.
 func (n *Node) Unready() string {
-	b := n.publisher.Image().Broker(n.cfg.NodeID())
+	broker := n.publisher.Image().Broker(n.cfg.NodeID())
 
 	switch {
 	case n.Unhealthy() != "":
@@ -123,9 +123,9 @@ func (n *Node) Unready() string {
 			return "the quorum has no active controller"
 		}
 		return ""
-	case b == nil:
+	case broker == nil:
 		return "the broker is not registered"
-	case b.Fenced:
+	case broker.Fenced:
 		return "the broker is fenced"
 	case !n.serving.Load():
 		return "the listeners are not open"

@@ -39,7 +39,7 @@ func (n *Node) connectMetrics() {
 func (n *Node) controllerCounts() metrics.ControllerCounts {
 	image := n.publisher.Image()
 	status := n.metadataLog.Status()
-	c := metrics.ControllerCounts{
+	counts := metrics.ControllerCounts{
 		Active:              status.LeaderID == n.cfg.NodeID(),
 		Topics:              image.TopicCount(),
 		Partitions:          image.PartitionCount(),
@@ -51,9 +51,9 @@ func (n *Node) controllerCounts() metrics.ControllerCounts {
 
 	for b := range image.Brokers() {
 		if b.Fenced {
-			c.FencedBrokers++
+			counts.FencedBrokers++
 		} else {
-			c.ActiveBrokers++
+			counts.ActiveBrokers++
 		}
 	}
 
@@ -61,32 +61,32 @@ func (n *Node) controllerCounts() metrics.ControllerCounts {
 		for _, p := range t.Partitions() {
 			switch {
 			case p.Leader == metadata.NoLeader:
-				c.OfflinePartitions++
+				counts.OfflinePartitions++
 			case p.Leader != p.Replicas[0]:
-				c.PreferredReplicaImbalance++
+				counts.PreferredReplicaImbalance++
 			}
 		}
 	}
-	return c
+	return counts
 }
 
 func (n *Node) quorumCounts() metrics.QuorumCounts {
-	s := n.metadataLog.Status()
-	c := metrics.QuorumCounts{
-		Leader: s.LeaderID, Epoch: s.LeaderEpoch, Vote: s.Vote, VoteDirectory: s.VoteDirectory.String(), State: s.State,
-		HighWatermark: s.HighWatermark, LogEndOffset: s.LogEndOffset, LogEndEpoch: s.LogEndEpoch,
-		Voters: len(s.Voters), Observers: len(s.Observers), AddingVoter: len(s.Learners) > 0, ChangingVoters: s.Changing,
-		IgnoredStaticVoters: n.ignoresStaticVoters(s),
+	status := n.metadataLog.Status()
+	counts := metrics.QuorumCounts{
+		Leader: status.LeaderID, Epoch: status.LeaderEpoch, Vote: status.Vote, VoteDirectory: status.VoteDirectory.String(), State: status.State,
+		HighWatermark: status.HighWatermark, LogEndOffset: status.LogEndOffset, LogEndEpoch: status.LogEndEpoch,
+		Voters: len(status.Voters), Observers: len(status.Observers), AddingVoter: len(status.Learners) > 0, ChangingVoters: status.Changing,
+		IgnoredStaticVoters: n.ignoresStaticVoters(status),
 	}
 
-	for _, v := range s.Voters {
+	for _, v := range status.Voters {
 		if v.NodeID == n.cfg.NodeID() {
-			c.IsVoter = n.quorum != nil
+			counts.IsVoter = n.quorum != nil
 		} else if _, known := n.controllerAddress(v.NodeID); !known {
-			c.UnknownVoters++
+			counts.UnknownVoters++
 		}
 	}
-	return c
+	return counts
 }
 
 // ignoresStaticVoters reports whether controller.quorum.voters, which only applies to new
@@ -107,7 +107,7 @@ func (n *Node) ignoresStaticVoters(s quorum.Status) bool {
 // replicaCounts counts the partitions of this broker in the metadata.
 func (n *Node) replicaCounts() metrics.ReplicaCounts {
 	image, self := n.publisher.Image(), n.cfg.NodeID()
-	c := metrics.ReplicaCounts{
+	counts := metrics.ReplicaCounts{
 		FetchSessions:   n.replicas.Sessions().Len(),
 		WaitingFetches:  n.replicas.WaitingFetches(),
 		WaitingProduces: n.server.WaitingResponses(),
@@ -121,57 +121,57 @@ func (n *Node) replicaCounts() metrics.ReplicaCounts {
 			if !slices.Contains(p.Replicas, self) {
 				continue
 			}
-			c.Partitions++
+			counts.Partitions++
 			if p.Leader != self {
 				continue
 			}
 			if minISR < 0 {
 				minISR = int(n.topicSettings(image, t.Name).MinInsyncReplicas)
 			}
-			countLed(&c, p, min(minISR, len(p.Replicas)))
+			countLed(&counts, p, min(minISR, len(p.Replicas)))
 		}
 	}
 
 	for _, err := range n.dirs.Damaged() {
 		if err != nil {
-			c.Offline++
+			counts.Offline++
 		}
 	}
-	return c
+	return counts
 }
 
 // countLed counts a partition that this broker leads.
-func countLed(c *metrics.ReplicaCounts, p *metadata.Partition, minISR int) {
-	c.Leaders++
+func countLed(counts *metrics.ReplicaCounts, partition *metadata.Partition, minISR int) {
+	counts.Leaders++
 	// A replica that a reassignment is still adding does not make the partition under-replicated.
-	if len(p.ISR) < len(p.Replicas)-len(p.AddingReplicas) {
-		c.UnderReplicated++
+	if len(partition.ISR) < len(partition.Replicas)-len(partition.AddingReplicas) {
+		counts.UnderReplicated++
 	}
 	switch {
-	case len(p.ISR) < minISR:
-		c.UnderMinISR++
-	case len(p.ISR) == minISR:
-		c.AtMinISR++
+	case len(partition.ISR) < minISR:
+		counts.UnderMinISR++
+	case len(partition.ISR) == minISR:
+		counts.AtMinISR++
 	}
-	if len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
-		c.Reassigning++
+	if len(partition.AddingReplicas)+len(partition.RemovingReplicas) > 0 {
+		counts.Reassigning++
 	}
 }
 
 // countElections is a publisher step that updates the leader election metrics.
-func (n *Node) countElections(_ *metadata.Image, d *metadata.Delta) {
-	for _, c := range d.ChangedTopics {
-		for _, number := range c.Partitions {
-			was, is := c.Old.Partition(number), c.New.Partition(number)
-			if was == nil || is == nil || was.Leader == is.Leader || is.Leader == metadata.NoLeader {
+func (n *Node) countElections(_ *metadata.Image, delta *metadata.Delta) {
+	for _, changed := range delta.ChangedTopics {
+		for _, number := range changed.Partitions {
+			before, after := changed.Old.Partition(number), changed.New.Partition(number)
+			if before == nil || after == nil || before.Leader == after.Leader || after.Leader == metadata.NoLeader {
 				continue
 			}
 
 			n.metrics.Controller.Elections.Inc()
-			if !slices.Contains(was.ISR, is.Leader) && slices.Contains(was.ELR, is.Leader) {
+			if !slices.Contains(before.ISR, after.Leader) && slices.Contains(before.ELR, after.Leader) {
 				n.metrics.Controller.EligibleElections.Inc()
 			}
-			if is.LeaderRecoveryState == metadata.Recovering && was.LeaderRecoveryState != metadata.Recovering {
+			if after.LeaderRecoveryState == metadata.Recovering && before.LeaderRecoveryState != metadata.Recovering {
 				n.metrics.Controller.UncleanElections.Inc()
 			}
 		}

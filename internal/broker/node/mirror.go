@@ -19,19 +19,19 @@ import (
 // mirrorPeers are the connections of mirrors to the other brokers. A report must not wait long for a broker that has just died.
 type mirrorPeers struct{ reports, slow *brokerConns }
 
-func (p mirrorPeers) send(broker int32, q mirror.PeerRequest) (result mirror.PeerResponse, _ error) {
-	arguments, err := json.Marshal(q)
+func (p mirrorPeers) send(broker int32, peerReq mirror.PeerRequest) (result mirror.PeerResponse, _ error) {
+	arguments, err := json.Marshal(peerReq)
 	if err != nil {
 		return result, err
 	}
 
 	conns := p.reports
-	if q.Slow() {
+	if peerReq.Slow() {
 		conns = p.slow
 	}
 
 	req, resp := &wire.AdminRequest{Operation: adminapi.MirrorPeerOperation, Arguments: arguments}, new(wire.DocumentResponse)
-	if err := cmp.Or(conns.send(broker, "mirror", q.Mirror, req, resp), resp.Err()); err != nil {
+	if err := cmp.Or(conns.send(broker, "mirror", peerReq.Mirror, req, resp), resp.Err()); err != nil {
 		return result, err
 	}
 	err = json.Unmarshal(resp.Body, &result)

@@ -156,11 +156,11 @@ type Node struct {
 //
 // Canceling ctx aborts a start that waits for other nodes; the error then wraps ctx.Err(). A file operation or a
 // request that is in progress is not interrupted. After Start has returned, ctx has no effect: call Close.
-func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
+func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error) {
 	n := &Node{
 		cfg:             cfg,
-		o:               o.withDefaults(),
-		log:             o.Log,
+		o:               opts.withDefaults(),
+		log:             opts.Log,
 		failed:          make(chan error, 1),
 		heartbeatWanted: make(chan struct{}, 1),
 		metrics:         metrics.New(time.Now),
@@ -182,7 +182,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
 
 	maxFiles := maxPartitionFiles(fair.HeapTarget())
-	n.descriptors = budgetDescriptors(cmp.Or(o.DescriptorLimit, descriptorLimit()), maxFiles, len(cfg.ControllerListeners()) > 0)
+	n.descriptors = budgetDescriptors(cmp.Or(opts.DescriptorLimit, descriptorLimit()), maxFiles, len(cfg.ControllerListeners()) > 0)
 	// The schema registry, the table catalog and the HTTP proxy take their descriptors from the Kafka clients' share.
 	if cfg.String("schema.registry.listener") != web.Off { // it has as many connections as the console
 		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
@@ -278,16 +278,16 @@ func (n *Node) Server() *server.Server { return n.server }
 // Address returns the host:port at which this machine reaches a broker listener, or "" if the node has no listener
 // of that name. It may differ from the advertised address.
 func (n *Node) Address(listener string) string {
-	for _, l := range n.listeners {
-		if l.Name != listener {
+	for _, bound := range n.listeners {
+		if bound.Name != listener {
 			continue
 		}
 
-		host := l.Host
+		host := bound.Host
 		if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
 			host = "localhost"
 		}
-		return net.JoinHostPort(host, strconv.Itoa(l.port()))
+		return net.JoinHostPort(host, strconv.Itoa(bound.port()))
 	}
 	return ""
 }

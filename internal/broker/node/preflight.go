@@ -19,20 +19,20 @@ import (
 // and openMetadata is part of the preflight.
 func (n *Node) preflight(ctx context.Context) (err error) {
 	overlay := vfs.NewOverlay(n.o.FS)
-	o := n.bootstrapOptions()
-	o.FS = overlay
+	opts := n.bootstrapOptions()
+	opts.FS = overlay
 
 	// The import runs first, in the overlay, because bootstrap.Preflight rejects directories on which Kafka was the last to run.
 	if err := kafkaimport.Check(overlay, n.cfg); err != nil {
 		return err
 	}
-	for _, check := range []func() error{func() error { return bootstrap.Preflight(o) }, n.checkListeners} {
+	for _, check := range []func() error{func() error { return bootstrap.Preflight(opts) }, n.checkListeners} {
 		if err := check(); err != nil {
 			return err
 		}
 	}
 
-	if n.identity, err = bootstrap.Identify(ctx, o); err != nil {
+	if n.identity, err = bootstrap.Identify(ctx, opts); err != nil {
 		return err
 	}
 
@@ -41,7 +41,7 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 		return err
 	}
 
-	dry := &Node{
+	scratch := &Node{
 		cfg:       n.cfg,
 		o:         n.o,
 		log:       slog.New(slog.DiscardHandler),
@@ -50,23 +50,23 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 		metrics:   new(metrics.Registry),
 		runtime:   shard.NewRuntime(n.o.Clock),
 	}
-	defer dry.runtime.Close()
-	dry.o.FS = overlay
+	defer scratch.runtime.Close()
+	scratch.o.FS = overlay
 
-	if dry.metadata, err = bootstrap.OpenMetadataDir(o, n.identity, dirs); err != nil {
+	if scratch.metadata, err = bootstrap.OpenMetadataDir(opts, n.identity, dirs); err != nil {
 		return err
 	}
 
-	if n.plan, err = bootstrap.PlanQuorum(ctx, o, n.identity, dry.metadata); err != nil {
-		return errors.Join(err, dry.metadata.Close())
+	if n.plan, err = bootstrap.PlanQuorum(ctx, opts, n.identity, scratch.metadata); err != nil {
+		return errors.Join(err, scratch.metadata.Close())
 	}
 
-	dry.plan = n.plan
-	if err = bootstrap.Explain(o, dry.openMetadata()); err == nil {
-		err = dry.checkStoredMetadata()
+	scratch.plan = n.plan
+	if err = bootstrap.Explain(opts, scratch.openMetadata()); err == nil {
+		err = scratch.checkStoredMetadata()
 	}
 	// An openMetadata that has failed may still have opened the quorum.
-	return errors.Join(append(dry.stopController(), err, dry.metadata.Close())...)
+	return errors.Join(append(scratch.stopController(), err, scratch.metadata.Close())...)
 }
 
 // checkStoredMetadata verifies that this release can read the node's metadata log and snapshot.

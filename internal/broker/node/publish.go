@@ -62,25 +62,25 @@ func (p *publisher) Image() *metadata.Image { return p.image.Load() }
 func (p *publisher) appendedSince(ms int64) bool { return p.editor.TimestampMs >= ms }
 
 // Batch implements quorum.Observer.
-func (p *publisher) Batch(b quorum.Batch) error {
-	p.editor.TimestampMs = b.TimestampMs
-	for i, value := range b.Records {
-		r, _, err := wire.DecodeMetadataRecord(value)
+func (p *publisher) Batch(batch quorum.Batch) error {
+	p.editor.TimestampMs = batch.TimestampMs
+	for i, value := range batch.Records {
+		record, _, err := wire.DecodeMetadataRecord(value)
 		if err == nil {
-			err = p.editor.Apply(r)
+			err = p.editor.Apply(record)
 		}
 		if err != nil {
-			return fmt.Errorf("metadata record at offset %d: %w", b.BaseOffset+int64(i), explainNewer(err))
+			return fmt.Errorf("metadata record at offset %d: %w", batch.BaseOffset+int64(i), explainNewer(err))
 		}
 	}
 
-	image, delta := p.editor.Publish(b.EndOffset, b.Epoch)
+	image, delta := p.editor.Publish(batch.EndOffset, batch.Epoch)
 	if err := checkLevels(image); err != nil {
 		return err
 	}
 
 	p.publish(image, delta)
-	p.appliedMs.Store(b.TimestampMs)
+	p.appliedMs.Store(batch.TimestampMs)
 	return nil
 }
 
@@ -173,8 +173,8 @@ func (p *publisher) NextChange() <-chan struct{} {
 
 // Await waits until cond is true for the applied image, the timeout expires or the node has stopped. It returns the latest applied image.
 func (p *publisher) Await(timeout time.Duration, cond func(*metadata.Image) bool) *metadata.Image {
-	late := time.NewTimer(timeout)
-	defer late.Stop()
+	deadline := time.NewTimer(timeout)
+	defer deadline.Stop()
 
 	for {
 		// The channel is taken before the image, so that a change between the two is not missed.
@@ -188,7 +188,7 @@ func (p *publisher) Await(timeout time.Duration, cond func(*metadata.Image) bool
 		case <-changed:
 		case <-p.stopped:
 			return p.applied.Load()
-		case <-late.C:
+		case <-deadline.C:
 			return p.applied.Load()
 		}
 	}

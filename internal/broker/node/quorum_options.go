@@ -12,12 +12,12 @@ import (
 // settings that are not configured, the quorum uses its own defaults, which are often shorter
 // than Kafka's.
 func quorumOptions(cfg *config.Static) quorum.Options {
-	o := quorum.Options{Log: metadataLogConfig(cfg), ElectionTicks: electionTicks(cfg)}
+	opts := quorum.Options{Log: metadataLogConfig(cfg), ElectionTicks: electionTicks(cfg)}
 
 	for key, field := range map[string]*int{
-		"controller.quorum.fetch.max.bytes":          &o.MaxMessageBytes,
-		"controller.quorum.fetch.snapshot.max.bytes": &o.MaxSnapshotPart,
-		"internal.metadata.max.batch.size.in.bytes":  &o.MaxBatchBytes,
+		"controller.quorum.fetch.max.bytes":          &opts.MaxMessageBytes,
+		"controller.quorum.fetch.snapshot.max.bytes": &opts.MaxSnapshotPart,
+		"internal.metadata.max.batch.size.in.bytes":  &opts.MaxBatchBytes,
 	} {
 		if cfg.IsSet(key) {
 			*field = cfg.Int(key)
@@ -25,8 +25,8 @@ func quorumOptions(cfg *config.Static) quorum.Options {
 	}
 
 	for key, field := range map[string]*time.Duration{
-		"controller.quorum.append.linger.ms":        &o.Linger,
-		"controller.quorum.election.backoff.max.ms": &o.ElectionBackoff,
+		"controller.quorum.append.linger.ms":        &opts.Linger,
+		"controller.quorum.election.backoff.max.ms": &opts.ElectionBackoff,
 	} {
 		if cfg.IsSet(key) {
 			*field = time.Duration(cfg.Long(key)) * time.Millisecond
@@ -34,17 +34,17 @@ func quorumOptions(cfg *config.Static) quorum.Options {
 	}
 
 	if key := "controller.quorum.retry.backoff.ms"; cfg.IsSet(key) {
-		o.RetryBackoff = max(time.Duration(cfg.Long(key)), 1) * time.Millisecond // 0 would select the default
+		opts.RetryBackoff = max(time.Duration(cfg.Long(key)), 1) * time.Millisecond // 0 would select the default
 	}
 	if key := "internal.metadata.delete.delay.millis"; cfg.IsSet(key) {
-		o.DeleteDelayMs = cfg.Long(key)
+		opts.DeleteDelayMs = cfg.Long(key)
 	}
 
-	const bytes, ms = "metadata.max.retention.bytes", "metadata.max.retention.ms"
-	if cfg.IsSet(bytes) || cfg.IsSet(ms) {
-		o.Retention = &quorum.Retention{Bytes: cfg.Long(bytes), Ms: cfg.Long(ms)}
+	const bytesKey, msKey = "metadata.max.retention.bytes", "metadata.max.retention.ms"
+	if cfg.IsSet(bytesKey) || cfg.IsSet(msKey) {
+		opts.Retention = &quorum.Retention{Bytes: cfg.Long(bytesKey), Ms: cfg.Long(msKey)}
 	}
-	return o
+	return opts
 }
 
 // electionTicks returns the election timeout in ticks of the quorum's clock. If none is configured it returns 0, which

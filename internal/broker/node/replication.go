@@ -30,18 +30,18 @@ func (l leaderConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, 
 // connectLeader is replica.Options.Connect. The address is looked up in the newest image for
 // each connection.
 func (n *Node) connectLeader(brokerID int32) replica.Leader {
-	o := n.peerOptions("fetcher", time.Duration(n.cfg.Long("replica.socket.timeout.ms"))*time.Millisecond)
+	opts := n.peerOptions("fetcher", time.Duration(n.cfg.Long("replica.socket.timeout.ms"))*time.Millisecond)
 	dial := n.o.Dial
-	o.MaxResponseBytes = n.cfg.Int("socket.request.max.bytes")
-	o.Repeatable = true
+	opts.MaxResponseBytes = n.cfg.Int("socket.request.max.bytes")
+	opts.Repeatable = true
 
 	if n.cfg.IsSet("replica.socket.receive.buffer.bytes") {
 		if bytes := n.cfg.Int("replica.socket.receive.buffer.bytes"); bytes > 0 {
 			dial = withReceiveBuffer(dial, bytes)
 		}
 	}
-	o.Dial = n.security.DialBroker(dial)
-	return leaderConn{peer.NewConn(o, func() (string, bool) { return n.brokerAddress(brokerID) })}
+	opts.Dial = n.security.DialBroker(dial)
+	return leaderConn{peer.NewConn(opts, func() (string, bool) { return n.brokerAddress(brokerID) })}
 }
 
 // brokerAddress returns the address of a broker's inter-broker listener.

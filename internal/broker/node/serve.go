@@ -66,7 +66,7 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 		return 0
 	}
 
-	l := server.Limits{
+	limits := server.Limits{
 		MaxConnections:      limit(connections),
 		MaxConnectionsPerIP: limit("max.connections.per.ip"),
 		MaxCreationRate:     limit(rate),
@@ -74,19 +74,22 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 		PerListener:         map[string]server.ListenerLimits{},
 	}
 
-	own := func(listener, key string) int {
+	listenerLimit := func(listener, key string) int {
 		if key = "listener.name." + strings.ToLower(listener) + "." + key; cfg.IsSet(key) {
 			return limit(key)
 		}
 		return 0
 	}
 	listeners := cfg.Static.Listeners()
-	for _, on := range listeners {
-		l.PerListener[on.Name] = server.ListenerLimits{MaxConnections: own(on.Name, connections), MaxCreationRate: own(on.Name, rate)}
+	for _, l := range listeners {
+		limits.PerListener[l.Name] = server.ListenerLimits{
+			MaxConnections:  listenerLimit(l.Name, connections),
+			MaxCreationRate: listenerLimit(l.Name, rate),
+		}
 	}
 	if len(listeners) > 1 {
 		// Brokers may exceed max.connections only if clients have another listener.
-		l.Protected = cfg.Static.InterBrokerListener()
+		limits.Protected = cfg.Static.InterBrokerListener()
 	}
 
 	overrides, _ := cfg.Lookup("max.connections.per.ip.overrides")
@@ -95,10 +98,10 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 		addr, err := netip.ParseAddr(strings.TrimSpace(host))
 		maxConns, err2 := strconv.Atoi(strings.TrimSpace(count))
 		if err == nil && err2 == nil {
-			l.PerIP[addr] = maxConns
+			limits.PerIP[addr] = maxConns
 		}
 	}
-	return l
+	return limits
 }
 
 // Close stops serving clients and then stops the other components in reverse startup order. The clean-shutdown file is

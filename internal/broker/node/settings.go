@@ -20,21 +20,24 @@ import (
 func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	defer n.applyJournal(image) // also depends on the feature level
 	stored := n.brokerConfigsIn(image)
-	e := &stored.effective
-	if e == n.effective.Load() {
+	effective := &stored.effective
+	if effective == n.effective.Load() {
 		return // brokerConfigsIn returns the same value as long as the stored configs are unchanged
 	}
 
-	n.applyDurability(image, e)
-	if cleaner := cleanerConfig(n.cfg, e); cleaner != cleanerConfig(n.cfg, n.effective.Load()) {
+	n.applyDurability(image, effective)
+	if cleaner := cleanerConfig(n.cfg, effective); cleaner != cleanerConfig(n.cfg, n.effective.Load()) {
 		n.dirs.SetCleaner(cleaner)
 	}
-	n.cachedBufferBytes.Store(cachedBufferBytes(e, groupBufferKey))
-	n.cachedShareBufferBytes.Store(cachedBufferBytes(e, shareBufferKey))
+	n.cachedBufferBytes.Store(cachedBufferBytes(effective, groupBufferKey))
+	n.cachedShareBufferBytes.Store(cachedBufferBytes(effective, shareBufferKey))
 
-	before := n.effective.Swap(e)
+	before := n.effective.Swap(effective)
 	// Only the keys that are new or have changed are logged.
-	for _, level := range []struct{ now, was map[string]string }{{e.Cluster, before.Cluster}, {e.PerBroker, before.PerBroker}} {
+	for _, level := range []struct{ now, was map[string]string }{
+		{effective.Cluster, before.Cluster},
+		{effective.PerBroker, before.PerBroker},
+	} {
 		n.logIneffective("Dynamic configuration", func(yield func(string) bool) {
 			for name, value := range level.now {
 				if was, set := level.was[name]; (!set || was != value) && !yield(name) {
@@ -45,29 +48,29 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	}
 
 	n.logIgnored(stored.ignored)
-	for _, name := range e.Overridden() {
-		if value := e.Cluster[name]; value != before.Cluster[name] && image.ConfigOrigin(name) != metadata.FromBrokers {
+	for _, name := range effective.Overridden() {
+		if value := effective.Cluster[name]; value != before.Cluster[name] && image.ConfigOrigin(name) != metadata.FromBrokers {
 			n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. To change it for all nodes, run: "+
 				"kafka-configs --alter --entity-type brokers --entity-default --add-config %[1]s=%[2]s", name, n.cfg.String(name), value))
 		}
 	}
 
-	n.cordon(e)
-	if ms, ok := e.Lookup("producer.id.expiration.ms"); ok {
+	n.cordon(effective)
+	if ms, ok := effective.Lookup("producer.id.expiration.ms"); ok {
 		if ms, err := strconv.ParseInt(ms, 10, 64); err == nil {
 			n.dirs.SetProducerIDExpiration(ms)
 		}
 	}
-	n.server.SetLimits(connectionLimits(e))
+	n.server.SetLimits(connectionLimits(effective))
 	n.security.Reload()
-	n.throttled.leader.Store(throttledRate(e, "leader.replication.throttled.rate"))
-	n.throttled.follower.Store(throttledRate(e, "follower.replication.throttled.rate"))
-	if fetchers, ok := e.Lookup("num.replica.fetchers"); ok {
+	n.throttled.leader.Store(throttledRate(effective, "leader.replication.throttled.rate"))
+	n.throttled.follower.Store(throttledRate(effective, "follower.replication.throttled.rate"))
+	if fetchers, ok := effective.Lookup("num.replica.fetchers"); ok {
 		if count, err := strconv.Atoi(fetchers); err == nil {
 			n.replicas.SetFetchers(count)
 		}
 	}
-	n.dirs.SetMoveRate(throttledRate(e, "replica.alter.log.dirs.io.max.bytes.per.second"))
+	n.dirs.SetMoveRate(throttledRate(effective, "replica.alter.log.dirs.io.max.bytes.per.second"))
 }
 
 // cordon applies cordoned.log.dirs and reports any change to the controller (KIP-1066).
@@ -123,14 +126,14 @@ func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
 
 // logIgnored logs which stored configs are ignored, and how to delete them.
 func (n *Node) logIgnored(ignored []config.Ignored) {
-	for _, i := range ignored {
+	for _, entry := range ignored {
 		entity := "--entity-default"
-		if i.PerBroker {
+		if entry.PerBroker {
 			entity = fmt.Sprintf("--entity-name %d", n.cfg.NodeID())
 		}
 		fallback := "It is treated as unset."
 
-		if effective, set := n.effective.Load().Lookup(i.Name); set && i.Value == "" {
+		if effective, set := n.effective.Load().Lookup(entry.Name); set && entry.Value == "" {
 			fallback = "The previous value applies." // the value may be sensitive
 		} else if set {
 			fallback = "The effective value is " + effective + "."
@@ -138,7 +141,7 @@ func (n *Node) logIgnored(ignored []config.Ignored) {
 
 		n.log.Error(fmt.Sprintf("Ignoring stored dynamic config %s=%s: %s %s To remove it, run: kafka-configs --alter --entity-type "+
 			"brokers %s --delete-config %s",
-			i.Name, i.Value, errorSentence(i.Reason), fallback, entity, i.Name))
+			entry.Name, entry.Value, errorSentence(entry.Reason), fallback, entity, entry.Name))
 	}
 }
 
@@ -152,27 +155,27 @@ func (n *Node) logIneffective(source string, keys iter.Seq[string]) {
 
 // logIneffectiveConfigs is a publisher step. It logs newly set group configs without an effect. Each key is logged once
 // per change, regardless of how many groups set it.
-func (n *Node) logIneffectiveConfigs(image *metadata.Image, d *metadata.Delta) {
-	idle := map[string][]string{}
-	for _, r := range d.Configs {
-		before := d.From.Config(r.Type, r.Name)
-		for name, value := range image.Config(r.Type, r.Name) {
-			if was, set := before[name]; (set && was == value) || r.Type != metadata.GroupResource {
+func (n *Node) logIneffectiveConfigs(image *metadata.Image, delta *metadata.Delta) {
+	namesByReason := map[string][]string{}
+	for _, resource := range delta.Configs {
+		before := delta.From.Config(resource.Type, resource.Name)
+		for name, value := range image.Config(resource.Type, resource.Name) {
+			if was, set := before[name]; (set && was == value) || resource.Type != metadata.GroupResource {
 				continue
 			}
-			if reason, ok := config.NoEffect("group." + name); ok && !slices.Contains(idle[reason], name) {
-				idle[reason] = append(idle[reason], name)
-				slices.Sort(idle[reason])
+			if reason, ok := config.NoEffect("group." + name); ok && !slices.Contains(namesByReason[reason], name) {
+				namesByReason[reason] = append(namesByReason[reason], name)
+				slices.Sort(namesByReason[reason])
 			}
 		}
 	}
-	n.logByReason("Group configuration", idle)
+	n.logByReason("Group configuration", namesByReason)
 }
 
-// logByReason logs the names of configs that have no effect. idle maps each reason to its names.
-func (n *Node) logByReason(source string, idle map[string][]string) {
-	for _, reason := range slices.Sorted(maps.Keys(idle)) {
-		for names := range slices.Chunk(idle[reason], keysPerLine) {
+// logByReason logs the names of configs that have no effect.
+func (n *Node) logByReason(source string, namesByReason map[string][]string) {
+	for _, reason := range slices.Sorted(maps.Keys(namesByReason)) {
+		for names := range slices.Chunk(namesByReason[reason], keysPerLine) {
 			n.log.Info(fmt.Sprintf("%s contains keys that have no effect because %s: %s", source, reason, strings.Join(names, ", ")))
 		}
 	}

@@ -65,7 +65,7 @@ func (s *shareSender) statePartition(group string, topic wire.UUID, partition in
 func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	image, byLeader := n.publisher.Image(), map[int32]*wire.ListOffsetsRequest{}
 	resp := &wire.ListOffsetsResponse{}
-	unknown := func(topic string, partition int32) {
+	addUnavailable := func(topic string, partition int32) {
 		row := wire.ListOffsetsResponseListOffsetsPartitionResponse{}
 		row.SetDefaults()
 		row.PartitionIndex, row.ErrorCode = partition, wire.LeaderNotAvailable
@@ -74,37 +74,37 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 		})
 	}
 
-	for _, t := range req.Topics {
-		topic := image.TopicByName(t.Name)
-		for _, p := range t.Partitions {
-			if topic == nil || topic.Partition(p.PartitionIndex) == nil || topic.Partition(p.PartitionIndex).Leader < 0 {
-				unknown(t.Name, p.PartitionIndex)
+	for _, reqTopic := range req.Topics {
+		topic := image.TopicByName(reqTopic.Name)
+		for _, reqPartition := range reqTopic.Partitions {
+			if topic == nil || topic.Partition(reqPartition.PartitionIndex) == nil || topic.Partition(reqPartition.PartitionIndex).Leader < 0 {
+				addUnavailable(reqTopic.Name, reqPartition.PartitionIndex)
 				continue
 			}
 
-			leader := topic.Partition(p.PartitionIndex).Leader
-			q := byLeader[leader]
-			if q == nil {
-				q = &wire.ListOffsetsRequest{ReplicaId: req.ReplicaId, IsolationLevel: req.IsolationLevel}
-				byLeader[leader] = q
+			leader := topic.Partition(reqPartition.PartitionIndex).Leader
+			leaderReq := byLeader[leader]
+			if leaderReq == nil {
+				leaderReq = &wire.ListOffsetsRequest{ReplicaId: req.ReplicaId, IsolationLevel: req.IsolationLevel}
+				byLeader[leader] = leaderReq
 			}
-			if last := len(q.Topics) - 1; last < 0 || q.Topics[last].Name != t.Name {
-				q.Topics = append(q.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: t.Name})
+			if last := len(leaderReq.Topics) - 1; last < 0 || leaderReq.Topics[last].Name != reqTopic.Name {
+				leaderReq.Topics = append(leaderReq.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: reqTopic.Name})
 			}
-			row := &q.Topics[len(q.Topics)-1]
-			row.Partitions = append(row.Partitions, p)
+			row := &leaderReq.Topics[len(leaderReq.Topics)-1]
+			row.Partitions = append(row.Partitions, reqPartition)
 		}
 	}
 
 	// The partitions of a leader that cannot be reached get the same error as those without a leader.
-	for leader, q := range byLeader {
+	for leader, leaderReq := range byLeader {
 		leaderResp := new(wire.ListOffsetsResponse)
 		if leader == n.cfg.NodeID() {
-			leaderResp = n.api.ListOffsets(q)
-		} else if err := n.shareSender.send(leader, "offsets", "", q, leaderResp); err != nil {
-			for _, t := range q.Topics {
-				for _, p := range t.Partitions {
-					unknown(t.Name, p.PartitionIndex)
+			leaderResp = n.api.ListOffsets(leaderReq)
+		} else if err := n.shareSender.send(leader, "offsets", "", leaderReq, leaderResp); err != nil {
+			for _, reqTopic := range leaderReq.Topics {
+				for _, reqPartition := range reqTopic.Partitions {
+					addUnavailable(reqTopic.Name, reqPartition.PartitionIndex)
 				}
 			}
 			continue
@@ -116,51 +116,55 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 
 // InitializeShareGroupState implements share.Sender.
 func (s *shareSender) InitializeShareGroupState(
-	broker int32, q *wire.InitializeShareGroupStateRequest,
+	broker int32, req *wire.InitializeShareGroupStateRequest,
 ) (*wire.InitializeShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.Initialize(q), nil
+		return s.n.shareStates.Initialize(req), nil
 	}
 	resp := new(wire.InitializeShareGroupStateResponse)
-	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.send(broker, "share groups", req.GroupId, req, resp)
 }
 
 // ReadShareGroupState implements share.Sender.
-func (s *shareSender) ReadShareGroupState(broker int32, q *wire.ReadShareGroupStateRequest) (*wire.ReadShareGroupStateResponse, error) {
+func (s *shareSender) ReadShareGroupState(broker int32, req *wire.ReadShareGroupStateRequest) (*wire.ReadShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.Read(q), nil
+		return s.n.shareStates.Read(req), nil
 	}
 	resp := new(wire.ReadShareGroupStateResponse)
-	return resp, s.send(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
+	return resp, s.send(broker, "share state",
+		s.statePartition(req.GroupId, req.Topics[0].TopicId, req.Topics[0].Partitions[0].Partition), req, resp)
 }
 
 // WriteShareGroupState implements share.Sender.
-func (s *shareSender) WriteShareGroupState(broker int32, q *wire.WriteShareGroupStateRequest) (*wire.WriteShareGroupStateResponse, error) {
+func (s *shareSender) WriteShareGroupState(
+	broker int32, req *wire.WriteShareGroupStateRequest,
+) (*wire.WriteShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.Write(q), nil
+		return s.n.shareStates.Write(req), nil
 	}
 	resp := new(wire.WriteShareGroupStateResponse)
-	return resp, s.send(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
+	return resp, s.send(broker, "share state",
+		s.statePartition(req.GroupId, req.Topics[0].TopicId, req.Topics[0].Partitions[0].Partition), req, resp)
 }
 
 // DeleteShareGroupState implements share.Sender.
 func (s *shareSender) DeleteShareGroupState(
-	broker int32, q *wire.DeleteShareGroupStateRequest,
+	broker int32, req *wire.DeleteShareGroupStateRequest,
 ) (*wire.DeleteShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.Delete(q), nil
+		return s.n.shareStates.Delete(req), nil
 	}
 	resp := new(wire.DeleteShareGroupStateResponse)
-	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.send(broker, "share groups", req.GroupId, req, resp)
 }
 
 // ReadShareGroupStateSummary implements share.Sender.
 func (s *shareSender) ReadShareGroupStateSummary(
-	broker int32, q *wire.ReadShareGroupStateSummaryRequest,
+	broker int32, req *wire.ReadShareGroupStateSummaryRequest,
 ) (*wire.ReadShareGroupStateSummaryResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.ReadSummary(q), nil
+		return s.n.shareStates.ReadSummary(req), nil
 	}
 	resp := new(wire.ReadShareGroupStateSummaryResponse)
-	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.send(broker, "share groups", req.GroupId, req, resp)
 }

@@ -74,7 +74,7 @@ func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
 	}
 
 	reset := text("share.auto.offset.reset")
-	c := share.GroupConfig{
+	settings := share.GroupConfig{
 		LockMs:        number("share.record.lock.duration.ms"),
 		Deliveries:    int16(number("share.delivery.count.limit")),
 		Locks:         number("share.partition.max.record.locks"),
@@ -88,7 +88,8 @@ func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
 
 	// Dead-letter topics (KIP-1191) require level 2 of share.version.
 	if image.Feature(metadata.ShareVersion) >= 2 {
-		c.DeadLetters, c.CopyDeadLetters = text("errors.deadletterqueue.topic.name"), text("errors.deadletterqueue.copy.record.enable") == "true"
+		settings.DeadLetters, settings.CopyDeadLetters = text("errors.deadletterqueue.topic.name"),
+			text("errors.deadletterqueue.copy.record.enable") == "true"
 	}
-	return c
+	return settings
 }

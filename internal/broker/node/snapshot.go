@@ -34,6 +34,7 @@ func (s *snapshots) step(image *metadata.Image, _ *metadata.Delta) {
 	}
 
 	due := bytes >= s.maxBytes || (s.intervalMs > 0 && bytes > 0 && now-s.lastMs >= s.intervalMs)
+	// Kafka cannot load a snapshot that ends in an open transaction.
 	if s.busy || !due || image.InTransaction() {
 		return
 	}

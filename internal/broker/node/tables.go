@@ -38,18 +38,18 @@ type tableIndex struct {
 
 // indexTables is a publisher step that updates the index, and wakes the table writer if the change concerns a topic with a table.
 func (n *Node) indexTables(image *metadata.Image, delta *metadata.Delta) {
-	x := &n.tables
+	index := &n.tables
 	changed := false
 	update := func(topic string) {
-		x.mu.Lock()
-		defer x.mu.Unlock()
-		if _, was := x.enabled[topic]; !was && image.Config(metadata.TopicResource, topic)["table.enable"] == "" {
+		index.mu.Lock()
+		defer index.mu.Unlock()
+		if _, was := index.enabled[topic]; !was && image.Config(metadata.TopicResource, topic)["table.enable"] == "" {
 			return
 		}
 		changed = true
-		delete(x.enabled, topic)
+		delete(index.enabled, topic)
 		if settings := n.topicSettings(image, topic); settings.Table {
-			x.enabled[topic] = settings
+			index.enabled[topic] = settings
 		}
 	}
 
@@ -65,8 +65,8 @@ func (n *Node) indexTables(image *metadata.Image, delta *metadata.Delta) {
 		update(t.New.Name) // the leader of partition 0 may have changed
 	}
 
-	if s := x.service.Load(); s != nil && changed {
-		s.Wake()
+	if service := index.service.Load(); service != nil && changed {
+		service.Wake()
 	}
 }
 
@@ -130,12 +130,12 @@ func (n *Node) enabledTables(visible func(string) bool) (own, others []adminapi.
 		}
 
 		t, known := written[topic]
-		switch refusal := n.tableRefusal(topic); {
+		switch rejection := n.tableRefusal(topic); {
 		case !n.leadsTable(topic):
 			others = append(others, unwrittenTable(topic, adminapi.TableFailing,
 				"the leader of partition 0 has not reported on the table; check that it is running a release that supports tables"))
-		case refusal != "":
-			own = append(own, unwrittenTable(topic, adminapi.TableFailing, refusal))
+		case rejection != "":
+			own = append(own, unwrittenTable(topic, adminapi.TableFailing, rejection))
 		case !known:
 			own = append(own, unwrittenTable(topic, adminapi.TableStarting, ""))
 		default:
@@ -169,20 +169,20 @@ func (n *Node) tableProblems() (all []health.TableProblem) {
 }
 
 // tableStatus implements api.TableStatusFunc.
-func (n *Node) tableStatus(q adminapi.TableQuery, user string, visible func(string) bool) (status adminapi.TableStatus) {
-	status.Leader = n.leadsTable(q.Topic)
-	status.Refusal = n.tableRefusal(q.Topic)
+func (n *Node) tableStatus(query adminapi.TableQuery, user string, visible func(string) bool) (status adminapi.TableStatus) {
+	status.Leader = n.leadsTable(query.Topic)
+	status.Refusal = n.tableRefusal(query.Topic)
 	status.Tables, status.Others = n.enabledTables(visible)
 
-	s := n.tables.service.Load()
-	if s != nil && q.Topic != "" {
-		status.Settings = s.Settings
+	service := n.tables.service.Load()
+	if service != nil && query.Topic != "" {
+		status.Settings = service.Settings
 	}
 	switch {
-	case !q.Stored:
+	case !query.Stored:
 		status.Others = nil
-	case s != nil:
-		n.addStoredTables(&status, q.Topic, user, visible)
+	case service != nil:
+		n.addStoredTables(&status, query.Topic, user, visible)
 	case n.cfg.String("tables.url") != "":
 		status.StoreError = "the broker is starting; try again"
 	}

@@ -61,10 +61,10 @@ func (n *Node) storeHealth(image *metadata.Image, now time.Time) []health.Object
 		status = n.remote.Status(adminapi.StorageStatusQuery{})
 	}
 
-	o, restore := status.Observe(n.cfg.NodeID(), now), n.remote.RestoreStatus()
-	o.Restore = restore.Observe()
-	if status.ReportsBackups(o.Broker) {
-		o.Backups = new(n.backupStatus()).Observe(&restore, now)
+	store, restore := status.Observe(n.cfg.NodeID(), now), n.remote.RestoreStatus()
+	store.Restore = restore.Observe()
+	if status.ReportsBackups(store.Broker) {
+		store.Backups = new(n.backupStatus()).Observe(&restore, now)
 	}
-	return []health.ObjectStore{o}
+	return []health.ObjectStore{store}
 }

@@ -26,29 +26,29 @@ func (o Options) Contact(more ...string) health.Contact {
 
 // contactOf summarizes the results of queryAll.
 func (o Options) contactOf(results []controller) (result health.Contact) {
-	var answers []string                 // one for each address
-	var peerAnswered, peerHasLeader bool // these concern the other controllers
-	for _, c := range results {
-		answer := fmt.Sprintf("answers, knows a leader: %t", c.LeaderID >= 0)
-		var failed *net.OpError
+	var lines []string                    // one for each address
+	var peerResponded, peerHasLeader bool // these concern the other controllers
+	for _, queried := range results {
+		line := fmt.Sprintf("answers, knows a leader: %t", queried.LeaderID >= 0)
+		var opErr *net.OpError
 
 		switch {
-		case c.err != nil:
+		case queried.err != nil:
 			// A controller that fails after the connection was made is at least running.
-			answer = c.err.Error()
-			isSilent := peer.Refused(c.err) || (errors.As(c.err, &failed) && failed.Op == "dial")
-			peerAnswered = peerAnswered || !isSilent
-			result.Rejected = result.Rejected || peer.Rejected(c.err)
-			result.Reached = result.Reached || c.answered()
-		case c.NodeID == o.Config.NodeID() && len(c.Members) > 0: // an observer reports neither
-			result.Running, result.HasLeader = true, c.LeaderID >= 0
+			line = queried.err.Error()
+			isSilent := peer.Refused(queried.err) || (errors.As(queried.err, &opErr) && opErr.Op == "dial")
+			peerResponded = peerResponded || !isSilent
+			result.Rejected = result.Rejected || peer.Rejected(queried.err)
+			result.Reached = result.Reached || queried.answered()
+		case queried.NodeID == o.Config.NodeID() && len(queried.Members) > 0: // an observer reports neither
+			result.Running, result.HasLeader = true, queried.LeaderID >= 0
 		default:
-			peerAnswered, result.Reached = true, true
-			peerHasLeader = peerHasLeader || c.LeaderID >= 0
+			peerResponded, result.Reached = true, true
+			peerHasLeader = peerHasLeader || queried.LeaderID >= 0
 		}
-		answers = append(answers, c.address+": "+answer)
+		lines = append(lines, queried.address+": "+line)
 	}
-	result.Answers = strings.Join(answers, "; ")
+	result.Answers = strings.Join(lines, "; ")
 
 	// If this node is running as a member, only its own view of the leader counts.
 	result.HasLeader = result.HasLeader || (!result.Running && peerHasLeader)
@@ -61,7 +61,7 @@ func (o Options) contactOf(results []controller) (result health.Contact) {
 	case peerHasLeader:
 		result.Remedy = "Another controller knows a leader. Check the network between the leader and this node in both directions, and " +
 			"this node's log for logins or certificates that it rejects"
-	case peerAnswered:
+	case peerResponded:
 		result.Remedy = "Start a majority of the controllers. If they are running, check their logs, the network between them, and " +
 			"that listener.security.protocol.map gives the controller listener the same protocol on every node"
 	default:

@@ -24,10 +24,10 @@ import (
 
 // agreeOnClusterID waits until the cluster has an ID.
 func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
-	u := &preClusterHandler{authenticate: o.Authenticate, state: quorum.PeerState{
+	handler := &preClusterHandler{authenticate: o.Authenticate, state: quorum.PeerState{
 		LeaderID: -1, NodeID: o.Config.NodeID(), Members: ConfiguredVoters(o.Config), RestorePlan: o.restorePlan,
 	}}
-	stop, err := o.Serve(u)
+	stop, err := o.Serve(handler)
 	if err != nil {
 		return "", err
 	}
@@ -39,7 +39,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 		if err := o.checkJoin(controllers, ""); err != nil {
 			return "", err
 		}
-		id, waitsFor := o.chooseClusterID(controllers, u)
+		id, waitsFor := o.chooseClusterID(controllers, handler)
 		if id != "" {
 			return id, nil
 		}
@@ -62,7 +62,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 // chooseClusterID returns the cluster ID determined by the other voters' responses, or else a description of what this
 // node is waiting for. Both are empty if it only waits for the lowest voter to generate the ID. It also updates the rejoining flag
 // that the handler reports to the other voters.
-func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler) (id, waitsFor string) {
+func (o Options) chooseClusterID(controllers []controller, handler *preClusterHandler) (id, waitsFor string) {
 	self := o.Config.NodeID()
 	for _, c := range controllers {
 		switch {
@@ -72,7 +72,7 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 		case c.ClusterID == "": // it is also waiting for the ID
 			// This node may have voted before it lost its disk, so it stays unformatted until the others have a leader.
 		case c.LeaderID < 0 && (c.Rejoining || (c.hasLog() && !c.NeverContacted(self))):
-			u.rejoining.Store(true)
+			handler.rejoining.Store(true)
 			return "", fmt.Sprintf("the controller at %s belongs to cluster %s, whose quorum has no leader. Start the other voters, or "+
 				"mount this node's disk", c.address, c.ClusterID)
 		default:
@@ -100,7 +100,7 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 	switch {
 	case waitsFor != "":
 		return "", waitsFor
-	case missing != nil && u.rejoining.Load():
+	case missing != nil && handler.rejoining.Load():
 		return "", fmt.Sprintf("the controllers %s are not responding. If a majority has lost its disks, run brolga quorum recover on a "+
 			"surviving controller and start it; this node will then join it", strings.Join(missing, ", "))
 	case missing != nil:
@@ -109,7 +109,7 @@ func (o Options) chooseClusterID(controllers []controller, u *preClusterHandler)
 			strings.Join(missing, ", "))
 	}
 
-	u.rejoining.Store(false) // no voter has data anymore
+	handler.rejoining.Store(false) // no voter has data anymore
 	if idsOf(o.Config.Voters())[0] != self {
 		return "", "" // the voter with the lowest ID will generate the cluster ID
 	}
@@ -140,9 +140,9 @@ func (*preClusterHandler) NewRun(*server.Conn, *server.StagedResponses) server.R
 
 // Serve responds to every RaftMessages request with this node's state. Clients with other requests are disconnected and
 // retry later.
-func (u *preClusterHandler) Serve(c *server.Conn, frame []byte, out *server.Response) error {
-	if !c.Open() {
-		return u.authenticate(c, frame, out)
+func (h *preClusterHandler) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
+	if !conn.Open() {
+		return h.authenticate(conn, frame, out)
 	}
 
 	header, err := wire.DecodeRequestHeader(wire.NewReader(frame))
@@ -154,8 +154,8 @@ func (u *preClusterHandler) Serve(c *server.Conn, frame []byte, out *server.Resp
 			"determined", header.APIKey, header.APIVersion)
 	}
 
-	state := u.state
-	state.Rejoining = u.rejoining.Load()
+	state := h.state
+	state.Rejoining = h.rejoining.Load()
 	out.B = wire.AppendResponseHeader(out.B, header.APIKey, header.APIVersion, header.CorrelationID)
 	out.B = state.Wire().Append(out.B, header.APIVersion)
 	return nil

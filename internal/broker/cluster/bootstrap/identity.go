@@ -65,25 +65,25 @@ type Identity struct {
 // Identify returns the identity of a node, from its data directories or else from the configuration or the other
 // controllers. A node without data may wait until the cluster has an ID; if ctx ends first, the error is ctx.Err().
 // Other errors explain to the operator what to do.
-func Identify(ctx context.Context, o Options) (Identity, error) {
-	plan, planErr := clusterrestore.ReadPlan(o.FS, o.Config.MetadataLogDir())
+func Identify(ctx context.Context, opts Options) (Identity, error) {
+	plan, planErr := clusterrestore.ReadPlan(opts.FS, opts.Config.MetadataLogDir())
 	if plan != nil {
-		o.restorePlan = plan.State().PlanId
-	} else if err := o.checkMisplacedPlan(); err != nil && planErr == nil {
+		opts.restorePlan = plan.State().PlanId
+	} else if err := opts.checkMisplacedPlan(); err != nil && planErr == nil {
 		return Identity{}, err // an unreadable plan is reported below instead
 	}
 
 	// findClusterID explains an unreadable directory better, but must not wait for other voters without the plan.
-	if ids, _ := readIdentities(o.FS, o.Config.LogDirs()); planErr != nil && ids.broken == nil {
+	if ids, _ := readIdentities(opts.FS, opts.Config.LogDirs()); planErr != nil && ids.broken == nil {
 		return Identity{}, planErr
 	}
 
-	id, err := o.findClusterID(ctx)
+	id, err := opts.findClusterID(ctx)
 	if err = cmp.Or(err, checkNotSource(plan, id)); err != nil {
 		return Identity{}, err
 	}
 
-	id.MayFormat, id.RestorePlan = id.New || o.hasNoLogs(), o.restorePlan
+	id.MayFormat, id.RestorePlan = id.New || opts.hasNoLogs(), opts.restorePlan
 	return id, nil
 }
 

@@ -39,36 +39,36 @@ func FormattedVoters(fsys vfs.FS, metadataDir string) ([]quorum.Member, error) {
 
 // decodeVoters returns the voters in a snapshot.
 func decodeVoters(data []byte) (voters []quorum.Member, err error) {
-	err = batch.ForEach(data, func(h batch.Header, raw []byte) error {
+	err = batch.ForEach(data, func(header batch.Header, raw []byte) error {
 		if !batch.CheckCRC(raw) {
 			return errors.New("batch checksum mismatch")
 		}
-		if !h.IsControl() {
+		if !header.IsControl() {
 			return nil
 		}
 
-		r, err := batch.NewReader(raw, maxBootstrapBytes)
+		reader, err := batch.NewReader(raw, maxBootstrapBytes)
 		if err != nil {
 			return err
 		}
-		for r.Next() {
-			t, err := batch.ParseControlKey(r.Record().Key)
+		for reader.Next() {
+			controlType, err := batch.ParseControlKey(reader.Record().Key)
 			if err != nil {
 				return err
 			}
-			if t != batch.ControlKRaftVoters {
+			if controlType != batch.ControlKRaftVoters {
 				continue
 			}
 
-			var rec wire.VotersRecord
-			in := wire.NewReader(r.Record().Value)
-			rec.Decode(in, 0)
+			var record wire.VotersRecord
+			in := wire.NewReader(reader.Record().Value)
+			record.Decode(in, 0)
 			if in.Err() != nil {
 				return in.Err()
 			}
-			voters = members(&rec)
+			voters = members(&record)
 		}
-		return r.Err()
+		return reader.Err()
 	})
 	return voters, err
 }

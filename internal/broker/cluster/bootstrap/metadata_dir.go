@@ -27,8 +27,8 @@ func (m MetadataDir) LogPath() string { return filepath.Join(m.Path, metadataLog
 // OpenMetadataDir opens metadata.log.dir. If the directory is not among the open data directories in dirs, it is locked
 // until Close, and formatted if id allows. OpenMetadataDir returns an error if the directory is offline or belongs to
 // another node or cluster.
-func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataDir, err error) {
-	path := o.Config.MetadataLogDir()
+func OpenMetadataDir(opts Options, id Identity, dirs []logdir.DirInfo) (_ MetadataDir, err error) {
+	path := opts.Config.MetadataLogDir()
 	for _, d := range dirs {
 		if d.Path == path && d.Offline {
 			return MetadataDir{}, fmt.Errorf("The metadata log is in %s, which cannot be used: %w", d.Path, d.Err)
@@ -38,10 +38,10 @@ func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataD
 		}
 	}
 
-	if err := o.FS.MkdirAll(path, 0o750); err != nil {
+	if err := opts.FS.MkdirAll(path, 0o750); err != nil {
 		return MetadataDir{}, fmt.Errorf("failed to create metadata.log.dir: %w", err)
 	}
-	lock, err := o.FS.Lock(filepath.Join(path, ".lock"))
+	lock, err := opts.FS.Lock(filepath.Join(path, ".lock"))
 	if err != nil {
 		return MetadataDir{}, fmt.Errorf("Failed to acquire lock on file .lock in %s. "+
 			"A Kafka instance in another process is using this directory: %w", path, err)
@@ -52,21 +52,21 @@ func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataD
 		}
 	}()
 
-	meta, err := logdir.ReadMetaProperties(o.FS, path)
+	meta, err := logdir.ReadMetaProperties(opts.FS, path)
 	if errors.Is(err, logdir.ErrNotFormatted) && id.MayFormat {
 		meta = logdir.MetaProperties{
-			NodeID: o.Config.NodeID(), ClusterID: id.ClusterID,
+			NodeID: opts.Config.NodeID(), ClusterID: id.ClusterID,
 			DirectoryID: logdir.NewDirectoryID(func() logdir.UUID { return logdir.UUID(NewUUID()) }),
 		}
-		err = logdir.WriteMetaProperties(o.FS, path, meta)
+		err = logdir.WriteMetaProperties(opts.FS, path, meta)
 	}
 	if err != nil {
 		return MetadataDir{}, err
 	}
 
-	if meta.ClusterID != id.ClusterID || meta.NodeID != o.Config.NodeID() {
+	if meta.ClusterID != id.ClusterID || meta.NodeID != opts.Config.NodeID() {
 		return MetadataDir{}, fmt.Errorf("metadata.log.dir %s belongs to node %d of cluster %s, but this is node %d of cluster %s",
-			path, meta.NodeID, meta.ClusterID, o.Config.NodeID(), id.ClusterID)
+			path, meta.NodeID, meta.ClusterID, opts.Config.NodeID(), id.ClusterID)
 	}
 	return MetadataDir{Path: path, ID: wire.UUID(meta.DirectoryID), lock: lock}, nil
 }

@@ -27,35 +27,35 @@ type Plan struct {
 // configuration, and a difference between them is an error unless an explicit command has changed the membership. A
 // node without a metadata log queries the other controllers first. PlanQuorum modifies no files, and its errors explain
 // what to do.
-func PlanQuorum(ctx context.Context, o Options, id Identity, dir MetadataDir) (Plan, error) {
-	if !o.Config.HasRole(config.RoleController) {
-		return Plan{Observer: true, Static: true, Voters: ConfiguredVoters(o.Config)}, o.checkBroker(id.ClusterID)
+func PlanQuorum(ctx context.Context, opts Options, id Identity, dir MetadataDir) (Plan, error) {
+	if !opts.Config.HasRole(config.RoleController) {
+		return Plan{Observer: true, Static: true, Voters: ConfiguredVoters(opts.Config)}, opts.checkBroker(id.ClusterID)
 	}
 
-	stored, err := quorum.Inspect(o.FS, dir.LogPath())
+	stored, err := quorum.Inspect(opts.FS, dir.LogPath())
 	if err != nil {
-		return Plan{}, Explain(o, fmt.Errorf("metadata quorum: %w", err))
+		return Plan{}, Explain(opts, fmt.Errorf("metadata quorum: %w", err))
 	}
-	formatted, err := FormattedVoters(o.FS, dir.Path)
+	formatted, err := FormattedVoters(opts.FS, dir.Path)
 	if err != nil {
 		return Plan{}, err
 	}
 
 	switch {
 	// A log with this raft ID was begun as an observer's copy, so the node is not an initial voter.
-	case stored.RaftID == quorum.JoinedRaftID(dir.ID) && o.Config.IsStandalone():
+	case stored.RaftID == quorum.JoinedRaftID(dir.ID) && opts.Config.IsStandalone():
 		return Plan{}, fmt.Errorf("Node %d has a copy of another quorum's metadata log and cannot run standalone: configure "+
-			"controller.quorum.bootstrap.servers, or make it a single-node quorum with brolga quorum recover", o.Config.NodeID())
+			"controller.quorum.bootstrap.servers, or make it a single-node quorum with brolga quorum recover", opts.Config.NodeID())
 	case stored.RaftID == quorum.JoinedRaftID(dir.ID):
-		if len(o.Config.Voters()) > 0 && stored.Members != nil && !stored.Mode.Explicit() {
-			return Plan{}, o.votersChanged(quorum.NodeIDs(stored.Members))
+		if len(opts.Config.Voters()) > 0 && stored.Members != nil && !stored.Mode.Explicit() {
+			return Plan{}, opts.votersChanged(quorum.NodeIDs(stored.Members))
 		}
-		o.warnOfOutdatedVoters(stored.Members)
+		opts.warnOfOutdatedVoters(stored.Members)
 		return Plan{Observer: true}, nil
 	case stored.Fresh():
-		return o.planFresh(ctx, id, dir, formatted)
+		return opts.planFresh(ctx, id, dir, formatted)
 	}
-	return o.planMember(stored, formatted)
+	return opts.planMember(stored, formatted)
 }
 
 // checkBroker returns an error if the responding controllers belong to another cluster or, for a broker without a
@@ -82,7 +82,7 @@ func (o Options) checkBroker(clusterID string) error {
 // planMember returns the plan for a controller that has taken part in the quorum as an initial voter.
 func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Plan, error) {
 	cfg, self := o.Config, o.Config.NodeID()
-	p := Plan{RaftID: quorum.InitialRaftID(self), Voters: ConfiguredVoters(cfg), Static: !stored.Mode.Dynamic && formatted == nil}
+	plan := Plan{RaftID: quorum.InitialRaftID(self), Voters: ConfiguredVoters(cfg), Static: !stored.Mode.Dynamic && formatted == nil}
 
 	// members stays nil if neither the log nor the formatted directory shows who the voters are.
 	members := stored.Members
@@ -95,7 +95,7 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 	}
 
 	// No command has changed this quorum, so the configuration must still describe it.
-	if p.Static && !stored.Mode.Explicit() {
+	if plan.Static && !stored.Mode.Explicit() {
 		configured := idsOf(cfg.Voters())
 		if cfg.IsStandalone() {
 			configured = []int32{self}
@@ -107,7 +107,7 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 			return Plan{}, fmt.Errorf("Node %d has already started joining a static quorum of several controllers: restore "+
 				"controller.quorum.voters", self)
 		}
-		return p, nil
+		return plan, nil
 	}
 
 	if cfg.IsStandalone() && slices.ContainsFunc(members, func(m quorum.Member) bool { return m.NodeID != self && !m.Vacant() }) {
@@ -119,35 +119,35 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 	// A static quorum with the configured node IDs keeps the configured voters, whose endpoints override the stored ones.
 	switch {
 	case formatted != nil:
-		p.Voters = formatted
-	case !p.Static || !slices.Equal(quorum.NodeIDs(members), idsOf(cfg.Voters())):
-		p.Voters = members
+		plan.Voters = formatted
+	case !plan.Static || !slices.Equal(quorum.NodeIDs(members), idsOf(cfg.Voters())):
+		plan.Voters = members
 	}
-	return p, nil
+	return plan, nil
 }
 
 // planFresh returns the plan for a controller without a metadata log, either on the cluster's first start or after a
 // disk replacement.
 func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, formatted []quorum.Member) (Plan, error) {
 	self := o.Config.NodeID()
-	p := Plan{RaftID: quorum.InitialRaftID(self), Voters: ConfiguredVoters(o.Config), Static: true}
+	plan := Plan{RaftID: quorum.InitialRaftID(self), Voters: ConfiguredVoters(o.Config), Static: true}
 
 	addresses := o.configuredControllers()
 	switch {
 	// kafka-storage format has made this very directory an initial voter of a dynamic quorum.
 	case slices.ContainsFunc(formatted, func(m quorum.Member) bool { return m.NodeID == self && m.DirectoryID == dir.ID }):
-		p.Voters, p.Static = formatted, false
+		plan.Voters, plan.Static = formatted, false
 		for _, m := range formatted {
 			if m.NodeID != self && len(m.Endpoints) > 0 && !slices.Contains(addresses, m.Endpoints[0].Address()) {
 				addresses = append(addresses, m.Endpoints[0].Address())
 			}
 		}
-	case !o.Config.IsStandalone() && len(p.Voters) == 0:
-		p = Plan{Observer: true} // the node knows only bootstrap servers, so it must be added to the quorum
+	case !o.Config.IsStandalone() && len(plan.Voters) == 0:
+		plan = Plan{Observer: true} // the node knows only bootstrap servers, so it must be added to the quorum
 	}
 
 	controllers, err := o.awaitOwnNodeID(ctx, addresses)
-	if err == nil && len(p.Voters) > 0 && len(controllers) > 0 && controllers[0].excludes(self, id.ClusterID) {
+	if err == nil && len(plan.Voters) > 0 && len(controllers) > 0 && controllers[0].excludes(self, id.ClusterID) {
 		// A removed voter has discarded its log, and may still have the list from before the quorum became dynamic.
 		o.warnOfOutdatedVoters(controllers[0].Members)
 		return Plan{Observer: true}, nil
@@ -156,29 +156,29 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 	if err == nil {
 		err = o.checkJoin(controllers, id.ClusterID)
 	}
-	if err != nil || p.Observer {
-		return p, err
+	if err != nil || plan.Observer {
+		return plan, err
 	}
 
 	// Existing partitions prove that the cluster has had metadata, even if no other controller responds.
-	p.Rejoin = o.holdsPartitions()
+	plan.Rejoin = o.holdsPartitions()
 	for _, c := range controllers {
 		if !c.hasLog() || c.ClusterID != id.ClusterID || !o.hasConfiguredVoters(c) {
 			continue
 		}
-		if m := c.Member(self); m == nil || m.RaftID != p.RaftID || (!p.Static && m.DirectoryID != dir.ID) {
+		if m := c.Member(self); m == nil || m.RaftID != plan.RaftID || (!plan.Static && m.DirectoryID != dir.ID) {
 			o.Log.Warn("The cluster already has a quorum, in which this node's metadata directory is not a voter", "controller", c.address)
 			return Plan{Observer: true}, nil
 		}
 		// A voter that has been in contact may have lost votes along with its disk.
-		p.Rejoin = p.Rejoin || !c.NeverContacted(self)
+		plan.Rejoin = plan.Rejoin || !c.NeverContacted(self)
 	}
 
-	if p.Rejoin && len(p.Voters) <= 1 {
+	if plan.Rejoin && len(plan.Voters) <= 1 {
 		return Plan{}, fmt.Errorf("The data directories contain partitions, but %s has no metadata log, and there is no other voter to "+
 			"copy it from: set metadata.log.dir to the directory that contains the log, or start with empty directories (log.dirs)", dir.Path)
 	}
-	return p, nil
+	return plan, nil
 }
 
 // holdsPartitions reports whether any data directory contains a partition.
@@ -213,8 +213,8 @@ func (o Options) votersChanged(stored []int32) error {
 }
 
 // Explain adds advice for the operator to an error from package quorum. Other errors are returned unchanged.
-func Explain(o Options, err error) error {
-	path := MetadataDir{Path: o.Config.MetadataLogDir()}.LogPath()
+func Explain(opts Options, err error) error {
+	path := MetadataDir{Path: opts.Config.MetadataLogDir()}.LogPath()
 	rejoin := fmt.Sprintf("rename %s to %[1]s.old and start this node again; it will keep its partitions and fetch the metadata", path)
 
 	advice := ""
@@ -233,12 +233,12 @@ func Explain(o Options, err error) error {
 			"node's. If they have the correct data, " + rejoin
 	case errors.Is(err, quorum.ErrDuplicateNode):
 		advice = fmt.Sprintf("Two processes have node.id=%d: stop the other one, or give this one its own node.id and empty data "+
-			"directories", o.Config.NodeID())
+			"directories", opts.Config.NodeID())
 	case !errors.Is(err, quorum.ErrLostEntries) && !errors.Is(err, quorum.ErrOtherOwner) && !errors.Is(err, quorum.ErrDamagedState):
 		// The remaining cases are for these three errors only.
-	case !o.Config.HasRole(config.RoleController):
+	case !opts.Config.HasRole(config.RoleController):
 		advice = "To replace this broker's copy, " + rejoin
-	case isWholeQuorum(o.Config):
+	case isWholeQuorum(opts.Config):
 		advice = "To continue with the part of the log that can be read, run brolga quorum recover"
 	default:
 		advice = "If a majority of the voters is intact, " + rejoin + ". Otherwise run brolga quorum recover"

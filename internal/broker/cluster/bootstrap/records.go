@@ -43,26 +43,26 @@ func formattedRecords(fsys vfs.FS, dir string) ([]wire.Record, error) {
 	}
 
 	var records []wire.Record
-	err = batch.ForEach(data, func(h batch.Header, raw []byte) error {
-		if h.IsControl() {
+	err = batch.ForEach(data, func(header batch.Header, raw []byte) error {
+		if header.IsControl() {
 			return nil // the header or footer of a snapshot written by Kafka
 		}
 		if !batch.CheckCRC(raw) {
 			return errors.New("batch checksum mismatch")
 		}
 
-		r, err := batch.NewReader(raw, maxBootstrapBytes)
+		reader, err := batch.NewReader(raw, maxBootstrapBytes)
 		if err != nil {
 			return err
 		}
-		for r.Next() {
-			record, _, err := wire.DecodeMetadataRecord(r.Record().Value)
+		for reader.Next() {
+			record, _, err := wire.DecodeMetadataRecord(reader.Record().Value)
 			if err != nil {
 				return err
 			}
 			records = append(records, record)
 		}
-		return r.Err()
+		return reader.Err()
 	})
 	if err != nil {
 		return nil, fmt.Errorf("failed to decode %s: %w. The file is needed only to create a cluster: delete it if the cluster has run "+

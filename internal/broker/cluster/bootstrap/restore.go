@@ -67,7 +67,7 @@ func (o Options) describeOtherPlan(c controller) string {
 
 // RestoreStep returns a metadata publisher step. On a node with a restore plan, it waits for the cluster's first metadata. If
 // that came from the same plan, it deletes the plan's file. Otherwise it calls fail.
-func RestoreStep(o Options, id Identity, fail func(error)) func(*metadata.Image, *metadata.Delta) {
+func RestoreStep(opts Options, id Identity, fail func(error)) func(*metadata.Image, *metadata.Delta) {
 	done := id.RestorePlan.IsZero()
 	return func(image *metadata.Image, _ *metadata.Delta) {
 		// An image without a metadata version precedes the cluster's first records.
@@ -76,7 +76,7 @@ func RestoreStep(o Options, id Identity, fail func(error)) func(*metadata.Image,
 		}
 		done = true
 
-		path := filepath.Join(o.Config.MetadataLogDir(), clusterrestore.FileName)
+		path := filepath.Join(opts.Config.MetadataLogDir(), clusterrestore.FileName)
 		if r := image.Restore(); r.PlanID != id.RestorePlan {
 			what := "was restored from another backup, or with other options"
 			if r.BackupID.IsZero() {
@@ -87,9 +87,9 @@ func RestoreStep(o Options, id Identity, fail func(error)) func(*metadata.Image,
 			return
 		}
 
-		o.Log.Info("The cluster has been restored from a backup", "source", image.Restore().SourceURL, "topics", image.TopicCount())
-		if err := o.FS.Remove(path); err != nil {
-			o.Log.Warn("Failed to delete the restore plan", "err", err)
+		opts.Log.Info("The cluster has been restored from a backup", "source", image.Restore().SourceURL, "topics", image.TopicCount())
+		if err := opts.FS.Remove(path); err != nil {
+			opts.Log.Warn("Failed to delete the restore plan", "err", err)
 		}
 	}
 }

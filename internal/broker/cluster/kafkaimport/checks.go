@@ -105,18 +105,18 @@ func (v *volume) checkTopics() error {
 
 	// A partition that is merely absent is reported last, because the other errors are more certain.
 	var absent error
-	for t := range v.image.Topics() {
-		remote := v.image.Config(metadata.TopicResource, t.Name)["remote.storage.enable"]
+	for topic := range v.image.Topics() {
+		remote := v.image.Config(metadata.TopicResource, topic.Name)["remote.storage.enable"]
 		if strings.EqualFold(strings.TrimSpace(remote), "true") {
-			return fmt.Errorf("topic %s has remote.storage.enable=true, and remote segments cannot be imported", t.Name)
+			return fmt.Errorf("topic %s has remote.storage.enable=true, and remote segments cannot be imported", topic.Name)
 		}
 
-		for number, p := range t.Partitions() {
+		for number, p := range topic.Partitions() {
 			if !slices.Equal(p.Replicas, []int32{self}) {
-				return fmt.Errorf("partition %s-%d has the replicas %v, and %s", t.Name, number, p.Replicas, onlySingleNode)
+				return fmt.Errorf("partition %s-%d has the replicas %v, and %s", topic.Name, number, p.Replicas, onlySingleNode)
 			}
 
-			tp := commitlog.TopicPartition{Topic: t.Name, Partition: number}
+			tp := commitlog.TopicPartition{Topic: topic.Name, Partition: number}
 			if dir := p.Directory(self); slices.Contains(missing, dir) {
 				return fmt.Errorf("partition %v is in the directory with the ID %v, %s", tp, dir, notInLogDirs)
 			}
@@ -174,11 +174,11 @@ func (v *volume) checkMessageFormats() error {
 // checkSegmentFormat follows the batch lengths in a segment, or in its first sampleBytes unless whole is set. It stops
 // at corrupt data, which log recovery handles.
 func checkSegmentFormat(fsys vfs.FS, path string, whole bool) error {
-	f, size, err := open(fsys, path)
+	file, size, err := open(fsys, path)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	defer file.Close()
 
 	// All formats start with the offset, the length, four more bytes and the format version.
 	const lengthAt, lengthEnd, magicAt = 8, 12, 16
@@ -187,27 +187,27 @@ func checkSegmentFormat(fsys vfs.FS, path string, whole bool) error {
 	for pos := int64(0); size-pos > magicAt && (whole || pos < sampleBytes); {
 		if len(window) <= magicAt {
 			window = buf[:min(int64(len(buf)), size-pos)]
-			if err := vfs.ReadFull(f, window, pos); err != nil {
+			if err := vfs.ReadFull(file, window, pos); err != nil {
 				return err
 			}
 		}
 
-		n := lengthEnd + int64(binary.BigEndian.Uint32(window[lengthAt:]))
-		if n <= magicAt || n > size-pos {
+		length := lengthEnd + int64(binary.BigEndian.Uint32(window[lengthAt:]))
+		if length <= magicAt || length > size-pos {
 			return nil // the length is corrupt
 		}
 
 		if magic := window[magicAt]; magic != batch.Magic {
-			message := make([]byte, min(n, maxBatchBytes))
+			message := make([]byte, min(length, maxBatchBytes))
 			// Anything but an intact old message is corruption. In that case err is nil.
-			if err := vfs.ReadFull(f, message, pos); err != nil || !commitlog.IsLegacy(message) {
+			if err := vfs.ReadFull(file, message, pos); err != nil || !commitlog.IsLegacy(message) {
 				return err
 			}
 			return fmt.Errorf("%s contains messages in the old message format v%d", path, magic)
 		}
 
-		pos += n
-		window = window[min(n, int64(len(window))):]
+		pos += length
+		window = window[min(length, int64(len(window))):]
 	}
 	return nil
 }

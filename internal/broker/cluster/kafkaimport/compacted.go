@@ -54,8 +54,8 @@ func (v *volume) isCompacted(topic string) bool {
 }
 
 // adoptCompactedLog gives each empty inactive segment a batch without records. It then syncs the log and returns the
-// base offset of the active segment as the new recovery point, unless point is already higher.
-func adoptCompactedLog(fsys vfs.FS, dir string, point int64) (int64, error) {
+// base offset of the active segment as the new recovery point, unless recoveryPoint is already higher.
+func adoptCompactedLog(fsys vfs.FS, dir string, recoveryPoint int64) (int64, error) {
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {
 		return 0, err
@@ -63,25 +63,25 @@ func adoptCompactedLog(fsys vfs.FS, dir string, point int64) (int64, error) {
 
 	// The segments are visited from the newest to the oldest, so the first is the active one.
 	active, next, epoch := int64(-1), int64(-1), batch.NoLeaderEpoch // next and epoch describe the following segments
-	for _, e := range slices.Backward(entries) {
-		base, ok := segmentOffset(strings.TrimSuffix(e.Name(), ".swap")) // the result of an interrupted compaction
+	for _, entry := range slices.Backward(entries) {
+		base, ok := segmentOffset(strings.TrimSuffix(entry.Name(), ".swap")) // the result of an interrupted compaction
 		if !ok {
 			continue
 		}
 
-		path := filepath.Join(dir, e.Name())
+		path := filepath.Join(dir, entry.Name())
 		first, empty, err := firstHeader(fsys, path)
 		switch {
 		case err != nil:
 			return 0, err
 		case empty && base < active:
 			// The batch covers the offsets up to the next segment.
-			h := batch.Header{
+			header := batch.Header{
 				BaseOffset: base, LastOffsetDelta: int32(min(max(next-1-base, 0), math.MaxInt32)), PartitionLeaderEpoch: epoch,
 				MaxTimestamp: batch.NoTimestamp, ProducerID: batch.NoProducerID, ProducerEpoch: batch.NoProducerEpoch,
 				BaseSequence: batch.NoSequence,
 			}
-			if err := vfs.WriteFileAtomic(fsys, path, batch.AppendEmpty(nil, h)); err != nil {
+			if err := vfs.WriteFileAtomic(fsys, path, batch.AppendEmpty(nil, header)); err != nil {
 				return 0, err
 			}
 		case first.Magic == batch.Magic:
@@ -91,8 +91,8 @@ func adoptCompactedLog(fsys vfs.FS, dir string, point int64) (int64, error) {
 		active, next = max(active, base), base
 	}
 
-	if active <= point {
-		return point, nil
+	if active <= recoveryPoint {
+		return recoveryPoint, nil
 	}
 	return active, syncFiles(fsys, dir, entries)
 }

@@ -32,18 +32,18 @@ func replay(fsys vfs.FS, dir string) (*replayed, error) {
 		return nil, err
 	}
 
-	r := newReplayer()
+	state := newReplayer()
 	var snapshot string
 	var segments []string
 	for _, e := range entries { // in the order of their offsets
 		if id, ok := quorum.ParseSnapshotName(e.Name()); ok {
-			snapshot, r.snapshot = e.Name(), id
+			snapshot, state.snapshot = e.Name(), id
 		}
 	}
 
 	for _, e := range entries {
 		if offset, ok := segmentOffset(e.Name()); ok {
-			if offset <= r.snapshot.EndOffset {
+			if offset <= state.snapshot.EndOffset {
 				segments = nil // the snapshot covers all earlier segments
 			}
 			segments = append(segments, e.Name())
@@ -51,22 +51,22 @@ func replay(fsys vfs.FS, dir string) (*replayed, error) {
 	}
 
 	if snapshot != "" {
-		if err := r.readSnapshot(fsys, filepath.Join(dir, snapshot)); err != nil {
+		if err := state.readSnapshot(fsys, filepath.Join(dir, snapshot)); err != nil {
 			return nil, fmt.Errorf("%s: %w", filepath.Join(dir, snapshot), err)
 		}
 	}
 
-	r.end = r.snapshot
+	state.end = state.snapshot
 	for i, name := range segments {
-		if err := r.readSegment(fsys, filepath.Join(dir, name), i == len(segments)-1); err != nil {
+		if err := state.readSegment(fsys, filepath.Join(dir, name), i == len(segments)-1); err != nil {
 			return nil, fmt.Errorf("%s: %w", filepath.Join(dir, name), err)
 		}
 	}
 
-	if err := r.readState(fsys, filepath.Join(dir, quorum.KafkaStateName)); err != nil {
+	if err := state.readState(fsys, filepath.Join(dir, quorum.KafkaStateName)); err != nil {
 		return nil, err
 	}
-	return r.finish()
+	return state.finish()
 }
 
 // segmentOffset returns the base offset in the name of a log segment.
@@ -103,20 +103,20 @@ func (r *replayer) readState(fsys vfs.FS, path string) error {
 
 // readSnapshot applies a snapshot, which must end with its footer.
 func (r *replayer) readSnapshot(fsys vfs.FS, path string) error {
-	f, size, err := open(fsys, path)
+	file, size, err := open(fsys, path)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	defer file.Close()
 
 	complete := false // the latest record is the footer
-	_, err = eachBatch(f, size, func(h batch.Header, raw []byte) error {
+	_, err = eachBatch(file, size, func(header batch.Header, raw []byte) error {
 		return eachRecord(raw, func(record batch.Record) error {
 			complete = false
 			switch {
-			case h.IsControl():
-				t, err := r.control(record.Key, record.Value)
-				complete = t == batch.ControlSnapshotFooter
+			case header.IsControl():
+				controlType, err := r.control(record.Key, record.Value)
+				complete = controlType == batch.ControlSnapshotFooter
 				return err
 			case r.snapshot.EndOffset == 0:
 				return nil // the controller copies these bootstrap records to the log
@@ -136,13 +136,13 @@ func (r *replayer) readSegment(fsys vfs.FS, path string, last bool) error {
 		return fmt.Errorf("the offsets from %d to %d are missing", r.end.EndOffset, base-1)
 	}
 
-	f, size, err := open(fsys, path)
+	file, size, err := open(fsys, path)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	defer file.Close()
 
-	pos, err := eachBatch(f, size, r.logBatch)
+	pos, err := eachBatch(file, size, r.logBatch)
 	if !errors.Is(err, errCorrupt) || !last {
 		return err
 	}
@@ -150,7 +150,7 @@ func (r *replayer) readSegment(fsys vfs.FS, path string, last bool) error {
 	// Treating corruption as the end of the log would lose the topics that were created after it. An incomplete write has no
 	// intact batch after it, so every later position is searched for one.
 	rest := make([]byte, min(size-pos, 2*maxBatchBytes))
-	if err := vfs.ReadFull(f, rest, pos); err != nil {
+	if err := vfs.ReadFull(file, rest, pos); err != nil {
 		return err
 	}
 	for i := 1; i+batch.HeaderSize <= len(rest); i++ {
@@ -168,24 +168,24 @@ func (r *replayer) readSegment(fsys vfs.FS, path string, last bool) error {
 }
 
 // logBatch applies one batch of the log.
-func (r *replayer) logBatch(h batch.Header, raw []byte) error {
+func (r *replayer) logBatch(header batch.Header, raw []byte) error {
 	switch {
-	case h.NextOffset() <= r.snapshot.EndOffset && r.end == r.snapshot:
+	case header.NextOffset() <= r.snapshot.EndOffset && r.end == r.snapshot:
 		return nil // the snapshot covers the batch, and no later one has been applied
-	case h.BaseOffset != r.end.EndOffset:
-		return fmt.Errorf("expected a batch at offset %d, but found one at offset %d", r.end.EndOffset, h.BaseOffset)
+	case header.BaseOffset != r.end.EndOffset:
+		return fmt.Errorf("expected a batch at offset %d, but found one at offset %d", r.end.EndOffset, header.BaseOffset)
 	}
 
-	r.end = quorum.SnapshotID{EndOffset: h.NextOffset(), Epoch: max(r.end.Epoch, h.PartitionLeaderEpoch)}
+	r.end = quorum.SnapshotID{EndOffset: header.NextOffset(), Epoch: max(r.end.Epoch, header.PartitionLeaderEpoch)}
 	err := eachRecord(raw, func(record batch.Record) error {
-		if h.IsControl() {
+		if header.IsControl() {
 			_, err := r.control(record.Key, record.Value)
 			return err
 		}
 		return r.record(record.Value)
 	})
 	if err != nil {
-		return fmt.Errorf("batch at offset %d: %w", h.BaseOffset, err)
+		return fmt.Errorf("batch at offset %d: %w", header.BaseOffset, err)
 	}
 	return nil
 }
@@ -205,30 +205,30 @@ func open(fsys vfs.FS, path string) (vfs.File, int64, error) {
 
 // eachBatch calls fn, which may retain raw, with each batch of a file. It returns the position at which it stopped, and errCorrupt
 // if there is no intact batch at that position.
-func eachBatch(f vfs.File, size int64, fn func(h batch.Header, raw []byte) error) (pos int64, err error) {
+func eachBatch(file vfs.File, size int64, fn func(header batch.Header, raw []byte) error) (pos int64, err error) {
 	var head [batch.HeaderSize]byte
 	for pos < size {
 		if size-pos < batch.HeaderSize {
 			break
 		}
-		if err := vfs.ReadFull(f, head[:], pos); err != nil {
+		if err := vfs.ReadFull(file, head[:], pos); err != nil {
 			return pos, err
 		}
 
-		h, err := batch.ParseHeader(head[:])
-		if err != nil || int64(h.Size()) > min(size-pos, maxBatchBytes) {
+		header, err := batch.ParseHeader(head[:])
+		if err != nil || int64(header.Size()) > min(size-pos, maxBatchBytes) {
 			break
 		}
 
-		raw := make([]byte, h.Size())
-		if err := vfs.ReadFull(f, raw, pos); err != nil {
+		raw := make([]byte, header.Size())
+		if err := vfs.ReadFull(file, raw, pos); err != nil {
 			return pos, err
 		}
 		if !batch.CheckCRC(raw) {
 			break
 		}
 
-		if err := fn(h, raw); err != nil {
+		if err := fn(header, raw); err != nil {
 			return pos, err
 		}
 		pos += int64(len(raw))

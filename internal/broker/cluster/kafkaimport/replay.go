@@ -132,37 +132,37 @@ func (r *replayer) apply(record wire.Record) error {
 
 // control applies a control record and returns its type.
 func (r *replayer) control(key, value []byte) (batch.ControlType, error) {
-	t, err := batch.ParseControlKey(key)
+	controlType, err := batch.ParseControlKey(key)
 	if err != nil {
-		return t, err
+		return controlType, err
 	}
 
 	in := wire.NewReader(value)
 	version := wire.NewReader(value).Int16() // each value starts with its own version
 	switch {
-	case t == batch.ControlSnapshotHeader, t == batch.ControlSnapshotFooter: // they contain nothing that the import needs
-	case t == batch.ControlLeaderChange && (version == 0 || version == 1):
+	case controlType == batch.ControlSnapshotHeader, controlType == batch.ControlSnapshotFooter: // they contain nothing that the import needs
+	case controlType == batch.ControlLeaderChange && (version == 0 || version == 1):
 		var m wire.LeaderChangeMessage
 		m.Decode(in, version)
 		r.voters = []int32{}
 		for _, voter := range m.Voters {
 			r.voters = append(r.voters, voter.VoterId)
 		}
-	case t == batch.ControlKRaftVersion && version == 0:
+	case controlType == batch.ControlKRaftVersion && version == 0:
 		var m wire.KRaftVersionRecord
 		m.Decode(in, version)
 		if m.KRaftVersion > 1 {
-			return t, fmt.Errorf("this release does not support level %d of the feature %s", m.KRaftVersion, metadata.KRaftVersion)
+			return controlType, fmt.Errorf("this release does not support level %d of the feature %s", m.KRaftVersion, metadata.KRaftVersion)
 		}
 		r.dynamic = m.KRaftVersion == 1
-	case t == batch.ControlKRaftVoters && version == 0:
+	case controlType == batch.ControlKRaftVoters && version == 0:
 		var m wire.VotersRecord
 		m.Decode(in, version)
 		r.setVoters(m.Voters)
 	default:
-		return t, fmt.Errorf("%w: control record %d, version %d", wire.ErrUnknownRecordType, t, version)
+		return controlType, fmt.Errorf("%w: control record %d, version %d", wire.ErrUnknownRecordType, controlType, version)
 	}
-	return t, in.Err()
+	return controlType, in.Err()
 }
 
 func (r *replayer) setVoters(voters []wire.VotersRecordVoter) {

@@ -74,12 +74,12 @@ type volume struct {
 
 // withVolume locks, reads and validates the directories and then calls use. It does nothing unless they need an import.
 func withVolume(fsys vfs.FS, cfg *config.Static, use func(*volume) error) (err error) {
-	v := &volume{fs: fsys, cfg: cfg, logDir: metadataLogIn(cfg.MetadataLogDir()), metas: map[string]logdir.MetaProperties{}}
+	vol := &volume{fs: fsys, cfg: cfg, logDir: metadataLogIn(cfg.MetadataLogDir()), metas: map[string]logdir.MetaProperties{}}
 	dirs := slices.Concat(cfg.LogDirs(), []string{cfg.MetadataLogDir()})
 	slices.Sort(dirs)
 	dirs = slices.Compact(dirs)
 
-	if !ranKafka(fsys, v.logDir) {
+	if !ranKafka(fsys, vol.logDir) {
 		// The node would otherwise start without the metadata that Kafka has left in another directory.
 		for _, dir := range dirs {
 			if other := metadataLogIn(dir); ranKafka(fsys, other) && !quorum.HasOwnState(fsys, other) {
@@ -91,14 +91,14 @@ func withVolume(fsys vfs.FS, cfg *config.Static, use func(*volume) error) (err e
 	}
 
 	if err := checkConfig(cfg); err != nil {
-		if quorum.HasOwnState(fsys, v.logDir) {
+		if quorum.HasOwnState(fsys, vol.logDir) {
 			return nil // Kafka was started by mistake on a node of a brolga cluster; package quorum verifies the log
 		}
 		return err
 	}
 
 	for _, dir := range dirs {
-		if v.metas[dir], err = logdir.ReadMetaProperties(fsys, dir); err != nil {
+		if vol.metas[dir], err = logdir.ReadMetaProperties(fsys, dir); err != nil {
 			return fmt.Errorf("%w; use the same log.dirs and metadata.log.dir as Kafka did", err)
 		}
 		lock, err := fsys.Lock(filepath.Join(dir, ".lock"))
@@ -111,19 +111,19 @@ func withVolume(fsys vfs.FS, cfg *config.Static, use func(*volume) error) (err e
 		defer lock.Close() // all directories stay locked until use has returned
 	}
 
-	if err := v.checkIdentity(dirs); err != nil {
+	if err := vol.checkIdentity(dirs); err != nil {
 		return err
 	}
 
-	if v.replayed, err = replay(fsys, v.logDir); err != nil {
+	if vol.replayed, err = replay(fsys, vol.logDir); err != nil {
 		return err
 	}
-	for _, check := range []func() error{v.checkSingleNode, v.checkFeatures, v.checkTopics, v.checkLogEnd} {
+	for _, check := range []func() error{vol.checkSingleNode, vol.checkFeatures, vol.checkTopics, vol.checkLogEnd} {
 		if err := check(); err != nil {
 			return err
 		}
 	}
-	return use(v)
+	return use(vol)
 }
 
 func metadataLogIn(dir string) string { return filepath.Join(dir, metadata.ClusterMetadataTopic+"-0") }

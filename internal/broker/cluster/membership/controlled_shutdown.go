@@ -44,23 +44,23 @@ func (r *Registrar) ControlledShutdown(timeout time.Duration) bool {
 // AwaitOtherShutdowns keeps this controller in the quorum, for up to timeout, while other brokers are shutting down.
 // Otherwise, when a whole cluster is stopped at once, the last brokers would have no quorum with which to finish their
 // shutdown.
-func AwaitOtherShutdowns(p metadataView, self int32, timeout time.Duration) {
-	together, late := time.NewTimer(stopSpread), time.NewTimer(timeout)
-	defer together.Stop()
-	defer late.Stop()
+func AwaitOtherShutdowns(view metadataView, self int32, timeout time.Duration) {
+	spread, deadline := time.NewTimer(stopSpread), time.NewTimer(timeout)
+	defer spread.Stop()
+	defer deadline.Stop()
 
 	// The other nodes may not have been signaled yet, so the metadata is not trusted until stopSpread has passed.
 	early := true
 	for {
-		changed := p.NextChange()
-		if !early && !OthersShuttingDown(p.Applied(), self) {
+		changed := view.NextChange()
+		if !early && !OthersShuttingDown(view.Applied(), self) {
 			return
 		}
 		select {
 		case <-changed:
-		case <-together.C:
+		case <-spread.C:
 			early = false
-		case <-late.C:
+		case <-deadline.C:
 			return
 		}
 	}

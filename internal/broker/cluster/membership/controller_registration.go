@@ -31,13 +31,13 @@ func (r *ControllerRegistrar) Run() {
 	for {
 		changed := r.image.NextChange()
 		image := r.image.Applied()
-		c := image.Controller(r.request.ControllerId)
-		seen = seen || (c != nil && c.IncarnationID == r.request.IncarnationId)
+		registration := image.Controller(r.request.ControllerId)
+		seen = seen || (registration != nil && registration.IncarnationID == r.request.IncarnationId)
 
 		// An existing registration counts only once this process has seen its own, because it may be that of the previous process.
-		var again <-chan time.Time
-		if (c == nil || !seen) && metadata.ControllersRegister(image.Feature(metadata.MetadataVersion)) {
-			again = time.After(controllerRegistrationPause)
+		var retry <-chan time.Time
+		if (registration == nil || !seen) && metadata.ControllersRegister(image.Feature(metadata.MetadataVersion)) {
+			retry = time.After(controllerRegistrationPause)
 			resp, err := r.channel.registerController(&r.request)
 			if err == nil && resp.ErrorCode != wire.None {
 				err = resp.ErrorCode
@@ -52,7 +52,7 @@ func (r *ControllerRegistrar) Run() {
 		case <-r.stop:
 			return
 		case <-changed:
-		case <-again:
+		case <-retry:
 		}
 	}
 }

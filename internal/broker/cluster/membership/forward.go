@@ -126,8 +126,8 @@ func (f *Forwarder) Close() {
 
 	f.closed = true
 	close(f.stop)
-	for _, i := range f.idle {
-		_ = i.conn.Close() // the connection is idle
+	for _, idle := range f.idle {
+		_ = idle.conn.Close() // the connection is idle
 	}
 	for conn := range f.busy {
 		_ = conn.Close() // the pending request fails

@@ -108,10 +108,10 @@ func (r *Registrar) Advice() string {
 	return "Check that a majority of the controllers is running and reachable, and start this node again"
 }
 
-// recordResponse records the response to a heartbeat that was sent at begin.
-func (r *Registrar) recordResponse(begin time.Time, fenced bool) {
+// recordResponse records the response to a heartbeat that was sent at sentAt.
+func (r *Registrar) recordResponse(sentAt time.Time, fenced bool) {
 	r.Fenced.Store(fenced)
-	r.aliveNs.Store(int64(begin.Sub(r.begin)))
+	r.aliveNs.Store(int64(sentAt.Sub(r.begin)))
 }
 
 // Alive reports whether the broker is unfenced and has had a heartbeat response within the session timeout. A broker
@@ -189,8 +189,8 @@ func (r *Registrar) recordFailure(err error) {
 		r.outageStart = now
 	}
 
-	const again = time.Minute
-	if r.Controllers == nil || now.Sub(r.outageStart) < LogInterval || now.Sub(r.outageLogged) < again {
+	const repeatInterval = time.Minute
+	if r.Controllers == nil || now.Sub(r.outageStart) < LogInterval || now.Sub(r.outageLogged) < repeatInterval {
 		return
 	}
 
@@ -209,8 +209,8 @@ func (r *Registrar) pause(d time.Duration) bool {
 		leaving = nil
 	}
 
-	t := time.NewTimer(d)
-	defer t.Stop()
+	timer := time.NewTimer(d)
+	defer timer.Stop()
 	select {
 	case <-r.stop:
 		return false
@@ -218,14 +218,14 @@ func (r *Registrar) pause(d time.Duration) bool {
 		return true
 	case <-r.Wake:
 		return true
-	case <-t.C:
+	case <-timer.C:
 		return true
 	}
 }
 
 // Run registers and then sends heartbeats, until it is stopped or the controller approves a shutdown. After a fatal error, it calls
 // failed and returns.
-func (r *Registrar) Run(p metadataView, failed func(error)) {
+func (r *Registrar) Run(view metadataView, failed func(error)) {
 	defer close(r.done)
 	epoch, err := r.register()
 	if err != nil {
@@ -239,24 +239,24 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 	r.Epoch.Store(epoch)
 	r.Log.Info("Registered broker", "broker", r.Request.BrokerId, "epoch", epoch)
 
-	p.Await(StartTimeout, r.Registered) // the broker is unfenced only after it has replayed its registration
+	view.Await(StartTimeout, r.Registered) // the broker is unfenced only after it has replayed its registration
 
 	started := false // the first unfencing is not logged here; the node logs when it has started
 	for wait, fenced := time.Duration(0), true; r.pause(wait); {
-		begin := time.Now()
-		hb := r.heartbeat(epoch)
-		resp, err := r.Channel.heartbeat(hb)
+		sentAt := time.Now()
+		req := r.heartbeat(epoch)
+		resp, err := r.Channel.heartbeat(req)
 
 		wait = catchUpPause
 		switch {
 		case err == nil && resp.ErrorCode == wire.StaleBrokerEpoch:
 			// The metadata will show whether the broker was unregistered or replaced.
-			p.Await(HeartbeatTimeout, func(image *metadata.Image) bool { return !r.Registered(image) })
-			failed(r.replaced(p.Image()))
+			view.Await(HeartbeatTimeout, func(image *metadata.Image) bool { return !r.Registered(image) })
+			failed(r.replaced(view.Image()))
 			return
 		case err != nil || resp.ErrorCode != wire.None:
 			r.recordFailure(err)
-			if err := r.unreportedFailure(len(hb.OfflineLogDirs), begin); err != nil {
+			if err := r.unreportedFailure(len(req.OfflineLogDirs), sentAt); err != nil {
 				failed(err)
 				return
 			}
@@ -267,7 +267,7 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 		}
 
 		// The controller has accepted the heartbeat, and with it the list of failed directories.
-		r.reportedDirs, r.unreportedSince, r.outageStart = len(hb.OfflineLogDirs), time.Time{}, time.Time{}
+		r.reportedDirs, r.unreportedSince, r.outageStart = len(req.OfflineLogDirs), time.Time{}, time.Time{}
 		if resp.IsFenced != fenced { // log before publishing the state, so that log messages are in order
 			fenced = resp.IsFenced
 			if started {
@@ -277,9 +277,9 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 			started = true
 		}
 
-		r.recordResponse(begin, resp.IsFenced)
+		r.recordResponse(sentAt, resp.IsFenced)
 		if !fenced && !r.wantsShutdown() {
-			wait = max(0, r.Interval-time.Since(begin))
+			wait = max(0, r.Interval-time.Since(sentAt))
 		}
 	}
 }
@@ -314,14 +314,14 @@ func (r *Registrar) wantsShutdown() bool {
 
 // heartbeat returns the next heartbeat request.
 func (r *Registrar) heartbeat(epoch int64) *wire.BrokerHeartbeatRequest {
-	hb := &wire.BrokerHeartbeatRequest{}
-	hb.SetDefaults()
-	hb.BrokerId, hb.BrokerEpoch = r.Request.BrokerId, epoch
-	hb.CurrentMetadataOffset = r.Image().Offset()
-	hb.WantShutDown = r.wantsShutdown()
-	hb.WantFence = r.WantsFence() && !hb.WantShutDown
-	hb.OfflineLogDirs, hb.CordonedLogDirs = r.OfflineDirs(), r.CordonedDirs()
-	return hb
+	req := &wire.BrokerHeartbeatRequest{}
+	req.SetDefaults()
+	req.BrokerId, req.BrokerEpoch = r.Request.BrokerId, epoch
+	req.CurrentMetadataOffset = r.Image().Offset()
+	req.WantShutDown = r.wantsShutdown()
+	req.WantFence = r.WantsFence() && !req.WantShutDown
+	req.OfflineLogDirs, req.CordonedLogDirs = r.OfflineDirs(), r.CordonedDirs()
+	return req
 }
 
 // Close stops the running Registrar and waits for it.

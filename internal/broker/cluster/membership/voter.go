@@ -165,23 +165,23 @@ func (v *Voter) step() error {
 func (v *Voter) observe(leader int32) error {
 	members := v.Members()
 	// A member with this node's ID and another directory is its former self, from before its disk was replaced.
-	i := slices.IndexFunc(members, func(m quorum.Member) bool {
+	former := slices.IndexFunc(members, func(m quorum.Member) bool {
 		return m.NodeID == v.Self && m.RaftID != quorum.JoinedRaftID(v.DirectoryID) && !m.DirectoryID.IsZero()
 	})
 
 	switch {
 	case leader < 0: // joining needs a leader
-	case i >= 0 && (v.AutoJoin || v.Replace):
-		err := v.removeFormer(members[i])
+	case former >= 0 && (v.AutoJoin || v.Replace):
+		err := v.removeFormer(members[former])
 		v.AutoJoin = v.AutoJoin || err == nil // with Replace alone, the next check would find no former voter and not join
 		return err
 	case v.AutoJoin:
 		return v.join()
-	case i >= 0 && time.Since(v.warned) >= formerVoterInterval:
+	case former >= 0 && time.Since(v.warned) >= formerVoterInterval:
 		v.warned = time.Now()
 		v.Log.Warn(fmt.Sprintf("This controller has lost its metadata log and does not vote. To make it a voter again, run "+
 			"kafka-metadata-quorum remove-controller --controller-id %d --controller-directory-id=%s, and then "+
-			"kafka-metadata-quorum --command-config <this node's properties> add-controller", v.Self, members[i].DirectoryID))
+			"kafka-metadata-quorum --command-config <this node's properties> add-controller", v.Self, members[former].DirectoryID))
 	}
 	return nil
 }
@@ -205,13 +205,13 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 		return err
 	}
 
-	addresses, known := v.Candidates(), epoch
+	addresses, knownEpoch := v.Candidates(), epoch
 	if address, ok := v.LeaderAddress(); ok {
 		addresses = []string{address}
 	}
 
 	for _, address := range addresses {
-		var next string
+		var redirect string
 		for range 3 { // the first controller, plus up to two redirects
 			if leader < 0 {
 				// A process running on a cloned disk also has no leader, and must not replace the original voter.
@@ -219,17 +219,17 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 					break
 				}
 			}
-			if next, epoch, err = v.updateAt(address, epoch); err == nil || next == "" {
+			if redirect, epoch, err = v.updateAt(address, epoch); err == nil || redirect == "" {
 				break
 			}
-			address = next
+			address = redirect
 		}
 
 		if err == nil {
 			return nil
 		}
 		// Ignore a leader of an older epoch, which may not know about this voter yet.
-		if errors.Is(err, wire.VoterNotFound) && v.leaderlessChecks >= maxLeaderlessChecks && epoch >= known {
+		if errors.Is(err, wire.VoterNotFound) && v.leaderlessChecks >= maxLeaderlessChecks && epoch >= knownEpoch {
 			v.Removed()
 			return nil
 		}
@@ -239,7 +239,7 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 
 // updateAt sends UpdateRaftVoter to one controller. If that rejects it and knows the leader, updateAt returns the leader's address
 // and epoch along with the error. Otherwise it returns "" and the given epoch.
-func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEpoch int32, err error) {
+func (v *Voter) updateAt(address string, epoch int32) (leaderAddress string, leaderEpoch int32, err error) {
 	req := &wire.UpdateRaftVoterRequest{
 		ClusterId: &v.ClusterID, CurrentLeaderEpoch: epoch,
 		VoterId: v.Self, VoterDirectoryId: v.DirectoryID,
@@ -258,9 +258,9 @@ func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEp
 	}
 
 	if l := &resp.CurrentLeader; l.LeaderId >= 0 && l.Host != "" {
-		leaderAt, epoch = net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port))), l.LeaderEpoch
+		leaderAddress, epoch = net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port))), l.LeaderEpoch
 	}
-	return leaderAt, epoch, resp.ErrorCode
+	return leaderAddress, epoch, resp.ErrorCode
 }
 
 // join sends AddRaftVoter for this controller.

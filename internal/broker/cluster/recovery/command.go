@@ -41,34 +41,34 @@ type Summary struct {
 
 // Recover reports on the log of a stopped controller and, unless dryRun is set, makes it the only voter.
 func (h Host) Recover(cfg *config.Static, dryRun bool) (summary Summary, err error) {
-	s, err := openSurvivor(h.FS, cfg, dryRun)
+	node, err := openSurvivor(h.FS, cfg, dryRun)
 	if err != nil {
 		return summary, err
 	}
-	defer func() { err = errors.Join(err, s.lock.Close()) }()
+	defer func() { err = errors.Join(err, node.lock.Close()) }()
 
-	s.report(h.Stdout)
+	node.report(h.Stdout)
 	summary = Summary{
-		Node: cfg.NodeID(), ClusterID: s.meta.ClusterID, OtherVoters: s.otherVoters(),
-		LastEpoch: s.stored.LastEpoch, EndOffset: s.stored.EndOffset, Corrupt: s.stored.Damage != nil,
+		Node: cfg.NodeID(), ClusterID: node.meta.ClusterID, OtherVoters: node.otherVoters(),
+		LastEpoch: node.stored.LastEpoch, EndOffset: node.stored.EndOffset, Corrupt: node.stored.Damage != nil,
 	}
-	summary.WithoutReplica, summary.OutOfSync = s.partitionsAtRisk()
+	summary.WithoutReplica, summary.OutOfSync = node.partitionsAtRisk()
 	if dryRun {
 		fmt.Fprintln(h.Stdout, "\nThis was a dry run: nothing was changed.")
 		return summary, nil
 	}
 
-	if err := s.checkOthersStopped(h.Dial); err != nil {
+	if err := node.checkOthersStopped(h.Dial); err != nil {
 		return summary, err
 	}
-	if err := h.Confirm(s.question()); err != nil {
+	if err := h.Confirm(node.question()); err != nil {
 		return summary, err
 	}
 
-	if summary.Backup, err = s.replaceLog(h.Now()); err != nil {
+	if summary.Backup, err = node.replaceLog(h.Now()); err != nil {
 		return summary, err
 	}
-	s.reportNextSteps(h.Stdout, summary.Backup)
+	node.reportNextSteps(h.Stdout, summary.Backup)
 	return summary, nil
 }
 
@@ -86,25 +86,25 @@ func (h Host) RecoverOnlyVoter(dir string, dryRun bool) (damaged bool, err error
 		return false, err
 	}
 
-	s, err := openSurvivor(h.FS, cfg, dryRun)
+	node, err := openSurvivor(h.FS, cfg, dryRun)
 	if err != nil {
 		return false, err
 	}
-	defer func() { err = errors.Join(err, s.lock.Close()) }()
+	defer func() { err = errors.Join(err, node.lock.Close()) }()
 
-	alone := s.stored.RaftID == quorum.InitialRaftID(meta.NodeID) && !s.stored.HadPeers && len(s.otherVoters()) == 0
-	for b := range s.replay.image.Brokers() {
+	alone := node.stored.RaftID == quorum.InitialRaftID(meta.NodeID) && !node.stored.HadPeers && len(node.otherVoters()) == 0
+	for b := range node.replay.image.Brokers() {
 		alone = alone && b.ID == meta.NodeID // other brokers would give up the topics whose metadata is lost
 	}
-	if s.stored.Damage == nil || !alone {
+	if node.stored.Damage == nil || !alone {
 		return false, nil
 	}
 
 	if dryRun {
-		s.report(h.Stdout)
+		node.report(h.Stdout)
 		return true, nil
 	}
-	_, err = s.replaceLog(h.Now())
+	_, err = node.replaceLog(h.Now())
 	return true, err
 }
 

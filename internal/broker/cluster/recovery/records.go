@@ -65,34 +65,34 @@ func (*replay) Failed(error) {}
 // as lost. age is the time since the last change of the image.
 func writeRecovered(image *metadata.Image, lost []int32, age time.Duration, add func(value []byte) error) error {
 	level := image.Feature(metadata.MetadataVersion)
-	write := func(r wire.Record) error {
-		return add(wire.AppendMetadataRecord(nil, r, metadata.RecordVersion(r, level)))
+	write := func(record wire.Record) error {
+		return add(wire.AppendMetadataRecord(nil, record, metadata.RecordVersion(record, level)))
 	}
 
-	for r := range image.Records() {
-		switch r := r.(type) {
+	for record := range image.Records() {
+		switch record := record.(type) {
 		case *wire.RegisterBrokerRecord:
 			// No broker may lead before it has contacted the recovered controller.
-			r.Fenced, r.InControlledShutdown = true, false
+			record.Fenced, record.InControlledShutdown = true, false
 		case *wire.PartitionRecord:
-			if max(r.LeaderEpoch, r.PartitionEpoch) > math.MaxInt32-2*epochGap {
-				return fmt.Errorf("the epoch of partition %d of topic %v is too high for another recovery", r.PartitionId, r.TopicId)
+			if max(record.LeaderEpoch, record.PartitionEpoch) > math.MaxInt32-2*epochGap {
+				return fmt.Errorf("the epoch of partition %d of topic %v is too high for another recovery", record.PartitionId, record.TopicId)
 			}
-			recoverPartition(r, lost, image.ELREnabled())
+			recoverPartition(record, lost, image.ELREnabled())
 		case *wire.StorageRecord:
-			r.Generation += generationGap
+			record.Generation += generationGap
 			// Objects that look unreferenced may belong to a topic that only the lost voters knew. Without its ownership tokens, the
 			// cluster deletes nothing until an operator claims the store.
-			r.Tokens = nil
+			record.Tokens = nil
 		case *wire.RemoteLogRecord:
 			// The lost voters may have recorded later uploads, for which the leader of a stale remote log searches the store.
-			if r.StaleGeneration == 0 && !image.Restoring(r.TopicId, r.PartitionId) && !image.Restore().Lazy {
-				r.StaleGeneration = image.Storage().Generation + 1
+			if record.StaleGeneration == 0 && !image.Restoring(record.TopicId, record.PartitionId) && !image.Restore().Lazy {
+				record.StaleGeneration = image.Storage().Generation + 1
 			}
 		case *wire.ProducerIdsRecord:
 			continue // it is written last, with the gap added
 		}
-		if err := write(r); err != nil {
+		if err := write(record); err != nil {
 			return err
 		}
 	}
@@ -105,34 +105,34 @@ func writeRecovered(image *metadata.Image, lost []int32, age time.Duration, add 
 	return write(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: image.NextProducerID() + producerIDGap})
 }
 
-// recoverPartition makes a partition leaderless. The slices in r are shared with the image, so they are replaced rather
-// than modified.
-func recoverPartition(r *wire.PartitionRecord, lost []int32, elr bool) {
+// recoverPartition makes a partition leaderless. The record's slices are shared with the image, so they are replaced
+// rather than modified.
+func recoverPartition(record *wire.PartitionRecord, lost []int32, elrEnabled bool) {
 	// Order the candidates by how likely they are to have all records.
 	var candidates []int32
-	for _, id := range slices.Concat([]int32{r.Leader}, r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr, r.Replicas) {
-		if slices.Contains(r.Replicas, id) && !slices.Contains(candidates, id) {
+	for _, id := range slices.Concat([]int32{record.Leader}, record.Isr, record.EligibleLeaderReplicas, record.LastKnownElr, record.Replicas) {
+		if slices.Contains(record.Replicas, id) && !slices.Contains(candidates, id) {
 			candidates = append(candidates, id)
 		}
 	}
-	left := surviving(candidates, lost)
+	survivors := surviving(candidates, lost)
 
-	r.Leader, r.LeaderEpoch, r.PartitionEpoch = metadata.NoLeader, r.LeaderEpoch+epochGap, r.PartitionEpoch+epochGap
+	record.Leader, record.LeaderEpoch, record.PartitionEpoch = metadata.NoLeader, record.LeaderEpoch+epochGap, record.PartitionEpoch+epochGap
 	switch {
-	case len(r.Replicas) == 1: // there is no other log to compare with
-	case !elr && len(left) > 0:
-		r.Isr = left[:1] // without ELR, the best surviving candidate becomes the whole ISR
-	case !elr: // no replica has survived, so the ISR stays as it is
-	case len(left) == 0:
-		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, nil, candidates[:1]
-	case len(left) == 1 && slices.Contains(slices.Concat(r.Isr, r.EligibleLeaderReplicas), left[0]):
+	case len(record.Replicas) == 1: // there is no other log to compare with
+	case !elrEnabled && len(survivors) > 0:
+		record.Isr = survivors[:1] // without ELR, the best surviving candidate becomes the whole ISR
+	case !elrEnabled: // no replica has survived, so the ISR stays as it is
+	case len(survivors) == 0:
+		record.Isr, record.EligibleLeaderReplicas, record.LastKnownElr = []int32{}, nil, candidates[:1]
+	case len(survivors) == 1 && slices.Contains(slices.Concat(record.Isr, record.EligibleLeaderReplicas), survivors[0]):
 		// The only survivor was in sync, so it can be elected without a comparison.
-		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, left, left
+		record.Isr, record.EligibleLeaderReplicas, record.LastKnownElr = []int32{}, survivors, survivors
 	default:
 		// With an empty ISR and ELR, the controller compares the logs once the last known leader returns. This also
 		// applies to a single survivor that is known to be behind, because the lost voters may still have their
 		// partition data.
-		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, nil, left[:1]
+		record.Isr, record.EligibleLeaderReplicas, record.LastKnownElr = []int32{}, nil, survivors[:1]
 	}
 }
 

@@ -37,34 +37,34 @@ type survivor struct {
 
 // openSurvivor locks the metadata directory and reads its log. A dry run does not create the lock file.
 func openSurvivor(fsys vfs.FS, cfg *config.Static, dryRun bool) (_ *survivor, err error) {
-	home := cfg.MetadataLogDir()
-	s := &survivor{fs: fsys, cfg: cfg, dir: bootstrap.MetadataDir{Path: home}.LogPath()}
+	metadataDir := cfg.MetadataLogDir()
+	node := &survivor{fs: fsys, cfg: cfg, dir: bootstrap.MetadataDir{Path: metadataDir}.LogPath()}
 	if !cfg.HasRole(config.RoleController) {
 		return nil, fmt.Errorf("Node %d is not a controller. To recover from this broker's copy of the metadata, copy %s into the "+
-			"metadata directory of a formatted, stopped controller and run the command there", cfg.NodeID(), s.dir)
+			"metadata directory of a formatted, stopped controller and run the command there", cfg.NodeID(), node.dir)
 	}
 
-	if err := logdir.CheckNotKafka(fsys, []string{home}); err != nil {
+	if err := logdir.CheckNotKafka(fsys, []string{metadataDir}); err != nil {
 		return nil, err
 	}
-	if s.meta, err = logdir.ReadMetaProperties(fsys, home); err != nil {
+	if node.meta, err = logdir.ReadMetaProperties(fsys, metadataDir); err != nil {
 		return nil, fmt.Errorf("%w: run the command on a controller that still has its data", err)
 	}
-	if s.meta.NodeID != cfg.NodeID() {
-		return nil, fmt.Errorf("%s belongs to node %d, but the configuration has node.id=%d", home, s.meta.NodeID, cfg.NodeID())
+	if node.meta.NodeID != cfg.NodeID() {
+		return nil, fmt.Errorf("%s belongs to node %d, but the configuration has node.id=%d", metadataDir, node.meta.NodeID, cfg.NodeID())
 	}
 
 	if dryRun {
-		s.fs = vfs.NewOverlay(fsys)
+		node.fs = vfs.NewOverlay(fsys)
 	}
-	if s.lock, err = s.fs.Lock(filepath.Join(home, ".lock")); err != nil {
-		return nil, fmt.Errorf("%s is in use: stop node %d first (%w)", home, cfg.NodeID(), err)
+	if node.lock, err = node.fs.Lock(filepath.Join(metadataDir, ".lock")); err != nil {
+		return nil, fmt.Errorf("%s is in use: stop node %d first (%w)", metadataDir, cfg.NodeID(), err)
 	}
 
-	if err := s.read(); err != nil {
-		return nil, errors.Join(err, s.lock.Close())
+	if err := node.read(); err != nil {
+		return nil, errors.Join(err, node.lock.Close())
 	}
-	return s, nil
+	return node, nil
 }
 
 // read replays what can be read of the metadata log, and determines the members and the kind of the lost quorum.
@@ -120,34 +120,34 @@ func (s *survivor) lostBrokers() (lost []int32) {
 // that are waiting with an empty disk are harmless.
 func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 	effective := &config.Effective{Static: s.cfg}
-	sec, err := security.Open(func() *config.Effective { return effective }, slog.New(slog.DiscardHandler))
+	credentials, err := security.Open(func() *config.Effective { return effective }, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}
-	defer sec.Close()
+	defer credentials.Close()
 
-	o := peer.Options{ClientID: "quorum-recover", ConnectTimeout: peer.RejectionTimeout, RequestTimeout: 2 * time.Second}
+	opts := peer.Options{ClientID: "quorum-recover", ConnectTimeout: peer.RejectionTimeout, RequestTimeout: 2 * time.Second}
 	if !s.cfg.IsStandalone() {
-		o.Dial = sec.DialController(dial)
+		opts.Dial = credentials.DialController(dial)
 	}
 
-	for _, m := range slices.Concat(s.members, bootstrap.ConfiguredVoters(s.cfg)) {
-		if m.NodeID == s.cfg.NodeID() || len(m.Endpoints) == 0 || o.Dial == nil {
+	for _, member := range slices.Concat(s.members, bootstrap.ConfiguredVoters(s.cfg)) {
+		if member.NodeID == s.cfg.NodeID() || len(member.Endpoints) == 0 || opts.Dial == nil {
 			continue
 		}
-		address := m.Endpoints[0].Address()
-		conn := peer.NewConn(o, func() (string, bool) { return address, true })
+		address := member.Endpoints[0].Address()
+		conn := peer.NewConn(opts, func() (string, bool) { return address, true })
 		state, err := quorum.QueryPeer(conn, s.cfg.NodeID(), wire.ZeroUUID, quorum.Query{})
 		_ = conn.Close() // the error is ignored because no data can be lost
 
 		// A controller that rejects this node is running, but its log cannot be checked. Any other error counts as stopped.
 		if peer.Rejected(err) {
 			return fmt.Errorf("Controller %d is running at %s, and may have a metadata log: %w. Correct the credentials and certificates, "+
-				"or stop it. Nothing was changed", m.NodeID, address, err)
+				"or stop it. Nothing was changed", member.NodeID, address, err)
 		}
 		if err == nil && state.LastIndex > 0 && !state.Rejoining && state.ClusterID == s.meta.ClusterID {
 			return fmt.Errorf("Controller %d is running at %s and has a metadata log: stop it first. If the quorum has a majority, it "+
-				"needs no recovery. Nothing was changed", m.NodeID, address)
+				"needs no recovery. Nothing was changed", member.NodeID, address)
 		}
 	}
 	return nil
