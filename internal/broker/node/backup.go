@@ -28,7 +28,7 @@ func (n *Node) buildBackups() {
 		Log:        n.logger(logging.Remote),
 		Sched:      n.runtime.Scheduler,
 		Config:     func() config.Effective { return *n.effective.Load() },
-		Space:      n.askRestoreSpace,
+		Space:      n.requestRestoreSpace,
 		Defaults:   func() map[string]string { return n.mirrors.TopicDefaults() },
 		Send: func(broker int32, req wire.Request, resp wire.Message) error {
 			return n.shareSender.send(broker, "topic restore", "", req, resp)
@@ -63,19 +63,20 @@ func (n *Node) backupStatus() adminapi.BackupStatus {
 	return n.backups.Status()
 }
 
-// restoreSpace returns the disk space that this broker has for a restore, less what it has yet to download for others.
+// restoreSpace returns the disk space that this broker has for a restore, less what it has yet to download.
 func (n *Node) restoreSpace() adminapi.RestoreSpace {
 	bytes, known := n.space.Space(n.cfg.LogDirs()...)
 	return adminapi.RestoreSpace{Bytes: max(0, bytes-n.remote.RestoreStatus().DownloadBytes), Known: known}
 }
 
-// askRestoreSpace returns a broker's restoreSpace, which is unknown if it does not respond.
-func (n *Node) askRestoreSpace(broker int32) (space adminapi.RestoreSpace) {
+// requestRestoreSpace returns a broker's restoreSpace, which is unknown if it does not respond.
+func (n *Node) requestRestoreSpace(broker int32) (space adminapi.RestoreSpace) {
 	if broker == n.cfg.NodeID() {
 		return n.restoreSpace()
 	}
 
-	req, resp := &wire.AdminRequest{Operation: adminapi.RestoreSpaceOperation, Arguments: []byte("{}")}, new(wire.DocumentResponse)
+	req := &wire.AdminRequest{Operation: adminapi.RestoreSpaceOperation, Arguments: []byte("{}")}
+	resp := new(wire.DocumentResponse)
 	if n.backupConns.send(broker, "restore plan", "", req, resp) != nil || resp.Err() != nil || json.Unmarshal(resp.Body, &space) != nil {
 		return adminapi.RestoreSpace{}
 	}

@@ -38,7 +38,7 @@ func (n *Node) bind(listeners []boundListener, skip func(address string) bool) e
 			continue
 		}
 
-		socket, err := n.o.Listen(address)
+		socket, err := n.opts.Listen(address)
 		if err == nil {
 			listeners[i].socket = socket
 			if n.cfg.IsSet("socket.listen.backlog.size") {

@@ -19,13 +19,13 @@ func (n *Node) bootstrapOptions() bootstrap.Options {
 	logins := &api.Logins{Of: n.security.Logins, Image: metadata.Empty}
 	return bootstrap.Options{
 		Config:           n.cfg,
-		FS:               n.o.FS,
+		FS:               n.opts.FS,
 		Log:              n.log,
-		ClusterID:        n.o.ClusterID,
+		ClusterID:        n.opts.ClusterID,
 		Peer:             peerOpts,
 		Serve:            n.serveBootstrap,
 		Authenticate:     logins.Serve,
-		AwaitControllers: n.o.AutoFormatted,
+		AwaitControllers: n.opts.AutoFormatted,
 	}
 }
 

@@ -15,7 +15,7 @@ type brokerConns struct{ pool *peer.Pool }
 func newBrokerConns(n *Node, timeout time.Duration) *brokerConns {
 	return &brokerConns{peer.NewPool(n.descriptors.pooled, func(broker int32, purpose string) *peer.Conn {
 		o := n.peerOptions(purpose, timeout)
-		o.Dial = n.security.DialBroker(n.o.Dial)
+		o.Dial = n.security.DialBroker(n.opts.Dial)
 		return peer.NewConn(o, func() (string, bool) { return n.brokerAddress(broker) })
 	})}
 }

@@ -23,9 +23,9 @@ import (
 
 // build creates the node's components and wires them together, without starting them.
 func (n *Node) build() error {
-	n.runtime = shard.NewRuntime(n.o.Clock)
+	n.runtime = shard.NewRuntime(n.opts.Clock)
 	// The controller needs the probes, so it does not exist yet. Probes are started only on a node that has one.
-	n.probes = membership.NewProbes(n.o.Dial, n.cfg.InterBrokerListener(), func(id int32, epoch int64) {
+	n.probes = membership.NewProbes(n.opts.Dial, n.cfg.InterBrokerListener(), func(id int32, epoch int64) {
 		n.controller.BrokerProcessDead(id, epoch)
 	})
 
@@ -53,6 +53,7 @@ func (n *Node) build() error {
 	}
 	n.buildBroker()
 	n.buildMirrors()
+	n.buildAPI()
 	n.buildServers()
 
 	n.watchMemory()
@@ -79,8 +80,11 @@ func (n *Node) buildBroker() {
 		RemoteConfig:   func() replica.RemoteConfig { return replica.RemoteConfigOf(n.effective.Load()) },
 	}
 	if !n.cfg.IsStandalone() {
-		opts.Connect, opts.AlterPartition, opts.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch
-		opts.Alive, opts.Fenced, opts.Replication = n.alive, n.fenced, replicationConfig(n.cfg)
+		opts.Connect = n.connectLeader
+		opts.AlterPartition = n.channel.AlterPartition
+		opts.BrokerEpoch = n.brokerEpoch
+		opts.Alive, opts.Fenced = n.alive, n.fenced
+		opts.Replication = replicationConfig(n.cfg)
 		opts.Replication.SessionTimeout = n.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as in alive
 		opts.ThrottledRates = n.throttled.both
 	}
@@ -125,9 +129,8 @@ func (n *Node) buildBroker() {
 	n.buildTransactions()
 }
 
-// buildServers creates the request servers. The controller listeners have a separate server, which starts before and
-// stops after the client-facing one and is not subject to client limits.
-func (n *Node) buildServers() {
+// buildAPI creates the handler of requests, with the quotas and the memory accounts that it shares with the servers.
+func (n *Node) buildAPI() {
 	n.quotas = quota.New(quota.OptionsOf(n.cfg, n.log))
 	n.metrics.Quotas.Set(n.quotas.Metrics)
 
@@ -138,12 +141,12 @@ func (n *Node) buildServers() {
 		Replicas:    n.replicas,
 		Controller:  n.controller,
 		MetadataLog: n.quorum,
-		Dial:        n.o.Dial,
+		Dial:        n.opts.Dial,
 
 		Groups:         n.groups,
 		GroupProtocols: n.cfg.List("group.coordinator.rebalance.protocols"),
 		ProducerIDs:    n.producerIDs,
-		ShareStates:    n.shareStates,
+		ShareStates:    n.shareCoordinator,
 		Shares:         n.shares,
 		Transactions:   n.transactions,
 		Verifier:       n.verifier,
@@ -156,8 +159,8 @@ func (n *Node) buildServers() {
 		QuorumMode:    n.metadataLog.Mode,
 
 		Metrics:             &n.metrics.Requests,
-		Schemas:             n.o.Schemas,
-		Faults:              n.o.Faults,
+		Schemas:             n.opts.Schemas,
+		Faults:              n.opts.Faults,
 		Quotas:              n.quotas,
 		BackupStatus:        n.backupStatus,
 		ControllerListeners: n.cfg.ControllerListenerNames(),
@@ -173,7 +176,7 @@ func (n *Node) buildServers() {
 	}
 
 	opts.ConfiguredUsers.Nodes, opts.ConfiguredUsers.Plain = n.security.ConfiguredUsers()
-	opts.ConfiguredUsers.Secret = n.o.SecretUsers
+	opts.ConfiguredUsers.Secret = n.opts.SecretUsers
 	opts.Telemetry = telemetry.New(telemetry.Options{
 		Config: n.cfg, Image: opts.Image, NowMs: n.runtime.SteadyMs, NewUUID: bootstrap.NewUUID, Metrics: &n.metrics.Clients, Log: opts.Log,
 	})
@@ -184,13 +187,14 @@ func (n *Node) buildServers() {
 		})
 		opts.Forward = n.forwarder.Forward
 		opts.ControllerVersions = n.channel.Heartbeats.Serves
-		opts.AwaitOffset = n.await
+		opts.AwaitOffset = n.awaitOffset
 	}
 
 	if n.isBroker() {
 		client := controller.StorageClient{BrokerID: opts.BrokerID, BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
 		opts.FinishRestore = func() (int, error) { return client.FinishRestore(n.mirrors.TopicDefaults()) }
-		opts.ReplicaStatus, opts.Mirrors = n.replicaStatus, n.mirrors
+		opts.ReplicaStatus = n.replicaStatus
+		opts.Mirrors = n.mirrors
 		opts.TableStatus = n.tableStatus
 		opts.GroupWaits, opts.LagExport = n.groupWaits, n.lagExport
 	}
@@ -206,12 +210,17 @@ func (n *Node) buildServers() {
 	}
 
 	n.openAccounts()
-	opts.Accounts, opts.MaxReservation = n.accounts, maxReservation(fair.HeapTarget())
+	opts.Accounts = n.accounts
+	opts.MaxReservation = maxReservation(fair.HeapTarget())
 	opts.LightDecoders, opts.HeavyDecoders = decoders(fair.HeapTarget())
 	n.api = api.New(opts)
+}
 
+// buildServers creates the request servers. The controller listeners have a separate server, which starts before and
+// stops after the client-facing one and is not subject to client limits.
+func (n *Node) buildServers() {
 	cfg := server.Config{
-		Now:             n.o.Clock.Now,
+		Now:             n.opts.Clock.Now,
 		MaxRequestBytes: maxRequestBytes(n.cfg, fair.HeapTarget()),
 		Accounts:        n.accounts,
 		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,
@@ -232,18 +241,19 @@ func (n *Node) buildServers() {
 	cfg.ReservedListeners = []string{n.cfg.InterBrokerListener()}
 	cfg.SendBufferBytes = bufferBytes(n.cfg, "socket.send.buffer.bytes")
 	cfg.ReceiveBufferBytes = bufferBytes(n.cfg, "socket.receive.buffer.bytes")
-	cfg.Metrics, cfg.AdmitConnection = &n.metrics.Server, n.quotas.AdmitConnection
+	cfg.Metrics = &n.metrics.Server
+	cfg.AdmitConnection = n.quotas.AdmitConnection
 	cfg.Limits = connectionLimits(n.effective.Load())
 	n.server = server.New(cfg, n.api)
 }
 
 // awaitMetadata waits until every component has applied all metadata committed so far. This may include creating
 // partition directories.
-func (n *Node) awaitMetadata() { n.await(n.metadataLog.HighWatermark()) }
+func (n *Node) awaitMetadata() { n.awaitOffset(n.metadataLog.HighWatermark()) }
 
-// await waits up to two seconds until the metadata before endOffset is applied. It returns immediately while a disk is
+// awaitOffset waits up to two seconds until the metadata before endOffset is applied. It returns immediately while a disk is
 // hung, because no new metadata can arrive.
-func (n *Node) await(endOffset int64) {
+func (n *Node) awaitOffset(endOffset int64) {
 	if n.hanging != nil && n.hanging.Hangs.Load() {
 		return
 	}

@@ -23,13 +23,13 @@ func cleanerConfig(static *config.Static, effective *config.Effective) logdir.Cl
 		return v
 	}
 
-	bufferBytes := 0
+	ioBufferBytes := 0
 	if key := "log.cleaner.io.buffer.size"; effective.IsSet(key) {
-		bufferBytes = int(max(number(key), 1))
+		ioBufferBytes = int(max(number(key), 1))
 	}
 
 	return logdir.CleanerConfig{
-		BufferBytes:       bufferBytes,
+		BufferBytes:       ioBufferBytes,
 		Enable:            static.Bool("log.cleaner.enable"),
 		Threads:           int(number("log.cleaner.threads")),
 		Backoff:           time.Duration(number("log.cleaner.backoff.ms")) * time.Millisecond,

@@ -22,8 +22,8 @@ func (n *Node) newChannel() *membership.Channel {
 	}
 
 	channel.Heartbeats = peer.NewConn(n.peerOptions("heartbeat", membership.HeartbeatTimeout), channel.Address)
-	channel.Requests = peer.NewConn(n.peerOptions("controller",
-		n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())), channel.Address)
+	requestTimeout := n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())
+	channel.Requests = peer.NewConn(n.peerOptions("controller", requestTimeout), channel.Address)
 	return channel
 }
 
@@ -55,7 +55,7 @@ func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) 
 		LeaderAddress: n.channel.Address,
 		Candidates:    n.controllerCandidates,
 		Connection:    n.peerOptions("voter", membership.ForwardTimeout),
-		Removed:       n.leave,
+		Removed:       n.restartAsObserver,
 	}
 
 	for _, m := range bootstrap.ConfiguredVoters(n.cfg) {

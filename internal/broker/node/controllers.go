@@ -39,29 +39,29 @@ type metadataLog interface {
 	Close() error
 }
 
-// role forwards the quorum's notifications to the controller, which is created later.
-type role struct {
+// roleRelay forwards the quorum's notifications to the controller, which is created later.
+type roleRelay struct {
 	controller *controller.Controller
 }
 
 // Lead implements quorum.Role.
-func (r *role) Lead(epoch int32) { r.controller.Lead(epoch) }
+func (r *roleRelay) Lead(epoch int32) { r.controller.Lead(epoch) }
 
 // Resign implements quorum.Role.
-func (r *role) Resign() { r.controller.Resign() }
+func (r *roleRelay) Resign() { r.controller.Resign() }
 
 // quorumOptions returns the options that controllers and observers have in common.
 func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 	o := quorumOptions(n.cfg)
 	o.FS, o.Dir = n.metadataFS(), n.metadata.LogPath()
 	o.ClusterID, o.NodeID, o.DirectoryID = n.clusterID, n.cfg.NodeID(), n.metadata.ID
-	o.Clock, o.Logger, o.Metrics = n.o.Clock, log, &n.metrics.Quorum
+	o.Clock, o.Logger, o.Metrics = n.opts.Clock, log, &n.metrics.Quorum
 	return o
 }
 
 // openController opens this node's quorum replica and creates the controller.
 func (n *Node) openController(plan bootstrap.Plan) (err error) {
-	relay := &role{}
+	relay := &roleRelay{}
 	opts := n.quorumOptions(n.logger(logging.Quorum))
 	opts.RaftID = plan.RaftID
 	opts.Voters = plan.Voters
@@ -79,7 +79,7 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 	}
 	n.metadataLog = n.quorum
 
-	bootstrapRecords, err := bootstrap.Records(n.o.FS, n.metadata.Path)
+	bootstrapRecords, err := bootstrap.Records(n.opts.FS, n.metadata.Path)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (n *Node) openController(plan bootstrap.Plan) (err error) {
 		Active:               n.becameActive,
 		Metrics:              &n.metrics.Controller,
 		Log:                  n.logger(logging.Controller),
-		MaxReplicationFactor: n.o.MaxReplicationFactor,
+		MaxReplicationFactor: n.opts.MaxReplicationFactor,
 	})
 	relay.controller = n.controller
 
@@ -117,7 +117,7 @@ func (n *Node) awaitsAllVoters() bool {
 	if voters := n.cfg.String("controller.quorum.first.start.voters"); voters != "auto" {
 		return voters == "all"
 	}
-	return n.o.AutoFormatted || n.o.ClusterID != "" || n.identity.New
+	return n.opts.AutoFormatted || n.opts.ClusterID != "" || n.identity.New
 }
 
 // openObserver opens this node's copy of the metadata log.
@@ -133,9 +133,13 @@ func (n *Node) openObserver() error {
 	})
 
 	opts := n.quorumOptions(n.log)
-	opts.RaftID, opts.Voters, opts.Static = quorum.JoinedRaftID(n.metadata.ID), n.plan.Voters, true
+	opts.RaftID = quorum.JoinedRaftID(n.metadata.ID)
+	opts.Voters = n.plan.Voters
+	opts.Static = true
+	opts.Source = n.source
+	opts.Failed = n.quorumFailed
 	// Only a broker's copy is disposable: the log of a controller may have counted toward a majority.
-	opts.Source, opts.Disposable, opts.Failed = n.source, !n.isController(), n.quorumFailed
+	opts.Disposable = !n.isController()
 
 	observer, err := quorum.Open(opts)
 	if err != nil {
@@ -186,7 +190,7 @@ func (n *Node) newNetwork() *quorum.Network {
 func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Options {
 	return peer.Options{
 		ClientID:       fmt.Sprintf("%s%d-%s", wire.NodeClientPrefix, n.cfg.NodeID(), purpose),
-		Dial:           n.security.DialController(n.o.Dial),
+		Dial:           n.security.DialController(n.opts.Dial),
 		ConnectTimeout: connectTimeout(n.cfg),
 		RequestTimeout: requestTimeout,
 		Negotiate:      true,

@@ -31,7 +31,7 @@ type durability struct {
 	done   chan struct{} // closed when runRecordDurability has returned
 
 	effective atomic.Bool    // log.durability is fsync
-	syncing   sync.WaitGroup // calls of claimOnceSynced
+	syncing   sync.WaitGroup // calls of syncEarlierRecords
 
 	mu       sync.Mutex // held while the directories are updated
 	switches int        // number of times that the setting has changed
@@ -104,9 +104,11 @@ func (n *Node) journalBytes(dir string) int64 {
 // must never be wrong, so it is written only after that is true and removed before fsync is turned off.
 func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	firstImage := n.publisher.Applied().EndOffset() == 0
-	n.log.Info("Writes are acknowledged "+map[bool]string{true: "after fsync", false: "from the page cache"}[fsync],
-		durabilityKey,
-		map[bool]string{true: durableFsync, false: "os"}[fsync])
+	if fsync {
+		n.log.Info("Writes are acknowledged after fsync", durabilityKey, durableFsync)
+	} else {
+		n.log.Info("Writes are acknowledged from the page cache", durabilityKey, "os")
+	}
 
 	if fsync && firstImage && n.cfg.IsStandalone() { // in a cluster, syncBeforeRegistration has already synced
 		if err := n.dirs.SyncAll(); err != nil {
@@ -125,25 +127,25 @@ func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	if b := image.Broker(n.cfg.NodeID()); b != nil {
 		state.epoch = b.Epoch
 	}
-	if err := n.claimLocked(); err != nil {
+	if err := n.saveEpochLocked(); err != nil {
 		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
 	}
 	state.mu.Unlock()
 
-	// The flusher is set before claimOnceSynced starts, so that each record is synced by one or the other.
+	// The flusher is set before syncEarlierRecords starts, so that each record is synced by one or the other.
 	if fsync {
 		n.replicas.SetFlusher(n.dirs)
 	} else {
 		n.replicas.SetFlusher(nil)
 	}
 	if fsync && !firstImage {
-		state.syncing.Go(func() { n.claimOnceSynced(switches) })
+		state.syncing.Go(func() { n.syncEarlierRecords(switches) })
 	}
 }
 
-// claimOnceSynced syncs the records that were acknowledged before fsync was enabled, which takes too long for the metadata publisher.
-// It then writes the marker, unless the setting has changed again. switches is the value of durability.switches at the change.
-func (n *Node) claimOnceSynced(switches int) {
+// syncEarlierRecords syncs the records that were acknowledged before fsync was enabled, which takes too long for the metadata
+// publisher. It then writes the marker, unless the setting has changed again, so that durability.switches no longer equals switches.
+func (n *Node) syncEarlierRecords(switches int) {
 	n.dirs.SyncLoaded()
 
 	state := n.durability
@@ -154,26 +156,26 @@ func (n *Node) claimOnceSynced(switches int) {
 	}
 
 	state.synced = true
-	if err := n.claimLocked(); err != nil {
+	if err := n.saveEpochLocked(); err != nil {
 		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
 		return
 	}
 	n.log.Info("The records from before log.durability=fsync was enabled are on disk")
 }
 
-// noteRegistration saves this process's broker epoch in the data directories before the
+// saveRegistration saves this process's broker epoch in the data directories before the
 // controller lets it lead.
-func (n *Node) noteRegistration(epoch int64) error {
+func (n *Node) saveRegistration(epoch int64) error {
 	d := n.durability
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.epoch = epoch
-	return n.claimLocked()
+	return n.saveEpochLocked()
 }
 
-// claimLocked stores the broker epoch and whether all records acknowledged in that epoch are synced. The caller must
+// saveEpochLocked stores the broker epoch and whether all records acknowledged in that epoch are synced. The caller must
 // hold durability.mu.
-func (n *Node) claimLocked() error {
+func (n *Node) saveEpochLocked() error {
 	if n.cfg.IsStandalone() {
 		n.dirs.SetBrokerEpoch(n.durability.epoch)
 		return nil
@@ -209,11 +211,11 @@ func (n *Node) runRecordDurability() {
 
 // recordDurability requests that the controller store value as the cluster-wide default of log.durability.
 func (n *Node) recordDurability(value string) error {
-	resp, err := n.channel.AlterConfigs(
-		&wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
-			ResourceType: metadata.BrokerResource,
-			Configs:      []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: durabilityKey, Value: &value}},
-		}}})
+	req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
+		ResourceType: metadata.BrokerResource,
+		Configs:      []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: durabilityKey, Value: &value}},
+	}}}
+	resp, err := n.channel.AlterConfigs(req)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,10 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/brolga-io/brolga/internal/base/fair"
+	"github.com/brolga-io/brolga/internal/base/web"
+	"github.com/brolga-io/brolga/internal/model/config"
 )
 
 // descriptors is the budget of the process's file descriptors (ulimit -n; Go has already raised the soft limit to the
@@ -29,11 +33,45 @@ func maxPartitionFiles(target int64) int {
 	return int(min(max(target/targetPerFile, least), most))
 }
 
-// budgetDescriptors divides limit among the users of file descriptors.
+// nodeDescriptors returns the budget of a node that may open limit descriptors. The schema registry, the table catalog and the HTTP
+// proxy are optional, and take their descriptors from the Kafka clients' share.
+func nodeDescriptors(cfg *config.Static, limit int) descriptors {
+	const (
+		// minProxyConns is added to the proxy's share, so that even a tiny limit allows a stream: only half of the connections may
+		// be streams.
+		minProxyConns = 2
+		// maxProxyConns is the proxy's default limit, which it also has when it runs on its own.
+		maxProxyConns = 4096
+	)
+
+	hasControllerListeners := len(cfg.ControllerListeners()) > 0
+	budget := budgetDescriptors(limit, maxPartitionFiles(fair.HeapTarget()), hasControllerListeners)
+
+	// The registry and the catalog each have as many connections as the console.
+	if cfg.String("schema.registry.listener") != web.Off {
+		budget.clients = max(1, budget.clients-budget.web)
+	}
+	if config.ServesTableCatalog(cfg.String) {
+		budget.clients = max(1, budget.clients-budget.web)
+	}
+
+	// Each of the proxy's streams keeps a connection open. With a limit of 20,000, a quarter is enough for 1,000 streams.
+	if cfg.String("http.proxy.listener") != web.Off {
+		budget.proxy = min(budget.clients/4+minProxyConns, maxProxyConns)
+		budget.clients = max(1, budget.clients-budget.proxy)
+	}
+	return budget
+}
+
+// budgetDescriptors divides limit among the users of file descriptors, other than the optional servers.
 func budgetDescriptors(limit, maxFiles int, controller bool) descriptors {
 	const maxBrokers, maxControllers, maxWeb, minSpare = 1024, 1024, 256, 64
 
-	budget := descriptors{files: min(limit/4, maxFiles), brokers: min(limit/16, maxBrokers), web: min(limit/32, maxWeb)}
+	budget := descriptors{
+		files:   min(limit/4, maxFiles),
+		brokers: min(limit/16, maxBrokers),
+		web:     min(limit/32, maxWeb),
+	}
 	if controller {
 		budget.controllers = min(limit/8, maxControllers)
 	}

@@ -131,7 +131,7 @@ func (n *Node) coordinatorOf(topic string) coordinator {
 	case metadata.TransactionTopic:
 		return n.transactions
 	case metadata.ShareStateTopic:
-		return n.shareStates
+		return n.shareCoordinator
 	}
 	return nil
 }
@@ -184,7 +184,8 @@ func (n *Node) notifyCoordinator(coord coordinator, image *metadata.Image, topic
 	if topic.Name == metadata.ShareStateTopic {
 		kept = &n.cachedShareBufferBytes
 	}
-	opts.NowMs, opts.KeptBytes = n.nowMs, func() int { return int(kept.Load()) }
+	opts.NowMs = n.nowMs
+	opts.KeptBytes = func() int { return int(kept.Load()) }
 	coord.Elected(number, epoch, partition.ShardLog(opts))
 }
 
@@ -194,9 +195,11 @@ func shardLogOptions(cfg *config.Static, topic string) replica.ShardLogOptions {
 	loadKey := "transaction.state.log.load.buffer.size"
 	switch topic {
 	case metadata.OffsetsTopic:
-		opts.Codec, loadKey = offsetsCodec(cfg), "offsets.load.buffer.size"
+		opts.Codec = offsetsCodec(cfg)
+		loadKey = "offsets.load.buffer.size"
 	case metadata.ShareStateTopic:
-		opts.Codec, loadKey = batch.Codec(cfg.Int("share.coordinator.state.topic.compression.codec")), "share.coordinator.load.buffer.size"
+		opts.Codec = batch.Codec(cfg.Int("share.coordinator.state.topic.compression.codec"))
+		loadKey = "share.coordinator.load.buffer.size"
 	}
 	if cfg.IsSet(loadKey) {
 		opts.LoadBytes = cfg.Int(loadKey)

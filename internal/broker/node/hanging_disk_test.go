@@ -15,12 +15,12 @@ func TestResponsesDoNotWaitForHungDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &Node{publisher: newPublisher(slog.New(slog.DiscardHandler)), hanging: &assignment.HangingDisk{}}
 		began := time.Now()
-		if n.await(1); time.Since(began) == 0 {
+		if n.awaitOffset(1); time.Since(began) == 0 {
 			t.Error("did not wait for what is on its way")
 		}
 		n.hanging.Hangs.Store(true)
 		began = time.Now()
-		if n.await(1); time.Since(began) != 0 {
+		if n.awaitOffset(1); time.Since(began) != 0 {
 			t.Errorf("waited for %v", time.Since(began))
 		}
 	})

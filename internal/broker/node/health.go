@@ -53,8 +53,10 @@ func (n *Node) Health() health.Report {
 
 	status := n.replicaStatus()
 	observed.Certificates = health.Current(status.Certificates, now)
-	observed.Replicas, observed.Mirrors = health.Current(status.Problems, now), health.Current(status.Mirrors, now)
-	observed.Memory, observed.Queues = health.Current(status.Memory, now), health.Current(status.Queues, now)
+	observed.Replicas = health.Current(status.Problems, now)
+	observed.Mirrors = health.Current(status.Mirrors, now)
+	observed.Memory = health.Current(status.Memory, now)
+	observed.Queues = health.Current(status.Queues, now)
 	observed.Tables = health.Current(status.Tables, now)
 
 	if observed.Quorum.Value.Leader < 0 {

@@ -29,6 +29,61 @@ const (
 // join starts the quorum, registers this broker, and waits until its own image shows it as unfenced. At that point the
 // partitions that it leads are ready.
 func (n *Node) join(ctx context.Context) error {
+	if err := n.connectPublisher(); err != nil {
+		return err
+	}
+
+	for _, l := range n.controllerListeners {
+		n.controllerServer.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
+	}
+	n.metadataLog.Start()
+
+	if !n.cfg.IsStandalone() {
+		// The warnings continue until Close, whereas ctx only governs the start.
+		running, stop := context.WithCancel(context.WithoutCancel(ctx))
+		n.stopLeaderless = stop
+		n.leaderless.Go(func() { n.logLeaderless(running) })
+	}
+
+	if len(n.controllerListeners) > 0 {
+		req, err := n.controllerRegistration()
+		if err != nil {
+			return err
+		}
+		n.controllerRegistrar = membership.NewControllerRegistrar(n.log, n.channel, n.publisher, req)
+		go n.controllerRegistrar.Run()
+		if n.voter = n.newVoter(req.Listeners); n.voter != nil {
+			go n.voter.Run()
+		}
+	}
+
+	n.unobserve = n.metadataLog.Observe(0, n.publisher)
+	if !n.isBroker() {
+		return nil
+	}
+
+	if err := n.awaitUnfenced(ctx); err != nil {
+		return err
+	}
+
+	if !n.publisher.Image().HasOwnFormats() {
+		n.log.Warn(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
+	}
+	_, disagreements := metadata.SharedConfigs(slices.Collect(n.publisher.Image().Brokers()))
+	for _, warning := range disagreements {
+		n.log.Warn(warning)
+	}
+
+	n.dirs.StartScrubber()
+	if !n.cfg.IsStandalone() {
+		n.hanging.Start()
+	}
+	return nil
+}
+
+// connectPublisher defines the steps that apply each metadata image, in the order in which they run. On a broker, it also creates
+// the registrar and the other components that only a broker's steps need.
+func (n *Node) connectPublisher() error {
 	// A node that is only a controller also publishes the batches that it replays, whose elections would raise their alert again.
 	startedMs := time.Now().UnixMilli()
 	countNewElections := func(image *metadata.Image, d *metadata.Delta) {
@@ -100,55 +155,9 @@ func (n *Node) join(ctx context.Context) error {
 	switch {
 	case !n.isController() || n.cfg.IsStandalone(): // its role in the quorum cannot change
 	case n.quorum == nil: // an observer
-		n.publisher.seen = n.joinQuorum
+		n.publisher.seen = n.restartIfAdded
 	default:
-		n.publisher.seen = n.leaveQuorum
-	}
-
-	for _, l := range n.controllerListeners {
-		n.controllerServer.ServeSecured(l.Name, l.socket, n.listenerSecurity(l.Name))
-	}
-	n.metadataLog.Start()
-
-	if !n.cfg.IsStandalone() {
-		// The warnings continue until Close, whereas ctx only governs the start.
-		running, stop := context.WithCancel(context.WithoutCancel(ctx))
-		n.stopLeaderless = stop
-		n.leaderless.Go(func() { n.logLeaderless(running) })
-	}
-
-	if len(n.controllerListeners) > 0 {
-		req, err := n.controllerRegistration()
-		if err != nil {
-			return err
-		}
-		n.controllerRegistrar = membership.NewControllerRegistrar(n.log, n.channel, n.publisher, req)
-		go n.controllerRegistrar.Run()
-		if n.voter = n.newVoter(req.Listeners); n.voter != nil {
-			go n.voter.Run()
-		}
-	}
-
-	n.unobserve = n.metadataLog.Observe(0, n.publisher)
-	if !n.isBroker() {
-		return nil
-	}
-
-	if err := n.awaitUnfenced(ctx); err != nil {
-		return err
-	}
-
-	if !n.publisher.Image().HasOwnFormats() {
-		n.log.Warn(metadata.OwnFormatsRequired(metadata.OwnFormatsFeatures))
-	}
-	_, disagreements := metadata.SharedConfigs(slices.Collect(n.publisher.Image().Brokers()))
-	for _, warning := range disagreements {
-		n.log.Warn(warning)
-	}
-
-	n.dirs.StartScrubber()
-	if !n.cfg.IsStandalone() {
-		n.hanging.Start()
+		n.publisher.seen = n.restartIfRemoved
 	}
 	return nil
 }
@@ -169,7 +178,7 @@ func (n *Node) prepareRegistration() error {
 		CordonedDirs: n.cordonedDirs,
 		WantsFence:   func() bool { return !n.listening.Load() || (n.hanging != nil && n.hanging.Hangs.Load()) },
 		Wake:         n.heartbeatWanted,
-		RegisteredAs: n.noteRegistration,
+		RegisteredAs: n.saveRegistration,
 		Interval:     n.durationOr("broker.heartbeat.interval.ms", heartbeatMs),
 		Session:      n.durationOr("broker.session.timeout.ms", sessionMs),
 		ReportLimit:  time.Duration(n.cfg.Long("log.dir.failure.timeout.ms")) * time.Millisecond,
@@ -200,7 +209,7 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 	go n.assigner.Run()
 	go n.runRecordDurability()
 
-	timeout := cmp.Or(n.o.joinTimeout, startupTimeout(n.cfg))
+	timeout := cmp.Or(n.opts.joinTimeout, startupTimeout(n.cfg))
 	deadline := time.NewTimer(timeout)
 	defer deadline.Stop()
 	var fetched int64 // as of the previous timeout, like waitedForQuorum

@@ -151,7 +151,7 @@ func controlsShutdown(t *testing.T, key string) {
 func fetcherReceiveBufferIs(bytes int) func(*testing.T, *testNode) {
 	return func(t *testing.T, n *testNode) {
 		var socket *net.TCPConn
-		n.o.Dial = func(address string, _ time.Duration) (net.Conn, error) {
+		n.opts.Dial = func(address string, _ time.Duration) (net.Conn, error) {
 			c, err := net.Dial("tcp", address)
 			socket, _ = c.(*net.TCPConn)
 			return c, err

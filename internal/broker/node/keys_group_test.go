@@ -127,10 +127,10 @@ var groupKeys = []keyCheck{
 	{"group.share.max.assignment.interval.ms", boundsGroupConfig(16000)},
 	{"share.coordinator.load.buffer.size", shardLogHas("7", metadata.ShareStateTopic, "LoadBytes")},
 	{"share.coordinator.state.topic.compression.codec", shardLogHas("1", metadata.ShareStateTopic, "Codec")},
-	{"share.coordinator.snapshot.update.records.per.snapshot", passes("70", "shareStates.o.Config.UpdatesPerSnapshot", "70")},
-	{"share.coordinator.cold.partition.snapshot.interval.ms", passes("70", "shareStates.o.Config.SnapshotAfterMs", "70")},
-	{"share.coordinator.state.topic.prune.interval.ms", passes("70", "shareStates.o.Config.PruneIntervalMs", "70")},
-	{"share.coordinator.write.timeout.ms", passes("70", "shareStates.o.Config.WriteTimeoutMs", "70")},
+	{"share.coordinator.snapshot.update.records.per.snapshot", passes("70", "shareCoordinator.o.Config.UpdatesPerSnapshot", "70")},
+	{"share.coordinator.cold.partition.snapshot.interval.ms", passes("70", "shareCoordinator.o.Config.SnapshotAfterMs", "70")},
+	{"share.coordinator.state.topic.prune.interval.ms", passes("70", "shareCoordinator.o.Config.PruneIntervalMs", "70")},
+	{"share.coordinator.write.timeout.ms", passes("70", "shareCoordinator.o.Config.WriteTimeoutMs", "70")},
 
 	// Record delivery in share groups.
 	{"group.share.record.lock.duration.ms", withNode("31000", func(t *testing.T, n *testNode) {

@@ -19,7 +19,7 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 			Path: logdir.AbsolutePath(d.Path), Offline: d.Offline, Cordoned: d.Cordoned,
 			TotalBytes: -1, UsableBytes: -1, // unknown
 		}
-		if u, err := n.o.Space(d.Path); err == nil && !d.Offline {
+		if u, err := n.opts.Space(d.Path); err == nil && !d.Offline {
 			described[i].TotalBytes, described[i].UsableBytes = u.Total, u.Usable
 		}
 	}

@@ -30,16 +30,16 @@ func isMember(all []quorum.Member, raftID uint64) bool {
 	return slices.ContainsFunc(all, func(m quorum.Member) bool { return m.RaftID == raftID })
 }
 
-// leaveQuorum is called for every image on a quorum member. If this controller has been removed, it restarts as an
+// restartIfRemoved is called for every image on a quorum member. If this controller has been removed, it restarts as an
 // observer. Its log is deleted, but its votes are kept, because it may be added again.
-func (n *Node) leaveQuorum(*metadata.Image) {
+func (n *Node) restartIfRemoved(*metadata.Image) {
 	if !isMember(n.quorum.Members(), n.quorum.RaftID()) && !n.quorum.Rejoining() {
-		n.leave()
+		n.restartAsObserver()
 	}
 }
 
-// leave restarts this controller after it was removed from the quorum.
-func (n *Node) leave() {
+// restartAsObserver restarts this controller after it was removed from the quorum.
+func (n *Node) restartAsObserver() {
 	if n.removed.Swap(true) {
 		return
 	}
@@ -65,8 +65,8 @@ func (n *Node) openJoined() error {
 	raftID := quorum.JoinedRaftID(n.metadata.ID)
 	members := n.metadataLog.Members()
 	if !n.metadataLog.MemberSince(n.metadataLog.HighWatermark()) {
-		n.log.Info("This controller is not a member of the quorum; it runs as an observer until it is added with kafka-metadata-quorum "+
-			"add-controller", "directoryId", n.metadata.ID.String())
+		n.log.Info("This controller is not a member of the quorum; it runs as an observer until it is added with "+
+			"kafka-metadata-quorum add-controller", "directoryId", n.metadata.ID.String())
 		return nil
 	}
 
@@ -78,10 +78,10 @@ func (n *Node) openJoined() error {
 	return n.openController(bootstrap.Plan{RaftID: raftID, Voters: members})
 }
 
-// joinQuorum is called with every image on an observing controller. Once the controller has been added to the quorum,
-// joinQuorum writes a snapshot of the image and restarts it as a member; the snapshot provides the membership at that
+// restartIfAdded is called with every image on an observing controller. Once the controller has been added to the quorum,
+// it writes a snapshot of the image and restarts it as a member; the snapshot provides the membership at that
 // offset. Membership is checked at the image's offset, because the log may be ahead of the image.
-func (n *Node) joinQuorum(image *metadata.Image) {
+func (n *Node) restartIfAdded(image *metadata.Image) {
 	if !n.metadataLog.MemberSince(image.EndOffset()) || n.joined.Swap(true) {
 		return
 	}
@@ -97,7 +97,7 @@ func (n *Node) joinQuorum(image *metadata.Image) {
 // quorumFailed stops the node after a fatal quorum error, and adds advice for the operator.
 func (n *Node) quorumFailed(err error) {
 	if errors.Is(err, quorum.ErrNotMember) {
-		n.leave() // its ErrRestart comes first, so the error below is dropped
+		n.restartAsObserver() // its ErrRestart comes first, so the error below is dropped
 	}
 	n.fail(bootstrap.Explain(n.bootstrapOptions(), err))
 }

@@ -74,7 +74,7 @@ func newMemoryWatch(node int32, clock sched.Clock, log *slog.Logger, limits []me
 
 // watchMemory starts to report the memory limits, whose components must exist by now.
 func (n *Node) watchMemory() {
-	n.memory = newMemoryWatch(n.cfg.NodeID(), n.o.Clock, n.log, n.memoryLimits())
+	n.memory = newMemoryWatch(n.cfg.NodeID(), n.opts.Clock, n.log, n.memoryLimits())
 	ctx, stop := context.WithCancel(context.Background())
 	n.memory.stop = stop
 	go n.memory.run(ctx)
@@ -115,11 +115,11 @@ func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 			limit.rejectedAt, limit.rejected = now, usage
 		}
 
-		high := !limit.highSince.IsZero() && now.Sub(limit.highSince) >= limit.grace
+		staysHigh := !limit.highSince.IsZero() && now.Sub(limit.highSince) >= limit.grace
 		recentlyRejected := now.Sub(limit.rejectedAt) < rejectionReportedFor
 		if recentlyRejected {
 			usage = limit.rejected // by now, the responsible user may be gone
-		} else if !high {
+		} else if !staysHigh {
 			continue
 		}
 
@@ -128,7 +128,7 @@ func (w *memoryWatch) check() (problems []health.MemoryProblem) {
 			Used: usage.Used, Capacity: usage.Capacity, Largest: usage.Largest, LargestUsed: usage.LargestUsed, Rejected: recentlyRejected,
 			Failover: failover,
 		}
-		if (newRejections || high) && now.Sub(limit.loggedAt) >= memoryLogInterval {
+		if (newRejections || staysHigh) && now.Sub(limit.loggedAt) >= memoryLogInterval {
 			limit.loggedAt = now
 			w.log.Warn(problem.Cause()+" "+problem.Remedy, "limit", limit.name)
 		}

@@ -129,7 +129,7 @@ func (n *Node) Unready() string {
 		return "the broker is fenced"
 	case !n.serving.Load():
 		return "the listeners are not open"
-	case n.o.Seeding != nil && n.o.Seeding():
+	case n.opts.Seeding != nil && n.opts.Seeding():
 		return "the initial resources have not been created yet"
 	}
 	return ""

@@ -30,7 +30,8 @@ func (p mirrorPeers) send(broker int32, peerReq mirror.PeerRequest) (result mirr
 		conns = p.slow
 	}
 
-	req, resp := &wire.AdminRequest{Operation: adminapi.MirrorPeerOperation, Arguments: arguments}, new(wire.DocumentResponse)
+	req := &wire.AdminRequest{Operation: adminapi.MirrorPeerOperation, Arguments: arguments}
+	resp := new(wire.DocumentResponse)
 	if err := cmp.Or(conns.send(broker, "mirror", peerReq.Mirror, req, resp), resp.Err()); err != nil {
 		return result, err
 	}
@@ -45,7 +46,11 @@ func (n *Node) buildMirrors() {
 	}
 
 	n.mirrorPeers = mirrorPeers{reports: newBrokerConns(n, 2*time.Second), slow: newBrokerConns(n, time.Minute)}
-	files := mirror.Files{Dir: n.cfg.String("mirror.config.dir"), System: config.Sources{Env: os.LookupEnv, File: os.ReadFile}, Dial: n.o.Dial}
+	files := mirror.Files{
+		Dir:    n.cfg.String("mirror.config.dir"),
+		System: config.Sources{Env: os.LookupEnv, File: os.ReadFile},
+		Dial:   n.opts.Dial,
+	}
 	client := controller.StorageClient{BrokerID: n.cfg.NodeID(), BrokerEpoch: n.brokerEpoch, Send: n.channel.ChangeStorage}
 
 	n.mirrors = mirror.New(mirror.Options{
@@ -64,11 +69,13 @@ func (n *Node) buildMirrors() {
 			return config.MirroredDefaults(n.effectiveIn(image).Lookup)
 		},
 		CreateCoordinatorTopic: func(name string) error { // as a side effect of the first lookup
-			req, resp := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}, new(wire.FindCoordinatorResponse)
+			req := &wire.FindCoordinatorRequest{CoordinatorKeys: []string{"mirror"}}
 			if name == metadata.ShareStateTopic {
-				req.KeyType, req.CoordinatorKeys = 2, []string{share.KeyOf("mirror", wire.UUID{}, 0)} // a share partition
+				req.KeyType = 2 // a share partition
+				req.CoordinatorKeys = []string{share.KeyOf("mirror", wire.UUID{}, 0)}
 			}
 
+			resp := new(wire.FindCoordinatorResponse)
 			err := n.shareSender.send(n.cfg.NodeID(), "mirror", "", req, resp)
 			if err == nil && len(resp.Coordinators) == 1 && resp.Coordinators[0].ErrorCode != wire.None {
 				return resp.Coordinators[0].ErrorCode

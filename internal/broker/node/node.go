@@ -52,7 +52,7 @@ import (
 // Node is a running broker, controller or combined node.
 type Node struct {
 	cfg       *config.Static
-	o         Options
+	opts      Options
 	log       *slog.Logger
 	clusterID string
 	identity  bootstrap.Identity
@@ -123,15 +123,15 @@ type Node struct {
 	cachedBufferBytes, cachedShareBufferBytes atomic.Int64
 	groups                                    *group.Coordinator
 
-	transactions   *txn.Coordinator
-	verifier       *txn.Verifier
-	orphans        *txn.Orphans
-	producerIDs    *txn.ProducerIDs
-	shareStates    *share.Coordinator
-	shareSender    *shareSender
-	sharePersister *share.Persister
-	shares         *share.Leader
-	txnSender      *txnSender
+	transactions     *txn.Coordinator
+	verifier         *txn.Verifier
+	orphans          *txn.Orphans
+	producerIDs      *txn.ProducerIDs
+	shareCoordinator *share.Coordinator
+	shareSender      *shareSender
+	sharePersister   *share.Persister
+	shares           *share.Leader
+	txnSender        *txnSender
 
 	quotas           *quota.Manager
 	api              *api.API
@@ -159,7 +159,7 @@ type Node struct {
 func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error) {
 	n := &Node{
 		cfg:             cfg,
-		o:               opts.withDefaults(),
+		opts:            opts.withDefaults(),
 		log:             opts.Log,
 		failed:          make(chan error, 1),
 		heartbeatWanted: make(chan struct{}, 1),
@@ -171,29 +171,17 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 
 	// n.o.FS is replaced with the file system of n.space, which therefore sees the writes to it that fail on a full disk.
 	n.space = diskspace.New(diskspace.Options{
-		FS:           &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry},
-		Space:        n.o.Space,
+		FS:           &vfs.RetryFS{FS: n.opts.FS, Waiting: n.logStorageRetry},
+		Space:        n.opts.Space,
 		Dirs:         append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),
 		ReserveBytes: cfg.Long("log.dir.reserve.bytes"),
 		Optional:     commitlog.IsCompactionOutput,
 		Log:          n.logger(logging.Logs),
 	})
-	n.o.FS = n.space.FS()
+	n.opts.FS = n.space.FS()
 	defer context.AfterFunc(ctx, n.space.Stop)() // allows canceling a start that is waiting for disk space
 
-	maxFiles := maxPartitionFiles(fair.HeapTarget())
-	n.descriptors = budgetDescriptors(cmp.Or(opts.DescriptorLimit, descriptorLimit()), maxFiles, len(cfg.ControllerListeners()) > 0)
-	// The schema registry, the table catalog and the HTTP proxy take their descriptors from the Kafka clients' share.
-	if cfg.String("schema.registry.listener") != web.Off { // it has as many connections as the console
-		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
-	}
-	if config.ServesTableCatalog(cfg.String) {
-		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.web)
-	}
-	if cfg.String("http.proxy.listener") != web.Off {
-		n.descriptors.proxy = min(n.descriptors.clients/4+2, 4096)
-		n.descriptors.clients = max(1, n.descriptors.clients-n.descriptors.proxy)
-	}
+	n.descriptors = nodeDescriptors(cfg, cmp.Or(opts.DescriptorLimit, descriptorLimit()))
 
 	n.effective.Store(&config.Effective{Static: cfg})
 	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
@@ -207,10 +195,10 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 	n.watchDisks()
 
 	// Close also handles a node that has completed only some of these steps.
-	for _, step := range []func() error{
+	steps := []func() error{
 		ctx.Err,
 		n.openSecurity,
-		func() error { return n.preflight(ctx) }, // the steps before and including this one modify no file
+		func() error { return n.preflight(ctx) }, // no file is modified up to here
 		n.openAudit,
 		n.openStorage,
 		n.listen,
@@ -218,7 +206,8 @@ func Start(ctx context.Context, cfg *config.Static, opts Options) (*Node, error)
 		func() error { return n.join(ctx) },
 		n.serve,
 		n.serveMetrics,
-	} {
+	}
+	for _, step := range steps {
 		if err := step(); err != nil {
 			return nil, errors.Join(explainDiskError(err), n.Close())
 		}
@@ -258,9 +247,11 @@ func (n *Node) isController() bool { return n.cfg.HasRole(config.RoleController)
 // listen opens the controller listeners. The broker listeners wait for awaitUnfenced, except for those with port 0: the broker needs
 // their numbers to register, and nobody can be waiting for them.
 func (n *Node) listen() error {
-	n.listeners, n.controllerListeners = withoutSockets(n.cfg.Listeners()), withoutSockets(n.cfg.ControllerListeners())
+	n.listeners = withoutSockets(n.cfg.Listeners())
+	n.controllerListeners = withoutSockets(n.cfg.ControllerListeners())
 
-	if err := n.bind(n.listeners, func(address string) bool { return !strings.HasSuffix(address, ":0") }); err != nil {
+	hasFixedPort := func(address string) bool { return !strings.HasSuffix(address, ":0") }
+	if err := n.bind(n.listeners, hasFixedPort); err != nil {
 		return err
 	}
 	return n.bind(n.controllerListeners, nil)
@@ -293,7 +284,7 @@ func (n *Node) Address(listener string) string {
 }
 
 // Faults returns Options.Faults, which other servers in the process also apply.
-func (n *Node) Faults() *fault.Injector { return n.o.Faults }
+func (n *Node) Faults() *fault.Injector { return n.opts.Faults }
 
 // Metrics returns the node's metrics, to which other servers in the process add theirs.
 func (n *Node) Metrics() *metrics.Registry { return n.metrics }

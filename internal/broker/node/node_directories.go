@@ -41,7 +41,7 @@ func (n *Node) watchDisks() {
 	}
 
 	session := n.durationOr("broker.session.timeout.ms", defaultSessionMs)
-	n.hanging = assignment.NewHangingDisk(n.o.FS, assignment.HangingDiskOptions{
+	n.hanging = assignment.NewHangingDisk(n.opts.FS, assignment.HangingDiskOptions{
 		Log:     n.log,
 		Broker:  n.cfg.NodeID(),
 		Session: session,
@@ -61,7 +61,7 @@ func (n *Node) watchDisks() {
 // dataFS returns the file system for partitions.
 func (n *Node) dataFS() vfs.FS {
 	if n.hanging == nil {
-		return n.o.FS
+		return n.opts.FS
 	}
 	return n.hanging.Data
 }
@@ -69,7 +69,7 @@ func (n *Node) dataFS() vfs.FS {
 // metadataFS returns the file system for the metadata log.
 func (n *Node) metadataFS() vfs.FS {
 	if n.hanging == nil {
-		return n.o.FS
+		return n.opts.FS
 	}
 	return n.hanging.Meta
 }

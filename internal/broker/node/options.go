@@ -88,4 +88,4 @@ func (o Options) withDefaults() Options {
 }
 
 // nowMs returns the wall-clock time in Unix milliseconds.
-func (n *Node) nowMs() int64 { return sched.WallMs(n.o.Clock) }
+func (n *Node) nowMs() int64 { return sched.WallMs(n.opts.Clock) }

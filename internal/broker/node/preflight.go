@@ -18,7 +18,7 @@ import (
 // the directories and the metadata on an overlay of the file system, so every check in bootstrap.Identify, logdir.Open
 // and openMetadata is part of the preflight.
 func (n *Node) preflight(ctx context.Context) (err error) {
-	overlay := vfs.NewOverlay(n.o.FS)
+	overlay := vfs.NewOverlay(n.opts.FS)
 	opts := n.bootstrapOptions()
 	opts.FS = overlay
 
@@ -26,10 +26,11 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	if err := kafkaimport.Check(overlay, n.cfg); err != nil {
 		return err
 	}
-	for _, check := range []func() error{func() error { return bootstrap.Preflight(opts) }, n.checkListeners} {
-		if err := check(); err != nil {
-			return err
-		}
+	if err := bootstrap.Preflight(opts); err != nil {
+		return err
+	}
+	if err := n.checkListeners(); err != nil {
+		return err
 	}
 
 	if n.identity, err = bootstrap.Identify(ctx, opts); err != nil {
@@ -37,21 +38,21 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	}
 
 	dirs, err := logdir.Check(n.logDirConfig(), overlay)
-	if err = n.explainUnformatted(err); err != nil {
-		return err
+	if err != nil {
+		return n.explainUnformatted(err)
 	}
 
 	scratch := &Node{
 		cfg:       n.cfg,
-		o:         n.o,
+		opts:      n.opts,
 		log:       slog.New(slog.DiscardHandler),
 		security:  n.security,
 		clusterID: n.identity.ClusterID,
 		metrics:   new(metrics.Registry),
-		runtime:   shard.NewRuntime(n.o.Clock),
+		runtime:   shard.NewRuntime(n.opts.Clock),
 	}
 	defer scratch.runtime.Close()
-	scratch.o.FS = overlay
+	scratch.opts.FS = overlay
 
 	if scratch.metadata, err = bootstrap.OpenMetadataDir(opts, n.identity, dirs); err != nil {
 		return err
@@ -86,13 +87,16 @@ func (n *Node) checkStoredMetadata() error {
 // open port as a sign of a live process, and log recovery may take a long time.
 func (n *Node) checkListeners() error {
 	all := withoutSockets(slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()))
-	if err := n.bind(all, n.o.canBind); err != nil {
+	if err := n.bind(all, n.opts.canBind); err != nil {
 		return err
 	}
 	closeAll(all)
 
-	if _, err := n.metricsAddress(); err != nil || n.o.Preflight == nil {
+	if _, err := n.metricsAddress(); err != nil {
 		return err
 	}
-	return n.o.Preflight(n.security)
+	if n.opts.Preflight == nil {
+		return nil
+	}
+	return n.opts.Preflight(n.security)
 }

@@ -95,8 +95,8 @@ func checkLevels(image *metadata.Image) error {
 // explainNewer adds an explanation to the error for a record that this release does not support.
 func explainNewer(err error) error {
 	if errors.Is(err, wire.ErrUnknownRecordType) || errors.Is(err, wire.ErrUnsupportedRecordVersion) {
-		return fmt.Errorf("the record was written by a newer release and is not supported by this one; restart with the newer release "+
-			"(%w)", err)
+		return fmt.Errorf("the record was written by a newer release and is not supported by this one; "+
+			"restart with the newer release (%w)", err)
 	}
 	return err
 }

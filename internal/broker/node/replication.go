@@ -31,7 +31,7 @@ func (l leaderConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, 
 // each connection.
 func (n *Node) connectLeader(brokerID int32) replica.Leader {
 	opts := n.peerOptions("fetcher", time.Duration(n.cfg.Long("replica.socket.timeout.ms"))*time.Millisecond)
-	dial := n.o.Dial
+	dial := n.opts.Dial
 	opts.MaxResponseBytes = n.cfg.Int("socket.request.max.bytes")
 	opts.Repeatable = true
 

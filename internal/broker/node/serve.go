@@ -104,8 +104,8 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 	return limits
 }
 
-// Close stops serving clients and then stops the other components in reverse startup order. The clean-shutdown file is
-// written last, and only if all logs were synced. That has no time limit, so Close blocks while a disk hangs.
+// Close stops serving clients and then stops the other components. The clean-shutdown file is written last, and only if all
+// logs were synced. That has no time limit, so Close blocks while a disk hangs.
 //
 // Start also calls Close after any of its steps has failed, so most components may be missing.
 func (n *Node) Close() error {
@@ -134,12 +134,13 @@ func (n *Node) Close() error {
 		n.metricsHTTP.Close()
 	}
 
-	// The leaderships are transferred while the server is still running, so that followers can fetch and clients learn the new leaders.
+	// The broker keeps serving during the leadership transfers, because it leads each partition until its transfer is complete.
 	approved := false
 	if n.serving.Load() && n.registrar != nil && usesControlledShutdown(n.cfg) {
-		extra := time.Duration(n.publisher.Image().PartitionCount()) * handoverPerPartition
-		approved = n.registrar.ControlledShutdown(handoverTimeout + extra)
-		begin = begin.Add(max(0, time.Since(begin)-handoverTimeout)) // a long leadership transfer postpones the other deadlines
+		extra := time.Duration(n.publisher.Image().PartitionCount()) * leadershipTransferPerPartition
+		approved = n.registrar.ControlledShutdown(leadershipTransferTimeout + extra)
+		// A long leadership transfer postpones the other deadlines.
+		begin = begin.Add(max(0, time.Since(begin)-leadershipTransferTimeout))
 	}
 
 	n.stopServer(max(minRequestGrace, requestsDeadline-time.Since(begin)))
@@ -162,11 +163,11 @@ func (n *Node) Close() error {
 	if n.groups != nil {
 		n.groups.Close()
 	}
-	if n.shareStates != nil {
+	if n.shareCoordinator != nil {
 		n.shareSender.close() // first, to abort the requests to other brokers that are in flight
 		n.sharePersister.Close()
 		n.shares.Close()
-		n.shareStates.Close()
+		n.shareCoordinator.Close()
 	}
 	if n.transactions != nil {
 		n.txnSender.close() // likewise
@@ -186,7 +187,7 @@ func (n *Node) Close() error {
 	n.audit.Close()
 	n.space.Close()
 	if n.dirs != nil {
-		disposable := n.o.Disposable != nil && n.o.Disposable()
+		disposable := n.opts.Disposable != nil && n.opts.Disposable()
 		errs = append(errs, n.dirs.Close(!disposable), n.metadata.Close())
 	}
 

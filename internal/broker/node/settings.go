@@ -56,8 +56,8 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	}
 
 	n.cordon(effective)
-	if ms, ok := effective.Lookup("producer.id.expiration.ms"); ok {
-		if ms, err := strconv.ParseInt(ms, 10, 64); err == nil {
+	if text, ok := effective.Lookup("producer.id.expiration.ms"); ok {
+		if ms, err := strconv.ParseInt(text, 10, 64); err == nil {
 			n.dirs.SetProducerIDExpiration(ms)
 		}
 	}
@@ -113,7 +113,8 @@ func (n *Node) effectiveIn(image *metadata.Image) *config.Effective {
 
 // brokerConfigsIn returns this node's dynamic configs in an image, from the cache if they are the same as in the previous call.
 func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
-	cluster, broker := image.Config(metadata.BrokerResource, ""), image.Config(metadata.BrokerResource, strconv.Itoa(int(n.cfg.NodeID())))
+	cluster := image.Config(metadata.BrokerResource, "")
+	broker := image.Config(metadata.BrokerResource, strconv.Itoa(int(n.cfg.NodeID())))
 	if last := n.brokerConfigs.Load(); last != nil && maps.Equal(last.cluster, cluster) && maps.Equal(last.broker, broker) {
 		return last
 	}
@@ -139,8 +140,8 @@ func (n *Node) logIgnored(ignored []config.Ignored) {
 			fallback = "The effective value is " + effective + "."
 		}
 
-		n.log.Error(fmt.Sprintf("Ignoring stored dynamic config %s=%s: %s %s To remove it, run: kafka-configs --alter --entity-type "+
-			"brokers %s --delete-config %s",
+		n.log.Error(fmt.Sprintf("Ignoring stored dynamic config %s=%s: %s %s To remove it, run: "+
+			"kafka-configs --alter --entity-type brokers %s --delete-config %s",
 			entry.Name, entry.Value, errorSentence(entry.Reason), fallback, entity, entry.Name))
 	}
 }

@@ -32,7 +32,7 @@ func (n *Node) sharePartitions() int32 {
 // buildShareGroups creates the share coordinator and the persister, which sends requests to the share coordinators of
 // all brokers.
 func (n *Node) buildShareGroups() {
-	n.shareStates = share.New(share.Options{
+	n.shareCoordinator = share.New(share.Options{
 		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Log: n.logger(logging.Share),
 		Exists: func(topic wire.UUID, partition int32) bool {
 			t := n.publisher.Image().TopicByID(topic)
@@ -58,12 +58,12 @@ type shareSender struct {
 // statePartition returns the partition of __share_group_state that stores a share partition's state, for use as a
 // request key.
 func (s *shareSender) statePartition(group string, topic wire.UUID, partition int32) string {
-	return strconv.Itoa(int(s.n.shareStates.PartitionFor(share.KeyOf(group, topic, partition))))
+	return strconv.Itoa(int(s.n.shareCoordinator.PartitionFor(share.KeyOf(group, topic, partition))))
 }
 
 // listOffsets sends a ListOffsets request to the leaders of its partitions and merges the responses.
 func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
-	image, byLeader := n.publisher.Image(), map[int32]*wire.ListOffsetsRequest{}
+	image := n.publisher.Image()
 	resp := &wire.ListOffsetsResponse{}
 	addUnavailable := func(topic string, partition int32) {
 		row := wire.ListOffsetsResponseListOffsetsPartitionResponse{}
@@ -74,6 +74,7 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 		})
 	}
 
+	byLeader := map[int32]*wire.ListOffsetsRequest{}
 	for _, reqTopic := range req.Topics {
 		topic := image.TopicByName(reqTopic.Name)
 		for _, reqPartition := range reqTopic.Partitions {
@@ -119,7 +120,7 @@ func (s *shareSender) InitializeShareGroupState(
 	broker int32, req *wire.InitializeShareGroupStateRequest,
 ) (*wire.InitializeShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.Initialize(req), nil
+		return s.n.shareCoordinator.Initialize(req), nil
 	}
 	resp := new(wire.InitializeShareGroupStateResponse)
 	return resp, s.send(broker, "share groups", req.GroupId, req, resp)
@@ -128,11 +129,11 @@ func (s *shareSender) InitializeShareGroupState(
 // ReadShareGroupState implements share.Sender.
 func (s *shareSender) ReadShareGroupState(broker int32, req *wire.ReadShareGroupStateRequest) (*wire.ReadShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.Read(req), nil
+		return s.n.shareCoordinator.Read(req), nil
 	}
 	resp := new(wire.ReadShareGroupStateResponse)
-	return resp, s.send(broker, "share state",
-		s.statePartition(req.GroupId, req.Topics[0].TopicId, req.Topics[0].Partitions[0].Partition), req, resp)
+	key := s.statePartition(req.GroupId, req.Topics[0].TopicId, req.Topics[0].Partitions[0].Partition)
+	return resp, s.send(broker, "share state", key, req, resp)
 }
 
 // WriteShareGroupState implements share.Sender.
@@ -140,11 +141,11 @@ func (s *shareSender) WriteShareGroupState(
 	broker int32, req *wire.WriteShareGroupStateRequest,
 ) (*wire.WriteShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.Write(req), nil
+		return s.n.shareCoordinator.Write(req), nil
 	}
 	resp := new(wire.WriteShareGroupStateResponse)
-	return resp, s.send(broker, "share state",
-		s.statePartition(req.GroupId, req.Topics[0].TopicId, req.Topics[0].Partitions[0].Partition), req, resp)
+	key := s.statePartition(req.GroupId, req.Topics[0].TopicId, req.Topics[0].Partitions[0].Partition)
+	return resp, s.send(broker, "share state", key, req, resp)
 }
 
 // DeleteShareGroupState implements share.Sender.
@@ -152,7 +153,7 @@ func (s *shareSender) DeleteShareGroupState(
 	broker int32, req *wire.DeleteShareGroupStateRequest,
 ) (*wire.DeleteShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.Delete(req), nil
+		return s.n.shareCoordinator.Delete(req), nil
 	}
 	resp := new(wire.DeleteShareGroupStateResponse)
 	return resp, s.send(broker, "share groups", req.GroupId, req, resp)
@@ -163,7 +164,7 @@ func (s *shareSender) ReadShareGroupStateSummary(
 	broker int32, req *wire.ReadShareGroupStateSummaryRequest,
 ) (*wire.ReadShareGroupStateSummaryResponse, error) {
 	if broker == s.n.cfg.NodeID() {
-		return s.n.shareStates.ReadSummary(req), nil
+		return s.n.shareCoordinator.ReadSummary(req), nil
 	}
 	resp := new(wire.ReadShareGroupStateSummaryResponse)
 	return resp, s.send(broker, "share groups", req.GroupId, req, resp)

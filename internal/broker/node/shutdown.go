@@ -11,10 +11,10 @@ import (
 // The steps of Close that wait for clients or other nodes have deadlines, measured from the start of the shutdown, so a slow step
 // leaves less time for the following ones. The logs are synced afterwards.
 const (
-	// handoverTimeout is how long a broker waits for its leadership transfers.
-	handoverTimeout = 900 * time.Millisecond
-	// handoverPerPartition extends that, because the controller writes a record for each partition of the broker.
-	handoverPerPartition = 200 * time.Microsecond
+	// leadershipTransferTimeout is how long a broker waits for its leadership transfers.
+	leadershipTransferTimeout = 900 * time.Millisecond
+	// leadershipTransferPerPartition extends that, because the controller writes a record for each partition of the broker.
+	leadershipTransferPerPartition = 200 * time.Microsecond
 	// requestsDeadline is the deadline for in-flight requests.
 	requestsDeadline = 1100 * time.Millisecond
 	// minRequestGrace is the minimum grace period for in-flight requests.

@@ -16,7 +16,7 @@ type snapshots struct {
 	nowMs      func() int64
 	failed     func(error)
 
-	testNode sync.WaitGroup
+	writing sync.WaitGroup
 
 	mu     sync.Mutex
 	busy   bool  // a snapshot is being written
@@ -33,19 +33,20 @@ func (s *snapshots) step(image *metadata.Image, _ *metadata.Delta) {
 		s.lastMs = now
 	}
 
-	due := bytes >= s.maxBytes || (s.intervalMs > 0 && bytes > 0 && now-s.lastMs >= s.intervalMs)
+	intervalElapsed := s.intervalMs > 0 && now-s.lastMs >= s.intervalMs
+	due := bytes >= s.maxBytes || (intervalElapsed && bytes > 0)
 	// Kafka cannot load a snapshot that ends in an open transaction.
 	if s.busy || !due || image.InTransaction() {
 		return
 	}
 
 	s.busy, s.lastMs = true, now
-	s.testNode.Add(1)
+	s.writing.Add(1)
 	go s.runWrite(image)
 }
 
 func (s *snapshots) runWrite(image *metadata.Image) {
-	defer s.testNode.Done()
+	defer s.writing.Done()
 	err := s.writeNow(image)
 
 	s.mu.Lock()
@@ -72,4 +73,4 @@ func (s *snapshots) writeNow(image *metadata.Image) error {
 }
 
 // close waits for a snapshot in progress.
-func (s *snapshots) close() { s.testNode.Wait() }
+func (s *snapshots) close() { s.writing.Wait() }

@@ -23,7 +23,7 @@ const lateTransactionBufferMs = 5 * 60 * 1000
 // openStorage opens the data directories and recovers their logs.
 func (n *Node) openStorage() (err error) {
 	n.clusterID = n.identity.ClusterID
-	if err := kafkaimport.Import(n.o.FS, n.cfg, n.log); err != nil {
+	if err := kafkaimport.Import(n.opts.FS, n.cfg, n.log); err != nil {
 		return err
 	}
 
@@ -33,7 +33,7 @@ func (n *Node) openStorage() (err error) {
 	if n.identity.New {
 		n.log.Info("Formatted the data directories for a new cluster", "clusterId", n.clusterID, "dirs", n.cfg.LogDirs())
 	}
-	n.warnIfCaseInsensitive(n.o.FS)
+	n.warnIfCaseInsensitive(n.opts.FS)
 
 	if err := n.syncBeforeRegistration(); err != nil {
 		return err
@@ -71,14 +71,14 @@ func (n *Node) logDirConfig() logdir.Config {
 		ScrubInterval:           time.Duration(n.cfg.Long("log.scrub.interval.ms")) * time.Millisecond,
 		Replicated:              !n.cfg.IsStandalone(),
 		MaxOpenFiles:            n.descriptors.files,
-		Machine:                 n.o.Machine,
+		Machine:                 n.opts.Machine,
 		OnFailure:               n.directoryFailed,
 		FlushTimes:              &n.metrics.Log.Flush,
 		Logger:                  n.logger(logging.Logs),
 		NewID:                   newID,
 		Admit:                   n.space.Admit,
 		JournalBytes:            n.journalBytes,
-		OnProgress:              n.o.OnProgress,
+		OnProgress:              n.opts.OnProgress,
 	}
 }
 
@@ -102,7 +102,8 @@ func (n *Node) logConfig() *commitlog.Config {
 // explainDiskError adds advice to a failed file operation, unless it has that advice already. Other errors are returned unchanged.
 func explainDiskError(err error) error {
 	const advice = "Check the mount and the files' permissions, repair or replace the disk if it has failed, and restart the node"
-	if (!errors.Is(err, commitlog.ErrStorage) && !errors.Is(err, syscall.EIO)) || strings.Contains(err.Error(), advice) {
+	isDiskError := errors.Is(err, commitlog.ErrStorage) || errors.Is(err, syscall.EIO)
+	if !isDiskError || strings.Contains(err.Error(), advice) {
 		return err
 	}
 	return fmt.Errorf("%w. %s", err, advice)

@@ -84,7 +84,7 @@ func (n *Node) AttachTables(s *TableService) { n.tables.service.Store(s) }
 func (n *Node) ExportedTopics() map[string]config.TopicSettings {
 	exported := n.tables.topics()
 	maps.DeleteFunc(exported, func(topic string, _ config.TopicSettings) bool {
-		return !n.leadsTable(topic) || n.tableRefusal(topic) != ""
+		return !n.leadsTable(topic) || n.tableRejection(topic) != ""
 	})
 	return exported
 }
@@ -100,8 +100,8 @@ func (n *Node) leadsTable(topic string) bool {
 	return t != nil && t.Partition(0) != nil && t.Partition(0).Leader == n.cfg.NodeID()
 }
 
-// tableRefusal returns why this broker may not export a topic, or "" if it may. For the topic "", it returns why it may export none.
-func (n *Node) tableRefusal(topic string) string {
+// tableRejection returns why this broker may not export a topic, or "" if it may. For the topic "", it returns why it may export none.
+func (n *Node) tableRejection(topic string) string {
 	allowed := n.cfg.List("tables.allowed.topics")
 	switch {
 	case n.cfg.String("tables.url") == "":
@@ -130,7 +130,7 @@ func (n *Node) enabledTables(visible func(string) bool) (own, others []adminapi.
 		}
 
 		t, known := written[topic]
-		switch rejection := n.tableRefusal(topic); {
+		switch rejection := n.tableRejection(topic); {
 		case !n.leadsTable(topic):
 			others = append(others, unwrittenTable(topic, adminapi.TableFailing,
 				"the leader of partition 0 has not reported on the table; check that it is running a release that supports tables"))
@@ -155,7 +155,7 @@ func (n *Node) tableProblems() (all []health.TableProblem) {
 	own, _ := n.enabledTables(n.leadsTable)
 	counts := map[health.Name]int{}
 	for _, t := range own {
-		if n.tableRefusal(t.Topic) != "" { // waiting will not help
+		if n.tableRejection(t.Topic) != "" { // waiting will not help
 			t.State = adminapi.TableBlocked
 		}
 		for _, p := range t.Problems() {
@@ -171,7 +171,7 @@ func (n *Node) tableProblems() (all []health.TableProblem) {
 // tableStatus implements api.TableStatusFunc.
 func (n *Node) tableStatus(query adminapi.TableQuery, user string, visible func(string) bool) (status adminapi.TableStatus) {
 	status.Leader = n.leadsTable(query.Topic)
-	status.Refusal = n.tableRefusal(query.Topic)
+	status.Refusal = n.tableRejection(query.Topic)
 	status.Tables, status.Others = n.enabledTables(visible)
 
 	service := n.tables.service.Load()

@@ -18,11 +18,14 @@ import (
 // buildTiering creates the manager of tiered storage on a broker. Without storage.url, it is idle unless the cluster is restored.
 func (n *Node) buildTiering() error {
 	store, err := remotelog.OpenStore(n.cfg)
-	if store == nil && err == nil && n.isBroker() && n.cfg.Bool("remote.log.storage.system.enable") {
-		n.log.Warn("Tiered storage is disabled although remote.log.storage.system.enable is true; set storage.url")
-	}
-	if err != nil || !n.isBroker() {
+	if err != nil {
 		return err
+	}
+	if !n.isBroker() {
+		return nil
+	}
+	if store == nil && n.cfg.Bool("remote.log.storage.system.enable") {
+		n.log.Warn("Tiered storage is disabled although remote.log.storage.system.enable is true; set storage.url")
 	}
 
 	n.remote = tiering.New(tiering.Options{
@@ -61,7 +64,8 @@ func (n *Node) storeHealth(image *metadata.Image, now time.Time) []health.Object
 		status = n.remote.Status(adminapi.StorageStatusQuery{})
 	}
 
-	store, restore := status.Observe(n.cfg.NodeID(), now), n.remote.RestoreStatus()
+	store := status.Observe(n.cfg.NodeID(), now)
+	restore := n.remote.RestoreStatus()
 	store.Restore = restore.Observe()
 	if status.ReportsBackups(store.Broker) {
 		store.Backups = new(n.backupStatus()).Observe(&restore, now)

@@ -38,7 +38,7 @@ func (n *Node) transactionPartitions() int32 {
 // buildTransactions creates the transaction coordinator and the transaction verifier.
 func (n *Node) buildTransactions() {
 	n.producerIDs = txn.NewProducerIDs(n.allocateProducerIDs)
-	n.txnSender = &txnSender{n, newBrokerConns(n, txnRequestTimeout)}
+	n.txnSender = &txnSender{n: n, brokerConns: newBrokerConns(n, txnRequestTimeout)}
 
 	n.transactions = txn.New(txn.Options{
 		Stored:     n.stored,

@@ -39,7 +39,7 @@ func (o Options) contactOf(results []controller) (result health.Contact) {
 			isSilent := peer.Refused(queried.err) || (errors.As(queried.err, &opErr) && opErr.Op == "dial")
 			peerResponded = peerResponded || !isSilent
 			result.Rejected = result.Rejected || peer.Rejected(queried.err)
-			result.Reached = result.Reached || queried.answered()
+			result.Reached = result.Reached || queried.responded()
 		case queried.NodeID == o.Config.NodeID() && len(queried.Members) > 0: // an observer reports neither
 			result.Running, result.HasLeader = true, queried.LeaderID >= 0
 		default:

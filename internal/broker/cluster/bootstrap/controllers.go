@@ -42,8 +42,8 @@ type controller struct {
 	err error // set only by queryAll
 }
 
-// answered reports whether the controller responded, even with an error code, and did not reject this node.
-func (c controller) answered() bool {
+// responded reports whether the controller responded, even with an error code, and did not reject this node.
+func (c controller) responded() bool {
 	return c.err == nil || (errors.As(c.err, new(wire.ErrorCode)) && !peer.Rejected(c.err))
 }
 
@@ -62,7 +62,7 @@ func (o Options) queryAll(addresses []string) []controller {
 	for i, address := range addresses {
 		running.Go(func() {
 			state, err := o.query(address)
-			all[i] = controller{address, state, err}
+			all[i] = controller{address: address, PeerState: state, err: err}
 		})
 	}
 	running.Wait()
@@ -158,17 +158,17 @@ func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]cont
 }
 
 // discoverClusterID queries the configured controllers for their cluster ID. It fails if they reject this node, or if none
-// responds in time. Once one has answered, it keeps waiting even if that one falls silent: a controller that is starting closes
+// responds in time. Once one has responded, it keeps waiting even if that one falls silent: a controller that is starting closes
 // its listener until it has opened its metadata log.
 func (o Options) discoverClusterID(ctx context.Context) (string, error) {
 	o.Peer.ConnectTimeout = max(o.Peer.ConnectTimeout, peer.RejectionTimeout) // a busy controller is slow to authenticate
 	wait := o.AwaitControllers
 	for nextReport := time.Now().Add(discoveryTimeout); ; {
 		// An unreachable controller can delay a query past the deadline, and another may start meanwhile. Only a query that
-		// began after the deadline shows that none answers.
+		// began after the deadline shows that none responds.
 		overdue := time.Now().After(nextReport)
 		results := o.queryAll(o.configuredControllers())
-		wait = wait || slices.ContainsFunc(results, controller.answered)
+		wait = wait || slices.ContainsFunc(results, controller.responded)
 
 		controllers := byAuthority(results)
 		if err := o.checkJoin(controllers, ""); err != nil {

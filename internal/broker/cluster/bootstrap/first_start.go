@@ -150,8 +150,8 @@ func (h *preClusterHandler) Serve(conn *server.Conn, frame []byte, out *server.R
 		return err
 	}
 	if header.APIKey != wire.APIKeyRaftMessages || header.APIVersion != 0 {
-		return fmt.Errorf("received a request with API key %d version %d before the cluster ID was "+
-			"determined", header.APIKey, header.APIVersion)
+		return fmt.Errorf("received a request with API key %d version %d before the cluster ID was determined",
+			header.APIKey, header.APIVersion)
 	}
 
 	state := h.state

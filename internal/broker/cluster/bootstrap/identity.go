@@ -1,7 +1,6 @@
 package bootstrap
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -23,8 +22,9 @@ import (
 func NewUUID() wire.UUID {
 	for {
 		var id wire.UUID
-		rand.Read(id[:])                                // never fails: see crypto/rand
-		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80 // the version and variant bits
+		rand.Read(id[:])          // never fails: see crypto/rand
+		id[6] = id[6]&0x0f | 0x40 // version 4
+		id[8] = id[8]&0x3f | 0x80 // the variant of RFC 4122
 		if id.String()[0] != '-' {
 			return id
 		}
@@ -66,11 +66,12 @@ type Identity struct {
 // controllers. A node without data may wait until the cluster has an ID; if ctx ends first, the error is ctx.Err().
 // Other errors explain to the operator what to do.
 func Identify(ctx context.Context, opts Options) (Identity, error) {
+	// planErr takes precedence over a misplaced plan, and is handled in the next step.
 	plan, planErr := clusterrestore.ReadPlan(opts.FS, opts.Config.MetadataLogDir())
 	if plan != nil {
 		opts.restorePlan = plan.State().PlanId
 	} else if err := opts.checkMisplacedPlan(); err != nil && planErr == nil {
-		return Identity{}, err // an unreadable plan is reported below instead
+		return Identity{}, err
 	}
 
 	// findClusterID explains an unreadable directory better, but must not wait for other voters without the plan.
@@ -79,11 +80,15 @@ func Identify(ctx context.Context, opts Options) (Identity, error) {
 	}
 
 	id, err := opts.findClusterID(ctx)
-	if err = cmp.Or(err, checkNotSource(plan, id)); err != nil {
+	if err != nil {
+		return Identity{}, err
+	}
+	if err := checkNotSource(plan, id); err != nil {
 		return Identity{}, err
 	}
 
-	id.MayFormat, id.RestorePlan = id.New || opts.hasNoLogs(), opts.restorePlan
+	id.MayFormat = id.New || opts.hasNoLogs()
+	id.RestorePlan = opts.restorePlan
 	return id, nil
 }
 

@@ -94,8 +94,8 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 		members = []quorum.Member{{NodeID: self}} // a standalone node records no members
 	}
 
-	// No command has changed this quorum, so the configuration must still describe it.
 	if plan.Static && !stored.Mode.Explicit() {
+		// No command has changed this quorum, so the configuration must still describe it.
 		configured := idsOf(cfg.Voters())
 		if cfg.IsStandalone() {
 			configured = []int32{self}
@@ -103,7 +103,8 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 		if members != nil && !slices.Equal(quorum.NodeIDs(members), configured) {
 			return Plan{}, o.votersChanged(quorum.NodeIDs(members))
 		}
-		if members == nil && (len(configured) == 0 || (len(configured) == 1 && (stored.HadPeers || stored.Rejoining))) {
+		leavesPeers := len(configured) == 1 && (stored.HadPeers || stored.Rejoining)
+		if members == nil && (len(configured) == 0 || leavesPeers) {
 			return Plan{}, fmt.Errorf("Node %d has already started joining a static quorum of several controllers: restore "+
 				"controller.quorum.voters", self)
 		}
@@ -134,8 +135,8 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 
 	addresses := o.configuredControllers()
 	switch {
-	// kafka-storage format has made this very directory an initial voter of a dynamic quorum.
 	case slices.ContainsFunc(formatted, func(m quorum.Member) bool { return m.NodeID == self && m.DirectoryID == dir.ID }):
+		// kafka-storage format has made this very directory an initial voter of a dynamic quorum.
 		plan.Voters, plan.Static = formatted, false
 		for _, m := range formatted {
 			if m.NodeID != self && len(m.Endpoints) > 0 && !slices.Contains(addresses, m.Endpoints[0].Address()) {
@@ -147,17 +148,20 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 	}
 
 	controllers, err := o.awaitOwnNodeID(ctx, addresses)
-	if err == nil && len(plan.Voters) > 0 && len(controllers) > 0 && controllers[0].excludes(self, id.ClusterID) {
+	if err != nil {
+		return plan, err
+	}
+	if len(plan.Voters) > 0 && len(controllers) > 0 && controllers[0].excludes(self, id.ClusterID) {
 		// A removed voter has discarded its log, and may still have the list from before the quorum became dynamic.
 		o.warnOfOutdatedVoters(controllers[0].Members)
 		return Plan{Observer: true}, nil
 	}
 
-	if err == nil {
-		err = o.checkJoin(controllers, id.ClusterID)
-	}
-	if err != nil || plan.Observer {
+	if err := o.checkJoin(controllers, id.ClusterID); err != nil {
 		return plan, err
+	}
+	if plan.Observer {
+		return plan, nil
 	}
 
 	// Existing partitions prove that the cluster has had metadata, even if no other controller responds.
@@ -166,7 +170,9 @@ func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, fo
 		if !c.hasLog() || c.ClusterID != id.ClusterID || !o.hasConfiguredVoters(c) {
 			continue
 		}
-		if m := c.Member(self); m == nil || m.RaftID != plan.RaftID || (!plan.Static && m.DirectoryID != dir.ID) {
+		m := c.Member(self)
+		isMember := m != nil && m.RaftID == plan.RaftID && (plan.Static || m.DirectoryID == dir.ID)
+		if !isMember {
 			o.Log.Warn("The cluster already has a quorum, in which this node's metadata directory is not a voter", "controller", c.address)
 			return Plan{Observer: true}, nil
 		}

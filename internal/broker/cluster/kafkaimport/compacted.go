@@ -30,10 +30,10 @@ func (v *volume) adoptCompactedLogs() error {
 			}
 			return adoptCompactedLog(v.fs, filepath.Join(dir, tp.String()), point)
 		})
-		if err == nil {
-			err = logdir.MarkForeign(v.fs, dir)
-		}
 		if err != nil {
+			return err
+		}
+		if err := logdir.MarkForeign(v.fs, dir); err != nil {
 			return err
 		}
 	}
@@ -62,7 +62,9 @@ func adoptCompactedLog(fsys vfs.FS, dir string, recoveryPoint int64) (int64, err
 	}
 
 	// The segments are visited from the newest to the oldest, so the first is the active one.
-	active, next, epoch := int64(-1), int64(-1), batch.NoLeaderEpoch // next and epoch describe the following segments
+	active := int64(-1)          // base offset of the active segment
+	next := int64(-1)            // base offset of the following segment
+	epoch := batch.NoLeaderEpoch // epoch of the nearest following batch that is valid
 	for _, entry := range slices.Backward(entries) {
 		base, ok := segmentOffset(strings.TrimSuffix(entry.Name(), ".swap")) // the result of an interrupted compaction
 		if !ok {

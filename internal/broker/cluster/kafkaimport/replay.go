@@ -53,9 +53,10 @@ type partitionKey struct {
 
 func newReplayer() *replayer {
 	return &replayer{
-		replayed: replayed{topicNames: map[string]bool{}},
-
-		editor: metadata.NewEditor(metadata.Empty()), partitions: map[wire.UUID]int32{}, early: map[partitionKey]*wire.PartitionRecord{},
+		replayed:   replayed{topicNames: map[string]bool{}},
+		editor:     metadata.NewEditor(metadata.Empty()),
+		partitions: map[wire.UUID]int32{},
+		early:      map[partitionKey]*wire.PartitionRecord{},
 	}
 }
 

@@ -112,10 +112,13 @@ func (c *Channel) ReportDiskUsage(req *wire.ReportDiskUsageRequest, local func(*
 	}
 
 	var resp wire.ReportDiskUsageResponse
-	if err := c.Requests.RoundTrip(req, NewestVersion(req), &resp); err != nil || resp.ErrorCode == wire.None {
+	if err := c.Requests.RoundTrip(req, NewestVersion(req), &resp); err != nil {
 		return err
 	}
-	return resp.ErrorCode
+	if resp.ErrorCode != wire.None {
+		return resp.ErrorCode
+	}
+	return nil
 }
 
 func (c *Channel) registerController(req *wire.ControllerRegistrationRequest) (*wire.ControllerRegistrationResponse, error) {

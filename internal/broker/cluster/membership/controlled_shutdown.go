@@ -33,9 +33,11 @@ func (r *Registrar) ControlledShutdown(timeout time.Duration) bool {
 		}
 
 		silent := time.Since(r.begin) - time.Duration(r.aliveNs.Load())
-		if waited := time.Since(begin); waited > timeout || (waited > HeartbeatTimeout && silent > HeartbeatTimeout) {
-			r.Log.Warn("Controlled shutdown did not complete; stopping without transferring all "+
-				"leaderships", "broker", r.Request.BrokerId, "waited", waited)
+		waited := time.Since(begin)
+		unreachable := waited > HeartbeatTimeout && silent > HeartbeatTimeout
+		if waited > timeout || unreachable {
+			r.Log.Warn("Controlled shutdown did not complete; stopping without transferring all leaderships",
+				"broker", r.Request.BrokerId, "waited", waited)
 			return false
 		}
 	}

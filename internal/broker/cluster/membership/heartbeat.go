@@ -241,10 +241,10 @@ func (r *Registrar) Run(view metadataView, failed func(error)) {
 
 	view.Await(StartTimeout, r.Registered) // the broker is unfenced only after it has replayed its registration
 
-	started := false // the first unfencing is not logged here; the node logs when it has started
-	for wait, fenced := time.Duration(0), true; r.pause(wait); {
+	started, fenced := false, true
+	for wait := time.Duration(0); r.pause(wait); {
 		sentAt := time.Now()
-		req := r.heartbeat(epoch)
+		req := r.heartbeatRequest(epoch)
 		resp, err := r.Channel.heartbeat(req)
 
 		wait = catchUpPause
@@ -267,14 +267,20 @@ func (r *Registrar) Run(view metadataView, failed func(error)) {
 		}
 
 		// The controller has accepted the heartbeat, and with it the list of failed directories.
-		r.reportedDirs, r.unreportedSince, r.outageStart = len(req.OfflineLogDirs), time.Time{}, time.Time{}
+		r.reportedDirs = len(req.OfflineLogDirs)
+		r.unreportedSince = time.Time{}
+		r.outageStart = time.Time{}
+
 		if resp.IsFenced != fenced { // log before publishing the state, so that log messages are in order
 			fenced = resp.IsFenced
-			if started {
-				r.Log.Info(map[bool]string{true: "The broker has been " +
-					"fenced", false: "The broker has been unfenced"}[fenced], "broker", r.Request.BrokerId)
+			switch {
+			case !started:
+				started = true // the node logs the first unfencing itself, when it has started
+			case fenced:
+				r.Log.Info("The broker has been fenced", "broker", r.Request.BrokerId)
+			default:
+				r.Log.Info("The broker has been unfenced", "broker", r.Request.BrokerId)
 			}
-			started = true
 		}
 
 		r.recordResponse(sentAt, resp.IsFenced)
@@ -312,8 +318,7 @@ func (r *Registrar) wantsShutdown() bool {
 	return sched.Closed(r.shutdownRequested)
 }
 
-// heartbeat returns the next heartbeat request.
-func (r *Registrar) heartbeat(epoch int64) *wire.BrokerHeartbeatRequest {
+func (r *Registrar) heartbeatRequest(epoch int64) *wire.BrokerHeartbeatRequest {
 	req := &wire.BrokerHeartbeatRequest{}
 	req.SetDefaults()
 	req.BrokerId, req.BrokerEpoch = r.Request.BrokerId, epoch

@@ -17,7 +17,7 @@ const logEndsInterval = time.Second
 // LogEndReporter reports this broker's log ends for leaderless partitions to the active controller, for use in unclean
 // elections. It is idle while all partitions have a leader.
 type LogEndReporter struct {
-	o    LogEndReporterOptions
+	opts LogEndReporterOptions
 	wake chan struct{} // capacity 1
 	stop chan struct{}
 	done sync.WaitGroup
@@ -44,7 +44,7 @@ type LogEndReporterOptions struct {
 
 // StartLogEndReporter returns a running reporter.
 func StartLogEndReporter(o LogEndReporterOptions) *LogEndReporter {
-	r := &LogEndReporter{o: o, wake: make(chan struct{}, 1), stop: make(chan struct{}), leaderless: map[partitionID]int32{}}
+	r := &LogEndReporter{opts: o, wake: make(chan struct{}, 1), stop: make(chan struct{}), leaderless: map[partitionID]int32{}}
 	r.done.Go(r.run)
 	return r
 }
@@ -60,7 +60,7 @@ func (r *LogEndReporter) Close() {
 func (r *LogEndReporter) Step(image *metadata.Image, delta *metadata.Delta) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if b := image.Broker(r.o.Broker); b != nil && r.epoch == 0 { // the first image has this process's registration
+	if b := image.Broker(r.opts.Broker); b != nil && r.epoch == 0 { // the first image has this process's registration
 		r.epoch = b.Epoch
 	}
 
@@ -71,22 +71,22 @@ func (r *LogEndReporter) Step(image *metadata.Image, delta *metadata.Delta) {
 	}
 	for _, t := range delta.CreatedTopics {
 		for number, p := range t.Partitions() {
-			r.noteLocked(partitionID{t.ID, number}, p)
+			r.trackLocked(partitionID{t.ID, number}, p)
 		}
 	}
 	for _, c := range delta.ChangedTopics {
 		for _, number := range c.Partitions {
-			r.noteLocked(partitionID{c.New.ID, number}, c.New.Partition(number))
+			r.trackLocked(partitionID{c.New.ID, number}, c.New.Partition(number))
 		}
 	}
 }
 
-// noteLocked decides whether to report a partition. A replica in the ISR or ELR is not reported: it will be elected
+// trackLocked decides whether to report a partition. A replica in the ISR or ELR is not reported: it will be elected
 // cleanly.
-func (r *LogEndReporter) noteLocked(id partitionID, p *metadata.Partition) {
-	me := r.o.Broker
-	if p == nil || p.Leader != metadata.NoLeader || !slices.Contains(p.Replicas, me) || slices.Contains(p.ISR, me) ||
-		slices.Contains(p.ELR, me) {
+func (r *LogEndReporter) trackLocked(id partitionID, p *metadata.Partition) {
+	self := r.opts.Broker
+	leaderlessHere := p != nil && p.Leader == metadata.NoLeader && slices.Contains(p.Replicas, self)
+	if !leaderlessHere || slices.Contains(p.ISR, self) || slices.Contains(p.ELR, self) {
 		delete(r.leaderless, id)
 		return
 	}
@@ -114,23 +114,24 @@ func (r *LogEndReporter) run() {
 // report sends the log ends, and returns false if there are none.
 func (r *LogEndReporter) report() bool {
 	r.mu.Lock()
-	epoch, ends := r.epoch, make([]wire.LogEnd, 0, len(r.leaderless))
+	epoch := r.epoch
+	ends := make([]wire.LogEnd, 0, len(r.leaderless))
 	for id, leaderEpoch := range r.leaderless {
 		ends = append(ends, wire.LogEnd{TopicId: id.topic, Partition: id.number, CurrentLeaderEpoch: leaderEpoch})
 	}
 	r.mu.Unlock()
 
 	for i := range ends {
-		ends[i].LastEpoch, ends[i].EndOffset = r.o.LogEnd(ends[i].TopicId, ends[i].Partition)
+		ends[i].LastEpoch, ends[i].EndOffset = r.opts.LogEnd(ends[i].TopicId, ends[i].Partition)
 	}
 
 	for part := range slices.Chunk(ends, wire.MaxLogEnds) {
-		resp, err := r.o.Send(&wire.ReportLogEndsRequest{BrokerId: r.o.Broker, BrokerEpoch: epoch, Partitions: part})
+		resp, err := r.opts.Send(&wire.ReportLogEndsRequest{BrokerId: r.opts.Broker, BrokerEpoch: epoch, Partitions: part})
 		if err == nil && resp.ErrorCode != wire.None {
 			err = resp.ErrorCode
 		}
 		if err != nil {
-			r.o.Log.Debug("Failed to report the log ends of leaderless partitions", "err", err)
+			r.opts.Log.Debug("Failed to report the log ends of leaderless partitions", "err", err)
 			break // the next report includes all partitions again
 		}
 	}

@@ -152,8 +152,9 @@ func (v *Voter) step() error {
 	}
 
 	// An update also serves as the check for a removal, because the leader rejects it with VOTER_NOT_FOUND.
+	mayBeRemoved := v.leaderlessChecks >= maxLeaderlessChecks
 	for _, m := range v.Quorum.Members() {
-		if m.RaftID == v.Quorum.RaftID() && (!sameEndpoints(m.Endpoints, v.Endpoints) || v.leaderlessChecks >= maxLeaderlessChecks) {
+		if m.RaftID == v.Quorum.RaftID() && (!sameEndpoints(m.Endpoints, v.Endpoints) || mayBeRemoved) {
 			return v.update(leader, epoch)
 		}
 	}
@@ -205,7 +206,8 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 		return err
 	}
 
-	addresses, knownEpoch := v.Candidates(), epoch
+	knownEpoch := epoch
+	addresses := v.Candidates()
 	if address, ok := v.LeaderAddress(); ok {
 		addresses = []string{address}
 	}

@@ -117,7 +117,10 @@ func recoverPartition(record *wire.PartitionRecord, lost []int32, elrEnabled boo
 	}
 	survivors := surviving(candidates, lost)
 
-	record.Leader, record.LeaderEpoch, record.PartitionEpoch = metadata.NoLeader, record.LeaderEpoch+epochGap, record.PartitionEpoch+epochGap
+	record.Leader = metadata.NoLeader
+	record.LeaderEpoch += epochGap
+	record.PartitionEpoch += epochGap
+
 	switch {
 	case len(record.Replicas) == 1: // there is no other log to compare with
 	case !elrEnabled && len(survivors) > 0:

@@ -28,7 +28,9 @@ func (s *survivor) report(w io.Writer) {
 	if s.dynamic {
 		kind = "dynamic"
 	}
-	line("Voters", "%s (%s quorum)", joinIDs(slices.Sorted(slices.Values(append(s.otherVoters(), s.cfg.NodeID())))), kind)
+	voters := append(s.otherVoters(), s.cfg.NodeID())
+	slices.Sort(voters)
+	line("Voters", "%s (%s quorum)", joinIDs(voters), kind)
 	line("Last epoch", "%d", s.stored.LastEpoch)
 	line("End offset", "%d (committed up to at least %d; later records are also kept)", s.stored.EndOffset, s.stored.CommittedOffset)
 	since := "its last record"
@@ -123,9 +125,8 @@ func (s *survivor) reportNextSteps(w io.Writer, backup string) {
 	fmt.Fprintf(w, "\nRecovered: node %d is now the only voter. The old metadata log is in %s\n\nNext steps\n", s.cfg.NodeID(), backup)
 	fmt.Fprintln(w, "  - Start this node. Running brokers will follow it automatically.")
 	if vacant := s.vacancies(); len(vacant) > 0 {
-		fmt.Fprintf(w, "  - Start the controllers %s with their old configuration and empty disks. They will vote once they have caught "+
-			"up.\n",
-			joinIDs(quorum.NodeIDs(vacant)))
+		fmt.Fprintf(w, "  - Start the controllers %s with their old configuration and empty disks. "+
+			"They will vote once they have caught up.\n", joinIDs(quorum.NodeIDs(vacant)))
 	} else if s.dynamic && len(s.otherVoters()) > 0 {
 		fmt.Fprintln(w, "  - Start the other controllers with empty disks, and add each with kafka-metadata-quorum add-controller.")
 	}

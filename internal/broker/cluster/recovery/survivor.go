@@ -74,23 +74,28 @@ func (s *survivor) read() (err error) {
 		return fmt.Errorf("Failed to read the metadata log in %s: %w", s.dir, err)
 	}
 
-	// The only voter has no other controller to turn to, so its operator may accept even the loss of everything.
-	lastResort := s.stored.Damage != nil && (s.cfg.IsStandalone() || len(s.cfg.Voters()) == 1)
 	if s.replay.image.IsFromDevelopmentBuild() {
 		return errors.New("the data was written by a development build from before 0.1.0, which this release does not support; " +
 			"recover it with that build")
 	}
+	// The only voter has no other controller to turn to, so its operator may accept even the loss of everything.
+	lastResort := s.stored.Damage != nil && (s.cfg.IsStandalone() || len(s.cfg.Voters()) == 1)
 	if s.replay.image.Feature(metadata.MetadataVersion) == 0 && !lastResort {
 		return fmt.Errorf("%s contains no metadata: run the command on a controller that still has its data, or copy that "+
 			"directory from a stopped broker or a backup first", s.dir)
 	}
 
 	formatted, err := bootstrap.FormattedVoters(s.fs, s.cfg.MetadataLogDir())
-	if s.members = s.stored.Members; s.members == nil {
+	if err != nil {
+		return err
+	}
+	s.members = s.stored.Members
+	if s.members == nil {
 		s.members = formatted
 	}
-	s.dynamic = s.stored.Mode.Dynamic || formatted != nil || (len(s.cfg.Voters()) == 0 && !s.cfg.IsStandalone())
-	return err
+	configuredDynamic := len(s.cfg.Voters()) == 0 && !s.cfg.IsStandalone()
+	s.dynamic = s.stored.Mode.Dynamic || formatted != nil || configuredDynamic
+	return nil
 }
 
 // otherVoters returns the node IDs of the lost quorum's other members.
@@ -145,7 +150,8 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 			return fmt.Errorf("Controller %d is running at %s, and may have a metadata log: %w. Correct the credentials and certificates, "+
 				"or stop it. Nothing was changed", member.NodeID, address, err)
 		}
-		if err == nil && state.LastIndex > 0 && !state.Rejoining && state.ClusterID == s.meta.ClusterID {
+		hasLog := err == nil && state.LastIndex > 0 && !state.Rejoining
+		if hasLog && state.ClusterID == s.meta.ClusterID {
 			return fmt.Errorf("Controller %d is running at %s and has a metadata log: stop it first. If the quorum has a majority, it "+
 				"needs no recovery. Nothing was changed", member.NodeID, address)
 		}
