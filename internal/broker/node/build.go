@@ -24,7 +24,7 @@ import (
 // build creates the node's components and wires them together, without starting them.
 func (n *Node) build() error {
 	n.runtime = shard.NewRuntime(n.opts.Clock)
-	// The controller needs the probes, so it does not exist yet. Probes are started only on a node that has one.
+	// The callback is a closure because the controller, which needs the probes, is created later. Only a controller starts probes.
 	n.probes = membership.NewProbes(n.opts.Dial, n.cfg.InterBrokerListener(), func(id int32, epoch int64) {
 		n.controller.BrokerProcessDead(id, epoch)
 	})

@@ -79,7 +79,7 @@ func maxReservation(target int64) int64 {
 func decoders(target int64) (light, heavy int) {
 	const targetPerLight, targetPerHeavy = 32 << 20, 192 << 20
 	if target == 0 {
-		return 0, 0 // one of each for every core
+		return 0, 0 // selects the default, which depends on the number of cores
 	}
 	cores := runtime.GOMAXPROCS(0)
 	return min(cores, int(max(1, target/targetPerLight))), min(cores, int(max(1, target/targetPerHeavy)))

@@ -152,7 +152,7 @@ func (n *Node) Close() error {
 	}
 
 	if n.unobserve != nil {
-		n.stopBroker() // join has started the components
+		n.stopBroker() // join has set unobserve, so the broker's components may be running
 	}
 	n.interruptMirrors() // the node may never have started
 	if n.logEnds != nil {

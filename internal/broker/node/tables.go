@@ -108,8 +108,8 @@ func (n *Node) tableRejection(topic string) string {
 		return fmt.Sprintf("tables are disabled on broker %d; set tables.url on all brokers and restart them", n.cfg.NodeID())
 	case strings.HasPrefix(topic, "__") || topic == metadata.SchemasTopic:
 		return "an internal topic cannot be exported as a table; leave table.enable unset"
-		// On a secured node, an empty list allows no topic. Otherwise it allows all.
 	case topic != "" && !config.MatchesTopic(allowed, topic) && (len(allowed) > 0 || n.IsSecured()):
+		// An empty list allows no topic on a secured node, and all topics on any other.
 		return fmt.Sprintf("broker %d may not export the topic; add it to tables.allowed.topics on all brokers and restart them", n.cfg.NodeID())
 	}
 	return ""

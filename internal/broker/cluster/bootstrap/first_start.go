@@ -70,8 +70,8 @@ func (o Options) chooseClusterID(controllers []controller, handler *preClusterHa
 			waitsFor = fmt.Sprintf("controller.quorum.voters lists the controllers %v on this node but %v on controller %d; it must be the "+
 				"same on all controllers", idsOf(o.Config.Voters()), quorum.NodeIDs(c.Members), c.NodeID)
 		case c.ClusterID == "": // it is also waiting for the ID
-			// This node may have voted before it lost its disk, so it stays unformatted until the others have a leader.
 		case c.LeaderID < 0 && (c.Rejoining || (c.hasLog() && !c.NeverContacted(self))):
+			// This node may have voted before it lost its disk, so it stays unformatted until the others have a leader.
 			handler.rejoining.Store(true)
 			return "", fmt.Sprintf("the controller at %s belongs to cluster %s, whose quorum has no leader. Start the other voters, or "+
 				"mount this node's disk", c.address, c.ClusterID)

@@ -66,7 +66,7 @@ type Identity struct {
 // controllers. A node without data may wait until the cluster has an ID; if ctx ends first, the error is ctx.Err().
 // Other errors explain to the operator what to do.
 func Identify(ctx context.Context, opts Options) (Identity, error) {
-	// planErr takes precedence over a misplaced plan, and is handled in the next step.
+	// An unreadable plan is not reported as a misplaced one. planErr is handled in the next step.
 	plan, planErr := clusterrestore.ReadPlan(opts.FS, opts.Config.MetadataLogDir())
 	if plan != nil {
 		opts.restorePlan = plan.State().PlanId

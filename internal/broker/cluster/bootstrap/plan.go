@@ -41,8 +41,8 @@ func PlanQuorum(ctx context.Context, opts Options, id Identity, dir MetadataDir)
 		return Plan{}, err
 	}
 
+	// A log with the joined raft ID was begun as an observer's copy, so its node is not an initial voter.
 	switch {
-	// A log with this raft ID was begun as an observer's copy, so the node is not an initial voter.
 	case stored.RaftID == quorum.JoinedRaftID(dir.ID) && opts.Config.IsStandalone():
 		return Plan{}, fmt.Errorf("Node %d has a copy of another quorum's metadata log and cannot run standalone: configure "+
 			"controller.quorum.bootstrap.servers, or make it a single-node quorum with brolga quorum recover", opts.Config.NodeID())
@@ -241,7 +241,7 @@ func Explain(opts Options, err error) error {
 		advice = fmt.Sprintf("Two processes have node.id=%d: stop the other one, or give this one its own node.id and empty data "+
 			"directories", opts.Config.NodeID())
 	case !errors.Is(err, quorum.ErrLostEntries) && !errors.Is(err, quorum.ErrOtherOwner) && !errors.Is(err, quorum.ErrDamagedState):
-		// The remaining cases are for these three errors only.
+		// Other errors get none of the advice below.
 	case !opts.Config.HasRole(config.RoleController):
 		advice = "To replace this broker's copy, " + rejoin
 	case isWholeQuorum(opts.Config):
