@@ -260,6 +260,40 @@ func TestRecoveryDoesNotElectAnOutdatedLeader(t *testing.T) {
 	})
 }
 
+// TestRecoveryWithoutELRDoesNotElectAnOutdatedLeader is like TestRecoveryDoesNotElectAnOutdatedLeader. Without ELR, the
+// logs are compared when the operator requests an unclean election.
+func TestRecoveryWithoutELRDoesNotElectAnOutdatedLeader(t *testing.T) {
+	runStoppable(t, &Cluster{observers: 3}, 6, func(c *Cluster) {
+		old, survivor, leader := c.Members[:2], c.Members[2], c.Members[3]
+		req := kmsg.NewPtrUpdateFeaturesRequest()
+		req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "eligible.leader.replicas.version", UpgradeType: 2}}
+		resp, err := c.request(req)
+		c.must(err)
+		c.must(kerr.ErrorForCode(resp.(*kmsg.UpdateFeaturesResponse).ErrorCode))
+
+		c.assignNumbers("t", 4, 5, 6)
+		time.Sleep(time.Second)
+		if survivor.image().ELREnabled() {
+			t.Fatal("ELR is still enabled")
+		}
+		survivor.Kill()
+		leader.Pause()
+		time.Sleep(30 * time.Second)
+		c.putNumbers("t", 5, 10)
+		for _, m := range old {
+			m.Kill()
+		}
+
+		survivor.mustRecoverQuorum()
+		leader.Resume()
+		startAll(survivor)
+		c.AwaitBrokers(4)
+		_, err = c.Admin().ElectLeaders(context.Background(), kadm.ElectLiveReplica, nil)
+		c.must(err)
+		c.mustHaveNumbers("t", 10)
+	})
+}
+
 // assignNumbers creates a topic with one partition on the given replicas and writes the numbers 0 to 4.
 func (c *Cluster) assignNumbers(topic string, replicas ...int32) {
 	c.T.Helper()

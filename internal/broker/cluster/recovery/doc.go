@@ -7,8 +7,8 @@
 //     is backed up first.
 //   - The recovered metadata reuses no producer ID, leader epoch, partition epoch or broker epoch that the lost voters
 //     may have assigned.
-//   - The surviving ISRs may be outdated, so all partitions are recovered without a leader. If ELR is enabled, a replica can be
-//     elected without comparing logs only if it was in sync and is the only survivor.
+//   - The surviving ISRs may be outdated, so all partitions are recovered without a leader. A replica can be elected
+//     without comparing logs only if it was in sync and is the only survivor.
 //
 // # Concurrency
 //

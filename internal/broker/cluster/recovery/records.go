@@ -116,6 +116,7 @@ func recoverPartition(record *wire.PartitionRecord, lost []int32, elrEnabled boo
 		}
 	}
 	survivors := surviving(candidates, lost)
+	soleSurvivorInSync := len(survivors) == 1 && slices.Contains(slices.Concat(record.Isr, record.EligibleLeaderReplicas), survivors[0])
 
 	record.Leader = metadata.NoLeader
 	record.LeaderEpoch += epochGap
@@ -123,12 +124,15 @@ func recoverPartition(record *wire.PartitionRecord, lost []int32, elrEnabled boo
 
 	switch {
 	case len(record.Replicas) == 1: // there is no other log to compare with
-	case !elrEnabled && len(survivors) > 0:
-		record.Isr = survivors[:1] // without ELR, the best surviving candidate becomes the whole ISR
-	case !elrEnabled: // no replica has survived, so the ISR stays as it is
+	case !elrEnabled && len(survivors) == 0: // the ISR stays as it is
+	case !elrEnabled && soleSurvivorInSync:
+		record.Isr = survivors
+	case !elrEnabled:
+		// Without ELR, the controller compares the logs only in an unclean election, which the empty ISR makes necessary.
+		record.Isr = []int32{}
 	case len(survivors) == 0:
 		record.Isr, record.EligibleLeaderReplicas, record.LastKnownElr = []int32{}, nil, candidates[:1]
-	case len(survivors) == 1 && slices.Contains(slices.Concat(record.Isr, record.EligibleLeaderReplicas), survivors[0]):
+	case soleSurvivorInSync:
 		// The only survivor was in sync, so it can be elected without a comparison.
 		record.Isr, record.EligibleLeaderReplicas, record.LastKnownElr = []int32{}, survivors, survivors
 	default:
