@@ -116,7 +116,7 @@ func recoverPartition(record *wire.PartitionRecord, lost []int32, elrEnabled boo
 		}
 	}
 	survivors := surviving(candidates, lost)
-	soleSurvivorInSync := len(survivors) == 1 && slices.Contains(slices.Concat(record.Isr, record.EligibleLeaderReplicas), survivors[0])
+	soleSurvivorInSync := len(survivors) == 1 && slices.Contains(inSync(record.Isr, record.EligibleLeaderReplicas, elrEnabled), survivors[0])
 
 	record.Leader = metadata.NoLeader
 	record.LeaderEpoch += epochGap
@@ -124,12 +124,12 @@ func recoverPartition(record *wire.PartitionRecord, lost []int32, elrEnabled boo
 
 	switch {
 	case len(record.Replicas) == 1: // there is no other log to compare with
-	case !elrEnabled && len(survivors) == 0: // the ISR stays as it is
 	case !elrEnabled && soleSurvivorInSync:
-		record.Isr = survivors
+		record.Isr, record.EligibleLeaderReplicas = survivors, nil
 	case !elrEnabled:
 		// Without ELR, the controller compares the logs only in an unclean election, which the empty ISR makes necessary.
-		record.Isr = []int32{}
+		// This also applies if no replica has survived, because the lost voters may still have their partition data.
+		record.Isr, record.EligibleLeaderReplicas = []int32{}, nil
 	case len(survivors) == 0:
 		record.Isr, record.EligibleLeaderReplicas, record.LastKnownElr = []int32{}, nil, candidates[:1]
 	case soleSurvivorInSync:
@@ -141,6 +141,15 @@ func recoverPartition(record *wire.PartitionRecord, lost []int32, elrEnabled boo
 		// partition data.
 		record.Isr, record.EligibleLeaderReplicas, record.LastKnownElr = []int32{}, nil, survivors[:1]
 	}
+}
+
+// inSync returns the replicas that had all acknowledged records. An ELR that is left over from before the feature was
+// disabled does not count, because the controller no longer maintains it.
+func inSync(isr, elr []int32, elrEnabled bool) []int32 {
+	if !elrEnabled {
+		return isr
+	}
+	return slices.Concat(isr, elr)
 }
 
 // surviving returns a copy of replicas without the lost ones.

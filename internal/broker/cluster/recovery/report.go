@@ -82,6 +82,11 @@ func (s *survivor) report(w io.Writer) {
 		fmt.Fprintf(w, "  - Partitions whose surviving replicas were not in sync: %s\n", list(behind))
 	}
 
+	if !image.ELREnabled() && len(brokers) > 1 {
+		fmt.Fprintln(w, "\nEligible leader replicas are disabled, so a replicated partition will stay offline until you run an unclean\n"+
+			"election, unless its only surviving replica was in sync or its topic allows unclean elections.")
+	}
+
 	if unknown := s.unknownPartitions(); len(unknown) > 0 {
 		fmt.Fprintf(w, "\nPartitions on this node that are missing from the metadata: %s\nTheir data is kept: at the next start, their "+
 			"directories will get the suffix -stray.\n", list(unknown))
@@ -97,7 +102,7 @@ func (s *survivor) partitionsAtRisk() (gone, behind []string) {
 			switch {
 			case len(surviving(p.Replicas, lost)) == 0:
 				gone = append(gone, name)
-			case len(surviving(slices.Concat(p.ISR, p.ELR), lost)) == 0:
+			case len(surviving(inSync(p.ISR, p.ELR, s.replay.image.ELREnabled()), lost)) == 0:
 				behind = append(behind, name)
 			}
 		}
