@@ -31,7 +31,7 @@ type binding struct {
 	held   []*raftpb.Message
 }
 
-// runAppends is the append loop, the only writer of the log and the hard state. It writes all queued tasks with a
+// runAppends is the append loop, which writes a voter's entries and hard state. It writes all queued tasks with a
 // single sync.
 func (q *Quorum) runAppends() {
 	defer q.running.Done()
@@ -44,6 +44,7 @@ func (q *Quorum) runAppends() {
 		if !q.linger() {
 			return
 		}
+
 		q.mu.Lock()
 		todo := q.pending
 		q.pending = nil
@@ -52,6 +53,7 @@ func (q *Quorum) runAppends() {
 		if dead || len(todo) == 0 {
 			continue
 		}
+
 		began := q.opts.Clock.Now()
 		// The write runs without mu, so raft keeps ticking and replicating. Whatever it queues meanwhile shares the next sync.
 		if err := q.writeAll(todo); err != nil {
@@ -59,6 +61,7 @@ func (q *Quorum) runAppends() {
 			q.fail(fmt.Errorf("metadata log: %w", err))
 			continue
 		}
+
 		q.completeAll(todo, tick)
 		q.recordBusyTime(began)
 	}
@@ -81,7 +84,7 @@ func (q *Quorum) completeAll(todo []appendWork, began int) {
 		q.recordAppendLocked(began)
 		for _, w := range todo {
 			switch {
-			case w.probe, w.update != nil:
+			case w.probe, w.update != nil: // nothing waits for these
 			case w.bind != nil:
 				q.boundLocked(w.bind)
 			default:
@@ -92,12 +95,13 @@ func (q *Quorum) completeAll(todo []appendWork, began int) {
 	})
 }
 
-// storedLocked releases the responses that waited for a write. A node that has lost entries
-// sends none until it is readmitted.
+// storedLocked releases the responses that waited for a write. A node that has lost entries sends none until it is
+// readmitted.
 func (q *Quorum) storedLocked(w appendWork) {
 	if w.restore != nil {
 		q.restoredLocked(w.restore)
 	}
+
 	for _, resp := range w.msg.GetResponses() {
 		switch {
 		case resp.GetTo() == q.opts.RaftID:
@@ -106,6 +110,8 @@ func (q *Quorum) storedLocked(w appendWork) {
 			q.effects.send = append(q.effects.send, resp)
 		}
 	}
+
+	// Raft sets Term only if the write included its hard state, and thus its vote.
 	if w.msg.Term != nil {
 		q.voteStoredLocked(w.msg.GetTerm())
 	}

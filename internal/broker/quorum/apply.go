@@ -16,8 +16,7 @@ const (
 	cacheBytes = 512 << 10
 )
 
-// applyLocked makes committed entries, which are on disk, visible. It does no I/O:
-// observers read the log themselves.
+// applyLocked makes committed entries, which are on disk, visible. It does no I/O: subscribers read the log themselves.
 func (q *Quorum) applyLocked(m *raftpb.Message) {
 	for _, e := range m.GetEntries() {
 		if e.GetIndex() != q.applied+1 {
@@ -26,19 +25,25 @@ func (q *Quorum) applyLocked(m *raftpb.Message) {
 		if e.GetType() == raftpb.EntryConfChangeV2 {
 			q.applyConfLocked(e)
 		}
+
 		q.applied = e.GetIndex()
 		q.highWatermark = q.table.endOffset(q.applied)
 		q.bytesSinceSnapshot += q.table.bytes(e.GetIndex(), e.GetIndex())
 		q.commitLocked(e.GetTerm())
 		q.decideConfLocked(e)
 	}
+
 	q.recordCommitLocked()
 	q.finishRejoinLocked()
+
+	// The responses report to raft that the entries are applied.
 	for _, resp := range m.GetResponses() {
 		q.stepLocked(resp)
 	}
+
 	// Applied entries are on disk and can be evicted; later entries must stay cached.
 	q.table.trimCache(q.applied+1, cacheBytes)
+
 	q.effects.committed, q.directoriesPending = true, true
 	q.wakeObserversLocked()
 	q.campaignLocked()

@@ -16,6 +16,7 @@ func (q *Quorum) linger() bool {
 	if q.opts.Linger <= 0 || !q.shouldLinger() {
 		return true
 	}
+
 	over := make(chan struct{})
 	t := q.opts.Clock.AfterFunc(q.opts.Linger, func() { close(over) })
 	select {
@@ -35,6 +36,7 @@ func (q *Quorum) shouldLinger() bool {
 	if q.state != raft.StateLeader {
 		return false
 	}
+
 	for _, w := range q.pending {
 		if w.msg == nil || len(w.msg.GetEntries()) == 0 {
 			return false
@@ -58,15 +60,19 @@ func (q *Quorum) recordCandidacyLocked(msgs []*raftpb.Message) {
 	if q.opts.ElectionBackoff <= 0 {
 		return
 	}
+
 	b := &q.backoff
 	if q.lead != 0 {
 		*b = backoff{}
 		return
 	}
+
+	// With PreVote enabled, an election after a timeout begins with a MsgPreVote to each other voter. They count as one attempt.
 	for _, m := range msgs {
 		if m.GetType() != raftpb.MsgPreVote {
 			continue
 		}
+
 		longest := sched.Backoff{Min: firstBackoff, Max: q.opts.ElectionBackoff}.Delay(b.attempts)
 		b.attempts++
 		b.ticks = int((rand.N(longest) + 1).Milliseconds() / q.opts.TickMs)

@@ -23,6 +23,7 @@ func (l *loader) buildTable(from position) (*entryTable, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if err := l.addBatches(t, raw); err != nil {
 			return nil, err
 		}
@@ -41,20 +42,26 @@ func (l *loader) addBatches(t *entryTable, raw []byte) error {
 		if !batch.CheckCRC(b) {
 			return fmt.Errorf("%w: the batch at offset %d is corrupt", ErrLostEntries, h.BaseOffset)
 		}
+
 		// The CRC does not cover the epoch, but every leader begins with an empty entry.
 		if lastTerm > 0 && uint64(h.PartitionLeaderEpoch) > lastTerm && !isNoOp(b) {
 			return fmt.Errorf("%w: epoch %d cannot begin at offset %d", ErrLostEntries, h.PartitionLeaderEpoch, h.BaseOffset)
 		}
+
 		t.add(entryRef{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC}, h.NextOffset())
+		// The only control batches in this log are configuration changes.
 		if !h.IsControl() {
 			return nil
 		}
+
 		data, err := confChangeData(b)
 		if err == nil {
 			l.recorded, err = parseConfChange(data)
 		}
 		return err
 	})
+
+	// A batch that cannot be decoded is damage too, unless a newer release wrote it.
 	if err != nil && !errors.Is(err, ErrLostEntries) && !errors.Is(err, ErrNewerFormat) {
 		return fmt.Errorf("%w: at offset %d: %w", ErrLostEntries, t.end, err)
 	}
@@ -69,9 +76,11 @@ func (d *disk) readBatches(offset int64, maxBytes int, maxOffset int64) ([]byte,
 		return nil, err
 	}
 	defer s.Release()
+
 	if s.Len() == 0 {
 		return nil, fmt.Errorf("%w: no batch at offset %d", commitlog.ErrOffsetOutOfRange, offset)
 	}
+
 	b := make([]byte, s.Len())
 	if _, err := s.ReadAt(b, 0); err != nil {
 		return nil, err
@@ -84,9 +93,11 @@ func (d *disk) deleteBefore(offset, nowMs int64) error {
 	if offset <= d.log.StartOffset() {
 		return nil
 	}
+
 	if err := d.log.AdvanceStartOffset(offset); err != nil {
 		return err
 	}
+	// The retention limits of this log are disabled, so only the new start offset deletes segments.
 	if _, err := d.log.EnforceRetention(nowMs, offset); err != nil {
 		return err
 	}

@@ -16,9 +16,10 @@ type catchUp struct {
 	lastLogged time.Time
 }
 
-// note counts received bytes and periodically logs the current position, at, and the target position, end.
+// note counts received bytes of the log or of a snapshot, and periodically logs the position reached and the target position.
 func (c *catchUp) note(log *slog.Logger, of string, bytes int, at, end int64) {
 	c.bytes.Add(int64(bytes))
+
 	switch now := time.Now(); {
 	case at >= end:
 		c.part = ""

@@ -49,6 +49,7 @@ func (q *Quorum) AddLearner(m Member, done func(err error)) {
 		if slices.ContainsFunc(q.members, func(m Member) bool { return m.Learner && !m.Vacant() }) {
 			return 0, 0, nil, ErrChangePending
 		}
+
 		return raftpb.ConfChangeAddLearnerNode, m.RaftID, q.members.with(m), nil
 	})
 }
@@ -63,6 +64,7 @@ func (q *Quorum) Promote(raftID uint64, done func(err error)) {
 		if !q.caughtUpLocked(raftID) {
 			return 0, 0, nil, ErrNotCaughtUp
 		}
+
 		m := *old
 		m.Learner = false
 		return raftpb.ConfChangeAddNode, raftID, q.members.with(m), nil
@@ -76,6 +78,7 @@ func (q *Quorum) Remove(raftID uint64, done func(err error)) {
 		if !q.modeLocked().Dynamic {
 			return 0, 0, nil, ErrStatic
 		}
+
 		old := q.members.find(raftID)
 		if old == nil {
 			return 0, 0, nil, ErrUnknownMember
@@ -83,6 +86,7 @@ func (q *Quorum) Remove(raftID uint64, done func(err error)) {
 		if !old.Learner && q.members.voters() == 1 {
 			return 0, 0, nil, ErrLastVoter
 		}
+
 		return raftpb.ConfChangeRemoveNode, raftID, q.members.without(raftID), nil
 	})
 }
@@ -96,12 +100,14 @@ func (q *Quorum) MakeDynamic() error {
 		if q.activeLocked() == 0 {
 			return shard.ErrNotLeader
 		}
+
 		ms := slices.DeleteFunc(slices.Clone(q.members), Member.Vacant)
 		for _, m := range ms {
 			if m.Learner || m.DirectoryID.IsZero() {
 				return fmt.Errorf("controller %d: %w", m.NodeID, ErrNotCaughtUp)
 			}
 		}
+
 		mode := Mode{Dynamic: true, Recoveries: q.mode.Recoveries}
 		return q.proposeConfLocked(raftpb.ConfChangeUpdateNode, q.opts.RaftID, ms, mode, func(err error) { done <- err })
 	})
@@ -114,6 +120,8 @@ func (q *Quorum) MakeDynamic() error {
 // Dynamic reports whether voters can be added and removed.
 func (q *Quorum) Dynamic() bool { return q.Mode().Dynamic }
 
+// caughtUpLocked reports whether a member is replicating normally and has acknowledged every entry that this leader has
+// applied.
 func (q *Quorum) caughtUpLocked(raftID uint64) bool {
 	caughtUp := false
 	q.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
@@ -124,7 +132,8 @@ func (q *Quorum) caughtUpLocked(raftID uint64) bool {
 	return caughtUp
 }
 
-// change proposes the configuration change that plan returns. plan is called with the mutex held.
+// change proposes the configuration change that plan returns: its type, the raft ID that it concerns, and the resulting
+// members. plan is called with the mutex held. See AddLearner for done.
 func (q *Quorum) change(done func(err error), plan func() (raftpb.ConfChangeType, uint64, members, error)) {
 	// Planning and proposing share one critical section. The entry lists all members, so a plan that was based on an earlier
 	// configuration would undo a change.
@@ -132,6 +141,7 @@ func (q *Quorum) change(done func(err error), plan func() (raftpb.ConfChangeType
 		if q.activeLocked() == 0 {
 			return shard.ErrNotLeader
 		}
+
 		typ, raftID, ms, err := plan()
 		if err != nil {
 			return err
@@ -151,6 +161,7 @@ func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms 
 	if err := ms.check(); err != nil {
 		return err
 	}
+
 	cc := &raftpb.ConfChangeV2{
 		Changes: []*raftpb.ConfChangeSingle{{Type: typ.Enum(), NodeId: new(raftID)}},
 		Context: appendConfig(nil, ms, mode),
@@ -158,6 +169,8 @@ func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms 
 	if err := q.rn.ProposeConfChange(cc); err != nil {
 		return appendError(err)
 	}
+
+	// The table does not contain the new entry until raft's output has been processed.
 	q.confWait = &confWait{index: q.table.lastIndex() + 1, term: q.hard.Term, done: done}
 	return nil
 }
@@ -167,9 +180,9 @@ func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms 
 func (q *Quorum) decideConfLocked(e *raftpb.Entry) {
 	w := q.confWait
 	switch {
-	case w == nil || e.GetIndex() < w.index:
+	case w == nil || e.GetIndex() < w.index: // the outcome is still open
 	case e.GetTerm() != w.term:
-		q.endConfLocked(shard.ErrNotLeader)
+		q.endConfLocked(shard.ErrNotLeader) // another leader has overwritten the change
 	case e.GetType() != raftpb.EntryConfChangeV2:
 		q.endConfLocked(ErrChangePending)
 	default:
@@ -192,15 +205,19 @@ func (q *Quorum) applyConfLocked(e *raftpb.Entry) {
 	if err != nil {
 		panic(fmt.Sprintf("BUG: cannot apply stored entry %d: %v", e.GetIndex(), err))
 	}
+
 	before := q.members
 	q.setConfLocked(e.GetIndex(), change.members, change.mode)
 	ms := q.members
 	q.reconfigureRaftLocked(before, change.step)
 	q.rebindLocked()
+
+	// A leader without followers has stopped its timer, and needs it again if it now has one.
 	if !q.ticking {
 		q.rearmLocked()
 	}
-	// Do not log entries that only record directory IDs; see shareDirectoriesLocked.
+
+	// Do not log entries that only record directory IDs, endpoints or the mode.
 	if voters, learners := ms.nodes(false), ms.nodes(true); !slices.Equal(voters, before.nodes(false)) ||
 		!slices.Equal(learners, before.nodes(true)) {
 		q.log.Info("Quorum membership changed", "voters", voters, "learners", learners)
@@ -213,11 +230,13 @@ func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSi
 	apply := func(typ raftpb.ConfChangeType, raftID uint64) {
 		q.rn.ApplyConfChange(&raftpb.ConfChangeV2{Changes: []*raftpb.ConfChangeSingle{{Type: typ.Enum(), NodeId: new(raftID)}}})
 	}
+
 	for _, m := range q.members { // voters first: raft rejects a configuration without any
 		if old := before.find(m.RaftID); !m.Learner && (old == nil || old.Learner) {
 			apply(raftpb.ConfChangeAddNode, m.RaftID)
 		}
 	}
+
 	for _, m := range q.members {
 		old := before.find(m.RaftID)
 		readmitted := step.GetType() == raftpb.ConfChangeAddLearnerNode && step.GetNodeId() == m.RaftID
@@ -227,6 +246,7 @@ func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSi
 			apply(raftpb.ConfChangeAddLearnerNode, m.RaftID)
 		}
 	}
+
 	for _, m := range before {
 		if q.members.find(m.RaftID) == nil {
 			apply(raftpb.ConfChangeRemoveNode, m.RaftID)
@@ -234,14 +254,16 @@ func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSi
 	}
 }
 
-// shareDirectoriesLocked writes the directory IDs of the initial voters, which the leader learns from their messages,
-// to the log. Followers do not exchange raft messages, so without this record a follower could bind a wiped voter to
-// its new directory.
+// shareDirectoriesLocked makes the active controller propose an entry with what the log does not say yet about the initial
+// configuration: the voters' directory IDs and, unless the quorum is static, the voters themselves and whether it is dynamic.
 func (q *Quorum) shareDirectoriesLocked() {
 	q.directoriesPending = false
 	if q.activeLocked() == 0 || q.confWait != nil {
 		return // retried with the next applied entry
 	}
+
+	// The leader learns the directory IDs from the voters' messages. Followers do not exchange raft messages, so without this
+	// record a follower could bind a wiped voter to its new directory.
 	ms, met := q.members, uint64(0)
 	for _, m := range q.members {
 		dir := q.hard.Bindings[m.RaftID]
@@ -253,13 +275,15 @@ func (q *Quorum) shareDirectoriesLocked() {
 			ms = ms.with(m)
 		}
 	}
+
+	// Observers learn the initial voters only from the log. Earlier releases cannot read an entry with a mode, so the quorum is
+	// marked as dynamic only if its log began in this term. An older one may still be rolled back to such a release.
 	mode := q.mode
 	if !q.recorded && !q.opts.Static && q.opts.Peers != nil {
-		// Observers learn the initial voters only from the log. A newly created quorum cannot be rolled back to an
-		// earlier release, so its mode is recorded too.
 		first, _ := q.table.term(1)
 		met, mode.Dynamic = q.opts.RaftID, first == q.hard.Term
 	}
+
 	if met == 0 {
 		return
 	}

@@ -17,8 +17,10 @@ func (q *Quorum) Close() error {
 	}
 	q.closing = true
 	q.mu.Unlock()
+
 	// The transfer needs raft and the append loop, so stopped is set only afterwards. closing already rejects new proposals.
 	q.transferLeadership()
+
 	q.mu.Lock()
 	q.stopped = true
 	if q.ticker != nil {
@@ -26,16 +28,20 @@ func (q *Quorum) Close() error {
 	}
 	q.dropReadsLocked()
 	q.endConfLocked(shard.ErrUnknownOutcome)
+
 	// drive no longer runs its function once stopped is set, so the callbacks of the failed operations are collected here.
 	fx := q.effects
 	q.effects = effects{}
+
 	for _, ob := range q.observers {
 		close(ob.stop)
 	}
 	q.observers = nil
 	clean := q.failed == nil
 	q.mu.Unlock()
+
 	q.runEffects(fx, nil)
+
 	close(q.stop)
 	// Requests in flight do not watch q.stop, and would delay Wait until they time out.
 	if q.isObserver() {
@@ -45,6 +51,7 @@ func (q *Quorum) Close() error {
 		q.opts.Peers.CloseQueries()
 	}
 	q.running.Wait()
+
 	// The append loop has exited, so this goroutine now owns the disk. Updates of these fields may not have reached it yet.
 	q.disk.hard.Replicated = q.hard.Replicated
 	q.disk.hard.Lost = q.hard.Lost
@@ -55,20 +62,24 @@ func (q *Quorum) Close() error {
 // the transfer to finish or time out.
 func (q *Quorum) transferLeadership() {
 	var handed chan struct{}
+	// If the quorum has failed, there is no leadership to transfer.
 	_ = q.drive(func() error {
 		to := q.successorLocked()
 		if to == 0 {
 			return nil
 		}
+
 		handed = make(chan struct{})
 		q.transferDone, q.transferTarget = handed, to
 		q.rn.TransferLeader(to)
 		return nil
 	})
+
 	q.notifyRole()
 	if handed == nil {
 		return
 	}
+
 	timeout := make(chan struct{})
 	timer := q.opts.Clock.AfterFunc(q.opts.electionTimeout(), func() { close(timeout) })
 	select {
@@ -83,6 +94,7 @@ func (q *Quorum) successorLocked() uint64 {
 	if q.state != raft.StateLeader {
 		return 0
 	}
+
 	var best, bestMatch uint64
 	q.rn.WithProgress(func(id uint64, typ raft.ProgressType, pr tracker.Progress) {
 		if id != q.opts.RaftID && typ == raft.ProgressTypePeer && pr.RecentActive && pr.Match >= bestMatch {
@@ -92,6 +104,7 @@ func (q *Quorum) successorLocked() uint64 {
 	return best
 }
 
+// isStopped reports whether Close has been called. It does not report a failure.
 func (q *Quorum) isStopped() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

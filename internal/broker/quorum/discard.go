@@ -29,6 +29,8 @@ func (q *Quorum) MemberSince(endOffset int64) bool {
 	if q.members.find(q.opts.RaftID) == nil {
 		return false
 	}
+
+	// The hard state keeps the commit index across a Discard, so positions before it may belong to the former membership.
 	p, ok := q.table.find(endOffset)
 	return ok && p.index >= max(q.hard.Commit, q.history[0].index) && p.index <= q.applied &&
 		q.confAtLocked(p.index).members.find(q.opts.RaftID) != nil
@@ -43,10 +45,12 @@ func discard(fsys vfs.FS, dir string, applied uint64) error {
 	if !found {
 		return fsys.RemoveAll(dir)
 	}
+
 	h.Commit, h.SyncedOffset, h.RestartOffset = max(h.Commit, applied), 0, discarding
 	h.Bindings = nil // the bound directories may have been replaced by the time this controller is added again
 	// A controller catches up as an observer before it is added again, so it does not need to rejoin.
 	h.Lost, h.Replicated = false, 0
+
 	// The intent is saved before any file is deleted, so that a restart finishes the deletion instead of reporting lost
 	// entries.
 	if err := h.save(fsys, dir); err != nil {
@@ -72,6 +76,7 @@ func (h *hardState) finishDiscard(fsys vfs.FS, dir string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, e := range entries {
 		if e.Name() == hardStateName {
 			continue
@@ -80,10 +85,12 @@ func (h *hardState) finishDiscard(fsys vfs.FS, dir string) error {
 			return err
 		}
 	}
+
 	// The deletions must be durable before the record of the intent is removed.
 	if err := errors.Join(fsys.SyncDir(dir), removeFlushMark(fsys, dir)); err != nil {
 		return err
 	}
+
 	if h.RaftID != JoinedRaftID(h.DirectoryID) {
 		return errors.Join(fsys.Remove(filepath.Join(dir, hardStateName)), fsys.SyncDir(dir))
 	}

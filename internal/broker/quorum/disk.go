@@ -10,7 +10,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// disk writes the metadata log and the hard state. After openDisk returns, only the append loop modifies them.
+// disk writes the metadata log and the hard state. After openDisk returns, it belongs to the append loop, or to an observer's
+// fetch loop. Other goroutines only read the log and call deleteBefore.
 type disk struct {
 	fs    vfs.FS // the same object as watch
 	watch *vfs.Watch
@@ -31,7 +32,7 @@ type disk struct {
 	conf bool
 	// mirrored is the size of an observer's log at its last sync.
 	mirrored int64
-	buf      []byte
+	buf      []byte // reused between appends
 }
 
 // execute performs one task without syncing the log.
@@ -41,6 +42,7 @@ func (d *disk) execute(w appendWork) error {
 		w.update(&d.hard)
 		return nil
 	case w.probe:
+		// Unlike sync, saveHard writes even if nothing has changed.
 		return d.saveHard()
 	case w.bind != nil:
 		// The map is shared with d.saved, where a change would go unnoticed by differs, and at first with Quorum.hard.
@@ -48,10 +50,12 @@ func (d *disk) execute(w appendWork) error {
 		d.hard.Bindings[w.bind.raftID] = w.bind.dir
 		return nil
 	}
+
 	m := w.msg
-	if m.Term != nil {
+	if m.Term != nil { // raft's hard state has changed
 		d.hard.Term, d.hard.Vote, d.commit = m.GetTerm(), m.GetVote(), m.GetCommit()
 	}
+
 	if w.restore != nil {
 		if err := d.restart(w.restore.ID); err != nil {
 			return err
@@ -65,12 +69,14 @@ func (d *disk) append(entries []*raftpb.Entry, base int64) error {
 	if len(entries) == 0 {
 		return nil
 	}
+
 	// The term must be durable before any entry of that term, so save it first.
 	if d.hard.differs(&d.saved) {
 		if err := d.saveHard(); err != nil {
 			return err
 		}
 	}
+
 	end := d.log.EndOffset()
 	switch {
 	case base > end:
@@ -80,6 +86,7 @@ func (d *disk) append(entries []*raftpb.Entry, base int64) error {
 			return err
 		}
 	}
+
 	d.buf = d.buf[:0]
 	for _, e := range entries {
 		var err error
@@ -89,10 +96,12 @@ func (d *disk) append(entries []*raftpb.Entry, base int64) error {
 		base += int64(mustHeader(e).Count)
 		d.conf = d.conf || e.GetType() == raftpb.EntryConfChangeV2
 	}
+
 	d.dirty = true
 	if _, err := d.log.AppendAsFollower(d.buf); err != nil {
 		return err
 	}
+
 	if cap(d.buf) > maxKeptBuffer {
 		d.buf = nil
 	}
@@ -123,19 +132,23 @@ func (d *disk) sync() error {
 			return err
 		}
 	}
+
 	if d.dirty {
 		if err := d.log.Sync(); err != nil {
 			return err
 		}
 		d.dirty = false
 	}
+
 	d.hard.Commit = d.commit
+	// Usually it is enough to advance the flush mark, which is cheaper than replacing the hard state.
 	if synced := d.log.RecoveryPoint(); !d.conf && synced-d.saved.SyncedOffset < maxSyncedOffsetLag {
 		if synced <= flushedOffset(&d.saved, d.mark) {
 			return nil
 		}
 		return d.saveMark(synced)
 	}
+
 	// After a configuration change is stored, persist the commit index that covers the previous change. Otherwise,
 	// after a crash, the node could start an election with a configuration that is two changes old, whose majority need
 	// not overlap with that of the latest one.
@@ -158,11 +171,13 @@ func (d *disk) saveHardAt(syncedOffset int64) error {
 	if err := d.hard.save(d.fs, d.dir); err != nil {
 		return err
 	}
+
 	for ; len(d.unsynced) > 0; d.unsynced = d.unsynced[1:] {
 		if err := d.fs.SyncDir(d.unsynced[0]); err != nil {
 			return err
 		}
 	}
+
 	d.saved = d.hard
 	return nil
 }
@@ -181,6 +196,7 @@ func (d *disk) restart(id SnapshotID) error {
 	if err := d.saveHardAt(0); err != nil {
 		return err
 	}
+
 	// The rename commits the installation: after a crash, finishRestart abandons it before this point and completes it
 	// afterwards. The old log must stay intact until then.
 	if err := publishPart(d.fs, d.dir, id); err != nil {
@@ -197,9 +213,11 @@ func (d *disk) beginAt(offset int64) error {
 	if err := d.log.TruncateFullyAndStartAt(offset); err != nil {
 		return err
 	}
+
 	if err := d.log.Sync(); err != nil {
 		return err
 	}
+
 	// The marker is cleared only after the sync, so that a crash at any earlier point repeats the truncation.
 	d.hard.RestartOffset = 0
 	return d.saveHard()
@@ -213,6 +231,7 @@ func (d *disk) close(clean bool) error {
 			err = d.saveHard()
 		}
 	}
+
 	if cerr := d.log.Close(clean && err == nil); err == nil {
 		err = cerr
 	}

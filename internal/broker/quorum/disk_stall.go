@@ -23,7 +23,7 @@ const (
 // stall tracks disk latency. Durations are measured in ticks, so that they exclude time during which the whole process
 // was paused.
 type stall struct {
-	ticks         int // duration of the oldest running operation on the metadata log
+	ticks         int // age of the oldest running operation on the metadata log
 	avgAppendTime int // average duration of the last appends
 	now           int // total number of ticks
 
@@ -36,7 +36,7 @@ type stall struct {
 	votes  []vote
 
 	reading  bool // a read has timed out and is still running
-	unloaded bool // the last requested entries could not be read yet
+	unloaded bool // the last ErrCompacted meant a slow read, not deleted entries
 }
 
 // vote is a response to this node's vote request.
@@ -66,10 +66,13 @@ func (q *Quorum) limitTicks() int {
 // must not start an election.
 func (q *Quorum) checkDiskLocked() (tick bool) {
 	q.stall.now++
-	q.stall.ticks = max(q.disk.watch.Poll())
+	q.stall.ticks = max(q.disk.watch.Poll()) // the older of the oldest sync and the oldest other operation
+
 	if q.state != raft.StateLeader {
 		return q.diskResponsiveLocked()
 	}
+
+	// A sole voter has nobody to hand over to.
 	if q.stall.ticks >= q.limitTicks() && !q.aloneLocked() && !q.hasAbandonedLocked() {
 		q.abandonLeadershipLocked()
 	}
@@ -90,6 +93,7 @@ func (q *Quorum) hasAbandonedLocked() bool {
 func (q *Quorum) abandonLeadershipLocked() {
 	q.log.Warn("The metadata log disk is unresponsive; resigning as quorum leader",
 		"epoch", q.hard.Term, "waited", time.Duration(q.stall.ticks)*time.Duration(q.opts.TickMs)*time.Millisecond)
+
 	q.stall.abandonedTerm, q.stall.successor = q.hard.Term, q.successorLocked()
 	q.dropReadsLocked()
 	if q.stall.successor != 0 {
@@ -102,26 +106,29 @@ func (q *Quorum) withheldLocked(m *raftpb.Message) bool {
 	if !q.hasAbandonedLocked() {
 		return false
 	}
+
 	switch m.GetType() {
 	case raftpb.MsgHeartbeat, raftpb.MsgSnap:
 		return true
 	case raftpb.MsgApp:
+		// The successor must have the whole log before raft completes the transfer.
 		return m.GetTo() != q.stall.successor
 	}
 	return false
 }
 
-// recordAppendLocked records the duration of an append that started at tick began.
+// recordAppendLocked adds the duration of an append that started at tick began to the moving average.
 func (q *Quorum) recordAppendLocked(began int) {
 	q.stall.avgAppendTime = (3*q.stall.avgAppendTime + q.stall.now - began) / 4
 }
 
 // earlyVoteLocked defers vote responses until this node's own vote is durable. Otherwise voters with healthy disks
-// could elect a node whose disk is hung.
+// could elect a node whose disk is hung. It reports whether the caller must withhold the response from raft.
 func (q *Quorum) earlyVoteLocked(from origin, m *raftpb.Message) bool {
 	if m.GetTerm() <= q.stall.stored || m.GetTerm() != q.hard.Term {
 		return false
 	}
+
 	if len(q.stall.votes) < maxMembers {
 		q.stall.votes = append(q.stall.votes, vote{from, m})
 	}
@@ -131,6 +138,7 @@ func (q *Quorum) earlyVoteLocked(from origin, m *raftpb.Message) bool {
 // voteStoredLocked processes the vote responses that earlyVoteLocked deferred.
 func (q *Quorum) voteStoredLocked(term uint64) {
 	q.stall.stored = max(q.stall.stored, term)
+
 	votes := q.stall.votes
 	q.stall.votes = nil
 	for _, v := range votes {
@@ -151,6 +159,7 @@ func (s *storage) readCold(first uint64, from, maxOffset int64) ([]byte, error) 
 		s.stall.unloaded = true
 		return nil, raft.ErrCompacted
 	}
+
 	type result struct {
 		raw []byte
 		err error
@@ -162,6 +171,7 @@ func (s *storage) readCold(first uint64, from, maxOffset int64) ([]byte, error) 
 		raw, err := s.disk.readBatches(from, scanBytes, maxOffset)
 		done <- result{raw, err}
 	})
+
 	timeout := time.NewTimer(coldReadLimit)
 	defer timeout.Stop()
 	select {
@@ -169,6 +179,8 @@ func (s *storage) readCold(first uint64, from, maxOffset int64) ([]byte, error) 
 		return r.raw, r.err
 	case <-timeout.C:
 	}
+
+	// Further reads fail at once until this one has finished, so that a hung disk does not block the mutex again.
 	s.stall.reading, s.stall.unloaded = true, true
 	s.running.Go(func() {
 		<-done

@@ -39,15 +39,16 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 	diverged := func(format string, args ...any) error {
 		return fmt.Errorf("%w: controller %d %s", ErrDiverged, peer.NodeID, fmt.Sprintf(format, args...))
 	}
+
 	last := q.table.at(q.table.lastIndex())
 	switch {
 	case peer.LastIndex == 0 || peer.Rejoining:
-		return nil
+		return nil // the peer has no log that could be trusted
 	case peer.ClusterID != q.opts.ClusterID:
 		return fmt.Errorf("%w: controller %d belongs to cluster %s, but this node belongs to cluster %s",
 			ErrOtherCluster, peer.NodeID, peer.ClusterID, q.opts.ClusterID)
 	case last.index == 0:
-		return nil
+		return nil // an empty log fits any history
 	case peer.Mode.Recoveries > q.mode.Recoveries:
 		return fmt.Errorf("%w: controller %d has the recovered log", ErrSuperseded, peer.NodeID)
 	case peer.Mode.Recoveries < q.mode.Recoveries:
@@ -57,19 +58,22 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 	case !haveCommonDirectory(q.knownMembersLocked(), peer.Members):
 		return diverged("has a log that was created on different disks")
 	}
+
 	committed := q.committedLocked()
 	for i, remote := range peer.Fingerprints {
 		index := peer.First + uint64(i)
 		if index < q.table.firstIndex() || index > last.index {
 			continue
 		}
-		// Different terms are expected unless the entry is committed locally and the peer is a current leader or has a
-		// higher term.
+
+		// Entries of the same term must be identical. Different terms are expected, unless the entry is committed locally and
+		// the peer has a higher term there or is a leader that must have the entry.
 		local := q.table.fingerprint(index)
 		if local != remote && (local>>32 == remote>>32 || (index <= committed && (remote>>32 > local>>32 || q.isCurrent(peer, index)))) {
 			return diverged("has different records at offset %d", q.table.endOffset(index-1))
 		}
 	}
+
 	if peer.LastIndex < committed && q.isCurrent(peer, committed) {
 		return diverged("leads the quorum but lacks records that were committed up to offset %d", q.table.endOffset(committed))
 	}
@@ -109,11 +113,13 @@ func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
 	if q.table.lastIndex() == 0 || q.opts.Peers == nil {
 		return nil
 	}
+
 	sender := q.members.name(m.GetFrom())
 	if fromDifferentHistories(m.GetTerm(), q.hard.Term) {
 		return fmt.Errorf("%w: controller %s is in epoch %d, but controller %d is in epoch %d",
 			ErrDiverged, sender, m.GetTerm(), q.opts.NodeID, q.hard.Term)
 	}
+
 	// A response may come from a follower that has not applied this controller's readmission yet.
 	if !from.To.IsZero() && from.To != q.opts.DirectoryID && !raft.IsResponseMsg(m.GetType()) {
 		if q.aloneLocked() && m.GetType() == raftpb.MsgHeartbeat {
@@ -123,9 +129,12 @@ func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
 		return fmt.Errorf("%w: the message is for directory %v, but controller %d has directory "+
 			"%v", ErrWrongDirectory, from.To, q.opts.NodeID, q.opts.DirectoryID)
 	}
+
+	// Raft ignores the entries of a leader from an earlier term, so only a current leader's can overwrite anything.
 	if m.GetType() != raftpb.MsgApp || m.GetTerm() < q.hard.Term {
 		return nil
 	}
+
 	conflicts := func(index, term uint64) bool {
 		local, known := q.table.term(index)
 		return known && index <= q.committedLocked() && local != term

@@ -22,10 +22,10 @@
 // # Concurrency
 //
 // One mutex guards the raft state machine and the in-memory description of the log. Every call into raft holds the
-// mutex and collects the resulting work. Messages, callbacks and file I/O run after the mutex is released. The only
-// exception is raft's own reads of uncached entries, which have a short timeout unless they are needed for replay at
-// startup.
+// mutex and collects the resulting work. Messages, callbacks and file I/O run after the mutex is released. There are two
+// exceptions: raft's own reads of uncached entries, which have a short timeout unless they are needed for replay at
+// startup, and the lookup of the snapshots' sizes for Retention.
 //
-// One goroutine writes and syncs the log, one per Observer reads it, one surveys the other controllers, and one fetches
-// a snapshot when needed. A leader without followers runs no timer.
+// One goroutine writes and syncs the log, one per call of Observe reads it, one surveys the other controllers, and one
+// fetches a snapshot when needed. A leader without followers runs no timer.
 package quorum

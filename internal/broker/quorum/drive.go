@@ -11,8 +11,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// drive is the only entry point into the raft state machine. It runs fn and processes raft's output under the mutex,
-// then runs the resulting side effects after releasing it.
+// drive is the only way to change the raft state machine. It runs fn and processes raft's output under the mutex,
+// then runs the resulting side effects after releasing it. If the quorum has failed or is closed, it returns that error
+// without running fn.
 func (q *Quorum) drive(fn func() error) error {
 	q.mu.Lock()
 	err := q.driveLocked(fn)
@@ -21,6 +22,7 @@ func (q *Quorum) drive(fn func() error) error {
 	q.effects = effects{}
 	listeners := q.listeners
 	q.mu.Unlock()
+
 	// Callbacks may call back into the quorum. Without the mutex, the effects of concurrent calls can overtake each other:
 	// raft tolerates reordered messages, and notifyRole and the listeners read the current state.
 	q.runEffects(fx, listeners)
@@ -36,6 +38,7 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 	if q.stopped {
 		return ErrClosed
 	}
+
 	defer func() {
 		r := recover()
 		if cause, ok := r.(error); ok && errors.Is(cause, ErrLostEntries) {
@@ -47,8 +50,11 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 			err = q.failed
 		}
 	}()
+
+	// Raft may have output even if fn fails.
 	err = fn()
 	q.processReadyLocked()
+
 	// A proposal derives its index from the table, so it has to wait until all of raft's output has been processed.
 	if q.directoriesPending {
 		q.shareDirectoriesLocked()
@@ -72,12 +78,15 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 			panic("BUG: raft term overflow")
 		}
 	}
+
 	if rd.SoftState != nil {
 		q.lead, q.state = rd.SoftState.Lead, rd.SoftState.RaftState
+		// Once a leader is known, the first election is over, and the survey no longer needs to delay this node's candidacy.
 		q.survey.holding = q.survey.holding && q.lead == 0
 		q.recordStateLocked()
 	}
 	q.leadershipLocked()
+
 	// The entries of a Ready follow its snapshot, so the table is reset first. It is updated ahead of the disk, because the
 	// next Ready needs its offsets before this one has been written.
 	var restore *snapshotHeader
@@ -85,16 +94,18 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 		restore = q.restoreLocked(rd.Snapshot)
 	}
 	firstBase := q.appendLocked(rd.Entries)
+
 	for _, rs := range rd.ReadStates {
 		q.confirmedLocked(rs.RequestCtx)
 	}
+
 	q.recordCandidacyLocked(rd.Messages)
 	for _, m := range rd.Messages {
 		switch m.GetTo() {
 		case raft.LocalAppendThread:
 			q.queueLocked(appendWork{msg: m, base: firstBase, restore: restore})
 		case raft.LocalApplyThread:
-			q.applyLocked(m)
+			q.applyLocked(m) // needs no I/O, so it has no thread of its own
 		default:
 			// These messages need not wait for the disk. Raft attaches those that must, such as votes and acknowledgments, to
 			// the append task, and storedLocked releases them.
@@ -111,6 +122,7 @@ func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
 	if len(entries) == 0 {
 		return q.table.end
 	}
+
 	first := entries[0].GetIndex()
 	if first <= q.table.lastIndex() {
 		if first <= q.applied {
@@ -121,6 +133,7 @@ func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
 	if first != q.table.lastIndex()+1 {
 		panic(fmt.Sprintf("BUG: entry %d does not follow entry %d", first, q.table.lastIndex()))
 	}
+
 	base := q.table.end
 	for _, e := range entries {
 		h := mustHeader(e)
@@ -147,6 +160,7 @@ func (q *Quorum) leadershipLocked() {
 		q.leaderships = append(q.leaderships, leadership{epoch: epoch, committed: q.highWatermark})
 		q.progress, q.electedAt = map[uint64]*followerTimes{}, q.opts.Clock.Now()
 	}
+
 	if q.state != raft.StateLeader {
 		q.dropReadsLocked()
 		q.endConfLocked(shard.ErrUnknownOutcome)
@@ -175,6 +189,7 @@ func (q *Quorum) activeLocked() int32 {
 	if q.state != raft.StateLeader || q.closing || q.stopped || q.failed != nil || q.hasAbandonedLocked() {
 		return 0
 	}
+
 	if term, _ := q.table.term(q.applied); term != q.hard.Term {
 		return 0
 	}
@@ -207,10 +222,12 @@ func (q *Quorum) runEffects(fx effects, listeners []func()) {
 func (q *Quorum) notifyRole() {
 	q.roleMu.Lock()
 	defer q.roleMu.Unlock()
+
 	// The state is read after roleMu is acquired. Otherwise a delayed call could deliver Lead after a newer Resign.
 	q.mu.Lock()
 	active := q.activeLocked()
 	q.mu.Unlock()
+
 	switch {
 	case active == q.notifiedEpoch:
 		return
@@ -230,13 +247,16 @@ func (q *Quorum) fail(err error) {
 	})
 }
 
+// failLocked stops the quorum on this node with err and fails the pending operations. Only the first error is kept.
 func (q *Quorum) failLocked(err error) {
 	if q.failed != nil {
 		return
 	}
+
 	q.failed = err
 	q.state, q.lead = raft.StateFollower, 0
 	q.effects.failure = err
+
 	q.dropReadsLocked()
 	q.endConfLocked(shard.ErrUnknownOutcome)
 	q.finishTransferLocked()

@@ -60,10 +60,12 @@ func checkEntry(e *raftpb.Entry) error {
 	if t := e.GetTerm(); t == 0 || t > maxTerm {
 		return fmt.Errorf("%w: term %d", errEntry, t)
 	}
+
 	b, err := entryBatch(e)
 	if err != nil {
 		return err
 	}
+
 	h, err := batch.ParseHeader(b)
 	switch {
 	case err != nil:
@@ -86,6 +88,7 @@ func appendStored(dst []byte, e *raftpb.Entry, base int64) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
+
 	at := len(dst)
 	dst = append(dst, b...)
 	batch.SetBaseOffset(dst[at:], base)
@@ -101,9 +104,11 @@ func storedEntry(index uint64, h batch.Header, raw []byte) (*raftpb.Entry, error
 		Type:  raftpb.EntryNormal.Enum(),
 		Data:  raw,
 	}
+	// The only control batches in this log are configuration changes.
 	if !h.IsControl() {
 		return e, nil
 	}
+
 	data, err := confChangeData(raw)
 	if err != nil {
 		return nil, fmt.Errorf("offset %d: %w", h.BaseOffset, err)
@@ -129,22 +134,27 @@ func confChangeData(raw []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if t, err := batch.ParseControlKey(key); err != nil {
 		return nil, err
 	} else if t != batch.ControlKRaftVoters {
 		return nil, fmt.Errorf("%w: unexpected control record type %d", errEntry, t)
 	}
+
 	var rec wire.VotersRecord
 	r := wire.NewReader(value)
 	rec.Decode(r, 0)
 	if r.Err() != nil {
 		return nil, fmt.Errorf("%w: %w", errEntry, r.Err())
 	}
+
+	// Decode skips unknown tagged fields. Without them, the encoding ends with their count, which shows where they start.
 	plain := rec.Append(nil, 0)
 	data, err := findTag(value, len(plain)-1)
 	if err != nil {
 		return nil, err
 	}
+
 	// Require the canonical encoding; any other would not be byte-identical on every voter.
 	b, err := confChangeBatch(data)
 	if err == nil && !bytes.Equal(b[batch.HeaderSize:], raw[batch.HeaderSize:]) {
@@ -160,6 +170,7 @@ type confChange struct {
 	mode    Mode
 }
 
+// parseConfChange decodes the data of an EntryConfChangeV2. It accepts only a change of one member, without joint consensus.
 func parseConfChange(data []byte) (confChange, error) {
 	cc := &raftpb.ConfChangeV2{}
 	if err := proto.Unmarshal(data, cc); err != nil {
@@ -168,6 +179,7 @@ func parseConfChange(data []byte) (confChange, error) {
 	if _, joint := cc.EnterJoint(); joint || len(cc.GetChanges()) != 1 || cc.GetChanges()[0].GetNodeId() == 0 {
 		return confChange{}, fmt.Errorf("%w: unsupported configuration change of %d controllers", errEntry, len(cc.GetChanges()))
 	}
+
 	ms, mode, err := decodeConfig(cc.GetContext())
 	if err != nil {
 		return confChange{}, fmt.Errorf("%w: %w", errEntry, err)
@@ -181,6 +193,7 @@ func soleRecord(raw []byte) (key, value []byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	n := 0
 	for ; r.Next(); n++ {
 		key, value = r.Record().Key, r.Record().Value
@@ -197,7 +210,7 @@ func soleRecord(raw []byte) (key, value []byte, err error) {
 // appendTag appends a tagged field to an encoded record without tagged fields, which ends in a
 // zero byte.
 func appendTag(record, data []byte) []byte {
-	out := wire.AppendUVarint(record[:len(record)-1], 1)
+	out := wire.AppendUVarint(record[:len(record)-1], 1) // replace the count of 0
 	out = wire.AppendUVarint(out, tagRaft)
 	out = wire.AppendUVarint(out, uint32(len(data)))
 	return append(out, data...)
@@ -208,6 +221,7 @@ func findTag(record []byte, at int) ([]byte, error) {
 	if at < 0 || at > len(record) {
 		return nil, fmt.Errorf("%w: no tagged fields", errEntry)
 	}
+
 	r := wire.NewReader(record[at:])
 	for n := r.UVarint(); n > 0 && r.Err() == nil; n-- {
 		tag, size := r.UVarint(), r.UVarint()

@@ -19,7 +19,7 @@ type snapshotFetch struct {
 	done   bool            // the download has succeeded or failed
 }
 
-// fetched returns the header of the downloaded snapshot that corresponds to s.
+// fetched returns the header of the downloaded snapshot that corresponds to s, or nil if there is none.
 func (q *Quorum) fetched(s *raftpb.Snapshot) *snapshotHeader {
 	id, err := snapshotIDOf(s)
 	if err != nil || q.fetching == nil || q.fetching.header == nil || q.fetching.id != id {
@@ -35,6 +35,7 @@ func (q *Quorum) snapshotReadyLocked(m *raftpb.Message) bool {
 	if err != nil || q.opts.Transport == nil {
 		return false
 	}
+
 	f := q.fetching
 	switch {
 	case m.GetSnapshot().GetMetadata().GetIndex() <= q.applied:
@@ -47,6 +48,7 @@ func (q *Quorum) snapshotReadyLocked(m *raftpb.Message) bool {
 		}
 		return false
 	}
+
 	// Raft discards its log as soon as it accepts the message, so the message is held back until the file has been verified.
 	f = &snapshotFetch{id: id, msg: m}
 	q.fetching = f
@@ -63,6 +65,8 @@ func (q *Quorum) runFetch(f *snapshotFetch, from uint64) {
 	if err != nil {
 		q.log.Warn("Failed to fetch a metadata snapshot", "snapshot", f.id.String(), "from", q.Name(from), "err", err)
 	}
+
+	// If raft does not get the message, the leader sends another after snapshotTimeoutTicks.
 	_ = q.drive(func() error {
 		f.done = true
 		if err != nil || q.fetching != f {
@@ -73,6 +77,7 @@ func (q *Quorum) runFetch(f *snapshotFetch, from uint64) {
 	})
 }
 
+// fetchSnapshot downloads a snapshot into its .part file, and verifies the file and that it matches raft's message.
 func (q *Quorum) fetchSnapshot(f *snapshotFetch, from uint64) (*snapshotHeader, error) {
 	err := q.copySnapshot(f.id, func(position int64) ([]byte, int64, error) {
 		return q.opts.Transport.FetchSnapshot(from, f.id, position, q.opts.MaxSnapshotPart)
@@ -80,6 +85,7 @@ func (q *Quorum) fetchSnapshot(f *snapshotFetch, from uint64) (*snapshotHeader, 
 	if err != nil {
 		return nil, err
 	}
+
 	header, err := walkSnapshot(q.opts.FS, q.opts.Dir, f.id, partSuffix, nil)
 	if err == nil {
 		q.mu.Lock()
@@ -110,6 +116,7 @@ func (q *Quorum) copySnapshot(id SnapshotID, fetch fetchPart) error {
 	if err != nil {
 		return err
 	}
+
 	err = q.copyParts(f, fetch)
 	if err == nil {
 		err = f.Sync()
@@ -127,6 +134,7 @@ type fetchPart func(position int64) (part []byte, size int64, err error)
 // failure.
 const snapshotTries = 3
 
+// copyParts fetches a snapshot chunk by chunk and writes it to the file.
 func (q *Quorum) copyParts(f vfs.File, fetch fetchPart) error {
 	failed := 0
 	for pos := int64(0); ; {
@@ -138,10 +146,12 @@ func (q *Quorum) copyParts(f vfs.File, fetch fetchPart) error {
 			return err
 		}
 		failed = 0
+
 		if _, err := f.WriteAt(part, pos); err != nil {
 			return err
 		}
 		pos += int64(len(part))
+
 		q.catchUp.note(q.log, "snapshot", len(part), pos, size)
 		switch {
 		case pos == size:

@@ -13,7 +13,7 @@ import (
 
 const (
 	flushMarkName  = ".brolga_metadata_flushed"
-	flushMarkBytes = 8 + 8 + 4
+	flushMarkBytes = 8 + 8 + 4 // term, offset, checksum
 )
 
 // flushMark records how far the log was synced before entries were acknowledged, which distinguishes damage to them from a torn
@@ -51,6 +51,7 @@ func removeFlushMark(fsys vfs.FS, dir string) error {
 	return errors.Join(err, fsys.SyncDir(filepath.Dir(dir)))
 }
 
+// loadFlushMark reads the mark of the log in dir. A missing or invalid file yields the zero mark.
 func loadFlushMark(fsys vfs.FS, dir string) (flushMark, error) {
 	b, err := vfs.ReadFile(fsys, flushMarkPath(dir), flushMarkBytes)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, vfs.ErrTooLarge) {
@@ -75,10 +76,12 @@ func (d *disk) saveMark(offset int64) error {
 			return err
 		}
 		d.markFile = f
+		// The file may be new, or have a length that decodeFlushMark rejects.
 		if err := errors.Join(f.Truncate(flushMarkBytes), d.fs.SyncDir(filepath.Dir(d.dir))); err != nil {
 			return err
 		}
 	}
+
 	d.mark = flushMark{term: d.saved.Term, offset: offset}
 	if _, err := d.markFile.WriteAt(d.mark.encode(), 0); err != nil {
 		return err

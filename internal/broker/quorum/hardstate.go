@@ -70,6 +70,7 @@ func (h *hardState) encode() []byte {
 		body = binary.BigEndian.AppendUint64(body, v)
 	}
 	body = wire.AppendBool(body, h.Lost)
+
 	pairs := map[uint64]wire.UUID{}
 	maps.Copy(pairs, h.Bindings)
 	if h.Replicated > 0 {
@@ -77,11 +78,13 @@ func (h *hardState) encode() []byte {
 		binary.BigEndian.PutUint64(value[:], h.Replicated)
 		pairs[replicatedKey] = value
 	}
+
 	body = binary.BigEndian.AppendUint32(body, uint32(len(pairs)))
 	for _, id := range slices.Sorted(maps.Keys(pairs)) {
 		dir := pairs[id]
 		body = append(binary.BigEndian.AppendUint64(body, id), dir[:]...)
 	}
+
 	b := append(make([]byte, 0, hardStateOverhead+len(body)), hardStateMagic...)
 	b = binary.BigEndian.AppendUint16(b, hardStateVersion)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(body)))
@@ -101,6 +104,8 @@ func decodeHardState(b []byte) (hardState, error) {
 	if crc32.Checksum(b[:len(b)-4], castagnoli()) != binary.BigEndian.Uint32(b[len(b)-4:]) {
 		return h, fmt.Errorf("%w: checksum mismatch", ErrDamagedState)
 	}
+
+	// The checksum is verified first, so that a damaged version field is not mistaken for a newer format.
 	if v := binary.BigEndian.Uint16(b[len(hardStateMagic):]); v != hardStateVersion {
 		return h, newerFormat("raft-state", int(v), hardStateVersion)
 	}
@@ -115,6 +120,8 @@ func decodeHardStateBody(body []byte) (hardState, error) {
 	h := hardState{RaftID: uint64(r.Int64()), DirectoryID: r.UUID()}
 	h.Term, h.Vote, h.Commit = uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64())
 	h.SyncedOffset, h.RestartOffset, h.Lost = r.Int64(), r.Int64(), r.Bool()
+
+	// Each binding is a raft ID and a directory ID, 24 bytes in all. There may be one more than maxBindings, for replicatedKey.
 	n := r.Uint32()
 	if r.Err() != nil || n > maxBindings+1 || int(n)*24 != r.Remaining() {
 		return hardState{}, fmt.Errorf("%w: invalid body", ErrDamagedState)
@@ -122,10 +129,12 @@ func decodeHardStateBody(body []byte) (hardState, error) {
 	if h.Term > maxTerm || h.SyncedOffset < 0 || h.RestartOffset < 0 {
 		return hardState{}, fmt.Errorf("%w: invalid term %d or offsets %d, %d", ErrDamagedState, h.Term, h.SyncedOffset, h.RestartOffset)
 	}
+
 	h.Bindings = make(map[uint64]wire.UUID, n)
 	for range n {
 		h.Bindings[uint64(r.Int64())] = r.UUID()
 	}
+
 	value := h.Bindings[replicatedKey]
 	h.Replicated = binary.BigEndian.Uint64(value[:])
 	delete(h.Bindings, replicatedKey)
@@ -143,6 +152,7 @@ func loadHardState(fsys vfs.FS, dir string) (h hardState, found bool, err error)
 	if err != nil {
 		return h, false, err
 	}
+
 	h, err = decodeHardState(b)
 	if err != nil {
 		return h, false, fmt.Errorf("%s: %w", path, err)

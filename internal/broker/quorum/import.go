@@ -35,12 +35,17 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 	if in.After.Epoch > maxTerm-termGap || in.After.EndOffset >= maxIndex/2 {
 		return fmt.Errorf("epoch %d or offset %d is too high", in.After.Epoch, in.After.EndOffset)
 	}
+
 	in.Self.RaftID, in.Self.Learner = InitialRaftID(in.Self.NodeID), false
 	id := SnapshotID{EndOffset: in.After.EndOffset + 1, Epoch: in.After.Epoch + 1}
 	header := snapshotHeader{
-		ID: id, Index: uint64(id.EndOffset), LastTimestampMs: sched.WallMs(sched.SystemClock{}),
-		Members: members{in.Self}, Mode: Mode{Dynamic: in.Dynamic},
+		ID:              id,
+		Index:           uint64(id.EndOffset),
+		LastTimestampMs: sched.WallMs(sched.SystemClock{}),
+		Members:         members{in.Self},
+		Mode:            Mode{Dynamic: in.Dynamic},
 	}
+
 	// The snapshot must be durable before Kafka's files, the only other copy of the metadata, are removed.
 	if err := writeSnapshot(fsys, dir, header, in.Records); err != nil {
 		return err
@@ -48,19 +53,23 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 	if err := errors.Join(removeFilesExcept(fsys, dir, id.String(), KafkaStateName), removeFlushMark(fsys, dir)); err != nil {
 		return err
 	}
+
 	// The loader starts the log at the snapshot, as it does after fetching one.
 	h := hardState{RaftID: in.Self.RaftID, DirectoryID: in.Self.DirectoryID, Term: uint64(id.Epoch), RestartOffset: id.EndOffset}
 	if err := h.save(fsys, dir); err != nil {
 		return err
 	}
-	d, _, err := tryDisk(&Options{FS: fsys, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID,
-		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler)})
+	d, _, err := tryDisk(&Options{
+		FS: fsys, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID,
+		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
 		return err
 	}
 	if err := errors.Join(d.close(true), fsys.SyncDir(dir)); err != nil {
 		return err
 	}
+
 	// This removal commits the import, so everything else has been synced before it.
 	if err := fsys.Remove(filepath.Join(dir, KafkaStateName)); err != nil {
 		return err

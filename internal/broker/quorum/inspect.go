@@ -38,6 +38,7 @@ func (s Stored) Fresh() bool { return s.Term == 0 && !s.Rejoining }
 // Inspect reads the metadata log in dir without modifying any file. It returns the same errors as Open.
 func Inspect(fsys vfs.FS, dir string) (Stored, error) { return inspect(vfs.NewOverlay(fsys), dir, nil) }
 
+// inspect loads the log in dir, with the loader's repairs confined to the overlay, and replays it to the Observer, if any.
 func inspect(overlay *vfs.Overlay, dir string, o Observer) (Stored, error) {
 	if err := FinishDiscard(overlay, dir); err != nil {
 		return Stored{}, err
@@ -46,19 +47,32 @@ func inspect(overlay *vfs.Overlay, dir string, o Observer) (Stored, error) {
 	if err != nil {
 		return Stored{}, err
 	}
-	opts := &Options{FS: overlay, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID, Peers: (*Network)(nil),
-		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler)}
+
+	// The loader rejects the log of a rejoining voter unless Peers is set. It never calls it, so a typed nil is enough.
+	opts := &Options{
+		FS: overlay, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID, Peers: (*Network)(nil),
+		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler),
+	}
 	d, st, err := tryDisk(opts)
 	if err != nil {
 		return Stored{}, err
 	}
+
 	last := st.table.at(st.table.lastIndex())
 	s := Stored{
-		RaftID: h.RaftID, Term: h.Term, Rejoining: h.Lost, Members: st.recorded.members, Mode: st.recorded.mode,
-		HadPeers: len(h.Bindings) > 0, EndOffset: last.endOffset, CommittedOffset: st.table.endOffset(st.hard.Commit),
-		LastEpoch: int32(last.term), lastIndex: last.index,
+		RaftID:          h.RaftID,
+		Term:            h.Term,
+		Rejoining:       h.Lost,
+		Members:         st.recorded.members,
+		Mode:            st.recorded.mode,
+		HadPeers:        len(h.Bindings) > 0,
+		EndOffset:       last.endOffset,
+		CommittedOffset: st.table.endOffset(st.hard.Commit),
+		LastEpoch:       int32(last.term),
+		lastIndex:       last.index,
 	}
 	s.Mode.Dynamic = s.Mode.Dynamic || st.recorded.members.hasJoined()
+
 	if o != nil {
 		err = (&Quorum{opts: *opts, disk: d, snapshots: st.snapshots}).ReplayStored(o)
 	}

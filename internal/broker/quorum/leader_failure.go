@@ -29,6 +29,7 @@ func (q *Quorum) LeaderDead(raftID uint64) {
 		rank = q.rankLocked(raftID)
 		return q.rn.ForgetLeader()
 	})
+
 	if rank >= 0 {
 		q.campaignAfter(time.Duration(rank)*rankPause, deadLeaderAttempts)
 	}
@@ -45,11 +46,12 @@ func (q *Quorum) rankLocked(dead uint64) int {
 	return slices.Index(left, q.opts.RaftID)
 }
 
-// campaignAfter starts an election after delay d if there is still no leader, and makes up to tries attempts.
+// campaignAfter starts an election after a delay if there is still no leader, and makes up to tries attempts.
 func (q *Quorum) campaignAfter(d time.Duration, tries int) {
 	if tries == 0 {
 		return
 	}
+
 	q.opts.Clock.AfterFunc(d, func() {
 		again := false
 		_ = q.drive(func() error {

@@ -37,6 +37,7 @@ func openDisk(o *Options) (*disk, *loaded, error) {
 	if !o.Disposable || !errors.Is(err, ErrLostEntries) {
 		return d, st, err
 	}
+
 	o.Logger.Warn("The local copy of the metadata log is unusable; fetching it again", "err", err)
 	if err := discard(o.FS, o.Dir, 0); err != nil {
 		return nil, nil, err
@@ -44,6 +45,7 @@ func openDisk(o *Options) (*disk, *loaded, error) {
 	return tryDisk(o)
 }
 
+// tryDisk is openDisk without the fallback of discarding an unusable log.
 func tryDisk(o *Options) (*disk, *loaded, error) {
 	watch := vfs.NewWatch(o.FS)
 	l := &loader{o: o, d: &disk{fs: watch, watch: watch, dir: o.Dir}}
@@ -62,6 +64,7 @@ func (l *loader) load() (*loaded, error) {
 	if err := FinishDiscard(l.o.FS, l.o.Dir); err != nil {
 		return nil, err
 	}
+
 	// The log is opened after the hard state and the snapshots, which supply its recovery point and its start offset.
 	if err := l.loadHard(); err != nil {
 		return nil, err
@@ -72,6 +75,7 @@ func (l *loader) load() (*loaded, error) {
 	if err := l.openLog(); err != nil {
 		return nil, err
 	}
+
 	table, err := l.loadTable()
 	if err != nil {
 		return nil, err
@@ -97,11 +101,13 @@ func (l *loader) loadHard() error {
 				"directory was copied or its meta.properties changed",
 			ErrOtherOwner, filepath.Join(l.o.Dir, hardStateName), nameOf(h.RaftID), h.DirectoryID, l.o.NodeID, l.o.DirectoryID)
 	}
+
 	l.found = found
 	l.d.saved, l.d.hard = h, h
 	if !found {
-		return nil
+		return nil // openLog removes a leftover flush mark
 	}
+
 	if l.d.mark, err = loadFlushMark(l.o.FS, l.o.Dir); err != nil {
 		return err
 	}
@@ -131,6 +137,7 @@ func (l *loader) loadSnapshots() error {
 	if err != nil {
 		return err
 	}
+	// The newest snapshots come first, and any that are older than the retained ones are deleted.
 	for i := len(ids) - 1; i >= 0; i-- {
 		if len(l.snaps) == keptSnapshots {
 			if err := l.o.FS.Remove(filepath.Join(l.o.Dir, ids[i].String())); err != nil {
@@ -138,6 +145,7 @@ func (l *loader) loadSnapshots() error {
 			}
 			continue
 		}
+
 		h, err := l.checkSnapshot(ids[i], len(l.snaps) == 0)
 		switch {
 		case errors.Is(err, errSnapshot):
@@ -151,6 +159,7 @@ func (l *loader) loadSnapshots() error {
 	return nil
 }
 
+// checkSnapshot returns the header of a snapshot. It verifies the rest of the file only if whole is set.
 func (l *loader) checkSnapshot(id SnapshotID, whole bool) (snapshotHeader, error) {
 	if whole {
 		return walkSnapshot(l.o.FS, l.o.Dir, id, "", nil)
@@ -170,6 +179,7 @@ func (l *loader) openLog() error {
 	if len(l.snaps) == keptSnapshots {
 		start = l.snaps[0].ID.EndOffset // the log below the snapshot has been deleted
 	}
+
 	log, err := commitlog.Open(l.o.Dir, commitlog.Options{
 		Env: &commitlog.Env{
 			FS:  l.d.fs,
@@ -186,16 +196,19 @@ func (l *loader) openLog() error {
 	if err != nil {
 		return err
 	}
+
 	l.d.log = log
 	if !l.found && (log.EndOffset() > 0 || len(l.snaps) > 0) {
 		return fmt.Errorf("%s is missing although the metadata log ends at offset %d, so this node's votes are lost; %w",
 			filepath.Join(l.o.Dir, hardStateName), log.EndOffset(), ErrLostEntries)
 	}
+
 	if !l.found { // the operator may have moved a damaged log away
 		if err := removeFlushMark(l.o.FS, l.o.Dir); err != nil {
 			return err
 		}
 	}
+
 	if r := log.Recovered(); r.TruncatedBytes > 0 {
 		l.o.Logger.Warn("Removed an interrupted write from the end of the metadata log",
 			"offset", log.EndOffset(), "bytes", r.TruncatedBytes, "reason", r.TruncatedReason)
@@ -212,6 +225,7 @@ func (l *loader) loadTable() (*entryTable, error) {
 	if t, err := l.finishRestart(); t != nil || err != nil {
 		return t, err
 	}
+
 	log := l.d.log
 	for _, from := range l.anchors() {
 		if log.StartOffset() > from.endOffset || log.EndOffset() < from.endOffset {
@@ -223,12 +237,13 @@ func (l *loader) loadTable() (*entryTable, error) {
 		}
 		return t, l.compare(t)
 	}
+
 	return nil, fmt.Errorf("%w: the log contains offsets %d to %d, but no snapshot covers the earlier offsets",
 		ErrLostEntries, log.StartOffset(), log.EndOffset())
 }
 
 // finishRestart completes a snapshot installation that a crash interrupted. If the snapshot has not been renamed yet,
-// the log is unchanged and the installation is abandoned.
+// the log is unchanged and the installation is abandoned. The table is nil unless an installation was completed.
 func (l *loader) finishRestart() (*entryTable, error) {
 	offset, n := l.d.hard.RestartOffset, len(l.snaps)
 	switch {
@@ -239,6 +254,7 @@ func (l *loader) finishRestart() (*entryTable, error) {
 		l.d.hard.RestartOffset = 0
 		return nil, l.d.saveHard()
 	}
+
 	l.snaps = l.snaps[n-1:]
 	l.o.Logger.Info("Restarting the metadata log from a fetched snapshot", "snapshot", l.snaps[0].ID.String())
 	return newEntryTable(l.snaps[0].position()), l.d.beginAt(offset)
@@ -281,6 +297,7 @@ func (l *loader) result(t *entryTable) (*loaded, error) {
 	if end, flushed := l.d.log.EndOffset(), flushedOffset(&h, l.d.mark); end < flushed {
 		return nil, fmt.Errorf("%w: the log ends at offset %d, but was synced up to offset %d", ErrLostEntries, end, flushed)
 	}
+
 	st := &loaded{table: t, snapshots: l.snaps}
 	if n := len(l.snaps); n > 0 {
 		newest := l.snaps[n-1]
@@ -289,10 +306,13 @@ func (l *loader) result(t *entryTable) (*loaded, error) {
 	if l.recorded.members != nil { // the log was scanned from the second-newest snapshot or earlier
 		st.recorded = l.recorded
 	}
+
+	// A snapshot contains only committed entries, and raft panics if the commit index lies beyond the log.
 	h.Commit = max(h.Commit, st.applied)
 	if l.o.Source == nil { // an observer keeps the higher index; see MemberSince
 		h.Commit = min(h.Commit, t.lastIndex())
 	}
+
 	st.hard = h
 	l.d.commit = h.Commit
 	return st, nil

@@ -23,6 +23,7 @@ func (q *Quorum) Append(epoch int32, recs []shard.Record) (endOffset int64, err 
 	if err != nil {
 		return 0, err
 	}
+
 	var before uint64
 	err = q.drive(func() error {
 		before = q.table.lastIndex()
@@ -35,6 +36,7 @@ func (q *Quorum) Append(epoch int32, recs []shard.Record) (endOffset int64, err 
 	if err != nil {
 		return 0, appendError(err)
 	}
+
 	// The entry gets its offsets only when drive processes raft's output, after the function above has returned. The mutex has
 	// been released since, so the index may hold another leader's entry.
 	q.mu.Lock()
@@ -56,11 +58,13 @@ func (q *Quorum) buildBatch(recs []shard.Record) ([]byte, error) {
 	if len(recs) == 0 {
 		panic("BUG: append without records")
 	}
+
 	b := batch.NewBuilder(batch.NoProducer())
 	nowMs := sched.WallMs(q.opts.Clock)
 	for _, r := range recs {
 		b.Append(nowMs, r.Key, r.Value)
 	}
+
 	data := b.Build(nil)
 	if len(data) > q.opts.MaxBatchBytes {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", shard.ErrTooLarge, len(data), q.opts.MaxBatchBytes)
@@ -68,6 +72,7 @@ func (q *Quorum) buildBatch(recs []shard.Record) ([]byte, error) {
 	return data, nil
 }
 
+// proposeLocked proposes an entry if this node is the active controller in epoch.
 func (q *Quorum) proposeLocked(epoch int32, data []byte) error {
 	switch active := q.activeLocked(); {
 	case active > epoch:
@@ -82,7 +87,7 @@ func (q *Quorum) proposeLocked(epoch int32, data []byte) error {
 func appendError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrProposalDropped):
-		return shard.ErrOverloaded
+		return shard.ErrOverloaded // too much is uncommitted, or a leadership transfer is in progress
 	case errors.Is(err, shard.ErrNotLeader), errors.Is(err, shard.ErrStaleEpoch), errors.Is(err, ErrClosed):
 		return err
 	}
@@ -127,6 +132,7 @@ func (q *Quorum) Read(from int64, fn func(offset int64, r shard.Record) error) (
 	snapshot := q.snapshotForLocked(from)
 	q.mu.Unlock()
 	defer q.unpin()
+
 	if snapshot != nil {
 		last := snapshot.ID.EndOffset - 1
 		_, err := walkSnapshot(q.opts.FS, q.opts.Dir, snapshot.ID, "", func(value []byte) error {
@@ -137,6 +143,7 @@ func (q *Quorum) Read(from int64, fn func(offset int64, r shard.Record) error) (
 		}
 		from = snapshot.ID.EndOffset
 	}
+
 	for from < end {
 		raw, err := q.readCommitted(from, scanBytes, end)
 		if err != nil {
@@ -159,14 +166,14 @@ func (q *Quorum) snapshotForLocked(from int64) *snapshotHeader {
 	return &q.snapshots[n-1]
 }
 
-// eachRecord calls fn for the data records of whole batches and returns the offset
-// after the last one.
+// eachRecord calls fn for the data records of whole batches and returns the offset after the last batch.
 func eachRecord(raw []byte, from int64, fn func(offset int64, r shard.Record) error) (int64, error) {
 	err := batch.ForEach(raw, func(h batch.Header, b []byte) error {
 		from = h.NextOffset()
 		if h.IsControl() {
 			return nil
 		}
+
 		r, err := batch.NewReader(b, batch.OutputCap(len(b)))
 		if err != nil {
 			return err
@@ -189,6 +196,7 @@ func (q *Quorum) Confirm(epoch int32, done func(err error)) {
 		if q.activeLocked() != epoch {
 			return shard.ErrNotLeader
 		}
+
 		q.readSeq++
 		q.reads[q.readSeq] = done
 		q.rn.ReadIndex(binary.BigEndian.AppendUint64(nil, q.readSeq))

@@ -167,12 +167,13 @@ func (ms members) without(raftID uint64) members {
 func (ms members) check() error {
 	for i, m := range ms {
 		switch {
-		case m.RaftID == 0 || m.RaftID >= 1<<63:
+		case m.RaftID == 0 || m.RaftID >= 1<<63: // the upper half contains raft's local targets
 			return fmt.Errorf("invalid raft ID %d for controller %d", m.RaftID, m.NodeID)
 		case i > 0 && ms[i-1].RaftID >= m.RaftID:
 			return fmt.Errorf("controllers are not sorted by raft ID at %d", m.RaftID)
 		}
 	}
+
 	if ms.voters() == 0 {
 		return fmt.Errorf("no voter among %d controllers", len(ms))
 	}
@@ -199,6 +200,7 @@ func (ms members) votersRecord() *wire.VotersRecord {
 // append appends brolga's own encoding of the members, which, unlike VotersRecord, includes learners and raft IDs.
 func (ms members) append(dst []byte) []byte {
 	dst = append(dst, memberVersion)
+
 	dst = wire.AppendUVarint(dst, uint32(len(ms)))
 	for _, m := range ms {
 		dst = wire.AppendInt64(dst, int64(m.RaftID))
@@ -233,6 +235,7 @@ func decodeConfig(b []byte) (ms members, mode Mode, err error) {
 		}
 		b = r.Rest()
 	}
+
 	ms, err = decodeMembers(b)
 	return ms, mode, err
 }
@@ -243,10 +246,13 @@ func decodeMembers(b []byte) (members, error) {
 	if v := r.Int8(); r.Err() == nil && v != memberVersion {
 		return nil, newerFormat("the controller list", int(v), configVersion)
 	}
+
 	n := r.UVarint()
+	// A member takes at least 30 bytes.
 	if r.Err() == nil && (n > maxMembers || int(n) > r.Remaining()/30) {
 		return nil, fmt.Errorf("invalid controller list: %d controllers in %d bytes", n, r.Remaining())
 	}
+
 	var ms members
 	for range n {
 		if r.Err() != nil {
@@ -257,6 +263,7 @@ func decodeMembers(b []byte) (members, error) {
 	if err := r.Err(); err != nil {
 		return nil, fmt.Errorf("failed to decode the controller list: %w", err)
 	}
+
 	if r.Remaining() != 0 {
 		return nil, fmt.Errorf("%d trailing bytes after the controller list", r.Remaining())
 	}
@@ -265,10 +272,13 @@ func decodeMembers(b []byte) (members, error) {
 
 func decodeMember(r *wire.Reader) Member {
 	m := Member{RaftID: uint64(r.Int64()), NodeID: r.Int32(), DirectoryID: r.UUID(), Learner: r.Bool()}
+
 	n := r.UVarint()
+	// An endpoint takes at least 4 bytes.
 	for ; n > 0 && r.Err() == nil && int(n) <= r.Remaining()/4; n-- {
 		m.Endpoints = append(m.Endpoints, Endpoint{Name: r.CompactString(), Host: r.CompactString(), Port: r.Uint16()})
 	}
+
 	if n > 0 && r.Err() == nil {
 		// The endpoint count exceeds the remaining bytes. Read past the end, so that the reader reports an error.
 		for r.Err() == nil {

@@ -22,6 +22,7 @@ type metricsState struct {
 	counted       int32      // the newest epoch whose leader was counted
 }
 
+// recordProposalLocked starts to measure the commit latency of the entry at index.
 func (q *Quorum) recordProposalLocked(index uint64) {
 	if len(q.stats.proposals) < maxProposals {
 		q.stats.proposals = append(q.stats.proposals, proposal{index, q.opts.Clock.Now()})
@@ -42,15 +43,18 @@ func (q *Quorum) recordCommitLocked() {
 		q.opts.Metrics.Commits.Observe(now, now.Sub(p.began))
 		done++
 	}
+
 	q.stats.proposals = append(q.stats.proposals[:0], q.stats.proposals[done:]...)
 }
 
 // recordStateLocked measures election latency, from the loss of the leader or the start of a candidacy until a leader is
 // known.
 func (q *Quorum) recordStateLocked() {
+	// A former leader's proposals may be overwritten, and must not count as committed then.
 	if q.state != raft.StateLeader {
 		q.stats.proposals = q.stats.proposals[:0]
 	}
+
 	began := &q.stats.electionBegan
 	switch {
 	case q.lead == 0 && began.IsZero():
@@ -60,6 +64,7 @@ func (q *Quorum) recordStateLocked() {
 		q.opts.Metrics.Elections.Observe(now, now.Sub(*began))
 		*began = time.Time{}
 	}
+
 	if q.lead != 0 {
 		q.countLeaderLocked(q.members.name(q.lead), int32(q.hard.Term))
 	}
@@ -79,6 +84,7 @@ func (q *Quorum) countRecordsLocked(n int64) {
 	if n == 0 {
 		return
 	}
+
 	rate := &q.opts.Metrics.Fetched
 	if q.state == raft.StateLeader {
 		rate = &q.opts.Metrics.Appended

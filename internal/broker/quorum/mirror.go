@@ -30,6 +30,7 @@ func (q *Quorum) adoptMirrored() error {
 		if err != nil {
 			return err
 		}
+
 		err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
 			at = h.NextOffset()
 			return q.applyMirroredLocked(h, b)
@@ -48,6 +49,7 @@ func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
 	if err != nil {
 		return err
 	}
+
 	if h.IsControl() {
 		change, err := parseConfChange(e.GetData())
 		if err != nil {
@@ -55,6 +57,7 @@ func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
 		}
 		q.setConfLocked(index, change.members, change.mode)
 	}
+
 	q.applied, q.highWatermark = index, h.NextOffset()
 	q.bytesSinceSnapshot += int64(len(raw))
 	return nil
@@ -70,6 +73,7 @@ func (q *Quorum) runMirror() {
 			backoff.Reset()
 			continue
 		}
+
 		if q.mirrorFailed(err) {
 			return
 		}
@@ -80,12 +84,13 @@ func (q *Quorum) runMirror() {
 	}
 }
 
-// mirrorFailed reports whether err is fatal to the observer and, if so, stops the quorum with it.
+// mirrorFailed reports whether err is fatal to the observer and, if so, stops the quorum with it unless it is being closed.
 func (q *Quorum) mirrorFailed(err error) bool {
 	var fatal mirrorError
 	if !errors.As(err, &fatal) {
 		return false
 	}
+
 	if q.isStopped() {
 		return true
 	}
@@ -104,6 +109,7 @@ func (q *Quorum) mirrorOnce() error {
 		q.recordLeader(-1, 0)
 		return err
 	}
+
 	q.mu.Lock()
 	offset := q.table.end
 	term, _ := q.table.term(q.table.lastIndex())
@@ -116,6 +122,7 @@ func (q *Quorum) mirrorOnce() error {
 	if f.Diverged {
 		return mirrorError{fmt.Errorf("%w: the controllers have not committed this node's record at offset %d", ErrDiverged, offset-1)}
 	}
+
 	q.recordLeader(f.LeaderID, f.LeaderEpoch)
 	switch {
 	case f.Snapshot != nil:
@@ -138,6 +145,7 @@ func (q *Quorum) verifySource() error {
 	q.mu.Lock()
 	query := q.queryLocked()
 	q.mu.Unlock()
+
 	err := q.opts.Source.Verify(query, func(peer PeerState) error {
 		q.mu.Lock()
 		defer q.mu.Unlock()
@@ -152,6 +160,7 @@ func (q *Quorum) verifySource() error {
 		}
 		return q.compareVotersLocked(&peer)
 	})
+
 	switch {
 	case errors.Is(err, ErrSuperseded):
 		if err := q.wipe(); err != nil {
@@ -164,6 +173,7 @@ func (q *Quorum) verifySource() error {
 	return err
 }
 
+// endOffset returns the log end offset.
 func (q *Quorum) endOffset() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -178,13 +188,15 @@ var (
 	errBehind      = errors.New("the controller's log is behind this node's")
 )
 
-// recordLeader records the leader, as reported to this observer.
+// recordLeader records the leader, as reported to this observer, unless it is from an earlier epoch. A nodeID of -1 means that
+// no leader is known, which applies whatever the epoch.
 func (q *Quorum) recordLeader(nodeID, epoch int32) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if nodeID >= 0 {
 		q.countLeaderLocked(fmt.Sprint(nodeID), epoch)
 	}
+
 	if epoch >= q.leaderEpoch {
 		q.leaderNode, q.leaderEpoch = nodeID, epoch
 	} else if nodeID < 0 {
@@ -199,15 +211,18 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 	if err != nil {
 		return err
 	}
+
 	// Readers take the batches from the file, so they are written before the high watermark advances. Only this goroutine
 	// extends an observer's log, so the check above remains valid without the mutex.
 	if err := q.disk.mirror(raw, refs[len(refs)-1].term); err != nil {
 		return mirrorError{err}
 	}
+
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.hard.advanceTerm(uint64(refs[len(refs)-1].term))
 	q.countRecordsLocked(end - refs[0].base)
+
 	for i, r := range refs {
 		next := end
 		if i+1 < len(refs) {
@@ -215,6 +230,7 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 		}
 		q.table.add(r, next)
 	}
+
 	at := 0
 	for _, r := range refs {
 		b := raw[at : at+int(r.size)]
@@ -227,22 +243,25 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 			return mirrorError{err} // unreachable: checkMirrored has validated the batch
 		}
 	}
+
 	q.wakeObserversLocked()
 	return nil
 }
 
-// checkMirrored checks that batches continue the log and can be stored.
+// checkMirrored checks that batches continue the log and can be stored. It returns their locations and their end offset.
 func (q *Quorum) checkMirrored(raw []byte) (refs []entryRef, end int64, err error) {
 	q.mu.Lock()
 	end = q.table.end
 	term, _ := q.table.term(q.table.lastIndex())
 	q.mu.Unlock()
+
 	err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
 		if h.BaseOffset != end || h.PartitionLeaderEpoch < 1 || uint64(h.PartitionLeaderEpoch) < term ||
 			h.LastOffsetDelta != h.Count-1 || !batch.CheckCRC(b) {
 			return fmt.Errorf("%w: a batch at offset %d of epoch %d after offset %d of epoch %d",
 				errEntry, h.BaseOffset, h.PartitionLeaderEpoch, end, term)
 		}
+		// Only the decoding matters here, so any index will do.
 		if _, err := storedEntry(1, h, b); err != nil {
 			return err
 		}
@@ -250,6 +269,7 @@ func (q *Quorum) checkMirrored(raw []byte) (refs []entryRef, end int64, err erro
 		end, term = h.NextOffset(), uint64(h.PartitionLeaderEpoch)
 		return nil
 	})
+
 	if err == nil && len(refs) == 0 {
 		err = fmt.Errorf("%w: no complete batch", errEntry)
 	}
@@ -264,10 +284,12 @@ func (q *Quorum) mirrorSnapshot(id SnapshotID) error {
 	if err != nil {
 		return err
 	}
+
 	header, err := walkSnapshot(q.opts.FS, q.opts.Dir, id, partSuffix, nil)
 	if err != nil {
 		return err
 	}
+
 	// Reset the table first, so that concurrent readers see that the log is being restarted.
 	q.mu.Lock()
 	q.hard.advanceTerm(uint64(id.Epoch))
@@ -275,23 +297,25 @@ func (q *Quorum) mirrorSnapshot(id SnapshotID) error {
 	q.history = nil
 	q.setConfLocked(header.Index, header.Members, header.Mode)
 	q.mu.Unlock()
+
 	q.disk.hard.advanceTerm(uint64(id.Epoch))
 	if err := q.disk.restart(id); err != nil {
 		return mirrorError{err}
 	}
+
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.restoredLocked(&header)
 	return nil
 }
 
-// wipe deletes an observer's copy of the log.
+// wipe closes an observer's copy of the log and deletes it.
 func (q *Quorum) wipe() error {
 	q.copyDeleted.Store(true)
 	return errors.Join(q.disk.log.Close(false), discard(q.opts.FS, q.opts.Dir, 0))
 }
 
-// mirror writes complete batches to an observer's log. epoch is the epoch of the last batch.
+// mirror writes complete batches to an observer's log, and syncs it now and then. epoch is the epoch of the last batch.
 func (d *disk) mirror(raw []byte, epoch int32) error {
 	// The term is saved first, because the loader rejects a log whose last epoch exceeds it.
 	if d.hard.Term < uint64(epoch) {
@@ -300,10 +324,12 @@ func (d *disk) mirror(raw []byte, epoch int32) error {
 			return err
 		}
 	}
+
 	d.dirty = true
 	if _, err := d.log.AppendAsFollower(raw); err != nil {
 		return err
 	}
+
 	if d.log.EndOffset() == 0 || d.log.Size()-d.mirrored < mirrorSyncBytes {
 		return nil
 	}

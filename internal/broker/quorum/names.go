@@ -62,17 +62,21 @@ func (ms members) renamed(format string, args []any) string {
 		if i++; format[i] == '%' {
 			continue
 		}
+
 		if id, ok := argument(args, verb).(uint64); ok && format[i] == 'x' {
 			args[verb] = ms.name(id)
 		}
+		// Raft also prints whole configurations: as a tracker.Config, and at startup as a string of IDs after "[peers: [".
 		if _, ok := argument(args, verb).(tracker.Config); ok || strings.HasSuffix(format[:i-1], "[peers: [") {
 			args[verb] = fmt.Sprintf("voters=%v learners=%v", ms.nodes(false), ms.nodes(true))
 		}
 		verb++
 	}
+
 	return fmt.Sprintf(strings.ReplaceAll(format, "%x", "%v"), args...)
 }
 
+// argument returns args[i], or nil if there are too few.
 func argument(args []any, i int) any {
 	if i < len(args) {
 		return args[i]

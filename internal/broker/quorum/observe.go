@@ -19,38 +19,45 @@ type Batch struct {
 }
 
 // Observer consumes the committed log. Its methods are called from one goroutine, in log order. Returning an error ends
-// the feed.
+// the subscription. It is unrelated to the observers of the quorum, which are nodes without a vote.
 type Observer interface {
 	// Snapshot replaces the observer's state with that of a snapshot. The implementation must call read exactly once.
 	// read calls each with the value of every record, which is only valid during that call.
 	Snapshot(id SnapshotID, read func(each func(value []byte) error) error) error
 	// Batch delivers the next batch, which starts at the end offset of the previous batch or snapshot.
 	Batch(b Batch) error
-	// Failed is called when the feed has ended with an error.
+	// Failed is called when the subscription has ended with an error.
 	Failed(err error)
 }
 
-// observation is an observer's position in the log.
+// observation is the state of one call of Observe.
 type observation struct {
 	observer Observer
-	next     int64
+	next     int64         // offset of the next batch to deliver
 	wake     chan struct{} // capacity 1
-	stop     chan struct{}
-	done     chan struct{}
+	stop     chan struct{} // closed to end the goroutine
+	done     chan struct{} // closed when the goroutine has ended
 }
 
-// Observe feeds the committed log to o, starting at offset from. If from is 0 or below the start of the log, the feed
+// Observe delivers the committed log to observer, starting at offset from. If from is 0 or below the start of the log, it
 // begins with the latest snapshot. A snapshot is also delivered if this node later installs one from the leader. The
-// feed ends when the quorum is closed or stop is called; stop waits for any call in progress.
+// subscription ends when the quorum is closed or stop is called; stop waits for any call in progress.
 func (q *Quorum) Observe(from int64, o Observer) (stop func()) {
-	ob := &observation{observer: o, next: from, wake: make(chan struct{}, 1),
-		stop: make(chan struct{}), done: make(chan struct{})}
+	ob := &observation{
+		observer: o,
+		next:     from,
+		wake:     make(chan struct{}, 1),
+		stop:     make(chan struct{}),
+		done:     make(chan struct{}),
+	}
+
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.stopped {
 		close(ob.done)
 		return func() {}
 	}
+
 	q.observers = append(q.observers, ob)
 	// Close sets stopped under the mutex before it waits, so it cannot miss this goroutine.
 	q.running.Add(1)
@@ -61,7 +68,7 @@ func (q *Quorum) Observe(from int64, o Observer) (stop func()) {
 	}
 }
 
-// endObservation stops the feed's goroutine. It is idempotent.
+// endObservation signals the subscription's goroutine to stop. It is idempotent.
 func (q *Quorum) endObservation(ob *observation) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -74,7 +81,7 @@ func (q *Quorum) endObservation(ob *observation) {
 	}
 }
 
-// wakeObserversLocked notifies observers and waiting fetches of new commits.
+// wakeObserversLocked notifies the subscriptions and the callers of AwaitCommitted of new commits.
 func (q *Quorum) wakeObserversLocked() {
 	if q.commits != nil {
 		close(q.commits)
@@ -85,25 +92,29 @@ func (q *Quorum) wakeObserversLocked() {
 	}
 }
 
+// runObserver is the goroutine of a subscription. It delivers what is committed, and then waits for more.
 func (q *Quorum) runObserver(ob *observation) {
 	defer q.running.Done()
 	defer close(ob.done)
+
 	for {
 		fed, err := q.feed(ob)
 		if err != nil {
 			if q.copyDeleted.Load() {
-				err = ErrCopyDeleted // the files were removed while the feed was reading them
+				err = ErrCopyDeleted // the files were removed while they were being read
 			}
 			q.endObservation(ob)
 			ob.observer.Failed(err)
 			return
 		}
+
 		if fed {
 			if sched.Closed(ob.stop) {
 				return
 			}
 			continue
 		}
+
 		select {
 		case <-ob.stop:
 			return
@@ -112,8 +123,8 @@ func (q *Quorum) runObserver(ob *observation) {
 	}
 }
 
-// feed delivers the next batches to the observer, or a snapshot if it needs one. fed is false if there is nothing to
-// deliver.
+// feed delivers the next batches to the subscriber, or a snapshot if it needs one. It returns false if there is nothing to
+// do until the next commit.
 func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	q.mu.Lock()
 	end := q.highWatermark
@@ -123,21 +134,24 @@ func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	}
 	// While a snapshot is being installed, the table is ahead of the disk and there is nothing to deliver.
 	wait := snapshot == nil && (ob.next >= end || ob.next < q.table.anchor.endOffset)
-	// The log is read and the observer is called without the mutex. The pin keeps adoptSnapshot from deleting the log
+
+	// The log is read and the subscriber is called without the mutex. The pin keeps adoptSnapshot from deleting the log
 	// meanwhile, but does not delay a snapshot from the leader, which is detected below.
 	q.pins++
 	q.mu.Unlock()
 	defer q.unpin()
+
 	switch {
 	case wait:
 		return false, nil
 	case snapshot != nil:
 		return true, q.feedSnapshot(ob, snapshot)
 	}
+
 	raw, err := q.readCommitted(ob.next, scanBytes, end)
 	if err != nil {
 		if q.supersededBySnapshot(ob.next) {
-			return true, nil
+			return true, nil // the next call delivers the snapshot, or waits for it
 		}
 		return false, err
 	}
@@ -158,6 +172,7 @@ func (q *Quorum) unpin() {
 	q.pins--
 }
 
+// feedSnapshot delivers a snapshot and moves the subscription to its end.
 func (q *Quorum) feedSnapshot(ob *observation, snapshot *snapshotHeader) error {
 	err := ob.observer.Snapshot(snapshot.ID, func(each func(value []byte) error) error {
 		_, err := walkSnapshot(q.opts.FS, q.opts.Dir, snapshot.ID, "", each)
@@ -167,13 +182,20 @@ func (q *Quorum) feedSnapshot(ob *observation, snapshot *snapshotHeader) error {
 	return err
 }
 
+// feedBatches delivers complete batches, which must start at the subscription's position, and advances it.
 func (ob *observation) feedBatches(raw []byte) error {
 	return batch.ForEach(raw, func(h batch.Header, b []byte) error {
 		if h.BaseOffset != ob.next {
 			return fmt.Errorf("batch starts at offset %d, expected %d", h.BaseOffset, ob.next)
 		}
-		out := Batch{BaseOffset: h.BaseOffset, EndOffset: h.NextOffset(), Epoch: h.PartitionLeaderEpoch,
-			TimestampMs: h.MaxTimestamp, SizeInBytes: len(b)}
+
+		out := Batch{
+			BaseOffset:  h.BaseOffset,
+			EndOffset:   h.NextOffset(),
+			Epoch:       h.PartitionLeaderEpoch,
+			TimestampMs: h.MaxTimestamp,
+			SizeInBytes: len(b),
+		}
 		if !h.IsControl() {
 			out.Records = make([][]byte, 0, h.Count)
 			err := eachValue(b, func(value []byte) error {
@@ -184,6 +206,7 @@ func (ob *observation) feedBatches(raw []byte) error {
 				return err
 			}
 		}
+
 		ob.next = out.EndOffset
 		return ob.observer.Batch(out)
 	})

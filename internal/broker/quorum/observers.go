@@ -34,12 +34,14 @@ func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 	if id.NodeID < 0 {
 		return
 	}
+
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.state != raft.StateLeader {
 		q.remoteObservers = nil
 		return
 	}
+
 	now := q.opts.Clock.Now().UnixMilli()
 	o, known := q.remoteObservers[id]
 	if !known {
@@ -51,21 +53,27 @@ func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 		}
 		o.caughtUpMs = -1
 	}
+
+	// On a busy log an observer may never reach the current high watermark. If it has reached the one of its previous fetch,
+	// it was caught up at that time.
 	switch {
 	case offset >= q.highWatermark:
 		o.caughtUpMs = now
 	case known && offset >= o.committed:
 		o.caughtUpMs = o.fetchedMs
 	}
+
 	o.offset, o.fetchedMs, o.committed = offset, now, q.highWatermark
 	q.remoteObservers[id] = o
 }
 
-// observersLocked returns the observers that have fetched recently and are not members, sorted by node ID.
+// observersLocked returns the observers that have fetched recently and are not members, sorted by node ID. It forgets the
+// others.
 func (q *Quorum) observersLocked() []ReplicaStatus {
 	if q.state != raft.StateLeader {
 		return nil
 	}
+
 	oldest := q.opts.Clock.Now().Add(-observerTimeout).UnixMilli()
 	var out []ReplicaStatus
 	for id, o := range q.remoteObservers {
@@ -74,10 +82,12 @@ func (q *Quorum) observersLocked() []ReplicaStatus {
 			delete(q.remoteObservers, id)
 			continue
 		}
+
 		r := ReplicaStatus{LogEndOffset: o.offset, LastFetchMs: o.fetchedMs, LastCaughtUpMs: o.caughtUpMs}
 		r.NodeID, r.DirectoryID = id.NodeID, id.DirectoryID
 		out = append(out, r)
 	}
+
 	slices.SortFunc(out, func(a, b ReplicaStatus) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	return out
 }

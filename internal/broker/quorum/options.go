@@ -125,6 +125,7 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	o.Voters = slices.Clone(o.Voters)
 	slices.SortFunc(o.Voters, byRaftID)
+
 	if o.Clock == nil {
 		o.Clock = sched.SystemClock{}
 	}
@@ -134,6 +135,7 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
+
 	if o.MaxMessageBytes == 0 {
 		o.MaxMessageBytes = 1 << 20
 	}
@@ -143,6 +145,7 @@ func (o Options) withDefaults() (Options, error) {
 	if o.MaxBatchBytes == 0 || o.MaxBatchBytes > maxEntryBytes {
 		o.MaxBatchBytes = maxEntryBytes
 	}
+
 	if o.RetryBackoff == 0 {
 		o.RetryBackoff = minMirrorPause
 	}
@@ -155,13 +158,16 @@ func (o Options) withDefaults() (Options, error) {
 	if o.ElectionTicks == 0 {
 		o.ElectionTicks = DefaultElectionTicks
 	}
+
 	return o, o.check()
 }
 
 func (o *Options) check() error {
+	// An observer need not know any voters.
 	if err := members(o.Voters).check(); err != nil && o.Source == nil {
 		return fmt.Errorf("invalid initial voters: %w", err)
 	}
+
 	switch {
 	case o.NodeID < 0 || o.RaftID >= 1<<63:
 		return fmt.Errorf("invalid node ID %d or raft ID %d", o.NodeID, o.RaftID)
@@ -182,12 +188,14 @@ func (o *Options) effective(ms members, mode Mode) members {
 	if !o.Static || o.Source != nil || mode.Dynamic || ms.hasJoined() {
 		return ms
 	}
+
 	// Earlier releases allowed the voters to be changed in the configuration, so old log entries may list different
 	// nodes.
 	obsolete := !mode.Explicit() && !slices.Equal(NodeIDs(ms), NodeIDs(o.Voters))
 	if obsolete {
 		return o.Voters
 	}
+
 	out := slices.Clone(ms)
 	for i := range out {
 		if configured := members(o.Voters).find(out[i].RaftID); configured != nil {

@@ -150,15 +150,18 @@ func (s *PeerState) Wire() *wire.RaftMessagesResponse {
 		b = wire.AppendInt64(b, int64(v))
 	}
 	b = wire.AppendBool(wire.AppendBool(wire.AppendBool(b, s.Active), s.Rejoining), s.InUse)
+
 	b = wire.AppendUVarint(b, uint32(len(s.Fingerprints)))
 	for _, f := range s.Fingerprints {
 		b = wire.AppendInt64(b, int64(f))
 	}
+
 	ms := slices.SortedFunc(slices.Values(s.Members), byRaftID)
 	b = wire.AppendCompactString(b, string(appendConfig(nil, ms, s.Mode)))
 	if !s.RestorePlan.IsZero() {
 		b = wire.AppendUUID(b, s.RestorePlan)
 	}
+
 	state := &wire.RaftState{LeaderId: s.LeaderID, LastEpoch: s.LastEpoch, LastIndex: int64(s.LastIndex)}
 	return &wire.RaftMessagesResponse{State: state, Detail: b}
 }
@@ -169,6 +172,7 @@ func decodePeerState(w *wire.RaftMessagesResponse) (s PeerState, err error) {
 		return PeerState{}, fmt.Errorf("%w: the controller state is missing", errMessage)
 	}
 	s = PeerState{LeaderID: w.State.LeaderId, LastEpoch: w.State.LastEpoch, LastIndex: uint64(w.State.LastIndex)}
+
 	r := wire.NewReader(w.Detail)
 	s.ClusterID, s.NodeID = r.CompactString(), r.Int32()
 	s.Term = uint64(r.Int64())
@@ -176,6 +180,7 @@ func decodePeerState(w *wire.RaftMessagesResponse) (s PeerState, err error) {
 	s.Admitted = uint64(r.Int64())
 	s.First = uint64(r.Int64())
 	s.Active, s.Rejoining, s.InUse = r.Bool(), r.Bool(), r.Bool()
+
 	n := r.UVarint()
 	if n > maxFingerprints || s.First > maxIndex {
 		return PeerState{}, fmt.Errorf("%w: %d fingerprints from index %d", errMessage, n, s.First)
@@ -183,10 +188,13 @@ func decodePeerState(w *wire.RaftMessagesResponse) (s PeerState, err error) {
 	for range n {
 		s.Fingerprints = append(s.Fingerprints, uint64(r.Int64()))
 	}
+
 	config := r.CompactString()
+	// RestorePlan is sent only if it is set.
 	if r.Remaining() >= len(s.RestorePlan) {
 		s.RestorePlan = r.UUID()
 	}
+
 	if err = r.Err(); err == nil {
 		s.Members, s.Mode, err = decodeConfig([]byte(config))
 	}
@@ -220,17 +228,20 @@ func (q *Quorum) HandleQuery(req *wire.RaftMessagesRequest) (*wire.RaftMessagesR
 	if err != nil {
 		return nil, err
 	}
+
 	admitted := false
 	if query.Action != ActionNone && query.ClusterID == q.opts.ClusterID {
 		done := make(chan error, 1)
 		q.handleAction(query.Action, req.NodeId, req.DirectoryId, func(err error) { done <- err })
 		admitted = <-done == nil // on failure, the sender retries
 	}
+
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.failed != nil || q.stopped {
 		return nil, ErrClosed
 	}
+
 	s := q.stateLocked(req.NodeId, query.From)
 	if admitted {
 		s.Admitted = q.applied
@@ -238,21 +249,30 @@ func (q *Quorum) HandleQuery(req *wire.RaftMessagesRequest) (*wire.RaftMessagesR
 	return s.Wire(), nil
 }
 
-// stateLocked returns this controller's state as reported to the node with ID requester.
+// stateLocked returns this controller's state as reported to the node with ID requester. from is Query.From.
 func (q *Quorum) stateLocked(requester int32, from uint64) PeerState {
 	last := q.table.at(q.table.lastIndex())
 	s := PeerState{
-		LeaderID: -1, LastEpoch: int32(last.term), LastIndex: last.index,
-		ClusterID: q.opts.ClusterID, NodeID: q.opts.NodeID, Term: q.hard.Term,
-		Active: q.activeLocked() != 0, Rejoining: !q.mayVoteLocked(), Members: q.knownMembersLocked(), Mode: q.modeLocked(),
+		LeaderID:   -1,
+		LastEpoch:  int32(last.term),
+		LastIndex:  last.index,
+		ClusterID:  q.opts.ClusterID,
+		NodeID:     q.opts.NodeID,
+		Term:       q.hard.Term,
+		Active:     q.activeLocked() != 0,
+		Rejoining:  !q.mayVoteLocked(),
+		Members:    q.knownMembersLocked(),
+		Mode:       q.modeLocked(),
 		Replicated: q.hard.Replicated,
 	}
+
 	if m := q.members.find(q.leaderLocked()); m != nil {
 		s.LeaderID = m.NodeID
 	}
 	if m := q.members.ofNode(requester); m != nil {
 		s.InUse = q.inUseLocked(m.RaftID)
 	}
+
 	if from > 0 && from <= last.index {
 		s.First = max(from, q.table.firstIndex())
 		for i := s.First; i <= last.index && i < from+maxFingerprints; i++ {

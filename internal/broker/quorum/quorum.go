@@ -33,60 +33,69 @@ type Quorum struct {
 
 	// mu guards the fields from here to stall, except copyDeleted. Ticks and heartbeats need it, so it is not held while a
 	// file is written or a message is sent. It is acquired after roleMu.
-	mu              sync.Mutex
-	rn              *raft.RawNode
-	started         bool
-	closing         bool  // no more appends are accepted
-	stopped         bool  // raft has stopped
-	failed          error // the error that stopped raft
-	ticker          sched.Timer
-	ticking         bool // the ticker is armed
-	table           *entryTable
-	members         members // last applied configuration
-	mode            Mode    // mode of the last applied configuration
-	history         []confAt
-	recorded        bool // the applied log contains a configuration
+	mu      sync.Mutex
+	rn      *raft.RawNode // nil on an observer
+	started bool
+	closing bool  // no more appends are accepted
+	stopped bool  // raft has stopped
+	failed  error // the error that stopped raft
+	ticker  sched.Timer
+	ticking bool // the ticker is armed
+
+	table    *entryTable
+	members  members  // last applied configuration
+	mode     Mode     // mode of the last applied configuration
+	history  []confAt // oldest first; it reaches back to the start of the table
+	recorded bool     // the applied log contains a configuration
+
 	survey          survey
 	admission       admission
 	rolledBack      bool // see RolledBack
 	replicatedSaved replicatedSaved
-	hard            hardState // raft's current view; the disk may lag behind
-	pending         []appendWork
-	effects         effects
+
+	hard    hardState    // raft's current view; the disk may lag behind
+	pending []appendWork // tasks that the append loop has not taken yet
+	effects effects
 
 	lead uint64 // raft ID of the leader, 0 if unknown
 	// leaderNode and leaderEpoch identify the last leader reported to an observer.
 	leaderNode, leaderEpoch int32
 	state                   raft.StateType
-	applied                 uint64
-	highWatermark           int64 // committed and applied, exclusive offset
-	leaderships             []leadership
-	campaign                bool // the sole voter has yet to start its election
+	applied                 uint64       // index of the last applied entry
+	highWatermark           int64        // committed and applied, exclusive offset
+	leaderships             []leadership // oldest first, at most maxLeaderships
+	campaign                bool         // the sole voter has yet to start its election
 	backoff                 backoff
 
-	active             int32                      // epoch in which this node is active; the role may not be notified yet
-	reads              map[uint64]func(err error) // pending leadership confirmations
-	readSeq            uint64
-	progress           map[uint64]*followerTimes
-	electedAt          time.Time           // when this node last became the leader
-	directoriesPending bool                // new voter directories may have to be written to the log
+	active  int32                      // epoch in which this node is active; the role may not be notified yet
+	reads   map[uint64]func(err error) // pending leadership confirmations
+	readSeq uint64                     // key of the latest confirmation
+
+	progress  map[uint64]*followerTimes // by raft ID; reset when this node is elected
+	electedAt time.Time                 // when this node last became the leader
+
+	directoriesPending bool                // the log's record of the initial configuration may be incomplete
 	confWait           *confWait           // the configuration change in progress
 	binding            map[uint64]*binding // bindings that are being written
-	listeners          []func()
-	observers          []*observation
-	remoteObservers    map[ObserverID]remoteObserver
-	copyDeleted        atomic.Bool   // set before an observer deletes its copy of the log
-	commits            chan struct{} // closed at the next commit; nil if there are no waiters
-	fetching           *snapshotFetch
+
+	listeners       []func() // see OnCommit
+	observers       []*observation
+	remoteObservers map[ObserverID]remoteObserver
+	copyDeleted     atomic.Bool   // set before an observer deletes its copy of the log
+	commits         chan struct{} // closed at the next commit; nil if there are no waiters
+
+	fetching           *snapshotFetch   // the latest download of the leader's snapshot, finished or not
 	snapshots          []snapshotHeader // complete snapshots, oldest first
 	bytesSinceSnapshot int64            // bytes applied since the newest snapshot
 	obsoleteSnapshots  []snapshotHeader // snapshots whose files can be deleted
 	pins               int              // number of readers that prevent the deletion of segments and snapshots
-	transferDone       chan struct{}    // closed when the leadership transfer succeeds or fails
-	transferTarget     uint64           // raft ID of the leadership transfer's target
-	stats              metricsState
-	stall              stall
-	catchUp            catchUp
+
+	transferDone   chan struct{} // closed when the leadership transfer succeeds or fails
+	transferTarget uint64        // raft ID of the leadership transfer's target
+
+	stats   metricsState
+	stall   stall
+	catchUp catchUp
 
 	roleMu        sync.Mutex // serializes calls to the role
 	notifiedEpoch int32      // epoch last passed to Role.Lead; 0 after Resign
@@ -110,9 +119,9 @@ type leadership struct {
 type effects struct {
 	send      []*raftpb.Message
 	calls     []call
-	role      bool // leadership may have changed
-	committed bool
-	failure   error
+	role      bool  // leadership may have changed
+	committed bool  // the high watermark has advanced
+	failure   error // the error to pass to Options.Failed
 }
 
 // call is a pending callback.
@@ -127,6 +136,7 @@ func Open(o Options) (*Quorum, error) {
 	if err != nil {
 		return nil, fmt.Errorf("metadata quorum: %w", err)
 	}
+
 	q := &Quorum{
 		opts: o,
 		log:  o.Logger,
@@ -150,17 +160,22 @@ func (q *Quorum) open() error {
 	if err != nil {
 		return err
 	}
+
 	q.disk = d
 	q.table = st.table
 	q.hard = st.hard
 	q.snapshots = st.snapshots
+
+	// Configuration changes after the snapshot take effect when their entries are applied.
 	if n := len(st.snapshots); n > 0 {
 		q.setConfLocked(st.applied, st.snapshots[n-1].Members, st.snapshots[n-1].Mode)
 	} else {
 		q.members, q.history = o.Voters, []confAt{{members: o.Voters}}
 	}
+
 	q.applied, q.highWatermark = st.applied, q.table.endOffset(st.applied)
 	q.stall.stored = q.hard.Term
+
 	if q.isObserver() {
 		q.leaderNode = -1
 		if err := q.adoptMirrored(); err != nil {
@@ -169,6 +184,7 @@ func (q *Quorum) open() error {
 		}
 		return nil
 	}
+
 	q.hard.Lost = q.hard.Lost || o.Rejoin
 	if err := q.newRaft(); err != nil {
 		d.close(false)
@@ -213,6 +229,7 @@ func (q *Quorum) Start() {
 		go q.runMirror()
 		return
 	}
+
 	q.mu.Lock()
 	q.started = true
 	q.campaign = q.aloneLocked()
@@ -225,12 +242,15 @@ func (q *Quorum) Start() {
 	}
 	q.startSurveyLocked()
 	q.mu.Unlock()
+
 	go q.runAppends()
-	_ = q.drive(func() error {
+
+	_ = q.drive(func() error { // nothing to do if the quorum has stopped
 		q.campaignLocked()
 		return nil
 	})
-	q.tick(false)
+
+	q.tick(false) // only arms the timer
 }
 
 // setConfLocked installs the configuration that the log records at index.
@@ -264,6 +284,7 @@ func (q *Quorum) campaignLocked() {
 	if !q.campaign || q.applied < q.hard.Commit {
 		return
 	}
+
 	q.campaign = false
 	if q.aloneLocked() && q.mayVoteLocked() {
 		if err := q.rn.Campaign(); err != nil {

@@ -17,6 +17,7 @@ func (q *Quorum) Receive(req *wire.RaftMessagesRequest) error {
 	if err != nil {
 		return err
 	}
+
 	from, encoded := origin{req.DirectoryId, envelope}, req.Messages
 	var errs []error
 	msgs := make([]*raftpb.Message, 0, len(encoded))
@@ -34,6 +35,7 @@ func (q *Quorum) Receive(req *wire.RaftMessagesRequest) error {
 		}
 		msgs = append(msgs, m)
 	}
+
 	if len(msgs) > 0 {
 		errs = append(errs, q.drive(func() error {
 			var rejected []error

@@ -48,9 +48,11 @@ func (q *Quorum) handleLostEntriesLocked(reason string) {
 		q.failLocked(ErrLostEntries)
 		return
 	}
+
 	if !q.hard.Lost {
 		q.log.Warn("This controller will not vote until it has caught up with the quorum, because " + reason)
 	}
+
 	q.admission = admission{}
 	q.setLostLocked(true)
 	if err := q.rn.ForgetLeader(); err != nil {
@@ -72,6 +74,7 @@ func (q *Quorum) RolledBack() bool {
 	return q.rolledBack
 }
 
+// setLostLocked sets hardState.Lost and queues the write.
 func (q *Quorum) setLostLocked(lost bool) {
 	q.hard.Lost = lost
 	q.queueLocked(appendWork{update: func(h *hardState) { h.Lost = lost }})
@@ -108,11 +111,13 @@ func (q *Quorum) requestRejoin(leader uint64) {
 	if query.Action == ActionNone {
 		return
 	}
+
 	// The leader responds only after it has committed the change. The mutex is not held, so that this node keeps replicating.
 	state, err := q.opts.Peers.Query(leader, query)
 	if err != nil || query.Action != ActionReadmit || state.Admitted == 0 {
 		return // retried after the next survey
 	}
+
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.admission = admission{index: state.Admitted, term: state.Term}
@@ -125,6 +130,7 @@ func (q *Quorum) handleAction(action Action, nodeID int32, dir wire.UUID, done f
 		if old == nil || old.RaftID == q.opts.RaftID || dir.IsZero() {
 			return 0, 0, nil, ErrUnknownMember
 		}
+
 		m := *old
 		switch {
 		case action == ActionReadmit && q.inUseLocked(m.RaftID):
@@ -137,6 +143,7 @@ func (q *Quorum) handleAction(action Action, nodeID int32, dir wire.UUID, done f
 		case !q.caughtUpLocked(m.RaftID):
 			return 0, 0, nil, ErrNotCaughtUp
 		}
+
 		m.Learner = false
 		return raftpb.ConfChangeAddNode, m.RaftID, q.members.with(m), nil
 	})
@@ -171,15 +178,18 @@ func (q *Quorum) trackReplicatedLocked() {
 	if q.opts.Peers == nil {
 		return
 	}
+
 	if q.state == raft.StateLeader {
 		index := q.applied
 		q.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+			// A vacant member stores nothing, and would hold the index back until it rejoins.
 			if m := q.members.find(id); m != nil && !m.Vacant() {
 				index = min(index, pr.Match)
 			}
 		})
 		q.hard.Replicated = max(q.hard.Replicated, index)
 	}
+
 	index, saved := q.hard.Replicated, &q.replicatedSaved
 	if now := q.opts.Clock.Now(); index > saved.index && now.Sub(saved.at) >= replicatedInterval {
 		*saved = replicatedSaved{index, now}

@@ -9,6 +9,7 @@ func (q *Quorum) ReplayStored(o Observer) error {
 			return err
 		}
 	}
+
 	for end := q.disk.log.EndOffset(); ob.next < end; {
 		raw, err := q.disk.readBatches(ob.next, scanBytes, end)
 		if err != nil {

@@ -20,10 +20,12 @@ func (q *Quorum) snapshotsToRetainLocked() int {
 	if r == nil || n < keptSnapshots {
 		return keptSnapshots
 	}
+
 	older, newest := &q.snapshots[n-2], &q.snapshots[n-1]
 	if r.Ms >= 0 && sched.WallMs(q.opts.Clock)-older.LastTimestampMs > r.Ms {
 		return 1
 	}
+
 	if r.Bytes >= 0 &&
 		q.snapshotBytes(older)+q.snapshotBytes(newest)+q.table.bytes(max(older.Index+1, q.table.firstIndex()), q.table.lastIndex()) > r.Bytes {
 		return 1

@@ -20,6 +20,7 @@ func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
 	if !errors.Is(damage, ErrLostEntries) && !errors.Is(damage, ErrDamagedState) {
 		return s, damage
 	}
+
 	overlay := vfs.NewOverlay(fsys)
 	old, _, _ := loadHardState(overlay, dir) // either file may be the damaged one
 	mark, _ := loadFlushMark(overlay, dir)
@@ -28,7 +29,9 @@ func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
 		return Stored{}, err
 	}
 	start, batches := r.longestRun()
+
 	// Rebuild the directory from the intact parts, in the overlay only.
+	// The hard state is a stand-in. With the highest possible term, it passes the loader's checks against the log and the mark.
 	err = errors.Join(
 		removeFilesExcept(overlay, dir, start.String()),
 		vfs.WriteFile(overlay, filepath.Join(dir, fmt.Sprintf("%020d.log", start.EndOffset)), batches),
@@ -37,7 +40,9 @@ func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
 	if err != nil {
 		return Stored{}, err
 	}
+
 	s, err = inspect(overlay, dir, o)
+	// The result describes the stand-in, so the facts about the real hard state are filled in here.
 	s.Term, s.Damage = max(old.Term, mark.term, uint64(s.LastEpoch)), damage
 	s.RaftID = old.RaftID
 	s.HadPeers = len(old.Bindings) > 0
@@ -53,6 +58,7 @@ type remains struct {
 	snapshotEnd int64            // end of the newest snapshot, intact or not
 }
 
+// findRemains collects the intact batches and snapshots in dir.
 func findRemains(fsys vfs.FS, dir string) (*remains, error) {
 	r := &remains{batches: map[int64][]byte{}, timestamps: map[int64]int64{}, starts: []SnapshotID{{}}}
 	entries, err := fsys.ReadDir(dir)
@@ -69,6 +75,7 @@ func findRemains(fsys vfs.FS, dir string) (*remains, error) {
 		}
 		r.addSegment(data)
 	}
+
 	ids, err := listSnapshots(fsys, dir)
 	for _, id := range ids {
 		r.snapshotEnd = id.EndOffset
@@ -86,11 +93,13 @@ func findRemains(fsys vfs.FS, dir string) (*remains, error) {
 
 // addSegment collects the batches with a valid CRC, skipping over any damage between them.
 func (r *remains) addSegment(data []byte) {
+	// next is the base offset that the following batch must have, or -1 at the start and after damage.
 	for next := int64(-1); len(data) >= batch.HeaderSize; {
 		h, raw, rest, err := batch.Next(data)
 		if err != nil || h.Count < 1 || h.LastOffsetDelta != h.Count-1 || !batch.CheckCRC(raw) {
 			data, next = data[1:], -1
 			continue
+
 		}
 		if next < 0 || h.BaseOffset == next { // the CRC does not cover the offset
 			r.batches[h.BaseOffset], r.timestamps[h.NextOffset()] = raw, h.MaxTimestamp
@@ -114,6 +123,7 @@ func (r *remains) longestRun() (start SnapshotID, batches []byte) {
 			start, batches, end = id, run, next
 		}
 	}
+
 	repairEpochs(batches, max(start.Epoch, 1))
 	return start, batches
 }
@@ -122,8 +132,8 @@ func (r *remains) longestRun() (start SnapshotID, batches []byte) {
 // only if it begins with an empty entry and the next batch does not contradict it.
 func repairEpochs(batches []byte, epoch int32) {
 	for len(batches) > 0 {
-		h, raw, rest, _ := batch.Next(batches) // addSegment has parsed them
-		following, err := batch.ParseHeader(rest)
+		h, raw, rest, _ := batch.Next(batches)    // addSegment has parsed them
+		following, err := batch.ParseHeader(rest) // fails for the last batch
 		if err == nil && isNoOp(raw) && following.PartitionLeaderEpoch >= h.PartitionLeaderEpoch {
 			epoch = max(epoch, h.PartitionLeaderEpoch)
 		}

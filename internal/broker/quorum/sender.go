@@ -52,6 +52,7 @@ func (s *sender) push(m *raftpb.Message) {
 		s.bytes += size
 	}
 	s.mu.Unlock()
+
 	sched.Notify(s.wake)
 }
 
@@ -60,6 +61,8 @@ func (s *sender) run() {
 	defer s.net.running.Done()
 	defer s.disconnect()
 	for {
+
+		// Without a connection the channel stays nil, which disables its case.
 		var over <-chan struct{}
 		if s.pipe != nil {
 			over = s.pipe.Done()
@@ -89,6 +92,7 @@ func (s *sender) sendAll() {
 		if len(msgs) == 0 {
 			return
 		}
+
 		if s.pipe == nil && !s.connect() {
 			s.net.o.Unreachable(s.to)
 			continue
@@ -103,17 +107,20 @@ func (s *sender) sendAll() {
 func (s *sender) nextRequest() []*raftpb.Message {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	n, bytes := 0, 0
 	for n < len(s.queue) && (n == 0 || bytes < sendBytes) {
 		bytes += proto.Size(s.queue[n])
 		n++
 	}
+
 	msgs := s.queue[:n:n]
 	s.queue = s.queue[n:]
 	s.bytes -= bytes
 	return msgs
 }
 
+// write sends the messages in one request, without waiting for the response.
 func (s *sender) write(msgs []*raftpb.Message) error {
 	envelope := s.net.o.Envelope(s.to)
 	envelope.MaxLevel = s.net.o.MaxLevel
@@ -121,6 +128,7 @@ func (s *sender) write(msgs []*raftpb.Message) error {
 		ClusterId: s.net.o.ClusterID, NodeId: s.net.o.NodeID, DirectoryId: s.net.o.DirectoryID,
 		Messages: make([][]byte, len(msgs)), Context: envelope.encode(),
 	}
+
 	for i, m := range msgs {
 		b, err := proto.Marshal(m)
 		if err != nil {
@@ -131,7 +139,7 @@ func (s *sender) write(msgs []*raftpb.Message) error {
 	return s.pipe.Write(req)
 }
 
-// connect dials unless the last failure is too recent.
+// connect dials unless the last failure is too recent, and reports whether there is a connection now.
 func (s *sender) connect() bool {
 	if time.Now().Before(s.nextDial) {
 		return false
@@ -145,6 +153,7 @@ func (s *sender) open() error {
 	if !ok {
 		return peer.ErrNoAddress
 	}
+
 	pipe, err := peer.OpenPipe(s.net.o.Peer, address, wire.APIKeyRaftMessages, 0, s.handleResponse)
 	if err != nil {
 		backoff := sched.Backoff{Min: s.net.o.RetryBackoff, Max: max(maxRedial, s.net.o.RetryBackoff)}
@@ -152,6 +161,7 @@ func (s *sender) open() error {
 		s.failedDials++
 		return err
 	}
+
 	s.pipe, s.failedDials = pipe, 0
 	return nil
 }
@@ -160,14 +170,17 @@ func (s *sender) open() error {
 func (s *sender) handleResponse(r *wire.Reader) error {
 	var resp wire.RaftMessagesResponse
 	resp.Decode(r, 0)
+	// NotController is normal while a controller starts or stops.
 	if err := r.Err(); err != nil || resp.ErrorCode == wire.None || resp.ErrorCode == wire.NotController {
-		return err // normal while a controller starts or stops
+		return err
 	}
+
 	s.net.o.Rejected()
 	reason := resp.ErrorCode.Error()
 	if resp.ErrorMessage != nil {
 		reason = *resp.ErrorMessage
 	}
+
 	s.mu.Lock()
 	changed := reason != s.lastRejection
 	s.lastRejection = reason
@@ -185,9 +198,11 @@ func (s *sender) broken() {
 	wasLost := s.pipe.Lost()
 	s.pipe = nil
 	s.net.o.Unreachable(s.to)
+
 	if !wasLost {
 		return
 	}
+	// If a dial succeeds, it leaves the sender connected.
 	if !peer.Refused(s.open()) || !sched.SleepUnless(s.net.stop, proofPause) || !peer.Refused(s.open()) {
 		return
 	}

@@ -13,8 +13,8 @@ type Committed struct {
 	// Snapshot, if set, is the snapshot that the observer must load first, because the log no longer contains the
 	// requested offset.
 	Snapshot *SnapshotID
-	// Diverged is set if the observer has records that were never committed here. Diverging is
-	// then the end of its last epoch in this log.
+	// Diverged is set if the observer has records that were never committed here. Diverging is then the end offset and the
+	// epoch of this log's batch that contains the last offset before the requested one.
 	Diverged  bool
 	Diverging SnapshotID
 }
@@ -29,12 +29,15 @@ func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Co
 		q.mu.Unlock()
 		return c, nil
 	}
+
+	// An offset above the high watermark proves nothing: this controller may be behind the one that the observer used before.
 	if offset > 0 && offset <= q.highWatermark {
 		p, ok := q.table.find(offset)
 		if !ok || p.term != uint64(lastEpoch) {
 			c.Diverged, c.Diverging = true, SnapshotID{EndOffset: p.endOffset, Epoch: int32(p.term)}
 		}
 	}
+
 	nothing := c.Diverged || offset >= q.highWatermark || offset < c.LogStartOffset
 	q.pins++
 	q.mu.Unlock()
@@ -42,6 +45,7 @@ func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Co
 	if nothing {
 		return c, nil
 	}
+
 	var err error
 	c.Batches, err = q.readCommitted(offset, maxBytes, c.HighWatermark)
 	return c, err
@@ -57,12 +61,14 @@ func (q *Quorum) AwaitCommitted(offset int64, maxWait time.Duration, stop <-chan
 			q.mu.Unlock()
 			return
 		}
+
 		// The channel is taken in the same critical section as the check, so a commit after the unlock closes it.
 		if q.commits == nil {
 			q.commits = make(chan struct{})
 		}
 		commits := q.commits
 		q.mu.Unlock()
+
 		select {
 		case <-commits:
 		case <-timeout.C:

@@ -36,9 +36,11 @@ func (id SnapshotID) String() string {
 // ParseSnapshotName is the inverse of SnapshotID.String.
 func ParseSnapshotName(name string) (SnapshotID, bool) {
 	stem, ok := strings.CutSuffix(name, snapshotSuffix)
+	// The stem has 20 digits for the end offset, a hyphen, and 10 digits for the epoch.
 	if !ok || len(stem) != 31 || stem[20] != '-' {
 		return SnapshotID{}, false
 	}
+
 	end, err1 := strconv.ParseUint(stem[:20], 10, 63)
 	epoch, err2 := strconv.ParseUint(stem[21:], 10, 31)
 	if err1 != nil || err2 != nil || end > math.MaxInt64 {
@@ -57,6 +59,7 @@ func listSnapshots(fsys vfs.FS, dir string) ([]SnapshotID, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var ids []SnapshotID
 	for _, e := range entries {
 		name := e.Name()
@@ -70,6 +73,7 @@ func listSnapshots(fsys vfs.FS, dir string) ([]SnapshotID, error) {
 			}
 		}
 	}
+
 	slices.SortFunc(ids, func(a, b SnapshotID) int {
 		return cmp.Or(cmp.Compare(a.EndOffset, b.EndOffset), cmp.Compare(a.Epoch, b.Epoch))
 	})

@@ -66,6 +66,7 @@ func (r *snapshotReader) next() (batch.Header, []byte, error) {
 	if r.pos == r.size {
 		return batch.Header{}, nil, nil
 	}
+
 	var head [batch.HeaderSize]byte
 	if r.size-r.pos < batch.HeaderSize {
 		return batch.Header{}, nil, fmt.Errorf("%w: truncated at position %d", errSnapshot, r.pos)
@@ -73,6 +74,7 @@ func (r *snapshotReader) next() (batch.Header, []byte, error) {
 	if err := vfs.ReadFull(r.file, head[:], r.pos); err != nil {
 		return batch.Header{}, nil, err
 	}
+
 	h, err := batch.ParseHeader(head[:])
 	switch {
 	case err != nil:
@@ -82,6 +84,7 @@ func (r *snapshotReader) next() (batch.Header, []byte, error) {
 	case h.BaseOffset != r.offset || h.PartitionLeaderEpoch != r.id.Epoch || h.Count < 1 || h.LastOffsetDelta != h.Count-1:
 		return h, nil, fmt.Errorf("%w: unexpected batch at position %d", errSnapshot, r.pos)
 	}
+
 	if cap(r.buf) < h.Size() {
 		r.buf = make([]byte, h.Size())
 	}
@@ -92,6 +95,7 @@ func (r *snapshotReader) next() (batch.Header, []byte, error) {
 	if !batch.CheckCRC(r.buf) {
 		return h, nil, fmt.Errorf("%w: checksum mismatch at position %d", errSnapshot, r.pos)
 	}
+
 	r.pos += int64(h.Size())
 	r.offset = h.NextOffset()
 	return h, r.buf, nil
@@ -106,6 +110,7 @@ func (r *snapshotReader) header() (snapshotHeader, error) {
 	if raw == nil || !h.IsControl() {
 		return snapshotHeader{}, fmt.Errorf("%w: no header", errSnapshot)
 	}
+
 	key, value, err := firstRecord(raw)
 	if err != nil {
 		return snapshotHeader{}, fmt.Errorf("%w: header: %w", errSnapshot, err)
@@ -124,10 +129,13 @@ func decodeSnapshotHeader(id SnapshotID, value []byte) (snapshotHeader, error) {
 	if r.Err() != nil {
 		return snapshotHeader{}, fmt.Errorf("%w: header: %w", errSnapshot, r.Err())
 	}
+
+	// Decode skips unknown tagged fields. Without them, the encoding ends with their count, which shows where they start.
 	tag, err := findTag(value, len(rec.Append(nil, 0))-1)
 	if err != nil {
 		return snapshotHeader{}, fmt.Errorf("%w: not written by brolga: %w", errSnapshot, err)
 	}
+
 	t := wire.NewReader(tag)
 	version, index := t.Int8(), uint64(t.Int64())
 	if t.Err() == nil && version > snapshotTagVersion {
@@ -136,9 +144,10 @@ func decodeSnapshotHeader(id SnapshotID, value []byte) (snapshotHeader, error) {
 	if t.Err() != nil || version != snapshotTagVersion || index == 0 || index > maxIndex {
 		return snapshotHeader{}, fmt.Errorf("%w: invalid raft tagged field (version %d, index %d)", errSnapshot, version, index)
 	}
+
 	ms, mode, err := decodeConfig(t.Rest())
 	if errors.Is(err, ErrNewerFormat) {
-		return snapshotHeader{}, err
+		return snapshotHeader{}, err // not damage, so the loader must not skip the snapshot
 	}
 	if err != nil {
 		return snapshotHeader{}, fmt.Errorf("%w: %w", errSnapshot, err)
@@ -155,6 +164,7 @@ func walkSnapshot(fsys vfs.FS, dir string, id SnapshotID, suffix string, fn func
 		return snapshotHeader{}, err
 	}
 	defer r.close()
+
 	header, err := r.header()
 	if err == nil {
 		err = r.data(fn)
@@ -183,6 +193,7 @@ func (r *snapshotReader) data(fn func(value []byte) error) error {
 	}
 }
 
+// footer checks that a control batch is the footer and ends the file.
 func (r *snapshotReader) footer(raw []byte) error {
 	key, _, err := firstRecord(raw)
 	if err != nil {

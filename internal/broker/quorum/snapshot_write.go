@@ -20,7 +20,7 @@ type snapshotWriter struct {
 	pos     int64
 	offset  int64 // base offset of the next batch
 	pending int   // bytes of the values in builder
-	count   int
+	count   int   // records in builder
 	builder *batch.Builder
 	buf     []byte
 }
@@ -47,11 +47,13 @@ func publishPart(fsys vfs.FS, dir string, id SnapshotID) error {
 	return fsys.SyncDir(dir)
 }
 
+// writePart writes and syncs a snapshot at the path part, without verifying it.
 func writePart(fsys vfs.FS, part string, header snapshotHeader, records func(add func(value []byte) error) error) error {
 	f, err := fsys.Open(part, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err
 	}
+
 	w := &snapshotWriter{header: header, file: f, builder: batch.NewBuilder(batch.NoProducer())}
 	err = w.begin()
 	if err == nil {
@@ -60,6 +62,7 @@ func writePart(fsys vfs.FS, part string, header snapshotHeader, records func(add
 	if err == nil {
 		err = w.end()
 	}
+
 	if cerr := f.Close(); err == nil {
 		err = cerr
 	}
@@ -73,6 +76,7 @@ func (w *snapshotWriter) begin() error {
 	tag = wire.AppendInt64(tag, int64(w.header.Index))
 	tag = appendConfig(tag, w.header.Members, w.header.Mode)
 	rec := wire.SnapshotHeaderRecord{LastContainedLogTimestamp: w.header.LastTimestampMs}
+
 	w.reset(true)
 	w.control(batch.ControlSnapshotHeader, appendTag(rec.Append(nil, 0), tag))
 	if w.header.Mode.Dynamic || w.header.Members.hasJoined() {
@@ -82,6 +86,7 @@ func (w *snapshotWriter) begin() error {
 	if err := w.flush(); err != nil {
 		return err
 	}
+
 	w.reset(false)
 	return nil
 }
@@ -91,12 +96,14 @@ func (w *snapshotWriter) add(value []byte) error {
 	if len(value) > maxEntryBytes {
 		return fmt.Errorf("a record of %d bytes is too large for a snapshot", len(value))
 	}
+
 	if w.count > 0 && w.pending+len(value) > snapshotBatchBytes {
 		if err := w.flush(); err != nil {
 			return err
 		}
 		w.reset(false)
 	}
+
 	w.builder.Append(w.header.LastTimestampMs, nil, value)
 	w.pending += len(value)
 	w.count++
@@ -108,14 +115,17 @@ func (w *snapshotWriter) end() error {
 	if err := w.flush(); err != nil {
 		return err
 	}
+
 	w.reset(true)
 	w.control(batch.ControlSnapshotFooter, (&wire.SnapshotFooterRecord{}).Append(nil, 0))
 	if err := w.flush(); err != nil {
 		return err
 	}
+
 	return w.file.Sync()
 }
 
+// control appends a control record to the batch.
 func (w *snapshotWriter) control(t batch.ControlType, value []byte) {
 	w.builder.Append(w.header.LastTimestampMs, batch.AppendControlKey(nil, t), value)
 	w.count++
@@ -134,6 +144,7 @@ func (w *snapshotWriter) flush() error {
 	if w.count == 0 {
 		return nil
 	}
+
 	w.buf = w.builder.Build(w.buf[:0])
 	if _, err := w.file.WriteAt(w.buf, w.pos); err != nil {
 		return err

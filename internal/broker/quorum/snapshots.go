@@ -42,9 +42,10 @@ func raftSnapshot(h *snapshotHeader, ms members) *raftpb.Snapshot {
 // snapshotIDOf returns the ID of raft's snapshot.
 func snapshotIDOf(s *raftpb.Snapshot) (SnapshotID, error) {
 	b := s.GetData()
-	if len(b) != 12 {
+	if len(b) != 12 { // an end offset and an epoch
 		return SnapshotID{}, fmt.Errorf("invalid snapshot ID length %d", len(b))
 	}
+
 	id := SnapshotID{EndOffset: int64(binary.BigEndian.Uint64(b)), Epoch: int32(binary.BigEndian.Uint32(b[8:]))}
 	if id.EndOffset <= 0 || id.Epoch <= 0 || uint64(id.Epoch) != s.GetMetadata().GetTerm() {
 		return SnapshotID{}, fmt.Errorf("invalid snapshot ID: end offset %d, epoch %d, term %d",
@@ -64,6 +65,7 @@ func (q *Quorum) WriteSnapshot(endOffset int64, epoch int32, write func(add func
 	if err != nil || header == nil {
 		return err
 	}
+
 	if err := writeSnapshot(q.opts.FS, q.opts.Dir, *header, write); err != nil {
 		return fmt.Errorf("failed to write metadata snapshot: %w", err)
 	}
@@ -79,16 +81,20 @@ func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 		q.mu.Unlock()
 		return nil, fmt.Errorf("%w: %v", ErrSnapshotPosition, id)
 	}
+
 	conf := q.confAtLocked(p.index)
 	if n := len(q.snapshots); (n > 0 && q.snapshots[n-1].Index >= p.index) || len(conf.members) == 0 {
 		q.mu.Unlock()
 		return nil, nil
 	}
+
 	header := &snapshotHeader{ID: id, Index: p.index, Members: conf.members, Mode: conf.mode}
 	from := q.table.endOffset(p.index - 1)
 	q.pins++
 	q.mu.Unlock()
 	defer q.unpin()
+
+	// The header needs the timestamp of the last batch. However low the limit, the read returns one whole batch.
 	raw, err := q.readCommitted(from, batch.HeaderSize, p.endOffset)
 	if err != nil {
 		return nil, err
@@ -105,19 +111,23 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 		q.mu.Unlock()
 		return nil // a newer snapshot was fetched in the meantime
 	}
+
 	q.snapshots = append(q.snapshots[:len(q.snapshots):len(q.snapshots)], *header)
 	kept := q.snapshotsToRetainLocked()
 	if n := len(q.snapshots) - kept; n > 0 {
 		q.obsoleteSnapshots = append(q.obsoleteSnapshots, q.snapshots[:n]...)
 		q.snapshots = q.snapshots[n:]
 	}
+
 	// A reader with a pin may have chosen a snapshot that it has not opened yet.
 	var old []snapshotHeader
 	if q.pins == 0 {
 		old, q.obsoleteSnapshots = q.obsoleteSnapshots, nil
 	}
+
 	q.bytesSinceSnapshot = q.table.bytes(header.Index+1, q.applied)
 	oldest := q.snapshots[0].position()
+
 	// If a reader holds a pin, the log is left for the next snapshot to delete. Otherwise the table is shortened before the
 	// mutex is released, so that later readers are directed to a snapshot instead of the segments that are deleted below.
 	compact := len(q.snapshots) == kept && q.pins == 0
@@ -126,11 +136,13 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 		q.forgetConfLocked(oldest.index)
 	}
 	q.mu.Unlock()
+
 	for _, h := range old {
 		if err := q.opts.FS.Remove(filepath.Join(q.opts.Dir, h.ID.String())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("failed to remove metadata snapshot: %w", err)
 		}
 	}
+
 	if !compact {
 		return nil
 	}
@@ -162,16 +174,20 @@ func (q *Quorum) ReadSnapshot(id SnapshotID, position int64, maxBytes int) (part
 	if !q.hasSnapshot(id) {
 		return nil, 0, ErrSnapshotNotFound
 	}
+
+	// The file is verified once per transfer, so that damage stops this node instead of failing every download.
 	if position == 0 {
 		if err := q.verifySnapshot(id); err != nil {
 			return nil, 0, err
 		}
 	}
+
 	r, err := openSnapshot(q.opts.FS, filepath.Join(q.opts.Dir, id.String()), id)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", ErrSnapshotNotFound, err)
 	}
 	defer r.close()
+
 	if position < 0 || position >= r.size || maxBytes <= 0 {
 		return nil, r.size, nil
 	}
@@ -190,6 +206,7 @@ func (q *Quorum) restoreLocked(s *raftpb.Snapshot) *snapshotHeader {
 	if header == nil {
 		panic(fmt.Sprintf("BUG: raft is restoring a snapshot at index %d that was not fetched", s.GetMetadata().GetIndex()))
 	}
+
 	q.table = newEntryTable(header.position())
 	q.history = nil
 	q.setConfLocked(header.Index, header.Members, header.Mode)

@@ -68,7 +68,7 @@ type NetworkSource struct {
 
 	// mu guards the fields of this group. It is not held during a request, because the connection calls address.
 	mu        sync.Mutex
-	next      int
+	next      int              // index of the next candidate, modulo their number
 	endpoints map[int32]string // addresses of active controllers, by node ID
 	at        string           // current address; empty to try the next candidate
 	epoch     int32            // epoch of the last reported leader
@@ -103,7 +103,14 @@ type NetworkSourceOptions struct {
 
 // NewNetworkSource returns a source that is not connected yet.
 func NewNetworkSource(o NetworkSourceOptions) *NetworkSource {
-	s := &NetworkSource{nodeID: o.NodeID, directoryID: o.DirectoryID, clusterID: o.ClusterID, candidates: o.Candidates, addressOf: o.AddressOf}
+	s := &NetworkSource{
+		nodeID:      o.NodeID,
+		directoryID: o.DirectoryID,
+		clusterID:   o.ClusterID,
+		candidates:  o.Candidates,
+		addressOf:   o.AddressOf,
+	}
+
 	o.Peer.RequestTimeout, o.Peer.ConnectTimeout = observeLimit, observeLimit
 	o.Peer.Repeatable = true // a broken connection then fails the request, so that Verify checks every new connection
 	s.diverged, s.observers, s.log = map[string]bool{}, map[string]bool{}, o.Logger
@@ -132,10 +139,11 @@ func (s *NetworkSource) address() (string, bool) {
 
 // Verify implements Source.
 func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
-	address, _ := s.address()
+	address, _ := s.address() // if there is none, the query fails
 	if address == s.verified {
 		return nil
 	}
+
 	state, err := QueryPeer(s.conn, s.nodeID, s.directoryID, query)
 	silent := err != nil
 	if !silent {
@@ -147,22 +155,27 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 		clear(s.observers)
 		return nil
 	}
+
 	s.mu.Lock()
 	if silent {
 		s.unresponsive, s.unresponsiveEpoch, s.skipped = s.at, s.epoch, 0
 	}
 	s.at, s.verified = "", ""
 	s.mu.Unlock()
+
 	if err == error(wire.NotController) { // the node is an observer, possibly this node itself
 		s.observers[address] = true
 	}
 	if !errors.Is(err, ErrDiverged) && !errors.Is(err, ErrOtherVoters) {
 		return err
 	}
+
 	if !s.diverged[address] {
 		s.log.Error("Skipping a controller whose metadata log does not match this node's log", "controller", address, "err", err)
 	}
 	s.diverged[address] = true
+
+	// The observer gives up only when every candidate is known to be useless. One that is merely unreachable may still match.
 	if slices.ContainsFunc(s.candidates(), func(address string) bool { return !s.diverged[address] && !s.observers[address] }) {
 		return err
 	}
@@ -172,11 +185,13 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 // Fetch implements Source.
 func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	f, err := s.fetch(offset, lastEpoch)
+
 	// addressOf may call Endpoint, so it runs before mu is acquired.
 	leader := ""
 	if err == nil && f.LeaderID >= 0 {
 		leader, _ = s.addressOf(f.LeaderID)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -190,6 +205,7 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 		s.at = "" // the controller has no leader and may be partitioned
 	default:
 		s.epoch = f.LeaderEpoch
+		// Until the next election, a controller may keep naming a leader that has already failed this observer.
 		if leader != "" && (leader != s.unresponsive || f.LeaderEpoch > s.unresponsiveEpoch) {
 			s.at = leader
 		}
@@ -197,17 +213,20 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	return f, err
 }
 
+// fetch sends one Fetch request to the current controller.
 func (s *NetworkSource) fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	req, resp := &s.req, &s.resp
 	req.SetDefaults()
 	req.ClusterId = &s.clusterID
 	req.ReplicaState = wire.FetchRequestReplicaState{ReplicaId: s.nodeID, ReplicaEpoch: -1}
 	req.MaxWaitMs, req.MinBytes, req.MaxBytes = observeWaitMs, 1, observeBytes
+
 	var part wire.FetchRequestFetchPartition
 	part.SetDefaults()
 	part.FetchOffset, part.LastFetchedEpoch, part.PartitionMaxBytes = offset, lastEpoch, observeBytes
 	part.ReplicaDirectoryId = s.directoryID
 	req.Topics = append(req.Topics, wire.FetchRequestFetchTopic{TopicId: metadataTopicID, Partitions: []wire.FetchRequestFetchPartition{part}})
+
 	if err := s.conn.RoundTrip(req, fetchVersion, resp); err != nil {
 		return Fetched{}, err
 	}
@@ -217,6 +236,7 @@ func (s *NetworkSource) fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	if len(resp.Responses) != 1 || len(resp.Responses[0].Partitions) != 1 {
 		return Fetched{}, fmt.Errorf("failed to fetch the metadata log: %w", errMessage)
 	}
+
 	for _, e := range resp.NodeEndpoints {
 		s.learn(e.NodeId, net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
 	}
@@ -226,6 +246,7 @@ func (s *NetworkSource) fetch(offset int64, lastEpoch int32) (Fetched, error) {
 // maxEndpoints limits the number of cached addresses.
 const maxEndpoints = 100
 
+// learn caches the address of a controller. A full cache is emptied.
 func (s *NetworkSource) learn(nodeID int32, address string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -243,10 +264,12 @@ func (s *NetworkSource) Endpoint(nodeID int32) (string, bool) {
 	return address, ok
 }
 
+// fetched converts the partition of a Fetch response. A negative end offset marks an absent snapshot or diverging epoch.
 func (s *NetworkSource) fetched(p *wire.FetchResponsePartitionData) (Fetched, error) {
 	if p.ErrorCode != wire.None {
 		return Fetched{}, fmt.Errorf("failed to fetch the metadata log: %w", p.ErrorCode)
 	}
+
 	f := Fetched{LeaderID: p.CurrentLeader.LeaderId, LeaderEpoch: p.CurrentLeader.LeaderEpoch}
 	f.Batches, f.HighWatermark, f.LogStartOffset = p.Records, p.HighWatermark, p.LogStartOffset
 	if p.SnapshotId.EndOffset >= 0 {

@@ -62,6 +62,7 @@ type followerTimes struct {
 // record records a response that acknowledges the entries up to index, or none if it is 0. last is the leader's last index.
 func (t *followerTimes) record(now time.Time, index, last uint64) {
 	t.lastResponse, t.acknowledged = now, max(t.acknowledged, index)
+	// A follower of a busy leader may never have the last entry, so it is measured against an earlier last entry too.
 	if t.acknowledged >= t.target {
 		t.lastCaughtUp, t.target, t.targetAt = t.targetAt, last, now
 	}
@@ -70,6 +71,7 @@ func (t *followerTimes) record(now time.Time, index, last uint64) {
 	}
 }
 
+// timesLocked returns the times of a follower, which it creates if needed.
 func (q *Quorum) timesLocked(raftID uint64) *followerTimes {
 	t := q.progress[raftID]
 	if t == nil {
@@ -84,6 +86,7 @@ func (q *Quorum) recordResponseLocked(m *raftpb.Message) {
 	if q.state != raft.StateLeader || q.members.find(m.GetFrom()) == nil {
 		return
 	}
+
 	var index uint64
 	if m.GetType() == raftpb.MsgAppResp && !m.GetReject() && m.GetTerm() == q.hard.Term {
 		index = m.GetIndex()
@@ -95,6 +98,7 @@ func (q *Quorum) recordResponseLocked(m *raftpb.Message) {
 func (q *Quorum) Status() Status {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	st := Status{LeaderID: -1, LeaderEpoch: int32(q.hard.Term), HighWatermark: q.highWatermark, LogEndOffset: q.table.end}
 	if m := q.members.find(q.leaderLocked()); m != nil {
 		st.LeaderID = m.NodeID
@@ -102,23 +106,27 @@ func (q *Quorum) Status() Status {
 	if q.isObserver() {
 		st.LeaderID = q.leaderNode
 	}
+
 	st.Mode = q.modeLocked()
 	q.describeLocked(&st)
+
 	match := map[uint64]uint64{}
 	if q.state == raft.StateLeader && q.failed == nil {
 		q.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) { match[id] = pr.Match })
 		st.LeadingFor = q.opts.Clock.Now().Sub(q.electedAt)
 	}
+
 	for _, m := range q.members {
 		r := q.replicaStatusLocked(m, match)
 		switch {
-		case m.Vacant():
+		case m.Vacant(): // a placeholder is not listed
 		case m.Learner:
 			st.Learners = append(st.Learners, r)
 		default:
 			st.Voters = append(st.Voters, r)
 		}
 	}
+
 	st.Observers = q.observersLocked()
 	return st
 }
@@ -130,12 +138,14 @@ func (q *Quorum) describeLocked(st *Status) {
 	st.Vote = -1
 	st.Changing = q.confWait != nil
 	st.State = "follower"
+
 	if m := q.members.find(q.hard.Vote); m != nil {
 		st.Vote, st.VoteDirectory = m.NodeID, m.DirectoryID
 		if m.RaftID == q.opts.RaftID {
 			st.VoteDirectory = q.opts.DirectoryID
 		}
 	}
+
 	switch {
 	case q.isObserver():
 		st.State = "observer"
@@ -152,11 +162,14 @@ func (q *Quorum) describeLocked(st *Status) {
 	}
 }
 
+// replicaStatusLocked returns the progress of a member. match holds the last index that each member has acknowledged, and
+// is empty unless this node is the leader.
 func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaStatus {
 	r := ReplicaStatus{Member: m, LogEndOffset: -1, LastFetchMs: -1, LastCaughtUpMs: -1}
 	if m.DirectoryID.IsZero() {
 		r.DirectoryID = q.hard.Bindings[m.RaftID]
 	}
+
 	if m.RaftID == q.opts.RaftID {
 		r.DirectoryID = q.opts.DirectoryID
 		r.LogEndOffset = q.table.end
@@ -164,14 +177,18 @@ func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaS
 		r.LastCaughtUpMs = r.LastFetchMs
 		return r
 	}
+
 	index, known := match[m.RaftID]
 	if !known {
 		return r
 	}
+
+	// An index outside the table has no known offset, for example if the follower needs a snapshot.
 	r.LogEndOffset = 0
 	if index >= q.table.anchor.index && index <= q.table.lastIndex() && index > 0 {
 		r.LogEndOffset = q.table.endOffset(index)
 	}
+
 	t := q.timesLocked(m.RaftID)
 	if !t.lastResponse.IsZero() {
 		r.LastFetchMs = t.lastResponse.UnixMilli()
@@ -182,7 +199,7 @@ func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaS
 	return r
 }
 
-// leaderLocked returns the raft ID of the leader, 0 if there is none.
+// leaderLocked returns the raft ID of the leader, or 0 if there is none or this node has abandoned its leadership.
 func (q *Quorum) leaderLocked() uint64 {
 	if q.hasAbandonedLocked() {
 		return 0

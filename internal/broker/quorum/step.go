@@ -40,9 +40,11 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	if m.GetTo() != q.opts.RaftID || m.GetFrom() == q.opts.RaftID {
 		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(m.GetFrom()), q.members.name(m.GetTo()))
 	}
+
 	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || (m.GetTerm() < q.admission.term && q.hard.Lost) {
 		return ErrStarting
 	}
+
 	// The history is checked first, because identifyLocked may durably bind the raft ID to the sender's directory.
 	if err := q.checkHistoryLocked(from, m); err != nil {
 		q.survey.requested = true
@@ -52,10 +54,14 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	if err != nil || !known {
 		return err
 	}
+
+	// The leader's envelope says how far all members have stored the log. The cap keeps this node from claiming more than it has.
 	if m.GetFrom() == q.lead && m.GetTerm() == q.hard.Term {
 		q.survey.leaderContact = q.opts.Clock.Now()
 		q.hard.Replicated = max(q.hard.Replicated, min(from.Replicated, q.applied))
 	}
+
+	// A message for which nil is returned here is dropped or deferred. That is no fault of the sender, so it gets no error.
 	switch m.GetType() {
 	case raftpb.MsgHeartbeat:
 		if m.GetCommit() > q.table.lastIndex() {
@@ -68,6 +74,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 			return nil
 		}
 	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
+		// Raft would trust the acknowledgment, and count entries that do not exist as replicated.
 		if !m.GetReject() && m.GetTerm() == q.hard.Term && m.GetIndex() > q.table.lastIndex() {
 			return fmt.Errorf("%w: controller %s acknowledged entry %d, but the last entry is %d",
 				errMessage, q.members.name(m.GetFrom()), m.GetIndex(), q.table.lastIndex())
@@ -82,6 +89,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 			return nil
 		}
 	case raftpb.MsgTimeoutNow:
+		// This message starts an election at once, without the checks that tick makes.
 		if !q.diskResponsiveLocked() || !q.mayVoteLocked() {
 			return nil
 		}
@@ -94,12 +102,13 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err error) {
 	id := m.GetFrom()
 	dir, member := q.directoryLocked(id), q.members.find(id)
+
 	switch {
 	case from.dir.IsZero():
 		return false, fmt.Errorf("%w: no directory ID", errMessage)
 	case dir == from.dir:
 		return true, nil
-	case dir.IsZero() && (member == nil || !member.Vacant()):
+	case dir.IsZero() && (member == nil || !member.Vacant()): // first contact, which is bound below
 	case !raft.IsResponseMsg(m.GetType()) && from.To == q.opts.DirectoryID:
 		// The sender was readmitted in a part of the log that this node has not applied yet. Its requests are safe to
 		// process, because only responses count towards a majority.
@@ -108,12 +117,15 @@ func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err
 		return false, fmt.Errorf("%w: controller %s is bound to directory %v, but sent a message from directory "+
 			"%v", ErrWrongDirectory, q.members.name(id), dir, from.dir)
 	}
+
+	// Nothing is processed until the binding is durable, because a restart would forget it.
 	if b := q.binding[id]; b != nil {
 		if b.dir == from.dir && len(b.held) < maxUnboundMessages {
 			b.held = append(b.held, m)
 		}
 		return false, nil
 	}
+
 	if len(q.hard.Bindings)+len(q.binding) >= maxBindings {
 		return false, fmt.Errorf("%w: too many distinct raft IDs", errMessage)
 	}
@@ -126,6 +138,7 @@ func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err
 // directoryLocked returns the directory ID of a member as recorded in the log or, failing that, as bound by its first
 // message. It returns zero if neither is known.
 func (q *Quorum) directoryLocked(raftID uint64) wire.UUID {
+	// A learner's record counts even if it is zero: a vacant member must not inherit the binding of the lost voter.
 	if m := q.members.find(raftID); m != nil && (m.Learner || !m.DirectoryID.IsZero()) {
 		return m.DirectoryID
 	}
@@ -139,7 +152,7 @@ func (q *Quorum) directoryLocked(raftID uint64) wire.UUID {
 func (q *Quorum) rebindLocked() {
 	for _, m := range q.members {
 		if dir, bound := q.hard.Bindings[m.RaftID]; bound && dir != m.DirectoryID && !m.DirectoryID.IsZero() {
-			q.hard.Bindings = maps.Clone(q.hard.Bindings)
+			q.hard.Bindings = maps.Clone(q.hard.Bindings) // the append loop may share the map
 			q.hard.Bindings[m.RaftID] = m.DirectoryID
 			q.queueLocked(appendWork{bind: &binding{raftID: m.RaftID, dir: m.DirectoryID}})
 		}
@@ -152,10 +165,11 @@ const maxUnboundMessages = 16
 // boundLocked processes the messages that waited for a binding.
 func (q *Quorum) boundLocked(b *binding) {
 	delete(q.binding, b.raftID)
-	bindings := maps.Clone(q.hard.Bindings)
+	bindings := maps.Clone(q.hard.Bindings) // the append loop may share the map
 	bindings[b.raftID] = b.dir
 	q.hard.Bindings = bindings
 	q.directoriesPending = true
+
 	for _, m := range b.held {
 		if err := q.receiveLocked(origin{dir: b.dir}, m); err != nil {
 			q.log.Debug("Dropped a raft message", "err", err)
@@ -172,15 +186,18 @@ func checkMessage(m *raftpb.Message) error {
 	default:
 		return fmt.Errorf("%w: type %v", errMessage, m.GetType())
 	}
+
 	if m.GetFrom() == 0 || m.GetFrom() >= 1<<63 || m.GetTerm() == 0 || m.GetTerm() > maxTerm || m.GetLogTerm() > maxTerm {
 		return fmt.Errorf("%w: from controller %s, term %d, log term %d", errMessage, nameOf(m.GetFrom()), m.GetTerm(), m.GetLogTerm())
 	}
 	if m.GetIndex() > maxIndex || m.GetCommit() > maxIndex || m.GetRejectHint() > maxIndex {
 		return fmt.Errorf("%w: index %d, commit %d", errMessage, m.GetIndex(), m.GetCommit())
 	}
+
 	if m.GetType() != raftpb.MsgApp && len(m.GetEntries()) > 0 {
 		return fmt.Errorf("%w: %v with entries", errMessage, m.GetType())
 	}
+
 	if m.GetType() == raftpb.MsgSnap {
 		return checkSnapshotMessage(m)
 	}

@@ -50,6 +50,7 @@ func (s *storage) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 	case hi > s.table.lastIndex()+1:
 		return nil, raft.ErrUnavailable
 	}
+
 	hi = s.fit(lo, hi, maxSize)
 	out := make([]*raftpb.Entry, 0, hi-lo)
 	for i := lo; i < hi; i = lo + uint64(len(out)) {
@@ -57,6 +58,8 @@ func (s *storage) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 			out = append(out, e)
 			continue
 		}
+
+		// The cache is a suffix of the log, so the read stops where it begins.
 		var err error
 		if out, err = s.readEntries(out, i, min(hi, max(s.table.cacheFirst, i+1))); err != nil {
 			if !errors.Is(err, raft.ErrCompacted) {
@@ -88,6 +91,7 @@ func (s *storage) readEntries(out []*raftpb.Entry, first, end uint64) ([]*raftpb
 	if err != nil {
 		return nil, err
 	}
+
 	err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
 		r := s.table.refs[index-s.table.firstIndex()]
 		if h.BaseOffset != r.base || int32(len(b)) != r.size || h.PartitionLeaderEpoch != r.term || !batch.CheckCRC(b) {
@@ -108,6 +112,7 @@ func (s *storage) Snapshot() (*raftpb.Snapshot, error) {
 		s.stall.unloaded = false // the ErrCompacted came from a read timeout; see readCold
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
+
 	if len(s.snapshots) == 0 {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}

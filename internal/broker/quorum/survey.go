@@ -63,7 +63,7 @@ type survey struct {
 	// requested forces a survey even if there is a leader, for example after a rejected message.
 	requested bool
 
-	began, logged time.Time
+	began, logged time.Time // when the loop started, and when logWaitLocked last logged
 	leaderContact time.Time // time of the last message from the leader
 	inUseSince    time.Time // when peers first reported another process with this node ID
 }
@@ -90,8 +90,10 @@ func (q *Quorum) startSurveyLocked() {
 	if q.opts.Peers == nil {
 		return
 	}
+
 	wait := q.members.voters() > 1 || q.members.find(q.opts.RaftID) == nil || q.members.find(q.opts.RaftID).Learner
 	now := q.opts.Clock.Now()
+	// logged is set so that the first message about waiting is due after missingVoterTimeout.
 	q.survey = survey{unverified: wait, holding: wait, began: now, logged: now.Add(missingVoterTimeout - waitLogInterval)}
 	q.replicatedSaved.index, q.stats.electionBegan = q.hard.Replicated, now
 	q.running.Go(q.runSurveys)
@@ -104,6 +106,7 @@ func (q *Quorum) RequestSurvey() {
 	q.survey.requested = true
 }
 
+// runSurveys is the survey loop. It keeps running while there is a leader, but then queries only when necessary.
 func (q *Quorum) runSurveys() {
 	for pause := minSurveyPause; ; {
 		q.mu.Lock()
@@ -116,9 +119,13 @@ func (q *Quorum) runSurveys() {
 		progress := q.lead != 0
 		others, query := q.members.without(q.opts.RaftID), q.queryLocked()
 		q.mu.Unlock()
+
 		if due {
 			q.surveyOnce(others, query)
 		}
+
+		// Surveys are frequent only while this controller waits for its first election or is rejoining. They slow down as long
+		// as there is no leader to make progress with.
 		switch {
 		case !urgent:
 			pause = maxSurveyPause
@@ -127,6 +134,7 @@ func (q *Quorum) runSurveys() {
 		default:
 			pause = min(pause+pause/8, maxSurveyPause/2)
 		}
+
 		if !sched.SleepUnless(q.stop, pause) {
 			return
 		}
@@ -144,12 +152,14 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 			arrivals <- response{m, state, err}
 		})
 	}
+
 	var responses []response
 	for waiting := len(others); waiting > 0; waiting-- {
 		r := <-arrivals
 		if r.err == nil && r.NodeID == r.member.NodeID { // a different node ID means that the address is wrong
 			responses = append(responses, r)
 		}
+
 		leader := uint64(0)
 		_ = q.drive(func() error { // nothing to do if the quorum has stopped
 			leader = q.evaluateLocked(responses, waiting == 1)
@@ -178,7 +188,7 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 		case err == nil && r.Active:
 			q.followLocked(&r.PeerState)
 			return r.member.RaftID
-		case r.member.Learner:
+		case r.member.Learner: // a learner does not count toward a majority
 		case err != nil:
 			t.diverged, t.reason = append(t.diverged, r.member.NodeID), err
 		case r.Rejoining:
@@ -187,19 +197,23 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 			t.agreeing = append(t.agreeing, r)
 		}
 	}
+
+	// The rest decides whether this controller may take part in an election, which matters only without a leader.
 	if q.lead != 0 {
 		return 0
 	}
+
 	if complete { // the leader may be the process with this node ID
 		q.checkDuplicateLocked(slices.ContainsFunc(t.agreeing, func(r response) bool { return r.InUse }))
 	}
 	for _, r := range t.agreeing {
 		q.checkOwnLogLocked(&r.PeerState)
 	}
+
 	majority := q.members.voters()/2 + 1
 	switch empty := q.table.lastIndex() == 0; {
 	case empty && len(t.diverged) > 0 && complete:
-		q.failLocked(t.reason)
+		q.failLocked(t.reason) // an empty log differs from another only by its cluster ID
 	case q.members.voters()-len(t.diverged) < majority:
 		q.failLocked(fmt.Errorf("%w, because controllers %v have a different log: %w", ErrMajorityLost, t.diverged, t.reason))
 	case !q.mayVoteLocked():
@@ -210,7 +224,7 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 		if complete {
 			q.evaluateFreshLocked(responses, t)
 		}
-	case len(t.agreeing)+1 >= majority:
+	case len(t.agreeing)+1 >= majority: // the 1 is this controller
 		q.survey.unverified = false
 		if complete {
 			q.releaseInTurnLocked(t)
@@ -237,6 +251,8 @@ func (q *Quorum) agreesLocked(r *response) bool {
 			r.NodeID, NodeIDs(r.Members), NodeIDs(q.members)))
 		return false
 	}
+
+	// A voter that has lost its disk, or part of its log, may not have noticed yet. It is going to rejoin, and has no vote then.
 	wiped := r.Term == 0 && q.table.lastIndex() > 0 && !q.directoryLocked(r.member.RaftID).IsZero()
 	return !wiped && r.LastIndex >= q.hard.Replicated
 }
@@ -246,12 +262,13 @@ func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
 	if q.hard.Lost || peer.LastIndex == 0 {
 		return
 	}
+
 	me := peer.Member(q.opts.NodeID)
 	switch fresh := q.isFreshLocked() && q.survey.unverified; {
-	case fresh && !q.checkVoterSetLocked(peer):
+	case fresh && !q.checkVoterSetLocked(peer): // the quorum has stopped
 	case fresh && !peer.NeverContacted(q.opts.NodeID):
 		q.handleLostEntriesLocked("the cluster has a metadata log but this disk has none")
-	case me == nil || me.Learner:
+	case me == nil || me.Learner: // Replicated may date from before this controller was added
 	case peer.Replicated > q.table.lastIndex():
 		q.handleShortLogLocked("its metadata log is shorter than it was before, for example after a restore from a backup")
 	}
@@ -276,7 +293,8 @@ func (q *Quorum) compareVotersLocked(peer *PeerState) error {
 		"%v", ErrOtherVoters, peer.NodeID, remote, local)
 }
 
-// followLocked acts on the state of the active controller.
+// followLocked compares this controller with the state of the active controller, unless it already has a leader. It then
+// stops, starts to rejoin, or takes part in raft.
 func (q *Quorum) followLocked(leader *PeerState) {
 	if q.lead != 0 || !q.checkVoterSetLocked(leader) {
 		return
@@ -285,9 +303,11 @@ func (q *Quorum) followLocked(leader *PeerState) {
 	if q.failed != nil {
 		return
 	}
+
 	me := leader.Member(q.opts.NodeID)
 	switch incomplete := q.hard.Lost || (q.isFreshLocked() && q.survey.unverified); {
 	case leader.Term < q.hard.Term && !incomplete:
+		// A leader of an earlier term may have been deposed, so the checks of the membership below do not apply.
 		q.checkOwnLogLocked(leader)
 	case me == nil || me.RaftID != q.opts.RaftID:
 		if incomplete {
@@ -298,6 +318,7 @@ func (q *Quorum) followLocked(leader *PeerState) {
 	default:
 		q.checkOwnLogLocked(leader)
 	}
+
 	q.survey.unverified, q.survey.holding = false, false
 }
 
@@ -314,16 +335,18 @@ func (q *Quorum) checkDuplicateLocked(inUse bool) {
 	}
 }
 
-// evaluateFreshLocked decides whether a controller that has never voted may do so.
+// evaluateFreshLocked decides whether a controller that has never voted may do so. A case that changes nothing leaves the
+// decision to a later survey.
 func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
+
 	voters := q.members.voters()
 	begun := slices.ContainsFunc(t.agreeing, func(r response) bool { return r.Term > 0 || r.LastIndex > 0 })
 	switch {
-	case q.failed != nil || len(t.agreeing)+1 <= voters/2:
+	case q.failed != nil || len(t.agreeing)+1 <= voters/2: // stopped, or without a majority
 	case begun:
 		q.survey.unverified = false // this controller starts elections only after it has learned the current term
-	case len(t.lost) > 0:
-	case len(t.agreeing)+1 == voters:
+	case len(t.lost) > 0: // a rejoining voter shows that the cluster has had a log
+	case len(t.agreeing)+1 == voters: // every voter has reported that it has no log
 		q.survey.unverified = false
 		q.releaseInTurnLocked(t)
 	case q.opts.AwaitAllVoters:
@@ -336,10 +359,16 @@ func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
 	case q.opts.Clock.Now().Sub(q.survey.began) >= firstStartTimeout &&
 		!slices.ContainsFunc(t.agreeing, func(r response) bool { return r.member.RaftID < q.opts.RaftID }):
 		q.log.Warn("Creating a new metadata log although some voters are unreachable", "responding", len(responses)+1, "voters", voters)
+
 		// Skip ahead by stepping a message with a higher term, which raft adopts. The missing voters may have a log
 		// whose terms must not be reused.
-		q.stepLocked(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(t.agreeing[0].member.RaftID), To: new(q.opts.RaftID),
-			Term: new(skipTerms(0, 1000)), Reject: new(true)})
+		q.stepLocked(&raftpb.Message{
+			Type:   raftpb.MsgAppResp.Enum(),
+			From:   new(t.agreeing[0].member.RaftID),
+			To:     new(q.opts.RaftID),
+			Term:   new(skipTerms(0, 1000)),
+			Reject: new(true),
+		})
 		q.survey.unverified, q.survey.holding = false, false
 		q.campaignAfterLocked(0)
 	}
@@ -352,6 +381,7 @@ func (q *Quorum) releaseInTurnLocked(t surveyResult) {
 	if !q.survey.holding {
 		return
 	}
+
 	last := q.table.at(q.table.lastIndex())
 	waited, before := q.opts.Clock.Now().Sub(q.survey.began), 0
 	for _, r := range t.agreeing {
@@ -363,12 +393,14 @@ func (q *Quorum) releaseInTurnLocked(t surveyResult) {
 			before++
 		}
 	}
+
 	if len(t.agreeing)+len(t.lost)+len(t.diverged)+1 < q.members.voters() {
 		if waited < missingVoterTimeout {
 			return
 		}
 		q.log.Warn("Starting an election although some voters are unreachable", "waited", waited.Round(time.Millisecond))
 	}
+
 	q.survey.holding = false
 	q.campaignAfterLocked(time.Duration(before) * rankPause)
 }
@@ -376,6 +408,7 @@ func (q *Quorum) releaseInTurnLocked(t surveyResult) {
 // isNewer reports whether a log that ends at a is more up to date than one that ends at b, by raft's rules.
 func isNewer(a, b position) bool { return a.term > b.term || (a.term == b.term && a.index > b.index) }
 
+// campaignAfterLocked calls campaignAfter once the mutex has been released, unless this node is the leader.
 func (q *Quorum) campaignAfterLocked(d time.Duration) {
 	if q.state != raft.StateLeader {
 		q.effects.calls = append(q.effects.calls, call{done: func(error) { q.campaignAfter(d, deadLeaderAttempts) }})

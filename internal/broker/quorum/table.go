@@ -124,13 +124,17 @@ func (t *entryTable) truncate(from uint64) {
 	if from < t.firstIndex() {
 		panic(fmt.Sprintf("BUG: truncation at raft index %d, below %d", from, t.firstIndex()))
 	}
+
 	t.end = t.refs[from-t.firstIndex()].base
+
+	// The cache is shortened first, because uncount needs the refs of the removed entries.
 	keep := int(max(from, t.cacheFirst) - t.cacheFirst)
 	if keep < len(t.cached) {
 		t.uncount(t.cacheFirst+uint64(keep), len(t.cached)-keep)
 		clear(t.cached[keep:])
 		t.cached = t.cached[:keep]
 	}
+
 	t.refs = t.refs[:from-t.firstIndex()]
 	if len(t.cached) == 0 {
 		t.cached, t.cacheFirst = nil, from
@@ -154,6 +158,7 @@ func (t *entryTable) trimCache(keepFrom uint64, maxBytes int) {
 		t.cacheFirst++
 		n++
 	}
+
 	t.cached = t.cached[n:]
 	if len(t.cached) == 0 {
 		t.cached = nil
@@ -173,12 +178,15 @@ func (t *entryTable) compact(to position) {
 	if to.index <= t.anchor.index {
 		return
 	}
+
+	// The remainders are copied, so that the memory of the dropped entries is released.
 	if to.index >= t.cacheFirst {
 		n := min(int(to.index+1-t.cacheFirst), len(t.cached))
 		t.uncount(t.cacheFirst, n)
 		t.cached = append([]*raftpb.Entry(nil), t.cached[n:]...)
 		t.cacheFirst = to.index + 1
 	}
+
 	t.refs = append([]entryRef(nil), t.refs[to.index-t.anchor.index:]...)
 	t.anchor = to
 }

@@ -16,6 +16,7 @@ const snapshotTimeoutTicks = 200
 func (q *Quorum) tick(fired bool) {
 	_ = q.drive(func() error {
 		if fired {
+			// The first and the last of these calls also count the tick, so their order matters.
 			if q.checkDiskLocked() && q.mayCampaignLocked() && !q.backsOffLocked() {
 				q.rn.Tick()
 			}
@@ -24,6 +25,7 @@ func (q *Quorum) tick(fired bool) {
 		}
 		return nil
 	})
+
 	// The timer is rearmed only after the tick, so ticks cannot pile up behind the mutex and then expire an election timeout
 	// at once.
 	q.mu.Lock()
@@ -31,10 +33,12 @@ func (q *Quorum) tick(fired bool) {
 	q.rearmLocked()
 }
 
+// rearmLocked schedules the next tick, unless the quorum has stopped or this node is a leader without followers.
 func (q *Quorum) rearmLocked() {
 	if q.stopped || q.failed != nil {
 		return
 	}
+
 	d := time.Duration(q.opts.TickMs) * time.Millisecond
 	switch {
 	case q.aloneLocked() && q.state == raft.StateLeader:
@@ -53,6 +57,7 @@ func (q *Quorum) releaseSnapshotsLocked() {
 	if q.state != raft.StateLeader {
 		return
 	}
+
 	var stuck []uint64
 	q.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 		t := q.timesLocked(id)
@@ -65,6 +70,7 @@ func (q *Quorum) releaseSnapshotsLocked() {
 			stuck = append(stuck, id)
 		}
 	})
+
 	for _, id := range stuck {
 		q.rn.ReportSnapshot(id, raft.SnapshotFailure)
 	}

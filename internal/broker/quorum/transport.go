@@ -49,8 +49,8 @@ type Network struct {
 	mu                    sync.Mutex
 	closed, queriesClosed bool
 	senders               map[lane]*sender
-	fetches               map[uint64]*peer.Conn
-	queries               map[uint64]*peer.Conn
+	fetches               map[uint64]*peer.Conn // connections for FetchSnapshot, by raft ID
+	queries               map[uint64]*peer.Conn // connections for Query, by raft ID
 }
 
 // NewNetwork returns a Network without connections.
@@ -76,9 +76,13 @@ func NewNetwork(o NetworkOptions) *Network {
 	if o.Rejected == nil {
 		o.Rejected = func() {}
 	}
+
 	return &Network{
-		o: o, stop: make(chan struct{}),
-		senders: make(map[lane]*sender), fetches: make(map[uint64]*peer.Conn), queries: make(map[uint64]*peer.Conn),
+		o:       o,
+		stop:    make(chan struct{}),
+		senders: make(map[lane]*sender),
+		fetches: make(map[uint64]*peer.Conn),
+		queries: make(map[uint64]*peer.Conn),
 	}
 }
 
@@ -100,13 +104,14 @@ type lane struct {
 
 func laneOf(m *raftpb.Message) lane { return lane{m.GetTo(), m.GetType() == raftpb.MsgApp} }
 
-// sender returns the sender of a lane and starts it if needed.
+// sender returns the sender of a lane and starts it if needed. It returns nil after Close.
 func (w *Network) sender(l lane) *sender {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed {
 		return nil
 	}
+
 	s := w.senders[l]
 	if s == nil {
 		s = &sender{net: w, to: l.to, wake: make(chan struct{}, 1)}
@@ -134,12 +139,14 @@ func (w *Network) Query(raftID uint64, query Query) (PeerState, error) {
 	if err != nil {
 		return PeerState{}, err
 	}
+
 	// A survey does not wait for slow members, so allow only one query at a time. Concurrent queries would accumulate
 	// and share the connection's buffer.
 	if _, busy := w.querying.LoadOrStore(raftID, true); busy {
 		return PeerState{}, errQueryPending
 	}
 	defer w.querying.Delete(raftID)
+
 	return QueryPeer(conn, w.o.NodeID, w.o.DirectoryID, query)
 }
 
@@ -150,6 +157,7 @@ func (w *Network) conn(conns map[uint64]*peer.Conn, from uint64, negotiate bool)
 	if w.closed || w.queriesClosed {
 		return nil, ErrClosed
 	}
+
 	conn := conns[from]
 	if conn == nil {
 		o := w.o.Peer
@@ -173,6 +181,7 @@ func (w *Network) Close() {
 		_ = conn.Close() // the error is ignored because no data can be lost
 	}
 	w.mu.Unlock()
+
 	w.CloseQueries()
 	w.running.Wait()
 }
@@ -199,6 +208,7 @@ func RequestSnapshot(conn *peer.Conn, clusterID string, nodeID int32, id Snapsho
 	req.Topics = []wire.FetchSnapshotRequestTopicSnapshot{{
 		Name: metadataTopic, Partitions: []wire.FetchSnapshotRequestPartitionSnapshot{part},
 	}}
+
 	var resp wire.FetchSnapshotResponse
 	if err := conn.RoundTrip(req, fetchSnapshotVersion, &resp); err != nil {
 		return nil, 0, err
@@ -209,6 +219,7 @@ func RequestSnapshot(conn *peer.Conn, clusterID string, nodeID int32, id Snapsho
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", errMessage)
 	}
+
 	p := &resp.Topics[0].Partitions[0]
 	if p.ErrorCode != wire.None {
 		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", p.ErrorCode)

@@ -15,6 +15,7 @@ func (q *Quorum) Update(raftID uint64, endpoints []Endpoint, done func(err error
 		if q.activeLocked() == 0 {
 			return shard.ErrNotLeader
 		}
+
 		old := q.members.find(raftID)
 		switch {
 		case old == nil || old.Learner:
@@ -22,6 +23,7 @@ func (q *Quorum) Update(raftID uint64, endpoints []Endpoint, done func(err error
 		case slices.Equal(old.Endpoints, endpoints):
 			return nil
 		}
+
 		m := *old
 		m.Endpoints = slices.Clone(endpoints)
 		return q.proposeConfLocked(raftpb.ConfChangeUpdateNode, raftID, q.members.with(m), q.mode, nil)

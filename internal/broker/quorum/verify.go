@@ -24,11 +24,12 @@ func (q *Quorum) readCommitted(offset int64, maxBytes int, maxOffset int64) ([]b
 			return nil
 		})
 	}
+
 	switch {
 	case err == nil:
 		return raw, nil
 	case q.supersededBySnapshot(offset):
-		return nil, err
+		return nil, err // a snapshot has replaced the log, so the files are not damaged
 	}
 	return nil, q.failRead(err)
 }
@@ -58,6 +59,7 @@ func (q *Quorum) failRead(err error) error {
 	if q.isStopped() || q.copyDeleted.Load() || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
 		return err
 	}
+
 	err = fmt.Errorf("%w: %w", ErrLostEntries, err)
 	q.fail(err)
 	return err

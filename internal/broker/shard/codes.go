@@ -19,11 +19,13 @@ func CodeOf(err error) wire.ErrorCode {
 	case errors.Is(err, ErrCoordinatorFenced):
 		return wire.TransactionCoordinatorFenced
 	}
+
 	for _, elsewhere := range []error{ErrNotLeader, ErrStaleEpoch, ErrUnknownOutcome, ErrStorage, ErrLoadFailed} {
 		if errors.Is(err, elsewhere) {
 			return wire.NotCoordinator // another broker is or will be the coordinator
 		}
 	}
+
 	// Timeouts, too few replicas and a closed shard are all retriable.
 	return wire.CoordinatorNotAvailable
 }

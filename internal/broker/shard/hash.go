@@ -12,9 +12,11 @@ func PartitionOf(id string, partitions int32) int32 {
 			h = 31*h + r
 			continue
 		}
+		// Java stores such a character as a surrogate pair.
 		high, low := 0xd800+(r-0x10000)>>10, 0xdc00+(r-0x10000)&0x3ff
 		h = 31*(31*h+high) + low
 	}
+
 	switch {
 	case h == math.MinInt32:
 		return 0

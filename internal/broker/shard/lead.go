@@ -55,6 +55,8 @@ func (s *Shard) moveToTarget(want target) {
 	if s.leading {
 		s.unload(ErrNotLeader)
 	}
+
+	// A log that is not prepared yet triggers another attempt when it is.
 	s.notLeading = ErrNotLeader
 	if log, ok := s.log.(Preparer); ok && want.lead && !log.Prepared(func() { s.reload(want.gen) }) {
 		s.notLeading = ErrLoading
@@ -71,6 +73,8 @@ func (s *Shard) moveToTarget(want target) {
 		}
 		s.reportLoad(want, err)
 	}
+
+	// If this is the target that Close has set, Close may return now.
 	s.mu.Lock()
 	s.readyGen = want.gen
 	closing := s.closing
@@ -80,9 +84,12 @@ func (s *Shard) moveToTarget(want target) {
 		s.notLeading = s.dead
 	}
 	s.mu.Unlock()
+
 	if closing != nil {
 		close(closing)
 	}
+
+	// Loaded runs after readyGen is updated, so that the decisions that it submits are not rejected with ErrLoading.
 	if s.leading {
 		s.machine.Loaded(s.rt.WallMs())
 	}
@@ -94,11 +101,13 @@ type LoadObserver interface {
 	LoadEnded(err error)
 }
 
+// reportLoad reports the outcome of a load to a log that is a LoadObserver, and schedules a retry if the load has failed.
 func (s *Shard) reportLoad(want target, err error) {
 	observer, ok := s.log.(LoadObserver)
 	if !ok {
 		return
 	}
+
 	observer.LoadEnded(err)
 	if err == nil {
 		s.loadRetry.Reset()
@@ -125,14 +134,17 @@ func (s *Shard) load(want target) error {
 		}
 		return s.machine.Replay(offset, r)
 	})
+	// Leadership may also have changed after the last record, or have caused the read to fail.
 	if s.targetGen() != want.gen {
 		err = errSuperseded // takes precedence over any other error
 	}
+
 	if err != nil {
-		s.cancelAll()
+		s.cancelAll() // Replay may have scheduled timers
 		s.machine.Unloaded(err)
 		return err
 	}
+
 	s.leading, s.epoch, s.head = true, want.epoch, next
 	return nil
 }
@@ -142,6 +154,7 @@ func (s *Shard) load(want target) error {
 func (s *Shard) unload(err error) {
 	s.runCompletions()
 	s.leading = false
+
 	for s.waiting.len() > 0 {
 		w := s.waiting.pop()
 		if w.read {
@@ -150,6 +163,8 @@ func (s *Shard) unload(err error) {
 			w.done(ErrUnknownOutcome)
 		}
 	}
+
+	// The round numbers continue, so that a late result from this leadership cannot confirm a read of the next.
 	s.confirm = confirmState{begun: s.confirm.begun}
 	s.cancelAll()
 	s.machine.Unloaded(err)

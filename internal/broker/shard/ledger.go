@@ -45,8 +45,8 @@ type LedgerOptions struct {
 type account struct {
 	owner    unique.Handle[fair.StateOwner]
 	bytes    int64
-	requests int32
-	rejected bool // since requests was last 0
+	requests int32 // calls of Use that are not done
+	rejected bool  // growth was rejected since requests was last 0
 }
 
 // NewLedger returns a Ledger, which is nil if the budget is.
@@ -63,9 +63,11 @@ func (l *Ledger) Use(id string, user fair.StateOwner) (done func()) {
 	if l == nil {
 		return func() {}
 	}
+
 	hash := maphash.String(l.seed, id)
 	l.update(hash, func(a *account) {
 		if a.owner == l.idle {
+			// The user takes over what the ID already stores.
 			a.owner = unique.Make(user)
 			l.o.Budget.Add(user, l.cost(a.bytes))
 			l.o.Budget.Add(l.idle.Value(), -l.cost(a.bytes))
@@ -119,17 +121,20 @@ func (l *Ledger) cost(bytes int64) int64 {
 	return l.o.IDBytes + bytes
 }
 
-// update changes an account.
+// update changes an account, which exists only while it has memory or requests. change runs with mu held.
 func (l *Ledger) update(id uint64, change func(*account)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	a, exists := l.accounts[id]
 	if !exists {
 		a.owner = l.idle
 	}
+
 	before := a.bytes
 	change(&a)
 	l.used += a.bytes - before
+
 	a.rejected = a.rejected && a.requests > 0
 	l.accounts[id] = a
 	if a.bytes == 0 && a.requests == 0 {
@@ -142,6 +147,7 @@ func (l *Ledger) admits(id uint64, bytes int64, kind fair.Growth) (admitted bool
 	if bytes <= 0 {
 		return true
 	}
+
 	l.update(id, func(a *account) {
 		if a.bytes == 0 {
 			kind = fair.Create
@@ -154,23 +160,27 @@ func (l *Ledger) admits(id uint64, bytes int64, kind fair.Growth) (admitted bool
 
 // entry is the memory of a record, or of soft state.
 type entry struct {
-	id    uint64
+	id    uint64 // hash of the ID that is charged
 	bytes int64
 }
 
 // pendingBytes is the additional memory of a record while its transaction is open.
 const pendingBytes = 300
 
-// entryOf returns the hash of a record's key, and its memory. Sizes are rounded, so that replacing a record rarely counts as growth.
+// entryOf returns the hash of a record's key, and its memory. A tombstone has none. Sizes are rounded, so that replacing a record
+// rarely counts as growth.
 func (l *Ledger) entryOf(r Record) (uint64, entry) {
 	const overhead, factor, step = 240, 3, 32
 	const shortBytes = 96 // overhead includes the key and value of an ordinary offset
+
+	// The ID is the string after the key's type. A malformed key is charged to whatever can be read of it.
 	var key wire.Reader
 	key.Reset(r.Key)
-	key.Int16()
+	key.Int16() // the type
 	length := max(int(key.Int16()), 0)
 	id := r.Key[len(r.Key)-key.Remaining():]
 	e := entry{id: maphash.Bytes(l.seed, id[:min(length, len(id))])}
+
 	if r.Value != nil {
 		e.bytes = overhead + factor*int64(max(0, len(r.Key)+len(r.Value)-shortBytes)/step*step)
 		if r.Txn.Kind == InTransaction {
@@ -186,6 +196,7 @@ func (l *Ledger) entryOf(r Record) (uint64, entry) {
 // entries are indexed by the hash of a key.
 type entries map[uint64]entry
 
+// set replaces the entry for a key and charges the difference to its ID, without a limit. An entry of 0 bytes removes the key.
 func (l *Ledger) set(all entries, key uint64, e entry) {
 	if growth := e.bytes - all[key].bytes; growth != 0 {
 		l.update(e.id, func(a *account) {
@@ -193,12 +204,14 @@ func (l *Ledger) set(all entries, key uint64, e entry) {
 			a.bytes += growth
 		})
 	}
+
 	all[key] = e
 	if e.bytes == 0 {
 		delete(all, key)
 	}
 }
 
+// clear removes all entries and releases their memory.
 func (l *Ledger) clear(all entries) {
 	for key, e := range all {
 		l.set(all, key, entry{id: e.id})
@@ -209,7 +222,7 @@ func (l *Ledger) clear(all entries) {
 type metered struct {
 	Machine
 	ledger     *Ledger
-	live, soft entries
+	live, soft entries           // records outside open transactions, and what SetSoftBytes has entered
 	pending    map[int64]entries // the records of open transactions, by producer ID
 }
 
@@ -220,11 +233,13 @@ func newMetered(m Machine, l *Ledger) *metered {
 // Replay implements Machine.
 func (m *metered) Replay(offset int64, r Record) error {
 	l, producer := m.ledger, r.Txn.ProducerID
+	// A commit turns the transaction's records into live ones. Their pending entries are released below, as after an abort.
 	if r.Txn.Kind == Commits {
 		for key, e := range m.pending[producer] {
 			l.set(m.live, key, entry{e.id, e.bytes - pendingBytes})
 		}
 	}
+
 	if r.Txn.Ends() {
 		l.clear(m.pending[producer])
 		delete(m.pending, producer)
@@ -235,9 +250,11 @@ func (m *metered) Replay(offset int64, r Record) error {
 		key, e := l.entryOf(r)
 		l.set(m.entriesFor(r), key, e)
 	}
+
 	return m.Machine.Replay(offset, r)
 }
 
+// entriesFor returns the entries that a record belongs to. They are nil for a transaction that has no records yet.
 func (m *metered) entriesFor(r Record) entries {
 	if r.Txn.Kind == InTransaction {
 		return m.pending[r.Txn.ProducerID]
@@ -261,6 +278,7 @@ func (m *metered) admits(records []Record) bool {
 	if m == nil {
 		return true
 	}
+
 	kind := fair.Update
 	var growth entry
 	replaced := map[uint64]int64{} // a request can repeat a key
@@ -269,13 +287,16 @@ func (m *metered) admits(records []Record) bool {
 			continue
 		}
 		key, e := m.ledger.entryOf(r)
+
 		before, repeated := replaced[key]
 		if !repeated {
 			before = m.entriesFor(r)[key].bytes
 		}
+		// A new key extends the ID's state, which the budget rejects sooner than a larger value for an existing key.
 		if e.bytes > 0 && m.live[key].bytes == 0 {
 			kind = fair.Extend
 		}
+
 		replaced[key] = e.bytes
 		growth = entry{e.id, growth.bytes + e.bytes - before}
 	}
@@ -285,7 +306,7 @@ func (m *metered) admits(records []Record) bool {
 // HasLedger reports whether a Ledger limits the state.
 func (ts *Operations) HasLedger() bool { return ts.metered != nil }
 
-// Fits reports whether there is memory for records of one ID. A timer that can add much state must ask, because only requests
+// Fits reports whether there is memory for records of one ID. A timer that can add much state must check, because only requests
 // are rejected.
 func (ts *Operations) Fits(records ...Record) bool { return ts.metered.admits(records) }
 

@@ -11,12 +11,14 @@ const unlimited = math.MaxInt
 // runLoop processes work until none is left. On a caller's goroutine it runs at most steps decisions and never loads; a
 // Runtime goroutine does the rest. The caller must have set s.running.
 func (s *Shard) runLoop(steps int) {
+	// A panic is detected without recovering it, so that it continues to the caller.
 	finished := false
 	defer func() {
 		if !finished {
 			s.disable()
 		}
 	}()
+
 	for {
 		s.mu.Lock()
 		if s.idleLocked() {
@@ -24,11 +26,14 @@ func (s *Shard) runLoop(steps int) {
 			s.mu.Unlock()
 			break
 		}
+
 		if len(s.queue) > steps || (steps != unlimited && s.target.gen != s.readyGen) {
+			// s.running stays set, because the Runtime goroutine continues this loop.
 			s.mu.Unlock()
 			s.rt.spawn(s)
 			break
 		}
+
 		if steps != unlimited {
 			steps -= len(s.queue)
 		}
@@ -67,14 +72,18 @@ func (s *Shard) step(w work) {
 	if w.changed {
 		s.moveToTarget(w.target)
 	}
+
 	s.runCompletions()
 	for _, t := range w.due {
 		s.fireDue(t)
 	}
+
+	// A task is removed only after it has run, so that disable can find it after a panic.
 	for len(s.todo) > 0 {
 		s.decide(s.todo[0])
 		s.todo = s.todo[1:]
 	}
+
 	s.todo = nil
 	if cap(w.todo) <= maxIdleQueue {
 		clear(w.todo)
@@ -90,11 +99,13 @@ func (s *Shard) decide(t task) {
 		}
 		return
 	}
+
 	res := t.decide(s.rt.WallMs())
 	if len(res.Records) == 0 {
 		s.awaitRead(res.Done)
 		return
 	}
+
 	end, err := s.log.Append(s.epoch, res.Records)
 	if err != nil {
 		if res.Done != nil {
@@ -102,6 +113,7 @@ func (s *Shard) decide(t task) {
 		}
 		return
 	}
+
 	s.replay(res.Records, end)
 	s.awaitWrite(end, res.Done)
 }
@@ -112,6 +124,7 @@ func (s *Shard) replay(recs []Record, end int64) {
 	if base < s.head {
 		panic(fmt.Sprintf("BUG: appended at offset %d, but the head is at %d", base, s.head))
 	}
+
 	for i, r := range recs {
 		if err := s.machine.Replay(base+int64(i), r); err != nil {
 			panic(fmt.Sprintf("BUG: cannot replay a newly appended record at offset %d: %v", base+int64(i), err))
@@ -154,16 +167,19 @@ func (s *Shard) disable() {
 	left := append(s.todo, s.queue...)
 	s.queue = nil
 	s.mu.Unlock()
+
 	if closing != nil {
 		close(closing)
 	}
+
 	for s.waiting.len() > 0 {
 		s.waiting.pop().done(ErrUnknownOutcome)
 	}
+
 	for i, t := range left {
 		err := dead
 		if i == 0 && len(s.todo) > 0 {
-			err = ErrUnknownOutcome
+			err = ErrUnknownOutcome // this is the task that was running, or was about to
 		}
 		if t.rejected != nil {
 			t.rejected(err)

@@ -49,7 +49,7 @@ func (t *Operation) Append(r Record) { t.Records = append(t.Records, r) }
 // Respond queues a response, which is sent once all records visible to the operation are committed.
 func (t *Operation) Respond(a Response) { t.responses = append(t.responses, a) }
 
-// RespondDespite is like Respond, for records that may already be in the log. If the append fails with the error done,
+// RespondDespite is like Respond, for records that may already be in the log. If the append fails with the given error,
 // the response is still sent, after the existing records are committed.
 func (t *Operation) RespondDespite(a Response, done error) {
 	ts := t.operations
@@ -58,6 +58,7 @@ func (t *Operation) RespondDespite(a Response, done error) {
 		case err == nil:
 			t.Respond(a)
 		case errors.Is(err, done):
+			// The new operation has no records, so it waits like a read for all that are in the log.
 			ts.Submit(a, func(t *Operation) { t.Respond(a) })
 		default:
 			a.Fail(CodeOf(err))
@@ -74,6 +75,7 @@ func (t *Operation) fail(code wire.ErrorCode) {
 	if t.responded {
 		return
 	}
+
 	t.responded = true
 	for _, a := range t.responses {
 		a.Fail(code)
@@ -90,11 +92,14 @@ func (t *Operation) done(err error) {
 	if err != nil {
 		t.fail(CodeOf(err))
 	}
+
+	// The requests may have failed already, just now or at their timeout. Responses that the callbacks add are sent in any case.
 	own := t.responses
 	if t.responded {
 		own = nil // these responses have already failed
 	}
 	t.responded, t.responses = true, nil
+
 	for _, fn := range t.after {
 		fn(err)
 	}
@@ -144,16 +149,20 @@ func (ts *Operations) Decision(f Failer, fn func(t *Operation)) Decide {
 			f.Fail(wire.CoordinatorNotAvailable)
 			return Result{}
 		}
+
 		t := &Operation{operations: ts, NowMs: nowMs, begunMs: ts.Runtime.MonotonicMs()}
 		fn(t)
 		if len(t.Records) == 0 && len(t.responses) == 0 && len(t.after) == 0 && t.Waiting == nil {
 			return Result{}
 		}
+
 		ts.uncommitted++
+		// Only requests are limited. Timers and other internal operations have no request to fail.
 		if f != nil && !t.Copied && !ts.metered.admits(t.Records) {
 			t.done(ErrFull) // like a rejected append
 			return Result{}
 		}
+
 		ts.pending.push(ts, t)
 		return Result{Records: t.Records, Done: t.done}
 	}
@@ -178,6 +187,7 @@ type pendingOperations struct {
 // timeoutKey is the timer key of the pending operations.
 type timeoutKey struct{}
 
+// push adds an operation that is about to wait for its commit.
 func (p *pendingOperations) push(ts *Operations, t *Operation) {
 	p.drop(func(t *Operation) bool { return t.finished })
 	p.operations = append(p.operations, t)
@@ -192,6 +202,7 @@ func (p *pendingOperations) drop(over func(t *Operation) bool) {
 		p.operations[n] = nil
 		n++
 	}
+
 	if n == len(p.operations) {
 		p.operations = p.operations[:0]
 		return
@@ -199,6 +210,7 @@ func (p *pendingOperations) drop(over func(t *Operation) bool) {
 	p.operations = p.operations[n:]
 }
 
+// arm schedules expire, unless it is scheduled already.
 func (p *pendingOperations) arm(ts *Operations, delayMs int64) {
 	if p.armed {
 		return
@@ -214,6 +226,7 @@ func (p *pendingOperations) arm(ts *Operations, delayMs int64) {
 func (p *pendingOperations) expire(ts *Operations) {
 	p.armed = false
 	nowMs := ts.Runtime.MonotonicMs()
+
 	p.drop(func(t *Operation) bool {
 		late := nowMs-t.begunMs >= ts.timeoutMs
 		if late {
@@ -221,6 +234,7 @@ func (p *pendingOperations) expire(ts *Operations) {
 		}
 		return late || t.finished
 	})
+
 	if len(p.operations) > 0 {
 		p.arm(ts, p.operations[0].begunMs+ts.timeoutMs-nowMs)
 	}

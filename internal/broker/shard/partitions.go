@@ -72,6 +72,8 @@ func (p *Partitions[M]) Elected(number, epoch int32, log Log) {
 		p.mu.Unlock()
 		return
 	}
+
+	// A shard is bound to its log, so a different log needs a new one.
 	part := old
 	if part == nil || part.log != log {
 		part = p.newPartition(number, log)
@@ -79,6 +81,8 @@ func (p *Partitions[M]) Elected(number, epoch int32, log Log) {
 	}
 	part.leads, part.epoch = true, epoch
 	p.mu.Unlock()
+
+	// Close waits for the shard's loop, so it runs without mu.
 	if old != nil && old != part {
 		old.Shard.Close()
 	}
@@ -92,6 +96,7 @@ func (p *Partitions[M]) newPartition(number int32, log Log) *Partition[M] {
 		m.OwnOperations().metered = newMetered(m, p.o.Ledger)
 		machine = m.OwnOperations().metered
 	}
+
 	s := New(p.o.Runtime, Options{
 		Log: log, Machine: machine,
 		LoadFailed: func(epoch int32, err error) { p.o.LoadFailed(number, epoch, err) },

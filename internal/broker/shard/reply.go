@@ -57,6 +57,7 @@ func Start[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func
 		r.Fail(code)
 		return r
 	}
+
 	part.Run(r, func(t *Operation) { decide(part.Machine, t, r) })
 	return r
 }

@@ -36,8 +36,8 @@ type Shard struct {
 	mu             sync.Mutex
 	running        bool // the loop is running or scheduled to run
 	queue          []task
-	due            []*timer
-	commitAdvanced bool // the log has reported a commit
+	due            []*timer // timers that the runtime has passed to the loop
+	commitAdvanced bool     // the log has reported a commit or the result of a confirmation
 	target         target
 	// readyGen is the generation of the target that the loop has reached.
 	readyGen  uint64
@@ -54,7 +54,7 @@ type Shard struct {
 	confirm    confirmState
 	timers     map[any]*timer
 	todo       []task // tasks of the current round, starting with the running one
-	spare      []task
+	spare      []task // an empty slice that becomes the next queue
 	loadRetry  sched.Backoff
 }
 
@@ -66,7 +66,7 @@ type task struct {
 
 // target is the leadership state that the owner requested most recently.
 type target struct {
-	gen   uint64
+	gen   uint64 // incremented for each new target, and to repeat a load
 	lead  bool
 	epoch int32
 }
@@ -96,10 +96,12 @@ func (s *Shard) Submit(decide Decide, rejected func(err error)) {
 		}
 		return
 	}
+
 	s.queue = append(s.queue, task{decide, rejected})
 	start := !s.running
 	s.running = true
 	s.mu.Unlock()
+
 	if start {
 		s.runLoop(inlineSteps)
 	}
@@ -126,6 +128,7 @@ func Call[T any](s *Shard, fn func(nowMs int64) ([]Record, T, error)) (T, error)
 	var failure error
 	result := make(chan error, 1)
 	notify := func(err error) { result <- err }
+
 	s.Submit(func(nowMs int64) Result {
 		var recs []Record
 		recs, value, failure = fn(nowMs)
@@ -134,6 +137,7 @@ func Call[T any](s *Shard, fn func(nowMs int64) ([]Record, T, error)) (T, error)
 		}
 		return Result{Records: recs, Done: notify}
 	}, notify)
+
 	sched.Await(s.rt.Scheduler, result)
 	if err := <-result; err != nil {
 		var zero T
@@ -157,17 +161,21 @@ func (s *Shard) Close() {
 	s.mu.Lock()
 	if s.dead != nil {
 		closing := s.closing
+		// Another call of Close may still be waiting for the loop. After a panic there may be no channel, and nothing to wait for.
 		s.mu.Unlock()
 		if closing != nil {
 			<-closing
 		}
 		return
 	}
+
 	s.dead = ErrClosed
 	s.closing = make(chan struct{})
 	s.target = target{gen: s.target.gen + 1}
 	s.startLocked()
 	s.mu.Unlock()
+
+	// A stepper runs everything on this goroutine, so nothing else could run the loop while Close waits.
 	if s.rt.Stepper != nil {
 		s.runLoop(unlimited)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 )
 
+// noAlarm is the value of Runtime.alarmMs while the alarm is not set.
 const noAlarm = math.MaxInt64
 
 // timer is a scheduled decision. Its heap entry may be earlier than its deadline: extending a deadline, as every
@@ -38,6 +39,8 @@ func (s *Shard) Schedule(key any, delayMs int64, decide Decide) {
 		s.rt.arm(t, deadlineMs)
 		return
 	}
+
+	// Only an earlier deadline moves the heap entry. fireDue takes care of a later one.
 	earlier := deadlineMs < t.deadlineMs
 	t.deadlineMs, t.decide = deadlineMs, decide
 	if earlier {
@@ -64,12 +67,14 @@ func (s *Shard) cancelAll() {
 // fireDue runs a timer whose heap entry is due, or reinserts it if its deadline was extended.
 func (s *Shard) fireDue(t *timer) {
 	if s.timers[t.key] != t {
-		return
+		return // canceled or already run since it came due
 	}
+
 	if t.deadlineMs > s.rt.monoMs() {
 		s.rt.arm(t, t.deadlineMs)
 		return
 	}
+
 	delete(s.timers, t.key)
 	s.decide(task{decide: t.decide})
 }
@@ -81,6 +86,7 @@ func (rt *Runtime) arm(t *timer, atMs int64) {
 	if rt.closed {
 		return
 	}
+
 	rt.armCount++
 	t.heapMs, t.order = atMs, rt.armCount
 	if t.index < 0 {
@@ -106,6 +112,7 @@ func (rt *Runtime) setAlarmLocked() {
 	if len(rt.timers) == 0 || rt.timers[0].heapMs >= rt.alarmMs {
 		return
 	}
+
 	rt.alarmMs = rt.timers[0].heapMs
 	delay := time.Duration(max(rt.alarmMs-rt.monoMs(), 0)) * time.Millisecond
 	if rt.alarm == nil {
@@ -123,10 +130,12 @@ func (rt *Runtime) dispatchDueTimers() {
 	for nowMs := rt.monoMs(); len(rt.timers) > 0 && rt.timers[0].heapMs <= nowMs; {
 		due = append(due, heap.Pop(&rt.timers).(*timer))
 	}
+
 	if !rt.closed {
 		rt.setAlarmLocked()
 	}
 	rt.mu.Unlock()
+
 	for _, t := range due {
 		t.shard.wakeTimer(t)
 	}

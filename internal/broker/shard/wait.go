@@ -3,7 +3,7 @@ package shard
 // completion is a Done callback that is waiting for a commit.
 type completion struct {
 	end   int64  // offset up to which the log must be committed
-	round uint64 // for a read, the confirmation round that must have finished
+	round uint64 // for a read, the confirmation round that must have finished; 0 if none is needed
 	read  bool
 	done  func(err error)
 }
@@ -11,17 +11,20 @@ type completion struct {
 // completionQueue is a FIFO queue of completions with non-decreasing end offsets.
 type completionQueue struct {
 	items []completion
-	first int
+	first int // index of the oldest item
 }
 
 func (q *completionQueue) len() int { return len(q.items) - q.first }
 
 func (q *completionQueue) push(a completion) { q.items = append(q.items, a) }
 
+// pop removes the oldest completion. It releases a large buffer once the queue is empty, and moves the items to the front once
+// most of them have been removed.
 func (q *completionQueue) pop() completion {
 	a := q.items[q.first]
 	q.items[q.first] = completion{}
 	q.first++
+
 	switch {
 	case q.first == len(q.items) && cap(q.items) > maxIdleQueue:
 		*q = completionQueue{}
@@ -54,8 +57,10 @@ func (s *Shard) awaitRead(done func(err error)) {
 	if done == nil {
 		return
 	}
+
 	a := completion{end: s.head, read: true, done: done}
 	if s.confirmer != nil {
+		// A round that is in progress began before the read, so it proves nothing about it.
 		a.round = s.confirm.begun + 1
 	}
 	s.waiting.push(a)
@@ -78,8 +83,10 @@ func (s *Shard) runCompletions() {
 		if a.end > committed {
 			return
 		}
+
 		var err error
-		// A commit past the read's position already proves leadership after the read, and a lease is trusted to.
+		// A commit past the read's position already proves that this node was the leader after the read. A lease is trusted
+		// instead of a proof.
 		if a.round > 0 && committed == a.end && (s.lease == nil || !s.lease.HoldsLease()) {
 			c := s.confirmation(a.round)
 			if c.round < a.round {
@@ -87,6 +94,7 @@ func (s *Shard) runCompletions() {
 			}
 			err = c.err
 		}
+
 		s.waiting.pop()
 		a.done(err)
 	}
@@ -99,14 +107,16 @@ func (s *Shard) confirmation(wanted uint64) confirmation {
 	if c.round >= s.confirm.begun {
 		s.confirm.inProgress = false
 	}
+
 	if c.round >= wanted || s.confirm.inProgress {
 		return c
 	}
+
 	s.confirm.begun++
 	s.confirm.inProgress = true
 	round := s.confirm.begun
 	s.confirmer.Confirm(s.epoch, func(err error) { s.roundEnded(round, err) })
-	return s.lastConfirmed()
+	return s.lastConfirmed() // Confirm may have finished already
 }
 
 func (s *Shard) lastConfirmed() confirmation {
@@ -121,7 +131,7 @@ func (s *Shard) roundEnded(round uint64, err error) {
 	if round > s.confirmed.round {
 		s.confirmed = confirmation{round, err}
 	}
-	s.commitAdvanced = true
+	s.commitAdvanced = true // makes the loop run the completions
 	s.startLocked()
 	s.mu.Unlock()
 }

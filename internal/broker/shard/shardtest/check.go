@@ -18,6 +18,8 @@ type Snapshotter interface {
 // The shard must be leading, and nothing else may append to the log concurrently.
 func CheckReplay(t testing.TB, s *shard.Shard, log shard.Log, live, fresh Snapshotter) {
 	t.Helper()
+
+	// The comparison runs as a decision, so that the live machine does not change meanwhile.
 	type pair struct{ live, fresh any }
 	got, err := shard.Call(s, func(int64) ([]shard.Record, pair, error) {
 		if _, err := log.Read(0, fresh.Replay); err != nil {
@@ -28,6 +30,7 @@ func CheckReplay(t testing.TB, s *shard.Shard, log shard.Log, live, fresh Snapsh
 	if err != nil {
 		t.Fatalf("failed to compare the live state with the log: %v", err)
 	}
+
 	if !reflect.DeepEqual(got.live, got.fresh) {
 		t.Fatalf("the live state differs from the replayed log:\nlive %+v\nlog  %+v", got.live, got.fresh)
 	}

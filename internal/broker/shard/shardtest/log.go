@@ -16,8 +16,8 @@ type Log struct {
 	open      bool // epoch has a leader
 	committed int64
 	frozen    map[int32]int64 // final committed offset of each ended epoch
-	held      bool
-	failure   error
+	held      bool            // see Hold
+	failure   error           // see FailAppends
 	listeners []func()
 	readHook  func(offset int64) error
 	start     int64 // log start offset
@@ -43,11 +43,13 @@ func (l *Log) Append(epoch int32, recs []shard.Record) (int64, error) {
 		defer l.mu.Unlock()
 		return 0, shard.ErrNotLeader
 	}
+
 	for _, r := range recs {
 		l.records = append(l.records, shard.Record{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value), Txn: r.Txn})
 	}
 	end := int64(len(l.records))
 	l.batches = append(l.batches, end)
+
 	if l.held {
 		l.mu.Unlock()
 		return end, nil
@@ -88,6 +90,7 @@ func (l *Log) Read(from int64, fn func(offset int64, r shard.Record) error) (int
 	l.mu.Lock()
 	records, hook, start := l.records[:len(l.records):len(l.records)], l.readHook, l.start
 	l.mu.Unlock()
+
 	for offset := max(from, start); offset < int64(len(records)); offset++ {
 		if hook != nil {
 			if err := hook(offset); err != nil {
@@ -189,6 +192,7 @@ func (l *Log) TruncateTo(offset int64) {
 	if offset < l.committed {
 		panic("shardtest: truncation below the committed offset")
 	}
+
 	l.records = l.records[:offset]
 	for len(l.batches) > 0 && l.batches[len(l.batches)-1] > offset {
 		l.batches = l.batches[:len(l.batches)-1]
