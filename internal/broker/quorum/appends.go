@@ -46,49 +46,49 @@ func (q *Quorum) runAppends() {
 		}
 
 		q.mu.Lock()
-		todo := q.pending
+		tasks := q.pending
 		q.pending = nil
-		dead, tick := q.failed != nil, q.stall.now
+		failed, beganTick := q.failed != nil, q.stall.now
 		q.mu.Unlock()
-		if dead || len(todo) == 0 {
+		if failed || len(tasks) == 0 {
 			continue
 		}
 
 		began := q.opts.Clock.Now()
 		// The write runs without mu, so raft keeps ticking and replicating. Whatever it queues meanwhile shares the next sync.
-		if err := q.writeAll(todo); err != nil {
+		if err := q.writeAll(tasks); err != nil {
 			q.log.Error("Failed to write the metadata log", "err", err)
 			q.fail(fmt.Errorf("metadata log: %w", err))
 			continue
 		}
 
-		q.completeAll(todo, tick)
+		q.completeAll(tasks, beganTick)
 		q.recordBusyTime(began)
 	}
 }
 
 // writeAll makes the tasks durable.
-func (q *Quorum) writeAll(todo []appendWork) error {
-	for _, w := range todo {
-		if err := q.disk.execute(w); err != nil {
+func (q *Quorum) writeAll(tasks []appendWork) error {
+	for _, task := range tasks {
+		if err := q.disk.execute(task); err != nil {
 			return err
 		}
 	}
 	return q.disk.sync()
 }
 
-// completeAll notifies raft and the other voters that the tasks are durable. began is the tick at which the write
+// completeAll notifies raft and the other voters that the tasks are durable. beganTick is the tick at which the write
 // started.
-func (q *Quorum) completeAll(todo []appendWork, began int) {
+func (q *Quorum) completeAll(tasks []appendWork, beganTick int) {
 	_ = q.drive(func() error {
-		q.recordAppendLocked(began)
-		for _, w := range todo {
+		q.recordAppendLocked(beganTick)
+		for _, task := range tasks {
 			switch {
-			case w.probe, w.update != nil: // nothing waits for these
-			case w.bind != nil:
-				q.boundLocked(w.bind)
+			case task.probe, task.update != nil: // nothing waits for these
+			case task.bind != nil:
+				q.boundLocked(task.bind)
 			default:
-				q.storedLocked(w)
+				q.storedLocked(task)
 			}
 		}
 		return nil
@@ -97,12 +97,12 @@ func (q *Quorum) completeAll(todo []appendWork, began int) {
 
 // storedLocked releases the responses that waited for a write. A node that has lost entries sends none until it is
 // readmitted.
-func (q *Quorum) storedLocked(w appendWork) {
-	if w.restore != nil {
-		q.restoredLocked(w.restore)
+func (q *Quorum) storedLocked(task appendWork) {
+	if task.restore != nil {
+		q.restoredLocked(task.restore)
 	}
 
-	for _, resp := range w.msg.GetResponses() {
+	for _, resp := range task.msg.GetResponses() {
 		switch {
 		case resp.GetTo() == q.opts.RaftID:
 			q.stepLocked(resp)
@@ -112,7 +112,7 @@ func (q *Quorum) storedLocked(w appendWork) {
 	}
 
 	// Raft sets Term only if the write included its hard state, and thus its vote.
-	if w.msg.Term != nil {
-		q.voteStoredLocked(w.msg.GetTerm())
+	if task.msg.Term != nil {
+		q.voteStoredLocked(task.msg.GetTerm())
 	}
 }

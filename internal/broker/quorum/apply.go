@@ -17,27 +17,27 @@ const (
 )
 
 // applyLocked makes committed entries, which are on disk, visible. It does no I/O: subscribers read the log themselves.
-func (q *Quorum) applyLocked(m *raftpb.Message) {
-	for _, e := range m.GetEntries() {
-		if e.GetIndex() != q.applied+1 {
-			panic(fmt.Sprintf("BUG: cannot apply entry %d after entry %d", e.GetIndex(), q.applied))
+func (q *Quorum) applyLocked(msg *raftpb.Message) {
+	for _, entry := range msg.GetEntries() {
+		if entry.GetIndex() != q.applied+1 {
+			panic(fmt.Sprintf("BUG: cannot apply entry %d after entry %d", entry.GetIndex(), q.applied))
 		}
-		if e.GetType() == raftpb.EntryConfChangeV2 {
-			q.applyConfLocked(e)
+		if entry.GetType() == raftpb.EntryConfChangeV2 {
+			q.applyConfLocked(entry)
 		}
 
-		q.applied = e.GetIndex()
+		q.applied = entry.GetIndex()
 		q.highWatermark = q.table.endOffset(q.applied)
-		q.bytesSinceSnapshot += q.table.bytes(e.GetIndex(), e.GetIndex())
-		q.commitLocked(e.GetTerm())
-		q.decideConfLocked(e)
+		q.bytesSinceSnapshot += q.table.bytes(entry.GetIndex(), entry.GetIndex())
+		q.commitLocked(entry.GetTerm())
+		q.decideConfLocked(entry)
 	}
 
 	q.recordCommitLocked()
 	q.finishRejoinLocked()
 
 	// The responses report to raft that the entries are applied.
-	for _, resp := range m.GetResponses() {
+	for _, resp := range msg.GetResponses() {
 		q.stepLocked(resp)
 	}
 

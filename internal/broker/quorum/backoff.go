@@ -17,13 +17,13 @@ func (q *Quorum) linger() bool {
 		return true
 	}
 
-	over := make(chan struct{})
-	t := q.opts.Clock.AfterFunc(q.opts.Linger, func() { close(over) })
+	elapsed := make(chan struct{})
+	timer := q.opts.Clock.AfterFunc(q.opts.Linger, func() { close(elapsed) })
 	select {
-	case <-over:
+	case <-elapsed:
 		return true
 	case <-q.stop:
-		t.Stop()
+		timer.Stop()
 		return false
 	}
 }
@@ -37,8 +37,8 @@ func (q *Quorum) shouldLinger() bool {
 		return false
 	}
 
-	for _, w := range q.pending {
-		if w.msg == nil || len(w.msg.GetEntries()) == 0 {
+	for _, task := range q.pending {
+		if task.msg == nil || len(task.msg.GetEntries()) == 0 {
 			return false
 		}
 	}
@@ -61,9 +61,9 @@ func (q *Quorum) recordCandidacyLocked(msgs []*raftpb.Message) {
 		return
 	}
 
-	b := &q.backoff
+	state := &q.backoff
 	if q.lead != 0 {
-		*b = backoff{}
+		*state = backoff{}
 		return
 	}
 
@@ -73,9 +73,9 @@ func (q *Quorum) recordCandidacyLocked(msgs []*raftpb.Message) {
 			continue
 		}
 
-		longest := sched.Backoff{Min: firstBackoff, Max: q.opts.ElectionBackoff}.Delay(b.attempts)
-		b.attempts++
-		b.ticks = int((rand.N(longest) + 1).Milliseconds() / q.opts.TickMs)
+		longest := sched.Backoff{Min: firstBackoff, Max: q.opts.ElectionBackoff}.Delay(state.attempts)
+		state.attempts++
+		state.ticks = int((rand.N(longest) + 1).Milliseconds() / q.opts.TickMs)
 		return
 	}
 }

@@ -17,17 +17,17 @@ type catchUp struct {
 }
 
 // note counts received bytes of the log or of a snapshot, and periodically logs the position reached and the target position.
-func (c *catchUp) note(log *slog.Logger, of string, bytes int, at, end int64) {
+func (c *catchUp) note(log *slog.Logger, part string, bytes int, reached, end int64) {
 	c.bytes.Add(int64(bytes))
 
 	switch now := time.Now(); {
-	case at >= end:
+	case reached >= end:
 		c.part = ""
-	case c.part != of:
-		c.part, c.lastLogged = of, now
+	case c.part != part:
+		c.part, c.lastLogged = part, now
 	case now.Sub(c.lastLogged) >= catchUpLogInterval:
 		c.lastLogged = now
-		log.Info("Still fetching metadata from the controllers", "part", of, "at", at, "end", end)
+		log.Info("Still fetching metadata from the controllers", "part", part, "at", reached, "end", end)
 	}
 }
 

@@ -177,13 +177,13 @@ func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms 
 
 // decideConfLocked completes the pending change when an entry is applied at its index. Raft replaces a rejected change
 // with an empty entry.
-func (q *Quorum) decideConfLocked(e *raftpb.Entry) {
-	w := q.confWait
+func (q *Quorum) decideConfLocked(entry *raftpb.Entry) {
+	wait := q.confWait
 	switch {
-	case w == nil || e.GetIndex() < w.index: // the outcome is still open
-	case e.GetTerm() != w.term:
+	case wait == nil || entry.GetIndex() < wait.index: // the outcome is still open
+	case entry.GetTerm() != wait.term:
 		q.endConfLocked(shard.ErrNotLeader) // another leader has overwritten the change
-	case e.GetType() != raftpb.EntryConfChangeV2:
+	case entry.GetType() != raftpb.EntryConfChangeV2:
 		q.endConfLocked(ErrChangePending)
 	default:
 		q.endConfLocked(nil)
@@ -200,15 +200,15 @@ func (q *Quorum) endConfLocked(err error) {
 }
 
 // applyConfLocked applies a committed configuration change.
-func (q *Quorum) applyConfLocked(e *raftpb.Entry) {
-	change, err := parseConfChange(e.GetData())
+func (q *Quorum) applyConfLocked(entry *raftpb.Entry) {
+	change, err := parseConfChange(entry.GetData())
 	if err != nil {
-		panic(fmt.Sprintf("BUG: cannot apply stored entry %d: %v", e.GetIndex(), err))
+		panic(fmt.Sprintf("BUG: cannot apply stored entry %d: %v", entry.GetIndex(), err))
 	}
 
 	before := q.members
-	q.setConfLocked(e.GetIndex(), change.members, change.mode)
-	ms := q.members
+	q.setConfLocked(entry.GetIndex(), change.members, change.mode)
+	after := q.members
 	q.reconfigureRaftLocked(before, change.step)
 	q.rebindLocked()
 
@@ -218,7 +218,7 @@ func (q *Quorum) applyConfLocked(e *raftpb.Entry) {
 	}
 
 	// Do not log entries that only record directory IDs, endpoints or the mode.
-	if voters, learners := ms.nodes(false), ms.nodes(true); !slices.Equal(voters, before.nodes(false)) ||
+	if voters, learners := after.nodes(false), after.nodes(true); !slices.Equal(voters, before.nodes(false)) ||
 		!slices.Equal(learners, before.nodes(true)) {
 		q.log.Info("Quorum membership changed", "voters", voters, "learners", learners)
 	}
@@ -264,15 +264,15 @@ func (q *Quorum) shareDirectoriesLocked() {
 
 	// The leader learns the directory IDs from the voters' messages. Followers do not exchange raft messages, so without this
 	// record a follower could bind a wiped voter to its new directory.
-	ms, met := q.members, uint64(0)
+	updated, changedID := q.members, uint64(0)
 	for _, m := range q.members {
 		dir := q.hard.Bindings[m.RaftID]
 		if m.RaftID == q.opts.RaftID {
 			dir = q.opts.DirectoryID
 		}
 		if m.DirectoryID.IsZero() && !m.Learner && !dir.IsZero() {
-			m.DirectoryID, met = dir, m.RaftID
-			ms = ms.with(m)
+			m.DirectoryID, changedID = dir, m.RaftID
+			updated = updated.with(m)
 		}
 	}
 
@@ -280,14 +280,14 @@ func (q *Quorum) shareDirectoriesLocked() {
 	// marked as dynamic only if its log began in this term. An older one may still be rolled back to such a release.
 	mode := q.mode
 	if !q.recorded && !q.opts.Static && q.opts.Peers != nil {
-		first, _ := q.table.term(1)
-		met, mode.Dynamic = q.opts.RaftID, first == q.hard.Term
+		firstTerm, _ := q.table.term(1)
+		changedID, mode.Dynamic = q.opts.RaftID, firstTerm == q.hard.Term
 	}
 
-	if met == 0 {
+	if changedID == 0 {
 		return
 	}
-	if err := q.proposeConfLocked(raftpb.ConfChangeUpdateNode, met, ms, mode, nil); err != nil {
+	if err := q.proposeConfLocked(raftpb.ConfChangeUpdateNode, changedID, updated, mode, nil); err != nil {
 		q.log.Debug("Failed to record the controllers' directory IDs; retrying", "err", err)
 	}
 }

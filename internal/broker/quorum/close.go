@@ -30,17 +30,17 @@ func (q *Quorum) Close() error {
 	q.endConfLocked(shard.ErrUnknownOutcome)
 
 	// drive no longer runs its function once stopped is set, so the callbacks of the failed operations are collected here.
-	fx := q.effects
+	collected := q.effects
 	q.effects = effects{}
 
-	for _, ob := range q.observers {
-		close(ob.stop)
+	for _, sub := range q.observers {
+		close(sub.stop)
 	}
 	q.observers = nil
 	clean := q.failed == nil
 	q.mu.Unlock()
 
-	q.runEffects(fx, nil)
+	q.runEffects(collected, nil)
 
 	close(q.stop)
 	// Requests in flight do not watch q.stop, and would delay Wait until they time out.
@@ -61,29 +61,29 @@ func (q *Quorum) Close() error {
 // transferLeadership makes the controller role resign, transfers leadership if an active follower exists, and waits for
 // the transfer to finish or time out.
 func (q *Quorum) transferLeadership() {
-	var handed chan struct{}
+	var done chan struct{}
 	// If the quorum has failed, there is no leadership to transfer.
 	_ = q.drive(func() error {
-		to := q.successorLocked()
-		if to == 0 {
+		successor := q.successorLocked()
+		if successor == 0 {
 			return nil
 		}
 
-		handed = make(chan struct{})
-		q.transferDone, q.transferTarget = handed, to
-		q.rn.TransferLeader(to)
+		done = make(chan struct{})
+		q.transferDone, q.transferTarget = done, successor
+		q.rn.TransferLeader(successor)
 		return nil
 	})
 
 	q.notifyRole()
-	if handed == nil {
+	if done == nil {
 		return
 	}
 
 	timeout := make(chan struct{})
 	timer := q.opts.Clock.AfterFunc(q.opts.electionTimeout(), func() { close(timeout) })
 	select {
-	case <-handed:
+	case <-done:
 	case <-timeout:
 	}
 	timer.Stop()

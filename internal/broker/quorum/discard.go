@@ -31,14 +31,14 @@ func (q *Quorum) MemberSince(endOffset int64) bool {
 	}
 
 	// The hard state keeps the commit index across a Discard, so positions before it may belong to the former membership.
-	p, ok := q.table.find(endOffset)
-	return ok && p.index >= max(q.hard.Commit, q.history[0].index) && p.index <= q.applied &&
-		q.confAtLocked(p.index).members.find(q.opts.RaftID) != nil
+	pos, ok := q.table.find(endOffset)
+	return ok && pos.index >= max(q.hard.Commit, q.history[0].index) && pos.index <= q.applied &&
+		q.confAtLocked(pos.index).members.find(q.opts.RaftID) != nil
 }
 
 // discard deletes a closed log. applied is the highest index known to be committed.
 func discard(fsys vfs.FS, dir string, applied uint64) error {
-	h, found, err := loadHardState(fsys, dir)
+	hard, found, err := loadHardState(fsys, dir)
 	if err != nil {
 		return err
 	}
@@ -46,17 +46,17 @@ func discard(fsys vfs.FS, dir string, applied uint64) error {
 		return fsys.RemoveAll(dir)
 	}
 
-	h.Commit, h.SyncedOffset, h.RestartOffset = max(h.Commit, applied), 0, discarding
-	h.Bindings = nil // the bound directories may have been replaced by the time this controller is added again
+	hard.Commit, hard.SyncedOffset, hard.RestartOffset = max(hard.Commit, applied), 0, discarding
+	hard.Bindings = nil // the bound directories may have been replaced by the time this controller is added again
 	// A controller catches up as an observer before it is added again, so it does not need to rejoin.
-	h.Lost, h.Replicated = false, 0
+	hard.Lost, hard.Replicated = false, 0
 
 	// The intent is saved before any file is deleted, so that a restart finishes the deletion instead of reporting lost
 	// entries.
-	if err := h.save(fsys, dir); err != nil {
+	if err := hard.save(fsys, dir); err != nil {
 		return err
 	}
-	return h.finishDiscard(fsys, dir)
+	return hard.finishDiscard(fsys, dir)
 }
 
 // FinishDiscard completes a Discard that a crash interrupted. Until then the directory may

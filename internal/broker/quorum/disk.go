@@ -36,32 +36,32 @@ type disk struct {
 }
 
 // execute performs one task without syncing the log.
-func (d *disk) execute(w appendWork) error {
+func (d *disk) execute(task appendWork) error {
 	switch {
-	case w.update != nil:
-		w.update(&d.hard)
+	case task.update != nil:
+		task.update(&d.hard)
 		return nil
-	case w.probe:
+	case task.probe:
 		// Unlike sync, saveHard writes even if nothing has changed.
 		return d.saveHard()
-	case w.bind != nil:
+	case task.bind != nil:
 		// The map is shared with d.saved, where a change would go unnoticed by differs, and at first with Quorum.hard.
 		d.hard.Bindings = maps.Clone(d.hard.Bindings)
-		d.hard.Bindings[w.bind.raftID] = w.bind.dir
+		d.hard.Bindings[task.bind.raftID] = task.bind.dir
 		return nil
 	}
 
-	m := w.msg
-	if m.Term != nil { // raft's hard state has changed
-		d.hard.Term, d.hard.Vote, d.commit = m.GetTerm(), m.GetVote(), m.GetCommit()
+	msg := task.msg
+	if msg.Term != nil { // raft's hard state has changed
+		d.hard.Term, d.hard.Vote, d.commit = msg.GetTerm(), msg.GetVote(), msg.GetCommit()
 	}
 
-	if w.restore != nil {
-		if err := d.restart(w.restore.ID); err != nil {
+	if task.restore != nil {
+		if err := d.restart(task.restore.ID); err != nil {
 			return err
 		}
 	}
-	return d.append(m.GetEntries(), w.base)
+	return d.append(msg.GetEntries(), task.base)
 }
 
 // append writes entries at offset base, after truncating any conflicting suffix.
@@ -232,8 +232,8 @@ func (d *disk) close(clean bool) error {
 		}
 	}
 
-	if cerr := d.log.Close(clean && err == nil); err == nil {
-		err = cerr
+	if closeErr := d.log.Close(clean && err == nil); err == nil {
+		err = closeErr
 	}
 	if d.markFile != nil {
 		err = errors.Join(err, d.markFile.Close())

@@ -117,9 +117,9 @@ func (q *Quorum) withheldLocked(m *raftpb.Message) bool {
 	return false
 }
 
-// recordAppendLocked adds the duration of an append that started at tick began to the moving average.
-func (q *Quorum) recordAppendLocked(began int) {
-	q.stall.avgAppendTime = (3*q.stall.avgAppendTime + q.stall.now - began) / 4
+// recordAppendLocked adds the duration of an append that started at beganTick to the moving average.
+func (q *Quorum) recordAppendLocked(beganTick int) {
+	q.stall.avgAppendTime = (3*q.stall.avgAppendTime + q.stall.now - beganTick) / 4
 }
 
 // earlyVoteLocked defers vote responses until this node's own vote is durable. Otherwise voters with healthy disks

@@ -109,20 +109,20 @@ func haveCommonDirectory(a, b members) bool {
 
 // checkHistoryLocked rejects a message from a different history. It stops this controller if a leader is about to
 // overwrite its committed entries, or if it has formed a single-node quorum separate from the real one.
-func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
+func (q *Quorum) checkHistoryLocked(from origin, msg *raftpb.Message) error {
 	if q.table.lastIndex() == 0 || q.opts.Peers == nil {
 		return nil
 	}
 
-	sender := q.members.name(m.GetFrom())
-	if fromDifferentHistories(m.GetTerm(), q.hard.Term) {
+	sender := q.members.name(msg.GetFrom())
+	if fromDifferentHistories(msg.GetTerm(), q.hard.Term) {
 		return fmt.Errorf("%w: controller %s is in epoch %d, but controller %d is in epoch %d",
-			ErrDiverged, sender, m.GetTerm(), q.opts.NodeID, q.hard.Term)
+			ErrDiverged, sender, msg.GetTerm(), q.opts.NodeID, q.hard.Term)
 	}
 
 	// A response may come from a follower that has not applied this controller's readmission yet.
-	if !from.To.IsZero() && from.To != q.opts.DirectoryID && !raft.IsResponseMsg(m.GetType()) {
-		if q.aloneLocked() && m.GetType() == raftpb.MsgHeartbeat {
+	if !from.To.IsZero() && from.To != q.opts.DirectoryID && !raft.IsResponseMsg(msg.GetType()) {
+		if q.aloneLocked() && msg.GetType() == raftpb.MsgHeartbeat {
 			q.failLocked(fmt.Errorf("%w: this node is a single-node quorum, but controller %s leads a quorum of the same cluster in which "+
 				"node %d has directory ID %v", ErrDiverged, sender, q.opts.NodeID, from.To))
 		}
@@ -131,7 +131,7 @@ func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
 	}
 
 	// Raft ignores the entries of a leader from an earlier term, so only a current leader's can overwrite anything.
-	if m.GetType() != raftpb.MsgApp || m.GetTerm() < q.hard.Term {
+	if msg.GetType() != raftpb.MsgApp || msg.GetTerm() < q.hard.Term {
 		return nil
 	}
 
@@ -139,8 +139,8 @@ func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
 		local, known := q.table.term(index)
 		return known && index <= q.committedLocked() && local != term
 	}
-	if conflicts(m.GetIndex(), m.GetLogTerm()) ||
-		slices.ContainsFunc(m.GetEntries(), func(e *raftpb.Entry) bool { return conflicts(e.GetIndex(), e.GetTerm()) }) {
+	if conflicts(msg.GetIndex(), msg.GetLogTerm()) ||
+		slices.ContainsFunc(msg.GetEntries(), func(e *raftpb.Entry) bool { return conflicts(e.GetIndex(), e.GetTerm()) }) {
 		q.failLocked(fmt.Errorf("%w: controller %s leads the quorum but lacks records that are committed on this node", ErrDiverged, sender))
 		return q.failed
 	}

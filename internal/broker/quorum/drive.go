@@ -18,14 +18,14 @@ func (q *Quorum) drive(fn func() error) error {
 	q.mu.Lock()
 	err := q.driveLocked(fn)
 	q.recordActiveLocked()
-	fx := q.effects
+	collected := q.effects
 	q.effects = effects{}
 	listeners := q.listeners
 	q.mu.Unlock()
 
 	// Callbacks may call back into the quorum. Without the mutex, the effects of concurrent calls can overtake each other:
 	// raft tolerates reordered messages, and notifyRole and the listeners read the current state.
-	q.runEffects(fx, listeners)
+	q.runEffects(collected, listeners)
 	return err
 }
 
@@ -71,16 +71,16 @@ func (q *Quorum) processReadyLocked() {
 }
 
 // readyLocked processes one raft.Ready.
-func (q *Quorum) readyLocked(rd raft.Ready) {
-	if !raft.IsEmptyHardState(rd.HardState) {
-		q.hard.Term, q.hard.Vote, q.hard.Commit = rd.GetTerm(), rd.GetVote(), rd.GetCommit()
+func (q *Quorum) readyLocked(ready raft.Ready) {
+	if !raft.IsEmptyHardState(ready.HardState) {
+		q.hard.Term, q.hard.Vote, q.hard.Commit = ready.GetTerm(), ready.GetVote(), ready.GetCommit()
 		if q.hard.Term > maxTerm {
 			panic("BUG: raft term overflow")
 		}
 	}
 
-	if rd.SoftState != nil {
-		q.lead, q.state = rd.SoftState.Lead, rd.SoftState.RaftState
+	if ready.SoftState != nil {
+		q.lead, q.state = ready.SoftState.Lead, ready.SoftState.RaftState
 		// Once a leader is known, the first election is over, and the survey no longer needs to delay this node's candidacy.
 		q.survey.holding = q.survey.holding && q.lead == 0
 		q.recordStateLocked()
@@ -90,27 +90,27 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 	// The entries of a Ready follow its snapshot, so the table is reset first. It is updated ahead of the disk, because the
 	// next Ready needs its offsets before this one has been written.
 	var restore *snapshotHeader
-	if !raft.IsEmptySnap(rd.Snapshot) {
-		restore = q.restoreLocked(rd.Snapshot)
+	if !raft.IsEmptySnap(ready.Snapshot) {
+		restore = q.restoreLocked(ready.Snapshot)
 	}
-	firstBase := q.appendLocked(rd.Entries)
+	firstBase := q.appendLocked(ready.Entries)
 
-	for _, rs := range rd.ReadStates {
-		q.confirmedLocked(rs.RequestCtx)
+	for _, read := range ready.ReadStates {
+		q.confirmedLocked(read.RequestCtx)
 	}
 
-	q.recordCandidacyLocked(rd.Messages)
-	for _, m := range rd.Messages {
-		switch m.GetTo() {
+	q.recordCandidacyLocked(ready.Messages)
+	for _, msg := range ready.Messages {
+		switch msg.GetTo() {
 		case raft.LocalAppendThread:
-			q.queueLocked(appendWork{msg: m, base: firstBase, restore: restore})
+			q.queueLocked(appendWork{msg: msg, base: firstBase, restore: restore})
 		case raft.LocalApplyThread:
-			q.applyLocked(m) // needs no I/O, so it has no thread of its own
+			q.applyLocked(msg) // needs no I/O, so it has no thread of its own
 		default:
 			// These messages need not wait for the disk. Raft attaches those that must, such as votes and acknowledgments, to
 			// the append task, and storedLocked releases them.
-			if !q.withheldLocked(m) {
-				q.effects.send = append(q.effects.send, m)
+			if !q.withheldLocked(msg) {
+				q.effects.send = append(q.effects.send, msg)
 			}
 		}
 	}
@@ -144,8 +144,8 @@ func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
 }
 
 // queueLocked queues a task for the append loop.
-func (q *Quorum) queueLocked(w appendWork) {
-	q.pending = append(q.pending, w)
+func (q *Quorum) queueLocked(task appendWork) {
+	q.pending = append(q.pending, task)
 	sched.Notify(q.work)
 }
 
@@ -197,23 +197,23 @@ func (q *Quorum) activeLocked() int32 {
 }
 
 // runEffects runs the side effects that must not run under the mutex.
-func (q *Quorum) runEffects(fx effects, listeners []func()) {
-	if len(fx.send) > 0 && q.opts.Transport != nil {
-		q.opts.Transport.Send(fx.send)
+func (q *Quorum) runEffects(collected effects, listeners []func()) {
+	if len(collected.send) > 0 && q.opts.Transport != nil {
+		q.opts.Transport.Send(collected.send)
 	}
-	for _, c := range fx.calls {
+	for _, c := range collected.calls {
 		c.done(c.err)
 	}
-	if fx.role {
+	if collected.role {
 		q.notifyRole()
 	}
-	if fx.committed {
+	if collected.committed {
 		for _, fn := range listeners {
 			fn()
 		}
 	}
-	if fx.failure != nil && q.opts.Failed != nil {
-		q.opts.Failed(fx.failure)
+	if collected.failure != nil && q.opts.Failed != nil {
+		q.opts.Failed(collected.failure)
 	}
 }
 

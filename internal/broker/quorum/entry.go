@@ -56,26 +56,26 @@ func entryBatch(e *raftpb.Entry) ([]byte, error) {
 }
 
 // checkEntry rejects an entry that cannot be stored, before it reaches raft.
-func checkEntry(e *raftpb.Entry) error {
-	if t := e.GetTerm(); t == 0 || t > maxTerm {
-		return fmt.Errorf("%w: term %d", errEntry, t)
+func checkEntry(entry *raftpb.Entry) error {
+	if term := entry.GetTerm(); term == 0 || term > maxTerm {
+		return fmt.Errorf("%w: term %d", errEntry, term)
 	}
 
-	b, err := entryBatch(e)
+	b, err := entryBatch(entry)
 	if err != nil {
 		return err
 	}
 
-	h, err := batch.ParseHeader(b)
+	header, err := batch.ParseHeader(b)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errEntry, err)
-	case h.Size() != len(b) || len(b) > maxEntryBytes:
-		return fmt.Errorf("%w: batch size is %d bytes, entry size is %d bytes", errEntry, h.Size(), len(b))
-	case h.Count < 1 || h.LastOffsetDelta != h.Count-1:
-		return fmt.Errorf("%w: %d records with last offset delta %d", errEntry, h.Count, h.LastOffsetDelta)
-	case h.IsControl() != (e.GetType() == raftpb.EntryConfChangeV2):
-		return fmt.Errorf("%w: control flag does not match entry type %v", errEntry, e.GetType())
+	case header.Size() != len(b) || len(b) > maxEntryBytes:
+		return fmt.Errorf("%w: batch size is %d bytes, entry size is %d bytes", errEntry, header.Size(), len(b))
+	case header.Count < 1 || header.LastOffsetDelta != header.Count-1:
+		return fmt.Errorf("%w: %d records with last offset delta %d", errEntry, header.Count, header.LastOffsetDelta)
+	case header.IsControl() != (entry.GetType() == raftpb.EntryConfChangeV2):
+		return fmt.Errorf("%w: control flag does not match entry type %v", errEntry, entry.GetType())
 	case !batch.CheckCRC(b):
 		return fmt.Errorf("%w: checksum mismatch", errEntry)
 	}
@@ -97,24 +97,24 @@ func appendStored(dst []byte, e *raftpb.Entry, base int64) ([]byte, error) {
 }
 
 // storedEntry is the inverse of appendStored. The entry shares raw's memory.
-func storedEntry(index uint64, h batch.Header, raw []byte) (*raftpb.Entry, error) {
-	e := &raftpb.Entry{
+func storedEntry(index uint64, header batch.Header, raw []byte) (*raftpb.Entry, error) {
+	entry := &raftpb.Entry{
 		Index: new(index),
-		Term:  new(uint64(h.PartitionLeaderEpoch)),
+		Term:  new(uint64(header.PartitionLeaderEpoch)),
 		Type:  raftpb.EntryNormal.Enum(),
 		Data:  raw,
 	}
 	// The only control batches in this log are configuration changes.
-	if !h.IsControl() {
-		return e, nil
+	if !header.IsControl() {
+		return entry, nil
 	}
 
 	data, err := confChangeData(raw)
 	if err != nil {
-		return nil, fmt.Errorf("offset %d: %w", h.BaseOffset, err)
+		return nil, fmt.Errorf("offset %d: %w", header.BaseOffset, err)
 	}
-	e.Type, e.Data = raftpb.EntryConfChangeV2.Enum(), data
-	return e, nil
+	entry.Type, entry.Data = raftpb.EntryConfChangeV2.Enum(), data
+	return entry, nil
 }
 
 // confChangeBatch encodes a configuration change as Kafka's VotersRecord, with raft's encoding of the change in a
@@ -141,16 +141,16 @@ func confChangeData(raw []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w: unexpected control record type %d", errEntry, t)
 	}
 
-	var rec wire.VotersRecord
-	r := wire.NewReader(value)
-	rec.Decode(r, 0)
-	if r.Err() != nil {
-		return nil, fmt.Errorf("%w: %w", errEntry, r.Err())
+	var record wire.VotersRecord
+	reader := wire.NewReader(value)
+	record.Decode(reader, 0)
+	if reader.Err() != nil {
+		return nil, fmt.Errorf("%w: %w", errEntry, reader.Err())
 	}
 
 	// Decode skips unknown tagged fields. Without them, the encoding ends with their count, which shows where they start.
-	plain := rec.Append(nil, 0)
-	data, err := findTag(value, len(plain)-1)
+	untagged := record.Append(nil, 0)
+	data, err := findTag(value, len(untagged)-1)
 	if err != nil {
 		return nil, err
 	}
@@ -189,17 +189,17 @@ func parseConfChange(data []byte) (confChange, error) {
 
 // soleRecord returns the key and value of a batch's only record.
 func soleRecord(raw []byte) (key, value []byte, err error) {
-	r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
+	reader, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 	if err != nil {
 		return nil, nil, err
 	}
 
 	n := 0
-	for ; r.Next(); n++ {
-		key, value = r.Record().Key, r.Record().Value
+	for ; reader.Next(); n++ {
+		key, value = reader.Record().Key, reader.Record().Value
 	}
-	if r.Err() != nil {
-		return nil, nil, r.Err()
+	if reader.Err() != nil {
+		return nil, nil, reader.Err()
 	}
 	if n != 1 {
 		return nil, nil, fmt.Errorf("%w: expected 1 record, got %d", errEntry, n)
@@ -222,17 +222,17 @@ func findTag(record []byte, at int) ([]byte, error) {
 		return nil, fmt.Errorf("%w: no tagged fields", errEntry)
 	}
 
-	r := wire.NewReader(record[at:])
-	for n := r.UVarint(); n > 0 && r.Err() == nil; n-- {
-		tag, size := r.UVarint(), r.UVarint()
-		rest := r.Rest()
-		if r.Err() != nil || int64(size) > int64(len(rest)) {
+	reader := wire.NewReader(record[at:])
+	for n := reader.UVarint(); n > 0 && reader.Err() == nil; n-- {
+		tag, size := reader.UVarint(), reader.UVarint()
+		rest := reader.Rest()
+		if reader.Err() != nil || int64(size) > int64(len(rest)) {
 			break
 		}
 		if tag == tagRaft {
 			return rest[:size:size], nil
 		}
-		r = wire.NewReader(rest[size:])
+		reader = wire.NewReader(rest[size:])
 	}
 	return nil, fmt.Errorf("%w: the raft tagged field is missing", errEntry)
 }

@@ -30,79 +30,79 @@ func (q *Quorum) fetched(s *raftpb.Snapshot) *snapshotHeader {
 
 // snapshotReadyLocked reports whether the snapshot named in raft's message is on disk. If not, it starts fetching it,
 // unless another fetch is in progress.
-func (q *Quorum) snapshotReadyLocked(m *raftpb.Message) bool {
-	id, err := snapshotIDOf(m.GetSnapshot())
+func (q *Quorum) snapshotReadyLocked(msg *raftpb.Message) bool {
+	id, err := snapshotIDOf(msg.GetSnapshot())
 	if err != nil || q.opts.Transport == nil {
 		return false
 	}
 
-	f := q.fetching
+	fetch := q.fetching
 	switch {
-	case m.GetSnapshot().GetMetadata().GetIndex() <= q.applied:
+	case msg.GetSnapshot().GetMetadata().GetIndex() <= q.applied:
 		return true // raft ignores an outdated snapshot and responds with its commit index
-	case f != nil && f.id == id && f.header != nil:
+	case fetch != nil && fetch.id == id && fetch.header != nil:
 		return true
-	case f != nil && !f.done:
-		if f.id == id {
-			f.msg = m
+	case fetch != nil && !fetch.done:
+		if fetch.id == id {
+			fetch.msg = msg
 		}
 		return false
 	}
 
 	// Raft discards its log as soon as it accepts the message, so the message is held back until the file has been verified.
-	f = &snapshotFetch{id: id, msg: m}
-	q.fetching = f
+	fetch = &snapshotFetch{id: id, msg: msg}
+	q.fetching = fetch
 	q.running.Add(1)
-	go q.runFetch(f, m.GetFrom())
+	go q.runFetch(fetch, msg.GetFrom())
 	return false
 }
 
 // runFetch downloads a snapshot from the leader, verifies it, and passes the pending message to raft. The file is
 // renamed to its final name once raft decides to restore it.
-func (q *Quorum) runFetch(f *snapshotFetch, from uint64) {
+func (q *Quorum) runFetch(fetch *snapshotFetch, from uint64) {
 	defer q.running.Done()
-	header, err := q.fetchSnapshot(f, from)
+	header, err := q.fetchSnapshot(fetch, from)
 	if err != nil {
-		q.log.Warn("Failed to fetch a metadata snapshot", "snapshot", f.id.String(), "from", q.Name(from), "err", err)
+		q.log.Warn("Failed to fetch a metadata snapshot", "snapshot", fetch.id.String(), "from", q.Name(from), "err", err)
 	}
 
 	// If raft does not get the message, the leader sends another after snapshotTimeoutTicks.
 	_ = q.drive(func() error {
-		f.done = true
-		if err != nil || q.fetching != f {
+		fetch.done = true
+		if err != nil || q.fetching != fetch {
 			return nil
 		}
-		f.header = header
-		return q.rn.Step(f.msg)
+		fetch.header = header
+		return q.rn.Step(fetch.msg)
 	})
 }
 
 // fetchSnapshot downloads a snapshot into its .part file, and verifies the file and that it matches raft's message.
-func (q *Quorum) fetchSnapshot(f *snapshotFetch, from uint64) (*snapshotHeader, error) {
-	err := q.copySnapshot(f.id, func(position int64) ([]byte, int64, error) {
-		return q.opts.Transport.FetchSnapshot(from, f.id, position, q.opts.MaxSnapshotPart)
+func (q *Quorum) fetchSnapshot(fetch *snapshotFetch, from uint64) (*snapshotHeader, error) {
+	err := q.copySnapshot(fetch.id, func(position int64) ([]byte, int64, error) {
+		return q.opts.Transport.FetchSnapshot(from, fetch.id, position, q.opts.MaxSnapshotPart)
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	header, err := walkSnapshot(q.opts.FS, q.opts.Dir, f.id, partSuffix, nil)
+	header, err := walkSnapshot(q.opts.FS, q.opts.Dir, fetch.id, partSuffix, nil)
 	if err == nil {
 		q.mu.Lock()
-		md := f.msg.GetSnapshot().GetMetadata()
+		metadata := fetch.msg.GetSnapshot().GetMetadata()
 		q.mu.Unlock()
-		err = checkFetched(&header, q.opts.effective(header.Members, header.Mode), md)
+		err = checkFetched(&header, q.opts.effective(header.Members, header.Mode), metadata)
 	}
 	return &header, err
 }
 
 // checkFetched verifies that the snapshot header matches the metadata in raft's message.
-func checkFetched(h *snapshotHeader, ms members, md *raftpb.SnapshotMetadata) error {
+func checkFetched(header *snapshotHeader, ms members, metadata *raftpb.SnapshotMetadata) error {
 	want := sortedConf(ms.confState())
-	got := sortedConf(proto.Clone(raftpb.EnsureConfState(md.GetConfState())).(*raftpb.ConfState))
+	got := sortedConf(proto.Clone(raftpb.EnsureConfState(metadata.GetConfState())).(*raftpb.ConfState))
 	switch {
-	case md.GetIndex() != h.Index:
-		return fmt.Errorf("snapshot index %d does not match index %d in the raft message", h.Index, md.GetIndex())
+	case metadata.GetIndex() != header.Index:
+		return fmt.Errorf("snapshot index %d does not match index %d in the raft message", header.Index, metadata.GetIndex())
 	case !proto.Equal(got, want):
 		return fmt.Errorf("snapshot membership %v does not match membership %v in the raft message", want, got)
 	}
@@ -112,17 +112,17 @@ func checkFetched(h *snapshotHeader, ms members, md *raftpb.SnapshotMetadata) er
 // copySnapshot writes the snapshot into a .part file and syncs it.
 func (q *Quorum) copySnapshot(id SnapshotID, fetch fetchPart) error {
 	part := filepath.Join(q.opts.Dir, id.String()+partSuffix)
-	f, err := q.opts.FS.Open(part, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	file, err := q.opts.FS.Open(part, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err
 	}
 
-	err = q.copyParts(f, fetch)
+	err = q.copyParts(file, fetch)
 	if err == nil {
-		err = f.Sync()
+		err = file.Sync()
 	}
-	if cerr := f.Close(); err == nil {
-		err = cerr
+	if closeErr := file.Close(); err == nil {
+		err = closeErr
 	}
 	return err
 }
@@ -135,7 +135,7 @@ type fetchPart func(position int64) (part []byte, size int64, err error)
 const snapshotTries = 3
 
 // copyParts fetches a snapshot chunk by chunk and writes it to the file.
-func (q *Quorum) copyParts(f vfs.File, fetch fetchPart) error {
+func (q *Quorum) copyParts(file vfs.File, fetch fetchPart) error {
 	failed := 0
 	for pos := int64(0); ; {
 		part, size, err := fetch(pos)
@@ -147,7 +147,7 @@ func (q *Quorum) copyParts(f vfs.File, fetch fetchPart) error {
 		}
 		failed = 0
 
-		if _, err := f.WriteAt(part, pos); err != nil {
+		if _, err := file.WriteAt(part, pos); err != nil {
 			return err
 		}
 		pos += int64(len(part))

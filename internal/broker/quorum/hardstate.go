@@ -116,48 +116,49 @@ func decodeHardState(b []byte) (hardState, error) {
 }
 
 func decodeHardStateBody(body []byte) (hardState, error) {
-	r := wire.NewReader(body)
-	h := hardState{RaftID: uint64(r.Int64()), DirectoryID: r.UUID()}
-	h.Term, h.Vote, h.Commit = uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64())
-	h.SyncedOffset, h.RestartOffset, h.Lost = r.Int64(), r.Int64(), r.Bool()
+	reader := wire.NewReader(body)
+	state := hardState{RaftID: uint64(reader.Int64()), DirectoryID: reader.UUID()}
+	state.Term, state.Vote, state.Commit = uint64(reader.Int64()), uint64(reader.Int64()), uint64(reader.Int64())
+	state.SyncedOffset, state.RestartOffset, state.Lost = reader.Int64(), reader.Int64(), reader.Bool()
 
 	// Each binding is a raft ID and a directory ID, 24 bytes in all. There may be one more than maxBindings, for replicatedKey.
-	n := r.Uint32()
-	if r.Err() != nil || n > maxBindings+1 || int(n)*24 != r.Remaining() {
+	count := reader.Uint32()
+	if reader.Err() != nil || count > maxBindings+1 || int(count)*24 != reader.Remaining() {
 		return hardState{}, fmt.Errorf("%w: invalid body", ErrDamagedState)
 	}
-	if h.Term > maxTerm || h.SyncedOffset < 0 || h.RestartOffset < 0 {
-		return hardState{}, fmt.Errorf("%w: invalid term %d or offsets %d, %d", ErrDamagedState, h.Term, h.SyncedOffset, h.RestartOffset)
+	if state.Term > maxTerm || state.SyncedOffset < 0 || state.RestartOffset < 0 {
+		return hardState{}, fmt.Errorf("%w: invalid term %d or offsets %d, %d",
+			ErrDamagedState, state.Term, state.SyncedOffset, state.RestartOffset)
 	}
 
-	h.Bindings = make(map[uint64]wire.UUID, n)
-	for range n {
-		h.Bindings[uint64(r.Int64())] = r.UUID()
+	state.Bindings = make(map[uint64]wire.UUID, count)
+	for range count {
+		state.Bindings[uint64(reader.Int64())] = reader.UUID()
 	}
 
-	value := h.Bindings[replicatedKey]
-	h.Replicated = binary.BigEndian.Uint64(value[:])
-	delete(h.Bindings, replicatedKey)
-	return h, nil
+	value := state.Bindings[replicatedKey]
+	state.Replicated = binary.BigEndian.Uint64(value[:])
+	delete(state.Bindings, replicatedKey)
+	return state, nil
 }
 
 // loadHardState reads the raft-state file; found is false if it does not exist. A corrupt file is an error, because a
 // voter must not lose its vote.
-func loadHardState(fsys vfs.FS, dir string) (h hardState, found bool, err error) {
+func loadHardState(fsys vfs.FS, dir string) (state hardState, found bool, err error) {
 	path := filepath.Join(dir, hardStateName)
 	b, err := vfs.ReadFile(fsys, path, maxHardStateBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return hardState{Bindings: map[uint64]wire.UUID{}}, false, nil
 	}
 	if err != nil {
-		return h, false, err
+		return state, false, err
 	}
 
-	h, err = decodeHardState(b)
+	state, err = decodeHardState(b)
 	if err != nil {
-		return h, false, fmt.Errorf("%s: %w", path, err)
+		return state, false, fmt.Errorf("%s: %w", path, err)
 	}
-	return h, true, nil
+	return state, true, nil
 }
 
 // save atomically and durably replaces the raft-state file.

@@ -31,23 +31,23 @@ type Imported struct {
 //
 // Kafka discards a log that ends before its latest snapshot, so after a crash at any point it still starts with the
 // same metadata. Import must be run again for as long as KafkaStateName exists.
-func Import(fsys vfs.FS, dir string, in Imported) error {
-	if in.After.Epoch > maxTerm-termGap || in.After.EndOffset >= maxIndex/2 {
-		return fmt.Errorf("epoch %d or offset %d is too high", in.After.Epoch, in.After.EndOffset)
+func Import(fsys vfs.FS, dir string, imported Imported) error {
+	if imported.After.Epoch > maxTerm-termGap || imported.After.EndOffset >= maxIndex/2 {
+		return fmt.Errorf("epoch %d or offset %d is too high", imported.After.Epoch, imported.After.EndOffset)
 	}
 
-	in.Self.RaftID, in.Self.Learner = InitialRaftID(in.Self.NodeID), false
-	id := SnapshotID{EndOffset: in.After.EndOffset + 1, Epoch: in.After.Epoch + 1}
+	imported.Self.RaftID, imported.Self.Learner = InitialRaftID(imported.Self.NodeID), false
+	id := SnapshotID{EndOffset: imported.After.EndOffset + 1, Epoch: imported.After.Epoch + 1}
 	header := snapshotHeader{
 		ID:              id,
 		Index:           uint64(id.EndOffset),
 		LastTimestampMs: sched.WallMs(sched.SystemClock{}),
-		Members:         members{in.Self},
-		Mode:            Mode{Dynamic: in.Dynamic},
+		Members:         members{imported.Self},
+		Mode:            Mode{Dynamic: imported.Dynamic},
 	}
 
 	// The snapshot must be durable before Kafka's files, the only other copy of the metadata, are removed.
-	if err := writeSnapshot(fsys, dir, header, in.Records); err != nil {
+	if err := writeSnapshot(fsys, dir, header, imported.Records); err != nil {
 		return err
 	}
 	if err := errors.Join(removeFilesExcept(fsys, dir, id.String(), KafkaStateName), removeFlushMark(fsys, dir)); err != nil {
@@ -55,12 +55,17 @@ func Import(fsys vfs.FS, dir string, in Imported) error {
 	}
 
 	// The loader starts the log at the snapshot, as it does after fetching one.
-	h := hardState{RaftID: in.Self.RaftID, DirectoryID: in.Self.DirectoryID, Term: uint64(id.Epoch), RestartOffset: id.EndOffset}
-	if err := h.save(fsys, dir); err != nil {
+	hard := hardState{
+		RaftID:        imported.Self.RaftID,
+		DirectoryID:   imported.Self.DirectoryID,
+		Term:          uint64(id.Epoch),
+		RestartOffset: id.EndOffset,
+	}
+	if err := hard.save(fsys, dir); err != nil {
 		return err
 	}
 	d, _, err := tryDisk(&Options{
-		FS: fsys, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID,
+		FS: fsys, Dir: dir, RaftID: hard.RaftID, DirectoryID: hard.DirectoryID,
 		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

@@ -39,45 +39,45 @@ func (s Stored) Fresh() bool { return s.Term == 0 && !s.Rejoining }
 func Inspect(fsys vfs.FS, dir string) (Stored, error) { return inspect(vfs.NewOverlay(fsys), dir, nil) }
 
 // inspect loads the log in dir, with the loader's repairs confined to the overlay, and replays it to the Observer, if any.
-func inspect(overlay *vfs.Overlay, dir string, o Observer) (Stored, error) {
+func inspect(overlay *vfs.Overlay, dir string, observer Observer) (Stored, error) {
 	if err := FinishDiscard(overlay, dir); err != nil {
 		return Stored{}, err
 	}
-	h, _, err := loadHardState(overlay, dir)
+	hard, _, err := loadHardState(overlay, dir)
 	if err != nil {
 		return Stored{}, err
 	}
 
 	// The loader rejects the log of a rejoining voter unless Peers is set. It never calls it, so a typed nil is enough.
 	opts := &Options{
-		FS: overlay, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID, Peers: (*Network)(nil),
+		FS: overlay, Dir: dir, RaftID: hard.RaftID, DirectoryID: hard.DirectoryID, Peers: (*Network)(nil),
 		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler),
 	}
-	d, st, err := tryDisk(opts)
+	disk, state, err := tryDisk(opts)
 	if err != nil {
 		return Stored{}, err
 	}
 
-	last := st.table.at(st.table.lastIndex())
-	s := Stored{
-		RaftID:          h.RaftID,
-		Term:            h.Term,
-		Rejoining:       h.Lost,
-		Members:         st.recorded.members,
-		Mode:            st.recorded.mode,
-		HadPeers:        len(h.Bindings) > 0,
+	last := state.table.at(state.table.lastIndex())
+	stored := Stored{
+		RaftID:          hard.RaftID,
+		Term:            hard.Term,
+		Rejoining:       hard.Lost,
+		Members:         state.recorded.members,
+		Mode:            state.recorded.mode,
+		HadPeers:        len(hard.Bindings) > 0,
 		EndOffset:       last.endOffset,
-		CommittedOffset: st.table.endOffset(st.hard.Commit),
+		CommittedOffset: state.table.endOffset(state.hard.Commit),
 		LastEpoch:       int32(last.term),
 		lastIndex:       last.index,
 	}
-	s.Mode.Dynamic = s.Mode.Dynamic || st.recorded.members.hasJoined()
+	stored.Mode.Dynamic = stored.Mode.Dynamic || state.recorded.members.hasJoined()
 
-	if o != nil {
-		err = (&Quorum{opts: *opts, disk: d, snapshots: st.snapshots}).ReplayStored(o)
+	if observer != nil {
+		err = (&Quorum{opts: *opts, disk: disk, snapshots: state.snapshots}).ReplayStored(observer)
 	}
-	if err = errors.Join(err, d.close(false)); err != nil {
+	if err = errors.Join(err, disk.close(false)); err != nil {
 		return Stored{}, fmt.Errorf("failed to read the metadata log: %w", err)
 	}
-	return s, nil
+	return stored, nil
 }

@@ -37,22 +37,22 @@ func (q *Quorum) LeaderDead(raftID uint64) {
 
 // rankLocked returns this node's index among the voters other than dead, or -1 if it is not a voter.
 func (q *Quorum) rankLocked(dead uint64) int {
-	var left []uint64
+	var survivors []uint64
 	for _, m := range q.members {
 		if !m.Learner && m.RaftID != dead {
-			left = append(left, m.RaftID)
+			survivors = append(survivors, m.RaftID)
 		}
 	}
-	return slices.Index(left, q.opts.RaftID)
+	return slices.Index(survivors, q.opts.RaftID)
 }
 
 // campaignAfter starts an election after a delay if there is still no leader, and makes up to tries attempts.
-func (q *Quorum) campaignAfter(d time.Duration, tries int) {
+func (q *Quorum) campaignAfter(delay time.Duration, tries int) {
 	if tries == 0 {
 		return
 	}
 
-	q.opts.Clock.AfterFunc(d, func() {
+	q.opts.Clock.AfterFunc(delay, func() {
 		again := false
 		_ = q.drive(func() error {
 			if again = q.lead == 0 && q.mayCampaignLocked() && q.state != raft.StateLeader; again && q.diskResponsiveLocked() {

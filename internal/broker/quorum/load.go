@@ -32,28 +32,28 @@ type loader struct {
 
 // openDisk opens the metadata directory and repairs the inconsistencies that a crash can cause. Any other inconsistency
 // is an error, because acknowledged entries or votes may have been lost.
-func openDisk(o *Options) (*disk, *loaded, error) {
-	d, st, err := tryDisk(o)
-	if !o.Disposable || !errors.Is(err, ErrLostEntries) {
-		return d, st, err
+func openDisk(opts *Options) (*disk, *loaded, error) {
+	d, state, err := tryDisk(opts)
+	if !opts.Disposable || !errors.Is(err, ErrLostEntries) {
+		return d, state, err
 	}
 
-	o.Logger.Warn("The local copy of the metadata log is unusable; fetching it again", "err", err)
-	if err := discard(o.FS, o.Dir, 0); err != nil {
+	opts.Logger.Warn("The local copy of the metadata log is unusable; fetching it again", "err", err)
+	if err := discard(opts.FS, opts.Dir, 0); err != nil {
 		return nil, nil, err
 	}
-	return tryDisk(o)
+	return tryDisk(opts)
 }
 
 // tryDisk is openDisk without the fallback of discarding an unusable log.
-func tryDisk(o *Options) (*disk, *loaded, error) {
-	watch := vfs.NewWatch(o.FS)
-	l := &loader{o: o, d: &disk{fs: watch, watch: watch, dir: o.Dir}}
-	st, err := l.load()
+func tryDisk(opts *Options) (*disk, *loaded, error) {
+	watch := vfs.NewWatch(opts.FS)
+	l := &loader{o: opts, d: &disk{fs: watch, watch: watch, dir: opts.Dir}}
+	state, err := l.load()
 	if err != nil && l.d.log != nil {
 		return nil, nil, errors.Join(err, l.d.log.Close(false))
 	}
-	return l.d, st, err
+	return l.d, state, err
 }
 
 func (l *loader) load() (*loaded, error) {
@@ -85,25 +85,25 @@ func (l *loader) load() (*loaded, error) {
 
 // loadHard reads the hard state and checks that it belongs to this node.
 func (l *loader) loadHard() error {
-	h, found, err := loadHardState(l.o.FS, l.o.Dir)
+	hard, found, err := loadHardState(l.o.FS, l.o.Dir)
 	switch {
 	case err != nil:
 		return err
 	case !found && l.isApacheKafkaDir():
 		return fmt.Errorf("%s: %w", l.o.Dir, ErrApacheKafka)
 	case !found:
-		h.RaftID, h.DirectoryID = l.o.RaftID, l.o.DirectoryID
-	case h.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has no votes or acknowledged entries to lose
+		hard.RaftID, hard.DirectoryID = l.o.RaftID, l.o.DirectoryID
+	case hard.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has no votes or acknowledged entries to lose
 		return ErrLostEntries
-	case h.RaftID != l.o.RaftID || h.DirectoryID != l.o.DirectoryID:
+	case hard.RaftID != l.o.RaftID || hard.DirectoryID != l.o.DirectoryID:
 		return fmt.Errorf(
 			"%w: %s belongs to controller %s with directory ID %v, but this node is controller %d with directory ID %v: the metadata "+
 				"directory was copied or its meta.properties changed",
-			ErrOtherOwner, filepath.Join(l.o.Dir, hardStateName), nameOf(h.RaftID), h.DirectoryID, l.o.NodeID, l.o.DirectoryID)
+			ErrOtherOwner, filepath.Join(l.o.Dir, hardStateName), nameOf(hard.RaftID), hard.DirectoryID, l.o.NodeID, l.o.DirectoryID)
 	}
 
 	l.found = found
-	l.d.saved, l.d.hard = h, h
+	l.d.saved, l.d.hard = hard, hard
 	if !found {
 		return nil // openLog removes a leftover flush mark
 	}
@@ -111,7 +111,7 @@ func (l *loader) loadHard() error {
 	if l.d.mark, err = loadFlushMark(l.o.FS, l.o.Dir); err != nil {
 		return err
 	}
-	if l.d.mark.term > h.Term {
+	if l.d.mark.term > hard.Term {
 		return fmt.Errorf("%w: %s is outdated, because this node has been in epoch %d",
 			ErrLostEntries, filepath.Join(l.o.Dir, hardStateName), l.d.mark.term)
 	}
@@ -146,14 +146,14 @@ func (l *loader) loadSnapshots() error {
 			continue
 		}
 
-		h, err := l.checkSnapshot(ids[i], len(l.snaps) == 0)
+		header, err := l.checkSnapshot(ids[i], len(l.snaps) == 0)
 		switch {
 		case errors.Is(err, errSnapshot):
 			l.o.Logger.Error("Skipping a corrupt metadata snapshot", "err", err)
 		case err != nil:
 			return err
 		default:
-			l.snaps = append([]snapshotHeader{h}, l.snaps...)
+			l.snaps = append([]snapshotHeader{header}, l.snaps...)
 		}
 	}
 	return nil
@@ -273,47 +273,47 @@ func (l *loader) anchors() []position {
 }
 
 // compare checks that each snapshot corresponds to a position in the log.
-func (l *loader) compare(t *entryTable) error {
+func (l *loader) compare(table *entryTable) error {
 	for i := range l.snaps {
 		want := l.snaps[i].position()
-		if want.endOffset < t.anchor.endOffset {
+		if want.endOffset < table.anchor.endOffset {
 			continue
 		}
-		if p, ok := t.find(want.endOffset); !ok || p != want {
+		if got, ok := table.find(want.endOffset); !ok || got != want {
 			return fmt.Errorf("%w: snapshot %v ends at entry %d, but the log has entry %d of epoch %d at that offset",
-				ErrLostEntries, l.snaps[i].ID, want.index, p.index, p.term)
+				ErrLostEntries, l.snaps[i].ID, want.index, got.index, got.term)
 		}
 	}
 	return nil
 }
 
 // result validates the log against the hard state and returns the loaded state.
-func (l *loader) result(t *entryTable) (*loaded, error) {
-	h := l.d.saved
-	last := t.at(t.lastIndex())
-	if last.term > h.Term {
-		return nil, fmt.Errorf("%w: the log is in epoch %d, but %s is in epoch %d", ErrLostEntries, last.term, hardStateName, h.Term)
+func (l *loader) result(table *entryTable) (*loaded, error) {
+	hard := l.d.saved
+	last := table.at(table.lastIndex())
+	if last.term > hard.Term {
+		return nil, fmt.Errorf("%w: the log is in epoch %d, but %s is in epoch %d", ErrLostEntries, last.term, hardStateName, hard.Term)
 	}
-	if end, flushed := l.d.log.EndOffset(), flushedOffset(&h, l.d.mark); end < flushed {
+	if end, flushed := l.d.log.EndOffset(), flushedOffset(&hard, l.d.mark); end < flushed {
 		return nil, fmt.Errorf("%w: the log ends at offset %d, but was synced up to offset %d", ErrLostEntries, end, flushed)
 	}
 
-	st := &loaded{table: t, snapshots: l.snaps}
+	state := &loaded{table: table, snapshots: l.snaps}
 	if n := len(l.snaps); n > 0 {
 		newest := l.snaps[n-1]
-		st.applied, st.recorded = newest.Index, confChange{members: newest.Members, mode: newest.Mode}
+		state.applied, state.recorded = newest.Index, confChange{members: newest.Members, mode: newest.Mode}
 	}
 	if l.recorded.members != nil { // the log was scanned from the second-newest snapshot or earlier
-		st.recorded = l.recorded
+		state.recorded = l.recorded
 	}
 
 	// A snapshot contains only committed entries, and raft panics if the commit index lies beyond the log.
-	h.Commit = max(h.Commit, st.applied)
+	hard.Commit = max(hard.Commit, state.applied)
 	if l.o.Source == nil { // an observer keeps the higher index; see MemberSince
-		h.Commit = min(h.Commit, t.lastIndex())
+		hard.Commit = min(hard.Commit, table.lastIndex())
 	}
 
-	st.hard = h
-	l.d.commit = h.Commit
-	return st, nil
+	state.hard = hard
+	l.d.commit = hard.Commit
+	return state, nil
 }

@@ -18,8 +18,8 @@ var (
 
 // Append implements shard.Log: it proposes the records as one raft entry. Their timestamp is
 // the current time.
-func (q *Quorum) Append(epoch int32, recs []shard.Record) (endOffset int64, err error) {
-	data, err := q.buildBatch(recs)
+func (q *Quorum) Append(epoch int32, records []shard.Record) (endOffset int64, err error) {
+	data, err := q.buildBatch(records)
 	if err != nil {
 		return 0, err
 	}
@@ -54,18 +54,18 @@ func (q *Quorum) proposedEndLocked(epoch int32, index uint64) (int64, error) {
 }
 
 // buildBatch builds the entry's data: a single batch whose offset and epoch each voter sets when it stores the entry.
-func (q *Quorum) buildBatch(recs []shard.Record) ([]byte, error) {
-	if len(recs) == 0 {
+func (q *Quorum) buildBatch(records []shard.Record) ([]byte, error) {
+	if len(records) == 0 {
 		panic("BUG: append without records")
 	}
 
-	b := batch.NewBuilder(batch.NoProducer())
+	builder := batch.NewBuilder(batch.NoProducer())
 	nowMs := sched.WallMs(q.opts.Clock)
-	for _, r := range recs {
-		b.Append(nowMs, r.Key, r.Value)
+	for _, r := range records {
+		builder.Append(nowMs, r.Key, r.Value)
 	}
 
-	data := b.Build(nil)
+	data := builder.Build(nil)
 	if len(data) > q.opts.MaxBatchBytes {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", shard.ErrTooLarge, len(data), q.opts.MaxBatchBytes)
 	}
@@ -167,10 +167,10 @@ func (q *Quorum) snapshotForLocked(from int64) *snapshotHeader {
 }
 
 // eachRecord calls fn for the data records of whole batches and returns the offset after the last batch.
-func eachRecord(raw []byte, from int64, fn func(offset int64, r shard.Record) error) (int64, error) {
-	err := batch.ForEach(raw, func(h batch.Header, b []byte) error {
-		from = h.NextOffset()
-		if h.IsControl() {
+func eachRecord(raw []byte, from int64, fn func(offset int64, reader shard.Record) error) (int64, error) {
+	err := batch.ForEach(raw, func(header batch.Header, b []byte) error {
+		from = header.NextOffset()
+		if header.IsControl() {
 			return nil
 		}
 

@@ -242,50 +242,50 @@ func decodeConfig(b []byte) (ms members, mode Mode, err error) {
 
 // decodeMembers is the inverse of members.append.
 func decodeMembers(b []byte) (members, error) {
-	r := wire.NewReader(b)
-	if v := r.Int8(); r.Err() == nil && v != memberVersion {
+	reader := wire.NewReader(b)
+	if v := reader.Int8(); reader.Err() == nil && v != memberVersion {
 		return nil, newerFormat("the controller list", int(v), configVersion)
 	}
 
-	n := r.UVarint()
+	count := reader.UVarint()
 	// A member takes at least 30 bytes.
-	if r.Err() == nil && (n > maxMembers || int(n) > r.Remaining()/30) {
-		return nil, fmt.Errorf("invalid controller list: %d controllers in %d bytes", n, r.Remaining())
+	if reader.Err() == nil && (count > maxMembers || int(count) > reader.Remaining()/30) {
+		return nil, fmt.Errorf("invalid controller list: %d controllers in %d bytes", count, reader.Remaining())
 	}
 
 	var ms members
-	for range n {
-		if r.Err() != nil {
+	for range count {
+		if reader.Err() != nil {
 			break
 		}
-		ms = append(ms, decodeMember(r))
+		ms = append(ms, decodeMember(reader))
 	}
-	if err := r.Err(); err != nil {
+	if err := reader.Err(); err != nil {
 		return nil, fmt.Errorf("failed to decode the controller list: %w", err)
 	}
 
-	if r.Remaining() != 0 {
-		return nil, fmt.Errorf("%d trailing bytes after the controller list", r.Remaining())
+	if reader.Remaining() != 0 {
+		return nil, fmt.Errorf("%d trailing bytes after the controller list", reader.Remaining())
 	}
 	return ms, ms.check()
 }
 
-func decodeMember(r *wire.Reader) Member {
-	m := Member{RaftID: uint64(r.Int64()), NodeID: r.Int32(), DirectoryID: r.UUID(), Learner: r.Bool()}
+func decodeMember(reader *wire.Reader) Member {
+	member := Member{RaftID: uint64(reader.Int64()), NodeID: reader.Int32(), DirectoryID: reader.UUID(), Learner: reader.Bool()}
 
-	n := r.UVarint()
+	remaining := reader.UVarint()
 	// An endpoint takes at least 4 bytes.
-	for ; n > 0 && r.Err() == nil && int(n) <= r.Remaining()/4; n-- {
-		m.Endpoints = append(m.Endpoints, Endpoint{Name: r.CompactString(), Host: r.CompactString(), Port: r.Uint16()})
+	for ; remaining > 0 && reader.Err() == nil && int(remaining) <= reader.Remaining()/4; remaining-- {
+		member.Endpoints = append(member.Endpoints, Endpoint{Name: reader.CompactString(), Host: reader.CompactString(), Port: reader.Uint16()})
 	}
 
-	if n > 0 && r.Err() == nil {
+	if remaining > 0 && reader.Err() == nil {
 		// The endpoint count exceeds the remaining bytes. Read past the end, so that the reader reports an error.
-		for r.Err() == nil {
-			r.Int64()
+		for reader.Err() == nil {
+			reader.Int64()
 		}
 	}
-	return m
+	return member
 }
 
 func byRaftID(a, b Member) int { return cmp.Compare(a.RaftID, b.RaftID) }

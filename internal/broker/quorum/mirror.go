@@ -43,22 +43,22 @@ func (q *Quorum) adoptMirrored() error {
 }
 
 // applyMirroredLocked applies the next batch in the table, which makes it visible to readers.
-func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
+func (q *Quorum) applyMirroredLocked(header batch.Header, raw []byte) error {
 	index := q.applied + 1
-	e, err := storedEntry(index, h, raw)
+	entry, err := storedEntry(index, header, raw)
 	if err != nil {
 		return err
 	}
 
-	if h.IsControl() {
-		change, err := parseConfChange(e.GetData())
+	if header.IsControl() {
+		change, err := parseConfChange(entry.GetData())
 		if err != nil {
 			return err
 		}
 		q.setConfLocked(index, change.members, change.mode)
 	}
 
-	q.applied, q.highWatermark = index, h.NextOffset()
+	q.applied, q.highWatermark = index, header.NextOffset()
 	q.bytesSinceSnapshot += int64(len(raw))
 	return nil
 }
@@ -114,26 +114,26 @@ func (q *Quorum) mirrorOnce() error {
 	offset := q.table.end
 	term, _ := q.table.term(q.table.lastIndex())
 	q.mu.Unlock()
-	f, err := q.opts.Source.Fetch(offset, int32(term))
+	fetched, err := q.opts.Source.Fetch(offset, int32(term))
 	if err != nil {
 		q.recordLeader(-1, 0)
 		return err
 	}
-	if f.Diverged {
+	if fetched.Diverged {
 		return mirrorError{fmt.Errorf("%w: the controllers have not committed this node's record at offset %d", ErrDiverged, offset-1)}
 	}
 
-	q.recordLeader(f.LeaderID, f.LeaderEpoch)
+	q.recordLeader(fetched.LeaderID, fetched.LeaderEpoch)
 	switch {
-	case f.Snapshot != nil:
-		return q.mirrorSnapshot(*f.Snapshot)
-	case len(f.Batches) > 0:
-		err := q.mirrorBatches(f.Batches)
+	case fetched.Snapshot != nil:
+		return q.mirrorSnapshot(*fetched.Snapshot)
+	case len(fetched.Batches) > 0:
+		err := q.mirrorBatches(fetched.Batches)
 		if err == nil {
-			q.catchUp.note(q.log, "log", len(f.Batches), q.endOffset(), f.HighWatermark)
+			q.catchUp.note(q.log, "log", len(fetched.Batches), q.endOffset(), fetched.HighWatermark)
 		}
 		return err
-	case f.LeaderID < 0:
+	case fetched.LeaderID < 0:
 		return errNoLeader
 	}
 	return nil
@@ -255,18 +255,18 @@ func (q *Quorum) checkMirrored(raw []byte) (refs []entryRef, end int64, err erro
 	term, _ := q.table.term(q.table.lastIndex())
 	q.mu.Unlock()
 
-	err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
-		if h.BaseOffset != end || h.PartitionLeaderEpoch < 1 || uint64(h.PartitionLeaderEpoch) < term ||
-			h.LastOffsetDelta != h.Count-1 || !batch.CheckCRC(b) {
+	err = batch.ForEach(raw, func(header batch.Header, b []byte) error {
+		if header.BaseOffset != end || header.PartitionLeaderEpoch < 1 || uint64(header.PartitionLeaderEpoch) < term ||
+			header.LastOffsetDelta != header.Count-1 || !batch.CheckCRC(b) {
 			return fmt.Errorf("%w: a batch at offset %d of epoch %d after offset %d of epoch %d",
-				errEntry, h.BaseOffset, h.PartitionLeaderEpoch, end, term)
+				errEntry, header.BaseOffset, header.PartitionLeaderEpoch, end, term)
 		}
 		// Only the decoding matters here, so any index will do.
-		if _, err := storedEntry(1, h, b); err != nil {
+		if _, err := storedEntry(1, header, b); err != nil {
 			return err
 		}
-		refs = append(refs, entryRef{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC})
-		end, term = h.NextOffset(), uint64(h.PartitionLeaderEpoch)
+		refs = append(refs, entryRef{base: header.BaseOffset, size: int32(len(b)), term: header.PartitionLeaderEpoch, crc: header.CRC})
+		end, term = header.NextOffset(), uint64(header.PartitionLeaderEpoch)
 		return nil
 	})
 

@@ -42,9 +42,9 @@ type observation struct {
 // Observe delivers the committed log to observer, starting at offset from. If from is 0 or below the start of the log, it
 // begins with the latest snapshot. A snapshot is also delivered if this node later installs one from the leader. The
 // subscription ends when the quorum is closed or stop is called; stop waits for any call in progress.
-func (q *Quorum) Observe(from int64, o Observer) (stop func()) {
-	ob := &observation{
-		observer: o,
+func (q *Quorum) Observe(from int64, observer Observer) (stop func()) {
+	sub := &observation{
+		observer: observer,
 		next:     from,
 		wake:     make(chan struct{}, 1),
 		stop:     make(chan struct{}),
@@ -54,28 +54,28 @@ func (q *Quorum) Observe(from int64, o Observer) (stop func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.stopped {
-		close(ob.done)
+		close(sub.done)
 		return func() {}
 	}
 
-	q.observers = append(q.observers, ob)
+	q.observers = append(q.observers, sub)
 	// Close sets stopped under the mutex before it waits, so it cannot miss this goroutine.
 	q.running.Add(1)
-	go q.runObserver(ob)
+	go q.runObserver(sub)
 	return func() {
-		q.endObservation(ob)
-		<-ob.done
+		q.endObservation(sub)
+		<-sub.done
 	}
 }
 
 // endObservation signals the subscription's goroutine to stop. It is idempotent.
-func (q *Quorum) endObservation(ob *observation) {
+func (q *Quorum) endObservation(sub *observation) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for i, other := range q.observers {
-		if other == ob {
+		if other == sub {
 			q.observers = append(q.observers[:i], q.observers[i+1:]...)
-			close(ob.stop)
+			close(sub.stop)
 			return
 		}
 	}
@@ -87,53 +87,53 @@ func (q *Quorum) wakeObserversLocked() {
 		close(q.commits)
 		q.commits = nil
 	}
-	for _, ob := range q.observers {
-		sched.Notify(ob.wake)
+	for _, sub := range q.observers {
+		sched.Notify(sub.wake)
 	}
 }
 
 // runObserver is the goroutine of a subscription. It delivers what is committed, and then waits for more.
-func (q *Quorum) runObserver(ob *observation) {
+func (q *Quorum) runObserver(sub *observation) {
 	defer q.running.Done()
-	defer close(ob.done)
+	defer close(sub.done)
 
 	for {
-		fed, err := q.feed(ob)
+		more, err := q.feed(sub)
 		if err != nil {
 			if q.copyDeleted.Load() {
 				err = ErrCopyDeleted // the files were removed while they were being read
 			}
-			q.endObservation(ob)
-			ob.observer.Failed(err)
+			q.endObservation(sub)
+			sub.observer.Failed(err)
 			return
 		}
 
-		if fed {
-			if sched.Closed(ob.stop) {
+		if more {
+			if sched.Closed(sub.stop) {
 				return
 			}
 			continue
 		}
 
 		select {
-		case <-ob.stop:
+		case <-sub.stop:
 			return
-		case <-ob.wake:
+		case <-sub.wake:
 		}
 	}
 }
 
 // feed delivers the next batches to the subscriber, or a snapshot if it needs one. It returns false if there is nothing to
 // do until the next commit.
-func (q *Quorum) feed(ob *observation) (fed bool, err error) {
+func (q *Quorum) feed(sub *observation) (more bool, err error) {
 	q.mu.Lock()
 	end := q.highWatermark
-	snapshot := q.snapshotForLocked(ob.next)
-	if snapshot != nil && snapshot.ID.EndOffset <= ob.next {
+	snapshot := q.snapshotForLocked(sub.next)
+	if snapshot != nil && snapshot.ID.EndOffset <= sub.next {
 		snapshot = nil
 	}
 	// While a snapshot is being installed, the table is ahead of the disk and there is nothing to deliver.
-	wait := snapshot == nil && (ob.next >= end || ob.next < q.table.anchor.endOffset)
+	wait := snapshot == nil && (sub.next >= end || sub.next < q.table.anchor.endOffset)
 
 	// The log is read and the subscriber is called without the mutex. The pin keeps adoptSnapshot from deleting the log
 	// meanwhile, but does not delay a snapshot from the leader, which is detected below.
@@ -145,17 +145,17 @@ func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	case wait:
 		return false, nil
 	case snapshot != nil:
-		return true, q.feedSnapshot(ob, snapshot)
+		return true, q.feedSnapshot(sub, snapshot)
 	}
 
-	raw, err := q.readCommitted(ob.next, scanBytes, end)
+	raw, err := q.readCommitted(sub.next, scanBytes, end)
 	if err != nil {
-		if q.supersededBySnapshot(ob.next) {
+		if q.supersededBySnapshot(sub.next) {
 			return true, nil // the next call delivers the snapshot, or waits for it
 		}
 		return false, err
 	}
-	return true, ob.feedBatches(raw)
+	return true, sub.feedBatches(raw)
 }
 
 // supersededBySnapshot reports whether offset is no longer in the log because this node is installing a later snapshot.
@@ -173,31 +173,31 @@ func (q *Quorum) unpin() {
 }
 
 // feedSnapshot delivers a snapshot and moves the subscription to its end.
-func (q *Quorum) feedSnapshot(ob *observation, snapshot *snapshotHeader) error {
-	err := ob.observer.Snapshot(snapshot.ID, func(each func(value []byte) error) error {
+func (q *Quorum) feedSnapshot(sub *observation, snapshot *snapshotHeader) error {
+	err := sub.observer.Snapshot(snapshot.ID, func(each func(value []byte) error) error {
 		_, err := walkSnapshot(q.opts.FS, q.opts.Dir, snapshot.ID, "", each)
 		return err
 	})
-	ob.next = snapshot.ID.EndOffset
+	sub.next = snapshot.ID.EndOffset
 	return err
 }
 
 // feedBatches delivers complete batches, which must start at the subscription's position, and advances it.
 func (ob *observation) feedBatches(raw []byte) error {
-	return batch.ForEach(raw, func(h batch.Header, b []byte) error {
-		if h.BaseOffset != ob.next {
-			return fmt.Errorf("batch starts at offset %d, expected %d", h.BaseOffset, ob.next)
+	return batch.ForEach(raw, func(header batch.Header, b []byte) error {
+		if header.BaseOffset != ob.next {
+			return fmt.Errorf("batch starts at offset %d, expected %d", header.BaseOffset, ob.next)
 		}
 
 		out := Batch{
-			BaseOffset:  h.BaseOffset,
-			EndOffset:   h.NextOffset(),
-			Epoch:       h.PartitionLeaderEpoch,
-			TimestampMs: h.MaxTimestamp,
+			BaseOffset:  header.BaseOffset,
+			EndOffset:   header.NextOffset(),
+			Epoch:       header.PartitionLeaderEpoch,
+			TimestampMs: header.MaxTimestamp,
 			SizeInBytes: len(b),
 		}
-		if !h.IsControl() {
-			out.Records = make([][]byte, 0, h.Count)
+		if !header.IsControl() {
+			out.Records = make([][]byte, 0, header.Count)
 			err := eachValue(b, func(value []byte) error {
 				out.Records = append(out.Records, value)
 				return nil

@@ -42,8 +42,8 @@ func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 		return
 	}
 
-	now := q.opts.Clock.Now().UnixMilli()
-	o, known := q.remoteObservers[id]
+	nowMs := q.opts.Clock.Now().UnixMilli()
+	progress, known := q.remoteObservers[id]
 	if !known {
 		if len(q.remoteObservers) >= maxObservers {
 			return
@@ -51,20 +51,20 @@ func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 		if q.remoteObservers == nil {
 			q.remoteObservers = make(map[ObserverID]remoteObserver)
 		}
-		o.caughtUpMs = -1
+		progress.caughtUpMs = -1
 	}
 
 	// On a busy log an observer may never reach the current high watermark. If it has reached the one of its previous fetch,
 	// it was caught up at that time.
 	switch {
 	case offset >= q.highWatermark:
-		o.caughtUpMs = now
-	case known && offset >= o.committed:
-		o.caughtUpMs = o.fetchedMs
+		progress.caughtUpMs = nowMs
+	case known && offset >= progress.committed:
+		progress.caughtUpMs = progress.fetchedMs
 	}
 
-	o.offset, o.fetchedMs, o.committed = offset, now, q.highWatermark
-	q.remoteObservers[id] = o
+	progress.offset, progress.fetchedMs, progress.committed = offset, nowMs, q.highWatermark
+	q.remoteObservers[id] = progress
 }
 
 // observersLocked returns the observers that have fetched recently and are not members, sorted by node ID. It forgets the
@@ -74,18 +74,18 @@ func (q *Quorum) observersLocked() []ReplicaStatus {
 		return nil
 	}
 
-	oldest := q.opts.Clock.Now().Add(-observerTimeout).UnixMilli()
+	oldestMs := q.opts.Clock.Now().Add(-observerTimeout).UnixMilli()
 	var out []ReplicaStatus
-	for id, o := range q.remoteObservers {
-		m := q.members.ofNode(id.NodeID)
-		if added := m != nil && !m.Vacant() && m.DirectoryID == id.DirectoryID; added || o.fetchedMs < oldest {
+	for id, progress := range q.remoteObservers {
+		member := q.members.ofNode(id.NodeID)
+		if added := member != nil && !member.Vacant() && member.DirectoryID == id.DirectoryID; added || progress.fetchedMs < oldestMs {
 			delete(q.remoteObservers, id)
 			continue
 		}
 
-		r := ReplicaStatus{LogEndOffset: o.offset, LastFetchMs: o.fetchedMs, LastCaughtUpMs: o.caughtUpMs}
-		r.NodeID, r.DirectoryID = id.NodeID, id.DirectoryID
-		out = append(out, r)
+		status := ReplicaStatus{LogEndOffset: progress.offset, LastFetchMs: progress.fetchedMs, LastCaughtUpMs: progress.caughtUpMs}
+		status.NodeID, status.DirectoryID = id.NodeID, id.DirectoryID
+		out = append(out, status)
 	}
 
 	slices.SortFunc(out, func(a, b ReplicaStatus) int { return cmp.Compare(a.NodeID, b.NodeID) })

@@ -167,41 +167,41 @@ func (s *PeerState) Wire() *wire.RaftMessagesResponse {
 }
 
 // decodePeerState is the inverse of Wire.
-func decodePeerState(w *wire.RaftMessagesResponse) (s PeerState, err error) {
-	if w.State == nil {
+func decodePeerState(resp *wire.RaftMessagesResponse) (state PeerState, err error) {
+	if resp.State == nil {
 		return PeerState{}, fmt.Errorf("%w: the controller state is missing", errMessage)
 	}
-	s = PeerState{LeaderID: w.State.LeaderId, LastEpoch: w.State.LastEpoch, LastIndex: uint64(w.State.LastIndex)}
+	state = PeerState{LeaderID: resp.State.LeaderId, LastEpoch: resp.State.LastEpoch, LastIndex: uint64(resp.State.LastIndex)}
 
-	r := wire.NewReader(w.Detail)
-	s.ClusterID, s.NodeID = r.CompactString(), r.Int32()
-	s.Term = uint64(r.Int64())
-	s.Replicated = uint64(r.Int64())
-	s.Admitted = uint64(r.Int64())
-	s.First = uint64(r.Int64())
-	s.Active, s.Rejoining, s.InUse = r.Bool(), r.Bool(), r.Bool()
+	reader := wire.NewReader(resp.Detail)
+	state.ClusterID, state.NodeID = reader.CompactString(), reader.Int32()
+	state.Term = uint64(reader.Int64())
+	state.Replicated = uint64(reader.Int64())
+	state.Admitted = uint64(reader.Int64())
+	state.First = uint64(reader.Int64())
+	state.Active, state.Rejoining, state.InUse = reader.Bool(), reader.Bool(), reader.Bool()
 
-	n := r.UVarint()
-	if n > maxFingerprints || s.First > maxIndex {
-		return PeerState{}, fmt.Errorf("%w: %d fingerprints from index %d", errMessage, n, s.First)
+	count := reader.UVarint()
+	if count > maxFingerprints || state.First > maxIndex {
+		return PeerState{}, fmt.Errorf("%w: %d fingerprints from index %d", errMessage, count, state.First)
 	}
-	for range n {
-		s.Fingerprints = append(s.Fingerprints, uint64(r.Int64()))
+	for range count {
+		state.Fingerprints = append(state.Fingerprints, uint64(reader.Int64()))
 	}
 
-	config := r.CompactString()
+	config := reader.CompactString()
 	// RestorePlan is sent only if it is set.
-	if r.Remaining() >= len(s.RestorePlan) {
-		s.RestorePlan = r.UUID()
+	if reader.Remaining() >= len(state.RestorePlan) {
+		state.RestorePlan = reader.UUID()
 	}
 
-	if err = r.Err(); err == nil {
-		s.Members, s.Mode, err = decodeConfig([]byte(config))
+	if err = reader.Err(); err == nil {
+		state.Members, state.Mode, err = decodeConfig([]byte(config))
 	}
 	if err != nil {
 		return PeerState{}, fmt.Errorf("%w: failed to decode the controller state: %w", errMessage, err)
 	}
-	return s, nil
+	return state, nil
 }
 
 // QueryPeer sends a query to the controller at the other end of conn. It returns an error if that node is neither a
@@ -242,17 +242,17 @@ func (q *Quorum) HandleQuery(req *wire.RaftMessagesRequest) (*wire.RaftMessagesR
 		return nil, ErrClosed
 	}
 
-	s := q.stateLocked(req.NodeId, query.From)
+	state := q.stateLocked(req.NodeId, query.From)
 	if admitted {
-		s.Admitted = q.applied
+		state.Admitted = q.applied
 	}
-	return s.Wire(), nil
+	return state.Wire(), nil
 }
 
 // stateLocked returns this controller's state as reported to the node with ID requester. from is Query.From.
 func (q *Quorum) stateLocked(requester int32, from uint64) PeerState {
 	last := q.table.at(q.table.lastIndex())
-	s := PeerState{
+	state := PeerState{
 		LeaderID:   -1,
 		LastEpoch:  int32(last.term),
 		LastIndex:  last.index,
@@ -267,19 +267,19 @@ func (q *Quorum) stateLocked(requester int32, from uint64) PeerState {
 	}
 
 	if m := q.members.find(q.leaderLocked()); m != nil {
-		s.LeaderID = m.NodeID
+		state.LeaderID = m.NodeID
 	}
 	if m := q.members.ofNode(requester); m != nil {
-		s.InUse = q.inUseLocked(m.RaftID)
+		state.InUse = q.inUseLocked(m.RaftID)
 	}
 
 	if from > 0 && from <= last.index {
-		s.First = max(from, q.table.firstIndex())
-		for i := s.First; i <= last.index && i < from+maxFingerprints; i++ {
-			s.Fingerprints = append(s.Fingerprints, q.table.fingerprint(i))
+		state.First = max(from, q.table.firstIndex())
+		for i := state.First; i <= last.index && i < from+maxFingerprints; i++ {
+			state.Fingerprints = append(state.Fingerprints, q.table.fingerprint(i))
 		}
 	}
-	return s
+	return state
 }
 
 // knownMembersLocked returns the members, with every directory ID that this node knows filled in.

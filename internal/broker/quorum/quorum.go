@@ -131,15 +131,15 @@ type call struct {
 }
 
 // Open loads and validates the metadata directory. It does not contact other nodes; see Start.
-func Open(o Options) (*Quorum, error) {
-	o, err := o.withDefaults()
+func Open(opts Options) (*Quorum, error) {
+	opts, err := opts.withDefaults()
 	if err != nil {
 		return nil, fmt.Errorf("metadata quorum: %w", err)
 	}
 
 	q := &Quorum{
-		opts: o,
-		log:  o.Logger,
+		opts: opts,
+		log:  opts.Logger,
 		work: make(chan struct{}, 1),
 		stop: make(chan struct{}),
 
@@ -155,39 +155,39 @@ func Open(o Options) (*Quorum, error) {
 
 // open loads the files and creates the raft state machine.
 func (q *Quorum) open() error {
-	o := &q.opts
-	d, st, err := openDisk(o)
+	opts := &q.opts
+	disk, stored, err := openDisk(opts)
 	if err != nil {
 		return err
 	}
 
-	q.disk = d
-	q.table = st.table
-	q.hard = st.hard
-	q.snapshots = st.snapshots
+	q.disk = disk
+	q.table = stored.table
+	q.hard = stored.hard
+	q.snapshots = stored.snapshots
 
 	// Configuration changes after the snapshot take effect when their entries are applied.
-	if n := len(st.snapshots); n > 0 {
-		q.setConfLocked(st.applied, st.snapshots[n-1].Members, st.snapshots[n-1].Mode)
+	if n := len(stored.snapshots); n > 0 {
+		q.setConfLocked(stored.applied, stored.snapshots[n-1].Members, stored.snapshots[n-1].Mode)
 	} else {
-		q.members, q.history = o.Voters, []confAt{{members: o.Voters}}
+		q.members, q.history = opts.Voters, []confAt{{members: opts.Voters}}
 	}
 
-	q.applied, q.highWatermark = st.applied, q.table.endOffset(st.applied)
+	q.applied, q.highWatermark = stored.applied, q.table.endOffset(stored.applied)
 	q.stall.stored = q.hard.Term
 
 	if q.isObserver() {
 		q.leaderNode = -1
 		if err := q.adoptMirrored(); err != nil {
-			d.close(false)
+			disk.close(false)
 			return err
 		}
 		return nil
 	}
 
-	q.hard.Lost = q.hard.Lost || o.Rejoin
+	q.hard.Lost = q.hard.Lost || opts.Rejoin
 	if err := q.newRaft(); err != nil {
-		d.close(false)
+		disk.close(false)
 		return err
 	}
 	return nil

@@ -32,28 +32,28 @@ type Recovery struct {
 // Recover replaces the metadata log in dir with a snapshot that starts a new history, and returns the snapshot's ID. No
 // node may be using the directory. After a crash the directory contains either the old or the recovered log, and
 // Recover can be run again.
-func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
-	term := skipTerms(r.Old.Term, 100)
+func Recover(fsys vfs.FS, dir string, recovery Recovery) (SnapshotID, error) {
+	term := skipTerms(recovery.Old.Term, 100)
 	if term > maxTerm-termGap {
-		return SnapshotID{}, fmt.Errorf("epoch %d is too high for another recovery", r.Old.Term)
+		return SnapshotID{}, fmt.Errorf("epoch %d is too high for another recovery", recovery.Old.Term)
 	}
 
-	r.Self.RaftID, r.Self.Learner = InitialRaftID(r.Self.NodeID), false
-	ms := members{r.Self}
-	for _, m := range r.Vacant {
+	recovery.Self.RaftID, recovery.Self.Learner = InitialRaftID(recovery.Self.NodeID), false
+	ms := members{recovery.Self}
+	for _, m := range recovery.Vacant {
 		ms = append(ms, Member{RaftID: InitialRaftID(m.NodeID), NodeID: m.NodeID, Learner: true, Endpoints: m.Endpoints})
 	}
 	slices.SortFunc(ms, byRaftID)
 
 	header := snapshotHeader{
-		ID:              SnapshotID{EndOffset: max(r.Old.EndOffset, r.Old.LostEndOffset) + RecoveryOffsetGap, Epoch: int32(term)},
-		Index:           r.Old.lastIndex + RecoveryOffsetGap,
+		ID:              SnapshotID{EndOffset: max(recovery.Old.EndOffset, recovery.Old.LostEndOffset) + RecoveryOffsetGap, Epoch: int32(term)},
+		Index:           recovery.Old.lastIndex + RecoveryOffsetGap,
 		LastTimestampMs: sched.WallMs(sched.SystemClock{}),
 		Members:         ms,
-		Mode:            Mode{Dynamic: r.Dynamic, Recoveries: r.Old.Mode.Recoveries + 1},
+		Mode:            Mode{Dynamic: recovery.Dynamic, Recoveries: recovery.Old.Mode.Recoveries + 1},
 	}
 
-	if err := writePart(fsys, filepath.Join(dir, header.ID.String()+partSuffix), header, r.Records); err != nil {
+	if err := writePart(fsys, filepath.Join(dir, header.ID.String()+partSuffix), header, recovery.Records); err != nil {
 		return SnapshotID{}, err
 	}
 	if _, err := walkSnapshot(fsys, dir, header.ID, partSuffix, nil); err != nil {
@@ -61,8 +61,8 @@ func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 	}
 
 	// The remaining steps are the same as for installing a fetched snapshot, and the loader completes them.
-	h := hardState{RaftID: r.Self.RaftID, DirectoryID: r.Self.DirectoryID, Term: term, RestartOffset: header.ID.EndOffset}
-	if err := h.save(fsys, dir); err != nil {
+	hard := hardState{RaftID: recovery.Self.RaftID, DirectoryID: recovery.Self.DirectoryID, Term: term, RestartOffset: header.ID.EndOffset}
+	if err := hard.save(fsys, dir); err != nil {
 		return SnapshotID{}, err
 	}
 	if err := publishPart(fsys, dir, header.ID); err != nil {
@@ -76,7 +76,7 @@ func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 	}
 
 	d, _, err := tryDisk(&Options{
-		FS: fsys, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID,
+		FS: fsys, Dir: dir, RaftID: hard.RaftID, DirectoryID: hard.DirectoryID,
 		Clock: sched.SystemClock{}, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

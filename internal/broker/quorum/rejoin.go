@@ -131,34 +131,34 @@ func (q *Quorum) handleAction(action Action, nodeID int32, dir wire.UUID, done f
 			return 0, 0, nil, ErrUnknownMember
 		}
 
-		m := *old
+		member := *old
 		switch {
-		case action == ActionReadmit && q.inUseLocked(m.RaftID):
+		case action == ActionReadmit && q.inUseLocked(member.RaftID):
 			return 0, 0, nil, errInUse
 		case action == ActionReadmit:
-			m.Learner, m.DirectoryID = true, dir
-			return raftpb.ConfChangeAddLearnerNode, m.RaftID, q.members.with(m), nil
-		case action != ActionPromote || !m.Learner || m.DirectoryID != dir:
+			member.Learner, member.DirectoryID = true, dir
+			return raftpb.ConfChangeAddLearnerNode, member.RaftID, q.members.with(member), nil
+		case action != ActionPromote || !member.Learner || member.DirectoryID != dir:
 			return 0, 0, nil, ErrUnknownMember
-		case !q.caughtUpLocked(m.RaftID):
+		case !q.caughtUpLocked(member.RaftID):
 			return 0, 0, nil, ErrNotCaughtUp
 		}
 
-		m.Learner = false
-		return raftpb.ConfChangeAddNode, m.RaftID, q.members.with(m), nil
+		member.Learner = false
+		return raftpb.ConfChangeAddNode, member.RaftID, q.members.with(member), nil
 	})
 }
 
 // inUseLocked reports whether a member is this node, or has been its leader or follower within the last election timeout.
 func (q *Quorum) inUseLocked(raftID uint64) bool {
 	var lastContact time.Time
-	switch t := q.progress[raftID]; {
+	switch times := q.progress[raftID]; {
 	case raftID == q.opts.RaftID:
 		return q.lead != 0
 	case raftID == q.lead:
 		lastContact = q.survey.leaderContact
-	case t != nil && q.state == raft.StateLeader:
-		lastContact = t.lastResponse
+	case times != nil && q.state == raft.StateLeader:
+		lastContact = times.lastResponse
 	}
 	return !lastContact.IsZero() && q.opts.Clock.Now().Sub(lastContact) < q.opts.electionTimeout()
 }

@@ -16,18 +16,19 @@ type Retention struct {
 
 // snapshotsToRetainLocked returns the number of snapshots to retain after a new one was written.
 func (q *Quorum) snapshotsToRetainLocked() int {
-	r, n := q.opts.Retention, len(q.snapshots)
-	if r == nil || n < keptSnapshots {
+	limits, n := q.opts.Retention, len(q.snapshots)
+	if limits == nil || n < keptSnapshots {
 		return keptSnapshots
 	}
 
 	older, newest := &q.snapshots[n-2], &q.snapshots[n-1]
-	if r.Ms >= 0 && sched.WallMs(q.opts.Clock)-older.LastTimestampMs > r.Ms {
+	if limits.Ms >= 0 && sched.WallMs(q.opts.Clock)-older.LastTimestampMs > limits.Ms {
 		return 1
 	}
 
-	if r.Bytes >= 0 &&
-		q.snapshotBytes(older)+q.snapshotBytes(newest)+q.table.bytes(max(older.Index+1, q.table.firstIndex()), q.table.lastIndex()) > r.Bytes {
+	if limits.Bytes >= 0 &&
+		q.snapshotBytes(older)+q.snapshotBytes(newest)+
+			q.table.bytes(max(older.Index+1, q.table.firstIndex()), q.table.lastIndex()) > limits.Bytes {
 		return 1
 	}
 	return keptSnapshots

@@ -16,19 +16,19 @@ import (
 // Salvage is like Inspect, but also passes a snapshot and all later batches, committed or not, to o. If the directory is damaged,
 // it reads as far as an unbroken sequence of intact batches leads from offset 0 or from an intact snapshot.
 func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
-	s, damage := inspect(vfs.NewOverlay(fsys), dir, o)
+	stored, damage := inspect(vfs.NewOverlay(fsys), dir, o)
 	if !errors.Is(damage, ErrLostEntries) && !errors.Is(damage, ErrDamagedState) {
-		return s, damage
+		return stored, damage
 	}
 
 	overlay := vfs.NewOverlay(fsys)
 	old, _, _ := loadHardState(overlay, dir) // either file may be the damaged one
 	mark, _ := loadFlushMark(overlay, dir)
-	r, err := findRemains(overlay, dir)
+	intact, err := findRemains(overlay, dir)
 	if err != nil {
 		return Stored{}, err
 	}
-	start, batches := r.longestRun()
+	start, batches := intact.longestRun()
 
 	// Rebuild the directory from the intact parts, in the overlay only.
 	// The hard state is a stand-in. With the highest possible term, it passes the loader's checks against the log and the mark.
@@ -41,13 +41,13 @@ func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
 		return Stored{}, err
 	}
 
-	s, err = inspect(overlay, dir, o)
+	stored, err = inspect(overlay, dir, o)
 	// The result describes the stand-in, so the facts about the real hard state are filled in here.
-	s.Term, s.Damage = max(old.Term, mark.term, uint64(s.LastEpoch)), damage
-	s.RaftID = old.RaftID
-	s.HadPeers = len(old.Bindings) > 0
-	s.LostEndOffset = max(old.SyncedOffset, mark.offset, r.snapshotEnd, s.EndOffset)
-	return s, err
+	stored.Term, stored.Damage = max(old.Term, mark.term, uint64(stored.LastEpoch)), damage
+	stored.RaftID = old.RaftID
+	stored.HadPeers = len(old.Bindings) > 0
+	stored.LostEndOffset = max(old.SyncedOffset, mark.offset, intact.snapshotEnd, stored.EndOffset)
+	return stored, err
 }
 
 // remains holds the intact parts of a damaged metadata directory.
@@ -60,7 +60,7 @@ type remains struct {
 
 // findRemains collects the intact batches and snapshots in dir.
 func findRemains(fsys vfs.FS, dir string) (*remains, error) {
-	r := &remains{batches: map[int64][]byte{}, timestamps: map[int64]int64{}, starts: []SnapshotID{{}}}
+	intact := &remains{batches: map[int64][]byte{}, timestamps: map[int64]int64{}, starts: []SnapshotID{{}}}
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {
 		return nil, err
@@ -73,38 +73,38 @@ func findRemains(fsys vfs.FS, dir string) (*remains, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.addSegment(data)
+		intact.addSegment(data)
 	}
 
 	ids, err := listSnapshots(fsys, dir)
 	for _, id := range ids {
-		r.snapshotEnd = id.EndOffset
-		h, err := walkSnapshot(fsys, dir, id, "", nil)
+		intact.snapshotEnd = id.EndOffset
+		header, err := walkSnapshot(fsys, dir, id, "", nil)
 		if err != nil && !errors.Is(err, errSnapshot) {
 			return nil, err
 		}
 		// The timestamp reveals a file with the content of another snapshot.
-		if ms, ok := r.timestamps[id.EndOffset]; err == nil && (!ok || ms == h.LastTimestampMs) {
-			r.starts = append(r.starts, id)
+		if timestampMs, ok := intact.timestamps[id.EndOffset]; err == nil && (!ok || timestampMs == header.LastTimestampMs) {
+			intact.starts = append(intact.starts, id)
 		}
 	}
-	return r, err
+	return intact, err
 }
 
 // addSegment collects the batches with a valid CRC, skipping over any damage between them.
 func (r *remains) addSegment(data []byte) {
 	// next is the base offset that the following batch must have, or -1 at the start and after damage.
 	for next := int64(-1); len(data) >= batch.HeaderSize; {
-		h, raw, rest, err := batch.Next(data)
-		if err != nil || h.Count < 1 || h.LastOffsetDelta != h.Count-1 || !batch.CheckCRC(raw) {
+		header, raw, rest, err := batch.Next(data)
+		if err != nil || header.Count < 1 || header.LastOffsetDelta != header.Count-1 || !batch.CheckCRC(raw) {
 			data, next = data[1:], -1
 			continue
 
 		}
-		if next < 0 || h.BaseOffset == next { // the CRC does not cover the offset
-			r.batches[h.BaseOffset], r.timestamps[h.NextOffset()] = raw, h.MaxTimestamp
+		if next < 0 || header.BaseOffset == next { // the CRC does not cover the offset
+			r.batches[header.BaseOffset], r.timestamps[header.NextOffset()] = raw, header.MaxTimestamp
 		}
-		data, next = rest, h.NextOffset()
+		data, next = rest, header.NextOffset()
 	}
 }
 

@@ -61,16 +61,15 @@ func (s *sender) run() {
 	defer s.net.running.Done()
 	defer s.disconnect()
 	for {
-
 		// Without a connection the channel stays nil, which disables its case.
-		var over <-chan struct{}
+		var closed <-chan struct{}
 		if s.pipe != nil {
-			over = s.pipe.Done()
+			closed = s.pipe.Done()
 		}
 		select {
 		case <-s.net.stop:
 			return
-		case <-over:
+		case <-closed:
 			s.broken()
 		case <-s.wake:
 			s.sendAll()

@@ -23,32 +23,32 @@ type Committed struct {
 // of the batch that ends at offset; it is ignored for offset 0.
 func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Committed, error) {
 	q.mu.Lock()
-	c := Committed{HighWatermark: q.highWatermark, LogStartOffset: q.table.anchor.endOffset}
-	if h := q.snapshotForLocked(offset); h != nil && h.ID.EndOffset > offset {
-		c.Snapshot = &h.ID
+	result := Committed{HighWatermark: q.highWatermark, LogStartOffset: q.table.anchor.endOffset}
+	if snapshot := q.snapshotForLocked(offset); snapshot != nil && snapshot.ID.EndOffset > offset {
+		result.Snapshot = &snapshot.ID
 		q.mu.Unlock()
-		return c, nil
+		return result, nil
 	}
 
 	// An offset above the high watermark proves nothing: this controller may be behind the one that the observer used before.
 	if offset > 0 && offset <= q.highWatermark {
-		p, ok := q.table.find(offset)
-		if !ok || p.term != uint64(lastEpoch) {
-			c.Diverged, c.Diverging = true, SnapshotID{EndOffset: p.endOffset, Epoch: int32(p.term)}
+		pos, ok := q.table.find(offset)
+		if !ok || pos.term != uint64(lastEpoch) {
+			result.Diverged, result.Diverging = true, SnapshotID{EndOffset: pos.endOffset, Epoch: int32(pos.term)}
 		}
 	}
 
-	nothing := c.Diverged || offset >= q.highWatermark || offset < c.LogStartOffset
+	nothing := result.Diverged || offset >= q.highWatermark || offset < result.LogStartOffset
 	q.pins++
 	q.mu.Unlock()
 	defer q.unpin()
 	if nothing {
-		return c, nil
+		return result, nil
 	}
 
 	var err error
-	c.Batches, err = q.readCommitted(offset, maxBytes, c.HighWatermark)
-	return c, err
+	result.Batches, err = q.readCommitted(offset, maxBytes, result.HighWatermark)
+	return result, err
 }
 
 // AwaitCommitted blocks until the high watermark exceeds offset, maxWait elapses, or stop is closed.

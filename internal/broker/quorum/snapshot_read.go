@@ -75,30 +75,31 @@ func (r *snapshotReader) next() (batch.Header, []byte, error) {
 		return batch.Header{}, nil, err
 	}
 
-	h, err := batch.ParseHeader(head[:])
+	header, err := batch.ParseHeader(head[:])
 	switch {
 	case err != nil:
-		return h, nil, fmt.Errorf("%w: at position %d: %w", errSnapshot, r.pos, err)
-	case h.Size() > maxSnapshotBatchBytes || int64(h.Size()) > r.size-r.pos:
-		return h, nil, fmt.Errorf("%w: invalid batch size %d at position %d", errSnapshot, h.Size(), r.pos)
-	case h.BaseOffset != r.offset || h.PartitionLeaderEpoch != r.id.Epoch || h.Count < 1 || h.LastOffsetDelta != h.Count-1:
-		return h, nil, fmt.Errorf("%w: unexpected batch at position %d", errSnapshot, r.pos)
+		return header, nil, fmt.Errorf("%w: at position %d: %w", errSnapshot, r.pos, err)
+	case header.Size() > maxSnapshotBatchBytes || int64(header.Size()) > r.size-r.pos:
+		return header, nil, fmt.Errorf("%w: invalid batch size %d at position %d", errSnapshot, header.Size(), r.pos)
+	case header.BaseOffset != r.offset || header.PartitionLeaderEpoch != r.id.Epoch ||
+		header.Count < 1 || header.LastOffsetDelta != header.Count-1:
+		return header, nil, fmt.Errorf("%w: unexpected batch at position %d", errSnapshot, r.pos)
 	}
 
-	if cap(r.buf) < h.Size() {
-		r.buf = make([]byte, h.Size())
+	if cap(r.buf) < header.Size() {
+		r.buf = make([]byte, header.Size())
 	}
-	r.buf = r.buf[:h.Size()]
+	r.buf = r.buf[:header.Size()]
 	if err := vfs.ReadFull(r.file, r.buf, r.pos); err != nil {
-		return h, nil, err
+		return header, nil, err
 	}
 	if !batch.CheckCRC(r.buf) {
-		return h, nil, fmt.Errorf("%w: checksum mismatch at position %d", errSnapshot, r.pos)
+		return header, nil, fmt.Errorf("%w: checksum mismatch at position %d", errSnapshot, r.pos)
 	}
 
-	r.pos += int64(h.Size())
-	r.offset = h.NextOffset()
-	return h, r.buf, nil
+	r.pos += int64(header.Size())
+	r.offset = header.NextOffset()
+	return header, r.buf, nil
 }
 
 // header reads the first batch.
@@ -123,36 +124,36 @@ func (r *snapshotReader) header() (snapshotHeader, error) {
 
 // decodeSnapshotHeader decodes Kafka's SnapshotHeaderRecord, including the raft tagged field.
 func decodeSnapshotHeader(id SnapshotID, value []byte) (snapshotHeader, error) {
-	var rec wire.SnapshotHeaderRecord
-	r := wire.NewReader(value)
-	rec.Decode(r, 0)
-	if r.Err() != nil {
-		return snapshotHeader{}, fmt.Errorf("%w: header: %w", errSnapshot, r.Err())
+	var record wire.SnapshotHeaderRecord
+	reader := wire.NewReader(value)
+	record.Decode(reader, 0)
+	if reader.Err() != nil {
+		return snapshotHeader{}, fmt.Errorf("%w: header: %w", errSnapshot, reader.Err())
 	}
 
 	// Decode skips unknown tagged fields. Without them, the encoding ends with their count, which shows where they start.
-	tag, err := findTag(value, len(rec.Append(nil, 0))-1)
+	tag, err := findTag(value, len(record.Append(nil, 0))-1)
 	if err != nil {
 		return snapshotHeader{}, fmt.Errorf("%w: not written by brolga: %w", errSnapshot, err)
 	}
 
-	t := wire.NewReader(tag)
-	version, index := t.Int8(), uint64(t.Int64())
-	if t.Err() == nil && version > snapshotTagVersion {
+	tagReader := wire.NewReader(tag)
+	version, index := tagReader.Int8(), uint64(tagReader.Int64())
+	if tagReader.Err() == nil && version > snapshotTagVersion {
 		return snapshotHeader{}, newerFormat("snapshot "+id.String(), int(version), snapshotTagVersion)
 	}
-	if t.Err() != nil || version != snapshotTagVersion || index == 0 || index > maxIndex {
+	if tagReader.Err() != nil || version != snapshotTagVersion || index == 0 || index > maxIndex {
 		return snapshotHeader{}, fmt.Errorf("%w: invalid raft tagged field (version %d, index %d)", errSnapshot, version, index)
 	}
 
-	ms, mode, err := decodeConfig(t.Rest())
+	ms, mode, err := decodeConfig(tagReader.Rest())
 	if errors.Is(err, ErrNewerFormat) {
 		return snapshotHeader{}, err // not damage, so the loader must not skip the snapshot
 	}
 	if err != nil {
 		return snapshotHeader{}, fmt.Errorf("%w: %w", errSnapshot, err)
 	}
-	return snapshotHeader{ID: id, Index: index, LastTimestampMs: rec.LastContainedLogTimestamp, Members: ms, Mode: mode}, nil
+	return snapshotHeader{ID: id, Index: index, LastTimestampMs: record.LastContainedLogTimestamp, Members: ms, Mode: mode}, nil
 }
 
 // walkSnapshot reads and validates a whole snapshot, including its footer. fn, if not nil, is called with the value of
@@ -225,17 +226,17 @@ func firstRecord(raw []byte) (key, value []byte, err error) {
 
 // eachValue calls fn, which may be nil, for the value of each record of a batch.
 func eachValue(raw []byte, fn func(value []byte) error) error {
-	r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
+	reader, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 	if err != nil {
 		return err
 	}
-	for r.Next() {
+	for reader.Next() {
 		if fn == nil {
 			continue
 		}
-		if err := fn(r.Record().Value); err != nil {
+		if err := fn(reader.Record().Value); err != nil {
 			return err
 		}
 	}
-	return r.Err()
+	return reader.Err()
 }

@@ -49,22 +49,22 @@ func publishPart(fsys vfs.FS, dir string, id SnapshotID) error {
 
 // writePart writes and syncs a snapshot at the path part, without verifying it.
 func writePart(fsys vfs.FS, part string, header snapshotHeader, records func(add func(value []byte) error) error) error {
-	f, err := fsys.Open(part, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
+	file, err := fsys.Open(part, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err
 	}
 
-	w := &snapshotWriter{header: header, file: f, builder: batch.NewBuilder(batch.NoProducer())}
-	err = w.begin()
+	writer := &snapshotWriter{header: header, file: file, builder: batch.NewBuilder(batch.NoProducer())}
+	err = writer.begin()
 	if err == nil {
-		err = records(w.add)
+		err = records(writer.add)
 	}
 	if err == nil {
-		err = w.end()
+		err = writer.end()
 	}
 
-	if cerr := f.Close(); err == nil {
-		err = cerr
+	if closeErr := file.Close(); err == nil {
+		err = closeErr
 	}
 	return err
 }

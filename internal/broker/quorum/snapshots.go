@@ -76,31 +76,31 @@ func (q *Quorum) WriteSnapshot(endOffset int64, epoch int32, write func(add func
 // position, or if this node is an observer that does not know the membership at that position.
 func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 	q.mu.Lock()
-	p, ok := q.table.find(id.EndOffset)
-	if !ok || p.index == 0 || p.index > q.applied || p.term != uint64(id.Epoch) {
+	pos, ok := q.table.find(id.EndOffset)
+	if !ok || pos.index == 0 || pos.index > q.applied || pos.term != uint64(id.Epoch) {
 		q.mu.Unlock()
 		return nil, fmt.Errorf("%w: %v", ErrSnapshotPosition, id)
 	}
 
-	conf := q.confAtLocked(p.index)
-	if n := len(q.snapshots); (n > 0 && q.snapshots[n-1].Index >= p.index) || len(conf.members) == 0 {
+	conf := q.confAtLocked(pos.index)
+	if n := len(q.snapshots); (n > 0 && q.snapshots[n-1].Index >= pos.index) || len(conf.members) == 0 {
 		q.mu.Unlock()
 		return nil, nil
 	}
 
-	header := &snapshotHeader{ID: id, Index: p.index, Members: conf.members, Mode: conf.mode}
-	from := q.table.endOffset(p.index - 1)
+	header := &snapshotHeader{ID: id, Index: pos.index, Members: conf.members, Mode: conf.mode}
+	from := q.table.endOffset(pos.index - 1)
 	q.pins++
 	q.mu.Unlock()
 	defer q.unpin()
 
 	// The header needs the timestamp of the last batch. However low the limit, the read returns one whole batch.
-	raw, err := q.readCommitted(from, batch.HeaderSize, p.endOffset)
+	raw, err := q.readCommitted(from, batch.HeaderSize, pos.endOffset)
 	if err != nil {
 		return nil, err
 	}
-	h, err := batch.ParseHeader(raw)
-	header.LastTimestampMs = h.MaxTimestamp
+	lastBatch, err := batch.ParseHeader(raw)
+	header.LastTimestampMs = lastBatch.MaxTimestamp
 	return header, err
 }
 
@@ -120,9 +120,9 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	}
 
 	// A reader with a pin may have chosen a snapshot that it has not opened yet.
-	var old []snapshotHeader
+	var deletable []snapshotHeader
 	if q.pins == 0 {
-		old, q.obsoleteSnapshots = q.obsoleteSnapshots, nil
+		deletable, q.obsoleteSnapshots = q.obsoleteSnapshots, nil
 	}
 
 	q.bytesSinceSnapshot = q.table.bytes(header.Index+1, q.applied)
@@ -137,7 +137,7 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	}
 	q.mu.Unlock()
 
-	for _, h := range old {
+	for _, h := range deletable {
 		if err := q.opts.FS.Remove(filepath.Join(q.opts.Dir, h.ID.String())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("failed to remove metadata snapshot: %w", err)
 		}
@@ -182,17 +182,17 @@ func (q *Quorum) ReadSnapshot(id SnapshotID, position int64, maxBytes int) (part
 		}
 	}
 
-	r, err := openSnapshot(q.opts.FS, filepath.Join(q.opts.Dir, id.String()), id)
+	reader, err := openSnapshot(q.opts.FS, filepath.Join(q.opts.Dir, id.String()), id)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", ErrSnapshotNotFound, err)
 	}
-	defer r.close()
+	defer reader.close()
 
-	if position < 0 || position >= r.size || maxBytes <= 0 {
-		return nil, r.size, nil
+	if position < 0 || position >= reader.size || maxBytes <= 0 {
+		return nil, reader.size, nil
 	}
-	part = make([]byte, min(int64(maxBytes), r.size-position))
-	return part, r.size, vfs.ReadFull(r.file, part, position)
+	part = make([]byte, min(int64(maxBytes), reader.size-position))
+	return part, reader.size, vfs.ReadFull(reader.file, part, position)
 }
 
 func (q *Quorum) hasSnapshot(id SnapshotID) bool {

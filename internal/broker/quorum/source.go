@@ -102,19 +102,19 @@ type NetworkSourceOptions struct {
 }
 
 // NewNetworkSource returns a source that is not connected yet.
-func NewNetworkSource(o NetworkSourceOptions) *NetworkSource {
+func NewNetworkSource(opts NetworkSourceOptions) *NetworkSource {
 	s := &NetworkSource{
-		nodeID:      o.NodeID,
-		directoryID: o.DirectoryID,
-		clusterID:   o.ClusterID,
-		candidates:  o.Candidates,
-		addressOf:   o.AddressOf,
+		nodeID:      opts.NodeID,
+		directoryID: opts.DirectoryID,
+		clusterID:   opts.ClusterID,
+		candidates:  opts.Candidates,
+		addressOf:   opts.AddressOf,
 	}
 
-	o.Peer.RequestTimeout, o.Peer.ConnectTimeout = observeLimit, observeLimit
-	o.Peer.Repeatable = true // a broken connection then fails the request, so that Verify checks every new connection
-	s.diverged, s.observers, s.log = map[string]bool{}, map[string]bool{}, o.Logger
-	s.conn = peer.NewConn(o.Peer, s.address)
+	opts.Peer.RequestTimeout, opts.Peer.ConnectTimeout = observeLimit, observeLimit
+	opts.Peer.Repeatable = true // a broken connection then fails the request, so that Verify checks every new connection
+	s.diverged, s.observers, s.log = map[string]bool{}, map[string]bool{}, opts.Logger
+	s.conn = peer.NewConn(opts.Peer, s.address)
 	return s
 }
 
@@ -145,8 +145,8 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	}
 
 	state, err := QueryPeer(s.conn, s.nodeID, s.directoryID, query)
-	silent := err != nil
-	if !silent {
+	noResponse := err != nil
+	if !noResponse {
 		err = check(state)
 	}
 	if err == nil {
@@ -157,7 +157,7 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	}
 
 	s.mu.Lock()
-	if silent {
+	if noResponse {
 		s.unresponsive, s.unresponsiveEpoch, s.skipped = s.at, s.epoch, 0
 	}
 	s.at, s.verified = "", ""
@@ -184,12 +184,12 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 
 // Fetch implements Source.
 func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
-	f, err := s.fetch(offset, lastEpoch)
+	fetched, err := s.fetch(offset, lastEpoch)
 
 	// addressOf may call Endpoint, so it runs before mu is acquired.
 	leader := ""
-	if err == nil && f.LeaderID >= 0 {
-		leader, _ = s.addressOf(f.LeaderID)
+	if err == nil && fetched.LeaderID >= 0 {
+		leader, _ = s.addressOf(fetched.LeaderID)
 	}
 
 	s.mu.Lock()
@@ -201,16 +201,16 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 		s.skipped = 0
 		s.at = ""
 		s.verified = ""
-	case f.LeaderID < 0:
+	case fetched.LeaderID < 0:
 		s.at = "" // the controller has no leader and may be partitioned
 	default:
-		s.epoch = f.LeaderEpoch
+		s.epoch = fetched.LeaderEpoch
 		// Until the next election, a controller may keep naming a leader that has already failed this observer.
-		if leader != "" && (leader != s.unresponsive || f.LeaderEpoch > s.unresponsiveEpoch) {
+		if leader != "" && (leader != s.unresponsive || fetched.LeaderEpoch > s.unresponsiveEpoch) {
 			s.at = leader
 		}
 	}
-	return f, err
+	return fetched, err
 }
 
 // fetch sends one Fetch request to the current controller.
@@ -265,20 +265,22 @@ func (s *NetworkSource) Endpoint(nodeID int32) (string, bool) {
 }
 
 // fetched converts the partition of a Fetch response. A negative end offset marks an absent snapshot or diverging epoch.
-func (s *NetworkSource) fetched(p *wire.FetchResponsePartitionData) (Fetched, error) {
-	if p.ErrorCode != wire.None {
-		return Fetched{}, fmt.Errorf("failed to fetch the metadata log: %w", p.ErrorCode)
+func (s *NetworkSource) fetched(partition *wire.FetchResponsePartitionData) (Fetched, error) {
+	if partition.ErrorCode != wire.None {
+		return Fetched{}, fmt.Errorf("failed to fetch the metadata log: %w", partition.ErrorCode)
 	}
 
-	f := Fetched{LeaderID: p.CurrentLeader.LeaderId, LeaderEpoch: p.CurrentLeader.LeaderEpoch}
-	f.Batches, f.HighWatermark, f.LogStartOffset = p.Records, p.HighWatermark, p.LogStartOffset
-	if p.SnapshotId.EndOffset >= 0 {
-		f.Snapshot = &SnapshotID{EndOffset: p.SnapshotId.EndOffset, Epoch: p.SnapshotId.Epoch}
+	fetched := Fetched{LeaderID: partition.CurrentLeader.LeaderId, LeaderEpoch: partition.CurrentLeader.LeaderEpoch}
+	fetched.Batches, fetched.HighWatermark, fetched.LogStartOffset = partition.Records, partition.HighWatermark, partition.LogStartOffset
+	if partition.SnapshotId.EndOffset >= 0 {
+		fetched.Snapshot = &SnapshotID{EndOffset: partition.SnapshotId.EndOffset, Epoch: partition.SnapshotId.Epoch}
 	}
-	if p.DivergingEpoch.EndOffset >= 0 {
-		f.Diverged, f.Diverging = true, SnapshotID{EndOffset: p.DivergingEpoch.EndOffset, Epoch: p.DivergingEpoch.Epoch}
+	if partition.DivergingEpoch.EndOffset >= 0 {
+		fetched.Diverged, fetched.Diverging = true, SnapshotID{
+			EndOffset: partition.DivergingEpoch.EndOffset, Epoch: partition.DivergingEpoch.Epoch,
+		}
 	}
-	return f, nil
+	return fetched, nil
 }
 
 // FetchSnapshot implements Source. A retry after an error goes to the same controller, because others may not have this

@@ -99,104 +99,104 @@ func (q *Quorum) Status() Status {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
-	st := Status{LeaderID: -1, LeaderEpoch: int32(q.hard.Term), HighWatermark: q.highWatermark, LogEndOffset: q.table.end}
+	status := Status{LeaderID: -1, LeaderEpoch: int32(q.hard.Term), HighWatermark: q.highWatermark, LogEndOffset: q.table.end}
 	if m := q.members.find(q.leaderLocked()); m != nil {
-		st.LeaderID = m.NodeID
+		status.LeaderID = m.NodeID
 	}
 	if q.isObserver() {
-		st.LeaderID = q.leaderNode
+		status.LeaderID = q.leaderNode
 	}
 
-	st.Mode = q.modeLocked()
-	q.describeLocked(&st)
+	status.Mode = q.modeLocked()
+	q.describeLocked(&status)
 
 	match := map[uint64]uint64{}
 	if q.state == raft.StateLeader && q.failed == nil {
 		q.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) { match[id] = pr.Match })
-		st.LeadingFor = q.opts.Clock.Now().Sub(q.electedAt)
+		status.LeadingFor = q.opts.Clock.Now().Sub(q.electedAt)
 	}
 
 	for _, m := range q.members {
-		r := q.replicaStatusLocked(m, match)
+		replica := q.replicaStatusLocked(m, match)
 		switch {
 		case m.Vacant(): // a placeholder is not listed
 		case m.Learner:
-			st.Learners = append(st.Learners, r)
+			status.Learners = append(status.Learners, replica)
 		default:
-			st.Voters = append(st.Voters, r)
+			status.Voters = append(status.Voters, replica)
 		}
 	}
 
-	st.Observers = q.observersLocked()
-	return st
+	status.Observers = q.observersLocked()
+	return status
 }
 
-// describeLocked fills in the fields of st that describe this node.
-func (q *Quorum) describeLocked(st *Status) {
+// describeLocked fills in the fields of status that describe this node.
+func (q *Quorum) describeLocked(status *Status) {
 	term, _ := q.table.term(q.table.lastIndex())
-	st.LogEndEpoch = int32(term)
-	st.Vote = -1
-	st.Changing = q.confWait != nil
-	st.State = "follower"
+	status.LogEndEpoch = int32(term)
+	status.Vote = -1
+	status.Changing = q.confWait != nil
+	status.State = "follower"
 
 	if m := q.members.find(q.hard.Vote); m != nil {
-		st.Vote, st.VoteDirectory = m.NodeID, m.DirectoryID
+		status.Vote, status.VoteDirectory = m.NodeID, m.DirectoryID
 		if m.RaftID == q.opts.RaftID {
-			st.VoteDirectory = q.opts.DirectoryID
+			status.VoteDirectory = q.opts.DirectoryID
 		}
 	}
 
 	switch {
 	case q.isObserver():
-		st.State = "observer"
+		status.State = "observer"
 	case q.hasAbandonedLocked():
-		st.State = "unattached"
+		status.State = "unattached"
 	case q.state == raft.StateLeader:
-		st.State = "leader"
+		status.State = "leader"
 	case q.state == raft.StateCandidate:
-		st.State = "candidate"
+		status.State = "candidate"
 	case q.state == raft.StatePreCandidate:
-		st.State = "prospective"
+		status.State = "prospective"
 	case q.lead == 0:
-		st.State = "unattached"
+		status.State = "unattached"
 	}
 }
 
 // replicaStatusLocked returns the progress of a member. match holds the last index that each member has acknowledged, and
 // is empty unless this node is the leader.
-func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaStatus {
-	r := ReplicaStatus{Member: m, LogEndOffset: -1, LastFetchMs: -1, LastCaughtUpMs: -1}
-	if m.DirectoryID.IsZero() {
-		r.DirectoryID = q.hard.Bindings[m.RaftID]
+func (q *Quorum) replicaStatusLocked(member Member, match map[uint64]uint64) ReplicaStatus {
+	status := ReplicaStatus{Member: member, LogEndOffset: -1, LastFetchMs: -1, LastCaughtUpMs: -1}
+	if member.DirectoryID.IsZero() {
+		status.DirectoryID = q.hard.Bindings[member.RaftID]
 	}
 
-	if m.RaftID == q.opts.RaftID {
-		r.DirectoryID = q.opts.DirectoryID
-		r.LogEndOffset = q.table.end
-		r.LastFetchMs = sched.WallMs(q.opts.Clock)
-		r.LastCaughtUpMs = r.LastFetchMs
-		return r
+	if member.RaftID == q.opts.RaftID {
+		status.DirectoryID = q.opts.DirectoryID
+		status.LogEndOffset = q.table.end
+		status.LastFetchMs = sched.WallMs(q.opts.Clock)
+		status.LastCaughtUpMs = status.LastFetchMs
+		return status
 	}
 
-	index, known := match[m.RaftID]
+	index, known := match[member.RaftID]
 	if !known {
-		return r
+		return status
 	}
 
 	// An index outside the table has no known offset, for example if the follower needs a snapshot.
-	r.LogEndOffset = 0
+	status.LogEndOffset = 0
 	if index >= q.table.anchor.index && index <= q.table.lastIndex() && index > 0 {
-		r.LogEndOffset = q.table.endOffset(index)
+		status.LogEndOffset = q.table.endOffset(index)
 	}
 
-	t := q.timesLocked(m.RaftID)
-	if !t.lastResponse.IsZero() {
-		r.LastFetchMs = t.lastResponse.UnixMilli()
+	times := q.timesLocked(member.RaftID)
+	if !times.lastResponse.IsZero() {
+		status.LastFetchMs = times.lastResponse.UnixMilli()
 	}
-	if !t.lastCaughtUp.IsZero() {
-		r.LastCaughtUpMs = t.lastCaughtUp.UnixMilli()
+	if !times.lastCaughtUp.IsZero() {
+		status.LastCaughtUpMs = times.lastCaughtUp.UnixMilli()
 	}
-	return r
+	return status
 }
 
 // leaderLocked returns the raft ID of the leader, or 0 if there is none or this node has abandoned its leadership.

@@ -36,37 +36,37 @@ type origin struct {
 }
 
 // receiveLocked validates a message against the local state and passes it to raft.
-func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
-	if m.GetTo() != q.opts.RaftID || m.GetFrom() == q.opts.RaftID {
-		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(m.GetFrom()), q.members.name(m.GetTo()))
+func (q *Quorum) receiveLocked(from origin, msg *raftpb.Message) error {
+	if msg.GetTo() != q.opts.RaftID || msg.GetFrom() == q.opts.RaftID {
+		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(msg.GetFrom()), q.members.name(msg.GetTo()))
 	}
 
-	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || (m.GetTerm() < q.admission.term && q.hard.Lost) {
+	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || (msg.GetTerm() < q.admission.term && q.hard.Lost) {
 		return ErrStarting
 	}
 
 	// The history is checked first, because identifyLocked may durably bind the raft ID to the sender's directory.
-	if err := q.checkHistoryLocked(from, m); err != nil {
+	if err := q.checkHistoryLocked(from, msg); err != nil {
 		q.survey.requested = true
 		return err
 	}
-	known, err := q.identifyLocked(from, m)
+	known, err := q.identifyLocked(from, msg)
 	if err != nil || !known {
 		return err
 	}
 
 	// The leader's envelope says how far all members have stored the log. The cap keeps this node from claiming more than it has.
-	if m.GetFrom() == q.lead && m.GetTerm() == q.hard.Term {
+	if msg.GetFrom() == q.lead && msg.GetTerm() == q.hard.Term {
 		q.survey.leaderContact = q.opts.Clock.Now()
 		q.hard.Replicated = max(q.hard.Replicated, min(from.Replicated, q.applied))
 	}
 
 	// A message for which nil is returned here is dropped or deferred. That is no fault of the sender, so it gets no error.
-	switch m.GetType() {
+	switch msg.GetType() {
 	case raftpb.MsgHeartbeat:
-		if m.GetCommit() > q.table.lastIndex() {
+		if msg.GetCommit() > q.table.lastIndex() {
 			// The commit index in a heartbeat never exceeds the last entry that this node acknowledged.
-			q.handleShortLogLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", m.GetCommit(), q.table.lastIndex()))
+			q.handleShortLogLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", msg.GetCommit(), q.table.lastIndex()))
 			return ErrLostEntries
 		}
 	case raftpb.MsgVote, raftpb.MsgPreVote:
@@ -75,17 +75,17 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 		}
 	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
 		// Raft would trust the acknowledgment, and count entries that do not exist as replicated.
-		if !m.GetReject() && m.GetTerm() == q.hard.Term && m.GetIndex() > q.table.lastIndex() {
+		if !msg.GetReject() && msg.GetTerm() == q.hard.Term && msg.GetIndex() > q.table.lastIndex() {
 			return fmt.Errorf("%w: controller %s acknowledged entry %d, but the last entry is %d",
-				errMessage, q.members.name(m.GetFrom()), m.GetIndex(), q.table.lastIndex())
+				errMessage, q.members.name(msg.GetFrom()), msg.GetIndex(), q.table.lastIndex())
 		}
-		q.recordResponseLocked(m)
+		q.recordResponseLocked(msg)
 	case raftpb.MsgSnap:
-		if !q.snapshotReadyLocked(m) {
+		if !q.snapshotReadyLocked(msg) {
 			return nil
 		}
 	case raftpb.MsgVoteResp:
-		if q.earlyVoteLocked(from, m) {
+		if q.earlyVoteLocked(from, msg) {
 			return nil
 		}
 	case raftpb.MsgTimeoutNow:
@@ -94,14 +94,14 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 			return nil
 		}
 	}
-	return q.rn.Step(m)
+	return q.rn.Step(msg)
 }
 
 // identifyLocked binds a raft ID to the directory ID in its first message, so that a wiped voter cannot vote a second
 // time. known is false while the binding is being persisted; the message is deferred until then.
-func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err error) {
-	id := m.GetFrom()
-	dir, member := q.directoryLocked(id), q.members.find(id)
+func (q *Quorum) identifyLocked(from origin, msg *raftpb.Message) (known bool, err error) {
+	raftID := msg.GetFrom()
+	dir, member := q.directoryLocked(raftID), q.members.find(raftID)
 
 	switch {
 	case from.dir.IsZero():
@@ -109,19 +109,19 @@ func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err
 	case dir == from.dir:
 		return true, nil
 	case dir.IsZero() && (member == nil || !member.Vacant()): // first contact, which is bound below
-	case !raft.IsResponseMsg(m.GetType()) && from.To == q.opts.DirectoryID:
+	case !raft.IsResponseMsg(msg.GetType()) && from.To == q.opts.DirectoryID:
 		// The sender was readmitted in a part of the log that this node has not applied yet. Its requests are safe to
 		// process, because only responses count towards a majority.
 		return true, nil
 	default:
 		return false, fmt.Errorf("%w: controller %s is bound to directory %v, but sent a message from directory "+
-			"%v", ErrWrongDirectory, q.members.name(id), dir, from.dir)
+			"%v", ErrWrongDirectory, q.members.name(raftID), dir, from.dir)
 	}
 
 	// Nothing is processed until the binding is durable, because a restart would forget it.
-	if b := q.binding[id]; b != nil {
+	if b := q.binding[raftID]; b != nil {
 		if b.dir == from.dir && len(b.held) < maxUnboundMessages {
-			b.held = append(b.held, m)
+			b.held = append(b.held, msg)
 		}
 		return false, nil
 	}
@@ -129,8 +129,8 @@ func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err
 	if len(q.hard.Bindings)+len(q.binding) >= maxBindings {
 		return false, fmt.Errorf("%w: too many distinct raft IDs", errMessage)
 	}
-	b := &binding{raftID: id, dir: from.dir, held: []*raftpb.Message{m}}
-	q.binding[id] = b
+	b := &binding{raftID: raftID, dir: from.dir, held: []*raftpb.Message{msg}}
+	q.binding[raftID] = b
 	q.queueLocked(appendWork{bind: b})
 	return false, nil
 }
@@ -179,52 +179,52 @@ func (q *Quorum) boundLocked(b *binding) {
 
 // checkMessage performs the stateless validation of a message. It rejects messages that no controller sends or that
 // would make raft panic.
-func checkMessage(m *raftpb.Message) error {
-	switch m.GetType() {
+func checkMessage(msg *raftpb.Message) error {
+	switch msg.GetType() {
 	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
 		raftpb.MsgPreVoteResp, raftpb.MsgHeartbeat, raftpb.MsgHeartbeatResp, raftpb.MsgSnap, raftpb.MsgTimeoutNow:
 	default:
-		return fmt.Errorf("%w: type %v", errMessage, m.GetType())
+		return fmt.Errorf("%w: type %v", errMessage, msg.GetType())
 	}
 
-	if m.GetFrom() == 0 || m.GetFrom() >= 1<<63 || m.GetTerm() == 0 || m.GetTerm() > maxTerm || m.GetLogTerm() > maxTerm {
-		return fmt.Errorf("%w: from controller %s, term %d, log term %d", errMessage, nameOf(m.GetFrom()), m.GetTerm(), m.GetLogTerm())
+	if msg.GetFrom() == 0 || msg.GetFrom() >= 1<<63 || msg.GetTerm() == 0 || msg.GetTerm() > maxTerm || msg.GetLogTerm() > maxTerm {
+		return fmt.Errorf("%w: from controller %s, term %d, log term %d", errMessage, nameOf(msg.GetFrom()), msg.GetTerm(), msg.GetLogTerm())
 	}
-	if m.GetIndex() > maxIndex || m.GetCommit() > maxIndex || m.GetRejectHint() > maxIndex {
-		return fmt.Errorf("%w: index %d, commit %d", errMessage, m.GetIndex(), m.GetCommit())
-	}
-
-	if m.GetType() != raftpb.MsgApp && len(m.GetEntries()) > 0 {
-		return fmt.Errorf("%w: %v with entries", errMessage, m.GetType())
+	if msg.GetIndex() > maxIndex || msg.GetCommit() > maxIndex || msg.GetRejectHint() > maxIndex {
+		return fmt.Errorf("%w: index %d, commit %d", errMessage, msg.GetIndex(), msg.GetCommit())
 	}
 
-	if m.GetType() == raftpb.MsgSnap {
-		return checkSnapshotMessage(m)
+	if msg.GetType() != raftpb.MsgApp && len(msg.GetEntries()) > 0 {
+		return fmt.Errorf("%w: %v with entries", errMessage, msg.GetType())
 	}
-	return checkEntries(m)
+
+	if msg.GetType() == raftpb.MsgSnap {
+		return checkSnapshotMessage(msg)
+	}
+	return checkEntries(msg)
 }
 
 // checkEntries verifies that the entries of a message are contiguous and can be stored.
-func checkEntries(m *raftpb.Message) error {
-	term := m.GetLogTerm()
-	for i, e := range m.GetEntries() {
-		if e.GetIndex() != m.GetIndex()+1+uint64(i) || e.GetTerm() < term || e.GetTerm() > m.GetTerm() {
-			return fmt.Errorf("%w: entry %d of term %d after entry %d", errMessage, e.GetIndex(), e.GetTerm(), m.GetIndex()+uint64(i))
+func checkEntries(msg *raftpb.Message) error {
+	term := msg.GetLogTerm()
+	for i, entry := range msg.GetEntries() {
+		if entry.GetIndex() != msg.GetIndex()+1+uint64(i) || entry.GetTerm() < term || entry.GetTerm() > msg.GetTerm() {
+			return fmt.Errorf("%w: entry %d of term %d after entry %d", errMessage, entry.GetIndex(), entry.GetTerm(), msg.GetIndex()+uint64(i))
 		}
-		if err := checkEntry(e); err != nil {
+		if err := checkEntry(entry); err != nil {
 			return err
 		}
-		term = e.GetTerm()
+		term = entry.GetTerm()
 	}
 	return nil
 }
 
-func checkSnapshotMessage(m *raftpb.Message) error {
-	md := m.GetSnapshot().GetMetadata()
-	if md.GetIndex() == 0 || md.GetIndex() > maxIndex || md.GetTerm() == 0 || md.GetTerm() > m.GetTerm() {
-		return fmt.Errorf("%w: snapshot at index %d, term %d", errMessage, md.GetIndex(), md.GetTerm())
+func checkSnapshotMessage(msg *raftpb.Message) error {
+	metadata := msg.GetSnapshot().GetMetadata()
+	if metadata.GetIndex() == 0 || metadata.GetIndex() > maxIndex || metadata.GetTerm() == 0 || metadata.GetTerm() > msg.GetTerm() {
+		return fmt.Errorf("%w: snapshot at index %d, term %d", errMessage, metadata.GetIndex(), metadata.GetTerm())
 	}
-	if _, err := snapshotIDOf(m.GetSnapshot()); err != nil {
+	if _, err := snapshotIDOf(msg.GetSnapshot()); err != nil {
 		return fmt.Errorf("%w: %w", errMessage, err)
 	}
 	return nil

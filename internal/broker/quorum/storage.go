@@ -92,13 +92,13 @@ func (s *storage) readEntries(out []*raftpb.Entry, first, end uint64) ([]*raftpb
 		return nil, err
 	}
 
-	err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
-		r := s.table.refs[index-s.table.firstIndex()]
-		if h.BaseOffset != r.base || int32(len(b)) != r.size || h.PartitionLeaderEpoch != r.term || !batch.CheckCRC(b) {
-			return fmt.Errorf("the batch at offset %d does not match raft entry %d", r.base, index)
+	err = batch.ForEach(raw, func(header batch.Header, b []byte) error {
+		ref := s.table.refs[index-s.table.firstIndex()]
+		if header.BaseOffset != ref.base || int32(len(b)) != ref.size || header.PartitionLeaderEpoch != ref.term || !batch.CheckCRC(b) {
+			return fmt.Errorf("the batch at offset %d does not match raft entry %d", ref.base, index)
 		}
-		e, err := storedEntry(index, h, b)
-		out = append(out, e)
+		entry, err := storedEntry(index, header, b)
+		out = append(out, entry)
 		index++
 		return err
 	})

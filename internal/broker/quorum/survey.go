@@ -116,7 +116,7 @@ func (q *Quorum) runSurveys() {
 		if q.lead != 0 {
 			q.survey.inUseSince = time.Time{}
 		}
-		progress := q.lead != 0
+		hasLeader := q.lead != 0
 		others, query := q.members.without(q.opts.RaftID), q.queryLocked()
 		q.mu.Unlock()
 
@@ -129,7 +129,7 @@ func (q *Quorum) runSurveys() {
 		switch {
 		case !urgent:
 			pause = maxSurveyPause
-		case progress:
+		case hasLeader:
 			pause = minSurveyPause
 		default:
 			pause = min(pause+pause/8, maxSurveyPause/2)
@@ -175,26 +175,26 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 // evaluateLocked acts on the responses received so far; complete means that no more will arrive. It returns the raft ID
 // of the active controller if that controller has responded and shares this history, and 0 otherwise.
 func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uint64) {
-	var t surveyResult
-	for _, r := range responses {
-		err := q.compareLocked(&r.PeerState)
+	var result surveyResult
+	for _, resp := range responses {
+		err := q.compareLocked(&resp.PeerState)
 		switch {
 		case errors.Is(err, ErrSuperseded):
 			q.failLocked(err)
 			return 0
-		case err != nil && q.lead == 0 && q.isOwnLeaderLocked(&r.PeerState):
+		case err != nil && q.lead == 0 && q.isOwnLeaderLocked(&resp.PeerState):
 			q.failLocked(fmt.Errorf("%w, or this controller's log is outdated: %w", ErrMajorityLost, err))
 			return 0
-		case err == nil && r.Active:
-			q.followLocked(&r.PeerState)
-			return r.member.RaftID
-		case r.member.Learner: // a learner does not count toward a majority
+		case err == nil && resp.Active:
+			q.followLocked(&resp.PeerState)
+			return resp.member.RaftID
+		case resp.member.Learner: // a learner does not count toward a majority
 		case err != nil:
-			t.diverged, t.reason = append(t.diverged, r.member.NodeID), err
-		case r.Rejoining:
-			t.lost = append(t.lost, r.member.NodeID)
-		case q.agreesLocked(&r):
-			t.agreeing = append(t.agreeing, r)
+			result.diverged, result.reason = append(result.diverged, resp.member.NodeID), err
+		case resp.Rejoining:
+			result.lost = append(result.lost, resp.member.NodeID)
+		case q.agreesLocked(&resp):
+			result.agreeing = append(result.agreeing, resp)
 		}
 	}
 
@@ -204,30 +204,31 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 	}
 
 	if complete { // the leader may be the process with this node ID
-		q.checkDuplicateLocked(slices.ContainsFunc(t.agreeing, func(r response) bool { return r.InUse }))
+		q.checkDuplicateLocked(slices.ContainsFunc(result.agreeing, func(r response) bool { return r.InUse }))
 	}
-	for _, r := range t.agreeing {
+	for _, r := range result.agreeing {
 		q.checkOwnLogLocked(&r.PeerState)
 	}
 
 	majority := q.members.voters()/2 + 1
 	switch empty := q.table.lastIndex() == 0; {
-	case empty && len(t.diverged) > 0 && complete:
-		q.failLocked(t.reason) // an empty log differs from another only by its cluster ID
-	case q.members.voters()-len(t.diverged) < majority:
-		q.failLocked(fmt.Errorf("%w, because controllers %v have a different log: %w", ErrMajorityLost, t.diverged, t.reason))
+	case empty && len(result.diverged) > 0 && complete:
+		q.failLocked(result.reason) // an empty log differs from another only by its cluster ID
+	case q.members.voters()-len(result.diverged) < majority:
+		q.failLocked(fmt.Errorf("%w, because controllers %v have a different log: %w", ErrMajorityLost, result.diverged, result.reason))
 	case !q.mayVoteLocked():
 		q.logWaitLocked("Waiting for the other voters to elect a leader, because this controller's metadata log is incomplete")
-	case !empty && q.members.voters()-len(t.diverged)-len(t.lost) < majority:
-		q.failLocked(fmt.Errorf("%w: controllers %v have started with empty or outdated disks", ErrMajorityLost, append(t.lost, t.diverged...)))
+	case !empty && q.members.voters()-len(result.diverged)-len(result.lost) < majority:
+		q.failLocked(fmt.Errorf("%w: controllers %v have started with empty or outdated disks",
+			ErrMajorityLost, append(result.lost, result.diverged...)))
 	case q.isFreshLocked():
 		if complete {
-			q.evaluateFreshLocked(responses, t)
+			q.evaluateFreshLocked(responses, result)
 		}
-	case len(t.agreeing)+1 >= majority: // the 1 is this controller
+	case len(result.agreeing)+1 >= majority: // the 1 is this controller
 		q.survey.unverified = false
 		if complete {
-			q.releaseInTurnLocked(t)
+			q.releaseInTurnLocked(result)
 		}
 	}
 	return 0
@@ -244,17 +245,17 @@ func (q *Quorum) isOwnLeaderLocked(peer *PeerState) bool {
 func (q *Quorum) isFreshLocked() bool { return q.hard.Term == 0 && !q.hard.Lost }
 
 // agreesLocked reports whether a voter that shares this history counts toward a majority.
-func (q *Quorum) agreesLocked(r *response) bool {
-	if r.LastIndex == 0 && !slices.Equal(NodeIDs(r.Members), NodeIDs(q.members)) {
+func (q *Quorum) agreesLocked(resp *response) bool {
+	if resp.LastIndex == 0 && !slices.Equal(NodeIDs(resp.Members), NodeIDs(q.members)) {
 		q.logWaitLocked(fmt.Sprintf("Controller %d is configured with the voters %v, but this controller with %v; use the same list on all "+
 			"nodes",
-			r.NodeID, NodeIDs(r.Members), NodeIDs(q.members)))
+			resp.NodeID, NodeIDs(resp.Members), NodeIDs(q.members)))
 		return false
 	}
 
 	// A voter that has lost its disk, or part of its log, may not have noticed yet. It is going to rejoin, and has no vote then.
-	wiped := r.Term == 0 && q.table.lastIndex() > 0 && !q.directoryLocked(r.member.RaftID).IsZero()
-	return !wiped && r.LastIndex >= q.hard.Replicated
+	wiped := resp.Term == 0 && q.table.lastIndex() > 0 && !q.directoryLocked(resp.member.RaftID).IsZero()
+	return !wiped && resp.LastIndex >= q.hard.Replicated
 }
 
 // checkOwnLogLocked starts the rejoin procedure if a peer's state shows that this controller has lost entries.
@@ -263,12 +264,12 @@ func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
 		return
 	}
 
-	me := peer.Member(q.opts.NodeID)
+	self := peer.Member(q.opts.NodeID)
 	switch fresh := q.isFreshLocked() && q.survey.unverified; {
 	case fresh && !q.checkVoterSetLocked(peer): // the quorum has stopped
 	case fresh && !peer.NeverContacted(q.opts.NodeID):
 		q.handleLostEntriesLocked("the cluster has a metadata log but this disk has none")
-	case me == nil || me.Learner: // Replicated may date from before this controller was added
+	case self == nil || self.Learner: // Replicated may date from before this controller was added
 	case peer.Replicated > q.table.lastIndex():
 		q.handleShortLogLocked("its metadata log is shorter than it was before, for example after a restore from a backup")
 	}
@@ -304,16 +305,16 @@ func (q *Quorum) followLocked(leader *PeerState) {
 		return
 	}
 
-	me := leader.Member(q.opts.NodeID)
+	self := leader.Member(q.opts.NodeID)
 	switch incomplete := q.hard.Lost || (q.isFreshLocked() && q.survey.unverified); {
 	case leader.Term < q.hard.Term && !incomplete:
 		// A leader of an earlier term may have been deposed, so the checks of the membership below do not apply.
 		q.checkOwnLogLocked(leader)
-	case me == nil || me.RaftID != q.opts.RaftID:
+	case self == nil || self.RaftID != q.opts.RaftID:
 		if incomplete {
 			q.failLocked(ErrNotMember)
 		}
-	case me.Vacant() || (!me.DirectoryID.IsZero() && me.DirectoryID != q.opts.DirectoryID):
+	case self.Vacant() || (!self.DirectoryID.IsZero() && self.DirectoryID != q.opts.DirectoryID):
 		q.handleLostEntriesLocked("its node ID is registered in the quorum with a different directory ID")
 	default:
 		q.checkOwnLogLocked(leader)
@@ -337,34 +338,33 @@ func (q *Quorum) checkDuplicateLocked(inUse bool) {
 
 // evaluateFreshLocked decides whether a controller that has never voted may do so. A case that changes nothing leaves the
 // decision to a later survey.
-func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
-
+func (q *Quorum) evaluateFreshLocked(responses []response, result surveyResult) {
 	voters := q.members.voters()
-	begun := slices.ContainsFunc(t.agreeing, func(r response) bool { return r.Term > 0 || r.LastIndex > 0 })
+	begun := slices.ContainsFunc(result.agreeing, func(r response) bool { return r.Term > 0 || r.LastIndex > 0 })
 	switch {
-	case q.failed != nil || len(t.agreeing)+1 <= voters/2: // stopped, or without a majority
+	case q.failed != nil || len(result.agreeing)+1 <= voters/2: // stopped, or without a majority
 	case begun:
 		q.survey.unverified = false // this controller starts elections only after it has learned the current term
-	case len(t.lost) > 0: // a rejoining voter shows that the cluster has had a log
-	case len(t.agreeing)+1 == voters: // every voter has reported that it has no log
+	case len(result.lost) > 0: // a rejoining voter shows that the cluster has had a log
+	case len(result.agreeing)+1 == voters: // every voter has reported that it has no log
 		q.survey.unverified = false
-		q.releaseInTurnLocked(t)
+		q.releaseInTurnLocked(result)
 	case q.opts.AwaitAllVoters:
 		missing := slices.DeleteFunc(NodeIDs(q.members), func(id int32) bool {
-			return id == q.opts.NodeID || slices.ContainsFunc(t.agreeing, func(r response) bool { return r.NodeID == id })
+			return id == q.opts.NodeID || slices.ContainsFunc(result.agreeing, func(r response) bool { return r.NodeID == id })
 		})
 		q.logWaitLocked(fmt.Sprintf("This node has no metadata log and is waiting for the controllers %v, which may have one. If the "+
 			"cluster has run before, mount this node's volume and restart it. If the cluster is new, start all voters, or set "+
 			"controller.quorum.first.start.voters=majority on the running ones for the first start", missing))
 	case q.opts.Clock.Now().Sub(q.survey.began) >= firstStartTimeout &&
-		!slices.ContainsFunc(t.agreeing, func(r response) bool { return r.member.RaftID < q.opts.RaftID }):
+		!slices.ContainsFunc(result.agreeing, func(r response) bool { return r.member.RaftID < q.opts.RaftID }):
 		q.log.Warn("Creating a new metadata log although some voters are unreachable", "responding", len(responses)+1, "voters", voters)
 
 		// Skip ahead by stepping a message with a higher term, which raft adopts. The missing voters may have a log
 		// whose terms must not be reused.
 		q.stepLocked(&raftpb.Message{
 			Type:   raftpb.MsgAppResp.Enum(),
-			From:   new(t.agreeing[0].member.RaftID),
+			From:   new(result.agreeing[0].member.RaftID),
 			To:     new(q.opts.RaftID),
 			Term:   new(skipTerms(0, 1000)),
 			Reject: new(true),
@@ -377,24 +377,24 @@ func (q *Quorum) evaluateFreshLocked(responses []response, t surveyResult) {
 // releaseInTurnLocked allows this controller to start an election, with a delay that gives precedence to voters with an
 // equal log and a lower raft ID. It first waits a limited time for missing voters and for any voter with a newer log,
 // so that uncommitted entries are preserved.
-func (q *Quorum) releaseInTurnLocked(t surveyResult) {
+func (q *Quorum) releaseInTurnLocked(result surveyResult) {
 	if !q.survey.holding {
 		return
 	}
 
 	last := q.table.at(q.table.lastIndex())
-	waited, before := q.opts.Clock.Now().Sub(q.survey.began), 0
-	for _, r := range t.agreeing {
-		remote := position{index: r.LastIndex, term: uint64(r.LastEpoch)}
+	waited, rank := q.opts.Clock.Now().Sub(q.survey.began), 0
+	for _, resp := range result.agreeing {
+		remote := position{index: resp.LastIndex, term: uint64(resp.LastEpoch)}
 		switch {
 		case isNewer(remote, last) && waited < newerVoterTimeout:
 			return
-		case !isNewer(last, remote) && r.member.RaftID < q.opts.RaftID:
-			before++
+		case !isNewer(last, remote) && resp.member.RaftID < q.opts.RaftID:
+			rank++
 		}
 	}
 
-	if len(t.agreeing)+len(t.lost)+len(t.diverged)+1 < q.members.voters() {
+	if len(result.agreeing)+len(result.lost)+len(result.diverged)+1 < q.members.voters() {
 		if waited < missingVoterTimeout {
 			return
 		}
@@ -402,16 +402,16 @@ func (q *Quorum) releaseInTurnLocked(t surveyResult) {
 	}
 
 	q.survey.holding = false
-	q.campaignAfterLocked(time.Duration(before) * rankPause)
+	q.campaignAfterLocked(time.Duration(rank) * rankPause)
 }
 
 // isNewer reports whether a log that ends at a is more up to date than one that ends at b, by raft's rules.
 func isNewer(a, b position) bool { return a.term > b.term || (a.term == b.term && a.index > b.index) }
 
 // campaignAfterLocked calls campaignAfter once the mutex has been released, unless this node is the leader.
-func (q *Quorum) campaignAfterLocked(d time.Duration) {
+func (q *Quorum) campaignAfterLocked(delay time.Duration) {
 	if q.state != raft.StateLeader {
-		q.effects.calls = append(q.effects.calls, call{done: func(error) { q.campaignAfter(d, deadLeaderAttempts) }})
+		q.effects.calls = append(q.effects.calls, call{done: func(error) { q.campaignAfter(delay, deadLeaderAttempts) }})
 	}
 }
 

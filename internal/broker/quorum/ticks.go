@@ -39,15 +39,15 @@ func (q *Quorum) rearmLocked() {
 		return
 	}
 
-	d := time.Duration(q.opts.TickMs) * time.Millisecond
+	interval := time.Duration(q.opts.TickMs) * time.Millisecond
 	switch {
 	case q.aloneLocked() && q.state == raft.StateLeader:
 		q.ticking = false
 		return
 	case q.ticker == nil:
-		q.ticker = q.opts.Clock.AfterFunc(d, func() { q.tick(true) })
+		q.ticker = q.opts.Clock.AfterFunc(interval, func() { q.tick(true) })
 	default:
-		q.ticker.Reset(d)
+		q.ticker.Reset(interval)
 	}
 	q.ticking = true
 }
@@ -60,13 +60,13 @@ func (q *Quorum) releaseSnapshotsLocked() {
 
 	var stuck []uint64
 	q.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		t := q.timesLocked(id)
+		times := q.timesLocked(id)
 		if pr.State != tracker.StateSnapshot {
-			t.snapshotTicks = 0
+			times.snapshotTicks = 0
 			return
 		}
-		if t.snapshotTicks++; t.snapshotTicks >= snapshotTimeoutTicks {
-			t.snapshotTicks = 0
+		if times.snapshotTicks++; times.snapshotTicks >= snapshotTimeoutTicks {
+			times.snapshotTicks = 0
 			stuck = append(stuck, id)
 		}
 	})

@@ -54,31 +54,31 @@ type Network struct {
 }
 
 // NewNetwork returns a Network without connections.
-func NewNetwork(o NetworkOptions) *Network {
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
+func NewNetwork(opts NetworkOptions) *Network {
+	if opts.Logger == nil {
+		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	if o.RetryBackoff == 0 {
-		o.RetryBackoff = minRedial
+	if opts.RetryBackoff == 0 {
+		opts.RetryBackoff = minRedial
 	}
-	if o.Dead == nil {
-		o.Dead = func(uint64) {}
+	if opts.Dead == nil {
+		opts.Dead = func(uint64) {}
 	}
-	if o.Name == nil {
-		o.Name = nameOf
+	if opts.Name == nil {
+		opts.Name = nameOf
 	}
-	if o.Unreachable == nil {
-		o.Unreachable = func(uint64) {}
+	if opts.Unreachable == nil {
+		opts.Unreachable = func(uint64) {}
 	}
-	if o.Envelope == nil {
-		o.Envelope = func(uint64) Envelope { return Envelope{} }
+	if opts.Envelope == nil {
+		opts.Envelope = func(uint64) Envelope { return Envelope{} }
 	}
-	if o.Rejected == nil {
-		o.Rejected = func() {}
+	if opts.Rejected == nil {
+		opts.Rejected = func() {}
 	}
 
 	return &Network{
-		o:       o,
+		o:       opts,
 		stop:    make(chan struct{}),
 		senders: make(map[lane]*sender),
 		fetches: make(map[uint64]*peer.Conn),
@@ -151,19 +151,19 @@ func (w *Network) Query(raftID uint64, query Query) (PeerState, error) {
 }
 
 // conn returns the connection to a controller in conns, and creates it if needed.
-func (w *Network) conn(conns map[uint64]*peer.Conn, from uint64, negotiate bool) (*peer.Conn, error) {
+func (w *Network) conn(conns map[uint64]*peer.Conn, raftID uint64, negotiate bool) (*peer.Conn, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed || w.queriesClosed {
 		return nil, ErrClosed
 	}
 
-	conn := conns[from]
+	conn := conns[raftID]
 	if conn == nil {
-		o := w.o.Peer
-		o.Negotiate = o.Negotiate && negotiate
-		conn = peer.NewConn(o, func() (string, bool) { return w.o.Address(from) })
-		conns[from] = conn
+		opts := w.o.Peer
+		opts.Negotiate = opts.Negotiate && negotiate
+		conn = peer.NewConn(opts, func() (string, bool) { return w.o.Address(raftID) })
+		conns[raftID] = conn
 	}
 	return conn, nil
 }
@@ -220,11 +220,11 @@ func RequestSnapshot(conn *peer.Conn, clusterID string, nodeID int32, id Snapsho
 		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", errMessage)
 	}
 
-	p := &resp.Topics[0].Partitions[0]
-	if p.ErrorCode != wire.None {
-		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", p.ErrorCode)
+	partition := &resp.Topics[0].Partitions[0]
+	if partition.ErrorCode != wire.None {
+		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", partition.ErrorCode)
 	}
-	return p.UnalignedRecords, p.Size, nil
+	return partition.UnalignedRecords, partition.Size, nil
 }
 
 // metadataTopic is the topic name of the metadata log.

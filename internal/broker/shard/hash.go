@@ -6,22 +6,22 @@ import "math"
 // String.hashCode, which operates on UTF-16 code units, modulo the number of partitions. As in Kafka, the absolute
 // value of math.MinInt32 is 0.
 func PartitionOf(id string, partitions int32) int32 {
-	var h int32
+	var hash int32
 	for _, r := range id {
 		if r < 0x10000 {
-			h = 31*h + r
+			hash = 31*hash + r
 			continue
 		}
 		// Java stores such a character as a surrogate pair.
 		high, low := 0xd800+(r-0x10000)>>10, 0xdc00+(r-0x10000)&0x3ff
-		h = 31*(31*h+high) + low
+		hash = 31*(31*hash+high) + low
 	}
 
 	switch {
-	case h == math.MinInt32:
+	case hash == math.MinInt32:
 		return 0
-	case h < 0:
-		h = -h
+	case hash < 0:
+		hash = -hash
 	}
-	return h % partitions
+	return hash % partitions
 }

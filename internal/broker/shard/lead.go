@@ -156,11 +156,11 @@ func (s *Shard) unload(err error) {
 	s.leading = false
 
 	for s.waiting.len() > 0 {
-		w := s.waiting.pop()
-		if w.read {
-			w.done(err)
+		pending := s.waiting.pop()
+		if pending.read {
+			pending.done(err)
 		} else {
-			w.done(ErrUnknownOutcome)
+			pending.done(ErrUnknownOutcome)
 		}
 	}
 

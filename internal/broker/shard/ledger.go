@@ -126,18 +126,18 @@ func (l *Ledger) update(id uint64, change func(*account)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	a, exists := l.accounts[id]
+	acct, exists := l.accounts[id]
 	if !exists {
-		a.owner = l.idle
+		acct.owner = l.idle
 	}
 
-	before := a.bytes
-	change(&a)
-	l.used += a.bytes - before
+	before := acct.bytes
+	change(&acct)
+	l.used += acct.bytes - before
 
-	a.rejected = a.rejected && a.requests > 0
-	l.accounts[id] = a
-	if a.bytes == 0 && a.requests == 0 {
+	acct.rejected = acct.rejected && acct.requests > 0
+	l.accounts[id] = acct
+	if acct.bytes == 0 && acct.requests == 0 {
 		delete(l.accounts, id)
 	}
 }
@@ -169,28 +169,28 @@ const pendingBytes = 300
 
 // entryOf returns the hash of a record's key, and its memory. A tombstone has none. Sizes are rounded, so that replacing a record
 // rarely counts as growth.
-func (l *Ledger) entryOf(r Record) (uint64, entry) {
+func (l *Ledger) entryOf(record Record) (uint64, entry) {
 	const overhead, factor, step = 240, 3, 32
 	const shortBytes = 96 // overhead includes the key and value of an ordinary offset
 
 	// The ID is the string after the key's type. A malformed key is charged to whatever can be read of it.
 	var key wire.Reader
-	key.Reset(r.Key)
+	key.Reset(record.Key)
 	key.Int16() // the type
 	length := max(int(key.Int16()), 0)
-	id := r.Key[len(r.Key)-key.Remaining():]
+	id := record.Key[len(record.Key)-key.Remaining():]
 	e := entry{id: maphash.Bytes(l.seed, id[:min(length, len(id))])}
 
-	if r.Value != nil {
-		e.bytes = overhead + factor*int64(max(0, len(r.Key)+len(r.Value)-shortBytes)/step*step)
-		if r.Txn.Kind == InTransaction {
+	if record.Value != nil {
+		e.bytes = overhead + factor*int64(max(0, len(record.Key)+len(record.Value)-shortBytes)/step*step)
+		if record.Txn.Kind == InTransaction {
 			e.bytes += pendingBytes
 		}
 		if l.o.Extra != nil {
-			e.bytes += l.o.Extra(r)
+			e.bytes += l.o.Extra(record)
 		}
 	}
-	return maphash.Bytes(l.seed, r.Key), e
+	return maphash.Bytes(l.seed, record.Key), e
 }
 
 // entries are indexed by the hash of a key.
@@ -231,27 +231,27 @@ func newMetered(m Machine, l *Ledger) *metered {
 }
 
 // Replay implements Machine.
-func (m *metered) Replay(offset int64, r Record) error {
-	l, producer := m.ledger, r.Txn.ProducerID
+func (m *metered) Replay(offset int64, record Record) error {
+	ledger, producer := m.ledger, record.Txn.ProducerID
 	// A commit turns the transaction's records into live ones. Their pending entries are released below, as after an abort.
-	if r.Txn.Kind == Commits {
+	if record.Txn.Kind == Commits {
 		for key, e := range m.pending[producer] {
-			l.set(m.live, key, entry{e.id, e.bytes - pendingBytes})
+			ledger.set(m.live, key, entry{e.id, e.bytes - pendingBytes})
 		}
 	}
 
-	if r.Txn.Ends() {
-		l.clear(m.pending[producer])
+	if record.Txn.Ends() {
+		ledger.clear(m.pending[producer])
 		delete(m.pending, producer)
 	} else {
-		if r.Txn.Kind == InTransaction && m.pending[producer] == nil {
+		if record.Txn.Kind == InTransaction && m.pending[producer] == nil {
 			m.pending[producer] = entries{}
 		}
-		key, e := l.entryOf(r)
-		l.set(m.entriesFor(r), key, e)
+		key, e := ledger.entryOf(record)
+		ledger.set(m.entriesFor(record), key, e)
 	}
 
-	return m.Machine.Replay(offset, r)
+	return m.Machine.Replay(offset, record)
 }
 
 // entriesFor returns the entries that a record belongs to. They are nil for a transaction that has no records yet.
@@ -282,15 +282,15 @@ func (m *metered) admits(records []Record) bool {
 	kind := fair.Update
 	var growth entry
 	replaced := map[uint64]int64{} // a request can repeat a key
-	for _, r := range records {
-		if r.Txn.Ends() {
+	for _, record := range records {
+		if record.Txn.Ends() {
 			continue
 		}
-		key, e := m.ledger.entryOf(r)
+		key, e := m.ledger.entryOf(record)
 
 		before, repeated := replaced[key]
 		if !repeated {
-			before = m.entriesFor(r)[key].bytes
+			before = m.entriesFor(record)[key].bytes
 		}
 		// A new key extends the ID's state, which the budget rejects sooner than a larger value for an existing key.
 		if e.bytes > 0 && m.live[key].bytes == 0 {
@@ -304,21 +304,21 @@ func (m *metered) admits(records []Record) bool {
 }
 
 // HasLedger reports whether a Ledger limits the state.
-func (ts *Operations) HasLedger() bool { return ts.metered != nil }
+func (ops *Operations) HasLedger() bool { return ops.metered != nil }
 
 // Fits reports whether there is memory for records of one ID. A timer that can add much state must check, because only requests
 // are rejected.
-func (ts *Operations) Fits(records ...Record) bool { return ts.metered.admits(records) }
+func (ops *Operations) Fits(records ...Record) bool { return ops.metered.admits(records) }
 
 // Admits reports whether the soft state of an ID may grow by bytes.
-func (ts *Operations) Admits(id string, bytes int) bool {
-	m := ts.metered
+func (ops *Operations) Admits(id string, bytes int) bool {
+	m := ops.metered
 	return m == nil || m.ledger.admits(maphash.String(m.ledger.seed, id), int64(bytes), fair.Extend)
 }
 
 // SetSoftBytes enters the memory of an ID that is not in any record in the Ledger.
-func (ts *Operations) SetSoftBytes(id string, bytes int) {
-	if m := ts.metered; m != nil {
+func (ops *Operations) SetSoftBytes(id string, bytes int) {
+	if m := ops.metered; m != nil {
 		hash := maphash.String(m.ledger.seed, id)
 		m.ledger.set(m.soft, hash, entry{hash, int64(bytes)})
 	}

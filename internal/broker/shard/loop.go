@@ -67,14 +67,14 @@ func (s *Shard) nextWorkLocked() work {
 
 // step runs one round of the loop: leadership changes, then committed responses, then timers, then decisions in
 // submission order.
-func (s *Shard) step(w work) {
-	s.todo = w.todo
-	if w.changed {
-		s.moveToTarget(w.target)
+func (s *Shard) step(round work) {
+	s.todo = round.todo
+	if round.changed {
+		s.moveToTarget(round.target)
 	}
 
 	s.runCompletions()
-	for _, t := range w.due {
+	for _, t := range round.due {
 		s.fireDue(t)
 	}
 
@@ -85,9 +85,9 @@ func (s *Shard) step(w work) {
 	}
 
 	s.todo = nil
-	if cap(w.todo) <= maxIdleQueue {
-		clear(w.todo)
-		s.spare = w.todo[:0]
+	if cap(round.todo) <= maxIdleQueue {
+		clear(round.todo)
+		s.spare = round.todo[:0]
 	}
 }
 
@@ -100,32 +100,32 @@ func (s *Shard) decide(t task) {
 		return
 	}
 
-	res := t.decide(s.rt.WallMs())
-	if len(res.Records) == 0 {
-		s.awaitRead(res.Done)
+	result := t.decide(s.rt.WallMs())
+	if len(result.Records) == 0 {
+		s.awaitRead(result.Done)
 		return
 	}
 
-	end, err := s.log.Append(s.epoch, res.Records)
+	end, err := s.log.Append(s.epoch, result.Records)
 	if err != nil {
-		if res.Done != nil {
-			res.Done(err)
+		if result.Done != nil {
+			result.Done(err)
 		}
 		return
 	}
 
-	s.replay(res.Records, end)
-	s.awaitWrite(end, res.Done)
+	s.replay(result.Records, end)
+	s.awaitWrite(end, result.Done)
 }
 
 // replay applies records that were just appended.
-func (s *Shard) replay(recs []Record, end int64) {
-	base := end - int64(len(recs))
+func (s *Shard) replay(records []Record, end int64) {
+	base := end - int64(len(records))
 	if base < s.head {
 		panic(fmt.Sprintf("BUG: appended at offset %d, but the head is at %d", base, s.head))
 	}
 
-	for i, r := range recs {
+	for i, r := range records {
 		if err := s.machine.Replay(base+int64(i), r); err != nil {
 			panic(fmt.Sprintf("BUG: cannot replay a newly appended record at offset %d: %v", base+int64(i), err))
 		}
@@ -164,7 +164,7 @@ func (s *Shard) disable() {
 	s.mu.Lock()
 	s.dead = fmt.Errorf("%w: its event loop panicked", ErrClosed)
 	dead, closing := s.dead, s.closing
-	left := append(s.todo, s.queue...)
+	tasks := append(s.todo, s.queue...)
 	s.queue = nil
 	s.mu.Unlock()
 
@@ -176,7 +176,7 @@ func (s *Shard) disable() {
 		s.waiting.pop().done(ErrUnknownOutcome)
 	}
 
-	for i, t := range left {
+	for i, t := range tasks {
 		err := dead
 		if i == 0 && len(s.todo) > 0 {
 			err = ErrUnknownOutcome // this is the task that was running, or was about to

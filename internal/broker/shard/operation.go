@@ -44,67 +44,67 @@ type Failer interface {
 }
 
 // Append adds a record to the operation's batch.
-func (t *Operation) Append(r Record) { t.Records = append(t.Records, r) }
+func (op *Operation) Append(r Record) { op.Records = append(op.Records, r) }
 
 // Respond queues a response, which is sent once all records visible to the operation are committed.
-func (t *Operation) Respond(a Response) { t.responses = append(t.responses, a) }
+func (op *Operation) Respond(resp Response) { op.responses = append(op.responses, resp) }
 
-// RespondDespite is like Respond, for records that may already be in the log. If the append fails with the given error,
+// RespondDespite is like Respond, for records that may already be in the log. If the append fails with the error harmless,
 // the response is still sent, after the existing records are committed.
-func (t *Operation) RespondDespite(a Response, done error) {
-	ts := t.operations
-	t.Then(func(err error) {
+func (op *Operation) RespondDespite(resp Response, harmless error) {
+	ops := op.operations
+	op.Then(func(err error) {
 		switch {
 		case err == nil:
-			t.Respond(a)
-		case errors.Is(err, done):
+			op.Respond(resp)
+		case errors.Is(err, harmless):
 			// The new operation has no records, so it waits like a read for all that are in the log.
-			ts.Submit(a, func(t *Operation) { t.Respond(a) })
+			ops.Submit(resp, func(op *Operation) { op.Respond(resp) })
 		default:
-			a.Fail(CodeOf(err))
+			resp.Fail(CodeOf(err))
 		}
 	})
 }
 
 // Then registers fn to run on the loop once the result of the append is known. It receives nil if the records are
 // committed.
-func (t *Operation) Then(fn func(err error)) { t.after = append(t.after, fn) }
+func (op *Operation) Then(fn func(err error)) { op.after = append(op.after, fn) }
 
 // fail fails every request of the operation with code.
-func (t *Operation) fail(code wire.ErrorCode) {
-	if t.responded {
+func (op *Operation) fail(code wire.ErrorCode) {
+	if op.responded {
 		return
 	}
 
-	t.responded = true
-	for _, a := range t.responses {
-		a.Fail(code)
+	op.responded = true
+	for _, resp := range op.responses {
+		resp.Fail(code)
 	}
-	if t.Waiting != nil {
-		t.Waiting.Fail(code)
+	if op.Waiting != nil {
+		op.Waiting.Fail(code)
 	}
 }
 
 // done is the Done callback of the operation's Result.
-func (t *Operation) done(err error) {
-	t.finished = true
-	t.operations.uncommitted--
+func (op *Operation) done(err error) {
+	op.finished = true
+	op.operations.uncommitted--
 	if err != nil {
-		t.fail(CodeOf(err))
+		op.fail(CodeOf(err))
 	}
 
 	// The requests may have failed already, just now or at their timeout. Responses that the callbacks add are sent in any case.
-	own := t.responses
-	if t.responded {
-		own = nil // these responses have already failed
+	queued := op.responses
+	if op.responded {
+		queued = nil // these responses have already failed
 	}
-	t.responded, t.responses = true, nil
+	op.responded, op.responses = true, nil
 
-	for _, fn := range t.after {
+	for _, fn := range op.after {
 		fn(err)
 	}
-	for _, a := range slices.Concat(own, t.responses) {
-		a.Send()
+	for _, resp := range slices.Concat(queued, op.responses) {
+		resp.Send()
 	}
 }
 
@@ -121,58 +121,58 @@ type Operations struct {
 }
 
 // OwnOperations returns the operations of the machine that embeds them.
-func (ts *Operations) OwnOperations() *Operations { return ts }
+func (ops *Operations) OwnOperations() *Operations { return ops }
 
 // Attach sets the machine's runtime, shard and commit timeout.
-func (ts *Operations) Attach(rt *Runtime, s *Shard, commitTimeoutMs int64) {
-	ts.Runtime, ts.Shard, ts.timeoutMs = rt, s, commitTimeoutMs
+func (ops *Operations) Attach(rt *Runtime, s *Shard, commitTimeoutMs int64) {
+	ops.Runtime, ops.Shard, ops.timeoutMs = rt, s, commitTimeoutMs
 }
 
 // Uncommitted returns the number of operations that are waiting for their commit.
-func (ts *Operations) Uncommitted() int { return ts.uncommitted }
+func (ops *Operations) Uncommitted() int { return ops.uncommitted }
 
 // Pending returns the number of operations that may still time out.
-func (ts *Operations) Pending() int { return len(ts.pending.operations) }
+func (ops *Operations) Pending() int { return len(ops.pending.operations) }
 
 // ForgetOperations drops the pending operations. It is called when the partition is unloaded.
-func (ts *Operations) ForgetOperations() { ts.pending = pendingOperations{} }
+func (ops *Operations) ForgetOperations() { ops.pending = pendingOperations{} }
 
 // maxUncommitted limits the number of operations waiting for a commit. If commits stall, clients time out and retry, and
 // each retry would add another operation.
 const maxUncommitted = 1 << 16
 
-// Decision converts fn to a Decide for Submit and Schedule. f, if not nil, is the request that fn responds to; it fails
+// Decision converts fn to a Decide for Submit and Schedule. req, if not nil, is the request that fn responds to; it fails
 // with COORDINATOR_NOT_AVAILABLE if too many operations are waiting.
-func (ts *Operations) Decision(f Failer, fn func(t *Operation)) Decide {
+func (ops *Operations) Decision(req Failer, fn func(op *Operation)) Decide {
 	return func(nowMs int64) Result {
-		if f != nil && ts.uncommitted >= maxUncommitted {
-			f.Fail(wire.CoordinatorNotAvailable)
+		if req != nil && ops.uncommitted >= maxUncommitted {
+			req.Fail(wire.CoordinatorNotAvailable)
 			return Result{}
 		}
 
-		t := &Operation{operations: ts, NowMs: nowMs, begunMs: ts.Runtime.MonotonicMs()}
-		fn(t)
-		if len(t.Records) == 0 && len(t.responses) == 0 && len(t.after) == 0 && t.Waiting == nil {
+		op := &Operation{operations: ops, NowMs: nowMs, begunMs: ops.Runtime.MonotonicMs()}
+		fn(op)
+		if len(op.Records) == 0 && len(op.responses) == 0 && len(op.after) == 0 && op.Waiting == nil {
 			return Result{}
 		}
 
-		ts.uncommitted++
+		ops.uncommitted++
 		// Only requests are limited. Timers and other internal operations have no request to fail.
-		if f != nil && !t.Copied && !ts.metered.admits(t.Records) {
-			t.done(ErrFull) // like a rejected append
+		if req != nil && !op.Copied && !ops.metered.admits(op.Records) {
+			op.done(ErrFull) // like a rejected append
 			return Result{}
 		}
 
-		ts.pending.push(ts, t)
-		return Result{Records: t.Records, Done: t.done}
+		ops.pending.push(ops, op)
+		return Result{Records: op.Records, Done: op.done}
 	}
 }
 
 // Submit queues a decision from the loop itself.
-func (ts *Operations) Submit(f Failer, fn func(t *Operation)) {
-	ts.Shard.Submit(ts.Decision(f, fn), func(err error) {
-		if f != nil {
-			f.Fail(CodeOf(err))
+func (ops *Operations) Submit(req Failer, fn func(op *Operation)) {
+	ops.Shard.Submit(ops.Decision(req, fn), func(err error) {
+		if req != nil {
+			req.Fail(CodeOf(err))
 		}
 	})
 }
@@ -188,17 +188,17 @@ type pendingOperations struct {
 type timeoutKey struct{}
 
 // push adds an operation that is about to wait for its commit.
-func (p *pendingOperations) push(ts *Operations, t *Operation) {
-	p.drop(func(t *Operation) bool { return t.finished })
-	p.operations = append(p.operations, t)
-	p.arm(ts, ts.timeoutMs)
+func (p *pendingOperations) push(ops *Operations, op *Operation) {
+	p.drop(func(op *Operation) bool { return op.finished })
+	p.operations = append(p.operations, op)
+	p.arm(ops, ops.timeoutMs)
 }
 
-// drop removes the oldest operations while over returns true. With one replica an operation is committed
+// drop removes the oldest operations while ended returns true. With one replica an operation is committed
 // before the next one is pushed, so the slice does not grow.
-func (p *pendingOperations) drop(over func(t *Operation) bool) {
+func (p *pendingOperations) drop(ended func(op *Operation) bool) {
 	n := 0
-	for n < len(p.operations) && over(p.operations[n]) {
+	for n < len(p.operations) && ended(p.operations[n]) {
 		p.operations[n] = nil
 		n++
 	}
@@ -211,31 +211,31 @@ func (p *pendingOperations) drop(over func(t *Operation) bool) {
 }
 
 // arm schedules expire, unless it is scheduled already.
-func (p *pendingOperations) arm(ts *Operations, delayMs int64) {
+func (p *pendingOperations) arm(ops *Operations, delayMs int64) {
 	if p.armed {
 		return
 	}
 	p.armed = true
-	ts.Shard.Schedule(timeoutKey{}, delayMs, func(int64) Result {
-		p.expire(ts)
+	ops.Shard.Schedule(timeoutKey{}, delayMs, func(int64) Result {
+		p.expire(ops)
 		return Result{}
 	})
 }
 
 // expire fails the operations that have timed out and schedules the next check.
-func (p *pendingOperations) expire(ts *Operations) {
+func (p *pendingOperations) expire(ops *Operations) {
 	p.armed = false
-	nowMs := ts.Runtime.MonotonicMs()
+	nowMs := ops.Runtime.MonotonicMs()
 
-	p.drop(func(t *Operation) bool {
-		late := nowMs-t.begunMs >= ts.timeoutMs
+	p.drop(func(op *Operation) bool {
+		late := nowMs-op.begunMs >= ops.timeoutMs
 		if late {
-			t.fail(CodeOf(errTimedOut))
+			op.fail(CodeOf(errTimedOut))
 		}
-		return late || t.finished
+		return late || op.finished
 	})
 
 	if len(p.operations) > 0 {
-		p.arm(ts, p.operations[0].begunMs+ts.timeoutMs-nowMs)
+		p.arm(ops, p.operations[0].begunMs+ops.timeoutMs-nowMs)
 	}
 }

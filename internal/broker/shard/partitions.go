@@ -90,19 +90,19 @@ func (p *Partitions[M]) Elected(number, epoch int32, log Log) {
 }
 
 func (p *Partitions[M]) newPartition(number int32, log Log) *Partition[M] {
-	m := p.o.New(number)
-	var machine Machine = m
+	machine := p.o.New(number)
+	var wrapped Machine = machine
 	if p.o.Ledger != nil {
-		m.OwnOperations().metered = newMetered(m, p.o.Ledger)
-		machine = m.OwnOperations().metered
+		machine.OwnOperations().metered = newMetered(machine, p.o.Ledger)
+		wrapped = machine.OwnOperations().metered
 	}
 
 	s := New(p.o.Runtime, Options{
-		Log: log, Machine: machine,
+		Log: log, Machine: wrapped,
 		LoadFailed: func(epoch int32, err error) { p.o.LoadFailed(number, epoch, err) },
 	})
-	m.OwnOperations().Attach(p.o.Runtime, s, p.o.CommitTimeoutMs)
-	return &Partition[M]{Number: number, log: log, Shard: s, Machine: m}
+	machine.OwnOperations().Attach(p.o.Runtime, s, p.o.CommitTimeoutMs)
+	return &Partition[M]{Number: number, log: log, Shard: s, Machine: machine}
 }
 
 // Resigned records that this broker no longer leads the partition. Pending requests fail with NOT_COORDINATOR. It does
@@ -170,12 +170,12 @@ func (p *Partitions[M]) All() []*Partition[M] {
 	return all
 }
 
-// Run queues a decision on behalf of request f, which fails if the decision cannot run.
-func (p *Partition[M]) Run(f Failer, fn func(t *Operation)) {
-	p.Shard.Submit(p.Machine.OwnOperations().Decision(f, fn), func(err error) { f.Fail(CodeOf(err)) })
+// Run queues a decision on behalf of req, which fails if the decision cannot run.
+func (p *Partition[M]) Run(req Failer, fn func(op *Operation)) {
+	p.Shard.Submit(p.Machine.OwnOperations().Decision(req, fn), func(err error) { req.Fail(CodeOf(err)) })
 }
 
 // Submit queues a decision that has no associated request. rejected, if not nil, is called if the decision cannot run.
-func (p *Partition[M]) Submit(fn func(t *Operation), rejected func(err error)) {
+func (p *Partition[M]) Submit(fn func(op *Operation), rejected func(err error)) {
 	p.Shard.Submit(p.Machine.OwnOperations().Decision(nil, fn), rejected)
 }

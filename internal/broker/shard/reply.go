@@ -50,7 +50,7 @@ func (r *Reply[T]) Wait() (T, wire.ErrorCode) {
 
 // Start runs decide on the loop of the partition that id belongs to. decide must complete the reply, either immediately
 // or later.
-func Start[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func(m M, t *Operation, r *Reply[T])) *Reply[T] {
+func Start[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func(m M, op *Operation, r *Reply[T])) *Reply[T] {
 	part, code := p.Lookup(id)
 	r := NewReply[T](p.o.Runtime)
 	if code != wire.None {
@@ -58,15 +58,15 @@ func Start[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func
 		return r
 	}
 
-	part.Run(r, func(t *Operation) { decide(part.Machine, t, r) })
+	part.Run(r, func(op *Operation) { decide(part.Machine, op, r) })
 	return r
 }
 
 // Execute runs decide on the loop of the partition that id belongs to. It returns decide's result once all records that
 // decide could see or has appended are committed.
-func Execute[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func(m M, t *Operation) T) (T, wire.ErrorCode) {
-	return Start(p, id, func(m M, t *Operation, r *Reply[T]) {
-		r.Value = decide(m, t)
-		t.Respond(r)
+func Execute[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func(m M, op *Operation) T) (T, wire.ErrorCode) {
+	return Start(p, id, func(m M, op *Operation, r *Reply[T]) {
+		r.Value = decide(m, op)
+		op.Respond(r)
 	}).Wait()
 }

@@ -130,12 +130,12 @@ func Call[T any](s *Shard, fn func(nowMs int64) ([]Record, T, error)) (T, error)
 	notify := func(err error) { result <- err }
 
 	s.Submit(func(nowMs int64) Result {
-		var recs []Record
-		recs, value, failure = fn(nowMs)
+		var records []Record
+		records, value, failure = fn(nowMs)
 		if failure != nil {
-			recs = nil
+			records = nil
 		}
-		return Result{Records: recs, Done: notify}
+		return Result{Records: records, Done: notify}
 	}, notify)
 
 	sched.Await(s.rt.Scheduler, result)

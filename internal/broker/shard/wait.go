@@ -16,12 +16,12 @@ type completionQueue struct {
 
 func (q *completionQueue) len() int { return len(q.items) - q.first }
 
-func (q *completionQueue) push(a completion) { q.items = append(q.items, a) }
+func (q *completionQueue) push(c completion) { q.items = append(q.items, c) }
 
 // pop removes the oldest completion. It releases a large buffer once the queue is empty, and moves the items to the front once
 // most of them have been removed.
 func (q *completionQueue) pop() completion {
-	a := q.items[q.first]
+	oldest := q.items[q.first]
 	q.items[q.first] = completion{}
 	q.first++
 
@@ -35,7 +35,7 @@ func (q *completionQueue) pop() completion {
 		clear(q.items[n:])
 		q.items, q.first = q.items[:n], 0
 	}
-	return a
+	return oldest
 }
 
 // confirmation is the result of the last finished round.
@@ -58,12 +58,12 @@ func (s *Shard) awaitRead(done func(err error)) {
 		return
 	}
 
-	a := completion{end: s.head, read: true, done: done}
+	read := completion{end: s.head, read: true, done: done}
 	if s.confirmer != nil {
 		// A round that is in progress began before the read, so it proves nothing about it.
-		a.round = s.confirm.begun + 1
+		read.round = s.confirm.begun + 1
 	}
-	s.waiting.push(a)
+	s.waiting.push(read)
 	s.runCompletions()
 }
 
@@ -79,37 +79,37 @@ func (s *Shard) awaitWrite(end int64, done func(err error)) {
 func (s *Shard) runCompletions() {
 	for s.leading && s.waiting.len() > 0 {
 		committed := s.log.Committed(s.epoch)
-		a := s.waiting.items[s.waiting.first]
-		if a.end > committed {
+		next := s.waiting.items[s.waiting.first]
+		if next.end > committed {
 			return
 		}
 
 		var err error
 		// A commit past the read's position already proves that this node was the leader after the read. A lease is trusted
 		// instead of a proof.
-		if a.round > 0 && committed == a.end && (s.lease == nil || !s.lease.HoldsLease()) {
-			c := s.confirmation(a.round)
-			if c.round < a.round {
+		if next.round > 0 && committed == next.end && (s.lease == nil || !s.lease.HoldsLease()) {
+			confirmed := s.confirmation(next.round)
+			if confirmed.round < next.round {
 				return
 			}
-			err = c.err
+			err = confirmed.err
 		}
 
 		s.waiting.pop()
-		a.done(err)
+		next.done(err)
 	}
 }
 
 // confirmation returns the last finished round. It starts the wanted round if necessary, unless an earlier one is still
 // in progress.
 func (s *Shard) confirmation(wanted uint64) confirmation {
-	c := s.lastConfirmed()
-	if c.round >= s.confirm.begun {
+	last := s.lastConfirmed()
+	if last.round >= s.confirm.begun {
 		s.confirm.inProgress = false
 	}
 
-	if c.round >= wanted || s.confirm.inProgress {
-		return c
+	if last.round >= wanted || s.confirm.inProgress {
+		return last
 	}
 
 	s.confirm.begun++

@@ -28,7 +28,7 @@ type Log struct {
 func NewLog() *Log { return &Log{frozen: map[int32]int64{}} }
 
 // Append implements shard.Log.
-func (l *Log) Append(epoch int32, recs []shard.Record) (int64, error) {
+func (l *Log) Append(epoch int32, records []shard.Record) (int64, error) {
 	l.mu.Lock()
 	switch {
 	case l.failure != nil:
@@ -44,7 +44,7 @@ func (l *Log) Append(epoch int32, recs []shard.Record) (int64, error) {
 		return 0, shard.ErrNotLeader
 	}
 
-	for _, r := range recs {
+	for _, r := range records {
 		l.records = append(l.records, shard.Record{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value), Txn: r.Txn})
 	}
 	end := int64(len(l.records))
