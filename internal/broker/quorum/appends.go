@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/model/wire"
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -48,7 +49,8 @@ func (q *Quorum) runAppends() {
 		q.mu.Lock()
 		tasks := q.pending
 		q.pending = nil
-		failed, beganTick := q.failed != nil, q.stall.now
+		failed := q.failed != nil
+		beganTick := q.stall.now
 		q.mu.Unlock()
 		if failed || len(tasks) == 0 {
 			continue
@@ -65,6 +67,41 @@ func (q *Quorum) runAppends() {
 		q.completeAll(tasks, beganTick)
 		q.recordBusyTime(began)
 	}
+}
+
+// linger waits for Options.Linger so that a leader can batch more records into one write. It returns false if the
+// quorum is closed while it waits.
+func (q *Quorum) linger() bool {
+	if q.opts.Linger <= 0 || !q.shouldLinger() {
+		return true
+	}
+
+	elapsed := make(chan struct{})
+	timer := q.opts.Clock.AfterFunc(q.opts.Linger, func() { close(elapsed) })
+	select {
+	case <-elapsed:
+		return true
+	case <-q.stop:
+		timer.Stop()
+		return false
+	}
+}
+
+// shouldLinger reports whether this node is the leader and all queued tasks are log appends. Votes and other tasks are
+// written without delay.
+func (q *Quorum) shouldLinger() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.state != raft.StateLeader {
+		return false
+	}
+
+	for _, task := range q.pending {
+		if task.msg == nil || len(task.msg.GetEntries()) == 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // writeAll makes the tasks durable.
@@ -86,26 +123,26 @@ func (q *Quorum) completeAll(tasks []appendWork, beganTick int) {
 			switch {
 			case task.probe, task.update != nil: // nothing waits for these
 			case task.bind != nil:
-				q.boundLocked(task.bind)
+				q.handleBoundLocked(task.bind)
 			default:
-				q.storedLocked(task)
+				q.handleStoredLocked(task)
 			}
 		}
 		return nil
 	})
 }
 
-// storedLocked releases the responses that waited for a write. A node that has lost entries sends none until it is
+// handleStoredLocked releases the responses that waited for a write. A node that has lost entries sends none until it is
 // readmitted.
-func (q *Quorum) storedLocked(task appendWork) {
+func (q *Quorum) handleStoredLocked(task appendWork) {
 	if task.restore != nil {
-		q.restoredLocked(task.restore)
+		q.finishRestoreLocked(task.restore)
 	}
 
 	for _, resp := range task.msg.GetResponses() {
 		switch {
 		case resp.GetTo() == q.opts.RaftID:
-			q.stepLocked(resp)
+			q.stepLocalLocked(resp)
 		case !q.awaitsAdmissionLocked():
 			q.effects.send = append(q.effects.send, resp)
 		}
@@ -113,6 +150,6 @@ func (q *Quorum) storedLocked(task appendWork) {
 
 	// Raft sets Term only if the write included its hard state, and thus its vote.
 	if task.msg.Term != nil {
-		q.voteStoredLocked(task.msg.GetTerm())
+		q.handleVoteStoredLocked(task.msg.GetTerm())
 	}
 }

@@ -29,7 +29,7 @@ func (q *Quorum) applyLocked(msg *raftpb.Message) {
 		q.applied = entry.GetIndex()
 		q.highWatermark = q.table.endOffset(q.applied)
 		q.bytesSinceSnapshot += q.table.bytes(entry.GetIndex(), entry.GetIndex())
-		q.commitLocked(entry.GetTerm())
+		q.advanceLeadershipsLocked(entry.GetTerm())
 		q.decideConfLocked(entry)
 	}
 
@@ -38,20 +38,21 @@ func (q *Quorum) applyLocked(msg *raftpb.Message) {
 
 	// The responses report to raft that the entries are applied.
 	for _, resp := range msg.GetResponses() {
-		q.stepLocked(resp)
+		q.stepLocalLocked(resp)
 	}
 
 	// Applied entries are on disk and can be evicted; later entries must stay cached.
 	q.table.trimCache(q.applied+1, cacheBytes)
 
-	q.effects.committed, q.directoriesPending = true, true
-	q.wakeObserversLocked()
+	q.effects.committed = true
+	q.initialConfPending = true
+	q.wakeReadersLocked()
 	q.campaignLocked()
 }
 
-// commitLocked advances the committed offset of each epoch in which this node was the leader. An entry with a higher
+// advanceLeadershipsLocked advances the committed offset of each epoch in which this node was the leader. An entry with a higher
 // term freezes that offset, because the rest of the log was written by another leader.
-func (q *Quorum) commitLocked(term uint64) {
+func (q *Quorum) advanceLeadershipsLocked(term uint64) {
 	for i := range q.leaderships {
 		l := &q.leaderships[i]
 		if uint64(l.epoch) < term {
@@ -63,9 +64,9 @@ func (q *Quorum) commitLocked(term uint64) {
 	}
 }
 
-// stepLocked passes a response from a local storage thread to raft. The response is ignored if the node was removed
+// stepLocalLocked passes a response from a local storage thread to raft. The response is ignored if the node was removed
 // during the write.
-func (q *Quorum) stepLocked(m *raftpb.Message) {
+func (q *Quorum) stepLocalLocked(m *raftpb.Message) {
 	if err := q.rn.Step(m); err != nil && !errors.Is(err, raft.ErrStepPeerNotFound) {
 		panic(fmt.Sprintf("BUG: raft rejected local message %v: %v", m.GetType(), err))
 	}
@@ -73,9 +74,9 @@ func (q *Quorum) stepLocked(m *raftpb.Message) {
 
 // confAtLocked returns the configuration in effect at an applied index.
 func (q *Quorum) confAtLocked(index uint64) confAt {
-	for i := len(q.history) - 1; i >= 0; i-- {
-		if q.history[i].index <= index {
-			return q.history[i]
+	for i := len(q.confHistory) - 1; i >= 0; i-- {
+		if q.confHistory[i].index <= index {
+			return q.confHistory[i]
 		}
 	}
 	panic(fmt.Sprintf("BUG: no configuration is known for entry %d", index))

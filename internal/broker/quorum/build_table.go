@@ -15,8 +15,8 @@ const scanBytes = 1 << 20
 // batch, because log recovery only validates those above the recovery point and raft may request any entry.
 func (l *loader) buildTable(from position) (*entryTable, error) {
 	table := newEntryTable(from)
-	for end := l.d.log.EndOffset(); table.end < end; {
-		raw, err := l.d.readBatches(table.end, scanBytes, end)
+	for end := l.disk.log.EndOffset(); table.end < end; {
+		raw, err := l.disk.readBatches(table.end, scanBytes, end)
 		if errors.Is(err, commitlog.ErrCorrupt) || errors.Is(err, commitlog.ErrOffsetOutOfRange) {
 			return nil, fmt.Errorf("%w: %w", ErrLostEntries, err)
 		}
@@ -55,9 +55,10 @@ func (l *loader) addBatches(table *entryTable, raw []byte) error {
 		}
 
 		data, err := confChangeData(b)
-		if err == nil {
-			l.recorded, err = parseConfChange(data)
+		if err != nil {
+			return err
 		}
+		l.recorded, err = parseConfChange(data)
 		return err
 	})
 

@@ -16,8 +16,8 @@ type catchUp struct {
 	lastLogged time.Time
 }
 
-// note counts received bytes of the log or of a snapshot, and periodically logs the position reached and the target position.
-func (c *catchUp) note(log *slog.Logger, part string, bytes int, reached, end int64) {
+// record counts received bytes of the log or of a snapshot, and periodically logs the position reached and the target position.
+func (c *catchUp) record(log *slog.Logger, part string, bytes int, reached, end int64) {
 	c.bytes.Add(int64(bytes))
 
 	switch now := time.Now(); {

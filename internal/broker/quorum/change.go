@@ -218,8 +218,8 @@ func (q *Quorum) applyConfLocked(entry *raftpb.Entry) {
 	}
 
 	// Do not log entries that only record directory IDs, endpoints or the mode.
-	if voters, learners := after.nodes(false), after.nodes(true); !slices.Equal(voters, before.nodes(false)) ||
-		!slices.Equal(learners, before.nodes(true)) {
+	voters, learners := after.voterIDs(), after.learnerIDs()
+	if !slices.Equal(voters, before.voterIDs()) || !slices.Equal(learners, before.learnerIDs()) {
 		q.log.Info("Quorum membership changed", "voters", voters, "learners", learners)
 	}
 }
@@ -232,15 +232,18 @@ func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSi
 	}
 
 	for _, m := range q.members { // voters first: raft rejects a configuration without any
-		if old := before.find(m.RaftID); !m.Learner && (old == nil || old.Learner) {
+		old := before.find(m.RaftID)
+		wasVoter := old != nil && !old.Learner
+		if !m.Learner && !wasVoter {
 			apply(raftpb.ConfChangeAddNode, m.RaftID)
 		}
 	}
 
 	for _, m := range q.members {
 		old := before.find(m.RaftID)
+		wasLearner := old != nil && old.Learner
 		readmitted := step.GetType() == raftpb.ConfChangeAddLearnerNode && step.GetNodeId() == m.RaftID
-		if m.Learner && (old == nil || !old.Learner || readmitted) {
+		if m.Learner && (!wasLearner || readmitted) {
 			// Removing the member first resets the leader's record of its replication progress.
 			apply(raftpb.ConfChangeRemoveNode, m.RaftID)
 			apply(raftpb.ConfChangeAddLearnerNode, m.RaftID)
@@ -254,34 +257,37 @@ func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSi
 	}
 }
 
-// shareDirectoriesLocked makes the active controller propose an entry with what the log does not say yet about the initial
+// proposeInitialConfLocked makes the active controller propose an entry with what the log does not say yet about the initial
 // configuration: the voters' directory IDs and, unless the quorum is static, the voters themselves and whether it is dynamic.
-func (q *Quorum) shareDirectoriesLocked() {
-	q.directoriesPending = false
+func (q *Quorum) proposeInitialConfLocked() {
+	q.initialConfPending = false
 	if q.activeLocked() == 0 || q.confWait != nil {
 		return // retried with the next applied entry
 	}
 
 	// The leader learns the directory IDs from the voters' messages. Followers do not exchange raft messages, so without this
 	// record a follower could bind a wiped voter to its new directory.
-	updated, changedID := q.members, uint64(0)
+	updated := q.members
+	var changedID uint64 // the member that the entry names, or 0 if there is nothing to record
 	for _, m := range q.members {
 		dir := q.hard.Bindings[m.RaftID]
 		if m.RaftID == q.opts.RaftID {
 			dir = q.opts.DirectoryID
 		}
 		if m.DirectoryID.IsZero() && !m.Learner && !dir.IsZero() {
-			m.DirectoryID, changedID = dir, m.RaftID
+			m.DirectoryID = dir
 			updated = updated.with(m)
+			changedID = m.RaftID
 		}
 	}
 
 	// Observers learn the initial voters only from the log. Earlier releases cannot read an entry with a mode, so the quorum is
-	// marked as dynamic only if its log began in this term. An older one may still be rolled back to such a release.
+	// marked as dynamic only if its log began in this term. An older quorum may still be rolled back to such a release.
 	mode := q.mode
-	if !q.recorded && !q.opts.Static && q.opts.Peers != nil {
+	if !q.confRecorded && !q.opts.Static && q.opts.Peers != nil {
 		firstTerm, _ := q.table.term(1)
-		changedID, mode.Dynamic = q.opts.RaftID, firstTerm == q.hard.Term
+		mode.Dynamic = firstTerm == q.hard.Term
+		changedID = q.opts.RaftID
 	}
 
 	if changedID == 0 {

@@ -26,17 +26,17 @@ func (q *Quorum) Close() error {
 	if q.ticker != nil {
 		q.ticker.Stop()
 	}
-	q.dropReadsLocked()
+	q.failConfirmationsLocked()
 	q.endConfLocked(shard.ErrUnknownOutcome)
 
 	// drive no longer runs its function once stopped is set, so the callbacks of the failed operations are collected here.
 	collected := q.effects
 	q.effects = effects{}
 
-	for _, sub := range q.observers {
+	for _, sub := range q.subscriptions {
 		close(sub.stop)
 	}
-	q.observers = nil
+	q.subscriptions = nil
 	clean := q.failed == nil
 	q.mu.Unlock()
 
@@ -97,15 +97,16 @@ func (q *Quorum) successorLocked() uint64 {
 
 	var best, bestMatch uint64
 	q.rn.WithProgress(func(id uint64, typ raft.ProgressType, pr tracker.Progress) {
-		if id != q.opts.RaftID && typ == raft.ProgressTypePeer && pr.RecentActive && pr.Match >= bestMatch {
+		isOtherVoter := id != q.opts.RaftID && typ == raft.ProgressTypePeer
+		if isOtherVoter && pr.RecentActive && pr.Match >= bestMatch {
 			best, bestMatch = id, pr.Match
 		}
 	})
 	return best
 }
 
-// isStopped reports whether Close has been called. It does not report a failure.
-func (q *Quorum) isStopped() bool {
+// isClosing reports whether Close has been called. It does not report a failure.
+func (q *Quorum) isClosing() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.stopped || q.closing

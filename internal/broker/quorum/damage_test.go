@@ -159,7 +159,7 @@ func TestPinnedSnapshotIsKept(t *testing.T) {
 		close(o.proceed)
 		advance("d")
 		expect(t, o.values, strings.Fields("a b c d"))
-		if ids, err := listSnapshots(mem, metadataDir); err != nil || len(ids) != keptSnapshots {
+		if ids, err := cleanAndListSnapshots(mem, metadataDir); err != nil || len(ids) != keptSnapshots {
 			t.Errorf("snapshots %v: %v", ids, err)
 		}
 	})

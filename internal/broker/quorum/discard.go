@@ -32,8 +32,10 @@ func (q *Quorum) MemberSince(endOffset int64) bool {
 
 	// The hard state keeps the commit index across a Discard, so positions before it may belong to the former membership.
 	pos, ok := q.table.find(endOffset)
-	return ok && pos.index >= max(q.hard.Commit, q.history[0].index) && pos.index <= q.applied &&
-		q.confAtLocked(pos.index).members.find(q.opts.RaftID) != nil
+	if !ok || pos.index < max(q.hard.Commit, q.confHistory[0].index) || pos.index > q.applied {
+		return false
+	}
+	return q.confAtLocked(pos.index).members.find(q.opts.RaftID) != nil
 }
 
 // discard deletes a closed log. applied is the highest index known to be committed.
@@ -46,7 +48,9 @@ func discard(fsys vfs.FS, dir string, applied uint64) error {
 		return fsys.RemoveAll(dir)
 	}
 
-	hard.Commit, hard.SyncedOffset, hard.RestartOffset = max(hard.Commit, applied), 0, discarding
+	hard.Commit = max(hard.Commit, applied)
+	hard.SyncedOffset = 0
+	hard.RestartOffset = discarding
 	hard.Bindings = nil // the bound directories may have been replaced by the time this controller is added again
 	// A controller catches up as an observer before it is added again, so it does not need to rejoin.
 	hard.Lost, hard.Replicated = false, 0

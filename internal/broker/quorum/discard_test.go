@@ -208,12 +208,12 @@ func TestPastMembershipDoesNotCount(t *testing.T) {
 			t.Errorf("up to %d of %d, members %+v, taken in: %v", ob.q.HighWatermark(), past, ob.q.Members(), ob.memberSince())
 		}
 		source.limit.Store(1 << 40)
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		if ob.memberSince() {
 			t.Error("taken in although removed")
 		}
 		mustChange(t, func(done func(error)) { leader.q.AddLearner(m, done) })
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		if !ob.memberSince() {
 			t.Error("not taken in")
 		}
@@ -235,7 +235,7 @@ func TestObserverBecomesMemberAtImageOffset(t *testing.T) {
 		o := n.opts
 		o.Source, o.Transport, o.Role, o.FS = &linkSource{c: c, closed: make(chan struct{})}, nil, nil, vfstest.NewMem()
 		ob := mustOpen(t, o)
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		var first int64
 		for at := int64(1); at <= ob.q.HighWatermark() && first == 0; at++ {
 			if ob.q.MemberSince(at) {
@@ -249,7 +249,7 @@ func TestObserverBecomesMemberAtImageOffset(t *testing.T) {
 		// After a second removal, earlier images no longer make the node a member.
 		mustChange(t, func(done func(error)) { leader.q.Remove(m.RaftID, done) })
 		leader.write(epoch, "b")
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		for at := first; at <= ob.q.HighWatermark(); at++ {
 			if ob.q.MemberSince(at) {
 				t.Errorf("taken in at %d although removed", at)

@@ -28,11 +28,11 @@ type disk struct {
 	// until then the disk may hold conflicting entries at those indexes.
 	commit uint64
 	dirty  bool // the log has been written since the last sync
-	// conf is set if a configuration change was written since the last sync.
-	conf bool
-	// mirrored is the size of an observer's log at its last sync.
-	mirrored int64
-	buf      []byte // reused between appends
+	// confWritten is set if a configuration change was written since the last sync.
+	confWritten bool
+	// syncedBytes is the size of an observer's log when appendFetched last synced it.
+	syncedBytes int64
+	buf         []byte // reused between appends
 }
 
 // execute performs one task without syncing the log.
@@ -94,7 +94,7 @@ func (d *disk) append(entries []*raftpb.Entry, base int64) error {
 			return fmt.Errorf("BUG: %w", err)
 		}
 		base += int64(mustHeader(e).Count)
-		d.conf = d.conf || e.GetType() == raftpb.EntryConfChangeV2
+		d.confWritten = d.confWritten || e.GetType() == raftpb.EntryConfChangeV2
 	}
 
 	d.dirty = true
@@ -142,7 +142,8 @@ func (d *disk) sync() error {
 
 	d.hard.Commit = d.commit
 	// Usually it is enough to advance the flush mark, which is cheaper than replacing the hard state.
-	if synced := d.log.RecoveryPoint(); !d.conf && synced-d.saved.SyncedOffset < maxSyncedOffsetLag {
+	synced := d.log.RecoveryPoint()
+	if !d.confWritten && synced-d.saved.SyncedOffset < maxSyncedOffsetLag {
 		if synced <= flushedOffset(&d.saved, d.mark) {
 			return nil
 		}
@@ -152,7 +153,7 @@ func (d *disk) sync() error {
 	// After a configuration change is stored, persist the commit index that covers the previous change. Otherwise,
 	// after a crash, the node could start an election with a configuration that is two changes old, whose majority need
 	// not overlap with that of the latest one.
-	d.conf = false
+	d.confWritten = false
 	return d.saveHard()
 }
 

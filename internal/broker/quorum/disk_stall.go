@@ -30,13 +30,13 @@ type stall struct {
 	abandonedTerm uint64 // the term in which this node abandoned leadership, or 0
 	successor     uint64 // the target of the leadership transfer
 
-	// stored is the highest term whose vote is durable. votes holds vote responses that arrived before this node's own
+	// durableTerm is the highest term whose vote is durable. votes holds vote responses that arrived before this node's own
 	// vote was durable.
-	stored uint64
-	votes  []vote
+	durableTerm uint64
+	votes       []vote
 
-	reading  bool // a read has timed out and is still running
-	unloaded bool // the last ErrCompacted meant a slow read, not deleted entries
+	reading      bool // a read has timed out and is still running
+	readTimedOut bool // the last ErrCompacted meant a slow read, not deleted entries
 }
 
 // vote is a response to this node's vote request.
@@ -95,14 +95,14 @@ func (q *Quorum) abandonLeadershipLocked() {
 		"epoch", q.hard.Term, "waited", time.Duration(q.stall.ticks)*time.Duration(q.opts.TickMs)*time.Millisecond)
 
 	q.stall.abandonedTerm, q.stall.successor = q.hard.Term, q.successorLocked()
-	q.dropReadsLocked()
+	q.failConfirmationsLocked()
 	if q.stall.successor != 0 {
 		q.rn.TransferLeader(q.stall.successor)
 	}
 }
 
-// withheldLocked reports whether a message must be dropped because this node has abandoned leadership.
-func (q *Quorum) withheldLocked(m *raftpb.Message) bool {
+// mustDropLocked reports whether a message must be dropped because this node has abandoned leadership.
+func (q *Quorum) mustDropLocked(m *raftpb.Message) bool {
 	if !q.hasAbandonedLocked() {
 		return false
 	}
@@ -122,10 +122,10 @@ func (q *Quorum) recordAppendLocked(beganTick int) {
 	q.stall.avgAppendTime = (3*q.stall.avgAppendTime + q.stall.now - beganTick) / 4
 }
 
-// earlyVoteLocked defers vote responses until this node's own vote is durable. Otherwise voters with healthy disks
+// deferEarlyVoteLocked defers vote responses until this node's own vote is durable. Otherwise voters with healthy disks
 // could elect a node whose disk is hung. It reports whether the caller must withhold the response from raft.
-func (q *Quorum) earlyVoteLocked(from origin, m *raftpb.Message) bool {
-	if m.GetTerm() <= q.stall.stored || m.GetTerm() != q.hard.Term {
+func (q *Quorum) deferEarlyVoteLocked(from origin, m *raftpb.Message) bool {
+	if m.GetTerm() <= q.stall.durableTerm || m.GetTerm() != q.hard.Term {
 		return false
 	}
 
@@ -135,9 +135,9 @@ func (q *Quorum) earlyVoteLocked(from origin, m *raftpb.Message) bool {
 	return true
 }
 
-// voteStoredLocked processes the vote responses that earlyVoteLocked deferred.
-func (q *Quorum) voteStoredLocked(term uint64) {
-	q.stall.stored = max(q.stall.stored, term)
+// handleVoteStoredLocked processes the vote responses that deferEarlyVoteLocked deferred.
+func (q *Quorum) handleVoteStoredLocked(term uint64) {
+	q.stall.durableTerm = max(q.stall.durableTerm, term)
 
 	votes := q.stall.votes
 	q.stall.votes = nil
@@ -156,7 +156,7 @@ func (s *storage) readCold(first uint64, from, maxOffset int64) ([]byte, error) 
 		return s.disk.readBatches(from, scanBytes, maxOffset)
 	}
 	if s.stall.reading {
-		s.stall.unloaded = true
+		s.stall.readTimedOut = true
 		return nil, raft.ErrCompacted
 	}
 
@@ -181,7 +181,7 @@ func (s *storage) readCold(first uint64, from, maxOffset int64) ([]byte, error) 
 	}
 
 	// Further reads fail at once until this one has finished, so that a hung disk does not block the mutex again.
-	s.stall.reading, s.stall.unloaded = true, true
+	s.stall.reading, s.stall.readTimedOut = true, true
 	s.running.Go(func() {
 		<-done
 		(*Quorum)(s).mu.Lock()

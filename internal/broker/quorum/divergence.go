@@ -34,8 +34,8 @@ func skipTerms(term, n uint64) uint64 { return term + (1+rand.Uint64N(n))*termGa
 // fromDifferentHistories reports whether two terms belong to different histories.
 func fromDifferentHistories(a, b uint64) bool { return max(a, b)-min(a, b) >= termGap/2 }
 
-// compareLocked returns ErrSuperseded or ErrDiverged if another controller's log belongs to a different history.
-func (q *Quorum) compareLocked(peer *PeerState) error {
+// compareHistoryLocked returns ErrSuperseded or ErrDiverged if another controller's log belongs to a different history.
+func (q *Quorum) compareHistoryLocked(peer *PeerState) error {
 	diverged := func(format string, args ...any) error {
 		return fmt.Errorf("%w: controller %d %s", ErrDiverged, peer.NodeID, fmt.Sprintf(format, args...))
 	}
@@ -69,12 +69,14 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 		// Entries of the same term must be identical. Different terms are expected, unless the entry is committed locally and
 		// the peer has a higher term there or is a leader that must have the entry.
 		local := q.table.fingerprint(index)
-		if local != remote && (local>>32 == remote>>32 || (index <= committed && (remote>>32 > local>>32 || q.isCurrent(peer, index)))) {
+		localTerm, remoteTerm := local>>32, remote>>32
+		mustMatch := localTerm == remoteTerm || (index <= committed && (remoteTerm > localTerm || q.mustHaveEntryLocked(peer, index)))
+		if mustMatch && local != remote {
 			return diverged("has different records at offset %d", q.table.endOffset(index-1))
 		}
 	}
 
-	if peer.LastIndex < committed && q.isCurrent(peer, committed) {
+	if peer.LastIndex < committed && q.mustHaveEntryLocked(peer, committed) {
 		return diverged("leads the quorum but lacks records that were committed up to offset %d", q.table.endOffset(committed))
 	}
 	return nil
@@ -85,9 +87,9 @@ func (q *Quorum) committedLocked() uint64 {
 	return min(max(q.applied, q.hard.Commit), q.table.lastIndex())
 }
 
-// isCurrent reports whether peer is a leader that must have this log's committed entry at an index. A deposed leader
+// mustHaveEntryLocked reports whether peer is a leader that must have this log's committed entry at an index. A deposed leader
 // may lack entries of later terms, but the only voter cannot be deposed.
-func (q *Quorum) isCurrent(peer *PeerState, index uint64) bool {
+func (q *Quorum) mustHaveEntryLocked(peer *PeerState, index uint64) bool {
 	term, _ := q.table.term(index)
 	return peer.Active && (peer.Term >= term || members(peer.Members).voters() == 1)
 }
@@ -104,7 +106,10 @@ func haveCommonDirectory(a, b members) bool {
 		return dirs
 	}
 	local, remote := known(a), known(b)
-	return len(local) == 0 || len(remote) == 0 || slices.ContainsFunc(local, func(dir wire.UUID) bool { return slices.Contains(remote, dir) })
+	if len(local) == 0 || len(remote) == 0 {
+		return true
+	}
+	return slices.ContainsFunc(local, func(dir wire.UUID) bool { return slices.Contains(remote, dir) })
 }
 
 // checkHistoryLocked rejects a message from a different history. It stops this controller if a leader is about to
@@ -121,13 +126,14 @@ func (q *Quorum) checkHistoryLocked(from origin, msg *raftpb.Message) error {
 	}
 
 	// A response may come from a follower that has not applied this controller's readmission yet.
-	if !from.To.IsZero() && from.To != q.opts.DirectoryID && !raft.IsResponseMsg(msg.GetType()) {
+	forOtherDirectory := !from.To.IsZero() && from.To != q.opts.DirectoryID
+	if forOtherDirectory && !raft.IsResponseMsg(msg.GetType()) {
 		if q.aloneLocked() && msg.GetType() == raftpb.MsgHeartbeat {
 			q.failLocked(fmt.Errorf("%w: this node is a single-node quorum, but controller %s leads a quorum of the same cluster in which "+
 				"node %d has directory ID %v", ErrDiverged, sender, q.opts.NodeID, from.To))
 		}
-		return fmt.Errorf("%w: the message is for directory %v, but controller %d has directory "+
-			"%v", ErrWrongDirectory, from.To, q.opts.NodeID, q.opts.DirectoryID)
+		return fmt.Errorf("%w: the message is for directory %v, but controller %d has directory %v",
+			ErrWrongDirectory, from.To, q.opts.NodeID, q.opts.DirectoryID)
 	}
 
 	// Raft ignores the entries of a leader from an earlier term, so only a current leader's can overwrite anything.
@@ -139,8 +145,8 @@ func (q *Quorum) checkHistoryLocked(from origin, msg *raftpb.Message) error {
 		local, known := q.table.term(index)
 		return known && index <= q.committedLocked() && local != term
 	}
-	if conflicts(msg.GetIndex(), msg.GetLogTerm()) ||
-		slices.ContainsFunc(msg.GetEntries(), func(e *raftpb.Entry) bool { return conflicts(e.GetIndex(), e.GetTerm()) }) {
+	entryConflicts := func(e *raftpb.Entry) bool { return conflicts(e.GetIndex(), e.GetTerm()) }
+	if conflicts(msg.GetIndex(), msg.GetLogTerm()) || slices.ContainsFunc(msg.GetEntries(), entryConflicts) {
 		q.failLocked(fmt.Errorf("%w: controller %s leads the quorum but lacks records that are committed on this node", ErrDiverged, sender))
 		return q.failed
 	}

@@ -17,7 +17,7 @@ import (
 func (q *Quorum) drive(fn func() error) error {
 	q.mu.Lock()
 	err := q.driveLocked(fn)
-	q.recordActiveLocked()
+	q.updateActiveLocked()
 	collected := q.effects
 	q.effects = effects{}
 	listeners := q.listeners
@@ -56,8 +56,8 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 	q.processReadyLocked()
 
 	// A proposal derives its index from the table, so it has to wait until all of raft's output has been processed.
-	if q.directoriesPending {
-		q.shareDirectoriesLocked()
+	if q.initialConfPending {
+		q.proposeInitialConfLocked()
 		q.processReadyLocked()
 	}
 	return err
@@ -66,12 +66,12 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 // processReadyLocked processes all of raft's pending Ready batches.
 func (q *Quorum) processReadyLocked() {
 	for q.failed == nil && q.rn != nil && q.rn.HasReady() {
-		q.readyLocked(q.rn.Ready())
+		q.handleReadyLocked(q.rn.Ready())
 	}
 }
 
-// readyLocked processes one raft.Ready.
-func (q *Quorum) readyLocked(ready raft.Ready) {
+// handleReadyLocked processes one raft.Ready.
+func (q *Quorum) handleReadyLocked(ready raft.Ready) {
 	if !raft.IsEmptyHardState(ready.HardState) {
 		q.hard.Term, q.hard.Vote, q.hard.Commit = ready.GetTerm(), ready.GetVote(), ready.GetCommit()
 		if q.hard.Term > maxTerm {
@@ -82,24 +82,24 @@ func (q *Quorum) readyLocked(ready raft.Ready) {
 	if ready.SoftState != nil {
 		q.lead, q.state = ready.SoftState.Lead, ready.SoftState.RaftState
 		// Once a leader is known, the first election is over, and the survey no longer needs to delay this node's candidacy.
-		q.survey.holding = q.survey.holding && q.lead == 0
+		q.survey.electionHeld = q.survey.electionHeld && q.lead == 0
 		q.recordStateLocked()
 	}
-	q.leadershipLocked()
+	q.updateLeadershipLocked()
 
 	// The entries of a Ready follow its snapshot, so the table is reset first. It is updated ahead of the disk, because the
 	// next Ready needs its offsets before this one has been written.
 	var restore *snapshotHeader
 	if !raft.IsEmptySnap(ready.Snapshot) {
-		restore = q.restoreLocked(ready.Snapshot)
+		restore = q.beginRestoreLocked(ready.Snapshot)
 	}
-	firstBase := q.appendLocked(ready.Entries)
+	firstBase := q.appendToTableLocked(ready.Entries)
 
 	for _, read := range ready.ReadStates {
-		q.confirmedLocked(read.RequestCtx)
+		q.handleConfirmedLocked(read.RequestCtx)
 	}
 
-	q.recordCandidacyLocked(ready.Messages)
+	q.updateBackoffLocked(ready.Messages)
 	for _, msg := range ready.Messages {
 		switch msg.GetTo() {
 		case raft.LocalAppendThread:
@@ -108,17 +108,17 @@ func (q *Quorum) readyLocked(ready raft.Ready) {
 			q.applyLocked(msg) // needs no I/O, so it has no thread of its own
 		default:
 			// These messages need not wait for the disk. Raft attaches those that must, such as votes and acknowledgments, to
-			// the append task, and storedLocked releases them.
-			if !q.withheldLocked(msg) {
+			// the append task, and handleStoredLocked releases them.
+			if !q.mustDropLocked(msg) {
 				q.effects.send = append(q.effects.send, msg)
 			}
 		}
 	}
 }
 
-// appendLocked adds new entries to the table, after truncating any conflicting suffix, and returns the base offset of
+// appendToTableLocked adds new entries to the table, after truncating any conflicting suffix, and returns the base offset of
 // the first one.
-func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
+func (q *Quorum) appendToTableLocked(entries []*raftpb.Entry) int64 {
 	if len(entries) == 0 {
 		return q.table.end
 	}
@@ -149,29 +149,32 @@ func (q *Quorum) queueLocked(task appendWork) {
 	sched.Notify(q.work)
 }
 
-// leadershipLocked records the start of a new leader epoch on this node, and fails pending operations if the node is
+// updateLeadershipLocked records the start of a new leader epoch on this node, and fails pending operations if the node is
 // not the leader.
-func (q *Quorum) leadershipLocked() {
+func (q *Quorum) updateLeadershipLocked() {
 	epoch := int32(q.hard.Term)
-	if q.state == raft.StateLeader && (len(q.leaderships) == 0 || q.leaderships[len(q.leaderships)-1].epoch != epoch) {
+	recorded := len(q.leaderships) > 0 && q.leaderships[len(q.leaderships)-1].epoch == epoch
+	if q.state == raft.StateLeader && !recorded {
 		if len(q.leaderships) == maxLeaderships {
 			q.leaderships = append(q.leaderships[:0], q.leaderships[1:]...)
 		}
 		q.leaderships = append(q.leaderships, leadership{epoch: epoch, committed: q.highWatermark})
-		q.progress, q.electedAt = map[uint64]*followerTimes{}, q.opts.Clock.Now()
+		q.progress = map[uint64]*followerTimes{}
+		q.electedAt = q.opts.Clock.Now()
 	}
 
 	if q.state != raft.StateLeader {
-		q.dropReadsLocked()
+		q.failConfirmationsLocked()
 		q.endConfLocked(shard.ErrUnknownOutcome)
 		q.finishTransferLocked()
 	}
 }
 
-// recordActiveLocked schedules a notification of the role if the active epoch has changed.
-func (q *Quorum) recordActiveLocked() {
+// updateActiveLocked schedules a notification of the role if the active epoch has changed.
+func (q *Quorum) updateActiveLocked() {
 	if active := q.activeLocked(); active != q.active {
-		q.active, q.effects.role = active, true
+		q.active = active
+		q.effects.role = true
 	}
 }
 
@@ -257,7 +260,7 @@ func (q *Quorum) failLocked(err error) {
 	q.state, q.lead = raft.StateFollower, 0
 	q.effects.failure = err
 
-	q.dropReadsLocked()
+	q.failConfirmationsLocked()
 	q.endConfLocked(shard.ErrUnknownOutcome)
 	q.finishTransferLocked()
 	if q.ticker != nil {

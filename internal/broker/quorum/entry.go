@@ -135,10 +135,12 @@ func confChangeData(raw []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	if t, err := batch.ParseControlKey(key); err != nil {
+	controlType, err := batch.ParseControlKey(key)
+	if err != nil {
 		return nil, err
-	} else if t != batch.ControlKRaftVoters {
-		return nil, fmt.Errorf("%w: unexpected control record type %d", errEntry, t)
+	}
+	if controlType != batch.ControlKRaftVoters {
+		return nil, fmt.Errorf("%w: unexpected control record type %d", errEntry, controlType)
 	}
 
 	var record wire.VotersRecord
@@ -176,15 +178,16 @@ func parseConfChange(data []byte) (confChange, error) {
 	if err := proto.Unmarshal(data, cc); err != nil {
 		return confChange{}, fmt.Errorf("%w: %w", errEntry, err)
 	}
-	if _, joint := cc.EnterJoint(); joint || len(cc.GetChanges()) != 1 || cc.GetChanges()[0].GetNodeId() == 0 {
-		return confChange{}, fmt.Errorf("%w: unsupported configuration change of %d controllers", errEntry, len(cc.GetChanges()))
+	steps := cc.GetChanges()
+	if _, joint := cc.EnterJoint(); joint || len(steps) != 1 || steps[0].GetNodeId() == 0 {
+		return confChange{}, fmt.Errorf("%w: unsupported configuration change of %d controllers", errEntry, len(steps))
 	}
 
 	ms, mode, err := decodeConfig(cc.GetContext())
 	if err != nil {
 		return confChange{}, fmt.Errorf("%w: %w", errEntry, err)
 	}
-	return confChange{cc.GetChanges()[0], ms, mode}, nil
+	return confChange{step: steps[0], members: ms, mode: mode}, nil
 }
 
 // soleRecord returns the key and value of a batch's only record.

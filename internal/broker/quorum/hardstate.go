@@ -36,8 +36,8 @@ var ErrDamagedState = errors.New("corrupt raft-state file")
 var ErrNewerFormat = errors.New("data was written by a newer release")
 
 func newerFormat(what string, version, known int) error {
-	return fmt.Errorf("%w: %s has format version %d, but this release supports version %d; start the newer release "+
-		"again", ErrNewerFormat, what, version, known)
+	return fmt.Errorf("%w: %s has format version %d, but this release supports version %d; start the newer release again",
+		ErrNewerFormat, what, version, known)
 }
 
 // hardState is the content of the raft-state file.

@@ -55,7 +55,8 @@ func (q *Quorum) campaignAfter(delay time.Duration, tries int) {
 	q.opts.Clock.AfterFunc(delay, func() {
 		again := false
 		_ = q.drive(func() error {
-			if again = q.lead == 0 && q.mayCampaignLocked() && q.state != raft.StateLeader; again && q.diskResponsiveLocked() {
+			again = q.lead == 0 && q.mayCampaignLocked() && q.state != raft.StateLeader
+			if again && q.diskResponsiveLocked() {
 				return q.rn.Campaign()
 			}
 			return nil

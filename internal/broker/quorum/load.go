@@ -22,8 +22,8 @@ type loaded struct {
 
 // loader opens the metadata directory.
 type loader struct {
-	o     *Options
-	d     *disk
+	opts  *Options
+	disk  *disk
 	found bool             // a hard state exists
 	snaps []snapshotHeader // usable snapshots, oldest first, at most keptSnapshots
 	// recorded is the newest configuration change in the log.
@@ -48,20 +48,20 @@ func openDisk(opts *Options) (*disk, *loaded, error) {
 // tryDisk is openDisk without the fallback of discarding an unusable log.
 func tryDisk(opts *Options) (*disk, *loaded, error) {
 	watch := vfs.NewWatch(opts.FS)
-	l := &loader{o: opts, d: &disk{fs: watch, watch: watch, dir: opts.Dir}}
+	l := &loader{opts: opts, disk: &disk{fs: watch, watch: watch, dir: opts.Dir}}
 	state, err := l.load()
-	if err != nil && l.d.log != nil {
-		return nil, nil, errors.Join(err, l.d.log.Close(false))
+	if err != nil && l.disk.log != nil {
+		return nil, nil, errors.Join(err, l.disk.log.Close(false))
 	}
-	return l.d, state, err
+	return l.disk, state, err
 }
 
 func (l *loader) load() (*loaded, error) {
 	var err error
-	if l.d.unsynced, err = vfs.MakeDir(l.o.FS, l.o.Dir); err != nil {
+	if l.disk.unsynced, err = vfs.MakeDir(l.opts.FS, l.opts.Dir); err != nil {
 		return nil, err
 	}
-	if err := FinishDiscard(l.o.FS, l.o.Dir); err != nil {
+	if err := FinishDiscard(l.opts.FS, l.opts.Dir); err != nil {
 		return nil, err
 	}
 
@@ -85,35 +85,35 @@ func (l *loader) load() (*loaded, error) {
 
 // loadHard reads the hard state and checks that it belongs to this node.
 func (l *loader) loadHard() error {
-	hard, found, err := loadHardState(l.o.FS, l.o.Dir)
+	hard, found, err := loadHardState(l.opts.FS, l.opts.Dir)
 	switch {
 	case err != nil:
 		return err
 	case !found && l.isApacheKafkaDir():
-		return fmt.Errorf("%s: %w", l.o.Dir, ErrApacheKafka)
+		return fmt.Errorf("%s: %w", l.opts.Dir, ErrApacheKafka)
 	case !found:
-		hard.RaftID, hard.DirectoryID = l.o.RaftID, l.o.DirectoryID
-	case hard.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has no votes or acknowledged entries to lose
+		hard.RaftID, hard.DirectoryID = l.opts.RaftID, l.opts.DirectoryID
+	case hard.Lost && l.opts.Source == nil && l.opts.Peers == nil: // an observer has no votes or acknowledged entries to lose
 		return ErrLostEntries
-	case hard.RaftID != l.o.RaftID || hard.DirectoryID != l.o.DirectoryID:
+	case hard.RaftID != l.opts.RaftID || hard.DirectoryID != l.opts.DirectoryID:
 		return fmt.Errorf(
 			"%w: %s belongs to controller %s with directory ID %v, but this node is controller %d with directory ID %v: the metadata "+
 				"directory was copied or its meta.properties changed",
-			ErrOtherOwner, filepath.Join(l.o.Dir, hardStateName), nameOf(hard.RaftID), hard.DirectoryID, l.o.NodeID, l.o.DirectoryID)
+			ErrOtherOwner, filepath.Join(l.opts.Dir, hardStateName), nameOf(hard.RaftID), hard.DirectoryID, l.opts.NodeID, l.opts.DirectoryID)
 	}
 
 	l.found = found
-	l.d.saved, l.d.hard = hard, hard
+	l.disk.saved, l.disk.hard = hard, hard
 	if !found {
 		return nil // openLog removes a leftover flush mark
 	}
 
-	if l.d.mark, err = loadFlushMark(l.o.FS, l.o.Dir); err != nil {
+	if l.disk.mark, err = loadFlushMark(l.opts.FS, l.opts.Dir); err != nil {
 		return err
 	}
-	if l.d.mark.term > hard.Term {
+	if l.disk.mark.term > hard.Term {
 		return fmt.Errorf("%w: %s is outdated, because this node has been in epoch %d",
-			ErrLostEntries, filepath.Join(l.o.Dir, hardStateName), l.d.mark.term)
+			ErrLostEntries, filepath.Join(l.opts.Dir, hardStateName), l.disk.mark.term)
 	}
 	return nil
 }
@@ -126,21 +126,21 @@ var ErrApacheKafka = errors.New("the directory contains the data of an Apache Ka
 
 // isApacheKafkaDir reports whether the directory contains Kafka's quorum-state file.
 func (l *loader) isApacheKafkaDir() bool {
-	_, err := l.o.FS.Stat(filepath.Join(l.o.Dir, KafkaStateName))
+	_, err := l.opts.FS.Stat(filepath.Join(l.opts.Dir, KafkaStateName))
 	return err == nil
 }
 
 // loadSnapshots finds the latest snapshots and fully verifies the newest. If that one is corrupt, it falls back to the
 // previous snapshot, for which the log is still retained.
 func (l *loader) loadSnapshots() error {
-	ids, err := listSnapshots(l.o.FS, l.o.Dir)
+	ids, err := cleanAndListSnapshots(l.opts.FS, l.opts.Dir)
 	if err != nil {
 		return err
 	}
 	// The newest snapshots come first, and any that are older than the retained ones are deleted.
 	for i := len(ids) - 1; i >= 0; i-- {
 		if len(l.snaps) == keptSnapshots {
-			if err := l.o.FS.Remove(filepath.Join(l.o.Dir, ids[i].String())); err != nil {
+			if err := l.opts.FS.Remove(filepath.Join(l.opts.Dir, ids[i].String())); err != nil {
 				return err
 			}
 			continue
@@ -149,7 +149,7 @@ func (l *loader) loadSnapshots() error {
 		header, err := l.checkSnapshot(ids[i], len(l.snaps) == 0)
 		switch {
 		case errors.Is(err, errSnapshot):
-			l.o.Logger.Error("Skipping a corrupt metadata snapshot", "err", err)
+			l.opts.Logger.Error("Skipping a corrupt metadata snapshot", "err", err)
 		case err != nil:
 			return err
 		default:
@@ -162,9 +162,9 @@ func (l *loader) loadSnapshots() error {
 // checkSnapshot returns the header of a snapshot. It verifies the rest of the file only if whole is set.
 func (l *loader) checkSnapshot(id SnapshotID, whole bool) (snapshotHeader, error) {
 	if whole {
-		return walkSnapshot(l.o.FS, l.o.Dir, id, "", nil)
+		return walkSnapshot(l.opts.FS, l.opts.Dir, id, "", nil)
 	}
-	r, err := openSnapshot(l.o.FS, filepath.Join(l.o.Dir, id.String()), id)
+	r, err := openSnapshot(l.opts.FS, filepath.Join(l.opts.Dir, id.String()), id)
 	if err != nil {
 		return snapshotHeader{}, err
 	}
@@ -180,14 +180,14 @@ func (l *loader) openLog() error {
 		start = l.snaps[0].ID.EndOffset // the log below the snapshot has been deleted
 	}
 
-	log, err := commitlog.Open(l.o.Dir, commitlog.Options{
+	log, err := commitlog.Open(l.opts.Dir, commitlog.Options{
 		Env: &commitlog.Env{
-			FS:  l.d.fs,
-			Now: func() int64 { return sched.WallMs(l.o.Clock) },
+			FS:  l.disk.fs,
+			Now: func() int64 { return sched.WallMs(l.opts.Clock) },
 			FDs: commitlog.NewFDCache(maxOpenFiles),
 		},
-		Config:         l.o.logConfig(),
-		RecoveryPoint:  flushedOffset(&l.d.saved, l.d.mark),
+		Config:         l.opts.logConfig(),
+		RecoveryPoint:  flushedOffset(&l.disk.saved, l.disk.mark),
 		LogStartOffset: start,
 	})
 	if errors.Is(err, commitlog.ErrCorrupt) {
@@ -197,20 +197,20 @@ func (l *loader) openLog() error {
 		return err
 	}
 
-	l.d.log = log
+	l.disk.log = log
 	if !l.found && (log.EndOffset() > 0 || len(l.snaps) > 0) {
 		return fmt.Errorf("%s is missing although the metadata log ends at offset %d, so this node's votes are lost; %w",
-			filepath.Join(l.o.Dir, hardStateName), log.EndOffset(), ErrLostEntries)
+			filepath.Join(l.opts.Dir, hardStateName), log.EndOffset(), ErrLostEntries)
 	}
 
 	if !l.found { // the operator may have moved a damaged log away
-		if err := removeFlushMark(l.o.FS, l.o.Dir); err != nil {
+		if err := removeFlushMark(l.opts.FS, l.opts.Dir); err != nil {
 			return err
 		}
 	}
 
 	if r := log.Recovered(); r.TruncatedBytes > 0 {
-		l.o.Logger.Warn("Removed an interrupted write from the end of the metadata log",
+		l.opts.Logger.Warn("Removed an interrupted write from the end of the metadata log",
 			"offset", log.EndOffset(), "bytes", r.TruncatedBytes, "reason", r.TruncatedReason)
 	}
 	return log.Sync()
@@ -222,20 +222,20 @@ const maxOpenFiles = 16
 // loadTable rebuilds the entry table, starting at the oldest snapshot position (or offset 0) that the log still
 // contains.
 func (l *loader) loadTable() (*entryTable, error) {
-	if t, err := l.finishRestart(); t != nil || err != nil {
-		return t, err
+	if table, err := l.finishRestart(); table != nil || err != nil {
+		return table, err
 	}
 
-	log := l.d.log
+	log := l.disk.log
 	for _, from := range l.anchors() {
 		if log.StartOffset() > from.endOffset || log.EndOffset() < from.endOffset {
 			continue
 		}
-		t, err := l.buildTable(from)
+		table, err := l.buildTable(from)
 		if err != nil {
 			return nil, err
 		}
-		return t, l.compare(t)
+		return table, l.checkSnapshotPositions(table)
 	}
 
 	return nil, fmt.Errorf("%w: the log contains offsets %d to %d, but no snapshot covers the earlier offsets",
@@ -245,25 +245,25 @@ func (l *loader) loadTable() (*entryTable, error) {
 // finishRestart completes a snapshot installation that a crash interrupted. If the snapshot has not been renamed yet,
 // the log is unchanged and the installation is abandoned. The table is nil unless an installation was completed.
 func (l *loader) finishRestart() (*entryTable, error) {
-	offset, n := l.d.hard.RestartOffset, len(l.snaps)
+	offset, n := l.disk.hard.RestartOffset, len(l.snaps)
 	switch {
 	case offset == 0:
 		return nil, nil
 	case n == 0 || l.snaps[n-1].ID.EndOffset != offset:
 		// Clear the marker now, so that it cannot match a later snapshot at the same offset.
-		l.d.hard.RestartOffset = 0
-		return nil, l.d.saveHard()
+		l.disk.hard.RestartOffset = 0
+		return nil, l.disk.saveHard()
 	}
 
 	l.snaps = l.snaps[n-1:]
-	l.o.Logger.Info("Restarting the metadata log from a fetched snapshot", "snapshot", l.snaps[0].ID.String())
-	return newEntryTable(l.snaps[0].position()), l.d.beginAt(offset)
+	l.opts.Logger.Info("Restarting the metadata log from a fetched snapshot", "snapshot", l.snaps[0].ID.String())
+	return newEntryTable(l.snaps[0].position()), l.disk.beginAt(offset)
 }
 
 // anchors returns the candidate start positions for the table, in order of preference.
 func (l *loader) anchors() []position {
 	var out []position
-	if l.d.log.StartOffset() == 0 && len(l.snaps) < keptSnapshots {
+	if l.disk.log.StartOffset() == 0 && len(l.snaps) < keptSnapshots {
 		out = append(out, position{})
 	}
 	for i := range l.snaps {
@@ -272,8 +272,8 @@ func (l *loader) anchors() []position {
 	return out
 }
 
-// compare checks that each snapshot corresponds to a position in the log.
-func (l *loader) compare(table *entryTable) error {
+// checkSnapshotPositions checks that each snapshot corresponds to a position in the log.
+func (l *loader) checkSnapshotPositions(table *entryTable) error {
 	for i := range l.snaps {
 		want := l.snaps[i].position()
 		if want.endOffset < table.anchor.endOffset {
@@ -289,19 +289,20 @@ func (l *loader) compare(table *entryTable) error {
 
 // result validates the log against the hard state and returns the loaded state.
 func (l *loader) result(table *entryTable) (*loaded, error) {
-	hard := l.d.saved
+	hard := l.disk.saved
 	last := table.at(table.lastIndex())
 	if last.term > hard.Term {
 		return nil, fmt.Errorf("%w: the log is in epoch %d, but %s is in epoch %d", ErrLostEntries, last.term, hardStateName, hard.Term)
 	}
-	if end, flushed := l.d.log.EndOffset(), flushedOffset(&hard, l.d.mark); end < flushed {
+	if end, flushed := l.disk.log.EndOffset(), flushedOffset(&hard, l.disk.mark); end < flushed {
 		return nil, fmt.Errorf("%w: the log ends at offset %d, but was synced up to offset %d", ErrLostEntries, end, flushed)
 	}
 
 	state := &loaded{table: table, snapshots: l.snaps}
 	if n := len(l.snaps); n > 0 {
 		newest := l.snaps[n-1]
-		state.applied, state.recorded = newest.Index, confChange{members: newest.Members, mode: newest.Mode}
+		state.applied = newest.Index
+		state.recorded = confChange{members: newest.Members, mode: newest.Mode}
 	}
 	if l.recorded.members != nil { // the log was scanned from the second-newest snapshot or earlier
 		state.recorded = l.recorded
@@ -309,11 +310,11 @@ func (l *loader) result(table *entryTable) (*loaded, error) {
 
 	// A snapshot contains only committed entries, and raft panics if the commit index lies beyond the log.
 	hard.Commit = max(hard.Commit, state.applied)
-	if l.o.Source == nil { // an observer keeps the higher index; see MemberSince
+	if l.opts.Source == nil { // an observer keeps the higher index; see MemberSince
 		hard.Commit = min(hard.Commit, table.lastIndex())
 	}
 
 	state.hard = hard
-	l.d.commit = hard.Commit
+	l.disk.commit = hard.Commit
 	return state, nil
 }

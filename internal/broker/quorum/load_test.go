@@ -272,7 +272,7 @@ func TestSnapshotInsideTheLog(t *testing.T) {
 func TestFetchedSnapshotIsCompared(t *testing.T) {
 	h := testHeader(40)
 	good := raftSnapshot(&h, h.Members).GetMetadata()
-	if err := checkFetched(&h, h.Members, good); err != nil {
+	if err := checkFetchedSnapshot(&h, h.Members, good); err != nil {
 		t.Fatal(err)
 	}
 	for name, change := range map[string]func(md *raftpb.SnapshotMetadata){
@@ -284,7 +284,7 @@ func TestFetchedSnapshotIsCompared(t *testing.T) {
 	} {
 		md := proto.Clone(good).(*raftpb.SnapshotMetadata)
 		change(md)
-		if checkFetched(&h, h.Members, md) == nil {
+		if checkFetchedSnapshot(&h, h.Members, md) == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}

@@ -197,9 +197,9 @@ func (q *Quorum) Confirm(epoch int32, done func(err error)) {
 			return shard.ErrNotLeader
 		}
 
-		q.readSeq++
-		q.reads[q.readSeq] = done
-		q.rn.ReadIndex(binary.BigEndian.AppendUint64(nil, q.readSeq))
+		q.confirmationSeq++
+		q.confirmations[q.confirmationSeq] = done
+		q.rn.ReadIndex(binary.BigEndian.AppendUint64(nil, q.confirmationSeq))
 		return nil
 	})
 	if err != nil {
@@ -207,24 +207,24 @@ func (q *Quorum) Confirm(epoch int32, done func(err error)) {
 	}
 }
 
-// confirmedLocked completes the confirmation identified by ctx.
-func (q *Quorum) confirmedLocked(ctx []byte) {
+// handleConfirmedLocked completes the confirmation identified by ctx.
+func (q *Quorum) handleConfirmedLocked(ctx []byte) {
 	if len(ctx) != 8 {
 		return
 	}
-	q.endReadLocked(binary.BigEndian.Uint64(ctx), nil)
+	q.endConfirmationLocked(binary.BigEndian.Uint64(ctx), nil)
 }
 
-func (q *Quorum) endReadLocked(seq uint64, err error) {
-	if done := q.reads[seq]; done != nil {
-		delete(q.reads, seq)
+func (q *Quorum) endConfirmationLocked(seq uint64, err error) {
+	if done := q.confirmations[seq]; done != nil {
+		delete(q.confirmations, seq)
 		q.effects.calls = append(q.effects.calls, call{done, err})
 	}
 }
 
-// dropReadsLocked fails all pending confirmations with shard.ErrNotLeader.
-func (q *Quorum) dropReadsLocked() {
-	for seq := range q.reads {
-		q.endReadLocked(seq, shard.ErrNotLeader)
+// failConfirmationsLocked fails all pending confirmations with shard.ErrNotLeader.
+func (q *Quorum) failConfirmationsLocked() {
+	for seq := range q.confirmations {
+		q.endConfirmationLocked(seq, shard.ErrNotLeader)
 	}
 }

@@ -220,7 +220,9 @@ func (ms members) append(dst []byte) []byte {
 // appendConfig appends the members and the mode, in the oldest encoding that can express them.
 func appendConfig(dst []byte, ms members, mode Mode) []byte {
 	if mode.Explicit() {
-		dst = wire.AppendInt32(wire.AppendBool(append(dst, configVersion), mode.Dynamic), int32(mode.Recoveries))
+		dst = append(dst, configVersion)
+		dst = wire.AppendBool(dst, mode.Dynamic)
+		dst = wire.AppendInt32(dst, int32(mode.Recoveries))
 	}
 	return ms.append(dst)
 }
@@ -229,7 +231,7 @@ func appendConfig(dst []byte, ms members, mode Mode) []byte {
 func decodeConfig(b []byte) (ms members, mode Mode, err error) {
 	if len(b) > 0 && b[0] == configVersion {
 		r := wire.NewReader(b[1:])
-		mode = (Mode{Dynamic: r.Bool(), Recoveries: r.Uint32()})
+		mode = Mode{Dynamic: r.Bool(), Recoveries: r.Uint32()}
 		if r.Err() != nil {
 			return nil, mode, fmt.Errorf("failed to decode the quorum mode: %w", r.Err())
 		}

@@ -31,8 +31,13 @@ func (ms members) name(raftID uint64) string {
 	return nameOf(raftID)
 }
 
-// nodes returns the node IDs of the learners, or of the voters.
-func (ms members) nodes(learners bool) []int32 {
+// voterIDs returns the sorted node IDs of the voters.
+func (ms members) voterIDs() []int32 { return ms.nodeIDs(false) }
+
+// learnerIDs returns the sorted node IDs of the learners.
+func (ms members) learnerIDs() []int32 { return ms.nodeIDs(true) }
+
+func (ms members) nodeIDs(learners bool) []int32 {
 	ids := []int32{}
 	for _, m := range ms {
 		if m.Learner == learners {
@@ -50,16 +55,17 @@ func (q *Quorum) Name(raftID uint64) string {
 	return q.members.name(raftID)
 }
 
-// renamed formats one of raft's log messages with node IDs in place of raft IDs. It relies on raft using the %x verb
+// formatWithNodeIDs formats one of raft's log messages with node IDs in place of raft IDs. It relies on raft using the %x verb
 // only for IDs.
-func (ms members) renamed(format string, args []any) string {
+func (ms members) formatWithNodeIDs(format string, args []any) string {
 	args = slices.Clone(args)
 	verb := 0
 	for i := 0; i+1 < len(format); i++ {
 		if format[i] != '%' {
 			continue
 		}
-		if i++; format[i] == '%' {
+		i++
+		if format[i] == '%' {
 			continue
 		}
 
@@ -68,7 +74,7 @@ func (ms members) renamed(format string, args []any) string {
 		}
 		// Raft also prints whole configurations: as a tracker.Config, and at startup as a string of IDs after "[peers: [".
 		if _, ok := argument(args, verb).(tracker.Config); ok || strings.HasSuffix(format[:i-1], "[peers: [") {
-			args[verb] = fmt.Sprintf("voters=%v learners=%v", ms.nodes(false), ms.nodes(true))
+			args[verb] = fmt.Sprintf("voters=%v learners=%v", ms.voterIDs(), ms.learnerIDs())
 		}
 		verb++
 	}

@@ -22,7 +22,7 @@ func TestMessagesUseNodeIDs(t *testing.T) {
 		{"newRaft %x [peers: [%s], term: %d]",
 			[]any{uint64(2), "2,4000000000000007", uint64(5)}, "newRaft 1 [peers: [voters=[1] learners=[9]], term: 5]"},
 	} {
-		if got := ms.renamed(c.format, c.args); got != c.want {
+		if got := ms.formatWithNodeIDs(c.format, c.args); got != c.want {
 			t.Errorf("%q: %q, want %q", c.format, got, c.want)
 		}
 	}

@@ -147,7 +147,7 @@ func (o Options) withDefaults() (Options, error) {
 	}
 
 	if o.RetryBackoff == 0 {
-		o.RetryBackoff = minMirrorPause
+		o.RetryBackoff = minFetchBackoff
 	}
 	if o.TickMs == 0 {
 		o.TickMs = DefaultTickMs
@@ -211,8 +211,11 @@ func (o *Options) logConfig() *commitlog.Config {
 	if o.Log != nil {
 		c = *o.Log
 	}
-	c.RetentionMs, c.RetentionBytes, c.FileDeleteDelayMs = -1, -1, o.DeleteDelayMs
-	c.Delete, c.Compact, c.LogAppendTime = true, false, false
+
+	c.RetentionMs, c.RetentionBytes = -1, -1 // no limits: snapshots determine what is deleted
+	c.Delete, c.Compact = true, false
+	c.FileDeleteDelayMs = o.DeleteDelayMs
+	c.LogAppendTime = false
 	return &c
 }
 

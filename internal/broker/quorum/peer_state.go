@@ -22,7 +22,8 @@ type Envelope struct {
 }
 
 func (e Envelope) encode() []byte {
-	b := wire.AppendInt64(wire.AppendUUID(nil, e.To), int64(e.Replicated))
+	b := wire.AppendUUID(nil, e.To)
+	b = wire.AppendInt64(b, int64(e.Replicated))
 	return wire.AppendInt16(b, e.MaxLevel)
 }
 
@@ -84,7 +85,9 @@ type Query struct {
 }
 
 func (query Query) encode() []byte {
-	return wire.AppendInt8(wire.AppendInt64(wire.AppendCompactString(nil, query.ClusterID), int64(query.From)), int8(query.Action))
+	b := wire.AppendCompactString(nil, query.ClusterID)
+	b = wire.AppendInt64(b, int64(query.From))
+	return wire.AppendInt8(b, int8(query.Action))
 }
 
 func decodeQuery(b []byte) (Query, error) {
@@ -145,11 +148,14 @@ func (s *PeerState) NeverContacted(nodeID int32) bool {
 
 // Wire encodes the state as a RaftMessages response.
 func (s *PeerState) Wire() *wire.RaftMessagesResponse {
-	b := wire.AppendInt32(wire.AppendCompactString(nil, s.ClusterID), s.NodeID)
+	b := wire.AppendCompactString(nil, s.ClusterID)
+	b = wire.AppendInt32(b, s.NodeID)
 	for _, v := range []uint64{s.Term, s.Replicated, s.Admitted, s.First} {
 		b = wire.AppendInt64(b, int64(v))
 	}
-	b = wire.AppendBool(wire.AppendBool(wire.AppendBool(b, s.Active), s.Rejoining), s.InUse)
+	b = wire.AppendBool(b, s.Active)
+	b = wire.AppendBool(b, s.Rejoining)
+	b = wire.AppendBool(b, s.InUse)
 
 	b = wire.AppendUVarint(b, uint32(len(s.Fingerprints)))
 	for _, f := range s.Fingerprints {

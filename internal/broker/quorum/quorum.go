@@ -42,11 +42,11 @@ type Quorum struct {
 	ticker  sched.Timer
 	ticking bool // the ticker is armed
 
-	table    *entryTable
-	members  members  // last applied configuration
-	mode     Mode     // mode of the last applied configuration
-	history  []confAt // oldest first; it reaches back to the start of the table
-	recorded bool     // the applied log contains a configuration
+	table        *entryTable
+	members      members  // last applied configuration
+	mode         Mode     // mode of the last applied configuration
+	confHistory  []confAt // oldest first; it reaches back to the start of the table
+	confRecorded bool     // the applied log contains a configuration
 
 	survey          survey
 	admission       admission
@@ -64,22 +64,22 @@ type Quorum struct {
 	applied                 uint64       // index of the last applied entry
 	highWatermark           int64        // committed and applied, exclusive offset
 	leaderships             []leadership // oldest first, at most maxLeaderships
-	campaign                bool         // the sole voter has yet to start its election
+	campaignPending         bool         // the sole voter has yet to start its election
 	backoff                 backoff
 
-	active  int32                      // epoch in which this node is active; the role may not be notified yet
-	reads   map[uint64]func(err error) // pending leadership confirmations
-	readSeq uint64                     // key of the latest confirmation
+	active          int32                      // epoch in which this node is active; the role may not be notified yet
+	confirmations   map[uint64]func(err error) // pending leadership confirmations
+	confirmationSeq uint64                     // key of the latest confirmation
 
 	progress  map[uint64]*followerTimes // by raft ID; reset when this node is elected
 	electedAt time.Time                 // when this node last became the leader
 
-	directoriesPending bool                // the log's record of the initial configuration may be incomplete
+	initialConfPending bool                // the log's record of the initial configuration may be incomplete
 	confWait           *confWait           // the configuration change in progress
-	binding            map[uint64]*binding // bindings that are being written
+	pendingBindings    map[uint64]*binding // bindings that are being written
 
 	listeners       []func() // see OnCommit
-	observers       []*observation
+	subscriptions   []*subscription
 	remoteObservers map[ObserverID]remoteObserver
 	copyDeleted     atomic.Bool   // set before an observer deletes its copy of the log
 	commits         chan struct{} // closed at the next commit; nil if there are no waiters
@@ -143,9 +143,9 @@ func Open(opts Options) (*Quorum, error) {
 		work: make(chan struct{}, 1),
 		stop: make(chan struct{}),
 
-		reads:    map[uint64]func(err error){},
-		progress: map[uint64]*followerTimes{},
-		binding:  map[uint64]*binding{},
+		confirmations:   map[uint64]func(err error){},
+		progress:        map[uint64]*followerTimes{},
+		pendingBindings: map[uint64]*binding{},
 	}
 	if err := q.open(); err != nil {
 		return nil, fmt.Errorf("metadata quorum: %w", err)
@@ -168,17 +168,19 @@ func (q *Quorum) open() error {
 
 	// Configuration changes after the snapshot take effect when their entries are applied.
 	if n := len(stored.snapshots); n > 0 {
-		q.setConfLocked(stored.applied, stored.snapshots[n-1].Members, stored.snapshots[n-1].Mode)
+		newest := &stored.snapshots[n-1]
+		q.setConfLocked(stored.applied, newest.Members, newest.Mode)
 	} else {
-		q.members, q.history = opts.Voters, []confAt{{members: opts.Voters}}
+		q.members = opts.Voters
+		q.confHistory = []confAt{{members: opts.Voters}}
 	}
 
 	q.applied, q.highWatermark = stored.applied, q.table.endOffset(stored.applied)
-	q.stall.stored = q.hard.Term
+	q.stall.durableTerm = q.hard.Term
 
 	if q.isObserver() {
 		q.leaderNode = -1
-		if err := q.adoptMirrored(); err != nil {
+		if err := q.applyStoredBatches(); err != nil {
 			disk.close(false)
 			return err
 		}
@@ -226,13 +228,13 @@ func (q *Quorum) newRaft() (err error) {
 func (q *Quorum) Start() {
 	if q.isObserver() {
 		q.running.Add(1)
-		go q.runMirror()
+		go q.runFetchLoop()
 		return
 	}
 
 	q.mu.Lock()
 	q.started = true
-	q.campaign = q.aloneLocked()
+	q.campaignPending = q.aloneLocked()
 	q.running.Add(1)
 	// The append loop, which owns q.disk.hard, has not started yet. The map can be shared, because both sides copy it before a
 	// change.
@@ -255,8 +257,8 @@ func (q *Quorum) Start() {
 
 // setConfLocked installs the configuration that the log records at index.
 func (q *Quorum) setConfLocked(index uint64, ms members, mode Mode) {
-	q.members, q.mode, q.recorded = q.opts.effective(ms, mode), mode, true
-	q.history = append(q.history, confAt{index: index, members: q.members, mode: mode})
+	q.members, q.mode, q.confRecorded = q.opts.effective(ms, mode), mode, true
+	q.confHistory = append(q.confHistory, confAt{index: index, members: q.members, mode: mode})
 }
 
 // Mode returns the quorum's mode according to the applied log. Dynamic is also set for dynamic quorums created by
@@ -281,11 +283,11 @@ func (q *Quorum) aloneLocked() bool {
 // campaignLocked makes a sole voter start its election once it has applied all entries known to be committed, which may
 // include a configuration change.
 func (q *Quorum) campaignLocked() {
-	if !q.campaign || q.applied < q.hard.Commit {
+	if !q.campaignPending || q.applied < q.hard.Commit {
 		return
 	}
 
-	q.campaign = false
+	q.campaignPending = false
 	if q.aloneLocked() && q.mayVoteLocked() {
 		if err := q.rn.Campaign(); err != nil {
 			q.log.Warn("Failed to start an election", "err", err)

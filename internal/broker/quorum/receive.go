@@ -18,18 +18,16 @@ func (q *Quorum) Receive(req *wire.RaftMessagesRequest) error {
 		return err
 	}
 
-	from, encoded := origin{req.DirectoryId, envelope}, req.Messages
+	from := origin{dir: req.DirectoryId, Envelope: envelope}
 	var errs []error
-	msgs := make([]*raftpb.Message, 0, len(encoded))
-	for _, b := range encoded {
+	msgs := make([]*raftpb.Message, 0, len(req.Messages))
+	for _, b := range req.Messages {
 		m := new(raftpb.Message)
-		err := proto.Unmarshal(b, m)
-		if err != nil {
-			err = fmt.Errorf("%w: %w", errMessage, err)
-		} else {
-			err = checkMessage(m)
+		if err := proto.Unmarshal(b, m); err != nil {
+			errs = append(errs, fmt.Errorf("%w: %w", errMessage, err))
+			continue
 		}
-		if err != nil {
+		if err := checkMessage(m); err != nil {
 			errs = append(errs, err)
 			continue
 		}

@@ -39,7 +39,7 @@ func (q *Quorum) mayVoteLocked() bool {
 }
 
 // mayCampaignLocked reports whether this controller may start an election.
-func (q *Quorum) mayCampaignLocked() bool { return q.mayVoteLocked() && !q.survey.holding }
+func (q *Quorum) mayCampaignLocked() bool { return q.mayVoteLocked() && !q.survey.electionHeld }
 
 // handleLostEntriesLocked performs step 1. If rejoining is impossible, because there are no peers or this node is the leader, it
 // stops the quorum instead.
@@ -82,7 +82,9 @@ func (q *Quorum) setLostLocked(lost bool) {
 
 // finishRejoinLocked clears Lost when the log shows this controller as a voter again.
 func (q *Quorum) finishRejoinLocked() {
-	if m := q.members.find(q.opts.RaftID); q.hard.Lost && q.mayVoteLocked() && m != nil && !m.Learner && m.DirectoryID == q.opts.DirectoryID {
+	self := q.members.find(q.opts.RaftID)
+	isVoter := self != nil && !self.Learner && self.DirectoryID == q.opts.DirectoryID
+	if q.hard.Lost && q.mayVoteLocked() && isVoter {
 		q.log.Info("This controller has caught up and is a voter again", "directoryId", q.opts.DirectoryID.String())
 		q.admission = admission{}
 		q.setLostLocked(false)

@@ -3,9 +3,9 @@ package quorum
 // ReplayStored passes the newest snapshot and all later batches on disk, committed or not, to o, and returns the first
 // error. It shows whether this release can apply the stored metadata. It must be called before Start.
 func (q *Quorum) ReplayStored(o Observer) error {
-	sub := &observation{observer: o}
+	sub := &subscription{observer: o}
 	if n := len(q.snapshots); n > 0 {
-		if err := q.feedSnapshot(sub, &q.snapshots[n-1]); err != nil {
+		if err := q.deliverSnapshot(sub, &q.snapshots[n-1]); err != nil {
 			return err
 		}
 	}
@@ -15,7 +15,7 @@ func (q *Quorum) ReplayStored(o Observer) error {
 		if err != nil {
 			return err
 		}
-		if err := sub.feedBatches(raw); err != nil {
+		if err := sub.deliverBatches(raw); err != nil {
 			return err
 		}
 	}

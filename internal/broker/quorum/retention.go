@@ -26,10 +26,12 @@ func (q *Quorum) snapshotsToRetainLocked() int {
 		return 1
 	}
 
-	if limits.Bytes >= 0 &&
-		q.snapshotBytes(older)+q.snapshotBytes(newest)+
-			q.table.bytes(max(older.Index+1, q.table.firstIndex()), q.table.lastIndex()) > limits.Bytes {
-		return 1
+	if limits.Bytes >= 0 {
+		fileBytes := q.snapshotBytes(older) + q.snapshotBytes(newest)
+		logBytes := q.table.bytes(max(older.Index+1, q.table.firstIndex()), q.table.lastIndex())
+		if fileBytes+logBytes > limits.Bytes {
+			return 1
+		}
 	}
 	return keptSnapshots
 }

@@ -43,7 +43,8 @@ func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
 
 	stored, err = inspect(overlay, dir, o)
 	// The result describes the stand-in, so the facts about the real hard state are filled in here.
-	stored.Term, stored.Damage = max(old.Term, mark.term, uint64(stored.LastEpoch)), damage
+	stored.Damage = damage
+	stored.Term = max(old.Term, mark.term, uint64(stored.LastEpoch))
 	stored.RaftID = old.RaftID
 	stored.HadPeers = len(old.Bindings) > 0
 	stored.LostEndOffset = max(old.SyncedOffset, mark.offset, intact.snapshotEnd, stored.EndOffset)
@@ -76,7 +77,7 @@ func findRemains(fsys vfs.FS, dir string) (*remains, error) {
 		intact.addSegment(data)
 	}
 
-	ids, err := listSnapshots(fsys, dir)
+	ids, err := cleanAndListSnapshots(fsys, dir)
 	for _, id := range ids {
 		intact.snapshotEnd = id.EndOffset
 		header, err := walkSnapshot(fsys, dir, id, "", nil)
@@ -84,7 +85,9 @@ func findRemains(fsys vfs.FS, dir string) (*remains, error) {
 			return nil, err
 		}
 		// The timestamp reveals a file with the content of another snapshot.
-		if timestampMs, ok := intact.timestamps[id.EndOffset]; err == nil && (!ok || timestampMs == header.LastTimestampMs) {
+		timestampMs, known := intact.timestamps[id.EndOffset]
+		contradictsLog := known && timestampMs != header.LastTimestampMs
+		if err == nil && !contradictsLog {
 			intact.starts = append(intact.starts, id)
 		}
 	}
@@ -102,7 +105,8 @@ func (r *remains) addSegment(data []byte) {
 
 		}
 		if next < 0 || header.BaseOffset == next { // the CRC does not cover the offset
-			r.batches[header.BaseOffset], r.timestamps[header.NextOffset()] = raw, header.MaxTimestamp
+			r.batches[header.BaseOffset] = raw
+			r.timestamps[header.NextOffset()] = header.MaxTimestamp
 		}
 		data, next = rest, header.NextOffset()
 	}

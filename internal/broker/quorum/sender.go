@@ -20,8 +20,8 @@ const (
 	// minRedial and maxRedial bound the backoff after a failed dial.
 	minRedial = 50 * time.Millisecond
 	maxRedial = 500 * time.Millisecond
-	// proofPause is the delay between two dials that must both be refused before a process is considered dead.
-	proofPause = 100 * time.Millisecond
+	// deathCheckPause is the delay between two dials that must both be refused before a process is considered dead.
+	deathCheckPause = 100 * time.Millisecond
 )
 
 // sender sends raft's messages on one lane, in order.
@@ -70,7 +70,7 @@ func (s *sender) run() {
 		case <-s.net.stop:
 			return
 		case <-closed:
-			s.broken()
+			s.handleBroken()
 		case <-s.wake:
 			s.sendAll()
 		}
@@ -93,11 +93,11 @@ func (s *sender) sendAll() {
 		}
 
 		if s.pipe == nil && !s.connect() {
-			s.net.o.Unreachable(s.to)
+			s.net.opts.Unreachable(s.to)
 			continue
 		}
 		if err := s.write(msgs); err != nil {
-			s.broken()
+			s.handleBroken()
 		}
 	}
 }
@@ -121,10 +121,10 @@ func (s *sender) nextRequest() []*raftpb.Message {
 
 // write sends the messages in one request, without waiting for the response.
 func (s *sender) write(msgs []*raftpb.Message) error {
-	envelope := s.net.o.Envelope(s.to)
-	envelope.MaxLevel = s.net.o.MaxLevel
+	envelope := s.net.opts.Envelope(s.to)
+	envelope.MaxLevel = s.net.opts.MaxLevel
 	req := &wire.RaftMessagesRequest{
-		ClusterId: s.net.o.ClusterID, NodeId: s.net.o.NodeID, DirectoryId: s.net.o.DirectoryID,
+		ClusterId: s.net.opts.ClusterID, NodeId: s.net.opts.NodeID, DirectoryId: s.net.opts.DirectoryID,
 		Messages: make([][]byte, len(msgs)), Context: envelope.encode(),
 	}
 
@@ -148,14 +148,14 @@ func (s *sender) connect() bool {
 
 // open dials and records the result.
 func (s *sender) open() error {
-	address, ok := s.net.o.Address(s.to)
+	address, ok := s.net.opts.Address(s.to)
 	if !ok {
 		return peer.ErrNoAddress
 	}
 
-	pipe, err := peer.OpenPipe(s.net.o.Peer, address, wire.APIKeyRaftMessages, 0, s.handleResponse)
+	pipe, err := peer.OpenPipe(s.net.opts.Peer, address, wire.APIKeyRaftMessages, 0, s.handleResponse)
 	if err != nil {
-		backoff := sched.Backoff{Min: s.net.o.RetryBackoff, Max: max(maxRedial, s.net.o.RetryBackoff)}
+		backoff := sched.Backoff{Min: s.net.opts.RetryBackoff, Max: max(maxRedial, s.net.opts.RetryBackoff)}
 		s.nextDial = time.Now().Add(backoff.Delay(s.failedDials))
 		s.failedDials++
 		return err
@@ -174,7 +174,7 @@ func (s *sender) handleResponse(r *wire.Reader) error {
 		return err
 	}
 
-	s.net.o.Rejected()
+	s.net.opts.Rejected()
 	reason := resp.ErrorCode.Error()
 	if resp.ErrorMessage != nil {
 		reason = *resp.ErrorMessage
@@ -185,25 +185,30 @@ func (s *sender) handleResponse(r *wire.Reader) error {
 	s.lastRejection = reason
 	s.mu.Unlock()
 	if changed {
-		s.net.o.Logger.Error("Another controller rejected this controller's messages", "controller", s.net.o.Name(s.to), "err", reason)
+		s.net.opts.Logger.Error("Another controller rejected this controller's messages", "controller", s.net.opts.Name(s.to), "err", reason)
 	}
 	return nil
 }
 
-// broken closes a failed connection. If the peer closed it, two more dials determine whether the process is dead; a
+// handleBroken closes a failed connection. If the peer closed it, two more dials determine whether the process is dead; a
 // frozen process still accepts connections.
-func (s *sender) broken() {
+func (s *sender) handleBroken() {
 	s.pipe.Close()
 	wasLost := s.pipe.Lost()
 	s.pipe = nil
-	s.net.o.Unreachable(s.to)
+	s.net.opts.Unreachable(s.to)
 
 	if !wasLost {
 		return
 	}
 	// If a dial succeeds, it leaves the sender connected.
-	if !peer.Refused(s.open()) || !sched.SleepUnless(s.net.stop, proofPause) || !peer.Refused(s.open()) {
+	if !peer.Refused(s.open()) {
 		return
 	}
-	s.net.o.Dead(s.to)
+	if !sched.SleepUnless(s.net.stop, deathCheckPause) {
+		return
+	}
+	if peer.Refused(s.open()) {
+		s.net.opts.Dead(s.to)
+	}
 }

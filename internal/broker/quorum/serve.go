@@ -34,15 +34,16 @@ func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Co
 	if offset > 0 && offset <= q.highWatermark {
 		pos, ok := q.table.find(offset)
 		if !ok || pos.term != uint64(lastEpoch) {
-			result.Diverged, result.Diverging = true, SnapshotID{EndOffset: pos.endOffset, Epoch: int32(pos.term)}
+			result.Diverged = true
+			result.Diverging = SnapshotID{EndOffset: pos.endOffset, Epoch: int32(pos.term)}
 		}
 	}
 
-	nothing := result.Diverged || offset >= q.highWatermark || offset < result.LogStartOffset
+	nothingToRead := result.Diverged || offset >= q.highWatermark || offset < result.LogStartOffset
 	q.pins++
 	q.mu.Unlock()
 	defer q.unpin()
-	if nothing {
+	if nothingToRead {
 		return result, nil
 	}
 

@@ -49,9 +49,9 @@ func ParseSnapshotName(name string) (SnapshotID, bool) {
 	return SnapshotID{EndOffset: int64(end), Epoch: int32(epoch)}, true
 }
 
-// listSnapshots returns the complete snapshots in dir, oldest first, and deletes partial files left by interrupted
+// cleanAndListSnapshots returns the complete snapshots in dir, oldest first, and deletes partial files left by interrupted
 // writes and fetches.
-func listSnapshots(fsys vfs.FS, dir string) ([]SnapshotID, error) {
+func cleanAndListSnapshots(fsys vfs.FS, dir string) ([]SnapshotID, error) {
 	entries, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -174,7 +174,7 @@ func TestListSnapshotsRemovesHalfWrittenOnes(t *testing.T) {
 	if !errors.Is(err, broken) {
 		t.Fatal(err)
 	}
-	ids, err := listSnapshots(fs, ".")
+	ids, err := cleanAndListSnapshots(fs, ".")
 	if err != nil || len(ids) != 2 || ids[0].EndOffset != 40 || ids[1].EndOffset != 50 {
 		t.Fatalf("%v (%v)", ids, err)
 	}

@@ -83,7 +83,8 @@ func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 	}
 
 	conf := q.confAtLocked(pos.index)
-	if n := len(q.snapshots); (n > 0 && q.snapshots[n-1].Index >= pos.index) || len(conf.members) == 0 {
+	covered := len(q.snapshots) > 0 && q.snapshots[len(q.snapshots)-1].Index >= pos.index
+	if covered || len(conf.members) == 0 {
 		q.mu.Unlock()
 		return nil, nil
 	}
@@ -151,8 +152,8 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 
 // forgetConfLocked drops configurations that were replaced before the given index.
 func (q *Quorum) forgetConfLocked(index uint64) {
-	for len(q.history) > 1 && q.history[1].index <= index {
-		q.history = q.history[1:]
+	for len(q.confHistory) > 1 && q.confHistory[1].index <= index {
+		q.confHistory = q.confHistory[1:]
 	}
 }
 
@@ -199,28 +200,28 @@ func (q *Quorum) hasSnapshot(id SnapshotID) bool {
 	return slices.Contains(q.Snapshots(), id)
 }
 
-// restoreLocked resets the table to start at the end of a snapshot that raft has decided to restore. The append loop
+// beginRestoreLocked resets the table to start at the end of a snapshot that raft has decided to restore. The append loop
 // then resets the log on disk.
-func (q *Quorum) restoreLocked(s *raftpb.Snapshot) *snapshotHeader {
-	header := q.fetched(s)
+func (q *Quorum) beginRestoreLocked(s *raftpb.Snapshot) *snapshotHeader {
+	header := q.fetchedHeaderLocked(s)
 	if header == nil {
 		panic(fmt.Sprintf("BUG: raft is restoring a snapshot at index %d that was not fetched", s.GetMetadata().GetIndex()))
 	}
 
 	q.table = newEntryTable(header.position())
-	q.history = nil
+	q.confHistory = nil
 	q.setConfLocked(header.Index, header.Members, header.Mode)
 	return header
 }
 
-// restoredLocked publishes a restored snapshot once the log on disk has been reset, and marks the older snapshots for
+// finishRestoreLocked publishes a restored snapshot once the log on disk has been reset, and marks the older snapshots for
 // deletion.
-func (q *Quorum) restoredLocked(header *snapshotHeader) {
+func (q *Quorum) finishRestoreLocked(header *snapshotHeader) {
 	q.applied, q.highWatermark = header.Index, header.ID.EndOffset
-	q.commitLocked(uint64(header.ID.Epoch))
+	q.advanceLeadershipsLocked(uint64(header.ID.Epoch))
 	q.obsoleteSnapshots = append(q.obsoleteSnapshots, q.snapshots...)
 	q.snapshots = []snapshotHeader{*header}
 	q.bytesSinceSnapshot = 0
 	q.effects.committed = true
-	q.wakeObserversLocked()
+	q.wakeReadersLocked()
 }

@@ -37,15 +37,15 @@ type Fetched struct {
 }
 
 const (
-	// observeWaitMs is how long a controller delays a fetch when there are no new records. A controller that does not
-	// respond within observeLimit is considered unresponsive, and another one is tried.
-	observeWaitMs = 500
-	observeLimit  = time.Second
+	// fetchWaitMs is how long a controller delays a fetch when there are no new records. A controller that does not
+	// respond within fetchTimeout is considered unresponsive, and another one is tried.
+	fetchWaitMs  = 500
+	fetchTimeout = time.Second
 	// maxSkipped is the number of times that an unresponsive controller is skipped during an election before it is
 	// tried again.
 	maxSkipped = 3
-	// observeBytes is the approximate size of one response.
-	observeBytes = 1 << 20
+	// fetchMaxBytes is the approximate size of one response.
+	fetchMaxBytes = 1 << 20
 	// fetchVersion is the Fetch version between nodes of this release.
 	fetchVersion = 17
 )
@@ -70,7 +70,7 @@ type NetworkSource struct {
 	mu        sync.Mutex
 	next      int              // index of the next candidate, modulo their number
 	endpoints map[int32]string // addresses of active controllers, by node ID
-	at        string           // current address; empty to try the next candidate
+	current   string           // current address; empty to try the next candidate
 	epoch     int32            // epoch of the last reported leader
 	// unresponsive is the address of a controller that failed in unresponsiveEpoch. Until a new leader is elected,
 	// redirects to it are ignored and it is skipped as a candidate up to maxSkipped times.
@@ -109,11 +109,13 @@ func NewNetworkSource(opts NetworkSourceOptions) *NetworkSource {
 		clusterID:   opts.ClusterID,
 		candidates:  opts.Candidates,
 		addressOf:   opts.AddressOf,
+		diverged:    map[string]bool{},
+		observers:   map[string]bool{},
+		log:         opts.Logger,
 	}
 
-	opts.Peer.RequestTimeout, opts.Peer.ConnectTimeout = observeLimit, observeLimit
+	opts.Peer.RequestTimeout, opts.Peer.ConnectTimeout = fetchTimeout, fetchTimeout
 	opts.Peer.Repeatable = true // a broken connection then fails the request, so that Verify checks every new connection
-	s.diverged, s.observers, s.log = map[string]bool{}, map[string]bool{}, opts.Logger
 	s.conn = peer.NewConn(opts.Peer, s.address)
 	return s
 }
@@ -122,7 +124,7 @@ func NewNetworkSource(opts NetworkSourceOptions) *NetworkSource {
 func (s *NetworkSource) address() (string, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.at == "" {
+	if s.current == "" {
 		all := s.candidates()
 		if len(all) == 0 {
 			return "", false
@@ -131,15 +133,15 @@ func (s *NetworkSource) address() (string, bool) {
 			s.skipped++
 			s.next++
 		}
-		s.at = all[s.next%len(all)]
+		s.current = all[s.next%len(all)]
 		s.next++
 	}
-	return s.at, true
+	return s.current, true
 }
 
 // Verify implements Source.
 func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
-	address, _ := s.address() // if there is none, the query fails
+	address, _ := s.address() // without an address, the query or the next Fetch fails
 	if address == s.verified {
 		return nil
 	}
@@ -158,9 +160,9 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 
 	s.mu.Lock()
 	if noResponse {
-		s.unresponsive, s.unresponsiveEpoch, s.skipped = s.at, s.epoch, 0
+		s.unresponsive, s.unresponsiveEpoch, s.skipped = s.current, s.epoch, 0
 	}
-	s.at, s.verified = "", ""
+	s.current, s.verified = "", ""
 	s.mu.Unlock()
 
 	if err == error(wire.NotController) { // the node is an observer, possibly this node itself
@@ -176,7 +178,8 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	s.diverged[address] = true
 
 	// The observer gives up only when every candidate is known to be useless. One that is merely unreachable may still match.
-	if slices.ContainsFunc(s.candidates(), func(address string) bool { return !s.diverged[address] && !s.observers[address] }) {
+	mayMatch := func(address string) bool { return !s.diverged[address] && !s.observers[address] }
+	if slices.ContainsFunc(s.candidates(), mayMatch) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrNoSource, err)
@@ -196,18 +199,19 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	defer s.mu.Unlock()
 	switch {
 	case err != nil:
-		s.unresponsive = s.at
+		s.unresponsive = s.current
 		s.unresponsiveEpoch = s.epoch
 		s.skipped = 0
-		s.at = ""
+		s.current = ""
 		s.verified = ""
 	case fetched.LeaderID < 0:
-		s.at = "" // the controller has no leader and may be partitioned
+		s.current = "" // the controller has no leader and may be partitioned
 	default:
 		s.epoch = fetched.LeaderEpoch
 		// Until the next election, a controller may keep naming a leader that has already failed this observer.
-		if leader != "" && (leader != s.unresponsive || fetched.LeaderEpoch > s.unresponsiveEpoch) {
-			s.at = leader
+		leaderFailed := leader == s.unresponsive && fetched.LeaderEpoch <= s.unresponsiveEpoch
+		if leader != "" && !leaderFailed {
+			s.current = leader
 		}
 	}
 	return fetched, err
@@ -219,11 +223,11 @@ func (s *NetworkSource) fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	req.SetDefaults()
 	req.ClusterId = &s.clusterID
 	req.ReplicaState = wire.FetchRequestReplicaState{ReplicaId: s.nodeID, ReplicaEpoch: -1}
-	req.MaxWaitMs, req.MinBytes, req.MaxBytes = observeWaitMs, 1, observeBytes
+	req.MaxWaitMs, req.MinBytes, req.MaxBytes = fetchWaitMs, 1, fetchMaxBytes
 
 	var part wire.FetchRequestFetchPartition
 	part.SetDefaults()
-	part.FetchOffset, part.LastFetchedEpoch, part.PartitionMaxBytes = offset, lastEpoch, observeBytes
+	part.FetchOffset, part.LastFetchedEpoch, part.PartitionMaxBytes = offset, lastEpoch, fetchMaxBytes
 	part.ReplicaDirectoryId = s.directoryID
 	req.Topics = append(req.Topics, wire.FetchRequestFetchTopic{TopicId: metadataTopicID, Partitions: []wire.FetchRequestFetchPartition{part}})
 
@@ -238,16 +242,16 @@ func (s *NetworkSource) fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	}
 
 	for _, e := range resp.NodeEndpoints {
-		s.learn(e.NodeId, net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
+		s.cacheEndpoint(e.NodeId, net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
 	}
-	return s.fetched(&resp.Responses[0].Partitions[0])
+	return s.parsePartition(&resp.Responses[0].Partitions[0])
 }
 
 // maxEndpoints limits the number of cached addresses.
 const maxEndpoints = 100
 
-// learn caches the address of a controller. A full cache is emptied.
-func (s *NetworkSource) learn(nodeID int32, address string) {
+// cacheEndpoint caches the address of a controller. A full cache is emptied.
+func (s *NetworkSource) cacheEndpoint(nodeID int32, address string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.endpoints == nil || len(s.endpoints) >= maxEndpoints {
@@ -264,8 +268,8 @@ func (s *NetworkSource) Endpoint(nodeID int32) (string, bool) {
 	return address, ok
 }
 
-// fetched converts the partition of a Fetch response. A negative end offset marks an absent snapshot or diverging epoch.
-func (s *NetworkSource) fetched(partition *wire.FetchResponsePartitionData) (Fetched, error) {
+// parsePartition converts the partition of a Fetch response. A negative end offset marks an absent snapshot or diverging epoch.
+func (s *NetworkSource) parsePartition(partition *wire.FetchResponsePartitionData) (Fetched, error) {
 	if partition.ErrorCode != wire.None {
 		return Fetched{}, fmt.Errorf("failed to fetch the metadata log: %w", partition.ErrorCode)
 	}
@@ -276,9 +280,8 @@ func (s *NetworkSource) fetched(partition *wire.FetchResponsePartitionData) (Fet
 		fetched.Snapshot = &SnapshotID{EndOffset: partition.SnapshotId.EndOffset, Epoch: partition.SnapshotId.Epoch}
 	}
 	if partition.DivergingEpoch.EndOffset >= 0 {
-		fetched.Diverged, fetched.Diverging = true, SnapshotID{
-			EndOffset: partition.DivergingEpoch.EndOffset, Epoch: partition.DivergingEpoch.Epoch,
-		}
+		fetched.Diverged = true
+		fetched.Diverging = SnapshotID{EndOffset: partition.DivergingEpoch.EndOffset, Epoch: partition.DivergingEpoch.Epoch}
 	}
 	return fetched, nil
 }

@@ -61,10 +61,13 @@ type followerTimes struct {
 
 // record records a response that acknowledges the entries up to index, or none if it is 0. last is the leader's last index.
 func (t *followerTimes) record(now time.Time, index, last uint64) {
-	t.lastResponse, t.acknowledged = now, max(t.acknowledged, index)
+	t.lastResponse = now
+	t.acknowledged = max(t.acknowledged, index)
+
 	// A follower of a busy leader may never have the last entry, so it is measured against an earlier last entry too.
 	if t.acknowledged >= t.target {
-		t.lastCaughtUp, t.target, t.targetAt = t.targetAt, last, now
+		t.lastCaughtUp = t.targetAt
+		t.target, t.targetAt = last, now
 	}
 	if t.acknowledged >= last {
 		t.lastCaughtUp = now

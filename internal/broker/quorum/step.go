@@ -41,7 +41,8 @@ func (q *Quorum) receiveLocked(from origin, msg *raftpb.Message) error {
 		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(msg.GetFrom()), q.members.name(msg.GetTo()))
 	}
 
-	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || (msg.GetTerm() < q.admission.term && q.hard.Lost) {
+	predatesAdmission := q.hard.Lost && msg.GetTerm() < q.admission.term
+	if !q.started || q.survey.unverified || q.awaitsAdmissionLocked() || predatesAdmission {
 		return ErrStarting
 	}
 
@@ -81,11 +82,11 @@ func (q *Quorum) receiveLocked(from origin, msg *raftpb.Message) error {
 		}
 		q.recordResponseLocked(msg)
 	case raftpb.MsgSnap:
-		if !q.snapshotReadyLocked(msg) {
+		if !q.ensureSnapshotLocked(msg) {
 			return nil
 		}
 	case raftpb.MsgVoteResp:
-		if q.earlyVoteLocked(from, msg) {
+		if q.deferEarlyVoteLocked(from, msg) {
 			return nil
 		}
 	case raftpb.MsgTimeoutNow:
@@ -114,23 +115,23 @@ func (q *Quorum) identifyLocked(from origin, msg *raftpb.Message) (known bool, e
 		// process, because only responses count towards a majority.
 		return true, nil
 	default:
-		return false, fmt.Errorf("%w: controller %s is bound to directory %v, but sent a message from directory "+
-			"%v", ErrWrongDirectory, q.members.name(raftID), dir, from.dir)
+		return false, fmt.Errorf("%w: controller %s is bound to directory %v, but sent a message from directory %v",
+			ErrWrongDirectory, q.members.name(raftID), dir, from.dir)
 	}
 
 	// Nothing is processed until the binding is durable, because a restart would forget it.
-	if b := q.binding[raftID]; b != nil {
+	if b := q.pendingBindings[raftID]; b != nil {
 		if b.dir == from.dir && len(b.held) < maxUnboundMessages {
 			b.held = append(b.held, msg)
 		}
 		return false, nil
 	}
 
-	if len(q.hard.Bindings)+len(q.binding) >= maxBindings {
+	if len(q.hard.Bindings)+len(q.pendingBindings) >= maxBindings {
 		return false, fmt.Errorf("%w: too many distinct raft IDs", errMessage)
 	}
 	b := &binding{raftID: raftID, dir: from.dir, held: []*raftpb.Message{msg}}
-	q.binding[raftID] = b
+	q.pendingBindings[raftID] = b
 	q.queueLocked(appendWork{bind: b})
 	return false, nil
 }
@@ -162,13 +163,13 @@ func (q *Quorum) rebindLocked() {
 // maxUnboundMessages limits the number of messages that wait for a binding. Raft retransmits dropped messages.
 const maxUnboundMessages = 16
 
-// boundLocked processes the messages that waited for a binding.
-func (q *Quorum) boundLocked(b *binding) {
-	delete(q.binding, b.raftID)
+// handleBoundLocked processes the messages that waited for a binding.
+func (q *Quorum) handleBoundLocked(b *binding) {
+	delete(q.pendingBindings, b.raftID)
 	bindings := maps.Clone(q.hard.Bindings) // the append loop may share the map
 	bindings[b.raftID] = b.dir
 	q.hard.Bindings = bindings
-	q.directoriesPending = true
+	q.initialConfPending = true
 
 	for _, m := range b.held {
 		if err := q.receiveLocked(origin{dir: b.dir}, m); err != nil {
@@ -187,7 +188,9 @@ func checkMessage(msg *raftpb.Message) error {
 		return fmt.Errorf("%w: type %v", errMessage, msg.GetType())
 	}
 
-	if msg.GetFrom() == 0 || msg.GetFrom() >= 1<<63 || msg.GetTerm() == 0 || msg.GetTerm() > maxTerm || msg.GetLogTerm() > maxTerm {
+	validSender := msg.GetFrom() != 0 && msg.GetFrom() < 1<<63
+	validTerms := msg.GetTerm() != 0 && msg.GetTerm() <= maxTerm && msg.GetLogTerm() <= maxTerm
+	if !validSender || !validTerms {
 		return fmt.Errorf("%w: from controller %s, term %d, log term %d", errMessage, nameOf(msg.GetFrom()), msg.GetTerm(), msg.GetLogTerm())
 	}
 	if msg.GetIndex() > maxIndex || msg.GetCommit() > maxIndex || msg.GetRejectHint() > maxIndex {

@@ -60,8 +60,9 @@ func (s *storage) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 		}
 
 		// The cache is a suffix of the log, so the read stops where it begins.
+		end := min(hi, max(s.table.cacheFirst, i+1))
 		var err error
-		if out, err = s.readEntries(out, i, min(hi, max(s.table.cacheFirst, i+1))); err != nil {
+		if out, err = s.readEntries(out, i, end); err != nil {
 			if !errors.Is(err, raft.ErrCompacted) {
 				err = fmt.Errorf("%w: %w", ErrLostEntries, err) // raft panics with it, and drive stops the quorum
 			}
@@ -75,7 +76,8 @@ func (s *storage) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 func (s *storage) fit(lo, hi, maxSize uint64) uint64 {
 	var size uint64
 	for i := lo; i < hi; i++ {
-		if size += uint64(s.table.bytes(i, i)); size > maxSize && i > lo {
+		size += uint64(s.table.bytes(i, i))
+		if size > maxSize && i > lo {
 			return i
 		}
 	}
@@ -86,7 +88,8 @@ func (s *storage) fit(lo, hi, maxSize uint64) uint64 {
 // end).
 func (s *storage) readEntries(out []*raftpb.Entry, first, end uint64) ([]*raftpb.Entry, error) {
 	index := first
-	from, maxOffset := s.table.refs[first-s.table.firstIndex()].base, s.table.endOffset(end-1)
+	from := s.table.refs[first-s.table.firstIndex()].base
+	maxOffset := s.table.endOffset(end - 1)
 	raw, err := s.readCold(first, from, maxOffset)
 	if err != nil {
 		return nil, err
@@ -108,8 +111,8 @@ func (s *storage) readEntries(out []*raftpb.Entry, first, end uint64) ([]*raftpb
 // Snapshot implements raft.Storage. The raft message only carries the snapshot's ID; the follower fetches the file
 // separately.
 func (s *storage) Snapshot() (*raftpb.Snapshot, error) {
-	if s.stall.unloaded {
-		s.stall.unloaded = false // the ErrCompacted came from a read timeout; see readCold
+	if s.stall.readTimedOut {
+		s.stall.readTimedOut = false // the ErrCompacted came from a read timeout; see readCold
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 

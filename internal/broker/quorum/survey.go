@@ -58,8 +58,8 @@ const (
 // survey holds the state of the survey loop.
 type survey struct {
 	// unverified means that this controller ignores raft messages, because it has not yet compared its log with that of
-	// the leader or a majority. holding means that it does not start elections.
-	unverified, holding bool
+	// the leader or a majority. electionHeld means that it does not start elections.
+	unverified, electionHeld bool
 	// requested forces a survey even if there is a leader, for example after a rejected message.
 	requested bool
 
@@ -91,11 +91,13 @@ func (q *Quorum) startSurveyLocked() {
 		return
 	}
 
-	wait := q.members.voters() > 1 || q.members.find(q.opts.RaftID) == nil || q.members.find(q.opts.RaftID).Learner
+	self := q.members.find(q.opts.RaftID)
+	wait := q.members.voters() > 1 || self == nil || self.Learner
 	now := q.opts.Clock.Now()
 	// logged is set so that the first message about waiting is due after missingVoterTimeout.
-	q.survey = survey{unverified: wait, holding: wait, began: now, logged: now.Add(missingVoterTimeout - waitLogInterval)}
-	q.replicatedSaved.index, q.stats.electionBegan = q.hard.Replicated, now
+	q.survey = survey{unverified: wait, electionHeld: wait, began: now, logged: now.Add(missingVoterTimeout - waitLogInterval)}
+	q.replicatedSaved.index = q.hard.Replicated
+	q.stats.electionBegan = now
 	q.running.Go(q.runSurveys)
 }
 
@@ -110,13 +112,13 @@ func (q *Quorum) RequestSurvey() {
 func (q *Quorum) runSurveys() {
 	for pause := minSurveyPause; ; {
 		q.mu.Lock()
-		urgent := q.survey.holding || q.hard.Lost
-		due := q.failed == nil && (urgent || q.lead == 0 || q.survey.requested)
+		hasLeader := q.lead != 0
+		urgent := q.survey.electionHeld || q.hard.Lost
+		due := q.failed == nil && (urgent || !hasLeader || q.survey.requested)
 		q.survey.requested = false
-		if q.lead != 0 {
+		if hasLeader {
 			q.survey.inUseSince = time.Time{}
 		}
-		hasLeader := q.lead != 0
 		others, query := q.members.without(q.opts.RaftID), q.queryLocked()
 		q.mu.Unlock()
 
@@ -149,7 +151,7 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 	for _, m := range others {
 		q.running.Go(func() {
 			state, err := q.opts.Peers.Query(m.RaftID, query)
-			arrivals <- response{m, state, err}
+			arrivals <- response{member: m, PeerState: state, err: err}
 		})
 	}
 
@@ -177,7 +179,7 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uint64) {
 	var result surveyResult
 	for _, resp := range responses {
-		err := q.compareLocked(&resp.PeerState)
+		err := q.compareHistoryLocked(&resp.PeerState)
 		switch {
 		case errors.Is(err, ErrSuperseded):
 			q.failLocked(err)
@@ -186,11 +188,12 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 			q.failLocked(fmt.Errorf("%w, or this controller's log is outdated: %w", ErrMajorityLost, err))
 			return 0
 		case err == nil && resp.Active:
-			q.followLocked(&resp.PeerState)
+			q.evaluateLeaderLocked(&resp.PeerState)
 			return resp.member.RaftID
 		case resp.member.Learner: // a learner does not count toward a majority
 		case err != nil:
-			result.diverged, result.reason = append(result.diverged, resp.member.NodeID), err
+			result.diverged = append(result.diverged, resp.member.NodeID)
+			result.reason = err
 		case resp.Rejoining:
 			result.lost = append(result.lost, resp.member.NodeID)
 		case q.agreesLocked(&resp):
@@ -210,15 +213,18 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 		q.checkOwnLogLocked(&r.PeerState)
 	}
 
-	majority := q.members.voters()/2 + 1
-	switch empty := q.table.lastIndex() == 0; {
+	voters := q.members.voters()
+	majority := voters/2 + 1
+	notDiverged := voters - len(result.diverged) // including those that have not responded
+	empty := q.table.lastIndex() == 0
+	switch {
 	case empty && len(result.diverged) > 0 && complete:
 		q.failLocked(result.reason) // an empty log differs from another only by its cluster ID
-	case q.members.voters()-len(result.diverged) < majority:
+	case notDiverged < majority:
 		q.failLocked(fmt.Errorf("%w, because controllers %v have a different log: %w", ErrMajorityLost, result.diverged, result.reason))
 	case !q.mayVoteLocked():
 		q.logWaitLocked("Waiting for the other voters to elect a leader, because this controller's metadata log is incomplete")
-	case !empty && q.members.voters()-len(result.diverged)-len(result.lost) < majority:
+	case !empty && notDiverged-len(result.lost) < majority:
 		q.failLocked(fmt.Errorf("%w: controllers %v have started with empty or outdated disks",
 			ErrMajorityLost, append(result.lost, result.diverged...)))
 	case q.isFreshLocked():
@@ -228,7 +234,7 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 	case len(result.agreeing)+1 >= majority: // the 1 is this controller
 		q.survey.unverified = false
 		if complete {
-			q.releaseInTurnLocked(result)
+			q.allowElectionInTurnLocked(result)
 		}
 	}
 	return 0
@@ -247,8 +253,8 @@ func (q *Quorum) isFreshLocked() bool { return q.hard.Term == 0 && !q.hard.Lost 
 // agreesLocked reports whether a voter that shares this history counts toward a majority.
 func (q *Quorum) agreesLocked(resp *response) bool {
 	if resp.LastIndex == 0 && !slices.Equal(NodeIDs(resp.Members), NodeIDs(q.members)) {
-		q.logWaitLocked(fmt.Sprintf("Controller %d is configured with the voters %v, but this controller with %v; use the same list on all "+
-			"nodes",
+		q.logWaitLocked(fmt.Sprintf(
+			"Controller %d is configured with the voters %v, but this controller with %v; use the same list on all nodes",
 			resp.NodeID, NodeIDs(resp.Members), NodeIDs(q.members)))
 		return false
 	}
@@ -265,7 +271,8 @@ func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
 	}
 
 	self := peer.Member(q.opts.NodeID)
-	switch fresh := q.isFreshLocked() && q.survey.unverified; {
+	fresh := q.isFreshLocked() && q.survey.unverified
+	switch {
 	case fresh && !q.checkVoterSetLocked(peer): // the quorum has stopped
 	case fresh && !peer.NeverContacted(q.opts.NodeID):
 		q.handleLostEntriesLocked("the cluster has a metadata log but this disk has none")
@@ -290,13 +297,13 @@ func (q *Quorum) compareVotersLocked(peer *PeerState) error {
 	if !q.opts.Static || len(local) == 0 || q.table.lastIndex() > 0 || slices.Equal(remote, local) {
 		return nil
 	}
-	return fmt.Errorf("%w: controller %d has the voters %v, but this node is configured with "+
-		"%v", ErrOtherVoters, peer.NodeID, remote, local)
+	return fmt.Errorf("%w: controller %d has the voters %v, but this node is configured with %v",
+		ErrOtherVoters, peer.NodeID, remote, local)
 }
 
-// followLocked compares this controller with the state of the active controller, unless it already has a leader. It then
+// evaluateLeaderLocked compares this controller with the state of the active controller, unless it already has a leader. It then
 // stops, starts to rejoin, or takes part in raft.
-func (q *Quorum) followLocked(leader *PeerState) {
+func (q *Quorum) evaluateLeaderLocked(leader *PeerState) {
 	if q.lead != 0 || !q.checkVoterSetLocked(leader) {
 		return
 	}
@@ -306,7 +313,8 @@ func (q *Quorum) followLocked(leader *PeerState) {
 	}
 
 	self := leader.Member(q.opts.NodeID)
-	switch incomplete := q.hard.Lost || (q.isFreshLocked() && q.survey.unverified); {
+	incomplete := q.hard.Lost || (q.isFreshLocked() && q.survey.unverified) // the disk may lack entries or votes
+	switch {
 	case leader.Term < q.hard.Term && !incomplete:
 		// A leader of an earlier term may have been deposed, so the checks of the membership below do not apply.
 		q.checkOwnLogLocked(leader)
@@ -320,13 +328,15 @@ func (q *Quorum) followLocked(leader *PeerState) {
 		q.checkOwnLogLocked(leader)
 	}
 
-	q.survey.unverified, q.survey.holding = false, false
+	q.survey.unverified, q.survey.electionHeld = false, false
 }
 
 // checkDuplicateLocked stops this leaderless controller if peers keep receiving messages from another process with its
 // node ID.
 func (q *Quorum) checkDuplicateLocked(inUse bool) {
-	switch now, since := q.opts.Clock.Now(), &q.survey.inUseSince; {
+	now := q.opts.Clock.Now()
+	since := &q.survey.inUseSince
+	switch {
 	case !inUse:
 		*since = time.Time{}
 	case since.IsZero():
@@ -340,15 +350,19 @@ func (q *Quorum) checkDuplicateLocked(inUse bool) {
 // decision to a later survey.
 func (q *Quorum) evaluateFreshLocked(responses []response, result surveyResult) {
 	voters := q.members.voters()
+	agreeing := len(result.agreeing) + 1 // including this controller
+	// Without all voters, only the one with the lowest raft ID among those that agree creates the log.
+	hasLowestID := !slices.ContainsFunc(result.agreeing, func(r response) bool { return r.member.RaftID < q.opts.RaftID })
 	begun := slices.ContainsFunc(result.agreeing, func(r response) bool { return r.Term > 0 || r.LastIndex > 0 })
+
 	switch {
-	case q.failed != nil || len(result.agreeing)+1 <= voters/2: // stopped, or without a majority
+	case q.failed != nil || agreeing <= voters/2: // stopped, or without a majority
 	case begun:
 		q.survey.unverified = false // this controller starts elections only after it has learned the current term
 	case len(result.lost) > 0: // a rejoining voter shows that the cluster has had a log
-	case len(result.agreeing)+1 == voters: // every voter has reported that it has no log
+	case agreeing == voters: // every voter has reported that it has no log
 		q.survey.unverified = false
-		q.releaseInTurnLocked(result)
+		q.allowElectionInTurnLocked(result)
 	case q.opts.AwaitAllVoters:
 		missing := slices.DeleteFunc(NodeIDs(q.members), func(id int32) bool {
 			return id == q.opts.NodeID || slices.ContainsFunc(result.agreeing, func(r response) bool { return r.NodeID == id })
@@ -356,34 +370,34 @@ func (q *Quorum) evaluateFreshLocked(responses []response, result surveyResult) 
 		q.logWaitLocked(fmt.Sprintf("This node has no metadata log and is waiting for the controllers %v, which may have one. If the "+
 			"cluster has run before, mount this node's volume and restart it. If the cluster is new, start all voters, or set "+
 			"controller.quorum.first.start.voters=majority on the running ones for the first start", missing))
-	case q.opts.Clock.Now().Sub(q.survey.began) >= firstStartTimeout &&
-		!slices.ContainsFunc(result.agreeing, func(r response) bool { return r.member.RaftID < q.opts.RaftID }):
+	case q.opts.Clock.Now().Sub(q.survey.began) >= firstStartTimeout && hasLowestID:
 		q.log.Warn("Creating a new metadata log although some voters are unreachable", "responding", len(responses)+1, "voters", voters)
 
 		// Skip ahead by stepping a message with a higher term, which raft adopts. The missing voters may have a log
 		// whose terms must not be reused.
-		q.stepLocked(&raftpb.Message{
+		q.stepLocalLocked(&raftpb.Message{
 			Type:   raftpb.MsgAppResp.Enum(),
 			From:   new(result.agreeing[0].member.RaftID),
 			To:     new(q.opts.RaftID),
 			Term:   new(skipTerms(0, 1000)),
 			Reject: new(true),
 		})
-		q.survey.unverified, q.survey.holding = false, false
+		q.survey.unverified, q.survey.electionHeld = false, false
 		q.campaignAfterLocked(0)
 	}
 }
 
-// releaseInTurnLocked allows this controller to start an election, with a delay that gives precedence to voters with an
+// allowElectionInTurnLocked allows this controller to start an election, with a delay that gives precedence to voters with an
 // equal log and a lower raft ID. It first waits a limited time for missing voters and for any voter with a newer log,
 // so that uncommitted entries are preserved.
-func (q *Quorum) releaseInTurnLocked(result surveyResult) {
-	if !q.survey.holding {
+func (q *Quorum) allowElectionInTurnLocked(result surveyResult) {
+	if !q.survey.electionHeld {
 		return
 	}
 
 	last := q.table.at(q.table.lastIndex())
-	waited, rank := q.opts.Clock.Now().Sub(q.survey.began), 0
+	waited := q.opts.Clock.Now().Sub(q.survey.began)
+	rank := 0 // the number of voters that take precedence
 	for _, resp := range result.agreeing {
 		remote := position{index: resp.LastIndex, term: uint64(resp.LastEpoch)}
 		switch {
@@ -394,14 +408,15 @@ func (q *Quorum) releaseInTurnLocked(result surveyResult) {
 		}
 	}
 
-	if len(result.agreeing)+len(result.lost)+len(result.diverged)+1 < q.members.voters() {
+	accountedFor := len(result.agreeing) + len(result.lost) + len(result.diverged) + 1
+	if accountedFor < q.members.voters() {
 		if waited < missingVoterTimeout {
 			return
 		}
 		q.log.Warn("Starting an election although some voters are unreachable", "waited", waited.Round(time.Millisecond))
 	}
 
-	q.survey.holding = false
+	q.survey.electionHeld = false
 	q.campaignAfterLocked(time.Duration(rank) * rankPause)
 }
 

@@ -17,11 +17,11 @@ func (q *Quorum) tick(fired bool) {
 	_ = q.drive(func() error {
 		if fired {
 			// The first and the last of these calls also count the tick, so their order matters.
-			if q.checkDiskLocked() && q.mayCampaignLocked() && !q.backsOffLocked() {
+			if q.checkDiskLocked() && q.mayCampaignLocked() && !q.consumeBackoffLocked() {
 				q.rn.Tick()
 			}
 			q.trackReplicatedLocked()
-			q.releaseSnapshotsLocked()
+			q.expireSnapshotTransfersLocked()
 		}
 		return nil
 	})
@@ -52,8 +52,8 @@ func (q *Quorum) rearmLocked() {
 	q.ticking = true
 }
 
-// releaseSnapshotsLocked makes raft probe followers whose snapshot installation has timed out.
-func (q *Quorum) releaseSnapshotsLocked() {
+// expireSnapshotTransfersLocked makes raft probe followers whose snapshot installation has timed out.
+func (q *Quorum) expireSnapshotTransfersLocked() {
 	if q.state != raft.StateLeader {
 		return
 	}
@@ -65,7 +65,8 @@ func (q *Quorum) releaseSnapshotsLocked() {
 			times.snapshotTicks = 0
 			return
 		}
-		if times.snapshotTicks++; times.snapshotTicks >= snapshotTimeoutTicks {
+		times.snapshotTicks++
+		if times.snapshotTicks >= snapshotTimeoutTicks {
 			times.snapshotTicks = 0
 			stuck = append(stuck, id)
 		}

@@ -41,7 +41,7 @@ type NetworkOptions struct {
 // Network is a Transport that connects to the controller listeners. Raft messages use a private API, and snapshots use
 // FetchSnapshot (KIP-630).
 type Network struct {
-	o        NetworkOptions
+	opts     NetworkOptions
 	stop     chan struct{}
 	running  sync.WaitGroup
 	querying sync.Map // raft IDs with a query in progress
@@ -78,7 +78,7 @@ func NewNetwork(opts NetworkOptions) *Network {
 	}
 
 	return &Network{
-		o:       opts,
+		opts:    opts,
 		stop:    make(chan struct{}),
 		senders: make(map[lane]*sender),
 		fetches: make(map[uint64]*peer.Conn),
@@ -87,9 +87,9 @@ func NewNetwork(opts NetworkOptions) *Network {
 }
 
 // Send implements Transport.
-func (w *Network) Send(msgs []*raftpb.Message) {
+func (n *Network) Send(msgs []*raftpb.Message) {
 	for _, m := range msgs {
-		if s := w.sender(laneOf(m)); s != nil {
+		if s := n.sender(laneOf(m)); s != nil {
 			s.push(m)
 		}
 	}
@@ -102,96 +102,96 @@ type lane struct {
 	bulk bool
 }
 
-func laneOf(m *raftpb.Message) lane { return lane{m.GetTo(), m.GetType() == raftpb.MsgApp} }
+func laneOf(m *raftpb.Message) lane { return lane{to: m.GetTo(), bulk: m.GetType() == raftpb.MsgApp} }
 
 // sender returns the sender of a lane and starts it if needed. It returns nil after Close.
-func (w *Network) sender(l lane) *sender {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.closed {
+func (n *Network) sender(l lane) *sender {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.closed {
 		return nil
 	}
 
-	s := w.senders[l]
+	s := n.senders[l]
 	if s == nil {
-		s = &sender{net: w, to: l.to, wake: make(chan struct{}, 1)}
-		w.senders[l] = s
-		w.running.Add(1)
+		s = &sender{net: n, to: l.to, wake: make(chan struct{}, 1)}
+		n.senders[l] = s
+		n.running.Add(1)
 		go s.run()
 	}
 	return s
 }
 
 // FetchSnapshot implements Transport.
-func (w *Network) FetchSnapshot(from uint64, id SnapshotID, position int64, maxBytes int) ([]byte, int64, error) {
-	conn, err := w.conn(w.fetches, from, true)
+func (n *Network) FetchSnapshot(from uint64, id SnapshotID, position int64, maxBytes int) ([]byte, int64, error) {
+	conn, err := n.conn(n.fetches, from, true)
 	if err != nil {
 		return nil, 0, err
 	}
-	return RequestSnapshot(conn, w.o.ClusterID, w.o.NodeID, id, position, maxBytes)
+	return RequestSnapshot(conn, n.opts.ClusterID, n.opts.NodeID, id, position, maxBytes)
 }
 
 var errQueryPending = errors.New("the previous query is still in progress")
 
 // Query implements Peers. It uses a dedicated connection, so that a snapshot transfer cannot delay it.
-func (w *Network) Query(raftID uint64, query Query) (PeerState, error) {
-	conn, err := w.conn(w.queries, raftID, false) // no version negotiation: an unformatted voter only serves queries
+func (n *Network) Query(raftID uint64, query Query) (PeerState, error) {
+	conn, err := n.conn(n.queries, raftID, false) // no version negotiation: an unformatted voter only serves queries
 	if err != nil {
 		return PeerState{}, err
 	}
 
 	// A survey does not wait for slow members, so allow only one query at a time. Concurrent queries would accumulate
 	// and share the connection's buffer.
-	if _, busy := w.querying.LoadOrStore(raftID, true); busy {
+	if _, busy := n.querying.LoadOrStore(raftID, true); busy {
 		return PeerState{}, errQueryPending
 	}
-	defer w.querying.Delete(raftID)
+	defer n.querying.Delete(raftID)
 
-	return QueryPeer(conn, w.o.NodeID, w.o.DirectoryID, query)
+	return QueryPeer(conn, n.opts.NodeID, n.opts.DirectoryID, query)
 }
 
 // conn returns the connection to a controller in conns, and creates it if needed.
-func (w *Network) conn(conns map[uint64]*peer.Conn, raftID uint64, negotiate bool) (*peer.Conn, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.closed || w.queriesClosed {
+func (n *Network) conn(conns map[uint64]*peer.Conn, raftID uint64, negotiate bool) (*peer.Conn, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.closed || n.queriesClosed {
 		return nil, ErrClosed
 	}
 
 	conn := conns[raftID]
 	if conn == nil {
-		opts := w.o.Peer
+		opts := n.opts.Peer
 		opts.Negotiate = opts.Negotiate && negotiate
-		conn = peer.NewConn(opts, func() (string, bool) { return w.o.Address(raftID) })
+		conn = peer.NewConn(opts, func() (string, bool) { return n.opts.Address(raftID) })
 		conns[raftID] = conn
 	}
 	return conn, nil
 }
 
 // Close closes all connections and waits for the goroutines.
-func (w *Network) Close() {
-	w.mu.Lock()
-	if w.closed {
-		w.mu.Unlock()
+func (n *Network) Close() {
+	n.mu.Lock()
+	if n.closed {
+		n.mu.Unlock()
 		return
 	}
-	w.closed = true
-	close(w.stop)
-	for _, conn := range w.fetches {
+	n.closed = true
+	close(n.stop)
+	for _, conn := range n.fetches {
 		_ = conn.Close() // the error is ignored because no data can be lost
 	}
-	w.mu.Unlock()
+	n.mu.Unlock()
 
-	w.CloseQueries()
-	w.running.Wait()
+	n.CloseQueries()
+	n.running.Wait()
 }
 
 // CloseQueries implements Peers.
-func (w *Network) CloseQueries() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.queriesClosed = true
-	for _, conn := range w.queries {
+func (n *Network) CloseQueries() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.queriesClosed = true
+	for _, conn := range n.queries {
 		_ = conn.Close() // the error is ignored because no data can be lost
 	}
 }

@@ -39,7 +39,10 @@ func (q *Quorum) hasEntry(h batch.Header) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	p, ok := q.table.find(h.NextOffset())
-	return ok && p.index >= q.table.firstIndex() && q.table.fingerprint(p.index) == uint64(h.PartitionLeaderEpoch)<<32|uint64(h.CRC)
+	if !ok || p.index < q.table.firstIndex() {
+		return false
+	}
+	return q.table.fingerprint(p.index) == uint64(h.PartitionLeaderEpoch)<<32|uint64(h.CRC)
 }
 
 // verifySnapshot reads a whole snapshot before it is sent to another node.
@@ -56,7 +59,7 @@ func (q *Quorum) verifySnapshot(id SnapshotID) error {
 
 // failRead stops the quorum after a failed read, unless the files are not the cause. It returns the error for the reader.
 func (q *Quorum) failRead(err error) error {
-	if q.isStopped() || q.copyDeleted.Load() || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+	if q.isClosing() || q.copyDeleted.Load() || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
 		return err
 	}
 

@@ -77,10 +77,9 @@ func (s *Shard) moveToTarget(want target) {
 	// If this is the target that Close has set, Close may return now.
 	s.mu.Lock()
 	s.readyGen = want.gen
-	closing := s.closing
-	if s.dead == nil || s.target.gen != want.gen {
-		closing = nil
-	} else {
+	var closing chan struct{}
+	if s.dead != nil && s.target.gen == want.gen {
+		closing = s.closing
 		s.notLeading = s.dead
 	}
 	s.mu.Unlock()
@@ -145,7 +144,9 @@ func (s *Shard) load(want target) error {
 		return err
 	}
 
-	s.leading, s.epoch, s.head = true, want.epoch, next
+	s.leading = true
+	s.epoch = want.epoch
+	s.head = next
 	return nil
 }
 

@@ -21,7 +21,7 @@ var ErrFull = errors.New("the coordinator has no memory left for this user")
 //
 // A Ledger is safe for concurrent use. A nil Ledger has no limit.
 type Ledger struct {
-	o    LedgerOptions
+	opts LedgerOptions
 	seed maphash.Seed
 	idle unique.Handle[fair.StateOwner] // owns the IDs whose user is not known
 
@@ -55,7 +55,7 @@ func NewLedger(o LedgerOptions) *Ledger {
 		return nil
 	}
 	idle := fair.ByKind(o.IDs + " that no client has used since they were loaded")
-	return &Ledger{o: o, seed: maphash.MakeSeed(), idle: unique.Make(idle), accounts: map[uint64]account{}}
+	return &Ledger{opts: o, seed: maphash.MakeSeed(), idle: unique.Make(idle), accounts: map[uint64]account{}}
 }
 
 // Use notes that an authorized user is making a request about an ID, until done is called.
@@ -69,8 +69,8 @@ func (l *Ledger) Use(id string, user fair.StateOwner) (done func()) {
 		if a.owner == l.idle {
 			// The user takes over what the ID already stores.
 			a.owner = unique.Make(user)
-			l.o.Budget.Add(user, l.cost(a.bytes))
-			l.o.Budget.Add(l.idle.Value(), -l.cost(a.bytes))
+			l.opts.Budget.Add(user, l.cost(a.bytes))
+			l.opts.Budget.Add(l.idle.Value(), -l.cost(a.bytes))
 		}
 		a.requests++
 	})
@@ -118,7 +118,7 @@ func (l *Ledger) cost(bytes int64) int64 {
 	if bytes == 0 {
 		return 0
 	}
-	return l.o.IDBytes + bytes
+	return l.opts.IDBytes + bytes
 }
 
 // update changes an account, which exists only while it has memory or requests. change runs with mu held.
@@ -152,7 +152,7 @@ func (l *Ledger) admits(id uint64, bytes int64, kind fair.Growth) (admitted bool
 		if a.bytes == 0 {
 			kind = fair.Create
 		}
-		admitted = l.o.Budget.Admit(a.owner.Value(), l.cost(a.bytes+bytes)-l.cost(a.bytes), kind)
+		admitted = l.opts.Budget.Admit(a.owner.Value(), l.cost(a.bytes+bytes)-l.cost(a.bytes), kind)
 		a.rejected = a.rejected || !admitted
 	})
 	return admitted
@@ -170,8 +170,12 @@ const pendingBytes = 300
 // entryOf returns the hash of a record's key, and its memory. A tombstone has none. Sizes are rounded, so that replacing a record
 // rarely counts as growth.
 func (l *Ledger) entryOf(record Record) (uint64, entry) {
-	const overhead, factor, step = 240, 3, 32
-	const shortBytes = 96 // overhead includes the key and value of an ordinary offset
+	const (
+		overhead   = 240 // the memory of any record
+		shortBytes = 96  // overhead includes the key and value of an ordinary offset
+		factor     = 3   // the memory per further byte of the key and value
+		step       = 32  // those bytes are rounded down to a multiple of it
+	)
 
 	// The ID is the string after the key's type. A malformed key is charged to whatever can be read of it.
 	var key wire.Reader
@@ -182,12 +186,13 @@ func (l *Ledger) entryOf(record Record) (uint64, entry) {
 	e := entry{id: maphash.Bytes(l.seed, id[:min(length, len(id))])}
 
 	if record.Value != nil {
-		e.bytes = overhead + factor*int64(max(0, len(record.Key)+len(record.Value)-shortBytes)/step*step)
+		excess := max(0, len(record.Key)+len(record.Value)-shortBytes)
+		e.bytes = overhead + factor*int64(excess/step*step)
 		if record.Txn.Kind == InTransaction {
 			e.bytes += pendingBytes
 		}
-		if l.o.Extra != nil {
-			e.bytes += l.o.Extra(record)
+		if l.opts.Extra != nil {
+			e.bytes += l.opts.Extra(record)
 		}
 	}
 	return maphash.Bytes(l.seed, record.Key), e
@@ -200,7 +205,7 @@ type entries map[uint64]entry
 func (l *Ledger) set(all entries, key uint64, e entry) {
 	if growth := e.bytes - all[key].bytes; growth != 0 {
 		l.update(e.id, func(a *account) {
-			l.o.Budget.Add(a.owner.Value(), l.cost(a.bytes+growth)-l.cost(a.bytes))
+			l.opts.Budget.Add(a.owner.Value(), l.cost(a.bytes+growth)-l.cost(a.bytes))
 			a.bytes += growth
 		})
 	}
@@ -236,7 +241,7 @@ func (m *metered) Replay(offset int64, record Record) error {
 	// A commit turns the transaction's records into live ones. Their pending entries are released below, as after an abort.
 	if record.Txn.Kind == Commits {
 		for key, e := range m.pending[producer] {
-			ledger.set(m.live, key, entry{e.id, e.bytes - pendingBytes})
+			ledger.set(m.live, key, entry{id: e.id, bytes: e.bytes - pendingBytes})
 		}
 	}
 
@@ -298,7 +303,7 @@ func (m *metered) admits(records []Record) bool {
 		}
 
 		replaced[key] = e.bytes
-		growth = entry{e.id, growth.bytes + e.bytes - before}
+		growth = entry{id: e.id, bytes: growth.bytes + e.bytes - before}
 	}
 	return m.ledger.admits(growth.id, growth.bytes, kind)
 }
@@ -320,6 +325,6 @@ func (ops *Operations) Admits(id string, bytes int) bool {
 func (ops *Operations) SetSoftBytes(id string, bytes int) {
 	if m := ops.metered; m != nil {
 		hash := maphash.String(m.ledger.seed, id)
-		m.ledger.set(m.soft, hash, entry{hash, int64(bytes)})
+		m.ledger.set(m.soft, hash, entry{id: hash, bytes: int64(bytes)})
 	}
 }

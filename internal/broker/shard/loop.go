@@ -27,14 +27,16 @@ func (s *Shard) runLoop(steps int) {
 			break
 		}
 
-		if len(s.queue) > steps || (steps != unlimited && s.target.gen != s.readyGen) {
+		inline := steps != unlimited
+		leadershipChanged := s.target.gen != s.readyGen
+		if len(s.queue) > steps || (inline && leadershipChanged) {
 			// s.running stays set, because the Runtime goroutine continues this loop.
 			s.mu.Unlock()
 			s.rt.spawn(s)
 			break
 		}
 
-		if steps != unlimited {
+		if inline {
 			steps -= len(s.queue)
 		}
 		w := s.nextWorkLocked()

@@ -33,7 +33,7 @@ type PartitionsOptions[M CoordinatorMachine] struct {
 // Partitions holds the shards for the partitions of an internal topic that this broker leads, and routes keys such as
 // group IDs to them. It is safe for concurrent use.
 type Partitions[M CoordinatorMachine] struct {
-	o PartitionsOptions[M]
+	opts PartitionsOptions[M]
 
 	mu       sync.RWMutex
 	byNumber map[int32]*Partition[M]
@@ -55,12 +55,12 @@ type Partition[M CoordinatorMachine] struct {
 
 // NewPartitions returns an empty set of partitions.
 func NewPartitions[M CoordinatorMachine](o PartitionsOptions[M]) *Partitions[M] {
-	return &Partitions[M]{o: o, byNumber: map[int32]*Partition[M]{}}
+	return &Partitions[M]{opts: o, byNumber: map[int32]*Partition[M]{}}
 }
 
 // PartitionFor returns the partition whose leader coordinates the ID.
 func (p *Partitions[M]) PartitionFor(id string) int32 {
-	return PartitionOf(id, max(p.o.Count(), 1))
+	return PartitionOf(id, max(p.opts.Count(), 1))
 }
 
 // Elected records that this broker has become the leader of a partition in epoch. It returns immediately and loads the
@@ -90,18 +90,18 @@ func (p *Partitions[M]) Elected(number, epoch int32, log Log) {
 }
 
 func (p *Partitions[M]) newPartition(number int32, log Log) *Partition[M] {
-	machine := p.o.New(number)
+	machine := p.opts.New(number)
 	var wrapped Machine = machine
-	if p.o.Ledger != nil {
-		machine.OwnOperations().metered = newMetered(machine, p.o.Ledger)
+	if p.opts.Ledger != nil {
+		machine.OwnOperations().metered = newMetered(machine, p.opts.Ledger)
 		wrapped = machine.OwnOperations().metered
 	}
 
-	s := New(p.o.Runtime, Options{
+	s := New(p.opts.Runtime, Options{
 		Log: log, Machine: wrapped,
-		LoadFailed: func(epoch int32, err error) { p.o.LoadFailed(number, epoch, err) },
+		LoadFailed: func(epoch int32, err error) { p.opts.LoadFailed(number, epoch, err) },
 	})
-	machine.OwnOperations().Attach(p.o.Runtime, s, p.o.CommitTimeoutMs)
+	machine.OwnOperations().Attach(p.opts.Runtime, s, p.opts.CommitTimeoutMs)
 	return &Partition[M]{Number: number, log: log, Shard: s, Machine: machine}
 }
 

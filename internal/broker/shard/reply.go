@@ -52,7 +52,7 @@ func (r *Reply[T]) Wait() (T, wire.ErrorCode) {
 // or later.
 func Start[M CoordinatorMachine, T any](p *Partitions[M], id string, decide func(m M, op *Operation, r *Reply[T])) *Reply[T] {
 	part, code := p.Lookup(id)
-	r := NewReply[T](p.o.Runtime)
+	r := NewReply[T](p.opts.Runtime)
 	if code != wire.None {
 		r.Fail(code)
 		return r

@@ -49,18 +49,15 @@ func (rt *Runtime) Close() {
 
 // MonotonicMs returns the milliseconds since the runtime was created. It is unaffected by wall clock jumps, so use it
 // to measure durations.
-func (rt *Runtime) MonotonicMs() int64 { return rt.monoMs() }
+func (rt *Runtime) MonotonicMs() int64 { return rt.Monotonic().Milliseconds() }
 
 // SteadyMs returns the wall-clock time at which the runtime was created plus the monotonic time since. Check it in
 // addition to the wall clock before deleting expired data, so that a forward jump of the wall clock does not expire
 // everything at once.
-func (rt *Runtime) SteadyMs() int64 { return rt.beginMs + rt.monoMs() }
+func (rt *Runtime) SteadyMs() int64 { return rt.beginMs + rt.MonotonicMs() }
 
 // Monotonic is like MonotonicMs, but with the clock's full resolution.
 func (rt *Runtime) Monotonic() time.Duration { return rt.Now().Sub(rt.begin) }
-
-// monoMs returns the time used for timers.
-func (rt *Runtime) monoMs() int64 { return rt.Now().Sub(rt.begin).Milliseconds() }
 
 // spawn continues the shard's loop on a goroutine of the runtime.
 func (rt *Runtime) spawn(s *Shard) {

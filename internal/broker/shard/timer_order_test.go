@@ -9,7 +9,7 @@ import (
 func TestTimersWithEqualDeadlinesKeepTheirOrder(t *testing.T) {
 	rt := NewRuntime(nil)
 	defer rt.Close()
-	deadlineMs := rt.monoMs() + 3_600_000
+	deadlineMs := rt.MonotonicMs() + 3_600_000
 	var timers []*timer
 	for i := range 8 {
 		timers = append(timers, &timer{key: i, index: -1})

@@ -27,15 +27,14 @@ type timer struct {
 // the same key, or the shard is unloaded first. Keys are compared with ==. Call it on the loop only (in a decision,
 // Done, Replay or Loaded), and only while the shard is leading or loading.
 func (s *Shard) Schedule(key any, delayMs int64, decide Decide) {
-	deadlineMs := s.rt.monoMs() + max(delayMs, 0)
+	deadlineMs := s.rt.MonotonicMs() + max(delayMs, 0)
 	t := s.timers[key]
 	if t == nil {
 		if s.timers == nil {
 			s.timers = make(map[any]*timer)
 		}
-		t = &timer{shard: s, key: key, index: -1}
+		t = &timer{shard: s, key: key, deadlineMs: deadlineMs, decide: decide, index: -1}
 		s.timers[key] = t
-		t.deadlineMs, t.decide = deadlineMs, decide
 		s.rt.arm(t, deadlineMs)
 		return
 	}
@@ -70,7 +69,7 @@ func (s *Shard) fireDue(t *timer) {
 		return // canceled or already run since it came due
 	}
 
-	if t.deadlineMs > s.rt.monoMs() {
+	if t.deadlineMs > s.rt.MonotonicMs() {
 		s.rt.arm(t, t.deadlineMs)
 		return
 	}
@@ -114,7 +113,7 @@ func (rt *Runtime) setAlarmLocked() {
 	}
 
 	rt.alarmMs = rt.timers[0].heapMs
-	delay := time.Duration(max(rt.alarmMs-rt.monoMs(), 0)) * time.Millisecond
+	delay := time.Duration(max(rt.alarmMs-rt.MonotonicMs(), 0)) * time.Millisecond
 	if rt.alarm == nil {
 		rt.alarm = rt.AfterFunc(delay, rt.dispatchDueTimers)
 		return
@@ -127,7 +126,7 @@ func (rt *Runtime) dispatchDueTimers() {
 	rt.mu.Lock()
 	rt.alarmMs = noAlarm
 	var due []*timer
-	for nowMs := rt.monoMs(); len(rt.timers) > 0 && rt.timers[0].heapMs <= nowMs; {
+	for nowMs := rt.MonotonicMs(); len(rt.timers) > 0 && rt.timers[0].heapMs <= nowMs; {
 		due = append(due, heap.Pop(&rt.timers).(*timer))
 	}
 

@@ -71,8 +71,8 @@ func (c *cluster) observer(fs vfs.FS) *node {
 		Source: &linkSource{c: c, closed: make(chan struct{})}, Disposable: true, Logger: quiet(c.t)})
 }
 
-// awaitMirror waits until an observer has caught up with a controller.
-func (c *cluster) awaitMirror(ob, of *node) {
+// awaitObserver waits until an observer has caught up with a controller.
+func (c *cluster) awaitObserver(ob, of *node) {
 	c.t.Helper()
 	ob.q.AwaitCommitted(of.q.HighWatermark()-1, testTimeout, nil)
 	if got, want := ob.q.HighWatermark(), of.q.HighWatermark(); got != want {
@@ -91,16 +91,16 @@ func TestObserverFollows(t *testing.T) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 20)
 		ob := c.observer(vfstest.NewMem())
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		leader.fill(epoch, 20, 20)
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		if id, e := ob.q.Leader(); id != leader.opts.NodeID || e != epoch {
 			t.Errorf("leader %d in epoch %d", id, e)
 		}
 		c.crash(leader.id(), vfstest.CrashOptions{})
 		next, newer := c.leader()
 		next.fill(newer, 40, 5)
-		c.awaitMirror(ob, next)
+		c.awaitObserver(ob, next)
 	})
 }
 
@@ -119,9 +119,9 @@ func TestFeedOfADeletedCopyRequestsARestart(t *testing.T) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 20)
 		ob := c.observer(vfstest.NewMem())
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		synctest.Wait()
-		if err := ob.q.wipe(); err != nil {
+		if err := ob.q.deleteCopy(); err != nil {
 			t.Fatal(err)
 		}
 		feed := &failedFeed{err: make(chan error, 1)}
@@ -145,17 +145,17 @@ func TestObserverRestarts(t *testing.T) {
 		leader.fill(epoch, 0, 20)
 		disk := vfstest.NewMem()
 		ob := c.observer(disk)
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		ob.close()
 		leader.fill(epoch, 20, 5)
 		ob = c.observer(disk)
 		if ob.q.HighWatermark() < 20 {
 			t.Errorf("only %d after a clean restart", ob.q.HighWatermark())
 		}
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		disk = disk.CrashClone(vfstest.CrashOptions{})
 		ob.close()
-		c.awaitMirror(c.observer(disk), leader)
+		c.awaitObserver(c.observer(disk), leader)
 	})
 }
 
@@ -173,12 +173,12 @@ func TestObserverBeginsWithASnapshot(t *testing.T) {
 		leader.fill(epoch, 150, 5)
 		disk := vfstest.NewMem()
 		ob := c.observer(disk)
-		c.awaitMirror(ob, leader)
+		c.awaitObserver(ob, leader)
 		if len(ob.q.Snapshots()) != 1 {
 			t.Errorf("snapshots %v", ob.q.Snapshots())
 		}
 		ob.close()
-		c.awaitMirror(c.observer(disk), leader)
+		c.awaitObserver(c.observer(disk), leader)
 	})
 }
 
@@ -190,11 +190,11 @@ func TestObserverTakesSnapshots(t *testing.T) {
 		ob := c.observer(disk)
 		for i := range 3 {
 			leader.fill(epoch, i*50, 50)
-			c.awaitMirror(ob, leader)
+			c.awaitObserver(ob, leader)
 			ob.snapshot()
 		}
 		ob.close()
-		c.awaitMirror(c.observer(disk), leader)
+		c.awaitObserver(c.observer(disk), leader)
 	})
 }
 
@@ -207,7 +207,7 @@ func TestObserverOfAnotherLogStops(t *testing.T) {
 				leader.fill(epoch, 0, 40)
 				disk := vfstest.NewMem()
 				ob := c.observer(disk)
-				c.awaitMirror(ob, leader)
+				c.awaitObserver(ob, leader)
 				want := ob.values()
 				ob.close()
 				for _, id := range c.ids { // wipe the disks of all controllers

@@ -63,7 +63,9 @@ func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 		progress.caughtUpMs = progress.fetchedMs
 	}
 
-	progress.offset, progress.fetchedMs, progress.committed = offset, nowMs, q.highWatermark
+	progress.offset = offset
+	progress.fetchedMs = nowMs
+	progress.committed = q.highWatermark
 	q.remoteObservers[id] = progress
 }
 
@@ -78,7 +80,8 @@ func (q *Quorum) observersLocked() []ReplicaStatus {
 	var out []ReplicaStatus
 	for id, progress := range q.remoteObservers {
 		member := q.members.ofNode(id.NodeID)
-		if added := member != nil && !member.Vacant() && member.DirectoryID == id.DirectoryID; added || progress.fetchedMs < oldestMs {
+		isMember := member != nil && !member.Vacant() && member.DirectoryID == id.DirectoryID
+		if isMember || progress.fetchedMs < oldestMs {
 			delete(q.remoteObservers, id)
 			continue
 		}

@@ -13,18 +13,18 @@ import (
 // (KIP-595). Its log contains only committed entries, so it never has a conflicting suffix to truncate.
 
 const (
-	minMirrorPause = 20 * time.Millisecond
-	maxMirrorPause = 500 * time.Millisecond
-	// mirrorSyncBytes is the number of bytes that an observer writes between syncs. Unsynced data lost in a crash is
+	minFetchBackoff = 20 * time.Millisecond
+	maxFetchBackoff = 500 * time.Millisecond
+	// observerSyncBytes is the number of bytes that an observer writes between syncs. Unsynced data lost in a crash is
 	// fetched again.
-	mirrorSyncBytes = 1 << 20
+	observerSyncBytes = 1 << 20
 )
 
 // isObserver reports whether this node is an observer.
 func (q *Quorum) isObserver() bool { return q.opts.Source != nil }
 
-// adoptMirrored applies all batches in an observer's log at startup.
-func (q *Quorum) adoptMirrored() error {
+// applyStoredBatches applies all batches in an observer's log at startup.
+func (q *Quorum) applyStoredBatches() error {
 	for at, end := q.table.endOffset(q.applied), q.table.end; at < end; {
 		raw, err := q.disk.readBatches(at, scanBytes, end)
 		if err != nil {
@@ -33,7 +33,7 @@ func (q *Quorum) adoptMirrored() error {
 
 		err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
 			at = h.NextOffset()
-			return q.applyMirroredLocked(h, b)
+			return q.applyBatchLocked(h, b)
 		})
 		if err != nil {
 			return err
@@ -42,8 +42,8 @@ func (q *Quorum) adoptMirrored() error {
 	return nil
 }
 
-// applyMirroredLocked applies the next batch in the table, which makes it visible to readers.
-func (q *Quorum) applyMirroredLocked(header batch.Header, raw []byte) error {
+// applyBatchLocked applies the next batch in the table, which makes it visible to readers.
+func (q *Quorum) applyBatchLocked(header batch.Header, raw []byte) error {
 	index := q.applied + 1
 	entry, err := storedEntry(index, header, raw)
 	if err != nil {
@@ -63,18 +63,18 @@ func (q *Quorum) applyMirroredLocked(header batch.Header, raw []byte) error {
 	return nil
 }
 
-// runMirror fetches the committed log until the quorum is closed.
-func (q *Quorum) runMirror() {
+// runFetchLoop fetches the committed log until the quorum is closed.
+func (q *Quorum) runFetchLoop() {
 	defer q.running.Done()
-	backoff := sched.Backoff{Min: q.opts.RetryBackoff, Max: max(maxMirrorPause, q.opts.RetryBackoff)}
-	for !q.isStopped() {
-		err := q.mirrorOnce()
+	backoff := sched.Backoff{Min: q.opts.RetryBackoff, Max: max(maxFetchBackoff, q.opts.RetryBackoff)}
+	for !q.isClosing() {
+		err := q.fetchOnce()
 		if err == nil {
 			backoff.Reset()
 			continue
 		}
 
-		if q.mirrorFailed(err) {
+		if q.stopIfFatal(err) {
 			return
 		}
 		q.log.Debug("Failed to fetch the metadata log", "err", err)
@@ -84,27 +84,27 @@ func (q *Quorum) runMirror() {
 	}
 }
 
-// mirrorFailed reports whether err is fatal to the observer and, if so, stops the quorum with it unless it is being closed.
-func (q *Quorum) mirrorFailed(err error) bool {
-	var fatal mirrorError
+// stopIfFatal reports whether err is fatal to the observer and, if so, stops the quorum with it unless it is being closed.
+func (q *Quorum) stopIfFatal(err error) bool {
+	var fatal fatalError
 	if !errors.As(err, &fatal) {
 		return false
 	}
 
-	if q.isStopped() {
+	if q.isClosing() {
 		return true
 	}
 	q.fail(fmt.Errorf("metadata log: %w", err))
 	return true
 }
 
-// mirrorError is an error that stops the observer.
-type mirrorError struct{ error }
+// fatalError is an error that stops the observer.
+type fatalError struct{ error }
 
-func (e mirrorError) Unwrap() error { return e.error }
+func (e fatalError) Unwrap() error { return e.error }
 
-// mirrorOnce sends one fetch and processes the response.
-func (q *Quorum) mirrorOnce() error {
+// fetchOnce sends one fetch and processes the response.
+func (q *Quorum) fetchOnce() error {
 	if err := q.verifySource(); err != nil {
 		q.recordLeader(-1, 0)
 		return err
@@ -120,19 +120,18 @@ func (q *Quorum) mirrorOnce() error {
 		return err
 	}
 	if fetched.Diverged {
-		return mirrorError{fmt.Errorf("%w: the controllers have not committed this node's record at offset %d", ErrDiverged, offset-1)}
+		return fatalError{fmt.Errorf("%w: the controllers have not committed this node's record at offset %d", ErrDiverged, offset-1)}
 	}
 
 	q.recordLeader(fetched.LeaderID, fetched.LeaderEpoch)
 	switch {
 	case fetched.Snapshot != nil:
-		return q.mirrorSnapshot(*fetched.Snapshot)
+		return q.installSourceSnapshot(*fetched.Snapshot)
 	case len(fetched.Batches) > 0:
-		err := q.mirrorBatches(fetched.Batches)
-		if err == nil {
-			q.catchUp.note(q.log, "log", len(fetched.Batches), q.endOffset(), fetched.HighWatermark)
+		if err := q.storeFetchedBatches(fetched.Batches); err != nil {
+			return err
 		}
-		return err
+		q.catchUp.record(q.log, "log", len(fetched.Batches), q.endOffset(), fetched.HighWatermark)
 	case fetched.LeaderID < 0:
 		return errNoLeader
 	}
@@ -149,7 +148,7 @@ func (q *Quorum) verifySource() error {
 	err := q.opts.Source.Verify(query, func(peer PeerState) error {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		if err := q.compareLocked(&peer); err != nil {
+		if err := q.compareHistoryLocked(&peer); err != nil {
 			return err
 		}
 		if peer.LastIndex < max(q.table.lastIndex(), 1) {
@@ -163,12 +162,12 @@ func (q *Quorum) verifySource() error {
 
 	switch {
 	case errors.Is(err, ErrSuperseded):
-		if err := q.wipe(); err != nil {
-			return mirrorError{err}
+		if err := q.deleteCopy(); err != nil {
+			return fatalError{err}
 		}
-		return mirrorError{ErrCopyDeleted}
+		return fatalError{ErrCopyDeleted}
 	case errors.Is(err, ErrNoSource):
-		return mirrorError{err}
+		return fatalError{err}
 	}
 	return err
 }
@@ -204,23 +203,24 @@ func (q *Quorum) recordLeader(nodeID, epoch int32) {
 	}
 }
 
-// mirrorBatches checks fetched batches, writes them and makes them visible.
-func (q *Quorum) mirrorBatches(raw []byte) error {
+// storeFetchedBatches checks fetched batches, writes them and makes them visible.
+func (q *Quorum) storeFetchedBatches(raw []byte) error {
 	defer q.recordBusyTime(q.opts.Clock.Now())
-	refs, end, err := q.checkMirrored(raw)
+	refs, end, err := q.checkFetchedBatches(raw)
 	if err != nil {
 		return err
 	}
+	lastEpoch := refs[len(refs)-1].term
 
 	// Readers take the batches from the file, so they are written before the high watermark advances. Only this goroutine
 	// extends an observer's log, so the check above remains valid without the mutex.
-	if err := q.disk.mirror(raw, refs[len(refs)-1].term); err != nil {
-		return mirrorError{err}
+	if err := q.disk.appendFetched(raw, lastEpoch); err != nil {
+		return fatalError{err}
 	}
 
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.hard.advanceTerm(uint64(refs[len(refs)-1].term))
+	q.hard.advanceTerm(uint64(lastEpoch))
 	q.countRecordsLocked(end - refs[0].base)
 
 	for i, r := range refs {
@@ -237,27 +237,27 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 		at += int(r.size)
 		h, err := batch.ParseHeader(b)
 		if err == nil {
-			err = q.applyMirroredLocked(h, b)
+			err = q.applyBatchLocked(h, b)
 		}
 		if err != nil {
-			return mirrorError{err} // unreachable: checkMirrored has validated the batch
+			return fatalError{err} // unreachable: checkFetchedBatches has validated the batch
 		}
 	}
 
-	q.wakeObserversLocked()
+	q.wakeReadersLocked()
 	return nil
 }
 
-// checkMirrored checks that batches continue the log and can be stored. It returns their locations and their end offset.
-func (q *Quorum) checkMirrored(raw []byte) (refs []entryRef, end int64, err error) {
+// checkFetchedBatches checks that batches continue the log and can be stored. It returns their locations and their end offset.
+func (q *Quorum) checkFetchedBatches(raw []byte) (refs []entryRef, end int64, err error) {
 	q.mu.Lock()
 	end = q.table.end
 	term, _ := q.table.term(q.table.lastIndex())
 	q.mu.Unlock()
 
 	err = batch.ForEach(raw, func(header batch.Header, b []byte) error {
-		if header.BaseOffset != end || header.PartitionLeaderEpoch < 1 || uint64(header.PartitionLeaderEpoch) < term ||
-			header.LastOffsetDelta != header.Count-1 || !batch.CheckCRC(b) {
+		continuesLog := header.BaseOffset == end && header.PartitionLeaderEpoch >= 1 && uint64(header.PartitionLeaderEpoch) >= term
+		if !continuesLog || header.LastOffsetDelta != header.Count-1 || !batch.CheckCRC(b) {
 			return fmt.Errorf("%w: a batch at offset %d of epoch %d after offset %d of epoch %d",
 				errEntry, header.BaseOffset, header.PartitionLeaderEpoch, end, term)
 		}
@@ -276,8 +276,8 @@ func (q *Quorum) checkMirrored(raw []byte) (refs []entryRef, end int64, err erro
 	return refs, end, err
 }
 
-// mirrorSnapshot fetches a snapshot and restarts the log at its end.
-func (q *Quorum) mirrorSnapshot(id SnapshotID) error {
+// installSourceSnapshot fetches a snapshot and restarts the log at its end.
+func (q *Quorum) installSourceSnapshot(id SnapshotID) error {
 	err := q.copySnapshot(id, func(position int64) ([]byte, int64, error) {
 		return q.opts.Source.FetchSnapshot(id, position, q.opts.MaxSnapshotPart)
 	})
@@ -294,29 +294,29 @@ func (q *Quorum) mirrorSnapshot(id SnapshotID) error {
 	q.mu.Lock()
 	q.hard.advanceTerm(uint64(id.Epoch))
 	q.table = newEntryTable(header.position())
-	q.history = nil
+	q.confHistory = nil
 	q.setConfLocked(header.Index, header.Members, header.Mode)
 	q.mu.Unlock()
 
 	q.disk.hard.advanceTerm(uint64(id.Epoch))
 	if err := q.disk.restart(id); err != nil {
-		return mirrorError{err}
+		return fatalError{err}
 	}
 
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.restoredLocked(&header)
+	q.finishRestoreLocked(&header)
 	return nil
 }
 
-// wipe closes an observer's copy of the log and deletes it.
-func (q *Quorum) wipe() error {
+// deleteCopy closes an observer's copy of the log and deletes it.
+func (q *Quorum) deleteCopy() error {
 	q.copyDeleted.Store(true)
 	return errors.Join(q.disk.log.Close(false), discard(q.opts.FS, q.opts.Dir, 0))
 }
 
-// mirror writes complete batches to an observer's log, and syncs it now and then. epoch is the epoch of the last batch.
-func (d *disk) mirror(raw []byte, epoch int32) error {
+// appendFetched writes complete batches to an observer's log, and syncs it now and then. epoch is the epoch of the last batch.
+func (d *disk) appendFetched(raw []byte, epoch int32) error {
 	// The term is saved first, because the loader rejects a log whose last epoch exceeds it.
 	if d.hard.Term < uint64(epoch) {
 		d.hard.advanceTerm(uint64(epoch))
@@ -330,9 +330,9 @@ func (d *disk) mirror(raw []byte, epoch int32) error {
 		return err
 	}
 
-	if d.log.EndOffset() == 0 || d.log.Size()-d.mirrored < mirrorSyncBytes {
+	if d.log.EndOffset() == 0 || d.log.Size()-d.syncedBytes < observerSyncBytes {
 		return nil
 	}
-	d.mirrored = d.log.Size()
+	d.syncedBytes = d.log.Size()
 	return d.sync()
 }

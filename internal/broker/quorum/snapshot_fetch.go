@@ -19,8 +19,8 @@ type snapshotFetch struct {
 	done   bool            // the download has succeeded or failed
 }
 
-// fetched returns the header of the downloaded snapshot that corresponds to s, or nil if there is none.
-func (q *Quorum) fetched(s *raftpb.Snapshot) *snapshotHeader {
+// fetchedHeaderLocked returns the header of the downloaded snapshot that corresponds to s, or nil if there is none.
+func (q *Quorum) fetchedHeaderLocked(s *raftpb.Snapshot) *snapshotHeader {
 	id, err := snapshotIDOf(s)
 	if err != nil || q.fetching == nil || q.fetching.header == nil || q.fetching.id != id {
 		return nil
@@ -28,9 +28,9 @@ func (q *Quorum) fetched(s *raftpb.Snapshot) *snapshotHeader {
 	return q.fetching.header
 }
 
-// snapshotReadyLocked reports whether the snapshot named in raft's message is on disk. If not, it starts fetching it,
+// ensureSnapshotLocked reports whether the snapshot named in raft's message is on disk. If not, it starts fetching it,
 // unless another fetch is in progress.
-func (q *Quorum) snapshotReadyLocked(msg *raftpb.Message) bool {
+func (q *Quorum) ensureSnapshotLocked(msg *raftpb.Message) bool {
 	id, err := snapshotIDOf(msg.GetSnapshot())
 	if err != nil || q.opts.Transport == nil {
 		return false
@@ -53,13 +53,13 @@ func (q *Quorum) snapshotReadyLocked(msg *raftpb.Message) bool {
 	fetch = &snapshotFetch{id: id, msg: msg}
 	q.fetching = fetch
 	q.running.Add(1)
-	go q.runFetch(fetch, msg.GetFrom())
+	go q.runSnapshotFetch(fetch, msg.GetFrom())
 	return false
 }
 
-// runFetch downloads a snapshot from the leader, verifies it, and passes the pending message to raft. The file is
+// runSnapshotFetch downloads a snapshot from the leader, verifies it, and passes the pending message to raft. The file is
 // renamed to its final name once raft decides to restore it.
-func (q *Quorum) runFetch(fetch *snapshotFetch, from uint64) {
+func (q *Quorum) runSnapshotFetch(fetch *snapshotFetch, from uint64) {
 	defer q.running.Done()
 	header, err := q.fetchSnapshot(fetch, from)
 	if err != nil {
@@ -87,17 +87,18 @@ func (q *Quorum) fetchSnapshot(fetch *snapshotFetch, from uint64) (*snapshotHead
 	}
 
 	header, err := walkSnapshot(q.opts.FS, q.opts.Dir, fetch.id, partSuffix, nil)
-	if err == nil {
-		q.mu.Lock()
-		metadata := fetch.msg.GetSnapshot().GetMetadata()
-		q.mu.Unlock()
-		err = checkFetched(&header, q.opts.effective(header.Members, header.Mode), metadata)
+	if err != nil {
+		return &header, err
 	}
-	return &header, err
+
+	q.mu.Lock()
+	metadata := fetch.msg.GetSnapshot().GetMetadata()
+	q.mu.Unlock()
+	return &header, checkFetchedSnapshot(&header, q.opts.effective(header.Members, header.Mode), metadata)
 }
 
-// checkFetched verifies that the snapshot header matches the metadata in raft's message.
-func checkFetched(header *snapshotHeader, ms members, metadata *raftpb.SnapshotMetadata) error {
+// checkFetchedSnapshot verifies that the snapshot header matches the metadata in raft's message.
+func checkFetchedSnapshot(header *snapshotHeader, ms members, metadata *raftpb.SnapshotMetadata) error {
 	want := sortedConf(ms.confState())
 	got := sortedConf(proto.Clone(raftpb.EnsureConfState(metadata.GetConfState())).(*raftpb.ConfState))
 	switch {
@@ -139,10 +140,11 @@ func (q *Quorum) copyParts(file vfs.File, fetch fetchPart) error {
 	failed := 0
 	for pos := int64(0); ; {
 		part, size, err := fetch(pos)
-		if failed++; err != nil && failed < snapshotTries && !q.isStopped() {
-			continue
-		}
 		if err != nil {
+			failed++
+			if failed < snapshotTries && !q.isClosing() {
+				continue
+			}
 			return err
 		}
 		failed = 0
@@ -152,13 +154,13 @@ func (q *Quorum) copyParts(file vfs.File, fetch fetchPart) error {
 		}
 		pos += int64(len(part))
 
-		q.catchUp.note(q.log, "snapshot", len(part), pos, size)
+		q.catchUp.record(q.log, "snapshot", len(part), pos, size)
 		switch {
 		case pos == size:
 			return nil
 		case len(part) == 0 || pos > size:
 			return fmt.Errorf("%w: transfer ended at %d of %d bytes", errSnapshot, pos, size)
-		case q.isStopped():
+		case q.isClosing():
 			return ErrClosed
 		}
 	}

@@ -30,8 +30,8 @@ type Observer interface {
 	Failed(err error)
 }
 
-// observation is the state of one call of Observe.
-type observation struct {
+// subscription is the state of one call of Observe.
+type subscription struct {
 	observer Observer
 	next     int64         // offset of the next batch to deliver
 	wake     chan struct{} // capacity 1
@@ -43,7 +43,7 @@ type observation struct {
 // begins with the latest snapshot. A snapshot is also delivered if this node later installs one from the leader. The
 // subscription ends when the quorum is closed or stop is called; stop waits for any call in progress.
 func (q *Quorum) Observe(from int64, observer Observer) (stop func()) {
-	sub := &observation{
+	sub := &subscription{
 		observer: observer,
 		next:     from,
 		wake:     make(chan struct{}, 1),
@@ -58,52 +58,52 @@ func (q *Quorum) Observe(from int64, observer Observer) (stop func()) {
 		return func() {}
 	}
 
-	q.observers = append(q.observers, sub)
+	q.subscriptions = append(q.subscriptions, sub)
 	// Close sets stopped under the mutex before it waits, so it cannot miss this goroutine.
 	q.running.Add(1)
-	go q.runObserver(sub)
+	go q.runSubscription(sub)
 	return func() {
-		q.endObservation(sub)
+		q.endSubscription(sub)
 		<-sub.done
 	}
 }
 
-// endObservation signals the subscription's goroutine to stop. It is idempotent.
-func (q *Quorum) endObservation(sub *observation) {
+// endSubscription signals the subscription's goroutine to stop. It is idempotent.
+func (q *Quorum) endSubscription(sub *subscription) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for i, other := range q.observers {
+	for i, other := range q.subscriptions {
 		if other == sub {
-			q.observers = append(q.observers[:i], q.observers[i+1:]...)
+			q.subscriptions = append(q.subscriptions[:i], q.subscriptions[i+1:]...)
 			close(sub.stop)
 			return
 		}
 	}
 }
 
-// wakeObserversLocked notifies the subscriptions and the callers of AwaitCommitted of new commits.
-func (q *Quorum) wakeObserversLocked() {
+// wakeReadersLocked notifies the subscriptions and the callers of AwaitCommitted of new commits.
+func (q *Quorum) wakeReadersLocked() {
 	if q.commits != nil {
 		close(q.commits)
 		q.commits = nil
 	}
-	for _, sub := range q.observers {
+	for _, sub := range q.subscriptions {
 		sched.Notify(sub.wake)
 	}
 }
 
-// runObserver is the goroutine of a subscription. It delivers what is committed, and then waits for more.
-func (q *Quorum) runObserver(sub *observation) {
+// runSubscription is the goroutine of a subscription. It delivers what is committed, and then waits for more.
+func (q *Quorum) runSubscription(sub *subscription) {
 	defer q.running.Done()
 	defer close(sub.done)
 
 	for {
-		more, err := q.feed(sub)
+		more, err := q.deliver(sub)
 		if err != nil {
 			if q.copyDeleted.Load() {
 				err = ErrCopyDeleted // the files were removed while they were being read
 			}
-			q.endObservation(sub)
+			q.endSubscription(sub)
 			sub.observer.Failed(err)
 			return
 		}
@@ -123,9 +123,9 @@ func (q *Quorum) runObserver(sub *observation) {
 	}
 }
 
-// feed delivers the next batches to the subscriber, or a snapshot if it needs one. It returns false if there is nothing to
+// deliver passes the next batches to the subscriber, or a snapshot if it needs one. It returns false if there is nothing to
 // do until the next commit.
-func (q *Quorum) feed(sub *observation) (more bool, err error) {
+func (q *Quorum) deliver(sub *subscription) (more bool, err error) {
 	q.mu.Lock()
 	end := q.highWatermark
 	snapshot := q.snapshotForLocked(sub.next)
@@ -145,7 +145,7 @@ func (q *Quorum) feed(sub *observation) (more bool, err error) {
 	case wait:
 		return false, nil
 	case snapshot != nil:
-		return true, q.feedSnapshot(sub, snapshot)
+		return true, q.deliverSnapshot(sub, snapshot)
 	}
 
 	raw, err := q.readCommitted(sub.next, scanBytes, end)
@@ -155,7 +155,7 @@ func (q *Quorum) feed(sub *observation) (more bool, err error) {
 		}
 		return false, err
 	}
-	return true, sub.feedBatches(raw)
+	return true, sub.deliverBatches(raw)
 }
 
 // supersededBySnapshot reports whether offset is no longer in the log because this node is installing a later snapshot.
@@ -172,8 +172,8 @@ func (q *Quorum) unpin() {
 	q.pins--
 }
 
-// feedSnapshot delivers a snapshot and moves the subscription to its end.
-func (q *Quorum) feedSnapshot(sub *observation, snapshot *snapshotHeader) error {
+// deliverSnapshot delivers a snapshot and moves the subscription to its end.
+func (q *Quorum) deliverSnapshot(sub *subscription, snapshot *snapshotHeader) error {
 	err := sub.observer.Snapshot(snapshot.ID, func(each func(value []byte) error) error {
 		_, err := walkSnapshot(q.opts.FS, q.opts.Dir, snapshot.ID, "", each)
 		return err
@@ -182,11 +182,11 @@ func (q *Quorum) feedSnapshot(sub *observation, snapshot *snapshotHeader) error 
 	return err
 }
 
-// feedBatches delivers complete batches, which must start at the subscription's position, and advances it.
-func (ob *observation) feedBatches(raw []byte) error {
+// deliverBatches delivers complete batches, which must start at the subscription's position, and advances it.
+func (s *subscription) deliverBatches(raw []byte) error {
 	return batch.ForEach(raw, func(header batch.Header, b []byte) error {
-		if header.BaseOffset != ob.next {
-			return fmt.Errorf("batch starts at offset %d, expected %d", header.BaseOffset, ob.next)
+		if header.BaseOffset != s.next {
+			return fmt.Errorf("batch starts at offset %d, expected %d", header.BaseOffset, s.next)
 		}
 
 		out := Batch{
@@ -207,7 +207,7 @@ func (ob *observation) feedBatches(raw []byte) error {
 			}
 		}
 
-		ob.next = out.EndOffset
-		return ob.observer.Batch(out)
+		s.next = out.EndOffset
+		return s.observer.Batch(out)
 	})
 }
