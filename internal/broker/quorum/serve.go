@@ -31,7 +31,8 @@ func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Co
 	}
 
 	// An offset above the high watermark proves nothing: this controller may be behind the one that the observer used before.
-	if offset > 0 && offset <= q.highWatermark {
+	// Nor does one below the start of the log, which gets here while a snapshot from the leader is being installed.
+	if offset > 0 && offset >= result.LogStartOffset && offset <= q.highWatermark {
 		pos, ok := q.table.find(offset)
 		if !ok || pos.term != uint64(lastEpoch) {
 			result.Diverged = true
