@@ -40,3 +40,24 @@ func TestFetchDuringRestoreIsNotDiverged(t *testing.T) {
 		}
 	})
 }
+
+// The leader's snapshot can arrive while the node is writing one of its own, whose position is then no longer in the table.
+func TestSnapshotWrittenDuringRestoreIsIgnored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
+		epoch := n.role.wait()
+		end := n.write(epoch, "a")
+		n.write(epoch, "b")
+
+		err := n.q.WriteSnapshot(end, epoch, func(add func(value []byte) error) error {
+			n.beginRestore()
+			return add([]byte("a"))
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := n.q.Snapshots(); len(got) != 0 {
+			t.Errorf("snapshots %v were registered below the start of the log", got)
+		}
+	})
+}

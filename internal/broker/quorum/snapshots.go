@@ -108,9 +108,11 @@ func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 // adoptSnapshot registers a new snapshot and deletes obsolete snapshots and log segments.
 func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	q.mu.Lock()
-	if n := len(q.snapshots); n > 0 && q.snapshots[n-1].Index >= header.Index {
+	// A newer snapshot may have been fetched in the meantime. While it is being installed, only the table shows that.
+	covered := len(q.snapshots) > 0 && q.snapshots[len(q.snapshots)-1].Index >= header.Index
+	if covered || header.Index < q.table.anchor.index {
 		q.mu.Unlock()
-		return nil // a newer snapshot was fetched in the meantime
+		return nil
 	}
 
 	q.snapshots = append(q.snapshots[:len(q.snapshots):len(q.snapshots)], *header)
