@@ -3,6 +3,7 @@ package quorum
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 )
@@ -58,6 +59,37 @@ func TestSnapshotWrittenDuringRestoreIsIgnored(t *testing.T) {
 		}
 		if got := n.q.Snapshots(); len(got) != 0 {
 			t.Errorf("snapshots %v were registered below the start of the log", got)
+		}
+	})
+}
+
+// A fetch below the old high watermark has no records during a restore. If it did not wait, the observer would repeat it at once.
+func TestFetchDuringRestoreWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
+		epoch := n.role.wait()
+		end := n.write(epoch, "a")
+		n.write(epoch, "b")
+		n.beginRestore()
+
+		began := time.Now()
+		n.q.AwaitCommitted(end, time.Second, nil)
+		if waited := time.Since(began); waited != time.Second {
+			t.Fatalf("waited for %v", waited)
+		}
+
+		time.AfterFunc(time.Millisecond, func() {
+			n.q.mu.Lock()
+			defer n.q.mu.Unlock()
+			n.q.finishRestoreLocked(n.q.fetching.header)
+		})
+		began = time.Now()
+		n.q.AwaitCommitted(end, time.Second, nil)
+		if waited := time.Since(began); waited != time.Millisecond {
+			t.Errorf("waited for %v although the restore has finished", waited)
+		}
+		if result, err := n.q.FetchCommitted(end, epoch, 1000); err != nil || result.Snapshot == nil {
+			t.Errorf("got %+v and error %v, want the snapshot", result, err)
 		}
 	})
 }

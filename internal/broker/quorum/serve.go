@@ -53,13 +53,15 @@ func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Co
 	return result, err
 }
 
-// AwaitCommitted blocks until the high watermark exceeds offset, maxWait elapses, or stop is closed.
+// AwaitCommitted blocks until the high watermark exceeds offset, maxWait elapses, or stop is closed. While a snapshot is being
+// installed, the log cannot be read, so it also waits for the end of the installation.
 func (q *Quorum) AwaitCommitted(offset int64, maxWait time.Duration, stop <-chan struct{}) {
 	timeout := time.NewTimer(maxWait)
 	defer timeout.Stop()
 	for {
 		q.mu.Lock()
-		if q.highWatermark > offset || q.stopped || q.failed != nil {
+		restoring := q.highWatermark < q.table.anchor.endOffset
+		if (q.highWatermark > offset && !restoring) || q.stopped || q.failed != nil {
 			q.mu.Unlock()
 			return
 		}
