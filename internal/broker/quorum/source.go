@@ -141,7 +141,10 @@ func (s *NetworkSource) address() (string, bool) {
 
 // Verify implements Source.
 func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
-	address, _ := s.address() // without an address, the query or the next Fetch fails
+	address, ok := s.address()
+	if !ok {
+		return peer.ErrNoAddress
+	}
 	if address == s.verified {
 		return nil
 	}
