@@ -93,3 +93,21 @@ func TestFetchDuringRestoreWaits(t *testing.T) {
 		}
 	})
 }
+
+// The node stops if WriteSnapshot fails, and it cannot know that a snapshot from the leader has just overtaken its image.
+func TestSnapshotRequestedDuringRestoreIsIgnored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
+		epoch := n.role.wait()
+		end := n.write(epoch, "a")
+		n.beginRestore()
+
+		err := n.q.WriteSnapshot(end, epoch, func(func(value []byte) error) error {
+			t.Error("a snapshot was written below the start of the log")
+			return nil
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -62,6 +62,10 @@ func snapshotIDOf(s *raftpb.Snapshot) (SnapshotID, error) {
 // epoch are not a committed position. It must not be called concurrently.
 func (q *Quorum) WriteSnapshot(endOffset int64, epoch int32, write func(add func(value []byte) error) error) error {
 	header, err := q.snapshotHeaderAt(SnapshotID{EndOffset: endOffset, Epoch: epoch})
+	// A fetched snapshot can replace the log at any time, and the lookup of the position or the read of its batch then fails.
+	if err != nil && endOffset > 0 && q.supersededBySnapshot(endOffset) {
+		return nil
+	}
 	if err != nil || header == nil {
 		return err
 	}
