@@ -28,8 +28,8 @@ func (q *Quorum) fetchedHeaderLocked(s *raftpb.Snapshot) *snapshotHeader {
 	return q.fetching.header
 }
 
-// ensureSnapshotLocked reports whether the snapshot named in raft's message is on disk. If not, it starts fetching it,
-// unless another fetch is in progress.
+// ensureSnapshotLocked reports whether the snapshot named in raft's message is on disk or outdated. If not, it starts
+// fetching it, unless another fetch is in progress.
 func (q *Quorum) ensureSnapshotLocked(msg *raftpb.Message) bool {
 	id, err := snapshotIDOf(msg.GetSnapshot())
 	if err != nil || q.opts.Transport == nil {

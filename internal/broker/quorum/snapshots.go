@@ -113,6 +113,7 @@ func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	q.mu.Lock()
 	// A newer snapshot may have been fetched in the meantime. While it is being installed, only the table shows that.
+	// The ignored file stays on disk. If the loader finds it, it does not start from it, because the log begins later.
 	covered := len(q.snapshots) > 0 && q.snapshots[len(q.snapshots)-1].Index >= header.Index
 	if covered || header.Index < q.table.anchor.index {
 		q.mu.Unlock()
