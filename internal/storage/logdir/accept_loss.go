@@ -12,7 +12,8 @@ import (
 )
 
 // AcceptLoss determines which records of the partition directory at path cannot be read, and gives them up if confirm returns
-// true. It fails if a broker is using the data directory. now returns the Unix time in ms.
+// true. confirm is called even if the plan is empty. AcceptLoss fails if a broker is using the data directory. now returns the
+// Unix time in ms.
 func AcceptLoss(fsys vfs.FS, path string, now func() int64, confirm func(*commitlog.LossPlan) bool) error {
 	dir, name := filepath.Split(filepath.Clean(path))
 	tp, kind := parseDirName(name)
@@ -22,16 +23,20 @@ func AcceptLoss(fsys vfs.FS, path string, now func() int64, confirm func(*commit
 	case kind != liveDir || !exists(fsys, dir, metaName) || !exists(fsys, dir, name):
 		return fmt.Errorf("%s is not a partition directory; specify one in log.dirs, such as /var/lib/brolga/orders-0", path)
 	}
+
 	return whileStopped(fsys, dir, func(points, starts offsets, foreign bool) error {
 		if journal.Exists(fsys, dir) {
 			return fmt.Errorf("%s has a journal that has not been replayed; specify that directory instead of the partition", dir)
 		}
+
 		plan, err := planLoss(fsys, path, now, commitlog.Options{
 			RecoveryPoint: lookup(points, tp), LogStartOffset: lookup(starts, tp), Adopt: foreign,
 		})
 		if err != nil || !confirm(plan) || plan.Empty() {
 			return err
 		}
+
+		// This comes first, so that an interruption cannot leave a shortened log in a directory that claims to be complete.
 		if err := markIncomplete(fsys, dir); err != nil {
 			return err
 		}
@@ -47,23 +52,25 @@ func planLoss(fsys vfs.FS, path string, now func() int64, o commitlog.Options) (
 // IsDataDir reports whether path is a formatted data directory.
 func IsDataDir(fsys vfs.FS, path string) bool { return exists(fsys, path, metaName) }
 
-// AcceptJournalLoss gives up the damaged journal of the data directory dir if confirm, which is told about the damage, returns true.
+// AcceptJournalLoss gives up the damaged journal of the data directory dir if confirm, which receives the damage, returns true.
 // It does nothing if the journal is not damaged, and fails if a broker is using the directory.
 func AcceptJournalLoss(fsys vfs.FS, dir string, confirm func(damage error) bool) error {
 	return whileStopped(fsys, dir, func(points, _ offsets, foreign bool) error {
 		if !hasJournal(fsys, dir, points, exists(fsys, dir, cleanShutdownName)) {
 			return nil
 		}
+
 		c, damage := readJournal(fsys, dir, points, foreign)
 		switch {
 		case damage == nil:
 			c.Close()
 			return nil
 		case errors.Is(damage, fs.ErrPermission):
-			return damage
+			return damage // unlike other read errors, this says nothing about the journal
 		case !confirm(damage):
 			return nil
 		}
+
 		if err := markIncomplete(fsys, dir); err != nil {
 			return err
 		}
@@ -71,7 +78,8 @@ func AcceptJournalLoss(fsys vfs.FS, dir string, confirm func(damage error) bool)
 	})
 }
 
-// whileStopped locks a data directory and calls f with its recovery points and log start offsets.
+// whileStopped locks a data directory and calls f with its recovery points and log start offsets, which are nil if their
+// checkpoint is missing or malformed. foreign has the meaning of dataDir.foreign.
 func whileStopped(fsys vfs.FS, dir string, f func(points, starts offsets, foreign bool) error) (err error) {
 	lock, err := fsys.Lock(filepath.Join(dir, lockName))
 	if err != nil {
@@ -87,6 +95,7 @@ func whileStopped(fsys vfs.FS, dir string, f func(points, starts offsets, foreig
 	if err != nil && !errors.Is(err, errBadCheckpoint) {
 		return err
 	}
+
 	return f(points, starts, foreign || (starts == nil && foreignPoints))
 }
 

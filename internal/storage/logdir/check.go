@@ -35,6 +35,7 @@ func CheckNotKafka(fsys vfs.FS, dirs []string) error {
 	if err := CheckNotZooKeeper(fsys, dirs); err != nil {
 		return err
 	}
+
 	for _, dir := range dirs {
 		if log := filepath.Join(dir, metadataLogName); exists(fsys, log, kafkaVoteName) && !exists(fsys, log, ownVoteName) {
 			return fmt.Errorf("%s: %w", log, ErrApacheKafka)
@@ -61,6 +62,7 @@ func Check(cfg Config, overlay *vfs.Overlay) ([]DirInfo, error) {
 	cfg.Logger, cfg.OnFailure = nil, nil // Open reports the same findings
 	d := newDirs(cfg, overlay, func() int64 { return 0 })
 	defer d.unlockAll()
+
 	if err := d.openAll(d.findLogs); err != nil {
 		return nil, err
 	}

@@ -19,12 +19,14 @@ func CheckPartitionsNotKafka(fsys vfs.FS, dirs []string) error {
 		if HoldsMetadataLog(fsys, dir) {
 			return nil
 		}
+
 		entries, _ := fsys.ReadDir(dir) // Open reports a directory that cannot be read
 		for _, e := range entries {
 			if strings.HasPrefix(e.Name(), ownFilePrefix) {
 				return nil
 			}
 			if _, kind := parseDirName(e.Name()); kind == liveDir && e.IsDir() && exists(fsys, dir, metaName) {
+				// The search goes on, because a later file or directory may still belong to brolga.
 				found = fmt.Errorf("%s contains partitions but no files written by brolga: %w", dir, ErrApacheKafka)
 			}
 		}

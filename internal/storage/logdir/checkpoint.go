@@ -23,8 +23,8 @@ var errBadCheckpoint = errors.New("malformed checkpoint file")
 
 const maxCheckpointFile = 256 << 20
 
-// readCheckpoint reads a checkpoint file of dir. It returns nil if there is none and
-// errBadCheckpoint if it is malformed. foreign is set if the file has no checksum, so Kafka or an earlier release wrote it.
+// readCheckpoint reads a checkpoint file of dir. It returns nil if there is none, and errBadCheckpoint if it is malformed.
+// foreign is set if the file has no checksum, so Kafka or an earlier release wrote it.
 func readCheckpoint(fsys vfs.FS, dir, name string) (o offsets, foreign bool, err error) {
 	path := filepath.Join(dir, name)
 	b, err := vfs.ReadFile(fsys, path, maxCheckpointFile)
@@ -36,6 +36,7 @@ func readCheckpoint(fsys vfs.FS, dir, name string) (o offsets, foreign bool, err
 	case err != nil:
 		return nil, false, err
 	}
+
 	o, err = parseCheckpoint(b)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
@@ -60,13 +61,16 @@ func parseCheckpoint(b []byte) (offsets, error) {
 	if err != nil || (!ok && n != 0) || string(bytes.TrimSpace(version)) != "0" || n != lines(b) {
 		return nil, errBadCheckpoint
 	}
+
 	if hasChecksum(b) {
+		// The checksum row is the last one. The search skips the newline that ends it.
 		last := bytes.LastIndexByte(b[:len(b)-1], '\n') + 1
 		if !bytes.Equal(b[last:], checksumRow(b[:last])) {
 			return nil, errBadCheckpoint
 		}
 		b = b[:last]
 	}
+
 	o := make(offsets, n)
 	topic := ""
 	for len(b) > 0 {
@@ -76,11 +80,13 @@ func parseCheckpoint(b []byte) (offsets, error) {
 		if len(f) != 3 {
 			return nil, errBadCheckpoint
 		}
+
 		partition, err1 := strconv.ParseInt(string(f[1]), 10, 32)
 		offset, err2 := strconv.ParseInt(string(f[2]), 10, 64)
 		if err1 != nil || err2 != nil || partition < 0 || offset < 0 {
 			return nil, errBadCheckpoint
 		}
+
 		if topic != string(f[0]) {
 			topic = string(f[0]) // share one string among a topic's entries
 		}
@@ -116,7 +122,7 @@ func (c *checkpoint) add(tp commitlog.TopicPartition, offset int64) {
 
 // bytes returns the content of the file.
 func (c *checkpoint) bytes() []byte {
-	return slices.Concat(fmt.Appendf(nil, "0\n%d\n", c.rows+1), c.text, checksumRow(c.text))
+	return slices.Concat(fmt.Appendf(nil, "0\n%d\n", c.rows+1), c.text, checksumRow(c.text)) // the count includes the checksum row
 }
 
 // foreignBytes returns the content of the file as Kafka would write it.

@@ -20,7 +20,7 @@ type cleaners struct {
 	limiter *ratelimit.Limiter // limits the bytes read and written by all cleaners
 
 	mu    sync.Mutex
-	busy  map[*partition]struct{}
+	busy  map[*partition]struct{} // logs that a cleaner is compacting
 	idle  map[*partition]struct{} // unloaded logs with only an active segment
 	state cleanerState
 
@@ -45,18 +45,29 @@ func (d *Dirs) SetCleaner(cfg CleanerConfig) {
 	d.cleanerMu.Lock()
 	defer d.cleanerMu.Unlock()
 	d.stopCleanersLocked()
+
 	d.mu.RLock()
 	closed := d.closed
 	d.mu.RUnlock()
 	if closed || !cfg.Enable || cfg.Threads < 1 {
 		return
 	}
-	c := &cleaners{d: d, cfg: cfg, stop: make(chan struct{}), state: d.cleanerState, limiter: d.newLimiter(cfg.MaxBytesPerSecond, ioWindow),
-		busy: map[*partition]struct{}{}, idle: map[*partition]struct{}{}, postponed: map[*partition]int64{}}
+
+	c := &cleaners{
+		d:         d,
+		cfg:       cfg,
+		stop:      make(chan struct{}),
+		state:     d.cleanerState,
+		limiter:   d.newLimiter(cfg.MaxBytesPerSecond, ioWindow),
+		busy:      map[*partition]struct{}{},
+		idle:      map[*partition]struct{}{},
+		postponed: map[*partition]int64{},
+	}
 	d.cleaners = c
 	if d.cfg.Stepped {
 		return
 	}
+
 	c.wg.Add(cfg.Threads)
 	for range cfg.Threads {
 		go c.runCleaner()
@@ -83,6 +94,7 @@ func (d *Dirs) Cleaner() CleanerState {
 		defer c.mu.Unlock()
 		s = c.state
 	}
+
 	out := s.CleanerState
 	out.Uncleanable = make(map[commitlog.TopicPartition]error, len(s.uncleanable))
 	for p, err := range s.uncleanable {
@@ -97,6 +109,7 @@ func (c *cleaners) runCleaner() {
 	tick, stopTick := c.d.cfg.NewTicker(max(c.cfg.Backoff, time.Millisecond))
 	defer stopTick()
 	worker := c.newWorker()
+
 	for {
 		select {
 		case <-c.stop:
@@ -111,10 +124,13 @@ func (c *cleaners) runCleaner() {
 func (c *cleaners) newWorker() *commitlog.Compactor {
 	chunk := 0
 	if c.cfg.BufferBytes > 0 {
-		chunk = max(c.cfg.BufferBytes/c.cfg.Threads/2, 1)
+		chunk = max(c.cfg.BufferBytes/c.cfg.Threads/2, 1) // half of a thread's share is for reads, and half for writes
 	}
 	return commitlog.NewCompactor(commitlog.CompactorOptions{
-		MapBytes: c.cfg.DedupeBufferBytes / int64(c.cfg.Threads), MapLoad: c.cfg.LoadFactor, Pace: c.pace, Chunk: chunk,
+		MapBytes: c.cfg.DedupeBufferBytes / int64(c.cfg.Threads),
+		MapLoad:  c.cfg.LoadFactor,
+		Pace:     c.pace,
+		Chunk:    chunk,
 		AwaitPin: c.awaitPin,
 	})
 }
@@ -143,7 +159,7 @@ func (c *cleaners) pace(bytes int) error {
 // errStopped aborts a compaction when its cleaner is stopped.
 var errStopped = errors.New("cleaner stopped")
 
-// cleanDirtiest compacts one log. It returns false if none needs it.
+// cleanDirtiest compacts one log. It returns false if the cleaner should back off, for example because no log needs compaction.
 func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
 	if sched.Closed(c.stop) {
 		return false
@@ -152,15 +168,20 @@ func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
 	if p == nil {
 		return false
 	}
+
 	defer func() {
 		c.mu.Lock()
 		delete(c.busy, p)
 		c.mu.Unlock()
 	}()
+
+	// A follower that is still fetching this range needs its tombstones and transaction markers.
 	if r := c.d.replicaLayer(); r != nil {
 		dirt.NoPurge = r.CatchingUp(p.tp, dirt.To)
 	}
 	done, err := worker.Compact(p.log, dirt, c.d.now())
+
+	// The statistics include the work of a compaction that has failed.
 	c.mu.Lock()
 	c.state.Compactions++
 	p.lastCompaction = c.state.Compactions
@@ -170,6 +191,7 @@ func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
 	if err != nil {
 		return c.handleError(p, err)
 	}
+
 	c.d.cfg.Logger.Info("Compacted log", "topic", p.tp.Topic, "partition", p.tp.Partition,
 		"startOffset", dirt.From, "endOffset", done.Next, "readBytes", done.ReadBytes, "writtenBytes", done.WrittenBytes,
 		"recordsRead", done.Records, "recordsRetained", done.Kept, "recordsWithoutKey", done.Keyless,
@@ -199,6 +221,7 @@ func (c *cleaners) handleError(p *partition, err error) (proceed bool) {
 		c.d.Report(p.log, err)
 		return true
 	}
+
 	c.markUncleanable(p, err)
 	return true
 }
@@ -211,6 +234,7 @@ func (c *cleaners) markUncleanable(p *partition, err error) {
 	}
 	c.state.uncleanable[p] = err
 	c.mu.Unlock()
+
 	c.d.cfg.Logger.Error("Failed to compact log; marking it as uncleanable until the broker restarts",
 		"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
 	c.d.reportCorrupt(p.tp, err)

@@ -25,8 +25,14 @@ type CleanerConfig struct {
 
 // DefaultCleanerConfig returns Kafka's defaults.
 func DefaultCleanerConfig() CleanerConfig {
-	return CleanerConfig{Enable: true, Threads: 1, Backoff: 15 * time.Second,
-		DedupeBufferBytes: 128 << 20, LoadFactor: 0.9, MaxBytesPerSecond: math.MaxFloat64}
+	return CleanerConfig{
+		Enable:            true,
+		Threads:           1,
+		Backoff:           15 * time.Second,
+		DedupeBufferBytes: 128 << 20,
+		LoadFactor:        0.9,
+		MaxBytesPerSecond: math.MaxFloat64,
+	}
 }
 
 // CleanerState holds the cleaners' statistics.

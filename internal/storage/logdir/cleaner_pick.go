@@ -9,15 +9,18 @@ import (
 )
 
 // pickDirtiest returns the log with the highest compaction priority, and marks it as being compacted (Kafka's
-// grabFilthiestCompactedLog).
+// grabFilthiestCompactedLog). It returns nil if no log is due, or if another cleaner was faster.
 func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 	var best *partition
 	var bestDirt commitlog.CleanableRange
 	nowMs := c.d.now()
 	dirtiest := 0.0
+
+	// The logs are inspected without mu. This count reveals those that another cleaner compacts in the meantime.
 	c.mu.Lock()
 	compactionsBefore := c.state.Compactions
 	c.mu.Unlock()
+
 	candidates, watermarks := c.candidates()
 	for _, p := range candidates {
 		dirt, ok := c.inspect(p, watermarks, nowMs)
@@ -31,6 +34,7 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 			best, bestDirt = p, dirt
 		}
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.state.LastRunMs, c.state.MaxDirtyRatio = nowMs, dirtiest
@@ -51,20 +55,24 @@ func precedes(a, b *commitlog.CleanableRange) bool {
 	return a.Ratio() > b.Ratio()
 }
 
-// candidates returns the logs with cleanup.policy=compact that are eligible for compaction.
+// candidates returns the logs with cleanup.policy=compact that are eligible for compaction, and the source of their high
+// watermarks. It first drops the entries of uncleanable, idle and postponed that no longer apply.
 func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (int64, bool)) {
 	d := c.d
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	gone := func(p *partition) bool { return d.partitions[p.tp] != p }
 	maps.DeleteFunc(c.state.uncleanable, func(p *partition, _ error) bool { return gone(p) || !p.log.Config().Compact })
 	maps.DeleteFunc(c.idle, func(p *partition, _ struct{}) bool { return gone(p) || p.log.Loaded() })
 	maps.DeleteFunc(c.postponed, func(_ *partition, ms int64) bool { return d.now()-ms >= noSpaceDelayMs || d.now() < ms })
+
 	if d.watermarks == nil {
 		return nil, nil
 	}
+
 	var out []*partition
 	for _, p := range d.partitions {
 		if p.log == nil || p.dir.offline() || !p.log.Config().Compact {
@@ -81,12 +89,13 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 	return out, d.watermarks
 }
 
-// inspect returns the cleanable range of p's log, or false if it needs no compaction.
+// inspect returns the cleanable range of p's log, or false if it has none or cannot be inspected.
 func (c *cleaners) inspect(
 	p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64,
 ) (commitlog.CleanableRange, bool) {
 	may, err := p.log.MayCompact()
 	if err == nil && !may {
+		// An unloaded log cannot gain a segment, so candidates skips it until it has been loaded.
 		if !p.log.Loaded() {
 			c.mu.Lock()
 			c.idle[p] = struct{}{}
@@ -94,6 +103,7 @@ func (c *cleaners) inspect(
 		}
 		return commitlog.CleanableRange{}, false
 	}
+
 	dirt := commitlog.CleanableRange{}
 	if err == nil {
 		highWatermark, ok := watermarks(p.tp) // may load the log
@@ -106,6 +116,7 @@ func (c *cleaners) inspect(
 		c.handleInspectError(p, err)
 		return dirt, false
 	}
+
 	if dirt.Reset {
 		c.d.cfg.Logger.Warn("Resetting the cleaner checkpoint because it is outside the log or above a truncation point", "topic", p.tp.Topic,
 			"partition", p.tp.Partition, "to", dirt.From)
@@ -116,7 +127,7 @@ func (c *cleaners) inspect(
 
 func (c *cleaners) handleInspectError(p *partition, err error) {
 	switch {
-	case isClosed(err), p.dir.offline():
+	case isClosed(err), p.dir.offline(): // the log is gone or has already failed
 	case errors.Is(err, commitlog.ErrStorage):
 		c.d.Report(p.log, err)
 	default:
@@ -145,6 +156,7 @@ func (d *Dirs) setCleaned(p *partition, offset int64) {
 // writeCleanerCheckpoint rewrites the cleaner-offset-checkpoint file of dd.
 func (d *Dirs) writeCleanerCheckpoint(dd *dataDir) error {
 	var c checkpoint
+
 	partitions := d.inDir(dd)
 	dd.checkpointMu.Lock()
 	for _, p := range partitions {
@@ -153,5 +165,6 @@ func (d *Dirs) writeCleanerCheckpoint(dd *dataDir) error {
 		}
 	}
 	dd.checkpointMu.Unlock()
+
 	return d.replace(dd, cleanerOffsetName, &c)
 }

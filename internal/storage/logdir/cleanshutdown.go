@@ -27,9 +27,11 @@ func removeCleanShutdown(fsys vfs.FS, dir string) (clean bool, brokerEpoch int64
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, UnknownBrokerEpoch, nil
 	}
+	// The file's existence proves the clean shutdown. If it is too large, only the epoch is unknown.
 	if err != nil && !errors.Is(err, vfs.ErrTooLarge) {
 		return false, UnknownBrokerEpoch, err
 	}
+
 	if err := fsys.Remove(path); err != nil {
 		return false, UnknownBrokerEpoch, err
 	}

@@ -18,6 +18,7 @@ func (d *Dirs) Close(clean bool) error {
 	}
 	d.closed = true
 	d.mu.Unlock()
+
 	close(d.stop)
 	d.wg.Wait()
 	for _, dd := range d.dirs {
@@ -26,14 +27,17 @@ func (d *Dirs) Close(clean bool) error {
 		dd.commits.mu.Unlock()
 	}
 	d.commitWg.Wait()
+
 	d.cleanerMu.Lock()
 	d.stopCleanersLocked()
 	d.cleanerMu.Unlock()
+
 	var errs []error
 	for _, dd := range d.dirs {
 		if err := d.closeDir(dd, clean && !dd.offline()); err != nil {
 			errs = append(errs, err)
 		}
+		// A journal that closeDir has not removed stays on disk, to be replayed at the next start.
 		if j := dd.journal.Load(); j != nil {
 			j.Close()
 		}
@@ -47,6 +51,8 @@ func (d *Dirs) Close(clean bool) error {
 // stopping reports whether Close is waiting for the background work to end.
 func (d *Dirs) stopping() bool { return sched.Closed(d.stop) }
 
+// closeDir closes the logs of dd. If clean is set, it also syncs them, writes the checkpoints, removes the journal and, as the last
+// step, writes the clean shutdown file.
 func (d *Dirs) closeDir(dd *dataDir, clean bool) error {
 	if clean {
 		if err := d.checkpoint(dd); err != nil {
@@ -56,9 +62,13 @@ func (d *Dirs) closeDir(dd *dataDir, clean bool) error {
 	if err := d.closeLogs(dd, clean); err != nil || !clean {
 		return err
 	}
+
+	// closeLogs does not sync the logs once the directory has failed, so its success is not enough.
 	if cause := dd.failure.Load(); cause != nil {
 		return fmt.Errorf("failed to sync the logs in %s: %w", dd.path, *cause)
 	}
+
+	// The journal's row is dropped before its files. After a crash, a row without files would mean that the journal was lost.
 	dd.journal.listed.Store(false)
 	if err := d.writeRecoveryPoints(dd); err != nil {
 		return err
@@ -68,9 +78,11 @@ func (d *Dirs) closeDir(dd *dataDir, clean bool) error {
 			return err
 		}
 	}
+
 	if d.hasPending(dd) {
-		return nil
+		return nil // without a clean shutdown file, the next start looks for the deferred replay
 	}
+
 	d.mu.RLock()
 	epoch := d.brokerEpoch
 	d.mu.RUnlock()

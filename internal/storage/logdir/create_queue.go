@@ -43,9 +43,10 @@ func (m *createQueue) next() *partition {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.queue) == 0 {
-		m.queue = nil
+		m.queue = nil // releases the array, which still refers to the removed partitions
 		return nil
 	}
+
 	p := m.queue[0]
 	m.queue = m.queue[1:]
 	return p
@@ -60,6 +61,7 @@ func (d *Dirs) runCreateQueue(wake <-chan struct{}) {
 			return
 		case <-wake:
 		}
+
 		for d.createNextDir() {
 			if sched.Closed(d.stop) {
 				return // the remaining directories are created after the next start
@@ -93,6 +95,7 @@ func (d *Dirs) createDirLocked(p *partition) error {
 	if !p.dirPending || p.dir.offline() {
 		return nil
 	}
+
 	path := filepath.Join(p.dir.path, p.tp.String())
 	if err := d.fs.MkdirAll(path, 0o750); err != nil {
 		return err

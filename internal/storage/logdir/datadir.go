@@ -17,11 +17,11 @@ import (
 type dataDir struct {
 	path        string
 	id          UUID
-	lock        io.Closer // nil if the directory could not be locked
-	clean       bool
-	brokerEpoch int64
-	previous    *incarnation // incarnation of the previous process, or nil if unknown
-	machine     string
+	lock        io.Closer             // nil if the directory could not be locked
+	clean       bool                  // the previous process shut down cleanly
+	brokerEpoch int64                 // epoch in the clean shutdown file, or UnknownBrokerEpoch
+	previous    *incarnation          // incarnation of the previous process, or nil if unknown
+	machine     string                // result of Config.Machine
 	files       string                // file identity of meta.properties, used to detect copied directories; "" if unknown
 	replaced    bool                  // files were deleted or restored since the previous process; see checkReplaced
 	foreign     bool                  // Kafka or an earlier release was the last to use the directory
@@ -49,9 +49,9 @@ type dataDir struct {
 	ordered []*partition
 
 	mu      sync.Mutex
-	removed []removedDir // deleted partitions, in the order of their removal
-	stale   map[commitlog.TopicPartition]struct{}
-	count   int // number of live partitions, used for placement
+	removed []removedDir                          // deleted partitions, in the order of their removal
+	stale   map[commitlog.TopicPartition]struct{} // former partitions that the checkpoints may still list; see stale.go
+	count   int                                   // number of live partitions, used for placement
 
 	rebuildMu sync.Mutex // held while replacedName is in use; acquired before checkpointMu
 }
@@ -95,9 +95,14 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 		return err
 	}
 	dd.machine = cfg.Machine(dd.path)
+
 	foreign := map[string]bool{}
-	for name, into := range map[string]*offsets{recoveryPointName: &dd.recoveryPoints, logStartName: &dd.startOffsets,
-		highWatermarkName: &dd.watermarks, cleanerOffsetName: &dd.cleaned} {
+	for name, into := range map[string]*offsets{
+		recoveryPointName: &dd.recoveryPoints,
+		logStartName:      &dd.startOffsets,
+		highWatermarkName: &dd.watermarks,
+		cleanerOffsetName: &dd.cleaned,
+	} {
 		*into, foreign[name], err = readCheckpoint(fsys, dd.path, name)
 		if errors.Is(err, errBadCheckpoint) {
 			cfg.Logger.Warn("Ignoring malformed checkpoint file", "err", err)
@@ -106,6 +111,7 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 			return err
 		}
 	}
+
 	dd.foreign = foreign[logStartName] || (dd.startOffsets == nil && foreign[recoveryPointName])
 	// The start offsets are written before the high watermarks. If they were lost, the manifests may lack the latest ones, so
 	// the replicas must learn them from their leaders before they lead.
@@ -120,6 +126,7 @@ func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartiti
 	if err != nil {
 		return nil, err
 	}
+
 	dd.deleted = map[string]bool{}
 	for _, e := range entries {
 		if !e.IsDir() {
@@ -137,11 +144,12 @@ func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartiti
 			cfg.Logger.Info("Ignoring stray partition directory", "dir", filepath.Join(dd.path, e.Name()))
 		}
 	}
+
 	dd.count = len(live)
 	return live, nil
 }
 
-// readTopicID reads partition.metadata.
+// readTopicID reads partition.metadata. It returns the zero ID if the file is missing or malformed.
 func (p *partition) readTopicID(fsys vfs.FS) (UUID, error) {
 	text, err := commitlog.ReadPartitionMetadata(fsys, filepath.Join(p.dir.path, p.tp.String()))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, commitlog.ErrBadMetadata) {

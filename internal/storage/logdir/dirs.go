@@ -42,10 +42,10 @@ type Dirs struct {
 	duplicates  map[commitlog.TopicPartition][]duplicateDir // directories of the partitions whose error is ErrDuplicate
 	missing     map[commitlog.TopicPartition]*partition     // partitions that had records, but had no directory at startup
 	closed      bool
-	watermarks  func(commitlog.TopicPartition) (int64, bool)
-	onShortened func(commitlog.TopicPartition)
-	replicas    Replicas // nil until SetReplicas
-	brokerEpoch int64
+	watermarks  func(commitlog.TopicPartition) (int64, bool) // nil until SetHighWatermarks
+	onShortened func(commitlog.TopicPartition)               // see SetOnShortened
+	replicas    Replicas                                     // nil until SetReplicas
+	brokerEpoch int64                                        // for the clean shutdown file
 
 	journalsRunning bool        // guarded by mu
 	useJournal      atomic.Bool // see SetJournal
@@ -62,7 +62,7 @@ type Dirs struct {
 	createMu    sync.Mutex // held while a partition's directory is created; acquired after the log's mutex
 
 	busyMu sync.Mutex
-	busy   map[commitlog.TopicPartition]chan struct{} // per-partition locks; see exclusive
+	busy   map[commitlog.TopicPartition]chan struct{} // per-partition locks, closed on release; see lockPartition
 
 	deletesMu  sync.Mutex
 	deletesDue map[*commitlog.Log]int64 // logs with deleted segments, and when the first ones can be removed (ms)
@@ -84,11 +84,9 @@ type partition struct {
 	idKnown   bool
 	watermark int64 // checkpointed value at startup, or Unknown
 
-	// loggedFuture is the base offset, plus 1, of the last segment logged as blocked by future timestamps. Only Retain uses
-	// it.
+	// loggedFuture is the base offset, plus 1, of the last segment logged as blocked by future timestamps. Only Retain uses it.
 	loggedFuture int64
-	// loggedLate is the first offset, plus 1, of the last hanging transaction that was logged. Only
-	// Retain uses it.
+	// loggedLate is the first offset, plus 1, of the last hanging transaction that was logged. Only Retain uses it.
 	loggedLate int64
 
 	// Guarded by Dirs.createMu once the partition is published.
@@ -131,6 +129,7 @@ func (d *Dirs) lockPartition(tp commitlog.TopicPartition) (release func()) {
 		}
 		<-other
 	}
+
 	return func() {
 		d.busyMu.Lock()
 		delete(d.busy, tp)
@@ -180,12 +179,14 @@ func (d *Dirs) TopicID(tp commitlog.TopicPartition) (UUID, error) {
 		id, known = p.topicID, p.idKnown
 	}
 	d.mu.RUnlock()
+
 	if p == nil {
 		return UUID{}, fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
 	}
 	if known {
 		return id, nil
 	}
+
 	id, err := p.readTopicID(d.fs)
 	if err != nil {
 		d.fail(p.dir, err)

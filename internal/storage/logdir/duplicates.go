@@ -25,12 +25,14 @@ type duplicateDir struct {
 func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 	for _, dd := range dirs {
 		if slices.ContainsFunc(d.duplicates[tp], func(t duplicateDir) bool { return t.dir == dd }) {
-			continue
+			continue // a third copy passes the first directory again
 		}
 		dd.live = slices.DeleteFunc(dd.live, func(x commitlog.TopicPartition) bool { return x == tp })
 		d.duplicates[tp] = append(d.duplicates[tp],
 			duplicateDir{dd.newPartition(tp), dd.recoveryPoint(tp), lookup(dd.startOffsets, tp), dd.clean})
 	}
+
+	// Until the conflict is resolved, this entry without a log makes Get return ErrDuplicate.
 	p := dirs[0].newPartition(tp)
 	p.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
 	d.cfg.Logger.Warn("Partition exists in two data directories; the cluster metadata will determine which copy is "+
@@ -40,7 +42,8 @@ func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 }
 
 // resolveDuplicates opens the copy with the given topic ID or, if several match, the one in the directory assigned by
-// the metadata. It marks the other copies as stray.
+// the metadata. It marks the other copies as stray, which is all of them if none has the topic ID. If several match and none
+// is in the assigned directory, it changes nothing and returns the partition's error.
 func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home DirAssignment) error {
 	d.mu.RLock()
 	duplicates := d.duplicates[tp]
@@ -48,6 +51,7 @@ func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home
 	if duplicates == nil {
 		return nil
 	}
+
 	var matching []duplicateDir
 	for _, t := range duplicates {
 		if t.dir.offline() {
@@ -62,12 +66,14 @@ func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home
 			matching = append(matching, t)
 		}
 	}
+
 	if len(matching) > 1 {
 		matching = slices.DeleteFunc(matching, func(t duplicateDir) bool { return t.dir.id != home.Dir })
 		if len(matching) != 1 {
 			return d.partitionError(tp)
 		}
 	}
+
 	if err := d.markDuplicatesStray(tp, matching); err != nil || matching == nil {
 		return err
 	}
@@ -86,10 +92,12 @@ func (d *Dirs) markDuplicatesStray(tp commitlog.TopicPartition, keep []duplicate
 	delete(d.duplicates, tp)
 	d.setLocked(tp, nil)
 	d.mu.Unlock()
+
 	for _, t := range duplicates {
 		if slices.ContainsFunc(keep, func(k duplicateDir) bool { return k.dir == t.dir }) {
 			continue
 		}
+
 		t.dir.addCount(-1)
 		t.dir.markStale(tp)
 		name := retiredName(tp, d.cfg.NewID(), straySuffix)
@@ -101,6 +109,7 @@ func (d *Dirs) markDuplicatesStray(tp commitlog.TopicPartition, keep []duplicate
 			d.fail(t.dir, err)
 			return err
 		}
+
 		d.cfg.Logger.Warn("Marked duplicate partition directory as stray", "topic", tp.Topic, "partition", tp.Partition,
 			"dir", filepath.Join(t.dir.path, name))
 	}
@@ -110,8 +119,14 @@ func (d *Dirs) markDuplicatesStray(tp commitlog.TopicPartition, keep []duplicate
 // openDuplicate opens the remaining directory as Open would have done.
 func (d *Dirs) openDuplicate(t duplicateDir, topicID UUID) error {
 	p := t.partition
-	log, err := openPending(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{Env: &d.env, Config: d.cfg.logConfig(p.tp),
-		RecoveryPoint: t.recoveryPoint, LogStartOffset: t.startOffset, CleanShutdown: t.clean, Adopt: p.dir.foreign})
+	log, err := openPending(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
+		Env:            &d.env,
+		Config:         d.cfg.logConfig(p.tp),
+		RecoveryPoint:  t.recoveryPoint,
+		LogStartOffset: t.startOffset,
+		CleanShutdown:  t.clean,
+		Adopt:          p.dir.foreign,
+	})
 	p.log = log
 	p.err = err
 	p.topicID = topicID
@@ -119,6 +134,7 @@ func (d *Dirs) openDuplicate(t duplicateDir, topicID UUID) error {
 	if err != nil && !errors.Is(err, commitlog.ErrCorrupt) {
 		d.fail(p.dir, err)
 	}
+
 	d.mu.Lock()
 	d.setLocked(p.tp, p)
 	d.mu.Unlock()

@@ -20,6 +20,7 @@ func (d *Dirs) resolveDuplicateAtOpen(tp commitlog.TopicPartition, a, b *dataDir
 		}
 		return err == nil, err
 	}
+
 	inA, err := marked(a)
 	if err != nil {
 		return err
@@ -43,8 +44,9 @@ func (d *Dirs) keepMoved(tp commitlog.TopicPartition, target, source *dataDir) e
 	target.startOffsets.inherit(source.startOffsets, tp)
 	target.watermarks.inherit(source.watermarks, tp)
 	target.cleaned.inherit(source.cleaned, tp)
+	// Any recovery point in the target belongs to an earlier partition, so this log is verified from its start.
 	delete(target.recoveryPoints, tp)
-	// The entry deleted above belongs to an earlier partition, so this log is verified from its start.
+
 	name := retiredName(tp, d.cfg.NewID(), deleteSuffix)
 	if err := d.fs.Rename(filepath.Join(source.path, tp.String()), filepath.Join(source.path, name)); err != nil {
 		return err
@@ -55,6 +57,7 @@ func (d *Dirs) keepMoved(tp commitlog.TopicPartition, target, source *dataDir) e
 	source.removeLater(name, d.now())
 	source.addCount(-1)
 	source.live = slices.DeleteFunc(source.live, func(x commitlog.TopicPartition) bool { return x == tp })
+
 	d.setLocked(tp, target.newPartition(tp))
 	d.cfg.Logger.Info("Completed interrupted move of partition to another data directory", "topic", tp.Topic,
 		"partition", tp.Partition, "from", source.path, "to", target.path)
@@ -82,12 +85,14 @@ func (d *Dirs) resumeMoves() {
 				d.cfg.Logger.Warn("Ignoring future replica: its partition is unavailable or a data directory is offline", "dir", path)
 				continue
 			}
+
+			// The partial copy is discarded, because a move always starts from the beginning.
 			if err := d.fs.RemoveAll(path); err != nil {
 				d.fail(dd, err)
 				continue
 			}
 			if p.dir == dd || d.futures.of(found.tp) != nil {
-				continue
+				continue // the partition is already here, or another copy has restarted its move
 			}
 			if err := d.beginMove(p, dd); err != nil {
 				d.cfg.Logger.Error("Failed to resume partition move", "topic", found.tp.Topic,

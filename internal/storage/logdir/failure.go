@@ -26,10 +26,12 @@ func (d *Dirs) fail(dd *dataDir, err error) {
 		d.cfg.Logger.Error("Failed to store partition: its name is too long for the file system", "dir", dd.path, "err", err)
 		return
 	}
+
 	if !dd.failure.CompareAndSwap(nil, &err) {
 		return
 	}
 	d.removeIncarnation(dd)
+
 	f := Failure{Dir: dd.path, DirectoryID: dd.id, Err: err}
 	for _, p := range d.inDir(dd) {
 		f.Partitions = append(f.Partitions, p.tp)
@@ -38,6 +40,7 @@ func (d *Dirs) fail(dd *dataDir, err error) {
 			d.forgetDirty(p.log)
 		}
 	}
+
 	if d.cfg.OnFailure != nil {
 		d.cfg.OnFailure(f)
 	}

@@ -39,8 +39,13 @@ type flusher struct {
 }
 
 func newFlusher() *flusher {
-	return &flusher{wake: make(chan struct{}, 1), rolls: make(chan struct{}, 1),
-		dirty: map[*commitlog.Log]int64{}, flushed: map[*commitlog.Log]int64{}, rolled: map[*commitlog.Log]struct{}{}}
+	return &flusher{
+		wake:    make(chan struct{}, 1),
+		rolls:   make(chan struct{}, 1),
+		dirty:   map[*commitlog.Log]int64{},
+		flushed: map[*commitlog.Log]int64{},
+		rolled:  map[*commitlog.Log]struct{}{},
+	}
 }
 
 // markDirty records that a log has unsynced data. It is called with the log's mutex held.
@@ -53,7 +58,7 @@ func (d *Dirs) markDirty(l *commitlog.Log) {
 	}
 	f.dirty[l] = nowMs
 	if len(f.dirty) == 1 {
-		sched.Notify(f.wake)
+		sched.Notify(f.wake) // the flusher's ticker may have stopped
 	}
 }
 
@@ -62,6 +67,7 @@ func (d *Dirs) forgetDirty(l *commitlog.Log) {
 	for _, dd := range d.dirs {
 		dd.flusher.forget(l)
 	}
+
 	d.deletesMu.Lock()
 	defer d.deletesMu.Unlock()
 	delete(d.deletesDue, l)
@@ -94,6 +100,7 @@ func (d *Dirs) markRolled(l *commitlog.Log) {
 	sched.Notify(f.rolls)
 }
 
+// drainRolled returns the logs in rolled. They stay there until they are synced or forgotten.
 func (f *flusher) drainRolled() []*commitlog.Log {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -141,6 +148,7 @@ func (d *Dirs) selectDirty(dd *dataDir, budget int) (logs []*commitlog.Log) {
 	if budget > 0 {
 		f.overBudget.Store(len(dirty) > flushBudget)
 	}
+
 	var candidates []dirtyLog
 	for l, sinceMs := range dirty {
 		// A log that has moved goes to syncEach, because flushPaced would skip it.
@@ -153,11 +161,14 @@ func (d *Dirs) selectDirty(dd *dataDir, budget int) (logs []*commitlog.Log) {
 			candidates = append(candidates, dirtyLog{l, sinceMs})
 		}
 	}
+
 	selected := d.mostUrgent(candidates, budget)
+	// flushDue passes flushBudget for the periodic flush. Flush passes a larger budget, and must not be paced.
 	if budget == flushBudget && dd.journal.Load() != nil {
 		dd.journal.toFlush.Store(&pacedFlush{logs: selected})
 		return logs
 	}
+
 	for _, l := range selected {
 		logs = append(logs, l.Log)
 	}
@@ -171,6 +182,7 @@ func (d *Dirs) mostUrgent(logs []dirtyLog, n int) []dirtyLog {
 	slices.SortFunc(logs, func(a, b dirtyLog) int {
 		return cmp.Or(cmp.Compare(a.sinceMs, b.sinceMs), strings.Compare(a.Dir(), b.Dir()))
 	})
+
 	replicas := d.replicaLayer()
 	var reserved, others []dirtyLog
 	for _, l := range logs {
@@ -190,7 +202,7 @@ func (d *Dirs) runFlusher(dd *dataDir) {
 	f := dd.flusher
 	var tick <-chan time.Time
 	stop := func() {}
-	defer func() { stop() }()
+	defer func() { stop() }() // stop changes with each new ticker
 	for {
 		select {
 		case <-d.stop:
@@ -198,6 +210,7 @@ func (d *Dirs) runFlusher(dd *dataDir) {
 		case <-f.rolls:
 			d.syncEach(f, f.drainRolled()) // the recovery points are written at the next tick
 			continue
+
 		case <-f.wake:
 			if tick == nil {
 				tick, stop = d.cfg.NewTicker(flushTick)
@@ -206,6 +219,7 @@ func (d *Dirs) runFlusher(dd *dataDir) {
 			continue
 		case <-tick:
 		}
+
 		d.flushDue(dd)
 		if !f.anyDirty() {
 			stop()
@@ -221,6 +235,7 @@ func (d *Dirs) flushDue(dd *dataDir) {
 	if now-f.lastMs >= d.cfg.FlushInterval.Milliseconds() || now < f.lastMs { // also flush if the clock was set back
 		budget, f.lastMs = flushBudget, now
 	}
+
 	d.flush(dd, d.selectDirty(dd, budget))
 }
 
@@ -234,6 +249,7 @@ func (d *Dirs) Flush() {
 // flush syncs logs, and checkpoints dd if its recovery points have advanced.
 func (d *Dirs) flush(dd *dataDir, logs []*commitlog.Log) {
 	d.syncEach(dd.flusher, logs)
+
 	if dd.offline() || !dd.synced.Swap(false) {
 		return
 	}
@@ -248,6 +264,7 @@ func (d *Dirs) syncEach(f *flusher, logs []*commitlog.Log) {
 	slices.SortFunc(logs, func(a, b *commitlog.Log) int { return strings.Compare(a.Dir(), b.Dir()) })
 	f.syncMu.Lock()
 	defer f.syncMu.Unlock()
+
 	for _, l := range logs {
 		if sched.Closed(d.stop) {
 			return // Close syncs the remaining logs
@@ -256,7 +273,7 @@ func (d *Dirs) syncEach(f *flusher, logs []*commitlog.Log) {
 		switch {
 		case dd.offline():
 			d.forgetDirty(l)
-		case dd.flusher != f:
+		case dd.flusher != f: // the log has moved to another directory
 			f.forget(l)
 			d.markDirty(l)
 		default:
@@ -267,6 +284,7 @@ func (d *Dirs) syncEach(f *flusher, logs []*commitlog.Log) {
 	}
 }
 
+// flushLog syncs a log of dd, and leaves it to flush to checkpoint the new recovery point.
 func (d *Dirs) flushLog(dd *dataDir, l *commitlog.Log) error {
 	dd.flusher.begin(l, d.now())
 	begin := time.Now()
@@ -278,6 +296,7 @@ func (d *Dirs) flushLog(dd *dataDir, l *commitlog.Log) error {
 	return err
 }
 
+// dirOf returns the data directory that contains the files of l, or nil. It changes when the log is moved.
 func (d *Dirs) dirOf(l *commitlog.Log) *dataDir { return d.parentOf(l.Dir()) }
 
 // parentOf returns the data directory that contains the log directory dir, or nil.
@@ -299,9 +318,10 @@ func (d *Dirs) inDir(dd *dataDir) []*partition {
 	if ordered != nil {
 		return ordered
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	ordered = []*partition{}
+	ordered = []*partition{} // not nil, so that the result for an empty directory is cached too
 	for _, p := range d.partitions {
 		if p.dir == dd {
 			ordered = append(ordered, p)
@@ -330,6 +350,7 @@ func (d *Dirs) writeRecoveryPoints(dd *dataDir) error {
 	dd.checkpointMu.Lock()
 	defer dd.checkpointMu.Unlock()
 	partitions := d.inDir(dd) // under the lock, so that the value of a replaced log never overwrites a newer one
+
 	var c checkpoint
 	points := make([]int64, len(partitions))
 	for i, p := range partitions {
@@ -345,6 +366,7 @@ func (d *Dirs) writeRecoveryPoints(dd *dataDir) error {
 	if dd.journal.listed.Load() {
 		c.add(journalRow, 0)
 	}
+
 	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, recoveryPointName), c.bytes()); err != nil {
 		return err
 	}
@@ -361,6 +383,7 @@ func (d *Dirs) lowerRecoveryPoint(dir string, offset int64) error {
 	if p == nil {
 		return nil
 	}
+
 	p.dir.checkpointMu.Lock()
 	fine := p.written <= offset
 	p.dir.checkpointMu.Unlock()

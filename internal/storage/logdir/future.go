@@ -54,8 +54,12 @@ type Future struct {
 }
 
 func newFutures(limiter *ratelimit.Limiter) *futures {
-	return &futures{wake: make(chan struct{}, 1), limiter: limiter, moving: map[commitlog.TopicPartition]*future{},
-		preferred: map[commitlog.TopicPartition]*dataDir{}}
+	return &futures{
+		wake:      make(chan struct{}, 1),
+		limiter:   limiter,
+		moving:    map[commitlog.TopicPartition]*future{},
+		preferred: map[commitlog.TopicPartition]*dataDir{},
+	}
 }
 
 // SetMoveRate limits the bytes per second of moves between directories
@@ -90,6 +94,7 @@ func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
 	if len(tp.String())+len(retiredTail(UUID{}, futureSuffix)) > maxDirName {
 		return fmt.Errorf("%s: %w", tp, ErrNameTooLong)
 	}
+
 	target := d.dirAt(path)
 	switch {
 	case target == nil:
@@ -99,6 +104,7 @@ func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
 	case target.cordoned.Load():
 		return fmt.Errorf("%s: %w", path, ErrCordoned)
 	}
+
 	defer d.lockPartition(tp)()
 	d.mu.RLock()
 	p := d.partitions[tp]
@@ -112,6 +118,7 @@ func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
 	case p.err != nil:
 		return p.err
 	}
+
 	if f := d.futures.of(tp); f != nil {
 		if f.dir == target {
 			return nil
@@ -121,6 +128,7 @@ func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
 	if p.dir == target {
 		return nil
 	}
+
 	for _, dd := range d.dirs {
 		if dd.offline() {
 			return fmt.Errorf("%s: %w", dd.path, ErrOffline)
@@ -152,6 +160,7 @@ func (d *Dirs) beginMove(p *partition, target *dataDir) error {
 	if err != nil {
 		return err
 	}
+
 	name := retiredName(p.tp, d.cfg.NewID(), futureSuffix)
 	path := filepath.Join(target.path, name)
 	err = d.fs.MkdirAll(path, 0o750)
@@ -165,11 +174,13 @@ func (d *Dirs) beginMove(p *partition, target *dataDir) error {
 		d.fail(target, err)
 		return fmt.Errorf("%s: %w", target.path, ErrOffline)
 	}
+
 	f := &future{tp: p.tp, dir: target, name: name, cancel: make(chan struct{})}
 	f.copy = commitlog.NewFuture(p.log, path, func(bytes int) error {
 		if !d.throttle(d.futures.limiter, bytes, f.cancel) {
 			return errMoveEnded
 		}
+		// The move pauses while the target's disk is full.
 		for !d.cfg.Admit(filepath.Clean(target.path), bytes) {
 			if !d.pause(maxThrottlePause, f.cancel) {
 				return errMoveEnded
@@ -177,6 +188,7 @@ func (d *Dirs) beginMove(p *partition, target *dataDir) error {
 		}
 		return nil
 	})
+
 	d.futures.add(f)
 	d.cfg.Logger.Info("Moving partition to another data directory", "topic", p.tp.Topic,
 		"partition", p.tp.Partition, "from", p.dir.path, "to", target.path)
@@ -190,6 +202,7 @@ func (d *Dirs) cancelMove(f *future) {
 	if f.dir.offline() {
 		return
 	}
+
 	name := retiredName(f.tp, d.cfg.NewID(), deleteSuffix)
 	err := d.fs.Rename(filepath.Join(f.dir.path, f.name), filepath.Join(f.dir.path, name))
 	if err == nil {
@@ -202,6 +215,7 @@ func (d *Dirs) cancelMove(f *future) {
 	f.dir.removeLater(name, d.now()+d.cfg.logConfig(f.tp).FileDeleteDelayMs)
 }
 
+// of returns the move of a partition, or nil.
 func (s *futures) of(tp commitlog.TopicPartition) *future {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -236,7 +250,7 @@ func (s *futures) claim() (claimed *future) {
 	defer s.mu.Unlock()
 	for _, f := range s.moving {
 		switch {
-		case f.claimed:
+		case f.claimed: // another mover has it
 		case claimed == nil:
 			claimed = f
 			claimed.claimed = true

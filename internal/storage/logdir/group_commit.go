@@ -34,8 +34,8 @@ const (
 // goroutines, so that they do not delay the rounds.
 type groupCommit struct {
 	mu      sync.Mutex
-	next    []commitRequest
-	running bool
+	next    []commitRequest // requests for the next round
+	running bool            // the first request has initialized the fields below
 	stopped bool
 	wake    chan struct{} // capacity 1
 	// direct has the logs with a direct sync in progress, and the waiters that it may not cover.
@@ -43,9 +43,9 @@ type groupCommit struct {
 	threads chan struct{} // a semaphore of directSyncThreads
 
 	// These fields are used only by the current round.
-	copied map[*commitlog.Log]commitlog.Tail
-	framed []commitRequest
-	buf    []byte
+	copied map[*commitlog.Log]commitlog.Tail // what each log has added to the current frame
+	framed []commitRequest                   // the requests that the current frame serves
+	buf    []byte                            // for CopyTail; its size enforces maxJournaledBytes
 }
 
 type commitRequest struct {
@@ -69,6 +69,7 @@ func (g *groupCommit) enqueue(d *Dirs, dd *dataDir, r commitRequest) bool {
 	if g.stopped {
 		return false
 	}
+
 	if !g.running {
 		g.running = true
 		g.wake = make(chan struct{}, 1)
@@ -80,6 +81,7 @@ func (g *groupCommit) enqueue(d *Dirs, dd *dataDir, r commitRequest) bool {
 			d.commitWg.Go(func() { d.runCommits(dd) })
 		}
 	}
+
 	g.next = append(g.next, r)
 	sched.Notify(g.wake)
 	return true
@@ -95,7 +97,7 @@ func (g *groupCommit) drain(old []commitRequest) []commitRequest {
 	return taken
 }
 
-// runCommits runs sync rounds until no requests are left.
+// runCommits runs a sync round whenever there are requests, until Close.
 func (d *Dirs) runCommits(dd *dataDir) {
 	g := &dd.commits
 	var round []commitRequest
@@ -127,6 +129,7 @@ func (d *Dirs) commit(dd *dataDir, round []commitRequest) {
 	g, j := &dd.commits, dd.journal.Load()
 	frameBytes := 0
 	for _, r := range round {
+		// One copy serves all requests for a log, because they were made before the round began.
 		_, copied := g.copied[r.log]
 		if !copied && j != nil && r.log.UnflushedBytes() < maxDeferredBytes {
 			var tail commitlog.Tail
@@ -143,6 +146,7 @@ func (d *Dirs) commit(dd *dataDir, round []commitRequest) {
 			d.syncDirectly(dd, r)
 			continue
 		}
+
 		g.framed = append(g.framed, r)
 		if frameBytes >= maxFrameBytes {
 			d.commitFrame(dd, j, frameBytes)
@@ -152,7 +156,7 @@ func (d *Dirs) commit(dd *dataDir, round []commitRequest) {
 	d.commitFrame(dd, j, frameBytes)
 }
 
-// commitFrame makes the copied tails durable and notifies their waiters.
+// commitFrame makes the copied tails durable and notifies their waiters. bytes is 0 if no batches were added, and j may then be nil.
 func (d *Dirs) commitFrame(dd *dataDir, j *journal.Journal, bytes int) {
 	g := &dd.commits
 	var err error
@@ -161,17 +165,20 @@ func (d *Dirs) commitFrame(dd *dataDir, j *journal.Journal, bytes int) {
 		err = j.Commit()
 		d.cfg.FlushTimes.Observe(time.Since(begin))
 	}
+
 	if err != nil {
 		d.fail(dd, err)
 		err = fmt.Errorf("%w: %w", commitlog.ErrStorage, err)
 	}
+
 	for _, r := range g.framed {
 		if err == nil && !r.log.MarkJournaled(g.copied[r.log]) {
-			d.syncDirectly(dd, r)
+			d.syncDirectly(dd, r) // the log has been truncated since its tail was copied
 		} else {
 			r.to.Synced(err)
 		}
 	}
+
 	clear(g.copied)
 	clear(g.framed)
 	g.framed = g.framed[:0]
@@ -184,8 +191,9 @@ func (d *Dirs) syncDirectly(dd *dataDir, r commitRequest) {
 	waiters, running := g.direct[r.log]
 	g.direct[r.log] = append(waiters, r.to)
 	g.mu.Unlock()
+
 	switch {
-	case running:
+	case running: // that sync either covers the request or queues it again
 	case d.steps != nil:
 		d.runDirectSync(dd, r.log)
 	default:
@@ -193,6 +201,7 @@ func (d *Dirs) syncDirectly(dd *dataDir, r commitRequest) {
 	}
 }
 
+// runDirectSync syncs a log and notifies the waiters that were registered before the sync began.
 func (d *Dirs) runDirectSync(dd *dataDir, l *commitlog.Log) {
 	g := &dd.commits
 	g.threads <- struct{}{}
@@ -212,6 +221,7 @@ func (d *Dirs) runDirectSync(dd *dataDir, l *commitlog.Log) {
 		d.fail(d.dirOf(l), err)
 	}
 
+	// These waiters arrived during the sync, which may have missed their records.
 	g.mu.Lock()
 	later := g.direct[l]
 	delete(g.direct, l)

@@ -19,6 +19,7 @@ func (d *Dirs) runHousekeeper() {
 	defer d.wg.Done()
 	tick, stop := d.cfg.NewTicker(d.cfg.CheckpointEvery)
 	defer stop()
+
 	h := newHousekeeper(d)
 	for {
 		select {
@@ -43,6 +44,7 @@ func newHousekeeper(d *Dirs) housekeeper {
 	return housekeeper{d: d, lastRetention: d.now() - early.Milliseconds(), lastExpiry: d.cfg.Uptime().Milliseconds()}
 }
 
+// runOnce performs one pass of the housekeeper.
 func (h *housekeeper) runOnce(nowMs int64) {
 	d := h.d
 	anyFull := false
@@ -60,12 +62,16 @@ func (h *housekeeper) runOnce(nowMs int64) {
 		}
 		d.removeDue(dd, nowMs)
 	}
+
 	h.quiesceIdle(nowMs)
 	d.removeDeleted(nowMs)
+
 	if anyFull || nowMs-h.lastRetention >= d.cfg.RetentionInterval.Milliseconds() || nowMs < h.lastRetention {
 		h.lastRetention = nowMs
 		d.Retain(nowMs)
 	}
+
+	// Producer IDs expire by uptime, so that a jump of the wall clock does not make the logs forget their producers.
 	if uptimeMs := d.cfg.Uptime().Milliseconds(); uptimeMs-h.lastExpiry >= d.cfg.ProducerIDCheckInterval.Milliseconds() {
 		h.lastExpiry = uptimeMs
 		d.expireProducers(uptimeMs)
@@ -99,6 +105,7 @@ func (d *Dirs) Retain(nowMs int64) {
 	d.mu.RLock()
 	watermarks, shortened := d.watermarks, d.onShortened
 	d.mu.RUnlock()
+
 	late := int32(0)
 	for _, dd := range d.dirs {
 		for _, p := range d.inDir(dd) {
@@ -108,6 +115,7 @@ func (d *Dirs) Retain(nowMs int64) {
 			if p.log == nil || p.log.Unused() {
 				continue
 			}
+
 			d.reportCorrupt(p.tp, p.log.CheckFiles())
 			done, err := retain(p, watermarks, nowMs)
 			d.logRetained(p, &done)
@@ -118,11 +126,13 @@ func (d *Dirs) Retain(nowMs int64) {
 				d.Report(p.log, err)
 				d.reportCorrupt(p.tp, err)
 			}
+
 			if len(done.Deleted) > 0 && shortened != nil {
 				shortened(p.tp)
 			}
 		}
 	}
+
 	d.lateTxns.Store(late)
 	d.removeDeleted(nowMs)
 }
@@ -131,6 +141,7 @@ func (d *Dirs) Retain(nowMs int64) {
 // Retain.
 func (d *Dirs) LateTransactions() int { return int(d.lateTxns.Load()) }
 
+// retain enforces retention on the log of p. It does nothing if the high watermark is unknown.
 func retain(
 	p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64,
 ) (done commitlog.RetentionResult, err error) {
@@ -149,11 +160,14 @@ func (d *Dirs) checkpoint(dd *dataDir) error {
 	d.mu.RLock()
 	watermarks := d.watermarks
 	d.mu.RUnlock()
+
 	if err := d.writeStartOffsets(dd); err != nil {
 		return err
 	}
+
 	var marks checkpoint
 	for _, p := range d.inDir(dd) {
+		// A log that is being marked as stray must lose its entry before its directory is renamed; see MarkStray.
 		if p.log == nil || p.stray.Load() {
 			continue
 		}
@@ -184,9 +198,11 @@ func (d *Dirs) replaceLocked(dd *dataDir, name string, c *checkpoint) error {
 	if last, ok := dd.last[name]; ok && last == sum {
 		return nil
 	}
+
 	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, name), data); err != nil {
 		return err
 	}
+
 	if dd.last == nil {
 		dd.last = map[string]uint64{}
 	}

@@ -22,13 +22,14 @@ func isFatal(err error) bool {
 }
 
 // openDataDir locks a directory and validates its identity. An ordinary error means that the directory starts offline;
-// a fatalError means that the node must not start.
+// a fatalError means that the node must not start. The directory is returned even with an error, and may hold the lock.
 func openDataDir(fsys vfs.FS, path string, cfg *Config) (*dataDir, error) {
 	dd := &dataDir{path: path, flusher: newFlusher()}
 	unsynced, err := vfs.MakeDir(fsys, path)
 	if err != nil {
 		return dd, err
 	}
+
 	lock, err := fsys.Lock(filepath.Join(path, lockName))
 	if errors.Is(err, vfs.ErrLocked) {
 		return dd, fatalError{fmt.Errorf("the data directory %s is used by another process: %w", path, err)}
@@ -54,6 +55,7 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 	if err := CheckNotKafka(fsys, []string{dd.path}); err != nil {
 		return fatalError{err}
 	}
+
 	m, err := ReadMetaProperties(fsys, dd.path)
 	isNew := errors.Is(err, ErrNotFormatted)
 	switch {
@@ -68,11 +70,13 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 	if err := m.check(dd.path, cfg); err != nil {
 		return fatalError{err}
 	}
+
 	if isNew {
 		m.Version, m.DirectoryID = 1, NewDirectoryID(cfg.NewID)
-		dd.id, dd.replaced = m.DirectoryID, true
+		dd.id, dd.replaced = m.DirectoryID, true // a new directory has none of an earlier process's records
 		return dd.format(fsys, m, unsynced)
 	}
+
 	if m.DirectoryID == (UUID{}) {
 		m.DirectoryID = NewDirectoryID(cfg.NewID)
 		if err := WriteMetaProperties(fsys, dd.path, m); err != nil {
@@ -90,6 +94,7 @@ func (dd *dataDir) format(fsys vfs.FS, m MetaProperties, unsynced []string) erro
 	if err := vfs.ReplaceFile(fsys, filepath.Join(dd.path, recoveryPointName), new(checkpoint).bytes()); err != nil {
 		return err
 	}
+
 	if unsynced == nil {
 		unsynced = []string{filepath.Dir(dd.path)} // an earlier process may have crashed before syncing the parent
 	}
@@ -98,6 +103,7 @@ func (dd *dataDir) format(fsys vfs.FS, m MetaProperties, unsynced []string) erro
 			return err
 		}
 	}
+
 	return WriteMetaProperties(fsys, dd.path, m)
 }
 

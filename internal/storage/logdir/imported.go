@@ -24,6 +24,7 @@ func RaiseRecoveryPoints(fsys vfs.FS, dir string, raise func(tp commitlog.TopicP
 	if err != nil && !errors.Is(err, errBadCheckpoint) {
 		return err
 	}
+
 	delete(points, journalRow)
 	raised := offsets{}
 	maps.Copy(raised, points)
@@ -36,6 +37,7 @@ func RaiseRecoveryPoints(fsys vfs.FS, dir string, raise func(tp commitlog.TopicP
 			raised[tp] = point
 		}
 	}
+
 	if maps.Equal(raised, points) {
 		return nil
 	}
@@ -52,6 +54,7 @@ func MarkForeign(fsys vfs.FS, dir string) error {
 	if foreign || len(Partitions(fsys, dir)) == 0 {
 		return nil
 	}
+
 	return writeForeignCheckpoint(fsys, filepath.Join(dir, logStartName), starts)
 }
 

@@ -38,6 +38,7 @@ func readIncarnation(fsys vfs.FS, dir string) (*incarnation, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	in := new(incarnation)
 	if json.Unmarshal(b, in) != nil || in.Version != 1 || in.BrokerEpoch < 0 {
 		return nil, nil
@@ -82,11 +83,13 @@ func (d *Dirs) intactSince(dd *dataDir) int64 {
 	if dd.offline() || dd.replaced {
 		return UnknownBrokerEpoch
 	}
+
 	for _, p := range d.inDir(dd) {
 		if p.lostRecords(!dd.clean && last != nil && (!last.Fsync || dd.sameBoot())) {
 			return UnknownBrokerEpoch
 		}
 	}
+
 	switch {
 	case dd.clean:
 		return dd.brokerEpoch
@@ -112,12 +115,16 @@ func (d *Dirs) checkReplaced(dd *dataDir) error {
 		return err
 	}
 	dd.files = vfs.FileIdentity(info)
+
 	switch {
-	case dd.clean: // a clean shutdown leaves a recovery point checkpoint and an incarnation file with the same epoch
+	case dd.clean:
+		// A clean shutdown leaves a recovery point checkpoint, and an incarnation file with the same epoch.
 		dd.replaced = dd.replaced || dd.recoveryPoints == nil || (dd.previous != nil && dd.previous.BrokerEpoch != dd.brokerEpoch)
-	case dd.previous != nil && dd.previous.Files != "": // a copy of a running broker's directory has a valid epoch, so compare file identities
+	case dd.previous != nil && dd.previous.Files != "":
+		// A copy of a running broker's directory has a valid epoch, so only the file identity reveals it.
 		dd.replaced = dd.replaced || dd.previous.Files != dd.files
 	}
+
 	for tp, watermark := range dd.watermarks {
 		d.checkPresent(dd, tp, watermark)
 	}
@@ -129,11 +136,13 @@ func (d *Dirs) checkPresent(dd *dataDir, tp commitlog.TopicPartition, end int64)
 	if end <= 0 || d.partitions[tp] != nil || dd.wasRetired(tp) {
 		return
 	}
+
 	dd.replaced = true
 	if d.missing[tp] == nil {
 		d.cfg.Logger.Warn("Partition directory is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
 		d.missing[tp] = dd.newPartition(tp)
 	}
+	// The records up to end existed, so reopenMissing must find them missing.
 	d.missing[tp].written = max(d.missing[tp].written, end)
 }
 
@@ -149,8 +158,9 @@ func (p *partition) lostRecords(killed bool) bool {
 		return p.err != nil
 	}
 	if !p.log.Loaded() {
-		return false
+		return false // it has not been checked, and the calls below would load it
 	}
+
 	r := p.log.Recovered()
 	return p.watermark > p.log.EndOffset() || r.LostTo > r.LostFrom || (killed && r.TruncatedBytes > 0 && !r.Torn)
 }
@@ -166,6 +176,7 @@ func (d *Dirs) PreviousBrokerEpoch() int64 {
 	if len(d.dirs) < len(d.cfg.Dirs) {
 		return UnknownBrokerEpoch
 	}
+
 	epoch := d.intactSince(d.dirs[0])
 	for _, dd := range d.dirs[1:] {
 		if d.intactSince(dd) != epoch {
@@ -193,8 +204,8 @@ func (d *Dirs) MarkIncomplete() error {
 	return errors.Join(errs...)
 }
 
-// removeIncarnation removes the incarnation file, because the directory's contents are unknown after a failed write or
-// sync.
+// removeIncarnation removes the incarnation file, so that the next process cannot claim to have all acknowledged records.
+// It ignores errors, because the file may not exist and the directory may have failed.
 func (d *Dirs) removeIncarnation(dd *dataDir) {
-	_ = d.fs.Remove(filepath.Join(dd.path, incarnationName)) // the directory has already failed
+	_ = d.fs.Remove(filepath.Join(dd.path, incarnationName))
 }

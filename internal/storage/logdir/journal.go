@@ -31,7 +31,7 @@ type dirJournal struct {
 	listed                          atomic.Bool                // the recovery point checkpoint gets journalRow
 	toFlush                         atomic.Pointer[pacedFlush] // the flusher replaces the list, and only flushPaced modifies it
 
-	ticks    int
+	ticks    int      // calls to maintainJournal
 	unsynced []string // logs of the full file that have not been synced yet; nil if no file is full
 	warned   bool     // the lack of space has been logged
 }
@@ -46,9 +46,11 @@ type pacedFlush struct {
 // SetJournal sets whether SyncSoon uses a journal in each directory. Journals are created and removed in the background, and
 // SyncSoon syncs each log separately while there is none.
 func (d *Dirs) SetJournal(enabled bool) {
+	// The goroutines start when the journal is first enabled. From then on, they follow useJournal until Close.
 	if d.useJournal.Swap(enabled) || !enabled {
 		return
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.journalsRunning || d.closed || d.steps != nil {
@@ -73,10 +75,11 @@ func (d *Dirs) runJournal(dd *dataDir) {
 	}
 }
 
+// stepJournal runs one tick of a directory's journal: it creates, maintains or removes it. An error takes the directory offline.
 func (d *Dirs) stepJournal(dd *dataDir) {
 	var err error
 	switch j, enabled := dd.journal.Load(), d.useJournal.Load(); {
-	case dd.offline():
+	case dd.offline(): // the journal of a failed directory stays as it is
 	case j == nil && enabled:
 		err = d.createJournal(dd)
 	case enabled:
@@ -98,6 +101,7 @@ func (d *Dirs) createJournal(dd *dataDir) error {
 		dd.journal.warned = true
 		return nil
 	}
+
 	// From now on, checkpoints in Kafka's format mean that another program has changed the logs without replaying the journal.
 	if err := d.writeStartOffsets(dd); err != nil {
 		return err
@@ -106,11 +110,14 @@ func (d *Dirs) createJournal(dd *dataDir) error {
 	if err != nil {
 		return err
 	}
+
+	// The row is written after the files exist and before they hold records, so that it reveals their loss.
 	dd.journal.listed.Store(true)
 	if err := d.writeRecoveryPoints(dd); err != nil {
 		j.Close()
 		return err
 	}
+
 	dd.journal.unsynced = nil
 	dd.journal.Store(j)
 	d.cfg.Logger.Info("Created the journal", "dir", dd.path, "bytes", size)
@@ -130,6 +137,7 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 	if err := d.flushPaced(dd); err != nil {
 		return err
 	}
+
 	state.ticks++
 	if state.ticks%journalProgressTicks == 0 {
 		if j.Missing() {
@@ -140,6 +148,7 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 			return err
 		}
 	}
+
 	ends, used := j.Full()
 	if ends == nil {
 		return nil
@@ -147,6 +156,8 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 	if state.unsynced == nil {
 		state.unsynced = slices.Sorted(maps.Keys(ends))
 	}
+
+	// The number of logs that may wait for a later tick falls from all to none as used approaches releaseBy.
 	later := min(len(state.unsynced), int(float64(len(ends))*max(0, 1-used/releaseBy)))
 	if err := d.syncJournaled(dd, state.unsynced[later:], ends); err != nil {
 		return err
@@ -155,6 +166,7 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 	if later > 0 {
 		return nil
 	}
+
 	// syncJournaled skips a log that is being deleted, but a crash would bring it back until its rename is durable.
 	if d.retiring.Load() > 0 || dd.offline() {
 		return nil
@@ -173,6 +185,7 @@ func (d *Dirs) flushPaced(dd *dataDir) error {
 	if f == nil {
 		return nil
 	}
+
 	f.elapsed += journalTick
 	due := min(len(f.logs), 1+int(time.Duration(len(f.logs))*f.elapsed/d.cfg.FlushInterval))
 	for f.flushed < due {
@@ -182,6 +195,7 @@ func (d *Dirs) flushPaced(dd *dataDir) error {
 		if d.dirOf(l) != dd {
 			continue
 		}
+
 		if err := d.flushLog(dd, l); err != nil && !isClosed(err) {
 			return err
 		}
@@ -190,11 +204,14 @@ func (d *Dirs) flushPaced(dd *dataDir) error {
 	return nil
 }
 
+// removeJournal stops using the journal, syncs the logs that have entries in it, and deletes it.
 func (d *Dirs) removeJournal(dd *dataDir, j *journal.Journal) error {
 	ends := j.Seal()
 	if err := d.syncJournaled(dd, slices.Sorted(maps.Keys(ends)), ends); err != nil {
 		return err
 	}
+
+	// The journal's row is dropped before its files. After a crash, a row without files would mean that the journal was lost.
 	dd.journal.listed.Store(false)
 	if err := d.writeRecoveryPoints(dd); err != nil {
 		return err
@@ -213,6 +230,7 @@ func (d *Dirs) syncJournaled(dd *dataDir, names []string, ends map[string]int64)
 		if sched.Closed(d.stop) {
 			return errJournalCanceled
 		}
+
 		p := d.partitionAt(names[i])
 		if p == nil || p.log == nil || d.dirOf(p.log) != dd {
 			return nil

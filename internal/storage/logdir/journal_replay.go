@@ -29,6 +29,7 @@ func hasJournal(fsys vfs.FS, dir string, points offsets, clean bool) bool {
 // readJournal reads the journal of dir. foreign indicates that Kafka or an earlier release has written the checkpoints.
 func readJournal(fsys vfs.FS, dir string, points offsets, foreign bool) (*journal.Contents, error) {
 	c, err := journal.Read(fsys, dir, func(log string) int64 {
+		// The recovery points of another program are not trusted, so all entries are listed for the check below.
 		if tp, ok := commitlog.ParseTopicPartition(log); ok && !foreign {
 			return points[tp]
 		}
@@ -46,6 +47,7 @@ func (d *Dirs) recoverLogs(dd *dataDir) error {
 	if !hasJournal(d.fs, dd.path, dd.recoveryPoints, dd.clean) {
 		return d.openLogs(dd, new(journal.Contents))
 	}
+
 	// Synced entries need no replay, but they prove that a missing partition had records.
 	synced := maps.Clone(dd.recoveryPoints)
 	maps.DeleteFunc(synced, func(tp commitlog.TopicPartition, _ int64) bool { return d.partitions[tp] == nil })
@@ -61,6 +63,7 @@ func (d *Dirs) recoverLogs(dd *dataDir) error {
 		return err
 	}
 	defer c.Close()
+
 	// A clean shutdown removes the journal, so any clean shutdown file is from a program that did not replay it.
 	dd.clean = false
 	for name, entries := range c.Logs {
@@ -68,12 +71,15 @@ func (d *Dirs) recoverLogs(dd *dataDir) error {
 			d.checkPresent(dd, tp, entries[len(entries)-1].End)
 		}
 	}
+
 	if err := d.openLogs(dd, c); err != nil {
 		return err
 	}
 	if err := d.deferDuplicates(dd, c); err != nil {
 		return err
 	}
+
+	// The journal may be removed only once the replayed batches are durable in their logs.
 	if err := d.syncDir(dd); err != nil {
 		return err
 	}
@@ -93,6 +99,7 @@ func openReplayed(dir string, o commitlog.Options, c *journal.Contents) (*commit
 	if err != nil {
 		return nil, err
 	}
+
 	for _, e := range entries {
 		if err := replayEntry(log, e, c.Batches); err != nil {
 			log.Close(false)
@@ -115,6 +122,7 @@ func replayEntry(log *commitlog.Log, e journal.Entry, read func(journal.Entry, i
 	if err := log.Load(); err != nil {
 		return err
 	}
+
 	end := log.EndOffset()
 	if e.End <= end {
 		return nil
@@ -122,6 +130,7 @@ func replayEntry(log *commitlog.Log, e journal.Entry, read func(journal.Entry, i
 	if e.From > end {
 		return &commitlog.CorruptError{File: log.Dir(), Offset: end, End: e.From, Reason: "the log ends before its records in the journal"}
 	}
+
 	batches, err := read(e, end)
 	if err != nil {
 		return err
@@ -139,12 +148,14 @@ func (d *Dirs) deferReplay(p *partition, c *journal.Contents) error {
 	if len(entries) == 0 {
 		return nil
 	}
+
 	// Everything before the last contiguous entries was synced in the log, so a repair must account for it.
 	first := len(entries) - 1
 	for first > 0 && entries[first-1].End == entries[first].From {
 		first--
 	}
 	p.written = max(p.written, entries[first].From)
+
 	var pending []byte
 	for _, e := range entries[first:] {
 		batches, err := c.Batches(e, e.From)
@@ -174,11 +185,13 @@ type pendingBatches struct {
 	batches []byte
 }
 
+// readPending reads a pendingName file. It returns a CorruptError if the file is empty or its batches cannot be parsed.
 func readPending(fsys vfs.FS, path string) (p pendingBatches, err error) {
 	p.From = math.MaxInt64
 	if p.batches, err = vfs.ReadFile(fsys, path, math.MaxInt32); err != nil {
 		return p, err
 	}
+
 	err = batch.ForEach(p.batches, func(h batch.Header, _ []byte) error {
 		p.From, p.End = min(p.From, h.BaseOffset), h.NextOffset()
 		return nil
@@ -189,6 +202,7 @@ func readPending(fsys vfs.FS, path string) (p pendingBatches, err error) {
 	return p, nil
 }
 
+// read is the counterpart of journal.Contents.Batches for replayEntry.
 func (p pendingBatches) read(e journal.Entry, offset int64) ([]byte, error) {
 	selected, _, err := journal.Select(p.batches, offset, e.End)
 	return selected, err
@@ -197,20 +211,24 @@ func (p pendingBatches) read(e journal.Entry, offset int64) ([]byte, error) {
 // openPending opens the log in dir, and completes a replay that was deferred. A log that needs no recovery costs no further I/O.
 func openPending(dir string, o commitlog.Options) (*commitlog.Log, error) {
 	path := filepath.Join(dir, pendingName)
+	// The file is read only if recovery asks about an offset, or if Open has loaded the log.
 	pending := sync.OnceValues(func() (pendingBatches, error) { return readPending(o.FS, path) })
 	journaled := o.Journaled
 	o.Journaled = func(offset int64) bool {
 		p, err := pending()
 		return (err == nil && p.From <= offset && offset < p.End) || (journaled != nil && journaled(offset))
 	}
+
 	log, err := commitlog.Open(dir, o)
 	if err != nil || !log.Loaded() {
 		return log, err
 	}
+
 	p, err := pending()
 	if errors.Is(err, fs.ErrNotExist) {
 		return log, nil
 	}
+
 	if err == nil {
 		err = replayEntry(log, p.Entry, p.read)
 	}

@@ -49,6 +49,7 @@ func ReadMetaProperties(fsys vfs.FS, dir string) (MetaProperties, error) {
 	if err != nil {
 		return MetaProperties{}, err
 	}
+
 	m, err := parseMeta(b)
 	if errors.As(err, new(fatalError)) {
 		return m, fmt.Errorf("%s: %w", path, err)
@@ -61,9 +62,10 @@ func ReadMetaProperties(fsys vfs.FS, dir string) (MetaProperties, error) {
 
 func parseMeta(b []byte) (MetaProperties, error) {
 	props := parseProperties(b)
+
 	version, ok := props["version"]
 	if !ok {
-		version = "0"
+		version = "0" // as written by a ZooKeeper-based broker
 	}
 	var m MetaProperties
 	idKey := "node.id"
@@ -76,6 +78,7 @@ func parseMeta(b []byte) (MetaProperties, error) {
 		return m, fatalError{fmt.Errorf("the file was written by a newer release (version %s; this release supports version 1); start the "+
 			"newer release again", version)}
 	}
+
 	id, err := strconv.ParseInt(props[idKey], 10, 32)
 	if err != nil || id < 0 {
 		return m, fmt.Errorf("invalid node ID in %s: %q", idKey, props[idKey])
@@ -84,15 +87,17 @@ func parseMeta(b []byte) (MetaProperties, error) {
 	if m.ClusterID = props["cluster.id"]; m.ClusterID == "" {
 		return m, errors.New("cluster.id is missing")
 	}
+
 	if text, ok := props[formatKey]; ok {
 		if format, err := strconv.Atoi(text); err != nil || format > knownFormat {
 			return m, fatalError{fmt.Errorf("the directory was written by a newer release (log format %s; this release supports format %d); "+
 				"start the newer release again", text, knownFormat)}
 		}
 	}
+
 	text, ok := props["directory.id"]
 	if !ok {
-		_, text, ok = strings.Cut(string(b), "\n"+hiddenIDPrefix)
+		_, text, ok = strings.Cut(string(b), "\n"+hiddenIDPrefix) // see AddHiddenDirectoryID
 		text, _, _ = strings.Cut(text, "\n")
 	}
 	if ok {

@@ -29,12 +29,17 @@ func (d *Dirs) EachLog() iter.Seq[metrics.PartitionLog] {
 func (d *Dirs) cleanerCounts() metrics.CleanerCounts {
 	s := d.Cleaner()
 	c := metrics.CleanerCounts{
-		SinceLastRunMs: -1, MaxDirtyRatio: s.MaxDirtyRatio, Compactions: s.Compactions,
-		ReadBytes: s.ReadBytes, WrittenBytes: s.WrittenBytes, UncleanableByDirectory: map[string]int{},
+		SinceLastRunMs:         -1, // no cleaner has run yet
+		MaxDirtyRatio:          s.MaxDirtyRatio,
+		Compactions:            s.Compactions,
+		ReadBytes:              s.ReadBytes,
+		WrittenBytes:           s.WrittenBytes,
+		UncleanableByDirectory: map[string]int{},
 	}
 	if s.LastRunMs > 0 {
 		c.SinceLastRunMs = max(0, d.now()-s.LastRunMs)
 	}
+
 	for _, dir := range d.Dirs() {
 		c.UncleanableByDirectory[dir.Path] = 0
 	}
@@ -54,6 +59,7 @@ func (d *Dirs) Counts() metrics.LogCounts {
 		c.Segments += log.Segments
 		c.Bytes += log.Bytes
 	}
+
 	for _, dir := range d.Dirs() {
 		c.Directories[dir.Path] = dir.Offline
 		if dir.Offline {

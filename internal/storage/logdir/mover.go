@@ -24,6 +24,7 @@ func (d *Dirs) runMover() {
 			return
 		case <-d.futures.wake:
 		}
+
 		for f := d.futures.claim(); f != nil; f = d.futures.claim() {
 			if err := d.move(f); err != nil {
 				if sched.Closed(d.stop) {
@@ -36,6 +37,7 @@ func (d *Dirs) runMover() {
 	}
 }
 
+// move copies a log and switches to the copy. It goes on copying as long as too much has been appended in the meantime.
 func (d *Dirs) move(f *future) error {
 	for {
 		if err := f.copy.Copy(); err != nil {
@@ -50,15 +52,16 @@ func (d *Dirs) move(f *future) error {
 // moveFailed aborts a move after an error. If the source directory has failed, the copy is kept until the next start.
 func (d *Dirs) moveFailed(f *future, err error) {
 	if sched.Closed(f.cancel) {
-		return
+		return // the cancellation has removed the move already
 	}
+
 	d.cfg.Logger.Error("Failed to move partition to another data directory", "topic", f.tp.Topic,
 		"partition", f.tp.Partition, "to", f.dir.path, "err", err)
 	switch {
 	case errors.Is(err, commitlog.ErrTarget):
 		d.futures.forget(f)
 		d.fail(f.dir, err)
-	case errors.Is(err, commitlog.ErrStorage):
+	case errors.Is(err, commitlog.ErrStorage): // the source has failed
 		d.futures.forget(f)
 		if log, gerr := d.Get(f.tp); gerr == nil {
 			d.Report(log, err)
@@ -85,18 +88,23 @@ func (d *Dirs) takeOver(f *future) error {
 	if p == nil || d.futures.of(f.tp) != f {
 		return errMoveEnded
 	}
+
 	// Drop any checkpoint entries of an earlier partition with the same name.
 	if err := d.writeRecoveryPoints(f.dir); err != nil {
 		return errors.Join(commitlog.ErrTarget, err)
 	}
+
+	// A marker left by an earlier move would make both directories look like the target after a crash.
 	old := p.log.Dir()
 	if err := d.unmark(old); err != nil {
 		return errors.Join(commitlog.ErrStorage, err)
 	}
+
 	live := filepath.Join(f.dir.path, f.tp.String())
 	if err := d.truncateJournal(live, 0); err != nil {
 		return errors.Join(commitlog.ErrTarget, err)
 	}
+
 	err := f.copy.TakeOver(live, func() (taken bool, err error) {
 		if err := vfs.WriteFileAtomic(d.fs, filepath.Join(f.copy.Dir(), movedName), nil); err != nil {
 			return false, err
@@ -107,8 +115,10 @@ func (d *Dirs) takeOver(f *future) error {
 		return true, d.fs.SyncDir(f.dir.path)
 	})
 	if p.log.Dir() != live {
-		return err
+		return err // the copy was not renamed, so the log is still in the source
 	}
+
+	// The log now uses the target, even if err is set. switchDirectory handles that error, so it is not returned.
 	d.switchDirectory(f, p, err)
 	if err == nil {
 		d.finishMove(f, p, old, live)
@@ -123,6 +133,7 @@ func (d *Dirs) switchDirectory(f *future, p *partition, err error) {
 	moved.topicID, moved.idKnown, moved.watermark = p.topicID, p.idKnown, p.watermark
 	d.setLocked(p.tp, moved)
 	d.mu.Unlock()
+
 	p.dir.addCount(-1)
 	f.dir.addCount(+1)
 	d.futures.forget(f)
@@ -141,6 +152,7 @@ func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 			return
 		}
 	}
+
 	name := retiredName(f.tp, d.cfg.NewID(), deleteSuffix)
 	err := d.fs.Rename(old, filepath.Join(p.dir.path, name))
 	if err == nil {
@@ -156,13 +168,16 @@ func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 	if err == nil {
 		err = d.writeCleanerCheckpoint(p.dir)
 	}
+	// The marker stays if the source has failed, because the old copy may still be there.
 	if err != nil {
 		d.fail(p.dir, err)
 	} else if err := d.unmark(live); err != nil {
 		d.fail(f.dir, err)
 	}
+
 	d.cfg.Logger.Info("Moved partition to another data directory", "topic", f.tp.Topic,
 		"partition", f.tp.Partition, "from", p.dir.path, "to", f.dir.path)
+
 	d.futures.mu.Lock()
 	onMoved := d.futures.onMoved
 	d.futures.mu.Unlock()

@@ -56,10 +56,13 @@ const (
 	retiredDir         // a stray partition: kept, but not opened
 )
 
+// parseDirName classifies a subdirectory of a data directory. It returns the partition only for liveDir and futureDir, because
+// retiredName may have truncated the other names.
 func parseDirName(name string) (commitlog.TopicPartition, dirKind) {
 	if strings.HasPrefix(name, clusterMetadataPrefix) || name == remoteIndexCacheName {
 		return commitlog.TopicPartition{}, otherDir
 	}
+
 	for suffix, kind := range map[string]dirKind{deleteSuffix: deleteDir, futureSuffix: futureDir, straySuffix: retiredDir} {
 		base, ok := strings.CutSuffix(name, suffix)
 		if !ok {
@@ -75,6 +78,7 @@ func parseDirName(name string) (commitlog.TopicPartition, dirKind) {
 			return commitlog.TopicPartition{}, retiredDir
 		}
 	}
+
 	if tp, ok := commitlog.ParseTopicPartition(name); ok {
 		return tp, liveDir
 	}

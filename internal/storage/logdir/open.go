@@ -32,18 +32,38 @@ func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 }
 
 func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
-	d := &Dirs{cfg: cfg.withDefaults(), fs: fsys, now: now, stop: make(chan struct{}), createQueue: createQueue{wake: make(chan struct{}, 1)},
-		partitions: map[commitlog.TopicPartition]*partition{}, duplicates: map[commitlog.TopicPartition][]duplicateDir{},
+	d := &Dirs{
+		cfg:         cfg.withDefaults(),
+		fs:          fsys,
+		now:         now,
+		stop:        make(chan struct{}),
+		createQueue: createQueue{wake: make(chan struct{}, 1)},
+		partitions:  map[commitlog.TopicPartition]*partition{},
+		duplicates:  map[commitlog.TopicPartition][]duplicateDir{},
 		busy:        map[commitlog.TopicPartition]chan struct{}{},
 		deletesDue:  map[*commitlog.Log]int64{},
 		missing:     map[commitlog.TopicPartition]*partition{},
-		brokerEpoch: UnknownBrokerEpoch}
+		brokerEpoch: UnknownBrokerEpoch,
+	}
 	d.futures = newFutures(d.newLimiter(ratelimit.Unlimited, d.cfg.MoveWindow))
 	d.createQueue.limiter = d.newLimiter(syncCreatesPerSecond, time.Second)
-	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
-		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
-		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.createDir, VerifyFiles: true, SaveStartOffset: d.saveStartOffsetOf,
-		Truncating: d.truncateJournal, DeferIndexes: d.overFlushBudget, Stopping: d.stopping}
+
+	d.env = commitlog.Env{
+		FS:                     fsys,
+		Now:                    now,
+		FDs:                    commitlog.NewFDCache(d.cfg.MaxOpenFiles),
+		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs,
+		LowerRecoveryPoint:     d.lowerRecoveryPoint,
+		Dirty:                  d.markDirty,
+		Rolled:                 d.markRolled,
+		DeleteDue:              d.markDeleteDue,
+		MakeDir:                d.createDir,
+		VerifyFiles:            true,
+		SaveStartOffset:        d.saveStartOffsetOf,
+		Truncating:             d.truncateJournal,
+		DeferIndexes:           d.overFlushBudget,
+		Stopping:               d.stopping,
+	}
 	d.env.Stored = cfg.Stored
 	if cfg.ProducerIDExpirationMs > 0 {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
@@ -54,7 +74,7 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 
 func (d *Dirs) unlockAll() {
 	for _, dd := range d.dirs {
-		_ = dd.unlock() // nothing was written, so the error is irrelevant
+		_ = dd.unlock() // opening has failed or was a dry run, so the error is irrelevant
 	}
 }
 
@@ -68,6 +88,7 @@ func (d *Dirs) startBackground() {
 		d.SetCleaner(d.cfg.Cleaner)
 		return
 	}
+
 	for range d.cfg.MoveThreads {
 		d.wg.Go(d.runMover)
 	}
@@ -85,10 +106,11 @@ func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
 	if len(d.cfg.Dirs) == 0 {
 		return errors.New("no data directory is configured (log.dirs)")
 	}
+
 	broken := make([]error, len(d.cfg.Dirs))
 	for i, path := range d.cfg.Dirs {
 		dd, err := openDataDir(d.fs, path, &d.cfg)
-		d.dirs = append(d.dirs, dd)
+		d.dirs = append(d.dirs, dd) // even after an error, so that unlockAll finds it
 		if isFatal(err) {
 			return err
 		}
@@ -97,6 +119,8 @@ func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
 	if err := d.checkDirectoryIDs(); err != nil {
 		return err
 	}
+
+	// Each step finishes in all directories before the next begins, because a partition may have moved between them.
 	for _, step := range steps {
 		for i, dd := range d.dirs {
 			if broken[i] == nil {
@@ -107,6 +131,7 @@ func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
 			}
 		}
 	}
+
 	if !slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.offline() }) {
 		return fmt.Errorf("no usable data directory: %w", errors.Join(broken...))
 	}
@@ -136,11 +161,14 @@ func (d *Dirs) findLogs(dd *dataDir) error {
 	if err := d.recoverRebuild(dd); err != nil {
 		return err
 	}
+
 	live, err := dd.list(d.fs, &d.cfg)
 	if err != nil {
 		return err
 	}
 	dd.live = live
+
+	// The list is cloned because resolveDuplicateAtOpen removes entries from dd.live.
 	for _, tp := range slices.Clone(live) {
 		if other := d.partitions[tp]; other != nil {
 			if err := d.resolveDuplicateAtOpen(tp, other.dir, dd); err != nil {
@@ -153,19 +181,22 @@ func (d *Dirs) findLogs(dd *dataDir) error {
 	return nil
 }
 
-// openLogs opens the partitions of a directory in parallel.
+// openLogs opens the partitions of a directory in parallel, and then drops the state that only startup needs.
 func (d *Dirs) openLogs(dd *dataDir, journaled *journal.Contents) error {
 	message := "Loading logs"
 	if !dd.clean && len(dd.live) > 0 {
 		message = "Recovering logs after an unclean shutdown"
 		d.cfg.Logger.Info(message, "dir", dd.path, "total", len(dd.live))
 	}
+
 	errs := make([]error, len(dd.live)) // every partition needs a log or an error
 	_ = d.withProgress(message, dd, len(dd.live), d.cfg.RecoveryThreads, func(i int) error {
 		errs[i] = d.openLog(d.partitions[dd.live[i]], journaled)
 		return nil
 	})
+
 	dd.markUnknownStale(func(tp commitlog.TopicPartition) bool { return d.partitions[tp] != nil && d.partitions[tp].dir == dd })
+
 	dd.recoveryPoints = nil
 	dd.startOffsets = nil
 	dd.watermarks = nil
@@ -176,8 +207,14 @@ func (d *Dirs) openLogs(dd *dataDir, journaled *journal.Contents) error {
 }
 
 func (dd *dataDir) newPartition(tp commitlog.TopicPartition) *partition {
-	return &partition{tp: tp, dir: dd, written: lookup(dd.recoveryPoints, tp), watermark: lookup(dd.watermarks, tp),
-		cleaned: lookup(dd.cleaned, tp), start: lookup(dd.startOffsets, tp)}
+	return &partition{
+		tp:        tp,
+		dir:       dd,
+		written:   lookup(dd.recoveryPoints, tp),
+		watermark: lookup(dd.watermarks, tp),
+		cleaned:   lookup(dd.cleaned, tp),
+		start:     lookup(dd.startOffsets, tp),
+	}
 }
 
 // recoveryPoint returns the checkpointed recovery point of tp. It is 0 for a partition that is missing from a valid
@@ -189,6 +226,7 @@ func (dd *dataDir) recoveryPoint(tp commitlog.TopicPartition) int64 {
 	return 0
 }
 
+// lookup returns the checkpointed offset of tp, or commitlog.Unknown.
 func lookup(o offsets, tp commitlog.TopicPartition) int64 {
 	if offset, ok := o[tp]; ok {
 		return offset
@@ -208,8 +246,9 @@ func (d *Dirs) openLog(p *partition, journaled *journal.Contents) error {
 		Adopt:          p.dir.foreign,
 	}, journaled)
 	if err == nil && d.cfg.Replicated && !log.Unused() {
-		err = log.Load()
+		err = log.Load() // verifies the tail now; see Config.Replicated
 	}
+
 	if errors.Is(err, commitlog.ErrCorrupt) {
 		d.cfg.Logger.Error("Failed to open log: it is corrupt below its recovery point",
 			"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
@@ -220,6 +259,7 @@ func (d *Dirs) openLog(p *partition, journaled *journal.Contents) error {
 		p.err = err
 		return err
 	}
+
 	d.logRecovery(p.tp, log)
 	p.log = log
 	return nil

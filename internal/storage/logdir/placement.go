@@ -30,12 +30,14 @@ func (d *Dirs) place(tp commitlog.TopicPartition, home DirAssignment) (*dataDir,
 	if assigned == nil && elsewhere && d.anyOffline() {
 		return nil, fmt.Errorf("%s may be in an offline directory: %w", tp, ErrOffline)
 	}
+
 	if dd := d.futures.removePreferred(tp); dd != nil {
 		return dd, nil
 	}
 	if assigned != nil {
 		return assigned, nil
 	}
+
 	dd := d.leastUsed()
 	if dd == nil {
 		return nil, ErrOffline

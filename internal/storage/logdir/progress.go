@@ -16,6 +16,7 @@ func (d *Dirs) withProgress(message string, dd *dataDir, n, threads int, fn func
 	if d.cfg.Stepped {
 		threads = 1
 	}
+
 	begin := d.cfg.Uptime()
 	var done, messages atomic.Int64
 	return sched.Scheduler{}.Parallel(n, threads, func(i int) error {
@@ -24,7 +25,9 @@ func (d *Dirs) withProgress(message string, dd *dataDir, n, threads int, fn func
 		if d.cfg.OnProgress != nil {
 			d.cfg.OnProgress()
 		}
+
 		elapsed := d.cfg.Uptime() - begin
+		// Only the goroutine that wins the swap logs the message of an interval.
 		if last, due := messages.Load(), int64(elapsed/progressInterval); due > last && messages.CompareAndSwap(last, due) {
 			d.cfg.Logger.Info(message, "dir", dd.path, "done", count, "total", n, "elapsed", elapsed.Round(time.Second))
 		}

@@ -26,6 +26,7 @@ func (d *Dirs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error)
 	if err != nil {
 		return nil, err
 	}
+
 	dd := d.dirOf(old)
 	path := filepath.Join(dd.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
 	err = d.fs.MkdirAll(path, 0o750)
@@ -36,6 +37,7 @@ func (d *Dirs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error)
 		d.fail(dd, err)
 		return nil, err
 	}
+
 	return commitlog.Open(path, commitlog.Options{Env: &d.env, Config: old.Config(), CleanShutdown: true})
 }
 
@@ -66,6 +68,8 @@ func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog
 		d.CancelRebuild(replacement)
 		return fmt.Errorf("%s: %w", tp, ErrMoved)
 	}
+
+	// A move to another directory is copying the old log, so it must start again with the new one.
 	move := d.futures.of(tp)
 	if move != nil {
 		d.cancelMove(move)
@@ -75,6 +79,7 @@ func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog
 		d.fail(p.dir, err)
 		return err
 	}
+
 	if move != nil {
 		if err := d.beginMove(next, move.dir); err != nil {
 			d.cfg.Logger.Error("Failed to restart the move of a rebuilt partition", "topic", tp.Topic, "partition", tp.Partition, "err", err)
@@ -95,23 +100,29 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	defer dd.rebuildMu.Unlock()
 	live, replaced := filepath.Join(dd.path, p.tp.String()), filepath.Join(dd.path, replacedName)
 	start, end := replacement.StartOffset(), replacement.EndOffset()
+
 	err := replacement.Close(true)
 	d.closeQuietly(replacement)
 	if err != nil {
 		return nil, err
 	}
+
+	// The old log's journal entries are discarded below, but a crash before the swap would bring that log back.
 	if err := syncIfJournaled(p.log); err != nil {
 		return nil, err
 	}
 	d.closeQuietly(p.log)
+
 	// The new log may have duplicate keys below the old one's cleaner checkpoint.
 	dd.checkpointMu.Lock()
 	p.cleaned = commitlog.Unknown
 	dd.checkpointMu.Unlock()
+
 	for _, step := range []func() error{
 		func() error { return d.truncateJournal(live, 0) },
 		func() error { return d.writeCleanerCheckpoint(dd) },
 		func() error { return d.fs.SyncDir(replacement.Dir()) },
+		// The file moves with the old directory, from which recoverRebuild learns the partition's name.
 		func() error {
 			return vfs.WriteFileAtomic(d.fs, filepath.Join(live, partitionNameFile), []byte(p.tp.String()))
 		},
@@ -123,14 +134,17 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 			return nil, err
 		}
 	}
-	log, err := commitlog.Open(live, commitlog.Options{Env: &d.env, Config: p.log.Config(), RecoveryPoint: end,
-		LogStartOffset: start, CleanShutdown: true})
+
+	log, err := commitlog.Open(live, commitlog.Options{
+		Env: &d.env, Config: p.log.Config(), RecoveryPoint: end, LogStartOffset: start, CleanShutdown: true,
+	})
 	if err == nil {
 		err = log.Load()
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	next := &partition{tp: p.tp, dir: dd, log: log, watermark: commitlog.Unknown, cleaned: commitlog.Unknown}
 	dd.checkpointMu.Lock()
 	next.written = p.written
@@ -142,6 +156,7 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	if err := errors.Join(d.writeRecoveryPoints(dd), d.writeStartOffsets(dd), d.writeCleanerCheckpoint(dd)); err != nil {
 		return nil, err
 	}
+
 	name := retiredName(p.tp, d.cfg.NewID(), deleteSuffix)
 	if err := d.renameDurably(dd, replaced, filepath.Join(dd.path, name)); err != nil {
 		return nil, err
@@ -178,11 +193,14 @@ func (d *Dirs) recoverRebuild(dd *dataDir) error {
 	if err != nil {
 		return err
 	}
+
 	tp, ok := commitlog.ParseTopicPartition(string(name))
 	if !ok {
 		return fmt.Errorf("%s does not contain a valid partition name; if a partition directory is missing, rename this directory to "+
 			"replace it, and otherwise remove this directory", filepath.Join(replaced, partitionNameFile))
 	}
+
+	// If the partition has no directory, the old log is renamed back. Otherwise the new log is in place, and the old one is deleted.
 	to := filepath.Join(dd.path, tp.String())
 	if _, err := d.fs.Stat(to); err == nil {
 		if err := d.moveLostFiles(replaced, to); err != nil {

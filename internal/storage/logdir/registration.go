@@ -24,14 +24,16 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 		copy(incarnationID[:8], before[:])
 		return incarnationID, nil
 	}
+
 	var errs []error
 	for _, dd := range d.dirs {
-		// start with the values that apply after a clean shutdown
+		// After a clean shutdown, all records are on disk, which the file expresses with Fsync.
 		claim := incarnation{Version: 1, BrokerEpoch: dd.brokerEpoch, Machine: dd.machine, Files: dd.files, Fsync: true}
 		if !dd.clean {
-			claim = *dd.previous
+			claim = *dd.previous // not nil, because PreviousBrokerEpoch is known
 		}
 		claim.Registering = FormatID(incarnationID)
+
 		b, err := json.Marshal(claim)
 		if err == nil {
 			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, incarnationName), b)

@@ -34,7 +34,7 @@ func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 func (d *Dirs) DeleteAll(deletions []Deletion) (first error) {
 	var tps []commitlog.TopicPartition
 	for _, x := range deletions {
-		defer d.lockPartition(x.TopicPartition)()
+		defer d.lockPartition(x.TopicPartition)() // held until all partitions have been retired
 		if err := d.checkDeletion(x); err == nil {
 			tps = append(tps, x.TopicPartition)
 		} else if !errors.Is(err, ErrWrongTopicID) {
@@ -70,6 +70,7 @@ func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 		}
 	}
 	d.mu.RUnlock()
+
 	var errs []error
 	for _, dd := range d.dirs {
 		if affected[dd] && !dd.offline() {
@@ -79,9 +80,10 @@ func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 			}
 		}
 	}
+
 	var single []commitlog.TopicPartition
 	for _, tp := range tps {
-		defer d.lockPartition(tp)()
+		defer d.lockPartition(tp)() // held until all partitions have been retired
 		d.mu.RLock()
 		_, duplicate := d.duplicates[tp]
 		d.mu.RUnlock()
@@ -89,6 +91,8 @@ func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 			errs = append(errs, d.markDuplicatesStray(tp, nil))
 			continue
 		}
+
+		// A stray directory is kept, so its segments must have the records that so far only the journal has made durable.
 		if log, err := d.Get(tp); err == nil {
 			err = syncIfJournaled(log)
 			if err == nil {
@@ -107,6 +111,7 @@ func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 func (d *Dirs) retire(tps []commitlog.TopicPartition, suffix string) (first error) {
 	d.retiring.Add(1)
 	defer d.retiring.Add(-1)
+
 	byDir := map[*dataDir][]*partition{}
 	d.mu.Lock()
 	for _, tp := range tps {
@@ -116,6 +121,7 @@ func (d *Dirs) retire(tps []commitlog.TopicPartition, suffix string) (first erro
 		}
 	}
 	d.mu.Unlock()
+
 	for _, dd := range d.dirs {
 		partitions := byDir[dd]
 		if len(partitions) == 0 {
@@ -125,6 +131,7 @@ func (d *Dirs) retire(tps []commitlog.TopicPartition, suffix string) (first erro
 			first = cmp.Or(first, fmt.Errorf("%s: %w", partitions[0].tp, ErrOffline))
 			continue
 		}
+
 		err := d.closeRetired(dd, partitions)
 		if err == nil {
 			err = d.renameRetired(dd, partitions, suffix)
@@ -152,21 +159,24 @@ func (d *Dirs) closeRetired(dd *dataDir, partitions []*partition) error {
 		}
 		compacted = compacted || p.cleanedTo() != commitlog.Unknown
 	}
+
 	if compacted {
 		return d.writeCleanerCheckpoint(dd) // a new partition with the same name must not inherit its entry
 	}
 	return nil
 }
 
-// renameRetired durably renames the directories of closed partitions of dd, and then discards their journal entries.
+// renameRetired durably renames the directories of closed partitions of dd, and then discards their journal entries. If a new
+// name is too long, it skips that directory and returns the error at the end.
 func (d *Dirs) renameRetired(dd *dataDir, partitions []*partition, suffix string) (tooLong error) {
 	var logs []string
 	var renamed []removedDir
 	for _, p := range partitions {
 		logs = append(logs, p.tp.String())
 		if d.cancelCreateDir(p) {
-			continue
+			continue // there is no directory to rename
 		}
+
 		name := retiredName(p.tp, d.cfg.NewID(), suffix)
 		err := d.fs.Rename(filepath.Join(dd.path, p.tp.String()), filepath.Join(dd.path, name))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -179,23 +189,27 @@ func (d *Dirs) renameRetired(dd *dataDir, partitions []*partition, suffix string
 		if err != nil {
 			return err
 		}
+
 		cfg := d.cfg.logConfig(p.tp)
 		if p.log != nil {
 			cfg = p.log.Config()
 		}
 		renamed = append(renamed, removedDir{name: name, atMs: d.now() + cfg.FileDeleteDelayMs})
 	}
+
 	if len(renamed) > 0 {
 		if err := d.fs.SyncDir(dd.path); err != nil {
 			return err
 		}
 	}
+
 	// Until it is removed, a renamed directory explains why the journal has entries for a partition that does not exist.
 	if j := dd.journal.Load(); j != nil {
 		if err := j.Discard(logs); err != nil {
 			return err
 		}
 	}
+
 	if suffix == deleteSuffix {
 		for _, r := range renamed {
 			dd.removeLater(r.name, r.atMs)
@@ -218,6 +232,7 @@ func (d *Dirs) removeDue(dd *dataDir, nowMs int64) {
 	}
 	dd.removed = rest
 	dd.mu.Unlock()
+
 	for _, x := range due {
 		if d.stopping() {
 			return // the next start finds the others
@@ -229,8 +244,7 @@ func (d *Dirs) removeDue(dd *dataDir, nowMs int64) {
 	}
 }
 
-// markDeleteDue records when the first deleted segments of a log can be removed. It is called
-// under the log's mutex.
+// markDeleteDue records when the first deleted segments of a log can be removed. It is called under the log's mutex.
 func (d *Dirs) markDeleteDue(l *commitlog.Log, atMs int64) {
 	d.deletesMu.Lock()
 	d.deletesDue[l] = atMs
@@ -250,6 +264,7 @@ func (d *Dirs) removeDeleted(nowMs int64) {
 		}
 		return nowMs
 	}
+
 	d.deletesMu.Lock()
 	var due []*commitlog.Log
 	for l, atMs := range d.deletesDue {
@@ -259,6 +274,8 @@ func (d *Dirs) removeDeleted(nowMs int64) {
 		}
 	}
 	d.deletesMu.Unlock()
+
+	// The files are removed without deletesMu, because markDeleteDue acquires it under a log's mutex.
 	for _, l := range due {
 		if err := l.RemoveDeleted(dueBy(l)); err != nil {
 			d.Report(l, err)
@@ -295,17 +312,19 @@ func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.R
 	case p.log != nil:
 		return p.log, p.log.Recovered(), nil
 	}
+
 	if err := d.abandonPending(filepath.Join(p.dir.path, tp.String())); err != nil {
 		return nil, commitlog.Recovery{}, err
 	}
-	log, err := commitlog.Open(filepath.Join(p.dir.path, tp.String()), commitlog.Options{Env: &d.env,
-		Config: d.cfg.logConfig(tp), RecoveryPoint: p.written, LogStartOffset: p.start, Salvage: true})
+	log, err := commitlog.Open(filepath.Join(p.dir.path, tp.String()), commitlog.Options{
+		Env: &d.env, Config: d.cfg.logConfig(tp), RecoveryPoint: p.written, LogStartOffset: p.start, Salvage: true,
+	})
 	if err != nil {
 		return nil, commitlog.Recovery{}, err
 	}
+
 	// Publish a new value, because the log of a published partition never changes.
-	salvaged := &partition{tp: tp, dir: p.dir, log: log, written: p.written, watermark: p.watermark,
-		cleaned: commitlog.Unknown}
+	salvaged := &partition{tp: tp, dir: p.dir, log: log, written: p.written, watermark: p.watermark, cleaned: commitlog.Unknown}
 	d.mu.Lock()
 	d.setLocked(tp, salvaged)
 	d.mu.Unlock()

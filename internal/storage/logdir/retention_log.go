@@ -13,6 +13,7 @@ func (d *Dirs) logRetained(p *partition, done *commitlog.RetentionResult) {
 	logf := func(log func(string, ...any), format string, args ...any) {
 		log(fmt.Sprintf("[UnifiedLog partition=%s-%d, dir=%s] ", p.tp.Topic, p.tp.Partition, p.dir.path) + fmt.Sprintf(format, args...))
 	}
+
 	for i := range done.Deleted {
 		s := &done.Deleted[i]
 		switch s.Breach {
@@ -30,6 +31,7 @@ func (d *Dirs) logRetained(p *partition, done *commitlog.RetentionResult) {
 				segmentText(s), s.Limit, based)
 		}
 	}
+
 	// Add 1, because a segment may start at offset 0, which is the zero value of loggedFuture.
 	if f := done.Future; f != nil && p.loggedFuture != f.BaseOffset+1 {
 		p.loggedFuture = f.BaseOffset + 1
@@ -46,6 +48,7 @@ func (d *Dirs) logLate(p *partition, nowMs int64) bool {
 	if d.cfg.LateTransactionMs <= 0 {
 		return false
 	}
+
 	t, found := p.log.LateTransaction(nowMs - d.cfg.LateTransactionMs)
 	if found && p.loggedLate != t.FirstOffset+1 {
 		p.loggedLate = t.FirstOffset + 1

@@ -19,6 +19,7 @@ func (d *Dirs) runScrubber() {
 	defer stop()
 	limiter := d.newLimiter(float64(d.cfg.ScrubBytesPerSecond), ioWindow)
 	pace := func(bytes int) bool { return d.throttle(limiter, bytes, nil) }
+
 	for {
 		for _, tp := range d.All() {
 			log, err := d.Get(tp)
@@ -32,6 +33,7 @@ func (d *Dirs) runScrubber() {
 			d.reportCorrupt(tp, err)
 			d.Report(log, err)
 		}
+
 		select {
 		case <-tick:
 		case <-d.stop:

@@ -38,11 +38,13 @@ func (d *Dirs) rewriteStale(dd *dataDir, tp commitlog.TopicPartition) error {
 	dropped := dd.stale
 	dd.stale = nil
 	dd.mu.Unlock()
+
 	err := d.writeRecoveryPoints(dd)
 	if err == nil {
 		err = d.checkpoint(dd)
 	}
 	if err != nil {
+		// The files may still have the entries.
 		for old := range dropped {
 			dd.markStale(old)
 		}

@@ -26,9 +26,11 @@ func (d *Dirs) SaveStartOffsets(logs []*commitlog.Log) error {
 		if err := errors.Join(errs...); err != nil {
 			return fmt.Errorf("%w: %w", commitlog.ErrStorage, err)
 		}
+
+		// A partition that has moved in the meantime may be in neither checkpoint, so the writes are then repeated.
 		if again := d.groupByDir(logs); sameDirs(logsByDir, again) {
 			return nil
-		} // a partition moved concurrently and may be in neither checkpoint, so retry
+		}
 	}
 }
 
@@ -68,6 +70,7 @@ func (d *Dirs) dataDirOf(l *commitlog.Log) *dataDir {
 	if !ok {
 		return nil
 	}
+
 	for {
 		d.mu.RLock()
 		p := d.partitions[tp]
@@ -78,10 +81,11 @@ func (d *Dirs) dataDirOf(l *commitlog.Log) *dataDir {
 		case filepath.Clean(p.dir.path) == filepath.Dir(l.Dir()):
 			return p.dir
 		}
-		d.lockPartition(tp)()
+		d.lockPartition(tp)() // waits for takeOver, which holds the lock until it has published the new directory
 	}
 }
 
+// sameDirs reports whether each log in b has the same directory in a. Logs that only a has do not matter.
 func sameDirs(a, b logsByDir) bool {
 	for dd, logs := range b {
 		for l := range logs {

@@ -28,10 +28,11 @@ func (l DirLoss) Empty() bool { return l.Journal == nil && len(l.Logs) == 0 }
 
 // PlanLoss reads the journal and all logs, and changes nothing. It fails if a broker is using the directory.
 func (s StoppedDir) PlanLoss() (loss DirLoss, err error) {
-	s.FS = vfs.NewOverlay(s.FS)
+	s.FS = vfs.NewOverlay(s.FS) // recovery writes, so its changes stay in memory
 	if loss.Journal, err = s.recover(); err != nil {
 		return loss, err
 	}
+
 	loss.Logs = map[string]*commitlog.LossPlan{}
 	err = whileStopped(s.FS, s.Path, func(points, starts offsets, _ bool) error {
 		for _, tp := range Partitions(s.FS, s.Path) {
@@ -54,6 +55,7 @@ func (s StoppedDir) AcceptLoss(loss DirLoss) error {
 	if loss.Empty() {
 		return nil
 	}
+
 	if _, err := s.recover(); err != nil {
 		return err
 	}
@@ -62,6 +64,8 @@ func (s StoppedDir) AcceptLoss(loss DirLoss) error {
 			return err
 		}
 	}
+
+	// Recovery has written a clean shutdown file.
 	// The broker must still take its precautions for a directory that was not shut down cleanly.
 	return markIncomplete(s.FS, s.Path)
 }
@@ -79,6 +83,7 @@ func (s StoppedDir) recover() (journalDamage, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d := newDirs(Config{Dirs: []string{s.Path}, NodeID: m.NodeID, ClusterID: m.ClusterID, NewID: s.NewID}, s.FS, s.Now)
 	if err := d.openAll(d.findLogs, d.checkReplaced, d.recoverLogs, d.recreateMissing); err != nil {
 		d.unlockAll()

@@ -48,6 +48,7 @@ func (d *Dirs) SyncLoaded() {
 	}
 }
 
+// syncDir is SyncAll for one directory.
 func (d *Dirs) syncDir(dd *dataDir) error {
 	var tails []*commitlog.Log
 	for _, p := range d.inDir(dd) {
@@ -58,6 +59,7 @@ func (d *Dirs) syncDir(dd *dataDir) error {
 	if len(tails) == 0 {
 		return nil
 	}
+
 	if err := d.fs.SyncDir(dd.path); err != nil {
 		return err
 	}

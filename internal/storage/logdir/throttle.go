@@ -23,6 +23,7 @@ func (d *Dirs) newLimiter(perSecond float64, window time.Duration) *ratelimit.Li
 // cancel channel is closed.
 func (d *Dirs) throttle(limiter *ratelimit.Limiter, bytes int, cancel <-chan struct{}) bool {
 	delay := limiter.Take(bytes)
+	// The wait is split into short pauses, so that it ends early if the rate is raised.
 	for ; delay > maxThrottlePause; delay = min(delay-maxThrottlePause, limiter.Delay()) {
 		if !d.pause(maxThrottlePause, cancel) {
 			return false

@@ -16,7 +16,7 @@ import (
 const (
 	// maxAssignments limits the assignments in one request.
 	maxAssignments = 2000
-	assignPause    = 100 * time.Millisecond
+	assignPause    = 100 * time.Millisecond // between two requests
 )
 
 // assignment identifies a replica on this broker.
@@ -70,19 +70,20 @@ func (a *Assigner) Check(t *metadata.Topic, number int32) {
 	key := assignment{t.ID, number}
 	assigned := p.Directory(a.Broker)
 	actual, known := a.place(commitlog.TopicPartition{Topic: t.Name, Partition: number}, assigned)
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !known || !isReplica(p, a.Broker) || assigned == actual {
-		delete(a.pending, key)
+		delete(a.pending, key) // an earlier image may have queued an update
 		return
 	}
 	a.pending[key] = actual
 	sched.Notify(a.wake)
 }
 
-// place returns the directory of a replica. If a replica was not opened and its directory was never reported, it must
-// be in a directory that was already offline at startup. Its directory is then reported as lost (KIP-858), so that the
-// replica cannot become the leader.
+// place returns the directory of a replica, and false if there is nothing to report. If a replica was not opened and its
+// directory was never reported, it must be in a directory that was already offline at startup. Its directory is then reported as
+// lost (KIP-858), so that the replica cannot become the leader.
 func (a *Assigner) place(tp commitlog.TopicPartition, assigned wire.UUID) (wire.UUID, bool) {
 	place, here := a.Dirs.Describe(tp)
 	if here {
@@ -119,6 +120,7 @@ func (a *Assigner) sendPending() bool {
 	if req == nil {
 		return false
 	}
+
 	resp, err := a.Send(req)
 	if err == nil && resp.ErrorCode != wire.None {
 		err = resp.ErrorCode
@@ -131,14 +133,15 @@ func (a *Assigner) sendPending() bool {
 	return true
 }
 
-// Request returns a request for the pending assignments, or nil if there are none.
+// Request returns a request for up to maxAssignments pending assignments, or nil if there are none.
 func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.pending) == 0 {
 		return nil
 	}
-	byDir := map[wire.UUID]map[wire.UUID][]int32{}
+
+	byDir := map[wire.UUID]map[wire.UUID][]int32{} // partitions by directory ID and topic ID
 	n := 0
 	for key, dir := range a.pending {
 		if n++; n > maxAssignments {
@@ -149,6 +152,7 @@ func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 		}
 		byDir[dir][key.topic] = append(byDir[dir][key.topic], key.partition)
 	}
+
 	req := &wire.AssignReplicasToDirsRequest{BrokerId: a.Broker, BrokerEpoch: a.Epoch()}
 	for dir, topics := range byDir {
 		d := wire.AssignReplicasToDirsRequestDirectoryData{Id: dir}
@@ -172,6 +176,7 @@ func (a *Assigner) removeCompleted(resp *wire.AssignReplicasToDirsResponse) {
 		for _, t := range d.Topics {
 			for _, p := range t.Partitions {
 				key := assignment{t.TopicId, p.PartitionIndex}
+				// If the replica has moved again since the request, its new directory must still be reported.
 				if a.pending[key] == d.Id && !p.ErrorCode.Retriable() {
 					delete(a.pending, key)
 				}
@@ -182,8 +187,13 @@ func (a *Assigner) removeCompleted(resp *wire.AssignReplicasToDirsResponse) {
 
 // NewAssigner returns an Assigner that is not running yet.
 func NewAssigner(o AssignerOptions) *Assigner {
-	return &Assigner{AssignerOptions: o, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
-		pending: make(map[assignment]wire.UUID)}
+	return &Assigner{
+		AssignerOptions: o,
+		wake:            make(chan struct{}, 1),
+		stop:            make(chan struct{}),
+		done:            make(chan struct{}),
+		pending:         make(map[assignment]wire.UUID),
+	}
 }
 
 // Close stops the running Assigner and waits for it.

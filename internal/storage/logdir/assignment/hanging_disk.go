@@ -48,15 +48,18 @@ type HangingDiskOptions struct {
 // NewHangingDisk wraps fs in the watched file systems Data and Meta. Start begins the checks.
 func NewHangingDisk(fs vfs.FS, o HangingDiskOptions) *HangingDisk {
 	return &HangingDisk{
-		HangingDiskOptions: o, Data: vfs.NewWatch(fs), Meta: vfs.NewWatch(fs), limit: max(2, int(o.Session/diskCheckInterval)),
-		stop: make(chan struct{}),
+		HangingDiskOptions: o,
+		Data:               vfs.NewWatch(fs),
+		Meta:               vfs.NewWatch(fs),
+		limit:              max(2, int(o.Session/diskCheckInterval)),
+		stop:               make(chan struct{}),
 	}
 }
 
 const (
 	// diskCheckInterval is the interval of the checks.
 	diskCheckInterval = 500 * time.Millisecond
-	// probeChecks is the interval, in checks, at which a controller probes its own disk.
+	// probeChecks is the age, in checks, at which a running operation on the partition files triggers a Probe.
 	probeChecks = 1
 )
 
@@ -67,6 +70,7 @@ func (h *HangingDisk) Start() { h.running.Go(h.run) }
 func (h *HangingDisk) run() {
 	ticker := time.NewTicker(diskCheckInterval)
 	defer ticker.Stop()
+
 	disconnected := false // clients have been disconnected during the current stall
 	for {
 		select {
@@ -74,16 +78,17 @@ func (h *HangingDisk) run() {
 			return
 		case <-ticker.C:
 		}
+
 		hangs := h.check()
 		if hangs && !h.Hangs.Load() && !h.replaceable() {
-			continue
+			continue // fencing would leave the partitions without any leader
 		}
 		if h.Hangs.Swap(hangs) != hangs {
 			h.logState(hangs)
 			disconnected = false
 		}
-		// Clients blocked on the disk would wait until they time out. Disconnect them, so that they find the new
-		// leaders.
+
+		// Clients blocked on the disk would wait until they time out. Disconnect them, so that they find the new leaders.
 		if hangs && !disconnected && h.Fenced() {
 			h.Disconnect()
 			disconnected = true
@@ -99,9 +104,11 @@ func (h *HangingDisk) check() bool {
 	if max(syncs, others) == probeChecks {
 		h.Probe() // the metadata may be on the same disk
 	}
+
 	return max(others, metaOthers) >= h.limit || metaSyncs >= 2*h.limit || (syncs >= h.limit && h.Syncs())
 }
 
+// logState logs a change of Hangs, and sends a heartbeat so that the controller learns of it at once.
 func (h *HangingDisk) logState(hangs bool) {
 	if hangs {
 		h.Log.Warn("Disk is unresponsive; requesting fencing so that other brokers take over leadership until it recovers",

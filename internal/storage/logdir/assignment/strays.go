@@ -32,15 +32,18 @@ func NewStrays(log *slog.Logger, dirs *logdir.Dirs, broker int32, recovered func
 	return &strays{log: log, dirs: dirs, broker: broker, recovered: recovered}
 }
 
+// Step marks or deletes the stray logs when it is first called, and does nothing afterwards.
 func (s *strays) Step(image *metadata.Image, _ *metadata.Delta) {
 	if s.done {
 		return
 	}
 	s.done = true
+
 	for _, tp := range s.dirs.All() {
 		s.handleStray(image, tp)
 	}
 	s.logByTopic()
+
 	if err := s.dirs.MarkStray(s.unknown...); err != nil && !errors.Is(err, logdir.ErrOffline) {
 		s.log.Error("Failed to mark logs as stray", "err", err)
 	}
@@ -59,6 +62,7 @@ func (s *strays) logByTopic() {
 	for _, x := range s.moved {
 		moved[x.Topic]++
 	}
+
 	for _, topic := range slices.Sorted(maps.Keys(unknown)) {
 		s.log.Warn("Marking logs as stray: the metadata does not assign their partitions to this broker", "topic", topic,
 			"partitions", unknown[topic])
@@ -68,14 +72,15 @@ func (s *strays) logByTopic() {
 	}
 }
 
-// handleStray deletes a log if the committed metadata assigns its partition, with the same topic ID, to other brokers.
-// If the partition is unknown, the log is only renamed, as in Kafka (LogManager.isStrayKraftReplica), because its
+// handleStray selects a log for deletion if the committed metadata assigns its partition, with the same topic ID, to other
+// brokers. If the partition is unknown, the log is only renamed, as in Kafka (LogManager.isStrayKraftReplica), because its
 // absence from the metadata proves nothing.
 func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition) {
 	if place, _ := s.dirs.Describe(tp); errors.Is(place.Err, logdir.ErrDuplicate) {
 		s.handleDuplicate(image, tp)
 		return
 	}
+
 	id, err := s.dirs.TopicID(tp)
 	if err != nil {
 		if !errors.Is(err, logdir.ErrOffline) {
@@ -83,6 +88,8 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 		}
 		return
 	}
+
+	// A damaged topic ID counts as a missing one. The topic is then found by name, which is never enough to delete the log.
 	t := image.TopicByID(wire.UUID(id))
 	if named := image.TopicByName(tp.Topic); t == nil && named != nil && logdir.IsDamagedID(id, logdir.UUID(named.ID)) {
 		id = logdir.UUID{}
@@ -90,6 +97,7 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 	if id == (logdir.UUID{}) {
 		t = image.TopicByName(tp.Topic) // Create verifies that the log belongs to this topic
 	}
+
 	known := t != nil && t.Name == tp.Topic && tp.Partition < int32(t.PartitionCount())
 	if known && s.isAssigned(t, tp.Partition) {
 		return

@@ -39,6 +39,7 @@ func FromEnv(getenv func(string) string, warn func(message string)) func(dir str
 	if err != nil {
 		return vfs.Space
 	}
+
 	warn("Reporting fake free space for the volume of " + path + ". Unset " + FakeVariable + ", which is only for tests")
 	return func(dir string) (vfs.Usage, error) {
 		if u, err := vfs.Space(dir); err != nil || u.Volume != faked.Volume {

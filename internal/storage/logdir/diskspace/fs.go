@@ -16,6 +16,7 @@ type guardedFS struct {
 	g *Guard
 }
 
+// do runs an operation on the file name, and retries it for as long as it fails for lack of space; see Guard.retry.
 func (s guardedFS) do(name string, op func() error) error {
 	err := op()
 	if err != nil && vfs.IsNoSpace(err) {
@@ -80,6 +81,7 @@ func (f *guardedFile) retryWrite(bufs [][]byte, off int64, n int, err error) (in
 	if !vfs.IsNoSpace(err) || f.g.o.Optional(f.Name()) {
 		return n, err
 	}
+
 	missing := -n
 	for _, b := range bufs {
 		missing += len(b)

@@ -73,7 +73,7 @@ type dir struct {
 	checked bool       // an existing ballast has been reallocated, in case it was a sparse copy
 	starved bool       // a write ran out of space, and the ballast has not been fully restored
 	waiting int        // number of writes waiting for space
-	warned  bool
+	warned  bool       // the free space is low, so the warning is not repeated
 }
 
 // New returns a Guard. It does not modify any files until Start is called or a write through FS runs out of space.
@@ -84,7 +84,8 @@ func New(o Options) *Guard {
 			g.dirs = append(g.dirs, &dir{path: path})
 		}
 	}
-	slices.SortStableFunc(g.dirs, func(a, b *dir) int { return len(b.path) - len(a.path) })
+
+	slices.SortStableFunc(g.dirs, func(a, b *dir) int { return len(b.path) - len(a.path) }) // dirOf must find the innermost directory first
 	return g
 }
 
@@ -96,6 +97,7 @@ func (g *Guard) Start(opened []string) {
 		d.owned = true
 		d.mu.Unlock()
 	}
+
 	g.running.Go(func() {
 		tick := time.NewTicker(checkInterval)
 		defer tick.Stop()
@@ -133,6 +135,8 @@ func (g *Guard) Admit(path string, bytes int) bool {
 	if d.budget.Add(-int64(bytes)) > 0 {
 		return true
 	}
+
+	// The budget is used up. updateLocked sets a new one, from which these bytes are taken again.
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	u, ok := g.measure(d)
@@ -174,6 +178,7 @@ func (g *Guard) dirOf(path string) *dir {
 	return nil
 }
 
+// measure reads and stores the usage of d's volume. It returns false if that is unknown.
 func (g *Guard) measure(d *dir) (vfs.Usage, bool) {
 	u, err := g.o.Space(d.path)
 	if err != nil || u.Total <= 0 { // some FUSE file systems report no size
@@ -216,10 +221,12 @@ func (g *Guard) check() {
 			g.measure(d) // determine which directories share a volume
 		}
 	}
+
 	for _, d := range g.dirs {
 		d.mu.Lock()
 		u, ok := g.measure(d)
 		complete := true
+		// While writes are waiting, any free space is theirs.
 		if ok && d.owned && d.waiting == 0 {
 			var grown bool
 			if complete, grown = g.growBallastLocked(d, u); grown {
@@ -233,12 +240,13 @@ func (g *Guard) check() {
 }
 
 // growBallastLocked restores the ballast, using at most half of the free space. complete is false if more space is
-// needed.
+// needed. grown is set if it has tried to allocate, so that u is out of date.
 func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
 	path, want := filepath.Join(d.path, ballastName), g.ballastSize(d, u)
 	if u.Volume == fakeVolume {
 		want = fakeBallast
 	}
+
 	var have int64
 	if info, err := g.o.FS.Stat(path); err == nil {
 		have = info.Size()
@@ -246,16 +254,18 @@ func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
 	if have >= want && d.checked {
 		return true, false
 	}
+
 	size := min(want, have+u.Usable/2)
 	if (size < want && size-have < minStep) || size == 0 {
 		return size >= want, false
 	}
+
 	f, err := g.o.FS.Open(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err == nil {
 		err = vfs.Allocate(f, size)
 		_ = f.Close() // the content does not matter
 	}
-	if err != nil && !d.checked && !vfs.IsNoSpace(err) {
+	if err != nil && !d.checked && !vfs.IsNoSpace(err) { // checked limits the warning to the first attempt
 		g.o.Log.Warn("Failed to create the ballast file, which reserves emergency disk space", "file", path, "err", err)
 	}
 	d.checked = true
@@ -269,9 +279,11 @@ func (g *Guard) updateLocked(d *dir, u vfs.Usage, known bool) {
 		d.full.Store(d.starved)
 		return
 	}
+
 	reserve := g.reserve(u)
 	step := min(max(reserve/10, minStep), maxStep)
 	wasFull := d.full.Load()
+	// A full disk needs step bytes above the reserve to recover, so that its state does not flap.
 	full := d.starved || u.Usable < reserve || (wasFull && u.Usable-step < reserve)
 	// Limit the bytes admitted before the next check, so that they fit in the ballast if another process fills the
 	// disk.
@@ -290,16 +302,19 @@ func (g *Guard) updateLocked(d *dir, u vfs.Usage, known bool) {
 		g.o.Log.Warn("Disk is running out of space; produce requests will be rejected when free space falls below "+
 			"log.dir.reserve.bytes", attrs...)
 	}
+	// The warning is repeated only after the free space has risen a quarter above its threshold.
 	d.warned = above < warnAbove || (d.warned && above < warnAbove+warnAbove/4)
 }
 
-// releaseBallast frees up to bytes on the volume of d, and reports whether it freed any.
+// releaseBallast frees up to bytes on the volume of d, and reports whether it freed any. It marks all directories on that
+// volume as starved, which makes them count as full.
 func (g *Guard) releaseBallast(d *dir, bytes int64) bool {
 	for _, other := range g.dirs {
 		if other.volume.Load() == nil {
-			g.measure(other)
+			g.measure(other) // determine which directories share a volume
 		}
 	}
+
 	freed := false
 	for _, other := range g.sameVolume(d) {
 		other.mu.Lock()
@@ -308,7 +323,7 @@ func (g *Guard) releaseBallast(d *dir, bytes int64) bool {
 			u, ok := g.measure(other)
 			g.updateLocked(other, u, ok)
 		}
-		freed = freed || g.shrinkBallastLocked(other, bytes)
+		freed = freed || g.shrinkBallastLocked(other, bytes) // one ballast is shrunk at a time
 		other.mu.Unlock()
 	}
 	return freed
@@ -324,14 +339,16 @@ func (g *Guard) shrinkBallastLocked(d *dir, bytes int64) bool {
 	return err == nil && size > 0 && f.Truncate(max(0, size-bytes)) == nil
 }
 
-// retry repeats op, which has failed with err, until it no longer fails for lack of space. bytes is the size of the
-// write.
+// retry repeats op, which has failed with err, until it no longer fails for lack of space. After Stop, it gives up once the
+// ballast is used up. bytes is how much a write has yet to write, and 0 for other operations.
 func (g *Guard) retry(name string, bytes int, err error, op func() error) error {
 	d := g.dirOf(filepath.Clean(name))
 	if d == nil {
 		return err
 	}
+
 	waits := false
+	// How much space op needs is not known exactly, so each attempt releases twice as much as the previous one.
 	for need := int64(bytes) + 16<<10; vfs.IsNoSpace(err); err = op() {
 		if g.releaseBallast(d, need) {
 			need = min(2*need, maxBallast)
@@ -349,6 +366,7 @@ func (g *Guard) retry(name string, bytes int, err error, op func() error) error 
 	return err
 }
 
+// countWaiting adds n to the number of writes that are waiting for space, and logs cause for the first of them.
 func (g *Guard) countWaiting(d *dir, n int, cause error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

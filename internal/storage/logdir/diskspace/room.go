@@ -23,9 +23,11 @@ func (g *Guard) InitialRoom(dirs ...string) (bytes int64, known bool) {
 	return g.sumVolumes(dirs, func(u vfs.Usage) int64 { return max(0, g.room(u)-min(u.Total/10, maxBallast)) })
 }
 
+// sumVolumes adds up room for the volumes of dirs, counting each volume once.
 func (g *Guard) sumVolumes(dirs []string, room func(vfs.Usage) int64) (bytes int64, known bool) {
 	counted := map[uint64]bool{}
 	for _, dir := range dirs {
+		// A directory that does not exist yet will be on the volume of its nearest existing parent.
 		u, err := g.o.Space(dir)
 		for errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
 			dir = filepath.Dir(dir)
@@ -34,6 +36,7 @@ func (g *Guard) sumVolumes(dirs []string, room func(vfs.Usage) int64) (bytes int
 		if err != nil || u.Total <= 0 {
 			return 0, false
 		}
+
 		if !counted[u.Volume] {
 			counted[u.Volume] = true
 			bytes += room(u)

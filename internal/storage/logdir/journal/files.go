@@ -15,12 +15,24 @@ const MinBytes = 16 * blockBytes
 
 // Create allocates a journal of size bytes, at least MinBytes, in a directory that has none. salt must be unpredictable.
 func Create(fsys vfs.FS, dir string, size int64, salt [16]byte) (*Journal, error) {
-	j := &Journal{fs: fsys, dir: dir, salt: salt, fileBytes: size / 2 / blockBytes * blockBytes, writing: make(chan struct{}, 1),
-		pending: make([]byte, frameHeaderSize), spare: make([]byte, frameHeaderSize),
-		position: blockBytes, next: 1, first: 1, current: map[string]int64{}, discarded: map[string]bool{}}
+	j := &Journal{
+		fs:        fsys,
+		dir:       dir,
+		salt:      salt,
+		fileBytes: size / 2 / blockBytes * blockBytes,
+		writing:   make(chan struct{}, 1),
+		pending:   make([]byte, frameHeaderSize),
+		spare:     make([]byte, frameHeaderSize),
+		position:  blockBytes, // the first block of each file is its header, with sequence number 0
+		next:      1,
+		first:     1,
+		current:   map[string]int64{},
+		discarded: map[string]bool{},
+	}
 	j.saved = checkpoint{Active: true, Salt: salt, FileBytes: j.fileBytes, First: 1, Synced: 1}
 	j.synced.Store(1)
 	j.written = [2]int64{blockBytes, blockBytes}
+
 	if err := j.createFiles(); err != nil {
 		return nil, errors.Join(err, j.Remove())
 	}
@@ -28,9 +40,11 @@ func Create(fsys vfs.FS, dir string, size int64, salt [16]byte) (*Journal, error
 }
 
 func (j *Journal) createFiles() error {
+	// The checkpoint is inactive until both files are durable, so that a crash in between does not look like damage.
 	if err := writeCheckpoint(j.fs, j.dir, checkpoint{}); err != nil {
 		return err
 	}
+
 	for i := range j.files {
 		f, err := j.fs.Open(filePath(j.dir, uint8(i)), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o640)
 		if err != nil {
@@ -41,6 +55,7 @@ func (j *Journal) createFiles() error {
 			return err
 		}
 	}
+
 	if err := j.fs.SyncDir(j.dir); err != nil {
 		return err
 	}
@@ -67,6 +82,7 @@ func (j *Journal) Prefill() error {
 	if j.filled.Load() {
 		return nil
 	}
+
 	// The sync is under the lock too, because only one of two concurrent syncs would learn of an error.
 	j.writing <- struct{}{}
 	defer func() { <-j.writing }()
@@ -75,6 +91,7 @@ func (j *Journal) Prefill() error {
 	if i < 0 || j.failed != nil || j.removed {
 		return j.failed
 	}
+
 	zeros := make([]byte, writeBytes)
 	end := min(j.written[i]+stepBytes, j.fileBytes)
 	for at := j.written[i]; at < end; at += writeBytes {
@@ -113,6 +130,7 @@ func Exists(fsys vfs.FS, dir string) bool {
 
 // Remove durably removes the journal of dir, which must not be open. The caller must have synced its records in their logs.
 func Remove(fsys vfs.FS, dir string) error {
+	// The checkpoint is made inactive first and removed last, so that a crash in between does not look like damage.
 	if err := writeCheckpoint(fsys, dir, checkpoint{}); err != nil {
 		return err
 	}

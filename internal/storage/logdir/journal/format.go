@@ -92,6 +92,8 @@ func parseEntry(b []byte) (log []byte, e Entry, ok bool) {
 	if len(b) < entryHeaderSize {
 		return nil, e, false
 	}
+
+	// The header has the layout that appendEntry writes. Its last byte is the length of the log's name.
 	e.From = int64(binary.BigEndian.Uint64(b))
 	e.End = int64(binary.BigEndian.Uint64(b[8:]))
 	e.length = binary.BigEndian.Uint32(b[16:])

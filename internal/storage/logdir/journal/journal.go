@@ -19,7 +19,7 @@ type Journal struct {
 	salt      [16]byte
 	fileBytes int64
 	files     [2]vfs.File
-	saved     checkpoint
+	saved     checkpoint    // content of the checkpoint file
 	synced    atomic.Uint64 // sequence number after the last synced frame
 	idleAt    uint64        // value of synced at the last call to ConfirmIfIdle
 	filled    atomic.Bool   // Prefill has nothing left to write
@@ -27,19 +27,19 @@ type Journal struct {
 	// writing is held while a frame is written and synced, and guards the fields below. It is a channel, so that waiting for a
 	// simulated disk does not stall the simulation's clock.
 	writing     chan struct{}
-	spare       []byte
-	unconfirmed bool // the last frame has entries
+	spare       []byte // buffer for the frame after the pending one
+	unconfirmed bool   // the last frame has entries
 	removed     bool
 	written     [2]int64 // for each file, the position from which nothing has ever been written
 	failed      error
 
 	mu       sync.Mutex // acquired after writing; not held across I/O
-	pending  []byte     // the next frame
+	pending  []byte     // the next frame, which begins with space for its header
 	file     uint8      // where the next frame goes
 	position int64
 	next     uint64 // sequence number of the next frame
 	first    uint64 // sequence number of the first frame in file
-	sealed   bool
+	sealed   bool   // Add fails; see Seal
 	// These maps hold the end offsets of the logs that have entries in the current file, in the other file while it is live, and in
 	// the file that was released last.
 	current, full, released map[string]int64
@@ -58,6 +58,7 @@ func (j *Journal) Add(log string, from, end int64, batches []byte) bool {
 	if j.sealed || (j.full != nil && j.position >= j.switchAt()) {
 		return false
 	}
+
 	j.pending = appendEntry(j.pending, log, from, end, batches)
 	j.current[log] = max(j.current[log], end)
 	delete(j.discarded, log)
@@ -81,6 +82,7 @@ func (j *Journal) Discard(logs []string) error {
 	if err != nil {
 		return err
 	}
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, log := range truncated {
@@ -103,6 +105,8 @@ func (j *Journal) truncate(logs []string, offset int64) (truncated []string, err
 	if len(truncated) == 0 {
 		return nil, nil
 	}
+
+	// The empty second frame keeps damage to the truncation from being taken for a torn write; see ConfirmIfIdle.
 	if err := j.write(false); err != nil {
 		return nil, err
 	}
@@ -126,14 +130,16 @@ func (j *Journal) write(confirm bool) error {
 	if j.failed != nil || j.removed {
 		return j.failed
 	}
+
 	frame, file, position, sequence := j.takeFrame(confirm && j.unconfirmed)
 	if frame == nil {
 		return nil
 	}
 	j.unconfirmed = len(frame) > frameHeaderSize
 	frame = finishFrame(frame, j.salt, sequence)
-	j.spare = frame[:frameHeaderSize]
+	j.spare = frame[:frameHeaderSize] // takeFrame reuses it only in the next write, when this one has finished
 	j.written[file] = max(j.written[file], position+aligned(int64(len(frame))))
+
 	f := j.files[file]
 	_, err := f.WriteAt(frame, position)
 	if err == nil {
@@ -142,6 +148,7 @@ func (j *Journal) write(confirm bool) error {
 	if err != nil {
 		return j.fail(err)
 	}
+
 	j.synced.Store(sequence + 1)
 	return nil
 }
@@ -161,11 +168,14 @@ func (j *Journal) takeFrame(allowEmpty bool) (frame []byte, file uint8, position
 	if len(j.pending) == frameHeaderSize && !allowEmpty {
 		return nil, 0, 0, 0
 	}
+
 	frame, j.pending = j.pending, j.spare
 	file, position = j.file, j.position
 	sequence = j.next
 	j.position += aligned(int64(len(frame)))
 	j.next++
+
+	// If the other file has not been released yet, frames continue in this one, and Add rejects new batches.
 	if j.position >= j.switchAt() && j.full == nil {
 		j.full, j.current = j.current, map[string]int64{}
 		j.file ^= 1
@@ -189,6 +199,8 @@ func (j *Journal) Release() error {
 	if err := j.Commit(); err != nil {
 		return err
 	}
+
+	// The file may be overwritten only after the checkpoint has stopped referring to it.
 	c := j.saved
 	j.mu.Lock()
 	c.File, c.First = j.file, j.first
@@ -196,6 +208,7 @@ func (j *Journal) Release() error {
 	if err := j.save(c); err != nil {
 		return err
 	}
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.released, j.full = j.full, nil
@@ -206,6 +219,7 @@ func (j *Journal) Release() error {
 // SaveProgress records how many frames have been written, so that Read can detect the loss of the newest ones.
 func (j *Journal) SaveProgress() error { return j.save(j.saved) }
 
+// save writes c, with the current progress, to the checkpoint file unless that is up to date.
 func (j *Journal) save(c checkpoint) error {
 	c.Synced = j.synced.Load()
 	if c == j.saved {

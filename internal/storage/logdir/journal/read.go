@@ -42,6 +42,7 @@ func Read(fsys vfs.FS, dir string, synced func(log string) int64) (*Contents, er
 	if err == nil {
 		return r.Contents, nil
 	}
+
 	r.Close()
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, vfs.ErrTooLarge) {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -99,6 +100,7 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
 }
 
+// read applies the live frames in the order in which they were written, and checks that none is missing.
 func (r *reader) read(fsys vfs.FS, dir string) error {
 	b, err := vfs.ReadFile(fsys, filepath.Join(dir, CheckpointName), blockBytes)
 	switch {
@@ -109,6 +111,7 @@ func (r *reader) read(fsys vfs.FS, dir string) error {
 	case !r.saved.Active:
 		return nil
 	}
+
 	r.next = r.saved.First
 	var ends [2]int64
 	for _, file := range []uint8{r.saved.File, r.saved.File ^ 1} {
@@ -119,24 +122,28 @@ func (r *reader) read(fsys vfs.FS, dir string) error {
 			return err
 		}
 	}
+
 	if r.next < r.saved.Synced {
 		return damaged("frame %d is missing or corrupt", r.next)
 	}
 	return errors.Join(r.checkUnused(0, ends[0]), r.checkUnused(1, ends[1]))
 }
 
+// open opens one of the two files, and checks that it is complete and belongs to the checkpoint.
 func (r *reader) open(fsys vfs.FS, dir string, file uint8) error {
 	f, err := fsys.Open(filePath(dir, file), os.O_RDONLY, 0)
 	if err != nil {
 		return err
 	}
 	r.files[file] = f
+
 	if r.sizes[file], err = f.Size(); err != nil {
 		return err
 	}
 	if r.sizes[file] < r.saved.FileBytes {
 		return damaged("%s is truncated", fileNames[file])
 	}
+
 	b, err := r.readAt(file, 0, frameHeaderSize)
 	if err != nil {
 		return err
@@ -166,12 +173,14 @@ func (r *reader) readFrames(file uint8) (int64, error) {
 		}
 		h, ok := parseFrameHeader(b, r.saved.Salt)
 		if !ok || h.Sequence != r.next {
-			return position, nil
+			return position, nil // unused space, or a frame from before the file was reused
 		}
+
 		b, err = r.readAt(file, position+frameHeaderSize, int64(h.Length))
 		if err != nil || len(b) != int(h.Length) || checksum(b) != h.Checksum {
-			return position, err
+			return position, err // without err, the frame is torn, unless read finds that it was synced
 		}
+
 		if err := r.apply(b, file, position+frameHeaderSize); err != nil {
 			return 0, err
 		}
@@ -186,6 +195,7 @@ func (r *reader) apply(b []byte, file uint8, position int64) error {
 		if !ok {
 			return damaged("frame %d has an invalid entry", r.next)
 		}
+
 		log, size := string(name), e.position+int64(e.length)
 		e.file = file
 		e.position += position
@@ -196,12 +206,14 @@ func (r *reader) apply(b []byte, file uint8, position int64) error {
 		} else if e.End > r.synced(log) {
 			r.Logs[log] = append(r.Logs[log], e)
 		}
+
 		b = b[size:]
 		position += size
 	}
 	return nil
 }
 
+// truncate discards the batches of a log that contain or follow offset.
 func (r *reader) truncate(log string, offset int64) (err error) {
 	entries := r.Logs[log]
 	for len(entries) > 0 && entries[len(entries)-1].End > offset {
