@@ -85,6 +85,7 @@ func New(limits Limits) *Accounts {
 	if limits.Requests <= 0 {
 		limits.Requests = unlimited
 	}
+
 	s := &Accounts{limits: limits, byOwner: map[Owner]*Account{}}
 	s.heap.capacity.Store(unlimited)
 	return s
@@ -113,6 +114,7 @@ func (a *Account) room(measured bool) room {
 			}
 		}
 	}
+
 	capacity := min(s.limits.Total(), unlimited)
 	if measured {
 		capacity = min(capacity, s.heap.capacity.Load())
@@ -134,7 +136,7 @@ const (
 	urgentMargin = 9
 	// Requests also leave this fraction of the user's connections and sessions free, so that a busy user can still connect.
 	retainedMargin = 12
-	// That is the least that any charge leaves for the other users.
+	// Connections and sessions leave at least this fraction of all that the user holds for the other users.
 	lastMargin = 16
 )
 
@@ -169,19 +171,24 @@ func (a *Account) Retain(n int64) bool {
 	return !a.retainsFullHeap() && a.retain(n, optionalMargin)
 }
 
+// retain charges n bytes for a connection or a session, and reports whether they fit.
 func (a *Account) retain(n, margin int64) bool {
+	// Checking after the charge keeps concurrent calls from taking the same bytes.
 	a.retained.Add(n)
 	a.all.retained.Add(n)
 	r := a.room(a.overloadsHeap())
+
 	// The user's own requests do not count against its connections, because they can be made to wait.
 	retained := a.retained.Load()
 	if r.forRetained+r.ownRequests >= retained/margin && r.forRetained >= (retained+r.ownRequests)/lastMargin {
 		return true
 	}
+
 	// The requests of others can exceed the limit for a moment, and unlike a request, a connection cannot wait for that to pass.
 	if a.total() <= smallAccountBytes && a.all.retained.Load() <= a.all.limits.Total()/lastMargin {
 		return true
 	}
+
 	a.Release(n)
 	return false
 }
@@ -217,6 +224,7 @@ type blame struct {
 
 const blameTime = 5 * time.Second
 
+// blame records that a limit has acted against the user, unless it has recently acted against a larger one.
 func (a *Account) blame() {
 	s, now := a.all, time.Now()
 	s.mu.Lock()
@@ -244,10 +252,12 @@ func (s *Accounts) Usage() fair.Usage {
 	if requests := s.requests.Load(); s.limits.Requests-requests < u.Capacity-u.Used {
 		u.Used, u.Capacity = requests, s.limits.Requests
 	}
+
 	if u.Capacity == unlimited {
-		u.Capacity = 0
+		u.Capacity = 0 // there is no limit to report
 	}
-	u.Capacity -= u.Capacity / (ordinaryMargin + 1)
+	u.Capacity -= u.Capacity / (ordinaryMargin + 1) // the part that a single user must leave free
+
 	u.Largest, u.LargestUsed = s.largest()
 	return u
 }
@@ -260,11 +270,13 @@ func (s *Accounts) largest() (owner string, bytes int64) {
 	if time.Now().Before(s.blamed.until) {
 		most = s.blamed
 	}
+
 	for _, a := range s.byOwner {
 		if total := a.total(); total > most.bytes {
 			most = blame{owner: a.owner, bytes: total}
 		}
 	}
+
 	if most.bytes == 0 {
 		return "", 0
 	}
@@ -315,7 +327,7 @@ const maxOvertaken = 32
 
 // grantLocked ends the waits that fit, and then hands out the overdrafts, starting with the user who holds the least.
 func (s *Accounts) grantLocked() {
-	var next *Account
+	var next *Account                              // the account that gets the next overdraft
 	for _, a := range slices.Backward(s.waiting) { // finishLocked may remove a
 		for i := 0; i < min(len(a.waits), maxOvertaken); {
 			if w := a.waits[i]; a.fits(w.bytes, w.margin) {
@@ -325,18 +337,21 @@ func (s *Accounts) grantLocked() {
 				i++
 			}
 		}
+
 		if len(a.waits) > 0 && !a.overdrawn() && (next == nil || a.total() < next.total()) {
 			next = a
 		}
 	}
+
 	if next == nil {
 		return
 	}
+
 	i := next.mostUrgentLocked()
 	if w := next.waits[i]; s.overdrawLocked(w.meter) {
 		w.meter.add(w.bytes)
 		s.finishLocked(next, i, nil)
-		s.grantLocked()
+		s.grantLocked() // another user may get the second overdraft
 	}
 }
 
@@ -346,7 +361,7 @@ func (a *Account) mostUrgentLocked() int {
 	if time.Since(a.waits[0].since) > time.Second {
 		return 0
 	}
-	return max(0, slices.IndexFunc(a.waits, func(w *wait) bool { return w.received }))
+	return max(0, slices.IndexFunc(a.waits, func(w *wait) bool { return w.received })) // the oldest, if none has been received
 }
 
 // overdrawn reports whether one of the user's requests has an overdraft.
@@ -359,12 +374,13 @@ func (a *Account) overdrawn() bool {
 	return false
 }
 
-// overdrawLocked gives a meter an overdraft if one is available.
+// overdrawLocked gives a meter an overdraft if one is available. While the heap is overloaded, it hands out only the first.
 func (s *Accounts) overdrawLocked(m *Meter) bool {
 	slots := s.overdrafts[:]
 	if s.heap.overloaded.Load() {
 		slots = slots[:1]
 	}
+
 	for i := range slots {
 		if slots[i].CompareAndSwap(nil, m) {
 			return true

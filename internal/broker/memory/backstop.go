@@ -95,15 +95,18 @@ const (
 func (s *Accounts) WatchHeap(heap Heap, threshold int64, stop <-chan struct{}) {
 	s.heap.threshold.Store(threshold)
 	backoff := sched.Backoff{Min: minRecheck, Max: maxRecheck}
+
 	for {
-		collected := heap.Collected()
+		collected := heap.Collected() // before measuring, so that no collection is missed
 		excess := s.measure(heap)
 		if excess > 0 {
+			// The measurement may include garbage, for which no connection must be closed.
 			heap.Collect()
 			excess = s.measure(heap)
 		}
 		s.heap.overloaded.Store(excess > 0)
 		s.wake()
+
 		if excess > 0 {
 			// Far above the threshold, the memory may be spread over so many connections that none holds much.
 			critical := excess > threshold/criticalDivisor
@@ -115,6 +118,7 @@ func (s *Accounts) WatchHeap(heap Heap, threshold int64, stop <-chan struct{}) {
 			}
 			continue
 		}
+
 		backoff.Reset()
 		select {
 		case <-collected:
@@ -130,6 +134,7 @@ func (s *Accounts) measure(heap Heap) int64 {
 	s.heap.live.Store(live)
 	// The charges can exceed the live heap, because memory is reserved before it is allocated.
 	uncharged := max(0, live-s.total())
+	// However full the heap is, requests keep some memory; see significantDivisor.
 	s.heap.capacity.Store(max(threshold-uncharged, s.retained.Load()+s.heap.significant()))
 	return live - threshold
 }
@@ -141,6 +146,7 @@ func (s *Accounts) shed(excess, least int64) bool {
 		*Meter
 		bytes int64
 	}
+
 	var most []holder
 	mostBytes := s.heap.significant()
 	s.mu.Lock()
@@ -158,6 +164,7 @@ func (s *Accounts) shed(excess, least int64) bool {
 		}
 	}
 	s.mu.Unlock()
+
 	slices.SortFunc(most, func(a, b holder) int { return cmp.Compare(b.bytes, a.bytes) })
 	for _, h := range most {
 		if excess <= 0 {

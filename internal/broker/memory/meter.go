@@ -27,19 +27,21 @@ type Meter struct {
 
 	connection int64 // retained for the connection itself
 	reserved   int64 // the part of requests that ends with the current request
-	polling    bool
-	canceled   bool // guarded by Accounts.mu
+	polling    bool  // see SetPolling
+	canceled   bool  // guarded by Accounts.mu
 }
 
 // Open returns a meter for the account of owner. The backstop calls abort, if it is not nil, to close the connection.
 func (s *Accounts) Open(owner Owner, abort func()) *Meter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	a := s.byOwner[owner]
 	if a == nil {
 		a = &Account{all: s, owner: owner, meters: map[*Meter]struct{}{}}
 		s.byOwner[owner] = a
 	}
+
 	m := &Meter{account: a, abort: abort}
 	a.meters[m] = struct{}{}
 	return m
@@ -54,6 +56,7 @@ func (m *Meter) Close() {
 	m.EndOverdraft()
 	m.ReleaseSession(m.connection)
 	m.connection = 0
+
 	m.account.all.mu.Lock()
 	defer m.account.all.mu.Unlock()
 	delete(m.account.meters, m)
@@ -136,7 +139,7 @@ func (m *Meter) Release(n int64) {
 	}
 }
 
-// try charges n bytes if they fit. Checking after the charge keeps concurrent calls from taking the same bytes.
+// try charges n bytes if they fit. Checking again after the charge keeps concurrent calls from taking the same bytes.
 func (m *Meter) try(n, margin int64) bool {
 	if !m.account.fits(n, margin) {
 		return false
@@ -162,6 +165,7 @@ func (m *Meter) Scarce() bool {
 // Overdrawn reports whether the current request may exceed the limits.
 func (m *Meter) Overdrawn() bool { return m != nil && m.overdraft() != nil }
 
+// overdraft returns the slot of the meter's overdraft, or nil if it has none.
 func (m *Meter) overdraft() *atomic.Pointer[Meter] {
 	for i := range m.account.all.overdrafts {
 		if slot := &m.account.all.overdrafts[i]; slot.Load() == m {
@@ -174,6 +178,8 @@ func (m *Meter) overdraft() *atomic.Pointer[Meter] {
 // Acquire charges n bytes for receiving a request. It waits for them, and returns ErrExhausted after 30 seconds.
 func (m *Meter) Acquire(n int64) error { return m.acquire(n, marginFor(n), false) }
 
+// acquire charges n bytes, and waits for them unless the request has an overdraft. received is set if the request already holds
+// its bytes, which favors it for the next overdraft.
 func (m *Meter) acquire(n, margin int64, received bool) error {
 	if m == nil || m.Overdrawn() {
 		m.Add(n)
@@ -182,6 +188,7 @@ func (m *Meter) acquire(n, margin int64, received bool) error {
 	if m.try(n, margin) {
 		return nil
 	}
+
 	s := m.account.all
 	w := &wait{meter: m, bytes: n, margin: margin, result: make(chan error, 1), since: time.Now(), received: received}
 	s.mu.Lock()
@@ -190,7 +197,7 @@ func (m *Meter) acquire(n, margin int64, received bool) error {
 		return ErrCanceled
 	}
 	s.enqueueLocked(w)
-	s.grantLocked()
+	s.grantLocked() // memory may have been released since try, or an overdraft may be free
 	s.mu.Unlock()
 
 	timer := time.NewTimer(waitTimeout)
@@ -200,6 +207,8 @@ func (m *Meter) acquire(n, margin int64, received bool) error {
 		return err
 	case <-timer.C:
 	}
+
+	// The wait may have been granted or canceled just now. failLocked then does nothing, and that result counts.
 	s.mu.Lock()
 	m.failLocked(ErrExhausted)
 	s.mu.Unlock()
@@ -291,12 +300,15 @@ func (m *Meter) Settle(n int64) error {
 	if m == nil {
 		return nil
 	}
+
 	more := n - m.reserved
 	if more <= 0 {
 		m.Shrink(n)
 		return nil
 	}
+
 	a := m.account
+	// tryOverdraft must come last, because it takes an overdraft.
 	if a.requests.Load()+more > smallAccountBytes && !a.fits(more, urgentMargin) && !m.Overdrawn() && !m.tryOverdraft() {
 		a.CountRejection()
 		return ErrExhausted
@@ -306,6 +318,7 @@ func (m *Meter) Settle(n int64) error {
 	return nil
 }
 
+// tryOverdraft takes an overdraft if one is available and the user has none.
 func (m *Meter) tryOverdraft() bool {
 	s := m.account.all
 	s.mu.Lock()

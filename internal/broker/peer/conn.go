@@ -38,12 +38,14 @@ type Conn struct {
 	done   chan struct{} // closed by Close
 }
 
-// NewConn returns a Conn that is not connected yet. address is called before each request and
-// returns false if the address is unknown.
+// NewConn returns a Conn that is not connected yet. address is called before each request and returns false if the address is unknown.
 func NewConn(o Options, address func() (string, bool)) *Conn {
 	o = o.withDefaults()
 	return &Conn{
-		o: o, address: address, sem: make(chan struct{}, 1), done: make(chan struct{}),
+		o:       o,
+		address: address,
+		sem:     make(chan struct{}, 1),
+		done:    make(chan struct{}),
 		in:      frameReader{maxBytes: o.MaxResponseBytes, borrow: o.Buffer},
 		backoff: sched.Backoff{Min: o.MinBackoff, Max: o.MaxBackoff},
 	}
@@ -59,6 +61,7 @@ func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) err
 	case <-c.done:
 		return ErrClosed
 	}
+
 	nc, err := c.connect()
 	if err != nil {
 		return err
@@ -68,8 +71,9 @@ func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) err
 	}
 	version, err = c.version(req.APIKey(), version)
 	if err != nil {
-		return err
+		return err // nothing was sent, so the connection stays open
 	}
+
 	c.next++
 	began := time.Now()
 	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: c.next, ClientID: &c.o.ClientID}
@@ -79,6 +83,7 @@ func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) err
 	if err != nil {
 		return c.fail(nc, err)
 	}
+
 	if cap(c.out) > keptBufferBytes {
 		c.out = nil
 	}
@@ -94,10 +99,12 @@ func (c *Conn) exchange(nc net.Conn, h *wire.RequestHeader, resp wire.Message) e
 	if _, err := c.link.Write(c.out); err != nil {
 		return err
 	}
+
 	frame, err := c.in.next(&c.link)
 	if err != nil {
 		return err
 	}
+	// Only one request is outstanding, so nothing may follow its response.
 	if c.in.rest() > 0 {
 		return fmt.Errorf("%w: unexpected data after the response", errResponse)
 	}
@@ -111,17 +118,20 @@ func (c *Conn) connect() (net.Conn, error) {
 		return nil, ErrNoAddress
 	}
 	if address != c.at {
+		// Failures to reach the old address must not delay the first dial to the new one.
 		c.drop()
 		c.at = address
 		c.backoff.Reset()
 		c.nextDial = time.Time{}
 	}
+
 	c.mu.Lock()
 	nc, closed := c.nc, c.closed
 	c.mu.Unlock()
 	if closed {
 		return nil, ErrClosed
 	}
+
 	if nc != nil {
 		ends := expiring(nc)
 		if !ends && (c.o.Repeatable || !stale(nc)) {
@@ -129,9 +139,10 @@ func (c *Conn) connect() (net.Conn, error) {
 		}
 		c.drop()
 		if !ends {
-			c.lost(io.EOF)
+			c.lost(io.EOF) // the peer has closed it
 		}
 	}
+
 	if !sched.SleepUnless(c.done, time.Until(c.nextDial)) {
 		return nil, ErrClosed
 	}
@@ -140,10 +151,11 @@ func (c *Conn) connect() (net.Conn, error) {
 		c.nextDial = time.Now().Add(c.backoff.Next())
 		return nil, fmt.Errorf("%w to %s: %w", ErrConnect, address, err)
 	}
+
 	c.backoff.Reset()
 	c.nextDial = time.Time{}
 	c.in.reset()
-	c.versions.Store(nil)
+	c.versions.Store(nil) // the node may have restarted with another release
 	return nc, c.adopt(nc)
 }
 
@@ -159,7 +171,8 @@ func (c *Conn) adopt(nc net.Conn) error {
 	return nil
 }
 
-// fail closes the connection after err.
+// fail closes the connection after err, and returns the error for the caller. After Close, which causes errors of its own,
+// that is ErrClosed.
 func (c *Conn) fail(nc net.Conn, err error) error {
 	c.mu.Lock()
 	closed := c.closed
@@ -167,6 +180,7 @@ func (c *Conn) fail(nc net.Conn, err error) error {
 	if closed {
 		return ErrClosed
 	}
+
 	where := c.at
 	c.drop()
 	if lost(err) {

@@ -34,11 +34,13 @@ func (d *Dialer) Dial(address string, timeout time.Duration) (net.Conn, error) {
 	if err != nil || host == "" || net.ParseIP(host) != nil {
 		return DialTCP(address, timeout)
 	}
+
 	deadline := time.Now().Add(timeout)
 	addresses, err := d.resolve(host, timeout)
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
 	}
+
 	for i, ip := range addresses {
 		dialer := net.Dialer{Deadline: deadline}
 		if i < len(addresses)-1 {
@@ -61,16 +63,18 @@ func (d *Dialer) resolve(host string, timeout time.Duration) ([]string, error) {
 	if previous != nil {
 		timeout = min(timeout/2, refreshWait)
 	}
+
 	lookup := d.lookups.DoChan(host, func() (any, error) {
 		addresses, err := d.LookupHost(host)
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		if d.known == nil || len(d.known) >= maxHosts {
-			d.known = map[string][]string{}
+			d.known = map[string][]string{} // forgetting all hosts is enough to enforce the limit
 		}
 		d.known[host] = addresses
 		return addresses, err
 	})
+
 	select {
 	case result := <-lookup:
 		return result.Val.([]string), result.Err

@@ -16,7 +16,7 @@ const frameSizeBytes = 4
 // appendRequest appends a whole frame.
 func appendRequest(dst []byte, h wire.RequestHeader, req wire.Request) []byte {
 	start := len(dst)
-	dst = append(dst, 0, 0, 0, 0)
+	dst = append(dst, 0, 0, 0, 0) // the size, which is known only at the end
 	dst = h.Append(dst)
 	dst = req.Append(dst, h.APIVersion)
 	binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start-frameSizeBytes))
@@ -44,28 +44,33 @@ const (
 
 // next reads one response. It is valid until the next call.
 func (f *frameReader) next(r io.Reader) ([]byte, error) {
+	// The previous read may have fetched the beginning of this response.
 	f.have = copy(f.buf, f.buf[f.at:f.have])
 	f.at = 0
 	if f.buf == nil {
 		f.buf = make([]byte, minBufferBytes)
 	}
+
 	if err := f.fill(r, frameSizeBytes); err != nil {
 		return nil, err
 	}
+
 	n := int(int32(binary.BigEndian.Uint32(f.buf)))
-	if n < 4 || n > f.maxBytes {
+	if n < 4 || n > f.maxBytes { // a response has at least the four bytes of its correlation ID
 		return nil, fmt.Errorf("%w: size %d is %w (maximum %d)", errResponse, n, ErrSize, f.maxBytes)
 	}
 	if f.borrow != nil && frameSizeBytes+n > len(f.buf) {
 		return f.readBorrowed(r, n)
 	}
+
 	f.resize(frameSizeBytes + n)
 	if err := f.fill(r, frameSizeBytes+n); err != nil {
 		if errors.Is(err, io.EOF) {
-			err = io.ErrUnexpectedEOF
+			err = io.ErrUnexpectedEOF // the size has arrived, so the response was cut short
 		}
 		return nil, err
 	}
+
 	f.at = frameSizeBytes + n
 	return f.buf[frameSizeBytes:f.at], nil
 }
@@ -76,6 +81,7 @@ func (f *frameReader) readBorrowed(r io.Reader, n int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	have := copy(frame, f.buf[frameSizeBytes:f.have])
 	f.reset()
 	_, err = io.ReadFull(r, frame[have:])
@@ -90,6 +96,7 @@ func (f *frameReader) resize(n int) {
 	if tooLarge && time.Since(f.needed) < shrinkAfter {
 		return
 	}
+
 	if tooLarge || n > len(f.buf) {
 		buf := make([]byte, size)
 		copy(buf, f.buf[:f.have])
@@ -125,6 +132,7 @@ func decodeResponse(frame []byte, h *wire.RequestHeader, resp wire.Message, char
 	case id != h.CorrelationID:
 		return fmt.Errorf("%w: correlation ID is %d, expected %d", errResponse, id, h.CorrelationID)
 	}
+
 	resp.Decode(r, h.APIVersion)
 	if err := r.Err(); err != nil {
 		return fmt.Errorf("%w: %w", errResponse, err)

@@ -23,6 +23,7 @@ func LogIn(nc net.Conn, address, clientID string, l *clientsecurity.Login) (life
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrLogin, err)
 	}
+
 	x := exchange{nc: nc, clientID: clientID, in: frameReader{maxBytes: maxLoginResponseBytes}}
 	var handshake wire.SaslHandshakeResponse
 	if err := x.roundTrip(&wire.SaslHandshakeRequest{Mechanism: l.Mechanism}, handshakeVersion, &handshake); err != nil {
@@ -31,6 +32,7 @@ func LogIn(nc net.Conn, address, clientID string, l *clientsecurity.Login) (life
 	if handshake.ErrorCode != wire.None {
 		return 0, fmt.Errorf("%w: %s: %w (enabled mechanisms: %v)", ErrLogin, l.Mechanism, handshake.ErrorCode, handshake.Mechanisms)
 	}
+
 	for done := false; !done; {
 		var resp wire.SaslAuthenticateResponse
 		if err := x.roundTrip(&wire.SaslAuthenticateRequest{AuthBytes: message}, authenticateVersion, &resp); err != nil {
@@ -43,6 +45,7 @@ func LogIn(nc net.Conn, address, clientID string, l *clientsecurity.Login) (life
 			}
 			return 0, fmt.Errorf("%w: %s", ErrLogin, reason)
 		}
+
 		life = time.Duration(resp.SessionLifetimeMs) * time.Millisecond
 		if done, message, err = session.Challenge(resp.AuthBytes); err != nil {
 			return 0, fmt.Errorf("%w: %w", ErrLogin, err)

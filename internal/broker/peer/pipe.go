@@ -19,7 +19,7 @@ type Pipe struct {
 	onResponse func(r *wire.Reader) error
 
 	out  []byte // reused by Write
-	next int32
+	next int32  // last correlation ID used
 
 	done chan struct{}
 
@@ -50,17 +50,20 @@ func (p *Pipe) Write(req wire.Request) error {
 	if cap(p.out) > keptBufferBytes {
 		p.out = nil
 	}
+
 	if err != nil {
-		p.note(err)
+		p.note(err)  // first, so that Err reports it instead of the reader's error
 		p.nc.Close() // stops the reader
 	}
 	return err
 }
 
+// write sends out in chunks, each of which gets the full timeout.
 func (p *Pipe) write() error {
 	if expiring(p.nc) {
 		return errSessionExpiring
 	}
+
 	for b := p.out; ; {
 		n := min(len(b), writeStepBytes)
 		if err := p.nc.SetWriteDeadline(time.Now().Add(p.o.RequestTimeout)); err != nil {

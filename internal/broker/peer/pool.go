@@ -55,17 +55,20 @@ func (p *Pool) RoundTrip(node int32, purpose, key string, req wire.Request, vers
 func (p *Pool) acquire(target poolTarget, key string) (*connGroup, *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	g := p.groups[target]
 	if g == nil {
 		g = &connGroup{inFlight: map[string]int{}}
 		p.groups[target] = g
 	}
+
 	for !p.closed && (g.inFlight[key] >= maxConnsPerKey || (len(g.idle) == 0 && len(g.all) >= p.maxConns)) {
 		p.released.Wait()
 	}
 	if p.closed {
 		return nil, nil
 	}
+
 	g.inFlight[key]++
 	if n := len(g.idle); n > 0 {
 		conn := g.idle[n-1]
@@ -84,7 +87,7 @@ func (p *Pool) release(g *connGroup, conn *Conn, key string) {
 		delete(g.inFlight, key)
 	}
 	g.idle = append(g.idle, conn)
-	p.released.Broadcast()
+	p.released.Broadcast() // not Signal, because the waiters need different groups and keys
 }
 
 // Close closes all connections. Running and later requests fail.

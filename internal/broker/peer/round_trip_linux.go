@@ -18,6 +18,7 @@ func roundTrip(nc net.Conn) time.Duration {
 	if err != nil {
 		return 0
 	}
+
 	var us uint32
 	_ = raw.Control(func(fd uintptr) { // fails only if the connection is closed
 		if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {

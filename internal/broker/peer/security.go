@@ -22,11 +22,14 @@ func (s Security) Wrap(plain Dial) Dial {
 	if s.TLS == nil && s.Login == nil {
 		return plain
 	}
+
 	return func(address string, timeout time.Duration) (net.Conn, error) {
 		nc, err := plain(address, timeout)
 		if err != nil {
 			return nil, err
 		}
+
+		// The timeout starts again for the handshakes, and must not apply to later requests.
 		var secured net.Conn
 		if err = nc.SetDeadline(time.Now().Add(timeout)); err == nil {
 			secured, err = s.authenticate(address, nc)
@@ -42,6 +45,7 @@ func (s Security) Wrap(plain Dial) Dial {
 	}
 }
 
+// authenticate performs the TLS handshake and the SASL login, as far as they are configured, and returns the connection to use.
 func (s Security) authenticate(address string, nc net.Conn) (net.Conn, error) {
 	if s.TLS != nil {
 		host, _, err := net.SplitHostPort(address)
@@ -54,6 +58,7 @@ func (s Security) authenticate(address string, nc net.Conn) (net.Conn, error) {
 		}
 		nc = secured
 	}
+
 	if s.Login == nil {
 		return nc, nil
 	}

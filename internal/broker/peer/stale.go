@@ -24,6 +24,7 @@ func stale(nc net.Conn) bool {
 	if err != nil {
 		return true
 	}
+
 	closed := false
 	err = raw.Control(func(fd uintptr) { // Read would fail after the last request's deadline
 		var b [1]byte

@@ -22,14 +22,16 @@ type versions map[int16]versionRange
 // apiVersionsVersion is the version of ApiVersions that every release supports.
 const apiVersionsVersion = 3
 
-// negotiate requests the supported versions from a newly connected node.
+// negotiate requests the supported versions from a newly connected node, if Options.Negotiate is set.
 func (c *Conn) negotiate(nc net.Conn) error {
 	if !c.o.Negotiate || c.versions.Load() != nil {
 		return nil
 	}
+
 	req := &wire.ApiVersionsRequest{}
 	req.SetDefaults()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = cmp.Or(c.o.SoftwareName, wire.NodeSoftwareName), "1"
+
 	c.next++
 	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: apiVersionsVersion, CorrelationID: c.next, ClientID: &c.o.ClientID}
 	c.out = appendRequest(c.out[:0], h, req)
@@ -43,6 +45,7 @@ func (c *Conn) negotiate(nc net.Conn) error {
 	if resp.ErrorCode != wire.None {
 		return fmt.Errorf("%w: ApiVersions: %w", errResponse, resp.ErrorCode)
 	}
+
 	supported := make(versions, len(resp.ApiKeys))
 	for _, k := range resp.ApiKeys {
 		supported[k.ApiKey] = versionRange{k.MinVersion, k.MaxVersion}
@@ -55,8 +58,9 @@ func (c *Conn) negotiate(nc net.Conn) error {
 func (c *Conn) version(key, newest int16) (int16, error) {
 	supported := c.versions.Load()
 	if supported == nil {
-		return newest, nil
+		return newest, nil // Options.Negotiate is not set
 	}
+
 	peerRange, known := (*supported)[key]
 	ours, _ := wire.LookupAPI(key)
 	v := min(newest, peerRange.max)
@@ -68,8 +72,7 @@ func (c *Conn) version(key, newest int16) (int16, error) {
 	return v, nil
 }
 
-// Serves returns the versions of an API that the last connected node supports, or false if
-// they are unknown.
+// Serves returns the versions of an API that the last connected node supports, or false if they are unknown.
 func (c *Conn) Serves(key int16) (lowest, highest int16, ok bool) {
 	supported := c.versions.Load()
 	if supported == nil {
