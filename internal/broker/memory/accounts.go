@@ -103,24 +103,24 @@ type room struct {
 
 // room returns the user's room. The capacity that the backstop has measured applies if measured is set.
 func (a *Account) room(measured bool) room {
-	s := a.all
-	own, requests := a.requests.Load(), s.requests.Load()
-	for i := range s.overdrafts {
-		if m := s.overdrafts[i].Load(); m != nil {
-			overdraft := m.requests.Load()
+	all := a.all
+	own, requests := a.requests.Load(), all.requests.Load()
+	for i := range all.overdrafts {
+		if meter := all.overdrafts[i].Load(); meter != nil {
+			overdraft := meter.requests.Load()
 			requests -= overdraft
-			if m.account == a {
+			if meter.account == a {
 				own -= overdraft
 			}
 		}
 	}
 
-	capacity := min(s.limits.Total(), unlimited)
+	capacity := min(all.limits.Total(), unlimited)
 	if measured {
-		capacity = min(capacity, s.heap.capacity.Load())
+		capacity = min(capacity, all.heap.capacity.Load())
 	}
-	free := capacity - s.retained.Load() - requests
-	return room{ownRequests: own, forRetained: free, forRequests: min(free, s.limits.Requests-requests)}
+	free := capacity - all.retained.Load() - requests
+	return room{ownRequests: own, forRetained: free, forRequests: min(free, all.limits.Requests-requests)}
 }
 
 // A charge must leave this fraction of the user's memory free. Each constant is a divisor.
@@ -154,12 +154,12 @@ func marginFor(n int64) int64 {
 // fits reports whether the user's requests may grow by n bytes.
 func (a *Account) fits(n, margin int64) bool {
 	// One measurement of the heap includes garbage. That is enough to delay a request, but not to close a connection.
-	r := a.room(margin != urgentMargin || a.overloadsHeap())
-	keep := (r.ownRequests + n) / margin
-	if margin != urgentMargin && r.forRetained-n < keep+a.retained.Load()/retainedMargin {
+	left := a.room(margin != urgentMargin || a.overloadsHeap())
+	keep := (left.ownRequests + n) / margin
+	if margin != urgentMargin && left.forRetained-n < keep+a.retained.Load()/retainedMargin {
 		return false
 	}
-	return r.forRequests-n >= keep
+	return left.forRequests-n >= keep
 }
 
 // Retain charges n bytes for a session, which may outlive its connection. It returns false instead if the user's connections and
@@ -176,11 +176,11 @@ func (a *Account) retain(n, margin int64) bool {
 	// Checking after the charge keeps concurrent calls from taking the same bytes.
 	a.retained.Add(n)
 	a.all.retained.Add(n)
-	r := a.room(a.overloadsHeap())
+	left := a.room(a.overloadsHeap())
 
 	// The user's own requests do not count against its connections, because they can be made to wait.
 	retained := a.retained.Load()
-	if r.forRetained+r.ownRequests >= retained/margin && r.forRetained >= (retained+r.ownRequests)/lastMargin {
+	if left.forRetained+left.ownRequests >= retained/margin && left.forRetained >= (retained+left.ownRequests)/lastMargin {
 		return true
 	}
 
@@ -248,18 +248,18 @@ func (s *Accounts) Tidy() {
 
 // Usage reports the limit that is closer to being reached. Its capacity is what a single user can hold.
 func (s *Accounts) Usage() fair.Usage {
-	u := fair.Usage{Used: s.total(), Capacity: min(s.limits.Total(), unlimited), Rejections: s.rejections.Load()}
-	if requests := s.requests.Load(); s.limits.Requests-requests < u.Capacity-u.Used {
-		u.Used, u.Capacity = requests, s.limits.Requests
+	usage := fair.Usage{Used: s.total(), Capacity: min(s.limits.Total(), unlimited), Rejections: s.rejections.Load()}
+	if requests := s.requests.Load(); s.limits.Requests-requests < usage.Capacity-usage.Used {
+		usage.Used, usage.Capacity = requests, s.limits.Requests
 	}
 
-	if u.Capacity == unlimited {
-		u.Capacity = 0 // there is no limit to report
+	if usage.Capacity == unlimited {
+		usage.Capacity = 0 // there is no limit to report
 	}
-	u.Capacity -= u.Capacity / (ordinaryMargin + 1) // the part that a single user must leave free
+	usage.Capacity -= usage.Capacity / (ordinaryMargin + 1) // the part that a single user must leave free
 
-	u.Largest, u.LargestUsed = s.largest()
-	return u
+	usage.Largest, usage.LargestUsed = s.largest()
+	return usage
 }
 
 // largest returns the user who holds the most or has just been stopped for it, or "" if there is none.
@@ -327,19 +327,19 @@ const maxOvertaken = 32
 
 // grantLocked ends the waits that fit, and then hands out the overdrafts, starting with the user who holds the least.
 func (s *Accounts) grantLocked() {
-	var next *Account                              // the account that gets the next overdraft
-	for _, a := range slices.Backward(s.waiting) { // finishLocked may remove a
-		for i := 0; i < min(len(a.waits), maxOvertaken); {
-			if w := a.waits[i]; a.fits(w.bytes, w.margin) {
+	var next *Account                                    // the account that gets the next overdraft
+	for _, account := range slices.Backward(s.waiting) { // finishLocked may remove a
+		for i := 0; i < min(len(account.waits), maxOvertaken); {
+			if w := account.waits[i]; account.fits(w.bytes, w.margin) {
 				w.meter.add(w.bytes)
-				s.finishLocked(a, i, nil)
+				s.finishLocked(account, i, nil)
 			} else {
 				i++
 			}
 		}
 
-		if len(a.waits) > 0 && !a.overdrawn() && (next == nil || a.total() < next.total()) {
-			next = a
+		if len(account.waits) > 0 && !account.overdrawn() && (next == nil || account.total() < next.total()) {
+			next = account
 		}
 	}
 

@@ -140,33 +140,33 @@ func (s *Accounts) measure(heap Heap) int64 {
 }
 
 // shed closes the largest connections of the user who holds the most, until they add up to excess bytes. It considers only those
-// with at least least bytes, and reports whether it has closed any. It leaves a user alone unless those connections are significant.
-func (s *Accounts) shed(excess, least int64) bool {
+// with at least minBytes, and reports whether it has closed any. It leaves a user alone unless those connections are significant.
+func (s *Accounts) shed(excess, minBytes int64) bool {
 	type holder struct {
 		*Meter
 		bytes int64
 	}
 
-	var most []holder
-	mostBytes := s.heap.significant()
+	var largest []holder
+	largestBytes := s.heap.significant()
 	s.mu.Lock()
 	for _, a := range s.byOwner {
 		var holders []holder
 		var sum int64
 		for m := range a.meters {
-			if bytes := m.requests.Load() + m.retained.Load(); bytes >= least && m.abort != nil && !m.canceled {
+			if bytes := m.requests.Load() + m.retained.Load(); bytes >= minBytes && m.abort != nil && !m.canceled {
 				holders = append(holders, holder{m, bytes})
 				sum += bytes
 			}
 		}
-		if sum > mostBytes {
-			most, mostBytes = holders, sum
+		if sum > largestBytes {
+			largest, largestBytes = holders, sum
 		}
 	}
 	s.mu.Unlock()
 
-	slices.SortFunc(most, func(a, b holder) int { return cmp.Compare(b.bytes, a.bytes) })
-	for _, h := range most {
+	slices.SortFunc(largest, func(a, b holder) int { return cmp.Compare(b.bytes, a.bytes) })
+	for _, h := range largest {
 		if excess <= 0 {
 			break
 		}
@@ -175,7 +175,7 @@ func (s *Accounts) shed(excess, least int64) bool {
 		s.heap.rejections.Add(1)
 		excess -= h.bytes
 	}
-	return len(most) > 0
+	return len(largest) > 0
 }
 
 // HeapUsage reports the live heap, the threshold of the backstop and its rejections. It names the largest user only if that user holds a

@@ -189,30 +189,30 @@ func (m *Meter) acquire(n, margin int64, received bool) error {
 		return nil
 	}
 
-	s := m.account.all
-	w := &wait{meter: m, bytes: n, margin: margin, result: make(chan error, 1), since: time.Now(), received: received}
-	s.mu.Lock()
+	all := m.account.all
+	pending := &wait{meter: m, bytes: n, margin: margin, result: make(chan error, 1), since: time.Now(), received: received}
+	all.mu.Lock()
 	if m.canceled {
-		s.mu.Unlock()
+		all.mu.Unlock()
 		return ErrCanceled
 	}
-	s.enqueueLocked(w)
-	s.grantLocked() // memory may have been released since try, or an overdraft may be free
-	s.mu.Unlock()
+	all.enqueueLocked(pending)
+	all.grantLocked() // memory may have been released since try, or an overdraft may be free
+	all.mu.Unlock()
 
 	timer := time.NewTimer(waitTimeout)
 	defer timer.Stop()
 	select {
-	case err := <-w.result:
+	case err := <-pending.result:
 		return err
 	case <-timer.C:
 	}
 
 	// The wait may have been granted or canceled just now. failLocked then does nothing, and that result counts.
-	s.mu.Lock()
+	all.mu.Lock()
 	m.failLocked(ErrExhausted)
-	s.mu.Unlock()
-	err := <-w.result
+	all.mu.Unlock()
+	err := <-pending.result
 	if err == ErrExhausted {
 		m.account.CountRejection()
 	}
@@ -307,10 +307,10 @@ func (m *Meter) Settle(n int64) error {
 		return nil
 	}
 
-	a := m.account
+	account := m.account
 	// tryOverdraft must come last, because it takes an overdraft.
-	if a.requests.Load()+more > smallAccountBytes && !a.fits(more, urgentMargin) && !m.Overdrawn() && !m.tryOverdraft() {
-		a.CountRejection()
+	if account.requests.Load()+more > smallAccountBytes && !account.fits(more, urgentMargin) && !m.Overdrawn() && !m.tryOverdraft() {
+		account.CountRejection()
 		return ErrExhausted
 	}
 	m.add(more)

@@ -39,15 +39,15 @@ type Conn struct {
 }
 
 // NewConn returns a Conn that is not connected yet. address is called before each request and returns false if the address is unknown.
-func NewConn(o Options, address func() (string, bool)) *Conn {
-	o = o.withDefaults()
+func NewConn(opts Options, address func() (string, bool)) *Conn {
+	opts = opts.withDefaults()
 	return &Conn{
-		o:       o,
+		o:       opts,
 		address: address,
 		sem:     make(chan struct{}, 1),
 		done:    make(chan struct{}),
-		in:      frameReader{maxBytes: o.MaxResponseBytes, borrow: o.Buffer},
-		backoff: sched.Backoff{Min: o.MinBackoff, Max: o.MaxBackoff},
+		in:      frameReader{maxBytes: opts.MaxResponseBytes, borrow: opts.Buffer},
+		backoff: sched.Backoff{Min: opts.MinBackoff, Max: opts.MaxBackoff},
 	}
 }
 
@@ -76,9 +76,9 @@ func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) err
 
 	c.next++
 	began := time.Now()
-	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: c.next, ClientID: &c.o.ClientID}
-	c.out = appendRequest(c.out[:0], h, req)
-	err = c.exchange(nc, &h, resp)
+	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: c.next, ClientID: &c.o.ClientID}
+	c.out = appendRequest(c.out[:0], header, req)
+	err = c.exchange(nc, &header, resp)
 	c.latency = c.latency.after(nc, time.Since(began), c.o.RequestTimeout)
 	if err != nil {
 		return c.fail(nc, err)
@@ -91,7 +91,7 @@ func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) err
 }
 
 // exchange writes the request and reads the response.
-func (c *Conn) exchange(nc net.Conn, h *wire.RequestHeader, resp wire.Message) error {
+func (c *Conn) exchange(nc net.Conn, header *wire.RequestHeader, resp wire.Message) error {
 	c.link = progressConn{Conn: nc, limit: c.latency.limit(c.o.RequestTimeout)}
 	if err := c.link.begin(); err != nil {
 		return err
@@ -108,7 +108,7 @@ func (c *Conn) exchange(nc net.Conn, h *wire.RequestHeader, resp wire.Message) e
 	if c.in.rest() > 0 {
 		return fmt.Errorf("%w: unexpected data after the response", errResponse)
 	}
-	return decodeResponse(frame, h, resp, c.o.Charge)
+	return decodeResponse(frame, header, resp, c.o.Charge)
 }
 
 // connect returns the open connection, or dials after the backoff.
@@ -133,12 +133,12 @@ func (c *Conn) connect() (net.Conn, error) {
 	}
 
 	if nc != nil {
-		ends := expiring(nc)
-		if !ends && (c.o.Repeatable || !stale(nc)) {
+		sessionEnds := expiring(nc)
+		if !sessionEnds && (c.o.Repeatable || !stale(nc)) {
 			return nc, nil
 		}
 		c.drop()
-		if !ends {
+		if !sessionEnds {
 			c.lost(io.EOF) // the peer has closed it
 		}
 	}
@@ -181,12 +181,12 @@ func (c *Conn) fail(nc net.Conn, err error) error {
 		return ErrClosed
 	}
 
-	where := c.at
+	address := c.at
 	c.drop()
 	if lost(err) {
 		c.lost(err)
 	}
-	return fmt.Errorf("request to %s failed: %w", where, err)
+	return fmt.Errorf("request to %s failed: %w", address, err)
 }
 
 func (c *Conn) lost(err error) {

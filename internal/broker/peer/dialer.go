@@ -46,11 +46,11 @@ func (d *Dialer) Dial(address string, timeout time.Duration) (net.Conn, error) {
 		if i < len(addresses)-1 {
 			dialer.Timeout = time.Until(deadline) / 2 // leaves time for the others
 		}
-		nc, failed := dialer.Dial("tcp", net.JoinHostPort(ip, port))
-		if failed == nil {
+		nc, dialErr := dialer.Dial("tcp", net.JoinHostPort(ip, port))
+		if dialErr == nil {
 			return nc, nil
 		}
-		err = cmp.Or(err, failed)
+		err = cmp.Or(err, dialErr)
 	}
 	return nil, err
 }

@@ -55,23 +55,23 @@ func (f *frameReader) next(r io.Reader) ([]byte, error) {
 		return nil, err
 	}
 
-	n := int(int32(binary.BigEndian.Uint32(f.buf)))
-	if n < 4 || n > f.maxBytes { // a response has at least the four bytes of its correlation ID
-		return nil, fmt.Errorf("%w: size %d is %w (maximum %d)", errResponse, n, ErrSize, f.maxBytes)
+	size := int(int32(binary.BigEndian.Uint32(f.buf)))
+	if size < 4 || size > f.maxBytes { // a response has at least the four bytes of its correlation ID
+		return nil, fmt.Errorf("%w: size %d is %w (maximum %d)", errResponse, size, ErrSize, f.maxBytes)
 	}
-	if f.borrow != nil && frameSizeBytes+n > len(f.buf) {
-		return f.readBorrowed(r, n)
+	if f.borrow != nil && frameSizeBytes+size > len(f.buf) {
+		return f.readBorrowed(r, size)
 	}
 
-	f.resize(frameSizeBytes + n)
-	if err := f.fill(r, frameSizeBytes+n); err != nil {
+	f.resize(frameSizeBytes + size)
+	if err := f.fill(r, frameSizeBytes+size); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF // the size has arrived, so the response was cut short
 		}
 		return nil, err
 	}
 
-	f.at = frameSizeBytes + n
+	f.at = frameSizeBytes + size
 	return f.buf[frameSizeBytes:f.at], nil
 }
 
@@ -122,18 +122,18 @@ func (f *frameReader) rest() int { return f.have - f.at }
 func (f *frameReader) reset() { f.at, f.have = 0, 0 }
 
 // decodeResponse decodes the header and body of a response.
-func decodeResponse(frame []byte, h *wire.RequestHeader, resp wire.Message, charge func(int) error) error {
+func decodeResponse(frame []byte, header *wire.RequestHeader, resp wire.Message, charge func(int) error) error {
 	r := wire.NewReader(frame)
 	r.ChargeElements(charge)
-	id, err := wire.DecodeResponseHeader(r, h.APIKey, h.APIVersion)
+	id, err := wire.DecodeResponseHeader(r, header.APIKey, header.APIVersion)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errResponse, err)
-	case id != h.CorrelationID:
-		return fmt.Errorf("%w: correlation ID is %d, expected %d", errResponse, id, h.CorrelationID)
+	case id != header.CorrelationID:
+		return fmt.Errorf("%w: correlation ID is %d, expected %d", errResponse, id, header.CorrelationID)
 	}
 
-	resp.Decode(r, h.APIVersion)
+	resp.Decode(r, header.APIVersion)
 	if err := r.Err(); err != nil {
 		return fmt.Errorf("%w: %w", errResponse, err)
 	}

@@ -16,26 +16,26 @@ var ErrLogin = errors.New("authentication failed")
 
 // LogIn authenticates on a new connection to an address, and returns the session lifetime, or 0 if it is unlimited. The caller must set
 // a deadline on nc.
-func LogIn(nc net.Conn, address, clientID string, l *clientsecurity.Login) (life time.Duration, _ error) {
+func LogIn(nc net.Conn, address, clientID string, login *clientsecurity.Login) (lifetime time.Duration, _ error) {
 	ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
 	defer cancel()
-	session, message, err := l.Authenticate(ctx, address)
+	session, message, err := login.Authenticate(ctx, address)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrLogin, err)
 	}
 
-	x := exchange{nc: nc, clientID: clientID, in: frameReader{maxBytes: maxLoginResponseBytes}}
+	conn := exchange{nc: nc, clientID: clientID, in: frameReader{maxBytes: maxLoginResponseBytes}}
 	var handshake wire.SaslHandshakeResponse
-	if err := x.roundTrip(&wire.SaslHandshakeRequest{Mechanism: l.Mechanism}, handshakeVersion, &handshake); err != nil {
+	if err := conn.roundTrip(&wire.SaslHandshakeRequest{Mechanism: login.Mechanism}, handshakeVersion, &handshake); err != nil {
 		return 0, err
 	}
 	if handshake.ErrorCode != wire.None {
-		return 0, fmt.Errorf("%w: %s: %w (enabled mechanisms: %v)", ErrLogin, l.Mechanism, handshake.ErrorCode, handshake.Mechanisms)
+		return 0, fmt.Errorf("%w: %s: %w (enabled mechanisms: %v)", ErrLogin, login.Mechanism, handshake.ErrorCode, handshake.Mechanisms)
 	}
 
 	for done := false; !done; {
 		var resp wire.SaslAuthenticateResponse
-		if err := x.roundTrip(&wire.SaslAuthenticateRequest{AuthBytes: message}, authenticateVersion, &resp); err != nil {
+		if err := conn.roundTrip(&wire.SaslAuthenticateRequest{AuthBytes: message}, authenticateVersion, &resp); err != nil {
 			return 0, err
 		}
 		if resp.ErrorCode != wire.None {
@@ -46,12 +46,12 @@ func LogIn(nc net.Conn, address, clientID string, l *clientsecurity.Login) (life
 			return 0, fmt.Errorf("%w: %s", ErrLogin, reason)
 		}
 
-		life = time.Duration(resp.SessionLifetimeMs) * time.Millisecond
+		lifetime = time.Duration(resp.SessionLifetimeMs) * time.Millisecond
 		if done, message, err = session.Challenge(resp.AuthBytes); err != nil {
 			return 0, fmt.Errorf("%w: %w", ErrLogin, err)
 		}
 	}
-	return life, nil
+	return lifetime, nil
 }
 
 const (

@@ -29,13 +29,13 @@ type Pipe struct {
 
 // OpenPipe dials address and starts reading responses. onResponse is called for each one, in order and on a single
 // goroutine, with a reader positioned after the header. An error from it closes the pipe.
-func OpenPipe(o Options, address string, key, version int16, onResponse func(r *wire.Reader) error) (*Pipe, error) {
-	o = o.withDefaults()
-	nc, err := o.Dial(address, o.ConnectTimeout)
+func OpenPipe(opts Options, address string, key, version int16, onResponse func(r *wire.Reader) error) (*Pipe, error) {
+	opts = opts.withDefaults()
+	nc, err := opts.Dial(address, opts.ConnectTimeout)
 	if err != nil {
 		return nil, fmt.Errorf("%w to %s: %w", ErrConnect, address, err)
 	}
-	p := &Pipe{o: o, nc: nc, key: key, version: version, onResponse: onResponse, done: make(chan struct{})}
+	p := &Pipe{o: opts, nc: nc, key: key, version: version, onResponse: onResponse, done: make(chan struct{})}
 	go p.runResponses()
 	return p, nil
 }
@@ -50,7 +50,6 @@ func (p *Pipe) Write(req wire.Request) error {
 	if cap(p.out) > keptBufferBytes {
 		p.out = nil
 	}
-
 	if err != nil {
 		p.note(err)  // first, so that Err reports it instead of the reader's error
 		p.nc.Close() // stops the reader

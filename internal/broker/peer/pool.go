@@ -43,11 +43,11 @@ func NewPool(maxConns int, connect func(node int32, purpose string) *Conn) *Pool
 // the request may block, such as a partition. A caller that sends one request at a time for a purpose always gets the
 // same Conn.
 func (p *Pool) RoundTrip(node int32, purpose, key string, req wire.Request, version int16, resp wire.Message) error {
-	g, conn := p.acquire(poolTarget{node, purpose}, key)
+	group, conn := p.acquire(poolTarget{node, purpose}, key)
 	if conn == nil {
 		return ErrClosed
 	}
-	defer p.release(g, conn, key)
+	defer p.release(group, conn, key)
 	return conn.RoundTrip(req, version, resp)
 }
 
@@ -56,37 +56,37 @@ func (p *Pool) acquire(target poolTarget, key string) (*connGroup, *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	g := p.groups[target]
-	if g == nil {
-		g = &connGroup{inFlight: map[string]int{}}
-		p.groups[target] = g
+	group := p.groups[target]
+	if group == nil {
+		group = &connGroup{inFlight: map[string]int{}}
+		p.groups[target] = group
 	}
 
-	for !p.closed && (g.inFlight[key] >= maxConnsPerKey || (len(g.idle) == 0 && len(g.all) >= p.maxConns)) {
+	for !p.closed && (group.inFlight[key] >= maxConnsPerKey || (len(group.idle) == 0 && len(group.all) >= p.maxConns)) {
 		p.released.Wait()
 	}
 	if p.closed {
 		return nil, nil
 	}
 
-	g.inFlight[key]++
-	if n := len(g.idle); n > 0 {
-		conn := g.idle[n-1]
-		g.idle = g.idle[:n-1]
-		return g, conn
+	group.inFlight[key]++
+	if n := len(group.idle); n > 0 {
+		conn := group.idle[n-1]
+		group.idle = group.idle[:n-1]
+		return group, conn
 	}
 	conn := p.connect(target.node, target.purpose)
-	g.all = append(g.all, conn)
-	return g, conn
+	group.all = append(group.all, conn)
+	return group, conn
 }
 
-func (p *Pool) release(g *connGroup, conn *Conn, key string) {
+func (p *Pool) release(group *connGroup, conn *Conn, key string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if g.inFlight[key]--; g.inFlight[key] == 0 {
-		delete(g.inFlight, key)
+	if group.inFlight[key]--; group.inFlight[key] == 0 {
+		delete(group.inFlight, key)
 	}
-	g.idle = append(g.idle, conn)
+	group.idle = append(group.idle, conn)
 	p.released.Broadcast() // not Signal, because the waiters need different groups and keys
 }
 

@@ -56,8 +56,8 @@ func (p *progressConn) Read(b []byte) (int, error) {
 type latency time.Duration
 
 // limit extends a timeout by four times the latency, up to four times the original timeout.
-func (d latency) limit(near time.Duration) time.Duration {
-	return min(near+4*time.Duration(d), 4*near)
+func (d latency) limit(timeout time.Duration) time.Duration {
+	return min(timeout+4*time.Duration(d), 4*timeout)
 }
 
 // after returns the updated latency after a request with the given duration. It queries the OS only after slow

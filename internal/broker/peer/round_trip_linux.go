@@ -19,11 +19,11 @@ func roundTrip(nc net.Conn) time.Duration {
 		return 0
 	}
 
-	var us uint32
+	var micros uint32
 	_ = raw.Control(func(fd uintptr) { // fails only if the connection is closed
 		if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
-			us = info.Rtt
+			micros = info.Rtt
 		}
 	})
-	return time.Duration(us) * time.Microsecond
+	return time.Duration(micros) * time.Microsecond
 }

@@ -62,6 +62,6 @@ func (s Security) authenticate(address string, nc net.Conn) (net.Conn, error) {
 	if s.Login == nil {
 		return nc, nil
 	}
-	life, err := LogIn(nc, address, s.ClientID, s.Login)
-	return Limited(nc, life), err
+	lifetime, err := LogIn(nc, address, s.ClientID, s.Login)
+	return Limited(nc, lifetime), err
 }

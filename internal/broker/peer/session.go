@@ -18,11 +18,11 @@ type session struct {
 const renewFraction = 0.9
 
 // Limited wraps nc so that it is replaced before its session lifetime ends. A lifetime of 0 means unlimited.
-func Limited(nc net.Conn, life time.Duration) net.Conn {
-	if life <= 0 {
+func Limited(nc net.Conn, lifetime time.Duration) net.Conn {
+	if lifetime <= 0 {
 		return nc
 	}
-	return session{nc, time.Now().Add(time.Duration(float64(life) * renewFraction))}
+	return session{nc, time.Now().Add(time.Duration(float64(lifetime) * renewFraction))}
 }
 
 // NetConn returns the socket.

@@ -33,11 +33,11 @@ func (c *Conn) negotiate(nc net.Conn) error {
 	req.ClientSoftwareName, req.ClientSoftwareVersion = cmp.Or(c.o.SoftwareName, wire.NodeSoftwareName), "1"
 
 	c.next++
-	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: apiVersionsVersion, CorrelationID: c.next, ClientID: &c.o.ClientID}
-	c.out = appendRequest(c.out[:0], h, req)
+	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: apiVersionsVersion, CorrelationID: c.next, ClientID: &c.o.ClientID}
+	c.out = appendRequest(c.out[:0], header, req)
 	var resp wire.ApiVersionsResponse
 	began := time.Now()
-	err := c.exchange(nc, &h, &resp)
+	err := c.exchange(nc, &header, &resp)
 	c.latency = c.latency.after(nc, time.Since(began), c.o.RequestTimeout)
 	if err != nil {
 		return err

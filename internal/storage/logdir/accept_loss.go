@@ -44,9 +44,9 @@ func AcceptLoss(fsys vfs.FS, path string, now func() int64, confirm func(*commit
 	})
 }
 
-func planLoss(fsys vfs.FS, path string, now func() int64, o commitlog.Options) (*commitlog.LossPlan, error) {
-	o.Env = &commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(0)}
-	return commitlog.PlanLoss(path, o)
+func planLoss(fsys vfs.FS, path string, now func() int64, opts commitlog.Options) (*commitlog.LossPlan, error) {
+	opts.Env = &commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(0)}
+	return commitlog.PlanLoss(path, opts)
 }
 
 // IsDataDir reports whether path is a formatted data directory.
@@ -60,10 +60,10 @@ func AcceptJournalLoss(fsys vfs.FS, dir string, confirm func(damage error) bool)
 			return nil
 		}
 
-		c, damage := readJournal(fsys, dir, points, foreign)
+		contents, damage := readJournal(fsys, dir, points, foreign)
 		switch {
 		case damage == nil:
-			c.Close()
+			contents.Close()
 			return nil
 		case errors.Is(damage, fs.ErrPermission):
 			return damage // unlike other read errors, this says nothing about the journal

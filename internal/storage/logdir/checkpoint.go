@@ -25,7 +25,7 @@ const maxCheckpointFile = 256 << 20
 
 // readCheckpoint reads a checkpoint file of dir. It returns nil if there is none, and errBadCheckpoint if it is malformed.
 // foreign is set if the file has no checksum, so Kafka or an earlier release wrote it.
-func readCheckpoint(fsys vfs.FS, dir, name string) (o offsets, foreign bool, err error) {
+func readCheckpoint(fsys vfs.FS, dir, name string) (rows offsets, foreign bool, err error) {
 	path := filepath.Join(dir, name)
 	b, err := vfs.ReadFile(fsys, path, maxCheckpointFile)
 	switch {
@@ -37,11 +37,11 @@ func readCheckpoint(fsys vfs.FS, dir, name string) (o offsets, foreign bool, err
 		return nil, false, err
 	}
 
-	o, err = parseCheckpoint(b)
+	rows, err = parseCheckpoint(b)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
-	return o, !hasChecksum(b), nil
+	return rows, !hasChecksum(b), nil
 }
 
 // checksumRow returns the last row of a checkpoint file whose other rows are text. To Kafka and earlier releases it is an
@@ -57,8 +57,8 @@ func hasChecksum(b []byte) bool { return bytes.IndexByte(b, ':') >= 0 }
 func parseCheckpoint(b []byte) (offsets, error) {
 	version, b, _ := bytes.Cut(b, newline)
 	count, b, ok := bytes.Cut(b, newline)
-	n, err := strconv.Atoi(string(bytes.TrimSpace(count)))
-	if err != nil || (!ok && n != 0) || string(bytes.TrimSpace(version)) != "0" || n != lines(b) {
+	rowCount, err := strconv.Atoi(string(bytes.TrimSpace(count)))
+	if err != nil || (!ok && rowCount != 0) || string(bytes.TrimSpace(version)) != "0" || rowCount != lines(b) {
 		return nil, errBadCheckpoint
 	}
 
@@ -71,28 +71,28 @@ func parseCheckpoint(b []byte) (offsets, error) {
 		b = b[:last]
 	}
 
-	o := make(offsets, n)
+	rows := make(offsets, rowCount)
 	topic := ""
 	for len(b) > 0 {
 		var line []byte
 		line, b, _ = bytes.Cut(b, newline)
-		f := bytes.Fields(line)
-		if len(f) != 3 {
+		fields := bytes.Fields(line)
+		if len(fields) != 3 {
 			return nil, errBadCheckpoint
 		}
 
-		partition, err1 := strconv.ParseInt(string(f[1]), 10, 32)
-		offset, err2 := strconv.ParseInt(string(f[2]), 10, 64)
-		if err1 != nil || err2 != nil || partition < 0 || offset < 0 {
+		partition, partitionErr := strconv.ParseInt(string(fields[1]), 10, 32)
+		offset, offsetErr := strconv.ParseInt(string(fields[2]), 10, 64)
+		if partitionErr != nil || offsetErr != nil || partition < 0 || offset < 0 {
 			return nil, errBadCheckpoint
 		}
 
-		if topic != string(f[0]) {
-			topic = string(f[0]) // share one string among a topic's entries
+		if topic != string(fields[0]) {
+			topic = string(fields[0]) // share one string among a topic's entries
 		}
-		o[commitlog.TopicPartition{Topic: topic, Partition: int32(partition)}] = offset
+		rows[commitlog.TopicPartition{Topic: topic, Partition: int32(partition)}] = offset
 	}
-	return o, nil
+	return rows, nil
 }
 
 var newline = []byte{'\n'}

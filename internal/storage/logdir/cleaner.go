@@ -88,16 +88,16 @@ func (d *Dirs) stopCleanersLocked() {
 func (d *Dirs) Cleaner() CleanerState {
 	d.cleanerMu.Lock()
 	defer d.cleanerMu.Unlock()
-	s := d.cleanerState
+	state := d.cleanerState
 	if c := d.cleaners; c != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		s = c.state
+		state = c.state
 	}
 
-	out := s.CleanerState
-	out.Uncleanable = make(map[commitlog.TopicPartition]error, len(s.uncleanable))
-	for p, err := range s.uncleanable {
+	out := state.CleanerState
+	out.Uncleanable = make(map[commitlog.TopicPartition]error, len(state.uncleanable))
+	for p, err := range state.uncleanable {
 		out.Uncleanable[p.tp] = err
 	}
 	return out
@@ -164,65 +164,65 @@ func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
 	if sched.Closed(c.stop) {
 		return false
 	}
-	p, dirt := c.pickDirtiest()
-	if p == nil {
+	part, cleanable := c.pickDirtiest()
+	if part == nil {
 		return false
 	}
 
 	defer func() {
 		c.mu.Lock()
-		delete(c.busy, p)
+		delete(c.busy, part)
 		c.mu.Unlock()
 	}()
 
 	// A follower that is still fetching this range needs its tombstones and transaction markers.
-	if r := c.d.replicaLayer(); r != nil {
-		dirt.NoPurge = r.CatchingUp(p.tp, dirt.To)
+	if replicas := c.d.replicaLayer(); replicas != nil {
+		cleanable.NoPurge = replicas.CatchingUp(part.tp, cleanable.To)
 	}
-	done, err := worker.Compact(p.log, dirt, c.d.now())
+	result, err := worker.Compact(part.log, cleanable, c.d.now())
 
 	// The statistics include the work of a compaction that has failed.
 	c.mu.Lock()
 	c.state.Compactions++
-	p.lastCompaction = c.state.Compactions
-	c.state.ReadBytes += done.MapBytes + done.ReadBytes
-	c.state.WrittenBytes += done.WrittenBytes
+	part.lastCompaction = c.state.Compactions
+	c.state.ReadBytes += result.MapBytes + result.ReadBytes
+	c.state.WrittenBytes += result.WrittenBytes
 	c.mu.Unlock()
 	if err != nil {
-		return c.handleError(p, err)
+		return c.handleError(part, err)
 	}
 
-	c.d.cfg.Logger.Info("Compacted log", "topic", p.tp.Topic, "partition", p.tp.Partition,
-		"startOffset", dirt.From, "endOffset", done.Next, "readBytes", done.ReadBytes, "writtenBytes", done.WrittenBytes,
-		"recordsRead", done.Records, "recordsRetained", done.Kept, "recordsWithoutKey", done.Keyless,
-		"segmentsBefore", done.Before, "segmentsAfter", done.After)
-	c.d.setCleaned(p, done.Next)
+	c.d.cfg.Logger.Info("Compacted log", "topic", part.tp.Topic, "partition", part.tp.Partition,
+		"startOffset", cleanable.From, "endOffset", result.Next, "readBytes", result.ReadBytes, "writtenBytes", result.WrittenBytes,
+		"recordsRead", result.Records, "recordsRetained", result.Kept, "recordsWithoutKey", result.Keyless,
+		"segmentsBefore", result.Before, "segmentsAfter", result.After)
+	c.d.setCleaned(part, result.Next)
 	return true
 }
 
 // handleError handles a compaction error and reports whether the cleaner should continue without backing off. A log that is
 // marked uncleanable, or whose directory is offline, is not picked again.
-func (c *cleaners) handleError(p *partition, err error) (proceed bool) {
+func (c *cleaners) handleError(part *partition, err error) (proceed bool) {
 	switch {
 	case errors.Is(err, errStopped):
 		return false
-	case isClosed(err), p.dir.offline():
+	case isClosed(err), part.dir.offline():
 		return true
 	case errors.Is(err, commitlog.ErrSegmentsChanged):
 		return false // retry with the remaining segments on the next tick
 	case errors.Is(err, commitlog.ErrNoSpaceToCompact):
 		c.d.cfg.Logger.Warn("Log compaction postponed: not enough disk space for the new segment",
-			"topic", p.tp.Topic, "partition", p.tp.Partition)
+			"topic", part.tp.Topic, "partition", part.tp.Partition)
 		c.mu.Lock()
-		c.postponed[p] = c.d.now()
+		c.postponed[part] = c.d.now()
 		c.mu.Unlock()
 		return true
 	case errors.Is(err, commitlog.ErrStorage):
-		c.d.Report(p.log, err)
+		c.d.Report(part.log, err)
 		return true
 	}
 
-	c.markUncleanable(p, err)
+	c.markUncleanable(part, err)
 	return true
 }
 

@@ -12,9 +12,9 @@ import (
 // grabFilthiestCompactedLog). It returns nil if no log is due, or if another cleaner was faster.
 func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 	var best *partition
-	var bestDirt commitlog.CleanableRange
+	var bestRange commitlog.CleanableRange
 	nowMs := c.d.now()
-	dirtiest := 0.0
+	maxRatio := 0.0
 
 	// The logs are inspected without mu. This count reveals those that another cleaner compacts in the meantime.
 	c.mu.Lock()
@@ -22,29 +22,29 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 	c.mu.Unlock()
 
 	candidates, watermarks := c.candidates()
-	for _, p := range candidates {
-		dirt, ok := c.inspect(p, watermarks, nowMs)
+	for _, part := range candidates {
+		cleanable, ok := c.inspect(part, watermarks, nowMs)
 		if !ok {
 			continue
 		}
-		ratio := dirt.Ratio()
-		dirtiest = max(dirtiest, ratio)
-		due := ratio > p.log.Config().MinCleanableDirtyRatio || dirt.Overdue
-		if due && dirt.DirtyBytes > 0 && (best == nil || precedes(&dirt, &bestDirt)) {
-			best, bestDirt = p, dirt
+		ratio := cleanable.Ratio()
+		maxRatio = max(maxRatio, ratio)
+		due := ratio > part.log.Config().MinCleanableDirtyRatio || cleanable.Overdue
+		if due && cleanable.DirtyBytes > 0 && (best == nil || precedes(&cleanable, &bestRange)) {
+			best, bestRange = part, cleanable
 		}
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.state.LastRunMs, c.state.MaxDirtyRatio = nowMs, dirtiest
+	c.state.LastRunMs, c.state.MaxDirtyRatio = nowMs, maxRatio
 	if best != nil {
 		if _, taken := c.busy[best]; taken || best.lastCompaction > compactionsBefore {
-			return nil, bestDirt // another cleaner claimed it first, and may even have finished
+			return nil, bestRange // another cleaner claimed it first, and may even have finished
 		}
 		c.busy[best] = struct{}{}
 	}
-	return best, bestDirt
+	return best, bestRange
 }
 
 // precedes reports whether a should be compacted before b. Pinned logs come last, because the cleaner may have to wait for them.
@@ -64,65 +64,65 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	gone := func(p *partition) bool { return d.partitions[p.tp] != p }
-	maps.DeleteFunc(c.state.uncleanable, func(p *partition, _ error) bool { return gone(p) || !p.log.Config().Compact })
-	maps.DeleteFunc(c.idle, func(p *partition, _ struct{}) bool { return gone(p) || p.log.Loaded() })
+	gone := func(part *partition) bool { return d.partitions[part.tp] != part }
+	maps.DeleteFunc(c.state.uncleanable, func(part *partition, _ error) bool { return gone(part) || !part.log.Config().Compact })
+	maps.DeleteFunc(c.idle, func(part *partition, _ struct{}) bool { return gone(part) || part.log.Loaded() })
 	maps.DeleteFunc(c.postponed, func(_ *partition, ms int64) bool { return d.now()-ms >= noSpaceDelayMs || d.now() < ms })
 
 	if d.watermarks == nil {
 		return nil, nil
 	}
 
-	var out []*partition
-	for _, p := range d.partitions {
-		if p.log == nil || p.dir.offline() || !p.log.Config().Compact {
+	var eligible []*partition
+	for _, part := range d.partitions {
+		if part.log == nil || part.dir.offline() || !part.log.Config().Compact {
 			continue
 		}
-		_, busy := c.busy[p]
-		_, idle := c.idle[p]
-		_, postponed := c.postponed[p]
-		if !busy && !idle && !postponed && c.state.uncleanable[p] == nil {
-			out = append(out, p)
+		_, busy := c.busy[part]
+		_, idle := c.idle[part]
+		_, postponed := c.postponed[part]
+		if !busy && !idle && !postponed && c.state.uncleanable[part] == nil {
+			eligible = append(eligible, part)
 		}
 	}
-	slices.SortFunc(out, compare)
-	return out, d.watermarks
+	slices.SortFunc(eligible, compare)
+	return eligible, d.watermarks
 }
 
-// inspect returns the cleanable range of p's log, or false if it has none or cannot be inspected.
+// inspect returns the cleanable range of a partition's log, or false if it has none or cannot be inspected.
 func (c *cleaners) inspect(
-	p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64,
+	part *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64,
 ) (commitlog.CleanableRange, bool) {
-	may, err := p.log.MayCompact()
-	if err == nil && !may {
+	mayCompact, err := part.log.MayCompact()
+	if err == nil && !mayCompact {
 		// An unloaded log cannot gain a segment, so candidates skips it until it has been loaded.
-		if !p.log.Loaded() {
+		if !part.log.Loaded() {
 			c.mu.Lock()
-			c.idle[p] = struct{}{}
+			c.idle[part] = struct{}{}
 			c.mu.Unlock()
 		}
 		return commitlog.CleanableRange{}, false
 	}
 
-	dirt := commitlog.CleanableRange{}
+	cleanable := commitlog.CleanableRange{}
 	if err == nil {
-		highWatermark, ok := watermarks(p.tp) // may load the log
+		highWatermark, ok := watermarks(part.tp) // may load the log
 		if !ok {
-			return dirt, false
+			return cleanable, false
 		}
-		dirt, err = p.log.CleanableRange(p.cleanedTo(), highWatermark, nowMs)
+		cleanable, err = part.log.CleanableRange(part.cleanedTo(), highWatermark, nowMs)
 	}
 	if err != nil {
-		c.handleInspectError(p, err)
-		return dirt, false
+		c.handleInspectError(part, err)
+		return cleanable, false
 	}
 
-	if dirt.Reset {
-		c.d.cfg.Logger.Warn("Resetting the cleaner checkpoint because it is outside the log or above a truncation point", "topic", p.tp.Topic,
-			"partition", p.tp.Partition, "to", dirt.From)
-		c.d.setCleaned(p, dirt.From)
+	if cleanable.Reset {
+		c.d.cfg.Logger.Warn("Resetting the cleaner checkpoint because it is outside the log or above a truncation point", "topic", part.tp.Topic,
+			"partition", part.tp.Partition, "to", cleanable.From)
+		c.d.setCleaned(part, cleanable.From)
 	}
-	return dirt, true
+	return cleanable, true
 }
 
 func (c *cleaners) handleInspectError(p *partition, err error) {
@@ -153,18 +153,18 @@ func (d *Dirs) setCleaned(p *partition, offset int64) {
 	}
 }
 
-// writeCleanerCheckpoint rewrites the cleaner-offset-checkpoint file of dd.
-func (d *Dirs) writeCleanerCheckpoint(dd *dataDir) error {
-	var c checkpoint
+// writeCleanerCheckpoint rewrites the cleaner-offset-checkpoint file of dir.
+func (d *Dirs) writeCleanerCheckpoint(dir *dataDir) error {
+	var rows checkpoint
 
-	partitions := d.inDir(dd)
-	dd.checkpointMu.Lock()
+	partitions := d.inDir(dir)
+	dir.checkpointMu.Lock()
 	for _, p := range partitions {
 		if p.cleaned != commitlog.Unknown {
-			c.add(p.tp, p.cleaned)
+			rows.add(p.tp, p.cleaned)
 		}
 	}
-	dd.checkpointMu.Unlock()
+	dir.checkpointMu.Unlock()
 
-	return d.replace(dd, cleanerOffsetName, &c)
+	return d.replace(dir, cleanerOffsetName, &rows)
 }

@@ -21,10 +21,10 @@ func (d *Dirs) Close(clean bool) error {
 
 	close(d.stop)
 	d.wg.Wait()
-	for _, dd := range d.dirs {
-		dd.commits.mu.Lock()
-		dd.commits.stopped = true // prevents new commit goroutines
-		dd.commits.mu.Unlock()
+	for _, dir := range d.dirs {
+		dir.commits.mu.Lock()
+		dir.commits.stopped = true // prevents new commit goroutines
+		dir.commits.mu.Unlock()
 	}
 	d.commitWg.Wait()
 
@@ -33,15 +33,15 @@ func (d *Dirs) Close(clean bool) error {
 	d.cleanerMu.Unlock()
 
 	var errs []error
-	for _, dd := range d.dirs {
-		if err := d.closeDir(dd, clean && !dd.offline()); err != nil {
+	for _, dir := range d.dirs {
+		if err := d.closeDir(dir, clean && !dir.offline()); err != nil {
 			errs = append(errs, err)
 		}
 		// A journal that closeDir has not removed stays on disk, to be replayed at the next start.
-		if j := dd.journal.Load(); j != nil {
+		if j := dir.journal.Load(); j != nil {
 			j.Close()
 		}
-		if err := dd.unlock(); err != nil {
+		if err := dir.unlock(); err != nil {
 			errs = append(errs, err)
 		}
 	}
@@ -51,51 +51,51 @@ func (d *Dirs) Close(clean bool) error {
 // stopping reports whether Close is waiting for the background work to end.
 func (d *Dirs) stopping() bool { return sched.Closed(d.stop) }
 
-// closeDir closes the logs of dd. If clean is set, it also syncs them, writes the checkpoints, removes the journal and, as the last
+// closeDir closes the logs of dir. If clean is set, it also syncs them, writes the checkpoints, removes the journal and, as the last
 // step, writes the clean shutdown file.
-func (d *Dirs) closeDir(dd *dataDir, clean bool) error {
+func (d *Dirs) closeDir(dir *dataDir, clean bool) error {
 	if clean {
-		if err := d.checkpoint(dd); err != nil {
-			d.fail(dd, err)
+		if err := d.checkpoint(dir); err != nil {
+			d.fail(dir, err)
 		}
 	}
-	if err := d.closeLogs(dd, clean); err != nil || !clean {
+	if err := d.closeLogs(dir, clean); err != nil || !clean {
 		return err
 	}
 
 	// closeLogs does not sync the logs once the directory has failed, so its success is not enough.
-	if cause := dd.failure.Load(); cause != nil {
-		return fmt.Errorf("failed to sync the logs in %s: %w", dd.path, *cause)
+	if cause := dir.failure.Load(); cause != nil {
+		return fmt.Errorf("failed to sync the logs in %s: %w", dir.path, *cause)
 	}
 
 	// The journal's row is dropped before its files. After a crash, a row without files would mean that the journal was lost.
-	dd.journal.listed.Store(false)
-	if err := d.writeRecoveryPoints(dd); err != nil {
+	dir.journal.listed.Store(false)
+	if err := d.writeRecoveryPoints(dir); err != nil {
 		return err
 	}
-	if j := dd.journal.Swap(nil); j != nil {
+	if j := dir.journal.Swap(nil); j != nil {
 		if err := j.Remove(); err != nil {
 			return err
 		}
 	}
 
-	if d.hasPending(dd) {
+	if d.hasPending(dir) {
 		return nil // without a clean shutdown file, the next start looks for the deferred replay
 	}
 
 	d.mu.RLock()
 	epoch := d.brokerEpoch
 	d.mu.RUnlock()
-	return writeCleanShutdown(d.fs, dd.path, epoch)
+	return writeCleanShutdown(d.fs, dir.path, epoch)
 }
 
-// closeLogs closes the logs of dd concurrently, so that the file system can batch their metadata commits.
-func (d *Dirs) closeLogs(dd *dataDir, clean bool) error {
-	partitions := d.inDir(dd)
+// closeLogs closes the logs of dir concurrently, so that the file system can batch their metadata commits.
+func (d *Dirs) closeLogs(dir *dataDir, clean bool) error {
+	partitions := d.inDir(dir)
 	errs := make([]error, len(partitions)) // a failure must not keep the other logs open
-	_ = d.withProgress("Syncing and closing logs", dd, len(partitions), max(syncAllThreads, d.cfg.RecoveryThreads), func(i int) error {
+	_ = d.withProgress("Syncing and closing logs", dir, len(partitions), max(syncAllThreads, d.cfg.RecoveryThreads), func(i int) error {
 		if log := partitions[i].log; log != nil {
-			errs[i] = log.Close(clean && !dd.offline())
+			errs[i] = log.Close(clean && !dir.offline())
 		}
 		return nil
 	})

@@ -9,22 +9,22 @@ import (
 )
 
 // Create returns the log of a partition, creating it if necessary. A new log is placed in the directory chosen with
-// MoveTo or named by home, or else in the online, uncordoned directory with the fewest partitions. Create returns
+// MoveTo or named by assigned, or else in the online, uncordoned directory with the fewest partitions. Create returns
 // ErrExists if the partition exists with a different topic ID. It returns ErrOffline if the partition may be in an
 // offline directory, because an empty log must not replace one with records. If cfg is nil, Config.LogConfig is used.
 //
 // When many partitions are created at once, their directories are created later, by runCreateQueue or on first use of the
 // log. They are not synced: a partition lost in a crash has no data yet and is recreated from the metadata.
-func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error) {
+func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, assigned DirAssignment, cfg *commitlog.Config) (*commitlog.Log, error) {
 	defer d.lockPartition(tp)()
 
-	if err := d.resolveDuplicates(tp, topicID, home); err != nil {
+	if err := d.resolveDuplicates(tp, topicID, assigned); err != nil {
 		return nil, err
 	}
 
 	log, err := d.Get(tp)
 	if err == nil {
-		return log, d.checkTopicID(tp, topicID, home)
+		return log, d.checkTopicID(tp, topicID, assigned)
 	}
 	if !errors.Is(err, ErrUnknownPartition) {
 		return nil, err
@@ -38,29 +38,29 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 		return nil, fmt.Errorf("%s: %w", tp, ErrNameTooLong) // Kafka's controller allows such partitions
 	}
 
-	dd, err := d.place(tp, home)
+	dir, err := d.place(tp, assigned)
 	if err != nil {
 		return nil, err
 	}
 
 	// If the partition's directory was missing at startup, a replica that has peers starts empty and copies their records.
-	if p := d.takeMissing(tp); p != nil && home.OnlyReplica && !p.dir.offline() {
-		return d.reopenMissing(p, topicID)
+	if part := d.takeMissing(tp); part != nil && assigned.OnlyReplica && !part.dir.offline() {
+		return d.reopenMissing(part, topicID)
 	}
 
 	// The new log must not inherit the checkpoint entries or the journal entries of an earlier partition with the same name.
-	if err := d.rewriteStale(dd, tp); err != nil {
-		d.fail(dd, err)
+	if err := d.rewriteStale(dir, tp); err != nil {
+		d.fail(dir, err)
 		return nil, err
 	}
-	if err := d.forgetJournaled(dd, tp); err != nil {
+	if err := d.forgetJournaled(dir, tp); err != nil {
 		return nil, err
 	}
 
 	if cfg == nil {
 		cfg = d.cfg.logConfig(tp)
 	}
-	log, err = commitlog.Open(filepath.Join(dd.path, tp.String()), commitlog.Options{
+	log, err = commitlog.Open(filepath.Join(dir.path, tp.String()), commitlog.Options{
 		Env:              &d.env,
 		Config:           cfg,
 		RecoveryPoint:    0,
@@ -72,9 +72,9 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 		return nil, err
 	}
 
-	p := &partition{
+	part := &partition{
 		tp:         tp,
-		dir:        dd,
+		dir:        dir,
 		log:        log,
 		topicID:    topicID,
 		idKnown:    true,
@@ -83,20 +83,20 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 		watermark:  commitlog.Unknown,
 		cleaned:    commitlog.Unknown,
 	}
-	now := d.createQueue.allowSyncCreate()
-	if now {
-		if err := d.createDirNow(p); err != nil {
-			d.fail(dd, err)
+	createNow := d.createQueue.allowSyncCreate()
+	if createNow {
+		if err := d.createDirNow(part); err != nil {
+			d.fail(dir, err)
 			return nil, err
 		}
 	}
 
 	d.mu.Lock()
-	d.setLocked(tp, p)
+	d.setLocked(tp, part)
 	d.mu.Unlock()
-	dd.addCount(+1)
-	if !now {
-		d.createQueue.add(p)
+	dir.addCount(+1)
+	if !createNow {
+		d.createQueue.add(part)
 	}
 	return log, nil
 }
@@ -106,39 +106,39 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home DirAssignm
 // ID was lost in a power failure. The ID is synced with the first records, so none of them was ever acknowledged as
 // durable. If records were synced or there was no power failure, the file is damaged instead. A replica that the cluster relies on
 // then gets the ID back, as in Kafka: with an empty log, it could become the leader and make the others truncate theirs.
-func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, home DirAssignment) error {
-	id, err := d.TopicID(tp)
+func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, assigned DirAssignment) error {
+	storedID, err := d.TopicID(tp)
 	switch {
 	case err != nil:
 		return err
-	case id == topicID:
+	case storedID == topicID:
 		return nil
-	case id != UUID{} && !IsDamagedID(id, topicID):
-		return fmt.Errorf("%s has topic ID %s, expected %s: %w", tp, FormatID(id), FormatID(topicID), ErrExists)
+	case storedID != UUID{} && !IsDamagedID(storedID, topicID):
+		return fmt.Errorf("%s has topic ID %s, expected %s: %w", tp, FormatID(storedID), FormatID(topicID), ErrExists)
 	}
 
 	d.mu.Lock()
-	p := d.partitions[tp]
+	part := d.partitions[tp]
 	d.mu.Unlock()
 	switch {
-	case p == nil:
+	case part == nil:
 		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
-	case p.log == nil || p.log.Size() == 0: // an empty log can belong to any topic
-	case id != UUID{} || ((home.OnlyReplica || home.MayHaveData) && (p.log.RecoveryPoint() != 0 || p.dir.keptWrites())):
+	case part.log == nil || part.log.Size() == 0: // an empty log can belong to any topic
+	case storedID != UUID{} || ((assigned.OnlyReplica || assigned.MayHaveData) && (part.log.RecoveryPoint() != 0 || part.dir.keptWrites())):
 		d.cfg.Logger.Warn("Restoring the topic ID in a missing or corrupt partition.metadata file; check the disk",
 			"topic", tp.Topic, "partition", tp.Partition)
 	default:
 		return fmt.Errorf("%s has records but no topic ID: %w", tp, ErrExists)
 	}
 
-	path := filepath.Join(p.dir.path, tp.String())
+	path := filepath.Join(part.dir.path, tp.String())
 	if err := commitlog.WritePartitionMetadata(d.fs, path, FormatID(topicID), true); err != nil {
-		d.fail(p.dir, err)
+		d.fail(part.dir, err)
 		return err
 	}
 
 	d.mu.Lock()
-	p.topicID, p.idKnown = topicID, true
+	part.topicID, part.idKnown = topicID, true
 	d.mu.Unlock()
 	return nil
 }
@@ -166,26 +166,26 @@ func (d *Dirs) takeMissing(tp commitlog.TopicPartition) *partition {
 
 // reopenMissing recreates the deleted directory of a partition, as a log that has lost all its segments. A new log would hide
 // the loss and reuse the offsets.
-func (d *Dirs) reopenMissing(p *partition, topicID UUID) (*commitlog.Log, error) {
-	p.topicID, p.idKnown, p.dirPending = topicID, true, true
-	if err := d.createDirNow(p); err != nil {
-		d.fail(p.dir, err)
+func (d *Dirs) reopenMissing(part *partition, topicID UUID) (*commitlog.Log, error) {
+	part.topicID, part.idKnown, part.dirPending = topicID, true, true
+	if err := d.createDirNow(part); err != nil {
+		d.fail(part.dir, err)
 		return nil, err
 	}
 
 	// The partition is published even if its log does not open, so that Get reports the damage.
-	p.log, p.err = commitlog.Open(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
-		Env: &d.env, Config: d.cfg.logConfig(p.tp), RecoveryPoint: p.written, LogStartOffset: p.start,
+	part.log, part.err = commitlog.Open(filepath.Join(part.dir.path, part.tp.String()), commitlog.Options{
+		Env: &d.env, Config: d.cfg.logConfig(part.tp), RecoveryPoint: part.written, LogStartOffset: part.start,
 	})
 
 	d.mu.Lock()
-	d.setLocked(p.tp, p)
+	d.setLocked(part.tp, part)
 	d.mu.Unlock()
-	p.dir.addCount(+1)
+	part.dir.addCount(+1)
 
-	if err := errors.Join(d.writeRecoveryPoints(p.dir), d.writeStartOffsets(p.dir)); err != nil {
-		d.fail(p.dir, err)
+	if err := errors.Join(d.writeRecoveryPoints(part.dir), d.writeStartOffsets(part.dir)); err != nil {
+		d.fail(part.dir, err)
 		return nil, err
 	}
-	return p.log, p.err
+	return part.log, part.err
 }

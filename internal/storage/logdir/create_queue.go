@@ -89,28 +89,28 @@ func (d *Dirs) createDirNow(p *partition) error {
 	return d.createDirLocked(p)
 }
 
-// createDirLocked creates the directory of p and its partition.metadata. The caller holds createMu, so that a partially
+// createDirLocked creates the directory of part and its partition.metadata. The caller holds createMu, so that a partially
 // created directory is never used.
-func (d *Dirs) createDirLocked(p *partition) error {
-	if !p.dirPending || p.dir.offline() {
+func (d *Dirs) createDirLocked(part *partition) error {
+	if !part.dirPending || part.dir.offline() {
 		return nil
 	}
 
-	path := filepath.Join(p.dir.path, p.tp.String())
+	path := filepath.Join(part.dir.path, part.tp.String())
 	if err := d.fs.MkdirAll(path, 0o750); err != nil {
 		return err
 	}
-	if err := commitlog.WritePartitionMetadata(d.fs, path, FormatID(p.topicID), false); err != nil {
+	if err := commitlog.WritePartitionMetadata(d.fs, path, FormatID(part.topicID), false); err != nil {
 		return err
 	}
-	p.dirPending = false
+	part.dirPending = false
 	return nil
 }
 
 // createDir implements commitlog.Env.MakeDir. If the partition is unknown, it has just been deleted and its log is about
 // to be closed.
-func (d *Dirs) createDir(dir string) error {
-	tp, _ := commitlog.ParseTopicPartition(filepath.Base(dir))
+func (d *Dirs) createDir(logDir string) error {
+	tp, _ := commitlog.ParseTopicPartition(filepath.Base(logDir))
 	d.mu.RLock()
 	p := d.partitions[tp]
 	d.mu.RUnlock()
@@ -125,7 +125,7 @@ func (d *Dirs) createDir(dir string) error {
 func (d *Dirs) cancelCreateDir(p *partition) bool {
 	d.createMu.Lock()
 	defer d.createMu.Unlock()
-	never := p.dirPending
+	wasPending := p.dirPending
 	p.dirPending = false
-	return never
+	return wasPending
 }

@@ -128,20 +128,20 @@ func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartiti
 	}
 
 	dd.deleted = map[string]bool{}
-	for _, e := range entries {
-		if !e.IsDir() {
+	for _, entry := range entries {
+		if !entry.IsDir() {
 			continue
 		}
-		switch tp, kind := parseDirName(e.Name()); kind {
+		switch tp, kind := parseDirName(entry.Name()); kind {
 		case liveDir:
 			live = append(live, tp)
 		case deleteDir:
-			dd.removed = append(dd.removed, removedDir{name: e.Name()})
-			dd.deleted[strings.TrimSuffix(e.Name(), filepath.Ext(e.Name()))] = true
+			dd.removed = append(dd.removed, removedDir{name: entry.Name()})
+			dd.deleted[strings.TrimSuffix(entry.Name(), filepath.Ext(entry.Name()))] = true
 		case futureDir:
-			dd.copies = append(dd.copies, foundCopy{tp: tp, name: e.Name()})
+			dd.copies = append(dd.copies, foundCopy{tp: tp, name: entry.Name()})
 		case retiredDir:
-			cfg.Logger.Info("Ignoring stray partition directory", "dir", filepath.Join(dd.path, e.Name()))
+			cfg.Logger.Info("Ignoring stray partition directory", "dir", filepath.Join(dd.path, entry.Name()))
 		}
 	}
 

@@ -172,28 +172,28 @@ func (d *Dirs) Describe(tp commitlog.TopicPartition) (Info, bool) {
 // malformed.
 func (d *Dirs) TopicID(tp commitlog.TopicPartition) (UUID, error) {
 	d.mu.RLock()
-	p := d.partitions[tp]
+	part := d.partitions[tp]
 	var id UUID
 	known := false
-	if p != nil {
-		id, known = p.topicID, p.idKnown
+	if part != nil {
+		id, known = part.topicID, part.idKnown
 	}
 	d.mu.RUnlock()
 
-	if p == nil {
+	if part == nil {
 		return UUID{}, fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
 	}
 	if known {
 		return id, nil
 	}
 
-	id, err := p.readTopicID(d.fs)
+	id, err := part.readTopicID(d.fs)
 	if err != nil {
-		d.fail(p.dir, err)
+		d.fail(part.dir, err)
 		return id, err
 	}
 	d.mu.Lock()
-	p.topicID, p.idKnown = id, true
+	part.topicID, part.idKnown = id, true
 	d.mu.Unlock()
 	return id, nil
 }
@@ -277,9 +277,9 @@ type DirInfo struct {
 
 // OnlinePaths returns the paths of the directories that have not failed.
 func (d *Dirs) OnlinePaths() (paths []string) {
-	for _, dd := range d.dirs {
-		if !dd.offline() {
-			paths = append(paths, dd.path)
+	for _, dir := range d.dirs {
+		if !dir.offline() {
+			paths = append(paths, dir.path)
 		}
 	}
 	return paths
@@ -288,9 +288,9 @@ func (d *Dirs) OnlinePaths() (paths []string) {
 // Dirs returns the data directories in the order of log.dirs.
 func (d *Dirs) Dirs() []DirInfo {
 	out := make([]DirInfo, len(d.dirs))
-	for i, dd := range d.dirs {
-		out[i] = DirInfo{Path: dd.path, DirectoryID: dd.id, Cordoned: dd.cordoned.Load(), Clean: dd.clean, BrokerEpoch: dd.brokerEpoch}
-		if err := dd.failure.Load(); err != nil {
+	for i, dir := range d.dirs {
+		out[i] = DirInfo{Path: dir.path, DirectoryID: dir.id, Cordoned: dir.cordoned.Load(), Clean: dir.clean, BrokerEpoch: dir.brokerEpoch}
+		if err := dir.failure.Load(); err != nil {
 			out[i].Offline, out[i].Err = true, *err
 		}
 	}

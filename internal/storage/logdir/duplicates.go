@@ -23,28 +23,28 @@ type duplicateDir struct {
 // keepDuplicates records that tp exists in several directories, and leaves them untouched until the conflict is
 // resolved.
 func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
-	for _, dd := range dirs {
-		if slices.ContainsFunc(d.duplicates[tp], func(t duplicateDir) bool { return t.dir == dd }) {
+	for _, dir := range dirs {
+		if slices.ContainsFunc(d.duplicates[tp], func(dup duplicateDir) bool { return dup.dir == dir }) {
 			continue // a third copy passes the first directory again
 		}
-		dd.live = slices.DeleteFunc(dd.live, func(x commitlog.TopicPartition) bool { return x == tp })
+		dir.live = slices.DeleteFunc(dir.live, func(x commitlog.TopicPartition) bool { return x == tp })
 		d.duplicates[tp] = append(d.duplicates[tp],
-			duplicateDir{dd.newPartition(tp), dd.recoveryPoint(tp), lookup(dd.startOffsets, tp), dd.clean})
+			duplicateDir{dir.newPartition(tp), dir.recoveryPoint(tp), lookup(dir.startOffsets, tp), dir.clean})
 	}
 
 	// Until the conflict is resolved, this entry without a log makes Get return ErrDuplicate.
-	p := dirs[0].newPartition(tp)
-	p.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
+	placeholder := dirs[0].newPartition(tp)
+	placeholder.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
 	d.cfg.Logger.Warn("Partition exists in two data directories; the cluster metadata will determine which copy is "+
 		"used", "topic", tp.Topic,
 		"partition", tp.Partition, "dir", dirs[0].path, "otherDir", dirs[1].path)
-	d.setLocked(tp, p)
+	d.setLocked(tp, placeholder)
 }
 
 // resolveDuplicates opens the copy with the given topic ID or, if several match, the one in the directory assigned by
 // the metadata. It marks the other copies as stray, which is all of them if none has the topic ID. If several match and none
 // is in the assigned directory, it changes nothing and returns the partition's error.
-func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home DirAssignment) error {
+func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, assigned DirAssignment) error {
 	d.mu.RLock()
 	duplicates := d.duplicates[tp]
 	d.mu.RUnlock()
@@ -53,22 +53,22 @@ func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home
 	}
 
 	var matching []duplicateDir
-	for _, t := range duplicates {
-		if t.dir.offline() {
+	for _, dup := range duplicates {
+		if dup.dir.offline() {
 			return fmt.Errorf("%s: %w", tp, ErrOffline)
 		}
-		id, err := t.readTopicID(d.fs)
+		id, err := dup.readTopicID(d.fs)
 		if err != nil {
-			d.fail(t.dir, err)
+			d.fail(dup.dir, err)
 			return err
 		}
 		if id == topicID {
-			matching = append(matching, t)
+			matching = append(matching, dup)
 		}
 	}
 
 	if len(matching) > 1 {
-		matching = slices.DeleteFunc(matching, func(t duplicateDir) bool { return t.dir.id != home.Dir })
+		matching = slices.DeleteFunc(matching, func(dup duplicateDir) bool { return dup.dir.id != assigned.Dir })
 		if len(matching) != 1 {
 			return d.partitionError(tp)
 		}
@@ -93,50 +93,50 @@ func (d *Dirs) markDuplicatesStray(tp commitlog.TopicPartition, keep []duplicate
 	d.setLocked(tp, nil)
 	d.mu.Unlock()
 
-	for _, t := range duplicates {
-		if slices.ContainsFunc(keep, func(k duplicateDir) bool { return k.dir == t.dir }) {
+	for _, dup := range duplicates {
+		if slices.ContainsFunc(keep, func(k duplicateDir) bool { return k.dir == dup.dir }) {
 			continue
 		}
 
-		t.dir.addCount(-1)
-		t.dir.markStale(tp)
+		dup.dir.addCount(-1)
+		dup.dir.markStale(tp)
 		name := retiredName(tp, d.cfg.NewID(), straySuffix)
-		err := d.fs.Rename(filepath.Join(t.dir.path, tp.String()), filepath.Join(t.dir.path, name))
+		err := d.fs.Rename(filepath.Join(dup.dir.path, tp.String()), filepath.Join(dup.dir.path, name))
 		if err == nil {
-			err = d.fs.SyncDir(t.dir.path)
+			err = d.fs.SyncDir(dup.dir.path)
 		}
 		if err != nil {
-			d.fail(t.dir, err)
+			d.fail(dup.dir, err)
 			return err
 		}
 
 		d.cfg.Logger.Warn("Marked duplicate partition directory as stray", "topic", tp.Topic, "partition", tp.Partition,
-			"dir", filepath.Join(t.dir.path, name))
+			"dir", filepath.Join(dup.dir.path, name))
 	}
 	return nil
 }
 
 // openDuplicate opens the remaining directory as Open would have done.
-func (d *Dirs) openDuplicate(t duplicateDir, topicID UUID) error {
-	p := t.partition
-	log, err := openPending(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
+func (d *Dirs) openDuplicate(dup duplicateDir, topicID UUID) error {
+	part := dup.partition
+	log, err := openPending(filepath.Join(part.dir.path, part.tp.String()), commitlog.Options{
 		Env:            &d.env,
-		Config:         d.cfg.logConfig(p.tp),
-		RecoveryPoint:  t.recoveryPoint,
-		LogStartOffset: t.startOffset,
-		CleanShutdown:  t.clean,
-		Adopt:          p.dir.foreign,
+		Config:         d.cfg.logConfig(part.tp),
+		RecoveryPoint:  dup.recoveryPoint,
+		LogStartOffset: dup.startOffset,
+		CleanShutdown:  dup.clean,
+		Adopt:          part.dir.foreign,
 	})
-	p.log = log
-	p.err = err
-	p.topicID = topicID
-	p.idKnown = true
+	part.log = log
+	part.err = err
+	part.topicID = topicID
+	part.idKnown = true
 	if err != nil && !errors.Is(err, commitlog.ErrCorrupt) {
-		d.fail(p.dir, err)
+		d.fail(part.dir, err)
 	}
 
 	d.mu.Lock()
-	d.setLocked(p.tp, p)
+	d.setLocked(part.tp, part)
 	d.mu.Unlock()
 	return err
 }

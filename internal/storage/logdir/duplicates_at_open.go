@@ -12,30 +12,30 @@ import (
 // resolveDuplicateAtOpen handles a partition that exists in two directories. If a crash interrupted a move between its
 // two renames, the move's target is valid. Otherwise the partition was recreated in one directory while the other was
 // offline, and only the metadata can determine which is valid (see duplicates.go).
-func (d *Dirs) resolveDuplicateAtOpen(tp commitlog.TopicPartition, a, b *dataDir) error {
-	marked := func(dd *dataDir) (bool, error) {
-		_, err := d.fs.Stat(filepath.Join(dd.path, tp.String(), movedName))
+func (d *Dirs) resolveDuplicateAtOpen(tp commitlog.TopicPartition, first, second *dataDir) error {
+	marked := func(dir *dataDir) (bool, error) {
+		_, err := d.fs.Stat(filepath.Join(dir.path, tp.String(), movedName))
 		if errors.Is(err, fs.ErrNotExist) {
 			return false, nil
 		}
 		return err == nil, err
 	}
 
-	inA, err := marked(a)
+	firstMarked, err := marked(first)
 	if err != nil {
 		return err
 	}
-	inB, err := marked(b)
+	secondMarked, err := marked(second)
 	switch {
 	case err != nil:
 		return err
-	case inA == inB:
-		d.keepDuplicates(tp, a, b)
+	case firstMarked == secondMarked:
+		d.keepDuplicates(tp, first, second)
 		return nil
-	case inA:
-		return d.keepMoved(tp, a, b)
+	case firstMarked:
+		return d.keepMoved(tp, first, second)
 	}
-	return d.keepMoved(tp, b, a)
+	return d.keepMoved(tp, second, first)
 }
 
 // keepMoved completes an interrupted move. It keeps tp in the target directory, copies its checkpoint entries from the
@@ -77,28 +77,28 @@ func (o *offsets) inherit(from offsets, tp commitlog.TopicPartition) {
 // resumeMoves restarts the moves that the last shutdown interrupted. A copy whose partition is
 // in no other directory is left untouched.
 func (d *Dirs) resumeMoves() {
-	for _, dd := range d.dirs {
-		for _, found := range dd.copies {
-			p := d.partitions[found.tp]
-			path := filepath.Join(dd.path, found.name)
-			if dd.offline() || p == nil || p.log == nil || p.dir.offline() {
+	for _, dir := range d.dirs {
+		for _, found := range dir.copies {
+			part := d.partitions[found.tp]
+			path := filepath.Join(dir.path, found.name)
+			if dir.offline() || part == nil || part.log == nil || part.dir.offline() {
 				d.cfg.Logger.Warn("Ignoring future replica: its partition is unavailable or a data directory is offline", "dir", path)
 				continue
 			}
 
 			// The partial copy is discarded, because a move always starts from the beginning.
 			if err := d.fs.RemoveAll(path); err != nil {
-				d.fail(dd, err)
+				d.fail(dir, err)
 				continue
 			}
-			if p.dir == dd || d.futures.of(found.tp) != nil {
+			if part.dir == dir || d.futures.of(found.tp) != nil {
 				continue // the partition is already here, or another copy has restarted its move
 			}
-			if err := d.beginMove(p, dd); err != nil {
+			if err := d.beginMove(part, dir); err != nil {
 				d.cfg.Logger.Error("Failed to resume partition move", "topic", found.tp.Topic,
-					"partition", found.tp.Partition, "to", dd.path, "err", err)
+					"partition", found.tp.Partition, "to", dir.path, "err", err)
 			}
 		}
-		dd.copies = nil
+		dir.copies = nil
 	}
 }

@@ -14,27 +14,27 @@ func (d *Dirs) Report(l *commitlog.Log, err error) {
 	if !errors.Is(err, commitlog.ErrStorage) || (errors.Is(err, fs.ErrNotExist) && l.Closed()) {
 		return
 	}
-	if dd := d.dirOf(l); dd != nil {
-		d.fail(dd, err)
+	if dir := d.dirOf(l); dir != nil {
+		d.fail(dir, err)
 	}
 }
 
 // fail takes a directory offline permanently: all operations on its logs fail, and OnFailure is called once. As an
 // exception, a file name that is too long affects only its partition.
-func (d *Dirs) fail(dd *dataDir, err error) {
+func (d *Dirs) fail(dir *dataDir, err error) {
 	if errors.Is(err, syscall.ENAMETOOLONG) {
-		d.cfg.Logger.Error("Failed to store partition: its name is too long for the file system", "dir", dd.path, "err", err)
+		d.cfg.Logger.Error("Failed to store partition: its name is too long for the file system", "dir", dir.path, "err", err)
 		return
 	}
 
-	if !dd.failure.CompareAndSwap(nil, &err) {
+	if !dir.failure.CompareAndSwap(nil, &err) {
 		return
 	}
-	d.removeIncarnation(dd)
+	d.removeIncarnation(dir)
 
-	f := Failure{Dir: dd.path, DirectoryID: dd.id, Err: err}
-	for _, p := range d.inDir(dd) {
-		f.Partitions = append(f.Partitions, p.tp)
+	failure := Failure{Dir: dir.path, DirectoryID: dir.id, Err: err}
+	for _, p := range d.inDir(dir) {
+		failure.Partitions = append(failure.Partitions, p.tp)
 		if p.log != nil {
 			p.log.Fail(err)
 			d.forgetDirty(p.log)
@@ -42,6 +42,6 @@ func (d *Dirs) fail(dd *dataDir, err error) {
 	}
 
 	if d.cfg.OnFailure != nil {
-		d.cfg.OnFailure(f)
+		d.cfg.OnFailure(failure)
 	}
 }

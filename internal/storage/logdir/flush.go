@@ -64,8 +64,8 @@ func (d *Dirs) markDirty(l *commitlog.Log) {
 
 // forgetDirty cancels the background work for a log.
 func (d *Dirs) forgetDirty(l *commitlog.Log) {
-	for _, dd := range d.dirs {
-		dd.flusher.forget(l)
+	for _, dir := range d.dirs {
+		dir.flusher.forget(l)
 	}
 
 	d.deletesMu.Lock()
@@ -129,7 +129,7 @@ func (f *flusher) anyDirty() bool {
 
 // overFlushBudget reports whether any directory has more dirty logs than one periodic flush syncs.
 func (d *Dirs) overFlushBudget() bool {
-	return slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.offline() && dd.flusher.overBudget.Load() })
+	return slices.ContainsFunc(d.dirs, func(dir *dataDir) bool { return !dir.offline() && dir.flusher.overBudget.Load() })
 }
 
 // dirtyLog is a log that has had unsynced data since sinceMs.
@@ -138,10 +138,10 @@ type dirtyLog struct {
 	sinceMs int64
 }
 
-// selectDirty returns the dirty logs of dd to sync: those that have reached maxUnflushed or whose flush.ms would expire before the
+// selectDirty returns the dirty logs of dir to sync: those that have reached maxUnflushed or whose flush.ms would expire before the
 // next tick, and up to budget others. A directory with a journal leaves those of the periodic flush to flushPaced.
-func (d *Dirs) selectDirty(dd *dataDir, budget int) (logs []*commitlog.Log) {
-	f, next := dd.flusher, d.now()+flushTick.Milliseconds()
+func (d *Dirs) selectDirty(dir *dataDir, budget int) (logs []*commitlog.Log) {
+	f, nextTickMs := dir.flusher, d.now()+flushTick.Milliseconds()
 	f.mu.Lock()
 	dirty := maps.Clone(f.dirty) // UnflushedBytes locks the log, so it cannot be called under f.mu
 	f.mu.Unlock()
@@ -150,27 +150,27 @@ func (d *Dirs) selectDirty(dd *dataDir, budget int) (logs []*commitlog.Log) {
 	}
 
 	var candidates []dirtyLog
-	for l, sinceMs := range dirty {
+	for log, sinceMs := range dirty {
 		// A log that has moved goes to syncEach, because flushPaced would skip it.
-		if next-sinceMs >= l.Config().FlushMs || l.UnflushedBytes() >= maxUnflushed || (budget > 0 && d.dirOf(l) != dd) {
-			logs = append(logs, l)
+		if nextTickMs-sinceMs >= log.Config().FlushMs || log.UnflushedBytes() >= maxUnflushed || (budget > 0 && d.dirOf(log) != dir) {
+			logs = append(logs, log)
 		} else if budget > 0 {
-			if sinceMs > next {
+			if sinceMs > nextTickMs {
 				sinceMs = 0 // the clock was set back, which must not starve the log
 			}
-			candidates = append(candidates, dirtyLog{l, sinceMs})
+			candidates = append(candidates, dirtyLog{log, sinceMs})
 		}
 	}
 
 	selected := d.mostUrgent(candidates, budget)
 	// flushDue passes flushBudget for the periodic flush. Flush passes a larger budget, and must not be paced.
-	if budget == flushBudget && dd.journal.Load() != nil {
-		dd.journal.toFlush.Store(&pacedFlush{logs: selected})
+	if budget == flushBudget && dir.journal.Load() != nil {
+		dir.journal.toFlush.Store(&pacedFlush{logs: selected})
 		return logs
 	}
 
-	for _, l := range selected {
-		logs = append(logs, l.Log)
+	for _, log := range selected {
+		logs = append(logs, log.Log)
 	}
 	return logs
 }
@@ -185,12 +185,12 @@ func (d *Dirs) mostUrgent(logs []dirtyLog, n int) []dirtyLog {
 
 	replicas := d.replicaLayer()
 	var reserved, others []dirtyLog
-	for _, l := range logs {
-		tp, _ := commitlog.ParseTopicPartition(filepath.Base(l.Dir()))
+	for _, log := range logs {
+		tp, _ := commitlog.ParseTopicPartition(filepath.Base(log.Dir()))
 		if len(reserved) < n/2 && replicas != nil && replicas.OnlyReplica(tp) {
-			reserved = append(reserved, l)
+			reserved = append(reserved, log)
 		} else {
-			others = append(others, l)
+			others = append(others, log)
 		}
 	}
 	return append(reserved, others[:n-len(reserved)]...)
@@ -198,100 +198,100 @@ func (d *Dirs) mostUrgent(logs []dirtyLog, n int) []dirtyLog {
 
 // runFlusher syncs appended data in the background, which shortens recovery after a crash. Its ticker runs only while a
 // log is dirty.
-func (d *Dirs) runFlusher(dd *dataDir) {
-	f := dd.flusher
+func (d *Dirs) runFlusher(dir *dataDir) {
+	state := dir.flusher
 	var tick <-chan time.Time
-	stop := func() {}
-	defer func() { stop() }() // stop changes with each new ticker
+	stopTick := func() {}
+	defer func() { stopTick() }() // stopTick changes with each new ticker
 	for {
 		select {
 		case <-d.stop:
 			return
-		case <-f.rolls:
-			d.syncEach(f, f.drainRolled()) // the recovery points are written at the next tick
+		case <-state.rolls:
+			d.syncEach(state, state.drainRolled()) // the recovery points are written at the next tick
 			continue
 
-		case <-f.wake:
+		case <-state.wake:
 			if tick == nil {
-				tick, stop = d.cfg.NewTicker(flushTick)
-				f.lastMs = d.now()
+				tick, stopTick = d.cfg.NewTicker(flushTick)
+				state.lastMs = d.now()
 			}
 			continue
 		case <-tick:
 		}
 
-		d.flushDue(dd)
-		if !f.anyDirty() {
-			stop()
+		d.flushDue(dir)
+		if !state.anyDirty() {
+			stopTick()
 			tick = nil
 		}
 	}
 }
 
 // flushDue syncs the logs that are due, and others within the budget once per flush interval.
-func (d *Dirs) flushDue(dd *dataDir) {
-	f, now := dd.flusher, d.now()
+func (d *Dirs) flushDue(dir *dataDir) {
+	f, now := dir.flusher, d.now()
 	budget := 0
 	if now-f.lastMs >= d.cfg.FlushInterval.Milliseconds() || now < f.lastMs { // also flush if the clock was set back
 		budget, f.lastMs = flushBudget, now
 	}
 
-	d.flush(dd, d.selectDirty(dd, budget))
+	d.flush(dir, d.selectDirty(dir, budget))
 }
 
 // Flush syncs every log with unsynced bytes and writes the recovery points.
 func (d *Dirs) Flush() {
-	for _, dd := range d.dirs {
-		d.flush(dd, d.selectDirty(dd, math.MaxInt))
+	for _, dir := range d.dirs {
+		d.flush(dir, d.selectDirty(dir, math.MaxInt))
 	}
 }
 
-// flush syncs logs, and checkpoints dd if its recovery points have advanced.
-func (d *Dirs) flush(dd *dataDir, logs []*commitlog.Log) {
-	d.syncEach(dd.flusher, logs)
+// flush syncs logs, and checkpoints dir if its recovery points have advanced.
+func (d *Dirs) flush(dir *dataDir, logs []*commitlog.Log) {
+	d.syncEach(dir.flusher, logs)
 
-	if dd.offline() || !dd.synced.Swap(false) {
+	if dir.offline() || !dir.synced.Swap(false) {
 		return
 	}
-	if err := d.writeRecoveryPoints(dd); err != nil {
-		d.fail(dd, err)
+	if err := d.writeRecoveryPoints(dir); err != nil {
+		d.fail(dir, err)
 	}
 }
 
 // syncEach syncs logs sequentially. The calls for one flusher are serialized, so when it returns, any logs that another
 // goroutine had already taken from the dirty set are synced too.
-func (d *Dirs) syncEach(f *flusher, logs []*commitlog.Log) {
+func (d *Dirs) syncEach(state *flusher, logs []*commitlog.Log) {
 	slices.SortFunc(logs, func(a, b *commitlog.Log) int { return strings.Compare(a.Dir(), b.Dir()) })
-	f.syncMu.Lock()
-	defer f.syncMu.Unlock()
+	state.syncMu.Lock()
+	defer state.syncMu.Unlock()
 
-	for _, l := range logs {
+	for _, log := range logs {
 		if sched.Closed(d.stop) {
 			return // Close syncs the remaining logs
 		}
-		dd := d.dirOf(l)
+		dir := d.dirOf(log)
 		switch {
-		case dd.offline():
-			d.forgetDirty(l)
-		case dd.flusher != f: // the log has moved to another directory
-			f.forget(l)
-			d.markDirty(l)
+		case dir.offline():
+			d.forgetDirty(log)
+		case dir.flusher != state: // the log has moved to another directory
+			state.forget(log)
+			d.markDirty(log)
 		default:
-			if err := d.flushLog(dd, l); err != nil && !isClosed(err) {
-				d.fail(dd, err)
+			if err := d.flushLog(dir, log); err != nil && !isClosed(err) {
+				d.fail(dir, err)
 			}
 		}
 	}
 }
 
-// flushLog syncs a log of dd, and leaves it to flush to checkpoint the new recovery point.
-func (d *Dirs) flushLog(dd *dataDir, l *commitlog.Log) error {
-	dd.flusher.begin(l, d.now())
+// flushLog syncs a log of dir, and leaves it to flush to checkpoint the new recovery point.
+func (d *Dirs) flushLog(dir *dataDir, l *commitlog.Log) error {
+	dir.flusher.begin(l, d.now())
 	begin := time.Now()
 	err := l.Flush()
 	d.cfg.FlushTimes.Observe(time.Since(begin))
 	if err == nil {
-		dd.synced.Store(true)
+		dir.synced.Store(true)
 	}
 	return err
 }
@@ -299,21 +299,21 @@ func (d *Dirs) flushLog(dd *dataDir, l *commitlog.Log) error {
 // dirOf returns the data directory that contains the files of l, or nil. It changes when the log is moved.
 func (d *Dirs) dirOf(l *commitlog.Log) *dataDir { return d.parentOf(l.Dir()) }
 
-// parentOf returns the data directory that contains the log directory dir, or nil.
-func (d *Dirs) parentOf(dir string) *dataDir {
-	parent := filepath.Dir(dir)
-	for _, dd := range d.dirs {
-		if filepath.Clean(dd.path) == parent {
-			return dd
+// parentOf returns the data directory that contains logDir, or nil.
+func (d *Dirs) parentOf(logDir string) *dataDir {
+	parent := filepath.Dir(logDir)
+	for _, dir := range d.dirs {
+		if filepath.Clean(dir.path) == parent {
+			return dir
 		}
 	}
 	return nil
 }
 
-// inDir returns the partitions of dd in checkpoint order. The caller must not modify the slice.
-func (d *Dirs) inDir(dd *dataDir) []*partition {
+// inDir returns the partitions of dir in checkpoint order. The caller must not modify the slice.
+func (d *Dirs) inDir(dir *dataDir) []*partition {
 	d.mu.RLock()
-	ordered := dd.ordered
+	ordered := dir.ordered
 	d.mu.RUnlock()
 	if ordered != nil {
 		return ordered
@@ -323,12 +323,12 @@ func (d *Dirs) inDir(dd *dataDir) []*partition {
 	defer d.mu.Unlock()
 	ordered = []*partition{} // not nil, so that the result for an empty directory is cached too
 	for _, p := range d.partitions {
-		if p.dir == dd {
+		if p.dir == dir {
 			ordered = append(ordered, p)
 		}
 	}
 	slices.SortFunc(ordered, compare)
-	dd.ordered = ordered
+	dir.ordered = ordered
 	return ordered
 }
 
@@ -345,57 +345,57 @@ func (d *Dirs) setLocked(tp commitlog.TopicPartition, p *partition) {
 	p.dir.ordered = nil
 }
 
-// writeRecoveryPoints rewrites the recovery point checkpoint of dd. Logs that have never been flushed have no entry.
-func (d *Dirs) writeRecoveryPoints(dd *dataDir) error {
-	dd.checkpointMu.Lock()
-	defer dd.checkpointMu.Unlock()
-	partitions := d.inDir(dd) // under the lock, so that the value of a replaced log never overwrites a newer one
+// writeRecoveryPoints rewrites the recovery point checkpoint of dir. Logs that have never been flushed have no entry.
+func (d *Dirs) writeRecoveryPoints(dir *dataDir) error {
+	dir.checkpointMu.Lock()
+	defer dir.checkpointMu.Unlock()
+	partitions := d.inDir(dir) // under the lock, so that the value of a replaced log never overwrites a newer one
 
-	var c checkpoint
+	var rows checkpoint
 	points := make([]int64, len(partitions))
-	for i, p := range partitions {
-		point := p.written // a damaged log keeps its checkpointed value
-		if p.log != nil {
-			point, _ = p.log.Checkpoints()
+	for i, part := range partitions {
+		point := part.written // a damaged log keeps its checkpointed value
+		if part.log != nil {
+			point, _ = part.log.Checkpoints()
 		}
 		points[i] = point
 		if point > 0 {
-			c.add(p.tp, point)
+			rows.add(part.tp, point)
 		}
 	}
-	if dd.journal.listed.Load() {
-		c.add(journalRow, 0)
+	if dir.journal.listed.Load() {
+		rows.add(journalRow, 0)
 	}
 
-	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, recoveryPointName), c.bytes()); err != nil {
+	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dir.path, recoveryPointName), rows.bytes()); err != nil {
 		return err
 	}
-	for i, p := range partitions {
-		p.written = points[i]
+	for i, part := range partitions {
+		part.written = points[i]
 	}
 	return nil
 }
 
-// lowerRecoveryPoint ensures that the checkpointed recovery point of the log in dir, which is about to be truncated, is
+// lowerRecoveryPoint ensures that the checkpointed recovery point of the log in logDir, which is about to be truncated, is
 // at most offset. It is called with that log's mutex held.
-func (d *Dirs) lowerRecoveryPoint(dir string, offset int64) error {
-	p := d.partitionAt(dir)
+func (d *Dirs) lowerRecoveryPoint(logDir string, offset int64) error {
+	p := d.partitionAt(logDir)
 	if p == nil {
 		return nil
 	}
 
 	p.dir.checkpointMu.Lock()
-	fine := p.written <= offset
+	lowEnough := p.written <= offset
 	p.dir.checkpointMu.Unlock()
-	if fine {
+	if lowEnough {
 		return nil
 	}
 	return d.writeRecoveryPoints(p.dir)
 }
 
-// partitionAt returns the partition whose log is in dir, or nil.
-func (d *Dirs) partitionAt(dir string) *partition {
-	tp, ok := commitlog.ParseTopicPartition(filepath.Base(dir))
+// partitionAt returns the partition whose log is in logDir, or nil.
+func (d *Dirs) partitionAt(logDir string) *partition {
+	tp, ok := commitlog.ParseTopicPartition(filepath.Base(logDir))
 	if !ok {
 		return nil
 	}

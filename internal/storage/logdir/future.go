@@ -107,34 +107,34 @@ func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
 
 	defer d.lockPartition(tp)()
 	d.mu.RLock()
-	p := d.partitions[tp]
+	part := d.partitions[tp]
 	d.mu.RUnlock()
 	switch {
-	case p == nil:
+	case part == nil:
 		d.futures.prefer(tp, target)
 		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
-	case p.dir.offline():
+	case part.dir.offline():
 		return fmt.Errorf("%s: %w", tp, ErrOffline)
-	case p.err != nil:
-		return p.err
+	case part.err != nil:
+		return part.err
 	}
 
-	if f := d.futures.of(tp); f != nil {
-		if f.dir == target {
+	if move := d.futures.of(tp); move != nil {
+		if move.dir == target {
 			return nil
 		}
-		d.cancelMove(f)
+		d.cancelMove(move)
 	}
-	if p.dir == target {
+	if part.dir == target {
 		return nil
 	}
 
-	for _, dd := range d.dirs {
-		if dd.offline() {
-			return fmt.Errorf("%s: %w", dd.path, ErrOffline)
+	for _, dir := range d.dirs {
+		if dir.offline() {
+			return fmt.Errorf("%s: %w", dir.path, ErrOffline)
 		}
 	}
-	return d.beginMove(p, target)
+	return d.beginMove(part, target)
 }
 
 // AbsolutePath returns the path of a data directory as clients see it, even if log.dirs is relative.
@@ -146,22 +146,22 @@ func AbsolutePath(path string) string {
 }
 
 func (d *Dirs) dirAt(path string) *dataDir {
-	for _, dd := range d.dirs {
-		if AbsolutePath(dd.path) == AbsolutePath(path) {
-			return dd
+	for _, dir := range d.dirs {
+		if AbsolutePath(dir.path) == AbsolutePath(path) {
+			return dir
 		}
 	}
 	return nil
 }
 
 // beginMove creates the directory of a future replica. runMover copies the log.
-func (d *Dirs) beginMove(p *partition, target *dataDir) error {
-	topicID, err := d.TopicID(p.tp)
+func (d *Dirs) beginMove(part *partition, target *dataDir) error {
+	topicID, err := d.TopicID(part.tp)
 	if err != nil {
 		return err
 	}
 
-	name := retiredName(p.tp, d.cfg.NewID(), futureSuffix)
+	name := retiredName(part.tp, d.cfg.NewID(), futureSuffix)
 	path := filepath.Join(target.path, name)
 	err = d.fs.MkdirAll(path, 0o750)
 	if err == nil {
@@ -175,44 +175,44 @@ func (d *Dirs) beginMove(p *partition, target *dataDir) error {
 		return fmt.Errorf("%s: %w", target.path, ErrOffline)
 	}
 
-	f := &future{tp: p.tp, dir: target, name: name, cancel: make(chan struct{})}
-	f.copy = commitlog.NewFuture(p.log, path, func(bytes int) error {
-		if !d.throttle(d.futures.limiter, bytes, f.cancel) {
+	move := &future{tp: part.tp, dir: target, name: name, cancel: make(chan struct{})}
+	move.copy = commitlog.NewFuture(part.log, path, func(bytes int) error {
+		if !d.throttle(d.futures.limiter, bytes, move.cancel) {
 			return errMoveEnded
 		}
 		// The move pauses while the target's disk is full.
 		for !d.cfg.Admit(filepath.Clean(target.path), bytes) {
-			if !d.pause(maxThrottlePause, f.cancel) {
+			if !d.pause(maxThrottlePause, move.cancel) {
 				return errMoveEnded
 			}
 		}
 		return nil
 	})
 
-	d.futures.add(f)
-	d.cfg.Logger.Info("Moving partition to another data directory", "topic", p.tp.Topic,
-		"partition", p.tp.Partition, "from", p.dir.path, "to", target.path)
+	d.futures.add(move)
+	d.cfg.Logger.Info("Moving partition to another data directory", "topic", part.tp.Topic,
+		"partition", part.tp.Partition, "from", part.dir.path, "to", target.path)
 	return nil
 }
 
 // cancelMove cancels a move and schedules the removal of its directory, as for a deleted
 // partition.
-func (d *Dirs) cancelMove(f *future) {
-	d.futures.forget(f)
-	if f.dir.offline() {
+func (d *Dirs) cancelMove(move *future) {
+	d.futures.forget(move)
+	if move.dir.offline() {
 		return
 	}
 
-	name := retiredName(f.tp, d.cfg.NewID(), deleteSuffix)
-	err := d.fs.Rename(filepath.Join(f.dir.path, f.name), filepath.Join(f.dir.path, name))
+	name := retiredName(move.tp, d.cfg.NewID(), deleteSuffix)
+	err := d.fs.Rename(filepath.Join(move.dir.path, move.name), filepath.Join(move.dir.path, name))
 	if err == nil {
-		err = d.fs.SyncDir(f.dir.path)
+		err = d.fs.SyncDir(move.dir.path)
 	}
 	if err != nil {
-		d.fail(f.dir, err)
+		d.fail(move.dir, err)
 		return
 	}
-	f.dir.removeLater(name, d.now()+d.cfg.logConfig(f.tp).FileDeleteDelayMs)
+	move.dir.removeLater(name, d.now()+d.cfg.logConfig(move.tp).FileDeleteDelayMs)
 }
 
 // of returns the move of a partition, or nil.
@@ -270,11 +270,11 @@ func (s *futures) release(f *future) {
 }
 
 // prefer records the preferred directory for a partition that does not exist yet.
-func (s *futures) prefer(tp commitlog.TopicPartition, dd *dataDir) {
+func (s *futures) prefer(tp commitlog.TopicPartition, dir *dataDir) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, known := s.preferred[tp]; known || len(s.preferred) < maxPreferences {
-		s.preferred[tp] = dd
+		s.preferred[tp] = dir
 	}
 }
 
@@ -282,10 +282,10 @@ func (s *futures) prefer(tp commitlog.TopicPartition, dd *dataDir) {
 func (s *futures) removePreferred(tp commitlog.TopicPartition) *dataDir {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	dd := s.preferred[tp]
+	dir := s.preferred[tp]
 	delete(s.preferred, tp)
-	if dd != nil && dd.offline() {
+	if dir != nil && dir.offline() {
 		return nil
 	}
-	return dd
+	return dir
 }

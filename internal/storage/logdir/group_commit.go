@@ -55,15 +55,15 @@ type commitRequest struct {
 
 // SyncSoon makes all data committed to a log durable (see commitlog.Log.DurableEnd), and then notifies the waiter. If the log is not
 // in an online directory, it reports ErrOffline immediately.
-func (d *Dirs) SyncSoon(l *commitlog.Log, to Waiter) {
-	dd := d.dirOf(l)
-	if dd == nil || dd.offline() || !dd.commits.enqueue(d, dd, commitRequest{l, to}) {
-		to.Synced(ErrOffline)
+func (d *Dirs) SyncSoon(l *commitlog.Log, waiter Waiter) {
+	dir := d.dirOf(l)
+	if dir == nil || dir.offline() || !dir.commits.enqueue(d, dir, commitRequest{l, waiter}) {
+		waiter.Synced(ErrOffline)
 	}
 }
 
 // enqueue queues a request. It returns false after shutdown.
-func (g *groupCommit) enqueue(d *Dirs, dd *dataDir, r commitRequest) bool {
+func (g *groupCommit) enqueue(d *Dirs, dir *dataDir, req commitRequest) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.stopped {
@@ -78,11 +78,11 @@ func (g *groupCommit) enqueue(d *Dirs, dd *dataDir, r commitRequest) bool {
 		g.copied = map[*commitlog.Log]commitlog.Tail{}
 		g.buf = make([]byte, maxJournaledBytes)
 		if d.steps == nil {
-			d.commitWg.Go(func() { d.runCommits(dd) })
+			d.commitWg.Go(func() { d.runCommits(dir) })
 		}
 	}
 
-	g.next = append(g.next, r)
+	g.next = append(g.next, req)
 	sched.Notify(g.wake)
 	return true
 }
@@ -98,24 +98,24 @@ func (g *groupCommit) drain(old []commitRequest) []commitRequest {
 }
 
 // runCommits runs a sync round whenever there are requests, until Close.
-func (d *Dirs) runCommits(dd *dataDir) {
-	g := &dd.commits
+func (d *Dirs) runCommits(dir *dataDir) {
+	commits := &dir.commits
 	var round []commitRequest
 	for {
 		select {
 		case <-d.stop:
-			d.endCommits(dd)
+			d.endCommits(dir)
 			return
-		case <-g.wake:
+		case <-commits.wake:
 		}
-		round = g.drain(round)
-		d.commit(dd, round)
+		round = commits.drain(round)
+		d.commit(dir, round)
 	}
 }
 
 // endCommits stops accepting requests and fails the pending ones.
-func (d *Dirs) endCommits(dd *dataDir) {
-	g := &dd.commits
+func (d *Dirs) endCommits(dir *dataDir) {
+	g := &dir.commits
 	g.mu.Lock()
 	g.stopped = true
 	g.mu.Unlock()
@@ -125,111 +125,112 @@ func (d *Dirs) endCommits(dd *dataDir) {
 }
 
 // commit serves the requests of one round.
-func (d *Dirs) commit(dd *dataDir, round []commitRequest) {
-	g, j := &dd.commits, dd.journal.Load()
+func (d *Dirs) commit(dir *dataDir, round []commitRequest) {
+	commits, jrnl := &dir.commits, dir.journal.Load()
 	frameBytes := 0
-	for _, r := range round {
+	for _, req := range round {
 		// One copy serves all requests for a log, because they were made before the round began.
-		_, copied := g.copied[r.log]
-		if !copied && j != nil && r.log.UnflushedBytes() < maxDeferredBytes {
+		_, copied := commits.copied[req.log]
+		if !copied && jrnl != nil && req.log.UnflushedBytes() < maxDeferredBytes {
 			var tail commitlog.Tail
-			tail, copied = r.log.CopyTail(g.buf, func(t commitlog.Tail, batches []byte) bool {
+			tail, copied = req.log.CopyTail(commits.buf, func(t commitlog.Tail, batches []byte) bool {
 				frameBytes += len(batches)
 				// The log may have moved to another directory since the request.
-				return d.dirOf(r.log) == dd && j.Add(filepath.Base(r.log.Dir()), t.From, t.End, batches)
+				return d.dirOf(req.log) == dir && jrnl.Add(filepath.Base(req.log.Dir()), t.From, t.End, batches)
 			})
 			if copied {
-				g.copied[r.log] = tail
+				commits.copied[req.log] = tail
 			}
 		}
 		if !copied {
-			d.syncDirectly(dd, r)
+			d.syncDirectly(dir, req)
 			continue
 		}
 
-		g.framed = append(g.framed, r)
+		commits.framed = append(commits.framed, req)
 		if frameBytes >= maxFrameBytes {
-			d.commitFrame(dd, j, frameBytes)
+			d.commitFrame(dir, jrnl, frameBytes)
 			frameBytes = 0
 		}
 	}
-	d.commitFrame(dd, j, frameBytes)
+	d.commitFrame(dir, jrnl, frameBytes)
 }
 
-// commitFrame makes the copied tails durable and notifies their waiters. bytes is 0 if no batches were added, and j may then be nil.
-func (d *Dirs) commitFrame(dd *dataDir, j *journal.Journal, bytes int) {
-	g := &dd.commits
+// commitFrame makes the copied tails durable and notifies their waiters. bytes is 0 if no batches were added, in which
+// case jrnl may be nil.
+func (d *Dirs) commitFrame(dir *dataDir, jrnl *journal.Journal, bytes int) {
+	commits := &dir.commits
 	var err error
 	if bytes > 0 {
 		begin := time.Now()
-		err = j.Commit()
+		err = jrnl.Commit()
 		d.cfg.FlushTimes.Observe(time.Since(begin))
 	}
 
 	if err != nil {
-		d.fail(dd, err)
+		d.fail(dir, err)
 		err = fmt.Errorf("%w: %w", commitlog.ErrStorage, err)
 	}
 
-	for _, r := range g.framed {
-		if err == nil && !r.log.MarkJournaled(g.copied[r.log]) {
-			d.syncDirectly(dd, r) // the log has been truncated since its tail was copied
+	for _, req := range commits.framed {
+		if err == nil && !req.log.MarkJournaled(commits.copied[req.log]) {
+			d.syncDirectly(dir, req) // the log has been truncated since its tail was copied
 		} else {
-			r.to.Synced(err)
+			req.to.Synced(err)
 		}
 	}
 
-	clear(g.copied)
-	clear(g.framed)
-	g.framed = g.framed[:0]
+	clear(commits.copied)
+	clear(commits.framed)
+	commits.framed = commits.framed[:0]
 }
 
 // syncDirectly serves a request with a sync of the log itself.
-func (d *Dirs) syncDirectly(dd *dataDir, r commitRequest) {
-	g := &dd.commits
-	g.mu.Lock()
-	waiters, running := g.direct[r.log]
-	g.direct[r.log] = append(waiters, r.to)
-	g.mu.Unlock()
+func (d *Dirs) syncDirectly(dir *dataDir, req commitRequest) {
+	commits := &dir.commits
+	commits.mu.Lock()
+	waiters, running := commits.direct[req.log]
+	commits.direct[req.log] = append(waiters, req.to)
+	commits.mu.Unlock()
 
 	switch {
 	case running: // that sync either covers the request or queues it again
 	case d.steps != nil:
-		d.runDirectSync(dd, r.log)
+		d.runDirectSync(dir, req.log)
 	default:
-		d.commitWg.Go(func() { d.runDirectSync(dd, r.log) })
+		d.commitWg.Go(func() { d.runDirectSync(dir, req.log) })
 	}
 }
 
 // runDirectSync syncs a log and notifies the waiters that were registered before the sync began.
-func (d *Dirs) runDirectSync(dd *dataDir, l *commitlog.Log) {
-	g := &dd.commits
-	g.threads <- struct{}{}
-	g.mu.Lock()
-	covered := g.direct[l]
-	g.direct[l] = nil
-	g.mu.Unlock()
+func (d *Dirs) runDirectSync(dir *dataDir, log *commitlog.Log) {
+	commits := &dir.commits
+	commits.threads <- struct{}{}
+	commits.mu.Lock()
+	covered := commits.direct[log]
+	commits.direct[log] = nil
+	commits.mu.Unlock()
 
 	err := commitlog.ErrClosed
 	if !sched.Closed(d.stop) {
 		begin := time.Now()
-		err = l.Sync()
+		err = log.Sync()
 		d.cfg.FlushTimes.Observe(time.Since(begin))
 	}
-	<-g.threads
+	<-commits.threads
 	if err != nil && !isClosed(err) {
-		d.fail(d.dirOf(l), err)
+		d.fail(d.dirOf(log), err)
 	}
 
 	// These waiters arrived during the sync, which may have missed their records.
-	g.mu.Lock()
-	later := g.direct[l]
-	delete(g.direct, l)
-	g.mu.Unlock()
-	for _, to := range later {
-		d.SyncSoon(l, to)
+	commits.mu.Lock()
+	later := commits.direct[log]
+	delete(commits.direct, log)
+	commits.mu.Unlock()
+	for _, waiter := range later {
+		d.SyncSoon(log, waiter)
 	}
-	for _, to := range covered {
-		to.Synced(err)
+	for _, waiter := range covered {
+		waiter.Synced(err)
 	}
 }

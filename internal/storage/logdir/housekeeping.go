@@ -48,19 +48,19 @@ func newHousekeeper(d *Dirs) housekeeper {
 func (h *housekeeper) runOnce(nowMs int64) {
 	d := h.d
 	anyFull := false
-	for _, dd := range d.dirs {
-		if dd.offline() {
+	for _, dir := range d.dirs {
+		if dir.offline() {
 			continue
 		}
-		if d.full(dd) { // free up space first, because the checkpoint needs it
+		if d.full(dir) { // free up space first, because the checkpoint needs it
 			anyFull = true
-			d.removeDue(dd, math.MaxInt64)
+			d.removeDue(dir, math.MaxInt64)
 		}
-		if err := d.checkpoint(dd); err != nil {
-			d.fail(dd, err)
+		if err := d.checkpoint(dir); err != nil {
+			d.fail(dir, err)
 			continue
 		}
-		d.removeDue(dd, nowMs)
+		d.removeDue(dir, nowMs)
 	}
 
 	h.quiesceIdle(nowMs)
@@ -79,8 +79,8 @@ func (h *housekeeper) runOnce(nowMs int64) {
 }
 
 func (d *Dirs) expireProducers(uptimeMs int64) {
-	for _, dd := range d.dirs {
-		for _, p := range d.inDir(dd) {
+	for _, dir := range d.dirs {
+		for _, p := range d.inDir(dir) {
 			if p.log != nil && !p.log.Unused() {
 				p.log.ExpireProducers(uptimeMs)
 			}
@@ -90,8 +90,8 @@ func (d *Dirs) expireProducers(uptimeMs int64) {
 
 // quiesceIdle releases the memory and file descriptors of idle logs.
 func (h *housekeeper) quiesceIdle(nowMs int64) {
-	for _, dd := range h.d.dirs {
-		for _, l := range dd.flusher.drainIdle(nowMs - idleAfterMs) {
+	for _, dir := range h.d.dirs {
+		for _, l := range dir.flusher.drainIdle(nowMs - idleAfterMs) {
 			if err := l.Quiesce(); err != nil {
 				h.d.Report(l, err)
 			}
@@ -107,28 +107,28 @@ func (d *Dirs) Retain(nowMs int64) {
 	d.mu.RUnlock()
 
 	late := int32(0)
-	for _, dd := range d.dirs {
-		for _, p := range d.inDir(dd) {
-			if dd.offline() || d.stopping() {
+	for _, dir := range d.dirs {
+		for _, part := range d.inDir(dir) {
+			if dir.offline() || d.stopping() {
 				break
 			}
-			if p.log == nil || p.log.Unused() {
+			if part.log == nil || part.log.Unused() {
 				continue
 			}
 
-			d.reportCorrupt(p.tp, p.log.CheckFiles())
-			done, err := retain(p, watermarks, nowMs)
-			d.logRetained(p, &done)
-			if d.logLate(p, nowMs) {
+			d.reportCorrupt(part.tp, part.log.CheckFiles())
+			result, err := retain(part, watermarks, nowMs)
+			d.logRetained(part, &result)
+			if d.logLate(part, nowMs) {
 				late++
 			}
 			if err != nil {
-				d.Report(p.log, err)
-				d.reportCorrupt(p.tp, err)
+				d.Report(part.log, err)
+				d.reportCorrupt(part.tp, err)
 			}
 
-			if len(done.Deleted) > 0 && shortened != nil {
-				shortened(p.tp)
+			if len(result.Deleted) > 0 && shortened != nil {
+				shortened(part.tp)
 			}
 		}
 	}
@@ -155,58 +155,58 @@ func retain(
 	return p.log.EnforceRetention(nowMs, highWatermark)
 }
 
-// checkpoint writes the start offsets and high watermarks of dd.
-func (d *Dirs) checkpoint(dd *dataDir) error {
+// checkpoint writes the start offsets and high watermarks of dir.
+func (d *Dirs) checkpoint(dir *dataDir) error {
 	d.mu.RLock()
 	watermarks := d.watermarks
 	d.mu.RUnlock()
 
-	if err := d.writeStartOffsets(dd); err != nil {
+	if err := d.writeStartOffsets(dir); err != nil {
 		return err
 	}
 
-	var marks checkpoint
-	for _, p := range d.inDir(dd) {
+	var rows checkpoint
+	for _, part := range d.inDir(dir) {
 		// A log that is being marked as stray must lose its entry before its directory is renamed; see MarkStray.
-		if p.log == nil || p.stray.Load() {
+		if part.log == nil || part.stray.Load() {
 			continue
 		}
 		// Querying the high watermark of an unloaded log would load it, and the value cannot have changed.
-		if watermarks != nil && p.log.Loaded() {
-			if hw, ok := watermarks(p.tp); ok {
-				marks.add(p.tp, hw)
+		if watermarks != nil && part.log.Loaded() {
+			if hw, ok := watermarks(part.tp); ok {
+				rows.add(part.tp, hw)
 				continue
 			}
 		}
-		if p.watermark != commitlog.Unknown {
-			marks.add(p.tp, p.watermark)
+		if part.watermark != commitlog.Unknown {
+			rows.add(part.tp, part.watermark)
 		}
 	}
-	return d.replace(dd, highWatermarkName, &marks)
+	return d.replace(dir, highWatermarkName, &rows)
 }
 
 // replace writes a checkpoint file if its content has changed.
-func (d *Dirs) replace(dd *dataDir, name string, c *checkpoint) error {
-	dd.checkpointMu.Lock()
-	defer dd.checkpointMu.Unlock()
-	return d.replaceLocked(dd, name, c)
+func (d *Dirs) replace(dir *dataDir, name string, rows *checkpoint) error {
+	dir.checkpointMu.Lock()
+	defer dir.checkpointMu.Unlock()
+	return d.replaceLocked(dir, name, rows)
 }
 
-func (d *Dirs) replaceLocked(dd *dataDir, name string, c *checkpoint) error {
-	data := c.bytes()
+func (d *Dirs) replaceLocked(dir *dataDir, name string, rows *checkpoint) error {
+	data := rows.bytes()
 	sum := maphash.Bytes(contentSeed, data)
-	if last, ok := dd.last[name]; ok && last == sum {
+	if last, ok := dir.last[name]; ok && last == sum {
 		return nil
 	}
 
-	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, name), data); err != nil {
+	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dir.path, name), data); err != nil {
 		return err
 	}
 
-	if dd.last == nil {
-		dd.last = map[string]uint64{}
+	if dir.last == nil {
+		dir.last = map[string]uint64{}
 	}
-	dd.last[name] = sum
+	dir.last[name] = sum
 	return nil
 }
 

@@ -24,21 +24,21 @@ func isFatal(err error) bool {
 // openDataDir locks a directory and validates its identity. An ordinary error means that the directory starts offline;
 // a fatalError means that the node must not start. The directory is returned even with an error, and may hold the lock.
 func openDataDir(fsys vfs.FS, path string, cfg *Config) (*dataDir, error) {
-	dd := &dataDir{path: path, flusher: newFlusher()}
+	dir := &dataDir{path: path, flusher: newFlusher()}
 	unsynced, err := vfs.MakeDir(fsys, path)
 	if err != nil {
-		return dd, err
+		return dir, err
 	}
 
 	lock, err := fsys.Lock(filepath.Join(path, lockName))
 	if errors.Is(err, vfs.ErrLocked) {
-		return dd, fatalError{fmt.Errorf("the data directory %s is used by another process: %w", path, err)}
+		return dir, fatalError{fmt.Errorf("the data directory %s is used by another process: %w", path, err)}
 	}
 	if err != nil {
-		return dd, err
+		return dir, err
 	}
-	dd.lock = lock
-	return dd, dd.identify(fsys, cfg, unsynced)
+	dir.lock = lock
+	return dir, dir.identify(fsys, cfg, unsynced)
 }
 
 // unlock releases the directory's lock.
@@ -56,39 +56,39 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 		return fatalError{err}
 	}
 
-	m, err := ReadMetaProperties(fsys, dd.path)
+	meta, err := ReadMetaProperties(fsys, dd.path)
 	isNew := errors.Is(err, ErrNotFormatted)
 	switch {
 	case isNew:
 		if err := dd.mayFormat(fsys, cfg, err); err != nil {
 			return err
 		}
-		m = MetaProperties{NodeID: cfg.NodeID, ClusterID: cfg.ClusterID}
+		meta = MetaProperties{NodeID: cfg.NodeID, ClusterID: cfg.ClusterID}
 	case err != nil:
 		return err
 	}
-	if err := m.check(dd.path, cfg); err != nil {
+	if err := meta.check(dd.path, cfg); err != nil {
 		return fatalError{err}
 	}
 
 	if isNew {
-		m.Version, m.DirectoryID = 1, NewDirectoryID(cfg.NewID)
-		dd.id, dd.replaced = m.DirectoryID, true // a new directory has none of an earlier process's records
-		return dd.format(fsys, m, unsynced)
+		meta.Version, meta.DirectoryID = 1, NewDirectoryID(cfg.NewID)
+		dd.id, dd.replaced = meta.DirectoryID, true // a new directory has none of an earlier process's records
+		return dd.format(fsys, meta, unsynced)
 	}
 
-	if m.DirectoryID == (UUID{}) {
-		m.DirectoryID = NewDirectoryID(cfg.NewID)
-		if err := WriteMetaProperties(fsys, dd.path, m); err != nil {
+	if meta.DirectoryID == (UUID{}) {
+		meta.DirectoryID = NewDirectoryID(cfg.NewID)
+		if err := WriteMetaProperties(fsys, dd.path, meta); err != nil {
 			return err
 		}
 	}
-	dd.id = m.DirectoryID
+	dd.id = meta.DirectoryID
 	return nil
 }
 
 // format writes the identity of a new directory.
-func (dd *dataDir) format(fsys vfs.FS, m MetaProperties, unsynced []string) error {
+func (dd *dataDir) format(fsys vfs.FS, meta MetaProperties, unsynced []string) error {
 	// Write an empty checkpoint, so that from now on a missing file means that it was lost, not that nothing was ever
 	// flushed. WriteMetaProperties syncs the directory for both files.
 	if err := vfs.ReplaceFile(fsys, filepath.Join(dd.path, recoveryPointName), new(checkpoint).bytes()); err != nil {
@@ -104,7 +104,7 @@ func (dd *dataDir) format(fsys vfs.FS, m MetaProperties, unsynced []string) erro
 		}
 	}
 
-	return WriteMetaProperties(fsys, dd.path, m)
+	return WriteMetaProperties(fsys, dd.path, meta)
 }
 
 // mayFormat returns an error unless a directory without meta.properties may be formatted. If it contains logs, the file

@@ -39,11 +39,11 @@ func readIncarnation(fsys vfs.FS, dir string) (*incarnation, error) {
 		return nil, err
 	}
 
-	in := new(incarnation)
-	if json.Unmarshal(b, in) != nil || in.Version != 1 || in.BrokerEpoch < 0 {
+	previous := new(incarnation)
+	if json.Unmarshal(b, previous) != nil || previous.Version != 1 || previous.BrokerEpoch < 0 {
 		return nil, nil
 	}
-	return in, nil
+	return previous, nil
 }
 
 // Registered records the broker epoch of this process, and whether records are synced before they are acknowledged from
@@ -51,16 +51,16 @@ func readIncarnation(fsys vfs.FS, dir string) (*incarnation, error) {
 func (d *Dirs) Registered(epoch int64, fsync bool) error {
 	d.SetBrokerEpoch(epoch)
 	var errs []error
-	for _, dd := range d.dirs {
-		if dd.offline() {
+	for _, dir := range d.dirs {
+		if dir.offline() {
 			continue
 		}
-		b, err := json.Marshal(incarnation{Version: 1, BrokerEpoch: epoch, Machine: dd.machine, Files: dd.files, Fsync: fsync})
+		b, err := json.Marshal(incarnation{Version: 1, BrokerEpoch: epoch, Machine: dir.machine, Files: dir.files, Fsync: fsync})
 		if err == nil {
-			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, incarnationName), b)
+			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dir.path, incarnationName), b)
 		}
 		if err != nil {
-			d.fail(dd, err)
+			d.fail(dir, err)
 			errs = append(errs, err)
 		}
 	}
@@ -78,25 +78,25 @@ func (d *Dirs) SetBrokerEpoch(epoch int64) {
 // acknowledged, and UnknownBrokerEpoch otherwise. This is guaranteed if that process shut down cleanly or synced before
 // acknowledging. It is also guaranteed if the process crashed without an OS restart and SyncAll has since synced its
 // writes.
-func (d *Dirs) intactSince(dd *dataDir) int64 {
-	last := dd.previous
-	if dd.offline() || dd.replaced {
+func (d *Dirs) intactSince(dir *dataDir) int64 {
+	previous := dir.previous
+	if dir.offline() || dir.replaced {
 		return UnknownBrokerEpoch
 	}
 
-	for _, p := range d.inDir(dd) {
-		if p.lostRecords(!dd.clean && last != nil && (!last.Fsync || dd.sameBoot())) {
+	for _, p := range d.inDir(dir) {
+		if p.lostRecords(!dir.clean && previous != nil && (!previous.Fsync || dir.sameBoot())) {
 			return UnknownBrokerEpoch
 		}
 	}
 
 	switch {
-	case dd.clean:
-		return dd.brokerEpoch
-	case last == nil || (!last.Fsync && (!dd.allSynced || last.Machine == "" || last.Machine != dd.machine)):
+	case dir.clean:
+		return dir.brokerEpoch
+	case previous == nil || (!previous.Fsync && (!dir.allSynced || previous.Machine == "" || previous.Machine != dir.machine)):
 		return UnknownBrokerEpoch
 	}
-	return last.BrokerEpoch
+	return previous.BrokerEpoch
 }
 
 // keptWrites reports whether all writes of the previous process have survived, because it synced them or the machine kept running.
@@ -107,40 +107,40 @@ func (dd *dataDir) sameBoot() bool {
 	return dd.previous != nil && dd.previous.Machine != "" && dd.previous.Machine == dd.machine
 }
 
-// checkReplaced detects whether files in dd were deleted or restored from a copy, which invalidates its clean shutdown
+// checkReplaced detects whether files in dir were deleted or restored from a copy, which invalidates its clean shutdown
 // and incarnation files. It runs after all partitions have been found.
-func (d *Dirs) checkReplaced(dd *dataDir) error {
-	info, err := d.fs.Stat(filepath.Join(dd.path, metaName))
+func (d *Dirs) checkReplaced(dir *dataDir) error {
+	info, err := d.fs.Stat(filepath.Join(dir.path, metaName))
 	if err != nil {
 		return err
 	}
-	dd.files = vfs.FileIdentity(info)
+	dir.files = vfs.FileIdentity(info)
 
 	switch {
-	case dd.clean:
+	case dir.clean:
 		// A clean shutdown leaves a recovery point checkpoint, and an incarnation file with the same epoch.
-		dd.replaced = dd.replaced || dd.recoveryPoints == nil || (dd.previous != nil && dd.previous.BrokerEpoch != dd.brokerEpoch)
-	case dd.previous != nil && dd.previous.Files != "":
+		dir.replaced = dir.replaced || dir.recoveryPoints == nil || (dir.previous != nil && dir.previous.BrokerEpoch != dir.brokerEpoch)
+	case dir.previous != nil && dir.previous.Files != "":
 		// A copy of a running broker's directory has a valid epoch, so only the file identity reveals it.
-		dd.replaced = dd.replaced || dd.previous.Files != dd.files
+		dir.replaced = dir.replaced || dir.previous.Files != dir.files
 	}
 
-	for tp, watermark := range dd.watermarks {
-		d.checkPresent(dd, tp, watermark)
+	for tp, watermark := range dir.watermarks {
+		d.checkPresent(dir, tp, watermark)
 	}
 	return nil
 }
 
-// checkPresent records a partition as missing if it had records up to offset end in dd, but has no directory.
-func (d *Dirs) checkPresent(dd *dataDir, tp commitlog.TopicPartition, end int64) {
-	if end <= 0 || d.partitions[tp] != nil || dd.wasRetired(tp) {
+// checkPresent records a partition as missing if it had records up to offset end in dir, but has no directory.
+func (d *Dirs) checkPresent(dir *dataDir, tp commitlog.TopicPartition, end int64) {
+	if end <= 0 || d.partitions[tp] != nil || dir.wasRetired(tp) {
 		return
 	}
 
-	dd.replaced = true
+	dir.replaced = true
 	if d.missing[tp] == nil {
-		d.cfg.Logger.Warn("Partition directory is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
-		d.missing[tp] = dd.newPartition(tp)
+		d.cfg.Logger.Warn("Partition directory is missing", "dir", dir.path, "topic", tp.Topic, "partition", tp.Partition)
+		d.missing[tp] = dir.newPartition(tp)
 	}
 	// The records up to end existed, so reopenMissing must find them missing.
 	d.missing[tp].written = max(d.missing[tp].written, end)
@@ -161,13 +161,13 @@ func (p *partition) lostRecords(killed bool) bool {
 		return false // it has not been checked, and the calls below would load it
 	}
 
-	r := p.log.Recovered()
-	return p.watermark > p.log.EndOffset() || r.LostTo > r.LostFrom || (killed && r.TruncatedBytes > 0 && !r.Torn)
+	recovery := p.log.Recovered()
+	return p.watermark > p.log.EndOffset() || recovery.LostTo > recovery.LostFrom || (killed && recovery.TruncatedBytes > 0 && !recovery.Torn)
 }
 
 // Crashed reports whether a directory with partitions was not shut down cleanly.
 func (d *Dirs) Crashed() bool {
-	return slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.clean && len(d.inDir(dd)) > 0 })
+	return slices.ContainsFunc(d.dirs, func(dir *dataDir) bool { return !dir.clean && len(d.inDir(dir)) > 0 })
 }
 
 // PreviousBrokerEpoch returns the epoch of the last process if every directory has all records
@@ -178,8 +178,8 @@ func (d *Dirs) PreviousBrokerEpoch() int64 {
 	}
 
 	epoch := d.intactSince(d.dirs[0])
-	for _, dd := range d.dirs[1:] {
-		if d.intactSince(dd) != epoch {
+	for _, dir := range d.dirs[1:] {
+		if d.intactSince(dir) != epoch {
 			return UnknownBrokerEpoch
 		}
 	}
@@ -191,13 +191,13 @@ func (d *Dirs) PreviousBrokerEpoch() int64 {
 func (d *Dirs) MarkIncomplete() error {
 	d.SetBrokerEpoch(UnknownBrokerEpoch)
 	var errs []error
-	for _, dd := range d.dirs {
-		if dd.offline() {
+	for _, dir := range d.dirs {
+		if dir.offline() {
 			continue
 		}
-		d.removeIncarnation(dd)
-		if err := d.fs.SyncDir(dd.path); err != nil {
-			d.fail(dd, err)
+		d.removeIncarnation(dir)
+		if err := d.fs.SyncDir(dir.path); err != nil {
+			d.fail(dir, err)
 			errs = append(errs, err)
 		}
 	}
@@ -206,6 +206,6 @@ func (d *Dirs) MarkIncomplete() error {
 
 // removeIncarnation removes the incarnation file, so that the next process cannot claim to have all acknowledged records.
 // It ignores errors, because the file may not exist and the directory may have failed.
-func (d *Dirs) removeIncarnation(dd *dataDir) {
-	_ = d.fs.Remove(filepath.Join(dd.path, incarnationName))
+func (d *Dirs) removeIncarnation(dir *dataDir) {
+	_ = d.fs.Remove(filepath.Join(dir.path, incarnationName))
 }

@@ -57,16 +57,16 @@ func (d *Dirs) SetJournal(enabled bool) {
 		return
 	}
 	d.journalsRunning = true
-	for _, dd := range d.dirs {
-		d.wg.Go(func() { d.runJournal(dd) })
+	for _, dir := range d.dirs {
+		d.wg.Go(func() { d.runJournal(dir) })
 	}
 }
 
-func (d *Dirs) runJournal(dd *dataDir) {
+func (d *Dirs) runJournal(dir *dataDir) {
 	tick, stop := d.cfg.NewTicker(journalTick)
 	defer stop()
 	for {
-		d.stepJournal(dd)
+		d.stepJournal(dir)
 		select {
 		case <-d.stop:
 			return
@@ -76,80 +76,80 @@ func (d *Dirs) runJournal(dd *dataDir) {
 }
 
 // stepJournal runs one tick of a directory's journal: it creates, maintains or removes it. An error takes the directory offline.
-func (d *Dirs) stepJournal(dd *dataDir) {
+func (d *Dirs) stepJournal(dir *dataDir) {
 	var err error
-	switch j, enabled := dd.journal.Load(), d.useJournal.Load(); {
-	case dd.offline(): // the journal of a failed directory stays as it is
-	case j == nil && enabled:
-		err = d.createJournal(dd)
+	switch jrnl, enabled := dir.journal.Load(), d.useJournal.Load(); {
+	case dir.offline(): // the journal of a failed directory stays as it is
+	case jrnl == nil && enabled:
+		err = d.createJournal(dir)
 	case enabled:
-		err = d.maintainJournal(dd, j)
-	case j != nil:
-		err = d.removeJournal(dd, j)
+		err = d.maintainJournal(dir, jrnl)
+	case jrnl != nil:
+		err = d.removeJournal(dir, jrnl)
 	}
 	if err != nil && !errors.Is(err, errJournalCanceled) {
-		d.fail(dd, err)
+		d.fail(dir, err)
 	}
 }
 
-func (d *Dirs) createJournal(dd *dataDir) error {
-	size := d.cfg.JournalBytes(dd.path)
+func (d *Dirs) createJournal(dir *dataDir) error {
+	size := d.cfg.JournalBytes(dir.path)
 	if size < journal.MinBytes {
-		if !dd.journal.warned {
-			d.cfg.Logger.Warn("Not enough disk space for a journal; each partition is synced separately, which is slower", "dir", dd.path)
+		if !dir.journal.warned {
+			d.cfg.Logger.Warn("Not enough disk space for a journal; each partition is synced separately, which is slower", "dir", dir.path)
 		}
-		dd.journal.warned = true
+		dir.journal.warned = true
 		return nil
 	}
 
 	// From now on, checkpoints in Kafka's format mean that another program has changed the logs without replaying the journal.
-	if err := d.writeStartOffsets(dd); err != nil {
+	if err := d.writeStartOffsets(dir); err != nil {
 		return err
 	}
-	j, err := journal.Create(d.fs, dd.path, size, d.cfg.NewID())
+	jrnl, err := journal.Create(d.fs, dir.path, size, d.cfg.NewID())
 	if err != nil {
 		return err
 	}
 
 	// The row is written after the files exist and before they hold records, so that it reveals their loss.
-	dd.journal.listed.Store(true)
-	if err := d.writeRecoveryPoints(dd); err != nil {
-		j.Close()
+	dir.journal.listed.Store(true)
+	if err := d.writeRecoveryPoints(dir); err != nil {
+		jrnl.Close()
 		return err
 	}
 
-	dd.journal.unsynced = nil
-	dd.journal.Store(j)
-	d.cfg.Logger.Info("Created the journal", "dir", dd.path, "bytes", size)
+	dir.journal.unsynced = nil
+	dir.journal.Store(jrnl)
+	d.cfg.Logger.Info("Created the journal", "dir", dir.path, "bytes", size)
 	return nil
 }
 
 // maintainJournal syncs the logs of the full file at the pace at which the other file fills, and then releases it. Syncing them all
 // at once would delay the journal's own syncs, and would repeat work that the flusher does in the meantime.
-func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
-	state := &dd.journal
-	if err := j.ConfirmIfIdle(); err != nil {
+func (d *Dirs) maintainJournal(dir *dataDir, jrnl *journal.Journal) error {
+	state := &dir.journal
+	if err := jrnl.ConfirmIfIdle(); err != nil {
 		return err
 	}
-	if err := j.Prefill(); err != nil {
+	if err := jrnl.Prefill(); err != nil {
 		return err
 	}
-	if err := d.flushPaced(dd); err != nil {
+	if err := d.flushPaced(dir); err != nil {
 		return err
 	}
 
 	state.ticks++
 	if state.ticks%journalProgressTicks == 0 {
-		if j.Missing() {
-			d.cfg.Logger.Error("A file of the journal was deleted or truncated; syncing the logs and creating a new journal", "dir", dd.path)
-			return d.removeJournal(dd, j)
+		if jrnl.Missing() {
+			d.cfg.Logger.Error("A file of the journal was deleted or truncated; syncing the logs and creating a new journal", "dir", dir.path)
+			return d.removeJournal(dir, jrnl)
 		}
-		if err := j.SaveProgress(); err != nil {
+		if err := jrnl.SaveProgress(); err != nil {
 			return err
 		}
 	}
 
-	ends, used := j.Full()
+	ends, used := jrnl.Full()
 	if ends == nil {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 
 	// The number of logs that may wait for a later tick falls from all to none as used approaches releaseBy.
 	later := min(len(state.unsynced), int(float64(len(ends))*max(0, 1-used/releaseBy)))
-	if err := d.syncJournaled(dd, state.unsynced[later:], ends); err != nil {
+	if err := d.syncJournaled(dir, state.unsynced[later:], ends); err != nil {
 		return err
 	}
 	state.unsynced = state.unsynced[:later]
@@ -168,101 +168,101 @@ func (d *Dirs) maintainJournal(dd *dataDir, j *journal.Journal) error {
 	}
 
 	// syncJournaled skips a log that is being deleted, but a crash would bring it back until its rename is durable.
-	if d.retiring.Load() > 0 || dd.offline() {
+	if d.retiring.Load() > 0 || dir.offline() {
 		return nil
 	}
 	state.unsynced = nil
-	if err := d.writeRecoveryPoints(dd); err != nil {
+	if err := d.writeRecoveryPoints(dir); err != nil {
 		return err
 	}
-	return j.Release()
+	return jrnl.Release()
 }
 
 // flushPaced does one tick's share of the periodic flush. A burst of writes, whether from the flusher or from the kernel's own
 // writeback, would delay the journal's syncs and so every acknowledgement.
-func (d *Dirs) flushPaced(dd *dataDir) error {
-	f := dd.journal.toFlush.Load()
-	if f == nil {
+func (d *Dirs) flushPaced(dir *dataDir) error {
+	paced := dir.journal.toFlush.Load()
+	if paced == nil {
 		return nil
 	}
 
-	f.elapsed += journalTick
-	due := min(len(f.logs), 1+int(time.Duration(len(f.logs))*f.elapsed/d.cfg.FlushInterval))
-	for f.flushed < due {
-		l := f.logs[f.flushed].Log
-		f.logs[f.flushed] = dirtyLog{} // it may be deleted before the list is replaced
-		f.flushed++
-		if d.dirOf(l) != dd {
+	paced.elapsed += journalTick
+	due := min(len(paced.logs), 1+int(time.Duration(len(paced.logs))*paced.elapsed/d.cfg.FlushInterval))
+	for paced.flushed < due {
+		log := paced.logs[paced.flushed].Log
+		paced.logs[paced.flushed] = dirtyLog{} // it may be deleted before the list is replaced
+		paced.flushed++
+		if d.dirOf(log) != dir {
 			continue
 		}
 
-		if err := d.flushLog(dd, l); err != nil && !isClosed(err) {
+		if err := d.flushLog(dir, log); err != nil && !isClosed(err) {
 			return err
 		}
-		sched.Notify(dd.flusher.wake) // it writes the recovery points
+		sched.Notify(dir.flusher.wake) // it writes the recovery points
 	}
 	return nil
 }
 
 // removeJournal stops using the journal, syncs the logs that have entries in it, and deletes it.
-func (d *Dirs) removeJournal(dd *dataDir, j *journal.Journal) error {
-	ends := j.Seal()
-	if err := d.syncJournaled(dd, slices.Sorted(maps.Keys(ends)), ends); err != nil {
+func (d *Dirs) removeJournal(dir *dataDir, jrnl *journal.Journal) error {
+	ends := jrnl.Seal()
+	if err := d.syncJournaled(dir, slices.Sorted(maps.Keys(ends)), ends); err != nil {
 		return err
 	}
 
 	// The journal's row is dropped before its files. After a crash, a row without files would mean that the journal was lost.
-	dd.journal.listed.Store(false)
-	if err := d.writeRecoveryPoints(dd); err != nil {
+	dir.journal.listed.Store(false)
+	if err := d.writeRecoveryPoints(dir); err != nil {
 		return err
 	}
-	if err := j.Remove(); err != nil {
+	if err := jrnl.Remove(); err != nil {
 		return err
 	}
-	dd.journal.Store(nil)
+	dir.journal.Store(nil)
 	return nil
 }
 
 // syncJournaled ensures that the named logs are synced up to their offsets in ends. It skips those that have been deleted, replaced
 // or moved since.
-func (d *Dirs) syncJournaled(dd *dataDir, names []string, ends map[string]int64) error {
+func (d *Dirs) syncJournaled(dir *dataDir, names []string, ends map[string]int64) error {
 	return d.syncConcurrently(len(names), func(i int) error {
 		if sched.Closed(d.stop) {
 			return errJournalCanceled
 		}
 
 		p := d.partitionAt(names[i])
-		if p == nil || p.log == nil || d.dirOf(p.log) != dd {
+		if p == nil || p.log == nil || d.dirOf(p.log) != dir {
 			return nil
 		}
 		if point, _ := p.log.Checkpoints(); point >= ends[names[i]] {
 			return nil
 		}
-		if err := d.flushLog(dd, p.log); !isClosed(err) {
+		if err := d.flushLog(dir, p.log); !isClosed(err) {
 			return err
 		}
 		return nil
 	})
 }
 
-// truncateJournal durably discards the journaled batches from offset on of the log in dir. With offset 0, it prepares for another
+// truncateJournal durably discards the journaled batches from offset on of the log in logDir. With offset 0, it prepares for another
 // log to take that name. It may be called with the log's mutex held.
-func (d *Dirs) truncateJournal(dir string, offset int64) error {
-	dd := d.parentOf(dir)
-	if dd == nil {
+func (d *Dirs) truncateJournal(logDir string, offset int64) error {
+	dir := d.parentOf(logDir)
+	if dir == nil {
 		return nil
 	}
-	if j := dd.journal.Load(); j != nil {
-		return j.Truncate(filepath.Base(dir), offset)
+	if j := dir.journal.Load(); j != nil {
+		return j.Truncate(filepath.Base(logDir), offset)
 	}
 	return nil
 }
 
-// forgetJournaled durably discards all journaled batches of a partition in dd. An error takes the directory offline.
-func (d *Dirs) forgetJournaled(dd *dataDir, tp commitlog.TopicPartition) error {
-	err := d.truncateJournal(filepath.Join(dd.path, tp.String()), 0)
+// forgetJournaled durably discards all journaled batches of a partition in dir. An error takes the directory offline.
+func (d *Dirs) forgetJournaled(dir *dataDir, tp commitlog.TopicPartition) error {
+	err := d.truncateJournal(filepath.Join(dir.path, tp.String()), 0)
 	if err != nil {
-		d.fail(dd, err)
+		d.fail(dir, err)
 	}
 	return err
 }

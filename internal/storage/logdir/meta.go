@@ -50,14 +50,14 @@ func ReadMetaProperties(fsys vfs.FS, dir string) (MetaProperties, error) {
 		return MetaProperties{}, err
 	}
 
-	m, err := parseMeta(b)
+	meta, err := parseMeta(b)
 	if errors.As(err, new(fatalError)) {
-		return m, fmt.Errorf("%s: %w", path, err)
+		return meta, fmt.Errorf("%s: %w", path, err)
 	}
 	if err != nil {
-		return m, fmt.Errorf("%s: %w. Restore the file or, %s, delete it and %s", path, err, ifOwnLogs, formatAgain)
+		return meta, fmt.Errorf("%s: %w. Restore the file or, %s, delete it and %s", path, err, ifOwnLogs, formatAgain)
 	}
-	return m, nil
+	return meta, nil
 }
 
 func parseMeta(b []byte) (MetaProperties, error) {
@@ -67,30 +67,30 @@ func parseMeta(b []byte) (MetaProperties, error) {
 	if !ok {
 		version = "0" // as written by a ZooKeeper-based broker
 	}
-	var m MetaProperties
+	var meta MetaProperties
 	idKey := "node.id"
 	switch version {
 	case "0":
 		idKey = "broker.id"
 	case "1":
-		m.Version = 1
+		meta.Version = 1
 	default:
-		return m, fatalError{fmt.Errorf("the file was written by a newer release (version %s; this release supports version 1); start the "+
+		return meta, fatalError{fmt.Errorf("the file was written by a newer release (version %s; this release supports version 1); start the "+
 			"newer release again", version)}
 	}
 
 	id, err := strconv.ParseInt(props[idKey], 10, 32)
 	if err != nil || id < 0 {
-		return m, fmt.Errorf("invalid node ID in %s: %q", idKey, props[idKey])
+		return meta, fmt.Errorf("invalid node ID in %s: %q", idKey, props[idKey])
 	}
-	m.NodeID = int32(id)
-	if m.ClusterID = props["cluster.id"]; m.ClusterID == "" {
-		return m, errors.New("cluster.id is missing")
+	meta.NodeID = int32(id)
+	if meta.ClusterID = props["cluster.id"]; meta.ClusterID == "" {
+		return meta, errors.New("cluster.id is missing")
 	}
 
 	if text, ok := props[formatKey]; ok {
 		if format, err := strconv.Atoi(text); err != nil || format > knownFormat {
-			return m, fatalError{fmt.Errorf("the directory was written by a newer release (log format %s; this release supports format %d); "+
+			return meta, fatalError{fmt.Errorf("the directory was written by a newer release (log format %s; this release supports format %d); "+
 				"start the newer release again", text, knownFormat)}
 		}
 	}
@@ -101,11 +101,11 @@ func parseMeta(b []byte) (MetaProperties, error) {
 		text, _, _ = strings.Cut(text, "\n")
 	}
 	if ok {
-		if m.DirectoryID, ok = ParseID(text); !ok || reservedID(m.DirectoryID) {
-			return m, fmt.Errorf("invalid directory.id %q", text)
+		if meta.DirectoryID, ok = ParseID(text); !ok || reservedID(meta.DirectoryID) {
+			return meta, fmt.Errorf("invalid directory.id %q", text)
 		}
 	}
-	return m, nil
+	return meta, nil
 }
 
 // parseProperties parses the subset of Java's properties format that these files use. As in

@@ -15,9 +15,9 @@ func (d *Dirs) EachLog() iter.Seq[metrics.PartitionLog] {
 			if err != nil {
 				continue // its directory is offline, or it was just deleted
 			}
-			o := log.Overview()
+			overview := log.Overview()
 			if !yield(metrics.PartitionLog{
-				Topic: tp.Topic, Partition: tp.Partition, Bytes: o.Bytes, Segments: o.Segments, Start: o.Start, End: o.End,
+				Topic: tp.Topic, Partition: tp.Partition, Bytes: overview.Bytes, Segments: overview.Segments, Start: overview.Start, End: overview.End,
 			}) {
 				return
 			}
@@ -27,44 +27,44 @@ func (d *Dirs) EachLog() iter.Seq[metrics.PartitionLog] {
 
 // cleanerCounts returns the cleaner metrics.
 func (d *Dirs) cleanerCounts() metrics.CleanerCounts {
-	s := d.Cleaner()
-	c := metrics.CleanerCounts{
+	state := d.Cleaner()
+	counts := metrics.CleanerCounts{
 		SinceLastRunMs:         -1, // no cleaner has run yet
-		MaxDirtyRatio:          s.MaxDirtyRatio,
-		Compactions:            s.Compactions,
-		ReadBytes:              s.ReadBytes,
-		WrittenBytes:           s.WrittenBytes,
+		MaxDirtyRatio:          state.MaxDirtyRatio,
+		Compactions:            state.Compactions,
+		ReadBytes:              state.ReadBytes,
+		WrittenBytes:           state.WrittenBytes,
 		UncleanableByDirectory: map[string]int{},
 	}
-	if s.LastRunMs > 0 {
-		c.SinceLastRunMs = max(0, d.now()-s.LastRunMs)
+	if state.LastRunMs > 0 {
+		counts.SinceLastRunMs = max(0, d.now()-state.LastRunMs)
 	}
 
 	for _, dir := range d.Dirs() {
-		c.UncleanableByDirectory[dir.Path] = 0
+		counts.UncleanableByDirectory[dir.Path] = 0
 	}
-	for tp := range s.Uncleanable {
-		if place, ok := d.Describe(tp); ok {
-			c.UncleanableByDirectory[place.Dir]++
+	for tp := range state.Uncleanable {
+		if info, ok := d.Describe(tp); ok {
+			counts.UncleanableByDirectory[info.Dir]++
 		}
 	}
-	return c
+	return counts
 }
 
 // Counts returns the totals of all logs and the state of the directories.
 func (d *Dirs) Counts() metrics.LogCounts {
-	c := metrics.LogCounts{Cleaner: d.cleanerCounts(), Directories: map[string]bool{}}
+	counts := metrics.LogCounts{Cleaner: d.cleanerCounts(), Directories: map[string]bool{}}
 	for log := range d.EachLog() {
-		c.Logs++
-		c.Segments += log.Segments
-		c.Bytes += log.Bytes
+		counts.Logs++
+		counts.Segments += log.Segments
+		counts.Bytes += log.Bytes
 	}
 
 	for _, dir := range d.Dirs() {
-		c.Directories[dir.Path] = dir.Offline
+		counts.Directories[dir.Path] = dir.Offline
 		if dir.Offline {
-			c.OfflineDirectories++
+			counts.OfflineDirectories++
 		}
 	}
-	return c
+	return counts
 }

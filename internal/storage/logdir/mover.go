@@ -25,51 +25,51 @@ func (d *Dirs) runMover() {
 		case <-d.futures.wake:
 		}
 
-		for f := d.futures.claim(); f != nil; f = d.futures.claim() {
-			if err := d.move(f); err != nil {
+		for move := d.futures.claim(); move != nil; move = d.futures.claim() {
+			if err := d.move(move); err != nil {
 				if sched.Closed(d.stop) {
 					return // the move restarts after the next start
 				}
-				d.moveFailed(f, err)
+				d.moveFailed(move, err)
 			}
-			d.futures.release(f)
+			d.futures.release(move)
 		}
 	}
 }
 
 // move copies a log and switches to the copy. It goes on copying as long as too much has been appended in the meantime.
-func (d *Dirs) move(f *future) error {
+func (d *Dirs) move(move *future) error {
 	for {
-		if err := f.copy.Copy(); err != nil {
+		if err := move.copy.Copy(); err != nil {
 			return err
 		}
-		if err := d.takeOver(f); !errors.Is(err, commitlog.ErrBehind) {
+		if err := d.takeOver(move); !errors.Is(err, commitlog.ErrBehind) {
 			return err
 		}
 	}
 }
 
 // moveFailed aborts a move after an error. If the source directory has failed, the copy is kept until the next start.
-func (d *Dirs) moveFailed(f *future, err error) {
-	if sched.Closed(f.cancel) {
+func (d *Dirs) moveFailed(move *future, err error) {
+	if sched.Closed(move.cancel) {
 		return // the cancellation has removed the move already
 	}
 
-	d.cfg.Logger.Error("Failed to move partition to another data directory", "topic", f.tp.Topic,
-		"partition", f.tp.Partition, "to", f.dir.path, "err", err)
+	d.cfg.Logger.Error("Failed to move partition to another data directory", "topic", move.tp.Topic,
+		"partition", move.tp.Partition, "to", move.dir.path, "err", err)
 	switch {
 	case errors.Is(err, commitlog.ErrTarget):
-		d.futures.forget(f)
-		d.fail(f.dir, err)
+		d.futures.forget(move)
+		d.fail(move.dir, err)
 	case errors.Is(err, commitlog.ErrStorage): // the source has failed
-		d.futures.forget(f)
-		if log, gerr := d.Get(f.tp); gerr == nil {
+		d.futures.forget(move)
+		if log, getErr := d.Get(move.tp); getErr == nil {
 			d.Report(log, err)
 		}
 	default:
-		release := d.lockPartition(f.tp)
-		if d.futures.of(f.tp) == f {
-			d.cancelMove(f)
+		release := d.lockPartition(move.tp)
+		if d.futures.of(move.tp) == move {
+			d.cancelMove(move)
 		}
 		release()
 	}
@@ -80,120 +80,120 @@ func (d *Dirs) moveFailed(f *future, err error) {
 //	no marker, or the copy has its old name   the move restarts
 //	the partition is in both directories      the marked one is kept
 //	the partition is only in the target       the move is complete
-func (d *Dirs) takeOver(f *future) error {
-	defer d.lockPartition(f.tp)()
+func (d *Dirs) takeOver(move *future) error {
+	defer d.lockPartition(move.tp)()
 	d.mu.RLock()
-	p := d.partitions[f.tp]
+	part := d.partitions[move.tp]
 	d.mu.RUnlock()
-	if p == nil || d.futures.of(f.tp) != f {
+	if part == nil || d.futures.of(move.tp) != move {
 		return errMoveEnded
 	}
 
 	// Drop any checkpoint entries of an earlier partition with the same name.
-	if err := d.writeRecoveryPoints(f.dir); err != nil {
+	if err := d.writeRecoveryPoints(move.dir); err != nil {
 		return errors.Join(commitlog.ErrTarget, err)
 	}
 
 	// A marker left by an earlier move would make both directories look like the target after a crash.
-	old := p.log.Dir()
-	if err := d.unmark(old); err != nil {
+	oldPath := part.log.Dir()
+	if err := d.unmark(oldPath); err != nil {
 		return errors.Join(commitlog.ErrStorage, err)
 	}
 
-	live := filepath.Join(f.dir.path, f.tp.String())
-	if err := d.truncateJournal(live, 0); err != nil {
+	newPath := filepath.Join(move.dir.path, move.tp.String())
+	if err := d.truncateJournal(newPath, 0); err != nil {
 		return errors.Join(commitlog.ErrTarget, err)
 	}
 
-	err := f.copy.TakeOver(live, func() (taken bool, err error) {
-		if err := vfs.WriteFileAtomic(d.fs, filepath.Join(f.copy.Dir(), movedName), nil); err != nil {
+	err := move.copy.TakeOver(newPath, func() (taken bool, err error) {
+		if err := vfs.WriteFileAtomic(d.fs, filepath.Join(move.copy.Dir(), movedName), nil); err != nil {
 			return false, err
 		}
-		if err := d.fs.Rename(f.copy.Dir(), live); err != nil {
+		if err := d.fs.Rename(move.copy.Dir(), newPath); err != nil {
 			return false, err
 		}
-		return true, d.fs.SyncDir(f.dir.path)
+		return true, d.fs.SyncDir(move.dir.path)
 	})
-	if p.log.Dir() != live {
+	if part.log.Dir() != newPath {
 		return err // the copy was not renamed, so the log is still in the source
 	}
 
 	// The log now uses the target, even if err is set. switchDirectory handles that error, so it is not returned.
-	d.switchDirectory(f, p, err)
+	d.switchDirectory(move, part, err)
 	if err == nil {
-		d.finishMove(f, p, old, live)
+		d.finishMove(move, part, oldPath, newPath)
 	}
 	return nil
 }
 
 // switchDirectory publishes the partition in its new directory. If err is set, that directory is taken offline.
-func (d *Dirs) switchDirectory(f *future, p *partition, err error) {
-	moved := &partition{tp: p.tp, dir: f.dir, log: p.log, written: commitlog.Unknown, cleaned: p.cleanedTo()}
+func (d *Dirs) switchDirectory(move *future, part *partition, err error) {
+	moved := &partition{tp: part.tp, dir: move.dir, log: part.log, written: commitlog.Unknown, cleaned: part.cleanedTo()}
 	d.mu.Lock()
-	moved.topicID, moved.idKnown, moved.watermark = p.topicID, p.idKnown, p.watermark
-	d.setLocked(p.tp, moved)
+	moved.topicID, moved.idKnown, moved.watermark = part.topicID, part.idKnown, part.watermark
+	d.setLocked(part.tp, moved)
 	d.mu.Unlock()
 
-	p.dir.addCount(-1)
-	f.dir.addCount(+1)
-	d.futures.forget(f)
+	part.dir.addCount(-1)
+	move.dir.addCount(+1)
+	d.futures.forget(move)
 	if err != nil {
-		d.fail(f.dir, err)
+		d.fail(move.dir, err)
 	}
 }
 
 // finishMove writes the partition's checkpoint entries in the new directory and then deletes the old copy.
-func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
+func (d *Dirs) finishMove(move *future, part *partition, oldPath, newPath string) {
 	for _, write := range []func(*dataDir) error{
-		func(dd *dataDir) error { return d.writeRecoveryPoints(dd) }, d.checkpoint, d.writeCleanerCheckpoint,
+		func(dir *dataDir) error { return d.writeRecoveryPoints(dir) }, d.checkpoint, d.writeCleanerCheckpoint,
 	} {
-		if err := write(f.dir); err != nil {
-			d.fail(f.dir, err)
+		if err := write(move.dir); err != nil {
+			d.fail(move.dir, err)
 			return
 		}
 	}
 
-	name := retiredName(f.tp, d.cfg.NewID(), deleteSuffix)
-	err := d.fs.Rename(old, filepath.Join(p.dir.path, name))
+	name := retiredName(move.tp, d.cfg.NewID(), deleteSuffix)
+	err := d.fs.Rename(oldPath, filepath.Join(part.dir.path, name))
 	if err == nil {
-		err = d.fs.SyncDir(p.dir.path)
+		err = d.fs.SyncDir(part.dir.path)
 	}
 	if err == nil {
-		err = d.truncateJournal(old, 0)
+		err = d.truncateJournal(oldPath, 0)
 	}
 	if err == nil {
-		p.dir.removeLater(name, d.now()+p.log.Config().FileDeleteDelayMs)
-		err = d.writeRecoveryPoints(p.dir)
+		part.dir.removeLater(name, d.now()+part.log.Config().FileDeleteDelayMs)
+		err = d.writeRecoveryPoints(part.dir)
 	}
 	if err == nil {
-		err = d.writeCleanerCheckpoint(p.dir)
+		err = d.writeCleanerCheckpoint(part.dir)
 	}
 	// The marker stays if the source has failed, because the old copy may still be there.
 	if err != nil {
-		d.fail(p.dir, err)
-	} else if err := d.unmark(live); err != nil {
-		d.fail(f.dir, err)
+		d.fail(part.dir, err)
+	} else if err := d.unmark(newPath); err != nil {
+		d.fail(move.dir, err)
 	}
 
-	d.cfg.Logger.Info("Moved partition to another data directory", "topic", f.tp.Topic,
-		"partition", f.tp.Partition, "from", p.dir.path, "to", f.dir.path)
+	d.cfg.Logger.Info("Moved partition to another data directory", "topic", move.tp.Topic,
+		"partition", move.tp.Partition, "from", part.dir.path, "to", move.dir.path)
 
 	d.futures.mu.Lock()
 	onMoved := d.futures.onMoved
 	d.futures.mu.Unlock()
 	if onMoved != nil {
-		onMoved(f.tp)
+		onMoved(move.tp)
 	}
 }
 
 // unmark durably removes the marker file of an earlier move.
-func (d *Dirs) unmark(dir string) error {
-	err := d.fs.Remove(filepath.Join(dir, movedName))
+func (d *Dirs) unmark(logDir string) error {
+	err := d.fs.Remove(filepath.Join(logDir, movedName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return d.fs.SyncDir(dir)
+	return d.fs.SyncDir(logDir)
 }

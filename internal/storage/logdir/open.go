@@ -73,8 +73,8 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 }
 
 func (d *Dirs) unlockAll() {
-	for _, dd := range d.dirs {
-		_ = dd.unlock() // opening has failed or was a dry run, so the error is irrelevant
+	for _, dir := range d.dirs {
+		_ = dir.unlock() // opening has failed or was a dry run, so the error is irrelevant
 	}
 }
 
@@ -82,8 +82,8 @@ func (d *Dirs) unlockAll() {
 func (d *Dirs) startBackground() {
 	if d.cfg.Stepped {
 		d.steps = &steps{housekeeper: newHousekeeper(d)}
-		for _, dd := range d.dirs {
-			dd.flusher.lastMs = d.now()
+		for _, dir := range d.dirs {
+			dir.flusher.lastMs = d.now()
 		}
 		d.SetCleaner(d.cfg.Cleaner)
 		return
@@ -92,8 +92,8 @@ func (d *Dirs) startBackground() {
 	for range d.cfg.MoveThreads {
 		d.wg.Go(d.runMover)
 	}
-	for _, dd := range d.dirs {
-		d.wg.Go(func() { d.runFlusher(dd) })
+	for _, dir := range d.dirs {
+		d.wg.Go(func() { d.runFlusher(dir) })
 	}
 	d.wg.Add(2)
 	go d.runCreateQueue(d.createQueue.wake)
@@ -107,14 +107,14 @@ func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
 		return errors.New("no data directory is configured (log.dirs)")
 	}
 
-	broken := make([]error, len(d.cfg.Dirs))
+	errs := make([]error, len(d.cfg.Dirs))
 	for i, path := range d.cfg.Dirs {
-		dd, err := openDataDir(d.fs, path, &d.cfg)
-		d.dirs = append(d.dirs, dd) // even after an error, so that unlockAll finds it
+		dir, err := openDataDir(d.fs, path, &d.cfg)
+		d.dirs = append(d.dirs, dir) // even after an error, so that unlockAll finds it
 		if isFatal(err) {
 			return err
 		}
-		broken[i] = err
+		errs[i] = err
 	}
 	if err := d.checkDirectoryIDs(); err != nil {
 		return err
@@ -122,87 +122,87 @@ func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
 
 	// Each step finishes in all directories before the next begins, because a partition may have moved between them.
 	for _, step := range steps {
-		for i, dd := range d.dirs {
-			if broken[i] == nil {
-				broken[i] = step(dd)
+		for i, dir := range d.dirs {
+			if errs[i] == nil {
+				errs[i] = step(dir)
 			}
-			if broken[i] != nil {
-				d.fail(dd, broken[i])
+			if errs[i] != nil {
+				d.fail(dir, errs[i])
 			}
 		}
 	}
 
-	if !slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.offline() }) {
-		return fmt.Errorf("no usable data directory: %w", errors.Join(broken...))
+	if !slices.ContainsFunc(d.dirs, func(dir *dataDir) bool { return !dir.offline() }) {
+		return fmt.Errorf("no usable data directory: %w", errors.Join(errs...))
 	}
 	return nil
 }
 
 func (d *Dirs) checkDirectoryIDs() error {
 	seen := map[UUID]string{}
-	for _, dd := range d.dirs {
-		if dd.id == (UUID{}) {
+	for _, dir := range d.dirs {
+		if dir.id == (UUID{}) {
 			continue // meta.properties could not be read
 		}
-		if other, ok := seen[dd.id]; ok {
+		if other, ok := seen[dir.id]; ok {
 			return fmt.Errorf("the data directories %s and %s have the same directory.id %s: one is a copy of the other",
-				other, dd.path, FormatID(dd.id))
+				other, dir.path, FormatID(dir.id))
 		}
-		seen[dd.id] = dd.path
+		seen[dir.id] = dir.path
 	}
 	return nil
 }
 
 // findLogs finds the partitions in a directory.
-func (d *Dirs) findLogs(dd *dataDir) error {
-	if err := dd.readState(d.fs, &d.cfg); err != nil {
+func (d *Dirs) findLogs(dir *dataDir) error {
+	if err := dir.readState(d.fs, &d.cfg); err != nil {
 		return err
 	}
-	if err := d.recoverRebuild(dd); err != nil {
+	if err := d.recoverRebuild(dir); err != nil {
 		return err
 	}
 
-	live, err := dd.list(d.fs, &d.cfg)
+	live, err := dir.list(d.fs, &d.cfg)
 	if err != nil {
 		return err
 	}
-	dd.live = live
+	dir.live = live
 
-	// The list is cloned because resolveDuplicateAtOpen removes entries from dd.live.
+	// The list is cloned because resolveDuplicateAtOpen removes entries from dir.live.
 	for _, tp := range slices.Clone(live) {
 		if other := d.partitions[tp]; other != nil {
-			if err := d.resolveDuplicateAtOpen(tp, other.dir, dd); err != nil {
+			if err := d.resolveDuplicateAtOpen(tp, other.dir, dir); err != nil {
 				return err
 			}
 			continue
 		}
-		d.setLocked(tp, dd.newPartition(tp))
+		d.setLocked(tp, dir.newPartition(tp))
 	}
 	return nil
 }
 
 // openLogs opens the partitions of a directory in parallel, and then drops the state that only startup needs.
-func (d *Dirs) openLogs(dd *dataDir, journaled *journal.Contents) error {
+func (d *Dirs) openLogs(dir *dataDir, journaled *journal.Contents) error {
 	message := "Loading logs"
-	if !dd.clean && len(dd.live) > 0 {
+	if !dir.clean && len(dir.live) > 0 {
 		message = "Recovering logs after an unclean shutdown"
-		d.cfg.Logger.Info(message, "dir", dd.path, "total", len(dd.live))
+		d.cfg.Logger.Info(message, "dir", dir.path, "total", len(dir.live))
 	}
 
-	errs := make([]error, len(dd.live)) // every partition needs a log or an error
-	_ = d.withProgress(message, dd, len(dd.live), d.cfg.RecoveryThreads, func(i int) error {
-		errs[i] = d.openLog(d.partitions[dd.live[i]], journaled)
+	errs := make([]error, len(dir.live)) // every partition needs a log or an error
+	_ = d.withProgress(message, dir, len(dir.live), d.cfg.RecoveryThreads, func(i int) error {
+		errs[i] = d.openLog(d.partitions[dir.live[i]], journaled)
 		return nil
 	})
 
-	dd.markUnknownStale(func(tp commitlog.TopicPartition) bool { return d.partitions[tp] != nil && d.partitions[tp].dir == dd })
+	dir.markUnknownStale(func(tp commitlog.TopicPartition) bool { return d.partitions[tp] != nil && d.partitions[tp].dir == dir })
 
-	dd.recoveryPoints = nil
-	dd.startOffsets = nil
-	dd.watermarks = nil
-	dd.cleaned = nil
-	dd.live = nil
-	dd.deleted = nil
+	dir.recoveryPoints = nil
+	dir.startOffsets = nil
+	dir.watermarks = nil
+	dir.cleaned = nil
+	dir.live = nil
+	dir.deleted = nil
 	return cmp.Or(errs...)
 }
 
@@ -234,16 +234,16 @@ func lookup(o offsets, tp commitlog.TopicPartition) int64 {
 	return commitlog.Unknown
 }
 
-// openLog opens the log of p. Corruption is recorded in p.err; a returned error means that the directory has failed.
-func (d *Dirs) openLog(p *partition, journaled *journal.Contents) error {
-	log, err := openReplayed(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
+// openLog opens the log of part. Corruption is recorded in part.err; a returned error means that the directory has failed.
+func (d *Dirs) openLog(part *partition, journaled *journal.Contents) error {
+	log, err := openReplayed(filepath.Join(part.dir.path, part.tp.String()), commitlog.Options{
 		Env:            &d.env,
-		Config:         d.cfg.logConfig(p.tp),
-		RecoveryPoint:  p.dir.recoveryPoint(p.tp),
-		LogStartOffset: lookup(p.dir.startOffsets, p.tp),
-		HighWatermark:  p.watermark,
-		CleanShutdown:  p.dir.clean,
-		Adopt:          p.dir.foreign,
+		Config:         d.cfg.logConfig(part.tp),
+		RecoveryPoint:  part.dir.recoveryPoint(part.tp),
+		LogStartOffset: lookup(part.dir.startOffsets, part.tp),
+		HighWatermark:  part.watermark,
+		CleanShutdown:  part.dir.clean,
+		Adopt:          part.dir.foreign,
 	}, journaled)
 	if err == nil && d.cfg.Replicated && !log.Unused() {
 		err = log.Load() // verifies the tail now; see Config.Replicated
@@ -251,17 +251,17 @@ func (d *Dirs) openLog(p *partition, journaled *journal.Contents) error {
 
 	if errors.Is(err, commitlog.ErrCorrupt) {
 		d.cfg.Logger.Error("Failed to open log: it is corrupt below its recovery point",
-			"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
-		p.err = err
-		return d.deferReplay(p, journaled)
+			"topic", part.tp.Topic, "partition", part.tp.Partition, "err", err)
+		part.err = err
+		return d.deferReplay(part, journaled)
 	}
 	if err != nil {
-		p.err = err
+		part.err = err
 		return err
 	}
 
-	d.logRecovery(p.tp, log)
-	p.log = log
+	d.logRecovery(part.tp, log)
+	part.log = log
 	return nil
 }
 

@@ -24,29 +24,29 @@ var lostDir = UUID{15: 2}
 // place chooses the directory for a partition that is not in any online directory. It returns ErrOffline if the
 // partition may be in an offline one, either because the metadata assigns it there or because its assignment is
 // unknown. Kafka's Partition.createLogInAssignedDirectoryId instead treats an unknown assignment as a new replica.
-func (d *Dirs) place(tp commitlog.TopicPartition, home DirAssignment) (*dataDir, error) {
-	assigned := d.withID(home.Dir)
-	elsewhere := home.Dir == lostDir || home.MayHaveData || !reservedID(home.Dir)
-	if assigned == nil && elsewhere && d.anyOffline() {
+func (d *Dirs) place(tp commitlog.TopicPartition, assigned DirAssignment) (*dataDir, error) {
+	assignedDir := d.withID(assigned.Dir)
+	mayExist := assigned.Dir == lostDir || assigned.MayHaveData || !reservedID(assigned.Dir)
+	if assignedDir == nil && mayExist && d.anyOffline() {
 		return nil, fmt.Errorf("%s may be in an offline directory: %w", tp, ErrOffline)
 	}
 
-	if dd := d.futures.removePreferred(tp); dd != nil {
-		return dd, nil
+	if dir := d.futures.removePreferred(tp); dir != nil {
+		return dir, nil
 	}
-	if assigned != nil {
-		return assigned, nil
+	if assignedDir != nil {
+		return assignedDir, nil
 	}
 
-	dd := d.leastUsed()
-	if dd == nil {
+	dir := d.leastUsed()
+	if dir == nil {
 		return nil, ErrOffline
 	}
-	if !reservedID(home.Dir) {
+	if !reservedID(assigned.Dir) {
 		d.cfg.Logger.Warn("The partition's assigned directory is no longer in log.dirs; creating an empty log",
-			"topic", tp.Topic, "partition", tp.Partition, "directoryId", FormatID(home.Dir), "dir", dd.path)
+			"topic", tp.Topic, "partition", tp.Partition, "directoryId", FormatID(assigned.Dir), "dir", dir.path)
 	}
-	return dd, nil
+	return dir, nil
 }
 
 // withID returns the online directory with the given ID, or nil.
@@ -54,16 +54,16 @@ func (d *Dirs) withID(id UUID) *dataDir {
 	if reservedID(id) {
 		return nil
 	}
-	for _, dd := range d.dirs {
-		if dd.id == id && !dd.offline() {
-			return dd
+	for _, dir := range d.dirs {
+		if dir.id == id && !dir.offline() {
+			return dir
 		}
 	}
 	return nil
 }
 
-// full reports whether the disk of dd has no space for client data.
-func (d *Dirs) full(dd *dataDir) bool { return !d.cfg.Admit(filepath.Clean(dd.path), 0) }
+// full reports whether the disk of dir has no space for client data.
+func (d *Dirs) full(dir *dataDir) bool { return !d.cfg.Admit(filepath.Clean(dir.path), 0) }
 
 func (d *Dirs) anyOffline() bool { return slices.ContainsFunc(d.dirs, (*dataDir).offline) }
 
@@ -71,17 +71,17 @@ func (d *Dirs) anyOffline() bool { return slices.ContainsFunc(d.dirs, (*dataDir)
 // cordoned or full, it still returns one, because the partition has already been assigned to this broker (KIP-1066).
 func (d *Dirs) leastUsed() *dataDir {
 	var best *dataDir
-	bestCount, bestCordoned := 0, true
-	for _, dd := range d.dirs {
-		if dd.offline() {
+	bestCount, avoidBest := 0, true
+	for _, dir := range d.dirs {
+		if dir.offline() {
 			continue
 		}
-		cordoned := dd.cordoned.Load() || d.full(dd)
-		dd.mu.Lock()
-		n := dd.count
-		dd.mu.Unlock()
-		if best == nil || (bestCordoned && !cordoned) || (bestCordoned == cordoned && n < bestCount) {
-			best, bestCount, bestCordoned = dd, n, cordoned
+		avoid := dir.cordoned.Load() || d.full(dir)
+		dir.mu.Lock()
+		count := dir.count
+		dir.mu.Unlock()
+		if best == nil || (avoidBest && !avoid) || (avoidBest == avoid && count < bestCount) {
+			best, bestCount, avoidBest = dir, count, avoid
 		}
 	}
 	return best
@@ -90,9 +90,9 @@ func (d *Dirs) leastUsed() *dataDir {
 // SetCordoned sets the paths of the directories that accept no new partitions (cordoned.log.dirs, KIP-1066). It reports
 // whether the set has changed.
 func (d *Dirs) SetCordoned(paths []string) (changed bool) {
-	for _, dd := range d.dirs {
-		is := slices.Contains(paths, dd.path) || slices.Contains(paths, allDirs)
-		changed = dd.cordoned.Swap(is) != is || changed
+	for _, dir := range d.dirs {
+		cordoned := slices.Contains(paths, dir.path) || slices.Contains(paths, allDirs)
+		changed = dir.cordoned.Swap(cordoned) != cordoned || changed
 	}
 	return changed
 }

@@ -10,9 +10,9 @@ import (
 // progressInterval is the time between the log messages of a long startup or shutdown.
 const progressInterval = 5 * time.Second
 
-// withProgress calls fn for 0 to n-1, each of which stands for a log of dd, on up to threads goroutines. It reports each completed call to
+// withProgress calls fn for 0 to n-1, each of which stands for a log of dir, on up to threads goroutines. It reports each completed call to
 // Config.OnProgress, and logs message every progressInterval. After an error, it starts no further calls.
-func (d *Dirs) withProgress(message string, dd *dataDir, n, threads int, fn func(i int) error) error {
+func (d *Dirs) withProgress(message string, dir *dataDir, n, threads int, fn func(i int) error) error {
 	if d.cfg.Stepped {
 		threads = 1
 	}
@@ -29,7 +29,7 @@ func (d *Dirs) withProgress(message string, dd *dataDir, n, threads int, fn func
 		elapsed := d.cfg.Uptime() - begin
 		// Only the goroutine that wins the swap logs the message of an interval.
 		if last, due := messages.Load(), int64(elapsed/progressInterval); due > last && messages.CompareAndSwap(last, due) {
-			d.cfg.Logger.Info(message, "dir", dd.path, "done", count, "total", n, "elapsed", elapsed.Round(time.Second))
+			d.cfg.Logger.Info(message, "dir", dir.path, "done", count, "total", n, "elapsed", elapsed.Round(time.Second))
 		}
 		return err
 	})

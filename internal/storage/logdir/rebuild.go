@@ -27,14 +27,14 @@ func (d *Dirs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error)
 		return nil, err
 	}
 
-	dd := d.dirOf(old)
-	path := filepath.Join(dd.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
+	dir := d.dirOf(old)
+	path := filepath.Join(dir.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
 	err = d.fs.MkdirAll(path, 0o750)
 	if err == nil {
 		err = commitlog.WritePartitionMetadata(d.fs, path, FormatID(topicID), true)
 	}
 	if err != nil {
-		d.fail(dd, err)
+		d.fail(dir, err)
 		return nil, err
 	}
 
@@ -62,9 +62,9 @@ func (d *Dirs) closeQuietly(l *commitlog.Log) {
 func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error {
 	defer d.lockPartition(tp)()
 	d.mu.RLock()
-	p := d.partitions[tp]
+	part := d.partitions[tp]
 	d.mu.RUnlock()
-	if p == nil || p.log == nil || p.dir != d.dirOf(replacement) || p.dir.offline() {
+	if part == nil || part.log == nil || part.dir != d.dirOf(replacement) || part.dir.offline() {
 		d.CancelRebuild(replacement)
 		return fmt.Errorf("%s: %w", tp, ErrMoved)
 	}
@@ -74,31 +74,31 @@ func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog
 	if move != nil {
 		d.cancelMove(move)
 	}
-	next, err := d.exchange(p, replacement)
+	rebuilt, err := d.exchange(part, replacement)
 	if err != nil {
-		d.fail(p.dir, err)
+		d.fail(part.dir, err)
 		return err
 	}
 
 	if move != nil {
-		if err := d.beginMove(next, move.dir); err != nil {
+		if err := d.beginMove(rebuilt, move.dir); err != nil {
 			d.cfg.Logger.Error("Failed to restart the move of a rebuilt partition", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 		}
 	}
 	return nil
 }
 
-// exchange swaps the directory of p with that of the replacement, and returns the new partition. After a crash,
+// exchange swaps the directory of old with that of the replacement, and returns the new partition. After a crash,
 // recoverRebuild finds one of these states:
 //
 //	no replacedName                    the swap has not started or is complete
 //	replacedName, but no partition     replacedName is renamed back
 //	replacedName and the partition     replacedName is deleted
-func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, error) {
-	dd := p.dir
-	dd.rebuildMu.Lock()
-	defer dd.rebuildMu.Unlock()
-	live, replaced := filepath.Join(dd.path, p.tp.String()), filepath.Join(dd.path, replacedName)
+func (d *Dirs) exchange(old *partition, replacement *commitlog.Log) (*partition, error) {
+	dir := old.dir
+	dir.rebuildMu.Lock()
+	defer dir.rebuildMu.Unlock()
+	live, replaced := filepath.Join(dir.path, old.tp.String()), filepath.Join(dir.path, replacedName)
 	start, end := replacement.StartOffset(), replacement.EndOffset()
 
 	err := replacement.Close(true)
@@ -108,26 +108,26 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	}
 
 	// The old log's journal entries are discarded below, but a crash before the swap would bring that log back.
-	if err := syncIfJournaled(p.log); err != nil {
+	if err := syncIfJournaled(old.log); err != nil {
 		return nil, err
 	}
-	d.closeQuietly(p.log)
+	d.closeQuietly(old.log)
 
 	// The new log may have duplicate keys below the old one's cleaner checkpoint.
-	dd.checkpointMu.Lock()
-	p.cleaned = commitlog.Unknown
-	dd.checkpointMu.Unlock()
+	dir.checkpointMu.Lock()
+	old.cleaned = commitlog.Unknown
+	dir.checkpointMu.Unlock()
 
 	for _, step := range []func() error{
 		func() error { return d.truncateJournal(live, 0) },
-		func() error { return d.writeCleanerCheckpoint(dd) },
+		func() error { return d.writeCleanerCheckpoint(dir) },
 		func() error { return d.fs.SyncDir(replacement.Dir()) },
 		// The file moves with the old directory, from which recoverRebuild learns the partition's name.
 		func() error {
-			return vfs.WriteFileAtomic(d.fs, filepath.Join(live, partitionNameFile), []byte(p.tp.String()))
+			return vfs.WriteFileAtomic(d.fs, filepath.Join(live, partitionNameFile), []byte(old.tp.String()))
 		},
-		func() error { return d.renameDurably(dd, live, replaced) },
-		func() error { return d.renameDurably(dd, replacement.Dir(), live) },
+		func() error { return d.renameDurably(dir, live, replaced) },
+		func() error { return d.renameDurably(dir, replacement.Dir(), live) },
 		func() error { return d.moveLostFiles(replaced, live) },
 	} {
 		if err := step(); err != nil {
@@ -136,7 +136,7 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 	}
 
 	log, err := commitlog.Open(live, commitlog.Options{
-		Env: &d.env, Config: p.log.Config(), RecoveryPoint: end, LogStartOffset: start, CleanShutdown: true,
+		Env: &d.env, Config: old.log.Config(), RecoveryPoint: end, LogStartOffset: start, CleanShutdown: true,
 	})
 	if err == nil {
 		err = log.Load()
@@ -145,24 +145,24 @@ func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, e
 		return nil, err
 	}
 
-	next := &partition{tp: p.tp, dir: dd, log: log, watermark: commitlog.Unknown, cleaned: commitlog.Unknown}
-	dd.checkpointMu.Lock()
-	next.written = p.written
-	dd.checkpointMu.Unlock()
+	rebuilt := &partition{tp: old.tp, dir: dir, log: log, watermark: commitlog.Unknown, cleaned: commitlog.Unknown}
+	dir.checkpointMu.Lock()
+	rebuilt.written = old.written
+	dir.checkpointMu.Unlock()
 	d.mu.Lock()
-	next.topicID, next.idKnown, next.watermark = p.topicID, p.idKnown, min(p.watermark, end)
-	d.setLocked(p.tp, next)
+	rebuilt.topicID, rebuilt.idKnown, rebuilt.watermark = old.topicID, old.idKnown, min(old.watermark, end)
+	d.setLocked(old.tp, rebuilt)
 	d.mu.Unlock()
-	if err := errors.Join(d.writeRecoveryPoints(dd), d.writeStartOffsets(dd), d.writeCleanerCheckpoint(dd)); err != nil {
+	if err := errors.Join(d.writeRecoveryPoints(dir), d.writeStartOffsets(dir), d.writeCleanerCheckpoint(dir)); err != nil {
 		return nil, err
 	}
 
-	name := retiredName(p.tp, d.cfg.NewID(), deleteSuffix)
-	if err := d.renameDurably(dd, replaced, filepath.Join(dd.path, name)); err != nil {
+	name := retiredName(old.tp, d.cfg.NewID(), deleteSuffix)
+	if err := d.renameDurably(dir, replaced, filepath.Join(dir.path, name)); err != nil {
 		return nil, err
 	}
-	dd.removeLater(name, d.now())
-	return next, nil
+	dir.removeLater(name, d.now())
+	return rebuilt, nil
 }
 
 // moveLostFiles keeps the copies of removed records from being deleted along with a replaced log.
@@ -176,16 +176,16 @@ func (d *Dirs) moveLostFiles(from, to string) error {
 	return err
 }
 
-func (d *Dirs) renameDurably(dd *dataDir, from, to string) error {
+func (d *Dirs) renameDurably(dir *dataDir, from, to string) error {
 	if err := d.fs.Rename(from, to); err != nil {
 		return err
 	}
-	return d.fs.SyncDir(dd.path)
+	return d.fs.SyncDir(dir.path)
 }
 
 // recoverRebuild completes or rolls back a directory swap that was interrupted by a crash.
-func (d *Dirs) recoverRebuild(dd *dataDir) error {
-	replaced := filepath.Join(dd.path, replacedName)
+func (d *Dirs) recoverRebuild(dir *dataDir) error {
+	replaced := filepath.Join(dir.path, replacedName)
 	name, err := vfs.ReadFile(d.fs, filepath.Join(replaced, partitionNameFile), maxDirName)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -201,14 +201,14 @@ func (d *Dirs) recoverRebuild(dd *dataDir) error {
 	}
 
 	// If the partition has no directory, the old log is renamed back. Otherwise the new log is in place, and the old one is deleted.
-	to := filepath.Join(dd.path, tp.String())
+	to := filepath.Join(dir.path, tp.String())
 	if _, err := d.fs.Stat(to); err == nil {
 		if err := d.moveLostFiles(replaced, to); err != nil {
 			return err
 		}
-		to = filepath.Join(dd.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
+		to = filepath.Join(dir.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return d.renameDurably(dd, replaced, to)
+	return d.renameDurably(dir, replaced, to)
 }

@@ -26,20 +26,20 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 	}
 
 	var errs []error
-	for _, dd := range d.dirs {
+	for _, dir := range d.dirs {
 		// After a clean shutdown, all records are on disk, which the file expresses with Fsync.
-		claim := incarnation{Version: 1, BrokerEpoch: dd.brokerEpoch, Machine: dd.machine, Files: dd.files, Fsync: true}
-		if !dd.clean {
-			claim = *dd.previous // not nil, because PreviousBrokerEpoch is known
+		claim := incarnation{Version: 1, BrokerEpoch: dir.brokerEpoch, Machine: dir.machine, Files: dir.files, Fsync: true}
+		if !dir.clean {
+			claim = *dir.previous // not nil, because PreviousBrokerEpoch is known
 		}
 		claim.Registering = FormatID(incarnationID)
 
 		b, err := json.Marshal(claim)
 		if err == nil {
-			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, incarnationName), b)
+			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dir.path, incarnationName), b)
 		}
 		if err != nil {
-			d.fail(dd, err)
+			d.fail(dir, err)
 			errs = append(errs, err)
 		}
 	}
@@ -50,15 +50,15 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 // is zero if there is none, or if the directories disagree.
 func (d *Dirs) registering() UUID {
 	var id UUID
-	for i, dd := range d.dirs {
-		if dd.clean || dd.previous == nil {
+	for i, dir := range d.dirs {
+		if dir.clean || dir.previous == nil {
 			return UUID{}
 		}
-		was, ok := ParseID(dd.previous.Registering)
-		if !ok || (i > 0 && was != id) {
+		recorded, ok := ParseID(dir.previous.Registering)
+		if !ok || (i > 0 && recorded != id) {
 			return UUID{}
 		}
-		id = was
+		id = recorded
 	}
 	return id
 }

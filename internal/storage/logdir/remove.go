@@ -33,10 +33,10 @@ func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 // run concurrently for the same partitions.
 func (d *Dirs) DeleteAll(deletions []Deletion) (first error) {
 	var tps []commitlog.TopicPartition
-	for _, x := range deletions {
-		defer d.lockPartition(x.TopicPartition)() // held until all partitions have been retired
-		if err := d.checkDeletion(x); err == nil {
-			tps = append(tps, x.TopicPartition)
+	for _, deletion := range deletions {
+		defer d.lockPartition(deletion.TopicPartition)() // held until all partitions have been retired
+		if err := d.checkDeletion(deletion); err == nil {
+			tps = append(tps, deletion.TopicPartition)
 		} else if !errors.Is(err, ErrWrongTopicID) {
 			first = cmp.Or(first, err)
 		}
@@ -45,13 +45,14 @@ func (d *Dirs) DeleteAll(deletions []Deletion) (first error) {
 }
 
 // checkDeletion returns ErrWrongTopicID if the partition exists with another topic ID.
-func (d *Dirs) checkDeletion(x Deletion) error {
-	id, err := d.TopicID(x.TopicPartition)
+func (d *Dirs) checkDeletion(deletion Deletion) error {
+	id, err := d.TopicID(deletion.TopicPartition)
 	if errors.Is(err, ErrUnknownPartition) {
 		return nil
 	}
-	if err == nil && id != x.TopicID && id != (UUID{}) {
-		return fmt.Errorf("%s has topic ID %s, expected %s: %w", x.TopicPartition, FormatID(id), FormatID(x.TopicID), ErrWrongTopicID)
+	if err == nil && id != deletion.TopicID && id != (UUID{}) {
+		return fmt.Errorf("%s has topic ID %s, expected %s: %w",
+			deletion.TopicPartition, FormatID(id), FormatID(deletion.TopicID), ErrWrongTopicID)
 	}
 	return err
 }
@@ -72,10 +73,10 @@ func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 	d.mu.RUnlock()
 
 	var errs []error
-	for _, dd := range d.dirs {
-		if affected[dd] && !dd.offline() {
-			if err := d.checkpoint(dd); err != nil {
-				d.fail(dd, err)
+	for _, dir := range d.dirs {
+		if affected[dir] && !dir.offline() {
+			if err := d.checkpoint(dir); err != nil {
+				d.fail(dir, err)
 				errs = append(errs, err)
 			}
 		}
@@ -122,89 +123,89 @@ func (d *Dirs) retire(tps []commitlog.TopicPartition, suffix string) (first erro
 	}
 	d.mu.Unlock()
 
-	for _, dd := range d.dirs {
-		partitions := byDir[dd]
+	for _, dir := range d.dirs {
+		partitions := byDir[dir]
 		if len(partitions) == 0 {
 			continue
 		}
-		if dd.offline() {
+		if dir.offline() {
 			first = cmp.Or(first, fmt.Errorf("%s: %w", partitions[0].tp, ErrOffline))
 			continue
 		}
 
-		err := d.closeRetired(dd, partitions)
+		err := d.closeRetired(dir, partitions)
 		if err == nil {
-			err = d.renameRetired(dd, partitions, suffix)
+			err = d.renameRetired(dir, partitions, suffix)
 		}
 		if err != nil {
-			d.fail(dd, err)
+			d.fail(dir, err)
 			first = cmp.Or(first, err)
 		}
 	}
 	return first
 }
 
-// closeRetired closes the logs of unregistered partitions of dd.
-func (d *Dirs) closeRetired(dd *dataDir, partitions []*partition) error {
+// closeRetired closes the logs of unregistered partitions of dir.
+func (d *Dirs) closeRetired(dir *dataDir, partitions []*partition) error {
 	compacted := false
-	for _, p := range partitions {
-		dd.addCount(-1)
-		dd.markStale(p.tp)
-		if f := d.futures.of(p.tp); f != nil {
+	for _, part := range partitions {
+		dir.addCount(-1)
+		dir.markStale(part.tp)
+		if f := d.futures.of(part.tp); f != nil {
 			d.cancelMove(f)
 		}
-		if p.log != nil {
-			p.log.Close(false)
-			d.forgetDirty(p.log)
+		if part.log != nil {
+			part.log.Close(false)
+			d.forgetDirty(part.log)
 		}
-		compacted = compacted || p.cleanedTo() != commitlog.Unknown
+		compacted = compacted || part.cleanedTo() != commitlog.Unknown
 	}
 
 	if compacted {
-		return d.writeCleanerCheckpoint(dd) // a new partition with the same name must not inherit its entry
+		return d.writeCleanerCheckpoint(dir) // a new partition with the same name must not inherit its entry
 	}
 	return nil
 }
 
-// renameRetired durably renames the directories of closed partitions of dd, and then discards their journal entries. If a new
+// renameRetired durably renames the directories of closed partitions of dir, and then discards their journal entries. If a new
 // name is too long, it skips that directory and returns the error at the end.
-func (d *Dirs) renameRetired(dd *dataDir, partitions []*partition, suffix string) (tooLong error) {
+func (d *Dirs) renameRetired(dir *dataDir, partitions []*partition, suffix string) (tooLong error) {
 	var logs []string
 	var renamed []removedDir
-	for _, p := range partitions {
-		logs = append(logs, p.tp.String())
-		if d.cancelCreateDir(p) {
+	for _, part := range partitions {
+		logs = append(logs, part.tp.String())
+		if d.cancelCreateDir(part) {
 			continue // there is no directory to rename
 		}
 
-		name := retiredName(p.tp, d.cfg.NewID(), suffix)
-		err := d.fs.Rename(filepath.Join(dd.path, p.tp.String()), filepath.Join(dd.path, name))
+		name := retiredName(part.tp, d.cfg.NewID(), suffix)
+		err := d.fs.Rename(filepath.Join(dir.path, part.tp.String()), filepath.Join(dir.path, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // the directory was removed manually
 		}
 		if errors.Is(err, syscall.ENAMETOOLONG) {
-			tooLong = err // dd stays online, so the others must still be renamed
+			tooLong = err // dir stays online, so the others must still be renamed
 			continue
 		}
 		if err != nil {
 			return err
 		}
 
-		cfg := d.cfg.logConfig(p.tp)
-		if p.log != nil {
-			cfg = p.log.Config()
+		cfg := d.cfg.logConfig(part.tp)
+		if part.log != nil {
+			cfg = part.log.Config()
 		}
 		renamed = append(renamed, removedDir{name: name, atMs: d.now() + cfg.FileDeleteDelayMs})
 	}
 
 	if len(renamed) > 0 {
-		if err := d.fs.SyncDir(dd.path); err != nil {
+		if err := d.fs.SyncDir(dir.path); err != nil {
 			return err
 		}
 	}
 
 	// Until it is removed, a renamed directory explains why the journal has entries for a partition that does not exist.
-	if j := dd.journal.Load(); j != nil {
+	if j := dir.journal.Load(); j != nil {
 		if err := j.Discard(logs); err != nil {
 			return err
 		}
@@ -212,33 +213,33 @@ func (d *Dirs) renameRetired(dd *dataDir, partitions []*partition, suffix string
 
 	if suffix == deleteSuffix {
 		for _, r := range renamed {
-			dd.removeLater(r.name, r.atMs)
+			dir.removeLater(r.name, r.atMs)
 		}
 	}
 	return tooLong
 }
 
-// removeDue removes the deleted partitions of dd whose delay has elapsed.
-func (d *Dirs) removeDue(dd *dataDir, nowMs int64) {
-	dd.mu.Lock()
+// removeDue removes the deleted partitions of dir whose delay has elapsed.
+func (d *Dirs) removeDue(dir *dataDir, nowMs int64) {
+	dir.mu.Lock()
 	var due []removedDir
-	rest := dd.removed[:0]
-	for _, x := range dd.removed {
-		if x.atMs <= nowMs {
-			due = append(due, x)
+	rest := dir.removed[:0]
+	for _, removed := range dir.removed {
+		if removed.atMs <= nowMs {
+			due = append(due, removed)
 		} else {
-			rest = append(rest, x)
+			rest = append(rest, removed)
 		}
 	}
-	dd.removed = rest
-	dd.mu.Unlock()
+	dir.removed = rest
+	dir.mu.Unlock()
 
-	for _, x := range due {
+	for _, removed := range due {
 		if d.stopping() {
 			return // the next start finds the others
 		}
-		if err := d.fs.RemoveAll(filepath.Join(dd.path, x.name)); err != nil {
-			d.fail(dd, err)
+		if err := d.fs.RemoveAll(filepath.Join(dir.path, removed.name)); err != nil {
+			d.fail(dir, err)
 			return
 		}
 	}
@@ -255,8 +256,8 @@ func (d *Dirs) markDeleteDue(l *commitlog.Log, atMs int64) {
 // logs that have deleted segments.
 func (d *Dirs) removeDeleted(nowMs int64) {
 	full := map[*dataDir]bool{}
-	for _, dd := range d.dirs {
-		full[dd] = !dd.offline() && d.full(dd)
+	for _, dir := range d.dirs {
+		full[dir] = !dir.offline() && d.full(dir)
 	}
 	dueBy := func(l *commitlog.Log) int64 {
 		if full[d.dirOf(l)] {
@@ -302,29 +303,29 @@ func (d *Dirs) Damaged() map[commitlog.TopicPartition]error {
 func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error) {
 	defer d.lockPartition(tp)()
 	d.mu.RLock()
-	p := d.partitions[tp]
+	part := d.partitions[tp]
 	d.mu.RUnlock()
 	switch {
-	case p == nil:
+	case part == nil:
 		return nil, commitlog.Recovery{}, fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
-	case p.dir.offline():
+	case part.dir.offline():
 		return nil, commitlog.Recovery{}, fmt.Errorf("%s: %w", tp, ErrOffline)
-	case p.log != nil:
-		return p.log, p.log.Recovered(), nil
+	case part.log != nil:
+		return part.log, part.log.Recovered(), nil
 	}
 
-	if err := d.abandonPending(filepath.Join(p.dir.path, tp.String())); err != nil {
+	if err := d.abandonPending(filepath.Join(part.dir.path, tp.String())); err != nil {
 		return nil, commitlog.Recovery{}, err
 	}
-	log, err := commitlog.Open(filepath.Join(p.dir.path, tp.String()), commitlog.Options{
-		Env: &d.env, Config: d.cfg.logConfig(tp), RecoveryPoint: p.written, LogStartOffset: p.start, Salvage: true,
+	log, err := commitlog.Open(filepath.Join(part.dir.path, tp.String()), commitlog.Options{
+		Env: &d.env, Config: d.cfg.logConfig(tp), RecoveryPoint: part.written, LogStartOffset: part.start, Salvage: true,
 	})
 	if err != nil {
 		return nil, commitlog.Recovery{}, err
 	}
 
 	// Publish a new value, because the log of a published partition never changes.
-	salvaged := &partition{tp: tp, dir: p.dir, log: log, written: p.written, watermark: p.watermark, cleaned: commitlog.Unknown}
+	salvaged := &partition{tp: tp, dir: part.dir, log: log, written: part.written, watermark: part.watermark, cleaned: commitlog.Unknown}
 	d.mu.Lock()
 	d.setLocked(tp, salvaged)
 	d.mu.Unlock()

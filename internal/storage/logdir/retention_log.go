@@ -9,36 +9,36 @@ import (
 
 // logRetained logs which segments retention has deleted and why, using Kafka's messages. It also warns, once per
 // segment, if future timestamps prevent a deletion.
-func (d *Dirs) logRetained(p *partition, done *commitlog.RetentionResult) {
+func (d *Dirs) logRetained(part *partition, result *commitlog.RetentionResult) {
 	logf := func(log func(string, ...any), format string, args ...any) {
-		log(fmt.Sprintf("[UnifiedLog partition=%s-%d, dir=%s] ", p.tp.Topic, p.tp.Partition, p.dir.path) + fmt.Sprintf(format, args...))
+		log(fmt.Sprintf("[UnifiedLog partition=%s-%d, dir=%s] ", part.tp.Topic, part.tp.Partition, part.dir.path) + fmt.Sprintf(format, args...))
 	}
 
-	for i := range done.Deleted {
-		s := &done.Deleted[i]
-		switch s.Breach {
+	for i := range result.Deleted {
+		segment := &result.Deleted[i]
+		switch segment.Breach {
 		case commitlog.StartOffsetBreach:
-			logf(d.cfg.Logger.Info, "Deleting segment %s due to log start offset %d breach", segmentText(s), s.Limit)
+			logf(d.cfg.Logger.Info, "Deleting segment %s due to log start offset %d breach", segmentText(segment), segment.Limit)
 		case commitlog.SizeBreach:
 			logf(d.cfg.Logger.Info, "Deleting segment %s due to log retention size %d breach. Log size after deletion will be %d.",
-				segmentText(s), s.Limit, s.Left)
+				segmentText(segment), segment.Limit, segment.Left)
 		case commitlog.TimeBreach:
 			based := "largest record timestamp in"
-			if s.ByFileTime {
+			if segment.ByFileTime {
 				based = "last modified time of"
 			}
 			logf(d.cfg.Logger.Info, "Deleting segment %s due to log retention time %dms breach based on the %s the segment",
-				segmentText(s), s.Limit, based)
+				segmentText(segment), segment.Limit, based)
 		}
 	}
 
 	// Add 1, because a segment may start at offset 0, which is the zero value of loggedFuture.
-	if f := done.Future; f != nil && p.loggedFuture != f.BaseOffset+1 {
-		p.loggedFuture = f.BaseOffset + 1
+	if blocked := result.Future; blocked != nil && part.loggedFuture != blocked.BaseOffset+1 {
+		part.loggedFuture = blocked.BaseOffset + 1
 		logf(d.cfg.Logger.Warn, "%s contains future timestamp(s), making it ineligible to be deleted. Later segments are retained too, "+
 			"because retention.ms is measured from the largest timestamp (%s). retention.bytes and kafka-delete-records still apply; set "+
 			"message.timestamp.after.max.ms to reject such "+
-			"records", segmentText(f), time.UnixMilli(f.LargestTimestamp).UTC().Format(time.RFC3339))
+			"records", segmentText(blocked), time.UnixMilli(blocked.LargestTimestamp).UTC().Format(time.RFC3339))
 	}
 }
 
@@ -49,13 +49,13 @@ func (d *Dirs) logLate(p *partition, nowMs int64) bool {
 		return false
 	}
 
-	t, found := p.log.LateTransaction(nowMs - d.cfg.LateTransactionMs)
-	if found && p.loggedLate != t.FirstOffset+1 {
-		p.loggedLate = t.FirstOffset + 1
+	txn, found := p.log.LateTransaction(nowMs - d.cfg.LateTransactionMs)
+	if found && p.loggedLate != txn.FirstOffset+1 {
+		p.loggedLate = txn.FirstOffset + 1
 		d.cfg.Logger.Warn(fmt.Sprintf("An open transaction has old record timestamps, and may be hanging and blocking read_committed "+
 			"consumers. Only if kafka-transactions find-hanging --topic %[1]s --partition %[2]d lists it for a super user, run "+
-			"kafka-transactions abort --topic %[1]s --partition %[2]d --start-offset %[3]d", p.tp.Topic, p.tp.Partition, t.FirstOffset),
-			"producerId", t.ProducerID, "lastTimestamp", time.UnixMilli(t.LastTimestamp).UTC().Format(time.RFC3339))
+			"kafka-transactions abort --topic %[1]s --partition %[2]d --start-offset %[3]d", p.tp.Topic, p.tp.Partition, txn.FirstOffset),
+			"producerId", txn.ProducerID, "lastTimestamp", time.UnixMilli(txn.LastTimestamp).UTC().Format(time.RFC3339))
 	}
 	return found
 }

@@ -28,25 +28,25 @@ func (dd *dataDir) markUnknownStale(known func(commitlog.TopicPartition) bool) {
 
 // rewriteStale rewrites the checkpoint files if they may contain entries for an earlier partition named tp. This
 // removes all stale entries, so when many partitions are recreated, only the first causes a write.
-func (d *Dirs) rewriteStale(dd *dataDir, tp commitlog.TopicPartition) error {
-	dd.mu.Lock()
-	_, isStale := dd.stale[tp]
+func (d *Dirs) rewriteStale(dir *dataDir, tp commitlog.TopicPartition) error {
+	dir.mu.Lock()
+	_, isStale := dir.stale[tp]
 	if !isStale {
-		dd.mu.Unlock()
+		dir.mu.Unlock()
 		return nil
 	}
-	dropped := dd.stale
-	dd.stale = nil
-	dd.mu.Unlock()
+	dropped := dir.stale
+	dir.stale = nil
+	dir.mu.Unlock()
 
-	err := d.writeRecoveryPoints(dd)
+	err := d.writeRecoveryPoints(dir)
 	if err == nil {
-		err = d.checkpoint(dd)
+		err = d.checkpoint(dir)
 	}
 	if err != nil {
 		// The files may still have the entries.
 		for old := range dropped {
-			dd.markStale(old)
+			dir.markStale(old)
 		}
 	}
 	return err

@@ -15,11 +15,11 @@ func (d *Dirs) SaveStartOffsets(logs []*commitlog.Log) error {
 	for {
 		logsByDir := d.groupByDir(logs)
 		var errs []error
-		for _, dd := range d.dirs {
-			if _, ok := logsByDir[dd]; !ok {
+		for _, dir := range d.dirs {
+			if _, ok := logsByDir[dir]; !ok {
 				continue
 			}
-			if err := d.saveStartOffsets(dd); err != nil {
+			if err := d.saveStartOffsets(dir); err != nil {
 				errs = append(errs, err)
 			}
 		}
@@ -34,13 +34,13 @@ func (d *Dirs) SaveStartOffsets(logs []*commitlog.Log) error {
 	}
 }
 
-func (d *Dirs) saveStartOffsets(dd *dataDir) error {
-	if dd.offline() {
+func (d *Dirs) saveStartOffsets(dir *dataDir) error {
+	if dir.offline() {
 		return ErrOffline
 	}
-	err := d.writeStartOffsets(dd)
+	err := d.writeStartOffsets(dir)
 	if err != nil {
-		d.fail(dd, err)
+		d.fail(dir, err)
 	}
 	return err
 }
@@ -49,18 +49,18 @@ func (d *Dirs) saveStartOffsets(dd *dataDir) error {
 type logsByDir map[*dataDir]map[*commitlog.Log]struct{}
 
 func (d *Dirs) groupByDir(logs []*commitlog.Log) logsByDir {
-	h := logsByDir{}
+	groups := logsByDir{}
 	for _, l := range logs {
-		dd := d.dataDirOf(l)
-		if dd == nil {
+		dir := d.dataDirOf(l)
+		if dir == nil {
 			continue
 		}
-		if h[dd] == nil {
-			h[dd] = map[*commitlog.Log]struct{}{}
+		if groups[dir] == nil {
+			groups[dir] = map[*commitlog.Log]struct{}{}
 		}
-		h[dd][l] = struct{}{}
+		groups[dir][l] = struct{}{}
 	}
-	return h
+	return groups
 }
 
 // dataDirOf returns the data directory of a log, or nil if it no longer belongs to a partition. If a move is switching
@@ -87,9 +87,9 @@ func (d *Dirs) dataDirOf(l *commitlog.Log) *dataDir {
 
 // sameDirs reports whether each log in b has the same directory in a. Logs that only a has do not matter.
 func sameDirs(a, b logsByDir) bool {
-	for dd, logs := range b {
+	for dir, logs := range b {
 		for l := range logs {
-			if _, ok := a[dd][l]; !ok {
+			if _, ok := a[dir][l]; !ok {
 				return false
 			}
 		}
@@ -97,13 +97,13 @@ func sameDirs(a, b logsByDir) bool {
 	return true
 }
 
-// writeStartOffsets checkpoints the start offsets of the logs in dd. It collects them under checkpointMu, so that an older
+// writeStartOffsets checkpoints the start offsets of the logs in dir. It collects them under checkpointMu, so that an older
 // state never overwrites a newer one.
-func (d *Dirs) writeStartOffsets(dd *dataDir) error {
-	dd.checkpointMu.Lock()
-	defer dd.checkpointMu.Unlock()
+func (d *Dirs) writeStartOffsets(dir *dataDir) error {
+	dir.checkpointMu.Lock()
+	defer dir.checkpointMu.Unlock()
 	var starts checkpoint
-	for _, p := range d.inDir(dd) {
+	for _, p := range d.inDir(dir) {
 		start := p.start // a damaged log keeps its checkpointed value
 		if p.log != nil {
 			_, start = p.log.Checkpoints()
@@ -112,12 +112,12 @@ func (d *Dirs) writeStartOffsets(dd *dataDir) error {
 			starts.add(p.tp, start)
 		}
 	}
-	return d.replaceLocked(dd, logStartName, &starts)
+	return d.replaceLocked(dir, logStartName, &starts)
 }
 
-// saveStartOffsetOf checkpoints the start offset of the log in dir. It is called with that log's mutex held.
-func (d *Dirs) saveStartOffsetOf(dir string) error {
-	if p := d.partitionAt(dir); p != nil {
+// saveStartOffsetOf checkpoints the start offset of the log in logDir. It is called with that log's mutex held.
+func (d *Dirs) saveStartOffsetOf(logDir string) error {
+	if p := d.partitionAt(logDir); p != nil {
 		return d.writeStartOffsets(p.dir)
 	}
 	return nil

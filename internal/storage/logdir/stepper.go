@@ -11,9 +11,9 @@ type steps struct {
 
 // StepFlusher runs one tick of each directory's flusher.
 func (d *Dirs) StepFlusher() {
-	for _, dd := range d.dirs {
-		d.syncEach(dd.flusher, dd.flusher.drainRolled())
-		d.flushDue(dd)
+	for _, dir := range d.dirs {
+		d.syncEach(dir.flusher, dir.flusher.drainRolled())
+		d.flushDue(dir)
 	}
 }
 
@@ -39,16 +39,16 @@ func (d *Dirs) StepCleaner() {
 
 // StepCommits runs one round of the syncs requested with SyncSoon.
 func (d *Dirs) StepCommits() {
-	for _, dd := range d.dirs {
-		if round := dd.commits.drain(nil); len(round) > 0 {
-			d.commit(dd, round)
+	for _, dir := range d.dirs {
+		if round := dir.commits.drain(nil); len(round) > 0 {
+			d.commit(dir, round)
 		}
 	}
 }
 
 // StepJournals runs one tick of the journals' background work.
 func (d *Dirs) StepJournals() {
-	for _, dd := range d.dirs {
-		d.stepJournal(dd)
+	for _, dir := range d.dirs {
+		d.stepJournal(dir)
 	}
 }

@@ -36,8 +36,8 @@ func (s StoppedDir) PlanLoss() (loss DirLoss, err error) {
 	loss.Logs = map[string]*commitlog.LossPlan{}
 	err = whileStopped(s.FS, s.Path, func(points, starts offsets, _ bool) error {
 		for _, tp := range Partitions(s.FS, s.Path) {
-			o := commitlog.Options{RecoveryPoint: lookup(points, tp), LogStartOffset: lookup(starts, tp)}
-			plan, err := planLoss(s.FS, filepath.Join(s.Path, tp.String()), s.Now, o)
+			opts := commitlog.Options{RecoveryPoint: lookup(points, tp), LogStartOffset: lookup(starts, tp)}
+			plan, err := planLoss(s.FS, filepath.Join(s.Path, tp.String()), s.Now, opts)
 			if err != nil {
 				return err
 			}
@@ -72,7 +72,7 @@ func (s StoppedDir) AcceptLoss(loss DirLoss) error {
 
 // recover recovers the logs as a start would, so that only damage remains. It gives up a damaged journal.
 func (s StoppedDir) recover() (journalDamage, err error) {
-	m, err := ReadMetaProperties(s.FS, s.Path)
+	meta, err := ReadMetaProperties(s.FS, s.Path)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (s StoppedDir) recover() (journalDamage, err error) {
 		return nil, err
 	}
 
-	d := newDirs(Config{Dirs: []string{s.Path}, NodeID: m.NodeID, ClusterID: m.ClusterID, NewID: s.NewID}, s.FS, s.Now)
+	d := newDirs(Config{Dirs: []string{s.Path}, NodeID: meta.NodeID, ClusterID: meta.ClusterID, NewID: s.NewID}, s.FS, s.Now)
 	if err := d.openAll(d.findLogs, d.checkReplaced, d.recoverLogs, d.recreateMissing); err != nil {
 		d.unlockAll()
 		return nil, err
@@ -93,9 +93,9 @@ func (s StoppedDir) recover() (journalDamage, err error) {
 }
 
 // recreateMissing turns the partitions whose directories are missing into logs that have lost all their segments.
-func (d *Dirs) recreateMissing(dd *dataDir) error {
+func (d *Dirs) recreateMissing(dir *dataDir) error {
 	for tp, p := range d.missing {
-		if err := d.fs.MkdirAll(filepath.Join(dd.path, tp.String()), 0o750); err != nil {
+		if err := d.fs.MkdirAll(filepath.Join(dir.path, tp.String()), 0o750); err != nil {
 			return err
 		}
 		d.setLocked(tp, p)

@@ -15,16 +15,16 @@ const syncAllThreads = 8
 // recovery points. A directory that fails goes offline, and its error is returned.
 func (d *Dirs) SyncAll() error {
 	var errs []error
-	for _, dd := range d.dirs {
-		if dd.offline() {
+	for _, dir := range d.dirs {
+		if dir.offline() {
 			continue
 		}
-		if err := d.syncDir(dd); err != nil {
-			d.fail(dd, err)
+		if err := d.syncDir(dir); err != nil {
+			d.fail(dir, err)
 			errs = append(errs, err)
 			continue
 		}
-		dd.allSynced = true
+		dir.allSynced = true
 	}
 	return errors.Join(errs...)
 }
@@ -32,9 +32,9 @@ func (d *Dirs) SyncAll() error {
 // SyncLoaded syncs all records that the logs have at the time of the call. Unlike SyncAll, it may run while they are in use. A directory
 // that fails goes offline.
 func (d *Dirs) SyncLoaded() {
-	for _, dd := range d.dirs {
-		all := d.inDir(dd)
-		err := d.withProgress("Syncing logs", dd, len(all), syncAllThreads, func(i int) error {
+	for _, dir := range d.dirs {
+		all := d.inDir(dir)
+		err := d.withProgress("Syncing logs", dir, len(all), syncAllThreads, func(i int) error {
 			if l := all[i].log; l != nil && l.Loaded() {
 				if err := l.Sync(); !isClosed(err) { // a closed log has been deleted, or replaced by a synced one
 					return err
@@ -43,15 +43,15 @@ func (d *Dirs) SyncLoaded() {
 			return nil
 		})
 		if err != nil {
-			d.fail(dd, err)
+			d.fail(dir, err)
 		}
 	}
 }
 
 // syncDir is SyncAll for one directory.
-func (d *Dirs) syncDir(dd *dataDir) error {
+func (d *Dirs) syncDir(dir *dataDir) error {
 	var tails []*commitlog.Log
-	for _, p := range d.inDir(dd) {
+	for _, p := range d.inDir(dir) {
 		if p.log != nil && p.log.Loaded() && p.log.RecoveryPoint() < p.log.EndOffset() {
 			tails = append(tails, p.log)
 		}
@@ -60,18 +60,18 @@ func (d *Dirs) syncDir(dd *dataDir) error {
 		return nil
 	}
 
-	if err := d.fs.SyncDir(dd.path); err != nil {
+	if err := d.fs.SyncDir(dir.path); err != nil {
 		return err
 	}
-	if err := d.syncLogs(dd, tails); err != nil {
+	if err := d.syncLogs(dir, tails); err != nil {
 		return err
 	}
-	return d.writeRecoveryPoints(dd)
+	return d.writeRecoveryPoints(dir)
 }
 
 // syncLogs syncs logs and their directories concurrently.
-func (d *Dirs) syncLogs(dd *dataDir, logs []*commitlog.Log) error {
-	return d.withProgress("Syncing recovered logs", dd, len(logs), syncAllThreads, func(i int) error {
+func (d *Dirs) syncLogs(dir *dataDir, logs []*commitlog.Log) error {
+	return d.withProgress("Syncing recovered logs", dir, len(logs), syncAllThreads, func(i int) error {
 		if err := d.fs.SyncDir(logs[i].Dir()); err != nil {
 			return err
 		}

@@ -50,30 +50,30 @@ type AssignerOptions struct {
 // Step is a metadata publisher step. It must run after the replicas have applied the image.
 func (a *Assigner) Step(image *metadata.Image, delta *metadata.Delta) {
 	for _, t := range delta.CreatedTopics {
-		for number := range t.Partitions() {
-			a.Check(t, number)
+		for index := range t.Partitions() {
+			a.Check(t, index)
 		}
 	}
 	for _, c := range delta.ChangedTopics {
-		for _, number := range c.Partitions {
-			a.Check(c.New, number)
+		for _, index := range c.Partitions {
+			a.Check(c.New, index)
 		}
 	}
 }
 
 // Check compares a replica's actual directory with its assignment in the metadata, and queues an update if they differ.
-func (a *Assigner) Check(t *metadata.Topic, number int32) {
-	p := t.Partition(number)
-	if p == nil {
+func (a *Assigner) Check(topic *metadata.Topic, index int32) {
+	partition := topic.Partition(index)
+	if partition == nil {
 		return
 	}
-	key := assignment{t.ID, number}
-	assigned := p.Directory(a.Broker)
-	actual, known := a.place(commitlog.TopicPartition{Topic: t.Name, Partition: number}, assigned)
+	key := assignment{topic.ID, index}
+	assigned := partition.Directory(a.Broker)
+	actual, known := a.place(commitlog.TopicPartition{Topic: topic.Name, Partition: index}, assigned)
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !known || !isReplica(p, a.Broker) || assigned == actual {
+	if !known || !isReplica(partition, a.Broker) || assigned == actual {
 		delete(a.pending, key) // an earlier image may have queued an update
 		return
 	}
@@ -85,9 +85,9 @@ func (a *Assigner) Check(t *metadata.Topic, number int32) {
 // directory was never reported, it must be in a directory that was already offline at startup. Its directory is then reported as
 // lost (KIP-858), so that the replica cannot become the leader.
 func (a *Assigner) place(tp commitlog.TopicPartition, assigned wire.UUID) (wire.UUID, bool) {
-	place, here := a.Dirs.Describe(tp)
-	if here {
-		return wire.UUID(place.DirectoryID), place.DirectoryID != logdir.UUID{}
+	info, found := a.Dirs.Describe(tp)
+	if found {
+		return wire.UUID(info.DirectoryID), info.DirectoryID != logdir.UUID{}
 	}
 	return metadata.LostDir, assigned == metadata.UnassignedDir || assigned == metadata.MigratingDir
 }
@@ -142,9 +142,9 @@ func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 	}
 
 	byDir := map[wire.UUID]map[wire.UUID][]int32{} // partitions by directory ID and topic ID
-	n := 0
+	count := 0
 	for key, dir := range a.pending {
-		if n++; n > maxAssignments {
+		if count++; count > maxAssignments {
 			break
 		}
 		if byDir[dir] == nil {
@@ -155,15 +155,15 @@ func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 
 	req := &wire.AssignReplicasToDirsRequest{BrokerId: a.Broker, BrokerEpoch: a.Epoch()}
 	for dir, topics := range byDir {
-		d := wire.AssignReplicasToDirsRequestDirectoryData{Id: dir}
-		for topic, numbers := range topics {
-			t := wire.AssignReplicasToDirsRequestTopicData{TopicId: topic}
-			for _, number := range numbers {
-				t.Partitions = append(t.Partitions, wire.AssignReplicasToDirsRequestPartitionData{PartitionIndex: number})
+		dirData := wire.AssignReplicasToDirsRequestDirectoryData{Id: dir}
+		for topic, indexes := range topics {
+			topicData := wire.AssignReplicasToDirsRequestTopicData{TopicId: topic}
+			for _, index := range indexes {
+				topicData.Partitions = append(topicData.Partitions, wire.AssignReplicasToDirsRequestPartitionData{PartitionIndex: index})
 			}
-			d.Topics = append(d.Topics, t)
+			dirData.Topics = append(dirData.Topics, topicData)
 		}
-		req.Directories = append(req.Directories, d)
+		req.Directories = append(req.Directories, dirData)
 	}
 	return req
 }
@@ -172,12 +172,12 @@ func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 func (a *Assigner) removeCompleted(resp *wire.AssignReplicasToDirsResponse) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, d := range resp.Directories {
-		for _, t := range d.Topics {
-			for _, p := range t.Partitions {
-				key := assignment{t.TopicId, p.PartitionIndex}
+	for _, dir := range resp.Directories {
+		for _, topic := range dir.Topics {
+			for _, partition := range topic.Partitions {
+				key := assignment{topic.TopicId, partition.PartitionIndex}
 				// If the replica has moved again since the request, its new directory must still be reported.
-				if a.pending[key] == d.Id && !p.ErrorCode.Retriable() {
+				if a.pending[key] == dir.Id && !partition.ErrorCode.Retriable() {
 					delete(a.pending, key)
 				}
 			}

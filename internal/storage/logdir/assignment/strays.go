@@ -76,7 +76,7 @@ func (s *strays) logByTopic() {
 // brokers. If the partition is unknown, the log is only renamed, as in Kafka (LogManager.isStrayKraftReplica), because its
 // absence from the metadata proves nothing.
 func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition) {
-	if place, _ := s.dirs.Describe(tp); errors.Is(place.Err, logdir.ErrDuplicate) {
+	if info, _ := s.dirs.Describe(tp); errors.Is(info.Err, logdir.ErrDuplicate) {
 		s.handleDuplicate(image, tp)
 		return
 	}
@@ -90,16 +90,16 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 	}
 
 	// A damaged topic ID counts as a missing one. The topic is then found by name, which is never enough to delete the log.
-	t := image.TopicByID(wire.UUID(id))
-	if named := image.TopicByName(tp.Topic); t == nil && named != nil && logdir.IsDamagedID(id, logdir.UUID(named.ID)) {
+	topic := image.TopicByID(wire.UUID(id))
+	if named := image.TopicByName(tp.Topic); topic == nil && named != nil && logdir.IsDamagedID(id, logdir.UUID(named.ID)) {
 		id = logdir.UUID{}
 	}
 	if id == (logdir.UUID{}) {
-		t = image.TopicByName(tp.Topic) // Create verifies that the log belongs to this topic
+		topic = image.TopicByName(tp.Topic) // Create verifies that the log belongs to this topic
 	}
 
-	known := t != nil && t.Name == tp.Topic && tp.Partition < int32(t.PartitionCount())
-	if known && s.isAssigned(t, tp.Partition) {
+	known := topic != nil && topic.Name == tp.Topic && tp.Partition < int32(topic.PartitionCount())
+	if known && s.isAssigned(topic, tp.Partition) {
 		return
 	}
 	if known && id != (logdir.UUID{}) && !s.recovered() {
@@ -121,6 +121,6 @@ func (s *strays) handleDuplicate(image *metadata.Image, tp commitlog.TopicPartit
 }
 
 // isAssigned reports whether this broker has a replica of a partition.
-func (s *strays) isAssigned(t *metadata.Topic, number int32) bool {
-	return number < int32(t.PartitionCount()) && slices.Contains(t.Partition(number).Replicas, s.broker)
+func (s *strays) isAssigned(t *metadata.Topic, index int32) bool {
+	return index < int32(t.PartitionCount()) && slices.Contains(t.Partition(index).Replicas, s.broker)
 }

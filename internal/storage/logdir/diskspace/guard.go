@@ -125,24 +125,24 @@ func (g *Guard) Close() {
 // Admit reports whether bytes of client data may be written under path, and accounts for them. If bytes is 0, it only
 // reports whether the directory has space. The fast path costs two atomic operations.
 func (g *Guard) Admit(path string, bytes int) bool {
-	d := g.dirOf(path)
-	if d == nil {
+	dir := g.dirOf(path)
+	if dir == nil {
 		return true
 	}
-	if d.full.Load() {
+	if dir.full.Load() {
 		return false
 	}
-	if d.budget.Add(-int64(bytes)) > 0 {
+	if dir.budget.Add(-int64(bytes)) > 0 {
 		return true
 	}
 
 	// The budget is used up. updateLocked sets a new one, from which these bytes are taken again.
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	u, ok := g.measure(d)
-	g.updateLocked(d, u, ok)
-	d.budget.Add(-int64(bytes))
-	return !d.full.Load() && (!ok || int64(bytes) <= u.Usable)
+	dir.mu.Lock()
+	defer dir.mu.Unlock()
+	usage, ok := g.measure(dir)
+	g.updateLocked(dir, usage, ok)
+	dir.budget.Add(-int64(bytes))
+	return !dir.full.Load() && (!ok || int64(bytes) <= usage.Usable)
 }
 
 // FreeBytes returns how many bytes of client data fit under path, as of the last measurement. It returns math.MaxInt64 if the free
@@ -216,34 +216,34 @@ func (g *Guard) ballastSize(d *dir, u vfs.Usage) int64 {
 
 // check reads the free space of all directories and restores their ballast.
 func (g *Guard) check() {
-	for _, d := range g.dirs {
-		if d.volume.Load() == nil {
-			g.measure(d) // determine which directories share a volume
+	for _, dir := range g.dirs {
+		if dir.volume.Load() == nil {
+			g.measure(dir) // determine which directories share a volume
 		}
 	}
 
-	for _, d := range g.dirs {
-		d.mu.Lock()
-		u, ok := g.measure(d)
+	for _, dir := range g.dirs {
+		dir.mu.Lock()
+		usage, known := g.measure(dir)
 		complete := true
 		// While writes are waiting, any free space is theirs.
-		if ok && d.owned && d.waiting == 0 {
+		if known && dir.owned && dir.waiting == 0 {
 			var grown bool
-			if complete, grown = g.growBallastLocked(d, u); grown {
-				u, ok = g.measure(d)
+			if complete, grown = g.growBallastLocked(dir, usage); grown {
+				usage, known = g.measure(dir)
 			}
 		}
-		d.starved = d.waiting > 0 || (d.starved && !complete)
-		g.updateLocked(d, u, ok)
-		d.mu.Unlock()
+		dir.starved = dir.waiting > 0 || (dir.starved && !complete)
+		g.updateLocked(dir, usage, known)
+		dir.mu.Unlock()
 	}
 }
 
 // growBallastLocked restores the ballast, using at most half of the free space. complete is false if more space is
-// needed. grown is set if it has tried to allocate, so that u is out of date.
-func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
-	path, want := filepath.Join(d.path, ballastName), g.ballastSize(d, u)
-	if u.Volume == fakeVolume {
+// needed. grown is set if it has tried to allocate, so that usage is out of date.
+func (g *Guard) growBallastLocked(d *dir, usage vfs.Usage) (complete, grown bool) {
+	path, want := filepath.Join(d.path, ballastName), g.ballastSize(d, usage)
+	if usage.Volume == fakeVolume {
 		want = fakeBallast
 	}
 
@@ -255,7 +255,7 @@ func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
 		return true, false
 	}
 
-	size := min(want, have+u.Usable/2)
+	size := min(want, have+usage.Usable/2)
 	if (size < want && size-have < minStep) || size == 0 {
 		return size >= want, false
 	}
@@ -273,37 +273,37 @@ func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
 }
 
 // updateLocked sets the state of d from the usage of its volume, if that is known.
-func (g *Guard) updateLocked(d *dir, u vfs.Usage, known bool) {
+func (g *Guard) updateLocked(d *dir, usage vfs.Usage, known bool) {
 	if !known {
 		d.budget.Store(maxBallast / 4)
 		d.full.Store(d.starved)
 		return
 	}
 
-	reserve := g.reserve(u)
+	reserve := g.reserve(usage)
 	step := min(max(reserve/10, minStep), maxStep)
 	wasFull := d.full.Load()
 	// A full disk needs step bytes above the reserve to recover, so that its state does not flap.
-	full := d.starved || u.Usable < reserve || (wasFull && u.Usable-step < reserve)
+	full := d.starved || usage.Usable < reserve || (wasFull && usage.Usable-step < reserve)
 	// Limit the bytes admitted before the next check, so that they fit in the ballast if another process fills the
 	// disk.
-	d.budget.Store(min(g.ballastSize(d, u)/4, max((u.Usable-reserve)/2, minStep/4)))
+	d.budget.Store(min(g.ballastSize(d, usage)/4, max((usage.Usable-reserve)/2, minStep/4)))
 	d.full.Store(full)
 
-	above, warnAbove := u.Usable-reserve, max(min(u.Total/5, maxWarnBytes)-reserve, min(reserve, maxWarnBytes))
-	attrs := []any{"dir", d.path, "usableBytes", u.Usable, "totalBytes", u.Total, "reserveBytes", reserve}
+	headroom, warnBelow := usage.Usable-reserve, max(min(usage.Total/5, maxWarnBytes)-reserve, min(reserve, maxWarnBytes))
+	attrs := []any{"dir", d.path, "usableBytes", usage.Usable, "totalBytes", usage.Total, "reserveBytes", reserve}
 	switch {
 	case full && !wasFull:
 		g.o.Log.Error("Disk is full: produce requests are rejected and replication of user topics to it is paused until space is "+
 			"available. Delete topics, reduce their retention, or enlarge the disk", attrs...)
 	case wasFull && !full:
 		g.o.Log.Info("Disk has free space again: resuming produce requests and replication", attrs...)
-	case !full && !d.warned && above < warnAbove:
+	case !full && !d.warned && headroom < warnBelow:
 		g.o.Log.Warn("Disk is running out of space; produce requests will be rejected when free space falls below "+
 			"log.dir.reserve.bytes", attrs...)
 	}
 	// The warning is repeated only after the free space has risen a quarter above its threshold.
-	d.warned = above < warnAbove || (d.warned && above < warnAbove+warnAbove/4)
+	d.warned = headroom < warnBelow || (d.warned && headroom < warnBelow+warnBelow/4)
 }
 
 // releaseBallast frees up to bytes on the volume of d, and reports whether it freed any. It marks all directories on that
@@ -320,8 +320,8 @@ func (g *Guard) releaseBallast(d *dir, bytes int64) bool {
 		other.mu.Lock()
 		if !other.starved {
 			other.starved = true
-			u, ok := g.measure(other)
-			g.updateLocked(other, u, ok)
+			usage, known := g.measure(other)
+			g.updateLocked(other, usage, known)
 		}
 		freed = freed || g.shrinkBallastLocked(other, bytes) // one ballast is shrunk at a time
 		other.mu.Unlock()
@@ -342,22 +342,22 @@ func (g *Guard) shrinkBallastLocked(d *dir, bytes int64) bool {
 // retry repeats op, which has failed with err, until it no longer fails for lack of space. After Stop, it gives up once the
 // ballast is used up. bytes is how much a write has yet to write, and 0 for other operations.
 func (g *Guard) retry(name string, bytes int, err error, op func() error) error {
-	d := g.dirOf(filepath.Clean(name))
-	if d == nil {
+	dir := g.dirOf(filepath.Clean(name))
+	if dir == nil {
 		return err
 	}
 
-	waits := false
+	waiting := false
 	// How much space op needs is not known exactly, so each attempt releases twice as much as the previous one.
 	for need := int64(bytes) + 16<<10; vfs.IsNoSpace(err); err = op() {
-		if g.releaseBallast(d, need) {
+		if g.releaseBallast(dir, need) {
 			need = min(2*need, maxBallast)
 			continue
 		}
-		if !waits {
-			waits = true
-			g.countWaiting(d, 1, err)
-			defer g.countWaiting(d, -1, nil)
+		if !waiting {
+			waiting = true
+			g.countWaiting(dir, 1, err)
+			defer g.countWaiting(dir, -1, nil)
 		}
 		if !sched.SleepUnless(g.stop, retryInterval) {
 			return err

@@ -28,18 +28,18 @@ func (g *Guard) sumVolumes(dirs []string, room func(vfs.Usage) int64) (bytes int
 	counted := map[uint64]bool{}
 	for _, dir := range dirs {
 		// A directory that does not exist yet will be on the volume of its nearest existing parent.
-		u, err := g.o.Space(dir)
+		usage, err := g.o.Space(dir)
 		for errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
 			dir = filepath.Dir(dir)
-			u, err = g.o.Space(dir)
+			usage, err = g.o.Space(dir)
 		}
-		if err != nil || u.Total <= 0 {
+		if err != nil || usage.Total <= 0 {
 			return 0, false
 		}
 
-		if !counted[u.Volume] {
-			counted[u.Volume] = true
-			bytes += room(u)
+		if !counted[usage.Volume] {
+			counted[usage.Volume] = true
+			bytes += room(usage)
 		}
 	}
 	return bytes, true

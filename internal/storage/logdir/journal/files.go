@@ -86,21 +86,21 @@ func (j *Journal) Prefill() error {
 	// The sync is under the lock too, because only one of two concurrent syncs would learn of an error.
 	j.writing <- struct{}{}
 	defer func() { <-j.writing }()
-	i := slices.IndexFunc(j.written[:], func(end int64) bool { return end < j.fileBytes })
-	j.filled.Store(i < 0)
-	if i < 0 || j.failed != nil || j.removed {
+	file := slices.IndexFunc(j.written[:], func(end int64) bool { return end < j.fileBytes })
+	j.filled.Store(file < 0)
+	if file < 0 || j.failed != nil || j.removed {
 		return j.failed
 	}
 
 	zeros := make([]byte, writeBytes)
-	end := min(j.written[i]+stepBytes, j.fileBytes)
-	for at := j.written[i]; at < end; at += writeBytes {
-		if _, err := j.files[i].WriteAt(zeros[:min(writeBytes, end-at)], at); err != nil {
+	end := min(j.written[file]+stepBytes, j.fileBytes)
+	for at := j.written[file]; at < end; at += writeBytes {
+		if _, err := j.files[file].WriteAt(zeros[:min(writeBytes, end-at)], at); err != nil {
 			return j.fail(err)
 		}
 	}
-	j.written[i] = end
-	return j.fail(j.files[i].Datasync())
+	j.written[file] = end
+	return j.fail(j.files[file].Datasync())
 }
 
 func writeCheckpoint(fsys vfs.FS, dir string, c checkpoint) error {

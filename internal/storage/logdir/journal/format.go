@@ -88,18 +88,18 @@ func appendEntry(b []byte, log string, from, end int64, batches []byte) []byte {
 }
 
 // parseEntry decodes the entry at the start of b. The position of its batches is relative to b.
-func parseEntry(b []byte) (log []byte, e Entry, ok bool) {
+func parseEntry(b []byte) (log []byte, entry Entry, ok bool) {
 	if len(b) < entryHeaderSize {
-		return nil, e, false
+		return nil, entry, false
 	}
 
 	// The header has the layout that appendEntry writes. Its last byte is the length of the log's name.
-	e.From = int64(binary.BigEndian.Uint64(b))
-	e.End = int64(binary.BigEndian.Uint64(b[8:]))
-	e.length = binary.BigEndian.Uint32(b[16:])
-	e.position = entryHeaderSize + int64(b[20])
-	if e.position+int64(e.length) > int64(len(b)) {
-		return nil, e, false
+	entry.From = int64(binary.BigEndian.Uint64(b))
+	entry.End = int64(binary.BigEndian.Uint64(b[8:]))
+	entry.length = binary.BigEndian.Uint32(b[16:])
+	entry.position = entryHeaderSize + int64(b[20])
+	if entry.position+int64(entry.length) > int64(len(b)) {
+		return nil, entry, false
 	}
-	return b[entryHeaderSize:e.position], e, true
+	return b[entryHeaderSize:entry.position], entry, true
 }

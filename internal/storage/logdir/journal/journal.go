@@ -201,11 +201,11 @@ func (j *Journal) Release() error {
 	}
 
 	// The file may be overwritten only after the checkpoint has stopped referring to it.
-	c := j.saved
+	updated := j.saved
 	j.mu.Lock()
-	c.File, c.First = j.file, j.first
+	updated.File, updated.First = j.file, j.first
 	j.mu.Unlock()
-	if err := j.save(c); err != nil {
+	if err := j.save(updated); err != nil {
 		return err
 	}
 

@@ -171,40 +171,40 @@ func (r *reader) readFrames(file uint8) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		h, ok := parseFrameHeader(b, r.saved.Salt)
-		if !ok || h.Sequence != r.next {
+		header, ok := parseFrameHeader(b, r.saved.Salt)
+		if !ok || header.Sequence != r.next {
 			return position, nil // unused space, or a frame from before the file was reused
 		}
 
-		b, err = r.readAt(file, position+frameHeaderSize, int64(h.Length))
-		if err != nil || len(b) != int(h.Length) || checksum(b) != h.Checksum {
+		b, err = r.readAt(file, position+frameHeaderSize, int64(header.Length))
+		if err != nil || len(b) != int(header.Length) || checksum(b) != header.Checksum {
 			return position, err // without err, the frame is torn, unless read finds that it was synced
 		}
 
 		if err := r.apply(b, file, position+frameHeaderSize); err != nil {
 			return 0, err
 		}
-		position += aligned(frameHeaderSize + int64(h.Length))
+		position += aligned(frameHeaderSize + int64(header.Length))
 	}
 }
 
 // apply processes the entries of one frame, which were read at position.
 func (r *reader) apply(b []byte, file uint8, position int64) error {
 	for len(b) > 0 {
-		name, e, ok := parseEntry(b)
+		name, entry, ok := parseEntry(b)
 		if !ok {
 			return damaged("frame %d has an invalid entry", r.next)
 		}
 
-		log, size := string(name), e.position+int64(e.length)
-		e.file = file
-		e.position += position
-		if e.length == 0 {
-			if err := r.truncate(log, e.From); err != nil {
+		log, size := string(name), entry.position+int64(entry.length)
+		entry.file = file
+		entry.position += position
+		if entry.length == 0 {
+			if err := r.truncate(log, entry.From); err != nil {
 				return err
 			}
-		} else if e.End > r.synced(log) {
-			r.Logs[log] = append(r.Logs[log], e)
+		} else if entry.End > r.synced(log) {
+			r.Logs[log] = append(r.Logs[log], entry)
 		}
 
 		b = b[size:]
