@@ -20,10 +20,15 @@ const MigrationAdvice = "see the migration guide (docs/use/moving-from-kafka.md)
 // CheckNotZooKeeper returns ErrApacheKafka if any of dirs belongs to a ZooKeeper-based broker. It does not modify any files.
 func CheckNotZooKeeper(fsys vfs.FS, dirs []string) error {
 	for _, dir := range dirs {
-		if b, err := vfs.ReadFile(fsys, filepath.Join(dir, metaName), maxMetaFile); err == nil {
-			if props := parseProperties(b); props["broker.id"] != "" && (props["version"] == "" || props["version"] == "0") {
-				return fmt.Errorf("%s belongs to a ZooKeeper-based broker: %w", dir, ErrApacheKafka)
-			}
+		b, err := vfs.ReadFile(fsys, filepath.Join(dir, metaName), maxMetaFile)
+		if err != nil {
+			continue // the directory is new, or Open reports the error
+		}
+
+		props := parseProperties(b)
+		isVersion0 := props["version"] == "" || props["version"] == "0"
+		if isVersion0 && props["broker.id"] != "" {
+			return fmt.Errorf("%s belongs to a ZooKeeper-based broker: %w", dir, ErrApacheKafka)
 		}
 	}
 	return nil

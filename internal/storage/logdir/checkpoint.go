@@ -56,9 +56,9 @@ func hasChecksum(b []byte) bool { return bytes.IndexByte(b, ':') >= 0 }
 // parseCheckpoint parses a checkpoint file: a version, a count, and one "topic partition offset" line per entry.
 func parseCheckpoint(b []byte) (offsets, error) {
 	version, b, _ := bytes.Cut(b, newline)
-	count, b, ok := bytes.Cut(b, newline)
+	count, b, _ := bytes.Cut(b, newline)
 	rowCount, err := strconv.Atoi(string(bytes.TrimSpace(count)))
-	if err != nil || (!ok && rowCount != 0) || string(bytes.TrimSpace(version)) != "0" || rowCount != lines(b) {
+	if err != nil || string(bytes.TrimSpace(version)) != "0" || rowCount != countLines(b) {
 		return nil, errBadCheckpoint
 	}
 
@@ -97,8 +97,8 @@ func parseCheckpoint(b []byte) (offsets, error) {
 
 var newline = []byte{'\n'}
 
-// lines returns the number of lines in b. The last line need not end with a newline.
-func lines(b []byte) int {
+// countLines returns the number of lines in b. The last line need not end with a newline.
+func countLines(b []byte) int {
 	n := bytes.Count(b, newline)
 	if len(b) > 0 && b[len(b)-1] != '\n' {
 		n++
@@ -130,7 +130,7 @@ func (c *checkpoint) foreignBytes() []byte {
 	return append(fmt.Appendf(nil, "0\n%d\n", c.rows), c.text...)
 }
 
-// compare orders partitions by topic and partition number.
-func compare(a, b *partition) int {
+// comparePartitions orders partitions by topic and partition number.
+func comparePartitions(a, b *partition) int {
 	return cmp.Or(strings.Compare(a.tp.Topic, b.tp.Topic), cmp.Compare(a.tp.Partition, b.tp.Partition))
 }

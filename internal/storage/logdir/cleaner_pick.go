@@ -38,12 +38,13 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.CleanableRange) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.state.LastRunMs, c.state.MaxDirtyRatio = nowMs, maxRatio
-	if best != nil {
-		if _, taken := c.busy[best]; taken || best.lastCompaction > compactionsBefore {
-			return nil, bestRange // another cleaner claimed it first, and may even have finished
-		}
-		c.busy[best] = struct{}{}
+	if best == nil {
+		return nil, bestRange
 	}
+	if _, taken := c.busy[best]; taken || best.lastCompaction > compactionsBefore {
+		return nil, bestRange // another cleaner claimed it first, and may even have finished
+	}
+	c.busy[best] = struct{}{}
 	return best, bestRange
 }
 
@@ -67,7 +68,9 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 	gone := func(part *partition) bool { return d.partitions[part.tp] != part }
 	maps.DeleteFunc(c.state.uncleanable, func(part *partition, _ error) bool { return gone(part) || !part.log.Config().Compact })
 	maps.DeleteFunc(c.idle, func(part *partition, _ struct{}) bool { return gone(part) || part.log.Loaded() })
-	maps.DeleteFunc(c.postponed, func(_ *partition, ms int64) bool { return d.now()-ms >= noSpaceDelayMs || d.now() < ms })
+	maps.DeleteFunc(c.postponed, func(_ *partition, sinceMs int64) bool {
+		return d.now()-sinceMs >= noSpaceDelayMs || d.now() < sinceMs // the clock may have been set back
+	})
 
 	if d.watermarks == nil {
 		return nil, nil
@@ -85,7 +88,7 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 			eligible = append(eligible, part)
 		}
 	}
-	slices.SortFunc(eligible, compare)
+	slices.SortFunc(eligible, comparePartitions)
 	return eligible, d.watermarks
 }
 
@@ -157,7 +160,7 @@ func (d *Dirs) setCleaned(p *partition, offset int64) {
 func (d *Dirs) writeCleanerCheckpoint(dir *dataDir) error {
 	var rows checkpoint
 
-	partitions := d.inDir(dir)
+	partitions := d.partitionsIn(dir)
 	dir.checkpointMu.Lock()
 	for _, p := range partitions {
 		if p.cleaned != commitlog.Unknown {
@@ -166,5 +169,5 @@ func (d *Dirs) writeCleanerCheckpoint(dir *dataDir) error {
 	}
 	dir.checkpointMu.Unlock()
 
-	return d.replace(dir, cleanerOffsetName, &rows)
+	return d.replaceCheckpoint(dir, cleanerOffsetName, &rows)
 }

@@ -55,7 +55,7 @@ func (d *Dirs) stopping() bool { return sched.Closed(d.stop) }
 // step, writes the clean shutdown file.
 func (d *Dirs) closeDir(dir *dataDir, clean bool) error {
 	if clean {
-		if err := d.checkpoint(dir); err != nil {
+		if err := d.checkpointOffsets(dir); err != nil {
 			d.fail(dir, err)
 		}
 	}
@@ -91,7 +91,7 @@ func (d *Dirs) closeDir(dir *dataDir, clean bool) error {
 
 // closeLogs closes the logs of dir concurrently, so that the file system can batch their metadata commits.
 func (d *Dirs) closeLogs(dir *dataDir, clean bool) error {
-	partitions := d.inDir(dir)
+	partitions := d.partitionsIn(dir)
 	errs := make([]error, len(partitions)) // a failure must not keep the other logs open
 	_ = d.withProgress("Syncing and closing logs", dir, len(partitions), max(syncAllThreads, d.cfg.RecoveryThreads), func(i int) error {
 		if log := partitions[i].log; log != nil {

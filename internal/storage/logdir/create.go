@@ -73,15 +73,15 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, assigned DirAss
 	}
 
 	part := &partition{
-		tp:         tp,
-		dir:        dir,
-		log:        log,
-		topicID:    topicID,
-		idKnown:    true,
-		dirPending: true,
-		written:    commitlog.Unknown,
-		watermark:  commitlog.Unknown,
-		cleaned:    commitlog.Unknown,
+		tp:                 tp,
+		dir:                dir,
+		log:                log,
+		topicID:            topicID,
+		idKnown:            true,
+		dirPending:         true,
+		savedRecoveryPoint: commitlog.Unknown,
+		watermark:          commitlog.Unknown,
+		cleaned:            commitlog.Unknown,
 	}
 	createNow := d.createQueue.allowSyncCreate()
 	if createNow {
@@ -120,11 +120,15 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID, assigned 
 	d.mu.Lock()
 	part := d.partitions[tp]
 	d.mu.Unlock()
-	switch {
-	case part == nil:
+	if part == nil {
 		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
+	}
+
+	damaged := storedID != UUID{} // otherwise the ID is missing
+	reliedOn := assigned.OnlyReplica || assigned.MayHaveData
+	switch {
 	case part.log == nil || part.log.Size() == 0: // an empty log can belong to any topic
-	case storedID != UUID{} || ((assigned.OnlyReplica || assigned.MayHaveData) && (part.log.RecoveryPoint() != 0 || part.dir.keptWrites())):
+	case damaged, reliedOn && (part.log.RecoveryPoint() != 0 || part.dir.keptWrites()):
 		d.cfg.Logger.Warn("Restoring the topic ID in a missing or corrupt partition.metadata file; check the disk",
 			"topic", tp.Topic, "partition", tp.Partition)
 	default:
@@ -167,7 +171,8 @@ func (d *Dirs) takeMissing(tp commitlog.TopicPartition) *partition {
 // reopenMissing recreates the deleted directory of a partition, as a log that has lost all its segments. A new log would hide
 // the loss and reuse the offsets.
 func (d *Dirs) reopenMissing(part *partition, topicID UUID) (*commitlog.Log, error) {
-	part.topicID, part.idKnown, part.dirPending = topicID, true, true
+	part.topicID, part.idKnown = topicID, true
+	part.dirPending = true
 	if err := d.createDirNow(part); err != nil {
 		d.fail(part.dir, err)
 		return nil, err
@@ -175,7 +180,7 @@ func (d *Dirs) reopenMissing(part *partition, topicID UUID) (*commitlog.Log, err
 
 	// The partition is published even if its log does not open, so that Get reports the damage.
 	part.log, part.err = commitlog.Open(filepath.Join(part.dir.path, part.tp.String()), commitlog.Options{
-		Env: &d.env, Config: d.cfg.logConfig(part.tp), RecoveryPoint: part.written, LogStartOffset: part.start,
+		Env: &d.env, Config: d.cfg.logConfig(part.tp), RecoveryPoint: part.savedRecoveryPoint, LogStartOffset: part.start,
 	})
 
 	d.mu.Lock()

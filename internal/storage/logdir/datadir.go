@@ -41,8 +41,8 @@ type dataDir struct {
 
 	synced atomic.Bool // a log was synced, but its recovery point is not in the checkpoint yet
 
-	checkpointMu sync.Mutex        // held while a checkpoint file is written
-	last         map[string]uint64 // checksums of the last written checkpoint files
+	checkpointMu   sync.Mutex        // held while a checkpoint file is written
+	checkpointSums map[string]uint64 // checksums of the last written checkpoint files
 
 	// ordered caches the directory's partitions in checkpoint order. It is reset to nil when a partition is added or
 	// removed, and never modified in place. It is guarded by Dirs.mu.
@@ -113,15 +113,18 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 	}
 
 	dd.foreign = foreign[logStartName] || (dd.startOffsets == nil && foreign[recoveryPointName])
+
 	// The start offsets are written before the high watermarks. If they were lost, the manifests may lack the latest ones, so
 	// the replicas must learn them from their leaders before they lead.
-	dd.replaced = dd.replaced || (dd.startOffsets == nil && dd.watermarks != nil)
+	if dd.startOffsets == nil && dd.watermarks != nil {
+		dd.replaced = true
+	}
 	return nil
 }
 
-// list classifies the subdirectories and returns the live partitions. Partitions deleted by an earlier process are
+// listPartitions classifies the subdirectories and returns the live partitions. Partitions deleted by an earlier process are
 // removed in the housekeeper's first pass.
-func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartition, err error) {
+func (dd *dataDir) listPartitions(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartition, err error) {
 	entries, err := fsys.ReadDir(dd.path)
 	if err != nil {
 		return nil, err
@@ -140,7 +143,7 @@ func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartiti
 			dd.deleted[strings.TrimSuffix(entry.Name(), filepath.Ext(entry.Name()))] = true
 		case futureDir:
 			dd.copies = append(dd.copies, foundCopy{tp: tp, name: entry.Name()})
-		case retiredDir:
+		case strayDir:
 			cfg.Logger.Info("Ignoring stray partition directory", "dir", filepath.Join(dd.path, entry.Name()))
 		}
 	}

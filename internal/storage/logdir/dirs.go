@@ -93,8 +93,8 @@ type partition struct {
 	dirPending bool // the directory does not exist yet
 
 	// Guarded by dataDir.checkpointMu.
-	written int64 // recovery point in the checkpoint file
-	cleaned int64 // offset up to which the log was compacted, or Unknown
+	savedRecoveryPoint int64 // recovery point in the checkpoint file
+	cleaned            int64 // offset up to which the log was compacted, or Unknown
 
 	lastCompaction int64 // CleanerState.Compactions after its latest one; guarded by cleaners.mu
 }

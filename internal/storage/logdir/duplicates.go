@@ -28,16 +28,19 @@ func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 			continue // a third copy passes the first directory again
 		}
 		dir.live = slices.DeleteFunc(dir.live, func(x commitlog.TopicPartition) bool { return x == tp })
-		d.duplicates[tp] = append(d.duplicates[tp],
-			duplicateDir{dir.newPartition(tp), dir.recoveryPoint(tp), lookup(dir.startOffsets, tp), dir.clean})
+		d.duplicates[tp] = append(d.duplicates[tp], duplicateDir{
+			partition:     dir.newPartition(tp),
+			recoveryPoint: dir.recoveryPoint(tp),
+			startOffset:   lookup(dir.startOffsets, tp),
+			clean:         dir.clean,
+		})
 	}
 
 	// Until the conflict is resolved, this entry without a log makes Get return ErrDuplicate.
 	placeholder := dirs[0].newPartition(tp)
 	placeholder.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
-	d.cfg.Logger.Warn("Partition exists in two data directories; the cluster metadata will determine which copy is "+
-		"used", "topic", tp.Topic,
-		"partition", tp.Partition, "dir", dirs[0].path, "otherDir", dirs[1].path)
+	d.cfg.Logger.Warn("Partition exists in two data directories; the cluster metadata will determine which copy is used",
+		"topic", tp.Topic, "partition", tp.Partition, "dir", dirs[0].path, "otherDir", dirs[1].path)
 	d.setLocked(tp, placeholder)
 }
 

@@ -61,7 +61,7 @@ func (d *Dirs) keepMoved(tp commitlog.TopicPartition, target, source *dataDir) e
 	d.setLocked(tp, target.newPartition(tp))
 	d.cfg.Logger.Info("Completed interrupted move of partition to another data directory", "topic", tp.Topic,
 		"partition", tp.Partition, "from", source.path, "to", target.path)
-	return d.unmark(filepath.Join(target.path, tp.String()))
+	return d.removeMoveMarker(filepath.Join(target.path, tp.String()))
 }
 
 // inherit copies the entry for tp from another checkpoint.

@@ -11,7 +11,10 @@ import (
 // Report handles an error returned by a log. A storage error takes the log's whole directory offline, and other errors
 // are ignored. A missing file in a closed log is also ignored, because a deletion or rebuild has renamed its directory.
 func (d *Dirs) Report(l *commitlog.Log, err error) {
-	if !errors.Is(err, commitlog.ErrStorage) || (errors.Is(err, fs.ErrNotExist) && l.Closed()) {
+	if !errors.Is(err, commitlog.ErrStorage) {
+		return
+	}
+	if errors.Is(err, fs.ErrNotExist) && l.Closed() {
 		return
 	}
 	if dir := d.dirOf(l); dir != nil {
@@ -33,7 +36,7 @@ func (d *Dirs) fail(dir *dataDir, err error) {
 	d.removeIncarnation(dir)
 
 	failure := Failure{Dir: dir.path, DirectoryID: dir.id, Err: err}
-	for _, p := range d.inDir(dir) {
+	for _, p := range d.partitionsIn(dir) {
 		failure.Partitions = append(failure.Partitions, p.tp)
 		if p.log != nil {
 			p.log.Fail(err)

@@ -100,8 +100,8 @@ func (d *Dirs) markRolled(l *commitlog.Log) {
 	sched.Notify(f.rolls)
 }
 
-// drainRolled returns the logs in rolled. They stay there until they are synced or forgotten.
-func (f *flusher) drainRolled() []*commitlog.Log {
+// rolledLogs returns the logs in rolled. They stay there until they are synced or forgotten.
+func (f *flusher) rolledLogs() []*commitlog.Log {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.AppendSeq(make([]*commitlog.Log, 0, len(f.rolled)), maps.Keys(f.rolled))
@@ -141,7 +141,8 @@ type dirtyLog struct {
 // selectDirty returns the dirty logs of dir to sync: those that have reached maxUnflushed or whose flush.ms would expire before the
 // next tick, and up to budget others. A directory with a journal leaves those of the periodic flush to flushPaced.
 func (d *Dirs) selectDirty(dir *dataDir, budget int) (logs []*commitlog.Log) {
-	f, nextTickMs := dir.flusher, d.now()+flushTick.Milliseconds()
+	f := dir.flusher
+	nextTickMs := d.now() + flushTick.Milliseconds()
 	f.mu.Lock()
 	dirty := maps.Clone(f.dirty) // UnflushedBytes locks the log, so it cannot be called under f.mu
 	f.mu.Unlock()
@@ -151,10 +152,12 @@ func (d *Dirs) selectDirty(dir *dataDir, budget int) (logs []*commitlog.Log) {
 
 	var candidates []dirtyLog
 	for log, sinceMs := range dirty {
-		// A log that has moved goes to syncEach, because flushPaced would skip it.
-		if nextTickMs-sinceMs >= log.Config().FlushMs || log.UnflushedBytes() >= maxUnflushed || (budget > 0 && d.dirOf(log) != dir) {
+		switch {
+		case nextTickMs-sinceMs >= log.Config().FlushMs, log.UnflushedBytes() >= maxUnflushed:
 			logs = append(logs, log)
-		} else if budget > 0 {
+		case budget > 0 && d.dirOf(log) != dir:
+			logs = append(logs, log) // it has moved, so it goes to syncEach, because flushPaced would skip it
+		case budget > 0:
 			if sinceMs > nextTickMs {
 				sinceMs = 0 // the clock was set back, which must not starve the log
 			}
@@ -208,9 +211,8 @@ func (d *Dirs) runFlusher(dir *dataDir) {
 		case <-d.stop:
 			return
 		case <-state.rolls:
-			d.syncEach(state, state.drainRolled()) // the recovery points are written at the next tick
+			d.syncEach(state, state.rolledLogs()) // the recovery points are written at the next tick
 			continue
-
 		case <-state.wake:
 			if tick == nil {
 				tick, stopTick = d.cfg.NewTicker(flushTick)
@@ -233,7 +235,8 @@ func (d *Dirs) flushDue(dir *dataDir) {
 	f, now := dir.flusher, d.now()
 	budget := 0
 	if now-f.lastMs >= d.cfg.FlushInterval.Milliseconds() || now < f.lastMs { // also flush if the clock was set back
-		budget, f.lastMs = flushBudget, now
+		budget = flushBudget
+		f.lastMs = now
 	}
 
 	d.flush(dir, d.selectDirty(dir, budget))
@@ -310,8 +313,8 @@ func (d *Dirs) parentOf(logDir string) *dataDir {
 	return nil
 }
 
-// inDir returns the partitions of dir in checkpoint order. The caller must not modify the slice.
-func (d *Dirs) inDir(dir *dataDir) []*partition {
+// partitionsIn returns the partitions of dir in checkpoint order. The caller must not modify the slice.
+func (d *Dirs) partitionsIn(dir *dataDir) []*partition {
 	d.mu.RLock()
 	ordered := dir.ordered
 	d.mu.RUnlock()
@@ -327,7 +330,7 @@ func (d *Dirs) inDir(dir *dataDir) []*partition {
 			ordered = append(ordered, p)
 		}
 	}
-	slices.SortFunc(ordered, compare)
+	slices.SortFunc(ordered, comparePartitions)
 	dir.ordered = ordered
 	return ordered
 }
@@ -349,12 +352,12 @@ func (d *Dirs) setLocked(tp commitlog.TopicPartition, p *partition) {
 func (d *Dirs) writeRecoveryPoints(dir *dataDir) error {
 	dir.checkpointMu.Lock()
 	defer dir.checkpointMu.Unlock()
-	partitions := d.inDir(dir) // under the lock, so that the value of a replaced log never overwrites a newer one
+	partitions := d.partitionsIn(dir) // under the lock, so that the value of a replaced log never overwrites a newer one
 
 	var rows checkpoint
 	points := make([]int64, len(partitions))
 	for i, part := range partitions {
-		point := part.written // a damaged log keeps its checkpointed value
+		point := part.savedRecoveryPoint // a damaged log keeps its checkpointed value
 		if part.log != nil {
 			point, _ = part.log.Checkpoints()
 		}
@@ -371,7 +374,7 @@ func (d *Dirs) writeRecoveryPoints(dir *dataDir) error {
 		return err
 	}
 	for i, part := range partitions {
-		part.written = points[i]
+		part.savedRecoveryPoint = points[i]
 	}
 	return nil
 }
@@ -385,7 +388,7 @@ func (d *Dirs) lowerRecoveryPoint(logDir string, offset int64) error {
 	}
 
 	p.dir.checkpointMu.Lock()
-	lowEnough := p.written <= offset
+	lowEnough := p.savedRecoveryPoint <= offset
 	p.dir.checkpointMu.Unlock()
 	if lowEnough {
 		return nil

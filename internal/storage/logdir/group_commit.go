@@ -49,8 +49,8 @@ type groupCommit struct {
 }
 
 type commitRequest struct {
-	log *commitlog.Log
-	to  Waiter
+	log    *commitlog.Log
+	waiter Waiter
 }
 
 // SyncSoon makes all data committed to a log durable (see commitlog.Log.DurableEnd), and then notifies the waiter. If the log is not
@@ -120,7 +120,7 @@ func (d *Dirs) endCommits(dir *dataDir) {
 	g.stopped = true
 	g.mu.Unlock()
 	for _, r := range g.drain(nil) {
-		r.to.Synced(commitlog.ErrClosed)
+		r.waiter.Synced(commitlog.ErrClosed)
 	}
 }
 
@@ -166,7 +166,6 @@ func (d *Dirs) commitFrame(dir *dataDir, jrnl *journal.Journal, bytes int) {
 		err = jrnl.Commit()
 		d.cfg.FlushTimes.Observe(time.Since(begin))
 	}
-
 	if err != nil {
 		d.fail(dir, err)
 		err = fmt.Errorf("%w: %w", commitlog.ErrStorage, err)
@@ -176,7 +175,7 @@ func (d *Dirs) commitFrame(dir *dataDir, jrnl *journal.Journal, bytes int) {
 		if err == nil && !req.log.MarkJournaled(commits.copied[req.log]) {
 			d.syncDirectly(dir, req) // the log has been truncated since its tail was copied
 		} else {
-			req.to.Synced(err)
+			req.waiter.Synced(err)
 		}
 	}
 
@@ -190,7 +189,7 @@ func (d *Dirs) syncDirectly(dir *dataDir, req commitRequest) {
 	commits := &dir.commits
 	commits.mu.Lock()
 	waiters, running := commits.direct[req.log]
-	commits.direct[req.log] = append(waiters, req.to)
+	commits.direct[req.log] = append(waiters, req.waiter)
 	commits.mu.Unlock()
 
 	switch {

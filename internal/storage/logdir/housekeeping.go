@@ -54,19 +54,21 @@ func (h *housekeeper) runOnce(nowMs int64) {
 		}
 		if d.full(dir) { // free up space first, because the checkpoint needs it
 			anyFull = true
-			d.removeDue(dir, math.MaxInt64)
+			d.removeDeletedPartitions(dir, math.MaxInt64)
 		}
-		if err := d.checkpoint(dir); err != nil {
+		if err := d.checkpointOffsets(dir); err != nil {
 			d.fail(dir, err)
 			continue
 		}
-		d.removeDue(dir, nowMs)
+		d.removeDeletedPartitions(dir, nowMs)
 	}
 
 	h.quiesceIdle(nowMs)
-	d.removeDeleted(nowMs)
+	d.removeDeletedSegments(nowMs)
 
-	if anyFull || nowMs-h.lastRetention >= d.cfg.RetentionInterval.Milliseconds() || nowMs < h.lastRetention {
+	retentionDue := nowMs-h.lastRetention >= d.cfg.RetentionInterval.Milliseconds()
+	clockSetBack := nowMs < h.lastRetention
+	if anyFull || retentionDue || clockSetBack {
 		h.lastRetention = nowMs
 		d.Retain(nowMs)
 	}
@@ -80,7 +82,7 @@ func (h *housekeeper) runOnce(nowMs int64) {
 
 func (d *Dirs) expireProducers(uptimeMs int64) {
 	for _, dir := range d.dirs {
-		for _, p := range d.inDir(dir) {
+		for _, p := range d.partitionsIn(dir) {
 			if p.log != nil && !p.log.Unused() {
 				p.log.ExpireProducers(uptimeMs)
 			}
@@ -108,7 +110,7 @@ func (d *Dirs) Retain(nowMs int64) {
 
 	late := int32(0)
 	for _, dir := range d.dirs {
-		for _, part := range d.inDir(dir) {
+		for _, part := range d.partitionsIn(dir) {
 			if dir.offline() || d.stopping() {
 				break
 			}
@@ -134,7 +136,7 @@ func (d *Dirs) Retain(nowMs int64) {
 	}
 
 	d.lateTxns.Store(late)
-	d.removeDeleted(nowMs)
+	d.removeDeletedSegments(nowMs)
 }
 
 // LateTransactions returns the number of partitions that had a hanging transaction at the last
@@ -145,18 +147,18 @@ func (d *Dirs) LateTransactions() int { return int(d.lateTxns.Load()) }
 func retain(
 	p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64,
 ) (done commitlog.RetentionResult, err error) {
-	highWatermark, ok := int64(0), false
-	if watermarks != nil {
-		highWatermark, ok = watermarks(p.tp)
+	if watermarks == nil {
+		return done, nil
 	}
+	highWatermark, ok := watermarks(p.tp)
 	if !ok {
 		return done, nil
 	}
 	return p.log.EnforceRetention(nowMs, highWatermark)
 }
 
-// checkpoint writes the start offsets and high watermarks of dir.
-func (d *Dirs) checkpoint(dir *dataDir) error {
+// checkpointOffsets writes the start offsets and high watermarks of dir.
+func (d *Dirs) checkpointOffsets(dir *dataDir) error {
 	d.mu.RLock()
 	watermarks := d.watermarks
 	d.mu.RUnlock()
@@ -166,7 +168,7 @@ func (d *Dirs) checkpoint(dir *dataDir) error {
 	}
 
 	var rows checkpoint
-	for _, part := range d.inDir(dir) {
+	for _, part := range d.partitionsIn(dir) {
 		// A log that is being marked as stray must lose its entry before its directory is renamed; see MarkStray.
 		if part.log == nil || part.stray.Load() {
 			continue
@@ -182,20 +184,20 @@ func (d *Dirs) checkpoint(dir *dataDir) error {
 			rows.add(part.tp, part.watermark)
 		}
 	}
-	return d.replace(dir, highWatermarkName, &rows)
+	return d.replaceCheckpoint(dir, highWatermarkName, &rows)
 }
 
-// replace writes a checkpoint file if its content has changed.
-func (d *Dirs) replace(dir *dataDir, name string, rows *checkpoint) error {
+// replaceCheckpoint writes a checkpoint file if its content has changed.
+func (d *Dirs) replaceCheckpoint(dir *dataDir, name string, rows *checkpoint) error {
 	dir.checkpointMu.Lock()
 	defer dir.checkpointMu.Unlock()
-	return d.replaceLocked(dir, name, rows)
+	return d.replaceCheckpointLocked(dir, name, rows)
 }
 
-func (d *Dirs) replaceLocked(dir *dataDir, name string, rows *checkpoint) error {
+func (d *Dirs) replaceCheckpointLocked(dir *dataDir, name string, rows *checkpoint) error {
 	data := rows.bytes()
 	sum := maphash.Bytes(contentSeed, data)
-	if last, ok := dir.last[name]; ok && last == sum {
+	if last, ok := dir.checkpointSums[name]; ok && last == sum {
 		return nil
 	}
 
@@ -203,10 +205,10 @@ func (d *Dirs) replaceLocked(dir *dataDir, name string, rows *checkpoint) error 
 		return err
 	}
 
-	if dir.last == nil {
-		dir.last = map[string]uint64{}
+	if dir.checkpointSums == nil {
+		dir.checkpointSums = map[string]uint64{}
 	}
-	dir.last[name] = sum
+	dir.checkpointSums[name] = sum
 	return nil
 }
 

@@ -59,10 +59,12 @@ func MarkForeign(fsys vfs.FS, dir string) error {
 }
 
 func writeForeignCheckpoint(fsys vfs.FS, path string, rows offsets) error {
-	var c checkpoint
-	for _, tp := range slices.SortedFunc(maps.Keys(rows), func(a, b commitlog.TopicPartition) int {
+	sorted := slices.SortedFunc(maps.Keys(rows), func(a, b commitlog.TopicPartition) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	}) {
+	})
+
+	var c checkpoint
+	for _, tp := range sorted {
 		c.add(tp, rows[tp])
 	}
 	return vfs.WriteFileAtomic(fsys, path, c.foreignBytes())

@@ -84,8 +84,10 @@ func (d *Dirs) intactSince(dir *dataDir) int64 {
 		return UnknownBrokerEpoch
 	}
 
-	for _, p := range d.inDir(dir) {
-		if p.lostRecords(!dir.clean && previous != nil && (!previous.Fsync || dir.sameBoot())) {
+	// After a power failure, the unsynced end of a log can hold anything. That is no loss if only synced records were acknowledged.
+	checkTruncation := !dir.clean && previous != nil && (!previous.Fsync || dir.sameBoot())
+	for _, p := range d.partitionsIn(dir) {
+		if p.lostRecords(checkTruncation) {
 			return UnknownBrokerEpoch
 		}
 	}
@@ -93,10 +95,12 @@ func (d *Dirs) intactSince(dir *dataDir) int64 {
 	switch {
 	case dir.clean:
 		return dir.brokerEpoch
-	case previous == nil || (!previous.Fsync && (!dir.allSynced || previous.Machine == "" || previous.Machine != dir.machine)):
+	case previous == nil:
 		return UnknownBrokerEpoch
+	case previous.Fsync, dir.allSynced && dir.sameBoot():
+		return previous.BrokerEpoch
 	}
-	return previous.BrokerEpoch
+	return UnknownBrokerEpoch
 }
 
 // keptWrites reports whether all writes of the previous process have survived, because it synced them or the machine kept running.
@@ -119,7 +123,8 @@ func (d *Dirs) checkReplaced(dir *dataDir) error {
 	switch {
 	case dir.clean:
 		// A clean shutdown leaves a recovery point checkpoint, and an incarnation file with the same epoch.
-		dir.replaced = dir.replaced || dir.recoveryPoints == nil || (dir.previous != nil && dir.previous.BrokerEpoch != dir.brokerEpoch)
+		otherEpoch := dir.previous != nil && dir.previous.BrokerEpoch != dir.brokerEpoch
+		dir.replaced = dir.replaced || dir.recoveryPoints == nil || otherEpoch
 	case dir.previous != nil && dir.previous.Files != "":
 		// A copy of a running broker's directory has a valid epoch, so only the file identity reveals it.
 		dir.replaced = dir.replaced || dir.previous.Files != dir.files
@@ -142,8 +147,8 @@ func (d *Dirs) checkPresent(dir *dataDir, tp commitlog.TopicPartition, end int64
 		d.cfg.Logger.Warn("Partition directory is missing", "dir", dir.path, "topic", tp.Topic, "partition", tp.Partition)
 		d.missing[tp] = dir.newPartition(tp)
 	}
-	// The records up to end existed, so reopenMissing must find them missing.
-	d.missing[tp].written = max(d.missing[tp].written, end)
+	// With this recovery point, the log that reopenMissing opens reports the records up to end as lost.
+	d.missing[tp].savedRecoveryPoint = max(d.missing[tp].savedRecoveryPoint, end)
 }
 
 // wasRetired reports whether a killed process may have deleted a partition after its last checkpoint.
@@ -152,8 +157,8 @@ func (dd *dataDir) wasRetired(tp commitlog.TopicPartition) bool {
 }
 
 // lostRecords reports whether a partition has definitely lost records. That is the case if it is damaged, if it ends
-// below its checkpointed high watermark, or if recovery after a kill removed more than a single torn write.
-func (p *partition) lostRecords(killed bool) bool {
+// below its checkpointed high watermark, or, with checkTruncation, if recovery removed more than a single torn write.
+func (p *partition) lostRecords(checkTruncation bool) bool {
 	if p.err != nil || p.log == nil {
 		return p.err != nil
 	}
@@ -162,12 +167,16 @@ func (p *partition) lostRecords(killed bool) bool {
 	}
 
 	recovery := p.log.Recovered()
-	return p.watermark > p.log.EndOffset() || recovery.LostTo > recovery.LostFrom || (killed && recovery.TruncatedBytes > 0 && !recovery.Torn)
+	endsBelowWatermark := p.watermark > p.log.EndOffset()
+	lostFlushed := recovery.LostTo > recovery.LostFrom
+	// A kill can tear the last write, but cannot damage anything before it.
+	truncatedTooMuch := checkTruncation && recovery.TruncatedBytes > 0 && !recovery.Torn
+	return endsBelowWatermark || lostFlushed || truncatedTooMuch
 }
 
 // Crashed reports whether a directory with partitions was not shut down cleanly.
 func (d *Dirs) Crashed() bool {
-	return slices.ContainsFunc(d.dirs, func(dir *dataDir) bool { return !dir.clean && len(d.inDir(dir)) > 0 })
+	return slices.ContainsFunc(d.dirs, func(dir *dataDir) bool { return !dir.clean && len(d.partitionsIn(dir)) > 0 })
 }
 
 // PreviousBrokerEpoch returns the epoch of the last process if every directory has all records

@@ -47,7 +47,7 @@ type pacedFlush struct {
 // SyncSoon syncs each log separately while there is none.
 func (d *Dirs) SetJournal(enabled bool) {
 	// The goroutines start when the journal is first enabled. From then on, they follow useJournal until Close.
-	if d.useJournal.Swap(enabled) || !enabled {
+	if wasEnabled := d.useJournal.Swap(enabled); wasEnabled || !enabled {
 		return
 	}
 
@@ -78,7 +78,8 @@ func (d *Dirs) runJournal(dir *dataDir) {
 // stepJournal runs one tick of a directory's journal: it creates, maintains or removes it. An error takes the directory offline.
 func (d *Dirs) stepJournal(dir *dataDir) {
 	var err error
-	switch jrnl, enabled := dir.journal.Load(), d.useJournal.Load(); {
+	jrnl, enabled := dir.journal.Load(), d.useJournal.Load()
+	switch {
 	case dir.offline(): // the journal of a failed directory stays as it is
 	case jrnl == nil && enabled:
 		err = d.createJournal(dir)
@@ -158,7 +159,8 @@ func (d *Dirs) maintainJournal(dir *dataDir, jrnl *journal.Journal) error {
 	}
 
 	// The number of logs that may wait for a later tick falls from all to none as used approaches releaseBy.
-	later := min(len(state.unsynced), int(float64(len(ends))*max(0, 1-used/releaseBy)))
+	mayWait := int(float64(len(ends)) * max(0, 1-used/releaseBy))
+	later := min(len(state.unsynced), mayWait)
 	if err := d.syncJournaled(dir, state.unsynced[later:], ends); err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func (d *Dirs) recoverLogs(dir *dataDir) error {
 	}
 
 	// The journal may be removed only once the replayed batches are durable in their logs.
-	if err := d.syncDir(dir); err != nil {
+	if err := d.syncRecovered(dir); err != nil {
 		return err
 	}
 	if err := d.writeRecoveryPoints(dir); err != nil {
@@ -156,7 +156,7 @@ func (d *Dirs) deferReplay(part *partition, contents *journal.Contents) error {
 	for first > 0 && entries[first-1].End == entries[first].From {
 		first--
 	}
-	part.written = max(part.written, entries[first].From)
+	part.savedRecoveryPoint = max(part.savedRecoveryPoint, entries[first].From)
 
 	var pending []byte
 	for _, e := range entries[first:] {
@@ -217,8 +217,10 @@ func openPending(logDir string, opts commitlog.Options) (*commitlog.Log, error) 
 	readOnce := sync.OnceValues(func() (pendingBatches, error) { return readPending(opts.FS, path) })
 	journaled := opts.Journaled
 	opts.Journaled = func(offset int64) bool {
-		pending, err := readOnce()
-		return (err == nil && pending.From <= offset && offset < pending.End) || (journaled != nil && journaled(offset))
+		if pending, err := readOnce(); err == nil && pending.From <= offset && offset < pending.End {
+			return true
+		}
+		return journaled != nil && journaled(offset)
 	}
 
 	log, err := commitlog.Open(logDir, opts)

@@ -299,7 +299,7 @@ func TestJournalKeepsTheProducersOfDeletedRecords(t *testing.T) {
 			_, err := l.EnforceRetention(w.now(), 12)
 			w.must(err)
 		}
-		w.must(d.checkpoint(d.dirs[0]))
+		w.must(d.checkpointOffsets(d.dirs[0]))
 		w.loseUnsynced()
 		d = w.open()
 		send(w.get(d, tp("t", 0)))
@@ -368,7 +368,7 @@ func TestJournalRevealsAMissingPartition(t *testing.T) {
 	deleteNow := func(w *testEnv, d *Dirs) {
 		w.must(d.Delete(tp("t", 0), id(1)))
 		for _, dd := range d.dirs {
-			d.removeDue(dd, math.MaxInt64)
+			d.removeDeletedPartitions(dd, math.MaxInt64)
 			w.must(w.mem.SyncDir(dd.path))
 		}
 	}

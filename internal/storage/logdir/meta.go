@@ -75,8 +75,8 @@ func parseMeta(b []byte) (MetaProperties, error) {
 	case "1":
 		meta.Version = 1
 	default:
-		return meta, fatalError{fmt.Errorf("the file was written by a newer release (version %s; this release supports version 1); start the "+
-			"newer release again", version)}
+		return meta, fatalError{fmt.Errorf("the file was written by a newer release (version %s; this release supports version 1); "+
+			"start the newer release again", version)}
 	}
 
 	id, err := strconv.ParseInt(props[idKey], 10, 32)
@@ -157,12 +157,12 @@ func SameClusterID(a, b string) bool {
 // check verifies that a directory belongs to this cluster and node.
 func (m *MetaProperties) check(dir string, cfg *Config) error {
 	if cfg.ClusterID != "" && m.ClusterID != cfg.ClusterID {
-		return fmt.Errorf("the data directory %s belongs to cluster %s, but this node is part of cluster %s; point log.dirs to the right "+
-			"directory, or empty this one if its data is not needed", dir, m.ClusterID, cfg.ClusterID)
+		return fmt.Errorf("the data directory %s belongs to cluster %s, but this node is part of cluster %s; "+
+			"point log.dirs to the right directory, or empty this one if its data is not needed", dir, m.ClusterID, cfg.ClusterID)
 	}
 	if m.NodeID != cfg.NodeID {
-		return fmt.Errorf("the data directory %s belongs to node %d, but this node is %d; set node.id=%d, or point log.dirs to the right "+
-			"directory", dir, m.NodeID, cfg.NodeID, m.NodeID)
+		return fmt.Errorf("the data directory %s belongs to node %d, but this node is %d; "+
+			"set node.id=%d, or point log.dirs to the right directory", dir, m.NodeID, cfg.NodeID, m.NodeID)
 	}
 	return nil
 }

@@ -96,7 +96,7 @@ func (d *Dirs) takeOver(move *future) error {
 
 	// A marker left by an earlier move would make both directories look like the target after a crash.
 	oldPath := part.log.Dir()
-	if err := d.unmark(oldPath); err != nil {
+	if err := d.removeMoveMarker(oldPath); err != nil {
 		return errors.Join(commitlog.ErrStorage, err)
 	}
 
@@ -128,9 +128,10 @@ func (d *Dirs) takeOver(move *future) error {
 
 // switchDirectory publishes the partition in its new directory. If err is set, that directory is taken offline.
 func (d *Dirs) switchDirectory(move *future, part *partition, err error) {
-	moved := &partition{tp: part.tp, dir: move.dir, log: part.log, written: commitlog.Unknown, cleaned: part.cleanedTo()}
+	moved := &partition{tp: part.tp, dir: move.dir, log: part.log, savedRecoveryPoint: commitlog.Unknown, cleaned: part.cleanedTo()}
 	d.mu.Lock()
-	moved.topicID, moved.idKnown, moved.watermark = part.topicID, part.idKnown, part.watermark
+	moved.topicID, moved.idKnown = part.topicID, part.idKnown
+	moved.watermark = part.watermark
 	d.setLocked(part.tp, moved)
 	d.mu.Unlock()
 
@@ -144,9 +145,7 @@ func (d *Dirs) switchDirectory(move *future, part *partition, err error) {
 
 // finishMove writes the partition's checkpoint entries in the new directory and then deletes the old copy.
 func (d *Dirs) finishMove(move *future, part *partition, oldPath, newPath string) {
-	for _, write := range []func(*dataDir) error{
-		func(dir *dataDir) error { return d.writeRecoveryPoints(dir) }, d.checkpoint, d.writeCleanerCheckpoint,
-	} {
+	for _, write := range []func(*dataDir) error{d.writeRecoveryPoints, d.checkpointOffsets, d.writeCleanerCheckpoint} {
 		if err := write(move.dir); err != nil {
 			d.fail(move.dir, err)
 			return
@@ -171,7 +170,7 @@ func (d *Dirs) finishMove(move *future, part *partition, oldPath, newPath string
 	// The marker stays if the source has failed, because the old copy may still be there.
 	if err != nil {
 		d.fail(part.dir, err)
-	} else if err := d.unmark(newPath); err != nil {
+	} else if err := d.removeMoveMarker(newPath); err != nil {
 		d.fail(move.dir, err)
 	}
 
@@ -186,8 +185,8 @@ func (d *Dirs) finishMove(move *future, part *partition, oldPath, newPath string
 	}
 }
 
-// unmark durably removes the marker file of an earlier move.
-func (d *Dirs) unmark(logDir string) error {
+// removeMoveMarker durably removes the marker file of an earlier move.
+func (d *Dirs) removeMoveMarker(logDir string) error {
 	err := d.fs.Remove(filepath.Join(logDir, movedName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -49,11 +49,11 @@ func retiredTail(id UUID, suffix string) string { return "." + hex.EncodeToStrin
 type dirKind uint8
 
 const (
-	otherDir   dirKind = iota
-	liveDir            // a partition
-	deleteDir          // a deleted partition awaiting removal
-	futureDir          // the copy of a partition that is moving here
-	retiredDir         // a stray partition: kept, but not opened
+	otherDir  dirKind = iota
+	liveDir           // a partition
+	deleteDir         // a deleted partition awaiting removal
+	futureDir         // the copy of a partition that is moving here
+	strayDir          // a stray partition: kept, but not opened
 )
 
 // parseDirName classifies a subdirectory of a data directory. It returns the partition only for liveDir and futureDir, because
@@ -63,7 +63,7 @@ func parseDirName(name string) (commitlog.TopicPartition, dirKind) {
 		return commitlog.TopicPartition{}, otherDir
 	}
 
-	for suffix, kind := range map[string]dirKind{deleteSuffix: deleteDir, futureSuffix: futureDir, straySuffix: retiredDir} {
+	for suffix, kind := range map[string]dirKind{deleteSuffix: deleteDir, futureSuffix: futureDir, straySuffix: strayDir} {
 		base, ok := strings.CutSuffix(name, suffix)
 		if !ok {
 			continue
@@ -75,7 +75,7 @@ func parseDirName(name string) (commitlog.TopicPartition, dirKind) {
 			if tp, ok := commitlog.ParseTopicPartition(base[:i]); ok {
 				return tp, futureDir
 			}
-			return commitlog.TopicPartition{}, retiredDir
+			return commitlog.TopicPartition{}, strayDir
 		}
 	}
 

@@ -162,7 +162,7 @@ func (d *Dirs) findLogs(dir *dataDir) error {
 		return err
 	}
 
-	live, err := dir.list(d.fs, &d.cfg)
+	live, err := dir.listPartitions(d.fs, &d.cfg)
 	if err != nil {
 		return err
 	}
@@ -208,12 +208,12 @@ func (d *Dirs) openLogs(dir *dataDir, journaled *journal.Contents) error {
 
 func (dd *dataDir) newPartition(tp commitlog.TopicPartition) *partition {
 	return &partition{
-		tp:        tp,
-		dir:       dd,
-		written:   lookup(dd.recoveryPoints, tp),
-		watermark: lookup(dd.watermarks, tp),
-		cleaned:   lookup(dd.cleaned, tp),
-		start:     lookup(dd.startOffsets, tp),
+		tp:                 tp,
+		dir:                dd,
+		savedRecoveryPoint: lookup(dd.recoveryPoints, tp),
+		watermark:          lookup(dd.watermarks, tp),
+		cleaned:            lookup(dd.cleaned, tp),
+		start:              lookup(dd.startOffsets, tp),
 	}
 }
 

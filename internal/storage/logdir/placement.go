@@ -25,7 +25,7 @@ var lostDir = UUID{15: 2}
 // partition may be in an offline one, either because the metadata assigns it there or because its assignment is
 // unknown. Kafka's Partition.createLogInAssignedDirectoryId instead treats an unknown assignment as a new replica.
 func (d *Dirs) place(tp commitlog.TopicPartition, assigned DirAssignment) (*dataDir, error) {
-	assignedDir := d.withID(assigned.Dir)
+	assignedDir := d.onlineDirWithID(assigned.Dir)
 	mayExist := assigned.Dir == lostDir || assigned.MayHaveData || !reservedID(assigned.Dir)
 	if assignedDir == nil && mayExist && d.anyOffline() {
 		return nil, fmt.Errorf("%s may be in an offline directory: %w", tp, ErrOffline)
@@ -49,8 +49,8 @@ func (d *Dirs) place(tp commitlog.TopicPartition, assigned DirAssignment) (*data
 	return dir, nil
 }
 
-// withID returns the online directory with the given ID, or nil.
-func (d *Dirs) withID(id UUID) *dataDir {
+// onlineDirWithID returns the online directory with the given ID, or nil.
+func (d *Dirs) onlineDirWithID(id UUID) *dataDir {
 	if reservedID(id) {
 		return nil
 	}
@@ -80,7 +80,9 @@ func (d *Dirs) leastUsed() *dataDir {
 		dir.mu.Lock()
 		count := dir.count
 		dir.mu.Unlock()
-		if best == nil || (avoidBest && !avoid) || (avoidBest == avoid && count < bestCount) {
+
+		better := (avoidBest && !avoid) || (avoidBest == avoid && count < bestCount)
+		if best == nil || better {
 			best, bestCount, avoidBest = dir, count, avoid
 		}
 	}
@@ -92,7 +94,9 @@ func (d *Dirs) leastUsed() *dataDir {
 func (d *Dirs) SetCordoned(paths []string) (changed bool) {
 	for _, dir := range d.dirs {
 		cordoned := slices.Contains(paths, dir.path) || slices.Contains(paths, allDirs)
-		changed = dir.cordoned.Swap(cordoned) != cordoned || changed
+		if dir.cordoned.Swap(cordoned) != cordoned {
+			changed = true
+		}
 	}
 	return changed
 }

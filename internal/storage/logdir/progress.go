@@ -28,7 +28,8 @@ func (d *Dirs) withProgress(message string, dir *dataDir, n, threads int, fn fun
 
 		elapsed := d.cfg.Uptime() - begin
 		// Only the goroutine that wins the swap logs the message of an interval.
-		if last, due := messages.Load(), int64(elapsed/progressInterval); due > last && messages.CompareAndSwap(last, due) {
+		last, due := messages.Load(), int64(elapsed/progressInterval)
+		if due > last && messages.CompareAndSwap(last, due) {
 			d.cfg.Logger.Info(message, "dir", dir.path, "done", count, "total", n, "elapsed", elapsed.Round(time.Second))
 		}
 		return err

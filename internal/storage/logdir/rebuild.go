@@ -74,7 +74,7 @@ func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog
 	if move != nil {
 		d.cancelMove(move)
 	}
-	rebuilt, err := d.exchange(part, replacement)
+	rebuilt, err := d.swapRebuilt(part, replacement)
 	if err != nil {
 		d.fail(part.dir, err)
 		return err
@@ -88,13 +88,13 @@ func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog
 	return nil
 }
 
-// exchange swaps the directory of old with that of the replacement, and returns the new partition. After a crash,
+// swapRebuilt swaps the directory of old with that of the replacement, and returns the new partition. After a crash,
 // recoverRebuild finds one of these states:
 //
 //	no replacedName                    the swap has not started or is complete
 //	replacedName, but no partition     replacedName is renamed back
 //	replacedName and the partition     replacedName is deleted
-func (d *Dirs) exchange(old *partition, replacement *commitlog.Log) (*partition, error) {
+func (d *Dirs) swapRebuilt(old *partition, replacement *commitlog.Log) (*partition, error) {
 	dir := old.dir
 	dir.rebuildMu.Lock()
 	defer dir.rebuildMu.Unlock()
@@ -147,10 +147,11 @@ func (d *Dirs) exchange(old *partition, replacement *commitlog.Log) (*partition,
 
 	rebuilt := &partition{tp: old.tp, dir: dir, log: log, watermark: commitlog.Unknown, cleaned: commitlog.Unknown}
 	dir.checkpointMu.Lock()
-	rebuilt.written = old.written
+	rebuilt.savedRecoveryPoint = old.savedRecoveryPoint
 	dir.checkpointMu.Unlock()
 	d.mu.Lock()
-	rebuilt.topicID, rebuilt.idKnown, rebuilt.watermark = old.topicID, old.idKnown, min(old.watermark, end)
+	rebuilt.topicID, rebuilt.idKnown = old.topicID, old.idKnown
+	rebuilt.watermark = min(old.watermark, end)
 	d.setLocked(old.tp, rebuilt)
 	d.mu.Unlock()
 	if err := errors.Join(d.writeRecoveryPoints(dir), d.writeStartOffsets(dir), d.writeCleanerCheckpoint(dir)); err != nil {

@@ -20,7 +20,7 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 	if d.PreviousBrokerEpoch() == UnknownBrokerEpoch {
 		return incarnationID, d.MarkIncomplete()
 	}
-	if before := d.registering(); before != (UUID{}) {
+	if before := d.pendingIncarnationID(); before != (UUID{}) {
 		copy(incarnationID[:8], before[:])
 		return incarnationID, nil
 	}
@@ -46,9 +46,9 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 	return incarnationID, errors.Join(errs...)
 }
 
-// registering returns the incarnation ID with which a previous process may have registered without saving its epoch. It
+// pendingIncarnationID returns the incarnation ID with which a previous process may have registered without saving its epoch. It
 // is zero if there is none, or if the directories disagree.
-func (d *Dirs) registering() UUID {
+func (d *Dirs) pendingIncarnationID() UUID {
 	var id UUID
 	for i, dir := range d.dirs {
 		if dir.clean || dir.previous == nil {

@@ -75,7 +75,7 @@ func (d *Dirs) MarkStray(tps ...commitlog.TopicPartition) error {
 	var errs []error
 	for _, dir := range d.dirs {
 		if affected[dir] && !dir.offline() {
-			if err := d.checkpoint(dir); err != nil {
+			if err := d.checkpointOffsets(dir); err != nil {
 				d.fail(dir, err)
 				errs = append(errs, err)
 			}
@@ -219,8 +219,8 @@ func (d *Dirs) renameRetired(dir *dataDir, partitions []*partition, suffix strin
 	return tooLong
 }
 
-// removeDue removes the deleted partitions of dir whose delay has elapsed.
-func (d *Dirs) removeDue(dir *dataDir, nowMs int64) {
+// removeDeletedPartitions removes the deleted partitions of dir whose delay has elapsed.
+func (d *Dirs) removeDeletedPartitions(dir *dataDir, nowMs int64) {
 	dir.mu.Lock()
 	var due []removedDir
 	rest := dir.removed[:0]
@@ -252,9 +252,9 @@ func (d *Dirs) markDeleteDue(l *commitlog.Log, atMs int64) {
 	d.deletesMu.Unlock()
 }
 
-// removeDeleted removes deleted segments whose delay has elapsed, or all of them if the disk is full. It visits only
+// removeDeletedSegments removes deleted segments whose delay has elapsed, or all of them if the disk is full. It visits only
 // logs that have deleted segments.
-func (d *Dirs) removeDeleted(nowMs int64) {
+func (d *Dirs) removeDeletedSegments(nowMs int64) {
 	full := map[*dataDir]bool{}
 	for _, dir := range d.dirs {
 		full[dir] = !dir.offline() && d.full(dir)
@@ -318,14 +318,21 @@ func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.R
 		return nil, commitlog.Recovery{}, err
 	}
 	log, err := commitlog.Open(filepath.Join(part.dir.path, tp.String()), commitlog.Options{
-		Env: &d.env, Config: d.cfg.logConfig(tp), RecoveryPoint: part.written, LogStartOffset: part.start, Salvage: true,
+		Env: &d.env, Config: d.cfg.logConfig(tp), RecoveryPoint: part.savedRecoveryPoint, LogStartOffset: part.start, Salvage: true,
 	})
 	if err != nil {
 		return nil, commitlog.Recovery{}, err
 	}
 
 	// Publish a new value, because the log of a published partition never changes.
-	salvaged := &partition{tp: tp, dir: part.dir, log: log, written: part.written, watermark: part.watermark, cleaned: commitlog.Unknown}
+	salvaged := &partition{
+		tp:                 tp,
+		dir:                part.dir,
+		log:                log,
+		savedRecoveryPoint: part.savedRecoveryPoint,
+		watermark:          part.watermark,
+		cleaned:            commitlog.Unknown,
+	}
 	d.mu.Lock()
 	d.setLocked(tp, salvaged)
 	d.mu.Unlock()

@@ -129,7 +129,7 @@ func TestPowerLossWhileDeletingPartitions(t *testing.T) {
 		w.fill(l, 1)
 		w.must(l.Sync())
 	}
-	d.removeDue(d.dirs[0], math.MaxInt64)
+	d.removeDeletedPartitions(d.dirs[0], math.MaxInt64)
 	before(vfstest.OpSync, "")
 }
 

@@ -53,7 +53,7 @@ func TestReplacedFilesAreNotComplete(t *testing.T) {
 			err := errors.Join(d.Registered(7, false), os.CopyFS(backup, os.DirFS(dir)))
 			w.fill(l, 3)
 			d.Flush()
-			if err = errors.Join(err, d.checkpoint(d.dirs[0])); killed {
+			if err = errors.Join(err, d.checkpointOffsets(d.dirs[0])); killed {
 				w.abandon(d)
 			} else {
 				w.close(d, true)
@@ -92,7 +92,7 @@ func TestStraysDoNotMakeDirectoryIncomplete(t *testing.T) {
 			w.fill(w.create(d, tp(name, 0), id(1)), 3)
 		}
 		d.Flush()
-		if err := errors.Join(d.Registered(7, false), d.checkpoint(d.dirs[0])); err != nil {
+		if err := errors.Join(d.Registered(7, false), d.checkpointOffsets(d.dirs[0])); err != nil {
 			t.Fatal(err)
 		}
 		left = limit

@@ -36,9 +36,9 @@ func (d *Dirs) logRetained(part *partition, result *commitlog.RetentionResult) {
 	if blocked := result.Future; blocked != nil && part.loggedFuture != blocked.BaseOffset+1 {
 		part.loggedFuture = blocked.BaseOffset + 1
 		logf(d.cfg.Logger.Warn, "%s contains future timestamp(s), making it ineligible to be deleted. Later segments are retained too, "+
-			"because retention.ms is measured from the largest timestamp (%s). retention.bytes and kafka-delete-records still apply; set "+
-			"message.timestamp.after.max.ms to reject such "+
-			"records", segmentText(blocked), time.UnixMilli(blocked.LargestTimestamp).UTC().Format(time.RFC3339))
+			"because retention.ms is measured from the largest timestamp (%s). retention.bytes and kafka-delete-records still apply; "+
+			"set message.timestamp.after.max.ms to reject such records",
+			segmentText(blocked), time.UnixMilli(blocked.LargestTimestamp).UTC().Format(time.RFC3339))
 	}
 }
 

@@ -37,7 +37,7 @@ func TestRolledSegmentsAreSyncedEarly(t *testing.T) {
 		if err != nil || dirt.DirtyBytes == 0 {
 			t.Fatalf("%+v %v", dirt, err)
 		}
-		if len(d.dirs[0].flusher.drainRolled()) != 0 {
+		if len(d.dirs[0].flusher.rolledLogs()) != 0 {
 			t.Error("the log would be synced again")
 		}
 		d.flush(d.dirs[0], nil)

@@ -41,7 +41,7 @@ func (d *Dirs) rewriteStale(dir *dataDir, tp commitlog.TopicPartition) error {
 
 	err := d.writeRecoveryPoints(dir)
 	if err == nil {
-		err = d.checkpoint(dir)
+		err = d.checkpointOffsets(dir)
 	}
 	if err != nil {
 		// The files may still have the entries.

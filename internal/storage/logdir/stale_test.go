@@ -16,7 +16,7 @@ func TestRecreatedPartitionAfterKill(t *testing.T) {
 			if err := old.AdvanceStartOffset(20); err != nil {
 				t.Fatal(err)
 			}
-			if err := d.checkpoint(d.dirs[0]); err != nil {
+			if err := d.checkpointOffsets(d.dirs[0]); err != nil {
 				t.Fatal(err)
 			}
 			if err := d.Delete(tp("a", 0), id(1)); err != nil {

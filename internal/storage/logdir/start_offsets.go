@@ -51,7 +51,7 @@ type logsByDir map[*dataDir]map[*commitlog.Log]struct{}
 func (d *Dirs) groupByDir(logs []*commitlog.Log) logsByDir {
 	groups := logsByDir{}
 	for _, l := range logs {
-		dir := d.dataDirOf(l)
+		dir := d.publishedDirOf(l)
 		if dir == nil {
 			continue
 		}
@@ -63,9 +63,9 @@ func (d *Dirs) groupByDir(logs []*commitlog.Log) logsByDir {
 	return groups
 }
 
-// dataDirOf returns the data directory of a log, or nil if it no longer belongs to a partition. If a move is switching
+// publishedDirOf returns the data directory of a log, or nil if it no longer belongs to a partition. If a move is switching
 // directories, it waits for the switch.
-func (d *Dirs) dataDirOf(l *commitlog.Log) *dataDir {
+func (d *Dirs) publishedDirOf(l *commitlog.Log) *dataDir {
 	tp, ok := commitlog.ParseTopicPartition(filepath.Base(l.Dir()))
 	if !ok {
 		return nil
@@ -103,7 +103,7 @@ func (d *Dirs) writeStartOffsets(dir *dataDir) error {
 	dir.checkpointMu.Lock()
 	defer dir.checkpointMu.Unlock()
 	var starts checkpoint
-	for _, p := range d.inDir(dir) {
+	for _, p := range d.partitionsIn(dir) {
 		start := p.start // a damaged log keeps its checkpointed value
 		if p.log != nil {
 			_, start = p.log.Checkpoints()
@@ -112,7 +112,7 @@ func (d *Dirs) writeStartOffsets(dir *dataDir) error {
 			starts.add(p.tp, start)
 		}
 	}
-	return d.replaceLocked(dir, logStartName, &starts)
+	return d.replaceCheckpointLocked(dir, logStartName, &starts)
 }
 
 // saveStartOffsetOf checkpoints the start offset of the log in logDir. It is called with that log's mutex held.

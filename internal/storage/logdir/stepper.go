@@ -12,7 +12,7 @@ type steps struct {
 // StepFlusher runs one tick of each directory's flusher.
 func (d *Dirs) StepFlusher() {
 	for _, dir := range d.dirs {
-		d.syncEach(dir.flusher, dir.flusher.drainRolled())
+		d.syncEach(dir.flusher, dir.flusher.rolledLogs())
 		d.flushDue(dir)
 	}
 }

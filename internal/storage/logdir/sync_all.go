@@ -19,7 +19,7 @@ func (d *Dirs) SyncAll() error {
 		if dir.offline() {
 			continue
 		}
-		if err := d.syncDir(dir); err != nil {
+		if err := d.syncRecovered(dir); err != nil {
 			d.fail(dir, err)
 			errs = append(errs, err)
 			continue
@@ -33,7 +33,7 @@ func (d *Dirs) SyncAll() error {
 // that fails goes offline.
 func (d *Dirs) SyncLoaded() {
 	for _, dir := range d.dirs {
-		all := d.inDir(dir)
+		all := d.partitionsIn(dir)
 		err := d.withProgress("Syncing logs", dir, len(all), syncAllThreads, func(i int) error {
 			if l := all[i].log; l != nil && l.Loaded() {
 				if err := l.Sync(); !isClosed(err) { // a closed log has been deleted, or replaced by a synced one
@@ -48,10 +48,10 @@ func (d *Dirs) SyncLoaded() {
 	}
 }
 
-// syncDir is SyncAll for one directory.
-func (d *Dirs) syncDir(dir *dataDir) error {
+// syncRecovered is SyncAll for one directory.
+func (d *Dirs) syncRecovered(dir *dataDir) error {
 	var tails []*commitlog.Log
-	for _, p := range d.inDir(dir) {
+	for _, p := range d.partitionsIn(dir) {
 		if p.log != nil && p.log.Loaded() && p.log.RecoveryPoint() < p.log.EndOffset() {
 			tails = append(tails, p.log)
 		}

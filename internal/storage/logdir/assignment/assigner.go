@@ -144,7 +144,8 @@ func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 	byDir := map[wire.UUID]map[wire.UUID][]int32{} // partitions by directory ID and topic ID
 	count := 0
 	for key, dir := range a.pending {
-		if count++; count > maxAssignments {
+		count++
+		if count > maxAssignments {
 			break
 		}
 		if byDir[dir] == nil {

@@ -105,7 +105,10 @@ func (h *HangingDisk) check() bool {
 		h.Probe() // the metadata may be on the same disk
 	}
 
-	return max(others, metaOthers) >= h.limit || metaSyncs >= 2*h.limit || (syncs >= h.limit && h.Syncs())
+	if max(others, metaOthers) >= h.limit || metaSyncs >= 2*h.limit {
+		return true
+	}
+	return syncs >= h.limit && h.Syncs()
 }
 
 // logState logs a change of Hangs, and sends a heartbeat so that the controller learns of it at once.

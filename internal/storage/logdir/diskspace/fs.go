@@ -26,7 +26,11 @@ func (s guardedFS) do(name string, op func() error) error {
 }
 
 func (s guardedFS) Open(name string, flag int, perm fs.FileMode) (f vfs.File, err error) {
-	if err := s.do(name, func() error { f, err = s.FS.Open(name, flag, perm); return err }); err != nil {
+	err = s.do(name, func() error {
+		f, err = s.FS.Open(name, flag, perm)
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	return &guardedFile{f, s.g}, nil
@@ -50,7 +54,10 @@ func (s guardedFS) RemoveAll(path string) error {
 }
 
 func (s guardedFS) Lock(path string) (lock io.Closer, err error) {
-	err = s.do(path, func() error { lock, err = s.FS.Lock(path); return err })
+	err = s.do(path, func() error {
+		lock, err = s.FS.Lock(path)
+		return err
+	})
 	return lock, err
 }
 
@@ -86,7 +93,10 @@ func (f *guardedFile) retryWrite(bufs [][]byte, off int64, n int, err error) (in
 	for _, b := range bufs {
 		missing += len(b)
 	}
-	err = f.g.retry(f.Name(), missing, err, func() error { n, err = vfs.WriteAtv(f.File, bufs, off); return err })
+	err = f.g.retry(f.Name(), missing, err, func() error {
+		n, err = vfs.WriteAtv(f.File, bufs, off)
+		return err
+	})
 	return n, err
 }
 

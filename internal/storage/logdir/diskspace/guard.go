@@ -53,15 +53,15 @@ type Options struct {
 // Guard watches the free space of a node's directories. It is safe for concurrent use.
 type Guard struct {
 	o    Options
-	dirs []*dir // sorted by path length, longest first
+	dirs []*guardedDir // sorted by path length, longest first
 
 	stop    chan struct{}
 	stopped sync.Once
 	running sync.WaitGroup
 }
 
-// dir is a guarded directory.
-type dir struct {
+// guardedDir is the state of one of Options.Dirs.
+type guardedDir struct {
 	path string
 
 	full   atomic.Bool
@@ -80,12 +80,14 @@ type dir struct {
 func New(o Options) *Guard {
 	g := &Guard{o: o, stop: make(chan struct{})}
 	for _, path := range o.Dirs {
-		if path = filepath.Clean(path); !slices.ContainsFunc(g.dirs, func(d *dir) bool { return d.path == path }) {
-			g.dirs = append(g.dirs, &dir{path: path})
+		path = filepath.Clean(path)
+		if !slices.ContainsFunc(g.dirs, func(d *guardedDir) bool { return d.path == path }) {
+			g.dirs = append(g.dirs, &guardedDir{path: path})
 		}
 	}
 
-	slices.SortStableFunc(g.dirs, func(a, b *dir) int { return len(b.path) - len(a.path) }) // dirOf must find the innermost directory first
+	// If directories are nested, dirOf must find the innermost first.
+	slices.SortStableFunc(g.dirs, func(a, b *guardedDir) int { return len(b.path) - len(a.path) })
 	return g
 }
 
@@ -168,18 +170,21 @@ func (g *Guard) Spaces() []metrics.DirSpace {
 }
 
 // dirOf returns the directory that contains a clean path, or nil.
-func (g *Guard) dirOf(path string) *dir {
+func (g *Guard) dirOf(path string) *guardedDir {
 	for _, d := range g.dirs {
 		rest, ok := strings.CutPrefix(path, d.path)
-		if (ok && (rest == "" || rest[0] == '/' || d.path == "/")) || (d.path == "." && !filepath.IsAbs(path)) {
+		if ok && (rest == "" || rest[0] == '/' || d.path == "/") {
 			return d
+		}
+		if d.path == "." && !filepath.IsAbs(path) {
+			return d // a clean relative path has no "./" prefix
 		}
 	}
 	return nil
 }
 
 // measure reads and stores the usage of d's volume. It returns false if that is unknown.
-func (g *Guard) measure(d *dir) (vfs.Usage, bool) {
+func (g *Guard) measure(d *guardedDir) (vfs.Usage, bool) {
 	u, err := g.o.Space(d.path)
 	if err != nil || u.Total <= 0 { // some FUSE file systems report no size
 		return vfs.Usage{}, false
@@ -199,8 +204,8 @@ func (g *Guard) reserve(u vfs.Usage) int64 {
 func DefaultReserve(total int64) int64 { return min(total/20, maxDefaultReserve) }
 
 // sameVolume returns the directories on the same volume as d, starting with d.
-func (g *Guard) sameVolume(d *dir) []*dir {
-	all, volume := []*dir{d}, d.volume.Load()
+func (g *Guard) sameVolume(d *guardedDir) []*guardedDir {
+	all, volume := []*guardedDir{d}, d.volume.Load()
 	for _, other := range g.dirs {
 		if u := other.volume.Load(); other != d && volume != nil && u != nil && u.Volume == volume.Volume {
 			all = append(all, other)
@@ -210,7 +215,7 @@ func (g *Guard) sameVolume(d *dir) []*dir {
 }
 
 // ballastSize returns d's share of its volume's ballast.
-func (g *Guard) ballastSize(d *dir, u vfs.Usage) int64 {
+func (g *Guard) ballastSize(d *guardedDir, u vfs.Usage) int64 {
 	return min(u.Total/10, maxBallast) / int64(len(g.sameVolume(d)))
 }
 
@@ -241,8 +246,9 @@ func (g *Guard) check() {
 
 // growBallastLocked restores the ballast, using at most half of the free space. complete is false if more space is
 // needed. grown is set if it has tried to allocate, so that usage is out of date.
-func (g *Guard) growBallastLocked(d *dir, usage vfs.Usage) (complete, grown bool) {
-	path, want := filepath.Join(d.path, ballastName), g.ballastSize(d, usage)
+func (g *Guard) growBallastLocked(dir *guardedDir, usage vfs.Usage) (complete, grown bool) {
+	path := filepath.Join(dir.path, ballastName)
+	want := g.ballastSize(dir, usage)
 	if usage.Volume == fakeVolume {
 		want = fakeBallast
 	}
@@ -251,12 +257,13 @@ func (g *Guard) growBallastLocked(d *dir, usage vfs.Usage) (complete, grown bool
 	if info, err := g.o.FS.Stat(path); err == nil {
 		have = info.Size()
 	}
-	if have >= want && d.checked {
+	if have >= want && dir.checked {
 		return true, false
 	}
 
 	size := min(want, have+usage.Usable/2)
-	if (size < want && size-have < minStep) || size == 0 {
+	stepTooSmall := size < want && size-have < minStep
+	if stepTooSmall || size == 0 {
 		return size >= want, false
 	}
 
@@ -265,50 +272,53 @@ func (g *Guard) growBallastLocked(d *dir, usage vfs.Usage) (complete, grown bool
 		err = vfs.Allocate(f, size)
 		_ = f.Close() // the content does not matter
 	}
-	if err != nil && !d.checked && !vfs.IsNoSpace(err) { // checked limits the warning to the first attempt
+	if err != nil && !dir.checked && !vfs.IsNoSpace(err) { // checked limits the warning to the first attempt
 		g.o.Log.Warn("Failed to create the ballast file, which reserves emergency disk space", "file", path, "err", err)
 	}
-	d.checked = true
+	dir.checked = true
 	return size == want && !vfs.IsNoSpace(err), true
 }
 
-// updateLocked sets the state of d from the usage of its volume, if that is known.
-func (g *Guard) updateLocked(d *dir, usage vfs.Usage, known bool) {
+// updateLocked sets the state of dir from the usage of its volume, if that is known.
+func (g *Guard) updateLocked(dir *guardedDir, usage vfs.Usage, known bool) {
 	if !known {
-		d.budget.Store(maxBallast / 4)
-		d.full.Store(d.starved)
+		dir.budget.Store(maxBallast / 4)
+		dir.full.Store(dir.starved)
 		return
 	}
 
 	reserve := g.reserve(usage)
 	step := min(max(reserve/10, minStep), maxStep)
-	wasFull := d.full.Load()
+	wasFull := dir.full.Load()
 	// A full disk needs step bytes above the reserve to recover, so that its state does not flap.
-	full := d.starved || usage.Usable < reserve || (wasFull && usage.Usable-step < reserve)
+	full := dir.starved || usage.Usable < reserve || (wasFull && usage.Usable-step < reserve)
+
 	// Limit the bytes admitted before the next check, so that they fit in the ballast if another process fills the
 	// disk.
-	d.budget.Store(min(g.ballastSize(d, usage)/4, max((usage.Usable-reserve)/2, minStep/4)))
-	d.full.Store(full)
+	dir.budget.Store(min(g.ballastSize(dir, usage)/4, max((usage.Usable-reserve)/2, minStep/4)))
+	dir.full.Store(full)
 
-	headroom, warnBelow := usage.Usable-reserve, max(min(usage.Total/5, maxWarnBytes)-reserve, min(reserve, maxWarnBytes))
-	attrs := []any{"dir", d.path, "usableBytes", usage.Usable, "totalBytes", usage.Total, "reserveBytes", reserve}
+	// Both values are relative to the reserve. The second term ensures a warning even if the reserve is large.
+	headroom := usage.Usable - reserve
+	warnBelow := max(min(usage.Total/5, maxWarnBytes)-reserve, min(reserve, maxWarnBytes))
+	attrs := []any{"dir", dir.path, "usableBytes", usage.Usable, "totalBytes", usage.Total, "reserveBytes", reserve}
 	switch {
 	case full && !wasFull:
 		g.o.Log.Error("Disk is full: produce requests are rejected and replication of user topics to it is paused until space is "+
 			"available. Delete topics, reduce their retention, or enlarge the disk", attrs...)
 	case wasFull && !full:
 		g.o.Log.Info("Disk has free space again: resuming produce requests and replication", attrs...)
-	case !full && !d.warned && headroom < warnBelow:
+	case !full && !dir.warned && headroom < warnBelow:
 		g.o.Log.Warn("Disk is running out of space; produce requests will be rejected when free space falls below "+
 			"log.dir.reserve.bytes", attrs...)
 	}
 	// The warning is repeated only after the free space has risen a quarter above its threshold.
-	d.warned = headroom < warnBelow || (d.warned && headroom < warnBelow+warnBelow/4)
+	dir.warned = headroom < warnBelow || (dir.warned && headroom < warnBelow+warnBelow/4)
 }
 
-// releaseBallast frees up to bytes on the volume of d, and reports whether it freed any. It marks all directories on that
+// releaseBallast frees up to bytes on the volume of dir, and reports whether it freed any. It marks all directories on that
 // volume as starved, which makes them count as full.
-func (g *Guard) releaseBallast(d *dir, bytes int64) bool {
+func (g *Guard) releaseBallast(dir *guardedDir, bytes int64) bool {
 	for _, other := range g.dirs {
 		if other.volume.Load() == nil {
 			g.measure(other) // determine which directories share a volume
@@ -316,7 +326,7 @@ func (g *Guard) releaseBallast(d *dir, bytes int64) bool {
 	}
 
 	freed := false
-	for _, other := range g.sameVolume(d) {
+	for _, other := range g.sameVolume(dir) {
 		other.mu.Lock()
 		if !other.starved {
 			other.starved = true
@@ -329,7 +339,7 @@ func (g *Guard) releaseBallast(d *dir, bytes int64) bool {
 	return freed
 }
 
-func (g *Guard) shrinkBallastLocked(d *dir, bytes int64) bool {
+func (g *Guard) shrinkBallastLocked(d *guardedDir, bytes int64) bool {
 	f, err := g.o.FS.Open(filepath.Join(d.path, ballastName), os.O_RDWR, 0)
 	if err != nil {
 		return false
@@ -348,7 +358,7 @@ func (g *Guard) retry(name string, bytes int, err error, op func() error) error 
 	}
 
 	waiting := false
-	// How much space op needs is not known exactly, so each attempt releases twice as much as the previous one.
+	// How much space op needs is not known exactly, so each attempt releases twice as much as the last, up to maxBallast.
 	for need := int64(bytes) + 16<<10; vfs.IsNoSpace(err); err = op() {
 		if g.releaseBallast(dir, need) {
 			need = min(2*need, maxBallast)
@@ -367,12 +377,12 @@ func (g *Guard) retry(name string, bytes int, err error, op func() error) error 
 }
 
 // countWaiting adds n to the number of writes that are waiting for space, and logs cause for the first of them.
-func (g *Guard) countWaiting(d *dir, n int, cause error) {
+func (g *Guard) countWaiting(d *guardedDir, n int, cause error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.waiting == 0 {
-		g.o.Log.Error("Disk is completely full: all writes to it are blocked. Delete other files or enlarge the "+
-			"disk", "dir", d.path, "err", cause)
+		g.o.Log.Error("Disk is completely full: all writes to it are blocked. Delete other files or enlarge the disk",
+			"dir", d.path, "err", cause)
 	}
 	d.waiting += n
 }

@@ -111,7 +111,8 @@ func writeCheckpoint(fsys vfs.FS, dir string, c checkpoint) error {
 // Missing reports whether a file has been deleted or truncated while the journal was open.
 func (j *Journal) Missing() bool {
 	for _, name := range []string{CheckpointName, fileNames[0], fileNames[1]} {
-		if info, err := j.fs.Stat(filepath.Join(j.dir, name)); err != nil || (name != CheckpointName && info.Size() < j.fileBytes) {
+		info, err := j.fs.Stat(filepath.Join(j.dir, name))
+		if err != nil || (name != CheckpointName && info.Size() < j.fileBytes) {
 			return true
 		}
 	}

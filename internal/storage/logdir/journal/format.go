@@ -71,8 +71,11 @@ func parseFrameHeader(b []byte, salt [16]byte) (h frameHeader, ok bool) {
 // finishFrame fills in the header of b, which has space for it before the entries, and pads the frame.
 func finishFrame(b []byte, salt [16]byte, sequence uint64) []byte {
 	entries := b[frameHeaderSize:]
-	copy(b, encode(frameHeader{Salt: salt, Sequence: sequence, Length: uint32(len(entries)), Checksum: checksum(entries)}))
-	return append(b, make([]byte, aligned(int64(len(b)))-int64(len(b)))...)
+	header := frameHeader{Salt: salt, Sequence: sequence, Length: uint32(len(entries)), Checksum: checksum(entries)}
+	copy(b, encode(header))
+
+	padding := aligned(int64(len(b))) - int64(len(b))
+	return append(b, make([]byte, padding)...)
 }
 
 func aligned(n int64) int64 { return (n + blockBytes - 1) / blockBytes * blockBytes }

@@ -55,7 +55,8 @@ func (j *Journal) switchAt() int64 { return j.fileBytes - j.fileBytes/16 }
 func (j *Journal) Add(log string, from, end int64, batches []byte) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.sealed || (j.full != nil && j.position >= j.switchAt()) {
+	bothFull := j.full != nil && j.position >= j.switchAt()
+	if j.sealed || bothFull {
 		return false
 	}
 

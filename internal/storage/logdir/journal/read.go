@@ -196,7 +196,8 @@ func (r *reader) apply(b []byte, file uint8, position int64) error {
 			return damaged("frame %d has an invalid entry", r.next)
 		}
 
-		log, size := string(name), entry.position+int64(entry.length)
+		log := string(name)
+		size := entry.position + int64(entry.length) // position is still relative to b
 		entry.file = file
 		entry.position += position
 		if entry.length == 0 {
