@@ -153,10 +153,12 @@ func marginFor(n int64) int64 {
 
 // fits reports whether the user's requests may grow by n bytes.
 func (a *Account) fits(n, margin int64) bool {
+	urgent := margin == urgentMargin
 	// One measurement of the heap includes garbage. That is enough to delay a request, but not to close a connection.
-	left := a.room(margin != urgentMargin || a.overloadsHeap())
+	left := a.room(!urgent || a.overloadsHeap())
+
 	keep := (left.ownRequests + n) / margin
-	if margin != urgentMargin && left.forRetained-n < keep+a.retained.Load()/retainedMargin {
+	if !urgent && left.forRetained-n < keep+a.retained.Load()/retainedMargin {
 		return false
 	}
 	return left.forRequests-n >= keep
@@ -180,7 +182,9 @@ func (a *Account) retain(n, margin int64) bool {
 
 	// The user's own requests do not count against its connections, because they can be made to wait.
 	retained := a.retained.Load()
-	if left.forRetained+left.ownRequests >= retained/margin && left.forRetained >= (retained+left.ownRequests)/lastMargin {
+	keepsMargin := left.forRetained+left.ownRequests >= retained/margin
+	leavesRoomForOthers := left.forRetained >= (retained+left.ownRequests)/lastMargin
+	if keepsMargin && leavesRoomForOthers {
 		return true
 	}
 
@@ -322,7 +326,7 @@ func (s *Accounts) wake() {
 	}
 }
 
-// maxOvertaken is how many waits that do not fit a smaller one may overtake. It bounds the cost of a release.
+// maxOvertaken is how many of a user's waits grantLocked skips because they do not fit. It bounds the cost of a release.
 const maxOvertaken = 32
 
 // grantLocked ends the waits that fit, and then hands out the overdrafts, starting with the user who holds the least.
@@ -338,7 +342,8 @@ func (s *Accounts) grantLocked() {
 			}
 		}
 
-		if len(account.waits) > 0 && !account.overdrawn() && (next == nil || account.total() < next.total()) {
+		needsOverdraft := len(account.waits) > 0 && !account.overdrawn()
+		if needsOverdraft && (next == nil || account.total() < next.total()) {
 			next = account
 		}
 	}

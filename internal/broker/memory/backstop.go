@@ -154,7 +154,8 @@ func (s *Accounts) shed(excess, minBytes int64) bool {
 		var holders []holder
 		var sum int64
 		for m := range a.meters {
-			if bytes := m.requests.Load() + m.retained.Load(); bytes >= minBytes && m.abort != nil && !m.canceled {
+			bytes := m.requests.Load() + m.retained.Load()
+			if bytes >= minBytes && m.abort != nil && !m.canceled {
 				holders = append(holders, holder{m, bytes})
 				sum += bytes
 			}

@@ -308,8 +308,9 @@ func (m *Meter) Settle(n int64) error {
 	}
 
 	account := m.account
+	fits := account.requests.Load()+more <= smallAccountBytes || account.fits(more, urgentMargin)
 	// tryOverdraft must come last, because it takes an overdraft.
-	if account.requests.Load()+more > smallAccountBytes && !account.fits(more, urgentMargin) && !m.Overdrawn() && !m.tryOverdraft() {
+	if !fits && !m.Overdrawn() && !m.tryOverdraft() {
 		account.CountRejection()
 		return ErrExhausted
 	}

@@ -15,20 +15,20 @@ import (
 // Conn is a connection to a node whose address may change. It is dialed on the first request, and redialed on the next
 // request after an error or an address change.
 type Conn struct {
-	o       Options
+	opts    Options
 	address func() (string, bool)
 
 	// sem is a semaphore of capacity 1 that is held during a request and guards the fields below. It is a channel
 	// rather than a mutex, so that Close can interrupt waiters.
-	sem      chan struct{}
-	out      []byte
-	in       frameReader
-	at       string       // the address of nc, or of the last dial
-	next     int32        // last correlation ID used
-	link     progressConn // wraps nc for the current request
-	backoff  sched.Backoff
-	nextDial time.Time // earliest time of the next dial
-	latency  latency   // round-trip time to the peer
+	sem           chan struct{}
+	out           []byte
+	in            frameReader
+	dialed        string       // the address of nc, or of the last dial
+	correlationID int32        // the last one used
+	link          progressConn // wraps nc for the current request
+	backoff       sched.Backoff
+	nextDial      time.Time // earliest time of the next dial
+	latency       latency   // round-trip time to the peer
 	// versions holds the peer's supported API versions, or nil until they are negotiated.
 	versions atomic.Pointer[versions]
 
@@ -42,7 +42,7 @@ type Conn struct {
 func NewConn(opts Options, address func() (string, bool)) *Conn {
 	opts = opts.withDefaults()
 	return &Conn{
-		o:       opts,
+		opts:    opts,
 		address: address,
 		sem:     make(chan struct{}, 1),
 		done:    make(chan struct{}),
@@ -67,21 +67,21 @@ func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) err
 		return err
 	}
 	if err := c.negotiate(nc); err != nil {
-		return c.fail(nc, err)
+		return c.fail(err)
 	}
 	version, err = c.version(req.APIKey(), version)
 	if err != nil {
 		return err // nothing was sent, so the connection stays open
 	}
 
-	c.next++
+	c.correlationID++
 	began := time.Now()
-	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: c.next, ClientID: &c.o.ClientID}
+	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: c.correlationID, ClientID: &c.opts.ClientID}
 	c.out = appendRequest(c.out[:0], header, req)
 	err = c.exchange(nc, &header, resp)
-	c.latency = c.latency.after(nc, time.Since(began), c.o.RequestTimeout)
+	c.latency = c.latency.after(nc, time.Since(began), c.opts.RequestTimeout)
 	if err != nil {
-		return c.fail(nc, err)
+		return c.fail(err)
 	}
 
 	if cap(c.out) > keptBufferBytes {
@@ -92,7 +92,7 @@ func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) err
 
 // exchange writes the request and reads the response.
 func (c *Conn) exchange(nc net.Conn, header *wire.RequestHeader, resp wire.Message) error {
-	c.link = progressConn{Conn: nc, limit: c.latency.limit(c.o.RequestTimeout)}
+	c.link = progressConn{Conn: nc, limit: c.latency.limit(c.opts.RequestTimeout)}
 	if err := c.link.begin(); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (c *Conn) exchange(nc net.Conn, header *wire.RequestHeader, resp wire.Messa
 	if c.in.rest() > 0 {
 		return fmt.Errorf("%w: unexpected data after the response", errResponse)
 	}
-	return decodeResponse(frame, header, resp, c.o.Charge)
+	return decodeResponse(frame, header, resp, c.opts.Charge)
 }
 
 // connect returns the open connection, or dials after the backoff.
@@ -117,10 +117,10 @@ func (c *Conn) connect() (net.Conn, error) {
 	if !ok {
 		return nil, ErrNoAddress
 	}
-	if address != c.at {
-		// Failures to reach the old address must not delay the first dial to the new one.
+	if address != c.dialed {
 		c.drop()
-		c.at = address
+		c.dialed = address
+		// Failures to reach the old address must not delay the first dial to the new one.
 		c.backoff.Reset()
 		c.nextDial = time.Time{}
 	}
@@ -133,20 +133,21 @@ func (c *Conn) connect() (net.Conn, error) {
 	}
 
 	if nc != nil {
-		sessionEnds := expiring(nc)
-		if !sessionEnds && (c.o.Repeatable || !stale(nc)) {
+		switch {
+		case expiring(nc):
+			c.drop()
+		case c.opts.Repeatable || !stale(nc):
 			return nc, nil
-		}
-		c.drop()
-		if !sessionEnds {
-			c.lost(io.EOF) // the peer has closed it
+		default: // the peer has closed it
+			c.drop()
+			c.reportLost(io.EOF)
 		}
 	}
 
 	if !sched.SleepUnless(c.done, time.Until(c.nextDial)) {
 		return nil, ErrClosed
 	}
-	nc, err := c.o.Dial(address, c.latency.limit(c.o.ConnectTimeout))
+	nc, err := c.opts.Dial(address, c.latency.limit(c.opts.ConnectTimeout))
 	if err != nil {
 		c.nextDial = time.Now().Add(c.backoff.Next())
 		return nil, fmt.Errorf("%w to %s: %w", ErrConnect, address, err)
@@ -173,7 +174,7 @@ func (c *Conn) adopt(nc net.Conn) error {
 
 // fail closes the connection after err, and returns the error for the caller. After Close, which causes errors of its own,
 // that is ErrClosed.
-func (c *Conn) fail(nc net.Conn, err error) error {
+func (c *Conn) fail(err error) error {
 	c.mu.Lock()
 	closed := c.closed
 	c.mu.Unlock()
@@ -181,17 +182,17 @@ func (c *Conn) fail(nc net.Conn, err error) error {
 		return ErrClosed
 	}
 
-	address := c.at
+	address := c.dialed
 	c.drop()
 	if lost(err) {
-		c.lost(err)
+		c.reportLost(err)
 	}
 	return fmt.Errorf("request to %s failed: %w", address, err)
 }
 
-func (c *Conn) lost(err error) {
-	if c.o.OnLost != nil {
-		c.o.OnLost(err)
+func (c *Conn) reportLost(err error) {
+	if c.opts.OnLost != nil {
+		c.opts.OnLost(err)
 	}
 }
 

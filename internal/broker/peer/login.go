@@ -24,7 +24,7 @@ func LogIn(nc net.Conn, address, clientID string, login *clientsecurity.Login) (
 		return 0, fmt.Errorf("%w: %w", ErrLogin, err)
 	}
 
-	conn := exchange{nc: nc, clientID: clientID, in: frameReader{maxBytes: maxLoginResponseBytes}}
+	conn := loginConn{nc: nc, clientID: clientID, in: frameReader{maxBytes: maxLoginResponseBytes}}
 	var handshake wire.SaslHandshakeResponse
 	if err := conn.roundTrip(&wire.SaslHandshakeRequest{Mechanism: login.Mechanism}, handshakeVersion, &handshake); err != nil {
 		return 0, err
@@ -61,21 +61,21 @@ const (
 	tokenTimeout          = 10 * time.Second
 )
 
-// exchange sends requests sequentially on a new connection.
-type exchange struct {
-	nc       net.Conn
-	clientID string
-	in       frameReader
-	next     int32
+// loginConn sends requests sequentially on a new connection.
+type loginConn struct {
+	nc            net.Conn
+	clientID      string
+	in            frameReader
+	correlationID int32
 }
 
-func (x *exchange) roundTrip(req wire.Request, version int16, resp wire.Message) error {
-	x.next++
-	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: x.next, ClientID: &x.clientID}
-	if _, err := x.nc.Write(appendRequest(nil, h, req)); err != nil {
+func (c *loginConn) roundTrip(req wire.Request, version int16, resp wire.Message) error {
+	c.correlationID++
+	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: c.correlationID, ClientID: &c.clientID}
+	if _, err := c.nc.Write(appendRequest(nil, h, req)); err != nil {
 		return err
 	}
-	frame, err := x.in.next(x.nc)
+	frame, err := c.in.next(c.nc)
 	if err != nil {
 		return err
 	}

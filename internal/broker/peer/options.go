@@ -102,10 +102,16 @@ const RejectionTimeout = 3 * time.Second
 
 // Rejected reports whether the peer is running, but one side did not accept the other's credentials or certificate.
 func Rejected(err error) bool {
+	if errors.Is(err, ErrLogin) || errors.Is(err, wire.ClusterAuthorizationFailed) {
+		return true
+	}
+	if errors.As(err, new(x509.HostnameError)) || errors.As(err, new(x509.UnknownAuthorityError)) ||
+		errors.As(err, new(x509.CertificateInvalidError)) {
+		return true // this node has rejected the peer's certificate
+	}
+
 	var alert *net.OpError // crypto/tls does not export the type of a received alert
-	return errors.Is(err, ErrLogin) || errors.Is(err, wire.ClusterAuthorizationFailed) ||
-		errors.As(err, new(x509.HostnameError)) || errors.As(err, new(x509.UnknownAuthorityError)) ||
-		errors.As(err, new(x509.CertificateInvalidError)) || (errors.As(err, &alert) && alert.Op == "remote error")
+	return errors.As(err, &alert) && alert.Op == "remote error"
 }
 
 // NotSent reports whether a failed request was definitely not sent.

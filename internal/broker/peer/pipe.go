@@ -12,14 +12,14 @@ import (
 // Pipe is a connection that pipelines requests of a single API and version. It closes on its first error and does not
 // reconnect.
 type Pipe struct {
-	o          Options
+	opts       Options
 	nc         net.Conn
 	key        int16
 	version    int16
 	onResponse func(r *wire.Reader) error
 
-	out  []byte // reused by Write
-	next int32  // last correlation ID used
+	out           []byte // reused by Write
+	correlationID int32  // the last one used
 
 	done chan struct{}
 
@@ -35,7 +35,7 @@ func OpenPipe(opts Options, address string, key, version int16, onResponse func(
 	if err != nil {
 		return nil, fmt.Errorf("%w to %s: %w", ErrConnect, address, err)
 	}
-	p := &Pipe{o: opts, nc: nc, key: key, version: version, onResponse: onResponse, done: make(chan struct{})}
+	p := &Pipe{opts: opts, nc: nc, key: key, version: version, onResponse: onResponse, done: make(chan struct{})}
 	go p.runResponses()
 	return p, nil
 }
@@ -43,16 +43,16 @@ func OpenPipe(opts Options, address string, key, version int16, onResponse func(
 // Write sends a request. It blocks while the peer is not reading, for up to RequestTimeout without progress. An error
 // closes the pipe.
 func (p *Pipe) Write(req wire.Request) error {
-	p.next++
-	h := wire.RequestHeader{APIKey: p.key, APIVersion: p.version, CorrelationID: p.next, ClientID: &p.o.ClientID}
+	p.correlationID++
+	h := wire.RequestHeader{APIKey: p.key, APIVersion: p.version, CorrelationID: p.correlationID, ClientID: &p.opts.ClientID}
 	p.out = appendRequest(p.out[:0], h, req)
 	err := p.write()
 	if cap(p.out) > keptBufferBytes {
 		p.out = nil
 	}
 	if err != nil {
-		p.note(err)  // first, so that Err reports it instead of the reader's error
-		p.nc.Close() // stops the reader
+		p.recordError(err) // first, so that Err reports it instead of the reader's error
+		p.nc.Close()       // stops the reader
 	}
 	return err
 }
@@ -65,7 +65,7 @@ func (p *Pipe) write() error {
 
 	for b := p.out; ; {
 		n := min(len(b), writeStepBytes)
-		if err := p.nc.SetWriteDeadline(time.Now().Add(p.o.RequestTimeout)); err != nil {
+		if err := p.nc.SetWriteDeadline(time.Now().Add(p.opts.RequestTimeout)); err != nil {
 			return err
 		}
 		if _, err := p.nc.Write(b[:n]); err != nil || n == len(b) {
@@ -78,7 +78,7 @@ func (p *Pipe) write() error {
 // runResponses reads responses until the connection ends.
 func (p *Pipe) runResponses() {
 	defer close(p.done)
-	in := frameReader{maxBytes: p.o.MaxResponseBytes}
+	in := frameReader{maxBytes: p.opts.MaxResponseBytes}
 	for expected := int32(1); ; expected++ {
 		frame, err := in.next(p.nc)
 		if err == nil {
@@ -103,8 +103,8 @@ func (p *Pipe) handleResponse(frame []byte, expected int32) error {
 	return p.onResponse(r)
 }
 
-// note records err if it is the first error.
-func (p *Pipe) note(err error) {
+// recordError records err if it is the first error.
+func (p *Pipe) recordError(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.err == nil {
@@ -115,9 +115,9 @@ func (p *Pipe) note(err error) {
 // end closes the connection when the reader exits.
 func (p *Pipe) end(err error) {
 	p.nc.Close()
-	p.note(err)
-	if p.o.OnLost != nil && p.Lost() {
-		p.o.OnLost(p.Err())
+	p.recordError(err)
+	if p.opts.OnLost != nil && p.Lost() {
+		p.opts.OnLost(p.Err())
 	}
 }
 
@@ -136,7 +136,7 @@ func (p *Pipe) Lost() bool { return lost(p.Err()) }
 
 // Close closes the pipe and waits for its goroutine. It must not be called from the response callback.
 func (p *Pipe) Close() {
-	p.note(ErrClosed)
+	p.recordError(ErrClosed)
 	p.nc.Close()
 	<-p.done
 }

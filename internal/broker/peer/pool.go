@@ -62,7 +62,12 @@ func (p *Pool) acquire(target poolTarget, key string) (*connGroup, *Conn) {
 		p.groups[target] = group
 	}
 
-	for !p.closed && (group.inFlight[key] >= maxConnsPerKey || (len(group.idle) == 0 && len(group.all) >= p.maxConns)) {
+	for !p.closed {
+		keyAtLimit := group.inFlight[key] >= maxConnsPerKey
+		allBusy := len(group.idle) == 0 && len(group.all) >= p.maxConns
+		if !keyAtLimit && !allBusy {
+			break
+		}
 		p.released.Wait()
 	}
 	if p.closed {
@@ -83,7 +88,8 @@ func (p *Pool) acquire(target poolTarget, key string) (*connGroup, *Conn) {
 func (p *Pool) release(group *connGroup, conn *Conn, key string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if group.inFlight[key]--; group.inFlight[key] == 0 {
+	group.inFlight[key]--
+	if group.inFlight[key] == 0 {
 		delete(group.inFlight, key)
 	}
 	group.idle = append(group.idle, conn)

@@ -66,5 +66,5 @@ func (d latency) after(nc net.Conn, took, limit time.Duration) latency {
 	if took < limit/2 {
 		return 0
 	}
-	return latency(roundTrip(nc))
+	return latency(roundTripTime(nc))
 }

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// roundTrip returns the round-trip time that the operating system has measured, 0 if unknown.
-func roundTrip(nc net.Conn) time.Duration {
+// roundTripTime returns the round-trip time that the operating system has measured, 0 if unknown.
+func roundTripTime(nc net.Conn) time.Duration {
 	sc, ok := socketOf(nc).(syscall.Conn)
 	if !ok {
 		return 0

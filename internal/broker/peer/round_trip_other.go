@@ -7,5 +7,5 @@ import (
 	"time"
 )
 
-// roundTrip returns 0, because the round-trip time is available only on Linux.
-func roundTrip(net.Conn) time.Duration { return 0 }
+// roundTripTime returns 0, because the round-trip time is available only on Linux.
+func roundTripTime(net.Conn) time.Duration { return 0 }

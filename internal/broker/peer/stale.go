@@ -30,7 +30,8 @@ func stale(nc net.Conn) bool {
 		var b [1]byte
 		n, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
 		// Readable data also makes the connection unusable, because no request is outstanding.
-		closed = (n >= 0 && err == nil) || (err != syscall.EAGAIN && err != syscall.EINTR)
+		readable := n >= 0 && err == nil
+		closed = readable || (err != syscall.EAGAIN && err != syscall.EINTR)
 	})
 	return closed || err != nil
 }

@@ -24,21 +24,24 @@ const apiVersionsVersion = 3
 
 // negotiate requests the supported versions from a newly connected node, if Options.Negotiate is set.
 func (c *Conn) negotiate(nc net.Conn) error {
-	if !c.o.Negotiate || c.versions.Load() != nil {
+	if !c.opts.Negotiate || c.versions.Load() != nil {
 		return nil
 	}
 
 	req := &wire.ApiVersionsRequest{}
 	req.SetDefaults()
-	req.ClientSoftwareName, req.ClientSoftwareVersion = cmp.Or(c.o.SoftwareName, wire.NodeSoftwareName), "1"
+	req.ClientSoftwareName = cmp.Or(c.opts.SoftwareName, wire.NodeSoftwareName)
+	req.ClientSoftwareVersion = "1"
 
-	c.next++
-	header := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: apiVersionsVersion, CorrelationID: c.next, ClientID: &c.o.ClientID}
+	c.correlationID++
+	header := wire.RequestHeader{
+		APIKey: req.APIKey(), APIVersion: apiVersionsVersion, CorrelationID: c.correlationID, ClientID: &c.opts.ClientID,
+	}
 	c.out = appendRequest(c.out[:0], header, req)
 	var resp wire.ApiVersionsResponse
 	began := time.Now()
 	err := c.exchange(nc, &header, &resp)
-	c.latency = c.latency.after(nc, time.Since(began), c.o.RequestTimeout)
+	c.latency = c.latency.after(nc, time.Since(began), c.opts.RequestTimeout)
 	if err != nil {
 		return err
 	}
@@ -65,8 +68,8 @@ func (c *Conn) version(key, newest int16) (int16, error) {
 	ours, _ := wire.LookupAPI(key)
 	v := min(newest, peerRange.max)
 	if !known || v < peerRange.min || v < ours.MinVersion {
-		return 0, fmt.Errorf("%w: the remote node supports %s versions %d to %d, but this node supports %d to %d; upgrade through an "+
-			"intermediate release",
+		return 0, fmt.Errorf("%w: the remote node supports %s versions %d to %d, but this node supports %d to %d; "+
+			"upgrade through an intermediate release",
 			ErrVersion, ours.Name, peerRange.min, peerRange.max, ours.MinVersion, newest)
 	}
 	return v, nil
