@@ -33,7 +33,7 @@ func (d *Dirs) fail(dir *dataDir, err error) {
 	if !dir.failure.CompareAndSwap(nil, &err) {
 		return
 	}
-	d.removeIncarnation(dir)
+	_ = d.removeIncarnation(dir) // the directory has already failed
 
 	failure := Failure{Dir: dir.path, DirectoryID: dir.id, Err: err}
 	for _, p := range d.partitionsIn(dir) {

@@ -196,7 +196,7 @@ func (d *Dirs) PreviousBrokerEpoch() int64 {
 }
 
 // MarkIncomplete records that a log has lost data, so that the next process does not report a previous broker epoch,
-// even after a clean shutdown.
+// even after a clean shutdown. A directory in which this fails goes offline.
 func (d *Dirs) MarkIncomplete() error {
 	d.SetBrokerEpoch(UnknownBrokerEpoch)
 	var errs []error
@@ -204,8 +204,11 @@ func (d *Dirs) MarkIncomplete() error {
 		if dir.offline() {
 			continue
 		}
-		d.removeIncarnation(dir)
-		if err := d.fs.SyncDir(dir.path); err != nil {
+		err := d.removeIncarnation(dir)
+		if err == nil {
+			err = d.fs.SyncDir(dir.path)
+		}
+		if err != nil {
 			d.fail(dir, err)
 			errs = append(errs, err)
 		}
@@ -214,7 +217,11 @@ func (d *Dirs) MarkIncomplete() error {
 }
 
 // removeIncarnation removes the incarnation file, so that the next process cannot claim to have all acknowledged records.
-// It ignores errors, because the file may not exist and the directory may have failed.
-func (d *Dirs) removeIncarnation(dir *dataDir) {
-	_ = d.fs.Remove(filepath.Join(dir.path, incarnationName))
+// A missing file is not an error.
+func (d *Dirs) removeIncarnation(dir *dataDir) error {
+	err := d.fs.Remove(filepath.Join(dir.path, incarnationName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }

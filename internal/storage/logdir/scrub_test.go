@@ -1,11 +1,15 @@
 package logdir
 
 import (
+	"errors"
 	"os"
+	"path/filepath"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
@@ -106,5 +110,22 @@ func TestMarkIncomplete(t *testing.T) {
 			t.Errorf("clean=%v: previous broker epoch is %d", orderly, d.PreviousBrokerEpoch())
 		}
 		w.abandon(d)
+	}
+}
+
+// An incarnation file that cannot be removed still claims that the directory is complete, so the directory must not be used.
+func TestMarkIncompleteReportsFailedRemoval(t *testing.T) {
+	w := newTestEnv(t)
+	isIncarnation := func(name string) bool { return filepath.Base(name) == incarnationName }
+	w.fs = vfstest.NewErrorFS(w.mem, vfstest.FailNth(vfstest.OpRemove, 1, isIncarnation, syscall.EIO))
+	d := w.open()
+	defer w.abandon(d)
+	w.must(d.Registered(7, true))
+
+	if err := d.MarkIncomplete(); !errors.Is(err, syscall.EIO) {
+		t.Errorf("got error %v, want EIO", err)
+	}
+	if len(w.fails) != 1 {
+		t.Errorf("%d directories went offline, want 1", len(w.fails))
 	}
 }
