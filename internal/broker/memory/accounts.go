@@ -326,7 +326,7 @@ func (s *Accounts) wake() {
 	}
 }
 
-// maxOvertaken is how many of a user's waits grantLocked skips because they do not fit. It bounds the cost of a release.
+// maxOvertaken is the most waits of one user that grantLocked skips because they do not fit. It bounds the cost of a release.
 const maxOvertaken = 32
 
 // grantLocked ends the waits that fit, and then hands out the overdrafts, starting with the user who holds the least.

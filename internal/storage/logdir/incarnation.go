@@ -122,7 +122,7 @@ func (d *Dirs) checkReplaced(dir *dataDir) error {
 
 	switch {
 	case dir.clean:
-		// A clean shutdown leaves a recovery point checkpoint, and an incarnation file with the same epoch.
+		// A clean shutdown leaves a recovery point checkpoint. The incarnation file, if there is one, has the same epoch.
 		otherEpoch := dir.previous != nil && dir.previous.BrokerEpoch != dir.brokerEpoch
 		dir.replaced = dir.replaced || dir.recoveryPoints == nil || otherEpoch
 	case dir.previous != nil && dir.previous.Files != "":
