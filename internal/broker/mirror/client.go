@@ -34,7 +34,7 @@ type client struct {
 	// file is the connection file as of the last load, and topics and groups are what it permits.
 	file           *Source
 	topics, groups filter
-	advertised     []string
+	advertised     []string    // the brokers' addresses in the last metadata
 	next           int         // selects the address that is tried first
 	abandoned      func() bool // see link
 
@@ -60,11 +60,14 @@ func (c *client) load() error {
 	if err != nil {
 		return err
 	}
+
 	topics, topicsErr := newFilter(file.Topics)
 	groups, groupsErr := newFilter(file.Groups)
 	if err := cmp.Or(topicsErr, groupsErr); err != nil {
 		return fmt.Errorf("invalid %s.properties: %w", c.name, err)
 	}
+
+	// The idle links and the advertised addresses came from the old bootstrap servers.
 	if c.file != nil && !slices.Equal(c.file.Addresses, file.Addresses) {
 		c.close()
 		c.advertised = nil
@@ -73,12 +76,15 @@ func (c *client) load() error {
 	return nil
 }
 
-// with calls f with a link to the address, and again if an existing link turns out to be closed. Calls may be concurrent.
+// with calls f with a link to the address. If an idle link fails other than by a timeout, it calls f again with a new one, because
+// the source may have closed the old one in the meantime. Calls may be concurrent.
 func (c *client) with(address string, f func(*link) error) (err error) {
+	// The link leaves the map while it is in use, so that a concurrent call opens its own.
 	c.mu.Lock()
 	l := c.links[address]
 	delete(c.links, address)
 	c.mu.Unlock()
+
 	if l.usable() {
 		err = f(l)
 	}
@@ -89,15 +95,16 @@ func (c *client) with(address string, f func(*link) error) (err error) {
 		l.abandoned = c.abandoned
 		err = f(l)
 	}
+
 	c.mu.Lock()
 	other := c.links[address]
 	c.links[address] = l
 	c.mu.Unlock()
-	other.close()
+	other.close() // a concurrent call may have left one
 	return err
 }
 
-// withAny tries the source's brokers until f succeeds for one.
+// withAny tries the source's brokers until f succeeds for one, with which the next call then starts.
 func (c *client) withAny(f func(*link) error) (failure error) {
 	addresses := slices.Clone(c.file.Addresses)
 	for _, address := range c.advertised {
@@ -105,6 +112,7 @@ func (c *client) withAny(f func(*link) error) (failure error) {
 			addresses = append(addresses, address)
 		}
 	}
+
 	for range addresses {
 		err := c.with(addresses[c.next%len(addresses)], f)
 		if err == nil {
@@ -123,7 +131,7 @@ func (c *client) withEach(addresses []string, f func(i int, l *link) error) []er
 	shared := c.m.newAllowance()
 	return c.m.each(len(addresses), func(i int) error {
 		return c.with(addresses[i], func(l *link) error {
-			defer l.share(l.allowance)
+			defer l.share(l.allowance) // the argument is evaluated now, so this restores the link's own
 			l.share(shared)
 			return f(i, l)
 		})
@@ -152,7 +160,7 @@ type sourceTopic struct {
 	id         wire.UUID
 	err        error
 	internal   bool
-	replicas   int
+	replicas   int // the lowest number of replicas of any partition
 	partitions []sourceLeader
 }
 
@@ -209,6 +217,7 @@ func (c *client) metadata(names []string) (v *view, _ error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c.advertised = v.addresses
 	for _, address := range sortedKeys(c.links) {
 		if !slices.Contains(v.addresses, address) && !slices.Contains(c.file.Addresses, address) {
@@ -223,14 +232,17 @@ func addressOf(host string, port int32) string {
 	return net.JoinHostPort(host, strconv.Itoa(int(port)))
 }
 
+// metadata describes the named topics, or all if names is nil.
 func (l *link) metadata(names []string) (*view, error) {
 	req := &wire.MetadataRequest{AllowAutoTopicCreation: false}
+	// A null list requests all topics, and an empty one none.
 	if names != nil {
 		req.Topics = make([]wire.MetadataRequestTopic, len(names))
 	}
 	for i := range names {
 		req.Topics[i].Name = &names[i]
 	}
+
 	var resp wire.MetadataResponse
 	if err := l.call(req, metadataVersion, &resp); err != nil {
 		return nil, err
@@ -238,12 +250,14 @@ func (l *link) metadata(names []string) (*view, error) {
 	if len(resp.Brokers) == 0 || len(resp.Brokers) > maxSourceBrokers { // a broker that is starting knows no topics either
 		return nil, fmt.Errorf("the source's metadata lists %d brokers", len(resp.Brokers))
 	}
+
 	brokers := map[int32]string{}
 	for _, b := range resp.Brokers {
 		brokers[b.NodeId] = addressOf(b.Host, b.Port)
 	}
 	v := &view{clusterID: l.clusterID, addresses: slices.Compact(slices.Sorted(maps.Values(brokers))), topics: map[string]*sourceTopic{}}
 	v.bytes = l.held
+
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		if t.Name == nil || metadata.InvalidTopicNameReason(*t.Name) != "" {
@@ -251,10 +265,12 @@ func (l *link) metadata(names []string) (*view, error) {
 		}
 		v.topics[*t.Name] = topicOf(t, brokers)
 	}
+
 	l.obey(resp.ThrottleTimeMs)
 	return v, nil
 }
 
+// topicOf converts a topic of a Metadata response. brokers maps node IDs to addresses.
 func topicOf(t *wire.MetadataResponseTopic, brokers map[int32]string) *sourceTopic {
 	s := &sourceTopic{id: t.TopicId, internal: t.IsInternal, err: sourceError(t.ErrorCode), replicas: math.MaxInt16}
 	slices.SortFunc(t.Partitions, func(a, b wire.MetadataResponsePartition) int { return cmp.Compare(a.PartitionIndex, b.PartitionIndex) })
@@ -269,6 +285,7 @@ func topicOf(t *wire.MetadataResponseTopic, brokers map[int32]string) *sourceTop
 		s.partitions = append(s.partitions, leader)
 		s.replicas = min(s.replicas, len(p.ReplicaNodes)) // a reassignment adds replicas
 	}
+
 	if s.err == nil && len(s.partitions) == 0 {
 		s.err = errNoLeader
 	}
@@ -282,6 +299,7 @@ func (c *client) unanimous(topic string, agrees func(*sourceTopic) bool) bool {
 	if err != nil {
 		return false
 	}
+
 	agreed := make([]bool, len(first.addresses))
 	c.withEach(first.addresses, func(i int, l *link) error {
 		v, err := l.metadata([]string{topic})
@@ -291,7 +309,7 @@ func (c *client) unanimous(topic string, agrees func(*sourceTopic) bool) bool {
 	return !slices.Contains(agreed, false)
 }
 
-// offsets lists an offset for each partition of the named topics.
+// offsets lists an offset for each partition of the named topics, in the order of the partitions. Each query has its own error.
 func (c *client) offsets(v *view, names []string, kind offsetKind) map[string][]*offsetQuery {
 	byTopic, byLeader := map[string][]*offsetQuery{}, map[string][]*offsetQuery{}
 	for _, name := range names {
@@ -303,6 +321,7 @@ func (c *client) offsets(v *view, names []string, kind offsetKind) map[string][]
 			}
 		}
 	}
+
 	addresses := sortedKeys(byLeader)
 	for i, err := range c.withEach(addresses, func(i int, l *link) error { return l.listOffsets(kind, byLeader[addresses[i]]) }) {
 		for _, q := range byLeader[addresses[i]] {
@@ -325,6 +344,8 @@ func compacted(configs map[string]string) bool {
 	return strings.Contains(configs["cleanup.policy"], "compact")
 }
 
+// configs returns an entry for each of the named topics. After a request has failed or the results have exceeded their allowance,
+// the topics of that request and all later ones get the error.
 func (c *client) configs(names []string) map[string]topicConfigs {
 	result := map[string]topicConfigs{}
 	kept := c.m.newAllowance()
@@ -336,9 +357,11 @@ func (c *client) configs(names []string) map[string]topicConfigs {
 			req.Resources = append(req.Resources,
 				wire.DescribeConfigsRequestDescribeConfigsResource{ResourceType: metadata.TopicResource, ResourceName: name})
 		}
+
 		if err == nil {
 			err = c.withAny(func(l *link) error { return l.call(&req, describeConfigsVersion, &resp) })
 		}
+
 		for i := 0; err == nil && i < len(resp.Results); i++ {
 			name, configs := resp.Results[i].ResourceName, configsOf(&resp.Results[i])
 			size := elementBytes + len(name)
@@ -348,6 +371,7 @@ func (c *client) configs(names []string) map[string]topicConfigs {
 			err = kept.take(size)
 			result[name] = configs
 		}
+
 		for _, name := range chunk {
 			if _, answered := result[name]; !answered || err != nil {
 				result[name] = topicConfigs{err: cmp.Or(err, errOmitted)}
@@ -368,6 +392,7 @@ func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfig
 			explicit[entry.Name] = *entry.Value
 		}
 	}
+
 	values = config.MirroredValues(values)
 	err := sourceError(r.ErrorCode)
 	for _, key := range []string{"cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms"} {
@@ -375,6 +400,7 @@ func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfig
 			err = fmt.Errorf("%w: the topic has no %s", errMalformed, key)
 		}
 	}
+
 	overrides := cmp.Or(strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), "none")
 	return topicConfigs{values, overrides, config.IsTrue(explicit["table.enable"]), err}
 }

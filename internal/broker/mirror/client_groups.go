@@ -18,14 +18,14 @@ import (
 
 // sourceGroup is what has been read about a group in the source.
 type sourceGroup struct {
-	name, address string // the address is that of its coordinator
-	kind, state   string // in lowercase; empty if the source does not list them
-	offsets       []group.MirroredOffset
-	unlisted      bool
+	name, address string                 // the address is that of its coordinator
+	kind, state   string                 // in lowercase; empty if the source does not list them
+	offsets       []group.MirroredOffset // sorted by topic and partition once the group is in a snapshot
+	unlisted      bool                   // expected, but missing from the ListGroups responses
 	// unstable lists the topics whose offsets an open transaction may change.
 	unstable []string
 	members  int
-	// subscribed lists the topics of the members. It is incomplete if hidden is set.
+	// subscribed lists the topics of the members. It is incomplete if hidden is set, which means that the source has not revealed them.
 	subscribed []string
 	hidden     bool
 	err        error
@@ -40,7 +40,7 @@ func (g *sourceGroup) consumed() []string {
 		return nil
 	}
 	topics := slices.Clone(g.subscribed)
-	if g.hidden {
+	if g.hidden { // the topics with offsets stand in for the unknown subscriptions
 		for _, o := range g.offsets {
 			topics = append(topics, o.Topic)
 		}
@@ -49,7 +49,8 @@ func (g *sourceGroup) consumed() []string {
 	return slices.Compact(topics)
 }
 
-// copiesGroup reports whether both the connection file and the mirror's filters select a group.
+// copiesGroup reports whether both the connection file and the mirror's filters select a group. The groups in which copy-back keeps
+// its progress are never copied, nor are those whose names are invalid UTF-8 or too long for a protocol string.
 func (c *client) copiesGroup(def *metadata.Mirror, name string) bool {
 	return c.groups.matches(name) && def.MatchesGroup(name) && !strings.HasPrefix(name, adminapi.CopyBackGroupPrefix) &&
 		utf8.ValidString(name) && len(name) <= math.MaxInt16
@@ -70,6 +71,7 @@ func (c *client) listGroups(addresses, expected []string) ([]*sourceGroup, error
 	if err := cmp.Or(errs...); err != nil {
 		return nil, fmt.Errorf("failed to list the source's groups: %w", err)
 	}
+
 	groups := map[string]*sourceGroup{}
 	for i, resp := range responses {
 		for _, g := range resp.Groups {
@@ -78,6 +80,7 @@ func (c *client) listGroups(addresses, expected []string) ([]*sourceGroup, error
 			}
 		}
 	}
+
 	for _, name := range expected {
 		if groups[name] == nil {
 			groups[name] = c.findGroup(name)
@@ -86,6 +89,7 @@ func (c *client) listGroups(addresses, expected []string) ([]*sourceGroup, error
 	return slices.SortedFunc(maps.Values(groups), func(a, b *sourceGroup) int { return cmp.Compare(a.name, b.name) }), nil
 }
 
+// findGroup looks up the coordinator of a group that the source has not listed. The group's err is set if that fails.
 func (c *client) findGroup(name string) *sourceGroup {
 	var resp wire.FindCoordinatorResponse
 	err := c.withAny(func(l *link) error {
@@ -107,9 +111,11 @@ func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string
 			named = append(named, request)
 		}
 	}
+
 	settled, doubtful := c.splitSettled(groups, v)
 	c.readGroups(settled, wanted, true, nil)
 	c.readGroups(doubtful, wanted, true, named)
+
 	unselected := func(topic string) bool {
 		_, found := slices.BinarySearch(topics, topic)
 		return !found
@@ -130,6 +136,8 @@ func (c *client) splitSettled(groups []*sourceGroup, v *view) (settled, doubtful
 	if len(ends) == 0 {
 		return nil, groups
 	}
+
+	// Compare the last stable offsets with the earlier ends, so that transactions that began after the call do not count.
 	const maxWaits = 3 // for the short transactions of other applications
 	stable := list(lastStable)
 	isOpen := func(q *offsetQuery) bool {
@@ -138,6 +146,7 @@ func (c *client) splitSettled(groups []*sourceGroup, v *view) (settled, doubtful
 	for waits := 0; waits < maxWaits && slices.ContainsFunc(ends, isOpen) && c.m.o.Sched.Sleep(c.m.ctx, pollInterval); waits++ {
 		stable = list(lastStable)
 	}
+
 	isDoubtful := func(g *sourceGroup) bool { return isOpen(ends[shard.PartitionOf(g.name, int32(len(ends)))]) }
 	settled = slices.DeleteFunc(slices.Clone(groups), isDoubtful)
 	return settled, slices.DeleteFunc(slices.Clone(groups), func(g *sourceGroup) bool { return !isDoubtful(g) })
@@ -152,23 +161,29 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 			byAddress[g.address] = append(byAddress[g.address], g)
 		}
 	}
+
+	// The response has an entry for each named partition in each group, so more partitions mean fewer groups per request.
 	partitions := 1
 	for _, t := range named {
 		partitions += len(t.PartitionIndexes)
 	}
 	const offsetsPerResponse = 100_000
 	perRequest := max(1, min(namesPerRequest, offsetsPerResponse/partitions))
+
 	addresses := sortedKeys(byAddress)
 	errs := c.withEach(addresses, func(i int, l *link) error {
 		for chunk := range slices.Chunk(byAddress[addresses[i]], perRequest) {
 			if err := cmp.Or(l.describeGroups(chunk), l.keep(chunk)); err != nil {
 				return err
 			}
+
+			// The offsets of a hidden group are read even if it is not wanted, because consumed needs them.
 			chunk = slices.DeleteFunc(slices.Clone(chunk), func(g *sourceGroup) bool { return g.err != nil || (!wanted(g.name) && !g.hidden) })
 			consumers := slices.DeleteFunc(slices.Clone(chunk), (*sourceGroup).shares)
 			if err := cmp.Or(l.fetchOffsets(consumers, stable, named), l.keep(consumers)); err != nil {
 				return err
 			}
+
 			shares := slices.DeleteFunc(chunk, func(g *sourceGroup) bool { return !g.shares() || !stable })
 			if err := cmp.Or(l.fetchStartOffsets(shares), l.keep(shares)); err != nil {
 				return err
@@ -176,6 +191,7 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 		}
 		return nil
 	})
+
 	for i, err := range errs {
 		for _, g := range byAddress[addresses[i]] {
 			g.err = cmp.Or(err, g.err)
@@ -187,13 +203,13 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 func (l *link) keep(groups []*sourceGroup) (err error) {
 	l.release()
 	for _, g := range groups {
-		size := 16*(len(g.subscribed)+len(g.unstable)) + 64*len(g.offsets)
+		size := 16*(len(g.subscribed)+len(g.unstable)) + 64*len(g.offsets) // an estimate, without the strings
 		for _, topic := range g.subscribed {
 			size += len(topic)
 		}
 		for i, o := range g.offsets {
 			size += len(o.Metadata)
-			if i == 0 || o.Topic != g.offsets[i-1].Topic {
+			if i == 0 || o.Topic != g.offsets[i-1].Topic { // the offsets of one topic share its name
 				size += len(o.Topic)
 			}
 		}
@@ -206,7 +222,7 @@ func (l *link) keep(groups []*sourceGroup) (err error) {
 	return err
 }
 
-// awaited holds the groups that a response must cover.
+// awaited holds the groups that a response must cover. Each has errOmitted until the response mentions it.
 type awaited map[string]*sourceGroup
 
 func (a awaited) add(g *sourceGroup) { a[g.name], g.err = g, errOmitted }
@@ -218,11 +234,12 @@ func (a awaited) answer(name string, code wire.ErrorCode) *sourceGroup {
 	return g
 }
 
+// describeGroups reads the members of the groups and their topics, with one request for each type of group.
 func (l *link) describeGroups(groups []*sourceGroup) (err error) {
 	byKind := map[string]awaited{}
 	for _, g := range groups {
 		g.err = nil
-		if g.state == "empty" {
+		if g.state == "empty" { // it has no members to describe
 			continue
 		}
 		if byKind[g.kind] == nil {
@@ -230,6 +247,7 @@ func (l *link) describeGroups(groups []*sourceGroup) (err error) {
 		}
 		byKind[g.kind].add(g)
 	}
+
 	for _, kind := range sortedKeys(byKind) {
 		switch kind {
 		case "consumer":
@@ -238,7 +256,7 @@ func (l *link) describeGroups(groups []*sourceGroup) (err error) {
 			err = l.describeShareGroups(byKind[kind])
 		case "streams":
 			err = l.describeStreamsGroups(byKind[kind])
-		default:
+		default: // including the groups whose type the source has not listed
 			err = l.describeClassicGroups(byKind[kind])
 		}
 		if err != nil {
@@ -253,12 +271,14 @@ func (l *link) describeClassicGroups(groups awaited) error {
 	if err := l.call(&wire.DescribeGroupsRequest{Groups: sortedKeys(groups)}, describeGroupsVersion, &resp); err != nil {
 		return err
 	}
+
 	for _, d := range resp.Groups {
 		g := groups.answer(d.GroupId, d.ErrorCode)
 		g.members = len(d.Members)
-		if d.ProtocolType != "consumer" {
+		if d.ProtocolType != "consumer" { // the metadata of other protocols is not a subscription
 			continue
 		}
+
 		for _, member := range d.Members {
 			var subscription wire.ConsumerProtocolSubscription
 			var tooLarge error
@@ -272,6 +292,7 @@ func (l *link) describeClassicGroups(groups awaited) error {
 			if tooLarge != nil {
 				return tooLarge
 			}
+
 			g.subscribed = append(g.subscribed, subscription.Topics...)
 			g.hidden = g.hidden || r.Err() != nil // only a stable group has its members' metadata
 		}
@@ -335,7 +356,7 @@ func (a awaited) described(name string, code wire.ErrorCode, members int) *sourc
 	g := a.answer(name, code)
 	g.members = members
 	if code == wire.TopicAuthorizationFailed {
-		g.err, g.members, g.hidden = nil, 1, true
+		g.err, g.members, g.hidden = nil, 1, true // the number is unknown, but not 0
 	}
 	return g
 }
@@ -368,10 +389,12 @@ func (l *link) fetchStartOffsets(groups []*sourceGroup) error {
 	return nil
 }
 
+// fetchOffsets reads the committed offsets of groups that have this broker as their coordinator. For the parameters, see readGroups.
 func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.OffsetFetchRequestTopic) error {
 	if len(groups) == 0 || !l.serves(wire.APIKeyOffsetFetch, offsetFetchVersion) {
-		return l.fetchOffsetsSingly(groups, stable, named)
+		return l.fetchOffsetsSingly(groups, stable, named) // which sends nothing without groups
 	}
+	// The version for several groups has its own types for the same fields.
 	req, pending := &wire.OffsetFetchRequest{RequireStable: stable}, awaited{}
 	var topics []wire.OffsetFetchRequestTopics
 	for _, t := range named {
@@ -379,12 +402,14 @@ func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.Off
 	}
 	for _, g := range groups {
 		pending.add(g)
-		req.Groups = append(req.Groups, wire.OffsetFetchRequestGroup{GroupId: g.name, MemberEpoch: -1, Topics: topics})
+		req.Groups = append(req.Groups, wire.OffsetFetchRequestGroup{GroupId: g.name, MemberEpoch: -1, Topics: topics}) // -1: not a member
 	}
+
 	var resp wire.OffsetFetchResponse
 	if err := l.call(req, offsetFetchVersion, &resp); err != nil {
 		return err
 	}
+
 	for _, d := range resp.Groups {
 		g := pending.answer(d.GroupId, d.ErrorCode)
 		g.offsets = nil
@@ -398,6 +423,7 @@ func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.Off
 	return nil
 }
 
+// fetchOffsetsSingly is fetchOffsets for a source that takes only one group per request.
 func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable bool, named []wire.OffsetFetchRequestTopic) error {
 	for _, g := range groups {
 		var resp wire.OffsetFetchResponse
@@ -405,12 +431,14 @@ func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable bool, named []wi
 		if err := l.call(req, offsetFetchVersion-1, &resp); err != nil {
 			return err
 		}
+
 		g.offsets, g.err = nil, sourceError(resp.ErrorCode)
 		for _, t := range resp.Topics {
 			for _, p := range t.Partitions {
 				g.addOffset(t.Name, p)
 			}
 		}
+
 		if err := l.keep([]*sourceGroup{g}); err != nil {
 			return err
 		}
@@ -419,11 +447,13 @@ func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable bool, named []wi
 	return nil
 }
 
+// addOffset records one partition of a response. A negative offset means that the group has none for it.
 func (g *sourceGroup) addOffset(topic string, p wire.OffsetFetchResponsePartition) {
 	o := group.MirroredOffset{Topic: topic, Partition: p.PartitionIndex, Offset: p.CommittedOffset}
 	if p.Metadata != nil {
 		o.Metadata = []byte(*p.Metadata)
 	}
+
 	switch {
 	case p.ErrorCode == wire.UnstableOffsetCommit:
 		g.unstable = append(g.unstable, topic)

@@ -27,42 +27,49 @@ var errShorter = fmt.Errorf("%w by losing records", errDiverged)
 type comparison struct {
 	// hasRecords is set unless the copy is empty, and matched if the source has at least one of its last records.
 	hasRecords, matched bool
-	// first is the header of the batch at the source's log start, if that is beyond the end of the copy.
+	// first is the header of the batch at the source's log start, if that is at or beyond the end of the copy. If no such batch was
+	// read, only its BaseOffset is set, to the log start offset.
 	first batch.Header
 }
 
 // compare checks that the source's logs continue the copies, and sets the err of each task for which it cannot tell that they do.
-// It changes nothing. The tasks have the same route.
+// It also sets their start and end, but changes neither the logs nor the metadata. The tasks have the same route.
 func (l *link) compare(tasks []*task) ([]comparison, error) {
 	if err := l.readBounds(tasks); err != nil {
 		return nil, err
 	}
+
 	results := make([]comparison, len(tasks))
 	var cursors []*cursor
 	for i, t := range tasks {
 		if t.err != nil {
 			continue
 		}
+
 		result, end := &results[i], t.local.Log().EndOffset()
 		tail, err := t.local.LastBatches(comparedBatches, comparedBytes)
 		result.hasRecords, result.first.BaseOffset = len(tail) > 0, t.start
+
 		switch {
 		case err != nil:
 			t.err = err
 		case t.end < end:
 			t.err = fmt.Errorf("%w: it ends at offset %d, and the copy at %d", errShorter, t.end, end)
 		case t.start >= end && t.start < t.end && t.start > 0:
+			// The logs do not overlap. But the source's may start inside a batch that begins before the end of the copy.
 			cursors = append(cursors, headerAt(t, t.start, &result.first))
 		case len(tail) > 0:
 			cursors = append(cursors, tailCursor(t, tail, l.allowance.limit, result))
 		}
 	}
+
 	if err := l.scan(cursors); err != nil {
 		return nil, err
 	}
 	return results, l.checkIDs(tasks)
 }
 
+// readBounds sets the start, end and err of each task from the source's log start offset and high watermark.
 func (l *link) readBounds(tasks []*task) error {
 	var starts, ends []*offsetQuery
 	for _, t := range tasks {
@@ -72,6 +79,7 @@ func (l *link) readBounds(tasks []*task) error {
 	if err := cmp.Or(l.listOffsets(logStart, starts), l.listOffsets(highWatermark, ends)); err != nil {
 		return err
 	}
+
 	for i, t := range tasks {
 		t.start, t.end, t.err = starts[i].offset, ends[i].offset, cmp.Or(starts[i].err, ends[i].err)
 		if t.err == nil && t.start > t.end {
@@ -87,10 +95,12 @@ func (l *link) checkIDs(tasks []*task) error {
 	for _, t := range tasks {
 		names[t.topic] = true
 	}
+
 	v, err := l.metadata(sortedKeys(names))
 	if err != nil {
 		return err
 	}
+
 	for _, t := range tasks {
 		if s := v.topic(t.topic); s.err != nil || s.id != t.sourceID {
 			t.err = cmp.Or(s.err, errRecreated)
@@ -99,19 +109,21 @@ func (l *link) checkIDs(tasks []*task) error {
 	return nil
 }
 
-// tailCursor compares the source with the last batches of a copy.
+// tailCursor compares the source with the last batches of a copy, and sets result.matched. For limit, see compareBatches.
 func tailCursor(t *task, tail [][]byte, limit int64, result *comparison) *cursor {
 	first, _ := batch.ParseHeader(tail[0]) // the log has parsed it
 	c := &cursor{task: t, at: max(first.BaseOffset, t.start), until: t.local.Log().EndOffset()}
 	for _, b := range tail {
 		c.maxBytes += int32(len(b))
 	}
+
 	c.visit = func(batches [][]byte) error {
 		// The batches are read again, so that those of all partitions are never in memory together.
 		tail, err := t.local.LastBatches(comparedBatches, comparedBytes)
 		if err != nil {
 			return err
 		}
+
 		for _, theirs := range batches {
 			for _, ours := range tail {
 				matched, err := compareBatches(ours, theirs, limit)
@@ -121,6 +133,7 @@ func tailCursor(t *task, tail [][]byte, limit int64, result *comparison) *cursor
 				result.matched = result.matched || matched
 			}
 		}
+
 		// Compaction may have left the batches far apart here, but not in the source.
 		for _, ours := range tail {
 			if h, _ := batch.ParseHeader(ours); h.NextOffset() > c.at {
@@ -148,20 +161,24 @@ func compareBatches(ours, theirs []byte, limit int64) (matched bool, _ error) {
 		return false, cmp.Or(errA, errB)
 	case a.LastOffset() < b.BaseOffset || b.LastOffset() < a.BaseOffset || a.Count == 0 || b.Count == 0:
 		return false, nil
-	case a.BaseOffset == b.BaseOffset && bytes.Equal(ours[magicAt:], theirs[magicAt:]):
+	case a.BaseOffset == b.BaseOffset && bytes.Equal(ours[magicAt:], theirs[magicAt:]): // ignores the leader epoch
 		return true, nil
 	case !batch.CheckCRC(ours):
-		return false, fmt.Errorf("the local batch at offset %d is corrupt", a.BaseOffset)
+		return false, fmt.Errorf("the local batch at offset %d is corrupt", a.BaseOffset) // which says nothing about the source
 	case a.BaseOffset != b.BaseOffset, a.LastOffsetDelta != b.LastOffsetDelta, a.ProducerID != b.ProducerID,
 		a.ProducerEpoch != b.ProducerEpoch, a.IsControl() != b.IsControl(), a.IsTransactional() != b.IsTransactional():
 		return false, diverged(max(a.BaseOffset, b.BaseOffset))
 	}
+
+	// The batches have the same offsets and producer, but compaction may have removed other records from each. Only the offsets that
+	// both still have must agree.
 	left, errA := batch.NewReader(ours, min(limit, batch.OutputCap(len(ours))))
 	right, errB := batch.NewReader(theirs, min(limit, batch.OutputCap(len(theirs))))
 	if err := cmp.Or(errA, errB); err != nil {
 		return false, fmt.Errorf("failed to compare the source's batch at offset %d, which may use %d MiB under this broker's memory limit: %w",
 			b.BaseOffset, limit>>20, err)
 	}
+
 	for more := left.Next() && right.Next(); more; {
 		switch x, y := left.Record(), right.Record(); {
 		case x.Offset < y.Offset:
@@ -177,13 +194,14 @@ func compareBatches(ours, theirs []byte, limit int64) (matched bool, _ error) {
 	return matched, cmp.Or(left.Err(), right.Err())
 }
 
+// sameRecord distinguishes null from empty, because only a null value is a tombstone.
 func sameRecord(x, y *batch.Record) bool {
 	same := func(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
 	return x.Timestamp == y.Timestamp && same(x.Key, y.Key) && same(x.Value, y.Value) &&
 		slices.EqualFunc(x.Headers, y.Headers, func(a, b batch.RecordHeader) bool { return a.Key == b.Key && same(a.Value, b.Value) })
 }
 
-// check runs the continuity check, and acts on its outcome.
+// check runs the continuity check, and acts on its outcome. It sets the err of each task that cannot continue.
 func (f *fetcher) check(tasks []*task) error {
 	began := f.m.o.Sched.Now()
 	results, err := f.link.compare(tasks)
@@ -191,6 +209,7 @@ func (f *fetcher) check(tasks []*task) error {
 		return err
 	}
 	f.link.release()
+
 	for i, t := range tasks {
 		if t.err == nil {
 			t.err = f.conclude(t, &results[i])
@@ -203,8 +222,10 @@ func (f *fetcher) check(tasks []*task) error {
 	return nil
 }
 
+// conclude returns an error unless a task may continue after a comparison. It may restart the copy or mark its topic as unverified.
 func (f *fetcher) conclude(t *task, c *comparison) error {
 	end := t.local.Log().EndOffset()
+	// A task that is still continuous needs no record to compare, because its connection and epoch prove that the log is the same.
 	unproven := c.hasRecords && !c.matched && !t.continuous
 	switch restart := min(t.start, c.first.BaseOffset); {
 	case t.local.Log().LossAccepted():
@@ -212,7 +233,7 @@ func (f *fetcher) conclude(t *task, c *comparison) error {
 	case unproven && t.sourceID.IsZero():
 		return fatal("%w, or has deleted the last copied records and has no topic IDs to show that it is the same topic", errDiverged)
 	case t.start >= end && restart < end:
-		return diverged(restart)
+		return diverged(restart) // a batch of the source straddles the end of the copy
 	case restart > end:
 		return f.restart(t, end, restart)
 	case unproven:
@@ -228,15 +249,19 @@ func (f *fetcher) restart(t *task, end, offset int64) error {
 		return err
 	}
 	if !errors.Is(t.err, wire.OffsetOutOfRange) {
+
 		return cmp.Or(t.err, fmt.Errorf("%w: it has records below its log start offset", errMalformed))
 	}
+
 	if _, err := f.m.o.Controller.Restart(controller.MirrorRestart{MirrorLeader: t.leader(), EndOffset: end, Offset: offset}); err != nil {
 		return fmt.Errorf("failed to restart the copy at offset %d: %w", offset, err)
 	}
+
 	f.m.o.Log.Info("Skipping offsets that the source has deleted", "topic", t.topic, "partition", t.number, "from", end, "to", offset)
-	return errReassign
+	return errReassign // the restart begins a new leader epoch
 }
 
+// unverify marks the task's topic as unverified, and waits until this broker has the change.
 func (f *fetcher) unverify(t *task, reason string) error {
 	cause := fmt.Sprintf("partition %d: %s", t.number, reason)
 	return f.m.applied(f.m.o.Controller.ReportProblem(controller.MirrorProblem{MirrorLeader: t.leader(), Cause: cause, Unverified: true}))

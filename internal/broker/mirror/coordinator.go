@@ -60,7 +60,9 @@ type coordinator struct {
 	counts   group.OffsetCounts
 
 	// The remaining fields belong to run.
-	client                                     *client
+	client *client
+	// discovered, observed and polled are when discover, observe and settle last began. inventoryDue is when the configs of groups are
+	// next read.
 	discovered, observed, polled, inventoryDue time.Time
 	// latest is the last snapshot read, and pending the one that waits for the copy. Both may be nil.
 	latest, pending *snapshot
@@ -85,6 +87,7 @@ func (c *coordinator) run() {
 	c.m.loop(c.ctx, c.step)
 }
 
+// note calls change with Manager.mu held.
 func (c *coordinator) note(change func(*Findings)) { c.m.locked(func() { change(&c.findings) }) }
 
 // current returns the latest image and the mirror in it, unless this coordinator has been replaced.
@@ -97,27 +100,31 @@ func (c *coordinator) current() (*metadata.Image, *metadata.Mirror, error) {
 	return image, def, nil
 }
 
+// step claims the mirror, and from then on observes the source and stores the pending snapshot at intervals. See Manager.loop.
 func (c *coordinator) step(image *metadata.Image) time.Duration {
 	def, interval := c.in(image), c.m.o.Config.OffsetsInterval
 	switch {
 	case def == nil:
 		return untilChanged
 	case def.Version != c.version.Load():
+		// The new version fences the previous coordinator at the controller and the group coordinators.
 		version, err := c.m.o.Controller.Claim(c.name)
 		if c.m.applied(version, err) == nil { // otherwise, the next step tries again
 			c.version.Store(version)
-			c.pending = nil
+			c.pending = nil // it has the stamp of the old version
 		}
 		return pollInterval
 	case def.Ended:
 		c.client.close()
 		return untilChanged
 	}
+
 	if c.m.o.Sched.Since(c.observed) >= min(interval, c.m.o.Config.DiscoveryInterval) {
 		c.observed = c.m.o.Sched.Now()
 		text := textOf(c.observe())
 		c.note(func(f *Findings) { f.Error, f.Observed = text, text == "" })
 	}
+
 	poll := min(interval/4, time.Second)
 	if c.pending != nil && c.m.o.Sched.Since(c.polled) >= poll {
 		c.polled = c.m.o.Sched.Now()
@@ -132,8 +139,9 @@ func (c *coordinator) progress(p controller.MirrorProgress) error {
 	return c.m.applied(c.m.o.Controller.Progress(p))
 }
 
-// observe reads the state of the source.
+// observe reads the state of the source, brings the mirror's topics and the findings up to date with it, and takes a snapshot.
 func (c *coordinator) observe() error {
+	// The metadata records whether the source is reachable, because retention is suspended while it is not.
 	v, unreachable := c.client.metadata(nil)
 	image, def, err := c.current()
 	if err == nil && def.Unreachable != (unreachable != nil) {
@@ -143,6 +151,7 @@ func (c *coordinator) observe() error {
 	if err := cmp.Or(unreachable, err); err != nil {
 		return err
 	}
+
 	if err := c.markUnreachableTopics(image, v); err != nil {
 		return err
 	}
@@ -150,6 +159,8 @@ func (c *coordinator) observe() error {
 	if err := c.readmitRecreated(image, def, v); err != nil {
 		return err
 	}
+
+	// A new topic or partition is created at once, because the snapshot would otherwise wait for it.
 	if c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval || len(c.client.uncreated(c.m.image.Load(), def, v)) > 0 {
 		c.discovered = c.m.o.Sched.Now()
 		unsynced, err := c.discover(c.client, v, nil)
@@ -162,23 +173,30 @@ func (c *coordinator) observe() error {
 		}
 		c.note(func(f *Findings) { f.Unsynced = reasons })
 	}
+
 	uncreated := c.client.uncreated(c.m.image.Load(), def, v)
 	c.note(func(f *Findings) { f.Uncreated = uncreated })
 	if err := c.recordOmitted(v); err != nil {
 		return err
 	}
+
 	growth := c.client.growth(image, v)
 	c.note(func(f *Findings) { f.Growth = growth })
+
 	s, err := c.read(c.client, v, scope{})
 	if err != nil {
 		return err
 	}
+
 	activity := slices.Concat(s.consumers(), s.growthSince(c.latest), s.unreplicatedSince(c.latest))
 	c.note(func(f *Findings) { f.Activity, f.Waiting = activity, s.newGroups(f) })
+
+	// The pending snapshot stays while it can be reached. A copy that always lags would never catch up with the latest one.
 	c.latest = s
 	if c.pending == nil || c.pending.obsolete(c.m.image.Load(), def, s) {
 		c.pending = s
 	}
+
 	c.client.next++ // do not depend on one broker's metadata
 	return cmp.Or(c.copySchemaIDs(c.client), c.recordInventory(def, v, s))
 }
@@ -192,6 +210,7 @@ func (c *coordinator) settle() {
 		c.note(func(f *Findings) { f.OffsetObstacles = nil })
 		return
 	}
+
 	reached, obstacles := s.reached(def, r)
 	if len(obstacles) > 0 {
 		if c.m.o.Sched.Since(s.ended) >= c.m.o.Config.OffsetsInterval || s.flawed(r.image, def) { // every snapshot waits for a moment
@@ -199,11 +218,13 @@ func (c *coordinator) settle() {
 		}
 		return
 	}
+
 	c.pending = nil
 	if len(reached) == 0 { // nothing is being mirrored, so the stored offsets do not get any newer
 		c.note(func(f *Findings) { f.OffsetObstacles, f.SkippedGroups = nil, nil })
 		return
 	}
+
 	counts := s.countOffsets(reached)
 	c.m.locked(func() { c.counts = counts })
 	result := c.store(s, reached, false)
@@ -212,6 +233,7 @@ func (c *coordinator) settle() {
 			result.failed = []issue{{Reason: textOf(err)}}
 		}
 	}
+
 	c.note(func(f *Findings) {
 		f.OffsetObstacles = result.failed
 		if len(result.failed) == 0 {
@@ -227,16 +249,19 @@ func (c *coordinator) recordSnapshot(s *snapshot, topics map[string]*metadata.To
 	if err != nil {
 		return err
 	}
+
 	var p controller.MirrorProgress
 	if whole && millis(s.beganMs-def.SnapshotMs) >= persistInterval {
 		p.SnapshotMs = s.beganMs
 	}
+
 	for _, name := range sortedKeys(topics) {
 		mt, _ := image.MirrorTopic(topics[name].ID)
-		starts, changed := s.topics[name].starts, mt.IncompleteAt != 0
-		if mt.Unverified != "" { // the source may have lost its files, which makes this the last copy
+		starts, changed := s.topics[name].starts, mt.IncompleteAt != 0 // the report also ends an incomplete copy
+		if mt.Unverified != "" {                                       // the source may have lost its files, which makes this the last copy
 			starts = nil
 		}
+
 		for number, start := range starts {
 			state, _ := image.MirrorPartition(mt.ID, int32(number))
 			changed = changed || start > state.LogStart
@@ -245,6 +270,7 @@ func (c *coordinator) recordSnapshot(s *snapshot, topics map[string]*metadata.To
 			p.Topics = append(p.Topics, controller.MirrorTopicProgress{TopicID: mt.ID, SnapshotAt: s.metadataOffset, LogStarts: starts})
 		}
 	}
+
 	if p.SnapshotMs == 0 && len(p.Topics) == 0 {
 		return nil
 	}
@@ -256,15 +282,19 @@ func (c *coordinator) recordSnapshot(s *snapshot, topics map[string]*metadata.To
 func (c *coordinator) recordCopied(r *reports) error {
 	var p controller.MirrorProgress
 	for t, mt := range r.image.MirrorTopics(c.name) {
+		// Only a compacted topic can miss tombstones, so the others are recorded less often.
 		interval := persistInterval
 		if !compacted(r.image.Config(metadata.TopicResource, t.Name)) {
 			interval *= 10
 		}
+
+		// Without a report for each partition, copiedMs is unchanged, so highWatermarks is not called.
 		copiedMs := r.copiedMs(t, &mt)
 		if mt.State == metadata.Mirroring && copiedMs-mt.CopiedMs > min(interval.Milliseconds(), mt.DeleteRetentionMs/10) {
 			p.Topics = append(p.Topics, controller.MirrorTopicProgress{TopicID: t.ID, CopiedMs: copiedMs, CopiedOffsets: r.highWatermarks(t)})
 		}
 	}
+
 	if len(p.Topics) == 0 {
 		return nil
 	}
@@ -301,6 +331,7 @@ func (c *client) growth(image *metadata.Image, v *view) map[string]int64 {
 			names = append(names, t.Name)
 		}
 	}
+
 	ends, growth := c.offsets(v, names, logEnd), map[string]int64{}
 	for _, name := range names {
 		var grown int64
@@ -314,14 +345,16 @@ func (c *client) growth(image *metadata.Image, v *view) map[string]int64 {
 				grown += q.offset - state.StopOffset
 			}
 		}
+
 		if grown > 0 {
 			// A source that has been reversed grows by copying this cluster.
 			if origin, err := c.origin(name); err == nil && origin.SourceTopicID == image.TopicByName(name).ID.String() {
 				continue
 			}
 		}
+
 		if grown > 0 || firstError(ends[name]) == nil {
-			growth[name] = grown
+			growth[name] = grown // a topic without an entry has not been checked
 		}
 	}
 	return growth
@@ -343,6 +376,7 @@ func (c *client) hasOnlyMarkers(s *sourceTopic, p partitionName, start, end int6
 		}
 		return nil
 	}
+
 	err := c.with(t.source.address, func(l *link) error { return l.scan([]*cursor{markers}) })
 	return err == nil && found == end-start
 }
@@ -353,6 +387,7 @@ func (c *coordinator) copySchemaIDs(source *client) error {
 	if _, mt := localTopic(image, metadata.SchemasTopic); mt.Mirror != c.name || !mt.State.Copy() {
 		return nil
 	}
+
 	var ids adminapi.HighestSchemaIDs
 	err := source.withAny(func(l *link) error {
 		err := l.admin(adminapi.SchemaHighestOperation, adminapi.SchemaTopic{Topic: metadata.SchemasTopic}, &ids)
@@ -364,6 +399,7 @@ func (c *coordinator) copySchemaIDs(source *client) error {
 	if err != nil {
 		return fmt.Errorf("failed to read the source's schema IDs: %w", err)
 	}
+
 	maps.DeleteFunc(ids.Contexts, func(name string, highest int32) bool {
 		counter, _ := image.SchemaCounter(metadata.SchemaContext{Topic: metadata.SchemasTopic, Name: name})
 		return highest <= counter.Highest

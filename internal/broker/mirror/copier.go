@@ -23,13 +23,13 @@ type copier struct {
 	cancel    context.CancelFunc
 	client    *client
 	throttle  *throttle
-	allowance *allowance // shared by the fetchers
-	refreshed time.Time
+	allowance *allowance      // shared by the fetchers
+	refreshed time.Time       // when the running tasks were last reviewed
 	image     *metadata.Image // the image that led was derived from
-	led       []*progress
+	led       []*progress     // the partitions that this broker leads, of topics that are being mirrored
 
 	// Guarded by Manager.mu.
-	partitions map[partitionID]*progress
+	partitions map[partitionID]*progress // all that it leads, including those of paused, failed and stopped topics
 	fetchers   map[route]*fetcher
 }
 
@@ -55,12 +55,12 @@ type progress struct {
 	backoff sched.Backoff
 	// checked is when the task's last successful continuity check began, or zero.
 	checked time.Time
-	// last is the latest reading of the source's end, and ahead are readings that the high watermark has not reached.
+	// last is the latest reading of the source's end, and ahead are readings that the local high watermark has not reached, oldest first.
 	last  reading
 	ahead []reading
 	// caughtUp is the time of the latest reading that it has reached in the local leader epoch, or zero.
 	caughtUp time.Time
-	epoch    int32
+	epoch    int32 // the local leader epoch
 	// grown is the time of the latest reading with a higher end than the one before, or zero.
 	grown time.Time
 }
@@ -71,6 +71,7 @@ type reading struct {
 	start, end int64
 }
 
+// maxReadings limits progress.ahead.
 const maxReadings = 32
 
 // observe records a reading. committed is the local high watermark.
@@ -80,9 +81,10 @@ func (p *progress) observe(r reading, committed int64) {
 	}
 	p.last, p.err = r, nil
 	p.backoff.Reset()
+
 	switch n := len(p.ahead); {
 	case n > 0 && p.ahead[n-1].end == r.end:
-		p.ahead = p.ahead[:n-1]
+		p.ahead = p.ahead[:n-1] // the new reading has the same end and a later time
 	case n == maxReadings: // drop the one whose neighbors are closest, which keeps the rest evenly spaced
 		drop := 1
 		for i := 2; i < n-1; i++ {
@@ -92,10 +94,12 @@ func (p *progress) observe(r reading, committed int64) {
 		}
 		p.ahead = slices.Delete(p.ahead, drop, drop+1)
 	}
+
 	p.ahead = append(p.ahead, r)
 	p.advance(committed)
 }
 
+// advance drops the readings that the local high watermark has reached.
 func (p *progress) advance(committed int64) {
 	for len(p.ahead) > 0 && p.ahead[0].end <= committed {
 		p.caughtUp = p.ahead[0].at
@@ -109,7 +113,7 @@ type task struct {
 	partitionName
 	progress *progress
 	local    *replica.Partition
-	epoch    int32
+	epoch    int32 // the local leader epoch
 	sourceID wire.UUID
 	source   sourceLeader
 	configs  map[string]string // the source's, when the task began
@@ -125,8 +129,8 @@ type task struct {
 	start, end int64
 	// fetchedStart is the log start offset in the last fetch response.
 	fetchedStart int64
-	answered     time.Time
-	stalls       int // consecutive responses with records of which none could be used
+	answered     time.Time // when the source last responded for the partition
+	stalls       int       // responses since the last usable one that had no complete batch or were out of range
 }
 
 func (t *task) leader() controller.MirrorLeader {
@@ -146,24 +150,29 @@ func (c *copier) run() {
 	c.m.loop(c.ctx, c.step)
 }
 
+// step starts the tasks that are missing, and reviews the running ones once per discovery interval. See Manager.loop.
 func (c *copier) step(image *metadata.Image) time.Duration {
 	def := c.in(image)
 	if def == nil {
 		return untilChanged
 	}
+
 	if image != c.image {
 		c.apply(image, def)
 	}
+
 	if len(c.led) == 0 {
 		c.client.close()
 		return untilChanged
 	}
+
 	// Running tasks are reviewed too, because a deposed source leader may keep responding.
 	now := c.m.o.Sched.Now()
 	review := now.Sub(c.refreshed) >= c.m.o.Config.DiscoveryInterval
 	if review {
 		c.refreshed = now
 	}
+
 	var due []*progress
 	c.m.locked(func() {
 		for _, p := range c.led {
@@ -172,6 +181,7 @@ func (c *copier) step(image *metadata.Image) time.Duration {
 			}
 		}
 	})
+
 	if len(due) > 0 {
 		c.assign(image, due)
 	}
@@ -182,16 +192,19 @@ func (c *copier) step(image *metadata.Image) time.Duration {
 func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 	c.m.mu.Lock()
 	defer c.m.mu.Unlock()
+
 	known, total := c.partitions, 0
 	c.image, c.led, c.partitions = image, nil, map[partitionID]*progress{}
 	for t, mt := range image.MirrorTopics(c.name) {
 		if mt.State == metadata.Mirroring {
 			total += t.PartitionCount()
 		}
+
 		for number, state := range t.Partitions() {
 			if state.Leader != c.m.o.BrokerID {
 				continue
 			}
+
 			id := partitionID{t.ID, number}
 			p := known[id]
 			if p == nil {
@@ -200,6 +213,7 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 			if p.epoch != state.LeaderEpoch { // the epoch fences the old task, and the log may have been truncated
 				*p = progress{id: id, backoff: p.backoff, last: p.last, epoch: state.LeaderEpoch}
 			}
+
 			c.partitions[id] = p
 			if mt.State == metadata.Mirroring {
 				c.led = append(c.led, p)
@@ -208,6 +222,8 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 			}
 		}
 	}
+
+	// Without a share from the coordinator, the broker uses its share of the partitions.
 	c.throttle.configure(def.Throttle, float64(max(len(c.led), 1))/float64(max(total, 1)))
 }
 
@@ -217,18 +233,22 @@ func (c *copier) assign(image *metadata.Image, due []*progress) {
 	for _, p := range due {
 		names = append(names, image.TopicByID(p.id.topic).Name)
 	}
-	names = slices.Compact(names)
+	names = slices.Compact(names) // the partitions of a topic are adjacent
+
 	v, failure := c.client.metadata(names)
 	var configs map[string]topicConfigs
 	if failure == nil {
 		configs = c.client.configs(names)
 	}
 	c.client.next++ // do not depend on one broker's metadata
+
 	var start []*fetcher
 	for _, p := range due {
 		topic := image.TopicByID(p.id.topic)
 		mt, _ := image.MirrorTopic(topic.ID)
 		permitted := c.client.topics.matches(topic.Name)
+
+		// A task is built even for a partition that has one, to find out whether that is outdated.
 		var t *task
 		err := failure
 		if err == nil && !permitted {
@@ -240,9 +260,11 @@ func (c *copier) assign(image *metadata.Image, due []*progress) {
 		if err == nil {
 			t, err = c.m.newTask(image, p, v.topic(topic.Name), configs[topic.Name].values)
 		}
+
 		c.m.locked(func() {
 			switch {
 			case p.task != nil:
+				// Other errors leave a running task alone, because its own connection may still work.
 				if !permitted || errors.Is(err, errRecreated) || (err == nil && t.source.epoch > p.task.source.epoch) {
 					p.task.canceled.Store(true)
 				}
@@ -259,6 +281,8 @@ func (c *copier) assign(image *metadata.Image, due []*progress) {
 			}
 		})
 	}
+
+	// spawn takes Manager.mu.
 	for _, f := range start {
 		c.m.spawn(f.run)
 	}
@@ -268,16 +292,18 @@ func (t *task) route() route {
 	return route{address: t.source.address, hasID: !t.sourceID.IsZero(), exempt: t.topic == metadata.SchemasTopic}
 }
 
-// newTask requires that the source has the partition.
+// newTask prepares the copying of a partition that this broker leads. It requires that the source has the partition.
 func (m *Manager) newTask(image *metadata.Image, p *progress, source *sourceTopic, configs map[string]string) (*task, error) {
 	local, epoch, err := m.leading(image, p.id)
 	if err != nil {
 		return nil, err
 	}
+
 	leader := source.partitions[p.id.number]
 	if leader.address == "" {
 		return nil, errNoLeader
 	}
+
 	return &task{
 		partitionName: partitionName{local.Topic(), p.id.number}, progress: p, local: local, epoch: epoch,
 		sourceID: source.id, source: leader, configs: configs, began: m.o.Sched.Now(),
@@ -290,6 +316,7 @@ func (m *Manager) leading(image *metadata.Image, id partitionID) (*replica.Parti
 	if err != nil {
 		return nil, 0, err
 	}
+
 	epoch, leads := p.Leads()
 	if !leads || p.Log() == nil || epoch != image.TopicByID(id.topic).Partition(id.number).LeaderEpoch {
 		return nil, 0, replica.ErrNotLeader
@@ -310,7 +337,7 @@ func (c *copier) retryLater(p *progress, err error) {
 	}
 }
 
-// superseded reports whether an error only means that the local partition has changed.
+// superseded reports whether an error only means that the local partition has changed. The same codes from the source do not count.
 func superseded(err error) bool {
 	changes := []error{errReassign, replica.ErrNotLeader, replica.ErrFencedEpoch, replica.ErrNotMirroring}
 	return !errors.Is(err, errRejected) && slices.ContainsFunc(changes, func(change error) bool { return errors.Is(err, change) })

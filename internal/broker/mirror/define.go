@@ -16,11 +16,13 @@ import (
 func (m *Manager) probe(name string) (clusterID string, _ error) {
 	source := m.newClient(identity{name: name})
 	defer source.close()
-	v, err := source.metadata([]string{})
+	v, err := source.metadata([]string{}) // no topics, whereas nil would request all
 	if err != nil {
 		return "", err
 	}
+
 	source.clusterID = v.clusterID
+	// Connecting is enough, because a new link checks the cluster ID.
 	errs := source.withEach(v.addresses, func(int, *link) error { return nil })
 	if !slices.Contains(errs, nil) {
 		return "", fmt.Errorf("no address in the source's advertised.listeners can be used: %w", errs[0])
@@ -44,12 +46,15 @@ func (c *client) settingsWith(s metadata.MirrorSettings, q *adminapi.MirrorSetti
 	}
 	s.ReplicationFactor, s.Throttle = *cmp.Or(q.ReplicationFactor, &s.ReplicationFactor), *cmp.Or(q.Throttle, &s.Throttle)
 	s.PermittedTopics = c.file.Topics
+
 	if len(s.Topics) == 0 {
 		return s, wire.Errorf(wire.InvalidRequest, "A mirror needs a filter for its topics. For all of them, use --topics '.*'.")
 	}
 	if err := s.CheckFilters(); err != nil {
 		return s, wire.Errorf(wire.InvalidRequest, "Invalid %v. Use a regular expression, such as 'orders.*'.", err)
 	}
+
+	// Only plain names are checked. A pattern may match both permitted and forbidden names, and then selects the former.
 	check := func(exprs []string, permitted filter, key string) error {
 		for _, expr := range exprs {
 			if isName := metadata.InvalidTopicNameReason(expr) == ""; isName && !permitted.matches(expr) {
@@ -61,9 +66,10 @@ func (c *client) settingsWith(s metadata.MirrorSettings, q *adminapi.MirrorSetti
 	return s, cmp.Or(check(q.Topics, c.topics, adminapi.MirrorTopicsKey), check(q.Groups, c.groups, adminapi.MirrorGroupsKey))
 }
 
-// preview lists the source topics that valid settings select.
+// preview lists the source topics that valid settings select, and warns of conflicts, table configs and filters that match nothing.
 func (c *client) preview(image *metadata.Image, v *view, d *controller.MirrorDefinition) result {
 	r := result{SourceClusterID: v.clusterID}
+
 	include, _ := newFilter(d.Settings.Topics)
 	exclude, _ := newFilter(d.Settings.ExcludeTopics)
 	for _, name := range c.permittedTopics(v) {
@@ -75,17 +81,20 @@ func (c *client) preview(image *metadata.Image, v *view, d *controller.MirrorDef
 			r.Topics = append(r.Topics, name)
 		}
 	}
+
 	configs := c.configs(r.Topics)
 	for _, name := range r.Topics {
 		if configs[name].table {
 			r.Warnings = append(r.Warnings, topicIssue(name, "its table.* configs are not copied, so this cluster does not write its table"))
 		}
 	}
+
 	groups, _ := c.listGroups(v.addresses, nil) // after a failure, no filter is known to match
 	r.Warnings = append(r.Warnings, c.unmatched(&d.Settings, v, groups)...)
 	return r
 }
 
+// permittedTopics returns the sorted names of the source's topics that the connection file permits, except internal ones.
 func (c *client) permittedTopics(v *view) []string {
 	return slices.DeleteFunc(sortedKeys(v.topics), func(name string) bool {
 		return v.topics[name].internal || metadata.InternalTopic(name) || !c.topics.matches(name)
@@ -97,11 +106,13 @@ func (c *client) permittedTopics(v *view) []string {
 func (c *client) unmatched(s *metadata.MirrorSettings, v *view, groups []*sourceGroup) (issues []issue) {
 	reason := "this filter matches nothing in the source that " + c.name + ".properties permits and its principal may describe"
 	topics := c.permittedTopics(v)
+
 	for _, expr := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Topics, s.ExcludeTopics, c.file.Topics)))) {
 		if f, _ := newFilter([]string{expr}); expr != "" && !slices.ContainsFunc(topics, f.matches) {
 			issues = append(issues, issue{Topic: expr, Reason: reason})
 		}
 	}
+
 	for _, expr := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Groups, s.ExcludeGroups, c.file.Groups)))) {
 		f, _ := newFilter([]string{expr})
 		matches := func(g *sourceGroup) bool { return f.matches(g.name) && c.groups.matches(g.name) }
@@ -112,11 +123,13 @@ func (c *client) unmatched(s *metadata.MirrorSettings, v *view, groups []*source
 	return issues
 }
 
+// unusable returns the rejection of a command for which a broker cannot use the source or its connection file.
 func unusable(broker int32, err error) error {
 	return wire.Errorf(wire.InvalidConfig, "Broker %d cannot read from the source: %s. Fix the cause and try again.", broker, textOf(err))
 }
 
-// define validates a definition, and stores it unless the request is a dry run or lacks a confirmation.
+// define validates a definition, and stores it unless the request is a dry run or lacks a confirmation. call is the controller's
+// operation. For exposure, see Create.
 func (m *Manager) define(
 	q *adminapi.DefineMirror, d controller.MirrorDefinition, exposure []string, r *result,
 	call func(controller.MirrorDefinition) (int64, error),
@@ -130,6 +143,7 @@ func (m *Manager) define(
 	default:
 		r.Confirm = exposure
 	}
+
 	r.Done = len(r.Confirm) == 0
 	d.ValidateOnly = q.DryRun || !r.Done
 	return m.published(call(d))
@@ -145,12 +159,14 @@ func (m *Manager) Create(ctx context.Context, q adminapi.DefineMirror, exposure 
 		if err := o.source.load(); err != nil {
 			return r, unusable(m.o.BrokerID, err)
 		}
+
 		if q.Reverse {
 			if r.Obstacles, err = o.reverse(r.Topics); err != nil {
 				return r, err
 			}
 			r.Done, r.Partial = len(r.Obstacles) == 0, len(r.Obstacles) > 0
 		}
+
 		// The coordinator would do the same, but this way the topics exist when the command returns.
 		unsynced, err := o.discover(o.source, v, nil)
 		if err != nil {
@@ -161,6 +177,7 @@ func (m *Manager) Create(ctx context.Context, q adminapi.DefineMirror, exposure 
 	})
 }
 
+// create checks the source and defines the mirror. It also returns the source's metadata, from which Create creates the topics.
 func (m *Manager) create(q *adminapi.DefineMirror, exposure []string) (r result, _ *view, _ error) {
 	image := m.image.Load()
 	if !m.coordinates(image) {
@@ -169,21 +186,26 @@ func (m *Manager) create(q *adminapi.DefineMirror, exposure []string) (r result,
 	if !image.HasOwnFormats() {
 		return r, nil, wire.Errorf(wire.UnsupportedVersion, "%s", metadata.OwnFormatsRequired("mirroring"))
 	}
+
 	release, err := m.admit()
 	if err != nil {
 		return r, nil, err
 	}
 	defer release()
+
 	source := m.newClient(identity{name: q.Name})
 	defer source.close()
 	v, err := source.metadata(nil)
 	if err != nil {
 		return r, nil, unusable(m.o.BrokerID, err)
 	}
+
 	d := controller.MirrorDefinition{Name: q.Name, SourceClusterID: v.clusterID, Reverse: q.Reverse}
 	if d.Settings, err = source.settingsWith(d.Settings, &q.Settings); err != nil {
 		return r, nil, err
 	}
+
+	// Every broker reads its own connection file, and any of them may come to lead a copy.
 	for _, probed := range m.broadcast(image, PeerRequest{Mirror: q.Name, Probe: true}) {
 		if probed.err != nil {
 			return r, nil, unusable(probed.broker, probed.err)
@@ -193,6 +215,7 @@ func (m *Manager) create(q *adminapi.DefineMirror, exposure []string) (r result,
 				"Install the same file on every broker.", q.Name, v.clusterID, m.o.BrokerID, probed.SourceClusterID, probed.broker)
 		}
 	}
+
 	r = source.preview(image, v, &d)
 	if q.Reverse {
 		candidates, obstacles, err := source.reversible(image, r.Topics)
@@ -203,6 +226,7 @@ func (m *Manager) create(q *adminapi.DefineMirror, exposure []string) (r result,
 			r.Obstacles = append(obstacles, source.previewReverse(candidates)...)
 		}
 	}
+
 	err = m.define(q, d, exposure, &r, m.o.Controller.Create)
 	r.Done = r.Done && len(r.Obstacles) == 0
 	return r, v, err
@@ -218,26 +242,31 @@ func (m *Manager) Update(_ context.Context, q adminapi.DefineMirror, exposure []
 	if q.Reverse || def.Ended {
 		return result{}, wire.Errorf(wire.InvalidRequest, "An update cannot reverse a mirror, or restart it after a failover. Create a new one.")
 	}
+
 	release, err := m.admit()
 	if err != nil {
 		return result{}, err
 	}
 	defer release()
+
 	source := m.newClient(identityOf(def))
 	defer source.close()
 	if err := source.load(); err != nil {
 		return result{}, unusable(m.o.BrokerID, err)
 	}
+
 	d := controller.MirrorDefinition{Name: q.Name, SourceClusterID: def.SourceClusterID}
 	if d.Settings, err = source.settingsWith(def.MirrorSettings, &q.Settings); err != nil {
 		return result{}, err
 	}
+
 	r := result{SourceClusterID: def.SourceClusterID}
 	if v, err := source.metadata(nil); err == nil {
 		r = source.preview(image, v, &d)
 	} else {
 		r.Warnings = failedTo("list the matching topics", err)
 	}
+
 	include, _ := newFilter(d.Settings.Topics) // settingsWith has validated both
 	exclude, _ := newFilter(d.Settings.ExcludeTopics)
 	for t, mt := range image.MirrorTopics(q.Name) {
@@ -246,6 +275,7 @@ func (m *Manager) Update(_ context.Context, q adminapi.DefineMirror, exposure []
 				"only select new topics"))
 		}
 	}
+
 	err = m.define(&q, d, exposure, &r, m.o.Controller.Update)
 	return r, err
 }

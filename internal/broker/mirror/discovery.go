@@ -25,18 +25,20 @@ func localTopic(image *metadata.Image, name string) (t *metadata.Topic, mt metad
 	return t, mt
 }
 
-// matching returns the sorted names of a mirror's copies, and of the source topics that it should copy.
+// matching returns the sorted names of a mirror's copies, and of the source topics that it should copy. only may narrow them.
 func (c *client) matching(image *metadata.Image, def *metadata.Mirror, v *view, only filter) (names []string) {
 	for name, s := range v.topics {
 		if !s.internal && c.topics.matches(name) && image.MirrorWants(def, name) {
 			names = append(names, name)
 		}
 	}
+
 	for t, mt := range image.MirrorTopics(def.Name) {
 		if mt.State.Copy() || mt.State == metadata.MirrorReversing {
 			names = append(names, t.Name)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !only.selects(name) })
 }
@@ -55,6 +57,7 @@ func (c *coordinator) discover(source *client, v *view, only filter) (unsynced [
 	if err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, name := range source.matching(image, def, v, only) {
 		switch t, mt := localTopic(image, name); {
@@ -66,9 +69,11 @@ func (c *coordinator) discover(source *client, v *view, only filter) (unsynced [
 			names = append(names, name)
 		}
 	}
+
 	if len(names) == 0 {
 		return unsynced, nil
 	}
+
 	// The configs of a re-created topic could expire the copy, so its identity is checked on both sides of reading them.
 	configs := source.configs(names)
 	read := c.m.o.Sched.Now()
@@ -76,7 +81,8 @@ func (c *coordinator) discover(source *client, v *view, only filter) (unsynced [
 	if err != nil {
 		return nil, err
 	}
-	var last int64
+
+	var last int64 // the metadata offset of the last change
 	for _, name := range names {
 		s := after.topic(name)
 		err := cmp.Or(s.err, v.topic(name).err, configs[name].err)
@@ -95,6 +101,7 @@ func (c *coordinator) discover(source *client, v *view, only filter) (unsynced [
 	return unsynced, c.m.applied(last, nil)
 }
 
+// describe converts a source topic into the controller's request to create or update its copy.
 func (c *coordinator) describe(name string, s *sourceTopic, configs topicConfigs) controller.MirrorSourceTopic {
 	q := controller.MirrorSourceTopic{
 		Mirror: c.name, Version: c.version.Load(), Name: name, SourceID: s.id, Configs: configs.values, ReplicationFactor: s.replicas,
@@ -106,25 +113,30 @@ func (c *coordinator) describe(name string, s *sourceTopic, configs topicConfigs
 	return q
 }
 
-// syncTopic sends a topic that was read at the given time to the controller, unless nothing has changed.
+// syncTopic sends a topic that was read at the given time to the controller, unless nothing has changed. It returns the metadata
+// offset of the change, or 0.
 func (c *coordinator) syncTopic(q controller.MirrorSourceTopic, s *sourceTopic, read time.Time) (offset int64, _ error) {
 	image, _, err := c.current()
 	if err != nil {
 		return 0, err
 	}
+
 	if t, mt := localTopic(image, q.Name); t != nil {
 		same, local := mt.SourceID == s.id && t.PartitionCount() == len(s.partitions), image.Config(metadata.TopicResource, q.Name)
 		for key, value := range q.Configs {
 			have, set := local[key]
 			same = same && set && have == value
 		}
+
 		if err := s.continues(t, mt); err != nil || (same && mt.Overrides == q.Overrides && !mt.Outdated) {
 			return 0, err
 		}
+		// The configs could delete records, so they must not come from a topic that has been re-created.
 		if mt.SourceID.IsZero() && !c.confirmed(t, read) {
 			return 0, errors.New("changes of the source topic are not copied until all its partitions pass the continuity check")
 		}
 	}
+
 	offset, err = c.m.o.Controller.SyncTopic(q)
 	if t := image.TopicByName(q.Name); errors.Is(err, wire.InvalidConfig) && t != nil && t.PartitionCount() < len(q.Epochs) {
 		// A config that is invalid here must not keep new partitions from being copied.
@@ -152,13 +164,16 @@ func (c *coordinator) confirmed(t *metadata.Topic, since time.Time) bool {
 
 // failLostTopics fails the copies whose source topic has been deleted or re-created.
 func (c *coordinator) failLostTopics(image *metadata.Image, v *view) {
+	// The map is rebuilt on every call, so that a topic's time starts again whenever the brokers do not agree.
 	before := c.missing
 	c.missing = map[wire.UUID]time.Time{}
+
 	for t, mt := range image.MirrorTopics(c.name) {
 		err := v.topic(t.Name).continues(t, mt)
 		if err == nil || !mt.State.Copy() || mt.SourceLost {
 			continue
 		}
+
 		problem := controller.MirrorProblem{MirrorLeader: controller.MirrorLeader{TopicID: t.ID}, Version: c.version.Load(), SourceLost: true}
 		recreated := func(s *sourceTopic) bool { return errors.Is(s.continues(t, mt), errRecreated) }
 		deleted := func(s *sourceTopic) bool { return errors.Is(s.err, wire.UnknownTopicOrPartition) }
@@ -172,6 +187,7 @@ func (c *coordinator) failLostTopics(image *metadata.Image, v *view) {
 				problem.Cause = "the source topic has been deleted"
 			}
 		}
+
 		if problem.Cause != "" {
 			c.m.fail(t.Name, problem)
 		}

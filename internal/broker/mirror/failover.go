@@ -18,35 +18,43 @@ import (
 
 // Failover implements adminapi.MirrorFailoverOperation. It needs neither the source nor the coordinator.
 func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+	// image stays the one from before the stop, because the report needs the states that the topics had.
 	image := m.image.Load()
 	names, only, err := selectTopics(image, &q)
 	if err != nil {
 		return result{}, err
 	}
+
 	def := image.Mirror(q.Name)
 	leftovers := m.leftoverOffsets(image, def, q.Topics)  // they are not counted once their topics have stopped
 	uncopied := m.gatherAfter(&q).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
+
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
 		return result{}, err
 	}
+
 	if len(q.Topics) == 0 { // discovery may have added topics before it ended
 		later, _, _ := selectTopics(m.image.Load(), &q)
 		names = slices.Compact(slices.Sorted(slices.Values(append(names, later...))))
 	}
+
 	r := result{Topics: names, SourceClusterID: def.SourceClusterID}
 	if !q.DryRun {
 		r.Obstacles = m.awaitWritable(names, timeoutOf(q.TimeoutMs))
 	}
+
 	r.Done, r.Partial = len(r.Obstacles) == 0, len(r.Obstacles) > 0
 	if !r.Done && m.ctx.Err() != nil {
 		return result{}, errClosed
 	}
+
 	reports := m.gatherAfter(&q)
 	r.Stopped = reports.describeTopics(q.Name, only, true)
 	for i := range r.Stopped {
 		r.Warnings = append(r.Warnings, reports.recordLosses(&r.Stopped[i])...)
 	}
+
 	for _, name := range names { // a topic that was being reversed has left the mirror
 		switch _, mt := localTopic(image, name); {
 		case mt.State == metadata.MirrorPaused:
@@ -57,21 +65,24 @@ func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi
 			r.Warnings = append(r.Warnings, topicIssue(name, "its source topic was deleted or replaced, %s", notAwaited))
 		}
 	}
+
 	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
 		uncopied, inventoryOf(def).losses(image), leftovers, keptDefaults(image, names, stop.Defaults))
 	return r, nil
 }
 
+// notAwaited ends the warning about a topic for which snapshots did not wait.
 const notAwaited = "so its group offsets are stale, and those of other topics may be ahead of its records"
 
-// TopicDefaults returns the value for controller.MirrorStop.Defaults. It is empty unless every registered broker has responded, because
-// one that is down may have a shorter retention.
+// TopicDefaults returns the value for controller.MirrorStop.Defaults: the defaults on which all brokers agree. It is empty unless every
+// registered broker has responded, because one that is down may have a shorter retention.
 func (m *Manager) TopicDefaults() map[string]string {
 	image := m.image.Load()
 	replies := m.broadcast(image, PeerRequest{Defaults: true})
 	if len(replies) < len(slices.Collect(image.Brokers())) {
 		return nil
 	}
+
 	defaults := m.o.TopicDefaults(image)
 	for _, r := range replies {
 		maps.DeleteFunc(defaults, func(key, value string) bool { return r.err != nil || r.Defaults[key] != value })
@@ -92,6 +103,7 @@ func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, t
 	only, _ := newFilter(topics) // selectTopics has checked them
 	var source group.OffsetCounts
 	var failure error
+
 	local := group.OffsetCounts{}
 	for _, r := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true, Topics: topics}) {
 		losses = append(losses, r.SharePositions...)
@@ -101,9 +113,12 @@ func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, t
 			source = r.SourceOffsets
 		}
 	}
+
+	// Only the coordinator has the source's counts, and only once it has sent a snapshot to the group coordinators.
 	if failure != nil || (source == nil && len(local) > 0) {
 		return append(losses, issue{Reason: "groups may have offsets that have been deleted in the source, or that they committed here"})
 	}
+
 	for _, name := range sortedKeys(local) {
 		for _, topic := range sortedKeys(local[name]) {
 			if local[name][topic] > source[name][topic] && image.MirrorState(topic) == metadata.Mirroring && only.selects(topic) {
@@ -130,9 +145,11 @@ func (m *Manager) awaitWritable(names []string, timeout time.Duration) (obstacle
 			if mt.State != metadata.MirrorStopping {
 				continue
 			}
+
 			if reason := stateObstacle(image, t, &mt); reason != "" {
-				obstacles = append(obstacles, issue{Topic: name, Reason: reason})
+				obstacles = append(obstacles, issue{Topic: name, Reason: reason}) // waiting does not help here
 			}
+
 			var waiting []int32
 			for number := range t.Partitions() {
 				if p, _ := image.MirrorPartition(t.ID, number); p.StopOffset < 0 {
@@ -153,8 +170,9 @@ func (m *Manager) awaitWritable(names []string, timeout time.Duration) (obstacle
 // recordLosses describes the records that the failover of a topic may lose.
 func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
 	if t.State == adminapi.MirrorReversing || (t.State == adminapi.MirrorStopped && !t.Failover) {
-		return nil
+		return nil // it has not been failed over
 	}
+
 	add := func(format string, args ...any) { losses = append(losses, topicIssue(t.Topic, format, args...)) }
 	if t.LastLagRecords == nil {
 		add("its last lag is unknown, so any number of records may be lost")
@@ -162,7 +180,9 @@ func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
 		add("its last known lag was %d records, %.0f seconds ago; those and any later records are lost", *t.LastLagRecords,
 			*r.secondsSince(t.LastContactMs))
 	}
+
 	id, _ := wire.ParseUUID(t.TopicID) // describeTopic has formatted it
+	// A partition counts its transactions as open before the stop, and as aborted once it has reported its stop offset.
 	aborted := t.AbortedTransactions
 	for i := range t.Partitions {
 		aborted += int64(t.Partitions[i].OpenTransactions)
@@ -174,6 +194,7 @@ func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
 			add("partition %d starts at offset %d, but in the source at %d", p.Partition, p.Start, p.SourceStart)
 		}
 	}
+
 	if aborted > 0 {
 		add("open transactions that are aborted: %d; they may have committed in the source and in other partitions", aborted)
 	}
@@ -206,6 +227,7 @@ func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issu
 			losses = append(losses, topicIssue(name, "some or all of its partitions were never copied"))
 		}
 	}
+
 	switch ms := max(def.SnapshotMs, r.findings.SnapshotMs); {
 	case len(def.Groups) == 0 || ms == 0:
 		losses = append(losses, issue{Reason: "group offsets are missing, so consumers start according to auto.offset.reset"})
@@ -213,10 +235,12 @@ func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issu
 		losses = append(losses, topicIssue("", "group offsets are up to %.0f seconds old, so consumers repeat what they have processed since",
 			math.Ceil(*r.secondsSince(ms))))
 	}
+
 	if r.findings.SnapshotMs == 0 && def.SnapshotMs > 0 { // findings are not stored
 		losses = append(losses, issue{Reason: "the mirror's coordinator has changed since offsets were last copied, so this report may omit " +
 			"uncopied partitions and groups; a group that has committed in this cluster keeps those offsets, and may skip records"})
 	}
+
 	for _, name := range r.findings.Waiting {
 		losses = append(losses, issue{Group: name, Reason: "its offsets may be missing, because they were waiting for the copy"})
 	}

@@ -18,7 +18,8 @@ const (
 	fetchWait = 500 * time.Millisecond
 	// partitionBytes is half of what a leader may be ahead of its followers.
 	partitionBytes = 8 << 20
-	noSession      = -1
+	// noSession is the session epoch of a fetch that does not use a session (KIP-227).
+	noSession = -1
 )
 
 // fetchKey identifies a partition in a fetch, by either topic name or ID.
@@ -35,6 +36,7 @@ type fetchRequest struct {
 	byID bool
 }
 
+// newFetch returns a fetch without partitions or a session. hasID is set if its topics will have IDs.
 func (l *link) newFetch(hasID bool, maxBytes int32) *fetchRequest {
 	r := &fetchRequest{link: l, byID: hasID && l.serves(wire.APIKeyFetch, fetchVersion)}
 	r.SetDefaults()
@@ -53,11 +55,13 @@ func (r *fetchRequest) key(name string, id wire.UUID, number int32) fetchKey {
 
 func (r *fetchRequest) keyOf(t *task) fetchKey { return r.key(t.topic, t.sourceID, t.number) }
 
+// add adds a partition. It joins the last topic of the request if that is its own, and otherwise starts a new entry.
 func (r *fetchRequest) add(t *task, offset int64, maxBytes int32) {
 	if n := len(r.Topics); n == 0 || r.Topics[n-1].Topic != t.topic || r.Topics[n-1].TopicId != t.sourceID {
 		r.Topics = append(r.Topics, wire.FetchRequestFetchTopic{Topic: t.topic, TopicId: t.sourceID})
 	}
 	var p wire.FetchRequestFetchPartition
+
 	p.SetDefaults()
 	p.Partition, p.CurrentLeaderEpoch = t.number, t.source.epoch
 	p.FetchOffset, p.PartitionMaxBytes = offset, maxBytes
@@ -71,15 +75,18 @@ type fetchResponse struct {
 	partitions map[fetchKey]*wire.FetchResponsePartitionData
 }
 
+// send indexes the response by partition. It returns the response together with an error code that applies to the whole request.
 func (r *fetchRequest) send() (*fetchResponse, error) {
 	version := int16(fetchVersion)
 	if !r.byID {
-		version--
+		version-- // the last one with topic names
 	}
+
 	resp := &fetchResponse{partitions: map[fetchKey]*wire.FetchResponsePartitionData{}}
 	if err := r.link.call(&r.FetchRequest, version, &resp.FetchResponse); err != nil {
 		return nil, err
 	}
+
 	for _, t := range resp.Responses {
 		for i := range t.Partitions {
 			key := r.key(t.Topic, t.TopicId, t.Partitions[i].PartitionIndex)
@@ -101,31 +108,34 @@ type session struct {
 }
 
 // reset makes the next fetch a full one, which also closes the old session.
-func (s *session) reset() { *s = session{id: s.id} }
+func (s *session) reset() { *s = session{id: s.id} } // epoch 0 with the old ID
 
 // prepare adds to a request what has changed since the last one.
 func (s *session) prepare(r *fetchRequest, tasks []*task) {
 	r.SessionId, r.SessionEpoch = s.id, s.epoch
 	offsets := make(map[*task]int64, len(tasks))
+
 	for _, t := range tasks {
 		offsets[t] = max(t.local.Log().EndOffset(), t.start) // the source's log may start inside the next batch
 		if old, known := s.offsets[t]; !known || old != offsets[t] {
 			r.add(t, offsets[t], partitionBytes)
 		}
 	}
+
 	for _, t := range s.members {
 		if _, stays := offsets[t]; !stays {
 			r.ForgottenTopicsData = append(r.ForgottenTopicsData,
 				wire.FetchRequestForgottenTopic{Topic: t.topic, TopicId: t.sourceID, Partitions: []int32{t.number}})
 		}
 	}
+
 	s.members, s.offsets = tasks, offsets
 }
 
 // advance takes the session ID of a response, which is 0 if the source keeps no session.
 func (s *session) advance(id int32) {
 	s.id = id
-	s.epoch = s.epoch%math.MaxInt32 + 1
+	s.epoch = s.epoch%math.MaxInt32 + 1 // wraps around to 1, because 0 means a full fetch
 	if id == 0 {
 		s.reset()
 	}
@@ -155,10 +165,13 @@ func nextBatch(b []byte) (h batch.Header, raw []byte, err error) {
 	if size > int64(len(b)) {
 		return h, nil, nil
 	}
+
+	// A message in an old format is fatal only if its checksum is valid, so that a corrupt magic byte cannot fail the topic.
 	if size > magicAt && b[magicAt] < byte(batch.Magic) && crc32.ChecksumIEEE(b[magicAt:size]) == binary.BigEndian.Uint32(b[lengthEnd:]) {
 		return h, nil, fatal("offset %d has the old message format v%d, which cannot be mirrored; "+
 			"exclude this topic, and copy it to an empty one with MirrorMaker", binary.BigEndian.Uint64(b), b[magicAt])
 	}
+
 	if h, raw, _, err = batch.Next(b); err != nil {
 		return h, nil, fmt.Errorf("%w: %w", errMalformed, err)
 	}
@@ -192,6 +205,7 @@ func (l *link) scan(cursors []*cursor) error {
 		if len(cursors) == 0 {
 			return nil
 		}
+
 		req := l.newFetch(!cursors[0].sourceID.IsZero(), l.m.memory.fetchBytes())
 		for _, c := range cursors {
 			req.add(c.task, c.at, c.maxBytes)
@@ -200,6 +214,7 @@ func (l *link) scan(cursors []*cursor) error {
 		if err != nil {
 			return err
 		}
+
 		moved := false
 		for _, c := range cursors {
 			before := c.at
@@ -212,24 +227,30 @@ func (l *link) scan(cursors []*cursor) error {
 		if moved {
 			stalls = 0
 		}
+
+		// If any cursor has moved, it may have used up the response, and a throttled response says nothing. Otherwise, each cursor
+		// needs a reason for being stuck.
 		for _, c := range cursors {
 			switch d := resp.partitions[req.keyOf(c.task)]; {
 			case moved || resp.ThrottleTimeMs > 0:
 			case d != nil && len(d.Records) == 0 && d.HighWatermark >= c.until && compacted(c.configs):
 				c.at = c.until // compaction has removed the rest of the log
-			case d != nil && len(d.Records) == 0 && stalls <= maxDownloadStalls:
+			case d != nil && len(d.Records) == 0 && stalls <= maxDownloadStalls: // retried
 			default:
 				c.err = fmt.Errorf("%w: it has no complete batch at offset %d", errMalformed, c.at)
 			}
 		}
+
 		l.obey(resp.ThrottleTimeMs)
 	}
 }
 
+// read passes the complete batches of a response to visit, and moves the cursor past them.
 func (c *cursor) read(d *wire.FetchResponsePartitionData) error {
 	if d.ErrorCode != wire.None {
 		return sourceError(d.ErrorCode)
 	}
+
 	var batches [][]byte
 	for rest := d.Records; c.at < c.until; {
 		h, raw, err := nextBatch(rest)
@@ -239,6 +260,7 @@ func (c *cursor) read(d *wire.FetchResponsePartitionData) error {
 		if raw == nil {
 			break
 		}
+
 		if h.NextOffset() <= c.at || h.NextOffset() > d.HighWatermark {
 			return fmt.Errorf("%w: the batch at offset %d is out of place", errMalformed, h.BaseOffset)
 		}
@@ -247,6 +269,7 @@ func (c *cursor) read(d *wire.FetchResponsePartitionData) error {
 		}
 		batches, rest, c.at = append(batches, raw), rest[len(raw):], h.NextOffset()
 	}
+
 	if len(batches) == 0 {
 		return nil
 	}

@@ -18,7 +18,8 @@ const (
 	busyWait = 5 * time.Millisecond
 	// maxBlindTime is how long a topic that is fetched by name may go unfetched before it could have been re-created unnoticed.
 	maxBlindTime = 2 * time.Second
-	maxStalls    = 3
+	// maxStalls is how often in a row a task may get OFFSET_OUT_OF_RANGE. See stall for the other use.
+	maxStalls = 3
 	// failureAdvice ends the cause of every failure.
 	failureAdvice = ". The copied records are kept, and may be the only ones left: " + failoverAdvice + "; " + recopyAdvice
 )
@@ -30,6 +31,7 @@ type fetcher struct {
 	route
 	added []*task // guarded by Manager.mu
 
+	// The remaining fields belong to run.
 	tasks   []*task
 	link    *link
 	session session
@@ -37,6 +39,7 @@ type fetcher struct {
 	client *client
 }
 
+// run serves the fetcher's tasks until none is left.
 func (f *fetcher) run() {
 	defer f.client.close()
 	f.client.abandoned = f.abandoned
@@ -46,6 +49,8 @@ func (f *fetcher) run() {
 		if err != nil {
 			f.link.close()
 		}
+
+		// An error of the step ends all tasks, and a task's own error only that task.
 		f.tasks = slices.DeleteFunc(f.tasks, func(t *task) bool {
 			t.err = cmp.Or(err, t.err)
 			if t.err != nil {
@@ -61,9 +66,11 @@ func (f *fetcher) run() {
 func (f *fetcher) takeTasks() bool {
 	f.m.mu.Lock()
 	defer f.m.mu.Unlock()
+
 	if len(f.added) > 0 {
 		f.session.reset() // a request must not both add and forget a partition
 	}
+
 	f.tasks, f.added = append(f.tasks, f.added...), nil
 	if len(f.tasks) == 0 {
 		delete(f.copier.fetchers, f.route)
@@ -85,11 +92,14 @@ func (f *fetcher) finish(t *task) {
 	stillLeads := func(s *sourceTopic) bool {
 		return s.err == nil && s.id == t.sourceID && int(t.number) < len(s.partitions) && s.partitions[t.number] == t.source
 	}
+
+	// A deposed leader may have a shorter log without any loss, so all source brokers must agree that this one still leads.
 	if isFatal(t.err) || (errors.Is(t.err, errShorter) && f.client.unanimous(t.topic, stillLeads)) {
 		problem := controller.MirrorProblem{MirrorLeader: t.leader(), Cause: fmt.Sprintf("partition %d: %v", t.number, t.err)}
 		problem.SourceLost = t.sourceID.IsZero() && errors.Is(t.err, errDiverged) // without IDs, this is how a quick re-creation looks
 		f.m.fail(t.topic, problem)
 	}
+
 	f.update(t, func(p *progress) { f.copier.retryLater(p, t.err) })
 }
 
@@ -110,13 +120,15 @@ func (f *fetcher) step() (err error) {
 	if !f.exempt {
 		delay, maxBytes = f.copier.throttle.admit(maxBytes)
 	}
+
 	if len(ready) == 0 {
 		delay = wait
 	}
 	if delay > 0 {
-		f.m.o.Sched.Sleep(f.copier.ctx, min(delay, pollInterval))
+		f.m.o.Sched.Sleep(f.copier.ctx, min(delay, pollInterval)) // in short steps, so that canceled tasks end soon
 		return f.keepWatching(ready)
 	}
+
 	if !f.link.usable() {
 		if f.link, err = f.m.connect(f.copier.identity, f.address, true); err != nil {
 			return err
@@ -124,12 +136,16 @@ func (f *fetcher) step() (err error) {
 		f.link.abandoned = f.abandoned
 		f.link.share(f.copier.allowance)
 		f.session.reset()
+		// A new connection may lead to another log.
 		for _, t := range f.tasks {
 			t.continuous = false
 		}
 	}
+
 	req := f.link.newFetch(f.hasID, maxBytes)
 	req.MaxWaitMs = int32(wait.Milliseconds())
+
+	// A fetch by name does not notice that its topic has been re-created, so a silence calls for another check.
 	var unchecked []*task
 	for _, t := range ready {
 		if !req.byID && f.m.o.Sched.Since(t.answered) > maxBlindTime {
@@ -140,24 +156,29 @@ func (f *fetcher) step() (err error) {
 			unchecked = append(unchecked, t)
 		}
 	}
+
 	if len(unchecked) > 0 {
 		if err := f.check(unchecked); err != nil {
 			return err
 		}
 		req.MaxWaitMs = 0 // failures and the lag are reported after the fetch
 	}
+
 	return f.fetch(req, slices.DeleteFunc(ready, func(t *task) bool { return t.err != nil }))
 }
 
 // keepWatching reads the source's ends while the throttle delays a fetch, which keeps the lag known and the tasks continuous.
 func (f *fetcher) keepWatching(tasks []*task) error {
 	sent := f.m.o.Sched.Now()
+	// Skip the tasks that need a check anyway, and those that the source has just responded for.
 	tasks = slices.DeleteFunc(tasks, func(t *task) bool {
 		return !t.continuous || sent.Sub(t.answered) < fetchWait || sent.Sub(t.answered) > maxBlindTime
 	})
+
 	if len(tasks) == 0 || !f.link.usable() {
 		return nil
 	}
+
 	var ends []*offsetQuery
 	for _, t := range tasks {
 		ends = append(ends, &offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch})
@@ -165,9 +186,10 @@ func (f *fetcher) keepWatching(tasks []*task) error {
 	if err := f.link.listOffsets(highWatermark, ends); err != nil {
 		return err
 	}
+
 	for i, t := range tasks {
 		if ends[i].err != nil || ends[i].offset < t.end {
-			t.err = cmp.Or(ends[i].err, errReassign)
+			t.err = cmp.Or(ends[i].err, errReassign) // a new task checks whether the source has lost records
 			continue
 		}
 		t.end = ends[i].offset
@@ -211,14 +233,18 @@ func (f *fetcher) readyTasks() (ready []*task, wait time.Duration) {
 	return ready, wait
 }
 
+// fetch sends one fetch in the session, and appends its records. A partition's error goes to its task.
 func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 	if len(tasks) == 0 {
 		return nil
 	}
+
 	full := f.session.epoch == 0
 	f.session.prepare(req, tasks)
 	sent := f.m.o.Sched.Now()
 	resp, err := req.send()
+
+	// The source has lost the session. The next step starts a new one, and the tasks stay continuous.
 	if !full && (errors.Is(err, wire.FetchSessionIdNotFound) || errors.Is(err, wire.InvalidFetchSessionEpoch)) {
 		f.session.reset()
 		return nil
@@ -226,7 +252,9 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 	if err != nil {
 		return err
 	}
+
 	f.session.advance(resp.SessionId)
+
 	answered, copied := f.m.o.Sched.Now(), 0
 	for _, t := range tasks {
 		switch d := resp.partitions[req.keyOf(t)]; {
@@ -236,6 +264,7 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 			t.err = errOmitted
 		case d == nil: // unchanged
 		case d.ErrorCode == wire.OffsetOutOfRange && t.stalls < maxStalls:
+			// The check finds out whether the source's log starts after the copy or ends before it.
 			t.stalls++
 			t.recheck.Store(true)
 			continue
@@ -248,17 +277,22 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 			f.observe(t, sent)
 		}
 	}
+
 	f.link.release()
 	f.m.o.Metrics.CopiedBytes.Add(int64(copied))
 	if !f.exempt {
 		f.copier.throttle.charge(copied)
 	}
+
 	if full { // without a session, the source serves the partitions in the order of the request
 		f.tasks = append(f.tasks[1:], f.tasks[0])
 	}
+
+	// A source that responds at once without records must not cause a busy loop.
 	if copied == 0 && answered.Sub(sent) < busyWait {
 		f.m.o.Sched.Sleep(f.copier.ctx, busyWait)
 	}
+
 	f.link.obey(resp.ThrottleTimeMs)
 	return nil
 }
@@ -268,24 +302,31 @@ func (f *fetcher) receive(t *task, d *wire.FetchResponsePartitionData) (copied i
 	if d.ErrorCode != wire.None {
 		return 0, sourceError(d.ErrorCode)
 	}
+
 	start, end := t.local.Log().StartOffset(), t.local.Log().EndOffset()
+	// This is only retried. The next task's continuity check decides whether the source has lost records.
 	if d.HighWatermark < end {
 		return 0, fmt.Errorf("the source's high watermark %d is below the end of the copy, %d", d.HighWatermark, end)
 	}
+
 	t.fetchedStart, t.end = d.LogStartOffset, d.HighWatermark
 	dense, sparse, err := splitAtGap(d.Records, end, d.HighWatermark)
 	if err != nil {
 		return 0, err
 	}
+
 	if len(d.Records) > 0 && len(dense)+len(sparse) == 0 {
 		return 0, f.stall(t)
 	}
+
 	t.stalls = 0
+
 	if len(dense) > 0 {
 		if _, err := t.local.AppendMirrored(t.epoch, dense); err != nil {
 			return 0, appendError(err)
 		}
 	}
+
 	if len(sparse) > 0 {
 		if err := f.admitGap(t, sparse, start == end); err != nil {
 			return len(dense), err
@@ -308,6 +349,7 @@ func (f *fetcher) stall(t *task) error {
 		t.local.Log().EndOffset())
 }
 
+// appendError blames the source for a batch that the log has rejected as invalid.
 func appendError(err error) error {
 	if errors.Is(err, commitlog.ErrInvalidBatch) {
 		return fmt.Errorf("%w: %w", errMalformed, err)

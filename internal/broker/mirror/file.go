@@ -66,11 +66,13 @@ func (f Files) Load(name string) (*Source, error) {
 	if f.Dir == "" {
 		return nil, fmt.Errorf("mirror.config.dir is not set: on every broker, set it to a directory that contains %s.properties", name)
 	}
+
 	path := filepath.Join(f.Dir, name+".properties")
 	text, err := f.System.File(path)
 	if err != nil {
 		return nil, fmt.Errorf("failed to read the connection file, which every broker needs: %w", err)
 	}
+
 	source, err := f.parse(name, text)
 	if err != nil {
 		return nil, fmt.Errorf("invalid %s: %w", path, err)
@@ -78,19 +80,24 @@ func (f Files) Load(name string) (*Source, error) {
 	return source, nil
 }
 
+// parse interprets the text of a connection file.
 func (f Files) parse(name string, text []byte) (*Source, error) {
 	props, err := config.Parse(bytes.NewReader(text))
 	if err != nil {
 		return nil, errors.New("it is not a properties file")
 	}
+
 	if props, err = props.Resolve(f.System); err != nil {
 		return nil, err
 	}
+
 	s := &Source{Topics: config.SplitPatterns(props[adminapi.MirrorTopicsKey]), Groups: config.SplitPatterns(props[adminapi.MirrorGroupsKey])}
+	// The list of groups may be empty, but must be present.
 	if _, listsGroups := props[adminapi.MirrorGroupsKey]; strings.Join(s.Topics, "") == "" || !listsGroups {
 		return nil, fmt.Errorf("it must list what may be copied; to permit everything, add %s=.* and %s=.*",
 			adminapi.MirrorTopicsKey, adminapi.MirrorGroupsKey)
 	}
+
 	for _, address := range config.SplitList(props["bootstrap.servers"]) {
 		if _, rest, hasProtocol := strings.Cut(address, "://"); hasProtocol {
 			address = rest
@@ -103,23 +110,27 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 	if len(s.Addresses) == 0 {
 		return nil, errors.New("bootstrap.servers is missing")
 	}
+
 	o := peer.Options{
 		ClientID: cmp.Or(props["client.id"], "brolga-mirror-"+name), SoftwareName: wire.AdminSoftwareName, Negotiate: true, Repeatable: true,
 		ConnectTimeout: connectTimeout, RequestTimeout: requestTimeout,
 	}
+
 	if value, set := props["request.timeout.ms"]; set {
 		ms, err := strconv.ParseInt(strings.TrimSpace(value), 10, 32)
-		if err != nil || millis(ms) < 2*fetchWait {
+		if err != nil || millis(ms) < 2*fetchWait { // an idle fetch is silent for fetchWait
 			return nil, errors.New("request.timeout.ms must be at least 1000")
 		}
 		o.RequestTimeout = millis(ms)
 	}
+
 	s.Connect = func(address string, buffer func(int) ([]byte, error), charge func(int) error) (Conn, error) {
 		dial, err := f.dialer(props, o.ClientID)
 		if err != nil {
 			return nil, fmt.Errorf("invalid %s.properties: %w", name, err)
 		}
-		own := o
+
+		own := o // connections are opened concurrently
 		own.Buffer, own.Charge = buffer, charge
 		return newSingleConn(own, address, dial), nil
 	}
@@ -140,6 +151,8 @@ func newSingleConn(o peer.Options, address string, dial peer.Dial) singleConn {
 			return nil, errSessionEnded
 		}
 		used = true
+
+		// dial cannot be interrupted. If Close comes first, the goroutine closes the connection that nobody receives.
 		var nc net.Conn
 		dialed := make(chan error)
 		go func() {
@@ -153,6 +166,7 @@ func newSingleConn(o peer.Options, address string, dial peer.Dial) singleConn {
 				}
 			}
 		}()
+
 		select {
 		case err := <-dialed:
 			return nc, err
@@ -169,10 +183,12 @@ func (c singleConn) Close() error {
 	return c.Conn.Close()
 }
 
-// dialer does not use the JAAS file in KAFKA_OPTS, whose credentials are for this broker's own cluster.
+// dialer returns a function that connects with the file's TLS and SASL settings. It does not use the JAAS file in KAFKA_OPTS, whose
+// credentials are for this broker's own cluster.
 func (f Files) dialer(props config.Properties, clientID string) (peer.Dial, error) {
 	host := clientsecurity.OperatorHost()
 	host.ReadFile = f.System.File
+
 	settings, err := clientsecurity.Translate(props, host)
 	if err != nil {
 		return nil, err
@@ -180,6 +196,7 @@ func (f Files) dialer(props config.Properties, clientID string) (peer.Dial, erro
 	if settings.Login != nil && settings.Login.DelegationToken {
 		return nil, errors.New("a mirror cannot use a delegation token: create a user for it")
 	}
+
 	security := peer.Security{ClientID: clientID, Login: settings.Login}
 	if settings.TLS != nil {
 		security.TLS = settings.TLS.Client
@@ -190,6 +207,7 @@ func (f Files) dialer(props config.Properties, clientID string) (peer.Dial, erro
 // filter matches the names that one of its expressions matches entirely.
 type filter []*regexp.Regexp
 
+// newFilter compiles expressions, which share one limit on their cost.
 func newFilter(exprs []string) (f filter, _ error) {
 	budget := pattern.Budget(pattern.MaxCost)
 	for _, expr := range exprs {

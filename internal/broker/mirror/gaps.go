@@ -15,9 +15,11 @@ import (
 // next on, and sparse begins with the first batch that follows or contains a gap. An error is returned only for the first batch, so
 // that everything before a problem is copied.
 func splitAtGap(records []byte, next, highWatermark int64) (dense, sparse []byte, _ error) {
+	// size is the length of the accepted batches, and gap the position of the first with a gap, or len(records) until there is one.
 	size, gap := 0, len(records)
 	for {
 		h, raw, err := nextBatch(records[size:])
+		// A batch with fewer records than offsets contains a gap.
 		opensGap := raw != nil && gap > size && (h.BaseOffset > next || h.Count <= h.LastOffsetDelta)
 		switch {
 		case raw == nil:
@@ -28,6 +30,7 @@ func splitAtGap(records []byte, next, highWatermark int64) (dense, sparse []byte
 		case opensGap: // corruption must not fail the topic; the append checks the other batches
 			err = checkCRC(&h, raw)
 		}
+
 		if err != nil && size == 0 {
 			return nil, nil, err
 		}
@@ -36,6 +39,7 @@ func splitAtGap(records []byte, next, highWatermark int64) (dense, sparse []byte
 			gap = min(gap, size)
 			return records[:gap], records[gap:size], nil
 		}
+
 		if opensGap {
 			gap = size
 		}
@@ -58,9 +62,13 @@ func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
 			return fmt.Errorf("%w: it skips offsets %d to %d", errMalformed, end, first.BaseOffset-1)
 		}
 	}
+
 	if wasEmpty {
 		return nil
 	}
+
+	// The source keeps tombstones and markers for delete.retention.ms, so the gap is harmless if the copy was complete more recently
+	// than that. The stored time applies until this leader has caught up itself.
 	image := f.m.image.Load()
 	mt, _ := image.MirrorTopic(t.local.TopicID())
 	state, _ := image.MirrorPartition(mt.ID, t.number)
@@ -68,25 +76,30 @@ func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
 	if end < state.CopiedOffset { // an unclean election has lost records that CopiedMs relied on
 		ageMs, initial = f.m.o.Sched.WallMs()-mt.StartedMs, true
 	}
+
 	limitMs := mt.DeleteRetentionMs
 	var caughtUp time.Time
 	f.update(t, func(p *progress) { caughtUp = p.caughtUp })
 	if !caughtUp.IsZero() {
 		ageMs, initial = f.m.o.Sched.Since(caughtUp).Milliseconds(), false
 	}
+
 	if atStart, err := strconv.ParseInt(t.configs["delete.retention.ms"], 10, 64); err == nil && caughtUp.Before(t.began) {
 		limitMs = min(limitMs, atStart) // it may have been lowered during an outage or a pause
 	}
+
 	if ageMs > limitMs {
 		return fatal("the source has compacted offsets from %d on, and the copy is %v behind, which exceeds delete.retention.ms=%d; "+
 			"it may have missed tombstones or abort markers, so raise that config in the source", end, millis(ageMs), limitMs)
 	}
+
+	// That bound does not protect an initial copy from an old source or across a change of the source's leader.
 	switch {
 	case !initial:
 		return nil
 	case !f.link.serves(wire.APIKeyFetch, fetchVersion):
 		return f.admitUnprotectedGap(t, &mt, "a source older than Kafka 3.1 may have removed tombstones during the initial copy")
-	case t.source.epoch != state.BaseEpoch-metadata.MirrorEpochGap:
+	case t.source.epoch != state.BaseEpoch-metadata.MirrorEpochGap: // the source's epoch when the copy began
 		return f.admitUnprotectedGap(t, &mt, "the source's leader changed during the initial copy, and may have removed other tombstones")
 	}
 	return nil
@@ -99,6 +112,7 @@ func (f *fetcher) admitUnprotectedGap(t *task, mt *metadata.MirrorTopic, reason 
 	if err != nil {
 		return err
 	}
+
 	for _, producer := range sortedKeys(open) {
 		h, err := f.client.header(t, max(open[producer], t.start))
 		if err != nil {
@@ -108,6 +122,7 @@ func (f *fetcher) admitUnprotectedGap(t *task, mt *metadata.MirrorTopic, reason 
 			return fatal("the source has removed the transaction at offset %d before its outcome was copied", open[producer])
 		}
 	}
+
 	if mt.Unverified != "" {
 		return nil
 	}

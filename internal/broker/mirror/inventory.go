@@ -13,20 +13,24 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// maxInventoryBytes limits the JSON that is stored in the metadata.
 const maxInventoryBytes = 32 << 10
 
 // deniedBackoff multiplies the interval after an incomplete inventory, because the source logs every denied request.
 const deniedBackoff = 20
 
 // inventory is what the source has and the mirror does not copy. It is stored, because the source is gone when a failover reports it.
+//
+// Its JSON is kept in metadata.Mirror.Inventory, so the JSON names of its fields, and of those of groupConfig, must not change.
 type inventory struct {
-	Unmatched   []issue
+	Unmatched   []issue // the filters that match nothing
 	ShareGroups []string
 	Configs     []groupConfig
 	// Complete is set if the source has revealed the configs of all groups, and they fit.
 	Complete bool
 }
 
+// groupConfig is a config that is set for a group in the source.
 type groupConfig struct{ Group, Key, Value string }
 
 func inventoryOf(def *metadata.Mirror) (i inventory) {
@@ -34,6 +38,7 @@ func inventoryOf(def *metadata.Mirror) (i inventory) {
 	return i
 }
 
+// recordInventory updates the stored inventory from a snapshot. It reads the configs of groups only when they are due.
 func (c *coordinator) recordInventory(def *metadata.Mirror, v *view, s *snapshot) error {
 	i := inventoryOf(def)
 	var groups, shareGroups []string
@@ -45,13 +50,17 @@ func (c *coordinator) recordInventory(def *metadata.Mirror, v *view, s *snapshot
 			shareGroups = append(shareGroups, g.name)
 		}
 	}
+
 	i.Unmatched, i.ShareGroups = c.client.unmatched(&def.MirrorSettings, v, s.groups), shareGroups
 	if now := c.m.o.Sched.Now(); !now.Before(c.inventoryDue) {
 		c.inventoryDue = now.Add(c.m.o.Config.DiscoveryInterval)
+		// After a failure, the stored configs remain.
 		if c.client.withAny(func(l *link) error { return l.readGroupConfigs(groups, &i) }) == nil && !i.Complete {
 			c.inventoryDue = now.Add(deniedBackoff * c.m.o.Config.DiscoveryInterval)
 		}
 	}
+
+	// An inventory that is too large loses its configs, and then everything. Either way it counts as incomplete.
 	for _, fitting := range []inventory{i, {Unmatched: i.Unmatched, ShareGroups: shareGroups}, {}} {
 		if text, _ := json.Marshal(fitting); string(text) == def.Inventory {
 			break
@@ -68,6 +77,7 @@ func (l *link) readGroupConfigs(groups []string, i *inventory) error {
 	if !l.serves(wire.APIKeyConsumerGroupDescribe, 1) { // groups have configs from Kafka 4.0 on
 		groups = nil
 	}
+
 	// The source logs each group that it denies, so the requests start small and end at the first error.
 	for size := 1; len(groups) > 0 && next.Complete; size = min(2*size, namesPerRequest) {
 		req, resp := wire.DescribeConfigsRequest{}, wire.DescribeConfigsResponse{}
@@ -76,9 +86,11 @@ func (l *link) readGroupConfigs(groups []string, i *inventory) error {
 				wire.DescribeConfigsRequestDescribeConfigsResource{ResourceType: metadata.GroupResource, ResourceName: name})
 		}
 		groups = groups[len(req.Resources):]
+
 		if err := l.call(&req, describeConfigsVersion, &resp); err != nil {
 			return err
 		}
+
 		for _, r := range resp.Results {
 			next.Complete = next.Complete && r.ErrorCode == wire.None
 			for _, entry := range r.Configs {
@@ -88,6 +100,7 @@ func (l *link) readGroupConfigs(groups []string, i *inventory) error {
 			}
 		}
 	}
+
 	*i = next
 	return nil
 }
@@ -116,17 +129,21 @@ func (i inventory) losses(image *metadata.Image) []issue {
 			losses = append(losses, issue{Group: name, Reason: adminapi.ShareGroupLoss(name)})
 		}
 	}
+
 	for _, c := range i.Configs {
+		// The remedy for a share group sets this key, so the source's value would contradict it.
 		overruled := c.Key == adminapi.ShareResetKey && slices.Contains(i.ShareGroups, c.Group)
 		if !overruled && image.Config(metadata.GroupResource, c.Group)[c.Key] != c.Value {
 			losses = append(losses, issue{Group: c.Group, Reason: "its configs are not mirrored, so this cluster's " + c.Key + " applies; " +
 				adminapi.GroupConfigAdvice(c.Group, c.Key, c.Value)})
 		}
 	}
+
 	if !i.Complete {
 		losses = append(losses, issue{Reason: "the mirror could not read all groups and their configs, so more may use this cluster's " +
 			"defaults, with which a share group skips its queued records; set their configs with brolga group alter"})
 	}
+
 	return append(losses,
 		issue{Reason: "SCRAM users are not mirrored, so they cannot log in; " +
 			"for each that brolga user list lacks, run brolga user create USER --mechanism MECHANISM"},

@@ -34,13 +34,13 @@ var errMalformed = errors.New("malformed response from the source")
 type link struct {
 	m         *Manager
 	conn      Conn
-	clusterID string
+	clusterID string // empty until identify has succeeded
 	broken    bool
 	// abandoned, if not nil, reports that waiting for a quota has become pointless.
 	abandoned func() bool
 	// giveBack returns the memory of the last response, or is nil.
 	giveBack func()
-	// held is what the last response has taken from the allowance, in bytes.
+	// allowance is charged for the responses, and held is what the last one has taken from it, in bytes.
 	allowance *allowance
 	held      int
 }
@@ -52,6 +52,7 @@ func (m *Manager) connect(id identity, address string, budgeted bool) (*link, er
 	if err != nil {
 		return nil, err
 	}
+
 	l := &link{m: m, allowance: m.newAllowance()}
 	buffer := l.allocate
 	if budgeted {
@@ -60,6 +61,8 @@ func (m *Manager) connect(id identity, address string, budgeted bool) (*link, er
 	if l.conn, err = source.Connect(address, buffer, l.chargeElements); err != nil {
 		return nil, err
 	}
+
+	// The link is registered before its first request, so that Manager.Stop can interrupt that.
 	m.locked(func() { m.links = append(m.links, l) })
 	if err := l.identify(id, address); err != nil {
 		l.close()
@@ -68,6 +71,7 @@ func (m *Manager) connect(id identity, address string, budgeted bool) (*link, er
 	return l, nil
 }
 
+// identify makes the link's first request, which checks the broker's version and cluster ID.
 func (l *link) identify(id identity, address string) error {
 	var resp wire.MetadataResponse
 	switch err := l.call(&wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{}}, metadataVersion, &resp); {
@@ -84,19 +88,23 @@ func (l *link) identify(id identity, address string) error {
 		return fmt.Errorf("wrong cluster: %s has cluster ID %.64s, but the mirror copies %s; check bootstrap.servers in %s.properties",
 			address, *resp.ClusterId, id.clusterID, id.name)
 	}
+
 	l.clusterID = *resp.ClusterId
 	return nil
 }
 
+// buffer provides a response's buffer from the memory budget, and may wait for it.
 func (l *link) buffer(size int) (b []byte, err error) {
 	l.release()
 	if limit := 2 * l.allowance.limit; int64(size) > limit {
 		return nil, tooLarge(limit)
 	}
+
 	b, l.giveBack, err = l.m.memory.take(l.m.ctx, size)
 	return b, err
 }
 
+// allocate provides a response's buffer from the heap, and charges the allowance for it.
 func (l *link) allocate(size int) ([]byte, error) {
 	if err := l.charge(size); err != nil {
 		return nil, err
@@ -118,7 +126,7 @@ func (l *link) share(a *allowance) {
 	l.allowance = a
 }
 
-// release invalidates the byte slices of the last response.
+// release returns the memory of the last response, and thereby invalidates its byte slices. l may be nil.
 func (l *link) release() {
 	if l == nil {
 		return
@@ -131,6 +139,7 @@ func (l *link) release() {
 	}
 }
 
+// call sends a request in the given version or an older one, after releasing the last response. A failed round trip closes the link.
 func (l *link) call(req wire.Request, version int16, resp wire.Message) error {
 	l.release()
 	if l.m.ctx.Err() != nil {
@@ -139,16 +148,19 @@ func (l *link) call(req wire.Request, version int16, resp wire.Message) error {
 	if l.broken {
 		return peer.ErrClosed
 	}
+
 	err := l.conn.RoundTrip(req, version, resp)
 	if err != nil {
 		l.close()
 	}
+
 	if errors.Is(err, peer.ErrSize) && l.clusterID != "" { // before that, the cause is the wrong protocol
 		return fmt.Errorf("%w; %s", err, sizeAdvice)
 	}
 	return err
 }
 
+// serves reports whether the broker supports an API in the given version or a newer one.
 func (l *link) serves(key, version int16) bool {
 	_, highest, ok := l.conn.Serves(key)
 	return ok && highest >= version
@@ -156,6 +168,7 @@ func (l *link) serves(key, version int16) bool {
 
 func (l *link) usable() bool { return l != nil && !l.broken }
 
+// close does nothing if l is nil or already closed.
 func (l *link) close() {
 	if !l.usable() {
 		return
@@ -224,6 +237,7 @@ type offsetKind struct {
 }
 
 var (
+	// The replica ID -1 is that of a consumer.
 	logStart = offsetKind{replicaID: -1, timestamp: replica.EarliestTimestamp}
 	// A new leader whose high watermark may be behind rejects a query for it.
 	highWatermark = offsetKind{replicaID: -1, timestamp: replica.LatestTimestamp}
@@ -234,11 +248,13 @@ var (
 	lastStable = offsetKind{replicaID: -1, timestamp: replica.LatestTimestamp, isolation: 1}
 )
 
+// listOffsets sets the offset or the err of each query. It returns an error only if the whole request has failed.
 func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 	req := &wire.ListOffsetsRequest{ReplicaId: kind.replicaID, IsolationLevel: kind.isolation}
 	byName, index := map[partitionName]*offsetQuery{}, map[string]int{}
 	for _, q := range queries {
 		byName[q.partitionName], q.err = q, errOmitted
+
 		if _, ok := index[q.topic]; !ok {
 			index[q.topic] = len(req.Topics)
 			req.Topics = append(req.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: q.topic})
@@ -247,10 +263,12 @@ func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 		t.Partitions = append(t.Partitions,
 			wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: q.number, CurrentLeaderEpoch: q.epoch, Timestamp: kind.timestamp})
 	}
+
 	var resp wire.ListOffsetsResponse
 	if err := l.call(req, listOffsetsVersion, &resp); err != nil {
 		return err
 	}
+
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			q := byName[partitionName{t.Name, p.PartitionIndex}]
@@ -263,6 +281,7 @@ func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 			}
 		}
 	}
+
 	l.obey(resp.ThrottleTimeMs)
 	return nil
 }
@@ -272,10 +291,12 @@ func (l *link) admin(operation string, arguments, result any) error {
 	if !l.serves(wire.APIKeyAdmin, 0) {
 		return wire.UnsupportedVersion
 	}
+
 	text, err := json.Marshal(arguments)
 	if err != nil {
 		return err
 	}
+
 	var resp wire.DocumentResponse
 	if err := l.call(&wire.AdminRequest{Operation: operation, Arguments: text}, 0, &resp); err != nil {
 		return err
@@ -283,6 +304,7 @@ func (l *link) admin(operation string, arguments, result any) error {
 	if err := resp.Err(); err != nil {
 		return err
 	}
+
 	if err := l.chargeElements(web.CountJSONValues(resp.Body)); err != nil {
 		return err
 	}

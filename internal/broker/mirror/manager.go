@@ -30,7 +30,8 @@ type Config struct {
 	MemoryBytes int64
 	// ResponseBytes is the limit of an allowance. It is 1 GiB if 0.
 	ResponseBytes int64
-	// Quiet is how long the source must be unchanged before a promotion.
+	// DiscoveryInterval and OffsetsInterval are the times between two discoveries of topics, and between two snapshots. Quiet is how
+	// long the source must be unchanged before a promotion.
 	DiscoveryInterval, OffsetsInterval, Quiet time.Duration
 }
 
@@ -40,6 +41,8 @@ func ConfigOf(c *config.Static) Config {
 		MemoryBytes: c.Long("mirror.fetch.memory.bytes"), DiscoveryInterval: millis(c.Long("mirror.discovery.interval.ms")),
 		OffsetsInterval: millis(c.Long("mirror.offsets.interval.ms")), Quiet: millis(c.Long("mirror.promote.quiet.ms")),
 	}
+
+	// A negative argument only reads the process's memory limit, which is MaxInt64 if there is none.
 	if target := debug.SetMemoryLimit(-1); target != math.MaxInt64 {
 		settings.MemoryBytes = min(settings.MemoryBytes, target/4)
 		settings.ResponseBytes = target / 8
@@ -92,9 +95,9 @@ type Manager struct {
 
 	// mu also guards the shared fields of copiers, fetchers and coordinators. It is never held while blocking.
 	mu           sync.Mutex
-	changed      chan struct{} // closed by the next image, or by Close
-	running      int
-	links        []*link
+	changed      chan struct{} // closed by the next image, or by Stop
+	running      int           // the goroutines of spawn
+	links        []*link       // the open ones, for Stop
 	copiers      map[string]*copier
 	coordinators map[string]*coordinator
 }
@@ -116,14 +119,17 @@ func New(o Options) *Manager {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	o.Metrics = cmp.Or(o.Metrics, new(metrics.Mirror))
 	o.Config.ResponseBytes = cmp.Or(o.Config.ResponseBytes, defaultResponseBytes)
+
 	m := &Manager{
 		o: o, memory: newMemory(o.Config.MemoryBytes), operations: make(chan struct{}, maxOperations), idle: make(chan struct{}),
 		changed: make(chan struct{}), copiers: map[string]*copier{}, coordinators: map[string]*coordinator{},
 	}
+
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.image.Store(metadata.Empty())
 	m.lastStatus.Store(new(adminapi.MirrorStatus))
 	o.Metrics.State.Set(m.gauges)
+
 	m.repeat(m.ctx, m.supervise)
 	m.repeat(m.ctx, m.reportStops)
 	m.repeat(m.ctx, m.followStarts)
@@ -135,7 +141,7 @@ func New(o Options) *Manager {
 func (m *Manager) Apply(image *metadata.Image, _ *metadata.Delta) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.ctx.Err() == nil {
+	if m.ctx.Err() == nil { // Stop has closed the channel for good
 		m.image.Store(image)
 		close(m.changed)
 		m.changed = make(chan struct{})
@@ -162,7 +168,7 @@ func (m *Manager) Close() {
 	m.o.Sched.Wait(context.Background(), m.idle)
 }
 
-// spawn runs f in the background. Only New and background work may call it.
+// spawn runs f in the background. Only New and background work may call it, so that running reaches 0 only once.
 func (m *Manager) spawn(f func()) {
 	m.locked(func() { m.running++ })
 	m.o.Sched.Go(func() {
@@ -204,6 +210,7 @@ func (m *Manager) loop(ctx context.Context, step func(*metadata.Image) time.Dura
 	}
 }
 
+// repeat runs loop in the background.
 func (m *Manager) repeat(ctx context.Context, step func(*metadata.Image) time.Duration) {
 	m.spawn(func() { m.loop(ctx, step) })
 }
@@ -215,6 +222,7 @@ func (m *Manager) await(timeout time.Duration, ready func(*metadata.Image) bool)
 		if ready(image) {
 			return true
 		}
+
 		left := timeout - m.o.Sched.Since(began)
 		if left <= 0 || m.ctx.Err() != nil {
 			return false
@@ -269,12 +277,14 @@ func (m *Manager) supervise(image *metadata.Image) time.Duration {
 			delete(m.copiers, name)
 		}
 	}
+
 	for name, c := range m.coordinators {
 		if c.in(image) == nil || !m.coordinates(image) {
 			c.cancel()
 			delete(m.coordinators, name)
 		}
 	}
+
 	for def := range image.Mirrors() {
 		if m.copiers[def.Name] == nil {
 			m.copiers[def.Name] = newCopier(m, identityOf(def))
@@ -286,13 +296,16 @@ func (m *Manager) supervise(image *metadata.Image) time.Duration {
 		}
 	}
 	m.mu.Unlock()
+
+	// spawn takes mu.
 	for _, run := range start {
 		m.spawn(run)
 	}
 	return untilChanged
 }
 
-// reportStops runs even without mirrors, because a restore or an unclean election can repeat a stop.
+// reportStops tells the controller where the stopping partitions that this broker leads have ended. It runs even without mirrors,
+// because a restore or an unclean election can repeat a stop.
 func (m *Manager) reportStops(*metadata.Image) time.Duration {
 	ready, pending := m.o.Replicas.MirrorStops()
 	if len(ready) > 0 {
@@ -301,19 +314,23 @@ func (m *Manager) reportStops(*metadata.Image) time.Duration {
 			return pollInterval
 		}
 	}
+
 	if pending || len(ready) > 0 {
 		return stopPoll
 	}
 	return untilChanged
 }
 
+// followStarts raises the log start offsets of the copies to those that the coordinator has recorded.
 func (m *Manager) followStarts(image *metadata.Image) time.Duration {
 	if image.MirrorCount() == 0 {
 		return untilChanged
 	}
+
 	if err := m.o.Replicas.FollowMirrorStarts(); err != nil {
 		m.warn("Failed to follow the source's log start offset; retrying", "err", err)
 	}
+
 	m.o.Sched.Sleep(m.ctx, pollInterval) // a burst of images needs only one pass
 	return time.Second
 }

@@ -22,14 +22,17 @@ func newMemory(limit int64) *memory { return &memory{limit: limit, free: semapho
 
 // take waits for a buffer of n bytes. One that exceeds the budget waits for all of it, so that a large batch can still be copied.
 func (m *memory) take(ctx context.Context, n int) (b []byte, release func(), err error) {
-	class := bits.Len(uint(n - 1))
+	class := bits.Len(uint(n - 1)) // rounds n up to a power of two
 	charge := min(int64(1)<<class, m.limit)
 	if err := m.free.Acquire(ctx, charge); err != nil {
 		return nil, nil, err
 	}
+
+	// A buffer beyond the budget is neither rounded up nor kept in a pool.
 	if 1<<class > m.limit {
 		return make([]byte, n), func() { m.free.Release(charge) }, nil
 	}
+
 	buffer, ok := m.pools[class].Get().(*[]byte)
 	if !ok {
 		buffer = new(make([]byte, 1<<class))

@@ -25,12 +25,15 @@ func (c *coordinator) recordOmitted(v *view) error {
 	if err != nil || def.Ended {
 		return err
 	}
+
 	names := slices.DeleteFunc(sortedKeys(v.topics), func(name string) bool {
 		s := v.topics[name]
 		_, mt := localTopic(image, name)
 		return s.internal || !c.client.topics.matches(name) || !def.MatchesTopic(name) ||
 			(mt.Mirror == c.name && ((!mt.SourceLost && !s.replaces(&mt)) || mt.State == metadata.MirrorReversing))
 	})
+
+	// Count the offsets in each topic, so that a failover can report how much is missing.
 	starts, ends := c.client.offsets(v, names, logStart), c.client.offsets(v, names, logEnd)
 	omitted := map[string]int64{}
 	for _, name := range names {
@@ -41,7 +44,9 @@ func (c *coordinator) recordOmitted(v *view) error {
 			omitted[name] = -1
 		}
 	}
+
 	c.note(func(f *Findings) { f.Omitted = omitted })
+
 	stored := append([]string{}, names[:min(len(names), metadata.MaxOmittedTopics)]...) // null would mean no change
 	if slices.Equal(stored, def.Omitted) {
 		return nil
@@ -86,9 +91,12 @@ func (r *reports) omissionLosses(image *metadata.Image, def *metadata.Mirror, on
 		if n, known := r.findings.Omitted[i.Topic]; known && n >= 0 {
 			amount = fmt.Sprintf("all records (%s)", wording.Count(int(n), "offset"))
 		}
+
 		reason, _, _ := strings.Cut(i.Reason, "; ") // no remedy applies after a failover
 		losses = append(losses, topicIssue(i.Topic, "%s of the source's topic are missing: %s", amount, reason))
 	}
+
+	// Without the coordinator's findings, only the stored names are known, and their number is limited.
 	if r.findings.Omitted == nil && len(def.Omitted) == metadata.MaxOmittedTopics {
 		losses = append(losses, issue{Reason: "more source topics than these may be missing"})
 	}
@@ -103,10 +111,12 @@ func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirr
 			return true
 		}
 		recreated := func(s *sourceTopic) bool {
+			// A release without an ID is for a source topic that had already been deleted, so any topic with the name is a new one.
 			return s.err == nil && (release.SourceID.IsZero() || (!s.id.IsZero() && s.id != release.SourceID))
 		}
 		return !recreated(v.topics[name]) || !c.client.unanimous(name, recreated)
 	})
+
 	if len(names) == 0 {
 		return nil
 	}
@@ -120,9 +130,11 @@ func (m *Manager) Resume(_ context.Context, q adminapi.MirrorChange) (adminapi.M
 		_, released := image.MirrorRelease(q.Name, name)
 		return !released
 	}
+
 	if len(q.Topics) == 0 || slices.ContainsFunc(q.Topics, isPattern) {
 		return m.change(&q, m.o.Controller.Resume)
 	}
+
 	err := m.published(m.o.Controller.Readmit(selectionOf(&q, q.Topics)))
 	return result{Done: err == nil, Topics: q.Topics}, err
 }

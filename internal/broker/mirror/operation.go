@@ -13,6 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
+// The default and the limit for the timeout of a command.
 const defaultTimeout, maxTimeout = time.Minute, 10 * time.Minute
 
 func timeoutOf(ms int64) time.Duration {
@@ -44,7 +45,7 @@ func (m *Manager) claimed(name string) (c *coordinator) {
 	return c
 }
 
-// admit takes a slot in m.operations.
+// admit takes a slot in m.operations, or fails at once if there is none.
 func (m *Manager) admit() (release func(), _ error) {
 	select {
 	case m.operations <- struct{}{}:
@@ -63,7 +64,9 @@ func (m *Manager) operate(ctx context.Context, name string, timeoutMs int64, run
 		return result{}, err
 	}
 	defer release()
+
 	o := &operation{caller: ctx, began: m.o.Sched.Now(), timeout: timeoutOf(timeoutMs)}
+	// The coordinator of a new mirror, or on a newly responsible broker, needs a moment to start and to claim it.
 	for o.coordinator = m.claimed(name); o.coordinator == nil; o.coordinator = m.claimed(name) {
 		image := m.image.Load()
 		if _, err := findMirror(image, name); err != nil {
@@ -73,19 +76,23 @@ func (m *Manager) operate(ctx context.Context, name string, timeoutMs int64, run
 			return result{}, errDeposed
 		}
 	}
+
+	// The coordinator's own client belongs to its goroutine.
 	o.source = m.newClient(o.identity)
 	o.source.abandoned = func() bool { return ctx.Err() != nil || m.o.Sched.Since(o.began) > o.timeout }
 	defer o.source.close()
 	return run(o)
 }
 
-// retry calls attempt until it finds no obstacles, reports that waiting is pointless, or the time is up.
+// retry calls attempt until it finds no obstacles, reports that waiting is pointless, or the time is up. It returns the last obstacles,
+// or an error if the coordinator has been replaced or the caller has disconnected, even after a successful attempt.
 func (o *operation) retry(attempt func() (obstacles []issue, permanent bool)) ([]issue, error) {
 	for backoff := (sched.Backoff{Min: pollInterval / 4, Max: 2 * pollInterval}); ; {
 		obstacles, permanent := attempt()
 		if _, _, err := o.current(); err != nil || o.caller.Err() != nil {
 			return nil, cmp.Or(err, o.caller.Err())
 		}
+
 		if len(obstacles) == 0 || permanent || o.m.o.Sched.Since(o.began) >= o.timeout {
 			return obstacles, nil
 		}
@@ -97,7 +104,8 @@ func failedTo(action string, err error) []issue {
 	return []issue{{Reason: "failed to " + action + ": " + textOf(err)}}
 }
 
-// selectTopics returns the sorted names of a mirror's topics that a change selects.
+// selectTopics returns the sorted names of a mirror's topics that a change selects. If an expression matches none of them, it returns
+// the names and the filter together with the error.
 func selectTopics(image *metadata.Image, q *adminapi.MirrorChange) (names []string, only filter, err error) {
 	if _, err = findMirror(image, q.Name); err == nil {
 		only, err = newFilter(q.Topics)
@@ -105,16 +113,19 @@ func selectTopics(image *metadata.Image, q *adminapi.MirrorChange) (names []stri
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for t := range image.MirrorTopics(q.Name) {
 		if only.selects(t.Name) {
 			names = append(names, t.Name)
 		}
 	}
+
 	for i, re := range only {
 		if !slices.ContainsFunc(names, re.MatchString) {
 			err = wire.Errorf(wire.UnknownTopicOrPartition, "No topic of mirror %s matches %.100q; %s.", q.Name, q.Topics[i], statusAdvice)
 		}
 	}
+
 	slices.Sort(names)
 	return names, only, err
 }
@@ -134,6 +145,7 @@ func (m *Manager) published(offset int64, err error) error {
 	return err
 }
 
+// change applies a controller operation to the selected topics. The result lists those of them that were copies before it.
 func (m *Manager) change(q *adminapi.MirrorChange, call func(controller.MirrorSelection) (int64, error)) (result, error) {
 	image := m.image.Load()
 	names, _, err := selectTopics(image, q)

@@ -98,6 +98,7 @@ func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
 	if err := m.applied(q.MetadataOffset, nil); err != nil {
 		return resp, err
 	}
+
 	switch {
 	case q.Probe:
 		resp.SourceClusterID, err = m.probe(q.Mirror)
@@ -133,6 +134,7 @@ func (m *Manager) ServeJSON(text json.RawMessage) (json.RawMessage, error) {
 	if err := json.Unmarshal(text, &q); err != nil {
 		return nil, wire.Errorf(wire.InvalidRequest, "Invalid arguments: %v.", err)
 	}
+
 	resp, err := m.Serve(q)
 	if err != nil {
 		return nil, err
@@ -161,6 +163,8 @@ func (m *Manager) broadcast(image *metadata.Image, q PeerRequest) (replies []rep
 			replies = append(replies, reply{broker: b.ID})
 		}
 	}
+
+	// Each reply has its own error.
 	m.each(len(replies), func(i int) error {
 		r := &replies[i]
 		r.PeerResponse, r.err = m.send(r.broker, q)
@@ -169,6 +173,7 @@ func (m *Manager) broadcast(image *metadata.Image, q PeerRequest) (replies []rep
 	return replies
 }
 
+// age returns the time since t, or -1 if t is zero.
 func (m *Manager) age(t time.Time) time.Duration {
 	if t.IsZero() {
 		return -1
@@ -176,6 +181,7 @@ func (m *Manager) age(t time.Time) time.Duration {
 	return m.o.Sched.Since(t)
 }
 
+// report describes the selected partitions that this broker leads, its use of the throttle and, on the coordinator, the findings.
 func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 	topics, err := newFilter(q.Topics)
 	if err == nil && q.FollowStarts {
@@ -184,6 +190,7 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 	if err != nil {
 		return resp, err
 	}
+
 	image := m.image.Load()
 	var selected []*metadata.Topic
 	if t := image.TopicByName(q.Topic); t != nil {
@@ -195,6 +202,7 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 			}
 		}
 	}
+
 	for _, t := range selected {
 		for number, p := range t.Partitions() {
 			if p.Leader != m.o.BrokerID {
@@ -205,6 +213,7 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 			}
 		}
 	}
+
 	m.locked(func() {
 		if c := m.copiers[q.Mirror]; c != nil {
 			resp.ThrottledBytes, resp.Limited = c.throttle.usage()
@@ -216,47 +225,56 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 	return resp, nil
 }
 
+// reportPartition returns an error unless this broker leads the partition and can read its log.
 func (m *Manager) reportPartition(image *metadata.Image, id partitionID, q *PeerRequest) (PartitionReport, error) {
 	r := PartitionReport{TopicID: id.topic.String(), Partition: id.number, ContactAge: -1, CheckAge: -1, CaughtUpAge: -1}
 	local, epoch, err := m.leading(image, id)
 	if err != nil {
 		return r, err
 	}
+
 	open, err := local.Log().OpenTransactions()
 	if err != nil {
 		return r, err
 	}
+
 	r.LeaderEpoch, r.OpenTransactions = epoch, len(open)
 	r.Corrupt = local.Log().Corrupt()
 	r.Start, r.HighWatermark, r.End = local.Log().StartOffset(), local.HighWatermark(), local.Log().EndOffset()
 	if r.Stable, err = local.Log().LastStableOffset(r.HighWatermark); err != nil {
 		return r, err
 	}
+
 	if q.LastWrites {
 		last, err := local.LastBatches(1, 0)
 		if err != nil {
 			return r, err
 		}
 		for _, b := range last {
-			h, _ := batch.ParseHeader(b) // the log has parsed it
-			r.LastWriteMs = max(1, h.MaxTimestamp)
+			h, _ := batch.ParseHeader(b)           // the log has parsed it
+			r.LastWriteMs = max(1, h.MaxTimestamp) // 0 would mean that there is no record
 		}
 	}
+
+	// The rest is what the copier knows about the source.
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := m.copiers[q.Mirror]
 	if c == nil || c.partitions[id] == nil {
 		return r, nil
 	}
+
 	p := c.partitions[id]
 	r.SourceStart, r.SourceEnd = p.last.start, p.last.end
 	r.ContactAge, r.Error = m.age(p.last.at), textOf(p.err)
 	if q.LastWrites && !p.grown.IsZero() { // producers choose the timestamps, so a busy topic may have old ones
 		r.LastWriteMs = max(r.LastWriteMs, m.o.Sched.WallMs()-m.age(p.grown).Milliseconds())
 	}
+
 	if p.epoch != epoch {
-		return r, nil
+		return r, nil // the progress is from another leader epoch
 	}
+
 	p.advance(r.HighWatermark)
 	r.CaughtUpAge = m.age(p.caughtUp)
 	if p.task != nil && !p.task.canceled.Load() {
@@ -283,8 +301,10 @@ type reports struct {
 func (m *Manager) gather(q PeerRequest) *reports {
 	all := m.noReports()
 	all.replies = m.broadcast(all.image, q)
-	all.image = m.image.Load()
+	all.image = m.image.Load() // so that the reports of leaders that have been replaced meanwhile are dropped
+
 	coordinator, _ := all.image.MirrorCoordinator()
+
 	for _, r := range all.replies {
 		if r.broker == coordinator && r.Findings != nil {
 			all.findings = *r.Findings
@@ -301,6 +321,7 @@ func (m *Manager) gather(q PeerRequest) *reports {
 	return all
 }
 
+// noReports returns reports that have only the current image and time.
 func (m *Manager) noReports() *reports {
 	return &reports{image: m.image.Load(), asked: m.o.Sched.Now(), askedMs: m.o.Sched.WallMs(), partitions: map[partitionID]*PartitionReport{}}
 }

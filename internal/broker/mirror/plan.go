@@ -24,6 +24,7 @@ func planID(image *metadata.Image, names []string) string {
 // plan adds what the operator must review to the result of a dry run.
 func (p *promotion) plan(def *metadata.Mirror, r *result) {
 	reports := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, LastWrites: true})
+
 	s := cmp.Or(p.quiet, new(snapshot)) // there is none if all topics have begun to stop
 	groups := s.groupsByTopic()
 	for _, name := range p.names {
@@ -34,7 +35,9 @@ func (p *promotion) plan(def *metadata.Mirror, r *result) {
 		}
 		r.Plan = append(r.Plan, planned)
 	}
+
 	r.PlanID = planID(reports.image, p.names)
+
 	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
 		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
 	for _, reply := range p.m.broadcast(reports.image, PeerRequest{Mirror: p.name, Groups: true, Topics: p.request.Topics}) {
@@ -42,7 +45,7 @@ func (p *promotion) plan(def *metadata.Mirror, r *result) {
 	}
 }
 
-// lastWrite returns adminapi.PlannedTopic.LastWriteMs.
+// lastWrite returns adminapi.PlannedTopic.LastWriteMs. It is nil unless every partition has been copied up to the source's high watermark.
 func (r *reports) lastWrite(t *metadata.Topic, source *topicSnapshot) *int64 {
 	var last int64
 	for _, watermark := range source.watermarks {

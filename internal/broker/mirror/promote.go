@@ -48,12 +48,15 @@ func (m *Manager) Promote(ctx context.Context, q adminapi.MirrorChange) (adminap
 		if q.DryRun && !q.PlanOnly {
 			o.timeout = min(o.timeout, m.o.Config.Quiet+dryRunWait)
 		}
+
 		p := &promotion{operation: o, request: q, only: only}
 		for _, name := range q.Groups {
 			p.groups = append(p.groups, &groupSync{operation: o, request: adminapi.SyncMirrorGroup{Group: name}})
 		}
+
 		obstacles, err := o.retry(p.attempt)
 		r := result{Done: len(obstacles) == 0, Obstacles: obstacles, Topics: p.names, Warnings: p.warnings, SourceClusterID: o.clusterID}
+
 		for _, name := range p.names {
 			_, mt := localTopic(m.image.Load(), name)
 			if _, checked := p.growth[name]; !checked && mt.StoppedMs != 0 && !mt.State.Copy() && !mt.Failover {
@@ -61,11 +64,14 @@ func (m *Manager) Promote(ctx context.Context, q adminapi.MirrorChange) (adminap
 					"once that is reachable, run brolga mirror verify FILE"))
 			}
 		}
+
 		if def := o.in(m.image.Load()); def != nil && err == nil && q.DryRun && (r.Done || p.quiet != nil) {
 			p.plan(def, &r)
 		}
+
 		slices.SortStableFunc(r.Warnings, func(a, b issue) int { return cmp.Compare(a.Group, b.Group) })
 		r.Warnings = slices.Compact(r.Warnings) // several steps report on a group
+
 		if err != nil || !r.Done || q.DryRun {
 			return r, err
 		}
@@ -79,6 +85,8 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	if err != nil {
 		return failedTo("read the mirror", err), true
 	}
+
+	// An error from the source is handled further down, because topics that have begun to stop do not need the source.
 	var v *view
 	var unsynced, outgrown []issue
 	if !def.Ended {
@@ -87,10 +95,12 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 			outgrown = p.outgrown(v)
 		}
 	}
+
 	image := p.m.image.Load()
 	var unmatched error
 	p.names, _, unmatched = selectTopics(image, &p.request)
 	copying := slices.DeleteFunc(slices.Clone(p.names), func(name string) bool { return !image.MirrorState(name).Copy() })
+
 	switch obstacles = append(p.stateObstacles(image, unsynced), outgrown...); {
 	case len(obstacles) > 0:
 		return obstacles, true
@@ -108,12 +118,16 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	case def.Ended:
 		return []issue{{Reason: "the mirror is failing over; to finish that, run brolga mirror failover NAME again"}}, true
 	}
+
+	// The groups are only checked here. synchronize stores their offsets once nothing else is in the way.
 	p.warnings = nil
 	waiting, permanent := p.syncGroups(true)
 	switch {
 	case permanent:
+
 		return waiting, true
 	case p.request.DryRun && p.request.PlanOnly:
+		// A plan needs a snapshot, but does not wait for the source to become quiet.
 		s, found := p.observe(def, v)
 		if s == nil {
 			return found, false
@@ -141,6 +155,7 @@ func (p *promotion) syncGroups(dryRun bool) (obstacles []issue, permanent bool) 
 // stateObstacles returns the obstacles that waiting cannot remove.
 func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []issue {
 	obstacles := slices.DeleteFunc(slices.Clone(unsynced), func(i issue) bool { return !isConflict(i) })
+
 	othersRemain := false
 	for t, mt := range image.MirrorTopics(p.name) {
 		if !p.only.selects(t.Name) {
@@ -149,6 +164,7 @@ func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []is
 			obstacles = append(obstacles, issue{Topic: t.Name, Reason: reason})
 		}
 	}
+
 	if othersRemain && slices.Contains(p.names, metadata.SchemasTopic) && image.MirrorState(metadata.SchemasTopic).Copy() {
 		obstacles = append(obstacles, topicIssue(metadata.SchemasTopic,
 			"it must be promoted last, because the producers of the mirror's other topics may still register schemas in the source; "+
@@ -171,16 +187,19 @@ func (p *promotion) outgrown(v *view) (obstacles []issue) {
 	return obstacles
 }
 
-// observe takes a snapshot, restarts the quiet period if the source has changed, and returns the obstacles in the source.
+// observe takes a snapshot, restarts the quiet period if the source has changed, and returns the obstacles in the source. The snapshot
+// is nil if some of the source could not be read.
 func (p *promotion) observe(def *metadata.Mirror, v *view) (*snapshot, []issue) {
 	s, err := p.read(p.source, v, scope{topics: p.only, stable: true})
 	if err != nil {
 		return nil, failedTo("read from the source", err)
 	}
+
 	if unread := s.unread(); len(unread) > 0 {
 		p.source.next++ // its metadata may be stale
 		return nil, append(unread, s.consumers()...)
 	}
+
 	changes := slices.Concat(s.growthSince(p.quiet), s.commitsSince(p.quiet))
 	if p.quiet == nil || len(changes) > 0 || len(s.topics) != len(p.quiet.topics) || p.quiet.obsolete(p.m.image.Load(), def, s) {
 		p.quiet, p.changes = s, changes
@@ -199,19 +218,25 @@ func (p *promotion) unsettled(s *snapshot) []issue {
 	return []issue{topicIssue("", "the source has not yet been unchanged for %v", p.m.o.Config.Quiet)}
 }
 
+// synchronize returns obstacles unless the source is quiet and the topics in copying equal it. Except in a dry run, it then stores the
+// final offsets and reads the source once more. waiting are the obstacles that the request's groups have.
 func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string, waiting []issue) []issue {
 	s, obstacles := p.observe(def, v)
 	if s == nil {
 		return obstacles
 	}
+
+	// Every leader must pass a continuity check that began during this promotion.
 	r := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, CheckedWithin: p.m.o.Sched.Since(p.began)})
 	reached, lagging := p.quiet.reached(def, r)
 	if obstacles = slices.Concat(obstacles, p.unsettled(s), lagging, waiting); len(obstacles) > 0 {
 		return obstacles
 	}
+
 	if !slices.Equal(sortedKeys(reached), copying) || !slices.Equal(sortedKeys(s.topics), copying) {
 		return []issue{{Reason: "the selected topics are changing"}}
 	}
+
 	p.ends = map[string][]int64{}
 	for _, name := range copying {
 		p.ends[name] = s.topics[name].endOffsets()
@@ -219,24 +244,30 @@ func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string,
 			obstacles = append(obstacles, issue{Topic: name, Reason: reason})
 		}
 	}
+
 	if len(obstacles) == 0 {
 		obstacles = p.outdated(s, def, v)
 	}
 	if len(obstacles) > 0 || p.request.DryRun {
 		return obstacles
 	}
+
 	stored := p.store(s, reached, true)
 	p.warnings = append(p.warnings, stored.skipped...)
 	if len(stored.failed) > 0 {
 		return stored.failed
 	}
+
 	if obstacles, _ = p.syncGroups(false); len(obstacles) > 0 {
 		return obstacles
 	}
+
 	if err := cmp.Or(p.recordSnapshot(s, reached, false), p.copySchemaIDs(p.source)); err != nil {
 		return failedTo("record the final state", err)
 	}
+	// The reports are not needed. The request makes the leaders apply the log starts that have just been recorded.
 	p.m.gather(PeerRequest{MetadataOffset: p.m.image.Load().EndOffset(), FollowStarts: true})
+
 	// Storing takes time, in which a forgotten client may have returned.
 	if s, obstacles = p.observe(def, v); len(obstacles) > 0 {
 		return obstacles
@@ -244,11 +275,13 @@ func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string,
 	return p.unsettled(s)
 }
 
-// differs returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "".
+// differs returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "". It may lower
+// source.starts, and add warnings about records that have expired only here.
 func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, v *view, r *reports) string {
 	if t.PartitionCount() != len(source.ends) || t.PartitionCount() != len(source.starts) {
 		return "its partitions are changing"
 	}
+
 	for i, end := range source.ends {
 		switch local := r.partitions[partitionID{t.ID, end.number}]; {
 		case local.Corrupt:
@@ -266,7 +299,7 @@ func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, v *view, r
 			p.warnings = append(p.warnings,
 				topicIssue(t.Name, "partition %d: offsets %d to %d have expired here, but not yet in the source", i, source.starts[i], local.Start-1))
 		default:
-			source.starts[i] = min(source.starts[i], local.SourceStart)
+			source.starts[i] = min(source.starts[i], local.SourceStart) // records are deleted only if two responses agree
 		}
 	}
 	return ""
@@ -276,10 +309,11 @@ func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, v *view, r
 // applied an older one, for example while it was paused.
 func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset int64) error {
 	configs := p.m.image.Load().Config(metadata.TopicResource, name.topic)
-	retention := config.ResolveTopic(configs, func(string) (string, bool) { return "", false })
+	retention := config.ResolveTopic(configs, func(string) (string, bool) { return "", false }) // a copy sets all these configs itself
 	if retention.Delete && retention.RetentionBytes >= 0 {
-		return nil
+		return nil // retention by size may delete a record of any age
 	}
+
 	t := &task{partitionName: name, sourceID: source.id, source: source.partitions[name.number], configs: configs}
 	h, err := p.source.header(t, offset)
 	// After a gap, the batch is a later one that says nothing about the age.
@@ -295,6 +329,7 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 // its controller keeps serving the end offsets that it had.
 func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue {
 	image := p.m.image.Load()
+
 	agrees := func(_ int, l *link) error {
 		other, err := l.metadata(nil)
 		if err != nil {
@@ -309,10 +344,11 @@ func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue
 		}
 		return nil
 	}
+
 	together := max(1, int(p.m.o.Config.ResponseBytes)/(2*v.bytes+1)) // every broker sends all the metadata
 	for addresses := range slices.Chunk(v.addresses, together) {
 		if err := cmp.Or(p.source.withEach(addresses, agrees)...); err != nil {
-			p.source.next++
+			p.source.next++ // the next attempt starts from another broker's metadata
 			p.quiet = nil
 			return failedTo("confirm the end offsets", err)
 		}
@@ -322,12 +358,15 @@ func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue
 
 // stop makes the checked topics writable, the registry's last.
 func (p *promotion) stop(r result) (result, error) {
+	// The second step names all topics again, so that it also waits for all of them.
 	steps := [][]string{p.names}
 	if i := slices.Index(p.names, metadata.SchemasTopic); i >= 0 && len(p.names) > 1 {
 		steps = [][]string{slices.Delete(slices.Clone(p.names), i, i+1), p.names}
 	}
+
 	began, defaults := p.m.o.Sched.Now(), p.m.TopicDefaults()
 	r.Warnings = append(r.Warnings, keptDefaults(p.m.image.Load(), p.names, defaults)...)
+
 	for _, names := range steps {
 		stop := controller.MirrorStop{MirrorSelection: controller.MirrorSelection{Mirror: p.name, Topics: names}, Ends: p.ends}
 		stop.Defaults = defaults
@@ -339,9 +378,11 @@ func (p *promotion) stop(r result) (result, error) {
 			break
 		}
 	}
+
 	if !r.Done && p.m.ctx.Err() != nil {
 		return result{}, errClosed
 	}
+
 	r.Stopped = p.m.gatherAfter(&p.request).describeTopics(p.name, p.only, true)
 	r.Stopped = slices.DeleteFunc(r.Stopped, func(t adminapi.MirrorTopic) bool { return t.StoppedMs == 0 })
 	for i := range r.Stopped {
@@ -360,6 +401,7 @@ func (s *snapshot) unread() (issues []issue) {
 			issues = append(issues, issue{Topic: name, Reason: textOf(err)})
 		}
 	}
+
 	for _, g := range s.groups {
 		switch {
 		case errors.Is(g.err, wire.GroupAuthorizationFailed) && !slices.Contains(s.copied, g): // listed only thanks to a cluster ACL
@@ -378,12 +420,14 @@ func (s *snapshot) commitsSince(older *snapshot) (issues []issue) {
 	if older == nil {
 		return nil
 	}
+
 	before, now := older.offsetsByGroup(), s.offsetsByGroup()
 	both := maps.Clone(before)
 	maps.Copy(both, now)
 	same := func(a, b group.MirroredOffset) bool {
 		return a.Topic == b.Topic && a.Partition == b.Partition && a.Offset == b.Offset
 	}
+
 	for _, name := range sortedKeys(both) {
 		if !slices.EqualFunc(before[name], now[name], same) {
 			issues = append(issues, issue{Group: name, Reason: "the group is still committing offsets in the source; stop it"})

@@ -29,6 +29,7 @@ func (c *client) reversible(image *metadata.Image, names []string) (candidates [
 		if t == nil || (mt.Mirror == c.name && mt.State.Copy()) {
 			continue
 		}
+
 		switch origin, err := c.origin(name); {
 		case adminapi.IsUnsupported(err):
 			return nil, nil, wire.Errorf(wire.InvalidRequest, "A reverse mirror needs a brolga source that has mirrored this cluster. "+
@@ -58,7 +59,8 @@ func stoppedLater(image *metadata.Image, t *metadata.Topic, origin *adminapi.Mir
 	return local.StopOffset > stop
 }
 
-// stopOf returns where the other cluster's copy of a partition ends, and how many transactions it aborted.
+// stopOf returns where the other cluster's copy of a partition ends, and how many transactions it aborted. Both are 0 for a partition
+// without a stop offset.
 func stopOf(origin *adminapi.MirrorTopic, number int32) (offset, aborted int64) {
 	if int(number) >= len(origin.Partitions) || origin.Partitions[number].StopOffset == nil {
 		return 0, 0
@@ -81,6 +83,7 @@ func (o *operation) reverse(names []string) ([]issue, error) {
 	if err != nil || len(candidates) == 0 {
 		return rejected, err
 	}
+
 	selection := controller.MirrorSelection{Mirror: o.name}
 	for i := range candidates {
 		selection.Topics = append(selection.Topics, candidates[i].Topic)
@@ -88,12 +91,15 @@ func (o *operation) reverse(names []string) ([]issue, error) {
 	if err := o.m.published(o.m.o.Controller.BeginReverse(selection)); err != nil {
 		return nil, err
 	}
+
+	// A topic stays among the candidates until it has been reversed or rejected for good.
 	waiting, err := o.retry(func() (waiting []issue, _ bool) {
 		candidates = slices.DeleteFunc(candidates, func(origin adminapi.MirrorTopic) bool {
 			obstacles, permanent := o.source.compareEnds(&origin, false)
 			if len(obstacles) == 0 {
 				obstacles, permanent = o.finishReverse(&origin)
 			}
+
 			if permanent {
 				rejected = append(rejected, obstacles...)
 			} else {
@@ -106,7 +112,8 @@ func (o *operation) reverse(names []string) ([]issue, error) {
 	return append(rejected, waiting...), err
 }
 
-// compareEnds returns an obstacle for each range of records that only one cluster has. permanent is set if the list is final.
+// compareEnds returns an obstacle for each range of records that only one cluster has. permanent is set if the list is final. In a dry
+// run, the topic need not be reversing yet.
 func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacles []issue, permanent bool) {
 	r := c.m.gather(PeerRequest{Topic: origin.Topic})
 	t, mt := localTopic(r.image, origin.Topic)
@@ -114,9 +121,11 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 		(!dryRun && mt.State != metadata.MirrorReversing && mt.State != metadata.Mirroring) {
 		return []issue{topicIssue(origin.Topic, "it has been deleted or changed by another command; run the command again")}, true
 	}
+
 	if mt.State == metadata.Mirroring {
 		return nil, false // an attempt with an unknown outcome has succeeded
 	}
+
 	add := func(format string, args ...any) { obstacles = append(obstacles, topicIssue(t.Name, format, args...)) }
 	permanent = true
 	for number := range t.Partitions() {
@@ -126,10 +135,12 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 			permanent = false
 			continue
 		}
+
 		if p.OpenTransactions > 0 {
 			add("partition %d has an open transaction at offset %d; run the command again when it has ended", number, p.Stable)
 			permanent = false
 		}
+
 		stop, aborted := stopOf(origin, number)
 		switch {
 		case p.End > stop:
@@ -137,6 +148,8 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 		case p.End < stop:
 			add("partition %d ends at offset %d, but the other cluster had copied it up to %d; "+recopyAdvice, number, p.End, stop)
 		}
+
+		// Transactions that the failover aborted may have committed here afterwards, although they began below the stop offset.
 		if p.End <= stop || aborted == 0 {
 			continue
 		}
@@ -159,12 +172,15 @@ func (c *client) abortedAt(p partitionName, offset int64) (aborted []wire.FetchR
 	if err != nil {
 		return nil, err
 	}
+
 	s := v.topic(p.topic)
 	if int(p.number) >= len(s.partitions) {
 		return nil, errNotListed
 	}
+
 	t := &task{partitionName: p, sourceID: s.id, source: s.partitions[p.number]}
 	err = c.with(t.source.address, func(l *link) error {
+		// Only the list of aborted transactions is of interest, so the fetch asks for one byte.
 		req := l.newFetch(true, 1)
 		req.IsolationLevel = 1 // read_committed
 		req.add(t, offset, 1)
@@ -174,6 +190,7 @@ func (c *client) abortedAt(p partitionName, offset int64) (aborted []wire.FetchR
 		}
 		return err
 	})
+
 	return slices.DeleteFunc(aborted, func(txn wire.FetchResponseAbortedTransaction) bool { return txn.FirstOffset >= offset }), err
 }
 
@@ -182,8 +199,10 @@ func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []iss
 	image, name := o.m.image.Load(), origin.Topic
 	t, mt := localTopic(image, name)
 	if mt.State == metadata.Mirroring {
-		return nil, false
+		return nil, false // an earlier attempt has succeeded
 	}
+
+	// Each broker checks the partitions that it leads, so the counts add up unless one has failed or a leader has changed.
 	var failure error
 	compared := 0
 	for _, r := range o.m.broadcast(image, PeerRequest{Mirror: o.name, MetadataOffset: image.EndOffset(), Compare: name}) {
@@ -195,6 +214,8 @@ func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []iss
 	if t == nil || compared != t.PartitionCount() {
 		return []issue{topicIssue(name, "the continuity check is incomplete: %s", cmp.Or(textOf(failure), "a leader has changed"))}, false
 	}
+
+	// The ID is read after the configs, so that they cannot be those of a re-created topic.
 	configs := o.source.configs([]string{name})[name]
 	v, err := o.source.metadata([]string{name})
 	if err == nil {
@@ -208,6 +229,7 @@ func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []iss
 		q.StoppedMs = origin.StoppedMs
 		err = o.m.applied(o.m.o.Controller.FinishReverse(q))
 	}
+
 	if err != nil {
 		return []issue{{Topic: name, Reason: textOf(err)}}, errors.Is(err, wire.PolicyViolation)
 	}
@@ -221,6 +243,7 @@ func (m *Manager) compareTopic(mirror, name string) (resp PeerResponse, _ error)
 	if image.Mirror(mirror) == nil || mt.Mirror != mirror || mt.State != metadata.MirrorReversing {
 		return resp, replica.ErrNotMirroring
 	}
+
 	source := m.newClient(identityOf(image.Mirror(mirror)))
 	defer source.close()
 	v, err := source.metadata([]string{name})
@@ -231,9 +254,11 @@ func (m *Manager) compareTopic(mirror, name string) (resp PeerResponse, _ error)
 	if s.err != nil {
 		return resp, s.err
 	}
+
 	if len(s.partitions) < t.PartitionCount() {
 		return PeerResponse{Diverged: "it has more partitions than in the other cluster"}, nil
 	}
+
 	byLeader := map[string][]*task{}
 	for number, p := range t.Partitions() {
 		if p.Leader != m.o.BrokerID {
@@ -245,11 +270,13 @@ func (m *Manager) compareTopic(mirror, name string) (resp PeerResponse, _ error)
 		}
 		byLeader[task.source.address] = append(byLeader[task.source.address], task)
 	}
+
 	for _, address := range sortedKeys(byLeader) {
 		err := source.with(address, func(l *link) error {
 			_, err := l.compare(byLeader[address])
 			return err
 		})
+
 		for _, task := range byLeader[address] {
 			switch err := cmp.Or(err, task.err); {
 			case isFatal(err):

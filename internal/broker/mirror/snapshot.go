@@ -67,15 +67,19 @@ func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error)
 	if err != nil {
 		return nil, err
 	}
+
 	s := &snapshot{
 		stamp: wire.MirrorStamp{Version: def.Version, Snapshot: c.snapshots.Add(1)}, began: c.m.o.Sched.Now(), beganMs: c.m.o.Sched.WallMs(),
 		metadataOffset: image.EndOffset(), topics: map[string]*topicSnapshot{},
 	}
+
+	// The order of the reads matters. See snapshot.
 	names := source.matching(image, def, v, sc.topics)
 	starts := source.offsets(v, names, logStart)
 	if err := c.readGroups(source, def, v, names, sc, s); err != nil {
 		return nil, err
 	}
+
 	after, err := source.metadata(nil) // output may have gone to new topics and partitions
 	if err != nil {
 		return nil, err
@@ -84,20 +88,24 @@ func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error)
 	if sc.group != "" {
 		names = slices.DeleteFunc(names, func(name string) bool { return !s.groups[0].hasOffsets(name) })
 	}
+
 	ends := source.offsets(after, names, logEnd)
 	watermarks := source.offsets(after, names, highWatermark)
 	for _, name := range names {
 		now, before := after.topic(name), v.topic(name)
 		t := &topicSnapshot{id: now.id, ends: ends[name], watermarks: watermarks[name]}
 		t.err = cmp.Or(now.err, firstError(starts[name]), firstError(t.ends), firstError(t.watermarks))
+
 		if t.err == nil && before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions)) {
 			t.err = errRecreated
 		}
+
 		local, mt := localTopic(image, name)
 		t.copyID = mt.ID
 		if t.err == nil && mt.Mirror == c.name {
 			t.err = now.continues(local, mt) // stale metadata may lack partitions
 		}
+
 		for i, q := range starts[name] {
 			if t.err == nil && (i >= len(t.ends) || q.offset > t.ends[i].offset) {
 				t.err = fmt.Errorf("%w: partition %d starts after its end", errMalformed, i)
@@ -106,6 +114,7 @@ func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error)
 		}
 		s.topics[name] = t
 	}
+
 	s.ended = c.m.o.Sched.Now()
 	return s, nil
 }
@@ -121,6 +130,7 @@ func (c *coordinator) knownGroups(shareGroups []string, final bool) (names []str
 	if !final {
 		return names, nil
 	}
+
 	for _, r := range c.m.broadcast(c.m.image.Load(), PeerRequest{Mirror: c.name, Groups: true}) {
 		if r.err != nil {
 			return nil, fmt.Errorf("failed to list the copied groups on broker %d of this cluster: %w", r.broker, r.err)
@@ -130,6 +140,7 @@ func (c *coordinator) knownGroups(shareGroups []string, final bool) (names []str
 	return names, nil
 }
 
+// readGroups sets s.groups and s.copied. topics are the sorted names of the topics that the scope selects.
 func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, topics []string, sc scope, s *snapshot) (err error) {
 	expected := []string{sc.group}
 	if sc.group == "" {
@@ -138,26 +149,33 @@ func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, 
 		}
 		expected = slices.DeleteFunc(expected, func(name string) bool { return !source.copiesGroup(def, name) })
 	}
+
+	// The source does not list the groups of an offline coordinator, so the final offsets could miss some.
 	if sc.stable && sc.group == "" && v.topic(metadata.OffsetsTopic).offline() {
 		return errors.New("some of its groups have no coordinator")
 	}
+
 	if s.groups, err = source.listGroups(v.addresses, expected); err != nil {
 		return err
 	}
 	s.groups = slices.DeleteFunc(s.groups, func(g *sourceGroup) bool { return sc.group != "" && g.name != sc.group })
+
 	wanted := func(name string) bool { return source.copiesGroup(def, name) }
 	if sc.stable {
 		source.readStableGroups(s.groups, wanted, v, topics)
 	} else {
 		source.readGroups(s.groups, wanted, false, nil)
 	}
+
 	for _, g := range s.groups {
 		slices.SortFunc(g.offsets, func(a, b group.MirroredOffset) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
+
 		if sc.stable && g.unlisted && g.err == nil && len(g.offsets) > 0 { // without its type, its members are unknown
 			g.err = errors.New("its coordinator in the source is changing")
 		}
+
 		if source.copiesGroup(def, g.name) {
 			s.copied = append(s.copied, g)
 		}
@@ -188,15 +206,17 @@ func (s *snapshot) flawed(image *metadata.Image, def *metadata.Mirror) bool {
 // obsolete reports whether a newer snapshot shows that the copy can never reach this one. Lag is no reason to replace it.
 func (s *snapshot) obsolete(image *metadata.Image, def *metadata.Mirror, newer *snapshot) bool {
 	for name, t := range s.topics {
+
 		switch now := newer.topics[name]; {
 		case !awaits(image, def, name):
 		case t.err != nil || now == nil || t.outlived(image):
 			return true
-		case now.err != nil:
+		case now.err != nil: // the newer snapshot says nothing about the topic
 		case now.id != t.id || len(now.ends) < len(t.ends):
 			return true
 		default:
 			for i, end := range t.ends {
+				// The copy cannot reach an end that the source has lost.
 				if now.ends[i].epoch < end.epoch || now.ends[i].offset < end.offset {
 					return true
 				}
@@ -206,7 +226,8 @@ func (s *snapshot) obsolete(image *metadata.Image, def *metadata.Mirror, newer *
 	return false
 }
 
-// reached returns the local topics that have caught up with the snapshot, and an obstacle for each that it still waits for.
+// reached returns the local topics that have caught up with the snapshot, and an obstacle for each that it still waits for. It may
+// correct the snapshot, as waitsFor does.
 func (s *snapshot) reached(def *metadata.Mirror, r *reports) (topics map[string]*metadata.Topic, obstacles []issue) {
 	topics = map[string]*metadata.Topic{}
 	for _, name := range sortedKeys(s.topics) {
@@ -222,7 +243,8 @@ func (s *snapshot) reached(def *metadata.Mirror, r *reports) (topics map[string]
 	return topics, obstacles
 }
 
-// waitsFor returns the reason why a topic has not reached the snapshot, or "".
+// waitsFor returns the reason why a topic has not reached the snapshot, or "". It corrects the snapshot from the leaders' reports: it
+// replaces the ends that were read in an older source epoch, and lowers the log starts.
 func (s *snapshot) waitsFor(name string, r *reports) string {
 	source := s.topics[name]
 	t, mt := localTopic(r.image, name)
@@ -238,6 +260,7 @@ func (s *snapshot) waitsFor(name string, r *reports) string {
 	case !mt.SourceID.IsZero() && mt.SourceID != source.id:
 		return textOf(errRecreated)
 	}
+
 	for i, end := range source.ends {
 		p := r.partitions[partitionID{t.ID, end.number}]
 		confirmed := r.confirms(p, s.ended)
@@ -245,7 +268,7 @@ func (s *snapshot) waitsFor(name string, r *reports) string {
 			end.offset, end.epoch = p.SourceEnd, p.SourceEpoch
 		}
 		if confirmed && p.SourceEnd < end.offset && p.HighWatermark >= p.SourceEnd {
-			return unreplicated(end.number, p.SourceEnd, end.offset)
+			return unreplicated(end.number, p.SourceEnd, end.offset) // everything that can be fetched has been copied
 		}
 		if reason := behind(p, end.number, end.offset); reason != "" {
 			return reason
@@ -253,6 +276,7 @@ func (s *snapshot) waitsFor(name string, r *reports) string {
 		if !confirmed || p.SourceEpoch != end.epoch {
 			return fmt.Sprintf("partition %d: %s", end.number, cmp.Or(p.Error, "waiting for the next response from the source"))
 		}
+
 		if i < len(source.starts) { // records are deleted only if two responses agree
 			source.starts[i] = min(source.starts[i], p.SourceStart)
 		}
@@ -280,6 +304,7 @@ func unreplicated(number int32, watermark, end int64) string {
 	return fmt.Sprintf("partition %d: offsets %d to %d %s", number, watermark, end-1, notReplicated)
 }
 
+// notReplicated ends the reason that unreplicated returns. mirrorLosses recognizes such issues by it.
 const notReplicated = "have not been replicated in the source, so they cannot be copied; bring its followers back in sync"
 
 // unreplicatedSince returns an issue for each topic with records that the source had in an older snapshot, which may be nil, and has
@@ -379,6 +404,7 @@ func (c *coordinator) store(s *snapshot, topics map[string]*metadata.Topic, fina
 		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: s.stamp, Final: final, Share: g.shares()}, offsets)
 		return err
 	})
+
 	for i, g := range s.copied {
 		switch {
 		case errors.Is(g.err, wire.GroupAuthorizationFailed) && !final: // it has been withdrawn from the mirror's principal
@@ -394,6 +420,8 @@ func (c *coordinator) store(s *snapshot, topics map[string]*metadata.Topic, fina
 	return result
 }
 
+// storeGroup sends a group's offsets to its coordinator, in as many requests as their size needs. q has the other arguments. skipped
+// is the first reason that the coordinator has given for not storing some.
 func (c *coordinator) storeGroup(q group.MirroredOffsets, offsets []group.MirroredOffset) (skipped string, _ error) {
 	const offsetBytes = 192 // an upper bound for the JSON of an offset without its topic and metadata
 	for len(offsets) > 0 {
@@ -401,12 +429,14 @@ func (c *coordinator) storeGroup(q group.MirroredOffsets, offsets []group.Mirror
 		for size := 0; n < len(offsets) && size < adminapi.MaxArgumentBytes/4; n++ {
 			size += offsetBytes + len(offsets[n].Topic) + 2*len(offsets[n].Metadata)
 		}
+
 		q.Offsets, offsets = offsets[:n], offsets[n:]
 		resp, err := c.sendOffsets(q)
 		// A new __consumer_offsets partition needs a moment to load.
 		for tries := 0; errors.Is(err, wire.CoordinatorLoadInProgress) && tries < 3 && c.m.o.Sched.Sleep(c.ctx, pollInterval); tries++ {
 			resp, err = c.sendOffsets(q)
 		}
+
 		if err != nil {
 			return "", err
 		}
@@ -415,11 +445,14 @@ func (c *coordinator) storeGroup(q group.MirroredOffsets, offsets []group.Mirror
 	return skipped, nil
 }
 
+// sendOffsets sends one request to the group's coordinator. It first creates the internal topics that the coordinator needs, which
+// do not exist in a cluster that has had no groups yet.
 func (c *coordinator) sendOffsets(q group.MirroredOffsets) (PeerResponse, error) {
 	needed := []string{metadata.OffsetsTopic}
 	if q.Share {
 		needed = append(needed, metadata.ShareStateTopic)
 	}
+
 	for _, name := range needed {
 		exists := func(image *metadata.Image) bool { return image.TopicByName(name) != nil }
 		if exists(c.m.image.Load()) {
@@ -429,6 +462,7 @@ func (c *coordinator) sendOffsets(q group.MirroredOffsets) (PeerResponse, error)
 			return PeerResponse{}, fmt.Errorf("failed to create %s: %w", name, cmp.Or[error](err, wire.RequestTimedOut))
 		}
 	}
+
 	image := c.m.image.Load()
 	t, number := image.TopicByName(metadata.OffsetsTopic), c.m.o.Groups.PartitionFor(q.Group)
 	if t == nil || int(number) >= t.PartitionCount() || t.Partition(number).Leader < 0 {

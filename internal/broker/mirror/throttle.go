@@ -11,6 +11,7 @@ import (
 )
 
 const (
+	// throttleWindow is the period over which the rate is measured. A throttled fetch asks for at most that much data.
 	throttleWindow = 250 * time.Millisecond
 	// grantLife is how long a share from the coordinator applies.
 	grantLife = 5 * time.Second
@@ -24,7 +25,7 @@ type throttle struct {
 	limiter *ratelimit.Limiter
 
 	mu   sync.Mutex
-	rate int64
+	rate int64 // of the whole mirror, in bytes per second; 0 means no limit
 	// fallback is the broker's share of the partitions, which applies without a recent grant.
 	fallback, granted    float64
 	grantedAt, limitedAt time.Time
@@ -55,12 +56,14 @@ func (t *throttle) admit(maxBytes int32) (time.Duration, int32) {
 		t.limiter.SetRate(ratelimit.Unlimited)
 		return 0, maxBytes
 	}
+
 	share := t.fallback
 	if t.sched.Since(t.grantedAt) < grantLife {
 		share = t.granted
 	}
 	rate := float64(t.rate) * share
 	t.limiter.SetRate(rate)
+
 	delay := t.limiter.Delay()
 	if delay > 0 {
 		t.limitedAt = t.sched.Now()
@@ -90,11 +93,15 @@ func divide(demands []float64) []float64 {
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(demands[a], demands[b]) })
+
+	// The smallest demands are served first, so that what they leave of an equal share goes to the larger ones.
 	left := 1 - idleShare
 	for served, i := range order {
 		shares[i] = min(demands[i], left/(n-float64(served)))
 		left -= shares[i]
 	}
+
+	// The rest is divided equally.
 	for i := range shares {
 		shares[i] += (left + idleShare) / n
 	}

@@ -24,6 +24,7 @@ func (m *Manager) newCollector() *gc.Collector {
 	})
 }
 
+// updateStorage commits the state of garbage collection.
 func (m *Manager) updateStorage(_ context.Context, next metadata.Storage) error {
 	resp, err := m.o.Controller.UpdateStorage(&wire.UpdateStorageRequest{
 		BrokerId: m.o.BrokerID, BrokerEpoch: m.o.BrokerEpoch(), State: next.Record(),
@@ -57,10 +58,12 @@ func (m *Manager) collect() {
 	m.mu.Lock()
 	before := m.coordinatesLocked()
 	m.mu.Unlock()
+
 	if before {
 		_ = m.identity.renew(m.ctx) // the next step tries again, and the collector reports a store that fails
 	}
 	delay := m.collector.Step(m.ctx)
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.collecting = before || m.coordinatesLocked(); m.collecting {
@@ -70,6 +73,7 @@ func (m *Manager) collect() {
 
 // retryCollectionLocked repeats a garbage collection that has found a problem, so that its report does not outlast the cause.
 func (m *Manager) retryCollectionLocked() {
+	// Stop fails if the timer has already fired. A step is then running or about to, and a second one must not overlap it.
 	if m.collector.Retry() && m.collectTimer != nil && m.collectTimer.Stop() {
 		m.afterLocked(&m.collectTimer, time.Second, m.collect) // more repairs may follow
 	}
@@ -90,12 +94,14 @@ func (m *Manager) Claim() error {
 		return wire.Errorf(wire.InvalidRequest,
 			"Garbage collection does not run while the cluster depends on the backup from which it was restored.")
 	}
+
 	switch err := m.collector.Claim(objstore.WithRetries(m.ctx)); {
 	case errors.Is(err, gc.ErrNotCoordinator):
 		return wire.Errorf(wire.NotCoordinator, "This broker is not the storage coordinator.")
 	case err != nil:
 		return wire.Errorf(wire.KafkaStorageError, "Failed to claim the store: %v.", err)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.retryCollectionLocked()

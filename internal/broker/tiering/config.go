@@ -50,6 +50,7 @@ func ConfigOf(e *config.Effective) Config {
 	window := func(key string) time.Duration {
 		return time.Duration(min(number(key+".num")*number(key+".size.seconds"), maxDurationMs/1000)) * time.Second
 	}
+
 	c := Config{
 		Interval: defaultInterval, RollInterval: ms("log.retention.check.interval.ms"),
 		Uploads: int(number(prefix + "copier.thread.pool.size")), Expirations: int(number(prefix + "expiration.thread.pool.size")),
@@ -58,8 +59,10 @@ func ConfigOf(e *config.Effective) Config {
 		URL: e.Static.String("storage.url"), CacheBytes: number("storage.cache.bytes"), CollectInterval: ms("storage.gc.interval.ms"),
 		Backoff: ms(prefix + "task.retry.backoff.ms"), BackoffMax: ms(prefix + "task.retry.backoff.max.ms"),
 	}
+
 	jitter, _ := e.Lookup(prefix + "task.retry.jitter")
-	c.Jitter, _ = strconv.ParseFloat(jitter, 64)
+	c.Jitter, _ = strconv.ParseFloat(jitter, 64) // validated as well
+	// Kafka's default for this setting does not apply. See defaultInterval.
 	if e.Static.IsSet(prefix + "task.interval.ms") {
 		c.Interval = ms(prefix + "task.interval.ms")
 	}
@@ -88,6 +91,7 @@ type policy struct {
 
 type limits struct{ ms, bytes int64 }
 
+// policyOf resolves the settings of a topic.
 func policyOf(t *config.TopicSettings) policy {
 	resolve := func(value, reference, referenced int64) int64 {
 		if value == reference {
@@ -95,12 +99,16 @@ func policyOf(t *config.TopicSettings) policy {
 		}
 		return value
 	}
+
 	p := policy{total: limits{-1, -1}, copyDisabled: t.RemoteCopyDisable}
 	if t.Delete {
 		p.total = limits{t.RetentionMs, t.RetentionBytes}
 	}
+
+	// A local retention of -2 stands for the total retention, and a copy lag of -1 for the local retention.
 	p.local = limits{resolve(t.LocalRetentionMs, -2, t.RetentionMs), resolve(t.LocalRetentionBytes, -2, t.RetentionBytes)}
 	p.copyLag = limits{resolve(t.RemoteCopyLagMs, -1, p.local.ms), resolve(t.RemoteCopyLagBytes, -1, p.local.bytes)}
+
 	if p.copyDisabled { // local retention does not apply to a read-only remote log (KIP-950)
 		p.local = limits{-1, -1}
 	}

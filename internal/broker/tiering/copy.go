@@ -37,6 +37,7 @@ func (m *Manager) copiesLocked() bool {
 	if r := m.image.Restore(); r.Lazy || (!r.NeedsSource() && r.HoldID.IsZero()) {
 		return false
 	}
+
 	if id, ok := m.image.StorageCoordinator(); ok {
 		return id == m.o.BrokerID
 	}
@@ -66,6 +67,7 @@ func (m *Manager) runCopier() {
 	if !copies {
 		return
 	}
+
 	var err error
 	if r := image.Restore(); r.NeedsSource() {
 		err = m.copySource(image)
@@ -76,6 +78,7 @@ func (m *Manager) runCopier() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c, delay := &m.copier, m.config.Interval
+
 	if err == nil || errors.Is(err, errNotCopied) || m.ctx.Err() != nil {
 		c.failures, c.err = 0, nil
 	} else {
@@ -107,6 +110,8 @@ func (m *Manager) copySource(image *metadata.Image) error {
 		}
 	}
 	m.setCopyBytes(func(remaining *int64) { *remaining = bytes })
+
+	// Objects that an earlier attempt has stored are not copied again.
 	copied := map[remotelog.Object]bool{}
 	if keys = append(keys, restoring...); len(keys) > 0 {
 		id := image.Storage().ID
@@ -120,6 +125,8 @@ func (m *Manager) copySource(image *metadata.Image) error {
 			return err
 		}
 	}
+
+	// Damage does not stop the other copies, but fails the attempt, so that the hold is not released.
 	var damaged error
 	err := m.o.Sched.Parallel(len(keys), copyWorkers, func(i int) error {
 		err := m.copyLog(image, keys[i], copied)
@@ -134,9 +141,11 @@ func (m *Manager) copySource(image *metadata.Image) error {
 		damaged = cmp.Or(damaged, err) // the other partitions are still worth copying
 		return nil
 	})
+
 	if err = cmp.Or(err, damaged); err != nil {
 		return err
 	}
+
 	m.setCopyBytes(func(remaining *int64) { *remaining = 0 })
 	return m.changeStorage(controller.MarkSourceCopied, struct{}{})
 }
@@ -150,7 +159,8 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copi
 		left -= bytes
 		m.setCopyBytes(func(remaining *int64) { *remaining -= bytes })
 	}
-	// needed reports whether the current pointer has offsets below end. A removed pointer never comes back.
+
+	// needed reports whether the current pointer starts below end, and whether it still exists. A removed pointer never comes back.
 	needed := func(end int64) (segment, log bool, err error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -160,17 +170,21 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copi
 		now, exists := m.image.RemoteLog(key.TopicID, key.Partition)
 		return end > now.StartOffset, exists, nil
 	}
+
 	var segments []remotelog.StoredSegment
 	if _, exists, err := needed(0); err != nil || !exists {
 		done(left)
 		return err
 	}
+
 	for s, err := range m.storage.Log(id, key, pointer).StoredSegments(m.ctx) {
 		if err != nil {
 			return err
 		}
 		segments = append(segments, s)
 	}
+
+	// The newest segments go first. Once one is below the log start offset, so are all the rest.
 	for _, stored := range slices.Backward(segments) {
 		s := stored.Segment()
 		wanted, exists, err := needed(s.End)
@@ -178,11 +192,14 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copi
 			done(left)
 			return err
 		}
+
+		// Objects of later generations were uploaded by this cluster.
 		if s.Object.Generation <= generation && !copied[s.Object] {
 			if err := m.copyObject(id, stored); err != nil {
 				return err
 			}
 		}
+
 		done(s.Bytes)
 	}
 	return nil
@@ -194,6 +211,7 @@ func (m *Manager) copyObject(storageID wire.UUID, s remotelog.StoredSegment) err
 		m.o.Sched.Sleep(m.ctx, min(delay, defaultInterval))
 	}
 	m.throttle.Take(int(s.Size()))
+
 	data, err := s.Download(m.ctx)
 	if err != nil {
 		return err
@@ -216,6 +234,7 @@ func (m *Manager) releaseHold(r metadata.Restore) error {
 	if err != nil {
 		return fmt.Errorf("failed to release the hold on the backup in %s: %w", r.SourceURL, err)
 	}
+
 	if err := m.changeStorage(controller.MarkHoldReleased, struct{}{}); err != nil {
 		return err
 	}

@@ -74,6 +74,7 @@ func (m *Manager) planDownload(v *view) {
 		m.mu.Lock()
 		d := &v.p.download
 		d.remaining, d.measured = 0, true
+		// The report is repeated for a new partition epoch, and at intervals because sendReports drops it after a failure.
 		due := d.reportedEpoch != v.partitionEpoch || m.o.Sched.Since(d.reportedAt) >= reportIntervals*m.config.Interval
 		m.mu.Unlock()
 		if due {
@@ -99,6 +100,8 @@ func (m *Manager) download(v *view) (*update, error) {
 	m.mu.Lock()
 	refused := v.p.download.refused
 	m.mu.Unlock()
+
+	// Without space for the size that did not fit last time, the same records would be fetched again in vain.
 	switch {
 	case !canDownload(v):
 		return nil, errConflict
@@ -107,14 +110,18 @@ func (m *Manager) download(v *view) (*update, error) {
 	case !v.replica.Admit(0), !m.hasRoom(v, max(refused, 1)):
 		return nil, errNoSpace
 	}
+
 	prefix, remaining, err := m.remoteLog(v).Prefix(m.ctx, first, min(cfg.SegmentBytes, int64(m.o.SegmentBytes)), cfg.SegmentMs)
 	if err != nil {
 		return nil, err
 	}
+
 	bytes := 0
 	for _, run := range prefix.Batches {
 		bytes += len(run)
 	}
+
+	// The space must also suffice for what other downloads are writing. The deferred call undoes the addition in the condition.
 	defer m.prepending.Add(-int64(bytes))
 	if !m.hasRoom(v, m.prepending.Add(int64(bytes))) || !v.replica.Admit(bytes) {
 		m.mu.Lock()
@@ -122,17 +129,19 @@ func (m *Manager) download(v *view) (*update, error) {
 		v.p.download.refused = int64(bytes)
 		return nil, errNoSpace
 	}
+
 	switch err := v.replica.Prepend(prefix); {
 	case errors.Is(err, commitlog.ErrSegmentsChanged), errors.Is(err, commitlog.ErrClosed):
 		return nil, errConflict
 	case err != nil:
 		return nil, err
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v.p.download.remaining, v.p.download.measured = remaining, true
 	v.p.download.refused = 0
-	m.enqueueLocked(v.p)
+	m.enqueueLocked(v.p) // for the next segment, or the report
 	return nil, nil
 }
 
@@ -151,9 +160,11 @@ func (m *Manager) confirmDownload(v *view) (*update, error) {
 	if ok, err := v.replica.ConfirmDownload(); !ok {
 		return nil, cmp.Or(err, errConflict)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v.p.download.reportedAt, v.p.download.reportedEpoch = m.o.Sched.Now(), v.partitionEpoch
+
 	key := v.p.key
 	m.reports = append(m.reports, controller.Download{TopicID: key.TopicID, Partition: key.Partition, PartitionEpoch: v.partitionEpoch})
 	if !m.reporting {
@@ -176,14 +187,17 @@ func (m *Manager) sendReports() {
 		report := controller.DownloadReport{Partitions: m.reports[:n:n]}
 		m.reports = m.reports[n:]
 		m.mu.Unlock()
+
 		failed = m.changeStorage(controller.ReportDownloads, report) != nil
 	}
 }
 
+// changeStorage is callController for an operation without a result.
 func (m *Manager) changeStorage(operation string, arguments any) error {
 	return m.callController(operation, arguments, nil)
 }
 
+// callController runs an operation of a ChangeStorage request on the active controller.
 func (m *Manager) callController(operation string, arguments, result any) error {
 	if m.o.ChangeStorage == nil {
 		return wire.UnsupportedVersion
@@ -196,6 +210,7 @@ func (m *Manager) callController(operation string, arguments, result any) error 
 func (m *Manager) RestoreStatus() (status adminapi.RestoreStatus) {
 	image, all := m.snapshots()
 	restore := image.Restore()
+
 	for range image.SuspendedTopics() {
 		status.SuspendedTopics++
 	}
@@ -204,18 +219,22 @@ func (m *Manager) RestoreStatus() (status adminapi.RestoreStatus) {
 			status.Partitions++
 		}
 	}
+
+	// Only one problem is reported. That of the store comes first, then that of the first partition, and then the copier's.
 	var problem error
 	for i := range all {
 		s := &all[i]
 		if !s.restoring && !restore.NeedsSource() {
 			continue
 		}
+
 		if s.restoring && wantsDownload(s.topic, restore) {
 			if s.download.measured {
 				s.remote.Bytes = min(s.remote.Bytes, s.download.remaining)
 			}
 			status.DownloadBytes += s.remote.Bytes
 		}
+
 		if d := m.storage.Log(image.Storage().ID, s.key, s.remote).Damage(); d != nil {
 			s.problem = d
 		}
@@ -223,12 +242,14 @@ func (m *Manager) RestoreStatus() (status adminapi.RestoreStatus) {
 			problem = fmt.Errorf("partition %s-%d: %w", s.topic, s.key.Partition, s.problem)
 		}
 	}
+
 	if restore.NeedsSource() || !restore.HoldID.IsZero() {
 		status.SourceURL, status.BackupTimeMs, status.Lazy = restore.SourceURL, restore.BackupTimeMs, restore.Lazy
 		m.mu.Lock()
 		status.CopyBytes, problem = m.copier.remaining, cmp.Or(problem, m.copier.err)
 		m.mu.Unlock()
 	}
+
 	if _, err := m.storeFailure(); err != nil && (status.Partitions > 0 || restore.NeedsSource()) {
 		problem = err
 	}

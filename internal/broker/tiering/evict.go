@@ -12,6 +12,7 @@ func (m *Manager) evict(v *view) (*update, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	below, _ := l.evictable(&v.policy)
 	if below == 0 {
 		return nil, nil
@@ -19,16 +20,20 @@ func (m *Manager) evict(v *view) (*update, error) {
 	if len(l.segments) > maxEvictions {
 		below = min(below, l.segments[maxEvictions].Base)
 	}
+
 	if err := m.identity.verify(m.ctx, identityValidity); err != nil {
 		return nil, err
 	}
+
 	from := l.segments[0].Base
 	if err := m.remoteLog(v).Verify(m.ctx, from, below); err != nil {
 		return nil, fmt.Errorf("failed to verify the remote log: %w", err)
 	}
+
 	if err := v.replica.Evict(below); err != nil {
 		return nil, err
 	}
+
 	if v.log.Overview().Segments < len(l.segments) {
 		m.mu.Lock()
 		defer m.mu.Unlock()

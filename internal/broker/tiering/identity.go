@@ -36,11 +36,11 @@ type identifiedStore struct {
 	m *Manager
 
 	mu         sync.Mutex
-	proposal   wire.UUID // the identity that this process proposes
-	renewed    bool
-	verified   wire.UUID
+	proposal   wire.UUID // the first identity of the store, as this process proposes it
+	renewed    bool      // see renew and expire
+	verified   wire.UUID // the identity that the store had at verifiedAt
 	verifiedAt time.Time
-	wrong      failure
+	wrong      failure // set while the store lacks the identity
 }
 
 func identityPrefix(storageID wire.UUID) string { return storageID.String() + "/identity/" }
@@ -59,7 +59,7 @@ func (s *identifiedStore) exists(ctx context.Context, name string) (bool, error)
 	switch err := s.m.o.Store.Get(ctx, name, 0, make([]byte, 1)); {
 	case errors.Is(err, objstore.ErrNotFound):
 		return false, nil
-	case err != nil && !errors.Is(err, objstore.ErrShort):
+	case err != nil && !errors.Is(err, objstore.ErrShort): // an empty object exists too
 		return false, err
 	}
 	return true, nil
@@ -71,13 +71,17 @@ func (s *identifiedStore) verify(ctx context.Context, maxAge time.Duration) (err
 	if s.m.o.Store == nil || !identifies(image) {
 		return nil
 	}
+
 	id := image.Storage().StoreID
+	// The image may not have the first identity yet, although this broker has verified it.
 	s.mu.Lock()
 	recent := (s.verified == id || id.IsZero()) && s.wrong.err == nil && now.Sub(s.verifiedAt) < maxAge
 	s.mu.Unlock()
 	if recent {
 		return nil
 	}
+
+	// A cluster without an identity gives one only to a store that has its earlier data, if there is any.
 	found := true
 	if id.IsZero() {
 		if found, err = s.hasAnyData(ctx, image); found {
@@ -90,6 +94,7 @@ func (s *identifiedStore) verify(ctx context.Context, maxAge time.Duration) (err
 	if err != nil {
 		return err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if found {
@@ -138,19 +143,24 @@ func (s *identifiedStore) identify(ctx context.Context, state metadata.Storage) 
 	if err != nil {
 		return id, err
 	}
+
 	if state.StoreID.IsZero() {
 		s.mu.Lock()
 		s.proposal = cmp.Or(s.proposal, id) // many requests can arrive here at once
 		id = s.proposal
 		s.mu.Unlock()
 	}
+
+	// The object is stored first, so that the metadata never names an identity that the store lacks.
 	if err := s.m.o.Store.Put(ctx, identityName(state.ID, id), id[:]); err != nil {
 		return id, err
 	}
+
 	var result controller.StoreIdentity
 	if err := s.m.callController(controller.IdentifyStore, controller.StoreIdentity{Previous: state.StoreID, ID: id}, &result); err != nil {
 		return id, errors.New("the controller did not record the store's identity: " + err.Error())
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.renewed = true
@@ -176,14 +186,19 @@ func (s *identifiedStore) renew(ctx context.Context) error {
 	s.mu.Lock()
 	renewed := s.renewed
 	s.mu.Unlock()
+
 	state := image.Storage()
 	if renewed || !identifies(image) || state.StoreID.IsZero() {
 		return nil
 	}
+
+	// The listing goes through s, so the wrong store fails here and gets no new identity.
 	earlier, err := catalog.Objects(ctx, s, identityPrefix(state.ID))
 	if err == nil {
 		_, err = s.identify(ctx, state)
 	}
+
+	// The new identity is not in the listing, and takes one of the places.
 	slices.SortStableFunc(earlier, func(a, b objstore.Object) int { return b.Modified.Compare(a.Modified) })
 	for i := keptIdentities - 1; i < len(earlier) && err == nil; i++ {
 		if earlier[i].Name != identityName(state.ID, state.StoreID) { // other brokers may not know the new one yet
@@ -193,7 +208,7 @@ func (s *identifiedStore) renew(ctx context.Context) error {
 	return err
 }
 
-// Get implements objstore.Store.
+// Get implements objstore.Store. It reports a missing object only if the store is the cluster's.
 func (s *identifiedStore) Get(ctx context.Context, name string, off int64, buf []byte) error {
 	err := s.m.o.Store.Get(ctx, name, off, buf)
 	if !errors.Is(err, objstore.ErrNotFound) || !identifies(s.m.overlay.image.Load()) {
@@ -247,13 +262,17 @@ func (m *Manager) Adopt(q adminapi.AdoptStore) (adminapi.StoreContents, error) {
 	if !identifies(image) {
 		return result, wire.Errorf(wire.InvalidRequest, "The cluster's store has no identity. It gets one with the first tiered topic or backup.")
 	}
+
 	ctx, cancel := m.withTimeout(adminapi.RepairTimeout)
 	defer cancel()
 	ctx = objstore.WithRetries(ctx)
+
 	err := m.identity.verify(ctx, 0)
 	if result.Current = err == nil; result.Current {
 		return result, nil
 	}
+
+	// Count what this store lacks, so that the operator knows what adopting it would lose.
 	if errors.Is(err, errWrongStore) {
 		const requests = 16
 		all := roots(image)
@@ -267,7 +286,9 @@ func (m *Manager) Adopt(q adminapi.AdoptStore) (adminapi.StoreContents, error) {
 		})
 		result.Expected, result.Missing = len(all), int(missing.Load())
 	}
+
 	if err == nil && q.Apply {
+		// The operator has agreed to the number that an earlier call found.
 		if result.Missing > q.AllowedMissing {
 			return result, wire.Errorf(wire.InvalidRequest, "More objects are missing than before. Run the command again.")
 		}
@@ -276,6 +297,7 @@ func (m *Manager) Adopt(q adminapi.AdoptStore) (adminapi.StoreContents, error) {
 			m.awaitIdentity(ctx, state.StoreID)
 		}
 	}
+
 	if err != nil {
 		return result, wire.Errorf(wire.KafkaStorageError, "Failed to adopt the store: %v.", err)
 	}

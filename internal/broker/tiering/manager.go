@@ -85,7 +85,7 @@ type Manager struct {
 	uploads, expirations pool
 	throttled            sched.Timer // resumes the uploads; nil unless they are throttled
 	updates              []*update   // waiting for the sender
-	sending              bool
+	sending              bool        // the sender is running
 
 	repairing *partition // the partition of the running Repair or CopyReplica
 	searches  pool
@@ -95,11 +95,11 @@ type Manager struct {
 
 	downloads pool
 	reports   []controller.Download // waiting for sendReports
-	reporting bool
+	reporting bool                  // sendReports is running
 	copier    copier
-	probing   bool
+	probing   bool // the probes of the store have begun
 
-	collecting               bool
+	collecting               bool        // a step of the collector is running or scheduled
 	deferCollection          func() bool // may be nil; see DeferCollection
 	collectTimer, probeTimer sched.Timer
 	testing                  bool    // see testIfIdle
@@ -134,9 +134,9 @@ type partition struct {
 	// long as it has that version.
 	replaced int64
 
-	manifest summary
+	manifest summary // see expiredBefore
 	report   report
-	due      []dueMark
+	due      []dueMark // see markDue
 	download download
 
 	unsent    *upload      // the last upload, which may not have been committed; owned by the upload task
@@ -156,23 +156,28 @@ func New(o Options) *Manager {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	o.SegmentBytes = cmp.Or(o.SegmentBytes, remotelog.MaxSegmentBytes)
+
 	m := &Manager{o: o, config: o.Config(), image: metadata.Empty(), topics: map[wire.UUID]*topic{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.throttle = ratelimit.New(o.Sched.Now, float64(m.config.UploadRate), m.config.UploadWindow)
 	m.fetchThrottle = ratelimit.New(o.Sched.Now, float64(m.config.FetchRate), m.config.FetchWindow)
+
 	m.identity.m, m.overlay.open = m, o.OpenSource
 	if o.Store != nil {
 		m.overlay.own = &m.identity
 	}
 	m.overlay.apply(m.image)
+
 	counters := &o.Metrics.Storage
 	if o.Store == nil {
 		counters = new(metrics.Storage) // a broker without a store does not export them
 	}
+
 	m.storage = remotelog.New(remotelog.Options{
 		Store: &m.overlay, CacheBytes: m.config.CacheBytes, SegmentBytes: o.SegmentBytes, Throttle: m.fetchThrottle, Metrics: counters,
 		Now: m.wallTime, Rand: o.Rand, Sched: o.Sched,
 	})
+
 	m.collector = m.newCollector()
 	counters.Topics.Set(m.topicSizes)
 	return m
@@ -195,6 +200,7 @@ func (m *Manager) Close() {
 		}
 	}
 	m.mu.Unlock()
+
 	m.storage.Close()
 	m.running.Wait()
 }
@@ -217,6 +223,7 @@ func (m *Manager) random() float64 {
 	return float64(binary.BigEndian.Uint16(b[:])) / (1 << 16)
 }
 
+// wallTime returns the time of day. If the clock has a separate one, it may jump without moving the timers.
 func (m *Manager) wallTime() time.Time {
 	if wall, ok := m.o.Sched.Clock.(sched.WallClock); ok {
 		return time.UnixMilli(wall.WallMs())
@@ -242,27 +249,36 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	defer m.mu.Unlock()
 	before := m.image
 	m.image = image
+
+	// A broker without a store has nothing to do, unless the cluster was restored or has remote logs.
 	if m.o.Store == nil && image.Restore().BackupID.IsZero() && image.RemoteLogCount() == 0 && len(m.topics) == 0 {
 		return
 	}
+
 	if !m.probing && m.usesStoreLocked() {
 		m.probing = true
 		m.startLocked(m.probe)
 	}
+	// A new identity is tested at once. Here and below, a timer that cannot be stopped has already started its function.
 	if before.Storage().StoreID != image.Storage().StoreID && m.probeTimer != nil && m.probeTimer.Stop() {
 		m.startLocked(m.probe)
 	}
+
+	// A broker that restarts may come back with another store, so the storage coordinator renews the identity.
 	if m.collecting && slices.ContainsFunc(d.Brokers, func(id int32) bool { return restarts(before.Broker(id), image.Broker(id)) }) {
 		m.identity.expire()
 		if m.collectTimer != nil && m.collectTimer.Stop() {
 			m.startLocked(m.collect)
 		}
 	}
+
 	m.startCollectorLocked()
 	m.startCopierLocked()
+
 	for _, t := range d.DeletedTopics {
 		m.dropLocked(t.ID)
 	}
+
 	if slices.ContainsFunc(d.Configs, func(r metadata.Resource) bool { return r.Type == metadata.BrokerResource }) {
 		m.reconfigureLocked()
 	}
@@ -271,6 +287,7 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 			m.trackLocked(t, nil)
 		}
 	}
+
 	for _, t := range d.CreatedTopics {
 		m.trackLocked(t, nil)
 	}
@@ -282,17 +299,20 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 			m.trackLocked(t, nil)
 		}
 	}
+
 	for _, key := range d.RemoteLogs {
 		m.noteRepairLocked(before, key)
 		m.exportNewLocked(before, key)
+		// A replica of an untiered topic is tracked only while it has a pointer.
 		if t, tracked := image.TopicByID(key.TopicID), m.topics[key.TopicID]; t != nil && (tracked == nil || !tracked.tiered) {
 			m.trackLocked(t, []int32{key.Partition})
 		}
 		if p := m.partitionLocked(key); p != nil {
-			p.replaced = m.stillReplacedLocked(p)
+			p.replaced = m.stillReplacedLocked(p) // the image may now have the accepted update
 			m.enqueueLocked(p)
 		}
 	}
+
 	m.notifyLocked()
 	m.scheduleScanLocked()
 }
@@ -310,11 +330,13 @@ func (m *Manager) reconfigureLocked() {
 	m.config = m.o.Config()
 	m.throttle.SetRate(float64(m.config.UploadRate))
 	m.fetchThrottle.SetRate(float64(m.config.FetchRate))
+
 	for id, t := range m.topics {
 		t.policy = m.policyLocked(id, t)
 	}
+
 	if m.throttled != nil {
-		m.throttled.Reset(0)
+		m.throttled.Reset(0) // the delay was computed from the old rate
 	}
 	m.dispatchLocked()
 }
@@ -329,26 +351,31 @@ func (m *Manager) trackLocked(mt *metadata.Topic, numbers []int32) {
 			m.dropLocked(mt.ID)
 			return
 		}
+
 		if t == nil {
 			t = &topic{name: mt.Name, partitions: map[int32]*partition{}}
 		}
 		t.tiered = isTiered
+		// The policy is resolved last, and only if this broker turns out to host a partition.
 		defer func() {
 			if len(t.partitions) > 0 {
 				t.policy = m.policyLocked(mt.ID, t)
 			}
 		}()
 	}
+
 	if numbers == nil {
 		for number := range mt.Partitions() {
 			numbers = append(numbers, number)
 		}
 	}
+
 	for _, number := range numbers {
 		p, hosted := t.partitions[number], slices.Contains(mt.Partition(number).Replicas, m.o.BrokerID)
-		if hosted && !t.tiered {
+		if hosted && !t.tiered { // an untiered partition counts only while it has a remote log to download
 			_, hosted = m.image.RemoteLog(mt.ID, number)
 		}
+
 		switch {
 		case hosted && p == nil:
 			p = &partition{key: metadata.RemoteLogKey{TopicID: mt.ID, Partition: number}, topic: t, replaced: noVersion}
@@ -362,10 +389,12 @@ func (m *Manager) trackLocked(mt *metadata.Topic, numbers []int32) {
 			delete(t.partitions, number)
 		}
 	}
+
 	if len(t.partitions) == 0 {
 		delete(m.topics, mt.ID)
 		return
 	}
+
 	if t.counts == nil {
 		t.counts = m.o.Metrics.Topics.Get(mt.Name).Remote()
 	}
@@ -379,6 +408,7 @@ func (m *Manager) policyLocked(id wire.UUID, t *topic) policy {
 	if !t.tiered || m.image.Restore().Lazy {
 		p.local, p.copyDisabled, p.readOnly = limits{-1, -1}, true, true
 	}
+
 	if m.image.RetentionSuspended(id) || m.image.MirrorSuspendsRetention(id) {
 		p.total = limits{-1, -1}
 	}

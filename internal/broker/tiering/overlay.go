@@ -64,7 +64,7 @@ func (o *overlay) ownStore() (objstore.Store, error) {
 
 // Get implements objstore.Store.
 func (o *overlay) Get(ctx context.Context, name string, off int64, buf []byte) error {
-	own, err := o.ownStore()
+	own, err := o.ownStore() // the error does not matter if the source has the object
 	if s := o.restore(); s.NeedsSource() {
 		if object, ok := remotelog.ParseObject(o.image.Load().Storage().ID, name); ok && object.Generation <= s.SourceGeneration {
 			failure := o.getSource(ctx, object.Name(s.SourceID), off, buf)
@@ -76,17 +76,20 @@ func (o *overlay) Get(ctx context.Context, name string, off int64, buf []byte) e
 			return failure
 		}
 	}
+
 	if err != nil {
 		return err
 	}
 	return own.Get(ctx, name, off, buf)
 }
 
+// getSource reads from the backup, and says so in its errors.
 func (o *overlay) getSource(ctx context.Context, name string, off int64, buf []byte) error {
 	source, err := o.sourceStore()
 	if err == nil {
 		err = source.Get(ctx, name, off, buf)
 	}
+
 	switch url := o.restore().SourceURL; {
 	case err == nil:
 		return nil
@@ -122,6 +125,7 @@ func (o *overlay) listData(ctx context.Context, prefix string, fn func(objstore.
 		if err != nil {
 			return err
 		}
+
 		empty := true
 		err = source.List(ctx, remotelog.DataPrefix(r.SourceID), func(listed objstore.Object) error {
 			empty = false
@@ -132,6 +136,8 @@ func (o *overlay) listData(ctx context.Context, prefix string, fn func(objstore.
 			listed.Name = object.Name(o.image.Load().Storage().ID)
 			return fn(listed)
 		})
+
+		// An empty listing must not pass for the loss of every object.
 		if err == nil && empty {
 			err = fmt.Errorf("%s, from which this cluster was restored, has none of the backup's objects; check that it is mounted", r.SourceURL)
 		}
@@ -139,6 +145,7 @@ func (o *overlay) listData(ctx context.Context, prefix string, fn func(objstore.
 			return err
 		}
 	}
+
 	return o.List(ctx, prefix, fn)
 }
 

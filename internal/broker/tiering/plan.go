@@ -21,21 +21,24 @@ type layout struct {
 	dueMs int64
 }
 
-// older reports whether a timestamp is more than limitMs in the past.
+// older reports whether a timestamp is more than limitMs in the past. A negative limit is never exceeded. If the limit will be
+// exceeded later, it lowers dueMs to that time.
 func (l *layout) older(timestampMs, limitMs int64) bool {
 	if limitMs < 0 {
 		return false
 	}
+
 	if l.nowMs-timestampMs > limitMs {
 		return true
 	}
-	if timestampMs < math.MaxInt64-limitMs {
+
+	if timestampMs < math.MaxInt64-limitMs { // otherwise, the sum overflows
 		l.dueMs = min(l.dueMs, timestampMs+limitMs+1)
 	}
 	return false
 }
 
-// breaches reports whether retention removes the oldest segment, given its largest timestamp and the bytes after it.
+// breaches reports whether retention removes the oldest segment, given its largest timestamp and the bytes after it. It may lower dueMs.
 func (l *layout) breaches(limit limits, timestampMs, following int64) bool {
 	return (limit.bytes >= 0 && following >= limit.bytes) || l.older(timestampMs, limit.ms)
 }
@@ -56,6 +59,7 @@ func (l *layout) localOnly() (segments []commitlog.SegmentInfo, bytes int64) {
 	return segments, bytes
 }
 
+// active reports whether s is the active segment. s may be a copy.
 func (l *layout) active(s *commitlog.SegmentInfo) bool {
 	return s.Base == l.segments[len(l.segments)-1].Base
 }
@@ -81,10 +85,12 @@ func (l *layout) uploadable(p *policy) (to int64, due amount) {
 		if p.copyDisabled || l.active(s) || s.End > l.highWatermark {
 			break
 		}
+
 		future := p.copyLag.ms > 0 && s.MaxTimestampMs > l.nowMs // its age is unknown
 		if p.copyLag.ms != 0 && !future && !l.breaches(p.copyLag, s.MaxTimestampMs, following) {
 			break
 		}
+
 		to, due = s.End, amount{due.segments + 1, due.bytes + s.Bytes}
 	}
 	return to, due
@@ -111,6 +117,7 @@ func (l *layout) evictable(p *policy) (below int64, roll bool) {
 	for _, s := range l.segments {
 		following += s.Bytes
 	}
+
 	for i := range l.segments {
 		s := &l.segments[i]
 		following -= s.Bytes

@@ -23,20 +23,25 @@ func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) 
 		return adminapi.RepairPlan{}, wire.Errorf(wire.PolicyViolation, "Topic %s is mirrored, so its source may still have these "+
 			"records. Save the records and group offsets that the source lacks, and delete the topic to copy it again.", q.Topic)
 	}
+
 	p, release, err := m.beginRepair(q.Topic, q.Partition, q.Apply)
 	if err != nil {
 		return adminapi.RepairPlan{}, err
 	}
 	defer release()
+
 	var plan remotelog.RepairPlan
 	var proposed *metadata.RemoteLog
 	var log remotelog.Log
 	var replicas []int32
+	// After each proposal, the function is called again with the new state, until it proposes nothing.
 	err = m.updateNow(p.key, adminapi.RepairTimeout, func(ctx context.Context, v *view) (*update, error) {
 		log, replicas = m.remoteLog(v), v.replicas
+
 		if proposed != nil && v.remote.Manifest == proposed.Manifest && !v.remote.Stale() {
-			return nil, nil
+			return nil, nil // the repair has been committed
 		}
+
 		next := v.remote
 		err := m.checkOwnStore(ctx)
 		if err == nil {
@@ -49,19 +54,24 @@ func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) 
 			v.replica.Report(err)
 			return nil, wire.Errorf(wire.KafkaStorageError, "Nothing was changed, because the repair failed: %v.", err)
 		}
+
 		if next == v.remote {
 			return nil, nil
 		}
 		proposed = &next
 		return v.repairWith(next), nil
 	})
+
 	if err != nil {
 		return adminapi.RepairPlan{}, err
 	}
+
 	if proposed != nil {
 		m.o.Log.Warn("Repaired a remote log at an operator's request", "topic", q.Topic, "partition", q.Partition, "reason", plan.Reason,
 			"found", plan.Found, "rebuilt", plan.Rebuilt, "lost", plan.Lost, "abandoned", q.Accept)
 	}
+
+	// The status reports what is still damaged: everything after a dry run, and otherwise the losses that have not been accepted.
 	switch {
 	case !q.Apply && len(plan.Damaged) > 0:
 		log.NoteDamage(needsRepair(plan.Damaged[0]))
@@ -70,11 +80,13 @@ func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) 
 	default:
 		log.NoteDamage(nil)
 	}
+
 	result := describePlan(&plan)
 	result.Replicas = replicas
 	return result, nil
 }
 
+// needsRepair returns the damage to report for a range of offsets.
 func needsRepair(r remotelog.Range) *remotelog.DamageError {
 	return &remotelog.DamageError{From: r.From, To: r.To, Err: errors.New("an object is missing or corrupt")}
 }
@@ -84,10 +96,12 @@ func needsRepair(r remotelog.Range) *remotelog.DamageError {
 func (m *Manager) beginRepair(topic string, number int32, exclusive bool) (p *partition, release func(), _ error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	t := m.image.TopicByName(topic)
 	if t == nil || t.Partition(number) == nil {
 		return nil, nil, wire.Errorf(wire.UnknownTopicOrPartition, "Partition %s-%d does not exist.", topic, number)
 	}
+
 	_, isTiered := m.image.RemoteLog(t.ID, number)
 	switch p = m.partitionLocked(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}); {
 	case !isTiered:
@@ -97,6 +111,7 @@ func (m *Manager) beginRepair(topic string, number int32, exclusive bool) (p *pa
 	case m.repairing != nil:
 		return nil, nil, wire.Errorf(wire.InvalidRequest, "This broker is still examining a partition of %s.", m.repairing.topic.name)
 	}
+
 	m.repairing, p.suspended = p, exclusive
 	return p, func() {
 		m.mu.Lock()
@@ -105,6 +120,7 @@ func (m *Manager) beginRepair(topic string, number int32, exclusive bool) (p *pa
 	}, nil
 }
 
+// repairOptions returns the options that all repairs and searches share.
 func (m *Manager) repairOptions(v *view) remotelog.RepairOptions {
 	committed := v.replica.HighWatermark()
 	if !v.leads && len(v.replicas) == 1 {
@@ -116,6 +132,7 @@ func (m *Manager) repairOptions(v *view) remotelog.RepairOptions {
 	}
 }
 
+// requestedRepair returns the options for an operator's request.
 func (m *Manager) requestedRepair(ctx context.Context, v *view, q *adminapi.RepairRequest) remotelog.RepairOptions {
 	o := m.repairOptions(v)
 	// An operator often repairs many partitions in a row.
@@ -123,6 +140,7 @@ func (m *Manager) requestedRepair(ctx context.Context, v *view, q *adminapi.Repa
 	o.Inventory.ReuseHeads(m.lastInventory)
 	m.lastInventory = o.Inventory
 	m.mu.Unlock()
+
 	o.DryRun, o.Probe = !q.Apply, !q.Apply
 	for _, r := range q.Scrub {
 		o.Scrub = append(o.Scrub, remotelog.Range(r))
@@ -130,9 +148,12 @@ func (m *Manager) requestedRepair(ctx context.Context, v *view, q *adminapi.Repa
 	for _, r := range q.Accept {
 		o.Accept = append(o.Accept, remotelog.Range(r))
 	}
+
+	// Damage that a read has run into is examined even if the request does not name it.
 	if d := m.remoteLog(v).Damage(); d != nil {
 		o.Scrub = append(o.Scrub, remotelog.Range{From: d.To - 1, To: d.To})
 	}
+
 	o.Copies = func() ([]remotelog.Log, error) {
 		logs, err := m.backupsOf(ctx, v)
 		for _, c := range q.Copies {
@@ -150,10 +171,11 @@ func (m *Manager) backupsOf(ctx context.Context, v *view) (logs []remotelog.Log,
 	for _, b := range slices.Backward(m.currentImage().Backups()) {
 		d, err := catalog.Load(ctx, m.storage.Store(), v.storage.ID, b)
 		if errors.Is(err, catalog.ErrDamaged) {
-			continue
+			continue // it is of no use, but an older one may be
 		} else if err != nil {
 			return nil, err
 		}
+
 		// A backup from when the topic was compacted may have records that have since been deleted.
 		p := d.Partition(v.p.key)
 		if p != nil && !seen[p.Log.Manifest] && !replica.LogConfig(m.o.Settings(d.Image, v.replica.Topic())).Compact {
@@ -171,6 +193,7 @@ func describePlan(p *remotelog.RepairPlan) adminapi.RepairPlan {
 		}
 		return out
 	}
+
 	plan := adminapi.RepairPlan{
 		Reason: p.Reason, Damaged: convert(p.Damaged), Found: convert(p.Found), Unconfirmed: convert(p.Unconfirmed), Forked: p.Forked,
 		Rebuilt: convert(p.Rebuilt), Lost: convert(p.Lost),
@@ -197,13 +220,16 @@ func (m *Manager) CopyReplica(q adminapi.CopyReplica) (adminapi.ReplicaCopy, err
 		return adminapi.ReplicaCopy{}, err
 	}
 	defer release()
-	v, _ := m.view(p)
+
+	v, _ := m.view(p) // uploading needs no current pointer
 	if v.log == nil || v.log.Load() != nil {
 		return adminapi.ReplicaCopy{}, wire.Errorf(wire.KafkaStorageError, "The replica is offline.")
 	}
+
 	ctx, cancel := m.withTimeout(adminapi.RepairTimeout)
 	defer cancel()
 	ctx = objstore.WithRetries(ctx)
+
 	// The high watermark may be out of date. The leader uses only the batches whose leader epochs match its own.
 	from, to := max(q.From, v.log.LocalStartOffset()), min(q.To, v.log.EndOffset())
 	copied := metadata.RemoteLog{StartOffset: from, EndOffset: from}
@@ -216,6 +242,7 @@ func (m *Manager) CopyReplica(q adminapi.CopyReplica) (adminapi.ReplicaCopy, err
 			return adminapi.ReplicaCopy{}, wire.Errorf(wire.KafkaStorageError, "Failed to upload the replica's records: %v.", err)
 		}
 	}
+
 	at := copied.Manifest
 	return adminapi.ReplicaCopy{OffsetRange: adminapi.OffsetRange{From: from, To: copied.EndOffset},
 		Object: at.Object, Generation: at.Generation, Position: at.Offset, Length: at.Length}, nil
@@ -234,15 +261,17 @@ func (m *Manager) reupload(v *view) (*update, error) {
 	if !v.leads || !repairable(v) {
 		return nil, errConflict
 	}
+
 	o := m.repairOptions(v)
 	o.Scrub = []remotelog.Range{{From: v.damage.From, To: v.damage.To}}
 	next, plan, err := m.remoteLog(v).Repair(m.ctx, o)
+
 	switch {
 	case err != nil:
 		v.replica.Report(err)
 		return nil, fmt.Errorf("failed to upload offsets from %d again: %w", v.damage.From, err)
 	case next == v.remote && len(plan.Damaged) > 0:
-		return nil, v.damage
+		return nil, v.damage // nothing could be repaired, so the task backs off
 	case next != v.remote:
 		m.o.Log.Error("A remote segment is missing or corrupt; its records were uploaded again from the local log",
 			"topic", v.replica.Topic(), "partition", v.p.key.Partition, "err", v.damage)
@@ -262,18 +291,21 @@ func (m *Manager) search(v *view) (*update, error) {
 	if !v.leads && !v.recovering {
 		return nil, errConflict
 	}
+
 	o := m.repairOptions(v)
 	if v.remote.Stale() {
 		// No stale partition uploads, so all of them can share one listing.
 		m.inventory = cmp.Or(m.inventory, o.Inventory)
 		o.Inventory = m.inventory
 	}
+
 	next, plan, err := m.remoteLog(v).Repair(m.ctx, o)
 	if err != nil {
-		m.inventory = nil
+		m.inventory = nil // the next search lists the store again
 		v.replica.Report(err)
 		return nil, err
 	}
+
 	if len(plan.Lost) > 0 && (next != v.remote || next.Stale()) {
 		m.remoteLog(v).NoteDamage(needsRepair(plan.Lost[0]))
 	}
@@ -281,6 +313,8 @@ func (m *Manager) search(v *view) (*update, error) {
 		m.o.Log.Error("Ignored uploads that conflict with each other; a copy of this cluster has used the same store",
 			"topic", v.replica.Topic(), "partition", v.p.key.Partition, "from", next.EndOffset)
 	}
+
+	// A stale pointer is replaced even if nothing was found, because that makes the partition available again.
 	if next != v.remote {
 		m.o.Log.Warn("Found uploads that are missing from the metadata", "topic", v.replica.Topic(), "partition", v.p.key.Partition,
 			"found", plan.Found, "lost", plan.Lost)
@@ -295,9 +329,12 @@ func (m *Manager) search(v *view) (*update, error) {
 func (m *Manager) noteRepairLocked(before *metadata.Image, key metadata.RemoteLogKey) {
 	old, _ := before.RemoteLog(key.TopicID, key.Partition)
 	now, _ := m.image.RemoteLog(key.TopicID, key.Partition)
+
+	// A repair ends a stale pointer, or replaces the manifest without moving the end offset.
 	if !old.Stale() && (now.Empty() || old.Manifest == now.Manifest || old.EndOffset != now.EndOffset) {
 		return
 	}
+
 	if !old.Stale() {
 		m.storage.Log(m.image.Storage().ID, key, now).NoteDamage(nil)
 	}

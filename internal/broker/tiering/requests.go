@@ -20,6 +20,7 @@ func (m *Manager) AdvanceStart(part *replica.Partition, offset int64) error {
 	if !m.UsesStore() {
 		return fmt.Errorf("%w: %w", wire.KafkaStorageError, errNoStore)
 	}
+
 	key := metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: part.Number()}
 	return m.updateNow(key, requestTimeout, func(ctx context.Context, v *view) (*update, error) {
 		if v.remote.StartOffset >= offset {
@@ -28,6 +29,7 @@ func (m *Manager) AdvanceStart(part *replica.Partition, offset int64) error {
 		if !v.leads || offset > max(v.remote.EndOffset, v.replica.HighWatermark()) { // the log was truncated since the caller's check
 			return nil, wire.NotLeaderOrFollower
 		}
+
 		next, err := m.remoteLog(v).WithStart(ctx, offset)
 		if err != nil {
 			return nil, fmt.Errorf("%w: failed to read the manifest: %w", wire.KafkaStorageError, err)
@@ -43,9 +45,11 @@ func (m *Manager) updateNow(key metadata.RemoteLogKey, timeout time.Duration, pr
 	return m.updateUntil(ctx, key, propose)
 }
 
-// updateUntil is like updateNow, but gives up when ctx ends.
+// updateUntil is like updateNow, but gives up when ctx ends. It returns the error that propose returns in place of an update.
 func (m *Manager) updateUntil(ctx context.Context, key metadata.RemoteLogKey, propose func(context.Context, *view) (*update, error)) error {
 	for ctx.Err() == nil {
+
+		// The channel is taken before the state is read, so that no change in between is missed.
 		changed := m.nextChange()
 		m.mu.Lock()
 		p := m.partitionLocked(key)
@@ -53,10 +57,12 @@ func (m *Manager) updateUntil(ctx context.Context, key metadata.RemoteLogKey, pr
 		if p == nil {
 			return wire.NotLeaderOrFollower
 		}
+
 		v, current := m.view(p)
 		if !v.leads && !v.recovering {
 			return wire.NotLeaderOrFollower
 		}
+
 		if current && v.exists {
 			u, err := propose(ctx, &v)
 			if u == nil {
@@ -68,6 +74,8 @@ func (m *Manager) updateUntil(ctx context.Context, key metadata.RemoteLogKey, pr
 			m.o.Sched.Sleep(ctx, retryDelay)
 			continue
 		}
+
+		// The pointer does not exist yet, or the image lacks an accepted update.
 		m.o.Sched.Wait(ctx, changed)
 	}
 	return wire.RequestTimedOut
@@ -85,6 +93,8 @@ func (m *Manager) submitAndWait(ctx context.Context, u *update) error {
 		close(done)
 	})
 	m.mu.Unlock()
+
+	// If ctx ends first, the callback may run at any time, so result is read under the mutex.
 	m.o.Sched.Wait(ctx, done)
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -23,6 +23,7 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 		key   metadata.RemoteLogKey
 		topic int // index in result.Topics
 	}
+
 	var partitions []led
 	image := m.currentImage()
 	for id := range image.SuspendedTopics() {
@@ -31,6 +32,7 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 		if !s.Delete || (s.RetentionMs < 0 && s.RetentionBytes < 0) {
 			continue
 		}
+
 		for number, p := range t.Partitions() {
 			if p.Leader == m.o.BrokerID {
 				partitions = append(partitions, led{metadata.RemoteLogKey{TopicID: id, Partition: number}, len(result.Topics)})
@@ -39,6 +41,7 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 		result.Topics = append(result.Topics,
 			adminapi.ExpiringTopic{Topic: t.Name, RetentionMs: s.RetentionMs, RetentionBytes: s.RetentionBytes, Partitions: t.PartitionCount()})
 	}
+
 	ctx, cancel := m.withTimeout(expiryTimeout)
 	defer cancel()
 	var mu sync.Mutex
@@ -67,13 +70,15 @@ func (m *Manager) retainedSegments(
 	if err != nil || p.Log() == nil {
 		return nil, false, err
 	}
+
 	remote, _ := image.RemoteLog(key.TopicID, key.Partition)
 	next, final := remote.StartOffset, true
 	if image.Restoring(key.TopicID, key.Partition) {
 		if final = p.Downloaded(); final {
-			remote = metadata.RemoteLog{}
+			remote = metadata.RemoteLog{} // the local log has everything
 		}
 	}
+
 	var local []commitlog.SegmentInfo
 	if !p.Log().Unused() {
 		if local, err = p.Log().Segments(); err != nil {
@@ -81,6 +86,8 @@ func (m *Manager) retainedSegments(
 		}
 		next = max(next, p.Log().StartOffset())
 	}
+
+	// next is the first offset that has not been counted.
 	add := func(s commitlog.SegmentInfo) {
 		if s.End <= max(next, s.Base) {
 			return
@@ -91,6 +98,7 @@ func (m *Manager) retainedSegments(
 		s.Base, next = max(s.Base, next), s.End
 		segments = append(segments, s)
 	}
+
 	for s, err := range m.storage.Log(image.Storage().ID, key, remote).Segments(ctx) {
 		if err != nil {
 			return nil, false, err

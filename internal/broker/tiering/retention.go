@@ -20,19 +20,20 @@ func oldestExpired(v *view, l *layout) bool {
 	if v.remote.Empty() || v.manifest.version != v.remote.Version {
 		return false
 	}
+
 	_, local := l.localOnly()
 	return l.breaches(v.policy.total, oldest.MaxTimestamp, v.remote.Bytes-oldest.Bytes+local)
 }
 
-// mayExpire reports whether expire has any other work. It does not access the store.
+// mayExpire reports whether expire has work besides what oldestExpired finds. It does not access the store.
 func mayExpire(v *view, l *layout) bool {
 	switch {
-	case v.log.StartOffset() > l.start:
+	case v.log.StartOffset() > l.start: // the pointer lacks this replica's start offset
 		return true
 	case v.remote.Empty():
 		return l.expiredLocally(&v.policy) > l.start
 	}
-	return v.manifest.version != v.remote.Version
+	return v.manifest.version != v.remote.Version // the summary is outdated
 }
 
 // expire applies retention.ms and retention.bytes to the remote log and the local records beyond it. It also commits a
@@ -41,10 +42,12 @@ func (m *Manager) expire(v *view) (*update, error) {
 	if !v.leads {
 		return nil, errConflict
 	}
+
 	l, err := m.layout(v)
 	if err != nil {
 		return nil, err
 	}
+
 	log, counts := m.remoteLog(v), v.p.topic.counts
 	start, expired, err := m.expiredBefore(v, l)
 	var next metadata.RemoteLog
@@ -55,9 +58,11 @@ func (m *Manager) expire(v *view) (*update, error) {
 		counts.DeleteErrors.Inc()
 		return nil, fmt.Errorf("failed to read the manifest: %w", err)
 	}
+
 	if next.StartOffset == l.start {
 		return nil, nil
 	}
+
 	counts.DeleteRequests.Add(expired)
 	m.o.Log.Info("Incrementing the log start offset due to retention", "topic", v.replica.Topic(), "partition", v.p.key.Partition,
 		"logStartOffset", next.StartOffset, "remoteSegments", expired)
@@ -71,6 +76,7 @@ func (m *Manager) expiredBefore(v *view, l *layout) (start, expired int64, err e
 	if found.segments, err = log.SegmentCount(m.ctx); err != nil {
 		return 0, 0, err
 	}
+
 	start = l.start
 	_, following := l.localOnly()
 	following += v.remote.Bytes
@@ -87,9 +93,12 @@ func (m *Manager) expiredBefore(v *view, l *layout) (start, expired int64, err e
 		}
 		start, expired = s.End, expired+1
 	}
+
+	// Retention deletes from the start of the log, so local records expire only after the whole remote log.
 	if start == l.remoteEnd {
 		start = l.expiredLocally(&v.policy)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v.p.manifest = found

@@ -69,6 +69,7 @@ func (m *Manager) scan() {
 	}
 }
 
+// nextQueued takes a partition from the queue. If it returns nil, it has marked the scanner as stopped.
 func (m *Manager) nextQueued() *partition {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -77,6 +78,7 @@ func (m *Manager) nextQueued() *partition {
 		s.queue, s.running = nil, false
 		return nil
 	}
+
 	p := s.queue[0]
 	s.queue, p.queued, p.scanned = s.queue[1:], false, p.events
 	return p
@@ -105,7 +107,8 @@ type view struct {
 	damage         *remotelog.DamageError
 }
 
-// view returns false if the replica is unavailable, or if the image is known to lack an accepted update.
+// view returns false if the replica is unavailable, or if the image is known to lack an accepted update. It also resumes the
+// replica's recovery, which has no timer of its own.
 func (m *Manager) view(p *partition) (view, bool) {
 	m.mu.Lock()
 	image := m.image
@@ -113,22 +116,27 @@ func (m *Manager) view(p *partition) (view, bool) {
 	v.restoring, v.restore = !p.topic.tiered, image.Restore()
 	removed, current := p.removed, p.replaced == noVersion
 	m.mu.Unlock()
+
 	if removed {
 		return v, false
 	}
+
 	v.remote, v.exists = image.RemoteLog(p.key.TopicID, p.key.Partition)
 	var err error
 	if v.replica, err = m.o.Find(image, p.key.TopicID, p.key.Partition); err != nil || v.replica.Log() == nil {
 		return v, false
 	}
+
 	v.log = v.replica.Log()
 	v.replica.ResumeRecovery()
 	v.epoch, v.leads = v.replica.Leads()
+
 	mp := image.TopicByID(p.key.TopicID).Partition(p.key.Partition)
 	v.partitionEpoch, v.replicas = mp.PartitionEpoch, mp.Replicas
 	if !v.leads && mp.Leader == m.o.BrokerID {
 		v.epoch, v.recovering = mp.LeaderEpoch, true
 	}
+
 	return v, current
 }
 
@@ -145,10 +153,13 @@ func (m *Manager) layout(v *view) (*layout, error) {
 		v.replica.Report(err)
 		return nil, err
 	}
+
 	if l.segments, err = v.log.Segments(); err != nil {
 		v.replica.Report(err)
 		return nil, err
 	}
+
+	// A segment that contains the remote end has been uploaded in part.
 	for _, s := range l.segments {
 		if s.Base < l.remoteEnd && l.remoteEnd < s.End {
 			rest, err := v.log.BytesAt(max(l.remoteEnd, v.log.StartOffset()), s.End)
@@ -171,6 +182,7 @@ type inspection struct {
 	rollAt time.Time // no roll before this time
 }
 
+// state is the input of an inspection, apart from the time.
 type state struct {
 	policy        policy
 	version       int64
@@ -185,6 +197,7 @@ func (m *Manager) inspect(v *view) {
 		m.createPointer(v)
 		return
 	}
+
 	if !v.leads { // only a leader retries these tasks, so their last failures would be reported forever
 		m.clearFailure(v.p, uploadTask)
 		m.clearFailure(v.p, expireTask)
@@ -194,29 +207,36 @@ func (m *Manager) inspect(v *view) {
 	} else if !v.leads {
 		m.clearFailure(v.p, searchTask)
 	}
+
 	if v.restoring {
 		m.planDownload(v)
 	}
+
 	last := &v.p.inspected
 	if v.recovering {
 		last.state = state{}
 		m.setReport(v.p, report{problem: recoveryProblem(v)})
 		return
 	}
+
 	if v.log.Unused() {
-		m.setReport(v.p, report{})
+		m.setReport(v.p, report{}) // there is nothing to do, and layout would load the log
 		return
 	}
+
+	// Most partitions are idle, and are skipped until their state changes or a segment reaches an age limit.
 	now := state{v.policy, v.remote.Version, v.epoch, v.replica.HighWatermark(), v.log.Overview()}
 	if now == last.state && m.o.Sched.WallMs() < last.dueMs {
 		return
 	}
+
 	last.state = state{}
 	l, err := m.layout(v)
 	if err != nil {
 		m.setReport(v.p, report{problem: err})
 		return
 	}
+
 	r, idle := report{dueFrom: l.remoteEnd}, true
 	if !v.policy.readOnly {
 		r.backlog, idle = l.backlog(), m.planEviction(v, l)
@@ -224,6 +244,7 @@ func (m *Manager) inspect(v *view) {
 	if v.leads {
 		idle = m.planLeader(v, l, &r) && idle
 	}
+
 	m.setReport(v.p, r)
 	if idle {
 		last.state, last.dueMs = now, l.dueMs
@@ -235,10 +256,13 @@ func (m *Manager) createPointer(v *view) {
 	if !v.leads {
 		return
 	}
+
+	// An unused log knows its start offset without being loaded.
 	start := v.log.Overview().Start
 	if !v.log.Unused() {
 		start = v.log.StartOffset()
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if start >= 0 && m.claimLocked(v.p, uploadTask) {
@@ -256,6 +280,8 @@ func (m *Manager) planLeader(v *view, l *layout, r *report) (idle bool) {
 	} else {
 		m.queue(&task{p: v.p, kind: expireTask, run: m.expire})
 	}
+
+	// An upload must continue the remote log, which it cannot if the local log starts later.
 	if local := v.log.LocalStartOffset(); local > l.remoteEnd {
 		if local > v.log.StartOffset() { // otherwise, retention is about to close the gap
 			r.problem = fmt.Errorf("offsets %d to %d: %w", l.remoteEnd, local-1, errGap)
@@ -264,6 +290,7 @@ func (m *Manager) planLeader(v *view, l *layout, r *report) (idle bool) {
 		}
 		return idle
 	}
+
 	m.clearFailure(v.p, searchTask)
 	r.dueTo, r.due = l.uploadable(&v.policy)
 	limit := int64(m.o.SegmentBytes)
@@ -290,6 +317,8 @@ func (m *Manager) planEviction(v *view, l *layout) (idle bool) {
 		return false
 	}
 	m.clearFailure(v.p, evictTask)
+
+	// The active segment can be evicted only once it is closed and uploaded.
 	if now := m.o.Sched.Now(); roll && !now.Before(v.p.inspected.rollAt) {
 		m.mu.Lock()
 		v.p.inspected.rollAt = now.Add(m.config.RollInterval)

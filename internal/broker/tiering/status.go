@@ -49,12 +49,14 @@ const maxDueMarks = 32
 // markDue updates marks for the offsets [from, to) that are due now.
 func markDue(marks []dueMark, from, to int64, now time.Time) []dueMark {
 	marks = slices.DeleteFunc(marks, func(m dueMark) bool { return m.offset <= from })
+
 	switch n := len(marks); {
 	case to <= from:
 		return nil
 	case n > 0 && marks[n-1].offset >= to:
 		return marks
 	case n == maxDueMarks:
+		// The merged mark keeps the earlier time, so the lag is never underestimated.
 		closest := 0
 		for i := range n - 1 {
 			if marks[i+1].at.Sub(marks[i].at) < marks[closest+1].at.Sub(marks[closest].at) {
@@ -64,6 +66,7 @@ func markDue(marks []dueMark, from, to int64, now time.Time) []dueMark {
 		marks[closest].offset = marks[closest+1].offset
 		marks = slices.Delete(marks, closest+1, closest+2)
 	}
+
 	return append(marks, dueMark{to, now})
 }
 
@@ -71,9 +74,11 @@ func markDue(marks []dueMark, from, to int64, now time.Time) []dueMark {
 func (m *Manager) setReport(p *partition, r report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if p.due = markDue(p.due, r.dueFrom, r.dueTo, m.o.Sched.Now()); len(p.due) > 0 {
 		r.dueSince = p.due[0].at
 	}
+
 	if errors.Is(r.problem, errGap) && !errors.Is(p.report.problem, errGap) {
 		m.o.Log.Error("Cannot upload", "topic", p.topic.name, "partition", p.key.Partition, "err", r.problem)
 	}
@@ -108,11 +113,13 @@ func (m *Manager) snapshots() (*metadata.Image, []snapshot) {
 		}
 	}
 	m.mu.Unlock()
+
 	for i := range all {
 		s := &all[i]
 		s.remote, _ = image.RemoteLog(s.key.TopicID, s.key.Partition)
 		s.leads = image.TopicByID(s.key.TopicID).Partition(s.key.Partition).Leader == m.o.BrokerID
 	}
+
 	slices.SortFunc(all, func(a, b snapshot) int {
 		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.key.Partition, b.key.Partition))
 	})
@@ -133,6 +140,7 @@ func (p *partition) problem() (problem error, damaged bool) {
 	case p.damage() != nil:
 		return p.damage(), true
 	}
+
 	for kind, s := range p.tasks {
 		if s.failures >= reportedFailures {
 			return fmt.Errorf("%v failed: %w", taskKind(kind), s.err), false
@@ -161,22 +169,29 @@ func (m *Manager) Status(q adminapi.StorageStatusQuery) adminapi.StorageStatus {
 	if id := image.Storage().ID; id != wire.ZeroUUID {
 		status.StorageID = id.String()
 	}
+
 	if since, err := m.storeFailure(); err != nil {
 		status.Error, status.ErrorSinceMs = err.Error(), since.UnixMilli()
 	} else if silent := m.storage.Health().Silent; silent >= maxSilence {
 		status.Error, status.ErrorSinceMs = "the store is not responding", m.o.Sched.WallMs()-silent.Milliseconds()
 	}
+
 	status.Testing = q.Test && status.Error == "" && m.testIfIdle()
 	if status.Coordinator, _ = image.StorageCoordinator(); status.Coordinator == m.o.BrokerID {
 		status.Collection = new(m.collector.Status())
 	}
+
 	for i := range all {
 		s := &all[i]
 		row := m.describe(image, s)
 		status.BacklogBytes += s.report.backlog.bytes
+
+		// A query for a topic gets its partitions, and any other the partitions with problems.
 		if (s.topic == q.Topic || (q.Topic == "" && row.Problem != "")) && len(status.Partitions) < adminapi.MaxStoragePartitions {
 			status.Partitions = append(status.Partitions, row)
 		}
+
+		// Only leaders count, so that the totals of all brokers can be added up. The snapshots are sorted by topic.
 		if !s.leads || s.restoring {
 			continue
 		}
@@ -193,20 +208,24 @@ func (m *Manager) Status(q adminapi.StorageStatusQuery) adminapi.StorageStatus {
 	return status
 }
 
+// describe returns the status of a partition. The local offsets are -1 if the replica is unavailable.
 func (m *Manager) describe(image *metadata.Image, s *snapshot) adminapi.TieredPartition {
 	row := adminapi.TieredPartition{
 		Topic: s.topic, Partition: s.key.Partition, Leader: s.leads, StartOffset: s.remote.StartOffset, RemoteEndOffset: s.remote.EndOffset,
 		LocalStartOffset: -1, EndOffset: -1, Damaged: s.damaged,
 	}
+
 	row.RemoteBytes = s.remote.Bytes
 	if row.LagBytes = s.report.due.bytes; row.LagBytes > 0 {
 		row.LagMs = m.o.Sched.Since(s.report.dueSince).Milliseconds()
 	}
+
 	if d := m.storage.Log(image.Storage().ID, s.key, s.remote).Damage(); d != nil && !s.damaged {
 		row.Problem, row.Damaged = d.Error(), true // a consumer has run into it
 	} else if s.problem != nil {
 		row.Problem = s.problem.Error()
 	}
+
 	if part, err := m.o.Find(image, s.key.TopicID, s.key.Partition); err == nil && part.Log() != nil {
 		log := part.Log()
 		overview := log.Overview()
@@ -227,6 +246,7 @@ func (m *Manager) topicSizes() []metrics.RemoteTopicSizes {
 		if !s.leads || s.restoring {
 			continue
 		}
+
 		if n := len(sizes); n == 0 || sizes[n-1].Topic != s.topic {
 			sizes = append(sizes, metrics.RemoteTopicSizes{Topic: s.topic})
 		}

@@ -33,19 +33,23 @@ func (m *Manager) probe() {
 		m.lastInventory = nil
 	}
 	m.mu.Unlock()
+
 	if !used {
 		return
 	}
+
 	h, next := m.storage.Health(), probeInterval
 	idle := m.wallTime().Sub(h.LastSuccess).Abs() >= probeInterval
 	if first || restored || h.Err != nil || before != nil || idle || m.identity.verify(m.ctx, 0) != nil {
 		if err := m.check(); err != nil && m.ctx.Err() == nil {
 			next = failingProbeInterval
+			// Only the first failure of a series is logged.
 			if first || (h.Err == nil && before == nil) {
 				m.o.Log.Error("The object store failed a test; uploads and reads of remote records will fail", "url", m.url(), "err", err)
 			}
 		}
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.afterLocked(&m.probeTimer, next, m.probe)
@@ -55,6 +59,7 @@ func (m *Manager) probe() {
 // looking for the cause of a problem should not have to wait for the next probe.
 func (m *Manager) testIfIdle() (running bool) {
 	idle := m.wallTime().Sub(m.storage.Health().LastSuccess).Abs() >= maxSilence
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if idle && !m.testing && m.o.Store != nil && !m.image.Restore().Lazy {
@@ -73,10 +78,13 @@ func (m *Manager) testIfIdle() (running bool) {
 func (m *Manager) check() error {
 	ctx, cancel := m.withTimeout(requestTimeout * 4)
 	defer cancel()
+
 	failed := m.storage.Health().Err != nil
 	if err := m.checkOwnStore(ctx); err != nil {
 		return err
 	}
+
+	// An identity proves that the store is the cluster's. Without one, or while objects come from a backup, remote logs are sampled.
 	image := m.currentImage()
 	var err error
 	if !identifies(image) || image.Restore().NeedsSource() {
@@ -85,12 +93,15 @@ func (m *Manager) check() error {
 	if cause := errors.Unwrap(err); image.Restore().NeedsSource() && errors.Is(cause, remotelog.ErrMissing) {
 		err = cause // it names the store that lacks the object, which need not be storage.url
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.foreign.err == nil {
 		m.foreign.since = m.wallTime()
 	}
 	m.foreign.err = err
+
+	// The store works again, so a garbage collection that it has made fail can be repeated.
 	if err == nil && failed {
 		m.retryCollectionLocked()
 	}
@@ -102,6 +113,7 @@ func (m *Manager) checkOwnStore(ctx context.Context) error {
 	if m.o.Store == nil || m.currentImage().Restore().Lazy {
 		return nil
 	}
+
 	if err := m.identity.verify(ctx, 0); errors.Is(err, errWrongStore) {
 		return err // Check has better advice for the other errors
 	}
@@ -113,6 +125,8 @@ func (m *Manager) Check(q adminapi.StorageCheckQuery) adminapi.StorageCheck {
 	began := m.o.Sched.Now()
 	result := adminapi.StorageCheck{URL: m.url()}
 	err := m.check()
+
+	// Leave, Find and Remove are the steps that show whether brokers share their store.
 	switch {
 	case err != nil || m.currentImage().Restore().Lazy:
 	case q.Leave:
@@ -124,6 +138,7 @@ func (m *Manager) Check(q adminapi.StorageCheckQuery) adminapi.StorageCheck {
 	default:
 		err = m.collector.RefreshOwner(m.ctx)
 	}
+
 	if err != nil {
 		result.Error = err.Error()
 	}

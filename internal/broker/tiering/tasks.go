@@ -95,17 +95,21 @@ func (m *Manager) dispatchLocked() {
 	for pl := &m.expirations; len(pl.queue) > 0 && pl.running < m.config.Expirations; {
 		m.runNextLocked(pl)
 	}
+
+	// Searches run one at a time, and share a listing until the queue is empty.
 	if pl := &m.searches; pl.running == 0 && len(pl.queue) > 0 {
 		m.runNextLocked(pl)
 	} else if pl.running == 0 {
 		m.inventory = nil
 	}
+
 	for pl := &m.downloads; len(pl.queue) > 0 && pl.running < maxDownloads && pl.bytes+pl.queue[0].bytes <= downloadMemory; {
 		m.runNextLocked(pl)
 	}
+
 	for pl := &m.uploads; len(pl.queue) > 0 && pl.running < m.config.Uploads && m.throttled == nil; {
 		bytes := pl.queue[0].bytes
-		if pl.running > 0 && pl.bytes+bytes > uploadMemory {
+		if pl.running > 0 && pl.bytes+bytes > uploadMemory { // one upload may always run, whatever its size
 			return
 		}
 		if delay := m.throttle.Delay(); delay > 0 {
@@ -141,11 +145,14 @@ func (m *Manager) run(t *task) {
 	if ok && v.exists {
 		u, err = t.run(&v)
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if now, _ := m.image.RemoteLog(t.p.key.TopicID, t.p.key.Partition); err != nil && now.StartOffset != v.remote.StartOffset {
 		err = errConflict // the task may have read records or objects that were deleted in the meantime
 	}
+
 	pl := m.poolOf(t.kind)
 	pl.running--
 	pl.bytes -= t.bytes
@@ -163,11 +170,13 @@ func (m *Manager) run(t *task) {
 func (m *Manager) finishLocked(p *partition, kind taskKind, err error) {
 	s, now := &p.tasks[kind], m.o.Sched.Now()
 	s.busy = false
+
 	if s.planned != p.events {
 		m.requeueLocked(p) // an inspection may have found more work while the task was busy
 	}
+
 	switch {
-	case errors.Is(err, errConflict) || p.removed || m.ctx.Err() != nil:
+	case errors.Is(err, errConflict) || p.removed || m.ctx.Err() != nil: // neither a success nor a failure
 	case err == nil:
 		if s.failures > 0 {
 			m.o.Log.Info("Tiered storage task succeeded again", "task", kind.String(), "topic", p.topic.name, "partition", p.key.Partition)

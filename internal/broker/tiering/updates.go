@@ -28,7 +28,7 @@ type update struct {
 
 // replaceWith returns the update that replaces the pointer of v. generation is that of the oldest new object.
 func (v *view) replaceWith(next metadata.RemoteLog, generation int32) *update {
-	next.Version = v.remote.Version
+	next.Version = v.remote.Version // the controller compares it with the current version, and assigns the next
 	return &update{p: v.p, RemoteLogUpdate: wire.RemoteLogUpdate{
 		Log: next.Record(v.p.key), LeaderEpoch: v.epoch, OldestGeneration: generation,
 	}}
@@ -40,6 +40,7 @@ func (m *Manager) submitLocked(u *update, done func(error)) {
 		done(errConflict)
 		return
 	}
+
 	u.p.updating, u.done = true, done
 	m.updates = append(m.updates, u)
 	if !m.sending {
@@ -55,6 +56,7 @@ func (m *Manager) sendUpdates() {
 		for _, u := range batch {
 			req.Updates = append(req.Updates, u.RemoteLogUpdate)
 		}
+
 		resp, err := m.o.Controller.UpdateRemoteLogs(req)
 		switch {
 		case err != nil:
@@ -67,6 +69,7 @@ func (m *Manager) sendUpdates() {
 	}
 }
 
+// nextBatch takes the updates for one request. If it returns none, it has marked the sender as stopped.
 func (m *Manager) nextBatch() []*update {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -89,8 +92,10 @@ func (m *Manager) complete(batch []*update, resp *wire.UpdateRemoteLogsResponse,
 		if err == nil {
 			err = resultError(resp.Results[i])
 		}
+
 		u.p.updating = false
 		if err == nil {
+			// The image may have the update already. If not, the partition is left alone until it has.
 			u.p.replaced = u.Log.Version
 			u.p.replaced = m.stillReplacedLocked(u.p)
 			m.enqueueLocked(u.p)
@@ -102,15 +107,18 @@ func (m *Manager) complete(batch []*update, resp *wire.UpdateRemoteLogsResponse,
 		}
 		u.done(err)
 	}
+
 	m.notifyLocked()
 	m.scheduleScanLocked()
 }
 
+// resultError converts the controller's result for one update.
 func resultError(code wire.ErrorCode) error {
 	switch code {
 	case wire.None:
 		return nil
 	case wire.InvalidUpdateVersion, wire.FencedLeaderEpoch, wire.InvalidConfig, wire.UnknownTopicId:
+		// INVALID_CONFIG means that the topic is no longer tiered, and UNKNOWN_TOPIC_ID that it has been deleted.
 		return errConflict
 	}
 	return code

@@ -13,7 +13,8 @@ type upload struct {
 	base, next metadata.RemoteLog
 }
 
-// extends reports whether the upload can still be committed: only the log start offset may have changed since it began.
+// extends reports whether the upload can still be committed: only the log start offset may have changed since it began. The
+// controller also rejects objects that are more than one generation old, which garbage collection may have deleted. u may be nil.
 func (u *upload) extends(v *view) bool {
 	return u != nil && u.epoch == v.epoch && u.base.Manifest == v.remote.Manifest && u.base.EndOffset == v.remote.EndOffset &&
 		u.next.Manifest.Generation >= v.storage.Generation-1
@@ -27,6 +28,7 @@ func (m *Manager) upload(v *view, epoch int32, to int64) (*update, error) {
 	if !v.leads || v.epoch != epoch || to <= v.remote.EndOffset || v.policy.copyDisabled {
 		return nil, errConflict
 	}
+
 	u := v.p.unsent
 	if !u.extends(v) {
 		v.p.unsent = nil
@@ -41,13 +43,17 @@ func (m *Manager) upload(v *view, epoch int32, to int64) (*update, error) {
 			v.replica.Report(err)
 			return nil, err
 		}
+
 		counts.CopyBytes.Add(next.Bytes - v.remote.Bytes)
 		u = &upload{epoch, v.remote, next}
 		v.p.unsent = u
+
+		// The upload took time. An update from the old view would be rejected if the log start offset has risen meanwhile.
 		if now, ok := m.view(v.p); ok && now.exists && u.extends(&now) {
 			v = &now
 		}
 	}
+
 	next, err := m.storage.Log(v.storage.ID, v.p.key, u.next).WithStart(m.ctx, v.remote.StartOffset)
 	if err != nil {
 		return nil, err
@@ -62,6 +68,7 @@ func (m *Manager) checkSameStore(v *view) error {
 	if v.remote.Empty() {
 		return m.identity.verify(m.ctx, 0)
 	}
+
 	probe := func(o remotelog.Object) error {
 		return m.storage.Store().Get(m.ctx, o.Name(v.storage.ID), 0, make([]byte, 1))
 	}
@@ -69,6 +76,8 @@ func (m *Manager) checkSameStore(v *view) error {
 	if !errors.Is(err, remotelog.ErrMissing) {
 		return err
 	}
+
+	// Only the first segment is tried.
 	for oldest, failure := range m.remoteLog(v).Segments(m.ctx) {
 		if failure == nil && probe(oldest.Object) == nil {
 			return nil
