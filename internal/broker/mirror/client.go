@@ -81,24 +81,24 @@ func (c *client) load() error {
 func (c *client) with(address string, f func(*link) error) (err error) {
 	// The link leaves the map while it is in use, so that a concurrent call opens its own.
 	c.mu.Lock()
-	l := c.links[address]
+	conn := c.links[address]
 	delete(c.links, address)
 	c.mu.Unlock()
 
-	if l.usable() {
-		err = f(l)
+	if conn.usable() {
+		err = f(conn)
 	}
-	if !l.usable() && !errors.Is(err, os.ErrDeadlineExceeded) {
-		if l, err = c.m.connect(c.identity, address, false); err != nil {
+	if !conn.usable() && !errors.Is(err, os.ErrDeadlineExceeded) {
+		if conn, err = c.m.connect(c.identity, address, false); err != nil {
 			return err
 		}
-		l.abandoned = c.abandoned
-		err = f(l)
+		conn.abandoned = c.abandoned
+		err = f(conn)
 	}
 
 	c.mu.Lock()
 	other := c.links[address]
-	c.links[address] = l
+	c.links[address] = conn
 	c.mu.Unlock()
 	other.close() // a concurrent call may have left one
 	return err
@@ -191,41 +191,41 @@ func (s *sourceTopic) offline() bool {
 }
 
 // continues returns an error unless the metadata allows s to be the source of a copy.
-func (s *sourceTopic) continues(t *metadata.Topic, mt metadata.MirrorTopic) error {
+func (s *sourceTopic) continues(local *metadata.Topic, mirrored metadata.MirrorTopic) error {
 	switch {
 	case s.err != nil:
 		return s.err
-	case !mt.SourceID.IsZero() && s.id.IsZero():
+	case !mirrored.SourceID.IsZero() && s.id.IsZero():
 		return errors.New("the source no longer reports the topic's ID")
-	case s.replaces(&mt):
-		return fmt.Errorf("%w: its ID is %v instead of %v", errRecreated, s.id, mt.SourceID)
-	case len(s.partitions) < t.PartitionCount():
-		return fmt.Errorf("%w: it has %d partitions instead of %d", errRecreated, len(s.partitions), t.PartitionCount())
+	case s.replaces(&mirrored):
+		return fmt.Errorf("%w: its ID is %v instead of %v", errRecreated, s.id, mirrored.SourceID)
+	case len(s.partitions) < local.PartitionCount():
+		return fmt.Errorf("%w: it has %d partitions instead of %d", errRecreated, len(s.partitions), local.PartitionCount())
 	}
 	return nil
 }
 
 // metadata reloads the connection file and describes the named topics, or all if names is nil.
-func (c *client) metadata(names []string) (v *view, _ error) {
+func (c *client) metadata(names []string) (meta *view, _ error) {
 	if err := c.load(); err != nil {
 		return nil, err
 	}
 	err := c.withAny(func(l *link) (err error) {
-		v, err = l.metadata(names)
+		meta, err = l.metadata(names)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	c.advertised = v.addresses
+	c.advertised = meta.addresses
 	for _, address := range sortedKeys(c.links) {
-		if !slices.Contains(v.addresses, address) && !slices.Contains(c.file.Addresses, address) {
+		if !slices.Contains(meta.addresses, address) && !slices.Contains(c.file.Addresses, address) {
 			c.links[address].close()
 			delete(c.links, address)
 		}
 	}
-	return v, nil
+	return meta, nil
 }
 
 func addressOf(host string, port int32) string {
@@ -255,41 +255,45 @@ func (l *link) metadata(names []string) (*view, error) {
 	for _, b := range resp.Brokers {
 		brokers[b.NodeId] = addressOf(b.Host, b.Port)
 	}
-	v := &view{clusterID: l.clusterID, addresses: slices.Compact(slices.Sorted(maps.Values(brokers))), topics: map[string]*sourceTopic{}}
-	v.bytes = l.held
+	meta := &view{clusterID: l.clusterID, addresses: slices.Compact(slices.Sorted(maps.Values(brokers))), topics: map[string]*sourceTopic{}}
+	meta.bytes = l.held
 
 	for i := range resp.Topics {
-		t := &resp.Topics[i]
-		if t.Name == nil || metadata.InvalidTopicNameReason(*t.Name) != "" {
+		topic := &resp.Topics[i]
+		if topic.Name == nil || metadata.InvalidTopicNameReason(*topic.Name) != "" {
 			return nil, fmt.Errorf("%w: invalid topic name", errMalformed)
 		}
-		v.topics[*t.Name] = topicOf(t, brokers)
+		meta.topics[*topic.Name] = topicOf(topic, brokers)
 	}
 
 	l.obey(resp.ThrottleTimeMs)
-	return v, nil
+	return meta, nil
 }
 
 // topicOf converts a topic of a Metadata response. brokers maps node IDs to addresses.
-func topicOf(t *wire.MetadataResponseTopic, brokers map[int32]string) *sourceTopic {
-	s := &sourceTopic{id: t.TopicId, internal: t.IsInternal, err: sourceError(t.ErrorCode), replicas: math.MaxInt16}
-	slices.SortFunc(t.Partitions, func(a, b wire.MetadataResponsePartition) int { return cmp.Compare(a.PartitionIndex, b.PartitionIndex) })
-	for i, p := range t.Partitions {
+func topicOf(described *wire.MetadataResponseTopic, brokers map[int32]string) *sourceTopic {
+	topic := &sourceTopic{
+		id: described.TopicId, internal: described.IsInternal, err: sourceError(described.ErrorCode), replicas: math.MaxInt16,
+	}
+	slices.SortFunc(described.Partitions, func(a, b wire.MetadataResponsePartition) int {
+		return cmp.Compare(a.PartitionIndex, b.PartitionIndex)
+	})
+	for i, p := range described.Partitions {
 		if int(p.PartitionIndex) != i {
-			s.err = fmt.Errorf("%w: partition %d is missing", errMalformed, i)
+			topic.err = fmt.Errorf("%w: partition %d is missing", errMalformed, i)
 		}
 		leader := sourceLeader{epoch: p.LeaderEpoch}
 		if p.LeaderEpoch >= 0 { // without an epoch, fetches would not notice an election
 			leader.address = brokers[p.LeaderId]
 		}
-		s.partitions = append(s.partitions, leader)
-		s.replicas = min(s.replicas, len(p.ReplicaNodes)) // a reassignment adds replicas
+		topic.partitions = append(topic.partitions, leader)
+		topic.replicas = min(topic.replicas, len(p.ReplicaNodes)) // a reassignment adds replicas
 	}
 
-	if s.err == nil && len(s.partitions) == 0 {
-		s.err = errNoLeader
+	if topic.err == nil && len(topic.partitions) == 0 {
+		topic.err = errNoLeader
 	}
-	return s
+	return topic
 }
 
 // unanimous reports whether every source broker responds, and describes a topic in a way that satisfies agrees. A permanent failure
@@ -302,30 +306,30 @@ func (c *client) unanimous(topic string, agrees func(*sourceTopic) bool) bool {
 
 	agreed := make([]bool, len(first.addresses))
 	c.withEach(first.addresses, func(i int, l *link) error {
-		v, err := l.metadata([]string{topic})
-		agreed[i] = err == nil && slices.Equal(v.addresses, first.addresses) && agrees(v.topic(topic))
+		meta, err := l.metadata([]string{topic})
+		agreed[i] = err == nil && slices.Equal(meta.addresses, first.addresses) && agrees(meta.topic(topic))
 		return err
 	})
 	return !slices.Contains(agreed, false)
 }
 
 // offsets lists an offset for each partition of the named topics, in the order of the partitions. Each query has its own error.
-func (c *client) offsets(v *view, names []string, kind offsetKind) map[string][]*offsetQuery {
+func (c *client) offsets(meta *view, names []string, kind offsetKind) map[string][]*offsetQuery {
 	byTopic, byLeader := map[string][]*offsetQuery{}, map[string][]*offsetQuery{}
 	for _, name := range names {
-		for number, leader := range v.topic(name).partitions {
-			q := &offsetQuery{partitionName: partitionName{name, int32(number)}, epoch: leader.epoch, err: errNoLeader}
-			byTopic[name] = append(byTopic[name], q)
+		for number, leader := range meta.topic(name).partitions {
+			query := &offsetQuery{partitionName: partitionName{name, int32(number)}, epoch: leader.epoch, err: errNoLeader}
+			byTopic[name] = append(byTopic[name], query)
 			if leader.address != "" {
-				byLeader[leader.address] = append(byLeader[leader.address], q)
+				byLeader[leader.address] = append(byLeader[leader.address], query)
 			}
 		}
 	}
 
 	addresses := sortedKeys(byLeader)
 	for i, err := range c.withEach(addresses, func(i int, l *link) error { return l.listOffsets(kind, byLeader[addresses[i]]) }) {
-		for _, q := range byLeader[addresses[i]] {
-			q.err = cmp.Or(err, q.err)
+		for _, query := range byLeader[addresses[i]] {
+			query.err = cmp.Or(err, query.err)
 		}
 	}
 	return byTopic
@@ -381,9 +385,9 @@ func (c *client) configs(names []string) map[string]topicConfigs {
 	return result
 }
 
-func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfigs {
+func configsOf(described *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfigs {
 	values, explicit := map[string]string{}, map[string]string{}
-	for _, entry := range r.Configs {
+	for _, entry := range described.Configs {
 		if entry.Value == nil {
 			continue
 		}
@@ -394,7 +398,7 @@ func configsOf(r *wire.DescribeConfigsResponseDescribeConfigsResult) topicConfig
 	}
 
 	values = config.MirroredValues(values)
-	err := sourceError(r.ErrorCode)
+	err := sourceError(described.ErrorCode)
 	for _, key := range []string{"cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms"} {
 		if _, ok := values[key]; !ok && err == nil { // the local default could delete records
 			err = fmt.Errorf("%w: the topic has no %s", errMalformed, key)

@@ -100,10 +100,10 @@ func (c *client) findGroup(name string) *sourceGroup {
 
 // readStableGroups is readGroups for the final offsets of some topics, whose names are sorted. A request for all of a group's offsets
 // omits a partition whose first offset is still pending. Naming every partition finds it, but is too expensive to do for every group.
-func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string) bool, v *view, topics []string) {
+func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string) bool, meta *view, topics []string) {
 	var named []wire.OffsetFetchRequestTopic
 	for _, name := range topics {
-		if t := v.topic(name); t.err == nil {
+		if t := meta.topic(name); t.err == nil {
 			request := wire.OffsetFetchRequestTopic{Name: name}
 			for number := range t.partitions {
 				request.PartitionIndexes = append(request.PartitionIndexes, int32(number))
@@ -112,7 +112,7 @@ func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string
 		}
 	}
 
-	settled, doubtful := c.splitSettled(groups, v)
+	settled, doubtful := c.splitSettled(groups, meta)
 	c.readGroups(settled, wanted, true, nil)
 	c.readGroups(doubtful, wanted, true, named)
 
@@ -128,9 +128,9 @@ func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string
 
 // splitSettled separates the groups that have no pending offsets from before the call, because all transactions that were open in
 // their partition of __consumer_offsets have ended. If the principal may not describe that topic, all groups are doubtful.
-func (c *client) splitSettled(groups []*sourceGroup, v *view) (settled, doubtful []*sourceGroup) {
+func (c *client) splitSettled(groups []*sourceGroup, meta *view) (settled, doubtful []*sourceGroup) {
 	list := func(kind offsetKind) []*offsetQuery {
-		return c.offsets(v, []string{metadata.OffsetsTopic}, kind)[metadata.OffsetsTopic]
+		return c.offsets(meta, []string{metadata.OffsetsTopic}, kind)[metadata.OffsetsTopic]
 	}
 	ends := list(logEnd)
 	if len(ends) == 0 {
@@ -272,29 +272,29 @@ func (l *link) describeClassicGroups(groups awaited) error {
 		return err
 	}
 
-	for _, d := range resp.Groups {
-		g := groups.answer(d.GroupId, d.ErrorCode)
-		g.members = len(d.Members)
-		if d.ProtocolType != "consumer" { // the metadata of other protocols is not a subscription
+	for _, described := range resp.Groups {
+		g := groups.answer(described.GroupId, described.ErrorCode)
+		g.members = len(described.Members)
+		if described.ProtocolType != "consumer" { // the metadata of other protocols is not a subscription
 			continue
 		}
 
-		for _, member := range d.Members {
+		for _, member := range described.Members {
 			var subscription wire.ConsumerProtocolSubscription
 			var tooLarge error
-			r := wire.NewReader(member.MemberMetadata)
-			r.ChargeElements(func(n int) error {
+			reader := wire.NewReader(member.MemberMetadata)
+			reader.ChargeElements(func(n int) error {
 				tooLarge = l.chargeElements(n)
 				return tooLarge
 			})
-			r.Int16() // every version starts like version 0
-			subscription.Decode(r, 0)
+			reader.Int16() // every version starts like version 0
+			subscription.Decode(reader, 0)
 			if tooLarge != nil {
 				return tooLarge
 			}
 
 			g.subscribed = append(g.subscribed, subscription.Topics...)
-			g.hidden = g.hidden || r.Err() != nil // only a stable group has its members' metadata
+			g.hidden = g.hidden || reader.Err() != nil // only a stable group has its members' metadata
 		}
 	}
 	return nil
@@ -305,9 +305,9 @@ func (l *link) describeConsumerGroups(groups awaited) error {
 	if err := l.call(&wire.ConsumerGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 0, &resp); err != nil {
 		return err
 	}
-	for _, d := range resp.Groups {
-		g := groups.described(d.GroupId, d.ErrorCode, len(d.Members))
-		for _, member := range d.Members {
+	for _, described := range resp.Groups {
+		g := groups.described(described.GroupId, described.ErrorCode, len(described.Members))
+		for _, member := range described.Members {
 			g.subscribed = append(g.subscribed, member.SubscribedTopicNames...)
 			for _, t := range slices.Concat(member.Assignment.TopicPartitions, member.TargetAssignment.TopicPartitions) {
 				g.subscribed = append(g.subscribed, t.TopicName)
@@ -322,9 +322,9 @@ func (l *link) describeShareGroups(groups awaited) error {
 	if err := l.call(&wire.ShareGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 1, &resp); err != nil {
 		return err
 	}
-	for _, d := range resp.Groups {
-		g := groups.described(d.GroupId, d.ErrorCode, len(d.Members))
-		for _, member := range d.Members {
+	for _, described := range resp.Groups {
+		g := groups.described(described.GroupId, described.ErrorCode, len(described.Members))
+		for _, member := range described.Members {
 			g.subscribed = append(g.subscribed, member.SubscribedTopicNames...)
 		}
 	}
@@ -336,12 +336,12 @@ func (l *link) describeStreamsGroups(groups awaited) error {
 	if err := l.call(&wire.StreamsGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 0, &resp); err != nil {
 		return err
 	}
-	for _, d := range resp.Groups {
-		g := groups.described(d.GroupId, d.ErrorCode, len(d.Members))
-		if d.Topology == nil {
+	for _, described := range resp.Groups {
+		g := groups.described(described.GroupId, described.ErrorCode, len(described.Members))
+		if described.Topology == nil {
 			continue
 		}
-		for _, s := range d.Topology.Subtopologies {
+		for _, s := range described.Topology.Subtopologies {
 			g.subscribed = append(g.subscribed, s.SourceTopics...)
 			for _, t := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
 				g.subscribed = append(g.subscribed, t.Name)
@@ -375,10 +375,10 @@ func (l *link) fetchStartOffsets(groups []*sourceGroup) error {
 	if err := l.call(req, 0, &resp); err != nil {
 		return err
 	}
-	for _, d := range resp.Groups {
-		g := pending.answer(d.GroupId, d.ErrorCode)
+	for _, entry := range resp.Groups {
+		g := pending.answer(entry.GroupId, entry.ErrorCode)
 		g.offsets = nil
-		for _, t := range d.Topics {
+		for _, t := range entry.Topics {
 			for _, p := range t.Partitions {
 				g.addOffset(t.TopicName,
 					wire.OffsetFetchResponsePartition{PartitionIndex: p.PartitionIndex, CommittedOffset: p.StartOffset, ErrorCode: p.ErrorCode})
@@ -410,10 +410,10 @@ func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.Off
 		return err
 	}
 
-	for _, d := range resp.Groups {
-		g := pending.answer(d.GroupId, d.ErrorCode)
+	for _, entry := range resp.Groups {
+		g := pending.answer(entry.GroupId, entry.ErrorCode)
 		g.offsets = nil
-		for _, t := range d.Topics {
+		for _, t := range entry.Topics {
 			for _, p := range t.Partitions {
 				g.addOffset(t.Name, wire.OffsetFetchResponsePartition(p))
 			}
@@ -448,20 +448,20 @@ func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable bool, named []wi
 }
 
 // addOffset records one partition of a response. A negative offset means that the group has none for it.
-func (g *sourceGroup) addOffset(topic string, p wire.OffsetFetchResponsePartition) {
-	o := group.MirroredOffset{Topic: topic, Partition: p.PartitionIndex, Offset: p.CommittedOffset}
-	if p.Metadata != nil {
-		o.Metadata = []byte(*p.Metadata)
+func (g *sourceGroup) addOffset(topic string, partition wire.OffsetFetchResponsePartition) {
+	offset := group.MirroredOffset{Topic: topic, Partition: partition.PartitionIndex, Offset: partition.CommittedOffset}
+	if partition.Metadata != nil {
+		offset.Metadata = []byte(*partition.Metadata)
 	}
 
 	switch {
-	case p.ErrorCode == wire.UnstableOffsetCommit:
+	case partition.ErrorCode == wire.UnstableOffsetCommit:
 		g.unstable = append(g.unstable, topic)
-	case p.ErrorCode != wire.None:
-		g.err = sourceError(p.ErrorCode)
-	case o.Partition < 0 || len(o.Metadata) > math.MaxInt16:
+	case partition.ErrorCode != wire.None:
+		g.err = sourceError(partition.ErrorCode)
+	case offset.Partition < 0 || len(offset.Metadata) > math.MaxInt16:
 		g.err = fmt.Errorf("%w: invalid committed offset", errMalformed)
-	case o.Offset >= 0:
-		g.offsets = append(g.offsets, o)
+	case offset.Offset >= 0:
+		g.offsets = append(g.offsets, offset)
 	}
 }

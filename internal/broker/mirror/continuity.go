@@ -41,25 +41,25 @@ func (l *link) compare(tasks []*task) ([]comparison, error) {
 
 	results := make([]comparison, len(tasks))
 	var cursors []*cursor
-	for i, t := range tasks {
-		if t.err != nil {
+	for i, task := range tasks {
+		if task.err != nil {
 			continue
 		}
 
-		result, end := &results[i], t.local.Log().EndOffset()
-		tail, err := t.local.LastBatches(comparedBatches, comparedBytes)
-		result.hasRecords, result.first.BaseOffset = len(tail) > 0, t.start
+		result, end := &results[i], task.local.Log().EndOffset()
+		tail, err := task.local.LastBatches(comparedBatches, comparedBytes)
+		result.hasRecords, result.first.BaseOffset = len(tail) > 0, task.start
 
 		switch {
 		case err != nil:
-			t.err = err
-		case t.end < end:
-			t.err = fmt.Errorf("%w: it ends at offset %d, and the copy at %d", errShorter, t.end, end)
-		case t.start >= end && t.start < t.end && t.start > 0:
+			task.err = err
+		case task.end < end:
+			task.err = fmt.Errorf("%w: it ends at offset %d, and the copy at %d", errShorter, task.end, end)
+		case task.start >= end && task.start < task.end && task.start > 0:
 			// The logs do not overlap. But the source's may start inside a batch that begins before the end of the copy.
-			cursors = append(cursors, headerAt(t, t.start, &result.first))
+			cursors = append(cursors, headerAt(task, task.start, &result.first))
 		case len(tail) > 0:
-			cursors = append(cursors, tailCursor(t, tail, l.allowance.limit, result))
+			cursors = append(cursors, tailCursor(task, tail, l.allowance.limit, result))
 		}
 	}
 
@@ -110,16 +110,16 @@ func (l *link) checkIDs(tasks []*task) error {
 }
 
 // tailCursor compares the source with the last batches of a copy, and sets result.matched. For limit, see compareBatches.
-func tailCursor(t *task, tail [][]byte, limit int64, result *comparison) *cursor {
+func tailCursor(task *task, tail [][]byte, limit int64, result *comparison) *cursor {
 	first, _ := batch.ParseHeader(tail[0]) // the log has parsed it
-	c := &cursor{task: t, at: max(first.BaseOffset, t.start), until: t.local.Log().EndOffset()}
+	cur := &cursor{task: task, at: max(first.BaseOffset, task.start), until: task.local.Log().EndOffset()}
 	for _, b := range tail {
-		c.maxBytes += int32(len(b))
+		cur.maxBytes += int32(len(b))
 	}
 
-	c.visit = func(batches [][]byte) error {
+	cur.visit = func(batches [][]byte) error {
 		// The batches are read again, so that those of all partitions are never in memory together.
-		tail, err := t.local.LastBatches(comparedBatches, comparedBytes)
+		tail, err := task.local.LastBatches(comparedBatches, comparedBytes)
 		if err != nil {
 			return err
 		}
@@ -136,15 +136,15 @@ func tailCursor(t *task, tail [][]byte, limit int64, result *comparison) *cursor
 
 		// Compaction may have left the batches far apart here, but not in the source.
 		for _, ours := range tail {
-			if h, _ := batch.ParseHeader(ours); h.NextOffset() > c.at {
-				c.at = max(c.at, h.BaseOffset)
+			if h, _ := batch.ParseHeader(ours); h.NextOffset() > cur.at {
+				cur.at = max(cur.at, h.BaseOffset)
 				return nil
 			}
 		}
-		c.at = c.until
+		cur.at = cur.until
 		return nil
 	}
-	return c
+	return cur
 }
 
 func diverged(offset int64) error {
@@ -154,44 +154,44 @@ func diverged(offset int64) error {
 // compareBatches returns a fatal error if two batches contradict each other, and reports whether they share a record. Compaction
 // removes records from a batch, but keeps its offsets and its producer. Neither is decompressed to more than limit bytes.
 func compareBatches(ours, theirs []byte, limit int64) (matched bool, _ error) {
-	a, errA := batch.ParseHeader(ours)
-	b, errB := batch.ParseHeader(theirs)
+	local, errOurs := batch.ParseHeader(ours)
+	source, errTheirs := batch.ParseHeader(theirs)
 	switch {
-	case errA != nil || errB != nil:
-		return false, cmp.Or(errA, errB)
-	case a.LastOffset() < b.BaseOffset || b.LastOffset() < a.BaseOffset || a.Count == 0 || b.Count == 0:
+	case errOurs != nil || errTheirs != nil:
+		return false, cmp.Or(errOurs, errTheirs)
+	case local.LastOffset() < source.BaseOffset || source.LastOffset() < local.BaseOffset || local.Count == 0 || source.Count == 0:
 		return false, nil
-	case a.BaseOffset == b.BaseOffset && bytes.Equal(ours[magicAt:], theirs[magicAt:]): // ignores the leader epoch
+	case local.BaseOffset == source.BaseOffset && bytes.Equal(ours[magicAt:], theirs[magicAt:]): // ignores the leader epoch
 		return true, nil
 	case !batch.CheckCRC(ours):
-		return false, fmt.Errorf("the local batch at offset %d is corrupt", a.BaseOffset) // which says nothing about the source
-	case a.BaseOffset != b.BaseOffset, a.LastOffsetDelta != b.LastOffsetDelta, a.ProducerID != b.ProducerID,
-		a.ProducerEpoch != b.ProducerEpoch, a.IsControl() != b.IsControl(), a.IsTransactional() != b.IsTransactional():
-		return false, diverged(max(a.BaseOffset, b.BaseOffset))
+		return false, fmt.Errorf("the local batch at offset %d is corrupt", local.BaseOffset) // which says nothing about the source
+	case local.BaseOffset != source.BaseOffset, local.LastOffsetDelta != source.LastOffsetDelta, local.ProducerID != source.ProducerID,
+		local.ProducerEpoch != source.ProducerEpoch, local.IsControl() != source.IsControl(), local.IsTransactional() != source.IsTransactional():
+		return false, diverged(max(local.BaseOffset, source.BaseOffset))
 	}
 
 	// The batches have the same offsets and producer, but compaction may have removed other records from each. Only the offsets that
 	// both still have must agree.
-	left, errA := batch.NewReader(ours, min(limit, batch.OutputCap(len(ours))))
-	right, errB := batch.NewReader(theirs, min(limit, batch.OutputCap(len(theirs))))
-	if err := cmp.Or(errA, errB); err != nil {
+	ourRecords, errOurs := batch.NewReader(ours, min(limit, batch.OutputCap(len(ours))))
+	theirRecords, errTheirs := batch.NewReader(theirs, min(limit, batch.OutputCap(len(theirs))))
+	if err := cmp.Or(errOurs, errTheirs); err != nil {
 		return false, fmt.Errorf("failed to compare the source's batch at offset %d, which may use %d MiB under this broker's memory limit: %w",
-			b.BaseOffset, limit>>20, err)
+			source.BaseOffset, limit>>20, err)
 	}
 
-	for more := left.Next() && right.Next(); more; {
-		switch x, y := left.Record(), right.Record(); {
+	for more := ourRecords.Next() && theirRecords.Next(); more; {
+		switch x, y := ourRecords.Record(), theirRecords.Record(); {
 		case x.Offset < y.Offset:
-			more = left.Next()
+			more = ourRecords.Next()
 		case x.Offset > y.Offset:
-			more = right.Next()
+			more = theirRecords.Next()
 		case !sameRecord(&x, &y):
 			return false, diverged(x.Offset)
 		default:
-			matched, more = true, left.Next() && right.Next()
+			matched, more = true, ourRecords.Next() && theirRecords.Next()
 		}
 	}
-	return matched, cmp.Or(left.Err(), right.Err())
+	return matched, cmp.Or(ourRecords.Err(), theirRecords.Err())
 }
 
 // sameRecord distinguishes null from empty, because only a null value is a tombstone.
@@ -223,41 +223,41 @@ func (f *fetcher) check(tasks []*task) error {
 }
 
 // conclude returns an error unless a task may continue after a comparison. It may restart the copy or mark its topic as unverified.
-func (f *fetcher) conclude(t *task, c *comparison) error {
-	end := t.local.Log().EndOffset()
+func (f *fetcher) conclude(task *task, compared *comparison) error {
+	end := task.local.Log().EndOffset()
 	// A task that is still continuous needs no record to compare, because its connection and epoch prove that the log is the same.
-	unproven := c.hasRecords && !c.matched && !t.continuous
-	switch restart := min(t.start, c.first.BaseOffset); {
-	case t.local.Log().LossAccepted():
+	unproven := compared.hasRecords && !compared.matched && !task.continuous
+	switch restart := min(task.start, compared.first.BaseOffset); {
+	case task.local.Log().LossAccepted():
 		return fatal("brolga log accept-loss has given up records of the copy, which the source may still have")
-	case unproven && t.sourceID.IsZero():
+	case unproven && task.sourceID.IsZero():
 		return fatal("%w, or has deleted the last copied records and has no topic IDs to show that it is the same topic", errDiverged)
-	case t.start >= end && restart < end:
+	case task.start >= end && restart < end:
 		return diverged(restart) // a batch of the source straddles the end of the copy
 	case restart > end:
-		return f.restart(t, end, restart)
+		return f.restart(task, end, restart)
 	case unproven:
-		return f.unverify(t, "the source no longer had the last records of the copy, so they could not be compared")
+		return f.unverify(task, "the source no longer had the last records of the copy, so they could not be compared")
 	}
 	return nil
 }
 
 // restart discards a copy that ends below the source's log start. It first has the source confirm that with a fetch, so that no
 // single malformed response deletes records.
-func (f *fetcher) restart(t *task, end, offset int64) error {
-	if err := f.link.scan([]*cursor{headerAt(t, end, new(batch.Header))}); err != nil {
+func (f *fetcher) restart(task *task, end, offset int64) error {
+	if err := f.link.scan([]*cursor{headerAt(task, end, new(batch.Header))}); err != nil {
 		return err
 	}
-	if !errors.Is(t.err, wire.OffsetOutOfRange) {
+	if !errors.Is(task.err, wire.OffsetOutOfRange) {
 
-		return cmp.Or(t.err, fmt.Errorf("%w: it has records below its log start offset", errMalformed))
+		return cmp.Or(task.err, fmt.Errorf("%w: it has records below its log start offset", errMalformed))
 	}
 
-	if _, err := f.m.o.Controller.Restart(controller.MirrorRestart{MirrorLeader: t.leader(), EndOffset: end, Offset: offset}); err != nil {
+	if _, err := f.m.o.Controller.Restart(controller.MirrorRestart{MirrorLeader: task.leader(), EndOffset: end, Offset: offset}); err != nil {
 		return fmt.Errorf("failed to restart the copy at offset %d: %w", offset, err)
 	}
 
-	f.m.o.Log.Info("Skipping offsets that the source has deleted", "topic", t.topic, "partition", t.number, "from", end, "to", offset)
+	f.m.o.Log.Info("Skipping offsets that the source has deleted", "topic", task.topic, "partition", task.number, "from", end, "to", offset)
 	return errReassign // the restart begins a new leader epoch
 }
 

@@ -142,7 +142,7 @@ func (c *coordinator) progress(p controller.MirrorProgress) error {
 // observe reads the state of the source, brings the mirror's topics and the findings up to date with it, and takes a snapshot.
 func (c *coordinator) observe() error {
 	// The metadata records whether the source is reachable, because retention is suspended while it is not.
-	v, unreachable := c.client.metadata(nil)
+	meta, unreachable := c.client.metadata(nil)
 	image, def, err := c.current()
 	if err == nil && def.Unreachable != (unreachable != nil) {
 		c.note(func(f *Findings) { f.Error = textOf(unreachable) })
@@ -152,18 +152,18 @@ func (c *coordinator) observe() error {
 		return err
 	}
 
-	if err := c.markUnreachableTopics(image, v); err != nil {
+	if err := c.markUnreachableTopics(image, meta); err != nil {
 		return err
 	}
-	c.failLostTopics(image, v)
-	if err := c.readmitRecreated(image, def, v); err != nil {
+	c.failLostTopics(image, meta)
+	if err := c.readmitRecreated(image, def, meta); err != nil {
 		return err
 	}
 
 	// A new topic or partition is created at once, because the snapshot would otherwise wait for it.
-	if c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval || len(c.client.uncreated(c.m.image.Load(), def, v)) > 0 {
+	if c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval || len(c.client.uncreated(c.m.image.Load(), def, meta)) > 0 {
 		c.discovered = c.m.o.Sched.Now()
-		unsynced, err := c.discover(c.client, v, nil)
+		unsynced, err := c.discover(c.client, meta, nil)
 		if err != nil {
 			return err
 		}
@@ -174,46 +174,46 @@ func (c *coordinator) observe() error {
 		c.note(func(f *Findings) { f.Unsynced = reasons })
 	}
 
-	uncreated := c.client.uncreated(c.m.image.Load(), def, v)
+	uncreated := c.client.uncreated(c.m.image.Load(), def, meta)
 	c.note(func(f *Findings) { f.Uncreated = uncreated })
-	if err := c.recordOmitted(v); err != nil {
+	if err := c.recordOmitted(meta); err != nil {
 		return err
 	}
 
-	growth := c.client.growth(image, v)
+	growth := c.client.growth(image, meta)
 	c.note(func(f *Findings) { f.Growth = growth })
 
-	s, err := c.read(c.client, v, scope{})
+	snap, err := c.read(c.client, meta, scope{})
 	if err != nil {
 		return err
 	}
 
-	activity := slices.Concat(s.consumers(), s.growthSince(c.latest), s.unreplicatedSince(c.latest))
-	c.note(func(f *Findings) { f.Activity, f.Waiting = activity, s.newGroups(f) })
+	activity := slices.Concat(snap.consumers(), snap.growthSince(c.latest), snap.unreplicatedSince(c.latest))
+	c.note(func(f *Findings) { f.Activity, f.Waiting = activity, snap.newGroups(f) })
 
 	// The pending snapshot stays while it can be reached. A copy that always lags would never catch up with the latest one.
-	c.latest = s
-	if c.pending == nil || c.pending.obsolete(c.m.image.Load(), def, s) {
-		c.pending = s
+	c.latest = snap
+	if c.pending == nil || c.pending.obsolete(c.m.image.Load(), def, snap) {
+		c.pending = snap
 	}
 
 	c.client.next++ // do not depend on one broker's metadata
-	return cmp.Or(c.copySchemaIDs(c.client), c.recordInventory(def, v, s))
+	return cmp.Or(c.copySchemaIDs(c.client), c.recordInventory(def, meta, snap))
 }
 
 // settle stores the pending snapshot if the copy has reached it.
 func (c *coordinator) settle() {
-	s, r := c.pending, c.m.gather(PeerRequest{Mirror: c.name})
-	def := c.in(r.image)
+	snap, reports := c.pending, c.m.gather(PeerRequest{Mirror: c.name})
+	def := c.in(reports.image)
 	if def == nil || def.Paused {
 		c.pending = nil
 		c.note(func(f *Findings) { f.OffsetObstacles = nil })
 		return
 	}
 
-	reached, obstacles := s.reached(def, r)
+	reached, obstacles := snap.reached(def, reports)
 	if len(obstacles) > 0 {
-		if c.m.o.Sched.Since(s.ended) >= c.m.o.Config.OffsetsInterval || s.flawed(r.image, def) { // every snapshot waits for a moment
+		if c.m.o.Sched.Since(snap.ended) >= c.m.o.Config.OffsetsInterval || snap.flawed(reports.image, def) { // every snapshot waits for a moment
 			c.note(func(f *Findings) { f.OffsetObstacles = obstacles })
 		}
 		return
@@ -225,11 +225,11 @@ func (c *coordinator) settle() {
 		return
 	}
 
-	counts := s.countOffsets(reached)
+	counts := snap.countOffsets(reached)
 	c.m.locked(func() { c.counts = counts })
-	result := c.store(s, reached, false)
+	result := c.store(snap, reached, false)
 	if len(result.failed) == 0 {
-		if err := c.recordSnapshot(s, reached, true); err != nil {
+		if err := c.recordSnapshot(snap, reached, true); err != nil {
 			result.failed = []issue{{Reason: textOf(err)}}
 		}
 	}
@@ -237,68 +237,71 @@ func (c *coordinator) settle() {
 	c.note(func(f *Findings) {
 		f.OffsetObstacles = result.failed
 		if len(result.failed) == 0 {
-			f.SnapshotMs, f.Groups, f.SkippedGroups = s.beganMs, result.stored, result.skipped
+			f.SnapshotMs, f.Groups, f.SkippedGroups = snap.beganMs, result.stored, result.skipped
 			f.Waiting = c.latest.newGroups(f)
 		}
 	})
 }
 
 // recordSnapshot lets topics follow the log starts of a stored snapshot. whole is set if it covers the whole mirror.
-func (c *coordinator) recordSnapshot(s *snapshot, topics map[string]*metadata.Topic, whole bool) error {
+func (c *coordinator) recordSnapshot(snap *snapshot, topics map[string]*metadata.Topic, whole bool) error {
 	image, def, err := c.current()
 	if err != nil {
 		return err
 	}
 
-	var p controller.MirrorProgress
-	if whole && millis(s.beganMs-def.SnapshotMs) >= persistInterval {
-		p.SnapshotMs = s.beganMs
+	var update controller.MirrorProgress
+	if whole && millis(snap.beganMs-def.SnapshotMs) >= persistInterval {
+		update.SnapshotMs = snap.beganMs
 	}
 
 	for _, name := range sortedKeys(topics) {
-		mt, _ := image.MirrorTopic(topics[name].ID)
-		starts, changed := s.topics[name].starts, mt.IncompleteAt != 0 // the report also ends an incomplete copy
-		if mt.Unverified != "" {                                       // the source may have lost its files, which makes this the last copy
+		mirrored, _ := image.MirrorTopic(topics[name].ID)
+		// An incomplete copy is reported even without new log starts, because the snapshot completes it.
+		starts, changed := snap.topics[name].starts, mirrored.IncompleteAt != 0
+		if mirrored.Unverified != "" { // the source may have lost its files, which makes this the last copy
 			starts = nil
 		}
 
 		for number, start := range starts {
-			state, _ := image.MirrorPartition(mt.ID, int32(number))
+			state, _ := image.MirrorPartition(mirrored.ID, int32(number))
 			changed = changed || start > state.LogStart
 		}
 		if changed {
-			p.Topics = append(p.Topics, controller.MirrorTopicProgress{TopicID: mt.ID, SnapshotAt: s.metadataOffset, LogStarts: starts})
+			update.Topics = append(update.Topics,
+				controller.MirrorTopicProgress{TopicID: mirrored.ID, SnapshotAt: snap.metadataOffset, LogStarts: starts})
 		}
 	}
 
-	if p.SnapshotMs == 0 && len(p.Topics) == 0 {
+	if update.SnapshotMs == 0 && len(update.Topics) == 0 {
 		return nil
 	}
-	return c.progress(p)
+	return c.progress(update)
 }
 
 // recordCopied persists, for later leaders, up to when the source's records have been copied. It does not wait for a snapshot, so
 // that one topic's obstacle cannot fail the compacted ones.
-func (c *coordinator) recordCopied(r *reports) error {
-	var p controller.MirrorProgress
-	for t, mt := range r.image.MirrorTopics(c.name) {
+func (c *coordinator) recordCopied(reports *reports) error {
+	var update controller.MirrorProgress
+	for topic, mirrored := range reports.image.MirrorTopics(c.name) {
 		// Only a compacted topic can miss tombstones, so the others are recorded less often.
 		interval := persistInterval
-		if !compacted(r.image.Config(metadata.TopicResource, t.Name)) {
+		if !compacted(reports.image.Config(metadata.TopicResource, topic.Name)) {
 			interval *= 10
 		}
 
 		// Without a report for each partition, copiedMs is unchanged, so highWatermarks is not called.
-		copiedMs := r.copiedMs(t, &mt)
-		if mt.State == metadata.Mirroring && copiedMs-mt.CopiedMs > min(interval.Milliseconds(), mt.DeleteRetentionMs/10) {
-			p.Topics = append(p.Topics, controller.MirrorTopicProgress{TopicID: t.ID, CopiedMs: copiedMs, CopiedOffsets: r.highWatermarks(t)})
+		copiedMs := reports.copiedMs(topic, &mirrored)
+		if mirrored.State == metadata.Mirroring && copiedMs-mirrored.CopiedMs > min(interval.Milliseconds(), mirrored.DeleteRetentionMs/10) {
+			update.Topics = append(update.Topics,
+				controller.MirrorTopicProgress{TopicID: topic.ID, CopiedMs: copiedMs, CopiedOffsets: reports.highWatermarks(topic)})
 		}
 	}
 
-	if len(p.Topics) == 0 {
+	if len(update.Topics) == 0 {
 		return nil
 	}
-	return c.progress(p)
+	return c.progress(update)
 }
 
 // highWatermarks requires a report for each partition of the topic.
@@ -310,39 +313,40 @@ func (r *reports) highWatermarks(t *metadata.Topic) (offsets []int64) {
 }
 
 // copiedMs returns a time at which the source had no record of a topic that is now missing here.
-func (r *reports) copiedMs(t *metadata.Topic, mt *metadata.MirrorTopic) int64 {
+func (r *reports) copiedMs(topic *metadata.Topic, mirrored *metadata.MirrorTopic) int64 {
 	var age time.Duration
-	for number := range t.Partitions() {
-		p := r.partitions[partitionID{t.ID, number}]
-		if p == nil || p.CaughtUpAge < 0 {
-			return mt.CopiedMs
+	for number := range topic.Partitions() {
+		report := r.partitions[partitionID{topic.ID, number}]
+		if report == nil || report.CaughtUpAge < 0 {
+			return mirrored.CopiedMs
 		}
-		age = max(age, p.CaughtUpAge)
+		age = max(age, report.CaughtUpAge)
 	}
-	return max(mt.CopiedMs, r.askedMs-age.Milliseconds())
+	return max(mirrored.CopiedMs, r.askedMs-age.Milliseconds())
 }
 
 // growth returns the value for Findings.Growth. It finds producers that were left behind by a promotion, or that have gone back.
-func (c *client) growth(image *metadata.Image, v *view) map[string]int64 {
+func (c *client) growth(image *metadata.Image, meta *view) map[string]int64 {
 	var names []string
-	for t, mt := range image.MirrorTopics(c.name) {
-		s := v.topic(t.Name)
-		if mt.State == metadata.MirrorStopped && !mt.Failover && s.err == nil && s.id == mt.SourceID && c.topics.matches(t.Name) {
+	for t, mirrored := range image.MirrorTopics(c.name) {
+		source := meta.topic(t.Name)
+		if mirrored.State == metadata.MirrorStopped && !mirrored.Failover &&
+			source.err == nil && source.id == mirrored.SourceID && c.topics.matches(t.Name) {
 			names = append(names, t.Name)
 		}
 	}
 
-	ends, growth := c.offsets(v, names, logEnd), map[string]int64{}
+	ends, growth := c.offsets(meta, names, logEnd), map[string]int64{}
 	for _, name := range names {
 		var grown int64
-		for _, q := range ends[name] {
-			state, _ := image.MirrorPartition(image.TopicByName(name).ID, q.number)
-			if q.err != nil || q.offset <= state.StopOffset {
+		for _, end := range ends[name] {
+			state, _ := image.MirrorPartition(image.TopicByName(name).ID, end.number)
+			if end.err != nil || end.offset <= state.StopOffset {
 				continue
 			}
 			// Once one partition has new records, the others need not be read.
-			if grown > 0 || !c.hasOnlyMarkers(v.topic(name), q.partitionName, state.StopOffset, q.offset) {
-				grown += q.offset - state.StopOffset
+			if grown > 0 || !c.hasOnlyMarkers(meta.topic(name), end.partitionName, state.StopOffset, end.offset) {
+				grown += end.offset - state.StopOffset
 			}
 		}
 
@@ -362,8 +366,8 @@ func (c *client) growth(image *metadata.Image, v *view) map[string]int64 {
 
 // hasOnlyMarkers reports whether every offset of the source from start up to end is known to hold a transaction marker. A producer that
 // stops between adding a partition to its transaction and writing to it causes such a marker, possibly long after a promotion.
-func (c *client) hasOnlyMarkers(s *sourceTopic, p partitionName, start, end int64) bool {
-	t := &task{partitionName: p, sourceID: s.id, source: s.partitions[p.number]}
+func (c *client) hasOnlyMarkers(source *sourceTopic, partition partitionName, start, end int64) bool {
+	t := &task{partitionName: partition, sourceID: source.id, source: source.partitions[partition.number]}
 	markers := &cursor{task: t, at: start, until: end, maxBytes: 4 << 10}
 	var found int64
 	markers.visit = func(batches [][]byte) error {

@@ -75,15 +75,15 @@ type reading struct {
 const maxReadings = 32
 
 // observe records a reading. committed is the local high watermark.
-func (p *progress) observe(r reading, committed int64) {
-	if !p.last.at.IsZero() && r.end > p.last.end {
-		p.grown = r.at
+func (p *progress) observe(latest reading, committed int64) {
+	if !p.last.at.IsZero() && latest.end > p.last.end {
+		p.grown = latest.at
 	}
-	p.last, p.err = r, nil
+	p.last, p.err = latest, nil
 	p.backoff.Reset()
 
 	switch n := len(p.ahead); {
-	case n > 0 && p.ahead[n-1].end == r.end:
+	case n > 0 && p.ahead[n-1].end == latest.end:
 		p.ahead = p.ahead[:n-1] // the new reading has the same end and a later time
 	case n == maxReadings: // drop the one whose neighbors are closest, which keeps the rest evenly spaced
 		drop := 1
@@ -95,7 +95,7 @@ func (p *progress) observe(r reading, committed int64) {
 		p.ahead = slices.Delete(p.ahead, drop, drop+1)
 	}
 
-	p.ahead = append(p.ahead, r)
+	p.ahead = append(p.ahead, latest)
 	p.advance(committed)
 }
 
@@ -195,30 +195,30 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 
 	known, total := c.partitions, 0
 	c.image, c.led, c.partitions = image, nil, map[partitionID]*progress{}
-	for t, mt := range image.MirrorTopics(c.name) {
-		if mt.State == metadata.Mirroring {
-			total += t.PartitionCount()
+	for topic, mirrored := range image.MirrorTopics(c.name) {
+		if mirrored.State == metadata.Mirroring {
+			total += topic.PartitionCount()
 		}
 
-		for number, state := range t.Partitions() {
+		for number, state := range topic.Partitions() {
 			if state.Leader != c.m.o.BrokerID {
 				continue
 			}
 
-			id := partitionID{t.ID, number}
-			p := known[id]
-			if p == nil {
-				p = &progress{id: id, backoff: sched.Backoff{Min: pollInterval / 2, Max: 2 * time.Second}}
+			id := partitionID{topic.ID, number}
+			partition := known[id]
+			if partition == nil {
+				partition = &progress{id: id, backoff: sched.Backoff{Min: pollInterval / 2, Max: 2 * time.Second}}
 			}
-			if p.epoch != state.LeaderEpoch { // the epoch fences the old task, and the log may have been truncated
-				*p = progress{id: id, backoff: p.backoff, last: p.last, epoch: state.LeaderEpoch}
+			if partition.epoch != state.LeaderEpoch { // the epoch fences the old task, and the log may have been truncated
+				*partition = progress{id: id, backoff: partition.backoff, last: partition.last, epoch: state.LeaderEpoch}
 			}
 
-			c.partitions[id] = p
-			if mt.State == metadata.Mirroring {
-				c.led = append(c.led, p)
-			} else if p.task != nil {
-				p.task.canceled.Store(true)
+			c.partitions[id] = partition
+			if mirrored.State == metadata.Mirroring {
+				c.led = append(c.led, partition)
+			} else if partition.task != nil {
+				partition.task.canceled.Store(true)
 			}
 		}
 	}
@@ -230,12 +230,12 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 // assign starts a task for each of the partitions that has none, and cancels those that are outdated.
 func (c *copier) assign(image *metadata.Image, due []*progress) {
 	var names []string
-	for _, p := range due {
-		names = append(names, image.TopicByID(p.id.topic).Name)
+	for _, partition := range due {
+		names = append(names, image.TopicByID(partition.id.topic).Name)
 	}
 	names = slices.Compact(names) // the partitions of a topic are adjacent
 
-	v, failure := c.client.metadata(names)
+	meta, failure := c.client.metadata(names)
 	var configs map[string]topicConfigs
 	if failure == nil {
 		configs = c.client.configs(names)
@@ -243,41 +243,41 @@ func (c *copier) assign(image *metadata.Image, due []*progress) {
 	c.client.next++ // do not depend on one broker's metadata
 
 	var start []*fetcher
-	for _, p := range due {
-		topic := image.TopicByID(p.id.topic)
-		mt, _ := image.MirrorTopic(topic.ID)
+	for _, partition := range due {
+		topic := image.TopicByID(partition.id.topic)
+		mirrored, _ := image.MirrorTopic(topic.ID)
 		permitted := c.client.topics.matches(topic.Name)
 
 		// A task is built even for a partition that has one, to find out whether that is outdated.
-		var t *task
+		var task *task
 		err := failure
 		if err == nil && !permitted {
 			err = errForbidden
 		}
 		if err == nil {
-			err = cmp.Or(v.topic(topic.Name).continues(topic, mt), configs[topic.Name].err)
+			err = cmp.Or(meta.topic(topic.Name).continues(topic, mirrored), configs[topic.Name].err)
 		}
 		if err == nil {
-			t, err = c.m.newTask(image, p, v.topic(topic.Name), configs[topic.Name].values)
+			task, err = c.m.newTask(image, partition, meta.topic(topic.Name), configs[topic.Name].values)
 		}
 
 		c.m.locked(func() {
 			switch {
-			case p.task != nil:
+			case partition.task != nil:
 				// Other errors leave a running task alone, because its own connection may still work.
-				if !permitted || errors.Is(err, errRecreated) || (err == nil && t.source.epoch > p.task.source.epoch) {
-					p.task.canceled.Store(true)
+				if !permitted || errors.Is(err, errRecreated) || (err == nil && task.source.epoch > partition.task.source.epoch) {
+					partition.task.canceled.Store(true)
 				}
 			case err != nil:
-				c.retryLater(p, err)
+				c.retryLater(partition, err)
 			default:
-				r := t.route()
+				r := task.route()
 				if c.fetchers[r] == nil {
 					c.fetchers[r] = &fetcher{m: c.m, copier: c, route: r, client: c.m.newClient(c.identity)}
 					start = append(start, c.fetchers[r])
 				}
-				p.task = t
-				c.fetchers[r].added = append(c.fetchers[r].added, t)
+				partition.task = task
+				c.fetchers[r].added = append(c.fetchers[r].added, task)
 			}
 		})
 	}
@@ -293,19 +293,19 @@ func (t *task) route() route {
 }
 
 // newTask prepares the copying of a partition that this broker leads. It requires that the source has the partition.
-func (m *Manager) newTask(image *metadata.Image, p *progress, source *sourceTopic, configs map[string]string) (*task, error) {
-	local, epoch, err := m.leading(image, p.id)
+func (m *Manager) newTask(image *metadata.Image, partition *progress, source *sourceTopic, configs map[string]string) (*task, error) {
+	local, epoch, err := m.leading(image, partition.id)
 	if err != nil {
 		return nil, err
 	}
 
-	leader := source.partitions[p.id.number]
+	leader := source.partitions[partition.id.number]
 	if leader.address == "" {
 		return nil, errNoLeader
 	}
 
 	return &task{
-		partitionName: partitionName{local.Topic(), p.id.number}, progress: p, local: local, epoch: epoch,
+		partitionName: partitionName{local.Topic(), partition.id.number}, progress: partition, local: local, epoch: epoch,
 		sourceID: source.id, source: leader, configs: configs, began: m.o.Sched.Now(),
 	}, nil
 }

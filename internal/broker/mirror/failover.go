@@ -17,58 +17,58 @@ import (
 )
 
 // Failover implements adminapi.MirrorFailoverOperation. It needs neither the source nor the coordinator.
-func (m *Manager) Failover(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (adminapi.MirrorResult, error) {
 	// image stays the one from before the stop, because the report needs the states that the topics had.
 	image := m.image.Load()
-	names, only, err := selectTopics(image, &q)
+	names, only, err := selectTopics(image, &req)
 	if err != nil {
 		return result{}, err
 	}
 
-	def := image.Mirror(q.Name)
-	leftovers := m.leftoverOffsets(image, def, q.Topics)  // they are not counted once their topics have stopped
-	uncopied := m.gatherAfter(&q).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
+	def := image.Mirror(req.Name)
+	leftovers := m.leftoverOffsets(image, def, req.Topics)  // they are not counted once their topics have stopped
+	uncopied := m.gatherAfter(&req).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
 
-	stop := controller.MirrorStop{MirrorSelection: selectionOf(&q, names), Failover: true, Defaults: m.TopicDefaults()}
+	stop := controller.MirrorStop{MirrorSelection: selectionOf(&req, names), Failover: true, Defaults: m.TopicDefaults()}
 	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
 		return result{}, err
 	}
 
-	if len(q.Topics) == 0 { // discovery may have added topics before it ended
-		later, _, _ := selectTopics(m.image.Load(), &q)
+	if len(req.Topics) == 0 { // discovery may have added topics before it ended
+		later, _, _ := selectTopics(m.image.Load(), &req)
 		names = slices.Compact(slices.Sorted(slices.Values(append(names, later...))))
 	}
 
-	r := result{Topics: names, SourceClusterID: def.SourceClusterID}
-	if !q.DryRun {
-		r.Obstacles = m.awaitWritable(names, timeoutOf(q.TimeoutMs))
+	res := result{Topics: names, SourceClusterID: def.SourceClusterID}
+	if !req.DryRun {
+		res.Obstacles = m.awaitWritable(names, timeoutOf(req.TimeoutMs))
 	}
 
-	r.Done, r.Partial = len(r.Obstacles) == 0, len(r.Obstacles) > 0
-	if !r.Done && m.ctx.Err() != nil {
+	res.Done, res.Partial = len(res.Obstacles) == 0, len(res.Obstacles) > 0
+	if !res.Done && m.ctx.Err() != nil {
 		return result{}, errClosed
 	}
 
-	reports := m.gatherAfter(&q)
-	r.Stopped = reports.describeTopics(q.Name, only, true)
-	for i := range r.Stopped {
-		r.Warnings = append(r.Warnings, reports.recordLosses(&r.Stopped[i])...)
+	reports := m.gatherAfter(&req)
+	res.Stopped = reports.describeTopics(req.Name, only, true)
+	for i := range res.Stopped {
+		res.Warnings = append(res.Warnings, reports.recordLosses(&res.Stopped[i])...)
 	}
 
 	for _, name := range names { // a topic that was being reversed has left the mirror
-		switch _, mt := localTopic(image, name); {
-		case mt.State == metadata.MirrorPaused:
-			r.Warnings = append(r.Warnings, topicIssue(name, "it was paused, %s", notAwaited))
-		case mt.State == metadata.MirrorReversing:
-			r.Warnings = append(r.Warnings, topicIssue(name, "it was being reversed, so none of the source's new records were copied"))
-		case mt.SourceLost:
-			r.Warnings = append(r.Warnings, topicIssue(name, "its source topic was deleted or replaced, %s", notAwaited))
+		switch _, mirrored := localTopic(image, name); {
+		case mirrored.State == metadata.MirrorPaused:
+			res.Warnings = append(res.Warnings, topicIssue(name, "it was paused, %s", notAwaited))
+		case mirrored.State == metadata.MirrorReversing:
+			res.Warnings = append(res.Warnings, topicIssue(name, "it was being reversed, so none of the source's new records were copied"))
+		case mirrored.SourceLost:
+			res.Warnings = append(res.Warnings, topicIssue(name, "its source topic was deleted or replaced, %s", notAwaited))
 		}
 	}
 
-	r.Warnings = slices.Concat(r.Warnings, adminapi.GrowthWarnings(r.Stopped), reports.omissionLosses(image, def, only),
+	res.Warnings = slices.Concat(res.Warnings, adminapi.GrowthWarnings(res.Stopped), reports.omissionLosses(image, def, only),
 		uncopied, inventoryOf(def).losses(image), leftovers, keptDefaults(image, names, stop.Defaults))
-	return r, nil
+	return res, nil
 }
 
 // notAwaited ends the warning about a topic for which snapshots did not wait.
@@ -105,12 +105,12 @@ func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, t
 	var failure error
 
 	local := group.OffsetCounts{}
-	for _, r := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true, Topics: topics}) {
-		losses = append(losses, r.SharePositions...)
-		failure = cmp.Or(failure, r.err)
-		maps.Copy(local, r.Offsets)
-		if r.SourceOffsets != nil {
-			source = r.SourceOffsets
+	for _, resp := range m.broadcast(image, PeerRequest{Mirror: def.Name, Groups: true, Topics: topics}) {
+		losses = append(losses, resp.SharePositions...)
+		failure = cmp.Or(failure, resp.err)
+		maps.Copy(local, resp.Offsets)
+		if resp.SourceOffsets != nil {
+			source = resp.SourceOffsets
 		}
 	}
 
@@ -131,8 +131,8 @@ func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, t
 }
 
 // gatherAfter collects reports from brokers that have applied a change, and so accept writes after a stop.
-func (m *Manager) gatherAfter(q *adminapi.MirrorChange) *reports {
-	return m.gather(PeerRequest{Mirror: q.Name, Topics: q.Topics, MetadataOffset: m.image.Load().EndOffset()})
+func (m *Manager) gatherAfter(req *adminapi.MirrorChange) *reports {
+	return m.gather(PeerRequest{Mirror: req.Name, Topics: req.Topics, MetadataOffset: m.image.Load().EndOffset()})
 }
 
 // awaitWritable waits for stopping topics, and returns an obstacle for each that is still not writable.
@@ -141,18 +141,18 @@ func (m *Manager) awaitWritable(names []string, timeout time.Duration) (obstacle
 		obstacles = nil
 		settled := true
 		for _, name := range names {
-			t, mt := localTopic(image, name)
-			if mt.State != metadata.MirrorStopping {
+			topic, mirrored := localTopic(image, name)
+			if mirrored.State != metadata.MirrorStopping {
 				continue
 			}
 
-			if reason := stateObstacle(image, t, &mt); reason != "" {
+			if reason := stateObstacle(image, topic, &mirrored); reason != "" {
 				obstacles = append(obstacles, issue{Topic: name, Reason: reason}) // waiting does not help here
 			}
 
 			var waiting []int32
-			for number := range t.Partitions() {
-				if p, _ := image.MirrorPartition(t.ID, number); p.StopOffset < 0 {
+			for number := range topic.Partitions() {
+				if p, _ := image.MirrorPartition(topic.ID, number); p.StopOffset < 0 {
 					waiting = append(waiting, number)
 				}
 			}
@@ -168,44 +168,44 @@ func (m *Manager) awaitWritable(names []string, timeout time.Duration) (obstacle
 }
 
 // recordLosses describes the records that the failover of a topic may lose.
-func (r *reports) recordLosses(t *adminapi.MirrorTopic) (losses []issue) {
-	if t.State == adminapi.MirrorReversing || (t.State == adminapi.MirrorStopped && !t.Failover) {
+func (r *reports) recordLosses(topic *adminapi.MirrorTopic) (losses []issue) {
+	if topic.State == adminapi.MirrorReversing || (topic.State == adminapi.MirrorStopped && !topic.Failover) {
 		return nil // it has not been failed over
 	}
 
-	add := func(format string, args ...any) { losses = append(losses, topicIssue(t.Topic, format, args...)) }
-	if t.LastLagRecords == nil {
+	add := func(format string, args ...any) { losses = append(losses, topicIssue(topic.Topic, format, args...)) }
+	if topic.LastLagRecords == nil {
 		add("its last lag is unknown, so any number of records may be lost")
 	} else {
-		add("its last known lag was %d records, %.0f seconds ago; those and any later records are lost", *t.LastLagRecords,
-			*r.secondsSince(t.LastContactMs))
+		add("its last known lag was %d records, %.0f seconds ago; those and any later records are lost", *topic.LastLagRecords,
+			*r.secondsSince(topic.LastContactMs))
 	}
 
-	id, _ := wire.ParseUUID(t.TopicID) // describeTopic has formatted it
+	id, _ := wire.ParseUUID(topic.TopicID) // describeTopic has formatted it
 	// A partition counts its transactions as open before the stop, and as aborted once it has reported its stop offset.
-	aborted := t.AbortedTransactions
-	for i := range t.Partitions {
-		aborted += int64(t.Partitions[i].OpenTransactions)
-		switch p := r.partitions[partitionID{id, t.Partitions[i].Partition}]; {
-		case p == nil:
-		case p.Corrupt:
-			add("the copy of partition %d is corrupt", p.Partition)
-		case p.ContactAge >= 0 && p.Start > p.SourceStart:
-			add("partition %d starts at offset %d, but in the source at %d", p.Partition, p.Start, p.SourceStart)
+	aborted := topic.AbortedTransactions
+	for i := range topic.Partitions {
+		aborted += int64(topic.Partitions[i].OpenTransactions)
+		switch report := r.partitions[partitionID{id, topic.Partitions[i].Partition}]; {
+		case report == nil:
+		case report.Corrupt:
+			add("the copy of partition %d is corrupt", report.Partition)
+		case report.ContactAge >= 0 && report.Start > report.SourceStart:
+			add("partition %d starts at offset %d, but in the source at %d", report.Partition, report.Start, report.SourceStart)
 		}
 	}
 
 	if aborted > 0 {
 		add("open transactions that are aborted: %d; they may have committed in the source and in other partitions", aborted)
 	}
-	if t.Incomplete {
+	if topic.Incomplete {
 		add("its copy is incomplete, so group offsets may be missing or may skip records")
 	}
-	if t.Cause != "" {
-		add("it had failed: %s", strings.TrimSuffix(t.Cause, failureAdvice))
+	if topic.Cause != "" {
+		add("it had failed: %s", strings.TrimSuffix(topic.Cause, failureAdvice))
 	}
-	if t.Unverified != "" {
-		add("it is unverified: %s", t.Unverified)
+	if topic.Unverified != "" {
+		add("it is unverified: %s", topic.Unverified)
 	}
 	return losses
 }

@@ -111,20 +111,20 @@ type session struct {
 func (s *session) reset() { *s = session{id: s.id} } // epoch 0 with the old ID
 
 // prepare adds to a request what has changed since the last one.
-func (s *session) prepare(r *fetchRequest, tasks []*task) {
-	r.SessionId, r.SessionEpoch = s.id, s.epoch
+func (s *session) prepare(req *fetchRequest, tasks []*task) {
+	req.SessionId, req.SessionEpoch = s.id, s.epoch
 	offsets := make(map[*task]int64, len(tasks))
 
 	for _, t := range tasks {
 		offsets[t] = max(t.local.Log().EndOffset(), t.start) // the source's log may start inside the next batch
 		if old, known := s.offsets[t]; !known || old != offsets[t] {
-			r.add(t, offsets[t], partitionBytes)
+			req.add(t, offsets[t], partitionBytes)
 		}
 	}
 
 	for _, t := range s.members {
 		if _, stays := offsets[t]; !stays {
-			r.ForgottenTopicsData = append(r.ForgottenTopicsData,
+			req.ForgottenTopicsData = append(req.ForgottenTopicsData,
 				wire.FetchRequestForgottenTopic{Topic: t.topic, TopicId: t.sourceID, Partitions: []int32{t.number}})
 		}
 	}
@@ -157,25 +157,25 @@ func isFatal(err error) bool {
 const lengthAt, lengthEnd, magicAt = 8, 12, 16
 
 // nextBatch returns the first batch of fetched records, or nil if the size limit has cut it off. It does not check the CRC.
-func nextBatch(b []byte) (h batch.Header, raw []byte, err error) {
+func nextBatch(b []byte) (header batch.Header, raw []byte, err error) {
 	if len(b) <= magicAt {
-		return h, nil, nil
+		return header, nil, nil
 	}
 	size := lengthEnd + int64(int32(binary.BigEndian.Uint32(b[lengthAt:])))
 	if size > int64(len(b)) {
-		return h, nil, nil
+		return header, nil, nil
 	}
 
 	// A message in an old format is fatal only if its checksum is valid, so that a corrupt magic byte cannot fail the topic.
 	if size > magicAt && b[magicAt] < byte(batch.Magic) && crc32.ChecksumIEEE(b[magicAt:size]) == binary.BigEndian.Uint32(b[lengthEnd:]) {
-		return h, nil, fatal("offset %d has the old message format v%d, which cannot be mirrored; "+
+		return header, nil, fatal("offset %d has the old message format v%d, which cannot be mirrored; "+
 			"exclude this topic, and copy it to an empty one with MirrorMaker", binary.BigEndian.Uint64(b), b[magicAt])
 	}
 
-	if h, raw, _, err = batch.Next(b); err != nil {
-		return h, nil, fmt.Errorf("%w: %w", errMalformed, err)
+	if header, raw, _, err = batch.Next(b); err != nil {
+		return header, nil, fmt.Errorf("%w: %w", errMalformed, err)
 	}
-	return h, raw, nil
+	return header, raw, nil
 }
 
 func checkCRC(h *batch.Header, raw []byte) error {
@@ -218,8 +218,8 @@ func (l *link) scan(cursors []*cursor) error {
 		moved := false
 		for _, c := range cursors {
 			before := c.at
-			if d := resp.partitions[req.keyOf(c.task)]; d != nil {
-				c.err = c.read(d)
+			if data := resp.partitions[req.keyOf(c.task)]; data != nil {
+				c.err = c.read(data)
 			}
 			moved = moved || c.at > before || c.err != nil
 		}
@@ -231,11 +231,11 @@ func (l *link) scan(cursors []*cursor) error {
 		// If any cursor has moved, it may have used up the response, and a throttled response says nothing. Otherwise, each cursor
 		// needs a reason for being stuck.
 		for _, c := range cursors {
-			switch d := resp.partitions[req.keyOf(c.task)]; {
+			switch data := resp.partitions[req.keyOf(c.task)]; {
 			case moved || resp.ThrottleTimeMs > 0:
-			case d != nil && len(d.Records) == 0 && d.HighWatermark >= c.until && compacted(c.configs):
+			case data != nil && len(data.Records) == 0 && data.HighWatermark >= c.until && compacted(c.configs):
 				c.at = c.until // compaction has removed the rest of the log
-			case d != nil && len(d.Records) == 0 && stalls <= maxDownloadStalls: // retried
+			case data != nil && len(data.Records) == 0 && stalls <= maxDownloadStalls: // retried
 			default:
 				c.err = fmt.Errorf("%w: it has no complete batch at offset %d", errMalformed, c.at)
 			}
@@ -246,14 +246,14 @@ func (l *link) scan(cursors []*cursor) error {
 }
 
 // read passes the complete batches of a response to visit, and moves the cursor past them.
-func (c *cursor) read(d *wire.FetchResponsePartitionData) error {
-	if d.ErrorCode != wire.None {
-		return sourceError(d.ErrorCode)
+func (c *cursor) read(data *wire.FetchResponsePartitionData) error {
+	if data.ErrorCode != wire.None {
+		return sourceError(data.ErrorCode)
 	}
 
 	var batches [][]byte
-	for rest := d.Records; c.at < c.until; {
-		h, raw, err := nextBatch(rest)
+	for rest := data.Records; c.at < c.until; {
+		header, raw, err := nextBatch(rest)
 		if err != nil {
 			return err
 		}
@@ -261,13 +261,13 @@ func (c *cursor) read(d *wire.FetchResponsePartitionData) error {
 			break
 		}
 
-		if h.NextOffset() <= c.at || h.NextOffset() > d.HighWatermark {
-			return fmt.Errorf("%w: the batch at offset %d is out of place", errMalformed, h.BaseOffset)
+		if header.NextOffset() <= c.at || header.NextOffset() > data.HighWatermark {
+			return fmt.Errorf("%w: the batch at offset %d is out of place", errMalformed, header.BaseOffset)
 		}
-		if err := checkCRC(&h, raw); err != nil {
+		if err := checkCRC(&header, raw); err != nil {
 			return err
 		}
-		batches, rest, c.at = append(batches, raw), rest[len(raw):], h.NextOffset()
+		batches, rest, c.at = append(batches, raw), rest[len(raw):], header.NextOffset()
 	}
 
 	if len(batches) == 0 {

@@ -88,19 +88,19 @@ func (f *fetcher) update(t *task, change func(*progress)) {
 }
 
 // finish returns a partition to the copier, and fails its topic if the error is permanent.
-func (f *fetcher) finish(t *task) {
+func (f *fetcher) finish(task *task) {
 	stillLeads := func(s *sourceTopic) bool {
-		return s.err == nil && s.id == t.sourceID && int(t.number) < len(s.partitions) && s.partitions[t.number] == t.source
+		return s.err == nil && s.id == task.sourceID && int(task.number) < len(s.partitions) && s.partitions[task.number] == task.source
 	}
 
 	// A deposed leader may have a shorter log without any loss, so all source brokers must agree that this one still leads.
-	if isFatal(t.err) || (errors.Is(t.err, errShorter) && f.client.unanimous(t.topic, stillLeads)) {
-		problem := controller.MirrorProblem{MirrorLeader: t.leader(), Cause: fmt.Sprintf("partition %d: %v", t.number, t.err)}
-		problem.SourceLost = t.sourceID.IsZero() && errors.Is(t.err, errDiverged) // without IDs, this is how a quick re-creation looks
-		f.m.fail(t.topic, problem)
+	if isFatal(task.err) || (errors.Is(task.err, errShorter) && f.client.unanimous(task.topic, stillLeads)) {
+		problem := controller.MirrorProblem{MirrorLeader: task.leader(), Cause: fmt.Sprintf("partition %d: %v", task.number, task.err)}
+		problem.SourceLost = task.sourceID.IsZero() && errors.Is(task.err, errDiverged) // without IDs, this is how a quick re-creation looks
+		f.m.fail(task.topic, problem)
 	}
 
-	f.update(t, func(p *progress) { f.copier.retryLater(p, t.err) })
+	f.update(task, func(p *progress) { f.copier.retryLater(p, task.err) })
 }
 
 // fail makes a topic FAILED. If the controller is unavailable, the next attempt to copy it finds the problem again.
@@ -255,26 +255,26 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 
 	f.session.advance(resp.SessionId)
 
-	answered, copied := f.m.o.Sched.Now(), 0
-	for _, t := range tasks {
-		switch d := resp.partitions[req.keyOf(t)]; {
-		case d == nil && resp.ThrottleTimeMs > 0: // a throttled response says nothing about the partition
+	respondedAt, copied := f.m.o.Sched.Now(), 0
+	for _, task := range tasks {
+		switch data := resp.partitions[req.keyOf(task)]; {
+		case data == nil && resp.ThrottleTimeMs > 0: // a throttled response says nothing about the partition
 			continue
-		case d == nil && full:
-			t.err = errOmitted
-		case d == nil: // unchanged
-		case d.ErrorCode == wire.OffsetOutOfRange && t.stalls < maxStalls:
+		case data == nil && full:
+			task.err = errOmitted
+		case data == nil: // unchanged
+		case data.ErrorCode == wire.OffsetOutOfRange && task.stalls < maxStalls:
 			// The check finds out whether the source's log starts after the copy or ends before it.
-			t.stalls++
-			t.recheck.Store(true)
+			task.stalls++
+			task.recheck.Store(true)
 			continue
 		default:
 			var n int
-			n, t.err = f.receive(t, d)
+			n, task.err = f.receive(task, data)
 			copied += n
 		}
-		if t.err == nil {
-			f.observe(t, sent)
+		if task.err == nil {
+			f.observe(task, sent)
 		}
 	}
 
@@ -289,7 +289,7 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 	}
 
 	// A source that responds at once without records must not cause a busy loop.
-	if copied == 0 && answered.Sub(sent) < busyWait {
+	if copied == 0 && respondedAt.Sub(sent) < busyWait {
 		f.m.o.Sched.Sleep(f.copier.ctx, busyWait)
 	}
 
@@ -298,40 +298,40 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 }
 
 // receive appends a partition's records, and returns their size.
-func (f *fetcher) receive(t *task, d *wire.FetchResponsePartitionData) (copied int, _ error) {
-	if d.ErrorCode != wire.None {
-		return 0, sourceError(d.ErrorCode)
+func (f *fetcher) receive(task *task, data *wire.FetchResponsePartitionData) (copied int, _ error) {
+	if data.ErrorCode != wire.None {
+		return 0, sourceError(data.ErrorCode)
 	}
 
-	start, end := t.local.Log().StartOffset(), t.local.Log().EndOffset()
+	start, end := task.local.Log().StartOffset(), task.local.Log().EndOffset()
 	// This is only retried. The next task's continuity check decides whether the source has lost records.
-	if d.HighWatermark < end {
-		return 0, fmt.Errorf("the source's high watermark %d is below the end of the copy, %d", d.HighWatermark, end)
+	if data.HighWatermark < end {
+		return 0, fmt.Errorf("the source's high watermark %d is below the end of the copy, %d", data.HighWatermark, end)
 	}
 
-	t.fetchedStart, t.end = d.LogStartOffset, d.HighWatermark
-	dense, sparse, err := splitAtGap(d.Records, end, d.HighWatermark)
+	task.fetchedStart, task.end = data.LogStartOffset, data.HighWatermark
+	dense, sparse, err := splitAtGap(data.Records, end, data.HighWatermark)
 	if err != nil {
 		return 0, err
 	}
 
-	if len(d.Records) > 0 && len(dense)+len(sparse) == 0 {
-		return 0, f.stall(t)
+	if len(data.Records) > 0 && len(dense)+len(sparse) == 0 {
+		return 0, f.stall(task)
 	}
 
-	t.stalls = 0
+	task.stalls = 0
 
 	if len(dense) > 0 {
-		if _, err := t.local.AppendMirrored(t.epoch, dense); err != nil {
+		if _, err := task.local.AppendMirrored(task.epoch, dense); err != nil {
 			return 0, appendError(err)
 		}
 	}
 
 	if len(sparse) > 0 {
-		if err := f.admitGap(t, sparse, start == end); err != nil {
+		if err := f.admitGap(task, sparse, start == end); err != nil {
 			return len(dense), err
 		}
-		if _, err := t.local.AppendMirrored(t.epoch, sparse); err != nil {
+		if _, err := task.local.AppendMirrored(task.epoch, sparse); err != nil {
 			return len(dense), appendError(err)
 		}
 	}

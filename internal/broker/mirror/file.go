@@ -91,9 +91,12 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 		return nil, err
 	}
 
-	s := &Source{Topics: config.SplitPatterns(props[adminapi.MirrorTopicsKey]), Groups: config.SplitPatterns(props[adminapi.MirrorGroupsKey])}
+	source := &Source{
+		Topics: config.SplitPatterns(props[adminapi.MirrorTopicsKey]),
+		Groups: config.SplitPatterns(props[adminapi.MirrorGroupsKey]),
+	}
 	// The list of groups may be empty, but must be present.
-	if _, listsGroups := props[adminapi.MirrorGroupsKey]; strings.Join(s.Topics, "") == "" || !listsGroups {
+	if _, listsGroups := props[adminapi.MirrorGroupsKey]; strings.Join(source.Topics, "") == "" || !listsGroups {
 		return nil, fmt.Errorf("it must list what may be copied; to permit everything, add %s=.* and %s=.*",
 			adminapi.MirrorTopicsKey, adminapi.MirrorGroupsKey)
 	}
@@ -105,13 +108,13 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return nil, errors.New("bootstrap.servers must be a list of host:port")
 		}
-		s.Addresses = append(s.Addresses, address)
+		source.Addresses = append(source.Addresses, address)
 	}
-	if len(s.Addresses) == 0 {
+	if len(source.Addresses) == 0 {
 		return nil, errors.New("bootstrap.servers is missing")
 	}
 
-	o := peer.Options{
+	opts := peer.Options{
 		ClientID: cmp.Or(props["client.id"], "brolga-mirror-"+name), SoftwareName: wire.AdminSoftwareName, Negotiate: true, Repeatable: true,
 		ConnectTimeout: connectTimeout, RequestTimeout: requestTimeout,
 	}
@@ -121,20 +124,20 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 		if err != nil || millis(ms) < 2*fetchWait { // an idle fetch is silent for fetchWait
 			return nil, errors.New("request.timeout.ms must be at least 1000")
 		}
-		o.RequestTimeout = millis(ms)
+		opts.RequestTimeout = millis(ms)
 	}
 
-	s.Connect = func(address string, buffer func(int) ([]byte, error), charge func(int) error) (Conn, error) {
-		dial, err := f.dialer(props, o.ClientID)
+	source.Connect = func(address string, buffer func(int) ([]byte, error), charge func(int) error) (Conn, error) {
+		dial, err := f.dialer(props, opts.ClientID)
 		if err != nil {
 			return nil, fmt.Errorf("invalid %s.properties: %w", name, err)
 		}
 
-		own := o // connections are opened concurrently
+		own := opts // connections are opened concurrently
 		own.Buffer, own.Charge = buffer, charge
 		return newSingleConn(own, address, dial), nil
 	}
-	return s, nil
+	return source, nil
 }
 
 // singleConn dials only once. Close also abandons that dial, so that a frozen source cannot delay the broker's shutdown.
@@ -143,38 +146,38 @@ type singleConn struct {
 	cancel context.CancelFunc
 }
 
-func newSingleConn(o peer.Options, address string, dial peer.Dial) singleConn {
+func newSingleConn(opts peer.Options, address string, dial peer.Dial) singleConn {
 	ctx, cancel := context.WithCancel(context.Background())
 	used := false
-	o.Dial = func(address string, timeout time.Duration) (net.Conn, error) {
+	opts.Dial = func(address string, timeout time.Duration) (net.Conn, error) {
 		if used {
 			return nil, errSessionEnded
 		}
 		used = true
 
 		// dial cannot be interrupted. If Close comes first, the goroutine closes the connection that nobody receives.
-		var nc net.Conn
+		var conn net.Conn
 		dialed := make(chan error)
 		go func() {
 			var err error
-			nc, err = dial(address, timeout)
+			conn, err = dial(address, timeout)
 			select {
 			case dialed <- err:
 			case <-ctx.Done():
 				if err == nil {
-					nc.Close()
+					conn.Close()
 				}
 			}
 		}()
 
 		select {
 		case err := <-dialed:
-			return nc, err
+			return conn, err
 		case <-ctx.Done():
 			return nil, peer.ErrClosed
 		}
 	}
-	return singleConn{peer.NewConn(o, func() (string, bool) { return address, true }), cancel}
+	return singleConn{peer.NewConn(opts, func() (string, bool) { return address, true }), cancel}
 }
 
 // Close implements Conn.
@@ -208,7 +211,7 @@ func (f Files) dialer(props config.Properties, clientID string) (peer.Dial, erro
 type filter []*regexp.Regexp
 
 // newFilter compiles expressions, which share one limit on their cost.
-func newFilter(exprs []string) (f filter, _ error) {
+func newFilter(exprs []string) (compiled filter, _ error) {
 	budget := pattern.Budget(pattern.MaxCost)
 	for _, expr := range exprs {
 		var re *regexp.Regexp
@@ -219,9 +222,9 @@ func newFilter(exprs []string) (f filter, _ error) {
 		if err != nil {
 			return nil, wire.Errorf(wire.InvalidRequest, "Invalid filter %.100q: %v. Use a regular expression, such as 'orders.*'.", expr, err)
 		}
-		f = append(f, re)
+		compiled = append(compiled, re)
 	}
-	return f, nil
+	return compiled, nil
 }
 
 func (f filter) matches(name string) bool {

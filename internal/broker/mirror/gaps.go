@@ -18,24 +18,24 @@ func splitAtGap(records []byte, next, highWatermark int64) (dense, sparse []byte
 	// size is the length of the accepted batches, and gap the position of the first with a gap, or len(records) until there is one.
 	size, gap := 0, len(records)
 	for {
-		h, raw, err := nextBatch(records[size:])
+		header, raw, err := nextBatch(records[size:])
 		// A batch with fewer records than offsets contains a gap.
-		opensGap := raw != nil && gap > size && (h.BaseOffset > next || h.Count <= h.LastOffsetDelta)
+		opensGap := raw != nil && gap > size && (header.BaseOffset > next || header.Count <= header.LastOffsetDelta)
 		switch {
 		case raw == nil:
-		case h.BaseOffset < next:
-			err = fmt.Errorf("%w: expected offset %d, but got a batch at %d", errMalformed, next, h.BaseOffset)
-		case h.Count < 0 || h.Count-1 > h.LastOffsetDelta:
-			err = fmt.Errorf("%w: the batch at offset %d has %d records", errMalformed, h.BaseOffset, h.Count)
+		case header.BaseOffset < next:
+			err = fmt.Errorf("%w: expected offset %d, but got a batch at %d", errMalformed, next, header.BaseOffset)
+		case header.Count < 0 || header.Count-1 > header.LastOffsetDelta:
+			err = fmt.Errorf("%w: the batch at offset %d has %d records", errMalformed, header.BaseOffset, header.Count)
 		case opensGap: // corruption must not fail the topic; the append checks the other batches
-			err = checkCRC(&h, raw)
+			err = checkCRC(&header, raw)
 		}
 
 		if err != nil && size == 0 {
 			return nil, nil, err
 		}
 		// Kafka reads its high watermark before the records, so the last ones may exceed it.
-		if err != nil || raw == nil || h.NextOffset() > highWatermark {
+		if err != nil || raw == nil || header.NextOffset() > highWatermark {
 			gap = min(gap, size)
 			return records[:gap], records[gap:size], nil
 		}
@@ -43,18 +43,18 @@ func splitAtGap(records []byte, next, highWatermark int64) (dense, sparse []byte
 		if opensGap {
 			gap = size
 		}
-		size, next = size+len(raw), h.NextOffset()
+		size, next = size+len(raw), header.NextOffset()
 	}
 }
 
 // admitGap returns an error unless batches with gaps may be appended. A gap may hide a tombstone or an abort marker for records that
 // earlier responses have delivered. wasEmpty is set if the log held none of those.
-func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
-	end := t.local.Log().EndOffset()
+func (f *fetcher) admitGap(task *task, sparse []byte, wasEmpty bool) error {
+	end := task.local.Log().EndOffset()
 	first, _ := batch.ParseHeader(sparse) // splitAtGap has parsed it
-	if !compacted(t.configs) && first.BaseOffset > end {
+	if !compacted(task.configs) && first.BaseOffset > end {
 		// The topic may once have been compacted. But the CRC does not cover offsets, so the gap must appear twice.
-		again, err := f.client.header(t, max(end, t.start))
+		again, err := f.client.header(task, max(end, task.start))
 		if err != nil {
 			return err
 		}
@@ -70,21 +70,21 @@ func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
 	// The source keeps tombstones and markers for delete.retention.ms, so the gap is harmless if the copy was complete more recently
 	// than that. The stored time applies until this leader has caught up itself.
 	image := f.m.image.Load()
-	mt, _ := image.MirrorTopic(t.local.TopicID())
-	state, _ := image.MirrorPartition(mt.ID, t.number)
-	ageMs, initial := f.m.o.Sched.WallMs()-mt.CopiedMs, mt.IncompleteAt != 0
+	mirrored, _ := image.MirrorTopic(task.local.TopicID())
+	state, _ := image.MirrorPartition(mirrored.ID, task.number)
+	ageMs, initial := f.m.o.Sched.WallMs()-mirrored.CopiedMs, mirrored.IncompleteAt != 0
 	if end < state.CopiedOffset { // an unclean election has lost records that CopiedMs relied on
-		ageMs, initial = f.m.o.Sched.WallMs()-mt.StartedMs, true
+		ageMs, initial = f.m.o.Sched.WallMs()-mirrored.StartedMs, true
 	}
 
-	limitMs := mt.DeleteRetentionMs
+	limitMs := mirrored.DeleteRetentionMs
 	var caughtUp time.Time
-	f.update(t, func(p *progress) { caughtUp = p.caughtUp })
+	f.update(task, func(p *progress) { caughtUp = p.caughtUp })
 	if !caughtUp.IsZero() {
 		ageMs, initial = f.m.o.Sched.Since(caughtUp).Milliseconds(), false
 	}
 
-	if atStart, err := strconv.ParseInt(t.configs["delete.retention.ms"], 10, 64); err == nil && caughtUp.Before(t.began) {
+	if atStart, err := strconv.ParseInt(task.configs["delete.retention.ms"], 10, 64); err == nil && caughtUp.Before(task.began) {
 		limitMs = min(limitMs, atStart) // it may have been lowered during an outage or a pause
 	}
 
@@ -98,35 +98,36 @@ func (f *fetcher) admitGap(t *task, sparse []byte, wasEmpty bool) error {
 	case !initial:
 		return nil
 	case !f.link.serves(wire.APIKeyFetch, fetchVersion):
-		return f.admitUnprotectedGap(t, &mt, "a source older than Kafka 3.1 may have removed tombstones during the initial copy")
-	case t.source.epoch != state.BaseEpoch-metadata.MirrorEpochGap: // the source's epoch when the copy began
-		return f.admitUnprotectedGap(t, &mt, "the source's leader changed during the initial copy, and may have removed other tombstones")
+		return f.admitUnprotectedGap(task, &mirrored, "a source older than Kafka 3.1 may have removed tombstones during the initial copy")
+	case task.source.epoch != state.BaseEpoch-metadata.MirrorEpochGap: // the source's epoch when the copy began
+		return f.admitUnprotectedGap(task, &mirrored,
+			"the source's leader changed during the initial copy, and may have removed other tombstones")
 	}
 	return nil
 }
 
 // admitUnprotectedGap rules out a missed abort marker, and leaves missed tombstones to brolga mirror verify. A marker outlives the
 // batches of its transaction, so it was not in the gap if the first one still exists.
-func (f *fetcher) admitUnprotectedGap(t *task, mt *metadata.MirrorTopic, reason string) error {
-	open, err := t.local.Log().OpenTransactions()
+func (f *fetcher) admitUnprotectedGap(task *task, mirrored *metadata.MirrorTopic, reason string) error {
+	open, err := task.local.Log().OpenTransactions()
 	if err != nil {
 		return err
 	}
 
 	for _, producer := range sortedKeys(open) {
-		h, err := f.client.header(t, max(open[producer], t.start))
+		header, err := f.client.header(task, max(open[producer], task.start))
 		if err != nil {
 			return err
 		}
-		if h.BaseOffset != open[producer] || h.ProducerID != producer {
+		if header.BaseOffset != open[producer] || header.ProducerID != producer {
 			return fatal("the source has removed the transaction at offset %d before its outcome was copied", open[producer])
 		}
 	}
 
-	if mt.Unverified != "" {
+	if mirrored.Unverified != "" {
 		return nil
 	}
-	return f.unverify(t, reason)
+	return f.unverify(task, reason)
 }
 
 // header returns the header of the source's first batch that ends after offset. Its BaseOffset is -1 if there is none.

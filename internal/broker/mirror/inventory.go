@@ -33,35 +33,35 @@ type inventory struct {
 // groupConfig is a config that is set for a group in the source.
 type groupConfig struct{ Group, Key, Value string }
 
-func inventoryOf(def *metadata.Mirror) (i inventory) {
-	_ = json.Unmarshal([]byte(def.Inventory), &i) // without one, the result is incomplete
-	return i
+func inventoryOf(def *metadata.Mirror) (inv inventory) {
+	_ = json.Unmarshal([]byte(def.Inventory), &inv) // without one, the result is incomplete
+	return inv
 }
 
 // recordInventory updates the stored inventory from a snapshot. It reads the configs of groups only when they are due.
-func (c *coordinator) recordInventory(def *metadata.Mirror, v *view, s *snapshot) error {
-	i := inventoryOf(def)
+func (c *coordinator) recordInventory(def *metadata.Mirror, meta *view, snap *snapshot) error {
+	inv := inventoryOf(def)
 	var groups, shareGroups []string
-	for _, g := range s.copied {
+	for _, g := range snap.copied {
 		groups = append(groups, g.name)
 		// A source that is going down no longer lists all of its groups.
 		offline := g.unlisted && g.err != nil && !errors.Is(g.err, wire.GroupAuthorizationFailed)
-		if g.shares() || (offline && slices.Contains(i.ShareGroups, g.name)) {
+		if g.shares() || (offline && slices.Contains(inv.ShareGroups, g.name)) {
 			shareGroups = append(shareGroups, g.name)
 		}
 	}
 
-	i.Unmatched, i.ShareGroups = c.client.unmatched(&def.MirrorSettings, v, s.groups), shareGroups
+	inv.Unmatched, inv.ShareGroups = c.client.unmatched(&def.MirrorSettings, meta, snap.groups), shareGroups
 	if now := c.m.o.Sched.Now(); !now.Before(c.inventoryDue) {
 		c.inventoryDue = now.Add(c.m.o.Config.DiscoveryInterval)
 		// After a failure, the stored configs remain.
-		if c.client.withAny(func(l *link) error { return l.readGroupConfigs(groups, &i) }) == nil && !i.Complete {
+		if c.client.withAny(func(l *link) error { return l.readGroupConfigs(groups, &inv) }) == nil && !inv.Complete {
 			c.inventoryDue = now.Add(deniedBackoff * c.m.o.Config.DiscoveryInterval)
 		}
 	}
 
 	// An inventory that is too large loses its configs, and then everything. Either way it counts as incomplete.
-	for _, fitting := range []inventory{i, {Unmatched: i.Unmatched, ShareGroups: shareGroups}, {}} {
+	for _, fitting := range []inventory{inv, {Unmatched: inv.Unmatched, ShareGroups: shareGroups}, {}} {
 		if text, _ := json.Marshal(fitting); string(text) == def.Inventory {
 			break
 		} else if len(text) <= maxInventoryBytes {
@@ -71,9 +71,9 @@ func (c *coordinator) recordInventory(def *metadata.Mirror, v *view, s *snapshot
 	return nil
 }
 
-// readGroupConfigs sets i.Configs and i.Complete, unless it fails.
-func (l *link) readGroupConfigs(groups []string, i *inventory) error {
-	next := inventory{Unmatched: i.Unmatched, ShareGroups: i.ShareGroups, Complete: true}
+// readGroupConfigs sets inv.Configs and inv.Complete, unless it fails.
+func (l *link) readGroupConfigs(groups []string, inv *inventory) error {
+	next := inventory{Unmatched: inv.Unmatched, ShareGroups: inv.ShareGroups, Complete: true}
 	if !l.serves(wire.APIKeyConsumerGroupDescribe, 1) { // groups have configs from Kafka 4.0 on
 		groups = nil
 	}
@@ -101,19 +101,20 @@ func (l *link) readGroupConfigs(groups []string, i *inventory) error {
 		}
 	}
 
-	*i = next
+	*inv = next
 	return nil
 }
 
 // sharePositions returns PeerResponse.SharePositions for the groups that this broker coordinates. It omits writable topics.
-func (m *Manager) sharePositions(q *PeerRequest) (issues []issue) {
-	only, _ := newFilter(q.Topics) // the sender has checked them
+func (m *Manager) sharePositions(req *PeerRequest) (issues []issue) {
+	only, _ := newFilter(req.Topics) // the sender has checked them
 	image := m.image.Load()
-	def := cmp.Or(image.Mirror(q.Mirror), &metadata.Mirror{})
+	def := cmp.Or(image.Mirror(req.Mirror), &metadata.Mirror{})
 	for _, name := range inventoryOf(def).ShareGroups {
 		topics, _ := m.o.Groups.SharedTopics(name) // MirroredGroups reports a coordinator that is unavailable
 		for _, t := range topics {
-			if _, mt := localTopic(image, t.TopicName); mt.Mirror == q.Mirror && mt.State.Attached() && only.selects(t.TopicName) {
+			if _, mirrored := localTopic(image, t.TopicName); mirrored.Mirror == req.Mirror && mirrored.State.Attached() &&
+				only.selects(t.TopicName) {
 				issues = append(issues, issue{Topic: t.TopicName, Group: name, Reason: adminapi.SharePositionLoss})
 			}
 		}
@@ -122,24 +123,24 @@ func (m *Manager) sharePositions(q *PeerRequest) (issues []issue) {
 }
 
 // losses describes what a failover lacks besides records and offsets. No remedy needs the source.
-func (i inventory) losses(image *metadata.Image) []issue {
-	losses := i.Unmatched
-	for _, name := range i.ShareGroups {
+func (inv inventory) losses(image *metadata.Image) []issue {
+	losses := inv.Unmatched
+	for _, name := range inv.ShareGroups {
 		if image.Config(metadata.GroupResource, name)[adminapi.ShareResetKey] != "earliest" {
 			losses = append(losses, issue{Group: name, Reason: adminapi.ShareGroupLoss(name)})
 		}
 	}
 
-	for _, c := range i.Configs {
+	for _, c := range inv.Configs {
 		// The remedy for a share group sets this key, so the source's value would contradict it.
-		overruled := c.Key == adminapi.ShareResetKey && slices.Contains(i.ShareGroups, c.Group)
+		overruled := c.Key == adminapi.ShareResetKey && slices.Contains(inv.ShareGroups, c.Group)
 		if !overruled && image.Config(metadata.GroupResource, c.Group)[c.Key] != c.Value {
 			losses = append(losses, issue{Group: c.Group, Reason: "its configs are not mirrored, so this cluster's " + c.Key + " applies; " +
 				adminapi.GroupConfigAdvice(c.Group, c.Key, c.Value)})
 		}
 	}
 
-	if !i.Complete {
+	if !inv.Complete {
 		losses = append(losses, issue{Reason: "the mirror could not read all groups and their configs, so more may use this cluster's " +
 			"defaults, with which a share group skips its queued records; set their configs with brolga group alter"})
 	}

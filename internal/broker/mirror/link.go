@@ -252,16 +252,16 @@ var (
 func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 	req := &wire.ListOffsetsRequest{ReplicaId: kind.replicaID, IsolationLevel: kind.isolation}
 	byName, index := map[partitionName]*offsetQuery{}, map[string]int{}
-	for _, q := range queries {
-		byName[q.partitionName], q.err = q, errOmitted
+	for _, query := range queries {
+		byName[query.partitionName], query.err = query, errOmitted
 
-		if _, ok := index[q.topic]; !ok {
-			index[q.topic] = len(req.Topics)
-			req.Topics = append(req.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: q.topic})
+		if _, ok := index[query.topic]; !ok {
+			index[query.topic] = len(req.Topics)
+			req.Topics = append(req.Topics, wire.ListOffsetsRequestListOffsetsTopic{Name: query.topic})
 		}
-		t := &req.Topics[index[q.topic]]
+		t := &req.Topics[index[query.topic]]
 		t.Partitions = append(t.Partitions,
-			wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: q.number, CurrentLeaderEpoch: q.epoch, Timestamp: kind.timestamp})
+			wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: query.number, CurrentLeaderEpoch: query.epoch, Timestamp: kind.timestamp})
 	}
 
 	var resp wire.ListOffsetsResponse
@@ -271,13 +271,13 @@ func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			q := byName[partitionName{t.Name, p.PartitionIndex}]
-			if q == nil {
+			query := byName[partitionName{t.Name, p.PartitionIndex}]
+			if query == nil {
 				continue
 			}
-			q.offset, q.err = p.Offset, sourceError(p.ErrorCode)
-			if q.err == nil && q.offset < 0 {
-				q.err = fmt.Errorf("%w: offset %d", errMalformed, q.offset)
+			query.offset, query.err = p.Offset, sourceError(p.ErrorCode)
+			if query.err == nil && query.offset < 0 {
+				query.err = fmt.Errorf("%w: offset %d", errMalformed, query.offset)
 			}
 		}
 	}

@@ -115,20 +115,20 @@ const (
 var errClosed = wire.Errorf(wire.NotCoordinator, "The broker is shutting down. Run the command again.")
 
 // New returns a Manager that is idle until an image has a mirror.
-func New(o Options) *Manager {
-	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
-	o.Metrics = cmp.Or(o.Metrics, new(metrics.Mirror))
-	o.Config.ResponseBytes = cmp.Or(o.Config.ResponseBytes, defaultResponseBytes)
+func New(opts Options) *Manager {
+	opts.Log = cmp.Or(opts.Log, slog.New(slog.DiscardHandler))
+	opts.Metrics = cmp.Or(opts.Metrics, new(metrics.Mirror))
+	opts.Config.ResponseBytes = cmp.Or(opts.Config.ResponseBytes, defaultResponseBytes)
 
 	m := &Manager{
-		o: o, memory: newMemory(o.Config.MemoryBytes), operations: make(chan struct{}, maxOperations), idle: make(chan struct{}),
+		o: opts, memory: newMemory(opts.Config.MemoryBytes), operations: make(chan struct{}, maxOperations), idle: make(chan struct{}),
 		changed: make(chan struct{}), copiers: map[string]*copier{}, coordinators: map[string]*coordinator{},
 	}
 
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.image.Store(metadata.Empty())
 	m.lastStatus.Store(new(adminapi.MirrorStatus))
-	o.Metrics.State.Set(m.gauges)
+	opts.Metrics.State.Set(m.gauges)
 
 	m.repeat(m.ctx, m.supervise)
 	m.repeat(m.ctx, m.reportStops)

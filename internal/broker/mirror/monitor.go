@@ -23,37 +23,37 @@ type monitor struct {
 type loggedError struct{ mirror, topic, text string }
 
 // step collects the reports of all mirrors at most once per interval, and acts on them. See Manager.loop.
-func (o *monitor) step(image *metadata.Image) time.Duration {
-	m := o.m
+func (mon *monitor) step(image *metadata.Image) time.Duration {
+	m := mon.m
 	if image.MirrorCount() == 0 || !m.coordinates(image) {
-		if o.last != nil {
-			*o = monitor{m: m}
+		if mon.last != nil {
+			*mon = monitor{m: m}
 			m.lastStatus.Store(new(adminapi.MirrorStatus))
 		}
 		return untilChanged
 	}
-	if wait := o.due.Sub(m.o.Sched.Now()); wait > 0 {
+	if wait := mon.due.Sub(m.o.Sched.Now()); wait > 0 {
 		return wait
 	}
 
-	before := *o
-	o.last, o.logged = map[string]*reports{}, map[loggedError]bool{}
+	before := *mon
+	mon.last, mon.logged = map[string]*reports{}, map[loggedError]bool{}
 	status := adminapi.MirrorStatus{Coordinator: m.o.BrokerID, MetadataOffset: image.EndOffset()}
 
 	for def := range image.Mirrors() {
-		r := m.gather(PeerRequest{Mirror: def.Name})
-		o.last[def.Name] = r
-		d := r.describeMirror(def, nil, false)
+		current := m.gather(PeerRequest{Mirror: def.Name})
+		mon.last[def.Name] = current
+		described := current.describeMirror(def, nil, false)
 
-		status.Mirrors = append(status.Mirrors, d)
-		o.logErrors(&d, before.logged)
+		status.Mirrors = append(status.Mirrors, described)
+		mon.logErrors(&described, before.logged)
 
 		if def.Throttle > 0 && !def.Ended && before.last[def.Name] != nil {
-			o.shareThrottle(def, before.last[def.Name], r)
+			mon.shareThrottle(def, before.last[def.Name], current)
 		}
 
 		if c := m.claimed(def.Name); c != nil {
-			if err := c.recordCopied(r); err != nil {
+			if err := c.recordCopied(current); err != nil {
 				m.warn("Failed to record the progress of a mirror; retrying", "mirror", def.Name, "err", err)
 			}
 		}
@@ -61,25 +61,25 @@ func (o *monitor) step(image *metadata.Image) time.Duration {
 
 	m.lastStatus.Store(&status)
 	interval := min(time.Second, m.o.Config.OffsetsInterval)
-	o.due = m.o.Sched.Now().Add(interval)
+	mon.due = m.o.Sched.Now().Add(interval)
 	return interval
 }
 
 // logErrors logs a mirror's first error, because one cause usually affects all of its topics.
-func (o *monitor) logErrors(d *adminapi.Mirror, before map[loggedError]bool) {
-	e := loggedError{mirror: d.Name, text: d.Error}
-	for i := 0; i < len(d.Topics) && e.text == ""; i++ {
-		e.topic, e.text = d.Topics[i].Topic, d.Topics[i].Error
+func (mon *monitor) logErrors(mirror *adminapi.Mirror, before map[loggedError]bool) {
+	first := loggedError{mirror: mirror.Name, text: mirror.Error}
+	for i := 0; i < len(mirror.Topics) && first.text == ""; i++ {
+		first.topic, first.text = mirror.Topics[i].Topic, mirror.Topics[i].Error
 	}
 
-	if e.text != "" && !before[e] {
-		o.m.warn("Failed to copy from the source of a mirror; retrying", "mirror", e.mirror, "topic", e.topic, "err", e.text)
+	if first.text != "" && !before[first] {
+		mon.m.warn("Failed to copy from the source of a mirror; retrying", "mirror", first.mirror, "topic", first.topic, "err", first.text)
 	}
-	o.logged[e] = true
+	mon.logged[first] = true
 }
 
 // shareThrottle moves the part of a throttle that some brokers do not use to the others.
-func (o *monitor) shareThrottle(def *metadata.Mirror, before, now *reports) {
+func (mon *monitor) shareThrottle(def *metadata.Mirror, before, now *reports) {
 	const headroom = 1.2
 	allowed := float64(def.Throttle) * now.asked.Sub(before.asked).Seconds()
 
@@ -95,9 +95,9 @@ func (o *monitor) shareThrottle(def *metadata.Mirror, before, now *reports) {
 	}
 
 	shares := divide(demands)
-	o.m.each(len(shares), func(i int) (err error) { // a broker that misses its share falls back to a fixed one
+	mon.m.each(len(shares), func(i int) (err error) { // a broker that misses its share falls back to a fixed one
 		if now.replies[i].err == nil {
-			_, err = o.m.send(now.replies[i].broker, PeerRequest{Mirror: def.Name, Share: shares[i]})
+			_, err = mon.m.send(now.replies[i].broker, PeerRequest{Mirror: def.Name, Share: shares[i]})
 		}
 		return err
 	})
@@ -114,30 +114,32 @@ func (m *Manager) gauges() (states []metrics.MirrorState) {
 	return states
 }
 
-func gaugesOf(d *adminapi.Mirror, nowMs int64) metrics.MirrorState {
-	s := metrics.MirrorState{Name: d.Name, Reachable: !d.Unreachable, SkippedGroups: len(d.SkippedGroups), Conflicts: len(d.Conflicts)}
-	s.Ended = d.State == adminapi.MirrorStopped
+func gaugesOf(mirror *adminapi.Mirror, nowMs int64) metrics.MirrorState {
+	state := metrics.MirrorState{
+		Name: mirror.Name, Reachable: !mirror.Unreachable, SkippedGroups: len(mirror.SkippedGroups), Conflicts: len(mirror.Conflicts),
+	}
+	state.Ended = mirror.State == adminapi.MirrorStopped
 
 	blocked := map[string]bool{}
-	for _, i := range d.OffsetObstacles {
+	for _, i := range mirror.OffsetObstacles {
 		blocked[i.Topic] = true
 	}
 
-	for i := range d.Topics {
-		t := &d.Topics[i]
-		g := metrics.MirrorTopicState{
-			Topic: t.Topic, State: t.State, LagRecords: t.LagRecords, LagSeconds: t.LagSeconds, SourceGrowth: t.SourceGrowth,
-			Unverified: t.Unverified != "" && t.StoppedMs == 0, Error: t.Error != "", BlocksOffsets: blocked[t.Topic],
+	for i := range mirror.Topics {
+		topic := &mirror.Topics[i]
+		gauges := metrics.MirrorTopicState{
+			Topic: topic.Topic, State: topic.State, LagRecords: topic.LagRecords, LagSeconds: topic.LagSeconds, SourceGrowth: topic.SourceGrowth,
+			Unverified: topic.Unverified != "" && topic.StoppedMs == 0, Error: topic.Error != "", BlocksOffsets: blocked[topic.Topic],
 		}
 
-		if t.TombstoneAgeSeconds != nil {
-			g.TombstoneAgeRatio = new(*t.TombstoneAgeSeconds / max(*t.TombstoneLimitSeconds, time.Millisecond.Seconds()))
+		if topic.TombstoneAgeSeconds != nil {
+			gauges.TombstoneAgeRatio = new(*topic.TombstoneAgeSeconds / max(*topic.TombstoneLimitSeconds, time.Millisecond.Seconds()))
 		}
-		if t.State == adminapi.MirrorMirroring || t.State == adminapi.MirrorFailed {
+		if topic.State == adminapi.MirrorMirroring || topic.State == adminapi.MirrorFailed {
 			// Until offsets have been stored for the first time, they are as old as the mirror.
-			s.OffsetAge = cmp.Or(d.OffsetAgeSeconds, new(millis(max(0, nowMs-d.CreatedMs)).Seconds()))
+			state.OffsetAge = cmp.Or(mirror.OffsetAgeSeconds, new(millis(max(0, nowMs-mirror.CreatedMs)).Seconds()))
 		}
-		s.Topics = append(s.Topics, g)
+		state.Topics = append(state.Topics, gauges)
 	}
-	return s
+	return state
 }

@@ -13,34 +13,34 @@ import (
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
-// replaces reports whether the source's topic is known to be another one than that from which mt was copied.
-func (s *sourceTopic) replaces(mt *metadata.MirrorTopic) bool {
-	return s.err == nil && !mt.SourceID.IsZero() && s.id != mt.SourceID
+// replaces reports whether the source's topic is known to be another one than that from which a topic was copied.
+func (s *sourceTopic) replaces(mirrored *metadata.MirrorTopic) bool {
+	return s.err == nil && !mirrored.SourceID.IsZero() && s.id != mirrored.SourceID
 }
 
 // recordOmitted finds the matching source topics that the mirror does not have, whatever the reason. Together with the mirror's own
 // topics, they cover everything that its filters select.
-func (c *coordinator) recordOmitted(v *view) error {
+func (c *coordinator) recordOmitted(meta *view) error {
 	image, def, err := c.current()
 	if err != nil || def.Ended {
 		return err
 	}
 
-	names := slices.DeleteFunc(sortedKeys(v.topics), func(name string) bool {
-		s := v.topics[name]
-		_, mt := localTopic(image, name)
-		return s.internal || !c.client.topics.matches(name) || !def.MatchesTopic(name) ||
-			(mt.Mirror == c.name && ((!mt.SourceLost && !s.replaces(&mt)) || mt.State == metadata.MirrorReversing))
+	names := slices.DeleteFunc(sortedKeys(meta.topics), func(name string) bool {
+		source := meta.topics[name]
+		_, mirrored := localTopic(image, name)
+		return source.internal || !c.client.topics.matches(name) || !def.MatchesTopic(name) ||
+			(mirrored.Mirror == c.name && ((!mirrored.SourceLost && !source.replaces(&mirrored)) || mirrored.State == metadata.MirrorReversing))
 	})
 
 	// Count the offsets in each topic, so that a failover can report how much is missing.
-	starts, ends := c.client.offsets(v, names, logStart), c.client.offsets(v, names, logEnd)
+	starts, ends := c.client.offsets(meta, names, logStart), c.client.offsets(meta, names, logEnd)
 	omitted := map[string]int64{}
 	for _, name := range names {
 		for i, end := range ends[name] {
 			omitted[name] += end.offset - starts[name][i].offset
 		}
-		if cmp.Or(v.topic(name).err, firstError(starts[name]), firstError(ends[name])) != nil {
+		if cmp.Or(meta.topic(name).err, firstError(starts[name]), firstError(ends[name])) != nil {
 			omitted[name] = -1
 		}
 	}
@@ -58,22 +58,22 @@ func (c *coordinator) recordOmitted(v *view) error {
 func (r *reports) omissions(image *metadata.Image, def *metadata.Mirror, only filter) (issues []issue) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(append(sortedKeys(r.findings.Omitted), def.Omitted...)))) {
 		add := func(reason string) { issues = append(issues, issue{Topic: name, Reason: reason}) }
-		t, mt := localTopic(image, name)
+		local, mirrored := localTopic(image, name)
 		_, released := image.MirrorRelease(def.Name, name)
-		switch own := mt.Mirror == def.Name; {
+		switch own := mirrored.Mirror == def.Name; {
 		case !only.selects(name) || !def.MatchesTopic(name):
-		case own && mt.State.Attached() && !mt.SourceLost && !mt.Unreachable: // it has just been created
+		case own && mirrored.State.Attached() && !mirrored.SourceLost && !mirrored.Unreachable: // it has just been created
 		case def.Ended:
 			add("it was not being copied when the mirror failed over")
 		case own && !released:
 			add("it has replaced the one that was copied; " + recopyAdvice)
-		case released && t != nil:
+		case released && local != nil:
 			add("this cluster's topic with this name has been made writable, and is not a copy of the source's; " +
 				"exclude it from the mirror, or to replace it, " + adminapi.SecondAttemptAdvice)
 		case released:
 			add("it was promoted or failed over, and then deleted here; " +
 				"exclude it from the mirror, or to copy it again, run brolga mirror resume " + def.Name + " --topics " + name)
-		case t != nil:
+		case local != nil:
 			add(nameConflict)
 		case def.Paused:
 			add("the mirror is paused; run brolga mirror resume " + def.Name)
@@ -104,8 +104,8 @@ func (r *reports) omissionLosses(image *metadata.Image, def *metadata.Mirror, on
 }
 
 // readmitRecreated lets the mirror copy the new source topics whose predecessors were failed over and then deleted here.
-func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirror, v *view) error {
-	names := slices.DeleteFunc(sortedKeys(v.topics), func(name string) bool {
+func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirror, meta *view) error {
+	names := slices.DeleteFunc(sortedKeys(meta.topics), func(name string) bool {
 		release, _ := image.MirrorRelease(c.name, name)
 		if !release.UntilRecreated || image.TopicByName(name) != nil || !def.MatchesTopic(name) {
 			return true
@@ -114,7 +114,7 @@ func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirr
 			// A release without an ID is for a source topic that had already been deleted, so any topic with the name is a new one.
 			return s.err == nil && (release.SourceID.IsZero() || (!s.id.IsZero() && s.id != release.SourceID))
 		}
-		return !recreated(v.topics[name]) || !c.client.unanimous(name, recreated)
+		return !recreated(meta.topics[name]) || !c.client.unanimous(name, recreated)
 	})
 
 	if len(names) == 0 {
@@ -124,17 +124,17 @@ func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirr
 }
 
 // Resume implements adminapi.MirrorResumeOperation. Released topics must be named exactly, so that no pattern readmits one by accident.
-func (m *Manager) Resume(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+func (m *Manager) Resume(_ context.Context, req adminapi.MirrorChange) (adminapi.MirrorResult, error) {
 	image := m.image.Load()
 	isPattern := func(name string) bool {
-		_, released := image.MirrorRelease(q.Name, name)
+		_, released := image.MirrorRelease(req.Name, name)
 		return !released
 	}
 
-	if len(q.Topics) == 0 || slices.ContainsFunc(q.Topics, isPattern) {
-		return m.change(&q, m.o.Controller.Resume)
+	if len(req.Topics) == 0 || slices.ContainsFunc(req.Topics, isPattern) {
+		return m.change(&req, m.o.Controller.Resume)
 	}
 
-	err := m.published(m.o.Controller.Readmit(selectionOf(&q, q.Topics)))
-	return result{Done: err == nil, Topics: q.Topics}, err
+	err := m.published(m.o.Controller.Readmit(selectionOf(&req, req.Topics)))
+	return result{Done: err == nil, Topics: req.Topics}, err
 }

@@ -65,23 +65,23 @@ func (m *Manager) operate(ctx context.Context, name string, timeoutMs int64, run
 	}
 	defer release()
 
-	o := &operation{caller: ctx, began: m.o.Sched.Now(), timeout: timeoutOf(timeoutMs)}
+	op := &operation{caller: ctx, began: m.o.Sched.Now(), timeout: timeoutOf(timeoutMs)}
 	// The coordinator of a new mirror, or on a newly responsible broker, needs a moment to start and to claim it.
-	for o.coordinator = m.claimed(name); o.coordinator == nil; o.coordinator = m.claimed(name) {
+	for op.coordinator = m.claimed(name); op.coordinator == nil; op.coordinator = m.claimed(name) {
 		image := m.image.Load()
 		if _, err := findMirror(image, name); err != nil {
 			return result{}, err
 		}
-		if !m.coordinates(image) || m.o.Sched.Since(o.began) > metadataWait || !m.o.Sched.Sleep(m.ctx, stopPoll) {
+		if !m.coordinates(image) || m.o.Sched.Since(op.began) > metadataWait || !m.o.Sched.Sleep(m.ctx, stopPoll) {
 			return result{}, errDeposed
 		}
 	}
 
 	// The coordinator's own client belongs to its goroutine.
-	o.source = m.newClient(o.identity)
-	o.source.abandoned = func() bool { return ctx.Err() != nil || m.o.Sched.Since(o.began) > o.timeout }
-	defer o.source.close()
-	return run(o)
+	op.source = m.newClient(op.identity)
+	op.source.abandoned = func() bool { return ctx.Err() != nil || m.o.Sched.Since(op.began) > op.timeout }
+	defer op.source.close()
+	return run(op)
 }
 
 // retry calls attempt until it finds no obstacles, reports that waiting is pointless, or the time is up. It returns the last obstacles,
@@ -106,15 +106,15 @@ func failedTo(action string, err error) []issue {
 
 // selectTopics returns the sorted names of a mirror's topics that a change selects. If an expression matches none of them, it returns
 // the names and the filter together with the error.
-func selectTopics(image *metadata.Image, q *adminapi.MirrorChange) (names []string, only filter, err error) {
-	if _, err = findMirror(image, q.Name); err == nil {
-		only, err = newFilter(q.Topics)
+func selectTopics(image *metadata.Image, req *adminapi.MirrorChange) (names []string, only filter, err error) {
+	if _, err = findMirror(image, req.Name); err == nil {
+		only, err = newFilter(req.Topics)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 
-	for t := range image.MirrorTopics(q.Name) {
+	for t := range image.MirrorTopics(req.Name) {
 		if only.selects(t.Name) {
 			names = append(names, t.Name)
 		}
@@ -122,7 +122,7 @@ func selectTopics(image *metadata.Image, q *adminapi.MirrorChange) (names []stri
 
 	for i, re := range only {
 		if !slices.ContainsFunc(names, re.MatchString) {
-			err = wire.Errorf(wire.UnknownTopicOrPartition, "No topic of mirror %s matches %.100q; %s.", q.Name, q.Topics[i], statusAdvice)
+			err = wire.Errorf(wire.UnknownTopicOrPartition, "No topic of mirror %s matches %.100q; %s.", req.Name, req.Topics[i], statusAdvice)
 		}
 	}
 
@@ -130,11 +130,11 @@ func selectTopics(image *metadata.Image, q *adminapi.MirrorChange) (names []stri
 	return names, only, err
 }
 
-func selectionOf(q *adminapi.MirrorChange, names []string) controller.MirrorSelection {
-	if len(q.Topics) == 0 {
-		return controller.MirrorSelection{Mirror: q.Name, All: true, ValidateOnly: q.DryRun}
+func selectionOf(req *adminapi.MirrorChange, names []string) controller.MirrorSelection {
+	if len(req.Topics) == 0 {
+		return controller.MirrorSelection{Mirror: req.Name, All: true, ValidateOnly: req.DryRun}
 	}
-	return controller.MirrorSelection{Mirror: q.Name, Topics: names, ValidateOnly: q.DryRun}
+	return controller.MirrorSelection{Mirror: req.Name, Topics: names, ValidateOnly: req.DryRun}
 }
 
 // published is like applied, but also gives the other brokers time to apply the change, so that the operator's next request sees it.
@@ -146,35 +146,35 @@ func (m *Manager) published(offset int64, err error) error {
 }
 
 // change applies a controller operation to the selected topics. The result lists those of them that were copies before it.
-func (m *Manager) change(q *adminapi.MirrorChange, call func(controller.MirrorSelection) (int64, error)) (result, error) {
+func (m *Manager) change(req *adminapi.MirrorChange, call func(controller.MirrorSelection) (int64, error)) (result, error) {
 	image := m.image.Load()
-	names, _, err := selectTopics(image, q)
+	names, _, err := selectTopics(image, req)
 	if err == nil {
-		err = m.published(call(selectionOf(q, names)))
+		err = m.published(call(selectionOf(req, names)))
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !image.MirrorState(name).Copy() })
 	return result{Done: err == nil, Topics: names}, err
 }
 
 // Pause implements adminapi.MirrorPauseOperation.
-func (m *Manager) Pause(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
-	return m.change(&q, m.o.Controller.Pause)
+func (m *Manager) Pause(_ context.Context, req adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+	return m.change(&req, m.o.Controller.Pause)
 }
 
 // Delete implements adminapi.MirrorDeleteOperation.
-func (m *Manager) Delete(_ context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
-	if len(q.Topics) > 0 {
+func (m *Manager) Delete(_ context.Context, req adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+	if len(req.Topics) > 0 {
 		return result{}, wire.Errorf(wire.InvalidRequest, "Only a whole mirror can be deleted. Omit the topics.")
 	}
-	warnings := adminapi.GrowthWarnings(m.gatherAfter(&q).describeTopics(q.Name, nil, false)) // nothing reports this afterwards
-	r, err := m.change(&q, m.o.Controller.Delete)
-	r.Warnings = append(r.Warnings, warnings...)
-	return r, err
+	warnings := adminapi.GrowthWarnings(m.gatherAfter(&req).describeTopics(req.Name, nil, false)) // nothing reports this afterwards
+	res, err := m.change(&req, m.o.Controller.Delete)
+	res.Warnings = append(res.Warnings, warnings...)
+	return res, err
 }
 
 // Verified implements adminapi.MirrorVerifiedOperation.
-func (m *Manager) Verified(_ context.Context, q adminapi.VerifiedMirror) (adminapi.MirrorResult, error) {
-	selection := controller.MirrorSelection{Mirror: q.Name, Topics: q.Topics}
-	err := m.published(m.o.Controller.Verified(controller.MirrorVerification{MirrorSelection: selection, StartedAt: q.StartedAt}))
-	return result{Done: err == nil, Topics: q.Topics}, err
+func (m *Manager) Verified(_ context.Context, req adminapi.VerifiedMirror) (adminapi.MirrorResult, error) {
+	selection := controller.MirrorSelection{Mirror: req.Name, Topics: req.Topics}
+	err := m.published(m.o.Controller.Verified(controller.MirrorVerification{MirrorSelection: selection, StartedAt: req.StartedAt}))
+	return result{Done: err == nil, Topics: req.Topics}, err
 }

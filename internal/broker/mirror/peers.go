@@ -94,59 +94,59 @@ type PartitionReport struct {
 }
 
 // Serve handles a request from a broker of this cluster.
-func (m *Manager) Serve(q PeerRequest) (resp PeerResponse, err error) {
-	if err := m.applied(q.MetadataOffset, nil); err != nil {
+func (m *Manager) Serve(req PeerRequest) (resp PeerResponse, err error) {
+	if err := m.applied(req.MetadataOffset, nil); err != nil {
 		return resp, err
 	}
 
 	switch {
-	case q.Probe:
-		resp.SourceClusterID, err = m.probe(q.Mirror)
-	case q.Store != nil:
-		resp.Skipped, err = m.o.Groups.StoreMirrored(*q.Store)
-	case q.Groups:
-		resp.Offsets, err = m.o.Groups.MirroredGroups(q.Mirror)
-		resp.SharePositions = m.sharePositions(&q)
+	case req.Probe:
+		resp.SourceClusterID, err = m.probe(req.Mirror)
+	case req.Store != nil:
+		resp.Skipped, err = m.o.Groups.StoreMirrored(*req.Store)
+	case req.Groups:
+		resp.Offsets, err = m.o.Groups.MirroredGroups(req.Mirror)
+		resp.SharePositions = m.sharePositions(&req)
 		m.locked(func() {
-			if c := m.coordinators[q.Mirror]; c != nil {
+			if c := m.coordinators[req.Mirror]; c != nil {
 				resp.SourceOffsets = c.counts
 			}
 		})
-	case q.Defaults:
+	case req.Defaults:
 		resp.Defaults = m.o.TopicDefaults(m.image.Load())
-	case q.Compare != "":
-		return m.compareTopic(q.Mirror, q.Compare)
-	case q.Share > 0:
+	case req.Compare != "":
+		return m.compareTopic(req.Mirror, req.Compare)
+	case req.Share > 0:
 		m.locked(func() {
-			if c := m.copiers[q.Mirror]; c != nil {
-				c.throttle.grant(min(q.Share, 1))
+			if c := m.copiers[req.Mirror]; c != nil {
+				c.throttle.grant(min(req.Share, 1))
 			}
 		})
 	default:
-		return m.report(&q)
+		return m.report(&req)
 	}
 	return resp, err
 }
 
 // ServeJSON implements adminapi.MirrorPeerOperation.
 func (m *Manager) ServeJSON(text json.RawMessage) (json.RawMessage, error) {
-	var q PeerRequest
-	if err := json.Unmarshal(text, &q); err != nil {
+	var req PeerRequest
+	if err := json.Unmarshal(text, &req); err != nil {
 		return nil, wire.Errorf(wire.InvalidRequest, "Invalid arguments: %v.", err)
 	}
 
-	resp, err := m.Serve(q)
+	resp, err := m.Serve(req)
 	if err != nil {
 		return nil, err
 	}
 	return json.Marshal(resp)
 }
 
-func (m *Manager) send(broker int32, q PeerRequest) (PeerResponse, error) {
+func (m *Manager) send(broker int32, req PeerRequest) (PeerResponse, error) {
 	if broker == m.o.BrokerID {
-		return m.Serve(q)
+		return m.Serve(req)
 	}
-	return m.o.Send(broker, q)
+	return m.o.Send(broker, req)
 }
 
 // reply is one broker's part of a broadcast.
@@ -157,7 +157,7 @@ type reply struct {
 }
 
 // broadcast sends a request to all unfenced brokers.
-func (m *Manager) broadcast(image *metadata.Image, q PeerRequest) (replies []reply) {
+func (m *Manager) broadcast(image *metadata.Image, req PeerRequest) (replies []reply) {
 	for b := range image.Brokers() {
 		if !b.Fenced {
 			replies = append(replies, reply{broker: b.ID})
@@ -167,7 +167,7 @@ func (m *Manager) broadcast(image *metadata.Image, q PeerRequest) (replies []rep
 	// Each reply has its own error.
 	m.each(len(replies), func(i int) error {
 		r := &replies[i]
-		r.PeerResponse, r.err = m.send(r.broker, q)
+		r.PeerResponse, r.err = m.send(r.broker, req)
 		return r.err
 	})
 	return replies
@@ -182,9 +182,9 @@ func (m *Manager) age(t time.Time) time.Duration {
 }
 
 // report describes the selected partitions that this broker leads, its use of the throttle and, on the coordinator, the findings.
-func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
-	topics, err := newFilter(q.Topics)
-	if err == nil && q.FollowStarts {
+func (m *Manager) report(req *PeerRequest) (resp PeerResponse, _ error) {
+	topics, err := newFilter(req.Topics)
+	if err == nil && req.FollowStarts {
 		err = m.o.Replicas.FollowMirrorStarts()
 	}
 	if err != nil {
@@ -193,10 +193,10 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 
 	image := m.image.Load()
 	var selected []*metadata.Topic
-	if t := image.TopicByName(q.Topic); t != nil {
+	if t := image.TopicByName(req.Topic); t != nil {
 		selected = append(selected, t)
-	} else if q.Mirror != "" {
-		for t := range image.MirrorTopics(q.Mirror) {
+	} else if req.Mirror != "" {
+		for t := range image.MirrorTopics(req.Mirror) {
 			if topics.selects(t.Name) {
 				selected = append(selected, t)
 			}
@@ -208,17 +208,17 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 			if p.Leader != m.o.BrokerID {
 				continue
 			}
-			if r, err := m.reportPartition(image, partitionID{t.ID, number}, q); err == nil { // the others count as having no leader
+			if r, err := m.reportPartition(image, partitionID{t.ID, number}, req); err == nil { // the others count as having no leader
 				resp.Partitions = append(resp.Partitions, r)
 			}
 		}
 	}
 
 	m.locked(func() {
-		if c := m.copiers[q.Mirror]; c != nil {
+		if c := m.copiers[req.Mirror]; c != nil {
 			resp.ThrottledBytes, resp.Limited = c.throttle.usage()
 		}
-		if c := m.coordinators[q.Mirror]; c != nil {
+		if c := m.coordinators[req.Mirror]; c != nil {
 			resp.Findings = new(c.findings)
 		}
 	})
@@ -226,64 +226,64 @@ func (m *Manager) report(q *PeerRequest) (resp PeerResponse, _ error) {
 }
 
 // reportPartition returns an error unless this broker leads the partition and can read its log.
-func (m *Manager) reportPartition(image *metadata.Image, id partitionID, q *PeerRequest) (PartitionReport, error) {
-	r := PartitionReport{TopicID: id.topic.String(), Partition: id.number, ContactAge: -1, CheckAge: -1, CaughtUpAge: -1}
+func (m *Manager) reportPartition(image *metadata.Image, id partitionID, req *PeerRequest) (PartitionReport, error) {
+	report := PartitionReport{TopicID: id.topic.String(), Partition: id.number, ContactAge: -1, CheckAge: -1, CaughtUpAge: -1}
 	local, epoch, err := m.leading(image, id)
 	if err != nil {
-		return r, err
+		return report, err
 	}
 
 	open, err := local.Log().OpenTransactions()
 	if err != nil {
-		return r, err
+		return report, err
 	}
 
-	r.LeaderEpoch, r.OpenTransactions = epoch, len(open)
-	r.Corrupt = local.Log().Corrupt()
-	r.Start, r.HighWatermark, r.End = local.Log().StartOffset(), local.HighWatermark(), local.Log().EndOffset()
-	if r.Stable, err = local.Log().LastStableOffset(r.HighWatermark); err != nil {
-		return r, err
+	report.LeaderEpoch, report.OpenTransactions = epoch, len(open)
+	report.Corrupt = local.Log().Corrupt()
+	report.Start, report.HighWatermark, report.End = local.Log().StartOffset(), local.HighWatermark(), local.Log().EndOffset()
+	if report.Stable, err = local.Log().LastStableOffset(report.HighWatermark); err != nil {
+		return report, err
 	}
 
-	if q.LastWrites {
+	if req.LastWrites {
 		last, err := local.LastBatches(1, 0)
 		if err != nil {
-			return r, err
+			return report, err
 		}
 		for _, b := range last {
-			h, _ := batch.ParseHeader(b)           // the log has parsed it
-			r.LastWriteMs = max(1, h.MaxTimestamp) // 0 would mean that there is no record
+			h, _ := batch.ParseHeader(b)                // the log has parsed it
+			report.LastWriteMs = max(1, h.MaxTimestamp) // 0 would mean that there is no record
 		}
 	}
 
 	// The rest is what the copier knows about the source.
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c := m.copiers[q.Mirror]
+	c := m.copiers[req.Mirror]
 	if c == nil || c.partitions[id] == nil {
-		return r, nil
+		return report, nil
 	}
 
-	p := c.partitions[id]
-	r.SourceStart, r.SourceEnd = p.last.start, p.last.end
-	r.ContactAge, r.Error = m.age(p.last.at), textOf(p.err)
-	if q.LastWrites && !p.grown.IsZero() { // producers choose the timestamps, so a busy topic may have old ones
-		r.LastWriteMs = max(r.LastWriteMs, m.o.Sched.WallMs()-m.age(p.grown).Milliseconds())
+	progress := c.partitions[id]
+	report.SourceStart, report.SourceEnd = progress.last.start, progress.last.end
+	report.ContactAge, report.Error = m.age(progress.last.at), textOf(progress.err)
+	if req.LastWrites && !progress.grown.IsZero() { // producers choose the timestamps, so a busy topic may have old ones
+		report.LastWriteMs = max(report.LastWriteMs, m.o.Sched.WallMs()-m.age(progress.grown).Milliseconds())
 	}
 
-	if p.epoch != epoch {
-		return r, nil // the progress is from another leader epoch
+	if progress.epoch != epoch {
+		return report, nil // the progress is from another leader epoch
 	}
 
-	p.advance(r.HighWatermark)
-	r.CaughtUpAge = m.age(p.caughtUp)
-	if p.task != nil && !p.task.canceled.Load() {
-		r.CheckAge, r.SourceEpoch = m.age(p.checked), p.task.source.epoch
-		if q.CheckedWithin > 0 && r.CheckAge > q.CheckedWithin {
-			p.task.recheck.Store(true)
+	progress.advance(report.HighWatermark)
+	report.CaughtUpAge = m.age(progress.caughtUp)
+	if progress.task != nil && !progress.task.canceled.Load() {
+		report.CheckAge, report.SourceEpoch = m.age(progress.checked), progress.task.source.epoch
+		if req.CheckedWithin > 0 && report.CheckAge > req.CheckedWithin {
+			progress.task.recheck.Store(true)
 		}
 	}
-	return r, nil
+	return report, nil
 }
 
 // reports are the leaders' reports for one mirror.
@@ -298,23 +298,24 @@ type reports struct {
 }
 
 // gather collects reports. A partition has none unless its current leader responds.
-func (m *Manager) gather(q PeerRequest) *reports {
+func (m *Manager) gather(req PeerRequest) *reports {
 	all := m.noReports()
-	all.replies = m.broadcast(all.image, q)
+	all.replies = m.broadcast(all.image, req)
 	all.image = m.image.Load() // so that the reports of leaders that have been replaced meanwhile are dropped
 
 	coordinator, _ := all.image.MirrorCoordinator()
 
-	for _, r := range all.replies {
-		if r.broker == coordinator && r.Findings != nil {
-			all.findings = *r.Findings
+	for _, resp := range all.replies {
+		if resp.broker == coordinator && resp.Findings != nil {
+			all.findings = *resp.Findings
 		}
-		for i := range r.Partitions {
-			p := &r.Partitions[i]
-			id, _ := wire.ParseUUID(p.TopicID) // an invalid ID matches no topic
+		for i := range resp.Partitions {
+			report := &resp.Partitions[i]
+			id, _ := wire.ParseUUID(report.TopicID) // an invalid ID matches no topic
 			t := all.image.TopicByID(id)
-			if t != nil && p.Partition >= 0 && int(p.Partition) < t.PartitionCount() && t.Partition(p.Partition).LeaderEpoch == p.LeaderEpoch {
-				all.partitions[partitionID{id, p.Partition}] = p
+			if t != nil && report.Partition >= 0 && int(report.Partition) < t.PartitionCount() &&
+				t.Partition(report.Partition).LeaderEpoch == report.LeaderEpoch {
+				all.partitions[partitionID{id, report.Partition}] = report
 			}
 		}
 	}

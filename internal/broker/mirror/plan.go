@@ -22,26 +22,26 @@ func planID(image *metadata.Image, names []string) string {
 }
 
 // plan adds what the operator must review to the result of a dry run.
-func (p *promotion) plan(def *metadata.Mirror, r *result) {
+func (p *promotion) plan(def *metadata.Mirror, res *result) {
 	reports := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, LastWrites: true})
 
-	s := cmp.Or(p.quiet, new(snapshot)) // there is none if all topics have begun to stop
-	groups := s.groupsByTopic()
+	snap := cmp.Or(p.quiet, new(snapshot)) // there is none if all topics have begun to stop
+	groups := snap.groupsByTopic()
 	for _, name := range p.names {
-		t, mt := localTopic(reports.image, name)
-		planned := adminapi.PlannedTopic{Topic: name, State: mt.State.String(), Groups: groups[name]}
-		if t != nil && s.topics[name] != nil {
-			planned.LastWriteMs = reports.lastWrite(t, s.topics[name])
+		t, mirrored := localTopic(reports.image, name)
+		planned := adminapi.PlannedTopic{Topic: name, State: mirrored.State.String(), Groups: groups[name]}
+		if t != nil && snap.topics[name] != nil {
+			planned.LastWriteMs = reports.lastWrite(t, snap.topics[name])
 		}
-		r.Plan = append(r.Plan, planned)
+		res.Plan = append(res.Plan, planned)
 	}
 
-	r.PlanID = planID(reports.image, p.names)
+	res.PlanID = planID(reports.image, p.names)
 
-	r.Warnings = slices.Concat(r.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
+	res.Warnings = slices.Concat(res.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
 		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
 	for _, reply := range p.m.broadcast(reports.image, PeerRequest{Mirror: p.name, Groups: true, Topics: p.request.Topics}) {
-		r.Warnings = append(r.Warnings, reply.SharePositions...)
+		res.Warnings = append(res.Warnings, reply.SharePositions...)
 	}
 }
 

@@ -39,43 +39,45 @@ type promotion struct {
 const dryRunWait = 3 * time.Second
 
 // Promote implements adminapi.MirrorPromoteOperation. If ctx ends while it waits for an obstacle, it changes nothing.
-func (m *Manager) Promote(ctx context.Context, q adminapi.MirrorChange) (adminapi.MirrorResult, error) {
-	only, err := newFilter(q.Topics)
+func (m *Manager) Promote(ctx context.Context, req adminapi.MirrorChange) (adminapi.MirrorResult, error) {
+	only, err := newFilter(req.Topics)
 	if err != nil {
 		return result{}, err
 	}
-	return m.operate(ctx, q.Name, q.TimeoutMs, func(o *operation) (result, error) {
-		if q.DryRun && !q.PlanOnly {
-			o.timeout = min(o.timeout, m.o.Config.Quiet+dryRunWait)
+	return m.operate(ctx, req.Name, req.TimeoutMs, func(op *operation) (result, error) {
+		if req.DryRun && !req.PlanOnly {
+			op.timeout = min(op.timeout, m.o.Config.Quiet+dryRunWait)
 		}
 
-		p := &promotion{operation: o, request: q, only: only}
-		for _, name := range q.Groups {
-			p.groups = append(p.groups, &groupSync{operation: o, request: adminapi.SyncMirrorGroup{Group: name}})
+		promo := &promotion{operation: op, request: req, only: only}
+		for _, name := range req.Groups {
+			promo.groups = append(promo.groups, &groupSync{operation: op, request: adminapi.SyncMirrorGroup{Group: name}})
 		}
 
-		obstacles, err := o.retry(p.attempt)
-		r := result{Done: len(obstacles) == 0, Obstacles: obstacles, Topics: p.names, Warnings: p.warnings, SourceClusterID: o.clusterID}
+		obstacles, err := op.retry(promo.attempt)
+		res := result{
+			Done: len(obstacles) == 0, Obstacles: obstacles, Topics: promo.names, Warnings: promo.warnings, SourceClusterID: op.clusterID,
+		}
 
-		for _, name := range p.names {
-			_, mt := localTopic(m.image.Load(), name)
-			if _, checked := p.growth[name]; !checked && mt.StoppedMs != 0 && !mt.State.Copy() && !mt.Failover {
-				r.Warnings = append(r.Warnings, topicIssue(name, "it was promoted earlier, and its source was not checked for newer records; "+
+		for _, name := range promo.names {
+			_, mirrored := localTopic(m.image.Load(), name)
+			if _, checked := promo.growth[name]; !checked && mirrored.StoppedMs != 0 && !mirrored.State.Copy() && !mirrored.Failover {
+				res.Warnings = append(res.Warnings, topicIssue(name, "it was promoted earlier, and its source was not checked for newer records; "+
 					"once that is reachable, run brolga mirror verify FILE"))
 			}
 		}
 
-		if def := o.in(m.image.Load()); def != nil && err == nil && q.DryRun && (r.Done || p.quiet != nil) {
-			p.plan(def, &r)
+		if def := op.in(m.image.Load()); def != nil && err == nil && req.DryRun && (res.Done || promo.quiet != nil) {
+			promo.plan(def, &res)
 		}
 
-		slices.SortStableFunc(r.Warnings, func(a, b issue) int { return cmp.Compare(a.Group, b.Group) })
-		r.Warnings = slices.Compact(r.Warnings) // several steps report on a group
+		slices.SortStableFunc(res.Warnings, func(a, b issue) int { return cmp.Compare(a.Group, b.Group) })
+		res.Warnings = slices.Compact(res.Warnings) // several steps report on a group
 
-		if err != nil || !r.Done || q.DryRun {
-			return r, err
+		if err != nil || !res.Done || req.DryRun {
+			return res, err
 		}
-		return p.stop(r)
+		return promo.stop(res)
 	})
 }
 
@@ -87,12 +89,12 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	}
 
 	// An error from the source is handled further down, because topics that have begun to stop do not need the source.
-	var v *view
+	var meta *view
 	var unsynced, outgrown []issue
 	if !def.Ended {
-		if v, err = p.source.metadata(nil); err == nil {
-			unsynced, err = p.discover(p.source, v, p.only)
-			outgrown = p.outgrown(v)
+		if meta, err = p.source.metadata(nil); err == nil {
+			unsynced, err = p.discover(p.source, meta, p.only)
+			outgrown = p.outgrown(meta)
 		}
 	}
 
@@ -128,22 +130,22 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 		return waiting, true
 	case p.request.DryRun && p.request.PlanOnly:
 		// A plan needs a snapshot, but does not wait for the source to become quiet.
-		s, found := p.observe(def, v)
-		if s == nil {
+		snap, found := p.observe(def, meta)
+		if snap == nil {
 			return found, false
 		}
 		p.warnings = append(p.warnings, found...)
 		return nil, false
 	}
-	return p.synchronize(def, v, copying, waiting), false
+	return p.synchronize(def, meta, copying, waiting), false
 }
 
 // syncGroups stores or checks the offsets of the request's groups. Progress that one has made in this cluster is only a warning.
 func (p *promotion) syncGroups(dryRun bool) (obstacles []issue, permanent bool) {
-	for _, y := range p.groups {
-		y.request.DryRun = dryRun
-		found, final := y.attempt()
-		if y.kept {
+	for _, sync := range p.groups {
+		sync.request.DryRun = dryRun
+		found, final := sync.attempt()
+		if sync.kept {
 			p.warnings = append(p.warnings, found...)
 			continue
 		}
@@ -157,10 +159,10 @@ func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []is
 	obstacles := slices.DeleteFunc(slices.Clone(unsynced), func(i issue) bool { return !isConflict(i) })
 
 	othersRemain := false
-	for t, mt := range image.MirrorTopics(p.name) {
+	for t, mirrored := range image.MirrorTopics(p.name) {
 		if !p.only.selects(t.Name) {
-			othersRemain = othersRemain || mt.State.Copy()
-		} else if reason := stateObstacle(image, t, &mt); reason != "" {
+			othersRemain = othersRemain || mirrored.State.Copy()
+		} else if reason := stateObstacle(image, t, &mirrored); reason != "" {
 			obstacles = append(obstacles, issue{Topic: t.Name, Reason: reason})
 		}
 	}
@@ -174,12 +176,12 @@ func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []is
 }
 
 // outgrown returns an obstacle for each topic that was promoted earlier and lacks the source's newer records, as after a rollback.
-func (p *promotion) outgrown(v *view) (obstacles []issue) {
+func (p *promotion) outgrown(meta *view) (obstacles []issue) {
 	image := p.m.image.Load()
-	p.growth = p.source.growth(image, v)
-	for t, mt := range image.MirrorTopics(p.name) {
-		promoted := mt.State == metadata.MirrorStopped && !mt.Failover
-		if promoted && p.only.selects(t.Name) && (p.growth[t.Name] > 0 || v.topic(t.Name).replaces(&mt)) {
+	p.growth = p.source.growth(image, meta)
+	for t, mirrored := range image.MirrorTopics(p.name) {
+		promoted := mirrored.State == metadata.MirrorStopped && !mirrored.Failover
+		if promoted && p.only.selects(t.Name) && (p.growth[t.Name] > 0 || meta.topic(t.Name).replaces(&mirrored)) {
 			obstacles = append(obstacles, topicIssue(t.Name, "it was promoted earlier, and lacks the source's newer records or topic; %s; "+
 				"to promote other topics, omit it from --topics", adminapi.SourceGrowthAdvice))
 		}
@@ -189,28 +191,28 @@ func (p *promotion) outgrown(v *view) (obstacles []issue) {
 
 // observe takes a snapshot, restarts the quiet period if the source has changed, and returns the obstacles in the source. The snapshot
 // is nil if some of the source could not be read.
-func (p *promotion) observe(def *metadata.Mirror, v *view) (*snapshot, []issue) {
-	s, err := p.read(p.source, v, scope{topics: p.only, stable: true})
+func (p *promotion) observe(def *metadata.Mirror, meta *view) (*snapshot, []issue) {
+	snap, err := p.read(p.source, meta, scope{topics: p.only, stable: true})
 	if err != nil {
 		return nil, failedTo("read from the source", err)
 	}
 
-	if unread := s.unread(); len(unread) > 0 {
+	if unread := snap.unread(); len(unread) > 0 {
 		p.source.next++ // its metadata may be stale
-		return nil, append(unread, s.consumers()...)
+		return nil, append(unread, snap.consumers()...)
 	}
 
-	changes := slices.Concat(s.growthSince(p.quiet), s.commitsSince(p.quiet))
-	if p.quiet == nil || len(changes) > 0 || len(s.topics) != len(p.quiet.topics) || p.quiet.obsolete(p.m.image.Load(), def, s) {
-		p.quiet, p.changes = s, changes
+	changes := slices.Concat(snap.growthSince(p.quiet), snap.commitsSince(p.quiet))
+	if p.quiet == nil || len(changes) > 0 || len(snap.topics) != len(p.quiet.topics) || p.quiet.obsolete(p.m.image.Load(), def, snap) {
+		p.quiet, p.changes = snap, changes
 	}
-	return s, s.consumers()
+	return snap, snap.consumers()
 }
 
-// unsettled returns obstacles unless the source had been unchanged for long enough when s was read.
-func (p *promotion) unsettled(s *snapshot) []issue {
+// unsettled returns obstacles unless the source had been unchanged for long enough when snap was read.
+func (p *promotion) unsettled(snap *snapshot) []issue {
 	switch {
-	case s != p.quiet && s.began.Sub(p.quiet.ended) >= p.m.o.Config.Quiet:
+	case snap != p.quiet && snap.began.Sub(p.quiet.ended) >= p.m.o.Config.Quiet:
 		return nil
 	case len(p.changes) > 0:
 		return p.changes
@@ -220,39 +222,39 @@ func (p *promotion) unsettled(s *snapshot) []issue {
 
 // synchronize returns obstacles unless the source is quiet and the topics in copying equal it. Except in a dry run, it then stores the
 // final offsets and reads the source once more. waiting are the obstacles that the request's groups have.
-func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string, waiting []issue) []issue {
-	s, obstacles := p.observe(def, v)
-	if s == nil {
+func (p *promotion) synchronize(def *metadata.Mirror, meta *view, copying []string, waiting []issue) []issue {
+	snap, obstacles := p.observe(def, meta)
+	if snap == nil {
 		return obstacles
 	}
 
 	// Every leader must pass a continuity check that began during this promotion.
-	r := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, CheckedWithin: p.m.o.Sched.Since(p.began)})
-	reached, lagging := p.quiet.reached(def, r)
-	if obstacles = slices.Concat(obstacles, p.unsettled(s), lagging, waiting); len(obstacles) > 0 {
+	reports := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, CheckedWithin: p.m.o.Sched.Since(p.began)})
+	reached, lagging := p.quiet.reached(def, reports)
+	if obstacles = slices.Concat(obstacles, p.unsettled(snap), lagging, waiting); len(obstacles) > 0 {
 		return obstacles
 	}
 
-	if !slices.Equal(sortedKeys(reached), copying) || !slices.Equal(sortedKeys(s.topics), copying) {
+	if !slices.Equal(sortedKeys(reached), copying) || !slices.Equal(sortedKeys(snap.topics), copying) {
 		return []issue{{Reason: "the selected topics are changing"}}
 	}
 
 	p.ends = map[string][]int64{}
 	for _, name := range copying {
-		p.ends[name] = s.topics[name].endOffsets()
-		if reason := p.differs(reached[name], s.topics[name], v, r); reason != "" {
+		p.ends[name] = snap.topics[name].endOffsets()
+		if reason := p.differs(reached[name], snap.topics[name], meta, reports); reason != "" {
 			obstacles = append(obstacles, issue{Topic: name, Reason: reason})
 		}
 	}
 
 	if len(obstacles) == 0 {
-		obstacles = p.outdated(s, def, v)
+		obstacles = p.outdated(snap, def, meta)
 	}
 	if len(obstacles) > 0 || p.request.DryRun {
 		return obstacles
 	}
 
-	stored := p.store(s, reached, true)
+	stored := p.store(snap, reached, true)
 	p.warnings = append(p.warnings, stored.skipped...)
 	if len(stored.failed) > 0 {
 		return stored.failed
@@ -262,42 +264,43 @@ func (p *promotion) synchronize(def *metadata.Mirror, v *view, copying []string,
 		return obstacles
 	}
 
-	if err := cmp.Or(p.recordSnapshot(s, reached, false), p.copySchemaIDs(p.source)); err != nil {
+	if err := cmp.Or(p.recordSnapshot(snap, reached, false), p.copySchemaIDs(p.source)); err != nil {
 		return failedTo("record the final state", err)
 	}
 	// The reports are not needed. The request makes the leaders apply the log starts that have just been recorded.
 	p.m.gather(PeerRequest{MetadataOffset: p.m.image.Load().EndOffset(), FollowStarts: true})
 
 	// Storing takes time, in which a forgotten client may have returned.
-	if s, obstacles = p.observe(def, v); len(obstacles) > 0 {
+	if snap, obstacles = p.observe(def, meta); len(obstacles) > 0 {
 		return obstacles
 	}
-	return p.unsettled(s)
+	return p.unsettled(snap)
 }
 
 // differs returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "". It may lower
 // source.starts, and add warnings about records that have expired only here.
-func (p *promotion) differs(t *metadata.Topic, source *topicSnapshot, v *view, r *reports) string {
-	if t.PartitionCount() != len(source.ends) || t.PartitionCount() != len(source.starts) {
+func (p *promotion) differs(topic *metadata.Topic, source *topicSnapshot, meta *view, reports *reports) string {
+	if topic.PartitionCount() != len(source.ends) || topic.PartitionCount() != len(source.starts) {
 		return "its partitions are changing"
 	}
 
 	for i, end := range source.ends {
-		switch local := r.partitions[partitionID{t.ID, end.number}]; {
+		switch local := reports.partitions[partitionID{topic.ID, end.number}]; {
 		case local.Corrupt:
 			return fmt.Sprintf("partition %d: %s", i, corruptCopy)
 		case local.End != end.offset || local.SourceEnd != end.offset:
 			return fmt.Sprintf("partition %d ends at offset %d, and in the source at %d", i, local.End, max(end.offset, local.SourceEnd))
 		case local.OpenTransactions > 0:
 			return fmt.Sprintf("partition %d has an open transaction", i)
-		case local.CheckAge > r.asked.Sub(p.began) || local.SourceEpoch != end.epoch:
+		case local.CheckAge > reports.asked.Sub(p.began) || local.SourceEpoch != end.epoch:
 			return fmt.Sprintf("partition %d: %s", i, cmp.Or(local.Error, "the continuity check has not been repeated yet"))
 		case local.Start > source.starts[i]:
-			if err := p.checkExpired(v.topic(t.Name), end.partitionName, local.Start-1); err != nil {
+			if err := p.checkExpired(meta.topic(topic.Name), end.partitionName, local.Start-1); err != nil {
 				return fmt.Sprintf("partition %d starts at offset %d, and in the source at %d: %v", i, local.Start, source.starts[i], err)
 			}
 			p.warnings = append(p.warnings,
-				topicIssue(t.Name, "partition %d: offsets %d to %d have expired here, but not yet in the source", i, source.starts[i], local.Start-1))
+				topicIssue(topic.Name, "partition %d: offsets %d to %d have expired here, but not yet in the source",
+					i, source.starts[i], local.Start-1))
 		default:
 			source.starts[i] = min(source.starts[i], local.SourceStart) // records are deleted only if two responses agree
 		}
@@ -315,9 +318,9 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 	}
 
 	t := &task{partitionName: name, sourceID: source.id, source: source.partitions[name.number], configs: configs}
-	h, err := p.source.header(t, offset)
+	header, err := p.source.header(t, offset)
 	// After a gap, the batch is a later one that says nothing about the age.
-	expired := h.BaseOffset > offset || h.MaxTimestamp < p.m.o.Sched.WallMs()-retention.RetentionMs
+	expired := header.BaseOffset > offset || header.MaxTimestamp < p.m.o.Sched.WallMs()-retention.RetentionMs
 	if err != nil || (retention.Delete && retention.RetentionMs >= 0 && expired) {
 		return err
 	}
@@ -327,7 +330,7 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 
 // outdated returns an obstacle if any source broker knows a leader, a partition or a topic that a snapshot lacks. A broker that has lost
 // its controller keeps serving the end offsets that it had.
-func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue {
+func (p *promotion) outdated(snap *snapshot, def *metadata.Mirror, meta *view) []issue {
 	image := p.m.image.Load()
 
 	agrees := func(_ int, l *link) error {
@@ -337,7 +340,7 @@ func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue
 		}
 		for _, name := range p.source.matching(image, def, other, p.only) {
 			for i, leader := range other.topic(name).partitions {
-				if t := s.topics[name]; t == nil || i >= len(t.ends) || leader.epoch > t.ends[i].epoch {
+				if t := snap.topics[name]; t == nil || i >= len(t.ends) || leader.epoch > t.ends[i].epoch {
 					return errors.New("the source's brokers disagree about its topics or leaders")
 				}
 			}
@@ -345,8 +348,8 @@ func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue
 		return nil
 	}
 
-	together := max(1, int(p.m.o.Config.ResponseBytes)/(2*v.bytes+1)) // every broker sends all the metadata
-	for addresses := range slices.Chunk(v.addresses, together) {
+	together := max(1, int(p.m.o.Config.ResponseBytes)/(2*meta.bytes+1)) // every broker sends all the metadata
+	for addresses := range slices.Chunk(meta.addresses, together) {
 		if err := cmp.Or(p.source.withEach(addresses, agrees)...); err != nil {
 			p.source.next++ // the next attempt starts from another broker's metadata
 			p.quiet = nil
@@ -357,7 +360,7 @@ func (p *promotion) outdated(s *snapshot, def *metadata.Mirror, v *view) []issue
 }
 
 // stop makes the checked topics writable, the registry's last.
-func (p *promotion) stop(r result) (result, error) {
+func (p *promotion) stop(res result) (result, error) {
 	// The second step names all topics again, so that it also waits for all of them.
 	steps := [][]string{p.names}
 	if i := slices.Index(p.names, metadata.SchemasTopic); i >= 0 && len(p.names) > 1 {
@@ -365,7 +368,7 @@ func (p *promotion) stop(r result) (result, error) {
 	}
 
 	began, defaults := p.m.o.Sched.Now(), p.m.TopicDefaults()
-	r.Warnings = append(r.Warnings, keptDefaults(p.m.image.Load(), p.names, defaults)...)
+	res.Warnings = append(res.Warnings, keptDefaults(p.m.image.Load(), p.names, defaults)...)
 
 	for _, names := range steps {
 		stop := controller.MirrorStop{MirrorSelection: controller.MirrorSelection{Mirror: p.name, Topics: names}, Ends: p.ends}
@@ -373,25 +376,25 @@ func (p *promotion) stop(r result) (result, error) {
 		if err := p.m.applied(p.m.o.Controller.Stop(stop)); err != nil {
 			return result{}, err
 		}
-		if r.Obstacles = p.m.awaitWritable(names, p.timeout-p.m.o.Sched.Since(began)); len(r.Obstacles) > 0 {
-			r.Done, r.Partial = false, true
+		if res.Obstacles = p.m.awaitWritable(names, p.timeout-p.m.o.Sched.Since(began)); len(res.Obstacles) > 0 {
+			res.Done, res.Partial = false, true
 			break
 		}
 	}
 
-	if !r.Done && p.m.ctx.Err() != nil {
+	if !res.Done && p.m.ctx.Err() != nil {
 		return result{}, errClosed
 	}
 
-	r.Stopped = p.m.gatherAfter(&p.request).describeTopics(p.name, p.only, true)
-	r.Stopped = slices.DeleteFunc(r.Stopped, func(t adminapi.MirrorTopic) bool { return t.StoppedMs == 0 })
-	for i := range r.Stopped {
-		if r.Stopped[i].Failover {
-			r.Warnings = append(r.Warnings, topicIssue(r.Stopped[i].Topic, "it had already failed over, so it may lack records"))
+	res.Stopped = p.m.gatherAfter(&p.request).describeTopics(p.name, p.only, true)
+	res.Stopped = slices.DeleteFunc(res.Stopped, func(t adminapi.MirrorTopic) bool { return t.StoppedMs == 0 })
+	for i := range res.Stopped {
+		if res.Stopped[i].Failover {
+			res.Warnings = append(res.Warnings, topicIssue(res.Stopped[i].Topic, "it had already failed over, so it may lack records"))
 		}
 	}
-	r.Warnings = append(r.Warnings, adminapi.GrowthWarnings(r.Stopped)...)
-	return r, nil
+	res.Warnings = append(res.Warnings, adminapi.GrowthWarnings(res.Stopped)...)
+	return res, nil
 }
 
 // unread returns an issue for each topic or group whose state the snapshot lacks.

@@ -25,8 +25,8 @@ func (c *client) origin(topic string) (origin adminapi.MirrorTopic, err error) {
 // reversible returns the source's view of the named local topics that it has mirrored and stopped, and obstacles for the other ones.
 func (c *client) reversible(image *metadata.Image, names []string) (candidates []adminapi.MirrorTopic, obstacles []issue, _ error) {
 	for _, name := range names {
-		t, mt := localTopic(image, name)
-		if t == nil || (mt.Mirror == c.name && mt.State.Copy()) {
+		local, mirrored := localTopic(image, name)
+		if local == nil || (mirrored.Mirror == c.name && mirrored.State.Copy()) {
 			continue
 		}
 
@@ -36,14 +36,15 @@ func (c *client) reversible(image *metadata.Image, names []string) (candidates [
 				"To return to Kafka, use brolga mirror copy-back.")
 		case err != nil:
 			return nil, nil, unusable(c.m.o.BrokerID, err)
-		case mt.State.Attached() && (mt.Mirror != c.name || mt.State != metadata.MirrorReversing):
-			obstacles = append(obstacles, topicIssue(name, "it is %v in mirror %s; promote it there first, or exclude it", mt.State, mt.Mirror))
-		case origin.SourceClusterID != c.m.o.ClusterID || origin.SourceTopicID != t.ID.String():
+		case mirrored.State.Attached() && (mirrored.Mirror != c.name || mirrored.State != metadata.MirrorReversing):
+			obstacles = append(obstacles,
+				topicIssue(name, "it is %v in mirror %s; promote it there first, or exclude it", mirrored.State, mirrored.Mirror))
+		case origin.SourceClusterID != c.m.o.ClusterID || origin.SourceTopicID != local.ID.String():
 			obstacles = append(obstacles, topicIssue(name, "the other cluster's topic is not a copy of this one; "+recopyAdvice))
 		case origin.State != adminapi.MirrorStopped:
 			obstacles = append(obstacles, topicIssue(name, "it is %.20s in the other cluster; stop its clients here, and run "+
 				"brolga mirror promote NAME --topics TOPIC there first", origin.State))
-		case mt.State == metadata.MirrorStopped && mt.SourceID.String() == origin.TopicID && stoppedLater(image, t, &origin):
+		case mirrored.State == metadata.MirrorStopped && mirrored.SourceID.String() == origin.TopicID && stoppedLater(image, local, &origin):
 			obstacles = append(obstacles, topicIssue(name, "it has already moved back to this cluster; create the reverse mirror on the other one"))
 		default:
 			candidates = append(candidates, origin)
@@ -115,45 +116,47 @@ func (o *operation) reverse(names []string) ([]issue, error) {
 // compareEnds returns an obstacle for each range of records that only one cluster has. permanent is set if the list is final. In a dry
 // run, the topic need not be reversing yet.
 func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacles []issue, permanent bool) {
-	r := c.m.gather(PeerRequest{Topic: origin.Topic})
-	t, mt := localTopic(r.image, origin.Topic)
-	if t == nil || t.ID.String() != origin.SourceTopicID ||
-		(!dryRun && mt.State != metadata.MirrorReversing && mt.State != metadata.Mirroring) {
+	reports := c.m.gather(PeerRequest{Topic: origin.Topic})
+	topic, mirrored := localTopic(reports.image, origin.Topic)
+	if topic == nil || topic.ID.String() != origin.SourceTopicID ||
+		(!dryRun && mirrored.State != metadata.MirrorReversing && mirrored.State != metadata.Mirroring) {
 		return []issue{topicIssue(origin.Topic, "it has been deleted or changed by another command; run the command again")}, true
 	}
 
-	if mt.State == metadata.Mirroring {
+	if mirrored.State == metadata.Mirroring {
 		return nil, false // an attempt with an unknown outcome has succeeded
 	}
 
-	add := func(format string, args ...any) { obstacles = append(obstacles, topicIssue(t.Name, format, args...)) }
+	add := func(format string, args ...any) {
+		obstacles = append(obstacles, topicIssue(topic.Name, format, args...))
+	}
 	permanent = true
-	for number := range t.Partitions() {
-		p := r.partitions[partitionID{t.ID, number}]
-		if p == nil || p.HighWatermark < p.End {
+	for number := range topic.Partitions() {
+		report := reports.partitions[partitionID{topic.ID, number}]
+		if report == nil || report.HighWatermark < report.End {
 			add("partition %d is waiting for its leader or its followers", number)
 			permanent = false
 			continue
 		}
 
-		if p.OpenTransactions > 0 {
-			add("partition %d has an open transaction at offset %d; run the command again when it has ended", number, p.Stable)
+		if report.OpenTransactions > 0 {
+			add("partition %d has an open transaction at offset %d; run the command again when it has ended", number, report.Stable)
 			permanent = false
 		}
 
 		stop, aborted := stopOf(origin, number)
 		switch {
-		case p.End > stop:
-			add("partition %d: offsets %d to %d exist only here; "+recopyAdvice, number, stop, p.End-1)
-		case p.End < stop:
-			add("partition %d ends at offset %d, but the other cluster had copied it up to %d; "+recopyAdvice, number, p.End, stop)
+		case report.End > stop:
+			add("partition %d: offsets %d to %d exist only here; "+recopyAdvice, number, stop, report.End-1)
+		case report.End < stop:
+			add("partition %d ends at offset %d, but the other cluster had copied it up to %d; "+recopyAdvice, number, report.End, stop)
 		}
 
 		// Transactions that the failover aborted may have committed here afterwards, although they began below the stop offset.
-		if p.End <= stop || aborted == 0 {
+		if report.End <= stop || aborted == 0 {
 			continue
 		}
-		transactions, err := c.abortedAt(partitionName{t.Name, number}, stop)
+		transactions, err := c.abortedAt(partitionName{topic.Name, number}, stop)
 		if err != nil || int64(len(transactions)) < aborted {
 			add("partition %d: the failover aborted %d transactions that began before offset %d; those that committed exist only here",
 				number, aborted, stop)
@@ -167,26 +170,26 @@ func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacl
 }
 
 // abortedAt returns the source's aborted transactions that were open at an offset.
-func (c *client) abortedAt(p partitionName, offset int64) (aborted []wire.FetchResponseAbortedTransaction, _ error) {
-	v, err := c.metadata([]string{p.topic})
+func (c *client) abortedAt(partition partitionName, offset int64) (aborted []wire.FetchResponseAbortedTransaction, _ error) {
+	meta, err := c.metadata([]string{partition.topic})
 	if err != nil {
 		return nil, err
 	}
 
-	s := v.topic(p.topic)
-	if int(p.number) >= len(s.partitions) {
+	source := meta.topic(partition.topic)
+	if int(partition.number) >= len(source.partitions) {
 		return nil, errNotListed
 	}
 
-	t := &task{partitionName: p, sourceID: s.id, source: s.partitions[p.number]}
-	err = c.with(t.source.address, func(l *link) error {
+	task := &task{partitionName: partition, sourceID: source.id, source: source.partitions[partition.number]}
+	err = c.with(task.source.address, func(l *link) error {
 		// Only the list of aborted transactions is of interest, so the fetch asks for one byte.
 		req := l.newFetch(true, 1)
 		req.IsolationLevel = 1 // read_committed
-		req.add(t, offset, 1)
+		req.add(task, offset, 1)
 		resp, err := req.send()
-		if err == nil && resp.partitions[req.keyOf(t)] != nil {
-			aborted = resp.partitions[req.keyOf(t)].AbortedTransactions
+		if err == nil && resp.partitions[req.keyOf(task)] != nil {
+			aborted = resp.partitions[req.keyOf(task)].AbortedTransactions
 		}
 		return err
 	})
@@ -197,37 +200,37 @@ func (c *client) abortedAt(p partitionName, offset int64) (aborted []wire.FetchR
 // finishReverse starts mirroring a topic that ends at the stop offsets, if it passes the continuity check.
 func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []issue, permanent bool) {
 	image, name := o.m.image.Load(), origin.Topic
-	t, mt := localTopic(image, name)
-	if mt.State == metadata.Mirroring {
+	topic, mirrored := localTopic(image, name)
+	if mirrored.State == metadata.Mirroring {
 		return nil, false // an earlier attempt has succeeded
 	}
 
 	// Each broker checks the partitions that it leads, so the counts add up unless one has failed or a leader has changed.
 	var failure error
 	compared := 0
-	for _, r := range o.m.broadcast(image, PeerRequest{Mirror: o.name, MetadataOffset: image.EndOffset(), Compare: name}) {
-		if r.Diverged != "" {
-			return []issue{{Topic: name, Reason: r.Diverged + "; " + recopyAdvice}}, true
+	for _, resp := range o.m.broadcast(image, PeerRequest{Mirror: o.name, MetadataOffset: image.EndOffset(), Compare: name}) {
+		if resp.Diverged != "" {
+			return []issue{{Topic: name, Reason: resp.Diverged + "; " + recopyAdvice}}, true
 		}
-		compared, failure = compared+r.Compared, cmp.Or(failure, r.err)
+		compared, failure = compared+resp.Compared, cmp.Or(failure, resp.err)
 	}
-	if t == nil || compared != t.PartitionCount() {
+	if topic == nil || compared != topic.PartitionCount() {
 		return []issue{topicIssue(name, "the continuity check is incomplete: %s", cmp.Or(textOf(failure), "a leader has changed"))}, false
 	}
 
 	// The ID is read after the configs, so that they cannot be those of a re-created topic.
 	configs := o.source.configs([]string{name})[name]
-	v, err := o.source.metadata([]string{name})
+	meta, err := o.source.metadata([]string{name})
 	if err == nil {
-		err = cmp.Or(configs.err, v.topic(name).err)
+		err = cmp.Or(configs.err, meta.topic(name).err)
 	}
-	if err == nil && v.topic(name).id.String() != origin.TopicID {
+	if err == nil && meta.topic(name).id.String() != origin.TopicID {
 		err = errRecreated
 	}
 	if err == nil {
-		q := o.describe(name, v.topic(name), configs)
-		q.StoppedMs = origin.StoppedMs
-		err = o.m.applied(o.m.o.Controller.FinishReverse(q))
+		req := o.describe(name, meta.topic(name), configs)
+		req.StoppedMs = origin.StoppedMs
+		err = o.m.applied(o.m.o.Controller.FinishReverse(req))
 	}
 
 	if err != nil {
@@ -239,32 +242,32 @@ func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []iss
 // compareTopic runs the continuity check for the partitions of a reversing topic that this broker leads.
 func (m *Manager) compareTopic(mirror, name string) (resp PeerResponse, _ error) {
 	image := m.image.Load()
-	t, mt := localTopic(image, name)
-	if image.Mirror(mirror) == nil || mt.Mirror != mirror || mt.State != metadata.MirrorReversing {
+	local, mirrored := localTopic(image, name)
+	if image.Mirror(mirror) == nil || mirrored.Mirror != mirror || mirrored.State != metadata.MirrorReversing {
 		return resp, replica.ErrNotMirroring
 	}
 
 	source := m.newClient(identityOf(image.Mirror(mirror)))
 	defer source.close()
-	v, err := source.metadata([]string{name})
+	meta, err := source.metadata([]string{name})
 	if err != nil {
 		return resp, err
 	}
-	s := v.topic(name)
-	if s.err != nil {
-		return resp, s.err
+	remote := meta.topic(name)
+	if remote.err != nil {
+		return resp, remote.err
 	}
 
-	if len(s.partitions) < t.PartitionCount() {
+	if len(remote.partitions) < local.PartitionCount() {
 		return PeerResponse{Diverged: "it has more partitions than in the other cluster"}, nil
 	}
 
 	byLeader := map[string][]*task{}
-	for number, p := range t.Partitions() {
+	for number, p := range local.Partitions() {
 		if p.Leader != m.o.BrokerID {
 			continue
 		}
-		task, err := m.newTask(image, &progress{id: partitionID{t.ID, number}}, s, nil)
+		task, err := m.newTask(image, &progress{id: partitionID{local.ID, number}}, remote, nil)
 		if err != nil {
 			return resp, err
 		}

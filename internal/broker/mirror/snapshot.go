@@ -61,22 +61,22 @@ func firstError(queries []*offsetQuery) error {
 	return nil
 }
 
-// read takes a snapshot. v is recent metadata of all topics.
-func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error) {
+// read takes a snapshot. meta is recent metadata of all topics.
+func (c *coordinator) read(source *client, meta *view, scope scope) (*snapshot, error) {
 	image, def, err := c.current()
 	if err != nil {
 		return nil, err
 	}
 
-	s := &snapshot{
+	snap := &snapshot{
 		stamp: wire.MirrorStamp{Version: def.Version, Snapshot: c.snapshots.Add(1)}, began: c.m.o.Sched.Now(), beganMs: c.m.o.Sched.WallMs(),
 		metadataOffset: image.EndOffset(), topics: map[string]*topicSnapshot{},
 	}
 
 	// The order of the reads matters. See snapshot.
-	names := source.matching(image, def, v, sc.topics)
-	starts := source.offsets(v, names, logStart)
-	if err := c.readGroups(source, def, v, names, sc, s); err != nil {
+	names := source.matching(image, def, meta, scope.topics)
+	starts := source.offsets(meta, names, logStart)
+	if err := c.readGroups(source, def, meta, names, scope, snap); err != nil {
 		return nil, err
 	}
 
@@ -84,39 +84,39 @@ func (c *coordinator) read(source *client, v *view, sc scope) (*snapshot, error)
 	if err != nil {
 		return nil, err
 	}
-	names = source.matching(image, def, after, sc.topics)
-	if sc.group != "" {
-		names = slices.DeleteFunc(names, func(name string) bool { return !s.groups[0].hasOffsets(name) })
+	names = source.matching(image, def, after, scope.topics)
+	if scope.group != "" {
+		names = slices.DeleteFunc(names, func(name string) bool { return !snap.groups[0].hasOffsets(name) })
 	}
 
 	ends := source.offsets(after, names, logEnd)
 	watermarks := source.offsets(after, names, highWatermark)
 	for _, name := range names {
-		now, before := after.topic(name), v.topic(name)
-		t := &topicSnapshot{id: now.id, ends: ends[name], watermarks: watermarks[name]}
-		t.err = cmp.Or(now.err, firstError(starts[name]), firstError(t.ends), firstError(t.watermarks))
+		now, before := after.topic(name), meta.topic(name)
+		topic := &topicSnapshot{id: now.id, ends: ends[name], watermarks: watermarks[name]}
+		topic.err = cmp.Or(now.err, firstError(starts[name]), firstError(topic.ends), firstError(topic.watermarks))
 
-		if t.err == nil && before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions)) {
-			t.err = errRecreated
+		if topic.err == nil && before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions)) {
+			topic.err = errRecreated
 		}
 
-		local, mt := localTopic(image, name)
-		t.copyID = mt.ID
-		if t.err == nil && mt.Mirror == c.name {
-			t.err = now.continues(local, mt) // stale metadata may lack partitions
+		local, mirrored := localTopic(image, name)
+		topic.copyID = mirrored.ID
+		if topic.err == nil && mirrored.Mirror == c.name {
+			topic.err = now.continues(local, mirrored) // stale metadata may lack partitions
 		}
 
-		for i, q := range starts[name] {
-			if t.err == nil && (i >= len(t.ends) || q.offset > t.ends[i].offset) {
-				t.err = fmt.Errorf("%w: partition %d starts after its end", errMalformed, i)
+		for i, start := range starts[name] {
+			if topic.err == nil && (i >= len(topic.ends) || start.offset > topic.ends[i].offset) {
+				topic.err = fmt.Errorf("%w: partition %d starts after its end", errMalformed, i)
 			}
-			t.starts = append(t.starts, q.offset)
+			topic.starts = append(topic.starts, start.offset)
 		}
-		s.topics[name] = t
+		snap.topics[name] = topic
 	}
 
-	s.ended = c.m.o.Sched.Now()
-	return s, nil
+	snap.ended = c.m.o.Sched.Now()
+	return snap, nil
 }
 
 func (g *sourceGroup) hasOffsets(topic string) bool {
@@ -140,44 +140,46 @@ func (c *coordinator) knownGroups(shareGroups []string, final bool) (names []str
 	return names, nil
 }
 
-// readGroups sets s.groups and s.copied. topics are the sorted names of the topics that the scope selects.
-func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, topics []string, sc scope, s *snapshot) (err error) {
-	expected := []string{sc.group}
-	if sc.group == "" {
-		if expected, err = c.knownGroups(inventoryOf(def).ShareGroups, sc.stable); err != nil {
+// readGroups sets snap.groups and snap.copied. topics are the sorted names of the topics that the scope selects.
+func (c *coordinator) readGroups(
+	source *client, def *metadata.Mirror, meta *view, topics []string, scope scope, snap *snapshot,
+) (err error) {
+	expected := []string{scope.group}
+	if scope.group == "" {
+		if expected, err = c.knownGroups(inventoryOf(def).ShareGroups, scope.stable); err != nil {
 			return err
 		}
 		expected = slices.DeleteFunc(expected, func(name string) bool { return !source.copiesGroup(def, name) })
 	}
 
 	// The source does not list the groups of an offline coordinator, so the final offsets could miss some.
-	if sc.stable && sc.group == "" && v.topic(metadata.OffsetsTopic).offline() {
+	if scope.stable && scope.group == "" && meta.topic(metadata.OffsetsTopic).offline() {
 		return errors.New("some of its groups have no coordinator")
 	}
 
-	if s.groups, err = source.listGroups(v.addresses, expected); err != nil {
+	if snap.groups, err = source.listGroups(meta.addresses, expected); err != nil {
 		return err
 	}
-	s.groups = slices.DeleteFunc(s.groups, func(g *sourceGroup) bool { return sc.group != "" && g.name != sc.group })
+	snap.groups = slices.DeleteFunc(snap.groups, func(g *sourceGroup) bool { return scope.group != "" && g.name != scope.group })
 
 	wanted := func(name string) bool { return source.copiesGroup(def, name) }
-	if sc.stable {
-		source.readStableGroups(s.groups, wanted, v, topics)
+	if scope.stable {
+		source.readStableGroups(snap.groups, wanted, meta, topics)
 	} else {
-		source.readGroups(s.groups, wanted, false, nil)
+		source.readGroups(snap.groups, wanted, false, nil)
 	}
 
-	for _, g := range s.groups {
+	for _, g := range snap.groups {
 		slices.SortFunc(g.offsets, func(a, b group.MirroredOffset) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
 
-		if sc.stable && g.unlisted && g.err == nil && len(g.offsets) > 0 { // without its type, its members are unknown
+		if scope.stable && g.unlisted && g.err == nil && len(g.offsets) > 0 { // without its type, its members are unknown
 			g.err = errors.New("its coordinator in the source is changing")
 		}
 
 		if source.copiesGroup(def, g.name) {
-			s.copied = append(s.copied, g)
+			snap.copied = append(snap.copied, g)
 		}
 	}
 	return nil
@@ -185,12 +187,12 @@ func (c *coordinator) readGroups(source *client, def *metadata.Mirror, v *view, 
 
 // awaits reports whether snapshots must wait for a source topic. Those that are paused, stopped, lost or in conflict will not catch up.
 func awaits(image *metadata.Image, def *metadata.Mirror, name string) bool {
-	t, mt := localTopic(image, name)
+	t, mirrored := localTopic(image, name)
 	if t == nil {
 		return image.MirrorWants(def, name)
 	}
 	awaited := []metadata.MirrorState{metadata.Mirroring, metadata.MirrorFailed, metadata.MirrorReversing}
-	return mt.Mirror == def.Name && !mt.SourceLost && slices.Contains(awaited, mt.State)
+	return mirrored.Mirror == def.Name && !mirrored.SourceLost && slices.Contains(awaited, mirrored.State)
 }
 
 // flawed reports whether the snapshot lacks a topic that it must wait for.
@@ -205,17 +207,17 @@ func (s *snapshot) flawed(image *metadata.Image, def *metadata.Mirror) bool {
 
 // obsolete reports whether a newer snapshot shows that the copy can never reach this one. Lag is no reason to replace it.
 func (s *snapshot) obsolete(image *metadata.Image, def *metadata.Mirror, newer *snapshot) bool {
-	for name, t := range s.topics {
+	for name, before := range s.topics {
 
 		switch now := newer.topics[name]; {
 		case !awaits(image, def, name):
-		case t.err != nil || now == nil || t.outlived(image):
+		case before.err != nil || now == nil || before.outlived(image):
 			return true
 		case now.err != nil: // the newer snapshot says nothing about the topic
-		case now.id != t.id || len(now.ends) < len(t.ends):
+		case now.id != before.id || len(now.ends) < len(before.ends):
 			return true
 		default:
-			for i, end := range t.ends {
+			for i, end := range before.ends {
 				// The copy cannot reach an end that the source has lost.
 				if now.ends[i].epoch < end.epoch || now.ends[i].offset < end.offset {
 					return true
@@ -228,16 +230,16 @@ func (s *snapshot) obsolete(image *metadata.Image, def *metadata.Mirror, newer *
 
 // reached returns the local topics that have caught up with the snapshot, and an obstacle for each that it still waits for. It may
 // correct the snapshot, as waitsFor does.
-func (s *snapshot) reached(def *metadata.Mirror, r *reports) (topics map[string]*metadata.Topic, obstacles []issue) {
+func (s *snapshot) reached(def *metadata.Mirror, reports *reports) (topics map[string]*metadata.Topic, obstacles []issue) {
 	topics = map[string]*metadata.Topic{}
 	for _, name := range sortedKeys(s.topics) {
-		if !awaits(r.image, def, name) {
+		if !awaits(reports.image, def, name) {
 			continue
 		}
-		if reason := s.waitsFor(name, r); reason != "" {
+		if reason := s.waitsFor(name, reports); reason != "" {
 			obstacles = append(obstacles, issue{Topic: name, Reason: reason})
 		} else {
-			topics[name] = r.image.TopicByName(name)
+			topics[name] = reports.image.TopicByName(name)
 		}
 	}
 	return topics, obstacles
@@ -245,56 +247,56 @@ func (s *snapshot) reached(def *metadata.Mirror, r *reports) (topics map[string]
 
 // waitsFor returns the reason why a topic has not reached the snapshot, or "". It corrects the snapshot from the leaders' reports: it
 // replaces the ends that were read in an older source epoch, and lowers the log starts.
-func (s *snapshot) waitsFor(name string, r *reports) string {
+func (s *snapshot) waitsFor(name string, reports *reports) string {
 	source := s.topics[name]
-	t, mt := localTopic(r.image, name)
+	local, mirrored := localTopic(reports.image, name)
 	switch {
-	case mt.State == metadata.MirrorFailed:
-		return "it has failed: " + mt.Cause
-	case mt.State == metadata.MirrorReversing:
+	case mirrored.State == metadata.MirrorFailed:
+		return "it has failed: " + mirrored.Cause
+	case mirrored.State == metadata.MirrorReversing:
 		return "it is not being copied yet; " + reverseAdvice
 	case source.err != nil:
 		return textOf(source.err)
-	case t == nil || t.PartitionCount() < len(source.ends) || source.outlived(r.image):
+	case local == nil || local.PartitionCount() < len(source.ends) || source.outlived(reports.image):
 		return "not all of its partitions have been created here"
-	case !mt.SourceID.IsZero() && mt.SourceID != source.id:
+	case !mirrored.SourceID.IsZero() && mirrored.SourceID != source.id:
 		return textOf(errRecreated)
 	}
 
 	for i, end := range source.ends {
-		p := r.partitions[partitionID{t.ID, end.number}]
-		confirmed := r.confirms(p, s.ended)
-		if confirmed && p.SourceEpoch > end.epoch { // the end may have come from a deposed leader
-			end.offset, end.epoch = p.SourceEnd, p.SourceEpoch
+		report := reports.partitions[partitionID{local.ID, end.number}]
+		confirmed := reports.confirms(report, s.ended)
+		if confirmed && report.SourceEpoch > end.epoch { // the end may have come from a deposed leader
+			end.offset, end.epoch = report.SourceEnd, report.SourceEpoch
 		}
-		if confirmed && p.SourceEnd < end.offset && p.HighWatermark >= p.SourceEnd {
-			return unreplicated(end.number, p.SourceEnd, end.offset) // everything that can be fetched has been copied
+		if confirmed && report.SourceEnd < end.offset && report.HighWatermark >= report.SourceEnd {
+			return unreplicated(end.number, report.SourceEnd, end.offset) // everything that can be fetched has been copied
 		}
-		if reason := behind(p, end.number, end.offset); reason != "" {
+		if reason := behind(report, end.number, end.offset); reason != "" {
 			return reason
 		}
-		if !confirmed || p.SourceEpoch != end.epoch {
-			return fmt.Sprintf("partition %d: %s", end.number, cmp.Or(p.Error, "waiting for the next response from the source"))
+		if !confirmed || report.SourceEpoch != end.epoch {
+			return fmt.Sprintf("partition %d: %s", end.number, cmp.Or(report.Error, "waiting for the next response from the source"))
 		}
 
 		if i < len(source.starts) { // records are deleted only if two responses agree
-			source.starts[i] = min(source.starts[i], p.SourceStart)
+			source.starts[i] = min(source.starts[i], report.SourceStart)
 		}
 	}
 	return ""
 }
 
-// behind returns the reason why a partition's last stable offset is not known to have reached end, or "". p may be nil.
-func behind(p *PartitionReport, number int32, end int64) string {
+// behind returns the reason why a partition's last stable offset is not known to have reached end, or "". report may be nil.
+func behind(report *PartitionReport, number int32, end int64) string {
 	switch {
-	case p == nil:
+	case report == nil:
 		return fmt.Sprintf("partition %d has no leader that responds", number)
-	case p.HighWatermark < end && p.Error != "":
-		return fmt.Sprintf("partition %d: %s", number, p.Error)
-	case p.HighWatermark < end:
-		return fmt.Sprintf("partition %d lags: it has been copied up to offset %d of %d", number, p.HighWatermark, end)
-	case p.Stable < end:
-		return fmt.Sprintf("partition %d has an open transaction at offset %d; %s", number, p.Stable, transactionAdvice)
+	case report.HighWatermark < end && report.Error != "":
+		return fmt.Sprintf("partition %d: %s", number, report.Error)
+	case report.HighWatermark < end:
+		return fmt.Sprintf("partition %d lags: it has been copied up to offset %d of %d", number, report.HighWatermark, end)
+	case report.Stable < end:
+		return fmt.Sprintf("partition %d has an open transaction at offset %d; %s", number, report.Stable, transactionAdvice)
 	}
 	return ""
 }
@@ -392,20 +394,20 @@ type storeResult struct {
 }
 
 // store sends a snapshot's offsets for some topics to the group coordinators. For final, see group.MirroredOffsets.
-func (c *coordinator) store(s *snapshot, topics map[string]*metadata.Topic, final bool) (result storeResult) {
-	counts, skipped := make([]int, len(s.copied)), make([]string, len(s.copied))
-	errs := c.m.each(len(s.copied), func(i int) (err error) {
-		g := s.copied[i]
+func (c *coordinator) store(snap *snapshot, topics map[string]*metadata.Topic, final bool) (result storeResult) {
+	counts, skipped := make([]int, len(snap.copied)), make([]string, len(snap.copied))
+	errs := c.m.each(len(snap.copied), func(i int) (err error) {
+		g := snap.copied[i]
 		if g.err != nil {
 			return g.err
 		}
-		offsets := s.offsetsOf(g, topics)
+		offsets := snap.offsetsOf(g, topics)
 		counts[i] = len(offsets)
-		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: s.stamp, Final: final, Share: g.shares()}, offsets)
+		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: snap.stamp, Final: final, Share: g.shares()}, offsets)
 		return err
 	})
 
-	for i, g := range s.copied {
+	for i, g := range snap.copied {
 		switch {
 		case errors.Is(g.err, wire.GroupAuthorizationFailed) && !final: // it has been withdrawn from the mirror's principal
 			result.skipped = append(result.skipped, issue{Group: g.name, Reason: textOf(g.err)})
@@ -420,9 +422,9 @@ func (c *coordinator) store(s *snapshot, topics map[string]*metadata.Topic, fina
 	return result
 }
 
-// storeGroup sends a group's offsets to its coordinator, in as many requests as their size needs. q has the other arguments. skipped
+// storeGroup sends a group's offsets to its coordinator, in as many requests as their size needs. req has the other arguments. skipped
 // is the first reason that the coordinator has given for not storing some.
-func (c *coordinator) storeGroup(q group.MirroredOffsets, offsets []group.MirroredOffset) (skipped string, _ error) {
+func (c *coordinator) storeGroup(req group.MirroredOffsets, offsets []group.MirroredOffset) (skipped string, _ error) {
 	const offsetBytes = 192 // an upper bound for the JSON of an offset without its topic and metadata
 	for len(offsets) > 0 {
 		n := 0
@@ -430,11 +432,11 @@ func (c *coordinator) storeGroup(q group.MirroredOffsets, offsets []group.Mirror
 			size += offsetBytes + len(offsets[n].Topic) + 2*len(offsets[n].Metadata)
 		}
 
-		q.Offsets, offsets = offsets[:n], offsets[n:]
-		resp, err := c.sendOffsets(q)
+		req.Offsets, offsets = offsets[:n], offsets[n:]
+		resp, err := c.sendOffsets(req)
 		// A new __consumer_offsets partition needs a moment to load.
 		for tries := 0; errors.Is(err, wire.CoordinatorLoadInProgress) && tries < 3 && c.m.o.Sched.Sleep(c.ctx, pollInterval); tries++ {
-			resp, err = c.sendOffsets(q)
+			resp, err = c.sendOffsets(req)
 		}
 
 		if err != nil {
@@ -447,9 +449,9 @@ func (c *coordinator) storeGroup(q group.MirroredOffsets, offsets []group.Mirror
 
 // sendOffsets sends one request to the group's coordinator. It first creates the internal topics that the coordinator needs, which
 // do not exist in a cluster that has had no groups yet.
-func (c *coordinator) sendOffsets(q group.MirroredOffsets) (PeerResponse, error) {
+func (c *coordinator) sendOffsets(req group.MirroredOffsets) (PeerResponse, error) {
 	needed := []string{metadata.OffsetsTopic}
-	if q.Share {
+	if req.Share {
 		needed = append(needed, metadata.ShareStateTopic)
 	}
 
@@ -464,9 +466,9 @@ func (c *coordinator) sendOffsets(q group.MirroredOffsets) (PeerResponse, error)
 	}
 
 	image := c.m.image.Load()
-	t, number := image.TopicByName(metadata.OffsetsTopic), c.m.o.Groups.PartitionFor(q.Group)
-	if t == nil || int(number) >= t.PartitionCount() || t.Partition(number).Leader < 0 {
+	topic, number := image.TopicByName(metadata.OffsetsTopic), c.m.o.Groups.PartitionFor(req.Group)
+	if topic == nil || int(number) >= topic.PartitionCount() || topic.Partition(number).Leader < 0 {
 		return PeerResponse{}, wire.CoordinatorNotAvailable
 	}
-	return c.m.send(t.Partition(number).Leader, PeerRequest{Mirror: c.name, MetadataOffset: image.EndOffset(), Store: &q})
+	return c.m.send(topic.Partition(number).Leader, PeerRequest{Mirror: c.name, MetadataOffset: image.EndOffset(), Store: &req})
 }

@@ -25,24 +25,24 @@ func findMirror(image *metadata.Image, name string) (*metadata.Mirror, error) {
 }
 
 // Status implements adminapi.MirrorStatusOperation.
-func (m *Manager) Status(q adminapi.MirrorQuery) (adminapi.MirrorStatus, error) {
-	local := m.noReports()
-	status := adminapi.MirrorStatus{MetadataOffset: local.image.EndOffset(), Mirrors: []adminapi.Mirror{}}
-	status.Coordinator, _ = local.image.MirrorCoordinator()
+func (m *Manager) Status(req adminapi.MirrorQuery) (adminapi.MirrorStatus, error) {
+	stored := m.noReports()
+	status := adminapi.MirrorStatus{MetadataOffset: stored.image.EndOffset(), Mirrors: []adminapi.Mirror{}}
+	status.Coordinator, _ = stored.image.MirrorCoordinator()
 
-	only, err := newFilter(q.Topics)
-	if err == nil && len(q.Candidates) > 0 {
-		status.Unselected, err = m.unselected(local.image, q.Name, q.Candidates)
+	only, err := newFilter(req.Topics)
+	if err == nil && len(req.Candidates) > 0 {
+		status.Unselected, err = m.unselected(stored.image, req.Name, req.Candidates)
 	}
-	if err != nil || q.CoordinatorOnly {
+	if err != nil || req.CoordinatorOnly {
 		return status, err
 	}
 
-	defs := slices.Collect(local.image.Mirrors())
-	if q.Name == "" {
-		status.Detached = local.describeTopics("", only, q.Partitions) // the topics whose mirror is gone
+	defs := slices.Collect(stored.image.Mirrors())
+	if req.Name == "" {
+		status.Detached = stored.describeTopics("", only, req.Partitions) // the topics whose mirror is gone
 	} else {
-		def, err := findMirror(local.image, q.Name)
+		def, err := findMirror(stored.image, req.Name)
 		if err != nil {
 			return status, err
 		}
@@ -51,13 +51,13 @@ func (m *Manager) Status(q adminapi.MirrorQuery) (adminapi.MirrorStatus, error) 
 
 	status.Mirrors = make([]adminapi.Mirror, len(defs))
 	m.each(len(defs), func(i int) error {
-		r := local
-		if !q.MetadataOnly {
-			r = m.gather(PeerRequest{Mirror: defs[i].Name, Topics: q.Topics})
+		r := stored
+		if !req.MetadataOnly {
+			r = m.gather(PeerRequest{Mirror: defs[i].Name, Topics: req.Topics})
 		}
-		status.Mirrors[i] = r.describeMirror(defs[i], only, q.Partitions)
+		status.Mirrors[i] = r.describeMirror(defs[i], only, req.Partitions)
 
-		if _, _, err := selectTopics(r.image, &adminapi.MirrorChange{Name: defs[i].Name, Topics: q.Topics}); err != nil {
+		if _, _, err := selectTopics(r.image, &adminapi.MirrorChange{Name: defs[i].Name, Topics: req.Topics}); err != nil {
 			status.Mirrors[i].Warnings = append(status.Mirrors[i].Warnings, issue{Reason: textOf(err)})
 		}
 		return nil
@@ -96,11 +96,11 @@ func (m *Manager) unselected(image *metadata.Image, mirror string, names []strin
 // Origin implements adminapi.MirrorOriginOperation.
 func (m *Manager) Origin(topic string) adminapi.MirrorTopic {
 	r := m.noReports()
-	t, mt := localTopic(r.image, topic)
-	if mt.State == metadata.NotMirrored {
+	t, mirrored := localTopic(r.image, topic)
+	if mirrored.State == metadata.NotMirrored {
 		return adminapi.MirrorTopic{Topic: topic}
 	}
-	return r.describeTopic(t, &mt)
+	return r.describeTopic(t, &mirrored)
 }
 
 // secondsSince returns the age of a wall-clock time when the reports were requested.
@@ -108,43 +108,43 @@ func (r *reports) secondsSince(ms int64) *float64 { return new(float64(max(0, r.
 
 // describeMirror returns the status of a mirror and of the topics that only selects. partitions includes the rows of their partitions.
 func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions bool) adminapi.Mirror {
-	f := &r.findings
-	d := adminapi.Mirror{
+	findings := &r.findings
+	status := adminapi.Mirror{
 		Name: def.Name, SourceClusterID: def.SourceClusterID, Reverse: def.Reverse, CreatedMs: def.CreatedMs, State: adminapi.MirrorMirroring,
 		Settings: adminapi.MirrorSettings{
 			Topics: def.Topics, ExcludeTopics: def.ExcludeTopics, Groups: def.Groups, ExcludeGroups: def.ExcludeGroups, Configs: def.Configs,
 			ReplicationFactor: new(def.ReplicationFactor), Throttle: new(def.Throttle),
 		},
-		Topics: r.describeTopics(def.Name, only, partitions), Groups: f.Groups,
+		Topics: r.describeTopics(def.Name, only, partitions), Groups: findings.Groups,
 	}
 
-	if ms := max(def.SnapshotMs, f.SnapshotMs); ms > 0 {
-		d.OffsetAgeSeconds = r.secondsSince(ms)
+	if ms := max(def.SnapshotMs, findings.SnapshotMs); ms > 0 {
+		status.OffsetAgeSeconds = r.secondsSince(ms)
 	}
-	d.Conflicts, d.Warnings = r.omissions(r.image, def, only), inventoryOf(def).Unmatched
+	status.Conflicts, status.Warnings = r.omissions(r.image, def, only), inventoryOf(def).Unmatched
 
 	if def.Ended {
-		d.State = adminapi.MirrorStopped
-		return d
+		status.State = adminapi.MirrorStopped
+		return status
 	}
 	if def.Paused {
-		d.State = adminapi.MirrorPaused
+		status.State = adminapi.MirrorPaused
 	}
 
-	d.Unreachable, d.Error = def.Unreachable, f.Error
-	d.OffsetObstacles, d.SkippedGroups = f.OffsetObstacles, f.SkippedGroups
+	status.Unreachable, status.Error = def.Unreachable, findings.Error
+	status.OffsetObstacles, status.SkippedGroups = findings.OffsetObstacles, findings.SkippedGroups
 
 	var lags []adminapi.MirrorLag
-	for i := range d.Topics {
-		if t := &d.Topics[i]; t.State != adminapi.MirrorStopped && t.State != adminapi.MirrorStopping {
+	for i := range status.Topics {
+		if t := &status.Topics[i]; t.State != adminapi.MirrorStopped && t.State != adminapi.MirrorStopping {
 			lags = append(lags, t.MirrorLag)
 		}
 	}
 	// Partitions without a copy have an unknown lag, and then so has the mirror.
-	if !slices.ContainsFunc(f.Uncreated, only.selects) {
-		d.MirrorLag = totalLag(lags)
+	if !slices.ContainsFunc(findings.Uncreated, only.selects) {
+		status.MirrorLag = totalLag(lags)
 	}
-	return d
+	return status
 }
 
 func (r *reports) describeTopics(mirror string, only filter, partitions bool) []adminapi.MirrorTopic {
@@ -154,27 +154,27 @@ func (r *reports) describeTopics(mirror string, only filter, partitions bool) []
 	}
 
 	topics := []adminapi.MirrorTopic{}
-	for t, mt := range r.image.MirrorTopics(mirror) {
-		if !only.selects(t.Name) {
+	for topic, mirrored := range r.image.MirrorTopics(mirror) {
+		if !only.selects(topic.Name) {
 			continue
 		}
 
-		d := r.describeTopic(t, &mt)
-		if mt.State == metadata.Mirroring {
-			d.Error = cmp.Or(d.Error, r.findings.Unsynced[t.Name])
+		status := r.describeTopic(topic, &mirrored)
+		if mirrored.State == metadata.Mirroring {
+			status.Error = cmp.Or(status.Error, r.findings.Unsynced[topic.Name])
 		}
 
-		if reason := cmp.Or(stateObstacle(r.image, t, &mt), r.copyObstacle(t, &d)); reason != "" {
-			d.Obstacles = []issue{{Topic: t.Name, Reason: reason}}
+		if reason := cmp.Or(stateObstacle(r.image, topic, &mirrored), r.copyObstacle(topic, &status)); reason != "" {
+			status.Obstacles = []issue{{Topic: topic.Name, Reason: reason}}
 		}
-		if mt.State.Copy() {
-			d.Obstacles = append(d.Obstacles, activity[t.Name]...)
+		if mirrored.State.Copy() {
+			status.Obstacles = append(status.Obstacles, activity[topic.Name]...)
 		}
 
 		if !partitions {
-			d.Partitions = nil
+			status.Partitions = nil
 		}
-		topics = append(topics, d)
+		topics = append(topics, status)
 	}
 
 	slices.SortFunc(topics, func(a, b adminapi.MirrorTopic) int { return cmp.Compare(a.Topic, b.Topic) })
@@ -182,43 +182,43 @@ func (r *reports) describeTopics(mirror string, only filter, partitions bool) []
 }
 
 // stateObstacle returns the reason why a topic cannot be promoted until an operator acts, or "".
-func stateObstacle(image *metadata.Image, t *metadata.Topic, mt *metadata.MirrorTopic) string {
+func stateObstacle(image *metadata.Image, topic *metadata.Topic, mirrored *metadata.MirrorTopic) string {
 	switch {
-	case mt.State == metadata.MirrorReversing:
+	case mirrored.State == metadata.MirrorReversing:
 		return "it is read-only but not yet mirrored; " + reverseAdvice
-	case mt.State == metadata.MirrorStopping:
-		for number := range t.Partitions() {
-			if p, _ := image.MirrorPartition(t.ID, number); p.StopOffset >= 0 && !p.Writable {
+	case mirrored.State == metadata.MirrorStopping:
+		for number := range topic.Partitions() {
+			if p, _ := image.MirrorPartition(topic.ID, number); p.StopOffset >= 0 && !p.Writable {
 				return fmt.Sprintf("partition %d stopped at offset %d instead of %d, and stays read-only; %s",
 					number, p.StopOffset, p.ExpectedOffset, failoverAdvice)
 			}
 		}
-	case !mt.State.Copy():
-	case mt.Cause != "":
-		return "it has failed: " + mt.Cause
-	case mt.State == metadata.MirrorPaused:
+	case !mirrored.State.Copy():
+	case mirrored.Cause != "":
+		return "it has failed: " + mirrored.Cause
+	case mirrored.State == metadata.MirrorPaused:
 		return "it is paused; run brolga mirror resume NAME --topics TOPIC"
-	case mt.Unverified != "":
-		return "it is unverified (" + mt.Unverified + "); run brolga mirror verify FILE"
+	case mirrored.Unverified != "":
+		return "it is unverified (" + mirrored.Unverified + "); run brolga mirror verify FILE"
 	}
 	return ""
 }
 
-// copyObstacle returns the reason why a topic that is being mirrored is not known to have caught up, or "". d is its status.
-func (r *reports) copyObstacle(t *metadata.Topic, d *adminapi.MirrorTopic) string {
+// copyObstacle returns the reason why a topic that is being mirrored is not known to have caught up, or "".
+func (r *reports) copyObstacle(topic *metadata.Topic, status *adminapi.MirrorTopic) string {
 	switch {
-	case d.State != adminapi.MirrorMirroring:
+	case status.State != adminapi.MirrorMirroring:
 		return ""
-	case d.Error != "":
-		return d.Error
-	case d.LagRecords == nil:
+	case status.Error != "":
+		return status.Error
+	case status.LagRecords == nil:
 		return "its lag is unknown"
 	}
 
 	// The lag is known, so every partition has a report.
-	for number := range t.Partitions() {
-		p := r.partitions[partitionID{t.ID, number}]
-		if reason := behind(p, number, p.SourceEnd); reason != "" {
+	for number := range topic.Partitions() {
+		report := r.partitions[partitionID{topic.ID, number}]
+		if reason := behind(report, number, report.SourceEnd); reason != "" {
 			return reason
 		}
 	}
@@ -229,101 +229,101 @@ func (r *reports) copyObstacle(t *metadata.Topic, d *adminapi.MirrorTopic) strin
 	return ""
 }
 
-func (r *reports) describeTopic(t *metadata.Topic, mt *metadata.MirrorTopic) adminapi.MirrorTopic {
-	d := adminapi.MirrorTopic{
-		Topic: t.Name, TopicID: t.ID.String(), SourceClusterID: mt.SourceClusterID, State: mt.State.String(), Cause: mt.Cause,
-		Unverified: mt.Unverified, Incomplete: mt.IncompleteAt != 0, StoppedMs: mt.StoppedMs, Failover: mt.Failover,
-		PartitionCount: t.PartitionCount(), CopiedRecords: new(int64), RetentionSuspended: r.image.MirrorSuspendsRetention(t.ID),
+func (r *reports) describeTopic(topic *metadata.Topic, mirrored *metadata.MirrorTopic) adminapi.MirrorTopic {
+	status := adminapi.MirrorTopic{
+		Topic: topic.Name, TopicID: topic.ID.String(), SourceClusterID: mirrored.SourceClusterID, State: mirrored.State.String(), Cause: mirrored.Cause,
+		Unverified: mirrored.Unverified, Incomplete: mirrored.IncompleteAt != 0, StoppedMs: mirrored.StoppedMs, Failover: mirrored.Failover,
+		PartitionCount: topic.PartitionCount(), CopiedRecords: new(int64), RetentionSuspended: r.image.MirrorSuspendsRetention(topic.ID),
 	}
 
-	if !mt.SourceID.IsZero() {
-		d.SourceTopicID = mt.SourceID.String()
+	if !mirrored.SourceID.IsZero() {
+		status.SourceTopicID = mirrored.SourceID.String()
 	}
-	if growth, known := r.findings.Growth[t.Name]; known && mt.State == metadata.MirrorStopped {
-		d.SourceGrowth = &growth
+	if growth, known := r.findings.Growth[topic.Name]; known && mirrored.State == metadata.MirrorStopped {
+		status.SourceGrowth = &growth
 	}
-	if mt.State.Copy() && mt.Cause == "" && compacted(r.image.Config(metadata.TopicResource, t.Name)) {
-		d.TombstoneAgeSeconds, d.TombstoneLimitSeconds = r.secondsSince(r.copiedMs(t, mt)), new(float64(mt.DeleteRetentionMs)/1000)
+	if mirrored.State.Copy() && mirrored.Cause == "" && compacted(r.image.Config(metadata.TopicResource, topic.Name)) {
+		status.TombstoneAgeSeconds, status.TombstoneLimitSeconds = r.secondsSince(r.copiedMs(topic, mirrored)), new(float64(mirrored.DeleteRetentionMs)/1000)
 	}
 
 	var lags []adminapi.MirrorLag
-	for number, local := range t.Partitions() {
-		state, mirrored := r.image.MirrorPartition(t.ID, number)
-		if !mirrored {
+	for number, local := range topic.Partitions() {
+		state, ok := r.image.MirrorPartition(topic.ID, number)
+		if !ok {
 			continue // it was added after the stop
 		}
 
-		report := r.partitions[partitionID{t.ID, number}]
-		p := r.describePartition(mt, &state, report)
-		p.Partition, p.Leader = number, local.Leader
+		report := r.partitions[partitionID{topic.ID, number}]
+		partition := r.describePartition(mirrored, &state, report)
+		partition.Partition, partition.Leader = number, local.Leader
 
 		if report == nil {
-			d.CopiedRecords = nil // the total is unknown
-		} else if d.CopiedRecords != nil {
-			*d.CopiedRecords += max(0, *cmp.Or(p.StopOffset, p.HighWatermark)-report.Start)
+			status.CopiedRecords = nil // the total is unknown
+		} else if status.CopiedRecords != nil {
+			*status.CopiedRecords += max(0, *cmp.Or(partition.StopOffset, partition.HighWatermark)-report.Start)
 		}
-		if d.Error == "" && p.Error != "" {
-			d.Error = fmt.Sprintf("partition %d: %s", number, p.Error)
+		if status.Error == "" && partition.Error != "" {
+			status.Error = fmt.Sprintf("partition %d: %s", number, partition.Error)
 		}
-		d.AbortedTransactions += p.AbortedTransactions
-		d.Partitions, lags = append(d.Partitions, p), append(lags, p.MirrorLag)
+		status.AbortedTransactions += partition.AbortedTransactions
+		status.Partitions, lags = append(status.Partitions, partition), append(lags, partition.MirrorLag)
 	}
 
-	if _, partial := slices.BinarySearch(r.findings.Uncreated, t.Name); !partial {
-		d.MirrorLag = totalLag(lags)
+	if _, partial := slices.BinarySearch(r.findings.Uncreated, topic.Name); !partial {
+		status.MirrorLag = totalLag(lags)
 	}
-	return d
+	return status
 }
 
-// describePartition returns the status of a partition. p is its leader's report, or nil.
+// describePartition returns the status of a partition. report is its leader's, or nil.
 func (r *reports) describePartition(
-	mt *metadata.MirrorTopic, state *metadata.MirrorPartition, p *PartitionReport,
+	mirrored *metadata.MirrorTopic, state *metadata.MirrorPartition, report *PartitionReport,
 ) adminapi.MirrorPartition {
-	d := adminapi.MirrorPartition{SkippedFrom: state.SkippedFrom, SkippedTo: state.RestartOffset}
-	d.Writable = state.Writable && mt.State != metadata.MirrorReversing
+	status := adminapi.MirrorPartition{SkippedFrom: state.SkippedFrom, SkippedTo: state.RestartOffset}
+	status.Writable = state.Writable && mirrored.State != metadata.MirrorReversing
 
 	if state.StopOffset >= 0 {
 		// The offsets between the stop and the reset marker hold one abort marker for each transaction.
-		d.StopOffset, d.AbortedTransactions = new(state.StopOffset), state.ResetOffset-state.StopOffset
+		status.StopOffset, status.AbortedTransactions = new(state.StopOffset), state.ResetOffset-state.StopOffset
 	}
 
-	if p == nil {
-		return d
+	if report == nil {
+		return status
 	}
 
-	d.HighWatermark = new(p.HighWatermark)
-	if p.ContactAge >= 0 {
-		d.SourceEnd, d.LastContactMs = new(p.SourceEnd), r.askedMs-p.ContactAge.Milliseconds()
-		d.LastLagRecords = new(max(0, p.SourceEnd-*cmp.Or(d.StopOffset, d.HighWatermark)))
+	status.HighWatermark = new(report.HighWatermark)
+	if report.ContactAge >= 0 {
+		status.SourceEnd, status.LastContactMs = new(report.SourceEnd), r.askedMs-report.ContactAge.Milliseconds()
+		status.LastLagRecords = new(max(0, report.SourceEnd-*cmp.Or(status.StopOffset, status.HighWatermark)))
 	}
-	if mt.State.Copy() {
-		d.OpenTransactions = p.OpenTransactions
-	}
-
-	if mt.State != metadata.Mirroring {
-		return d
+	if mirrored.State.Copy() {
+		status.OpenTransactions = report.OpenTransactions
 	}
 
-	d.Error = p.Error
-	if p.Corrupt {
-		d.Error = corruptCopy
+	if mirrored.State != metadata.Mirroring {
+		return status
+	}
+
+	status.Error = report.Error
+	if report.Corrupt {
+		status.Error = corruptCopy
 	}
 
 	// The current lag needs a recent response from a checked source. Otherwise, only the last one is known.
-	if d.Error != "" || !r.confirms(p, r.asked.Add(-maxContactAge)) {
-		return d
+	if status.Error != "" || !r.confirms(report, r.asked.Add(-maxContactAge)) {
+		return status
 	}
 
-	d.LagRecords = d.LastLagRecords
+	status.LagRecords = status.LastLagRecords
 	switch {
-	case *d.LagRecords == 0:
-		d.LagSeconds = new(float64)
-	case p.CaughtUpAge >= 0:
-		d.LagSeconds = new(p.CaughtUpAge.Seconds())
+	case *status.LagRecords == 0:
+		status.LagSeconds = new(float64)
+	case report.CaughtUpAge >= 0:
+		status.LagSeconds = new(report.CaughtUpAge.Seconds())
 	default: // this leader has not caught up yet
-		d.LagSeconds = r.secondsSince(mt.CopiedMs)
+		status.LagSeconds = r.secondsSince(mirrored.CopiedMs)
 	}
-	return d
+	return status
 }
 
 // totalLag combines lags. A total is unknown if any part is, or if there are none.

@@ -21,102 +21,102 @@ type groupSync struct {
 }
 
 // SyncGroup implements adminapi.MirrorSyncGroupOperation.
-func (m *Manager) SyncGroup(ctx context.Context, q adminapi.SyncMirrorGroup) (adminapi.MirrorResult, error) {
-	if q.Group == "" {
+func (m *Manager) SyncGroup(ctx context.Context, req adminapi.SyncMirrorGroup) (adminapi.MirrorResult, error) {
+	if req.Group == "" {
 		return result{}, wire.Errorf(wire.InvalidGroupId, "Specify the name of the group.")
 	}
 
-	return m.operate(ctx, q.Name, q.TimeoutMs, func(o *operation) (result, error) {
-		if q.DryRun {
+	return m.operate(ctx, req.Name, req.TimeoutMs, func(o *operation) (result, error) {
+		if req.DryRun {
 			o.timeout = min(o.timeout, dryRunWait)
 		}
 
-		s := &groupSync{operation: o, request: q}
-		obstacles, err := o.retry(s.attempt)
+		sync := &groupSync{operation: o, request: req}
+		obstacles, err := o.retry(sync.attempt)
 		if err != nil || len(obstacles) > 0 {
 			return result{Obstacles: obstacles}, err
 		}
 
-		r := result{Done: true, SourceClusterID: o.clusterID, Topics: sortedKeys(s.pending.topics)}
-		for _, o := range s.offsets {
-			r.Offsets = append(r.Offsets, adminapi.MirrorOffset{Topic: o.Topic, Partition: o.Partition, Offset: o.Offset})
+		res := result{Done: true, SourceClusterID: o.clusterID, Topics: sortedKeys(sync.pending.topics)}
+		for _, o := range sync.offsets {
+			res.Offsets = append(res.Offsets, adminapi.MirrorOffset{Topic: o.Topic, Partition: o.Partition, Offset: o.Offset})
 		}
-		return r, nil
+		return res, nil
 	})
 }
 
-func (y *groupSync) obstacle(reason string) []issue {
-	return []issue{{Group: y.request.Group, Reason: reason}}
+func (s *groupSync) obstacle(reason string) []issue {
+	return []issue{{Group: s.request.Group, Reason: reason}}
 }
 
 // attempt returns the obstacles to copying the group's offsets. If there are none, it has stored them, except in a dry run.
-func (y *groupSync) attempt() (obstacles []issue, permanent bool) {
-	y.kept = false
-	image, def, err := y.current()
+func (s *groupSync) attempt() (obstacles []issue, permanent bool) {
+	s.kept = false
+	image, def, err := s.current()
 	if err != nil || def.Ended {
-		return y.obstacle("the mirror has failed over and copies no more offsets; compare them with kafka-consumer-groups --describe"), true
+		return s.obstacle("the mirror has failed over and copies no more offsets; compare them with kafka-consumer-groups --describe"), true
 	}
 
-	y.source.next++ // do not depend on one broker's metadata
-	v, err := y.source.metadata(nil)
+	s.source.next++ // do not depend on one broker's metadata
+	meta, err := s.source.metadata(nil)
 	if err != nil {
 		return failedTo("read from the source", err), false
 	}
 
-	if !y.source.copiesGroup(def, y.request.Group) {
-		return y.obstacle("the mirror's filters, or " + adminapi.MirrorGroupsKey + " in its connection file, do not select the group; " +
+	if !s.source.copiesGroup(def, s.request.Group) {
+		return s.obstacle("the mirror's filters, or " + adminapi.MirrorGroupsKey + " in its connection file, do not select the group; " +
 			"add it to both"), true
 	}
 
-	s, err := y.read(y.source, v, scope{group: y.request.Group, stable: true})
+	snap, err := s.read(s.source, meta, scope{group: s.request.Group, stable: true})
 	if err != nil {
 		return failedTo("read from the source", err), false
 	}
 
-	g := s.groups[0] // the scope selects one group, which is included even if the source does not list it
-	switch unread := s.unread(); {
+	source := snap.groups[0] // the scope selects one group, which is included even if the source does not list it
+	switch unread := snap.unread(); {
 	case len(unread) > 0:
 		return unread, false
-	case g.members > 0:
-		return y.obstacle("the group still has members in the source; stop them"), false
-	case len(s.topics) == 0:
-		return y.obstacle("the source has no offsets of the group for topics that are being mirrored; check its name, and " + statusAdvice), true
+	case source.members > 0:
+		return s.obstacle("the group still has members in the source; stop them"), false
+	case len(snap.topics) == 0:
+		return s.obstacle("the source has no offsets of the group for topics that are being mirrored; check its name, and " + statusAdvice), true
 	}
 
-	for _, name := range sortedKeys(s.topics) {
-		switch t, mt := localTopic(image, name); {
-		case t != nil && mt.Mirror != y.name:
+	for _, name := range sortedKeys(snap.topics) {
+		switch t, mirrored := localTopic(image, name); {
+		case t != nil && mirrored.Mirror != s.name:
 			return []issue{{Topic: name, Reason: nameConflict}}, true
-		case t != nil && mt.State != metadata.Mirroring:
-			return []issue{topicIssue(name, "it is %v, so its offsets are not copied; %s", mt.State, statusAdvice)}, true
+		case t != nil && mirrored.State != metadata.Mirroring:
+			return []issue{topicIssue(name, "it is %v, so its offsets are not copied; %s", mirrored.State, statusAdvice)}, true
 		}
 	}
 
 	// A group that has committed since the pending snapshot is still running, although it has no members.
-	if commits := s.commitsSince(y.pending); y.pending == nil || len(commits) > 0 || y.pending.obsolete(image, def, s) {
-		y.pending = s
+	if commits := snap.commitsSince(s.pending); s.pending == nil || len(commits) > 0 || s.pending.obsolete(image, def, snap) {
+		s.pending = snap
 		if len(commits) > 0 {
 			return commits, false
 		}
 	}
 
-	reached, obstacles := y.pending.reached(def, y.m.gather(PeerRequest{Mirror: y.name}))
+	reached, obstacles := s.pending.reached(def, s.m.gather(PeerRequest{Mirror: s.name}))
 	if len(obstacles) > 0 {
 		return obstacles, false
 	}
-	if len(reached) != len(s.topics) {
-		return y.obstacle("the group's topics are changing"), false
+	if len(reached) != len(snap.topics) {
+		return s.obstacle("the group's topics are changing"), false
 	}
 
-	y.offsets = y.pending.offsetsOf(g, reached)
-	q := group.MirroredOffsets{Group: g.name, Stamp: s.stamp, Final: true, DryRun: y.request.DryRun, Share: g.shares()}
-	skipped, err := y.storeGroup(q, y.offsets)
+	s.offsets = s.pending.offsetsOf(source, reached)
+	req := group.MirroredOffsets{Group: source.name, Stamp: snap.stamp, Final: true, DryRun: s.request.DryRun, Share: source.shares()}
+	skipped, err := s.storeGroup(req, s.offsets)
 	switch {
 	case err != nil:
-		return y.obstacle("failed to store its offsets: " + textOf(err)), false
+		return s.obstacle("failed to store its offsets: " + textOf(err)), false
 	case skipped != "":
-		y.kept = true
-		return y.obstacle(skipped), true
+		s.kept = true
+		return s.obstacle(skipped), true
 	}
 	return nil, false
 }

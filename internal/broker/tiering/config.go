@@ -37,10 +37,10 @@ type Config struct {
 const defaultInterval = time.Second
 
 // ConfigOf returns the settings in a broker's effective configuration.
-func ConfigOf(e *config.Effective) Config {
+func ConfigOf(effective *config.Effective) Config {
 	const prefix = "remote.log.manager."
 	number := func(key string) int64 {
-		value, _ := e.Lookup(key)
+		value, _ := effective.Lookup(key)
 		n, _ := strconv.ParseInt(value, 10, 64) // the configuration has been validated
 		return n
 	}
@@ -51,22 +51,22 @@ func ConfigOf(e *config.Effective) Config {
 		return time.Duration(min(number(key+".num")*number(key+".size.seconds"), maxDurationMs/1000)) * time.Second
 	}
 
-	c := Config{
+	cfg := Config{
 		Interval: defaultInterval, RollInterval: ms("log.retention.check.interval.ms"),
 		Uploads: int(number(prefix + "copier.thread.pool.size")), Expirations: int(number(prefix + "expiration.thread.pool.size")),
 		UploadRate: number(prefix + "copy.max.bytes.per.second"), UploadWindow: window(prefix + "copy.quota.window"),
 		FetchRate: number(prefix + "fetch.max.bytes.per.second"), FetchWindow: window(prefix + "fetch.quota.window"),
-		URL: e.Static.String("storage.url"), CacheBytes: number("storage.cache.bytes"), CollectInterval: ms("storage.gc.interval.ms"),
+		URL: effective.Static.String("storage.url"), CacheBytes: number("storage.cache.bytes"), CollectInterval: ms("storage.gc.interval.ms"),
 		Backoff: ms(prefix + "task.retry.backoff.ms"), BackoffMax: ms(prefix + "task.retry.backoff.max.ms"),
 	}
 
-	jitter, _ := e.Lookup(prefix + "task.retry.jitter")
-	c.Jitter, _ = strconv.ParseFloat(jitter, 64) // validated as well
+	jitter, _ := effective.Lookup(prefix + "task.retry.jitter")
+	cfg.Jitter, _ = strconv.ParseFloat(jitter, 64) // validated as well
 	// Kafka's default for this setting does not apply. See defaultInterval.
-	if e.Static.IsSet(prefix + "task.interval.ms") {
-		c.Interval = ms(prefix + "task.interval.ms")
+	if effective.Static.IsSet(prefix + "task.interval.ms") {
+		cfg.Interval = ms(prefix + "task.interval.ms")
 	}
-	return c
+	return cfg
 }
 
 // maxDurationMs is ten years. It keeps durations from overflowing.
@@ -92,7 +92,7 @@ type policy struct {
 type limits struct{ ms, bytes int64 }
 
 // policyOf resolves the settings of a topic.
-func policyOf(t *config.TopicSettings) policy {
+func policyOf(settings *config.TopicSettings) policy {
 	resolve := func(value, reference, referenced int64) int64 {
 		if value == reference {
 			return referenced
@@ -100,17 +100,23 @@ func policyOf(t *config.TopicSettings) policy {
 		return value
 	}
 
-	p := policy{total: limits{-1, -1}, copyDisabled: t.RemoteCopyDisable}
-	if t.Delete {
-		p.total = limits{t.RetentionMs, t.RetentionBytes}
+	resolved := policy{total: limits{-1, -1}, copyDisabled: settings.RemoteCopyDisable}
+	if settings.Delete {
+		resolved.total = limits{settings.RetentionMs, settings.RetentionBytes}
 	}
 
 	// A local retention of -2 stands for the total retention, and a copy lag of -1 for the local retention.
-	p.local = limits{resolve(t.LocalRetentionMs, -2, t.RetentionMs), resolve(t.LocalRetentionBytes, -2, t.RetentionBytes)}
-	p.copyLag = limits{resolve(t.RemoteCopyLagMs, -1, p.local.ms), resolve(t.RemoteCopyLagBytes, -1, p.local.bytes)}
-
-	if p.copyDisabled { // local retention does not apply to a read-only remote log (KIP-950)
-		p.local = limits{-1, -1}
+	resolved.local = limits{
+		resolve(settings.LocalRetentionMs, -2, settings.RetentionMs),
+		resolve(settings.LocalRetentionBytes, -2, settings.RetentionBytes),
 	}
-	return p
+	resolved.copyLag = limits{
+		resolve(settings.RemoteCopyLagMs, -1, resolved.local.ms),
+		resolve(settings.RemoteCopyLagBytes, -1, resolved.local.bytes),
+	}
+
+	if resolved.copyDisabled { // local retention does not apply to a read-only remote log (KIP-950)
+		resolved.local = limits{-1, -1}
+	}
+	return resolved
 }

@@ -98,9 +98,9 @@ func (m *Manager) runCopier() {
 func (m *Manager) copySource(image *metadata.Image) error {
 	var keys, restoring []metadata.RemoteLogKey
 	var bytes int64
-	for key, l := range image.RemoteLogs() {
-		switch bytes += l.Bytes; {
-		case l.Empty():
+	for key, pointer := range image.RemoteLogs() {
+		switch bytes += pointer.Bytes; {
+		case pointer.Empty():
 		case m.o.Store == nil:
 			return errNotCopied // there is nowhere to copy to, so the downloads must finish
 		case image.Restoring(key.TopicID, key.Partition):
@@ -226,18 +226,18 @@ func (m *Manager) setCopyBytes(change func(remaining *int64)) {
 }
 
 // releaseHold lets the source delete the backup's objects.
-func (m *Manager) releaseHold(r metadata.Restore) error {
+func (m *Manager) releaseHold(restore metadata.Restore) error {
 	source, err := m.overlay.sourceStore()
 	if err == nil {
-		err = catalog.Release(m.ctx, source, r.SourceID, r.HoldID)
+		err = catalog.Release(m.ctx, source, restore.SourceID, restore.HoldID)
 	}
 	if err != nil {
-		return fmt.Errorf("failed to release the hold on the backup in %s: %w", r.SourceURL, err)
+		return fmt.Errorf("failed to release the hold on the backup in %s: %w", restore.SourceURL, err)
 	}
 
 	if err := m.changeStorage(controller.MarkHoldReleased, struct{}{}); err != nil {
 		return err
 	}
-	m.o.Log.Info("The cluster no longer depends on the backup from which it was restored", "url", r.SourceURL)
+	m.o.Log.Info("The cluster no longer depends on the backup from which it was restored", "url", restore.SourceURL)
 	return nil
 }

@@ -54,9 +54,9 @@ func wantsDownload(topic string, restore metadata.Restore) bool {
 
 // recoveryProblem returns the problem of a leader that is waiting for its remote log. Every restored partition starts like that,
 // so it has none until an attempt has failed.
-func recoveryProblem(v *view) error {
-	switch restored, err := v.replica.Starting(); {
-	case v.remote.Stale():
+func recoveryProblem(view *view) error {
+	switch restored, err := view.replica.Starting(); {
+	case view.remote.Stale():
 		return errStale
 	case err != nil:
 		return fmt.Errorf("%w: %w", errRecovering, err)
@@ -67,51 +67,51 @@ func recoveryProblem(v *view) error {
 }
 
 // planDownload queues the next step of a replica that is being restored.
-func (m *Manager) planDownload(v *view) {
-	t := &task{p: v.p, kind: downloadTask, urgent: metadata.InternalTopic(v.p.topic.name)}
+func (m *Manager) planDownload(view *view) {
+	next := &task{p: view.p, kind: downloadTask, urgent: metadata.InternalTopic(view.p.topic.name)}
 	switch {
-	case v.replica.Downloaded():
+	case view.replica.Downloaded():
 		m.mu.Lock()
-		d := &v.p.download
-		d.remaining, d.measured = 0, true
+		state := &view.p.download
+		state.remaining, state.measured = 0, true
 		// The report is repeated for a new partition epoch, and at intervals because sendReports drops it after a failure.
-		due := d.reportedEpoch != v.partitionEpoch || m.o.Sched.Since(d.reportedAt) >= reportIntervals*m.config.Interval
+		due := state.reportedEpoch != view.partitionEpoch || m.o.Sched.Since(state.reportedAt) >= reportIntervals*m.config.Interval
 		m.mu.Unlock()
 		if due {
-			t.run = m.confirmDownload
-			m.queue(t)
+			next.run = m.confirmDownload
+			m.queue(next)
 		}
-	case canDownload(v) && wantsDownload(v.p.topic.name, v.restore):
-		t.bytes, t.run = min(v.remote.Bytes, int64(m.o.SegmentBytes), downloadMemory), m.download
-		m.queue(t)
+	case canDownload(view) && wantsDownload(view.p.topic.name, view.restore):
+		next.bytes, next.run = min(view.remote.Bytes, int64(m.o.SegmentBytes), downloadMemory), m.download
+		m.queue(next)
 	}
 }
 
 // canDownload reports whether the replica has reached the remote end and lacks earlier records. It may already have applied the
 // removal of the view's pointer.
-func canDownload(v *view) bool {
-	return !v.log.Unused() && v.log.EndOffset() >= v.remote.EndOffset &&
-		v.log.LocalStartOffset() > max(v.log.StartOffset(), v.remote.StartOffset)
+func canDownload(view *view) bool {
+	return !view.log.Unused() && view.log.EndOffset() >= view.remote.EndOffset &&
+		view.log.LocalStartOffset() > max(view.log.StartOffset(), view.remote.StartOffset)
 }
 
 // download adds the newest remote records that are not local to the local log.
-func (m *Manager) download(v *view) (*update, error) {
-	first, cfg := v.log.LocalStartOffset(), v.log.Config()
+func (m *Manager) download(view *view) (*update, error) {
+	first, cfg := view.log.LocalStartOffset(), view.log.Config()
 	m.mu.Lock()
-	refused := v.p.download.refused
+	refused := view.p.download.refused
 	m.mu.Unlock()
 
 	// Without space for the size that did not fit last time, the same records would be fetched again in vain.
 	switch {
-	case !canDownload(v):
+	case !canDownload(view):
 		return nil, errConflict
-	case first > v.remote.EndOffset:
-		return nil, fmt.Errorf("offsets %d to %d: %w", v.remote.EndOffset, first-1, errGap)
-	case !v.replica.Admit(0), !m.hasRoom(v, max(refused, 1)):
+	case first > view.remote.EndOffset:
+		return nil, fmt.Errorf("offsets %d to %d: %w", view.remote.EndOffset, first-1, errGap)
+	case !view.replica.Admit(0), !m.hasRoom(view, max(refused, 1)):
 		return nil, errNoSpace
 	}
 
-	prefix, remaining, err := m.remoteLog(v).Prefix(m.ctx, first, min(cfg.SegmentBytes, int64(m.o.SegmentBytes)), cfg.SegmentMs)
+	prefix, remaining, err := m.remoteLog(view).Prefix(m.ctx, first, min(cfg.SegmentBytes, int64(m.o.SegmentBytes)), cfg.SegmentMs)
 	if err != nil {
 		return nil, err
 	}
@@ -123,14 +123,14 @@ func (m *Manager) download(v *view) (*update, error) {
 
 	// The space must also suffice for what other downloads are writing. The deferred call undoes the addition in the condition.
 	defer m.prepending.Add(-int64(bytes))
-	if !m.hasRoom(v, m.prepending.Add(int64(bytes))) || !v.replica.Admit(bytes) {
+	if !m.hasRoom(view, m.prepending.Add(int64(bytes))) || !view.replica.Admit(bytes) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		v.p.download.refused = int64(bytes)
+		view.p.download.refused = int64(bytes)
 		return nil, errNoSpace
 	}
 
-	switch err := v.replica.Prepend(prefix); {
+	switch err := view.replica.Prepend(prefix); {
 	case errors.Is(err, commitlog.ErrSegmentsChanged), errors.Is(err, commitlog.ErrClosed):
 		return nil, errConflict
 	case err != nil:
@@ -139,34 +139,34 @@ func (m *Manager) download(v *view) (*update, error) {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	v.p.download.remaining, v.p.download.measured = remaining, true
-	v.p.download.refused = 0
-	m.enqueueLocked(v.p) // for the next segment, or the report
+	view.p.download.remaining, view.p.download.measured = remaining, true
+	view.p.download.refused = 0
+	m.enqueueLocked(view.p) // for the next segment, or the report
 	return nil, nil
 }
 
 // hasRoom reports whether a download leaves enough space for producers. Clients need the internal topics in any case.
-func (m *Manager) hasRoom(v *view, bytes int64) bool {
-	if m.o.Space == nil || metadata.InternalTopic(v.p.topic.name) {
+func (m *Manager) hasRoom(view *view, bytes int64) bool {
+	if m.o.Space == nil || metadata.InternalTopic(view.p.topic.name) {
 		return true
 	}
-	room, known := m.o.Space(v.log.Dir())
+	room, known := m.o.Space(view.log.Dir())
 	return !known || bytes <= room
 }
 
 // confirmDownload syncs a complete replica and queues its report to the controller. The view's partition epoch was read first, so
 // the log was complete in that epoch.
-func (m *Manager) confirmDownload(v *view) (*update, error) {
-	if ok, err := v.replica.ConfirmDownload(); !ok {
+func (m *Manager) confirmDownload(view *view) (*update, error) {
+	if ok, err := view.replica.ConfirmDownload(); !ok {
 		return nil, cmp.Or(err, errConflict)
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	v.p.download.reportedAt, v.p.download.reportedEpoch = m.o.Sched.Now(), v.partitionEpoch
+	view.p.download.reportedAt, view.p.download.reportedEpoch = m.o.Sched.Now(), view.partitionEpoch
 
-	key := v.p.key
-	m.reports = append(m.reports, controller.Download{TopicID: key.TopicID, Partition: key.Partition, PartitionEpoch: v.partitionEpoch})
+	key := view.p.key
+	m.reports = append(m.reports, controller.Download{TopicID: key.TopicID, Partition: key.Partition, PartitionEpoch: view.partitionEpoch})
 	if !m.reporting {
 		m.reporting = true
 		m.startLocked(m.sendReports)
@@ -223,23 +223,23 @@ func (m *Manager) RestoreStatus() (status adminapi.RestoreStatus) {
 	// Only one problem is reported. That of the store comes first, then that of the first partition, and then the copier's.
 	var problem error
 	for i := range all {
-		s := &all[i]
-		if !s.restoring && !restore.NeedsSource() {
+		snap := &all[i]
+		if !snap.restoring && !restore.NeedsSource() {
 			continue
 		}
 
-		if s.restoring && wantsDownload(s.topic, restore) {
-			if s.download.measured {
-				s.remote.Bytes = min(s.remote.Bytes, s.download.remaining)
+		if snap.restoring && wantsDownload(snap.topic, restore) {
+			if snap.download.measured {
+				snap.remote.Bytes = min(snap.remote.Bytes, snap.download.remaining)
 			}
-			status.DownloadBytes += s.remote.Bytes
+			status.DownloadBytes += snap.remote.Bytes
 		}
 
-		if d := m.storage.Log(image.Storage().ID, s.key, s.remote).Damage(); d != nil {
-			s.problem = d
+		if d := m.storage.Log(image.Storage().ID, snap.key, snap.remote).Damage(); d != nil {
+			snap.problem = d
 		}
-		if problem == nil && s.problem != nil {
-			problem = fmt.Errorf("partition %s-%d: %w", s.topic, s.key.Partition, s.problem)
+		if problem == nil && snap.problem != nil {
+			problem = fmt.Errorf("partition %s-%d: %w", snap.topic, snap.key.Partition, snap.problem)
 		}
 	}
 

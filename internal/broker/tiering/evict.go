@@ -7,37 +7,37 @@ const maxEvictions = 64
 
 // evict deletes the local segments that the remote log covers and local retention no longer keeps. It first reads the
 // footers of the remote segments, which a broker with the wrong bucket cannot.
-func (m *Manager) evict(v *view) (*update, error) {
-	l, err := m.layout(v)
+func (m *Manager) evict(view *view) (*update, error) {
+	layout, err := m.layout(view)
 	if err != nil {
 		return nil, err
 	}
 
-	below, _ := l.evictable(&v.policy)
+	below, _ := layout.evictable(&view.policy)
 	if below == 0 {
 		return nil, nil
 	}
-	if len(l.segments) > maxEvictions {
-		below = min(below, l.segments[maxEvictions].Base)
+	if len(layout.segments) > maxEvictions {
+		below = min(below, layout.segments[maxEvictions].Base)
 	}
 
 	if err := m.identity.verify(m.ctx, identityValidity); err != nil {
 		return nil, err
 	}
 
-	from := l.segments[0].Base
-	if err := m.remoteLog(v).Verify(m.ctx, from, below); err != nil {
+	from := layout.segments[0].Base
+	if err := m.remoteLog(view).Verify(m.ctx, from, below); err != nil {
 		return nil, fmt.Errorf("failed to verify the remote log: %w", err)
 	}
 
-	if err := v.replica.Evict(below); err != nil {
+	if err := view.replica.Evict(below); err != nil {
 		return nil, err
 	}
 
-	if v.log.Overview().Segments < len(l.segments) {
+	if view.log.Overview().Segments < len(layout.segments) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.enqueueLocked(v.p) // there may be more, or the active segment is next
+		m.enqueueLocked(view.p) // there may be more, or the active segment is next
 	}
 	return nil, nil
 }

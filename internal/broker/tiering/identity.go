@@ -256,7 +256,7 @@ func (s *identifiedStore) Close() error {
 }
 
 // Adopt compares this broker's store with the metadata and, if the request says so, makes it the cluster's store.
-func (m *Manager) Adopt(q adminapi.AdoptStore) (adminapi.StoreContents, error) {
+func (m *Manager) Adopt(req adminapi.AdoptStore) (adminapi.StoreContents, error) {
 	image := m.currentImage()
 	state, result := image.Storage(), adminapi.StoreContents{URL: m.url()}
 	if !identifies(image) {
@@ -287,9 +287,9 @@ func (m *Manager) Adopt(q adminapi.AdoptStore) (adminapi.StoreContents, error) {
 		result.Expected, result.Missing = len(all), int(missing.Load())
 	}
 
-	if err == nil && q.Apply {
+	if err == nil && req.Apply {
 		// The operator has agreed to the number that an earlier call found.
-		if result.Missing > q.AllowedMissing {
+		if result.Missing > req.AllowedMissing {
 			return result, wire.Errorf(wire.InvalidRequest, "More objects are missing than before. Run the command again.")
 		}
 		if _, err = m.identity.identify(ctx, state); err == nil {

@@ -148,34 +148,34 @@ type partition struct {
 const noVersion = -1
 
 // New returns a manager without partitions. It starts nothing before the first call of Apply.
-func New(o Options) *Manager {
-	if o.Rand == nil {
-		o.Rand = rand.Reader
+func New(opts Options) *Manager {
+	if opts.Rand == nil {
+		opts.Rand = rand.Reader
 	}
-	if o.Log == nil {
-		o.Log = slog.New(slog.DiscardHandler)
+	if opts.Log == nil {
+		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	o.SegmentBytes = cmp.Or(o.SegmentBytes, remotelog.MaxSegmentBytes)
+	opts.SegmentBytes = cmp.Or(opts.SegmentBytes, remotelog.MaxSegmentBytes)
 
-	m := &Manager{o: o, config: o.Config(), image: metadata.Empty(), topics: map[wire.UUID]*topic{}}
+	m := &Manager{o: opts, config: opts.Config(), image: metadata.Empty(), topics: map[wire.UUID]*topic{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.throttle = ratelimit.New(o.Sched.Now, float64(m.config.UploadRate), m.config.UploadWindow)
-	m.fetchThrottle = ratelimit.New(o.Sched.Now, float64(m.config.FetchRate), m.config.FetchWindow)
+	m.throttle = ratelimit.New(opts.Sched.Now, float64(m.config.UploadRate), m.config.UploadWindow)
+	m.fetchThrottle = ratelimit.New(opts.Sched.Now, float64(m.config.FetchRate), m.config.FetchWindow)
 
-	m.identity.m, m.overlay.open = m, o.OpenSource
-	if o.Store != nil {
+	m.identity.m, m.overlay.open = m, opts.OpenSource
+	if opts.Store != nil {
 		m.overlay.own = &m.identity
 	}
 	m.overlay.apply(m.image)
 
-	counters := &o.Metrics.Storage
-	if o.Store == nil {
+	counters := &opts.Metrics.Storage
+	if opts.Store == nil {
 		counters = new(metrics.Storage) // a broker without a store does not export them
 	}
 
 	m.storage = remotelog.New(remotelog.Options{
-		Store: &m.overlay, CacheBytes: m.config.CacheBytes, SegmentBytes: o.SegmentBytes, Throttle: m.fetchThrottle, Metrics: counters,
-		Now: m.wallTime, Rand: o.Rand, Sched: o.Sched,
+		Store: &m.overlay, CacheBytes: m.config.CacheBytes, SegmentBytes: opts.SegmentBytes, Throttle: m.fetchThrottle, Metrics: counters,
+		Now: m.wallTime, Rand: opts.Rand, Sched: opts.Sched,
 	})
 
 	m.collector = m.newCollector()
@@ -244,7 +244,7 @@ func (m *Manager) startLocked(fn func()) {
 }
 
 // Apply must be called with every metadata image, in order, after replica.Set.Apply. It performs no I/O.
-func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
+func (m *Manager) Apply(image *metadata.Image, delta *metadata.Delta) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	before := m.image
@@ -265,7 +265,7 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	}
 
 	// A broker that restarts may come back with another store, so the storage coordinator renews the identity.
-	if m.collecting && slices.ContainsFunc(d.Brokers, func(id int32) bool { return restarts(before.Broker(id), image.Broker(id)) }) {
+	if m.collecting && slices.ContainsFunc(delta.Brokers, func(id int32) bool { return restarts(before.Broker(id), image.Broker(id)) }) {
 		m.identity.expire()
 		if m.collectTimer != nil && m.collectTimer.Stop() {
 			m.startLocked(m.collect)
@@ -275,32 +275,32 @@ func (m *Manager) Apply(image *metadata.Image, d *metadata.Delta) {
 	m.startCollectorLocked()
 	m.startCopierLocked()
 
-	for _, t := range d.DeletedTopics {
+	for _, t := range delta.DeletedTopics {
 		m.dropLocked(t.ID)
 	}
 
-	if slices.ContainsFunc(d.Configs, func(r metadata.Resource) bool { return r.Type == metadata.BrokerResource }) {
+	if slices.ContainsFunc(delta.Configs, func(r metadata.Resource) bool { return r.Type == metadata.BrokerResource }) {
 		m.reconfigureLocked()
 	}
-	for _, r := range d.Configs {
+	for _, r := range delta.Configs {
 		if t := image.TopicByName(r.Name); r.Type == metadata.TopicResource && t != nil {
 			m.trackLocked(t, nil)
 		}
 	}
 
-	for _, t := range d.CreatedTopics {
+	for _, t := range delta.CreatedTopics {
 		m.trackLocked(t, nil)
 	}
-	for _, c := range d.ChangedTopics {
+	for _, c := range delta.ChangedTopics {
 		m.trackLocked(c.New, c.Partitions)
 	}
-	for _, id := range slices.Concat(d.RestoredTopics, d.MirrorTopics) {
+	for _, id := range slices.Concat(delta.RestoredTopics, delta.MirrorTopics) {
 		if t := image.TopicByID(id); t != nil {
 			m.trackLocked(t, nil)
 		}
 	}
 
-	for _, key := range d.RemoteLogs {
+	for _, key := range delta.RemoteLogs {
 		m.noteRepairLocked(before, key)
 		m.exportNewLocked(before, key)
 		// A replica of an untiered topic is tracked only while it has a pointer.
@@ -343,62 +343,62 @@ func (m *Manager) reconfigureLocked() {
 
 // trackLocked updates the state of the given partitions of a topic. If numbers is nil, it updates the topic's settings
 // and all its partitions.
-func (m *Manager) trackLocked(mt *metadata.Topic, numbers []int32) {
-	t := m.topics[mt.ID]
-	if t == nil || numbers == nil {
-		isTiered := config.IsTiered(m.image.Config(metadata.TopicResource, mt.Name))
+func (m *Manager) trackLocked(meta *metadata.Topic, numbers []int32) {
+	tracked := m.topics[meta.ID]
+	if tracked == nil || numbers == nil {
+		isTiered := config.IsTiered(m.image.Config(metadata.TopicResource, meta.Name))
 		if (isTiered && !m.usesStoreLocked()) || (!isTiered && m.image.RemoteLogCount() == 0) {
-			m.dropLocked(mt.ID)
+			m.dropLocked(meta.ID)
 			return
 		}
 
-		if t == nil {
-			t = &topic{name: mt.Name, partitions: map[int32]*partition{}}
+		if tracked == nil {
+			tracked = &topic{name: meta.Name, partitions: map[int32]*partition{}}
 		}
-		t.tiered = isTiered
+		tracked.tiered = isTiered
 		// The policy is resolved last, and only if this broker turns out to host a partition.
 		defer func() {
-			if len(t.partitions) > 0 {
-				t.policy = m.policyLocked(mt.ID, t)
+			if len(tracked.partitions) > 0 {
+				tracked.policy = m.policyLocked(meta.ID, tracked)
 			}
 		}()
 	}
 
 	if numbers == nil {
-		for number := range mt.Partitions() {
+		for number := range meta.Partitions() {
 			numbers = append(numbers, number)
 		}
 	}
 
 	for _, number := range numbers {
-		p, hosted := t.partitions[number], slices.Contains(mt.Partition(number).Replicas, m.o.BrokerID)
-		if hosted && !t.tiered { // an untiered partition counts only while it has a remote log to download
-			_, hosted = m.image.RemoteLog(mt.ID, number)
+		part, hosted := tracked.partitions[number], slices.Contains(meta.Partition(number).Replicas, m.o.BrokerID)
+		if hosted && !tracked.tiered { // an untiered partition counts only while it has a remote log to download
+			_, hosted = m.image.RemoteLog(meta.ID, number)
 		}
 
 		switch {
-		case hosted && p == nil:
-			p = &partition{key: metadata.RemoteLogKey{TopicID: mt.ID, Partition: number}, topic: t, replaced: noVersion}
-			t.partitions[number] = p
-			m.scanner.all = append(m.scanner.all, p)
-			m.enqueueLocked(p)
+		case hosted && part == nil:
+			part = &partition{key: metadata.RemoteLogKey{TopicID: meta.ID, Partition: number}, topic: tracked, replaced: noVersion}
+			tracked.partitions[number] = part
+			m.scanner.all = append(m.scanner.all, part)
+			m.enqueueLocked(part)
 		case hosted:
-			m.enqueueLocked(p)
-		case p != nil:
-			p.removed = true
-			delete(t.partitions, number)
+			m.enqueueLocked(part)
+		case part != nil:
+			part.removed = true
+			delete(tracked.partitions, number)
 		}
 	}
 
-	if len(t.partitions) == 0 {
-		delete(m.topics, mt.ID)
+	if len(tracked.partitions) == 0 {
+		delete(m.topics, meta.ID)
 		return
 	}
 
-	if t.counts == nil {
-		t.counts = m.o.Metrics.Topics.Get(mt.Name).Remote()
+	if tracked.counts == nil {
+		tracked.counts = m.o.Metrics.Topics.Get(meta.Name).Remote()
 	}
-	m.topics[mt.ID] = t
+	m.topics[meta.ID] = tracked
 }
 
 // policyLocked returns the policy of a topic. Only tiered topics upload and evict, and not in a lazily restored cluster.

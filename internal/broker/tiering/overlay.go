@@ -65,9 +65,9 @@ func (o *overlay) ownStore() (objstore.Store, error) {
 // Get implements objstore.Store.
 func (o *overlay) Get(ctx context.Context, name string, off int64, buf []byte) error {
 	own, err := o.ownStore() // the error does not matter if the source has the object
-	if s := o.restore(); s.NeedsSource() {
-		if object, ok := remotelog.ParseObject(o.image.Load().Storage().ID, name); ok && object.Generation <= s.SourceGeneration {
-			failure := o.getSource(ctx, object.Name(s.SourceID), off, buf)
+	if restore := o.restore(); restore.NeedsSource() {
+		if object, ok := remotelog.ParseObject(o.image.Load().Storage().ID, name); ok && object.Generation <= restore.SourceGeneration {
+			failure := o.getSource(ctx, object.Name(restore.SourceID), off, buf)
 			// This broker's metadata may be behind, so the object may have been copied and then deleted in the source. After
 			// other errors, the source may still write to buf.
 			if errors.Is(failure, objstore.ErrNotFound) && err == nil && own.Get(ctx, name, off, buf) == nil {
@@ -120,17 +120,17 @@ func (o *overlay) List(ctx context.Context, prefix string, fn func(objstore.Obje
 
 // listData lists the data objects, including those that have not been copied from the source yet. It may report some twice.
 func (o *overlay) listData(ctx context.Context, prefix string, fn func(objstore.Object) error) error {
-	if r := o.restore(); r.NeedsSource() {
+	if restore := o.restore(); restore.NeedsSource() {
 		source, err := o.sourceStore()
 		if err != nil {
 			return err
 		}
 
 		empty := true
-		err = source.List(ctx, remotelog.DataPrefix(r.SourceID), func(listed objstore.Object) error {
+		err = source.List(ctx, remotelog.DataPrefix(restore.SourceID), func(listed objstore.Object) error {
 			empty = false
-			object, ok := remotelog.ParseObject(r.SourceID, listed.Name)
-			if !ok || object.Generation > r.SourceGeneration {
+			object, ok := remotelog.ParseObject(restore.SourceID, listed.Name)
+			if !ok || object.Generation > restore.SourceGeneration {
 				return nil
 			}
 			listed.Name = object.Name(o.image.Load().Storage().ID)
@@ -139,9 +139,10 @@ func (o *overlay) listData(ctx context.Context, prefix string, fn func(objstore.
 
 		// An empty listing must not pass for the loss of every object.
 		if err == nil && empty {
-			err = fmt.Errorf("%s, from which this cluster was restored, has none of the backup's objects; check that it is mounted", r.SourceURL)
+			err = fmt.Errorf("%s, from which this cluster was restored, has none of the backup's objects; check that it is mounted",
+				restore.SourceURL)
 		}
-		if err != nil || r.Lazy {
+		if err != nil || restore.Lazy {
 			return err
 		}
 	}

@@ -76,33 +76,33 @@ func (l *layout) backlog() (closed amount) {
 }
 
 // uploadable returns the offset up to which records are due for upload, and their size.
-func (l *layout) uploadable(p *policy) (to int64, due amount) {
+func (l *layout) uploadable(policy *policy) (to int64, due amount) {
 	to = l.remoteEnd
 	pending, following := l.localOnly()
 	for i := range pending {
-		s := &pending[i]
-		following -= s.Bytes
-		if p.copyDisabled || l.active(s) || s.End > l.highWatermark {
+		segment := &pending[i]
+		following -= segment.Bytes
+		if policy.copyDisabled || l.active(segment) || segment.End > l.highWatermark {
 			break
 		}
 
-		future := p.copyLag.ms > 0 && s.MaxTimestampMs > l.nowMs // its age is unknown
-		if p.copyLag.ms != 0 && !future && !l.breaches(p.copyLag, s.MaxTimestampMs, following) {
+		future := policy.copyLag.ms > 0 && segment.MaxTimestampMs > l.nowMs // its age is unknown
+		if policy.copyLag.ms != 0 && !future && !l.breaches(policy.copyLag, segment.MaxTimestampMs, following) {
 			break
 		}
 
-		to, due = s.End, amount{due.segments + 1, due.bytes + s.Bytes}
+		to, due = segment.End, amount{due.segments + 1, due.bytes + segment.Bytes}
 	}
 	return to, due
 }
 
 // expiredLocally returns the log start offset that retention allows once the whole remote log has expired.
-func (l *layout) expiredLocally(p *policy) (start int64) {
+func (l *layout) expiredLocally(policy *policy) (start int64) {
 	start = l.remoteEnd
 	pending, following := l.localOnly()
 	for _, s := range pending {
 		following -= s.Bytes
-		if s.Bytes == 0 || s.End > l.highWatermark || !l.breaches(p.total, s.MaxTimestampMs, following) {
+		if s.Bytes == 0 || s.End > l.highWatermark || !l.breaches(policy.total, s.MaxTimestampMs, following) {
 			break
 		}
 		start = s.End
@@ -112,23 +112,23 @@ func (l *layout) expiredLocally(p *policy) (start int64) {
 
 // evictable returns the offset below which local segments can be deleted, or 0 if there are none. roll is set if only
 // the active segment remains and it should go as well, which requires closing it first.
-func (l *layout) evictable(p *policy) (below int64, roll bool) {
+func (l *layout) evictable(policy *policy) (below int64, roll bool) {
 	var following int64
-	for _, s := range l.segments {
-		following += s.Bytes
+	for _, segment := range l.segments {
+		following += segment.Bytes
 	}
 
 	for i := range l.segments {
-		s := &l.segments[i]
-		following -= s.Bytes
-		unwanted := s.End <= l.start || (s.End <= l.lastStable && l.breaches(p.local, s.MaxTimestampMs, following))
-		if l.active(s) {
-			return below, unwanted && s.Bytes > 0
+		segment := &l.segments[i]
+		following -= segment.Bytes
+		unwanted := segment.End <= l.start || (segment.End <= l.lastStable && l.breaches(policy.local, segment.MaxTimestampMs, following))
+		if l.active(segment) {
+			return below, unwanted && segment.Bytes > 0
 		}
-		if !unwanted || s.End > l.remoteEnd {
+		if !unwanted || segment.End > l.remoteEnd {
 			break
 		}
-		below = s.End
+		below = segment.End
 	}
 	return below, false
 }

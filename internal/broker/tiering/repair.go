@@ -18,13 +18,13 @@ import (
 
 // Repair examines the remote log of a partition that this broker leads, and repairs it if the request says so. See
 // remotelog.Log.Repair. A store that is unavailable or is not the cluster's results in an error, never in a loss.
-func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) {
-	if len(q.Accept) > 0 && m.currentImage().MirrorState(q.Topic).Copy() { // a promotion would take the gap for the source's
+func (m *Manager) Repair(req adminapi.RepairRequest) (adminapi.RepairPlan, error) {
+	if len(req.Accept) > 0 && m.currentImage().MirrorState(req.Topic).Copy() { // a promotion would take the gap for the source's
 		return adminapi.RepairPlan{}, wire.Errorf(wire.PolicyViolation, "Topic %s is mirrored, so its source may still have these "+
-			"records. Save the records and group offsets that the source lacks, and delete the topic to copy it again.", q.Topic)
+			"records. Save the records and group offsets that the source lacks, and delete the topic to copy it again.", req.Topic)
 	}
 
-	p, release, err := m.beginRepair(q.Topic, q.Partition, q.Apply)
+	part, release, err := m.beginRepair(req.Topic, req.Partition, req.Apply)
 	if err != nil {
 		return adminapi.RepairPlan{}, err
 	}
@@ -35,31 +35,31 @@ func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) 
 	var log remotelog.Log
 	var replicas []int32
 	// After each proposal, the function is called again with the new state, until it proposes nothing.
-	err = m.updateNow(p.key, adminapi.RepairTimeout, func(ctx context.Context, v *view) (*update, error) {
-		log, replicas = m.remoteLog(v), v.replicas
+	err = m.updateNow(part.key, adminapi.RepairTimeout, func(ctx context.Context, view *view) (*update, error) {
+		log, replicas = m.remoteLog(view), view.replicas
 
-		if proposed != nil && v.remote.Manifest == proposed.Manifest && !v.remote.Stale() {
+		if proposed != nil && view.remote.Manifest == proposed.Manifest && !view.remote.Stale() {
 			return nil, nil // the repair has been committed
 		}
 
-		next := v.remote
+		next := view.remote
 		err := m.checkOwnStore(ctx)
 		if err == nil {
-			next, plan, err = log.Repair(ctx, m.requestedRepair(ctx, v, &q))
+			next, plan, err = log.Repair(ctx, m.requestedRepair(ctx, view, &req))
 		}
-		for i := 0; i < len(plan.Corrupt) && err == nil && !v.restore.Lazy; i++ {
-			err = catalog.MarkCorrupt(ctx, m.storage.Store(), v.storage.ID, plan.Corrupt[i])
+		for i := 0; i < len(plan.Corrupt) && err == nil && !view.restore.Lazy; i++ {
+			err = catalog.MarkCorrupt(ctx, m.storage.Store(), view.storage.ID, plan.Corrupt[i])
 		}
 		if err != nil {
-			v.replica.Report(err)
+			view.replica.Report(err)
 			return nil, wire.Errorf(wire.KafkaStorageError, "Nothing was changed, because the repair failed: %v.", err)
 		}
 
-		if next == v.remote {
+		if next == view.remote {
 			return nil, nil
 		}
 		proposed = &next
-		return v.repairWith(next), nil
+		return view.repairWith(next), nil
 	})
 
 	if err != nil {
@@ -67,15 +67,15 @@ func (m *Manager) Repair(q adminapi.RepairRequest) (adminapi.RepairPlan, error) 
 	}
 
 	if proposed != nil {
-		m.o.Log.Warn("Repaired a remote log at an operator's request", "topic", q.Topic, "partition", q.Partition, "reason", plan.Reason,
-			"found", plan.Found, "rebuilt", plan.Rebuilt, "lost", plan.Lost, "abandoned", q.Accept)
+		m.o.Log.Warn("Repaired a remote log at an operator's request", "topic", req.Topic, "partition", req.Partition, "reason", plan.Reason,
+			"found", plan.Found, "rebuilt", plan.Rebuilt, "lost", plan.Lost, "abandoned", req.Accept)
 	}
 
 	// The status reports what is still damaged: everything after a dry run, and otherwise the losses that have not been accepted.
 	switch {
-	case !q.Apply && len(plan.Damaged) > 0:
+	case !req.Apply && len(plan.Damaged) > 0:
 		log.NoteDamage(needsRepair(plan.Damaged[0]))
-	case len(q.Accept) == 0 && len(plan.Lost) > 0:
+	case len(req.Accept) == 0 && len(plan.Lost) > 0:
 		log.NoteDamage(needsRepair(plan.Lost[0]))
 	default:
 		log.NoteDamage(nil)
@@ -93,83 +93,83 @@ func needsRepair(r remotelog.Range) *remotelog.DamageError {
 
 // beginRepair limits the broker to one requested repair at a time. If exclusive is set, the partition starts no task until release
 // is called, because a change of the pointer would make the repair start again.
-func (m *Manager) beginRepair(topic string, number int32, exclusive bool) (p *partition, release func(), _ error) {
+func (m *Manager) beginRepair(topic string, number int32, exclusive bool) (part *partition, release func(), _ error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	t := m.image.TopicByName(topic)
-	if t == nil || t.Partition(number) == nil {
+	meta := m.image.TopicByName(topic)
+	if meta == nil || meta.Partition(number) == nil {
 		return nil, nil, wire.Errorf(wire.UnknownTopicOrPartition, "Partition %s-%d does not exist.", topic, number)
 	}
 
-	_, isTiered := m.image.RemoteLog(t.ID, number)
-	switch p = m.partitionLocked(metadata.RemoteLogKey{TopicID: t.ID, Partition: number}); {
+	_, isTiered := m.image.RemoteLog(meta.ID, number)
+	switch part = m.partitionLocked(metadata.RemoteLogKey{TopicID: meta.ID, Partition: number}); {
 	case !isTiered:
 		return nil, nil, wire.Errorf(wire.InvalidRequest, "Partition %s-%d has no remote log.", topic, number)
-	case p == nil:
+	case part == nil:
 		return nil, nil, wire.NotLeaderOrFollower
 	case m.repairing != nil:
 		return nil, nil, wire.Errorf(wire.InvalidRequest, "This broker is still examining a partition of %s.", m.repairing.topic.name)
 	}
 
-	m.repairing, p.suspended = p, exclusive
-	return p, func() {
+	m.repairing, part.suspended = part, exclusive
+	return part, func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.repairing, p.suspended = nil, false
+		m.repairing, part.suspended = nil, false
 	}, nil
 }
 
 // repairOptions returns the options that all repairs and searches share.
-func (m *Manager) repairOptions(v *view) remotelog.RepairOptions {
-	committed := v.replica.HighWatermark()
-	if !v.leads && len(v.replicas) == 1 {
-		committed = v.log.EndOffset() // the checkpoint may be behind
+func (m *Manager) repairOptions(view *view) remotelog.RepairOptions {
+	committed := view.replica.HighWatermark()
+	if !view.leads && len(view.replicas) == 1 {
+		committed = view.log.EndOffset() // the checkpoint may be behind
 	}
 	return remotelog.RepairOptions{
-		Inventory: m.storage.NewInventory(v.storage.ID, m.overlay.listData), Generation: v.storage.Generation,
-		Local: v.log, Leading: v.leads, HighWatermark: committed,
+		Inventory: m.storage.NewInventory(view.storage.ID, m.overlay.listData), Generation: view.storage.Generation,
+		Local: view.log, Leading: view.leads, HighWatermark: committed,
 	}
 }
 
 // requestedRepair returns the options for an operator's request.
-func (m *Manager) requestedRepair(ctx context.Context, v *view, q *adminapi.RepairRequest) remotelog.RepairOptions {
-	o := m.repairOptions(v)
+func (m *Manager) requestedRepair(ctx context.Context, view *view, req *adminapi.RepairRequest) remotelog.RepairOptions {
+	opts := m.repairOptions(view)
 	// An operator often repairs many partitions in a row.
 	m.mu.Lock()
-	o.Inventory.ReuseHeads(m.lastInventory)
-	m.lastInventory = o.Inventory
+	opts.Inventory.ReuseHeads(m.lastInventory)
+	m.lastInventory = opts.Inventory
 	m.mu.Unlock()
 
-	o.DryRun, o.Probe = !q.Apply, !q.Apply
-	for _, r := range q.Scrub {
-		o.Scrub = append(o.Scrub, remotelog.Range(r))
+	opts.DryRun, opts.Probe = !req.Apply, !req.Apply
+	for _, r := range req.Scrub {
+		opts.Scrub = append(opts.Scrub, remotelog.Range(r))
 	}
-	for _, r := range q.Accept {
-		o.Accept = append(o.Accept, remotelog.Range(r))
+	for _, r := range req.Accept {
+		opts.Accept = append(opts.Accept, remotelog.Range(r))
 	}
 
 	// Damage that a read has run into is examined even if the request does not name it.
-	if d := m.remoteLog(v).Damage(); d != nil {
-		o.Scrub = append(o.Scrub, remotelog.Range{From: d.To - 1, To: d.To})
+	if d := m.remoteLog(view).Damage(); d != nil {
+		opts.Scrub = append(opts.Scrub, remotelog.Range{From: d.To - 1, To: d.To})
 	}
 
-	o.Copies = func() ([]remotelog.Log, error) {
-		logs, err := m.backupsOf(ctx, v)
-		for _, c := range q.Copies {
+	opts.Copies = func() ([]remotelog.Log, error) {
+		logs, err := m.backupsOf(ctx, view)
+		for _, c := range req.Copies {
 			at := metadata.ManifestLocation{Object: c.Object, Generation: c.Generation, Offset: c.Position, Length: c.Length}
-			logs = append(logs, m.remoteLog(v).ReplicaCopy(metadata.RemoteLog{Manifest: at, StartOffset: c.From, EndOffset: c.To}))
+			logs = append(logs, m.remoteLog(view).ReplicaCopy(metadata.RemoteLog{Manifest: at, StartOffset: c.From, EndOffset: c.To}))
 		}
 		return logs, err
 	}
-	return o
+	return opts
 }
 
 // backupsOf returns the remote logs that the registered backups have of a partition, newest first.
-func (m *Manager) backupsOf(ctx context.Context, v *view) (logs []remotelog.Log, _ error) {
-	seen := map[metadata.ManifestLocation]bool{v.remote.Manifest: true}
-	for _, b := range slices.Backward(m.currentImage().Backups()) {
-		d, err := catalog.Load(ctx, m.storage.Store(), v.storage.ID, b)
+func (m *Manager) backupsOf(ctx context.Context, view *view) (logs []remotelog.Log, _ error) {
+	seen := map[metadata.ManifestLocation]bool{view.remote.Manifest: true}
+	for _, backup := range slices.Backward(m.currentImage().Backups()) {
+		descriptor, err := catalog.Load(ctx, m.storage.Store(), view.storage.ID, backup)
 		if errors.Is(err, catalog.ErrDamaged) {
 			continue // it is of no use, but an older one may be
 		} else if err != nil {
@@ -177,16 +177,16 @@ func (m *Manager) backupsOf(ctx context.Context, v *view) (logs []remotelog.Log,
 		}
 
 		// A backup from when the topic was compacted may have records that have since been deleted.
-		p := d.Partition(v.p.key)
-		if p != nil && !seen[p.Log.Manifest] && !replica.LogConfig(m.o.Settings(d.Image, v.replica.Topic())).Compact {
-			seen[p.Log.Manifest] = true
-			logs = append(logs, m.storage.Log(v.storage.ID, v.p.key, p.Log))
+		part := descriptor.Partition(view.p.key)
+		if part != nil && !seen[part.Log.Manifest] && !replica.LogConfig(m.o.Settings(descriptor.Image, view.replica.Topic())).Compact {
+			seen[part.Log.Manifest] = true
+			logs = append(logs, m.storage.Log(view.storage.ID, view.p.key, part.Log))
 		}
 	}
 	return logs, nil
 }
 
-func describePlan(p *remotelog.RepairPlan) adminapi.RepairPlan {
+func describePlan(found *remotelog.RepairPlan) adminapi.RepairPlan {
 	convert := func(ranges []remotelog.Range) (out []adminapi.OffsetRange) {
 		for _, r := range ranges {
 			out = append(out, adminapi.OffsetRange(r))
@@ -195,10 +195,10 @@ func describePlan(p *remotelog.RepairPlan) adminapi.RepairPlan {
 	}
 
 	plan := adminapi.RepairPlan{
-		Reason: p.Reason, Damaged: convert(p.Damaged), Found: convert(p.Found), Unconfirmed: convert(p.Unconfirmed), Forked: p.Forked,
-		Rebuilt: convert(p.Rebuilt), Lost: convert(p.Lost),
+		Reason: found.Reason, Damaged: convert(found.Damaged), Found: convert(found.Found),
+		Unconfirmed: convert(found.Unconfirmed), Forked: found.Forked, Rebuilt: convert(found.Rebuilt), Lost: convert(found.Lost),
 	}
-	for _, t := range p.Aborted {
+	for _, t := range found.Aborted {
 		plan.Aborted = append(plan.Aborted, adminapi.UndecidedTransaction{ProducerID: t.ProducerID, FirstOffset: t.FirstOffset})
 	}
 	return plan
@@ -214,15 +214,15 @@ func (v *view) repairWith(next metadata.RemoteLog) *update {
 
 // CopyReplica uploads the committed records that this replica has in a range of offsets, for the leader's Repair. The result is
 // empty if it has none. Garbage collection removes the objects later.
-func (m *Manager) CopyReplica(q adminapi.CopyReplica) (adminapi.ReplicaCopy, error) {
-	p, release, err := m.beginRepair(q.Topic, q.Partition, true)
+func (m *Manager) CopyReplica(req adminapi.CopyReplica) (adminapi.ReplicaCopy, error) {
+	part, release, err := m.beginRepair(req.Topic, req.Partition, true)
 	if err != nil {
 		return adminapi.ReplicaCopy{}, err
 	}
 	defer release()
 
-	v, _ := m.view(p) // uploading needs no current pointer
-	if v.log == nil || v.log.Load() != nil {
+	view, _ := m.view(part) // uploading needs no current pointer
+	if view.log == nil || view.log.Load() != nil {
 		return adminapi.ReplicaCopy{}, wire.Errorf(wire.KafkaStorageError, "The replica is offline.")
 	}
 
@@ -231,14 +231,14 @@ func (m *Manager) CopyReplica(q adminapi.CopyReplica) (adminapi.ReplicaCopy, err
 	ctx = objstore.WithRetries(ctx)
 
 	// The high watermark may be out of date. The leader uses only the batches whose leader epochs match its own.
-	from, to := max(q.From, v.log.LocalStartOffset()), min(q.To, v.log.EndOffset())
+	from, to := max(req.From, view.log.LocalStartOffset()), min(req.To, view.log.EndOffset())
 	copied := metadata.RemoteLog{StartOffset: from, EndOffset: from}
 	for copied.EndOffset < to {
-		copied, err = m.remoteLog(&v).ReplicaCopy(copied).Upload(ctx, v.log, to, v.storage.Generation)
+		copied, err = m.remoteLog(&view).ReplicaCopy(copied).Upload(ctx, view.log, to, view.storage.Generation)
 		if errors.Is(err, remotelog.ErrNoBatches) {
 			break
 		} else if err != nil {
-			v.replica.Report(err)
+			view.replica.Report(err)
 			return adminapi.ReplicaCopy{}, wire.Errorf(wire.KafkaStorageError, "Failed to upload the replica's records: %v.", err)
 		}
 	}
@@ -250,79 +250,79 @@ func (m *Manager) CopyReplica(q adminapi.CopyReplica) (adminapi.ReplicaCopy, err
 
 // repairable reports whether a task has found a damaged segment whose records are all local. An unreadable manifest does
 // not qualify, because it may mean that the bucket is still being copied.
-func repairable(v *view) bool {
-	d := v.damage
-	return d != nil && !v.policy.readOnly && d.From >= v.log.LocalStartOffset() && d.From >= v.remote.StartOffset &&
-		(d.From > v.remote.StartOffset || d.To < v.remote.EndOffset)
+func repairable(view *view) bool {
+	d := view.damage
+	return d != nil && !view.policy.readOnly && d.From >= view.log.LocalStartOffset() && d.From >= view.remote.StartOffset &&
+		(d.From > view.remote.StartOffset || d.To < view.remote.EndOffset)
 }
 
 // reupload replaces a damaged segment by the local records.
-func (m *Manager) reupload(v *view) (*update, error) {
-	if !v.leads || !repairable(v) {
+func (m *Manager) reupload(view *view) (*update, error) {
+	if !view.leads || !repairable(view) {
 		return nil, errConflict
 	}
 
-	o := m.repairOptions(v)
-	o.Scrub = []remotelog.Range{{From: v.damage.From, To: v.damage.To}}
-	next, plan, err := m.remoteLog(v).Repair(m.ctx, o)
+	opts := m.repairOptions(view)
+	opts.Scrub = []remotelog.Range{{From: view.damage.From, To: view.damage.To}}
+	next, plan, err := m.remoteLog(view).Repair(m.ctx, opts)
 
 	switch {
 	case err != nil:
-		v.replica.Report(err)
-		return nil, fmt.Errorf("failed to upload offsets from %d again: %w", v.damage.From, err)
-	case next == v.remote && len(plan.Damaged) > 0:
-		return nil, v.damage // nothing could be repaired, so the task backs off
-	case next != v.remote:
+		view.replica.Report(err)
+		return nil, fmt.Errorf("failed to upload offsets from %d again: %w", view.damage.From, err)
+	case next == view.remote && len(plan.Damaged) > 0:
+		return nil, view.damage // nothing could be repaired, so the task backs off
+	case next != view.remote:
 		m.o.Log.Error("A remote segment is missing or corrupt; its records were uploaded again from the local log",
-			"topic", v.replica.Topic(), "partition", v.p.key.Partition, "err", v.damage)
+			"topic", view.replica.Topic(), "partition", view.p.key.Partition, "err", view.damage)
 	}
-	return v.repairWith(next), nil
+	return view.repairWith(next), nil
 }
 
 // planSearch queues a search for uploads that the pointer has missed, unless one has already found none.
-func (m *Manager) planSearch(v *view) {
-	if v.p.searched.Load() != v.remote.EndOffset+1 || v.remote.Stale() {
-		m.queue(&task{p: v.p, kind: searchTask, run: m.search})
+func (m *Manager) planSearch(view *view) {
+	if view.p.searched.Load() != view.remote.EndOffset+1 || view.remote.Stale() {
+		m.queue(&task{p: view.p, kind: searchTask, run: m.search})
 	}
 }
 
 // search adopts the uploads that the metadata has lost. It abandons nothing.
-func (m *Manager) search(v *view) (*update, error) {
-	if !v.leads && !v.recovering {
+func (m *Manager) search(view *view) (*update, error) {
+	if !view.leads && !view.recovering {
 		return nil, errConflict
 	}
 
-	o := m.repairOptions(v)
-	if v.remote.Stale() {
+	opts := m.repairOptions(view)
+	if view.remote.Stale() {
 		// No stale partition uploads, so all of them can share one listing.
-		m.inventory = cmp.Or(m.inventory, o.Inventory)
-		o.Inventory = m.inventory
+		m.inventory = cmp.Or(m.inventory, opts.Inventory)
+		opts.Inventory = m.inventory
 	}
 
-	next, plan, err := m.remoteLog(v).Repair(m.ctx, o)
+	next, plan, err := m.remoteLog(view).Repair(m.ctx, opts)
 	if err != nil {
 		m.inventory = nil // the next search lists the store again
-		v.replica.Report(err)
+		view.replica.Report(err)
 		return nil, err
 	}
 
-	if len(plan.Lost) > 0 && (next != v.remote || next.Stale()) {
-		m.remoteLog(v).NoteDamage(needsRepair(plan.Lost[0]))
+	if len(plan.Lost) > 0 && (next != view.remote || next.Stale()) {
+		m.remoteLog(view).NoteDamage(needsRepair(plan.Lost[0]))
 	}
 	if plan.Forked {
 		m.o.Log.Error("Ignored uploads that conflict with each other; a copy of this cluster has used the same store",
-			"topic", v.replica.Topic(), "partition", v.p.key.Partition, "from", next.EndOffset)
+			"topic", view.replica.Topic(), "partition", view.p.key.Partition, "from", next.EndOffset)
 	}
 
 	// A stale pointer is replaced even if nothing was found, because that makes the partition available again.
-	if next != v.remote {
-		m.o.Log.Warn("Found uploads that are missing from the metadata", "topic", v.replica.Topic(), "partition", v.p.key.Partition,
+	if next != view.remote {
+		m.o.Log.Warn("Found uploads that are missing from the metadata", "topic", view.replica.Topic(), "partition", view.p.key.Partition,
 			"found", plan.Found, "lost", plan.Lost)
 	} else if !next.Stale() {
-		v.p.searched.Store(next.EndOffset + 1)
+		view.p.searched.Store(next.EndOffset + 1)
 		return nil, nil
 	}
-	return v.repairWith(next), nil
+	return view.repairWith(next), nil
 }
 
 // noteRepairLocked clears the reports of damage if a change of a pointer is the result of a repair.

@@ -22,19 +22,19 @@ func (m *Manager) AdvanceStart(part *replica.Partition, offset int64) error {
 	}
 
 	key := metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: part.Number()}
-	return m.updateNow(key, requestTimeout, func(ctx context.Context, v *view) (*update, error) {
-		if v.remote.StartOffset >= offset {
+	return m.updateNow(key, requestTimeout, func(ctx context.Context, view *view) (*update, error) {
+		if view.remote.StartOffset >= offset {
 			return nil, nil
 		}
-		if !v.leads || offset > max(v.remote.EndOffset, v.replica.HighWatermark()) { // the log was truncated since the caller's check
+		if !view.leads || offset > max(view.remote.EndOffset, view.replica.HighWatermark()) { // the log was truncated since the caller's check
 			return nil, wire.NotLeaderOrFollower
 		}
 
-		next, err := m.remoteLog(v).WithStart(ctx, offset)
+		next, err := m.remoteLog(view).WithStart(ctx, offset)
 		if err != nil {
 			return nil, fmt.Errorf("%w: failed to read the manifest: %w", wire.KafkaStorageError, err)
 		}
-		return v.replaceWith(next, noObjects), nil
+		return view.replaceWith(next, noObjects), nil
 	})
 }
 
@@ -52,23 +52,23 @@ func (m *Manager) updateUntil(ctx context.Context, key metadata.RemoteLogKey, pr
 		// The channel is taken before the state is read, so that no change in between is missed.
 		changed := m.nextChange()
 		m.mu.Lock()
-		p := m.partitionLocked(key)
+		part := m.partitionLocked(key)
 		m.mu.Unlock()
-		if p == nil {
+		if part == nil {
 			return wire.NotLeaderOrFollower
 		}
 
-		v, current := m.view(p)
-		if !v.leads && !v.recovering {
+		view, current := m.view(part)
+		if !view.leads && !view.recovering {
 			return wire.NotLeaderOrFollower
 		}
 
-		if current && v.exists {
-			u, err := propose(ctx, &v)
-			if u == nil {
+		if current && view.exists {
+			proposal, err := propose(ctx, &view)
+			if proposal == nil {
 				return err
 			}
-			if m.submitAndWait(ctx, u) == nil {
+			if m.submitAndWait(ctx, proposal) == nil {
 				continue
 			}
 			m.o.Sched.Sleep(ctx, retryDelay)

@@ -28,8 +28,8 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 	image := m.currentImage()
 	for id := range image.SuspendedTopics() {
 		t := image.TopicByID(id)
-		s := m.o.Settings(image, t.Name)
-		if !s.Delete || (s.RetentionMs < 0 && s.RetentionBytes < 0) {
+		settings := m.o.Settings(image, t.Name)
+		if !settings.Delete || (settings.RetentionMs < 0 && settings.RetentionBytes < 0) {
 			continue
 		}
 
@@ -38,8 +38,9 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 				partitions = append(partitions, led{metadata.RemoteLogKey{TopicID: id, Partition: number}, len(result.Topics)})
 			}
 		}
-		result.Topics = append(result.Topics,
-			adminapi.ExpiringTopic{Topic: t.Name, RetentionMs: s.RetentionMs, RetentionBytes: s.RetentionBytes, Partitions: t.PartitionCount()})
+		result.Topics = append(result.Topics, adminapi.ExpiringTopic{
+			Topic: t.Name, RetentionMs: settings.RetentionMs, RetentionBytes: settings.RetentionBytes, Partitions: t.PartitionCount(),
+		})
 	}
 
 	ctx, cancel := m.withTimeout(expiryTimeout)
@@ -66,25 +67,25 @@ func (m *Manager) RestoreExpiry() (result adminapi.RestoreExpiry) {
 func (m *Manager) retainedSegments(
 	ctx context.Context, image *metadata.Image, key metadata.RemoteLogKey,
 ) (segments []commitlog.SegmentInfo, final bool, _ error) {
-	p, err := m.o.Find(image, key.TopicID, key.Partition)
-	if err != nil || p.Log() == nil {
+	part, err := m.o.Find(image, key.TopicID, key.Partition)
+	if err != nil || part.Log() == nil {
 		return nil, false, err
 	}
 
 	remote, _ := image.RemoteLog(key.TopicID, key.Partition)
 	next, final := remote.StartOffset, true
 	if image.Restoring(key.TopicID, key.Partition) {
-		if final = p.Downloaded(); final {
+		if final = part.Downloaded(); final {
 			remote = metadata.RemoteLog{} // the local log has everything
 		}
 	}
 
 	var local []commitlog.SegmentInfo
-	if !p.Log().Unused() {
-		if local, err = p.Log().Segments(); err != nil {
+	if !part.Log().Unused() {
+		if local, err = part.Log().Segments(); err != nil {
 			return nil, false, err
 		}
-		next = max(next, p.Log().StartOffset())
+		next = max(next, part.Log().StartOffset())
 	}
 
 	// next is the first offset that has not been counted.
@@ -111,20 +112,20 @@ func (m *Manager) retainedSegments(
 	return segments, final, nil
 }
 
-// countExpired adds one partition's segments to t.
-func countExpired(t *adminapi.ExpiringTopic, segments []commitlog.SegmentInfo, nowMs int64) {
+// countExpired adds one partition's segments to its topic.
+func countExpired(topic *adminapi.ExpiringTopic, segments []commitlog.SegmentInfo, nowMs int64) {
 	var following int64
 	for _, s := range segments {
 		following += s.Bytes
-		t.Offsets += s.End - s.Base
+		topic.Offsets += s.End - s.Base
 	}
 	l := layout{nowMs: nowMs}
 	for _, s := range segments {
 		following -= s.Bytes
-		if !l.breaches(limits{ms: t.RetentionMs, bytes: t.RetentionBytes}, s.MaxTimestampMs, following) {
+		if !l.breaches(limits{ms: topic.RetentionMs, bytes: topic.RetentionBytes}, s.MaxTimestampMs, following) {
 			return
 		}
-		t.ExpiredOffsets += s.End - s.Base
-		t.ExpiredBytes += s.Bytes
+		topic.ExpiredOffsets += s.End - s.Base
+		topic.ExpiredBytes += s.Bytes
 	}
 }

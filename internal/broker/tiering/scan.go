@@ -109,68 +109,68 @@ type view struct {
 
 // view returns false if the replica is unavailable, or if the image is known to lack an accepted update. It also resumes the
 // replica's recovery, which has no timer of its own.
-func (m *Manager) view(p *partition) (view, bool) {
+func (m *Manager) view(part *partition) (view, bool) {
 	m.mu.Lock()
 	image := m.image
-	v := view{p: p, policy: p.topic.policy, storage: image.Storage(), manifest: p.manifest, damage: p.damage()}
-	v.restoring, v.restore = !p.topic.tiered, image.Restore()
-	removed, current := p.removed, p.replaced == noVersion
+	view := view{p: part, policy: part.topic.policy, storage: image.Storage(), manifest: part.manifest, damage: part.damage()}
+	view.restoring, view.restore = !part.topic.tiered, image.Restore()
+	removed, current := part.removed, part.replaced == noVersion
 	m.mu.Unlock()
 
 	if removed {
-		return v, false
+		return view, false
 	}
 
-	v.remote, v.exists = image.RemoteLog(p.key.TopicID, p.key.Partition)
+	view.remote, view.exists = image.RemoteLog(part.key.TopicID, part.key.Partition)
 	var err error
-	if v.replica, err = m.o.Find(image, p.key.TopicID, p.key.Partition); err != nil || v.replica.Log() == nil {
-		return v, false
+	if view.replica, err = m.o.Find(image, part.key.TopicID, part.key.Partition); err != nil || view.replica.Log() == nil {
+		return view, false
 	}
 
-	v.log = v.replica.Log()
-	v.replica.ResumeRecovery()
-	v.epoch, v.leads = v.replica.Leads()
+	view.log = view.replica.Log()
+	view.replica.ResumeRecovery()
+	view.epoch, view.leads = view.replica.Leads()
 
-	mp := image.TopicByID(p.key.TopicID).Partition(p.key.Partition)
-	v.partitionEpoch, v.replicas = mp.PartitionEpoch, mp.Replicas
-	if !v.leads && mp.Leader == m.o.BrokerID {
-		v.epoch, v.recovering = mp.LeaderEpoch, true
+	meta := image.TopicByID(part.key.TopicID).Partition(part.key.Partition)
+	view.partitionEpoch, view.replicas = meta.PartitionEpoch, meta.Replicas
+	if !view.leads && meta.Leader == m.o.BrokerID {
+		view.epoch, view.recovering = meta.LeaderEpoch, true
 	}
 
-	return v, current
+	return view, current
 }
 
-func (m *Manager) remoteLog(v *view) remotelog.Log {
-	return m.storage.Log(v.storage.ID, v.p.key, v.remote)
+func (m *Manager) remoteLog(view *view) remotelog.Log {
+	return m.storage.Log(view.storage.ID, view.p.key, view.remote)
 }
 
 // layout returns the state of the local log.
-func (m *Manager) layout(v *view) (*layout, error) {
-	l := &layout{start: v.remote.StartOffset, remoteEnd: v.remote.EndOffset, nowMs: m.o.Sched.WallMs(), dueMs: math.MaxInt64}
-	l.highWatermark = v.replica.HighWatermark()
+func (m *Manager) layout(view *view) (*layout, error) {
+	local := &layout{start: view.remote.StartOffset, remoteEnd: view.remote.EndOffset, nowMs: m.o.Sched.WallMs(), dueMs: math.MaxInt64}
+	local.highWatermark = view.replica.HighWatermark()
 	var err error
-	if l.lastStable, err = v.log.LastStableOffset(l.highWatermark); err != nil {
-		v.replica.Report(err)
+	if local.lastStable, err = view.log.LastStableOffset(local.highWatermark); err != nil {
+		view.replica.Report(err)
 		return nil, err
 	}
 
-	if l.segments, err = v.log.Segments(); err != nil {
-		v.replica.Report(err)
+	if local.segments, err = view.log.Segments(); err != nil {
+		view.replica.Report(err)
 		return nil, err
 	}
 
 	// A segment that contains the remote end has been uploaded in part.
-	for _, s := range l.segments {
-		if s.Base < l.remoteEnd && l.remoteEnd < s.End {
-			rest, err := v.log.BytesAt(max(l.remoteEnd, v.log.StartOffset()), s.End)
+	for _, s := range local.segments {
+		if s.Base < local.remoteEnd && local.remoteEnd < s.End {
+			rest, err := view.log.BytesAt(max(local.remoteEnd, view.log.StartOffset()), s.End)
 			if err != nil {
-				v.replica.Report(err)
+				view.replica.Report(err)
 				return nil, err
 			}
-			l.uploadedBytes = max(0, s.Bytes-rest)
+			local.uploadedBytes = max(0, s.Bytes-rest)
 		}
 	}
-	return l, nil
+	return local, nil
 }
 
 // inspection is what the scanner remembers about a partition.
@@ -192,89 +192,89 @@ type state struct {
 }
 
 // inspect queues the tasks that a partition needs.
-func (m *Manager) inspect(v *view) {
-	if !v.exists {
-		m.createPointer(v)
+func (m *Manager) inspect(view *view) {
+	if !view.exists {
+		m.createPointer(view)
 		return
 	}
 
-	if !v.leads { // only a leader retries these tasks, so their last failures would be reported forever
-		m.clearFailure(v.p, uploadTask)
-		m.clearFailure(v.p, expireTask)
+	if !view.leads { // only a leader retries these tasks, so their last failures would be reported forever
+		m.clearFailure(view.p, uploadTask)
+		m.clearFailure(view.p, expireTask)
 	}
-	if v.recovering && v.remote.Stale() {
-		m.planSearch(v)
-	} else if !v.leads {
-		m.clearFailure(v.p, searchTask)
-	}
-
-	if v.restoring {
-		m.planDownload(v)
+	if view.recovering && view.remote.Stale() {
+		m.planSearch(view)
+	} else if !view.leads {
+		m.clearFailure(view.p, searchTask)
 	}
 
-	last := &v.p.inspected
-	if v.recovering {
+	if view.restoring {
+		m.planDownload(view)
+	}
+
+	last := &view.p.inspected
+	if view.recovering {
 		last.state = state{}
-		m.setReport(v.p, report{problem: recoveryProblem(v)})
+		m.setReport(view.p, report{problem: recoveryProblem(view)})
 		return
 	}
 
-	if v.log.Unused() {
-		m.setReport(v.p, report{}) // there is nothing to do, and layout would load the log
+	if view.log.Unused() {
+		m.setReport(view.p, report{}) // there is nothing to do, and layout would load the log
 		return
 	}
 
 	// Most partitions are idle, and are skipped until their state changes or a segment reaches an age limit.
-	now := state{v.policy, v.remote.Version, v.epoch, v.replica.HighWatermark(), v.log.Overview()}
+	now := state{view.policy, view.remote.Version, view.epoch, view.replica.HighWatermark(), view.log.Overview()}
 	if now == last.state && m.o.Sched.WallMs() < last.dueMs {
 		return
 	}
 
 	last.state = state{}
-	l, err := m.layout(v)
+	layout, err := m.layout(view)
 	if err != nil {
-		m.setReport(v.p, report{problem: err})
+		m.setReport(view.p, report{problem: err})
 		return
 	}
 
-	r, idle := report{dueFrom: l.remoteEnd}, true
-	if !v.policy.readOnly {
-		r.backlog, idle = l.backlog(), m.planEviction(v, l)
+	report, idle := report{dueFrom: layout.remoteEnd}, true
+	if !view.policy.readOnly {
+		report.backlog, idle = layout.backlog(), m.planEviction(view, layout)
 	}
-	if v.leads {
-		idle = m.planLeader(v, l, &r) && idle
+	if view.leads {
+		idle = m.planLeader(view, layout, &report) && idle
 	}
 
-	m.setReport(v.p, r)
+	m.setReport(view.p, report)
 	if idle {
-		last.state, last.dueMs = now, l.dueMs
+		last.state, last.dueMs = now, layout.dueMs
 	}
 }
 
 // createPointer commits the empty pointer of a partition whose topic has just become tiered.
-func (m *Manager) createPointer(v *view) {
-	if !v.leads {
+func (m *Manager) createPointer(view *view) {
+	if !view.leads {
 		return
 	}
 
 	// An unused log knows its start offset without being loaded.
-	start := v.log.Overview().Start
-	if !v.log.Unused() {
-		start = v.log.StartOffset()
+	start := view.log.Overview().Start
+	if !view.log.Unused() {
+		start = view.log.StartOffset()
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if start >= 0 && m.claimLocked(v.p, uploadTask) {
-		u := v.replaceWith(metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: -1}, noObjects)
-		m.submitLocked(u, func(err error) { m.finishLocked(v.p, uploadTask, err) })
+	if start >= 0 && m.claimLocked(view.p, uploadTask) {
+		u := view.replaceWith(metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: -1}, noObjects)
+		m.submitLocked(u, func(err error) { m.finishLocked(view.p, uploadTask, err) })
 	}
 }
 
 // planLeader queues retention and uploads, and reports whether neither is needed.
-func (m *Manager) planLeader(v *view, l *layout, r *report) (idle bool) {
-	r.expired = oldestExpired(v, l)
-	idle = !r.expired && !mayExpire(v, l)
+func (m *Manager) planLeader(v *view, layout *layout, report *report) (idle bool) {
+	report.expired = oldestExpired(v, layout)
+	idle = !report.expired && !mayExpire(v, layout)
 	if idle {
 		m.clearFailure(v.p, expireTask)
 	} else {
@@ -282,9 +282,9 @@ func (m *Manager) planLeader(v *view, l *layout, r *report) (idle bool) {
 	}
 
 	// An upload must continue the remote log, which it cannot if the local log starts later.
-	if local := v.log.LocalStartOffset(); local > l.remoteEnd {
+	if local := v.log.LocalStartOffset(); local > layout.remoteEnd {
 		if local > v.log.StartOffset() { // otherwise, retention is about to close the gap
-			r.problem = fmt.Errorf("offsets %d to %d: %w", l.remoteEnd, local-1, errGap)
+			report.problem = fmt.Errorf("offsets %d to %d: %w", layout.remoteEnd, local-1, errGap)
 			m.planSearch(v)
 			return false
 		}
@@ -292,14 +292,14 @@ func (m *Manager) planLeader(v *view, l *layout, r *report) (idle bool) {
 	}
 
 	m.clearFailure(v.p, searchTask)
-	r.dueTo, r.due = l.uploadable(&v.policy)
+	report.dueTo, report.due = layout.uploadable(&v.policy)
 	limit := int64(m.o.SegmentBytes)
 	switch {
 	case repairable(v):
 		m.queue(&task{p: v.p, kind: uploadTask, bytes: limit, run: m.reupload})
-	case r.dueTo > l.remoteEnd:
-		epoch, to := v.epoch, r.dueTo
-		m.queue(&task{p: v.p, kind: uploadTask, bytes: min(r.due.bytes, limit), run: func(v *view) (*update, error) {
+	case report.dueTo > layout.remoteEnd:
+		epoch, to := v.epoch, report.dueTo
+		m.queue(&task{p: v.p, kind: uploadTask, bytes: min(report.due.bytes, limit), run: func(v *view) (*update, error) {
 			return m.upload(v, epoch, to)
 		}})
 	default:
@@ -310,20 +310,20 @@ func (m *Manager) planLeader(v *view, l *layout, r *report) (idle bool) {
 }
 
 // planEviction queues an eviction or rolls the active segment, and reports whether neither is needed.
-func (m *Manager) planEviction(v *view, l *layout) (idle bool) {
-	below, roll := l.evictable(&v.policy)
+func (m *Manager) planEviction(view *view, layout *layout) (idle bool) {
+	below, roll := layout.evictable(&view.policy)
 	if below > 0 {
-		m.queue(&task{p: v.p, kind: evictTask, run: m.evict})
+		m.queue(&task{p: view.p, kind: evictTask, run: m.evict})
 		return false
 	}
-	m.clearFailure(v.p, evictTask)
+	m.clearFailure(view.p, evictTask)
 
 	// The active segment can be evicted only once it is closed and uploaded.
-	if now := m.o.Sched.Now(); roll && !now.Before(v.p.inspected.rollAt) {
+	if now := m.o.Sched.Now(); roll && !now.Before(view.p.inspected.rollAt) {
 		m.mu.Lock()
-		v.p.inspected.rollAt = now.Add(m.config.RollInterval)
+		view.p.inspected.rollAt = now.Add(m.config.RollInterval)
 		m.mu.Unlock()
-		_ = v.replica.Roll() // a failure takes the directory offline
+		_ = view.replica.Roll() // a failure takes the directory offline
 	}
 	return !roll
 }

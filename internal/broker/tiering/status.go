@@ -163,7 +163,7 @@ func (p *partition) damage() *remotelog.DamageError {
 const maxSilence = 3 * time.Second
 
 // Status returns this broker's view of tiered storage. It does not wait for the store, and loads no log.
-func (m *Manager) Status(q adminapi.StorageStatusQuery) adminapi.StorageStatus {
+func (m *Manager) Status(req adminapi.StorageStatusQuery) adminapi.StorageStatus {
 	image, all := m.snapshots()
 	status := adminapi.StorageStatus{URL: m.url(), Topics: []adminapi.TieredTopic{}, Partitions: []adminapi.TieredPartition{}}
 	if id := image.Storage().ID; id != wire.ZeroUUID {
@@ -176,57 +176,58 @@ func (m *Manager) Status(q adminapi.StorageStatusQuery) adminapi.StorageStatus {
 		status.Error, status.ErrorSinceMs = "the store is not responding", m.o.Sched.WallMs()-silent.Milliseconds()
 	}
 
-	status.Testing = q.Test && status.Error == "" && m.testIfIdle()
+	status.Testing = req.Test && status.Error == "" && m.testIfIdle()
 	if status.Coordinator, _ = image.StorageCoordinator(); status.Coordinator == m.o.BrokerID {
 		status.Collection = new(m.collector.Status())
 	}
 
 	for i := range all {
-		s := &all[i]
-		row := m.describe(image, s)
-		status.BacklogBytes += s.report.backlog.bytes
+		snap := &all[i]
+		row := m.describe(image, snap)
+		status.BacklogBytes += snap.report.backlog.bytes
 
 		// A query for a topic gets its partitions, and any other the partitions with problems.
-		if (s.topic == q.Topic || (q.Topic == "" && row.Problem != "")) && len(status.Partitions) < adminapi.MaxStoragePartitions {
+		if (snap.topic == req.Topic || (req.Topic == "" && row.Problem != "")) && len(status.Partitions) < adminapi.MaxStoragePartitions {
 			status.Partitions = append(status.Partitions, row)
 		}
 
 		// Only leaders count, so that the totals of all brokers can be added up. The snapshots are sorted by topic.
-		if !s.leads || s.restoring {
+		if !snap.leads || snap.restoring {
 			continue
 		}
-		if n := len(status.Topics); n == 0 || status.Topics[n-1].Topic != s.topic {
-			status.Topics = append(status.Topics, adminapi.TieredTopic{Topic: s.topic})
+		if n := len(status.Topics); n == 0 || status.Topics[n-1].Topic != snap.topic {
+			status.Topics = append(status.Topics, adminapi.TieredTopic{Topic: snap.topic})
 		}
-		t := &status.Topics[len(status.Topics)-1]
-		t.Partitions++
-		t.LocalBytes += row.LocalBytes
-		t.RemoteBytes += row.RemoteBytes
-		t.LagBytes += row.LagBytes
-		t.LagMs = max(t.LagMs, row.LagMs)
+		total := &status.Topics[len(status.Topics)-1]
+		total.Partitions++
+		total.LocalBytes += row.LocalBytes
+		total.RemoteBytes += row.RemoteBytes
+		total.LagBytes += row.LagBytes
+		total.LagMs = max(total.LagMs, row.LagMs)
 	}
 	return status
 }
 
 // describe returns the status of a partition. The local offsets are -1 if the replica is unavailable.
-func (m *Manager) describe(image *metadata.Image, s *snapshot) adminapi.TieredPartition {
+func (m *Manager) describe(image *metadata.Image, snap *snapshot) adminapi.TieredPartition {
 	row := adminapi.TieredPartition{
-		Topic: s.topic, Partition: s.key.Partition, Leader: s.leads, StartOffset: s.remote.StartOffset, RemoteEndOffset: s.remote.EndOffset,
-		LocalStartOffset: -1, EndOffset: -1, Damaged: s.damaged,
+		Topic: snap.topic, Partition: snap.key.Partition, Leader: snap.leads,
+		StartOffset: snap.remote.StartOffset, RemoteEndOffset: snap.remote.EndOffset,
+		LocalStartOffset: -1, EndOffset: -1, Damaged: snap.damaged,
 	}
 
-	row.RemoteBytes = s.remote.Bytes
-	if row.LagBytes = s.report.due.bytes; row.LagBytes > 0 {
-		row.LagMs = m.o.Sched.Since(s.report.dueSince).Milliseconds()
+	row.RemoteBytes = snap.remote.Bytes
+	if row.LagBytes = snap.report.due.bytes; row.LagBytes > 0 {
+		row.LagMs = m.o.Sched.Since(snap.report.dueSince).Milliseconds()
 	}
 
-	if d := m.storage.Log(image.Storage().ID, s.key, s.remote).Damage(); d != nil && !s.damaged {
+	if d := m.storage.Log(image.Storage().ID, snap.key, snap.remote).Damage(); d != nil && !snap.damaged {
 		row.Problem, row.Damaged = d.Error(), true // a consumer has run into it
-	} else if s.problem != nil {
-		row.Problem = s.problem.Error()
+	} else if snap.problem != nil {
+		row.Problem = snap.problem.Error()
 	}
 
-	if part, err := m.o.Find(image, s.key.TopicID, s.key.Partition); err == nil && part.Log() != nil {
+	if part, err := m.o.Find(image, snap.key.TopicID, snap.key.Partition); err == nil && part.Log() != nil {
 		log := part.Log()
 		overview := log.Overview()
 		row.LocalBytes, row.LocalStartOffset, row.EndOffset = overview.Bytes, overview.Start, overview.End
@@ -242,24 +243,24 @@ func (m *Manager) topicSizes() []metrics.RemoteTopicSizes {
 	_, all := m.snapshots()
 	var sizes []metrics.RemoteTopicSizes
 	for i := range all {
-		s := &all[i]
-		if !s.leads || s.restoring {
+		snap := &all[i]
+		if !snap.leads || snap.restoring {
 			continue
 		}
 
-		if n := len(sizes); n == 0 || sizes[n-1].Topic != s.topic {
-			sizes = append(sizes, metrics.RemoteTopicSizes{Topic: s.topic})
+		if n := len(sizes); n == 0 || sizes[n-1].Topic != snap.topic {
+			sizes = append(sizes, metrics.RemoteTopicSizes{Topic: snap.topic})
 		}
-		t := &sizes[len(sizes)-1]
-		t.SizeBytes += s.remote.Bytes
-		t.CopyLagBytes += s.report.due.bytes
-		t.CopyLagSegments += s.report.due.segments
-		if !s.remote.Empty() {
-			t.Segments += s.manifest.segments
+		total := &sizes[len(sizes)-1]
+		total.SizeBytes += snap.remote.Bytes
+		total.CopyLagBytes += snap.report.due.bytes
+		total.CopyLagSegments += snap.report.due.segments
+		if !snap.remote.Empty() {
+			total.Segments += snap.manifest.segments
 		}
-		if s.report.expired { // later segments may have expired too, but retention has not got that far
-			t.DeleteLagBytes += s.manifest.oldest.Bytes
-			t.DeleteLagSegments++
+		if snap.report.expired { // later segments may have expired too, but retention has not got that far
+			total.DeleteLagBytes += snap.manifest.oldest.Bytes
+			total.DeleteLagSegments++
 		}
 	}
 	return sizes

@@ -27,7 +27,7 @@ type failure struct {
 // probe tests the store, unless other requests have shown that it works, and schedules the next test.
 func (m *Manager) probe() {
 	m.mu.Lock()
-	first, before, restored := m.probeTimer == nil, m.foreign.err, m.image.Restore().NeedsSource()
+	first, foreignErr, restored := m.probeTimer == nil, m.foreign.err, m.image.Restore().NeedsSource()
 	used := m.usesStoreLocked()
 	if m.repairing == nil {
 		m.lastInventory = nil
@@ -38,13 +38,13 @@ func (m *Manager) probe() {
 		return
 	}
 
-	h, next := m.storage.Health(), probeInterval
-	idle := m.wallTime().Sub(h.LastSuccess).Abs() >= probeInterval
-	if first || restored || h.Err != nil || before != nil || idle || m.identity.verify(m.ctx, 0) != nil {
+	health, next := m.storage.Health(), probeInterval
+	idle := m.wallTime().Sub(health.LastSuccess).Abs() >= probeInterval
+	if first || restored || health.Err != nil || foreignErr != nil || idle || m.identity.verify(m.ctx, 0) != nil {
 		if err := m.check(); err != nil && m.ctx.Err() == nil {
 			next = failingProbeInterval
 			// Only the first failure of a series is logged.
-			if first || (h.Err == nil && before == nil) {
+			if first || (health.Err == nil && foreignErr == nil) {
 				m.o.Log.Error("The object store failed a test; uploads and reads of remote records will fail", "url", m.url(), "err", err)
 			}
 		}
@@ -121,7 +121,7 @@ func (m *Manager) checkOwnStore(ctx context.Context) error {
 }
 
 // Check writes, reads, lists and deletes a test object, and verifies that the store is the cluster's.
-func (m *Manager) Check(q adminapi.StorageCheckQuery) adminapi.StorageCheck {
+func (m *Manager) Check(req adminapi.StorageCheckQuery) adminapi.StorageCheck {
 	began := m.o.Sched.Now()
 	result := adminapi.StorageCheck{URL: m.url()}
 	err := m.check()
@@ -129,12 +129,12 @@ func (m *Manager) Check(q adminapi.StorageCheckQuery) adminapi.StorageCheck {
 	// Leave, Find and Remove are the steps that show whether brokers share their store.
 	switch {
 	case err != nil || m.currentImage().Restore().Lazy:
-	case q.Leave:
+	case req.Leave:
 		result.Probe, err = m.storage.LeaveProbe(m.ctx)
-	case !q.Find.IsZero():
-		err = m.storage.FindProbe(m.ctx, q.Find)
-	case !q.Remove.IsZero():
-		err = m.storage.RemoveProbe(m.ctx, q.Remove)
+	case !req.Find.IsZero():
+		err = m.storage.FindProbe(m.ctx, req.Find)
+	case !req.Remove.IsZero():
+		err = m.storage.RemoveProbe(m.ctx, req.Remove)
 	default:
 		err = m.collector.RefreshOwner(m.ctx)
 	}

@@ -76,40 +76,40 @@ func (m *Manager) claimLocked(p *partition, kind taskKind) bool {
 }
 
 // queue queues a task if claimLocked allows it.
-func (m *Manager) queue(t *task) {
+func (m *Manager) queue(task *task) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.claimLocked(t.p, t.kind) {
-		pl := m.poolOf(t.kind)
-		at := len(pl.queue)
-		if t.urgent {
-			at = sort.Search(at, func(i int) bool { return !pl.queue[i].urgent })
+	if m.claimLocked(task.p, task.kind) {
+		pool := m.poolOf(task.kind)
+		at := len(pool.queue)
+		if task.urgent {
+			at = sort.Search(at, func(i int) bool { return !pool.queue[i].urgent })
 		}
-		pl.queue = slices.Insert(pl.queue, at, t)
+		pool.queue = slices.Insert(pool.queue, at, task)
 		m.dispatchLocked()
 	}
 }
 
 // dispatchLocked starts as many queued tasks as the limits allow.
 func (m *Manager) dispatchLocked() {
-	for pl := &m.expirations; len(pl.queue) > 0 && pl.running < m.config.Expirations; {
-		m.runNextLocked(pl)
+	for pool := &m.expirations; len(pool.queue) > 0 && pool.running < m.config.Expirations; {
+		m.runNextLocked(pool)
 	}
 
 	// Searches run one at a time, and share a listing until the queue is empty.
-	if pl := &m.searches; pl.running == 0 && len(pl.queue) > 0 {
-		m.runNextLocked(pl)
-	} else if pl.running == 0 {
+	if pool := &m.searches; pool.running == 0 && len(pool.queue) > 0 {
+		m.runNextLocked(pool)
+	} else if pool.running == 0 {
 		m.inventory = nil
 	}
 
-	for pl := &m.downloads; len(pl.queue) > 0 && pl.running < maxDownloads && pl.bytes+pl.queue[0].bytes <= downloadMemory; {
-		m.runNextLocked(pl)
+	for pool := &m.downloads; len(pool.queue) > 0 && pool.running < maxDownloads && pool.bytes+pool.queue[0].bytes <= downloadMemory; {
+		m.runNextLocked(pool)
 	}
 
-	for pl := &m.uploads; len(pl.queue) > 0 && pl.running < m.config.Uploads && m.throttled == nil; {
-		bytes := pl.queue[0].bytes
-		if pl.running > 0 && pl.bytes+bytes > uploadMemory { // one upload may always run, whatever its size
+	for pool := &m.uploads; len(pool.queue) > 0 && pool.running < m.config.Uploads && m.throttled == nil; {
+		bytes := pool.queue[0].bytes
+		if pool.running > 0 && pool.bytes+bytes > uploadMemory { // one upload may always run, whatever its size
 			return
 		}
 		if delay := m.throttle.Delay(); delay > 0 {
@@ -117,7 +117,7 @@ func (m *Manager) dispatchLocked() {
 			return
 		}
 		m.throttle.Take(int(bytes))
-		m.runNextLocked(pl)
+		m.runNextLocked(pool)
 	}
 }
 
@@ -128,38 +128,38 @@ func (m *Manager) resumeUploads() {
 	m.dispatchLocked()
 }
 
-func (m *Manager) runNextLocked(pl *pool) {
-	t := pl.queue[0]
-	pl.queue[0] = nil
-	pl.queue = pl.queue[1:]
-	pl.running++
-	pl.bytes += t.bytes
+func (m *Manager) runNextLocked(pool *pool) {
+	t := pool.queue[0]
+	pool.queue[0] = nil
+	pool.queue = pool.queue[1:]
+	pool.running++
+	pool.bytes += t.bytes
 	m.startLocked(func() { m.run(t) })
 }
 
 // run runs a task. It leaves the pool before its pointer update is sent, so that many updates can share a request.
-func (m *Manager) run(t *task) {
-	var u *update
+func (m *Manager) run(task *task) {
+	var proposal *update
 	err := errConflict
-	v, ok := m.view(t.p)
-	if ok && v.exists {
-		u, err = t.run(&v)
+	view, ok := m.view(task.p)
+	if ok && view.exists {
+		proposal, err = task.run(&view)
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if now, _ := m.image.RemoteLog(t.p.key.TopicID, t.p.key.Partition); err != nil && now.StartOffset != v.remote.StartOffset {
+	if now, _ := m.image.RemoteLog(task.p.key.TopicID, task.p.key.Partition); err != nil && now.StartOffset != view.remote.StartOffset {
 		err = errConflict // the task may have read records or objects that were deleted in the meantime
 	}
 
-	pl := m.poolOf(t.kind)
-	pl.running--
-	pl.bytes -= t.bytes
-	if u != nil {
-		m.submitLocked(u, func(err error) { m.finishLocked(t.p, t.kind, err) })
+	pool := m.poolOf(task.kind)
+	pool.running--
+	pool.bytes -= task.bytes
+	if proposal != nil {
+		m.submitLocked(proposal, func(err error) { m.finishLocked(task.p, task.kind, err) })
 	} else {
-		m.finishLocked(t.p, t.kind, err)
+		m.finishLocked(task.p, task.kind, err)
 	}
 	m.dispatchLocked()
 	m.scheduleScanLocked()
@@ -167,28 +167,28 @@ func (m *Manager) run(t *task) {
 
 // finishLocked records the outcome of a task. Only the first failure of a series is logged. The caller must call
 // scheduleScanLocked, unless it is the scanner.
-func (m *Manager) finishLocked(p *partition, kind taskKind, err error) {
-	s, now := &p.tasks[kind], m.o.Sched.Now()
-	s.busy = false
+func (m *Manager) finishLocked(part *partition, kind taskKind, err error) {
+	task, now := &part.tasks[kind], m.o.Sched.Now()
+	task.busy = false
 
-	if s.planned != p.events {
-		m.requeueLocked(p) // an inspection may have found more work while the task was busy
+	if task.planned != part.events {
+		m.requeueLocked(part) // an inspection may have found more work while the task was busy
 	}
 
 	switch {
-	case errors.Is(err, errConflict) || p.removed || m.ctx.Err() != nil: // neither a success nor a failure
+	case errors.Is(err, errConflict) || part.removed || m.ctx.Err() != nil: // neither a success nor a failure
 	case err == nil:
-		if s.failures > 0 {
-			m.o.Log.Info("Tiered storage task succeeded again", "task", kind.String(), "topic", p.topic.name, "partition", p.key.Partition)
+		if task.failures > 0 {
+			m.o.Log.Info("Tiered storage task succeeded again", "task", kind.String(), "topic", part.topic.name, "partition", part.key.Partition)
 		}
-		*s = taskState{}
+		*task = taskState{}
 	default:
-		if s.failures == 0 {
-			m.o.Log.Warn("Tiered storage task failed and will be retried", "task", kind.String(), "topic", p.topic.name,
-				"partition", p.key.Partition, "err", err)
+		if task.failures == 0 {
+			m.o.Log.Warn("Tiered storage task failed and will be retried", "task", kind.String(), "topic", part.topic.name,
+				"partition", part.key.Partition, "err", err)
 		}
-		s.failures++
-		s.err, s.retryAt = err, now.Add(m.config.backoff(s.failures, m.random()))
+		task.failures++
+		task.err, task.retryAt = err, now.Add(m.config.backoff(task.failures, m.random()))
 	}
 }
 

@@ -87,25 +87,25 @@ func (m *Manager) nextBatch() []*update {
 func (m *Manager) complete(batch []*update, resp *wire.UpdateRemoteLogsResponse, failure error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for i, u := range batch {
+	for i, update := range batch {
 		err := failure
 		if err == nil {
 			err = resultError(resp.Results[i])
 		}
 
-		u.p.updating = false
+		update.p.updating = false
 		if err == nil {
 			// The image may have the update already. If not, the partition is left alone until it has.
-			u.p.replaced = u.Log.Version
-			u.p.replaced = m.stillReplacedLocked(u.p)
-			m.enqueueLocked(u.p)
-			if u.repairs {
-				u.p.clearFailures()
+			update.p.replaced = update.Log.Version
+			update.p.replaced = m.stillReplacedLocked(update.p)
+			m.enqueueLocked(update.p)
+			if update.repairs {
+				update.p.clearFailures()
 			}
 		} else {
 			err = fmt.Errorf("failed to update the manifest pointer: %w", err)
 		}
-		u.done(err)
+		update.done(err)
 	}
 
 	m.notifyLocked()
