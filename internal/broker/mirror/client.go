@@ -67,8 +67,8 @@ func (c *client) load() error {
 		return fmt.Errorf("invalid %s.properties: %w", c.name, err)
 	}
 
-	// The idle links and the advertised addresses came from the old bootstrap servers.
 	if c.file != nil && !slices.Equal(c.file.Addresses, file.Addresses) {
+		// The idle links and the advertised addresses came from the old bootstrap servers.
 		c.close()
 		c.advertised = nil
 	}
@@ -76,9 +76,9 @@ func (c *client) load() error {
 	return nil
 }
 
-// with calls f with a link to the address. If an idle link fails other than by a timeout, it calls f again with a new one, because
+// withLink calls f with a link to the address. If an idle link fails other than by a timeout, it calls f again with a new one, because
 // the source may have closed the old one in the meantime. Calls may be concurrent.
-func (c *client) with(address string, f func(*link) error) (err error) {
+func (c *client) withLink(address string, f func(*link) error) (err error) {
 	// The link leaves the map while it is in use, so that a concurrent call opens its own.
 	c.mu.Lock()
 	conn := c.links[address]
@@ -114,7 +114,7 @@ func (c *client) withAny(f func(*link) error) (failure error) {
 	}
 
 	for range addresses {
-		err := c.with(addresses[c.next%len(addresses)], f)
+		err := c.withLink(addresses[c.next%len(addresses)], f)
 		if err == nil {
 			return nil
 		}
@@ -129,17 +129,17 @@ func (c *client) withAny(f func(*link) error) (failure error) {
 // withEach calls f concurrently for the addresses, and returns the error of each. The links share an allowance.
 func (c *client) withEach(addresses []string, f func(i int, l *link) error) []error {
 	shared := c.m.newAllowance()
-	return c.m.each(len(addresses), func(i int) error {
-		return c.with(addresses[i], func(l *link) error {
-			defer l.share(l.allowance) // the argument is evaluated now, so this restores the link's own
-			l.share(shared)
+	return c.m.parallel(len(addresses), func(i int) error {
+		return c.withLink(addresses[i], func(l *link) error {
+			defer l.useAllowance(l.allowance) // the argument is evaluated now, so this restores the link's own
+			l.useAllowance(shared)
 			return f(i, l)
 		})
 	})
 }
 
-// each calls f(0) to f(n-1) concurrently, and returns the error of each.
-func (m *Manager) each(n int, f func(i int) error) []error {
+// parallel calls f(0) to f(n-1) concurrently, and returns the error of each.
+func (m *Manager) parallel(n int, f func(i int) error) []error {
 	errs := make([]error, n)
 	_ = m.o.Sched.Parallel(n, parallelCalls, func(i int) error { // no call fails, so that all are made
 		errs[i] = f(i)
@@ -148,8 +148,8 @@ func (m *Manager) each(n int, f func(i int) error) []error {
 	return errs
 }
 
-// view is one source broker's metadata, which may be stale.
-type view struct {
+// sourceMetadata is one source broker's metadata, which may be stale.
+type sourceMetadata struct {
 	clusterID string
 	addresses []string
 	topics    map[string]*sourceTopic
@@ -178,8 +178,8 @@ var (
 )
 
 // topic returns a topic, whose err is set if it is missing.
-func (v *view) topic(name string) *sourceTopic {
-	if t := v.topics[name]; t != nil {
+func (s *sourceMetadata) topic(name string) *sourceTopic {
+	if t := s.topics[name]; t != nil {
 		return t
 	}
 	return &sourceTopic{err: errNotListed}
@@ -190,8 +190,8 @@ func (s *sourceTopic) offline() bool {
 	return slices.ContainsFunc(s.partitions, func(l sourceLeader) bool { return l.address == "" })
 }
 
-// continues returns an error unless the metadata allows s to be the source of a copy.
-func (s *sourceTopic) continues(local *metadata.Topic, mirrored metadata.MirrorTopic) error {
+// checkContinues returns an error unless the metadata allows s to be the source of a copy.
+func (s *sourceTopic) checkContinues(local *metadata.Topic, mirrored metadata.MirrorTopic) error {
 	switch {
 	case s.err != nil:
 		return s.err
@@ -206,7 +206,7 @@ func (s *sourceTopic) continues(local *metadata.Topic, mirrored metadata.MirrorT
 }
 
 // metadata reloads the connection file and describes the named topics, or all if names is nil.
-func (c *client) metadata(names []string) (meta *view, _ error) {
+func (c *client) metadata(names []string) (meta *sourceMetadata, _ error) {
 	if err := c.load(); err != nil {
 		return nil, err
 	}
@@ -233,7 +233,7 @@ func addressOf(host string, port int32) string {
 }
 
 // metadata describes the named topics, or all if names is nil.
-func (l *link) metadata(names []string) (*view, error) {
+func (l *link) metadata(names []string) (*sourceMetadata, error) {
 	req := &wire.MetadataRequest{AllowAutoTopicCreation: false}
 	// A null list requests all topics, and an empty one none.
 	if names != nil {
@@ -255,9 +255,9 @@ func (l *link) metadata(names []string) (*view, error) {
 	for _, b := range resp.Brokers {
 		brokers[b.NodeId] = addressOf(b.Host, b.Port)
 	}
-	meta := &view{clusterID: l.clusterID, addresses: slices.Compact(slices.Sorted(maps.Values(brokers))), topics: map[string]*sourceTopic{}}
-	meta.bytes = l.held
+	addresses := slices.Compact(slices.Sorted(maps.Values(brokers)))
 
+	meta := &sourceMetadata{clusterID: l.clusterID, addresses: addresses, topics: map[string]*sourceTopic{}, bytes: l.held}
 	for i := range resp.Topics {
 		topic := &resp.Topics[i]
 		if topic.Name == nil || metadata.InvalidTopicNameReason(*topic.Name) != "" {
@@ -266,7 +266,7 @@ func (l *link) metadata(names []string) (*view, error) {
 		meta.topics[*topic.Name] = topicOf(topic, brokers)
 	}
 
-	l.obey(resp.ThrottleTimeMs)
+	l.waitForQuota(resp.ThrottleTimeMs)
 	return meta, nil
 }
 
@@ -314,7 +314,7 @@ func (c *client) unanimous(topic string, agrees func(*sourceTopic) bool) bool {
 }
 
 // offsets lists an offset for each partition of the named topics, in the order of the partitions. Each query has its own error.
-func (c *client) offsets(meta *view, names []string, kind offsetKind) map[string][]*offsetQuery {
+func (c *client) offsets(meta *sourceMetadata, names []string, kind offsetKind) map[string][]*offsetQuery {
 	byTopic, byLeader := map[string][]*offsetQuery{}, map[string][]*offsetQuery{}
 	for _, name := range names {
 		for number, leader := range meta.topic(name).partitions {
@@ -327,7 +327,8 @@ func (c *client) offsets(meta *view, names []string, kind offsetKind) map[string
 	}
 
 	addresses := sortedKeys(byLeader)
-	for i, err := range c.withEach(addresses, func(i int, l *link) error { return l.listOffsets(kind, byLeader[addresses[i]]) }) {
+	errs := c.withEach(addresses, func(i int, l *link) error { return l.listOffsets(kind, byLeader[addresses[i]]) })
+	for i, err := range errs {
 		for _, query := range byLeader[addresses[i]] {
 			query.err = cmp.Or(err, query.err)
 		}
@@ -377,7 +378,7 @@ func (c *client) configs(names []string) map[string]topicConfigs {
 		}
 
 		for _, name := range chunk {
-			if _, answered := result[name]; !answered || err != nil {
+			if _, found := result[name]; !found || err != nil {
 				result[name] = topicConfigs{err: cmp.Or(err, errOmitted)}
 			}
 		}
@@ -406,5 +407,5 @@ func configsOf(described *wire.DescribeConfigsResponseDescribeConfigsResult) top
 	}
 
 	overrides := cmp.Or(strings.Join(sortedKeys(config.MirroredValues(explicit)), ","), "none")
-	return topicConfigs{values, overrides, config.IsTrue(explicit["table.enable"]), err}
+	return topicConfigs{values: values, overrides: overrides, table: config.IsTrue(explicit["table.enable"]), err: err}
 }

@@ -29,10 +29,10 @@ type sourceGroup struct {
 	subscribed []string
 	hidden     bool
 	err        error
-	bytes      int // what keep has counted
+	bytes      int // what chargeGroups has counted
 }
 
-func (g *sourceGroup) shares() bool { return g.kind == "share" }
+func (g *sourceGroup) isShareGroup() bool { return g.kind == "share" }
 
 // consumed returns the topics that the group's members may be reading.
 func (g *sourceGroup) consumed() []string {
@@ -100,7 +100,7 @@ func (c *client) findGroup(name string) *sourceGroup {
 
 // readStableGroups is readGroups for the final offsets of some topics, whose names are sorted. A request for all of a group's offsets
 // omits a partition whose first offset is still pending. Naming every partition finds it, but is too expensive to do for every group.
-func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string) bool, meta *view, topics []string) {
+func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string) bool, meta *sourceMetadata, topics []string) {
 	var named []wire.OffsetFetchRequestTopic
 	for _, name := range topics {
 		if t := meta.topic(name); t.err == nil {
@@ -128,7 +128,7 @@ func (c *client) readStableGroups(groups []*sourceGroup, wanted func(name string
 
 // splitSettled separates the groups that have no pending offsets from before the call, because all transactions that were open in
 // their partition of __consumer_offsets have ended. If the principal may not describe that topic, all groups are doubtful.
-func (c *client) splitSettled(groups []*sourceGroup, meta *view) (settled, doubtful []*sourceGroup) {
+func (c *client) splitSettled(groups []*sourceGroup, meta *sourceMetadata) (settled, doubtful []*sourceGroup) {
 	list := func(kind offsetKind) []*offsetQuery {
 		return c.offsets(meta, []string{metadata.OffsetsTopic}, kind)[metadata.OffsetsTopic]
 	}
@@ -143,13 +143,17 @@ func (c *client) splitSettled(groups []*sourceGroup, meta *view) (settled, doubt
 	isOpen := func(q *offsetQuery) bool {
 		return cmp.Or(q.err, stable[q.number].err) != nil || stable[q.number].offset < q.offset
 	}
-	for waits := 0; waits < maxWaits && slices.ContainsFunc(ends, isOpen) && c.m.o.Sched.Sleep(c.m.ctx, pollInterval); waits++ {
+	for range maxWaits {
+		if !slices.ContainsFunc(ends, isOpen) || !c.m.o.Sched.Sleep(c.m.ctx, pollInterval) {
+			break
+		}
 		stable = list(lastStable)
 	}
 
 	isDoubtful := func(g *sourceGroup) bool { return isOpen(ends[shard.PartitionOf(g.name, int32(len(ends)))]) }
 	settled = slices.DeleteFunc(slices.Clone(groups), isDoubtful)
-	return settled, slices.DeleteFunc(slices.Clone(groups), func(g *sourceGroup) bool { return !isDoubtful(g) })
+	doubtful = slices.DeleteFunc(slices.Clone(groups), func(g *sourceGroup) bool { return !isDoubtful(g) })
+	return settled, doubtful
 }
 
 // readGroups reads the members of the groups, and then the offsets of those that are wanted. The offsets of a group without members
@@ -173,19 +177,19 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 	addresses := sortedKeys(byAddress)
 	errs := c.withEach(addresses, func(i int, l *link) error {
 		for chunk := range slices.Chunk(byAddress[addresses[i]], perRequest) {
-			if err := cmp.Or(l.describeGroups(chunk), l.keep(chunk)); err != nil {
+			if err := cmp.Or(l.describeGroups(chunk), l.chargeGroups(chunk)); err != nil {
 				return err
 			}
 
 			// The offsets of a hidden group are read even if it is not wanted, because consumed needs them.
 			chunk = slices.DeleteFunc(slices.Clone(chunk), func(g *sourceGroup) bool { return g.err != nil || (!wanted(g.name) && !g.hidden) })
-			consumers := slices.DeleteFunc(slices.Clone(chunk), (*sourceGroup).shares)
-			if err := cmp.Or(l.fetchOffsets(consumers, stable, named), l.keep(consumers)); err != nil {
+			consumers := slices.DeleteFunc(slices.Clone(chunk), (*sourceGroup).isShareGroup)
+			if err := cmp.Or(l.fetchOffsets(consumers, stable, named), l.chargeGroups(consumers)); err != nil {
 				return err
 			}
 
-			shares := slices.DeleteFunc(chunk, func(g *sourceGroup) bool { return !g.shares() || !stable })
-			if err := cmp.Or(l.fetchStartOffsets(shares), l.keep(shares)); err != nil {
+			shares := slices.DeleteFunc(chunk, func(g *sourceGroup) bool { return !g.isShareGroup() || !stable })
+			if err := cmp.Or(l.fetchStartOffsets(shares), l.chargeGroups(shares)); err != nil {
 				return err
 			}
 		}
@@ -199,51 +203,54 @@ func (c *client) readGroups(groups []*sourceGroup, wanted func(name string) bool
 	}
 }
 
-// keep replaces the last response in the allowance with what it has added to the groups. Groups that do not fit lose their data.
-func (l *link) keep(groups []*sourceGroup) (err error) {
+// chargeGroups replaces the last response in the allowance with what it has added to the groups. Groups that do not fit lose their data.
+func (l *link) chargeGroups(groups []*sourceGroup) (err error) {
 	l.release()
-	for _, g := range groups {
-		size := 16*(len(g.subscribed)+len(g.unstable)) + 64*len(g.offsets) // an estimate, without the strings
-		for _, topic := range g.subscribed {
+	for _, source := range groups {
+		size := 16*(len(source.subscribed)+len(source.unstable)) + 64*len(source.offsets) // an estimate, without the strings
+		for _, topic := range source.subscribed {
 			size += len(topic)
 		}
-		for i, o := range g.offsets {
+		for i, o := range source.offsets {
 			size += len(o.Metadata)
-			if i == 0 || o.Topic != g.offsets[i-1].Topic { // the offsets of one topic share its name
+			if i == 0 || o.Topic != source.offsets[i-1].Topic { // the offsets of one topic share its name
 				size += len(o.Topic)
 			}
 		}
-		if err = cmp.Or(err, l.allowance.take(size-g.bytes)); err != nil {
-			g.subscribed, g.offsets = nil, nil
-			g.unstable, g.err = nil, err
+		if err = cmp.Or(err, l.allowance.take(size-source.bytes)); err != nil {
+			source.subscribed, source.offsets, source.unstable = nil, nil, nil
+			source.err = err
 		}
-		g.bytes = size
+		source.bytes = size
 	}
 	return err
 }
 
-// awaited holds the groups that a response must cover. Each has errOmitted until the response mentions it.
-type awaited map[string]*sourceGroup
+// pendingGroups holds the groups that a response must cover. Each has errOmitted until the response mentions it.
+type pendingGroups map[string]*sourceGroup
 
-func (a awaited) add(g *sourceGroup) { a[g.name], g.err = g, errOmitted }
+func (p pendingGroups) add(g *sourceGroup) {
+	p[g.name] = g
+	g.err = errOmitted
+}
 
-// answer records the error code for a group and returns the group, or a throwaway if it was not requested.
-func (a awaited) answer(name string, code wire.ErrorCode) *sourceGroup {
-	g := cmp.Or(a[name], new(sourceGroup))
+// record sets the error code for a group and returns the group, or a throwaway if it was not requested.
+func (p pendingGroups) record(name string, code wire.ErrorCode) *sourceGroup {
+	g := cmp.Or(p[name], new(sourceGroup))
 	g.err = sourceError(code)
 	return g
 }
 
 // describeGroups reads the members of the groups and their topics, with one request for each type of group.
 func (l *link) describeGroups(groups []*sourceGroup) (err error) {
-	byKind := map[string]awaited{}
+	byKind := map[string]pendingGroups{}
 	for _, g := range groups {
 		g.err = nil
 		if g.state == "empty" { // it has no members to describe
 			continue
 		}
 		if byKind[g.kind] == nil {
-			byKind[g.kind] = awaited{}
+			byKind[g.kind] = pendingGroups{}
 		}
 		byKind[g.kind].add(g)
 	}
@@ -266,14 +273,14 @@ func (l *link) describeGroups(groups []*sourceGroup) (err error) {
 	return nil
 }
 
-func (l *link) describeClassicGroups(groups awaited) error {
+func (l *link) describeClassicGroups(groups pendingGroups) error {
 	var resp wire.DescribeGroupsResponse
 	if err := l.call(&wire.DescribeGroupsRequest{Groups: sortedKeys(groups)}, describeGroupsVersion, &resp); err != nil {
 		return err
 	}
 
 	for _, described := range resp.Groups {
-		g := groups.answer(described.GroupId, described.ErrorCode)
+		g := groups.record(described.GroupId, described.ErrorCode)
 		g.members = len(described.Members)
 		if described.ProtocolType != "consumer" { // the metadata of other protocols is not a subscription
 			continue
@@ -300,13 +307,13 @@ func (l *link) describeClassicGroups(groups awaited) error {
 	return nil
 }
 
-func (l *link) describeConsumerGroups(groups awaited) error {
+func (l *link) describeConsumerGroups(groups pendingGroups) error {
 	var resp wire.ConsumerGroupDescribeResponse
 	if err := l.call(&wire.ConsumerGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 0, &resp); err != nil {
 		return err
 	}
 	for _, described := range resp.Groups {
-		g := groups.described(described.GroupId, described.ErrorCode, len(described.Members))
+		g := groups.recordMembers(described.GroupId, described.ErrorCode, len(described.Members))
 		for _, member := range described.Members {
 			g.subscribed = append(g.subscribed, member.SubscribedTopicNames...)
 			for _, t := range slices.Concat(member.Assignment.TopicPartitions, member.TargetAssignment.TopicPartitions) {
@@ -317,13 +324,13 @@ func (l *link) describeConsumerGroups(groups awaited) error {
 	return nil
 }
 
-func (l *link) describeShareGroups(groups awaited) error {
+func (l *link) describeShareGroups(groups pendingGroups) error {
 	var resp wire.ShareGroupDescribeResponse
 	if err := l.call(&wire.ShareGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 1, &resp); err != nil {
 		return err
 	}
 	for _, described := range resp.Groups {
-		g := groups.described(described.GroupId, described.ErrorCode, len(described.Members))
+		g := groups.recordMembers(described.GroupId, described.ErrorCode, len(described.Members))
 		for _, member := range described.Members {
 			g.subscribed = append(g.subscribed, member.SubscribedTopicNames...)
 		}
@@ -331,13 +338,13 @@ func (l *link) describeShareGroups(groups awaited) error {
 	return nil
 }
 
-func (l *link) describeStreamsGroups(groups awaited) error {
+func (l *link) describeStreamsGroups(groups pendingGroups) error {
 	var resp wire.StreamsGroupDescribeResponse
 	if err := l.call(&wire.StreamsGroupDescribeRequest{GroupIds: sortedKeys(groups)}, 0, &resp); err != nil {
 		return err
 	}
 	for _, described := range resp.Groups {
-		g := groups.described(described.GroupId, described.ErrorCode, len(described.Members))
+		g := groups.recordMembers(described.GroupId, described.ErrorCode, len(described.Members))
 		if described.Topology == nil {
 			continue
 		}
@@ -351,12 +358,13 @@ func (l *link) describeStreamsGroups(groups awaited) error {
 	return nil
 }
 
-// described is like answer for the newer protocols, which hide the members if they use a topic that the principal may not describe.
-func (a awaited) described(name string, code wire.ErrorCode, members int) *sourceGroup {
-	g := a.answer(name, code)
+// recordMembers is like record for the newer protocols, which hide the members if they use a topic that the principal may not describe.
+func (p pendingGroups) recordMembers(name string, code wire.ErrorCode, members int) *sourceGroup {
+	g := p.record(name, code)
 	g.members = members
 	if code == wire.TopicAuthorizationFailed {
-		g.err, g.members, g.hidden = nil, 1, true // the number is unknown, but not 0
+		g.err, g.hidden = nil, true
+		g.members = 1 // the number is unknown, but not 0
 	}
 	return g
 }
@@ -366,17 +374,20 @@ func (l *link) fetchStartOffsets(groups []*sourceGroup) error {
 	if len(groups) == 0 || !l.serves(wire.APIKeyDescribeShareGroupOffsets, 0) {
 		return nil
 	}
-	req, pending := &wire.DescribeShareGroupOffsetsRequest{}, awaited{}
+
+	req, pending := &wire.DescribeShareGroupOffsetsRequest{}, pendingGroups{}
 	for _, g := range groups {
 		pending.add(g)
 		req.Groups = append(req.Groups, wire.DescribeShareGroupOffsetsRequestGroup{GroupId: g.name})
 	}
+
 	var resp wire.DescribeShareGroupOffsetsResponse
 	if err := l.call(req, 0, &resp); err != nil {
 		return err
 	}
+
 	for _, entry := range resp.Groups {
-		g := pending.answer(entry.GroupId, entry.ErrorCode)
+		g := pending.record(entry.GroupId, entry.ErrorCode)
 		g.offsets = nil
 		for _, t := range entry.Topics {
 			for _, p := range t.Partitions {
@@ -385,7 +396,7 @@ func (l *link) fetchStartOffsets(groups []*sourceGroup) error {
 			}
 		}
 	}
-	l.obey(resp.ThrottleTimeMs)
+	l.waitForQuota(resp.ThrottleTimeMs)
 	return nil
 }
 
@@ -394,9 +405,9 @@ func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.Off
 	if len(groups) == 0 || !l.serves(wire.APIKeyOffsetFetch, offsetFetchVersion) {
 		return l.fetchOffsetsSingly(groups, stable, named) // which sends nothing without groups
 	}
-	// The version for several groups has its own types for the same fields.
-	req, pending := &wire.OffsetFetchRequest{RequireStable: stable}, awaited{}
-	var topics []wire.OffsetFetchRequestTopics
+
+	req, pending := &wire.OffsetFetchRequest{RequireStable: stable}, pendingGroups{}
+	var topics []wire.OffsetFetchRequestTopics // the version for several groups has its own type for the same fields
 	for _, t := range named {
 		topics = append(topics, wire.OffsetFetchRequestTopics{Name: t.Name, PartitionIndexes: t.PartitionIndexes})
 	}
@@ -411,7 +422,7 @@ func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.Off
 	}
 
 	for _, entry := range resp.Groups {
-		g := pending.answer(entry.GroupId, entry.ErrorCode)
+		g := pending.record(entry.GroupId, entry.ErrorCode)
 		g.offsets = nil
 		for _, t := range entry.Topics {
 			for _, p := range t.Partitions {
@@ -419,7 +430,7 @@ func (l *link) fetchOffsets(groups []*sourceGroup, stable bool, named []wire.Off
 			}
 		}
 	}
-	l.obey(resp.ThrottleTimeMs)
+	l.waitForQuota(resp.ThrottleTimeMs)
 	return nil
 }
 
@@ -439,10 +450,10 @@ func (l *link) fetchOffsetsSingly(groups []*sourceGroup, stable bool, named []wi
 			}
 		}
 
-		if err := l.keep([]*sourceGroup{g}); err != nil {
+		if err := l.chargeGroups([]*sourceGroup{g}); err != nil {
 			return err
 		}
-		l.obey(resp.ThrottleTimeMs)
+		l.waitForQuota(resp.ThrottleTimeMs)
 	}
 	return nil
 }

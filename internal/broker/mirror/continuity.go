@@ -34,7 +34,7 @@ type comparison struct {
 
 // compare checks that the source's logs continue the copies, and sets the err of each task for which it cannot tell that they do.
 // It also sets their start and end, but changes neither the logs nor the metadata. The tasks have the same route.
-func (l *link) compare(tasks []*task) ([]comparison, error) {
+func (l *link) compare(tasks []*copyTask) ([]comparison, error) {
 	if err := l.readBounds(tasks); err != nil {
 		return nil, err
 	}
@@ -46,9 +46,11 @@ func (l *link) compare(tasks []*task) ([]comparison, error) {
 			continue
 		}
 
-		result, end := &results[i], task.local.Log().EndOffset()
+		result := &results[i]
+		end := task.local.Log().EndOffset()
 		tail, err := task.local.LastBatches(comparedBatches, comparedBytes)
-		result.hasRecords, result.first.BaseOffset = len(tail) > 0, task.start
+		result.hasRecords = len(tail) > 0
+		result.first.BaseOffset = task.start
 
 		switch {
 		case err != nil:
@@ -57,7 +59,7 @@ func (l *link) compare(tasks []*task) ([]comparison, error) {
 			task.err = fmt.Errorf("%w: it ends at offset %d, and the copy at %d", errShorter, task.end, end)
 		case task.start >= end && task.start < task.end && task.start > 0:
 			// The logs do not overlap. But the source's may start inside a batch that begins before the end of the copy.
-			cursors = append(cursors, headerAt(task, task.start, &result.first))
+			cursors = append(cursors, headerCursor(task, task.start, &result.first))
 		case len(tail) > 0:
 			cursors = append(cursors, tailCursor(task, tail, l.allowance.limit, result))
 		}
@@ -70,7 +72,7 @@ func (l *link) compare(tasks []*task) ([]comparison, error) {
 }
 
 // readBounds sets the start, end and err of each task from the source's log start offset and high watermark.
-func (l *link) readBounds(tasks []*task) error {
+func (l *link) readBounds(tasks []*copyTask) error {
 	var starts, ends []*offsetQuery
 	for _, t := range tasks {
 		q := offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch}
@@ -81,7 +83,8 @@ func (l *link) readBounds(tasks []*task) error {
 	}
 
 	for i, t := range tasks {
-		t.start, t.end, t.err = starts[i].offset, ends[i].offset, cmp.Or(starts[i].err, ends[i].err)
+		t.start, t.end = starts[i].offset, ends[i].offset
+		t.err = cmp.Or(starts[i].err, ends[i].err)
 		if t.err == nil && t.start > t.end {
 			t.err = fmt.Errorf("%w: the log starts at offset %d and ends at %d", errMalformed, t.start, t.end)
 		}
@@ -90,19 +93,19 @@ func (l *link) readBounds(tasks []*task) error {
 }
 
 // checkIDs comes last, because ListOffsets and older fetches name their topics. The coordinator fails a re-created one.
-func (l *link) checkIDs(tasks []*task) error {
+func (l *link) checkIDs(tasks []*copyTask) error {
 	names := map[string]bool{}
 	for _, t := range tasks {
 		names[t.topic] = true
 	}
 
-	v, err := l.metadata(sortedKeys(names))
+	meta, err := l.metadata(sortedKeys(names))
 	if err != nil {
 		return err
 	}
 
 	for _, t := range tasks {
-		if s := v.topic(t.topic); s.err != nil || s.id != t.sourceID {
+		if s := meta.topic(t.topic); s.err != nil || s.id != t.sourceID {
 			t.err = cmp.Or(s.err, errRecreated)
 		}
 	}
@@ -110,9 +113,9 @@ func (l *link) checkIDs(tasks []*task) error {
 }
 
 // tailCursor compares the source with the last batches of a copy, and sets result.matched. For limit, see compareBatches.
-func tailCursor(task *task, tail [][]byte, limit int64, result *comparison) *cursor {
+func tailCursor(task *copyTask, tail [][]byte, limit int64, result *comparison) *cursor {
 	first, _ := batch.ParseHeader(tail[0]) // the log has parsed it
-	cur := &cursor{task: task, at: max(first.BaseOffset, task.start), until: task.local.Log().EndOffset()}
+	cur := &cursor{copyTask: task, at: max(first.BaseOffset, task.start), until: task.local.Log().EndOffset()}
 	for _, b := range tail {
 		cur.maxBytes += int32(len(b))
 	}
@@ -159,7 +162,9 @@ func compareBatches(ours, theirs []byte, limit int64) (matched bool, _ error) {
 	switch {
 	case errOurs != nil || errTheirs != nil:
 		return false, cmp.Or(errOurs, errTheirs)
-	case local.LastOffset() < source.BaseOffset || source.LastOffset() < local.BaseOffset || local.Count == 0 || source.Count == 0:
+	case local.LastOffset() < source.BaseOffset || source.LastOffset() < local.BaseOffset:
+		return false, nil // they do not overlap
+	case local.Count == 0 || source.Count == 0:
 		return false, nil
 	case local.BaseOffset == source.BaseOffset && bytes.Equal(ours[magicAt:], theirs[magicAt:]): // ignores the leader epoch
 		return true, nil
@@ -188,7 +193,8 @@ func compareBatches(ours, theirs []byte, limit int64) (matched bool, _ error) {
 		case !sameRecord(&x, &y):
 			return false, diverged(x.Offset)
 		default:
-			matched, more = true, ourRecords.Next() && theirRecords.Next()
+			matched = true
+			more = ourRecords.Next() && theirRecords.Next()
 		}
 	}
 	return matched, cmp.Or(ourRecords.Err(), theirRecords.Err())
@@ -202,7 +208,7 @@ func sameRecord(x, y *batch.Record) bool {
 }
 
 // check runs the continuity check, and acts on its outcome. It sets the err of each task that cannot continue.
-func (f *fetcher) check(tasks []*task) error {
+func (f *fetcher) check(tasks []*copyTask) error {
 	began := f.m.o.Sched.Now()
 	results, err := f.link.compare(tasks)
 	if err != nil {
@@ -210,24 +216,29 @@ func (f *fetcher) check(tasks []*task) error {
 	}
 	f.link.release()
 
-	for i, t := range tasks {
-		if t.err == nil {
-			t.err = f.conclude(t, &results[i])
+	for i, task := range tasks {
+		if task.err == nil {
+			task.err = f.conclude(task, &results[i])
 		}
-		if t.err == nil {
-			t.continuous, t.answered = true, f.m.o.Sched.Now()
-			f.update(t, func(p *progress) { p.checked, p.last = began, reading{began, t.fetchedStart, t.end} })
+		if task.err == nil {
+			task.continuous, task.respondedAt = true, f.m.o.Sched.Now()
+			f.update(task, func(p *partitionProgress) {
+				p.checked = began
+				p.last = reading{at: began, start: task.fetchedStart, end: task.end}
+			})
 		}
 	}
 	return nil
 }
 
 // conclude returns an error unless a task may continue after a comparison. It may restart the copy or mark its topic as unverified.
-func (f *fetcher) conclude(task *task, compared *comparison) error {
+func (f *fetcher) conclude(task *copyTask, compared *comparison) error {
 	end := task.local.Log().EndOffset()
 	// A task that is still continuous needs no record to compare, because its connection and epoch prove that the log is the same.
 	unproven := compared.hasRecords && !compared.matched && !task.continuous
-	switch restart := min(task.start, compared.first.BaseOffset); {
+	restart := min(task.start, compared.first.BaseOffset)
+
+	switch {
 	case task.local.Log().LossAccepted():
 		return fatal("brolga log accept-loss has given up records of the copy, which the source may still have")
 	case unproven && task.sourceID.IsZero():
@@ -237,19 +248,18 @@ func (f *fetcher) conclude(task *task, compared *comparison) error {
 	case restart > end:
 		return f.restart(task, end, restart)
 	case unproven:
-		return f.unverify(task, "the source no longer had the last records of the copy, so they could not be compared")
+		return f.markUnverified(task, "the source no longer had the last records of the copy, so they could not be compared")
 	}
 	return nil
 }
 
 // restart discards a copy that ends below the source's log start. It first has the source confirm that with a fetch, so that no
 // single malformed response deletes records.
-func (f *fetcher) restart(task *task, end, offset int64) error {
-	if err := f.link.scan([]*cursor{headerAt(task, end, new(batch.Header))}); err != nil {
+func (f *fetcher) restart(task *copyTask, end, offset int64) error {
+	if err := f.link.scan([]*cursor{headerCursor(task, end, new(batch.Header))}); err != nil {
 		return err
 	}
 	if !errors.Is(task.err, wire.OffsetOutOfRange) {
-
 		return cmp.Or(task.err, fmt.Errorf("%w: it has records below its log start offset", errMalformed))
 	}
 
@@ -261,8 +271,8 @@ func (f *fetcher) restart(task *task, end, offset int64) error {
 	return errReassign // the restart begins a new leader epoch
 }
 
-// unverify marks the task's topic as unverified, and waits until this broker has the change.
-func (f *fetcher) unverify(t *task, reason string) error {
+// markUnverified marks the task's topic as unverified, and waits until this broker has the change.
+func (f *fetcher) markUnverified(t *copyTask, reason string) error {
 	cause := fmt.Sprintf("partition %d: %s", t.number, reason)
-	return f.m.applied(f.m.o.Controller.ReportProblem(controller.MirrorProblem{MirrorLeader: t.leader(), Cause: cause, Unverified: true}))
+	return f.m.awaitApplied(f.m.o.Controller.ReportProblem(controller.MirrorProblem{MirrorLeader: t.leader(), Cause: cause, Unverified: true}))
 }

@@ -61,7 +61,7 @@ type coordinator struct {
 
 	// The remaining fields belong to run.
 	client *client
-	// discovered, observed and polled are when discover, observe and settle last began. inventoryDue is when the configs of groups are
+	// discovered, observed and polled are when discover, observe and storePending last began. inventoryDue is when the configs of groups are
 	// next read.
 	discovered, observed, polled, inventoryDue time.Time
 	// latest is the last snapshot read, and pending the one that waits for the copy. Both may be nil.
@@ -87,13 +87,15 @@ func (c *coordinator) run() {
 	c.m.loop(c.ctx, c.step)
 }
 
-// note calls change with Manager.mu held.
-func (c *coordinator) note(change func(*Findings)) { c.m.locked(func() { change(&c.findings) }) }
+// withFindings calls change with Manager.mu held.
+func (c *coordinator) withFindings(change func(*Findings)) {
+	c.m.locked(func() { change(&c.findings) })
+}
 
 // current returns the latest image and the mirror in it, unless this coordinator has been replaced.
 func (c *coordinator) current() (*metadata.Image, *metadata.Mirror, error) {
 	image := c.m.image.Load()
-	def := c.in(image)
+	def := c.definitionIn(image)
 	if def == nil || def.Version != c.version.Load() || c.ctx.Err() != nil {
 		return nil, nil, errDeposed
 	}
@@ -102,14 +104,14 @@ func (c *coordinator) current() (*metadata.Image, *metadata.Mirror, error) {
 
 // step claims the mirror, and from then on observes the source and stores the pending snapshot at intervals. See Manager.loop.
 func (c *coordinator) step(image *metadata.Image) time.Duration {
-	def, interval := c.in(image), c.m.o.Config.OffsetsInterval
+	def, interval := c.definitionIn(image), c.m.o.Config.OffsetsInterval
 	switch {
 	case def == nil:
 		return untilChanged
 	case def.Version != c.version.Load():
 		// The new version fences the previous coordinator at the controller and the group coordinators.
 		version, err := c.m.o.Controller.Claim(c.name)
-		if c.m.applied(version, err) == nil { // otherwise, the next step tries again
+		if c.m.awaitApplied(version, err) == nil { // otherwise, the next step tries again
 			c.version.Store(version)
 			c.pending = nil // it has the stamp of the old version
 		}
@@ -122,21 +124,21 @@ func (c *coordinator) step(image *metadata.Image) time.Duration {
 	if c.m.o.Sched.Since(c.observed) >= min(interval, c.m.o.Config.DiscoveryInterval) {
 		c.observed = c.m.o.Sched.Now()
 		text := textOf(c.observe())
-		c.note(func(f *Findings) { f.Error, f.Observed = text, text == "" })
+		c.withFindings(func(f *Findings) { f.Error, f.Observed = text, text == "" })
 	}
 
 	poll := min(interval/4, time.Second)
 	if c.pending != nil && c.m.o.Sched.Since(c.polled) >= poll {
 		c.polled = c.m.o.Sched.Now()
-		c.settle()
+		c.storePending()
 	}
 	return poll
 }
 
-// progress records a report in the metadata.
-func (c *coordinator) progress(p controller.MirrorProgress) error {
+// recordProgress records a report in the metadata.
+func (c *coordinator) recordProgress(p controller.MirrorProgress) error {
 	p.Mirror, p.Version = c.name, c.version.Load()
-	return c.m.applied(c.m.o.Controller.Progress(p))
+	return c.m.awaitApplied(c.m.o.Controller.Progress(p))
 }
 
 // observe reads the state of the source, brings the mirror's topics and the findings up to date with it, and takes a snapshot.
@@ -145,8 +147,8 @@ func (c *coordinator) observe() error {
 	meta, unreachable := c.client.metadata(nil)
 	image, def, err := c.current()
 	if err == nil && def.Unreachable != (unreachable != nil) {
-		c.note(func(f *Findings) { f.Error = textOf(unreachable) })
-		err = c.progress(controller.MirrorProgress{Unreachable: new(unreachable != nil)})
+		c.withFindings(func(f *Findings) { f.Error = textOf(unreachable) })
+		err = c.recordProgress(controller.MirrorProgress{Unreachable: new(unreachable != nil)})
 	}
 	if err := cmp.Or(unreachable, err); err != nil {
 		return err
@@ -161,7 +163,8 @@ func (c *coordinator) observe() error {
 	}
 
 	// A new topic or partition is created at once, because the snapshot would otherwise wait for it.
-	if c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval || len(c.client.uncreated(c.m.image.Load(), def, meta)) > 0 {
+	discoveryDue := c.m.o.Sched.Since(c.discovered) >= c.m.o.Config.DiscoveryInterval
+	if discoveryDue || len(c.client.uncreated(c.m.image.Load(), def, meta)) > 0 {
 		c.discovered = c.m.o.Sched.Now()
 		unsynced, err := c.discover(c.client, meta, nil)
 		if err != nil {
@@ -171,25 +174,25 @@ func (c *coordinator) observe() error {
 		for _, i := range slices.DeleteFunc(unsynced, isConflict) {
 			reasons[i.Topic] = i.Reason
 		}
-		c.note(func(f *Findings) { f.Unsynced = reasons })
+		c.withFindings(func(f *Findings) { f.Unsynced = reasons })
 	}
 
 	uncreated := c.client.uncreated(c.m.image.Load(), def, meta)
-	c.note(func(f *Findings) { f.Uncreated = uncreated })
+	c.withFindings(func(f *Findings) { f.Uncreated = uncreated })
 	if err := c.recordOmitted(meta); err != nil {
 		return err
 	}
 
 	growth := c.client.growth(image, meta)
-	c.note(func(f *Findings) { f.Growth = growth })
+	c.withFindings(func(f *Findings) { f.Growth = growth })
 
-	snap, err := c.read(c.client, meta, scope{})
+	snap, err := c.takeSnapshot(c.client, meta, snapshotScope{})
 	if err != nil {
 		return err
 	}
 
 	activity := slices.Concat(snap.consumers(), snap.growthSince(c.latest), snap.unreplicatedSince(c.latest))
-	c.note(func(f *Findings) { f.Activity, f.Waiting = activity, snap.newGroups(f) })
+	c.withFindings(func(f *Findings) { f.Activity, f.Waiting = activity, snap.newGroups(f) })
 
 	// The pending snapshot stays while it can be reached. A copy that always lags would never catch up with the latest one.
 	c.latest = snap
@@ -201,27 +204,30 @@ func (c *coordinator) observe() error {
 	return cmp.Or(c.copySchemaIDs(c.client), c.recordInventory(def, meta, snap))
 }
 
-// settle stores the pending snapshot if the copy has reached it.
-func (c *coordinator) settle() {
-	snap, reports := c.pending, c.m.gather(PeerRequest{Mirror: c.name})
-	def := c.in(reports.image)
+// storePending stores the pending snapshot if the copy has reached it.
+func (c *coordinator) storePending() {
+	snap := c.pending
+	reports := c.m.gather(PeerRequest{Mirror: c.name})
+	def := c.definitionIn(reports.image)
 	if def == nil || def.Paused {
 		c.pending = nil
-		c.note(func(f *Findings) { f.OffsetObstacles = nil })
+		c.withFindings(func(f *Findings) { f.OffsetObstacles = nil })
 		return
 	}
 
 	reached, obstacles := snap.reached(def, reports)
 	if len(obstacles) > 0 {
-		if c.m.o.Sched.Since(snap.ended) >= c.m.o.Config.OffsetsInterval || snap.flawed(reports.image, def) { // every snapshot waits for a moment
-			c.note(func(f *Findings) { f.OffsetObstacles = obstacles })
+		// Every snapshot waits for a moment, which is not worth reporting.
+		overdue := c.m.o.Sched.Since(snap.ended) >= c.m.o.Config.OffsetsInterval
+		if overdue || snap.lacksAwaitedTopic(reports.image, def) {
+			c.withFindings(func(f *Findings) { f.OffsetObstacles = obstacles })
 		}
 		return
 	}
 
 	c.pending = nil
 	if len(reached) == 0 { // nothing is being mirrored, so the stored offsets do not get any newer
-		c.note(func(f *Findings) { f.OffsetObstacles, f.SkippedGroups = nil, nil })
+		c.withFindings(func(f *Findings) { f.OffsetObstacles, f.SkippedGroups = nil, nil })
 		return
 	}
 
@@ -234,7 +240,7 @@ func (c *coordinator) settle() {
 		}
 	}
 
-	c.note(func(f *Findings) {
+	c.withFindings(func(f *Findings) {
 		f.OffsetObstacles = result.failed
 		if len(result.failed) == 0 {
 			f.SnapshotMs, f.Groups, f.SkippedGroups = snap.beganMs, result.stored, result.skipped
@@ -257,12 +263,13 @@ func (c *coordinator) recordSnapshot(snap *snapshot, topics map[string]*metadata
 
 	for _, name := range sortedKeys(topics) {
 		mirrored, _ := image.MirrorTopic(topics[name].ID)
-		// An incomplete copy is reported even without new log starts, because the snapshot completes it.
-		starts, changed := snap.topics[name].starts, mirrored.IncompleteAt != 0
+		starts := snap.topics[name].starts
 		if mirrored.Unverified != "" { // the source may have lost its files, which makes this the last copy
 			starts = nil
 		}
 
+		// An incomplete copy is reported even without new log starts, because the snapshot may complete it.
+		changed := mirrored.IncompleteAt != 0
 		for number, start := range starts {
 			state, _ := image.MirrorPartition(mirrored.ID, int32(number))
 			changed = changed || start > state.LogStart
@@ -276,12 +283,12 @@ func (c *coordinator) recordSnapshot(snap *snapshot, topics map[string]*metadata
 	if update.SnapshotMs == 0 && len(update.Topics) == 0 {
 		return nil
 	}
-	return c.progress(update)
+	return c.recordProgress(update)
 }
 
 // recordCopied persists, for later leaders, up to when the source's records have been copied. It does not wait for a snapshot, so
 // that one topic's obstacle cannot fail the compacted ones.
-func (c *coordinator) recordCopied(reports *reports) error {
+func (c *coordinator) recordCopied(reports *leaderReports) error {
 	var update controller.MirrorProgress
 	for topic, mirrored := range reports.image.MirrorTopics(c.name) {
 		// Only a compacted topic can miss tombstones, so the others are recorded less often.
@@ -292,7 +299,8 @@ func (c *coordinator) recordCopied(reports *reports) error {
 
 		// Without a report for each partition, copiedMs is unchanged, so highWatermarks is not called.
 		copiedMs := reports.copiedMs(topic, &mirrored)
-		if mirrored.State == metadata.Mirroring && copiedMs-mirrored.CopiedMs > min(interval.Milliseconds(), mirrored.DeleteRetentionMs/10) {
+		due := copiedMs-mirrored.CopiedMs > min(interval.Milliseconds(), mirrored.DeleteRetentionMs/10)
+		if mirrored.State == metadata.Mirroring && due {
 			update.Topics = append(update.Topics,
 				controller.MirrorTopicProgress{TopicID: topic.ID, CopiedMs: copiedMs, CopiedOffsets: reports.highWatermarks(topic)})
 		}
@@ -301,11 +309,11 @@ func (c *coordinator) recordCopied(reports *reports) error {
 	if len(update.Topics) == 0 {
 		return nil
 	}
-	return c.progress(update)
+	return c.recordProgress(update)
 }
 
 // highWatermarks requires a report for each partition of the topic.
-func (r *reports) highWatermarks(t *metadata.Topic) (offsets []int64) {
+func (r *leaderReports) highWatermarks(t *metadata.Topic) (offsets []int64) {
 	for number := range t.Partitions() {
 		offsets = append(offsets, r.partitions[partitionID{t.ID, number}].HighWatermark)
 	}
@@ -313,7 +321,7 @@ func (r *reports) highWatermarks(t *metadata.Topic) (offsets []int64) {
 }
 
 // copiedMs returns a time at which the source had no record of a topic that is now missing here.
-func (r *reports) copiedMs(topic *metadata.Topic, mirrored *metadata.MirrorTopic) int64 {
+func (r *leaderReports) copiedMs(topic *metadata.Topic, mirrored *metadata.MirrorTopic) int64 {
 	var age time.Duration
 	for number := range topic.Partitions() {
 		report := r.partitions[partitionID{topic.ID, number}]
@@ -322,21 +330,23 @@ func (r *reports) copiedMs(topic *metadata.Topic, mirrored *metadata.MirrorTopic
 		}
 		age = max(age, report.CaughtUpAge)
 	}
-	return max(mirrored.CopiedMs, r.askedMs-age.Milliseconds())
+	return max(mirrored.CopiedMs, r.requestedMs-age.Milliseconds())
 }
 
 // growth returns the value for Findings.Growth. It finds producers that were left behind by a promotion, or that have gone back.
-func (c *client) growth(image *metadata.Image, meta *view) map[string]int64 {
+func (c *client) growth(image *metadata.Image, meta *sourceMetadata) map[string]int64 {
 	var names []string
 	for t, mirrored := range image.MirrorTopics(c.name) {
 		source := meta.topic(t.Name)
-		if mirrored.State == metadata.MirrorStopped && !mirrored.Failover &&
-			source.err == nil && source.id == mirrored.SourceID && c.topics.matches(t.Name) {
+		promoted := mirrored.State == metadata.MirrorStopped && !mirrored.Failover
+		sameSource := source.err == nil && source.id == mirrored.SourceID
+		if promoted && sameSource && c.topics.matches(t.Name) {
 			names = append(names, t.Name)
 		}
 	}
 
-	ends, growth := c.offsets(meta, names, logEnd), map[string]int64{}
+	ends := c.offsets(meta, names, logEnd)
+	growth := map[string]int64{}
 	for _, name := range names {
 		var grown int64
 		for _, end := range ends[name] {
@@ -367,13 +377,13 @@ func (c *client) growth(image *metadata.Image, meta *view) map[string]int64 {
 // hasOnlyMarkers reports whether every offset of the source from start up to end is known to hold a transaction marker. A producer that
 // stops between adding a partition to its transaction and writing to it causes such a marker, possibly long after a promotion.
 func (c *client) hasOnlyMarkers(source *sourceTopic, partition partitionName, start, end int64) bool {
-	t := &task{partitionName: partition, sourceID: source.id, source: source.partitions[partition.number]}
-	markers := &cursor{task: t, at: start, until: end, maxBytes: 4 << 10}
+	task := &copyTask{partitionName: partition, sourceID: source.id, source: source.partitions[partition.number]}
+	markers := &cursor{copyTask: task, at: start, until: end, maxBytes: 4 << 10}
 	var found int64
 	markers.visit = func(batches [][]byte) error {
 		for _, raw := range batches {
 			if h, err := batch.ParseHeader(raw); err != nil || !h.IsControl() {
-				markers.at = end
+				markers.at = end // ends the scan
 				return err
 			}
 			found++
@@ -381,14 +391,14 @@ func (c *client) hasOnlyMarkers(source *sourceTopic, partition partitionName, st
 		return nil
 	}
 
-	err := c.with(t.source.address, func(l *link) error { return l.scan([]*cursor{markers}) })
+	err := c.withLink(task.source.address, func(l *link) error { return l.scan([]*cursor{markers}) })
 	return err == nil && found == end-start
 }
 
 // copySchemaIDs reserves the IDs that a brolga source has assigned, including those whose schemas are not copied yet.
 func (c *coordinator) copySchemaIDs(source *client) error {
 	image := c.m.image.Load()
-	if _, mt := localTopic(image, metadata.SchemasTopic); mt.Mirror != c.name || !mt.State.Copy() {
+	if _, mirrored := localTopic(image, metadata.SchemasTopic); mirrored.Mirror != c.name || !mirrored.State.Copy() {
 		return nil
 	}
 
@@ -411,7 +421,7 @@ func (c *coordinator) copySchemaIDs(source *client) error {
 	if len(ids.Contexts) == 0 {
 		return nil
 	}
-	return c.progress(controller.MirrorProgress{SchemaIDs: ids.Contexts})
+	return c.recordProgress(controller.MirrorProgress{SchemaIDs: ids.Contexts})
 }
 
 // newGroups returns the groups with offsets in the snapshot that have been neither stored nor skipped.

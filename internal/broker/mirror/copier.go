@@ -23,13 +23,13 @@ type copier struct {
 	cancel    context.CancelFunc
 	client    *client
 	throttle  *throttle
-	allowance *allowance      // shared by the fetchers
-	refreshed time.Time       // when the running tasks were last reviewed
-	image     *metadata.Image // the image that led was derived from
-	led       []*progress     // the partitions that this broker leads, of topics that are being mirrored
+	allowance *allowance           // shared by the fetchers
+	refreshed time.Time            // when the running tasks were last reviewed
+	image     *metadata.Image      // the image that led was derived from
+	led       []*partitionProgress // the partitions that this broker leads, of topics that are being mirrored
 
 	// Guarded by Manager.mu.
-	partitions map[partitionID]*progress // all that it leads, including those of paused, failed and stopped topics
+	partitions map[partitionID]*partitionProgress // all that it leads, including those of paused, failed and stopped topics
 	fetchers   map[route]*fetcher
 }
 
@@ -45,11 +45,11 @@ type route struct {
 	hasID, exempt bool
 }
 
-// progress is a leader's knowledge of a source partition. It outlasts the copy, so that a failover can report the last lag. It is
+// partitionProgress is a leader's knowledge of a source partition. It outlasts the copy, so that a failover can report the last lag. It is
 // guarded by Manager.mu.
-type progress struct {
+type partitionProgress struct {
 	id      partitionID
-	task    *task // nil while no fetcher has the partition
+	task    *copyTask // nil while no fetcher has the partition
 	err     error
 	retryAt time.Time
 	backoff sched.Backoff
@@ -71,15 +71,16 @@ type reading struct {
 	start, end int64
 }
 
-// maxReadings limits progress.ahead.
+// maxReadings limits partitionProgress.ahead.
 const maxReadings = 32
 
 // observe records a reading. committed is the local high watermark.
-func (p *progress) observe(latest reading, committed int64) {
+func (p *partitionProgress) observe(latest reading, committed int64) {
 	if !p.last.at.IsZero() && latest.end > p.last.end {
 		p.grown = latest.at
 	}
-	p.last, p.err = latest, nil
+	p.last = latest
+	p.err = nil
 	p.backoff.Reset()
 
 	switch n := len(p.ahead); {
@@ -100,18 +101,18 @@ func (p *progress) observe(latest reading, committed int64) {
 }
 
 // advance drops the readings that the local high watermark has reached.
-func (p *progress) advance(committed int64) {
+func (p *partitionProgress) advance(committed int64) {
 	for len(p.ahead) > 0 && p.ahead[0].end <= committed {
 		p.caughtUp = p.ahead[0].at
 		p.ahead = slices.Delete(p.ahead, 0, 1)
 	}
 }
 
-// task is the copying of a partition in one local leader epoch and one source leader epoch, over one connection. Any error ends it,
+// copyTask is the copying of a partition in one local leader epoch and one source leader epoch, over one connection. Any error ends it,
 // and every task begins with a continuity check.
-type task struct {
+type copyTask struct {
 	partitionName
-	progress *progress
+	progress *partitionProgress
 	local    *replica.Partition
 	epoch    int32 // the local leader epoch
 	sourceID wire.UUID
@@ -129,11 +130,11 @@ type task struct {
 	start, end int64
 	// fetchedStart is the log start offset in the last fetch response.
 	fetchedStart int64
-	answered     time.Time // when the source last responded for the partition
+	respondedAt  time.Time // when the source last responded for the partition
 	stalls       int       // responses since the last usable one that had no complete batch or were out of range
 }
 
-func (t *task) leader() controller.MirrorLeader {
+func (t *copyTask) leader() controller.MirrorLeader {
 	return controller.MirrorLeader{TopicID: t.local.TopicID(), Partition: t.number, LeaderEpoch: t.epoch}
 }
 
@@ -152,7 +153,7 @@ func (c *copier) run() {
 
 // step starts the tasks that are missing, and reviews the running ones once per discovery interval. See Manager.loop.
 func (c *copier) step(image *metadata.Image) time.Duration {
-	def := c.in(image)
+	def := c.definitionIn(image)
 	if def == nil {
 		return untilChanged
 	}
@@ -173,10 +174,11 @@ func (c *copier) step(image *metadata.Image) time.Duration {
 		c.refreshed = now
 	}
 
-	var due []*progress
+	var due []*partitionProgress
 	c.m.locked(func() {
 		for _, p := range c.led {
-			if (p.task == nil && !now.Before(p.retryAt)) || (p.task != nil && review) {
+			running := p.task != nil
+			if (running && review) || (!running && !now.Before(p.retryAt)) {
 				due = append(due, p)
 			}
 		}
@@ -193,8 +195,12 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 	c.m.mu.Lock()
 	defer c.m.mu.Unlock()
 
-	known, total := c.partitions, 0
-	c.image, c.led, c.partitions = image, nil, map[partitionID]*progress{}
+	known := c.partitions
+	c.image = image
+	c.led = nil
+	c.partitions = map[partitionID]*partitionProgress{}
+
+	total := 0 // the partitions that are being mirrored, on all brokers
 	for topic, mirrored := range image.MirrorTopics(c.name) {
 		if mirrored.State == metadata.Mirroring {
 			total += topic.PartitionCount()
@@ -206,19 +212,19 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 			}
 
 			id := partitionID{topic.ID, number}
-			partition := known[id]
-			if partition == nil {
-				partition = &progress{id: id, backoff: sched.Backoff{Min: pollInterval / 2, Max: 2 * time.Second}}
+			progress := known[id]
+			if progress == nil {
+				progress = &partitionProgress{id: id, backoff: sched.Backoff{Min: pollInterval / 2, Max: 2 * time.Second}}
 			}
-			if partition.epoch != state.LeaderEpoch { // the epoch fences the old task, and the log may have been truncated
-				*partition = progress{id: id, backoff: partition.backoff, last: partition.last, epoch: state.LeaderEpoch}
+			if progress.epoch != state.LeaderEpoch { // the epoch fences the old task, and the log may have been truncated
+				*progress = partitionProgress{id: id, backoff: progress.backoff, last: progress.last, epoch: state.LeaderEpoch}
 			}
 
-			c.partitions[id] = partition
+			c.partitions[id] = progress
 			if mirrored.State == metadata.Mirroring {
-				c.led = append(c.led, partition)
-			} else if partition.task != nil {
-				partition.task.canceled.Store(true)
+				c.led = append(c.led, progress)
+			} else if progress.task != nil {
+				progress.task.canceled.Store(true)
 			}
 		}
 	}
@@ -228,10 +234,10 @@ func (c *copier) apply(image *metadata.Image, def *metadata.Mirror) {
 }
 
 // assign starts a task for each of the partitions that has none, and cancels those that are outdated.
-func (c *copier) assign(image *metadata.Image, due []*progress) {
+func (c *copier) assign(image *metadata.Image, due []*partitionProgress) {
 	var names []string
-	for _, partition := range due {
-		names = append(names, image.TopicByID(partition.id.topic).Name)
+	for _, progress := range due {
+		names = append(names, image.TopicByID(progress.id.topic).Name)
 	}
 	names = slices.Compact(names) // the partitions of a topic are adjacent
 
@@ -243,40 +249,41 @@ func (c *copier) assign(image *metadata.Image, due []*progress) {
 	c.client.next++ // do not depend on one broker's metadata
 
 	var start []*fetcher
-	for _, partition := range due {
-		topic := image.TopicByID(partition.id.topic)
+	for _, progress := range due {
+		topic := image.TopicByID(progress.id.topic)
 		mirrored, _ := image.MirrorTopic(topic.ID)
 		permitted := c.client.topics.matches(topic.Name)
 
 		// A task is built even for a partition that has one, to find out whether that is outdated.
-		var task *task
+		var task *copyTask
 		err := failure
 		if err == nil && !permitted {
 			err = errForbidden
 		}
 		if err == nil {
-			err = cmp.Or(meta.topic(topic.Name).continues(topic, mirrored), configs[topic.Name].err)
+			err = cmp.Or(meta.topic(topic.Name).checkContinues(topic, mirrored), configs[topic.Name].err)
 		}
 		if err == nil {
-			task, err = c.m.newTask(image, partition, meta.topic(topic.Name), configs[topic.Name].values)
+			task, err = c.m.newTask(image, progress, meta.topic(topic.Name), configs[topic.Name].values)
 		}
 
 		c.m.locked(func() {
 			switch {
-			case partition.task != nil:
+			case progress.task != nil:
 				// Other errors leave a running task alone, because its own connection may still work.
-				if !permitted || errors.Is(err, errRecreated) || (err == nil && task.source.epoch > partition.task.source.epoch) {
-					partition.task.canceled.Store(true)
+				newLeader := err == nil && task.source.epoch > progress.task.source.epoch
+				if !permitted || errors.Is(err, errRecreated) || newLeader {
+					progress.task.canceled.Store(true)
 				}
 			case err != nil:
-				c.retryLater(partition, err)
+				c.retryLater(progress, err)
 			default:
 				r := task.route()
 				if c.fetchers[r] == nil {
 					c.fetchers[r] = &fetcher{m: c.m, copier: c, route: r, client: c.m.newClient(c.identity)}
 					start = append(start, c.fetchers[r])
 				}
-				partition.task = task
+				progress.task = task
 				c.fetchers[r].added = append(c.fetchers[r].added, task)
 			}
 		})
@@ -288,24 +295,26 @@ func (c *copier) assign(image *metadata.Image, due []*progress) {
 	}
 }
 
-func (t *task) route() route {
+func (t *copyTask) route() route {
 	return route{address: t.source.address, hasID: !t.sourceID.IsZero(), exempt: t.topic == metadata.SchemasTopic}
 }
 
 // newTask prepares the copying of a partition that this broker leads. It requires that the source has the partition.
-func (m *Manager) newTask(image *metadata.Image, partition *progress, source *sourceTopic, configs map[string]string) (*task, error) {
-	local, epoch, err := m.leading(image, partition.id)
+func (m *Manager) newTask(
+	image *metadata.Image, progress *partitionProgress, source *sourceTopic, configs map[string]string,
+) (*copyTask, error) {
+	local, epoch, err := m.leading(image, progress.id)
 	if err != nil {
 		return nil, err
 	}
 
-	leader := source.partitions[partition.id.number]
+	leader := source.partitions[progress.id.number]
 	if leader.address == "" {
 		return nil, errNoLeader
 	}
 
-	return &task{
-		partitionName: partitionName{local.Topic(), partition.id.number}, progress: partition, local: local, epoch: epoch,
+	return &copyTask{
+		partitionName: partitionName{local.Topic(), progress.id.number}, progress: progress, local: local, epoch: epoch,
 		sourceID: source.id, source: leader, configs: configs, began: m.o.Sched.Now(),
 	}, nil
 }
@@ -328,7 +337,7 @@ func (m *Manager) leading(image *metadata.Image, id partitionID) (*replica.Parti
 var errReassign = errors.New("the partition must be assigned again")
 
 // retryLater records why a partition has no task. The caller holds Manager.mu.
-func (c *copier) retryLater(p *progress, err error) {
+func (c *copier) retryLater(p *partitionProgress, err error) {
 	p.task, p.checked = nil, time.Time{}
 	p.retryAt = c.m.o.Sched.Now().Add(p.backoff.Next())
 	if !errors.Is(err, errSessionEnded) && !superseded(err) {

@@ -44,8 +44,8 @@ func (c *client) settingsWith(settings metadata.MirrorSettings, req *adminapi.Mi
 	if req.Configs != nil {
 		settings.Configs = req.Configs
 	}
-	settings.ReplicationFactor, settings.Throttle =
-		*cmp.Or(req.ReplicationFactor, &settings.ReplicationFactor), *cmp.Or(req.Throttle, &settings.Throttle)
+	settings.ReplicationFactor = *cmp.Or(req.ReplicationFactor, &settings.ReplicationFactor)
+	settings.Throttle = *cmp.Or(req.Throttle, &settings.Throttle)
 	settings.PermittedTopics = c.file.Topics
 
 	if len(settings.Topics) == 0 {
@@ -68,8 +68,8 @@ func (c *client) settingsWith(settings metadata.MirrorSettings, req *adminapi.Mi
 }
 
 // preview lists the source topics that valid settings select, and warns of conflicts, table configs and filters that match nothing.
-func (c *client) preview(image *metadata.Image, meta *view, def *controller.MirrorDefinition) result {
-	res := result{SourceClusterID: meta.clusterID}
+func (c *client) preview(image *metadata.Image, meta *sourceMetadata, def *controller.MirrorDefinition) commandResult {
+	result := commandResult{SourceClusterID: meta.clusterID}
 
 	include, _ := newFilter(def.Settings.Topics)
 	exclude, _ := newFilter(def.Settings.ExcludeTopics)
@@ -77,26 +77,27 @@ func (c *client) preview(image *metadata.Image, meta *view, def *controller.Mirr
 		switch t, mirrored := localTopic(image, name); {
 		case !include.matches(name) || exclude.matches(name):
 		case t != nil && mirrored.Mirror != c.name && !def.Reverse:
-			res.Warnings = append(res.Warnings, issue{Topic: name, Reason: nameConflict})
+			result.Warnings = append(result.Warnings, issue{Topic: name, Reason: nameConflict})
 		default:
-			res.Topics = append(res.Topics, name)
+			result.Topics = append(result.Topics, name)
 		}
 	}
 
-	configs := c.configs(res.Topics)
-	for _, name := range res.Topics {
+	configs := c.configs(result.Topics)
+	for _, name := range result.Topics {
 		if configs[name].table {
-			res.Warnings = append(res.Warnings, topicIssue(name, "its table.* configs are not copied, so this cluster does not write its table"))
+			result.Warnings = append(result.Warnings,
+				topicIssue(name, "its table.* configs are not copied, so this cluster does not write its table"))
 		}
 	}
 
 	groups, _ := c.listGroups(meta.addresses, nil) // after a failure, no filter is known to match
-	res.Warnings = append(res.Warnings, c.unmatched(&def.Settings, meta, groups)...)
-	return res
+	result.Warnings = append(result.Warnings, c.unmatched(&def.Settings, meta, groups)...)
+	return result
 }
 
 // permittedTopics returns the sorted names of the source's topics that the connection file permits, except internal ones.
-func (c *client) permittedTopics(meta *view) []string {
+func (c *client) permittedTopics(meta *sourceMetadata) []string {
 	return slices.DeleteFunc(sortedKeys(meta.topics), func(name string) bool {
 		return meta.topics[name].internal || metadata.InternalTopic(name) || !c.topics.matches(name)
 	})
@@ -104,12 +105,13 @@ func (c *client) permittedTopics(meta *view) []string {
 
 // unmatched returns an issue for each filter of the settings or the connection file that matches nothing. It has the filter in place of
 // a name, which hides it from those who may not describe that name.
-func (c *client) unmatched(settings *metadata.MirrorSettings, meta *view, groups []*sourceGroup) (issues []issue) {
+func (c *client) unmatched(settings *metadata.MirrorSettings, meta *sourceMetadata, groups []*sourceGroup) (issues []issue) {
 	reason := "this filter matches nothing in the source that " + c.name + ".properties permits and its principal may describe"
 	topics := c.permittedTopics(meta)
 
 	for _, expr := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(settings.Topics, settings.ExcludeTopics, c.file.Topics)))) {
-		if f, _ := newFilter([]string{expr}); expr != "" && !slices.ContainsFunc(topics, f.matches) {
+		f, _ := newFilter([]string{expr})
+		if expr != "" && !slices.ContainsFunc(topics, f.matches) {
 			issues = append(issues, issue{Topic: expr, Reason: reason})
 		}
 	}
@@ -132,40 +134,40 @@ func unusable(broker int32, err error) error {
 // define validates a definition, and stores it unless the request is a dry run or lacks a confirmation. call is the controller's
 // operation. For exposure, see Create.
 func (m *Manager) define(
-	req *adminapi.DefineMirror, def controller.MirrorDefinition, exposure []string, res *result,
+	req *adminapi.DefineMirror, def controller.MirrorDefinition, exposure []string, result *commandResult,
 	call func(controller.MirrorDefinition) (int64, error),
 ) error {
 	switch {
 	case req.Confirmed:
 	case req.DryRun:
 		for _, reason := range exposure {
-			res.Warnings = append(res.Warnings, issue{Reason: reason})
+			result.Warnings = append(result.Warnings, issue{Reason: reason})
 		}
 	default:
-		res.Confirm = exposure
+		result.Confirm = exposure
 	}
 
-	res.Done = len(res.Confirm) == 0
-	def.ValidateOnly = req.DryRun || !res.Done
-	return m.published(call(def))
+	result.Done = len(result.Confirm) == 0
+	def.ValidateOnly = req.DryRun || !result.Done
+	return m.awaitPublished(call(def))
 }
 
 // Create implements adminapi.MirrorCreateOperation. exposure lists the reasons why copies could be read without a new ACL.
 func (m *Manager) Create(ctx context.Context, req adminapi.DefineMirror, exposure []string) (adminapi.MirrorResult, error) {
-	res, meta, err := m.create(&req, exposure)
-	if err != nil || !res.Done || req.DryRun {
-		return res, err
+	result, meta, err := m.create(&req, exposure)
+	if err != nil || !result.Done || req.DryRun {
+		return result, err
 	}
-	return m.operate(ctx, req.Name, req.TimeoutMs, func(op *operation) (result, error) {
+	return m.operate(ctx, req.Name, req.TimeoutMs, func(op *operation) (commandResult, error) {
 		if err := op.source.load(); err != nil {
-			return res, unusable(m.o.BrokerID, err)
+			return result, unusable(m.o.BrokerID, err)
 		}
 
 		if req.Reverse {
-			if res.Obstacles, err = op.reverse(res.Topics); err != nil {
-				return res, err
+			if result.Obstacles, err = op.reverse(result.Topics); err != nil {
+				return result, err
 			}
-			res.Done, res.Partial = len(res.Obstacles) == 0, len(res.Obstacles) > 0
+			result.Done, result.Partial = len(result.Obstacles) == 0, len(result.Obstacles) > 0
 		}
 
 		// The coordinator would do the same, but this way the topics exist when the command returns.
@@ -173,24 +175,24 @@ func (m *Manager) Create(ctx context.Context, req adminapi.DefineMirror, exposur
 		if err != nil {
 			unsynced = failedTo("create the topics, which will be retried", err)
 		}
-		res.Warnings = append(res.Warnings, slices.DeleteFunc(unsynced, isConflict)...)
-		return res, m.published(m.image.Load().EndOffset(), nil)
+		result.Warnings = append(result.Warnings, slices.DeleteFunc(unsynced, isConflict)...)
+		return result, m.awaitPublished(m.image.Load().EndOffset(), nil)
 	})
 }
 
 // create checks the source and defines the mirror. It also returns the source's metadata, from which Create creates the topics.
-func (m *Manager) create(req *adminapi.DefineMirror, exposure []string) (res result, _ *view, _ error) {
+func (m *Manager) create(req *adminapi.DefineMirror, exposure []string) (result commandResult, _ *sourceMetadata, _ error) {
 	image := m.image.Load()
 	if !m.coordinates(image) {
-		return res, nil, errDeposed
+		return result, nil, errDeposed
 	}
 	if !image.HasOwnFormats() {
-		return res, nil, wire.Errorf(wire.UnsupportedVersion, "%s", metadata.OwnFormatsRequired("mirroring"))
+		return result, nil, wire.Errorf(wire.UnsupportedVersion, "%s", metadata.OwnFormatsRequired("mirroring"))
 	}
 
 	release, err := m.admit()
 	if err != nil {
-		return res, nil, err
+		return result, nil, err
 	}
 	defer release()
 
@@ -198,39 +200,39 @@ func (m *Manager) create(req *adminapi.DefineMirror, exposure []string) (res res
 	defer source.close()
 	meta, err := source.metadata(nil)
 	if err != nil {
-		return res, nil, unusable(m.o.BrokerID, err)
+		return result, nil, unusable(m.o.BrokerID, err)
 	}
 
 	def := controller.MirrorDefinition{Name: req.Name, SourceClusterID: meta.clusterID, Reverse: req.Reverse}
 	if def.Settings, err = source.settingsWith(def.Settings, &req.Settings); err != nil {
-		return res, nil, err
+		return result, nil, err
 	}
 
 	// Every broker reads its own connection file, and any of them may come to lead a copy.
 	for _, probed := range m.broadcast(image, PeerRequest{Mirror: req.Name, Probe: true}) {
 		if probed.err != nil {
-			return res, nil, unusable(probed.broker, probed.err)
+			return result, nil, unusable(probed.broker, probed.err)
 		}
 		if probed.SourceClusterID != meta.clusterID {
-			return res, nil, wire.Errorf(wire.InconsistentClusterId, "%s.properties leads to cluster %s on broker %d, but to %s on broker %d. "+
+			return result, nil, wire.Errorf(wire.InconsistentClusterId, "%s.properties leads to cluster %s on broker %d, but to %s on broker %d. "+
 				"Install the same file on every broker.", req.Name, meta.clusterID, m.o.BrokerID, probed.SourceClusterID, probed.broker)
 		}
 	}
 
-	res = source.preview(image, meta, &def)
+	result = source.preview(image, meta, &def)
 	if req.Reverse {
-		candidates, obstacles, err := source.reversible(image, res.Topics)
+		candidates, obstacles, err := source.reversible(image, result.Topics)
 		if err != nil {
-			return res, nil, err
+			return result, nil, err
 		}
 		if req.DryRun {
-			res.Obstacles = append(obstacles, source.previewReverse(candidates)...)
+			result.Obstacles = append(obstacles, source.previewReverse(candidates)...)
 		}
 	}
 
-	err = m.define(req, def, exposure, &res, m.o.Controller.Create)
-	res.Done = res.Done && len(res.Obstacles) == 0
-	return res, meta, err
+	err = m.define(req, def, exposure, &result, m.o.Controller.Create)
+	result.Done = result.Done && len(result.Obstacles) == 0
+	return result, meta, err
 }
 
 // Update implements adminapi.MirrorUpdateOperation. It does not need the source. For exposure, see Create.
@@ -238,45 +240,46 @@ func (m *Manager) Update(_ context.Context, req adminapi.DefineMirror, exposure 
 	image := m.image.Load()
 	def, err := findMirror(image, req.Name)
 	if err != nil {
-		return result{}, err
+		return commandResult{}, err
 	}
 	if req.Reverse || def.Ended {
-		return result{}, wire.Errorf(wire.InvalidRequest, "An update cannot reverse a mirror, or restart it after a failover. Create a new one.")
+		return commandResult{}, wire.Errorf(wire.InvalidRequest,
+			"An update cannot reverse a mirror, or restart it after a failover. Create a new one.")
 	}
 
 	release, err := m.admit()
 	if err != nil {
-		return result{}, err
+		return commandResult{}, err
 	}
 	defer release()
 
 	source := m.newClient(identityOf(def))
 	defer source.close()
 	if err := source.load(); err != nil {
-		return result{}, unusable(m.o.BrokerID, err)
+		return commandResult{}, unusable(m.o.BrokerID, err)
 	}
 
 	updated := controller.MirrorDefinition{Name: req.Name, SourceClusterID: def.SourceClusterID}
 	if updated.Settings, err = source.settingsWith(def.MirrorSettings, &req.Settings); err != nil {
-		return result{}, err
+		return commandResult{}, err
 	}
 
-	res := result{SourceClusterID: def.SourceClusterID}
+	result := commandResult{SourceClusterID: def.SourceClusterID}
 	if meta, err := source.metadata(nil); err == nil {
-		res = source.preview(image, meta, &updated)
+		result = source.preview(image, meta, &updated)
 	} else {
-		res.Warnings = failedTo("list the matching topics", err)
+		result.Warnings = failedTo("list the matching topics", err)
 	}
 
 	include, _ := newFilter(updated.Settings.Topics) // settingsWith has validated both
 	exclude, _ := newFilter(updated.Settings.ExcludeTopics)
 	for t, mirrored := range image.MirrorTopics(req.Name) {
 		if mirrored.State.Copy() && (!include.matches(t.Name) || exclude.matches(t.Name)) {
-			res.Warnings = append(res.Warnings, topicIssue(t.Name, "it remains in the mirror until you delete or promote it, because filters "+
+			result.Warnings = append(result.Warnings, topicIssue(t.Name, "it remains in the mirror until you delete or promote it, because filters "+
 				"only select new topics"))
 		}
 	}
 
-	err = m.define(&req, updated, exposure, &res, m.o.Controller.Update)
-	return res, err
+	err = m.define(&req, updated, exposure, &result, m.o.Controller.Update)
+	return result, err
 }

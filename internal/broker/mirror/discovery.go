@@ -26,7 +26,7 @@ func localTopic(image *metadata.Image, name string) (topic *metadata.Topic, mirr
 }
 
 // matching returns the sorted names of a mirror's copies, and of the source topics that it should copy. only may narrow them.
-func (c *client) matching(image *metadata.Image, def *metadata.Mirror, meta *view, only filter) (names []string) {
+func (c *client) matching(image *metadata.Image, def *metadata.Mirror, meta *sourceMetadata, only filter) (names []string) {
 	for name, s := range meta.topics {
 		if !s.internal && c.topics.matches(name) && image.MirrorWants(def, name) {
 			names = append(names, name)
@@ -44,7 +44,7 @@ func (c *client) matching(image *metadata.Image, def *metadata.Mirror, meta *vie
 }
 
 // uncreated returns the sorted names of the source topics that have partitions without a copy.
-func (c *client) uncreated(image *metadata.Image, def *metadata.Mirror, meta *view) []string {
+func (c *client) uncreated(image *metadata.Image, def *metadata.Mirror, meta *sourceMetadata) []string {
 	return slices.DeleteFunc(c.matching(image, def, meta, nil), func(name string) bool {
 		t, mirrored := localTopic(image, name)
 		return t != nil && (mirrored.Mirror != def.Name || mirrored.SourceLost || len(meta.topic(name).partitions) <= t.PartitionCount())
@@ -52,7 +52,7 @@ func (c *client) uncreated(image *metadata.Image, def *metadata.Mirror, meta *vi
 }
 
 // discover creates the selected topics, and copies their partition counts and configs. It returns those for which it could not.
-func (c *coordinator) discover(source *client, before *view, only filter) (unsynced []issue, _ error) {
+func (c *coordinator) discover(source *client, before *sourceMetadata, only filter) (unsynced []issue, _ error) {
 	image, def, err := c.current()
 	if err != nil {
 		return nil, err
@@ -91,18 +91,18 @@ func (c *coordinator) discover(source *client, before *view, only filter) (unsyn
 		}
 		if err == nil {
 			var offset int64
-			offset, err = c.syncTopic(c.describe(name, topic, configs[name]), topic, readAt)
+			offset, err = c.syncTopic(c.topicRequest(name, topic, configs[name]), topic, readAt)
 			lastOffset = max(lastOffset, offset)
 		}
 		if err != nil {
 			unsynced = append(unsynced, issue{Topic: name, Reason: textOf(err)})
 		}
 	}
-	return unsynced, c.m.applied(lastOffset, nil)
+	return unsynced, c.m.awaitApplied(lastOffset, nil)
 }
 
-// describe converts a source topic into the controller's request to create or update its copy.
-func (c *coordinator) describe(name string, source *sourceTopic, configs topicConfigs) controller.MirrorSourceTopic {
+// topicRequest converts a source topic into the controller's request to create or update its copy.
+func (c *coordinator) topicRequest(name string, source *sourceTopic, configs topicConfigs) controller.MirrorSourceTopic {
 	req := controller.MirrorSourceTopic{
 		Mirror: c.name, Version: c.version.Load(), Name: name, SourceID: source.id, Configs: configs.values, ReplicationFactor: source.replicas,
 		Overrides: configs.overrides,
@@ -122,24 +122,30 @@ func (c *coordinator) syncTopic(req controller.MirrorSourceTopic, source *source
 	}
 
 	if topic, mirrored := localTopic(image, req.Name); topic != nil {
-		same, local := mirrored.SourceID == source.id && topic.PartitionCount() == len(source.partitions),
-			image.Config(metadata.TopicResource, req.Name)
+		if err := source.checkContinues(topic, mirrored); err != nil {
+			return 0, err
+		}
+
+		same := mirrored.SourceID == source.id && topic.PartitionCount() == len(source.partitions)
+		local := image.Config(metadata.TopicResource, req.Name)
 		for key, value := range req.Configs {
 			have, set := local[key]
 			same = same && set && have == value
 		}
-
-		if err := source.continues(topic, mirrored); err != nil || (same && mirrored.Overrides == req.Overrides && !mirrored.Outdated) {
-			return 0, err
+		if same && mirrored.Overrides == req.Overrides && !mirrored.Outdated {
+			return 0, nil
 		}
+
 		// The configs could delete records, so they must not come from a topic that has been re-created.
-		if mirrored.SourceID.IsZero() && !c.confirmed(topic, readAt) {
+		if mirrored.SourceID.IsZero() && !c.awaitConfirmation(topic, readAt) {
 			return 0, errors.New("changes of the source topic are not copied until all its partitions pass the continuity check")
 		}
 	}
 
 	offset, err = c.m.o.Controller.SyncTopic(req)
-	if topic := image.TopicByName(req.Name); errors.Is(err, wire.InvalidConfig) && topic != nil && topic.PartitionCount() < len(req.Epochs) {
+	topic := image.TopicByName(req.Name)
+	addsPartitions := topic != nil && topic.PartitionCount() < len(req.Epochs)
+	if errors.Is(err, wire.InvalidConfig) && addsPartitions {
 		// A config that is invalid here must not keep new partitions from being copied.
 		partitions := req
 		partitions.Configs = maps.Clone(image.Config(metadata.TopicResource, req.Name))
@@ -150,12 +156,13 @@ func (c *coordinator) syncTopic(req controller.MirrorSourceTopic, source *source
 	return offset, err
 }
 
-// confirmed waits briefly for all leaders of a topic to read from the source. Without topic IDs, only they can identify it.
-func (c *coordinator) confirmed(topic *metadata.Topic, since time.Time) bool {
+// awaitConfirmation waits briefly for all leaders of a topic to read from the source. Without topic IDs, only they can identify it.
+func (c *coordinator) awaitConfirmation(topic *metadata.Topic, since time.Time) bool {
 	for {
-		r, all := c.m.gather(PeerRequest{Mirror: c.name, Topic: topic.Name}), true
+		reports := c.m.gather(PeerRequest{Mirror: c.name, Topic: topic.Name})
+		all := true
 		for number := range topic.Partitions() {
-			all = all && r.confirms(r.partitions[partitionID{topic.ID, number}], since)
+			all = all && reports.confirms(reports.partitions[partitionID{topic.ID, number}], since)
 		}
 		if all || c.m.o.Sched.Since(since) > 4*fetchWait || !c.m.o.Sched.Sleep(c.ctx, pollInterval) {
 			return all
@@ -164,19 +171,19 @@ func (c *coordinator) confirmed(topic *metadata.Topic, since time.Time) bool {
 }
 
 // failLostTopics fails the copies whose source topic has been deleted or re-created.
-func (c *coordinator) failLostTopics(image *metadata.Image, meta *view) {
+func (c *coordinator) failLostTopics(image *metadata.Image, meta *sourceMetadata) {
 	// The map is rebuilt on every call, so that a topic's time starts again whenever the brokers do not agree.
 	before := c.missing
 	c.missing = map[wire.UUID]time.Time{}
 
 	for topic, mirrored := range image.MirrorTopics(c.name) {
-		err := meta.topic(topic.Name).continues(topic, mirrored)
+		err := meta.topic(topic.Name).checkContinues(topic, mirrored)
 		if err == nil || !mirrored.State.Copy() || mirrored.SourceLost {
 			continue
 		}
 
 		problem := controller.MirrorProblem{MirrorLeader: controller.MirrorLeader{TopicID: topic.ID}, Version: c.version.Load(), SourceLost: true}
-		recreated := func(s *sourceTopic) bool { return errors.Is(s.continues(topic, mirrored), errRecreated) }
+		recreated := func(s *sourceTopic) bool { return errors.Is(s.checkContinues(topic, mirrored), errRecreated) }
 		deleted := func(s *sourceTopic) bool { return errors.Is(s.err, wire.UnknownTopicOrPartition) }
 		switch {
 		case errors.Is(err, errRecreated) && c.client.unanimous(topic.Name, recreated):
@@ -197,11 +204,11 @@ func (c *coordinator) failLostTopics(image *metadata.Image, meta *view) {
 
 // markUnreachableTopics suspends the retention of copies whose source is hidden or offline, although its cluster responds. A topic that
 // is deleted together with its ACLs looks like that forever.
-func (c *coordinator) markUnreachableTopics(image *metadata.Image, meta *view) error {
+func (c *coordinator) markUnreachableTopics(image *metadata.Image, meta *sourceMetadata) error {
 	var update controller.MirrorProgress
 	for t, mirrored := range image.MirrorTopics(c.name) {
 		source := meta.topic(t.Name)
-		unreachable := source.continues(t, mirrored) != nil || source.offline()
+		unreachable := source.checkContinues(t, mirrored) != nil || source.offline()
 		if mirrored.State.Copy() && mirrored.Unreachable != unreachable {
 			update.Topics = append(update.Topics, controller.MirrorTopicProgress{TopicID: t.ID, Unreachable: &unreachable})
 		}
@@ -209,5 +216,5 @@ func (c *coordinator) markUnreachableTopics(image *metadata.Image, meta *view) e
 	if len(update.Topics) == 0 {
 		return nil
 	}
-	return c.progress(update)
+	return c.recordProgress(update)
 }

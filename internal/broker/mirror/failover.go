@@ -22,7 +22,7 @@ func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (admina
 	image := m.image.Load()
 	names, only, err := selectTopics(image, &req)
 	if err != nil {
-		return result{}, err
+		return commandResult{}, err
 	}
 
 	def := image.Mirror(req.Name)
@@ -30,8 +30,8 @@ func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (admina
 	uncopied := m.gatherAfter(&req).mirrorLosses(def, only) // the coordinator forgets the problems of stopped topics
 
 	stop := controller.MirrorStop{MirrorSelection: selectionOf(&req, names), Failover: true, Defaults: m.TopicDefaults()}
-	if err := m.applied(m.o.Controller.Stop(stop)); err != nil {
-		return result{}, err
+	if err := m.awaitApplied(m.o.Controller.Stop(stop)); err != nil {
+		return commandResult{}, err
 	}
 
 	if len(req.Topics) == 0 { // discovery may have added topics before it ended
@@ -39,36 +39,36 @@ func (m *Manager) Failover(_ context.Context, req adminapi.MirrorChange) (admina
 		names = slices.Compact(slices.Sorted(slices.Values(append(names, later...))))
 	}
 
-	res := result{Topics: names, SourceClusterID: def.SourceClusterID}
+	result := commandResult{Topics: names, SourceClusterID: def.SourceClusterID}
 	if !req.DryRun {
-		res.Obstacles = m.awaitWritable(names, timeoutOf(req.TimeoutMs))
+		result.Obstacles = m.awaitWritable(names, timeoutOf(req.TimeoutMs))
 	}
 
-	res.Done, res.Partial = len(res.Obstacles) == 0, len(res.Obstacles) > 0
-	if !res.Done && m.ctx.Err() != nil {
-		return result{}, errClosed
+	result.Done, result.Partial = len(result.Obstacles) == 0, len(result.Obstacles) > 0
+	if !result.Done && m.ctx.Err() != nil {
+		return commandResult{}, errClosed
 	}
 
 	reports := m.gatherAfter(&req)
-	res.Stopped = reports.describeTopics(req.Name, only, true)
-	for i := range res.Stopped {
-		res.Warnings = append(res.Warnings, reports.recordLosses(&res.Stopped[i])...)
+	result.Stopped = reports.describeTopics(req.Name, only, true)
+	for i := range result.Stopped {
+		result.Warnings = append(result.Warnings, reports.recordLosses(&result.Stopped[i])...)
 	}
 
 	for _, name := range names { // a topic that was being reversed has left the mirror
 		switch _, mirrored := localTopic(image, name); {
 		case mirrored.State == metadata.MirrorPaused:
-			res.Warnings = append(res.Warnings, topicIssue(name, "it was paused, %s", notAwaited))
+			result.Warnings = append(result.Warnings, topicIssue(name, "it was paused, %s", notAwaited))
 		case mirrored.State == metadata.MirrorReversing:
-			res.Warnings = append(res.Warnings, topicIssue(name, "it was being reversed, so none of the source's new records were copied"))
+			result.Warnings = append(result.Warnings, topicIssue(name, "it was being reversed, so none of the source's new records were copied"))
 		case mirrored.SourceLost:
-			res.Warnings = append(res.Warnings, topicIssue(name, "its source topic was deleted or replaced, %s", notAwaited))
+			result.Warnings = append(result.Warnings, topicIssue(name, "its source topic was deleted or replaced, %s", notAwaited))
 		}
 	}
 
-	res.Warnings = slices.Concat(res.Warnings, adminapi.GrowthWarnings(res.Stopped), reports.omissionLosses(image, def, only),
+	result.Warnings = slices.Concat(result.Warnings, adminapi.GrowthWarnings(result.Stopped), reports.omissionLosses(image, def, only),
 		uncopied, inventoryOf(def).losses(image), leftovers, keptDefaults(image, names, stop.Defaults))
-	return res, nil
+	return result, nil
 }
 
 // notAwaited ends the warning about a topic for which snapshots did not wait.
@@ -78,13 +78,13 @@ const notAwaited = "so its group offsets are stale, and those of other topics ma
 // registered broker has responded, because one that is down may have a shorter retention.
 func (m *Manager) TopicDefaults() map[string]string {
 	image := m.image.Load()
-	replies := m.broadcast(image, PeerRequest{Defaults: true})
-	if len(replies) < len(slices.Collect(image.Brokers())) {
+	responses := m.broadcast(image, PeerRequest{Defaults: true})
+	if len(responses) < len(slices.Collect(image.Brokers())) {
 		return nil
 	}
 
 	defaults := m.o.TopicDefaults(image)
-	for _, r := range replies {
+	for _, r := range responses {
 		maps.DeleteFunc(defaults, func(key, value string) bool { return r.err != nil || r.Defaults[key] != value })
 	}
 	return defaults
@@ -131,7 +131,7 @@ func (m *Manager) leftoverOffsets(image *metadata.Image, def *metadata.Mirror, t
 }
 
 // gatherAfter collects reports from brokers that have applied a change, and so accept writes after a stop.
-func (m *Manager) gatherAfter(req *adminapi.MirrorChange) *reports {
+func (m *Manager) gatherAfter(req *adminapi.MirrorChange) *leaderReports {
 	return m.gather(PeerRequest{Mirror: req.Name, Topics: req.Topics, MetadataOffset: m.image.Load().EndOffset()})
 }
 
@@ -168,8 +168,9 @@ func (m *Manager) awaitWritable(names []string, timeout time.Duration) (obstacle
 }
 
 // recordLosses describes the records that the failover of a topic may lose.
-func (r *reports) recordLosses(topic *adminapi.MirrorTopic) (losses []issue) {
-	if topic.State == adminapi.MirrorReversing || (topic.State == adminapi.MirrorStopped && !topic.Failover) {
+func (r *leaderReports) recordLosses(topic *adminapi.MirrorTopic) (losses []issue) {
+	promoted := topic.State == adminapi.MirrorStopped && !topic.Failover
+	if topic.State == adminapi.MirrorReversing || promoted {
 		return nil // it has not been failed over
 	}
 
@@ -211,7 +212,7 @@ func (r *reports) recordLosses(topic *adminapi.MirrorTopic) (losses []issue) {
 }
 
 // mirrorLosses describes the topics and group offsets that a failover lacks.
-func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issue) {
+func (r *leaderReports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issue) {
 	for _, name := range sortedKeys(r.findings.Unsynced) {
 		if _, omitted := r.findings.Omitted[name]; !omitted && only.selects(name) {
 			losses = append(losses, topicIssue(name, "it could not be created or updated: %s", r.findings.Unsynced[name]))
@@ -228,10 +229,9 @@ func (r *reports) mirrorLosses(def *metadata.Mirror, only filter) (losses []issu
 		}
 	}
 
-	switch ms := max(def.SnapshotMs, r.findings.SnapshotMs); {
-	case len(def.Groups) == 0 || ms == 0:
+	if ms := max(def.SnapshotMs, r.findings.SnapshotMs); len(def.Groups) == 0 || ms == 0 {
 		losses = append(losses, issue{Reason: "group offsets are missing, so consumers start according to auto.offset.reset"})
-	default:
+	} else {
 		losses = append(losses, topicIssue("", "group offsets are up to %.0f seconds old, so consumers repeat what they have processed since",
 			math.Ceil(*r.secondsSince(ms))))
 	}

@@ -40,8 +40,9 @@ type fetchRequest struct {
 func (l *link) newFetch(hasID bool, maxBytes int32) *fetchRequest {
 	r := &fetchRequest{link: l, byID: hasID && l.serves(wire.APIKeyFetch, fetchVersion)}
 	r.SetDefaults()
-	r.MaxWaitMs, r.MinBytes = int32(fetchWait.Milliseconds()), 1
-	r.MaxBytes, r.SessionEpoch = maxBytes, noSession
+	r.MaxWaitMs = int32(fetchWait.Milliseconds())
+	r.MinBytes, r.MaxBytes = 1, maxBytes
+	r.SessionEpoch = noSession
 	r.IncludeEmptyBatches = true // see admitUnprotectedGap
 	return r
 }
@@ -53,20 +54,20 @@ func (r *fetchRequest) key(name string, id wire.UUID, number int32) fetchKey {
 	return fetchKey{name: name, number: number}
 }
 
-func (r *fetchRequest) keyOf(t *task) fetchKey { return r.key(t.topic, t.sourceID, t.number) }
+func (r *fetchRequest) keyOf(t *copyTask) fetchKey { return r.key(t.topic, t.sourceID, t.number) }
 
 // add adds a partition. It joins the last topic of the request if that is its own, and otherwise starts a new entry.
-func (r *fetchRequest) add(t *task, offset int64, maxBytes int32) {
-	if n := len(r.Topics); n == 0 || r.Topics[n-1].Topic != t.topic || r.Topics[n-1].TopicId != t.sourceID {
-		r.Topics = append(r.Topics, wire.FetchRequestFetchTopic{Topic: t.topic, TopicId: t.sourceID})
+func (r *fetchRequest) add(task *copyTask, offset int64, maxBytes int32) {
+	if n := len(r.Topics); n == 0 || r.Topics[n-1].Topic != task.topic || r.Topics[n-1].TopicId != task.sourceID {
+		r.Topics = append(r.Topics, wire.FetchRequestFetchTopic{Topic: task.topic, TopicId: task.sourceID})
 	}
-	var p wire.FetchRequestFetchPartition
+	var partition wire.FetchRequestFetchPartition
 
-	p.SetDefaults()
-	p.Partition, p.CurrentLeaderEpoch = t.number, t.source.epoch
-	p.FetchOffset, p.PartitionMaxBytes = offset, maxBytes
+	partition.SetDefaults()
+	partition.Partition, partition.CurrentLeaderEpoch = task.number, task.source.epoch
+	partition.FetchOffset, partition.PartitionMaxBytes = offset, maxBytes
 	topic := &r.Topics[len(r.Topics)-1]
-	topic.Partitions = append(topic.Partitions, p)
+	topic.Partitions = append(topic.Partitions, partition)
 }
 
 // fetchResponse is valid until the link is used again.
@@ -103,29 +104,29 @@ func (r *fetchRequest) send() (*fetchResponse, error) {
 type session struct {
 	id, epoch int32
 	// members are the tasks that the source knows, and offsets their last fetch offsets.
-	members []*task
-	offsets map[*task]int64
+	members []*copyTask
+	offsets map[*copyTask]int64
 }
 
 // reset makes the next fetch a full one, which also closes the old session.
 func (s *session) reset() { *s = session{id: s.id} } // epoch 0 with the old ID
 
 // prepare adds to a request what has changed since the last one.
-func (s *session) prepare(req *fetchRequest, tasks []*task) {
+func (s *session) prepare(req *fetchRequest, tasks []*copyTask) {
 	req.SessionId, req.SessionEpoch = s.id, s.epoch
-	offsets := make(map[*task]int64, len(tasks))
+	offsets := make(map[*copyTask]int64, len(tasks))
 
-	for _, t := range tasks {
-		offsets[t] = max(t.local.Log().EndOffset(), t.start) // the source's log may start inside the next batch
-		if old, known := s.offsets[t]; !known || old != offsets[t] {
-			req.add(t, offsets[t], partitionBytes)
+	for _, task := range tasks {
+		offsets[task] = max(task.local.Log().EndOffset(), task.start) // the source's log may start inside the next batch
+		if old, known := s.offsets[task]; !known || old != offsets[task] {
+			req.add(task, offsets[task], partitionBytes)
 		}
 	}
 
-	for _, t := range s.members {
-		if _, stays := offsets[t]; !stays {
+	for _, task := range s.members {
+		if _, stays := offsets[task]; !stays {
 			req.ForgottenTopicsData = append(req.ForgottenTopicsData,
-				wire.FetchRequestForgottenTopic{Topic: t.topic, TopicId: t.sourceID, Partitions: []int32{t.number}})
+				wire.FetchRequestForgottenTopic{Topic: task.topic, TopicId: task.sourceID, Partitions: []int32{task.number}})
 		}
 	}
 
@@ -167,7 +168,8 @@ func nextBatch(b []byte) (header batch.Header, raw []byte, err error) {
 	}
 
 	// A message in an old format is fatal only if its checksum is valid, so that a corrupt magic byte cannot fail the topic.
-	if size > magicAt && b[magicAt] < byte(batch.Magic) && crc32.ChecksumIEEE(b[magicAt:size]) == binary.BigEndian.Uint32(b[lengthEnd:]) {
+	oldFormat := size > magicAt && b[magicAt] < byte(batch.Magic)
+	if oldFormat && crc32.ChecksumIEEE(b[magicAt:size]) == binary.BigEndian.Uint32(b[lengthEnd:]) {
 		return header, nil, fatal("offset %d has the old message format v%d, which cannot be mirrored; "+
 			"exclude this topic, and copy it to an empty one with MirrorMaker", binary.BigEndian.Uint64(b), b[magicAt])
 	}
@@ -187,7 +189,7 @@ func checkCRC(h *batch.Header, raw []byte) error {
 
 // cursor reads the source's batches for the offsets from at up to until. Its errors go to the task.
 type cursor struct {
-	*task
+	*copyTask
 	at, until int64
 	maxBytes  int32
 	// visit receives the intact batches of one response.
@@ -208,7 +210,7 @@ func (l *link) scan(cursors []*cursor) error {
 
 		req := l.newFetch(!cursors[0].sourceID.IsZero(), l.m.memory.fetchBytes())
 		for _, c := range cursors {
-			req.add(c.task, c.at, c.maxBytes)
+			req.add(c.copyTask, c.at, c.maxBytes)
 		}
 		resp, err := req.send()
 		if err != nil {
@@ -218,7 +220,7 @@ func (l *link) scan(cursors []*cursor) error {
 		moved := false
 		for _, c := range cursors {
 			before := c.at
-			if data := resp.partitions[req.keyOf(c.task)]; data != nil {
+			if data := resp.partitions[req.keyOf(c.copyTask)]; data != nil {
 				c.err = c.read(data)
 			}
 			moved = moved || c.at > before || c.err != nil
@@ -231,17 +233,19 @@ func (l *link) scan(cursors []*cursor) error {
 		// If any cursor has moved, it may have used up the response, and a throttled response says nothing. Otherwise, each cursor
 		// needs a reason for being stuck.
 		for _, c := range cursors {
-			switch data := resp.partitions[req.keyOf(c.task)]; {
+			data := resp.partitions[req.keyOf(c.copyTask)]
+			empty := data != nil && len(data.Records) == 0
+			switch {
 			case moved || resp.ThrottleTimeMs > 0:
-			case data != nil && len(data.Records) == 0 && data.HighWatermark >= c.until && compacted(c.configs):
+			case empty && data.HighWatermark >= c.until && compacted(c.configs):
 				c.at = c.until // compaction has removed the rest of the log
-			case data != nil && len(data.Records) == 0 && stalls <= maxDownloadStalls: // retried
+			case empty && stalls <= maxDownloadStalls: // the next fetch tries again
 			default:
 				c.err = fmt.Errorf("%w: it has no complete batch at offset %d", errMalformed, c.at)
 			}
 		}
 
-		l.obey(resp.ThrottleTimeMs)
+		l.waitForQuota(resp.ThrottleTimeMs)
 	}
 }
 
@@ -267,7 +271,10 @@ func (c *cursor) read(data *wire.FetchResponsePartitionData) error {
 		if err := checkCRC(&header, raw); err != nil {
 			return err
 		}
-		batches, rest, c.at = append(batches, raw), rest[len(raw):], header.NextOffset()
+
+		batches = append(batches, raw)
+		rest = rest[len(raw):]
+		c.at = header.NextOffset()
 	}
 
 	if len(batches) == 0 {
@@ -276,9 +283,9 @@ func (c *cursor) read(data *wire.FetchResponsePartitionData) error {
 	return c.visit(batches)
 }
 
-// headerAt returns a cursor that stores the header of the first batch that ends after offset. Without one, h is unchanged.
-func headerAt(t *task, offset int64, h *batch.Header) *cursor {
-	return &cursor{task: t, at: offset, until: offset + 1, maxBytes: 64 << 10, visit: func(batches [][]byte) (err error) {
+// headerCursor returns a cursor that stores the header of the first batch that ends after offset. Without one, h is unchanged.
+func headerCursor(t *copyTask, offset int64, h *batch.Header) *cursor {
+	return &cursor{copyTask: t, at: offset, until: offset + 1, maxBytes: 64 << 10, visit: func(batches [][]byte) (err error) {
 		*h, err = batch.ParseHeader(batches[0])
 		return err
 	}}

@@ -18,7 +18,7 @@ const (
 	busyWait = 5 * time.Millisecond
 	// maxBlindTime is how long a topic that is fetched by name may go unfetched before it could have been re-created unnoticed.
 	maxBlindTime = 2 * time.Second
-	// maxStalls is how often in a row a task may get OFFSET_OUT_OF_RANGE. See stall for the other use.
+	// maxStalls is how often in a row a task may get OFFSET_OUT_OF_RANGE. It also adds to the limit in stall.
 	maxStalls = 3
 	// failureAdvice ends the cause of every failure.
 	failureAdvice = ". The copied records are kept, and may be the only ones left: " + failoverAdvice + "; " + recopyAdvice
@@ -29,10 +29,10 @@ type fetcher struct {
 	m      *Manager
 	copier *copier
 	route
-	added []*task // guarded by Manager.mu
+	added []*copyTask // guarded by Manager.mu
 
 	// The remaining fields belong to run.
-	tasks   []*task
+	tasks   []*copyTask
 	link    *link
 	session session
 	// client makes the requests that are needed while a response of link is in use.
@@ -51,7 +51,7 @@ func (f *fetcher) run() {
 		}
 
 		// An error of the step ends all tasks, and a task's own error only that task.
-		f.tasks = slices.DeleteFunc(f.tasks, func(t *task) bool {
+		f.tasks = slices.DeleteFunc(f.tasks, func(t *copyTask) bool {
 			t.err = cmp.Or(err, t.err)
 			if t.err != nil {
 				f.finish(t)
@@ -79,7 +79,7 @@ func (f *fetcher) takeTasks() bool {
 }
 
 // update changes the progress of a partition, unless the task has been replaced.
-func (f *fetcher) update(t *task, change func(*progress)) {
+func (f *fetcher) update(t *copyTask, change func(*partitionProgress)) {
 	f.m.mu.Lock()
 	defer f.m.mu.Unlock()
 	if t.progress.task == t {
@@ -88,7 +88,7 @@ func (f *fetcher) update(t *task, change func(*progress)) {
 }
 
 // finish returns a partition to the copier, and fails its topic if the error is permanent.
-func (f *fetcher) finish(task *task) {
+func (f *fetcher) finish(task *copyTask) {
 	stillLeads := func(s *sourceTopic) bool {
 		return s.err == nil && s.id == task.sourceID && int(task.number) < len(s.partitions) && s.partitions[task.number] == task.source
 	}
@@ -100,13 +100,13 @@ func (f *fetcher) finish(task *task) {
 		f.m.fail(task.topic, problem)
 	}
 
-	f.update(task, func(p *progress) { f.copier.retryLater(p, task.err) })
+	f.update(task, func(p *partitionProgress) { f.copier.retryLater(p, task.err) })
 }
 
 // fail makes a topic FAILED. If the controller is unavailable, the next attempt to copy it finds the problem again.
 func (m *Manager) fail(topic string, problem controller.MirrorProblem) {
 	problem.Cause += failureAdvice
-	if err := m.applied(m.o.Controller.ReportProblem(problem)); err != nil {
+	if err := m.awaitApplied(m.o.Controller.ReportProblem(problem)); err != nil {
 		m.warn("Failed to record the failure of a mirror topic", "topic", topic, "cause", problem.Cause, "err", err)
 		return
 	}
@@ -116,17 +116,17 @@ func (m *Manager) fail(topic string, problem controller.MirrorProblem) {
 // step checks or fetches the tasks that are ready. An error ends all tasks.
 func (f *fetcher) step() (err error) {
 	ready, wait := f.readyTasks()
-	delay, maxBytes := time.Duration(0), f.m.memory.fetchBytes()
+	var delay time.Duration
+	maxBytes := f.m.memory.fetchBytes()
 	if !f.exempt {
 		delay, maxBytes = f.copier.throttle.admit(maxBytes)
 	}
-
 	if len(ready) == 0 {
 		delay = wait
 	}
 	if delay > 0 {
 		f.m.o.Sched.Sleep(f.copier.ctx, min(delay, pollInterval)) // in short steps, so that canceled tasks end soon
-		return f.keepWatching(ready)
+		return f.pollEnds(ready)
 	}
 
 	if !f.link.usable() {
@@ -134,11 +134,11 @@ func (f *fetcher) step() (err error) {
 			return err
 		}
 		f.link.abandoned = f.abandoned
-		f.link.share(f.copier.allowance)
+		f.link.useAllowance(f.copier.allowance)
 		f.session.reset()
 		// A new connection may lead to another log.
-		for _, t := range f.tasks {
-			t.continuous = false
+		for _, task := range f.tasks {
+			task.continuous = false
 		}
 	}
 
@@ -146,14 +146,14 @@ func (f *fetcher) step() (err error) {
 	req.MaxWaitMs = int32(wait.Milliseconds())
 
 	// A fetch by name does not notice that its topic has been re-created, so a silence calls for another check.
-	var unchecked []*task
-	for _, t := range ready {
-		if !req.byID && f.m.o.Sched.Since(t.answered) > maxBlindTime {
-			t.continuous = t.continuous && f.hasID // the check compares the ID
-			t.recheck.Store(true)
+	var unchecked []*copyTask
+	for _, task := range ready {
+		if !req.byID && f.m.o.Sched.Since(task.respondedAt) > maxBlindTime {
+			task.continuous = task.continuous && f.hasID // the check compares the ID
+			task.recheck.Store(true)
 		}
-		if t.recheck.Swap(false) || !t.continuous {
-			unchecked = append(unchecked, t)
+		if task.recheck.Swap(false) || !task.continuous {
+			unchecked = append(unchecked, task)
 		}
 	}
 
@@ -164,77 +164,78 @@ func (f *fetcher) step() (err error) {
 		req.MaxWaitMs = 0 // failures and the lag are reported after the fetch
 	}
 
-	return f.fetch(req, slices.DeleteFunc(ready, func(t *task) bool { return t.err != nil }))
+	return f.fetch(req, slices.DeleteFunc(ready, func(task *copyTask) bool { return task.err != nil }))
 }
 
-// keepWatching reads the source's ends while the throttle delays a fetch, which keeps the lag known and the tasks continuous.
-func (f *fetcher) keepWatching(tasks []*task) error {
+// pollEnds reads the source's ends while the throttle delays a fetch, which keeps the lag known and the tasks continuous.
+func (f *fetcher) pollEnds(tasks []*copyTask) error {
 	sent := f.m.o.Sched.Now()
 	// Skip the tasks that need a check anyway, and those that the source has just responded for.
-	tasks = slices.DeleteFunc(tasks, func(t *task) bool {
-		return !t.continuous || sent.Sub(t.answered) < fetchWait || sent.Sub(t.answered) > maxBlindTime
+	tasks = slices.DeleteFunc(tasks, func(task *copyTask) bool {
+		silence := sent.Sub(task.respondedAt)
+		return !task.continuous || silence < fetchWait || silence > maxBlindTime
 	})
-
 	if len(tasks) == 0 || !f.link.usable() {
 		return nil
 	}
 
 	var ends []*offsetQuery
-	for _, t := range tasks {
-		ends = append(ends, &offsetQuery{partitionName: t.partitionName, epoch: t.source.epoch})
+	for _, task := range tasks {
+		ends = append(ends, &offsetQuery{partitionName: task.partitionName, epoch: task.source.epoch})
 	}
 	if err := f.link.listOffsets(highWatermark, ends); err != nil {
 		return err
 	}
 
-	for i, t := range tasks {
-		if ends[i].err != nil || ends[i].offset < t.end {
-			t.err = cmp.Or(ends[i].err, errReassign) // a new task checks whether the source has lost records
+	for i, task := range tasks {
+		if ends[i].err != nil || ends[i].offset < task.end {
+			task.err = cmp.Or(ends[i].err, errReassign) // a new task checks whether the source has lost records
 			continue
 		}
-		t.end = ends[i].offset
-		f.observe(t, sent)
+		task.end = ends[i].offset
+		f.observe(task, sent)
 	}
 	return nil
 }
 
 // observe records the source's response to a request that was sent at the given time.
-func (f *fetcher) observe(t *task, sent time.Time) {
-	t.answered = f.m.o.Sched.Now()
+func (f *fetcher) observe(t *copyTask, sent time.Time) {
+	t.respondedAt = f.m.o.Sched.Now()
 	committed := t.local.HighWatermark()
-	f.update(t, func(p *progress) { p.observe(reading{sent, t.fetchedStart, t.end}, committed) })
+	f.update(t, func(p *partitionProgress) { p.observe(reading{at: sent, start: t.fetchedStart, end: t.end}, committed) })
 }
 
 // abandoned reports whether none of the tasks is needed any longer.
 func (f *fetcher) abandoned() bool {
-	return !slices.ContainsFunc(f.tasks, func(t *task) bool { return !t.outdated(t.local.MirrorReady(t.epoch)) })
+	return !slices.ContainsFunc(f.tasks, func(t *copyTask) bool { return !t.outdated(t.local.MirrorReady(t.epoch)) })
 }
 
 // outdated reports whether a task must end, given the result of MirrorReady.
-func (t *task) outdated(ready error) bool {
+func (t *copyTask) outdated(ready error) bool {
 	return t.canceled.Load() || t.local.Gone() || superseded(ready)
 }
 
 // readyTasks returns the tasks whose partitions can take records, and how soon the others should be reconsidered.
-func (f *fetcher) readyTasks() (ready []*task, wait time.Duration) {
+func (f *fetcher) readyTasks() (ready []*copyTask, wait time.Duration) {
 	wait = min(fetchWait, f.m.o.Config.OffsetsInterval) // a snapshot waits for the next fetch
-	for _, t := range f.tasks {
-		switch err := t.local.MirrorReady(t.epoch); {
-		case t.outdated(err):
-			t.err, wait = errReassign, busyWait
+	for _, task := range f.tasks {
+		switch err := task.local.MirrorReady(task.epoch); {
+		case task.outdated(err):
+			task.err = errReassign
+			wait = busyWait
 		case err == nil:
-			ready = append(ready, t)
+			ready = append(ready, task)
 		case errors.Is(err, replica.ErrFollowersBehind):
 			wait = busyWait
 		default:
-			f.update(t, func(p *progress) { p.err = fmt.Errorf("fetching is paused: %w", err) })
+			f.update(task, func(p *partitionProgress) { p.err = fmt.Errorf("fetching is paused: %w", err) })
 		}
 	}
 	return ready, wait
 }
 
 // fetch sends one fetch in the session, and appends its records. A partition's error goes to its task.
-func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
+func (f *fetcher) fetch(req *fetchRequest, tasks []*copyTask) error {
 	if len(tasks) == 0 {
 		return nil
 	}
@@ -243,19 +244,18 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 	f.session.prepare(req, tasks)
 	sent := f.m.o.Sched.Now()
 	resp, err := req.send()
-
-	// The source has lost the session. The next step starts a new one, and the tasks stay continuous.
 	if !full && (errors.Is(err, wire.FetchSessionIdNotFound) || errors.Is(err, wire.InvalidFetchSessionEpoch)) {
+		// The source has lost the session. The next step starts a new one, and the tasks stay continuous.
 		f.session.reset()
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-
 	f.session.advance(resp.SessionId)
 
-	respondedAt, copied := f.m.o.Sched.Now(), 0
+	respondedAt := f.m.o.Sched.Now()
+	copied := 0
 	for _, task := range tasks {
 		switch data := resp.partitions[req.keyOf(task)]; {
 		case data == nil && resp.ThrottleTimeMs > 0: // a throttled response says nothing about the partition
@@ -293,19 +293,19 @@ func (f *fetcher) fetch(req *fetchRequest, tasks []*task) error {
 		f.m.o.Sched.Sleep(f.copier.ctx, busyWait)
 	}
 
-	f.link.obey(resp.ThrottleTimeMs)
+	f.link.waitForQuota(resp.ThrottleTimeMs)
 	return nil
 }
 
 // receive appends a partition's records, and returns their size.
-func (f *fetcher) receive(task *task, data *wire.FetchResponsePartitionData) (copied int, _ error) {
+func (f *fetcher) receive(task *copyTask, data *wire.FetchResponsePartitionData) (copied int, _ error) {
 	if data.ErrorCode != wire.None {
 		return 0, sourceError(data.ErrorCode)
 	}
 
 	start, end := task.local.Log().StartOffset(), task.local.Log().EndOffset()
-	// This is only retried. The next task's continuity check decides whether the source has lost records.
 	if data.HighWatermark < end {
+		// This is only retried. The next task's continuity check decides whether the source has lost records.
 		return 0, fmt.Errorf("the source's high watermark %d is below the end of the copy, %d", data.HighWatermark, end)
 	}
 
@@ -318,7 +318,6 @@ func (f *fetcher) receive(task *task, data *wire.FetchResponsePartitionData) (co
 	if len(data.Records) > 0 && len(dense)+len(sparse) == 0 {
 		return 0, f.stall(task)
 	}
-
 	task.stalls = 0
 
 	if len(dense) > 0 {
@@ -340,7 +339,7 @@ func (f *fetcher) receive(task *task, data *wire.FetchResponsePartitionData) (co
 
 // stall handles records that contain no usable batch. That is normal if other partitions have filled the response, until it is this
 // partition's turn to come first.
-func (f *fetcher) stall(t *task) error {
+func (f *fetcher) stall(t *copyTask) error {
 	t.stalls++
 	if t.stalls <= maxStalls+len(f.tasks) {
 		return nil

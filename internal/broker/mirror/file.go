@@ -96,7 +96,9 @@ func (f Files) parse(name string, text []byte) (*Source, error) {
 		Groups: config.SplitPatterns(props[adminapi.MirrorGroupsKey]),
 	}
 	// The list of groups may be empty, but must be present.
-	if _, listsGroups := props[adminapi.MirrorGroupsKey]; strings.Join(source.Topics, "") == "" || !listsGroups {
+	listsTopics := strings.Join(source.Topics, "") != ""
+	_, listsGroups := props[adminapi.MirrorGroupsKey]
+	if !listsTopics || !listsGroups {
 		return nil, fmt.Errorf("it must list what may be copied; to permit everything, add %s=.* and %s=.*",
 			adminapi.MirrorTopicsKey, adminapi.MirrorGroupsKey)
 	}

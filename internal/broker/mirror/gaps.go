@@ -30,7 +30,6 @@ func splitAtGap(records []byte, next, highWatermark int64) (dense, sparse []byte
 		case opensGap: // corruption must not fail the topic; the append checks the other batches
 			err = checkCRC(&header, raw)
 		}
-
 		if err != nil && size == 0 {
 			return nil, nil, err
 		}
@@ -43,13 +42,14 @@ func splitAtGap(records []byte, next, highWatermark int64) (dense, sparse []byte
 		if opensGap {
 			gap = size
 		}
-		size, next = size+len(raw), header.NextOffset()
+		size += len(raw)
+		next = header.NextOffset()
 	}
 }
 
 // admitGap returns an error unless batches with gaps may be appended. A gap may hide a tombstone or an abort marker for records that
 // earlier responses have delivered. wasEmpty is set if the log held none of those.
-func (f *fetcher) admitGap(task *task, sparse []byte, wasEmpty bool) error {
+func (f *fetcher) admitGap(task *copyTask, sparse []byte, wasEmpty bool) error {
 	end := task.local.Log().EndOffset()
 	first, _ := batch.ParseHeader(sparse) // splitAtGap has parsed it
 	if !compacted(task.configs) && first.BaseOffset > end {
@@ -67,8 +67,8 @@ func (f *fetcher) admitGap(task *task, sparse []byte, wasEmpty bool) error {
 		return nil
 	}
 
-	// The source keeps tombstones and markers for delete.retention.ms, so the gap is harmless if the copy was complete more recently
-	// than that. The stored time applies until this leader has caught up itself.
+	// The source keeps tombstones and markers for delete.retention.ms, so the copy must have been complete more recently than that.
+	// The stored time applies until this leader has caught up itself.
 	image := f.m.image.Load()
 	mirrored, _ := image.MirrorTopic(task.local.TopicID())
 	state, _ := image.MirrorPartition(mirrored.ID, task.number)
@@ -79,11 +79,10 @@ func (f *fetcher) admitGap(task *task, sparse []byte, wasEmpty bool) error {
 
 	limitMs := mirrored.DeleteRetentionMs
 	var caughtUp time.Time
-	f.update(task, func(p *progress) { caughtUp = p.caughtUp })
+	f.update(task, func(p *partitionProgress) { caughtUp = p.caughtUp })
 	if !caughtUp.IsZero() {
 		ageMs, initial = f.m.o.Sched.Since(caughtUp).Milliseconds(), false
 	}
-
 	if atStart, err := strconv.ParseInt(task.configs["delete.retention.ms"], 10, 64); err == nil && caughtUp.Before(task.began) {
 		limitMs = min(limitMs, atStart) // it may have been lowered during an outage or a pause
 	}
@@ -108,7 +107,7 @@ func (f *fetcher) admitGap(task *task, sparse []byte, wasEmpty bool) error {
 
 // admitUnprotectedGap rules out a missed abort marker, and leaves missed tombstones to brolga mirror verify. A marker outlives the
 // batches of its transaction, so it was not in the gap if the first one still exists.
-func (f *fetcher) admitUnprotectedGap(task *task, mirrored *metadata.MirrorTopic, reason string) error {
+func (f *fetcher) admitUnprotectedGap(task *copyTask, mirrored *metadata.MirrorTopic, reason string) error {
 	open, err := task.local.Log().OpenTransactions()
 	if err != nil {
 		return err
@@ -127,12 +126,12 @@ func (f *fetcher) admitUnprotectedGap(task *task, mirrored *metadata.MirrorTopic
 	if mirrored.Unverified != "" {
 		return nil
 	}
-	return f.unverify(task, reason)
+	return f.markUnverified(task, reason)
 }
 
 // header returns the header of the source's first batch that ends after offset. Its BaseOffset is -1 if there is none.
-func (c *client) header(t *task, offset int64) (batch.Header, error) {
+func (c *client) header(t *copyTask, offset int64) (batch.Header, error) {
 	h := batch.Header{BaseOffset: -1}
-	err := c.with(t.source.address, func(l *link) error { return l.scan([]*cursor{headerAt(t, offset, &h)}) })
+	err := c.withLink(t.source.address, func(l *link) error { return l.scan([]*cursor{headerCursor(t, offset, &h)}) })
 	return h, cmp.Or(err, t.err)
 }

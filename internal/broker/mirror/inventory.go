@@ -21,17 +21,21 @@ const deniedBackoff = 20
 
 // inventory is what the source has and the mirror does not copy. It is stored, because the source is gone when a failover reports it.
 //
-// Its JSON is kept in metadata.Mirror.Inventory, so the JSON names of its fields, and of those of groupConfig, must not change.
+// Its JSON is kept in metadata.Mirror.Inventory, so the tags of its fields, and of those of groupConfig, must not change.
 type inventory struct {
-	Unmatched   []issue // the filters that match nothing
-	ShareGroups []string
-	Configs     []groupConfig
+	Unmatched   []issue       `json:"Unmatched"` // the filters that match nothing
+	ShareGroups []string      `json:"ShareGroups"`
+	Configs     []groupConfig `json:"Configs"`
 	// Complete is set if the source has revealed the configs of all groups, and they fit.
-	Complete bool
+	Complete bool `json:"Complete"`
 }
 
 // groupConfig is a config that is set for a group in the source.
-type groupConfig struct{ Group, Key, Value string }
+type groupConfig struct {
+	Group string `json:"Group"`
+	Key   string `json:"Key"`
+	Value string `json:"Value"`
+}
 
 func inventoryOf(def *metadata.Mirror) (inv inventory) {
 	_ = json.Unmarshal([]byte(def.Inventory), &inv) // without one, the result is incomplete
@@ -39,14 +43,14 @@ func inventoryOf(def *metadata.Mirror) (inv inventory) {
 }
 
 // recordInventory updates the stored inventory from a snapshot. It reads the configs of groups only when they are due.
-func (c *coordinator) recordInventory(def *metadata.Mirror, meta *view, snap *snapshot) error {
+func (c *coordinator) recordInventory(def *metadata.Mirror, meta *sourceMetadata, snap *snapshot) error {
 	inv := inventoryOf(def)
 	var groups, shareGroups []string
 	for _, g := range snap.copied {
 		groups = append(groups, g.name)
 		// A source that is going down no longer lists all of its groups.
 		offline := g.unlisted && g.err != nil && !errors.Is(g.err, wire.GroupAuthorizationFailed)
-		if g.shares() || (offline && slices.Contains(inv.ShareGroups, g.name)) {
+		if g.isShareGroup() || (offline && slices.Contains(inv.ShareGroups, g.name)) {
 			shareGroups = append(shareGroups, g.name)
 		}
 	}
@@ -55,17 +59,20 @@ func (c *coordinator) recordInventory(def *metadata.Mirror, meta *view, snap *sn
 	if now := c.m.o.Sched.Now(); !now.Before(c.inventoryDue) {
 		c.inventoryDue = now.Add(c.m.o.Config.DiscoveryInterval)
 		// After a failure, the stored configs remain.
-		if c.client.withAny(func(l *link) error { return l.readGroupConfigs(groups, &inv) }) == nil && !inv.Complete {
+		err := c.client.withAny(func(l *link) error { return l.readGroupConfigs(groups, &inv) })
+		if err == nil && !inv.Complete {
 			c.inventoryDue = now.Add(deniedBackoff * c.m.o.Config.DiscoveryInterval)
 		}
 	}
 
 	// An inventory that is too large loses its configs, and then everything. Either way it counts as incomplete.
 	for _, fitting := range []inventory{inv, {Unmatched: inv.Unmatched, ShareGroups: shareGroups}, {}} {
-		if text, _ := json.Marshal(fitting); string(text) == def.Inventory {
+		text, _ := json.Marshal(fitting) // strings and booleans always marshal
+		if string(text) == def.Inventory {
 			break
-		} else if len(text) <= maxInventoryBytes {
-			return c.progress(controller.MirrorProgress{Inventory: string(text)})
+		}
+		if len(text) <= maxInventoryBytes {
+			return c.recordProgress(controller.MirrorProgress{Inventory: string(text)})
 		}
 	}
 	return nil
@@ -80,13 +87,14 @@ func (l *link) readGroupConfigs(groups []string, inv *inventory) error {
 
 	// The source logs each group that it denies, so the requests start small and end at the first error.
 	for size := 1; len(groups) > 0 && next.Complete; size = min(2*size, namesPerRequest) {
-		req, resp := wire.DescribeConfigsRequest{}, wire.DescribeConfigsResponse{}
+		var req wire.DescribeConfigsRequest
 		for _, name := range groups[:min(size, len(groups))] {
 			req.Resources = append(req.Resources,
 				wire.DescribeConfigsRequestDescribeConfigsResource{ResourceType: metadata.GroupResource, ResourceName: name})
 		}
 		groups = groups[len(req.Resources):]
 
+		var resp wire.DescribeConfigsResponse
 		if err := l.call(&req, describeConfigsVersion, &resp); err != nil {
 			return err
 		}
@@ -95,7 +103,7 @@ func (l *link) readGroupConfigs(groups []string, inv *inventory) error {
 			next.Complete = next.Complete && r.ErrorCode == wire.None
 			for _, entry := range r.Configs {
 				if config.Source(entry.ConfigSource) == config.SourceGroup && entry.Value != nil {
-					next.Configs = append(next.Configs, groupConfig{r.ResourceName, entry.Name, *entry.Value})
+					next.Configs = append(next.Configs, groupConfig{Group: r.ResourceName, Key: entry.Name, Value: *entry.Value})
 				}
 			}
 		}
@@ -113,8 +121,8 @@ func (m *Manager) sharePositions(req *PeerRequest) (issues []issue) {
 	for _, name := range inventoryOf(def).ShareGroups {
 		topics, _ := m.o.Groups.SharedTopics(name) // MirroredGroups reports a coordinator that is unavailable
 		for _, t := range topics {
-			if _, mirrored := localTopic(image, t.TopicName); mirrored.Mirror == req.Mirror && mirrored.State.Attached() &&
-				only.selects(t.TopicName) {
+			_, mirrored := localTopic(image, t.TopicName)
+			if mirrored.Mirror == req.Mirror && mirrored.State.Attached() && only.selects(t.TopicName) {
 				issues = append(issues, issue{Topic: t.TopicName, Group: name, Reason: adminapi.SharePositionLoss})
 			}
 		}

@@ -38,8 +38,8 @@ type link struct {
 	broken    bool
 	// abandoned, if not nil, reports that waiting for a quota has become pointless.
 	abandoned func() bool
-	// giveBack returns the memory of the last response, or is nil.
-	giveBack func()
+	// releaseBuffer returns the memory of the last response, or is nil.
+	releaseBuffer func()
 	// allowance is charged for the responses, and held is what the last one has taken from it, in bytes.
 	allowance *allowance
 	held      int
@@ -56,7 +56,7 @@ func (m *Manager) connect(id identity, address string, budgeted bool) (*link, er
 	l := &link{m: m, allowance: m.newAllowance()}
 	buffer := l.allocate
 	if budgeted {
-		buffer = l.buffer
+		buffer = l.takeBuffer
 	}
 	if l.conn, err = source.Connect(address, buffer, l.chargeElements); err != nil {
 		return nil, err
@@ -74,7 +74,8 @@ func (m *Manager) connect(id identity, address string, budgeted bool) (*link, er
 // identify makes the link's first request, which checks the broker's version and cluster ID.
 func (l *link) identify(id identity, address string) error {
 	var resp wire.MetadataResponse
-	switch err := l.call(&wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{}}, metadataVersion, &resp); {
+	err := l.call(&wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{}}, metadataVersion, &resp)
+	switch {
 	case errors.Is(err, peer.ErrLogin):
 		return fmt.Errorf("%w; check the credentials in %s.properties", err, id.name)
 	case err != nil:
@@ -93,14 +94,14 @@ func (l *link) identify(id identity, address string) error {
 	return nil
 }
 
-// buffer provides a response's buffer from the memory budget, and may wait for it.
-func (l *link) buffer(size int) (b []byte, err error) {
+// takeBuffer provides a response's buffer from the memory budget, and may wait for it.
+func (l *link) takeBuffer(size int) (b []byte, err error) {
 	l.release()
 	if limit := 2 * l.allowance.limit; int64(size) > limit {
 		return nil, tooLarge(limit)
 	}
 
-	b, l.giveBack, err = l.m.memory.take(l.m.ctx, size)
+	b, l.releaseBuffer, err = l.m.memory.take(l.m.ctx, size)
 	return b, err
 }
 
@@ -120,8 +121,8 @@ func (l *link) charge(n int) error {
 
 func (l *link) chargeElements(n int) error { return l.charge(n * elementBytes) }
 
-// share makes the link use another allowance.
-func (l *link) share(a *allowance) {
+// useAllowance makes the link use another allowance.
+func (l *link) useAllowance(a *allowance) {
 	l.release()
 	l.allowance = a
 }
@@ -133,9 +134,9 @@ func (l *link) release() {
 	}
 	l.allowance.used.Add(-int64(l.held))
 	l.held = 0
-	if l.giveBack != nil {
-		l.giveBack()
-		l.giveBack = nil
+	if l.releaseBuffer != nil {
+		l.releaseBuffer()
+		l.releaseBuffer = nil
 	}
 }
 
@@ -182,8 +183,8 @@ func (l *link) close() {
 // maxQuotaDelay limits the throttle time that a source can impose on a mirror.
 const maxQuotaDelay = 5 * time.Minute
 
-// obey waits for as long as the source's quota demands. If it gives up, it closes the link.
-func (l *link) obey(throttleMs int32) {
+// waitForQuota waits for as long as the source's quota demands. If it gives up, it closes the link.
+func (l *link) waitForQuota(throttleMs int32) {
 	for left := min(millis(int64(throttleMs)), maxQuotaDelay); left > 0 && l.usable(); left -= pollInterval {
 		l.release()
 		if !l.m.o.Sched.Sleep(l.m.ctx, min(left, pollInterval)) || (l.abandoned != nil && l.abandoned()) {
@@ -253,7 +254,8 @@ func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 	req := &wire.ListOffsetsRequest{ReplicaId: kind.replicaID, IsolationLevel: kind.isolation}
 	byName, index := map[partitionName]*offsetQuery{}, map[string]int{}
 	for _, query := range queries {
-		byName[query.partitionName], query.err = query, errOmitted
+		query.err = errOmitted // until the response mentions it
+		byName[query.partitionName] = query
 
 		if _, ok := index[query.topic]; !ok {
 			index[query.topic] = len(req.Topics)
@@ -282,7 +284,7 @@ func (l *link) listOffsets(kind offsetKind, queries []*offsetQuery) error {
 		}
 	}
 
-	l.obey(resp.ThrottleTimeMs)
+	l.waitForQuota(resp.ThrottleTimeMs)
 	return nil
 }
 

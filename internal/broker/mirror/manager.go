@@ -38,8 +38,10 @@ type Config struct {
 // ConfigOf returns the settings in a broker's configuration.
 func ConfigOf(c *config.Static) Config {
 	settings := Config{
-		MemoryBytes: c.Long("mirror.fetch.memory.bytes"), DiscoveryInterval: millis(c.Long("mirror.discovery.interval.ms")),
-		OffsetsInterval: millis(c.Long("mirror.offsets.interval.ms")), Quiet: millis(c.Long("mirror.promote.quiet.ms")),
+		MemoryBytes:       c.Long("mirror.fetch.memory.bytes"),
+		DiscoveryInterval: millis(c.Long("mirror.discovery.interval.ms")),
+		OffsetsInterval:   millis(c.Long("mirror.offsets.interval.ms")),
+		Quiet:             millis(c.Long("mirror.promote.quiet.ms")),
 	}
 
 	// A negative argument only reads the process's memory limit, which is MaxInt64 if there is none.
@@ -141,7 +143,7 @@ func New(opts Options) *Manager {
 func (m *Manager) Apply(image *metadata.Image, _ *metadata.Delta) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.ctx.Err() == nil { // Stop has closed the channel for good
+	if m.ctx.Err() == nil { // otherwise, Stop has closed the channel for good
 		m.image.Store(image)
 		close(m.changed)
 		m.changed = make(chan struct{})
@@ -231,8 +233,8 @@ func (m *Manager) await(timeout time.Duration, ready func(*metadata.Image) bool)
 	}
 }
 
-// applied takes the results of a call to the controller, and waits until this broker has the change.
-func (m *Manager) applied(offset int64, err error) error {
+// awaitApplied takes the results of a call to the controller, and waits until this broker has the change. An offset of 0 needs no wait.
+func (m *Manager) awaitApplied(offset int64, err error) error {
 	switch {
 	case err == nil && m.await(metadataWait, func(image *metadata.Image) bool { return image.EndOffset() >= offset }):
 		return nil
@@ -251,11 +253,11 @@ type identity struct {
 }
 
 func identityOf(def *metadata.Mirror) identity {
-	return identity{def.Name, def.SourceClusterID, def.CreatedMs}
+	return identity{name: def.Name, clusterID: def.SourceClusterID, createdMs: def.CreatedMs}
 }
 
-// in returns the mirror's definition in an image, or nil.
-func (id identity) in(image *metadata.Image) *metadata.Mirror {
+// definitionIn returns the mirror's definition in an image, or nil.
+func (id identity) definitionIn(image *metadata.Image) *metadata.Mirror {
 	if def := image.Mirror(id.name); def != nil && identityOf(def) == id {
 		return def
 	}
@@ -272,14 +274,14 @@ func (m *Manager) supervise(image *metadata.Image) time.Duration {
 	var start []func()
 	m.mu.Lock()
 	for name, c := range m.copiers {
-		if c.in(image) == nil {
+		if c.definitionIn(image) == nil {
 			c.cancel()
 			delete(m.copiers, name)
 		}
 	}
 
 	for name, c := range m.coordinators {
-		if c.in(image) == nil || !m.coordinates(image) {
+		if c.definitionIn(image) == nil || !m.coordinates(image) {
 			c.cancel()
 			delete(m.coordinators, name)
 		}
@@ -304,12 +306,12 @@ func (m *Manager) supervise(image *metadata.Image) time.Duration {
 	return untilChanged
 }
 
-// reportStops tells the controller where the stopping partitions that this broker leads have ended. It runs even without mirrors,
-// because a restore or an unclean election can repeat a stop.
+// reportStops reports to the controller where the stopping partitions that this broker leads have ended. It runs even without
+// mirrors, because a restore or an unclean election can repeat a stop.
 func (m *Manager) reportStops(*metadata.Image) time.Duration {
 	ready, pending := m.o.Replicas.MirrorStops()
 	if len(ready) > 0 {
-		if err := m.applied(m.o.Controller.ReportStops(ready)); err != nil {
+		if err := m.awaitApplied(m.o.Controller.ReportStops(ready)); err != nil {
 			m.warn("Failed to report the stop offsets of mirror partitions; retrying", "err", err)
 			return pollInterval
 		}

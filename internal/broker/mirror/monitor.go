@@ -14,8 +14,8 @@ import (
 // logging, the shares of throttles, and the time up to which topics are copied.
 type monitor struct {
 	m    *Manager
-	due  time.Time           // when the next round is
-	last map[string]*reports // by mirror, from the last round
+	due  time.Time                 // when the next round is
+	last map[string]*leaderReports // by mirror, from the last round
 	// logged holds the current errors, each of which is logged once.
 	logged map[loggedError]bool
 }
@@ -37,14 +37,14 @@ func (mon *monitor) step(image *metadata.Image) time.Duration {
 	}
 
 	before := *mon
-	mon.last, mon.logged = map[string]*reports{}, map[loggedError]bool{}
+	mon.last, mon.logged = map[string]*leaderReports{}, map[loggedError]bool{}
 	status := adminapi.MirrorStatus{Coordinator: m.o.BrokerID, MetadataOffset: image.EndOffset()}
 
 	for def := range image.Mirrors() {
 		current := m.gather(PeerRequest{Mirror: def.Name})
 		mon.last[def.Name] = current
-		described := current.describeMirror(def, nil, false)
 
+		described := current.describeMirror(def, nil, false)
 		status.Mirrors = append(status.Mirrors, described)
 		mon.logErrors(&described, before.logged)
 
@@ -79,25 +79,25 @@ func (mon *monitor) logErrors(mirror *adminapi.Mirror, before map[loggedError]bo
 }
 
 // shareThrottle moves the part of a throttle that some brokers do not use to the others.
-func (mon *monitor) shareThrottle(def *metadata.Mirror, before, now *reports) {
+func (mon *monitor) shareThrottle(def *metadata.Mirror, before, now *leaderReports) {
 	const headroom = 1.2
-	allowed := float64(def.Throttle) * now.asked.Sub(before.asked).Seconds()
+	allowed := float64(def.Throttle) * now.requestedAt.Sub(before.requestedAt).Seconds()
 
 	// A broker's demand is its recent use as a fraction of the throttle, with room to grow. If the throttle has delayed it, or its use
 	// is unknown, it could use everything.
-	demands := make([]float64, len(now.replies))
-	for i, r := range now.replies {
+	demands := make([]float64, len(now.responses))
+	for i, r := range now.responses {
 		demands[i] = 1
-		j := slices.IndexFunc(before.replies, func(old reply) bool { return old.broker == r.broker && old.err == nil })
+		j := slices.IndexFunc(before.responses, func(old brokerResponse) bool { return old.broker == r.broker && old.err == nil })
 		if j >= 0 && r.err == nil && !r.Limited {
-			demands[i] = headroom * float64(max(0, r.ThrottledBytes-before.replies[j].ThrottledBytes)) / allowed
+			demands[i] = headroom * float64(max(0, r.ThrottledBytes-before.responses[j].ThrottledBytes)) / allowed
 		}
 	}
 
 	shares := divide(demands)
-	mon.m.each(len(shares), func(i int) (err error) { // a broker that misses its share falls back to a fixed one
-		if now.replies[i].err == nil {
-			_, err = mon.m.send(now.replies[i].broker, PeerRequest{Mirror: def.Name, Share: shares[i]})
+	mon.m.parallel(len(shares), func(i int) (err error) { // a broker that misses its share falls back to a fixed one
+		if now.responses[i].err == nil {
+			_, err = mon.m.send(now.responses[i].broker, PeerRequest{Mirror: def.Name, Share: shares[i]})
 		}
 		return err
 	})

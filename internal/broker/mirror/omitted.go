@@ -13,14 +13,14 @@ import (
 	"github.com/brolga-io/brolga/internal/model/metadata"
 )
 
-// replaces reports whether the source's topic is known to be another one than that from which a topic was copied.
+// replaces reports whether the source's topic is known to be another one than that from which the copy was made.
 func (s *sourceTopic) replaces(mirrored *metadata.MirrorTopic) bool {
 	return s.err == nil && !mirrored.SourceID.IsZero() && s.id != mirrored.SourceID
 }
 
 // recordOmitted finds the matching source topics that the mirror does not have, whatever the reason. Together with the mirror's own
 // topics, they cover everything that its filters select.
-func (c *coordinator) recordOmitted(meta *view) error {
+func (c *coordinator) recordOmitted(meta *sourceMetadata) error {
 	image, def, err := c.current()
 	if err != nil || def.Ended {
 		return err
@@ -28,9 +28,13 @@ func (c *coordinator) recordOmitted(meta *view) error {
 
 	names := slices.DeleteFunc(sortedKeys(meta.topics), func(name string) bool {
 		source := meta.topics[name]
+		if source.internal || !c.client.topics.matches(name) || !def.MatchesTopic(name) {
+			return true
+		}
+
 		_, mirrored := localTopic(image, name)
-		return source.internal || !c.client.topics.matches(name) || !def.MatchesTopic(name) ||
-			(mirrored.Mirror == c.name && ((!mirrored.SourceLost && !source.replaces(&mirrored)) || mirrored.State == metadata.MirrorReversing))
+		sameSource := !mirrored.SourceLost && !source.replaces(&mirrored)
+		return mirrored.Mirror == c.name && (sameSource || mirrored.State == metadata.MirrorReversing)
 	})
 
 	// Count the offsets in each topic, so that a failover can report how much is missing.
@@ -44,23 +48,27 @@ func (c *coordinator) recordOmitted(meta *view) error {
 			omitted[name] = -1
 		}
 	}
-
-	c.note(func(f *Findings) { f.Omitted = omitted })
+	c.withFindings(func(f *Findings) { f.Omitted = omitted })
 
 	stored := append([]string{}, names[:min(len(names), metadata.MaxOmittedTopics)]...) // null would mean no change
 	if slices.Equal(stored, def.Omitted) {
 		return nil
 	}
-	return c.progress(controller.MirrorProgress{Omitted: &stored})
+	return c.recordProgress(controller.MirrorProgress{Omitted: &stored})
 }
 
 // omissions returns the value for adminapi.Mirror.Conflicts. In a reason, a semicolon precedes the remedy.
-func (r *reports) omissions(image *metadata.Image, def *metadata.Mirror, only filter) (issues []issue) {
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(append(sortedKeys(r.findings.Omitted), def.Omitted...)))) {
+func (r *leaderReports) omissions(image *metadata.Image, def *metadata.Mirror, only filter) (issues []issue) {
+	names := append(sortedKeys(r.findings.Omitted), def.Omitted...)
+	slices.Sort(names)
+
+	for _, name := range slices.Compact(names) {
 		add := func(reason string) { issues = append(issues, issue{Topic: name, Reason: reason}) }
 		local, mirrored := localTopic(image, name)
 		_, released := image.MirrorRelease(def.Name, name)
-		switch own := mirrored.Mirror == def.Name; {
+		own := mirrored.Mirror == def.Name
+
+		switch {
 		case !only.selects(name) || !def.MatchesTopic(name):
 		case own && mirrored.State.Attached() && !mirrored.SourceLost && !mirrored.Unreachable: // it has just been created
 		case def.Ended:
@@ -85,7 +93,7 @@ func (r *reports) omissions(image *metadata.Image, def *metadata.Mirror, only fi
 }
 
 // omissionLosses describes the source topics that a failover lacks. image and def are from before the failover.
-func (r *reports) omissionLosses(image *metadata.Image, def *metadata.Mirror, only filter) (losses []issue) {
+func (r *leaderReports) omissionLosses(image *metadata.Image, def *metadata.Mirror, only filter) (losses []issue) {
 	for _, i := range r.omissions(image, def, only) {
 		amount := "all records"
 		if n, known := r.findings.Omitted[i.Topic]; known && n >= 0 {
@@ -104,7 +112,7 @@ func (r *reports) omissionLosses(image *metadata.Image, def *metadata.Mirror, on
 }
 
 // readmitRecreated lets the mirror copy the new source topics whose predecessors were failed over and then deleted here.
-func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirror, meta *view) error {
+func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirror, meta *sourceMetadata) error {
 	names := slices.DeleteFunc(sortedKeys(meta.topics), func(name string) bool {
 		release, _ := image.MirrorRelease(c.name, name)
 		if !release.UntilRecreated || image.TopicByName(name) != nil || !def.MatchesTopic(name) {
@@ -120,7 +128,7 @@ func (c *coordinator) readmitRecreated(image *metadata.Image, def *metadata.Mirr
 	if len(names) == 0 {
 		return nil
 	}
-	return c.m.applied(c.m.o.Controller.Readmit(controller.MirrorSelection{Mirror: c.name, Topics: names}))
+	return c.m.awaitApplied(c.m.o.Controller.Readmit(controller.MirrorSelection{Mirror: c.name, Topics: names}))
 }
 
 // Resume implements adminapi.MirrorResumeOperation. Released topics must be named exactly, so that no pattern readmits one by accident.
@@ -135,6 +143,6 @@ func (m *Manager) Resume(_ context.Context, req adminapi.MirrorChange) (adminapi
 		return m.change(&req, m.o.Controller.Resume)
 	}
 
-	err := m.published(m.o.Controller.Readmit(selectionOf(&req, req.Topics)))
-	return result{Done: err == nil, Topics: req.Topics}, err
+	err := m.awaitPublished(m.o.Controller.Readmit(selectionOf(&req, req.Topics)))
+	return commandResult{Done: err == nil, Topics: req.Topics}, err
 }

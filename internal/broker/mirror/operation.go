@@ -55,13 +55,15 @@ func (m *Manager) admit() (release func(), _ error) {
 	}
 }
 
-type result = adminapi.MirrorResult
+type commandResult = adminapi.MirrorResult
 
 // operate runs an operation on a mirror that this broker coordinates.
-func (m *Manager) operate(ctx context.Context, name string, timeoutMs int64, run func(*operation) (result, error)) (result, error) {
+func (m *Manager) operate(
+	ctx context.Context, name string, timeoutMs int64, run func(*operation) (commandResult, error),
+) (commandResult, error) {
 	release, err := m.admit()
 	if err != nil {
-		return result{}, err
+		return commandResult{}, err
 	}
 	defer release()
 
@@ -70,10 +72,10 @@ func (m *Manager) operate(ctx context.Context, name string, timeoutMs int64, run
 	for op.coordinator = m.claimed(name); op.coordinator == nil; op.coordinator = m.claimed(name) {
 		image := m.image.Load()
 		if _, err := findMirror(image, name); err != nil {
-			return result{}, err
+			return commandResult{}, err
 		}
 		if !m.coordinates(image) || m.o.Sched.Since(op.began) > metadataWait || !m.o.Sched.Sleep(m.ctx, stopPoll) {
-			return result{}, errDeposed
+			return commandResult{}, errDeposed
 		}
 	}
 
@@ -107,10 +109,10 @@ func failedTo(action string, err error) []issue {
 // selectTopics returns the sorted names of a mirror's topics that a change selects. If an expression matches none of them, it returns
 // the names and the filter together with the error.
 func selectTopics(image *metadata.Image, req *adminapi.MirrorChange) (names []string, only filter, err error) {
-	if _, err = findMirror(image, req.Name); err == nil {
-		only, err = newFilter(req.Topics)
+	if _, err = findMirror(image, req.Name); err != nil {
+		return nil, nil, err
 	}
-	if err != nil {
+	if only, err = newFilter(req.Topics); err != nil {
 		return nil, nil, err
 	}
 
@@ -137,23 +139,24 @@ func selectionOf(req *adminapi.MirrorChange, names []string) controller.MirrorSe
 	return controller.MirrorSelection{Mirror: req.Name, Topics: names, ValidateOnly: req.DryRun}
 }
 
-// published is like applied, but also gives the other brokers time to apply the change, so that the operator's next request sees it.
-func (m *Manager) published(offset int64, err error) error {
-	if err = m.applied(offset, err); err == nil {
+// awaitPublished is like awaitApplied, but also gives the other brokers time to apply the change, so that the operator's next
+// request sees it.
+func (m *Manager) awaitPublished(offset int64, err error) error {
+	if err = m.awaitApplied(offset, err); err == nil {
 		m.broadcast(m.image.Load(), PeerRequest{MetadataOffset: offset})
 	}
 	return err
 }
 
 // change applies a controller operation to the selected topics. The result lists those of them that were copies before it.
-func (m *Manager) change(req *adminapi.MirrorChange, call func(controller.MirrorSelection) (int64, error)) (result, error) {
+func (m *Manager) change(req *adminapi.MirrorChange, call func(controller.MirrorSelection) (int64, error)) (commandResult, error) {
 	image := m.image.Load()
 	names, _, err := selectTopics(image, req)
 	if err == nil {
-		err = m.published(call(selectionOf(req, names)))
+		err = m.awaitPublished(call(selectionOf(req, names)))
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !image.MirrorState(name).Copy() })
-	return result{Done: err == nil, Topics: names}, err
+	return commandResult{Done: err == nil, Topics: names}, err
 }
 
 // Pause implements adminapi.MirrorPauseOperation.
@@ -164,17 +167,17 @@ func (m *Manager) Pause(_ context.Context, req adminapi.MirrorChange) (adminapi.
 // Delete implements adminapi.MirrorDeleteOperation.
 func (m *Manager) Delete(_ context.Context, req adminapi.MirrorChange) (adminapi.MirrorResult, error) {
 	if len(req.Topics) > 0 {
-		return result{}, wire.Errorf(wire.InvalidRequest, "Only a whole mirror can be deleted. Omit the topics.")
+		return commandResult{}, wire.Errorf(wire.InvalidRequest, "Only a whole mirror can be deleted. Omit the topics.")
 	}
 	warnings := adminapi.GrowthWarnings(m.gatherAfter(&req).describeTopics(req.Name, nil, false)) // nothing reports this afterwards
-	res, err := m.change(&req, m.o.Controller.Delete)
-	res.Warnings = append(res.Warnings, warnings...)
-	return res, err
+	result, err := m.change(&req, m.o.Controller.Delete)
+	result.Warnings = append(result.Warnings, warnings...)
+	return result, err
 }
 
 // Verified implements adminapi.MirrorVerifiedOperation.
 func (m *Manager) Verified(_ context.Context, req adminapi.VerifiedMirror) (adminapi.MirrorResult, error) {
 	selection := controller.MirrorSelection{Mirror: req.Name, Topics: req.Topics}
-	err := m.published(m.o.Controller.Verified(controller.MirrorVerification{MirrorSelection: selection, StartedAt: req.StartedAt}))
-	return result{Done: err == nil, Topics: req.Topics}, err
+	err := m.awaitPublished(m.o.Controller.Verified(controller.MirrorVerification{MirrorSelection: selection, StartedAt: req.StartedAt}))
+	return commandResult{Done: err == nil, Topics: req.Topics}, err
 }

@@ -95,7 +95,7 @@ type PartitionReport struct {
 
 // Serve handles a request from a broker of this cluster.
 func (m *Manager) Serve(req PeerRequest) (resp PeerResponse, err error) {
-	if err := m.applied(req.MetadataOffset, nil); err != nil {
+	if err := m.awaitApplied(req.MetadataOffset, nil); err != nil {
 		return resp, err
 	}
 
@@ -149,28 +149,28 @@ func (m *Manager) send(broker int32, req PeerRequest) (PeerResponse, error) {
 	return m.o.Send(broker, req)
 }
 
-// reply is one broker's part of a broadcast.
-type reply struct {
+// brokerResponse is one broker's part of a broadcast.
+type brokerResponse struct {
 	PeerResponse
 	broker int32
 	err    error
 }
 
 // broadcast sends a request to all unfenced brokers.
-func (m *Manager) broadcast(image *metadata.Image, req PeerRequest) (replies []reply) {
+func (m *Manager) broadcast(image *metadata.Image, req PeerRequest) (responses []brokerResponse) {
 	for b := range image.Brokers() {
 		if !b.Fenced {
-			replies = append(replies, reply{broker: b.ID})
+			responses = append(responses, brokerResponse{broker: b.ID})
 		}
 	}
 
-	// Each reply has its own error.
-	m.each(len(replies), func(i int) error {
-		r := &replies[i]
+	// Each response has its own error.
+	m.parallel(len(responses), func(i int) error {
+		r := &responses[i]
 		r.PeerResponse, r.err = m.send(r.broker, req)
 		return r.err
 	})
-	return replies
+	return responses
 }
 
 // age returns the time since t, or -1 if t is zero.
@@ -286,26 +286,25 @@ func (m *Manager) reportPartition(image *metadata.Image, id partitionID, req *Pe
 	return report, nil
 }
 
-// reports are the leaders' reports for one mirror.
-type reports struct {
+// leaderReports are the leaders' reports for one mirror.
+type leaderReports struct {
 	image *metadata.Image
-	// asked precedes all reports, so subtracting an age from it never gives too late a time.
-	asked      time.Time
-	askedMs    int64
-	replies    []reply
-	partitions map[partitionID]*PartitionReport
-	findings   Findings
+	// requestedAt precedes all reports, so subtracting an age from it never gives too late a time.
+	requestedAt time.Time
+	requestedMs int64
+	responses   []brokerResponse
+	partitions  map[partitionID]*PartitionReport
+	findings    Findings
 }
 
 // gather collects reports. A partition has none unless its current leader responds.
-func (m *Manager) gather(req PeerRequest) *reports {
+func (m *Manager) gather(req PeerRequest) *leaderReports {
 	all := m.noReports()
-	all.replies = m.broadcast(all.image, req)
+	all.responses = m.broadcast(all.image, req)
 	all.image = m.image.Load() // so that the reports of leaders that have been replaced meanwhile are dropped
 
 	coordinator, _ := all.image.MirrorCoordinator()
-
-	for _, resp := range all.replies {
+	for _, resp := range all.responses {
 		if resp.broker == coordinator && resp.Findings != nil {
 			all.findings = *resp.Findings
 		}
@@ -313,8 +312,8 @@ func (m *Manager) gather(req PeerRequest) *reports {
 			report := &resp.Partitions[i]
 			id, _ := wire.ParseUUID(report.TopicID) // an invalid ID matches no topic
 			t := all.image.TopicByID(id)
-			if t != nil && report.Partition >= 0 && int(report.Partition) < t.PartitionCount() &&
-				t.Partition(report.Partition).LeaderEpoch == report.LeaderEpoch {
+			exists := t != nil && report.Partition >= 0 && int(report.Partition) < t.PartitionCount()
+			if exists && t.Partition(report.Partition).LeaderEpoch == report.LeaderEpoch {
 				all.partitions[partitionID{id, report.Partition}] = report
 			}
 		}
@@ -323,11 +322,14 @@ func (m *Manager) gather(req PeerRequest) *reports {
 }
 
 // noReports returns reports that have only the current image and time.
-func (m *Manager) noReports() *reports {
-	return &reports{image: m.image.Load(), asked: m.o.Sched.Now(), askedMs: m.o.Sched.WallMs(), partitions: map[partitionID]*PartitionReport{}}
+func (m *Manager) noReports() *leaderReports {
+	return &leaderReports{
+		image: m.image.Load(), requestedAt: m.o.Sched.Now(), requestedMs: m.o.Sched.WallMs(),
+		partitions: map[partitionID]*PartitionReport{},
+	}
 }
 
 // confirms reports whether a leader has read, since a given time, from a source log that continues its copy. p may be nil.
-func (r *reports) confirms(p *PartitionReport, since time.Time) bool {
-	return p != nil && p.CheckAge >= 0 && p.ContactAge >= 0 && p.ContactAge <= r.asked.Sub(since)
+func (r *leaderReports) confirms(p *PartitionReport, since time.Time) bool {
+	return p != nil && p.CheckAge >= 0 && p.ContactAge >= 0 && p.ContactAge <= r.requestedAt.Sub(since)
 }

@@ -22,7 +22,7 @@ func planID(image *metadata.Image, names []string) string {
 }
 
 // plan adds what the operator must review to the result of a dry run.
-func (p *promotion) plan(def *metadata.Mirror, res *result) {
+func (p *promotion) plan(def *metadata.Mirror, result *commandResult) {
 	reports := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, LastWrites: true})
 
 	snap := cmp.Or(p.quiet, new(snapshot)) // there is none if all topics have begun to stop
@@ -33,20 +33,20 @@ func (p *promotion) plan(def *metadata.Mirror, res *result) {
 		if t != nil && snap.topics[name] != nil {
 			planned.LastWriteMs = reports.lastWrite(t, snap.topics[name])
 		}
-		res.Plan = append(res.Plan, planned)
+		result.Plan = append(result.Plan, planned)
 	}
 
-	res.PlanID = planID(reports.image, p.names)
+	result.PlanID = planID(reports.image, p.names)
 
-	res.Warnings = slices.Concat(res.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
+	result.Warnings = slices.Concat(result.Warnings, reports.findings.SkippedGroups, reports.omissions(reports.image, def, p.only),
 		inventoryOf(def).Unmatched, keptDefaults(reports.image, p.names, p.m.TopicDefaults()))
-	for _, reply := range p.m.broadcast(reports.image, PeerRequest{Mirror: p.name, Groups: true, Topics: p.request.Topics}) {
-		res.Warnings = append(res.Warnings, reply.SharePositions...)
+	for _, resp := range p.m.broadcast(reports.image, PeerRequest{Mirror: p.name, Groups: true, Topics: p.request.Topics}) {
+		result.Warnings = append(result.Warnings, resp.SharePositions...)
 	}
 }
 
 // lastWrite returns adminapi.PlannedTopic.LastWriteMs. It is nil unless every partition has been copied up to the source's high watermark.
-func (r *reports) lastWrite(t *metadata.Topic, source *topicSnapshot) *int64 {
+func (r *leaderReports) lastWrite(t *metadata.Topic, source *topicSnapshot) *int64 {
 	var last int64
 	for _, watermark := range source.watermarks {
 		p := r.partitions[partitionID{t.ID, watermark.number}]

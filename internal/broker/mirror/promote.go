@@ -42,9 +42,10 @@ const dryRunWait = 3 * time.Second
 func (m *Manager) Promote(ctx context.Context, req adminapi.MirrorChange) (adminapi.MirrorResult, error) {
 	only, err := newFilter(req.Topics)
 	if err != nil {
-		return result{}, err
+		return commandResult{}, err
 	}
-	return m.operate(ctx, req.Name, req.TimeoutMs, func(op *operation) (result, error) {
+
+	return m.operate(ctx, req.Name, req.TimeoutMs, func(op *operation) (commandResult, error) {
 		if req.DryRun && !req.PlanOnly {
 			op.timeout = min(op.timeout, m.o.Config.Quiet+dryRunWait)
 		}
@@ -55,33 +56,38 @@ func (m *Manager) Promote(ctx context.Context, req adminapi.MirrorChange) (admin
 		}
 
 		obstacles, err := op.retry(promo.attempt)
-		res := result{
+		result := commandResult{
 			Done: len(obstacles) == 0, Obstacles: obstacles, Topics: promo.names, Warnings: promo.warnings, SourceClusterID: op.clusterID,
 		}
 
 		for _, name := range promo.names {
 			_, mirrored := localTopic(m.image.Load(), name)
-			if _, checked := promo.growth[name]; !checked && mirrored.StoppedMs != 0 && !mirrored.State.Copy() && !mirrored.Failover {
-				res.Warnings = append(res.Warnings, topicIssue(name, "it was promoted earlier, and its source was not checked for newer records; "+
-					"once that is reachable, run brolga mirror verify FILE"))
+			promoted := mirrored.StoppedMs != 0 && !mirrored.State.Copy() && !mirrored.Failover
+			if _, checked := promo.growth[name]; promoted && !checked {
+				result.Warnings = append(result.Warnings, topicIssue(name,
+					"it was promoted earlier, and its source was not checked for newer records; "+
+						"once that is reachable, run brolga mirror verify FILE"))
 			}
 		}
 
-		if def := op.in(m.image.Load()); def != nil && err == nil && req.DryRun && (res.Done || promo.quiet != nil) {
-			promo.plan(def, &res)
+		// A dry run shows its plan even if there are obstacles, provided that it has taken a snapshot.
+		showsPlan := err == nil && req.DryRun && (result.Done || promo.quiet != nil)
+		if def := op.definitionIn(m.image.Load()); def != nil && showsPlan {
+			promo.plan(def, &result)
 		}
 
-		slices.SortStableFunc(res.Warnings, func(a, b issue) int { return cmp.Compare(a.Group, b.Group) })
-		res.Warnings = slices.Compact(res.Warnings) // several steps report on a group
+		slices.SortStableFunc(result.Warnings, func(a, b issue) int { return cmp.Compare(a.Group, b.Group) })
+		result.Warnings = slices.Compact(result.Warnings) // several steps report on a group
 
-		if err != nil || !res.Done || req.DryRun {
-			return res, err
+		if err != nil || !result.Done || req.DryRun {
+			return result, err
 		}
-		return promo.stop(res)
+		return promo.stop(result)
 	})
 }
 
-// attempt returns the obstacles to the promotion. If there are none, it has stored the final offsets.
+// attempt returns the obstacles to the promotion. If there are none, it has stored the final offsets, unless this is a dry run or
+// all selected topics have already begun to stop.
 func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	_, def, err := p.current()
 	if err != nil {
@@ -89,12 +95,12 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	}
 
 	// An error from the source is handled further down, because topics that have begun to stop do not need the source.
-	var meta *view
+	var meta *sourceMetadata
 	var unsynced, outgrown []issue
 	if !def.Ended {
 		if meta, err = p.source.metadata(nil); err == nil {
 			unsynced, err = p.discover(p.source, meta, p.only)
-			outgrown = p.outgrown(meta)
+			outgrown = p.growthObstacles(meta)
 		}
 	}
 
@@ -103,7 +109,8 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	p.names, _, unmatched = selectTopics(image, &p.request)
 	copying := slices.DeleteFunc(slices.Clone(p.names), func(name string) bool { return !image.MirrorState(name).Copy() })
 
-	switch obstacles = append(p.stateObstacles(image, unsynced), outgrown...); {
+	obstacles = append(p.stateObstacles(image, unsynced), outgrown...)
+	switch {
 	case len(obstacles) > 0:
 		return obstacles, true
 	case len(unsynced) > 0:
@@ -126,7 +133,6 @@ func (p *promotion) attempt() (obstacles []issue, permanent bool) {
 	waiting, permanent := p.syncGroups(true)
 	switch {
 	case permanent:
-
 		return waiting, true
 	case p.request.DryRun && p.request.PlanOnly:
 		// A plan needs a snapshot, but does not wait for the source to become quiet.
@@ -145,11 +151,12 @@ func (p *promotion) syncGroups(dryRun bool) (obstacles []issue, permanent bool) 
 	for _, sync := range p.groups {
 		sync.request.DryRun = dryRun
 		found, final := sync.attempt()
-		if sync.kept {
+		if sync.keptLocal {
 			p.warnings = append(p.warnings, found...)
 			continue
 		}
-		obstacles, permanent = append(obstacles, found...), permanent || final
+		obstacles = append(obstacles, found...)
+		permanent = permanent || final
 	}
 	return obstacles, permanent
 }
@@ -175,8 +182,8 @@ func (p *promotion) stateObstacles(image *metadata.Image, unsynced []issue) []is
 	return obstacles
 }
 
-// outgrown returns an obstacle for each topic that was promoted earlier and lacks the source's newer records, as after a rollback.
-func (p *promotion) outgrown(meta *view) (obstacles []issue) {
+// growthObstacles returns an obstacle for each topic that was promoted earlier and lacks the source's newer records, as after a rollback.
+func (p *promotion) growthObstacles(meta *sourceMetadata) (obstacles []issue) {
 	image := p.m.image.Load()
 	p.growth = p.source.growth(image, meta)
 	for t, mirrored := range image.MirrorTopics(p.name) {
@@ -191,8 +198,8 @@ func (p *promotion) outgrown(meta *view) (obstacles []issue) {
 
 // observe takes a snapshot, restarts the quiet period if the source has changed, and returns the obstacles in the source. The snapshot
 // is nil if some of the source could not be read.
-func (p *promotion) observe(def *metadata.Mirror, meta *view) (*snapshot, []issue) {
-	snap, err := p.read(p.source, meta, scope{topics: p.only, stable: true})
+func (p *promotion) observe(def *metadata.Mirror, meta *sourceMetadata) (*snapshot, []issue) {
+	snap, err := p.takeSnapshot(p.source, meta, snapshotScope{topics: p.only, stable: true})
 	if err != nil {
 		return nil, failedTo("read from the source", err)
 	}
@@ -203,14 +210,15 @@ func (p *promotion) observe(def *metadata.Mirror, meta *view) (*snapshot, []issu
 	}
 
 	changes := slices.Concat(snap.growthSince(p.quiet), snap.commitsSince(p.quiet))
-	if p.quiet == nil || len(changes) > 0 || len(snap.topics) != len(p.quiet.topics) || p.quiet.obsolete(p.m.image.Load(), def, snap) {
+	changed := p.quiet == nil || len(changes) > 0 || len(snap.topics) != len(p.quiet.topics)
+	if changed || p.quiet.obsolete(p.m.image.Load(), def, snap) {
 		p.quiet, p.changes = snap, changes
 	}
 	return snap, snap.consumers()
 }
 
-// unsettled returns obstacles unless the source had been unchanged for long enough when snap was read.
-func (p *promotion) unsettled(snap *snapshot) []issue {
+// quietObstacles returns obstacles unless the source had been unchanged for long enough when snap was read.
+func (p *promotion) quietObstacles(snap *snapshot) []issue {
 	switch {
 	case snap != p.quiet && snap.began.Sub(p.quiet.ended) >= p.m.o.Config.Quiet:
 		return nil
@@ -222,7 +230,7 @@ func (p *promotion) unsettled(snap *snapshot) []issue {
 
 // synchronize returns obstacles unless the source is quiet and the topics in copying equal it. Except in a dry run, it then stores the
 // final offsets and reads the source once more. waiting are the obstacles that the request's groups have.
-func (p *promotion) synchronize(def *metadata.Mirror, meta *view, copying []string, waiting []issue) []issue {
+func (p *promotion) synchronize(def *metadata.Mirror, meta *sourceMetadata, copying []string, waiting []issue) []issue {
 	snap, obstacles := p.observe(def, meta)
 	if snap == nil {
 		return obstacles
@@ -231,7 +239,7 @@ func (p *promotion) synchronize(def *metadata.Mirror, meta *view, copying []stri
 	// Every leader must pass a continuity check that began during this promotion.
 	reports := p.m.gather(PeerRequest{Mirror: p.name, Topics: p.request.Topics, CheckedWithin: p.m.o.Sched.Since(p.began)})
 	reached, lagging := p.quiet.reached(def, reports)
-	if obstacles = slices.Concat(obstacles, p.unsettled(snap), lagging, waiting); len(obstacles) > 0 {
+	if obstacles = slices.Concat(obstacles, p.quietObstacles(snap), lagging, waiting); len(obstacles) > 0 {
 		return obstacles
 	}
 
@@ -242,13 +250,13 @@ func (p *promotion) synchronize(def *metadata.Mirror, meta *view, copying []stri
 	p.ends = map[string][]int64{}
 	for _, name := range copying {
 		p.ends[name] = snap.topics[name].endOffsets()
-		if reason := p.differs(reached[name], snap.topics[name], meta, reports); reason != "" {
+		if reason := p.mismatch(reached[name], snap.topics[name], meta, reports); reason != "" {
 			obstacles = append(obstacles, issue{Topic: name, Reason: reason})
 		}
 	}
 
 	if len(obstacles) == 0 {
-		obstacles = p.outdated(snap, def, meta)
+		obstacles = p.confirmEnds(snap, def, meta)
 	}
 	if len(obstacles) > 0 || p.request.DryRun {
 		return obstacles
@@ -274,12 +282,12 @@ func (p *promotion) synchronize(def *metadata.Mirror, meta *view, copying []stri
 	if snap, obstacles = p.observe(def, meta); len(obstacles) > 0 {
 		return obstacles
 	}
-	return p.unsettled(snap)
+	return p.quietObstacles(snap)
 }
 
-// differs returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "". It may lower
+// mismatch returns the reason why a topic that has reached the quiet snapshot is not known to equal its source, or "". It may lower
 // source.starts, and add warnings about records that have expired only here.
-func (p *promotion) differs(topic *metadata.Topic, source *topicSnapshot, meta *view, reports *reports) string {
+func (p *promotion) mismatch(topic *metadata.Topic, source *topicSnapshot, meta *sourceMetadata, reports *leaderReports) string {
 	if topic.PartitionCount() != len(source.ends) || topic.PartitionCount() != len(source.starts) {
 		return "its partitions are changing"
 	}
@@ -292,7 +300,7 @@ func (p *promotion) differs(topic *metadata.Topic, source *topicSnapshot, meta *
 			return fmt.Sprintf("partition %d ends at offset %d, and in the source at %d", i, local.End, max(end.offset, local.SourceEnd))
 		case local.OpenTransactions > 0:
 			return fmt.Sprintf("partition %d has an open transaction", i)
-		case local.CheckAge > reports.asked.Sub(p.began) || local.SourceEpoch != end.epoch:
+		case local.CheckAge > reports.requestedAt.Sub(p.began) || local.SourceEpoch != end.epoch:
 			return fmt.Sprintf("partition %d: %s", i, cmp.Or(local.Error, "the continuity check has not been repeated yet"))
 		case local.Start > source.starts[i]:
 			if err := p.checkExpired(meta.topic(topic.Name), end.partitionName, local.Start-1); err != nil {
@@ -317,22 +325,25 @@ func (p *promotion) checkExpired(source *sourceTopic, name partitionName, offset
 		return nil // retention by size may delete a record of any age
 	}
 
-	t := &task{partitionName: name, sourceID: source.id, source: source.partitions[name.number], configs: configs}
-	header, err := p.source.header(t, offset)
+	task := &copyTask{partitionName: name, sourceID: source.id, source: source.partitions[name.number], configs: configs}
+	header, err := p.source.header(task, offset)
+	if err != nil {
+		return err
+	}
+
 	// After a gap, the batch is a later one that says nothing about the age.
 	expired := header.BaseOffset > offset || header.MaxTimestamp < p.m.o.Sched.WallMs()-retention.RetentionMs
-	if err != nil || (retention.Delete && retention.RetentionMs >= 0 && expired) {
-		return err
+	if retention.Delete && retention.RetentionMs >= 0 && expired {
+		return nil
 	}
 	return errors.New("an earlier retention setting or a repair has deleted records; " + recopyAdvice + "; if they are not needed, " +
 		"as when a crash has undone their deletion in the source, delete them there too")
 }
 
-// outdated returns an obstacle if any source broker knows a leader, a partition or a topic that a snapshot lacks. A broker that has lost
+// confirmEnds returns an obstacle if any source broker knows a leader, a partition or a topic that a snapshot lacks. A broker that has lost
 // its controller keeps serving the end offsets that it had.
-func (p *promotion) outdated(snap *snapshot, def *metadata.Mirror, meta *view) []issue {
+func (p *promotion) confirmEnds(snap *snapshot, def *metadata.Mirror, meta *sourceMetadata) []issue {
 	image := p.m.image.Load()
-
 	agrees := func(_ int, l *link) error {
 		other, err := l.metadata(nil)
 		if err != nil {
@@ -360,41 +371,42 @@ func (p *promotion) outdated(snap *snapshot, def *metadata.Mirror, meta *view) [
 }
 
 // stop makes the checked topics writable, the registry's last.
-func (p *promotion) stop(res result) (result, error) {
+func (p *promotion) stop(result commandResult) (commandResult, error) {
 	// The second step names all topics again, so that it also waits for all of them.
 	steps := [][]string{p.names}
 	if i := slices.Index(p.names, metadata.SchemasTopic); i >= 0 && len(p.names) > 1 {
 		steps = [][]string{slices.Delete(slices.Clone(p.names), i, i+1), p.names}
 	}
 
-	began, defaults := p.m.o.Sched.Now(), p.m.TopicDefaults()
-	res.Warnings = append(res.Warnings, keptDefaults(p.m.image.Load(), p.names, defaults)...)
+	began := p.m.o.Sched.Now()
+	defaults := p.m.TopicDefaults()
+	result.Warnings = append(result.Warnings, keptDefaults(p.m.image.Load(), p.names, defaults)...)
 
 	for _, names := range steps {
-		stop := controller.MirrorStop{MirrorSelection: controller.MirrorSelection{Mirror: p.name, Topics: names}, Ends: p.ends}
-		stop.Defaults = defaults
-		if err := p.m.applied(p.m.o.Controller.Stop(stop)); err != nil {
-			return result{}, err
+		selection := controller.MirrorSelection{Mirror: p.name, Topics: names}
+		stop := controller.MirrorStop{MirrorSelection: selection, Ends: p.ends, Defaults: defaults}
+		if err := p.m.awaitApplied(p.m.o.Controller.Stop(stop)); err != nil {
+			return commandResult{}, err
 		}
-		if res.Obstacles = p.m.awaitWritable(names, p.timeout-p.m.o.Sched.Since(began)); len(res.Obstacles) > 0 {
-			res.Done, res.Partial = false, true
+		if result.Obstacles = p.m.awaitWritable(names, p.timeout-p.m.o.Sched.Since(began)); len(result.Obstacles) > 0 {
+			result.Done, result.Partial = false, true
 			break
 		}
 	}
 
-	if !res.Done && p.m.ctx.Err() != nil {
-		return result{}, errClosed
+	if !result.Done && p.m.ctx.Err() != nil {
+		return commandResult{}, errClosed
 	}
 
-	res.Stopped = p.m.gatherAfter(&p.request).describeTopics(p.name, p.only, true)
-	res.Stopped = slices.DeleteFunc(res.Stopped, func(t adminapi.MirrorTopic) bool { return t.StoppedMs == 0 })
-	for i := range res.Stopped {
-		if res.Stopped[i].Failover {
-			res.Warnings = append(res.Warnings, topicIssue(res.Stopped[i].Topic, "it had already failed over, so it may lack records"))
+	result.Stopped = p.m.gatherAfter(&p.request).describeTopics(p.name, p.only, true)
+	result.Stopped = slices.DeleteFunc(result.Stopped, func(t adminapi.MirrorTopic) bool { return t.StoppedMs == 0 })
+	for i := range result.Stopped {
+		if result.Stopped[i].Failover {
+			result.Warnings = append(result.Warnings, topicIssue(result.Stopped[i].Topic, "it had already failed over, so it may lack records"))
 		}
 	}
-	res.Warnings = append(res.Warnings, adminapi.GrowthWarnings(res.Stopped)...)
-	return res, nil
+	result.Warnings = append(result.Warnings, adminapi.GrowthWarnings(result.Stopped)...)
+	return result, nil
 }
 
 // unread returns an issue for each topic or group whose state the snapshot lacks.

@@ -30,7 +30,8 @@ func (c *client) reversible(image *metadata.Image, names []string) (candidates [
 			continue
 		}
 
-		switch origin, err := c.origin(name); {
+		origin, err := c.origin(name)
+		switch {
 		case adminapi.IsUnsupported(err):
 			return nil, nil, wire.Errorf(wire.InvalidRequest, "A reverse mirror needs a brolga source that has mirrored this cluster. "+
 				"To return to Kafka, use brolga mirror copy-back.")
@@ -89,7 +90,7 @@ func (o *operation) reverse(names []string) ([]issue, error) {
 	for i := range candidates {
 		selection.Topics = append(selection.Topics, candidates[i].Topic)
 	}
-	if err := o.m.published(o.m.o.Controller.BeginReverse(selection)); err != nil {
+	if err := o.m.awaitPublished(o.m.o.Controller.BeginReverse(selection)); err != nil {
 		return nil, err
 	}
 
@@ -118,8 +119,9 @@ func (o *operation) reverse(names []string) ([]issue, error) {
 func (c *client) compareEnds(origin *adminapi.MirrorTopic, dryRun bool) (obstacles []issue, permanent bool) {
 	reports := c.m.gather(PeerRequest{Topic: origin.Topic})
 	topic, mirrored := localTopic(reports.image, origin.Topic)
-	if topic == nil || topic.ID.String() != origin.SourceTopicID ||
-		(!dryRun && mirrored.State != metadata.MirrorReversing && mirrored.State != metadata.Mirroring) {
+	sameTopic := topic != nil && topic.ID.String() == origin.SourceTopicID
+	expectedState := dryRun || mirrored.State == metadata.MirrorReversing || mirrored.State == metadata.Mirroring
+	if !sameTopic || !expectedState {
 		return []issue{topicIssue(origin.Topic, "it has been deleted or changed by another command; run the command again")}, true
 	}
 
@@ -181,8 +183,8 @@ func (c *client) abortedAt(partition partitionName, offset int64) (aborted []wir
 		return nil, errNotListed
 	}
 
-	task := &task{partitionName: partition, sourceID: source.id, source: source.partitions[partition.number]}
-	err = c.with(task.source.address, func(l *link) error {
+	task := &copyTask{partitionName: partition, sourceID: source.id, source: source.partitions[partition.number]}
+	err = c.withLink(task.source.address, func(l *link) error {
 		// Only the list of aborted transactions is of interest, so the fetch asks for one byte.
 		req := l.newFetch(true, 1)
 		req.IsolationLevel = 1 // read_committed
@@ -212,7 +214,8 @@ func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []iss
 		if resp.Diverged != "" {
 			return []issue{{Topic: name, Reason: resp.Diverged + "; " + recopyAdvice}}, true
 		}
-		compared, failure = compared+resp.Compared, cmp.Or(failure, resp.err)
+		compared += resp.Compared
+		failure = cmp.Or(failure, resp.err)
 	}
 	if topic == nil || compared != topic.PartitionCount() {
 		return []issue{topicIssue(name, "the continuity check is incomplete: %s", cmp.Or(textOf(failure), "a leader has changed"))}, false
@@ -228,11 +231,10 @@ func (o *operation) finishReverse(origin *adminapi.MirrorTopic) (obstacles []iss
 		err = errRecreated
 	}
 	if err == nil {
-		req := o.describe(name, meta.topic(name), configs)
+		req := o.topicRequest(name, meta.topic(name), configs)
 		req.StoppedMs = origin.StoppedMs
-		err = o.m.applied(o.m.o.Controller.FinishReverse(req))
+		err = o.m.awaitApplied(o.m.o.Controller.FinishReverse(req))
 	}
-
 	if err != nil {
 		return []issue{{Topic: name, Reason: textOf(err)}}, errors.Is(err, wire.PolicyViolation)
 	}
@@ -262,12 +264,12 @@ func (m *Manager) compareTopic(mirror, name string) (resp PeerResponse, _ error)
 		return PeerResponse{Diverged: "it has more partitions than in the other cluster"}, nil
 	}
 
-	byLeader := map[string][]*task{}
+	byLeader := map[string][]*copyTask{}
 	for number, p := range local.Partitions() {
 		if p.Leader != m.o.BrokerID {
 			continue
 		}
-		task, err := m.newTask(image, &progress{id: partitionID{local.ID, number}}, remote, nil)
+		task, err := m.newTask(image, &partitionProgress{id: partitionID{local.ID, number}}, remote, nil)
 		if err != nil {
 			return resp, err
 		}
@@ -275,7 +277,7 @@ func (m *Manager) compareTopic(mirror, name string) (resp PeerResponse, _ error)
 	}
 
 	for _, address := range sortedKeys(byLeader) {
-		err := source.with(address, func(l *link) error {
+		err := source.withLink(address, func(l *link) error {
 			_, err := l.compare(byLeader[address])
 			return err
 		})

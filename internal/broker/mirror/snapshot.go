@@ -37,8 +37,8 @@ type topicSnapshot struct {
 	watermarks []*offsetQuery
 }
 
-// scope limits a snapshot for an operation. The zero value covers the whole mirror.
-type scope struct {
+// snapshotScope limits a snapshot for an operation. The zero value covers the whole mirror.
+type snapshotScope struct {
 	topics filter
 	// group selects one group, and the topics for which it has offsets.
 	group string
@@ -46,9 +46,9 @@ type scope struct {
 	stable bool
 }
 
-// outlived reports whether the copy has been deleted since the snapshot. Without topic IDs, nothing else keeps the offsets of a deleted
+// copyDeleted reports whether the copy has been deleted since the snapshot. Without topic IDs, nothing else keeps the offsets of a deleted
 // source topic from being stored for the copy of its successor.
-func (t *topicSnapshot) outlived(image *metadata.Image) bool {
+func (t *topicSnapshot) copyDeleted(image *metadata.Image) bool {
 	return !t.copyID.IsZero() && image.TopicByID(t.copyID) == nil
 }
 
@@ -61,16 +61,19 @@ func firstError(queries []*offsetQuery) error {
 	return nil
 }
 
-// read takes a snapshot. meta is recent metadata of all topics.
-func (c *coordinator) read(source *client, meta *view, scope scope) (*snapshot, error) {
+// takeSnapshot reads the part of the source that scope selects. meta is recent metadata of all topics.
+func (c *coordinator) takeSnapshot(source *client, meta *sourceMetadata, scope snapshotScope) (*snapshot, error) {
 	image, def, err := c.current()
 	if err != nil {
 		return nil, err
 	}
 
 	snap := &snapshot{
-		stamp: wire.MirrorStamp{Version: def.Version, Snapshot: c.snapshots.Add(1)}, began: c.m.o.Sched.Now(), beganMs: c.m.o.Sched.WallMs(),
-		metadataOffset: image.EndOffset(), topics: map[string]*topicSnapshot{},
+		stamp:          wire.MirrorStamp{Version: def.Version, Snapshot: c.snapshots.Add(1)},
+		began:          c.m.o.Sched.Now(),
+		beganMs:        c.m.o.Sched.WallMs(),
+		metadataOffset: image.EndOffset(),
+		topics:         map[string]*topicSnapshot{},
 	}
 
 	// The order of the reads matters. See snapshot.
@@ -96,14 +99,15 @@ func (c *coordinator) read(source *client, meta *view, scope scope) (*snapshot, 
 		topic := &topicSnapshot{id: now.id, ends: ends[name], watermarks: watermarks[name]}
 		topic.err = cmp.Or(now.err, firstError(starts[name]), firstError(topic.ends), firstError(topic.watermarks))
 
-		if topic.err == nil && before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions)) {
+		recreated := before.err == nil && (before.id != now.id || len(before.partitions) > len(now.partitions))
+		if topic.err == nil && recreated {
 			topic.err = errRecreated
 		}
 
 		local, mirrored := localTopic(image, name)
 		topic.copyID = mirrored.ID
 		if topic.err == nil && mirrored.Mirror == c.name {
-			topic.err = now.continues(local, mirrored) // stale metadata may lack partitions
+			topic.err = now.checkContinues(local, mirrored) // stale metadata may lack partitions
 		}
 
 		for i, start := range starts[name] {
@@ -126,7 +130,7 @@ func (g *sourceGroup) hasOffsets(topic string) bool {
 // knownGroups returns the groups that the source is known to have had. Its ListGroups responses silently omit a group whose coordinator
 // is offline. The findings do not survive a restart, so a final snapshot also consults the stored offsets.
 func (c *coordinator) knownGroups(shareGroups []string, final bool) (names []string, _ error) {
-	c.note(func(f *Findings) { names = slices.Concat(f.Groups, f.Waiting, shareGroups) })
+	c.withFindings(func(f *Findings) { names = slices.Concat(f.Groups, f.Waiting, shareGroups) })
 	if !final {
 		return names, nil
 	}
@@ -142,7 +146,7 @@ func (c *coordinator) knownGroups(shareGroups []string, final bool) (names []str
 
 // readGroups sets snap.groups and snap.copied. topics are the sorted names of the topics that the scope selects.
 func (c *coordinator) readGroups(
-	source *client, def *metadata.Mirror, meta *view, topics []string, scope scope, snap *snapshot,
+	source *client, def *metadata.Mirror, meta *sourceMetadata, topics []string, scope snapshotScope, snap *snapshot,
 ) (err error) {
 	expected := []string{scope.group}
 	if scope.group == "" {
@@ -195,8 +199,8 @@ func awaits(image *metadata.Image, def *metadata.Mirror, name string) bool {
 	return mirrored.Mirror == def.Name && !mirrored.SourceLost && slices.Contains(awaited, mirrored.State)
 }
 
-// flawed reports whether the snapshot lacks a topic that it must wait for.
-func (s *snapshot) flawed(image *metadata.Image, def *metadata.Mirror) bool {
+// lacksAwaitedTopic reports whether the snapshot lacks a topic that it must wait for.
+func (s *snapshot) lacksAwaitedTopic(image *metadata.Image, def *metadata.Mirror) bool {
 	for name, t := range s.topics {
 		if t.err != nil && awaits(image, def, name) {
 			return true
@@ -208,10 +212,9 @@ func (s *snapshot) flawed(image *metadata.Image, def *metadata.Mirror) bool {
 // obsolete reports whether a newer snapshot shows that the copy can never reach this one. Lag is no reason to replace it.
 func (s *snapshot) obsolete(image *metadata.Image, def *metadata.Mirror, newer *snapshot) bool {
 	for name, before := range s.topics {
-
 		switch now := newer.topics[name]; {
 		case !awaits(image, def, name):
-		case before.err != nil || now == nil || before.outlived(image):
+		case before.err != nil || now == nil || before.copyDeleted(image):
 			return true
 		case now.err != nil: // the newer snapshot says nothing about the topic
 		case now.id != before.id || len(now.ends) < len(before.ends):
@@ -230,7 +233,7 @@ func (s *snapshot) obsolete(image *metadata.Image, def *metadata.Mirror, newer *
 
 // reached returns the local topics that have caught up with the snapshot, and an obstacle for each that it still waits for. It may
 // correct the snapshot, as waitsFor does.
-func (s *snapshot) reached(def *metadata.Mirror, reports *reports) (topics map[string]*metadata.Topic, obstacles []issue) {
+func (s *snapshot) reached(def *metadata.Mirror, reports *leaderReports) (topics map[string]*metadata.Topic, obstacles []issue) {
 	topics = map[string]*metadata.Topic{}
 	for _, name := range sortedKeys(s.topics) {
 		if !awaits(reports.image, def, name) {
@@ -247,7 +250,7 @@ func (s *snapshot) reached(def *metadata.Mirror, reports *reports) (topics map[s
 
 // waitsFor returns the reason why a topic has not reached the snapshot, or "". It corrects the snapshot from the leaders' reports: it
 // replaces the ends that were read in an older source epoch, and lowers the log starts.
-func (s *snapshot) waitsFor(name string, reports *reports) string {
+func (s *snapshot) waitsFor(name string, reports *leaderReports) string {
 	source := s.topics[name]
 	local, mirrored := localTopic(reports.image, name)
 	switch {
@@ -257,7 +260,7 @@ func (s *snapshot) waitsFor(name string, reports *reports) string {
 		return "it is not being copied yet; " + reverseAdvice
 	case source.err != nil:
 		return textOf(source.err)
-	case local == nil || local.PartitionCount() < len(source.ends) || source.outlived(reports.image):
+	case local == nil || local.PartitionCount() < len(source.ends) || source.copyDeleted(reports.image):
 		return "not all of its partitions have been created here"
 	case !mirrored.SourceID.IsZero() && mirrored.SourceID != source.id:
 		return textOf(errRecreated)
@@ -396,14 +399,14 @@ type storeResult struct {
 // store sends a snapshot's offsets for some topics to the group coordinators. For final, see group.MirroredOffsets.
 func (c *coordinator) store(snap *snapshot, topics map[string]*metadata.Topic, final bool) (result storeResult) {
 	counts, skipped := make([]int, len(snap.copied)), make([]string, len(snap.copied))
-	errs := c.m.each(len(snap.copied), func(i int) (err error) {
+	errs := c.m.parallel(len(snap.copied), func(i int) (err error) {
 		g := snap.copied[i]
 		if g.err != nil {
 			return g.err
 		}
 		offsets := snap.offsetsOf(g, topics)
 		counts[i] = len(offsets)
-		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: snap.stamp, Final: final, Share: g.shares()}, offsets)
+		skipped[i], err = c.storeGroup(group.MirroredOffsets{Group: g.name, Stamp: snap.stamp, Final: final, Share: g.isShareGroup()}, offsets)
 		return err
 	})
 
@@ -426,6 +429,8 @@ func (c *coordinator) store(snap *snapshot, topics map[string]*metadata.Topic, f
 // is the first reason that the coordinator has given for not storing some.
 func (c *coordinator) storeGroup(req group.MirroredOffsets, offsets []group.MirroredOffset) (skipped string, _ error) {
 	const offsetBytes = 192 // an upper bound for the JSON of an offset without its topic and metadata
+	const maxRetries = 3
+
 	for len(offsets) > 0 {
 		n := 0
 		for size := 0; n < len(offsets) && size < adminapi.MaxArgumentBytes/4; n++ {
@@ -435,10 +440,12 @@ func (c *coordinator) storeGroup(req group.MirroredOffsets, offsets []group.Mirr
 		req.Offsets, offsets = offsets[:n], offsets[n:]
 		resp, err := c.sendOffsets(req)
 		// A new __consumer_offsets partition needs a moment to load.
-		for tries := 0; errors.Is(err, wire.CoordinatorLoadInProgress) && tries < 3 && c.m.o.Sched.Sleep(c.ctx, pollInterval); tries++ {
+		for range maxRetries {
+			if !errors.Is(err, wire.CoordinatorLoadInProgress) || !c.m.o.Sched.Sleep(c.ctx, pollInterval) {
+				break
+			}
 			resp, err = c.sendOffsets(req)
 		}
-
 		if err != nil {
 			return "", err
 		}
@@ -466,7 +473,8 @@ func (c *coordinator) sendOffsets(req group.MirroredOffsets) (PeerResponse, erro
 	}
 
 	image := c.m.image.Load()
-	topic, number := image.TopicByName(metadata.OffsetsTopic), c.m.o.Groups.PartitionFor(req.Group)
+	topic := image.TopicByName(metadata.OffsetsTopic)
+	number := c.m.o.Groups.PartitionFor(req.Group)
 	if topic == nil || int(number) >= topic.PartitionCount() || topic.Partition(number).Leader < 0 {
 		return PeerResponse{}, wire.CoordinatorNotAvailable
 	}

@@ -50,7 +50,7 @@ func (m *Manager) Status(req adminapi.MirrorQuery) (adminapi.MirrorStatus, error
 	}
 
 	status.Mirrors = make([]adminapi.Mirror, len(defs))
-	m.each(len(defs), func(i int) error {
+	m.parallel(len(defs), func(i int) error {
 		r := stored
 		if !req.MetadataOnly {
 			r = m.gather(PeerRequest{Mirror: defs[i].Name, Topics: req.Topics})
@@ -104,10 +104,12 @@ func (m *Manager) Origin(topic string) adminapi.MirrorTopic {
 }
 
 // secondsSince returns the age of a wall-clock time when the reports were requested.
-func (r *reports) secondsSince(ms int64) *float64 { return new(float64(max(0, r.askedMs-ms)) / 1000) }
+func (r *leaderReports) secondsSince(ms int64) *float64 {
+	return new(float64(max(0, r.requestedMs-ms)) / 1000)
+}
 
 // describeMirror returns the status of a mirror and of the topics that only selects. partitions includes the rows of their partitions.
-func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions bool) adminapi.Mirror {
+func (r *leaderReports) describeMirror(def *metadata.Mirror, only filter, partitions bool) adminapi.Mirror {
 	findings := &r.findings
 	status := adminapi.Mirror{
 		Name: def.Name, SourceClusterID: def.SourceClusterID, Reverse: def.Reverse, CreatedMs: def.CreatedMs, State: adminapi.MirrorMirroring,
@@ -121,7 +123,8 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 	if ms := max(def.SnapshotMs, findings.SnapshotMs); ms > 0 {
 		status.OffsetAgeSeconds = r.secondsSince(ms)
 	}
-	status.Conflicts, status.Warnings = r.omissions(r.image, def, only), inventoryOf(def).Unmatched
+	status.Conflicts = r.omissions(r.image, def, only)
+	status.Warnings = inventoryOf(def).Unmatched
 
 	if def.Ended {
 		status.State = adminapi.MirrorStopped
@@ -147,7 +150,7 @@ func (r *reports) describeMirror(def *metadata.Mirror, only filter, partitions b
 	return status
 }
 
-func (r *reports) describeTopics(mirror string, only filter, partitions bool) []adminapi.MirrorTopic {
+func (r *leaderReports) describeTopics(mirror string, only filter, partitions bool) []adminapi.MirrorTopic {
 	activity := map[string][]issue{}
 	for _, i := range r.findings.Activity {
 		activity[i.Topic] = append(activity[i.Topic], i)
@@ -205,7 +208,7 @@ func stateObstacle(image *metadata.Image, topic *metadata.Topic, mirrored *metad
 }
 
 // copyObstacle returns the reason why a topic that is being mirrored is not known to have caught up, or "".
-func (r *reports) copyObstacle(topic *metadata.Topic, status *adminapi.MirrorTopic) string {
+func (r *leaderReports) copyObstacle(topic *metadata.Topic, status *adminapi.MirrorTopic) string {
 	switch {
 	case status.State != adminapi.MirrorMirroring:
 		return ""
@@ -229,10 +232,11 @@ func (r *reports) copyObstacle(topic *metadata.Topic, status *adminapi.MirrorTop
 	return ""
 }
 
-func (r *reports) describeTopic(topic *metadata.Topic, mirrored *metadata.MirrorTopic) adminapi.MirrorTopic {
+func (r *leaderReports) describeTopic(topic *metadata.Topic, mirrored *metadata.MirrorTopic) adminapi.MirrorTopic {
 	status := adminapi.MirrorTopic{
-		Topic: topic.Name, TopicID: topic.ID.String(), SourceClusterID: mirrored.SourceClusterID, State: mirrored.State.String(), Cause: mirrored.Cause,
-		Unverified: mirrored.Unverified, Incomplete: mirrored.IncompleteAt != 0, StoppedMs: mirrored.StoppedMs, Failover: mirrored.Failover,
+		Topic: topic.Name, TopicID: topic.ID.String(), SourceClusterID: mirrored.SourceClusterID,
+		State: mirrored.State.String(), Cause: mirrored.Cause, Unverified: mirrored.Unverified, Incomplete: mirrored.IncompleteAt != 0,
+		StoppedMs: mirrored.StoppedMs, Failover: mirrored.Failover,
 		PartitionCount: topic.PartitionCount(), CopiedRecords: new(int64), RetentionSuspended: r.image.MirrorSuspendsRetention(topic.ID),
 	}
 
@@ -243,7 +247,8 @@ func (r *reports) describeTopic(topic *metadata.Topic, mirrored *metadata.Mirror
 		status.SourceGrowth = &growth
 	}
 	if mirrored.State.Copy() && mirrored.Cause == "" && compacted(r.image.Config(metadata.TopicResource, topic.Name)) {
-		status.TombstoneAgeSeconds, status.TombstoneLimitSeconds = r.secondsSince(r.copiedMs(topic, mirrored)), new(float64(mirrored.DeleteRetentionMs)/1000)
+		status.TombstoneAgeSeconds = r.secondsSince(r.copiedMs(topic, mirrored))
+		status.TombstoneLimitSeconds = new(float64(mirrored.DeleteRetentionMs) / 1000)
 	}
 
 	var lags []adminapi.MirrorLag
@@ -266,7 +271,8 @@ func (r *reports) describeTopic(topic *metadata.Topic, mirrored *metadata.Mirror
 			status.Error = fmt.Sprintf("partition %d: %s", number, partition.Error)
 		}
 		status.AbortedTransactions += partition.AbortedTransactions
-		status.Partitions, lags = append(status.Partitions, partition), append(lags, partition.MirrorLag)
+		status.Partitions = append(status.Partitions, partition)
+		lags = append(lags, partition.MirrorLag)
 	}
 
 	if _, partial := slices.BinarySearch(r.findings.Uncreated, topic.Name); !partial {
@@ -276,15 +282,16 @@ func (r *reports) describeTopic(topic *metadata.Topic, mirrored *metadata.Mirror
 }
 
 // describePartition returns the status of a partition. report is its leader's, or nil.
-func (r *reports) describePartition(
+func (r *leaderReports) describePartition(
 	mirrored *metadata.MirrorTopic, state *metadata.MirrorPartition, report *PartitionReport,
 ) adminapi.MirrorPartition {
 	status := adminapi.MirrorPartition{SkippedFrom: state.SkippedFrom, SkippedTo: state.RestartOffset}
 	status.Writable = state.Writable && mirrored.State != metadata.MirrorReversing
 
 	if state.StopOffset >= 0 {
+		status.StopOffset = new(state.StopOffset)
 		// The offsets between the stop and the reset marker hold one abort marker for each transaction.
-		status.StopOffset, status.AbortedTransactions = new(state.StopOffset), state.ResetOffset-state.StopOffset
+		status.AbortedTransactions = state.ResetOffset - state.StopOffset
 	}
 
 	if report == nil {
@@ -293,7 +300,8 @@ func (r *reports) describePartition(
 
 	status.HighWatermark = new(report.HighWatermark)
 	if report.ContactAge >= 0 {
-		status.SourceEnd, status.LastContactMs = new(report.SourceEnd), r.askedMs-report.ContactAge.Milliseconds()
+		status.SourceEnd = new(report.SourceEnd)
+		status.LastContactMs = r.requestedMs - report.ContactAge.Milliseconds()
 		status.LastLagRecords = new(max(0, report.SourceEnd-*cmp.Or(status.StopOffset, status.HighWatermark)))
 	}
 	if mirrored.State.Copy() {
@@ -310,7 +318,7 @@ func (r *reports) describePartition(
 	}
 
 	// The current lag needs a recent response from a checked source. Otherwise, only the last one is known.
-	if status.Error != "" || !r.confirms(report, r.asked.Add(-maxContactAge)) {
+	if status.Error != "" || !r.confirms(report, r.requestedAt.Add(-maxContactAge)) {
 		return status
 	}
 
@@ -340,7 +348,8 @@ func totalLag(parts []adminapi.MirrorLag) (total adminapi.MirrorLag) {
 			total = p
 			continue
 		}
-		total.LagRecords, total.LastLagRecords = sum(total.LagRecords, p.LagRecords), sum(total.LastLagRecords, p.LastLagRecords)
+		total.LagRecords = sum(total.LagRecords, p.LagRecords)
+		total.LastLagRecords = sum(total.LastLagRecords, p.LastLagRecords)
 		total.LastContactMs = min(total.LastContactMs, p.LastContactMs)
 		if total.LagSeconds != nil && (p.LagSeconds == nil || *p.LagSeconds > *total.LagSeconds) {
 			total.LagSeconds = p.LagSeconds

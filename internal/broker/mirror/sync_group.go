@@ -16,32 +16,32 @@ type groupSync struct {
 	// pending is the first snapshot with the group's current offsets. It is kept, because the topics may still be growing.
 	pending *snapshot
 	offsets []group.MirroredOffset // what the last attempt has sent to the group's coordinator
-	// kept is set if the last attempt's only obstacle was the group's state in this cluster.
-	kept bool
+	// keptLocal is set if the last attempt's only obstacle was the group's state in this cluster.
+	keptLocal bool
 }
 
 // SyncGroup implements adminapi.MirrorSyncGroupOperation.
 func (m *Manager) SyncGroup(ctx context.Context, req adminapi.SyncMirrorGroup) (adminapi.MirrorResult, error) {
 	if req.Group == "" {
-		return result{}, wire.Errorf(wire.InvalidGroupId, "Specify the name of the group.")
+		return commandResult{}, wire.Errorf(wire.InvalidGroupId, "Specify the name of the group.")
 	}
 
-	return m.operate(ctx, req.Name, req.TimeoutMs, func(o *operation) (result, error) {
+	return m.operate(ctx, req.Name, req.TimeoutMs, func(op *operation) (commandResult, error) {
 		if req.DryRun {
-			o.timeout = min(o.timeout, dryRunWait)
+			op.timeout = min(op.timeout, dryRunWait)
 		}
 
-		sync := &groupSync{operation: o, request: req}
-		obstacles, err := o.retry(sync.attempt)
+		sync := &groupSync{operation: op, request: req}
+		obstacles, err := op.retry(sync.attempt)
 		if err != nil || len(obstacles) > 0 {
-			return result{Obstacles: obstacles}, err
+			return commandResult{Obstacles: obstacles}, err
 		}
 
-		res := result{Done: true, SourceClusterID: o.clusterID, Topics: sortedKeys(sync.pending.topics)}
-		for _, o := range sync.offsets {
-			res.Offsets = append(res.Offsets, adminapi.MirrorOffset{Topic: o.Topic, Partition: o.Partition, Offset: o.Offset})
+		result := commandResult{Done: true, SourceClusterID: op.clusterID, Topics: sortedKeys(sync.pending.topics)}
+		for _, stored := range sync.offsets {
+			result.Offsets = append(result.Offsets, adminapi.MirrorOffset{Topic: stored.Topic, Partition: stored.Partition, Offset: stored.Offset})
 		}
-		return res, nil
+		return result, nil
 	})
 }
 
@@ -51,7 +51,7 @@ func (s *groupSync) obstacle(reason string) []issue {
 
 // attempt returns the obstacles to copying the group's offsets. If there are none, it has stored them, except in a dry run.
 func (s *groupSync) attempt() (obstacles []issue, permanent bool) {
-	s.kept = false
+	s.keptLocal = false
 	image, def, err := s.current()
 	if err != nil || def.Ended {
 		return s.obstacle("the mirror has failed over and copies no more offsets; compare them with kafka-consumer-groups --describe"), true
@@ -68,7 +68,7 @@ func (s *groupSync) attempt() (obstacles []issue, permanent bool) {
 			"add it to both"), true
 	}
 
-	snap, err := s.read(s.source, meta, scope{group: s.request.Group, stable: true})
+	snap, err := s.takeSnapshot(s.source, meta, snapshotScope{group: s.request.Group, stable: true})
 	if err != nil {
 		return failedTo("read from the source", err), false
 	}
@@ -93,11 +93,12 @@ func (s *groupSync) attempt() (obstacles []issue, permanent bool) {
 	}
 
 	// A group that has committed since the pending snapshot is still running, although it has no members.
-	if commits := snap.commitsSince(s.pending); s.pending == nil || len(commits) > 0 || s.pending.obsolete(image, def, snap) {
+	if commits := snap.commitsSince(s.pending); len(commits) > 0 {
 		s.pending = snap
-		if len(commits) > 0 {
-			return commits, false
-		}
+		return commits, false
+	}
+	if s.pending == nil || s.pending.obsolete(image, def, snap) {
+		s.pending = snap
 	}
 
 	reached, obstacles := s.pending.reached(def, s.m.gather(PeerRequest{Mirror: s.name}))
@@ -109,13 +110,13 @@ func (s *groupSync) attempt() (obstacles []issue, permanent bool) {
 	}
 
 	s.offsets = s.pending.offsetsOf(source, reached)
-	req := group.MirroredOffsets{Group: source.name, Stamp: snap.stamp, Final: true, DryRun: s.request.DryRun, Share: source.shares()}
+	req := group.MirroredOffsets{Group: source.name, Stamp: snap.stamp, Final: true, DryRun: s.request.DryRun, Share: source.isShareGroup()}
 	skipped, err := s.storeGroup(req, s.offsets)
 	switch {
 	case err != nil:
 		return s.obstacle("failed to store its offsets: " + textOf(err)), false
 	case skipped != "":
-		s.kept = true
+		s.keptLocal = true
 		return s.obstacle(skipped), true
 	}
 	return nil, false

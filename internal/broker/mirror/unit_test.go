@@ -176,7 +176,7 @@ func readEverything(t *testing.T, described, other []byte) {
 		c.readGroups([]*sourceGroup{{name: "g", address: "a:1", kind: kind, state: kind}}, func(string) bool { return true }, false, nil)
 	}
 	_ = c.withAny(func(l *link) error {
-		return l.scan([]*cursor{headerAt(&task{partitionName: partitionName{"t", 0}}, 1, new(batch.Header))})
+		return l.scan([]*cursor{headerCursor(&copyTask{partitionName: partitionName{"t", 0}}, 1, new(batch.Header))})
 	})
 	c.close()
 	if len(c.m.links) > 0 {
@@ -269,7 +269,7 @@ func TestBusyBrokerGetsTheUnusedThrottle(t *testing.T) {
 }
 
 func TestLagInSecondsStaysAccurateUnderSteadyLag(t *testing.T) {
-	var p progress
+	var p partitionProgress
 	for second := range int64(5000) {
 		now := time.Unix(second, 0)
 		p.observe(reading{at: now, end: second}, second-600)

@@ -25,14 +25,14 @@ func (m *Manager) DeferCollection(postpone func() bool) { m.deferCollection = po
 // leader epoch with objects of a single generation. It does nothing if the remote log has been extended in the meantime or
 // is read-only, and it gives up when ctx ends. A failure only means that the records will be uploaded again.
 func (m *Manager) ExtendRemoteLog(ctx context.Context, key metadata.RemoteLogKey, epoch int32, base, next metadata.RemoteLog) {
-	uploaded, proposed := &upload{epoch: epoch, base: base, next: next}, false
-
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer m.o.Sched.AfterFunc(requestTimeout, cancel).Stop()
 
 	// The update is proposed once. The second call of the function ends the loop, whatever the outcome was.
-	_ = m.updateUntil(ctx, key, func(ctx context.Context, view *view) (*update, error) {
+	uploaded := &upload{epoch: epoch, base: base, next: next}
+	proposed := false
+	_ = m.updateUntil(ctx, key, func(ctx context.Context, view *partitionView) (*update, error) {
 		if proposed || !view.leads || view.policy.copyDisabled || !uploaded.extends(view) {
 			return nil, nil
 		}

@@ -14,10 +14,16 @@ import (
 
 func (m *Manager) newCollector() *gc.Collector {
 	return gc.New(gc.Options{
-		Sched:   m.o.Sched,
-		Storage: m.storage, BrokerID: m.o.BrokerID, Image: m.currentImage, Update: m.updateStorage, Interval: m.config.CollectInterval,
-		Now: m.wallTime, Log: m.o.Log, Metrics: &m.o.Metrics.Storage,
-		Defer: func() bool { return m.deferCollection != nil && m.deferCollection() },
+		Sched:    m.o.Sched,
+		Storage:  m.storage,
+		BrokerID: m.o.BrokerID,
+		Image:    m.currentImage,
+		Update:   m.updateStorage,
+		Interval: m.config.CollectInterval,
+		Now:      m.wallTime,
+		Log:      m.o.Log,
+		Metrics:  &m.o.Metrics.Storage,
+		Defer:    func() bool { return m.deferCollection != nil && m.deferCollection() },
 		MarkDamaged: func(_ context.Context, id wire.UUID) error {
 			return m.changeStorage(controller.MarkBackupDamaged, controller.BackupID{ID: id})
 		},
@@ -48,7 +54,7 @@ func (m *Manager) coordinatesLocked() bool {
 func (m *Manager) startCollectorLocked() {
 	if !m.collecting && m.coordinatesLocked() {
 		m.collecting = true
-		m.identity.expire()
+		m.identity.requestRenewal()
 		m.startLocked(m.collect)
 	}
 }
@@ -56,17 +62,18 @@ func (m *Manager) startCollectorLocked() {
 // collect steps the collector. After this broker has lost the role, a last step makes the collector forget its state.
 func (m *Manager) collect() {
 	m.mu.Lock()
-	before := m.coordinatesLocked()
+	coordinated := m.coordinatesLocked()
 	m.mu.Unlock()
 
-	if before {
+	if coordinated {
 		_ = m.identity.renew(m.ctx) // the next step tries again, and the collector reports a store that fails
 	}
 	delay := m.collector.Step(m.ctx)
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.collecting = before || m.coordinatesLocked(); m.collecting {
+	m.collecting = coordinated || m.coordinatesLocked()
+	if m.collecting {
 		m.afterLocked(&m.collectTimer, delay, m.collect)
 	}
 }
@@ -81,8 +88,10 @@ func (m *Manager) retryCollectionLocked() {
 
 // exportNewLocked has the metadata exported soon if a partition has just become tiered.
 func (m *Manager) exportNewLocked(before *metadata.Image, key metadata.RemoteLogKey) {
-	_, existed := before.RemoteLog(key.TopicID, key.Partition)
-	if !existed && m.collecting && m.collector.RequestExport() && m.collectTimer != nil && m.collectTimer.Stop() {
+	if _, existed := before.RemoteLog(key.TopicID, key.Partition); existed || !m.collecting {
+		return
+	}
+	if m.collector.RequestExport() && m.collectTimer != nil && m.collectTimer.Stop() {
 		m.afterLocked(&m.collectTimer, min(gc.ExportDelay(m.image), m.config.CollectInterval), m.collect)
 	}
 }

@@ -52,12 +52,19 @@ func ConfigOf(effective *config.Effective) Config {
 	}
 
 	cfg := Config{
-		Interval: defaultInterval, RollInterval: ms("log.retention.check.interval.ms"),
-		Uploads: int(number(prefix + "copier.thread.pool.size")), Expirations: int(number(prefix + "expiration.thread.pool.size")),
-		UploadRate: number(prefix + "copy.max.bytes.per.second"), UploadWindow: window(prefix + "copy.quota.window"),
-		FetchRate: number(prefix + "fetch.max.bytes.per.second"), FetchWindow: window(prefix + "fetch.quota.window"),
-		URL: effective.Static.String("storage.url"), CacheBytes: number("storage.cache.bytes"), CollectInterval: ms("storage.gc.interval.ms"),
-		Backoff: ms(prefix + "task.retry.backoff.ms"), BackoffMax: ms(prefix + "task.retry.backoff.max.ms"),
+		Interval:        defaultInterval,
+		RollInterval:    ms("log.retention.check.interval.ms"),
+		Uploads:         int(number(prefix + "copier.thread.pool.size")),
+		Expirations:     int(number(prefix + "expiration.thread.pool.size")),
+		UploadRate:      number(prefix + "copy.max.bytes.per.second"),
+		UploadWindow:    window(prefix + "copy.quota.window"),
+		FetchRate:       number(prefix + "fetch.max.bytes.per.second"),
+		FetchWindow:     window(prefix + "fetch.quota.window"),
+		URL:             effective.Static.String("storage.url"),
+		CacheBytes:      number("storage.cache.bytes"),
+		CollectInterval: ms("storage.gc.interval.ms"),
+		Backoff:         ms(prefix + "task.retry.backoff.ms"),
+		BackoffMax:      ms(prefix + "task.retry.backoff.max.ms"),
 	}
 
 	jitter, _ := effective.Lookup(prefix + "task.retry.jitter")
@@ -78,9 +85,9 @@ func (c *Config) backoff(failures int, random float64) time.Duration {
 	return time.Duration(float64(d) * (1 + c.Jitter*(2*random-1)))
 }
 
-// policy holds the settings of a tiered topic, with references to other settings resolved. Times are in milliseconds
+// topicPolicy holds the settings of a tiered topic, with references to other settings resolved. Times are in milliseconds
 // and sizes in bytes. A negative value means no limit.
-type policy struct {
+type topicPolicy struct {
 	total, local limits
 	// copyLag delays the upload of a closed segment until it is this old or this many bytes follow it (KIP-1241).
 	copyLag      limits
@@ -91,8 +98,10 @@ type policy struct {
 
 type limits struct{ ms, bytes int64 }
 
+var noLimits = limits{ms: -1, bytes: -1}
+
 // policyOf resolves the settings of a topic.
-func policyOf(settings *config.TopicSettings) policy {
+func policyOf(settings *config.TopicSettings) topicPolicy {
 	resolve := func(value, reference, referenced int64) int64 {
 		if value == reference {
 			return referenced
@@ -100,23 +109,23 @@ func policyOf(settings *config.TopicSettings) policy {
 		return value
 	}
 
-	resolved := policy{total: limits{-1, -1}, copyDisabled: settings.RemoteCopyDisable}
+	resolved := topicPolicy{total: noLimits, copyDisabled: settings.RemoteCopyDisable}
 	if settings.Delete {
-		resolved.total = limits{settings.RetentionMs, settings.RetentionBytes}
+		resolved.total = limits{ms: settings.RetentionMs, bytes: settings.RetentionBytes}
 	}
 
 	// A local retention of -2 stands for the total retention, and a copy lag of -1 for the local retention.
 	resolved.local = limits{
-		resolve(settings.LocalRetentionMs, -2, settings.RetentionMs),
-		resolve(settings.LocalRetentionBytes, -2, settings.RetentionBytes),
+		ms:    resolve(settings.LocalRetentionMs, -2, settings.RetentionMs),
+		bytes: resolve(settings.LocalRetentionBytes, -2, settings.RetentionBytes),
 	}
 	resolved.copyLag = limits{
-		resolve(settings.RemoteCopyLagMs, -1, resolved.local.ms),
-		resolve(settings.RemoteCopyLagBytes, -1, resolved.local.bytes),
+		ms:    resolve(settings.RemoteCopyLagMs, -1, resolved.local.ms),
+		bytes: resolve(settings.RemoteCopyLagBytes, -1, resolved.local.bytes),
 	}
 
 	if resolved.copyDisabled { // local retention does not apply to a read-only remote log (KIP-950)
-		resolved.local = limits{-1, -1}
+		resolved.local = noLimits
 	}
 	return resolved
 }

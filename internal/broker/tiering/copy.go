@@ -31,9 +31,9 @@ type copier struct {
 	remaining int64 // bytes
 }
 
-// copiesLocked reports whether this broker has to copy the source or release the hold. That is the task of the storage
+// runsCopierLocked reports whether this broker has to copy the source or release the hold. That is the task of the storage
 // coordinator or, if there is none, of the unfenced broker with the lowest ID.
-func (m *Manager) copiesLocked() bool {
+func (m *Manager) runsCopierLocked() bool {
 	if r := m.image.Restore(); r.Lazy || (!r.NeedsSource() && r.HoldID.IsZero()) {
 		return false
 	}
@@ -50,7 +50,7 @@ func (m *Manager) copiesLocked() bool {
 }
 
 func (m *Manager) startCopierLocked() {
-	if !m.copier.running && m.copiesLocked() {
+	if !m.copier.running && m.runsCopierLocked() {
 		m.copier.running = true
 		m.startLocked(m.runCopier)
 	}
@@ -59,7 +59,7 @@ func (m *Manager) startCopierLocked() {
 // runCopier makes one attempt and schedules the next.
 func (m *Manager) runCopier() {
 	m.mu.Lock()
-	image, copies := m.image, m.copiesLocked()
+	image, copies := m.image, m.runsCopierLocked()
 	if !copies {
 		m.copier = copier{}
 	}
@@ -77,12 +77,14 @@ func (m *Manager) runCopier() {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c, delay := &m.copier, m.config.Interval
+	c := &m.copier
+	delay := m.config.Interval
 
 	if err == nil || errors.Is(err, errNotCopied) || m.ctx.Err() != nil {
 		c.failures, c.err = 0, nil
 	} else {
-		if c.failures++; c.failures == reportedFailures {
+		c.failures++
+		if c.failures == reportedFailures {
 			m.o.Log.Warn("The cluster still depends on the backup from which it was restored; retrying", "err", err)
 		}
 		if c.failures >= reportedFailures {
@@ -99,7 +101,8 @@ func (m *Manager) copySource(image *metadata.Image) error {
 	var keys, restoring []metadata.RemoteLogKey
 	var bytes int64
 	for key, pointer := range image.RemoteLogs() {
-		switch bytes += pointer.Bytes; {
+		bytes += pointer.Bytes
+		switch {
 		case pointer.Empty():
 		case m.o.Store == nil:
 			return errNotCopied // there is nowhere to copy to, so the downloads must finish
@@ -109,11 +112,12 @@ func (m *Manager) copySource(image *metadata.Image) error {
 			keys = append(keys, key)
 		}
 	}
+	keys = append(keys, restoring...)
 	m.setCopyBytes(func(remaining *int64) { *remaining = bytes })
 
 	// Objects that an earlier attempt has stored are not copied again.
 	copied := map[remotelog.Object]bool{}
-	if keys = append(keys, restoring...); len(keys) > 0 {
+	if len(keys) > 0 {
 		id := image.Storage().ID
 		err := m.storage.Store().List(m.ctx, remotelog.DataPrefix(id), func(listed objstore.Object) error {
 			if o, ok := remotelog.ParseObject(id, listed.Name); ok && o.Generation <= image.Restore().SourceGeneration {
@@ -141,7 +145,6 @@ func (m *Manager) copySource(image *metadata.Image) error {
 		damaged = cmp.Or(damaged, err) // the other partitions are still worth copying
 		return nil
 	})
-
 	if err = cmp.Or(err, damaged); err != nil {
 		return err
 	}
@@ -164,19 +167,19 @@ func (m *Manager) copyLog(image *metadata.Image, key metadata.RemoteLogKey, copi
 	needed := func(end int64) (segment, log bool, err error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if !m.copiesLocked() {
+		if !m.runsCopierLocked() {
 			return false, false, errNotCopied
 		}
 		now, exists := m.image.RemoteLog(key.TopicID, key.Partition)
 		return end > now.StartOffset, exists, nil
 	}
 
-	var segments []remotelog.StoredSegment
 	if _, exists, err := needed(0); err != nil || !exists {
 		done(left)
 		return err
 	}
 
+	var segments []remotelog.StoredSegment
 	for s, err := range m.storage.Log(id, key, pointer).StoredSegments(m.ctx) {
 		if err != nil {
 			return err

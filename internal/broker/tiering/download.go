@@ -30,8 +30,8 @@ type download struct {
 	// remaining is the approximate size of the records that are not local. It is valid if measured is set.
 	remaining int64
 	measured  bool
-	// refused is the size of the last download that did not fit.
-	refused int64
+	// rejectedBytes is the size of the last download that did not fit.
+	rejectedBytes int64
 	// The replica was last reported as complete at reportedAt, in reportedEpoch of the partition.
 	reportedAt    time.Time
 	reportedEpoch int32
@@ -54,7 +54,7 @@ func wantsDownload(topic string, restore metadata.Restore) bool {
 
 // recoveryProblem returns the problem of a leader that is waiting for its remote log. Every restored partition starts like that,
 // so it has none until an attempt has failed.
-func recoveryProblem(view *view) error {
+func recoveryProblem(view *partitionView) error {
 	switch restored, err := view.replica.Starting(); {
 	case view.remote.Stale():
 		return errStale
@@ -67,38 +67,40 @@ func recoveryProblem(view *view) error {
 }
 
 // planDownload queues the next step of a replica that is being restored.
-func (m *Manager) planDownload(view *view) {
-	next := &task{p: view.p, kind: downloadTask, urgent: metadata.InternalTopic(view.p.topic.name)}
+func (m *Manager) planDownload(view *partitionView) {
+	task := &queuedTask{part: view.part, kind: downloadTask, urgent: metadata.InternalTopic(view.part.topic.name)}
 	switch {
 	case view.replica.Downloaded():
 		m.mu.Lock()
-		state := &view.p.download
+		state := &view.part.download
 		state.remaining, state.measured = 0, true
 		// The report is repeated for a new partition epoch, and at intervals because sendReports drops it after a failure.
 		due := state.reportedEpoch != view.partitionEpoch || m.o.Sched.Since(state.reportedAt) >= reportIntervals*m.config.Interval
 		m.mu.Unlock()
 		if due {
-			next.run = m.confirmDownload
-			m.queue(next)
+			task.run = m.confirmDownload
+			m.queue(task)
 		}
-	case canDownload(view) && wantsDownload(view.p.topic.name, view.restore):
-		next.bytes, next.run = min(view.remote.Bytes, int64(m.o.SegmentBytes), downloadMemory), m.download
-		m.queue(next)
+	case canDownload(view) && wantsDownload(view.part.topic.name, view.restore):
+		task.bytes = min(view.remote.Bytes, int64(m.o.SegmentBytes), downloadMemory)
+		task.run = m.download
+		m.queue(task)
 	}
 }
 
 // canDownload reports whether the replica has reached the remote end and lacks earlier records. It may already have applied the
 // removal of the view's pointer.
-func canDownload(view *view) bool {
+func canDownload(view *partitionView) bool {
 	return !view.log.Unused() && view.log.EndOffset() >= view.remote.EndOffset &&
 		view.log.LocalStartOffset() > max(view.log.StartOffset(), view.remote.StartOffset)
 }
 
 // download adds the newest remote records that are not local to the local log.
-func (m *Manager) download(view *view) (*update, error) {
-	first, cfg := view.log.LocalStartOffset(), view.log.Config()
+func (m *Manager) download(view *partitionView) (*update, error) {
+	first := view.log.LocalStartOffset()
+	cfg := view.log.Config()
 	m.mu.Lock()
-	refused := view.p.download.refused
+	rejectedBytes := view.part.download.rejectedBytes
 	m.mu.Unlock()
 
 	// Without space for the size that did not fit last time, the same records would be fetched again in vain.
@@ -107,7 +109,7 @@ func (m *Manager) download(view *view) (*update, error) {
 		return nil, errConflict
 	case first > view.remote.EndOffset:
 		return nil, fmt.Errorf("offsets %d to %d: %w", view.remote.EndOffset, first-1, errGap)
-	case !view.replica.Admit(0), !m.hasRoom(view, max(refused, 1)):
+	case !view.replica.Admit(0), !m.hasRoom(view, max(rejectedBytes, 1)):
 		return nil, errNoSpace
 	}
 
@@ -121,12 +123,13 @@ func (m *Manager) download(view *view) (*update, error) {
 		bytes += len(run)
 	}
 
-	// The space must also suffice for what other downloads are writing. The deferred call undoes the addition in the condition.
+	// The space must also suffice for what other downloads are writing.
+	allBytes := m.prepending.Add(int64(bytes))
 	defer m.prepending.Add(-int64(bytes))
-	if !m.hasRoom(view, m.prepending.Add(int64(bytes))) || !view.replica.Admit(bytes) {
+	if !m.hasRoom(view, allBytes) || !view.replica.Admit(bytes) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		view.p.download.refused = int64(bytes)
+		view.part.download.rejectedBytes = int64(bytes)
 		return nil, errNoSpace
 	}
 
@@ -139,15 +142,15 @@ func (m *Manager) download(view *view) (*update, error) {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	view.p.download.remaining, view.p.download.measured = remaining, true
-	view.p.download.refused = 0
-	m.enqueueLocked(view.p) // for the next segment, or the report
+	view.part.download.remaining, view.part.download.measured = remaining, true
+	view.part.download.rejectedBytes = 0
+	m.enqueueLocked(view.part) // for the next segment, or the report
 	return nil, nil
 }
 
 // hasRoom reports whether a download leaves enough space for producers. Clients need the internal topics in any case.
-func (m *Manager) hasRoom(view *view, bytes int64) bool {
-	if m.o.Space == nil || metadata.InternalTopic(view.p.topic.name) {
+func (m *Manager) hasRoom(view *partitionView, bytes int64) bool {
+	if m.o.Space == nil || metadata.InternalTopic(view.part.topic.name) {
 		return true
 	}
 	room, known := m.o.Space(view.log.Dir())
@@ -156,16 +159,16 @@ func (m *Manager) hasRoom(view *view, bytes int64) bool {
 
 // confirmDownload syncs a complete replica and queues its report to the controller. The view's partition epoch was read first, so
 // the log was complete in that epoch.
-func (m *Manager) confirmDownload(view *view) (*update, error) {
+func (m *Manager) confirmDownload(view *partitionView) (*update, error) {
 	if ok, err := view.replica.ConfirmDownload(); !ok {
 		return nil, cmp.Or(err, errConflict)
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	view.p.download.reportedAt, view.p.download.reportedEpoch = m.o.Sched.Now(), view.partitionEpoch
+	view.part.download.reportedAt, view.part.download.reportedEpoch = m.o.Sched.Now(), view.partitionEpoch
 
-	key := view.p.key
+	key := view.part.key
 	m.reports = append(m.reports, controller.Download{TopicID: key.TopicID, Partition: key.Partition, PartitionEpoch: view.partitionEpoch})
 	if !m.reporting {
 		m.reporting = true
@@ -246,7 +249,8 @@ func (m *Manager) RestoreStatus() (status adminapi.RestoreStatus) {
 	if restore.NeedsSource() || !restore.HoldID.IsZero() {
 		status.SourceURL, status.BackupTimeMs, status.Lazy = restore.SourceURL, restore.BackupTimeMs, restore.Lazy
 		m.mu.Lock()
-		status.CopyBytes, problem = m.copier.remaining, cmp.Or(problem, m.copier.err)
+		status.CopyBytes = m.copier.remaining
+		problem = cmp.Or(problem, m.copier.err)
 		m.mu.Unlock()
 	}
 

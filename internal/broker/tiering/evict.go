@@ -7,7 +7,7 @@ const maxEvictions = 64
 
 // evict deletes the local segments that the remote log covers and local retention no longer keeps. It first reads the
 // footers of the remote segments, which a broker with the wrong bucket cannot.
-func (m *Manager) evict(view *view) (*update, error) {
+func (m *Manager) evict(view *partitionView) (*update, error) {
 	layout, err := m.layout(view)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func (m *Manager) evict(view *view) (*update, error) {
 	if view.log.Overview().Segments < len(layout.segments) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.enqueueLocked(view.p) // there may be more, or the active segment is next
+		m.enqueueLocked(view.part) // there may be more, or the active segment is next
 	}
 	return nil, nil
 }

@@ -37,7 +37,7 @@ type identifiedStore struct {
 
 	mu         sync.Mutex
 	proposal   wire.UUID // the first identity of the store, as this process proposes it
-	renewed    bool      // see renew and expire
+	renewed    bool      // see renew and requestRenewal
 	verified   wire.UUID // the identity that the store had at verifiedAt
 	verifiedAt time.Time
 	wrong      failure // set while the store lacks the identity
@@ -49,8 +49,8 @@ func identityName(storageID, id wire.UUID) string {
 	return fmt.Sprintf("%s%x", identityPrefix(storageID), id[:])
 }
 
-// identifies reports whether the cluster's store has an identity, or gets one on first use.
-func identifies(image *metadata.Image) bool {
+// usesIdentity reports whether the cluster's store has an identity, or gets one on first use.
+func usesIdentity(image *metadata.Image) bool {
 	return !image.Storage().ID.IsZero() && !image.Restore().Lazy
 }
 
@@ -68,7 +68,7 @@ func (s *identifiedStore) exists(ctx context.Context, name string) (bool, error)
 // verify returns nil if the store was the cluster's less than maxAge ago. It gives the store an identity if there is none yet.
 func (s *identifiedStore) verify(ctx context.Context, maxAge time.Duration) (err error) {
 	image, now := s.m.overlay.image.Load(), s.m.o.Sched.Now()
-	if s.m.o.Store == nil || !identifies(image) {
+	if s.m.o.Store == nil || !usesIdentity(image) {
 		return nil
 	}
 
@@ -84,7 +84,8 @@ func (s *identifiedStore) verify(ctx context.Context, maxAge time.Duration) (err
 	// A cluster without an identity gives one only to a store that has its earlier data, if there is any.
 	found := true
 	if id.IsZero() {
-		if found, err = s.hasAnyData(ctx, image); found {
+		found, err = s.hasAnyData(ctx, image)
+		if found {
 			id, err = s.identify(ctx, image.Storage())
 		}
 	}
@@ -98,9 +99,10 @@ func (s *identifiedStore) verify(ctx context.Context, maxAge time.Duration) (err
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if found {
-		s.verified, s.verifiedAt, s.wrong = id, now, failure{}
+		s.verified, s.verifiedAt = id, now
+		s.wrong = failure{}
 	} else if s.wrong.err == nil {
-		s.wrong = failure{errWrongStore, s.m.wallTime()}
+		s.wrong = failure{err: errWrongStore, since: s.m.wallTime()}
 	}
 	return s.wrong.err
 }
@@ -111,8 +113,8 @@ func (s *identifiedStore) failure() failure {
 	return s.wrong
 }
 
-// roots returns the objects in the cluster's own store that the metadata names: manifests and backup descriptors.
-func roots(image *metadata.Image) (all []remotelog.Object) {
+// rootObjects returns the objects in the cluster's own store that the metadata names: manifests and backup descriptors.
+func rootObjects(image *metadata.Image) (all []remotelog.Object) {
 	restore := image.Restore()
 	for _, p := range image.RemoteLogs() {
 		if !p.Empty() && (!restore.NeedsSource() || p.Manifest.Generation > restore.SourceGeneration) {
@@ -128,7 +130,7 @@ func roots(image *metadata.Image) (all []remotelog.Object) {
 // hasAnyData reports whether the store has some of what the cluster stored before it had an identity, if it stored anything.
 func (s *identifiedStore) hasAnyData(ctx context.Context, image *metadata.Image) (bool, error) {
 	const sample = 16
-	all := roots(image)
+	all := rootObjects(image)
 	for _, o := range all[:min(len(all), sample)] {
 		if found, err := s.exists(ctx, o.Name(image.Storage().ID)); found || err != nil {
 			return found, err
@@ -167,13 +169,13 @@ func (s *identifiedStore) identify(ctx context.Context, state metadata.Storage) 
 	return result.ID, nil
 }
 
-// restarts reports whether a broker has gone down or registered again, either of which may mean that it gets another storage.url.
-func restarts(before, now *metadata.Broker) bool {
+// restarted reports whether a broker has gone down or registered again, either of which may mean that it gets another storage.url.
+func restarted(before, now *metadata.Broker) bool {
 	return now != nil && (before == nil || before.Epoch != now.Epoch || (now.Fenced && !before.Fenced))
 }
 
-// expire makes the next call of renew take effect.
-func (s *identifiedStore) expire() {
+// requestRenewal makes the next call of renew take effect.
+func (s *identifiedStore) requestRenewal() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.renewed = false
@@ -188,7 +190,7 @@ func (s *identifiedStore) renew(ctx context.Context) error {
 	s.mu.Unlock()
 
 	state := image.Storage()
-	if renewed || !identifies(image) || state.StoreID.IsZero() {
+	if renewed || !usesIdentity(image) || state.StoreID.IsZero() {
 		return nil
 	}
 
@@ -208,10 +210,10 @@ func (s *identifiedStore) renew(ctx context.Context) error {
 	return err
 }
 
-// Get implements objstore.Store. It reports a missing object only if the store is the cluster's.
+// Get implements objstore.Store. Before it reports a missing object, it verifies the identity, if the cluster uses one.
 func (s *identifiedStore) Get(ctx context.Context, name string, off int64, buf []byte) error {
 	err := s.m.o.Store.Get(ctx, name, off, buf)
-	if !errors.Is(err, objstore.ErrNotFound) || !identifies(s.m.overlay.image.Load()) {
+	if !errors.Is(err, objstore.ErrNotFound) || !usesIdentity(s.m.overlay.image.Load()) {
 		return err
 	}
 	if err := s.verify(ctx, 0); err != nil {
@@ -258,8 +260,9 @@ func (s *identifiedStore) Close() error {
 // Adopt compares this broker's store with the metadata and, if the request says so, makes it the cluster's store.
 func (m *Manager) Adopt(req adminapi.AdoptStore) (adminapi.StoreContents, error) {
 	image := m.currentImage()
-	state, result := image.Storage(), adminapi.StoreContents{URL: m.url()}
-	if !identifies(image) {
+	state := image.Storage()
+	result := adminapi.StoreContents{URL: m.url()}
+	if !usesIdentity(image) {
 		return result, wire.Errorf(wire.InvalidRequest, "The cluster's store has no identity. It gets one with the first tiered topic or backup.")
 	}
 
@@ -268,14 +271,15 @@ func (m *Manager) Adopt(req adminapi.AdoptStore) (adminapi.StoreContents, error)
 	ctx = objstore.WithRetries(ctx)
 
 	err := m.identity.verify(ctx, 0)
-	if result.Current = err == nil; result.Current {
+	if err == nil {
+		result.Current = true
 		return result, nil
 	}
 
 	// Count what this store lacks, so that the operator knows what adopting it would lose.
 	if errors.Is(err, errWrongStore) {
 		const requests = 16
-		all := roots(image)
+		all := rootObjects(image)
 		var missing atomic.Int32
 		err = m.o.Sched.Parallel(len(all), requests, func(i int) error {
 			found, err := m.identity.exists(ctx, all[i].Name(state.ID))
@@ -297,7 +301,6 @@ func (m *Manager) Adopt(req adminapi.AdoptStore) (adminapi.StoreContents, error)
 			m.awaitIdentity(ctx, state.StoreID)
 		}
 	}
-
 	if err != nil {
 		return result, wire.Errorf(wire.KafkaStorageError, "Failed to adopt the store: %v.", err)
 	}

@@ -82,28 +82,28 @@ type Manager struct {
 	changed chan struct{}
 
 	scanner              scanner
-	uploads, expirations pool
+	uploads, expirations taskPool
 	throttled            sched.Timer // resumes the uploads; nil unless they are throttled
 	updates              []*update   // waiting for the sender
 	sending              bool        // the sender is running
 
 	repairing *partition // the partition of the running Repair or CopyReplica
-	searches  pool
+	searches  taskPool
 	inventory *remotelog.Inventory // owned by the running search
 	// lastInventory is that of the last requested repair, until the next probe of the store.
 	lastInventory *remotelog.Inventory
 
-	downloads pool
-	reports   []controller.Download // waiting for sendReports
-	reporting bool                  // sendReports is running
-	copier    copier
-	probing   bool // the probes of the store have begun
+	downloads     taskPool
+	reports       []controller.Download // waiting for sendReports
+	reporting     bool                  // sendReports is running
+	copier        copier
+	probesStarted bool
 
 	collecting               bool        // a step of the collector is running or scheduled
 	deferCollection          func() bool // may be nil; see DeferCollection
 	collectTimer, probeTimer sched.Timer
-	testing                  bool    // see testIfIdle
-	foreign                  failure // set while the store does not have the cluster's remote logs
+	pinging                  bool    // see testIfIdle
+	storeMismatch            failure // set while the store does not have the cluster's remote logs
 
 	// prepending is the size of the downloaded records that are being written.
 	prepending atomic.Int64
@@ -114,7 +114,7 @@ type topic struct {
 	name       string
 	tiered     bool
 	counts     *metrics.RemoteTopic
-	policy     policy
+	policy     topicPolicy
 	partitions map[int32]*partition
 }
 
@@ -134,9 +134,9 @@ type partition struct {
 	// long as it has that version.
 	replaced int64
 
-	manifest summary // see expiredBefore
-	report   report
-	due      []dueMark // see markDue
+	manifest manifestSummary // see expiredBefore
+	report   inspectionReport
+	dueMarks []dueMark // see markDue
 	download download
 
 	unsent    *upload      // the last upload, which may not have been committed; owned by the upload task
@@ -162,7 +162,8 @@ func New(opts Options) *Manager {
 	m.throttle = ratelimit.New(opts.Sched.Now, float64(m.config.UploadRate), m.config.UploadWindow)
 	m.fetchThrottle = ratelimit.New(opts.Sched.Now, float64(m.config.FetchRate), m.config.FetchWindow)
 
-	m.identity.m, m.overlay.open = m, opts.OpenSource
+	m.identity.m = m
+	m.overlay.open = opts.OpenSource
 	if opts.Store != nil {
 		m.overlay.own = &m.identity
 	}
@@ -251,12 +252,14 @@ func (m *Manager) Apply(image *metadata.Image, delta *metadata.Delta) {
 	m.image = image
 
 	// A broker without a store has nothing to do, unless the cluster was restored or has remote logs.
-	if m.o.Store == nil && image.Restore().BackupID.IsZero() && image.RemoteLogCount() == 0 && len(m.topics) == 0 {
+	restored := !image.Restore().BackupID.IsZero()
+	hasRemoteLogs := image.RemoteLogCount() > 0 || len(m.topics) > 0
+	if m.o.Store == nil && !restored && !hasRemoteLogs {
 		return
 	}
 
-	if !m.probing && m.usesStoreLocked() {
-		m.probing = true
+	if !m.probesStarted && m.usesStoreLocked() {
+		m.probesStarted = true
 		m.startLocked(m.probe)
 	}
 	// A new identity is tested at once. Here and below, a timer that cannot be stopped has already started its function.
@@ -265,8 +268,8 @@ func (m *Manager) Apply(image *metadata.Image, delta *metadata.Delta) {
 	}
 
 	// A broker that restarts may come back with another store, so the storage coordinator renews the identity.
-	if m.collecting && slices.ContainsFunc(delta.Brokers, func(id int32) bool { return restarts(before.Broker(id), image.Broker(id)) }) {
-		m.identity.expire()
+	if m.collecting && slices.ContainsFunc(delta.Brokers, func(id int32) bool { return restarted(before.Broker(id), image.Broker(id)) }) {
+		m.identity.requestRenewal()
 		if m.collectTimer != nil && m.collectTimer.Stop() {
 			m.startLocked(m.collect)
 		}
@@ -304,7 +307,8 @@ func (m *Manager) Apply(image *metadata.Image, delta *metadata.Delta) {
 		m.noteRepairLocked(before, key)
 		m.exportNewLocked(before, key)
 		// A replica of an untiered topic is tracked only while it has a pointer.
-		if t, tracked := image.TopicByID(key.TopicID), m.topics[key.TopicID]; t != nil && (tracked == nil || !tracked.tiered) {
+		t, tracked := image.TopicByID(key.TopicID), m.topics[key.TopicID]
+		if t != nil && (tracked == nil || !tracked.tiered) {
 			m.trackLocked(t, []int32{key.Partition})
 		}
 		if p := m.partitionLocked(key); p != nil {
@@ -371,7 +375,8 @@ func (m *Manager) trackLocked(meta *metadata.Topic, numbers []int32) {
 	}
 
 	for _, number := range numbers {
-		part, hosted := tracked.partitions[number], slices.Contains(meta.Partition(number).Replicas, m.o.BrokerID)
+		part := tracked.partitions[number]
+		hosted := slices.Contains(meta.Partition(number).Replicas, m.o.BrokerID)
 		if hosted && !tracked.tiered { // an untiered partition counts only while it has a remote log to download
 			_, hosted = m.image.RemoteLog(meta.ID, number)
 		}
@@ -402,15 +407,15 @@ func (m *Manager) trackLocked(meta *metadata.Topic, numbers []int32) {
 }
 
 // policyLocked returns the policy of a topic. Only tiered topics upload and evict, and not in a lazily restored cluster.
-func (m *Manager) policyLocked(id wire.UUID, t *topic) policy {
+func (m *Manager) policyLocked(id wire.UUID, t *topic) topicPolicy {
 	settings := m.o.Settings(m.image, t.name)
 	p := policyOf(&settings)
 	if !t.tiered || m.image.Restore().Lazy {
-		p.local, p.copyDisabled, p.readOnly = limits{-1, -1}, true, true
+		p.local, p.copyDisabled, p.readOnly = noLimits, true, true
 	}
 
 	if m.image.RetentionSuspended(id) || m.image.MirrorSuspendsRetention(id) {
-		p.total = limits{-1, -1}
+		p.total = noLimits
 	}
 	return p
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/commitlog"
 )
 
-// layout is a snapshot of a replica's local log. Its methods decide what to upload, expire and evict, and perform no
+// localLayout is a snapshot of a replica's local log. Its methods decide what to upload, expire and evict, and perform no
 // I/O.
-type layout struct {
+type localLayout struct {
 	segments []commitlog.SegmentInfo // oldest first; the last one is active
 	// start and remoteEnd are the pointer's offsets.
 	start, remoteEnd          int64
@@ -23,7 +23,7 @@ type layout struct {
 
 // older reports whether a timestamp is more than limitMs in the past. A negative limit is never exceeded. If the limit will be
 // exceeded later, it lowers dueMs to that time.
-func (l *layout) older(timestampMs, limitMs int64) bool {
+func (l *localLayout) older(timestampMs, limitMs int64) bool {
 	if limitMs < 0 {
 		return false
 	}
@@ -39,13 +39,13 @@ func (l *layout) older(timestampMs, limitMs int64) bool {
 }
 
 // breaches reports whether retention removes the oldest segment, given its largest timestamp and the bytes after it. It may lower dueMs.
-func (l *layout) breaches(limit limits, timestampMs, following int64) bool {
+func (l *localLayout) breaches(limit limits, timestampMs, following int64) bool {
 	return (limit.bytes >= 0 && following >= limit.bytes) || l.older(timestampMs, limit.ms)
 }
 
 // localOnly returns the segments with records beyond the remote end, and the total size of those records. The first
 // segment's size excludes what has been uploaded, so that no byte is counted twice (KAFKA-20732).
-func (l *layout) localOnly() (segments []commitlog.SegmentInfo, bytes int64) {
+func (l *localLayout) localOnly() (segments []commitlog.SegmentInfo, bytes int64) {
 	for _, s := range l.segments {
 		if s.End <= l.remoteEnd {
 			continue
@@ -60,23 +60,24 @@ func (l *layout) localOnly() (segments []commitlog.SegmentInfo, bytes int64) {
 }
 
 // active reports whether s is the active segment. s may be a copy.
-func (l *layout) active(s *commitlog.SegmentInfo) bool {
+func (l *localLayout) active(s *commitlog.SegmentInfo) bool {
 	return s.Base == l.segments[len(l.segments)-1].Base
 }
 
 // backlog returns the closed segments that have not been uploaded.
-func (l *layout) backlog() (closed amount) {
+func (l *localLayout) backlog() (closed amount) {
 	pending, _ := l.localOnly()
 	for i := range pending {
 		if !l.active(&pending[i]) {
-			closed = amount{closed.segments + 1, closed.bytes + pending[i].Bytes}
+			closed.segments++
+			closed.bytes += pending[i].Bytes
 		}
 	}
 	return closed
 }
 
 // uploadable returns the offset up to which records are due for upload, and their size.
-func (l *layout) uploadable(policy *policy) (to int64, due amount) {
+func (l *localLayout) uploadable(policy *topicPolicy) (to int64, due amount) {
 	to = l.remoteEnd
 	pending, following := l.localOnly()
 	for i := range pending {
@@ -91,13 +92,15 @@ func (l *layout) uploadable(policy *policy) (to int64, due amount) {
 			break
 		}
 
-		to, due = segment.End, amount{due.segments + 1, due.bytes + segment.Bytes}
+		to = segment.End
+		due.segments++
+		due.bytes += segment.Bytes
 	}
 	return to, due
 }
 
 // expiredLocally returns the log start offset that retention allows once the whole remote log has expired.
-func (l *layout) expiredLocally(policy *policy) (start int64) {
+func (l *localLayout) expiredLocally(policy *topicPolicy) (start int64) {
 	start = l.remoteEnd
 	pending, following := l.localOnly()
 	for _, s := range pending {
@@ -112,7 +115,7 @@ func (l *layout) expiredLocally(policy *policy) (start int64) {
 
 // evictable returns the offset below which local segments can be deleted, or 0 if there are none. roll is set if only
 // the active segment remains and it should go as well, which requires closing it first.
-func (l *layout) evictable(policy *policy) (below int64, roll bool) {
+func (l *localLayout) evictable(policy *topicPolicy) (below int64, roll bool) {
 	var following int64
 	for _, segment := range l.segments {
 		following += segment.Bytes

@@ -35,9 +35,8 @@ func (m *Manager) Repair(req adminapi.RepairRequest) (adminapi.RepairPlan, error
 	var log remotelog.Log
 	var replicas []int32
 	// After each proposal, the function is called again with the new state, until it proposes nothing.
-	err = m.updateNow(part.key, adminapi.RepairTimeout, func(ctx context.Context, view *view) (*update, error) {
+	err = m.updateNow(part.key, adminapi.RepairTimeout, func(ctx context.Context, view *partitionView) (*update, error) {
 		log, replicas = m.remoteLog(view), view.replicas
-
 		if proposed != nil && view.remote.Manifest == proposed.Manifest && !view.remote.Stale() {
 			return nil, nil // the repair has been committed
 		}
@@ -61,7 +60,6 @@ func (m *Manager) Repair(req adminapi.RepairRequest) (adminapi.RepairPlan, error
 		proposed = &next
 		return view.repairWith(next), nil
 	})
-
 	if err != nil {
 		return adminapi.RepairPlan{}, err
 	}
@@ -71,7 +69,7 @@ func (m *Manager) Repair(req adminapi.RepairRequest) (adminapi.RepairPlan, error
 			"found", plan.Found, "rebuilt", plan.Rebuilt, "lost", plan.Lost, "abandoned", req.Accept)
 	}
 
-	// The status reports what is still damaged: everything after a dry run, and otherwise the losses that have not been accepted.
+	// The status shows the first range that still needs an operator, or else forgets the damage.
 	switch {
 	case !req.Apply && len(plan.Damaged) > 0:
 		log.NoteDamage(needsRepair(plan.Damaged[0]))
@@ -121,7 +119,7 @@ func (m *Manager) beginRepair(topic string, number int32, exclusive bool) (part 
 }
 
 // repairOptions returns the options that all repairs and searches share.
-func (m *Manager) repairOptions(view *view) remotelog.RepairOptions {
+func (m *Manager) repairOptions(view *partitionView) remotelog.RepairOptions {
 	committed := view.replica.HighWatermark()
 	if !view.leads && len(view.replicas) == 1 {
 		committed = view.log.EndOffset() // the checkpoint may be behind
@@ -133,7 +131,7 @@ func (m *Manager) repairOptions(view *view) remotelog.RepairOptions {
 }
 
 // requestedRepair returns the options for an operator's request.
-func (m *Manager) requestedRepair(ctx context.Context, view *view, req *adminapi.RepairRequest) remotelog.RepairOptions {
+func (m *Manager) requestedRepair(ctx context.Context, view *partitionView, req *adminapi.RepairRequest) remotelog.RepairOptions {
 	opts := m.repairOptions(view)
 	// An operator often repairs many partitions in a row.
 	m.mu.Lock()
@@ -166,7 +164,7 @@ func (m *Manager) requestedRepair(ctx context.Context, view *view, req *adminapi
 }
 
 // backupsOf returns the remote logs that the registered backups have of a partition, newest first.
-func (m *Manager) backupsOf(ctx context.Context, view *view) (logs []remotelog.Log, _ error) {
+func (m *Manager) backupsOf(ctx context.Context, view *partitionView) (logs []remotelog.Log, _ error) {
 	seen := map[metadata.ManifestLocation]bool{view.remote.Manifest: true}
 	for _, backup := range slices.Backward(m.currentImage().Backups()) {
 		descriptor, err := catalog.Load(ctx, m.storage.Store(), view.storage.ID, backup)
@@ -177,10 +175,10 @@ func (m *Manager) backupsOf(ctx context.Context, view *view) (logs []remotelog.L
 		}
 
 		// A backup from when the topic was compacted may have records that have since been deleted.
-		part := descriptor.Partition(view.p.key)
+		part := descriptor.Partition(view.part.key)
 		if part != nil && !seen[part.Log.Manifest] && !replica.LogConfig(m.o.Settings(descriptor.Image, view.replica.Topic())).Compact {
 			seen[part.Log.Manifest] = true
-			logs = append(logs, m.storage.Log(view.storage.ID, view.p.key, part.Log))
+			logs = append(logs, m.storage.Log(view.storage.ID, view.part.key, part.Log))
 		}
 	}
 	return logs, nil
@@ -205,14 +203,14 @@ func describePlan(found *remotelog.RepairPlan) adminapi.RepairPlan {
 }
 
 // repairWith returns the update that commits the result of a repair.
-func (v *view) repairWith(next metadata.RemoteLog) *update {
+func (v *partitionView) repairWith(next metadata.RemoteLog) *update {
 	next.StaleGeneration = 0
 	u := v.replaceWith(next, v.storage.Generation)
 	u.repairs = true
 	return u
 }
 
-// CopyReplica uploads the committed records that this replica has in a range of offsets, for the leader's Repair. The result is
+// CopyReplica uploads the records that this replica has in a range of offsets, for the leader's Repair. The result is
 // empty if it has none. Garbage collection removes the objects later.
 func (m *Manager) CopyReplica(req adminapi.CopyReplica) (adminapi.ReplicaCopy, error) {
 	part, release, err := m.beginRepair(req.Topic, req.Partition, true)
@@ -244,20 +242,27 @@ func (m *Manager) CopyReplica(req adminapi.CopyReplica) (adminapi.ReplicaCopy, e
 	}
 
 	at := copied.Manifest
-	return adminapi.ReplicaCopy{OffsetRange: adminapi.OffsetRange{From: from, To: copied.EndOffset},
-		Object: at.Object, Generation: at.Generation, Position: at.Offset, Length: at.Length}, nil
+	return adminapi.ReplicaCopy{
+		OffsetRange: adminapi.OffsetRange{From: from, To: copied.EndOffset},
+		Object:      at.Object, Generation: at.Generation, Position: at.Offset, Length: at.Length,
+	}, nil
 }
 
 // repairable reports whether a task has found a damaged segment whose records are all local. An unreadable manifest does
 // not qualify, because it may mean that the bucket is still being copied.
-func repairable(view *view) bool {
-	d := view.damage
-	return d != nil && !view.policy.readOnly && d.From >= view.log.LocalStartOffset() && d.From >= view.remote.StartOffset &&
-		(d.From > view.remote.StartOffset || d.To < view.remote.EndOffset)
+func repairable(view *partitionView) bool {
+	damage := view.damage
+	if damage == nil || view.policy.readOnly {
+		return false
+	}
+
+	isLocal := damage.From >= view.log.LocalStartOffset()
+	isPartial := damage.From > view.remote.StartOffset || damage.To < view.remote.EndOffset
+	return isLocal && damage.From >= view.remote.StartOffset && isPartial
 }
 
 // reupload replaces a damaged segment by the local records.
-func (m *Manager) reupload(view *view) (*update, error) {
+func (m *Manager) reupload(view *partitionView) (*update, error) {
 	if !view.leads || !repairable(view) {
 		return nil, errConflict
 	}
@@ -265,7 +270,6 @@ func (m *Manager) reupload(view *view) (*update, error) {
 	opts := m.repairOptions(view)
 	opts.Scrub = []remotelog.Range{{From: view.damage.From, To: view.damage.To}}
 	next, plan, err := m.remoteLog(view).Repair(m.ctx, opts)
-
 	switch {
 	case err != nil:
 		view.replica.Report(err)
@@ -274,20 +278,20 @@ func (m *Manager) reupload(view *view) (*update, error) {
 		return nil, view.damage // nothing could be repaired, so the task backs off
 	case next != view.remote:
 		m.o.Log.Error("A remote segment is missing or corrupt; its records were uploaded again from the local log",
-			"topic", view.replica.Topic(), "partition", view.p.key.Partition, "err", view.damage)
+			"topic", view.replica.Topic(), "partition", view.part.key.Partition, "err", view.damage)
 	}
 	return view.repairWith(next), nil
 }
 
 // planSearch queues a search for uploads that the pointer has missed, unless one has already found none.
-func (m *Manager) planSearch(view *view) {
-	if view.p.searched.Load() != view.remote.EndOffset+1 || view.remote.Stale() {
-		m.queue(&task{p: view.p, kind: searchTask, run: m.search})
+func (m *Manager) planSearch(view *partitionView) {
+	if view.part.searched.Load() != view.remote.EndOffset+1 || view.remote.Stale() {
+		m.queue(&queuedTask{part: view.part, kind: searchTask, run: m.search})
 	}
 }
 
 // search adopts the uploads that the metadata has lost. It abandons nothing.
-func (m *Manager) search(view *view) (*update, error) {
+func (m *Manager) search(view *partitionView) (*update, error) {
 	if !view.leads && !view.recovering {
 		return nil, errConflict
 	}
@@ -311,15 +315,15 @@ func (m *Manager) search(view *view) (*update, error) {
 	}
 	if plan.Forked {
 		m.o.Log.Error("Ignored uploads that conflict with each other; a copy of this cluster has used the same store",
-			"topic", view.replica.Topic(), "partition", view.p.key.Partition, "from", next.EndOffset)
+			"topic", view.replica.Topic(), "partition", view.part.key.Partition, "from", next.EndOffset)
 	}
 
 	// A stale pointer is replaced even if nothing was found, because that makes the partition available again.
 	if next != view.remote {
-		m.o.Log.Warn("Found uploads that are missing from the metadata", "topic", view.replica.Topic(), "partition", view.p.key.Partition,
+		m.o.Log.Warn("Found uploads that are missing from the metadata", "topic", view.replica.Topic(), "partition", view.part.key.Partition,
 			"found", plan.Found, "lost", plan.Lost)
 	} else if !next.Stale() {
-		view.p.searched.Store(next.EndOffset + 1)
+		view.part.searched.Store(next.EndOffset + 1)
 		return nil, nil
 	}
 	return view.repairWith(next), nil
@@ -331,7 +335,8 @@ func (m *Manager) noteRepairLocked(before *metadata.Image, key metadata.RemoteLo
 	now, _ := m.image.RemoteLog(key.TopicID, key.Partition)
 
 	// A repair ends a stale pointer, or replaces the manifest without moving the end offset.
-	if !old.Stale() && (now.Empty() || old.Manifest == now.Manifest || old.EndOffset != now.EndOffset) {
+	rewritten := !now.Empty() && old.Manifest != now.Manifest && old.EndOffset == now.EndOffset
+	if !old.Stale() && !rewritten {
 		return
 	}
 

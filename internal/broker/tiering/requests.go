@@ -22,7 +22,7 @@ func (m *Manager) AdvanceStart(part *replica.Partition, offset int64) error {
 	}
 
 	key := metadata.RemoteLogKey{TopicID: part.TopicID(), Partition: part.Number()}
-	return m.updateNow(key, requestTimeout, func(ctx context.Context, view *view) (*update, error) {
+	return m.updateNow(key, requestTimeout, func(ctx context.Context, view *partitionView) (*update, error) {
 		if view.remote.StartOffset >= offset {
 			return nil, nil
 		}
@@ -39,16 +39,19 @@ func (m *Manager) AdvanceStart(part *replica.Partition, offset int64) error {
 }
 
 // updateNow submits the updates that propose returns for the current state of a partition, until it returns none.
-func (m *Manager) updateNow(key metadata.RemoteLogKey, timeout time.Duration, propose func(context.Context, *view) (*update, error)) error {
+func (m *Manager) updateNow(
+	key metadata.RemoteLogKey, timeout time.Duration, propose func(context.Context, *partitionView) (*update, error),
+) error {
 	ctx, cancel := m.withTimeout(timeout)
 	defer cancel()
 	return m.updateUntil(ctx, key, propose)
 }
 
 // updateUntil is like updateNow, but gives up when ctx ends. It returns the error that propose returns in place of an update.
-func (m *Manager) updateUntil(ctx context.Context, key metadata.RemoteLogKey, propose func(context.Context, *view) (*update, error)) error {
+func (m *Manager) updateUntil(
+	ctx context.Context, key metadata.RemoteLogKey, propose func(context.Context, *partitionView) (*update, error),
+) error {
 	for ctx.Err() == nil {
-
 		// The channel is taken before the state is read, so that no change in between is missed.
 		changed := m.nextChange()
 		m.mu.Lock()
@@ -63,20 +66,18 @@ func (m *Manager) updateUntil(ctx context.Context, key metadata.RemoteLogKey, pr
 			return wire.NotLeaderOrFollower
 		}
 
-		if current && view.exists {
-			proposal, err := propose(ctx, &view)
-			if proposal == nil {
-				return err
-			}
-			if m.submitAndWait(ctx, proposal) == nil {
-				continue
-			}
-			m.o.Sched.Sleep(ctx, retryDelay)
+		if !current || !view.exists { // the image lacks an accepted update, or the first pointer
+			m.o.Sched.Wait(ctx, changed)
 			continue
 		}
 
-		// The pointer does not exist yet, or the image lacks an accepted update.
-		m.o.Sched.Wait(ctx, changed)
+		proposal, err := propose(ctx, &view)
+		if proposal == nil {
+			return err
+		}
+		if m.submitAndWait(ctx, proposal) != nil {
+			m.o.Sched.Sleep(ctx, retryDelay)
+		}
 	}
 	return wire.RequestTimedOut
 }
@@ -86,7 +87,8 @@ const retryDelay = 50 * time.Millisecond
 
 // submitAndWait returns nil once the controller has accepted an update.
 func (m *Manager) submitAndWait(ctx context.Context, u *update) error {
-	done, result := make(chan struct{}), error(wire.RequestTimedOut)
+	done := make(chan struct{})
+	result := error(wire.RequestTimedOut)
 	m.mu.Lock()
 	m.submitLocked(u, func(err error) {
 		result = err

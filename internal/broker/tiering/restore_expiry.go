@@ -73,9 +73,11 @@ func (m *Manager) retainedSegments(
 	}
 
 	remote, _ := image.RemoteLog(key.TopicID, key.Partition)
-	next, final := remote.StartOffset, true
+	next := remote.StartOffset // the first offset that has not been counted
+	final = true
 	if image.Restoring(key.TopicID, key.Partition) {
-		if final = part.Downloaded(); final {
+		final = part.Downloaded()
+		if final {
 			remote = metadata.RemoteLog{} // the local log has everything
 		}
 	}
@@ -88,7 +90,7 @@ func (m *Manager) retainedSegments(
 		next = max(next, part.Log().StartOffset())
 	}
 
-	// next is the first offset that has not been counted.
+	// add appends the part of a segment from next on.
 	add := func(s commitlog.SegmentInfo) {
 		if s.End <= max(next, s.Base) {
 			return
@@ -113,19 +115,20 @@ func (m *Manager) retainedSegments(
 }
 
 // countExpired adds one partition's segments to its topic.
-func countExpired(topic *adminapi.ExpiringTopic, segments []commitlog.SegmentInfo, nowMs int64) {
+func countExpired(total *adminapi.ExpiringTopic, segments []commitlog.SegmentInfo, nowMs int64) {
 	var following int64
 	for _, s := range segments {
 		following += s.Bytes
-		topic.Offsets += s.End - s.Base
+		total.Offsets += s.End - s.Base
 	}
-	l := layout{nowMs: nowMs}
+
+	l := localLayout{nowMs: nowMs}
 	for _, s := range segments {
 		following -= s.Bytes
-		if !l.breaches(limits{ms: topic.RetentionMs, bytes: topic.RetentionBytes}, s.MaxTimestampMs, following) {
+		if !l.breaches(limits{ms: total.RetentionMs, bytes: total.RetentionBytes}, s.MaxTimestampMs, following) {
 			return
 		}
-		topic.ExpiredOffsets += s.End - s.Base
-		topic.ExpiredBytes += s.Bytes
+		total.ExpiredOffsets += s.End - s.Base
+		total.ExpiredBytes += s.Bytes
 	}
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/brolga-io/brolga/internal/storage/remote/remotelog"
 )
 
-// summary is what the leader has read from the manifest of one pointer version.
-type summary struct {
+// manifestSummary is what the leader has read from the manifest of one pointer version.
+type manifestSummary struct {
 	version  int64
 	segments int64
 	oldest   remotelog.Segment
 }
 
 // oldestExpired reports whether the oldest remote segment is known to be beyond retention.
-func oldestExpired(view *view, layout *layout) bool {
+func oldestExpired(view *partitionView, layout *localLayout) bool {
 	oldest := &view.manifest.oldest
 	if view.remote.Empty() || view.manifest.version != view.remote.Version {
 		return false
@@ -26,7 +26,7 @@ func oldestExpired(view *view, layout *layout) bool {
 }
 
 // mayExpire reports whether expire has work besides what oldestExpired finds. It does not access the store.
-func mayExpire(view *view, layout *layout) bool {
+func mayExpire(view *partitionView, layout *localLayout) bool {
 	switch {
 	case view.log.StartOffset() > layout.start: // the pointer lacks this replica's start offset
 		return true
@@ -38,7 +38,7 @@ func mayExpire(view *view, layout *layout) bool {
 
 // expire applies retention.ms and retention.bytes to the remote log and the local records beyond it. It also commits a
 // start offset that this replica had reached before the partition was tiered.
-func (m *Manager) expire(view *view) (*update, error) {
+func (m *Manager) expire(view *partitionView) (*update, error) {
 	if !view.leads {
 		return nil, errConflict
 	}
@@ -48,7 +48,7 @@ func (m *Manager) expire(view *view) (*update, error) {
 		return nil, err
 	}
 
-	log, counts := m.remoteLog(view), view.p.topic.counts
+	log, counts := m.remoteLog(view), view.part.topic.counts
 	start, expired, err := m.expiredBefore(view, layout)
 	var next metadata.RemoteLog
 	if err == nil {
@@ -64,15 +64,16 @@ func (m *Manager) expire(view *view) (*update, error) {
 	}
 
 	counts.DeleteRequests.Add(expired)
-	m.o.Log.Info("Incrementing the log start offset due to retention", "topic", view.replica.Topic(), "partition", view.p.key.Partition,
+	m.o.Log.Info("Incrementing the log start offset due to retention", "topic", view.replica.Topic(), "partition", view.part.key.Partition,
 		"logStartOffset", next.StartOffset, "remoteSegments", expired)
 	return view.replaceWith(next, noObjects), nil
 }
 
 // expiredBefore returns the log start offset that retention allows, and the number of remote segments below it. It also
 // updates the partition's summary.
-func (m *Manager) expiredBefore(view *view, layout *layout) (start, expired int64, err error) {
-	log, found := m.remoteLog(view), summary{version: view.remote.Version}
+func (m *Manager) expiredBefore(view *partitionView, layout *localLayout) (start, expired int64, err error) {
+	log := m.remoteLog(view)
+	found := manifestSummary{version: view.remote.Version}
 	if found.segments, err = log.SegmentCount(m.ctx); err != nil {
 		return 0, 0, err
 	}
@@ -91,7 +92,8 @@ func (m *Manager) expiredBefore(view *view, layout *layout) (start, expired int6
 		if !layout.breaches(view.policy.total, segment.MaxTimestamp, following) {
 			break
 		}
-		start, expired = segment.End, expired+1
+		start = segment.End
+		expired++
 	}
 
 	// Retention deletes from the start of the log, so local records expire only after the whole remote log.
@@ -101,6 +103,6 @@ func (m *Manager) expiredBefore(view *view, layout *layout) (start, expired int6
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	view.p.manifest = found
+	view.part.manifest = found
 	return start, expired, nil
 }

@@ -80,15 +80,16 @@ func (m *Manager) nextQueued() *partition {
 	}
 
 	p := s.queue[0]
-	s.queue, p.queued, p.scanned = s.queue[1:], false, p.events
+	s.queue = s.queue[1:]
+	p.queued, p.scanned = false, p.events
 	return p
 }
 
-// view is a snapshot of a partition's metadata and role. The leader epoch is read before anything is read from the
+// partitionView is a snapshot of a partition's metadata and role. The leader epoch is read before anything is read from the
 // log, so if the controller accepts an update in that epoch, the log was the leader's all along.
-type view struct {
-	p       *partition
-	policy  policy
+type partitionView struct {
+	part    *partition
+	policy  topicPolicy
 	storage metadata.Storage
 	remote  metadata.RemoteLog
 	exists  bool // the partition has a pointer
@@ -103,16 +104,16 @@ type view struct {
 	restore        metadata.Restore
 	partitionEpoch int32
 	replicas       []int32
-	manifest       summary
+	manifest       manifestSummary
 	damage         *remotelog.DamageError
 }
 
 // view returns false if the replica is unavailable, or if the image is known to lack an accepted update. It also resumes the
 // replica's recovery, which has no timer of its own.
-func (m *Manager) view(part *partition) (view, bool) {
+func (m *Manager) view(part *partition) (partitionView, bool) {
 	m.mu.Lock()
 	image := m.image
-	view := view{p: part, policy: part.topic.policy, storage: image.Storage(), manifest: part.manifest, damage: part.damage()}
+	view := partitionView{part: part, policy: part.topic.policy, storage: image.Storage(), manifest: part.manifest, damage: part.damage()}
 	view.restoring, view.restore = !part.topic.tiered, image.Restore()
 	removed, current := part.removed, part.replaced == noVersion
 	m.mu.Unlock()
@@ -140,51 +141,51 @@ func (m *Manager) view(part *partition) (view, bool) {
 	return view, current
 }
 
-func (m *Manager) remoteLog(view *view) remotelog.Log {
-	return m.storage.Log(view.storage.ID, view.p.key, view.remote)
+func (m *Manager) remoteLog(view *partitionView) remotelog.Log {
+	return m.storage.Log(view.storage.ID, view.part.key, view.remote)
 }
 
 // layout returns the state of the local log.
-func (m *Manager) layout(view *view) (*layout, error) {
-	local := &layout{start: view.remote.StartOffset, remoteEnd: view.remote.EndOffset, nowMs: m.o.Sched.WallMs(), dueMs: math.MaxInt64}
-	local.highWatermark = view.replica.HighWatermark()
+func (m *Manager) layout(view *partitionView) (*localLayout, error) {
+	layout := &localLayout{start: view.remote.StartOffset, remoteEnd: view.remote.EndOffset, nowMs: m.o.Sched.WallMs(), dueMs: math.MaxInt64}
+	layout.highWatermark = view.replica.HighWatermark()
 	var err error
-	if local.lastStable, err = view.log.LastStableOffset(local.highWatermark); err != nil {
+	if layout.lastStable, err = view.log.LastStableOffset(layout.highWatermark); err != nil {
 		view.replica.Report(err)
 		return nil, err
 	}
 
-	if local.segments, err = view.log.Segments(); err != nil {
+	if layout.segments, err = view.log.Segments(); err != nil {
 		view.replica.Report(err)
 		return nil, err
 	}
 
 	// A segment that contains the remote end has been uploaded in part.
-	for _, s := range local.segments {
-		if s.Base < local.remoteEnd && local.remoteEnd < s.End {
-			rest, err := view.log.BytesAt(max(local.remoteEnd, view.log.StartOffset()), s.End)
+	for _, s := range layout.segments {
+		if s.Base < layout.remoteEnd && layout.remoteEnd < s.End {
+			rest, err := view.log.BytesAt(max(layout.remoteEnd, view.log.StartOffset()), s.End)
 			if err != nil {
 				view.replica.Report(err)
 				return nil, err
 			}
-			local.uploadedBytes = max(0, s.Bytes-rest)
+			layout.uploadedBytes = max(0, s.Bytes-rest)
 		}
 	}
-	return local, nil
+	return layout, nil
 }
 
 // inspection is what the scanner remembers about a partition.
 type inspection struct {
-	// state is the input of the last inspection, if that found nothing to do. Unless it changes, the next inspection is
+	// input is the input of the last inspection, if that found nothing to do. Unless it changes, the next inspection is
 	// not needed before dueMs.
-	state  state
+	input  inspectionInput
 	dueMs  int64
 	rollAt time.Time // no roll before this time
 }
 
-// state is the input of an inspection, apart from the time.
-type state struct {
-	policy        policy
+// inspectionInput is the input of an inspection, apart from the time.
+type inspectionInput struct {
+	policy        topicPolicy
 	version       int64
 	epoch         int32
 	highWatermark int64
@@ -192,67 +193,72 @@ type state struct {
 }
 
 // inspect queues the tasks that a partition needs.
-func (m *Manager) inspect(view *view) {
+func (m *Manager) inspect(view *partitionView) {
 	if !view.exists {
 		m.createPointer(view)
 		return
 	}
 
 	if !view.leads { // only a leader retries these tasks, so their last failures would be reported forever
-		m.clearFailure(view.p, uploadTask)
-		m.clearFailure(view.p, expireTask)
+		m.clearFailure(view.part, uploadTask)
+		m.clearFailure(view.part, expireTask)
 	}
 	if view.recovering && view.remote.Stale() {
 		m.planSearch(view)
 	} else if !view.leads {
-		m.clearFailure(view.p, searchTask)
+		m.clearFailure(view.part, searchTask)
 	}
 
 	if view.restoring {
 		m.planDownload(view)
 	}
 
-	last := &view.p.inspected
+	last := &view.part.inspected
 	if view.recovering {
-		last.state = state{}
-		m.setReport(view.p, report{problem: recoveryProblem(view)})
+		last.input = inspectionInput{}
+		m.setReport(view.part, inspectionReport{problem: recoveryProblem(view)})
 		return
 	}
 
 	if view.log.Unused() {
-		m.setReport(view.p, report{}) // there is nothing to do, and layout would load the log
+		m.setReport(view.part, inspectionReport{}) // there is nothing to do, and layout would load the log
 		return
 	}
 
 	// Most partitions are idle, and are skipped until their state changes or a segment reaches an age limit.
-	now := state{view.policy, view.remote.Version, view.epoch, view.replica.HighWatermark(), view.log.Overview()}
-	if now == last.state && m.o.Sched.WallMs() < last.dueMs {
+	input := inspectionInput{
+		policy: view.policy, version: view.remote.Version, epoch: view.epoch,
+		highWatermark: view.replica.HighWatermark(), log: view.log.Overview(),
+	}
+	if input == last.input && m.o.Sched.WallMs() < last.dueMs {
 		return
 	}
 
-	last.state = state{}
+	last.input = inspectionInput{}
 	layout, err := m.layout(view)
 	if err != nil {
-		m.setReport(view.p, report{problem: err})
+		m.setReport(view.part, inspectionReport{problem: err})
 		return
 	}
 
-	report, idle := report{dueFrom: layout.remoteEnd}, true
+	report := inspectionReport{dueFrom: layout.remoteEnd}
+	idle := true
 	if !view.policy.readOnly {
-		report.backlog, idle = layout.backlog(), m.planEviction(view, layout)
+		report.backlog = layout.backlog()
+		idle = m.planEviction(view, layout)
 	}
 	if view.leads {
 		idle = m.planLeader(view, layout, &report) && idle
 	}
 
-	m.setReport(view.p, report)
+	m.setReport(view.part, report)
 	if idle {
-		last.state, last.dueMs = now, layout.dueMs
+		last.input, last.dueMs = input, layout.dueMs
 	}
 }
 
 // createPointer commits the empty pointer of a partition whose topic has just become tiered.
-func (m *Manager) createPointer(view *view) {
+func (m *Manager) createPointer(view *partitionView) {
 	if !view.leads {
 		return
 	}
@@ -265,63 +271,62 @@ func (m *Manager) createPointer(view *view) {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if start >= 0 && m.claimLocked(view.p, uploadTask) {
+	if start >= 0 && m.claimLocked(view.part, uploadTask) {
 		u := view.replaceWith(metadata.RemoteLog{StartOffset: start, EndOffset: start, LastEpoch: -1}, noObjects)
-		m.submitLocked(u, func(err error) { m.finishLocked(view.p, uploadTask, err) })
+		m.submitLocked(u, func(err error) { m.finishLocked(view.part, uploadTask, err) })
 	}
 }
 
 // planLeader queues retention and uploads, and reports whether neither is needed.
-func (m *Manager) planLeader(v *view, layout *layout, report *report) (idle bool) {
-	report.expired = oldestExpired(v, layout)
-	idle = !report.expired && !mayExpire(v, layout)
+func (m *Manager) planLeader(view *partitionView, layout *localLayout, report *inspectionReport) (idle bool) {
+	report.expired = oldestExpired(view, layout)
+	idle = !report.expired && !mayExpire(view, layout)
 	if idle {
-		m.clearFailure(v.p, expireTask)
+		m.clearFailure(view.part, expireTask)
 	} else {
-		m.queue(&task{p: v.p, kind: expireTask, run: m.expire})
+		m.queue(&queuedTask{part: view.part, kind: expireTask, run: m.expire})
 	}
 
 	// An upload must continue the remote log, which it cannot if the local log starts later.
-	if local := v.log.LocalStartOffset(); local > layout.remoteEnd {
-		if local > v.log.StartOffset() { // otherwise, retention is about to close the gap
+	if local := view.log.LocalStartOffset(); local > layout.remoteEnd {
+		if local > view.log.StartOffset() { // otherwise, retention is about to close the gap
 			report.problem = fmt.Errorf("offsets %d to %d: %w", layout.remoteEnd, local-1, errGap)
-			m.planSearch(v)
+			m.planSearch(view)
 			return false
 		}
 		return idle
 	}
 
-	m.clearFailure(v.p, searchTask)
-	report.dueTo, report.due = layout.uploadable(&v.policy)
+	m.clearFailure(view.part, searchTask)
+	report.dueTo, report.due = layout.uploadable(&view.policy)
 	limit := int64(m.o.SegmentBytes)
 	switch {
-	case repairable(v):
-		m.queue(&task{p: v.p, kind: uploadTask, bytes: limit, run: m.reupload})
+	case repairable(view):
+		m.queue(&queuedTask{part: view.part, kind: uploadTask, bytes: limit, run: m.reupload})
 	case report.dueTo > layout.remoteEnd:
-		epoch, to := v.epoch, report.dueTo
-		m.queue(&task{p: v.p, kind: uploadTask, bytes: min(report.due.bytes, limit), run: func(v *view) (*update, error) {
-			return m.upload(v, epoch, to)
-		}})
+		epoch, to := view.epoch, report.dueTo
+		run := func(current *partitionView) (*update, error) { return m.upload(current, epoch, to) }
+		m.queue(&queuedTask{part: view.part, kind: uploadTask, bytes: min(report.due.bytes, limit), run: run})
 	default:
-		m.clearFailure(v.p, uploadTask)
+		m.clearFailure(view.part, uploadTask)
 		return idle
 	}
 	return false
 }
 
 // planEviction queues an eviction or rolls the active segment, and reports whether neither is needed.
-func (m *Manager) planEviction(view *view, layout *layout) (idle bool) {
+func (m *Manager) planEviction(view *partitionView, layout *localLayout) (idle bool) {
 	below, roll := layout.evictable(&view.policy)
 	if below > 0 {
-		m.queue(&task{p: view.p, kind: evictTask, run: m.evict})
+		m.queue(&queuedTask{part: view.part, kind: evictTask, run: m.evict})
 		return false
 	}
-	m.clearFailure(view.p, evictTask)
+	m.clearFailure(view.part, evictTask)
 
 	// The active segment can be evicted only once it is closed and uploaded.
-	if now := m.o.Sched.Now(); roll && !now.Before(view.p.inspected.rollAt) {
+	if now := m.o.Sched.Now(); roll && !now.Before(view.part.inspected.rollAt) {
 		m.mu.Lock()
-		view.p.inspected.rollAt = now.Add(m.config.RollInterval)
+		view.part.inspected.rollAt = now.Add(m.config.RollInterval)
 		m.mu.Unlock()
 		_ = view.replica.Roll() // a failure takes the directory offline
 	}

@@ -25,8 +25,8 @@ var errStale = errors.New("after a quorum recovery, the partition is unavailable
 // errRecovering is the problem of a new leader whose log does not continue the remote log.
 var errRecovering = errors.New("the partition is unavailable until its leader has read the end of the remote log")
 
-// report is the result of a partition's last inspection.
-type report struct {
+// inspectionReport is the result of a partition's last inspection.
+type inspectionReport struct {
 	// backlog is the closed segments beyond the remote end, and due those of them that the leader should upload now.
 	backlog, due   amount
 	dueFrom, dueTo int64     // the offsets of the due segments
@@ -71,12 +71,13 @@ func markDue(marks []dueMark, from, to int64, now time.Time) []dueMark {
 }
 
 // setReport replaces the partition's report.
-func (m *Manager) setReport(p *partition, r report) {
+func (m *Manager) setReport(p *partition, r inspectionReport) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if p.due = markDue(p.due, r.dueFrom, r.dueTo, m.o.Sched.Now()); len(p.due) > 0 {
-		r.dueSince = p.due[0].at
+	p.dueMarks = markDue(p.dueMarks, r.dueFrom, r.dueTo, m.o.Sched.Now())
+	if len(p.dueMarks) > 0 {
+		r.dueSince = p.dueMarks[0].at
 	}
 
 	if errors.Is(r.problem, errGap) && !errors.Is(p.report.problem, errGap) {
@@ -91,8 +92,8 @@ type snapshot struct {
 	topic    string
 	remote   metadata.RemoteLog
 	leads    bool
-	report   report
-	manifest summary
+	report   inspectionReport
+	manifest manifestSummary
 	problem  error
 	damaged  bool
 	// restoring is set if the topic is not tiered.
@@ -177,7 +178,8 @@ func (m *Manager) Status(req adminapi.StorageStatusQuery) adminapi.StorageStatus
 	}
 
 	status.Testing = req.Test && status.Error == "" && m.testIfIdle()
-	if status.Coordinator, _ = image.StorageCoordinator(); status.Coordinator == m.o.BrokerID {
+	status.Coordinator, _ = image.StorageCoordinator()
+	if status.Coordinator == m.o.BrokerID {
 		status.Collection = new(m.collector.Status())
 	}
 
@@ -187,7 +189,8 @@ func (m *Manager) Status(req adminapi.StorageStatusQuery) adminapi.StorageStatus
 		status.BacklogBytes += snap.report.backlog.bytes
 
 		// A query for a topic gets its partitions, and any other the partitions with problems.
-		if (snap.topic == req.Topic || (req.Topic == "" && row.Problem != "")) && len(status.Partitions) < adminapi.MaxStoragePartitions {
+		wanted := snap.topic == req.Topic || (req.Topic == "" && row.Problem != "")
+		if wanted && len(status.Partitions) < adminapi.MaxStoragePartitions {
 			status.Partitions = append(status.Partitions, row)
 		}
 
@@ -215,9 +218,8 @@ func (m *Manager) describe(image *metadata.Image, snap *snapshot) adminapi.Tiere
 		StartOffset: snap.remote.StartOffset, RemoteEndOffset: snap.remote.EndOffset,
 		LocalStartOffset: -1, EndOffset: -1, Damaged: snap.damaged,
 	}
-
-	row.RemoteBytes = snap.remote.Bytes
-	if row.LagBytes = snap.report.due.bytes; row.LagBytes > 0 {
+	row.RemoteBytes, row.LagBytes = snap.remote.Bytes, snap.report.due.bytes
+	if row.LagBytes > 0 {
 		row.LagMs = m.o.Sched.Since(snap.report.dueSince).Milliseconds()
 	}
 

@@ -27,7 +27,9 @@ type failure struct {
 // probe tests the store, unless other requests have shown that it works, and schedules the next test.
 func (m *Manager) probe() {
 	m.mu.Lock()
-	first, foreignErr, restored := m.probeTimer == nil, m.foreign.err, m.image.Restore().NeedsSource()
+	first := m.probeTimer == nil
+	mismatch := m.storeMismatch.err
+	restored := m.image.Restore().NeedsSource()
 	used := m.usesStoreLocked()
 	if m.repairing == nil {
 		m.lastInventory = nil
@@ -38,13 +40,15 @@ func (m *Manager) probe() {
 		return
 	}
 
-	health, next := m.storage.Health(), probeInterval
+	next := probeInterval
+	health := m.storage.Health()
+	failing := health.Err != nil || mismatch != nil
 	idle := m.wallTime().Sub(health.LastSuccess).Abs() >= probeInterval
-	if first || restored || health.Err != nil || foreignErr != nil || idle || m.identity.verify(m.ctx, 0) != nil {
+	if first || restored || failing || idle || m.identity.verify(m.ctx, 0) != nil {
 		if err := m.check(); err != nil && m.ctx.Err() == nil {
 			next = failingProbeInterval
 			// Only the first failure of a series is logged.
-			if first || (health.Err == nil && foreignErr == nil) {
+			if first || !failing {
 				m.o.Log.Error("The object store failed a test; uploads and reads of remote records will fail", "url", m.url(), "err", err)
 			}
 		}
@@ -62,16 +66,16 @@ func (m *Manager) testIfIdle() (running bool) {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if idle && !m.testing && m.o.Store != nil && !m.image.Restore().Lazy {
-		m.testing = true
+	if idle && !m.pinging && m.o.Store != nil && !m.image.Restore().Lazy {
+		m.pinging = true
 		m.startLocked(func() {
 			_ = m.storage.Store().List(m.ctx, "ping/", func(objstore.Object) error { return nil }) // Health has the outcome
 			m.mu.Lock()
 			defer m.mu.Unlock()
-			m.testing = false
+			m.pinging = false
 		})
 	}
-	return idle && m.testing
+	return idle && m.pinging
 }
 
 // check tests that the store works and that it has the cluster's remote logs.
@@ -87,7 +91,7 @@ func (m *Manager) check() error {
 	// An identity proves that the store is the cluster's. Without one, or while objects come from a backup, remote logs are sampled.
 	image := m.currentImage()
 	var err error
-	if !identifies(image) || image.Restore().NeedsSource() {
+	if !usesIdentity(image) || image.Restore().NeedsSource() {
 		err = m.storage.CheckShared(ctx, image)
 	}
 	if cause := errors.Unwrap(err); image.Restore().NeedsSource() && errors.Is(cause, remotelog.ErrMissing) {
@@ -96,10 +100,10 @@ func (m *Manager) check() error {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.foreign.err == nil {
-		m.foreign.since = m.wallTime()
+	if m.storeMismatch.err == nil {
+		m.storeMismatch.since = m.wallTime()
 	}
-	m.foreign.err = err
+	m.storeMismatch.err = err
 
 	// The store works again, so a garbage collection that it has made fail can be repeated.
 	if err == nil && failed {
@@ -138,7 +142,6 @@ func (m *Manager) Check(req adminapi.StorageCheckQuery) adminapi.StorageCheck {
 	default:
 		err = m.collector.RefreshOwner(m.ctx)
 	}
-
 	if err != nil {
 		result.Error = err.Error()
 	}
@@ -156,7 +159,7 @@ func (m *Manager) storeFailure() (since time.Time, _ error) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.foreign.since, m.foreign.err
+	return m.storeMismatch.since, m.storeMismatch.err
 }
 
 // UsesStore reports whether this broker has a store of its own or reads from the backup of a restored cluster.

@@ -31,21 +31,21 @@ type taskState struct {
 	err      error // the last failure; nil after a success
 }
 
-// task is queued work for a partition.
-type task struct {
-	p    *partition
+// queuedTask is queued work for a partition.
+type queuedTask struct {
+	part *partition
 	kind taskKind
 	// bytes is the expected size of an upload or download.
 	bytes int64
 	// urgent tasks are queued before all others.
 	urgent bool
 	// run receives the partition's state at the time that the task starts. It may return a pointer update.
-	run func(v *view) (*update, error)
+	run func(v *partitionView) (*update, error)
 }
 
-// pool is a FIFO queue of tasks, and the resources that its running tasks use.
-type pool struct {
-	queue   []*task
+// taskPool is a FIFO queue of tasks, and the resources that its running tasks use.
+type taskPool struct {
+	queue   []*queuedTask
 	running int
 	bytes   int64
 }
@@ -53,7 +53,7 @@ type pool struct {
 // uploadMemory limits the total size of the segments that are being built and uploaded.
 const uploadMemory = 256 << 20
 
-func (m *Manager) poolOf(kind taskKind) *pool {
+func (m *Manager) poolOf(kind taskKind) *taskPool {
 	switch kind {
 	case uploadTask:
 		return &m.uploads
@@ -76,18 +76,20 @@ func (m *Manager) claimLocked(p *partition, kind taskKind) bool {
 }
 
 // queue queues a task if claimLocked allows it.
-func (m *Manager) queue(task *task) {
+func (m *Manager) queue(task *queuedTask) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.claimLocked(task.p, task.kind) {
-		pool := m.poolOf(task.kind)
-		at := len(pool.queue)
-		if task.urgent {
-			at = sort.Search(at, func(i int) bool { return !pool.queue[i].urgent })
-		}
-		pool.queue = slices.Insert(pool.queue, at, task)
-		m.dispatchLocked()
+	if !m.claimLocked(task.part, task.kind) {
+		return
 	}
+
+	pool := m.poolOf(task.kind)
+	at := len(pool.queue)
+	if task.urgent {
+		at = sort.Search(at, func(i int) bool { return !pool.queue[i].urgent })
+	}
+	pool.queue = slices.Insert(pool.queue, at, task)
+	m.dispatchLocked()
 }
 
 // dispatchLocked starts as many queued tasks as the limits allow.
@@ -128,20 +130,20 @@ func (m *Manager) resumeUploads() {
 	m.dispatchLocked()
 }
 
-func (m *Manager) runNextLocked(pool *pool) {
-	t := pool.queue[0]
+func (m *Manager) runNextLocked(pool *taskPool) {
+	task := pool.queue[0]
 	pool.queue[0] = nil
 	pool.queue = pool.queue[1:]
 	pool.running++
-	pool.bytes += t.bytes
-	m.startLocked(func() { m.run(t) })
+	pool.bytes += task.bytes
+	m.startLocked(func() { m.run(task) })
 }
 
 // run runs a task. It leaves the pool before its pointer update is sent, so that many updates can share a request.
-func (m *Manager) run(task *task) {
+func (m *Manager) run(task *queuedTask) {
 	var proposal *update
 	err := errConflict
-	view, ok := m.view(task.p)
+	view, ok := m.view(task.part)
 	if ok && view.exists {
 		proposal, err = task.run(&view)
 	}
@@ -149,7 +151,8 @@ func (m *Manager) run(task *task) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if now, _ := m.image.RemoteLog(task.p.key.TopicID, task.p.key.Partition); err != nil && now.StartOffset != view.remote.StartOffset {
+	now, _ := m.image.RemoteLog(task.part.key.TopicID, task.part.key.Partition)
+	if err != nil && now.StartOffset != view.remote.StartOffset {
 		err = errConflict // the task may have read records or objects that were deleted in the meantime
 	}
 
@@ -157,9 +160,9 @@ func (m *Manager) run(task *task) {
 	pool.running--
 	pool.bytes -= task.bytes
 	if proposal != nil {
-		m.submitLocked(proposal, func(err error) { m.finishLocked(task.p, task.kind, err) })
+		m.submitLocked(proposal, func(err error) { m.finishLocked(task.part, task.kind, err) })
 	} else {
-		m.finishLocked(task.p, task.kind, err)
+		m.finishLocked(task.part, task.kind, err)
 	}
 	m.dispatchLocked()
 	m.scheduleScanLocked()
@@ -168,27 +171,28 @@ func (m *Manager) run(task *task) {
 // finishLocked records the outcome of a task. Only the first failure of a series is logged. The caller must call
 // scheduleScanLocked, unless it is the scanner.
 func (m *Manager) finishLocked(part *partition, kind taskKind, err error) {
-	task, now := &part.tasks[kind], m.o.Sched.Now()
-	task.busy = false
+	state, now := &part.tasks[kind], m.o.Sched.Now()
+	state.busy = false
 
-	if task.planned != part.events {
+	if state.planned != part.events {
 		m.requeueLocked(part) // an inspection may have found more work while the task was busy
 	}
 
 	switch {
 	case errors.Is(err, errConflict) || part.removed || m.ctx.Err() != nil: // neither a success nor a failure
 	case err == nil:
-		if task.failures > 0 {
+		if state.failures > 0 {
 			m.o.Log.Info("Tiered storage task succeeded again", "task", kind.String(), "topic", part.topic.name, "partition", part.key.Partition)
 		}
-		*task = taskState{}
+		*state = taskState{}
 	default:
-		if task.failures == 0 {
+		if state.failures == 0 {
 			m.o.Log.Warn("Tiered storage task failed and will be retried", "task", kind.String(), "topic", part.topic.name,
 				"partition", part.key.Partition, "err", err)
 		}
-		task.failures++
-		task.err, task.retryAt = err, now.Add(m.config.backoff(task.failures, m.random()))
+		state.failures++
+		state.err = err
+		state.retryAt = now.Add(m.config.backoff(state.failures, m.random()))
 	}
 }
 

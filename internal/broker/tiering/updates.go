@@ -19,7 +19,7 @@ var errConflict = errors.New("the manifest pointer or the leader has changed")
 
 // update is a proposal to replace a manifest pointer.
 type update struct {
-	p *partition
+	part *partition
 	wire.RemoteLogUpdate
 	repairs bool // the update removes damage from the remote log
 	// done is called once with Manager.mu held. Unless its argument is nil, the outcome may be unknown.
@@ -27,21 +27,21 @@ type update struct {
 }
 
 // replaceWith returns the update that replaces the pointer of v. generation is that of the oldest new object.
-func (v *view) replaceWith(next metadata.RemoteLog, generation int32) *update {
+func (v *partitionView) replaceWith(next metadata.RemoteLog, generation int32) *update {
 	next.Version = v.remote.Version // the controller compares it with the current version, and assigns the next
-	return &update{p: v.p, RemoteLogUpdate: wire.RemoteLogUpdate{
-		Log: next.Record(v.p.key), LeaderEpoch: v.epoch, OldestGeneration: generation,
+	return &update{part: v.part, RemoteLogUpdate: wire.RemoteLogUpdate{
+		Log: next.Record(v.part.key), LeaderEpoch: v.epoch, OldestGeneration: generation,
 	}}
 }
 
 // submitLocked queues an update for the sender. A partition has at most one outstanding update.
 func (m *Manager) submitLocked(u *update, done func(error)) {
-	if u.p.updating {
+	if u.part.updating {
 		done(errConflict)
 		return
 	}
 
-	u.p.updating, u.done = true, done
+	u.part.updating, u.done = true, done
 	m.updates = append(m.updates, u)
 	if !m.sending {
 		m.sending = true
@@ -87,25 +87,25 @@ func (m *Manager) nextBatch() []*update {
 func (m *Manager) complete(batch []*update, resp *wire.UpdateRemoteLogsResponse, failure error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for i, update := range batch {
+	for i, proposal := range batch {
 		err := failure
 		if err == nil {
 			err = resultError(resp.Results[i])
 		}
 
-		update.p.updating = false
+		proposal.part.updating = false
 		if err == nil {
 			// The image may have the update already. If not, the partition is left alone until it has.
-			update.p.replaced = update.Log.Version
-			update.p.replaced = m.stillReplacedLocked(update.p)
-			m.enqueueLocked(update.p)
-			if update.repairs {
-				update.p.clearFailures()
+			proposal.part.replaced = proposal.Log.Version
+			proposal.part.replaced = m.stillReplacedLocked(proposal.part)
+			m.enqueueLocked(proposal.part)
+			if proposal.repairs {
+				proposal.part.clearFailures()
 			}
 		} else {
 			err = fmt.Errorf("failed to update the manifest pointer: %w", err)
 		}
-		update.done(err)
+		proposal.done(err)
 	}
 
 	m.notifyLocked()

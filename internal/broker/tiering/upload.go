@@ -15,7 +15,7 @@ type upload struct {
 
 // extends reports whether the upload can still be committed: only the log start offset may have changed since it began. The
 // controller also rejects objects that are more than one generation old, which garbage collection may have deleted. u may be nil.
-func (u *upload) extends(view *view) bool {
+func (u *upload) extends(view *partitionView) bool {
 	return u != nil && u.epoch == view.epoch && u.base.Manifest == view.remote.Manifest && u.base.EndOffset == view.remote.EndOffset &&
 		u.next.Manifest.Generation >= view.storage.Generation-1
 }
@@ -24,15 +24,15 @@ func (u *upload) extends(view *view) bool {
 //
 // If the last attempt stored its segment but could not commit it, that segment is proposed again. Neither frequent
 // DeleteRecords requests nor an unavailable controller can therefore make the same records be uploaded over and over.
-func (m *Manager) upload(view *view, epoch int32, to int64) (*update, error) {
+func (m *Manager) upload(view *partitionView, epoch int32, to int64) (*update, error) {
 	if !view.leads || view.epoch != epoch || to <= view.remote.EndOffset || view.policy.copyDisabled {
 		return nil, errConflict
 	}
 
-	unsent := view.p.unsent
+	unsent := view.part.unsent
 	if !unsent.extends(view) {
-		view.p.unsent = nil
-		counts := view.p.topic.counts
+		view.part.unsent = nil
+		counts := view.part.topic.counts
 		counts.CopyRequests.Inc()
 		next, err := m.remoteLog(view).Upload(m.ctx, view.log, to, view.storage.Generation)
 		if err == nil {
@@ -45,16 +45,16 @@ func (m *Manager) upload(view *view, epoch int32, to int64) (*update, error) {
 		}
 
 		counts.CopyBytes.Add(next.Bytes - view.remote.Bytes)
-		unsent = &upload{epoch, view.remote, next}
-		view.p.unsent = unsent
+		unsent = &upload{epoch: epoch, base: view.remote, next: next}
+		view.part.unsent = unsent
 
 		// The upload took time. An update from the old view would be rejected if the log start offset has risen meanwhile.
-		if now, ok := m.view(view.p); ok && now.exists && unsent.extends(&now) {
+		if now, ok := m.view(view.part); ok && now.exists && unsent.extends(&now) {
 			view = &now
 		}
 	}
 
-	next, err := m.storage.Log(view.storage.ID, view.p.key, unsent.next).WithStart(m.ctx, view.remote.StartOffset)
+	next, err := m.storage.Log(view.storage.ID, view.part.key, unsent.next).WithStart(m.ctx, view.remote.StartOffset)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (m *Manager) upload(view *view, epoch int32, to int64) (*update, error) {
 // checkSameStore returns an error unless the store has the newest or the oldest object of a remote log. An upload takes
 // the manifest from the cache, so it would otherwise continue the log in a bucket that has been replaced, or under the
 // mount point of a missing file system. For an empty remote log, it looks for the store's identity.
-func (m *Manager) checkSameStore(view *view) error {
+func (m *Manager) checkSameStore(view *partitionView) error {
 	if view.remote.Empty() {
 		return m.identity.verify(m.ctx, 0)
 	}
