@@ -350,8 +350,8 @@ func (p *process) serveShareFetch(s *shareSession, q *shareRequest) *shareFetchR
 	for i := range got.Parts {
 		part := &got.Parts[i]
 		at := sharedPartition{part.Topic, part.Number}
-		out.moved = out.moved || part.Err != nil || part.ResultErr != nil
-		seen.acksCompleted(s, at, q.results, part.ResultErr, began)
+		out.moved = out.moved || part.Err != nil || part.AckErr != nil
+		seen.acksCompleted(s, at, q.results, part.AckErr, began)
 		records := seen.delivered(p, s, part, time.Duration(got.LockMs)*time.Millisecond)
 		out.records = append(out.records, records...)
 		out.gaps = append(out.gaps, gapsOf(at, part.Acquired, records)...)

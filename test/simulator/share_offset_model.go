@@ -115,7 +115,7 @@ func (p *process) serveShareOffsetAdmin(g *alteredGroup, e *period, s *shareSess
 	}
 	for i := range got.Parts {
 		part := &got.Parts[i]
-		out.moved = out.moved || part.Err != nil || part.ResultErr != nil
+		out.moved = out.moved || part.Err != nil || part.AckErr != nil
 		e.acksCompleted(part, q.results, acquisitions, min(before.Deliveries, after.Deliveries), max(before.Deliveries, after.Deliveries))
 		records := e.delivered(p, g.id, s, part, before.CommittedOnly && after.CommittedOnly)
 		out.records = append(out.records, records...)
@@ -132,11 +132,11 @@ func (e *period) acksCompleted(got *share.FetchedPart, results []delivery, acqui
 		d := &results[i]
 		switch {
 		case d.number != got.Number:
-		case got.ResultErr == nil && (d.kind != releaseRecord || d.count >= most):
+		case got.AckErr == nil && (d.kind != releaseRecord || d.count >= most):
 			if !part.over[d.offset] {
 				part.over[d.offset], part.overAfter[d.offset] = true, acquisitions
 			}
-		case got.ResultErr != nil || d.count >= least:
+		case got.AckErr != nil || d.count >= least:
 			e.recordUnknownAcks(results[i : i+1])
 		}
 	}

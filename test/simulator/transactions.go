@@ -193,7 +193,7 @@ func (p *process) serveTransactional(req *produceRequest, reply func(any)) {
 		reply(produced{code: codeOf(err), offset: -1})
 		return
 	}
-	id, epoch, needed := part.Guard(req.batch)
+	id, epoch, needed := part.BeginVerification(req.batch)
 	if !needed {
 		p.serveProduce(req, reply)
 		return
@@ -205,7 +205,7 @@ func (p *process) serveTransactional(req *produceRequest, reply func(any)) {
 			reply(produced{code: code, offset: -1})
 			return
 		}
-		part.Verified(id, epoch)
+		part.MarkVerified(id, epoch)
 		p.maybePreempt("verified", func() { p.serveProduce(req, reply) })
 	})
 }

@@ -35,7 +35,7 @@ func adminOperations() map[string]adminHandler {
 		adminapi.RestoreStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).restoreStatus),
 		adminapi.ReplicaStatusOperation:    adminOperation(servedLocally, auth.Describe, (*API).replicaStatus),
 		adminapi.ConfiguredUsersOperation:  adminOperation(servedLocally, auth.Describe, (*API).configuredUsers),
-		adminapi.DenialsOperation:          adminOperation(servedByBoth, auth.Describe, (*API).listClientErrors),
+		adminapi.ClientErrorsOperation:     adminOperation(servedByBoth, auth.Describe, (*API).listClientErrors),
 		adminapi.RoleListOperation:         adminOperation(servedLocally, auth.Describe, (*API).listRoles),
 		adminapi.RoleChangeOperation:       adminOperation(servedByController, auth.Alter, (*API).changeRole),
 		adminapi.ExplainOperation:          adminOperation(servedLocally, auth.Describe, (*API).explainAccess),

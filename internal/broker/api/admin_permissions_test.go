@@ -16,7 +16,7 @@ import (
 func TestEveryAdminOperationRequiresItsPermission(t *testing.T) {
 	required := map[auth.Operation][]string{
 		auth.Describe: {
-			adminapi.StorageStatusOperation, adminapi.BackupStatusOperation, adminapi.RestoreStatusOperation, adminapi.DenialsOperation,
+			adminapi.StorageStatusOperation, adminapi.BackupStatusOperation, adminapi.RestoreStatusOperation, adminapi.ClientErrorsOperation,
 			adminapi.BalanceStatusOperation, adminapi.ReplicaStatusOperation, adminapi.RoleListOperation, adminapi.ExplainOperation,
 			adminapi.MirrorStatusOperation, adminapi.LagExportOperation, adminapi.ConfiguredUsersOperation,
 		},

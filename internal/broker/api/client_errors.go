@@ -332,7 +332,7 @@ func (s *Logins) record(conn *server.Conn, code wire.ErrorCode, user, detail str
 		request.Resource, request.Name = auth.UserResource, user
 	}
 	// An unsupported version is not a failed login, so it is attributed to the client's principal if it has one.
-	if conn.Open() && code == wire.UnsupportedVersion {
+	if conn.HasValidSession() && code == wire.UnsupportedVersion {
 		request.Principal = conn.Principal()
 	}
 	s.clientErrors.record(newClientError(request, noAPIKey, stringOrEmpty(state.clientID), code, detail), time.Now().UnixMilli())

@@ -51,7 +51,7 @@ func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse
 	row := metadataLogPartition(&committed)
 	if err != nil {
 		a.log.Error("Failed to read the metadata log for an observer", "err", err)
-		row = metadataLogPartition(&quorum.Committed{})
+		row = metadataLogPartition(&quorum.FetchResult{})
 		row.ErrorCode = wire.KafkaStorageError
 	}
 
@@ -85,7 +85,7 @@ func replicaID(req *wire.FetchRequest) int32 {
 }
 
 // metadataLogPartition converts the result of reading the metadata log.
-func metadataLogPartition(log *quorum.Committed) wire.FetchResponsePartitionData {
+func metadataLogPartition(log *quorum.FetchResult) wire.FetchResponsePartitionData {
 	var row wire.FetchResponsePartitionData
 	row.SetDefaults()
 	row.HighWatermark = log.HighWatermark

@@ -11,14 +11,14 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// listClientErrors implements adminapi.DenialsOperation; the Admin API calls every client error a denial. It evaluates each denied request
+// listClientErrors implements adminapi.ClientErrorsOperation. It evaluates each denied request
 // again, with the current ACLs.
-func (a *API) listClientErrors(c *Call, query adminapi.DenialsQuery) (adminapi.Denials, error) {
+func (a *API) listClientErrors(c *Call, query adminapi.ClientErrorsQuery) (adminapi.ClientErrors, error) {
 	if query.Controller && a.shouldForward(c) {
 		return a.listControllerErrors(c, query)
 	}
 
-	result := adminapi.Denials{Node: a.BrokerID, AllErrors: query.AllErrors}
+	result := adminapi.ClientErrors{Node: a.BrokerID, AllErrors: query.AllErrors}
 	entries := append(a.clientErrors.recent(c.NowMs), a.Logins.clientErrors.recent(c.NowMs)...)
 	for _, entry := range entries {
 		topicWasCreated := entry.code == wire.UnknownTopicOrPartition && c.Image.TopicByName(entry.request.Name) != nil
@@ -31,14 +31,14 @@ func (a *API) listClientErrors(c *Call, query adminapi.DenialsQuery) (adminapi.D
 }
 
 // describeClientError converts an entry for the Admin API.
-func (a *API) describeClientError(c *Call, entry *clientError) adminapi.Denial {
+func (a *API) describeClientError(c *Call, entry *clientError) adminapi.ClientError {
 	request := entry.request
 	request.Principal.Groups = entry.groups
 	kind := clientErrorKinds[entry.code]
 	api, _ := wire.LookupAPI(entry.apiKey) // its name is empty for noAPIKey
 
-	denial := adminapi.Denial{
-		DenialKey: adminapi.DenialKey{
+	denial := adminapi.ClientError{
+		ClientErrorKey: adminapi.ClientErrorKey{
 			Host:         hostText(request.Host),
 			ResourceType: int8(request.Resource),
 			ResourceName: request.Name,
@@ -105,14 +105,14 @@ func aclDocument(acl *auth.ACL) *adminapi.ACL {
 }
 
 // listControllerErrors forwards the query to the active controller, which authorizes the client again.
-func (a *API) listControllerErrors(c *Call, query adminapi.DenialsQuery) (result adminapi.Denials, err error) {
+func (a *API) listControllerErrors(c *Call, query adminapi.ClientErrorsQuery) (result adminapi.ClientErrors, err error) {
 	if a.Quorum().LeaderID < 0 { // forwarding would block the connection until there is one
 		return result, wire.Errorf(wire.NotController, "There is no active controller.")
 	}
 
 	query.Controller = false
 	arguments, _ := json.Marshal(query) // it has only strings and booleans
-	req := &wire.AdminRequest{Operation: adminapi.DenialsOperation, Arguments: arguments}
+	req := &wire.AdminRequest{Operation: adminapi.ClientErrorsOperation, Arguments: arguments}
 
 	var resp wire.DocumentResponse
 	serveLocally := func() error { return errBecameActive }

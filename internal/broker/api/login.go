@@ -160,7 +160,7 @@ func (s *Logins) beginExchange(
 	if sasl == nil {
 		s.record(conn, wire.IllegalSaslState, "", "The client uses SASL, but listener "+conn.Listener()+" does not.")
 	}
-	if sasl == nil || (conn.Open() && !state.expires) {
+	if sasl == nil || (conn.HasValidSession() && !state.expires) {
 		// The client is already authenticated, as every client of a listener without SASL is considered to be, and has no session to
 		// renew. As in Kafka, the connection stays open.
 		resp.ErrorCode = wire.IllegalSaslState
@@ -205,11 +205,11 @@ func (s *Logins) continueExchange(
 	state := loginOf(conn)
 	if state.mechanism == "" {
 		message := "SaslAuthenticate request received after successful authentication"
-		if !conn.Open() {
+		if !conn.HasValidSession() {
 			message = "SaslAuthenticate request received before SaslHandshake"
 		}
 		resp.ErrorCode, resp.ErrorMessage = wire.IllegalSaslState, &message
-		return resp, conn.Open()
+		return resp, conn.HasValidSession()
 	}
 
 	reply, err := s.step(conn, state, req.AuthBytes)

@@ -42,7 +42,7 @@ func FuzzLoginOrder(f *testing.F) {
 	sasl := &auth.Logins{Mechanisms: auth.Mechanisms, Plain: auth.PlainUsersOf(auth.JAAS{Options: map[string]string{"user_alice": "pw"}})}
 	b.api.Logins = &Logins{Of: func(string) *auth.Logins { return sasl }, Image: b.now}
 	l := newPipeListener()
-	b.srv.ServeSecured("SASL", l, server.Security{Login: true})
+	b.srv.ServeSecured("SASL", l, server.Security{RequiresSASL: true})
 	f.Fuzz(func(t *testing.T, steps []byte) {
 		c := &client{t: t, c: l.dial()}
 		defer c.c.Close()

@@ -323,7 +323,7 @@ func (r *produceRun) Commit() error {
 	for i := range r.dirty {
 		dirty := &r.dirty[i]
 		dirty.err = dirty.part.Commit()
-		dirty.part.Count(dirty.traffic)
+		dirty.part.RecordTraffic(dirty.traffic)
 		if dirty.err == nil {
 			counter := r.api.beginFlow(r.conn, dirty.clientID, r.begin).Counter(flow.Produce, dirty.topic)
 			counter.Add(dirty.traffic.Records-dirty.duplicates.Records, dirty.traffic.Bytes-dirty.duplicates.Bytes)

@@ -97,7 +97,7 @@ func (a *API) unverifiedPartitions(req *produceRequest, run *produceRun) []unver
 			if err != nil {
 				continue
 			}
-			if id, epoch, needed := part.Guard(entry.records); needed {
+			if id, epoch, needed := part.BeginVerification(entry.records); needed {
 				found = append(found, unverifiedPartition{part, txn.Producer{ID: id, Epoch: epoch}})
 			}
 		}
@@ -154,7 +154,7 @@ func (a *API) verify(req *produceRequest, producer txn.Producer, parts []unverif
 
 	for i, code := range a.Verifier.Verify(add) {
 		if code == wire.None {
-			parts[i].part.Verified(producer.ID, producer.Epoch)
+			parts[i].part.MarkVerified(producer.ID, producer.Epoch)
 			continue
 		}
 		prepared.rejected = append(prepared.rejected, rejectedPartition{parts[i].part, unverifiedCode(code, req.version)})

@@ -184,7 +184,7 @@ func setClientID(conn *server.Conn, id *string) error {
 	state := stateOf(conn)
 
 	if id != nil && len(*id) > max(freeBytes, state.longestClientID) {
-		if !conn.Open() {
+		if !conn.HasValidSession() {
 			return nil // it is kept only to save allocations
 		}
 		if !conn.Memory().Admit(2 * int64(len(*id)-state.longestClientID)) {

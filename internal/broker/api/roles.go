@@ -68,7 +68,7 @@ func (a *API) changeRole(c *Call, q adminapi.RoleChange) (adminapi.RoleChanged, 
 }
 
 // explainAccess implements adminapi.ExplainOperation.
-func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi.Explanation, error) {
+func (a *API) explainAccess(c *Call, question adminapi.AccessQuery) (adminapi.Explanation, error) {
 	request, err := c.parseQuestion(question)
 	if err != nil {
 		return adminapi.Explanation{}, wire.Errorf(wire.InvalidRequest, "Invalid arguments: %v.", err)
@@ -110,7 +110,7 @@ func (a *API) explainAccess(c *Call, question adminapi.AccessQuestion) (adminapi
 }
 
 // parseQuestion returns the request to explain. It is the caller's own, except for what the question replaces.
-func (c *Call) parseQuestion(question adminapi.AccessQuestion) (request auth.Request, err error) {
+func (c *Call) parseQuestion(question adminapi.AccessQuery) (request auth.Request, err error) {
 	request = c.request(auth.Operation(question.Operation), auth.ResourceType(question.ResourceType), question.ResourceName)
 	isSingleOperation := request.Operation >= auth.Read && request.Operation <= auth.TwoPhaseCommit
 	isResourceType := request.Resource >= auth.Topic && request.Resource <= auth.UserResource

@@ -33,7 +33,7 @@ func (a *API) Disconnected(conn *server.Conn) {
 
 // Serve implements server.Handler: it decodes the header and calls the API's handler.
 func (a *API) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
-	if !conn.Open() { // the client must authenticate first
+	if !conn.HasValidSession() { // the client must authenticate first
 		done, err := a.Logins.Admit(conn, frame, out)
 		if done {
 			return err

@@ -93,12 +93,12 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, fetched *sh
 	for i := range fetched.Parts {
 		part := &fetched.Parts[i]
 		part.Err = a.authorizeShareError(c, part.Topic, part.Err)
-		part.ResultErr = a.authorizeShareError(c, part.Topic, part.ResultErr)
+		part.AckErr = a.authorizeShareError(c, part.Topic, part.AckErr)
 		row := wire.ShareFetchResponsePartitionData{
 			PartitionIndex:          part.Number,
 			ErrorCode:               errorCode(part.Err),
-			AcknowledgeErrorCode:    errorCode(part.ResultErr),
-			AcknowledgeErrorMessage: rejectionMessage(part.ResultErr),
+			AcknowledgeErrorCode:    errorCode(part.AckErr),
+			AcknowledgeErrorMessage: rejectionMessage(part.AckErr),
 			Records:                 noRecords,
 			CurrentLeader:           wire.ShareFetchResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1},
 		}

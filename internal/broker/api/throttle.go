@@ -33,7 +33,7 @@ func (a *API) limit(c *Call, kind quota.Kind) quota.Limit {
 		return quota.Limit{}
 	}
 	l := c.quotas.table.Limit(kind, c.principal().Name, c.ClientID())
-	if l.Applies() && (!c.Conn.Open() || a.isExemptFromQuotas(c)) {
+	if l.Applies() && (!c.Conn.HasValidSession() || a.isExemptFromQuotas(c)) {
 		return quota.Limit{}
 	}
 	return l

@@ -43,7 +43,7 @@ func (d *decision) place(partitions, replicas int) ([]assignment, *apiError) {
 	case replicas <= 0:
 		return nil, reject(wire.InvalidReplicationFactor,
 			"Invalid replication factor %d: the replication factor must be positive.", replicas)
-	case placer.Alive == 0:
+	case placer.Unfenced == 0:
 		return nil, reject(wire.InvalidReplicationFactor,
 			"All brokers are currently fenced, or have all their log directories cordoned.")
 	case replicas > placer.Total:

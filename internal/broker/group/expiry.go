@@ -45,7 +45,7 @@ func (m *machine) sweep(op *shard.Operation) {
 		m.log.Info("Removing expired offsets", "count", n)
 		op.Then(func(err error) {
 			if err == nil {
-				m.metrics.ExpiredGroups.Add(int64(n))
+				m.metrics.ExpiredOffsets.Add(int64(n))
 			}
 		})
 	}

@@ -31,7 +31,7 @@ func TestSimpleOffsetsExpireOneByOne(t *testing.T) {
 		if got := w.listed(nil, nil); len(got) != 0 {
 			t.Fatalf("the group still exists: %v", got)
 		}
-		if got := w.counts.ExpiredGroups.Value(); got != 2 {
+		if got := w.counts.ExpiredOffsets.Value(); got != 2 {
 			t.Errorf("counted %d", got)
 		}
 	})

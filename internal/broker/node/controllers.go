@@ -24,9 +24,9 @@ type metadataLog interface {
 	Members() []quorum.Member
 	// MemberSince reports whether the log up to endOffset makes this observer a member of the quorum.
 	MemberSince(endOffset int64) bool
-	// Observe delivers committed batches to o, starting at offset from.
-	Observe(from int64, o quorum.Observer) (stop func())
-	ReplayStored(o quorum.Observer) error
+	// Subscribe delivers committed batches to o, starting at offset from.
+	Subscribe(from int64, o quorum.Subscriber) (stop func())
+	ReplayStored(o quorum.Subscriber) error
 	HighWatermark() int64
 	LogBytesSinceSnapshot() int64
 	// FetchedBytes increases while this node is catching up with the quorum.

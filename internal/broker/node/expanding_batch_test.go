@@ -20,8 +20,8 @@ func TestProducerThatSplitsAnExpandingBatchIsNotFailing(t *testing.T) {
 	admin := must(kgo.NewClient(append(adminapi.ClientOptions(), kgo.SeedBrokers(n.address()))...))(t)
 	defer admin.Close()
 	failing := func() bool {
-		query := adminapi.DenialsQuery{AllErrors: true}
-		listed := must(adminapi.Call[adminapi.Denials](limit(t), admin.SeedBrokers()[0], adminapi.DenialsOperation, query))(t).Denials
+		query := adminapi.ClientErrorsQuery{AllErrors: true}
+		listed := must(adminapi.Call[adminapi.ClientErrors](limit(t), admin.SeedBrokers()[0], adminapi.ClientErrorsOperation, query))(t).Denials
 		if len(listed) != 1 {
 			t.Fatalf("got the client errors %+v, want one", listed)
 		}

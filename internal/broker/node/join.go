@@ -57,7 +57,7 @@ func (n *Node) join(ctx context.Context) error {
 		}
 	}
 
-	n.unobserve = n.metadataLog.Observe(0, n.publisher)
+	n.unsubscribe = n.metadataLog.Subscribe(0, n.publisher)
 	if !n.isBroker() {
 		return nil
 	}

@@ -94,7 +94,7 @@ type Node struct {
 	metadataLog metadataLog
 	publisher   *publisher
 	snapshots   *snapshots
-	unobserve   func()
+	unsubscribe func()
 
 	leaderless     sync.WaitGroup // runs logLeaderless
 	stopLeaderless context.CancelFunc

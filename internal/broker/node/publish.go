@@ -14,7 +14,7 @@ import (
 )
 
 // publisher follows the committed metadata log. It applies each batch to produce the next image, and passes the image
-// and its delta to a fixed sequence of steps. It implements quorum.Observer.
+// and its delta to a fixed sequence of steps. It implements quorum.Subscriber.
 //
 // Until ready returns true, batches only build the image, so that replaying the log does not open partitions that were
 // deleted long ago. All changes up to that point are published as one delta.
@@ -61,7 +61,7 @@ func (p *publisher) Image() *metadata.Image { return p.image.Load() }
 // appendedSince reports whether the batch that is being published was appended at or after a Unix time. Only steps may call it.
 func (p *publisher) appendedSince(ms int64) bool { return p.editor.TimestampMs >= ms }
 
-// Batch implements quorum.Observer.
+// Batch implements quorum.Subscriber.
 func (p *publisher) Batch(batch quorum.Batch) error {
 	p.editor.TimestampMs = batch.TimestampMs
 	for i, value := range batch.Records {
@@ -101,7 +101,7 @@ func explainNewer(err error) error {
 	return err
 }
 
-// Snapshot implements quorum.Observer.
+// Snapshot implements quorum.Subscriber.
 func (p *publisher) Snapshot(id quorum.SnapshotID, read func(each func([]byte) error) error) error {
 	editor := metadata.NewEditor(metadata.Empty())
 	err := read(func(value []byte) error {
@@ -126,7 +126,7 @@ func (p *publisher) Snapshot(id quorum.SnapshotID, read func(each func([]byte) e
 	return nil
 }
 
-// Failed implements quorum.Observer.
+// Failed implements quorum.Subscriber.
 func (p *publisher) Failed(err error) { p.failed(err) }
 
 // publish makes an image visible to requests and then runs the steps.

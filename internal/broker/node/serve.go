@@ -151,7 +151,7 @@ func (n *Node) Close() error {
 		closeAll(n.listeners) // the server has never been given these sockets
 	}
 
-	if n.unobserve != nil {
+	if n.unsubscribe != nil {
 		n.stopBroker() // join has set unobserve, so the broker's components may be running
 	}
 	n.interruptMirrors() // the node may never have started
@@ -239,7 +239,7 @@ func (n *Node) stopBroker() {
 		n.durability.close()
 	}
 
-	n.unobserve()
+	n.unsubscribe()
 	n.durability.syncing.Wait() // after unobserve, because a publisher step starts these syncs
 
 	if n.mirrors != nil {

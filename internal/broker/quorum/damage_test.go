@@ -153,7 +153,7 @@ func TestPinnedSnapshotIsKept(t *testing.T) {
 		}
 		advance("a")
 		o := &slowObserver{proceed: make(chan struct{})}
-		defer n.q.Observe(0, o)()
+		defer n.q.Subscribe(0, o)()
 		advance("b")
 		advance("c")
 		close(o.proceed)

@@ -26,6 +26,6 @@
 // exceptions: raft's own reads of uncached entries, which have a short timeout unless they are needed for replay at
 // startup, and the lookup of the snapshots' sizes for Retention.
 //
-// One goroutine writes and syncs the log, one per call of Observe reads it, one surveys the other controllers, and one
+// One goroutine writes and syncs the log, one per call of Subscribe reads it, one surveys the other controllers, and one
 // fetches a snapshot when needed. A leader without followers runs no timer.
 package quorum

@@ -38,8 +38,8 @@ func (s Stored) Fresh() bool { return s.Term == 0 && !s.Rejoining }
 // Inspect reads the metadata log in dir without modifying any file. It returns the same errors as Open.
 func Inspect(fsys vfs.FS, dir string) (Stored, error) { return inspect(vfs.NewOverlay(fsys), dir, nil) }
 
-// inspect loads the log in dir, with the loader's repairs confined to the overlay, and replays it to the Observer, if any.
-func inspect(overlay *vfs.Overlay, dir string, observer Observer) (Stored, error) {
+// inspect loads the log in dir, with the loader's repairs confined to the overlay, and replays it to the Subscriber, if any.
+func inspect(overlay *vfs.Overlay, dir string, observer Subscriber) (Stored, error) {
 	if err := FinishDiscard(overlay, dir); err != nil {
 		return Stored{}, err
 	}

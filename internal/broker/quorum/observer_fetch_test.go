@@ -33,7 +33,7 @@ func (s *linkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	if err == nil && len(c.Batches) == 0 && c.Snapshot == nil && !c.Diverged {
 		s.from.q.AwaitCommitted(offset, 500*time.Millisecond, s.closed)
 	}
-	f := Fetched{Committed: c}
+	f := Fetched{FetchResult: c}
 	f.LeaderID, f.LeaderEpoch = s.from.q.Leader()
 	return f, err
 }
@@ -104,7 +104,7 @@ func TestObserverFollows(t *testing.T) {
 	})
 }
 
-// failedFeed is an Observer that reports the error that ended its feed.
+// failedFeed is a Subscriber that reports the error that ended its feed.
 type failedFeed struct {
 	collector
 	err chan error
@@ -125,7 +125,7 @@ func TestFeedOfADeletedCopyRequestsARestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		feed := &failedFeed{err: make(chan error, 1)}
-		defer ob.q.Observe(0, feed)()
+		defer ob.q.Subscribe(0, feed)()
 		select {
 		case err := <-feed.err:
 			if !errors.Is(err, ErrCopyDeleted) {

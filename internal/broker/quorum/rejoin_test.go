@@ -286,7 +286,7 @@ func TestQuorumOfOneStopsOnContact(t *testing.T) {
 	})
 }
 
-// collector is an Observer that keeps the values of all records.
+// collector is a Subscriber that keeps the values of all records.
 type collector struct{ values []string }
 
 func (c *collector) Snapshot(_ SnapshotID, read func(func([]byte) error) error) error {

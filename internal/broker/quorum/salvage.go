@@ -15,7 +15,7 @@ import (
 
 // Salvage is like Inspect, but also passes a snapshot and all later batches, committed or not, to o. If the directory is damaged,
 // it reads as far as an unbroken sequence of intact batches leads from offset 0 or from an intact snapshot.
-func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
+func Salvage(fsys vfs.FS, dir string, o Subscriber) (Stored, error) {
 	stored, damage := inspect(vfs.NewOverlay(fsys), dir, o)
 	if !errors.Is(damage, ErrLostEntries) && !errors.Is(damage, ErrDamagedState) {
 		return stored, damage

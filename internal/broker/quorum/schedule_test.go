@@ -81,7 +81,7 @@ func (s *schedule) noteVote(m *raftpb.Message) {
 func (s *schedule) begin(id uint64) {
 	s.start(id)
 	s.watchers[id] = &watcher{}
-	s.nodes[id].q.Observe(0, s.watchers[id])
+	s.nodes[id].q.Subscribe(0, s.watchers[id])
 }
 
 // run performs random actions with random pauses.

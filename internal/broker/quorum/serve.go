@@ -4,8 +4,8 @@ import (
 	"time"
 )
 
-// Committed is the result of an observer's fetch from the committed log.
-type Committed struct {
+// FetchResult is the result of an observer's fetch from the committed log.
+type FetchResult struct {
 	// Batches holds complete batches, starting at the requested offset. It is empty if there are no new records.
 	Batches []byte
 	// LogStartOffset and HighWatermark (exclusive) bound the offsets that can be fetched.
@@ -21,9 +21,9 @@ type Committed struct {
 
 // FetchCommitted returns up to approximately maxBytes of the committed log, starting at offset. lastEpoch is the epoch
 // of the batch that ends at offset; it is ignored for offset 0.
-func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Committed, error) {
+func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (FetchResult, error) {
 	q.mu.Lock()
-	result := Committed{HighWatermark: q.highWatermark, LogStartOffset: q.table.anchor.endOffset}
+	result := FetchResult{HighWatermark: q.highWatermark, LogStartOffset: q.table.anchor.endOffset}
 	if snapshot := q.snapshotForLocked(offset); snapshot != nil && snapshot.ID.EndOffset > offset {
 		result.Snapshot = &snapshot.ID
 		q.mu.Unlock()

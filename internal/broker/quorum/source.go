@@ -31,7 +31,7 @@ type Source interface {
 
 // Fetched is the response to an observer's fetch.
 type Fetched struct {
-	Committed
+	FetchResult
 	// LeaderID is the node ID of the active controller in LeaderEpoch, -1 if unknown.
 	LeaderID, LeaderEpoch int32
 }

@@ -18,9 +18,9 @@ type Batch struct {
 	Records [][]byte
 }
 
-// Observer consumes the committed log. Its methods are called from one goroutine, in log order. Returning an error ends
+// Subscriber consumes the committed log. Its methods are called from one goroutine, in log order. Returning an error ends
 // the subscription. It is unrelated to the observers of the quorum, which are nodes without a vote.
-type Observer interface {
+type Subscriber interface {
 	// Snapshot replaces the observer's state with that of a snapshot. The implementation must call read exactly once.
 	// read calls each with the value of every record, which is only valid during that call.
 	Snapshot(id SnapshotID, read func(each func(value []byte) error) error) error
@@ -30,19 +30,19 @@ type Observer interface {
 	Failed(err error)
 }
 
-// subscription is the state of one call of Observe.
+// subscription is the state of one call of Subscribe.
 type subscription struct {
-	observer Observer
+	observer Subscriber
 	next     int64         // offset of the next batch to deliver
 	wake     chan struct{} // capacity 1
 	stop     chan struct{} // closed to end the goroutine
 	done     chan struct{} // closed when the goroutine has ended
 }
 
-// Observe delivers the committed log to observer, starting at offset from. If from is 0 or below the start of the log, it
+// Subscribe delivers the committed log to observer, starting at offset from. If from is 0 or below the start of the log, it
 // begins with the latest snapshot. A snapshot is also delivered if this node later installs one from the leader. The
 // subscription ends when the quorum is closed or stop is called; stop waits for any call in progress.
-func (q *Quorum) Observe(from int64, observer Observer) (stop func()) {
+func (q *Quorum) Subscribe(from int64, observer Subscriber) (stop func()) {
 	sub := &subscription{
 		observer: observer,
 		next:     from,

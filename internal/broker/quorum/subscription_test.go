@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/base/vfs/vfstest"
 )
 
-// watcher is an Observer that records the snapshots and batches that it receives.
+// watcher is a Subscriber that records the snapshots and batches that it receives.
 type watcher struct {
 	mu        sync.Mutex
 	values    []string
@@ -19,7 +19,7 @@ type watcher struct {
 	snapshots []SnapshotID
 	batches   int
 	failed    error
-	problem   error // a violation of the Observer contract
+	problem   error // a violation of the Subscriber contract
 	reject    func(b Batch) error
 }
 
@@ -81,15 +81,15 @@ func TestObserverFollowsTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := mustOpen(t, aloneOptions(t, vfstest.NewMem()))
 		early := &watcher{}
-		stop := n.q.Observe(0, early)
+		stop := n.q.Subscribe(0, early)
 		epoch := n.role.wait()
 		want := n.fill(epoch, 0, 5)
 		synctest.Wait()
 		early.check(t, want)
 		timeout := &watcher{}
-		n.q.Observe(0, timeout)
+		n.q.Subscribe(0, timeout)
 		middle := &watcher{next: 3}
-		n.q.Observe(3, middle)
+		n.q.Subscribe(3, middle)
 		want = append(want, n.fill(epoch, 5, 5)...)
 		synctest.Wait()
 		early.check(t, want)
@@ -102,7 +102,7 @@ func TestObserverFollowsTheLog(t *testing.T) {
 		early.check(t, want)
 		n.close()
 		(&watcher{}).check(t, nil)
-		n.q.Observe(0, &watcher{})() // after Close, Observe makes no calls and starts no goroutine
+		n.q.Subscribe(0, &watcher{})() // after Close, Subscribe makes no calls and starts no goroutine
 	})
 }
 
@@ -114,7 +114,7 @@ func TestObserverBeginsWithTheSnapshot(t *testing.T) {
 		id := n.snapshot()
 		want = append(want, n.fill(epoch, 5, 5)...)
 		w := &watcher{}
-		n.q.Observe(0, w)
+		n.q.Subscribe(0, w)
 		synctest.Wait()
 		w.check(t, want)
 		if !slices.Equal(w.snapshots, []SnapshotID{id}) || w.batches != 5 {
@@ -134,7 +134,7 @@ func TestFailedObserverIsNotifiedAndRemoved(t *testing.T) {
 			}
 			return nil
 		}}
-		n.q.Observe(0, w)
+		n.q.Subscribe(0, w)
 		n.fill(n.role.wait(), 0, 5)
 		synctest.Wait()
 		if !errors.Is(w.failed, broken) || w.batches != 3 {
@@ -151,7 +151,7 @@ func TestObserverOfALaggingVoter(t *testing.T) {
 		leader, epoch := c.leader()
 		timeout := c.followers(leader)[0]
 		w := &watcher{}
-		timeout.q.Observe(0, w)
+		timeout.q.Subscribe(0, w)
 		want := leader.fill(epoch, 0, 10)
 		c.converge()
 		c.net.isolate(timeout.id(), c.ids, true)

@@ -15,7 +15,7 @@ type StageOptions struct {
 	NowMs      int64
 	AllAcks    bool // acks=all: reject the batch if the ISR is smaller than min.insync.replicas
 	RejectZstd bool // set for Produce versions below 7
-	// Guarded requires calls to Guard and Verified before a batch can start a transaction. FromZero requires a new
+	// Guarded requires calls to BeginVerification and MarkVerified before a batch can start a transaction. FromZero requires a new
 	// producer to start at sequence 0 (KIP-890).
 	Guarded, FromZero bool
 	// Schemas validates the batch if the topic requires registered schemas. It is nil for the broker's own records.
@@ -70,8 +70,8 @@ type Traffic struct {
 	Batches, Records, Bytes int64
 }
 
-// Count adds staged batches to the topic's metrics. Its cost is independent of the number of batches.
-func (p *Partition) Count(t Traffic) {
+// RecordTraffic adds staged batches to the topic's metrics. Its cost is independent of the number of batches.
+func (p *Partition) RecordTraffic(t Traffic) {
 	counts := p.topic.counts
 	counts.ProduceRequests.Add(t.Batches)
 	counts.MessagesIn.Add(t.Records)
@@ -214,10 +214,10 @@ type noTurn struct{}
 func (noTurn) Lock()   {}
 func (noTurn) Unlock() {}
 
-// Guard reports whether a transactional batch would start a transaction in this partition. If so, the caller must
-// verify the transaction with the coordinator and then call Verified. A batch that will be rejected anyway needs no
+// BeginVerification reports whether a transactional batch would start a transaction in this partition. If so, the caller must
+// verify the transaction with the coordinator and then call MarkVerified. A batch that will be rejected anyway needs no
 // guard.
-func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, needed bool) {
+func (p *Partition) BeginVerification(b []byte) (producerID int64, producerEpoch int16, needed bool) {
 	leader, err := p.leaderFor(anyLeaderEpoch)
 	if err != nil || leader.mirror.checkWritable() != nil {
 		return 0, 0, false
@@ -228,14 +228,14 @@ func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, need
 	}
 
 	p.log.AwaitDescriptors()
-	needed, err = p.log.Guard(leader.epoch, &header)
+	needed, err = p.log.BeginVerification(leader.epoch, &header)
 	return header.ProducerID, header.ProducerEpoch, needed && err == nil
 }
 
-// Verified records that the coordinator has verified the producer's transaction, so that its first batch can be
-// appended. It has no effect if a marker ended the transaction after the call to Guard.
-func (p *Partition) Verified(producerID int64, producerEpoch int16) {
-	p.log.Verified(producerID, producerEpoch)
+// MarkVerified records that the coordinator has verified the producer's transaction, so that its first batch can be
+// appended. It has no effect if a marker ended the transaction after the call to BeginVerification.
+func (p *Partition) MarkVerified(producerID int64, producerEpoch int16) {
+	p.log.MarkVerified(producerID, producerEpoch)
 }
 
 // Commit writes all staged batches, from any caller, with a single write and advances the high watermark. After an

@@ -282,7 +282,7 @@ func (p *Partition) countMirrored(b []byte) {
 			t.Records += int64(max(h.Count, 0))
 		}
 	}
-	p.Count(t)
+	p.RecordTraffic(t)
 }
 
 // LastBatches returns copies of the log's last n batches, oldest first. It returns fewer if they exceed maxBytes, but at least one

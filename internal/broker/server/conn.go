@@ -138,13 +138,13 @@ func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn 
 	}
 
 	c.in = frameBuffer{pool: &s.buffers, minBytes: minFrameBytes, maxBytes: s.cfg.MaxRequestBytes}
-	if security.Login {
+	if security.RequiresSASL {
 		c.session.openUntilMs = 0
 		c.in.maxBytes = min(c.in.maxBytes, cmp.Or(security.MaxLoginBytes, defaultLoginBytes))
 	}
 
 	// With SASL or TLS, the user to charge is not known until the login or the handshake has completed.
-	if security.Login || c.secured != nil {
+	if security.RequiresSASL || c.secured != nil {
 		c.authenticating = true
 		c.setMeter(s.loginMemory.Open(memory.Owner{}, nil))
 	} else {

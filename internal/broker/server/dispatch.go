@@ -52,7 +52,7 @@ func (c *Conn) dispatch() error {
 
 		// Without a valid session, every request goes to Serve, which authenticates the client. A request begins with its API key,
 		// but a frame may be too short for that after AcceptRawTokens, even in a valid session if the client is reauthenticating.
-		if c.Open() && len(frame) >= minFrameBytes && c.srv.handler.Stages(int16(binary.BigEndian.Uint16(frame))) {
+		if c.HasValidSession() && len(frame) >= minFrameBytes && c.srv.handler.Stages(int16(binary.BigEndian.Uint16(frame))) {
 			if run == nil {
 				run = c.beginRun()
 			}

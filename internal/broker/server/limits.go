@@ -135,7 +135,7 @@ const reasonNoDescriptors = "file descriptor limit reached"
 
 // logRejected counts and logs a rejected connection.
 func (s *Server) logRejected(listener string, from netip.Addr, reason string) {
-	s.cfg.Metrics.ConnectionsRefused.Inc()
+	s.cfg.Metrics.ConnectionsRejected.Inc()
 	s.log.Info("Rejected connection", "listener", listener, "from", from, "reason", reason)
 }
 

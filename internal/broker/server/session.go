@@ -18,15 +18,15 @@ type Security struct {
 	// TLS returns the TLS config for the next connection, so that a certificate can be rotated without reopening the
 	// listener. It is nil for a listener without TLS.
 	TLS func() *tls.Config
-	// Certified returns the principal for the client's certificate. If it is nil, certificates are
+	// CertificatePrincipal returns the principal for the client's certificate. If it is nil, certificates are
 	// ignored. An error closes the connection.
-	Certified func(tls.ConnectionState) (auth.Principal, error)
+	CertificatePrincipal func(tls.ConnectionState) (auth.Principal, error)
 	// CertificateChecked, if set, is told of each client that has authenticated with a certificate or failed to. subject is
 	// the name in its certificate, if known, and the principal is empty after a failure.
 	CertificateChecked func(from netip.Addr, p auth.Principal, subject string)
-	// Login requires clients to authenticate with SASL. Until they do, all requests go to Handler.Serve, which calls
+	// RequiresSASL requires clients to authenticate with SASL. Until they do, all requests go to Handler.Serve, which calls
 	// Conn.LoggedIn on success.
-	Login bool
+	RequiresSASL bool
 	// MaxLoginBytes limits the size of requests before authentication (sasl.server.max.receive.size); 0 means 512 KiB.
 	MaxLoginBytes int
 
@@ -48,8 +48,8 @@ const forever = math.MaxInt64
 // Principal returns the connection's principal.
 func (c *Conn) Principal() auth.Principal { return c.session.principal }
 
-// Open reports whether the client is authenticated, or need not be, and its session has not expired.
-func (c *Conn) Open() bool { return c.nowMs < c.session.openUntilMs }
+// HasValidSession reports whether the client is authenticated, or need not be, and its session has not expired.
+func (c *Conn) HasValidSession() bool { return c.nowMs < c.session.openUntilMs }
 
 // SessionEndMs returns the Unix time in milliseconds at which the session expires.
 func (c *Conn) SessionEndMs() int64 { return c.session.openUntilMs }
@@ -122,7 +122,7 @@ func (c *Conn) reportCertificate(err error) {
 	case errors.Is(err, io.EOF): // a port check
 	case err != nil:
 		c.security.CertificateChecked(from, auth.Principal{}, subject)
-	case len(chain) > 0 && !c.security.Login: // with SASL, the certificate does not authenticate the client
+	case len(chain) > 0 && !c.security.RequiresSASL: // with SASL, the certificate does not authenticate the client
 		c.security.CertificateChecked(from, c.session.principal, subject)
 	}
 }
@@ -135,12 +135,12 @@ func (c *Conn) handshake() error {
 		return err
 	}
 
-	if c.security.Login {
+	if c.security.RequiresSASL {
 		return nil // LoggedIn sets the principal and opens the account
 	}
 
-	if c.security.Certified != nil {
-		principal, err := c.security.Certified(c.secured.ConnectionState())
+	if c.security.CertificatePrincipal != nil {
+		principal, err := c.security.CertificatePrincipal(c.secured.ConnectionState())
 		if err != nil {
 			return err
 		}

@@ -32,7 +32,7 @@ type unauthList struct {
 
 // trackUnauthLocked tracks a new connection as unauthenticated if it requires SASL or a TLS handshake.
 func (s *Server) trackUnauthLocked(c *Conn) {
-	if !c.security.Login && c.secured == nil {
+	if !c.security.RequiresSASL && c.secured == nil {
 		return
 	}
 

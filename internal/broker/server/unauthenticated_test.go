@@ -17,7 +17,7 @@ import (
 type loginHandler struct{ *testHandler }
 
 func (h loginHandler) Serve(c *Conn, frame []byte, out *Response) error {
-	if !c.Open() {
+	if !c.HasValidSession() {
 		c.LoggedIn(auth.User("a"), 0)
 	}
 	return h.testHandler.Serve(c, frame, out)
@@ -26,7 +26,7 @@ func (h loginHandler) Serve(c *Conn, frame []byte, out *Response) error {
 // startLogins starts a server with a listener that requires authentication, with or without TLS.
 func startLogins(t *testing.T, secured bool) (*Server, string) {
 	t.Helper()
-	security := Security{Login: true}
+	security := Security{RequiresSASL: true}
 	if secured {
 		stores := map[string]string{
 			"ssl.keystore.location": "../../model/auth/testdata/node.jks", "ssl.keystore.password": "secret", "ssl.key.password": "other1",

@@ -8,11 +8,11 @@ import "github.com/brolga-io/brolga/internal/model/wire"
 
 // confirm returns the pending outcome of a write that was scheduled after the change numbered since. If there is no such write, it
 // schedules one, which may be empty.
-func (p *partition) confirm(since uint64) Result {
+func (p *partition) confirm(since uint64) AckResult {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	out := Result{Topic: p.key.topic, Number: p.key.number, Err: p.closed}
+	out := AckResult{Topic: p.key.topic, Number: p.key.number, Err: p.closed}
 	if p.closed == nil {
 		if p.changes <= since {
 			p.writeLocked()

@@ -23,8 +23,8 @@ type FetchedPart struct {
 	Topic  wire.UUID
 	Number int32
 	Err    error
-	// ResultErr is the acknowledgement error. It is nil if the acknowledgements succeeded or there were none.
-	ResultErr error
+	// AckErr is the acknowledgement error. It is nil if the acknowledgements succeeded or there were none.
+	AckErr error
 	// Records holds complete batches, of which the member may only process the Acquired ranges. The caller must release
 	// it.
 	Records  Records
@@ -65,7 +65,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	// This is read before the acknowledgements are applied, so that their write can confirm the fetch; see confirm.go.
 	since := l.changes.Load()
 
-	var results []Result
+	var results []AckResult
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		for j := range t.Partitions {
@@ -104,7 +104,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 
 	l.awaitResults(results)
 	for _, result := range results[:ackCount] {
-		out.part(result.Topic, result.Number).ResultErr = result.Err
+		out.part(result.Topic, result.Number).AckErr = result.Err
 	}
 
 	// Acquired records are delivered only if their confirmation has succeeded.
@@ -204,8 +204,8 @@ type fetchState struct {
 	batchSize int64        // see acquireLimits
 	awaited   []*partition // the partitions with which waiter is registered
 
-	since         uint64   // Leader.changes when the fetch arrived or last waited
-	confirmations []Result // one for each partition with acquired records; see confirm.go
+	since         uint64      // Leader.changes when the fetch arrived or last waited
+	confirmations []AckResult // one for each partition with acquired records; see confirm.go
 }
 
 // run polls the partitions until there is a response or maxWait has elapsed.

@@ -171,8 +171,8 @@ func (c *consumer) poll(results ...ackRange) string {
 		if p.Err != nil {
 			out += "error " + p.Err.Error()
 		}
-		if p.ResultErr != nil {
-			out += "rejected " + p.ResultErr.Error()
+		if p.AckErr != nil {
+			out += "rejected " + p.AckErr.Error()
 		}
 		for _, a := range p.Acquired {
 			out += fmt.Sprintf("%d-%d:%d ", a.First, a.Last, a.Count)
@@ -254,7 +254,7 @@ func (c *consumer) close() error {
 	return err
 }
 
-func (c *consumer) acknowledge(epoch int32, batches ...wire.ShareAcknowledgeRequestAcknowledgementBatch) ([]Result, error) {
+func (c *consumer) acknowledge(epoch int32, batches ...wire.ShareAcknowledgeRequestAcknowledgementBatch) ([]AckResult, error) {
 	group := "g"
 	req := &wire.ShareAcknowledgeRequest{GroupId: &group, MemberId: &c.id, ShareSessionEpoch: epoch}
 	if len(batches) > 0 {

@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// Result is the outcome of a member's acknowledgements for one partition.
-type Result struct {
+// AckResult is the outcome of a member's acknowledgements for one partition.
+type AckResult struct {
 	Topic  wire.UUID
 	Number int32
 	Err    error
@@ -19,7 +19,7 @@ type Result struct {
 // of renewed locks.
 func (l *Leader) Acknowledge(
 	req *wire.ShareAcknowledgeRequest, mayRead func(topic string) bool,
-) (results []Result, lockMs int32, err error) {
+) (results []AckResult, lockMs int32, err error) {
 	key, err := sessionKeyOf(req.GroupId, req.MemberId)
 	if err != nil {
 		return nil, 0, err
@@ -101,8 +101,8 @@ func acksOf[B ackBatch](batches []B, renews bool) []ackRange {
 }
 
 // acknowledge applies a member's acknowledgements to a partition. acks is nil if they were invalid.
-func (l *Leader) acknowledge(sess *session, topic wire.UUID, number int32, acks []ackRange, mayRead func(string) bool) Result {
-	out := Result{Topic: topic, Number: number}
+func (l *Leader) acknowledge(sess *session, topic wire.UUID, number int32, acks []ackRange, mayRead func(string) bool) AckResult {
+	out := AckResult{Topic: topic, Number: number}
 	source, err := l.opts.Find(topic, number)
 	if err == nil {
 		_, _, _, err = source.Readable(false)
@@ -166,7 +166,7 @@ func (p *partition) acknowledge(sess *session, acks []ackRange) (outcome chan er
 }
 
 // awaitResults waits up to ackTimeout in total for the pending outcomes, and sets their Err.
-func (l *Leader) awaitResults(results []Result) {
+func (l *Leader) awaitResults(results []AckResult) {
 	var (
 		expired  <-chan struct{} // nil until the first wait
 		timedOut bool            // the timer has fired, so expired will not deliver again

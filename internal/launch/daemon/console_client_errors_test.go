@@ -98,8 +98,8 @@ func TestOvertakenAndVanishedConsumersAreListed(t *testing.T) {
 	defer n.stop()
 	u := newTableUser(t, n.address())
 	listed := func() string {
-		query := adminapi.DenialsQuery{AllErrors: true}
-		return fmt.Sprint(must(adminapi.Call[adminapi.Denials](t.Context(), u.Broker(1), adminapi.DenialsOperation, query))(t))
+		query := adminapi.ClientErrorsQuery{AllErrors: true}
+		return fmt.Sprint(must(adminapi.Call[adminapi.ClientErrors](t.Context(), u.Broker(1), adminapi.ClientErrorsOperation, query))(t))
 	}
 	for range 4 {
 		u.produce("t")
@@ -123,8 +123,8 @@ func TestOnlyAClientThatWantsAMissingTopicCreatedCanBeFailing(t *testing.T) {
 	for topic, create := range map[string]bool{"needed": true, "remembered": false} {
 		req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}, AllowAutoTopicCreation: create}
 		must(req.RequestWith(t.Context(), broker))(t)
-		query := adminapi.DenialsQuery{AllErrors: true, Topic: topic}
-		result := must(adminapi.Call[adminapi.Denials](t.Context(), broker, adminapi.DenialsOperation, query))(t)
+		query := adminapi.ClientErrorsQuery{AllErrors: true, Topic: topic}
+		result := must(adminapi.Call[adminapi.ClientErrors](t.Context(), broker, adminapi.ClientErrorsOperation, query))(t)
 		mustEqual(t, len(result.Denials[0].AgesMs) > 0, create)
 	}
 }

@@ -6,7 +6,7 @@ const (
 	RoleListOperation = "role.list"
 	// RoleChangeOperation takes a RoleChange and returns RoleChanged.
 	RoleChangeOperation = "role.change"
-	// ExplainOperation takes an AccessQuestion and returns an Explanation.
+	// ExplainOperation takes an AccessQuery and returns an Explanation.
 	ExplainOperation = "acl.explain"
 )
 
@@ -40,8 +40,8 @@ type RoleChanged struct {
 	Removed []string `json:"removed,omitempty"`
 }
 
-// AccessQuestion asks whether a principal may perform an operation. Its numbers are those of the Kafka protocol.
-type AccessQuestion struct {
+// AccessQuery asks whether a principal may perform an operation. Its numbers are those of the Kafka protocol.
+type AccessQuery struct {
 	// Principal defaults to the caller, with the groups and the address of its connection.
 	Principal string `json:"principal,omitempty"`
 	// Groups are the groups in the principal's token, which the cluster does not store.

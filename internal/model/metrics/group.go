@@ -2,9 +2,9 @@ package metrics
 
 // Group holds the metrics of the group coordinator.
 type Group struct {
-	Rebalances    Counter // completed
-	OffsetCommits Counter // counted per partition
-	ExpiredGroups Counter
+	Rebalances     Counter // completed
+	OffsetCommits  Counter // counted per partition
+	ExpiredOffsets Counter
 	// StreamsRebalances counts the group epoch bumps of streams groups.
 	StreamsRebalances Counter
 	Counts            Source[GroupCounts]
@@ -52,7 +52,7 @@ func (g *Group) collect(out *emitter) {
 	const coordinator = "kafka_server_group_coordinator_metrics_"
 	out.plainCounter(coordinator+"group_completed_rebalance_count", "Rebalances completed.", &g.Rebalances)
 	out.plainCounter(coordinator+"offset_commit_count", "Offsets committed.", &g.OffsetCommits)
-	out.plainCounter(coordinator+"offset_expiration_count", "Groups and offsets that expired.", &g.ExpiredGroups)
+	out.plainCounter(coordinator+"offset_expiration_count", "Groups and offsets that expired.", &g.ExpiredOffsets)
 	out.plainCounter(coordinator+"streams_group_rebalance_count", "Rebalances of streams groups.", &g.StreamsRebalances)
 
 	counts, ok := g.Counts.call()

@@ -6,7 +6,7 @@ type Server struct {
 	Authentications        Counter // excluding re-authentications
 	Reauthentications      Counter // re-authentications of an existing connection (KIP-368)
 	ConnectionsAccepted    Counter
-	ConnectionsRefused     Counter // rejected by a connection limit
+	ConnectionsRejected    Counter // rejected by a connection limit
 	Connections            Source[map[string]int]
 	BrokerState            Source[int]              // Kafka's BrokerState
 	CertificateExpiry      Source[map[string]int64] // Unix seconds, by listener
@@ -37,7 +37,7 @@ func (s *Server) collect(out *emitter) {
 	out.plainCounter(prefix+"successful_authentication_total", "Successful authentications.", &s.Authentications)
 	out.plainCounter(prefix+"successful_reauthentication_total", "Successful re-authentications.", &s.Reauthentications)
 	out.plainCounter(prefix+"connection_creation_total", "Connections accepted.", &s.ConnectionsAccepted)
-	out.plainCounter("brolga_server_connections_refused_total", "Connections rejected by a connection limit.", &s.ConnectionsRefused)
+	out.plainCounter("brolga_server_connections_refused_total", "Connections rejected by a connection limit.", &s.ConnectionsRejected)
 
 	if b, ok := s.Build.call(); ok {
 		out.value(out.desc("brolga_build_info", "Always 1. The labels identify the build.", "version", "commit"), 1, b.Version, b.Commit)

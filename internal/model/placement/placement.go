@@ -19,8 +19,8 @@ type Broker struct {
 type Placer struct {
 	rand  *rand.Rand
 	racks []*rack
-	// Total is the number of brokers, and Alive the number of unfenced brokers.
-	Total, Alive int
+	// Total is the number of brokers, and Unfenced the number of unfenced brokers.
+	Total, Unfenced int
 	// round counts the placed partitions; shuffled is the round of the last shuffle.
 	round, shuffled int
 	// first is the rack of the next partition's leader.
@@ -52,7 +52,7 @@ func New(brokers []Broker, rand *rand.Rand) *Placer {
 			r.fenced.ids = append(r.fenced.ids, b.ID)
 			continue
 		}
-		p.Alive++
+		p.Unfenced++
 		r.alive.ids = append(r.alive.ids, b.ID)
 	}
 
@@ -96,7 +96,7 @@ func compareRacks(a, b *string) int {
 // that there are enough brokers, and that at least one is unfenced; otherwise Place does not return.
 func (p *Placer) Place(replicas int) []int32 {
 	// Reshuffle once every unfenced broker has led a partition, because the same replica sets would otherwise repeat.
-	if p.round-p.shuffled == p.Alive && p.Alive > 1 {
+	if p.round-p.shuffled == p.Unfenced && p.Unfenced > 1 {
 		p.shuffle()
 		p.shuffled = p.round
 	}

@@ -26,7 +26,7 @@ func (c *call) listDenials(q view.DenialQuery) (view.DenialList, error) {
 	if c.k.Unrestricted {
 		return view.DenialList{}, manage.ErrNoAuthorizer()
 	}
-	return c.collectDenials(q, adminapi.DenialsQuery{Controller: true})
+	return c.collectDenials(q, adminapi.ClientErrorsQuery{Controller: true})
 }
 
 func (c *call) listClientErrors(q view.DenialQuery) (view.DenialList, error) {
@@ -38,12 +38,12 @@ func (c *call) listClientErrors(q view.DenialQuery) (view.DenialList, error) {
 		}
 	}
 	// Without a controller, the request would hold up the others on its connection.
-	return c.collectDenials(q, adminapi.DenialsQuery{AllErrors: true, Controller: c.k.ObserveBrokers().Quorum.Value.Leader >= 0})
+	return c.collectDenials(q, adminapi.ClientErrorsQuery{AllErrors: true, Controller: c.k.ObserveBrokers().Quorum.Value.Leader >= 0})
 }
 
 // collectDenials returns the recent entries of all brokers and of the active controller. It uses the caller's own
 // connections and caches nothing, so the nodes authorize every request.
-func (c *call) collectDenials(q view.DenialQuery, query adminapi.DenialsQuery) (view.DenialList, error) {
+func (c *call) collectDenials(q view.DenialQuery, query adminapi.ClientErrorsQuery) (view.DenialList, error) {
 	m, err := c.k.Metadata(c)
 	if err != nil {
 		return view.DenialList{}, err
@@ -56,7 +56,7 @@ func (c *call) collectDenials(q view.DenialQuery, query adminapi.DenialsQuery) (
 		}
 	}
 	query.Topic, query.Group = q.Topic, q.Group
-	collector := adminapi.DenialCollector{Query: query, Timeout: 3 * time.Second, Reserve: c.memory.add}
+	collector := adminapi.ClientErrorCollector{Query: query, Timeout: 3 * time.Second, Reserve: c.memory.add}
 	all, err := collector.Collect(c, brokers)
 	if err != nil {
 		return view.DenialList{}, denialProblem(err)
@@ -66,7 +66,7 @@ func (c *call) collectDenials(q view.DenialQuery, query adminapi.DenialsQuery) (
 		v.Warnings = append(v.Warnings, fmt.Sprintf("Entries of %s are missing: %s", node, denialProblem(collector.Missing[node]).Message))
 	}
 	search := strings.ToLower(q.Search)
-	matched := slices.DeleteFunc(all, func(d adminapi.Denial) bool {
+	matched := slices.DeleteFunc(all, func(d adminapi.ClientError) bool {
 		text := strings.ToLower(strings.Join([]string{d.Principal, d.Host, d.ResourceName, d.ClientID, d.Error, d.PrintedAs}, "\n"))
 		return !strings.Contains(text, search) || (q.HideConsole && d.Console)
 	})
@@ -98,7 +98,7 @@ func denialProblem(err error) *failure.Error {
 }
 
 // denialView explains a denial. ok is false if its resource type or operation is unknown to this release.
-func denialView(d adminapi.Denial) (v view.Denial, ok bool) {
+func denialView(d adminapi.ClientError) (v view.Denial, ok bool) {
 	lacked := auth.ACL{
 		ResourceType: auth.ResourceType(d.ResourceType), PatternType: auth.Literal, ResourceName: d.ResourceName, Principal: d.Principal,
 		Host: auth.Wildcard, Operation: auth.Operation(d.Operation), Permission: auth.Allow,

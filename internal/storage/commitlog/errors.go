@@ -27,7 +27,7 @@ var (
 	// is open.
 	ErrRepeatedMarker = errors.New("duplicate transaction marker")
 	// ErrUnverifiedTxn indicates a batch that would start a transaction that has not been verified with the coordinator.
-	// See Guard.
+	// See BeginVerification.
 	ErrUnverifiedTxn = errors.New("transaction has not been verified with the coordinator")
 	// ErrTooManyTransactions indicates that the number of open transactions has reached half of Env.MaxProducerIDs.
 	ErrTooManyTransactions = errors.New("too many open transactions")

@@ -17,7 +17,7 @@ type AppendCheck struct {
 	NotFirst bool
 	// FromZero requires an unknown producer to start at sequence 0 (KIP-890).
 	FromZero bool
-	// Guarded requires a batch that begins a transaction to be verified; see Guard.
+	// Guarded requires a batch that begins a transaction to be verified; see BeginVerification.
 	Guarded bool
 	// Bumped is set if a marker's epoch is higher than that of the records it ends. Open records
 	// with the marker's own epoch belong to the next transaction (KIP-1228).

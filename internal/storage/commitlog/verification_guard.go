@@ -21,9 +21,9 @@ type verificationGuard struct {
 // maxGuards limits the number of guards per log. Clients whose guards are dropped retry.
 const maxGuards = 10_000
 
-// Guard reports whether the batch would start a transaction that must be verified first. If so, the caller must call
-// Verified before staging the batch. Duplicates, and batches that will be rejected for another reason, need no guard.
-func (l *Log) Guard(leaderEpoch int32, header *batch.Header) (needed bool, err error) {
+// BeginVerification reports whether the batch would start a transaction that must be verified first. If so, the caller must call
+// MarkVerified before staging the batch. Duplicates, and batches that will be rejected for another reason, need no guard.
+func (l *Log) BeginVerification(leaderEpoch int32, header *batch.Header) (needed bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -54,9 +54,9 @@ func (l *Log) Guard(leaderEpoch int32, header *batch.Header) (needed bool, err e
 	return true, nil
 }
 
-// Verified records that the coordinator has confirmed the transaction. It has no effect if a marker has arrived since
-// Guard, or if the log was replaced.
-func (l *Log) Verified(producerID int64, producerEpoch int16) {
+// MarkVerified records that the coordinator has confirmed the transaction. It has no effect if a marker has arrived since
+// BeginVerification, or if the log was replaced.
+func (l *Log) MarkVerified(producerID int64, producerEpoch int16) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.loadedState == nil {

@@ -29,7 +29,7 @@ func TestGuards(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if needed, err := l.Guard(0, &h); err != nil || !needed {
+		if needed, err := l.BeginVerification(0, &h); err != nil || !needed {
 			t.Fatalf("verification required = %v, err = %v; want true", needed, err)
 		}
 	}
@@ -40,7 +40,7 @@ func TestGuards(t *testing.T) {
 	if err := begin(); !errors.Is(err, ErrUnverifiedTxn) {
 		t.Errorf("batch with verification in progress: %v", err)
 	}
-	l.Verified(7, 0)
+	l.MarkVerified(7, 0)
 	if err := w.marker(l, 7, 0, false); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestGuards(t *testing.T) {
 		t.Errorf("batch of a completed transaction: %v", err)
 	}
 	guard()
-	l.Verified(7, 0)
+	l.MarkVerified(7, 0)
 	if err := begin(); err != nil {
 		t.Errorf("a verified batch: %v", err)
 	}

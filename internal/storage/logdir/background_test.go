@@ -165,23 +165,23 @@ func TestRetention(t *testing.T) {
 	l := w.create(d, tp("small", 0), id(1))
 	w.fill(l, 100)
 	size := l.Size()
-	d.Retain(w.now())
+	d.EnforceRetention(w.now())
 	if l.Size() != size {
 		t.Error("retention without a high watermark")
 	}
 	hw := int64(20)
 	d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { return hw, true })
-	d.Retain(w.now())
+	d.EnforceRetention(w.now())
 	if s := l.StartOffset(); s == 0 || s > 20 {
 		t.Errorf("start %d", s)
 	}
 	hw = 100
-	d.Retain(w.now())
+	d.EnforceRetention(w.now())
 	if l.Size() > 3000 {
 		t.Errorf("%d bytes left", l.Size())
 	}
 	w.nowMs.Add(1001)
-	d.Retain(w.now())
+	d.EnforceRetention(w.now())
 	entries, _ := w.mem.ReadDir("data/small-0")
 	for _, e := range entries {
 		if strings.HasSuffix(e.Name(), ".deleted") {

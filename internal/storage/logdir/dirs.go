@@ -84,9 +84,9 @@ type partition struct {
 	idKnown   bool
 	watermark int64 // checkpointed value at startup, or Unknown
 
-	// loggedFuture is the base offset, plus 1, of the last segment logged as blocked by future timestamps. Only Retain uses it.
+	// loggedFuture is the base offset, plus 1, of the last segment logged as blocked by future timestamps. Only EnforceRetention uses it.
 	loggedFuture int64
-	// loggedLate is the first offset, plus 1, of the last hanging transaction that was logged. Only Retain uses it.
+	// loggedLate is the first offset, plus 1, of the last hanging transaction that was logged. Only EnforceRetention uses it.
 	loggedLate int64
 
 	// Guarded by Dirs.createMu once the partition is published.

@@ -70,7 +70,7 @@ func (h *housekeeper) runOnce(nowMs int64) {
 	clockSetBack := nowMs < h.lastRetention
 	if anyFull || retentionDue || clockSetBack {
 		h.lastRetention = nowMs
-		d.Retain(nowMs)
+		d.EnforceRetention(nowMs)
 	}
 
 	// Producer IDs expire by uptime, so that a jump of the wall clock does not make the logs forget their producers.
@@ -101,9 +101,9 @@ func (h *housekeeper) quiesceIdle(nowMs int64) {
 	}
 }
 
-// Retain enforces retention on all logs and removes deleted segments whose delay has elapsed. The housekeeper calls it
+// EnforceRetention enforces retention on all logs and removes deleted segments whose delay has elapsed. The housekeeper calls it
 // every RetentionInterval.
-func (d *Dirs) Retain(nowMs int64) {
+func (d *Dirs) EnforceRetention(nowMs int64) {
 	d.mu.RLock()
 	watermarks, shortened := d.watermarks, d.onShortened
 	d.mu.RUnlock()
@@ -140,7 +140,7 @@ func (d *Dirs) Retain(nowMs int64) {
 }
 
 // LateTransactions returns the number of partitions that had a hanging transaction at the last
-// Retain.
+// EnforceRetention.
 func (d *Dirs) LateTransactions() int { return int(d.lateTxns.Load()) }
 
 // retain enforces retention on the log of p. It does nothing if the high watermark is unknown.

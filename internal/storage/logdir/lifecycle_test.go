@@ -79,7 +79,7 @@ func TestOneOfSeveralDirectoriesFails(t *testing.T) {
 				t.Errorf("a new partition is in %s", info.Dir)
 			}
 			w.d.Flush()
-			w.d.Retain(w.nowMs.Load())
+			w.d.EnforceRetention(w.nowMs.Load())
 			w.clean()
 			if err := w.d.Close(true); err != nil {
 				t.Error(err)
@@ -181,7 +181,7 @@ func TestRetentionRemovesLater(t *testing.T) {
 	w.fill(l, 30_000)
 	w.nowMs.Add(10_001)
 	w.append(l, "k", "young")
-	w.d.Retain(w.nowMs.Load())
+	w.d.EnforceRetention(w.nowMs.Load())
 	if l.StartOffset() != 27 {
 		t.Fatalf("the log starts at %d", l.StartOffset())
 	}
@@ -204,12 +204,12 @@ func TestRetentionRemovesLater(t *testing.T) {
 		t.Errorf("%d segments are pending removal", deleted())
 	}
 	w.nowMs.Add(4_999)
-	w.d.Retain(w.nowMs.Load())
+	w.d.EnforceRetention(w.nowMs.Load())
 	if deleted() != 3 {
 		t.Error("removed too early")
 	}
 	w.nowMs.Add(1)
-	w.d.Retain(w.nowMs.Load())
+	w.d.EnforceRetention(w.nowMs.Load())
 	if deleted() != 0 {
 		t.Errorf("%d segments were not removed", deleted())
 	}

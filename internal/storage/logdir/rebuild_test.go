@@ -127,7 +127,7 @@ func TestBackgroundWorkDuringRebuild(t *testing.T) {
 	during = func() {
 		during = nil
 		d.StepCleaner()
-		d.Retain(w.now())
+		d.EnforceRetention(w.now())
 		d.Report(old, errors.Join(commitlog.ErrStorage, fs.ErrNotExist)) // as an in-flight reader would
 		d.Report(old, old.Verify(func(int) bool { return true }))
 	}

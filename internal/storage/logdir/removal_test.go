@@ -16,7 +16,7 @@ func TestDeletedSegmentsAreRemovedOnTime(t *testing.T) {
 	w.fill(l, 30_000)
 	w.nowMs.Add(10_001)
 	w.append(l, "k", "young")
-	w.d.Retain(w.nowMs.Load())
+	w.d.EnforceRetention(w.nowMs.Load())
 	waiting := func() (n int) {
 		entries, err := w.mem.ReadDir("data/t-0")
 		if err != nil {
@@ -45,7 +45,7 @@ func TestDeletedSegmentsAreRemovedOnTime(t *testing.T) {
 	}
 	w.fill(l, 30_000)
 	w.nowMs.Add(10_001)
-	w.d.Retain(w.nowMs.Load())
+	w.d.EnforceRetention(w.nowMs.Load())
 	if waiting() == 0 {
 		t.Fatal("nothing was deleted")
 	}

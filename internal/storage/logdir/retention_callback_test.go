@@ -18,11 +18,11 @@ func TestRetentionReportsShortenedLogs(t *testing.T) {
 	w.fill(w.create(d, tp("a", 0), id(1)), 20)
 	w.create(d, tp("b", 0), id(2))
 	w.nowMs.Add(3600_000)
-	d.Retain(w.now())
+	d.EnforceRetention(w.now())
 	if len(notified) != 1 || notified[0] != tp("a", 0) {
 		t.Errorf("told of %v", notified)
 	}
-	d.Retain(w.now())
+	d.EnforceRetention(w.now())
 	if len(notified) != 1 {
 		t.Errorf("told again: %v", notified)
 	}

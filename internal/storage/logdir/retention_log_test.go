@@ -46,7 +46,7 @@ func TestRetentionIsLogged(t *testing.T) {
 			d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { return 2, true })
 			w.nowMs.Add(c.after)
 			for range 3 {
-				d.Retain(w.now())
+				d.EnforceRetention(w.now())
 			}
 			if n := strings.Count(out.String(), "[UnifiedLog partition=orders-0, dir=data]"); n != 1 {
 				t.Errorf("%d lines", n)
@@ -84,7 +84,7 @@ func TestHangingTransactionIsLogged(t *testing.T) {
 		after       int64
 		late, lines int
 	}{{1000, 0, 0}, {1001, 1, 1}, {5000, 1, 1}} {
-		d.Retain(w.now() + step.after)
+		d.EnforceRetention(w.now() + step.after)
 		if n, lines := d.LateTransactions(), strings.Count(out.String(), line); n != step.late || lines != step.lines {
 			t.Errorf("after %d ms: %d partitions, %d lines, want %d and %d", step.after, n, lines, step.late, step.lines)
 		}
@@ -93,7 +93,7 @@ func TestHangingTransactionIsLogged(t *testing.T) {
 	if _, err := l.Append(0, marker, commitlog.AppendCheck{Origin: commitlog.Coordinator}); err != nil {
 		t.Fatal(err)
 	}
-	if d.Retain(w.now() + 5000); d.LateTransactions() != 0 {
+	if d.EnforceRetention(w.now() + 5000); d.LateTransactions() != 0 {
 		t.Error("transaction is still counted as late after it ended")
 	}
 }
@@ -113,7 +113,7 @@ func TestNoFutureTimestampWarningForCurrentRecords(t *testing.T) {
 			w.fill(w.create(d, tp("orders", 0), id(1)), 2)
 			d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { return 2, true })
 			w.nowMs.Add(c.clockMs)
-			d.Retain(w.now() + c.checkMs)
+			d.EnforceRetention(w.now() + c.checkMs)
 			if strings.Contains(out.String(), "future timestamp") {
 				t.Errorf("log = %s", out.String())
 			}

@@ -141,7 +141,7 @@ func (*preClusterHandler) NewRun(*server.Conn, *server.StagedResponses) server.R
 // Serve responds to every RaftMessages request with this node's state. Clients with other requests are disconnected and
 // retry later.
 func (h *preClusterHandler) Serve(conn *server.Conn, frame []byte, out *server.Response) error {
-	if !conn.Open() {
+	if !conn.HasValidSession() {
 		return h.authenticate(conn, frame, out)
 	}
 

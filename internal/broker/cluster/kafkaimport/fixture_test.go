@@ -177,7 +177,7 @@ func files(t testing.TB, fsys vfs.FS, dir string) map[string]string {
 	return all
 }
 
-// stored reads the metadata as a node does. It implements quorum.Observer.
+// stored reads the metadata as a node does. It implements quorum.Subscriber.
 type stored struct {
 	quorum.Stored
 	editor *metadata.Editor

@@ -19,7 +19,7 @@ const (
 	generationGap = 100_000 // garbage collection generations
 )
 
-// replay builds the image of a metadata log. It implements quorum.Observer.
+// replay builds the image of a metadata log. It implements quorum.Subscriber.
 type replay struct {
 	editor      *metadata.Editor
 	image       *metadata.Image
@@ -38,7 +38,7 @@ func (r *replay) apply(value []byte) error {
 	return r.editor.Apply(record)
 }
 
-// Snapshot implements quorum.Observer.
+// Snapshot implements quorum.Subscriber.
 func (r *replay) Snapshot(id quorum.SnapshotID, read func(each func([]byte) error) error) error {
 	*r = newReplay()
 	err := read(r.apply)
@@ -46,7 +46,7 @@ func (r *replay) Snapshot(id quorum.SnapshotID, read func(each func([]byte) erro
 	return err
 }
 
-// Batch implements quorum.Observer.
+// Batch implements quorum.Subscriber.
 func (r *replay) Batch(b quorum.Batch) error {
 	for _, value := range b.Records {
 		if err := r.apply(value); err != nil {
@@ -58,7 +58,7 @@ func (r *replay) Batch(b quorum.Batch) error {
 	return nil
 }
 
-// Failed implements quorum.Observer.
+// Failed implements quorum.Subscriber.
 func (*replay) Failed(error) {}
 
 // writeRecovered calls add with each record of the recovered metadata. The replicas on the brokers in lost are treated

@@ -83,7 +83,7 @@ func TestListenerOverridesGlobalSecurityKeys(t *testing.T) {
 		"ssl.principal.mapping.rules=RULE:^CN=([^,]*),.*$/$1/", "listener.name.ssl.ssl.principal.mapping.rules=RULE:^CN=([^,]*),.*$/partner-$1/",
 		"sasl.enabled.mechanisms=SCRAM-SHA-256", at+"connections.max.reauth.ms=7", at+"sasl.server.max.receive.size=99")...))(t)
 	state := tls.ConnectionState{PeerCertificates: []*x509.Certificate{cert.Leaf}}
-	if principal := must(s.Server("SSL").Certified(state))(t); principal.Name != "partner-admin" {
+	if principal := must(s.Server("SSL").CertificatePrincipal(state))(t); principal.Name != "partner-admin" {
 		t.Errorf("got %s, want User:partner-admin", principal)
 	}
 	if life, size := s.Logins("SASL_PLAINTEXT").LifeMs[auth.ScramSHA256], s.Server("SASL_PLAINTEXT").MaxLoginBytes; life != 7 || size != 99 {

@@ -350,9 +350,9 @@ func (s *Listeners) Close() {
 // Server returns the security requirements for connections to a listener.
 func (s *Listeners) Server(listener string) server.Security {
 	limit := s.cfg.Int(s.cfg.ListenerKey(listener, "", "sasl.server.max.receive.size"))
-	security := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: limit}
+	security := server.Security{RequiresSASL: s.logins[listener] != nil, MaxLoginBytes: limit}
 	if l := s.tls[listener]; l != nil {
-		security.TLS, security.Certified = l.server.Load, l.rules.CertificatePrincipal
+		security.TLS, security.CertificatePrincipal = l.server.Load, l.rules.CertificatePrincipal
 	}
 	return security
 }

@@ -33,7 +33,7 @@ func listClientErrors(c *native.Call, _ []string) error {
 	for _, id := range append(t.Cluster.IDs(), t.Fenced...) {
 		brokers[id] = t.Broker(int(id))
 	}
-	collector := adminapi.DenialCollector{Query: adminapi.DenialsQuery{AllErrors: true, Controller: true}, Timeout: 5 * time.Second}
+	collector := adminapi.ClientErrorCollector{Query: adminapi.ClientErrorsQuery{AllErrors: true, Controller: true}, Timeout: 5 * time.Second}
 	all, err := collector.Collect(context.Background(), brokers)
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func listClientErrors(c *native.Call, _ []string) error {
 }
 
 // printClientError prints a block, because the advice is too long for a table.
-func printClientError(env *process.Env, d adminapi.Denial) {
+func printClientError(env *process.Env, d adminapi.ClientError) {
 	line := func(label string, words ...string) {
 		env.Outf("%-8s %s\n", label, native.Escape(strings.Join(words, " ")))
 	}

@@ -25,7 +25,7 @@ var resourceOptions = []struct {
 }
 
 func (t *tool) explainCommand() *cobra.Command {
-	q := adminapi.AccessQuestion{ResourceType: int8(auth.Cluster), ResourceName: auth.ClusterName}
+	q := adminapi.AccessQuery{ResourceType: int8(auth.Cluster), ResourceName: auth.ClusterName}
 	cmd := t.command(func(args []string) error { return t.explain(q, args) }, native.Spec{
 		Use: "explain [USER] --operation OPERATION --topic NAME", Short: "Explain why a user may or may not perform an operation",
 		Long: `Asks a broker whether a user may perform an operation, and why. The cluster does not store a user's
@@ -66,7 +66,7 @@ and address. The exit code is 0 if the operation is allowed, and 3 if it is deni
 	return cmd
 }
 
-func (t *tool) explain(q adminapi.AccessQuestion, args []string) error {
+func (t *tool) explain(q adminapi.AccessQuery, args []string) error {
 	if len(args) > 0 {
 		q.Principal = args[0]
 		if !auth.IsGroupOrRole(q.Principal) {
@@ -88,7 +88,7 @@ func (t *tool) explain(q adminapi.AccessQuestion, args []string) error {
 	return err
 }
 
-func (t *tool) printExplanation(q *adminapi.AccessQuestion, e *adminapi.Explanation) {
+func (t *tool) printExplanation(q *adminapi.AccessQuery, e *adminapi.Explanation) {
 	verdict := "denied"
 	if e.Allowed {
 		verdict = "allowed"

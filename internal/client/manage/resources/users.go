@@ -112,7 +112,7 @@ func (c Cluster) authenticatesAs(ctx context.Context, name string) bool {
 // mayActAsNode reports whether a user is a super user, or has an ACL for inter-broker requests from any host. Apache Kafka does not
 // reveal that.
 func (c Cluster) mayActAsNode(ctx context.Context, name string) (bool, error) {
-	answer, err := adminapi.Call[adminapi.Explanation](ctx, c, adminapi.ExplainOperation, adminapi.AccessQuestion{
+	answer, err := adminapi.Call[adminapi.Explanation](ctx, c, adminapi.ExplainOperation, adminapi.AccessQuery{
 		Principal: auth.User(name).String(), Operation: int8(kmsg.ACLOperationClusterAction),
 		ResourceType: int8(kmsg.ACLResourceTypeCluster), ResourceName: auth.ClusterName,
 	})

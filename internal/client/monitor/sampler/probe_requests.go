@@ -358,8 +358,8 @@ func (k *Cluster) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors 
 		}
 	}
 	controller := p.quorum().Value.Leader
-	query := adminapi.DenialsQuery{AllErrors: true, OnlyRecent: true, Controller: controller >= 0 && brokers[controller] == nil}
-	collector := adminapi.DenialCollector{Query: query, Timeout: probeTimeout}
+	query := adminapi.ClientErrorsQuery{AllErrors: true, OnlyRecent: true, Controller: controller >= 0 && brokers[controller] == nil}
+	collector := adminapi.ClientErrorCollector{Query: query, Timeout: probeTimeout}
 	all, err := collector.Collect(ctx, brokers)
 	if err != nil {
 		return ClientErrors{}

@@ -110,7 +110,7 @@ func conflict(name string) error {
 // unlessExpired returns err, unless it reports damage to a backup that no longer exists.
 func unlessExpired(ctx context.Context, store objstore.Store, e Entry, err error) error {
 	if errors.Is(err, ErrDamaged) {
-		if gone := Exists(ctx, store, e); errors.Is(gone, ErrNotFound) {
+		if gone := CheckExists(ctx, store, e); errors.Is(gone, ErrNotFound) {
 			return gone
 		}
 	}

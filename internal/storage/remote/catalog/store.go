@@ -255,7 +255,7 @@ func Hold(ctx context.Context, store objstore.Store, entry Entry, descriptor *De
 	_, err := put(ctx, store, HoldsPrefix(entry.StorageID)+hexID(holdID), descriptor)
 	if err == nil {
 		// Garbage collection lists holds/ after backups/, so every run finds either the backup or the hold.
-		err = Exists(ctx, store, entry)
+		err = CheckExists(ctx, store, entry)
 	}
 	if err != nil {
 		_ = Release(context.WithoutCancel(ctx), store, entry.StorageID, holdID) // a leftover hold only delays garbage collection
@@ -269,8 +269,8 @@ func Release(ctx context.Context, store objstore.Store, storageID, holdID wire.U
 	return store.Delete(ctx, HoldsPrefix(storageID)+hexID(holdID))
 }
 
-// Exists returns an error that matches ErrNotFound if a backup has been deleted since it was listed.
-func Exists(ctx context.Context, store objstore.Store, e Entry) error {
+// CheckExists returns an error that matches ErrNotFound if a backup has been deleted since it was listed.
+func CheckExists(ctx context.Context, store objstore.Store, e Entry) error {
 	err := store.Get(ctx, e.Object.Name, 0, make([]byte, 1))
 	if errors.Is(err, objstore.ErrNotFound) {
 		return fmt.Errorf("%w: it has just expired or been deleted", ErrNotFound)

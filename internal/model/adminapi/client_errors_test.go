@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-type denyingNode Denials
+type denyingNode ClientErrors
 
 func (n denyingNode) Request(context.Context, kmsg.Request) (kmsg.Response, error) {
 	body, err := json.Marshal(n)
@@ -22,13 +22,14 @@ func TestDenialsOfBrokersAreCombined(t *testing.T) {
 	t.Parallel()
 	brokers := map[int32]kmsg.Requestor{4: nil, 5: denyingNode{Node: 5}} // offline, and an earlier release
 	for id := range int32(3) {
-		brokers[id] = denyingNode{Node: id, AllErrors: true, Denials: []Denial{
-			{DenialKey: DenialKey{ClientID: "retrying"}, Count: 1, LastMs: 2, AgesMs: []int64{int64(id) * 10}, PersistMs: 20, Routine: true},
-			{DenialKey: DenialKey{ClientID: "fenced once"}, Count: 1, LastMs: 1, AgesMs: []int64{5}, PersistMs: 20},
-			{DenialKey: DenialKey{ClientID: "checking", ResourceType: int8(id)}, Count: 1, Routine: true},
+		brokers[id] = denyingNode{Node: id, AllErrors: true, Denials: []ClientError{
+			{ClientErrorKey: ClientErrorKey{ClientID: "retrying"}, Count: 1,
+				LastMs: 2, AgesMs: []int64{int64(id) * 10}, PersistMs: 20, Routine: true},
+			{ClientErrorKey: ClientErrorKey{ClientID: "fenced once"}, Count: 1, LastMs: 1, AgesMs: []int64{5}, PersistMs: 20},
+			{ClientErrorKey: ClientErrorKey{ClientID: "checking", ResourceType: int8(id)}, Count: 1, Routine: true},
 		}}
 	}
-	collector := DenialCollector{Query: DenialsQuery{AllErrors: true, Controller: true}, Timeout: time.Minute}
+	collector := ClientErrorCollector{Query: ClientErrorsQuery{AllErrors: true, Controller: true}, Timeout: time.Minute}
 	all, err := collector.Collect(t.Context(), brokers)
 	if err != nil || len(all) != 2 || all[0].Count != 3 || !all[0].Failing() || all[1].Failing() || len(collector.Missing) != 2 {
 		t.Errorf("got %+v, %v; missing %v", all, err, collector.Missing)

@@ -17,14 +17,15 @@ import (
 	"github.com/brolga-io/brolga/internal/model/wire"
 )
 
-// DenialsOperation takes a DenialsQuery and returns Denials. It requires DESCRIBE on the cluster.
-const DenialsOperation = "acl.denials"
+// ClientErrorsOperation takes a ClientErrorsQuery and returns ClientErrors. It requires DESCRIBE on the cluster.
+// Its name and JSON fields say "denials" for every kind of error, because other releases use them.
+const ClientErrorsOperation = "acl.denials"
 
 // ConsoleClientID is the client ID of the console's connections.
 const ConsoleClientID = "brolga-console"
 
-// DenialsQuery selects a node and its entries.
-type DenialsQuery struct {
+// ClientErrorsQuery selects a node and its entries.
+type ClientErrorsQuery struct {
 	// Controller selects the active controller, which authorizes forwarded requests such as CreateTopics, instead of the
 	// broker that receives the query.
 	Controller bool `json:"controller,omitempty"`
@@ -38,7 +39,7 @@ type DenialsQuery struct {
 }
 
 // Matches reports whether the query selects an entry.
-func (q DenialsQuery) Matches(d *Denial) bool {
+func (q ClientErrorsQuery) Matches(d *ClientError) bool {
 	is := func(kind auth.ResourceType, name string) bool {
 		return name != "" && d.ResourceName == name && d.ResourceType == int8(kind)
 	}
@@ -49,18 +50,18 @@ func (q DenialsQuery) Matches(d *Denial) bool {
 	return resourceMatches && (q.AllErrors || failedAuthorization) && (!q.OnlyRecent || recent)
 }
 
-// Denials are the requests and connections that one node has rejected recently.
-type Denials struct {
-	Node    int32    `json:"node"`
-	Denials []Denial `json:"denials"`
+// ClientErrors are the requests and connections that one node has rejected recently.
+type ClientErrors struct {
+	Node    int32         `json:"node"`
+	Denials []ClientError `json:"denials"`
 	// AllErrors repeats the field of the query. An earlier release does not set it, and ignores the filters.
 	AllErrors bool `json:"allErrors,omitempty"`
 }
 
-// DenialKey identifies the denials that are counted together. ResourceType and Operation have the values of the Kafka protocol.
+// ClientErrorKey identifies the errors that are counted together. ResourceType and Operation have the values of the Kafka protocol.
 // Operation is 0 unless an authorization failed, and Principal is empty if the client has not logged in. Without a
 // ResourceType, ResourceName is a listener.
-type DenialKey struct {
+type ClientErrorKey struct {
 	Principal    string `json:"principal"`
 	Host         string `json:"host"`
 	ResourceType int8   `json:"resourceType"`
@@ -77,9 +78,9 @@ type DenialKey struct {
 	Splittable bool `json:"splittable,omitempty"`
 }
 
-// Denial describes repeated denials of one operation. Times are in Unix milliseconds.
-type Denial struct {
-	DenialKey
+// ClientError describes repeated rejections of one operation. Times are in Unix milliseconds.
+type ClientError struct {
+	ClientErrorKey
 	Count   int64 `json:"count"`
 	FirstMs int64 `json:"firstMs"`
 	LastMs  int64 `json:"lastMs"`
@@ -119,19 +120,19 @@ const (
 )
 
 const (
-	denialQueries = 16  // the number of nodes that are queried at a time
-	denialBytes   = 600 // the memory for one denial, not counting the strings of variable size
+	concurrentNodeQueries = 16  // the number of nodes that are queried at a time
+	clientErrorBytes      = 600 // the memory for one ClientError, not counting the strings of variable size
 )
 
 // Failing reports whether the client has failed repeatedly within the last minute.
-func (d *Denial) Failing() bool {
+func (d *ClientError) Failing() bool {
 	return len(d.AgesMs) >= FailingCount && slices.Max(d.AgesMs)-slices.Min(d.AgesMs) >= d.PersistMs
 }
 
-// DenialCollector combines the denials of a cluster's nodes. It can be used once.
-type DenialCollector struct {
+// ClientErrorCollector combines the client errors of a cluster's nodes. It can be used once.
+type ClientErrorCollector struct {
 	// Query is sent to each broker. With Query.Controller, the active controller is queried as well.
-	Query DenialsQuery
+	Query ClientErrorsQuery
 	// Timeout is how long to wait for each node.
 	Timeout time.Duration
 	// Reserve, if not nil, is charged the bytes of each entry. Its error fails the collection.
@@ -140,14 +141,14 @@ type DenialCollector struct {
 	Missing map[string]error
 
 	mu    sync.Mutex
-	byKey map[DenialKey]Denial
+	byKey map[ClientErrorKey]ClientError
 	nodes []int32 // the nodes that have responded
 }
 
 // Collect returns the entries of the brokers, newest first. A nil broker is offline. It fails if no broker responds. If Reserve fails,
 // its error is returned with the entries so far.
-func (c *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Requestor) ([]Denial, error) {
-	c.byKey, c.Missing = map[DenialKey]Denial{}, map[string]error{}
+func (c *ClientErrorCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Requestor) ([]ClientError, error) {
+	c.byKey, c.Missing = map[ClientErrorKey]ClientError{}, map[string]error{}
 
 	queryNode := func(node string, broker kmsg.Requestor, controller bool) error {
 		if broker == nil {
@@ -157,12 +158,12 @@ func (c *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Re
 		defer cancel()
 		query := c.Query
 		query.Controller = controller
-		result, err := Call[Denials](ctx, broker, DenialsOperation, query)
+		result, err := Call[ClientErrors](ctx, broker, ClientErrorsOperation, query)
 		return c.add(node, result, err)
 	}
 
 	var running errgroup.Group
-	running.SetLimit(denialQueries)
+	running.SetLimit(concurrentNodeQueries)
 	for id, broker := range brokers {
 		running.Go(func() error { return queryNode(fmt.Sprintf("broker %d", id), broker, false) })
 	}
@@ -184,17 +185,17 @@ func (c *DenialCollector) Collect(ctx context.Context, brokers map[int32]kmsg.Re
 	}
 
 	// An earlier release ignores the query's filters, and a routine error is counted across all nodes.
-	maps.DeleteFunc(c.byKey, func(_ DenialKey, d Denial) bool {
+	maps.DeleteFunc(c.byKey, func(_ ClientErrorKey, d ClientError) bool {
 		return !c.Query.Matches(&d) || (d.Routine && d.Count < FailingCount)
 	})
-	sorted := slices.SortedFunc(maps.Values(c.byKey), func(a, b Denial) int {
+	sorted := slices.SortedFunc(maps.Values(c.byKey), func(a, b ClientError) int {
 		return cmp.Or(cmp.Compare(b.LastMs, a.LastMs), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.ResourceName, b.ResourceName))
 	})
 	return sorted, err
 }
 
 // add merges the response of a node, or records the problem that prevented one. It fails only if Reserve does.
-func (c *DenialCollector) add(node string, result *Denials, problem error) error {
+func (c *ClientErrorCollector) add(node string, result *ClientErrors, problem error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -211,24 +212,24 @@ func (c *DenialCollector) add(node string, result *Denials, problem error) error
 		c.Missing[node] = wire.Errorf(wire.InvalidRequest, "It runs an earlier release, which reports only failed authorizations.")
 	}
 
-	for _, denial := range result.Denials {
-		if old, ok := c.byKey[denial.DenialKey]; ok {
+	for _, entry := range result.Denials {
+		if old, ok := c.byKey[entry.ClientErrorKey]; ok {
 			// The entry with the later failure provides the details.
-			merged := denial
-			if old.LastMs > denial.LastMs {
+			merged := entry
+			if old.LastMs > entry.LastMs {
 				merged = old
 			}
-			merged.Count = old.Count + denial.Count
-			merged.FirstMs = min(old.FirstMs, denial.FirstMs)
-			merged.AgesMs = slices.Concat(old.AgesMs, denial.AgesMs)
-			denial = merged
+			merged.Count = old.Count + entry.Count
+			merged.FirstMs = min(old.FirstMs, entry.FirstMs)
+			merged.AgesMs = slices.Concat(old.AgesMs, entry.AgesMs)
+			entry = merged
 		} else if c.Reserve != nil {
-			size := denialBytes + len(denial.Principal) + len(denial.ResourceName) + len(denial.ClientID) + len(denial.Advice)
+			size := clientErrorBytes + len(entry.Principal) + len(entry.ResourceName) + len(entry.ClientID) + len(entry.Advice)
 			if err := c.Reserve(int64(size)); err != nil {
 				return err
 			}
 		}
-		c.byKey[denial.DenialKey] = denial
+		c.byKey[entry.ClientErrorKey] = entry
 	}
 	return nil
 }
