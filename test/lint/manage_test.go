@@ -22,7 +22,7 @@ func TestResourcesAreChangedByManage(t *testing.T) {
 	method := regexp.MustCompile(`^(Validate)?((Create|Delete)(Topics?|ACLs)|(Create|Update)Partitions|Alter(Topic|Broker)Configs(State)?|` +
 		`AlterClientQuotas|AlterUserSCRAMs)$`)
 	// Without type information, the methods of kadm are told from methods and fields of the same name by their receivers.
-	allowed := regexp.MustCompile(`(\.(admin|manager|Resources)\(\)|\.manager|\bc\.Cluster|resources\.Cluster\{.*\}\)?|^p|^plan)$`)
+	allowed := regexp.MustCompile(`(\.(admin|manager|Resources)\(\)|\.manager|\bc\.Cluster|resources\.Admin\{.*\}\)?|^p|^plan)$`)
 	for _, s := range sources(t) {
 		pkg := s.internalPackage()
 		isClient := pkg != "" && !slices.Contains([]string{"broker/api", "broker/controller"}, pkg)

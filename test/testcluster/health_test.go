@@ -24,11 +24,11 @@ const detectionLimit = 10 * time.Second
 // healthObserver observes a cluster in the three ways that use the health model.
 type healthObserver struct {
 	c       *Cluster
-	console *sampler.Cluster
+	console *sampler.Sampler
 }
 
 // openSampler returns a sampler that bootstraps from the first member.
-func (c *Cluster) openSampler() *sampler.Cluster {
+func (c *Cluster) openSampler() *sampler.Sampler {
 	o := sampler.Options{Bootstrap: []string{c.Members[0].Address()}, Dial: c.Net.dialer("10.0.2.1")}
 	k, err := sampler.Open(context.Background(), "test", o, slog.New(slog.DiscardHandler), time.Now)
 	c.noError(err)

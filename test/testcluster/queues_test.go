@@ -25,7 +25,7 @@ func (c *Cluster) configureQueue(group string, configs ...string) {
 		name, value, _ := strings.Cut(config, "=")
 		change.Set[name] = value
 	}
-	_, err := resources.Cluster{Kafka: c.Client(), Timeout: time.Minute}.AlterConfigs(context.Background(), change, false)
+	_, err := resources.Admin{Kafka: c.Client(), Timeout: time.Minute}.AlterConfigs(context.Background(), change, false)
 	c.noError(err)
 }
 

@@ -20,7 +20,7 @@ func errNoDeadLetters(topic, reason string) error {
 	return fmt.Errorf("cannot write to dead-letter topic %s: %s", topic, reason)
 }
 
-// WriteDeadLetters implements share.DeadLetterWriter. resources.Cluster.DeadLetterWarning checks the same conditions for clients.
+// WriteDeadLetters implements share.DeadLetterWriter. resources.Admin.DeadLetterWarning checks the same conditions for clients.
 func (d deadLetters) WriteDeadLetters(name string, source int32, batch []byte) error {
 	n := d.n
 	if prefix, _ := n.effective.Load().Lookup("errors.deadletterqueue.topic.name.prefix"); !strings.HasPrefix(name, prefix) {

@@ -87,7 +87,7 @@ func parseACL(o *object) aclEntry {
 }
 
 // acls returns all ACLs in sorted order. Without an authorizer, the error is kerr.SecurityDisabled.
-func (c Cluster) acls(ctx context.Context) ([]auth.ACL, error) {
+func (c Target) acls(ctx context.Context) ([]auth.ACL, error) {
 	all, err := c.admin().ACLs(ctx)
 	key := func(a auth.ACL) []string {
 		s := scopeOf(a)

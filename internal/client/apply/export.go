@@ -19,7 +19,7 @@ import (
 
 type exporter struct {
 	document
-	cluster  Cluster
+	cluster  Target
 	warnings []string
 }
 
@@ -29,7 +29,7 @@ func (e *exporter) warnf(format string, args ...any) {
 
 // Export returns a YAML file with the given kinds of resources, in a stable order. The warnings name what a file cannot
 // describe. It fails if a kind cannot be read, except that brokers hide the topics and subjects that the client may not describe.
-func Export(ctx context.Context, c Cluster, kinds []Kind) (text []byte, warnings []string, err error) {
+func Export(ctx context.Context, c Target, kinds []Kind) (text []byte, warnings []string, err error) {
 	e := &exporter{cluster: c}
 	exporters := map[Kind]func(context.Context) error{
 		Configs: e.exportConfigs, Topics: e.exportTopics, Users: e.exportUsers, Roles: e.exportRoles, ACLs: e.exportACLs,

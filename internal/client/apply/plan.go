@@ -98,7 +98,7 @@ type Plan struct {
 	Unlisted map[Kind][]string `json:"unlisted"`
 
 	file     *File
-	cluster  Cluster
+	cluster  Target
 	options  Options
 	steps    []step
 	problems problems
@@ -106,7 +106,7 @@ type Plan struct {
 
 // NewPlan compares a file with a cluster. It reads only the kinds of resources for which the file has a section, so it
 // needs no other permissions. As with Load, the error lists all problems with their lines.
-func NewPlan(ctx context.Context, f *File, c Cluster, o Options) (*Plan, error) {
+func NewPlan(ctx context.Context, f *File, c Target, o Options) (*Plan, error) {
 	p := &Plan{Changes: []*Change{}, Notes: []string{}, Unlisted: map[Kind][]string{}, file: f, cluster: c, options: o}
 	p.problems.sources = f.sources
 	if err := o.check(f); err != nil {

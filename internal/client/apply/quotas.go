@@ -73,7 +73,7 @@ func parseQuota(o *object) quotaEntry {
 }
 
 // quotas returns all quotas by the text of their entities.
-func (c Cluster) quotas(ctx context.Context) (map[string]quotaEntry, error) {
+func (c Target) quotas(ctx context.Context) (map[string]quotaEntry, error) {
 	resp, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(ctx, c.admin())
 	if err != nil {
 		return nil, err

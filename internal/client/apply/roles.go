@@ -33,7 +33,7 @@ func parseRole(o *object) role {
 }
 
 // roles returns the members of each role.
-func (c Cluster) roles(ctx context.Context) (map[string][]string, error) {
+func (c Target) roles(ctx context.Context) (map[string][]string, error) {
 	listed, err := adminapi.Call[adminapi.Roles](ctx, c.admin(), adminapi.RoleListOperation, nil)
 	if err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ func (r reference) qualified(from *schemaEntry) string {
 }
 
 // setting returns the effective compatibility level ("config") or the mode of a subject, or of the registry for "".
-func (c Cluster) setting(ctx context.Context, name, subject string) (string, error) {
+func (c Target) setting(ctx context.Context, name, subject string) (string, error) {
 	var body struct{ CompatibilityLevel, Mode string }
 	err := c.Registry.Do(sr.WithParams(ctx, sr.DefaultToGlobal), http.MethodGet, schemaclient.SettingPath(name, subject), nil, &body)
 	value := cmp.Or(body.CompatibilityLevel, body.Mode)
@@ -51,7 +51,7 @@ func (c Cluster) setting(ctx context.Context, name, subject string) (string, err
 }
 
 // ownLevel returns the compatibility level of a subject, or "" if it inherits one.
-func (c Cluster) ownLevel(ctx context.Context, subject string) (string, error) {
+func (c Target) ownLevel(ctx context.Context, subject string) (string, error) {
 	var body struct{ CompatibilityLevel string }
 	err := c.Registry.Do(ctx, http.MethodGet, schemaclient.SettingPath("config", subject), nil, &body)
 	if schemaclient.IsNotFound(err) {

@@ -17,12 +17,12 @@ import (
 )
 
 // Seed creates the resources that a cluster lacks and changes no others.
-func Seed(ctx context.Context, f *File, c Cluster, log *slog.Logger) error {
+func Seed(ctx context.Context, f *File, c Target, log *slog.Logger) error {
 	return Unattended(ctx, f, c, Options{CreateOnly: true}, log)
 }
 
 // Unattended applies a file and logs the result. Because nobody can confirm a risky change, it then fails without changing anything.
-func Unattended(ctx context.Context, f *File, c Cluster, o Options, log *slog.Logger) error {
+func Unattended(ctx context.Context, f *File, c Target, o Options, log *slog.Logger) error {
 	plan, err := NewPlan(ctx, f, c, o)
 	if err != nil {
 		return err

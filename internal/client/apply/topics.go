@@ -60,7 +60,7 @@ func isUserTopic(t kmsg.MetadataResponseTopic) bool {
 
 // topics returns the topics that the client may describe, without internal topics and without configs. The replication
 // factor is 0 if it differs between partitions.
-func (c Cluster) topics(ctx context.Context) (map[string]topic, error) {
+func (c Target) topics(ctx context.Context) (map[string]topic, error) {
 	resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.admin())
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (c Cluster) topics(ctx context.Context) (map[string]topic, error) {
 }
 
 // reassigning returns the topics that temporarily have both their old and their new replicas.
-func (c Cluster) reassigning(ctx context.Context) (map[string]bool, error) {
+func (c Target) reassigning(ctx context.Context) (map[string]bool, error) {
 	resp, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(ctx, c.admin())
 	if err != nil {
 		return nil, err
@@ -204,7 +204,7 @@ func (p *Plan) checkReplicationFactor(ctx context.Context, want, have topic) {
 }
 
 // deleteTopic deletes by ID where possible, which spares a topic that was created again after the plan was made.
-func (c Cluster) deleteTopic(ctx context.Context, t topic) error {
+func (c Target) deleteTopic(ctx context.Context, t topic) error {
 	results, err := c.admin().DeleteTopics(ctx, []string{t.Name}, map[string][16]byte{t.Name: t.id})
 	return cmp.Or(err, results[t.Name])
 }

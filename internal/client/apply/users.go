@@ -63,7 +63,7 @@ func parseUser(o *object) user {
 }
 
 // credentials returns the iteration count of each SCRAM credential, by user and mechanism.
-func (c Cluster) credentials(ctx context.Context) (map[string]map[string]int32, error) {
+func (c Target) credentials(ctx context.Context) (map[string]map[string]int32, error) {
 	users, err := c.admin().Users(ctx)
 	all := map[string]map[string]int32{}
 	for name, credentials := range users {
@@ -194,7 +194,7 @@ func (p *Plan) isOutdated(ctx context.Context, u user, existing []string) (bool,
 }
 
 // authenticate opens another connection to the client's listener as a user.
-func (c Cluster) authenticate(ctx context.Context, u user, mechanism string) error {
+func (c Target) authenticate(ctx context.Context, u user, mechanism string) error {
 	if mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism); len(mechanisms) == 0 {
 		return kerr.UnsupportedSaslMechanism
 	}
@@ -208,7 +208,7 @@ func (c Cluster) authenticate(ctx context.Context, u user, mechanism string) err
 		return err
 	}
 	defer client.Close()
-	_, err = Cluster{Kafka: client, Timeout: c.Timeout}.admin().Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+	_, err = Target{Kafka: client, Timeout: c.Timeout}.admin().Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
 	return err
 }
 

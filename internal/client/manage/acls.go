@@ -32,7 +32,7 @@ func ParseACLHost(host string) (netip.Prefix, error) {
 }
 
 // DescribeACLs returns all ACLs of the cluster. It requires DESCRIBE on the cluster.
-func (k *Cluster) DescribeACLs(ctx context.Context) ([]auth.ACL, error) {
+func (k *Manager) DescribeACLs(ctx context.Context) ([]auth.ACL, error) {
 	all, err := k.Resources().ACLs(ctx)
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return nil, ErrNoAuthorizer()
@@ -330,7 +330,7 @@ func checkPreset(in ACLPreset) error {
 }
 
 // RoleMembers returns the memberships that are needed to evaluate some ACLs. A cluster that does not support roles has none.
-func (k *Cluster) RoleMembers(ctx context.Context, acls []auth.ACL) (members []auth.RoleMember, _ error) {
+func (k *Manager) RoleMembers(ctx context.Context, acls []auth.ACL) (members []auth.RoleMember, _ error) {
 	if !slices.ContainsFunc(acls, func(a auth.ACL) bool { return strings.HasPrefix(a.Principal, auth.RoleType+":") }) {
 		return nil, nil
 	}

@@ -44,7 +44,7 @@ type Client struct {
 	DryRun bool
 
 	ctx      context.Context
-	k        *Cluster
+	k        *Manager
 	timeout  time.Duration
 	registry func() (*codec.Registry, error)
 }
@@ -66,7 +66,7 @@ func NewClient(ctx context.Context, o ClientOptions) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	cl := &Client{ctx: ctx, k: NewCluster(k, nil), timeout: o.Timeout}
+	cl := &Client{ctx: ctx, k: NewManager(k, nil), timeout: o.Timeout}
 	cl.registry = sync.OnceValues(func() (*codec.Registry, error) {
 		client, err := o.Registry()
 		if err != nil {
@@ -358,7 +358,7 @@ func (cl *Client) Reader(in records.Selection) (*records.Reader, error) {
 	})
 }
 
-// Read passes on the records of the readers, as records.Cluster.Read does.
+// Read passes on the records of the readers, as records.ReadWriter.Read does.
 func (cl *Client) Read(readers []*records.Reader, follow bool, each records.RecordFunc) error {
 	var topics []string
 	for _, r := range readers {

@@ -133,9 +133,9 @@ func (cl *Client) ChangeGroupConfigs(group string, in ConfigChange) (jsontype.Do
 	})
 }
 
-// DeadLetterWarning is resources.Cluster.DeadLetterWarning with the timeout for each request.
+// DeadLetterWarning is resources.Admin.DeadLetterWarning with the timeout for each request.
 func (cl *Client) DeadLetterWarning(topic string, newTopic map[string]string) string {
-	return resources.Cluster{Kafka: cl.k.Client, Timeout: cl.timeout}.DeadLetterWarning(cl.ctx, topic, nil, newTopic)
+	return resources.Admin{Kafka: cl.k.Client, Timeout: cl.timeout}.DeadLetterWarning(cl.ctx, topic, nil, newTopic)
 }
 
 // PrepareDeadLetterTopic creates a topic that accepts dead letters, or makes an existing one accept them. It fails without a change if

@@ -29,12 +29,12 @@ type Command struct {
 }
 
 // BrolgaCommand starts the command line of one of brolga's own commands.
-func (k *Cluster) BrolgaCommand(words ...string) *Command {
+func (k *Manager) BrolgaCommand(words ...string) *Command {
 	return (&Command{Words: []string{"brolga"}, Connection: k.ConnectionFlags("-b")}).Add(words...)
 }
 
 // RegistryCommand is BrolgaCommand for a command that also uses the schema registry.
-func (k *Cluster) RegistryCommand(words ...string) *Command {
+func (k *Manager) RegistryCommand(words ...string) *Command {
 	line := k.BrolgaCommand(words...)
 	line.impossible = words[0] == "schema" && k.Records.Registry != nil && len(k.Records.Registry.URLs) == 0           // it is not listening
 	if r := k.Records.Registry; r != nil && r.BuiltIn == nil && len(r.URLs) > 0 && k.Source != sampler.SourceBuiltIn { // else brolga finds it
@@ -47,12 +47,12 @@ func (k *Cluster) RegistryCommand(words ...string) *Command {
 }
 
 // ToolCommand starts the command line of a Kafka tool, for a task that has no native command. It does not need a link to the tool.
-func (k *Cluster) ToolCommand(tool string, words ...string) *Command {
+func (k *Manager) ToolCommand(tool string, words ...string) *Command {
 	return new(Command).Add("brolga", tool).Add(k.ConnectionFlags("--bootstrap-server")...).Add(words...)
 }
 
 // ConnectionFlags returns the options with which a user connects. The Connect card explains client.properties.
-func (k *Cluster) ConnectionFlags(bootstrapFlag string) []string {
+func (k *Manager) ConnectionFlags(bootstrapFlag string) []string {
 	flags := []string{bootstrapFlag, k.UserBootstrap()}
 	if k.Login != nil || !strings.EqualFold(cmp.Or(k.Protocol, k.Properties["security.protocol"], "PLAINTEXT"), "PLAINTEXT") {
 		flags = append(flags, "--command-config", "client.properties")
@@ -61,7 +61,7 @@ func (k *Cluster) ConnectionFlags(bootstrapFlag string) []string {
 }
 
 // UserBootstrap returns addresses that work on the user's machine, where the container names that the console uses do not.
-func (k *Cluster) UserBootstrap() string {
+func (k *Manager) UserBootstrap() string {
 	if published := k.PublishedAddresses(); len(published) > 0 {
 		return published[slices.Min(slices.Collect(maps.Keys(published)))]
 	}
@@ -69,7 +69,7 @@ func (k *Cluster) UserBootstrap() string {
 }
 
 // PublishedAddresses returns the brokers' addresses outside their containers' network, if any are known.
-func (k *Cluster) PublishedAddresses() sampler.Published {
+func (k *Manager) PublishedAddresses() sampler.Published {
 	if p := k.Published.Newest.Load(); p != nil {
 		return *p
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // ResourceConfigs returns all configs of a resource.
-func (k *Cluster) ResourceConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string) (ConfigList, error) {
+func (k *Manager) ResourceConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string) (ConfigList, error) {
 	all, err := k.DescribeConfigs(ctx, kind, []string{name}, nil)
 	if err != nil {
 		return ConfigList{}, err
@@ -73,7 +73,7 @@ func sourceName(s kmsg.ConfigSource) ConfigSource {
 }
 
 // AlterConfigs atomically sets and deletes configs of a resource. A dry run returns the risks.
-func (k *Cluster) AlterConfigs(
+func (k *Manager) AlterConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, name string, in ConfigChange, dryRun bool,
 ) (risks []string, _ error) {
 	found, err := k.Resources().AlterConfigs(ctx, resources.ConfigChange{Kind: kind, Name: name, Set: in.Set, Unset: in.Unset}, dryRun)

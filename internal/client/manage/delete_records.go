@@ -95,7 +95,7 @@ func deleteAt(offsets []BeforeOffset, to, from map[int32]int64) error {
 }
 
 // deleteRecordsCommand returns the commands that delete the same records. to has the first offset that each partition keeps.
-func deleteRecordsCommand(k *Cluster, topic string, in DeleteRecords, to map[int32]int64) string {
+func deleteRecordsCommand(k *Manager, topic string, in DeleteRecords, to map[int32]int64) string {
 	line := func(partitions []int32, selection ...string) string {
 		c := k.BrolgaCommand("topic", "delete-records").On(topic).AddIf(len(partitions) > 0, "--partition", CommaList(partitions))
 		return c.Add(selection...).Add("--yes").String()

@@ -5,5 +5,5 @@
 // creates one for each request. A command uses a [Client], which loads what each operation needs, and also reads and writes with
 // package records. DESIGN.md explains the difference. The files named *_types.go have the requests and results (see package jsontype).
 //
-// An Operation uses only the connections of its Cluster, so the brokers authorize each request as the caller.
+// An Operation uses only the connections of its Manager, so the brokers authorize each request as the caller.
 package manage

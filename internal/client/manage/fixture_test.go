@@ -23,7 +23,7 @@ type fixture struct {
 	*manage.Client
 	t       *testing.T
 	fake    *kfake.Cluster
-	cluster *manage.Cluster
+	cluster *manage.Manager
 	now     time.Time // the frozen clock of cluster
 }
 
@@ -43,7 +43,7 @@ func start(t *testing.T, security []kgo.Opt, options ...kfake.Opt) *fixture {
 	k, err := sampler.OpenManual(sampler.Options{Bootstrap: f.fake.ListenAddrs(), Security: security}, func() time.Time { return f.now })
 	f.check(err)
 	t.Cleanup(k.Close)
-	f.cluster = manage.NewCluster(k, nil)
+	f.cluster = manage.NewManager(k, nil)
 	f.Client = f.connect(t.Context(), security...)
 	return f
 }

@@ -234,7 +234,7 @@ func waitingViews(s *sampler.Group, m sampler.Member) []Waiting {
 
 // setOffsets sets the committed offsets of an empty group, or the start offsets of an empty share group. It returns the
 // per-partition errors.
-func (k *Cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[clusterinfo.TopicPartition]error, error) {
+func (k *Manager) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[clusterinfo.TopicPartition]error, error) {
 	failed := map[clusterinfo.TopicPartition]error{}
 	if s.Kind == sampler.KindShare {
 		responses, err := k.Admin.AlterShareGroupOffsets(ctx, s.Name, offsets)
@@ -256,7 +256,7 @@ func (k *Cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 
 // deleteOffsets deletes a group's offsets for some partitions of a topic. For a share group, it deletes the offsets of
 // the whole topic, because the protocol offers nothing finer.
-func (k *Cluster) deleteOffsets(ctx context.Context, s *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
+func (k *Manager) deleteOffsets(ctx context.Context, s *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
 	if s.Kind == sampler.KindShare {
 		responses, err := k.Admin.DeleteShareGroupOffsets(ctx, s.Name, topic)
 		failed := map[int32]error{}
@@ -290,14 +290,14 @@ func (c *Operation) NoResponseYet() error {
 }
 
 // GroupRow summarizes a group, with its lag behind the end offsets e.
-func (k *Cluster) GroupRow(s *sampler.Group, e *sampler.Ends) GroupRow {
+func (k *Manager) GroupRow(s *sampler.Group, e *sampler.Ends) GroupRow {
 	return GroupRow{Name: s.Name, Type: s.Kind, State: s.State, Protocol: s.ProtocolType, Coordinator: s.Coordinator,
 		Members: s.MemberCount(), Topics: len(s.Topics()), Lag: jsontype.Int64(s.Lag(e, "")), Trend: s.Trend(""),
 		Wait: waitMillis(s.Wait("")), Finding: k.GroupFinding(s, "")}
 }
 
 // GroupFinding returns the phrase for a group's warning in one topic, or in all topics if topic is empty.
-func (k *Cluster) GroupFinding(s *sampler.Group, topic string) string {
+func (k *Manager) GroupFinding(s *sampler.Group, topic string) string {
 	name, phrase := s.Progress.Report.Restrict(func(t string) bool { return topic == "" || t == topic }).Problem()
 	if name != "" && name.Severity() == health.Notice {
 		phrase = ""
@@ -317,7 +317,7 @@ func (k *Cluster) GroupFinding(s *sampler.Group, topic string) string {
 }
 
 // BlockingTransactions returns the transactions that block a group.
-func BlockingTransactions(k *Cluster, s *sampler.Group) []health.BlockedGroup {
+func BlockingTransactions(k *Manager, s *sampler.Group) []health.BlockedGroup {
 	all := k.Blocked.Newest.Load()
 	if all == nil {
 		return nil

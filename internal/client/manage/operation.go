@@ -21,14 +21,14 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/codec"
 )
 
-// Cluster is a cluster as one principal sees it: the sampler's snapshots and clients, and the records.
-type Cluster struct {
-	*sampler.Cluster
-	Records *records.Cluster
+// Manager has what the operations of one principal need: the sampler's snapshots and clients, and access to the records.
+type Manager struct {
+	*sampler.Sampler
+	Records *records.ReadWriter
 }
 
 // Resources describes and changes resources with the permissions of the cluster's user.
-func (k *Cluster) Resources() resources.Cluster { return resources.Cluster{Kafka: k.Client} }
+func (k *Manager) Resources() resources.Admin { return resources.Admin{Kafka: k.Client} }
 
 // RiskSentences words the risks of a change for jsontype.Done.
 func RiskSentences(risks ...string) (sentences []string) {
@@ -38,9 +38,9 @@ func RiskSentences(risks ...string) (sentences []string) {
 	return sentences
 }
 
-// NewCluster returns the Cluster for a sampler. registry is nil if there is none.
-func NewCluster(k *sampler.Cluster, registry *codec.Registry) *Cluster {
-	return &Cluster{Cluster: k, Records: &records.Cluster{
+// NewManager returns the Manager for a sampler. registry is nil if there is none.
+func NewManager(k *sampler.Sampler, registry *codec.Registry) *Manager {
+	return &Manager{Sampler: k, Records: &records.ReadWriter{
 		Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Registry: registry, Deserializers: k.Deserializers, Types: k.Types,
 		Now: k.Now,
 	}}
@@ -51,7 +51,7 @@ func NewCluster(k *sampler.Cluster, registry *codec.Registry) *Cluster {
 type Operation struct {
 	context.Context
 	// Cluster is the caller's view of the cluster. Only Explain works without one.
-	Cluster *Cluster
+	Cluster *Manager
 	DryRun  bool
 	Target  Target
 	Log     *slog.Logger

@@ -67,7 +67,7 @@ func (c *Operation) ResetGroup(group string, in Reset) (ResetResult, error) {
 // reset is a reset in progress.
 type reset struct {
 	c          *Operation
-	k          *Cluster
+	k          *Manager
 	s          *sampler.Group
 	in         Reset
 	partitions []clusterinfo.TopicPartition

@@ -249,7 +249,7 @@ func topicWarnings(in NewTopic) []string {
 
 // awaitTopic waits until a new topic appears in the metadata with all its partitions online, for a bounded number of
 // refreshes.
-func (k *Cluster) awaitTopic(ctx context.Context, name string) {
+func (k *Manager) awaitTopic(ctx context.Context, name string) {
 	const rounds = 20
 	backoff := sched.Backoff{Min: 5 * time.Millisecond, Max: 100 * time.Millisecond}
 	for range rounds {
@@ -350,7 +350,7 @@ func (c *Operation) RemoveTopics(names []string, problems map[string]error) erro
 }
 
 // awaitTopicsGone waits until the named topics disappear from the metadata, for a bounded number of refreshes.
-func (k *Cluster) awaitTopicsGone(ctx context.Context, names []string) {
+func (k *Manager) awaitTopicsGone(ctx context.Context, names []string) {
 	const rounds = 20
 	for range rounds {
 		k.AwaitRefresh(ctx, k.Meta)

@@ -38,7 +38,7 @@ func (c *Operation) ListUsers() (UserList, error) {
 
 // enabledScramMechanisms returns the SCRAM mechanisms with which a new user can log in, strongest
 // first. If they cannot be determined, it returns both.
-func (k *Cluster) enabledScramMechanisms(ctx context.Context) []ScramMechanism {
+func (k *Manager) enabledScramMechanisms(ctx context.Context) []ScramMechanism {
 	among := func(enabled []string) (found []ScramMechanism) {
 		for _, m := range connpool.LoginMechanisms {
 			if scramMechanism(ScramMechanism(m)) != 0 && slices.Contains(enabled, m) {
@@ -64,7 +64,7 @@ func (k *Cluster) enabledScramMechanisms(ctx context.Context) []ScramMechanism {
 
 // saslMechanisms returns the SASL mechanisms that one broker has enabled on any listener. It returns
 // nil if the configuration cannot be read or sets none.
-func (k *Cluster) saslMechanisms(ctx context.Context) (enabled []string) {
+func (k *Manager) saslMechanisms(ctx context.Context) (enabled []string) {
 	m, err := k.Metadata(ctx)
 	if err != nil {
 		return nil

@@ -31,7 +31,7 @@ type batchWriter struct {
 	broken         error // why nothing more is sent
 }
 
-func newBatchWriter(k *Cluster, options ProducerOptions, timeout time.Duration) (*batchWriter, error) {
+func newBatchWriter(k *ReadWriter, options ProducerOptions, timeout time.Duration) (*batchWriter, error) {
 	// Retries end shortly before the timeout, so that the error is the broker's.
 	const backoff = 250 * time.Millisecond
 	client, err := NewProducerClient(k.ClientOptions, options, kgo.ManualFlushing(), kgo.MaxBufferedRecords(maxRoundBytes),

@@ -21,7 +21,7 @@ type Decoder struct {
 }
 
 // NewDecoder returns a decoder for the records of a topic. It fails if a deserializer, a subject or a message is unknown.
-func NewDecoder(ctx context.Context, k *Cluster, topic string, in Deserializers) (d Decoder, err error) {
+func NewDecoder(ctx context.Context, k *ReadWriter, topic string, in Deserializers) (d Decoder, err error) {
 	key := cmp.Or(in.KeyDeserializer, k.Deserializers.KeyDeserializer)
 	d = Decoder{key: key, value: in.ValueDeserializer, Schemas: codec.NewDecoder(k.Registry, topic)}
 	d.Schemas.ValueType = k.TypeOf(topic)
@@ -39,7 +39,7 @@ func NewDecoder(ctx context.Context, k *Cluster, topic string, in Deserializers)
 }
 
 // TypeOf returns the named type that is configured for the values of a topic, or nil.
-func (k *Cluster) TypeOf(topic string) *codec.Encoder {
+func (k *ReadWriter) TypeOf(topic string) *codec.Encoder {
 	for _, t := range k.Types {
 		if t.Topics.MatchString(topic) {
 			return t.Type

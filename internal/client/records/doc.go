@@ -1,7 +1,7 @@
 // Package records reads, filters, decodes, renders, produces and redrives the records of a topic, as a Kafka client. The console, the
 // commands and the HTTP proxy all use it.
 //
-//   - Reading: [Cluster.Plan] turns a query into offsets, and a [Scan] reads them, applies the filter and merges the partitions. A
+//   - Reading: [ReadWriter.Plan] turns a query into offsets, and a [Scan] reads them, applies the filter and merges the partitions. A
 //     [Reader] adds what a consumer needs, such as following a topic.
 //   - Decoding: a [Decoder] converts keys, values and headers to text.
 //   - Rendering: [NewJSONRecord] converts a record for brolga consume and the proxy, [MessageOf] for display, and [NewExportedRecord]
@@ -18,5 +18,5 @@
 //
 // # Concurrency
 //
-// A Cluster and Producers are safe for concurrent use. Plans, scans, readers, decoders and jobs are not.
+// A ReadWriter and Producers are safe for concurrent use. Plans, scans, readers, decoders and jobs are not.
 package records

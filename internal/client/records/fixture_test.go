@@ -18,10 +18,10 @@ import (
 
 // fixture is a fake cluster with three brokers.
 type fixture struct {
-	*records.Cluster
+	*records.ReadWriter
 	t       *testing.T
 	fake    *kfake.Cluster
-	sampler *sampler.Cluster
+	sampler *sampler.Sampler
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -43,8 +43,8 @@ func connect(t *testing.T, fake *kfake.Cluster) *fixture {
 	}
 	t.Cleanup(k.Close)
 	now := time.Now()
-	cluster := &records.Cluster{Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Now: func() time.Time { return now }}
-	f := &fixture{Cluster: cluster, t: t, fake: fake, sampler: k}
+	cluster := &records.ReadWriter{Topics: k, Client: k.Client, ClientOptions: k.ClientOptions, Now: func() time.Time { return now }}
+	f := &fixture{ReadWriter: cluster, t: t, fake: fake, sampler: k}
 	f.loadTopics()
 	return f
 }

@@ -23,7 +23,7 @@ import (
 
 // Plan is a validated query, with the offsets to read.
 type Plan struct {
-	k      *Cluster
+	k      *ReadWriter
 	Topic  *clusterinfo.Topic
 	Bounds map[int32]clusterinfo.Bounds
 	Cursor Cursor
@@ -39,7 +39,7 @@ type Plan struct {
 }
 
 // Plan determines where a query starts and ends in each available partition.
-func (k *Cluster) Plan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
+func (k *ReadWriter) Plan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
 	_, t, err := k.FindTopic(ctx, topic)
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func (k *Cluster) Plan(ctx context.Context, topic string, q MessageQuery) (*Plan
 
 // StrictPlan is Plan for operations that write what they read, and therefore must not
 // skip a partition.
-func (k *Cluster) StrictPlan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
+func (k *ReadWriter) StrictPlan(ctx context.Context, topic string, q MessageQuery) (*Plan, error) {
 	p, err := k.Plan(ctx, topic, q)
 	if err != nil {
 		return nil, err

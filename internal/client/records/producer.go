@@ -46,7 +46,7 @@ type StreamOptions struct {
 }
 
 // NewProducer checks that the topic exists and may be written to.
-func (k *Cluster) NewProducer(ctx context.Context, topic string, o StreamOptions) (_ *Producer, err error) {
+func (k *ReadWriter) NewProducer(ctx context.Context, topic string, o StreamOptions) (_ *Producer, err error) {
 	p := &Producer{o: o, Warnings: SchemasWarning(AltersSchemas, topic)}
 	if _, p.topic, err = k.FindTopic(ctx, topic); err != nil {
 		return nil, err

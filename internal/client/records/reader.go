@@ -43,7 +43,7 @@ type Selection struct {
 
 // Reader reads a Selection, up to the end offsets at the time of its creation unless it follows the topic.
 type Reader struct {
-	k          *Cluster
+	k          *ReadWriter
 	o          ReaderOptions
 	in         Selection
 	p          *Plan
@@ -65,7 +65,7 @@ type ReaderOptions struct {
 }
 
 // NewReader validates a selection. It fails if a selected partition is unavailable.
-func (k *Cluster) NewReader(ctx context.Context, in Selection, o ReaderOptions) (*Reader, error) {
+func (k *ReadWriter) NewReader(ctx context.Context, in Selection, o ReaderOptions) (*Reader, error) {
 	q := MessageQuery{
 		Position: PositionOldest, Partitions: in.Partitions, Filter: in.Filter, Search: in.Search, Until: in.Until,
 		Deserializers: in.Deserializers,
@@ -187,7 +187,7 @@ type RecordFunc func(*kgo.Record) (more bool, err error)
 
 // Read passes on the selected records of one reader after the other. Those of a partition are in offset order, and a topic's
 // partitions are merged by timestamp. With follow, it then waits for new records in all topics. Call Finish on each reader afterward.
-func (k *Cluster) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
+func (k *ReadWriter) Read(ctx context.Context, readers []*Reader, follow bool, each RecordFunc) error {
 	more := true
 	for _, r := range readers {
 		if !follow {
@@ -239,7 +239,7 @@ func (r *Reader) warnOfOpenTransactions(ctx context.Context) {
 }
 
 // follow continues finished scans without an end.
-func (k *Cluster) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
+func (k *ReadWriter) follow(ctx context.Context, readers []*Reader, each RecordFunc) error {
 	const idleWait, partitionCheckInterval = 250 * time.Millisecond, 3 * time.Second
 	for _, r := range readers {
 		r.s.fetch.MaxWait = 0

@@ -30,7 +30,7 @@ const RedriveProtocolType = "brolga-redrive"
 // RedriveLog tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
 // of a group, so all consoles and commands share it.
 type RedriveLog struct {
-	k     *Cluster
+	k     *ReadWriter
 	topic *clusterinfo.Topic
 	lock  *redriveLock // nil if it is not held
 	at    map[int32]*deadletter.Offsets
@@ -175,7 +175,7 @@ type redriveLock struct {
 
 // lockRedrive acquires the lock of a dead letter topic, which takes as long as the brokers' group.initial.rebalance.delay.ms. It
 // returns errRedriveLocked if the lock is held. The caller must call release.
-func (k *Cluster) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
+func (k *ReadWriter) lockRedrive(ctx context.Context, topic string) (*redriveLock, error) {
 	// A JoinGroup request blocks its connection, so the shared client would delay the redrives of other topics.
 	client, err := kgo.NewClient(k.ClientOptions...)
 	if err != nil {

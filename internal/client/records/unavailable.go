@@ -34,7 +34,7 @@ func IsUnavailable(err error) bool {
 
 // AvailableBounds returns the offset ranges of the partitions that can be read, and the other
 // partitions. It fails if none can be read.
-func (k *Cluster) AvailableBounds(
+func (k *ReadWriter) AvailableBounds(
 	ctx context.Context, t *clusterinfo.Topic, partitions []int32, isolation int8,
 ) (map[int32]clusterinfo.Bounds, SkippedPartitions, error) {
 	skipped := SkippedPartitions{}

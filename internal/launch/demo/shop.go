@@ -96,7 +96,7 @@ func (s *Shop) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := apply.Seed(ctx, file, apply.Cluster{Kafka: client, Registry: registry}, slog.New(slog.DiscardHandler)); err != nil {
+	if err := apply.Seed(ctx, file, apply.Target{Kafka: client, Registry: registry}, slog.New(slog.DiscardHandler)); err != nil {
 		return err
 	}
 	for _, topic := range []string{"orders", "invoices", "shipments"} {

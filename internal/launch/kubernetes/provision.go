@@ -57,7 +57,7 @@ func (p *provisioner) run(ctx context.Context) error {
 	options := apply.Options{CreateOnly: !p.updateExisting, KeepPasswords: true}
 	return retry(ctx, p.log, "the cluster", func(context.Context) error {
 		// A large file takes longer than retry allows for an attempt, so each request is limited instead.
-		err := apply.Unattended(ctx, file, apply.Cluster{Kafka: client, Timeout: attemptTimeout}, options, p.log)
+		err := apply.Unattended(ctx, file, apply.Target{Kafka: client, Timeout: attemptTimeout}, options, p.log)
 		switch {
 		case err == nil:
 			return p.setPasswords(ctx, client)

@@ -139,7 +139,7 @@ func (s secrets) connect(addresses ...string) (*kgo.Client, error) {
 // setPassword creates or replaces a user's SCRAM credential.
 func setPassword(ctx context.Context, client *kgo.Client, user, password string) error {
 	credential := kadm.UpsertSCRAM{User: user, Mechanism: kadm.ScramSha512, Password: password}
-	if err := (resources.Cluster{Kafka: client}).SetCredential(ctx, credential); err != nil {
+	if err := (resources.Admin{Kafka: client}).SetCredential(ctx, credential); err != nil {
 		return fmt.Errorf("failed to set the password of user %s: %w", user, err)
 	}
 	return nil

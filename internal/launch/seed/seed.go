@@ -52,7 +52,7 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 		return err
 	}
 	defer client.Close()
-	cluster := apply.Cluster{Kafka: client}
+	cluster := apply.Target{Kafka: client}
 	if schemas != nil {
 		cluster.Registry, err = schemaclient.New(schemaclient.Options{
 			URLs: []string{"http://localhost"}, Transport: schemas.Transport(principal, netip.AddrFrom4([4]byte{127, 0, 0, 1})),
@@ -69,7 +69,7 @@ func (p Plan) Run(ctx context.Context, connect []kgo.Opt, schemas *registry.Serv
 	}
 	for _, t := range p.Topics {
 		topic := resources.NewTopic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Configs: t.Configs}
-		if _, err := (resources.Cluster{Kafka: client}).CreateTopic(ctx, topic, false); err != nil {
+		if _, err := (resources.Admin{Kafka: client}).CreateTopic(ctx, topic, false); err != nil {
 			return fmt.Errorf("failed to create topic %q: %w", t.Name, err)
 		}
 	}

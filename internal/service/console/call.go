@@ -38,7 +38,7 @@ type call struct {
 func (c *call) selectCluster(id string) (err error) {
 	c.Cluster = nil
 	if c.k, err = c.findCluster(id); err == nil {
-		c.Cluster = c.k.Cluster
+		c.Cluster = c.k.Manager
 	}
 	return err
 }

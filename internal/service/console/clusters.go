@@ -25,7 +25,7 @@ import (
 
 // cluster is a sampled cluster plus the state that its requests share.
 type cluster struct {
-	*manage.Cluster
+	*manage.Manager
 	markers          markerCache
 	messageCounts    countCache
 	lastAlterAllowed atomic.Bool // last result of requireClusterAlter, used by requireLabControl
@@ -52,7 +52,7 @@ func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (
 	if err != nil {
 		return nil, err
 	}
-	opened := &cluster{Cluster: manage.NewCluster(k, registry)}
+	opened := &cluster{Manager: manage.NewManager(k, registry)}
 	opened.Records.CheckSubject = opened.checkSubject
 	return opened, nil
 }
@@ -229,7 +229,7 @@ func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
 		if err != nil {
 			return nil, err
 		}
-		o.Collector = collector.Cluster.Cluster
+		o.Collector = collector.Manager.Sampler
 	} else if o.Visit == nil && len(o.Mechanisms) == 0 {
 		o.HistoryFile = cs.s.historyFile(o)
 	}

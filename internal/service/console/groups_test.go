@@ -102,7 +102,7 @@ func TestGroupRoutes(t *testing.T) {
 
 // TestWhy verifies the diagnosis of a group's lag.
 func TestWhy(t *testing.T) {
-	k := &cluster{Cluster: manage.NewCluster(&sampler.Cluster{
+	k := &cluster{Manager: manage.NewManager(&sampler.Sampler{
 		Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[clusterinfo.Metadata]{},
 		Published: &sampler.Poller[sampler.Published]{}, Pool: &connpool.Pool{},
 	}, nil)}

@@ -116,7 +116,7 @@ func (c *call) labChange(target string, action view.LabVerb, event history.Event
 	for _, k := range c.visibleClusters() {
 		if k.Source == sampler.SourceBuiltIn {
 			op := c.Operation // the route names no cluster
-			op.Cluster = k.Cluster
+			op.Cluster = k.Manager
 			op.LogChange(event)
 			k.Meta.PollNow()
 		}

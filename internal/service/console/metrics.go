@@ -17,7 +17,7 @@ func (s *Server) isCollected(k *cluster) bool {
 }
 
 // builtInCollector returns the collector of the cluster that runs in this process, or nil if there is none.
-func (s *Server) builtInCollector() *sampler.Cluster {
+func (s *Server) builtInCollector() *sampler.Sampler {
 	for _, k := range s.clusters.list() {
 		if k.Source == sampler.SourceBuiltIn && s.isCollected(k) {
 			return k.Collecting()

@@ -114,7 +114,7 @@ func (c *call) changeSharedSearch(k *cluster, topic searchTopic, name string, se
 			return err
 		}
 	}
-	writer := manage.NewCluster(k.Collecting(), nil)
+	writer := manage.NewManager(k.Collecting(), nil)
 	// A client that disconnects must not interrupt the write, or a committed change would not be logged.
 	writeCtx, cancelWrite := context.WithTimeout(context.WithoutCancel(c), searchWriteTimeout)
 	defer cancelWrite()

@@ -73,9 +73,9 @@ func (s *Server) identify(r *http.Request) identity {
 }
 
 // securedCluster returns the cluster whose credentials users log in with, or nil.
-func (s *Server) securedCluster() *sampler.Cluster {
+func (s *Server) securedCluster() *sampler.Sampler {
 	if k := s.clusters.secured(); k != nil {
-		return k.Cluster.Cluster
+		return k.Manager.Sampler
 	}
 	return nil
 }

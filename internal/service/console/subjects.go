@@ -81,7 +81,7 @@ func (c *call) registryOf(k *cluster) (*registryAccess, error) {
 	return a, nil
 }
 
-// checkSubject implements records.Cluster.CheckSubject. ctx must be the call.
+// checkSubject implements records.ReadWriter.CheckSubject. ctx must be the call.
 func (k *cluster) checkSubject(ctx context.Context, subject string) error {
 	a, err := ctx.(*call).registryOf(k)
 	if err == nil && !a.visible(subject) {

@@ -97,7 +97,7 @@ func clusterWithTopics(n int) (*cluster, *clusterinfo.Metadata) {
 		m.Topics[t.Name], m.Names = t, append(m.Names, t.Name)
 	}
 	k := &cluster{
-		Cluster: manage.NewCluster(&sampler.Cluster{
+		Manager: manage.NewManager(&sampler.Sampler{
 			Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{},
 			Meta: &sampler.Poller[clusterinfo.Metadata]{}, Now: time.Now, Pool: &connpool.Pool{},
 		}, nil),

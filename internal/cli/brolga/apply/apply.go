@@ -147,7 +147,7 @@ func (f *planFlags) plan(c *native.Call, args []string) (_ *apply.Plan, err erro
 	if err != nil {
 		return nil, unchanged(err)
 	}
-	cluster := apply.Cluster{Timeout: c.Timeout}
+	cluster := apply.Target{Timeout: c.Timeout}
 	cluster.Kafka, err = c.Kafka()
 	if err == nil && file.HasSchemas() {
 		cluster.Registry, err = c.Registry()

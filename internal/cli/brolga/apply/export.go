@@ -36,7 +36,7 @@ func export(c *native.Call, only []string) error {
 	if len(kinds) == 0 {
 		kinds = apply.Kinds()
 	}
-	cluster := apply.Cluster{Timeout: c.Timeout}
+	cluster := apply.Target{Timeout: c.Timeout}
 	cluster.Kafka, err = c.Kafka()
 	if err == nil && slices.Contains(kinds, apply.Schemas) {
 		cluster.Registry, err = c.Registry()

@@ -35,7 +35,7 @@ type cluster struct {
 	id      string
 	conn    *adminclient.Client
 	admin   *kadm.Client
-	manager resources.Cluster
+	manager resources.Admin
 	props   connection.Props
 	brokers []int32
 }
@@ -74,7 +74,7 @@ func openSource(env *process.Env, file string) (*cluster, error) {
 // newCluster identifies the cluster of a connection, which it closes on failure.
 func newCluster(role string, conn *adminclient.Client, props connection.Props) (*cluster, error) {
 	c := &cluster{role: role, conn: conn, admin: kadm.NewClient(conn.Client.Client), props: props}
-	c.manager = resources.Cluster{Kafka: conn.Client.Client}
+	c.manager = resources.Admin{Kafka: conn.Client.Client}
 	described, err := call(c, "list the brokers", c.admin.BrokerMetadata)
 	if err != nil {
 		conn.Close()

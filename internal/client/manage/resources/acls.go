@@ -12,7 +12,7 @@ import (
 )
 
 // ACLs returns all ACLs. Without an authorizer, the error is kerr.SecurityDisabled.
-func (c Cluster) ACLs(ctx context.Context) (all []auth.ACL, _ error) {
+func (c Admin) ACLs(ctx context.Context) (all []auth.ACL, _ error) {
 	req := &kmsg.DescribeACLsRequest{
 		ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 		Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
@@ -33,7 +33,7 @@ func (c Cluster) ACLs(ctx context.Context) (all []auth.ACL, _ error) {
 }
 
 // CreateACLs creates ACLs in one request. It returns those that it has created, and the first error.
-func (c Cluster) CreateACLs(ctx context.Context, acls []auth.ACL) (created []auth.ACL, _ error) {
+func (c Admin) CreateACLs(ctx context.Context, acls []auth.ACL) (created []auth.ACL, _ error) {
 	req := kmsg.NewPtrCreateACLsRequest()
 	for _, a := range acls {
 		req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{
@@ -57,7 +57,7 @@ func (c Cluster) CreateACLs(ctx context.Context, acls []auth.ACL) (created []aut
 
 // DeleteACLs deletes exactly these ACLs in one request. It returns those that it has deleted, and the first error. An ACL that
 // does not exist is not an error.
-func (c Cluster) DeleteACLs(ctx context.Context, acls []auth.ACL) (deleted []auth.ACL, _ error) {
+func (c Admin) DeleteACLs(ctx context.Context, acls []auth.ACL) (deleted []auth.ACL, _ error) {
 	req := kmsg.NewPtrDeleteACLsRequest()
 	for _, a := range acls {
 		req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter{

@@ -22,7 +22,7 @@ type Configs struct {
 }
 
 // Configs describes topics, groups or brokers, and fails unless it can describe all. The broker "" stands for the cluster-wide defaults.
-func (c Cluster) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
+func (c Admin) Configs(ctx context.Context, kind kmsg.ConfigResourceType, names ...string) (map[string]Configs, error) {
 	return describeConfigs(ctx, c, kind, names...)
 }
 
@@ -61,7 +61,7 @@ func describeConfigs(ctx context.Context, c kmsg.Requestor, kind kmsg.ConfigReso
 }
 
 // ConfiguredGroups returns the sorted names of the groups that have configs. It returns errors.ErrUnsupported for Kafka before 4.1.
-func (c Cluster) ConfiguredGroups(ctx context.Context) (names []string, _ error) {
+func (c Admin) ConfiguredGroups(ctx context.Context) (names []string, _ error) {
 	req := kmsg.NewPtrListConfigResourcesRequest()
 	req.ResourceTypes = []int8{int8(kmsg.ConfigResourceTypeGroupConfig)}
 	resp, err := req.RequestWith(ctx, c)
@@ -87,7 +87,7 @@ type ConfigChange struct {
 }
 
 // AlterConfigs makes a change. A dry run returns its ConfigRisks.
-func (c Cluster) AlterConfigs(ctx context.Context, change ConfigChange, dryRun bool) (Risks, error) {
+func (c Admin) AlterConfigs(ctx context.Context, change ConfigChange, dryRun bool) (Risks, error) {
 	r := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: change.Kind, ResourceName: change.Name}
 	for _, key := range slices.Sorted(maps.Keys(change.Set)) {
 		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(change.Set[key])})

@@ -23,7 +23,7 @@ const (
 // meets the conditions of node.deadLetters, apart from the ACLs of the brokers' own identity, which a client does not know.
 //
 // newBroker and newTopic are configs that are about to be set. Unless newTopic is nil, the topic will also be created if it is missing.
-func (c Cluster) DeadLetterWarning(ctx context.Context, topic string, newBroker, newTopic map[string]string) string {
+func (c Admin) DeadLetterWarning(ctx context.Context, topic string, newBroker, newTopic map[string]string) string {
 	const prefixKey, createKey = "errors.deadletterqueue.topic.name.prefix", "errors.deadletterqueue.auto.create.topics.enable"
 	if topic = strings.TrimSpace(topic); topic == "" {
 		return ""

@@ -10,5 +10,5 @@
 //
 // # Concurrency
 //
-// A Cluster is safe for concurrent use.
+// An Admin is safe for concurrent use.
 package resources

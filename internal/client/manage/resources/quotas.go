@@ -11,7 +11,7 @@ import (
 )
 
 // AlterQuota sets and removes limits of one entity. A dry run returns the risks.
-func (c Cluster) AlterQuota(ctx context.Context, entry kadm.AlterClientQuotaEntry, dryRun bool) (risks Risks, _ error) {
+func (c Admin) AlterQuota(ctx context.Context, entry kadm.AlterClientQuotaEntry, dryRun bool) (risks Risks, _ error) {
 	ctx, cancel := c.Limit(ctx)
 	defer cancel()
 	alter := kadm.NewClient(c.Kafka).AlterClientQuotas

@@ -51,7 +51,7 @@ func discards(before, after map[string]string) []string {
 
 // ConfigRisks returns the reasons why a change would make the brokers remove records that they now keep. If the user may not
 // describe the configs, the only risk is that the others are unknown.
-func (c Cluster) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risks, _ error) {
+func (c Admin) ConfigRisks(ctx context.Context, change ConfigChange) (risks Risks, _ error) {
 	if !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(change.Set)), change.Unset), affectsRetention) {
 		return nil, nil
 	}
@@ -78,7 +78,7 @@ func (c Cluster) ConfigRisks(ctx context.Context, change ConfigChange) (risks Ri
 }
 
 // brokerConfigs returns the configs of a broker, or those of all live brokers if name is "".
-func (c Cluster) brokerConfigs(ctx context.Context, name string) ([]Configs, error) {
+func (c Admin) brokerConfigs(ctx context.Context, name string) ([]Configs, error) {
 	resp, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, c)
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (c Cluster) brokerConfigs(ctx context.Context, name string) ([]Configs, err
 
 // replicaConfigs returns a topic's configs as each live broker with a replica sees them, because each applies its own defaults.
 // If all of those are down, it returns the view of any broker.
-func (c Cluster) replicaConfigs(ctx context.Context, topic string) (views []Configs, _ error) {
+func (c Admin) replicaConfigs(ctx context.Context, topic string) (views []Configs, _ error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
 	resp, err := req.RequestWith(ctx, c)

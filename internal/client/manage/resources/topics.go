@@ -23,7 +23,7 @@ type NewTopic struct {
 }
 
 // CreateTopic creates a topic. The result has its effective settings if the user may describe them.
-func (c Cluster) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (created kmsg.CreateTopicsResponseTopic, _ error) {
+func (c Admin) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (created kmsg.CreateTopicsResponseTopic, _ error) {
 	topic := kmsg.CreateTopicsRequestTopic{
 		Topic: t.Name, NumPartitions: cmp.Or(t.Partitions, -1), ReplicationFactor: cmp.Or(t.ReplicationFactor, -1),
 	}
@@ -39,7 +39,7 @@ func (c Cluster) CreateTopic(ctx context.Context, t NewTopic, dryRun bool) (crea
 }
 
 // AddPartitions increases the partition count of a topic to total.
-func (c Cluster) AddPartitions(ctx context.Context, topic string, total int32, dryRun bool) error {
+func (c Admin) AddPartitions(ctx context.Context, topic string, total int32, dryRun bool) error {
 	req := &kmsg.CreatePartitionsRequest{TimeoutMillis: c.timeoutMillis(), ValidateOnly: dryRun}
 	req.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: total}}
 	resp, err := req.RequestWith(ctx, c)
@@ -51,7 +51,7 @@ func (c Cluster) AddPartitions(ctx context.Context, topic string, total int32, d
 
 // DeleteTopics deletes topics in one request, and returns the result of each by name. A topic with an entry in ids is deleted by
 // that ID if the brokers support it, which spares a later topic of the same name.
-func (c Cluster) DeleteTopics(ctx context.Context, names []string, ids map[string][16]byte) (map[string]error, error) {
+func (c Admin) DeleteTopics(ctx context.Context, names []string, ids map[string][16]byte) (map[string]error, error) {
 	req := &kmsg.DeleteTopicsRequest{TopicNames: names, TimeoutMillis: c.timeoutMillis()}
 	results := map[string]error{}
 	nameOf := map[[16]byte]string{}

@@ -24,7 +24,7 @@ const (
 )
 
 // Users returns the iteration count of each SCRAM credential, by user and mechanism.
-func (c Cluster) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]int32, error) {
+func (c Admin) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]int32, error) {
 	// Both null and an empty list select all users, but Apache Kafka does not respond if it denies a request with null.
 	req := &kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}}
 	resp, err := req.RequestWith(ctx, c)
@@ -47,7 +47,7 @@ func (c Cluster) Users(ctx context.Context) (map[string]map[kadm.ScramMechanism]
 }
 
 // ConfiguredUsers returns the users that one broker's configuration defines. Apache Kafka does not reveal them, so it has none.
-func (c Cluster) ConfiguredUsers(ctx context.Context) (adminapi.ConfiguredUsers, error) {
+func (c Admin) ConfiguredUsers(ctx context.Context) (adminapi.ConfiguredUsers, error) {
 	users, err := adminapi.Call[adminapi.ConfiguredUsers](ctx, c, adminapi.ConfiguredUsersOperation, nil)
 	if adminapi.IsUnsupported(err) {
 		return adminapi.ConfiguredUsers{}, nil
@@ -58,16 +58,16 @@ func (c Cluster) ConfiguredUsers(ctx context.Context) (adminapi.ConfiguredUsers,
 }
 
 // SetCredential creates or replaces one credential. An iteration count of 0 selects 4096, as in kafka-configs.
-func (c Cluster) SetCredential(ctx context.Context, credential kadm.UpsertSCRAM) error {
+func (c Admin) SetCredential(ctx context.Context, credential kadm.UpsertSCRAM) error {
 	return c.alterUser(ctx, credential.User, nil, []kadm.UpsertSCRAM{credential})
 }
 
 // DeleteCredential deletes one credential. Kafka rejects two changes to a user in one request.
-func (c Cluster) DeleteCredential(ctx context.Context, user string, mechanism kadm.ScramMechanism) error {
+func (c Admin) DeleteCredential(ctx context.Context, user string, mechanism kadm.ScramMechanism) error {
 	return c.alterUser(ctx, user, []kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
 }
 
-func (c Cluster) alterUser(ctx context.Context, user string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
+func (c Admin) alterUser(ctx context.Context, user string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
 	ctx, cancel := c.Limit(ctx)
 	defer cancel()
 	results, err := kadm.NewClient(c.Kafka).AlterUserSCRAMs(ctx, deletions, upserts)
@@ -79,7 +79,7 @@ func (c Cluster) alterUser(ctx context.Context, user string, deletions []kadm.De
 }
 
 // UserDeletionRisks returns the risks of deleting the credentials of a user for some mechanisms.
-func (c Cluster) UserDeletionRisks(ctx context.Context, user string, mechanisms ...kadm.ScramMechanism) (risks Risks, _ error) {
+func (c Admin) UserDeletionRisks(ctx context.Context, user string, mechanisms ...kadm.ScramMechanism) (risks Risks, _ error) {
 	for _, mechanism := range mechanisms {
 		risks = append(risks, fmt.Sprintf("clients can no longer authenticate as %s with %s", user, mechanism))
 	}
@@ -97,7 +97,7 @@ func (c Cluster) UserDeletionRisks(ctx context.Context, user string, mechanisms 
 }
 
 // authenticatesAs looks for the name in the client's first SCRAM message (RFC 5802), which is built without a connection.
-func (c Cluster) authenticatesAs(ctx context.Context, name string) bool {
+func (c Admin) authenticatesAs(ctx context.Context, name string) bool {
 	attribute := ",n=" + strings.NewReplacer("=", "=3D", ",", "=2C").Replace(name) + ","
 	mechanisms, _ := c.Kafka.OptValue(kgo.SASL).([]sasl.Mechanism)
 	for _, mechanism := range mechanisms {
@@ -111,7 +111,7 @@ func (c Cluster) authenticatesAs(ctx context.Context, name string) bool {
 
 // mayActAsNode reports whether a user is a super user, or has an ACL for inter-broker requests from any host. Apache Kafka does not
 // reveal that.
-func (c Cluster) mayActAsNode(ctx context.Context, name string) (bool, error) {
+func (c Admin) mayActAsNode(ctx context.Context, name string) (bool, error) {
 	answer, err := adminapi.Call[adminapi.Explanation](ctx, c, adminapi.ExplainOperation, adminapi.AccessQuery{
 		Principal: auth.User(name).String(), Operation: int8(kmsg.ACLOperationClusterAction),
 		ResourceType: int8(kmsg.ACLResourceTypeCluster), ResourceName: auth.ClusterName,

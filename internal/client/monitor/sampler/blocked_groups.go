@@ -34,7 +34,7 @@ var errNotSampled = errors.New("groups and offsets have not been sampled yet")
 
 // fetchBlockedGroups requests transactions only if the last stable offset of a partition with unread
 // records has stopped advancing. It sends no requests if all active groups are caught up.
-func (k *Cluster) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (*BlockedGroups, error) {
+func (k *Sampler) fetchBlockedGroups(ctx context.Context, prev *BlockedGroups) (*BlockedGroups, error) {
 	awaitCondition(ctx, awaitLimit, func() bool { return k.Groups.sampled(k.Now(), staleAfter) && k.Ends.sampled(k.Now(), staleAfter) })
 	g, e := k.Groups.Newest.Load(), k.Ends.Newest.Load()
 	if g == nil || e == nil {
@@ -98,7 +98,7 @@ func (s *Group) unread(e *Ends) []clusterinfo.TopicPartition {
 	})
 }
 
-func (k *Cluster) addBlockedGroups(
+func (k *Sampler) addBlockedGroups(
 	ctx context.Context, b *BlockedGroups, g *Groups, held map[clusterinfo.TopicPartition]BlockingTransaction,
 ) {
 	if t := k.LatestTransactions(ctx); t != nil {
@@ -147,7 +147,7 @@ func (k *Cluster) addBlockedGroups(
 }
 
 // readersOf returns copies of the groups that may read one of the partitions, with their current limits.
-func (k *Cluster) readersOf(ctx context.Context, g *Groups, partitions []clusterinfo.TopicPartition) (readers []*Group) {
+func (k *Sampler) readersOf(ctx context.Context, g *Groups, partitions []clusterinfo.TopicPartition) (readers []*Group) {
 	for _, name := range g.Names {
 		s := g.Groups[name]
 		topics := s.Topics()

@@ -25,7 +25,7 @@ type BlockingTransaction struct {
 }
 
 // BlockingTransactions returns the transactions that have blocked a partition for a while.
-func (k *Cluster) BlockingTransactions(t *Transactions, e *Ends) map[clusterinfo.TopicPartition]BlockingTransaction {
+func (k *Sampler) BlockingTransactions(t *Transactions, e *Ends) map[clusterinfo.TopicPartition]BlockingTransaction {
 	all := map[clusterinfo.TopicPartition]BlockingTransaction{}
 	if t.TooOld {
 		for p, stable := range t.stableOffsets {
@@ -52,7 +52,7 @@ const minReadRate = 0.5
 
 // isWaiting reports whether a group has consumed everything before a blocking transaction. A group that is past the
 // last stable offset uses read_uncommitted and is not blocked.
-func (k *Cluster) isWaiting(ctx context.Context, s *Group, h BlockingTransaction) bool {
+func (k *Sampler) isWaiting(ctx context.Context, s *Group, h BlockingTransaction) bool {
 	c, ok := s.Commits[h.TopicPartition]
 	switch {
 	case !ok:
@@ -89,7 +89,7 @@ const maxRanges = 5000
 // firstRecord returns the offset of the first record in [from, to) that a read_committed consumer would receive. Transaction markers,
 // aborted records and records that compaction has removed occupy offsets too. If it finds none, or fails, it returns how far it has read.
 // If from is past the last stable offset, which only a read_uncommitted consumer can reach, it reads as that consumer does.
-func (k *Cluster) firstRecord(ctx context.Context, p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, _ error) {
+func (k *Sampler) firstRecord(ctx context.Context, p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, _ error) {
 	m := k.Meta.Newest.Load()
 	if m == nil || m.Topics[p.Topic] == nil {
 		return from, false, kerr.UnknownTopicOrPartition

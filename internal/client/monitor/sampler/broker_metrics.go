@@ -61,7 +61,7 @@ const scrapeTimeout = 3 * time.Second
 var errNoMetrics = errors.New("broker metrics are unavailable")
 
 // fetchBrokerMetrics scrapes the metrics of all online brokers.
-func (k *Cluster) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*BrokerMetrics, error) {
+func (k *Sampler) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*BrokerMetrics, error) {
 	m := k.Meta.Newest.Load()
 	// The broker chooses the metrics address, so a user-added cluster could direct the console to any host and port.
 	if m == nil || k.Source == SourceAdded {
@@ -101,7 +101,7 @@ func (k *Cluster) fetchBrokerMetrics(ctx context.Context, _ *BrokerMetrics) (*Br
 }
 
 // metricsURL returns the URL of a broker's metrics according to its metrics.listener, or "" if it has none.
-func (k *Cluster) metricsURL(ctx context.Context, b clusterinfo.Broker) (string, error) {
+func (k *Sampler) metricsURL(ctx context.Context, b clusterinfo.Broker) (string, error) {
 	s := k.metrics
 	s.mu.Lock()
 	address, known := s.urls[b.ID]
@@ -188,7 +188,7 @@ func parseSamples(r io.Reader) (Samples, error) {
 }
 
 // AllBrokerMetrics returns the full set of broker metrics, or nil if they are unavailable.
-func (k *Cluster) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
+func (k *Sampler) AllBrokerMetrics(ctx context.Context) *BrokerMetrics {
 	k.metrics.allUntil.Store(k.Now().Add(watchTime).UnixNano())
 	if m := k.BrokerMetrics.Newest.Load(); m == nil || !m.Charts {
 		return m

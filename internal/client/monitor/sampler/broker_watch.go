@@ -23,7 +23,7 @@ const (
 
 // watchBrokers records outages until ctx is canceled, and triggers a metadata refresh as soon as a broker is fenced or
 // unfenced. It requests no topics, so its cost does not depend on their number.
-func (k *Cluster) watchBrokers(ctx context.Context) {
+func (k *Sampler) watchBrokers(ctx context.Context) {
 	tick := time.NewTicker(brokerCheckInterval)
 	defer tick.Stop()
 	clusterFailures, brokerFailures := 0, map[int32]int{}
@@ -74,7 +74,7 @@ func sameOnlineBrokers(m *clusterinfo.Metadata, online []kmsg.MetadataResponseBr
 }
 
 // pingBrokers reports which brokers respond. Without a controller quorum, the metadata still lists failed brokers as online.
-func (k *Cluster) pingBrokers(ctx context.Context, brokers []kmsg.MetadataResponseBroker) map[int32]bool {
+func (k *Sampler) pingBrokers(ctx context.Context, brokers []kmsg.MetadataResponseBroker) map[int32]bool {
 	if len(brokers) == 1 {
 		return map[int32]bool{brokers[0].NodeID: true} // it has just returned the list
 	}

@@ -27,7 +27,7 @@ const (
 )
 
 // Collecting returns the cluster whose connections fill k.Store.
-func (k *Cluster) Collecting() *Cluster {
+func (k *Sampler) Collecting() *Sampler {
 	if k.Collector != nil {
 		return k.Collector
 	}
@@ -35,7 +35,7 @@ func (k *Cluster) Collecting() *Cluster {
 }
 
 // startCollector loads the history and starts adding to it.
-func (k *Cluster) startCollector() {
+func (k *Sampler) startCollector() {
 	if k.HistoryFile != "" {
 		file := k.Store.Open(k.HistoryFile, k.Now(), k.Log)
 		k.addRestartEvent()
@@ -57,7 +57,7 @@ func (k *Cluster) startCollector() {
 }
 
 // addRestartEvent explains the gap since the last run. A node cannot observe its own failure in any other way.
-func (k *Cluster) addRestartEvent() {
+func (k *Sampler) addRestartEvent() {
 	last := k.Store.LastSample()
 	if last.IsZero() {
 		return
@@ -73,14 +73,14 @@ func (k *Cluster) addRestartEvent() {
 }
 
 // touchCharts shortens the interval between samples while a page is open.
-func (k *Cluster) touchCharts() {
+func (k *Sampler) touchCharts() {
 	now := k.Now()
 	if k.chartsWatchedUntil.Swap(now.Add(watchTime).UnixNano()) < now.UnixNano() {
 		sched.Notify(k.sampleNow)
 	}
 }
 
-func (k *Cluster) sampleInterval() time.Duration {
+func (k *Sampler) sampleInterval() time.Duration {
 	scaled := time.Duration(k.partitionCount()) * samplePerPartition
 	if k.chartsWatchedUntil.Load() > k.Now().UnixNano() {
 		return min(max(watchedSampleInterval, scaled), maxSampleInterval)
@@ -89,7 +89,7 @@ func (k *Cluster) sampleInterval() time.Duration {
 }
 
 // runSamples adds samples to the charts until ctx ends.
-func (k *Cluster) runSamples(ctx context.Context) {
+func (k *Sampler) runSamples(ctx context.Context) {
 	timer := time.NewTimer(startDelay)
 	defer timer.Stop()
 	var previous snapshot
@@ -133,7 +133,7 @@ type snapshot struct {
 }
 
 // takeSnapshot requests the end offsets after the committed offsets, so that lag is never computed from an older end offset.
-func (k *Cluster) takeSnapshot(ctx context.Context) snapshot {
+func (k *Sampler) takeSnapshot(ctx context.Context) snapshot {
 	begun := k.Now()
 	awaitRefresh(ctx, sampleTimeout, k.Meta, k.Groups)
 	awaitRefresh(ctx, sampleTimeout, k.Ends, k.LogDirs, k.BrokerMetrics)

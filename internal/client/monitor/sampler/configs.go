@@ -11,7 +11,7 @@ import (
 // DescribeConfigs returns the named configs of several resources of one type. If names is empty, it returns all configs
 // with their documentation. Otherwise the request is treated as a poll, and skips resources for which access was
 // recently denied.
-func (k *Cluster) DescribeConfigs(
+func (k *Sampler) DescribeConfigs(
 	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
 ) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()

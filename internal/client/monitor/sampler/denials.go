@@ -67,7 +67,7 @@ func (d *Denials) Record(key DenialKey, now time.Time, err error) {
 }
 
 // unlessDenied calls request and records its error, or returns the error of a recent denial.
-func (k *Cluster) unlessDenied(key DenialKey, request func() error) error {
+func (k *Sampler) unlessDenied(key DenialKey, request func() error) error {
 	err := k.Denials.Recent(key, k.Now())
 	if err == nil {
 		err = request()

@@ -3,15 +3,15 @@
 //
 // # Polling
 //
-// A Cluster has one Poller for each type of data. Pollers run more often while someone is watching (see Cluster.Touch), and
+// A Sampler has one Poller for each type of data. Pollers run more often while someone is watching (see Sampler.Touch), and
 // less often if the cluster is large or responds slowly.
 //
 // # History
 //
-// One Cluster per Kafka cluster is the collector. It turns successive responses into the events and chart samples of a
+// One Sampler per Kafka cluster is the collector. It turns successive responses into the events and chart samples of a
 // history.Store, whether or not anyone is watching. If users have their own connections, the collector is a separate
-// Cluster with a privileged principal (see Options.CollectAs). Its data may reach a user only through the filter that
-// Cluster.Viewer returns.
+// Sampler with a privileged principal (see Options.CollectAs). Its data may reach a user only through the filter that
+// Sampler.Viewer returns.
 //
 // # Concurrency
 //

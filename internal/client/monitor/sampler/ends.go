@@ -39,7 +39,7 @@ const (
 )
 
 // fetchEnds requests the offsets of all partitions from their leaders.
-func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
+func (k *Sampler) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 	m := k.Meta.Fresh(ctx, k.Now, 2*time.Second)
 	if m == nil {
 		return nil, errors.Join(k.Meta.Problem(), context.DeadlineExceeded)
@@ -159,4 +159,4 @@ func (e *Ends) Records(topic string, partitions int) (n int64, in float64, ok bo
 }
 
 // RefreshStarts makes the next poll request all start offsets. Call it after deleting records.
-func (k *Cluster) RefreshStarts() { k.startOffsetsChanged.Store(true) }
+func (k *Sampler) RefreshStarts() { k.startOffsetsChanged.Store(true) }

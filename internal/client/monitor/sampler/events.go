@@ -11,7 +11,7 @@ import (
 )
 
 // onMetadata records the differences between two metadata responses as events.
-func (k *Cluster) onMetadata(was, now *clusterinfo.Metadata) {
+func (k *Sampler) onMetadata(was, now *clusterinfo.Metadata) {
 	k.Changes.Add(1)
 	if k.Collector != nil {
 		return
@@ -125,7 +125,7 @@ func addPartitionEvents(b *history.Batch, was, now *clusterinfo.Topic) {
 }
 
 // onGroups records the differences between two lists of groups as events.
-func (k *Cluster) onGroups(was, now *Groups) {
+func (k *Sampler) onGroups(was, now *Groups) {
 	k.Changes.Add(1)
 	if k.Collector != nil {
 		return

@@ -25,7 +25,7 @@ func twoBrokers(second int64, secondOnline bool, n int, leader int32, isr ...int
 // checkEvents replays metadata responses and compares the resulting events, newest first.
 func checkEvents(t *testing.T, responses []*clusterinfo.Metadata, want ...string) []history.Event {
 	t.Helper()
-	k := &Cluster{Store: history.New(), Options: Options{Unrestricted: true}}
+	k := &Sampler{Store: history.New(), Options: Options{Unrestricted: true}}
 	for i, m := range responses[1:] {
 		k.onMetadata(responses[i], m)
 	}
@@ -91,7 +91,7 @@ func TestControllerOutage(t *testing.T) {
 
 // Without a quorum, nothing fences a failed broker, so only its silence shows the outage.
 func TestUnresponsiveBroker(t *testing.T) {
-	k := &Cluster{Store: history.New(), Options: Options{Unrestricted: true}}
+	k := &Sampler{Store: history.New(), Options: Options{Unrestricted: true}}
 	var failures map[int32]int
 	for _, responds := range []bool{true, false, true, false, false, false, true} {
 		b := &history.Batch{At: time.Unix(1000, 0)}

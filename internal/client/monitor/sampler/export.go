@@ -15,7 +15,7 @@ import (
 const maxExportAge = 3 * maxSampleInterval
 
 // Lags returns the lag of every group in each topic for which it has committed offsets, or false if there is no recent sample.
-func (k *Cluster) Lags() (all []metrics.GroupLag, ok bool) {
+func (k *Sampler) Lags() (all []metrics.GroupLag, ok bool) {
 	g, e, now := k.Groups.Newest.Load(), k.Ends.Newest.Load(), k.Now()
 	if g == nil || e == nil || !k.Groups.sampled(now, maxExportAge) || !k.Ends.sampled(now, maxExportAge) {
 		return nil, false
@@ -39,7 +39,7 @@ func (k *Cluster) Lags() (all []metrics.GroupLag, ok bool) {
 }
 
 // Findings returns the findings of the collector's latest sample. It omits those that could not be determined.
-func (k *Cluster) Findings() (all []metrics.Finding) {
+func (k *Sampler) Findings() (all []metrics.Finding) {
 	o := &k.onsets
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -54,7 +54,7 @@ func (k *Cluster) Findings() (all []metrics.Finding) {
 
 // IsLagExporter reports whether a broker is the one that exports the lag of groups, so that a sum over all nodes counts each group once.
 // That is the broker that has been watching the longest, because it knows the waits best, and a restart of another changes nothing.
-func (k *Cluster) IsLagExporter(broker int32) bool {
+func (k *Sampler) IsLagExporter(broker int32) bool {
 	m := k.Meta.Newest.Load()
 	if m == nil {
 		return false

@@ -16,7 +16,7 @@ import (
 const readPatience = 7 * time.Second
 
 // Reader returns a reader of a topic that stays within the console's memory budget. maxBytes applies to each partition.
-func (k *Cluster) Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader {
+func (k *Sampler) Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader {
 	memory := int64(t.PartitionMemory())
 	return &rangeread.Reader{
 		Topic: &topicLeaders{k, t}, Name: t.Name, ID: t.ID,
@@ -29,7 +29,7 @@ func (k *Cluster) Reader(t *clusterinfo.Topic, maxBytes int32) *rangeread.Reader
 
 // topicLeaders locates partitions with the cluster's polled metadata.
 type topicLeaders struct {
-	k     *Cluster
+	k     *Sampler
 	topic *clusterinfo.Topic
 }
 

@@ -29,7 +29,7 @@ func (s Staleness) With(other Staleness) Staleness {
 // Freshness determines which samples no longer describe the cluster, because they are old, their
 // latest request failed or their broker does not respond. It is a snapshot for one response.
 type Freshness struct {
-	k      *Cluster
+	k      *Sampler
 	now    time.Time
 	meta   *clusterinfo.Metadata
 	ends   *Ends
@@ -38,7 +38,7 @@ type Freshness struct {
 }
 
 // Freshness returns the current freshness of the cluster's samples.
-func (k *Cluster) Freshness() *Freshness {
+func (k *Sampler) Freshness() *Freshness {
 	f := &Freshness{k: k, now: k.Now(), meta: k.Meta.Newest.Load(), ends: k.Ends.Newest.Load(), endsAt: k.Ends.SampledAt()}
 	if p := k.Probes.Newest.Load(); p != nil && f.now.Sub(p.At) <= maxProbeAge {
 		f.silent = map[int32]time.Time{}

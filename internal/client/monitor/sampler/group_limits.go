@@ -23,7 +23,7 @@ func LagLimit(ms int64) time.Duration {
 
 // addLimits refreshes the limits of groups. A group keeps its previous limit if the request fails or is denied,
 // or if the broker does not know the config. DESCRIBE on a group suffices only if the request names no other key.
-func (k *Cluster) addLimits(ctx context.Context, groups []*Group) {
+func (k *Sampler) addLimits(ctx context.Context, groups []*Group) {
 	if !k.isBrolga.Load() {
 		return // Apache Kafka 3 logs an error for each request for group configs
 	}

@@ -58,7 +58,7 @@ func (s *Group) isActive() bool {
 }
 
 // dueGroups returns the groups that a poll should describe, the most urgent first.
-func (k *Cluster) dueGroups(g *Groups) []string {
+func (k *Sampler) dueGroups(g *Groups) []string {
 	const viewed, active, idle, notDue = 0, 1, 2, 3
 	type candidate struct {
 		*Group
@@ -104,7 +104,7 @@ func (k *Cluster) dueGroups(g *Groups) []string {
 }
 
 // describeGroups fills in the members and offsets of at most groupsPerRound groups of g. prev may be nil.
-func (k *Cluster) describeGroups(ctx context.Context, g, prev *Groups, names []string) {
+func (k *Sampler) describeGroups(ctx context.Context, g, prev *Groups, names []string) {
 	k.addMembers(ctx, g, names)
 	k.addCommits(ctx, g, prev, names)
 	for _, name := range names {
@@ -123,7 +123,7 @@ func (k *Cluster) describeGroups(ctx context.Context, g, prev *Groups, names []s
 
 // CurrentGroups returns those of the named groups that are in g. Any that its poll has skipped are described now, and the next polls
 // include all of them.
-func (k *Cluster) CurrentGroups(ctx context.Context, g *Groups, names ...string) *Groups {
+func (k *Sampler) CurrentGroups(ctx context.Context, g *Groups, names ...string) *Groups {
 	current := &Groups{At: k.Now(), Groups: map[string]*Group{}}
 	var skipped []string
 	for _, name := range names {

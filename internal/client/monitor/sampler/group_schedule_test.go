@@ -13,9 +13,9 @@ import (
 	"github.com/brolga-io/brolga/internal/client/clusterinfo"
 )
 
-// manyGroups is a broker with 2,000 groups, of which every fourth has members, and a Cluster that is polled by hand.
+// manyGroups is a broker with 2,000 groups, of which every fourth has members, and a Sampler that is polled by hand.
 type manyGroups struct {
-	*Cluster
+	*Sampler
 	t *testing.T
 
 	mu        sync.Mutex
@@ -72,7 +72,7 @@ func newManyGroups(t *testing.T) *manyGroups {
 		defer f.mu.Unlock()
 		return f.now
 	}
-	if f.Cluster, err = Open(t.Context(), "c", Options{Bootstrap: broker.ListenAddrs()}, slog.New(slog.DiscardHandler), now); err != nil {
+	if f.Sampler, err = Open(t.Context(), "c", Options{Bootstrap: broker.ListenAddrs()}, slog.New(slog.DiscardHandler), now); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(f.Close)

@@ -14,7 +14,7 @@ import (
 )
 
 // addShareMembers fills in the members of share groups (KIP-932). Several members may be assigned the same partition.
-func (k *Cluster) addShareMembers(ctx context.Context, g *Groups, names []string) {
+func (k *Sampler) addShareMembers(ctx context.Context, g *Groups, names []string) {
 	for _, shard := range k.Client.RequestSharded(ctx, &kmsg.ShareGroupDescribeRequest{GroupIDs: names}) {
 		if shard.Err != nil {
 			for _, name := range shard.Req.(*kmsg.ShareGroupDescribeRequest).GroupIDs {
@@ -56,7 +56,7 @@ func compareMembers(a, b Member) int {
 
 // addShareOffsets stores the share-partition start offsets as the committed offsets, because all earlier records are
 // complete.
-func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []string) {
+func (k *Sampler) addShareOffsets(ctx context.Context, g, prev *Groups, names []string) {
 	now := k.Now()
 	described, err := k.Admin.DescribeShareGroupOffsets(ctx, names...)
 	var fetched []string

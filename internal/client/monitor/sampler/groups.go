@@ -89,7 +89,7 @@ type Commit struct {
 }
 
 // fetchGroups lists all groups and describes those that are due.
-func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error) {
+func (k *Sampler) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error) {
 	g := &Groups{At: k.Now(), Groups: map[string]*Group{}}
 	if err := k.listGroups(ctx, g, prev); err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 }
 
 // addMembers fills in the members of the named groups.
-func (k *Cluster) addMembers(ctx context.Context, g *Groups, names []string) {
+func (k *Sampler) addMembers(ctx context.Context, g *Groups, names []string) {
 	var classic, modern, share, streams []string
 	for _, name := range names {
 		switch g.Groups[name].Kind {
@@ -199,7 +199,7 @@ func (s *Group) setClassic(meta *clusterinfo.Metadata, d kadm.DescribedGroup, ok
 }
 
 // addConsumerMembers does not use kadm, which fails the whole request if one group reads a hidden topic.
-func (k *Cluster) addConsumerMembers(ctx context.Context, g *Groups, names []string) {
+func (k *Sampler) addConsumerMembers(ctx context.Context, g *Groups, names []string) {
 	for _, shard := range k.Client.RequestSharded(ctx, &kmsg.ConsumerGroupDescribeRequest{Groups: names}) {
 		if shard.Err != nil {
 			for _, name := range shard.Req.(*kmsg.ConsumerGroupDescribeRequest).Groups {
@@ -240,7 +240,7 @@ func (s *Group) setConsumer(d kmsg.ConsumerGroupDescribeResponseGroup) {
 }
 
 // addCommits fills in the committed offsets and commit rates of the named groups.
-func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []string) {
+func (k *Sampler) addCommits(ctx context.Context, g, prev *Groups, names []string) {
 	var query, share []string
 	for _, name := range names {
 		if g.Groups[name].Kind == "share" {

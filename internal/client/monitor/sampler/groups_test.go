@@ -16,9 +16,9 @@ import (
 	"github.com/brolga-io/brolga/internal/model/adminapi"
 )
 
-// groupFixture is a broker with groups "a" and "b", and a Cluster that is polled by hand.
+// groupFixture is a broker with groups "a" and "b", and a Sampler that is polled by hand.
 type groupFixture struct {
-	*Cluster
+	*Sampler
 	t      *testing.T
 	listsB atomic.Bool
 	codeB  atomic.Int32 // error code of requests for group b
@@ -69,7 +69,7 @@ func newGroupFixture(t *testing.T) *groupFixture {
 		return nil, nil, false
 	})
 	now := func() time.Time { return time.Unix(1000, 0) }
-	if f.Cluster, err = Open(t.Context(), "c", Options{Bootstrap: broker.ListenAddrs()}, slog.New(slog.DiscardHandler), now); err != nil {
+	if f.Sampler, err = Open(t.Context(), "c", Options{Bootstrap: broker.ListenAddrs()}, slog.New(slog.DiscardHandler), now); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(f.Close)

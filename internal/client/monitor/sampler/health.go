@@ -41,7 +41,7 @@ type healthSamplers struct {
 	awaitUntil time.Time // on the real clock
 }
 
-func (k *Cluster) openHealth() {
+func (k *Sampler) openHealth() {
 	k.Probes = newPoller(time.Second, 0, k.fetchProbe)
 	k.Probes.onUpdate = k.onProbe
 	k.onsets.first, k.onsets.announced = map[health.Name]time.Time{}, map[string]time.Time{}
@@ -49,7 +49,7 @@ func (k *Cluster) openHealth() {
 	k.connectors = newPoller(2*time.Second, 0, k.fetchConnectors)
 }
 
-func (k *Cluster) startHealth() {
+func (k *Sampler) startHealth() {
 	k.StartProbes()
 	k.running.Go(func() { k.Blocked.runWhileWatched(k.ctx, k.Now, k.watched) })
 	if len(k.Connect) > 0 {
@@ -57,14 +57,14 @@ func (k *Cluster) startHealth() {
 	}
 }
 
-func (k *Cluster) wakeHealth() {
+func (k *Sampler) wakeHealth() {
 	k.Probes.PollNow()
 	k.Blocked.PollNow()
 	k.connectors.PollNow()
 }
 
 // onProbe refreshes the metadata as soon as the probe sees a change of the brokers.
-func (k *Cluster) onProbe(prev, now *Probe) {
+func (k *Sampler) onProbe(prev, now *Probe) {
 	if prev != nil && !slices.Equal(prev.Registered, now.Registered) {
 		k.Meta.PollNow()
 	}
@@ -111,14 +111,14 @@ func awaitCondition(ctx context.Context, limit time.Duration, done func() bool) 
 }
 
 // Observe calls AwaitSamples and returns the input of the health model.
-func (k *Cluster) Observe(ctx context.Context) health.Observations {
+func (k *Sampler) Observe(ctx context.Context) health.Observations {
 	k.AwaitSamples(ctx)
 	return k.observations(ctx)
 }
 
 // AwaitSamples waits up to awaitLimit for new samples on its first call and after a period without viewers.
 // Otherwise it returns immediately.
-func (k *Cluster) AwaitSamples(ctx context.Context) {
+func (k *Sampler) AwaitSamples(ctx context.Context) {
 	if k.Meta.manual {
 		return
 	}
@@ -134,7 +134,7 @@ func (k *Cluster) AwaitSamples(ctx context.Context) {
 }
 
 // hasRecentSamples reports whether waiting any longer would be pointless.
-func (k *Cluster) hasRecentSamples() bool {
+func (k *Sampler) hasRecentSamples() bool {
 	now, p := k.Now(), k.Probes.Newest.Load()
 	switch {
 	case p == nil || !k.Probes.sampled(now, awaitLimit): // the first probe may have finished since p was loaded
@@ -152,7 +152,7 @@ func (k *Cluster) hasRecentSamples() bool {
 
 // Diagnose observes a cluster that has not been started, until the result is conclusive, usually for at most eight
 // seconds. That is too short to measure the waits of groups, so it asks the brokers about them.
-func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
+func (k *Sampler) Diagnose(ctx context.Context) health.Observations {
 	const limit = 8 * time.Second
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
 	for _, run := range []func(context.Context, func() time.Time, func() bool){k.Meta.run, k.Ends.run, k.Groups.run, k.Transactions.run} {
@@ -188,7 +188,7 @@ func (k *Cluster) Diagnose(ctx context.Context) health.Observations {
 
 // resampleWithoutDeadSeeds repeats the first samples if a bootstrap address belongs to no running broker. The client sends some of its
 // lookups there, which leaves gaps that no finding explains.
-func (k *Cluster) resampleWithoutDeadSeeds(ctx context.Context) {
+func (k *Sampler) resampleWithoutDeadSeeds(ctx context.Context) {
 	dead := func(e *endpoint) bool { return e.id == unknownBroker && !e.responds() }
 	p := k.Probes.Newest.Load()
 	if p == nil || p.source == nil || p.source.noController || !slices.ContainsFunc(p.sortedEndpoints(), dead) {
@@ -201,11 +201,11 @@ func (k *Cluster) resampleWithoutDeadSeeds(ctx context.Context) {
 
 // ObserveBrokers returns only the latest samples of the brokers and the quorum. Its cost does not depend
 // on the number of partitions.
-func (k *Cluster) ObserveBrokers() health.Observations {
+func (k *Sampler) ObserveBrokers() health.Observations {
 	return k.observeBrokers(k.Probes.Newest.Load(), k.Meta.Newest.Load())
 }
 
-func (k *Cluster) observeBrokers(p *Probe, m *clusterinfo.Metadata) health.Observations {
+func (k *Sampler) observeBrokers(p *Probe, m *clusterinfo.Metadata) health.Observations {
 	o := health.Observations{Now: k.Now()}
 	o.Brokers.MaxAge = maxProbeAge
 	if p != nil {
@@ -216,7 +216,7 @@ func (k *Cluster) observeBrokers(p *Probe, m *clusterinfo.Metadata) health.Obser
 }
 
 // observations returns the latest samples.
-func (k *Cluster) observations(ctx context.Context) health.Observations {
+func (k *Sampler) observations(ctx context.Context) health.Observations {
 	m, p := k.Meta.Newest.Load(), k.Probes.Newest.Load()
 	o := k.observeBrokers(p, m)
 	if p != nil {
@@ -237,9 +237,9 @@ func (k *Cluster) observations(ctx context.Context) health.Observations {
 
 // ObserveClients adds the latest samples of groups and connectors to o. It sends no requests, and
 // allows for the long intervals of a cluster without viewers.
-func (k *Cluster) ObserveClients(o *health.Observations) { k.observeClients(o, 3*maxSampleInterval) }
+func (k *Sampler) ObserveClients(o *health.Observations) { k.observeClients(o, 3*maxSampleInterval) }
 
-func (k *Cluster) observeClients(o *health.Observations, maxAge time.Duration) {
+func (k *Sampler) observeClients(o *health.Observations, maxAge time.Duration) {
 	o.Groups.MaxAge, o.Blocked.MaxAge = maxAge, maxAge
 	if g := k.Groups.Newest.Load(); g != nil {
 		o.Groups.At = slices.MinFunc([]time.Time{k.Groups.SampledAt(), k.Ends.SampledAt()}, time.Time.Compare)
@@ -273,7 +273,7 @@ func (p *Probe) observeAll(m *clusterinfo.Metadata) []health.Broker {
 }
 
 // BrokerState returns the state of a broker. Without a current probe, it is based on the metadata alone.
-func (k *Cluster) BrokerState(b clusterinfo.Broker) health.BrokerState {
+func (k *Sampler) BrokerState(b clusterinfo.Broker) health.BrokerState {
 	p := k.Probes.Newest.Load()
 	if p == nil || k.Now().Sub(p.At) > maxProbeAge {
 		p = &Probe{}
@@ -283,7 +283,7 @@ func (k *Cluster) BrokerState(b clusterinfo.Broker) health.BrokerState {
 
 // RespondingBootstrap returns a bootstrap server that responded to the latest probe, preferably one
 // that is in contact with the active controller. It returns "" if there is none.
-func (k *Cluster) RespondingBootstrap() string {
+func (k *Sampler) RespondingBootstrap() string {
 	var best *endpoint
 	if p := k.Probes.Newest.Load(); p != nil {
 		for _, address := range k.Bootstrap {
@@ -299,7 +299,7 @@ func (k *Cluster) RespondingBootstrap() string {
 }
 
 // OnlineBrokers returns the number of brokers whose BrokerState is online.
-func (k *Cluster) OnlineBrokers(m *clusterinfo.Metadata) int {
+func (k *Sampler) OnlineBrokers(m *clusterinfo.Metadata) int {
 	n := 0
 	for _, b := range m.Brokers {
 		if k.BrokerState(b) == health.StateOnline {
@@ -310,7 +310,7 @@ func (k *Cluster) OnlineBrokers(m *clusterinfo.Metadata) int {
 }
 
 // ActiveController returns the node ID of the active controller, or -1 if there is none or it is unknown.
-func (k *Cluster) ActiveController(m *clusterinfo.Metadata) int32 {
+func (k *Sampler) ActiveController(m *clusterinfo.Metadata) int32 {
 	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.At) <= maxProbeAge {
 		return p.quorum().Value.Leader
 	}
@@ -413,7 +413,7 @@ func underReplicatedTopics(m *clusterinfo.Metadata) []string {
 	return names
 }
 
-func (k *Cluster) partitionStates(ctx context.Context, m *clusterinfo.Metadata) health.Partitions {
+func (k *Sampler) partitionStates(ctx context.Context, m *clusterinfo.Metadata) health.Partitions {
 	states := health.Partitions{Total: m.Partitions - m.InternalPartitions}
 	configs := k.TopicConfigs.Get(ctx, k.Now(), underReplicatedTopics(m))
 	for _, name := range m.Degraded {
@@ -432,7 +432,7 @@ type connectorStates = []health.ConnectCluster
 
 // fetchConnectors requests the status of all connectors. Kafka Connect has no authorization, so the caller
 // of Observe must check whether the user may see the result.
-func (k *Cluster) fetchConnectors(ctx context.Context, _ *connectorStates) (*connectorStates, error) {
+func (k *Sampler) fetchConnectors(ctx context.Context, _ *connectorStates) (*connectorStates, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
 	defer cancel()
 	states := make(connectorStates, len(k.Connect))

@@ -26,7 +26,7 @@ type onsets struct {
 const quietPeriod = 5 * time.Minute
 
 // Since returns when a current finding began or, if its observations do not show that, when the console first saw it.
-func (k *Cluster) Since(f health.Finding) time.Time {
+func (k *Sampler) Since(f health.Finding) time.Time {
 	if !f.Since.IsZero() {
 		return f.Since
 	}
@@ -40,7 +40,7 @@ func (k *Cluster) Since(f health.Finding) time.Time {
 }
 
 // recordIncidents notes the start of each finding, whether or not a page is open, and adds events for the problems of groups.
-func (k *Cluster) recordIncidents(ctx context.Context) {
+func (k *Sampler) recordIncidents(ctx context.Context) {
 	k.AwaitRefresh(ctx, k.Probes)
 	observed := k.observations(ctx)
 	report := health.Evaluate(observed)
@@ -84,7 +84,7 @@ type ReportedWaits struct {
 
 // ReportedWaits returns the waits of the groups in g that the brokers' built-in consoles have measured. A command uses them,
 // because it does not run for long enough to measure any. Brokers that have no console or do not respond in time contribute none.
-func (k *Cluster) ReportedWaits(ctx context.Context, g *Groups) ReportedWaits {
+func (k *Sampler) ReportedWaits(ctx context.Context, g *Groups) ReportedWaits {
 	all := ReportedWaits{Groups: map[string]health.Group{}}
 	m := k.Meta.Newest.Load()
 	if m == nil || g == nil || len(g.Groups) == 0 {

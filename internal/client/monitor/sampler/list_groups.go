@@ -19,7 +19,7 @@ const coordinatorCheckTimeout = 2 * time.Second
 
 // listGroups fills in g.Groups and g.Incomplete. ListGroups succeeds even if a partition of __consumer_offsets is offline
 // or moving, so a group that is no longer listed counts as deleted only if its coordinator is available.
-func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
+func (k *Sampler) listGroups(ctx context.Context, g, prev *Groups) error {
 	if prev == nil {
 		prev = &Groups{}
 	}
@@ -68,7 +68,7 @@ func hasNilError(errs map[string]error) bool {
 }
 
 // addListedGroups sends ListGroups to all online brokers. It returns those that responded and the error of any other.
-func (k *Cluster) addListedGroups(ctx context.Context, g, prev *Groups) (responded []int32, failed error) {
+func (k *Sampler) addListedGroups(ctx context.Context, g, prev *Groups) (responded []int32, failed error) {
 	g.Unanswered = nil
 	for _, shard := range k.Client.RequestSharded(ctx, kmsg.NewPtrListGroupsRequest()) {
 		err := shard.Err
@@ -106,7 +106,7 @@ func (k *Cluster) addListedGroups(ctx context.Context, g, prev *Groups) (respond
 
 // missingGroups returns the groups of prev that are not in g. Until its first complete list, a collector also expects the
 // groups in the history.
-func (k *Cluster) missingGroups(g, prev *Groups) []string {
+func (k *Sampler) missingGroups(g, prev *Groups) []string {
 	var names []string
 	if k.Collector == nil && prev.completeAt.IsZero() {
 		_, names = k.Store.Names()
@@ -120,7 +120,7 @@ func (k *Cluster) missingGroups(g, prev *Groups) []string {
 
 // checkCoordinators returns, for each group, nil if its coordinator is available and otherwise the error. Unlike
 // offsetsLeaders, it requires only DESCRIBE on the group.
-func (k *Cluster) checkCoordinators(ctx context.Context, names []string) map[string]error {
+func (k *Sampler) checkCoordinators(ctx context.Context, names []string) map[string]error {
 	ctx, cancel := context.WithTimeout(ctx, coordinatorCheckTimeout)
 	defer cancel()
 	fetched := k.Admin.FetchManyOffsets(ctx, names...)
@@ -140,7 +140,7 @@ func (k *Cluster) checkCoordinators(ctx context.Context, names []string) map[str
 
 // offsetsLeaders returns the leader of each partition of __consumer_offsets, or -1 if it is offline. It returns nil if
 // the topic does not exist or neither this principal nor the collector may describe it.
-func (k *Cluster) offsetsLeaders(ctx context.Context) []int32 {
+func (k *Sampler) offsetsLeaders(ctx context.Context) []int32 {
 	const topic = "__consumer_offsets"
 	m := k.Meta.Newest.Load()
 	if m == nil {

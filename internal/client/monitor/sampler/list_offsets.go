@@ -14,7 +14,7 @@ import (
 
 // ListOffsets requests, for each partition, the first offset at or after a timestamp. The result has an entry for every
 // requested partition, with Err set if the lookup failed.
-func (k *Cluster) ListOffsets(
+func (k *Sampler) ListOffsets(
 	ctx context.Context, isolation int8, want map[clusterinfo.TopicPartition]int64,
 ) map[clusterinfo.TopicPartition]clusterinfo.ListedOffset {
 	found := make(map[clusterinfo.TopicPartition]clusterinfo.ListedOffset, len(want))
@@ -47,7 +47,7 @@ const maxRoutedPartitions = 500
 
 // listOffsetsAtLeaders sends requests to the leaders in m and adds the results to found. It returns the part of want for
 // which m is out of date.
-func (k *Cluster) listOffsetsAtLeaders(
+func (k *Sampler) listOffsetsAtLeaders(
 	ctx context.Context, m *clusterinfo.Metadata, isolation int8, want map[clusterinfo.TopicPartition]int64,
 	found map[clusterinfo.TopicPartition]clusterinfo.ListedOffset,
 ) map[clusterinfo.TopicPartition]int64 {
@@ -121,7 +121,7 @@ func addListedOffsets(found map[clusterinfo.TopicPartition]clusterinfo.ListedOff
 }
 
 // TopicBounds requests the bounds of the given partitions. With read_committed, the end is the last stable offset.
-func (k *Cluster) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]clusterinfo.Bounds, error) {
+func (k *Sampler) TopicBounds(ctx context.Context, topic string, partitions []int32, isolation int8) (map[int32]clusterinfo.Bounds, error) {
 	starts, ends := map[clusterinfo.TopicPartition]int64{}, map[clusterinfo.TopicPartition]int64{}
 	for _, p := range partitions {
 		at := clusterinfo.TopicPartition{Topic: topic, Partition: p}

@@ -46,7 +46,7 @@ type ReplicaLog struct {
 type ReplicaSize struct{ Bytes, Lag int64 }
 
 // fetchLogDirs requests the log directories of all brokers.
-func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
+func (k *Sampler) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
 	key, m := DenialKey{Request: "DescribeLogDirs"}, k.Meta.Newest.Load()
 	if prev != nil && len(prev.Sizes) == 0 && k.Denials.Recent(key, k.Now()) != nil {
 		return prev, nil

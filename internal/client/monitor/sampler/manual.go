@@ -23,7 +23,7 @@ const manualReadMemory = 2 << 30
 // OpenManual returns a cluster for a command, which needs a few exact answers instead of samples of everything. It must not be
 // started or used concurrently. Its snapshots are those of the latest calls to LoadTopics, LoadEnds and LoadGroups, except that
 // AwaitRefresh repeats LoadTopics.
-func OpenManual(o Options, now func() time.Time) (*Cluster, error) {
+func OpenManual(o Options, now func() time.Time) (*Sampler, error) {
 	o.Reads = budget.NewReads(manualReadMemory)
 	k, err := Open(context.Background(), "", o, slog.New(slog.DiscardHandler), now)
 	if err != nil {
@@ -36,7 +36,7 @@ func OpenManual(o Options, now func() time.Time) (*Cluster, error) {
 }
 
 // LoadTopics requests the metadata of the named topics, or of all topics if there are no names. It never creates a topic.
-func (k *Cluster) LoadTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
+func (k *Sampler) LoadTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
 	k.Meta.fetch = func(ctx context.Context, _ *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
 		return k.fetchTopics(ctx, names...)
 	}
@@ -47,7 +47,7 @@ func (k *Cluster) LoadTopics(ctx context.Context, names ...string) (*clusterinfo
 	return m, err
 }
 
-func (k *Cluster) fetchTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
+func (k *Sampler) fetchTopics(ctx context.Context, names ...string) (*clusterinfo.Metadata, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	for _, name := range names {
 		req.Topics = append(req.Topics, kmsg.MetadataRequestTopic{Topic: &name})
@@ -66,7 +66,7 @@ func (k *Cluster) fetchTopics(ctx context.Context, names ...string) (*clusterinf
 }
 
 // LoadEnds requests the metadata and the offsets of the named topics. Without names, it returns nil.
-func (k *Cluster) LoadEnds(ctx context.Context, topics ...string) (*Ends, error) {
+func (k *Sampler) LoadEnds(ctx context.Context, topics ...string) (*Ends, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
@@ -80,7 +80,7 @@ func (k *Cluster) LoadEnds(ctx context.Context, topics ...string) (*Ends, error)
 
 // LoadUsage requests the offsets of the topics of the latest LoadTopics, and the sizes of all replicas. A snapshot that it fails to get
 // in full is nil, whose methods report everything as unknown. unanswered is set unless the cluster only hides the sizes.
-func (k *Cluster) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswered bool) {
+func (k *Sampler) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswered bool) {
 	e, _ := k.fetchEnds(ctx, nil)
 	d, err := k.fetchLogDirs(ctx, nil)
 	if err != nil {
@@ -96,7 +96,7 @@ func (k *Cluster) LoadUsage(ctx context.Context) (_ *Ends, _ *LogDirs, unanswere
 
 // LoadGroups requests the metadata of all topics, and the members and offsets of the named groups or, without names, of all
 // groups. A named group is missing from the result only if it does not exist; otherwise its Problem says why it is unknown.
-func (k *Cluster) LoadGroups(ctx context.Context, names ...string) (*Groups, error) {
+func (k *Sampler) LoadGroups(ctx context.Context, names ...string) (*Groups, error) {
 	if _, err := k.LoadTopics(ctx); err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (k *Cluster) LoadGroups(ctx context.Context, names ...string) (*Groups, err
 }
 
 // explainUnlisted adds those of the groups to g that may exist although no broker has listed them.
-func (k *Cluster) explainUnlisted(ctx context.Context, g *Groups, names []string) {
+func (k *Sampler) explainUnlisted(ctx context.Context, g *Groups, names []string) {
 	if len(names) == 0 {
 		return
 	}

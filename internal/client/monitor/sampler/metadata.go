@@ -11,7 +11,7 @@ import (
 )
 
 // FetchMetadata requests the metadata of all topics from any broker.
-func (k *Cluster) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
+func (k *Sampler) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata) (*clusterinfo.Metadata, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = false
 	response, err := k.RequestAny(ctx, req)
@@ -24,7 +24,7 @@ func (k *Cluster) FetchMetadata(ctx context.Context, prev *clusterinfo.Metadata)
 	return m, nil
 }
 
-func (k *Cluster) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata) *clusterinfo.Metadata {
+func (k *Sampler) newMetadata(resp *kmsg.MetadataResponse, prev *clusterinfo.Metadata) *clusterinfo.Metadata {
 	m := &clusterinfo.Metadata{At: k.Now(), Controller: resp.ControllerID, Topics: make(map[string]*clusterinfo.Topic, len(resp.Topics))}
 	if resp.ClusterID != nil {
 		m.ClusterID = *resp.ClusterID
@@ -111,7 +111,7 @@ func addBrokers(m *clusterinfo.Metadata, resp *kmsg.MetadataResponse, prev *clus
 }
 
 // FindTopic returns a topic and the metadata in which it was found.
-func (k *Cluster) FindTopic(ctx context.Context, name string) (*clusterinfo.Metadata, *clusterinfo.Topic, error) {
+func (k *Sampler) FindTopic(ctx context.Context, name string) (*clusterinfo.Metadata, *clusterinfo.Topic, error) {
 	m, err := k.Metadata(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -127,7 +127,7 @@ func (k *Cluster) FindTopic(ctx context.Context, name string) (*clusterinfo.Meta
 }
 
 // RefreshMetadata requests the metadata again, and returns the newest snapshot, or nil if there is none.
-func (k *Cluster) RefreshMetadata(ctx context.Context) *clusterinfo.Metadata {
+func (k *Sampler) RefreshMetadata(ctx context.Context) *clusterinfo.Metadata {
 	k.AwaitRefresh(ctx, k.Meta)
 	return k.Meta.Newest.Load()
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-// Options configures a Cluster.
+// Options configures a Sampler.
 type Options struct {
 	Name      string
 	Source    ClusterSource
@@ -72,7 +72,7 @@ type Options struct {
 	// be allowed to describe everything. Without it, the history of a user who logs in to the cluster ends with the session.
 	CollectAs *Options
 	// Collector is the cluster opened with CollectAs. If it is nil, this cluster collects its own history.
-	Collector *Cluster
+	Collector *Sampler
 	// HostBroker is the ID of the broker that runs in this process, if any.
 	HostBroker *int32
 	// SavedSearches returns the configs in the cluster metadata that hold the saved searches. The result must not be

@@ -9,7 +9,7 @@ import (
 )
 
 // Outage returns the first of the named findings that the latest probe supports, or nil. It sends no requests.
-func (k *Cluster) Outage(names ...health.Name) *health.Finding {
+func (k *Sampler) Outage(names ...health.Name) *health.Finding {
 	p := k.Probes.Newest.Load()
 	if p == nil {
 		return nil
@@ -26,7 +26,7 @@ func (k *Cluster) Outage(names ...health.Name) *health.Finding {
 }
 
 // AwaitOutage keeps the probes running until Outage returns a finding. It returns nil if ctx ends first.
-func (k *Cluster) AwaitOutage(ctx context.Context, names ...health.Name) *health.Finding {
+func (k *Sampler) AwaitOutage(ctx context.Context, names ...health.Name) *health.Finding {
 	for {
 		k.Touch()
 		if f := k.Outage(names...); f != nil || sched.Sleep(ctx, 200*time.Millisecond) != nil {
@@ -36,7 +36,7 @@ func (k *Cluster) AwaitOutage(ctx context.Context, names ...health.Name) *health
 }
 
 // AwaitProbe waits briefly for a recent probe, because the probes pause while nobody uses the console.
-func (k *Cluster) AwaitProbe(ctx context.Context) {
+func (k *Sampler) AwaitProbe(ctx context.Context) {
 	const recent = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, 3*probeTimeout) // allows for a request that times out and its retry
 	defer cancel()
@@ -46,7 +46,7 @@ func (k *Cluster) AwaitProbe(ctx context.Context) {
 }
 
 // StartProbes starts only the part of Start that Outage needs.
-func (k *Cluster) StartProbes() {
+func (k *Sampler) StartProbes() {
 	k.running.Go(func() {
 		defer k.prober.Close()
 		k.Probes.runWhileWatched(k.ctx, k.Now, k.watched)

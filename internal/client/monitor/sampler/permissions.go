@@ -25,7 +25,7 @@ func (o Operations) Denies(op auth.Operation) bool { return o != UnknownOperatio
 
 // AuthorizedOperations requests the current user's permissions on the cluster, a topic or a group.
 // The result is not cached, and is UnknownOperations if the request fails.
-func (k *Cluster) AuthorizedOperations(ctx context.Context, kind auth.ResourceType, name string) Operations {
+func (k *Sampler) AuthorizedOperations(ctx context.Context, kind auth.ResourceType, name string) Operations {
 	switch kind {
 	case auth.Cluster:
 		req := kmsg.NewPtrDescribeClusterRequest()
@@ -44,7 +44,7 @@ func (k *Cluster) AuthorizedOperations(ctx context.Context, kind auth.ResourceTy
 }
 
 // TopicOperations returns the current user's permissions on those of the topics that it can describe.
-func (k *Cluster) TopicOperations(ctx context.Context, names ...string) map[string]Operations {
+func (k *Sampler) TopicOperations(ctx context.Context, names ...string) map[string]Operations {
 	req := kmsg.NewPtrMetadataRequest()
 	req.IncludeTopicAuthorizedOperations = true
 	for _, name := range names {
@@ -63,7 +63,7 @@ func (k *Cluster) TopicOperations(ctx context.Context, names ...string) map[stri
 	return found
 }
 
-func (k *Cluster) groupOperations(ctx context.Context, name string) Operations {
+func (k *Sampler) groupOperations(ctx context.Context, name string) Operations {
 	g := k.Groups.Fresh(ctx, k.Now, k.Groups.Interval()).Get(name)
 	switch {
 	case g == nil:
@@ -110,7 +110,7 @@ func describedOperations(errorCode int16, authorized int32) Operations {
 // CheckTopic fails if the brokers report that the user lacks a permission on a topic. It lets a dry run
 // report the missing ACL, and keeps a producer from failing in InitProducerId with a misleading error
 // about the cluster.
-func (k *Cluster) CheckTopic(ctx context.Context, op auth.Operation, topic string) error {
+func (k *Sampler) CheckTopic(ctx context.Context, op auth.Operation, topic string) error {
 	if k.AuthorizedOperations(ctx, auth.Topic, topic).Denies(op) {
 		return failure.NeedOnTopic(op.String(), topic)
 	}

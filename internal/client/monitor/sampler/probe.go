@@ -45,7 +45,7 @@ const unknownBroker = -1
 const probeTimeout = connpool.DirectTimeout
 
 // fetchProbe contacts all brokers and bootstrap servers.
-func (k *Cluster) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err error) {
+func (k *Sampler) fetchProbe(ctx context.Context, prev *Probe) (_ *Probe, err error) {
 	if prev == nil {
 		// Discover the brokers first, so that the timeouts of all of them overlap.
 		prev, err = k.probeAll(ctx, &Probe{}, func(e *endpoint) { e.ping(ctx, k, false) })
@@ -89,7 +89,7 @@ func (p *Probe) hasNewTimeout(prev *Probe) bool {
 }
 
 // probeAll concurrently calls check with a copy of the previous result of each address.
-func (k *Cluster) probeAll(ctx context.Context, prev *Probe, check func(*endpoint)) (*Probe, error) {
+func (k *Sampler) probeAll(ctx context.Context, prev *Probe, check func(*endpoint)) (*Probe, error) {
 	targets := map[string]int32{}
 	for _, address := range k.Bootstrap {
 		targets[address] = unknownBroker
@@ -118,7 +118,7 @@ func (k *Cluster) probeAll(ctx context.Context, prev *Probe, check func(*endpoin
 }
 
 // each calls check for all endpoints concurrently, and then selects the source.
-func (p *Probe) each(k *Cluster, check func(*endpoint)) {
+func (p *Probe) each(k *Sampler, check func(*endpoint)) {
 	var probes sync.WaitGroup
 	for _, e := range p.endpoints {
 		probes.Go(func() { check(e) })
@@ -157,7 +157,7 @@ func (p *Probe) brokers(m *clusterinfo.Metadata) []clusterinfo.Broker {
 
 // avoidIsolatedBrokers directs RequestAny to a broker that is in contact with the active controller
 // while some are not. A broker that is cut off keeps serving outdated metadata.
-func (k *Cluster) avoidIsolatedBrokers(p *Probe) {
+func (k *Sampler) avoidIsolatedBrokers(p *Probe) {
 	for _, e := range p.endpoints {
 		if p.source.id != unknownBroker && (e.noController || e.err != nil) {
 			k.Prefer(p.source.id)

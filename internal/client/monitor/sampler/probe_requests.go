@@ -29,7 +29,7 @@ import (
 const slowProbeInterval = 3 * time.Second
 
 // ping checks whether the broker responds.
-func (e *endpoint) ping(ctx context.Context, k *Cluster, retry bool) {
+func (e *endpoint) ping(ctx context.Context, k *Sampler, retry bool) {
 	started := k.Now()
 	e.noController, e.quorum = false, kmsg.DescribeQuorumResponseTopicPartition{}
 	if e.err = attempt(ctx, retry, func(ctx context.Context) error { return e.describeCluster(ctx, k) }); e.err == nil {
@@ -48,7 +48,7 @@ func (e *endpoint) ping(ctx context.Context, k *Cluster, retry bool) {
 }
 
 // probe updates e, which holds the previous result, by contacting the broker.
-func (e *endpoint) probe(ctx context.Context, k *Cluster) {
+func (e *endpoint) probe(ctx context.Context, k *Sampler) {
 	started, hadController := k.Now(), !e.noController
 	e.ping(ctx, k, e.responds())
 	if !e.responds() {
@@ -80,7 +80,7 @@ func (e *endpoint) probe(ctx context.Context, k *Cluster) {
 }
 
 // checkController determines whether the broker can reach an active controller.
-func (e *endpoint) checkController(ctx context.Context, k *Cluster, retry bool) {
+func (e *endpoint) checkController(ctx context.Context, k *Sampler, retry bool) {
 	err := k.unlessDenied(DenialKey{"DescribeQuorum", e.address}, func() error {
 		return attempt(ctx, retry, func(ctx context.Context) error { return e.describeQuorum(ctx, k) })
 	})
@@ -98,7 +98,7 @@ func (e *endpoint) checkController(ctx context.Context, k *Cluster, retry bool) 
 }
 
 // describeQuorum sends a request that the broker has to forward to the active controller.
-func (e *endpoint) describeQuorum(ctx context.Context, k *Cluster) error {
+func (e *endpoint) describeQuorum(ctx context.Context, k *Sampler) error {
 	sent := k.Now()
 	resp, q, err := describeQuorum(ctx, e.broker.Request)
 	if err != nil {
@@ -116,7 +116,7 @@ func (e *endpoint) describeQuorum(ctx context.Context, k *Cluster) error {
 
 // describeCluster checks that the broker responds, and reads its list of brokers and the user's
 // permissions, so that the probe sends no requests that would be denied and logged.
-func (e *endpoint) describeCluster(ctx context.Context, k *Cluster) error {
+func (e *endpoint) describeCluster(ctx context.Context, k *Sampler) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	// Without DESCRIBE, even the request for the permissions is logged as denied.
 	req.IncludeFencedBrokers, req.IncludeClusterAuthorizedOperations = true, !k.Now().Before(e.deniedUntil)
@@ -176,7 +176,7 @@ func describeClusterByMetadata(ctx context.Context, b *kgo.Broker, operations bo
 }
 
 // describeLogDirs reads the state of the log directories without the sizes of their logs.
-func (e *endpoint) describeLogDirs(ctx context.Context, k *Cluster) error {
+func (e *endpoint) describeLogDirs(ctx context.Context, k *Sampler) error {
 	if e.reserve == nil && !e.configsDenied {
 		if err := e.readReserve(ctx); err != nil {
 			return err
@@ -211,7 +211,7 @@ func (e *endpoint) describeLogDirs(ctx context.Context, k *Cluster) error {
 }
 
 // readStorageStatus reads the state of tiered storage, backups and restores, which Apache Kafka does not report.
-func (e *endpoint) readStorageStatus(ctx context.Context, k *Cluster) error {
+func (e *endpoint) readStorageStatus(ctx context.Context, k *Sampler) error {
 	status, err := adminapi.Call[adminapi.StorageStatus](ctx, e.broker, adminapi.StorageStatusOperation, nil)
 	if adminapi.IsUnsupported(err) {
 		e.store, e.storeAt = nil, k.Now()
@@ -275,7 +275,7 @@ func (e *endpoint) readReserve(ctx context.Context) error {
 
 // readCertificate opens a new connection, because established ones outlive both the expiry and the
 // replacement of a certificate.
-func (e *endpoint) readCertificate(ctx context.Context, k *Cluster) error {
+func (e *endpoint) readCertificate(ctx context.Context, k *Sampler) error {
 	dial, ok := k.Client.OptValue(kgo.Dialer).(connpool.DialFunc)
 	if !ok {
 		panic("BUG: the Kafka client has no dialer")
@@ -342,14 +342,14 @@ type ClientErrors struct {
 }
 
 // ClientErrors returns the latest summary, or the zero value if that is older than maxAge.
-func (k *Cluster) ClientErrors(maxAge time.Duration) ClientErrors {
+func (k *Sampler) ClientErrors(maxAge time.Duration) ClientErrors {
 	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.ClientErrors.At) <= maxAge {
 		return p.ClientErrors
 	}
 	return ClientErrors{}
 }
 
-func (k *Cluster) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors {
+func (k *Sampler) fetchClientErrors(ctx context.Context, p *Probe) ClientErrors {
 	brokers := map[int32]kmsg.Requestor{}
 	for _, b := range p.brokers(k.Meta.Newest.Load()) {
 		brokers[b.ID] = nil

@@ -27,7 +27,7 @@ func TestVoterIsNotReportedByTheFirstProbeOfAnEpoch(t *testing.T) {
 
 // The first probe can finish between reading its result and reading its time.
 func TestProbeTimeWithoutResultIsNotASample(t *testing.T) {
-	k := &Cluster{Now: time.Now}
+	k := &Sampler{Now: time.Now}
 	k.Probes = &Poller[Probe]{at: time.Now()}
 	if k.hasRecentSamples() {
 		t.Error("a missing probe counts as a recent sample")

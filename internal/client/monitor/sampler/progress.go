@@ -91,7 +91,7 @@ func (p *GroupProgress) window() time.Duration {
 }
 
 // trackProgress updates the progress of the groups that a poll has described. e must have been sampled before their offsets.
-func (k *Cluster) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
+func (k *Sampler) trackProgress(ctx context.Context, g, prev *Groups, e *Ends) {
 	var sampled []*Group
 	for name, s := range g.Groups {
 		was := cmp.Or(prev.Get(name), &Group{})
@@ -229,7 +229,7 @@ func (b backlog) advance(at time.Time, start, done, end int64) backlog {
 	return b
 }
 
-// recordFinder is Cluster.firstRecord.
+// recordFinder is Sampler.firstRecord.
 type recordFinder func(p clusterinfo.TopicPartition, from, to int64) (offset int64, found bool, err error)
 
 // report sets s.Progress.Report from the measurements.

@@ -75,7 +75,7 @@ const everything = 1 << 30
 // every reports whether a period of that many seconds begins now.
 func (s *simulation) every(seconds int) bool { return s.now%seconds == 0 }
 
-// observe takes a sample in the way that Cluster.trackProgress does.
+// observe takes a sample in the way that Sampler.trackProgress does.
 func (s *simulation) observe(limit time.Duration) health.Group {
 	was := cmp.Or(s.group, &Group{})
 	g := &Group{Name: cmp.Or(s.name, "g"), State: "Empty", At: time.Unix(int64(1e9+s.now), 0),

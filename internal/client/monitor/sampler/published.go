@@ -17,7 +17,7 @@ type Published map[int32]string
 // IsUnqualified reports whether host is a name without a domain, such as that of a container.
 func IsUnqualified(host string) bool { return host != "localhost" && !strings.ContainsAny(host, ".:") }
 
-func (k *Cluster) fetchPublished(ctx context.Context, _ *Published) (*Published, error) {
+func (k *Sampler) fetchPublished(ctx context.Context, _ *Published) (*Published, error) {
 	m, err := k.Metadata(ctx)
 	if err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ import (
 const metadataTopic = "__cluster_metadata"
 
 // DescribeQuorum requests the state of the metadata quorum.
-func (k *Cluster) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
+func (k *Sampler) DescribeQuorum(ctx context.Context) (*kmsg.DescribeQuorumResponse, kmsg.DescribeQuorumResponseTopicPartition, error) {
 	return describeQuorum(ctx, k.RequestAny)
 }
 
@@ -40,7 +40,7 @@ func describeQuorum(
 
 // activeController returns the leader of the quorum, or -1 if there is none or it is unknown. The
 // controller in the metadata is only correct with ZooKeeper; otherwise it is a random broker (KIP-590).
-func (k *Cluster) activeController(ctx context.Context, m *kmsg.MetadataResponse) int32 {
+func (k *Sampler) activeController(ctx context.Context, m *kmsg.MetadataResponse) int32 {
 	if p := k.Probes.Newest.Load(); p != nil && k.Now().Sub(p.At) <= maxProbeAge {
 		return p.quorum().Value.Leader
 	}

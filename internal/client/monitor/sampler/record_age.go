@@ -25,7 +25,7 @@ const maxAges = 5000
 
 // RecordAges returns the age of the record at the given offset of each partition. It omits those that cannot be fetched
 // within a second.
-func (k *Cluster) RecordAges(
+func (k *Sampler) RecordAges(
 	ctx context.Context, want map[clusterinfo.TopicPartition]int64,
 ) map[clusterinfo.TopicPartition]jsontype.Millis {
 	found := map[clusterinfo.TopicPartition]jsontype.Millis{}

@@ -19,7 +19,7 @@ const deliveryAvailable = 0
 
 // Returned counts the released records of a group's share partitions that await redelivery, according to the share coordinators. It
 // requires CLUSTER_ACTION on the cluster.
-func (k *Cluster) Returned(
+func (k *Sampler) Returned(
 	ctx context.Context, group string, partitions []clusterinfo.TopicPartition,
 ) (map[clusterinfo.TopicPartition]int64, error) {
 	m, err := k.Metadata(ctx)
@@ -62,7 +62,7 @@ func (k *Cluster) Returned(
 
 // readShareState reads the state from one coordinator. It first requests the stored leader epochs, because reading with a
 // newer epoch would update the coordinator's state.
-func (k *Cluster) readShareState(
+func (k *Sampler) readShareState(
 	ctx context.Context, m *clusterinfo.Metadata, node int32, group string, partitions []clusterinfo.TopicPartition,
 	all map[clusterinfo.TopicPartition]int64,
 ) error {
@@ -133,7 +133,7 @@ func (s *Group) Dropping(topic string) bool {
 }
 
 // addQueues asks the partition leaders for the status of the share partitions whose offsets have just been fetched.
-func (k *Cluster) addQueues(ctx context.Context, g *Groups, names []string) {
+func (k *Sampler) addQueues(ctx context.Context, g *Groups, names []string) {
 	m := k.Meta.Newest.Load()
 	if m == nil {
 		return

@@ -53,7 +53,7 @@ type StreamsMember struct {
 
 // addStreamsMembers fills in the members and topologies of streams groups. The client library does not route
 // StreamsGroupDescribe, so each request goes to the broker that listed the groups.
-func (k *Cluster) addStreamsMembers(ctx context.Context, g *Groups, names []string) {
+func (k *Sampler) addStreamsMembers(ctx context.Context, g *Groups, names []string) {
 	byCoordinator := map[int32][]string{}
 	for _, name := range names {
 		id := g.Groups[name].Coordinator

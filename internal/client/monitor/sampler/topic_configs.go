@@ -100,7 +100,7 @@ func (p *TopicConfigs) store(all map[string]TopicConfig) {
 }
 
 // runTopicConfigs serves the requests that Get queues, until ctx is canceled.
-func (k *Cluster) runTopicConfigs(ctx context.Context) {
+func (k *Sampler) runTopicConfigs(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -111,7 +111,7 @@ func (k *Cluster) runTopicConfigs(ctx context.Context) {
 	}
 }
 
-func (k *Cluster) fetchTopicConfigs(ctx context.Context, topics []string) {
+func (k *Sampler) fetchTopicConfigs(ctx context.Context, topics []string) {
 	requestCtx, cancel := context.WithTimeout(ctx, topicConfigTimeout)
 	defer cancel()
 	keys := []string{cleanupPolicyKey, minISRKey, tieredKey, retentionKey}

@@ -70,7 +70,7 @@ const (
 
 // fetchTransactions finds the open transactions, both those known to a coordinator and those that hold back a
 // partition's last stable offset.
-func (k *Cluster) fetchTransactions(ctx context.Context, prev *Transactions) (*Transactions, error) {
+func (k *Sampler) fetchTransactions(ctx context.Context, prev *Transactions) (*Transactions, error) {
 	t := &Transactions{At: k.Now(), hangingSince: map[HangingTransaction]time.Time{}}
 	// Query the coordinators first, so that a transaction that ends between the requests is not mistaken for a hanging
 	// one.
@@ -99,7 +99,7 @@ func (k *Cluster) fetchTransactions(ctx context.Context, prev *Transactions) (*T
 
 // coordinatorsOnline reports whether every partition of __transaction_state has a leader. If not, the list of
 // transactions is incomplete.
-func (k *Cluster) coordinatorsOnline() bool {
+func (k *Sampler) coordinatorsOnline() bool {
 	m := k.Meta.Newest.Load()
 	if m == nil {
 		return false
@@ -110,7 +110,7 @@ func (k *Cluster) coordinatorsOnline() bool {
 
 // listTransactions lists the transactional IDs of all coordinators, optionally filtered by producer ID and state. If
 // some coordinators fail, it returns the partial results along with an error.
-func (k *Cluster) listTransactions(ctx context.Context, producers []int64, states ...string) ([]*Transaction, error) {
+func (k *Sampler) listTransactions(ctx context.Context, producers []int64, states ...string) ([]*Transaction, error) {
 	req := kmsg.NewPtrListTransactionsRequest()
 	req.StateFilters, req.ProducerIDFilters = states, producers
 	var found []*Transaction
@@ -137,7 +137,7 @@ const maxDescribed = 1000
 
 // DescribeTransactions fills in the details of the given transactions. Those that have expired or moved to another
 // coordinator are left unchanged.
-func (k *Cluster) DescribeTransactions(ctx context.Context, all []*Transaction) {
+func (k *Sampler) DescribeTransactions(ctx context.Context, all []*Transaction) {
 	byBroker := map[int32][]*Transaction{}
 	for _, s := range all {
 		byBroker[s.Coordinator] = append(byBroker[s.Coordinator], s)
@@ -153,7 +153,7 @@ func (k *Cluster) DescribeTransactions(ctx context.Context, all []*Transaction) 
 	pending.Wait()
 }
 
-func (k *Cluster) describeAtBroker(ctx context.Context, broker int32, list []*Transaction) {
+func (k *Sampler) describeAtBroker(ctx context.Context, broker int32, list []*Transaction) {
 	req := kmsg.NewPtrDescribeTransactionsRequest()
 	byID := make(map[string]*Transaction, len(list))
 	for _, s := range list {
@@ -187,7 +187,7 @@ func (k *Cluster) describeAtBroker(ctx context.Context, broker int32, list []*Tr
 }
 
 // findStableOffsets returns the last stable offsets of partitions with open transactions.
-func (k *Cluster) findStableOffsets(ctx context.Context, e *Ends) map[clusterinfo.TopicPartition]int64 {
+func (k *Sampler) findStableOffsets(ctx context.Context, e *Ends) map[clusterinfo.TopicPartition]int64 {
 	query := map[clusterinfo.TopicPartition]int64{}
 	for topic, list := range e.Topics {
 		for p, ends := range list {
@@ -213,7 +213,7 @@ type openProducer struct {
 }
 
 // findOpenProducers returns the producers that have an open transaction in any of the given partitions.
-func (k *Cluster) findOpenProducers(ctx context.Context, stableOffsets map[clusterinfo.TopicPartition]int64) []openProducer {
+func (k *Sampler) findOpenProducers(ctx context.Context, stableOffsets map[clusterinfo.TopicPartition]int64) []openProducer {
 	partitions := make([]clusterinfo.TopicPartition, 0, len(stableOffsets))
 	for p := range stableOffsets {
 		if k.Denials.Recent(DenialKey{"DescribeProducers", p.Topic}, k.Now()) == nil {
@@ -242,7 +242,7 @@ func (k *Cluster) findOpenProducers(ctx context.Context, stableOffsets map[clust
 	return open
 }
 
-func (k *Cluster) appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []openProducer {
+func (k *Sampler) appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []openProducer {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			k.Denials.Record(DenialKey{"DescribeProducers", t.Topic}, k.Now(), kerr.ErrorForCode(p.ErrorCode))
@@ -326,7 +326,7 @@ func (s *Transaction) setStart(o openProducer) bool {
 }
 
 // findHangingIDs looks up the transactional IDs of producers with hanging transactions.
-func (k *Cluster) findHangingIDs(ctx context.Context, t *Transactions) {
+func (k *Sampler) findHangingIDs(ctx context.Context, t *Transactions) {
 	withoutID := map[int64]*Transaction{}
 	for _, s := range t.Open {
 		if s.Coordinator < 0 {
@@ -351,7 +351,7 @@ func (k *Cluster) findHangingIDs(ctx context.Context, t *Transactions) {
 }
 
 // mayHideIDs is false only if the cluster is known to have no authorizer.
-func (k *Cluster) mayHideIDs(ctx context.Context) bool {
+func (k *Sampler) mayHideIDs(ctx context.Context) bool {
 	err := k.unlessDenied(DenialKey{Request: "DescribeAcls"}, func() error {
 		secured, err := connpool.HasAuthorizer(ctx, connpool.Optional(k.RequestAny))
 		if secured {
@@ -382,7 +382,7 @@ type TransactionalIDs struct {
 	Missing error
 }
 
-func (k *Cluster) fetchTransactionalIDs(ctx context.Context, _ *TransactionalIDs) (*TransactionalIDs, error) {
+func (k *Sampler) fetchTransactionalIDs(ctx context.Context, _ *TransactionalIDs) (*TransactionalIDs, error) {
 	found, err := k.listTransactions(ctx, nil)
 	if err != nil && len(found) == 0 {
 		return nil, err
@@ -396,7 +396,7 @@ func (k *Cluster) fetchTransactionalIDs(ctx context.Context, _ *TransactionalIDs
 const maxTransactionsAge = 15 * time.Second
 
 // LatestTransactions returns the open transactions, or nil if no recent snapshot is available.
-func (k *Cluster) LatestTransactions(ctx context.Context) *Transactions {
+func (k *Sampler) LatestTransactions(ctx context.Context) *Transactions {
 	if t := k.Transactions.Newest.Load(); t != nil && k.Now().Sub(t.At) > maxTransactionsAge && k.Transactions.Problem() == nil {
 		k.AwaitRefresh(ctx, k.Transactions)
 	}
@@ -422,7 +422,7 @@ func (t *Transactions) WithIdle(ids *TransactionalIDs) []*Transaction {
 }
 
 // WithDetails returns a copy of rows in which the transactional IDs without an open transaction are described.
-func (k *Cluster) WithDetails(ctx context.Context, rows []*Transaction) []*Transaction {
+func (k *Sampler) WithDetails(ctx context.Context, rows []*Transaction) []*Transaction {
 	full := slices.Clone(rows)
 	var query []*Transaction
 	for i, s := range rows {
@@ -440,7 +440,7 @@ func (k *Cluster) WithDetails(ctx context.Context, rows []*Transaction) []*Trans
 }
 
 // LastTransaction returns the most recent transaction of a producer that has no open transaction.
-func (k *Cluster) LastTransaction(ctx context.Context, producer int64) (*Transaction, error) {
+func (k *Sampler) LastTransaction(ctx context.Context, producer int64) (*Transaction, error) {
 	found, err := k.listTransactions(ctx, []int64{producer})
 	if len(found) == 0 {
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 
 // VersionGuess returns the configured version or else the Kafka release that matches the brokers' API versions. It
 // returns "" until that is known.
-func (k *Cluster) VersionGuess() string {
+func (k *Sampler) VersionGuess() string {
 	if k.Version != "" {
 		return k.Version
 	}
@@ -27,7 +27,7 @@ func (k *Cluster) VersionGuess() string {
 }
 
 // awaitVersion retries version detection until it succeeds or ctx is canceled.
-func (k *Cluster) awaitVersion(ctx context.Context) {
+func (k *Sampler) awaitVersion(ctx context.Context) {
 	const pause = 2 * time.Second
 	for k.version.Load() == nil {
 		if k.Meta.Newest.Load() != nil {
@@ -40,7 +40,7 @@ func (k *Cluster) awaitVersion(ctx context.Context) {
 }
 
 // readBrokerConfigs reads delete.topic.enable and transaction.max.timeout.ms from a broker.
-func (k *Cluster) readBrokerConfigs(ctx context.Context, broker int32) {
+func (k *Sampler) readBrokerConfigs(ctx context.Context, broker int32) {
 	const deletion, maxTimeout = "delete.topic.enable", "transaction.max.timeout.ms"
 	id := strconv.Itoa(int(broker))
 	all, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, []string{deletion, maxTimeout})
@@ -68,7 +68,7 @@ func supports(apis *kmsg.ApiVersionsResponse, key kmsg.Key) bool {
 }
 
 // detectVersion infers the Kafka release from the supported API versions.
-func (k *Cluster) detectVersion(ctx context.Context) {
+func (k *Sampler) detectVersion(ctx context.Context) {
 	const timeout = 3 * time.Second
 	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

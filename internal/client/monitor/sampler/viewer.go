@@ -15,7 +15,7 @@ import (
 
 // Viewer returns the current permissions of this cluster's principal, for filtering reads of k.Store. A permission that
 // cannot be determined is treated as denied.
-func (k *Cluster) Viewer(ctx context.Context) *history.Viewer {
+func (k *Sampler) Viewer(ctx context.Context) *history.Viewer {
 	if k.Unrestricted {
 		all := func(string) bool { return true }
 		return &history.Viewer{Topic: all, Group: all, Everything: true, Describe: true, DescribeConfigs: true, Alter: true}
@@ -36,7 +36,7 @@ func (k *Cluster) Viewer(ctx context.Context) *history.Viewer {
 }
 
 // seesAllNames reports whether a viewer may describe every topic and group that the collector has seen.
-func (k *Cluster) seesAllNames(v *history.Viewer) bool {
+func (k *Sampler) seesAllNames(v *history.Viewer) bool {
 	topics, groups := k.Store.Names()
 	all := func(names []string, sees func(string) bool) bool {
 		return !slices.ContainsFunc(names, func(name string) bool { return !sees(name) })
@@ -70,7 +70,7 @@ type grant struct {
 const maxGrantAge = 10 * time.Second
 
 // remoteViewer derives the permissions from the brokers' responses to this principal.
-func (k *Cluster) remoteViewer(ctx context.Context) *history.Viewer {
+func (k *Sampler) remoteViewer(ctx context.Context) *history.Viewer {
 	m, g := k.Meta.Fresh(ctx, k.Now, LiveAge), k.Groups.Fresh(ctx, k.Now, LiveAge)
 	p := k.grants.Fresh(ctx, k.Now, k.grants.Interval())
 	if k.Meta.Problem() == nil {
@@ -103,7 +103,7 @@ func hasKeys(m map[string]grant, keys []string) bool {
 
 // unconfirmedNames returns the topics and groups in the history that no longer exist or whose coordinator is
 // unavailable. Others are never checked by name, because brokers would log each denial.
-func (k *Cluster) unconfirmedNames() (topics, groups []string) {
+func (k *Sampler) unconfirmedNames() (topics, groups []string) {
 	m, g := k.Collecting().Meta.Newest.Load(), k.Collecting().Groups.Newest.Load()
 	topics, groups = k.Store.Names()
 	return slices.DeleteFunc(topics, func(name string) bool { return m == nil || m.Topics[name] != nil }),
@@ -117,7 +117,7 @@ func (k *Cluster) unconfirmedNames() (topics, groups []string) {
 
 // fetchGrants checks permissions with Metadata and FindCoordinator requests, which brokers authorize before checking
 // that the resource exists.
-func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error) {
+func (k *Sampler) fetchGrants(ctx context.Context, prev *grants) (*grants, error) {
 	if prev == nil {
 		prev = &grants{}
 	}
@@ -175,7 +175,7 @@ func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 
 // clusterOperations returns the principal's authorized operations on the cluster (KIP-700). If the brokers do not report
 // them, a principal may still see what it collected itself.
-func (k *Cluster) clusterOperations(ctx context.Context) int32 {
+func (k *Sampler) clusterOperations(ctx context.Context) int32 {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
 	if resp, err := k.RequestAny(ctx, req); err == nil {

@@ -41,7 +41,7 @@ const (
 // checkClusterPassword verifies a password against the cluster and returns the user, for whom the caller must open a session. ok is
 // false if the cluster rejects the credentials.
 func (s *Store[V]) checkClusterPassword(
-	ctx context.Context, k *sampler.Cluster, user, password string, from netip.Addr,
+	ctx context.Context, k *sampler.Sampler, user, password string, from netip.Addr,
 ) (p *ClusterUser[V], ok bool, err error) {
 	if user == "" || password == "" || len(password) > manage.MaxPasswordBytes {
 		return nil, false, nil

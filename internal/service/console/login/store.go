@@ -25,7 +25,7 @@ type Options[V any] struct {
 	// Locked means that the console rejects all requests, so single sign-on need not be usable.
 	Locked bool
 	// Secured returns the cluster whose credentials users log in with, or nil.
-	Secured func() *sampler.Cluster
+	Secured func() *sampler.Sampler
 	// Connect opens the connections of an authenticated user to the cluster with an ID, until ctx is canceled.
 	Connect func(ctx context.Context, id string, o sampler.Options, from netip.Addr) (V, error)
 	Now     func() time.Time

@@ -15,8 +15,8 @@ import (
 // BatchSize is the largest number of resources that one request should name.
 const BatchSize = 500
 
-// Cluster sends requests with a client. A method's dryRun parameter makes the cluster validate the change without making it.
-type Cluster struct {
+// Admin changes resources with a client. A method's dryRun parameter makes the cluster validate the change without making it.
+type Admin struct {
 	Kafka *kgo.Client
 	// Timeout limits each request, unless it is 0.
 	Timeout time.Duration
@@ -26,7 +26,7 @@ type Cluster struct {
 type Risks []string
 
 // Limit applies the timeout to a context.
-func (c Cluster) Limit(ctx context.Context) (context.Context, context.CancelFunc) {
+func (c Admin) Limit(ctx context.Context) (context.Context, context.CancelFunc) {
 	if c.Timeout == 0 {
 		return context.WithCancel(ctx)
 	}
@@ -34,12 +34,12 @@ func (c Cluster) Limit(ctx context.Context) (context.Context, context.CancelFunc
 }
 
 // timeoutMillis is how long a broker may wait for the controller.
-func (c Cluster) timeoutMillis() int32 {
+func (c Admin) timeoutMillis() int32 {
 	return int32(cmp.Or(c.Timeout, 10*time.Second).Milliseconds())
 }
 
 // Request implements kmsg.Requestor. Unlike kadm, it never returns cached metadata.
-func (c Cluster) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+func (c Admin) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := c.Limit(ctx)
 	defer cancel()
 	resp, err := c.Kafka.Request(ctx, req)

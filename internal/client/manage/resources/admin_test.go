@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/model/auth"
 )
 
-func startFake(t *testing.T) (*kfake.Cluster, Cluster) {
+func startFake(t *testing.T) (*kfake.Cluster, Admin) {
 	t.Helper()
 	fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "t"))
 	if err != nil {
@@ -25,7 +25,7 @@ func startFake(t *testing.T) (*kfake.Cluster, Cluster) {
 		t.Fatal(err)
 	}
 	t.Cleanup(client.Close)
-	return fake, Cluster{Kafka: client}
+	return fake, Admin{Kafka: client}
 }
 
 func errorOf[T any](_ T, err error) error { return err }

@@ -17,8 +17,8 @@ import (
 // defaultTimeout exceeds the time for which a broker waits for a controller by default.
 const defaultTimeout = 40 * time.Second
 
-// Cluster holds the clients of a cluster.
-type Cluster struct {
+// Target holds the clients of the cluster that is compared with a file, changed or exported.
+type Target struct {
 	// Kafka needs adminapi.ClientOptions to manage roles.
 	Kafka *kgo.Client
 	// Registry may be nil unless schemas are applied or exported.
@@ -27,12 +27,12 @@ type Cluster struct {
 	Timeout time.Duration
 }
 
-func (c Cluster) admin() resources.Cluster {
-	return resources.Cluster{Kafka: c.Kafka, Timeout: cmp.Or(c.Timeout, defaultTimeout)}
+func (c Target) admin() resources.Admin {
+	return resources.Admin{Kafka: c.Kafka, Timeout: cmp.Or(c.Timeout, defaultTimeout)}
 }
 
 // checkAlter verifies the permission for the requests that have no validate-only mode: those for ACLs, roles and users.
-func (c Cluster) checkAlter(ctx context.Context) error {
+func (c Target) checkAlter(ctx context.Context) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
 	resp, err := req.RequestWith(ctx, c.admin())

@@ -42,7 +42,7 @@ func ChoosePartitions(t *clusterinfo.Topic, chosen []int32) ([]int32, error) {
 }
 
 // ReadRecord fetches the record at an offset, which may be a control record.
-func (k *Cluster) ReadRecord(ctx context.Context, t *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
+func (k *ReadWriter) ReadRecord(ctx context.Context, t *clusterinfo.Topic, partition int32, offset int64) (*kgo.Record, error) {
 	if partition < 0 || int(partition) >= len(t.Partitions) {
 		return nil, failure.NotFound("Partition not found.")
 	}
@@ -63,7 +63,7 @@ func (k *Cluster) ReadRecord(ctx context.Context, t *clusterinfo.Topic, partitio
 
 // ChoosePartition returns the requested partition if there is one, otherwise the partition for the key. For a nil key,
 // it selects partitions round-robin.
-func (k *Cluster) ChoosePartition(t *clusterinfo.Topic, requested *int32, key []byte) int32 {
+func (k *ReadWriter) ChoosePartition(t *clusterinfo.Topic, requested *int32, key []byte) int32 {
 	switch {
 	case requested != nil:
 		return *requested
@@ -73,8 +73,8 @@ func (k *Cluster) ChoosePartition(t *clusterinfo.Topic, requested *int32, key []
 	return int32((k.nextPartition.Add(1) - 1) % uint64(len(t.Partitions)))
 }
 
-// Cluster is where records are read and written, as one principal. It is safe for concurrent use if its Topics are.
-type Cluster struct {
+// ReadWriter reads and writes the records of a cluster, as one principal. It is safe for concurrent use if its Topics are.
+type ReadWriter struct {
 	Topics
 	Client        *kgo.Client
 	ClientOptions []kgo.Opt       // for creating additional clients
@@ -90,7 +90,7 @@ type Cluster struct {
 	nextPartition atomic.Uint64 // round-robin counter for records without a key
 }
 
-// Topics locates the partitions and offsets of a cluster's topics. The Cluster of package monitor/sampler implements it.
+// Topics locates the partitions and offsets of a cluster's topics. sampler.Sampler implements it.
 type Topics interface {
 	// Metadata returns a recent snapshot.
 	Metadata(ctx context.Context) (*clusterinfo.Metadata, error)

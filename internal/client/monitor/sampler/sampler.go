@@ -15,8 +15,8 @@ import (
 	"github.com/brolga-io/brolga/internal/client/records/budget"
 )
 
-// Cluster holds the latest responses of a cluster's brokers, which it polls through the connections of a Pool.
-type Cluster struct {
+// Sampler holds the latest responses of a cluster's brokers, which it polls through the connections of a Pool.
+type Sampler struct {
 	Options
 	*connpool.Pool
 	ID  string
@@ -66,7 +66,7 @@ type Cluster struct {
 const watchTime = 15 * time.Second
 
 // Open creates the clients of a cluster. It sends no requests before Start.
-func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func() time.Time) (*Cluster, error) {
+func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func() time.Time) (*Sampler, error) {
 	if o.Reads == nil {
 		o.Reads = budget.NewReads(budget.DefaultReadMemory)
 	}
@@ -74,7 +74,7 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	if err != nil {
 		return nil, err
 	}
-	k := &Cluster{Options: o, Pool: pool, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
+	k := &Sampler{Options: o, Pool: pool, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
 		Store: history.New(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
 	k.Store = k.Collecting().Store
 	k.Meta = newPoller(time.Second, unwatchedInterval, k.FetchMetadata)
@@ -108,15 +108,15 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 
 // scaledInterval returns a function that computes a polling interval proportional to the number of partitions, up to
 // limit.
-func (k *Cluster) scaledInterval(perPartition, limit time.Duration) func() time.Duration {
+func (k *Sampler) scaledInterval(perPartition, limit time.Duration) func() time.Duration {
 	return func() time.Duration { return min(time.Duration(k.partitionCount())*perPartition, limit) }
 }
 
 // MinInterval returns the shortest interval at which work for all partitions should be repeated. It is negligible for
 // small clusters.
-func (k *Cluster) MinInterval() time.Duration { return k.Meta.floor() }
+func (k *Sampler) MinInterval() time.Duration { return k.Meta.floor() }
 
-func (k *Cluster) partitionCount() int {
+func (k *Sampler) partitionCount() int {
 	if m := k.Meta.Newest.Load(); m != nil {
 		return m.Partitions
 	}
@@ -127,7 +127,7 @@ func (k *Cluster) partitionCount() int {
 const unwatchedInterval = time.Minute
 
 // Start starts the pollers and, unless the cluster has a Collector, history collection.
-func (k *Cluster) Start() {
+func (k *Sampler) Start() {
 	if k.Collector == nil {
 		k.startCollector()
 	}
@@ -144,7 +144,7 @@ func (k *Cluster) Start() {
 }
 
 // Close stops polling and closes the connections.
-func (k *Cluster) Close() {
+func (k *Sampler) Close() {
 	k.stop()
 	k.Pool.Close() // interrupts requests to unresponsive brokers
 	k.running.Wait()
@@ -152,7 +152,7 @@ func (k *Cluster) Close() {
 }
 
 // Touch switches the pollers to the fast rate for watchTime. Every request for the cluster calls it.
-func (k *Cluster) Touch() {
+func (k *Sampler) Touch() {
 	k.Collecting().touchCharts()
 	was := k.watchedUntil.Swap(k.Now().Add(watchTime).UnixNano())
 	if was < k.Now().UnixNano() {
@@ -165,10 +165,10 @@ func (k *Cluster) Touch() {
 	}
 }
 
-func (k *Cluster) watched() bool { return k.watchedUntil.Load() > k.Now().UnixNano() }
+func (k *Sampler) watched() bool { return k.watchedUntil.Load() > k.Now().UnixNano() }
 
 // AwaitRefresh makes the given pollers send a new request, and waits up to three seconds for the responses.
-func (k *Cluster) AwaitRefresh(ctx context.Context, parts ...refresher) {
+func (k *Sampler) AwaitRefresh(ctx context.Context, parts ...refresher) {
 	awaitRefresh(ctx, 3*time.Second, parts...)
 }
 
@@ -185,7 +185,7 @@ func awaitRefresh(ctx context.Context, timeout time.Duration, parts ...refresher
 type refresher interface{ refresh(context.Context) }
 
 // Status returns the connection status of the cluster and, if it is offline, the reason.
-func (k *Cluster) Status() (ClusterStatus, string) {
+func (k *Sampler) Status() (ClusterStatus, string) {
 	err := k.Meta.Problem()
 	switch {
 	case err != nil:
@@ -198,7 +198,7 @@ func (k *Cluster) Status() (ClusterStatus, string) {
 }
 
 // Metadata returns the cluster's metadata. It is at most a second old, unless the cluster is large or slow to respond.
-func (k *Cluster) Metadata(ctx context.Context) (*clusterinfo.Metadata, error) {
+func (k *Sampler) Metadata(ctx context.Context) (*clusterinfo.Metadata, error) {
 	if m := k.Meta.Fresh(ctx, k.Now, time.Second); m != nil {
 		return m, nil
 	}
